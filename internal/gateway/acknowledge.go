@@ -82,7 +82,7 @@ func (x *exchange) answerOwn(status int, v any) *wire.Problem {
 	x.w.Header()["Content-Type"] = contentJSON
 	x.w.WriteHeader(status)
 	x.w.Write(append(data, '\n'))
-	x.g.metrics.outcome(x, "ok")
+	x.outcome.end(resultOK)
 	return nil
 }
 

@@ -22,7 +22,8 @@ var lenient = json.JoinOptions(jsontext.AllowDuplicateNames(true), jsontext.Allo
 // names. If neither is known, or the answer names an unknown model or is too long to be read,
 // it covers every model of the provider. All of them are added to c.others, so that a later
 // order ends the call.
-func (x jobStage) retrieved(c *call, data []byte, whole bool) *reason {
+func (j *jobStage) retrieved(c *call, data []byte, whole bool) *reason {
+	x := j.x
 	g := x.g
 	var of []*model
 	add := func(m *model) {
@@ -31,13 +32,13 @@ func (x jobStage) retrieved(c *call, data []byte, whole bool) *reason {
 		}
 	}
 	sure := false
-	if w := x.begin.about; w != nil && len(w.Facts) > 0 {
+	if w := j.about; w != nil && len(w.Facts) > 0 {
 		sure = !w.AnyModel
 		for i := range w.Facts {
 			add(x.catalog.modelOf(&w.Facts[i]))
 		}
 	}
-	names, told := x.named(data, whole)
+	names, told := j.named(data, whole)
 	for _, name := range names {
 		said := x.catalog.resolve(name)
 		if said == nil || said.Upstream != c.model.Upstream {
@@ -76,7 +77,8 @@ func (x jobStage) retrieved(c *call, data []byte, whole bool) *reason {
 
 // named lists the models that an answer names as its authors. told reports whether these are
 // all: in the results of a batch, every line with an answer names its model.
-func (x jobStage) named(data []byte, whole bool) (names []string, told bool) {
+func (j *jobStage) named(data []byte, whole bool) (names []string, told bool) {
+	x := j.x
 	var o wire.Outcome
 	switch x.rt.Object {
 	case "file", "generated_file", "artifact":

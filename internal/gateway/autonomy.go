@@ -35,10 +35,10 @@ type ending struct {
 
 // enter counts the call in its sessions. It returns why the call is refused, and the name of
 // the model that may serve instead.
-func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
-	x.acct.call = c
-	x.leave(false) // ends an earlier attempt of this call
-	x.acct.outcome, x.acct.tied, x.usage, x.counted = wire.Outcome{}, [3]string{}, wire.Usage{}, 0
+func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
+	x := se.x
+	se.leave(false) // ends an earlier attempt of this call
+	x.tally.parsed, se.tied, x.tally.usage, x.tally.estimated = wire.Outcome{}, [3]string{}, wire.Usage{}, 0
 	rules := x.verdict.Sessions
 	var shadows []*correction.Rule
 	for _, r := range x.verdict.Shadow {
@@ -51,7 +51,7 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	}
 	g := x.g
 	mono := g.clock.Mono()
-	jobs, ok := x.sessions(c, mono)
+	jobs, ok := se.find(c, mono)
 	if !ok {
 		if len(rules) == 0 {
 			return nil, ""
@@ -60,14 +60,14 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 			detail: "Sessions are limited for now, and this gateway has no memory to count another one."}, c.model.fallbackFor(rules[0])
 	}
 	if x.probe != nil {
-		x.probed().spend(jobs, mono)
+		x.setProbeUsage(jobs, mono)
 	}
 	price := c.model.price
 	expected := 0.0
 	if price != nil {
-		in, total := x.limits().estimate("total_tokens")
+		in, total := x.limits.estimate("total_tokens")
 		expected = price.of(in, total-in)
-		x.acct.input = in
+		se.input = in
 	}
 	var would []string
 	for _, w := range jobs {
@@ -81,14 +81,14 @@ func (x sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 			w.expected = autonomy.Use{Steps: 1, Spend: expected}
 		}
 		if by, clamp := w.of.Enter(rules, as, w.expected); by != nil {
-			x.leave(false)
+			se.leave(false)
 			return beyondSession(c, rl, by, clamp), c.model.fallbackFor(by)
 		}
-		x.acct.work = append(x.acct.work, w)
+		se.work = append(se.work, w)
 	}
 	end := firstEnding(jobs, rules, rl)
-	x.acct.price = price
-	x.limits().shadowed(c, would)
+	se.price = price
+	x.limits.recordShadows(c, would)
 	g.deadlines.Add(present(end) - present(c.end.Swap(end)))
 	return nil, ""
 }
@@ -116,56 +116,57 @@ func firstEnding(sessions []work, rules []*correction.Rule, rl *ruleset) (end *e
 
 // follow reads from an answer, or from the data of one event, what its session counts. It adds
 // the answer's ids to the session, so that calls which continue from them count there.
-func (x sessionStage) follow(data []byte) {
-	o := &x.acct.outcome
+func (se *sessionStage) follow(data []byte) {
+	x := se.x
+	o := &x.tally.parsed
 	x.wr.Outcome(x.rt, data, o)
-	if len(x.acct.work) == 0 {
+	if len(se.work) == 0 {
 		return
 	}
 	for i, id := range [...]struct{ kind, id string }{{"response:", o.ID}, {"conversation:", o.Conversation}, {"container:", o.Container}} {
-		if id.id != "" && x.acct.tied[i] != id.id {
-			x.acct.tied[i] = id.id
-			x.g.autonomy.Put(x.issued(x.acct.call, id.kind+id.id), x.acct.work[0].of, x.g.clock.Mono())
+		if id.id != "" && se.tied[i] != id.id {
+			se.tied[i] = id.id
+			x.g.autonomy.Put(se.issuedHash(x.call, id.kind+id.id), se.work[0].of, x.g.clock.Mono())
 		}
 	}
 }
 
 // leave ends the call's part in its sessions. If counted is false, the call did not reach the
 // provider, and its step and its spend are taken back.
-func (x sessionStage) leave(counted bool) {
-	if c := x.acct.call; c != nil {
-		x.g.deadlines.Add(-present(c.end.Swap(nil)))
-	}
-	if len(x.acct.work) == 0 {
+func (se *sessionStage) leave(counted bool) {
+	x := se.x
+	x.g.deadlines.Add(-present(x.call.end.Swap(nil)))
+	if len(se.work) == 0 {
 		return
 	}
 	mono := x.g.clock.Mono()
 	spent := 0.0
-	if p := x.acct.price; p != nil {
-		in, out := x.used()
+	if p := se.price; p != nil {
+		in, out := se.usedTokens()
 		spent = p.of(in, out)
 	}
-	for _, w := range x.acct.work {
+	for _, w := range se.work {
 		var more autonomy.Use
 		switch {
 		case w.parallel:
 		case counted:
-			more = autonomy.Use{ToolCalls: x.acct.outcome.ToolCalls, Spend: spent - w.expected.Spend}
+			more = autonomy.Use{ToolCalls: x.tally.parsed.ToolCalls, Spend: spent - w.expected.Spend}
 		default:
 			more = autonomy.Use{Steps: -1, Spend: -w.expected.Spend}
 		}
 		w.of.Leave(mono, more)
 	}
-	x.acct.work = x.acct.work[:0]
+	se.work = se.work[:0]
 }
 
-// used returns the tokens that the call has used, estimated where the provider has not
+// usedTokens returns the tokens that the call has used, estimated where the provider has not
 // reported them.
-func (x sessionStage) used() (input, output int64) {
-	if input = x.usage.Input; input == 0 {
-		input = x.acct.input
+func (se *sessionStage) usedTokens() (input, output int64) {
+	x := se.x
+	if input = x.tally.usage.Input; input == 0 {
+		input = se.input
 	}
-	return input, max(x.usage.Output, min(x.counted, 1<<31))
+	return input, x.tally.outputTokens()
 }
 
 // watch ends the calls whose sessions have run for too long. As after a sweep, their

@@ -8,10 +8,10 @@ import (
 	"andon/internal/gateway/autonomy"
 )
 
-// sessions returns the sessions in which a call counts, and begins one if there are none. It
+// find returns the sessions in which a call counts, and begins one if there are none. It
 // reports false if there is no memory for another session.
-func (x sessionStage) sessions(c *call, mono int64) (jobs []work, ok bool) {
-	t, e := &x.g.autonomy, &x.env
+func (se *sessionStage) find(c *call, mono int64) (jobs []work, ok bool) {
+	t, e := &se.x.g.autonomy, &se.x.env
 	add := func(a *autonomy.Session, parallel bool) {
 		if !slices.ContainsFunc(jobs, func(w work) bool { return w.of == a }) {
 			jobs = append(jobs, work{of: a, parallel: parallel})
@@ -20,14 +20,14 @@ func (x sessionStage) sessions(c *call, mono int64) (jobs []work, ok bool) {
 	var room [2*mostSessions + 1]uint64
 	names := room[:0]
 	for _, id := range e.Session[:min(len(e.Session), mostSessions)] {
-		names = append(names, x.issued(c, id))
+		names = append(names, se.issuedHash(c, id))
 	}
-	for _, id := range x.claims {
-		names = append(names, x.claimed(c, c.model.Upstream, id))
+	for _, id := range se.claims {
+		names = append(names, se.claimHash(c, c.model.Upstream, id))
 	}
 	own := len(e.Session) == 0 // the provider knows of no session
 	begins := own && !e.Prior
-	first := x.session(c) ^ 1 // the table's other ids are hashes as well
+	first := se.conversationHash(c) ^ 1 // the table's other ids are hashes as well
 	if own && !begins {
 		names = append(names, first)
 	}
@@ -57,7 +57,7 @@ func (x sessionStage) sessions(c *call, mono int64) (jobs []work, ok bool) {
 		add(a, false) // another call may have added the id to another session meanwhile
 	}
 	if own {
-		caller := t.Find(x.ofCaller(c), mono)
+		caller := t.Find(se.callerHash(c), mono)
 		if caller == nil {
 			return nil, false
 		}
@@ -66,20 +66,20 @@ func (x sessionStage) sessions(c *call, mono int64) (jobs []work, ok bool) {
 	return jobs, true
 }
 
-// issued hashes an id that a provider has given out, together with the provider.
-func (x sessionStage) issued(c *call, id string) uint64 {
+// issuedHash hashes an id that a provider has given out, together with the provider.
+func (se *sessionStage) issuedHash(c *call, id string) uint64 {
 	var h maphash.Hash
-	h.SetSeed(x.g.sessions.seed)
+	h.SetSeed(se.x.g.sessions.seed)
 	h.WriteString(c.model.Upstream)
 	h.WriteByte(0)
 	h.WriteString(id)
 	return h.Sum64()
 }
 
-// ofCaller hashes the caller, for the calls that have no id from the provider.
-func (x sessionStage) ofCaller(c *call) uint64 {
+// callerHash hashes the caller, for the calls that have no id from the provider.
+func (se *sessionStage) callerHash(c *call) uint64 {
 	var h maphash.Hash
-	h.SetSeed(x.g.sessions.seed)
+	h.SetSeed(se.x.g.sessions.seed)
 	h.WriteString("caller")
 	writeCaller(&h, c)
 	h.WriteByte(0)

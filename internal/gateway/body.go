@@ -147,7 +147,7 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 	var m *model
 	if x.env.Model != "" {
 		if m = x.catalog.resolve(x.env.Model); x.probe != nil && x.probe.Evaluation != nil {
-			m = x.probed().evaluated()
+			m = x.evaluatedModel()
 		}
 		if m == nil || !m.serves(w) {
 			return nil, unknownModel(x.env.Model)

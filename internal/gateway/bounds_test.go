@@ -77,7 +77,7 @@ func TestTheAddressSaysHowABoundIsWritten(t *testing.T) {
 	t.Parallel()
 	g := new(Gateway)
 	for host, old := range map[string]bool{"api.openai.com": false, "eu.api.openai.com:443": false, "acme.openai.azure.com": false, "openrouter.ai": true, "127.0.0.1:8000": true, "notapi.openai.com": true} {
-		if m := (&model{host: &upstream.Host{Name: host}}); g.accounts().oldBound(m) != old {
+		if m := (&model{host: &upstream.Host{Name: host}}); g.usesOldBound(m) != old {
 			t.Errorf("%s: max_tokens is %v, want %v", host, !old, old)
 		}
 	}

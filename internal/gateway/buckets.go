@@ -23,7 +23,7 @@ func distinct(metric string) bool { return metric == "distinct_users" || metric 
 // each user whom the caller names. A request without the value that the limit counts by is
 // counted by its key, else by its org: so leaving the value out does not evade the limit, and
 // does not use up what other callers have. Requests without any of these share one bucket.
-func (g accounts) bucketsOf(r *correction.Rule, q *correction.Request) (all []bucket) {
+func (g *Gateway) bucketsOf(r *correction.Rule, q *correction.Request) (all []bucket) {
 	c := r.Correction
 	switch {
 	case c.Params.Per == "user":
@@ -113,7 +113,7 @@ func appOf(q *correction.Request) string {
 }
 
 // takeAll reserves in every bucket or in none, and appends the reservations to to.
-func (g accounts) takeAll(to []grant, buckets []bucket, spec limit.Spec, now int64, a limit.Ask, r *correction.Rule, input int64) ([]grant, limit.Denial, bool) {
+func (g *Gateway) takeAll(to []grant, buckets []bucket, spec limit.Spec, now int64, a limit.Ask, r *correction.Rule, input int64) ([]grant, limit.Denial, bool) {
 	before := len(to)
 	for _, b := range buckets {
 		a.Value = b.value
@@ -132,15 +132,15 @@ func (g accounts) takeAll(to []grant, buckets []bucket, spec limit.Spec, now int
 			for i := before; i < len(to); i++ {
 				to[i].Free(now)
 			}
-			return to[:before], g.within(no, r), false
+			return to[:before], g.capWait(no, r), false
 		}
 	}
 	return to, limit.Denial{}, true
 }
 
-// within limits the waiting time to the end of a rate correction, and to one window: that is
+// capWait limits the waiting time to the end of a rate correction, and to one window: that is
 // counted in steps, so capacity may become free slightly later.
-func (g accounts) within(no limit.Denial, r *correction.Rule) limit.Denial {
+func (g *Gateway) capWait(no limit.Denial, r *correction.Rule) limit.Denial {
 	c := r.Correction
 	if c.Params.Window > 0 {
 		no.Wait = min(no.Wait, time.Duration(c.Params.Window))

@@ -45,8 +45,8 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	if k.detectors, err = newDetectors(cfg.Detectors); err != nil {
 		return nil, err
 	}
-	k.monitors = g.observer().newMonitors(k, cfg.Detectors)
-	k.watchers = g.observer().newWatchers(k, cfg.Detectors)
+	k.monitors = g.newMonitors(k, cfg.Detectors)
+	k.watchers = g.newWatchers(k, cfg.Detectors)
 	mode := g.cfg.Identity.Mode
 	for _, configured := range cfg.Upstreams {
 		if err := k.addUpstream(configured, mode, before); err != nil {

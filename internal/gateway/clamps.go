@@ -11,24 +11,48 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/wire"
+	"andon/internal/wire/gemini"
 )
 
-// change returns the changes that the corrections in force require. It is empty where the
+// rewriteStage changes a request as clamps and disabled features require, and checks that the provider
+// keeps to the changes.
+type rewriteStage struct {
+	x         *exchange
+	change    wire.Change // what was changed in the current attempt
+	body      []byte      // as changed for the provider; empty: nothing was changed
+	oldBound  bool        // a clamp on output tokens is written as max_tokens; see bounds.go
+	thinks    bool        // the model reasons unless told not to, and a clamp bounds that
+	rebounded bool        // the call was repeated with the other name for the bound
+	said      int64       // events with text, in a stream whose output tokens are clamped
+}
+
+func (rw *rewriteStage) emptied() rewriteStage { return rewriteStage{body: keep(rw.body)} }
+
+// prepare notes how clamps have to be written for the model of this round.
+func (rw *rewriteStage) prepare(m *model) {
+	x := rw.x
+	rw.oldBound = x.verdict.OutputTokens > 0 && x.env.Unbounded && x.g.usesOldBound(m)
+	rw.thinks = x.verdict.ReasoningTokens != 0 && x.env.Quiet && x.rt.Op == wire.OpGenerate && gemini.Thinks(m.UpstreamModel)
+}
+
+// required returns the changes that the corrections in force require. It is empty where the
 // request already complies.
-func (x limitStage) change() wire.Change {
+func (rw *rewriteStage) required() wire.Change {
+	x := rw.x
 	ch := without(&x.verdict)
-	x.lower(&ch, &x.verdict)
-	ch.NoThinking = (len(x.redacted) > 0 || x.thinkingDropped) && x.env.Unthought // thinking was removed from the conversation
+	rw.lower(&ch, &x.verdict)
+	ch.NoThinking = (len(x.prompt.redacted) > 0 || x.prompt.thinkingDropped) && x.env.Unthought // thinking was removed from the conversation
 	return ch
 }
 
 // lower adds the clamps of v that the request exceeds to ch.
-func (x limitStage) lower(ch *wire.Change, v *correction.Verdict) {
+func (rw *rewriteStage) lower(ch *wire.Change, v *correction.Verdict) {
+	x := rw.x
 	e := &x.env
 	if n := v.OutputTokens; n > 0 && (e.MaxTokens == 0 || e.MaxTokens > n || e.Advice > max(n, wire.MinThinking)) && x.rt.Op == wire.OpGenerate {
 		ch.OutputTokens = n
 	}
-	if n := v.OutputTokens; n > 0 && x.oldBound && e.Unbounded { // even if the caller gives a value in a member that the provider may ignore
+	if n := v.OutputTokens; n > 0 && rw.oldBound && e.Unbounded { // even if the caller gives a value in a member that the provider may ignore
 		ch.OutputTokens, ch.OldBound = n, true
 	}
 	if n := v.Choices; n > 0 && e.Choices > n {
@@ -37,7 +61,7 @@ func (x limitStage) lower(ch *wire.Change, v *correction.Verdict) {
 	if n := v.ReasoningTokens; n != 0 && e.Reasoning > max(n, 0) {
 		ch.ReasoningTokens = n
 	}
-	if x.thinks {
+	if rw.thinks {
 		ch.ReasoningTokens, ch.Budget = v.ReasoningTokens, true
 	}
 	if t := v.Temperature; t >= 0 && (e.Temperature > t || e.Temperature < 0 && t < 1 && (e.TempAt.End > 0 || e.TempKey != "")) && x.rt.Op == wire.OpGenerate {
@@ -46,39 +70,39 @@ func (x limitStage) lower(ch *wire.Change, v *correction.Verdict) {
 }
 
 // changeBy returns what one of the verdict's clamps would change if it were the only one.
-func (x limitStage) changeBy(r *correction.Rule) wire.Change {
+func (rw *rewriteStage) changeBy(r *correction.Rule) wire.Change {
 	ch, v := wire.Unchanged, r.Alone()
 	if len(r.Correction.Params.Clamp) == 0 { // a limit on tokens, which boundAnswer has added
-		v.OutputTokens = x.verdict.OutputTokens
+		v.OutputTokens = rw.x.verdict.OutputTokens
 	}
-	x.lower(&ch, &v)
+	rw.lower(&ch, &v)
 	return ch
 }
 
 // clampsThat returns the clamps whose own change meets a condition, so that a refusal names no other.
 // If there is none, it returns all.
-func (x limitStage) clampsThat(meets func(own wire.Change) bool) []*correction.Rule {
-	rules := slices.DeleteFunc(slices.Clone(x.verdict.Clamps), func(r *correction.Rule) bool { return !meets(x.changeBy(r)) })
+func (rw *rewriteStage) clampsThat(meets func(own wire.Change) bool) []*correction.Rule {
+	rules := slices.DeleteFunc(slices.Clone(rw.x.verdict.Clamps), func(r *correction.Rule) bool { return !meets(rw.changeBy(r)) })
 	if len(rules) == 0 {
-		return slices.Clone(x.verdict.Clamps)
+		return slices.Clone(rw.x.verdict.Clamps)
 	}
 	return rules
 }
 
 // setsOutput, setsReasoning and setsTemperature report whether a clamp's value is the one that was sent.
-func (x limitStage) setsOutput(own wire.Change) bool {
-	return own.OutputTokens > 0 && own.OutputTokens == x.rewrite.OutputTokens
+func (rw *rewriteStage) setsOutput(own wire.Change) bool {
+	return own.OutputTokens > 0 && own.OutputTokens == rw.change.OutputTokens
 }
 
-func (x limitStage) setsReasoning(own wire.Change) bool {
-	if x.rewrite.ReasoningTokens == 0 { // the budget follows the bound on output
-		return x.setsOutput(own)
+func (rw *rewriteStage) setsReasoning(own wire.Change) bool {
+	if rw.change.ReasoningTokens == 0 { // the budget follows the bound on output
+		return rw.setsOutput(own)
 	}
-	return own.ReasoningTokens == x.rewrite.ReasoningTokens
+	return own.ReasoningTokens == rw.change.ReasoningTokens
 }
 
-func (x limitStage) setsTemperature(own wire.Change) bool {
-	return own.Temperature == x.rewrite.Temperature
+func (rw *rewriteStage) setsTemperature(own wire.Change) bool {
+	return own.Temperature == rw.change.Temperature
 }
 
 func unchanged(ch *wire.Change) bool {
@@ -86,20 +110,21 @@ func unchanged(ch *wire.Change) bool {
 }
 
 // changed lists the ids of the corrections that change this request.
-func (x limitStage) changed() (ids []string) {
+func (rw *rewriteStage) changed() (ids []string) {
+	x := rw.x
 	v := &x.verdict
-	if len(v.Clamps) == 0 && len(v.Strips) == 0 && len(v.Pins) == 0 && len(x.redacted) == 0 {
+	if len(v.Clamps) == 0 && len(v.Strips) == 0 && len(v.Pins) == 0 && len(x.prompt.redacted) == 0 {
 		return nil
 	}
 	for _, r := range v.Clamps {
-		if own := x.changeBy(r); !unchanged(&own) {
+		if own := rw.changeBy(r); !unchanged(&own) {
 			ids = append(ids, r.Correction.ID)
 		}
 	}
 	for _, r := range v.Strips {
 		ids = append(ids, r.Correction.ID)
 	}
-	ids = append(ids, x.redacted...)
+	ids = append(ids, x.prompt.redacted...)
 	if pin := effect.UnmetPin(v, x.env.Model); pin != nil {
 		ids = append(ids, pin.Correction.ID)
 	}
@@ -108,8 +133,9 @@ func (x limitStage) changed() (ids []string) {
 
 // outgoing returns the body for the provider. If Azure's path named the model and the
 // provider's path does not, the model is added to the body.
-func (x limitStage) outgoing(c *call) ([]byte, error) {
-	body, err := x.changedBody(c)
+func (rw *rewriteStage) outgoing(c *call) ([]byte, error) {
+	x := rw.x
+	body, err := rw.changedBody(c)
 	if err == nil && x.rt.Deployed && x.env.ModelAt.End == 0 && !x.env.Form && c.model.host.Translates(x.r.URL.Path) {
 		body = withModel(body, c.model.UpstreamModel)
 	}
@@ -133,35 +159,36 @@ func withModel(body []byte, model string) []byte {
 
 // changedBody returns the body for the provider: the bytes that were decided on, in which only
 // the model's name, clamped values and removed parts differ.
-func (x limitStage) changedBody(c *call) ([]byte, error) {
-	x.rewrite = x.change()
-	x.rewrite.For = c.model.UpstreamModel
-	if x.env.Tally.Set() && x.metered() {
+func (rw *rewriteStage) changedBody(c *call) ([]byte, error) {
+	x := rw.x
+	rw.change = rw.required()
+	rw.change.For = c.model.UpstreamModel
+	if x.env.Tally.Set() && x.limits.metered() {
 		_, refuses := x.g.silent.Load(c.model.host)
-		x.rewrite.Tally = !refuses
+		rw.change.Tally = !refuses
 	}
 	if (x.env.ModelAt.End > 0 || len(x.env.ModelToo) > 0) && (x.env.Model != c.model.UpstreamModel || x.env.Misnamed) {
-		x.rewrite.Model = c.model.UpstreamModel
+		rw.change.Model = c.model.UpstreamModel
 	}
-	if x.rewrite.Model == "" && unchanged(&x.rewrite) {
+	if rw.change.Model == "" && unchanged(&rw.change) {
 		return x.body, nil
 	}
 	var err error
-	x.sent, err = wire.Rewrite(x.sent[:0], x.body, &x.env, &x.rewrite)
-	return x.sent, err
+	rw.body, err = wire.Rewrite(rw.body[:0], x.body, &x.env, &rw.change)
+	return rw.body, err
 }
 
 // unfit is why a request is refused that cannot be changed in a way that its provider would
 // accept.
-func (x limitStage) unfit(rl *ruleset, err error) *reason {
-	v := &x.verdict
+func (rw *rewriteStage) unfit(rl *ruleset, err error) *reason {
+	v := &rw.x.verdict
 	switch {
 	case errors.Is(err, wire.ErrKept): // the request needs what is switched off
-		return &reason{ruleset: rl, refused: slices.Clone(v.Strips), detail: needed(&x.env, v.Strips)}
+		return &reason{ruleset: rl, refused: slices.Clone(v.Strips), detail: needed(&rw.x.env, v.Strips)}
 	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrBudget):
-		return &reason{ruleset: rl, refused: x.clampsThat(x.setsReasoning), detail: "This model needs more reasoning tokens than are allowed for now, and its reasoning cannot be switched off."}
+		return &reason{ruleset: rl, refused: rw.clampsThat(rw.setsReasoning), detail: "This model needs more reasoning tokens than are allowed for now, and its reasoning cannot be switched off."}
 	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrNoBound):
-		return &reason{ruleset: rl, refused: x.clampsThat(func(own wire.Change) bool { return own.OutputTokens > 0 }),
+		return &reason{ruleset: rl, refused: rw.clampsThat(func(own wire.Change) bool { return own.OutputTokens > 0 }),
 			detail: "The tokens of an answer are limited for now, and this kind of request cannot state a limit."}
 	}
 	return &reason{ruleset: rl, status: http.StatusBadRequest, code: "cannot_clamp", detail: err.Error()}
@@ -178,23 +205,24 @@ var clampedWords = struct{ temperature, bound, reasoning [][]byte }{
 // models take no temperature, and some bounds have a minimum. The caller did not send that
 // value and would not understand the provider's message. It is nil if the provider refused for
 // another reason.
-func (x limitStage) misfit(body []byte) *reason {
+func (rw *rewriteStage) misfit(body []byte) *reason {
+	x := rw.x
 	names := func(words [][]byte) bool {
 		return slices.ContainsFunc(words, func(w []byte) bool { return bytes.Contains(body, w) })
 	}
-	ch, what, sets := &x.rewrite, "", x.setsOutput
+	ch, what, sets := &rw.change, "", rw.setsOutput
 	switch {
-	case !x.unused || len(x.verdict.Clamps) == 0, bytes.Contains(body, []byte("context")): // or the conversation is too long
+	case !x.tally.unused || len(x.verdict.Clamps) == 0, bytes.Contains(body, []byte("context")): // or the conversation is too long
 		return nil
 	case ch.Temperature >= 0 && names(clampedWords.temperature):
-		what, sets = "temperature", x.setsTemperature
+		what, sets = "temperature", rw.setsTemperature
 	case ch.OutputTokens > 0 && names(clampedWords.bound):
 		what = "bound on output tokens"
 	case (ch.ReasoningTokens != 0 || ch.OutputTokens > 0) && names(clampedWords.reasoning):
-		what, sets = "budget of reasoning tokens", x.setsReasoning
+		what, sets = "budget of reasoning tokens", rw.setsReasoning
 	default:
 		return nil
 	}
-	return &reason{ruleset: x.under, refused: x.clampsThat(sets),
+	return &reason{ruleset: x.under, refused: rw.clampsThat(sets),
 		detail: "Requests to this model are limited for now, and its provider does not accept the " + what + " that the limit requires."}
 }

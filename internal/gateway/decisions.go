@@ -29,10 +29,9 @@ type storedDecision struct {
 	d    *order.Decision
 }
 
-// answeredWith notes the status of the answer, also in a decision that was made before it was known.
-func (x *exchange) answeredWith(status int) {
-	x.answered, x.told.status = true, status
-	if s := x.told.last; s.d != nil && s.d.Status == 0 {
+// fillStatus adds the response's status to a decision that was made before the status was known.
+func (s storedDecision) fillStatus(status int) {
+	if s.d != nil && s.d.Status == 0 {
 		known := *s.d
 		known.Status = status
 		s.slot.CompareAndSwap(s.d, &known)
@@ -51,18 +50,18 @@ func (d *decisions) find(id string) *order.Decision {
 	return nil
 }
 
-// record stores what was done to a call that goes on. If a fallback answers, the decision also names the
+// recordDecision stores what was done to a call that goes on. If a fallback answers, the decision also names the
 // model that the caller asked for and the corrections that refused it.
-func (g observer) record(x *exchange, c *call, action string, ids []string) {
-	g.recordWhy(x, c, action, x.told.status, ids, nil)
+func (x *exchange) recordDecision(c *call, action string, ids []string) {
+	x.recordProblem(c, action, x.outcome.status, ids, nil)
 }
 
-// recordWhy is record with the status and the error that the caller was given, if any.
-func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids []string, why *wire.Problem) {
-	d := &order.Decision{RequestID: x.id, Gateway: g.cfg.Name, At: time.Now().UTC(), API: x.rt.API,
-		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.userOf(c),
+// recordProblem is recordDecision with the status and the error that the caller was given, if any.
+func (x *exchange) recordProblem(c *call, action string, status int, ids []string, why *wire.Problem) {
+	d := &order.Decision{RequestID: x.id, Gateway: x.g.cfg.Name, At: time.Now().UTC(), API: x.rt.API,
+		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: x.g.userOf(c),
 		Action: action, Status: status, Corrections: ids}
-	if rl := g.current.Load(); rl != nil {
+	if rl := x.g.current.Load(); rl != nil {
 		d.Revision = rl.revision
 	}
 	if c.model != nil {
@@ -88,37 +87,37 @@ func (g observer) recordWhy(x *exchange, c *call, action string, status int, ids
 	case why.Code != "": // its detail may quote the caller
 		d.Detail = ownCause(why.Code)
 		if action == order.ActionCut {
-			x.told.code = why.Code
+			x.outcome.code = why.Code
 		}
 	}
 	if action == order.ActionClamped {
-		d.Corrections = merged(slices.Clone(x.told.by), d.Corrections) // an answer can be redacted after its request was changed
+		d.Corrections = merged(slices.Clone(x.outcome.corrections), d.Corrections) // an answer can be redacted after its request was changed
 	}
-	g.countHits(x, d)
+	x.countHits(d)
 	if action == "fallback" { // else the corrections that refused the first model were observed before
 		ids = d.Corrections
 	}
 	for _, id := range ids {
-		g.observe(x, d, id)
+		x.reportRedaction(d, id)
 	}
 	if x.probe != nil {
-		x.probed().found(d.Corrections...)
+		x.tellProbe(d.Corrections...)
 	}
-	if g.decisions != nil {
-		x.told.last = g.decisions.add(d)
+	if x.g.decisions != nil {
+		x.outcome.lastDecision = x.g.decisions.add(d)
 	}
-	x.told.decided(d, x.rt.Upgrade)
+	x.outcome.addDecision(d, x.rt.Upgrade)
 }
 
 // countHits counts the call once for each correction, however many of its decisions name it.
-func (g observer) countHits(x *exchange, d *order.Decision) {
+func (x *exchange) countHits(d *order.Decision) {
 	for _, id := range d.Corrections {
-		if slices.Contains(x.told.counted, id) {
+		if slices.Contains(x.outcome.hits, id) {
 			continue
 		}
-		x.told.counted = append(x.told.counted, id)
-		if g.hits.Add(id, d.User, d.At) {
-			g.hits.ReportSoon(g.agent.Announce)
+		x.outcome.hits = append(x.outcome.hits, id)
+		if x.g.hits.Add(id, d.User, d.At) {
+			x.g.hits.ReportSoon(x.g.agent.Announce)
 		}
 	}
 }

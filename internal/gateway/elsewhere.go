@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -73,7 +72,6 @@ func (x *exchange) redirects(resp *http.Response) bool {
 
 // redirected is the error that the caller gets instead of a redirect.
 func (x *exchange) redirected(c *call, resp *http.Response) *wire.Problem {
-	x.told.ended = record.Failed
 	x.tellOperator(c, resp, "answers with a redirect, which is not followed: its base_url is not the provider's address", resp.Header.Get("Location"))
 	return &wire.Problem{Status: http.StatusBadGateway, Code: "upstream_redirect", Title: "Upstream failed",
 		Detail: "the provider answered with a redirect (status " + strconv.Itoa(resp.StatusCode) + "), which this gateway does not follow: its operator has to correct the provider's address"}

@@ -136,7 +136,7 @@ func (g *Gateway) listenQuestions(b Bus) error {
 		}
 		d := g.decisions.find(q.RequestID)
 		if d == nil {
-			d = g.observer().recalled(q.RequestID)
+			d = g.recordedDecision(q.RequestID)
 		}
 		if d == nil && q.All {
 			d = &order.Decision{Gateway: g.cfg.Name}
@@ -162,9 +162,9 @@ func (g *Gateway) listenQuestions(b Bus) error {
 	if _, err := b.Subscribe(order.SubjectPreviews, g.onPreviews); err != nil {
 		return err
 	}
-	if err := g.observer().listenRecorded(b); err != nil {
+	if err := g.listenRecorded(b); err != nil {
 		return err
 	}
-	_, err := b.Subscribe(order.Named(order.SubjectSnapshot, g.cfg.Name), g.snapshots().snapshot)
+	_, err := b.Subscribe(order.Named(order.SubjectSnapshot, g.cfg.Name), g.onSnapshot)
 	return err
 }

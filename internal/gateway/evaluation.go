@@ -21,8 +21,8 @@ func (p *probes) evaluate(w http.ResponseWriter, r *http.Request, e *order.Evalu
 	}
 }
 
-// evaluated returns the model at the version that an evaluation names; nil if it is not served here.
-func (x probeStage) evaluated() *model {
+// evaluatedModel returns the model at the version that an evaluation names; nil if it is not served here.
+func (x *exchange) evaluatedModel() *model {
 	e := x.probe.Evaluation
 	m := x.catalog.models[e.Model]
 	if m == nil || e.Version == "" || e.Version == m.madeOf {

@@ -4,6 +4,10 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
 )
 
 const stopWithFallback = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"test"}`
@@ -89,7 +93,9 @@ func TestAnOrderBetweenAModelAndItsFallbackIsNotMissed(t *testing.T) {
 	g := p.start(startSim(t), nil)
 	p.apply(1, stopWithFallback)
 	models := g.catalog().models
-	r := rounds{x: &exchange{g: g}, c: &call{asked: models["sim-large"], model: models["sim-small"]}, from: "sim-large", under: g.current.Load()}
+	c := &call{asked: models["sim-large"], model: models["sim-small"], wire: wires.ByName("openai"),
+		route: wire.Route{Op: wire.OpGenerate}, can: upstream.HTTP{}.Capabilities()}
+	r := rounds{x: &exchange{g: g}, c: c, from: "sim-large", under: g.current.Load()}
 	p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["globex"]},"reason":"test"}`)
 	if r.overtaken(g.current.Load()) != nil {
 		t.Error("another org's block refuses the call")

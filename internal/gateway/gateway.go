@@ -14,9 +14,7 @@
 //   - A probe is decided like any call, reaches no provider and leaves no trace (probe.go).
 //   - When its lease runs out, each model follows its on_stale setting.
 //
-// A request takes this way: ServeHTTP and serve (handler.go), identify (identity.go), read and
-// understand (body.go), run and decide (proxy.go), screenInput (screen.go), admit (limits.go),
-// forward (proxy.go), then stream (stream.go) or plain (plain.go).
+// The comment of type exchange (exchange.go) lists the steps of a request in their order.
 //
 // Package follow receives the control plane's orders; enforcer.Enforce (enforce.go) puts them in
 // force here.
@@ -79,7 +77,7 @@ type Gateway struct {
 	live          *registry
 	patience      time.Duration // see the constant
 	limits        *limit.Limiter
-	counted       usage
+	counted       usageKeeper
 	autonomy      autonomy.Table
 	deadlines     deadlines
 	sessions      *sessions
@@ -138,7 +136,7 @@ func create(cfg Config) (*Gateway, error) {
 	if cfg.Bus != nil {
 		g.cfg.Bus = guardedBus{cfg.Bus, g.guard}
 	}
-	g.observed = g.observer().newCollector()
+	g.observed = g.newCollector()
 	g.lineage, g.monitors = lineage.New(), monitor.NewPool(g.observed.Add, g.guard)
 	g.promptRoom.Store(sysprompt.MaxBytes)
 	offer, err := g.newCatalog(&cfg, nil)
@@ -147,7 +145,7 @@ func create(cfg Config) (*Gateway, error) {
 	}
 	g.offer.Store(offer)
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
-	g.observer().startRecord()
+	g.startRecord()
 	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
 	if err != nil {
@@ -158,7 +156,7 @@ func create(cfg Config) (*Gateway, error) {
 		return nil, fmt.Errorf("create gateway: %w", err)
 	}
 	g.jobs = job.Open(cfg.Data, g.log)
-	g.accounts().openUsage()
+	g.counted.open(g)
 	g.metrics = newMetrics(g)
 	g.metrics.registry.MustRegister(g.guard, g.monitors)
 	g.agent.Register(g.metrics.registry)
@@ -200,7 +198,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 func (g *Gateway) background(ctx context.Context) error {
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
 	if g.cfg.Bus != nil {
-		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.accounts().listenUsage, g.jobRunner().listenJobs, g.observer().listenRelated, g.probes.listen} {
+		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.counted.listen, g.listenJobs, g.listenRelated, g.probes.listen} {
 			if err := listen(g.cfg.Bus); err != nil {
 				g.stop()
 				return err
@@ -212,9 +210,9 @@ func (g *Gateway) background(ctx context.Context) error {
 		return err
 	}
 	if g.cfg.Bus != nil {
-		g.keep(ctx, "sessions of agents", func() { g.observer().reportSessions(ctx) })
-		g.keep(ctx, "shared limits", func() { g.accounts().share(ctx, g.cfg.Bus) })
-		g.keep(ctx, "terms for traits", func() { g.observer().followTraitTerms(ctx) })
+		g.keep(ctx, "sessions of agents", func() { g.reportSessions(ctx) })
+		g.keep(ctx, "shared limits", func() { g.counted.share(ctx, g.cfg.Bus) })
+		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
 		g.keep(ctx, "signals", func() { g.observed.Collect(ctx) })
 		g.keep(ctx, "delivery of signals", func() {
 			g.observed.Deliver(ctx, func(ctx context.Context, data []byte) ([]byte, error) {
@@ -222,10 +220,10 @@ func (g *Gateway) background(ctx context.Context) error {
 			})
 		})
 	}
-	g.keep(ctx, "usage counts", func() { g.accounts().account(ctx) })
+	g.keep(ctx, "usage counts", func() { g.counted.run(ctx) })
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
 	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
-	g.keep(ctx, "background jobs at providers", func() { g.jobRunner().runJobs(ctx) })
+	g.keep(ctx, "background jobs at providers", func() { g.runJobs(ctx) })
 	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
 	return nil
 }

@@ -42,7 +42,7 @@ func (x *exchange) gaveUp(c *call, p any) (abort any) {
 	if conn := c.conn.Load(); conn != nil {
 		conn.Close()
 	}
-	if x.answered {
+	if x.outcome.hasResponded() {
 		return http.ErrAbortHandler
 	}
 	if x.g.guard.Do("error answer", func() {

@@ -37,33 +37,21 @@ func (g *Gateway) handle(w http.ResponseWriter, r *http.Request, transport upstr
 	w.Header()["Andon-Request-Id"] = []string{x.id}
 	c := &call{id: x.id, began: time.Now(), can: transport.Capabilities()}
 	x.provider.transport = transport
-	x.observed.call = c
+	x.call = c
 	defer func() {
 		if p := recover(); p != nil {
 			// The exchange is not reused: after a panic its state is unknown.
 			abort := x.gaveUp(c, p)
 			g.live.remove(c)
-			g.guard.Do("end of a request", func() {
-				x.jobs().uncount()
-				x.settle(c)
-				x.limits().settleShadows(c)
-				x.signals().remember(c)
-				x.signals().measure(c)
-				x.signals().observeEnd(c)
-			})
+			g.guard.Do("end of a request", x.finish)
 			if abort != nil {
 				panic(abort)
 			}
 			return
 		}
 		g.live.remove(c)
-		x.jobs().uncount()
-		x.settle(c)
-		x.limits().settleShadows(c)
-		x.signals().remember(c)
-		x.signals().measure(c)
-		x.signals().observeEnd(c)
-		if s := x.tap.answers; s != nil {
+		x.finish()
+		if s := x.signals.sample; s != nil {
 			s.End()
 		}
 		x.free()
@@ -115,7 +103,7 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	now, _ := g.clock.Span()
 	var p *wire.Problem
 	if x.probe != nil {
-		c.caller = x.probed().caller()
+		c.caller = x.probeCaller()
 	} else if c.caller, p = g.identify(r, rl, now, &x.secret); p != nil {
 		return p
 	}
@@ -129,11 +117,11 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	}
 	m, p := x.receive(c)
 	g.describe(&c.req, x, c.caller)
-	x.agents().noteSessions(c, m)
+	x.sessions.noteSessions(c, m)
 	x.sayUnknownUses()
 	if p == nil {
 		m.prompts.Note(x.rt.API, x.body, x.env.System)
-		p = x.jobs().begins(c, m)
+		p = x.job.begins(c, m)
 	}
 	if p != nil {
 		if why := x.shutOut(c, rl); why != nil {
@@ -233,7 +221,7 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 	x.head = x.wr.AppendModels(x.head[:0], x.rt, names)
 	x.w.Header()["Content-Type"] = contentJSON
 	x.w.Write(x.head)
-	g.metrics.outcome(x, "ok")
+	x.outcome.end(resultOK)
 	return nil
 }
 

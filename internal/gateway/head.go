@@ -63,7 +63,7 @@ func listed(named []string, k string) bool {
 // copyHead copies the head of the provider's answer to the caller, without what concerns only
 // the provider's connection or address; n is the length of the body, -1 if it is not known.
 func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
-	x.answeredWith(resp.StatusCode)
+	x.beginResponse(resp.StatusCode)
 	h := x.w.Header()
 	named := resp.Header["Connection"]
 	for k, vs := range resp.Header {
@@ -77,7 +77,7 @@ func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 		if is, absolute := addressed(k); is {
 			if at, ok := x.localAddress(c.model.host, vs[0], absolute); ok && len(vs) == 1 {
 				if wires.IsUploadHeader(k) {
-					at = x.jobs().sealUpload(c, at)
+					at = x.sealUpload(c, at)
 				}
 				h[k] = []string{at}
 			}
@@ -85,7 +85,7 @@ func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 		}
 		h[k] = vs
 	}
-	x.limits().rateHeaders(h)
+	x.limits.rateHeaders(h)
 	if h["Content-Type"] == nil {
 		h["Content-Type"] = nil // keeps net/http from guessing one
 	}

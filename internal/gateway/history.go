@@ -9,8 +9,8 @@ import (
 	"andon/internal/wire"
 )
 
-// replace replaces the call's body and parses it.
-func (x filterStage) replace(body []byte) error {
+// replaceBody replaces the call's body and parses it.
+func (x *exchange) replaceBody(body []byte) error {
 	x.body = slices.Clone(body)
 	if err := x.wr.Read(x.rt, x.body, &x.env); err != nil {
 		return err
@@ -21,10 +21,11 @@ func (x filterStage) replace(body []byte) error {
 	return nil
 }
 
-// history completes the reason why a filter refuses a request: it tells the caller if the
+// explainHistory completes the reason why a filter refuses a request: it tells the caller if the
 // match is only in earlier turns, since clients send those with every call, and each would be
 // refused.
-func (x filterStage) history(rl *ruleset, rule *correction.Rule, why *reason) *reason {
+func (ps *promptStage) explainHistory(rl *ruleset, rule *correction.Rule, why *reason) *reason {
+	x := ps.x
 	set := rl.screens.rules[rule.Correction].rule.Set
 	if set == nil || why.detail != "" {
 		return why
@@ -50,7 +51,8 @@ func (x filterStage) history(rl *ruleset, rule *correction.Rule, why *reason) *r
 
 // dropRedactedThinking removes signed thinking from the conversation if a filter has redacted it in an earlier
 // answer: the provider refuses signed text that was changed.
-func (x filterStage) dropRedactedThinking() {
+func (ps *promptStage) dropRedactedThinking() {
+	x := ps.x
 	if !x.g.redacts.Load() || x.env.Form || !bytes.Contains(x.body, []byte(filter.Marker)) {
 		return
 	}
@@ -66,9 +68,9 @@ func (x filterStage) dropRedactedThinking() {
 		return
 	}
 	before := x.body
-	if x.replace(append(out, x.body[from:]...)) != nil {
-		x.replace(before)
+	if x.replaceBody(append(out, x.body[from:]...)) != nil {
+		x.replaceBody(before)
 		return
 	}
-	x.thinkingDropped = true
+	ps.thinkingDropped = true
 }

@@ -57,9 +57,9 @@ func (g *Gateway) holding(c *correction.Correction) bool {
 	return c != nil && (c.ExpiresAt.IsZero() || now.Early < c.ExpiresAt.UnixNano())
 }
 
-// reachedBy reports whether a filter applies to the call under a policy: its percentage or its
+// filterApplies reports whether a filter applies to the call under a policy: its percentage or its
 // lists may have changed.
-func (x filterStage) reachedBy(rl *ruleset, c *call, id string) bool {
+func (x *exchange) filterApplies(rl *ruleset, c *call, id string) bool {
 	q := c.req
 	now, _ := x.g.clock.Span()
 	var v correction.Verdict
@@ -68,10 +68,10 @@ func (x filterStage) reachedBy(rl *ruleset, c *call, id string) bool {
 	return !v.Allowed() || slices.ContainsFunc(v.Filters, func(r *correction.Rule) bool { return r.Correction.ID == id })
 }
 
-// await blocks until a person has decided on the call, or the filter that holds it no longer
+// awaitOperator blocks until a person has decided on the call, or the filter that holds it no longer
 // applies. The call is refused if there is no decision within holdFor, or no way to ask for
 // one.
-func (x filterStage) await(c *call, rule *correction.Rule, direction string, shown hold.Shown) verdictOnHold {
+func (x *exchange) awaitOperator(c *call, rule *correction.Rule, direction string, shown hold.Shown) verdictOnHold {
 	g := x.g
 	if g.cfg.Bus == nil {
 		return holdRefused
@@ -83,7 +83,7 @@ func (x filterStage) await(c *call, rule *correction.Rule, direction string, sho
 	defer g.holds.Leave(w)
 	now := time.Now()
 	held := order.Hold{ID: w.ID, Gateway: g.cfg.Name, RequestID: x.id, Correction: rule.Correction.ID, Direction: direction,
-		Since: now, Until: now.Add(holdFor), Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.observer().userOf(c)}
+		Since: now, Until: now.Add(holdFor), Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.userOf(c)}
 	held.Excerpt, held.MatchFrom, held.MatchTo = shown.Excerpt()
 	data, err := encode(held)
 	if err != nil {
@@ -108,9 +108,9 @@ func (x filterStage) await(c *call, rule *correction.Rule, direction string, sho
 	g.cfg.Bus.Publish(order.SubjectHold, data)
 	// If it is not reached, the filter applies to another model that the request names. The active
 	// policy may be newer than the one that the call was decided under.
-	reached := x.reachedBy(g.current.Load(), c, rule.Correction.ID) || x.under != nil && x.reachedBy(x.under, c, rule.Correction.ID)
+	reached := x.filterApplies(g.current.Load(), c, rule.Correction.ID) || x.under != nil && x.filterApplies(x.under, c, rule.Correction.ID)
 	for {
-		if c.state.Load() == running && (!g.holding(rule.Correction) || reached && !x.reachedBy(g.current.Load(), c, rule.Correction.ID)) {
+		if c.state.Load() == running && (!g.holding(rule.Correction) || reached && !x.filterApplies(g.current.Load(), c, rule.Correction.ID)) {
 			return holdLapsed
 		}
 		select {

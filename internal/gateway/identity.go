@@ -183,19 +183,19 @@ func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
 	q.IP = g.address(r)
 	q.Country = g.countryOf(r, q.IP)
 	if x.probe != nil {
-		x.probed().describe(q)
+		x.describeProbe(q)
 	}
 	q.AddVerified(c.user)
-	x.claims = append(x.claims[:0], e.Claimed...)
+	x.sessions.claims = append(x.sessions.claims[:0], e.Claimed...)
 	for _, u := range e.Users {
-		x.agents().belongs(q.AddUser(strings.Clone(u)))
+		x.sessions.addClaim(q.AddUser(strings.Clone(u)))
 	}
 	for _, h := range wires.UserHeaders {
 		for _, u := range r.Header[h] {
-			x.agents().belongs(q.AddUser(u))
+			x.sessions.addClaim(q.AddUser(u))
 		}
 	}
-	x.agents().readSessions(q)
+	x.sessions.readSessions(q)
 	q.UseCases = c.useCases
 	if h := r.Header[headerUseCase]; len(h) > 0 {
 		q.UseCases = append(q.UseCases[:len(q.UseCases):len(q.UseCases)], declaredUses(h)...)

@@ -14,8 +14,9 @@ import (
 	"andon/internal/wire/wires"
 )
 
-// beginning is what a call may start at its provider.
-type beginning struct {
+// jobStage tracks what a call starts at its provider beyond its response, such as a batch or a stored file.
+type jobStage struct {
+	x        *exchange
 	kind     string // "": nothing
 	facts    []fact
 	any      bool     // it is unknown which models it uses
@@ -39,46 +40,46 @@ type fact struct {
 
 // begins determines what the call may start, and reads the requests of a batch. It returns a
 // problem if it cannot read them.
-func (x jobStage) begins(c *call, m *model) *wire.Problem {
-	b := &x.begin
+func (j *jobStage) begins(c *call, m *model) *wire.Problem {
+	x := j.x
 	if x.rt.Object != "" && x.rt.ID != "" {
-		b.about = x.g.jobs.Find(m.Upstream, x.wr.KeptID(x.rt, x.r.URL.Path))
+		j.about = x.g.jobs.Find(m.Upstream, x.wr.KeptID(x.rt, x.r.URL.Path))
 	}
 	switch x.rt.Op {
 	case wire.OpBatch:
-		b.kind, b.detached = job.Batch, true
-		return x.batch(c, m)
+		j.kind, j.detached = job.Batch, true
+		return j.batch(c, m)
 	case wire.OpFile:
-		b.kind = job.File
+		j.kind = job.File
 		if x.env.Purpose == "batch" && x.env.FileAt.End > 0 {
-			return x.lines(c, m, x.body[x.env.FileAt.Start:x.env.FileAt.End])
+			return j.readLines(c, m, x.body[x.env.FileAt.Start:x.env.FileAt.End])
 		}
 	case wire.OpFineTune:
-		b.kind, b.detached = job.FineTuning, true
-		if a := b.about; a != nil && m.account { // continues a job
+		j.kind, j.detached = job.FineTuning, true
+		if a := j.about; a != nil && m.account { // continues a job
 			c.others = c.others[:0]
-			x.take(c, a.Facts)
+			j.take(c, a.Facts)
 		}
 	case wire.OpRun:
-		b.kind, b.detached = job.Run, !x.env.Stream
+		j.kind, j.detached = job.Run, !x.env.Stream
 	case wire.OpRealtime:
 		if !x.rt.Upgrade {
-			b.kind = job.Session
+			j.kind = job.Session
 		}
 	case wire.OpImage:
 		if wires.MakesMediaLater(x.rt, x.r.URL.Path) {
-			b.kind, b.detached = job.Media, true
+			j.kind, j.detached = job.Media, true
 		}
 	case wire.OpStored:
 		if wires.KeepsPrompt(x.rt, x.r.Method) {
-			b.kind = job.Cache
+			j.kind = job.Cache
 		}
 	case wire.OpGenerate:
 		switch {
 		case x.env.Background && wires.KeepsAnswers(x.rt):
-			b.kind, b.detached = job.Background, !x.env.Stream
+			j.kind, j.detached = job.Background, !x.env.Stream
 		case x.env.Features&correction.StoredConversations != 0 && (wires.KeepsAnswers(x.rt) || x.rt.API == openai.Chat):
-			b.kind = job.Response
+			j.kind = job.Response
 		}
 	}
 	return nil
@@ -86,38 +87,37 @@ func (x jobStage) begins(c *call, m *model) *wire.Problem {
 
 // batch determines the requests of a batch: from its own lines, or from a file that was
 // uploaded through this gateway. If it does not know the file, the batch may request anything.
-func (x jobStage) batch(c *call, m *model) *wire.Problem {
-	b := &x.begin
+func (j *jobStage) batch(c *call, m *model) *wire.Problem {
+	x := j.x
 	if x.env.InputFile == "" && x.rt.Body == wire.BodyJSON && x.wr.Traits().BatchInBody {
-		if p := x.lines(c, m, x.body); p != nil || len(b.facts) > 0 {
+		if p := j.readLines(c, m, x.body); p != nil || len(j.facts) > 0 {
 			return p
 		}
-		return x.unknown(c, m)
+		return j.unknown(c, m)
 	}
 	w := x.g.jobs.Find(m.Upstream, x.env.InputFile)
 	if w == nil || w.Kind != job.File || len(w.Facts) == 0 {
-		return x.unknown(c, m)
+		return j.unknown(c, m)
 	}
-	b.screened = w.Screened
+	j.screened = w.Screened
 	c.others = c.others[:0] // they stood for all possible models
-	x.take(c, w.Facts)
+	j.take(c, w.Facts)
 	return nil
 }
 
 // unknown adds facts for a batch whose requests are unknown: it may request anything of any
 // model that it can reach.
-func (x jobStage) unknown(c *call, m *model) *wire.Problem {
-	b := &x.begin
+func (j *jobStage) unknown(c *call, m *model) *wire.Problem {
 	of := c.others
 	if !m.account {
 		of = []*model{m}
 	} else {
-		b.any = true
+		j.any = true
 	}
 	for _, o := range of {
 		f := fact{Fact: job.Fact{Features: unseen, Generates: true, N: 1, Unknown: true}, model: o}
 		f.of(o)
-		b.facts = append(b.facts, f)
+		j.facts = append(j.facts, f)
 	}
 	return nil
 }
@@ -127,11 +127,10 @@ const unseen = wire.StoredPrompt | correction.StoredConversations | correction.R
 	correction.Batch
 
 // take adds the facts of another work to this one.
-func (x jobStage) take(c *call, facts []job.Fact) {
-	b := &x.begin
+func (j *jobStage) take(c *call, facts []job.Fact) {
 	for _, stored := range facts {
-		f := fact{stored, x.catalog.modelOf(&stored)}
-		b.facts = append(b.facts, f)
+		f := fact{stored, j.x.catalog.modelOf(&stored)}
+		j.facts = append(j.facts, f)
 		c.others = append(c.others, f.model)
 	}
 }
@@ -160,21 +159,21 @@ func (f *fact) of(m *model) {
 	f.Features |= q.Features
 }
 
-// lines reads the requests of a batch.
-func (x jobStage) lines(c *call, m *model, data []byte) *wire.Problem {
-	b := &x.begin
-	b.lines = true
+// readLines reads the requests of a batch.
+func (j *jobStage) readLines(c *call, m *model, data []byte) *wire.Problem {
+	x := j.x
+	j.lines = true
 	if m.account {
 		c.others = c.others[:0]
 	}
 	var q correction.Request
 	err := wire.BatchLines(x.wr, x.rt, data, func(l wire.Line, e *wire.Envelope) error {
-		o, p := x.lineModel(m, l, e)
+		o, p := j.lineModel(m, l, e)
 		if p != nil {
 			return p
 		}
-		x.lineRequest(&q, c, &l, e, o)
-		x.gather(c, &q, o)
+		j.lineRequest(&q, c, &l, e, o)
+		j.gather(c, &q, o)
 		if !slices.Contains(c.others, o) {
 			c.others = append(c.others, o)
 		}
@@ -183,7 +182,7 @@ func (x jobStage) lines(c *call, m *model, data []byte) *wire.Problem {
 			if more == nil || more.Upstream != m.Upstream || more.UpstreamModel != name {
 				return lineProblem(l.N, x.notBeside(m, name))
 			}
-			x.gather(c, &q, more)
+			j.gather(c, &q, more)
 			if !slices.Contains(c.others, more) {
 				c.others = append(c.others, more)
 			}
@@ -195,7 +194,8 @@ func (x jobStage) lines(c *call, m *model, data []byte) *wire.Problem {
 
 // lineModel returns the model that a line asks for. Names in a batch are sent unchanged: so
 // the name must be the one that the provider uses.
-func (x jobStage) lineModel(m *model, l wire.Line, e *wire.Envelope) (*model, *wire.Problem) {
+func (j *jobStage) lineModel(m *model, l wire.Line, e *wire.Envelope) (*model, *wire.Problem) {
+	x := j.x
 	if !m.account && x.rt.ModelIn == wire.ModelInPath {
 		return m, nil
 	}
@@ -212,7 +212,7 @@ func lineProblem(n int, p *wire.Problem) *wire.Problem {
 }
 
 // lineRequest fills q with what a line is decided by.
-func (x jobStage) lineRequest(q *correction.Request, c *call, l *wire.Line, e *wire.Envelope, m *model) {
+func (j *jobStage) lineRequest(q *correction.Request, c *call, l *wire.Line, e *wire.Envelope, m *model) {
 	users, folded, sent := append(q.Users[:0], c.req.Users...), append(q.Folded[:0], c.req.Folded...), append(q.Sent[:0], c.req.Sent...)
 	*q = c.req
 	q.Users, q.Folded, q.Sent = users, folded, sent
@@ -233,17 +233,16 @@ func (x jobStage) lineRequest(q *correction.Request, c *call, l *wire.Line, e *w
 }
 
 // gather adds a request to the facts.
-func (x jobStage) gather(c *call, q *correction.Request, m *model) {
-	b := &x.begin
+func (j *jobStage) gather(c *call, q *correction.Request, m *model) {
 	own, folded := q.Users[len(c.req.Users):], q.Folded[len(c.req.Folded):]
-	i := slices.IndexFunc(b.facts, func(f fact) bool {
+	i := slices.IndexFunc(j.facts, func(f fact) bool {
 		return f.model == m && f.Features == q.Features && f.Generates == q.Generates && slices.Equal(f.Tools, q.Tools) && slices.Equal(f.Names, own) && slices.Equal(f.Folded, folded)
 	})
-	if i < 0 && len(b.facts) >= job.MostFacts { // too many different ones: for this model it may be anything
-		if i = slices.IndexFunc(b.facts, func(f fact) bool { return f.model == m && f.Unknown }); i < 0 {
-			b.facts = append(b.facts, fact{Fact: job.Fact{Features: unseen, Generates: true, Unknown: true, Temperature: -1}, model: m})
-			i = len(b.facts) - 1
-			b.facts[i].of(m)
+	if i < 0 && len(j.facts) >= job.MostFacts { // too many different ones: for this model it may be anything
+		if i = slices.IndexFunc(j.facts, func(f fact) bool { return f.model == m && f.Unknown }); i < 0 {
+			j.facts = append(j.facts, fact{Fact: job.Fact{Features: unseen, Generates: true, Unknown: true, Temperature: -1}, model: m})
+			i = len(j.facts) - 1
+			j.facts[i].of(m)
 		}
 	}
 	if i < 0 {
@@ -254,13 +253,13 @@ func (x jobStage) gather(c *call, q *correction.Request, m *model) {
 		}
 		for _, u := range own {
 			f.Names = append(f.Names, strings.Clone(u))
-			f.Users = append(f.Users, x.g.pseudo.User(correction.FoldUser(u)))
+			f.Users = append(f.Users, j.x.g.pseudo.User(correction.FoldUser(u)))
 		}
 		f.Folded = cloneAll(folded)
-		b.facts = append(b.facts, f)
-		i = len(b.facts) - 1
+		j.facts = append(j.facts, f)
+		i = len(j.facts) - 1
 	}
-	f := &b.facts[i]
+	f := &j.facts[i]
 	output := q.OutputTokens
 	if output == 0 {
 		f.Bound, output = 0, unboundedAsks

@@ -27,25 +27,24 @@ var errRefused = errors.New("refused")
 // decideRequests decides each request of a batch as if it had been sent alone. Batches are not
 // changed: so a request that would have to be changed is refused. It returns why the batch is
 // refused.
-func (x jobStage) decideRequests(c *call, rl *ruleset) (why *reason) {
-	b := &x.begin
-	if !x.several() {
+func (j *jobStage) decideRequests(c *call, rl *ruleset) (why *reason) {
+	if !j.several() {
 		return nil
 	}
 	defer func() {
 		if why != nil {
-			x.uncount()
+			j.uncount()
 		}
 	}()
-	x.uncount()
-	b.screened = append([]string(nil), b.screened...)
-	if b.lines {
-		if why := x.decideLines(c, rl); why != nil {
+	j.uncount()
+	j.screened = append([]string(nil), j.screened...)
+	if j.lines {
+		if why := j.decideLines(c, rl); why != nil {
 			return why
 		}
 	}
-	for i := range b.facts {
-		if why := x.decideFact(c, rl, &b.facts[i]); why != nil {
+	for i := range j.facts {
+		if why := j.decideFact(c, rl, &j.facts[i]); why != nil {
 			return why
 		}
 	}
@@ -54,12 +53,13 @@ func (x jobStage) decideRequests(c *call, rl *ruleset) (why *reason) {
 
 // several reports whether the requests of the call are decided one by one. Then the other
 // models in the call need no decision of their own.
-func (x jobStage) several() bool {
-	return x.begin.lines || x.rt.Op == wire.OpBatch && len(x.begin.facts) > 0
+func (j *jobStage) several() bool {
+	return j.lines || j.x.rt.Op == wire.OpBatch && len(j.facts) > 0
 }
 
 // decideLines decides the lines in the body, and runs the filters on prompts on them.
-func (x jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
+func (j *jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
+	x := j.x
 	data := x.body
 	if x.rt.Op == wire.OpFile {
 		data = x.body[x.env.FileAt.Start:x.env.FileAt.End]
@@ -71,7 +71,7 @@ func (x jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 		if c.state.Load() != running {
 			return errRefused
 		}
-		m, p := x.lineModel(c.model, l, e)
+		m, p := j.lineModel(c.model, l, e)
 		if p != nil {
 			why = &reason{ruleset: rl, status: p.Status, code: p.Code, detail: p.Detail}
 			return errRefused
@@ -82,7 +82,7 @@ func (x jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 				of = append(of, o)
 			}
 		}
-		x.lineRequest(&q, c, &l, e, m)
+		j.lineRequest(&q, c, &l, e, m)
 		for _, o := range of {
 			o.describe(&q)
 			rl.policy.Decide(&q, now, &v)
@@ -90,8 +90,8 @@ func (x jobStage) decideLines(c *call, rl *ruleset) (why *reason) {
 			if e.Quiet && q.Generates && gemini.Thinks(o.UpstreamModel) { // a single call would get a budget
 				asked.Reasoning = math.MaxInt64
 			}
-			if why = x.refuses(rl, o, &asked, &v); why == nil {
-				why = x.screenLine(c, rl, &v, &l, data[l.Body.Start:l.Body.End])
+			if why = j.refuses(rl, o, &asked, &v); why == nil {
+				why = j.screenLine(c, rl, &v, &l, data[l.Body.Start:l.Body.End])
 			}
 			if why != nil {
 				why = why.at(l.N)
@@ -115,7 +115,7 @@ func (why *reason) at(n int) *reason {
 }
 
 // refuses returns why a request of a batch cannot be sent unchanged; nil if it can.
-func (x jobStage) refuses(rl *ruleset, m *model, q *correction.Request, v *correction.Verdict) *reason {
+func (j *jobStage) refuses(rl *ruleset, m *model, q *correction.Request, v *correction.Verdict) *reason {
 	one := func(r *correction.Rule) *reason { return &reason{ruleset: rl, refused: []*correction.Rule{r}} }
 	switch {
 	case !v.Allowed():
@@ -137,7 +137,7 @@ func (x jobStage) refuses(rl *ruleset, m *model, q *correction.Request, v *corre
 			}
 		}
 		return one(v.Clamps[0])
-	case m.OnStale != settings.Hold && x.g.lease.Over(x.g.clock.Mono()):
+	case m.OnStale != settings.Hold && j.x.g.lease.Over(j.x.g.clock.Mono()):
 		return staleReason(rl)
 	}
 	return nil
@@ -152,9 +152,10 @@ func beyond(q *correction.Request, v *correction.Verdict) bool {
 
 // screenLine runs the filters on prompts on one line. No one is asked about a line, and none
 // is changed: every match refuses the batch.
-func (x jobStage) screenLine(c *call, rl *ruleset, v *correction.Verdict, l *wire.Line, body []byte) *reason {
+func (j *jobStage) screenLine(c *call, rl *ruleset, v *correction.Verdict, l *wire.Line, body []byte) *reason {
+	x := j.x
 	for _, r := range v.Filters {
-		x.begin.looked(r.Correction.ID)
+		j.looked(r.Correction.ID)
 	}
 	p, broken := rl.guards(v, true)
 	if broken != nil {
@@ -168,7 +169,7 @@ func (x jobStage) screenLine(c *call, rl *ruleset, v *correction.Verdict, l *wir
 	for _, g := range [...]*filter.Guard{p.hold, p.main} {
 		out, hit, redacted := g.Input(ctx, x.wr, l.Route, body)
 		if hit != nil {
-			return x.filters().found(rl, ruleOf(v, hit.ID), hit)
+			return x.matchReason(rl, ruleOf(v, hit.ID), hit)
 		}
 		if !bytes.Equal(out, body) {
 			for _, r := range v.Filters {
@@ -181,15 +182,16 @@ func (x jobStage) screenLine(c *call, rl *ruleset, v *correction.Verdict, l *wir
 	return nil
 }
 
-func (b *beginning) looked(id string) {
-	if !slices.Contains(b.screened, id) {
-		b.screened = append(b.screened, id)
+func (j *jobStage) looked(id string) {
+	if !slices.Contains(j.screened, id) {
+		j.screened = append(j.screened, id)
 	}
 }
 
 // decideFact decides requests of which only facts are stored: the lines of a file that was
 // uploaded earlier. Filters that did not check the file then refuse the batch.
-func (x jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
+func (j *jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
+	x := j.x
 	if x.rt.Op != wire.OpBatch {
 		return nil // a stored file uses nothing
 	}
@@ -213,28 +215,28 @@ func (x jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 	now, _ := x.g.clock.Span()
 	policy := rl.policy
 	if !named {
-		policy = x.g.jobRunner().policy(rl)
+		policy = x.g.maskedJobPolicy(rl)
 	}
 	policy.Decide(&q, now, &v)
-	x.returned().batch(c, &v)
-	if why := x.refuses(rl, f.model, &q, &v); why != nil {
+	x.restoration.joinBatch(c, &v)
+	if why := j.refuses(rl, f.model, &q, &v); why != nil {
 		return why
 	}
-	if !x.begin.lines {
+	if !j.lines {
 		for _, r := range v.Filters {
-			if !slices.Contains(x.begin.screened, r.Correction.ID) && r.Filter().Direction != "output" {
+			if !slices.Contains(j.screened, r.Correction.ID) && r.Filter().Direction != "output" {
 				return &reason{ruleset: rl, refused: []*correction.Rule{r},
 					detail: "A content filter on prompts is in force for now, and it has not checked the requests of this batch: upload its file again through this gateway."}
 			}
 		}
 	}
-	return x.count(c, rl, &q, &v, f)
+	return j.count(c, rl, &q, &v, f)
 }
 
 // count reserves under the rate corrections what the requests of a batch use. They count by
 // estimate when the batch is created, since it is unknown when the provider runs them. A batch
 // with unknown requests cannot be counted, and is refused.
-func (x jobStage) count(c *call, rl *ruleset, q *correction.Request, v *correction.Verdict, f *fact) *reason {
+func (j *jobStage) count(c *call, rl *ruleset, q *correction.Request, v *correction.Verdict, f *fact) *reason {
 	for _, r := range v.Limits {
 		p := &r.Correction.Params
 		a := limit.Ask{N: f.N}
@@ -253,25 +255,26 @@ func (x jobStage) count(c *call, rl *ruleset, q *correction.Request, v *correcti
 		if f.Unknown {
 			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A limit is in force for now, and this gateway does not know the requests of this batch: upload its file again through this gateway."}
 		}
-		grants, no, ok := x.takeShared(c, x.g.accounts().bucketsOf(r, q), limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, a, r)
+		grants, no, ok := j.takeShared(c, j.x.g.bucketsOf(r, q), limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, a, r)
 		if !ok {
 			c.retryAfter = no.RetryAfter()
 			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: held(r, no)}
 		}
-		x.begin.counted = append(x.begin.counted, grants...)
+		j.counted = append(j.counted, grants...)
 	}
 	return nil
 }
 
 // takeShared reserves in buckets. If several gateways share the limit, it waits for this
 // gateway's part, as admit does.
-func (x jobStage) takeShared(c *call, buckets []bucket, spec limit.Spec, a limit.Ask, r *correction.Rule) (grants []grant, no limit.Denial, ok bool) {
+func (j *jobStage) takeShared(c *call, buckets []bucket, spec limit.Spec, a limit.Ask, r *correction.Rule) (grants []grant, no limit.Denial, ok bool) {
+	x := j.x
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
 	for until := x.g.clock.Mono() + int64(longestShare); ; {
 		mono := x.g.clock.Mono()
 		a.Last = mono >= until
-		if grants, no, ok = x.g.accounts().takeAll(nil, buckets, spec, x.g.limits.Now(mono), a, r, 0); ok || !no.Share || a.Last {
+		if grants, no, ok = x.g.takeAll(nil, buckets, spec, x.g.limits.Now(mono), a, r, 0); ok || !no.Share || a.Last {
 			return grants, no, ok
 		}
 		select {
@@ -283,27 +286,22 @@ func (x jobStage) takeShared(c *call, buckets []bucket, spec limit.Spec, a limit
 }
 
 // uncount returns what was reserved for a batch that is not created after all.
-func (x jobStage) uncount() {
-	b := &x.begin
-	if len(b.counted) == 0 {
+func (j *jobStage) uncount() {
+	if len(j.counted) == 0 {
 		return
 	}
-	now := x.g.limits.Now(x.g.clock.Mono())
-	for i := range b.counted {
-		b.counted[i].Free(now)
-	}
-	b.counted = b.counted[:0]
+	now := j.x.g.limits.Now(j.x.g.clock.Mono())
+	j.counted = freeAll(j.counted, now)
 }
 
 // keepCount makes the reservations of a batch final when its provider has accepted it.
-func (x jobStage) keepCount() {
-	b := &x.begin
-	if len(b.counted) == 0 {
+func (j *jobStage) keepCount() {
+	if len(j.counted) == 0 {
 		return
 	}
-	now := x.g.limits.Now(x.g.clock.Mono())
-	for i := range b.counted {
-		b.counted[i].Keep(now)
+	now := j.x.g.limits.Now(j.x.g.clock.Mono())
+	for i := range j.counted {
+		j.counted[i].Keep(now)
 	}
-	b.counted = b.counted[:0]
+	j.counted = j.counted[:0]
 }

@@ -14,11 +14,11 @@ import (
 )
 
 // begun stores what the call has started, according to its answer or the answer's first event.
-func (x jobStage) begun(c *call, data []byte) {
-	b := &x.begin
+func (j *jobStage) begun(c *call, data []byte) {
+	x := j.x
 	var a job.Report
 	id := ""
-	if b.kind == job.Response { // the answer may be long, and is not parsed completely
+	if j.kind == job.Response { // the answer may be long, and is not parsed completely
 		var o wire.Outcome
 		x.wr.Outcome(x.rt, data, &o)
 		id = o.ID
@@ -29,18 +29,18 @@ func (x jobStage) begun(c *call, data []byte) {
 	if id == "" || len(id) > 512 || c.model == nil {
 		return
 	}
-	x.keepCount()
+	j.keepCount()
 	g, now := x.g, time.Now().UTC()
-	w := &job.Job{Wire: x.wr.Name(), Screened: b.screened, Tier: c.req.Tier, Surface: c.req.Surface, Country: c.req.Country,
+	w := &job.Job{Wire: x.wr.Name(), Screened: j.screened, Tier: c.req.Tier, Surface: c.req.Surface, Country: c.req.Country,
 		Attributes: slices.Clone(c.req.Attributes), UseCases: cloneAll(c.req.UseCases), ClaimedUsers: c.req.ClaimedUsers, ClaimedUses: c.req.ClaimedUses}
-	w.Work = order.Work{ID: id, Kind: b.kind, Gateway: g.cfg.Name, Upstream: c.model.Upstream, API: x.rt.API, Org: c.req.Org, Key: c.req.Key,
-		RequestID: x.id, Created: now, Changed: now, State: order.WorkKept, Status: a.Status(), AnyModel: b.any}
+	w.Work = order.Work{ID: id, Kind: j.kind, Gateway: g.cfg.Name, Upstream: c.model.Upstream, API: x.rt.API, Org: c.req.Org, Key: c.req.Key,
+		RequestID: x.id, Created: now, Changed: now, State: order.WorkKept, Status: a.Status(), AnyModel: j.any}
 	for _, u := range c.req.Users {
 		w.Names = append(w.Names, u)
 		w.Users = append(w.Users, g.pseudo.User(correction.FoldUser(u)))
 	}
 	w.Folded, w.Sessions = cloneAll(c.req.Folded), c.req.Sessions
-	for _, f := range b.facts {
+	for _, f := range j.facts {
 		w.Facts = append(w.Facts, f.Fact)
 	}
 	if len(w.Facts) == 0 {
@@ -64,7 +64,7 @@ func (x jobStage) begun(c *call, data []byte) {
 			}
 		}
 	}
-	switch b.kind {
+	switch j.kind {
 	case job.File, job.Response, job.Cache:
 	default:
 		w.State = w.StateOf(w.Status)
@@ -73,12 +73,12 @@ func (x jobStage) begun(c *call, data []byte) {
 		if !x.wr.Traits().QueryIsForm {
 			w.Query = wires.WithoutKey(x.r.URL.RawQuery, x.secret)
 		}
-		w.Read, w.Cancel = x.paths(id, a.Thread(), w.Query)
-		if w.Status == "" && w.Cancel == "" && b.kind == job.Run || wires.MakesSandbox(w.API) {
+		w.Read, w.Cancel = j.paths(id, a.Thread(), w.Query)
+		if w.Status == "" && w.Cancel == "" && j.kind == job.Run || wires.MakesSandbox(w.API) {
 			w.State = order.WorkKept // it can be run, but does not run now
 		}
 	}
-	b.work = w
+	j.work = w
 	g.jobs.Add(w)
 }
 
@@ -91,7 +91,8 @@ func cloneAll(list []string) (out []string) {
 
 // paths returns where the provider reports the state of what has started, and where it can be
 // cancelled; "" if the provider's API documents no such call.
-func (x jobStage) paths(id, thread, query string) (read, cancel string) {
+func (j *jobStage) paths(id, thread, query string) (read, cancel string) {
+	x := j.x
 	header := func(name string) string {
 		if t := x.wr.Traits(); strings.EqualFold(name, t.VersionHeader) {
 			return t.Version
@@ -118,8 +119,9 @@ func (x jobStage) paths(id, thread, query string) (read, cancel string) {
 }
 
 // seen updates the job that the call asked about or ended.
-func (x jobStage) seen(data []byte) {
-	w := x.begin.about
+func (j *jobStage) seen(data []byte) {
+	x := j.x
+	w := j.about
 	if x.r.Method == "DELETE" {
 		x.g.jobs.Forget(w)
 		return
@@ -136,39 +138,39 @@ func (x jobStage) seen(data []byte) {
 const beginTime = 2 * time.Minute
 
 // hold gives the call its connection, so that the call can be interrupted, unless it has to
-// wait for the answer (beginning.detached). It reports false if the call was ended meanwhile.
-func (x jobStage) hold(c *call, conn upstream.Body) bool {
-	if !x.begin.detached {
+// wait for the answer (detached). It reports false if the call was ended meanwhile.
+func (j *jobStage) hold(c *call, conn upstream.Body) bool {
+	if !j.detached {
 		return c.hold(conn)
 	}
-	if x.begin.timer != nil {
-		x.begin.timer.Stop()
+	if j.timer != nil {
+		j.timer.Stop()
 	}
-	x.begin.timer = time.AfterFunc(beginTime, conn.Interrupt)
+	j.timer = time.AfterFunc(beginTime, conn.Interrupt)
 	return c.state.Load() == running
 }
 
 // note stores what a complete answer says about jobs.
-func (x jobStage) note(c *call, data []byte) {
-	if x.begin.about != nil {
-		x.seen(data)
+func (j *jobStage) note(c *call, data []byte) {
+	if j.about != nil {
+		j.seen(data)
 	}
-	if x.begin.kind != "" {
-		x.begun(c, data)
+	if j.kind != "" {
+		j.begun(c, data)
 	}
 }
 
 // noteEvent stores what the first event of a stream says about the job that has started.
-func (x jobStage) noteEvent(c *call, framer *wire.Framer, event []byte) {
-	if data, ok := framer.Data(event, x.scratch[:0]); ok {
-		x.begun(c, data)
+func (j *jobStage) noteEvent(c *call, framer *wire.Framer, event []byte) {
+	if data, ok := framer.Data(event, j.x.scratch[:0]); ok {
+		j.begun(c, data)
 	}
 }
 
 // over marks a background response as ended if the caller has received it to its end.
-func (x jobStage) over() {
-	if w := x.begin.work; w != nil && w.Kind == job.Background {
-		x.g.jobs.Complete(w)
+func (j *jobStage) over() {
+	if w := j.work; w != nil && w.Kind == job.Background {
+		j.x.g.jobs.Complete(w)
 	}
 }
 

@@ -27,7 +27,7 @@ const (
 
 // runJobs decides on the running jobs whenever the active policy changes, cancels what is
 // forbidden, stores jobs on disk and reports their changes. No request waits for it.
-func (g jobRunner) runJobs(ctx context.Context) {
+func (g *Gateway) runJobs(ctx context.Context) {
 	s := g.jobs
 	t := time.NewTicker(tendEvery)
 	defer t.Stop()
@@ -60,14 +60,14 @@ func (g jobRunner) runJobs(ctx context.Context) {
 
 // forbidsJob decides a job's requests like a running call. It returns the id of the correction
 // that forbids one of them; "" if there is none.
-func (g jobRunner) forbidsJob(rl *ruleset, w *job.Job, now correction.Span) string {
+func (g *Gateway) forbidsJob(rl *ruleset, w *job.Job, now correction.Span) string {
 	var q correction.Request
 	var v correction.Verdict
 	for i := range w.Facts {
 		f := &w.Facts[i]
 		policy := rl.policy
 		if !w.Request(&q, f) {
-			policy = g.policy(rl)
+			policy = g.maskedJobPolicy(rl)
 		}
 		if f.Unknown {
 			q.Features = 0 // it is unknown whether it uses them, and a running job is not cancelled for that
@@ -86,9 +86,9 @@ type maskedPolicy struct {
 	policy *correction.Policy
 }
 
-// policy returns the ruleset's policy for jobs whose users are pseudonyms. It is compiled on
+// maskedJobPolicy returns the ruleset's policy for jobs whose users are pseudonyms. It is compiled on
 // first use.
-func (g jobRunner) policy(rl *ruleset) *correction.Policy {
+func (g *Gateway) maskedJobPolicy(rl *ruleset) *correction.Policy {
 	if m := g.masked.Load(); m != nil && m.of == rl {
 		return m.policy
 	}
@@ -96,9 +96,9 @@ func (g jobRunner) policy(rl *ruleset) *correction.Policy {
 	masked := false
 	rl.policy.Each(func(r *correction.Rule) bool {
 		c := *r.Correction
-		c.Scope.Users = g.mask(c.Scope.Users, &masked)
+		c.Scope.Users = g.maskUsers(c.Scope.Users, &masked)
 		c.Except = c.Except.MapAlternatives(func(s correction.Scope) (correction.Scope, bool) {
-			s.Users = g.mask(s.Users, &masked)
+			s.Users = g.maskUsers(s.Users, &masked)
 			return s, true
 		})
 		c.Returned = g.maskClauses(c.Returned, &masked)
@@ -118,19 +118,19 @@ func (g jobRunner) policy(rl *ruleset) *correction.Policy {
 }
 
 // maskClauses leaves out the clauses that draw a share of users: a pseudonym would be drawn differently.
-func (g jobRunner) maskClauses(all []correction.Clause, masked *bool) (kept []correction.Clause) {
+func (g *Gateway) maskClauses(all []correction.Clause, masked *bool) (kept []correction.Clause) {
 	for _, cl := range all {
 		if cl.Share > 0 && cl.Share < 1 && (cl.By == "" || cl.By == correction.ByUser) {
 			*masked = true
 			continue
 		}
-		cl.Scope.Users = g.mask(cl.Scope.Users, masked)
+		cl.Scope.Users = g.maskUsers(cl.Scope.Users, masked)
 		kept = append(kept, cl)
 	}
 	return kept
 }
 
-func (g jobRunner) mask(users []string, masked *bool) []string {
+func (g *Gateway) maskUsers(users []string, masked *bool) []string {
 	if len(users) == 0 {
 		return users
 	}
@@ -150,7 +150,7 @@ func cancelResult(status int, err error) string {
 }
 
 // askAboutJob sends a request about a job to its provider, with this gateway's credentials.
-func (g jobRunner) askAboutJob(ctx context.Context, w *job.Job, method, path string) (status int, a job.Report, err error) {
+func (g *Gateway) askAboutJob(ctx context.Context, w *job.Job, method, path string) (status int, a job.Report, err error) {
 	if method == http.MethodPost {
 		defer func() { g.metrics.workCancels.WithLabelValues(cancelResult(status, err)).Inc() }()
 	}
@@ -188,7 +188,7 @@ func (g jobRunner) askAboutJob(ctx context.Context, w *job.Job, method, path str
 }
 
 // listenJobs answers the control plane's questions about jobs.
-func (g jobRunner) listenJobs(b Bus) error {
+func (g *Gateway) listenJobs(b Bus) error {
 	_, err := b.Subscribe(order.SubjectWorks, func(m bus.Msg) {
 		var q order.WorksAsk
 		if json.Unmarshal(m.Data, &q) != nil {
@@ -204,7 +204,7 @@ func (g jobRunner) listenJobs(b Bus) error {
 }
 
 // reportJobs publishes the changes of jobs on the bus.
-func (g jobRunner) reportJobs() {
+func (g *Gateway) reportJobs() {
 	list := g.jobs.Changes(order.MaxWorks)
 	if len(list) == 0 || g.cfg.Bus == nil {
 		return

@@ -11,16 +11,18 @@ import (
 	"andon/internal/wire"
 )
 
-// accounting is what a call counts under corrections.
-type accounting struct {
-	limits  []*correction.Rule // rate rules that apply to it
-	req     *correction.Request
-	call    *call
-	work    []work // its parts in sessions
-	price   *price
-	input   int64        // estimated input tokens
-	outcome wire.Outcome // of its answer, as far as it has arrived
-	tied    [3]string    // the ids in outcome that were assigned to its session
+// limitStage holds what a call has reserved under rate corrections.
+type limitStage struct {
+	x            *exchange
+	rules        []*correction.Rule // the rate rules that apply to the call
+	grants       []grant
+	shadowGrants []grant // under limits in shadow mode
+	patience     int64   // monotonic time until which the call waits in a queue; 0: it has not waited
+}
+
+func (l *limitStage) emptied() limitStage {
+	clear(l.grants[:cap(l.grants)])
+	return limitStage{grants: l.grants[:0]}
 }
 
 // grant is what a call has reserved under one rate correction.
@@ -55,11 +57,12 @@ const counting = "\x00counting tokens"
 // call that would fit waits for the next round: some milliseconds, and at most longestShare,
 // whatever happens on the bus. A caller that returns when it was told to also waits, if its
 // count expires a little later.
-func (x limitStage) admit(c *call, rl *ruleset) (*reason, string) {
-	if why, fallback := x.agents().enter(c, rl); why != nil {
+func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
+	x := l.x
+	if why, fallback := x.sessions.enter(c, rl); why != nil {
 		return why, fallback
 	}
-	x.acct.limits, x.acct.req = x.verdict.Limits, &c.req
+	l.rules = x.verdict.Limits
 	if len(x.verdict.Limits) == 0 {
 		return nil, ""
 	}
@@ -67,9 +70,9 @@ func (x limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 	last, waited := false, false
 	for {
 		mono := x.g.clock.Mono()
-		rule, no := x.reserve(c, mono, last)
+		rule, no := l.reserve(c, mono, last)
 		if rule == nil {
-			x.boundAnswer(x.g.limits.Now(mono))
+			l.boundAnswer(x.g.limits.Now(mono))
 			return nil, ""
 		}
 		wait := no.Wait
@@ -83,14 +86,14 @@ func (x limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 		case no.Due && wait <= longestDue && !waited:
 			waited = true
 		case !queues:
-			return x.limited(c, rl, rule, no)
+			return l.limited(c, rl, rule, no)
 		default:
-			if x.patience == 0 {
-				x.patience = mono + int64(longestQueue)
+			if l.patience == 0 {
+				l.patience = mono + int64(longestQueue)
 			}
-			if mono+int64(wait) > x.patience && !places || mono >= x.patience {
+			if mono+int64(wait) > l.patience && !places || mono >= l.patience {
 				x.release()
-				return x.limited(c, rl, rule, no)
+				return l.limited(c, rl, rule, no)
 			}
 			if places {
 				wait = firstLook // a running call may end at any moment
@@ -123,13 +126,14 @@ const smallBound = 4096
 // boundAnswer limits the output tokens of the answer to what the limits on tokens leave. For a
 // request without a maximum it does so only if little is left, since some models refuse larger
 // values.
-func (x limitStage) boundAnswer(now int64) {
+func (l *limitStage) boundAnswer(now int64) {
+	x := l.x
 	if x.rt.Op != wire.OpGenerate {
 		return
 	}
 	v := &x.verdict
-	for i := range x.grants {
-		g := &x.grants[i]
+	for i := range l.grants {
+		g := &l.grants[i]
 		left := g.Room(now)
 		switch g.metric() {
 		case "output_tokens":
@@ -148,9 +152,9 @@ func (x limitStage) boundAnswer(now int64) {
 	}
 }
 
-func (x limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no limit.Denial) (*reason, string) {
+func (l *limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no limit.Denial) (*reason, string) {
 	c.retryAfter = no.RetryAfter()
-	x.returned().join(c, &x.verdict)
+	l.x.restoration.join(c, &l.x.verdict)
 	// Beyond the cap of a stop, the model's own fallback answers.
 	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: held(rule, no)}, c.model.fallbackFor(rule)
 }
@@ -170,41 +174,39 @@ func held(rule *correction.Rule, no limit.Denial) string {
 
 // reserve reserves under all limits or under none. Of the limits that the call exceeds, it
 // returns the one that has capacity last, and when; a nil rule means success.
-func (x limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, limit.Denial) {
+func (l *limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, limit.Denial) {
+	x := l.x
 	now := x.g.limits.Now(mono)
 	for i, r := range x.verdict.Limits {
-		if x.spares(r) {
+		if l.spares(r) {
 			continue
 		}
-		buckets, spec, ask, in := x.ask(r, &c.req)
+		buckets, spec, ask, in := l.ask(r, &c.req)
 		ask.Last = last
-		grants, no, ok := x.g.accounts().takeAll(x.grants, buckets, spec, now, ask, r, in)
+		grants, no, ok := x.g.takeAll(l.grants, buckets, spec, now, ask, r, in)
 		if !ok {
-			for i := range x.grants {
-				x.grants[i].Free(now)
-			}
-			x.grants = x.grants[:0]
+			l.grants = freeAll(l.grants, now)
 			if no.Share {
 				return r, no
 			}
-			return x.longest(c, now, r, no, x.verdict.Limits[i+1:])
+			return l.longest(c, now, r, no, x.verdict.Limits[i+1:])
 		}
-		x.grants = grants
+		l.grants = grants
 	}
 	return nil, limit.Denial{}
 }
 
 // longest returns the limit that the call has to wait for the longest: first, which has denied it, or
 // one of the others.
-func (x limitStage) longest(c *call, now int64, first *correction.Rule, no limit.Denial, others []*correction.Rule) (*correction.Rule, limit.Denial) {
+func (l *limitStage) longest(c *call, now int64, first *correction.Rule, no limit.Denial, others []*correction.Rule) (*correction.Rule, limit.Denial) {
 	for _, r := range others {
-		buckets, spec, ask, _ := x.ask(r, &c.req)
-		if ask.Each || x.spares(r) {
+		buckets, spec, ask, _ := l.ask(r, &c.req)
+		if ask.Each || l.spares(r) {
 			continue
 		}
 		for _, b := range buckets {
-			_, more := x.g.limits.Look(b.key, spec, now, min(ask.N, 1))
-			if more = x.g.accounts().within(more, r); more.Wait > no.Wait {
+			_, more := l.x.g.limits.Look(b.key, spec, now, min(ask.N, 1))
+			if more = l.x.g.capWait(more, r); more.Wait > no.Wait {
 				first, no = r, no.And(more)
 			}
 		}
@@ -214,8 +216,8 @@ func (x limitStage) longest(c *call, now int64, first *correction.Rule, no limit
 
 // spares reports whether a call uses nothing of what a rate rule counts, such as one that
 // counts tokens or uploads a file.
-func (x limitStage) spares(r *correction.Rule) bool {
-	switch x.rt.Op {
+func (l *limitStage) spares(r *correction.Rule) bool {
+	switch l.x.rt.Op {
 	case wire.OpCountTokens, wire.OpFile, wire.OpListModels, wire.OpGetModel, wire.OpFineTune, wire.OpAccount:
 		return tokens(r.Correction.Params.Metric)
 	}
@@ -235,11 +237,12 @@ func tokens(metric string) bool {
 
 // ask returns the buckets in which a call counts under a rate rule, the limit, what to
 // reserve, and the estimated input tokens.
-func (x limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, limit.Spec, limit.Ask, int64) {
+func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, limit.Spec, limit.Ask, int64) {
+	x := l.x
 	p := &r.Correction.Params
-	in, n := x.estimate(p.Metric)
+	in, n := l.estimate(p.Metric)
 	a := limit.Ask{N: n, AtMost: tokens(p.Metric), Each: distinct(p.Metric)}
-	buckets := x.g.accounts().bucketsOf(r, q)
+	buckets := x.g.bucketsOf(r, q)
 	if x.rt.Op == wire.OpCountTokens && !a.Each {
 		for i := range buckets {
 			buckets[i].key.Value += counting
@@ -254,7 +257,8 @@ func (x limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, li
 
 // estimate returns what a call is expected to count: its input tokens, and the value for the
 // metric.
-func (x limitStage) estimate(metric string) (input, n int64) {
+func (l *limitStage) estimate(metric string) (input, n int64) {
+	x := l.x
 	input = x.env.InputTokens(len(x.body))
 	output := int64(unboundedAsks)
 	if x.env.MaxTokens > 0 {
@@ -280,6 +284,33 @@ func (x limitStage) estimate(metric string) (input, n int64) {
 		}
 	}
 	return input, 1
+}
+
+// settle replaces the reservations by what the call has used.
+func (l *limitStage) settle() {
+	if len(l.grants) == 0 {
+		return
+	}
+	now := l.x.g.limits.Now(l.x.g.clock.Mono())
+	for i := range l.grants {
+		l.grants[i].settle(now, l.x.tally.usage, l.x.tally.estimated, l.x.tally.parsed.ToolCalls)
+	}
+	l.grants = l.grants[:0]
+}
+
+// release returns the reservations unused.
+func (l *limitStage) release() {
+	if len(l.grants) > 0 {
+		l.grants = freeAll(l.grants, l.x.g.limits.Now(l.x.g.clock.Mono()))
+	}
+}
+
+// freeAll returns reservations unused, and empties the list.
+func freeAll(grants []grant, now int64) []grant {
+	for i := range grants {
+		grants[i].Free(now)
+	}
+	return grants[:0]
 }
 
 // settle replaces the estimate by what was used. If a stream reports no usage, or was ended
@@ -310,12 +341,12 @@ func (g *grant) settle(now int64, u wire.Usage, events, toolCalls int64) {
 }
 
 // metered reports whether the usage of this call's answer counts for a correction.
-func (x limitStage) metered() bool {
-	if len(x.acct.work) > 0 {
+func (l *limitStage) metered() bool {
+	if len(l.x.sessions.work) > 0 {
 		return true
 	}
-	for i := range x.grants {
-		if tokens(x.grants[i].metric()) {
+	for i := range l.grants {
+		if tokens(l.grants[i].metric()) {
 			return true
 		}
 	}
@@ -324,16 +355,17 @@ func (x limitStage) metered() bool {
 
 // tallies reports whether the usage of this call's answer is read: if it counts for a
 // correction, if calls are recorded, since previews of limits replay them, and if they become signals.
-func (x limitStage) tallies(c *call, metered bool) bool {
-	return metered || x.g.recorder != nil || x.g.observed != nil || len(c.shadowed) > 0
+func (l *limitStage) tallies(metered bool) bool {
+	return metered || l.x.g.recorder != nil || l.x.g.observed != nil || len(l.shadowGrants) > 0
 }
 
-// calls reports whether the answer may call tools.
-func (x limitStage) calls(c *call) bool { return c.req.Features&correction.Tools != 0 }
+// offersTools reports whether the answer may call tools.
+func (c *call) offersTools() bool { return c.req.Features&correction.Tools != 0 }
 
 // shadow counts what corrections in shadow mode would have done. A limit in shadow mode is
 // counted like a real one, but refuses nothing.
-func (x limitStage) shadow(c *call, rl *ruleset) {
+func (l *limitStage) shadow(c *call, rl *ruleset) {
+	x := l.x
 	now := x.g.limits.Now(x.g.clock.Mono())
 	var ids []string
 	for _, r := range x.verdict.Shadow {
@@ -341,51 +373,50 @@ func (x limitStage) shadow(c *call, rl *ruleset) {
 			continue // see enter
 		}
 		if r.Correction.Kind == correction.Rate {
-			if x.spares(r) {
+			if l.spares(r) {
 				continue
 			}
-			buckets, spec, ask, in := x.ask(r, &c.req)
+			buckets, spec, ask, in := l.ask(r, &c.req)
 			ask.Last = true
 			ok := false
-			if c.shadowed, _, ok = x.g.accounts().takeAll(c.shadowed, buckets, spec, now, ask, r, in); ok {
+			if l.shadowGrants, _, ok = x.g.takeAll(l.shadowGrants, buckets, spec, now, ask, r, in); ok {
 				continue
 			}
 		}
 		ids = append(ids, r.Correction.ID)
 	}
-	x.shadowed(c, ids)
+	l.recordShadows(c, ids)
 }
 
 // forgetShadows returns what shadow limits have reserved for a call that is decided again.
-func (x limitStage) forgetShadows(c *call) {
-	now := x.g.limits.Now(x.g.clock.Mono())
-	for i := range c.shadowed {
-		c.shadowed[i].Free(now)
-	}
-	c.shadowed = c.shadowed[:0]
+func (l *limitStage) forgetShadows() {
+	now := l.x.g.limits.Now(l.x.g.clock.Mono())
+	l.shadowGrants = freeAll(l.shadowGrants, now)
 }
 
 // settleShadows settles what shadow limits have reserved for a call that has ended.
-func (x limitStage) settleShadows(c *call) {
-	if len(c.shadowed) == 0 {
+func (l *limitStage) settleShadows() {
+	x := l.x
+	if len(l.shadowGrants) == 0 {
 		return
 	}
 	now := x.g.limits.Now(x.g.clock.Mono())
-	for i := range c.shadowed {
-		if g := &c.shadowed[i]; tokens(g.metric()) && (x.unused || c.refusedAs != "") {
+	for i := range l.shadowGrants {
+		if g := &l.shadowGrants[i]; tokens(g.metric()) && (x.tally.unused || x.outcome.isRefusal()) {
 			g.Free(now)
 		} else {
-			g.settle(now, x.usage, x.counted, x.acct.outcome.ToolCalls)
+			g.settle(now, x.tally.usage, x.tally.estimated, x.tally.parsed.ToolCalls)
 		}
 	}
 }
 
-// shadowed records that the shadow corrections with these ids would have refused or changed
+// recordShadows records that the shadow corrections with these ids would have refused or changed
 // the call.
-func (x limitStage) shadowed(c *call, ids []string) {
+func (l *limitStage) recordShadows(c *call, ids []string) {
+	x := l.x
 	if len(ids) > 0 {
 		x.g.metrics.shadow.Add(float64(len(ids)))
-		x.g.observer().record(x.exchange, c, "shadow", ids)
+		x.recordDecision(c, "shadow", ids)
 	}
 }
 

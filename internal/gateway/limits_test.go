@@ -252,7 +252,7 @@ func TestBucketsAreNotMultiplied(t *testing.T) {
 		{"model", correction.Request{Model: "big"}, correction.Request{Model: "big", Derivative: "own"}, false},
 	} {
 		limit := correction.Correction{Params: correction.Params{Per: c.per}, Scope: correction.Scope{Models: []string{"own"}}}
-		if got := g.accounts().bucketsOf(&correction.Rule{Correction: &limit}, &c.a)[0] == g.accounts().bucketsOf(&correction.Rule{Correction: &limit}, &c.b)[0]; got != c.same {
+		if got := g.bucketsOf(&correction.Rule{Correction: &limit}, &c.a)[0] == g.bucketsOf(&correction.Rule{Correction: &limit}, &c.b)[0]; got != c.same {
 			t.Errorf("%s: %v and %v share a bucket: %v, want %v", c.per, c.a.Users, c.b.Users, got, c.same)
 		}
 	}
@@ -266,7 +266,7 @@ func TestAnUpgradeFreesNoUser(t *testing.T) {
 	c := correction.Correction{ID: "c-1", Params: correction.Params{Per: "user", Metric: "requests"}}
 	spec, past := limit.Spec{Limit: 2, Window: time.Hour}, limit.Key{Rule: "c-1", Value: "u-17"}
 	take := func(org string) bool {
-		_, _, ok := g.accounts().takeAll(nil, g.accounts().bucketsOf(&correction.Rule{Correction: &c}, &correction.Request{Org: org, Users: []string{"U-17"}}), spec, 1, limit.Ask{N: 1, Last: true}, &correction.Rule{Correction: &c}, 0)
+		_, _, ok := g.takeAll(nil, g.bucketsOf(&correction.Rule{Correction: &c}, &correction.Request{Org: org, Users: []string{"U-17"}}), spec, 1, limit.Ask{N: 1, Last: true}, &correction.Rule{Correction: &c}, 0)
 		return ok
 	}
 	for _, want := range []bool{true, true, false} {

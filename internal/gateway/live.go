@@ -48,9 +48,8 @@ type call struct {
 	cancel atomic.Pointer[context.CancelCauseFunc] // ends waiting: for a connection, or for a limit
 	client http.ResponseController
 
-	began     time.Time
-	asked     *model // the model that the caller asked for; nil: not decided
-	refusedAs string // the action, if a correction, the on_stale setting or a limit refused it
+	began time.Time
+	asked *model // the model that the caller asked for; nil: not decided
 
 	out   sync.Mutex      // held while events are written
 	sink  ender           // under out: through which a sweep may write the end of the stream; nil if it may not
@@ -64,7 +63,6 @@ type call struct {
 
 	retryAfter time.Duration // of the limit that refused it
 	end        atomic.Pointer[ending]
-	shadowed   []grant // reserved under limits in shadow mode
 
 	shard      *shard
 	prev, next *call

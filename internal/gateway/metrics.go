@@ -18,7 +18,7 @@ import (
 // an atomic addition.
 type metrics struct {
 	registry       *prometheus.Registry
-	requests       map[string]map[string]prometheus.Counter // wire, outcome
+	requests       map[string]*[resultCount]prometheus.Counter // by wire
 	refusals       map[string]prometheus.Counter
 	fallbacks      prometheus.Counter
 	full           prometheus.Counter
@@ -32,17 +32,15 @@ type metrics struct {
 	genai          *genai.Metrics
 }
 
-var outcomes = []string{"ok", "refused", "cut", "client_gone", "broken", "key_refused"}
-
 func newMetrics(g *Gateway) *metrics {
 	reg := prometheus.NewRegistry()
-	m := &metrics{registry: reg, genai: genai.New(), requests: map[string]map[string]prometheus.Counter{}, refusals: map[string]prometheus.Counter{}}
+	m := &metrics{registry: reg, genai: genai.New(), requests: map[string]*[resultCount]prometheus.Counter{}, refusals: map[string]prometheus.Counter{}}
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_requests_total", Help: "Requests by provider API and outcome."}, []string{"wire", "outcome"})
 	refusals := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_refusals_total", Help: "Requests refused, by kind of correction."}, []string{"kind"})
 	for _, w := range wires.All {
-		m.requests[w.Name()] = map[string]prometheus.Counter{}
-		for _, o := range outcomes {
-			m.requests[w.Name()][o] = requests.WithLabelValues(w.Name(), o)
+		m.requests[w.Name()] = new([resultCount]prometheus.Counter)
+		for r := resultOK; r < resultCount; r++ {
+			m.requests[w.Name()][r] = requests.WithLabelValues(w.Name(), results[r].label)
 		}
 	}
 	for _, k := range []correction.Kind{correction.Stop, correction.Access, correction.Use, correction.Capability, correction.Rate, ""} {
@@ -92,25 +90,34 @@ func newMetrics(g *Gateway) *metrics {
 	return m
 }
 
-func (m *metrics) outcome(x *exchange, outcome string) { m.requests[x.wr.Name()][outcome].Inc() }
+// countRequest counts a request to this API that has ended.
+func (m *metrics) countRequest(api string, o *outcome) {
+	m.requests[api][o.result].Inc()
+	switch {
+	case o.isRefusal():
+		m.refused(o.kind)
+	case o.isProviderFailure():
+		m.upstreamErrors.Inc()
+	}
+}
 
 func (m *metrics) refused(kind string) { m.refusals[kind].Inc() }
 
 // errorTypes has the error.type of calls that did not succeed.
 var errorTypes = [...]string{record.Refused: "refused", record.Limited: "limited", record.Cut: "cut", record.Broken: "client_gone", record.Failed: "provider_failed"}
 
-// measure counts a call for output or embeddings that has ended, if it was decided.
-func (x signalStage) measure(c *call) {
+// observeGenAI counts a call for output or embeddings that has ended, if it was decided.
+func (x *exchange) observeGenAI(c *call) {
 	if c.asked == nil || x.rt.Upgrade || x.rt.Op != wire.OpGenerate && x.rt.Op != wire.OpEmbed {
 		return
 	}
 	traits := x.wr.Traits()
-	m := genai.Call{Labels: genai.Labels{Operation: traits.GenAIGenerate, Provider: traits.GenAIProvider, Model: c.asked.as, Error: errorTypes[x.outcome(c)]},
-		Timing: x.timing, Ended: time.Since(c.began), Input: x.usage.Input, Output: x.usage.Output}
+	m := genai.Call{Labels: genai.Labels{Operation: traits.GenAIGenerate, Provider: traits.GenAIProvider, Model: c.asked.as, Error: errorTypes[x.outcome.class]},
+		Timing: x.timing, Ended: time.Since(c.began), Input: x.tally.usage.Input, Output: x.tally.usage.Output}
 	if x.rt.Op == wire.OpEmbed {
 		m.Operation = "embeddings"
 	}
-	if m.Error == "" && x.told.status >= 400 {
+	if m.Error == "" && x.outcome.status >= 400 {
 		m.Error = "invalid_request"
 	}
 	x.g.metrics.genai.Observe(&m)

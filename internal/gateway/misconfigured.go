@@ -36,7 +36,7 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 	default:
 		return nil
 	}
-	x.unused = true
+	x.tally.unused = true
 	return &wire.Problem{Status: http.StatusBadGateway, Code: code, Title: "Upstream failed", Detail: detail}
 }
 
@@ -45,7 +45,6 @@ func (x *exchange) tellOperator(c *call, resp *http.Response, wrong, answer stri
 	if c.model.key != "" {
 		answer = strings.ReplaceAll(answer, bareKey(c.model.key), "[redacted]")
 	}
-	x.signals().upstreamFailed(c)
 	x.g.log.Warn("upstream "+wrong, "request", x.id, "upstream", c.model.Upstream, "status", resp.StatusCode, "answer", printable(answer))
 	text := "upstream " + c.model.Upstream + " " + wrong + " (status " + strconv.Itoa(resp.StatusCode) + ")"
 	if was := c.model.from.wrong.Swap(&text); was == nil || *was != text {

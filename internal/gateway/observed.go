@@ -2,15 +2,14 @@ package gateway
 
 import (
 	"cmp"
-	"net/http"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
 	"andon/correction"
 	"andon/internal/gateway/filter"
+	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/probing"
 	"andon/internal/gateway/record"
@@ -21,11 +20,13 @@ import (
 	"andon/signaltype"
 )
 
-// observed is what a call has shown so far that becomes a signal; see package observe.
-type observed struct {
-	call    *call
-	failed  string // why it failed at the provider; "": it has not
-	refused string // the category of the provider's refusal; "": there was none
+// signalStage collects what becomes a signal about a call (see package observe), and shows the call to
+// the monitors that sample it.
+type signalStage struct {
+	x       *exchange
+	drawn   bool            // monitors have had their draw
+	sample  *monitor.Sample // nil: no monitor scores its answer
+	refused string          // the category of the provider's refusal; "": there was none
 	trials  []shadowFilter
 	session observe.Session // noted early, since a long stream frees its request
 	prompt  *trait.Prompt   // likewise
@@ -42,7 +43,7 @@ type shadowFilter struct {
 }
 
 // newCollector returns the collector of signals; nil if there is no control plane to send them to.
-func (g observer) newCollector() *observe.Collector {
+func (g *Gateway) newCollector() *observe.Collector {
 	if g.cfg.Bus == nil {
 		return nil
 	}
@@ -51,30 +52,32 @@ func (g observer) newCollector() *observe.Collector {
 }
 
 // sessionID returns the id of the call's session, or of what it continues; "" if the caller has sent none.
-func (x signalStage) sessionID() string { return first(x.observed.call.req.Sessions) }
+func (ss *signalStage) sessionID() string { return first(ss.x.call.req.Sessions) }
 
 // signal reports an observation about the call.
-func (x signalStage) signal(s order.GatewaySignal) {
-	q := &x.observed.call.req
-	s.Model, s.Org, s.Key, s.Session, s.Request = q.Model, q.Org, q.Key, x.sessionID(), x.id
+func (ss *signalStage) signal(s order.GatewaySignal) {
+	x := ss.x
+	q := &x.call.req
+	s.Model, s.Org, s.Key, s.Session, s.Request = q.Model, q.Org, q.Key, ss.sessionID(), x.id
 	x.g.observed.AddFor(first(q.Users), s)
 }
 
-// matched reports a filter's match: once for a call, and in a realtime session each time.
-func (x signalStage) matched(r *correction.Rule, hit *filter.Hit) {
+// reportMatch reports a filter's match: once for a call, and in a realtime session each time.
+func (ss *signalStage) reportMatch(r *correction.Rule, hit *filter.Hit) {
+	x := ss.x
 	if x.g.observed == nil && x.probe == nil || r == nil || r.Filter() == nil || !hit.Matched() {
 		return
 	}
 	if x.probe != nil {
-		x.probed().found(r.Correction.ID + probing.Matched)
+		x.tellProbe(r.Correction.ID + probing.Matched)
 	}
-	id, seen := r.Correction.ID, &x.observed
-	seen.mu.Lock()
-	defer seen.mu.Unlock()
-	if known := slices.Contains(seen.matched, id); hit == seen.last || known && !x.rt.Upgrade {
+	id := r.Correction.ID
+	ss.mu.Lock()
+	defer ss.mu.Unlock()
+	if known := slices.Contains(ss.matched, id); hit == ss.last || known && !x.rt.Upgrade {
 		return
 	}
-	seen.matched, seen.last = merged(seen.matched, []string{id}), hit
+	ss.matched, ss.last = merged(ss.matched, []string{id}), hit
 	data := map[string]string{"mode": string(cmp.Or(r.Correction.Mode, correction.Enforce)), "direction": "output", "action": r.Filter().Action}
 	if hit.Input {
 		data["direction"] = "input"
@@ -83,31 +86,32 @@ func (x signalStage) matched(r *correction.Rule, hit *filter.Hit) {
 	if hit.Cause == filter.Score {
 		s.Score = &hit.Score
 	}
-	x.signal(s)
+	ss.signal(s)
 }
 
-// observe reports the match of a filter that has redacted a text, if the decision is about one.
-func (g observer) observe(x *exchange, d *order.Decision, id string) {
+// reportRedaction reports the match of a filter that has redacted a text, if the decision is about one.
+func (x *exchange) reportRedaction(d *order.Decision, id string) {
 	r := ruleOf(&x.verdict, id)
 	if r == nil && x.answer.verdict != nil {
 		r = ruleOf(x.answer.verdict, id)
 	}
-	if r != nil && r.Filter() != nil && r.Filter().Action == "redact" && (d.Action == order.ActionClamped || slices.Contains(x.redacted, id)) {
-		x.signals().matched(r, &filter.Hit{Cause: filter.Pattern, Input: !slices.Contains(x.answer.redacted, id)})
+	if r != nil && r.Filter() != nil && r.Filter().Action == "redact" && (d.Action == order.ActionClamped || slices.Contains(x.prompt.redacted, id)) {
+		x.signals.reportMatch(r, &filter.Hit{Cause: filter.Pattern, Input: !slices.Contains(x.answer.redacted, id)})
 	}
 }
 
 // observeRequest notes the session of a call that is admitted. It runs the patterns of filters in
 // shadow mode on the request, and notes those for the answer. Their classifiers are not asked, since
 // the call would have to wait.
-func (x signalStage) observeRequest(c *call, rl *ruleset) {
+func (ss *signalStage) observeRequest(c *call, rl *ruleset) {
+	x := ss.x
 	if x.g.observed == nil && x.probe == nil {
 		return
 	}
-	if x.limits().calls(c) && x.rt.Op == wire.OpGenerate {
-		x.observed.session = observe.Session{ID: x.ownSession, Continues: strings.Clone(first(x.env.Session)), Conversation: x.agents().session(c), Begins: len(x.env.Session) == 0 && !x.env.Prior}
+	if c.offersTools() && x.rt.Op == wire.OpGenerate {
+		ss.session = observe.Session{ID: x.sessions.own, Continues: strings.Clone(first(x.env.Session)), Conversation: x.sessions.conversationHash(c), Begins: len(x.env.Session) == 0 && !x.env.Prior}
 	}
-	x.observed.trials = nil
+	ss.trials = nil
 	for _, r := range x.verdict.Shadow {
 		sc := rl.screens.rules[r.Correction]
 		if x.rt.Upgrade || sc == nil || sc.err != nil || sc.rule.Set == nil {
@@ -115,96 +119,87 @@ func (x signalStage) observeRequest(c *call, rl *ruleset) {
 		}
 		guard := rl.screens.guard([]*screen{sc})
 		if sc.filter.Direction != "output" && !x.env.Form && x.rt.Body != wire.BodyAny && guard.Finds(x.wr, x.rt, true, x.body) {
-			x.matched(r, &filter.Hit{Cause: filter.Pattern, Input: true})
+			ss.reportMatch(r, &filter.Hit{Cause: filter.Pattern, Input: true})
 		} else if sc.filter.Direction != "input" {
-			x.observed.trials = append(x.observed.trials, shadowFilter{r, filter.Trial{Guard: guard}})
+			ss.trials = append(ss.trials, shadowFilter{r, filter.Trial{Guard: guard}})
 		}
 	}
 }
 
 // observeAnswer looks at a whole answer or error, or at an event of a realtime session.
-func (x signalStage) observeAnswer(data []byte) {
-	for i := range x.observed.trials {
-		if t := &x.observed.trials[i]; t.Guard.Finds(x.wr, x.rt, false, data) {
-			x.matched(t.rule, &filter.Hit{Cause: filter.Pattern})
+func (ss *signalStage) observeAnswer(data []byte) {
+	x := ss.x
+	for i := range ss.trials {
+		if t := &ss.trials[i]; t.Guard.Finds(x.wr, x.rt, false, data) {
+			ss.reportMatch(t.rule, &filter.Hit{Cause: filter.Pattern})
 		}
 	}
 	if x.g.observed != nil && x.wr.Troubled(data) {
-		x.troubled(data)
+		ss.troubled(data)
 	}
 }
 
 // observeEvent looks at one whole event of a stream. Only a notable one can be a refusal or an error.
-func (x signalStage) observeEvent(framer *wire.Framer, event []byte, notable bool) {
-	x.tryEvent(event)
+func (ss *signalStage) observeEvent(framer *wire.Framer, event []byte, notable bool) {
+	x := ss.x
+	ss.tryEvent(event)
 	if notable && x.g.observed != nil && x.wr.Troubled(event) {
 		if data, ok := framer.Data(event, x.scratch[:0]); ok {
-			x.troubled(data)
+			ss.troubled(data)
 		}
 	}
 }
 
-func (x signalStage) tryEvent(event []byte) {
-	for i := range x.observed.trials {
-		if t := &x.observed.trials[i]; t.Event(x.wr, x.rt, event) {
-			x.matched(t.rule, &filter.Hit{Cause: filter.Pattern})
+func (ss *signalStage) tryEvent(event []byte) {
+	for i := range ss.trials {
+		if t := &ss.trials[i]; t.Event(ss.x.wr, ss.x.rt, event) {
+			ss.reportMatch(t.rule, &filter.Hit{Cause: filter.Pattern})
 		}
 	}
 }
 
 // troubled reports a provider's refusal, and notes its failure.
-func (x signalStage) troubled(data []byte) {
+func (ss *signalStage) troubled(data []byte) {
+	x := ss.x
 	if x.rt.Answers { // it happened when the stored answer was made
 		return
 	}
 	t := x.wr.Trouble(x.rt, data)
 	if t.Failed {
-		x.observed.failed = "error_event"
+		x.outcome.failure = "error_event"
 	}
-	if t.Refusal != "" && (x.observed.refused == "" || x.rt.Upgrade) {
-		x.observed.refused = t.Refusal
-		x.signal(order.GatewaySignal{Type: signaltype.ProviderRefused, Source: "provider:" + x.observed.call.model.Upstream, Data: map[string]string{"category": t.Refusal}})
+	if t.Refusal != "" && (ss.refused == "" || x.rt.Upgrade) {
+		ss.refused = t.Refusal
+		ss.signal(order.GatewaySignal{Type: signaltype.ProviderRefused, Source: "provider:" + x.call.model.Upstream, Data: map[string]string{"category": t.Refusal}})
 	}
-}
-
-// upstreamFailed counts a call that its provider did not answer properly.
-func (x signalStage) upstreamFailed(*call) {
-	x.g.metrics.upstreamErrors.Inc()
-	x.observed.failed = "broke_off"
 }
 
 // outcomeNames has the outcomes as traffic.calls names them.
 var outcomeNames = [...]string{record.Served: "served", record.Fallback: "fallback", record.Refused: "refused", record.Limited: "limited", record.Cut: "cut", record.Broken: "broken", record.Failed: "failed"}
 
 // observeEnd reports a call that has ended, if it was decided.
-func (x signalStage) observeEnd(c *call) {
+func (ss *signalStage) observeEnd(c *call) {
+	x := ss.x
 	if x.g.observed == nil || c.asked == nil {
 		return
 	}
-	x.tryEvent(nil)
-	outcome, cause := x.outcome(c), x.observed.failed
-	if status := x.told.status; x.told.code == "" && c.refusedAs == "" && (status >= http.StatusInternalServerError || status == http.StatusTooManyRequests) {
-		cause = strconv.Itoa(status)
-	} else if cause != "" {
-		cause = cmp.Or(strings.TrimPrefix(x.told.code, "upstream_"), cause)
+	ss.tryEvent(nil)
+	if cause := x.outcome.failure; cause != "" && c.model != nil {
+		ss.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: map[string]string{"cause": cause}})
 	}
-	if cause != "" && c.model != nil {
-		outcome = record.Failed
-		x.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: map[string]string{"cause": cause}})
-	}
-	x.returned().end(c, outcome)
-	output := max(x.usage.Output, min(x.counted, 1<<31))
-	ended := observe.Call{Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users), Outcome: outcomeNames[outcome], Request: x.id,
-		ToolCalls: max(x.acct.outcome.ToolCalls, x.usage.Tools), Session: x.observed.session}
-	if c.refusedAs != "" {
+	x.restoration.end(c)
+	output := x.tally.outputTokens()
+	ended := observe.Call{Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: first(c.req.Users), Outcome: outcomeNames[x.outcome.class], Request: x.id,
+		ToolCalls: x.tally.toolCalls(), Session: ss.session}
+	if x.outcome.isRefusal() {
 		ended.Model = c.asked.as // not the last fallback that was tried
 	}
 	if x.rt.Op != wire.OpCountTokens && !x.rt.Answers {
-		if ended.Tokens = x.usage.Input + output; c.model != nil && c.model.price != nil {
-			ended.Spend = c.model.price.of(x.usage.Input, output)
+		if ended.Tokens = x.tally.usage.Input + output; c.model != nil && c.model.price != nil {
+			ended.Spend = c.model.price.of(x.tally.usage.Input, output)
 		}
 	}
-	if id := x.acct.outcome.ID; id != "" && wires.KeepsAnswers(x.rt) {
+	if id := x.tally.parsed.ID; id != "" && wires.KeepsAnswers(x.rt) {
 		ended.Session.Answer = "response:" + id
 	}
 	x.g.observed.Ended(&ended)

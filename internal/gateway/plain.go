@@ -7,7 +7,6 @@ import (
 
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/job"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/order"
@@ -21,24 +20,21 @@ const maxObserved = 1 << 20
 // to be known first (up to 16 MiB). Until then the caller can still get a refusal or the
 // answer of a fallback. It returns what forward returns.
 func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool {
-	a := plainAnswer{x: x, c: c, conn: conn, resp: resp, screened: x.filters().screensPlain(c)}
+	a := plainAnswer{x: x, c: c, conn: conn, resp: resp, screened: x.answer.screensPlain(c)}
 	if answered(resp) {
-		a.metered = x.limits().metered()
+		a.metered = x.limits.metered()
 		a.retrieved = x.rt.Answers && x.r.Method != http.MethodDelete // deleting is always allowed
-		a.begins = x.begin.kind != "" || x.begin.about != nil
+		a.begins = x.job.kind != "" || x.job.about != nil
 	}
 	err := a.read()
-	x.unused = a.whole && refusedUnused(resp.StatusCode, a.body)
+	x.tally.unused = a.whole && refusedUnused(resp.StatusCode, a.body)
 	if err != nil {
-		return a.brokeOff()
+		conn.Close()
+		return x.answerFailure(c, retryableFailure("upstream_broke_off", "the provider broke off in the middle of its answer"))
 	}
 	if p := x.misconfigured(c, resp, a.body); p != nil {
 		conn.Close()
-		if !c.state.CompareAndSwap(running, done) {
-			return false
-		}
-		x.fail(p)
-		return true
+		return x.answerFailure(c, p)
 	}
 	// While the call runs, a sweep may interrupt conn. So it is closed here, and not kept for another call.
 	if why, again := a.check(); again {
@@ -80,7 +76,7 @@ type plainAnswer struct {
 func (a *plainAnswer) enough() int {
 	x := a.x
 	switch {
-	case a.metered, a.retrieved, a.screened, x.tap.reads(), len(x.observed.trials) > 0, a.begins && x.begin.kind != job.Response:
+	case a.metered, a.retrieved, a.screened, x.signals.readsAnswer(), len(x.signals.trials) > 0, a.begins && x.job.kind != job.Response:
 		return maxEvent // its usage, its model, or text to be filtered may be at its end
 	case x.g.observed != nil && x.rt.Op == wire.OpGenerate:
 		return maxObserved // so may the provider's refusal
@@ -110,45 +106,32 @@ func (a *plainAnswer) read() (err error) {
 	return err
 }
 
-// brokeOff answers a call whose provider broke off, unless it was ended here. It returns what
-// forward returns.
-func (a *plainAnswer) brokeOff() bool {
-	a.conn.Close()
-	if !a.c.state.CompareAndSwap(running, done) {
-		return false
-	}
-	a.x.signals().upstreamFailed(a.c)
-	a.x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed",
-		Detail: "the provider broke off in the middle of its answer", Retry: true})
-	return true
-}
-
 // check notes the job that the answer tells of. It returns why the caller must not get the answer, or
 // that the call has to be repeated in another form.
 func (a *plainAnswer) check() (why *reason, again bool) {
 	x, c := a.x, a.c
-	if x.limits().rebound(c, a.resp, a.body, a.whole) && c.canSend() {
+	if x.rewrite.rebound(c, a.resp, a.body, a.whole) && c.canSend() {
 		return nil, true
 	}
-	if why := x.limits().misfit(a.body); why != nil {
+	if why := x.rewrite.misfit(a.body); why != nil {
 		return why, false
 	}
-	if x.unused && x.rewrite.Tally && bytes.Contains(a.body, []byte("stream_options")) {
+	if x.tally.unused && x.rewrite.change.Tally && bytes.Contains(a.body, []byte("stream_options")) {
 		x.g.silent.Store(c.model.host, nil) // so that it is sent without them
 		if !c.canSend() {
 			return &usageOptionRefused, false
 		}
 		return nil, true
 	}
-	if a.whole && answered(a.resp) && x.limits().beyond(a.body) {
-		x.wr.Usage(x.rt, a.body, &x.usage)
-		return x.limits().unheld(), false
+	if a.whole && answered(a.resp) && x.rewrite.beyond(a.body) {
+		x.wr.Usage(x.rt, a.body, &x.tally.usage)
+		return x.rewrite.unheld(), false
 	}
-	if a.begins && (a.whole || x.begin.kind == job.Response) {
-		x.jobs().note(c, a.body)
+	if a.begins && (a.whole || x.job.kind == job.Response) {
+		x.job.note(c, a.body)
 	}
 	if a.retrieved && len(a.body) > 0 {
-		return x.jobs().retrieved(c, a.body, a.whole), false
+		return x.job.retrieved(c, a.body, a.whole), false
 	}
 	return nil, false
 }
@@ -158,22 +141,22 @@ func (a *plainAnswer) observe() {
 	if !a.whole {
 		return
 	}
-	if a.x.tap.reads() && answered(a.resp) {
-		a.x.signals().tapAnswer(a.c, a.body)
+	if a.x.signals.readsAnswer() && answered(a.resp) {
+		a.x.signals.tapAnswer(a.c, a.body)
 	}
-	a.x.signals().observeAnswer(a.body)
+	a.x.signals.observeAnswer(a.body)
 }
 
 // screen returns what the filters let pass, or why they withhold it and which model may serve instead.
 func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
 	x := a.x
-	if !a.screened && !x.filters().screensPlain(a.c) { // a filter may have come into force meanwhile
+	if !a.screened && !x.answer.screensPlain(a.c) { // a filter may have come into force meanwhile
 		return a.body, nil, ""
 	}
 	if !a.whole {
 		return nil, &reason{status: http.StatusBadGateway, code: "answer_too_large", detail: "this answer is too large for the filters in force"}, ""
 	}
-	if out, why, fallback = x.filters().screenPlain(a.c, a.body); why == nil {
+	if out, why, fallback = x.answer.screenPlain(a.c, a.body); why == nil {
 		return out, nil, ""
 	}
 	if hit := x.answer.hit; hit != nil && hit.Cause == filter.Unreadable {
@@ -187,7 +170,7 @@ func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
 			why.detail = "A content filter that is in force for now cannot check this kind of answer."
 		}
 	}
-	if x.limits().tallies(a.c, a.metered) && answered(a.resp) {
+	if x.limits.tallies(a.metered) && answered(a.resp) {
 		a.count()
 	}
 	return nil, why, fallback
@@ -195,7 +178,7 @@ func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
 
 // count takes the usage from a whole answer, or estimates it.
 func (a *plainAnswer) count() {
-	if x := a.x; !x.wr.Usage(x.rt, a.body, &x.usage) {
+	if x := a.x; !x.wr.Usage(x.rt, a.body, &x.tally.usage) {
 		x.estimated(len(a.body))
 	}
 }
@@ -208,18 +191,18 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 		return false
 	}
 	a.conn.Release()
-	if x.limits().tallies(c, a.metered) && answered(a.resp) {
-		if a.metered || x.limits().calls(c) {
-			x.agents().follow(a.body)
+	if x.limits.tallies(a.metered) && answered(a.resp) {
+		if a.metered || c.offersTools() {
+			x.sessions.follow(a.body)
 		}
 		a.count()
 	}
 	if ids := x.answer.redacted; len(ids) > 0 {
-		x.g.observer().record(x, c, order.ActionClamped, ids)
+		x.recordDecision(c, order.ActionClamped, ids)
 	}
 	x.copyHead(c, a.resp, int64(len(out)))
 	x.w.Write(out)
-	x.g.metrics.outcome(x, "ok")
+	x.outcome.end(resultOK)
 	return true
 }
 
@@ -231,7 +214,7 @@ func (a *plainAnswer) sendInPieces() {
 	defer a.conn.Close()
 	var last tail
 	var err error
-	tallied := x.limits().tallies(c, a.metered) && answered(a.resp)
+	tallied := x.limits.tallies(a.metered) && answered(a.resp)
 	for n := len(a.body); ; {
 		if tallied {
 			x.estimated(n)
@@ -240,6 +223,7 @@ func (a *plainAnswer) sendInPieces() {
 		x.deadline(c)
 		if _, err := x.w.Write(x.buf[:n]); err != nil {
 			c.depart()
+			a.broken()
 			return
 		}
 		if err == io.EOF {
@@ -253,7 +237,9 @@ func (a *plainAnswer) sendInPieces() {
 	}
 	x.ended(last)
 	if c.state.CompareAndSwap(running, done) {
-		x.g.metrics.outcome(x, "ok")
+		x.outcome.end(resultOK)
+	} else {
+		a.broken()
 	}
 }
 
@@ -264,26 +250,24 @@ func (a *plainAnswer) broken() {
 	switch c.state.Load() {
 	case cut:
 		p := x.g.problem(c, c.why.Load())
-		x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p)
-		x.g.metrics.outcome(x, "cut")
+		x.recordProblem(c, "cut", p.Status, p.Corrections, p)
+		x.outcome.end(resultCut)
 	case gone:
-		x.g.metrics.outcome(x, "client_gone")
+		x.outcome.end(resultClientGone)
 	default:
-		x.told.ended = record.Failed
-		x.signals().upstreamFailed(c)
-		x.g.metrics.outcome(x, "broken")
+		x.outcome.end(resultProviderFailed)
 	}
 }
 
 // estimated counts output tokens for n bytes of an answer that reports no usage. A background
 // response, which has no text yet, counts as much as was reserved for it.
 func (x *exchange) estimated(n int) {
-	if x.begin.kind == job.Background && x.begin.work != nil {
-		_, x.counted = x.limits().estimate("output_tokens")
+	if x.job.kind == job.Background && x.job.work != nil {
+		_, x.tally.estimated = x.limits.estimate("output_tokens")
 		return
 	}
 	if x.rt.Op == wire.OpGenerate {
-		x.counted += int64(n)/bytesPerToken + 1
+		x.tally.estimated += int64(n)/bytesPerToken + 1
 	}
 }
 

@@ -260,7 +260,7 @@ func BenchmarkRemember(b *testing.B) {
 	c := &call{began: time.Now(), asked: m, model: m, req: correction.Request{Org: "acme", Key: "k-1", Users: []string{"u-1"}}}
 	b.ReportAllocs()
 	for b.Loop() {
-		x.signals().remember(c)
+		x.addToRecord(c)
 	}
 	cancel()
 	<-done

@@ -182,18 +182,15 @@ func (p *probes) close() {
 	}
 }
 
-// probeStage gives a call what the statement of a probe says. Its methods are only called for signed calls.
-type probeStage struct{ *exchange }
-
-func (x *exchange) probed() probeStage { return probeStage{x} }
-
-func (x probeStage) caller() *caller {
-	x.patience = 1 // it has run out: a probe does not wait in the queue of a limit
+// probeCaller returns the caller that the statement of a probe names. It and the three methods after it
+// are only called for signed calls.
+func (x *exchange) probeCaller() *caller {
+	x.limits.patience = 1 // it has run out: a probe does not wait in the queue of a limit
 	c := &x.probe.Caller
 	return &caller{key: c.Key, org: c.Org, user: c.User, tier: c.Tier, surface: c.Surface, attributes: c.Attributes, useCases: c.UseCases, signed: true}
 }
 
-func (x probeStage) describe(q *correction.Request) {
+func (x *exchange) describeProbe(q *correction.Request) {
 	c := &x.probe.Caller
 	ip, _ := netip.ParseAddr(c.IP) // else it is unknown
 	q.IP, q.Country, q.Listed = ip.Unmap(), c.Country, c.Lists
@@ -202,15 +199,15 @@ func (x probeStage) describe(q *correction.Request) {
 	}
 }
 
-// found tells the probe's sender that these corrections have acted.
-func (x probeStage) found(ids ...string) {
-	if !x.answered {
+// tellProbe tells the probe's sender that these corrections have acted.
+func (x *exchange) tellProbe(ids ...string) {
+	if !x.outcome.hasResponded() {
 		probing.Found(x.w, ids...)
 	}
 }
 
-// spend sets what the call's sessions have used.
-func (x probeStage) spend(sessions []work, mono int64) {
+// setProbeUsage sets what the call's sessions have used.
+func (x *exchange) setProbeUsage(sessions []work, mono int64) {
 	if used := x.probe.Session; used != nil {
 		for _, w := range sessions {
 			w.of.Set(used, mono)

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"andon/internal/gateway/head"
-	"andon/internal/gateway/record"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/upstream"
+	"andon/internal/wire"
 )
 
 // endpoint is a configured upstream, with its key in the form that is sent.
@@ -55,12 +55,31 @@ func (why *reason) upstream() bool { return strings.HasPrefix(why.code, "upstrea
 // failUpstream answers a call whose provider has failed.
 func (x *exchange) failUpstream(c *call, why *reason) {
 	c.state.CompareAndSwap(running, done)
-	x.told.ended = record.Failed
-	x.signals().upstreamFailed(c)
+	x.outcome.end(resultProviderFailed)
 	x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", why.detail)
 	p := x.g.problem(c, why)
 	p.Title, p.Retry = "Upstream failed", why.status >= http.StatusInternalServerError
 	x.fail(p)
+}
+
+// answerFailure answers with p, which says how the provider has failed, unless the call was ended before.
+// It returns what forward returns.
+func (x *exchange) answerFailure(c *call, p *wire.Problem) bool {
+	if !c.state.CompareAndSwap(running, done) {
+		return false
+	}
+	if p.Code == codeKeyRefused {
+		x.outcome.end(resultKeyRefused)
+	} else {
+		x.outcome.end(resultProviderFailed)
+	}
+	x.fail(p)
+	return true
+}
+
+// retryableFailure describes a failure of the provider after which the caller should send the request again.
+func retryableFailure(code, detail string) *wire.Problem {
+	return &wire.Problem{Status: http.StatusBadGateway, Code: code, Title: "Upstream failed", Detail: detail, Retry: true}
 }
 
 // errMoved reports that a new order came into force while the gateway connected to the
@@ -71,39 +90,38 @@ var errMoved = errors.New("decided under an earlier ruleset")
 type providerStage struct {
 	x         *exchange
 	transport upstream.Transport
-	call      *call
 	decidedBy *ruleset      // the ruleset that allowed the current attempt
 	response  head.Response // memory for the response
 	timer     *time.Timer   // ends the call unless the provider begins to answer; nil: it has
 }
 
-func (p *providerStage) reset() {
+func (p *providerStage) emptied() providerStage {
 	p.response.Reset()
-	*p = providerStage{x: p.x, response: p.response}
+	return providerStage{response: p.response}
 }
 
 // roundTrip sends req, which rl has allowed, and frees it. It returns when the response's headers have arrived.
-func (p *providerStage) roundTrip(ctx context.Context, c *call, rl *ruleset, req *upstream.Outbound) (upstream.Body, *http.Response, error) {
+func (p *providerStage) roundTrip(ctx context.Context, rl *ruleset, req *upstream.Outbound) (upstream.Body, *http.Response, error) {
 	defer req.Free()
-	p.call, p.decidedBy = c, rl
+	p.decidedBy = rl
 	req.Owner, req.Response = p, &p.response
 	return p.transport.RoundTrip(ctx, req)
 }
 
 // Cancelable implements upstream.Owner.
 func (p *providerStage) Cancelable(ctx context.Context) (context.Context, func()) {
-	return p.call.wait(ctx)
+	return p.x.call.wait(ctx)
 }
 
 // Attach implements upstream.Owner.
 func (p *providerStage) Attach(body upstream.Body, waited bool) error {
-	if !p.x.jobs().hold(p.call, body) {
+	if !p.x.job.hold(p.x.call, body) {
 		return errCut
 	}
 	if waited && p.x.g.current.Load() != p.decidedBy {
 		return errMoved
 	}
-	p.call.sent = true
+	p.x.call.sent = true
 	return nil
 }
 

@@ -137,7 +137,7 @@ func (x *exchange) inside(rl *ruleset) *reason {
 // between them until it ends. It returns what forward returns.
 func (x *exchange) realtime(c *call, rl *ruleset) bool {
 	x.rt.SSE = true // so that filters can process the events like those of a stream
-	if broken := x.filters().guard(c, x.under, &x.verdict); broken != nil {
+	if broken := x.answer.guard(c, x.under, &x.verdict); broken != nil {
 		return x.deny(c, cannotLook(x.under, broken), "")
 	}
 	stop := context.AfterFunc(x.r.Context(), c.depart)
@@ -151,31 +151,10 @@ func (x *exchange) realtime(c *call, rl *ruleset) bool {
 		if d.conn != nil {
 			d.conn.Close()
 		}
-		if errors.Is(err, errMoved) || !c.state.CompareAndSwap(running, done) {
+		if errors.Is(err, errMoved) || c.state.Load() != running {
 			return false
 		}
-		if d.refused != nil && x.redirects(d.refused) {
-			x.fail(x.redirected(c, d.refused))
-			return true
-		}
-		if d.refused != nil {
-			if p := x.misconfigured(c, d.refused, d.body); p != nil {
-				x.fail(p)
-				return true
-			}
-		}
-		if d.refused != nil && d.refused.StatusCode >= 300 {
-			x.unused = refusedUnused(d.refused.StatusCode, d.body)
-			x.copyHead(c, d.refused, int64(len(d.body)))
-			x.w.Write(d.body)
-			x.g.metrics.outcome(x, "ok")
-			return true
-		}
-		x.signals().upstreamFailed(c)
-		x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", err)
-		x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_unreachable", Title: "Upstream failed",
-			Detail: "the provider could not be reached or did not open a session", Retry: true})
-		return true
+		return x.answerFailedHandshake(c, d, err)
 	}
 	if c.state.Load() != running {
 		up.CloseNow()
@@ -191,12 +170,36 @@ func (x *exchange) realtime(c *call, rl *ruleset) bool {
 	if err != nil {
 		up.CloseNow()
 		c.state.CompareAndSwap(running, gone)
-		x.g.metrics.outcome(x, "client_gone")
+		x.outcome.end(resultClientGone)
 		return true
 	}
 	s := &socket{x: x, c: c, client: client, raw: t.conn, up: up}
 	s.run()
 	return true
+}
+
+// answerFailedHandshake answers a call whose provider did not open a session. It returns what forward returns.
+func (x *exchange) answerFailedHandshake(c *call, d *dialling, err error) bool {
+	if resp := d.refused; resp != nil {
+		if x.redirects(resp) {
+			return x.answerFailure(c, x.redirected(c, resp))
+		}
+		if p := x.misconfigured(c, resp, d.body); p != nil {
+			return x.answerFailure(c, p)
+		}
+		if resp.StatusCode >= 300 {
+			if !c.state.CompareAndSwap(running, done) {
+				return false
+			}
+			x.tally.unused = refusedUnused(resp.StatusCode, d.body)
+			x.copyHead(c, resp, int64(len(d.body)))
+			x.w.Write(d.body)
+			x.outcome.end(resultOK)
+			return true
+		}
+	}
+	x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", err)
+	return x.answerFailure(c, retryableFailure("upstream_unreachable", "the provider could not be reached or did not open a session"))
 }
 
 // taken gives access to the caller's connection after the handshake.
@@ -233,7 +236,7 @@ func (d *dialling) RoundTrip(r *http.Request) (*http.Response, error) {
 			req.AddHeader(k, v)
 		}
 	}
-	conn, resp, err := d.x.provider.roundTrip(r.Context(), d.c, d.rl, req)
+	conn, resp, err := d.x.provider.roundTrip(r.Context(), d.rl, req)
 	if err != nil {
 		return nil, err
 	}

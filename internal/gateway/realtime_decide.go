@@ -51,9 +51,9 @@ func (s *socket) decide(data []byte) ([]byte, *wire.Problem) {
 		return nil, p
 	}
 	if len(s.redacted) > 0 {
-		s.x.g.observer().record(s.x, c, order.ActionClamped, s.redacted)
+		s.x.recordDecision(c, order.ActionClamped, s.redacted)
 	}
-	s.x.returned().clientEvent(s, data)
+	s.x.restoration.clientEvent(s, data)
 	c.asked.prompts.Note(s.x.rt.API, data, e.System)
 	if c.state.Load() == running {
 		s.note(e)
@@ -120,7 +120,7 @@ func (s *socket) problem(why *reason) *wire.Problem {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.x.g.problem(s.c, why)
-	s.x.g.observer().recordWhy(s.x, s.c, action(p), p.Status, p.Corrections, nil)
+	s.x.recordProblem(s.c, action(p), p.Status, p.Corrections, nil)
 	return p
 }
 
@@ -325,24 +325,24 @@ func (s *socket) look(rl *ruleset, data []byte) ([]byte, *reason) {
 		waiting := &call{req: s.c.req} // the call's own means to wait belong to the other goroutine
 		s.mu.Unlock()
 		if hit.Cause == filter.Unreadable {
-			return nil, x.filters().found(rl, rule, hit)
+			return nil, x.matchReason(rl, rule, hit)
 		}
-		if !x.filters().released(waiting, rl, rule, data) {
-			switch x.filters().await(waiting, rule, "input", x.filters().excerpt(rl, rule, data, true)) {
+		if !x.prompt.isReleased(waiting, rl, rule, data) {
+			switch x.awaitOperator(waiting, rule, "input", x.matchExcerpt(rl, rule, data, true)) {
 			case holdRefused:
-				return nil, x.filters().found(rl, rule, hit)
+				return nil, x.matchReason(rl, rule, hit)
 			case holdLapsed:
 				s.mu.Lock()
 				s.under = nil // to be decided again
 				s.mu.Unlock()
 				return data, nil
 			}
-			x.filters().letPass(waiting, rule.Correction, x.filters().request(data))
+			x.rememberRelease(waiting, rule.Correction, x.prompt.texts(data))
 		}
 	}
 	out, hit, redacted := p.main.Input(ctx, x.wr, x.rt, data)
 	if hit != nil {
-		return nil, x.filters().found(rl, ruleOf(&s.verdict, hit.ID), hit)
+		return nil, x.matchReason(rl, ruleOf(&s.verdict, hit.ID), hit)
 	}
 	if len(out) == len(data) && &out[0] == &data[0] {
 		return data, nil

@@ -82,12 +82,10 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 		default:
 			continue // a limit on the whole session
 		}
-		grants, no, ok := x.g.accounts().takeAll(t.grants, x.g.accounts().bucketsOf(r, &c.req),
+		grants, no, ok := x.g.takeAll(t.grants, x.g.bucketsOf(r, &c.req),
 			limit.Spec{Limit: *params.Limit, Window: time.Duration(params.Window)}, now, a, r, input)
 		if !ok {
-			for i := range t.grants {
-				t.grants[i].Free(now)
-			}
+			freeAll(t.grants, now)
 			s.unstep()
 			c.retryAfter = no.RetryAfter()
 			why := limitReason(rl, r)
@@ -106,8 +104,8 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 // none; nil if the step is allowed.
 func (s *socket) step(v *correction.Verdict) *correction.Rule {
 	x := s.x
-	as := autonomy.Call{At: x.g.clock.Mono(), Priced: x.acct.price != nil}
-	for _, w := range x.acct.work {
+	as := autonomy.Call{At: x.g.clock.Mono(), Priced: x.sessions.price != nil}
+	for _, w := range x.sessions.work {
 		if w.parallel {
 			continue
 		}
@@ -122,7 +120,7 @@ func (s *socket) unstep() { s.addUse(autonomy.Use{Steps: -1}) }
 
 // addUse adds to the counts of the sessions that the connection belongs to.
 func (s *socket) addUse(u autonomy.Use) {
-	for _, w := range s.x.acct.work {
+	for _, w := range s.x.sessions.work {
 		if !w.parallel {
 			w.of.Add(u)
 		}
@@ -238,7 +236,7 @@ func (s *socket) count(rl *ruleset, v *correction.Verdict, u wire.Usage) *reason
 		default:
 			continue
 		}
-		grants, no, ok := s.x.g.accounts().takeAll(nil, s.x.g.accounts().bucketsOf(r, &s.c.req),
+		grants, no, ok := s.x.g.takeAll(nil, s.x.g.bucketsOf(r, &s.c.req),
 			limit.Spec{Limit: *params.Limit, Window: time.Duration(params.Window)}, now, limit.Ask{N: n, AtMost: true, Last: true}, r, 0)
 		if !ok {
 			s.c.retryAfter = no.RetryAfter()
@@ -257,7 +255,7 @@ func (s *socket) use(u wire.Usage, calls int64) {
 	s.total.Output += u.Output
 	s.total.Cached += u.Cached
 	cost := 0.0
-	if p := s.x.acct.price; p != nil {
+	if p := s.x.sessions.price; p != nil {
 		cost = p.of(u.Input, u.Output)
 	}
 	s.spent += cost
@@ -269,7 +267,7 @@ func (s *socket) use(u wire.Usage, calls int64) {
 func (s *socket) keep() {
 	x := s.x
 	now := x.g.limits.Now(x.g.clock.Mono())
-	x.grants = slices.DeleteFunc(x.grants, func(g grant) bool {
+	x.limits.grants = slices.DeleteFunc(x.limits.grants, func(g grant) bool {
 		if tokens(g.metric()) {
 			g.Free(now)
 			return true
@@ -290,11 +288,9 @@ func (s *socket) account() {
 			s.settle(t, wire.Usage{}, s.deltas, 0)
 			continue
 		}
-		for k := range t.grants {
-			t.grants[k].Free(now)
-		}
+		freeAll(t.grants, now)
 	}
-	x.usage, x.acct.input = s.total, 0
-	x.acct.outcome.ToolCalls = s.calls
+	x.tally.usage, x.sessions.input = s.total, 0
+	x.tally.parsed.ToolCalls = s.calls
 	s.addUse(autonomy.Use{ToolCalls: -s.calls, Spend: -s.spent})
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/coder/websocket"
 
 	"andon/correction"
-	"andon/internal/gateway/record"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
 )
@@ -122,7 +121,7 @@ func (s *socket) fromProvider() error {
 		if err != nil {
 			var closed websocket.CloseError
 			if errors.As(err, &closed) && s.x.answer.filtered() && s.c.state.Load() == running {
-				s.x.filters().finish(s.c, nil)
+				s.x.answer.finish(s.c, nil)
 				if why := s.release(); why != nil {
 					s.c.mark(cut, why)
 				}
@@ -146,13 +145,13 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	var e openai.ServerEvent
 	known := kind == websocket.MessageText && openai.ReadServerEvent(data, &e)
 	if known {
-		x.signals().observeAnswer(data)
+		x.signals.observeAnswer(data)
 	}
-	x.returned().serverEvent(&e, known, data)
+	x.restoration.serverEvent(&e, known, data)
 	s.mu.Lock()
 	if x.answer.under != x.g.current.Load() || s.stale {
 		s.stale = false
-		x.filters().reguard(c)
+		x.answer.reguard(c)
 	}
 	filtered := x.answer.filtered()
 	var why *reason
@@ -171,7 +170,7 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 		return nil
 	case filtered:
 		x.scratch = appendEvent(x.scratch[:0], data)
-		x.filters().write(c, x.scratch)
+		x.answer.write(c, x.scratch)
 		x.scratch = keep(x.scratch)
 	default:
 		x.answer.out = appendEvent(x.answer.out, data) // after events that were withheld until now
@@ -199,11 +198,11 @@ func appendEvent(b, data []byte) []byte {
 func (s *socket) release() *reason {
 	x := s.x
 	s.mu.Lock()
-	x.filters().tellRedacted(s.c)
+	x.answer.tellRedacted(s.c)
 	s.mu.Unlock()
 	if out := x.answer.out; len(out) > 0 {
 		framer := wire.NewFramer(x.rt)
-		x.filters().each(out, func(event []byte) {
+		x.eachEvent(out, func(event []byte) {
 			if data, ok := framer.Data(event, nil); ok {
 				s.send(websocket.MessageText, data)
 			}
@@ -211,7 +210,7 @@ func (s *socket) release() *reason {
 		x.answer.out = x.answer.out[:0]
 	}
 	if hit := x.answer.hit; hit != nil {
-		return x.filters().found(x.answer.under, x.answer.hitter, hit)
+		return x.matchReason(x.answer.under, x.answer.hitter, hit)
 	}
 	return nil
 }
@@ -303,26 +302,24 @@ func (s *socket) end(err error) {
 		s.up.CloseNow()
 		if errors.As(err, &closed) {
 			s.leave(closed.Code, closed.Reason)
-			x.g.metrics.outcome(x, "ok")
+			x.outcome.end(resultOK)
 			return
 		}
-		x.told.ended = record.Failed
-		x.signals().upstreamFailed(c)
 		x.g.log.Warn("upstream broke off a realtime session", "request", x.id, "upstream", c.model.Upstream, "error", err)
-		x.g.metrics.outcome(x, "broken")
+		x.outcome.end(resultProviderFailed)
 		s.lastEvents(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed", Detail: "the provider closed the session unexpectedly", RequestID: x.id, Retry: true})
 	case c.state.Load() == gone:
 		s.up.CloseNow()
 		s.client.CloseNow()
-		x.g.metrics.outcome(x, "client_gone")
+		x.outcome.end(resultClientGone)
 	default:
 		s.mu.Lock()
 		p := x.g.ended(c, c.why.Load())
 		s.mu.Unlock()
 		s.lastEvents(p)
-		x.g.metrics.outcome(x, "cut")
+		x.outcome.end(resultCut)
 		s.mu.Lock() // the client's side may still refuse events
-		x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p)
+		x.recordProblem(c, "cut", p.Status, p.Corrections, p)
 		s.mu.Unlock()
 	}
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,7 +20,7 @@ import (
 )
 
 // startRecord sets up the pseudonyms and the recording of calls.
-func (g observer) startRecord() {
+func (g *Gateway) startRecord() {
 	g.pseudo = g.newPseudonyms()
 	if g.cfg.Record.Requests > 0 {
 		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep,
@@ -32,7 +31,7 @@ func (g observer) startRecord() {
 
 // newPseudonyms returns the installation's pseudonyms, or the gateway's own if it has no shared
 // secret.
-func (g observer) newPseudonyms() *record.Pseudonyms {
+func (g *Gateway) newPseudonyms() *record.Pseudonyms {
 	if g.cfg.Pseudonyms != nil {
 		return g.cfg.Pseudonyms
 	}
@@ -58,7 +57,7 @@ func Pseudonyms(secret []byte, trust order.Trust) *record.Pseudonyms {
 
 // userOf returns the pseudonym of a call's first user without its "~", the same for all
 // spellings of the name; "" if it has no user.
-func (g observer) userOf(c *call) string {
+func (g *Gateway) userOf(c *call) string {
 	return g.pseudo.User(correction.FoldUser(first(c.req.Users)))
 }
 
@@ -83,34 +82,6 @@ func ownKey(name string) ([]byte, error) {
 	return key, nil
 }
 
-// told is what became of a request, for the record. In a realtime session, two goroutines set it
-// under the session's lock.
-type told struct {
-	status  int            // HTTP status of the answer; 0: there was none
-	code    string         // of the gateway's own error
-	ended   record.Outcome // if neither the call's state nor the status says it
-	by      []string       // corrections that refused, ended or changed it
-	shadows []string       // corrections in shadow mode that would have
-	counted []string       // corrections whose hits include it; later requests reuse the array
-	last    storedDecision // the newest decision on it
-}
-
-// decided adds a decision. goes reports whether the request goes on after a refusal, as sessions
-// do.
-func (t *told) decided(d *order.Decision, goes bool) {
-	switch {
-	case d.Action == order.ActionShadow:
-		t.shadows = merged(t.shadows, d.Corrections)
-	case d.Action == order.ActionCut || d.Action == order.ActionClamped || goes || len(d.Corrections) > 0:
-		t.by = merged(d.Corrections, t.by) // what was changed before stays changed
-	default:
-		t.by = d.Corrections
-	}
-	if d.Action == order.ActionCut {
-		t.ended = record.Cut
-	}
-}
-
 // merged returns the ids in a, then those that only b has.
 func merged(a, b []string) []string {
 	for _, id := range b {
@@ -121,18 +92,18 @@ func merged(a, b []string) []string {
 	return a
 }
 
-// remember records a call that has ended, if it was decided.
-func (x signalStage) remember(c *call) {
+// addToRecord records a call that has ended, if it was decided.
+func (x *exchange) addToRecord(c *call) {
 	if c.asked == nil || x.g.recorder == nil {
 		return
 	}
 	now := time.Now()
-	r := record.Call{Request: c.req, At: c.began, Took: now.Sub(c.began), Outcome: x.outcome(c),
-		ID: x.id, Name: c.asked.Name, Status: x.told.status, Corrections: x.told.by, Shadows: x.told.shadows,
-		Input: x.usage.Input, Output: max(x.usage.Output, min(x.counted, 1<<31)), Cached: x.usage.Cached,
-		ToolCalls: max(x.acct.outcome.ToolCalls, x.usage.Tools), Unused: x.unused, Counts: x.rt.Op == wire.OpCountTokens}
+	r := record.Call{Request: c.req, At: c.began, Took: now.Sub(c.began), Outcome: x.outcome.class,
+		ID: x.id, Name: c.asked.Name, Status: x.outcome.status, Corrections: x.outcome.corrections, Shadows: x.outcome.shadows,
+		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached,
+		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens}
 	if len(r.Corrections) == 0 {
-		r.Code = x.told.code
+		r.Code = x.outcome.code
 	}
 	c.asked.describe(&r.Request)
 	if m := c.model; m != nil && (!m.same(c.asked) || m.Version != c.asked.Version) {
@@ -148,26 +119,5 @@ func (x signalStage) remember(c *call) {
 		r.OtherDerivatives[i] = c.others[i].derivative
 	}
 	x.g.recorder.Add(&r)
-	x.noteTraits(c, &r)
-}
-
-// outcome returns how the call ended.
-func (x signalStage) outcome(c *call) record.Outcome {
-	switch state := c.state.Load(); {
-	case c.refusedAs == order.ActionLimited:
-		return record.Limited
-	case c.refusedAs != "":
-		return record.Refused
-	case x.told.ended != record.Served:
-		return x.told.ended
-	case state == cut:
-		return record.Cut
-	case state == gone:
-		return record.Broken
-	case x.told.status >= http.StatusInternalServerError, x.told.status == http.StatusTooManyRequests:
-		return record.Failed
-	case c.model != nil && !c.model.same(c.asked):
-		return record.Fallback
-	}
-	return record.Served
+	x.signals.noteTraits(c, &r)
 }

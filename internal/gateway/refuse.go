@@ -13,6 +13,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
+	"andon/order"
 )
 
 // withdrawn is the Retry-After of a stopped model whose correction has no end date.
@@ -32,12 +33,13 @@ const soon = time.Minute
 // refuse answers a call that a correction, the on_stale setting or a limit refuses.
 func (x *exchange) refuse(c *call, why *reason) {
 	p := x.g.problem(c, why)
-	h := x.w.Header() // may have headers of an earlier attempt
-	delete(h, "Andon-Fallback-From")
-	delete(h, "Andon-Model")
-	c.refusedAs = action(p)
-	x.g.observer().recordWhy(x, c, c.refusedAs, p.Status, p.Corrections, p)
-	x.g.metrics.refused(p.Kind)
+	if action(p) == order.ActionLimited {
+		x.outcome.end(resultLimited)
+	} else {
+		x.outcome.end(resultRefused)
+	}
+	x.outcome.kind, x.outcome.headers.fallbackFrom = p.Kind, "" // a fallback may have been tried
+	x.recordProblem(c, action(p), p.Status, p.Corrections, p)
 	x.linkRefused(c, why)
 	x.fail(p)
 }
@@ -51,10 +53,10 @@ func action(p *wire.Problem) string {
 
 // fail sends the problem as an error of the API that the caller uses.
 func (x *exchange) fail(p *wire.Problem) {
-	x.answeredWith(p.Status)
+	x.outcome.endWithError(p)
+	x.beginResponse(p.Status)
 	h := x.w.Header()
 	p.RequestID, p.API = x.id, x.rt.API
-	x.told.code = p.Code
 	if rl := x.g.current.Load(); rl != nil && p.Revision == 0 {
 		p.Revision = rl.revision
 	}
@@ -81,22 +83,12 @@ func (x *exchange) fail(p *wire.Problem) {
 			h["Retry-After-Ms"] = []string{"1"}
 		}
 	}
-	if len(p.Corrections) > 0 {
-		h["Andon-Corrections"] = []string{strings.Join(p.Corrections, ", ")}
-	}
-	x.limits().rateHeaders(h)
+	x.limits.rateHeaders(h)
 	if p.Status == http.StatusUnauthorized {
 		h["Www-Authenticate"] = []string{`Bearer realm="andon"`}
 	}
 	x.w.WriteHeader(p.Status)
 	x.w.Write(x.head)
-	if p.Code == codeKeyRefused {
-		x.g.metrics.outcome(x, "key_refused")
-	} else if strings.HasPrefix(p.Code, "upstream_") {
-		x.g.metrics.outcome(x, "broken")
-	} else {
-		x.g.metrics.outcome(x, "refused")
-	}
 }
 
 // problem describes for the caller why its call was refused or ended.

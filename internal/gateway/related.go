@@ -16,10 +16,10 @@ import (
 )
 
 // newTraits returns the store of what callers have in common.
-func (g observer) newTraits() *trait.Store {
+func (g *Gateway) newTraits() *trait.Store {
 	r := g.cfg.Record
 	cfg := trait.Config{Requests: max(r.Requests, record.MinRequests), Dir: filepath.Join(g.cfg.Data, "traits"), Pseudonyms: g.pseudo, Log: g.log, Now: time.Now,
-		Recorded: g.recorder.Request, Reaching: g.reaching}
+		Recorded: g.recorder.Request, Reaching: g.callerCorrections}
 	if !r.NoFingerprints {
 		cfg.KeepPrompts = cmp.Or(r.Keep, record.DefaultKeep)
 	}
@@ -27,22 +27,23 @@ func (g observer) newTraits() *trait.Store {
 }
 
 // noteTraits passes a call that has ended to the store of traits.
-func (x signalStage) noteTraits(c *call, r *record.Call) {
-	if x.probe != nil {
+func (ss *signalStage) noteTraits(c *call, r *record.Call) {
+	if ss.x.probe != nil {
 		return // an evaluation repeats the prompts of callers, and is not related to them
 	}
-	t := trait.Call{Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Took: r.Took, Category: x.observed.refused, NotServed: r.Outcome == record.Failed, Prompt: x.observed.prompt}
-	x.observed.mu.Lock()
-	t.Filters = x.observed.matched
-	x.observed.mu.Unlock()
+	t := trait.Call{Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Took: r.Took, Category: ss.refused, NotServed: r.Outcome == record.Failed, Prompt: ss.prompt}
+	ss.mu.Lock()
+	t.Filters = ss.matched
+	ss.mu.Unlock()
 	if r.Outcome == record.Refused || r.Outcome == record.Limited || r.Outcome == record.Cut {
 		t.NotServed, t.StoppedBy = true, r.Corrections
 	}
-	x.g.traits.Add(t, x.promptBody(c))
+	ss.x.g.traits.Add(t, ss.promptBody(c))
 }
 
 // promptBody returns the body of a call if it has a prompt for the store of traits; else nil.
-func (x signalStage) promptBody(c *call) []byte {
+func (ss *signalStage) promptBody(c *call) []byte {
+	x := ss.x
 	if x.probe != nil || !c.req.Generates || x.env.Form || x.rt.Op == wire.OpBatch {
 		return nil
 	}
@@ -50,17 +51,17 @@ func (x signalStage) promptBody(c *call) []byte {
 }
 
 // notePrompt passes the prompt to the store of traits before the call ends, since its body is freed.
-func (x signalStage) notePrompt(c *call) {
-	if body := x.promptBody(c); body != nil {
-		x.observed.mu.Lock()
-		flagged := len(x.observed.matched) > 0
-		x.observed.mu.Unlock()
-		x.observed.prompt = x.g.traits.Ahead(body, flagged)
+func (ss *signalStage) notePrompt(c *call) {
+	if body := ss.promptBody(c); body != nil {
+		ss.mu.Lock()
+		flagged := len(ss.matched) > 0
+		ss.mu.Unlock()
+		ss.prompt = ss.x.g.traits.Ahead(body, flagged)
 	}
 }
 
-// reaching returns the corrections on callers that reach a request now; on any model if it names none.
-func (g observer) reaching(q *correction.Request) (ids []string) {
+// callerCorrections returns the corrections on callers that reach a request now; on any model if it names none.
+func (g *Gateway) callerCorrections(q *correction.Request) (ids []string) {
 	rl := g.current.Load()
 	if rl == nil {
 		return nil
@@ -84,7 +85,7 @@ func (g observer) reaching(q *correction.Request) (ids []string) {
 }
 
 // listenRelated answers the control plane's questions about related callers.
-func (g observer) listenRelated(b Bus) error {
+func (g *Gateway) listenRelated(b Bus) error {
 	return errors.Join(
 		answers(b, order.SubjectTraits, func(q *order.TraitsAsk) any {
 			a := g.traits.Traits(q)
@@ -104,7 +105,7 @@ func (g observer) listenRelated(b Bus) error {
 }
 
 // followTraitTerms asks the control plane how traits are to be kept, until ctx ends.
-func (g observer) followTraitTerms(ctx context.Context) {
+func (g *Gateway) followTraitTerms(ctx context.Context) {
 	g.traits.Follow(ctx, g.cfg.Name, func(ctx context.Context, data []byte) ([]byte, error) {
 		return g.cfg.Bus.Request(ctx, order.SubjectTraitTerms, data)
 	})

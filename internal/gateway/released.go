@@ -8,29 +8,30 @@ import (
 	"andon/internal/wire"
 )
 
-// sessionNames returns the keys under which releases for this session are stored; none if the
+// releaseKeys returns the keys under which releases for this session are stored; none if the
 // caller is unknown. The first message identifies a session only if the session has begun: a
 // call without earlier turns begins a new one, even if the text is the same.
-func (x filterStage) sessionNames(c *call, by *correction.Correction, begun bool) (names []uint64) {
+func (x *exchange) releaseKeys(c *call, by *correction.Correction, begun bool) (names []uint64) {
 	switch {
 	case !c.verified():
 		return nil
 	case x.rt.Upgrade: // the connection is the session
-		return []uint64{x.agents().claimed(c, by.ID+"\x00call", x.id)}
+		return []uint64{x.sessions.claimHash(c, by.ID+"\x00call", x.id)}
 	}
-	for _, id := range x.claims {
-		names = append(names, x.agents().claimed(c, by.ID, id))
+	for _, id := range x.sessions.claims {
+		names = append(names, x.sessions.claimHash(c, by.ID, id))
 	}
 	if first := x.env.First; begun && len(first) > 0 {
-		names = append(names, x.agents().claimed(c, by.ID+"\x00first", string(first)))
+		names = append(names, x.sessions.claimHash(c, by.ID+"\x00first", string(first)))
 	}
 	return names
 }
 
-// released reports whether the filter matches nothing in a request but texts that a person has
+// isReleased reports whether the filter matches nothing in a request but texts that a person has
 // let pass in this session.
-func (x filterStage) released(c *call, rl *ruleset, rule *correction.Rule, body []byte) bool {
-	known := x.g.releases.Texts(x.sessionNames(c, rule.Correction, x.env.Prior))
+func (ps *promptStage) isReleased(c *call, rl *ruleset, rule *correction.Rule, body []byte) bool {
+	x := ps.x
+	known := x.g.releases.Texts(x.releaseKeys(c, rule.Correction, x.env.Prior))
 	if len(known) == 0 {
 		return false
 	}
@@ -42,13 +43,14 @@ func (x filterStage) released(c *call, rl *ruleset, rule *correction.Rule, body 
 	}) == nil
 }
 
-// letPass stores that a person has let these texts pass a filter.
-func (x filterStage) letPass(c *call, by *correction.Correction, texts *filter.Texts) {
-	x.g.releases.Add(x.sessionNames(c, by, true), texts.Sums())
+// rememberRelease stores that a person has let these texts pass a filter.
+func (x *exchange) rememberRelease(c *call, by *correction.Correction, texts *filter.Texts) {
+	x.g.releases.Add(x.releaseKeys(c, by, true), texts.Sums())
 }
 
-// request returns the texts of a request.
-func (x filterStage) request(body []byte) *filter.Texts {
+// texts returns the texts of a request.
+func (ps *promptStage) texts(body []byte) *filter.Texts {
+	x := ps.x
 	t := filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
 	t.Input(body)
 	return t

@@ -8,7 +8,7 @@ import (
 )
 
 // listenRecorded answers the control plane's questions about recorded requests.
-func (g observer) listenRecorded(b Bus) error {
+func (g *Gateway) listenRecorded(b Bus) error {
 	if err := answers(b, order.SubjectRequests, func(q *order.RequestsAsk) any {
 		a := g.recorder.Requests(q)
 		a.Gateway = g.cfg.Name
@@ -40,8 +40,8 @@ func answers[Q any](b Bus, subject string, with func(*Q) any) error {
 	return err
 }
 
-// recalled returns the decision on a request that only the record still has; nil if it has none.
-func (g observer) recalled(id string) *order.Decision {
+// recordedDecision returns the decision on a request that only the record still has; nil if it has none.
+func (g *Gateway) recordedDecision(id string) *order.Decision {
 	r := g.recorder.Request(id)
 	if r == nil {
 		return nil

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"andon/correction"
@@ -17,15 +18,19 @@ import (
 	"andon/order"
 )
 
-// returnStage passes the calls that a restoration has given back to package stage, which counts and
+// restorationStage passes the calls that a restoration has given back to package stage, which counts and
 // checks them. For any other call its methods do nothing.
-type returnStage struct{ *exchange }
-
-func (x *exchange) returned() returnStage { return returnStage{x} }
+type restorationStage struct {
+	x       *exchange
+	staged  atomic.Pointer[stage.Call] // nil: no restoration has given the call back
+	checked bool                       // a detector of its stage checks its answer
+	batch   []correction.Return        // what was given back of the requests of its batch
+}
 
 // each calls f for the stages that count the call. Calls that run no model are left out:
 // they would be samples that cannot show anything.
-func (x returnStage) each(c *call, all []correction.Return, f func(*stage.Call, *stage.Counter, correction.Return)) {
+func (rs *restorationStage) each(c *call, all []correction.Return, f func(*stage.Call, *stage.Counter, correction.Return)) {
+	x := rs.x
 	if len(all) == 0 || x.g.stages == nil || order.ReservedOrg(c.req.Org) ||
 		slices.Contains([]wire.Op{wire.OpCountTokens, wire.OpFile, wire.OpStored, wire.OpAccount}, x.rt.Op) {
 		return
@@ -35,29 +40,30 @@ func (x returnStage) each(c *call, all []correction.Return, f func(*stage.Call, 
 		if counter == nil {
 			continue // a newer order is coming into force
 		}
-		if x.tap.staged.Load() == nil {
+		if rs.staged.Load() == nil {
 			q := &c.req // its texts may be part of the body, which is reused
 			about := order.GatewaySignal{Model: strings.Clone(q.Model), Org: q.Org, Key: q.Key, User: x.g.pseudo.Of(correction.FoldUser(first(q.Users))),
 				Session: strings.Clone(first(q.Sessions)), Request: x.id}
-			x.tap.staged.CompareAndSwap(nil, stage.NewCall(x.wr, x.rt, about, x.g.observed.Add))
+			rs.staged.CompareAndSwap(nil, stage.NewCall(x.wr, x.rt, about, x.g.observed.Add))
 		}
-		f(x.tap.staged.Load(), counter, r)
+		f(rs.staged.Load(), counter, r)
 	}
 }
 
 // join notes the stages in a verdict. The call counts as refused there, unless it is sent.
-func (x returnStage) join(c *call, v *correction.Verdict) {
-	x.each(c, v.Returned, func(s *stage.Call, counter *stage.Counter, _ correction.Return) { s.Join(counter) })
+func (rs *restorationStage) join(c *call, v *correction.Verdict) {
+	rs.each(c, v.Returned, func(s *stage.Call, counter *stage.Counter, _ correction.Return) { s.Join(counter) })
 }
 
 // send notes that the call goes to its provider, and checks its request.
-func (x returnStage) send(c *call) {
-	if s := x.tap.staged.Load(); s != nil {
+func (rs *restorationStage) send(c *call) {
+	x := rs.x
+	if s := rs.staged.Load(); s != nil {
 		s.Again()
 	}
-	x.watch(c, x.under, x.verdict.Returned)
-	x.watch(c, x.under, x.tap.batch)
-	s := x.tap.staged.Load()
+	rs.watch(c, x.under, x.verdict.Returned)
+	rs.watch(c, x.under, rs.batch)
+	s := rs.staged.Load()
 	switch {
 	case s == nil || x.rt.Upgrade:
 		return
@@ -66,15 +72,16 @@ func (x returnStage) send(c *call) {
 	default:
 		s.Prompt(x.body)
 	}
-	x.tap.checked = s.ReadsAnswers()
-	if x.tap.checked && (x.rt.Op == wire.OpBatch || x.begin.detached || x.past()) { // the answer comes by another way
+	rs.checked = s.ReadsAnswers()
+	if rs.checked && (x.rt.Op == wire.OpBatch || x.job.detached || x.past()) { // the answer comes by another way
 		s.Unreadable(monitor.Output)
 	}
 }
 
 // watch starts the detectors of stages.
-func (x returnStage) watch(c *call, rl *ruleset, returns []correction.Return) {
-	x.each(c, returns, func(s *stage.Call, counter *stage.Counter, r correction.Return) {
+func (rs *restorationStage) watch(c *call, rl *ruleset, returns []correction.Return) {
+	x := rs.x
+	rs.each(c, returns, func(s *stage.Call, counter *stage.Counter, r correction.Return) {
 		var all []stage.Detector
 		if f := r.Rule.Filter(); f != nil {
 			d := stage.Detector{Filter: r.Rule.Correction.ID, Action: f.Action, Direction: f.Direction}
@@ -99,23 +106,23 @@ func (x returnStage) watch(c *call, rl *ruleset, returns []correction.Return) {
 	})
 }
 
-// batch notes the verdict on requests of a batch. The batch counts as one call.
-func (x returnStage) batch(c *call, v *correction.Verdict) {
-	x.join(c, v)
+// joinBatch notes the verdict on requests of a batch. The batch counts as one call.
+func (rs *restorationStage) joinBatch(c *call, v *correction.Verdict) {
+	rs.join(c, v)
 	for _, r := range v.Returned {
-		if !slices.Contains(x.tap.batch, r) {
-			x.tap.batch = append(x.tap.batch, r)
+		if !slices.Contains(rs.batch, r) {
+			rs.batch = append(rs.batch, r)
 		}
 	}
 }
 
 // clientEvent checks an event of a realtime session that goes to the provider. A session joins a stage
 // that has opened since it began.
-func (x returnStage) clientEvent(s *socket, data []byte) {
+func (rs *restorationStage) clientEvent(s *socket, data []byte) {
 	if s.under != nil {
-		x.watch(s.c, s.under, s.verdict.Returned)
+		rs.watch(s.c, s.under, s.verdict.Returned)
 	}
-	if staged := x.tap.staged.Load(); staged != nil && s.event.Audio {
+	if staged := rs.staged.Load(); staged != nil && s.event.Audio {
 		staged.Unreadable(monitor.Input)
 	} else if staged != nil {
 		staged.Prompt(data)
@@ -123,8 +130,8 @@ func (x returnStage) clientEvent(s *socket, data []byte) {
 }
 
 // serverEvent checks an event from the provider of a realtime session.
-func (x returnStage) serverEvent(e *openai.ServerEvent, known bool, data []byte) {
-	switch s := x.tap.staged.Load(); {
+func (rs *restorationStage) serverEvent(e *openai.ServerEvent, known bool, data []byte) {
+	switch s := rs.staged.Load(); {
 	case s == nil:
 	case !known || e.Sound:
 		s.Unreadable(monitor.Output)
@@ -135,17 +142,18 @@ func (x returnStage) serverEvent(e *openai.ServerEvent, known bool, data []byte)
 	}
 }
 
-// end counts a call that has ended with this outcome.
-func (x returnStage) end(c *call, outcome record.Outcome) {
-	if c.refusedAs != "" {
-		x.join(c, &x.verdict)
+// end counts a call that has ended.
+func (rs *restorationStage) end(c *call) {
+	x := rs.x
+	if x.outcome.isRefusal() {
+		rs.join(c, &x.verdict)
 	}
-	s := x.tap.staged.Load()
+	s := rs.staged.Load()
 	if s == nil {
 		return
 	}
 	last, earlier := stage.Served, stage.Cut
-	switch outcome {
+	switch x.outcome.class {
 	case record.Refused, record.Limited:
 		last = stage.Refused
 	case record.Cut:
@@ -160,7 +168,7 @@ func (x returnStage) end(c *call, outcome record.Outcome) {
 	if why := x.place.refused; why != nil && why.upstream() {
 		earlier = stage.Failed
 	}
-	if last == stage.Served && x.told.status >= http.StatusBadRequest { // the provider has refused it as invalid
+	if last == stage.Served && x.outcome.status >= http.StatusBadRequest { // the provider has refused it as invalid
 		last = stage.Left
 	}
 	s.End(last, earlier, time.Since(c.began))
@@ -178,7 +186,7 @@ func unproven(v *correction.Verdict) (rules []*correction.Rule) {
 
 // newWatchers returns, for each detector, the monitor that scores the calls of stages. Direction and
 // threshold are those of the detector's own monitor.
-func (g observer) newWatchers(k *catalog, list []settings.Detector) map[string]*monitor.Monitor {
+func (g *Gateway) newWatchers(k *catalog, list []settings.Detector) map[string]*monitor.Monitor {
 	all := map[string]*monitor.Monitor{}
 	for _, d := range list {
 		all[d.Name] = g.monitors.Unlisted(monitor.Config{Name: d.Name, Direction: cmp.Or(d.Monitor.Direction, "both"),

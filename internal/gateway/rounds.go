@@ -57,15 +57,15 @@ func (r *rounds) next() bool {
 		// The call has waited, and was not sent yet: it is decided again under the new order.
 		g.live.remove(c)
 		x.release()
-		x.limits().forgetShadows(c)
+		x.limits.forgetShadows()
 		return true
 	}
 	if why == nil && c.state.Load() == running {
 		x.annotate(c, rl, r.from)
-		x.signals().tapPrompt(c)
+		x.signals.tapPrompt(c)
 		if x.forward(c, rl) {
 			g.live.remove(c)
-			x.settle(c)
+			x.settle()
 			return false
 		}
 	}
@@ -94,9 +94,9 @@ func (r *rounds) register() {
 	x, c := r.x, r.c
 	c.model = r.model
 	r.model.describe(&c.req)
-	c.req.Continues = x.agents().goesOn(c)
+	c.req.Continues = x.sessions.goesOn(c)
 	c.told, c.sink = false, nil
-	x.answer = screened{} // text withheld from an earlier attempt is dropped
+	x.answer.discard() // text withheld from an earlier attempt is dropped
 	c.state.Store(running)
 	c.why.Store(nil)
 	c.conn.Store(nil)
@@ -108,11 +108,11 @@ func (r *rounds) register() {
 // admit passes an allowed call through filters and limits, both of which may wait.
 func (r *rounds) admit(rl *ruleset) (why *reason, fallback string) {
 	x, c := r.x, r.c
-	if why, fallback = x.filters().screenInput(c, rl); c.state.Load() != running {
+	if why, fallback = x.prompt.screen(c, rl); c.state.Load() != running {
 		why = nil // ended while filters ran: it is decided again
 	}
 	if why == nil && x.under != nil && c.state.Load() == running {
-		return x.limits().admit(c, rl)
+		return x.limits.admit(c, rl)
 	}
 	return why, fallback
 }
@@ -123,21 +123,22 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 	x, c := r.x, r.c
 	if x.late != nil {
 		// The provider has answered, and charges for it.
-		x.settle(c)
+		x.settle()
 		if c.state.Load() == running {
 			why, fallback = x.late, x.lateFallback
 		}
-		x.late, x.lateFallback, x.answer = nil, "", screened{}
+		x.late, x.lateFallback = nil, ""
+		x.answer.discard()
 	}
 	if c.state.Load() == gone {
 		if c.conn.Load() == nil {
 			x.release()
 		} // else the provider may have received the request, and it counts
-		x.g.metrics.outcome(x, "client_gone")
+		x.outcome.end(resultClientGone)
 		return false
 	}
 	x.release()
-	if why == nil && x.begin.work != nil && x.begin.kind != job.Response {
+	if why == nil && x.job.work != nil && x.job.kind != job.Response {
 		why = c.why.Load() // the job has started at the provider, and must not be started twice
 	}
 	if why == nil && c.why.Load() == &answerLate {

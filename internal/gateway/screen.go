@@ -190,22 +190,31 @@ func ruleOf(v *correction.Verdict, id string) *correction.Rule {
 	return nil
 }
 
-// screenInput runs the filters on the request. It returns why the call is refused, and the
+// promptStage runs the input filters. Its state lasts for all rounds, because redactions stay in the body.
+type promptStage struct {
+	x               *exchange
+	passed          guards   // the filters that the request has passed
+	redacted        []string // the filters that changed the request
+	thinkingDropped bool     // redacted thinking was removed from earlier turns
+}
+
+// screen runs the filters on the request. It returns why the call is refused, and the
 // name of the model that may serve instead. It may change the request (redaction), or wait for
 // a person's decision.
-func (x filterStage) screenInput(c *call, rl *ruleset) (*reason, string) {
-	if why := x.jobs().decideRequests(c, rl); why != nil {
+func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
+	x := ps.x
+	if why := x.job.decideRequests(c, rl); why != nil {
 		return why, ""
 	}
 	if c.model.account && c.req.Brings && !c.req.Generates {
-		x.tell(c, rl)
+		ps.addProviderFilters(c, rl)
 	}
-	x.dropRedactedThinking()
+	ps.dropRedactedThinking()
 	p, broken := rl.guards(&x.verdict, true, x.place.past...)
 	if broken != nil {
 		return cannotLook(rl, broken), ""
 	}
-	if p.none() || p == x.screened || x.rt.Upgrade {
+	if p.none() || p == ps.passed || x.rt.Upgrade {
 		return nil, "" // the request has passed these filters already, or it will come in events
 	}
 	if x.env.Form || x.rt.Body == wire.BodyAny {
@@ -221,18 +230,18 @@ func (x filterStage) screenInput(c *call, rl *ruleset) (*reason, string) {
 		}
 		rule := ruleOf(&x.verdict, hit.ID)
 		if hit.Cause == filter.Unreadable {
-			return x.found(rl, rule, hit), ""
+			return x.matchReason(rl, rule, hit), ""
 		}
-		if !x.released(c, rl, rule, x.body) {
-			x.signals().matched(rule, hit)
-			switch x.await(c, rule, "input", x.excerpt(rl, rule, x.body, true)) {
+		if !ps.isReleased(c, rl, rule, x.body) {
+			x.signals.reportMatch(rule, hit)
+			switch x.awaitOperator(c, rule, "input", x.matchExcerpt(rl, rule, x.body, true)) {
 			case holdRefused:
-				return x.history(rl, rule, x.found(rl, rule, hit)), ""
+				return ps.explainHistory(rl, rule, x.matchReason(rl, rule, hit)), ""
 			case holdLapsed:
 				x.under = nil // to be decided again
 				return nil, ""
 			}
-			x.letPass(c, rule.Correction, x.request(x.body))
+			x.rememberRelease(c, rule.Correction, ps.texts(x.body))
 		}
 		// The text has passed this filter; the person is not asked again.
 		x.place.released = append(x.place.released, rule.Correction)
@@ -244,25 +253,26 @@ func (x filterStage) screenInput(c *call, rl *ruleset) (*reason, string) {
 	out, hit, redacted := p.main.Input(ctx, x.wr, x.rt, x.body)
 	if hit != nil {
 		rule := ruleOf(&x.verdict, hit.ID)
-		fallback := x.instead(c, rule, hit)
+		fallback := x.filterFallback(c, rule, hit)
 		if fallback != "" {
 			x.place.sent = append(x.place.sent, rule.Correction)
 		}
-		return x.history(rl, rule, x.found(rl, rule, hit)), fallback
+		return ps.explainHistory(rl, rule, x.matchReason(rl, rule, hit)), fallback
 	}
 	if len(out) != len(x.body) || len(out) > 0 && &out[0] != &x.body[0] {
-		if err := x.replace(out); err != nil {
+		if err := x.replaceBody(out); err != nil {
 			return &reason{status: http.StatusBadRequest, code: "cannot_redact", detail: err.Error()}, ""
 		}
-		x.redacted = merged(x.redacted, redacted)
+		ps.redacted = merged(ps.redacted, redacted)
 	}
-	x.screened = p
+	ps.passed = p
 	return nil, ""
 }
 
-// tell adds the filters of all models of the provider, for a call that stores texts there
+// addProviderFilters adds the filters of all models of the provider, for a call that stores texts there
 // without naming a model.
-func (x filterStage) tell(c *call, rl *ruleset) {
+func (ps *promptStage) addProviderFilters(c *call, rl *ruleset) {
+	x := ps.x
 	now, _ := x.g.clock.Span()
 	var v correction.Verdict
 	for _, m := range x.catalog.order {
@@ -280,16 +290,16 @@ func (x filterStage) tell(c *call, rl *ruleset) {
 	}
 }
 
-// instead returns the model that a filter sends the call to; "" if it refuses the call.
-func (x filterStage) instead(c *call, rule *correction.Rule, hit *filter.Hit) string {
+// filterFallback returns the model that a filter sends the call to; "" if it refuses the call.
+func (x *exchange) filterFallback(c *call, rule *correction.Rule, hit *filter.Hit) string {
 	if hit.Action != filter.Reroute {
 		return ""
 	}
 	return new(c.model.facts()).RerouteBy(rule.Correction)
 }
 
-// found returns the reason for a filter's match. It does not quote the text.
-func (x filterStage) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) *reason {
+// matchReason returns the reason for a filter's match. It does not quote the text.
+func (x *exchange) matchReason(rl *ruleset, rule *correction.Rule, hit *filter.Hit) *reason {
 	why := &reason{ruleset: rl, refused: []*correction.Rule{rule}}
 	switch hit.Cause {
 	case filter.Tool:
@@ -301,14 +311,14 @@ func (x filterStage) found(rl *ruleset, rule *correction.Rule, hit *filter.Hit) 
 		why.varies = true
 		x.g.log.Warn("a classifier failed, and its filter refuses the call", "request", x.id, "correction", hit.ID, "error", hit.Err)
 	}
-	x.signals().matched(rule, hit)
+	x.signals.reportMatch(rule, hit)
 	x.g.metrics.filtered.WithLabelValues(string(hit.Cause)).Inc()
 	return why
 }
 
-// excerpt returns the text around the match, for the person who decides: at most hold.MostShown
+// matchExcerpt returns the text around the match, for the person who decides: at most hold.MostShown
 // bytes.
-func (x filterStage) excerpt(rl *ruleset, rule *correction.Rule, data []byte, input bool) hold.Shown {
+func (x *exchange) matchExcerpt(rl *ruleset, rule *correction.Rule, data []byte, input bool) hold.Shown {
 	texts, ok := x.wr.(wire.Texts)
 	if !ok {
 		return hold.Shown{}
@@ -325,8 +335,9 @@ func (x filterStage) excerpt(rl *ruleset, rule *correction.Rule, data []byte, in
 
 // screenPlain runs the filters on a complete answer. It returns the answer, possibly redacted,
 // or why it is withheld and the model that may serve instead.
-func (x filterStage) screenPlain(c *call, body []byte) (out []byte, why *reason, fallback string) {
-	rl, v := x.again(c)
+func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason, fallback string) {
+	x := a.x
+	rl, v := a.again(c)
 	p, broken := rl.guards(v, false)
 	if broken != nil {
 		return nil, cannotLook(rl, broken), ""
@@ -341,44 +352,44 @@ func (x filterStage) screenPlain(c *call, body []byte) (out []byte, why *reason,
 		if hit == nil {
 			break
 		}
-		x.answer.hit = hit
+		a.hit = hit
 		rule := ruleOf(v, hit.ID)
 		if hit.Cause == filter.Unreadable {
-			return nil, x.found(rl, rule, hit), ""
+			return nil, x.matchReason(rl, rule, hit), ""
 		}
-		x.signals().matched(rule, hit)
-		switch x.await(c, rule, "output", x.excerpt(rl, rule, body, false)) {
+		x.signals.reportMatch(rule, hit)
+		switch x.awaitOperator(c, rule, "output", x.matchExcerpt(rl, rule, body, false)) {
 		case holdRefused:
-			return nil, x.found(rl, rule, hit), ""
+			return nil, x.matchReason(rl, rule, hit), ""
 		case holdReleased:
 			if waits = false; looksBack(v, x.rt) {
 				said := filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
 				said.Answer(body)
-				x.letPass(c, rule.Correction, said)
+				x.rememberRelease(c, rule.Correction, said)
 			}
 		case holdLapsed:
 			x.under = nil // to be decided again: other filters may apply
 		}
-		x.answer.hit = nil
-		rl, v = x.again(c) // it may have waited for minutes
+		a.hit = nil
+		rl, v = a.again(c) // it may have waited for minutes
 		if p, broken = rl.guards(v, false); broken != nil {
 			return nil, cannotLook(rl, broken), ""
 		}
 	}
 	out, hit, redacted := p.main.Plain(ctx, x.wr, x.rt, body)
 	if hit != nil {
-		x.answer.hit = hit
+		a.hit = hit
 		rule := ruleOf(v, hit.ID)
-		return nil, x.found(rl, rule, hit), x.instead(c, rule, hit)
+		return nil, x.matchReason(rl, rule, hit), x.filterFallback(c, rule, hit)
 	}
-	x.answer.redacted = redacted
+	a.redacted = redacted
 	return out, nil, ""
 }
 
 // screensPlain reports whether an answer has to be complete before any of it is sent, because
 // filters check it.
-func (x filterStage) screensPlain(c *call) bool {
-	rl, v := x.again(c)
+func (a *answerStage) screensPlain(c *call) bool {
+	rl, v := a.again(c)
 	p, broken := rl.guards(v, false)
 	return broken != nil || !p.none()
 }

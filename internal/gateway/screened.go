@@ -11,9 +11,13 @@ import (
 	"andon/order"
 )
 
-// screened is what filters store of a streamed answer. An event passes hold first, then main,
-// then goes to out.
-type screened struct {
+// answerStage runs the output filters. An event of a stream passes hold first, then main, and then goes
+// to out.
+type answerStage struct {
+	x      *exchange
+	later  correction.Verdict // under a policy that came into force during the answer
+	called *filter.Calls      // the tools that the streamed answer has called; nil: they are not recorded
+
 	under   *ruleset            // the ruleset whose filters these are
 	verdict *correction.Verdict // the verdict that requires them
 	hold    *filter.Stream      // the filters that wait for a person; nil: none
@@ -28,13 +32,18 @@ type screened struct {
 	released *correction.Correction // the filter that a person has let the answer pass
 }
 
+func (a *answerStage) emptied() answerStage { return answerStage{later: a.later} }
+
+// discard drops the text and the filters of an attempt whose response was withheld.
+func (a *answerStage) discard() { *a = answerStage{x: a.x, later: a.later} }
+
 // filtered reports whether filters check the answer.
-func (a *screened) filtered() bool { return a.hold != nil || a.main != nil || a.released != nil }
+func (a *answerStage) filtered() bool { return a.hold != nil || a.main != nil || a.released != nil }
 
 // guard starts the filters on the answer, or replaces them if other rules apply now. If one of
 // them does not work, it returns its rule.
-func (x filterStage) guard(c *call, rl *ruleset, v *correction.Verdict) *correction.Rule {
-	a := &x.answer
+func (a *answerStage) guard(c *call, rl *ruleset, v *correction.Verdict) *correction.Rule {
+	x := a.x
 	p, broken := rl.guards(v, false)
 	if broken != nil {
 		return broken
@@ -53,11 +62,11 @@ func (x filterStage) guard(c *call, rl *ruleset, v *correction.Verdict) *correct
 			*one.s = one.g.Stream(x.wr, x.rt)
 		case *one.s != nil && !first:
 			out, hit := (*one.s).Update(one.g)
-			x.emit(c, one.s == &a.hold, out, hit)
+			a.emit(c, one.s == &a.hold, out, hit)
 		}
 	}
-	if a.main != nil && x.called != nil {
-		a.main.Resume(x.called)
+	if a.main != nil && a.called != nil {
+		a.main.Resume(a.called)
 	}
 	return nil
 }
@@ -67,7 +76,8 @@ var errNoFilter = errors.New("the filter cannot be built")
 
 // again decides a call that is being answered under the active policy, if that has changed. A
 // sweep ends calls that the new policy forbids; filters of the new policy apply from here on.
-func (x filterStage) again(c *call) (*ruleset, *correction.Verdict) {
+func (a *answerStage) again(c *call) (*ruleset, *correction.Verdict) {
+	x := a.x
 	rl := x.g.current.Load()
 	if rl == x.under {
 		return rl, &x.verdict
@@ -75,24 +85,22 @@ func (x filterStage) again(c *call) (*ruleset, *correction.Verdict) {
 	q := *c.asSent()
 	q.Live = true
 	now, _ := x.g.clock.Span()
-	rl.policy.Decide(&q, now, &x.later)
-	x.place.filters(rl, now, &q, &x.later)
-	c.decideOthers(rl, now, true, &x.later)
-	return rl, &x.later
+	rl.policy.Decide(&q, now, &a.later)
+	x.place.filters(rl, now, &q, &a.later)
+	c.decideOthers(rl, now, true, &a.later)
+	return rl, &a.later
 }
 
 // reguard filters a stream under the active policy.
-func (x filterStage) reguard(c *call) {
-	rl, v := x.again(c)
-	if broken := x.guard(c, rl, v); broken != nil {
-		a := &x.answer
+func (a *answerStage) reguard(c *call) {
+	rl, v := a.again(c)
+	if broken := a.guard(c, rl, v); broken != nil {
 		a.hit, a.hitter, a.under = &filter.Hit{ID: broken.Correction.ID, Cause: filter.Unreadable, Err: errNoFilter}, broken, rl
 	}
 }
 
 // write runs the filters on one whole event, and adds what may be sent to answer.out.
-func (x filterStage) write(c *call, event []byte) {
-	a := &x.answer
+func (a *answerStage) write(c *call, event []byte) {
 	if a.hit != nil {
 		return
 	}
@@ -102,15 +110,14 @@ func (x filterStage) write(c *call, event []byte) {
 	if a.hold != nil {
 		a.held = append(a.held, event...)
 		out, hit := a.hold.Write(event)
-		x.emit(c, true, out, hit)
-		x.settleHold(c)
+		a.emit(c, true, out, hit)
+		a.settleHold(c)
 		return
 	}
-	x.writeMain(c, event)
+	a.writeMain(c, event)
 }
 
-func (x filterStage) writeMain(c *call, event []byte) {
-	a := &x.answer
+func (a *answerStage) writeMain(c *call, event []byte) {
 	if a.hit != nil || len(event) == 0 {
 		return
 	}
@@ -119,28 +126,27 @@ func (x filterStage) writeMain(c *call, event []byte) {
 		return
 	}
 	out, hit := a.main.Write(event)
-	x.emit(c, false, out, hit)
-	x.judge(c)
+	a.emit(c, false, out, hit)
+	a.judge(c)
 }
 
 // tellRedacted records the filters that have redacted the streamed answer and were not recorded
 // yet. A filter whose match ends the answer is recorded with the end.
-func (x filterStage) tellRedacted(c *call) {
-	a := &x.answer
+func (a *answerStage) tellRedacted(c *call) {
 	if a.main == nil || len(a.main.Redacted()) == len(a.redacted) {
 		return
 	}
 	for _, id := range a.main.Redacted()[len(a.redacted):] {
 		if a.redacted = append(a.redacted, id); a.hit == nil || a.hit.ID != id {
-			x.g.observer().record(x.exchange, c, order.ActionClamped, []string{id})
+			a.x.recordDecision(c, order.ActionClamped, []string{id})
 		}
 	}
 }
 
 // emit takes what one of the two filters lets pass, and its match if there is one. held says
 // which filter it was.
-func (x filterStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
-	a := &x.answer
+func (a *answerStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
+	x := a.x
 	if !held {
 		a.out = append(a.out, out...)
 		if hit != nil && a.hit == nil {
@@ -149,7 +155,7 @@ func (x filterStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 		return
 	}
 	if n := len(out); n > 0 {
-		x.each(out, func(event []byte) { x.writeMain(c, event) })
+		x.eachEvent(out, func(event []byte) { a.writeMain(c, event) })
 		a.held = a.held[:copy(a.held, a.held[n:])]
 	}
 	if hit == nil {
@@ -158,8 +164,8 @@ func (x filterStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 	rule := ruleOf(a.verdict, hit.ID)
 	end := holdRefused
 	if hit.Cause != filter.Unreadable {
-		x.signals().matched(rule, hit)
-		end = x.await(c, rule, "output", x.heldExcerpt(rule))
+		x.signals.reportMatch(rule, hit)
+		end = x.awaitOperator(c, rule, "output", a.heldExcerpt(rule))
 	}
 	waits := a.held
 	switch end {
@@ -172,24 +178,25 @@ func (x filterStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 		if a.said != nil {
 			a.released = rule.Correction
 		}
-		x.each(waits, func(event []byte) { x.writeMain(c, event) })
+		x.eachEvent(waits, func(event []byte) { a.writeMain(c, event) })
 	case holdLapsed: // other filters may apply
 		a.hold, a.held, x.under = nil, nil, nil
-		x.reguard(c)
+		a.reguard(c)
 		a.said = nil // it has noted these events already
-		x.each(waits, func(event []byte) { x.write(c, event) })
+		x.eachEvent(waits, func(event []byte) { a.write(c, event) })
 	}
 }
 
 // heldExcerpt returns the text of the waiting events around the match.
-func (x filterStage) heldExcerpt(rule *correction.Rule) hold.Shown {
+func (a *answerStage) heldExcerpt(rule *correction.Rule) hold.Shown {
+	x := a.x
 	texts, ok := x.wr.(wire.Texts)
 	if !ok {
 		return hold.Shown{}
 	}
 	var all, scratch []byte
 	framer := wire.NewFramer(x.rt)
-	x.each(x.answer.held, func(event []byte) {
+	x.eachEvent(a.held, func(event []byte) {
 		if data, ok := framer.Data(event, nil); ok {
 			for _, p := range texts.AppendPieces(nil, x.rt, data, &scratch) {
 				all = append(all, p.Text...)
@@ -205,8 +212,8 @@ func (x filterStage) heldExcerpt(rule *correction.Rule) hold.Shown {
 	return hold.Around([]wire.Piece{{Text: all}}, set)
 }
 
-// each calls fn for each event in a sequence of whole events.
-func (x filterStage) each(events []byte, fn func([]byte)) {
+// eachEvent calls fn for each event in a sequence of whole events.
+func (x *exchange) eachEvent(events []byte, fn func([]byte)) {
 	framer := wire.NewFramer(x.rt)
 	for len(events) > 0 {
 		n := framer.Frame(events)
@@ -219,66 +226,63 @@ func (x filterStage) each(events []byte, fn func([]byte)) {
 }
 
 // settleHold waits for the classifiers whose matches a person decides on.
-func (x filterStage) settleHold(c *call) {
-	a := &x.answer
+func (a *answerStage) settleHold(c *call) {
 	for a.hold != nil && a.hit == nil && a.hold.Waiting() {
-		ctx, stop := c.wait(x.r.Context())
+		ctx, stop := c.wait(a.x.r.Context())
 		out, hit := a.hold.Await(ctx)
 		over := ctx.Err() != nil
 		stop()
 		if over {
-			x.left(c)
+			a.x.noteDisconnect(c)
 			return
 		}
-		x.emit(c, true, out, hit)
+		a.emit(c, true, out, hit)
 	}
 }
 
 // judge waits for the other classifiers, unless the call ends.
-func (x filterStage) judge(c *call) {
-	a := &x.answer
+func (a *answerStage) judge(c *call) {
 	for a.hit == nil && a.main.Waiting() {
-		ctx, stop := c.wait(x.r.Context())
+		ctx, stop := c.wait(a.x.r.Context())
 		out, hit := a.main.Await(ctx)
 		over := ctx.Err() != nil
 		stop()
 		if over {
-			x.left(c)
+			a.x.noteDisconnect(c)
 			return
 		}
-		x.emit(c, false, out, hit)
+		a.emit(c, false, out, hit)
 	}
 }
 
-// left marks the call as ended by its client, if the client has disconnected.
-func (x filterStage) left(c *call) {
+// noteDisconnect marks the call as ended by its client, if the client has disconnected.
+func (x *exchange) noteDisconnect(c *call) {
 	if x.r.Context().Err() != nil {
 		c.depart()
 	}
 }
 
 // finish handles the end of the stream: it checks the rest and lets the last events pass.
-func (x filterStage) finish(c *call, rest []byte) {
-	a := &x.answer
+func (a *answerStage) finish(c *call, rest []byte) {
 	if len(rest) > 0 {
-		x.write(c, rest)
+		a.write(c, rest)
 	}
 	for last := (*filter.Stream)(nil); a.hold != last && a.hold != nil && a.hit == nil; { // a different one, if a filter was lifted meanwhile
 		last = a.hold
 		out, hit := a.hold.End()
-		x.emit(c, true, out, hit)
-		x.settleHold(c)
+		a.emit(c, true, out, hit)
+		a.settleHold(c)
 	}
 	if a.main != nil && a.hit == nil {
 		out, hit := a.main.End()
-		x.emit(c, false, out, hit)
-		x.judge(c)
+		a.emit(c, false, out, hit)
+		a.judge(c)
 		if a.hit == nil {
 			out, hit = a.main.End()
-			x.emit(c, false, out, hit)
+			a.emit(c, false, out, hit)
 		}
 	}
 	if a.released != nil && a.hit == nil {
-		x.letPass(c, a.released, a.said)
+		a.x.rememberRelease(c, a.released, a.said)
 	}
 }

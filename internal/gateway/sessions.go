@@ -31,10 +31,32 @@ func newSessions() *sessions { return &sessions{seed: maphash.MakeSeed()} }
 func (s *sessions) add(h uint64)        { s.slots[h%uint64(len(s.slots))].Store(h) }
 func (s *sessions) known(h uint64) bool { return s.slots[h%uint64(len(s.slots))].Load() == h }
 
-// belongs adds a session id that the caller has sent.
-func (x sessionStage) belongs(id string) {
-	if id != "" && len(x.claims) < mostSessions && !slices.Contains(x.claims, id) {
-		x.claims = append(x.claims, id)
+// sessionStage tracks which sessions a call belongs to, and what it counts in them.
+type sessionStage struct {
+	x *exchange
+
+	claims        []string     // session IDs that the caller sent, at most mostSessions
+	own           string       // the ID of the call's own session; "" if it has none, or only names what it continues
+	links         []wires.Link // between its sessions, until they are noted
+	awaitsID      bool         // the ID of its response has yet to be linked to its session
+	fingerprint   uint64       // of the conversation; 0: not computed yet
+	fingerprinted *model       // the model that fingerprint was computed for
+
+	work  []work    // its parts in sessions that a correction limits
+	price *price    // of the model that serves it
+	input int64     // estimated input tokens
+	tied  [3]string // the IDs in its response that were assigned to its session
+}
+
+func (se *sessionStage) emptied() sessionStage {
+	clear(se.claims)
+	return sessionStage{claims: se.claims[:0]}
+}
+
+// addClaim adds a session id that the caller has sent.
+func (se *sessionStage) addClaim(id string) {
+	if id != "" && len(se.claims) < mostSessions && !slices.Contains(se.claims, id) {
+		se.claims = append(se.claims, id)
 	}
 }
 
@@ -42,12 +64,13 @@ func (x sessionStage) belongs(id string) {
 // as well.
 const fingerprinted = 4 << 10
 
-// session returns the hash of a conversation: of its caller, the model that is decided on, and
+// conversationHash returns the hash of a conversation: of its caller, the model that is decided on, and
 // its first message. A conversation that a fallback has begun does not count as one of the
 // model that it replaced.
-func (x sessionStage) session(c *call) uint64 {
-	if x.fingerprint != 0 && x.fingerprinted == c.model {
-		return x.fingerprint
+func (se *sessionStage) conversationHash(c *call) uint64 {
+	x := se.x
+	if se.fingerprint != 0 && se.fingerprinted == c.model {
+		return se.fingerprint
 	}
 	var h maphash.Hash
 	h.SetSeed(x.g.sessions.seed)
@@ -59,15 +82,15 @@ func (x sessionStage) session(c *call) uint64 {
 	head := x.env.First[:min(len(x.env.First), fingerprinted)]
 	h.Write(head)
 	h.WriteString(strconv.Itoa(len(x.env.First)))
-	x.fingerprint, x.fingerprinted = max(h.Sum64(), 1), c.model
-	return x.fingerprint
+	se.fingerprint, se.fingerprinted = max(h.Sum64(), 1), c.model
+	return se.fingerprint
 }
 
-// claimed returns the hash of a session id that the caller has sent. on is where the id is
+// claimHash returns the hash of a session id that the caller has sent. on is where the id is
 // valid: a model or a provider.
-func (x sessionStage) claimed(c *call, on, id string) uint64 {
+func (se *sessionStage) claimHash(c *call, on, id string) uint64 {
 	var h maphash.Hash
-	h.SetSeed(x.g.sessions.seed)
+	h.SetSeed(se.x.g.sessions.seed)
 	h.WriteString("id")
 	h.WriteString(on)
 	writeCaller(&h, c)
@@ -92,36 +115,39 @@ func (c *call) verified() bool { return c.req.Key != "" || c.req.Org != "" }
 // sufficient if the provider stores conversations and refuses unknown ids (OpenAI's responses,
 // Gemini's interactions). Otherwise this gateway must have admitted the conversation or the
 // caller's session id before.
-func (x sessionStage) goesOn(c *call) bool {
+func (se *sessionStage) goesOn(c *call) bool {
+	x := se.x
 	if x.probe != nil {
 		return x.probe.Caller.Continues
 	}
-	return x.env.Continues && wires.KeepsAnswers(x.rt) || x.env.Prior && x.g.sessions.known(x.session(c)) || x.resumes(c)
+	return x.env.Continues && wires.KeepsAnswers(x.rt) || x.env.Prior && x.g.sessions.known(se.conversationHash(c)) || se.resumes(c)
 }
 
 // resumes reports whether the caller has used one of the call's session ids on this model
 // before. It is false for calls that start background jobs: those always count as new.
-func (x sessionStage) resumes(c *call) bool {
-	if len(x.claims) == 0 || !c.verified() || x.rt.Op != wire.OpGenerate && x.rt.Op != wire.OpCountTokens {
+func (se *sessionStage) resumes(c *call) bool {
+	x := se.x
+	if len(se.claims) == 0 || !c.verified() || x.rt.Op != wire.OpGenerate && x.rt.Op != wire.OpCountTokens {
 		return false
 	}
-	for _, id := range x.claims {
-		if x.g.sessions.known(x.claimed(c, c.model.Name, id)) {
+	for _, id := range se.claims {
+		if x.g.sessions.known(se.claimHash(c, c.model.Name, id)) {
 			return true
 		}
 	}
 	return false
 }
 
-// admitted stores the session of a call that may generate.
-func (x sessionStage) admitted(c *call) {
+// remember stores the session of a call that may generate.
+func (se *sessionStage) remember(c *call) {
+	x := se.x
 	if x.verdict.NoneNew {
 		return // it continues a known session
 	}
-	x.g.sessions.add(x.session(c))
+	x.g.sessions.add(se.conversationHash(c))
 	if c.verified() {
-		for _, id := range x.claims {
-			x.g.sessions.add(x.claimed(c, c.model.Name, id))
+		for _, id := range se.claims {
+			x.g.sessions.add(se.claimHash(c, c.model.Name, id))
 		}
 	}
 }

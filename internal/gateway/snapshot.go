@@ -21,9 +21,9 @@ import (
 // activity when the correction came into force. It is collected on request, in a goroutine of
 // the bus; no request and no order waits for it.
 
-// snapshot answers a request of the control plane for evidence. It does not answer if the
+// onSnapshot answers a request of the control plane for evidence. It does not answer if the
 // request is not signed, is for another gateway, or is old: snapshots can contain prompts.
-func (g snapshots) snapshot(m bus.Msg) {
+func (g *Gateway) onSnapshot(m bus.Msg) {
 	q, err := order.OpenSnapshotAsk(m.Data, g.agent.Trust())
 	now, _ := g.clock.Span()
 	fresh := q.At.UnixNano() >= now.Early-int64(order.SnapshotFresh) && q.At.UnixNano() <= now.Late+int64(order.SnapshotFresh)
@@ -31,7 +31,7 @@ func (g snapshots) snapshot(m bus.Msg) {
 		g.log.Warn("refused an invalid request for evidence", "error", err, "for", printable(q.Gateway), "asked_at", q.At)
 		return
 	}
-	s := g.evidence(&q)
+	s := g.collectSnapshot(&q)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	if s.Trouble, err = g.agent.Trouble(ctx); err != nil {
@@ -57,8 +57,8 @@ func (g snapshots) snapshot(m bus.Msg) {
 	}
 }
 
-// evidence collects the snapshot.
-func (g snapshots) evidence(q *order.SnapshotAsk) *order.Snapshot {
+// collectSnapshot collects the snapshot.
+func (g *Gateway) collectSnapshot(q *order.SnapshotAsk) *order.Snapshot {
 	_, mono := g.clock.Span()
 	s := &order.Snapshot{Gateway: g.cfg.Name, Boot: g.boot, Version: Version, At: time.Now().UTC(), Stale: g.lease.Over(mono), Missing: []order.SnapshotGap{}}
 	s.LeaseMS = g.lease.Left(mono).Milliseconds()
@@ -78,7 +78,7 @@ func (g snapshots) evidence(q *order.SnapshotAsk) *order.Snapshot {
 		switch x, ok := g.captures.of(q.Revision); {
 		case ok:
 			rl, until = x.before, x.at
-			s.Captured = g.captured(&x, wanted)
+			s.Captured = g.snapshotCapture(&x, wanted)
 			if rl == nil {
 				s.Missing = append(s.Missing, order.SnapshotGap{What: "ruling", Why: "the order was the first one here"})
 			}
@@ -89,11 +89,11 @@ func (g snapshots) evidence(q *order.SnapshotAsk) *order.Snapshot {
 		}
 	}
 	if rl != nil {
-		s.Ruling = g.activePolicy(rl, reaching, &s.Missing)
+		s.Ruling = g.snapshotRuling(rl, reaching, &s.Missing)
 	}
-	s.Models, s.Detectors = g.served(wanted, &s.Missing), g.detects(&s.Missing)
-	s.InFlight = g.flying(wanted)
-	s.Limits = g.used(rl, reaching, g.limits.Now(mono))
+	s.Models, s.Detectors = g.snapshotModels(wanted, &s.Missing), g.snapshotDetectors(&s.Missing)
+	s.InFlight = g.snapshotRunning(wanted)
+	s.Limits = g.snapshotLimits(rl, reaching, g.limits.Now(mono))
 	s.Decisions = g.decisions.until(until, min(max(q.Refusals, 0), order.MaxSnapshotRefusals), wanted)
 	if g.recorder == nil {
 		s.Missing = append(s.Missing, order.SnapshotGap{What: "rates", Why: "calls are not recorded here (gateway.record.requests: 0)"})
@@ -128,8 +128,8 @@ func (g snapshots) evidence(q *order.SnapshotAsk) *order.Snapshot {
 	return s
 }
 
-func (g snapshots) captured(x *capture, wanted func(string) bool) *order.Captured {
-	c := &order.Captured{At: x.at.UTC(), Revision: x.after, Stale: x.stale, InFlight: g.inFlight(x.flight, wanted)}
+func (g *Gateway) snapshotCapture(x *capture, wanted func(string) bool) *order.Captured {
+	c := &order.Captured{At: x.at.UTC(), Revision: x.after, Stale: x.stale, InFlight: g.describeFlight(x.flight, wanted)}
 	if x.before != nil {
 		c.Before = x.before.revision
 		c.Emergency = x.extra > x.before.extra
@@ -137,15 +137,15 @@ func (g snapshots) captured(x *capture, wanted func(string) bool) *order.Capture
 	return c
 }
 
-// flying counts the running calls.
-func (g snapshots) flying(wanted func(string) bool) []order.InFlight {
-	f, now := make(flight, g.places()), time.Now()
+// snapshotRunning counts the running calls.
+func (g *Gateway) snapshotRunning(wanted func(string) bool) []order.InFlight {
+	f, now := make(flight, g.flightSize()), time.Now()
 	g.live.all(func(c *call) { f.count(c, now) })
-	return g.inFlight(f.lines(), wanted)
+	return g.describeFlight(f.lines(), wanted)
 }
 
-// activePolicy describes a ruleset, and those of its corrections that can apply to the wanted models.
-func (g snapshots) activePolicy(rl *rulesetView, wanted func(string) bool, missing *[]order.SnapshotGap) order.SnapshotRuling {
+// snapshotRuling describes a ruleset, and those of its corrections that can apply to the wanted models.
+func (g *Gateway) snapshotRuling(rl *rulesetView, wanted func(string) bool, missing *[]order.SnapshotGap) order.SnapshotRuling {
 	out := order.SnapshotRuling{Revision: rl.revision, Head: rl.head, IssuedAt: rl.issued, Rules: rl.len(), Emergencies: rl.extra, Corrections: []order.SnapshotCorrection{}}
 	h := sha256.New()
 	more := 0
@@ -206,8 +206,8 @@ func digestOf(v any, what string, missing *[]order.SnapshotGap) string {
 	return digest(data)
 }
 
-// served returns the configuration of the wanted models, without keys.
-func (g snapshots) served(wanted func(string) bool, missing *[]order.SnapshotGap) []order.SnapshotModel {
+// snapshotModels returns the configuration of the wanted models, without keys.
+func (g *Gateway) snapshotModels(wanted func(string) bool, missing *[]order.SnapshotGap) []order.SnapshotModel {
 	out := []order.SnapshotModel{}
 	for _, m := range g.catalog().order {
 		if !wanted(m.as) && !wanted(m.Name) {
@@ -236,8 +236,8 @@ type detectorFacts struct {
 	TimeoutMS int64  `json:"timeout_ms"`
 }
 
-// detects returns the classifiers that filters can use, without keys.
-func (g snapshots) detects(missing *[]order.SnapshotGap) []order.SnapshotDetector {
+// snapshotDetectors returns the classifiers that filters can use, without keys.
+func (g *Gateway) snapshotDetectors(missing *[]order.SnapshotGap) []order.SnapshotDetector {
 	out := []order.SnapshotDetector{}
 	for _, d := range g.catalog().settings.Detectors {
 		facts := detectorFacts{d.Name, d.Type, d.URL, d.Model, d.Category, d.Policy, d.Timeout.Milliseconds()}
@@ -246,8 +246,8 @@ func (g snapshots) detects(missing *[]order.SnapshotGap) []order.SnapshotDetecto
 	return out
 }
 
-// used returns the limits that can apply to the wanted models, with their usage.
-func (g snapshots) used(rl *rulesetView, wanted func(string) bool, now int64) []order.SnapshotLimit {
+// snapshotLimits returns the limits that can apply to the wanted models, with their usage.
+func (g *Gateway) snapshotLimits(rl *rulesetView, wanted func(string) bool, now int64) []order.SnapshotLimit {
 	out := []order.SnapshotLimit{}
 	if rl == nil {
 		return out
@@ -270,17 +270,17 @@ func (g snapshots) used(rl *rulesetView, wanted func(string) bool, now int64) []
 		v := &out[place[id]]
 		v.Buckets, v.Used = u.Buckets, u.Used
 		for _, b := range u.Most {
-			v.Most = append(v.Most, order.SnapshotBucket{Value: g.masked(v.Per, b), Used: b.Used})
+			v.Most = append(v.Most, order.SnapshotBucket{Value: g.maskBucket(v.Per, b), Used: b.Used})
 		}
 	}
 	return out
 }
 
-// masked returns the value that a bucket counts by, with pseudonyms for users and addresses.
-func (g snapshots) masked(per string, b limit.Bucket) string {
+// maskBucket returns the value that a bucket counts by, with pseudonyms for users and addresses.
+func (g *Gateway) maskBucket(per string, b limit.Bucket) string {
 	if value, ok := strings.CutSuffix(b.Value, counting); ok {
 		b.Value = value
-		return strings.TrimSpace(g.masked(per, b) + " (calls that count tokens)")
+		return strings.TrimSpace(g.maskBucket(per, b) + " (calls that count tokens)")
 	}
 	switch {
 	case b.Value == "":

@@ -13,8 +13,8 @@ import (
 // routes that name no model.
 type flight [][flightStates][len(order.FlightAges) + 1]int32
 
-// places is the length of a flight.
-func (g snapshots) places() int { return len(g.catalog().placed) + 1 }
+// flightSize is the length of a flight.
+func (g *Gateway) flightSize() int { return len(g.catalog().placed) + 1 }
 
 // flightStates are the states of a call that is in the registry: running, cut, gone.
 const flightStates = 3
@@ -67,9 +67,9 @@ func (f flight) lines() (out []flightRow) {
 	return out
 }
 
-// inFlight returns the counts with the names of the wanted models. Routes that name no model
+// describeFlight returns the counts with the names of the wanted models. Routes that name no model
 // are always included, since they may concern any.
-func (g snapshots) inFlight(lines []flightRow, wanted func(string) bool) []order.InFlight {
+func (g *Gateway) describeFlight(lines []flightRow, wanted func(string) bool) []order.InFlight {
 	out, placed := []order.InFlight{}, g.catalog().placed
 	for _, l := range lines {
 		x := order.InFlight{State: flightNames[l.state]}

@@ -43,20 +43,20 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 		conn.Close()
 		return x.deny(c, &reason{status: http.StatusBadGateway, code: "encoded_stream", detail: "the provider compressed its stream although the gateway did not ask for it"}, "")
 	}
-	if x.called = nil; x.filters().recordsCalls(c) {
-		x.called = &noCalls
+	if x.answer.called = nil; x.answer.recordsCalls(c) {
+		x.answer.called = &noCalls
 	}
-	if broken := x.filters().guard(c, x.under, &x.verdict); broken != nil {
+	if broken := x.answer.guard(c, x.under, &x.verdict); broken != nil {
 		conn.Close()
 		return x.deny(c, cannotLook(x.under, broken), "")
 	}
 	r := relay{x: x, c: c, conn: conn, resp: resp, framer: wire.NewFramer(x.rt)}
 	r.stands = r.framer
 	r.flusher, _ = x.w.(http.Flusher)
-	metered := x.limits().metered()
-	r.tallied, r.calls = x.limits().tallies(c, metered), metered || x.limits().calls(c)
-	r.most, r.bounded = x.limits().bound()
-	x.said = 0
+	metered := x.limits.metered()
+	r.tallied, r.calls = x.limits.tallies(metered), metered || c.offersTools()
+	r.most, r.bounded = x.rewrite.bound()
+	x.rewrite.said = 0
 	x.sieve.Reset()
 	return r.run()
 }
@@ -91,7 +91,7 @@ func (r *relay) run() bool {
 		}
 		r.filtered = x.answer.filtered()
 		if x.answer.under != x.g.current.Load() {
-			x.filters().reguard(c)
+			x.answer.reguard(c)
 			r.filtered = r.filtered || x.answer.filtered()
 		}
 		if r.filtered {
@@ -171,7 +171,7 @@ func (r *relay) frame(size int) (ready, end int, why *reason) {
 			x.answer.out = append(x.answer.out, buf[:ready]...)
 		}
 		if r.filtered {
-			x.filters().write(r.c, event)
+			x.answer.write(r.c, event)
 		}
 		ready = at
 	}
@@ -182,27 +182,27 @@ func (r *relay) frame(size int) (ready, end int, why *reason) {
 // usage that only the gateway has asked for.
 func (r *relay) observe(event []byte) bool {
 	x := r.x
-	if x.tap.reads() {
-		x.signals().tapEvent(r.c, &r.framer, event)
+	if x.signals.readsAnswer() {
+		x.signals.tapEvent(r.c, &r.framer, event)
 	}
 	notable := x.sieve.Notable(x.wr, event)
-	x.signals().observeEvent(&r.framer, event, notable)
-	return !(r.tallied && x.meter(&r.framer, event, notable, r.calls) && x.rewrite.Tally)
+	x.signals.observeEvent(&r.framer, event, notable)
+	return !(r.tallied && x.meter(&r.framer, event, notable, r.calls) && x.rewrite.change.Tally)
 }
 
 // check notes the tool calls and jobs that an event begins. It returns why the caller must not get
 // the event; nil if it may.
 func (r *relay) check(event []byte) (why *reason) {
 	x, c := r.x, r.c
-	if r.bounded && x.limits().says(&r.framer, event) > r.most {
+	if r.bounded && x.rewrite.says(&r.framer, event) > r.most {
 		x.g.bounds.Store(c.model, true)
-		return x.limits().unheld()
+		return x.rewrite.unheld()
 	}
-	if x.called != nil && filter.MayCall(event) {
-		x.filters().recordCalls(c, &r.framer, event)
+	if x.answer.called != nil && filter.MayCall(event) {
+		x.answer.recordCalls(c, &r.framer, event)
 	}
-	if x.begin.kind != "" && x.begin.work == nil {
-		x.jobs().noteEvent(c, &r.framer, event)
+	if x.job.kind != "" && x.job.work == nil {
+		x.job.noteEvent(c, &r.framer, event)
 	}
 	if x.rt.Answers && !r.known {
 		r.known, why = x.first(c, &r.framer, event)
@@ -216,7 +216,7 @@ func (r *relay) send(events []byte, before *wire.Framer) {
 	x := r.x
 	if r.filtered {
 		events = x.answer.out
-		x.filters().tellRedacted(r.c)
+		x.answer.tellRedacted(r.c)
 	}
 	first := !r.sent
 	switch {
@@ -251,8 +251,8 @@ func (r *relay) finishFilters() {
 	if x.answer.hit != nil || r.c.state.Load() != running {
 		return
 	}
-	x.filters().finish(r.c, x.buf[:r.held])
-	x.filters().tellRedacted(r.c)
+	x.answer.finish(r.c, x.buf[:r.held])
+	x.answer.tellRedacted(r.c)
 	r.held = 0
 	if len(x.answer.out) > 0 {
 		r.pass(x.answer.out)
@@ -267,9 +267,9 @@ func (x *exchange) first(c *call, framer *wire.Framer, event []byte) (bool, *rea
 	if !ok {
 		return false, nil
 	}
-	why := x.jobs().retrieved(c, data, true)
+	why := x.job.retrieved(c, data, true)
 	if why == nil {
-		x.filters().reguard(c)
+		x.answer.reguard(c)
 	}
 	return true, why
 }
@@ -286,7 +286,7 @@ func (r *relay) pass(events []byte) bool {
 	if first {
 		x.copyHead(c, r.resp, -1)
 		x.keepOnly(c, r.resp) // until now the call could be repeated
-		c.calls.Store(x.called)
+		c.calls.Store(x.answer.called)
 		x.timing.First = time.Since(c.began)
 	}
 	x.deadline(c)
@@ -306,29 +306,29 @@ func (r *relay) pass(events []byte) bool {
 // it may run for an hour.
 func (x *exchange) keepOnly(c *call, resp *http.Response) {
 	if cap(x.body) > bufferSize {
-		x.signals().notePrompt(c)
+		x.signals.notePrompt(c)
 		x.body, x.env = nil, wire.Envelope{} // env refers to the body
 	}
-	x.sent, x.head, resp.Header = nil, nil, nil
+	x.rewrite.body, x.head, resp.Header = nil, nil, nil
 }
 
 // meter counts the tokens of one event and, if calls is set, the tool calls that begin in it.
 // It reports whether the event holds only the usage. Only a notable event can have usage.
 func (x *exchange) meter(framer *wire.Framer, event []byte, notable, calls bool) (alone bool) {
 	if !calls && (!notable || !bytes.Contains(event, []byte("usage"))) { // true of nearly all events; usage is then only recorded
-		x.counted++
+		x.tally.estimated++
 		return false
 	}
 	data, ok := framer.Data(event, x.scratch[:0])
 	if !ok {
 		return false
 	}
-	if x.wr.Usage(x.rt, data, &x.usage) && (bytes.Contains(data, []byte(`"choices":[]`)) || bytes.Contains(data, []byte(`"choices": []`))) {
+	if x.wr.Usage(x.rt, data, &x.tally.usage) && (bytes.Contains(data, []byte(`"choices":[]`)) || bytes.Contains(data, []byte(`"choices": []`))) {
 		return true
 	}
-	x.counted++
+	x.tally.estimated++
 	if calls {
-		x.agents().follow(data)
+		x.sessions.follow(data)
 	}
 	return false
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"andon/internal/gateway/filter"
-	"andon/internal/gateway/record"
 	"andon/internal/wire"
 )
 
@@ -18,22 +17,22 @@ const afterEnd = 50 * time.Millisecond
 func (r *relay) complete() bool {
 	x := r.x
 	r.conn.Release()
-	x.jobs().over()
-	if x.usage.Output > 0 {
-		x.counted = 0 // the provider has reported it
+	x.job.over()
+	if x.tally.usage.Output > 0 {
+		x.tally.estimated = 0 // the provider has reported it
 	}
 	if !r.sent {
 		x.copyHead(r.c, r.resp, -1)
 	}
 	x.w.Write(x.buf[:r.held])
-	x.g.metrics.outcome(x, "ok")
+	x.outcome.end(resultOK)
 	return true
 }
 
 // refuseHit ends a stream in which a filter has matched.
 func (r *relay) refuseHit(hit *filter.Hit) bool {
 	x := r.x
-	why := x.filters().found(x.answer.under, x.answer.hitter, hit)
+	why := x.matchReason(x.answer.under, x.answer.hitter, hit)
 	if hit.Cause == filter.Unreadable && hit.Err == nil {
 		why = &answerUnreadable
 	}
@@ -43,7 +42,7 @@ func (r *relay) refuseHit(hit *filter.Hit) bool {
 	if r.sent {
 		return r.refuse(why, "")
 	}
-	return r.refuse(why, x.filters().instead(r.c, x.answer.hitter, hit))
+	return r.refuse(why, x.filterFallback(r.c, x.answer.hitter, hit))
 }
 
 // refuse ends the stream with an error event. If the caller has received nothing yet, it withholds
@@ -72,23 +71,16 @@ func (r *relay) broken(err error) bool {
 	switch {
 	case !r.sent:
 		conn.Close()
-		if !c.state.CompareAndSwap(running, done) {
-			return false
-		}
-		x.signals().upstreamFailed(c)
-		x.fail(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed",
-			Detail: "the provider broke off before the first event of its stream", Retry: true})
-		return true
+		return x.answerFailure(c, retryableFailure("upstream_broke_off", "the provider broke off before the first event of its stream"))
 	case c.state.CompareAndSwap(running, done):
 		// The provider broke off: so the caller's connection is broken off, too.
 		conn.Close()
-		x.told.ended = record.Failed
-		x.signals().upstreamFailed(c)
+		x.outcome.end(resultProviderFailed)
 		x.g.log.Warn("upstream broke off in mid-stream", "request", x.id, "upstream", c.model.Upstream, "error", err)
 		panic(http.ErrAbortHandler)
 	case c.state.Load() == gone:
 		conn.Close()
-		x.g.metrics.outcome(x, "client_gone")
+		x.outcome.end(resultClientGone)
 		panic(http.ErrAbortHandler)
 	}
 	return r.cut()
@@ -126,8 +118,8 @@ func (r *relay) cut() bool {
 		x.deadline(c)
 		x.w.Write(x.head) // sent together with the end when the handler returns
 	}
-	x.g.metrics.outcome(x, "cut")
-	x.g.observer().recordWhy(x, c, "cut", p.Status, p.Corrections, p)
+	x.outcome.end(resultCut)
+	x.recordProblem(c, "cut", p.Status, p.Corrections, p)
 	if x.rt.Breaks || !c.can.EndStreams {
 		r.flusher.Flush()    // what a sweep could not write without blocking
 		time.Sleep(afterEnd) // some clients drop what they have not read when a stream breaks off

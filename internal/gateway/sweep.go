@@ -41,7 +41,7 @@ func (g *Gateway) sweep(rl *ruleset) int {
 	now, mono := g.clock.Span()
 	stale := g.lease.Over(mono)
 	workers := make([]sweeper, min(runtime.GOMAXPROCS(0), len(g.live.shards)))
-	places := g.snapshots().places()
+	places := g.flightSize()
 	woken := make(chan struct{})
 	defer func() {
 		if woken != nil {

@@ -20,8 +20,8 @@ func (t *tail) add(b []byte) {
 // these names would be escaped.
 func (x *exchange) ended(t tail) {
 	for _, name := range [...]string{`"usage":`, `"usageMetadata":`} {
-		if i := bytes.LastIndex(t, []byte(name)); i >= 0 && x.wr.Usage(x.rt, append([]byte{'{'}, t[i:]...), &x.usage) {
-			x.counted = 0 // no estimate is needed
+		if i := bytes.LastIndex(t, []byte(name)); i >= 0 && x.wr.Usage(x.rt, append([]byte{'{'}, t[i:]...), &x.tally.usage) {
+			x.tally.estimated = 0 // no estimate is needed
 			return
 		}
 	}

@@ -27,30 +27,31 @@ import (
 var noCalls filter.Calls
 
 // recordsCalls reports whether the stream has to record which tools the answer calls.
-func (x filterStage) recordsCalls(c *call) bool {
+func (a *answerStage) recordsCalls(c *call) bool {
 	q := c.asSent()
-	return q.Generates && q.Features&correction.FunctionTools != 0 && x.rt.Op == wire.OpGenerate && x.begin.kind != job.Background
+	return q.Generates && q.Features&correction.FunctionTools != 0 && a.x.rt.Op == wire.OpGenerate && a.x.job.kind != job.Background
 }
 
 // recordCalls records the tool calls that begin in an event of the stream. If the ruleset has
 // changed since the stream looked, it changes the stream's filters, too.
-func (x filterStage) recordCalls(c *call, framer *wire.Framer, event []byte) {
+func (a *answerStage) recordCalls(c *call, framer *wire.Framer, event []byte) {
+	x := a.x
 	data, ok := framer.Data(event, nil)
 	if !ok {
 		return
 	}
 	var scratch []byte
-	next := x.called.With(x.wr.AppendPieces(nil, x.rt, data, &scratch))
-	if next == x.called {
+	next := a.called.With(x.wr.AppendPieces(nil, x.rt, data, &scratch))
+	if next == a.called {
 		return
 	}
 	if c.calls.Load() != nil { // else pass stores it, with the first event
 		c.calls.Store(next)
 	}
-	if x.answer.under != x.g.current.Load() {
-		x.reguard(c) // with the calls before this event
+	if a.under != x.g.current.Load() {
+		a.reguard(c) // with the calls before this event
 	}
-	x.called = next
+	a.called = next
 }
 
 // spare removes from v the rules that refuse a running call only because its request offers

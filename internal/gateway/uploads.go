@@ -69,7 +69,7 @@ func uploadOf(path, rawQuery string) (id string) {
 }
 
 // sealUpload adds the caller to the URL of an upload, if callers are identified by keys.
-func (x jobStage) sealUpload(c *call, address string) string {
+func (x *exchange) sealUpload(c *call, address string) string {
 	u, err := url.Parse(address)
 	if err != nil || x.g.cfg.Identity.Mode != "keys" || x.rt.Op != wire.OpFile {
 		return address

@@ -17,7 +17,7 @@ import (
 	"andon/order"
 )
 
-// usage is the part of rate corrections that is shared with other gateways and stored on disk.
+// usageKeeper shares the counts of rate corrections with other gateways, and stores them on disk.
 //
 // Messages from other gateways are not signed. Their counts are added to this gateway's own
 // and never subtracted from them. So a forged message can tighten a limit, or undo what
@@ -36,7 +36,8 @@ import (
 //
 // Only the control plane's clock, which leases carry, tells how long the gateway was down.
 // Until a lease arrives, none of the restored counts expire.
-type usage struct {
+type usageKeeper struct {
+	g      *Gateway
 	fleet  *limit.Fleet // nil without a bus
 	inbox  chan order.Usage
 	peers  atomic.Int64
@@ -57,10 +58,9 @@ const (
 	keepEvery   = time.Second
 )
 
-// openUsage restores the counts that this gateway stored before it restarted.
-func (g accounts) openUsage() {
-	u := &g.counted
-	u.path, u.every = g.cfg.Data, keepEvery
+// open restores the counts that this gateway stored before it restarted.
+func (u *usageKeeper) open(g *Gateway) {
+	u.g, u.path, u.every = g, g.cfg.Data, keepEvery
 	for _, name := range []string{usageFile, usageBefore} {
 		path := filepath.Join(u.path, name)
 		data, err := os.ReadFile(path)
@@ -68,26 +68,25 @@ func (g accounts) openUsage() {
 			continue
 		}
 		if err == nil {
-			if u.kept, err = g.limits.Restore(data, g.clock.Mono()); err == nil {
+			if u.kept, err = u.g.limits.Restore(data, u.g.clock.Mono()); err == nil {
 				return
 			}
 		}
-		g.log.Error("cannot read the stored counts of rate corrections; the other gateways still have them", "file", name, "error", err)
+		u.g.log.Error("cannot read the stored counts of rate corrections; the other gateways still have them", "file", name, "error", err)
 		if errors.Is(err, limit.ErrBroken) {
 			os.Rename(path, path+".broken")
 		}
 	}
 }
 
-// keepUsage writes the counts to disk. No request waits for it.
-func (g accounts) keepUsage() {
-	u := &g.counted
-	if !g.limits.Changed() {
+// store writes the counts to disk. No request waits for it.
+func (u *usageKeeper) store() {
+	if !u.g.limits.Changed() {
 		return
 	}
 	start := time.Now()
-	now, mono := g.clock.Span()
-	data := g.limits.Keep(nil, g.limits.Now(mono), now.Late)
+	now, mono := u.g.clock.Span()
+	data := u.g.limits.Keep(nil, u.g.limits.Now(mono), now.Late)
 	path := filepath.Join(u.path, usageFile)
 	f, err := durable.Create(path, 0o600)
 	if err == nil {
@@ -102,70 +101,67 @@ func (g accounts) keepUsage() {
 		}
 	}
 	if err != nil && !u.failed {
-		g.log.Error("cannot store the counts of rate corrections", "error", err)
+		u.g.log.Error("cannot store the counts of rate corrections", "error", err)
 	}
 	u.failed = err != nil
 	u.every = max(keepEvery, 20*time.Since(start)) // uses at most a twentieth of a core and of the disk
 }
 
 // expectPeers makes the fleet wait for the gateways that took part before the restart.
-func (g accounts) expectPeers() {
-	u := &g.counted
+func (u *usageKeeper) expectPeers() {
 	data, err := os.ReadFile(filepath.Join(u.path, peersFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		g.log.Error("cannot read which gateways share limits with this one; until they report, it admits by its own counts", "error", err)
+		u.g.log.Error("cannot read which gateways share limits with this one; until they report, it admits by its own counts", "error", err)
 	}
 	if u.stored = string(data); u.stored != "" {
 		u.fleet.Expect(strings.Split(u.stored, "\n")...)
 	}
 }
 
-// keepPeers stores the names of the other gateways, if they have changed.
-func (g accounts) keepPeers() {
-	u := &g.counted
+// storePeers stores the names of the other gateways, if they have changed.
+func (u *usageKeeper) storePeers() {
 	if known := u.known.Load(); known != nil && *known != u.stored {
 		if err := durable.WriteFile(filepath.Join(u.path, peersFile), []byte(*known), 0o600); err != nil {
-			g.log.Debug("cannot store which gateways share limits with this one", "error", err) // tried again in a second
+			u.g.log.Debug("cannot store which gateways share limits with this one", "error", err) // tried again in a second
 			return
 		}
 		u.stored = *known
 	}
 }
 
-// account stores the counts regularly, and ends the calls of sessions that have run for too
+// run stores the counts regularly, and ends the calls of sessions that have run for too
 // long.
-func (g accounts) account(ctx context.Context) {
+func (u *usageKeeper) run(ctx context.Context) {
 	t := time.NewTicker(watchEvery)
 	defer t.Stop()
 	next, swept := time.Now().Add(keepEvery), time.Now()
 	for {
 		select {
 		case <-ctx.Done():
-			g.keepUsage()
-			g.keepPeers()
+			u.store()
+			u.storePeers()
 			return
 		case <-t.C:
 		}
-		g.deadlines.watch(g.Gateway)
+		u.g.deadlines.watch(u.g)
 		now := time.Now()
 		if now.After(next) {
-			g.keepUsage()
-			g.keepPeers()
-			next = now.Add(g.counted.every)
+			u.store()
+			u.storePeers()
+			next = now.Add(u.every)
 		}
 		if now.Sub(swept) > time.Minute {
 			swept = now
-			g.autonomy.Sweep(g.clock.Mono())
+			u.g.autonomy.Sweep(u.g.clock.Mono())
 		}
 	}
 }
 
-// listenUsage subscribes to the counts of the other gateways.
-func (g accounts) listenUsage(b Bus) error {
-	u := &g.counted
+// listen subscribes to the counts of the other gateways.
+func (u *usageKeeper) listen(b Bus) error {
 	u.inbox = make(chan order.Usage, usageInbox)
-	u.fleet = limit.NewFleet(g.limits, g.cfg.Name, g.boot, g.clock.Mono())
-	g.expectPeers()
+	u.fleet = limit.NewFleet(u.g.limits, u.g.cfg.Name, u.g.boot, u.g.clock.Mono())
+	u.expectPeers()
 	var mu sync.Mutex
 	own := map[string]bool{} // gateways that have sent messages under their own name
 	for _, on := range []string{order.SubjectUsage, order.Named(order.SubjectUsage, "*")} {
@@ -203,9 +199,8 @@ const mostOwn = 1 << 14
 // share exchanges counts with the other gateways. It sends changes every 10 ms while a call
 // waits for this gateway's part of a limit, every 100 ms while anything is counted, and
 // otherwise every second.
-func (g accounts) share(ctx context.Context, b Bus) {
-	u := &g.counted
-	g.tell(b, u.fleet.Hello())
+func (u *usageKeeper) share(ctx context.Context, b Bus) {
+	u.publish(b, u.fleet.Hello())
 	t := time.NewTimer(0)
 	defer t.Stop()
 	var named time.Time // when u.known was last set
@@ -216,15 +211,15 @@ func (g accounts) share(ctx context.Context, b Bus) {
 		case <-ctx.Done():
 			return
 		case m := <-u.inbox:
-			words = u.fleet.Take(heard(&m), g.clock.Mono())
+			words = u.fleet.Take(heard(&m), u.g.clock.Mono())
 		case <-u.fleet.Waiting():
 			hungry = true
 		case <-t.C:
 		}
-		g.passed(g.clock.Mono())
-		words = append(words, u.fleet.Tick(g.clock.Mono(), hungry)...)
+		u.expireDowntime(u.g.clock.Mono())
+		words = append(words, u.fleet.Tick(u.g.clock.Mono(), hungry)...)
 		for i := range words {
-			g.tell(b, words[i])
+			u.publish(b, words[i])
 		}
 		if n := int64(u.fleet.Peers()); u.peers.Swap(n) != n || time.Since(named) >= keepEvery {
 			named = time.Now()
@@ -238,20 +233,19 @@ func (g accounts) share(ctx context.Context, b Bus) {
 	}
 }
 
-// passed expires the counts that left their windows while the gateway was down. It does so
+// expireDowntime expires the counts that left their windows while the gateway was down. It does so
 // when the control plane's clock has told how long that was.
-func (g accounts) passed(mono int64) {
-	u := &g.counted
+func (u *usageKeeper) expireDowntime(mono int64) {
 	if u.kept == 0 {
 		return
 	}
-	if at, ok := g.clock.Control(mono); ok {
-		g.limits.Passed(mono, time.Duration(at-mono-u.kept))
+	if at, ok := u.g.clock.Control(mono); ok {
+		u.g.limits.Passed(mono, time.Duration(at-mono-u.kept))
 		u.kept = 0
 	}
 }
 
-func (g accounts) tell(b Bus, w limit.Word) {
+func (u *usageKeeper) publish(b Bus, w limit.Word) {
 	m := order.Usage{Gateway: w.Gateway, Boot: w.Boot, To: w.To, Ask: w.Ask, All: w.All, Round: w.Round, Prev: w.Prev, Part: w.Part, Parts: w.Parts,
 		Buckets: make([]order.UsageBucket, len(w.Counts))}
 	for i, c := range w.Counts {

@@ -13,8 +13,9 @@ import (
 // which pace themselves by them also respect corrections. For each header, the limit with less
 // capacity left counts. It changes nothing if the API has no such headers, or no rate
 // correction applies to the call.
-func (x limitStage) rateHeaders(h http.Header) {
-	if len(x.acct.limits) == 0 || x.wr == nil {
+func (l *limitStage) rateHeaders(h http.Header) {
+	x := l.x
+	if len(l.rules) == 0 || x.wr == nil {
 		return
 	}
 	api := x.wr.Traits()
@@ -22,12 +23,12 @@ func (x limitStage) rateHeaders(h http.Header) {
 		return
 	}
 	now := x.g.limits.Now(x.g.clock.Mono())
-	for _, r := range x.acct.limits {
+	for _, r := range l.rules {
 		names, ok := api.RateHeaders[r.Correction.Params.Metric]
 		if !ok {
 			continue
 		}
-		buckets, spec, _, _ := x.ask(r, x.acct.req)
+		buckets, spec, _, _ := l.ask(r, &x.call.req)
 		for _, b := range buckets {
 			s, _ := x.g.limits.Look(b.key, spec, now, 0)
 			if api.RateResetAt {

@@ -60,11 +60,12 @@ func (c *call) asSent() *correction.Request {
 
 // noteSent stores what is left of a request from which something was removed. From then on,
 // orders end the call only for what the provider received.
-func (x *exchange) noteSent(c *call) {
+func (rw *rewriteStage) noteSent(c *call) {
+	x := rw.x
 	if len(x.verdict.Strips) == 0 {
 		return
 	}
-	uses, tools, err := x.env.Without(&x.rewrite)
+	uses, tools, err := x.env.Without(&rw.change)
 	if err != nil {
 		return
 	}

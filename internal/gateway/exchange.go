@@ -1,0 +1,156 @@
+package gateway
+
+import (
+	"net/http"
+	"sync"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/genai"
+	"andon/internal/gateway/sieve"
+	"andon/internal/wire"
+	"andon/order"
+)
+
+// exchange is the working memory of one request. Later requests reuse it. What a sweep may read from
+// another goroutine is in call instead.
+//
+// A request passes through these steps, in this order:
+//
+//	identify     identity.go  finds the caller
+//	receive      body.go      reads the body, and finds the model
+//	job          jobbegin.go  notes what the request starts at the provider, such as a batch
+//	decide       proxy.go     asks the policy, and refuses the request or follows a pin or a fallback
+//	prompt       screen.go    runs the input filters
+//	sessions     autonomy.go  counts the request in its agent sessions
+//	limits       limits.go    reserves capacity under rate limits
+//	restoration  returned.go  checks a request that a staged restoration allows
+//	rewrite      clamps.go    applies clamps, and removes disabled features
+//	provider     provider.go  sends the request through its transport
+//	answer       screened.go  runs the output filters, while plain.go or stream.go passes the response on
+//	finish       outcome.go   settles limits, and reports the outcome to metrics, the record and signals
+//
+// The steps from decide to answer are one round (rounds.go). While the caller has received nothing,
+// another round may follow, for example with a fallback.
+//
+// A step that has state of its own is a stage: a field below, with its own type and methods.
+type exchange struct {
+	g       *Gateway
+	catalog *catalog
+	call    *call
+	w       http.ResponseWriter
+	r       *http.Request
+	id      string
+	probe   *order.Probe // nil: it is a caller's request
+	secret  string       // the Andon key that the caller sent; it is not forwarded
+
+	// The request, as it was read.
+	wr   wire.Wire
+	rt   wire.Route
+	env  wire.Envelope
+	body []byte
+
+	// The decision of the current round.
+	verdict      correction.Verdict
+	under        *ruleset // the policy that verdict was made under; nil: the call has to be decided again
+	pinned       *model   // the version that a pin requires instead; nil: none
+	place        place    // the models that were passed over, if another one answers
+	late         *reason  // why the answer is withheld from a caller that has received nothing yet
+	lateFallback string
+
+	// The stages. The signals stage watches all the others.
+	job         jobStage
+	prompt      promptStage
+	sessions    sessionStage
+	limits      limitStage
+	restoration restorationStage
+	rewrite     rewriteStage
+	provider    providerStage
+	answer      answerStage
+	signals     signalStage
+
+	// What became of the request.
+	tally   tally
+	timing  genai.Timing
+	outcome outcome
+
+	// Memory for the response.
+	buf     []byte      // what was read from the provider
+	head    []byte      // what the gateway writes itself, such as an error
+	scratch []byte      // for events whose data spans lines
+	sieve   sieve.Sieve // finds the few events of a stream that are worth parsing
+	timed   time.Time   // when the write deadline was last set
+}
+
+var exchanges = sync.Pool{New: func() any { return newExchange() }}
+
+const (
+	keepBytes    = 1 << 20 // larger buffers are not kept for reuse
+	writeTimeout = 30 * time.Second
+	maxEvent     = 16 << 20 // bytes of one stream event
+	maxRestarts  = 4        // how often a call is decided from the start because it was ended
+)
+
+func newExchange() *exchange {
+	x := new(exchange)
+	x.connectStages()
+	return x
+}
+
+// connectStages lets each stage reach the request and the other stages.
+func (x *exchange) connectStages() {
+	x.job.x, x.prompt.x, x.sessions.x, x.limits.x, x.restoration.x = x, x, x, x, x
+	x.rewrite.x, x.provider.x, x.answer.x, x.signals.x = x, x, x, x
+}
+
+// free makes the exchange available to a later request. Everything is reset to zero, except memory that
+// is worth reusing. A stage that has such memory returns it from its method emptied.
+func (x *exchange) free() {
+	if cap(x.body) > keepBytes {
+		x.env = wire.Envelope{} // its strings refer to the body
+	}
+	x.env.Reset()
+	*x = exchange{
+		env: x.env, verdict: x.verdict, sieve: x.sieve, body: keep(x.body), buf: keep(x.buf), head: keep(x.head),
+		sessions: x.sessions.emptied(), limits: x.limits.emptied(), rewrite: x.rewrite.emptied(),
+		provider: x.provider.emptied(), answer: x.answer.emptied(), outcome: x.outcome.emptied(),
+	}
+	x.connectStages()
+	exchanges.Put(x)
+}
+
+// keep returns b emptied for reuse, or nil if it is too large to keep.
+func keep(b []byte) []byte {
+	if cap(b) > keepBytes {
+		return nil
+	}
+	return b[:0]
+}
+
+// settle replaces what the call has reserved in its sessions and under limits by what it has used.
+func (x *exchange) settle() {
+	if x.tally.unused {
+		x.release()
+		return
+	}
+	x.tally.parsed.ToolCalls = x.tally.toolCalls()
+	x.sessions.leave(true)
+	x.limits.settle()
+}
+
+// release returns what was reserved for an attempt that did not reach its caller.
+func (x *exchange) release() {
+	x.sessions.leave(false)
+	x.limits.release()
+}
+
+// tally is what a request has used at its provider, as far as the response has arrived.
+type tally struct {
+	usage     wire.Usage   // as the provider reports it
+	estimated int64        // output tokens, for responses that report no usage
+	parsed    wire.Outcome // the IDs and tool calls in the response
+	unused    bool         // the provider refused the call before a model ran, so it counts in no limit
+}
+
+func (t *tally) outputTokens() int64 { return max(t.usage.Output, min(t.estimated, 1<<31)) }
+func (t *tally) toolCalls() int64    { return max(t.parsed.ToolCalls, t.usage.Tools) }

@@ -1,0 +1,166 @@
+package gateway
+
+import (
+	"cmp"
+	"net/http"
+	"strconv"
+	"strings"
+
+	"andon/internal/gateway/record"
+	"andon/internal/wire"
+	"andon/order"
+)
+
+// result says how a request ended.
+type result uint8
+
+const (
+	resultPending        result = iota
+	resultOK                    // the caller got the whole response, whatever status the provider gave it
+	resultRejected              // the gateway answered with an error of its own, such as for an invalid request
+	resultRefused               // by a correction, the on_stale setting or a revoked key
+	resultLimited               // by a rate correction
+	resultCut                   // the gateway ended the response after it had begun
+	resultClientGone            // the client disconnected
+	resultProviderFailed        // the provider was not reached, broke off, or sent something unusable
+	resultKeyRefused            // the provider refused the gateway's key
+	resultCrashed               // the gateway panicked after the response had begun
+	resultCount
+)
+
+// results gives each result its label in andon_requests_total, and its class in the record.
+var results = [resultCount]struct {
+	label string
+	class record.Outcome
+}{
+	resultOK:             {"ok", record.Served},
+	resultRejected:       {"refused", record.Failed}, // only decided requests are recorded, so this is an internal error
+	resultRefused:        {"refused", record.Refused},
+	resultLimited:        {"refused", record.Limited},
+	resultCut:            {"cut", record.Cut},
+	resultClientGone:     {"client_gone", record.Broken},
+	resultProviderFailed: {"broken", record.Failed},
+	resultKeyRefused:     {"key_refused", record.Failed},
+	resultCrashed:        {"broken", record.Failed},
+}
+
+// outcome is what became of a request. The response's headers, the metrics, the record, the hits of
+// corrections, signals and the gates of restorations all read it, so they cannot disagree.
+//
+// In a realtime session, two goroutines add decisions, under the session's lock.
+type outcome struct {
+	result  result         // set once, by end
+	class   record.Outcome // set once, by classify
+	status  int            // HTTP status of the response; 0: the response has not begun
+	code    string         // of the gateway's own error
+	kind    string         // of the correction that refused the request; "" if none did
+	failure string         // how the provider failed, as the signal upstream.failing names it; "": it did not
+	headers outcomeHeaders
+
+	corrections  []string       // that refused, ended or changed the request
+	shadows      []string       // corrections in shadow mode that would have
+	hits         []string       // corrections whose hits include the request
+	lastDecision storedDecision // the newest decision on the request
+}
+
+// outcomeHeaders is what the response's headers tell the caller.
+type outcomeHeaders struct {
+	fallbackFrom string   // the model that the caller asked for, if a fallback answers
+	model        string   // that fallback
+	version      string   // that a pin requires
+	corrections  []string // that changed or refused the request
+	acknowledge  []string // corrections that the caller has to acknowledge, with their deadlines
+}
+
+func (o *outcome) emptied() outcome { return outcome{hits: o.hits[:0]} }
+
+// end sets the result. Only the first call counts.
+func (o *outcome) end(r result) {
+	if o.result == resultPending {
+		o.result = r
+	}
+}
+
+func (o *outcome) hasResponded() bool { return o.status != 0 }
+func (o *outcome) isRefusal() bool    { return o.result == resultRefused || o.result == resultLimited }
+
+func (o *outcome) isProviderFailure() bool {
+	return o.result == resultProviderFailed || o.result == resultKeyRefused
+}
+
+// beginAttempt forgets an earlier attempt, whose response did not reach the caller.
+func (o *outcome) beginAttempt(h outcomeHeaders) { o.corrections, o.failure, o.headers = nil, "", h }
+
+// addDecision adds the corrections of a decision. continues reports whether the request goes on after a
+// refusal, as a realtime session does.
+func (o *outcome) addDecision(d *order.Decision, continues bool) {
+	switch {
+	case d.Action == order.ActionShadow:
+		o.shadows = merged(o.shadows, d.Corrections)
+	case d.Action == order.ActionCut || d.Action == order.ActionClamped || continues || len(d.Corrections) > 0:
+		o.corrections = merged(d.Corrections, o.corrections) // what was changed before stays changed
+	default:
+		o.corrections = d.Corrections
+	}
+}
+
+// classify completes the outcome of a request that has ended. A response that was passed on counts as
+// failed if its status or one of its events says that the provider failed.
+func (o *outcome) classify(c *call) {
+	o.end(resultCrashed) // every other way to end has set a result
+	switch {
+	case o.isProviderFailure():
+		o.failure = cmp.Or(strings.TrimPrefix(o.code, "upstream_"), "broke_off")
+	case o.code == "" && (o.status >= http.StatusInternalServerError || o.status == http.StatusTooManyRequests):
+		o.failure = strconv.Itoa(o.status)
+	}
+	switch o.class = results[o.result].class; {
+	case o.failure != "" && (o.result == resultOK || o.result == resultClientGone):
+		o.class = record.Failed
+	case o.result == resultOK && c.model != nil && !c.model.same(c.asked):
+		o.class = record.Fallback
+	}
+}
+
+// beginResponse notes the status of the response, and sets the headers that describe the outcome.
+func (x *exchange) beginResponse(status int) {
+	o, h := &x.outcome, x.w.Header()
+	o.status = status
+	o.lastDecision.fillStatus(status)
+	if o.headers.fallbackFrom != "" {
+		h["Andon-Fallback-From"] = []string{o.headers.fallbackFrom}
+		h["Andon-Model"] = []string{o.headers.model}
+		x.g.metrics.fallbacks.Inc()
+	}
+	if o.headers.version != "" {
+		h["Andon-Model-Version"] = []string{o.headers.version}
+	}
+	if len(o.headers.corrections) > 0 {
+		h["Andon-Corrections"] = []string{strings.Join(o.headers.corrections, ", ")}
+	}
+	if len(o.headers.acknowledge) > 0 {
+		h["Andon-Acknowledge"] = o.headers.acknowledge
+	}
+}
+
+// endWithError notes that the caller gets p instead of a response of the provider.
+func (o *outcome) endWithError(p *wire.Problem) {
+	o.end(resultRejected)
+	o.code = p.Code
+	if len(p.Corrections) > 0 {
+		o.headers.corrections = p.Corrections
+	}
+}
+
+// finish is the last step of every request. It settles what the request has reserved, and reports the outcome.
+func (x *exchange) finish() {
+	c := x.call
+	x.outcome.classify(c)
+	x.g.metrics.countRequest(x.wr.Name(), &x.outcome)
+	x.job.uncount()
+	x.settle()
+	x.limits.settleShadows()
+	x.addToRecord(c)
+	x.observeGenAI(c)
+	x.signals.observeEnd(c)
+}
