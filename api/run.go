@@ -171,9 +171,10 @@ type RunStopGap struct {
 }
 
 type RunCorrection struct {
-	ID        string    `json:"id"`
-	State     string    `json:"state"`
-	ExpiresAt time.Time `json:"expires_at,omitzero"`
+	ID        string           `json:"id"`
+	State     string           `json:"state"`
+	Status    CorrectionStatus `json:"status,omitzero"` // more exact than state
+	ExpiresAt time.Time        `json:"expires_at,omitzero"`
 
 	Ratification *Ratification `json:"ratification,omitempty"` // as in the correction
 

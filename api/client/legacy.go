@@ -16,14 +16,26 @@ func Decode(data []byte, out any) error { return json.Unmarshal(data, out, addMi
 
 // These types have the same members as those of package api. Decoding into them avoids an endless recursion.
 type (
-	plainCorrection    api.Correction
-	plainChangePreview api.ChangePreview
+	plainCorrection         api.Correction
+	plainIncidentCorrection api.IncidentCorrection
+	plainRunCorrection      api.RunCorrection
+	plainChangePreview      api.ChangePreview
 )
 
 var addMissingStatus = json.WithUnmarshalers(json.JoinUnmarshalers(
 	json.UnmarshalFromFunc(func(d *jsontext.Decoder, v *api.Correction) error {
 		err := json.UnmarshalDecode(d, (*plainCorrection)(v))
 		setIfMissing(&v.Status, &v.Correction, v.State, v.LiftedAt)
+		return err
+	}),
+	json.UnmarshalFromFunc(func(d *jsontext.Decoder, v *api.IncidentCorrection) error {
+		err := json.UnmarshalDecode(d, (*plainIncidentCorrection)(v))
+		setIfMissing(&v.Status, &correction.Correction{}, v.State, time.Time{})
+		return err
+	}),
+	json.UnmarshalFromFunc(func(d *jsontext.Decoder, v *api.RunCorrection) error {
+		err := json.UnmarshalDecode(d, (*plainRunCorrection)(v))
+		setIfMissing(&v.Status, &correction.Correction{ExpiresAt: v.ExpiresAt}, v.State, time.Time{})
 		return err
 	}),
 	json.UnmarshalFromFunc(func(d *jsontext.Decoder, v *api.ChangePreview) error {

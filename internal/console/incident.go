@@ -138,7 +138,7 @@ func (d *incidentData) Holders() []incident.RoleHeld {
 
 // Stands reports whether a correction of the incident is in force or scheduled.
 func (d *incidentData) Stands() bool {
-	return slices.ContainsFunc(d.Corrections, func(c api.IncidentCorrection) bool { return c.State == "active" || c.State == "scheduled" })
+	return slices.ContainsFunc(d.Corrections, func(c api.IncidentCorrection) bool { return !c.Status.Ended() })
 }
 
 // What the forms offer.

@@ -89,7 +89,7 @@ var incidentActs = map[string]incidentAct{
 		if owner := f.Get("owner"); owner != "" {
 			x.Owners = map[string]string{}
 			for _, c := range i.Corrections {
-				if c.State == "active" || c.State == "scheduled" {
+				if !c.Status.Ended() {
 					x.Owners[c.ID] = owner
 				}
 			}

@@ -175,7 +175,7 @@ func showRunAct(v *visit, d *runData, a *playbookAct, q url.Values) error {
 	switch {
 	case a.lifts:
 		for _, c := range d.Corrections {
-			if c.State != "active" && c.State != "scheduled" {
+			if c.Status.Ended() {
 				continue
 			}
 			p, _ := post[api.ChangePreview](v, "/corrections/"+url.PathEscape(c.ID)+"/preview", api.ChangeAsk{Do: "lift"}) // the decision checks it again

@@ -362,7 +362,7 @@ func inForceFor(v *visit, incidentID string) ([]api.IncidentCorrection, []incide
 	if p := (*client.Problem)(nil); errors.As(err, &p) && (p.Status == http.StatusNotFound || p.Status == http.StatusForbidden) {
 		return nil, nil, nil
 	}
-	return slices.DeleteFunc(in.Corrections, func(c api.IncidentCorrection) bool { return c.State != "active" }), in.About(), err
+	return slices.DeleteFunc(in.Corrections, func(c api.IncidentCorrection) bool { return !c.Status.Active() }), in.About(), err
 }
 
 // stopAbout returns the page on which callers or models are restricted. If they do not fit into an

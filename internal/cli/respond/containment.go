@@ -20,7 +20,7 @@ func (c *command) printContainment(ctx context.Context, incidentID string) {
 		return
 	}
 	for _, x := range v.Corrections {
-		if x.State == "active" {
+		if x.Status.Active() {
 			c.Printf("in force for %s: %s %s\n", v.ID, x.ID, x.Says)
 		}
 	}
@@ -38,7 +38,7 @@ func blockCommands(v *api.Incident) (out []string) {
 	}
 	limited := false
 	for _, x := range v.Corrections {
-		if x.State != "active" {
+		if !x.Status.Active() {
 			continue
 		}
 		if kind := correction.Kind(x.Kind); x.Warning == "" && (kind == correction.Access || kind == correction.Stop) {

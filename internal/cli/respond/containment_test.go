@@ -8,9 +8,10 @@ import (
 )
 
 func TestABlockIsOfferedUntilOneRestrictsTheCaller(t *testing.T) {
-	block := api.IncidentCorrection{Kind: "access", State: "active"}
-	mistyped := api.IncidentCorrection{Kind: "access", State: "active", Warning: `there is no key "k4"`}
-	limit := api.IncidentCorrection{Kind: "rate", State: "active"}
+	enforced := api.CorrectionStatus{Phase: api.PhaseEnforced}
+	block := api.IncidentCorrection{Kind: "access", Status: enforced}
+	mistyped := api.IncidentCorrection{Kind: "access", Status: enforced, Warning: `there is no key "k4"`}
+	limit := api.IncidentCorrection{Kind: "rate", Status: enforced}
 	for _, x := range []struct {
 		in     api.IncidentCorrection
 		status incident.Status

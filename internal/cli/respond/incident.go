@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
@@ -107,7 +106,7 @@ func (p incidentPage) inForce() {
 		name = "in force now"
 	}
 	for _, x := range p.v.Corrections {
-		if x.State != "active" && x.State != "scheduled" {
+		if x.Status.Ended() {
 			continue
 		}
 		s := x.ID + " " + x.Says
@@ -374,7 +373,7 @@ func (c *command) incidentListCmd() *cobra.Command {
 			rows := [][]string{{"ID", "STATUS", "SEVERITY", "TITLE", "LED BY", "IN FORCE", "OPENED"}}
 			for _, raw := range list.Incidents {
 				var v api.Incident
-				if err := json.Unmarshal(raw, &v); err != nil {
+				if err := term.Unmarshal(raw, &v); err != nil {
 					return fmt.Errorf("read an incident: %w", err)
 				}
 				rows = append(rows, []string{v.ID, string(v.Status), severityText(&v), c.Titled(v.Title, 48, v.Kind == incident.Exercise), term.Dash(c.Person(v.Lead)), strconv.Itoa(v.InForce), term.Until(v.OpenedAt, c.Now())})

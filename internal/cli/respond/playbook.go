@@ -269,7 +269,7 @@ func (c *command) printEffect(ctx context.Context, r *api.Run) {
 	}
 	deadline := time.Now().Add(wait)
 	for _, k := range r.Corrections {
-		if k.State != "active" {
+		if !k.Status.Active() {
 			continue
 		}
 		var v api.Correction

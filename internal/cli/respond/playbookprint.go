@@ -158,7 +158,7 @@ func (c *command) printRunCorrections(r *api.Run, now time.Time) {
 	}
 }
 
-func runInForce(k api.RunCorrection) bool { return k.State == "active" || k.State == "scheduled" }
+func runInForce(k api.RunCorrection) bool { return !k.Status.Ended() }
 
 // printDecision prints the decision about a temporary containment.
 func (c *command) printDecision(r *api.Run, now time.Time) {

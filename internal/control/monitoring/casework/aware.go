@@ -19,7 +19,7 @@ func awareBy(s *state.State, id string, kind incident.Kind, aware time.Time, cor
 		if r == nil || s.Operators[r.CreatedBy] == nil || r.Mode == correction.Shadow && kind != incident.Exercise {
 			continue
 		}
-		if at := since(r, now).Truncate(time.Second); !at.IsZero() && at.Before(aware) {
+		if at := since(s, r, now).Truncate(time.Second); !at.IsZero() && at.Before(aware) {
 			aware, by = at, cid
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -69,13 +70,13 @@ func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string
 			h.Restoration, h.Running = back.ID, back.State == recovery.Running
 		}
 	} else {
-		h.Until = until(r, now)
+		h.Until = r.Status(now).EndsAt
 		if back := s.Restorations.Of(r.ID); back != nil && back.State == recovery.Done {
 			h.RestoredBy = back.ID
 		}
 	}
 	if r.Mode != correction.Shadow || in.Kind == incident.Exercise {
-		h.Since = since(r, now)
+		h.Since = since(s, r, now)
 	}
 	return h
 }
@@ -128,8 +129,8 @@ func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart
 		if r.With != "" || (r.Mode == correction.Shadow) != (in.Kind == incident.Exercise) || !reaches(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
 			continue
 		}
-		if end := until(r, now); !since(r, now).IsZero() && (end.IsZero() || !end.Before(signal.Value)) {
-			return &incident.Apart{ID: r.ID, Says: preview.SaysAlone(s, r, now), Ended: !end.IsZero()}
+		if status := r.Status(now); !since(s, r, now).IsZero() && (!status.Ended() || !status.EndsAt.Before(signal.Value)) {
+			return &incident.Apart{ID: r.ID, Says: preview.SaysAlone(s, r, now), Ended: status.Ended()}
 		}
 	}
 	return nil
@@ -144,25 +145,10 @@ func IncidentsOf(s *state.State, p *state.PendingAct) []string {
 }
 
 // since returns when a correction was in force first; zero if it never was.
-func since(r *state.Record, now time.Time) time.Time {
-	at, end := r.History[0].At, now
-	at = timex.Later(at, r.StartsAt)
-	if r.EndRecorded() {
-		end = r.Changed
-	}
-	if at.After(end) {
+func since(s *state.State, r *state.Record, now time.Time) time.Time {
+	from := core.Periods(s, r)("").Whole().From
+	if from.IsZero() || r.Status(now).Scheduled() {
 		return time.Time{}
 	}
-	return at
-}
-
-// until returns when a correction ended; zero if it is in force or scheduled.
-func until(r *state.Record, now time.Time) time.Time {
-	switch {
-	case r.EndRecorded():
-		return r.Changed
-	case r.Status(now).Expired():
-		return r.ExpiresAt
-	}
-	return time.Time{}
+	return timex.Later(from, r.Created())
 }

@@ -110,7 +110,7 @@ func stillInForce(all []api.IncidentCorrection) []string {
 	const named = 5
 	var ids []string
 	for _, x := range all {
-		if x.State == "active" {
+		if x.Status.Active() {
 			ids = append(ids, x.ID)
 		}
 	}
@@ -147,7 +147,8 @@ func (c *Service) addContents(v *api.Incident, r incident.Reader, f *incident.In
 		x := api.IncidentCorrection{ID: l.ID, Owner: l.Owner, Incident: from}
 		if rec := s.Corrections[l.ID]; rec != nil {
 			x.Kind, x.Says, x.State = string(rec.Kind), state.CorrectionFully(&rec.Correction)+Inactive(&rec.Correction, early), rec.StateAt(early)
-			if x.Verified = s.Verdicts.Of(l.ID).State; x.State == "active" {
+			x.Status, x.Verified = rec.Status(early), s.Verdicts.Of(l.ID).State
+			if x.Status.Active() {
 				x.Verified = c.fleet.Probes.Verified(rec, "", 0).State // the ledger has no entry when it becomes unknown
 				x.Warning = fleet.UnknownKeys(s, &rec.Scope)
 			}

@@ -62,7 +62,7 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 			x.Type, x.Text, x.Erased = "", "an entry that exports leave out", false
 		default:
 			if f.TLP = stricter(f.TLP, e.TLP); g.verdicts[e.Seq] != "" {
-				x.Text = g.verdicts[e.Seq]
+				x.Text, x.StartsWithVerb = g.verdicts[e.Seq], true
 			}
 			if i := slices.IndexFunc(g.graded, func(x incident.Graded) bool { return x.Entry == e.Seq }); i >= 0 {
 				x.Graded = &g.graded[i]
@@ -92,7 +92,8 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 // readBody adds to an entry what a review needs beside its text.
 func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
 	kind, _, _ := strings.Cut(x.Type, ".")
-	if !slices.Contains([]string{verdict.Type, entry.TypeCreated, entry.TypeMeasured, incident.TypeDecisionMade, playbook.Aborted, playbook.StepDone}, x.Type) && kind != "restoration" {
+	if !slices.Contains([]string{verdict.Type, entry.TypeCreated, entry.TypeMeasured, incident.TypeDecisionMade, playbook.Aborted, playbook.StepDone,
+		entry.TypeGiven, entry.TypeCarried}, x.Type) && kind != "restoration" {
 		return nil
 	}
 	return c.Cfg.Log.Read(ctx, x.Seq, x.Seq+1, func(e ledger.Entry) error {
@@ -128,6 +129,8 @@ func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
 		if step, _ := b.Step.(float64); kind == "restoration" {
 			x.Restoration, x.Stage = b.ID, int(step)
 			x.Ungated = e.Type == recovery.TypePassed && b.Cause == recovery.ByOperator
+		} else if kind == "approval" {
+			x.Approval = b.ID
 		} else if b.Auto { // it followed from an operator's command, which was about something else
 			x.By = ""
 		}

@@ -90,7 +90,7 @@ func blocksBeside(s *state.State, a *appeal.Appeal, now time.Time) (out []*state
 	for _, r := range s.Unended {
 		rest := r.Scope
 		rest.Models, rest.Orgs, rest.Keys, rest.Users, rest.Lists = nil, nil, nil, nil, nil
-		blocks := r.Action() == correction.ActionBlock && r.Mode != correction.Shadow && (r.Share == 0 || r.Share == 1) && r.Status(now).Active()
+		blocks := r.Action() == correction.ActionBlock && (r.Share == 0 || r.Share == 1) && r.Status(now).EnforcedOrSuspended()
 		if blocks && len(r.Scope.Users)+len(r.Scope.Lists) > 0 && !r.Created().After(a.DecidedAt) && !slices.Contains(skip, r.ID) &&
 			reflect.ValueOf(rest).IsZero() && has(r.Scope.Models, call.Model) && has(r.Scope.Orgs, call.Org) && has(r.Scope.Keys, call.Key) {
 			out = append(out, r)

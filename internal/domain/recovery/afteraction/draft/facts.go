@@ -66,6 +66,9 @@ type Entry struct {
 	Stage       int                    // of the restoration, from 1; 0: none
 	Ungated     bool                   // an operator advanced that stage without its gates
 	Chosen      bool                   // it answers the question of a playbook's step
+	Approval    string                 // the id of the approval request that it approves or carries out
+
+	StartsWithVerb bool // its text was replaced by one that continues the name of its author
 }
 
 // Signal is a signal of the incident, without what its sender wrote.

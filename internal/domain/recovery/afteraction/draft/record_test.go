@@ -79,6 +79,7 @@ func TestARestrictionIsToldAsItWasApplied(t *testing.T) {
 func TestEachEventIsToldOnce(t *testing.T) {
 	f := late(t, stopLarge)
 	f.Timeline = []Entry{entryAt(1, "correction.ratified", "bea", "c-1 ratified"), entryAt(2, "approval.given", "bea", "a-1 approved"), entryAt(3, "approval.carried", "bea", "a-1 approved and done")}
+	f.Timeline[1].Approval, f.Timeline[2].Approval = "a-1", "a-1"
 	f.Silent = map[string][]string{"n-1": {"acme-apps", "globex-desk"}}
 	v := Make(f)
 	same(t, "decisions", each(v.Decisions, func(s api.Sentence) string { return flow(s.Entries) }), "[[1] [2,3]]")

@@ -20,16 +20,23 @@ import (
 	"andon/trigger"
 )
 
+// startWithVerb lists the types of entries whose text continues the name of their author, as in "Ann opened i-1".
+// The text of any other entry follows the name after a colon.
+var startWithVerb = []string{
+	"incident.opened", "incident.merged", "incident.split", "incident.attached", "incident.detached", "incident.closed", "incident.reopened",
+	"triage.opened", "triage.grouped", "triage.assessed", "triage.closed", "triage.reopened", "triage.joined",
+	"mute.created", "detector.reviewed", "prompts.searched",
+}
+
 // sentence returns an entry as a sentence that names its operator.
 func (e *Entry) sentence() string {
 	text := strings.TrimSpace(e.Text)
-	verb, _, _ := strings.Cut(text, " ")
 	switch {
 	case e.Erased:
 		text = cmp.Or(e.By, "An operator") + " wrote a note that was erased"
 	case e.Type == "incident.note":
 		text = cmp.Or(e.By, "Andon") + " noted: " + text
-	case strings.HasSuffix(verb, "ed") || slices.Contains([]string{"took", "made", "split", "set", "found"}, verb):
+	case e.StartsWithVerb || slices.Contains(startWithVerb, e.Type):
 		text = cmp.Or(e.By, "Andon") + " " + text
 	case e.By != "":
 		text = e.By + ": " + text
@@ -61,8 +68,7 @@ func (f *Facts) sentences(keep func(*Entry) bool) (out []api.Sentence) {
 		}
 		s, first := api.Sentence{At: e.When(), Text: e.sentence(), Entries: []uint64{e.Seq}}, i
 		if i+1 < len(f.Timeline) && carries(e, &f.Timeline[i+1]) {
-			id, _, _ := strings.Cut(e.Text, " ")
-			s.Text, s.Entries = s.Text+" With that, "+id+" was carried out.", append(s.Entries, f.Timeline[i+1].Seq)
+			s.Text, s.Entries = s.Text+" With that, "+e.Approval+" was carried out.", append(s.Entries, f.Timeline[i+1].Seq)
 			i, first = i+1, i+1
 		}
 		for isSignal(e) && i+1 < len(f.Timeline) && isSignal(&f.Timeline[i+1]) {
@@ -79,8 +85,7 @@ func (f *Facts) sentences(keep func(*Entry) bool) (out []api.Sentence) {
 
 // carries reports whether next says that the request which e approves was carried out.
 func carries(e, next *Entry) bool {
-	id, _, _ := strings.Cut(e.Text, " ")
-	return e.Type == "approval.given" && next.Type == "approval.carried" && strings.HasPrefix(next.Text, id+" ")
+	return e.Type == "approval.given" && next.Type == "approval.carried" && e.Approval == next.Approval
 }
 
 // decisions returns the decisions, approvals, ratifications and verdicts, and the verdicts that are missing.
