@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"andon/correction"
+	"andon/api"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
@@ -33,8 +33,8 @@ func Restricted(s *state.State, in *incident.Incident, who *incident.Subject, at
 	for _, x := range s.Book().Family(in.ID) {
 		for _, l := range x.Corrections {
 			r := s.Corrections[l.ID]
-			if r != nil && r.Created().Before(at) && r.Status(at).EnforcedOrSuspended() &&
-				r.BackTo(who.Orgs...) == correction.BackToNone && triage.Covers(&r.Correction, who) {
+			if r != nil && r.Created().Before(at) && r.Status(at, who.Orgs...).Phase == api.PhaseEnforced &&
+				triage.Covers(&r.Correction, who) {
 				return true
 			}
 		}

@@ -104,7 +104,7 @@ func reaching(s *state.State, shown []api.Agent, now time.Time) map[correction.S
 			continue
 		}
 		add := func(one correction.Session) {
-			if !effect.ExceptsOrg(r.Except, one.Org) && r.BackTo(one.Org) != correction.BackToAll && !slices.Contains(by[one], r.ID) {
+			if !effect.ExceptsOrg(r.Except, one.Org) && r.Status(now, one.Org).Enforced() && !slices.Contains(by[one], r.ID) {
 				by[one] = append(by[one], r.ID)
 			}
 		}
