@@ -256,7 +256,8 @@ func BenchmarkRemember(b *testing.B) {
 	done := make(chan struct{})
 	go func() { g.recorder.Run(ctx); close(done) }()
 	m := &model{Model: settings.Model{Name: "sim-large"}, as: "sim-large"}
-	x := &exchange{g: g}
+	x := newExchange()
+	x.g = g
 	c := &call{began: time.Now(), asked: m, model: m, req: correction.Request{Org: "acme", Key: "k-1", Users: []string{"u-1"}}}
 	b.ReportAllocs()
 	for b.Loop() {
