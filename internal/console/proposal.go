@@ -128,15 +128,10 @@ func everybody(c *correction.Correction) bool {
 
 // parts divides a scope into who calls and what is called.
 func parts(s *correction.Scope) (who, what correction.Scope) {
-	who = *s
-	who.Models, who.Versions, who.Surfaces, who.Tools, who.UseCases = nil, nil, nil, nil, nil
-	what = correction.Scope{Models: s.Models, Versions: s.Versions, Surfaces: s.Surfaces, Tools: s.Tools, UseCases: s.UseCases}
-	who.All, what.All = blank(who), blank(what)
+	who, what = s.Without(correction.TargetDims), s.Only(correction.TargetDims)
+	who.All, what.All = who.HasOnly(0), what.HasOnly(0)
 	return who, what
 }
-
-// blank reports whether a scope has no condition.
-func blank(s correction.Scope) bool { return s.HasOnly(0) }
 
 // actionText says what a proposal does, as its button does: "Block key k-17 on model sim-code".
 func actionText(p *api.Proposal) string {
@@ -158,7 +153,7 @@ func actionText(p *api.Proposal) string {
 			return "Stop " + models + " on every surface"
 		}
 		return "Stop " + models + " for everybody"
-	case c.Kind == correction.Access && c.Params.Mode == "block" && !who.All:
+	case c.Action() == correction.ActionBlock && !who.All:
 		text := "Block " + who.String()
 		if len(c.Params.Linked) > 0 {
 			text += " and linked accounts"

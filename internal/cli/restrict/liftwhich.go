@@ -124,11 +124,10 @@ func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Corre
 // freeing says how to end a correction for the named callers alone, or else for all. scope is its
 // scope with the users as matching compares them.
 func freeing(v *api.Correction, scope, named *correction.Scope) string {
-	rest := *named
-	rest.Users, rest.Keys, rest.Orgs = nil, nil, nil
+	byName := named.HasOnly(correction.DimUsers | correction.DimKeys | correction.DimOrgs)
 	args := []string{"except", v.ID}
 	switch {
-	case v.Action() == correction.ActionAllowOnly || term.Given(&rest), len(named.Users) > 0 && len(named.Keys)+len(named.Orgs) > 0:
+	case v.Action() == correction.ActionAllowOnly || !byName, len(named.Users) > 0 && len(named.Keys)+len(named.Orgs) > 0:
 		return "to end it for all: " + term.QuoteAll([]string{"lift", v.ID, "--reason", "why"})
 	case len(named.Users) > 0:
 		in := slices.DeleteFunc(slices.Clone(named.Users), func(u string) bool { return !slices.Contains(scope.Users, correction.FoldUser(u)) })

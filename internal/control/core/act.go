@@ -206,9 +206,6 @@ func Planned(s *state.State) *plan.Plan { return s.Plan.Current }
 // DoesRestoration is the name of the action that starts, resumes or advances a restoration once it is approved.
 const DoesRestoration = "restoration"
 
-// AllowOnly is the access mode that restricts everything except what the scope names.
-const AllowOnly = "allow_only"
-
 // How many requests for approval may be open, in total and per operator. The second keeps
 // one operator from using up the first.
 const (

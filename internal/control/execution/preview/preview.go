@@ -165,7 +165,7 @@ func (m *Merged) Add(p *order.Preview) {
 // if the correction does nothing else to requests. Gateways count a derived model under its
 // base model, so their refused requests are only counted if both have a substitute.
 func (m *Merged) substitute(v *api.Preview, cor *correction.Correction, models map[string]api.Model) {
-	if cor.Kind != correction.Stop && cor.Kind != correction.Access && cor.Kind != correction.Use || m.Limited+m.Changed > 0 {
+	if !cor.Action().Refuses() || m.Limited+m.Changed > 0 {
 		return
 	}
 	answered := map[string]bool{}
@@ -285,7 +285,7 @@ func Rule(cor *correction.Correction, dimension string) string {
 		return "excluded"
 	case !asks(s, name) && len(s.Lists) == 0:
 		return ruleOfExcept(cor, name)
-	case cor.Kind == correction.Access && cor.Params.Mode == "allow_only" && name != "versions" && name != "use_cases":
+	case cor.Action() == correction.ActionAllowOnly && name != "versions" && name != "use_cases":
 		return "refused"
 	case s.Unknown == "include":
 		return "included"
@@ -354,9 +354,12 @@ func ruleOfExcept(cor *correction.Correction, name string) string {
 
 // asks reports whether a scope lists values of a dimension.
 func asks(s *correction.Scope, name string) bool {
-	given := map[string][]string{"versions": s.Versions, "orgs": s.Orgs, "users": s.Users, "keys": s.Keys, "tiers": s.Tiers, "ips": s.IPs,
-		"countries": s.Countries, "attributes": s.Attributes, "use_cases": s.UseCases}
-	return len(given[name]) > 0
+	for d := range correction.AllDims.Each() {
+		if d.Name() == name {
+			return s.Has(d)
+		}
+	}
+	return false
 }
 
 // dependants lists the affected callers: first those with a known criticality, then by the

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/detect"
+	"andon/playbook"
 )
 
 // Warnings returns what may be a mistake in a valid correction, by the list of use cases
@@ -224,7 +225,8 @@ func gatewaysWithout(live []*fleet.Point, has func(*fleet.Point) bool) string {
 
 // featureWarnings names the gateways that cannot enforce a correction.
 func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warning {
-	needs := featureName(cor)
+	features := playbook.Needs(cor)
+	needs := features[len(features)-1] // the most specific one
 	if needs == "" {
 		return nil
 	}
@@ -303,25 +305,6 @@ func issuedTo(s *state.State, is func(*state.KeyRecord) bool) bool {
 		}
 	}
 	return false
-}
-
-// featureName returns the feature that gateways report if they can enforce such a
-// correction.
-func featureName(cor *correction.Correction) string {
-	p := &cor.Params
-	switch {
-	case cor.Kind == correction.Access && len(p.Linked) > 0:
-		return "access.linked"
-	case cor.Kind == correction.Use && p.Action == "acknowledge":
-		return "use.acknowledge"
-	case cor.Kind == correction.Use && p.Basis == "inferred":
-		return "use.inferred"
-	case cor.Kind == correction.Use:
-		return "use.declared"
-	case cor.Kind == correction.Capability:
-		return state.Class(cor)
-	}
-	return string(cor.Kind)
 }
 
 // checkDetector returns an error for a detector that no live gateway has: with a typing

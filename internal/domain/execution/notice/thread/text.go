@@ -33,24 +33,27 @@ func plain(name string) string {
 // Does says what a correction does, as its callers notice it.
 func Does(c *correction.Correction) string {
 	var parts []string
-	switch p := &c.Params; {
-	case c.Kind == correction.Stop:
+	switch p := &c.Params; c.Action() {
+	case correction.ActionStop:
 		return []string{"no new fine-tunes or deployments are possible", "no new sessions can begin", "new calls are stopped, and running ones can finish", "the model is stopped"}[min(max(c.Level(), 0), 3)]
-	case p.Mode == "allow_only":
+	case correction.ActionAllowOnly:
 		return "only selected callers have access"
-	case c.Kind == correction.Access:
+	case correction.ActionBlock:
 		return "access is blocked"
-	case p.Limit != nil && p.Window > 0:
-		return fmt.Sprintf("the limit is %d %s in %s", *p.Limit, words.Metric(*p.Limit, p.Metric), words.Span(time.Duration(p.Window)))
-	case p.Limit != nil:
-		return fmt.Sprintf("the limit is %d %s", *p.Limit, words.Metric(*p.Limit, p.Metric))
-	case p.Action == "acknowledge":
-		return "the use for " + p.UseCase + " has to be acknowledged by " + Clock(p.AcknowledgeBy)
-	case c.Kind == correction.Use:
+	case correction.ActionLimit:
+		text := fmt.Sprintf("the limit is %d %s", *p.Limit, words.Metric(*p.Limit, p.Metric))
+		if p.Window > 0 {
+			text += " in " + words.Span(time.Duration(p.Window))
+		}
+		return text
+	case correction.ActionProhibit:
+		if p.Action == "acknowledge" {
+			return "the use for " + p.UseCase + " has to be acknowledged by " + Clock(p.AcknowledgeBy)
+		}
 		return "the use for " + p.UseCase + " is not allowed"
-	case p.Filter != nil:
+	case correction.ActionFilter:
 		return map[string]string{"input": "prompts", "output": "answers", "both": "prompts and answers"}[p.Filter.Direction] + " are checked, and some are refused or changed"
-	case p.Pin != "":
+	case correction.ActionPin:
 		return "version " + p.Pin + " answers"
 	}
 	for _, name := range c.Params.Disable {
@@ -112,7 +115,7 @@ func whose(r *Restriction) string {
 	listed := func(dimension string) bool { return slices.Equal(union(r.Listed), []string{dimension}) }
 	var who string
 	switch {
-	case r.Params.Mode == "allow_only", len(r.Params.Linked) > 0:
+	case r.Action() == correction.ActionAllowOnly, len(r.Params.Linked) > 0:
 		return "some calls"
 	case len(r.Scope.Users) > 0, listed("users"):
 		who = "certain end users"
@@ -195,7 +198,7 @@ func excepted(audience string, r *Restriction) string {
 	}
 	own := audience == notice.Customers || audience == notice.Dependants
 	for _, a := range r.Except.Alternatives() {
-		if !own || a.String() != (&correction.Scope{Orgs: a.Orgs}).String() {
+		if !own || !a.HasOnly(correction.DimOrgs) {
 			return " (with exceptions)"
 		}
 	}
