@@ -2,6 +2,7 @@ package app
 
 import (
 	"maps"
+	"reflect"
 	"strings"
 	"testing"
 
@@ -42,7 +43,7 @@ func TestAFallbackThatAnotherCorrectionRefusesIsNamed(t *testing.T) {
 			check("the option", page("/decisions/d-1"), "sim-large: sim-small", tc.any)
 			check("the stop", in.printed("stop", "sim-large", "--reason", "r"), "by c-3", tc.dependant)
 			check("the page of the stop", page("/corrections/c-2"), "get answers of sim-small", tc.dependant)
-			check("the page of the stop", page("/corrections/c-2"), "restricted, too", tc.others)
+			check("the page of the stop", page("/corrections/c-2"), "sim-small for sim-large", tc.others)
 			check("the page of the dependant's stop", page("/corrections/c-3"), "answers of sim-small", tc.dependant)
 			check("the dependant's stop", in.printed("corrections", "c-3"), "get sim-small", tc.dependant)
 			if tc.dependant != all {
@@ -72,4 +73,26 @@ func TestWhatCallersGetInsteadIsFoundForEachVersion(t *testing.T) {
 			t.Errorf("%s: %+v", versions, p.Instead)
 		}
 	}
+}
+
+func TestInstead_FallbackPinnedToAStoppedVersion(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	key := in.key(`{"org":"acme"}`)
+	in.printed("pin", "sim-large", "sim-large-0", "--reason", "r")
+	in.printed("stop", "--version", "sim-large-0", "--reason", "r", "--yes")
+	const stop = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"fallback":"sim-large","reason":"r"}`
+	var preview api.Preview
+	var made, shown api.Correction
+	in.command(in.a.OperatorToken, "POST", "/corrections/preview", stop, &preview)
+	in.command(in.a.OperatorToken, "POST", "/corrections", stop, &made)
+	in.command(in.a.OperatorToken, "GET", "/corrections/"+made.ID, "", &shown)
+
+	want := []api.Instead{{Model: "sim-small", RefusedBy: []api.Refuser{{ID: "c-2", All: true, AtFallback: true}}}}
+	for where, got := range map[string][]api.Instead{"the preview": preview.Instead, "the answer": made.Instead, "the correction": shown.Instead} {
+		if !reflect.DeepEqual(got, want) {
+			t.Errorf("%s has %+v, want %+v", where, got, want)
+		}
+	}
+	in.expect("a request to the stopped model", 503, key, "sim-small")
 }

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -89,41 +90,41 @@ func (d *correctionData) CutLast() (n int) {
 // Ended reports whether it was lifted or has expired.
 func (d *correctionData) Ended() bool { return d.Status.Ended() }
 
-// ButRefused names the corrections that keep the callers of c from its fallback, as ", but c-4 refuses
-// these calls"; "" if there are none.
+// ButRefused ends a sentence about a correction's fallback if other corrections keep callers from it.
 func (*correctionData) ButRefused(c api.Correction) string {
-	for _, w := range c.Warnings {
-		if at := strings.LastIndex(w.Detail, ", but "); at >= 0 && w.Code == "fallback_refused" {
-			return w.Detail[at:]
+	var clauses []string
+	for _, x := range c.Instead {
+		if x.But != "" {
+			clauses = slicesx.AppendUnique(clauses, x.But)
+		} else if x.By == "" {
+			clauses = slicesx.AppendUnique(clauses, "requests to "+x.Model+" are refused")
 		}
 	}
-	return ""
+	if clauses == nil {
+		return ""
+	}
+	return ", but " + strings.Join(clauses, ", and ")
 }
 
 // callersGet says what the callers get whom a correction refuses; "" if there is nothing to say.
-func callersGet(v *visit, c *correction.Correction) (string, error) {
-	switch {
-	case c.Fallback == correction.NoFallback:
-		return "a refusal", nil
-	case c.Fallback != "":
-		return "answers of " + c.Fallback, nil
-	case c.Level() < 1 || c.Mode == correction.Shadow:
-		return "", nil
-	case len(c.Scope.Models)+len(c.Scope.Versions) == 0: // it stops the fallbacks, too
-		return "a refusal", nil
-	}
-	list, err := read[api.ModelList](v, "/models")
-	var by []string
-	for _, m := range list.Models {
-		if slices.Contains(c.Scope.Models, m.Name) && m.Fallback != "" && !slices.Contains(c.Scope.Models, m.Fallback) {
-			by = append(by, m.Fallback+" for "+m.Name)
+func (d *correctionData) callersGet(c api.Correction) string {
+	var served []string
+	for _, x := range c.Instead {
+		if x.By != "" && x.By == c.Fallback {
+			served = slicesx.AppendUnique(served, x.By)
+		} else if x.By != "" {
+			served = slicesx.AppendUnique(served, x.By+" for "+x.Model)
 		}
 	}
-	text := "answers of the model's fallback, if it has one that is not restricted; else a refusal"
-	if len(by) > 0 {
-		text = "answers of the model's fallback (" + strings.Join(by, ", ") + "), unless that is restricted, too"
+	switch {
+	case served != nil:
+		return "answers of " + strings.Join(served, ", ") + d.ButRefused(c)
+	case len(c.Instead) > 0, c.Fallback == correction.NoFallback:
+		return "a refusal"
+	case c.Fallback != "": // It refuses only some requests, or it has ended.
+		return "answers of " + c.Fallback
 	}
-	return text, err
+	return ""
 }
 
 func (v *visit) correction() error {
@@ -142,12 +143,7 @@ func (v *visit) correction() error {
 		d.Arrivals = append(d.Arrivals, arrival{p, 197 * p.AfterMS / slowest})
 	}
 	d.Took = c.TimeToFirstEffect()
-	if d.Gets, err = callersGet(v, &c.Correction); err != nil {
-		return err
-	}
-	if d.Gets != "" {
-		d.Gets += d.ButRefused(c)
-	}
+	d.Gets = d.callersGet(c)
 	if d.Proof, err = v.proof(&c); err != nil {
 		return err
 	}

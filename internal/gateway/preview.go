@@ -21,12 +21,7 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 	}
 	k, lists := g.catalog(), g.listsNow()
 	now, _ := g.clock.Span()
-	beside := record.Beside{Fallback: func(name string) string {
-		if m := k.models[name]; m != nil {
-			return m.Fallback
-		}
-		return ""
-	}, Unpriced: func(model, derivative string) bool {
+	beside := record.Beside{Models: k.evaluated, Unpriced: func(model, derivative string) bool {
 		m := k.models[derivative]
 		if m == nil {
 			m = k.models[model]

@@ -35,6 +35,7 @@ func (o *options) add(cmd *cobra.Command) {
 	for field, text := range o.texts.Texts() {
 		f.StringVar(text, strings.ReplaceAll(field.Name, "_", "-"), "", field.FlagHelp)
 	}
+	term.MarkRequired(f, "reason")
 	f.StringVar(&o.lasting, "for", "", "how long, such as 2h or 7d (default: until lifted)")
 	f.StringVar(&o.reviewIn, "review-in", "", "when an operator reviews it, such as 2h (default 24h without --for); it stays in force")
 	f.StringVar(&o.start, "start", "", "when it begins, such as 10m or \"tomorrow 12:00\"")

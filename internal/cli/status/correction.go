@@ -42,7 +42,7 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 		return fmt.Errorf("read correction %s: %w", id, err)
 	}
 	p := correctionPage{c.Command, &v, c.Now()}
-	p.terms(ctx, cl)
+	p.terms()
 	p.times()
 	p.justified(ctx, cl)
 	p.hits()
@@ -65,7 +65,7 @@ type correctionPage struct {
 func (p correctionPage) row(name, value string) { term.Row(p.Command, name, value) }
 
 // terms prints what the correction does, to whom, and on whose authority.
-func (p correctionPage) terms(ctx context.Context, cl *term.Client) {
+func (p correctionPage) terms() {
 	v := p.v
 	p.row("id", v.ID)
 	p.row("state", v.State)
@@ -88,9 +88,9 @@ func (p correctionPage) terms(ctx context.Context, cl *term.Client) {
 	for f, text := range v.Texts() {
 		p.row(f.Label, *text)
 	}
-	if v.Fallback == "" && !v.Status.Ended() && v.Status.Phase != api.PhaseSuspended {
-		for _, text := range term.Served(ctx, p.Command, cl, &v.Correction) {
-			p.row("fallback", text+term.UnlessRefused)
+	if v.Fallback == "" && v.Status.Phase != api.PhaseSuspended {
+		for _, text := range term.Fallen(v.Instead) {
+			p.row("fallback", "callers of "+text)
 		}
 	}
 	if !v.Status.Ended() {

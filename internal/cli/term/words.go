@@ -1,6 +1,7 @@
 package term
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -11,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/order"
 )
 
@@ -119,58 +121,27 @@ func (c *Command) UnknownModels(ctx context.Context, names []string) {
 	}
 }
 
-// Fallbacks lists the stopped models that their own fallback answers for. If the control plane did
-// not return instead, it loads the models. It ignores errors, since the stop is valid anyway.
-func (c *Command) Fallbacks(ctx context.Context, cl *Client, d *Draft, instead []api.Instead) (out []string) {
+// Fallbacks is Fallen for a new correction. A control plane of the first release does not say what callers get
+// instead, so then it loads the models. It ignores errors, since the stop is valid anyway.
+func (c *Command) Fallbacks(ctx context.Context, cl *Client, d *Draft, instead []api.Instead) []string {
 	if len(instead) > 0 || d.Kind != correction.Stop || d.Fallback != "" || d.Mode == correction.Shadow {
 		return Fallen(instead)
 	}
-	models, err := cl.models(ctx)
-	if err != nil {
-		return nil
-	}
+	models, _ := cl.models(ctx)
+	known := effect.Snapshot{Models: effect.Catalog{}}
 	for _, m := range models {
-		stopped := func(name string) bool { return d.Scope.All || slices.Contains(d.Scope.Models, name) }
-		if m.Fallback != "" && stopped(m.Name) && !stopped(m.Fallback) {
-			out = append(out, m.Name+" get "+m.Fallback+" instead")
-		}
+		known.Models[m.Name] = &effect.Model{Name: m.Name, Base: m.Name, Fallback: m.Fallback}
 	}
-	return out
+	level, _ := d.Params["level"].(string)
+	forecast := known.ForecastRefused(&correction.Correction{Kind: d.Kind, Params: correction.Params{Level: cmp.Or(level, "L3")}, Scope: d.Scope, Except: d.Except})
+	for _, m := range known.Models.Sorted() {
+		instead = append(instead, api.Instead{Model: m.Name, By: forecast.Impact(*m).Usual})
+	}
+	return Fallen(instead)
 }
 
-// Served says which models answer the calls that a correction refuses, each as "callers of sim-large
-// get sim-small instead". It does not consider other corrections.
-func Served(ctx context.Context, c *Command, cl *Client, v *correction.Correction) (out []string) {
-	if v.Fallback == correction.NoFallback || v.Mode == correction.Shadow {
-		return nil
-	}
-	if v.Fallback != "" {
-		return []string{"its callers get " + v.Fallback + " instead"}
-	}
-	if v.Kind == correction.Stop && len(v.Scope.Versions) > 0 {
-		return []string{"its callers get the model's fallback instead, if it has one"}
-	}
-	d := &Draft{NewCorrection: api.NewCorrection{Kind: v.Kind, Scope: v.Scope}}
-	for _, f := range c.Fallbacks(ctx, cl, d, nil) {
-		out = append(out, "callers of "+f)
-	}
-	return out
-}
-
-// UnlessRefused follows a text of Served.
+// UnlessRefused follows a statement about a fallback that does not consider corrections for single callers.
 const UnlessRefused = ", unless another correction refuses them"
-
-// refusesAll reports whether a correction refuses all calls in its scope now, and lets no fallback
-// answer them.
-func refusesAll(v *api.Correction) bool {
-	if v.Status.Phase != api.PhaseEnforced || v.Except != nil || v.Share > 0 && v.Share < 1 {
-		return false
-	}
-	if v.Kind == correction.Stop {
-		return v.Fallback == correction.NoFallback
-	}
-	return v.Action() == correction.ActionBlock && (v.Fallback == "" || v.Fallback == correction.NoFallback)
-}
 
 // Remaining prints other corrections that still apply where one was lifted: a model with two stops
 // is not back when one of them ends.
@@ -185,14 +156,10 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 	const most = 8
 	more := 0
 	var active []api.Correction // of those that are printed
-	var refused []correction.Scope
 	for _, v := range cs.Corrections {
 		if v.Status.Ended() || v.Mode == correction.Shadow || !slices.ContainsFunc(lifted, func(l api.Correction) bool { return covers(&v.Scope, &l.Scope) }) ||
 			slices.ContainsFunc(lifted, func(l api.Correction) bool { return v.ID == l.ID || v.With == l.ID }) { // in a preview, nothing is lifted yet
 			continue
-		}
-		if refusesAll(&v) {
-			refused = append(refused, v.Scope)
 		}
 		if more++; more <= most {
 			how := "still in force"
@@ -210,11 +177,12 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 		c.Printf("and %d more: andon corrections\n", more-most)
 	}
 	for _, v := range active {
-		if slices.ContainsFunc(refused, func(s correction.Scope) bool { return covers(&s, &v.Scope) }) {
+		if !effect.OffersFallback(&v.Correction) || cl.Do(ctx, http.MethodGet, "/corrections/"+v.ID, nil, nil, &v) != nil {
 			continue
 		}
-		for _, text := range Served(ctx, c, cl, &v.Correction) {
-			c.Printf("under %s, %s%s\n", v.ID, text, UnlessRefused)
+		served := slices.DeleteFunc(v.Instead, func(i api.Instead) bool { return len(i.RefusedBy) > 0 && i.RefusedBy[0].All })
+		for _, text := range Fallen(served) {
+			c.Printf("under %s, callers of %s\n", v.ID, text)
 		}
 	}
 }

@@ -1,15 +1,18 @@
 package record
 
 import (
+	"slices"
+
 	"andon/correction"
+	"andon/internal/domain/effect"
 )
 
 // Beside is what is in force in addition to the previewed correction. A preview considers only
 // what affects versions: pins, and corrections that refuse a version. It leaves out those that
 // depend on end users, addresses, texts or percentages.
 type Beside struct {
-	Policy   *correction.Policy        // nil: nothing is in force
-	Fallback func(model string) string // the model's own fallback; "" if it has none
+	Policy *correction.Policy // nil: nothing is in force
+	Models effect.Catalog
 
 	// Unpriced reports whether a model has no price: then a clamp on what sessions spend
 	// refuses it.
@@ -45,7 +48,7 @@ func (p *plan) stand(b Beside, lists correction.Lists) (err error) {
 	if all == nil {
 		return nil
 	}
-	if p.fallback = b.Fallback; pins {
+	if p.models = b.Models; pins {
 		all = append(all, p.c)
 	}
 	p.beside, err = correction.CompileWith(all, lists)
@@ -83,26 +86,27 @@ func ofProfiles(c *correction.Correction) bool {
 
 // pinned returns the effect on a call after pins are applied. e is the effect on the call as
 // it was made; the version that a pin requires may be refused.
-func (w *worker) pinned(q *correction.Request, p *profile, e effect) effect {
+func (w *worker) pinned(q *correction.Request, p *profile, e impact) impact {
 	v, own := &w.stands, w.p.c.Params.Pin != ""
+	world := effect.World{Policy: w.p.beside, Models: w.p.models, Now: w.p.now}
+	asked := world.Models.Requested(q)
+	route := effect.NewRoute(asked, effect.Constraints{})
 	w.p.beside.Decide(q, w.p.now, v)
-	if len(v.Pins) == 0 || own && (e < reached || v.Pins[0].Correction.ID != w.p.c.ID) {
+	step := world.Next(&route, v)
+	switch {
+	case step.Pin == nil, own && (e < reached || step.Pin.Correction.ID != w.p.c.ID):
 		return e
-	}
-	version, conflict := v.Pin()
-	if own && conflict {
+	case own && slices.Contains(v.Refused, step.Pin): // It conflicts with another pin.
 		return refused
-	}
-	if !v.Allowed() || version == q.Version { // refused as it is, or no other version
+	case step.Kind != effect.ChangeVersion:
 		return e
 	}
-	as, of := q.Version, q.BaseVersion
-	defer func() { q.Version, q.BaseVersion = as, of }()
-	q.Version, q.BaseVersion = version, ""
-	if !own {
+	defer asked.Describe(q)
+	if route.Model.Describe(q); !own {
 		return max(e, w.ask(q, p))
 	}
-	if w.p.beside.Decide(q, w.p.now, v); !v.Allowed() && v.Fallback(w.p.fallback(q.Model)) == "" {
+	w.p.beside.Decide(q, w.p.now, v)
+	if step = world.Next(&route, v); step.Kind == effect.Refuse && step.Fallback == "" {
 		return refused
 	}
 	return e

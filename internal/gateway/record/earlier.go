@@ -13,8 +13,8 @@ const unknownEarlier = "requests that the first release has recorded: they do no
 	"whether reasoning was asked for in words, or which version a fine-tune or a name such as -latest stands for"
 
 // judge returns the effect on a call. It is undecided if it depends on what the row lacks.
-func (w *worker) judge(p *profile, x *row) effect {
-	var most effect
+func (w *worker) judge(p *profile, x *row) impact {
+	var most impact
 	least := refused
 	if x.call == 0 {
 		for _, base := range w.p.basesOf(&p.req) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 )
 
 // plan is a correction prepared to decide recorded calls: its users and addresses are
@@ -22,8 +23,8 @@ type plan struct {
 	itself   bool                      // whether c is in force; it is left out of inForce
 	possible *correction.Policy        // applies to every call to which full might apply; nil: full can decide all calls
 
-	beside   *correction.Policy        // corrections in force that affect versions; nil: none
-	fallback func(model string) string // the model's own fallback
+	beside *correction.Policy // corrections in force that affect versions; nil: none
+	models effect.Catalog     // the versions and fallbacks of the models
 
 	unpriced func(model, derivative string) bool // nil: prices do not matter
 

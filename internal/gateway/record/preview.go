@@ -13,15 +13,16 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/guard"
 	"andon/order"
 )
 
-// effect is what a correction does to one call.
-type effect uint8
+// impact is what a correction does to one call.
+type impact uint8
 
 const (
-	none effect = iota
+	none impact = iota
 	reached
 	undecided
 	changed
@@ -119,7 +120,7 @@ type worker struct {
 	noPrice               map[string]bool // models that are refused because they have no price
 
 	counts []tally  // of one segment's profiles
-	cached []effect // effect plus 1 for each profile; 0: not decided yet
+	cached []impact // effect plus 1 for each profile; 0: not decided yet
 }
 
 func newWorker(p *plan) *worker {
@@ -150,7 +151,7 @@ func (w *worker) segment(at int, s *segment) {
 				w.unknown[j]++
 			}
 		}
-		var e effect
+		var e impact
 		if w.p.byProfile {
 			if w.cached[x.profile] == 0 {
 				w.cached[x.profile] = w.judge(p, x) + 1
@@ -200,7 +201,7 @@ func resize[T any](s []T, n int) []T {
 }
 
 // count counts the effect on one call.
-func (w *worker) count(e effect, t *tally, p *profile, x *row) {
+func (w *worker) count(e impact, t *tally, p *profile, x *row) {
 	w.effects[e]++
 	if e < changed {
 		return
@@ -221,7 +222,7 @@ func (w *worker) count(e effect, t *tally, p *profile, x *row) {
 
 // judgeRequest returns the effect on a call. As in the gateway, the decision covers the model that
 // was called, the others that the body allowed, and the fallback that answered.
-func (w *worker) judgeRequest(q *correction.Request, p *profile, x *row) effect {
+func (w *worker) judgeRequest(q *correction.Request, p *profile, x *row) impact {
 	e := w.ask(q, p)
 	if w.p.beside != nil && e < refused {
 		e = w.pinned(q, p, e)
@@ -245,7 +246,7 @@ func (w *worker) judgeRequest(q *correction.Request, p *profile, x *row) effect 
 	return e
 }
 
-func (w *worker) ask(q *correction.Request, p *profile) effect {
+func (w *worker) ask(q *correction.Request, p *profile) impact {
 	blind := w.p.absent || w.p.users && len(q.Users) > 0 || w.p.addr && q.IP.IsValid() || w.p.hasUnknownUser(q)
 	if blind {
 		if w.decide(w.p.possible, q) > reached {
@@ -265,7 +266,7 @@ func (w *worker) ask(q *correction.Request, p *profile) effect {
 }
 
 // decide returns the effect that a policy has on a call.
-func (w *worker) decide(policy *correction.Policy, q *correction.Request) effect {
+func (w *worker) decide(policy *correction.Policy, q *correction.Request) impact {
 	v := &w.verdict
 	policy.Decide(q, w.p.now, v)
 	switch {
@@ -297,12 +298,7 @@ func rewritten(v *correction.Verdict, q *correction.Request) bool {
 	if t := v.Temperature; t >= 0 && len(v.Clamps) > 0 && (q.Temperature > t || q.Temperature < 0 && t < 1) {
 		return true
 	}
-	for _, r := range v.Pins {
-		if r.Correction.Params.Pin != q.Version {
-			return true
-		}
-	}
-	return false
+	return effect.UnmetPin(v, q.Version) != nil
 }
 
 func (w *worker) merge(o *worker) {

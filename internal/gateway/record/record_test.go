@@ -195,7 +195,7 @@ func TestPreviewIsWhatIsEnforced(t *testing.T) {
 		}
 		w := newWorker(&plan{c: c, now: correction.At(noon), full: policy})
 		users, orgs, keys := map[string]bool{}, map[string]bool{}, map[string]bool{}
-		want := map[effect]int64{}
+		want := map[impact]int64{}
 		for i := range calls {
 			q := calls[i].Request
 			e := w.decide(policy, &q)

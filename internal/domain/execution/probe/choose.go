@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/wire/sample"
 	"andon/internal/wire/wires"
@@ -25,6 +26,7 @@ type planner struct {
 	c *correction.Correction
 	g *Gateway
 	w *World
+	matchers
 
 	alone           *correction.Policy // c without other corrections
 	targets, others []target           // in the scope's models and versions, and outside them
@@ -32,8 +34,6 @@ type planner struct {
 	namesUsers      bool               // the correction depends on the end user
 
 	budget  int
-	parts   map[partKey]*correction.Policy
-	draws   []*correction.Policy // for each clause: allows the subjects in its share
 	verdict correction.Verdict
 }
 
@@ -42,8 +42,11 @@ func newPlanner(c *correction.Correction, g *Gateway, w *World) (*planner, error
 	if err != nil {
 		return nil, err
 	}
-	p := &planner{c: c, g: g, w: w, alone: alone, budget: budget, parts: map[partKey]*correction.Policy{},
+	p := &planner{c: c, g: g, w: w, alone: alone, budget: budget,
 		namesUsers: c.Params.Per == "user" || c.Params.Metric == "distinct_users" || slices.ContainsFunc(c.Scope.Lists, func(l string) bool { return w.Lists[l] == "users" })}
+	if p.matchers, err = newMatchers(c, Lists(w.Lists)); err != nil {
+		return nil, err
+	}
 	names := func(s *correction.Scope) bool {
 		return len(s.Models)+len(s.Versions) > 0 || strings.Contains(s.When, "model") || strings.Contains(s.When, "version") || strings.Contains(s.When, "derivative")
 	}
@@ -57,8 +60,8 @@ func newPlanner(c *correction.Correction, g *Gateway, w *World) (*planner, error
 	for _, t := range targets(g, &c.Scope) {
 		var q correction.Request
 		t.describe(&q)
-		switch in := p.called(&correction.Scope{Models: c.Scope.Models, Versions: c.Scope.Versions, Unknown: c.Scope.Unknown}, &q, false); {
-		case in == no:
+		switch {
+		case p.models.Applies(&q) == effect.None:
 			p.others = append(p.others, t)
 		case c.Params.Pin == "" || t.derivative == "": // a fine-tune keeps its own version
 			p.targets = append(p.targets, t)
@@ -69,7 +72,8 @@ func newPlanner(c *correction.Correction, g *Gateway, w *World) (*planner, error
 
 // reachesSurface reports whether any caller of the gateway can be on a surface of the scope.
 func (p *planner) reachesSurface() bool {
-	return p.g.Knows.Identity == "keys" || among(&p.c.Scope, p.c.Scope.Surfaces, p.g.Knows.Surface, nil) != no
+	s, surface := &p.c.Scope, p.g.Knows.Surface
+	return p.g.Knows.Identity == "keys" || len(s.Surfaces) == 0 || slices.Contains(s.Surfaces, surface) || surface == "" && s.Unknown == "include"
 }
 
 // wires returns the wires on which a model in the scope is served.
@@ -90,7 +94,7 @@ func on(wire string, all []target) (some []target) {
 // checks returns the checks of a trial on one wire: of a caller in scope, of that caller's call without what is
 // restricted, and with neighbours also of callers outside the scope. It returns none if no caller can be made.
 func (p *planner) checks(wire string, t *trial, neighbours bool) []Check {
-	affected, ok := p.find(wire, p.stillRestricted(p.candidates(wire)), t.change, func(q *correction.Request) bool { return p.reaches(q) == yes })
+	affected, ok := p.find(wire, p.stillRestricted(p.candidates(wire)), t.change, p.isRestricted)
 	if !ok {
 		return nil
 	}
@@ -102,12 +106,12 @@ func (p *planner) checks(wire string, t *trial, neighbours bool) []Check {
 	all := []Check{{wire, t.says, t.callsOf(&affected), want}}
 	add := func(says string, m *made, calls []call.Call, arrives string) {
 		all = append(all, Check{wire, says, calls, Want{Correction: p.c.ID, Neighbour: true, Shadow: want.Shadow, Filter: want.Filter, Arrives: arrives,
-			Counted: p.c.Kind == correction.Rate && p.reaches(&m.q) == yes, Shared: p.hidden(&m.q) > 0}})
+			Counted: p.c.Kind == correction.Rate && p.isRestricted(&m.q), Shared: p.hidden(&m.q) > 0}})
 	}
 	for _, spared := range t.spared {
 		s := affected.subject
 		spared.change(&s)
-		if m, ok := p.make(wire, s); ok && p.hidden(&m.q) < refused && p.givenBack(&m.q) == no && (spared.fits == nil || spared.fits(&m)) {
+		if m, ok := p.make(wire, s); ok && p.hidden(&m.q) < refused && p.isInNoStage(&m.q) && (spared.fits == nil || spared.fits(&m)) {
 			calls := []call.Call{m.call}
 			if spared.calls != nil {
 				calls = spared.calls(&affected, &m)
@@ -120,7 +124,7 @@ func (p *planner) checks(wire string, t *trial, neighbours bool) []Check {
 	}
 	if neighbours {
 		for says, near := range p.neighbours(wire, affected.subject) {
-			if m, ok := p.find(wire, near, t.change, func(q *correction.Request) bool { return p.inScope(q) == no }); ok && p.hidden(&m.q) < refused {
+			if m, ok := p.find(wire, near, t.change, func(q *correction.Request) bool { return p.scope.Applies(q) == effect.None }); ok && p.hidden(&m.q) < refused {
 				add(says, &m, t.callsOf(&m), t.want.Withheld)
 			}
 		}

@@ -118,7 +118,7 @@ func (p *planner) rate() trial {
 	other := map[string]func(*subject){"org": func(s *subject) { s.Org += "-2" }, "user": func(s *subject) { s.User += "-2" },
 		"key": func(s *subject) { s.Key += "-2" }, "ip": func(s *subject) { s.IP = "198.51.100.1" }}[params.Per]
 	if other != nil && (p.g.Knows.Identity != "open" || params.Per == "ip" || params.Per == "user") {
-		t.spared = []spared{{says: "another " + params.Per + "'s bucket", change: other, fits: func(m *made) bool { return p.reaches(&m.q) == yes },
+		t.spared = []spared{{says: "another " + params.Per + "'s bucket", change: other, fits: func(m *made) bool { return p.isRestricted(&m.q) },
 			calls: func(restricted, m *made) []call.Call { return pair(restricted.call, m.call) }}}
 	}
 	return t

@@ -9,33 +9,6 @@ import (
 	"andon/internal/domain/execution/probe/call"
 )
 
-// givenBack says whether a clause reaches the request.
-func (p *planner) givenBack(q *correction.Request) match {
-	m := no
-	for i := range p.c.Returned {
-		m = max(m, p.inClause(i, q))
-	}
-	return m
-}
-
-func (p *planner) inClause(i int, q *correction.Request) match {
-	s := &p.c.Returned[i].Scope
-	return min(p.called(s, q, true), caller(s, q, true), matchIf(p.inDraw(i, q)))
-}
-
-// inDraw reports whether the request's subject is in the share of a clause.
-func (p *planner) inDraw(i int, q *correction.Request) bool {
-	if p.draws == nil {
-		for _, cl := range p.c.Returned {
-			cl.Scope, cl.Cap = correction.Scope{All: true}, nil
-			policy, _ := correction.Compile([]correction.Correction{{ID: p.c.ID, Kind: correction.Stop, Params: correction.Params{Level: "L3"},
-				Scope: cl.Scope, Returned: []correction.Clause{cl}}}) // the whole has compiled
-			p.draws = append(p.draws, policy)
-		}
-	}
-	return p.decide(p.draws[i], q).Allowed()
-}
-
 // redrawn returns the subject with another user, key or org, whichever clause i draws by, so that fits is true.
 // It keeps to the values that the correction and the clause list. If there is none, it returns s.
 func (p *planner) redrawn(s subject, i int, fits func(*correction.Request) bool) subject {
@@ -141,7 +114,7 @@ func (p *planner) returnedChecks(wire string, t *trial) []Check {
 			}
 		}
 	}
-	m, ok := p.find(wire, subjects, t.change, func(q *correction.Request) bool { return min(p.inScope(q), p.inClause(i, q)) == yes })
+	m, ok := p.find(wire, subjects, t.change, func(q *correction.Request) bool { return p.isGivenBack(i, q) })
 	if !ok || p.hidden(&m.q) == refused {
 		return nil
 	}
