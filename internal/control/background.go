@@ -15,19 +15,17 @@ const (
 
 // recordInBackground regularly writes to the ledger what no request waits for: effects,
 // gateways and expiries. It also notices leases that have run out.
-func (c *Control) recordInBackground() {
+func (c *Control) recordInBackground(ctx context.Context) {
 	tick := time.NewTicker(recordPace)
 	defer tick.Stop()
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
 	for {
 		select {
-		case <-c.Stopping:
+		case <-ctx.Done():
 			return
 		case <-tick.C:
 		case <-c.Wake:
 		}
-		c.recordOnce(ctx)
+		c.recordOnce(context.WithoutCancel(ctx))
 	}
 }
 

@@ -160,7 +160,7 @@ func (c *Control) Start(ctx context.Context) error {
 		MaxHeaderBytes:    64 << 10,
 		ErrorLog:          slog.NewLogLogger(c.Log.Handler(), slog.LevelWarn),
 	}
-	c.Service("API", func() {
+	c.Service("API", func(context.Context) {
 		serve := c.server.Serve
 		if c.Cfg.TLS != nil {
 			c.server.TLSConfig = c.Cfg.TLS
@@ -177,13 +177,13 @@ func (c *Control) Start(ctx context.Context) error {
 		}
 	}
 	if c.Cfg.Restored != "" {
-		c.Service("restore", func() { c.reconcile.WarnOfMissing(reconcile.NewerTime, time.Second) })
+		c.Service("restore", func(ctx context.Context) { c.reconcile.WarnOfMissing(ctx, reconcile.NewerTime, time.Second) })
 	}
 	for _, w := range c.audit.Outside {
-		c.Service("outside witness", func() { c.audit.Submit(w) })
+		c.Service("outside witness", func(ctx context.Context) { c.audit.Submit(ctx, w) })
 	}
 	for _, e := range c.alerts.Alerts.Ends {
-		c.Service("alerts", func() { c.alerts.Deliver(e) })
+		c.Service("alerts", func(ctx context.Context) { c.alerts.Deliver(ctx, e) })
 	}
 	c.RLock()
 	revision, entries := c.State.Revision, c.State.Size
@@ -216,7 +216,7 @@ func (c *Control) Handler() http.Handler { return c.handler }
 // bounds the wait for other running requests. It does not close the bus or the ledger.
 func (c *Control) Stop(ctx context.Context) error {
 	first := false
-	c.stopOnce.Do(func() { first = true; close(c.Stopping) })
+	c.stopOnce.Do(func() { first = true; c.EndLifetime() })
 	if !first {
 		return nil
 	}

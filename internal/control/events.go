@@ -86,10 +86,8 @@ func (c *Control) catchUpWatcher(ctx context.Context, op *state.Operator, s *str
 		return nil
 	}
 	return c.Cfg.Log.Read(ctx, from, to, func(e ledger.Entry) error {
-		select {
-		case <-c.Stopping:
+		if c.Lifetime.Err() != nil {
 			return errors.New("the control plane is stopping")
-		default:
 		}
 		c.RLock()
 		m := core.EntryMessage(c.State, e)
@@ -116,7 +114,7 @@ func (c *Control) follow(ctx context.Context, op *state.Operator, s *stream, w *
 		select {
 		case <-ctx.Done():
 			return
-		case <-c.Stopping:
+		case <-c.Lifetime.Done():
 			return
 		case <-w.Dropped:
 			return // the client reconnects with Last-Event-ID

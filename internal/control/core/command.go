@@ -66,10 +66,8 @@ func (c *Core) Execute(ctx context.Context, actor string, decide func(s *state.S
 func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.State, now time.Time) ([]Draft, error)) ([]ledger.Entry, error) {
 	c.Command.Lock()
 	defer c.Command.Unlock()
-	select {
-	case <-c.Stopping:
+	if c.Lifetime.Err() != nil {
 		return nil, api.NewProblem("unavailable", "the control plane is stopping; nothing was changed")
-	default:
 	}
 	heard := false // whether gateways were asked what a restored ledger lacks
 	for try := 0; ; try++ {
@@ -190,12 +188,6 @@ func Body(v any) jsontext.Value {
 // Background runs f in a goroutine. Stop waits for it.
 func (c *Core) Background(doing string, f func()) {
 	c.Running.Go(func() { c.Guard.Do(doing, f) })
-}
-
-// Service runs f in a goroutine until it returns. After a panic it starts f again, unless
-// the control plane is stopping.
-func (c *Core) Service(doing string, f func()) {
-	c.Running.Go(func() { c.Guard.Keep(c.Stopping, doing, f) })
 }
 
 // RecordTime returns the current time, but never one before the last ledger entry. Waivers

@@ -8,6 +8,7 @@
 package core
 
 import (
+	"context"
 	"log/slog"
 	"net"
 	"sync"
@@ -36,7 +37,8 @@ type Core struct {
 	Hub         *hub
 	Listener    net.Listener
 	Wake        chan struct{}
-	Stopping    chan struct{}
+	Lifetime    context.Context // ends when the control plane begins to stop; all jobs run under it
+	EndLifetime context.CancelFunc
 	Running     sync.WaitGroup
 	Complaints  complaints
 	raised      raised

@@ -24,12 +24,6 @@ type Module struct {
 // approve, since its subject has ended or changed.
 type Current func(s *state.State, p *state.PendingAct, now time.Time) (what jsontext.Value, gone string)
 
-// Job is a function that runs as long as the control plane does.
-type Job struct {
-	Name string
-	Run  func()
-}
-
 // Table returns the routes of all modules.
 func Table(all []Module) (out []Route) {
 	for _, m := range all {

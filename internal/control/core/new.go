@@ -2,6 +2,7 @@ package core
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"log/slog"
 	"time"
@@ -26,9 +27,10 @@ func New(cfg Config) (*Core, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
+	lifetime, end := context.WithCancel(context.Background())
 	return &Core{
 		Cfg: cfg, Log: cfg.Logger, Started: cfg.Now(), State: state.New(), Hub: NewHub(),
-		Wake: make(chan struct{}, 1), Stopping: make(chan struct{}),
+		Wake: make(chan struct{}, 1), Lifetime: lifetime, EndLifetime: end,
 	}, nil
 }
 

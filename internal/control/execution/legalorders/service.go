@@ -7,6 +7,7 @@
 package legalorders
 
 import (
+	"context"
 	"time"
 
 	"andon/api"
@@ -58,16 +59,9 @@ func (c *Service) Module() core.Module {
 const warnBefore = time.Hour
 
 // watchDeadlines raises one alarm for each order that is open shortly before its deadline, or after it.
-func (c *Service) watchDeadlines() {
-	tick := time.NewTicker(time.Minute)
-	defer tick.Stop()
+func (c *Service) watchDeadlines(ctx context.Context) {
 	raised := map[string]bool{}
-	for {
-		select {
-		case <-c.Stopping:
-			return
-		case <-tick.C:
-		}
+	core.Every(ctx, time.Minute, func(context.Context) {
 		for _, v := range c.list() {
 			due := v.State == open && v.Deadline.Sub(c.Cfg.Now()) < warnBefore
 			if due && !raised[v.ID] {
@@ -75,5 +69,5 @@ func (c *Service) watchDeadlines() {
 			}
 			raised[v.ID] = due
 		}
-	}
+	})
 }

@@ -45,12 +45,10 @@ type sign struct {
 }
 
 // run writes what is due until the control plane stops.
-func (c *Service) run() {
+func (c *Service) run(ctx context.Context) {
 	if c.outbox == nil {
 		return
 	}
-	ctx, cancel := c.UntilStopped()
-	defer cancel()
 	tick := time.NewTicker(pace)
 	defer tick.Stop()
 	var seen [2]uint64

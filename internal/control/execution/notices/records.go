@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/order"
@@ -74,20 +75,11 @@ func (all *records) current() int {
 }
 
 // runRecords asks the gateways about one correction at a time, so that no message to staff waits for it.
-func (c *Service) runRecords() {
+func (c *Service) runRecords(ctx context.Context) {
 	if c.outbox == nil {
 		return
 	}
-	ctx, cancel := c.UntilStopped()
-	defer cancel()
-	tick := time.NewTicker(4 * pace)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	core.Every(ctx, 4*pace, func(ctx context.Context) {
 		var due []*record
 		c.records.mu.Lock()
 		for id, x := range c.records.of {
@@ -105,7 +97,7 @@ func (c *Service) runRecords() {
 		for _, x := range due {
 			c.complain("gateways cannot be asked whom a correction affects", c.ask(ctx, x))
 		}
-	}
+	})
 }
 
 func (c *Service) ask(ctx context.Context, x *record) error {

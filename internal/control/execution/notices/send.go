@@ -65,24 +65,15 @@ func (c *Service) queue(ctx context.Context) {
 }
 
 // runResults writes the totals of finished notices to the ledger, at most one entry a second.
-func (c *Service) runResults() {
+func (c *Service) runResults(ctx context.Context) {
 	if c.outbox == nil {
 		return
 	}
-	ctx, cancel := c.UntilStopped()
-	defer cancel()
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			c.complain("the results of notices cannot be stored; after the next start some are sent again", c.outbox.Close())
-			c.sender.HTTP.CloseIdleConnections()
-			return
-		case <-tick.C:
-			c.complain("the totals of notices cannot be written to the ledger; this will be retried", c.settle(ctx))
-		}
-	}
+	core.Every(ctx, time.Second, func(ctx context.Context) {
+		c.complain("the totals of notices cannot be written to the ledger; this will be retried", c.settle(ctx))
+	})
+	c.complain("the results of notices cannot be stored; after the next start some are sent again", c.outbox.Close())
+	c.sender.HTTP.CloseIdleConnections()
 }
 
 func (c *Service) settle(ctx context.Context) error {
@@ -142,10 +133,8 @@ func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 // resolveTest resolves the alert that an answered test has opened. It tries once: an alert that stays
 // open does no harm.
 func (c *Service) resolveTest(n *notice.Notice, to *thread.Recipient, on *thread.Channel) {
-	ctx, cancel := c.UntilStopped()
-	defer cancel()
 	if target, unusable := c.target(to.Contact, on); unusable == nil {
-		c.complain("the alert of a test cannot be resolved", c.sender.Send(ctx, target, &channel.Message{Kind: notice.Last, Thread: c.outbox.Thread(n, &to.Party), Urgent: true}))
+		c.complain("the alert of a test cannot be resolved", c.sender.Send(c.Lifetime, target, &channel.Message{Kind: notice.Last, Thread: c.outbox.Thread(n, &to.Party), Urgent: true}))
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/guard"
@@ -53,33 +54,26 @@ type schedule struct {
 }
 
 // run sends probes in the background until the control plane stops.
-func (c *Service) run() {
+func (c *Service) run(ctx context.Context) {
 	if c.Cfg.Bus == nil || c.Cfg.Probes.Every == 0 {
-		<-c.Stopping
 		return
 	}
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := context.WithCancel(ctx) // so that rounds also end after a panic
 	s := &schedule{Service: c, ctx: ctx, calls: mostSaved, urgent: mostNew, seed: maphash.MakeSeed()}
 	defer c.client.CloseIdleConnections()
 	defer s.rounds.Wait()
 	defer cancel()
-	ticker := time.NewTicker(tick)
-	defer ticker.Stop()
-	for {
-		select {
-		case <-c.Stopping:
-			return
-		case now := <-ticker.C:
-			s.calls = min(mostSaved, s.calls+callsPerSecond*tick.Seconds()) - float64(s.sent.Swap(0))
-			s.urgent = min(mostNew, s.urgent+tick.Seconds())
-			if ended, settled := s.step(now); settled {
-				for _, id := range ended {
-					c.record(ctx, id)
-				}
-				s.watchSurfaces(now)
+	core.Every(ctx, tick, func(ctx context.Context) {
+		now := time.Now()
+		s.calls = min(mostSaved, s.calls+callsPerSecond*tick.Seconds()) - float64(s.sent.Swap(0))
+		s.urgent = min(mostNew, s.urgent+tick.Seconds())
+		if ended, settled := s.step(now); settled {
+			for _, id := range ended {
+				c.record(ctx, id)
 			}
+			s.watchSurfaces(now)
 		}
-	}
+	})
 }
 
 // step starts the rounds that are due. It returns the corrections that have ended with a verdict that failed,

@@ -154,7 +154,7 @@ func (c *Service) complain(err error) {
 }
 
 // run extends corrections when they or their sessions have changed, and deletes old sessions.
-func (c *Service) run() {
+func (c *Service) run(ctx context.Context) {
 	tick, hourly := time.NewTicker(recheck), time.NewTicker(time.Hour)
 	defer tick.Stop()
 	defer hourly.Stop()
@@ -162,7 +162,7 @@ func (c *Service) run() {
 	var ids []string // of the corrections in force that name sessions
 	for {
 		select {
-		case <-c.Stopping:
+		case <-ctx.Done():
 			return
 		case <-hourly.C:
 			c.storing.Lock()

@@ -37,11 +37,9 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 		instead := map[string][]string{} // by correction; many pages share one
 		for _, t := range threads {
 			for org, ns := range t.byOrg() {
-				select {
-				case <-c.Stopping:
+				if c.Lifetime.Err() != nil {
 					yield(nil, errStopping)
 					return
-				default:
 				}
 				if newest(ns).Thread == "" || expired(ns, now) {
 					continue

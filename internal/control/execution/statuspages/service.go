@@ -9,6 +9,7 @@ package statuspages
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"errors"
 	"fmt"
@@ -125,23 +126,16 @@ func (c *Service) AppealURL() string { return c.configured().AppealURL }
 const lookEvery = 200 * time.Millisecond
 
 // keepWritten writes the pages when their sources have changed, and before they would look old.
-func (c *Service) keepWritten() {
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
+func (c *Service) keepWritten(ctx context.Context) {
 	var (
 		folder     statuspage.Folder
 		was        sources
 		due, again time.Time // of the next refresh; no write begins before again
 	)
-	for {
-		select {
-		case <-c.Stopping:
-			return
-		case <-tick.C:
-		}
+	core.Every(ctx, lookEvery, func(context.Context) {
 		began, is := time.Now(), c.sources(was)
 		if is.Dir == "" || began.Before(again) || is.same(was) && began.Before(due) {
-			continue
+			return
 		}
 		folder.Dir, folder.Perm = is.Dir, is.Perm
 		err := c.write(&folder, is.Config)
@@ -152,7 +146,7 @@ func (c *Service) keepWritten() {
 		if c.note(err); err != nil {
 			due = began.Add(statuspage.Refresh / 6)
 		}
-	}
+	})
 }
 
 // note keeps the result of a write, and raises an alarm if it is the first to fail.

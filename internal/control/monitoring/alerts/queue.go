@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/timex"
 	"andon/ledger"
 )
 
@@ -126,28 +127,12 @@ func (c *Service) OpenAlerts() error {
 
 // Deliver sends an endpoint its alerts in order until the control plane stops. No command
 // waits for it.
-func (c *Service) Deliver(e *alertEnd) {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
+func (c *Service) Deliver(ctx context.Context, e *alertEnd) {
 	defer e.hook.HTTP.CloseIdleConnections()
-	go func() { // without it Stop would wait for an endpoint that does not answer
-		select {
-		case <-c.Stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
-	for wait := time.Duration(0); ; {
-		t := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			t.Stop()
-			c.saveCursor(e)
-			return
-		case <-t.C:
-		}
+	for wait := time.Duration(0); timex.Sleep(ctx, wait) == nil; {
 		wait = c.deliverSome(ctx, e)
 	}
+	c.saveCursor(e)
 }
 
 // deliverSome sends at most one alert, and returns how long to wait before the next call.

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
@@ -113,20 +114,15 @@ func (c *Inbox) readKeys() {
 }
 
 // keepCounts writes checkpoints until the control plane stops.
-func (c *Inbox) keepCounts() {
-	tick := time.NewTicker(checkpointPace)
-	defer tick.Stop()
+func (c *Inbox) keepCounts(ctx context.Context) {
 	var version, through uint64
-	for stopping := false; !stopping; {
-		select {
-		case <-c.Stopping:
-			stopping = true
-		case <-tick.C:
-		}
+	save := func(context.Context) {
 		if v, last := c.Counts.Version(), c.store.Last(); (v != version || last >= through+checkpointAfter) && c.saveCounts() {
 			version, through = v, last
 		}
 	}
+	core.Every(ctx, checkpointPace, save)
+	save(ctx)
 }
 
 // saveCounts writes a checkpoint, and reports whether that has worked.

@@ -4,6 +4,7 @@
 package casework
 
 import (
+	"context"
 	"sync"
 
 	"andon/api"
@@ -39,7 +40,7 @@ func New(c *core.Core, fleet *fleet.Service, operators *operators.Service, signa
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
 	return core.Module{
-		Jobs: []core.Job{{Name: "counts of signals", Run: func() { c.Inbox.keepCounts() }}},
+		Jobs: []core.Job{{Name: "counts of signals", Run: func(ctx context.Context) { c.Inbox.keepCounts(ctx) }}},
 		Routes: []core.Route{
 			core.OpenPost("/api/v1/concerns", entry.TypeConcern, c.postConcern).
 				Doc("raiseConcern", "Raise a concern, anonymously if you wish").Takes(api.NewConcern{}).

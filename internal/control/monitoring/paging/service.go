@@ -62,30 +62,23 @@ const (
 )
 
 // run writes what is due until the control plane stops.
-func (c *Service) run() {
-	tick := time.NewTicker(pace)
-	defer tick.Stop()
+func (c *Service) run(ctx context.Context) {
 	var seen [2]uint64
 	var looked, failed time.Time
-	for {
-		select {
-		case <-c.Stopping:
-			return
-		case <-tick.C:
-		}
+	core.Every(ctx, pace, func(ctx context.Context) {
 		c.RLock()
 		version := [2]uint64{c.State.Size, c.counts.Version()}
 		c.RUnlock()
 		if version == seen && time.Since(looked) < idlePace || time.Since(failed) < retryPace {
-			continue
+			return
 		}
 		seen, looked = version, time.Now()
-		if err := c.Tell(context.Background()); err != nil {
+		if err := c.Tell(context.WithoutCancel(ctx)); err != nil {
 			if failed = time.Now(); c.Complaints.First("paging") {
 				c.Log.Warn("messages about triage cases could not be written to the ledger; this will be retried", "error", err)
 			}
 		}
-	}
+	})
 }
 
 // Tell writes the messages that are due now. It runs no command if there are none.

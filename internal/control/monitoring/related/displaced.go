@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -38,23 +39,9 @@ type watched struct {
 
 // watch searches for callers who have come back after a block, until the control plane stops. It
 // takes one block at a time, so that gateways spend a small share of their time on it.
-func (c *Service) watch() {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	c.Background("end of the search for displaced callers", func() {
-		select {
-		case <-c.Stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	})
+func (c *Service) watch(ctx context.Context) {
 	blocks := map[string]*watched{}
-	for rest := watchEvery; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(rest):
-		}
+	for rest := watchEvery; timex.Sleep(ctx, rest) == nil; {
 		began := time.Now()
 		for _, id := range c.dueBlocks(blocks) {
 			c.Priority.Yield(ctx)

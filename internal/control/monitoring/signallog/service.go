@@ -12,6 +12,7 @@
 package signallog
 
 import (
+	"context"
 	"maps"
 	"slices"
 	"sync"
@@ -93,15 +94,8 @@ func (c *Service) ReserveIDs(why string) {
 }
 
 // run keeps the log within its bounds, and erases users from it.
-func (c *Service) run() {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
-	for {
-		select {
-		case <-c.Stopping:
-			return
-		case <-tick.C:
-		}
+func (c *Service) run(ctx context.Context) {
+	core.Every(ctx, time.Second, func(context.Context) {
 		if err := c.Tidy(c.Oldest()); err != nil && c.Complaints.First("signal log") {
 			c.Alarm("old signals cannot be deleted or summarised", "error", err)
 		}
@@ -114,7 +108,7 @@ func (c *Service) run() {
 		c.senders.Lock()
 		maps.DeleteFunc(c.senders.of, func(_ string, s *sender) bool { return time.Since(s.heard) > time.Hour })
 		c.senders.Unlock()
-	}
+	})
 }
 
 // Oldest returns the time before which signals are deleted: by the plan's rule for requests, else by

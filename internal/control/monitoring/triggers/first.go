@@ -16,18 +16,9 @@ import (
 
 // dateIncidents sets first_signal_at of the incidents that triggers open. It is a job of its own, since reading
 // a long window must not delay a containment.
-func (c *Service) dateIncidents() {
-	ctx, cancel := c.untilStop()
-	defer cancel()
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
+func (c *Service) dateIncidents(ctx context.Context) {
 	var done uint64
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	core.Every(ctx, time.Second, func(ctx context.Context) {
 		for _, r := range c.firedAfter(done) {
 			err := c.date(ctx, r)
 			if err != nil && ctx.Err() == nil && c.Complaints.First("first signal") {
@@ -35,7 +26,7 @@ func (c *Service) dateIncidents() {
 			}
 			done = r.Entry
 		}
-	}
+	})
 }
 
 // firedAfter returns copies of the firings of the last hour that follow a ledger entry. So a restart loses none.

@@ -27,6 +27,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/ledger"
 	"andon/plan"
 	"andon/trigger"
@@ -111,23 +112,8 @@ func (c *Service) Sync(ctx context.Context) {
 	}
 }
 
-// untilStop returns a context that ends when the control plane stops.
-func (c *Service) untilStop() (context.Context, context.CancelFunc) {
-	ctx, cancel := context.WithCancel(context.Background())
-	go func() {
-		select {
-		case <-c.Stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
-	return ctx, cancel
-}
-
 // run counts what arrives, and carries out what fires.
-func (c *Service) run() {
-	ctx, cancel := c.untilStop()
-	defer cancel()
+func (c *Service) run(ctx context.Context) {
 	c.loadCheckpoint()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
@@ -156,9 +142,7 @@ func (c *Service) run() {
 const lookRest = 10
 
 // lookBack counts the stored signals around those that arrived later than their windows.
-func (c *Service) lookBack() {
-	ctx, cancel := c.untilStop()
-	defer cancel()
+func (c *Service) lookBack(ctx context.Context) {
 	for {
 		var all []trigger.Late
 		select {
@@ -176,9 +160,8 @@ func (c *Service) lookBack() {
 		case c.found <- found:
 			c.wake()
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(lookRest * time.Since(began)):
+		if timex.Sleep(ctx, lookRest*time.Since(began)) != nil {
+			return
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"time"
 
+	"andon/internal/lib/timex"
 	"andon/internal/lib/witness"
 	"andon/order"
 )
@@ -39,27 +40,11 @@ func (c *Service) OpenWitnesses() error {
 
 // Submit sends checkpoints to an external witness until the control plane stops. No command
 // waits for it.
-func (c *Service) Submit(cl *witness.Client) {
+func (c *Service) Submit(ctx context.Context, cl *witness.Client) {
 	defer cl.Close()
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	go func() { // otherwise Stop would wait for a witness that does not answer
-		select {
-		case <-c.Stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
 	var last string // submitted
 	wait, retry := time.Duration(0), submitRetry
-	for {
-		t := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			t.Stop()
-			return
-		case <-t.C:
-		}
+	for timex.Sleep(ctx, wait) == nil {
 		wait = c.pace
 		signed := c.checkpoint()
 		if string(signed) == last || len(signed) == 0 {

@@ -217,17 +217,8 @@ func (c *Service) collect(cp witness.Checkpoint, note string) {
 const keepPace = 2 * time.Second
 
 // keepWitnesses regularly stores what witnesses have reported.
-func (c *Service) keepWitnesses() {
-	tick := time.NewTicker(keepPace)
-	defer tick.Stop()
-	for {
-		select {
-		case <-c.Stopping:
-			return
-		case <-tick.C:
-			c.KeepSeen(context.Background())
-		}
-	}
+func (c *Service) keepWitnesses(ctx context.Context) {
+	core.Every(ctx, keepPace, func(ctx context.Context) { c.KeepSeen(context.WithoutCancel(ctx)) })
 }
 
 // KeepSeen stores what witnesses have reported. It writes a witness's key to the ledger

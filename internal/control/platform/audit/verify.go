@@ -61,16 +61,7 @@ func (c *Service) postVerification(cl *core.Call) error {
 }
 
 // verifyWhenAsked runs the verifications.
-func (c *Service) verifyWhenAsked() {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	go func() {
-		select {
-		case <-c.Stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
+func (c *Service) verifyWhenAsked(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():

@@ -76,9 +76,7 @@ func (c *Service) Forget() {
 func (c *Service) Repeat() {
 	c.RLock()
 	defer c.RUnlock()
-	select {
-	case <-c.Stopping:
-	default:
+	if c.Lifetime.Err() == nil {
 		c.Send(c.Last)
 	}
 }

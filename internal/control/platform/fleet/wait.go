@@ -71,7 +71,7 @@ func (c *Service) Settle(ctx context.Context, before uint64) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-c.Stopping:
+		case <-c.Lifetime.Done():
 			return
 		case <-time.After(min(pause, left)):
 		}

@@ -165,16 +165,16 @@ func (c *Service) activate(root order.Signer, source string) (*activeKey, error)
 
 // keepSigning renews the session key before it expires, looks for an unavailable key, and
 // completes a rotation that was started.
-func (c *Service) keepSigning() {
+func (c *Service) keepSigning(ctx context.Context) {
 	tick := time.NewTicker(signerPace)
 	defer tick.Stop()
 	for {
 		c.RenewSigner()
-		if err := c.continueRotation(context.Background()); err != nil && c.Complaints.First(err.Error()) {
+		if err := c.continueRotation(context.WithoutCancel(ctx)); err != nil && c.Complaints.First(err.Error()) {
 			c.Alarm("the chosen signing key is not in use yet; the previous one still signs", "error", err)
 		}
 		select {
-		case <-c.Stopping:
+		case <-ctx.Done():
 			return
 		case <-tick.C:
 		case <-c.signers.woken:

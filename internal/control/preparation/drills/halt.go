@@ -104,7 +104,7 @@ func (c *Service) watch(ctx context.Context, run *haltRun) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-c.Stopping:
+		case <-c.Lifetime.Done():
 			run.abort(errInterrupted)
 			return
 		case <-tick.C:

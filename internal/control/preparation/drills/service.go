@@ -22,6 +22,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/plan"
 )
 
@@ -74,17 +75,11 @@ const (
 )
 
 // run does what is due by time.
-func (c *Service) run() {
-	ctx := context.Background()
-	for wait := pace; ; {
-		select {
-		case <-c.Stopping:
-			return
-		case <-time.After(wait):
-		}
+func (c *Service) run(ctx context.Context) {
+	for wait := pace; timex.Sleep(ctx, wait) == nil; {
 		wait = pace
 		for _, step := range []func(context.Context) error{c.abortOrphan, c.advance, c.followSchedule} {
-			if err := step(ctx); err != nil {
+			if err := step(context.WithoutCancel(ctx)); err != nil {
 				c.Log.Warn("a step of a drill could not be written to the ledger; this will be retried", "error", err)
 				wait = rest
 			}

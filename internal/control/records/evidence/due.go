@@ -171,10 +171,7 @@ func (c *Service) EvidenceDue() {
 
 // keepEvidence takes evidence that is due, including from before a restart, until the
 // control plane stops. Failures are retried and do not delay others.
-func (c *Service) keepEvidence() {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	go func() { <-c.Stopping; cancel() }() // stop waiting for gateways
+func (c *Service) keepEvidence(ctx context.Context) {
 	resting, again := map[string]bool{}, time.Time{}
 	for ctx.Err() == nil {
 		if next := c.NextDue(resting); next != nil {

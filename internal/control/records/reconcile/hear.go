@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/lib/timex"
 	"andon/ledger"
 )
 
@@ -65,7 +66,7 @@ func (c *Service) HearGateways(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-c.Stopping:
+		case <-c.Lifetime.Done():
 			return
 		case <-tick.C:
 		}
@@ -111,13 +112,8 @@ func (c *Service) heard() (how string, awaited []string) {
 
 // WarnOfMissing logs, after the start of a restored control plane, what may be missing, and
 // again when more gateways have reported, until all have.
-func (c *Service) WarnOfMissing(wait, every time.Duration) {
-	for said := ""; said != HeardAll; wait = every {
-		select {
-		case <-c.Stopping:
-			return
-		case <-time.After(wait):
-		}
+func (c *Service) WarnOfMissing(ctx context.Context, wait, every time.Duration) {
+	for said := ""; said != HeardAll && timex.Sleep(ctx, wait) == nil; wait = every {
 		said = c.SayMissing(said)
 	}
 }

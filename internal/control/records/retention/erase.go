@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/runs"
 	"andon/internal/control/state"
+	"andon/internal/lib/timex"
 	"andon/ledger"
 )
 
@@ -46,47 +47,34 @@ func (c *Service) EraseNow(ctx context.Context, commitments ...string) (done boo
 		return true
 	}
 	c.Log.Warn("erased values may still be on the disk; this will be retried", "values", len(commitments), "error", err)
-	select {
-	case <-c.Stopping: // the next start does it
-	default:
-		c.Service("erasures", func() { c.finishErasures(commitments) })
+	if c.Lifetime.Err() == nil { // otherwise the next start does it
+		c.Service("erasures", func(ctx context.Context) { c.finishErasures(ctx, commitments) })
 	}
 	return false
 }
 
 // finishInterrupted deletes values that entries have erased but that may still be on disk
 // after a crash.
-func (c *Service) finishInterrupted() {
+func (c *Service) finishInterrupted(ctx context.Context) {
 	c.RLock()
 	erased := allErased(c.State)
 	c.RUnlock()
-	c.finishErasures(erased)
+	c.finishErasures(ctx, erased)
 }
 
 // finishErasures tries to delete values until it succeeds or the control plane stops.
-func (c *Service) finishErasures(commitments []string) {
+func (c *Service) finishErasures(ctx context.Context, commitments []string) {
 	if len(commitments) == 0 {
 		return
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	go func() { // otherwise Stop would wait for readers of an older state
-		select {
-		case <-c.Stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	}()
 	for {
 		err := c.Cfg.Log.Erase(ctx, commitments...)
 		if err == nil || errors.Is(err, ledger.ErrClosed) || ctx.Err() != nil {
 			return
 		}
 		c.Log.Error("erased personal values are still on the disk; this will be retried", "values", len(commitments), "error", err)
-		select {
-		case <-ctx.Done():
+		if timex.Sleep(ctx, runs.RecordRest) != nil {
 			return
-		case <-time.After(runs.RecordRest):
 		}
 	}
 }

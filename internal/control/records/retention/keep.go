@@ -34,29 +34,19 @@ type Keeper struct {
 }
 
 // keepRetention enforces the plan's retention rules until the control plane stops.
-func (c *Service) keepRetention() {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	go func() { <-c.Stopping; cancel() }()
+func (c *Service) keepRetention(ctx context.Context) {
 	k := Keeper{Lost: map[string]bool{}}
-	tick := time.NewTicker(retentionPoll)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	core.Every(ctx, retentionPoll, func(ctx context.Context) {
 		now := c.EarliestNow()
 		if wait := k.next.Sub(now); wait > 0 && wait <= Pace { // more than Pace: the clock went back
-			continue
+			return
 		}
 		k.next = now.Add(Pace)
 		var err error
 		if broke := c.Guard.Do("retention", func() { err = c.Retain(ctx, &k) }); broke == nil && err != nil && ctx.Err() == nil {
 			c.Log.Error("retention failed; this will be retried", "error", err)
 		}
-	}
+	})
 }
 
 // Retain makes one pass: it writes the necessary notices, then erases what is due.

@@ -56,21 +56,12 @@ func (c *Service) Refused(op *state.Operator, command string, why *api.Problem) 
 	}
 }
 
-func (c *Service) recordRefusals() {
-	ctx, cancel := c.UntilStopped()
-	defer cancel()
-	tick := time.NewTicker(refusalPace)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+func (c *Service) recordRefusals(ctx context.Context) {
+	core.Every(ctx, refusalPace, func(ctx context.Context) {
 		if err := c.WriteRefusals(ctx); err != nil && ctx.Err() == nil {
 			c.Log.Warn("refused commands could not be written to the ledger; this will be retried", "error", err)
 		}
-	}
+	})
 }
 
 // WriteRefusals writes the pending batch.

@@ -19,9 +19,7 @@ const (
 
 // lookUpAll asks the gateways about the requests of new appeals, one at a time, until the control
 // plane stops.
-func (c *Service) lookUpAll() {
-	ctx, cancel := c.UntilStopped()
-	defer cancel()
+func (c *Service) lookUpAll(ctx context.Context) {
 	tick := time.NewTicker(askAgain)
 	defer tick.Stop()
 	asked := map[string]bool{} // since the last tick

@@ -49,9 +49,7 @@ func (c *Service) wakeUp() {
 }
 
 // work queues the cases whose setup has changed, and starts those that are queued.
-func (c *Service) work() {
-	ctx, cancel := c.UntilStopped()
-	defer cancel()
+func (c *Service) work(ctx context.Context) {
 	changes := map[string]change{}
 	for wait := pace; ; {
 		select {

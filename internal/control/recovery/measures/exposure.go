@@ -33,26 +33,10 @@ type due struct {
 
 // measureExposures writes the exposure of each incident into the ledger, soon after its first
 // restriction has taken effect.
-func (c *Service) measureExposures() {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	c.Background("end of measuring exposure", func() {
-		select {
-		case <-c.Stopping:
-			cancel()
-		case <-ctx.Done():
-		}
-	})
+func (c *Service) measureExposures(ctx context.Context) {
 	var seen uint64     // size of the ledger at the last look
 	var retry time.Time // zero: nothing has failed
-	tick := time.NewTicker(lookEvery)
-	defer tick.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	core.Every(ctx, lookEvery, func(ctx context.Context) {
 		c.RLock()
 		var all []due
 		if c.State.Size != seen || !retry.IsZero() && time.Now().After(retry) {
@@ -69,7 +53,7 @@ func (c *Service) measureExposures() {
 				retry = time.Now().Add(retryAfter)
 			}
 		}
-	}
+	})
 }
 
 // dueExposures returns what can be measured now, and whether more can be when a scheduled

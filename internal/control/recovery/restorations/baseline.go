@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/timex"
 	"andon/recovery/stage"
 )
 
@@ -68,15 +69,8 @@ func (c *Service) measure(ctx context.Context, ids []string) *recovery.Baseline 
 
 // keepBaselines records the baseline of each new correction whose stages will read it, since gateways keep their
 // record of calls only for a day. It tries once for each correction and start of the control plane.
-func (c *Service) keepBaselines() {
-	ctx, cancel := c.UntilStopped()
-	defer cancel()
-	for seen := 0; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(5 * time.Second):
-		}
+func (c *Service) keepBaselines(ctx context.Context) {
+	for seen := 0; timex.Sleep(ctx, 5*time.Second) == nil; {
 		var ids []string
 		if c.fleet.LivePoints() > 0 {
 			ids, seen = c.withoutBaseline(seen)

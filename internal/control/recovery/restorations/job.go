@@ -15,6 +15,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/watch"
+	"andon/internal/lib/timex"
 )
 
 const (
@@ -23,15 +24,8 @@ const (
 )
 
 // run looks at every restoration that has not ended, until the control plane stops.
-func (c *Service) run() {
-	ctx, cancel := c.UntilStopped()
-	defer cancel()
-	for wait := pace; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(wait):
-		}
+func (c *Service) run(ctx context.Context) {
+	for wait := pace; timex.Sleep(ctx, wait) == nil; {
 		c.RLock()
 		all := c.State.Restorations.Live()
 		c.RUnlock()
