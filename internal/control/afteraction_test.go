@@ -114,6 +114,21 @@ func TestAReviewKnowsUsersWhoLeftTheScope(t *testing.T) {
 	w.ok(200, "POST", "/after-actions/i-1/disclosure", `{"decision":"public","text":"A user was blocked.",`+safe, nil)
 }
 
+func TestAfterAction_WaitForRequestToRestore(t *testing.T) {
+	t.Parallel()
+	w := clocked(t)
+	tok := w.rules(house, nil)
+	w.open(`{"title":"misuse","severity":"SEV-2"}`)
+	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"incident":"i-1","reason":"r"}`)
+	request := w.asked(tok["com"], "/restore", `{"before":"c-1","reason":"r"}`) // its subject is the whole state, not c-1
+	w.clock.advance(50 * time.Minute)
+	w.approve(tok["ap1"], request.ID)
+	w.step("i-1/status", `{"to":"contained"}`)
+	if v := w.afterAction("i-1"); len(v.Delays) == 0 || !strings.Contains(v.Delays[0].WaitedFor, request.ID) {
+		t.Errorf("no delay names %s: %s", request.ID, jsonText(v.Delays))
+	}
+}
+
 func TestAnAfterActionReviewKeepsNeedToKnow(t *testing.T) {
 	t.Parallel()
 	w := clocked(t)

@@ -108,14 +108,30 @@ func TestAPlaybookSendsItsNotices(t *testing.T) {
 	w.ahead.Add(int64(2 * time.Minute))
 	w.hears("initech-desk", "first")
 
-	w.do(200, "POST /notices/"+report.ID+"/release", "", nil)
-	w.do(409, "POST /notices/"+report.ID+"/release", "", nil)
+	release := func(status int) { // the notice invites exactly those whose release is accepted
+		t.Helper()
+		var v api.Notice
+		if w.do(200, "GET /notices/"+report.ID, "", &v); (v.YourWord == "") != (status == 200) {
+			t.Errorf("your_word is %q before the status %d", v.YourWord, status)
+		}
+		w.do(status, "POST /notices/"+report.ID+"/release", "", nil)
+	}
+	release(200)
+	release(409)
+	ann := w.token
 	w.hears("regulator")
 	w.token = bea.Token
-	w.do(403, "POST /notices/"+report.ID+"/release", "", nil) // ann has seen this token
+	release(403) // ann has seen this token
 	w.do(201, "POST /enrol", "", &bea)
+	var madeByAnn struct {
+		Token string `json:"token"`
+	}
+	w.token = ann
+	w.do(201, "POST /tokens", `{"name":"ci","roles":["administrator"],"expires_in":"1d","scopes":["notice.*"],"operator":"`+bea.ID+`"}`, &madeByAnn)
+	w.token = madeByAnn.Token
+	release(409)
 	w.token = bea.Token
-	w.do(200, "POST /notices/"+report.ID+"/release", "", nil)
+	release(200)
 	w.hears("regulator", "first")
 }
 
