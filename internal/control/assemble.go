@@ -81,14 +81,13 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.retention = retention.New(k, c.casework, c.evidence)
 	c.reconcile = reconcile.New(k, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
 	c.reviews = afteractions.New(k, c.casework)
-	c.approvals = approvals.New(k, c.fleet, c.namedlist, c.preview, c.retention)
+	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
 	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
 	c.restorations.Eval = c.evaluations.Gate
 	c.alerts = alerts.New(k, c.fleet, c.operators)
 	c.notices = notices.New(k, c.alerts, c.preview)
 	c.notices.PageURL, c.notices.AppealURL = c.statusPages.PageURL, c.statusPages.AppealURL
 	c.reviews.Silent, c.reviews.NoContact = c.notices.Silent, c.notices.NoContact
-	c.preview.AllWarnings = c.correct.Warnings
 	c.correct.RestrictedAgain = c.appeals.RestrictedAgain
 	c.paging = paging.New(k, c.casework.Inbox.Counts)
 	return c, nil

@@ -10,6 +10,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
@@ -176,7 +177,8 @@ func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
 	}
 	changes, begun := c.changes(cl.R.Context(), cl.Op, id)
 	v.Changes, v.Warnings = changes, preview.EachWarning(begun, func(cor *correction.Correction) []api.Warning {
-		return c.preview.AllWarnings(cl.R.Context(), cl.Op, cor, nil)
+		p, _ := c.correct.Prepare(cl.R.Context(), cl.Op, *cor, correct.PrepareOptions{Checked: true, Warnings: true}) // only checks and the impact fail
+		return p.Warnings
 	})
 	c.addResults(cl.R.Context(), cl.Op, &v)
 	return v, nil

@@ -5,6 +5,7 @@ package approvals
 import (
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
@@ -14,6 +15,7 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
+	correct   *correct.Service
 	fleet     *fleet.Service
 	namedlist *namedlist.Service
 	preview   *preview.Service
@@ -23,8 +25,8 @@ type Service struct {
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service, namedlist *namedlist.Service, preview *preview.Service, retention *retention.Service) *Service {
-	return &Service{Core: c, fleet: fleet, namedlist: namedlist, preview: preview, retention: retention}
+func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, namedlist *namedlist.Service, preview *preview.Service, retention *retention.Service) *Service {
+	return &Service{Core: c, correct: correct, fleet: fleet, namedlist: namedlist, preview: preview, retention: retention}
 }
 
 // Module returns the package's routes and clock.

@@ -108,15 +108,11 @@ func (c *Service) ShareFirst(ctx context.Context, op *state.Operator, cor *corre
 	if glass || broad.May(op.Roles) || !narrow.May(op.Roles) {
 		return nil
 	}
-	checked, err := c.preview.Check(*cor, c.Cfg.Now().UTC().Round(0))
+	p, err := c.Prepare(ctx, nil, *cor, PrepareOptions{Validated: true, Impact: true})
 	if err != nil {
 		return nil // the command will return the error
 	}
-	v, err := c.preview.Preview(ctx, &checked)
-	if err != nil {
-		return nil
-	}
-	return preview.PreviewShareAtMost(&v)
+	return preview.PreviewShareAtMost(p.Impact)
 }
 
 // shareCounts reports whether any rule depends on the share of traffic.

@@ -43,6 +43,11 @@ func New(c *core.Core, callers *callers.Service, fleet *fleet.Service, lists *na
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
+			core.PostBody("/api/v1/proposals", "", c.postProposals).For("correction.preview").
+				Doc("proposeCorrections", "Propose corrections for a threat, without applying them").
+				Gives(200, api.ProposalList{}, "The proposals with their previews, least restrictive first"),
+			core.Get("/api/v1/proposals/threats", "correction.read", c.getThreats).
+				Doc("listThreats", "List the threats for which corrections can be proposed").Gives(200, api.ThreatList{}, "The threats"),
 			core.PostBody("/api/v1/restore", entry.TypeRestored, c.postRestore).For("state.restore").
 				Doc("restore", "Restore the exact state at a revision, at a time, or before a correction or an incident", "Makes one ledger entry and one revision. Corrections applied since then are lifted, those lifted since then are applied again with their old ids, and changes since then are undone. Expired corrections stay expired.").
 				Flag("break_glass", "true: use break-glass, without the required approvals. It raises an alarm, is reviewed, and needs a step-up").

@@ -18,14 +18,8 @@ type applied struct {
 	unheld bool     // the hold-down was overridden
 }
 
-// Warnings returns all warnings about a correction that is not applied yet, whichever way it is asked
-// for. v is its preview; with nil, gateways are asked if that is needed. op is nil if the warnings are
-// stored for every reader, which leaves out those about appeals. The caller must not hold mu.
-func (c *Service) Warnings(ctx context.Context, op *state.Operator, cor *correction.Correction, v *api.Preview) []api.Warning {
-	return c.warnings(ctx, op, cor, v, applied{})
-}
-
-// warnings is Warnings for a correction that may have been applied.
+// warnings returns all warnings about a correction, before or after it was applied. v is its impact; with
+// nil, gateways are asked if that is needed. op may be nil, see Prepare. The caller must not hold mu.
 func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correction.Correction, v *api.Preview, as applied) []api.Warning {
 	out := c.preview.Warnings(cor)
 	names := c.fleet.ModelNames()

@@ -104,7 +104,7 @@ type comparer struct {
 	c    *Service
 	d    *incident.DecisionOpened
 	now  time.Time
-	seen map[string]api.Preview
+	seen map[string]correct.Prepared
 }
 
 // compare returns for each option what it takes away, how fast it works, whom it affects,
@@ -113,7 +113,7 @@ type comparer struct {
 func (c *Service) compare(ctx context.Context, d *incident.DecisionOpened) []incident.Comparison {
 	ctx, cancel := context.WithTimeout(ctx, 2*preview.Time) // for all previews together
 	defer cancel()
-	m := comparer{c, d, c.Cfg.Now().UTC().Round(0), map[string]api.Preview{}}
+	m := comparer{c, d, c.Cfg.Now().UTC().Round(0), map[string]correct.Prepared{}}
 	out := make([]incident.Comparison, len(d.Options))
 	for i := range d.Options {
 		out[i] = m.option(ctx, &d.Options[i])
@@ -142,11 +142,12 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 		c.RLock()
 		cor := asOption(c.State, m.d, o, o.Apply[i], m.now)
 		c.RUnlock()
-		checked, err := c.preview.Check(cor, m.now)
+		prepared, err := c.correct.Prepare(ctx, nil, cor, correct.PrepareOptions{Validated: true})
 		if err != nil {
 			note(err)
 			continue
 		}
+		checked := prepared.Correction
 		e := m.effect(ctx, checked, false)
 		checked.AppliedAt = c.EarliestNow()
 		seen.cors, seen.shares = append(seen.cors, checked), append(seen.shares, e.Reach.Share)
@@ -193,22 +194,25 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 	e := incident.Effect{Says: says(&cor, c.EarliestNow()), Class: state.Class(&cor), Narrowness: rank, Reversible: reversible, Fallback: c.fallbackWords(&cor)}
 	ask := cor
 	ask.ID, ask.AppliedAt, ask.Needs, ask.PseudonymKey = "", time.Time{}, nil, ""
-	key := string(core.Body(ask))
+	key := fmt.Sprint(lift, string(core.Body(ask)))
 	p, ok := m.seen[key]
 	if !ok {
+		opts := correct.PrepareOptions{Checked: true, Impact: true, Warnings: !lift}
 		var err error
-		if p, err = c.preview.Preview(ctx, &ask); err != nil {
-			p = api.Preview{Coverage: api.Coverage{Basis: "nothing: it could not be previewed"}}
+		if p, err = c.correct.Prepare(ctx, nil, ask, opts); err != nil {
+			opts.Impact = false
+			p, _ = c.correct.Prepare(ctx, nil, ask, opts) // only the impact can fail
+			p.Impact = &api.Preview{Coverage: api.Coverage{Basis: "nothing: it could not be previewed"}}
 		}
 		m.seen[key] = p
 	}
-	e.Reach = reachOf(&p)
+	e.Reach = reachOf(p.Impact)
 	if lift {
 		e.Says, e.Reversible = "lift "+cor.ID+" ("+e.Says+")", "it can be applied again"
 		e.Reach.PerMinute = nil
 	} else {
 		e.Fallback += c.preview.ButRefused(&ask)
-		for _, w := range c.preview.AllWarnings(ctx, nil, &ask, &p) {
+		for _, w := range p.Warnings {
 			if w.Code != "terms" && w.Code != "hold_down" { // these have lists of their own
 				e.Warnings = append(e.Warnings, w.Detail)
 			}

@@ -56,7 +56,7 @@ func (c *Service) postDecision(cl *core.Call, ask api.NewDecision) error {
 	if len(d.Options) > incident.MaxOptions { // check before each option is examined
 		return api.BadField("options", fmt.Sprintf("%d, including those for the threat and doing nothing; at most %d", len(d.Options), incident.MaxOptions))
 	}
-	if err := c.settleOptions(d, now); err != nil {
+	if err := c.settleOptions(d); err != nil {
 		return err
 	}
 	if d.Default, err = defaultOf(d, ask.Default); err != nil {
@@ -116,7 +116,7 @@ func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, var
 		books = booksFor(core.Planned(c.State), t)
 	}
 	c.RUnlock()
-	planned, lacks, err := c.planOptions(books, vars, now)
+	planned, lacks, err := c.planOptions(books, vars)
 	if err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, var
 
 // settleOptions fills in what options refer to, and checks each as when it is carried out,
 // except for the operator's authority.
-func (c *Service) settleOptions(d *incident.DecisionOpened, now time.Time) error {
+func (c *Service) settleOptions(d *incident.DecisionOpened) error {
 	corrections := 0
 	for i := range d.Options {
 		o, field := &d.Options[i], fmt.Sprintf("options[%d].", i)
@@ -174,7 +174,7 @@ func (c *Service) settleOptions(d *incident.DecisionOpened, now time.Time) error
 		} else if corrections += n; corrections > incident.MaxInDecision {
 			return api.BadField("options", fmt.Sprintf("apply and lift more than %d corrections", incident.MaxInDecision))
 		}
-		if err := c.checkOption(d, o, field, now); err != nil {
+		if err := c.checkOption(d, o, field); err != nil {
 			return err
 		}
 	}
@@ -182,7 +182,7 @@ func (c *Service) settleOptions(d *incident.DecisionOpened, now time.Time) error
 }
 
 // checkOption checks what an option applies, lifts and restores. field is its path, with a final dot.
-func (c *Service) checkOption(d *incident.DecisionOpened, o *incident.Option, field string, now time.Time) error {
+func (c *Service) checkOption(d *incident.DecisionOpened, o *incident.Option, field string) error {
 	for j := range o.Apply {
 		at := fmt.Sprintf("%sapply[%d].", field, j)
 		if o.Apply[j].Incident != "" {
@@ -194,11 +194,7 @@ func (c *Service) checkOption(d *incident.DecisionOpened, o *incident.Option, fi
 		c.RLock()
 		cor := asOption(c.State, d, o, o.Apply[j], d.Deadline)
 		c.RUnlock()
-		err := c.preview.Validate(&cor)
-		if err == nil {
-			_, err = c.preview.Check(cor, now)
-		}
-		if err != nil {
+		if _, err := c.correct.Check(cor); err != nil {
 			return underField(err, at)
 		}
 	}

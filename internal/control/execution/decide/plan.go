@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"andon/api"
 	"andon/correction"
@@ -41,7 +40,7 @@ func booksFor(p *plan.Plan, t *plan.Threat) []*playbook.Playbook {
 
 // planOptions returns the options from the plan's playbooks against a threat, least
 // restrictive first, and the reasons why others are left out.
-func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string, now time.Time) (options []incident.Option, lacks []string, err error) {
+func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string) (options []incident.Option, lacks []string, err error) {
 	var known []string
 	for _, b := range books {
 		given := map[string]string{}
@@ -56,7 +55,7 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 		}
 		add := func(step string, rs []runs.Prepared) {
 			o := playbookOption(b.Name, step, given, rs)
-			if why := c.whyLeftOut(o.Apply, now); why != "" {
+			if why := c.whyLeftOut(o.Apply); why != "" {
 				lacks = append(lacks, fmt.Sprintf("%q is left out: %s", o.Title, why))
 			} else if len(o.Apply) > 0 {
 				options = append(options, o)
@@ -93,16 +92,12 @@ func playbookOption(book, step string, vars map[string]string, rs []runs.Prepare
 }
 
 // whyLeftOut returns why an option with these corrections cannot be offered; "" if it can.
-func (c *Service) whyLeftOut(cors []correction.Correction, now time.Time) string {
+func (c *Service) whyLeftOut(cors []correction.Correction) string {
 	for i := range cors {
 		if names := playbook.Unfilled(&cors[i]); len(names) > 0 {
 			return "give " + words.Either(names) + ", which has no default"
 		}
-		err := c.preview.Validate(&cors[i])
-		if err == nil {
-			_, err = c.preview.Check(cors[i], now)
-		}
-		if err != nil {
+		if _, err := c.correct.Check(cors[i]); err != nil {
 			return api.AsProblem(err).Error()
 		}
 	}

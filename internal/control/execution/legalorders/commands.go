@@ -27,11 +27,7 @@ func (c *Service) postOrder(cl *core.Call, x api.NewLegalOrder) error {
 		return err
 	}
 	b := legalorder.Recorded{LegalOrderTerms: x.LegalOrderTerms, Digest: legalorder.Digest(x.Text)}
-	cor := b.Correction(api.Comply{}, now)
-	if err := c.preview.Validate(&cor); err != nil {
-		return err
-	}
-	cor, err := c.preview.Check(cor, now)
+	cor, err := c.correct.Check(b.Correction(api.Comply{}, now))
 	if err != nil {
 		return err
 	}

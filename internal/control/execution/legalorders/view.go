@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
@@ -141,19 +141,9 @@ func (c *Service) assess(ctx context.Context, o *legalorder.Recorded, standing [
 	now := c.Cfg.Now().UTC().Round(0)
 	cor := o.Correction(how, now)
 	cor.ExpiresAt = time.Time{} // it may have passed
-	p, err := c.previewOf(ctx, cor, now)
+	p, err := c.correct.Prepare(ctx, nil, cor, correct.PrepareOptions{Validated: true, Impact: true, Warnings: true})
 	if err != nil {
 		return api.Feasibility{Enforceable: legalorder.Unknown, Conditions: []api.Condition{}, Gaps: []string{"its correction cannot be previewed: " + api.AsProblem(err).Detail}}
 	}
-	return legalorder.Assess(&o.LegalOrderTerms, &p)
-}
-
-func (c *Service) previewOf(ctx context.Context, cor correction.Correction, now time.Time) (api.Preview, error) {
-	cor, err := c.preview.Check(cor, now)
-	if err != nil {
-		return api.Preview{}, err
-	}
-	p, err := c.preview.Preview(ctx, &cor)
-	p.Warnings = c.preview.Warnings(&cor)
-	return p, err
+	return legalorder.Assess(&o.LegalOrderTerms, p.Impact)
 }

@@ -4,16 +4,12 @@
 package preview
 
 import (
-	"context"
-
 	"andon/api"
 	"andon/api/openapi"
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/sessions"
 	"andon/internal/control/platform/fleet"
-	"andon/internal/control/state"
 )
 
 // Service is this package's part of a control plane.
@@ -22,10 +18,6 @@ type Service struct {
 	fleet    *fleet.Service
 	lists    *namedlist.Service
 	sessions *sessions.Service
-
-	// AllWarnings is the source of the warnings that are shown before a correction is applied: see
-	// correct.Service.Warnings. It is called without locks.
-	AllWarnings func(ctx context.Context, op *state.Operator, cor *correction.Correction, v *api.Preview) []api.Warning
 }
 
 // New returns the service.
@@ -37,11 +29,6 @@ func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service, sessions 
 func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
-			core.PostBody("/api/v1/proposals", "", c.postProposals).For("correction.preview").
-				Doc("proposeCorrections", "Propose corrections for a threat, without applying them").
-				Gives(200, api.ProposalList{}, "The proposals with their previews, least restrictive first"),
-			core.Get("/api/v1/proposals/threats", "correction.read", c.getThreats).
-				Doc("listThreats", "List the threats for which corrections can be proposed").Gives(200, api.ThreatList{}, "The threats"),
 			core.Get("/api/v1/explain", "correction.read", c.getExplanation).
 				Doc("explainCaller", "Decide what the corrections in force do to a caller, for each model", "What keys tell about the caller is added to what is given. If it depends on other values whether a correction reaches the caller, the answer names them.").
 				Query("org", "org of the caller").Query("user", "end user").Query("key", "id of a caller's key").Query("tier", "tier").Query("surface", "surface").

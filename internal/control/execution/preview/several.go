@@ -14,9 +14,9 @@ import (
 	"andon/order"
 )
 
-// several previews each of several corrections without the others. brief leaves out the dependants.
+// Several previews each of several corrections without the others. brief leaves out the dependants.
 // Gateways get one question for all, unless one of them runs an earlier release.
-func (c *Service) several(ctx context.Context, all []correction.Correction, brief bool) ([]api.Preview, error) {
+func (c *Service) Several(ctx context.Context, all []correction.Correction, brief bool) ([]api.Preview, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*Time)
 	defer cancel()
 	c.RLock()

@@ -126,27 +126,24 @@ func PreparedCorrections(p *playbook.Playbook, gap bool) []Prepared {
 }
 
 // validatePrepared checks a correction in advance like a new one, except for the authority of the
-// operator who applies it.
-func (c *Service) validatePrepared(r *Prepared, points []playbook.Point, now time.Time) error {
-	err := c.preview.Validate(&r.Correction)
-	if err == nil {
-		_, err = c.preview.Check(r.Correction, now)
-	}
+// operator who applies it, and checks that gateways can enforce it.
+func (c *Service) validatePrepared(r *Prepared, points []playbook.Point) (correction.Correction, error) {
+	checked, err := c.correct.Check(r.Correction)
 	if err != nil {
 		p := *api.AsProblem(err)
 		if p.Status >= 500 {
-			return err
+			return checked, err
 		}
 		p.Field, p.Detail = strings.TrimSuffix(r.At+"."+p.Field, "."), r.What+": "+p.Detail
-		return &p
+		return checked, &p
 	}
 	if lacks := playbook.Lacks(&r.Correction, points); len(lacks) > 0 {
 		p := api.NewProblem("not_enforceable", fmt.Sprintf("%s has a correction (%s) that cannot be enforced: %s", r.What, playbook.CorrectionWords(&r.Correction), strings.Join(lacks, "; ")))
 		p.Field = r.At
 		p.Hint = "change the playbook, or give the gateway what it lacks (andon gateways)"
-		return p
+		return checked, p
 	}
-	return nil
+	return checked, nil
 }
 
 // opening checks that a playbook can be run, and returns the start of the run and its
@@ -173,7 +170,7 @@ func (c *Service) opening(pb *playbook.Playbook, gap bool, spec *api.NewRun) (pl
 	}
 	list, points := PreparedCorrections(filled, gap), c.enforcers()
 	for i := range list {
-		if err := c.validatePrepared(&list[i], points, now); err != nil {
+		if _, err := c.validatePrepared(&list[i], points); err != nil {
 			return none, nil, err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/preview"
@@ -113,29 +114,24 @@ func (c *Service) simulatePrepared(ctx context.Context, op *state.Operator, r *P
 	Within(c.State, incident, &r.Correction)
 	err := correct.CheckIncident(c.State, op, &r.Correction)
 	c.RUnlock()
+	var checked correction.Correction
 	if err == nil {
-		err = c.validatePrepared(r, points, now)
+		checked, err = c.validatePrepared(r, points)
 	}
 	if err != nil {
 		no(err)
 		return out
 	}
-	checked, err := c.preview.Check(r.Correction, now)
-	if err != nil {
-		no(err)
-		return out
-	}
-	v, err := c.preview.Preview(ctx, &checked)
-	if err == nil {
-		v.Warnings = c.preview.AllWarnings(ctx, op, &checked, &v)
-		out.Preview = &v
+	var share *float64 // unknown if the gateways cannot be asked
+	if p, err := c.correct.Prepare(ctx, op, checked, correct.PrepareOptions{Checked: true, Impact: true, Warnings: true}); err == nil {
+		out.Preview, share = p.Impact, preview.PreviewShareAtMost(p.Impact)
 	}
 	if err := op.May("correction.create"); err != nil {
 		no(err)
 	}
 	c.RLock()
 	defer c.RUnlock()
-	answer, err := core.Require(c.State, op, core.Question(c.State, authority.Tighten, &checked, preview.PreviewShareAtMost(&v)))
+	answer, err := core.Require(c.State, op, core.Question(c.State, authority.Tighten, &checked, share))
 	if err == nil {
 		err = core.WithinLimits(c.State, op, &checked, now)
 	}

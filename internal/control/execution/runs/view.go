@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -181,8 +182,12 @@ func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
 		if steps[i].Correction == nil || s.State != playbook.Waiting && s.State != playbook.Ready {
 			continue
 		}
-		cor := *steps[i].Correction
-		for _, w := range c.preview.AllWarnings(cl.R.Context(), cl.Op, &cor, nil) {
+		p, err := c.correct.Prepare(cl.R.Context(), cl.Op, *steps[i].Correction, correct.PrepareOptions{Validated: true, Warnings: true})
+		if err != nil { // for example, its list was removed after the run had started
+			refusal := api.AsProblem(err)
+			p.Warnings = []api.Warning{{Code: "refused_as_it_is", Field: refusal.Field, Detail: refusal.Detail + "; the step would be refused"}}
+		}
+		for _, w := range p.Warnings {
 			w.Detail = "step " + strconv.Quote(s.Name) + ": " + w.Detail
 			v.Warnings = append(v.Warnings, w)
 		}

@@ -1,4 +1,4 @@
-package preview
+package correct
 
 import (
 	"net/http"
@@ -30,23 +30,23 @@ func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 	}
 	checked := make([]correction.Correction, len(proposed))
 	for i, p := range proposed {
-		if checked[i], err = c.Check(p.Correction, now); err != nil {
+		if checked[i], err = c.Check(p.Correction); err != nil {
 			return err
 		}
 		list.Proposals = append(list.Proposals, api.Proposal{Proposal: p})
 	}
 	if ask.Preview == nil || *ask.Preview {
-		previews, err := c.several(cl.R.Context(), checked, ask.Brief)
+		previews, err := c.preview.Several(cl.R.Context(), checked, ask.Brief)
 		if err != nil {
 			return err
 		}
 		for i := range previews {
-			v, cor := &previews[i], &checked[i]
-			v.Warnings = c.AllWarnings(cl.R.Context(), cl.Op, cor, v)
-			c.RLock()
-			v.Terms, v.HoldDown = core.TermsAgainst(c.State, cor), HoldDown(c.State, cor)
-			c.RUnlock()
-			list.Proposals[i].Preview = v
+			opts := PrepareOptions{Checked: true, Measured: &previews[i], Warnings: true}
+			p, err := c.Prepare(cl.R.Context(), cl.Op, checked[i], opts)
+			if err != nil {
+				return err
+			}
+			list.Proposals[i].Preview = p.Impact
 		}
 	}
 	return cl.Reply(http.StatusOK, list)
