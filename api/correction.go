@@ -13,35 +13,35 @@ import (
 // Correction is a correction with its current state.
 type Correction struct {
 	correction.Correction
-	State        string           `json:"state" enum:"scheduled,active,expired,lifted"` // scheduled: it has not begun; expired: it ended by itself
-	Status       CorrectionStatus `json:"status,omitzero"`                              // more exact than state, which is active also in shadow mode and during a restoration
-	Revision     uint64           `json:"revision"`                                     // revision of the order with its last change
-	Effect       Effect           `json:"effect"`
-	TimeToEffect *float64         `json:"time_to_effect_ms,omitempty"` // milliseconds from when the command was saved until the last live gateway enforced it; missing: not every gateway does, or one that was stale got it later
-	First        *FirstEffect     `json:"first_effect,omitempty"`      // only of a single one: how it took effect when it was applied. effect and time_to_effect_ms are about its last change; missing: not measured
-	Verified     *Verified        `json:"verified,omitempty"`          // what probes have found; for one that has ended, the last verdict; missing: it was never in force, or ended without one
-	CreatedBy    string           `json:"created_by"`
-	LiftedAt     time.Time        `json:"lifted_at,omitzero"` // when it was lifted
-	History      []Change         `json:"history"`
-	Ratification *Ratification    `json:"ratification,omitempty"`      // what others have to ratify; missing: nothing
-	Held         []string         `json:"held,omitempty"`              // stops that were made with this one, to give dependent systems their fallback first; they are extended, ratified and lifted with it
-	With         string           `json:"with,omitempty"`              // the stop that this one was made with (see held), while that is in force
-	Linked       *Links           `json:"linked,omitempty"`            // how linked accounts were found
-	Displaced    int              `json:"displaced,omitempty"`         // in the week after a block: new callers that share a rare trait with the blocked ones
-	Warnings     []Warning        `json:"warnings,omitempty"`          // in the answer that created it; later, those about its lists, its fallback and excepted users
-	Named        []NamedModel     `json:"named,omitempty"`             // only in the answer that created it: how names of models were read
-	Instead      []Instead        `json:"instead,omitempty"`           // only in the answer that created it: what callers of the refused models get instead
-	Counted      *int64           `json:"counted,omitempty"`           // in mode shadow: how many requests it would have refused or changed since the gateways started
-	Hits         *Hits            `json:"hits,omitempty"`              // what it has done; missing: no gateway counts it, or it ended before the control plane started
-	LiftedBy     []string         `json:"lifted_by,omitempty"`         // only of a single one that you may not lift: the roles that may
-	LiftTakes    int              `json:"lift_approvals,omitempty"`    // only of a single one: how many others have to approve its lift
-	UndoAlone    time.Time        `json:"undo_alone_until,omitzero"`   // only of a single one: until then you can lift it without others, by undo_alone in the plan
-	DecideBy     time.Time        `json:"decide_by,omitzero"`          // of a temporary containment that stays until it is decided: when the decision is due. Without one, its expires_at is reached only if the control plane is down
-	DecideIn     string           `json:"decide_in,omitempty"`         // with decide_by: the run in which the decision is made
-	Restoration  string           `json:"restoration,omitempty"`       // id of its latest restoration
-	Staged       bool             `json:"way_back_required,omitempty"` // by way_back in the plan, a lift needs at_once
-	Exercise     bool             `json:"exercise,omitempty"`          // it belongs to an exercise
-	Recovered    bool             `json:"recovered,omitempty"`         // it was recovered from a gateway after a restore from a backup, and no operator has adopted or dropped it yet
+	State         string           `json:"state" enum:"scheduled,active,expired,lifted"` // scheduled: it has not begun; expired: it ended by itself
+	CurrentStatus CorrectionStatus `json:"status,omitzero"`                              // more exact than state, which is active also in shadow mode and during a restoration
+	Revision      uint64           `json:"revision"`                                     // revision of the order with its last change
+	Effect        Effect           `json:"effect"`
+	TimeToEffect  *float64         `json:"time_to_effect_ms,omitempty"` // milliseconds from when the command was saved until the last live gateway enforced it; missing: not every gateway does, or one that was stale got it later
+	First         *FirstEffect     `json:"first_effect,omitempty"`      // only of a single one: how it took effect when it was applied. effect and time_to_effect_ms are about its last change; missing: not measured
+	Verified      *Verified        `json:"verified,omitempty"`          // what probes have found; for one that has ended, the last verdict; missing: it was never in force, or ended without one
+	CreatedBy     string           `json:"created_by"`
+	LiftedAt      time.Time        `json:"lifted_at,omitzero"` // when it was lifted
+	History       []Change         `json:"history"`
+	Ratification  *Ratification    `json:"ratification,omitempty"`      // what others have to ratify; missing: nothing
+	Held          []string         `json:"held,omitempty"`              // stops that were made with this one, to give dependent systems their fallback first; they are extended, ratified and lifted with it
+	With          string           `json:"with,omitempty"`              // the stop that this one was made with (see held), while that is in force
+	Linked        *Links           `json:"linked,omitempty"`            // how linked accounts were found
+	Displaced     int              `json:"displaced,omitempty"`         // in the week after a block: new callers that share a rare trait with the blocked ones
+	Warnings      []Warning        `json:"warnings,omitempty"`          // in the answer that created it; later, those about its lists, its fallback and excepted users
+	Named         []NamedModel     `json:"named,omitempty"`             // only in the answer that created it: how names of models were read
+	Instead       []Instead        `json:"instead,omitempty"`           // not in lists, and not after it has ended: what callers of the refused models get instead
+	Counted       *int64           `json:"counted,omitempty"`           // in mode shadow: how many requests it would have refused or changed since the gateways started
+	Hits          *Hits            `json:"hits,omitempty"`              // what it has done; missing: no gateway counts it, or it ended before the control plane started
+	LiftedBy      []string         `json:"lifted_by,omitempty"`         // only of a single one that you may not lift: the roles that may
+	LiftTakes     int              `json:"lift_approvals,omitempty"`    // only of a single one: how many others have to approve its lift
+	UndoAlone     time.Time        `json:"undo_alone_until,omitzero"`   // only of a single one: until then you can lift it without others, by undo_alone in the plan
+	DecideBy      time.Time        `json:"decide_by,omitzero"`          // of a temporary containment that stays until it is decided: when the decision is due. Without one, its expires_at is reached only if the control plane is down
+	DecideIn      string           `json:"decide_in,omitempty"`         // with decide_by: the run in which the decision is made
+	Restoration   string           `json:"restoration,omitempty"`       // id of its latest restoration
+	Staged        bool             `json:"way_back_required,omitempty"` // by way_back in the plan, a lift needs at_once
+	Exercise      bool             `json:"exercise,omitempty"`          // it belongs to an exercise
+	Recovered     bool             `json:"recovered,omitempty"`         // it was recovered from a gateway after a restore from a backup, and no operator has adopted or dropped it yet
 }
 
 // Revised reports whether Effect and TimeToEffect are about a later change than the one that applied the correction.

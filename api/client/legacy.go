@@ -25,7 +25,7 @@ type (
 var addMissingStatus = json.WithUnmarshalers(json.JoinUnmarshalers(
 	json.UnmarshalFromFunc(func(d *jsontext.Decoder, v *api.Correction) error {
 		err := json.UnmarshalDecode(d, (*plainCorrection)(v))
-		setIfMissing(&v.Status, &v.Correction, v.State, v.LiftedAt)
+		setIfMissing(&v.CurrentStatus, &v.Correction, v.State, v.LiftedAt)
 		return err
 	}),
 	json.UnmarshalFromFunc(func(d *jsontext.Decoder, v *api.IncidentCorrection) error {

@@ -20,7 +20,7 @@ func TestDecode_AddsMissingStatus(t *testing.T) {
 		if err := Decode([]byte(`{"corrections":[`+answer+`]}`), &list); err != nil {
 			t.Fatal(err)
 		}
-		if got := list.Corrections[0].Status; got != want {
+		if got := list.Corrections[0].CurrentStatus; got != want {
 			t.Errorf("%s: status = %+v, want %+v", answer, got, want)
 		}
 	}

@@ -38,7 +38,7 @@ func (v *visit) corrections() error {
 	}
 	d := correctionsData{CorrectionList: list, Filter: f}
 	for i := range list.Corrections {
-		if c := &list.Corrections[i]; c.Status.Active() && past(c.ReviewBy, v.Now()) {
+		if c := &list.Corrections[i]; c.CurrentStatus.Active() && past(c.ReviewBy, v.Now()) {
 			d.Overdue++
 		}
 	}

@@ -88,7 +88,7 @@ func (d *correctionData) CutLast() (n int) {
 }
 
 // Ended reports whether it was lifted or has expired.
-func (d *correctionData) Ended() bool { return d.Status.Ended() }
+func (d *correctionData) Ended() bool { return d.CurrentStatus.Ended() }
 
 // ButRefused ends a sentence about a correction's fallback if other corrections keep callers from it.
 func (*correctionData) ButRefused(c api.Correction) string {

@@ -172,7 +172,7 @@ type modelData struct {
 func (d *modelData) OwnFallbacks() (out []string) {
 	for i := range d.By.Corrections {
 		switch c := &d.By.Corrections[i]; {
-		case c.Level() < 1 || c.Fallback == "" || c.Fallback == cmp.Or(d.Fallback, correction.NoFallback) || c.Status.Phase == api.PhaseSuspended:
+		case c.Level() < 1 || c.Fallback == "" || c.Fallback == cmp.Or(d.Fallback, correction.NoFallback) || c.CurrentStatus.Phase == api.PhaseSuspended:
 		case c.Fallback == correction.NoFallback:
 			out = append(out, c.ID+" does not use it: the calls that it stops are refused.")
 		default:

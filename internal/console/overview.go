@@ -190,7 +190,7 @@ func headline(o *api.Overview) (d overviewData) {
 	d.Open = genuine(o)
 	for i := range o.Corrections {
 		c := &o.Corrections[i]
-		if c.Status.EnforcedOrSuspended() && c.Level() > 0 && !c.Exercise && c.With == "" && (d.Stop == nil || c.AppliedAt.After(d.Stop.AppliedAt)) {
+		if c.CurrentStatus.EnforcedOrSuspended() && c.Level() > 0 && !c.Exercise && c.With == "" && (d.Stop == nil || c.AppliedAt.After(d.Stop.AppliedAt)) {
 			d.Stop = c
 		}
 	}

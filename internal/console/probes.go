@@ -57,7 +57,7 @@ func (d *correctionData) VerdictAt(gateway string) string {
 
 // AwaitsProbes reports whether the first verdict is about to come, so that the page is read again soon.
 func (d *correctionData) AwaitsProbes() bool {
-	return d.Status.Active() && d.Verified != nil && len(d.History) > 0 && d.now.Sub(d.History[len(d.History)-1].At) < time.Minute &&
+	return d.CurrentStatus.Active() && d.Verified != nil && len(d.History) > 0 && d.now.Sub(d.History[len(d.History)-1].At) < time.Minute &&
 		slices.ContainsFunc(d.Verified.Points, func(p api.VerifiedPoint) bool { return p.At.IsZero() })
 }
 

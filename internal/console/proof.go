@@ -44,7 +44,7 @@ func (v *visit) proof(c *api.Correction) (p proof, err error) {
 	for _, x := range points {
 		p.Cut += x.Cut
 	}
-	if !refuses(&c.Correction) || c.Status.Scheduled() {
+	if !refuses(&c.Correction) || c.CurrentStatus.Scheduled() {
 		return p, nil
 	}
 	since := c.AppliedAt.UTC()
@@ -63,7 +63,7 @@ func (v *visit) proof(c *api.Correction) (p proof, err error) {
 	}
 	p.Seen, p.Missing = true, len(list.Missing)
 	if len(list.Requests) == 0 {
-		p.Waits = c.Status.Active() && (c.Hits == nil || c.Hits.Calls == 0) // gateways count calls that they do not record
+		p.Waits = c.CurrentStatus.Active() && (c.Hits == nil || c.Hits.Calls == 0) // gateways count calls that they do not record
 		return p, nil
 	}
 	r := &list.Requests[0]

@@ -132,7 +132,7 @@ func showRestoration(v *visit, reason, wrong string) error {
 // callers, it counts those of the same incident.
 func staysBeside(r *api.Restoration, c *api.Correction) bool {
 	switch {
-	case !c.Status.EnforcedOrSuspended() || slices.Contains(r.Corrections, c.ID) || slices.Contains(r.Corrections, c.With):
+	case !c.CurrentStatus.EnforcedOrSuspended() || slices.Contains(r.Corrections, c.ID) || slices.Contains(r.Corrections, c.With):
 		return false
 	case len(c.Scope.Models) > 0:
 		return len(r.Models) == 0 || slices.ContainsFunc(c.Scope.Models, func(m string) bool { return slices.Contains(r.Models, m) })

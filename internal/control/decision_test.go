@@ -97,7 +97,8 @@ func TestADecisionFromQuestionToRecord(t *testing.T) {
 	before := w.revision()
 	v = w.decision("POST", "/decisions/d-1/decide", `{"option":2,"rationale":"it suffices","why_not_broader":"others need it","missing":"who began","criteria":["no leak for a day","fix is probed"],"review_by":"`+w.clock.Now().Add(3*time.Hour).UTC().Format(time.RFC3339)+`"}`)
 	m := v.Decided
-	if v.State != "decided" || m.Option != 2 || m.By != "op-1" || m.Auto || m.Known != "it leaks" || m.Missing != "who began" || len(m.Applied) != 1 || m.Applied[0] != (api.DecidedCorrection{ID: "c-2", Says: "limit requests <=10/1m: model sim-large", State: "active"}) || w.revision() != before+1 {
+	if v.State != "decided" || m.Option != 2 || m.By != "op-1" || m.Auto || m.Known != "it leaks" || m.Missing != "who began" || len(m.Applied) != 1 || m.Applied[0] != (api.DecidedCorrection{ID: "c-2", Says: "limit requests <=10/1m: model sim-large", State: "active",
+		Status: api.CorrectionStatus{Phase: api.PhaseEnforced}}) || w.revision() != before+1 {
 		t.Fatalf("%s", jsonText(v))
 	}
 	if jsonText(v.Options) != jsonText(seen) {

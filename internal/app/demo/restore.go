@@ -153,7 +153,7 @@ func (p *play) restore(ctx context.Context) error {
 		}
 	}
 	if _, err := await(ctx, p, "/corrections/"+p.block, "the block is lifted", func(c *api.Correction) error {
-		return unless(c.Status.Lifted, "it is %s", c.State)
+		return unless(c.CurrentStatus.Lifted, "it is %s", c.State)
 	}); err != nil {
 		return err
 	}

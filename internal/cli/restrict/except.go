@@ -80,7 +80,7 @@ func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wai
 		if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v); err != nil {
 			return c.change(ctx, ids, action, reason, wait, body) // which says what is wrong with it
 		}
-		if !v.Status.Ended() {
+		if !v.CurrentStatus.Ended() {
 			stand = append(stand, id)
 		} else {
 			ended = append(ended, id+"  not in force: nothing to lift ("+v.State+")\n")
@@ -113,7 +113,7 @@ func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wai
 		if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v); err != nil {
 			return err
 		}
-		if !v.Status.Ended() { // it waits for approval
+		if !v.CurrentStatus.Ended() { // it waits for approval
 			continue
 		}
 		lifted, incidents = append(lifted, v), append(incidents, v.Incident)

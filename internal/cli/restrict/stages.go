@@ -209,7 +209,7 @@ func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []str
 			if err != nil {
 				return nil, err
 			}
-			own := slices.DeleteFunc(all.Corrections, func(v api.Correction) bool { return v.Incident != id || !v.Status.EnforcedOrSuspended() })
+			own := slices.DeleteFunc(all.Corrections, func(v api.Correction) bool { return v.Incident != id || !v.CurrentStatus.EnforcedOrSuspended() })
 			if len(own) == 0 {
 				return nil, term.WithHint(errors.New(id+" has no correction in force"), "andon corrections")
 			}

@@ -88,12 +88,12 @@ func (p correctionPage) terms() {
 	for f, text := range v.Texts() {
 		p.row(f.Label, *text)
 	}
-	if v.Fallback == "" && v.Status.Phase != api.PhaseSuspended {
+	if v.Fallback == "" && v.CurrentStatus.Phase != api.PhaseSuspended {
 		for _, text := range term.Fallen(v.Instead) {
 			p.row("fallback", "callers of "+text)
 		}
 	}
-	if !v.Status.Ended() {
+	if !v.CurrentStatus.Ended() {
 		p.row("ratification", term.ToRatify(v.Ratification, v.ID, p.now))
 	}
 	if v.Ratification != nil {
@@ -122,7 +122,7 @@ func (p correctionPage) times() {
 	v := p.v
 	p.row("applied", at(v.AppliedAt))
 	p.row("starts", at(v.StartsAt))
-	if !v.Status.Ended() && !v.ReviewBy.IsZero() {
+	if !v.CurrentStatus.Ended() && !v.ReviewBy.IsZero() {
 		p.row("still needed?", at(v.ReviewBy)+": its review date, by which its owner extends or lifts it; it stays in force")
 	}
 	expires := at(v.ExpiresAt)
@@ -212,7 +212,7 @@ func (p correctionPage) effect() {
 	}
 	switch {
 	case v.TimeToEffect == nil, !v.Revised():
-	case v.Status.Lifted:
+	case v.CurrentStatus.Lifted:
 		p.row("gone", after(*v.TimeToEffect))
 	default:
 		p.row("last change", "enforced "+after(*v.TimeToEffect))
@@ -228,7 +228,7 @@ func (p correctionPage) probes() {
 		return
 	}
 	name := "probe"
-	if p.v.Status.Ended() { // the verdict is the last one from before its end
+	if p.v.CurrentStatus.Ended() { // the verdict is the last one from before its end
 		name = "probe then"
 		p.row("probes", "while it was in force: "+verifiedWords(found, time.Time{}))
 	} else {

@@ -39,7 +39,7 @@ func (c *command) overview(ctx context.Context, cl *term.Client) (*overview, err
 	}
 	o := &overview{Revision: max(ps.Revision, cs.Revision), Points: ps.Points, Corrections: []api.Correction{}, Trouble: ps.Trouble}
 	for _, v := range cs.Corrections {
-		if !v.Status.Ended() {
+		if !v.CurrentStatus.Ended() {
 			o.Corrections = append(o.Corrections, v)
 		}
 	}
@@ -181,7 +181,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		switch {
 		case !v.LiftedAt.IsZero():
 			ends = term.Until(v.LiftedAt, now)
-		case v.Status.Scheduled():
+		case v.CurrentStatus.Scheduled():
 			ends = "begins " + term.Until(v.StartsAt, now) + ", ends " + ends
 		}
 		state := v.State
@@ -191,7 +191,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		if v.Exercise {
 			state += ", exercise"
 		}
-		rows = append(rows, []string{v.ID, state, v.Does(), c.Cut(v.Reaches(), 60), enforced, verdictCell(v.Verified, v.Status.Ended()), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
+		rows = append(rows, []string{v.ID, state, v.Does(), c.Cut(v.Reaches(), 60), enforced, verdictCell(v.Verified, v.CurrentStatus.Ended()), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
 	}
 	term.Table(w, rows)
 	for _, v := range vs {
@@ -243,7 +243,7 @@ func (c *command) correctionsCmd() *cobra.Command {
 			}
 			shown := []api.Correction{}
 			for _, v := range cs.Corrections {
-				if all || !v.Status.Ended() {
+				if all || !v.CurrentStatus.Ended() {
 					shown = append(shown, v)
 				}
 			}

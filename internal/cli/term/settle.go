@@ -165,7 +165,7 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 	if o.Undo != "" {
 		c.PrintfFor(Runner(len(v.LiftedBy) > 0), "undo%s: %s\n", liftNeeds(v), o.Undo)
 	}
-	if v.Level() >= 3 && v.Status.Active() && o.Undo != "" {
+	if v.Level() >= 3 && v.CurrentStatus.Active() && o.Undo != "" {
 		c.Printf("%s\n", authority.GoodFaith)
 	}
 	return result

@@ -36,9 +36,9 @@ func (d *Draft) Describe() string {
 // if it is only a shadow, or has not begun yet.
 func (c *Command) Took(v *api.Correction, after string) string {
 	switch {
-	case v.Status.Lifted:
+	case v.CurrentStatus.Lifted:
 		return "lifted on every connected gateway" + after
-	case v.Status.Scheduled():
+	case v.CurrentStatus.Scheduled():
 		return "sent to every connected gateway" + after + "; it begins " + Until(v.StartsAt, c.Now())
 	case v.Mode == correction.Shadow:
 		return "counting on every connected gateway" + after + "; a shadow does not refuse or change anything"
@@ -157,15 +157,15 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 	more := 0
 	var active []api.Correction // of those that are printed
 	for _, v := range cs.Corrections {
-		if v.Status.Ended() || v.Mode == correction.Shadow || !slices.ContainsFunc(lifted, func(l api.Correction) bool { return covers(&v.Scope, &l.Scope) }) ||
+		if v.CurrentStatus.Ended() || v.Mode == correction.Shadow || !slices.ContainsFunc(lifted, func(l api.Correction) bool { return covers(&v.Scope, &l.Scope) }) ||
 			slices.ContainsFunc(lifted, func(l api.Correction) bool { return v.ID == l.ID || v.With == l.ID }) { // in a preview, nothing is lifted yet
 			continue
 		}
 		if more++; more <= most {
 			how := "still in force"
-			if v.Status.Scheduled() {
+			if v.CurrentStatus.Scheduled() {
 				how = "not yet in force"
-			} else if v.Status.Phase == api.PhaseSuspended || v.BackTo() == correction.BackCapped {
+			} else if v.CurrentStatus.Phase == api.PhaseSuspended || v.BackTo() == correction.BackCapped {
 				how = "suspended"
 			} else {
 				active = append(active, v)

@@ -67,7 +67,7 @@ func (m *maker) lapsed() (out []api.WaitingItem, err error) {
 	err = m.read("/corrections?lapsed=true", &got)
 	for i := range got.Corrections {
 		v := &got.Corrections[i]
-		if !v.Status.Lifted || v.With != "" {
+		if !v.CurrentStatus.Lifted || v.With != "" {
 			continue
 		}
 		t := api.WaitingItem{Kind: "lapsed", ID: v.ID, Late: true, Action: words.ShowCorrection.On(v.ID), Route: "GET /api/v1/corrections/" + v.ID,

@@ -43,7 +43,7 @@ func (f *fleet) letExpire(ctx context.Context, round int) error {
 	}
 	return until(ctx, func() (bool, error) {
 		now, err := client.Call[api.Correction](ctx, f.api, http.MethodGet, "/corrections/"+c.ID, nil)
-		return now.Status.Expired(), err
+		return now.CurrentStatus.Expired(), err
 	})
 }
 

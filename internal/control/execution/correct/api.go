@@ -199,12 +199,12 @@ func (c *Service) getCorrection(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	if !v.Status.Ended() && v.Action() != correction.ActionAllowOnly {
+	if !v.CurrentStatus.Ended() && v.Action() != correction.ActionAllowOnly {
 		for _, name := range v.Scope.Lists {
 			v.Warnings = append(v.Warnings, c.fleet.ListWarnings(name)...)
 		}
 	}
-	if !v.Status.Ended() {
+	if !v.CurrentStatus.Ended() {
 		v.Instead = c.preview.Instead(&v.Correction)
 		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&v.Correction)...)
 		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&v.Correction)...)

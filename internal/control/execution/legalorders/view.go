@@ -62,7 +62,7 @@ func compared(s *state.State, o *legalorder.Order, models effect.Catalog, now ti
 	v := view(s, o, now)
 	for _, id := range o.Corrections {
 		r := s.Corrections[id]
-		m := legalorder.TermsOf(&api.Correction{Correction: r.Correction, Status: r.Status(now), History: r.History})
+		m := legalorder.TermsOf(&api.Correction{Correction: r.Correction, CurrentStatus: r.Status(now), History: r.History})
 		m.Fallbacks = models.FallbacksOf(&r.Correction)
 		if measures = append(measures, m); !m.Status.Ended() && m.Differs(&o.Recorded) {
 			v.Differing = append(v.Differing, id)

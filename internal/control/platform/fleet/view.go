@@ -23,10 +23,10 @@ import (
 // computing the effect may complete its measurement.
 func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
 	now := c.EarliestNow()
-	v := api.Correction{Correction: r.Correction, State: r.StateAt(now), Status: r.Status(now),
+	v := api.Correction{Correction: r.Correction, State: r.StateAt(now), CurrentStatus: r.Status(now),
 		Revision: r.Revision, CreatedBy: r.CreatedBy, History: history(c.State, r)}
 	v.Incident = cmp.Or(c.State.Book().IncidentOf(r.ID), r.Incident) // it may have moved to another
-	if v.Status.Ended() {                                            // its stages have ended with it
+	if v.CurrentStatus.Ended() {                                     // its stages have ended with it
 		v.Returned = nil
 	}
 	v.Exercise = c.State.InExercise(v.Incident)
@@ -40,7 +40,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	if restoration := c.State.Restorations.Of(r.ID); restoration != nil {
 		v.Restoration = restoration.ID
 	}
-	if v.Staged = NeedsStages(c.State, r, now); v.Status.Lifted {
+	if v.Staged = NeedsStages(c.State, r, now); v.CurrentStatus.Lifted {
 		v.LiftedAt = r.Changed
 	}
 	if r.Mode == correction.Shadow && !r.EndRecorded() {
@@ -57,7 +57,7 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	if v.Hits != nil {
 		markPartial(c.State, r, v.Hits)
 	}
-	if !v.Status.Ended() {
+	if !v.CurrentStatus.Ended() {
 		v.Warnings = UnsparedUsers(c, &r.Correction)
 	}
 	v.Recovered = !r.EndRecorded() && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
@@ -147,7 +147,7 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 		return api.Correction{}, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
 	}
 	v := c.ViewFor(op, r)
-	if !v.Status.Ended() {
+	if !v.CurrentStatus.Ended() {
 		v.Warnings = append(v.Warnings, StandInWarnings(c, r.WithListed(c.State.ListsPseudonyms))...)
 	}
 	v.First = c.firstEffect(r)
@@ -270,7 +270,7 @@ func (c *Service) ViewWith(op *state.Operator, r *state.Record, effect func(*sta
 	if !Knows(c.State, op, v.Incident) {
 		v.Incident = ""
 	}
-	if lead := Leads(c.State, r); v.Ratification != nil && lead.Ratification.Pending() && !v.Status.Ended() {
+	if lead := Leads(c.State, r); v.Ratification != nil && lead.Ratification.Pending() && !v.CurrentStatus.Ended() {
 		act := lead.Signoff()
 		operators, whyNot := c.State.Eligible(act)
 		v.Ratification.CanAnswer, _ = operators.Names()

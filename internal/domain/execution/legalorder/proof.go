@@ -67,8 +67,8 @@ type Change struct {
 
 // TermsOf is MeasureOf without the periods and the verdicts of probes.
 func TermsOf(v *api.Correction) Measure {
-	m := Measure{ID: v.ID, State: v.State, Status: v.Status, Kind: v.Kind, Params: v.Params, Scope: v.Scope, Except: v.Except, Share: v.Share,
-		From: v.AppliedAt, Until: v.Status.EndsAt, Effect: v.Effect}
+	m := Measure{ID: v.ID, State: v.State, Status: v.CurrentStatus, Kind: v.Kind, Params: v.Params, Scope: v.Scope, Except: v.Except, Share: v.Share,
+		From: v.AppliedAt, Until: v.CurrentStatus.EndsAt, Effect: v.Effect}
 	m.From = timex.Later(m.From, v.StartsAt)
 	if v.Hits != nil && !m.Status.Ended() { // counts of ended ones are lost in a restart
 		m.Calls = v.Hits.Calls
