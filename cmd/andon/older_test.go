@@ -28,6 +28,7 @@ func TestOlderRelease(t *testing.T) {
 				e.Setenv("OLDER", older)
 				return setup(e)
 			}
+			p.Cmds["await-quiet"] = cmdAwaitQuiet
 			p.Cmds["save-responses"] = cmdSaveResponses
 			p.Cmds["same-responses"] = cmdSameResponses
 			testscript.Run(t, p)

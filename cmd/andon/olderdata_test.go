@@ -11,10 +11,28 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/rogpeppe/go-internal/testscript"
 )
+
+// await-quiet: waits until background jobs, such as the delayed update of a notice, add no more entries.
+func cmdAwaitQuiet(ts *testscript.TestScript, neg bool, args []string) {
+	const quiet = 6 * time.Second
+	var size any
+	var changed time.Time
+	until(ts, func() error {
+		ledger, _ := getJSON(ts, "/ledger").(map[string]any)
+		if changed.IsZero() || ledger["entries"] != size {
+			size, changed = ledger["entries"], time.Now()
+		}
+		if time.Since(changed) < quiet {
+			return fmt.Errorf("the ledger still grows, and has %v entries", size)
+		}
+		return nil
+	})
+}
 
 // save-responses ROUTES FILE: saves the response to each GET route that is named in the file ROUTES.
 func cmdSaveResponses(ts *testscript.TestScript, neg bool, args []string) {
@@ -28,7 +46,7 @@ func cmdSaveResponses(ts *testscript.TestScript, neg bool, args []string) {
 }
 
 // same-responses FILE IGNORED: requests the routes that save-responses saved in FILE again, and fails unless
-// each response still has every saved value. The file IGNORED names values that may change, such as /ledger.size.
+// each response still has every saved value. The file IGNORED names values that may change, such as /retention.clock.now.
 func cmdSameResponses(ts *testscript.TestScript, neg bool, args []string) {
 	var saved map[string]any
 	ts.Check(json.Unmarshal([]byte(ts.ReadFile(args[0])), &saved))

@@ -99,7 +99,7 @@ var given sync.Map
 func cmdPorts(ts *testscript.TestScript, neg bool, args []string) {
 	for _, name := range args {
 		until(ts, func() error {
-			port := 10_000 + rand.IntN(20_000)
+			port := 20_000 + rand.IntN(10_000) // The tests of internal/app use the ports below.
 			if _, taken := given.LoadOrStore(port, true); taken {
 				return fmt.Errorf("port %d is given away", port)
 			}

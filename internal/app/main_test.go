@@ -1,7 +1,11 @@
 package app
 
 import (
+	"net"
 	"net/http"
+	"os"
+	"strconv"
+	"sync/atomic"
 	"testing"
 )
 
@@ -15,3 +19,21 @@ func TestMain(m *testing.M) {
 	m.Run()
 	stopBrowser()
 }
+
+// free returns an unused address below the ports that the system gives to connections and to port 0,
+// so that it stays free while the installation is stopped. The scripts of cmd/andon use the ports from 20000 on.
+func free(t *testing.T) string {
+	t.Helper()
+	for range 1000 {
+		if l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(int(10000+lastPort.Add(1)%10000))); err == nil {
+			l.Close()
+			return l.Addr().String()
+		}
+	}
+	t.Fatal("no port is free")
+	return ""
+}
+
+var lastPort atomic.Int64
+
+func init() { lastPort.Store(int64(os.Getpid()) * 101) } // two runs on one machine begin at different ports

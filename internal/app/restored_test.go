@@ -5,7 +5,6 @@ import (
 	"io"
 	"io/fs"
 	"log/slog"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -46,7 +45,7 @@ func newFleet(t *testing.T, gateways ...string) *fleet {
 	}
 	f.cfg = config.Default()
 	f.cfg.Data = t.TempDir() + "/control"
-	f.cfg.Control.Listen, f.cfg.Control.BusListen, f.cfg.Control.Token = "127.0.0.1:0", freeAddress(t), "bus-secret"
+	f.cfg.Control.Listen, f.cfg.Control.BusListen, f.cfg.Control.Token = "127.0.0.1:0", free(t), "bus-secret"
 	f.cfg.Gateway.Lease = 2 * time.Second
 	f.startControl()
 	f.trust = f.control.control.OrderKey().String()
@@ -63,16 +62,6 @@ func newFleet(t *testing.T, gateways ...string) *fleet {
 		f.sim.Stop(bounded(t))
 	})
 	return f
-}
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func (f *fleet) startControl() {

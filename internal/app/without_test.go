@@ -12,9 +12,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"strconv"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -30,24 +28,6 @@ type stopped struct {
 	cfg *config.Config
 	key string
 }
-
-// free returns an unused address below the ports that the system gives to connections and to port 0,
-// so that it stays free while the installation is stopped.
-func free(t *testing.T) string {
-	t.Helper()
-	for range 1000 {
-		if l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(int(10000+lastPort.Add(1)%10000))); err == nil {
-			l.Close()
-			return l.Addr().String()
-		}
-	}
-	t.Fatal("no port is free")
-	return ""
-}
-
-var lastPort atomic.Int64
-
-func init() { lastPort.Store(int64(os.Getpid()) * 101) } // two runs on one machine begin at different ports
 
 func newStopped(t *testing.T) *stopped {
 	t.Helper()

@@ -144,7 +144,7 @@ func TestClientThatGoesAwayEndsTheProvidersSide(t *testing.T) {
 }
 
 // openStreams opens n of the streams in streamed, and waits for the first event of each. It opens them all at
-// once, because running streams take processor time from those that are opened later.
+// once, and slows most of them down, because 200 fast streams take more than a processor by themselves.
 func openStreams(t *testing.T, g *Gateway, n int) []*stream {
 	t.Helper()
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
@@ -152,6 +152,9 @@ func openStreams(t *testing.T, g *Gateway, n int) []*stream {
 	var wg sync.WaitGroup
 	for i := range n {
 		c := streamed[i%len(streamed)]
+		if i >= 5*len(streamed) {
+			c.body = strings.Replace(c.body, "interval=20ms", "interval=500ms", 1)
+		}
 		req := must(http.NewRequest("POST", "http://"+g.Addr()+c.path, strings.NewReader(c.body)))
 		req.Header.Set("Content-Type", "application/json")
 		req.Header.Set("Authorization", "Bearer "+secret)

@@ -130,11 +130,15 @@ func TestAProbesStreamIsEndedLikeAnyOther(t *testing.T) {
 func fileSizes(g *Gateway) map[string]int64 {
 	all := map[string]int64{}
 	fs.WalkDir(os.DirFS(g.cfg.Data), ".", func(path string, d fs.DirEntry, err error) error {
+		if strings.HasPrefix(path, "usage.") && strings.HasSuffix(path, ".bin") {
+			return nil // These hold the counts of an arbitrary earlier moment. What a write would store now is added below.
+		}
 		if err == nil && !d.IsDir() && path != "tail.log" && !strings.HasPrefix(path, "state.") && path != "traits/terms" { // those have the orders, or a time of varying length
 			all[path] = must(d.Info()).Size()
 		}
 		return err
 	})
+	all[usageFile] = int64(len(g.limits.Keep(nil, g.limits.Now(g.clock.Mono()), 0)))
 	return all
 }
 
