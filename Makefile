@@ -39,15 +39,16 @@ NODE    := node=nodejs npm=npm
 BROWSER := chromium=chromium
 
 # The tests in files with the build tag slow. make test does not compile them, and has a smaller check of
-# most subjects: the messages for older gateways, the names of the manual's commands, and the pages' HTML.
-SLOW_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow$$' cmd internal test)
-SLOW_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/\1/p' $(SLOW_FILES) | paste -sd '|' -)
+# most subjects: the pages' HTML, the names of the manual's commands, the messages for older gateways, and
+# whole installations within one process.
+SLOW_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow$$' cmd internal packaging test)
+SLOW_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).t \*.*/\1/p' $(SLOW_FILES) | paste -sd '|' -)
 
-test: ## the tests that need neither a browser nor npm, the long ones with fewer rounds; ends with what ran and how long it took
+test: ## all but the slow tests, the long ones with fewer rounds; ends with what ran and how long it took
 	@GO="$(GO)" WANT="$(TOKEN)" IN_MEMORY=1 RAPID_SEED=1 sh .ci/test.sh -short -timeout 12m
 	@echo "not run  $(words $(subst |, ,$(SLOW_TESTS))) (in make test-slow), the providers' Go and Python SDKs (in make test-sdks)"
 
-test-slow: ## the console in a browser, the npm SDKs, every command of the manual, and programs built from earlier releases
+test-slow: ## a browser, the npm SDKs, fleets of real processes, earlier releases, the manual's commands, and the tools for benchmarks and packages
 	@GO="$(GO)" WANT="$(NODE) $(BROWSER)" PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
 		sh .ci/test.sh -tags slow -short -timeout 30m -run '^($(SLOW_TESTS))$$'
 

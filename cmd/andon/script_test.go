@@ -28,8 +28,12 @@ func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"andon": func() { os.Exit(run()) }})
 }
 
-// TestScripts runs the scripts in testdata, which start, call and kill whole programs.
-func TestScripts(t *testing.T) { testscript.Run(t, scripts("testdata")) }
+// TestScripts_FirstRun runs the scripts for what a new user does first. TestScripts, in make test-slow, runs all.
+func TestScripts_FirstRun(t *testing.T) {
+	p := scripts("")
+	p.Files = []string{"testdata/dev.txtar", "testdata/first.txtar"}
+	testscript.Run(t, p)
+}
 
 // scripts returns the parameters for running a folder's scripts, with their commands.
 func scripts(dir string) testscript.Params {

@@ -12,7 +12,7 @@ import (
 )
 
 // silent configures a provider that sends only a head, or nothing, until the gateway gives up.
-// Another upstream serves the fallback.
+// Another upstream serves the fallback. The timeout is short and real, so tests that use this stay serial.
 func silent(t *testing.T, head bool) func(*Config) {
 	gaveUp := make(chan struct{}, 16)
 	pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
@@ -39,7 +39,6 @@ func silent(t *testing.T, head bool) func(*Config) {
 // If a provider accepts the request and does not answer, the fallback serves the call, on each
 // API, with and without streaming.
 func TestAProviderThatNeverAnswers(t *testing.T) {
-	t.Parallel()
 	for _, head := range []bool{false, true} {
 		g := newPlane(t).start(startSim(t), silent(t, head))
 		for _, w := range spoken {
@@ -61,7 +60,6 @@ func TestAProviderThatNeverAnswers(t *testing.T) {
 }
 
 func TestAProviderThatNeverAnswersWithoutFallback(t *testing.T) {
-	t.Parallel()
 	change := silent(t, false)
 	g := newPlane(t).start(startSim(t), func(c *Config) { change(c); c.Models[0].Fallback = "" })
 	a := send(t, g, "/v1/chat/completions", chat("sim-large", "x"))

@@ -1,3 +1,5 @@
+//go:build slow
+
 package main
 
 import (
@@ -6,5 +8,8 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 )
+
+// TestScripts runs the scripts in testdata, which start, call and kill whole programs.
+func TestScripts(t *testing.T) { testscript.Run(t, scripts("testdata")) }
 
 func TestDrills(t *testing.T) { testscript.Run(t, scripts(filepath.Join("testdata", "drills"))) }
