@@ -6,5 +6,8 @@ import "andon/internal/lib/words"
 // arguments. Answers have it beside the text of a command, so that clients need not parse that text.
 type Action = words.Action
 
+// Verb says what an action does, such as "correction.lift".
+type Verb = words.Verb
+
 // Step is an action with its purpose, and with who can take it.
 type Step = words.Step
