@@ -129,7 +129,7 @@ func StandInWarnings(f *fleet.Service, s *state.State, drafts []core.Draft) (out
 		if !ok || d.Kind == entry.TypeLifted {
 			continue
 		}
-		for _, w := range fleet.StandInWarnings(f, changedTo(s.Corrections[b.ID], &b).WithListed(s.ListsPseudonyms)) {
+		for _, w := range f.StandInWarnings(changedTo(s.Corrections[b.ID], &b).WithListed(s.ListsPseudonyms)) {
 			w.Detail = b.ID + ": " + w.Detail
 			out = append(out, w)
 		}

@@ -16,7 +16,6 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/preview"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 )
@@ -183,7 +182,7 @@ func (c *Service) exceptedWarnings(id string, x *api.NewExcept, has []api.Warnin
 	c.RLock()
 	cor := c.State.Corrections[id].Correction
 	cor.Except = &x.Except
-	listed, unspared := fromList(c.State, &cor, x.Except.Users), fleet.UnsparedUsers(c.fleet, &cor)
+	listed, unspared := fromList(c.State, &cor, x.Except.Users), c.fleet.UnsparedUsers(&cor)
 	c.RUnlock()
 	warnings := c.preview.ExceptedWarnings(&cor, &x.Except)
 	masked := c.lists.PseudonymListWarnings(x.Except.Users, func(_, by string) bool { return by == id && !x.FromScope })

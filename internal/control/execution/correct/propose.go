@@ -6,7 +6,6 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/execution/propose"
 )
 
@@ -18,7 +17,7 @@ func (c *Service) getThreats(cl *core.Call) error {
 // correction.
 func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 	now := c.Cfg.Now().UTC().Round(0)
-	proposed, err := propose.Proposals(ask.Case, now, fleet.OrgsOfKeys(c.fleet, ask.Scope.Keys)...)
+	proposed, err := propose.Proposals(ask.Case, now, c.fleet.OrgsOfKeys(ask.Scope.Keys)...)
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,6 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/runs"
 	"andon/internal/control/monitoring/casework"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/propose"
 	"andon/internal/domain/monitoring/incident"
@@ -133,7 +132,7 @@ func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, var
 	}
 	var ladder []incident.Option
 	if t == nil || t.Class != "" {
-		proposed, err := propose.Proposals(k, now, fleet.OrgsOfKeys(c.fleet, k.Scope.Keys)...)
+		proposed, err := propose.Proposals(k, now, c.fleet.OrgsOfKeys(k.Scope.Keys)...)
 		if err != nil {
 			return underField(err, "case.")
 		}

@@ -9,7 +9,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/audit"
-	"andon/internal/control/platform/fleet"
 )
 
 // Validate makes the slow checks of a correction. It runs before the command, which holds a
@@ -58,7 +57,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 // checkKeys returns an error for the id of a key in the wrong case, wherever the correction names it.
 func (c *Service) checkKeys(cor *correction.Correction) error {
 	check := func(field string, s *correction.Scope) error {
-		return cmp.Or(fleet.CheckKeys(c.fleet, field+".keys", s.Keys), fleet.CheckKeys(c.fleet, field+".when", whenScope(s.When).Keys))
+		return cmp.Or(c.fleet.CheckKeys(field+".keys", s.Keys), c.fleet.CheckKeys(field+".when", whenScope(s.When).Keys))
 	}
 	err := check("scope", &cor.Scope)
 	for at, s := range cor.Except.Alternatives() {

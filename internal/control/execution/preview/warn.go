@@ -40,7 +40,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, linkWarnings(c.State, cor)...)
 	out = append(out, callerWarnings(c.State, cor)...)
 	out = append(out, otherOrgsWarnings(c.State, &cor.Scope)...)
-	for _, w := range fleet.UnsparedUsers(c.fleet, cor) {
+	for _, w := range c.fleet.UnsparedUsers(cor) {
 		if !slices.ContainsFunc(out, func(o api.Warning) bool { return o.Code == w.Code && o.Field == w.Field }) {
 			out = append(out, w)
 		}
@@ -50,7 +50,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 		return out // no gateway to ask
 	}
 	needing.Needs = c.fleet.NeedsLocked(c.State, cor)
-	out = append(out, fleet.StandInWarnings(c.fleet, needing.WithListed(c.State.ListsPseudonyms))...)
+	out = append(out, c.fleet.StandInWarnings(needing.WithListed(c.State.ListsPseudonyms))...)
 	out = append(out, c.fleet.PseudonymWarnings(cor)...)
 	slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
 	out = append(out, untold(c.State, cor, live)...)

@@ -45,7 +45,7 @@ func incidentPost[S incident.Step](c *Service, also ...func(s *state.State, op *
 	return func(cl *core.Call, x S) error {
 		if d, is := any(&x).(*incident.Described); is && d.Subject != nil {
 			c.fleet.SubjectMeant(d.Subject)
-			if err := fleet.CheckKeys(c.fleet, "subject.keys", d.Subject.Keys); err != nil {
+			if err := c.fleet.CheckKeys("subject.keys", d.Subject.Keys); err != nil {
 				return err
 			}
 		}
@@ -262,7 +262,7 @@ func checkOpen(s *state.State, op *state.Operator, x *incident.OpenSpec) error {
 // postIncident opens an incident, from triage cases or directly.
 func (c *Service) postIncident(cl *core.Call, spec incident.OpenSpec) error {
 	c.fleet.SubjectMeant(&spec.Subject)
-	if err := fleet.CheckKeys(c.fleet, "subject.keys", spec.Subject.Keys); err != nil {
+	if err := c.fleet.CheckKeys("subject.keys", spec.Subject.Keys); err != nil {
 		return err
 	}
 	id := ""

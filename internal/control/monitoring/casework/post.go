@@ -56,7 +56,7 @@ func (c *Inbox) postSignals(cl *core.Call, x newSignals) error {
 	for i, raw := range x.Signals {
 		all[i].SignalSpec, all[i].Err = core.Parse[incident.SignalSpec](raw)
 		if all[i].Err == nil {
-			all[i].Err = fleet.CheckKeys(c.fleet, "subject.keys", all[i].Subject.Keys)
+			all[i].Err = c.fleet.CheckKeys("subject.keys", all[i].Subject.Keys)
 		}
 	}
 	got, err := c.Receive(cl.R.Context(), cl.Op.ID, all, nil)
@@ -69,7 +69,7 @@ func (c *Inbox) postSignals(cl *core.Call, x newSignals) error {
 }
 
 func (c *Inbox) postSignal(cl *core.Call, x incident.SignalSpec) error {
-	all := []Incoming{{SignalSpec: x, Err: fleet.CheckKeys(c.fleet, "subject.keys", x.Subject.Keys)}}
+	all := []Incoming{{SignalSpec: x, Err: c.fleet.CheckKeys("subject.keys", x.Subject.Keys)}}
 	got, err := c.Receive(cl.R.Context(), cl.Op.ID, all, nil)
 	if err != nil {
 		return err

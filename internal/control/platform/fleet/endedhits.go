@@ -51,7 +51,7 @@ func markPartial(s *state.State, r *state.Record, h *api.Hits) {
 
 // hitsOfEnded is hitsOf for a correction that has ended. The counts are not stored, so it returns nil
 // for one that ended before the control plane started. The caller holds mu.
-func hitsOfEnded(c *Service, r *state.Record) *api.Hits {
+func (c *Service) hitsOfEnded(r *state.Record) *api.Hits {
 	if r.Changed.Before(c.Started) {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 
 // UnsparedUsers warns about users whom a correction's exceptions name and cannot spare at present: its
 // scope does not have them, or nothing confirms them. The caller holds mu.
-func UnsparedUsers(c *Service, cor *correction.Correction) (out []api.Warning) {
+func (c *Service) UnsparedUsers(cor *correction.Correction) (out []api.Warning) {
 	reach := &cor.Scope
 	if cor.Action() == correction.ActionAllowOnly || len(cor.Params.Linked) > 0 { // it also refuses callers that it does not name
 		reach = &correction.Scope{}

@@ -13,7 +13,7 @@ import (
 
 // CheckKeys returns an error for an id that differs from that of an issued key only by case. Other unknown
 // ids pass, and so do all while a gateway takes ids from a proxy's headers. The caller must not hold the lock.
-func CheckKeys(c *Service, field string, ids []string) error {
+func (c *Service) CheckKeys(field string, ids []string) error {
 	if len(ids) == 0 {
 		return nil
 	}
@@ -84,7 +84,7 @@ func UnknownKeys(s *state.State, scope *correction.Scope) string {
 
 // OrgsOfKeys returns the orgs to which keys were issued; nil if one of the keys is unknown. The caller must not
 // hold the lock.
-func OrgsOfKeys(c *Service, ids []string) (orgs []string) {
+func (c *Service) OrgsOfKeys(ids []string) (orgs []string) {
 	c.RLock()
 	defer c.RUnlock()
 	for _, id := range ids {

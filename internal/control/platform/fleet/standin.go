@@ -12,7 +12,7 @@ import (
 
 // StandInWarnings names the live gateways that run an earlier release and therefore enforce more
 // than a correction asks for. The caller holds mu.
-func StandInWarnings(c *Service, cor *correction.Correction) (out []api.Warning) {
+func (c *Service) StandInWarnings(cor *correction.Correction) (out []api.Warning) {
 	needing := core.WithNeeds(*cor)
 	names := map[string][]string{} // gateways by what they enforce beyond it
 	for _, p := range c.Live() {
@@ -38,7 +38,7 @@ func (c *Service) ListUseWarnings(name string) []api.Warning {
 		if !slices.Contains(state.ListNames(&r.Correction), name) {
 			continue
 		}
-		for _, w := range StandInWarnings(c, &r.Correction) {
+		for _, w := range c.StandInWarnings(&r.Correction) {
 			w.Detail = r.ID + ": " + w.Detail
 			out = append(out, w)
 		}

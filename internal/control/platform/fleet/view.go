@@ -52,13 +52,13 @@ func (c *Service) view(r *state.Record, effect func(*state.Record) (api.Effect, 
 	if !r.EndRecorded() {
 		v.Hits = c.hitsOf(r.ID)
 	} else {
-		v.Hits = hitsOfEnded(c, r)
+		v.Hits = c.hitsOfEnded(r)
 	}
 	if v.Hits != nil {
 		markPartial(c.State, r, v.Hits)
 	}
 	if !v.CurrentStatus.Ended() {
-		v.Warnings = UnsparedUsers(c, &r.Correction)
+		v.Warnings = c.UnsparedUsers(&r.Correction)
 	}
 	v.Recovered = !r.EndRecorded() && slices.ContainsFunc(c.State.Restored.Open, func(i *api.Recovered) bool { return i.ID == r.ID })
 	return v
@@ -148,7 +148,7 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 	}
 	v := c.ViewFor(op, r)
 	if !v.CurrentStatus.Ended() {
-		v.Warnings = append(v.Warnings, StandInWarnings(c, r.WithListed(c.State.ListsPseudonyms))...)
+		v.Warnings = append(v.Warnings, c.StandInWarnings(r.WithListed(c.State.ListsPseudonyms))...)
 	}
 	v.First = c.firstEffect(r)
 	for _, id := range r.Held {
