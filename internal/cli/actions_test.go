@@ -63,3 +63,15 @@ func TestNextStep_FromActionOrText(t *testing.T) {
 		})
 	}
 }
+
+func TestProblem_HintFromTypedMembers(t *testing.T) {
+	t.Parallel()
+	for members, want := range map[string]string{
+		`"near": "justified"`: "try: justified",
+		`"hint": "sent as text", "action": {"verb": "approval.show", "id": "a-1"}`: "try: andon approvals show a-1",
+		`"hint": "sent as text"`: "try: sent as text",
+	} {
+		f := newFake(t).on("GET /cases/t-1", 409, `{"status": 409, "detail": "any words", `+members+`}`)
+		f.run(t, "cases", "show", "t-1").want(t, 1, want)
+	}
+}

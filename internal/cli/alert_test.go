@@ -60,7 +60,7 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		on("GET /whoami", 200, `{"id":"op-1","name":"ann","roles":["administrator"]}`).
 		on("GET /approvals", 200, `{"approvals":[
 			{"id":"a-1","says":"lift c-9","state":"open","asked_by":"op-1","until":"2026-11-20T12:30:00Z","takes":{"approvals":2},"answers":[],"counted":0,"can_answer":["bea"],"your_word":"you can not answer"},
-			{"id":"a-3","says":"apply the plan","state":"open","asked_by":"op-2","until":"2026-11-20T12:10:00Z","takes":{"approvals":1},"answers":[{"by":"op-1","yes":true}],"counted":1,"can_answer":[]},
+			{"id":"a-3","says":"apply the plan","state":"open","asked_by":"op-2","until":"2026-11-20T12:10:00Z","takes":{"approvals":1},"answers":[{"by":"op-1","yes":true}],"counted":1,"can_answer":[],"your_word":"you have already approved it"},
 			{"id":"a-2","says":"lift c-1","state":"open","asked_by":"op-2","until":"2026-11-20T14:00:00Z","takes":{"approvals":1},"answers":[],"counted":0,"can_answer":["ann"]}]}`).
 		on("GET /reviews", 200, `{"reviews":[{"id":"v-1","of":"pull","says":"stop L3 of everything","by":"op-2","due":"2026-11-23T12:00:00Z"}]}`).
 		on("GET /runs", 200, `{"runs":[],"pending":[{"run":"r-1","step":"ask","do":"decide","what":"contained?","who":"somebody who decides","due":"2026-11-20T11:50:00Z","late":true},{"run":"r-2","do":"decide","what":"what follows the stop-gap of leak","who":"somebody who decides","due":"2026-11-20T12:20:00Z"}]}`).

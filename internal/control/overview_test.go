@@ -177,7 +177,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		"/points": `{"revision":7,"trouble":"the disk is full","points":[{"name":"gw-1","state":"refused"}]}`,
 		"/corrections": `{"corrections":[{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","ratification":{"state":"pending","approvals":1,"until":"2026-11-20T13:00:00Z","then":"lapse"}},
 			{"id":"c-2","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","review_by":"2026-11-20T10:00:00Z"}]}`,
-		"/corrections?lapsed=true": `{"corrections":[{"id":"c-3","state":"lifted","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","created_by":"op-1","lifted_at":"2026-11-20T11:00:00Z"}]}`,
+		"/corrections?lapsed=true": `{"corrections":[{"id":"c-3","state":"lifted","status":{"phase":"ended","lifted":true},"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","created_by":"op-1","lifted_at":"2026-11-20T11:00:00Z"}]}`,
 		"/whoami":                  `{"id":"op-1","roles":["administrator"]}`,
 		"/ledger/witnesses":        `{"forks":[{"says":"two histories","said_by":["gw-1"]}]}`,
 		"/holds":                   `{"holds":[{"id":"h-1","correction":"c-1","direction":"input","model":"m","until":"2026-11-20T12:01:00Z"}]}`,
