@@ -44,15 +44,15 @@ func TestTheHeldGetTheirFallbackFirst(t *testing.T) {
 
 	// With an override, which is recorded, the stop excepts nobody.
 	v = api.Correction{}
+	firstEntry := w.log.Size()
 	w.ok(201, "POST", "/corrections?hold_down=override", stopLarge, &v)
 	if v.ID != "c-3" || v.Except != nil {
 		t.Fatalf("%s", jsonText(v))
 	}
-	last := w.log.Size() - 1
 	found := false
-	for i := last; i+3 > last; i-- {
+	for i := firstEntry; i < w.log.Size(); i++ { // Notices may have been written since.
 		resp := w.do("GET", apiRoot+"/ledger/entries/"+entryNumber(i), "", nil)
-		found = found || strings.Contains(bodyText(t, resp), "support-customers")
+		found = found || strings.Contains(bodyText(t, resp), `"hold_down_overridden":["support-customers"]`)
 	}
 	if !found {
 		t.Error("that it was overridden is not in the record")
