@@ -4,7 +4,6 @@ import (
 	"bufio"
 	"bytes"
 	"context"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
@@ -12,10 +11,11 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/test/sdktest/npm"
 )
 
 // Seen is what an npm SDK saw in one check of node/check.mjs, or a Python client in
@@ -74,7 +74,7 @@ func folder(t *testing.T, name string) string {
 	}
 }
 
-var npm struct {
+var nodeSDKs struct {
 	once    sync.Once
 	missing string
 }
@@ -84,27 +84,16 @@ var npm struct {
 func npmMissing(t *testing.T) string {
 	t.Helper()
 	dir := folder(t, "node")
-	npm.once.Do(func() { npm.missing = installNode(dir) })
-	return npm.missing
+	nodeSDKs.once.Do(func() { nodeSDKs.missing = installNode(dir) })
+	return nodeSDKs.missing
 }
 
 func installNode(dir string) (missing string) {
-	for _, tool := range []string{"node", "npm"} {
-		if _, err := exec.LookPath(tool); err != nil {
-			return tool + " is not installed (Debian: apt-get install nodejs npm)"
-		}
+	if _, err := exec.LookPath("node"); err != nil {
+		return "node is not installed (Debian: apt-get install nodejs npm)"
 	}
-	lock, err1 := os.Stat(filepath.Join(dir, "package-lock.json"))
-	done, err2 := os.Stat(filepath.Join(dir, "node_modules", ".package-lock.json"))
-	if err1 == nil && err2 == nil && !done.ModTime().Before(lock.ModTime()) {
-		return ""
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Sprintf("npm ci in sdktest/node failed, which needs a package registry: %v\n%s", err, out)
+	if err := npm.Install(context.Background(), dir); err != nil {
+		return err.Error()
 	}
 	return ""
 }

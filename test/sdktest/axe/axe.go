@@ -4,12 +4,11 @@ package axe
 
 import (
 	"context"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"sync"
-	"time"
+
+	"andon/test/sdktest/npm"
 )
 
 var source struct {
@@ -24,22 +23,10 @@ func Source(root string) (script, missing string) {
 }
 
 func read(dir string) (script, missing string) {
-	name := filepath.Join(dir, "node_modules", "axe-core", "axe.min.js")
-	lock, err1 := os.Stat(filepath.Join(dir, "package-lock.json"))
-	done, err2 := os.Stat(filepath.Join(dir, "node_modules", ".package-lock.json"))
-	if err1 != nil || err2 != nil || done.ModTime().Before(lock.ModTime()) {
-		if _, err := exec.LookPath("npm"); err != nil {
-			return "", "npm is not installed (Debian: apt-get install nodejs npm)"
-		}
-		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Minute)
-		defer cancel()
-		cmd := exec.CommandContext(ctx, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
-		cmd.Dir = dir
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return "", fmt.Sprintf("npm ci in %s failed, which needs a package registry: %v\n%s", dir, err, out)
-		}
+	if err := npm.Install(context.Background(), dir); err != nil {
+		return "", err.Error()
 	}
-	text, err := os.ReadFile(name)
+	text, err := os.ReadFile(filepath.Join(dir, "node_modules", "axe-core", "axe.min.js"))
 	if err != nil {
 		return "", err.Error()
 	}

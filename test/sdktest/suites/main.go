@@ -19,6 +19,8 @@ import (
 	"path/filepath"
 	"sync"
 	"time"
+
+	"andon/test/sdktest/npm"
 )
 
 // sdk is one suite, and the document that its mock is made from.
@@ -73,8 +75,8 @@ func run(ctx context.Context) (same bool, err error) {
 		return false, err
 	}
 	defer os.RemoveAll(dir)
-	if err := install(ctx); err != nil {
-		return false, err
+	if err := npm.Install(ctx, here); err != nil {
+		return false, notHere{err.Error()}
 	}
 	// Compiling needs all cores; the suites mostly wait for the mock.
 	binaries := make([][]binary, len(sdks))

@@ -28,26 +28,6 @@ import (
 // here is this folder, from the repository's root.
 const here = "test/sdktest/suites"
 
-// install puts the mock of package-lock.json into node_modules, once for each
-// state of the lock file.
-func install(ctx context.Context) error {
-	if _, err := exec.LookPath("npm"); err != nil {
-		return notHere{"npm is not installed; install Node.js 20 or newer with npm (Debian: apt-get install nodejs npm)"}
-	}
-	lock, err1 := os.Stat(filepath.Join(here, "package-lock.json"))
-	done, err2 := os.Stat(filepath.Join(here, "node_modules", ".package-lock.json"))
-	if err1 == nil && err2 == nil && !done.ModTime().Before(lock.ModTime()) {
-		return nil
-	}
-	cmd := exec.CommandContext(ctx, "npm", "ci", "--silent", "--no-audit", "--no-fund", "--ignore-scripts")
-	cmd.Dir = here
-	if out, err := cmd.CombinedOutput(); err != nil {
-		os.Stderr.Write(out)
-		return notHere{fmt.Sprintf("npm ci in %s failed, which needs a package registry: %v", here, err)}
-	}
-	return nil
-}
-
 // mock is the program that the npm package brings for this machine.
 func mock() (string, error) {
 	arch := runtime.GOARCH

@@ -1,0 +1,33 @@
+// Package npm installs the npm packages that tests need: SDKs, a mock of the providers, and axe-core.
+package npm
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+)
+
+// Install puts the packages of package-lock.json in dir into node_modules, once for each state
+// of the lock file. Their install scripts do not run. An error says what this machine lacks.
+func Install(ctx context.Context, dir string) error {
+	lock, lockErr := os.Stat(filepath.Join(dir, "package-lock.json"))
+	done, doneErr := os.Stat(filepath.Join(dir, "node_modules", ".package-lock.json"))
+	if lockErr == nil && doneErr == nil && !done.ModTime().Before(lock.ModTime()) {
+		return nil
+	}
+	if _, err := exec.LookPath("npm"); err != nil {
+		return errors.New("npm is not installed; install Node.js 20 or newer (Debian: apt-get install nodejs npm)")
+	}
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("npm ci in %s failed, which needs a package registry: %w\n%s", dir, err, out)
+	}
+	return nil
+}
