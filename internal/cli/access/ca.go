@@ -107,12 +107,8 @@ again.`,
 
 // authority sends a command about CAs and prints the resulting list.
 func (c *command) authority(ctx context.Context, method, path string, body any) (*api.CAList, error) {
-	cl, err := c.Client()
-	if err != nil {
-		return nil, err
-	}
 	var list api.CAList
-	if err := cl.Do(ctx, method, path, nil, body, &list); err != nil {
+	if err := c.Call(ctx, method, path, body, &list); err != nil {
 		return nil, err
 	}
 	if c.Output == "json" {

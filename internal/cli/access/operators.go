@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -133,12 +132,8 @@ func (c *command) operatorsRolesCmd() *cobra.Command {
 }
 
 func (c *command) giveRoles(cmd *cobra.Command, who string, roles []string, reason string) error {
-	cl, err := c.Client()
-	if err != nil {
-		return err
-	}
 	var before api.OperatorList
-	_ = cl.Do(cmd.Context(), http.MethodGet, "/operators", nil, nil, &before) // without it, no undo is printed
+	_ = c.Call(cmd.Context(), http.MethodGet, "/operators", nil, &before) // without it, no undo is printed
 	return term.Send(c.Command, cmd, http.MethodPost, "/operators/"+url.PathEscape(who)+"/roles", map[string]any{"roles": roles, "reason": reason}, func(op *api.NamedOperator) error {
 		c.Printf("%s  %s  %s\n", op.ID, op.Name, op.Role)
 		for _, was := range before.Operators {
@@ -201,10 +196,7 @@ func (c *command) setPassword(ctx context.Context, cl *term.Client) error {
 	if len(secrets) > 1 {
 		body["current"] = secrets[1]
 	}
-	var set struct {
-		ID    string    `json:"id"`
-		SetAt time.Time `json:"set_at"`
-	}
+	var set api.Password
 	if err := cl.Do(ctx, http.MethodPut, "/password", nil, body, &set); err != nil {
 		if p := (*term.Problem)(nil); errors.As(err, &p) && p.Code == "login_failed" && !c.Interactive {
 			p.Hint = "nothing was changed; write the new password on the first line of stdin, and the current one on the second"

@@ -40,10 +40,7 @@ func (c *command) lsCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ls", Short: "List drills, the newest first, and when the next ones are due", Args: cobra.NoArgs, Example: "  andon drill ls --what halt",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := url.Values{"limit": {strconv.Itoa(limit)}}
-			if what != "" {
-				q.Set("what", what)
-			}
+			q := term.Query(map[string]string{"what": what, "limit": strconv.Itoa(limit)})
 			return term.Show(c.Command, cmd, "/drills?"+q.Encode(), func(v *api.DrillList) error { c.printList(v); return nil })
 		},
 	}
@@ -77,12 +74,8 @@ type answer struct {
 }
 
 func (c *command) ask(ctx context.Context, method, path string, body any) (*answer, error) {
-	cl, err := c.Client()
-	if err != nil {
-		return nil, err
-	}
 	a := &answer{}
-	if err := cl.Do(ctx, method, path, nil, body, &a.raw); err != nil {
+	if err := c.Call(ctx, method, path, body, &a.raw); err != nil {
 		return nil, err
 	}
 	return a, term.Unmarshal(a.raw, &a.Drill)

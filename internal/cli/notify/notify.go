@@ -123,12 +123,8 @@ var errNotSent = errors.New("nothing was sent")
 
 // confirmNew shows the preview, and returns its digest if the operator agrees.
 func (c *command) confirmNew(cmd *cobra.Command, b *api.NewNotice) (string, error) {
-	cl, err := c.Client()
-	if err != nil {
-		return "", err
-	}
 	var p api.NoticePreview
-	if err := cl.Do(cmd.Context(), http.MethodPost, "/notices/preview", nil, b, &p); err != nil {
+	if err := c.Call(cmd.Context(), http.MethodPost, "/notices/preview", b, &p); err != nil {
 		return "", err
 	}
 	if !c.Confirm(previewText(&p) + question(p.Questions)) {

@@ -18,10 +18,8 @@ const previewed = 3
 // corrections of its steps.
 func (c *command) printReach(ctx context.Context, f *api.TriggerFiring) {
 	var v api.Simulation
-	cl, err := c.Client()
-	if err == nil {
-		err = cl.Do(ctx, http.MethodPost, "/playbooks/"+url.PathEscape(f.Playbook)+"/simulate", nil, api.NewSimulation{Vars: f.Vars, Incident: f.Incident}, &v)
-	}
+	path := "/playbooks/" + url.PathEscape(f.Playbook) + "/simulate"
+	err := c.Call(ctx, http.MethodPost, path, api.NewSimulation{Vars: f.Vars, Incident: f.Incident}, &v)
 	switch {
 	case err != nil:
 		c.Printf("  its reach is not known: %v\n", err)

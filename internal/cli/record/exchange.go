@@ -3,7 +3,6 @@ package record
 import (
 	"fmt"
 	"io"
-	"net/http"
 	"strconv"
 
 	"github.com/spf13/cobra"
@@ -17,17 +16,12 @@ func (c *command) exchangeCmds() []*cobra.Command {
 		Use: "openc2", Short: "Export the history of corrections as OpenC2 messages, one per line", Args: term.NoneBelow,
 		Example: "  andon openc2 > history.ndjson",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.Client()
+			body, err := c.Download(cmd.Context(), "/openc2?from="+strconv.FormatUint(from, 10))
 			if err != nil {
 				return err
 			}
-			cl.HTTP.Timeout = 0
-			resp, err := cl.Send(cmd.Context(), http.MethodGet, "/openc2?from="+strconv.FormatUint(from, 10), nil, nil)
-			if err != nil {
-				return err
-			}
-			defer resp.Body.Close()
-			if _, err := io.Copy(c.Stdout, resp.Body); err != nil {
+			defer body.Close()
+			if _, err := io.Copy(c.Stdout, body); err != nil {
 				return fmt.Errorf("read the history (the output is incomplete): %w", err)
 			}
 			return nil

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -209,20 +208,7 @@ func (c *command) ledgerProof(ctx context.Context, n uint64, data string) ([]byt
 	if data != "" {
 		return offlineProof(ctx, n, config.LayoutOf(data))
 	}
-	cl, err := c.Client()
-	if err != nil {
-		return nil, err
-	}
-	resp, err := cl.Send(ctx, http.MethodGet, fmt.Sprintf("/ledger/entries/%d.tlog-proof", n), nil, nil)
-	if err != nil {
-		return nil, err
-	}
-	defer resp.Body.Close()
-	proof, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
-	if err != nil {
-		return nil, fmt.Errorf("read proof: %w", err)
-	}
-	return proof, nil
+	return c.FetchBytes(ctx, fmt.Sprintf("/ledger/entries/%d.tlog-proof", n), "proof", 1<<20)
 }
 
 // currentSigner opens the ledger's current key, if it is a file in the data folder.

@@ -67,12 +67,8 @@ func (c *command) verifyThere(ctx context.Context, key string, a *assurance) err
 }
 
 func (c *command) keyFromThere(ctx context.Context) (note.Verifier, error) {
-	cl, err := c.Client()
-	if err != nil {
-		return nil, err
-	}
 	var l api.Ledger
-	if err := cl.Do(ctx, http.MethodGet, "/ledger", nil, nil, &l); err != nil {
+	if err := c.Call(ctx, http.MethodGet, "/ledger", nil, &l); err != nil {
 		return nil, err
 	}
 	v, err := note.NewVerifier(l.Key)

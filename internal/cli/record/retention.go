@@ -31,13 +31,7 @@ incident, decision, run, review, approval request or legal hold needs is not era
   andon retention release lh-1 --reason "settled"
   andon retention clock 2026-11-26T09:30:00Z --reason "the control plane was off for a week"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := url.Values{"limit": {strconv.Itoa(limit)}}
-			if class != "" {
-				q.Set("class", class)
-			}
-			if state != "" {
-				q.Set("state", state)
-			}
+			q := term.Query(map[string]string{"class": class, "state": state, "limit": strconv.Itoa(limit)})
 			return term.Show(c.Command, cmd, "/retention?"+q.Encode(), func(v *api.Retention) error {
 				c.printRetention(v)
 				return nil
@@ -113,11 +107,7 @@ func (c *command) holdWords(h *api.RecordHold) string {
 }
 
 func (c *command) retentionHoldCmd() *cobra.Command {
-	var body struct {
-		Of        string `json:"of"`
-		Reason    string `json:"reason"`
-		Reference string `json:"reference,omitempty"`
-	}
+	var body api.NewRecordHold
 	cmd := &cobra.Command{
 		Use: "hold WHAT", Short: "Place a legal hold: what it covers is not erased automatically", Args: term.Exactly(1),
 		Long:    "Place a legal hold on an incident (i-7), an evidence (e-3), a concern (k-2), a class of records (evidence) or everything. It takes effect at once.",

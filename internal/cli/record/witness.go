@@ -3,7 +3,6 @@ package record
 import (
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"net/http"
 	"net/url"
@@ -230,22 +229,13 @@ func (c *command) ledgerCheckpointCmd() *cobra.Command {
 		Use: "checkpoint", Short: "Print the signed checkpoint; keep it on another machine (C2SP tlog-checkpoint)", Args: cobra.NoArgs,
 		Example: "  andon ledger checkpoint --cosigned 2 > checkpoint.txt",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
 			path := "/ledger/checkpoint"
 			if least != 0 {
 				path += "?cosigned=" + strconv.Itoa(least)
 			}
-			resp, err := cl.Send(cmd.Context(), http.MethodGet, path, nil, nil)
+			note, err := c.FetchBytes(cmd.Context(), path, "checkpoint", witness.MaxNote)
 			if err != nil {
 				return err
-			}
-			defer resp.Body.Close()
-			note, err := io.ReadAll(io.LimitReader(resp.Body, witness.MaxNote))
-			if err != nil {
-				return fmt.Errorf("read checkpoint: %w", err)
 			}
 			if c.Output == "json" {
 				return c.JSON(map[string]string{"checkpoint": string(note)})
@@ -270,12 +260,7 @@ and why. This cannot be undone. Backups, and exports with personal values, still
 			if err := c.Need(&reason, "--reason", "asked for by the person"); err != nil {
 				return err
 			}
-			type answer struct {
-				Commitment string `json:"commitment"`
-				Entry      uint64 `json:"entry"`
-				Gone       bool   `json:"gone"`
-			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/personal/"+url.PathEscape(args[0])+"/erase", map[string]string{"reason": reason}, func(v *answer) error {
+			return term.Send(c.Command, cmd, http.MethodPost, "/personal/"+url.PathEscape(args[0])+"/erase", map[string]string{"reason": reason}, func(v *api.Erasure) error {
 				c.Printf("erased by entry %d; this cannot be undone\n", v.Entry)
 				if !v.Gone {
 					c.Printf("it stays on the disk until a running read of an older ledger state ends\n")

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,12 +22,7 @@ func (c *command) decisionListCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List decisions, newest first, and those that playbook runs need", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := url.Values{}
-			for k, v := range map[string]string{"state": state, "incident": inc} {
-				if v != "" {
-					q.Set(k, v)
-				}
-			}
+			q := term.Query(map[string]string{"state": state, "incident": inc})
 			path := "/decisions"
 			if len(q) > 0 {
 				path += "?" + q.Encode()

@@ -38,12 +38,7 @@ func (c *command) evidenceCmds() []*cobra.Command {
 }
 
 func (c *command) evidenceTakeCmd() *cobra.Command {
-	var body struct {
-		Incident string   `json:"incident,omitempty"`
-		Models   []string `json:"models,omitempty"`
-		Prompts  *bool    `json:"system_prompts,omitempty"`
-		Reason   string   `json:"reason"`
-	}
+	var body api.NewEvidence
 	var without bool
 	cmd := &cobra.Command{
 		Use: "take [--incident ID] [--model NAME]", Short: "Take a snapshot of the current state and seal it in the ledger", Args: cobra.NoArgs,
@@ -75,13 +70,7 @@ func (c *command) evidenceListCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ls", Short: "List evidence that was taken, is due, was skipped or was missed", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := url.Values{"limit": {"500"}}
-			if incident != "" {
-				q.Set("incident", incident)
-			}
-			if state != "" {
-				q.Set("state", state)
-			}
+			q := term.Query(map[string]string{"incident": incident, "state": state, "limit": "500"})
 			rows := [][]string{{"ID", "STATE", "AT", "INCIDENT", "MODELS", "GATEWAYS", "SIZE", "REASON"}}
 			for {
 				var page struct {
@@ -348,11 +337,7 @@ type sealedText struct {
 // checkEvidence compares a document with the entry in its proof file. It does not check that
 // the entry is in the ledger.
 func checkEvidence(content, beside []byte, out *sealedText) error {
-	var p struct {
-		ID    string `json:"id"`
-		Entry string `json:"entry"`
-		Proof string `json:"proof"`
-	}
+	var p api.EvidenceProof
 	if err := json.Unmarshal(beside, &p); err != nil || p.Entry == "" {
 		return errors.New("the proof cannot be read: it is not one of andon evidence get")
 	}

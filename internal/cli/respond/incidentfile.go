@@ -207,10 +207,7 @@ func (c *command) incidentAttachCmd() *cobra.Command {
 			if name == "" {
 				name = filepath.Base(args[1])
 			}
-			q := url.Values{"name": {name}}
-			if text != "" {
-				q.Set("text", text)
-			}
+			q := term.Query(map[string]string{"text": text, "name": name})
 			if m != nil && m.TLP != "" {
 				q.Set("tlp", string(m.TLP))
 			}

@@ -90,12 +90,8 @@ times the usual count.`,
 
 // confirmMute shows what a mute would have hidden, and returns an error unless the operator agrees.
 func (c *command) confirmMute(cmd *cobra.Command, body *api.NewMute) error {
-	cl, err := c.Client()
-	if err != nil {
-		return err
-	}
 	var p api.MutePreview
-	if err := cl.Do(cmd.Context(), http.MethodPost, "/mutes/preview", nil, body, &p); err != nil {
+	if err := c.Call(cmd.Context(), http.MethodPost, "/mutes/preview", body, &p); err != nil {
 		return err
 	}
 	if !c.Confirm(mutePreview(&p) + "Mute it for " + body.For.String() + "?") {

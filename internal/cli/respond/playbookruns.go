@@ -162,13 +162,7 @@ func (c *command) runsListCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List runs, newest first, and what operators have to do", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := url.Values{}
-			if state != "" {
-				q.Set("state", state)
-			}
-			if incident != "" {
-				q.Set("incident", incident)
-			}
+			q := term.Query(map[string]string{"state": state, "incident": incident})
 			return term.Show(c.Command, cmd, strings.TrimSuffix("/runs?"+q.Encode(), "?"), func(list *api.RunList) error {
 				if len(list.Runs) == 0 {
 					c.Printf("no runs; the playbooks are in: andon playbook ls\n")

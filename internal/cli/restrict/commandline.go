@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -195,10 +196,7 @@ func (s *situation) commandLine(rank int) string {
 	for _, text := range s.Patterns {
 		a = append(a, "--pattern", text)
 	}
-	reason := s.Reason
-	if reason == "" {
-		reason = "…"
-	}
+	reason := cmp.Or(s.Reason, "…")
 	return term.QuoteAll(append(a, "--apply", strconv.Itoa(rank), "--reason", reason))
 }
 

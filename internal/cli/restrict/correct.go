@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"net/http"
@@ -129,9 +130,7 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 	}
 	d := &term.Draft{Params: p, NewCorrection: api.NewCorrectionFrom(o.texts)}
 	d.Kind, d.Scope, d.Except, d.Share = v.kind, scope, except, o.share
-	if d.Reason == "" {
-		d.Reason = "preview"
-	}
+	d.Reason = cmp.Or(d.Reason, "preview")
 	if o.shadow {
 		d.Mode = correction.Shadow
 	}

@@ -16,12 +16,8 @@ func (c *command) holdsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "holds", Short: "Requests that a filter holds until an operator decides", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			cl, err := c.Client()
-			if err != nil {
-				return err
-			}
 			var list api.HoldList
-			if err := cl.Do(cmd.Context(), http.MethodGet, "/holds", nil, nil, &list); err != nil {
+			if err := c.Call(cmd.Context(), http.MethodGet, "/holds", nil, &list); err != nil {
 				return err
 			}
 			if c.Output == "json" {

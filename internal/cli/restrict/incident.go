@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 )
 
 // offerIncident prints how to add a new correction to the open incident about one of its keys or users.
@@ -29,7 +30,7 @@ func (c *command) offerIncident(ctx context.Context, cl *term.Client, v *api.Cor
 		return slices.ContainsFunc(a, func(x string) bool { return slices.Contains(b, x) })
 	}
 	for i := range open.Incidents {
-		if in := &open.Incidents[i]; shared(in.Subject.Keys, scope.Keys) || shared(folded(in.Subject.Users), folded(scope.Users)) {
+		if in := &open.Incidents[i]; shared(in.Subject.Keys, scope.Keys) || shared(slicesx.Map(in.Subject.Users, correction.FoldUser), slicesx.Map(scope.Users, correction.FoldUser)) {
 			c.Printf("if this is for %s (%s): %s\n", in.ID, c.Cut(in.Title, 60), term.QuoteAll([]string{"incident", "describe", in.ID, "--correction", v.ID}))
 			return
 		}

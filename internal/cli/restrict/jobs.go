@@ -26,12 +26,7 @@ func (c *command) worksCmd() *cobra.Command {
 		Example: `  andon works --model sim-large --state running
   andon works --correction c-7`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			q := url.Values{}
-			for name, v := range map[string]string{"model": model, "state": state, "kind": kind, "org": org, "correction": by} {
-				if v != "" {
-					q.Set(name, v)
-				}
-			}
+			q := term.Query(map[string]string{"model": model, "state": state, "kind": kind, "org": org, "correction": by})
 			q.Set("limit", strconv.Itoa(limit))
 			return term.Show(c.Command, cmd, "/works?"+q.Encode(), func(list *api.WorkList) error {
 				q.Del("limit")

@@ -44,12 +44,8 @@ func (c *command) kindsCmd() *cobra.Command {
 }
 
 func (c *command) measured(ctx context.Context) error {
-	cl, err := c.Client()
-	if err != nil {
-		return err
-	}
 	var list api.KindList
-	if err := cl.Do(ctx, http.MethodGet, "/kinds", nil, nil, &list); err != nil {
+	if err := c.Call(ctx, http.MethodGet, "/kinds", nil, &list); err != nil {
 		return err
 	}
 	if c.Output == "json" {

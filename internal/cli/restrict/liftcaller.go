@@ -18,11 +18,6 @@ import (
 // mostExplained limits the callers of which one lift says what still refuses them.
 const mostExplained = 20
 
-// folded returns users in the form in which gateways compare them.
-func folded(users []string) (out []string) {
-	return slicesx.Map(users, correction.FoldUser)
-}
-
 // callersOf returns a query of /explain for each combination of the users, keys and orgs of a scope.
 func callersOf(s *correction.Scope) []url.Values {
 	if len(s.Users)+len(s.Keys)+len(s.Orgs) == 0 {
@@ -61,7 +56,7 @@ func byPseudonym(ctx context.Context, cl *term.Client, all []api.Correction, nam
 			continue // stillRefused says what is left
 		}
 		for _, v := range e.Corrections {
-			if v.NamesPseudonym() && len(v.Params.Linked) == 0 && !slices.Contains(folded(v.Scope.Users), correction.FoldUser(user)) {
+			if v.NamesPseudonym() && len(v.Params.Linked) == 0 && !slices.Contains(slicesx.Map(v.Scope.Users, correction.FoldUser), correction.FoldUser(user)) {
 				out[v.ID] = append(out[v.ID], user)
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 )
 
 // which says which corrections in force to lift, other than by their ids.
@@ -103,10 +104,10 @@ func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Corre
 		v := &all[i]
 		scope, want := v.Scope, *named
 		if v.Action() != correction.ActionAllowOnly { // which admits a user only as written
-			scope.Users, want.Users = folded(scope.Users), folded(want.Users)
+			scope.Users, want.Users = slicesx.Map(scope.Users, correction.FoldUser), slicesx.Map(want.Users, correction.FoldUser)
 		}
 		if users := masked[v.ID]; len(users) > 0 {
-			scope.Users = withNames(scope.Users, folded(users))
+			scope.Users = withNames(scope.Users, slicesx.Map(users, correction.FoldUser))
 		}
 		switch {
 		case !names(&scope, &want):

@@ -108,11 +108,7 @@ func (c *command) resumeCmd() *cobra.Command {
 	cmd := c.restorationVerb("resume", "Go on after a pause; after a breach, or with other stages, it needs approval again", "the fix is deployed", true, func(ctx context.Context, id, reason string) (any, error) {
 		stages, err := flags.stages(func() (stage.Stages, error) {
 			var v api.Restoration
-			cl, err := c.Client()
-			if err == nil {
-				err = cl.Do(ctx, http.MethodGet, restorationPath(id), nil, nil, &v)
-			}
-			if err != nil {
+			if err := c.Call(ctx, http.MethodGet, restorationPath(id), nil, &v); err != nil {
 				return stage.Stages{}, err
 			}
 			return stepsOf(&v, v.Proven), nil

@@ -3,8 +3,6 @@ package sealing
 import (
 	"bytes"
 	"fmt"
-	"io"
-	"net/http"
 	"net/url"
 	"os"
 	"strings"
@@ -24,18 +22,10 @@ func (c *command) custodyCertificateCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "certificate CASE -f FILE", Short: "Write a signed certificate that a model was sealed or destroyed", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			cl, err := c.Client()
+			path := "/custody/" + url.PathEscape(args[0]) + "/certificate"
+			data, err := c.FetchBytes(cmd.Context(), path, "the certificate", apiclient.MaxAnswer)
 			if err != nil {
 				return err
-			}
-			resp, err := cl.Send(cmd.Context(), http.MethodGet, "/custody/"+url.PathEscape(args[0])+"/certificate", nil, nil)
-			if err != nil {
-				return err
-			}
-			defer resp.Body.Close()
-			data, err := io.ReadAll(io.LimitReader(resp.Body, apiclient.MaxAnswer))
-			if err != nil {
-				return fmt.Errorf("read the certificate: %w", err)
 			}
 			if file == "" || file == "-" {
 				_, err = c.Stdout.Write(data)

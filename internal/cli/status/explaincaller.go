@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -101,9 +102,7 @@ func modelWords(models []api.ExplainedModel, i int) string {
 // outcomeOf says what becomes of a caller's requests to a model, and which corrections cause that.
 func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []string) {
 	now = map[string]string{"restricted": "served, but some requests are changed or refused", "fallback": m.By + " answers instead"}[m.Outcome]
-	if now == "" {
-		now = m.Outcome
-	}
+	now = cmp.Or(now, m.Outcome)
 	ids = m.Refuse
 	if len(ids) == 0 {
 		ids = slices.Clone(m.Change)

@@ -2,7 +2,6 @@ package status
 
 import (
 	"cmp"
-	"net/url"
 	"strconv"
 	"strings"
 	"time"
@@ -24,12 +23,7 @@ func (c *command) logCmd() *cobra.Command {
 			if err := c.Operator(cmd.Context(), "--by", by); err != nil {
 				return err
 			}
-			q := url.Values{"limit": {strconv.Itoa(limit)}}
-			for name, value := range map[string]string{"actor": by, "type": kind, "q": words} {
-				if value != "" {
-					q.Set(name, value)
-				}
-			}
+			q := term.Query(map[string]string{"actor": by, "type": kind, "q": words, "limit": strconv.Itoa(limit)})
 			if since != "" {
 				at, err := term.Past("--since", since, c.Now())
 				if err != nil {

@@ -19,10 +19,7 @@ be pinned (andon pin), the model that answers while it is stopped, the one that 
 made from, what else callers can call it, and what a gateway does with it once it has lost
 the control plane (its on_stale setting; mixed: gateways differ).`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			type list struct {
-				Models []api.Model `json:"models"`
-			}
-			return term.Show(c.Command, cmd, "/models", func(l *list) error {
+			return term.Show(c.Command, cmd, "/models", func(l *api.ModelList) error {
 				if len(l.Models) == 0 {
 					c.Printf("no gateway is connected, and the configuration names no models\n")
 					return nil

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -138,9 +139,7 @@ func (c *command) printVerified(id string, v *api.Verified) {
 func (c *command) printProbed(points []api.VerifiedPoint) {
 	rows := [][]string{{"WHERE", "API", "VIA", "VERDICT", "IN SCOPE", "NEIGHBOURS"}}
 	for _, p := range points {
-		if p.Affected == "" {
-			p.Affected = p.Why
-		}
+		p.Affected = cmp.Or(p.Affected, p.Why)
 		if p.Via == probe.ViaPublic {
 			p.Name = "surface " + p.Name
 		}

@@ -16,6 +16,7 @@ import (
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/call"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -51,10 +52,7 @@ func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
 	if err := s.control.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &c); err != nil {
 		return api.Verified{}, err
 	}
-	var names []string
-	for _, p := range c.Effect.Points {
-		names = append(names, p.Name)
-	}
+	names := slicesx.Map(c.Effect.Points, func(p api.PointEffect) string { return p.Name })
 	var points []api.VerifiedPoint
 	if s.url != "" {
 		here, err := call.AskHere(ctx, s.client, s.url)
@@ -133,10 +131,7 @@ func (s *sender) gateway(ctx context.Context, id, name string) ([]api.VerifiedPo
 		if err := json.Unmarshal(k.Want, &checks[i].Want, json.RejectUnknownMembers(true)); err != nil || len(k.Calls) == 0 {
 			return unknown("this program is older than the control plane, and cannot judge its probes"), nil
 		}
-		var signed []call.Signed
-		for _, one := range k.Calls {
-			signed = append(signed, call.Signed(one))
-		}
+		signed := slicesx.Map(k.Calls, func(one api.ProbeCall) call.Signed { return call.Signed(one) })
 		within, cancel := context.WithTimeout(ctx, answerWithin)
 		began := time.Now()
 		answers := call.Send(within, untilAccepted{s.client.Transport}, base, signed)

@@ -2,7 +2,6 @@ package status
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 	"strconv"
 	"strings"
@@ -44,12 +43,14 @@ of the account, or a use. --make-list turns them into a named list, which one bl
 			if err != nil {
 				return err
 			}
-			q := url.Values{"limit": {strconv.Itoa(limit)}}
-			for name, value := range map[string]string{"model": model, "org": org, "outcome": strings.ReplaceAll(outcome, " ", "_"), "correction": correction, "who": strings.Join(args, "")} {
-				if value != "" {
-					q.Set(name, value)
-				}
-			}
+			q := term.Query(map[string]string{
+				"model":      model,
+				"org":        org,
+				"outcome":    strings.ReplaceAll(outcome, " ", "_"),
+				"correction": correction,
+				"who":        strings.Join(args, ""),
+				"limit":      strconv.Itoa(limit),
+			})
 			if answered && model == "" {
 				return term.Usagef("--model sim-small --answered", "--answered needs --model")
 			} else if answered {

@@ -1,9 +1,12 @@
 package term
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
+	"net/url"
 
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
@@ -14,12 +17,8 @@ import (
 // Send sends one request and passes the answer to print. With -o json it prints the answer
 // unchanged, since a newer control plane may return more fields than T has.
 func Send[T any](c *Command, cmd *cobra.Command, method, path string, body any, print func(*T) error) error {
-	cl, err := c.Client()
-	if err != nil {
-		return err
-	}
 	var raw jsontext.Value
-	if err := cl.Do(cmd.Context(), method, path, nil, body, &raw); err != nil {
+	if err := c.Call(cmd.Context(), method, path, body, &raw); err != nil {
 		return err
 	}
 	if c.Output == "json" {
@@ -40,11 +39,7 @@ func Show[T any](c *Command, cmd *cobra.Command, path string, print func(*T) err
 // Done sends a request whose answer has no body, and then prints machines with -o json, else
 // people.
 func (c *Command) Done(cmd *cobra.Command, method, path string, body, machines any, people string) error {
-	cl, err := c.Client()
-	if err != nil {
-		return err
-	}
-	if err := cl.Do(cmd.Context(), method, path, nil, body, nil); err != nil {
+	if err := c.Call(cmd.Context(), method, path, body, nil); err != nil {
 		return err
 	}
 	if c.Output == "json" {
@@ -111,11 +106,46 @@ func Unmarshal(raw jsontext.Value, out any) error {
 	return nil
 }
 
-// Fetch sends a GET request and parses the answer into out.
-func (c *Command) Fetch(cmd *cobra.Command, path string, out any) error {
+// Call sends one request and parses the answer into out, unless out is nil.
+func (c *Command) Call(ctx context.Context, method, path string, body, out any) error {
 	cl, err := c.Client()
 	if err != nil {
 		return err
 	}
-	return cl.Do(cmd.Context(), http.MethodGet, path, nil, nil, out)
+	return cl.Do(ctx, method, path, nil, body, out)
+}
+
+// Fetch is Call with a GET request.
+func (c *Command) Fetch(cmd *cobra.Command, path string, out any) error {
+	return c.Call(cmd.Context(), http.MethodGet, path, nil, out)
+}
+
+// FetchBytes sends a GET request and returns at most limit bytes of an answer that is not JSON.
+// what names the answer in an error.
+func (c *Command) FetchBytes(ctx context.Context, path, what string, limit int64) ([]byte, error) {
+	cl, err := c.Client()
+	if err != nil {
+		return nil, err
+	}
+	resp, err := cl.Send(ctx, http.MethodGet, path, nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer resp.Body.Close()
+	data, err := io.ReadAll(io.LimitReader(resp.Body, limit))
+	if err != nil {
+		return nil, fmt.Errorf("read %s: %w", what, err)
+	}
+	return data, nil
+}
+
+// Query returns the parameters of a request without those that are empty.
+func Query(params map[string]string) url.Values {
+	q := url.Values{}
+	for name, value := range params {
+		if value != "" {
+			q.Set(name, value)
+		}
+	}
+	return q
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"net/url"
 	"strings"
 
 	"github.com/go-json-experiment/json"
@@ -43,15 +42,7 @@ func (cl *Client) Corrections(ctx context.Context, all bool, after string) (api.
 // CorrectionsLike is Corrections with only those that contain words and are of a kind. "" leaves
 // either out.
 func (cl *Client) CorrectionsLike(ctx context.Context, all bool, after, words, kind string) (api.CorrectionList, error) {
-	q := url.Values{"limit": {"500"}}
-	for name, value := range map[string]string{"q": words, "kind": kind} {
-		if value != "" {
-			q.Set(name, value)
-		}
-	}
-	if after != "" {
-		q.Set("after", after)
-	}
+	q := Query(map[string]string{"q": words, "kind": kind, "after": after, "limit": "500"})
 	if !all {
 		q["state"] = []string{"active", "scheduled"}
 	}

@@ -119,13 +119,7 @@ func (e *EvidenceFlags) Add(cmd *cobra.Command) {
 
 // Query adds the flags to the query parameters of a command.
 func (e *EvidenceFlags) Query(rest string) string {
-	q := url.Values{}
-	if e.take != "" {
-		q.Set("evidence", e.take)
-	}
-	if e.reason != "" {
-		q.Set("evidence_reason", e.reason)
-	}
+	q := Query(map[string]string{"evidence": e.take, "evidence_reason": e.reason})
 	switch {
 	case len(q) == 0:
 		return rest

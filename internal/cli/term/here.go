@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/go-json-experiment/json"
-
 	"andon/internal/app/config"
 	"andon/internal/app/running"
 	"andon/internal/lib/durable"
@@ -89,11 +87,7 @@ type devFile struct {
 }
 
 func (d *devFile) read(name string) error {
-	data, err := os.ReadFile(name)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(data, d)
+	return durable.ReadJSON(name, d)
 }
 
 // drilled returns the data folder that the --data or --config of a drill names, unless it is that

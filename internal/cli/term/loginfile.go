@@ -69,8 +69,7 @@ func (c *Command) readLastLogin() string {
 	if name == "" {
 		return ""
 	}
-	data, err := os.ReadFile(filepath.Join(filepath.Dir(name), lastFile))
-	if err != nil || json.Unmarshal(data, &last) != nil {
+	if durable.ReadJSON(filepath.Join(filepath.Dir(name), lastFile), &last) != nil {
 		return ""
 	}
 	return last.Server

@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
+	"andon/api"
 	"andon/correction"
 	"andon/order"
 )
@@ -95,17 +96,8 @@ func (c *Command) Operator(ctx context.Context, flag, who string) error {
 	if who == "" || who == "all" || who == "control" { // control: what the control plane did by itself
 		return nil
 	}
-	cl, err := c.Client()
-	if err != nil {
-		return err
-	}
-	var list struct {
-		Operators []struct {
-			ID   string `json:"id"`
-			Name string `json:"name"`
-		} `json:"operators"`
-	}
-	if cl.Do(ctx, http.MethodGet, "/operators", nil, nil, &list) != nil || len(list.Operators) == 0 {
+	var list api.OperatorList
+	if c.Call(ctx, http.MethodGet, "/operators", nil, &list) != nil || len(list.Operators) == 0 {
 		return nil // the list itself says what is wrong
 	}
 	var names []string

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
 
 // App is the flag and the short form for an application. A caller belongs to one by the attribute
@@ -13,11 +14,7 @@ const App = "app"
 
 // Apps returns the attributes of callers that belong to applications.
 func Apps(names []string) []string {
-	out := make([]string, len(names))
-	for i, name := range names {
-		out[i] = App + "=" + name
-	}
-	return out
+	return slicesx.Map(names, func(name string) string { return App + "=" + name })
 }
 
 // dimensionName returns the name of a dimension for any of its spellings: use-case for use_cases.

@@ -97,9 +97,7 @@ func Fallen(instead []api.Instead) (out []string) {
 }
 
 func (cl *Client) models(ctx context.Context) ([]api.Model, error) {
-	var list struct {
-		Models []api.Model `json:"models"`
-	}
+	var list api.ModelList
 	err := cl.Do(ctx, http.MethodGet, "/models", nil, nil, &list)
 	return list.Models, err
 }
