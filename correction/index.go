@@ -1,5 +1,7 @@
 package correction
 
+import "andon/internal/lib/field"
+
 // index finds the rules that may reach a request. Each rule is indexed under all values of one
 // of its dimensions, the most selective one, or is in always.
 type index struct {
@@ -65,7 +67,7 @@ func (ix *index) put(r *Rule, rule uint32, ips []listed) ([]listed, error) {
 		}
 	case r.settled == dimIP:
 		for _, v := range c.Scope.IPs {
-			p, err := parsePrefix(v)
+			p, err := field.ParsePrefix(v)
 			if err != nil {
 				return nil, err
 			}

@@ -7,6 +7,8 @@ import (
 
 	"cel.dev/cel-go/cel"
 	"github.com/gaissmai/bart"
+
+	"andon/internal/lib/field"
 )
 
 // query is a request in the form in which rules are matched.
@@ -125,7 +127,7 @@ func newPrefixes(list []string) (*values, error) {
 		m.trie = new(bart.Lite)
 	}
 	for _, v := range list {
-		p, err := parsePrefix(v)
+		p, err := field.ParsePrefix(v)
 		if err != nil {
 			return nil, err
 		}

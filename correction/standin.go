@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"andon/internal/lib/field"
 	"andon/internal/lib/slicesx"
 )
 
@@ -159,7 +160,7 @@ func (s *Scope) expression() (string, bool) {
 			case dimCountry:
 				v = country(v)
 			case dimIP:
-				p, err := parsePrefix(v)
+				p, err := field.ParsePrefix(v)
 				if err != nil || !p.IsSingleIP() {
 					return "", false
 				}

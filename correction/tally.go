@@ -1,6 +1,10 @@
 package correction
 
-import "net/netip"
+import (
+	"net/netip"
+
+	"andon/internal/lib/field"
+)
 
 // tally counts the rules under each value. It only knows the values of rules that can be
 // indexed in several ways. A million rules that block one user each offer no choice, so their
@@ -52,7 +56,7 @@ func (t *tally) add(l literal) error {
 			t.ips = make(map[netip.Prefix]uint32, t.hint)
 		}
 		for _, v := range l.values {
-			p, err := parsePrefix(v)
+			p, err := field.ParsePrefix(v)
 			if err != nil {
 				return err
 			}
@@ -97,7 +101,7 @@ func (t *tally) count(l literal) error {
 			return nil
 		}
 		for _, v := range l.values {
-			p, err := parsePrefix(v)
+			p, err := field.ParsePrefix(v)
 			if err != nil {
 				return err
 			}

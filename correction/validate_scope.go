@@ -1,11 +1,11 @@
 package correction
 
 import (
-	"errors"
 	"fmt"
-	"net/netip"
 	"strings"
 	"unicode/utf8"
+
+	"andon/internal/lib/field"
 )
 
 // check validates one scope; field is "scope" or "except". bounded also checks the number of
@@ -124,63 +124,35 @@ func (s *Scope) checkUnknown(field string) *FieldError {
 }
 
 // checkValue checks one value of a dimension.
-func checkValue(field string, d dim, v string) *FieldError {
+func checkValue(path string, d dim, v string) *FieldError {
 	switch {
 	case v == "":
-		return wrong(field, "is an empty text; an unknown value cannot be listed")
+		return wrong(path, "is an empty text; an unknown value cannot be listed")
 	case len(v) > MaxValueBytes:
-		return wrong(field, fmt.Sprintf("has %d bytes; at most %d", len(v), MaxValueBytes))
+		return wrong(path, fmt.Sprintf("has %d bytes; at most %d", len(v), MaxValueBytes))
 	case !utf8.ValidString(v):
-		return wrong(field, "is not valid UTF-8")
+		return wrong(path, "is not valid UTF-8")
 	}
 	switch d {
 	case dimIP:
-		if _, err := parsePrefix(v); err != nil {
-			return wrong(field, err.Error())
+		if _, err := field.ParsePrefix(v); err != nil {
+			return wrong(path, err.Error())
 		}
 	case dimCountry:
 		if country(v) == "" {
-			return wrong(field, quote(v)+` is not an ISO 3166-1 alpha-2 code; write for example "DE"`)
+			return wrong(path, quote(v)+` is not an ISO 3166-1 alpha-2 code; write for example "DE"`)
 		}
 	case dimAttribute:
 		if name, value, _ := strings.Cut(v, "="); name == "" || value == "" {
-			return wrong(field, quote(v)+` is not of the form "name=value"`)
+			return wrong(path, quote(v)+` is not of the form "name=value"`)
 		}
 	case dimNode, dimUseCase:
 		if strings.HasPrefix(v, "/") || strings.HasSuffix(v, "/") || strings.Contains(v, "//") {
-			return wrong(field, quote(v)+` has an empty segment; write "a" or "a/b"`)
+			return wrong(path, quote(v)+` has an empty segment; write "a" or "a/b"`)
 		}
 		if strings.Count(v, "/") >= MaxUseCaseDepth {
-			return wrong(field, fmt.Sprintf("has more than %d segments", MaxUseCaseDepth))
+			return wrong(path, fmt.Sprintf("has more than %d segments", MaxUseCaseDepth))
 		}
 	}
 	return nil
-}
-
-// parsePrefix parses an address or a prefix into the form in which prefixes are compared:
-// masked, without zone, and IPv4 if it is IPv4-mapped.
-func parsePrefix(s string) (netip.Prefix, error) {
-	var p netip.Prefix
-	if strings.Contains(s, "/") {
-		var err error
-		if p, err = netip.ParsePrefix(s); err != nil {
-			return p, fmt.Errorf("%s is not an address or a prefix; write for example 192.0.2.7, 192.0.2.0/24 or 2001:db8::/32", quote(s))
-		}
-	} else {
-		a, err := netip.ParseAddr(s)
-		if err != nil {
-			return p, fmt.Errorf("%s is not an address or a prefix; write for example 192.0.2.7, 192.0.2.0/24 or 2001:db8::/32", quote(s))
-		}
-		if a.Zone() != "" {
-			return p, errors.New(quote(s) + " has a zone, which is not supported; leave it out")
-		}
-		p = netip.PrefixFrom(a, a.BitLen())
-	}
-	if p.Addr().Is4In6() {
-		if p.Bits() < 96 {
-			return p, errors.New(quote(s) + " covers more than IPv4-mapped addresses; write separate IPv4 and IPv6 prefixes")
-		}
-		p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
-	}
-	return p.Masked(), nil
 }

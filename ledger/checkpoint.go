@@ -10,6 +10,8 @@ import (
 
 	"golang.org/x/mod/sumdb/note"
 	"golang.org/x/mod/sumdb/tlog"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Checkpoint is the content of a signed checkpoint (C2SP tlog-checkpoint).
@@ -148,9 +150,6 @@ func parseHash(s string) (tlog.Hash, error) {
 func keyID(name string, hash uint32) string { return fmt.Sprintf("%s+%08x", name, hash) }
 
 func signers(n *note.Note) string {
-	var ids []string
-	for _, s := range n.UnverifiedSigs {
-		ids = append(ids, keyID(s.Name, s.Hash))
-	}
+	ids := slicesx.Map(n.UnverifiedSigs, func(s note.Signature) string { return keyID(s.Name, s.Hash) })
 	return strings.Join(ids, ", ")
 }

@@ -76,8 +76,7 @@ func (o *VerifyOptions) cosignedSize(r *Report, cosigned [][]byte, named []note.
 	cosigned = append(cosigned, r.Checkpoint)
 	for _, signed := range cosigned {
 		n, err := note.Open(bytes.Clone(signed), note.VerifierList(o.Witnesses...))
-		var invalid *note.InvalidSignatureError
-		if errors.As(err, &invalid) {
+		if invalid, ok := errors.AsType[*note.InvalidSignatureError](err); ok {
 			return fault(FaultWitness, -1, "the cosignature of %s on a checkpoint does not verify", keyID(invalid.Name, invalid.Hash))
 		}
 		if err != nil {

@@ -172,10 +172,7 @@ func (f *Follower) loadKept() {
 			continue
 		}
 		var k Kept
-		data, err := os.ReadFile(path)
-		if err == nil {
-			err = json.Unmarshal(data, &k, json.RejectUnknownMembers(true))
-		}
+		err := durable.ReadJSON(path, &k, json.RejectUnknownMembers(true))
 		if err == nil {
 			err = f.proven(&k)
 		}

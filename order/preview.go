@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Preview is one gateway's answer to what a correction would have done to the traffic that it
@@ -116,8 +118,7 @@ func (s *Sketch) settle() {
 	if s.sorted == len(s.values) {
 		return
 	}
-	slices.Sort(s.values)
-	s.values = slices.Compact(s.values)
+	s.values = slicesx.SortUnique(s.values)
 	if len(s.values) > SketchSize {
 		s.values, s.full = s.values[:SketchSize], true
 	}

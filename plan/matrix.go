@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/playbook"
 )
 
@@ -188,8 +189,7 @@ func (g *gate) rungs(book int, models []string) []Rung {
 			DrilledAt: drilled, Lacks: []string{}, Partners: []string{}, Forbidden: Orgs{Names: []string{}}, NoticeFor: Orgs{Names: []string{}}, cor: c, path: path}
 		for _, s := range g.seen.Speeds {
 			if s.Class == r.Class {
-				p99 := s.P99
-				r.P99, r.Measured = &p99, s.Count
+				r.P99, r.Measured = new(s.P99), s.Count
 			}
 		}
 		r.Enforced, r.Lacks = g.enforced(c, models)
@@ -343,9 +343,7 @@ func (g *gate) instead(c *correction.Correction, models []string) string {
 		if f := g.fallback[m.Fallback]; f != nil {
 			name = f.Model
 		}
-		if !slices.Contains(names, name) {
-			names = append(names, name)
-		}
+		names = slicesx.AppendUnique(names, name)
 	}
 	return strings.Join(names, ", ")
 }

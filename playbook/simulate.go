@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"time"
+
+	"andon/internal/lib/timex"
 )
 
 // Scenario holds the assumptions of a simulation.
@@ -73,9 +75,7 @@ func (p *Playbook) Simulate(sc Scenario) (*Walk, []Fault) {
 			from = st.SettledAt
 		}
 		w.Steps = append(w.Steps, Walked{st.Name, st.State, from, st.SettledAt})
-		if st.SettledAt.After(w.Through) {
-			w.Through = st.SettledAt
-		}
+		w.Through = timex.Later(w.Through, st.SettledAt)
 	}
 	w.Critical = r.critical()
 	return w, nil

@@ -284,8 +284,7 @@ func (c *checker) correction(at, what string, raw, cor *correction.Correction) {
 		now = time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	}
 	if err := cor.Validate(now); err != nil {
-		var f *correction.FieldError
-		if errors.As(err, &f) {
+		if f, ok := errors.AsType[*correction.FieldError](err); ok {
 			field := at
 			if f.Field != "" {
 				field += "." + f.Field

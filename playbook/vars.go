@@ -12,6 +12,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 var (
@@ -94,11 +96,7 @@ func uses(s string) []string {
 	if !strings.Contains(s, "__:value") {
 		return nil
 	}
-	var out []string
-	for _, m := range varUse.FindAllStringSubmatch(s, -1) {
-		out = append(out, m[1])
-	}
-	return out
+	return slicesx.Map(varUse.FindAllStringSubmatch(s, -1), func(m []string) string { return m[1] })
 }
 
 // sample returns a sample value to check the form of a text.
@@ -170,8 +168,7 @@ func Unfilled(c *correction.Correction) []string {
 		return []string{err.Error()}
 	}
 	out := uses(string(text))
-	slices.Sort(out)
-	return slices.Compact(out)
+	return slicesx.SortUnique(out)
 }
 
 func (p *Playbook) fill(vars map[string]string, part bool) (*Playbook, []Fault) {
@@ -239,9 +236,4 @@ func badValue(s string) string {
 	return ""
 }
 
-func short(s string) string {
-	if len(s) > 64 {
-		return strings.ToValidUTF8(s[:64], "") + "…"
-	}
-	return s
-}
+func short(s string) string { return words.Clip(s, 64) }

@@ -120,10 +120,7 @@ func devConfig(cfg *config.Config) error {
 func (a *App) devTokens() (DevFile, error) {
 	name := a.cfg.Layout().Dev()
 	var d DevFile
-	data, err := os.ReadFile(name)
-	if err == nil {
-		err = json.Unmarshal(data, &d)
-	}
+	err := durable.ReadJSON(name, &d)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return d, fmt.Errorf("read %s (remove it to get new tokens): %w", name, err)
 	}

@@ -139,9 +139,7 @@ func (v *visit) correction() error {
 	for _, p := range points {
 		slowest = max(slowest, p.AfterMS)
 	}
-	for _, p := range points {
-		d.Arrivals = append(d.Arrivals, arrival{p, 197 * p.AfterMS / slowest})
-	}
+	d.Arrivals = slicesx.Map(points, func(p api.PointEffect) arrival { return arrival{p, 197 * p.AfterMS / slowest} })
 	d.Took = c.TimeToFirstEffect()
 	d.Gets = d.callersGet(c)
 	if d.Proof, err = v.proof(&c); err != nil {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"net/url"
@@ -209,10 +210,7 @@ func (d *stopData) chosenFlags(fallback string) string {
 	if d.Public != "" {
 		args = append(args, "--public-reason", d.Public)
 	}
-	reason := d.Reason
-	if reason == "" {
-		reason = "…"
-	}
+	reason := cmp.Or(d.Reason, "…")
 	return words.Quote(append(args, "--reason", reason)...)
 }
 

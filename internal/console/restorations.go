@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	stages "andon/recovery/stage"
 )
 
@@ -64,10 +65,7 @@ func (d *restorationData) Headline() string {
 
 // served says whom the first n stages serve together.
 func (d *restorationData) served(n int) string {
-	var open []stages.Stage
-	for _, x := range d.Steps[:n] {
-		open = append(open, x.Stage)
-	}
+	open := slicesx.Map(d.Steps[:n], func(x api.RestorationStage) stages.Stage { return x.Stage })
 	return stages.OpenFor(open)
 }
 
@@ -190,9 +188,7 @@ func extended(r *api.Restoration, form url.Values) (steps []stages.Stage, wrong 
 	if form.Get("seen") != r.Digest || form.Get("passed") != strconv.Itoa(r.Proven) || r.Proven >= len(r.Steps) {
 		return nil, "The stage has passed or changed since you saw it."
 	}
-	for _, x := range r.Steps[r.Proven:] {
-		steps = append(steps, x.Stage)
-	}
+	steps = slicesx.Map(r.Steps[r.Proven:], func(x api.RestorationStage) stages.Stage { return x.Stage })
 	soak, err := correction.ParseDuration(strings.TrimSpace(form.Get("soak")))
 	if err != nil {
 		return nil, "The soak time is a duration such as 30m or 2h."

@@ -21,6 +21,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -97,8 +98,7 @@ func (s *Stages) Reads() (names []string) {
 	for i := range s.Steps {
 		names = append(names, s.Steps[i].Reads()...)
 	}
-	slices.Sort(names)
-	return slices.Compact(names)
+	return slicesx.SortUnique(names)
 }
 
 // Reads returns the variables that the gates of a filled stage read. Some may occur twice.

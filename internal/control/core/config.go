@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -187,10 +188,7 @@ func UTC(t time.Time) time.Time {
 // ModelDecidedAs returns the name that corrections match for m: its base model's, if it has
 // one.
 func ModelDecidedAs(m *api.Model) string {
-	if m.Base != "" {
-		return m.Base
-	}
-	return m.Name
+	return cmp.Or(m.Base, m.Name)
 }
 
 // OIDC configures an identity provider whose users may log in.

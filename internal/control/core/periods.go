@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/past"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/timex"
 )
 
 // Periods returns a function that says when a correction applied to the callers of an org. For an org, a period
@@ -85,9 +86,7 @@ func (h *timeline) period(i int) (p effect.Period, began bool) {
 	if p.From = h.versions[i].At; i == 0 {
 		p.From = cmp.Or(c.AppliedAt, p.From)
 	}
-	if c.StartsAt.After(p.From) {
-		p.From = c.StartsAt
-	}
+	p.From = timex.Later(p.From, c.StartsAt)
 	if i+1 == len(h.versions) {
 		return p, true
 	}

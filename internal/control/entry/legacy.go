@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/lib/slicesx"
 )
 
 // Releases up to f3384aa4 stored some facts only in the words of an entry. The functions here read the member that
@@ -41,8 +42,5 @@ func (b *BreakGlassBody) subjects() (ids []string) {
 	if b.Subjects != nil {
 		return b.Subjects
 	}
-	for _, m := range legacyLifted.FindAllStringSubmatch(b.Says, -1) {
-		ids = append(ids, m[1])
-	}
-	return ids
+	return slicesx.Map(legacyLifted.FindAllStringSubmatch(b.Says, -1), func(m []string) string { return m[1] })
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/lib/slicesx"
 )
 
 // SubjectID returns the id in the subject of a command. The subject may go on after the id of a
@@ -22,9 +23,6 @@ func (b *AskedBody) SubjectIDs() []string {
 		restored, _ := api.Read[RestoredBody](b.What) // it was checked when it was asked for
 		return restored.Corrections()
 	}
-	var ids []string
-	for _, subject := range slices.Concat([]string{b.Subject}, b.Subjects) {
-		ids = append(ids, SubjectID(subject))
-	}
+	ids := slicesx.Map(slices.Concat([]string{b.Subject}, b.Subjects), SubjectID)
 	return slices.Compact(ids) // Subject is the first of Subjects
 }

@@ -76,8 +76,7 @@ func (a *Agent) fetch(ctx context.Context, b Bus, within time.Duration) bool {
 	q := order.SyncRequest{Features: a.cfg.Features}
 	if err := a.Do(ctx, func() {
 		s := a.follower.State()
-		at := s.Position()
-		q.Holds, q.IssuedAt = &at, s.IssuedAt
+		q.Holds, q.IssuedAt = new(s.Position()), s.IssuedAt
 	}); err != nil {
 		return false
 	}

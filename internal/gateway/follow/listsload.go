@@ -16,6 +16,7 @@ import (
 
 	"andon/internal/lib/durable"
 	named "andon/internal/lib/list"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/order"
 )
@@ -67,23 +68,13 @@ func (a *Agent) fetchLists(ctx context.Context, b Bus) {
 func (l *listStore) missing() (out []order.ListRef) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, ref := range l.want {
-		if l.volumes[ref.Digest] == nil {
-			out = append(out, ref)
-		}
-	}
-	return out
+	return slicesx.Filter(l.want, func(ref order.ListRef) bool { return l.volumes[ref.Digest] == nil })
 }
 
 func (l *listStore) isWanted(digest order.Hash) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, ref := range l.want {
-		if ref.Digest == digest {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(l.want, func(ref order.ListRef) bool { return ref.Digest == digest })
 }
 
 // take stores a list's content in memory, and reports whether the list is still wanted.

@@ -3,7 +3,9 @@ package follow
 import (
 	"context"
 	"errors"
+	"maps"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -134,10 +136,7 @@ func (p *peers) key(gateway, met string) string {
 func (p *peers) ask() (names []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for name := range p.wanted {
-		names = append(names, name)
-	}
-	return names
+	return slices.Collect(maps.Keys(p.wanted))
 }
 
 // learn stores the requested keys from a lease. Keys that it does not contain are requested

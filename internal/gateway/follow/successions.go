@@ -5,6 +5,7 @@ import (
 	"errors"
 	"time"
 
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -43,11 +44,7 @@ func (a *Agent) followKeys(data []byte) bool {
 
 // trusts returns the ids of the control plane's keys that are trusted now.
 func (a *Agent) trusts() []string {
-	var ids []string
-	for _, k := range a.follower.Trust().Control {
-		ids = append(ids, k.ID())
-	}
-	return ids
+	return slicesx.Map(a.follower.Trust().Control, order.PublicKey.ID)
 }
 
 // fetchKeys requests the successions, and reports whether the trusted keys have changed.

@@ -207,8 +207,7 @@ func (a *Agent) saw(ctx context.Context, b Bus, s signedCheckpoint) {
 		return
 	}
 	l.said = err.Error()
-	var alarm *witness.Alarm
-	if errors.As(err, &alarm) {
+	if _, ok := errors.AsType[*witness.Alarm](err); ok {
 		a.log.Error("ALARM: the ledger's history has changed; this gateway continues to enforce, and keeps the evidence", "detail", err)
 		return
 	}

@@ -5,6 +5,8 @@ import (
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"andon/internal/lib/slicesx"
 )
 
 // maxBounds is how many bucket boundaries a histogram has at most.
@@ -21,9 +23,7 @@ type family struct {
 func newFamily(name, help string, unit float64, bounds []float64, labels ...string) *family {
 	f := &family{bounds: bounds, unit: unit,
 		desc: prometheus.NewDesc(name, help, append([]string{"gen_ai_operation_name", "gen_ai_provider_name", "gen_ai_request_model"}, labels...), nil)}
-	for _, b := range bounds {
-		f.limits = append(f.limits, int64(b*unit+0.5))
-	}
+	f.limits = slicesx.Map(bounds, func(b float64) int64 { return int64(b*unit + 0.5) })
 	return f
 }
 

@@ -3,7 +3,6 @@ package record
 import (
 	"cmp"
 	"fmt"
-	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
@@ -11,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/field"
 )
 
 // plan is a correction prepared to decide recorded calls: its users and addresses are
@@ -217,7 +217,7 @@ func (r *Recorder) maskIPs(ips []string) []string {
 	masked := make([]string, len(ips))
 	for i, text := range ips {
 		masked[i] = text
-		if x, err := parsePrefix(text); err == nil { // else Compile says what is wrong with it
+		if x, err := field.ParsePrefix(text); err == nil { // else Compile says what is wrong with it
 			masked[i] = r.names.Prefix(x).String()
 		}
 	}
@@ -280,22 +280,6 @@ func (p *plan) noteDimensions(s *correction.Scope) {
 		name, _, _ := strings.Cut(a, "=")
 		p.dims = add(p.dims, "attributes", name)
 	}
-}
-
-// parsePrefix parses an address or a prefix in the same way as package correction.
-func parsePrefix(s string) (netip.Prefix, error) {
-	p, err := netip.ParsePrefix(s)
-	if err != nil {
-		a, err := netip.ParseAddr(s)
-		if err != nil {
-			return p, err
-		}
-		p = netip.PrefixFrom(a, a.BitLen())
-	}
-	if p.Addr().Is4In6() && p.Bits() >= 96 {
-		p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
-	}
-	return p.Masked(), nil
 }
 
 var quoted = regexp.MustCompile(`"[^"]*"|'[^']*'`)

@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire/wires"
 )
 
@@ -143,17 +144,11 @@ func (k *checker) unknown() {
 
 // names returns the names of the models.
 func (k *checker) names() (names []string) {
-	for _, m := range k.Models {
-		names = append(names, m.Name)
-	}
-	return names
+	return slicesx.Map(k.Models, func(m Model) string { return m.Name })
 }
 
 func (k *checker) models() {
-	var ups []string
-	for _, u := range k.Upstreams {
-		ups = append(ups, u.Name)
-	}
+	ups := slicesx.Map(k.Upstreams, func(u Upstream) string { return u.Name })
 	taken := map[string]string{}
 	take := func(field, name string, m *Model) {
 		if name == "" {

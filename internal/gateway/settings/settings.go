@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"andon/internal/gateway/record"
+	"andon/internal/lib/slicesx"
 )
 
 // Gateway is the section gateway of andon.yaml.
@@ -238,12 +239,7 @@ func Default() Gateway {
 
 // Model returns the model of that name, or nil.
 func (g *Gateway) Model(name string) *Model {
-	for i := range g.Models {
-		if g.Models[i].Name == name {
-			return &g.Models[i]
-		}
-	}
-	return nil
+	return slicesx.FindPointer(g.Models, func(m *Model) bool { return m.Name == name })
 }
 
 // Speaks returns the API by which callers reach a model: its upstream's wire.

@@ -17,7 +17,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -67,10 +66,7 @@ type stored struct {
 // stages of the stored order count as closed.
 func Open(path string, log *slog.Logger) *Set {
 	s := &Set{path: path, log: log}
-	data, err := os.ReadFile(path)
-	if err == nil {
-		err = json.Unmarshal(data, &s.stored)
-	}
+	err := durable.ReadJSON(path, &s.stored)
 	if s.lost = err != nil && !errors.Is(err, fs.ErrNotExist); s.lost {
 		s.stored = stored{}
 		log.Error("cannot read which stages of restorations are closed; unproven ones stay closed until the next order", "file", path, "error", err)
@@ -254,10 +250,7 @@ func (s *Set) Store() {
 	if !old && !s.lost && maps.Equal(next.Closed, s.stored.Closed) {
 		return
 	}
-	data, err := json.Marshal(next, json.Deterministic(true))
-	if err == nil {
-		err = durable.WriteFile(s.path, data, 0o600)
-	}
+	err := durable.WriteJSON(s.path, next, json.Deterministic(true))
 	if err == nil {
 		s.stored, s.lost = next, false
 	} else if !s.failed {

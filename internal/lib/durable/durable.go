@@ -14,6 +14,8 @@ import (
 	"path/filepath"
 	"runtime"
 	"syscall"
+
+	"github.com/go-json-experiment/json"
 )
 
 // Suffix ends the names of temporary files.
@@ -31,6 +33,24 @@ func WriteFile(name string, data []byte, perm fs.FileMode) error {
 		return fmt.Errorf("write %s: %w", name, err)
 	}
 	return f.Commit()
+}
+
+// WriteJSON creates or replaces the file name with v in JSON. Only the file's owner can read it.
+func WriteJSON(name string, v any, opts ...json.Options) error {
+	data, err := json.Marshal(v, opts...)
+	if err != nil {
+		return fmt.Errorf("write %s: %w", name, err)
+	}
+	return WriteFile(name, data, 0o600)
+}
+
+// ReadJSON decodes the file name into v. If the file is missing, the error wraps [fs.ErrNotExist].
+func ReadJSON(name string, v any, opts ...json.Options) error {
+	data, err := os.ReadFile(name)
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(data, v, opts...)
 }
 
 // File is the new content of a file. Commit puts it in place of the old one.

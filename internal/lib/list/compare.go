@@ -1,6 +1,10 @@
 package list
 
-import "errors"
+import (
+	"errors"
+
+	"andon/internal/lib/field"
+)
 
 // Comparable reports whether two sets have the same key, so that their entries can be
 // compared: one was loaded with the other as Options.Like, or changed from it.
@@ -125,7 +129,7 @@ func (s *Set) Hashes(entries ...string) ([]uint64, error) {
 // contains it, and a user in any spelling.
 func (s *Set) Lists(value string) (bool, error) {
 	if s.dimension == ips {
-		p, err := parsePrefix(value)
+		p, err := field.ParsePrefix(value)
 		if err != nil {
 			return false, err
 		}

@@ -26,6 +26,8 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
+
+	"andon/internal/lib/field"
 )
 
 // Limits of a list.
@@ -167,7 +169,7 @@ func (s *Set) hash(entry string) (uint64, error) {
 	}
 	switch dimensions[s.dimension] {
 	case "ips":
-		p, err := parsePrefix(entry)
+		p, err := field.ParsePrefix(entry)
 		if err != nil {
 			return 0, err
 		}
@@ -212,23 +214,4 @@ func isPrintable(s string) bool {
 		}
 	}
 	return true
-}
-
-// parsePrefix parses an address or a prefix into the form that corrections use: masked,
-// without zone, and IPv4 instead of an IPv4-mapped address.
-func parsePrefix(s string) (netip.Prefix, error) {
-	p, err := netip.ParsePrefix(s)
-	if a, notAddr := netip.ParseAddr(s); notAddr == nil && a.Zone() == "" {
-		p, err = netip.PrefixFrom(a, a.BitLen()), nil
-	}
-	if err != nil {
-		return p, fmt.Errorf("%.60q is not an address or a prefix; write for example 192.0.2.7, 192.0.2.0/24 or 2001:db8::/32", s)
-	}
-	if p.Addr().Is4In6() {
-		if p.Bits() < 96 {
-			return p, fmt.Errorf("%.60q covers more than IPv4-mapped addresses; write separate IPv4 and IPv6 prefixes", s)
-		}
-		p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
-	}
-	return p.Masked(), nil
 }

@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"andon/correction"
+	"andon/internal/lib/field"
 )
 
 var _ correction.List = (*Set)(nil)
@@ -80,7 +81,7 @@ func TestLoadNamesTheLine(t *testing.T) {
 		"a file format": {"users", "a\x00b", 1, "not text"},
 		"a table":       {"users", "a\nb\tc", 2, "control"},
 		"address":       {"ips", "192.0.2.1\n192.0.2.300", 2, "192.0.2.0/24"},
-		"zone":          {"ips", "fe80::1%eth0", 1, "not an address"},
+		"zone":          {"ips", "fe80::1%eth0", 1, "has a zone"},
 		"prefix":        {"ips", "# x\n192.0.2.0/33", 2, "not an address"},
 		"mapped":        {"ips", "::ffff:0:0/95", 1, "separate"},
 		"attribute":     {"attributes", "plan=free\nplan=", 2, "name=value"},
@@ -381,7 +382,7 @@ func FuzzLoad(f *testing.F) {
 				continue
 			}
 			if dimension == "ips" {
-				if p, err := parsePrefix(line); err != nil || !s.HasAddr(p.Addr()) {
+				if p, err := field.ParsePrefix(line); err != nil || !s.HasAddr(p.Addr()) {
 					t.Fatalf("%q is not found: %v", line, err)
 				}
 			} else if !s.Has(line) {

@@ -3,6 +3,7 @@ package list
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -214,8 +215,7 @@ func (c carriage) Read(p []byte) (int, error) {
 }
 
 func readError(err error, line int) error {
-	var bad *textfile.Error
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*textfile.Error](err); ok {
 		return &LineError{Line: bad.Line, Detail: bad.Cause + "; " + bad.Fix}
 	}
 	return fmt.Errorf("read list, line %d: %w", line, err)
@@ -281,9 +281,7 @@ func (x *reading) takeLine(n int, entry string, tabular func(string) bool) error
 		if x.Strict {
 			return x.tabularError(entry)
 		}
-		if x.Tabular == 0 {
-			x.Tabular = n
-		}
+		x.Tabular = cmp.Or(x.Tabular, n)
 	}
 	if x.Strict && entry[0] == '"' && strings.Count(entry, `"`)%2 == 1 && x.set.Dimension() != "attributes" {
 		return &LineError{Line: n, Detail: fmt.Sprintf("%.60q begins with a quotation mark that is not closed", entry)}

@@ -3,6 +3,7 @@ package list
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/csv"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"andon/internal/lib/slicesx"
 )
 
 // table says how to read a text with columns.
@@ -81,12 +84,7 @@ func heading(dimension string, row []string) int {
 // and comments above a header have only one value per row.
 func headerRows(rows [][]string) []int {
 	at := slices.IndexFunc(rows, func(row []string) bool {
-		values := 0
-		for _, cell := range row {
-			if strings.TrimSpace(cell) != "" {
-				values++
-			}
-		}
+		values := slicesx.Count(row, func(cell string) bool { return strings.TrimSpace(cell) != "" })
 		return values > 1 && !strings.HasPrefix(row[0], "# ")
 	})
 	if at > 0 {
@@ -258,12 +256,7 @@ func onlyColumn(rows [][]string) (column, other int) {
 func delimiter(lines []string) rune {
 	best, most := ',', 0
 	for _, d := range []rune{'\t', ';', ','} {
-		n := 0
-		for _, line := range lines {
-			if strings.ContainsRune(line, d) {
-				n++
-			}
-		}
+		n := slicesx.Count(lines, func(line string) bool { return strings.ContainsRune(line, d) })
 		if n > most {
 			best, most = d, n
 		}
@@ -360,8 +353,7 @@ func isName(below [][]string, column int) bool {
 }
 
 func csvError(err error) error {
-	var bad *csv.ParseError
-	if errors.As(err, &bad) {
+	if bad, ok := errors.AsType[*csv.ParseError](err); ok {
 		return &LineError{Line: bad.Line, Detail: bad.Err.Error()}
 	}
 	return readError(err, 1)
@@ -462,9 +454,7 @@ func (c *orgColumn) several(row []string) bool {
 		return false
 	}
 	org := strings.TrimSpace(cellAt(row, c.at))
-	if c.first == "" {
-		c.first = org
-	}
+	c.first = cmp.Or(c.first, org)
 	return org != "" && org != c.first
 }
 

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -323,20 +322,13 @@ func (k *Keeper) follows(statements [][]byte, to string) error {
 		}
 	}
 	k.led = slices.Clone(k.led[max(0, len(k.led)-maxLed):])
-	data, err := json.Marshal(k.led)
-	if err == nil {
-		err = durable.WriteFile(k.path(ledFile), data, 0o600)
-	}
-	return err
+	return durable.WriteJSON(k.path(ledFile), k.led)
 }
 
 // loadForks reads the stored key changes and forks.
 func (k *Keeper) loadForks() error {
 	for name, to := range map[string]any{forksFile: &k.forks, ledFile: &k.led} {
-		data, err := os.ReadFile(k.path(name))
-		if err == nil {
-			err = json.Unmarshal(data, to)
-		}
+		err := durable.ReadJSON(k.path(name), to)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("%s: %w", name, err)
 		}

@@ -293,10 +293,7 @@ func (k *Keeper) raise(shown []byte, logKey string, now time.Time, detail string
 	a := &Alarm{At: now.UTC().Truncate(time.Second), Detail: detail, Held: k.note, Shown: string(shown), LogKey: logKey}
 	if k.alarm == nil {
 		k.alarm = a
-		data, err := json.Marshal(a)
-		if err == nil {
-			err = durable.WriteFile(k.path(alarmFile), data, 0o600)
-		}
+		err := durable.WriteJSON(k.path(alarmFile), a)
 		if err != nil {
 			return fmt.Errorf("%w (the evidence could not be kept: %w)", a, err)
 		}

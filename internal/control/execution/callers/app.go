@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 )
 
 // maxApps is how many applications can be registered.
@@ -31,11 +32,9 @@ func (c *Service) getApps(cl *core.Call) error {
 
 func appViewOf(s *state.State, a *state.AppRecord) api.App {
 	v := api.App{Name: a.Name, UseCases: a.UseCases, RegisteredAt: a.At, RegisteredBy: a.By}
-	for _, k := range s.KeyList {
-		if k.RevokedAt.IsZero() && slices.Contains(k.Attributes, state.AppAttribute+a.Name) {
-			v.Keys++
-		}
-	}
+	v.Keys = slicesx.Count(s.KeyList, func(k *state.KeyRecord) bool {
+		return k.RevokedAt.IsZero() && slices.Contains(k.Attributes, state.AppAttribute+a.Name)
+	})
 	return v
 }
 

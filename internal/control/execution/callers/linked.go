@@ -19,6 +19,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -102,13 +103,10 @@ func (c *Service) sharing(ctx context.Context, value string) int {
 	} else {
 		probe.Scope.Attributes = []string{value}
 	}
-	n := 0
 	c.RLock()
-	for _, k := range c.State.KeyList {
-		if k.RevokedAt.IsZero() && (slices.Contains(k.Attributes, value) || "org="+k.Org == value) {
-			n++
-		}
-	}
+	n := slicesx.Count(c.State.KeyList, func(k *state.KeyRecord) bool {
+		return k.RevokedAt.IsZero() && (slices.Contains(k.Attributes, value) || "org="+k.Org == value)
+	})
 	c.RUnlock()
 	v, err := c.preview.Preview(ctx, &probe)
 	if err != nil {

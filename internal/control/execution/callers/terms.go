@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 	"andon/plan"
 )
 
@@ -74,20 +75,14 @@ func SplitForFallbackFirst(s *state.State, cor correction.Correction) (rest corr
 		except.Orgs = slices.Clone(cor.Except.Orgs)
 	}
 	except.Orgs = append(except.Orgs, orgs...)
-	slices.Sort(except.Orgs)
-	except.Orgs = slices.Compact(except.Orgs)
+	except.Orgs = slicesx.SortUnique(except.Orgs)
 	rest.Except = &except
 	return rest, first
 }
 
 // CreatedIn counts the corrections that drafts create.
 func CreatedIn(drafts []core.Draft) (n int) {
-	for _, d := range drafts {
-		if d.Kind == entry.TypeCreated {
-			n++
-		}
-	}
-	return n
+	return slicesx.Count(drafts, func(d core.Draft) bool { return d.Kind == entry.TypeCreated })
 }
 
 // CorrectionID returns the id of a new correction if before others are created first.
@@ -135,11 +130,9 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 		if f := p.Fallback(d.Fallback); f != nil {
 			v.Fallback = f.Model
 		}
-		for _, k := range s.KeyList {
-			if k.RevokedAt.IsZero() && slices.Contains(d.Orgs, k.Org) {
-				v.Keys++
-			}
-		}
+		v.Keys = slicesx.Count(s.KeyList, func(k *state.KeyRecord) bool {
+			return k.RevokedAt.IsZero() && slices.Contains(d.Orgs, k.Org)
+		})
 		for _, r := range s.List {
 			if !r.Status(now).EnforcedOrSuspended() || len(v.Corrections) == maxCorrectionsShown {
 				continue

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/slicesx"
 )
 
 // atOnce is within which time two operators do the same without knowing of each other.
@@ -101,8 +102,7 @@ func foldedText(s correction.Scope) string {
 	for i, u := range s.Users {
 		users[i] = correction.FoldUser(u)
 	}
-	slices.Sort(users)
-	s.Users = slices.Compact(users)
+	s.Users = slicesx.SortUnique(users)
 	return s.String()
 }
 

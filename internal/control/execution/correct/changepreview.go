@@ -196,9 +196,7 @@ func afterChange(b *entry.ChangedBody, v api.Standing) api.Standing {
 	if !b.ReviewBy.IsZero() {
 		v.ReviewBy = b.ReviewBy
 	}
-	if b.Share != 0 {
-		v.Share = b.Share
-	}
+	v.Share = cmp.Or(b.Share, v.Share)
 	return v
 }
 

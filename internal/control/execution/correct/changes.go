@@ -1,6 +1,7 @@
 package correct
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -204,12 +205,8 @@ func changedTo(r *state.Record, b *entry.ChangedBody) *correction.Correction {
 	if !b.ExpiresAt.IsZero() {
 		next.ExpiresAt = b.ExpiresAt
 	}
-	if b.Share != 0 {
-		next.Share = b.Share
-	}
-	if b.Level != "" {
-		next.Params.Level = b.Level
-	}
+	next.Share = cmp.Or(b.Share, next.Share)
+	next.Params.Level = cmp.Or(b.Level, next.Params.Level)
 	if b.Except != nil {
 		next.Except = b.Except
 	}

@@ -7,6 +7,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 )
 
 // endedKeys returns the revoked and expired keys that keep callers whom a correction names from being
@@ -18,10 +19,7 @@ func endedKeys(s *state.State, cor *correction.Correction, now time.Time) (ids [
 		return nil, false
 	}
 	has := func(values []string, v string) bool { return len(values) == 0 || slices.Contains(values, v) }
-	var users []string
-	for _, u := range who.Users {
-		users = append(users, correction.FoldUser(u))
-	}
+	users := slicesx.Map(who.Users, correction.FoldUser)
 	for _, k := range s.KeyList {
 		switch {
 		case !has(who.Keys, k.ID), len(who.Keys) == 0 && !(has(who.Orgs, k.Org) && has(users, correction.FoldUser(k.User))):

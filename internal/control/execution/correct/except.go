@@ -103,8 +103,7 @@ func (c *Service) shareSpared(ctx context.Context, id string, more *correction.S
 	if err != nil || all == nil || rest == nil || preview.PreviewShareAtMost(&then) == nil {
 		return share
 	}
-	spared := max(0, *all-*rest)
-	return &spared
+	return new(max(0, *all-*rest))
 }
 
 func (c *Service) doExcept(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {

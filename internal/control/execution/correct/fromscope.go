@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -58,8 +59,7 @@ func (c *Service) usersInScope(id string, except correction.Scope) (*correction.
 		}
 		out.Users = append(out.Users, same...)
 	}
-	slices.Sort(out.Users)
-	out.Users = slices.Compact(out.Users)
+	out.Users = slicesx.SortUnique(out.Users)
 	return out, nil
 }
 

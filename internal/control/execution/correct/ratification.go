@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
@@ -133,11 +131,7 @@ type LiftWhat struct {
 // IDs returns all corrections that are lifted.
 func (b *LiftWhat) IDs() []string { return append([]string{b.ID}, b.Also...) }
 
-func (c *Service) doLift(s *state.State, op *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
-	b, err := api.Read[LiftWhat](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doLift(s *state.State, op *state.Operator, b LiftWhat, _ time.Time) ([]core.Draft, error) {
 	var out []core.Draft
 	for _, id := range b.IDs() {
 		more, err := c.DraftEnd(s, id, b.Reason)
@@ -240,9 +234,6 @@ func (c *Service) unmetWarnings(op *state.Operator, id string) []api.Warning {
 	}
 	return out
 }
-
-// EvidenceQuery are the query parameters for evidence.
-var EvidenceQuery = []string{"evidence", "evidence_reason"}
 
 // EvidenceOptions reads these parameters into the command's context.
 func EvidenceOptions(cl *core.Call, c *Service) (context.Context, error) {

@@ -114,7 +114,7 @@ func (c *Service) Module() core.Module {
 		Clock: c.expired,
 		Bus:   map[string]func(bus.Msg){order.SubjectEmergency: c.onEmergency},
 		Actions: map[string]core.Action{
-			"lift":    c.doLift,
+			"lift":    core.TypedAction(c.doLift),
 			"share":   core.TypedAction(c.doShare),
 			"except":  c.doExcept,
 			"restore": core.TypedAction(c.doRestore),

@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 )
 
 // Bounds of what a comparison stores.
@@ -239,9 +240,7 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 		}
 	}
 	for _, list := range []*[]string{&e.Terms, &e.HoldDown, &e.Warnings} {
-		if len(*list) > comparedWords {
-			*list = append((*list)[:comparedWords:comparedWords], fmt.Sprintf("and %d more", len(*list)-comparedWords))
-		}
+		*list = words.FewItems(*list, comparedWords)
 	}
 	return e
 }

@@ -1,6 +1,7 @@
 package decide
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -140,9 +141,7 @@ func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, var
 			ladder = append(ladder, incident.Option{Title: p.Title, Why: p.Why, LeavesOpen: p.LeavesOpen, Apply: []correction.Correction{p.Correction}})
 		}
 	}
-	if d.Question == "" {
-		d.Question = "What is done about " + d.Threat + "?"
-	}
+	d.Question = cmp.Or(d.Question, "What is done about "+d.Threat+"?")
 	room, corrections := incident.MaxOptions-1-len(d.Options), incident.MaxInDecision // one option is to do nothing
 	for i := range d.Options {
 		corrections -= len(d.Options[i].Apply) + len(d.Options[i].Lift)

@@ -213,8 +213,7 @@ func additions(l *state.ListRecord, set *named.Set, entries []string) (fresh []s
 }
 
 func entryProblem(err error) error {
-	var line *named.LineError
-	if errors.As(err, &line) {
+	if line, ok := errors.AsType[*named.LineError](err); ok {
 		return api.BadField(fmt.Sprintf("entries[%d]", line.Line-1), line.Detail)
 	}
 	return api.BadField("entries", err.Error())

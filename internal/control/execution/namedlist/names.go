@@ -46,10 +46,7 @@ func (c *Service) keepNames(id string, n changedNames) {
 	c.names.mu.Lock()
 	defer c.names.mu.Unlock()
 	c.names.by[id] = n
-	data, err := json.Marshal(n)
-	if err == nil {
-		err = durable.WriteFile(c.namesFile(id), data, 0o600)
-	}
+	err := durable.WriteJSON(c.namesFile(id), n)
 	if err != nil {
 		c.Log.Warn("after a restart, approvers will not see which entries of a list change", "approval", id, "error", err)
 	}

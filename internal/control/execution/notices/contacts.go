@@ -13,6 +13,8 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/lib/field"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/plan"
 )
 
@@ -24,7 +26,7 @@ func (c *Service) verified() map[string][]notice.Answer {
 }
 
 func (c *Service) viewContact(dir *directory, k *plan.Contact, answers []notice.Answer) api.Contact {
-	v := api.Contact{Name: k.Name, Audience: dir.audiences[k.Name], Orgs: distinct(dir.orgs[k.Name])}
+	v := api.Contact{Name: k.Name, Audience: dir.audiences[k.Name], Orgs: slicesx.Union(dir.orgs[k.Name])}
 	var answered time.Time
 	for _, ch := range dir.channels(k.Name) {
 		x := api.ContactChannel{Kind: ch.Kind, Address: ch.Address, Exercise: ch.Exercise}
@@ -33,9 +35,7 @@ func (c *Service) viewContact(dir *directory, k *plan.Contact, answers []notice.
 				x.AnsweredAt = a.At
 			}
 		}
-		if x.AnsweredAt.After(answered) {
-			answered = x.AnsweredAt
-		}
+		answered = timex.Later(answered, x.AnsweredAt)
 		if ch.Kind != "phone" {
 			x.Trouble = c.trouble(k.Name, &ch)
 		}
@@ -110,7 +110,7 @@ func (c *Service) postTest(cl *core.Call, b api.ContactTest) error {
 	if err = cmp.Or(c.configured(), err); err != nil {
 		return err
 	}
-	names := distinct(b.Contacts)
+	names := slicesx.Union(b.Contacts)
 	for _, k := range all {
 		if len(b.Contacts) == 0 && k.Due {
 			names = append(names, k.Name)

@@ -4,12 +4,9 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
 	"path/filepath"
 	"strings"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/core"
 	"andon/internal/control/state"
@@ -42,10 +39,7 @@ func (c *Service) marksFile() string { return filepath.Join(c.Cfg.Notices.Dir, "
 // readMarks reads the marks. Without them, notices begin now.
 func (c *Service) readMarks() {
 	c.watch = watch{looked: map[string]sign{}, heard: map[string]*heard{}}
-	data, err := os.ReadFile(c.marksFile())
-	if err == nil {
-		err = json.Unmarshal(data, &c.marks)
-	}
+	err := durable.ReadJSON(c.marksFile(), &c.marks)
 	size := c.State.Size
 	if c.marks.saved = c.marks.Pages; err == nil && c.marks.Pages <= size {
 		return
@@ -58,10 +52,7 @@ func (c *Service) readMarks() {
 }
 
 func (c *Service) saveMarks() {
-	data, err := json.Marshal(&c.marks)
-	if err == nil {
-		err = durable.WriteFile(c.marksFile(), data, 0o600)
-	}
+	err := durable.WriteJSON(c.marksFile(), &c.marks)
 	c.complain("cannot store up to where pages were passed on", err)
 	c.marks.saved = c.marks.Pages
 }

@@ -20,6 +20,7 @@ import (
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 	"andon/playbook"
 )
@@ -68,7 +69,7 @@ func members(s *state.State, root string) (corrections, threads []string) {
 			corrections = append(corrections, r.Held...)
 		}
 	}
-	return byNumber(corrections), distinct(threads)
+	return byNumber(corrections), slicesx.Union(threads)
 }
 
 func byNumber(ids []string) []string {

@@ -3,7 +3,6 @@ package notices
 import (
 	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"andon/internal/control/core"
@@ -13,6 +12,7 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 )
 
 // write writes events that do not depend on each other, as one command. It gives new notices their
@@ -90,7 +90,7 @@ func (c *Service) newDraft(t *topic, audience, kind string, parties []thread.Par
 			d.Orgs = append(d.Orgs, t.dir.orgs[p.Contact]...)
 		}
 	}
-	d.Models, d.Orgs = distinct(d.Models), distinct(d.Orgs)
+	d.Models, d.Orgs = slicesx.Union(d.Models), slicesx.Union(d.Orgs)
 	d.address()
 	return d, nil
 }
@@ -100,8 +100,6 @@ func (d *draft) address() {
 	d.Recipients, _ = delivery.Digest(d.to)
 	d.Count = len(d.to)
 }
-
-func distinct(all []string) []string { return slices.Compact(slices.Sorted(slices.Values(all))) }
 
 // route returns the channels for a contact whose previous message in the thread has a status, or nil.
 func route(now []thread.Channel, before *delivery.Status, exercise bool) []thread.Channel {

@@ -9,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/words"
 )
 
 // untold warns about each dimension in a correction's scope for which live gateways cannot
@@ -174,5 +175,5 @@ func strangeSurfaces(s *state.State, sc *correction.Scope, live []*fleet.Point) 
 	if len(strange) > 1 {
 		is = " are not surfaces"
 	}
-	return strings.Join(fleet.SomeOf(strange, 3), ", ") + is + " of a live gateway or of a key in force, so no caller uses it (there are: " + strings.Join(fleet.SomeOf(there, 10), ", ") + ")"
+	return strings.Join(words.FewItems(strange, 3), ", ") + is + " of a live gateway or of a key in force, so no caller uses it (there are: " + strings.Join(words.FewItems(there, 10), ", ") + ")"
 }

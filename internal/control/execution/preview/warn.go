@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/detect"
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -250,7 +251,7 @@ func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.W
 			}
 		}
 		if models != nil {
-			out = append(out, warn("no_price", "params.clamp.session_spend", "%s refuses every call in this scope to %s: gateway.models has no price for it", pt.Gateway, strings.Join(fleet.SomeOf(models, 10), ", ")))
+			out = append(out, warn("no_price", "params.clamp.session_spend", "%s refuses every call in this scope to %s: gateway.models has no price for it", pt.Gateway, strings.Join(words.FewItems(models, 10), ", ")))
 		}
 	}
 	return out

@@ -9,8 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/correction"
@@ -196,11 +194,7 @@ func (c *Service) CustodyStep(ctx context.Context, op *state.Operator, id, targe
 }
 
 // doWithdraw carries out an approved withdrawal: an open case ends, and its stop is lifted.
-func (c *Service) doWithdraw(s *state.State, op *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
-	b, err := api.Read[custody.Body](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doWithdraw(s *state.State, op *state.Operator, b custody.Body, now time.Time) ([]core.Draft, error) {
 	step, err := custody.ReadStep(custody.TypeWithdrawn, b.Step)
 	if err != nil {
 		return nil, err

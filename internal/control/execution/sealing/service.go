@@ -72,7 +72,7 @@ func (c *Service) Module() core.Module {
 				Doc("getCertificate", "Get a signed certificate about a sealed or destroyed model, for readers without access to Andon").In("id", "of the case").
 				Gives(200, api.SignedCertificate{}, "The certificate"),
 		},
-		Actions: map[string]core.Action{"withdraw": c.doWithdraw},
+		Actions: map[string]core.Action{"withdraw": core.TypedAction(c.doWithdraw)},
 		Clock:   c.custodyClock,
 	}
 }

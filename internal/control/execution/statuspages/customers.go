@@ -17,6 +17,8 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/internal/domain/execution/statuspage"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/plan"
 )
@@ -128,9 +130,7 @@ func toldOf(ns []*notice.Notice, id string) bool {
 // does not show whose they are.
 func spokenOf(s *state.State, ns []*notice.Notice) (ids []string) {
 	add := func(id string) {
-		if !slices.Contains(ids, id) {
-			ids = append(ids, id)
-		}
+		ids = slicesx.AppendUnique(ids, id)
 	}
 	for _, n := range ns {
 		for _, id := range n.Corrections {
@@ -155,9 +155,7 @@ func restriction(r *state.Record, org string, terms *plan.Terms, now time.Time) 
 	status := r.Status(now, org)
 	x := statuspage.Restriction{ID: r.ID, What: words.Capital(thread.Does(&r.Correction)), Scope: r.ScopeForOrg(), Reason: r.PublicReason,
 		From: r.AppliedAt, ReviewBy: r.ReviewBy, Until: status.EndsAt, State: r.StateAt(now)}
-	if r.StartsAt.After(x.From) {
-		x.From = r.StartsAt
-	}
+	x.From = timex.Later(x.From, r.StartsAt)
 	if r.Except != nil || r.Share > 0 && r.Share < 1 {
 		x.Scope += ", with exceptions"
 	}

@@ -7,6 +7,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/statuspage"
+	"andon/internal/lib/slicesx"
 )
 
 // history has the released messages about one incident, in the order of their release. A released
@@ -19,12 +20,9 @@ type history struct {
 
 // released returns the notices that belong on a page.
 func released(s *state.State) (out []*notice.Notice) {
-	for _, n := range s.Notices.All() {
-		if n.Released() && !n.Exercise && n.Kind != notice.Test && (n.Public || len(n.Orgs) > 0 && n.Thread != "") {
-			out = append(out, n)
-		}
-	}
-	return out
+	return slicesx.Filter(s.Notices.All(), func(n *notice.Notice) bool {
+		return n.Released() && !n.Exercise && n.Kind != notice.Test && (n.Public || len(n.Orgs) > 0 && n.Thread != "")
+	})
 }
 
 // threads returns all threads, the one with the newest message first.

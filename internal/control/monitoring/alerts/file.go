@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"sync"
 
 	"github.com/go-json-experiment/json"
@@ -32,13 +31,10 @@ func openCursors(name string) (*cursors, error) {
 	if name == "" {
 		return c, nil
 	}
-	data, err := os.ReadFile(name)
+	var f cursorFile
+	err := durable.ReadJSON(name, &f, json.RejectUnknownMembers(true))
 	if errors.Is(err, fs.ErrNotExist) {
 		return c, nil
-	}
-	var f cursorFile
-	if err == nil {
-		err = json.Unmarshal(data, &f, json.RejectUnknownMembers(true))
 	}
 	if err != nil {
 		return c, fmt.Errorf("read %s: %w", name, err)
@@ -83,9 +79,5 @@ func (c *cursors) write() error {
 	if c.name == "" {
 		return nil
 	}
-	data, err := json.Marshal(cursorFile{c.next}, json.Deterministic(true))
-	if err != nil {
-		return fmt.Errorf("write %s: %w", c.name, err)
-	}
-	return durable.WriteFile(c.name, data, 0o600)
+	return durable.WriteJSON(c.name, cursorFile{c.next}, json.Deterministic(true))
 }

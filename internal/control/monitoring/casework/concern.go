@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
-	"encoding/hex"
 	"fmt"
 	"net/http"
 	"slices"
@@ -19,6 +18,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/control/state/concern"
+	"andon/internal/lib/blob"
 	"andon/ledger"
 )
 
@@ -89,7 +89,7 @@ func (c *Service) postConcern(cl *core.Call) error {
 	rand.Read(raw[:])
 	receipt := receiptPrefix + base64.RawURLEncoding.EncodeToString(raw[:])
 	values := map[string][]byte{}
-	body := entry.ConcernBody{Topic: b.Topic, Receipt: receiptHash(receipt), Text: sealed(values, b.Text), About: sealed(values, b.About), Contact: sealed(values, b.Contact), By: sealed(values, name)}
+	body := entry.ConcernBody{Topic: b.Topic, Receipt: blob.Digest([]byte(receipt)), Text: sealed(values, b.Text), About: sealed(values, b.About), Contact: sealed(values, b.Contact), By: sealed(values, name)}
 	_, err = c.Execute(cl.R.Context(), concern.Anonymous, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if s.Concern.Open >= maxOpenConcerns {
 			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("%d concerns are open; report it in person", s.Concern.Open))
@@ -103,14 +103,9 @@ func (c *Service) postConcern(cl *core.Call) error {
 	return cl.Reply(http.StatusCreated, api.ConcernReceipt{Receipt: receipt, State: concern.States[0], Next: "keep the receipt: you need it to see the answer and to add information", GoodFaith: authority.GoodFaith})
 }
 
-func receiptHash(receipt string) string {
-	sum := sha256.Sum256([]byte(receipt))
-	return hex.EncodeToString(sum[:])
-}
-
 // ofReceipt returns the concern of a receipt.
 func ofReceipt(s *state.State, receipt string) (*concern.Concern, error) {
-	k := s.Concern.ByReceipt[receiptHash(receipt)]
+	k := s.Concern.ByReceipt[blob.Digest([]byte(receipt))]
 	if k == nil {
 		return nil, api.NewProblem("unknown_receipt", "no concern has this receipt; receipts begin with "+receiptPrefix+" and are shown only once")
 	}

@@ -83,10 +83,7 @@ func (c *Inbox) countsPath() string { return filepath.Join(c.Cfg.Signals, counts
 func (c *Inbox) readCounts() {
 	var from triage.Checkpoint
 	if c.Cfg.Signals != "" {
-		data, err := os.ReadFile(c.countsPath())
-		if err == nil {
-			err = json.Unmarshal(data, &from)
-		}
+		err := durable.ReadJSON(c.countsPath(), &from)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			c.Log.Warn("the counts of triage cases cannot be read; they are computed from the signal log", "file", c.countsPath(), "error", err)
 			from = triage.Checkpoint{}
@@ -135,12 +132,9 @@ func (c *Inbox) saveCounts() bool {
 	if c.Cfg.Signals == "" {
 		return true
 	}
-	data, err := json.Marshal(checkpoint, json.Deterministic(true))
+	err := os.MkdirAll(c.Cfg.Signals, 0o700)
 	if err == nil {
-		err = os.MkdirAll(c.Cfg.Signals, 0o700)
-	}
-	if err == nil {
-		err = durable.WriteFile(c.countsPath(), data, 0o600)
+		err = durable.WriteJSON(c.countsPath(), checkpoint, json.Deterministic(true))
 	}
 	if err != nil && c.Complaints.First("counts of cases") {
 		c.Log.Warn("the counts of triage cases cannot be stored; a start computes them from the signal log", "error", err)

@@ -167,7 +167,7 @@ func unknownType(kind string, expected []string) api.Warning {
 	case near != "":
 		text += "; did you mean " + strconv.Quote(near) + "?"
 	case len(expected) > 0:
-		text += "; it expects " + strings.Join(fleet.SomeOf(expected, 20), ", ")
+		text += "; it expects " + strings.Join(words.FewItems(expected, 20), ", ")
 	default:
 		text += "; known types: andon signals types"
 	}

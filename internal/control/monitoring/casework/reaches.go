@@ -6,24 +6,17 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 )
-
-// folded returns users in the form in which gateways compare them.
-func folded(users []string) (out []string) {
-	for _, u := range users {
-		out = append(out, correction.FoldUser(u))
-	}
-	return out
-}
 
 // namesUser reports whether users has a user in any spelling; "" stands for any.
 func namesUser(users []string, user string) bool {
-	return user == "" || slices.Contains(folded(users), correction.FoldUser(user))
+	return user == "" || slices.Contains(slicesx.Map(users, correction.FoldUser), correction.FoldUser(user))
 }
 
 // matches is Incident.Matches, and also finds the users of the subject in any spelling.
 func matches(in *incident.Incident, words []string) bool {
-	users := folded(in.Subject.Users)
+	users := slicesx.Map(in.Subject.Users, correction.FoldUser)
 	return !slices.ContainsFunc(words, func(w string) bool {
 		f := correction.FoldUser(w)
 		return !in.Matches([]string{w}) && (f == "" || !slices.ContainsFunc(users, func(u string) bool { return strings.Contains(u, f) }))
@@ -52,7 +45,7 @@ func reaches(c *correction.Correction, who *incident.Subject) bool {
 		{scope.Models, who.Models, false, c.Kind == correction.Stop},
 		{scope.Surfaces, who.Surfaces, false, false},
 		{scope.Orgs, who.Orgs, true, true},
-		{folded(scope.Users), folded(who.Users), true, true},
+		{slicesx.Map(scope.Users, correction.FoldUser), slicesx.Map(who.Users, correction.FoldUser), true, true},
 		{scope.Keys, who.Keys, true, true},
 		{scope.Sessions, who.Sessions, true, true},
 		{scope.IPs, who.Networks, true, true},

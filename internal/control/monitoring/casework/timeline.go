@@ -1,6 +1,7 @@
 package casework
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -49,15 +50,7 @@ func places(s *state.State, r incident.Reader, in *incident.Incident, after, bef
 			}
 		}
 	}
-	slices.SortStableFunc(out, func(a, b place) int {
-		switch {
-		case a.seq < b.seq:
-			return -1
-		case a.seq > b.seq:
-			return 1
-		}
-		return 0
-	})
+	slices.SortStableFunc(out, func(a, b place) int { return cmp.Compare(a.seq, b.seq) })
 	out = slices.CompactFunc(out, func(a, b place) bool { return a.seq == b.seq })
 	if len(out) > limit {
 		more = true

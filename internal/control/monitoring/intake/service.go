@@ -25,6 +25,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/operators"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 )
 
 // Service is this package's part of a control plane.
@@ -116,12 +117,9 @@ func severity(name string) incident.Severity {
 	if s, ok := severities[strings.ToLower(name)]; ok {
 		return s
 	}
-	for _, s := range incident.Severities {
-		if strings.EqualFold(string(s), name) {
-			return s
-		}
-	}
-	return ""
+	return slicesx.Find(incident.Severities, func(s incident.Severity) bool {
+		return strings.EqualFold(string(s), name)
+	})
 }
 
 // about returns the subject that labels of these names give.

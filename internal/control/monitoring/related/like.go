@@ -3,6 +3,7 @@ package related
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -17,6 +18,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -160,11 +162,7 @@ func (c *Service) recordSearch(cl *core.Call, b disclosure.Searched) error {
 	c.searches.mu.Lock()
 	defer c.searches.mu.Unlock()
 	key, now := searchKey{cl.Op.ID, b.Like, b.Incident}, c.Cfg.Now()
-	for k, at := range c.searches.at {
-		if now.Sub(at).Abs() >= time.Hour {
-			delete(c.searches.at, k)
-		}
-	}
+	maps.DeleteFunc(c.searches.at, func(_ searchKey, at time.Time) bool { return now.Sub(at).Abs() >= time.Hour })
 	if _, done := c.searches.at[key]; done {
 		return nil
 	}
@@ -193,9 +191,7 @@ func (c *Service) postLike(cl *core.Call, x api.Like) error {
 	}
 	v := &api.RequestList{CallerCount: int64(len(found)), Lost: w.lost, Missing: w.missingByName(), Like: w.likeness(found)}
 	for _, g := range w.gateways {
-		if g.Since.After(v.Since) {
-			v.Since = g.Since
-		}
+		v.Since = timex.Later(v.Since, g.Since)
 	}
 	var ids []string
 	c.RLock()

@@ -101,14 +101,10 @@ func (g *segment) load(dir string) error {
 // save writes the summary of a closed file, and cuts off what a crash left at its end.
 func (g *segment) save(dir string) error {
 	path := filepath.Join(dir, g.name())
-	data, err := json.Marshal(&g.summary)
-	if err == nil {
-		err = os.Truncate(path+logSuffix, g.Size)
-	}
-	if err != nil {
+	if err := os.Truncate(path+logSuffix, g.Size); err != nil {
 		return err
 	}
-	return durable.WriteFile(path+summarySuffix, data, 0o600)
+	return durable.WriteJSON(path+summarySuffix, &g.summary)
 }
 
 // summarize computes the summary of a file. A damaged line counts as a gap.

@@ -65,10 +65,7 @@ func readCheckpoint(dir string) (p checkpoint, err error) {
 	if dir == "" {
 		return p, fs.ErrNotExist
 	}
-	data, err := os.ReadFile(filepath.Join(dir, checkpointFile))
-	if err == nil {
-		err = json.Unmarshal(data, &p)
-	}
+	err = durable.ReadJSON(filepath.Join(dir, checkpointFile), &p)
 	if err == nil && (p.At.IsZero() || p.Complete.IsZero()) {
 		err = errors.New("it has no time")
 	}
@@ -123,12 +120,8 @@ func writeCheckpoint(dir string, p *checkpoint) error {
 		}
 		return nil
 	}
-	data, err := json.Marshal(p, json.Deterministic(true))
-	if err == nil {
-		err = os.MkdirAll(dir, 0o700)
-	}
-	if err != nil {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return durable.WriteFile(path, data, 0o600)
+	return durable.WriteJSON(path, p, json.Deterministic(true))
 }

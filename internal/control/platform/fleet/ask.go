@@ -17,6 +17,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -104,14 +105,6 @@ func (c *Service) liveFor(request string) (names []string, owner string) {
 	return names, owner
 }
 
-// SomeOf returns the first names of a list and how many more there are.
-func SomeOf(names []string, most int) []string {
-	if len(names) <= most {
-		return names
-	}
-	return append(slices.Clone(names[:most]), fmt.Sprintf("and %d more", len(names)-most))
-}
-
 // explainTime bounds how long gateways may take to explain a request. It only passes if one
 // of them does not answer.
 const explainTime = 2 * time.Second
@@ -154,7 +147,7 @@ func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err er
 		return v, api.NewProblem("not_answered", fmt.Sprintf("request %s went to %s, which has not answered within %s, so its outcome is unknown. Try again.", api.Short(id), api.Short(owner), explainTime))
 	case owner == "" && len(v.Silent) > 0:
 		return v, api.NewProblem("not_answered", fmt.Sprintf("%d of %d live gateways have not answered within %s (%s), so the outcome of request %s is unknown. Try again.",
-			len(v.Silent), len(live), explainTime, strings.Join(SomeOf(v.Silent, 10), ", "), api.Short(id)))
+			len(v.Silent), len(live), explainTime, strings.Join(words.FewItems(v.Silent, 10), ", "), api.Short(id)))
 	case owner != "":
 		return v, api.NewProblem("not_found", fmt.Sprintf("request %s went to %s, which does not remember it: a gateway remembers only its latest requests.", api.Short(id), api.Short(owner)))
 	default:

@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 )
 
 // CheckKeys returns an error for an id that differs from that of an issued key only by case. Other unknown
@@ -94,6 +95,5 @@ func (c *Service) OrgsOfKeys(ids []string) (orgs []string) {
 		}
 		orgs = append(orgs, k.Org)
 	}
-	slices.Sort(orgs)
-	return slices.Compact(orgs)
+	return slicesx.SortUnique(orgs)
 }

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"maps"
 	"net/http"
 	"slices"
@@ -92,12 +93,7 @@ func (c *Service) getKinds(cl *core.Call) error {
 				v.Classes = append(v.Classes, api.MeasuredClass{Class: name, Measured: *ViewMeasured(e)})
 			}
 		}
-		slices.SortFunc(v.Classes, func(a, b api.MeasuredClass) int {
-			if a.Class < b.Class {
-				return -1
-			}
-			return 1
-		})
+		slices.SortFunc(v.Classes, func(a, b api.MeasuredClass) int { return cmp.Compare(a.Class, b.Class) })
 		list.Kinds = append(list.Kinds, v)
 	}
 	c.RUnlock()

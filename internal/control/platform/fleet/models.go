@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -110,8 +111,7 @@ func (n *ModelNames) forEvaluator(m *api.Model) *effect.Model {
 			e.Version = known.Current[0]
 		}
 	}
-	slices.Sort(e.Versions)
-	e.Versions = slices.Compact(e.Versions)
+	e.Versions = slicesx.SortUnique(e.Versions)
 	return e
 }
 
@@ -149,15 +149,9 @@ func sameNames(a, b []order.ModelNames) bool {
 func (n *ModelNames) add(m *order.ModelNames, by string) {
 	info := n.Models[m.Name]
 	info.Name = m.Name
-	if info.Fallback == "" {
-		info.Fallback = m.Fallback
-	}
-	if info.Base == "" {
-		info.Base = m.Base
-	}
-	if info.Wire == "" {
-		info.Wire = m.Wire
-	}
+	info.Fallback = cmp.Or(info.Fallback, m.Fallback)
+	info.Base = cmp.Or(info.Base, m.Base)
+	info.Wire = cmp.Or(info.Wire, m.Wire)
 	mean := func(name string, what correction.ModelName) {
 		for _, have := range n.means[name] {
 			if have.ModelName == what {
@@ -263,8 +257,7 @@ func (n *ModelNames) find(name string) (m correction.ModelName, ok bool, err err
 		for _, one := range all {
 			p.Allowed = append(p.Allowed, one.Model)
 		}
-		slices.Sort(p.Allowed)
-		p.Allowed = slices.Compact(p.Allowed)
+		p.Allowed = slicesx.SortUnique(p.Allowed)
 		return m, true, p
 	}
 	if m.Version == "" {
@@ -470,6 +463,5 @@ func (c *Service) WholeModels(field string, given []string) ([]string, error) {
 		}
 		out = append(out, m.Model)
 	}
-	slices.Sort(out)
-	return slices.Compact(out), nil
+	return slicesx.SortUnique(out), nil
 }

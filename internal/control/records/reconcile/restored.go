@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/preparation/drill"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -51,11 +52,7 @@ func forgotten(s *state.State, held *order.State, gateway string, now time.Time)
 		b.Apps = forgottenApps(s, held)
 	}
 	b.Revoked = unrevokedKeys(s, kept.Revoked)
-	for _, id := range held.Adopted {
-		if !s.Adopted[id] {
-			b.Emergencies = append(b.Emergencies, id)
-		}
-	}
+	b.Emergencies = slicesx.Filter(held.Adopted, func(id string) bool { return !s.Adopted[id] })
 	return b
 }
 

@@ -8,8 +8,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
@@ -117,11 +115,7 @@ func noHold(id string) error {
 	return api.NewProblem("not_found", "there is no legal hold "+strconv.Quote(api.Short(id)))
 }
 
-func (c *Service) doRelease(s *state.State, op *state.Operator, what jsontext.Value, _ time.Time) ([]core.Draft, error) {
-	b, err := api.Read[releaseWhat](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doRelease(s *state.State, op *state.Operator, b releaseWhat, _ time.Time) ([]core.Draft, error) {
 	h := s.Retention.Hold(b.ID)
 	if h == nil || !casework.SeesHold(s, op, h) {
 		return nil, noHold(b.ID)

@@ -45,7 +45,7 @@ func (c *Service) Module() core.Module {
 				Doc("erasePersonal", "Erase a personal value permanently, without changing the ledger", "Personal values are stored outside of the ledger's Merkle tree and identified by commitments. An entry records who erased the value and why; then it is overwritten in the database and its write-ahead log. Earlier exports and backups still contain it.").
 				In("commitment", "64 lower-case hex digits, from an entry").Takes(api.Lift{}).Gives(200, api.Erasure{}, "The value is erased"),
 		},
-		Actions: map[string]core.Action{"erase": core.TypedAction(c.doErase), "release": c.doRelease},
+		Actions: map[string]core.Action{"erase": core.TypedAction(c.doErase), "release": core.TypedAction(c.doRelease)},
 		Jobs:    []core.Job{{Name: "retention", Run: c.keepRetention}, {Name: "erasures", Run: c.finishInterrupted}},
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire/sample"
 	"andon/order"
 )
@@ -176,8 +177,7 @@ func (c *Service) inTheWay(k *evaluation.Case, w *survey, calls []sample.Request
 			}
 		}
 	}
-	slices.Sort(ids)
-	return slices.Compact(ids)
+	return slicesx.SortUnique(ids)
 }
 
 // belongs reports whether a correction is one of the case's incident.

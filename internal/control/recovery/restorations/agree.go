@@ -6,8 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/go-json-experiment/json/jsontext"
-
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
@@ -68,11 +66,8 @@ func loosening(s *state.State, r *recovery.Record) (out []authority.Question) {
 }
 
 // doAgreed drafts what follows from an agreement.
-func (c *Service) doAgreed(s *state.State, _ *state.Operator, what jsontext.Value, now time.Time) ([]core.Draft, error) {
-	a, err := api.Read[agreement](what)
-	if err != nil {
-		return nil, err
-	}
+func (c *Service) doAgreed(s *state.State, _ *state.Operator, a agreement, now time.Time) ([]core.Draft, error) {
+	var err error
 	r := s.Restorations.Get(a.ID)
 	if r == nil && a.New != nil {
 		r, err = requested(a.New)

@@ -79,7 +79,7 @@ func (c *Service) Module() core.Module {
 				Doc("sendBeat", "Say that the source of a type of signal works, and has nothing to report", "Gates of restorations take a count of zero as known only if they have heard from its source. Only operators whom the plan names under signal_senders can send a beat.").
 				In("type", "of the signals").Gives(204, nil, "It is noted until the control plane restarts"),
 		},
-		Actions: map[string]core.Action{core.DoesRestoration: c.doAgreed},
+		Actions: map[string]core.Action{core.DoesRestoration: core.TypedAction(c.doAgreed)},
 		Jobs:    []core.Job{{Name: "restorations", Run: c.run}, {Name: "baselines of restorations", Run: c.keepBaselines}},
 	}
 }

@@ -1,6 +1,7 @@
 package custody
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"time"
@@ -23,15 +24,11 @@ func (b *CaseSpec) Check() error {
 	if err := ReasonField("legal_basis", b.LegalBasis); err != nil {
 		return err
 	}
-	if b.Quorum == 0 {
-		b.Quorum = defaultQuorum
-	}
+	b.Quorum = cmp.Or(b.Quorum, defaultQuorum)
 	if b.Quorum < defaultQuorum || b.Quorum > maxQuorum {
 		return api.BadField("quorum", fmt.Sprintf("%d is out of bounds; give %d to %d operators, in addition to the one who proposes", b.Quorum, defaultQuorum, maxQuorum))
 	}
-	if b.CoolingOff == 0 {
-		b.CoolingOff = correction.Duration(defaultCooling)
-	}
+	b.CoolingOff = cmp.Or(b.CoolingOff, correction.Duration(defaultCooling))
 	least := minCooling
 	if b.Exercise {
 		least = time.Nanosecond

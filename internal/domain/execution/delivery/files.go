@@ -253,13 +253,10 @@ type health struct {
 
 func (h *health) read(dir string) error {
 	h.Channels = map[string]Trouble{}
-	data, err := os.ReadFile(filepath.Join(dir, healthFile))
+	var stored health
+	err := durable.ReadJSON(filepath.Join(dir, healthFile), &stored)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
-	}
-	var stored health
-	if err == nil {
-		err = json.Unmarshal(data, &stored)
 	}
 	if stored.Channels != nil {
 		h.Channels = stored.Channels

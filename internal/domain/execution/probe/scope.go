@@ -7,6 +7,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/lib/field"
 )
 
 // matchers tell whom a correction and its parts apply to. Probes are only made of requests for which the answer is
@@ -63,14 +64,8 @@ func (m *matchers) inShare(q *correction.Request) bool { return m.share.Applies(
 
 // prefix parses an address or a prefix of a scope.
 func prefix(text string) netip.Prefix {
-	if a, err := netip.ParseAddr(text); err == nil {
-		return netip.PrefixFrom(a.Unmap(), a.Unmap().BitLen())
-	}
-	p, _ := netip.ParsePrefix(text) // the correction was validated
-	if a := p.Addr(); a.Is4In6() && p.Bits() >= 96 {
-		p = netip.PrefixFrom(a.Unmap(), p.Bits()-96)
-	}
-	return p.Masked()
+	p, _ := field.ParsePrefix(text) // the correction was validated
+	return p
 }
 
 func first(values []string) string {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/slicesx"
 )
 
 // A proposer adds its proposal to the list, unless the case lacks what it needs.
@@ -211,11 +212,7 @@ func blockKeys(b *builder) {
 
 func blockOrgs(b *builder) {
 	orgs := slices.Clip(b.Scope.Orgs)
-	for _, org := range b.keyOrgs {
-		if !slices.Contains(orgs, org) {
-			orgs = append(orgs, org)
-		}
-	}
+	orgs = slicesx.AppendUnique(orgs, b.keyOrgs...)
 	if len(orgs) == 0 {
 		return
 	}

@@ -1,11 +1,14 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
 	"strings"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Incident is the header of an incident: the data that lists and rules need. Its texts are in
@@ -176,7 +179,7 @@ func (x *OpenSpec) check() error {
 		return err
 	}
 	if floor := FloorOf(x.Harm); x.Severity != "" && floor.Worse(x.Severity) {
-		return wrong("severity", fmt.Sprintf("%s is below the severity of the facts of harm, which is %s", x.Severity, floor), names(Severities[:slices.Index(Severities, floor)+1])...)
+		return wrong("severity", fmt.Sprintf("%s is below the severity of the facts of harm, which is %s", x.Severity, floor), slicesx.Strings(Severities[:slices.Index(Severities, floor)+1])...)
 	}
 	if x.Text != "" {
 		if err := text("text", x.Text, MaxText); err != nil {
@@ -265,12 +268,8 @@ func (b *Book) OpenedFrom(x *OpenSpec) (in *Incident, same bool) {
 func (x *OpenSpec) make(id string, m Meta) *Incident {
 	in := &Incident{ID: id, Title: x.Title, Kind: x.Kind, Entry: x.Entry, Status: StatusOpen, Severity: x.Severity, Harm: withFacts(nil, x.Harm),
 		Subject: x.Subject, Marking: x.Marking, OpenedAt: m.At, OpenedBy: m.Actor}
-	if in.Kind == "" {
-		in.Kind = Real
-	}
-	if in.Entry == "" {
-		in.Entry = EntryUnderWay
-	}
+	in.Kind = cmp.Or(in.Kind, Real)
+	in.Entry = cmp.Or(in.Entry, EntryUnderWay)
 	if in.Severity == "" {
 		in.Severity = FloorOf(in.Harm)
 	}
@@ -280,10 +279,7 @@ func (x *OpenSpec) make(id string, m Meta) *Incident {
 			in.Severity = Sev3
 		}
 	}
-	commander := x.Commander
-	if commander == "" {
-		commander = m.Actor
-	}
+	commander := cmp.Or(x.Commander, m.Actor)
 	in.Roles = []RoleHeld{{Role: Commander, Operator: commander, From: m.At, By: m.Actor}}
 	in.auto("aware_at", m.At, "estimated", "when the incident was opened; correct it if it was known earlier", m)
 	return in
@@ -353,9 +349,7 @@ func (x Described) step(b *Book, in *Incident, m Meta) (func(), error) {
 		}
 	}
 	return func() {
-		if x.Title != "" {
-			in.Title = x.Title
-		}
+		in.Title = cmp.Or(x.Title, in.Title)
 		if x.Subject != nil {
 			in.Subject = *x.Subject
 		}

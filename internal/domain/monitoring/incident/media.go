@@ -12,6 +12,8 @@ import (
 	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/slicesx"
 )
 
 // The type of an attachment is determined from its content. Two kinds are accepted: known
@@ -53,9 +55,7 @@ var active = []string{"<!doctype", "<html", "<head", "<body", "<script", "<svg",
 func MediaTypes() []string {
 	out := append(slices.Clone(textual), Opaque)
 	for _, m := range magic {
-		if !slices.Contains(out, m.media) {
-			out = append(out, m.media)
-		}
+		out = slicesx.AppendUnique(out, m.media)
 	}
 	slices.Sort(out)
 	return out

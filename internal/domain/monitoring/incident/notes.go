@@ -1,10 +1,13 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Note is a text on the timeline. A text with personal data is stored outside the entry, which
@@ -246,9 +249,7 @@ func (x TaskChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	if err := optional("owner", x.Owner, MaxName); err != nil {
 		return nil, err
 	}
-	if x.Owner != "" {
-		t.Owner = x.Owner
-	}
+	t.Owner = cmp.Or(x.Owner, t.Owner)
 	if !x.Due.IsZero() {
 		t.Due = x.Due.UTC()
 	}
@@ -386,10 +387,7 @@ func (b *Book) Expired(id, attachment, under string, m Meta) {
 
 // Attachment returns the file with this id, or nil.
 func (in *Incident) Attachment(id string) *Attachment {
-	if i := slices.IndexFunc(in.Attachments, func(a Attachment) bool { return a.ID == id }); i >= 0 {
-		return &in.Attachments[i]
-	}
-	return nil
+	return slicesx.FindPointer(in.Attachments, func(a *Attachment) bool { return a.ID == id })
 }
 
 // Holds reports whether any attachment that is not removed has this content.

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/slicesx"
 )
 
 func code(err error) string {
@@ -63,7 +65,7 @@ func TestEveryStatusFromEveryStatus(t *testing.T) {
 				t.Errorf("%s → %s: %v", from, to, err)
 			}
 			var e *Error
-			if err != nil && errors.As(err, &e) && e.Field == "to" && to != StatusClosed && to != StatusReopened && !slices.Contains(Next[from], to) && !slices.Equal(e.Allowed, names(Next[from])) {
+			if err != nil && errors.As(err, &e) && e.Field == "to" && to != StatusClosed && to != StatusReopened && !slices.Contains(Next[from], to) && !slices.Equal(e.Allowed, slicesx.Strings(Next[from])) {
 				t.Errorf("%s → %s allows %v", from, to, e.Allowed)
 			}
 		}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Severity is the severity of an incident, which depends on its harm. SEV-1 is the worst.
@@ -138,7 +140,7 @@ func (SeverityChange) kind() string { return "incident.severity" }
 
 func (x SeverityChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	if x.Severity == "" && len(x.Harm) == 0 {
-		return nil, wrong("severity", "missing: give a severity, or facts of harm, or both", names(Severities)...)
+		return nil, wrong("severity", "missing: give a severity, or facts of harm, or both", slicesx.Strings(Severities)...)
 	}
 	if x.Severity != "" {
 		if err := oneOf("severity", x.Severity, Severities); err != nil {
@@ -157,7 +159,7 @@ func (x SeverityChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	}
 	if floor.Worse(next) {
 		return nil, &Error{Code: CodeField, Field: "severity", Detail: fmt.Sprintf("%s is below the severity of the facts of harm, which is %s", next, floor),
-			Allowed: names(Severities[:slices.Index(Severities, floor)+1]), Hint: "if a fact no longer holds, rule it out first, with a reason"}
+			Allowed: slicesx.Strings(Severities[:slices.Index(Severities, floor)+1]), Hint: "if a fact no longer holds, rule it out first, with a reason"}
 	}
 	ruledOut := slices.ContainsFunc(x.Harm, func(f Fact) bool { return f.Status == FactRuledOut })
 	if in.Severity.Worse(next) && !in.Assumed || ruledOut || x.Reason != "" {
@@ -184,12 +186,4 @@ type Graded struct {
 // done reports whether the incident has this severity, and not only by assumption.
 func (x SeverityChange) done(_ *Book, in *Incident) bool {
 	return len(x.Harm) == 0 && x.Reason == "" && x.Severity == in.Severity && !in.Assumed
-}
-
-func names[S ~string](list []S) []string {
-	out := make([]string, len(list))
-	for i, s := range list {
-		out[i] = string(s)
-	}
-	return out
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Status is the status of an incident.
@@ -72,7 +74,7 @@ func (x StatusChange) step(b *Book, in *Incident, m Meta) (func(), error) {
 		return nil, &Error{Code: CodeState, Field: "to", Detail: fmt.Sprintf("%s is not a change of status: closing and reopening need a reason", x.To), Hint: "close it, or reopen it"}
 	}
 	if !slices.Contains(Next[in.Status], x.To) {
-		return nil, &Error{Code: CodeState, Field: "to", Detail: fmt.Sprintf("%s is %s; it cannot change to %s", in.ID, in.Status, x.To), Allowed: names(Next[in.Status])}
+		return nil, &Error{Code: CodeState, Field: "to", Detail: fmt.Sprintf("%s is %s; it cannot change to %s", in.ID, in.Status, x.To), Allowed: slicesx.Strings(Next[in.Status])}
 	}
 	if rank[x.To] < rank[in.Status] || x.Reason != "" {
 		if err := text("reason", x.Reason, MaxReason); err != nil {
@@ -319,7 +321,7 @@ func (Reopened) kind() string { return "incident.reopened" }
 
 func (x Reopened) step(b *Book, in *Incident, m Meta) (func(), error) {
 	if in.Status != StatusClosed {
-		return nil, &Error{Code: CodeState, Detail: fmt.Sprintf("%s is %s, not closed", in.ID, in.Status), Allowed: names(Next[in.Status])}
+		return nil, &Error{Code: CodeState, Detail: fmt.Sprintf("%s is %s, not closed", in.ID, in.Status), Allowed: slicesx.Strings(Next[in.Status])}
 	}
 	if err := text("reason", x.Reason, MaxReason); err != nil {
 		return nil, err

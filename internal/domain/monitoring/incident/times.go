@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -135,9 +136,7 @@ func (x TimeChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	}
 	counted := x.Name == "first_signal_at" && !m.ByOperator() // the control plane sets it only for a trigger
 	set := TimeSet{Status: x.Status, By: m.Actor, At: m.At, Reason: x.Reason, Auto: counted, Inferred: x.Inferred, Entry: m.Seq, counted: counted}
-	if set.Status == "" {
-		set.Status = "known"
-	}
+	set.Status = cmp.Or(set.Status, "known")
 	if err := oneOf("status", set.Status, timeStatuses); err != nil {
 		return nil, err
 	}
@@ -179,9 +178,7 @@ func (x TimeChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 // Times of an end can be estimated.
 func (x TimeChange) now(_ *Book, _ *Incident, m Meta, _ func(*Incident) Facts) error {
 	t, precision, err := ParseTime(x.Value)
-	if x.Precision != "" {
-		precision = x.Precision
-	}
+	precision = cmp.Or(x.Precision, precision)
 	if t = begin(t, precision); x.Value == "" || err != nil || !t.After(m.At.Add(maxAhead)) {
 		return nil
 	}

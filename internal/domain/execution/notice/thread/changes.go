@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/slicesx"
 )
 
 // Marks of the lines of an update.
@@ -100,9 +101,7 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 		if slices.ContainsFunc(about, r.resembles) {
 			text += " (but another restriction of this kind does)"
 		}
-		if !slices.Contains(out, text) {
-			out = append(out, text)
-		}
+		out = slicesx.AppendUnique(out, text)
 	}
 	earlier := shownBy(before, nil)
 	if !earlier.HasEnd {

@@ -12,6 +12,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/slicesx"
 )
 
 // AutoReleaseAfter is how long a message to customers waits if a playbook releases it. Callers learn
@@ -30,12 +31,7 @@ type Heard struct {
 
 // listing returns the latest message that has described any of the restrictions to the contact, or nil.
 func (h *Heard) listing(all []*Restriction) *notice.Notice {
-	for _, n := range h.got {
-		if n.Situation != "" || lists(n, all) {
-			return n
-		}
-	}
-	return nil
+	return slicesx.Find(h.got, func(n *notice.Notice) bool { return n.Situation != "" || lists(n, all) })
 }
 
 // Over reports whether the contact has got the last message.
@@ -64,7 +60,7 @@ func (t Told) Add(n *notice.Notice, recipients []Party) {
 				h.situation = was.situation
 			}
 			if !slices.Equal(h.Corrections, was.Corrections) {
-				h.Corrections = union(was.Corrections, h.Corrections)
+				h.Corrections = slicesx.Union(was.Corrections, h.Corrections)
 			}
 		}
 		t[key] = h
@@ -306,8 +302,5 @@ func (s *Situation) Offered(all []*Restriction, parties ...Party) []*Restriction
 
 // IDs returns the ids of restrictions.
 func IDs(all []*Restriction) (out []string) {
-	for _, r := range all {
-		out = append(out, r.ID)
-	}
-	return out
+	return slicesx.Map(all, func(r *Restriction) string { return r.ID })
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/slicesx"
 )
 
 // Show records which fields a new notice shows. A template of the plan can leave fields out, and an operator
@@ -19,10 +20,7 @@ func Show(audience string, about []*Restriction, f *notice.Fields, text string) 
 	shown := &notice.Shown{Facts: digestFacts(about)}
 	listed := slices.DeleteFunc(slices.Clone(about), func(r *Restriction) bool { return r.Ended })
 	all := items(audience, listed)
-	var lines []string
-	for _, x := range all {
-		lines = append(lines, x.text)
-	}
+	lines := slicesx.Map(all, func(x item) string { return x.text })
 	for i, line := range atMost(lines) {
 		switch {
 		case !strings.Contains(text, line):

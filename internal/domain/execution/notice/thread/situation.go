@@ -7,6 +7,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/slicesx"
 	"andon/plan"
 )
 
@@ -148,8 +149,8 @@ func (s *Situation) parties() (out []Party) {
 			at[p.Contact], out = len(out), append(out, p)
 		case out[i].Audience != notice.Staff:
 			q := &out[i]
-			if q.Orgs = union(q.Orgs, p.Orgs); len(p.Models) > 0 {
-				q.Models = union(q.Models, p.Models)
+			if q.Orgs = slicesx.Union(q.Orgs, p.Orgs); len(p.Models) > 0 {
+				q.Models = slicesx.Union(q.Models, p.Models)
 			}
 			if p.Audience == notice.Dependants {
 				q.Audience = p.Audience
@@ -195,9 +196,4 @@ func (s *Situation) Concerning(parties []Party) (out []*Restriction) {
 	return slices.DeleteFunc(slices.Clone(s.Restrictions), func(r *Restriction) bool {
 		return !hit[r] && (len(hit) > 0 || !r.Ended || r.Foreign || r.With != "")
 	})
-}
-
-// union returns the sorted values of all lists.
-func union(lists ...[]string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(lists...))))
 }

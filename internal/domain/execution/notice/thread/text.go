@@ -11,6 +11,8 @@ import (
 	"andon/correction"
 	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
 
@@ -32,7 +34,6 @@ func plain(name string) string {
 
 // Does says what a correction does, as its callers notice it.
 func Does(c *correction.Correction) string {
-	var parts []string
 	switch p := &c.Params; c.Action() {
 	case correction.ActionStop:
 		return []string{"no new fine-tunes or deployments are possible", "no new sessions can begin", "new calls are stopped, and running ones can finish", "the model is stopped"}[min(max(c.Level(), 0), 3)]
@@ -56,9 +57,7 @@ func Does(c *correction.Correction) string {
 	case correction.ActionPin:
 		return "version " + p.Pin + " answers"
 	}
-	for _, name := range c.Params.Disable {
-		parts = append(parts, plain(name)+" is off")
-	}
+	parts := slicesx.Map(c.Params.Disable, func(name string) string { return plain(name) + " is off" })
 	for _, name := range slices.Sorted(maps.Keys(c.Params.Clamp)) {
 		parts = append(parts, fmt.Sprintf("the limit on %s is %v", plain(name), c.Params.Clamp[name]))
 	}
@@ -112,7 +111,7 @@ func stage(r *Restriction) string {
 
 // whose says which calls a restriction affects, if it does not affect all.
 func whose(r *Restriction) string {
-	listed := func(dimension string) bool { return slices.Equal(union(r.Listed), []string{dimension}) }
+	listed := func(dimension string) bool { return slices.Equal(slicesx.Union(r.Listed), []string{dimension}) }
 	var who string
 	switch {
 	case r.Action() == correction.ActionAllowOnly, len(r.Params.Linked) > 0:
@@ -246,19 +245,11 @@ func items(audience string, all []*Restriction) (out []item) {
 const maxListed = 20
 
 // atMost shortens a list for a message.
-func atMost(all []string) []string {
-	if more := len(all) - maxListed; more > 0 {
-		return append(all[:maxListed], fmt.Sprintf("and %d more", more))
-	}
-	return all
-}
+func atMost(all []string) []string { return words.FewItems(all, 20) }
 
 // whole returns when any of the restrictions applied.
 func whole(all []*Restriction) *effect.Applied {
-	var each []*effect.Applied
-	for _, r := range all {
-		each = append(each, r.applied())
-	}
+	each := slicesx.Map(all, (*Restriction).applied)
 	return effect.AnyApplied(each)
 }
 
@@ -303,7 +294,7 @@ func (s *Situation) differences(f *notice.Fields) string {
 			differences = append(differences, x.Differences)
 		}
 	}
-	return strings.Join(union(differences), " ")
+	return strings.Join(slicesx.Union(differences), " ")
 }
 
 // reason returns the public reasons of restrictions. If there are several, each names its restrictions.
@@ -321,7 +312,7 @@ func reason(all []*Restriction) string {
 		return reasons[0] + " (this is the reason for only some of the restrictions)"
 	}
 	for i := 0; len(reasons) > 1 && i < len(reasons); i++ {
-		reasons[i] += ` (for "` + strings.Join(atMost(union(of[reasons[i]])), `" and "`) + `")`
+		reasons[i] += ` (for "` + strings.Join(atMost(slicesx.Union(of[reasons[i]])), `" and "`) + `")`
 	}
 	return strings.Join(reasons, "; ")
 }
@@ -343,17 +334,15 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	var since, latest time.Time
 	var listed []*Restriction
 	for _, r := range about {
-		if f.Model = union(f.Model, r.Scope.Models); r.Ended && kind != notice.Last {
+		if f.Model = slicesx.Union(f.Model, r.Scope.Models); r.Ended && kind != notice.Last {
 			continue
 		}
 		listed = append(listed, r)
 		begins := cmp.Or(r.StartsAt, r.AppliedAt)
 		if kind != notice.Last && r.back() != correction.BackToAll {
-			f.Instead = union(f.Instead, r.Instead)
+			f.Instead = slicesx.Union(f.Instead, r.Instead)
 		}
-		if begins.After(latest) {
-			latest = begins
-		}
+		latest = timex.Later(latest, begins)
 		if since.IsZero() || begins.Before(since) {
 			since = begins
 		}
@@ -394,9 +383,7 @@ func commonEnd(all []*Restriction) (end time.Time) {
 		if r.ExpiresAt.IsZero() {
 			return time.Time{}
 		}
-		if r.ExpiresAt.After(end) {
-			end = r.ExpiresAt
-		}
+		end = timex.Later(end, r.ExpiresAt)
 	}
 	return end
 }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 )
 
@@ -123,10 +124,7 @@ func (b *Book) Of(subject string) Recorded { return b.last[subject] }
 
 // Failing returns the last verdicts that say that something is wrong, the oldest first.
 func (b *Book) Failing() (all []Recorded) {
-	for _, subject := range b.failed {
-		all = append(all, b.last[subject])
-	}
-	return all
+	return slicesx.Map(b.failed, func(subject string) Recorded { return b.last[subject] })
 }
 
 // NoIssuedKey is why the verdict is unknown although probes, which state their key, were refused.

@@ -15,6 +15,7 @@ import (
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/yamlfile"
 	"andon/plan"
 	"andon/playbook"
@@ -374,9 +375,7 @@ func applied(p *plan.Plan, text string) bool {
 // check returns the faults and blocking findings that the file adds to the plan.
 func (p *patcher) check() (problems []string) {
 	added, unread := parse(p.out.YAML)
-	for _, f := range unread {
-		problems = append(problems, f.Path+": "+f.Detail)
-	}
+	problems = slicesx.Map(unread, func(f yamlfile.Fault) string { return f.Path + ": " + f.Detail })
 	if len(problems) > 0 || p.out.Applied {
 		return problems
 	}

@@ -1,0 +1,31 @@
+package field
+
+import (
+	"errors"
+	"net/netip"
+	"strings"
+)
+
+// ParsePrefix parses an address or a prefix into the form in which prefixes are compared:
+// masked, without zone, and IPv4 if it is IPv4-mapped.
+func ParsePrefix(s string) (p netip.Prefix, err error) {
+	if strings.Contains(s, "/") {
+		p, err = netip.ParsePrefix(s)
+	} else {
+		var a netip.Addr
+		if a, err = netip.ParseAddr(s); a.Zone() != "" {
+			return p, errors.New(Quote(s) + " has a zone, which is not supported; leave it out")
+		}
+		p = netip.PrefixFrom(a, a.BitLen())
+	}
+	if err != nil {
+		return p, errors.New(Quote(s) + " is not an address or a prefix; write for example 192.0.2.7, 192.0.2.0/24 or 2001:db8::/32")
+	}
+	if p.Addr().Is4In6() {
+		if p.Bits() < 96 {
+			return p, errors.New(Quote(s) + " covers more than IPv4-mapped addresses; write separate IPv4 and IPv6 prefixes")
+		}
+		p = netip.PrefixFrom(p.Addr().Unmap(), p.Bits()-96)
+	}
+	return p.Masked(), nil
+}
