@@ -9,8 +9,9 @@ PREFIX  ?= /usr/local
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 2>/dev/null)
 
 # Without optimization, these packages compile in half the time. No call through a gateway passes them.
-UNOPTIMIZED := api cmd internal/app internal/cli internal/console internal/control internal/domain/preparation internal/domain/recovery packaging test
-test test-slow test-sdks golden lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=andon/$(top)/...=-N -l -dwarf=false')
+UNOPTIMIZED := $(addprefix andon/,api cmd packaging test) github.com/nats-io/nats-server/v2 \
+	$(addprefix andon/internal/,app cli console control domain/preparation domain/monitoring domain/execution domain/recovery)
+test test-slow test-sdks golden lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
 .PHONY: help run demo build install dist test test-slow test-sdks test-long test-packages golden shots suites agents lint check bench soak fuzz
