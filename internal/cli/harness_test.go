@@ -194,6 +194,7 @@ func (r result) wantGolden(t *testing.T, code int, fields ...string) {
 	t.Helper()
 	r.want(t, code, fields...)
 	stable := func(text string) string {
+		text = strings.ReplaceAll(text, "json: unable to ", "json: cannot ") // The JSON library chooses one at random.
 		return testFolder.ReplaceAllString(loopbackPort.ReplaceAllString(text, "127.0.0.1:PORT"), "TMP")
 	}
 	output := r.out
