@@ -3,6 +3,7 @@ package app
 import (
 	"maps"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -95,4 +96,28 @@ func TestInstead_FallbackPinnedToAStoppedVersion(t *testing.T) {
 		}
 	}
 	in.expect("a request to the stopped model", 503, key, "sim-small")
+}
+
+func TestPreview_WarnsOfAStopThatLeavesCallersWithoutAModel(t *testing.T) {
+	t.Parallel()
+	stop := func(model, level string) string {
+		return `{"kind":"stop","params":{"level":"` + level + `"},"scope":{"models":["` + model + `"]},"reason":"r"}`
+	}
+	for name, tc := range map[string]struct{ active, next, field string }{
+		"the fallback is stopped next":       {stop("sim-large", "L3"), stop("sim-small", "L3"), "scope"},
+		"the fallback is stopped next at L1": {stop("sim-large", "L3"), stop("sim-small", "L1"), "scope"},
+		"the model was stopped at L1":        {stop("sim-large", "L1"), stop("sim-small", "L3"), "scope"},
+		"the fallback was stopped first":     {stop("sim-small", "L3"), stop("sim-large", "L3"), "fallback"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			in := install(t)
+			in.post("/corrections", tc.active)
+			var p api.Preview
+			in.command(in.a.OperatorToken, "POST", "/corrections/preview", tc.next, &p)
+			if !slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "fallback_refused" && w.Field == tc.field }) {
+				t.Errorf("no warning fallback_refused about %s: %+v", tc.field, p.Warnings)
+			}
+		})
+	}
 }

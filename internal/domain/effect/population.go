@@ -45,6 +45,11 @@ func (c Catalog) AffectedBy(cor *correction.Correction) *Population {
 // Requests returns the requests that a scope matches.
 func (c Catalog) Requests(scope correction.Scope) *Population { return c.AffectedBy(blockOf(scope)) }
 
+// NewSessions returns all requests that start an agent session, which stops at level L1 refuse too.
+func (c Catalog) NewSessions() *Population {
+	return c.AffectedBy(&correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: "L1"}})
+}
+
 // blockOf returns a correction that refuses exactly the requests that a scope matches.
 func blockOf(scope correction.Scope) *correction.Correction {
 	return &correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: scope}

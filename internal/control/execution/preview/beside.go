@@ -122,7 +122,7 @@ func partWords(s *state.State, r *state.Record) string {
 // withoutFallback warns about callers who lose their fallback to a new stop, or do not get the one that it
 // names. who describes them if they are not all callers of a model.
 func withoutFallback(others effect.Snapshot, stop *correction.Correction, who, where string) (out []api.Warning) {
-	everyone, with := others.Models.Requests(correction.Scope{}), others.With(stop)
+	everyone, with := others.Models.NewSessions(), others.With(stop)
 	before, after, stopped := others.Forecast(everyone, nil), with.Forecast(everyone, nil), others.ForecastRefused(stop)
 	for _, m := range others.Models.Sorted() {
 		was, is := before.Impact(*m).Usual, after.Impact(*m).Usual
@@ -131,7 +131,8 @@ func withoutFallback(others effect.Snapshot, stop *correction.Correction, who, w
 		case !new(stopped.Impact(*m)).Empty():
 			fallback, ok := others.Models.FirstFallback(m.Name, stop)
 			_, sharesAPI := effect.SharedAPI(m.API, fallback.API) // Otherwise otherAPI warns about it.
-			if is == "" && ok && stop.Fallback != "" && sharesAPI && after.Impact(fallback).Usual == "" {
+			isRefused := before.Impact(fallback).Usual == "" || stop.Fallback != "" && after.Impact(fallback).Usual == ""
+			if is == "" && ok && sharesAPI && isRefused {
 				out = append(out, warn("fallback_refused", "fallback", "callers of %s are refused%s: %s, the fallback, is refused itself", m.Name, where, fallback.Name))
 			}
 		case was == "" || was == m.Name || was == is:
