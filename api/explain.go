@@ -7,6 +7,7 @@ type Explanation struct {
 	Depends     []Depending      `json:"depends"`     // corrections that may reach the caller, too
 	Corrections []Correction     `json:"corrections"` // those that models and depends name
 	Notes       []string         `json:"notes"`
+	Caveats     []string         `json:"caveats"` // those of the notes that say why the caller may be refused although no listed correction refuses it
 }
 
 // ExplainedCaller is a caller as far as the request, and the keys that fit it, tell.

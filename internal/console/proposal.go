@@ -138,7 +138,10 @@ func parts(s *correction.Scope) (who, what correction.Scope) {
 func actionText(p *api.Proposal) string {
 	c := &p.Correction
 	who, what := parts(&c.Scope)
-	whom := strings.TrimPrefix(c.Reaches(), "everything")
+	whom := c.Reaches()
+	if c.Scope.All { // Only the exceptions and the share are left to say.
+		whom = strings.TrimPrefix(whom, c.Scope.String())
+	}
 	switch {
 	case c.Kind == correction.Stop && who.All:
 		models := what.String()

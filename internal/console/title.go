@@ -45,8 +45,8 @@ func title(c correction.Correction) string {
 	case correction.ActionPin:
 		what = "Pinned to " + p.Pin
 	case correction.ActionFilter:
-		if rest, all := strings.CutPrefix(whom, "everything"); all {
-			return "Filter on all calls" + rest
+		if c.Scope.All {
+			return "Filter on all calls" + strings.TrimPrefix(whom, c.Scope.String())
 		}
 		return "Filter on calls of " + whom
 	case correction.ActionClamp:

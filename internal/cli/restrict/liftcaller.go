@@ -117,10 +117,8 @@ func refusals(e *api.Explanation, skip []string) (lines []string) {
 			lines = append(lines, "some requests may still be refused by "+what)
 		}
 	}
-	for _, n := range e.Notes {
-		if strings.Contains(n, "pseudonym") || strings.Contains(n, "refuse") { // the others say how the caller was completed
-			lines = append(lines, n)
-		}
+	if e.Caveats == nil {
+		return append(lines, legacyCaveats(e.Notes)...)
 	}
-	return lines
+	return append(lines, e.Caveats...)
 }

@@ -17,8 +17,8 @@ func CorrectionFully(c *correction.Correction) string {
 
 // calls names the calls that a correction reaches: "all calls", "calls of org acme".
 func calls(c *correction.Correction) string {
-	if rest, all := strings.CutPrefix(c.Reaches(), "everything"); all {
-		return "all calls" + rest
+	if c.Scope.All {
+		return "all calls" + strings.TrimPrefix(c.Reaches(), c.Scope.String())
 	}
 	return "calls of " + c.Reaches()
 }

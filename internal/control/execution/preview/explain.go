@@ -23,7 +23,13 @@ type explained struct {
 	effect.Caller
 	keyed bool // Whether API keys name the surface. Otherwise it is that of the gateway.
 	ended bool // Whether the API key was revoked or has expired.
-	notes []string
+
+	notes   []string
+	caveats []string // The notes that say why the caller may be refused although no listed correction refuses it.
+}
+
+func (w *explained) addCaveat(note string) {
+	w.notes, w.caveats = append(w.notes, note), append(w.caveats, note)
 }
 
 // getExplanation answers what the corrections in force do to a caller.
@@ -75,13 +81,13 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	caller := w.Request()
 	switch {
 	case correction.IsPseudonym(w.User):
-		w.notes = append(w.notes, "the user is a pseudonym: corrections that give this user's name apply, too, and are not shown")
+		w.addCaveat("the user is a pseudonym: corrections that give this user's name apply, too, and are not shown")
 	case pseudonyms != nil:
 		caller.Folded = caller.Aliases(pseudonyms.Of)
 	case masked && w.User != "":
-		w.notes = append(w.notes, "corrections that name a pseudonym may apply, too: the control plane does not have the gateways' pseudonym key (gateway.pseudonym_key)")
+		w.addCaveat("corrections that name a pseudonym may apply, too: the control plane does not have the gateways' pseudonym key (gateway.pseudonym_key)")
 	}
-	v := api.Explanation{Caller: w.ExplainedCaller, Models: []api.ExplainedModel{}, Corrections: []api.Correction{}, Notes: w.notes}
+	v := api.Explanation{Caller: w.ExplainedCaller, Models: []api.ExplainedModel{}, Corrections: []api.Correction{}, Notes: w.notes, Caveats: w.caveats}
 	explainer, err := effect.Explain(&w.Caller, force, names.Catalog, c.lists.ForCaller(force, &caller), correction.At(now))
 	if err != nil {
 		return fmt.Errorf("explain: %w", err)
@@ -117,7 +123,7 @@ func (w *explained) complete(s *state.State, now time.Time) error {
 	}
 	if k != nil && fleet.KeyEnded(k, now) {
 		w.ended = true
-		w.notes = append(w.notes, k.ID+" was revoked or has expired: gateways refuse every request with it (401)")
+		w.addCaveat(k.ID + " was revoked or has expired: gateways refuse every request with it (401)")
 	}
 	fit, verified := w.fittingKeys(s, now), w.User != ""
 	if verified {
