@@ -89,6 +89,14 @@ func (b *bench) buildOld(commit string) (*build, error) {
 	if err := os.CopyFS(old.source, files); err != nil {
 		return nil, fmt.Errorf("unpack the files of %s: %w", hash, err)
 	}
+	// Some benchmarks read public data from the folder shared, which lies beside the source.
+	shared, err := filepath.Abs(filepath.Join("..", "shared"))
+	if err == nil {
+		err = os.Symlink(shared, filepath.Join(b.dir, "shared"))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("link the public test data for %s: %w", hash, err)
+	}
 	benchmarks := old.packageDir("test/bench")
 	if _, err := os.Stat(filepath.Join(old.source, benchmarks, "main.go")); err != nil {
 		return nil, fmt.Errorf("commit %s has no benchmarks: choose one of `git log -- bench test/bench`", hash)

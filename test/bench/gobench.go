@@ -17,7 +17,7 @@ func (b *bench) benchmark(row, pkg, pattern, lasting string) (benchmarks, error)
 	if b.profile != "" {
 		args = append(args, "-test.cpuprofile", b.profilePart(row))
 	}
-	out, err := b.output(filepath.FromSlash(pkg), b.with.programs[pkg], args...)
+	out, err := b.output(filepath.Join(b.with.source, b.with.packageDir(pkg)), b.with.programs[pkg], args...)
 	if err != nil {
 		return nil, fmt.Errorf("run benchmarks of %s: %w: %s", pkg, err, out)
 	}
