@@ -9,7 +9,7 @@ start=$(date +%s)
 sh .ci/want.sh ${WANT:-}
 case " $* " in *" -short "*) ;; *) python3 -c 'import ensurepip' >/dev/null 2>&1 || sh .ci/want.sh python3-venv=python3-venv ;; esac
 
-# Collecting garbage less often shortens a first run. The compiler gets an even higher setting below.
+# The compiler collects garbage less often, which shortens a first run.
 export GOGC="${GOGC:-400}" GOMEMLIMIT="${GOMEMLIMIT:-2GiB}"
 # With IN_MEMORY, temporary files go to a memory file system, so that tests do not wait for fsync. That takes
 # 4 GiB of free space and permission to run programs from it. Setting TMPDIR overrides it.
@@ -29,4 +29,4 @@ long="./internal/app ./internal/control ./internal/gateway ./internal/cli ./ledg
 jobs=$(($(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2) + 2))
 actions=${ACTIONS:-$tmp/actions.json} # the time of each step of the build; set ACTIONS to keep the file
 "$tmp/summary" -started "$start" -actions "$actions" \
-	"$GO" test -vet=off -p "$jobs" -toolexec 'env GOGC=1600' -json -debug-actiongraph="$actions" ${PACKAGES:-$long ./...} "$@"
+	"$GO" test -vet=off -p "$jobs" -json -debug-actiongraph="$actions" ${PACKAGES:-$long ./...} "$@"
