@@ -256,7 +256,9 @@ func (c *Service) takeDue(ctx context.Context, x *state.Evidence) error {
 		return api.NewProblem("unavailable", "no folder for evidence is configured")
 	}
 	for end := time.Now().Add(evidenceLag); time.Now().Before(end) && !c.enforcedBy(x.Before); {
-		_ = timex.Sleep(ctx, evidencePoll)
+		if err := timex.Sleep(ctx, evidencePoll); err != nil {
+			return err
+		}
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
