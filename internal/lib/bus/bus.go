@@ -57,6 +57,10 @@ type Answer struct {
 	Data []byte
 }
 
+// unreadParts is how many parts of a response can wait to be read. Each request allocates a channel
+// of this length, and the client library's default makes that 512 KiB.
+const unreadParts = 1 << 11
+
 // Bus is one connection to the bus.
 type Bus struct {
 	nc      *nats.Conn
@@ -88,6 +92,7 @@ func connect(url, name, as, token string, extra ...nats.Option) (*Bus, error) {
 		nats.PingInterval(5 * time.Second), // a dead connection is noticed within two intervals
 		nats.MaxPingsOutstanding(2),
 		nats.Timeout(5 * time.Second),
+		nats.SyncQueueLen(unreadParts),
 		// Messages published while disconnected are refused instead of buffered: they would
 		// arrive late, and a resync delivers the current state.
 		nats.ReconnectBufSize(-1),
