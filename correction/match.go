@@ -86,7 +86,7 @@ type values struct {
 	texts map[string]struct{}
 	names []string // "name=" of each listed attribute, for an except or allow_only, or with unknown
 	ips   []netip.Prefix
-	trie  *bart.Lite
+	trie  func(netip.Addr) bool // for many prefixes; see newPrefixes
 	named []namedList
 }
 
@@ -122,22 +122,23 @@ func newCond(d dim, list []string, unknown, named bool) (cond, error) {
 }
 
 func newPrefixes(list []string) (*values, error) {
-	m := new(values)
-	if len(list) > fewValues {
-		m.trie = new(bart.Lite)
-	}
-	for _, v := range list {
-		p, err := field.ParsePrefix(v)
-		if err != nil {
+	prefixes := make([]netip.Prefix, len(list))
+	for i, v := range list {
+		var err error
+		if prefixes[i], err = field.ParsePrefix(v); err != nil {
 			return nil, err
 		}
-		if m.trie != nil {
-			m.trie.Insert(p)
-		} else {
-			m.ips = append(m.ips, p)
-		}
 	}
-	return m, nil
+	if len(prefixes) <= fewValues {
+		return &values{ips: prefixes}, nil
+	}
+	// The trie is kept as a function. If its generic type were part of Policy, every package that
+	// uses a Policy would compile all of the trie's methods again.
+	trie := new(bart.Lite)
+	for _, p := range prefixes {
+		trie.Insert(p)
+	}
+	return &values{trie: trie.Contains}, nil
 }
 
 // has reports whether a value is listed. An unknown value never is.
@@ -162,7 +163,7 @@ func (c *cond) hasAddr(a netip.Addr) bool {
 		return false
 	}
 	if c.more.trie != nil {
-		return c.more.trie.Contains(a)
+		return c.more.trie(a)
 	}
 	for _, p := range c.more.ips {
 		if p.Contains(a) {
