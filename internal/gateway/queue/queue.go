@@ -4,23 +4,30 @@
 // many requests add at the same time.
 package queue
 
-import (
-	"runtime"
-	"sync/atomic"
-
-	"github.com/puzpuzpuz/xsync/v4"
-)
+import "sync/atomic"
 
 // Queue is a bounded first-in, first-out queue. Any number of goroutines may add, and one at a
 // time may take.
+//
+// It is a ring whose blocks are allocated when they are first used. A gateway's queues hold 25 MB
+// together, which a gateway with little traffic never needs.
 type Queue[T any] struct {
-	items *xsync.MPMCQueue[T]
-	free  atomic.Int64 // places that nobody has reserved
+	blocks []atomic.Pointer[[blockSize]slot[T]]
+	free   atomic.Int64  // slots that nobody has reserved
+	added  atomic.Uint64 // the position of the next item to be added
+	taken  atomic.Uint64 // the position of the next item to be taken
+}
+
+const blockSize = 64
+
+type slot[T any] struct {
+	filled atomic.Bool
+	item   T
 }
 
 // New returns a queue with room for size items, at least 1.
 func New[T any](size int) *Queue[T] {
-	q := &Queue[T]{items: xsync.NewMPMCQueue[T](size)}
+	q := &Queue[T]{blocks: make([]atomic.Pointer[[blockSize]slot[T]], (size+blockSize-1)/blockSize)}
 	q.free.Store(int64(size))
 	return q
 }
@@ -31,20 +38,30 @@ func (q *Queue[T]) Add(item *T) bool {
 		q.free.Add(1)
 		return false
 	}
-	// A place is reserved, so an attempt fails only because another goroutine has just added.
-	for tries := 1; !q.items.TryEnqueue(*item); tries++ {
-		if tries%16 == 0 {
-			runtime.Gosched()
-		}
-	}
+	// Because of the reservation, the worker has already taken the previous item of this slot.
+	s := q.slotAt(q.added.Add(1) - 1)
+	s.item = *item
+	s.filled.Store(true)
 	return true
 }
 
 // Take removes the oldest item. It returns false if none is ready.
-func (q *Queue[T]) Take() (T, bool) {
-	item, ok := q.items.TryDequeue()
-	if ok {
-		q.free.Add(1)
+func (q *Queue[T]) Take() (item T, ok bool) {
+	s := q.slotAt(q.taken.Load())
+	if !s.filled.Load() {
+		return item, false
 	}
-	return item, ok
+	item, s.item = s.item, item
+	s.filled.Store(false)
+	q.taken.Add(1)
+	q.free.Add(1)
+	return item, true
+}
+
+func (q *Queue[T]) slotAt(position uint64) *slot[T] {
+	block := &q.blocks[position/blockSize%uint64(len(q.blocks))]
+	if block.Load() == nil {
+		block.CompareAndSwap(nil, new([blockSize]slot[T]))
+	}
+	return &block.Load()[position%blockSize]
 }
