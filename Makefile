@@ -8,9 +8,11 @@ PREFIX  ?= /usr/local
 # the debugger's tables saves a fifth of the time; `go build` and `go test` keep them.
 export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 2>/dev/null)
 
-# Without optimization, these packages compile in half the time. No call through a gateway passes them.
-UNOPTIMIZED := $(addprefix andon/,api cmd packaging test) github.com/nats-io/nats-server/v2 \
-	$(addprefix andon/internal/,app cli console control domain/preparation domain/monitoring domain/execution domain/recovery)
+# Without optimization, these packages compile in half the time. No test counts their allocations.
+UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook recovery signaltype test trigger) \
+	$(addprefix andon/internal/,app cli console control domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
+	$(addprefix github.com/,antlr4-go go-jose google/go-cmp nats-io/nats-server oschwald prometheus santhosh-tekuri) \
+	cel.dev google.golang.org go
 test test-slow test-sdks golden lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
@@ -45,8 +47,12 @@ BROWSER := chromium=chromium
 SLOW_FILES = $(shell grep -rl --include='*_test.go' --exclude-dir=node_modules '^//go:build slow$$' cmd internal packaging test)
 SLOW_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).t \*.*/\1/p' $(SLOW_FILES) | paste -sd '|' -)
 
+# The packages that have tests. Those that take longest begin first, so that none of them runs alone at the end.
+TEST_PACKAGES = ./internal/app ./internal/control ./internal/gateway ./internal/cli ./ledger ./plan \
+	$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
+
 test: ## all but the slow tests, the long ones with fewer rounds; ends with what ran and how long it took
-	@GO="$(GO)" WANT="$(TOKEN)" IN_MEMORY=1 RAPID_SEED=1 sh .ci/test.sh -short -timeout 12m
+	@GO="$(GO)" WANT="$(TOKEN)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(TEST_PACKAGES)" sh .ci/test.sh -short -timeout 12m
 	@echo "not run  $(words $(subst |, ,$(SLOW_TESTS))) (in make test-slow), the providers' Go and Python SDKs (in make test-sdks)"
 
 test-slow: ## a browser, the npm SDKs, fleets of real processes, earlier releases, the manual's commands, and the tools for benchmarks and packages

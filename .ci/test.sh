@@ -23,10 +23,8 @@ trap 'exit 1' INT TERM
 
 echo "running the tests (the first time compiles them, which takes minutes)"
 "$GO" build -o "$tmp/summary" .ci/summary.go || exit 1
-# The packages whose tests take longest begin first, so that none of them runs alone at the end.
-long="./internal/app ./internal/control ./internal/gateway ./internal/cli ./ledger ./plan"
 # Many tests wait for a timer or another process, so two more packages run than there are processors.
 jobs=$(($(getconf _NPROCESSORS_ONLN 2>/dev/null || echo 2) + 2))
 actions=${ACTIONS:-$tmp/actions.json} # the time of each step of the build; set ACTIONS to keep the file
 "$tmp/summary" -started "$start" -actions "$actions" \
-	"$GO" test -vet=off -p "$jobs" -json -debug-actiongraph="$actions" ${PACKAGES:-$long ./...} "$@"
+	"$GO" test -vet=off -p "$jobs" -json -debug-actiongraph="$actions" ${PACKAGES:-./...} "$@"
