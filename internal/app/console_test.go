@@ -17,6 +17,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/app/config"
+	"andon/internal/lib/testx"
 	"andon/plan"
 )
 
@@ -39,7 +40,7 @@ func pager(t *testing.T) (links chan string, with func(*config.Config)) {
 			links <- m.Data.Link
 		}
 	}))
-	t.Cleanup(s.Close)
+	testx.Cleanup(t, s.Close)
 	return links, func(c *config.Config) {
 		c.Control.Alerts = []config.Alert{{Name: "pager", URL: s.URL, Secret: "whsec_" + base64.StdEncoding.EncodeToString([]byte(strings.Repeat("k", 24))), Events: []string{"case"}}}
 	}

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"sync/atomic"
 	"testing"
+
+	"andon/internal/domain/people"
 )
 
 // stopBrowser stops Chromium, if a test of make test-slow has started it.
@@ -16,6 +18,8 @@ func TestMain(m *testing.M) {
 	// Tests share the default transport, and httptest.Server.Close would close its connections under other
 	// tests. The wrapper hides CloseIdleConnections.
 	http.DefaultTransport = struct{ http.RoundTripper }{http.DefaultTransport}
+	// The standard parameters take 64 MiB and a fifth of a second for each password.
+	people.Standard = people.Params{Memory: 64, Passes: 1, Lanes: 1}
 	m.Run()
 	stopBrowser()
 }

@@ -14,6 +14,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/app/running"
+	"andon/internal/lib/testx"
 	"andon/internal/lib/words/wordstest"
 )
 
@@ -60,7 +61,7 @@ func serveFile(t *testing.T, text string) *served {
 	go func() {
 		ended <- run(ctx, a, io.Discard, func() error { started <- a.awaitReady(ctx); return nil })
 	}()
-	t.Cleanup(func() {
+	testx.Cleanup(t, func() {
 		end()
 		if err := <-ended; err != nil {
 			t.Error(err)

@@ -17,6 +17,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/testx"
 	"andon/internal/sim"
 )
 
@@ -54,7 +55,7 @@ func newFleet(t *testing.T, gateways ...string) *fleet {
 		f.folders[name] = t.TempDir()
 		f.startGateway(name)
 	}
-	t.Cleanup(func() {
+	testx.Cleanup(t, func() {
 		for name := range f.gateways {
 			f.stopGateway(name)
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/app/config"
+	"andon/internal/lib/testx"
 	"andon/plan"
 )
 
@@ -38,7 +39,7 @@ func install(t testing.TB, change ...func(*config.Config)) *installation {
 	if err := a.Start(bounded(t)); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
+	testx.Cleanup(t, func() {
 		if err := a.Stop(bounded(t)); err != nil {
 			t.Error(err)
 		}

@@ -17,6 +17,7 @@ import (
 	"andon/internal/control"
 	"andon/internal/control/core"
 	"andon/internal/domain/people"
+	"andon/internal/lib/testx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -49,7 +50,7 @@ func newReal(t *testing.T) *real {
 		t.Fatal(err)
 	}
 	r.start()
-	t.Cleanup(r.stop)
+	testx.Cleanup(t, r.stop)
 	return r
 }
 

@@ -24,6 +24,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/domain/people"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/testx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -143,9 +144,9 @@ func newWorld(t testing.TB, config func(*core.Config)) *world {
 	must(t, err)
 	w.server, err = bus.Embedded(bus.Options{})
 	must(t, err)
-	t.Cleanup(w.server.Close)
+	testx.Cleanup(t, w.server.Close)
 	w.start()
-	t.Cleanup(w.stop)
+	testx.Cleanup(t, w.stop)
 	return w
 }
 
@@ -290,7 +291,7 @@ func (w *world) gate(name string, auto bool) *gate {
 	w.t.Helper()
 	b, err := w.server.Connect(name)
 	must(w.t, err)
-	w.t.Cleanup(b.Close)
+	testx.Cleanup(w.t, b.Close)
 	f, err := order.OpenFollower(w.t.TempDir(), order.Trust{Control: []order.PublicKey{w.signer.Public()}, Emergency: []order.PublicKey{w.emergency.Public()}})
 	must(w.t, err)
 	g := &gate{w: w, name: name, bus: b, f: f, auto: auto, orders: make(chan order.Step, 4096)}
@@ -424,7 +425,7 @@ func (w *world) events(token, query, last string) (<-chan sse, func()) {
 		}
 	}()
 	stop := func() { cancel(); <-done }
-	w.t.Cleanup(stop)
+	testx.Cleanup(w.t, stop)
 	return out, stop
 }
 

@@ -134,12 +134,16 @@ func TestACallWaitsForAPerson(t *testing.T) {
 	p := newPlane(t)
 	g := p.start(s, nil)
 	held := make(chan order.Hold, 16)
+	seen := map[string]bool{} // A gateway repeats its announcement while a request waits.
 	p.bus.Subscribe(order.SubjectHold, func(m bus.Msg) {
 		var h order.Hold
 		if err := json.Unmarshal(m.Data, &h); err != nil {
 			t.Error(err)
 		}
-		held <- h
+		if !seen[h.ID] {
+			seen[h.ID] = true
+			held <- h
+		}
 	})
 	decide := func(let bool, signer order.Signer) order.Hold {
 		t.Helper()

@@ -22,6 +22,7 @@ import (
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/testx"
 	"andon/internal/sim"
 	"andon/order"
 )
@@ -64,11 +65,11 @@ func newPlane(t testing.TB) *plane {
 	if p.server, err = bus.Embedded(bus.Options{}); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(p.server.Close)
+	testx.Cleanup(t, p.server.Close)
 	if p.bus, err = p.server.Connect("control"); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(p.bus.Close)
+	testx.Cleanup(t, p.bus.Close)
 	sum := sha256.Sum256([]byte(secret))
 	p.issue(order.Order{PutKeys: []order.Key{{ID: "k-1", Hash: hex.EncodeToString(sum[:]), Org: "acme", Tier: "free"}}})
 	p.serve(order.SubjectSync, func(bus.Msg) []byte { return must(order.Sign(p.state, p.signer)) })
@@ -252,7 +253,7 @@ func startSim(t testing.TB) *sim.Sim {
 	if err := s.Start(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { s.Stop(context.Background()) })
+	testx.Cleanup(t, func() { s.Stop(context.Background()) })
 	return s
 }
 
@@ -261,7 +262,7 @@ func startSim(t testing.TB) *sim.Sim {
 func (p *plane) start(s *sim.Sim, change func(*Config)) *Gateway {
 	p.t.Helper()
 	g, stop := p.launch(s, change)
-	p.t.Cleanup(stop)
+	testx.Cleanup(p.t, stop)
 	return g
 }
 
@@ -366,7 +367,7 @@ func openStream(t testing.TB, g *Gateway, path, body string) *stream {
 
 // readStream reads the events of an answer as they arrive.
 func readStream(t testing.TB, resp *http.Response) *stream {
-	t.Cleanup(func() { resp.Body.Close() })
+	testx.Cleanup(t, func() { resp.Body.Close() })
 	s := &stream{resp: resp, events: make(chan string, 10000)}
 	go func() {
 		defer close(s.events)
@@ -478,7 +479,7 @@ func received(t testing.TB, s *sim.Sim) []struct{ Method, Path, Body string } {
 func bus2(t testing.TB) (*bus.Server, error) {
 	srv, err := bus.Embedded(bus.Options{})
 	if err == nil {
-		t.Cleanup(srv.Close)
+		testx.Cleanup(t, srv.Close)
 	}
 	return srv, err
 }

@@ -14,6 +14,7 @@ import (
 
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/testx"
 )
 
 // memoryTransport is a second upstream.Transport. It calls a provider's handler in this process, and
@@ -134,6 +135,6 @@ func serveThrough(t *testing.T, g *Gateway, transport upstream.Transport) *Gatew
 		g.handle(w, r, transport, nil)
 	})}
 	go server.Serve(l)
-	t.Cleanup(func() { server.Close() })
+	testx.Cleanup(t, func() { server.Close() })
 	return &Gateway{data: l}
 }

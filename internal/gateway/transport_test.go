@@ -141,7 +141,7 @@ func TestResend_StopWhileProviderWorks(t *testing.T) {
 	withAndWithout(t, noResend, func(t *testing.T, can upstream.Capabilities) {
 		m := startInMemory(t, can, nil)
 		got := make(chan answer, 1)
-		go func() { got <- send(t, m.listener, chatPath, chat("sim-large", "sim: first=20s only=sim-large")) }()
+		go func() { got <- send(t, m.listener, chatPath, chat("sim-large", "sim: stall=0 only=sim-large")) }()
 		m.awaitOpen(1)
 		m.apply(1, stopToFallback)
 		if can.Resend {

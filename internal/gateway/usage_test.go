@@ -71,7 +71,7 @@ func (e *busEnd) Request(ctx context.Context, subject string, data []byte) ([]by
 }
 
 func (e *busEnd) Subscribe(subject string, f func(bus.Msg)) (func(), error) {
-	ch := make(chan bus.Msg, 1<<16)
+	ch := make(chan bus.Msg, 1<<12)
 	e.mu.Lock()
 	e.inbox[subject] = ch
 	e.mu.Unlock()

@@ -149,7 +149,7 @@ func TestFindMessageSearches_Examples(t *testing.T) {
 	}
 }
 
-// stringsSignatures stands in for package strings, so that the examples need no compiler.
+// stringsSignatures replaces package strings, so that the examples need no compiler.
 const stringsSignatures = `package strings
 func Contains(s, part string) bool
 func Cut(s, separator string) (before, after string, found bool)
