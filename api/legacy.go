@@ -11,17 +11,17 @@ import (
 // OtherOrg is part of the warning of earlier releases about a key that belongs to another org than the scope names.
 const OtherOrg = "belongs to org"
 
-// saysOtherOrg stands in for Verified.KeyOfOtherOrg.
+// saysOtherOrg derives Verified.KeyOfOtherOrg for a control plane that does not send it.
 func (v Verified) saysOtherOrg() bool { return strings.Contains(v.Warning, OtherOrg) }
 
-// saysRefusedFirst stands in for Preview.RefusedFirst.
+// saysRefusedFirst derives Preview.RefusedFirst for a control plane that does not send it.
 func (p *Preview) saysRefusedFirst() bool {
 	return slices.ContainsFunc(p.Coverage.Notes, func(text string) bool {
 		return strings.HasPrefix(text, "calls that were refused already")
 	})
 }
 
-// saysIncomplete stands in for Preview.Incomplete.
+// saysIncomplete derives Preview.Incomplete for a control plane that does not send it.
 func (p *Preview) saysIncomplete() bool {
 	return slices.ContainsFunc(p.Unknown, func(text string) bool {
 		return strings.HasPrefix(text, "past requests of these sessions") || strings.HasPrefix(text, "past traffic")

@@ -103,7 +103,7 @@ func (n *ModelNames) forEvaluator(m *api.Model) *effect.Model {
 	if m.Base != "" {
 		e.Base, e.Derivative, e.Tuned, e.Version = m.Base, m.Name, true, cmp.Or(m.Version, m.Name)
 	} else if known := n.known[m.Name]; known != nil {
-		latest := correction.Latest(m.Name) // This stands in for the version of a model that has none.
+		latest := correction.Latest(m.Name) // This is used as the version of a model that has none.
 		e.Versions = slices.DeleteFunc(append(e.Versions, known.All...), func(v string) bool { return v == latest })
 		if slices.Equal(known.Current, []string{latest}) {
 			e.BaseVersion = latest
