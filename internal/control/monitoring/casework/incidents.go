@@ -241,9 +241,9 @@ func checkDescribed(s *state.State, _ *state.Operator, in *incident.Incident, x 
 	return checkCorrections(s, in.ID, in.Kind, &x.Corrections)
 }
 
-// checkOpen checks what a new incident names.
-func checkOpen(s *state.State, op *state.Operator, x *incident.OpenSpec) error {
-	if err := checkCorrections(s, "", x.Kind, &x.Corrections); err != nil {
+// checkOpen checks what a new incident names. splitFrom is the incident whose corrections it may take over, or "".
+func checkOpen(s *state.State, op *state.Operator, splitFrom string, x *incident.OpenSpec) error {
+	if err := checkCorrections(s, splitFrom, x.Kind, &x.Corrections); err != nil {
 		return err
 	}
 	if x.Commander != "" {
@@ -269,7 +269,7 @@ func (c *Service) postIncident(cl *core.Call, spec incident.OpenSpec) error {
 	var warnings []string
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		warnings = nil
-		if err := checkOpen(s, cl.Op, &spec); err != nil {
+		if err := checkOpen(s, cl.Op, "", &spec); err != nil {
 			return nil, err
 		}
 		if in, same := s.Book().OpenedFrom(&spec); in != nil && s.Book().Sees(fleet.ReaderOf(s, cl.Op), in) {
@@ -467,7 +467,7 @@ func (c *Service) postSplit(cl *core.Call, x incident.SplitSpec) error {
 		if err != nil {
 			return nil, err
 		}
-		if err := checkOpen(s, cl.Op, &x.OpenSpec); err != nil {
+		if err := checkOpen(s, cl.Op, from.ID, &x.OpenSpec); err != nil {
 			return nil, err
 		}
 		r := fleet.ReaderOf(s, cl.Op)

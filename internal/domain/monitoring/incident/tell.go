@@ -240,7 +240,9 @@ func (e *Opened) Names() Names {
 	return Names{Incidents: []string{e.Incident}, Corrections: e.Corrections}
 }
 func (e *Merged) Names() Names { return Names{Incidents: []string{e.Incident, e.Into}} }
-func (e *Split) Names() Names  { return Names{Incidents: []string{e.Incident, e.From}} }
+func (e *Split) Names() Names {
+	return Names{Incidents: []string{e.Incident, e.From}, Corrections: e.Corrections}
+}
 func (o *On[S]) Names() Names {
 	n := Names{Incidents: []string{o.Incident}}
 	if x, ok := any(o.Step).(Described); ok {
