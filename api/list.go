@@ -35,6 +35,7 @@ type ListAnswer struct {
 type ListLoad struct {
 	Added    int64    `json:"added"`            // number of new entries
 	Removed  int64    `json:"removed"`          // number of removed entries
+	Kept     int64    `json:"kept,omitzero"`    // number of entries that the text lacks, and that stay because they were added by hand
 	Column   string   `json:"column,omitempty"` // column of the table that was used; missing: each line is an entry
 	First    string   `json:"first,omitempty"`  // first entry that was read
 	Last     string   `json:"last,omitempty"`

@@ -20,6 +20,7 @@ const listFileHint = "a file with one entry a line, a table, or - for standard i
 type listText struct {
 	dimension, reason, column string
 	lines, yes, keepRemoved   bool
+	dropAdded                 bool
 }
 
 func (t *listText) query() url.Values {
@@ -38,6 +39,9 @@ func (t *listText) query() url.Values {
 	if t.keepRemoved {
 		q.Set("keep_removed", "true")
 	}
+	if t.dropAdded {
+		q.Set("drop_added", "true")
+	}
 	return q
 }
 
@@ -50,7 +54,7 @@ func (c *command) listLoadCmd() *cobra.Command {
 commas, semicolons or tabs, as spreadsheets save it. The header names the column with the
 entries; if that is not clear, give --column. If corrections name the list and the file
 lacks more than half of it, you are asked first (--yes asks nothing), and until you agree
-nothing changes.`,
+nothing changes. Entries that were added with "andon list add" stay, unless you give --drop-added.`,
 		Example: "  andon list load banned banned.txt --dimension users --reason \"abuse report 7\"\n  andon list load banned export.csv --column user_id --reason \"abuse report 7\"\n  andon block --list banned --reason \"abuse report 7\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if t.lines && t.column != "" {
@@ -82,6 +86,7 @@ nothing changes.`,
 	f.BoolVar(&t.lines, "lines", false, "each line is one entry, whatever it holds; also those that begin with #")
 	f.BoolVar(&t.yes, "yes", false, "ask nothing, even if most of the list goes")
 	f.BoolVar(&t.keepRemoved, "keep-removed", false, "who was removed by hand stays off the list, even if the file has them")
+	f.BoolVar(&t.dropAdded, "drop-added", false, "also remove entries that were added with andon list add, if the file lacks them")
 	addListFlags(cmd, &t.reason, &wait)
 	return cmd
 }

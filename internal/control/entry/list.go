@@ -27,6 +27,10 @@ type ListBody struct {
 	ByHand   []string `json:"by_hand,omitempty"`  // added, removed: hashes of the entries, in hex
 	StayOff  bool     `json:"stay_off,omitzero"`  // removed: later uploads do not add them again
 
+	// Missing in entries of releases up to f3384aa4.
+	KeepsAdded bool              `json:"keeps_added,omitzero"` // loaded: entries that were added by hand have stayed
+	Spellings  map[string]string `json:"spellings,omitempty"`  // added: for a hash in ByHand, that of the user's canonical spelling
+
 	PseudonymKey string `json:"pseudonym_key,omitempty"` // if List.Pseudonyms: id of the key that gateways used when the first ones were added
 }
 

@@ -78,6 +78,10 @@ type ListRecord struct {
 	Entry    uint64
 	Revision uint64
 	Cleared  map[uint64]clearing // by hash; a map is never changed after it is set
+
+	// AddedByHand has the hashes of the entries that a load keeps, each with the hash of its canonical spelling.
+	// The map is never changed after it is set.
+	AddedByHand map[uint64]uint64
 }
 
 // Names returns the number of entries as users see them.
@@ -112,7 +116,7 @@ func foldList(s *State, e ledger.Entry, b entry.ListBody, o *order.Order) (func(
 			s.Weight -= EncodedSize(old.ListRef)
 		}
 		s.Lists[b.List.Name] = &ListRecord{ListRef: b.List, Body: b, Since: e.At.UTC(), By: e.Actor, Entry: e.Seq, Revision: s.Revision,
-			Cleared: old.clearedBy(&b, e.At.UTC(), e.Actor)}
+			Cleared: old.clearedBy(&b, e.At.UTC(), e.Actor), AddedByHand: old.addedByHandAfter(&b)}
 		s.Weight += EncodedSize(b.List)
 	}, nil
 }

@@ -182,6 +182,7 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 			_, _ = check.entry(e) // it was accepted
 		}
 		warnings = slices.Concat(check.warnings(), syntaxWarnings(l, entries), overturnedWarnings(name, c.overturnedOn(cl.R.Context(), name, next, set)))
+		warnings = append(warnings, recordSpellings(l, set, &b, entries)...)
 	}
 	ended, err := c.overruleByEdit(cl, l, &b, entries)
 	if err != nil {

@@ -85,6 +85,10 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 	if err != nil {
 		return nil, nil, false, err
 	}
+	dropAdded, err := cl.Flag("drop_added", "true")
+	if err != nil {
+		return nil, nil, false, err
+	}
 	release, err := c.takeTurn()
 	if err != nil {
 		return nil, nil, false, err
@@ -116,6 +120,15 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 	b := entry.ListBody{Action: "loaded", Source: hex.EncodeToString(u.sum.Sum(nil)), Reason: reason, Names: int64(report.Entries), Added: int64(report.Added), Compared: o.Like != nil}
 	has := check.pseudonyms.in(set)
 	load = &api.ListLoad{Added: b.Added, Column: report.Column, First: report.First, Last: report.Last, Comments: report.Comments, Back: report.Back}
+	if b.KeepsAdded = b.Compared && !dropAdded; b.KeepsAdded {
+		fromFile := set
+		if set, load.Kept, err = keepAddedByHand(old, o.Like, fromFile); err != nil {
+			return nil, nil, false, err
+		}
+		if b.Names += load.Kept; set != fromFile && has.known && old.Pseudonyms {
+			has = c.Store.pseudonymsAfter(old, set, has.all)
+		}
+	}
 	if b.Compared {
 		added, removed := set.Since(o.Like)
 		if load.Removed = int64(removed); added+removed > 0 && old.Body.Names > 0 {
@@ -125,6 +138,9 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 		b.Added, b.Removed = max(load.Added, int64(min(added, 1))), max(load.Removed, int64(min(removed, 1)))
 	}
 	warnings = append(c.loadWarnings(old, o, report), check.warnings()...)
+	if load.Kept > 0 {
+		warnings = append(warnings, keptWarning(name, load.Kept))
+	}
 	warnings = append(warnings, overturnedWarnings(name, c.overturnedOn(cl.R.Context(), name, set, o.Like))...)
 	if b.Compared {
 		if err := c.confirmShrink(old, load.Removed, confirmed); err != nil {

@@ -44,6 +44,7 @@ func (c *Service) Module() core.Module {
 				Query("format", "auto: refuse a text that looks like a table without a clear column. lines: use every line as one entry, including those that begin with #. Default: use lines as they are, with warnings", "auto", "lines").
 				Flag("confirm", "true: allow the removal of half or more of a list that corrections use. Otherwise nothing is changed and the error is list_shrinks").
 				Flag("keep_removed", "true: do not add entries again that were removed by hand").
+				Flag("drop_added", "true: also remove entries that were added by hand, if the text lacks them").
 				Takes(openapi.Raw{Type: "text/plain", Text: "one entry per line, or a table (CSV, or with semicolons or tabs); at most 20 million entries of 512 bytes each; empty lines and those that begin with # are skipped; UTF-8, or UTF-16 with a byte-order mark; up to 2 GiB"}).
 				Gives(200, api.List{}, "The replaced or unchanged list").Gives(201, api.List{}, "The new list").MayWait(),
 			core.Delete("/api/v1/lists/{name}", "list.remove", c.deleteList).
