@@ -87,6 +87,9 @@ func (rt Route) deep() bool { return rt.Op == OpRun || rt.Op == OpFineTune || rt
 // member reads one member of the outermost object.
 func (r *account) member(name []byte) {
 	s, e, media := r.s, r.e, r.rt.ModelIn == ModelInBody || r.rt.Deployed
+	if media && e.ReadRouterMember(s, name) {
+		return
+	}
 	switch string(name) {
 	case "model":
 		if media {

@@ -194,7 +194,7 @@ func (f *form) field(name, kind string, file bool, at Region) *Problem {
 	}
 	f.noteContent(which, base, file, at)
 	if which < 0 {
-		return nil
+		return f.readFallbackField(base, kind, at)
 	}
 	if f.seen[which] {
 		return f.bad(name, "this field is given twice; give it once")

@@ -157,7 +157,9 @@ func (r *reader) body() {
 		case "fallbacks":
 			r.fallbacks()
 		default:
-			s.Other(name, bodyNames)
+			if !e.ReadRouterMember(s, name) {
+				s.Other(name, bodyNames)
+			}
 		}
 	}
 }
@@ -215,6 +217,10 @@ func (r *reader) fallbacks() {
 		return
 	}
 	for s.Element() {
+		if s.Kind() == '"' { // Routers accept plain names.
+			e.ReadModelNames(s)
+			continue
+		}
 		if !s.Object() {
 			continue
 		}
@@ -236,7 +242,11 @@ func (r *reader) fallbacks() {
 					r.limit(v, at)
 				}
 			default:
-				s.Other(name, fallbackNames)
+				if s.Distinct(name, fallbackNames) && s.Kind() == '[' { // LiteLLM maps a model to its fallbacks.
+					e.ReadModelNames(s)
+				} else {
+					s.Skip()
+				}
 			}
 		}
 		e.Within(from, own)

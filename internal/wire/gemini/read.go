@@ -162,7 +162,9 @@ func (r *reader) generate(counting bool) {
 				r.nested, r.root = false, -1
 			}
 		default:
-			s.Other(name, names)
+			if !r.e.ReadRouterMember(s, name) {
+				s.Other(name, names)
+			}
 		}
 	}
 }

@@ -193,7 +193,7 @@ func (r *reader) common(name []byte) bool {
 			}
 		}
 	default:
-		return false
+		return r.e.ReadRouterMember(r.s, name)
 	}
 	return true
 }
