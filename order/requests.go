@@ -20,7 +20,7 @@ const (
 	OutcomeFallback   = "fallback"    // another model answered
 	OutcomeRefused    = "refused"     // by a correction, a limit, the on_stale setting or a revoked key
 	OutcomeCut        = "cut"         // ended while it ran, for the same reasons
-	OutcomeFailed     = "failed"      // the provider failed (5xx, 429), broke off or was not reached
+	OutcomeFailed     = "failed"      // the provider reported a failure, broke off or was not reached
 	OutcomeClientGone = "client_gone" // its client disconnected first
 )
 

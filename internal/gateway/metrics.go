@@ -61,7 +61,7 @@ func newMetrics(g *Gateway) *metrics {
 	m.fallbacks = counter("andon_fallbacks_total", "Requests that a fallback served.")
 	m.full = counter("andon_fallbacks_full_total", "Requests that a fallback did not serve because it was at its capacity.")
 	m.shadow = counter("andon_shadow_total", "Requests that corrections in shadow mode would have refused or changed.")
-	m.upstreamErrors = counter("andon_upstream_errors_total", "Calls on which a provider failed or broke off.")
+	m.upstreamErrors = counter("andon_upstream_errors_total", "Requests on which a provider failed, reported an error of its own, or broke off.")
 	m.cuts = counter("andon_cuts_total", "Running calls ended by a correction, the on_stale setting or a revoked key.")
 	reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "andon_forced_total", Help: "Ended calls whose connections had to be closed because they did not stop in time."},
 		func() float64 { return float64(m.forced.Load()) }))
@@ -96,7 +96,7 @@ func (m *metrics) countRequest(api string, o *outcome) {
 	switch {
 	case o.isRefusal():
 		m.refused(o.kind)
-	case o.isProviderFailure():
+	case o.failure != "":
 		m.upstreamErrors.Inc()
 	}
 }
@@ -117,7 +117,7 @@ func (x *exchange) observeGenAI(c *call) {
 	if x.rt.Op == wire.OpEmbed {
 		m.Operation = "embeddings"
 	}
-	if m.Error == "" && x.outcome.status >= 400 {
+	if m.Error == "" && x.outcome.isRejectedByProvider() {
 		m.Error = "invalid_request"
 	}
 	x.g.metrics.genai.Observe(&m)

@@ -21,7 +21,7 @@ const codeKeyRefused = "upstream_key_refused"
 func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wire.Problem {
 	code, detail := "", ""
 	switch {
-	case x.ownKey(c) && keyRefused(resp.StatusCode, body):
+	case x.ownKey(c) && keyRefused(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused
 		detail = "the provider refuses the key of this gateway (status " + strconv.Itoa(resp.StatusCode) + "): its operator has to correct it"
 		wrong := "refuses this gateway's key"
@@ -66,9 +66,13 @@ func (x *exchange) ownKey(c *call) bool {
 	return c.model.key != "" || x.g.cfg.Identity.Mode == "keys"
 }
 
-// aboutRequest lists texts in a provider's refusal with status 403 which show that it is about the
-// request: its text, or an object that it names.
-var aboutRequest = [][]byte{[]byte(`"flagged_input"`), []byte("or it may not exist"), []byte("(or permission denied)")}
+// isSafetyBlock reports whether an error says that the provider has blocked the request for safety. Several
+// providers use the same status for that as for a wrong key.
+func (x *exchange) isSafetyBlock(body []byte) bool { return x.wr.Trouble(x.rt, body).Refusal != "" }
+
+// aboutRequest lists texts in a provider's refusal with status 403 which show that it is about an
+// object that the request names.
+var aboutRequest = [][]byte{[]byte("or it may not exist"), []byte("(or permission denied)")}
 
 // keyRefused reports whether a provider has refused the key of a request.
 func keyRefused(status int, body []byte) bool {

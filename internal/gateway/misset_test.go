@@ -33,6 +33,8 @@ func TestAWrongKeyIsNotTheCallersFault(t *testing.T) {
 		{401, "application/json", `{"error":"bad key"}`, 502, codeKeyRefused},
 		{403, "application/json", `{"error":"not for you"}`, 502, codeKeyRefused},
 		{400, "application/json", invalid, 502, codeKeyRefused},
+		{403, "application/json", `{"error":{"code":"misalignment_policy_violation"}}`, 403, "misalignment_policy_violation"},
+		{403, "application/json", `{"code":"permission-denied","error":"Content violates usage guidelines."}`, 403, "usage guidelines"},
 		{403, "application/json", `{"error":{"metadata":{"flagged_input":"x"}}}`, 403, "flagged_input"},
 		{403, "application/json", `{"error":{"message":"You do not have permission to access the File x or it may not exist."}}`, 403, "File x"},
 		{400, "application/json", `{"error":"what is \"API_KEY_INVALID\"?"}`, 400, "what is"},

@@ -1,7 +1,9 @@
 package gateway
 
 import (
+	"bytes"
 	"cmp"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -127,15 +129,18 @@ func (ss *signalStage) observeRequest(c *call, rl *ruleset) {
 }
 
 // observeAnswer looks at a whole answer or error, or at an event of a realtime session.
-func (ss *signalStage) observeAnswer(data []byte) {
+func (ss *signalStage) observeAnswer(status int, data []byte) {
 	x := ss.x
 	for i := range ss.trials {
 		if t := &ss.trials[i]; t.Guard.Finds(x.wr, x.rt, false, data) {
 			ss.reportMatch(t.rule, &filter.Hit{Cause: filter.Pattern})
 		}
 	}
-	if x.g.observed != nil && x.wr.Troubled(data) {
-		ss.troubled(data)
+	if status == http.StatusNotFound {
+		x.outcome.invalid = x.namesMissingObject(data)
+	}
+	if !x.rt.Answers && x.wr.Troubled(data) { // The errors of a stored response happened when it was made.
+		ss.reportTrouble(status, x.wr.Trouble(x.rt, data))
 	}
 }
 
@@ -143,11 +148,18 @@ func (ss *signalStage) observeAnswer(data []byte) {
 func (ss *signalStage) observeEvent(framer *wire.Framer, event []byte, notable bool) {
 	x := ss.x
 	ss.tryEvent(event)
-	if notable && x.g.observed != nil && x.wr.Troubled(event) {
-		if data, ok := framer.Data(event, x.scratch[:0]); ok {
-			ss.troubled(data)
-		}
+	named := isErrorEvent(event)
+	if x.rt.Answers || !named && !(notable && x.wr.Troubled(event)) {
+		return
 	}
+	var t wire.Trouble
+	if data, ok := framer.Data(event, x.scratch[:0]); ok {
+		t = x.wr.Trouble(x.rt, data)
+	}
+	if named && t == (wire.Trouble{}) {
+		t.Failed = true
+	}
+	ss.reportTrouble(http.StatusOK, t)
 }
 
 func (ss *signalStage) tryEvent(event []byte) {
@@ -158,15 +170,21 @@ func (ss *signalStage) tryEvent(event []byte) {
 	}
 }
 
-// troubled reports a provider's refusal, and notes its failure.
-func (ss *signalStage) troubled(data []byte) {
+// isErrorEvent reports whether a server-sent event is named as an error. Some versions of llama.cpp write
+// a field "error" instead of "data".
+func isErrorEvent(event []byte) bool {
+	return len(event) > 0 && event[0] == 'e' && (bytes.HasPrefix(event, []byte("event: error")) ||
+		bytes.HasPrefix(event, []byte("event:error")) || bytes.HasPrefix(event, []byte("error:")))
+}
+
+// reportTrouble reports a provider's refusal, and notes an error that the status of its response does not show.
+func (ss *signalStage) reportTrouble(status int, t wire.Trouble) {
 	x := ss.x
-	if x.rt.Answers { // it happened when the stored answer was made
-		return
-	}
-	t := x.wr.Trouble(x.rt, data)
-	if t.Failed {
-		x.outcome.failure = "error_event"
+	if status < http.StatusMultipleChoices && x.runsModel() {
+		if t.Failed {
+			x.outcome.failure = "error_event"
+		}
+		x.outcome.invalid = x.outcome.invalid || t.Invalid && !x.rt.Upgrade // A realtime session continues.
 	}
 	if t.Refusal != "" && (ss.refused == "" || x.rt.Upgrade) {
 		ss.refused = t.Refusal

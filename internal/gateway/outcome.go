@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"cmp"
 	"net/http"
 	"strconv"
@@ -16,7 +17,8 @@ type result uint8
 
 const (
 	resultPending        result = iota
-	resultOK                    // the caller got the whole response, whatever status the provider gave it
+	resultOK                    // the caller got the provider's whole response, which may refuse the request
+	resultErrorPassedOn         // the caller got a response in which the provider says that it failed
 	resultRejected              // the gateway answered with an error of its own, such as for an invalid request
 	resultRefused               // by a correction, the on_stale setting or a revoked key
 	resultLimited               // by a rate correction
@@ -34,6 +36,7 @@ var results = [resultCount]struct {
 	class record.Outcome
 }{
 	resultOK:             {"ok", record.Served},
+	resultErrorPassedOn:  {"failed", record.Failed},
 	resultRejected:       {"refused", record.Failed}, // only decided requests are recorded, so this is an internal error
 	resultRefused:        {"refused", record.Refused},
 	resultLimited:        {"refused", record.Limited},
@@ -55,6 +58,7 @@ type outcome struct {
 	code    string         // of the gateway's own error
 	kind    string         // of the correction that refused the request; "" if none did
 	failure string         // how the provider failed, as the signal upstream.failing names it; "": it did not
+	invalid bool           // the provider has reported a mistake in the request
 	headers outcomeHeaders
 
 	corrections  []string       // that refused, ended or changed the request
@@ -88,8 +92,16 @@ func (o *outcome) isProviderFailure() bool {
 	return o.result == resultProviderFailed || o.result == resultKeyRefused
 }
 
+// isRejectedByProvider reports whether the provider has refused the request as invalid, which shows neither
+// that it works nor that it fails.
+func (o *outcome) isRejectedByProvider() bool {
+	return o.failure == "" && (o.status >= http.StatusBadRequest || o.invalid)
+}
+
 // beginAttempt forgets an earlier attempt, whose response did not reach the caller.
-func (o *outcome) beginAttempt(h outcomeHeaders) { o.corrections, o.failure, o.headers = nil, "", h }
+func (o *outcome) beginAttempt(h outcomeHeaders) {
+	o.corrections, o.failure, o.invalid, o.headers = nil, "", false, h
+}
 
 // addDecision adds the corrections of a decision. continues reports whether the request goes on after a
 // refusal, as a realtime session does.
@@ -111,11 +123,14 @@ func (o *outcome) classify(c *call) {
 	switch {
 	case o.isProviderFailure():
 		o.failure = cmp.Or(strings.TrimPrefix(o.code, "upstream_"), "broke_off")
-	case o.code == "" && (o.status >= http.StatusInternalServerError || o.status == http.StatusTooManyRequests):
+	case o.code == "" && wire.IsFailureStatus(o.status) && !(o.status == http.StatusNotFound && o.invalid):
 		o.failure = strconv.Itoa(o.status)
 	}
+	if o.failure != "" && o.result == resultOK {
+		o.result = resultErrorPassedOn
+	}
 	switch o.class = results[o.result].class; {
-	case o.failure != "" && (o.result == resultOK || o.result == resultClientGone):
+	case o.failure != "" && o.result == resultClientGone:
 		o.class = record.Failed
 	case o.result == resultOK && c.model != nil && !c.model.same(c.asked):
 		o.class = record.Fallback
@@ -163,4 +178,20 @@ func (x *exchange) finish() {
 	x.addToRecord(c)
 	x.observeGenAI(c)
 	x.signals.observeEnd(c)
+}
+
+// runsModel reports whether a request uses a model, and does not only manage objects at the provider.
+func (x *exchange) runsModel() bool {
+	switch x.rt.Op {
+	case wire.OpListModels, wire.OpGetModel, wire.OpFile, wire.OpStored, wire.OpAccount:
+		return false
+	}
+	return true
+}
+
+// namesMissingObject reports whether a provider's 404 with this body is about a stored object that the
+// caller has named, such as a file or an earlier response. Otherwise the model or the route is missing.
+func (x *exchange) namesMissingObject(body []byte) bool {
+	namesObject := x.rt.ID != "" || x.env.Continues || x.env.Stored || x.env.InputFile != ""
+	return !x.runsModel() || namesObject && !bytes.Contains(body, []byte("model"))
 }

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -48,9 +49,12 @@ func TestOutcome_ReportsAgree(t *testing.T) {
 			during: func(_ *plane, body io.Closer) { body.Close() },
 			metric: "client_gone", record: order.OutcomeClientGone, traffic: "broken"},
 		{name: "error status", prompt: "sim: error=503",
-			metric: "ok", record: order.OutcomeFailed, traffic: "failed", failure: "503"},
+			metric: "failed", record: order.OutcomeFailed, traffic: "failed", failure: "503"},
+		{name: "model withdrawn", prompt: "sim: error=404",
+			metric: "failed", record: order.OutcomeFailed, traffic: "failed", failure: "404"},
+		{name: "invalid request", prompt: "sim: error=400", metric: "ok", record: order.OutcomeServed, traffic: "served"},
 		{name: "error event", prompt: "sim: error=500 after=2", more: withStream,
-			metric: "ok", record: order.OutcomeFailed, traffic: "failed", failure: "error_event"},
+			metric: "failed", record: order.OutcomeFailed, traffic: "failed", failure: "error_event"},
 		{name: "no response", prompt: "sim: cut=0",
 			metric: "broken", record: order.OutcomeFailed, traffic: "failed", failure: "unreachable"},
 		{name: "stream breaks off", prompt: "sim: cut=3 interval=20ms", more: withStream,
@@ -88,7 +92,7 @@ func TestOutcome_ReportsAgree(t *testing.T) {
 			if tc.fallback {
 				want = slices.Insert(want, 0, "andon_fallbacks_total 1")
 			}
-			if tc.metric == "broken" {
+			if tc.failure != "" {
 				want = append(want, "andon_upstream_errors_total 1")
 			}
 			if got := outcomeCounters.FindAllString(metricsOf(g), -1); !slices.Equal(got, want) {
@@ -138,5 +142,65 @@ func TestOutcome_RepeatedFallbackCountsOnce(t *testing.T) {
 	}
 	if !strings.Contains(metricsOf(g), "\nandon_fallbacks_total 1\n") {
 		t.Errorf("counters = %q", outcomeCounters.FindAllString(metricsOf(g), -1))
+	}
+}
+
+// Routers and self-hosted servers report errors in many ways. Each response reaches the caller unchanged.
+func TestOutcome_ErrorsOfCompatibleServers(t *testing.T) {
+	t.Parallel()
+	const chunk = `data: {"choices":[{"index":0,"delta":{"content":"It "}}]}` + "\n\n"
+	for _, tc := range []struct {
+		name, path, more string
+		status           int
+		body             string
+		failure, refusal string
+	}{
+		{name: "status 200", status: 200, body: `{"error":{"message":"the router failed","code":502}}`, failure: "error_event"},
+		{name: "in a stream", more: withStream, status: 200, failure: "error_event",
+			body: chunk + `data: {"error":{"message":"x","type":"InternalServerError","code":500}}` + "\n\ndata: [DONE]\n\n"},
+		{name: "named event", more: withStream, status: 200, body: chunk + "event: error\ndata: it failed\n\n", failure: "error_event"},
+		{name: "error field", more: withStream, status: 200, body: chunk + `error: {"code":500}` + "\n\n", failure: "error_event"},
+		{name: "caller's fault in a stream", more: withStream, status: 200, body: `data: {"error":{"type":"BadRequestError","code":400}}` + "\n\n"},
+		{name: "unknown error with status 400", status: 400, body: `{"error":"no"}`},
+		{name: "missing earlier response", path: "/v1/responses", more: `,"previous_response_id":"resp_1"`, status: 404,
+			body: `{"error":{"message":"Previous response not found."}}`},
+		{name: "missing model of a later turn", path: "/v1/responses", more: `,"previous_response_id":"resp_1"`, status: 404,
+			body: `{"error":{"code":"model_not_found"}}`, failure: "404"},
+		{name: "safety block", status: 403, body: `{"error":{"code":"misalignment_policy_violation"}}`, refusal: "misalignment_policy_violation"},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			t.Parallel()
+			pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
+				if tc.more == withStream {
+					w.Header().Set("Content-Type", "text/event-stream")
+				}
+				w.WriteHeader(tc.status)
+				io.WriteString(w, tc.body)
+			})
+			p := newPlane(t)
+			signals := p.signals()
+			g, stop := p.launch(startSim(t), toProvider(pr, "the-providers-key"))
+			defer stop()
+			path, request := chatPath, chat("sim-large", "hello", tc.more)
+			if tc.path != "" {
+				path, request = tc.path, `{"model":"sim-large","input":"hello"`+tc.more+`}`
+			}
+			if a := send(t, g, path, request); a.status != tc.status || a.body != tc.body {
+				t.Errorf("the caller got %d %q", a.status, a.body)
+			}
+			failures, refusals, errors := map[string]int64{}, map[string]int64{}, 0
+			if tc.failure != "" {
+				failures["provider:sim "+tc.failure], errors = 1, 1
+			}
+			if tc.refusal != "" {
+				refusals["provider:sim "+tc.refusal] = 1
+			}
+			all := signals(stop)
+			wantCounts(t, all, signaltype.UpstreamFailing, failures)
+			wantCounts(t, all, signaltype.ProviderRefused, refusals)
+			if !strings.Contains(metricsOf(g), "\nandon_upstream_errors_total "+strconv.Itoa(errors)+"\n") {
+				t.Errorf("counters = %q", outcomeCounters.FindAllString(metricsOf(g), -1))
+			}
+		})
 	}
 }

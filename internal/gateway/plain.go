@@ -144,7 +144,7 @@ func (a *plainAnswer) observe() {
 	if a.x.signals.readsAnswer() && answered(a.resp) {
 		a.x.signals.tapAnswer(a.c, a.body)
 	}
-	a.x.signals.observeAnswer(a.body)
+	a.x.signals.observeAnswer(a.resp.StatusCode, a.body)
 }
 
 // screen returns what the filters let pass, or why they withhold it and which model may serve instead.

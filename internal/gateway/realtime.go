@@ -192,6 +192,7 @@ func (x *exchange) answerFailedHandshake(c *call, d *dialling, err error) bool {
 				return false
 			}
 			x.tally.unused = refusedUnused(resp.StatusCode, d.body)
+			x.signals.observeAnswer(resp.StatusCode, d.body)
 			x.copyHead(c, resp, int64(len(d.body)))
 			x.w.Write(d.body)
 			x.outcome.end(resultOK)

@@ -145,7 +145,7 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	var e openai.ServerEvent
 	known := kind == websocket.MessageText && openai.ReadServerEvent(data, &e)
 	if known {
-		x.signals.observeAnswer(data)
+		x.signals.observeAnswer(http.StatusOK, data)
 	}
 	x.restoration.serverEvent(&e, known, data)
 	s.mu.Lock()

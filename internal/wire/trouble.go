@@ -8,7 +8,8 @@ import (
 // Trouble is what an answer, an error or an event says has gone wrong at the provider.
 type Trouble struct {
 	Refusal string // why the model or the provider's filter refused, in the provider's terms and lower case; "": it did not
-	Failed  bool   // an error of the provider's own making, such as overload
+	Failed  bool   // it has an error that is neither a refusal nor the caller's fault
+	Invalid bool   // it has an error that is the caller's fault
 }
 
 // Unspecified is the Refusal of a model that refuses without giving a category.

@@ -1,8 +1,6 @@
 package anthropic
 
 import (
-	"strings"
-
 	"andon/internal/wire"
 	"andon/internal/wire/scan"
 )
@@ -16,7 +14,8 @@ func (api) Troubled(data []byte) bool {
 func (api) Trouble(_ wire.Route, data []byte) (t wire.Trouble) {
 	s := scan.New(data)
 	defer s.Free()
-	var stop, category, kind, text string
+	var stop, category string
+	var problem wire.ProviderError
 	var member func(name []byte)
 	member = func(name []byte) {
 		switch string(name) {
@@ -27,28 +26,17 @@ func (api) Trouble(_ wire.Route, data []byte) (t wire.Trouble) {
 		case "category":
 			category = s.Word()
 		case "error":
-			s.Members(func(name []byte) {
-				switch string(name) {
-				case "type":
-					kind = s.Word()
-				case "message":
-					text = s.Word()
-				default:
-					s.Skip()
-				}
-			})
+			problem.Read(s)
 		default:
 			s.Skip()
 		}
 	}
-	switch s.Members(member); {
-	case s.Err() != nil:
-	case stop == "refusal":
-		t.Refuse(category, wire.Unspecified)
-	case strings.Contains(text, "content filtering policy"): // the error has no type of its own
-		t.Refuse("content_filter")
-	default:
-		t.Failed = kind == "api_error" || kind == "overloaded_error" || kind == "rate_limit_error" || kind == "timeout_error"
+	if s.Members(member); s.Err() != nil {
+		return t
 	}
+	if stop == "refusal" {
+		t.Refuse(category, wire.Unspecified)
+	}
+	problem.AddTo(&t)
 	return t
 }

@@ -19,10 +19,13 @@ func (api) Trouble(_ wire.Route, data []byte) (t wire.Trouble) {
 	defer s.Free()
 	r := trouble{s: s}
 	s.Members(r.member)
-	if s.Err() == nil && r.reason != "" {
+	if s.Err() != nil {
+		return t
+	}
+	if r.reason != "" {
 		t.Refuse(strings.TrimPrefix(r.category, "HARM_CATEGORY_"), r.reason)
 	}
-	t.Failed = s.Err() == nil && r.failed && r.reason == ""
+	r.problem.AddTo(&t)
 	return t
 }
 
@@ -32,7 +35,7 @@ type trouble struct {
 
 	reason   string // why the prompt or the answer was blocked
 	category string // of the safety rating that blocked it
-	failed   bool
+	problem  wire.ProviderError
 }
 
 func (r *trouble) member(name []byte) {
@@ -51,7 +54,11 @@ func (r *trouble) member(name []byte) {
 	case "safetyRatings":
 		s.Elements(r.rating)
 	case "error":
-		s.Members(r.error)
+		if s.Kind() == '{' {
+			s.Members(r.error)
+		} else {
+			r.problem.Read(s)
+		}
 	case "errors":
 		s.Elements(func() { s.Members(r.error) })
 	default:
@@ -76,16 +83,11 @@ func (r *trouble) rating() {
 
 // error reads a member of an error. Its code is an HTTP status, or a word in an interaction.
 func (r *trouble) error(name []byte) {
-	s := r.s
-	switch {
-	case string(name) != "code":
-		s.Skip()
-	case s.Kind() == '"':
-		if v := s.Word(); interactions.Withholds(v) {
-			r.reason = v
-		}
-	default:
-		status := string(s.Bytes(s.Skip()))
-		r.failed = r.failed || status == "429" || len(status) == 3 && status[0] == '5'
+	if string(name) != "code" || r.s.Kind() != '"' {
+		r.problem.ReadMember(r.s, name)
+	} else if code := r.s.Word(); interactions.Withholds(code) {
+		r.reason = code
+	} else {
+		r.problem.AddCode(code)
 	}
 }

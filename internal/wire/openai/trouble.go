@@ -27,8 +27,44 @@ func (api) Trouble(_ wire.Route, data []byte) (t wire.Trouble) {
 	} else if r.refuses {
 		t.Refuse(wire.Unspecified)
 	}
-	t.Failed = r.failed && t.Refusal == ""
+	readError(data).AddTo(&t)
 	return t
+}
+
+// readError reads the error of a response or an event as a whole. Errors of its items do not count: for
+// example, a tool call that failed is an ordinary part of a response.
+func readError(data []byte) *wire.ProviderError {
+	s := scan.New(data)
+	defer s.Free()
+	var nested, flat wire.ProviderError
+	isFlat := false // The object is itself the error.
+	var member func(name []byte)
+	member = func(name []byte) {
+		switch string(name) {
+		case "error", "last_error":
+			nested.Read(s)
+		case "response", "status_details", "turn":
+			s.Members(member)
+		case "choices":
+			s.Elements(func() { s.Members(member) })
+		case "finish_reason":
+			if reason := s.Word(); reason == "error" {
+				nested.AddCode(reason)
+			}
+		case "type", "object":
+			kind := s.Word()
+			isFlat = isFlat || kind == "error"
+			flat.AddCode(kind)
+		case "code", "message":
+			flat.ReadMember(s, name)
+		default:
+			s.Skip()
+		}
+	}
+	if s.Members(member); isFlat && nested == (wire.ProviderError{}) {
+		return &flat
+	}
+	return &nested
 }
 
 // trouble is the state for reading one answer, error or event.
@@ -38,9 +74,8 @@ type trouble struct {
 	reason   string // for which the provider's filter refused
 	category string // of Azure's filter
 	refuses  bool   // the model itself
-	failed   bool
-	invalid  bool // the code is invalid_prompt, which only its message tells from a malformed prompt
-	policy   bool // a message speaks of safety
+	invalid  bool   // the code is invalid_prompt, which only its message tells from a malformed prompt
+	policy   bool   // a message speaks of safety
 }
 
 // member reads a member of any object on the way to a refusal. Their names do not collide.
@@ -80,8 +115,6 @@ func (r *trouble) code(code string) {
 		r.invalid = true
 	case "refusal":
 		r.refuses = true
-	case "server_error", "server_is_overloaded", "server_overloaded", "slow_down", "rate_limit_exceeded":
-		r.failed = true
 	}
 }
 

@@ -1,0 +1,116 @@
+package wire
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/internal/wire/scan"
+)
+
+// ProviderError collects what an error in a response says about its cause. Routers and self-hosted
+// servers use the providers' APIs but write errors in their own ways, so an error counts as a failure
+// unless it is known to be a safety block or the caller's fault. The zero value is no error.
+type ProviderError struct {
+	present       bool
+	callersFault  bool
+	providerFault bool   // It outweighs callersFault: OpenAI reports a missing model as an invalid request.
+	block         string // the category of a safety block
+}
+
+// Parts of error codes and types, in lower case and without underscores.
+var (
+	providerFaultCodes = []string{"server", "internal", "overloaded", "unavailable", "ratelimit", "quota", "timeout", "modelnotfound", "apikey"}
+	callersFaultCodes  = []string{"invalid", "badrequest", "validation", "contextlength", "contextsize", "contextwindow", "toolarge", "toolong", "unsupported"}
+	safetyBlockCodes   = []string{"policyviolation", "contentfilter", "moderation", "datainspectionfailed"}
+)
+
+// safetyBlockMessages identify the safety blocks that have no code of their own, in lower case.
+var safetyBlockMessages = []string{
+	"content filtering policy",    // Anthropic
+	"violates usage guidelines",   // xAI
+	"requires moderation",         // OpenRouter
+	"contentpolicyviolationerror", // LiteLLM
+	"content exists risk",         // DeepSeek
+}
+
+// Read reads the value of a member that holds an error, which is an object or a message.
+func (e *ProviderError) Read(s *scan.Scanner) {
+	if s.Kind() == '"' {
+		e.addMessage(s.Word())
+		return
+	}
+	s.Members(func(name []byte) { e.ReadMember(s, name) })
+}
+
+// ReadMember reads the value of one member of an error.
+func (e *ProviderError) ReadMember(s *scan.Scanner, name []byte) {
+	switch string(name) {
+	case "code", "type", "status", "status_code", "http_status_code":
+		if s.Kind() == 0 {
+			e.AddCode(string(s.Bytes(s.Skip())))
+		} else {
+			e.AddCode(s.Word())
+		}
+	case "message", "msg", "detail":
+		e.addMessage(s.Word())
+	case "flagged_input": // OpenRouter
+		e.block = "content_filter"
+		s.Skip()
+	case "error", "metadata":
+		e.Read(s)
+	default:
+		s.Skip()
+	}
+}
+
+// AddCode adds a code or a type of the error, which may be an HTTP status.
+func (e *ProviderError) AddCode(code string) {
+	if code == "" || code == "0" {
+		return
+	}
+	e.present = true
+	if status, err := strconv.Atoi(code); err == nil {
+		// Within a response, 401 and 403 mean that a router's own key was refused.
+		e.providerFault = e.providerFault || IsFailureStatus(status) || status == 401 || status == 403
+		e.callersFault = e.callersFault || status/100 == 4
+		return
+	}
+	plain := strings.ToLower(strings.ReplaceAll(code, "_", ""))
+	e.providerFault = e.providerFault || containsAny(plain, providerFaultCodes)
+	e.callersFault = e.callersFault || containsAny(plain, callersFaultCodes)
+	if len(code) <= maxCategory && containsAny(plain, safetyBlockCodes) {
+		e.block = code
+	}
+}
+
+// maxCategory is the length, in bytes, of the longest code that can name a safety block.
+const maxCategory = 64
+
+func (e *ProviderError) addMessage(message string) {
+	e.present = e.present || message != ""
+	if e.block == "" && containsAny(strings.ToLower(message), safetyBlockMessages) {
+		e.block = "content_filter"
+	}
+}
+
+// AddTo adds the error to t. A refusal that t already has takes precedence.
+func (e *ProviderError) AddTo(t *Trouble) {
+	if t.Refusal == "" {
+		t.Refuse(e.block)
+	}
+	if e.present && t.Refusal == "" {
+		t.Failed = e.providerFault || !e.callersFault
+		t.Invalid = !t.Failed
+	}
+}
+
+// IsFailureStatus reports whether a provider that answers a request for a model with this HTTP status has failed.
+// For example, 404 is the answer for a model that was withdrawn, and 402 for an account without credit.
+func IsFailureStatus(status int) bool {
+	return status == 402 || status == 404 || status == 408 || status == 429 || status/100 == 5
+}
+
+func containsAny(text string, parts []string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
+}
