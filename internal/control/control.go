@@ -184,6 +184,7 @@ func (c *Control) Start(ctx context.Context) error {
 	}
 	for _, e := range c.alerts.Alerts.Ends {
 		c.Service("alerts", func(ctx context.Context) { c.alerts.Deliver(ctx, e) })
+		c.Service("alerts about the disk", func(ctx context.Context) { c.alerts.WatchStorage(ctx, e) })
 	}
 	c.RLock()
 	revision, entries := c.State.Revision, c.State.Size

@@ -15,12 +15,14 @@ var (
 	descActive   = prometheus.NewDesc("andon_control_corrections", "Corrections, by state.", []string{"state"}, nil)
 	descPoints   = prometheus.NewDesc("andon_control_points", "Gateways, by state.", []string{"state"}, nil)
 	descWatchers = prometheus.NewDesc("andon_control_watchers", "Open event streams.", nil, nil)
+	descWritable = prometheus.NewDesc("andon_control_writable", "1 while the control plane can record commands, else 0.", nil, nil)
+	descFree     = prometheus.NewDesc("andon_control_disk_free_bytes", "Free space on the ledger's disk.", nil, nil)
 )
 
 // Describe lists the metrics.
 func (o observer) Describe(ch chan<- *prometheus.Desc) {
 	o.c.signals.Describe(ch)
-	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descWatchers} {
+	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descWatchers, descWritable, descFree} {
 		ch <- d
 	}
 }
@@ -48,6 +50,15 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 	gauge(descRevision, float64(revision))
 	gauge(descEntries, float64(entries))
 	gauge(descWatchers, float64(c.Hub.Count()))
+	storage := c.Storage()
+	if storage.Writable {
+		gauge(descWritable, 1)
+	} else {
+		gauge(descWritable, 0)
+	}
+	if storage.FreeKnown {
+		gauge(descFree, float64(storage.Free))
+	}
 	for s, n := range corrections {
 		gauge(descActive, float64(n), s)
 	}

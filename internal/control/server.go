@@ -156,10 +156,10 @@ func (c *Control) getMetrics(cl *core.Call) error {
 // gateways.
 func (c *Control) getHealth(cl *core.Call) error {
 	c.RLock()
-	broken, revision := c.Broken, c.State.Revision
+	revision := c.State.Revision
 	c.RUnlock()
-	if broken != nil {
-		return api.NewProblem("unavailable", "the control plane failed to apply a ledger entry and accepts no more commands until it is restarted; its log says why")
+	if storage := c.Storage(); !storage.Writable {
+		return api.NewProblem("unavailable", storage.Problem)
 	}
 	return cl.Reply(http.StatusOK, api.Health{Status: "ok", Revision: revision})
 }

@@ -107,7 +107,7 @@ func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.St
 			return nil, err
 		}
 		_, err = c.Cfg.Log.Append(ctx, c.State.Size, entries...)
-		if err == nil || errors.Is(err, ledger.ErrFull) {
+		if err == nil || isStorageFailure(ctx, err) {
 			c.Unwritten.Store(err != nil)
 		}
 		switch {

@@ -147,6 +147,7 @@ type Config struct {
 	Hearing    time.Duration // default HearingTime
 
 	Now        func() time.Time      // default time.Now
+	FreeSpace  func() uint64         // returns the free bytes on the ledger's disk; by default the file system is asked
 	Logger     *slog.Logger          // default: silent
 	Registerer prometheus.Registerer // in addition to the control plane's own GET /metrics; optional
 }

@@ -32,7 +32,7 @@ type Core struct {
 	State       *state.State // changed only while Command is held as well
 	Broken      error        // set if the state could not apply a durable entry: no more commands
 	Last        []byte       // the last signed order
-	Unwritten   atomic.Bool  // the last command could not be written: the disk is full
+	Unwritten   atomic.Bool  // the last command could not be written, for example because the disk is full
 	Priority    Priority
 	Hub         *hub
 	Listener    net.Listener

@@ -3,26 +3,19 @@ package reports
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/lib/durable"
 	"andon/ledger"
 )
 
 // What reports and appeals share: both come from people without an account, and consist of words
 // and a contact that can be erased.
 
-// leastFree is how many bytes of the ledger's disk are kept for commands.
-const leastFree = 256 << 20
-
 // Room returns an error if the ledger's disk is too full for what the public sends.
 func Room(c *core.Core) error {
-	if c.Cfg.Lists != "" { // on the same disk as the ledger
-		if free, known := durable.Free(filepath.Dir(c.Cfg.Lists)); known && free < leastFree {
-			return fmt.Errorf("only %d MB of the disk are free", free>>20)
-		}
+	if free, known := c.FreeSpace(); known && free < core.LowDiskSpace {
+		return fmt.Errorf("only %d MB of the disk are free", free>>20)
 	}
 	return nil
 }

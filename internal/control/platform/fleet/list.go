@@ -24,7 +24,7 @@ func (c *Service) getPoints(cl *core.Call) error {
 		list.Points = append(list.Points, c.pointView(p, now))
 	}
 	c.RUnlock()
-	list.Trouble = c.trouble()
+	list.Trouble = c.Storage().Problem
 	slices.SortFunc(list.Points, func(a, b api.Point) int { return strings.Compare(a.Name, b.Name) })
 	return cl.Reply(http.StatusOK, list)
 }

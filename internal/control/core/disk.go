@@ -1,0 +1,66 @@
+package core
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"andon/internal/lib/durable"
+	"andon/ledger"
+)
+
+// LowDiskSpace is the free space, in bytes, below which the control plane warns and keeps the rest for commands.
+const LowDiskSpace = 256 << 20
+
+// Storage says whether the control plane can record commands. The status, the health check, the metrics
+// and the alerts all read it.
+type Storage struct {
+	Problem   string // why no commands are accepted, or soon will not be; "" if all is well
+	Writable  bool   // commands can be recorded
+	Free      uint64 // bytes on the ledger's disk
+	FreeKnown bool
+}
+
+// FreeSpace returns how many bytes are free on the ledger's disk, if that can be determined.
+func (c *Core) FreeSpace() (bytes uint64, known bool) {
+	switch {
+	case c.Cfg.FreeSpace != nil:
+		return c.Cfg.FreeSpace(), true
+	case c.Cfg.Lists == "":
+		return 0, false
+	}
+	return durable.Free(filepath.Dir(c.Cfg.Lists)) // The lists are on the same disk as the ledger.
+}
+
+// Storage returns the current state of the storage, without writing to it. The caller must not hold mu.
+func (c *Core) Storage() Storage {
+	const meanwhile = " Gateways keep their last policy, and emergency orders work."
+	c.RLock()
+	broken := c.Broken
+	c.RUnlock()
+	var s Storage
+	switch s.Free, s.FreeKnown = c.FreeSpace(); {
+	case broken != nil:
+		s.Problem = "The control plane failed to apply a ledger entry, and accepts no commands until it is restarted. Its log says why." + meanwhile
+	case s.FreeKnown && s.Free == 0:
+		s.Problem = "The disk of the control plane is full, so it accepts no commands. Free some disk space." + meanwhile
+	case c.Unwritten.Load():
+		s.Problem = "The control plane could not write the last command to its disk, so nothing was changed. " +
+			"Free some disk space or repair the disk, and then send the command again." + meanwhile
+	case s.FreeKnown && s.Free < LowDiskSpace:
+		s.Writable = true
+		s.Problem = fmt.Sprintf("The disk of the control plane is nearly full: %d MB are free. Once it is full, no command is accepted.", s.Free>>20)
+	default:
+		s.Writable = true
+	}
+	return s
+}
+
+// isStorageFailure reports whether an append has failed because of the storage, and not because of the command.
+func isStorageFailure(ctx context.Context, err error) bool {
+	if errors.Is(err, ledger.ErrFull) || errors.Is(err, ledger.ErrUnsure) {
+		return true
+	}
+	return ctx.Err() == nil && !errors.Is(err, ledger.ErrConflict) && !errors.Is(err, ledger.ErrTooLarge) && !errors.Is(err, ledger.ErrInvalid)
+}

@@ -1,0 +1,100 @@
+package alerts
+
+import (
+	"context"
+	"crypto/rand"
+	"slices"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/lib/timex"
+)
+
+// Other alerts are read from the ledger. Those about the ledger's own storage are kept in memory,
+// because they must be sent when nothing can be written.
+
+const (
+	keyLowSpace   = state.AlertAlarm + ":disk_space"
+	keyUnwritable = state.AlertAlarm + ":cannot_write"
+
+	// spaceMargin is how far the free space must rise above the limit before its alert ends, so that
+	// a disk at the limit does not page again and again.
+	spaceMargin = 32 << 20
+
+	maxStorageRetry = 30 * time.Second
+)
+
+// storageAlert is what one endpoint has been told about one problem of the storage.
+type storageAlert struct {
+	key     string
+	ended   string // the text for the end of the problem
+	open    bool   // the endpoint has accepted the alert, and not yet its end
+	pending *queued
+}
+
+// WatchStorage alerts an endpoint while the disk is nearly full or the ledger cannot be written, until the
+// control plane stops. After a restart, a problem that continues is reported again.
+func (c *Service) WatchStorage(ctx context.Context, e *alertEnd) {
+	if !slices.Contains(e.Events, state.AlertAlarm) {
+		return
+	}
+	unwritable := storageAlert{key: keyUnwritable, ended: "The control plane can write to its disk again."}
+	lowSpace := storageAlert{key: keyLowSpace, ended: "The disk of the control plane has enough free space again."}
+	for wait := alertPace; timex.Sleep(ctx, wait) == nil; {
+		if c.alertOff(e) {
+			continue
+		}
+		s, now := c.Storage(), c.Cfg.Now().UTC().Round(0)
+		unwritable.update(!s.Writable, s.Problem, now)
+		if lowSpace.open {
+			lowSpace.update(s.FreeKnown && s.Free < core.LowDiskSpace+spaceMargin, s.Problem, now)
+		} else {
+			lowSpace.update(s.Writable && s.Problem != "", s.Problem, now)
+		}
+		first, second := c.sendPending(ctx, e, &unwritable), c.sendPending(ctx, e, &lowSpace)
+		if first && second {
+			wait = alertPace
+		} else {
+			wait = min(2*wait, maxStorageRetry)
+		}
+	}
+}
+
+// update prepares a message if the endpoint has not been told whether the problem is present.
+func (a *storageAlert) update(present bool, problem string, now time.Time) {
+	if a.pending != nil || present == a.open {
+		return
+	}
+	m := Message{Type: "alert." + state.AlertAlarm, Timestamp: now, Data: alertData{Key: a.key, Says: problem, By: core.System}}
+	if !present {
+		m.Type, m.Data.Over, m.Data.Says = m.Type+".over", true, a.ended
+	}
+	a.pending = &queued{id: "msg_" + rand.Text(), what: m}
+}
+
+// sendPending sends the pending message, if there is one. It returns false if that has to be tried again.
+func (c *Service) sendPending(ctx context.Context, e *alertEnd, a *storageAlert) bool {
+	if a.pending == nil {
+		return true
+	}
+	if err := c.sendOne(ctx, e, a.pending); err != nil {
+		if ctx.Err() == nil {
+			c.Log.Warn("an alert about the disk was not delivered; this will be retried", "endpoint", e.Name, "error", err)
+		}
+		return false
+	}
+	a.open, a.pending = !a.open, nil
+	return true
+}
+
+// recordRefusedWrites drafts an alarm while the ledger refuses writes. It is retried like everything that
+// is due, so the control plane notices by itself when it can write again, and the audit log explains its gap.
+func (c *Service) recordRefusedWrites() []core.Draft {
+	if !c.Unwritten.Load() {
+		return nil
+	}
+	const text = "the control plane could not write to its ledger for a time; commands that failed then must be sent again"
+	return []core.Draft{{Kind: entry.TypeAlarmRaised, Body: entry.RaisedBody{Text: text}}}
+}
