@@ -7,6 +7,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"andon/internal/control/core"
 	"andon/internal/control/execution/runs"
@@ -44,6 +45,9 @@ func TestStorage_RefusedWriteAlertsAndFailsHealthCheck(t *testing.T) {
 	for _, failure := range []error{ledger.ErrFull, ledger.ErrUnsure, io.ErrUnexpectedEOF} {
 		pager := newReceived(t, "pager", "alarm")
 		w := alerted(t, pager)
+		w.stop()
+		w.clock = &clock{now: time.Now()}
+		w.start()
 		pager.clock.Store(w.clock)
 		w.log.set(failure)
 		if status := w.do("POST", "/api/v1/corrections", stopLarge, nil).StatusCode; status < 500 {
