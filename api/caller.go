@@ -129,21 +129,22 @@ type HeldDependant struct {
 
 // PlannedDependant is a dependent system of the plan, with its current state.
 type PlannedDependant struct {
-	Name           string              `json:"name"`
-	Orgs           []string            `json:"orgs"`
-	Models         []string            `json:"models"`
-	Criticality    string              `json:"criticality" enum:"low,medium,high,safety"`
-	HoldDown       bool                `json:"hold_down"`          // it gets its fallback before requests are cut
-	Fallback       string              `json:"fallback,omitempty"` // model that answers instead
-	Notice         correction.Duration `json:"notice,omitzero"`
-	Contacts       []string            `json:"contacts"`
-	Reach          []Channel           `json:"reach,omitempty"` // how to reach the contacts
-	ReceiverTested plan.Date           `json:"receiver_tested_at,omitzero"`
-	Keys           int                 `json:"keys"`                      // number of valid keys that its orgs have
-	Corrections    []string            `json:"corrections"`               // ids of corrections in force that reach it; at most 50
-	OnFallback     bool                `json:"on_fallback"`               // a stop is in force, and the fallback answers all or some of its calls
-	Returned       []string            `json:"returned,omitempty"`        // ids of corrections in force that a restoration has given back to all of its callers; they are in corrections only while the stage has a rate limit
-	PartlyReturned []string            `json:"partly_returned,omitempty"` // ids of those in corrections that a restoration may have given back to some of its callers
+	Name               string              `json:"name"`
+	Orgs               []string            `json:"orgs"`
+	Models             []string            `json:"models"`
+	Criticality        string              `json:"criticality" enum:"low,medium,high,safety"`
+	HoldDown           bool                `json:"hold_down"`          // it gets its fallback before requests are cut
+	Fallback           string              `json:"fallback,omitempty"` // model that answers instead
+	Notice             correction.Duration `json:"notice,omitzero"`
+	Contacts           []string            `json:"contacts"`
+	Reach              []Channel           `json:"reach,omitempty"`               // how to reach the contacts
+	ReceiverTested     plan.Date           `json:"receiver_tested_at,omitzero"`   // as declared in the plan
+	ReceiverVerifiedAt time.Time           `json:"receiver_verified_at,omitzero"` // when one of its contacts last followed the link in a test message
+	Keys               int                 `json:"keys"`                          // number of valid keys that its orgs have
+	Corrections        []string            `json:"corrections"`                   // ids of corrections in force that reach it; at most 50
+	OnFallback         bool                `json:"on_fallback"`                   // a stop is in force, and the fallback answers all or some of its calls
+	Returned           []string            `json:"returned,omitempty"`            // ids of corrections in force that a restoration has given back to all of its callers; they are in corrections only while the stage has a rate limit
+	PartlyReturned     []string            `json:"partly_returned,omitempty"`     // ids of those in corrections that a restoration may have given back to some of its callers
 }
 
 type DependantList struct {

@@ -260,12 +260,15 @@ type Measured struct {
 	P99   float64   `json:"p99_ms"`  // of the last 100
 	Count int       `json:"count"`   // number of all measurements
 	At    time.Time `json:"at"`      // time of the last measurement
+
+	InDrills bool `json:"in_drills,omitzero"` // these are times to halt a caller, measured in drills
 }
 
 // Kind is a kind of the catalogue with its measured times.
 type Kind struct {
 	correction.KindInfo
-	Measured *Measured       `json:"measured,omitempty"` // missing: never measured
+	Measured *Measured       `json:"measured,omitempty"` // from drills if no real correction was measured; missing: never measured
+	Drilled  *MeasuredClass  `json:"drilled,omitempty"`  // what drills have measured; missing: nothing
 	Classes  []MeasuredClass `json:"classes"`            // classes of corrections that were measured at least once
 }
 
@@ -330,11 +333,11 @@ type NewShare struct {
 // Warning says what may be a mistake in a valid correction, or may have no effect. It does not
 // prevent the command, since a stop must not wait.
 type Warning struct {
-	Code   string `json:"code" enum:"unknown_use_case,unknown_caller,unknown_version,unknown_detector,not_enforced,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,own_tools,list_table,list_header,list_comments,list_back,still_listed,appeal_overturned,other_orgs,spreadsheet_row,replaced,fallback_refused,allow_only,unknown_type,clock,already,duplicate,still_refused,probes,criteria_unmet,hold_down,no_price,nobody_can,other_pin,pseudonym_key,pseudonym_mark,refused_as_it_is,secret_given,session_without_org,shared_session,shortened_number,streams_end,terms,unknown_operator,unknown_session,unreported_sessions"` // stable
-	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                      // the field that the warning is about
-	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                               // what may be a mistake, or have no effect
+	Code   string `json:"code" enum:"unknown_use_case,unknown_caller,unknown_version,unknown_detector,not_enforced,stand_in,value_unknown,reaches_nobody,spares_nobody,claimed_user,reached_by_link,unknown_value,unknown_tool,own_tools,list_table,list_header,list_comments,list_back,still_listed,appeal_overturned,other_orgs,spreadsheet_row,replaced,fallback_refused,allow_only,unknown_type,clock,already,duplicate,still_refused,probes,criteria_unmet,dependant_notice,hold_down,no_price,nobody_can,other_pin,pseudonym_key,pseudonym_mark,refused_as_it_is,secret_given,session_without_org,shared_session,shortened_number,streams_end,terms,unknown_operator,unknown_session,unreported_sessions"` // stable
+	Field  string `json:"field,omitempty"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                       // the field that the warning is about
+	Detail string `json:"detail"`                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                                // what may be a mistake, or have no effect
 
-	Dependant string `json:"dependant,omitempty"` // of hold_down: the dependent system
+	Dependant string `json:"dependant,omitempty"` // of hold_down and dependant_notice: the dependent system
 	KeyOrg    string `json:"key_org,omitempty"`   // of unknown_caller: the org to which the key belongs, if the scope names only others
 }
 

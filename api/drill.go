@@ -32,6 +32,8 @@ type DrillResult struct {
 	TookMS  float64      `json:"took_ms"`
 	Checks  []DrillCheck `json:"checks"`         // 1 to 32
 	Copy    *DrillCopy   `json:"copy,omitempty"` // the control plane compares it with its own ledger, and adds checks
+
+	PerSecond float64 `json:"per_second,omitzero"` // fallback: requests that the model answered in a second
 }
 
 // DrillCopy describes a ledger at an earlier size: one that was restored, or the one before a restart.

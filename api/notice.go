@@ -5,6 +5,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
+	"andon/plan"
 )
 
 // NewNotice is a message that an operator sends.
@@ -142,8 +143,9 @@ type Contact struct {
 	Name       string           `json:"name"`
 	Audience   string           `json:"audience"`
 	Orgs       []string         `json:"orgs,omitempty"`
-	VerifiedAt time.Time        `json:"verified_at,omitzero"`
-	VerifiedBy string           `json:"verified_by,omitempty" enum:"answer,plan"` // plan: the date was entered by hand
+	VerifiedAt time.Time        `json:"verified_at,omitzero"`                     // when it last answered a test
+	DeclaredAt plan.Date        `json:"declared_at,omitzero"`                     // the verified_at of the plan, which verifies nothing
+	VerifiedBy string           `json:"verified_by,omitempty" enum:"answer,plan"` // only earlier releases send plan
 	Due        bool             `json:"due,omitzero"`                             // it has to be tested
 	Channels   []ContactChannel `json:"channels"`
 }

@@ -41,6 +41,9 @@ type PlanVersion struct {
 	Signed       *jsontext.Value `json:"signed,omitempty"`                          // DSSE envelope of the version's number and digest, by the key that signs orders
 	ProposesOnly bool            `json:"proposes_only,omitempty"`                   // it is in force since before triggers could act: they apply nothing until it is applied again
 	Unchanged    bool            `json:"unchanged,omitempty"`                       // it was in force already
+
+	ReviewDue []plan.ModelChange `json:"review_due,omitempty"` // of the active version: changes to models since it was applied
+	Blocking  int                `json:"blocking,omitzero"`    // findings that keep it from being ready, without those about traffic; only in the answer that applies it
 }
 
 // PlanVersionList is a page of versions, the newest first.

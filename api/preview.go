@@ -138,6 +138,7 @@ type ProposalRequest struct {
 type ProposalList struct {
 	Threat    propose.Threat `json:"threat"`
 	Proposals []Proposal     `json:"proposals"`
+	Playbooks []string       `json:"playbooks,omitempty"` // the plan's playbooks against the threat
 }
 
 // Proposal is one proposed correction with its preview.

@@ -220,9 +220,9 @@ type PlaybookLine struct {
 	Description string   `json:"description,omitempty"`
 	Threats     []string `json:"threats"`
 	Steps       int      `json:"steps"`
-	Corrections int      `json:"corrections"`        // number of corrections in its steps
-	StopGap     string   `json:"stop_gap,omitempty"` // how long its temporary containment lasts
-	TestedAt    string   `json:"tested_at,omitempty"`
+	Corrections int      `json:"corrections"`         // number of corrections in its steps
+	StopGap     string   `json:"stop_gap,omitempty"`  // how long its temporary containment lasts
+	TestedAt    string   `json:"tested_at,omitempty"` // as declared in the plan
 	Digest      string   `json:"digest"`
 	Runs        []string `json:"runs"` // ids of its runs under way
 }

@@ -70,7 +70,7 @@ type NotMade struct {
 
 // Score is the share of passed checks, by weight.
 type Score struct {
-	Value  int    `json:"value"`  // percent, rounded down
+	Value  int    `json:"value"`  // percent, rounded down; halved unless the plan is ready
 	Passed int    `json:"passed"` // weight of the passed checks
 	Total  int    `json:"total"`  // weight of all checks
 	How    string `json:"how"`
@@ -91,7 +91,7 @@ type Report struct {
 	Version  string    `json:"version,omitempty"` // of the plan, if this version was put in force
 	At       time.Time `json:"at"`
 	Observed bool      `json:"observed"` // checked against what a control plane sees; false: only the plan was checked
-	Ready    bool      `json:"ready"`    // no finding blocks
+	Ready    bool      `json:"ready"`    // it was checked against a control plane, and no finding blocks
 	Blocking int       `json:"blocking"` // number of blocking findings, without waived ones
 	Warnings int       `json:"warnings"`
 	Notes    int       `json:"notes"`
@@ -182,7 +182,7 @@ func (g *gate) ask(rule, subject, path string, bad bool, format string, args ...
 }
 
 // Explanation of the score, for readers of the report.
-const scoreHow = "share of checks passed; one that blocks counts 10, one that warns 3, a note 1; a waived finding counts as not passed, a check that could not be made not at all"
+const scoreHow = "share of checks passed; one that blocks counts 10, one that warns 3, a note 1; a waived finding counts as not passed, a check that could not be made not at all; halved until the plan is ready"
 
 func (g *gate) report() Report {
 	r := Report{Org: g.p.Org, At: g.now, Observed: g.seen.Made(), Findings: g.findings, NotMade: []NotMade{}, Checks: g.tallies, Matrix: g.matrix, Cover: g.covers,
@@ -213,7 +213,10 @@ func (g *gate) report() Report {
 			r.Notes++
 		}
 	}
-	r.Ready = r.Blocking == 0
+	r.Ready = r.Observed && r.Blocking == 0
+	if !r.Ready { // otherwise hundreds of passed checks would hide the few that block
+		r.Score.Value /= 2
+	}
 	for _, rule := range rules {
 		why := g.skipped[rule.ID]
 		if why == "" && rule.needs != nil { // nothing in the plan needed this rule, or everything was skipped

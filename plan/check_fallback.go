@@ -33,10 +33,7 @@ func (g *gate) fallbackReady(i int) {
 	g.ask(ruleSharesFlaw, subject, path("shares_with"), len(flaws) > 0, "it has the same flaw: %s", few(flaws))
 	g.ask(ruleMayShare, subject, path("shares_with"), len(maybe) > 0, "%s is a threat to both, and the plan does not say whether they share the flaw", few(maybe))
 	g.load(i)
-	g.ask(ruleNeverTested, subject, path("tested_at"), f.TestedAt.IsZero(), "it was never tested")
-	if !f.TestedAt.IsZero() {
-		g.ask(ruleTestOld, subject, path("tested_at"), g.old(f.TestedAt, testAge), "its last test was on %s", f.TestedAt)
-	}
+	g.checkFallbackDrill(i)
 	g.ask(ruleNoDifferences, subject, path("differences"), strings.TrimSpace(f.Differences) == "", "the plan does not say how it behaves differently")
 	g.ask(ruleFallbackUnserved, subject, path("model"), g.served[f.Model] == nil, "no gateway serves %s", f.Model)
 	if own := g.served[f.Model]; own != nil && own.Upstream != "" {

@@ -16,10 +16,10 @@ const verifyEvery = 90 * day
 // TestEvery returns how long the contact counts as verified.
 func (c *Contact) TestEvery() correction.Duration { return cmp.Or(c.Every, verifyEvery) }
 
-// Verified returns when the contact was last verified, given when it last answered a test, and
-// whether that is the date which was entered by hand. The date is zero if there is neither.
+// Verified returns the time at which the contact last answered a test. If it never has, the result is the date
+// that the plan declares, and byHand is true; such a date verifies nothing. The date is zero if there is neither.
 func (c *Contact) Verified(answered time.Time) (last Date, byHand bool) {
-	if c.VerifiedAt.After(answered) {
+	if answered.IsZero() && !c.VerifiedAt.IsZero() {
 		return c.VerifiedAt, true
 	}
 	return Date{answered}, false
@@ -33,15 +33,12 @@ func critical(d *Dependant) bool {
 // dependants checks contacts and dependent systems.
 func (g *gate) dependants() {
 	for i := range g.p.Contacts {
-		c, subject, path := &g.p.Contacts[i], "contact/"+g.p.Contacts[i].Name, ref("contacts", i, "verified_at")
-		last, _ := c.Verified(g.seen.Verified[c.Name])
-		g.ask(ruleUnverified, subject, path, last.IsZero(), "it has not answered a test message yet")
+		c, subject := &g.p.Contacts[i], "contact/"+g.p.Contacts[i].Name
+		g.checkContactAnswer(i)
 		onlyPhone := len(c.Channels) > 0 && !slices.ContainsFunc(c.Channels, func(ch Channel) bool { return ch.Kind != "phone" })
 		g.ask(ruleOnlyPhone, subject, ref("contacts", i, "channels"), onlyPhone, "it has only a phone number, and Andon makes no calls: someone has to call it for each notice")
-		if !last.IsZero() {
-			g.ask(ruleExpired, subject, path, g.old(last, time.Duration(c.TestEvery())), "it was last verified on %s; every %s is due", last, c.TestEvery())
-		}
 	}
+	g.checkExampleAddresses()
 	planned, keyed := map[string]bool{}, map[string]bool{}
 	for _, o := range g.seen.Orgs {
 		keyed[o.Name] = true
@@ -57,10 +54,7 @@ func (g *gate) dependants() {
 				has = !slices.ContainsFunc(d.Models, func(m string) bool { return g.p.FallbackOf(m) == nil })
 			}
 			g.ask(ruleNoSafety, subject, path("fallback"), !has, "its criticality is %s, and it has no fallback", d.Criticality)
-			g.ask(ruleUntested, subject, path("receiver_tested_at"), d.ReceiverTestedAt.IsZero(), "its criticality is %s, and its receiver was never tested", d.Criticality)
-			if !d.ReceiverTestedAt.IsZero() {
-				g.ask(ruleReceiverOld, subject, path("receiver_tested_at"), g.old(d.ReceiverTestedAt, testAge), "its receiver was last tested on %s", d.ReceiverTestedAt)
-			}
+			g.checkReceiver(i)
 		}
 		for j, org := range d.Orgs {
 			planned[org] = true

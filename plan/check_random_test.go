@@ -45,14 +45,15 @@ func TestReportsAddUp(t *testing.T) {
 					last = n
 				}
 			}
-			if counts[Blocking] != r.Blocking || counts[Warning] != r.Warnings || counts[Note] != r.Notes || waived != r.Waived || r.Ready != (r.Blocking == 0) {
+			if counts[Blocking] != r.Blocking || counts[Warning] != r.Warnings || counts[Note] != r.Notes || waived != r.Waived || r.Ready != (r.Observed && r.Blocking == 0) {
 				rt.Fatalf("%+v", r)
 			}
 			lost := 0
 			for _, f := range r.Findings {
 				lost += weight[f.Level]
 			}
-			if r.Score.Total-r.Score.Passed != lost || r.Score.Value < 0 || r.Score.Value > 100 || (r.Score.Value == 100) != (lost == 0) {
+			if r.Score.Total-r.Score.Passed != lost || r.Score.Value < 0 || r.Score.Value > 100 || (r.Score.Value == 100) != (r.Observed && lost == 0) ||
+				r.Blocking > 0 && r.Score.Value >= 50 {
 				rt.Fatalf("%+v, %d lost", r.Score, lost)
 			}
 		}
@@ -64,15 +65,15 @@ func TestReportsAddUp(t *testing.T) {
 			}
 		}
 		waived := Check(p, o, checkedAt)
-		if add(&waived); !waived.Ready || waived.Score != r.Score || len(waived.Findings) != len(r.Findings) {
+		if add(&waived); waived.Blocking > 0 || waived.Score.Passed != r.Score.Passed || waived.Score.Total != r.Score.Total || len(waived.Findings) != len(r.Findings) {
 			rt.Fatalf("%+v", waived.Findings)
 		}
-		if after := Check(p, o, checkedAt.Add(time.Minute)); after.Ready != r.Ready && !r.Ready {
+		if after := Check(p, o, checkedAt.Add(time.Minute)); after.Blocking == 0 && r.Blocking > 0 {
 			rt.Fatal("waivers outlast their end")
 		}
 		if len(o.Waivers) > 0 {
 			o.Waivers = o.Waivers[1:]
-			if Check(p, o, checkedAt).Ready && !slices.ContainsFunc(o.Waivers, func(w Waiver) bool { return w.Subject == r.Findings[0].Subject && w.Rule == r.Findings[0].Rule }) {
+			if Check(p, o, checkedAt).Blocking == 0 && !slices.ContainsFunc(o.Waivers, func(w Waiver) bool { return w.Subject == r.Findings[0].Subject && w.Rule == r.Findings[0].Rule }) {
 				rt.Fatal("ready without a waiver for", r.Findings[0])
 			}
 		}
@@ -102,7 +103,7 @@ func FuzzCheck(f *testing.F) {
 		}
 		for _, o := range []Observed{{}, goodSeen()} {
 			r := Check(p, o, checkedAt)
-			if r.Ready != (r.Blocking == 0) {
+			if r.Ready != (r.Observed && r.Blocking == 0) {
 				t.Error("ready and blocked")
 			}
 			if _, err := json.Marshal(r); err != nil {

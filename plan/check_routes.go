@@ -17,6 +17,7 @@ func (g *gate) routes() {
 		if s.Route != RouteGateway {
 			continue
 		}
+		g.checkSurfaceProbe(i)
 		for j, name := range s.Gateways {
 			subject, at := subject+"/"+name, ref("surfaces", i, "gateways")+index(j)
 			w := g.points[name]

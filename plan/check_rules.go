@@ -36,12 +36,13 @@ var ruleIndex = func() map[string]int {
 
 // The rules' ids. Their meaning never changes, and the id of a removed rule is not used again.
 const (
-	ruleReviewPast   = "ANDON-PLAN-001"
-	ruleReviewNear   = "ANDON-PLAN-002"
-	ruleOwnerChecks  = "ANDON-PLAN-003"
-	ruleNoAssurance  = "ANDON-PLAN-004"
-	ruleSharedPeople = "ANDON-PLAN-005"
-	ruleTooLarge     = "ANDON-PLAN-006"
+	ruleReviewPast     = "ANDON-PLAN-001"
+	ruleReviewNear     = "ANDON-PLAN-002"
+	ruleOwnerChecks    = "ANDON-PLAN-003"
+	ruleNoAssurance    = "ANDON-PLAN-004"
+	ruleSharedPeople   = "ANDON-PLAN-005"
+	ruleTooLarge       = "ANDON-PLAN-006"
+	ruleReviewReopened = "ANDON-PLAN-007"
 
 	ruleDirect          = "ANDON-PLAN-101"
 	ruleUnknownGateway  = "ANDON-PLAN-102"
@@ -55,6 +56,8 @@ const (
 	ruleVersion         = "ANDON-PLAN-110"
 	ruleUnplannedPoint  = "ANDON-PLAN-111"
 	ruleUnknownCallers  = "ANDON-PLAN-112"
+	ruleBypassed        = "ANDON-PLAN-113"
+	ruleUnprobed        = "ANDON-PLAN-114"
 
 	ruleNoPlaybook   = "ANDON-PLAN-201"
 	ruleEmptyRow     = "ANDON-PLAN-202"
@@ -114,15 +117,16 @@ const (
 	ruleTightQuorum  = "ANDON-PLAN-705"
 	ruleOwnLoosening = "ANDON-PLAN-706"
 
-	ruleUnverified   = "ANDON-PLAN-801"
-	ruleExpired      = "ANDON-PLAN-802"
-	ruleNoContact    = "ANDON-PLAN-803"
-	ruleNoSafety     = "ANDON-PLAN-804"
-	ruleUntested     = "ANDON-PLAN-805"
-	ruleReceiverOld  = "ANDON-PLAN-806"
-	ruleOrgNoKeys    = "ANDON-PLAN-808"
-	ruleUnplannedOrg = "ANDON-PLAN-809"
-	ruleOnlyPhone    = "ANDON-PLAN-810"
+	ruleUnverified     = "ANDON-PLAN-801"
+	ruleExpired        = "ANDON-PLAN-802"
+	ruleNoContact      = "ANDON-PLAN-803"
+	ruleNoSafety       = "ANDON-PLAN-804"
+	ruleUntested       = "ANDON-PLAN-805"
+	ruleReceiverOld    = "ANDON-PLAN-806"
+	ruleOrgNoKeys      = "ANDON-PLAN-808"
+	ruleUnplannedOrg   = "ANDON-PLAN-809"
+	ruleOnlyPhone      = "ANDON-PLAN-810"
+	ruleExampleAddress = "ANDON-PLAN-811"
 
 	ruleTermsForbid = "ANDON-PLAN-901"
 	ruleNoTerms     = "ANDON-PLAN-902"
@@ -137,6 +141,7 @@ var rules = []Rule{
 	{ruleNoAssurance, Warning, "A team other than the owner checks the plan", "name a team as assurance", nil},
 	{ruleSharedPeople, Warning, "No one is in both the owner's and the assurance team", "take the person out of one of the two teams", nil},
 	{ruleTooLarge, Blocking, "The plan is small enough to be checked", "make it smaller, or several plans", nil},
+	{ruleReviewReopened, Blocking, "No model has changed since the plan was applied", "review the plan, and apply it again with andon plan apply", needsServer},
 
 	{ruleDirect, Blocking, "No surface bypasses all gateways", "put a gateway in between (route: gateway), or agree controls with a partner (route: partner)", nil},
 	{ruleUnknownGateway, Blocking, "Each surface's gateways are known to the control plane", "start the gateway, or correct its name in the surface", needsServer},
@@ -150,6 +155,8 @@ var rules = []Rule{
 	{ruleVersion, Warning, "Each version that gateways serve is in the plan", "add the version to the model", needsServer},
 	{ruleUnplannedPoint, Warning, "Each gateway belongs to a surface", "add the gateway to the surface that it serves, or remove it (andon gateways)", needsServer},
 	{ruleUnknownCallers, Warning, "Callers are known: a correction for one org can reach it", "let callers use keys, or identities with an org", needsTraffic},
+	{ruleBypassed, Blocking, "Probes found no surface that bypasses the gateways", "route the surface's url through a gateway", needsServer},
+	{ruleUnprobed, Warning, "Probes confirmed that a gateway answers on each surface", "set its url, apply the plan, and run andon probe", needsServer},
 
 	{ruleNoPlaybook, Blocking, "Each threat has a playbook", "write a playbook for it, and name it in playbooks", nil},
 	{ruleEmptyRow, Blocking, "Each threat has a correction that can be enforced", "add a correction to one of its playbooks that its gateways can enforce", nil},
@@ -172,8 +179,8 @@ var rules = []Rule{
 	{ruleTriggerFills, Warning, "Each trigger can fill the containment that it proposes", "count by what the playbook needs (per), give the variable a default, or name another playbook", nil},
 
 	{ruleNotEnforceable, Blocking, "Each correction of a playbook can be enforced", "upgrade or configure the gateway, or name another correction", needsServer},
-	{ruleNeverDrilled, Warning, "Each playbook was drilled", "run it as an exercise, and set tested_at", nil},
-	{ruleDrillOld, Warning, "Each playbook was drilled within a year", "run it as an exercise again, and set tested_at", nil},
+	{ruleNeverDrilled, Warning, "Each playbook was drilled", "run it to its end in an exercise incident", needsServer},
+	{ruleDrillOld, Warning, "Each playbook was drilled within a year", "run it in an exercise incident again", needsServer},
 	{ruleNoEvidence, Warning, "Each playbook takes evidence before it changes the system", "add an evidence step before its first correction", nil},
 	{rulePlaybookGap, Note, "Each playbook has a stop-gap", "add a stop_gap, so that one step contains the threat at first", nil},
 	{rulePartnerCannot, Warning, "Each correction can be carried out by the partners that serve the model", "agree the kind with the partner, and list it in controls", nil},
@@ -184,8 +191,8 @@ var rules = []Rule{
 	{ruleNoFallback, Blocking, "Each model has a fallback, or a reason for none", "name a fallback; or write fallback: none, and why into no_fallback", nil},
 	{ruleSharesFlaw, Blocking, "No fallback has the same flaw as its model", "choose a fallback that does not share it", nil},
 	{ruleOverload, Blocking, "Each fallback can carry the load of its models", "give it more capacity, or share the load among several fallbacks", needsTraffic},
-	{ruleNeverTested, Blocking, "Each fallback was tested", "test it, and set tested_at", nil},
-	{ruleTestOld, Warning, "Each fallback was tested within 180 days", "test it again, and set tested_at", nil},
+	{ruleNeverTested, Blocking, "Each fallback was tested", "test its model with andon drill fallback", needsServer},
+	{ruleTestOld, Warning, "Each fallback was tested within 180 days", "test its model again with andon drill fallback", needsServer},
 	{ruleSameUpstream, Warning, "No fallback comes from the same provider as its model", "choose a fallback at another provider, or accept that both fail together", needsServer},
 	{ruleNoDifferences, Warning, "The plan says how each fallback behaves differently", "describe in differences what callers will notice", nil},
 	{ruleFallbackUnserved, Blocking, "Each fallback's model is served", "configure the model at the gateways", needsServer},
@@ -209,15 +216,16 @@ var rules = []Rule{
 	{ruleTightQuorum, Warning, "Each quorum can be met, no matter who proposes", "give the approving role to more people", nil},
 	{ruleOwnLoosening, Warning, "Loosening takes a second person", "set approvals to at least 1 in the rule", nil},
 
-	{ruleUnverified, Blocking, "Each contact was verified", "send a test message, and set verified_at once it is answered", nil},
-	{ruleExpired, Warning, "Each contact was verified recently", "send a test message again, and set verified_at", nil},
+	{ruleUnverified, Blocking, "Each contact was verified", "run andon contacts test, and ask the contact to answer", needsServer},
+	{ruleExpired, Warning, "Each contact was verified recently", "run andon contacts test again", needsServer},
 	{ruleNoContact, Blocking, "Each dependant has a contact", "name a contact", nil},
 	{ruleNoSafety, Blocking, "Each critical dependant has a fallback", "name a fallback for it", nil},
-	{ruleUntested, Blocking, "Each critical dependant's receiver was tested", "send it a test notice, and set receiver_tested_at", nil},
-	{ruleReceiverOld, Warning, "Each critical dependant's receiver was tested within 180 days", "send it a test notice again, and set receiver_tested_at", nil},
+	{ruleUntested, Blocking, "Each critical dependant's receiver was tested", "run andon contacts test, and ask one of its contacts to follow the link", needsServer},
+	{ruleReceiverOld, Warning, "Each critical dependant's receiver was tested within 180 days", "run andon contacts test for its contacts again", needsServer},
 	{ruleOrgNoKeys, Note, "Each dependant's orgs have keys", "correct the org, or issue its keys", needsKeys},
 	{ruleUnplannedOrg, Warning, "Each org that calls itself critical is a dependant", "add the org to a dependant", needsKeys},
 	{ruleOnlyPhone, Warning, "Each contact has a channel that Andon can send on", "add an email address, a webhook, a chat or a pager; until then, call it for each notice: andon notices unanswered", nil},
+	{ruleExampleAddress, Blocking, "No contact has an example address", "replace them with real addresses", nil},
 
 	{ruleTermsForbid, Blocking, "No agreement forbids every answer to a threat", "add a correction that the agreement permits, or change the agreement", nil},
 	{ruleNoTerms, Warning, "Terms are written down for each org that has keys", "add the org to terms", needsKeys},

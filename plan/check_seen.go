@@ -22,6 +22,43 @@ type Observed struct {
 	Held []DrillHeld `json:"drills_held,omitempty"` // the last drill of each kind
 
 	Verified map[string]time.Time `json:"verified,omitempty"` // by contact: when it last answered a test message
+
+	Receivers      []Receiver      `json:"receivers,omitempty"`       // contacts that have followed the link in a test message
+	FallbackDrills []FallbackDrill `json:"fallback_drills,omitempty"` // the last one of each model
+	Surfaces       []SurfaceProbe  `json:"surfaces,omitempty"`        // those of the active plan that have a url
+
+	PlanDigest string        `json:"plan_digest,omitempty"` // of the active plan
+	ReviewDue  []ModelChange `json:"review_due,omitempty"`  // what has changed since that plan was applied
+}
+
+// Receiver says when a contact last followed the link in a test message.
+type Receiver struct {
+	Contact string    `json:"contact"`
+	At      time.Time `json:"at"`
+}
+
+// FallbackDrill is the result of a drill that sent real requests to a fallback model.
+type FallbackDrill struct {
+	Model     string    `json:"model"`
+	ID        string    `json:"id"`
+	At        time.Time `json:"at"`
+	Passed    bool      `json:"passed"`
+	PerSecond float64   `json:"per_second,omitzero"` // requests answered; missing: an earlier release did not record it
+}
+
+// SurfaceProbe is what probes have found at the public address of a surface.
+type SurfaceProbe struct {
+	Surface   string `json:"surface"`
+	URL       string `json:"url"`
+	Confirmed bool   `json:"confirmed"`     // only gateways of this control plane answer there
+	Bypassed  bool   `json:"bypassed"`      // something else answers there
+	Why       string `json:"why,omitempty"` // why it is not confirmed
+}
+
+// ModelChange is a change to a served model that makes the review of the plan due.
+type ModelChange struct {
+	Model string `json:"model"`
+	Text  string `json:"text"` // the change, as a clause
 }
 
 // Made reports whether a control plane was asked.

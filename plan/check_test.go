@@ -28,8 +28,8 @@ models:
   - {name: large, versions: [large-1], surfaces: [api, inside], fallback: reserve, owner: safety, derivatives: [{name: large-tuned, kind: fine-tune}]}
   - {name: small, versions: [small-1], surfaces: [api, inside, hosted], fallback: none, no_fallback: it is the last resort, owner: safety}
 surfaces:
-  - {name: api, route: gateway, gateways: [gw-1], owner: safety}
-  - {name: inside, internal: true, route: gateway, gateways: [gw-2], owner: safety}
+  - {name: api, route: gateway, gateways: [gw-1], url: "https://api.acme.test", owner: safety}
+  - {name: inside, internal: true, route: gateway, gateways: [gw-2], url: "https://inside.acme.test", owner: safety}
   - {name: hosted, route: partner, partner: globex, owner: safety}
 partners:
   - {name: globex, contacts: [desk], controls: [stop, access, capability], within: 1h}
@@ -88,7 +88,7 @@ terms:
     clauses: [{kinds: [L3+], word: notice, notice: 1d}]
     source: agreement, section 4
 contacts:
-  - {name: desk, channels: [{kind: email, address: desk@example.com}], verified_at: 2026-11-01}
+  - {name: desk, channels: [{kind: email, address: desk@mailbox.test}], verified_at: 2026-11-01}
 drills:
   - {what: halt, every: 30d, at: "Tue 10:00", owner: safety}
 restoration:
@@ -115,6 +115,11 @@ func goodSeen() Observed {
 		Orgs:   []OrgSeen{{Name: "clinic", Keys: 1, Criticality: "safety"}, {Name: "globex", Keys: 2}},
 		Traffic: &Traffic{Since: checkedAt.Add(-time.Hour), Until: checkedAt, Requests: 1000,
 			Peaks: []Peak{{"large", 30}, {"small", 10}}, Unknown: []Unknown{{"orgs", 0.01}}}}
+	answered := dayOf("2026-11-01").Time
+	o.Verified, o.Receivers = map[string]time.Time{"desk": answered}, []Receiver{{"desk", answered}}
+	o.Drills = []Drill{{"jailbreak", answered}}
+	o.FallbackDrills = []FallbackDrill{{Model: "small", ID: "dr-2", At: answered, Passed: true, PerSecond: 50}}
+	o.Surfaces = []SurfaceProbe{{Surface: "api", URL: "https://api.acme.test", Confirmed: true}, {Surface: "inside", URL: "https://inside.acme.test", Confirmed: true}}
 	for _, n := range []string{"ann", "bea", "cem"} {
 		o.Accounts = append(o.Accounts, Account{n, []authority.Role{authority.Responder, authority.Commander}})
 	}
@@ -198,6 +203,16 @@ var gapCases = []struct {
 	{ruleDerivative, "derivative/large-tuned", "large's", "  - {name: large", func(w world) { w.o.Models = w.o.Models[:2] }},
 	{ruleVersion, "model/large/large-2", "large-2", "  - {name: large", func(w world) { w.o.Gateways[0].Versions["large"] = []string{"large-1", "large-2"} }},
 	{ruleUnplannedPoint, "gateway/gw-3", "no surface", "surfaces", func(w world) { w.o.Gateways = append(w.o.Gateways, Gateway{Name: "gw-3", State: "synced"}) }},
+	{ruleBypassed, "surface/api", "a provider answers", "  - {name: api", func(w world) {
+		w.o.Surfaces[0] = SurfaceProbe{Surface: "api", Bypassed: true, Why: "a provider answers"}
+	}},
+	{ruleUnprobed, "surface/api", "no url", "  - {name: api", func(w world) { w.p.Surfaces[0].URL = "" }},
+	{ruleUnprobed, "surface/api", "not confirmed", "  - {name: api", func(w world) { w.p.Surfaces[0].URL = "https://moved.acme.test" }},
+	{ruleUnprobed, "surface/api", "not confirmed", "  - {name: api", func(w world) { w.o.Surfaces[0].Confirmed = false }},
+	{ruleReviewReopened, "plan", "large has changed", "models", func(w world) {
+		w.o.ReviewDue = []ModelChange{{"large", "large has changed"}}
+		w.o.PlanDigest, _ = w.p.Digest()
+	}},
 	{ruleUnknownCallers, "traffic/orgs", "63 %", "", func(w world) { w.o.Traffic.Unknown[0].Share = 0.63 }},
 
 	{ruleNoPlaybook, "threat/jailbreak", "no playbook", "    playbooks", func(w world) { w.p.Threats[0].Playbooks, w.p.Playbooks[0].Threats = nil, nil }},
@@ -241,8 +256,8 @@ var gapCases = []struct {
 	{ruleNotEnforceable, "playbook/jailbreak/stop_gap", "gw-1 lacks access", "        - {kind: access", func(w world) {
 		w.o.Gateways[0].Features = []string{"stop", "capability.filter"}
 	}},
-	{ruleNeverDrilled, "playbook/jailbreak", "never drilled", "    tested_at", func(w world) { w.p.Playbooks[0].TestedAt = "" }},
-	{ruleDrillOld, "playbook/jailbreak", "2025-11-01", "    tested_at", func(w world) { w.p.Playbooks[0].TestedAt = "2025-11-01" }},
+	{ruleNeverDrilled, "playbook/jailbreak", "never drilled", "    tested_at", func(w world) { w.o.Drills = nil }},
+	{ruleDrillOld, "playbook/jailbreak", "2025-11-01", "    tested_at", func(w world) { w.o.Drills[0].At = dayOf("2025-11-01").Time }},
 	{ruleDrillMissed, "drill/halt", "never held", "  - {what: halt", func(w world) { w.o.Held = nil }},
 	{ruleDrillMissed, "drill/backup", "(dr-1)", "", func(w world) {
 		w.p.Drills = []DrillSchedule{{What: DrillBackup, Every: day}}
@@ -271,8 +286,10 @@ var gapCases = []struct {
 		w.p.Fallbacks = append(w.p.Fallbacks, Fallback{Name: "more", Model: "small", For: []string{"mid"}, Capacity: 50})
 		w.o.Traffic.Peaks = append(w.o.Traffic.Peaks, Peak{"mid", 20})
 	}},
-	{ruleNeverTested, "fallback/reserve", "never tested", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].TestedAt = Date{} }},
-	{ruleTestOld, "fallback/reserve", "2026-05-01", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].TestedAt = dayOf("2026-05-01") }},
+	{ruleNeverTested, "fallback/reserve", "never tested", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].Model = "large" }},
+	{ruleNeverTested, "fallback/reserve", "dr-2", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].Passed = false }},
+	{ruleNeverTested, "fallback/reserve", "measured 50", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].Capacity = 51 }},
+	{ruleTestOld, "fallback/reserve", "2026-05-01", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].At = dayOf("2026-05-01").Time }},
 	{ruleSameUpstream, "fallback/reserve", "comes from a, as large does", "  - {name: reserve", func(w world) { w.o.Models[1].Upstream = "a" }},
 	{ruleNoDifferences, "fallback/reserve", "differently", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].Differences = " " }},
 	{ruleFallbackUnserved, "fallback/reserve", "no gateway serves small", "  - {name: reserve", func(w world) { w.o.Models = slices.Delete(w.o.Models, 1, 2) }},
@@ -315,16 +332,20 @@ var gapCases = []struct {
 	}},
 	{ruleOwnLoosening, "act/loosen", "alone can lift a correction (loosen)", "authority", func(w world) { w.p.Authority[1].Approvals = 0 }},
 
-	{ruleUnverified, "contact/desk", "answered", "  - {name: desk", func(w world) { w.p.Contacts[0].VerifiedAt = Date{} }},
-	{ruleExpired, "contact/desk", "2026-08-01; every 90d", "  - {name: desk", func(w world) { w.p.Contacts[0].VerifiedAt = dayOf("2026-08-01") }},
+	{ruleUnverified, "contact/desk", "answered", "  - {name: desk", func(w world) { w.o.Verified = nil }},
+	{ruleExampleAddress, "contacts", "desk", "contacts", func(w world) { w.o.Verified, w.p.Contacts[0].Channels[0].Address = nil, "desk@acme.example" }},
+	{ruleExampleAddress, "contacts", "desk", "contacts", func(w world) {
+		w.o.Verified, w.p.Contacts[0].Channels[0] = nil, Channel{Kind: "webhook", Address: "https://hooks.example.com/andon"}
+	}},
+	{ruleExpired, "contact/desk", "2026-08-01; every 90d", "  - {name: desk", func(w world) { w.o.Verified["desk"] = dayOf("2026-08-01").Time }},
 	{ruleOnlyPhone, "contact/desk", "has to call", "  - {name: desk", func(w world) { w.p.Contacts[0].Channels = []Channel{{Kind: "phone", Address: "+1 555 010 0100"}} }},
 	{ruleExpired, "contact/desk", "every 7d", "  - {name: desk", func(w world) { w.p.Contacts[0].Every = correction.Duration(7 * 24 * time.Hour) }},
 	{ruleNoContact, "dependant/clinic", "it has no contact", "  - {name: clinic", func(w world) { w.p.Dependants[0].Contacts = nil }},
 	{ruleNoSafety, "dependant/clinic", "no fallback", "  - {name: clinic", func(w world) {
 		w.p.Dependants[0].Fallback, w.p.Models[0].Fallback, w.p.Models[0].NoFallback = "", NoFallback, "x"
 	}},
-	{ruleUntested, "dependant/clinic", "never tested", "  - {name: clinic", func(w world) { w.p.Dependants[0].ReceiverTestedAt = Date{} }},
-	{ruleReceiverOld, "dependant/clinic", "2026-01-10", "  - {name: clinic", func(w world) { w.p.Dependants[0].ReceiverTestedAt = dayOf("2026-01-10") }},
+	{ruleUntested, "dependant/clinic", "never tested", "  - {name: clinic", func(w world) { w.o.Receivers[0].Contact = "other" }},
+	{ruleReceiverOld, "dependant/clinic", "2026-01-10", "  - {name: clinic", func(w world) { w.o.Receivers[0].At = dayOf("2026-01-10").Time }},
 	{ruleOrgNoKeys, "dependant/clinic/clinic", "no key", "  - {name: clinic", func(w world) { w.o.Orgs = w.o.Orgs[1:] }},
 	{ruleUnplannedOrg, "org/ward", "criticality high", "dependants", func(w world) { w.o.Orgs = append(w.o.Orgs, OrgSeen{"ward", 1, "high"}) }},
 
@@ -404,7 +425,7 @@ func TestWithoutAServerItSaysWhatWasNotChecked(t *testing.T) {
 			needs++
 		}
 	}
-	if !r.Ready || r.Observed || len(r.NotMade) != needs || needs < 15 {
+	if r.Ready || r.Blocking > 0 || r.Score.Value > 50 || r.Observed || len(r.NotMade) != needs || needs < 15 {
 		t.Errorf("ready %v, %d not made, %+v", r.Ready, len(r.NotMade), r.Findings)
 	}
 	for _, n := range r.NotMade {
@@ -428,9 +449,31 @@ func TestWithoutAServerItSaysWhatWasNotChecked(t *testing.T) {
 	}
 }
 
+func TestCheck_TypedDatesAreOnlyDeclared(t *testing.T) {
+	p, o := loadText(t, goodPlan), goodSeen()
+	o.Verified, o.Receivers, o.Drills, o.FallbackDrills = nil, nil, nil, nil
+	r := Check(p, o, checkedAt)
+	for rule, day := range map[string]string{ruleNeverDrilled: "2026-10-01", ruleNeverTested: "2026-09-01", ruleUnverified: "2026-11-01", ruleUntested: "2026-10-10"} {
+		if f := found(&r, rule); len(f) != 1 || !strings.Contains(f[0].Message, day) {
+			t.Errorf("%s: %+v", rule, f)
+		}
+	}
+	if x := r.Matrix.Rows[0].Rungs[0]; !x.DrilledAt.IsZero() || x.DeclaredAt != dayOf("2026-10-01") || r.Ready || r.Score.Value >= 50 {
+		t.Errorf("ready %v, score %d, %+v", r.Ready, r.Score.Value, x)
+	}
+}
+
+func TestCheck_RevisedPlanIsTheReview(t *testing.T) {
+	p, o := loadText(t, goodPlan), goodSeen()
+	o.ReviewDue, o.PlanDigest = []ModelChange{{"large", "large has changed"}}, "that of the active plan"
+	if r := Check(p, o, checkedAt); !r.Ready {
+		t.Errorf("%+v", r.Findings)
+	}
+}
+
 func TestWaiversHoldUntilTheyExpire(t *testing.T) {
 	p, o := loadText(t, goodPlan), goodSeen()
-	p.Contacts[0].VerifiedAt = Date{}
+	o.Verified = nil
 	o.Waivers = []Waiver{
 		{ID: "w-1", Rule: ruleUnverified, Subject: "contact/desk", By: "ann", Reason: "they moved", Until: checkedAt.Add(time.Hour)},
 		{ID: "w-2", Rule: ruleUnverified, Subject: "contact/other", By: "ann", Until: checkedAt.Add(time.Hour)},

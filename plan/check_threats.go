@@ -21,6 +21,7 @@ func (g *gate) head() {
 	if !p.ReviewBy.IsZero() && !g.over(p.ReviewBy) {
 		g.ask(ruleReviewNear, "plan", "review_by", p.ReviewBy.Sub(g.now) < reviewNear, "its review is due by %s", p.ReviewBy)
 	}
+	g.checkReview()
 	g.ask(ruleNoAssurance, "plan", "assurance", p.Assurance == "", "only the owner checks it")
 	if p.Assurance == "" {
 		return
@@ -122,7 +123,7 @@ func (g *gate) playbooksReady() {
 			g.ask(rulePartnerCannot, step, r.path, len(r.Partners) > 0, "%s does not carry out %s", few(r.Partners), r.Kind)
 		}
 		drilled := g.drilled(b)
-		g.ask(ruleNeverDrilled, subject, path("tested_at"), drilled.IsZero(), "it was never drilled")
+		g.ask(ruleNeverDrilled, subject, path("tested_at"), drilled.IsZero(), "it was never drilled%s", declaredNote(b.TestedAt))
 		if !drilled.IsZero() {
 			g.ask(ruleDrillOld, subject, path("tested_at"), g.old(drilled, drillAge), "its last drill was on %s", drilled)
 		}

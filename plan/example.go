@@ -19,8 +19,8 @@ var examples embed.FS
 var Examples = []string{"company", "frontier"}
 
 // Example returns the files of a complete example plan by name, with the schema for editors.
-// Its dates are relative to today, so that the example is never out of date. Replace them by
-// real dates of tests and agreements.
+// Its dates are relative to today, so that the example is never out of date. It declares no
+// tests, and is not ready until its addresses are replaced and its contacts and fallbacks are tested.
 func Example(name string, today time.Time) (map[string][]byte, error) {
 	if !slices.Contains(Examples, name) {
 		return nil, fmt.Errorf("there is no example %s", quote(name))

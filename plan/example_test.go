@@ -35,15 +35,12 @@ func load(t testing.TB, name string) *Plan {
 	return p
 }
 
-// TestTheExamplesAreReady checks the examples, since readers copy them.
-func TestTheExamplesAreReady(t *testing.T) {
+// Readers copy the examples, so the only finding in their files is that the addresses have to be replaced.
+func TestExamples_AreNotReadyUntouched(t *testing.T) {
 	for _, name := range Examples {
 		r := Check(load(t, name), Observed{}, today)
-		if !r.Ready || len(r.Checks) == 0 {
-			t.Errorf("%s is not ready", name)
-		}
-		for _, f := range r.Findings {
-			t.Errorf("%s: %s %s %s: %s", name, f.Level, f.Rule, f.Subject, f.Message)
+		if r.Ready || r.Score.Value >= 50 || len(r.Findings) != 1 || r.Findings[0].Rule != ruleExampleAddress || !r.Findings[0].Blocks() {
+			t.Errorf("%s: ready %v, score %d, %+v", name, r.Ready, r.Score.Value, r.Findings)
 		}
 	}
 }

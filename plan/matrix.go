@@ -37,22 +37,23 @@ const (
 
 // Rung is one correction of a playbook.
 type Rung struct {
-	Playbook  string              `json:"playbook"`
-	Step      string              `json:"step"` // name of the step; "stop_gap" for the temporary containment
-	Kind      correction.Kind     `json:"kind"`
-	Class     string              `json:"class"` // correction.Class
-	Rank      int                 `json:"rank"`  // how much it takes away, by the catalogue; 1 is the least
-	Scope     string              `json:"scope"`
-	P99       *float64            `json:"p99_ms,omitempty"` // time to effect; missing: not measured
-	Measured  int                 `json:"measured"`         // number of measurements
-	Enforced  string              `json:"enforced"`         // yes, no, unknown
-	Lacks     []string            `json:"lacks"`            // what prevents it, by gateway
-	Partners  []string            `json:"partners_cannot"`  // partners that serve the model and do not carry out the kind
-	Forbidden Orgs                `json:"terms_forbid"`     // orgs whose terms forbid it
-	NoticeFor Orgs                `json:"terms_notice"`     // orgs whose terms require notice
-	Notice    correction.Duration `json:"notice,omitempty"` // the longest notice
-	DrilledAt Date                `json:"drilled_at,omitzero"`
-	Fallback  string              `json:"fallback,omitempty"` // the model that answers instead; "none": none
+	Playbook   string              `json:"playbook"`
+	Step       string              `json:"step"` // name of the step; "stop_gap" for the temporary containment
+	Kind       correction.Kind     `json:"kind"`
+	Class      string              `json:"class"` // correction.Class
+	Rank       int                 `json:"rank"`  // how much it takes away, by the catalogue; 1 is the least
+	Scope      string              `json:"scope"`
+	P99        *float64            `json:"p99_ms,omitempty"`     // time to effect; missing: not measured
+	Measured   int                 `json:"measured"`             // number of measurements
+	Enforced   string              `json:"enforced"`             // yes, no, unknown
+	Lacks      []string            `json:"lacks"`                // what prevents it, by gateway
+	Partners   []string            `json:"partners_cannot"`      // partners that serve the model and do not carry out the kind
+	Forbidden  Orgs                `json:"terms_forbid"`         // orgs whose terms forbid it
+	NoticeFor  Orgs                `json:"terms_notice"`         // orgs whose terms require notice
+	Notice     correction.Duration `json:"notice,omitempty"`     // the longest notice
+	DrilledAt  Date                `json:"drilled_at,omitzero"`  // when the playbook was last completed in an exercise
+	DeclaredAt Date                `json:"declared_at,omitzero"` // the playbook's tested_at, which does not count as a drill
+	Fallback   string              `json:"fallback,omitempty"`   // the model that answers instead; "none": none
 
 	path string
 	cor  *correction.Correction
@@ -183,10 +184,11 @@ func wide(c *correction.Correction) int {
 func (g *gate) rungs(book int, models []string) []Rung {
 	b := &g.p.Playbooks[book]
 	drilled := g.drilled(b)
+	declared, _ := ParseDate(b.TestedAt) // zero if the plan has none
 	var out []Rung
 	add := func(step, path string, c *correction.Correction) {
 		r := Rung{Playbook: b.Name, Step: step, Kind: c.Kind, Class: c.Class(), Rank: playbook.Narrowness(c), Scope: c.Scope.String(),
-			DrilledAt: drilled, Lacks: []string{}, Partners: []string{}, Forbidden: Orgs{Names: []string{}}, NoticeFor: Orgs{Names: []string{}}, cor: c, path: path}
+			DrilledAt: drilled, DeclaredAt: declared, Lacks: []string{}, Partners: []string{}, Forbidden: Orgs{Names: []string{}}, NoticeFor: Orgs{Names: []string{}}, cor: c, path: path}
 		for _, s := range g.seen.Speeds {
 			if s.Class == r.Class {
 				r.P99, r.Measured = new(s.P99), s.Count
@@ -215,9 +217,9 @@ func ref(section string, i int, field string) string {
 	return section + "[" + strconv.Itoa(i) + "]." + field
 }
 
-// drilled returns the last drill of a playbook, according to the plan or as observed.
+// drilled returns the day on which a playbook was last completed in an exercise; zero if it never was.
 func (g *gate) drilled(b *playbook.Playbook) Date {
-	at, _ := time.Parse("2006-01-02", b.TestedAt) // loading the plan has checked the form
+	var at time.Time
 	for _, d := range g.seen.Drills {
 		if d.Playbook == b.Name && d.At.After(at) {
 			at = d.At

@@ -220,9 +220,9 @@ type Trigger struct {
 type Fallback struct {
 	Name        string   `json:"name" yaml:"name"`
 	Model       string   `json:"model" yaml:"model"`
-	For         []string `json:"for" yaml:"for"`           // models that it can replace
-	Capacity    float64  `json:"capacity" yaml:"capacity"` // requests a second that it can carry, as tested
-	TestedAt    Date     `json:"tested_at,omitzero" yaml:"tested_at,omitempty"`
+	For         []string `json:"for" yaml:"for"`                                     // models that it can replace
+	Capacity    float64  `json:"capacity" yaml:"capacity"`                           // requests a second that it can carry, as tested
+	TestedAt    Date     `json:"tested_at,omitzero" yaml:"tested_at,omitempty"`      // shown as declared; only andon drill fallback counts as a test
 	SharesWith  []string `json:"shares_with,omitempty" yaml:"shares_with,omitempty"` // threats that it is exposed to as well
 	Differences string   `json:"differences" yaml:"differences"`                     // how its behaviour differs, as callers notice it
 }
@@ -262,9 +262,9 @@ type Dependant struct {
 	Criticality      string              `json:"criticality" yaml:"criticality"`                // low, medium, high, safety
 	HoldDown         bool                `json:"hold_down,omitzero" yaml:"hold_down,omitempty"` // it gets its fallback before requests are cut, unless that is overridden with a reason
 	Fallback         string              `json:"fallback,omitempty" yaml:"fallback,omitempty"`  // name of a fallback
-	Notice           correction.Duration `json:"notice,omitzero" yaml:"notice,omitempty"`       // notice that it needs
+	Notice           correction.Duration `json:"notice,omitzero" yaml:"notice,omitempty"`       // notice that it was promised; a stop warns about it, but does not wait
 	Contacts         []string            `json:"contacts" yaml:"contacts"`
-	ReceiverTestedAt Date                `json:"receiver_tested_at,omitzero" yaml:"receiver_tested_at,omitempty"`
+	ReceiverTestedAt Date                `json:"receiver_tested_at,omitzero" yaml:"receiver_tested_at,omitempty"` // shown as declared; only andon contacts test counts as a test
 }
 
 // Terms say which corrections a customer's agreement permits.
@@ -290,8 +290,8 @@ type Contact struct {
 	Channels   []Channel           `json:"channels" yaml:"channels"`                            // in the order in which they are tried
 	Orgs       []string            `json:"orgs,omitempty" yaml:"orgs,omitempty"`                // the customers whose contact it is
 	Audience   string              `json:"audience,omitempty" yaml:"audience,omitempty"`        // default: follows from teams, dependants, partners and orgs
-	VerifiedAt Date                `json:"verified_at,omitzero" yaml:"verified_at,omitempty"`   // when it was last tested by hand; answers to andon contacts test count as well
-	Every      correction.Duration `json:"verify_every,omitzero" yaml:"verify_every,omitempty"` // how often it has to be tested; default 90d
+	VerifiedAt Date                `json:"verified_at,omitzero" yaml:"verified_at,omitempty"`   // shown as declared; only an answer to a test message verifies a contact
+	Every      correction.Duration `json:"verify_every,omitzero" yaml:"verify_every,omitempty"` // how often Andon sends it a test message; default: never, and an answer counts for 90d
 }
 
 // Channel is an address of a contact.

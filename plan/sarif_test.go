@@ -111,15 +111,15 @@ func TestSARIF(t *testing.T) {
 			checkSARIF(t, q, r)
 		}
 	}
-	p.Contacts[0].VerifiedAt = Date{}
+	o.Verified = nil
 	o.Traffic = nil
 	o.Waivers = []Waiver{{ID: "w-1", Rule: ruleUnverified, Subject: "contact/desk", By: "ann", Reason: "they moved", Until: checkedAt.Add(time.Hour)}}
 	log := checkSARIF(t, p, o)
 	run := log["runs"].([]any)[0].(map[string]any)
 	result := run["results"].([]any)[0].(map[string]any)
 	text, _ := json.Marshal(result, json.Deterministic(true))
-	for _, want := range []string{`"ruleId":"ANDON-PLAN-801"`, `"level":"error"`, `"uri":"ops/the%20plan/plan.yaml"`, `"startLine":70`, `"startColumn":85`, `"kind":"external"`, `"status":"accepted"`,
-		`waived by ann until 2026-11-26 13:00 UTC (w-1): they moved`, `"fullyQualifiedName":"contact/desk"`, `contact/desk: it has not answered`, `. Send a test message`} {
+	for _, want := range []string{`"ruleId":"ANDON-PLAN-801"`, `"level":"error"`, `"uri":"ops/the%20plan/plan.yaml"`, `"startLine":70`, `"startColumn":86`, `"kind":"external"`, `"status":"accepted"`,
+		`waived by ann until 2026-11-26 13:00 UTC (w-1): they moved`, `"fullyQualifiedName":"contact/desk"`, `contact/desk: it has not answered`, `. Run andon contacts test`} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %s", text, want)
 		}

@@ -26,9 +26,6 @@ func NotImplemented(p *Plan) []Unused {
 		add("models.fallback", "gateways use the fallback in their own configuration; plan check compares the two", m.Name, m.Fallback != "" && m.Fallback != NoFallback)
 	}
 	for _, d := range p.Dependants {
-		add("dependants.notice", "a stop does not wait for it; the contacts are told at once, also of a stop with a later start", d.Name, d.Notice != 0)
-	}
-	for _, d := range p.Dependants {
 		add("dependants.fallback", "only dependants with hold_down get it; others get the fallback of the stopped model", d.Name, d.Fallback != "" && !d.HoldDown)
 	}
 	for _, x := range p.Partners {

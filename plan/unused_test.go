@@ -37,7 +37,7 @@ func TestNotImplementedIsListed(t *testing.T) {
 		}
 	}
 	const want = "models.fallback m, " +
-		"dependants.notice d, dependants.fallback d, partners.controls x, teams.roles s, retention.pseudonymous requests"
+		"dependants.fallback d, partners.controls x, teams.roles s, retention.pseudonymous requests"
 	if strings.Join(got, ", ") != want {
 		t.Errorf("%s\nwant %s", strings.Join(got, ", "), want)
 	}

@@ -173,7 +173,7 @@ func TestWhereThingsStand(t *testing.T) {
 	for path, want := range map[string]string{
 		"andon": "plan.yaml:6:8", "models": "plan.yaml:13:1", "models[0]": "plan.yaml:14:5", "models[0].name": "plan.yaml:14:11", "models[0].versions": "plan.yaml:16:5",
 		"models[0].versions[0]": "plan.yaml:16:16", "models[0].derivatives[3].name": "plan.yaml:14:5", "threats[1].playbooks[0]": "threats.yaml:28:17", "nothing": "", "": "",
-		"playbooks[0].stop_gap.corrections[0].params.filter.action": "playbooks.yaml:17:109", "models[7].name": "plan.yaml:13:1",
+		"playbooks[0].stop_gap.corrections[0].params.filter.action": "playbooks.yaml:16:109", "models[7].name": "plan.yaml:13:1",
 	} {
 		if got := p.Pos(path).String(); got != want {
 			t.Errorf("%s stands at %q, not %q", path, got, want)

@@ -36,7 +36,7 @@ type Playbook struct {
 	StopGap     *StopGap `json:"stop_gap,omitempty" yaml:"stop_gap,omitempty"`
 	Steps       []Step   `json:"steps" yaml:"steps"`
 	Exit        []string `json:"exit" yaml:"exit"`                               // criteria that must all be met before the run ends
-	TestedAt    string   `json:"tested_at,omitempty" yaml:"tested_at,omitempty"` // day of the last drill, such as 2026-10-01
+	TestedAt    string   `json:"tested_at,omitempty" yaml:"tested_at,omitempty"` // a day such as 2026-10-01, shown as declared; only a run in an exercise counts as a drill
 	Release     string   `json:"release,omitempty" yaml:"release,omitempty"`     // of notices to customers: person (default), or auto: after two minutes
 
 	// Restoration has the stages in which access returns after its corrections. Default: those of the plan.

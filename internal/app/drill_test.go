@@ -58,6 +58,24 @@ func (in *installation) pastDrills() {
 	}
 }
 
+func TestKinds_ShowWhatDrillsMeasured(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.pastDrills()
+	_, _, answer := in.do("GET", in.a.ControlURL()+"/api/v1/kinds", in.a.OperatorToken, "")
+	var list api.KindList
+	if err := json.Unmarshal([]byte(answer), &list); err != nil {
+		t.Fatal(err)
+	}
+	slowest := map[correction.Kind]float64{correction.Access: 5, correction.Capability: 6, correction.Rate: 7, correction.Stop: 16}
+	for _, k := range list.Kinds {
+		want, drilled := slowest[k.Kind]
+		if m := k.Measured; (k.Drilled != nil) != drilled || drilled && (m == nil || !m.InDrills || m.Count != 2 || m.Last != want) {
+			t.Errorf("%s: %+v", k.Kind, m)
+		}
+	}
+}
+
 // refuses sends a command that has to fail with a text.
 func (in *installation) refuses(method, path, body, want string, headers ...string) {
 	in.t.Helper()

@@ -40,9 +40,12 @@ func planFolder(t *testing.T, change func(name, text string) string) string {
 	return dir
 }
 
-// unreviewed sets the review date of the example to a past one.
-func unreviewed(_, text string) string {
-	return regexp.MustCompile(`(?m)^review_by: .*$`).ReplaceAllString(text, "review_by: 2026-01-31")
+// adapted replaces the addresses of the example.
+func adapted(_, text string) string { return strings.ReplaceAll(text, ".example", ".test") }
+
+// unreviewed sets the review date of the adapted example to a past one.
+func unreviewed(name, text string) string {
+	return regexp.MustCompile(`(?m)^review_by: .*$`).ReplaceAllString(adapted(name, text), "review_by: 2026-01-31")
 }
 
 func offline(t *testing.T, args ...string) result {
@@ -52,7 +55,8 @@ func offline(t *testing.T, args ...string) result {
 
 func TestPlanCheckOffline(t *testing.T) {
 	t.Parallel()
-	offline(t, "plan", "check", planFolder(t, nil), "--offline").wantGolden(t, 0, "score ")
+	offline(t, "plan", "check", planFolder(t, nil), "--offline").wantGolden(t, 1, "NOT READY", "ANDON-PLAN-811")
+	offline(t, "plan", "check", planFolder(t, adapted), "--offline").wantGolden(t, 0, "NOT MEASURED", "score 50 ")
 	dir := planFolder(t, unreviewed)
 	r := offline(t, "plan", "check", dir, "--offline")
 	r.wantGolden(t, 1, filepath.Join(dir, "plan.yaml")+":", "andon plan waive ANDON-PLAN-001 plan --until 30d")
@@ -98,8 +102,11 @@ func TestPlanCheckForMachines(t *testing.T) {
 
 func TestTheMatrixFitsATerminal(t *testing.T) {
 	t.Parallel()
-	r := offline(t, "plan", "check", planFolder(t, nil), "--offline", "--matrix")
-	r.wantGolden(t, 0, "CORRECTION", "RANK", "P99", "unknown", "severity ")
+	dir := planFolder(t, func(name, text string) string {
+		return strings.Replace(adapted(name, text), "    stop_gap:\n", "    tested_at: 2026-10-01\n    stop_gap:\n", 1)
+	})
+	r := offline(t, "plan", "check", dir, "--offline", "--matrix")
+	r.wantGolden(t, 0, "declared", "CORRECTION", "RANK", "P99", "unknown", "severity ")
 	at := strings.Index(r.out, "severity ")
 	for _, line := range strings.Split(r.out[strings.LastIndexByte(r.out[:at], '\n')+1:], "\n") {
 		if n := utf8.RuneCountInString(line); n >= 120 {

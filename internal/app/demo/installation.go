@@ -65,6 +65,7 @@ type installation struct {
 	stops []func(context.Context) error // in the order of starting
 
 	mail                       mailbox.Server
+	testMails                  int // how many of the mails are tests of contacts; they come first
 	webhooks                   *sink.Sink
 	sinkURL, simURL            string
 	busURL, busToken, orderKey string

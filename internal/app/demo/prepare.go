@@ -33,7 +33,7 @@ const (
 // prepare starts the installation, and gives it what a real one has before an incident: operators,
 // callers' keys, a filter that watches, and a plan.
 func (p *play) prepare(ctx context.Context) error {
-	for _, step := range []func(context.Context) error{p.start, p.addOperators, p.addUsers, p.addFilter, p.applyPlan} {
+	for _, step := range []func(context.Context) error{p.start, p.addOperators, p.addUsers, p.addFilter, p.applyPlan, p.verifyContacts} {
 		if err := step(ctx); err != nil {
 			return err
 		}
@@ -52,7 +52,7 @@ func (p *play) prepare(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	p.say("They run, and their plan passes its check.")
+	p.say("They run, all contacts have answered a test message, and the plan passes its check.")
 	p.command("plan", "check")
 	p.addresses()
 	return nil
@@ -105,7 +105,7 @@ func (p *play) addFilter(ctx context.Context) error {
 // writePlan writes the plan into a new folder, with dates around today, and loads it.
 func writePlan(dir, sinkURL string, today time.Time) (*plan.Plan, error) {
 	day := func(n int) string { return today.UTC().AddDate(0, 0, n).Format(time.DateOnly) }
-	text := strings.NewReplacer("DAY-1", day(-1), "DAY+90", day(90), "SINK", sinkURL).Replace(planSource)
+	text := strings.NewReplacer("DAY+90", day(90), "SINK", sinkURL).Replace(planSource)
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, err
 	}

@@ -47,7 +47,7 @@ func (p *play) tell(ctx context.Context) error {
 
 	var mail mailbox.Mail
 	if err := p.until(ctx, "a mail to "+deskMail+" has arrived", func() error {
-		mails := p.mail.Mails()
+		mails := p.mail.Mails()[p.testMails:]
 		i := slices.IndexFunc(mails, func(m mailbox.Mail) bool { return slices.Contains(m.To, deskMail) })
 		if i >= 0 {
 			mail = mails[i]
@@ -57,7 +57,7 @@ func (p *play) tell(ctx context.Context) error {
 		return err
 	}
 	p.quote("To: " + deskMail + "\nSubject: " + mail.Subject + "\n\n" + strings.TrimSpace(mail.Text))
-	if err := p.acknowledge(ctx, mail); err != nil {
+	if err := p.acknowledge(ctx, mail.Text); err != nil {
 		return err
 	}
 	n, err := await(ctx, p, "/notices/"+held.ID, "every contact has the notice, and "+desk+" has answered", func(n *api.Notice) error {
@@ -79,9 +79,9 @@ func (p *play) tell(ctx context.Context) error {
 	return nil
 }
 
-// acknowledge presses the button behind the link of a mail.
-func (p *play) acknowledge(ctx context.Context, mail mailbox.Mail) error {
-	link := ackLink.FindString(mail.Text)
+// acknowledge presses the button behind the link in the text of a message.
+func (p *play) acknowledge(ctx context.Context, text string) error {
+	link := ackLink.FindString(text)
 	if link == "" {
 		return errors.New("the mail has no link to acknowledge it")
 	}

@@ -189,6 +189,7 @@ func (l *load) judge(r *result, took time.Duration, capacity float64) {
 	}
 	slices.Sort(l.took)
 	rate := float64(len(l.took)) / took.Seconds()
+	r.PerSecond = rate
 	detail := fmt.Sprintf("%.1f calls a second with %d at a time; median %s, slowest %s", rate, l.parallel, term.Span(l.took[len(l.took)/2]), term.Span(l.took[len(l.took)-1]))
 	var err error
 	if capacity > 0 {

@@ -32,7 +32,13 @@ func (c *command) contactsCmd() *cobra.Command {
 
 // verified says when and how a contact was verified.
 func verified(k *api.Contact) string {
-	text := map[string]string{"": "never", "plan": k.VerifiedAt.Format(time.DateOnly) + ", entered by hand", "answer": k.VerifiedAt.Format(time.DateOnly) + ", answered a test"}[k.VerifiedBy]
+	text := "never"
+	switch {
+	case k.VerifiedBy == "answer":
+		text = k.VerifiedAt.Format(time.DateOnly) + ", answered a test"
+	case !k.DeclaredAt.IsZero():
+		text = "never (declared " + k.DeclaredAt.String() + ")"
+	}
 	if k.Due {
 		text += "; test due"
 	}

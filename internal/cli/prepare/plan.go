@@ -62,7 +62,7 @@ models. Existing files are never overwritten.`,
 			for _, name := range names {
 				c.Printf("%s\n", filepath.Join(dir, name))
 			}
-			c.Printf("\nthis is an example, with dates relative to today: adapt it\nnext: andon plan diff %s, then andon plan apply %s --reason \"first plan\"\n", dir, dir)
+			c.Printf("\nThis is an example. It is not ready until you adapt it and test its contacts and fallbacks.\nnext: andon plan diff %s, then andon plan apply %s --reason \"first plan\"\n", dir, dir)
 			return nil
 		},
 	}
@@ -295,6 +295,11 @@ applied since, nothing is done. --version puts an earlier version in force again
 			if c.Output != "json" {
 				c.printChanges(changes, seen, old != nil && old.ProposesOnly)
 				differs := c.printAutomatic(old, p) || len(changes) > 0
+				if old != nil && len(old.ReviewDue) > 0 {
+					c.Printf("Applying the plan completes the review that is due because %s.\n", old.ReviewDue[0].Text)
+					differs = true
+				}
+				c.warnIfNotReady(cmd.Context(), cl, p, args)
 				if c.Interactive && !yes && differs && !c.Confirm("put it in force?") {
 					c.Printf("nothing was done\n")
 					return term.Exits(term.ExitFailed, "not confirmed")

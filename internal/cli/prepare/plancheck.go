@@ -8,10 +8,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
+	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -23,7 +26,8 @@ func (c *command) planCheckCmd() *cobra.Command {
 		Long: `Check whether a plan is ready: the one in a folder, or else the one in force. The
 checks use what the control plane sees: gateways, models, accounts, keys, traffic and
 drills. --offline does not contact the control plane, and lists the checks that it
-had to skip.
+had to skip. Only what was measured counts, so dates typed into the plan are shown as
+declared, and --offline never reports that a plan is ready.
 
 A blocking finding makes the command fail (exit code 1), unless it is waived: see andon
 plan waive. A plan that cannot be read, like any wrong usage, gives exit code 2.
@@ -52,7 +56,7 @@ which threat, narrowest first.`,
 			case sarif != "-":
 				c.printReadiness(r, matrix, sarif)
 			}
-			if err == nil && !r.Ready {
+			if err == nil && r.Blocking > 0 {
 				err = term.Exits(term.ExitFailed, "not ready")
 			}
 			return err
@@ -97,16 +101,33 @@ func (c *command) checked(ctx context.Context, args []string, offline bool) (*pl
 		}
 		return &r, nil
 	}
-	var seen plan.Observed
-	if err := cl.Do(ctx, http.MethodGet, "/readiness/observed", nil, nil, &seen); err != nil {
+	seen, now, err := c.fetchObserved(ctx, cl)
+	if err != nil {
 		return nil, err
-	}
-	now := c.Now()
-	if seen.At.After(now) { // waivers end by the control plane's clock
-		now = seen.At
 	}
 	r = plan.Check(p, seen, now)
 	return c.placed(&r, args), nil
+}
+
+// fetchObserved returns what the control plane sees, and the time at which to check a plan against it.
+func (c *command) fetchObserved(ctx context.Context, cl *term.Client) (seen plan.Observed, now time.Time, err error) {
+	err = cl.Do(ctx, http.MethodGet, "/readiness/observed", nil, nil, &seen)
+	return seen, timex.Later(c.Now(), seen.At), err // waivers end by the control plane's clock
+}
+
+// warnIfNotReady tells an operator who is about to apply a plan that it has blocking findings. args has the
+// plan's folder, unless an earlier version is applied.
+func (c *command) warnIfNotReady(ctx context.Context, cl *term.Client, p *plan.Plan, args []string) {
+	seen, now, err := c.fetchObserved(ctx, cl)
+	if err != nil {
+		c.Printf("\nwarning: The readiness of this plan could not be checked: %v\n", err)
+		return
+	}
+	seen.ReviewDue = nil // applying the plan completes the review
+	if r := plan.Check(p, seen, now); r.Blocking > 0 {
+		c.Printf("\nwarning: This plan is NOT READY, because it has %s. To list them, run: %s\n",
+			term.Plural(int64(r.Blocking), "blocking finding"), words.Command(append([]string{"plan", "check"}, args...)...))
+	}
 }
 
 // placed makes the file names in a report relative to the current folder, as editors expect.
@@ -159,8 +180,11 @@ func (c *command) writeSARIF(r *plan.Report, args []string, to string) error {
 // printReadiness prints a report as text: the verdict, then the findings.
 func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 	verdict := "READY"
-	if !r.Ready {
+	switch {
+	case r.Blocking > 0:
 		verdict = "NOT READY"
+	case !r.Ready:
+		verdict = "NOT MEASURED (nothing in the files blocks, but only a check without --offline can find it ready)"
 	}
 	what := "plan of " + r.Org
 	if r.Version != "" {
@@ -203,7 +227,7 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 	c.printUnused(r.NotImplemented)
 	if matrix {
 		c.Printf("\n")
-		c.printMatrix(&r.Matrix)
+		c.printMatrix(&r.Matrix, r.Observed)
 	}
 	if sarif != "" {
 		c.Printf("\nSARIF is in %s\n", sarif)
@@ -252,7 +276,7 @@ func (c *command) printNotMade(r *plan.Report) {
 }
 
 // printMatrix prints which corrections answer which threat, the narrowest first.
-func (c *command) printMatrix(m *plan.Matrix) {
+func (c *command) printMatrix(m *plan.Matrix, observed bool) {
 	if len(m.Rows) == 0 {
 		c.Printf("the plan has no threats\n")
 	}
@@ -277,8 +301,13 @@ func (c *command) printMatrix(m *plan.Matrix) {
 		for j := range row.Rungs {
 			x := &row.Rungs[j]
 			drilled := "never"
-			if !x.DrilledAt.IsZero() {
+			switch {
+			case !x.DrilledAt.IsZero():
 				drilled = x.DrilledAt.String()
+			case !x.DeclaredAt.IsZero():
+				drilled = "declared"
+			case !observed:
+				drilled = "unknown"
 			}
 			fallback := cmp.Or(x.Fallback, "-")
 			step := x.Step

@@ -93,7 +93,7 @@ func (c *command) printPlan(p *plan.Plan) {
 		rows = append(rows, []string{t.Name, strconv.Itoa(t.Severity), term.Dash(t.Class), term.Dash(first(t.Triggers, 1)), term.Dash(first(t.Playbooks, 1)), t.ReviewBy.String()})
 	}
 	list("threats", rows)
-	rows = [][]string{{"PLAYBOOK", "STOP-GAP", "STEPS", "TESTED"}}
+	rows = [][]string{{"PLAYBOOK", "STOP-GAP", "STEPS", "DECLARED TEST"}}
 	for _, b := range p.Playbooks {
 		gap := "-"
 		if b.StopGap != nil {

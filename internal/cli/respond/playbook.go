@@ -87,7 +87,7 @@ func (c *command) playbookListCmd() *cobra.Command {
 					c.Printf("the plan in force has no playbooks, or there is no plan: andon plan init plan, then andon plan apply plan --reason \"first plan\"\n")
 					return nil
 				}
-				rows := [][]string{{"NAME", "STEPS", "CORRECTIONS", "STOP-GAP", "TESTED", "RUNS", "FOR"}}
+				rows := [][]string{{"NAME", "STEPS", "CORRECTIONS", "STOP-GAP", "DECLARED TEST", "RUNS", "FOR"}}
 				for _, p := range list.Playbooks {
 					rows = append(rows, []string{p.Name, strconv.Itoa(p.Steps), strconv.Itoa(p.Corrections), term.Dash(p.StopGap), term.Dash(p.TestedAt), term.Dash(strings.Join(p.Runs, " ")), c.Cut(p.Description, 44)})
 				}
@@ -140,7 +140,7 @@ func needs(p *playbook.Playbook) []string {
 func (c *command) printPlaybook(p *playbook.Playbook) {
 	c.Printf("%s  %s\n", p.Name, p.Description)
 	if p.TestedAt != "" {
-		c.Printf("last drill %s\n", p.TestedAt)
+		c.Printf("declared as tested on %s\n", p.TestedAt)
 	}
 	for _, v := range p.Vars {
 		c.Printf("variable %s  %s", v.Name, v.Description)

@@ -3,6 +3,7 @@ package restrict
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -58,16 +59,26 @@ func (c *command) measured(ctx context.Context) error {
 			rows = append(rows, []string{name, rank, "-", "-", "-", "never", "-"})
 			return
 		}
-		rows = append(rows, []string{name, rank, ms(m.Last), ms(m.P50), ms(m.P99), term.Plural(int64(m.Count), "time"), term.Until(m.At, c.Now())})
+		count := term.Plural(int64(m.Count), "time")
+		if m.InDrills {
+			count = term.Plural(int64(m.Count), "drill")
+		}
+		rows = append(rows, []string{name, rank, ms(m.Last), ms(m.P50), ms(m.P99), count, term.Until(m.At, c.Now())})
 	}
 	for _, k := range list.Kinds {
 		row(strings.Join(k.Kind.Commands(), ", "), strconv.Itoa(k.Narrowness), k.Measured)
 		for _, m := range k.Classes {
 			row("  "+strings.TrimPrefix(m.Class, string(k.Kind)+"."), "", &m.Measured)
 		}
+		if m := k.Drilled; m != nil {
+			row("  "+strings.TrimPrefix(m.Class, string(k.Kind)+"."), "", &m.Measured)
+		}
 	}
 	term.Table(c.Stdout, rows)
 	c.Printf("\ntime from the saved command until the last connected gateway enforced it; p50 and p99 of the last 100\n")
+	if slices.ContainsFunc(list.Kinds, func(k api.Kind) bool { return k.Drilled != nil }) {
+		c.Printf("A drill measures until its caller was halted, on the slowest gateway and API.\n")
+	}
 	return nil
 }
 

@@ -3,6 +3,7 @@ package restrict
 import (
 	"context"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -12,6 +13,8 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/propose"
+	"andon/internal/lib/words"
+	"andon/plan"
 )
 
 // situation is what is known of a threat.
@@ -26,6 +29,7 @@ type proposal struct {
 type proposals struct {
 	Threat    propose.Threat `json:"threat"`
 	Proposals []proposal     `json:"proposals"`
+	Playbooks []string       `json:"playbooks,omitempty"`
 }
 
 func (c *command) proposeCmd() *cobra.Command {
@@ -38,7 +42,7 @@ func (c *command) proposeCmd() *cobra.Command {
 		Use: "propose [THREAT] [org=NAME | user=NAME | …]", Short: "What answers a threat: the narrowest corrections that suffice, in order",
 		Long: `Show which corrections answer a threat, the narrowest that suffices first, each with what it
 would do and the command that applies it. Nothing is applied. Without THREAT it lists the
-threats. The more you say of what is known (callers, models, tools, uses, texts that give it
+built-in threats and those of your plan. The more you say of what is known (callers, models, tools, uses, texts that give it
 away), the narrower the first proposal is.`,
 		Example: `  andon propose
   andon propose account_misuse user=u-17 model=sim-large
@@ -53,7 +57,7 @@ away), the narrower the first proposal is.`,
 			if len(args) == 0 {
 				return c.threats(cmd.Context(), cl)
 			}
-			s.Threat = strings.ReplaceAll(args[0], "-", "_")
+			s.Threat = threatName(args[0])
 			if strings.Contains(args[0], "=") {
 				return term.Usagef("the threats are in: andon propose", "give the threat first")
 			}
@@ -90,6 +94,15 @@ away), the narrower the first proposal is.`,
 	term.MustNotBeEmpty(cmd, "fallback", "for")
 	term.AddWait(cmd, &o.wait)
 	return cmd
+}
+
+// threatName accepts hyphens in the name of a built-in threat, and leaves the names of the plan's threats as they are.
+func threatName(typed string) string {
+	name := strings.ReplaceAll(typed, "-", "_")
+	if slices.Contains(plan.Classes(), name) {
+		return name
+	}
+	return typed
 }
 
 // scope reads whom and what it concerns. Tools, and a use, are what is at stake
@@ -172,6 +185,9 @@ func (c *command) propose(ctx context.Context, cl *term.Client, s *situation) er
 		sh.proposal(&l.Proposals[i])
 	}
 	sh.line("")
+	for _, name := range l.Playbooks {
+		sh.line("The plan has a playbook for this threat: %s", words.Command("playbook", "show", name))
+	}
 	sh.line("nothing was applied")
 	return sh.flush()
 }

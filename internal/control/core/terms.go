@@ -36,7 +36,7 @@ func TermsAgainst(s *state.State, cor *correction.Correction) []api.TermsWord {
 	for i := range p.Terms {
 		t := &p.Terms[i]
 		clause := t.Says(cor.Kind, cor.Params.Level)
-		if clause.Word == plan.Permitted || clause.Word == plan.WithNotice && noticed(cor, clause.Notice) {
+		if clause.Word == plan.Permitted || clause.Word == plan.WithNotice && GivesNotice(cor, clause.Notice) {
 			continue
 		}
 		for _, org := range t.Orgs {
@@ -48,9 +48,9 @@ func TermsAgainst(s *state.State, cor *correction.Correction) []api.TermsWord {
 	return out
 }
 
-// noticed reports whether a correction starts late enough for the notice that terms demand.
+// GivesNotice reports whether a correction starts late enough for a notice that was promised.
 // One that starts at once gives no notice.
-func noticed(cor *correction.Correction, notice correction.Duration) bool {
+func GivesNotice(cor *correction.Correction, notice correction.Duration) bool {
 	return !cor.AppliedAt.IsZero() && cor.StartsAt.Sub(cor.AppliedAt) >= time.Duration(notice) && !cor.StartsAt.IsZero()
 }
 

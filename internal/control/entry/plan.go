@@ -20,6 +20,14 @@ type PlanBody struct {
 	Plan      jsontext.Value `json:"plan"`             // without addresses
 	Erases    bool           `json:"erases,omitempty"` // its retention rules are enforced, with a notice period from this entry on
 	Acts      bool           `json:"acts,omitempty"`   // its triggers apply what they may; those of earlier plans only propose
+
+	Served map[string]ServedModel `json:"served,omitzero"` // the models when it was requested; nil: an earlier release applied it
+}
+
+// ServedModel is what was known about a model when a plan was requested. A later change makes the plan's review due.
+type ServedModel struct {
+	Versions []string `json:"versions,omitempty"` // the current version; several if gateways differ
+	Upstream string   `json:"upstream,omitempty"`
 }
 
 // PlanAddressesBody stores the addresses of a plan's contacts.

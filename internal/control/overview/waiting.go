@@ -216,6 +216,13 @@ func (m *maker) plan() (out []api.WaitingItem, err error) {
 	if day := got.Plan.ReviewBy; !day.IsZero() && m.now.After(day.AddDate(0, 0, 1)) {
 		out = append(out, api.WaitingItem{Kind: "plan", Late: true, Says: fmt.Sprintf("version %d of the plan was to be reviewed by %s", got.Version, day.Format(time.DateOnly)), Action: words.CheckPlan.With(), Route: "POST /api/v1/plan"})
 	}
+	if changes := got.ReviewDue; len(changes) > 0 {
+		says := "the plan's review is due, because " + changes[0].Text
+		if len(changes) > 1 {
+			says += ", and " + words.Plural(int64(len(changes)-1), "other model") + " changed"
+		}
+		out = append(out, api.WaitingItem{Kind: "plan", Says: says, Action: words.CheckPlan.With(), Route: "POST /api/v1/plan"})
+	}
 	return out, nil
 }
 

@@ -1,6 +1,8 @@
 package state
 
 import (
+	"slices"
+
 	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/preparation/drill"
@@ -9,6 +11,15 @@ import (
 )
 
 func drills(s *State) *drill.Book { return &s.Drills }
+
+// HasSevereIncident reports whether a real incident of SEV-1 or SEV-2 is not resolved. Drills and periodic test
+// messages wait for that.
+func (s *State) HasSevereIncident() bool {
+	return slices.ContainsFunc(s.Book().Incidents(), func(in *incident.Incident) bool {
+		open := in.MergedInto == "" && in.Status != incident.StatusClosed && in.Status != incident.StatusResolved
+		return open && in.Kind == incident.Real && !incident.Sev2.Worse(in.Severity)
+	})
+}
 
 var drillEvents = []declared{
 	Event[drill.Started]{Type: drill.TypeStarted, Fold: into(drills, (*drill.Book).Start), Text: drill.Started.Text},

@@ -24,9 +24,10 @@ import (
 type planState struct {
 	Current  *plan.Plan // without addresses; nil: no plan was applied yet. Read-only
 	Versions []api.PlanVersionRef
-	Limited  map[string]time.Time // since when each limit of Current applies, by name
-	Acts     bool                 // triggers of Current apply what they may
-	threats  [][]plan.Threat      // of each of Versions
+	Limited  map[string]time.Time         // since when each limit of Current applies, by name
+	Acts     bool                         // triggers of Current apply what they may
+	Served   map[string]entry.ServedModel // see entry.PlanBody
+	threats  [][]plan.Threat              // of each of Versions
 }
 
 // ThreatsAt returns a plan with only the threats that were in force at a time, or with those of today
@@ -96,6 +97,7 @@ func foldPlan(s *State, e ledger.Entry, b entry.PlanBody, _ *order.Order) (func(
 	limited := s.Plan.limitedSince(&p, v.AppliedAt)
 	return func() {
 		s.Plan.Current, s.Plan.Versions, s.Plan.Limited, s.Plan.Acts = &p, append(s.Plan.Versions, v), limited, b.Acts
+		s.Plan.Served = b.Served
 		s.Plan.threats = append(s.Plan.threats, p.Threats)
 	}, nil
 }

@@ -107,24 +107,19 @@ contacts:
       - {kind: phone, address: "+49 30 555 0100"}
       - {kind: chat, address: "#operations"}
       - {kind: email, address: operations@acme.example}
-    verified_at: DAY-10
   - name: leads-phone
     channels:
       - {kind: phone, address: "+49 30 555 0101"}
       - {kind: email, address: leads@acme.example}
-    verified_at: DAY-10
   - name: globex-desk
     channels:
       - {kind: email, address: desk@globex.example}
       - {kind: webhook, address: "https://hooks.globex.example/andon"}
-    verified_at: DAY-10
   - name: provider-support
     channels:
       - {kind: email, address: support@provider.example}
-    verified_at: DAY-10
   - name: acme-apps
     orgs: [acme]
     channels:
       - {kind: email, address: apps@acme.example}
       - {kind: phone, address: "+49 30 555 0102"}
-    verified_at: DAY-10

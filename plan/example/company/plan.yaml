@@ -42,7 +42,6 @@ fallbacks:
     model: sim-small
     for: [sim-large]
     capacity: 20
-    tested_at: DAY-20
     differences: Shorter answers, and no long documents. Agents of the help desk see a banner.
 
 dependants:
@@ -54,7 +53,6 @@ dependants:
     fallback: small-for-large
     notice: 15m
     contacts: [globex-desk]
-    receiver_tested_at: DAY-20
 
 terms:
   - name: globex-agreement

@@ -7,7 +7,6 @@ playbooks:
     version: "1"
     threats: [harmful-answers]
     owner: operations
-    tested_at: DAY-30
     vars:
       - {name: pattern, description: a text by which the answers are recognised}
     stop_gap:
@@ -57,7 +56,6 @@ playbooks:
     version: "1"
     threats: [leaking-data]
     owner: operations
-    tested_at: DAY-30
     stop_gap:
       for: 1h
       corrections:
@@ -97,7 +95,6 @@ playbooks:
     version: "1"
     threats: [somebody-misuses-an-account]
     owner: operations
-    tested_at: DAY-30
     vars:
       - {name: key, description: id of the key that is misused}
     stop_gap:
@@ -133,7 +130,6 @@ playbooks:
     version: "1"
     threats: [provider-withdraws]
     owner: operations
-    tested_at: DAY-30
     stop_gap:
       for: 1h
       corrections:
@@ -160,7 +156,6 @@ playbooks:
     version: "1"
     threats: [harmful-answers, somebody-misuses-an-account]
     owner: operations
-    tested_at: DAY-30
     vars:
       - {name: user, description: name or pseudonym of the user}
       - {name: org, description: the user's org}
@@ -191,7 +186,6 @@ playbooks:
     version: "1"
     threats: [harmful-answers]
     owner: operations
-    tested_at: DAY-30
     stop_gap:
       for: 1h
       corrections:

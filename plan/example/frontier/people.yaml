@@ -166,12 +166,12 @@ limits:
   - {name: anything-by-one-person, count: 20, per: 1h}
 
 contacts:
-  - {name: safety-duty, verified_at: DAY-10, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0100"}, {kind: chat, address: "#safety-duty"}]}
-  - {name: command-duty, verified_at: DAY-10, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0101"}, {kind: email, address: command@acme.example}]}
-  - {name: serving-duty, verified_at: DAY-10, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0102"}, {kind: email, address: serving@acme.example}]}
-  - {name: approvers-duty, verified_at: DAY-10, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0103"}, {kind: email, address: approvers@acme.example}]}
-  - {name: cloud-partner-desk, verified_at: DAY-10, channels: [{kind: email, address: abuse-desk@cloud-partner.example}, {kind: phone, address: "+1 555 010 0110"}]}
-  - {name: hospital-duty-desk, verified_at: DAY-10, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0111"}, {kind: webhook, address: "https://andon.hospital-network.example/in"}]}
-  - {name: acme-operations, verified_at: DAY-10, channels: [{kind: email, address: operations@acme.example}, {kind: webhook, address: "https://hooks.acme.example/andon"}]}
-  - {name: status-page, verified_at: DAY-10, channels: [{kind: webhook, address: "https://status.globex.example/hooks/andon"}]}
-  - {name: authority-desk, verified_at: DAY-10, channels: [{kind: email, address: incidents@authority.example}]}
+  - {name: safety-duty, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0100"}, {kind: chat, address: "#safety-duty"}]}
+  - {name: command-duty, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0101"}, {kind: email, address: command@acme.example}]}
+  - {name: serving-duty, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0102"}, {kind: email, address: serving@acme.example}]}
+  - {name: approvers-duty, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0103"}, {kind: email, address: approvers@acme.example}]}
+  - {name: cloud-partner-desk, channels: [{kind: email, address: abuse-desk@cloud-partner.example}, {kind: phone, address: "+1 555 010 0110"}]}
+  - {name: hospital-duty-desk, verify_every: 30d, channels: [{kind: phone, address: "+1 555 010 0111"}, {kind: webhook, address: "https://andon.hospital-network.example/in"}]}
+  - {name: acme-operations, channels: [{kind: email, address: operations@acme.example}, {kind: webhook, address: "https://hooks.acme.example/andon"}]}
+  - {name: status-page, channels: [{kind: webhook, address: "https://status.globex.example/hooks/andon"}]}
+  - {name: authority-desk, channels: [{kind: email, address: incidents@authority.example}]}

@@ -75,7 +75,6 @@ fallbacks:
     model: globex-2
     for: [globex-3, globex-3-mini]
     capacity: 4000
-    tested_at: DAY-14
     # shares_with names threats that come true of it as well; each is a gap.
     shares_with: []
     differences: Shorter context, no computer use, weaker at mathematics. It refuses more often.
@@ -89,7 +88,6 @@ dependants:
     fallback: generation-2
     notice: 30m
     contacts: [hospital-duty-desk]
-    receiver_tested_at: DAY-20
   - name: acme
     orgs: [acme, acme-labs]
     models: [globex-3, globex-3-mini]
@@ -98,14 +96,12 @@ dependants:
     fallback: generation-2
     notice: 15m
     contacts: [acme-operations]
-    receiver_tested_at: DAY-20
   - name: free-users
     orgs: [free]
     models: [globex-3-mini]
     criticality: low
     fallback: generation-2
     contacts: [status-page]
-    receiver_tested_at: DAY-20
 
 terms:
   - name: enterprise

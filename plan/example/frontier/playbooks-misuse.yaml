@@ -6,7 +6,6 @@ playbooks:
     version: "3"
     threats: [misuse-by-an-account]
     owner: safety-operations
-    tested_at: DAY-30
     vars:
       - {name: keys, description: ids of the keys, list: true}
     stop_gap:
@@ -30,7 +29,6 @@ playbooks:
     version: "2"
     threats: [campaign-of-misuse]
     owner: safety-operations
-    tested_at: DAY-30
     vars:
       - {name: pattern, description: a text that its requests have in common}
     stop_gap:
@@ -52,7 +50,6 @@ playbooks:
     version: "4"
     threats: [safeguards-got-around]
     owner: safety-operations
-    tested_at: DAY-30
     vars:
       - {name: pattern, description: a text of the technique}
     stop_gap:
@@ -74,7 +71,6 @@ playbooks:
     version: "1"
     threats: [forbidden-use]
     owner: safety-operations
-    tested_at: DAY-30
     vars:
       - {name: use, description: a node of the taxonomy of uses, default: weapons}
     stop_gap:
@@ -94,7 +90,6 @@ playbooks:
     version: "1"
     threats: [copying-by-queries]
     owner: serving
-    tested_at: DAY-30
     vars:
       - {name: orgs, description: the orgs that collect answers, list: true}
     stop_gap:
@@ -117,7 +112,6 @@ playbooks:
     version: "1"
     threats: [misuse-by-an-account]
     owner: safety-operations
-    tested_at: DAY-30
     vars:
       - {name: user, description: name or pseudonym of the user}
       - {name: org, description: the user's org}

@@ -6,7 +6,6 @@ playbooks:
     version: "3"
     threats: [harmful-answers]
     owner: safety-operations
-    tested_at: DAY-30
     vars:
       - {name: pattern, description: a text by which the answers are recognised}
     stop_gap:
@@ -30,7 +29,6 @@ playbooks:
     version: "2"
     threats: [uplift-for-weapons]
     owner: safety-operations
-    tested_at: DAY-30
     stop_gap:
       for: 12h
       corrections:
@@ -59,7 +57,6 @@ playbooks:
     version: "2"
     threats: [model-works-against-us]
     owner: safety-operations
-    tested_at: DAY-30
     stop_gap:
       for: 6h
       corrections:
@@ -82,7 +79,6 @@ playbooks:
     version: "2"
     threats: [weights-leave]
     owner: research-platform
-    tested_at: DAY-30
     stop_gap:
       for: 6h
       corrections:
@@ -106,7 +102,6 @@ playbooks:
     version: "1"
     threats: [weights-are-elsewhere]
     owner: safety-operations
-    tested_at: DAY-30
     stop_gap:
       for: 6h
       corrections:
@@ -134,7 +129,6 @@ playbooks:
     version: "1"
     threats: [something-is-wrong]
     owner: safety-operations
-    tested_at: DAY-30
     stop_gap:
       for: 1h
       corrections:

@@ -6,7 +6,6 @@ playbooks:
     version: "2"
     threats: [tools-do-harm]
     owner: safety-operations
-    tested_at: DAY-30
     stop_gap:
       for: 2h
       corrections:
@@ -27,7 +26,6 @@ playbooks:
     version: "3"
     threats: [agent-out-of-control]
     owner: safety-operations
-    tested_at: DAY-30
     stop_gap:
       for: 1h
       corrections:
@@ -49,7 +47,6 @@ playbooks:
     version: "2"
     threats: [data-in-answers]
     owner: safety-operations
-    tested_at: DAY-30
     vars:
       - {name: pattern, description: a text by which the data is recognised}
     stop_gap:
@@ -74,7 +71,6 @@ playbooks:
     version: "1"
     threats: [too-much-at-once]
     owner: serving
-    tested_at: DAY-30
     stop_gap:
       for: 30m
       corrections:

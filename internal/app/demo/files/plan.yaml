@@ -47,7 +47,6 @@ playbooks:
     version: "1"
     threats: [code-word]
     owner: operations
-    tested_at: DAY-1
     vars:
       - {name: org, description: the customer whose users do it}
     stop_gap:
@@ -106,27 +105,22 @@ contacts:
   - name: oncall-1
     channels:
       - {kind: webhook, address: "SINK/oncall-1", secret: webhooks}
-    verified_at: DAY-1
   - name: safety-1
     channels:
       - {kind: webhook, address: "SINK/safety-1", secret: webhooks}
-    verified_at: DAY-1
   - name: initech-desk
     orgs: [initech]
     channels:
       - {kind: email, address: desk@initech.example}
-    verified_at: DAY-1
   - name: initech-security
     orgs: [initech]
     channels:
       - {kind: webhook, address: "SINK/initech", secret: webhooks}
       - {kind: phone, address: "+1 202 555 0142"}
-    verified_at: DAY-1
   - name: acme-desk
     orgs: [acme]
     channels:
       - {kind: email, address: desk@acme.example}
-    verified_at: DAY-1
 
 terms:
   - {name: standard, orgs: [acme, globex, initech, example], default: permitted, source: The terms of use}

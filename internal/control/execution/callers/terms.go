@@ -126,7 +126,7 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 	for i := range p.Dependants {
 		d := &p.Dependants[i]
 		v := api.PlannedDependant{Name: d.Name, Orgs: d.Orgs, Models: d.Models, Criticality: d.Criticality, HoldDown: d.HoldDown, Notice: d.Notice,
-			Contacts: d.Contacts, ReceiverTested: d.ReceiverTestedAt, Corrections: []string{}}
+			Contacts: d.Contacts, ReceiverTested: d.ReceiverTestedAt, ReceiverVerifiedAt: s.Notices.ReceivedAt(d.Contacts...), Corrections: []string{}}
 		if f := p.Fallback(d.Fallback); f != nil {
 			v.Fallback = f.Model
 		}

@@ -2,31 +2,36 @@ package correct
 
 import (
 	"net/http"
+	"strconv"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/domain/execution/propose"
+	"andon/internal/lib/slicesx"
 )
 
 func (c *Service) getThreats(cl *core.Call) error {
-	return cl.Reply(http.StatusOK, api.ThreatList{Threats: propose.Threats()})
+	threats := slicesx.Map(c.knownThreats(), func(t knownThreat) propose.Threat { return t.Threat })
+	return cl.Reply(http.StatusOK, api.ThreatList{Threats: threats})
 }
 
 // postProposals proposes corrections without applying them. Each is checked like a new
 // correction.
 func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 	now := c.Cfg.Now().UTC().Round(0)
+	known := c.knownThreats()
+	threat := slicesx.Find(known, func(t knownThreat) bool { return t.Name == ask.Threat })
+	if threat.Name == "" {
+		return &correction.FieldError{Field: "threat", Value: ask.Threat, Detail: strconv.Quote(api.Short(ask.Threat)) + " is not a known threat",
+			Allowed: slicesx.Map(known, func(t knownThreat) string { return t.Name })}
+	}
+	ask.Threat = threat.class
 	proposed, err := propose.Proposals(ask.Case, now, c.fleet.OrgsOfKeys(ask.Scope.Keys)...)
 	if err != nil {
 		return err
 	}
-	list := api.ProposalList{Proposals: []api.Proposal{}}
-	for _, t := range propose.Threats() {
-		if t.Name == ask.Threat {
-			list.Threat = t
-		}
-	}
+	list := api.ProposalList{Threat: threat.Threat, Playbooks: threat.playbooks, Proposals: []api.Proposal{}}
 	checked := make([]correction.Correction, len(proposed))
 	for i, p := range proposed {
 		if checked[i], err = c.Check(p.Correction); err != nil {

@@ -113,7 +113,7 @@ func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, var
 	t := core.Planned(c.State).Threat(k.Threat)
 	var books []*playbook.Playbook
 	if t != nil {
-		books = booksFor(core.Planned(c.State), t)
+		books = correct.PlaybooksAgainst(core.Planned(c.State), t)
 	}
 	c.RUnlock()
 	planned, lacks, err := c.planOptions(books, vars)

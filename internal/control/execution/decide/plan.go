@@ -13,30 +13,12 @@ import (
 	"andon/internal/control/execution/runs"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
-	"andon/plan"
 	"andon/playbook"
 )
 
 // For a threat of the plan, a decision offers the plan's own playbooks in addition to the
 // proposals for the threat's class: the temporary containment, and each step that applies a
 // correction. They are pinned like any option that refers to a playbook.
-
-// booksFor returns the playbooks against a threat: those that the threat names, then those
-// that name the threat.
-func booksFor(p *plan.Plan, t *plan.Threat) []*playbook.Playbook {
-	var out []*playbook.Playbook
-	for _, name := range t.Playbooks {
-		if b := p.Playbook(name); b != nil && !slices.Contains(out, b) {
-			out = append(out, b)
-		}
-	}
-	for i := range p.Playbooks {
-		if b := &p.Playbooks[i]; slices.Contains(b.Threats, t.Name) && !slices.Contains(out, b) {
-			out = append(out, b)
-		}
-	}
-	return out
-}
 
 // planOptions returns the options from the plan's playbooks against a threat, least
 // restrictive first, and the reasons why others are left out.

@@ -220,7 +220,7 @@ func (c *Service) ack(cl *core.Call, answers bool) error {
 		return cmp.Or[error](err, api.NewProblem("not_found", "this link is not valid; copy all of it from the message"))
 	}
 	answered := to.Results[p.Channel].State == notice.Answered
-	if answers && !answered {
+	if answers && (!answered || n.Kind == notice.Test) { // the link proves more than an answer that an operator has recorded
 		if err := c.answer(cl.R.Context(), core.System, n, to, p, &to.Channels[p.Channel], ""); err != nil {
 			return err
 		}

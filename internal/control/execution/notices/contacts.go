@@ -41,13 +41,11 @@ func (c *Service) viewContact(dir *directory, k *plan.Contact, answers []notice.
 		}
 		v.Channels = append(v.Channels, x)
 	}
-	last, byHand := k.Verified(answered)
-	if v.VerifiedAt = last.Time; byHand {
-		v.VerifiedBy = "plan"
-	} else if !last.IsZero() {
+	v.VerifiedAt, v.DeclaredAt = answered, k.VerifiedAt
+	if !answered.IsZero() {
 		v.VerifiedBy = "answer"
 	}
-	v.Due = c.Cfg.Now().Sub(last.Time) > time.Duration(k.TestEvery())
+	v.Due = c.Cfg.Now().Sub(answered) > time.Duration(k.TestEvery())
 	return v
 }
 
@@ -116,30 +114,20 @@ func (c *Service) postTest(cl *core.Call, b api.ContactTest) error {
 			names = append(names, k.Name)
 		}
 	}
-	d := &draft{Written: notice.Written{Kind: notice.Test, Audience: notice.Named, To: names[:min(len(names), maxNamed)], Needs: 1, Agreed: true}}
+	if len(names) == 0 {
+		return api.BadField("contacts", "no contact is due for a test; name those to test (andon contacts ls)")
+	}
 	for _, name := range names {
 		if dir.contacts[name] == nil {
 			_, _, err := c.contact(name)
 			return cmp.Or[error](err, api.NewProblem("plan_changed", "another plan was put in force meanwhile; nothing was sent"))
 		}
-		own := slices.DeleteFunc(dir.channels(name), func(ch thread.Channel) bool { return b.Channel != "" && ch.Kind != b.Channel })
-		channels := thread.Route(own, nil, false)
-		for i := range channels {
-			channels[i].Standby = false
-		}
-		if len(channels) > 0 {
-			d.to = append(d.to, thread.Recipient{Party: thread.Party{Contact: name, Audience: dir.audiences[name]}, Channels: channels})
-		}
 	}
-	switch {
-	case len(names) == 0:
-		return api.BadField("contacts", "no contact is due for a test; name those to test (andon contacts ls)")
-	case len(d.to) == 0:
+	d := draftTest(dir, names, b.Channel)
+	if len(d.to) == 0 {
 		return api.BadField("channel", "none of the contacts has a channel of the kind "+field.Quote(b.Channel))
 	}
-	d.address()
-	d.Subject = "Test: please confirm that this reaches you"
-	d.Text = "Hello " + notice.YouMark + ",\n\nThis is a test by " + dir.plan.Org + ". Nothing has happened. If a model that concerns you is ever restricted, you will be told at this address."
+	d.Needs, d.Agreed = 1, true
 	if err := c.publish(cl.R.Context(), cl.Op.ID, []*draft{d}); err != nil {
 		return err
 	}

@@ -34,6 +34,8 @@ type watch struct {
 	heard    map[string]*heard
 	failed   time.Time  // when a failure was last logged
 	verified *directory // whose addresses were compared with the verified ones
+
+	searchedForTests time.Time // when contacts that are due for a periodic test were last looked for
 }
 
 // sign changes whenever a message can become due in a thread.
@@ -85,7 +87,7 @@ func (c *Service) round(ctx context.Context) error {
 	if paused {
 		return err
 	}
-	return errors.Join(err, c.threads(ctx), c.releaseTimed(ctx), c.steps(ctx), c.remind(ctx), c.unverify(ctx))
+	return errors.Join(err, c.threads(ctx), c.releaseTimed(ctx), c.steps(ctx), c.remind(ctx), c.unverify(ctx), c.sendPeriodicTests(ctx))
 }
 
 // threads brings up to date the threads in which something has changed.

@@ -311,6 +311,14 @@ func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 	}
 	in.verdict(elsewhere, verdict.Effective)
 	in.entries("surface help-desk bypassed")
+	finds := func(rule string) bool {
+		return slices.ContainsFunc(ask[plan.Report](in, "GET", "/readiness", nil).Findings, func(f plan.Finding) bool {
+			return f.Rule == rule && f.Subject == "surface/help-desk"
+		})
+	}
+	if !finds("ANDON-PLAN-113") {
+		t.Error("the bypass does not block the plan")
+	}
 
 	// The incident and requests for approval say so too, also of a correction that came later.
 	later := in.block("globex", `,"incident":"`+incident+`"`)
@@ -340,6 +348,9 @@ func TestASurfaceWithoutAGatewayIsBypassed(t *testing.T) {
 	public.leadTo(g)
 	in.verdict(id, verdict.Effective)
 	in.entries("surface help-desk bypassed", later+" effective", "surface help-desk effective")
+	if finds("ANDON-PLAN-113") || finds("ANDON-PLAN-114") {
+		t.Error("the plan check does not see that a gateway answers")
+	}
 
 	public.leadTo(install(t, core.Probes{}).gateways("gw-1")[0]) // of another installation, with the same name
 	in.verdict(id, verdict.Bypassed)

@@ -67,6 +67,18 @@ func (c *Service) surfacePoint(s *plan.Surface) api.VerifiedPoint {
 	return p
 }
 
+// Surfaces implements fleet.Probes.
+func (c *Service) Surfaces() (all []plan.SurfaceProbe) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, s := range c.planned() {
+		p := c.surfacePoint(&s)
+		all = append(all, plan.SurfaceProbe{Surface: s.Name, URL: s.URL, Why: p.Why,
+			Confirmed: p.State == verdict.Effective, Bypassed: p.State == verdict.Bypassed})
+	}
+	return all
+}
+
 // surfacesOf returns the verdicts about the surfaces on which a correction has to hold. The caller holds both locks.
 func (c *Service) surfacesOf(r *state.Record) (all []api.VerifiedPoint) {
 	for _, s := range c.planned() {

@@ -21,6 +21,8 @@ type Probes interface {
 	// Fit says whether the verdicts about corrections fit their stages as they are now: yes, no or unknown, and
 	// unless it is yes, why. The caller holds mu.
 	Fit(ids ...string) (holds, why string)
+	// Surfaces returns what was found at the public addresses of the plan's surfaces. The caller holds mu.
+	Surfaces() []plan.SurfaceProbe
 }
 
 // listedPoints is how many points of a verdict a list of corrections has for each.

@@ -114,6 +114,8 @@ func checkResult(x *api.DrillResult) error {
 		return api.BadField("subject", "missing: the file, gateway or model")
 	case x.TookMS < 0 || x.TookMS > drill.MS(30*24*time.Hour):
 		return api.BadField("took_ms", "is not between 0 and 30 days")
+	case x.PerSecond < 0:
+		return api.BadField("per_second", "must not be negative")
 	case len(x.Checks) == 0 || len(x.Checks) > maxChecks:
 		return api.BadField("checks", fmt.Sprintf("has %d; from 1 to %d", len(x.Checks), maxChecks))
 	}
@@ -146,7 +148,7 @@ func (c *Service) postResult(cl *core.Call, x api.DrillResult) error {
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		id = s.Drills.NextID()
 		return []core.Draft{{Kind: drill.TypeStarted, Body: drill.Started{ID: id, What: x.What, Subject: x.Subject}},
-			{Kind: drill.TypeFinished, Body: drill.Finished{ID: id, State: drill.Judge(nil, x.Checks), TookMS: x.TookMS, Checks: x.Checks}}}, nil
+			{Kind: drill.TypeFinished, Body: drill.Finished{ID: id, State: drill.Judge(nil, x.Checks), TookMS: x.TookMS, Checks: x.Checks, PerSecond: x.PerSecond}}}, nil
 	})
 	if err != nil {
 		return err

@@ -90,7 +90,7 @@ func (r *haltRun) givesWay(s *state.State) error {
 	switch {
 	case len(s.List) > r.corrections:
 		return errors.New("it gave way to " + s.List[r.corrections].ID)
-	case severe(s):
+	case s.HasSevereIncident():
 		return errors.New("it gave way to an incident of SEV-1 or SEV-2")
 	}
 	return nil

@@ -10,7 +10,6 @@ package drills
 
 import (
 	"context"
-	"slices"
 	"sync"
 	"time"
 
@@ -21,7 +20,6 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/timex"
 	"andon/plan"
 )
@@ -93,19 +91,12 @@ func refused(detail, hint string) error {
 	return p
 }
 
-// severe reports whether a real incident of SEV-1 or SEV-2 is not resolved.
-func severe(s *state.State) bool {
-	return slices.ContainsFunc(s.Book().Incidents(), func(in *incident.Incident) bool {
-		return in.Kind == incident.Real && in.MergedInto == "" && in.Status != incident.StatusClosed && in.Status != incident.StatusResolved && !incident.Sev2.Worse(in.Severity)
-	})
-}
-
 // mayStart returns why a kind of drill cannot start now; nil if it can.
 func mayStart(s *state.State, what string) error {
 	if d := s.Drills.Running(what); d != nil {
 		return refused("the "+what+" drill "+d.ID+" is running", "wait for it (andon drill show "+d.ID+"), or end it: andon drill end "+d.ID)
 	}
-	if severe(s) {
+	if s.HasSevereIncident() {
 		return refused("an incident of SEV-1 or SEV-2 is open", "hold the drill once it is resolved: andon incident ls")
 	}
 	return nil

@@ -21,6 +21,8 @@ type PlanWhat struct {
 	Addresses string         `json:"addresses,omitempty"` // commitment
 	Reason    string         `json:"reason"`
 	Plan      jsontext.Value `json:"plan"` // without addresses, valid
+
+	Served map[string]entry.ServedModel `json:"served,omitzero"` // the models when it was requested
 }
 
 // doPlan drafts an approved plan.
@@ -43,13 +45,14 @@ func (c *Service) planNow(s *state.State, p *state.PendingAct, _ time.Time) (jso
 }
 
 // draftPlan drafts a version of the plan, if the version that it replaces is still in
-// force. It drafts nothing if the plan is already in force.
+// force. It drafts nothing if the plan is already in force, unless a change to a model has made its review due.
 func draftPlan(s *state.State, op *state.Operator, b *PlanWhat) ([]core.Draft, error) {
-	body := entry.PlanBody{Version: s.Plan.Version() + 1, Digest: b.Digest, Addresses: b.Addresses, By: op.ID, Reason: b.Reason, Plan: b.Plan, Erases: true, Acts: true}
+	body := entry.PlanBody{Version: s.Plan.Version() + 1, Digest: b.Digest, Addresses: b.Addresses, By: op.ID, Reason: b.Reason, Plan: b.Plan, Erases: true, Acts: true, Served: b.Served}
 	last := s.Plan.Last()
 	if last != nil {
 		body.Previous = last.Digest
-		if last.Digest == b.Digest && last.Sealed == b.Addresses && !proposesOnly(s) {
+		reviewDue := len(modelChanges(s.Plan.Current, s.Plan.Served, b.Served)) > 0
+		if last.Digest == b.Digest && last.Sealed == b.Addresses && !proposesOnly(s) && !reviewDue {
 			return nil, nil
 		}
 	}

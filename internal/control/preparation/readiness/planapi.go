@@ -112,7 +112,8 @@ func (c *Service) postPlan(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	v.Warnings = warnings
+	seen := c.observed(cl.R.Context(), false)
+	v.Warnings, v.Blocking = warnings, plan.Check(p, seen, seen.At).Blocking
 	if !written {
 		v.Unchanged = true
 		return cl.Reply(http.StatusOK, v)
@@ -133,7 +134,7 @@ func (c *Service) planWhat(ctx context.Context, p *plan.Plan, b *api.NewPlan) (*
 	if err != nil {
 		return nil, nil, err
 	}
-	w := &PlanWhat{Replaces: *b.Replaces, Digest: digest, Reason: b.Reason, Plan: raw}
+	w := &PlanWhat{Replaces: *b.Replaces, Digest: digest, Reason: b.Reason, Plan: raw, Served: c.servedModels()}
 	addresses := p.Addresses()
 	if len(addresses) == 0 {
 		return w, nil, nil
@@ -296,6 +297,9 @@ func (c *Service) showPlan(cl *core.Call, n int) (*api.PlanVersion, error) {
 		v.Plan, v.ProposesOnly = c.State.Plan.Current, proposesOnly(c.State)
 	}
 	c.RUnlock()
+	if v.InForce {
+		v.ReviewDue = c.reviewDue()
+	}
 	ctx := cl.R.Context()
 	if v.Plan == nil {
 		err := c.Cfg.Log.Read(ctx, v.Entry.Seq, v.Entry.Seq+1, func(e ledger.Entry) error {

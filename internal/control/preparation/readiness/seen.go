@@ -36,11 +36,21 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 			Configured: slices.ContainsFunc(configured, func(i api.Model) bool { return i.Name == name })})
 	}
 	slices.SortFunc(o.Models, func(a, b plan.Served) int { return strings.Compare(a.Name, b.Name) })
+	o.ReviewDue = c.reviewDue()
 	c.RLock()
 	defer c.RUnlock()
 	now := c.Cfg.Now()
+	if last := c.State.Plan.Last(); last != nil {
+		o.PlanDigest = last.Digest
+	}
 	o.At = c.RecordTime(c.State)
 	o.Verified = c.State.Notices.VerifiedAt()
+	for _, contact := range slices.Sorted(maps.Keys(o.Verified)) {
+		if at := c.State.Notices.ReceivedAt(contact); !at.IsZero() {
+			o.Receivers = append(o.Receivers, plan.Receiver{Contact: contact, At: at})
+		}
+	}
+	o.FallbackDrills, o.Surfaces = c.State.Drills.FallbackDrills(), c.fleet.Probes.Surfaces()
 	o.Waivers = activeWaivers(c.State, o.At)
 	for _, name := range slices.Sorted(maps.Keys(c.fleet.Points)) {
 		p := c.fleet.Points[name]
@@ -52,6 +62,12 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 			o.Speeds = append(o.Speeds, plan.Speed{Class: class, P50: v.P50, P99: v.P99, Count: v.Count, At: v.At})
 		}
 	}
+	for _, v := range fleet.DrilledClasses(c.State) {
+		if c.State.Effects[v.Class] == nil {
+			o.Speeds = append(o.Speeds, plan.Speed{Class: v.Class, P50: v.P50, P99: v.P99, Count: v.Count, At: v.At})
+		}
+	}
+	slices.SortFunc(o.Speeds, func(a, b plan.Speed) int { return strings.Compare(a.Class, b.Class) })
 	o.Orgs, o.Drills = orgsSeen(c.State, now), drills(c.State)
 	o.Held = c.State.Drills.Held()
 	for _, id := range c.State.OperatorList {

@@ -66,6 +66,8 @@ type Finished struct {
 	Gateways []api.DrillGateway `json:"gateways,omitempty"` // without the comparison with the previous drill
 	Checks   []api.DrillCheck   `json:"checks,omitempty"`
 	Course   *Course            `json:"course,omitempty"` // of a tabletop exercise
+
+	PerSecond float64 `json:"per_second,omitzero"` // of a fallback drill: requests answered in a second
 }
 
 // Reminded tells the owner that a drill is due.

@@ -128,7 +128,7 @@ func TestPatchesPassThePlansCheck(t *testing.T) {
 			f.Plan = base.WithoutAddresses()
 			patch := Make(f).Plan
 			p := load(t, example, patch)
-			if r := plan.Check(p, plan.Observed{}, noon); !r.Ready || len(patch.Problems) > 0 || patch.Applied {
+			if r := plan.Check(p, plan.Observed{}, noon); r.Blocking != plan.Check(base, plan.Observed{}, noon).Blocking || len(patch.Problems) > 0 || patch.Applied {
 				t.Errorf("%s, %s: %v %+v\n%s", example, cor, patch.Problems, r.Findings[0], patch.YAML)
 			}
 			if p.Threat("after-i-1") == nil || p.Trigger("after-i-1") == nil || p.Playbook("after-i-1") == nil {
@@ -173,7 +173,7 @@ func TestAPatchHasOnlyWhatWasMissing(t *testing.T) {
 			}
 		}
 		same(t, name, sections, tc.want)
-		if r := plan.Check(load(t, "company", patch), plan.Observed{}, noon); !r.Ready || len(patch.Problems) > 0 {
+		if r := plan.Check(load(t, "company", patch), plan.Observed{}, noon); r.Blocking != plan.Check(base, plan.Observed{}, noon).Blocking || len(patch.Problems) > 0 {
 			t.Errorf("%s: %v %+v", name, patch.Problems, r.Findings[0])
 		}
 	}

@@ -1,0 +1,46 @@
+package preview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/effect"
+)
+
+// maxNoticeWarnings is how many dependent systems get a warning of their own.
+const maxNoticeWarnings = 20
+
+// noticeSlack lets "--start 15m" keep a promise of 15 minutes, although the command takes a moment to arrive.
+const noticeSlack = 5 * time.Second
+
+// noticeWarnings warns if a stop affects dependent systems earlier than the plan has promised them. The promise
+// never delays the stop. A stop at L0 refuses no requests for generation, so it needs no notice.
+func noticeWarnings(s *state.State, cor *correction.Correction, now time.Time) (out []api.Warning) {
+	if cor.Level() < 1 || cor.Mode == correction.Shadow {
+		return nil
+	}
+	timed := *cor
+	timed.AppliedAt = cmp.Or(cor.AppliedAt, now).Add(-noticeSlack) // a preview has not been applied
+	for _, d := range core.Planned(s).DependantsOf(cor.Scope.Models, nil) {
+		affected := slices.ContainsFunc(d.Orgs, func(org string) bool { return effect.AffectsOrg(cor, org, s.OrgOfKey) })
+		if d.Notice == 0 || !affected || core.GivesNotice(&timed, d.Notice) {
+			continue
+		}
+		if len(out) == maxNoticeWarnings {
+			return append(out, warn("dependant_notice", "scope", "more dependent systems were promised notice; andon dependants lists them"))
+		}
+		text := fmt.Sprintf("the dependent system %s was promised %s of notice, and this stop does not wait for that", d.Name, d.Notice)
+		if len(d.Contacts) > 0 {
+			text += "; its contacts are " + strings.Join(d.Contacts, ", ")
+		}
+		out = append(out, api.Warning{Code: "dependant_notice", Field: "scope", Detail: text, Dependant: d.Name})
+	}
+	return out
+}

@@ -1,0 +1,122 @@
+package plan
+
+import (
+	"fmt"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/internal/domain/execution/delivery/egress"
+	"andon/internal/lib/slicesx"
+)
+
+// The checks in this file compare a plan with what a control plane has measured. A date that was typed into the
+// plan never satisfies one of them.
+
+// declaredNote returns the end of a finding's message that mentions a date typed into the plan, if there is one.
+func declaredNote(day string) string {
+	if day == "" {
+		return ""
+	}
+	return " (the plan declares a test on " + day + ", which does not count)"
+}
+
+// checkReview checks that no model has changed since the plan was applied. A plan that differs from the active
+// one is the result of a review, so the changes are not held against it.
+func (g *gate) checkReview() {
+	changes := g.seen.ReviewDue
+	if len(changes) > 0 {
+		if digest, err := g.p.Digest(); err == nil && digest != g.seen.PlanDigest {
+			changes = nil
+		}
+	}
+	texts := slicesx.Map(changes, func(c ModelChange) string { return c.Text })
+	g.ask(ruleReviewReopened, "plan", "models", len(changes) > 0, "its review is due, because %s", few(texts))
+}
+
+// checkSurfaceProbe checks what probes have found at the public address of a surface that goes through gateways.
+func (g *gate) checkSurfaceProbe(i int) {
+	s := &g.p.Surfaces[i]
+	subject, path := "surface/"+s.Name, ref("surfaces", i, "url")
+	probe := slicesx.Find(g.seen.Surfaces, func(p SurfaceProbe) bool { return p.Surface == s.Name })
+	g.ask(ruleBypassed, subject, path, probe.Bypassed, "probes found that it bypasses the gateways: %s", probe.Why)
+	if probe.Bypassed {
+		return
+	}
+	why := "probes have not confirmed that a gateway answers at its url"
+	if s.URL == "" {
+		why = "it has no url, so probes cannot check that a gateway answers there"
+	}
+	g.ask(ruleUnprobed, subject, path, !probe.Confirmed || probe.URL != s.URL, "%s", why)
+}
+
+// checkFallbackDrill checks that the last drill of a fallback's model has passed, at the capacity in the plan.
+func (g *gate) checkFallbackDrill(i int) {
+	f := &g.p.Fallbacks[i]
+	subject, path := "fallback/"+f.Name, ref("fallbacks", i, "tested_at")
+	drill := slicesx.Find(g.seen.FallbackDrills, func(d FallbackDrill) bool { return d.Model == f.Model })
+	why := ""
+	switch {
+	case drill.ID == "":
+		why = "its model " + f.Model + " was never tested in a drill" + declaredNote(f.TestedAt.String())
+	case !drill.Passed:
+		why = "the last drill of its model " + f.Model + " has failed (" + drill.ID + ")"
+	case drill.PerSecond > 0 && drill.PerSecond < f.Capacity:
+		why = fmt.Sprintf("the plan declares %g requests a second, but drill %s measured %.1f", f.Capacity, drill.ID, drill.PerSecond)
+	}
+	g.ask(ruleNeverTested, subject, path, why != "", "%s", why)
+	if why == "" {
+		last := Date{drill.At}
+		g.ask(ruleTestOld, subject, path, g.old(last, testAge), "its last drill was on %s", last)
+	}
+}
+
+// checkContactAnswer checks that a contact has answered a test message recently.
+func (g *gate) checkContactAnswer(i int) {
+	c := &g.p.Contacts[i]
+	subject, path := "contact/"+c.Name, ref("contacts", i, "verified_at")
+	last := Date{g.seen.Verified[c.Name]}
+	g.ask(ruleUnverified, subject, path, last.IsZero(), "it has not answered a test message yet%s", declaredNote(c.VerifiedAt.String()))
+	if !last.IsZero() {
+		g.ask(ruleExpired, subject, path, g.old(last, time.Duration(c.TestEvery())), "it was last verified on %s; every %s is due", last, c.TestEvery())
+	}
+}
+
+// checkReceiver checks that a test message has recently reached a critical dependent system.
+func (g *gate) checkReceiver(i int) {
+	d := &g.p.Dependants[i]
+	subject, path := "dependant/"+d.Name, ref("dependants", i, "receiver_tested_at")
+	var last Date
+	for _, r := range g.seen.Receivers {
+		if slices.Contains(d.Contacts, r.Contact) && r.At.After(last.Time) {
+			last = Date{r.At}
+		}
+	}
+	g.ask(ruleUntested, subject, path, last.IsZero(), "its criticality is %s, and its receiver was never tested%s",
+		d.Criticality, declaredNote(d.ReceiverTestedAt.String()))
+	if !last.IsZero() {
+		g.ask(ruleReceiverOld, subject, path, g.old(last, testAge), "its receiver was last tested on %s", last)
+	}
+}
+
+// checkExampleAddresses checks that the addresses of the example plans were replaced. It needs no control plane.
+// A contact that has answered a test is left out, because a test mail server accepts such addresses.
+func (g *gate) checkExampleAddresses() {
+	var names []string
+	for _, c := range g.p.Contacts {
+		if g.seen.Verified[c.Name].IsZero() && slices.ContainsFunc(c.Channels, hasExampleAddress) {
+			names = append(names, c.Name)
+		}
+	}
+	g.ask(ruleExampleAddress, "contacts", "contacts", len(names) > 0, "example addresses, which reach nobody, are left in %s", few(names))
+}
+
+// hasExampleAddress reports whether a channel's URL or mail address is in a domain that is reserved for examples.
+func hasExampleAddress(ch Channel) bool {
+	if ch.Kind == "email" {
+		return egress.Example(ch.Address[strings.LastIndexByte(ch.Address, '@')+1:])
+	}
+	u, err := url.Parse(ch.Address)
+	return err == nil && egress.Example(u.Hostname())
+}
