@@ -86,6 +86,7 @@ func ViewMeasured(e *state.Effects) *api.Measured {
 func (c *Service) getKinds(cl *core.Call) error {
 	list := api.KindList{Kinds: []api.Kind{}}
 	c.RLock()
+	drilled := DrilledClasses(c.State)
 	for _, k := range correction.Catalogue() {
 		v := api.Kind{KindInfo: k, Measured: ViewMeasured(c.State.Effects[string(k.Kind)]), Classes: []api.MeasuredClass{}}
 		for name, e := range c.State.Effects {
@@ -94,6 +95,9 @@ func (c *Service) getKinds(cl *core.Call) error {
 			}
 		}
 		slices.SortFunc(v.Classes, func(a, b api.MeasuredClass) int { return cmp.Compare(a.Class, b.Class) })
+		if d, ok := drilled[k.Kind]; ok {
+			v.Drilled, v.Measured = &d, cmp.Or(v.Measured, &d.Measured)
+		}
 		list.Kinds = append(list.Kinds, v)
 	}
 	c.RUnlock()
