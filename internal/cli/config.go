@@ -12,6 +12,7 @@ import (
 
 	"andon/internal/app/setup"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 func (c *command) configCmd() *cobra.Command {
@@ -82,7 +83,7 @@ simulated provider. An existing file is not overwritten.
 			}
 			start := "andon serve"
 			if gateway != "" {
-				c.Printf("next: check its models, then start it with what this prints: andon join-token add --gateway %s\n", gateway)
+				c.Printf("next: check its models, then start it with what this prints: andon join-token add --gateway %s\n", words.Quote(gateway))
 				return nil
 			}
 			c.Printf("next: check its models, then %s%s\n", start, named(file))
@@ -109,7 +110,7 @@ func named(file string) string {
 // writeConfig writes a new configuration file, or prints it if name is "-".
 func (c *command) writeConfig(name string, f *setup.File) error {
 	if name == "-" {
-		c.Printf("%s", f.String())
+		c.Printf("%s", term.Lines(f.String()))
 		return nil
 	}
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {

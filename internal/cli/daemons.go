@@ -153,7 +153,7 @@ func (c *command) versionCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(map[string]string{"version": c.Version, "commit": c.commit()})
 			}
-			c.Printf("%s", c.version())
+			c.Printf("%s", term.Lines(c.version()))
 			return nil
 		},
 	}

@@ -14,8 +14,8 @@ func TestPrintedCommandsSayWhatToAdd(t *testing.T) {
 		on("GET /runs/r-2", 200, `{"id":"r-2","playbook":"leak","state":"running","steps":[],"exit":[],"corrections":[],"pending":[]}`).
 		on("GET /plan", 404, noPlan).on("GET /playbooks", 200, `{"playbooks":[]}`)
 	r := f.run(t, "runs")
-	r.want(t, 0, "[exercise] leak", "andon runs done r-2 tell (add --note TEXT)\n", "andon runs confirm r-2 stop\n")
-	f.run(t, "runs", "show", "r-2").want(t, 0, "andon runs pause r-2 (add --reason TEXT) (what is in force stays")
+	r.want(t, 0, "[exercise] leak", "andon runs done r-2 tell --note TEXT\n", "andon runs confirm r-2 stop\n")
+	f.run(t, "runs", "show", "r-2").want(t, 0, "andon runs pause r-2 --reason TEXT (what is in force stays")
 	f.run(t, "playbook", "ls").want(t, 0, `andon plan apply plan --reason "first plan"`+"\n")
 }
 

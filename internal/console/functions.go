@@ -116,7 +116,7 @@ func rate(n float64) string {
 // stopFor returns the page on which what an incident is about can be restricted.
 func stopFor(i api.IncidentRow) string {
 	s := proposedScope(i.About())
-	return stopAbout(url.Values{"incident": {i.ID}, "reason": {i.Title}}, s.Models, s.Orgs, s.Users, s.Keys)
+	return stopAbout(url.Values{"incident": {i.ID}, "reason": {incident.SuggestedReason(i.Title, i.TLP, i.Restricted)}}, s.Models, s.Orgs, s.Users, s.Keys)
 }
 
 // first returns the first name of a list, quoted for a shell, or a placeholder.
@@ -124,7 +124,7 @@ func first(names []string) string {
 	if len(names) == 0 {
 		return "MODEL"
 	}
-	return words.Quote(names[0])
+	return words.Quote(words.Bare("model", names[0]))
 }
 
 // newestOf returns a list of corrections with the newest first.

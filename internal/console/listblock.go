@@ -63,7 +63,7 @@ func (d *listBlockData) command(flags ...string) string {
 		args = append(args, "--list", name)
 	}
 	for _, org := range d.New.Scope.Orgs {
-		args = append(args, "org="+org)
+		args = append(args, words.Condition("org", org))
 	}
 	return words.Command(append(args, flags...)...)
 }

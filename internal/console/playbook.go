@@ -255,7 +255,7 @@ func showPlaybook(v *visit, q url.Values, form incidentForm) error {
 		s := incident.Common(i.About())
 		vars = plan.TriggerVars(&book.Playbook, trigger.Subject{Model: only(s.Models), Org: only(s.Orgs), User: only(s.Users), Key: only(s.Keys)})
 		if form.Act == "" {
-			a.Form = incidentForm{Act: "run", Values: url.Values{"reason": {i.Title}}}
+			a.Form = incidentForm{Act: "run", Values: url.Values{"reason": {incident.SuggestedReason(i.Title, i.TLP, i.Restricted)}}}
 		}
 	}
 	maps.Copy(vars, varsOf(q))

@@ -182,18 +182,18 @@ func digest(c *correction.Correction) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// flags are the names under which andon propose takes what it does not take as NAME=VALUE.
-var flags = map[string]string{"feature": "--tool", "text": "--pattern"}
-
 // command returns the command that applies a proposal of this situation, up to its chosen flags.
 func (d *stopData) command(rank int) string {
 	args := []string{"propose", d.Threat}
 	for _, s := range d.Subjects {
-		if flag := flags[s.Kind]; flag != "" {
-			args = append(args, flag, s.Value)
-			continue
+		switch s.Kind {
+		case "feature":
+			args = append(args, words.Flag("tool", s.Value)...)
+		case "text":
+			args = append(args, "--pattern", s.Value)
+		default:
+			args = append(args, words.Condition(s.Kind, s.Value))
 		}
-		args = append(args, s.Kind+"="+s.Value)
 	}
 	if d.Incident != "" {
 		args = append(args, "--incident", d.Incident)

@@ -372,7 +372,7 @@ var causes = map[string]string{
 func (d *requestsData) command() string {
 	args := []string{"requests"}
 	if d.Who != "" {
-		args = append(args, d.Who)
+		args = append(args, words.Bare("user", d.Who))
 	}
 	for _, f := range [][2]string{{"--model", d.Model}, {"--org", d.Org}, {"--outcome", d.Outcome}, {"--correction", d.Correction}, {"--since", d.Since}} {
 		if f[1] != "" {

@@ -178,7 +178,7 @@ func (v *visit) reported(d *stopData, fill bool) error {
 	if !fill {
 		return nil
 	}
-	d.Reason, d.Threat, d.Incident = k.Title, k.Threat, k.Incident
+	d.Reason, d.Threat, d.Incident = incident.SuggestedReason(k.Title, k.TLP, k.Need != nil), k.Threat, k.Incident
 	about := proposedScope(d.scopes)
 	for _, s := range []struct {
 		kind   string

@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 
+	"andon/internal/lib/words"
 	"andon/internal/lib/yamlfile"
 )
 
@@ -26,7 +27,7 @@ func (c *Config) read(file string, data []byte, lookup func(string) (string, boo
 	r.Read(file, data, c)
 	for i := range r.Faults {
 		if f := &r.Faults[i]; f.Path == "model_list" {
-			*f = yamlfile.Fault{Position: f.Position, Path: f.Path, Detail: "this is a configuration of LiteLLM; to convert it: andon config import litellm " + file}
+			*f = yamlfile.Fault{Position: f.Position, Path: f.Path, Detail: "this is a configuration of LiteLLM; to convert it: andon config import litellm " + words.Quote(file)}
 			return []error{f}, true
 		}
 		r.Faults[i].Cause = causes[r.Faults[i].Path]

@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // registeredApp is an application, and the gateways that do not have it yet.
@@ -55,7 +56,7 @@ func (c *command) appsRegisterCmd() *cobra.Command {
 			if c.Output == "json" {
 				return errors.Join(c.JSON(a), err)
 			}
-			c.Printf("undo: andon apps remove %s\n", a.Name)
+			c.Printf("undo: andon apps remove %s\n", words.Quote(a.Name))
 			return err
 		},
 	}

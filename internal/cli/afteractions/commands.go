@@ -17,6 +17,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/plan"
 )
@@ -62,7 +63,7 @@ func (c *command) showCmd() *cobra.Command {
 		Example: "  andon after-action show i-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, path(args[0]), func(v *api.AfterAction) error {
-				c.Printf("After-action review: %s\n%s\n", document.Plain(v.Title), strings.Join(document.Head(v), "\n"))
+				c.Printf("After-action review: %s\n%s\n", document.Plain(v.Title), term.Lines(strings.Join(slicesx.Map(document.Head(v), term.Tidy), "\n")))
 				for _, s := range document.Sections(v) {
 					c.printSection(&s)
 				}
@@ -82,7 +83,7 @@ func (c *command) printSection(s *document.Section) {
 		c.Printf("  %s\n", strings.TrimSpace(l.Text+"  "+document.Refs(l.Entries)))
 	}
 	for line := range strings.Lines(s.Code) {
-		c.Printf("    %s", line)
+		c.Printf("    %s", term.Lines(line))
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 // existing folder outside of the data folder.
 func backupTarget(data, file string) error {
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
-		return term.Usagef("andon backup "+filepath.Join(file, "andon.tar"), "%s is a folder: name a file in it", file)
+		return term.Usagef(words.Command("backup", filepath.Join(file, "andon.tar")), "%s is a folder: name a file in it", file)
 	}
 	dir := filepath.Dir(file)
 	real, err := filepath.EvalSymlinks(dir)

@@ -45,7 +45,7 @@ func (c *command) print(v *api.Drill, all bool) {
 	if v.State == drill.Running {
 		return
 	}
-	c.Printf("\n%s", v.Summary)
+	c.Printf("\n%s", term.Lines(v.Summary))
 	switch {
 	case v.State == drill.Aborted || v.Previous == "":
 	case slices.ContainsFunc(v.Gateways, func(g api.DrillGateway) bool { return g.PreviousMS == nil }): // that drill has measured other gateways

@@ -40,7 +40,7 @@ func (c *command) exampleCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(map[string]string{"source": casefile.Example})
 			}
-			c.Printf("%s", casefile.Example)
+			c.Printf("%s", term.Lines(casefile.Example))
 			return nil
 		},
 	}

@@ -46,14 +46,14 @@ func untold(u *api.UntoldOrgs) string {
 	if u == nil {
 		return ""
 	}
-	return fmt.Sprintf("warning: no contact for %s, whose affected calls are %s of traffic: %s\n", term.Plural(int64(u.Count), "affected org"), term.Percent(u.Share), strings.Join(u.Names, ", "))
+	return fmt.Sprintf("warning: no contact for %s, whose affected calls are %s of traffic: %s\n", term.Plural(int64(u.Count), "affected org"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")))
 }
 
 // troubles returns a warning for each delivery with a cause.
 func troubles(all []api.NoticeDelivery) (text string) {
 	for _, d := range all {
 		if d.Cause != "" && strings.Count(text, "\n") < maxRows {
-			text += fmt.Sprintf("warning: %s, %s: %s", d.Contact, d.Channel, d.Cause)
+			text += fmt.Sprintf("warning: %s, %s: %s", d.Contact, d.Channel, term.Tidy(d.Cause))
 			if d.Phone != "" {
 				text += "; phone " + d.Phone
 			}
@@ -96,7 +96,7 @@ func (c *command) printSent(shown bool) func(*api.Notice) error {
 }
 
 func (c *command) printWithText(n *api.Notice) error {
-	c.Printf("%s\n", quoted(n.Subject, n.Text))
+	c.Printf("%s\n", term.Lines(quoted(n.Subject, n.Text)))
 	return c.printNotice(n)
 }
 
@@ -108,7 +108,7 @@ func (c *command) printNotice(n *api.Notice) error {
 	if len(n.ReleasedBy) > 0 {
 		c.Printf(", by %s", strings.Join(n.ReleasedBy, " and "))
 	}
-	c.Printf("\n%s", untold(n.Untold))
+	c.Printf("\n%s", term.Lines(untold(n.Untold)))
 	if len(n.Deliveries) > 0 {
 		rows := [][]string{{"CONTACT", "CHANNEL", "STATE", "SINCE", "PHONE", "NOTE"}}
 		for _, d := range n.Deliveries[:min(len(n.Deliveries), maxRows)] {

@@ -34,8 +34,4 @@ func (c *command) row(label, value string) {
 }
 
 // quote prints a text of someone outside.
-func (c *command) quote(text string) {
-	for line := range strings.SplitSeq(strings.TrimSpace(text), "\n") {
-		c.Printf("  | %s\n", term.Tidy(line))
-	}
-}
+func (c *command) quote(text string) { c.PrintQuoted(strings.TrimSpace(text)) }

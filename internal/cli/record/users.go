@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 func (c *command) unmaskCmd() *cobra.Command {
@@ -36,7 +37,7 @@ pseudonym and the reason, not the name. To block a user, the pseudonym is enough
 			})
 			if waits := (*client.Waiting)(nil); errors.As(err, &waits) && c.Output != "json" {
 				err = c.Waited(waits)
-				c.Printf("once it is approved: %s\n", term.QuoteAll([]string{"unmask", x.User, "--reason", x.Reason}))
+				c.Printf("once it is approved: %s\n", term.QuoteAll(append([]string{"unmask"}, words.Operands([]string{x.User}, "--reason", x.Reason)...)))
 			}
 			return err
 		},

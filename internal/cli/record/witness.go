@@ -199,7 +199,7 @@ func (c *command) printForks(forks []api.LedgerFork) (err error) {
 			c.Printf("  entry %d, %s\n", *f.Entry, term.Until(f.At, c.Now()))
 		}
 		for _, s := range f.Sides {
-			c.Printf("  %s cosigned, with %s:\n    %s\n", s.Gateway, s.Key, strings.ReplaceAll(strings.TrimSpace(s.Note), "\n", "\n    "))
+			c.Printf("  %s cosigned, with %s:\n    %s\n", s.Gateway, s.Key, term.Lines(strings.ReplaceAll(strings.TrimSpace(s.Note), "\n", "\n    ")))
 		}
 		if len(f.SaidBy) > 0 {
 			c.printForkAdvice(&f)

@@ -162,7 +162,7 @@ func (c *command) printSaid(k *api.Concern) {
 		if m.State != "" {
 			who += ", " + strings.ReplaceAll(m.State, "_", " ")
 		}
-		c.Printf("  %s (%s): %s\n", who, term.Until(m.At, c.Now()), strings.ReplaceAll(text, "\n", "\n    "))
+		c.Printf("  %s (%s): %s\n", who, term.Until(m.At, c.Now()), text)
 	}
 }
 
@@ -207,7 +207,7 @@ func (c *command) printConcern(k *api.Concern) {
 	if k.Erased {
 		c.Printf("  parts of it were erased\n")
 	}
-	c.Printf("  %s\n", strings.ReplaceAll(k.Text, "\n", "\n  "))
+	c.PrintQuoted(k.Text)
 	c.printSaid(k)
 }
 

@@ -48,7 +48,7 @@ func blockCommands(v *api.Incident) (out []string) {
 	}
 	for _, who := range v.About() {
 		if args := who.BlockArgs(); limited && args != nil {
-			out = append(out, term.QuoteAll(append(append([]string{"block"}, args...), "--incident", v.ID, "--reason", v.Title)))
+			out = append(out, term.QuoteAll(append(append([]string{"block"}, args...), "--incident", v.ID, "--reason", incident.SuggestedReason(v.Title, v.TLP, v.Restricted))))
 		}
 	}
 	return out

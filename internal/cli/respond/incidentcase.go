@@ -153,7 +153,7 @@ func (c *command) signalShowCmd() *cobra.Command {
 		Use: "show ID", Short: "Show a signal, with its text and data", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/signals/"+url.PathEscape(args[0]), func(v *api.Signal) error {
-				c.Printf("%s  %s  %s  from %s\n%s\nobserved %s, %s, last %s; sent by %s; case %s; TLP:%s\n", v.ID, v.Type, term.Dash(v.Severity), v.Source, v.Title,
+				c.Printf("%s  %s  %s  from %s\n  | %s\nobserved %s, %s, last %s; sent by %s; case %s; TLP:%s\n", v.ID, v.Type, term.Dash(v.Severity), v.Source, v.Title,
 					v.ObservedAt.Format(time.RFC3339), term.Plural(int64(v.Count), "time"), term.Until(v.LastAt, c.Now()), c.Person(v.By), term.Dash(v.Case), v.TLP)
 				if parts := about(v); parts != nil {
 					c.Printf("about %s\n", strings.Join(parts, "; "))
@@ -165,14 +165,14 @@ func (c *command) signalShowCmd() *cobra.Command {
 					c.Printf("%s %s\n", name, strconv.FormatFloat(v.Amounts[name], 'f', -1, 64))
 				}
 				if v.Request != "" {
-					c.Printf("the call: %s\n", words.Command("explain", v.Request))
+					c.Printf("the call: %s\n", words.Command(append([]string{"explain"}, words.Operands([]string{v.Request})...)...))
 				}
 				if v.Text != "" {
-					c.Printf("%s\n", v.Text)
+					c.PrintQuoted(v.Text)
 				}
 				if len(v.Data) > 0 && v.Gateway == "" { // else the title has it
 					_ = v.Data.Indent()
-					c.Printf("%s\n", v.Data)
+					c.PrintQuoted(string(v.Data))
 				}
 				return nil
 			})

@@ -90,12 +90,13 @@ func (c *command) printTimeline(ctx context.Context, entries []api.TimelineEntry
 		if e.Type == "incident.note" && !e.Erased {
 			e.Text = "note: " + e.Text
 		}
+		howToErase := ""
 		if e.Commitment != "" && !e.Erased {
 			if erase == "" {
 				role := c.By(ctx, authority.Unmask)
-				erase, eraser = "\nto erase it"+role+": andon ledger erase ", term.Runner(role != "")
+				erase, eraser = "\n"+strings.Repeat(" ", 35)+"to erase it"+role+": andon ledger erase ", term.Runner(role != "")
 			}
-			e.Text += erase + e.Commitment
+			howToErase = erase + e.Commitment
 		}
 		if e.Restricted {
 			e.Text = "[need to know] " + e.Text
@@ -106,7 +107,7 @@ func (c *command) printTimeline(ctx context.Context, entries []api.TimelineEntry
 		if len(e.Refs) > 0 && e.Type == "incident.note" {
 			e.Text += "  (" + strings.Join(e.Refs, ", ") + ")"
 		}
-		c.PrintfFor(eraser, "%s  %6d  %-10s %s\n", c.Clock(e.When()), e.Seq, c.Cut(c.Person(e.Actor), 10), strings.ReplaceAll(c.Named(e.Text), "\n", "\n"+strings.Repeat(" ", 35)))
+		c.PrintfFor(eraser, "%s  %6d  %-10s %s%s\n", c.Clock(e.When()), e.Seq, c.Cut(c.Person(e.Actor), 10), c.Named(e.Text), term.Lines(howToErase))
 	}
 }
 

@@ -68,7 +68,7 @@ times the usual count.`,
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/mutes", body, func(m *api.Mute) error {
 				if !asks && m.LastWeek != nil {
-					c.Printf("%s", mutePreview(m.LastWeek))
+					c.Printf("%s", term.Lines(mutePreview(m.LastWeek)))
 				}
 				c.Printf("mute %s  %s  ends %s\nundo: andon unmute %s\n", m.ID, m.Says, term.Until(m.ExpiresAt, c.Now()), m.ID)
 				return nil
@@ -102,7 +102,7 @@ func (c *command) confirmMute(cmd *cobra.Command, body *api.NewMute) error {
 
 // mutePreview returns the lines of a preview.
 func mutePreview(p *api.MutePreview) string {
-	text := p.Says + ", up to " + string(p.Level) + "\nin the last week it would have hidden " + term.Plural(int64(p.Messages), "message") + " about " +
+	text := term.Tidy(p.Says) + ", up to " + string(p.Level) + "\nin the last week it would have hidden " + term.Plural(int64(p.Messages), "message") + " about " +
 		term.Plural(int64(len(p.Cases)), "case") + " with " + term.Plural(p.Signals, "signal") + listed(p.Cases) + "\n"
 	if len(p.Right) > 0 {
 		text += "warning: " + strconv.Itoa(len(p.Right)) + " of these turned out to be real" + listed(p.Right) + "\n"

@@ -151,7 +151,7 @@ func (c *command) printRunCorrections(r *api.Run, now time.Time) {
 				ends = "\n    stays until it is decided; only if the control plane is down, it ends " + term.Until(k.ExpiresAt, now) + " (refusals name this end, notices say \"until further notice\")"
 			}
 		}
-		c.Printf("  %s%s\n", strings.TrimSpace(k.ID+"  "+k.State+"  "+k.Says), ends)
+		c.Printf("  %s%s\n", strings.TrimSpace(k.ID+"  "+k.State+"  "+k.Says), term.Lines(ends))
 		for _, w := range k.Warnings {
 			c.Printf("warning: %s\n", w.Detail)
 		}

@@ -60,18 +60,18 @@ func (c *command) sheet() *sheet {
 }
 
 func (s *sheet) line(format string, args ...any) {
-	s.b.WriteString(strings.TrimRight(fmt.Sprintf(format, args...), " "))
+	s.b.WriteString(strings.TrimRight(term.Sprintf(format, args...), " "))
 	s.b.WriteByte('\n')
 }
 
 func (s *sheet) paint(code, text string) string {
-	if !s.colour || text == "" {
+	if text = term.Tidy(text); !s.colour || text == "" {
 		return text
 	}
 	return "\x1b[" + code + "m" + text + "\x1b[0m"
 }
 
-func (s *sheet) bold(text string) string { return s.paint("1", term.Tidy(text)) }
+func (s *sheet) bold(text string) string { return s.paint("1", text) }
 
 func (s *sheet) dim(text string) string { return s.paint("2", text) }
 

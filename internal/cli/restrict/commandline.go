@@ -13,6 +13,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // commandLine is the command that applies a correction, quoted for a shell. ok is
@@ -160,11 +161,15 @@ func plainArgs(values ...string) bool {
 
 func decimal(f float64) string { return strconv.FormatFloat(f, 'f', -1, 64) }
 
-// scopeArgs writes a scope as flags.
+// scopeArgs writes a scope as arguments.
 func scopeArgs(s *correction.Scope) (a []string) {
 	for d := range correction.AllDims.Each() {
-		if values := *s.Values(d); len(values) > 0 {
-			a = append(a, "--"+d.Flag(), csv(values))
+		if values := *s.Values(d); d == correction.DimAttributes { // An argument takes only one attribute.
+			for _, attribute := range values {
+				a = append(a, words.Flag(d.Flag(), attribute)...)
+			}
+		} else if len(values) > 0 {
+			a = append(a, words.Flag(d.Flag(), values...)...)
 		}
 	}
 	if s.When != "" {

@@ -176,18 +176,18 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 	if err := cl.Do(ctx, http.MethodPost, "/corrections/preview", nil, d, &p); err == nil && p.LiveStreams != nil {
 		streams = term.Plural(*p.LiveStreams, "running stream") + " would be cut"
 	}
-	text := d.Describe() + "\n"
+	text := term.Tidy(d.Describe()) + "\n"
 	for _, m := range term.Meant(p.Named) {
 		text += m + "\n"
 	}
 	if sessions := term.Sessions(p.Sessions, p.MoreSessions); sessions != "" {
-		text += "sessions: " + sessions + "\n"
+		text += "sessions: " + term.Tidy(sessions) + "\n"
 	}
 	if known := coverageLine(&p.Coverage); known != "" {
 		text += known + "\n"
 	}
 	for _, w := range p.Warnings {
-		text += "warning: " + w.Detail + "\n"
+		text += "warning: " + term.Tidy(w.Detail) + "\n"
 	}
 	if fallen := c.Fallbacks(ctx, cl, d, p.Instead); len(fallen) > 0 {
 		streams += "; callers of " + strings.Join(fallen, "; of ")

@@ -90,7 +90,7 @@ func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wai
 		return c.change(ctx, ids, action, reason, wait, body)
 	}
 	if c.Output != "json" {
-		c.Printf("%s", strings.Join(ended, ""))
+		c.Printf("%s", term.Lines(strings.Join(ended, "")))
 	}
 	sent := time.Now()
 	all := maps.Clone(body)

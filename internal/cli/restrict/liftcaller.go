@@ -2,7 +2,6 @@ package restrict
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
@@ -13,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // mostExplained limits the callers of which one lift says what still refuses them.
@@ -82,24 +82,23 @@ func (c *command) stillRefused(ctx context.Context, named *correction.Scope, lif
 	if err != nil {
 		return
 	}
-	out := term.Clean(c.Stderr)
 	for i, q := range callers {
 		if i == mostExplained {
-			fmt.Fprintf(out, "warning: not checked whether %s are still refused: ask andon explain for each\n", term.Plural(int64(len(callers)-i), "more caller"))
+			c.Warnf("warning: not checked whether %s are still refused: ask andon explain for each\n", term.Plural(int64(len(callers)-i), "more caller"))
 			return
 		}
 		var who []string
 		for _, name := range slices.Sorted(maps.Keys(q)) {
-			who = append(who, name+"="+q.Get(name))
+			who = append(who, words.Condition(name, q.Get(name)))
 		}
 		explain := c.Again(term.QuoteAll(append([]string{"explain"}, who...)))
 		var e api.Explanation
 		if err := cl.Do(ctx, http.MethodGet, "/explain?"+q.Encode(), nil, nil, &e); err != nil {
-			fmt.Fprintf(out, "warning: could not check what still refuses %s: %s\n", strings.Join(who, " "), explain)
+			c.Warnf("warning: could not check what still refuses %s: %s\n", strings.Join(who, " "), explain)
 			continue
 		}
 		for _, line := range refusals(&e, lifted) {
-			fmt.Fprintf(out, "warning: %s: %s; see: %s\n", strings.Join(who, " "), line, explain)
+			c.Warnf("warning: %s: %s; see: %s\n", strings.Join(who, " "), line, explain)
 		}
 	}
 }

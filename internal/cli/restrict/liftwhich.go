@@ -2,7 +2,6 @@ package restrict
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // which says which corrections in force to lift, other than by their ids.
@@ -113,7 +113,7 @@ func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Corre
 		case !names(&scope, &want):
 		case reachesMore(&scope, &want):
 			do := freeing(v, &scope, named)
-			fmt.Fprintf(term.Clean(c.Stderr), "%s stays: it also reaches others: %s; %s\n", v.ID, v.Reaches(), c.Again(do))
+			c.Warnf("%s stays: it also reaches others: %s; %s\n", v.ID, v.Reaches(), c.Again(do))
 			stay = append(stay, do)
 		default:
 			found = append(found, v)
@@ -132,13 +132,13 @@ func freeing(v *api.Correction, scope, named *correction.Scope) string {
 		return "to end it for all: " + term.QuoteAll([]string{"lift", v.ID, "--reason", "why"})
 	case len(named.Users) > 0:
 		in := slices.DeleteFunc(slices.Clone(named.Users), func(u string) bool { return !slices.Contains(scope.Users, correction.FoldUser(u)) })
-		args = append(args, "user="+strings.Join(in, ","), "--from-scope")
+		args = append(args, words.Condition("user", in...), "--from-scope")
 	}
 	if len(named.Orgs) > 0 {
-		args = append(args, "org="+strings.Join(named.Orgs, ","))
+		args = append(args, words.Condition("org", named.Orgs...))
 	}
 	if len(named.Keys) > 0 {
-		args = append(args, "key="+strings.Join(named.Keys, ","))
+		args = append(args, words.Condition("key", named.Keys...))
 	}
 	return "to end it only for these callers: " + term.QuoteAll(append(args, "--reason", "why"))
 }
@@ -151,7 +151,7 @@ func liftsOf(ctx context.Context, cl *term.Client, value string) (hint string) {
 	}
 	for d := range correction.AllDims.Each() {
 		if slices.ContainsFunc(list.Corrections, func(v api.Correction) bool { return slices.Contains(*v.Scope.Values(d), value) }) {
-			hint += term.QuoteAll([]string{"lift", d.Flag() + "=" + value}) + "; "
+			hint += term.QuoteAll([]string{"lift", words.Condition(d.Flag(), value)}) + "; "
 		}
 	}
 	return hint
@@ -175,9 +175,9 @@ func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users 
 		}
 		for _, e := range a.Entries {
 			if e.Listed {
-				hint += e.Entry + " is on the list " + name + ": " + term.QuoteAll([]string{"list", "remove", name, e.Entry, "--stay-off", "--reason", "why"}) + "; "
+				hint += e.Entry + " is on the list " + name + ": " + words.RemoveEntries(name, []string{e.Entry}, "why") + "; "
 			} else if e.Note != "" && !correction.IsPseudonym(e.Entry) {
-				hint += "the list " + name + " may have " + e.Entry + " by pseudonym or in another spelling: " + term.QuoteAll([]string{"explain", "user=" + e.Entry}) + "; "
+				hint += "the list " + name + " may have " + e.Entry + " by pseudonym or in another spelling: " + term.QuoteAll([]string{"explain", words.Condition("user", e.Entry)}) + "; "
 			}
 		}
 	}

@@ -96,8 +96,8 @@ func (f *ScopeFlags) spared() (*correction.Scope, error) {
 // together reads conditions that all have to hold: "org=acme,globex,tier=gold".
 func together(text string) (one correction.Scope, err error) {
 	var parts []string
-	for _, p := range strings.Split(text, ",") {
-		if strings.Contains(p, "=") || len(parts) == 0 {
+	for _, p := range term.SplitList(text) {
+		if strings.Contains(p, "=") && !strings.HasPrefix(p, `"`) || len(parts) == 0 {
 			parts = append(parts, p)
 		} else {
 			parts[len(parts)-1] += "," + p // another value of the same

@@ -92,9 +92,9 @@ func (c *command) printTop(s *api.Agent) {
 	if len(s.Corrections) > 0 {
 		return
 	}
-	stop := []string{"stop", "--session", s.ID}
+	stop := append([]string{"stop"}, words.Flag("session", s.ID)...)
 	if s.Org != "" {
-		stop = append(stop, "--org", s.Org)
+		stop = append(stop, words.Flag("org", s.Org)...)
 	}
 	c.Printf("to end it and all below it: %s\n", words.Command(append(stop, "--reason", "stop the agent")...))
 }

@@ -16,6 +16,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // oneCorrection is andon corrections ID.
@@ -23,7 +24,7 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	var raw jsontext.Value // as it came: a newer control plane may say more
 	if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &raw); err != nil {
 		if p, ok := err.(*term.Problem); ok && p.Code == "not_found" && !strings.HasPrefix(id, "c-") && !term.OtherID(id) {
-			p.Hint = term.QuoteAll([]string{"explain", "model=" + id}) + ", or user=" + id + ", says what reaches it"
+			p.Hint = term.QuoteAll([]string{"explain", words.Condition("model", id)}) + ", or " + words.Quote(words.Condition("user", id)) + ", says what reaches it"
 			if name, _, is := strings.Cut(id, "="); is && term.IsDimension(name) {
 				p.Hint = term.QuoteAll([]string{"corrections", "--search", id[len(name)+1:]}) + " lists those that name it"
 				var who correction.Scope

@@ -12,6 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 // callerAmong reads the conditions that name a caller.
 func (c *command) callerAmong(args []string) (who correction.Scope, err error) {
 	for _, a := range args {
-		if name, is := strings.CutPrefix(a, "user="); is && strings.Contains(strings.Trim(name, ", "), ",") { // a caller has one user
+		if name, is := strings.CutPrefix(a, "user="); is && len(term.SplitList(strings.Trim(name, ", "))) > 1 { // a caller has one user
 			fmt.Fprintf(term.Clean(c.Stderr), "warning: %q is taken as one name; for several users, ask for each\n", name)
 			who.Users = append(who.Users, name)
 			continue
@@ -53,7 +54,7 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 	for d := range correction.AllDims.Each() {
 		name, values := strings.ReplaceAll(d.Flag(), "-", "_"), *who.Values(d)
 		if len(values) > 1 && d&repeatable == 0 {
-			return term.Usagef("andon explain "+name+"="+values[0], "%d values for %s: a caller has one; ask for each", len(values), name)
+			return term.Usagef(words.Command("explain", words.Condition(name, values[0])), "%d values for %s: a caller has one; ask for each", len(values), name)
 		}
 		for _, v := range values {
 			q.Add(name, v)

@@ -18,6 +18,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -247,7 +248,7 @@ func (c *command) printLists(v *api.LikeLists, l *likeFlags) {
 		block = append(block, "--list", list.Name)
 	}
 	for _, org := range v.Orgs {
-		block = append(block, "org="+org)
+		block = append(block, words.Condition("org", org))
 	}
 	c.printNotes(v.Notes, v.Missing, 0)
 	c.PrintNext(term.QuoteAll(append(slices.Clip(block), "--preview")))

@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -109,9 +110,12 @@ func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
 			who = append(who, arg)
 			continue
 		}
-		switch name = strings.TrimSuffix(strings.ToLower(name), "s"); {
-		case value == "" || strings.Contains(value, ","):
+		name = strings.TrimSuffix(strings.ToLower(name), "s")
+		values, err := term.Values(arg, value)
+		if err != nil || len(values) != 1 {
 			return nil, term.Usagef(name+"=VALUE", "%q has to name one value", arg)
+		}
+		switch value = values[0]; {
 		case name == "key" || name == "user":
 			who = append(who, value)
 		case name != "org" && name != "model":
@@ -194,10 +198,10 @@ func (c *command) blockBusiest(l *api.RequestList) {
 		return
 	}
 	who := &l.Callers[0]
-	args := []string{"block", "key=" + who.Key}
+	args := []string{"block", words.Condition("key", who.Key)}
 	if who.User != "" {
-		if args[1] = "user=" + order.Pseudonym(who.User); who.Org != "" {
-			args = append(args, "org="+who.Org)
+		if args[1] = words.Condition("user", order.Pseudonym(who.User)); who.Org != "" {
+			args = append(args, words.Condition("org", who.Org))
 		}
 	}
 	c.Printf("what blocking its busiest caller would do: %s\n", term.QuoteAll(append(args, "--preview")))

@@ -196,7 +196,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 	term.Table(w, rows)
 	for _, v := range vs {
 		for _, text := range v.Unspared() {
-			fmt.Fprintf(term.Clean(w), "warning: %s: %s\n", v.ID, text)
+			fmt.Fprintf(term.Clean(w), "warning: %s: %s\n", v.ID, term.Tidy(text))
 		}
 	}
 }

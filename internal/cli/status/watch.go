@@ -57,7 +57,7 @@ const keptLines = 12
 
 func (v *watchView) show(ctx context.Context, e apiclient.Event) error {
 	if v.c.Output == "json" {
-		_, err := fmt.Fprintf(v.c.Stdout, "%s\n", bytes.ReplaceAll(e.Data, []byte("\n"), []byte(" ")))
+		_, err := fmt.Fprintf(v.c.Stdout, "%s\n", term.EscapeJSON(bytes.ReplaceAll(e.Data, []byte("\n"), []byte(" "))))
 		return err
 	}
 	line := v.line(e)
@@ -107,7 +107,7 @@ func (v *watchView) draw(ctx context.Context) {
 	}
 	b.WriteString("\n")
 	for _, l := range v.lines {
-		fmt.Fprintln(term.Clean(&b), l)
+		fmt.Fprintln(&b, term.Tidy(l))
 	}
 	fmt.Fprintf(v.c.Stdout, "\x1b[H\x1b[2J%s", b.Bytes())
 }

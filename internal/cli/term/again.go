@@ -14,6 +14,54 @@ import (
 // up in the tree of commands, so the sentence around it does not matter.
 var suggested = regexp.MustCompile("(^|[\\s(\"'`])andon ([a-z-]+)")
 
+var shellWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\\'|[^\s'"])+`)
+
+// commandSpan has the positions of a suggested command in a line.
+type commandSpan struct {
+	start         int // of the word andon
+	verb, verbEnd int
+	flagsEnd      int // where more flags can be inserted
+}
+
+// findCommands returns the commands that a line suggests. Text that only looks like a command is left out: inside a
+// quoted value of another command, and in a line that an outsider has written.
+func findCommands(line string) (found []commandSpan) {
+	if quotedLine.MatchString(line) {
+		return nil
+	}
+	for from := 0; ; {
+		at := suggested.FindStringSubmatchIndex(line[from:])
+		if at == nil {
+			return found
+		}
+		span := commandSpan{start: from + at[3], verb: from + at[4], verbEnd: from + at[5]}
+		end, flagsEnd := commandEnd(line[span.verb:])
+		span.flagsEnd = span.verb + flagsEnd
+		found, from = append(found, span), max(span.verbEnd, span.verb+end)
+	}
+}
+
+// commandEnd returns where a command ends in the text that begins with it: before a remark in brackets or the next
+// command, or with a word that punctuation follows. Its flags end earlier if it has the argument --.
+func commandEnd(text string) (end, flagsEnd int) {
+	flagsEnd = len(text)
+	for _, at := range shellWord.FindAllStringIndex(text, -1) {
+		word, between := text[at[0]:at[1]], text[end:at[0]]
+		endsQuotation := strings.TrimSpace(between) != "" || at[0] == 0 && strings.Contains(word, `"`)
+		if strings.HasPrefix(word, "(") || word == "andon" || endsQuotation {
+			break
+		}
+		if word == "--" {
+			flagsEnd = min(flagsEnd, end)
+		}
+		plain := strings.TrimRight(word, ",;:.)")
+		if end = at[0] + len(plain); plain != word {
+			break
+		}
+	}
+	return end, min(flagsEnd, end)
+}
+
 // Again repeats the flags by which the control plane was named in each command of a text.
 func (c *Command) Again(text string) string { return c.CommandsFor(You, text) }
 
@@ -32,15 +80,15 @@ func (c *Command) CommandsFor(who Runner, text string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		last := 0
-		for _, at := range suggested.FindAllStringSubmatchIndex(line, -1) {
-			cmd, _, err := c.root.Find([]string{line[at[4]:at[5]]})
+		for _, at := range findCommands(line) {
+			cmd, _, err := c.root.Find([]string{line[at.verb:at.verbEnd]})
 			if err != nil || cmd == c.root || cmd.GroupID == Running || cmd.Name() == "emergency" {
 				continue // a sentence, or a command that asks no control plane
 			}
-			b.WriteString(line[last:at[3]])
+			b.WriteString(line[last:at.start])
 			b.WriteString(QuoteAll(flags))
 			b.WriteString(" ")
-			last = at[4]
+			last = at.verb
 		}
 		b.WriteString(line[last:])
 	}

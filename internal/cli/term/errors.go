@@ -162,7 +162,7 @@ func (c *Command) Report(err error) {
 			out.Error.Hint = folderHint(c, err)
 		}
 		if b, jerr := json.Marshal(out); jerr == nil {
-			fmt.Fprintf(c.Stderr, "%s\n", b)
+			fmt.Fprintf(c.Stderr, "%s\n", EscapeJSON(b))
 			return
 		}
 	}
@@ -196,7 +196,7 @@ func problemLines(p *Problem, text string) string {
 	if f != "" && (strings.HasPrefix(text, "is ") || strings.HasPrefix(text, "has ")) {
 		text = f + " " + text // the field is the subject of the sentence
 	}
-	fmt.Fprintf(&said, "andon: %s\n", text)
+	fmt.Fprintf(&said, "andon: %s\n", markLines(text))   // It may quote a caller or a provider.
 	closing := p.Code == "out_of_order" && f == "reason" // the state is wrong, not the argument
 	if f != "" && !closing && !strings.Contains(text, f) && !strings.Contains(p.Hint, "--"+strings.ReplaceAll(f, "_", "-")) {
 		fmt.Fprintf(&said, "  where: %s\n", f)
@@ -217,7 +217,7 @@ func problemLines(p *Problem, text string) string {
 		near = "andon adopt, without an id, lists what is left"
 	}
 	if hint := cmp.Or(p.Action.CommandOr(p.Hint), near); hint != "" {
-		fmt.Fprintf(&said, "  try: %s\n", hint)
+		fmt.Fprintf(&said, "  try: %s\n", markLines(hint))
 	}
 	return said.String()
 }

@@ -33,7 +33,7 @@ All commands: andon help --all
 // addFirstPage makes andon and andon help print the first page, and andon help --all everything.
 func (c *Command) addFirstPage(root *cobra.Command) {
 	first := func(*cobra.Command, []string) error {
-		c.Printf("%s", firstPage)
+		c.Printf("%s", Lines(firstPage))
 		return nil
 	}
 	root.RunE = first

@@ -10,13 +10,12 @@ import (
 )
 
 // Printed commands leave out texts for which a command asks at a terminal, such as a reason. Where
-// nobody would be asked, as in a script, the text says what to add.
+// nobody would be asked, as in a script, the command gets the flag with a placeholder: --reason TEXT.
 
 var (
 	bracketed = regexp.MustCompile(`\[[^\]]*\]`)
 	needs     = regexp.MustCompile(`--([a-z-]+) (?:TEXT|ROLE)`) // in the form of a command
 	onlyID    = regexp.MustCompile(`^ *[a-z]+-[0-9.]+$`)
-	word      = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|[^\s'"])+`)
 )
 
 // lacking adds to each command in a text what it needs besides.
@@ -26,45 +25,16 @@ func (c *Command) lacking(text string) string {
 	}
 	var b strings.Builder
 	for line := range strings.Lines(text) {
-		var ends []int // of commands
-		var adds []string
-		found := suggested.FindAllStringSubmatchIndex(line, -1)
-		for i, at := range found {
-			end := len(line)
-			if i+1 < len(found) {
-				end = found[i+1][0]
-			}
-			end = at[4] + commandEnd(line[at[4]:end])
-			ends, adds = append(ends, end), append(adds, strings.Join(c.lacks(line[at[4]:end]), " "))
-		}
 		last := 0
-		for i, add := range adds {
-			if add == "" || i+1 < len(adds) && adds[i+1] == add { // of several that need the same, the last one says so
-				continue
+		for _, at := range findCommands(line) {
+			if add := c.lacks(line[at.verb:at.flagsEnd]); add != nil {
+				b.WriteString(line[last:at.flagsEnd] + " " + strings.Join(add, " "))
+				last = at.flagsEnd
 			}
-			b.WriteString(line[last:ends[i]] + " (add " + add + ")")
-			last = ends[i]
 		}
 		b.WriteString(line[last:])
 	}
 	return b.String()
-}
-
-// commandEnd returns where a command ends in the text that begins with it: before a remark in
-// brackets, or with a word that punctuation follows.
-func commandEnd(text string) int {
-	end := 0
-	for _, at := range word.FindAllStringIndex(text, -1) {
-		one := text[at[0]:at[1]]
-		if strings.HasPrefix(one, "(") {
-			break
-		}
-		plain := strings.TrimRight(one, ",;:.)")
-		if end = at[0] + len(plain); plain != one {
-			break
-		}
-	}
-	return end
 }
 
 // lacks returns what a command, given without "andon", needs besides.
@@ -78,14 +48,18 @@ func (c *Command) lacks(text string) (out []string) {
 		}
 		cmd, rest = sub, after
 	}
-	if cmd == c.root || strings.TrimSpace(rest) == "" || strings.Contains(rest, "--help") || strings.Contains(rest, "--preview") {
+	args := shellWord.FindAllString(rest, -1)
+	hasFlag := func(name string) bool {
+		return slices.ContainsFunc(args, func(arg string) bool { return arg == "--"+name || strings.HasPrefix(arg, "--"+name+"=") })
+	}
+	if cmd == c.root || len(args) == 0 || hasFlag("help") || hasFlag("preview") {
 		return nil // it is only mentioned, or changes nothing
 	}
 	if strings.Contains(cmd.Use, " [OPTION]") && onlyID.MatchString(rest) {
 		out = append(out, "OPTION")
 	}
 	for _, name := range required(cmd) {
-		if !slices.ContainsFunc(append(alternatives(cmd, name), name), func(flag string) bool { return strings.Contains(rest, "--"+flag) }) {
+		if !slices.ContainsFunc(append(alternatives(cmd, name), name), hasFlag) {
 			out = append(out, "--"+name+" "+map[bool]string{true: "ROLE", false: "TEXT"}[name == "role"])
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/term"
 
 	"andon/internal/lib/durable"
+	"andon/internal/lib/words"
 )
 
 // KeptLogin is the login that andon login saves for one control plane, in a file that only its owner
@@ -89,7 +90,7 @@ func (c *Command) KeptLogin(base string) (KeptLogin, error) {
 	var data []byte
 	if err == nil {
 		if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" {
-			return k, WithHint(fmt.Errorf("other users can read %s, so its token is not used", name), "chmod 600 "+name+", then end what others may have read: andon sessions revoke")
+			return k, WithHint(fmt.Errorf("other users can read %s, so its token is not used", name), "chmod 600 "+words.Quote(name)+", then end what others may have read: andon sessions revoke")
 		}
 		data, err = os.ReadFile(name)
 	}

@@ -56,7 +56,11 @@ var operatorID = regexp.MustCompile(` op-[0-9]+\b( \()?`)
 
 // Named replaces operator ids in a text of the control plane by names.
 func (c *Command) Named(text string) string {
-	return operatorID.ReplaceAllStringFunc(text, func(id string) string { return " " + c.Person(id[1:]) })
+	prose := len(text) // The values in a suggested command must stay as they are.
+	if commands := findCommands(text); commands != nil {
+		prose = commands[0].start
+	}
+	return operatorID.ReplaceAllStringFunc(text[:prose], func(id string) string { return " " + c.Person(id[1:]) }) + text[prose:]
 }
 
 // People returns the names of several operators.

@@ -38,7 +38,8 @@ func (c cleaner) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Printf prints one piece of text for people. Commands in it reach the same control plane as this one.
+// Printf prints one piece of text for people. Commands in it reach the same control plane as this one. Lines that
+// begin inside an argument are marked as quoted, unless the argument has the type Lines.
 func (c *Command) Printf(format string, args ...any) { c.PrintfFor(You, format, args...) }
 
 // Runner says who runs a printed command.
@@ -51,7 +52,7 @@ const (
 
 // PrintfFor is Printf for a text whose commands may be run by another person.
 func (c *Command) PrintfFor(who Runner, format string, args ...any) {
-	fmt.Fprint(Clean(c.Stdout), c.CommandsFor(who, c.lacking(fmt.Sprintf(format, args...))))
+	fmt.Fprint(Clean(c.Stdout), c.CommandsFor(who, c.lacking(Sprintf(format, args...))))
 }
 
 // JSON prints a value as JSON.
@@ -64,8 +65,22 @@ func (c *Command) JSON(v any) error {
 	if err != nil {
 		return fmt.Errorf("write output: %w", err)
 	}
-	_, err = fmt.Fprintf(c.Stdout, "%s\n", b)
+	_, err = fmt.Fprintf(c.Stdout, "%s\n", EscapeJSON(b))
 	return err
+}
+
+// EscapeJSON escapes the control characters that JSON allows in strings, such as bidirectional overrides. The value
+// stays the same.
+func EscapeJSON(text []byte) []byte {
+	out := make([]byte, 0, len(text))
+	for _, r := range string(text) {
+		if r > '~' && words.Misleads(r) {
+			out = fmt.Appendf(out, `\u%04x`, r)
+		} else {
+			out = utf8.AppendRune(out, r)
+		}
+	}
+	return out
 }
 
 // Table prints rows in columns. The first row is the heading.

@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // App is the flag and the short form for an application. A caller belongs to one by the attribute
@@ -56,6 +57,11 @@ func Pair(s string, scope *correction.Scope) (ok bool, err error) {
 	if strings.Trim(value, ", \t") == "" { // a variable of the shell is not set
 		return false, Usagef(name+"=VALUE", "%q names no value", s)
 	}
+	if name == "attribute" && len(SplitList(value)) == 1 && strings.HasPrefix(value, `"`) {
+		values, err := Values(s, value)
+		scope.Attributes = append(scope.Attributes, values...)
+		return err == nil, err
+	}
 	if name == "attribute" { // attribute=plan=free: the rest is one name=value
 		scope.Attributes = append(scope.Attributes, value)
 		return true, nil
@@ -64,7 +70,7 @@ func Pair(s string, scope *correction.Scope) (ok bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	for _, v := range values {
+	for _, v := range SplitList(value) {
 		if other, _, is := strings.Cut(v, "="); is && IsDimension(strings.TrimSpace(other)) {
 			return false, Usagef(strings.ReplaceAll(s, ",", " "), "%q holds two conditions; write them apart: each one has to hold", s)
 		}
@@ -96,9 +102,9 @@ func Conditions(value string, names ...string) string {
 	var out []string
 	for _, name := range names {
 		if name == "key" && prefixOf(value) == "k-" {
-			out = slices.Insert(out, 0, name+"="+value)
+			out = slices.Insert(out, 0, words.Quote(words.Condition(name, value)))
 		} else {
-			out = append(out, name+"="+value)
+			out = append(out, words.Quote(words.Condition(name, value)))
 		}
 	}
 	return Either(out)

@@ -3,6 +3,7 @@ package term
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -101,12 +102,37 @@ func (v *textValue) Set(text string) error {
 	return Usagef("--"+v.flag.Name+" VALUE, or leave it out", says, v.flag.Name)
 }
 
-// Values splits a text at its commas. It is an error if a value is empty; arg is the whole argument,
-// for that error.
+// quotedItem matches a first item in double quotes, which may follow a name and =, up to its comma.
+var quotedItem = regexp.MustCompile(`^(\s*(?:[\w-]+=)?"(?:[^"\\]|\\.)*"\s*)(?:,|$)`)
+
+// SplitList splits a text at the commas that are not inside a quoted value.
+func SplitList(text string) (items []string) {
+	for {
+		item, _, _ := strings.Cut(text, ",")
+		if quoted := quotedItem.FindStringSubmatch(text); quoted != nil {
+			item = quoted[1]
+		}
+		if items = append(items, item); len(item) == len(text) {
+			return items
+		}
+		text = text[len(item)+1:]
+	}
+}
+
+// Values splits a text at its commas. A value in double quotes is read as a Go string, as words.Condition writes it.
+// It is an error if a value is empty; arg is the whole argument, for that error.
 func Values(arg, text string) ([]string, error) {
-	all := strings.Split(text, ",")
+	all := SplitList(text)
 	for i := range all {
-		if all[i] = strings.TrimSpace(all[i]); all[i] == "" {
+		if all[i] = strings.TrimSpace(all[i]); strings.HasPrefix(all[i], `"`) {
+			value, err := strconv.Unquote(all[i])
+			if err == nil {
+				all[i] = value
+			} else if strings.Contains(text, ",") {
+				return nil, Usagef(`end the value with ", and write \" for a quote and \\ for a backslash inside it`, "%q has a quoted value that cannot be read", arg)
+			}
+		}
+		if all[i] == "" {
 			return nil, Usagef("remove the comma", "%q has an empty value: is a shell variable not set?", arg)
 		}
 	}

@@ -114,7 +114,7 @@ func Unlinked(id, link string) (says string, do *Action) {
 // TakenOut returns a sentence that a restore has put users back into the scope of a correction,
 // and the command that takes them out again.
 func TakenOut(id string, users []string) (says string, do *Action) {
-	return id + " reaches user " + strings.Join(users, ", ") + " again, taken out of its scope after the backup", Except.On(id, "user="+strings.Join(users, ","), "--from-scope")
+	return id + " reaches user " + strings.Join(users, ", ") + " again, taken out of its scope after the backup", Except.On(id, Condition("user", users...), "--from-scope")
 }
 
 // Acknowledged returns a sentence that a restore has undone an acknowledgement, and the

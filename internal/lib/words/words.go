@@ -105,21 +105,6 @@ func Join(separator string, parts ...string) string {
 	return strings.Join(slices.DeleteFunc(slices.Clone(parts), func(part string) bool { return part == "" }), separator)
 }
 
-// Command returns an andon command line, quoted for a POSIX shell.
-func Command(args ...string) string { return Quote(append([]string{"andon"}, args...)...) }
-
-// Quote returns arguments of a command, quoted for a POSIX shell.
-func Quote(args ...string) string {
-	var out []string
-	for _, a := range args {
-		if a == "" || strings.Trim(a, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_./:=@%+,") != "" {
-			a = "'" + strings.ReplaceAll(a, "'", `'\''`) + "'"
-		}
-		out = append(out, a)
-	}
-	return strings.Join(out, " ")
-}
-
 // Misleads reports whether a character must not reach a screen as it is: a control character other
 // than a line break or a tab, or one that changes the direction of the text around it.
 func Misleads(r rune) bool {

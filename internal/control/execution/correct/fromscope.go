@@ -39,7 +39,7 @@ func (c *Service) usersInScope(id string, except correction.Scope) (*correction.
 	}
 	if r.Action() == correction.ActionAllowOnly {
 		p := api.BadField("from_scope", "the scope of "+id+" names those who are allowed, so a user who is taken out of it would be refused")
-		p.Hint = "to refuse the user: " + words.Command("block", "user="+strings.Join(except.Users, ","), "--reason", "why")
+		p.Hint = "to refuse the user: " + words.Command("block", words.Condition("user", except.Users...), "--reason", "why")
 		return nil, p
 	}
 	key := c.fleet.Pseudonyms()
@@ -136,7 +136,7 @@ func fromList(s *state.State, cor *correction.Correction, users []string) string
 	var commands []string
 	for _, name := range cor.Scope.Lists {
 		if l := s.Lists[name]; l != nil && l.Dimension == "users" && len(users) > 0 && cor.Action() != correction.ActionAllowOnly {
-			commands = append(commands, words.Command(slices.Concat([]string{"list", "remove", name}, users, []string{"--stay-off", "--reason", "why"})...))
+			commands = append(commands, words.RemoveEntries(name, users, "why"))
 		}
 	}
 	if commands == nil {
@@ -162,7 +162,7 @@ func fromScopeHint(cor *correction.Correction, except *correction.Scope, listed 
 		})
 	}
 	if len(except.Users) > 0 && len(cor.Scope.Users) > len(except.Users) && cor.Action() != correction.ActionAllowOnly {
-		one.Detail += "; to serve them in any case: " + words.Command("except", cor.ID, "user="+strings.Join(except.Users, ","), "--from-scope")
+		one.Detail += "; to serve them in any case: " + words.Command("except", cor.ID, words.Condition("user", except.Users...), "--from-scope")
 	} else if listed != "" {
 		one.Detail += "; " + listed
 	}

@@ -161,11 +161,11 @@ func doubt(l *state.ListRecord, entry string, m Member) string {
 	case !m.Listed && !m.Spelled && fix != "" && (l.Dimension != "users" || !surnameFirst.MatchString(entry)):
 		return "it was taken as one entry; " + fix
 	case m.Spelled:
-		return "the list has the user in another spelling, which still counts; to take it off: " + words.Command("list", "remove", l.Name, entry)
+		return "the list has the user in another spelling, which still counts; to take it off: " + words.RemoveFromList.On(l.Name, words.Operands([]string{entry})...).Command()
 	case m.Unnamed:
 		return "no gateway has given the name behind this pseudonym, so the list may have the user by name"
 	case !m.Listed && l.Pseudonyms && !correction.IsPseudonym(entry):
-		return "the list may have the user by pseudonym; to see it: " + words.Command("requests", entry)
+		return "the list may have the user by pseudonym; to see it: " + words.Command("requests", words.Bare("user", entry))
 	}
 	return ""
 }
@@ -289,11 +289,11 @@ func (m *Member) addPseudonyms(set *named.Set, of func(name string) string, stay
 // of entries in the request.
 func stillListed(l *state.ListRecord, entries []string, given int) api.Warning {
 	e := api.Short(entries[0])
-	again := words.Command("list", "remove", l.Name, e)
+	again := words.RemoveFromList.On(l.Name, words.Operands(entries[:1])...).Command()
 	why, fix := "no gateway has given the name behind "+e, "remove the name, or after the user's next call: "+again
 	switch {
 	case !correction.IsPseudonym(entries[0]):
-		why, fix = "this control plane cannot compute the pseudonym of "+e, "remove the one that this shows: "+words.Command("requests", e)
+		why, fix = "this control plane cannot compute the pseudonym of "+e, "remove the one that this shows: "+words.Command("requests", words.Bare("user", entries[0]))
 	case given > MaxAsked:
 		why, fix = "the name behind "+e+" was not looked up", fmt.Sprintf("remove at most %d entries at a time: %s", MaxAsked, again)
 	}

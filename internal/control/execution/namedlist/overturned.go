@@ -101,7 +101,7 @@ func overturnedWarnings(list string, all []Overturned) (out []api.Warning) {
 
 // Says describes it, with the command that takes the caller off the list.
 func (o Overturned) Says() string {
-	remove := words.Command("list", "remove", o.List, o.Entry, "--stay-off", "--reason", "appeal "+o.Appeal+" was overturned")
+	remove := words.RemoveEntries(o.List, []string{o.Entry}, "appeal "+o.Appeal+" was overturned")
 	if o.Org != "" { // the entry may have been meant for another org's user of the same name
 		return fmt.Sprintf("this puts %s on %s, which matches a user of org %s whose appeal %s was overturned; if the list is for that org, take the name off, which does so for every org: %s",
 			o.Entry, o.List, o.Org, o.Appeal, remove)

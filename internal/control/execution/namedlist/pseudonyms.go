@@ -77,7 +77,7 @@ func ExplainNames(users []string) string {
 	var commands []string
 	for _, u := range users {
 		if !correction.IsPseudonym(u) && len(commands) < maxNamed {
-			commands = append(commands, words.Command("explain", "user="+u))
+			commands = append(commands, words.Command("explain", words.Condition("user", u)))
 		}
 	}
 	return strings.Join(commands, "; ")

@@ -109,10 +109,7 @@ func spareToo(r *state.Record, s *correction.Scope) string {
 	args := []string{"except", r.ID}
 	for d := range correction.AllDims.Each() {
 		for _, v := range *s.Values(d) {
-			if strings.ContainsAny(v, `," `) { // these separate values
-				return ""
-			}
-			args = append(args, d.Flag()+"="+v)
+			args = append(args, words.Condition(d.Flag(), v))
 		}
 	}
 	return "; to spare them there, too: " + words.Command(args...)

@@ -234,5 +234,5 @@ func narrower(cor *correction.Correction, id, org string) string {
 	if !plain || !reflect.DeepEqual(cor.Scope, correction.Scope{Sessions: []string{id}}) {
 		return "add --org " + org + " to reach only that org's"
 	}
-	return "for " + org + " alone: " + words.Command("stop", "--session", id, "--org", org, "--preview")
+	return "for " + org + " alone: " + words.Stop.With(slices.Concat(words.Flag("session", id), words.Flag("org", org), []string{"--preview"})...).Command()
 }

@@ -71,7 +71,7 @@ func (c *Service) postUnmask(cl *core.Call, x api.NewUnmasking) error {
 		return api.NewProblem("not_answered", fmt.Sprintf("the gateways that answered do not know the name of %s. %s may know it, but %s", user, missing[0].Gateway, missing[0].Why))
 	case v.Name == "":
 		return api.NewProblem("not_found", "no gateway knows the name of "+user+". Beyond a restart, a gateway keeps only the names of users whom a filter, a correction or the provider has objected to. A block needs no name: "+
-			words.Command("block", "user="+user, "--preview"))
+			words.Command("block", words.Condition("user", user), "--preview"))
 	}
 	if !granted {
 		err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
@@ -146,7 +146,7 @@ func (c *Service) recordLookUp(cl *core.Call, who string, v *api.RequestList) er
 		}
 		if len(earlier) >= disclosure.FreeLookUps && !s.Disclosures.MaySee(cl.Op.ID, user, now) {
 			p := api.NewProblem("limit_reached", fmt.Sprintf("you have looked up %d users by name within an hour; each further one has to be unmasked first", len(earlier)))
-			p.Field, p.Hint = "who", "with a reason: "+words.Command("unmask", who)
+			p.Field, p.Hint = "who", "with a reason: "+words.Unmask.With(words.Operands([]string{who})...).Command()
 			return nil, p
 		}
 		return []core.Draft{{Kind: disclosure.TypeLookedUp, Body: disclosure.LookedUp{User: user}}}, nil

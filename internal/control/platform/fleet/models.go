@@ -15,6 +15,7 @@ import (
 	"andon/internal/domain/effect"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -295,7 +296,7 @@ func (n *ModelNames) Unknown(field, name string, also ...string) *api.Problem {
 		p.Hint = "callers who use this name are served as " + n.others[0] + ": to reach them, name model=" + n.others[0] + " and version=" + api.Short(name)
 	}
 	if keyID.MatchString(name) && strings.HasPrefix(field, "scope") {
-		p.Hint = name + " looks like the id of a key; to refuse its calls: andon block key=" + name
+		p.Hint = name + " looks like the id of a key; to refuse its calls: " + words.Command("block", words.Condition("key", name))
 	}
 	return p
 }

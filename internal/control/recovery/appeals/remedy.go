@@ -191,7 +191,7 @@ func (a *appellant) change(r *state.Record) api.AppealRemedy {
 	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && r.Action() != correction.ActionAllowOnly && len(a.among(r.Scope.Users)) < len(r.Scope.Users):
 		users := a.among(r.Scope.Users)
 		return api.AppealRemedy{Do: "except", Except: &correction.Scope{Users: users}, FromScope: true, Says: "take user " + users[0] + " out of " + r.ID,
-			Action: a.action(words.Except, r.ID, "user="+a.User, "--from-scope")}
+			Action: a.action(words.Except, r.ID, words.Condition("user", a.User), "--from-scope")}
 	case except.Users != nil && a.claimed():
 		return api.AppealRemedy{Do: "other", Action: words.ShowCorrection.On(r.ID),
 			Says: "no exception spares user " + a.User + ", whom the key does not confirm: apply " + r.ID + " again without this user, then lift it"}
@@ -215,7 +215,7 @@ func pairs(name string, values []string) []string {
 	if values == nil {
 		return nil
 	}
-	return []string{name + "=" + strings.Join(values, ",")}
+	return []string{words.Condition(name, values...)}
 }
 
 // claimed reports whether only the request has named the user: its key is one without a user.

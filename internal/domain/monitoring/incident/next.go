@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -219,11 +220,11 @@ func (b *Book) NextOf(k *Case, facts func(*Incident) Facts) NextStep {
 	case !k.open():
 		return NextStep{}
 	}
-	args := []string{b.Headline(k), "--case", k.ID}
+	args := []string{"--case", k.ID}
 	if k.Exercise {
 		args = append(args, "--exercise")
 	}
-	return newStep("incident.open", "", words.OpenIncident.With(args...))
+	return newStep("incident.open", "", words.OpenIncident.With(words.Operands([]string{b.Headline(k)}, args...)...))
 }
 
 func (in *Incident) move(to Status) NextStep {
@@ -267,7 +268,7 @@ func (f *Facts) contain(in *Incident) NextStep {
 	}
 	n := newStep("correction.create", "contain it", nil)
 	if p := f.Playbook; p != nil && in.Kind == Real {
-		args := slices.Concat(p.Args, []string{"--incident", in.ID, "--reason", in.Title})
+		args := slices.Concat(p.Args, []string{"--incident", in.ID, "--reason", in.suggestedReason()})
 		return newStep("run.start", n.Says, p.Verb.On(p.ID, args...))
 	}
 	verb, args := words.Block, []string{}
@@ -277,7 +278,7 @@ func (f *Facts) contain(in *Incident) NextStep {
 		if about = Common(f.Scopes); f.Scopes[0].narrowest() <= byUsers || about.narrowest() == byNothing {
 			about = f.Scopes[0]
 			for _, s := range f.Scopes[1:] {
-				open = append(open, strings.Join(s.Conditions(), " "))
+				open = append(open, words.Quote(s.Conditions()...))
 			}
 		}
 		if len(open) > 0 {
@@ -288,9 +289,9 @@ func (f *Facts) contain(in *Incident) NextStep {
 	case about.BlockArgs() != nil:
 		args = append(args, about.BlockArgs()...)
 	case len(about.Models) > 0:
-		verb, args = words.Stop, append(args, about.Models...)
+		verb, args = words.Stop, slicesx.Map(about.Models, func(model string) string { return words.Bare("model", model) })
 	case len(about.Orgs) > 0:
-		args = with(args, "org=", about.Orgs)
+		args = with(args, "org", about.Orgs)
 	default:
 		n = newStep("model.read", "contain it", words.ListModels.With())
 		n.TerminalSays = n.Says + ": stop one of these models, with --incident " + in.ID
@@ -299,13 +300,32 @@ func (f *Facts) contain(in *Incident) NextStep {
 	if in.Kind == Exercise {
 		args = append(args, "--shadow")
 	}
-	n.Action = verb.With(append(args, "--incident", in.ID, "--reason", in.Title)...)
+	n.Action = verb.With(append(args, "--incident", in.ID, "--reason", in.suggestedReason())...)
 	return n
 }
 
+// SuggestedReason returns the reason to suggest for a correction that answers an incident or a case. That is the
+// title, unless the marking limits who may read it: reasons also go to gateways.
+func SuggestedReason(title string, tlp TLP, needToKnow bool) string {
+	if needToKnow || tlp == "RED" || tlp == "AMBER+STRICT" {
+		return "containment"
+	}
+	return title
+}
+
+func (in *Incident) suggestedReason() string {
+	return SuggestedReason(in.Title, in.Marking.Label(), in.NeedToKnow())
+}
+
+// NeedToKnow reports whether only listed operators may see the incident. in may be nil.
+func (in *Incident) NeedToKnow() bool {
+	return in != nil && in.Marking != nil && in.Marking.Need != nil
+}
+
+// with appends a condition for each value of a dimension.
 func with(args []string, name string, values []string) []string {
 	for _, v := range values {
-		args = append(args, name+v)
+		args = append(args, words.Condition(name, v))
 	}
 	return args
 }

@@ -99,13 +99,13 @@ func (s *Subject) filter(o *Subject, has bool) (out Subject) {
 
 // Conditions returns a scope's keys, users, orgs and models as commands take them: key=k-5.
 func (s *Subject) Conditions() []string {
-	return with(with(with(with(nil, "key=", s.Keys), "user=", s.Users), "org=", s.Orgs), "model=", s.Models)
+	return with(with(with(with(nil, "key", s.Keys), "user", s.Users), "org", s.Orgs), "model", s.Models)
 }
 
 // BlockArgs returns the conditions that block the keys of a scope, or else its users; nil if it has neither.
 func (s *Subject) BlockArgs() []string {
 	if len(s.Keys) > 0 || len(s.Users) == 0 {
-		return with(nil, "key=", s.Keys)
+		return with(nil, "key", s.Keys)
 	}
-	return with(with(nil, "user=", s.Users), "org=", s.Orgs)
+	return with(with(nil, "user", s.Users), "org", s.Orgs)
 }

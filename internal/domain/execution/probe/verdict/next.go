@@ -31,11 +31,11 @@ func Next(c *correction.Correction, state, incident string) words.Step {
 	s := &c.Scope
 	var called, callers []string
 	for _, model := range s.Models {
-		called = append(called, "model="+model)
+		called = append(called, words.Condition("model", model))
 	}
 	for d := range (correction.CallerDims &^ (correction.DimAttributes | correction.DimSessions)).Each() {
 		for _, v := range *s.Values(d) {
-			callers = append(callers, d.Flag()+"="+v)
+			callers = append(callers, words.Condition(d.Flag(), v))
 		}
 	}
 	step, verb, args := words.Step{Says: "stop its models"}, words.Stop, called
