@@ -23,11 +23,12 @@ type counter interface {
 
 // route leads the signals of a match to a counter.
 type route struct {
-	where []condition // without the one under which the route is found
-	when  cel.Program // or nil
-	to    counter
-	input int
-	usage *usage
+	where  []condition // without the one under which the route is found
+	when   cel.Program // or nil
+	to     counter
+	input  int
+	usage  *usage
+	absent bool // its rule waits for signals to stop
 }
 
 type condition struct{ field, value string }
@@ -111,6 +112,9 @@ func (all *routes) match(out []*route, s *Signal) []*route {
 }
 
 func (r *route) matches(s *Signal) bool {
+	if s.Repeated && !r.absent {
+		return false
+	}
 	var one [1]string
 	for _, c := range r.where {
 		if !slices.Contains(s.Values(c.field, &one), c.value) {

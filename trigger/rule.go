@@ -90,6 +90,7 @@ type Signal struct {
 	Score    float64
 	Data     map[string]string
 	Amounts  map[string]int64 // in millionths; negative ones count as 0
+	Repeated bool             // it repeats an earlier signal, so only rules with Absent count it
 
 	Models, Orgs, Users, Keys, Sessions, Networks []string
 

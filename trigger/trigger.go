@@ -11,7 +11,7 @@
 //   - The order in which signals arrive makes no difference to which subjects fire, if none
 //     arrives later than its window. A later one is counted and makes nothing fire; see Late.
 //   - Times are those at which things were observed, in steps of 10 ms. A signal from the future
-//     counts as observed at its arrival.
+//     counts as observed at its arrival. For an absence, so do a repetition and an alert that fires.
 //   - The counts never take more memory than Config.Memory. A subject for which there is no room is
 //     counted together with others, and their firings say so (Firing.Shared). Nothing that was counted
 //     before is forgotten for it.
@@ -26,6 +26,8 @@ import (
 	"math/bits"
 	"slices"
 	"time"
+
+	"andon/signaltype"
 )
 
 // Firing says that a trigger is reached.
@@ -122,7 +124,7 @@ func (e *Engine) add(r Rule, tables map[string]*table) error {
 	}
 	e.counters = append(e.counters, c)
 	for i, m := range matches {
-		if err := e.route(m, &route{to: c, input: i, usage: u}); err != nil {
+		if err := e.route(m, &route{to: c, input: i, usage: u, absent: r.Absent}); err != nil {
 			return err
 		}
 	}
@@ -166,7 +168,11 @@ func (e *Engine) TakeAll(signals []*Signal) []Firing {
 		for i := range all {
 			x, at := &all[i], all[i].observed()
 			for _, r := range x.matched {
-				r.to.take(x, at, r.input)
+				if r.absent && (x.Repeated || x.Type == signaltype.AlertFiring) { // it still goes on, however long ago it began
+					r.to.take(x, x.now, r.input)
+				} else {
+					r.to.take(x, at, r.input)
+				}
 			}
 		}
 	}

@@ -98,7 +98,7 @@ func (c *Inbox) Receive(ctx context.Context, sender string, all []Incoming, also
 		r.batch.Written()
 		written = len(entries) > 0
 	}
-	ids, err := c.append(r.batch.Logged)
+	ids, err := c.append(append(r.batch.Logged, r.copies()...))
 	if err != nil && !written {
 		return nil, err
 	}
@@ -141,6 +141,19 @@ func (r *request) place(i int, now time.Time) {
 		p = r.batch.Add(&x.SignalSpec)
 	}
 	*got, r.logged[i] = Received{ID: p.Signal, Case: p.Case, Repeated: p.Repeated}, p.Logged
+}
+
+// copies returns records for the repetitions that went into the ledger. Triggers that wait for a signal to stop read
+// all repetitions from the signal log. A copy has no case, so that nothing else counts the repetition twice.
+func (r *request) copies() (out []triage.Logged) {
+	for i, got := range r.got {
+		if got.Repeated && r.logged[i] < 0 && !r.all[i].Ends {
+			x := r.all[i].SignalSpec
+			x.Text = ""
+			out = append(out, triage.Logged{SignalSpec: &x, Sender: r.sender, Repeats: got.ID})
+		}
+	}
+	return out
 }
 
 func (r *request) draft(s *state.State, counts *triage.Counts, now time.Time, also Also) (drafts []core.Draft, err error) {

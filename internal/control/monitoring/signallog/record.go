@@ -11,6 +11,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/triage"
 )
 
 // Record is a stored signal. Records that the store returns are shared, and must not be changed.
@@ -39,8 +40,14 @@ type Record struct {
 	Group   string    `json:"group,omitempty"`
 	EndedAt time.Time `json:"ended_at,omitzero"`
 	Case    string    `json:"case,omitempty"`
-	Repeats string    `json:"repeats,omitempty"` // the signal that it only repeats; triggers and listings skip such a record
+	Repeats string    `json:"repeats,omitempty"` // the signal that it only repeats; listings skip such a record
 }
+
+// RepeatsLedger reports whether the record repeats a signal of the ledger, and not one of the signal log.
+func (r *Record) RepeatsLedger() bool { return r.Repeats != "" && r.Repeats != triage.RepeatsLogged }
+
+// isCopy reports whether the ledger has this repetition too. The record is only there for triggers then.
+func (r *Record) isCopy() bool { return r.RepeatsLedger() && r.Case == "" }
 
 const (
 	idPrefix   = "g-"

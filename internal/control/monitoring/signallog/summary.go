@@ -77,7 +77,9 @@ func (s *summary) add(records []Record, c *commit) {
 	var t *Tally
 	for i := range records {
 		r := &records[i]
-		s.Last, s.From = r.N, earlier(s.From, r.At)
+		if s.Last, s.From = r.N, earlier(s.From, r.At); r.isCopy() {
+			continue
+		}
 		if t == nil || t.Type != r.Type || t.Source != r.Source {
 			t = s.tally(r.Type, r.Source)
 		}

@@ -153,7 +153,7 @@ func (b *backtest) run(ctx context.Context, reader incident.Reader, down []perio
 			b.take(engine.Advance(asked.Add(-delivered)))
 		}
 		if readable(s) {
-			if !s.Received.Before(b.from) {
+			if !s.Received.Before(b.from) && !s.Repeated {
 				signals[s.Type] += int(min(max(s.Count, 1), math.MaxInt32))
 			}
 			b.take(engine.Take(s))

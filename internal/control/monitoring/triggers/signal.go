@@ -14,8 +14,11 @@ import (
 	"andon/trigger"
 )
 
-// counts reports whether triggers count a record. A repetition and a firing are no new observation.
-func counts(r *signallog.Record) bool { return r.Repeats == "" && r.Type != trigger.SignalFired }
+// counts reports whether triggers read a record. A firing is no observation, and neither is the end of a signal.
+func counts(r *signallog.Record) bool {
+	ends := r.Repeats != "" && !r.EndedAt.IsZero() && !r.EndedAt.After(r.At)
+	return !ends && r.Type != trigger.SignalFired
+}
 
 // reader turns records into signals as triggers count them.
 type reader struct {
@@ -32,7 +35,7 @@ const (
 func (d *reader) signal(id string, r *signallog.Record) *trigger.Signal {
 	about := &r.Subject
 	s := &trigger.Signal{ID: id, Type: r.Type, Source: r.Source, Severity: string(r.Severity), Title: r.Title, At: r.ObservedAt, Received: r.At,
-		Count: r.Count, Amounts: r.Amounts, Data: d.texts(r.Data), Exercise: r.Exercise,
+		Count: r.Count, Amounts: r.Amounts, Data: d.texts(r.Data), Exercise: r.Exercise, Repeated: r.Repeats != "",
 		Models: about.Models, Orgs: about.Orgs, Users: about.Users, Keys: about.Keys, Sessions: about.Sessions, Networks: about.Networks}
 	if r.Score != nil {
 		s.Score = *r.Score
