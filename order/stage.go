@@ -20,6 +20,26 @@ type Stage struct {
 	// Closed says that the gateway ignores the stage's clauses, since it was without its control
 	// plane for too long. It obeys them again with the next revision.
 	Closed bool `json:"closed,omitzero"`
+
+	// Final says that the process is stopping, and that its counts cannot change any more.
+	Final bool `json:"final,omitzero"`
+
+	// Earlier has what earlier processes of the gateway saved for this stage, at most MaxEarlierProcesses.
+	Earlier []StageProcess `json:"earlier,omitempty"`
+
+	// After is the time of the last lease that the gateway had accepted when it read the counts. It shows
+	// how old a delayed report can be, by the control plane's own clock. Older gateways do not send it.
+	After *time.Time `json:"after,omitempty"`
+}
+
+// MaxEarlierProcesses limits Stage.Earlier.
+const MaxEarlierProcesses = 8
+
+// StageProcess is what one process of a gateway has saved for a stage.
+type StageProcess struct {
+	Boot   string      `json:"boot"`
+	Counts StageCounts `json:"counts"`
+	Final  bool        `json:"final,omitzero"` // false: the process may have counted more
 }
 
 // StageCounts counts the calls that one stage gave back, since the gateway's process started, so
@@ -39,6 +59,9 @@ type StageCounts struct {
 
 	Latency Latency `json:"latency,omitempty"` // of Served
 }
+
+// Adverse returns the sum of the counts that speak against a stage: Errors, Cut, Refused and Finds.
+func (c *StageCounts) Adverse() int64 { return c.Errors + c.Cut + c.Refused + c.Finds }
 
 // Add adds the counts of another gateway or process.
 func (c *StageCounts) Add(o *StageCounts) { c.join(o, func(a, b int64) int64 { return a + b }) }

@@ -110,6 +110,7 @@ type Gateway struct {
 	servers     []server
 	stop        context.CancelFunc
 	running     sync.WaitGroup
+	finish      sync.Once
 }
 
 // New checks the configuration and reads the stored state from disk. The gateway does not listen
@@ -312,6 +313,7 @@ func (g *Gateway) Stop(ctx context.Context) error {
 		g.stop()
 	}
 	g.running.Wait()
+	g.finish.Do(g.agent.Finish)
 	for _, h := range g.catalog().hosts {
 		h.CloseIdle()
 	}

@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"cmp"
-	"net/http"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -168,7 +167,7 @@ func (rs *restorationStage) end(c *call) {
 	if why := x.place.refused; why != nil && why.upstream() {
 		earlier = stage.Failed
 	}
-	if last == stage.Served && x.outcome.status >= http.StatusBadRequest { // the provider has refused it as invalid
+	if last == stage.Served && x.outcome.isRejectedByProvider() { // the provider has refused it as invalid
 		last = stage.Left
 	}
 	s.End(last, earlier, time.Since(c.began))

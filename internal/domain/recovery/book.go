@@ -10,7 +10,6 @@ import (
 
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
-	"andon/order"
 )
 
 // Book has all restorations. The zero value is empty.
@@ -137,6 +136,8 @@ func (r *Record) take(m incident.Meta, e *Event) error {
 			return errState
 		}
 		r.open(m, r.Proven, true)
+		r.Count.takeCounts(e)
+		r.Count.Earlier = e.Since
 		if r.Count.Versions = e.Versions; r.State == Waiting {
 			r.goOn(e)
 		}
@@ -188,7 +189,14 @@ func (r *Record) take(m incident.Meta, e *Event) error {
 		r.Open = false
 		r.stop(Done, e)
 	case TypeSoaked:
-		r.Count.Soaked, r.Count.Ended = time.Duration(e.Soaked), *cmp.Or(e.Ended, &order.StageCounts{})
+		r.Count.takeCounts(e)
+		r.Count.Soaked = time.Duration(e.Soaked)
+	case TypeRepeated:
+		if !r.Open || e.Mark == nil {
+			return errState
+		}
+		r.Count.takeCounts(e)
+		r.Count.Soaked, r.Count.Resumed, r.Count.Repeated, r.Count.Mark = 0, 0, m.Seq, *e.Mark
 	}
 	return nil
 }

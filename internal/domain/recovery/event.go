@@ -3,6 +3,7 @@ package recovery
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -26,11 +27,13 @@ const (
 	TypeAborted   = "restoration.aborted"
 	TypeDone      = "restoration.done"     // the lifts of its corrections follow
 	TypeSoaked    = "restoration.soaked"   // saves watched time and counts for a restart
+	TypeRepeated  = "restoration.repeated" // counts may be missing, so the soak time of the open stage starts again
 	TypeBaseline  = "restoration.baseline" // of one correction, whose stages will read it; it has no id
 )
 
 // Types lists the types of entries.
-var Types = []string{TypeRequested, TypeAgreed, TypeOpened, TypePassed, TypePaused, TypeResumed, TypeClosed, TypeBreached, TypeTightened, TypeAborted, TypeDone, TypeSoaked, TypeBaseline}
+var Types = []string{TypeRequested, TypeAgreed, TypeOpened, TypePassed, TypePaused, TypeResumed, TypeClosed, TypeBreached, TypeTightened, TypeAborted, TypeDone, TypeSoaked, TypeBaseline,
+	TypeRepeated}
 
 // Event is the body of an entry.
 type Event struct {
@@ -56,7 +59,11 @@ type Event struct {
 	Versions string `json:"versions,omitempty"` // opened: of the models that are served
 
 	Soaked correction.Duration `json:"soaked,omitzero"` // soaked, resumed: watched time
-	Ended  *order.StageCounts  `json:"ended,omitzero"`  // soaked: counts of gateway processes that have ended
+	Ended  *order.StageCounts  `json:"ended,omitzero"`  // closed, opened: counts that go on; soaked, in older releases: of ended processes
+	Since  time.Time           `json:"since,omitzero"`  // closed, opened: when the counts in Ended began
+
+	Processes []Process          `json:"processes,omitempty"` // opened, soaked, repeated: those that are new or have changed
+	Mark      *order.StageCounts `json:"mark,omitzero"`       // repeated: see Count.Mark
 }
 
 // Read parses the body of an entry strictly.
@@ -119,6 +126,8 @@ func (e *Event) Says() string {
 		}
 	case TypeSoaked:
 		text = step + " has been watched for " + e.Soaked.String()
+	case TypeRepeated:
+		text = step + " repeats its soak time"
 	case TypeBaseline:
 		text = "the error rate and latency before " + all + " were recorded"
 	}

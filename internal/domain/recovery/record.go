@@ -8,6 +8,7 @@
 package recovery
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -76,11 +77,20 @@ type Count struct {
 	Name     string // of the stage's clause; "": no stage is open
 	Since    time.Time
 	Entry    uint64
-	Versions string            // of the models that were served when the stage opened
-	Soaked   time.Duration     // watched time, as far as the ledger has it
-	Resumed  time.Duration     // Soaked when an operator last resumed it
-	Ended    order.StageCounts // of gateway processes that have ended
+	Versions string        // of the models that were served when the stage opened
+	Soaked   time.Duration // watched time, as far as the ledger has it
+	Resumed  time.Duration // Soaked when an operator last resumed it
+
+	Processes map[ProcessID]Process // of gateways, as far as the ledger has them
+	Ended     order.StageCounts     // further counts, such as those from before the stage was closed for lack of data
+	Earlier   time.Time             // when the stage first opened, if it was closed for lack of data since
+
+	Repeated uint64            // the entry with which the soak time last started again; 0: it has not
+	Mark     order.StageCounts // what the processes that are not lost had counted then
 }
+
+// Began returns the time from which gates count.
+func (c *Count) Began() time.Time { return cmp.Or(c.Earlier, c.Since) }
 
 // Baseline says how the calls of some models went in the hour before an incident.
 type Baseline struct {

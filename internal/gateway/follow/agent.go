@@ -65,6 +65,7 @@ func Open(cfg Config) (*Agent, error) {
 		resync: make(chan struct{}, 1), keys: make(chan struct{}, 1), beat: make(chan struct{}, 1), handing: make(chan struct{}, 1),
 		wake: time.NewTimer(time.Hour), stageDue: time.NewTimer(0), Stages: stage.Open(filepath.Join(cfg.Data, stagesFile), cfg.Log), lists: newListStore(cfg.Data, cfg.Log),
 		orders: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_orders_total", Help: "Orders received, by result."}, []string{"result"})}
+	a.Stages.KeepCounts(filepath.Join(cfg.Data, stageCountsFile), cfg.Boot)
 	a.Lease.end()
 	trust := cfg.Trust
 	if trust.Early == nil {

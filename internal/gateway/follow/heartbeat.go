@@ -148,6 +148,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 		a.Lease.renew(sent + int64(ttl))
 		a.Clock.Heard(l.At, a.Clock.Mono(), sent+int64(ttl))
 		a.hand(func() { // so that the end of the new lease is scheduled
+			a.Stages.Answered(l.At)
 			opened := a.Stages.Confirmed(l.Revision, began)
 			if a.Stages.Close(l.Unwatched) || opened {
 				a.restage = true

@@ -1,14 +1,39 @@
 package follow
 
 import (
+	"context"
 	"time"
 
 	"andon/internal/gateway/stage"
 	"andon/order"
 )
 
-// stagesFile is the file of package stage, in the data folder.
-const stagesFile = "stages.json"
+// The files of package stage, in the data folder.
+const (
+	stagesFile      = "stages.json"
+	stageCountsFile = "stage-counts.json"
+)
+
+// finalReportTimeout is how long a gateway that stops waits for the control plane to take its final counts.
+const finalReportTimeout = 500 * time.Millisecond
+
+// Finish saves the final counts of restorations and reports them, in case the gateway does not start again with this
+// data folder. It must be called once, after the gateway has stopped serving and the services of Start have returned.
+func (a *Agent) Finish() {
+	if a.Stages.Finish(); !a.Stages.Any() || a.cfg.Bus == nil || a.undone {
+		return
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), finalReportTimeout)
+	defer cancel()
+	beat, _, _ := a.report()
+	data, err := Encode(beat)
+	if err == nil {
+		_, err = a.cfg.Bus.Request(ctx, order.SubjectBeat, data)
+	}
+	if err != nil {
+		a.log.Info("the control plane did not take the final counts of restorations; the next start reports them", "error", err)
+	}
+}
 
 // stageTime returns the time as package stage takes it.
 func (c *Clock) stageTime() stage.Time {
@@ -48,7 +73,8 @@ func (a *Agent) watchStages() {
 		a.ask(a.beat)
 	}
 	a.Stages.Store()
+	a.Stages.SaveCounts(now)
 	if left, ok := a.Stages.Left(now.Mono); ok {
-		a.stageDue.Reset(min(left, time.Second)) // the wall clock may jump meanwhile
+		a.stageDue.Reset(min(left, order.StageEvery)) // counts have to be saved, and the wall clock may jump meanwhile
 	}
 }

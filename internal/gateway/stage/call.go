@@ -74,6 +74,7 @@ func (c *Call) part(of *Counter) *part {
 	}
 	p := &part{counter: of}
 	p.pending.Store(1)
+	of.add(begun, 0)
 	c.parts = append(c.parts, p)
 	return p
 }
@@ -230,13 +231,17 @@ func (c *Call) End(last, earlier Outcome, took time.Duration) {
 
 // done counts the result of the checks once the last of them is over.
 func (p *part) done() {
+	if p.pending.Add(-1) > 0 {
+		return
+	}
 	switch {
-	case p.pending.Add(-1) > 0 || len(p.checks) == 0 || p.left && !p.found.Load():
+	case len(p.checks) == 0 || p.left && !p.found.Load():
 	case p.failed.Load() && !p.found.Load():
 		p.counter.add(unchecked, 0)
 	default:
 		p.counter.add(checked, 0)
 	}
+	p.counter.add(finished, 0)
 }
 
 func (k *check) try(direction string, body []byte) {

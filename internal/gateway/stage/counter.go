@@ -11,7 +11,8 @@ import (
 // Outcome is how a call has ended.
 type Outcome int
 
-// The outcomes; see order.StageCounts. The last three are results of checks.
+// The outcomes; see order.StageCounts. Those after Left are results of checks, and the calls that
+// have begun and have been counted completely.
 const (
 	Served Outcome = iota
 	Failed
@@ -21,6 +22,8 @@ const (
 	found
 	checked
 	unchecked
+	begun
+	finished
 	outcomes
 )
 
@@ -38,6 +41,15 @@ func (c *Counter) add(o Outcome, took time.Duration) {
 	if s.calls[o].Add(1); o == Served {
 		s.latency[order.LatencyBucket(took)].Add(1)
 	}
+}
+
+// idle reports whether every call that has begun is counted completely.
+func (c *Counter) idle() bool {
+	var running int64
+	for i := range c.shards {
+		running += c.shards[i].calls[begun].Load() - c.shards[i].calls[finished].Load()
+	}
+	return running == 0
 }
 
 // Counts returns the counts so far.

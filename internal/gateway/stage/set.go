@@ -7,6 +7,8 @@
 //     No change of the machine's clock extends that time.
 //   - Once that time has passed, or the control plane says that it cannot act on a breach, the stage
 //     is closed until the control plane confirms a newer revision, also after a restart.
+//   - Errors and finds are saved before they are reported, and the next process reports them again. Counts
+//     are marked as final only if the process has stopped with no call or check left.
 //   - Counting takes no lock that calls share. A check never changes or refuses a call, and no call
 //     waits for a classifier.
 package stage
@@ -46,6 +48,9 @@ type Set struct {
 	stored stored // as it was last read or written
 	lost   bool   // the file could not be read
 	failed bool   // the last write has failed
+
+	saved    savedCounts
+	answered *time.Time // see Answered
 }
 
 // state is the state of one stage.
@@ -259,9 +264,10 @@ func (s *Set) Store() {
 	s.failed = err != nil
 }
 
-// Report returns the stages for a heartbeat; nil if there are none.
+// Report saves the counts, and returns the stages for a heartbeat; nil if there are none.
 func (s *Set) Report() map[string]order.Stage {
-	if len(s.stages) == 0 {
+	counts := s.counts()
+	if s.save(counts, false); len(s.stages) == 0 {
 		return nil
 	}
 	names := slices.SortedFunc(maps.Keys(s.stages), func(a, b string) int {
@@ -270,7 +276,8 @@ func (s *Set) Report() map[string]order.Stage {
 	all := map[string]order.Stage{}
 	for _, name := range names[:min(len(names), order.MaxStages)] {
 		st := s.stages[name]
-		all[name] = order.Stage{StageCounts: s.Counter(name).Counts(), Closed: st.patience > 0 && st.closed != 0}
+		all[name] = order.Stage{StageCounts: counts[name], Closed: st.patience > 0 && st.closed != 0,
+			Final: s.saved.stopped[name], Earlier: s.saved.earlier[name], After: s.answered}
 	}
 	return all
 }

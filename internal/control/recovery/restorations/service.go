@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/watch"
 )
 
@@ -29,6 +30,9 @@ type Service struct {
 
 	// Eval says whether a regression case passes: yes, no or unknown, and why. It is called with the core's lock.
 	Eval func(incident, name string, lifts []string) (holds, why string)
+
+	// Current returns a signal of the ledger with the repetitions that only the signal log has.
+	Current func(*incident.Signal) *incident.Signal
 
 	mu      sync.Mutex              // guards the following; taken after the core's lock
 	watches map[string]*watch.Watch // by restoration

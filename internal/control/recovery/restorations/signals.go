@@ -14,6 +14,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/field"
+	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/recovery/stage"
 	"andon/signaltype"
@@ -43,11 +44,12 @@ type counted struct {
 // counter reads the signals of the ledger and of the signal log for one count.
 type counter struct {
 	counted
-	kinds  []string
-	log    *signallog.Follower
-	ledger int                         // signals of the ledger that were read
-	latest map[sender]*incident.Signal // of the ledger; repetitions change it
-	broken string                      // why some could not be read
+	kinds   []string
+	log     *signallog.Follower
+	ledger  int                // signals of the ledger that were read
+	keyed   []*incident.Signal // those of them that can be repeated
+	earlier ongoing
+	broken  string // why some could not be read
 }
 
 // countSignals brings the counts for a restoration up to date. The caller holds no lock.
@@ -60,10 +62,10 @@ func (c *Service) countSignals(r *recovery.Record) {
 	if len(kinds) == 0 {
 		return
 	}
-	k := c.counters[r.ID]
+	k, since := c.counters[r.ID], r.Count.Began()
 	if k == nil || k.count != r.Count.Name {
 		k = &counter{counted: counted{count: r.Count.Name, counts: map[string]int64{}, heard: map[sender]time.Time{}}, kinds: kinds,
-			log: c.signals.Follow(r.Count.Since.Add(-time.Nanosecond)), latest: map[sender]*incident.Signal{}}
+			log: c.signals.Follow(since.Add(-time.Nanosecond)), earlier: ongoing{logged: map[signalKey]*incident.Signal{}}}
 		for _, t := range c.signals.Tallies(time.Time{}) {
 			k.hear(sender{kind: t.Type}, t.LastAt)
 		}
@@ -73,12 +75,24 @@ func (c *Service) countSignals(r *recovery.Record) {
 	last := c.signals.Last()
 	c.RLock()
 	models, p := modelsOf(c.State, r.Corrections), core.Planned(c.State)
-	k.readLedger(c.State.Book().Signals(), r.Count.Since, models)
+	k.readLedger(c.State.Book().Signals(), since, models)
 	c.RUnlock()
-	behind := k.readLog(last, r.Count.Since, models)
+	behind := k.readLog(last, since, models)
 
-	result := &counted{count: k.count, counts: maps.Clone(k.counts), heard: maps.Clone(k.heard), lacks: map[string]string{}}
-	gaps := c.signals.Gaps(r.Count.Since, now)
+	counts := maps.Clone(k.counts)
+	c.RLock()
+	for _, s := range k.keyed {
+		k.hear(sender{s.Type, s.By}, c.Current(s).LastAt)
+	}
+	k.earlier.each(c.State.Book(), c.Current, func(s *incident.Signal) {
+		if goesOn(s, since, now, allowedSilence(r, s.Type)) && overlap(s.Subject.Models, models) {
+			counts[s.Type] = signaltype.Sum(counts[s.Type], max(1, s.Weight))
+		}
+	})
+	c.RUnlock()
+
+	result := &counted{count: k.count, counts: counts, heard: maps.Clone(k.heard), lacks: map[string]string{}}
+	gaps := c.signals.Gaps(timex.Later(r.Count.Since, now.Add(-time.Duration(x.Soak))), now) // a whole soak time makes up for a gap
 	for _, kind := range kinds {
 		t, _ := p.SignalType(kind)
 		switch {
@@ -88,7 +102,7 @@ func (c *Service) countSignals(r *recovery.Record) {
 		case now.Sub(complete) > signalsLate:
 			result.lacks[kind] = "not every gateway has delivered its signals"
 		case slices.ContainsFunc(gaps, func(g signallog.Gap) bool { return (g.Type == "" || g.Type == kind) && (g.Lost > 0 || g.Unnamed == 0) }):
-			result.lacks[kind] = "signals were lost since the stage opened: andon signals sources"
+			result.lacks[kind] = "signals were lost within the last soak time: andon signals sources"
 		}
 	}
 	c.mu.Lock()
@@ -102,29 +116,37 @@ func (k *counter) hear(from sender, at time.Time) {
 	}
 }
 
-// add counts a signal that was observed after the count began, unless it names only other models.
-func (k *counter) add(kind string, n int64, observed, since time.Time, about, models []string) {
-	if slices.Contains(k.kinds, kind) && !observed.Before(since) && overlap(about, models) {
+// allowedSilence returns how long the source of a type of signal may send nothing.
+func allowedSilence(r *recovery.Record, kind string) time.Duration {
+	return cmp.Or(time.Duration(r.Stages.Every[kind]), stage.DefaultEvery)
+}
+
+// add counts a signal that was observed after the count began, unless it names only other models. It reports
+// whether it has counted the signal.
+func (k *counter) add(kind string, n int64, observed, since time.Time, about, models []string) bool {
+	counts := !observed.Before(since) && overlap(about, models)
+	if counts {
 		k.counts[kind] = signaltype.Sum(k.counts[kind], max(1, n))
 	}
+	return counts
 }
 
 // readLedger reads the signals that are new. The caller holds the core's lock.
 func (k *counter) readLedger(all []*incident.Signal, since time.Time, models []string) {
 	for _, s := range all[k.ledger:] {
-		if !s.Exercise && slices.Contains(k.kinds, s.Type) {
-			from := sender{s.Type, s.By}
-			k.latest[from] = s
-			k.hear(from, s.LastAt)
-			if !s.At.Before(since) {
-				k.add(s.Type, s.Weight, cmp.Or(s.ObservedAt, s.At), since, s.Subject.Models, models)
-			}
+		if s.Exercise || !slices.Contains(k.kinds, s.Type) {
+			continue
+		}
+		k.hear(sender{s.Type, s.By}, s.LastAt)
+		counted := !s.At.Before(since) && k.add(s.Type, s.Weight, cmp.Or(s.ObservedAt, s.At), since, s.Subject.Models, models)
+		if s.Dedup == "" {
+			continue
+		}
+		if k.keyed = append(k.keyed, s); !counted {
+			k.earlier.ledger = append(k.earlier.ledger, s)
 		}
 	}
 	k.ledger = len(all)
-	for from, s := range k.latest {
-		k.hear(from, s.LastAt)
-	}
 }
 
 // readLog reads the records up to a number, and reports whether it has stopped before.
@@ -136,10 +158,9 @@ func (k *counter) readLog(last uint64, since time.Time, models []string) (behind
 			continue
 		}
 		for i := range records {
-			if r := &records[i]; !r.Exercise {
-				if k.hear(sender{r.Type, r.Via}, r.At); r.Repeats == "" {
-					k.add(r.Type, r.Count, r.ObservedAt, since, r.Subject.Models, models)
-				}
+			if r := &records[i]; !r.Exercise && slices.Contains(k.kinds, r.Type) {
+				k.hear(sender{r.Type, r.Via}, r.At)
+				k.earlier.noteRecord(r, r.Repeats == "" && k.add(r.Type, r.Count, r.ObservedAt, since, r.Subject.Models, models))
 			}
 		}
 		if len(records) == 0 || records[len(records)-1].N >= last {
@@ -160,7 +181,7 @@ func (c *Service) signalFact(s *state.State, r *recovery.Record, kind string) st
 	f, now := stage.Fact{Least: k.counts[kind], Why: k.lacks[kind]}, c.Cfg.Now()
 	if t, _ := core.Planned(s).SignalType(kind); f.Why == "" && t.From != signaltype.Gateway {
 		heard := c.lastHeard(s, k, kind)
-		switch every := cmp.Or(time.Duration(r.Stages.Every[kind]), stage.DefaultEvery); {
+		switch every := allowedSilence(r, kind); {
 		case heard.IsZero() && core.Planned(s).SendersOf(kind) == nil:
 			f.Why = "no signal " + kind + " has come, and the plan names no operator who can send its beats (signal_senders)"
 		case heard.IsZero():

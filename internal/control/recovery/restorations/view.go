@@ -200,7 +200,7 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 	in, found := c.look(s, r)
 	if n := &found.Counts; r.Step() > 0 {
 		v.Breach, v.OnBreach = found.Breach, r.AfterBreach(in.Sev1)
-		v.Counts = &api.RestorationCounts{Since: r.Count.Since, Served: n.Served, Errors: n.Errors, Cut: n.Cut, Refused: n.Refused, Finds: n.Finds, WatchedMS: found.Soaked.Milliseconds()}
+		v.Counts = &api.RestorationCounts{Since: r.Count.Began(), Served: n.Served, Errors: n.Errors, Cut: n.Cut, Refused: n.Refused, Finds: n.Finds, WatchedMS: found.Soaked.Milliseconds()}
 	}
 	if v.Warnings = c.warnings(s, r); r.Open {
 		v.Gates = found.Gates

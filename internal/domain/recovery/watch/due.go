@@ -6,9 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"andon/correction"
 	"andon/internal/domain/recovery"
-	"andon/order"
 	"andon/recovery/stage"
 )
 
@@ -25,6 +23,20 @@ const (
 
 // Due returns the entries that follow from the last look, in order.
 func (w *Watch) Due(r *recovery.Record, in *Input, f *Finding) []*recovery.Event {
+	events := w.changes(r, in, f)
+	for _, e := range events {
+		if e.Type == recovery.TypeOpened {
+			e.Processes = running(in)
+		}
+	}
+	if len(events) == 0 && w.unsaved(r) {
+		return []*recovery.Event{w.saved(r)}
+	}
+	return events
+}
+
+// changes returns the entries that change the restoration, or save its watched time.
+func (w *Watch) changes(r *recovery.Record, in *Input, f *Finding) []*recovery.Event {
 	switch {
 	case stage.Any(f.Breach) == stage.Yes:
 		terms := slices.DeleteFunc(slices.Clone(f.Breach), func(g stage.Reading) bool { return g.Holds != stage.Yes })
@@ -36,7 +48,7 @@ func (w *Watch) Due(r *recovery.Record, in *Input, f *Finding) []*recovery.Event
 	case !r.Agreed || r.Held() || len(f.Waits) > 0:
 		return nil
 	}
-	return append(resumed(r), r.Opening(r.Proven+1, in.Versions, ""))
+	return append(resumed(r), opening(r, in))
 }
 
 // resumed returns the entry that ends a pause for missing data, if there is one.
@@ -51,21 +63,27 @@ func (w *Watch) whileOpen(r *recovery.Record, in *Input, f *Finding) []*recovery
 	one := func(e *recovery.Event) []*recovery.Event { return []*recovery.Event{e} }
 	unwatched, soak := time.Duration(r.Stages.Unwatched), time.Duration(r.Stage().Soak)
 	blind, passes := cmp.Or(f.missing, f.unread), w.passes(f.Gates)
+	holds := passes == stage.Yes && !r.Held()
+	confirmed := w.confirmed(holds, in.Now, f)
 	switch {
 	case f.blind >= unwatched && f.missing == "": // nothing would show that the detector is back, so it does not open by itself
 		return one(r.Tightening(r.Proven, recovery.NoData, blind))
 	case f.blind >= unwatched:
-		return one(r.Event(recovery.TypeClosed, recovery.NoData, blind))
+		return one(closing(r, f, blind))
 	case f.closed != "" && blind == "":
-		return one(r.Event(recovery.TypeClosed, recovery.NoData, f.closed+" was without the control plane for "+r.Stages.Unwatched.String()))
-	case passes == stage.Yes && !r.Held():
+		return one(closing(r, f, f.closed+" was without the control plane for "+r.Stages.Unwatched.String()))
+	case confirmed:
 		return r.Passing(f.Gates, "", in.Versions, "")
+	case f.lost != "" && f.missing == "":
+		return one(w.repeating(r, f))
 	case f.blind >= min(pauseAfter, unwatched/2) && r.State == recovery.Running:
 		return one(r.Event(recovery.TypePaused, recovery.NoData, blind))
 	case blind != "":
 		return nil
 	case resumed(r) != nil:
 		return resumed(r)
+	case holds:
+		return nil
 	case f.renew != "":
 		return one(r.Opening(r.Step(), in.Versions, "its count starts again, since "+f.renew))
 	case f.Soaked >= r.Count.Resumed+Patience*soak && (r.State == recovery.Running || r.Cause == recovery.Inconclusive && passes == stage.No):
@@ -75,26 +93,21 @@ func (w *Watch) whileOpen(r *recovery.Record, in *Input, f *Finding) []*recovery
 			e.Cause = recovery.Failing
 		}
 		return append(one(w.saved(r)), e)
-	case f.Soaked <= Patience*soak && f.Soaked-r.Count.Soaked >= max(saveAfter, soak/10), ended(&w.ended) != ended(&r.Count.Ended):
+	case f.Soaked <= Patience*soak && f.Soaked-r.Count.Soaked >= max(saveAfter, soak/10):
 		return one(w.saved(r))
 	}
 	return nil
 }
 
-// saved returns the entry from which a new watch can go on.
-func (w *Watch) saved(r *recovery.Record) *recovery.Event {
-	e := r.Event(recovery.TypeSoaked, "", "")
-	e.Soaked = correction.Duration(w.soaked.Truncate(time.Second))
-	if ended(&w.ended) > 0 {
-		e.Ended = &order.StageCounts{}
-		e.Ended.Add(&w.ended)
+// confirmed reports whether the open stage may pass. Reports are always somewhat old, so once all gates hold, they
+// have to go on holding until every gateway has reported its counts up to that moment.
+func (w *Watch) confirmed(holds bool, now time.Time, f *Finding) bool {
+	if !holds {
+		w.ready = time.Time{}
+	} else if w.ready.IsZero() || now.Before(w.ready) {
+		w.ready = now.Round(0) // by the wall clock, as the times of reports are
 	}
-	return e
-}
-
-// ended returns a number that grows with every count.
-func ended(n *order.StageCounts) int64 {
-	return n.Served + n.Errors + n.Cut + n.Refused + n.Finds + n.Checked + n.Unchecked
+	return holds && !f.reported.Before(w.ready)
 }
 
 func list(readings []stage.Reading) string {

@@ -3,7 +3,9 @@
 //
 // A stage passes only if every condition is known to be true. Reports are cumulative for each process of a
 // gateway and named by the count that they belong to, so one that is repeated, late or about an earlier count
-// changes nothing. A breach acts in every state. The package does no I/O; the time is a parameter.
+// changes nothing. The ledger names every process. If one ends without its final counts, the soak time starts
+// again, and the gates then have to hold twice: for the complete counts since then, and for all known counts.
+// A breach acts in every state. The package does no I/O; the time is a parameter.
 package watch
 
 import (
@@ -56,6 +58,10 @@ type Finding struct {
 	Breach []stage.Reading // one that is true is a breach of the widest open stage
 	Waits  []string        // what the next stage waits for, if none is open
 
+	recent   order.StageCounts // the part of Counts since the soak time last started
+	reported time.Time         // the current reports have all counts up to this time
+
+	lost    string        // why the soak time has to start again; "": it does not
 	missing string        // why the counts are incomplete; "": they are not
 	unread  string        // why most calls are not checked; "": they are
 	blind   time.Duration // for how long one of the two has been so
@@ -67,18 +73,13 @@ type Finding struct {
 type Watch struct {
 	passes func([]stage.Reading) stage.Truth
 
-	count     string              // the name of the count that the following fields are about
-	processes map[string]*process // by gateway
-	over      map[[2]string]bool  // processes that have ended, by gateway and boot
-	ended     order.StageCounts   // their counts
+	count     string // the name of the count that the following fields are about
+	processes map[recovery.ProcessID]*recovery.Process
+	repeated  uint64 // recovery.Count.Repeated, of the soak time that soaked belongs to
 	soaked    time.Duration
 	looked    time.Time // the last look, if it had all data
 	blind     time.Time // since when data is missing; zero: it is not
-}
-
-type process struct {
-	boot   string
-	counts order.StageCounts
+	ready     time.Time // since when all gates hold; zero: they do not
 }
 
 // New returns a watch. It takes watched time from the record, so it can replace one that a restart has lost.
@@ -87,8 +88,10 @@ func New() *Watch { return &Watch{passes: stage.All} }
 // Look takes in what is known now.
 func (w *Watch) Look(r *recovery.Record, in *Input) *Finding {
 	if w.count != r.Count.Name || w.processes == nil {
-		*w = Watch{passes: w.passes, count: r.Count.Name, processes: map[string]*process{}, over: map[[2]string]bool{}, soaked: r.Count.Soaked}
-		w.ended.Add(&r.Count.Ended)
+		w.begin(r, in)
+	}
+	if w.repeated != r.Count.Repeated {
+		w.repeated, w.soaked, w.looked, w.ready = r.Count.Repeated, 0, time.Time{}, time.Time{}
 	}
 	f := &Finding{}
 	if !r.Open {
@@ -98,22 +101,22 @@ func (w *Watch) Look(r *recovery.Record, in *Input) *Finding {
 	if x == nil {
 		return f
 	}
-	w.addUp(in, f)
+	w.takeReports(r, in, f)
+	w.addUp(r, f)
 	w.measure(in.Now, f)
 	if r.Open && in.Versions != r.Count.Versions && f.missing == "" {
 		f.renew = "the versions that are served have changed to " + in.Versions
 	} else if r.Open && in.Newer != "" {
 		f.renew = in.Newer + " was applied for the same callers"
 	}
-	facts, calls := f.facts(r, x, in.Facts), f.Counts.Served+f.Counts.Errors
-	f.Breach = evaluate(x.Breach, stage.Breach, facts, calls)
+	f.Breach = f.judge(r, in, x.Breach, stage.Breach)
 	for i := range f.Breach {
 		if f.Breach[i].Holds == stage.No {
 			f.Breach[i].Why = "" // what is missing did not matter
 		}
 	}
 	if r.Open {
-		f.Gates = append(f.conditions(x, len(in.Gateways)), evaluate(x.Pass, stage.Pass, facts, calls)...)
+		f.Gates = append(f.conditions(r, len(in.Gateways)), f.judge(r, in, x.Pass, stage.Pass)...)
 	}
 	return f
 }
@@ -146,55 +149,7 @@ func Waits(r *recovery.Record, in *Input) (out []string) {
 
 const noGateway = "no gateway that knows stages is connected"
 
-// addUp takes in the reports, and sets the counts.
-func (w *Watch) addUp(in *Input, f *Finding) {
-	var missing []string
-	for _, g := range in.Gateways {
-		report, ok := g.Stages[w.count]
-		if ok = ok && !w.over[[2]string{g.Name, g.Boot}]; ok {
-			w.process(&g).counts.Update(&report.StageCounts)
-		}
-		switch age := in.Now.Sub(g.Seen); {
-		case g.Seen.IsZero():
-			missing = append(missing, g.Name+" has not reported yet")
-		case age.Abs() > Late:
-			missing = append(missing, g.Name+" last reported "+words.Until(g.Seen, in.Now))
-		case g.Trouble != "":
-			missing = append(missing, g.Name+" "+g.Trouble)
-		case !ok:
-			missing = append(missing, g.Name+" has not reported on this stage yet")
-		case report.Closed:
-			f.closed = g.Name
-		}
-	}
-	f.Counts.Add(&w.ended)
-	for p := range maps.Values(w.processes) {
-		f.Counts.Add(&p.counts)
-	}
-	if len(in.Gateways) == 0 {
-		missing = []string{noGateway}
-	}
-	missing = words.FewItems(missing, 3)
-	if f.missing = strings.Join(missing, ", "); f.Counts.Unchecked > f.Counts.Checked {
-		f.unread = uncheckedWords(f.Counts.Unchecked)
-	}
-}
-
 func uncheckedWords(n int64) string { return "a detector did not run for " + words.Plural(n, "call") }
-
-// process returns the current process of a gateway.
-func (w *Watch) process(g *Gateway) *process {
-	p := w.processes[g.Name]
-	if p != nil && p.boot != g.Boot {
-		w.ended.Add(&p.counts)
-		w.over[[2]string{g.Name, p.boot}], p = true, nil
-	}
-	if p == nil {
-		p = &process{boot: g.Boot}
-		w.processes[g.Name] = p
-	}
-	return p
-}
 
 // measure adds the time since the last look to the watched time, if both looks had all data.
 func (w *Watch) measure(now time.Time, f *Finding) {
@@ -212,9 +167,29 @@ func (w *Watch) measure(now time.Time, f *Finding) {
 	f.Soaked = w.soaked
 }
 
-// facts adds the variables about calls and the baseline to the others.
-func (f *Finding) facts(r *recovery.Record, x *stage.Stage, others stage.Facts) stage.Facts {
-	facts, n := stage.Facts{}, &f.Counts
+// judge evaluates a gate for all known counts. If the soak time has started again, it also does so for the counts
+// since then, and takes the worse reading of each term: the earlier counts may lack errors, so they must not dilute a rate.
+func (f *Finding) judge(r *recovery.Record, in *Input, gate string, role stage.Role) []stage.Reading {
+	read := func(n *order.StageCounts) []stage.Reading {
+		return evaluate(gate, role, f.facts(r, n, in.Facts), n.Served+n.Errors)
+	}
+	all := read(&f.Counts)
+	if f.Counts.Served == f.recent.Served && f.Counts.Adverse() == f.recent.Adverse() {
+		return all
+	}
+	for i, recent := range read(&f.recent) {
+		if role == stage.Pass && all[i].Holds == stage.Yes && recent.Holds != stage.Yes ||
+			role == stage.Breach && all[i].Holds != stage.Yes && recent.Holds == stage.Yes {
+			recent.Is += " since the soak time started again"
+			all[i] = recent
+		}
+	}
+	return all
+}
+
+// facts adds the variables about the calls in n and the baseline to the others.
+func (f *Finding) facts(r *recovery.Record, n *order.StageCounts, others stage.Facts) stage.Facts {
+	facts, x := stage.Facts{}, r.Stage()
 	maps.Copy(facts, others)
 	for name, count := range map[string]int64{stage.Served: n.Served, stage.Errors: n.Errors, stage.Cut: n.Cut, stage.Refused: n.Refused, stage.Finds: n.Finds} {
 		if facts[name] = (stage.Fact{Value: count}); f.missing != "" {
@@ -256,16 +231,20 @@ func known(value float64, ok bool, why string) stage.Fact {
 }
 
 // conditions returns those that every stage has.
-func (f *Finding) conditions(x *stage.Stage, gateways int) []stage.Reading {
+func (f *Finding) conditions(r *recovery.Record, gateways int) []stage.Reading {
+	x := r.Stage()
 	reports := stage.Reading{Text: "every gateway reports", Is: words.Plural(int64(gateways), "gateway"), Holds: stage.Yes}
-	if why := slices.DeleteFunc([]string{f.missing, f.unread, f.renew}, func(s string) bool { return s == "" }); len(why) > 0 {
+	if why := slices.DeleteFunc([]string{f.missing, f.lost, f.unread, f.renew}, func(s string) bool { return s == "" }); len(why) > 0 {
 		reports.Is, reports.Holds, reports.Why = string(stage.Unknown), stage.Unknown, strings.Join(why, "; ")
 	}
 	soak := stage.Reading{Text: "watched for " + x.Soak.String(), Is: words.Span(f.Soaked), Holds: stage.TruthOf(f.Soaked >= time.Duration(x.Soak))}
+	if r.Count.Repeated != 0 && soak.Holds != stage.Yes {
+		soak.Why = soak.Is + " since it started again, because " + r.Last(recovery.TypeRepeated).Reason
+	}
 	if *x.Samples == 0 {
 		return []stage.Reading{reports, soak}
 	}
-	calls := f.Counts.Served + f.Counts.Errors
+	calls := f.recent.Served + f.recent.Errors
 	samples := stage.Reading{Text: "at least " + words.Plural(*x.Samples, "call"), Is: words.Plural(calls, "call"), Samples: calls, Holds: stage.Yes}
 	if calls < *x.Samples {
 		samples.Holds, samples.Why = stage.Unknown, fmt.Sprintf("%d of %s so far", calls, words.Plural(*x.Samples, "call"))
