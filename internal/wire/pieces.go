@@ -268,7 +268,7 @@ func (r *PieceReader) walkObject(kind PieceKind, ch Channel, mode Mode) (e listI
 			e.index, e.indexed = r.Index(), true
 		case k == '[' && string(name) == "parts":
 			r.walkList(kind, inner, mode, true)
-		case k == '[' && string(name) == "content" && mode&Running != 0:
+		case k == '[' && (string(name) == "content" || string(name) == "thinking") && mode&Running != 0:
 			r.Content(kind, inner, mode)
 		case k == '{' && string(name) == "env": // environment variables of a command, whose names the model chooses
 			r.walk(kind, inner, mode|Every)

@@ -5,6 +5,9 @@ import "strings"
 // partsText identifies the running text of a list of parts that Walk has found.
 var partsText = Name("parts") &^ Besides
 
+// partTextMember is what the member "text" of a part adds to the channel of its list.
+var partTextMember = Name("text")
+
 // listItem is what Walk has learned about an element of a list.
 type listItem struct {
 	index   uint32 // its member "index"
@@ -59,14 +62,24 @@ func (r *PieceReader) walkList(kind PieceKind, ch Channel, mode Mode, named bool
 }
 
 // Content reads the content of a message or a delta as running text. If it is a list, each part
-// continues the text of the part before it, whatever its index is.
+// continues the text of the part before it, whatever its index is. A string and the text of a
+// part are the same running text, because a stream can change from one form to the other.
 func (r *PieceReader) Content(kind PieceKind, ch Channel, mode Mode) {
+	from := len(r.Dst)
 	if mode |= Running; r.S.Kind() != '[' {
 		r.walk(kind, ch, mode)
+	} else {
+		r.S.Array()
+		for r.S.Element() {
+			r.walk(kind, ch, mode)
+		}
+	}
+	if ch.Text == 0 { // a string would be a complete text
 		return
 	}
-	r.S.Array()
-	for r.S.Element() {
-		r.walk(kind, ch, mode)
+	for i := from; i < len(r.Dst); i++ {
+		if p := &r.Dst[i]; p.Channel == (Channel{Group: ch.Group, Text: ch.Text + partTextMember}) {
+			p.Channel = ch
+		}
 	}
 }

@@ -14,7 +14,8 @@
 // extends it, the rest is reported as a separate match that follows directly. So the covered
 // bytes do not depend on the chunks, but the borders between adjacent matches may.
 //
-// With Fold, patterns and text are compared by simple case folding, full-width forms are
+// With Fold, patterns and text are compared by simple case folding, and canonically equivalent
+// spellings are equal. Full-width forms and typographic quotes, dashes, spaces and ellipses are
 // treated as ASCII, and invisible characters (Unicode's default ignorable ones: zero-width
 // characters, the soft hyphen, variation selectors, tags) are skipped. So none of these hides
 // a pattern. In literals, any run of white space is treated as one blank, since models wrap
@@ -58,7 +59,7 @@ const Invisible = -1
 type Spec struct {
 	Literals []string // each 1 to MaxLiteral bytes of UTF-8
 	Regexps  []string // RE2 syntax; each matches at least one byte and at most MaxMatch
-	Fold     bool     // ignore case, full-width forms, invisible characters and, in literals, the length of white space
+	Fold     bool     // ignore case, equivalent spellings, invisible characters and, in literals, the length of white space
 }
 
 // Set is a compiled Spec. It is immutable and safe for concurrent use.
@@ -72,6 +73,7 @@ type Set struct {
 	lits    *automaton // nil without literals
 	prog    *program   // nil without expressions
 	fold    *foldTable // nil without Fold
+	stacked bool       // a folded literal has several combining marks in a row
 	longest int
 }
 
@@ -128,7 +130,9 @@ func (set *Set) addLiterals(literals []string, rows uint32) (white []int, err er
 		}
 		longest := len(l)
 		if set.fold != nil {
-			if l = set.fold.string(l); l == "" {
+			var stacked bool
+			l, stacked = set.fold.decompose(l)
+			if set.stacked = set.stacked || stacked; l == "" {
 				return nil, bad("has only invisible characters, which fold ignores")
 			}
 			var more []run
@@ -204,7 +208,7 @@ func detail(err error) string {
 }
 
 // Longest returns the limit of Scanner.Pending in bytes. It does not include long white space
-// where a folded literal has a blank. With Fold it includes the widest form of each character
+// where a folded literal has a blank, or a run of combining marks. With Fold it includes the widest form of each character
 // and eight invisible characters after it. If characters are decoded, it also includes three
 // bytes of an incomplete one.
 func (set *Set) Longest() int { return set.longest }

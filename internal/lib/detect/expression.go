@@ -6,6 +6,8 @@ import (
 	"math"
 	"regexp/syntax"
 	"unicode"
+
+	"golang.org/x/text/unicode/norm"
 )
 
 // parse parses an expression and checks that it can be searched for in a stream. longest is
@@ -23,6 +25,10 @@ func parse(expr string, fold *foldTable) (re *syntax.Regexp, longest int, err er
 		return nil, 0, err
 	}
 	if fold != nil {
+		// The parser would take a letter and its accent apart, for example in a class.
+		if composed, err := syntax.Parse(norm.NFC.String(expr), flags); err == nil {
+			re = composed
+		}
 		strip(re, fold)
 	}
 	if open := unbounded(re); open != nil {
@@ -59,7 +65,7 @@ func parse(expr string, fold *foldTable) (re *syntax.Regexp, longest int, err er
 // utf8Room is how many bytes a folded character of a class may take in the text.
 const utf8Room = 4 + 4*maxInvisible
 
-// strip removes the characters from re that folding skips in the text.
+// strip removes the characters from re that folding skips in the text, and composes its literals.
 func strip(re *syntax.Regexp, fold *foldTable) {
 	switch re.Op {
 	case syntax.OpLiteral:
@@ -69,7 +75,7 @@ func strip(re *syntax.Regexp, fold *foldTable) {
 				kept = append(kept, r)
 			}
 		}
-		if re.Rune = kept; len(kept) == 0 {
+		if re.Rune = []rune(composeLiteral(string(kept))); len(kept) == 0 {
 			re.Op = syntax.OpEmptyMatch
 		}
 	case syntax.OpCharClass:

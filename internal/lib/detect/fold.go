@@ -18,6 +18,17 @@ var ignorable = []struct{ lo, hi rune }{
 	{0xFFA0, 0xFFA0}, {0xFFF0, 0xFFF8}, {0x1BCA0, 0x1BCA3}, {0x1D173, 0x1D17A}, {0xE0000, 0xE0FFF},
 }
 
+// typographic lists the characters that stand for each plain one.
+var typographic = []struct {
+	plain rune
+	forms string
+}{
+	{'\'', "‘’‚‛‹›′´ʹʻʼ"},
+	{'"', "“”„‟«»″"},
+	{'-', "\u2010\u2011\u2012\u2013\u2014\u2015\u2212\uFE58\uFE63"},
+	{' ', "\u00A0\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200A\u202F\u205F\u3000"},
+}
+
 // foldTable maps each character to a representative of all characters that fold to the same:
 // the lower-case ASCII letter if there is one, else the lowest code point. The representative
 // is never longer in UTF-8 than the character.
@@ -39,7 +50,11 @@ var folding = sync.OnceValue(func() *foldTable {
 	for r := rune('!'); r <= '~'; r++ {
 		t.set(r-'!'+0xFF01, lowest(r))
 	}
-	t.set(0x3000, ' ')
+	for _, x := range typographic {
+		for _, r := range x.forms {
+			t.set(r, x.plain)
+		}
+	}
 	for _, x := range ignorable {
 		for r := x.lo; r <= x.hi; r++ {
 			t.set(r, skipped)
@@ -86,9 +101,6 @@ func (t *foldTable) rune(r rune) rune {
 	}
 	return r
 }
-
-// string folds a pattern.
-func (t *foldTable) string(s string) string { return strings.Map(t.rune, s) }
 
 // white reports whether r is white space (Unicode's property White_Space).
 func white(r rune) bool {

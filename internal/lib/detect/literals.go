@@ -24,6 +24,9 @@ type literalScan struct {
 	shifts []shift // offsets between folded text and text, as far back as the longest word
 	runs   []run   // white space of more than one character, likewise; only if a word requires it
 	even   []byte  // buffer for text with one blank for each run of white space
+
+	stacked bool // see Set
+	stack   markRun
 }
 
 // shift says by how much the position in the text is larger than that in the folded text, from
@@ -36,6 +39,7 @@ const segment = 4 << 10
 func (l *literalScan) reset(set *Set) {
 	l.auto, l.fold = set.lits, set.fold
 	l.code, l.pos, l.read, l.kept, l.carry, l.run, l.white = 0, 0, 0, false, carry{}, 0, false
+	l.stacked, l.stack.marks = set.stacked, l.stack.marks[:0]
 	l.found.reset()
 	l.shifts, l.runs = append(l.shifts[:0], shift{}), l.runs[:0]
 }
@@ -263,11 +267,13 @@ func (l *literalScan) rune(r rune, w int) {
 		l.read++
 		return
 	}
-	if r = l.fold.rune(r); r == skipped {
+	folded := l.fold.rune(r)
+	if folded == skipped {
 		l.shift(l.read, int64(w))
 		if l.run++; l.run != maxInvisible+1 {
 			return
 		}
+		l.stack.marks = l.stack.marks[:0]
 		if l.white = false; l.code != 0 {
 			l.found.add(Match{l.start(), l.pos, Invisible})
 			l.code = 0
@@ -280,20 +286,12 @@ func (l *literalScan) rune(r rune, w int) {
 			l.longer(l.read, int64(w), 1)
 			return
 		}
+		folded = ' '
+	}
+	if l.white = folded == ' '; l.white {
 		r = ' '
 	}
-	l.white = r == ' '
-	var buf [utf8.UTFMax]byte
-	n := utf8.EncodeRune(buf[:], r)
-	for _, b := range buf[:n] {
-		t := l.auto.step(l.code, b)
-		l.read++
-		if t >= hit {
-			t = l.hit(t, l.read, l.pos)
-		}
-		l.code = t
-	}
-	l.shift(l.read, int64(w-n))
+	l.readCharacter(r, l.pos-int64(w))
 }
 
 // shift records that the text after position at in the folded text is by bytes further on.
@@ -315,7 +313,7 @@ func (l *literalScan) shift(at, by int64) {
 // trim removes the entries further back than the longest word, if they are more than half of
 // all.
 func (l *literalScan) trim() {
-	back := l.read - int64(l.auto.longest)
+	back := l.read - int64(l.auto.longest) - maxMarks*utf8.UTFMax // readMark can go back that far
 	if n := len(l.shifts); n > 64 {
 		if i := l.before(back); i > n/2 {
 			l.shifts = l.shifts[:copy(l.shifts, l.shifts[i:])]
@@ -347,4 +345,9 @@ func (l *literalScan) start() int64 {
 }
 
 // settled returns the offset before which no further occurrence can start.
-func (l *literalScan) settled() int64 { return l.start() }
+func (l *literalScan) settled() int64 {
+	if l.inMarkRun() {
+		return min(l.start(), l.stack.settled)
+	}
+	return l.start()
+}

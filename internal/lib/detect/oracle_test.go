@@ -64,12 +64,22 @@ func showsNothing(r rune) bool {
 		(r < 0xFFF9 || r > 0xFFFB) && (r < 0x13430 || r > 0x1343F)
 }
 
-// narrow converts a full-width form to ASCII.
+// dressed has the typographic forms of ASCII characters.
+var dressed = map[rune][]rune{
+	'\'': {0xB4, 0x2B9, 0x2BB, 0x2BC, 0x2018, 0x2019, 0x201A, 0x201B, 0x2032, 0x2039, 0x203A},
+	'"':  {0xAB, 0xBB, 0x201C, 0x201D, 0x201E, 0x201F, 0x2033},
+	'-':  {0x2010, 0x2011, 0x2012, 0x2013, 0x2014, 0x2015, 0x2212, 0xFE58, 0xFE63},
+	' ':  {0xA0, 0x2000, 0x2001, 0x2002, 0x2003, 0x2004, 0x2005, 0x2006, 0x2007, 0x2008, 0x2009, 0x200A, 0x202F, 0x205F, 0x3000},
+}
+
+// narrow converts a full-width or typographic form to ASCII.
 func narrow(r rune) rune {
-	switch {
-	case r == 0x3000:
-		return ' '
-	case 0xFF01 <= r && r <= 0xFF5E:
+	for _, plain := range `'"- ` {
+		if slices.Contains(dressed[plain], r) {
+			return plain
+		}
+	}
+	if 0xFF01 <= r && r <= 0xFF5E {
 		return r - 0xFF01 + '!'
 	}
 	return r
@@ -86,10 +96,7 @@ func variants(r rune, fold bool) []rune {
 		out = append(out, f)
 	}
 	for _, v := range slices.Clone(out) {
-		switch {
-		case v == ' ':
-			out = append(out, 0x3000)
-		case '!' <= v && v <= '~':
+		if out = append(out, dressed[v]...); '!' <= v && v <= '~' {
 			out = append(out, v-'!'+0xFF01)
 		}
 	}

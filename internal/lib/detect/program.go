@@ -243,6 +243,9 @@ func joined(pairs []rune) []rune {
 // done computes the seeds and returns the program.
 func (b *programBuilder) done() *program {
 	p := b.p
+	if p.fold != nil {
+		b.awaitMarks()
+	}
 	p.skipper.clear()
 	same := map[string][]uint32{} // equal lists are stored once
 	for before := edge; before < kinds; before++ {

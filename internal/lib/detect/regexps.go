@@ -23,6 +23,11 @@ type regexpScan struct {
 	seen      []uint32 // for each instruction: the round of its last visit
 	round     uint32
 	stack     []uint32
+
+	// The fields below are for folded text.
+	last    stepped
+	cluster *cluster // nil until a text needs it
+	encoded [utf8.UTFMax]byte
 }
 
 type thread struct {
@@ -34,6 +39,7 @@ func (s *regexpScan) reset(set *Set) {
 	s.prog = set.prog
 	s.carry, s.pos, s.end, s.prev, s.run = carry{}, 0, 0, edge, 0
 	s.found.reset()
+	s.closeCluster()
 	s.now, s.next, s.waiting = s.now[:0], s.next[:0], false
 	if s.prog != nil && len(s.seen) < len(s.prog.insts) {
 		s.seen, s.round = make([]uint32, len(s.prog.insts)), 0
@@ -83,7 +89,7 @@ func (s *regexpScan) idle(b []byte) int {
 // pass moves on by bytes that are part of no occurrence.
 func (s *regexpScan) pass(b []byte) {
 	if n := len(b); n > 0 {
-		s.pos += int64(n)
+		s.pos, s.last.r = s.pos+int64(n), noRune
 		s.end, s.prev, s.run = s.pos, kindOf(rune(b[n-1])), 0 // a byte that is not ASCII belongs to a character that is not a word character
 	}
 }
@@ -91,14 +97,20 @@ func (s *regexpScan) pass(b []byte) {
 // rune reads a character that takes w bytes of the text.
 func (s *regexpScan) rune(r rune, w int) {
 	if fold := s.prog.fold; fold != nil && (r != utf8.RuneError || w > 1) {
-		if r = fold.rune(r); r == skipped {
-			s.pos += int64(w)
-			if s.run++; s.run == maxInvisible+1 && len(s.now) > 0 {
-				s.found.add(Match{s.now[0].start, s.pos, Invisible})
-				s.now, s.waiting = s.now[:0], false
-			}
+		if fold.rune(r) != skipped {
+			s.run = 0
+			s.stepEquivalents(r, w)
 			return
 		}
+		s.pos += int64(w)
+		if s.run++; s.run != maxInvisible+1 {
+			return
+		}
+		if s.closeCluster(); len(s.now) > 0 {
+			s.found.add(Match{s.now[0].start, s.pos, Invisible})
+			s.now, s.waiting = s.now[:0], false
+		}
+		return
 	}
 	s.run = 0
 	s.step(r, w)
@@ -111,6 +123,7 @@ func (s *regexpScan) step(r rune, w int) {
 		s.resolve(k)
 	}
 	from := s.pos
+	s.last = stepped{r, s.prev, from}
 	s.pos += int64(w)
 	s.end = s.pos
 	s.begin()
@@ -196,8 +209,12 @@ func (s *regexpScan) finish() {
 
 // settled returns the offset before which no further occurrence can start.
 func (s *regexpScan) settled() int64 {
+	settled := s.pos
 	if len(s.now) > 0 {
-		return s.now[0].start
+		settled = s.now[0].start
 	}
-	return s.pos
+	if s.inCluster() {
+		return min(settled, s.cluster.settled)
+	}
+	return settled
 }
