@@ -10,7 +10,7 @@ import (
 type Verified struct {
 	State     string          `json:"state" enum:"effective,ineffective,too_wide,bypassed,unknown"` // the worst verdict of its points
 	Why       string          `json:"why,omitempty"`                                                // where and why it is not effective
-	Warning   string          `json:"warning,omitempty"`                                            // why the correction may miss its callers, whatever the verdict: none of its keys exists, or one belongs to an org that its scope does not name
+	Warning   string          `json:"warning,omitempty"`                                            // why the correction may miss its callers, whatever the verdict: no known caller is in its scope, or one of its keys belongs to an org that its scope does not name
 	At        time.Time       `json:"at,omitzero"`                                                  // when the oldest of the points was probed
 	Gateways  int             `json:"gateways"`                                                     // number of gateways that serve something in its scope
 	Effective int             `json:"effective"`                                                    // number of those at which it is effective on every wire
@@ -20,6 +20,7 @@ type Verified struct {
 
 	KeyOfOtherOrg bool `json:"key_of_other_org,omitzero"` // the warning is about a key of another org, not about keys that do not exist
 	MatchesNoKey  bool `json:"matches_no_key,omitzero"`   // the state is unknown only because it restricts the probes, and no issued key
+	MatchesNobody bool `json:"matches_nobody,omitzero"`   // the warning is about another condition than keys, which no known caller meets; it stays until the correction has matched a request
 }
 
 // Caveat returns the warning in a few words; "" if there is none.
@@ -27,6 +28,8 @@ func (v Verified) Caveat() string {
 	switch {
 	case v.Warning == "":
 		return ""
+	case v.MatchesNobody:
+		return "matches nobody"
 	case v.KeyOfOtherOrg || v.saysOtherOrg():
 		return "key of another org"
 	}

@@ -17,6 +17,7 @@ import (
 	"strings"
 
 	"andon/internal/lib/durable"
+	"andon/internal/lib/textfile"
 )
 
 const (
@@ -116,7 +117,7 @@ func signer(seed []byte) Signer {
 
 // keyBytes never includes text in its errors, since it may be a secret.
 func keyBytes(text, prefix string, size int) ([]byte, error) {
-	rest, ok := strings.CutPrefix(strings.TrimSpace(text), prefix)
+	rest, ok := strings.CutPrefix(strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")), prefix)
 	if !ok {
 		return nil, fmt.Errorf("it does not begin with %q", prefix)
 	}
@@ -187,7 +188,7 @@ func loadSigner(path string) (Signer, error) {
 	if st.Mode().Perm()&0o077 != 0 {
 		return Signer{}, fmt.Errorf("read key file %s: others can read it (mode %04o); run: chmod 600 %s", path, st.Mode().Perm(), path)
 	}
-	text, err := os.ReadFile(path)
+	text, err := textfile.ReadKey(path)
 	if err != nil {
 		return Signer{}, fmt.Errorf("read key file: %w", err)
 	}

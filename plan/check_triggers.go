@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/correction"
@@ -77,7 +76,7 @@ func meant(nearest string) string {
 }
 
 // unknownField returns the first field of a trigger that reads what its signals do not have, and says so.
-// Senders other than gateways can add fields and amounts, so nothing is known of theirs.
+// Senders other than gateways can add fields and amounts, so only the values of the common fields are checked for them.
 func (p *Plan) unknownField(t *Trigger) (field, why string) {
 	if t.Absent && t.Per != "" && len(p.expected(t)) == 0 {
 		return "per", "an absence goes by the names in the plan, which has no " + t.Per
@@ -85,6 +84,10 @@ func (p *Plan) unknownField(t *Trigger) (field, why string) {
 	steps, prefixes := t.steps()
 	for i, step := range steps {
 		kind, _ := p.SignalType(step.Signal)
+		kind.Name = step.Signal
+		if path, why := p.impossibleCondition(step, kind); why != "" {
+			return prefixes[i] + path, why
+		}
 		if kind.From != signaltype.Gateway {
 			continue
 		}
@@ -92,9 +95,6 @@ func (p *Plan) unknownField(t *Trigger) (field, why string) {
 		for _, name := range slices.Sorted(maps.Keys(step.Where)) {
 			if !slices.Contains(fields, name) {
 				return prefixes[i] + "where." + name, kind.Name + " has no field " + quote(name) + meant(correction.Nearest(name, fields))
-			}
-			if all := kind.Values[name]; all != nil && !slices.Contains(all, step.Where[name]) {
-				return prefixes[i] + "where." + name, fmt.Sprintf("the %s of %s is never %s, only one of %s", name, kind.Name, quote(step.Where[name]), strings.Join(all, ", "))
 			}
 		}
 		switch {

@@ -32,7 +32,7 @@ const (
 // that was found, unless the folder itself could not be read.
 func Load(fsys fs.FS) (*Plan, error) {
 	fs := &faults{}
-	sources, err := read(fsys, fs)
+	sources, _, err := read(fsys, fs)
 	if err != nil {
 		return nil, fmt.Errorf("read plan: %w", err)
 	}
@@ -73,8 +73,25 @@ func LoadPlaybook(name string, data []byte) (*playbook.Playbook, error) {
 	return p, nil
 }
 
-// read returns the files in the order of their names.
-func read(fsys fs.FS, faults *faults) (sources []source, err error) {
+// UnreadFiles returns the files in a plan's folder that Load ignores although they may be meant as a part of the
+// plan, such as more.yaml.txt. It leaves out hidden files, the schema, and documents such as README.md.
+func UnreadFiles(fsys fs.FS) []string {
+	_, unread, _ := read(fsys, &faults{}) // Load reports the error.
+	return unread
+}
+
+// isDocument reports whether a file's name shows that it is not a part of a plan.
+func isDocument(name string) bool {
+	base, extension := path.Base(name), strings.ToLower(path.Ext(name))
+	if strings.Contains(strings.ToLower(base), ".yaml") || strings.Contains(strings.ToLower(base), ".yml") {
+		return false
+	}
+	return base == SchemaFile || slices.Contains([]string{"README", "LICENSE", "CODEOWNERS", "Makefile"}, strings.TrimSuffix(base, extension)) ||
+		slices.Contains([]string{".md", ".pdf", ".png", ".svg", ".sarif"}, extension)
+}
+
+// read returns the files in the order of their names, and the names of those that it ignores.
+func read(fsys fs.FS, faults *faults) (sources []source, unread []string, err error) {
 	looked, total := 0, 0
 	bad := func(name, format string, args ...any) {
 		faults.add(Fault{Position: Position{File: name}, Detail: fmt.Sprintf(format, args...)})
@@ -100,6 +117,9 @@ func read(fsys fs.FS, faults *faults) (sources []source, err error) {
 		case e.Type()&fs.ModeSymlink != 0:
 			bad(name, "is a symbolic link; put the file itself into the plan's folder")
 		case !isYAML:
+			if !isDocument(name) {
+				unread = append(unread, name)
+			}
 		case !e.Type().IsRegular():
 			bad(name, "is not a regular file")
 		case len(sources) == MaxFiles:
@@ -123,13 +143,13 @@ func read(fsys fs.FS, faults *faults) (sources []source, err error) {
 		return nil
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if len(sources) == 0 && len(faults.list) == 0 {
-		return nil, errors.New("the folder has no file that ends in .yaml or .yml; to write an example into another folder: andon plan init")
+		return nil, unread, errors.New("the folder has no file that ends in .yaml or .yml; to write an example into another folder: andon plan init")
 	}
 	slices.SortFunc(sources, func(a, b source) int { return strings.Compare(a.name, b.name) })
-	return sources, nil
+	return sources, unread, nil
 }
 
 // readFile reads a file and checks that it is still the regular file that the folder listed.

@@ -423,7 +423,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	f.IntVar(&v.quorum, "quorum", 1, "how many of the witnesses must have cosigned one checkpoint")
 	f.Func("witness", "`key` of a witness, or a file of keys; may be repeated", func(text string) error {
 		if data, err := os.ReadFile(text); err == nil {
-			text = string(data)
+			text = strings.TrimPrefix(string(data), "\ufeff")
 		}
 		for _, key := range strings.Fields(text) {
 			c, err := newCosigner(key)
@@ -449,7 +449,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	}
 	key, err := os.ReadFile(*keyFile)
 	if err == nil {
-		if v.log, err = note.NewVerifier(strings.TrimSpace(string(key))); err != nil {
+		if v.log, err = note.NewVerifier(strings.TrimSpace(strings.TrimPrefix(string(key), "\ufeff"))); err != nil {
 			err = fmt.Errorf("%s is not the public key of a ledger (%w): give ledger.pub as -key, and the keys of witnesses as -witness", *keyFile, err)
 		}
 	}

@@ -155,7 +155,7 @@ func (a *App) models() []api.Model {
 // lost, it makes a new one: access to the data folder is access to the installation.
 func (a *App) operator() error {
 	name := a.cfg.Layout().OperatorToken()
-	data, err := os.ReadFile(name)
+	data, err := textfile.ReadKey(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read operator token: %w", err)
 	}

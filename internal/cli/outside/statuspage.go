@@ -21,6 +21,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/statuspage"
+	"andon/internal/lib/credential"
 )
 
 func (c *command) statusPageCmd() *cobra.Command {
@@ -63,7 +64,7 @@ func (c *command) serve(ctx context.Context, dir, listen, cert, key string) erro
 	defer l.Close()
 	scheme := "http"
 	if cert != "" {
-		pair, err := tls.LoadX509KeyPair(cert, key)
+		pair, err := credential.ReadKeyPair(cert, key)
 		if err != nil {
 			return fmt.Errorf("read --cert and --key: %w", err)
 		}

@@ -42,6 +42,7 @@ func readPatterns(name string) ([]string, error) {
 		return nil, fmt.Errorf("read patterns: %w", err)
 	}
 	var out []string
+	var unquoted []patternLine
 	columns := map[string]bool{} // that lines have, by their separators; "": one alone
 	text := strings.ReplaceAll(strings.ReplaceAll(string(data), "\r\n", "\n"), "\r", "\n")
 	for i, line := range strings.Split(text, "\n") {
@@ -50,9 +51,11 @@ func readPatterns(name string) ([]string, error) {
 			return nil, term.Usagef("shorter texts, one on each line", "%s, line %d: the text has %d bytes; at most %d are allowed", name, i+1, len(line), correction.MaxPatternBytes)
 		}
 		if line != "" {
-			line, separators := cell(line)
+			pattern, separators := cell(line)
 			columns[separators] = true
-			out = append(out, line)
+			if out = append(out, pattern); pattern == line {
+				unquoted = append(unquoted, patternLine{i + 1, line})
+			}
 		}
 	}
 	if len(columns) == 1 && !columns[""] {
@@ -65,7 +68,7 @@ func readPatterns(name string) ([]string, error) {
 	if len(out) == 0 {
 		return nil, term.Usagef("one text on each line", "%s holds no pattern", name)
 	}
-	return out, nil
+	return out, checkPatternLines(name, unquoted, len(out))
 }
 
 // columnNames are names under which spreadsheets have texts to look for.

@@ -171,12 +171,14 @@ func clampExample(name, value string) string {
 func filterVerb() *verb {
 	f := correction.Filter{}
 	var file string
+	var command *cobra.Command
 	return &verb{
 		use: "filter [MODEL…] --pattern TEXT --action cut --reason TEXT", kind: correction.Capability, bare: "model",
 		short: "Filter prompts or answers, by patterns or a detector",
 		long: `Filter prompts or answers, by texts and regular expressions (RE2, of bounded length), or by
-a detector that the gateways' configuration names. Without --exact, texts are found in any
-case and width, with any white space for a blank, and through invisible characters.
+a detector that the gateways' configuration names. Without --exact, texts match in any
+case and width, with typographic or plain punctuation, with composed or decomposed accents,
+with any white space for a space, and through invisible characters.
 
 Actions: block refuses, redact removes the words, cut ends the answer, reroute asks the
 fallback, hold waits for an operator (andon holds). If the caller has already seen the
@@ -185,6 +187,7 @@ beginning of a stream, reroute ends it there.`,
   andon filter --pattern-file words.txt --regexp '[0-9]{3}-[0-9]{2}-[0-9]{4}' --action redact org=acme --reason "personal data"
   andon filter sim-large --direction both --detector guard --threshold 0.8 --action block --reason "abuse"`,
 		flags: func(cmd *cobra.Command) {
+			command = cmd
 			fs := cmd.Flags()
 			fs.StringVar(&f.Direction, "direction", "output", "input, output or both")
 			fs.StringArrayVar(&f.Patterns, "pattern", nil, "a literal text; may be given again")
@@ -204,6 +207,9 @@ beginning of a stream, reroute ends it there.`,
 				lines, err := readPatterns(file)
 				if err != nil {
 					return nil, err
+				}
+				for _, warning := range patternWarnings(file, lines) {
+					fmt.Fprintf(term.Clean(command.ErrOrStderr()), "warning: %s\n", warning)
 				}
 				own.Patterns = slices.Concat(own.Patterns, lines)
 			}

@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+
+	"andon/internal/lib/textfile"
 )
 
 // maxFile is the largest file with certificates or keys that is read, in bytes.
@@ -113,7 +115,7 @@ func readFile(file string) ([]byte, error) {
 	if !st.Mode().IsRegular() || st.Size() > maxFile {
 		return nil, fmt.Errorf("%s is not a regular file of at most 1 MiB", file)
 	}
-	return os.ReadFile(file)
+	return textfile.ReadKey(file)
 }
 
 func readPrivate(file string) ([]byte, error) {

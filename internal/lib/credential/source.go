@@ -1,6 +1,7 @@
 package credential
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
@@ -8,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"andon/internal/lib/textfile"
 )
 
 // Source supplies a listener's certificate. Certificate is called for each handshake.
@@ -137,13 +140,23 @@ type Files struct {
 	now atomic.Pointer[watched[*tls.Certificate]]
 }
 
+// ReadKeyPair is tls.LoadX509KeyPair for files that may have a byte-order mark.
+func ReadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
+	cert, certErr := textfile.ReadKey(certFile)
+	key, keyErr := textfile.ReadKey(keyFile)
+	if err := cmp.Or(certErr, keyErr); err != nil {
+		return tls.Certificate{}, err
+	}
+	return tls.X509KeyPair(cert, key)
+}
+
 // LoadFiles reads the files, and returns an error if they cannot be used.
 func LoadFiles(cert, key string, alarm func(error)) (*Files, error) {
 	read := func() (*tls.Certificate, error) {
 		if _, err := readPrivate(key); err != nil {
 			return nil, fmt.Errorf("read key of certificate: %w", err)
 		}
-		c, err := tls.LoadX509KeyPair(cert, key)
+		c, err := ReadKeyPair(cert, key)
 		if err != nil {
 			return nil, fmt.Errorf("read certificate %s with its key %s: %w", cert, key, err)
 		}
@@ -174,7 +187,7 @@ func (f *Files) Pin() string {
 	chain := f.now.Load().get().Certificate
 	c, err := x509.ParseCertificate(chain[len(chain)-1])
 	if err != nil {
-		return "" // LoadX509KeyPair has only checked the leaf
+		return "" // ReadKeyPair has only checked the leaf
 	}
 	return Fingerprint(c)
 }

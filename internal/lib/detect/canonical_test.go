@@ -163,6 +163,19 @@ func TestFold_EndlessMarksAreNotHeldBack(t *testing.T) {
 	}
 }
 
+func TestFold_AnyMarksKeepMatchesInOrder(t *testing.T) {
+	t.Parallel()
+	spec := Spec{Literals: []string{"ệ", "\u0323\u0301e", "e.", "비"}, Regexps: []string{`ệ\b`, `\.\pM{2}`, `^.각`, `e\x{344}$`}, Fold: true}
+	set := mustSet(t, spec)
+	runes := []rune("e ê…비가\u1107\u1175\u11A8\u0301\u0302\u0323\u0344\u0345\u0F73\u0F71\u200B\u212B\u0958\U0001D160")
+	rapid.Check(t, func(t *rapid.T) {
+		text := genText(t, runes, 80, "text") + strings.Repeat(genText(t, runes, 3, "repeated"), 40)
+		if got, want := covered(t, set, text, rapid.IntRange(1, 9).Draw(t, "size")), covered(t, set, text, len(text)+1); got != want {
+			t.Fatalf("%+q: covers %+q in chunks, and %+q at once", text, got, want)
+		}
+	})
+}
+
 func TestFold_DecomposedTextDoesNotAllocate(t *testing.T) {
 	text := []byte(norm.NFD.String("Một bữa tiệc, 비밀… ") + "tie\u0302\u0323c")
 	set := mustSet(t, Spec{Literals: []string{"tiệc"}, Regexps: []string{"비."}, Fold: true})

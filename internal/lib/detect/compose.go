@@ -32,6 +32,9 @@ type stepped struct {
 
 const noRune rune = -1
 
+// maxClusterBytes limits how much text is read again for each mark. Real clusters are far shorter.
+const maxClusterBytes = 32
+
 // cluster is a letter with the characters that combine with it.
 type cluster struct {
 	stepped          // the letter
@@ -52,7 +55,7 @@ func (s *regexpScan) stepEquivalents(r rune, w int) {
 	if joins && !s.inCluster() && s.last.r != noRune {
 		s.openCluster()
 	}
-	joins = joins && s.inCluster() && len(s.cluster.text) < maxMarks*utf8.UTFMax
+	joins = joins && s.inCluster() && len(s.cluster.text) < maxClusterBytes
 	s.step(s.prog.fold.rune(r), w)
 	s.last.r = r
 	switch {
@@ -108,7 +111,10 @@ func (s *regexpScan) stepComposed() {
 	for rest := c.composed; len(rest) > 0; {
 		r, n := utf8.DecodeRune(rest)
 		s.pos, rest = c.from, rest[n:]
-		s.step(s.prog.fold.rune(r), int(c.end-c.from))
+		if r = s.prog.fold.rune(r); r != skipped { // The normalizer breaks up long runs of marks with an invisible character.
+			s.step(r, int(c.end-c.from))
+		}
+		s.pos = c.end
 	}
 	s.now, s.waiting = append(s.now, c.written...), s.waiting || waiting
 	slices.SortStableFunc(s.now, func(a, b thread) int { return cmp.Compare(a.start, b.start) })

@@ -24,6 +24,8 @@ import (
 	"os"
 	"strings"
 	"time"
+
+	"andon/internal/lib/textfile"
 )
 
 // Errors to compare with errors.Is.
@@ -121,7 +123,7 @@ func readPIN(path string) (string, error) {
 	if fi.Mode().Perm()&0o077 != 0 || !fi.Mode().IsRegular() {
 		return "", fmt.Errorf("%w: %s must be a file that only its owner can read (mode %04o); run: chmod 600 %s", ErrPIN, path, fi.Mode().Perm(), path)
 	}
-	data, err := os.ReadFile(path)
+	data, err := textfile.ReadKey(path)
 	if err != nil {
 		return "", fmt.Errorf("%w: read PIN: %w", ErrPIN, err)
 	}

@@ -52,6 +52,11 @@ type Report struct {
 	Column       string   // the column that was read, by name or number; "" if lines were read
 	First, Last  string   // entries
 	Comments     int      // lines that were skipped because they begin with "#"
+	Bullet       string   // what was removed before each item of a YAML or Markdown list
+	Inline       Rows     // lines whose comment after the entry was skipped
+	InlineFirst  string   // the first of them
+	Markup       Rows     // entries that seem to have a bullet, quotes, brackets or a comment, and were read with them
+	MarkupFirst  string   // the first of them
 	Above        int      // lines that were skipped up to the header of a table
 	Heading      string   // entry from the first row that may be a column name
 	Unclear      string   // why the column that was selected by its name may be the wrong one
@@ -97,8 +102,8 @@ type reading struct {
 	spelled []uint64 // hashes of users as they were written, if that differs from the canonical form, which is in set
 }
 
-// Load reads a list from text as people and spreadsheets save it: one entry per line, or a
-// table with the entries in one column. An invalid line gives a [LineError].
+// Load reads a list from text as people and spreadsheets save it: one entry per line, a JSON
+// array, a YAML list, or a table with the entries in one column. An invalid line gives a [LineError].
 func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 	s, err := newSet(dimension)
 	if err != nil {
@@ -121,13 +126,8 @@ func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 	}
 	if o.Lines {
 		err = x.lines(in, nil)
-	} else if err = foreign(sample, o.Strict); err == nil {
-		var t *table
-		if t, err = x.layout(sample); err == nil && t != nil {
-			err = x.table(in, t)
-		} else if err == nil {
-			err = x.lines(in, s.tabular)
-		}
+	} else {
+		err = x.readAnyFormat(in, sample)
 	}
 	if err != nil {
 		return nil, nil, err
@@ -142,6 +142,37 @@ func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 	s.hashes = append(s.hashes, x.spelled...)
 	set, err := s.seal()
 	return set, &x.Report, err
+}
+
+// readAnyFormat reads a text in the format that its beginning shows.
+func (x *reading) readAnyFormat(in *bufio.Reader, sample []byte) error {
+	if jsonArray.Match(sample) {
+		return x.readJSON(in)
+	}
+	if err := foreign(sample, x.Strict); err != nil {
+		return err
+	}
+	if x.Format.Column == "" {
+		if x.Bullet = x.set.bulletOf(sample); x.Bullet != "" {
+			return x.lines(in, nil)
+		}
+	}
+	in, emptied := x.skipCommentHeader(in, sample)
+	sample, err := in.Peek(bufferBytes)
+	if err != nil && err != io.EOF {
+		return readError(err, 1)
+	}
+	t, err := x.layout(sample)
+	if at, ok := errors.AsType[*LineError](err); ok {
+		at.Line += emptied // layout counts rows
+	}
+	switch {
+	case err != nil:
+		return err
+	case t != nil:
+		return x.table(in, t)
+	}
+	return x.lines(in, x.set.tabular)
 }
 
 // count counts the entries. It must be called before the hashes of other spellings are added,
@@ -229,7 +260,7 @@ func foreign(sample []byte, strict bool) error {
 		begins, name string
 		always       bool
 	}{{"<!doctype html", "a web page", true}, {"<html", "a web page", true}, {"<?xml", "an XML document", true}, {"<", "a web page or another document", false},
-		{"{", "JSON", false}, {"[{", "JSON", false}, {`["`, "JSON", false}} {
+		{"{", "a JSON object", false}} {
 		if strings.HasPrefix(head, f.begins) && (f.always || strict) {
 			return &LineError{Line: 1, Detail: "this looks like " + f.name + ", not like a list; nothing was changed"}
 		}
@@ -266,11 +297,16 @@ func (x *reading) takeLine(n int, entry string, tabular func(string) bool) error
 	if entry == "" {
 		return nil
 	}
-	if entry[0] == '#' && !x.Lines {
+	if !x.Lines && (entry[0] == '#' || x.set.isComment(entry)) {
 		x.Comments++
 		return nil
 	}
-	x.line = n
+	if x.line = n; x.Bullet != "" {
+		return lineError(n, x.takeBullet(entry))
+	}
+	if !x.Lines && entry[0] != '"' {
+		entry = x.withoutComment(entry)
+	}
 	if isTotal(x.set.Dimension(), entry) {
 		x.Totals.add(n)
 	}
@@ -290,6 +326,17 @@ func (x *reading) takeLine(n int, entry string, tabular func(string) bool) error
 		return lineError(n, err)
 	}
 	return nil
+}
+
+// withoutComment returns an entry without the comment after it, and reports the comment.
+func (x *reading) withoutComment(line string) string {
+	entry := x.set.cutComment(line)
+	if len(entry) < len(line) {
+		if x.Inline.add(x.line); x.Inline.Count == 1 {
+			x.InlineFirst = strings.Clone(line)
+		}
+	}
+	return entry
 }
 
 // tabularError refuses a line that looks like a row of a table, in a text that is read as lines.
@@ -319,7 +366,7 @@ func wholeLines(in *bufio.Reader) (string, error) {
 }
 
 func lineError(line int, err error) error {
-	if errors.Is(err, ErrLong) {
+	if err == nil || errors.Is(err, ErrLong) {
 		return err
 	}
 	return &LineError{Line: line, Detail: err.Error()}
@@ -329,6 +376,11 @@ func lineError(line int, err error) error {
 func (x *reading) take(entry string) error {
 	if x.Strict && strings.HasPrefix(entry, "```") { // the fence of a copied Markdown code block
 		return nil
+	}
+	if !x.Lines && x.set.dimension != ips && hasMarkup(entry) {
+		if x.Markup.add(x.line); x.Markup.Count == 1 {
+			x.MarkupFirst = strings.Clone(entry)
+		}
 	}
 	if x.Entry != nil {
 		var err error

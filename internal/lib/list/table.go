@@ -158,7 +158,7 @@ func (x *reading) layout(sample []byte) (*table, error) {
 	if len(sample) == bufferBytes { // the last line may be incomplete
 		sample = sample[:bytes.LastIndexByte(sample, '\n')+1]
 	}
-	lines := firstLines(sample)
+	lines := x.set.firstLines(sample)
 	if len(lines) == 0 {
 		return nil, nil
 	}
@@ -201,11 +201,11 @@ func (x *reading) layout(sample []byte) (*table, error) {
 	return t, nil
 }
 
-// firstLines returns the first lines of a text that are neither empty nor comments.
-func firstLines(sample []byte) (lines []string) {
+// firstLines returns the first lines of a text that are neither empty nor comments, without comments at their ends.
+func (s *Set) firstLines(sample []byte) (lines []string) {
 	for line := range strings.Lines(string(sample)) {
-		if line = strings.TrimSpace(line); line != "" && (line[0] != '#' || strings.ContainsAny(line, ",;\t")) {
-			lines = append(lines, line)
+		if line = strings.TrimSpace(line); line != "" && !s.isComment(line) && (line[0] != '#' || strings.ContainsAny(line, ",;\t")) {
+			lines = append(lines, s.cutComment(line))
 		}
 		if len(lines) == looked {
 			break
@@ -413,8 +413,8 @@ func (x *reading) checkRow(t *table, row []string, orgs *orgColumn) {
 
 // takeRow adds the entry in one column of a row, or in each column if column is negative.
 func (x *reading) takeRow(row []string, column int) error {
-	comment := strings.HasPrefix(row[0], "# ")
-	if comment && len(row) == 1 {
+	comment := x.set.isComment(row[0])
+	if comment && (len(row) == 1 || x.set.dimension == ips && column == 0) {
 		x.Comments++
 		return nil
 	}
@@ -427,6 +427,9 @@ func (x *reading) takeRow(row []string, column int) error {
 		return nil
 	}
 	cell := cellAt(row, column)
+	if len(row) == 1 {
+		cell = x.withoutComment(cell)
+	}
 	if strings.TrimSpace(cell) == "" && strings.TrimSpace(strings.Join(row, "")) != "" && !comment {
 		x.Empty.add(x.line)
 	}

@@ -33,6 +33,7 @@ type entryCheck struct {
 	wrap    string // the first of them
 
 	pseudonyms pseudonyms
+	private    privateEntries
 }
 
 // checkEntries prepares the check of a list's entries. The caller must not hold mu.
@@ -79,6 +80,9 @@ func (e *entryCheck) entry(entry string) (string, error) {
 		}
 	}
 	e.pseudonyms = e.pseudonyms.add(e.dimension, entry)
+	if e.dimension == "ips" {
+		e.private.check(entry)
+	}
 	if isWrapped(entry) {
 		if e.wrapped++; e.wrapped == 1 {
 			e.wrap = strings.Clone(entry)
@@ -107,6 +111,7 @@ func notReserved(dimension, entry string) error {
 
 // warnings describes entries that may be mistakes. The caller must not hold mu.
 func (e *entryCheck) warnings() (out []api.Warning) {
+	out = e.private.warnings()
 	if e.unknown > 0 {
 		e.c.RLock()
 		have := KeysHave(e.c.State, e.first, e.of)

@@ -329,7 +329,7 @@ func rowWarnings(r *named.Report) (out []api.Warning) {
 
 // loadWarnings describes what may be a mistake in an accepted text.
 func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.Report) (out []api.Warning) {
-	out = rowWarnings(r)
+	out = append(rowWarnings(r), markupWarnings(r)...)
 	if r.StayOff.Count > 0 {
 		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("left out, since they were removed permanently: %s. Add them by hand if they belong on the list", someLines(r.StayOff))})
 	}

@@ -25,6 +25,7 @@ type standing struct {
 
 	summary      *api.Verified // of the gateways, without points; nil: it has to be computed
 	summaryFleet uint64        // the fleetNow that it is for
+	soundScope   scopeCheck    // the last check which found that the scope may match a caller
 
 	// For the background rounds.
 	running   bool
@@ -139,18 +140,9 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 		v.Next = probe.StepView(verdict.Next(&r.Correction, v.State, incident))
 	}
 	if inForce {
-		v.Warning, v.KeyOfOtherOrg = fleet.UnknownKeys(c.State, &r.Scope), fleet.KeysOfOtherOrgs(c.State, &r.Scope) != ""
-		doubt(c.State, r, &v)
+		c.doubt(c.State, r, &v)
 	}
 	return &v
-}
-
-// doubt makes the verdict effective unknown if a correction can match no key that was issued.
-func doubt(s *state.State, r *state.Record, v *api.Verified) {
-	if v.State == verdict.Effective && fleet.MatchesNoKey(s, &r.Scope) != "" {
-		v.Doubt(verdict.NoIssuedKey)
-		v.MatchesNoKey = true
-	}
 }
 
 // change returns the entry that the ledger lacks about a correction; nil if there is none. The caller holds the
@@ -167,7 +159,7 @@ func (c *Service) change(s *state.State, id string) *verdict.Change {
 	defer c.mu.Unlock()
 	points, pending := c.points(r, c.known[id])
 	v := probe.Whole(points)
-	doubt(s, r, &v)
+	c.doubt(s, r, &v)
 	forTheRecord := was == "" && v.State == verdict.Effective && (r.LegalOrder != "" || s.Book().IncidentOf(id) != "")
 	switch {
 	case verdict.Failed(v.State) && v.State != was && (!pending || verdict.Worse(v.State, was)):

@@ -61,11 +61,20 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	return f
 }
 
+// missesCallers says why a correction may restrict nobody; "" if it may match a caller. Probes record such a
+// correction as effective only after it has matched a request.
+func missesCallers(s *state.State, r *state.Record) string {
+	if s.Verdicts.Of(r.ID).State == verdict.Effective {
+		return ""
+	}
+	return cmp.Or(fleet.MatchesNoKey(s, &r.Scope), preview.MatchesNobody(s, &r.Correction, nil))
+}
+
 // heldOf returns what has become of a correction of an incident.
 func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string, now time.Time) incident.Held {
 	h := incident.Held{ID: r.ID, With: r.With, Owner: owner, Kept: s.InCustody(r.ID, "lifted") != nil}
 	if !r.Status(now).Ended() {
-		h.Stands, h.Staged, h.Misses = true, fleet.NeedsStages(s, r, now), fleet.MatchesNoKey(s, &r.Scope)
+		h.Stands, h.Staged, h.Misses = true, fleet.NeedsStages(s, r, now), missesCallers(s, r)
 		if back := s.Restorations.Of(r.ID); back != nil && back.Live() {
 			h.Restoration, h.Running = back.ID, back.State == recovery.Running
 		}

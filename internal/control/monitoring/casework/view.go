@@ -149,8 +149,8 @@ func (c *Service) addContents(v *api.Incident, r incident.Reader, f *incident.In
 			x.Kind, x.Says, x.State = string(rec.Kind), state.CorrectionFully(&rec.Correction)+Inactive(&rec.Correction, early), rec.StateAt(early)
 			x.Status, x.Verified = rec.Status(early), s.Verdicts.Of(l.ID).State
 			if x.Status.Active() {
-				x.Verified = c.fleet.Probes.Verified(rec, "", 0).State // the ledger has no entry when it becomes unknown
-				x.Warning = fleet.UnknownKeys(s, &rec.Scope)
+				found := c.fleet.Probes.Verified(rec, "", 0) // the ledger has no entry when it becomes unknown
+				x.Verified, x.Warning = found.State, found.Warning
 			}
 		}
 		v.Corrections = append(v.Corrections, x)

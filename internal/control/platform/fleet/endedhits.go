@@ -13,6 +13,9 @@ import (
 // heartbeat no longer has them. The caller holds mu.
 func (c *Service) keepEndedHits(p *Point, b *order.Beat) {
 	for id, h := range p.hits {
+		if h.Calls > 0 && b.Hits[id].Calls == 0 {
+			c.matched[id] = true
+		}
 		if _, still := b.Hits[id]; still {
 			continue
 		}
@@ -20,6 +23,17 @@ func (c *Service) keepEndedHits(p *Point, b *order.Beat) {
 			c.endedHits[id] = addHits(c.endedHits[id], h, p.started)
 		}
 	}
+}
+
+// HasMatched reports whether a gateway has reported a request that a correction matched, since the control
+// plane started. The caller holds mu.
+func (c *Service) HasMatched(id string) bool {
+	for _, p := range c.Points {
+		if p.hits[id].Calls > 0 {
+			return true
+		}
+	}
+	return c.matched[id]
 }
 
 // addHits returns a sum with the counts of one more gateway, which counts since it started.

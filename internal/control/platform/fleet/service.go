@@ -27,12 +27,14 @@ type Service struct {
 	OrderKey  func() order.PublicKey     // the key that signs orders now; it comes from package trust
 	Unwatched atomic.Pointer[[]string]   // stages whose breach could not be written to the ledger; package restorations sets it
 	endedHits map[string]api.Hits        // by correction that has ended: the counts that gateways no longer report
+	matched   map[string]bool            // corrections whose hits a gateway has reported and then forgotten
 	syncs     stateCache
 }
 
 // New returns the service.
 func New(c *core.Core, audit *audit.Service) *Service {
-	return &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{}, endedHits: map[string]api.Hits{}}
+	return &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{}, endedHits: map[string]api.Hits{},
+		matched: map[string]bool{}}
 }
 
 // Module returns the package's routes, clock and message handlers.

@@ -1,0 +1,166 @@
+package list
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// jsonArray matches the beginning of a JSON array of strings, numbers or objects.
+var jsonArray = regexp.MustCompile(`^\s*\[\s*(?:["{\]]|-?[0-9]+\s*[,\]])`)
+
+// itemReader counts the lines of a JSON text as its items are read, and limits the size of one item.
+type itemReader struct {
+	source
+	line int
+}
+
+func (r *itemReader) Read(p []byte) (int, error) {
+	if len(r.kept) > bufferBytes {
+		return 0, fmt.Errorf("an item is longer than %d bytes", bufferBytes)
+	}
+	return r.source.Read(p[:min(len(p), 4<<10)])
+}
+
+// lineAt returns the line of an offset, which must not be less than in the call before.
+func (r *itemReader) lineAt(offset int64) int {
+	r.line += bytes.Count(r.cut(r.at, max(offset, r.at)), []byte("\n"))
+	return r.line
+}
+
+// readJSON reads the items of a JSON array.
+func (x *reading) readJSON(in io.Reader) error {
+	text := &itemReader{source: source{r: in}, line: 1}
+	decoder := jsontext.NewDecoder(text)
+	_, err := decoder.ReadToken()
+	for err == nil && decoder.PeekKind() != ']' {
+		var item jsontext.Value
+		if item, err = decoder.ReadValue(); err == nil {
+			x.line = text.lineAt(decoder.InputOffset())
+			if err := x.takeItem(item); err != nil {
+				return lineError(x.line, err)
+			}
+		}
+	}
+	if err == nil {
+		_, err = decoder.ReadToken()
+	}
+	if err == nil {
+		if _, err = decoder.ReadToken(); err == io.EOF {
+			return nil
+		} else if err == nil {
+			err = &jsontext.SyntacticError{ByteOffset: decoder.InputOffset(), Err: errors.New("more text follows the array")}
+		}
+	}
+	if bad, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
+		return &LineError{Line: text.lineAt(bad.ByteOffset), Detail: fmt.Sprintf("the file begins like a JSON array, but is not valid JSON: %v", bad.Err)}
+	}
+	return readError(err, text.line)
+}
+
+// takeItem adds an item of a JSON array. The members of an object are chosen like the columns of a table.
+func (x *reading) takeItem(item jsontext.Value) error {
+	if item.Kind() == '{' {
+		var members map[string]jsontext.Value
+		if err := json.Unmarshal(item, &members); err != nil {
+			return err
+		}
+		if x.Report.Column == "" {
+			if err := x.chooseMember(slices.Sorted(maps.Keys(members))); err != nil {
+				return err
+			}
+		}
+		if item = members[x.Report.Column]; item == nil || item.Kind() == 'n' {
+			x.Empty.add(x.line)
+			return nil
+		}
+	}
+	switch item.Kind() {
+	case '0':
+		return x.take(string(item))
+	case '"':
+		entry, err := jsontext.AppendUnquote(nil, item)
+		if err != nil {
+			return err
+		}
+		return x.take(strings.TrimSpace(string(entry)))
+	}
+	return fmt.Errorf("%.60q is not a string or a number, so it cannot be an entry", item)
+}
+
+// chooseMember selects the member of objects that has the entries, by the names in the first object.
+func (x *reading) chooseMember(names []string) (err error) {
+	at := heading(x.set.Dimension(), names)
+	if x.Format.Column != "" {
+		at, err = named(names, x.Format.Column)
+	} else if at >= 0 && unclear(x.set.Dimension(), names, at, nil) != "" {
+		at = -1
+	}
+	if at < 0 || err != nil {
+		return fmt.Errorf("the JSON objects have the members %.40q: name the one with the %s as the column (--column)", names[:min(len(names), looked)], x.set.Dimension())
+	}
+	x.Report.Column = names[at]
+	return nil
+}
+
+// listKey matches the line that names a YAML list, such as "users:".
+var listKey = regexp.MustCompile(`^[\w .-]+:$`)
+
+// bulletOf returns the text before each item, such as "- ", if a file begins as a YAML or Markdown
+// list; else "". One name that begins with a dash does not make a list of the other lines.
+func (s *Set) bulletOf(sample []byte) (bullet string) {
+	items := 0
+	for text := range bytes.Lines(sample) {
+		line := s.cutComment(strings.TrimSpace(string(text)))
+		switch {
+		case line == "" || line[0] == '#' || line == "---" || line == "..." || items == 0 && listKey.MatchString(line):
+		case items == 0 && (strings.HasPrefix(line, "- ") || strings.HasPrefix(line, "* ")):
+			bullet, items = line[:2], 1
+		case items == 0 || !strings.HasPrefix(line, bullet) && !listKey.MatchString(line):
+			return ""
+		case items == looked:
+			return bullet
+		default:
+			items++
+		}
+	}
+	return bullet
+}
+
+// takeBullet adds the entry in a line of a YAML or Markdown list.
+func (x *reading) takeBullet(line string) error {
+	value, isItem := strings.CutPrefix(line, x.Bullet)
+	if !isItem {
+		if line = x.set.cutComment(line); line == "---" || line == "..." || x.First == "" && listKey.MatchString(line) {
+			return nil
+		}
+		return fmt.Errorf("%.60q is not an item of the list above it: give a file with one list, in which every line begins with %q", line, x.Bullet)
+	}
+	value = strings.TrimSpace(value)
+	if quoted := yamlQuoted.FindStringSubmatch(value); quoted != nil {
+		if quoted[1] == "" {
+			return x.take(strings.ReplaceAll(quoted[2], "''", "'"))
+		}
+		entry, err := strconv.Unquote(quoted[1])
+		if err != nil {
+			return fmt.Errorf("%.60q has an escape sequence that cannot be read: write the character itself", value)
+		}
+		return x.take(entry)
+	}
+	if value = x.withoutComment(value); strings.Contains(value, ": ") || strings.ContainsAny(value[:1], `"'[{#`) {
+		return fmt.Errorf("%.60q is not a single value: give each item one entry, and put it in quotation marks if it has such characters", value)
+	}
+	return x.take(value)
+}
+
+// yamlQuoted matches a value in double or single quotation marks, and a comment after it.
+var yamlQuoted = regexp.MustCompile(`^(?:("(?:[^"\\]|\\.)*")|'((?:[^']|'')*)')(?:\s+#.*)?$`)
