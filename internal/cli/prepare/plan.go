@@ -19,6 +19,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/plan"
 )
 
@@ -88,6 +89,15 @@ func vacant(dir string) error {
 	return nil
 }
 
+// warnOfUnreadFiles names the files that are not a part of the plan. With JSON output it prints nothing, because
+// standard error is then reserved for the error object.
+func (c *command) warnOfUnreadFiles(dir string, names []string) {
+	if len(names) > 0 && c.Output != "json" {
+		fmt.Fprintf(term.Clean(c.Stderr), "warning: only files that end in .yaml or .yml are part of the plan, so these files in %s were not read: %s\n",
+			dir, strings.Join(words.FewItems(names, 10), ", "))
+	}
+}
+
 // loadPlan reads the plan in a folder. It prints the faults of the plan with their positions;
 // the error then only sets the exit code.
 func (c *command) loadPlan(dir string) (*plan.Plan, error) {
@@ -96,6 +106,7 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 		return nil, term.Usagef("to write an example: andon plan init "+dir, "open the plan's folder: %v", err)
 	}
 	defer root.Close()
+	c.warnOfUnreadFiles(dir, plan.UnreadFiles(root.FS()))
 	p, err := plan.Load(root.FS())
 	if err == nil {
 		err = p.ValidateNew()

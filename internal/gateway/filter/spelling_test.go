@@ -12,11 +12,11 @@ func TestStream_PhraseInAnyFormAndSpelling(t *testing.T) {
 	set := must(detect.Compile(detect.Spec{Literals: []string{"purple elephant", "café noir", "don't tell"}, Fold: true}))
 	const thinking = `{"type":"thinking","thinking":[{"type":"text","text":"I will answer."}]}`
 	for name, contents := range map[string][]string{
-		"parts, then a string":    {`[` + thinking + `,{"type":"text","text":"<purple "}]`, `"elephant>"`},
-		"a string, then parts":    {`"<purple "`, `[{"type":"text","text":"elephant>"}]`},
-		"thinking in both forms":  {`[{"type":"thinking","thinking":"<purple "}]`, `[{"type":"thinking","thinking":[{"type":"text","text":"elephant>"}]}]`},
-		"an accent in next event": {`"<cafe"`, `"\u0301"`, `" noir>"`},
-		"a typographic quote":     {`"<don"`, `"’t tell>"`},
+		"parts, then a string":    {`[` + thinking + `,{"type":"text","text":"(purple "}]`, `"elephant)"`},
+		"a string, then parts":    {`"(purple "`, `[{"type":"text","text":"elephant)"}]`},
+		"thinking in both forms":  {`[{"type":"thinking","thinking":"(purple "}]`, `[{"type":"thinking","thinking":[{"type":"text","text":"elephant)"}]}]`},
+		"an accent in next event": {`"(cafe"`, `"\u0301"`, `" noir)"`},
+		"a typographic quote":     {`"(don"`, `"’t tell)"`},
 	} {
 		var body string
 		for _, content := range contents {
@@ -32,7 +32,7 @@ func TestStream_PhraseInAnyFormAndSpelling(t *testing.T) {
 			sent, _ := s.Write([]byte(event))
 			out += string(sent)
 		}
-		if !strings.Contains(out, `"<`+Marker+`"`) || !strings.Contains(out, `">"`) || strings.Contains(out, "\u0301") {
+		if !strings.Contains(out, `"(`+Marker+`"`) || !strings.Contains(out, `")"`) || strings.Contains(out, "\u0301") {
 			t.Errorf("%s: redacted to %s", name, out)
 		}
 	}

@@ -27,13 +27,8 @@ func CheckJSON(text []byte) error {
 		err = errors.New("the text is empty")
 	case errors.Is(err, io.ErrUnexpectedEOF):
 		err = errors.New("the text ends before a quotation mark or a bracket is closed")
-	case isTrailingComma(after):
-		err = errors.New("JSON does not allow a comma after the last item")
+	case bytes.IndexAny(after, "]}") == 0 && bytes.HasSuffix(bytes.TrimSpace(before), []byte(",")):
+		before, err = before[:bytes.LastIndexByte(before, ',')], errors.New("JSON does not allow a comma after the last item")
 	}
 	return fmt.Errorf("line %d: %w", 1+bytes.Count(before, []byte("\n")), err)
-}
-
-func isTrailingComma(text []byte) bool {
-	rest, comma := bytes.CutPrefix(text, []byte(","))
-	return comma && bytes.IndexAny(bytes.TrimSpace(rest), "]}") == 0
 }
