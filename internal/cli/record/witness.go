@@ -16,6 +16,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/textfile"
 	"andon/internal/lib/witness"
 	"andon/ledger"
 )
@@ -67,7 +68,7 @@ func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 	o.Quorum = a.quorum
 	for _, text := range a.witnesses {
 		keys := []string{text}
-		data, err := os.ReadFile(text)
+		data, err := textfile.ReadKey(text)
 		if err == nil {
 			keys = strings.Fields(string(data))
 		} else if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(text, "+") {

@@ -99,13 +99,17 @@ func (c *command) dataFile(name string) (jsontext.Value, error) {
 	if err == nil && len(data) <= incident.MaxData {
 		data, err = textfile.Decode(data)
 	}
-	switch v := jsontext.Value(data); {
+	switch {
 	case err != nil:
 		return nil, fmt.Errorf("read data: %w", err)
 	case len(data) > incident.MaxData:
 		return nil, term.Usagef("", "%s is larger than %d bytes", name, incident.MaxData)
-	case !v.IsValid() || v.Kind() != '{':
-		return nil, term.Usagef("", "%s is not a JSON object", name)
+	}
+	if err := textfile.CheckJSON(data); err != nil {
+		return nil, term.Usagef("", "%s is not a JSON object: %v", name, err)
+	}
+	if jsontext.Value(data).Kind() != '{' {
+		return nil, term.Usagef(`put the value into an object, such as {"items": …}`, "%s is not a JSON object", name)
 	}
 	return data, nil
 }

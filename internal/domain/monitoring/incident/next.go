@@ -61,7 +61,7 @@ type Held struct {
 	Stands bool      // it is in force, or scheduled
 	With   string    // the stop that it was applied with and is lifted with
 	Kept   bool      // it cannot be lifted: a custody case keeps it in force
-	Misses string    // why it can match no key that was issued; "": it can
+	Misses string    // why it may match no caller; "": it can match one
 	Owner  string    // who answers for it after the incident is closed
 
 	Staged      bool   // the plan lets it end only in stages
@@ -157,7 +157,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 	case uncontained:
 		return f.containOrLink(in)
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
-		return newStep("key.read", f.Misses()+"; to contain it, find the right key, and restrict that", words.ListKeys.With())
+		return newStep("key.read", f.Misses()+"; to contain it, look up the caller among the API keys, and restrict that caller", words.ListKeys.With())
 	case rank[in.Status] < rank[StatusContained] && lift.Action != nil:
 		return in.move(StatusContained)
 	case in.Assumed:
