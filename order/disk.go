@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"andon/internal/lib/durable"
@@ -248,7 +247,7 @@ func (f *Follower) keepEmergency(id string) error {
 // file reappears after a crash, it is recognised when it is loaded.
 func (f *Follower) forgetAdopted() error {
 	for id := range f.raw {
-		if _, adopted := slices.BinarySearch(f.state.Adopted, id); !adopted {
+		if f.holdsEmergency(id) {
 			continue
 		}
 		if err := remove(f.emergencyPath(id)); err != nil {

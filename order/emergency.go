@@ -2,9 +2,11 @@ package order
 
 import (
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -15,6 +17,9 @@ import (
 // MaxEmergencyWindow limits how long an emergency order can be accepted, and so how long a copy
 // of it can be replayed to a new gateway.
 const MaxEmergencyWindow = 30 * 24 * time.Hour
+
+// emergencyIDLength is the length of the id that the signer gives an emergency order.
+const emergencyIDLength = len("e-") + 16
 
 // maxEmergencyCorrections limits the corrections in one emergency order.
 const maxEmergencyCorrections = 1000
@@ -50,6 +55,36 @@ func NewEmergency(by string, now time.Time, window time.Duration, cs ...correcti
 		e.Corrections = append(e.Corrections, c)
 	}
 	return e, e.Validate()
+}
+
+// ContentID returns the order's id followed by a digest of its content. The signer chooses the id, so two different
+// orders can have the same one. [State.Adopted] therefore lists both the id and the ContentID of an adopted order.
+func (e *Emergency) ContentID() string {
+	payload, _ := canonical(e) // an order that was signed or parsed can be encoded
+	sum := sha256.Sum256(payload)
+	return e.ID + "-" + hex.EncodeToString(sum[:8])
+}
+
+// Unadopted returns the order as it has to be enforced and adopted, given the sorted list [State.Adopted]. ok is
+// false if it was adopted already. If another order with the same id was adopted, the result has the ContentID as its
+// id, also in the ids of its corrections, so that both orders can be active.
+func (e *Emergency) Unadopted(adopted []string) (form Emergency, ok bool) {
+	if _, taken := slices.BinarySearch(adopted, e.ID); !taken {
+		return *e, true
+	}
+	// Releases up to f3384aa4 recorded no ContentID, so the id is all that can be compared for their orders.
+	first, _ := slices.BinarySearch(adopted, e.ID+"-")
+	hasContentID := first < len(adopted) && strings.HasPrefix(adopted[first], e.ID+"-")
+	form = *e
+	form.ID = e.ContentID()
+	if _, same := slices.BinarySearch(adopted, form.ID); same || !hasContentID {
+		return Emergency{}, false
+	}
+	form.Corrections = slices.Clone(e.Corrections)
+	for i := range form.Corrections {
+		form.Corrections[i].ID = form.correctionID(i)
+	}
+	return form, true
 }
 
 func (e *Emergency) correctionID(i int) string { return e.ID + "-" + strconv.Itoa(i+1) }

@@ -132,12 +132,24 @@ func (f *Follower) Resync(signed []byte) error {
 }
 
 // Emergencies returns the emergency orders in force, by id: accepted, and not yet adopted by
-// the control plane. The result is read-only.
-func (f *Follower) Emergencies() []Emergency { return f.emergencies }
+// the control plane. They have the form of [Emergency.Unadopted]. The result is read-only.
+func (f *Follower) Emergencies() (active []Emergency) {
+	for i := range f.emergencies {
+		if e, ok := f.emergencies[i].Unadopted(f.state.Adopted); ok {
+			active = append(active, e)
+		}
+	}
+	return active
+}
+
+// holdsEmergency reports whether the order that was signed with this id is in force and not adopted.
+func (f *Follower) holdsEmergency(id string) bool {
+	return slices.ContainsFunc(f.emergencies, func(e Emergency) bool { return e.ID == id })
+}
 
 // Signed returns the signed envelope of an emergency order, to send it to the control plane;
 // nil if there is no such order.
-func (f *Follower) Signed(id string) []byte { return f.raw[id] }
+func (f *Follower) Signed(id string) []byte { return f.raw[id[:min(len(id), emergencyIDLength)]] }
 
 // OfferEmergency accepts a signed emergency order at the time now, and writes it to disk. The
 // errors are [ErrSignature], [ErrMalformed], [ErrExpired] if its window is over, [ErrAdopted]
@@ -150,7 +162,8 @@ func (f *Follower) OfferEmergency(signed []byte, now time.Time) (Emergency, erro
 	if err != nil {
 		return Emergency{}, err
 	}
-	if _, ok := slices.BinarySearch(f.state.Adopted, e.ID); ok {
+	form, unadopted := e.Unadopted(f.state.Adopted)
+	if !unadopted {
 		return Emergency{}, fmt.Errorf("accept emergency %s: %w", e.ID, ErrAdopted)
 	}
 	at, held := slices.BinarySearchFunc(f.emergencies, e.ID, func(e Emergency, id string) int { return cmp.Compare(e.ID, id) })
@@ -159,7 +172,7 @@ func (f *Follower) OfferEmergency(signed []byte, now time.Time) (Emergency, erro
 		if same, err := canonical(e); err != nil || string(old) != string(same) {
 			return Emergency{}, fmt.Errorf("accept emergency %s: %w", e.ID, ErrForged)
 		}
-		return f.emergencies[at], fmt.Errorf("accept emergency %s: %w", e.ID, ErrDuplicate)
+		return form, fmt.Errorf("accept emergency %s: %w", e.ID, ErrDuplicate)
 	}
 	if now.After(e.NotAfter) {
 		return Emergency{}, fmt.Errorf("accept emergency %s: %w since %s", e.ID, ErrExpired, e.NotAfter.Format(time.RFC3339))
@@ -169,17 +182,17 @@ func (f *Follower) OfferEmergency(signed []byte, now time.Time) (Emergency, erro
 	f.raw[e.ID] = slices.Clone(signed)
 	if err := f.keepEmergency(e.ID); err != nil {
 		f.unkept = append(f.unkept, e.ID)
-		return e, fmt.Errorf("accept emergency %s: %w: %w", e.ID, ErrNotKept, err)
+		return form, fmt.Errorf("accept emergency %s: %w: %w", e.ID, ErrNotKept, err)
 	}
-	return e, nil
+	return form, nil
 }
 
-// dropAdopted removes emergency orders that the state says are in the ledger. From now on their
+// dropAdopted removes emergency orders that the state says are in the ledger with the same content. From now on their
 // corrections are part of the state, or were lifted.
 func (f *Follower) dropAdopted() {
 	keep := f.emergencies[:0:0]
 	for _, e := range f.emergencies {
-		if _, adopted := slices.BinarySearch(f.state.Adopted, e.ID); !adopted {
+		if _, unadopted := e.Unadopted(f.state.Adopted); unadopted {
 			keep = append(keep, e)
 		}
 	}
@@ -208,7 +221,7 @@ func (f *Follower) Persist() error {
 	}
 	for len(f.unkept) > 0 {
 		id := f.unkept[0]
-		if _, adopted := slices.BinarySearch(f.state.Adopted, id); !adopted {
+		if f.holdsEmergency(id) {
 			if err := f.keepEmergency(id); err != nil {
 				return fmt.Errorf("persist emergency %s: %w", id, err)
 			}

@@ -251,7 +251,7 @@ func TestEmergencyIsAdoptedOnce(t *testing.T) {
 		t.Fatal(s)
 	}
 	st := g.f.State()
-	if len(st.Adopted) != 1 || st.Adopted[0] != e.ID || len(st.Corrections) != 1 || st.Corrections[0].ID != e.ID+"-1" || st.Corrections[0].ReviewBy.IsZero() {
+	if len(st.Adopted) != 2 || st.Adopted[0] != e.ID || st.Adopted[1] != e.ContentID() || len(st.Corrections) != 1 || st.Corrections[0].ID != e.ID+"-1" || st.Corrections[0].ReviewBy.IsZero() {
 		t.Fatalf("%+v", st)
 	}
 	// Several gateways have the order and send it, before and after a restart.

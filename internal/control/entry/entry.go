@@ -89,6 +89,10 @@ type AdoptedBody struct {
 	Corrections  []correction.Correction `json:"corrections"`
 	Ratification *Ratification           `json:"ruling,omitempty"` // for each of them
 	Signed       jsontext.Value          `json:"signed"`           // the DSSE envelope
+
+	// ContentID tells gateways which order with this id was adopted; see order.Emergency.ContentID. It is missing
+	// in entries of releases up to f3384aa4.
+	ContentID string `json:"content_id,omitempty"`
 }
 
 type KeyBody struct {

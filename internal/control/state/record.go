@@ -81,9 +81,14 @@ func foldAdopted(s *State, e ledger.Entry, b entry.AdoptedBody, o *order.Order) 
 		return nil, fmt.Errorf("emergency %q was already adopted: %w", b.ID, api.ErrInconsistent)
 	}
 	o.Adopted = []string{b.ID}
+	if b.ContentID != "" && b.ContentID != b.ID {
+		o.Adopted = append(o.Adopted, b.ContentID)
+	}
 	add, err := s.add(e, o, "adopted", "emergency order by "+b.By, nil, b.Ratification, b.Corrections...)
 	return func() {
-		s.Adopted[b.ID] = true
+		for _, id := range o.Adopted {
+			s.Adopted[id] = true
+		}
 		add()
 		for i := range b.Corrections {
 			s.openStopReview(&b.Corrections[i], e)

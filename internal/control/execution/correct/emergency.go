@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -37,10 +39,17 @@ func (c *Service) onEmergency(m bus.Msg) {
 // adopt writes an emergency order to the ledger, once. The time to accept it may be over: a
 // gateway accepted it in time, and the ledger must contain what gateways enforce.
 func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
-	e, err := order.OpenEmergency(signed, order.Trust{Emergency: c.Cfg.Emergency})
+	original, err := order.OpenEmergency(signed, order.Trust{Emergency: c.Cfg.Emergency})
 	if err != nil {
 		return "", fmt.Errorf("adopt emergency: %w", err)
 	}
+	c.RLock()
+	e, unadopted := original.Unadopted(slices.Sorted(maps.Keys(c.State.Adopted)))
+	c.RUnlock()
+	if !unadopted {
+		return original.ID, nil
+	}
+	contentID := original.ContentID()
 	e.Corrections = correction.WithoutOlder(e.Corrections)
 	for i := range e.Corrections {
 		if !c.fleet.ModelsHeld(&e.Corrections[i]) {
@@ -52,7 +61,7 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 		if adopted = s.Adopted[e.ID] || s.Drills.Sends(e.ID); adopted { // that of a drill ends with it
 			return nil, nil
 		}
-		b := entry.AdoptedBody{ID: e.ID, By: e.By, IssuedAt: e.IssuedAt.UTC(), Signed: jsontext.Value(signed)}
+		b := entry.AdoptedBody{ID: e.ID, By: e.By, IssuedAt: e.IssuedAt.UTC(), Signed: jsontext.Value(signed), ContentID: contentID}
 		weight := 0
 		for _, cor := range e.Corrections {
 			cor.StartsAt, cor.ReviewBy, cor.ExpiresAt = core.UTC(cor.StartsAt), core.UTC(cor.ReviewBy), core.UTC(cor.ExpiresAt)
@@ -86,6 +95,10 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 	})
 	if err == nil && !adopted {
 		c.Log.Warn("an emergency order was adopted", "emergency", e.ID, "by", e.By, "corrections", len(e.Corrections))
+	}
+	if err == nil && !adopted && e.ID != original.ID {
+		c.Alarm("two different emergency orders were signed with the same id; both are active. Find out who used the emergency key",
+			"first", original.ID, "second", e.ID, "by", e.By)
 	}
 	return e.ID, err
 }

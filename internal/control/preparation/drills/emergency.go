@@ -24,6 +24,7 @@ import (
 // it, so that the command and the last byte are timed by one clock.
 type emergencyOrder struct {
 	id, signed       string
+	contentID        string
 	correction, user string
 	admins           map[string]string // URLs by gateway
 }
@@ -45,7 +46,7 @@ func (c *Service) readEmergency(x *api.DrillEmergency) (*emergencyOrder, error) 
 	if len(x.To) == 0 || len(x.To) > halt.AtOnce {
 		return nil, api.BadField("emergency.to", fmt.Sprintf("has %d gateways; from 1 to %d", len(x.To), halt.AtOnce))
 	}
-	out := &emergencyOrder{id: e.ID, signed: x.Order, correction: cor.ID, user: cor.Scope.Users[0], admins: map[string]string{}}
+	out := &emergencyOrder{id: e.ID, contentID: e.ContentID(), signed: x.Order, correction: cor.ID, user: cor.Scope.Users[0], admins: map[string]string{}}
 	c.RLock()
 	defer c.RUnlock()
 	for i, to := range x.To {

@@ -43,7 +43,7 @@ func (c *Service) startHalt(ctx context.Context, actor string, asked *api.DrillE
 		run.id, run.corrections = s.Drills.NextID(), len(s.List)
 		b := drill.Started{ID: run.id, What: plan.DrillHalt}
 		if emergency != nil {
-			if b.Emergency = emergency.id; s.Adopted[b.Emergency] {
+			if b.Emergency, b.EmergencyContent = emergency.id, emergency.contentID; s.Adopted[b.Emergency] {
 				return nil, api.BadField("emergency.order", "was used before; sign a new one")
 			}
 		}

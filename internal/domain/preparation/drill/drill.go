@@ -49,6 +49,8 @@ type Started struct {
 	Subject   string    `json:"subject,omitempty"`
 	Scenario  *Scenario `json:"scenario,omitempty"`  // of a tabletop exercise
 	Emergency string    `json:"emergency,omitempty"` // id of the emergency order that it sends; it ends with the drill
+
+	EmergencyContent string `json:"emergency_content,omitempty"` // order.Emergency.ContentID of that order; missing up to release f3384aa4
 }
 
 // Ordered puts a drill's correction in force, in place of its previous one.
@@ -202,12 +204,15 @@ func (k *Book) Finish(e ledger.Entry, b Finished, o *order.Order, adopted map[st
 	if d.Emergency != "" {
 		o.Adopted = []string{d.Emergency}
 	}
+	if d.EmergencyContent != "" {
+		o.Adopted = append(o.Adopted, d.EmergencyContent)
+	}
 	return func() {
 		if lifts {
 			k.InForce = nil
 		}
-		if d.Emergency != "" {
-			adopted[d.Emergency] = true
+		for _, id := range o.Adopted {
+			adopted[id] = true
 		}
 		d.Result, d.EndedAt, d.Last = b, e.At.UTC(), e.Seq
 		delete(k.running, d.What)
