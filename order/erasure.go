@@ -27,7 +27,7 @@ const TypeErasure = "application/vnd.andon.erasure+json"
 // Erasure says that the control plane has erased something, but not what it was: the type and
 // the body of the ledger's entry, which names commitments and digests. Erasures are also stored
 // outside the control plane's data folder and by gateways, so that restoring an older backup
-// does not bring back what was erased.
+// does not bring back what was erased. The control plane records ended access in the same form.
 type Erasure struct {
 	Type string         `json:"type"`
 	Body jsontext.Value `json:"body"`
@@ -43,6 +43,8 @@ type Erasures struct {
 	path  string // "": only in memory
 	bytes int
 	all   map[Hash]jsontext.Value // signed, by the hash of the payload
+
+	digest Hash // of all; zero until Digest has computed it
 }
 
 // OpenErasures reads the file at path, which may not exist yet. It ignores erasures that the
@@ -80,7 +82,7 @@ func (s *Erasures) put(signed []byte, keys []PublicKey) (e Erasure, fresh bool, 
 	if s.bytes += len(signed); s.bytes > maxErasureBytes {
 		return e, false, fmt.Errorf("keep erasure: more than %d MiB", maxErasureBytes>>20)
 	}
-	s.all[id] = signed
+	s.all[id], s.digest = signed, Hash{}
 	return e, true, nil
 }
 
@@ -135,12 +137,16 @@ func (s *Erasures) write(lines []byte) error {
 func (s *Erasures) Digest() Hash {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if !s.digest.IsZero() {
+		return s.digest
+	}
 	ids := slices.SortedFunc(maps.Keys(s.all), func(a, b Hash) int { return strings.Compare(string(a[:]), string(b[:])) })
 	h := sha256.New()
 	for _, id := range ids {
 		h.Write(id[:])
 	}
-	return Hash(h.Sum(nil))
+	s.digest = Hash(h.Sum(nil))
+	return s.digest
 }
 
 // All returns all known erasures.

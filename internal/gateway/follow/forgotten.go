@@ -22,25 +22,30 @@ const (
 	listPartBytes  = 4 << 20          // of a list in one message
 )
 
-// handOver sends the control plane what it may have lost: orders when requested, and erasures
-// every minute.
+// handOver sends the control plane what it may have lost: orders when requested, and erasures and
+// revocations regularly. Revocations go first, so that a removed operator cannot lift a recovered correction.
 func (a *Agent) handOver(ctx context.Context, b Bus) {
-	var erased *order.Erasures
+	var sync erasureSync
 	tick := time.NewTicker(erasuresEvery)
 	defer tick.Stop()
 	for {
+		requested := false
 		select {
 		case <-ctx.Done():
 			return
 		case <-a.handing:
-			a.handIn(ctx, b)
+			requested = true
 		case <-tick.C:
 		}
-		if !a.descents.Load() { // the control plane has an older version
-			continue
+		if a.descents.Load() && (requested || time.Now().After(sync.restUntil)) { // without descents, the control plane has an older version
+			err := a.compareErasures(ctx, b, &sync)
+			if err != nil && ctx.Err() == nil && !sync.failing {
+				a.log.Warn("could not compare erasures with the control plane; trying again", "error", err)
+			}
+			sync.failing = err != nil
 		}
-		if err := a.compareErasures(ctx, b, &erased); err != nil && ctx.Err() == nil {
-			a.log.Warn("could not compare erasures with the control plane; trying again", "error", err)
+		if requested {
+			a.handIn(ctx, b)
 		}
 	}
 }

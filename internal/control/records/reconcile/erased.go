@@ -39,6 +39,8 @@ func (c *Service) OpenErasures(ctx context.Context) {
 			c.Log.Info("the file that records erasures outside of the data folder does not exist and cannot be created", "file", c.Cfg.Erasures, "error", err)
 		}
 	}
+	c.takeRevocations(ctx, set.All())
+	c.shareRevocations(c.storedRevocations()...)
 	c.eraseAgain(ctx, set.All())
 	if err := c.keepErasures(c.State.Restored.Erased...); err != nil {
 		trouble(err)
@@ -142,7 +144,7 @@ func (c *Service) lacksErasure(ctx context.Context, s *state.State, e *order.Era
 		body = b
 	case entry.TypeDetached:
 		body = e.Body
-	default: // of a later version
+	default: // a revocation, or of a later version
 		return nil, nil
 	}
 	d := core.Draft{Kind: e.Type, Body: body}
@@ -154,15 +156,18 @@ func (c *Service) lacksErasure(ctx context.Context, s *state.State, e *order.Era
 	return &d, values
 }
 
-// CompareErasures answers a gateway with erasures that it may lack, and adds those that
+// CompareErasures answers a gateway with erasures and revocations that it may lack, and adds those that
 // this ledger lacks.
 func (c *Service) CompareErasures(ctx context.Context, q *order.ErasedSet) (*order.ErasedSet, error) {
 	if c.retention.Erasures == nil {
 		return nil, errors.New("erasures are not stored here")
 	}
+	c.comparing.Lock() // no gateway is told that the sets are equal before the ledger has what was added
+	defer c.comparing.Unlock()
 	if len(q.Signed) > 0 {
 		fresh, err := c.retention.Erasures.Add(c.orderKeys(), q.Signed...)
 		if len(fresh) > 0 {
+			c.takeRevocations(ctx, fresh)
 			c.eraseAgain(ctx, fresh)
 		}
 		return &order.ErasedSet{Digest: c.retention.Erasures.Digest()}, err

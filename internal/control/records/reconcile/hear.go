@@ -58,11 +58,14 @@ func urgent(d core.Draft) bool {
 	return false
 }
 
+// skipHearingKey marks the context of a command that does not wait for gateways.
+type skipHearingKey struct{}
+
 // HearGateways waits until HeardGateways returns true. The caller must not hold a lock.
 func (c *Service) HearGateways(ctx context.Context) {
 	tick := time.NewTicker(hearPoll)
 	defer tick.Stop()
-	for !c.HeardGateways([]core.Draft{{}}) {
+	for ctx.Value(skipHearingKey{}) == nil && !c.HeardGateways([]core.Draft{{}}) {
 		select {
 		case <-ctx.Done():
 			return

@@ -24,7 +24,7 @@ import (
 
 // revocation is a ledger entry that has ended some access to the control plane, without its
 // reason. Revocations are stored outside of the data folder, in the format of erasures, so that
-// restoring an older backup does not give that access back. Gateways do not get them.
+// restoring an older backup does not give that access back. Gateways store them, too.
 type revocation struct {
 	Type  string    `json:"type"`
 	Seq   uint64    `json:"seq"`
@@ -83,18 +83,7 @@ func (c *Service) OpenRevocations(ctx context.Context) {
 	if begun < 0 || stored[begun].At.After(c.backupEnds) || others > 0 {
 		c.keepRevocations(revocation{Type: noteMissing, At: at, Seq: 1})
 	}
-	for _, r := range c.lackedRevocations(ctx) {
-		entries, err := c.Execute(ctx, core.System, r.repeat)
-		if err != nil {
-			c.keepRevocations(revocation{Type: noteFailed, At: at, Seq: 1, ID: r.ID})
-			c.Alarm("access that was ended after the backup was taken works again: end it yourself", "id", r.ID, "entry", r.Type, "error", err)
-		} else if len(entries) > 0 {
-			if r.Type == entry.TypeCredRevoked {
-				c.fleet.NoLeaseAfter(r.Gateway, r.At)
-			}
-			c.Log.Warn("a change of access after the backup is repeated, as far as it takes access away", "id", r.ID, "entry", entries[0].Type)
-		}
-	}
+	c.repeatRevocations(ctx, c.lackedRevocations(ctx, c.storedRevocations()))
 	if _, err := c.Execute(ctx, core.System, endShortLived); err != nil {
 		c.Alarm("sessions and join tokens from before the backup could not be ended", "error", err)
 	}
@@ -112,6 +101,7 @@ func (c *Service) NoteRevocations(entries []ledger.Entry) {
 	for _, e := range entries {
 		if r, ok := c.revocationOf(e); ok && c.revocations.set.Load() != nil {
 			c.keepRevocations(r)
+			c.shareRevocations(r)
 		}
 	}
 }
@@ -155,8 +145,12 @@ func (c *Service) storedRevocations() (all []revocation) {
 			all = append(all, r)
 		}
 	}
-	slices.SortFunc(all, func(a, b revocation) int { return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq)) })
+	slices.SortFunc(all, compareRevocations)
 	return all
+}
+
+func compareRevocations(a, b revocation) int {
+	return cmp.Or(a.At.Compare(b.At), cmp.Compare(a.Seq, b.Seq))
 }
 
 // describeAccess adds what has become of ended access at the last restore. The caller holds mu.
@@ -207,17 +201,19 @@ func (r *revocation) words(name string) string {
 }
 
 // lackedRevocations returns the last revocation of each type and subject, if the ledger has the subject and lacks it;
-// the oldest first.
-func (c *Service) lackedRevocations(ctx context.Context) []revocation {
+// the oldest first. It changes all, which must be in that order. The caller must not hold mu.
+func (c *Service) lackedRevocations(ctx context.Context, all []revocation) []revocation {
 	subject := func(r revocation) [2]string {
 		if r.Type == entry.TypePasswordGone {
 			r.Type = entry.TypePassword
 		}
 		return [2]string{r.Type, r.ID}
 	}
-	all := slices.DeleteFunc(c.storedRevocations(), func(r revocation) bool {
+	c.RLock()
+	all = slices.DeleteFunc(all, func(r revocation) bool {
 		return !slices.Contains(revoking, r.Type) || r.Created.IsZero() || !r.Created.Equal(r.subjectCreated(c.State))
 	})
+	c.RUnlock()
 	last := map[[2]string]time.Time{}
 	for _, r := range all {
 		last[subject(r)] = r.At

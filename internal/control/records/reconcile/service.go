@@ -3,6 +3,7 @@
 package reconcile
 
 import (
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -28,6 +29,7 @@ type Service struct {
 	retention   *retention.Service
 	trust       *trust.Service
 	revocations revocationFile
+	comparing   sync.Mutex   // held while a gateway's erasures and revocations are compared
 	backupEnds  time.Time    // of the last entry of a ledger that was restored before this start
 	heldLists   heldLists    // has its own lock
 	Listening   atomic.Int64 // when messages from gateways were first accepted, in Unix ns; 0: not yet
