@@ -63,6 +63,10 @@ type Notice struct {
 	NextUpdate  time.Time `json:"next_update,omitzero"`
 	Run         string    `json:"run,omitempty"` // of the playbook that wrote it
 
+	// Personal is the commitment to a subject and text that an operator typed, for POST /personal/{commitment}/erase.
+	Personal string `json:"personal,omitempty"`
+	Erased   bool   `json:"erased,omitzero"` // the subject and the text were erased, and only say so
+
 	WrittenAt  time.Time `json:"written_at"`
 	WrittenBy  string    `json:"written_by"`
 	ReleasedAt time.Time `json:"released_at,omitzero"`

@@ -54,7 +54,13 @@ func (c *command) showCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a notice with its text and its deliveries", Args: term.Exactly(1), Example: "  andon notices show n-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, path(args[0], ""), c.printWithText)
+			return term.Show(c.Command, cmd, path(args[0], ""), func(n *api.Notice) error {
+				err := c.printWithText(n)
+				if n.Personal != "" {
+					c.Printf("to erase its text: %s\n", term.QuoteAll([]string{"ledger", "erase", n.Personal}))
+				}
+				return err
+			})
 		},
 	}
 }

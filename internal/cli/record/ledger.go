@@ -260,7 +260,7 @@ andon-verify verifies such a file with only the public key. With --server, or wi
 folder, the export comes from the control plane. "andon incident export" has one incident, and
 "andon ledger read" prints an export in words.
 
-Personal values (personal notes, the texts and contacts of appeals, reports and concerns, the wording
+Personal values (personal notes, typed notices, the texts and contacts of appeals, reports and concerns, the wording
 of legal orders, and the addresses of a plan's contacts) are stored beside the entries. They are
 exported only with --with-personal, on the control plane's machine; Andon cannot erase them from
 exported files.

@@ -77,6 +77,16 @@ func evidenceEvent(kind, as string, text func(entry.EvidenceBody) string) declar
 		Tell: func(_ *State, b entry.EvidenceBody) incident.Told { return tellEvidence(b, text(b)) }}
 }
 
+// IncidentOfEvidence returns the incident that an evidence belongs to, or "". Evidence that was taken outside of
+// an incident belongs to the one that its corrections were added to later.
+func (s *State) IncidentOfEvidence(x *Evidence) string {
+	id := x.Incident
+	for _, correction := range x.Corrections {
+		id = cmp.Or(id, s.Book().IncidentOf(correction))
+	}
+	return id
+}
+
 func (s *evidenceState) Next() string { return s.Nth(0) }
 
 // Nth returns the id of the new evidence after n others.

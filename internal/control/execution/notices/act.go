@@ -51,6 +51,9 @@ func (c *Service) postRelease(cl *core.Call) error {
 	return c.decide(cl, func(n *notice.Notice) (notice.Event, error) {
 		c.RLock()
 		defer c.RUnlock()
+		if _, erased := c.State.Witness.Erased[n.Commitment]; erased {
+			return nil, api.NewProblem("out_of_order", "the text of "+n.ID+" was erased, so it cannot be sent. Withdraw it, and write a new notice")
+		}
 		act := state.ReleaseOf(n)
 		_, whyNot := c.State.Eligible(act)
 		switch why := whyNot(cl.Op); why {
@@ -225,7 +228,11 @@ func (c *Service) ack(cl *core.Call, answers bool) error {
 			return err
 		}
 	}
-	subject, text := c.filled(&n.Written, &to.Party)
+	written, _, err := c.withWords(cl.R.Context(), n)
+	if err != nil {
+		return err
+	}
+	subject, text := c.filled(written, &to.Party)
 	showAck(cl.W, http.StatusOK, map[string]any{"Subject": subject, "Text": text, "Answered": answered || answers})
 	return nil
 }

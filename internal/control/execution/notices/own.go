@@ -316,7 +316,7 @@ func (c *Service) postNotice(cl *core.Call, b api.NewNotice) error {
 		if b.Digest != "" && b.Digest != digest {
 			return api.NewProblem("changed_since", "the text or the recipients have changed since the preview; nothing was sent")
 		}
-		d.Agreed = !b.Hold
+		d.Agreed, d.typed = !b.Hold, b.Text != "" || b.Subject != ""
 		err := c.publish(cl.R.Context(), cl.Op.ID, []*draft{d})
 		id = d.ID
 		return err

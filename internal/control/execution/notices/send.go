@@ -121,7 +121,14 @@ func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 			err = unusable
 			return
 		}
-		subject, text := c.filled(&n.Written, &a.To.Party)
+		written, erased, unread := c.withWords(ctx, n)
+		if erased {
+			unread = channel.Unusable("the text of the notice was erased before it was sent")
+		}
+		if err = unread; err != nil {
+			return
+		}
+		subject, text := c.filled(written, &a.To.Party)
 		err = c.sender.Send(ctx, to, &channel.Message{ID: c.outbox.Token(delivery.MessageID, n, a.Place), At: n.ReleasedAt, Urgent: a.Urgent,
 			Notice: n.ID, Kind: n.Kind, Thread: c.outbox.Thread(n, &a.To.Party), Incident: n.Incident, Contact: a.To.Contact, Subject: subject, Text: text,
 			Models: n.Models, Corrections: n.Corrections, NextUpdate: n.NextUpdate, Exercise: n.Exercise,

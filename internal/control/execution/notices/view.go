@@ -150,7 +150,14 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 	} else {
 		v.Totals.Failed = n.Count
 	}
-	v.Subject, v.Text = c.shown(&n.Written, first)
+	written, erased, err := c.withWords(c.Lifetime, n)
+	if err != nil {
+		return v, err
+	}
+	if v.Erased = erased; !erased {
+		v.Personal = n.Commitment
+	}
+	v.Subject, v.Text = c.shown(written, first)
 	if n.Audience == notice.Customers && (n.Waits() || n.Released()) {
 		v.Untold = c.records.untold(dir, n.Corrections)
 	}

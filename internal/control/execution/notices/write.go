@@ -25,6 +25,10 @@ func (c *Service) write(ctx context.Context, actor string, events ...notice.Even
 	_, err := c.Execute(ctx, actor, func(s *state.State, now time.Time) (out []core.Draft, err error) {
 		written := 0
 		for _, e := range events {
+			var body any = e
+			if p, ok := e.(personalNotice); ok {
+				e, body = p.Written, core.Private{Body: p.Written, Values: p.values}
+			}
 			if w, ok := e.(*notice.Written); ok {
 				w.ID = s.Notices.NextID(written)
 				written++
@@ -32,7 +36,7 @@ func (c *Service) write(ctx context.Context, actor string, events ...notice.Even
 			if _, err := s.Notices.Fold(incident.Meta{Seq: s.Size, At: now, Actor: actor}, e); err != nil {
 				return nil, casework.IncidentProblem(err)
 			}
-			out = append(out, core.Draft{Kind: e.Type(), Body: e})
+			out = append(out, core.Draft{Kind: e.Type(), Body: body})
 		}
 		return out, nil
 	})
@@ -44,6 +48,7 @@ type draft struct {
 	notice.Written
 	to       []thread.Recipient
 	unlisted bool // see thread.Message
+	typed    bool // an operator wrote its subject or its text
 }
 
 // publish stores the recipients of drafts, writes them after the other events, and queues what is
@@ -53,7 +58,7 @@ func (c *Service) publish(ctx context.Context, actor string, drafts []*draft, ev
 		if _, err := c.outbox.Save(d.to); err != nil {
 			return err
 		}
-		events = append(events, &d.Written)
+		events = append(events, d.event())
 	}
 	if len(events) == 0 {
 		return nil

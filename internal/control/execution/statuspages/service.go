@@ -169,6 +169,7 @@ type sources struct {
 	Config
 	revision       uint64
 	plan, released int
+	erased         int    // personal values, among which are the texts of notices
 	size           uint64 // of the ledger when released was counted
 }
 
@@ -182,6 +183,7 @@ func (c *Service) sources(was sources) sources {
 	c.RLock()
 	defer c.RUnlock()
 	s := c.State
+	is.erased = len(s.Witness.Erased)
 	if is.revision, is.plan, is.size = s.Revision, s.Plan.Version(), s.Size; is.size != was.size {
 		is.released = len(released(s))
 	}
@@ -193,7 +195,11 @@ func (c *Service) write(folder *statuspage.Folder, cfg Config) error {
 	if err != nil {
 		return err
 	}
-	now, threads, policy := c.Cfg.Now(), c.threads(), c.callers.Policy()
+	threads, err := c.threadsWithTexts()
+	if err != nil {
+		return err
+	}
+	now, policy := c.Cfg.Now(), c.callers.Policy()
 	site := &statuspage.Site{Name: cmp.Or(cfg.Name, policy.Org), URL: cfg.URL, AppealURL: cfg.AppealURL, Policy: policy, Incidents: publicIncidents(threads, key, cfg.URL)}
 	return folder.Write(site, c.customers(threads, key, cfg.URL, now), now)
 }

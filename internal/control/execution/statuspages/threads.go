@@ -10,8 +10,7 @@ import (
 	"andon/internal/lib/slicesx"
 )
 
-// history has the released messages about one incident, in the order of their release. A released
-// notice's text and time never change, so they can be read without the lock.
+// history has the released messages about one incident, in the order of their release.
 type history struct {
 	id     string // of the incident, or of the correction or notice that has none
 	all    []*notice.Notice
@@ -25,11 +24,28 @@ func released(s *state.State) (out []*notice.Notice) {
 	})
 }
 
-// threads returns all threads, the one with the newest message first.
-func (c *Service) threads() (out []*history) {
+// threads returns all threads, without the texts that are personal values.
+func (c *Service) threads() []*history { return groupThreads(c.releasedCopies()) }
+
+// threadsWithTexts returns all threads with all their texts.
+func (c *Service) threadsWithTexts() ([]*history, error) {
+	all := c.releasedCopies()
+	for _, n := range all {
+		if _, err := c.ReadNoticeWords(c.Lifetime, &n.Written); err != nil {
+			return nil, err
+		}
+	}
+	return groupThreads(all), nil
+}
+
+func (c *Service) releasedCopies() []*notice.Notice {
 	c.RLock()
-	all := released(c.State)
-	c.RUnlock()
+	defer c.RUnlock()
+	return slicesx.Map(released(c.State), func(n *notice.Notice) *notice.Notice { return new(*n) })
+}
+
+// groupThreads returns the threads of notices, the one with the newest message first.
+func groupThreads(all []*notice.Notice) (out []*history) {
 	slices.SortStableFunc(all, func(a, b *notice.Notice) int { return cmp.Compare(a.Order, b.Order) })
 	byID := map[string]*history{}
 	for _, n := range all {

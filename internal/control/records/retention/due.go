@@ -45,7 +45,7 @@ type Retained struct {
 // retainedThings returns everything that could be erased, of all classes.
 func retainedThings(s *state.State) iter.Seq[*Retained] {
 	return func(yield func(*Retained) bool) {
-		for _, of := range []func(*state.State, func(*Retained) bool) bool{retainedEvidence, retainedIncidents, retainedReports, retainedAppeals, retainedConcerns, retainedAddresses} {
+		for _, of := range []func(*state.State, func(*Retained) bool) bool{retainedEvidence, retainedIncidents, retainedReports, retainedAppeals, retainedNotices, retainedConcerns, retainedAddresses} {
 			if !of(s, yield) {
 				return
 			}
@@ -92,7 +92,7 @@ func retainedEvidence(s *state.State, yield func(*Retained) bool) bool {
 		if e.State != state.EvidenceIsSealed || s.Retention.Erased[e.ID] != nil {
 			continue
 		}
-		x := Retained{Class: "evidence", item: e.ID, what: "evidence", incident: e.Incident, since: e.SealedAt, digest: e.SHA256,
+		x := Retained{Class: "evidence", item: e.ID, what: "evidence", incident: s.IncidentOfEvidence(e), since: e.SealedAt, digest: e.SHA256,
 			refs: append([]string{e.ID}, e.Corrections...), models: e.Models}
 		ended(s, &x)
 		if !yield(&x) {

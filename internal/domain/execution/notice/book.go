@@ -102,7 +102,7 @@ func (e *Written) Check() error {
 		return wrong("kind", field.Quote(e.Kind)+" is not a kind of message", Kinds...).WithValue(e.Kind)
 	case !slices.Contains(Audiences, e.Audience):
 		return wrong("audience", field.Quote(e.Audience)+" is not an audience", Audiences...).WithValue(e.Audience)
-	case e.Text == "":
+	case e.Text == "" && e.Commitment == "":
 		return wrong("text", "missing")
 	case field.Text(e.Text, MaxText) != "":
 		return wrong("text", field.Text(e.Text, MaxText))

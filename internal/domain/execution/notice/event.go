@@ -70,6 +70,10 @@ type Written struct {
 	NextUpdate time.Time `json:"next_update,omitzero"` // promised to the recipients
 	Shown      *Shown    `json:"shown,omitzero"`       // nil: an earlier release wrote it, or it cannot be about restrictions
 
+	// Commitment names the personal value that has the Words, if an operator typed them. Subject and Text are
+	// then empty in the ledger and in the Book.
+	Commitment string `json:"commitment,omitempty"`
+
 	To          []string `json:"to,omitempty"`          // the first names that were given
 	Recipients  string   `json:"recipients"`            // SHA-256 of the file that lists them
 	Count       int      `json:"count"`                 // of contacts
@@ -87,6 +91,12 @@ type Written struct {
 	Step      string `json:"step,omitempty"`
 	Case      string `json:"case,omitempty"`    // the triage case of a page
 	Reminds   string `json:"reminds,omitempty"` // the notice whose promised update is overdue
+}
+
+// Words is the content of the personal value that Written.Commitment names.
+type Words struct {
+	Subject string `json:"subject"`
+	Text    string `json:"text"`
 }
 
 // Release is the agreement of an operator to a held notice, or the end of its waiting time.

@@ -3,8 +3,8 @@
 //
 // It guarantees:
 //
-//   - A notice never changes after it was written. What is released is what was shown: the text and
-//     the digest of the recipients are in the same entry.
+//   - A notice never changes after it was written. What is released is what was shown: the text, or a
+//     commitment to it, and the digest of the recipients are in the same entry.
 //   - A notice that needs two operators is not released by one.
 //   - A notice of an exercise is never published.
 //   - A template reads the documented fields and can call nothing.
