@@ -185,12 +185,13 @@ func TestEvidenceThatIsSkippedIsRecorded(t *testing.T) {
 	if told := jsonText(w.timeline("i-1", "")); !strings.Contains(told, "evidence SKIPPED (e-1)") {
 		t.Error(told)
 	}
-	// Without an incident, evidence is only taken on request.
-	w.ok(201, "POST", "/corrections?evidence=take", stopLarge, nil)
+	// Without an incident, evidence for a stop below L3 is only taken on request.
+	mildStop := strings.Replace(stopLarge, "L3", "L2", 1)
+	w.ok(201, "POST", "/corrections?evidence=take", mildStop, nil)
 	if v = w.sealed("e-2"); len(v.Missing) == 0 || v.Missing[0].Why != "no gateway is live" {
 		t.Errorf("%s", jsonText(v))
 	}
-	w.create(stopLarge)
+	w.create(mildStop)
 	w.bad(404, "not_found", "GET", "/evidence/e-3", "")
 }
 

@@ -268,7 +268,7 @@ func TestEvidenceBeforeACorrectionEnds(t *testing.T) {
 		w.ok(201, "POST", "/corrections?evidence=skip&evidence_reason=not+here", fmt.Sprintf(endingStop, end.Format(time.RFC3339)), nil)
 	}
 	w.create(fmt.Sprintf(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["u"]},"incident":"i-1","reason":"r","expires_at":%q}`, end.Format(time.RFC3339))) // does not change the model
-	w.create(fmt.Sprintf(strings.Replace(endingStop, `"incident":"i-1",`, "", 1), end.Format(time.RFC3339)))                                                             // without an incident
+	w.create(fmt.Sprintf(strings.NewReplacer(`"incident":"i-1",`, "", "L3", "L2").Replace(endingStop), end.Format(time.RFC3339)))                                        // without an incident
 	w.clock.advance(time.Hour - evidence.EndLead - time.Second)
 	w.c.recordOnce(t.Context())
 	if got := w.entriesOf("evidence.due"); len(got) != 0 {

@@ -113,7 +113,7 @@ func Waiting(text string) (time.Duration, error) {
 type EvidenceFlags struct{ take, reason string }
 
 func (e *EvidenceFlags) Add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&e.take, "evidence", "", "take or skip a snapshot of the state before, as evidence (default: take, in an incident); the command does not wait for it")
+	cmd.Flags().StringVar(&e.take, "evidence", "", "take or skip a snapshot of the state before, as evidence (default: take in an incident, and before a stop at L3 or above); the command does not wait for it")
 	cmd.Flags().StringVar(&e.reason, "evidence-reason", "", "why the evidence is skipped; recorded in the ledger")
 }
 

@@ -57,7 +57,7 @@ func (c *Service) Module() core.Module {
 				With(openapi.Param{Name: "Idempotency-Key", In: "header", Text: "repeated requests with the same key and body create only one correction; the same key with another body is refused", Max: 255}).
 				Query("hold_down", "override: do not give dependent systems on the hold-down list their fallback first", "override").
 				Query("unknown_version", "accept: allow a pin to a version that no gateway has, which refuses every call", "accept").
-				Query("evidence", "whether to seal the state before the change as evidence; default: take if it belongs to an incident. The command does not wait for it", "take", "skip").
+				Query("evidence", "whether to seal the state before the change as evidence; default: take if it belongs to an incident or is a stop at L3 or above. The command does not wait for it", "take", "skip").
 				With(openapi.Param{Name: "evidence_reason", In: "query", Text: "reason for evidence=skip, stored in the ledger", Max: 4096}).
 				Flag("break_glass", "true: use break-glass, without the required approvals. It raises an alarm, is reviewed, and needs a step-up").Takes(api.NewCorrection{}).
 				Gives(201, api.Correction{}, "The correction. It is durable in the ledger and being sent to the gateways"),

@@ -45,7 +45,7 @@ func (c *Service) Module() core.Module {
 			core.Post("/api/v1/decisions/{id}/decide", "decision.decide", c.postDecide).
 				Doc("decide", "Choose an option and carry it out in the same transaction. What tightens applies at once; what loosens may need approvals").
 				In("id", "of the decision").Flag("break_glass", "true: use break-glass, without the required approvals. It raises an alarm, is reviewed, and needs a step-up").
-				Query("evidence", "whether to seal the state before the change as evidence; default: take if it belongs to an incident", "take", "skip").
+				Query("evidence", "whether to seal the state before the change as evidence; default: take if it belongs to an incident or is a stop at L3 or above", "take", "skip").
 				Query("evidence_reason", "reason for evidence=skip, stored in the ledger").Takes(api.DecisionChoice{}).Gives(200, api.DecisionRecord{}).MayWait(),
 			core.PostBody("/api/v1/decisions/{id}/dissent", "decision.dissent", c.postDissent).
 				Doc("dissent", "Record a dissent, before or after the decision. It is kept permanently").In("id", "of the decision").

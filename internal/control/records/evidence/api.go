@@ -125,6 +125,7 @@ func (c *Service) viewEvidence(x *state.Evidence) api.EvidenceView {
 	v := api.EvidenceView{Evidence: x.Evidence}
 	c.RLock()
 	v.Erased, v.Redacted = c.State.Retention.Erased[x.ID], c.State.Retention.Redacted[x.ID]
+	v.Incident = c.State.IncidentOfEvidence(x)
 	c.RUnlock()
 	if v.Erased != nil {
 		v.Stored = "erased"
@@ -166,7 +167,7 @@ func (c *Service) getEvidences(cl *core.Call) error {
 	all := c.State.Evidence.List
 	from = c.State.Evidence.Numbers.Place(from)
 	for _, x := range all[min(from, len(all)):] {
-		if q.Has("incident") && x.Incident != q.Get("incident") || q.Get("state") != "" && x.State != q.Get("state") || !seesEvidence(c.State, cl.Op, x) {
+		if q.Has("incident") && c.State.IncidentOfEvidence(x) != q.Get("incident") || q.Get("state") != "" && x.State != q.Get("state") || !seesEvidence(c.State, cl.Op, x) {
 			continue
 		}
 		if len(found) == limit {

@@ -62,8 +62,8 @@ func alters(cor *correction.Correction) bool {
 }
 
 // WithEvidence adds entries for evidence that is due or was skipped to a command's drafts,
-// if these change how models work. By default evidence is taken if an incident is named. It
-// runs while the command is decided, and does not wait.
+// if these change how models work. By default evidence is taken if an incident is named, and
+// before every hard stop. It runs while the command is decided, and does not wait.
 func (c *Service) WithEvidence(ctx context.Context, s *state.State, drafts []core.Draft) []core.Draft {
 	ch := changes{state: s, wish: core.EvidenceOptions(ctx), body: entry.EvidenceBody{Before: s.Revision + 1, From: s.Size}}
 	for _, d := range drafts {
@@ -73,7 +73,7 @@ func (c *Service) WithEvidence(ctx context.Context, s *state.State, drafts []cor
 		ch.addDraft(d)
 	}
 	b := ch.body
-	if len(b.Corrections) == 0 || ch.wish.Take == "" && (b.Incident == "" || c.Evidence.Store == nil) {
+	if len(b.Corrections) == 0 || ch.wish.Take == "" && (b.Incident == "" && !ch.hardStop || c.Evidence.Store == nil) {
 		return drafts
 	}
 	b.ID, b.Models = s.Evidence.Nth(ch.fresh), ch.models.list()
@@ -97,6 +97,8 @@ type changes struct {
 	models modelSet           // of these corrections
 	act    string             // what happens to corrections that exist
 	fresh  int                // ids of evidence that the drafts use up
+
+	hardStop bool // the drafts create a stop at L3 or above
 }
 
 func (ch *changes) addDraft(d core.Draft) {
@@ -110,9 +112,9 @@ func (ch *changes) addDraft(d core.Draft) {
 			ch.wish, ch.body.By = *p.Evidence, p.By
 		}
 	case entry.CreatedBody:
-		ch.add(x.Correction)
+		ch.addNew(x.Correction)
 	case entry.AdoptedBody:
-		ch.add(x.Corrections...)
+		ch.addNew(x.Corrections...)
 	case entry.ChangedBody:
 		switch d.Kind {
 		case entry.TypeLifted:
@@ -125,7 +127,7 @@ func (ch *changes) addDraft(d core.Draft) {
 	case entry.RestoredBody:
 		ch.act = "the restore that affects "
 		ch.addExisting(x.Lift...)
-		ch.add(x.Reinstate...)
+		ch.addNew(x.Reinstate...)
 		ch.add(x.Change...)
 	}
 }
@@ -144,6 +146,14 @@ func (ch *changes) add(cors ...correction.Correction) {
 		}
 		ch.models.add(cor.Scope.Models)
 	}
+}
+
+// addNew is add for corrections that were not active before.
+func (ch *changes) addNew(cors ...correction.Correction) {
+	for i := range cors {
+		ch.hardStop = ch.hardStop || alters(&cors[i]) && cors[i].Level() >= 3
+	}
+	ch.add(cors...)
 }
 
 func (ch *changes) addExisting(ids ...string) {

@@ -29,7 +29,7 @@ const (
 // seesEvidence reports whether an operator may see an evidence, which depends on its
 // incident.
 func seesEvidence(s *state.State, op *state.Operator, x *state.Evidence) bool {
-	in := s.Book().Incident(x.Incident)
+	in := s.Book().Incident(s.IncidentOfEvidence(x))
 	return in == nil || s.Book().Sees(fleet.ReaderOf(s, op), in)
 }
 
