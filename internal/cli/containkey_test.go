@@ -33,7 +33,7 @@ func TestAnIncidentShowsItsRunsAndWarnings(t *testing.T) {
 func TestARunSaysWhatNeedsRatification(t *testing.T) {
 	t.Parallel()
 	const run = `{"id":"r-1","state":"running","corrections":[{"id":"c-1","state":"active","ratification":{"state":"pending","approvals":1,"approvers":["approver"],"until":"2026-11-20T13:00:00Z"}}]}`
-	f := newFake(t).on("POST /runs/r-1/confirm", 200, run).on("POST /playbooks/leak/stop-gap", 201, run)
+	f := newFake(t).on("POST /runs/r-1/confirm", 200, run).on("POST /playbooks/leak/stop-gap", 201, run).on("GET /corrections/c-1", 200, enforcedOnOneGateway)
 	f.run(t, "runs", "confirm", "r-1", "block").want(t, 0, "andon ratify c-1")
 	f.run(t, "playbook", "stop-gap", "leak", "--reason", "r").want(t, 0, "andon ratify c-1")
 }

@@ -19,7 +19,7 @@ const aRun = `{"id":"r-1","playbook":"leak","digest":"sha256:0","state":"running
 func TestRunsAreShownWithTheNextCommand(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /runs/r-1", 200, aRun).on("POST /runs/r-1/decide", 200, aRun).on("POST /runs/r-1/confirm", 409, `{"status":409,"code":"run_state","detail":"step \"stop\" is waiting"}`).
-		on("POST /runs/r-1/skip", 403, `{"status":403,"code":"forbidden","detail":"run.skip takes the role responder"}`)
+		on("POST /runs/r-1/skip", 403, `{"status":403,"code":"forbidden","detail":"run.skip takes the role responder"}`).on("GET /corrections/c-1", 200, enforcedOnOneGateway)
 	r := f.run(t, "runs", "show", "r-1")
 	r.wantGolden(t, 0, "[x]  limit", "[>]  ask", "[ ]  stop", "next (in 10 min): contained?")
 	for _, c := range r.out {
@@ -81,7 +81,7 @@ func TestTablesAreCutOnTerminalsAlone(t *testing.T) {
 
 func TestPlaybooksAreStarted(t *testing.T) {
 	t.Parallel()
-	f := newFake(t).on("POST /runs", 201, aRun).on("POST /playbooks/leak/stop-gap", 201, aRun)
+	f := newFake(t).on("POST /runs", 201, aRun).on("POST /playbooks/leak/stop-gap", 201, aRun).on("GET /corrections/c-1", 200, enforcedOnOneGateway)
 	f.run(t, "playbook", "run", "leak", "--var", "orgs=acme,globex", "--incident", "i-1", "--reason", "seen").want(t, 0, "r-1")
 	b := f.sent("POST /runs")[0].body
 	if vars, _ := b["vars"].(map[string]any); b["playbook"] != "leak" || b["incident"] != "i-1" || vars["orgs"] != "acme,globex" {

@@ -23,25 +23,11 @@ func (c *command) authorityCmds() []*cobra.Command {
 // answerCmd returns a command that answers a pending approval request with verb. Approving
 // needs a reason only for what cannot be undone, which the control plane checks.
 func (c *command) answerCmd(use, short, verb string) *cobra.Command {
-	var reason string
+	var reason, wait string
 	cmd := &cobra.Command{
 		Use: use + " ID", Short: short, Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			send := func() error {
-				return term.Send(c.Command, cmd, http.MethodPost, "/approvals/"+url.PathEscape(args[0])+"/"+verb, map[string]string{"reason": reason}, func(a *term.Act) error {
-					err := c.settleAct(cmd.Context(), a)
-					if c.PrintAct(a); err != nil {
-						return err
-					}
-					if verb == "approve" { // else the next step would be the act that was just turned down
-						c.Next(cmd.Context(), a.Incidents...)
-					}
-					if a.State == "failed" {
-						return term.Exits(term.ExitFailed, "approved, but it can no longer be carried out")
-					}
-					return nil
-				})
-			}
+			send := func() error { return c.sendAnswer(cmd.Context(), args[0], verb, reason, wait) }
 			err := send()
 			if p := (*term.Problem)(nil); reason != "" || !errors.As(err, &p) || p.Where() != "reason" {
 				return err
@@ -54,6 +40,7 @@ func (c *command) answerCmd(use, short, verb string) *cobra.Command {
 	}
 	if verb == "approve" {
 		cmd.Flags().StringVar(&reason, "reason", "", "what you looked at (required for what cannot be undone)")
+		cmd.Flags().StringVar(&wait, "wait", "10s", "how long to wait until every gateway enforces the change; 0 does not wait")
 	} else {
 		term.AddReason(cmd, &reason)
 	}

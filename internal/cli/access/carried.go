@@ -2,23 +2,58 @@ package access
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/url"
 	"time"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/internal/cli/term"
 	"andon/internal/lib/timex"
 )
 
-// carriedWait is how long andon approve waits until an approved command is enforced.
-const carriedWait = 10 * time.Second
-
-// measuredWait is how long it then waits for the measured time.
+// measuredWait is how long andon approve waits for the measured time, once a change is enforced.
 const measuredWait = time.Second
 
+// sendAnswer approves or declines an approval request. If that carries out the command, it waits for the gateways
+// like the command itself, and returns an error with exit code 4 if some do not enforce the change.
+func (c *command) sendAnswer(ctx context.Context, id, verb, reason, wait string) error {
+	limit, err := term.Waiting(wait)
+	if err != nil {
+		return err
+	}
+	var raw jsontext.Value
+	if err := c.Call(ctx, http.MethodPost, "/approvals/"+url.PathEscape(id)+"/"+verb, map[string]string{"reason": reason}, &raw); err != nil {
+		return err
+	}
+	var a term.Act
+	if err := term.Unmarshal(raw, &a); err != nil {
+		return err
+	}
+	unknown := c.settleAct(ctx, &a, limit)
+	if c.Output == "json" {
+		err = c.JSON(raw)
+	} else if c.PrintAct(&a); verb == "approve" { // else the next step would be the act that was just turned down
+		c.Next(ctx, a.Incidents...)
+	}
+	pending, _ := term.Pending(a.Effect)
+	switch {
+	case err != nil:
+		return err
+	case unknown != nil:
+		return term.Uncertain(fmt.Errorf("%s was carried out, but it is unknown where it is enforced: %w", id, unknown), "")
+	case a.State == "failed":
+		return term.Exits(term.ExitFailed, "approved, but it can no longer be carried out")
+	case a.Effect != nil && len(pending) > 0 && limit > 0:
+		return term.Exits(term.ExitPending, "not yet enforced everywhere")
+	}
+	return nil
+}
+
 // settleAct waits until an approved and executed request is enforced everywhere, for at most
-// carriedWait. It updates a with the latest state.
-func (c *command) settleAct(ctx context.Context, a *term.Act) error {
+// wait. It updates a with the latest state.
+func (c *command) settleAct(ctx context.Context, a *term.Act, wait time.Duration) error {
 	if a.State != "carried" || a.Revision == 0 {
 		return nil
 	}
@@ -26,7 +61,7 @@ func (c *command) settleAct(ctx context.Context, a *term.Act) error {
 	if err != nil {
 		return err
 	}
-	for deadline, pause := time.Now().Add(carriedWait), 2*time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
+	for deadline, pause := time.Now().Add(wait), 2*time.Millisecond; ; pause = min(2*pause, 100*time.Millisecond) {
 		pending, hope := term.Pending(a.Effect)
 		if a.TimeToEffect != nil && len(pending) == 0 || len(pending) > 0 && !hope || !time.Now().Before(deadline) {
 			return nil

@@ -1,6 +1,7 @@
 package respond
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -308,12 +309,16 @@ func (c *command) decide(cmd *cobra.Command, path string, body any, limit time.D
 	if err := cl.Do(cmd.Context(), http.MethodPost, path, nil, body, &raw); err != nil {
 		return err
 	}
-	if c.Output == "json" {
-		return c.JSON(raw)
-	}
 	var d api.DecisionRecord
 	if err := json.Unmarshal(raw, &d); err != nil {
 		return fmt.Errorf("read the decision: %w", err)
+	}
+	if c.Output == "json" {
+		var ids []string
+		for i := 0; d.Decided != nil && i < len(d.Decided.Applied); i++ {
+			ids = append(ids, d.Decided.Applied[i].ID)
+		}
+		return errors.Join(c.JSON(raw), c.AwaitCorrections(cmd.Context(), cl, ids, sent, limit))
 	}
 	if err := c.printQuestion(&d); err != nil {
 		return err

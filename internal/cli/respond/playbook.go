@@ -1,14 +1,12 @@
 package respond
 
 import (
-	"context"
 	"fmt"
 	"net/http"
 	"net/url"
 	"os"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
@@ -29,6 +27,7 @@ func (c *command) playbookCmds() []*cobra.Command {
 // asked has the flags of the commands that start a playbook.
 type asked struct {
 	reason, incident string
+	wait             string
 	vars             []string
 	again            bool
 }
@@ -39,6 +38,7 @@ func (a *asked) add(cmd *cobra.Command) {
 	f.StringVar(&a.incident, "incident", "", "incident that it belongs to")
 	f.StringArrayVar(&a.vars, "var", nil, "variable of the playbook, NAME=VALUE; separate the values of a list by commas")
 	f.BoolVar(&a.again, "again", false, "start it even if the same playbook is already running")
+	term.AddWait(cmd, &a.wait)
 }
 
 func (a *asked) body(c *command) (map[string]any, error) {
@@ -202,7 +202,7 @@ your name and with your authority. All other steps wait for an operator or for t
 			} else {
 				body["playbook"] = args[0]
 			}
-			return c.postRun(cmd, "/runs", body)
+			return c.postRunAndWait(cmd, "/runs", body, a.wait)
 		},
 	}
 	a.add(cmd)
@@ -250,42 +250,11 @@ if the control plane is down.`,
 			if err != nil {
 				return err
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/playbooks/"+url.PathEscape(args[0])+"/stop-gap", body, func(r *api.Run) error {
-				defer c.printEffect(cmd.Context(), r)
-				return c.printRun(r)
-			})
+			return c.postRunAndWait(cmd, "/playbooks/"+url.PathEscape(args[0])+"/stop-gap", body, a.wait)
 		},
 	}
 	a.add(cmd)
 	return cmd
-}
-
-// printEffect waits until every gateway enforces the active corrections of a run, and says how that ended.
-func (c *command) printEffect(ctx context.Context, r *api.Run) {
-	const wait = 5 * time.Second
-	cl, err := c.Client()
-	if err != nil {
-		return
-	}
-	deadline := time.Now().Add(wait)
-	for _, k := range r.Corrections {
-		if !k.Status.Active() {
-			continue
-		}
-		var v api.Correction
-		pending, hope, err := term.Await(ctx, cl, "/corrections/"+url.PathEscape(k.ID), deadline, func() (any, func() *api.Effect) {
-			v = api.Correction{}
-			return &v, func() *api.Effect { return &v.Effect }
-		})
-		switch c.Printf("%s: ", k.ID); {
-		case err != nil:
-			c.Printf("it is unknown where it is enforced; see: andon show %s\n", k.ID)
-		case len(pending) > 0:
-			c.Missing(pending, hope, wait)
-		default:
-			c.Printf("%s\n", c.Took(&v, ""))
-		}
-	}
 }
 
 func (c *command) playbookImportCmd() *cobra.Command {

@@ -30,23 +30,24 @@ type runVerb struct {
 	criterion   bool // takes the number of an exit criterion
 	flag, help  string
 	required    bool
+	applies     bool // it can apply corrections, directly or by making later steps ready
 }
 
 var runVerbs = []runVerb{
-	{name: "advance", short: "Run the steps that are ready and need no confirmation, in your name", flag: "reason", help: "why"},
-	{name: "confirm", short: "Confirm and apply a correction that waits for confirmation", step: true, flag: "note", help: "why it is right"},
-	{name: "done", short: "Mark a task or a notice as done", step: true, flag: "note", help: "what was done", required: true},
-	{name: "skip", short: "Skip a step", step: true, flag: "reason", help: "why", required: true},
-	{name: "retry", short: "Retry a failed step", step: true, flag: "reason", help: "what has changed"},
+	{name: "advance", applies: true, short: "Run the steps that are ready and need no confirmation, in your name", flag: "reason", help: "why"},
+	{name: "confirm", applies: true, short: "Confirm and apply a correction that waits for confirmation", step: true, flag: "note", help: "why it is right"},
+	{name: "done", applies: true, short: "Mark a task or a notice as done", step: true, flag: "note", help: "what was done", required: true},
+	{name: "skip", applies: true, short: "Skip a step", step: true, flag: "reason", help: "why", required: true},
+	{name: "retry", applies: true, short: "Retry a failed step", step: true, flag: "reason", help: "what has changed"},
 	{name: "met", short: "Mark an exit criterion as met", criterion: true, flag: "note", help: "what shows it", required: true},
 	{name: "pause", short: "Pause the steps and deadlines of a run; its corrections stay in force", flag: "reason", help: "why", required: true},
-	{name: "resume", short: "Resume a paused run, from now on in your name", flag: "reason", help: "why"},
+	{name: "resume", applies: true, short: "Resume a paused run, from now on in your name", flag: "reason", help: "why"},
 	{name: "abort", short: "Abort a run; its corrections stay in force", flag: "reason", help: "why", required: true},
 	{name: "end", short: "End a run; needs a reason if steps or exit criteria are open", flag: "reason", help: "why it ends with open steps or criteria"},
 }
 
 func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
-	var text string
+	var text, wait string
 	use, args := v.name+" RUN", 1
 	if v.step {
 		use, args = use+" STEP", 2
@@ -80,14 +81,21 @@ func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
 		case v.name == "advance":
 			body["reason"] = "advanced"
 		}
-		return c.postRun(cmd, "/runs/"+url.PathEscape(args[0])+"/"+v.name, body)
+		path := "/runs/" + url.PathEscape(args[0]) + "/" + v.name
+		if v.applies {
+			return c.postRunAndWait(cmd, path, body, wait)
+		}
+		return term.Send(c.Command, cmd, http.MethodPost, path, body, c.printRun)
 	}}
+	if v.applies {
+		term.AddWait(cmd, &wait)
+	}
 	cmd.Flags().StringVar(&text, v.flag, "", v.help)
 	return cmd
 }
 
 func (c *command) runsDecideCmd() *cobra.Command {
-	var reason, extend string
+	var reason, extend, wait string
 	var values []string
 	cmd := &cobra.Command{
 		Use: "decide RUN [STEP] CHOICE --reason TEXT", Short: "Decide in a run, or what follows a temporary containment: extend, replace or lapse",
@@ -118,10 +126,11 @@ replace, the containment stays for its time once more, and a day longer unless i
 			} else if len(vars) > 0 {
 				body["vars"] = vars
 			}
-			return c.postRun(cmd, "/runs/"+url.PathEscape(args[0])+"/decide", body)
+			return c.postRunAndWait(cmd, "/runs/"+url.PathEscape(args[0])+"/decide", body, wait)
 		},
 	}
 	term.RequireReason(cmd.Flags(), &reason, "why; recorded in the ledger")
+	term.AddWait(cmd, &wait)
 	cmd.Flags().StringVar(&extend, "for", "", "with extend: how long to keep it, from now")
 	cmd.Flags().StringArrayVar(&values, "var", nil, "with replace: variable that only the playbook's steps need, NAME=VALUE")
 	return cmd
@@ -152,9 +161,17 @@ func (c *command) openDecision(cmd *cobra.Command, run string) (string, error) {
 	return "", term.Usagef(strings.Join(commands, ", or "), "%s needs %d decisions: %s; give the step", r.ID, len(steps), strings.Join(steps, ", "))
 }
 
-// postRun sends a command about a run and prints the resulting run.
-func (c *command) postRun(cmd *cobra.Command, path string, body any) error {
-	return term.Send(c.Command, cmd, http.MethodPost, path, body, c.printRun)
+// postRunAndWait sends a command about a run, prints the resulting run, and waits until every gateway enforces
+// its active corrections.
+func (c *command) postRunAndWait(cmd *cobra.Command, path string, body any, wait string) error {
+	return term.SendAndWait(c.Command, cmd, path, body, wait, c.printRun, func(r *api.Run) (ids []string) {
+		for _, k := range r.Corrections {
+			if k.Status.Active() {
+				ids = append(ids, k.ID)
+			}
+		}
+		return ids
+	})
 }
 
 func (c *command) runsListCmd() *cobra.Command {
