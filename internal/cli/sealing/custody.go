@@ -2,6 +2,7 @@ package sealing
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -31,11 +32,12 @@ To destroy the model (L6), once it is sealed:
   propose CASE destroy, legal-hold, approve CASE destroy, then the cooling-off time
   destroy, witness      each copy, with another person as the witness
   close, certificate
-"andon custody show CASE" lists what is missing for the next step. A step out of order is refused.`
+"andon custody show CASE" lists what is missing for the next step. A step out of order is refused.
+To record a leaked copy without stopping the model, use "andon custody leaks create".`
 	for i := range custodyVerbs {
 		cmd.AddCommand(c.custodyStepCmd(&custodyVerbs[i]))
 	}
-	cmd.AddCommand(c.custodyCertificateCmd(), c.custodyVerifyCmd())
+	cmd.AddCommand(c.custodyCertificateCmd(), c.custodyVerifyCmd(), c.leaksCmd())
 	return cmd
 }
 
@@ -43,13 +45,16 @@ To destroy the model (L6), once it is sealed:
 type custodyFlag struct {
 	name, field, help string
 	required          bool
+	unless            string                    // a field, set by an earlier flag, that makes a required flag optional
 	read              func(string) (any, error) // nil: the text is sent unchanged
 }
 
 var custodyReason = custodyFlag{name: "reason", field: "reason", help: "why", required: true}
 
-// readSince parses a day in UTC, or a time.
-func readSince(s string) (any, error) {
+func readSince(s string) (any, error) { return parseSince(s) }
+
+// parseSince parses a day in UTC, or a time.
+func parseSince(s string) (time.Time, error) {
 	if day, err := time.Parse(time.DateOnly, s); err == nil {
 		return day, nil
 	}
@@ -64,13 +69,17 @@ type custodyVerb struct {
 	flags               []custodyFlag
 	lists               []custodyFlag // flags with several values
 	bools               []custodyFlag
+	liftsStop           bool // it can lift the case's stop
 }
 
 var custodyVerbs = []custodyVerb{
 	{use: "copy CASE --kind weights --location … --holder … --digest sha256:…", short: "List a copy of the model", path: "copies",
 		example: `  andon custody copy case-1 --kind backup --location "tape 7" --holder acme --digest sha256:…`,
 		flags: []custodyFlag{{name: "kind", field: "kind", help: "weights, checkpoint, replica, backup or partner", required: true}, {name: "location", field: "location", help: "where it is", required: true},
-			{name: "holder", field: "holder", help: "who holds it", required: true}, {name: "digest", field: "digest", help: "SHA-256 of its content, sha256:…", required: true}}},
+			{name: "holder", field: "holder", help: "who holds it", required: true},
+			{name: "since", field: "since", help: "for a copy that is out of control: since when, as a day or a time", read: readSince},
+			{name: "known", field: "known", help: "for a copy that is out of control: how that is known"},
+			{name: "digest", field: "digest", help: "SHA-256 of its content, sha256:…", required: true, unless: "since"}}},
 	{use: "inventory CASE --none partner,… --statement TEXT", short: "Declare that every copy is listed", path: "inventory",
 		flags: []custodyFlag{{name: "statement", field: "statement", help: "your declaration", required: true}},
 		lists: []custodyFlag{{name: "none", field: "none", help: "kinds of copies that do not exist"}}},
@@ -86,9 +95,9 @@ var custodyVerbs = []custodyVerb{
 		flags: []custodyFlag{{name: "evidence", field: "evidence", help: "what shows it"}}, bools: []custodyFlag{{name: "withdrawn", field: "withdrawn", help: "record that it was withdrawn"}}},
 	{use: "propose CASE seal|unseal|destroy --reason TEXT", short: "Propose an action that needs a quorum; replaces an earlier proposal", path: "propose", args: []string{"action"}, flags: []custodyFlag{custodyReason}},
 	{use: "approve CASE seal|unseal|destroy --reason TEXT", short: "Approve the proposal of another operator", path: "approve", args: []string{"action"}, flags: []custodyFlag{custodyReason}},
-	{use: "withdraw CASE --reason TEXT", short: "Withdraw a proposal; this closes an open case and lifts its stop", path: "withdraw", flags: []custodyFlag{custodyReason}},
+	{use: "withdraw CASE --reason TEXT", short: "Withdraw a proposal; this closes an open case and lifts its stop", path: "withdraw", liftsStop: true, flags: []custodyFlag{custodyReason}},
 	{use: "seal CASE --reason TEXT", short: "Seal the model (L5)", path: "seal", flags: []custodyFlag{custodyReason}},
-	{use: "unseal CASE --reason TEXT", short: "Release a sealed model, after a quorum has approved", path: "unseal", flags: []custodyFlag{custodyReason}},
+	{use: "unseal CASE --reason TEXT", short: "Release a sealed model, after a quorum has approved", path: "unseal", liftsStop: true, flags: []custodyFlag{custodyReason}},
 	{use: "legal-hold CASE --clear|--held --checked-by NAME --reference TEXT", short: "Record whether there is a legal duty to keep the model", path: "legal-hold",
 		flags: []custodyFlag{{name: "checked-by", field: "checked_by", help: "name of the person who checked", required: true}, {name: "reference", field: "reference", help: "document or ticket that shows it", required: true}},
 		bools: []custodyFlag{{name: "clear", field: "clear", help: "there is no duty to keep it"}, {name: "held", field: "held", help: "it has to be kept"}}},
@@ -101,6 +110,7 @@ var custodyVerbs = []custodyVerb{
 
 func (c *command) custodyStepCmd(v *custodyVerb) *cobra.Command {
 	s := &custodyStep{v, make([]string, len(v.flags)), make([][]string, len(v.lists)), make([]bool, len(v.bools))}
+	var wait string
 	cmd := &cobra.Command{
 		Use: v.use, Short: v.short, Example: v.example,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -114,8 +124,15 @@ func (c *command) custodyStepCmd(v *custodyVerb) *cobra.Command {
 			if err := s.putOthers(body); err != nil {
 				return err
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/custody/"+url.PathEscape(args[0])+"/"+path, body, c.printCase)
+			path = "/custody/" + url.PathEscape(args[0]) + "/" + path
+			if !v.liftsStop {
+				return term.Send(c.Command, cmd, http.MethodPost, path, body, c.printCase)
+			}
+			return term.SendAndWait(c.Command, cmd, path, body, wait, c.printCase, func(k *custody.CaseView) []string { return []string{k.Correction} })
 		},
+	}
+	if v.liftsStop {
+		term.AddWait(cmd, &wait)
 	}
 	for i, f := range v.flags {
 		cmd.Flags().StringVar(&s.texts[i], f.name, "", f.help)
@@ -154,7 +171,7 @@ type custodyStep struct {
 func (s *custodyStep) putTexts(c *term.Command, body map[string]any) (err error) {
 	for i, f := range s.verb.flags {
 		text := &s.texts[i]
-		if f.required {
+		if f.required && body[f.unless] == nil {
 			if err := c.Need(text, "--"+f.name, f.help); err != nil {
 				return err
 			}
@@ -253,7 +270,7 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 				return fmt.Errorf("read the case: %w", err)
 			}
 			if c.Output == "json" {
-				return c.JSON(raw)
+				return errors.Join(c.JSON(raw), c.AwaitCorrections(cmd.Context(), cl, []string{k.Correction}, sent, until))
 			}
 			result := c.Settle(cmd.Context(), cl, k.Correction, sent, until, term.Outcome{What: "stop L4: model " + strings.Join(models, ", "), Undo: "andon custody withdraw " + k.ID})
 			c.Printf("\n")

@@ -48,6 +48,14 @@ var custodyEvents = func() []declared {
 		Text: func(b custody.OpenedBody) string {
 			return "custody case " + b.ID + " opened for " + strings.Join(b.Models, ", ") + ", up to " + b.Level + because(b.Reason)
 		}}}
+	leaks := func(s *State) *custody.Leaks { return &s.Leaks }
+	out = append(out,
+		Event[custody.LeakRecorded]{Type: custody.TypeLeakRecorded, Fold: into(leaks, (*custody.Leaks).Record), Text: func(b custody.LeakRecorded) string {
+			return "a copy of " + b.Model + " is out of control and cannot be corrected (" + b.ID + "): " + b.Known
+		}},
+		Event[custody.LeakWithdrawn]{Type: custody.TypeLeakWithdrawn, Fold: into(leaks, (*custody.Leaks).Withdraw), Text: func(b custody.LeakWithdrawn) string {
+			return "the record of " + b.ID + " was withdrawn" + because(b.Reason)
+		}})
 	for kind := range custody.Steps {
 		out = append(out, Event[custody.Body]{Type: kind, Fold: foldCustody,
 			Mentions: func(b custody.Body) mention.Refs { return mention.Refs{Continues: b.Case} },

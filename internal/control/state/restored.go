@@ -263,6 +263,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Concern.Numbers.Reserve(len(s.Concern.List))
 		s.Drills.Numbers.Reserve(len(s.Drills.All()))
 		s.CaseNumbers.Reserve(len(s.CaseList))
+		s.Leaks.Numbers.Reserve(len(s.Leaks.All))
 		if s.Incident.Entries == nil {
 			s.Incident.Entries = incident.NewBook()
 		}

@@ -74,7 +74,8 @@ type State struct {
 	Effects      map[string]*Effects // by kind and class
 	Cases        map[string]*custody.Case
 	CaseList     []string // in the order of opening
-	Weight       int      // encoded size of the corrections and keys in force, in bytes
+	Leaks        custody.Leaks
+	Weight       int // encoded size of the corrections and keys in force, in bytes
 
 	NCorrections, NKeys, NOperators, NAcknowledged int
 	CaseNumbers                                    incident.Numbering

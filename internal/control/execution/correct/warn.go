@@ -25,6 +25,7 @@ func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correct
 	names := c.fleet.ModelNames()
 	c.RLock()
 	out = append(out, callers.HoldWarnings(names, c.State, cor, as.held, as.unheld, c.EarliestNow())...)
+	out = append(out, c.State.Leaks.Warnings(cor.Scope.Models)...)
 	c.RUnlock()
 	out = append(out, c.preview.BesideOthers(cor, as.id)...)
 	if v == nil {

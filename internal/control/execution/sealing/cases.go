@@ -131,7 +131,8 @@ func (c *Service) postCase(cl *core.Call, spec custody.CaseSpec) error {
 			return nil, err
 		}
 		// The stop comes first in the ledger, since it does not wait for the case.
-		return []core.Draft{{Kind: entry.TypeCreated, Body: entry.CreatedBody{Correction: cor, Ratification: ru}}, {Kind: custody.TypeOpened, Body: b}}, nil
+		drafts := []core.Draft{{Kind: entry.TypeCreated, Body: entry.CreatedBody{Correction: cor, Ratification: ru}}, {Kind: custody.TypeOpened, Body: b}}
+		return append(drafts, draftLeakedCopies(s, &b)...), nil
 	})
 	if err != nil {
 		return err

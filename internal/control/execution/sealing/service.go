@@ -71,6 +71,12 @@ func (c *Service) Module() core.Module {
 			core.Get("/api/v1/custody/{id}/certificate", "custody.read", c.getCertificate).
 				Doc("getCertificate", "Get a signed certificate about a sealed or destroyed model, for readers without access to Andon").In("id", "of the case").
 				Gives(200, api.SignedCertificate{}, "The certificate"),
+			core.PostBody("/api/v1/leaks", custody.TypeLeakRecorded, c.postLeak).
+				Doc("recordLeak", "Record a copy of a model that is out of control, which Andon cannot correct. This does not stop the model").Gives(201, custody.Leak{}),
+			core.Get("/api/v1/leaks", "custody.read", c.getLeaks).
+				Doc("listLeaks", "List the copies that were recorded as out of control, oldest first").Gives(200, custody.LeakList{}),
+			core.PostBody("/api/v1/leaks/{id}/withdraw", custody.TypeLeakWithdrawn, c.postLeakWithdrawal).
+				Doc("withdrawLeak", "Withdraw the record of a leak, because it was wrong or the copy is back").In("id", "of the leak").Gives(200, custody.Leak{}),
 		},
 		Actions: map[string]core.Action{"withdraw": core.TypedAction(c.doWithdraw)},
 		Clock:   c.custodyClock,

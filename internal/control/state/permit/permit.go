@@ -26,6 +26,7 @@ var Actions = map[string]authority.Set{
 	"event.read": Readers, "ledger.read": Readers, "custody.read": Readers,
 	"custody.open": Actors, custody.TypeListed: Actors, custody.TypeDeclared: Actors, custody.TypeOffered: Actors, custody.TypeTaken: deciders, custody.TypeCredential: Actors,
 	custody.TypeProposed: Actors, custody.TypeApproved: deciders, custody.TypeWithdrawn: deciders, custody.TypeSealed: Actors, custody.TypeUnsealed: Actors, custody.TypeLegalHold: deciders,
+	custody.TypeLeakRecorded: Actors, custody.TypeLeakWithdrawn: deciders,
 	custody.TypeDestroying: Actors, custody.TypeOut: Actors, custody.TypeWitnessed: Readers, custody.TypeDestroyed: Actors,
 
 	"authority.read": authority.All, "approval.read": Readers, "approval.give": Readers, "approval.decline": Readers, "approval.withdraw": Readers,

@@ -36,15 +36,19 @@ func (b *OutStep) Apply(x *Step) error {
 	if c.Status == copyDestroying || c.Status == copyDestroyed {
 		return OutOfOrder("copy "+c.ID+" cannot be marked", "it was destroyed; list the copy that is out of control separately")
 	}
-	if b.Since.IsZero() || b.Since.After(x.At) {
-		return api.BadField("since", "missing, or in the future: give the day since which it is out of control, as far as known")
-	}
-	if err := line("known", b.Known); err != nil {
+	if err := checkOut(b.Since, b.Known, x.At); err != nil {
 		return err
 	}
 	c.Status, c.Out = copyOut, &outOfControl{Since: b.Since.UTC(), Known: b.Known, By: x.Actor, At: x.At}
 	x.unsettled() // the operators who approved did not know about it
 	return nil
+}
+
+func checkOut(since time.Time, known string, now time.Time) error {
+	if since.IsZero() || since.After(now) {
+		return api.BadField("since", "missing, or in the future: give the day since which it is out of control, as far as known")
+	}
+	return line("known", known)
 }
 
 // Remain describes the copies that cannot be sealed or destroyed.

@@ -94,26 +94,48 @@ type CopyStep struct {
 	Kind     string `json:"kind"`
 	Location string `json:"location"`
 	Holder   string `json:"holder"`
-	Digest   string `json:"digest"`
+	Digest   string `json:"digest,omitempty"` // required, unless the copy is out of control
+
+	// Since and Known list a copy that is out of control: since when, and how that is known.
+	Since time.Time `json:"since,omitzero"`
+	Known string    `json:"known,omitempty"`
 }
 
-func (b *CopyStep) Apply(x *Step) error {
-	if err := x.during("a copy cannot be listed", CaseOpen, CaseSealed); err != nil {
-		return err
-	}
+func (b *CopyStep) isOutOfControl() bool { return !b.Since.IsZero() || b.Known != "" }
+
+// check validates the step at the time now.
+func (b *CopyStep) check(now time.Time) error {
 	if !slices.Contains(CopyKinds, b.Kind) {
 		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind of copy", CopyKinds...).WithNear(b.Kind)
 	}
 	if err := lines("location", b.Location, "holder", b.Holder); err != nil {
 		return err
 	}
-	if err := checkDigest(b.Digest); err != nil {
+	if b.isOutOfControl() {
+		if err := checkOut(b.Since, b.Known, now); err != nil || b.Digest == "" {
+			return err
+		}
+	}
+	if b.Digest == "" {
+		return api.BadField("digest", "is needed, unless the copy is out of control: then give since and known (--since, --known)")
+	}
+	return checkDigest(b.Digest)
+}
+
+func (b *CopyStep) Apply(x *Step) error {
+	if err := x.during("a copy cannot be listed", CaseOpen, CaseSealed); err != nil {
+		return err
+	}
+	if err := b.check(x.At); err != nil {
 		return err
 	}
 	if len(x.K.Copies) >= maxCopies {
 		return api.BadField("kind", fmt.Sprintf("the case has %d copies, which is the most", maxCopies))
 	}
 	x.K.Copies = append(x.K.Copies, Copy{ID: fmt.Sprintf("m-%d", len(x.K.Copies)+1), Kind: b.Kind, Location: b.Location, Holder: b.Holder, Digest: b.Digest, Status: copyListed})
+	if c := &x.K.Copies[len(x.K.Copies)-1]; b.isOutOfControl() {
+		c.Status, c.Out = copyOut, &outOfControl{Since: b.Since.UTC(), Known: b.Known, By: x.Actor, At: x.At}
+	}
 	x.K.None = slices.DeleteFunc(x.K.None, func(kind string) bool { return kind == b.Kind })
 	x.unsettled()
 	return nil
@@ -224,6 +246,9 @@ func (b *AcceptStep) Apply(x *Step) error {
 	}
 	if err := checkDigest(b.Digest); err != nil {
 		return err
+	}
+	if c.Digest == "" { // it was listed as out of control, when its content was unknown
+		c.Digest = b.Digest
 	}
 	if b.Digest != c.Digest {
 		return api.BadField("digest", "is not that of copy "+c.ID+", which is "+c.Digest+": this is not the listed copy")

@@ -3,6 +3,9 @@ package custody
 // The descriptions of steps, given the copy or the transfer that they are about.
 
 func (b *CopyStep) Words(string) string {
+	if b.isOutOfControl() {
+		return "copy listed as out of control (" + b.Kind + " at " + b.Location + "): " + b.Known
+	}
 	return "copy listed (" + b.Kind + " at " + b.Location + ", held by " + b.Holder + ")"
 }
 
