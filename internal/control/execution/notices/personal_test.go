@@ -12,7 +12,7 @@ import (
 func TestNotice_TypedTextIsAPersonalValue(t *testing.T) {
 	const text = "The account of user-4711 was misused."
 	w := newWorld(t)
-	w.apply("contacts:\n", "retention: [{class: incidents, keep: 30d, basis: a test}]\ncontacts:\n")
+	w.apply("plan, staff]", "plan, staff, unmask]", "contacts:\n", "retention: [{class: incidents, keep: 30d, basis: a test}]\ncontacts:\n")
 	sent := w.send(`{"to":["press"],"text":"` + text + `"}`)
 	held := w.send(`{"to":["press"],"text":"` + text + `","hold":true}`)
 	if got := w.hears("press", "first"); got.Text != text || sent.Text != text || sent.Personal == "" {
