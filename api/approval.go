@@ -34,7 +34,8 @@ type PendingAct struct {
 	YourWord  string           `json:"your_word,omitempty"` // why your approval would not count
 	Evidence  *EvidenceWish    `json:"evidence,omitempty"`  // whether evidence is taken when the act is carried out
 
-	Changes []ActChange `json:"changes,omitempty"` // what it would do if it were approved now; at most 100, not in lists
+	Changes []ActChange       `json:"changes,omitempty"` // what it would do if it were approved now; at most 100, not in lists
+	Traffic []AffectedTraffic `json:"traffic,omitempty"` // what the corrections that it would end apply to, and what the stages of a restoration can expect; not in lists
 
 	Results  []ActChange `json:"results,omitempty"`  // once it is carried out: what its corrections do now, and what still restricts the callers of lifted ones; at most 100, not in lists
 	Warnings []Warning   `json:"warnings,omitempty"` // what may be a mistake in the corrections that it puts in force; not in lists
@@ -63,7 +64,7 @@ type ActChange struct {
 	Now     string   `json:"now,omitempty"`     // before; missing: it does not exist yet
 	Then    string   `json:"then,omitempty"`    // after, such as who is served again
 	Still   []string `json:"still,omitempty"`   // corrections that restrict the same callers afterwards; at most 5
-	Unmet   []string `json:"unmet,omitempty"`   // criteria for lifting it that are not met
+	Unmet   []string `json:"unmet,omitempty"`   // evals that have not passed, and criteria for lifting it that are not met
 	Loosens string   `json:"loosens,omitempty"` // in a plan: what becomes less strict
 }
 

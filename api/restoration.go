@@ -1,6 +1,7 @@
 package api
 
 import (
+	"slices"
 	"time"
 
 	"andon/correction"
@@ -14,6 +15,7 @@ type NewRestoration struct {
 	Incident    string   `json:"incident,omitempty"` // whose cases the gates read; default: that of the corrections
 	Reason      string   `json:"reason,omitzero"`    // why; not needed with preview
 	stage.Stages
+	Announcement
 	Preview bool `json:"preview,omitempty"` // change nothing
 }
 
@@ -33,9 +35,9 @@ type TightenRestoration struct {
 type Restoration struct {
 	ID    string `json:"id"` // empty in a preview
 	State string `json:"state" enum:"waiting,running,paused,tightened,done,aborted"`
-	Cause string `json:"cause,omitempty" enum:"operator,breach,no_data,inconclusive,failing,backup,declined,overtaken"` // why it is paused, tightened or aborted, or done without its gates
-	Why   string `json:"why,omitempty"`                                                                                 // the same in words
-	Says  string `json:"says"`                                                                                          // its state in one line
+	Cause string `json:"cause,omitempty" enum:"operator,breach,no_data,inconclusive,failing,backup,declined,overtaken,unmet"` // why it is paused, tightened or aborted, or done without its gates
+	Why   string `json:"why,omitempty"`                                                                                       // the same in words
+	Says  string `json:"says"`                                                                                                // its state in one line
 
 	Step   int             `json:"step"`   // the widest open stage, from 1; 0: none
 	Proven int             `json:"proven"` // number of stages that have passed and are open
@@ -43,6 +45,10 @@ type Restoration struct {
 	Gates  []stage.Reading `json:"gates"`  // all must hold for the open stage to pass. While none is open: as they were last recorded
 	Breach []stage.Reading `json:"breach"` // if one holds, access is restricted again. After a breach, while no stage is open: those that held
 	Next   RestorationNext `json:"next"`
+
+	Unmet    []Unmet           `json:"unmet,omitempty"`    // evals and criteria that hold it, or are overridden; only until it has ended
+	Traffic  []AffectedTraffic `json:"traffic,omitempty"`  // only in a preview: what each of its corrections applies to
+	Announce []string          `json:"announce,omitempty"` // what its notices say has changed
 
 	StillRefusing []string `json:"still_refusing,omitempty"` // other corrections that refuse some of its callers; only until it has ended
 
@@ -78,6 +84,8 @@ type RestorationStage struct {
 	Since time.Time `json:"since,omitzero"`                  // when it opened or passed; missing: it is closed
 	// Advanced is true for a stage in the state passed that an operator advanced without its gates.
 	Advanced bool `json:"advanced,omitempty"`
+	// Expected is only in a preview: the requests that the stage can expect within its soak time; missing: unknown.
+	Expected *int64 `json:"expected,omitzero"`
 }
 
 // Shown returns the state for people: "advanced" for a stage that counts as passed without its gates.
@@ -122,6 +130,11 @@ type RestorationChange struct {
 type RestorationList struct {
 	Restorations []Restoration `json:"restorations"`   // newest first
 	Next         string        `json:"next,omitempty"` // there are more: send this value as after to get them
+}
+
+// Holds returns the unmet evals and criteria that are not overridden.
+func (r *Restoration) Holds() []Unmet {
+	return slices.DeleteFunc(slices.Clone(r.Unmet), func(u Unmet) bool { return u.Overridden })
 }
 
 // Live reports whether the restoration has not ended.

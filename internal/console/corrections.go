@@ -178,6 +178,8 @@ type liftData struct {
 	Ask        *whomToAsk // nil unless the reader lacks the role
 
 	Limiting []api.Correction // other limits, filters and clamps that may reach the same callers; the first few
+
+	Announcement api.Announcement // what the reader has typed
 }
 
 // limiting returns the first few of the limits, filters and clamps whose scopes do not rule out the callers of c.
@@ -226,7 +228,7 @@ func askLift(v *visit, reason, wrong string) error {
 	if err != nil {
 		return err
 	}
-	d := &liftData{ChangePreview: p, Correction: c, Reason: reason, Wrong: wrong}
+	d := &liftData{ChangePreview: p, Correction: c, Reason: reason, Wrong: wrong, Announcement: readAnnouncement(v)}
 	if r := p.Now.Reach; r != nil && r.Maybe != nil {
 		others, _ := get[api.CorrectionList](v, "/corrections?state=active") // the page does not depend on it
 		d.Limiting = limiting(&c, others.Corrections)
@@ -243,7 +245,11 @@ func postLift(v *visit) error {
 		return askLift(v, "", "Say why: it is written into the ledger.")
 	}
 	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
-	if _, err := post[api.Correction](v, at+"/lift", api.LiftCorrections{Reason: reason, AtOnce: v.r.PostFormValue("at_once") != ""}); err != nil {
+	lift := api.LiftCorrections{Reason: reason, AtOnce: v.r.PostFormValue("at_once") != "", Announcement: readAnnouncement(v)}
+	_, err := post[api.Correction](v, at+"/lift", lift)
+	if p := correctable(err); p != nil && (p.Field == "new_version" || p.Field == "what_changed") {
+		return askLift(v, reason, "Nothing was done: "+explained(p))
+	} else if err != nil {
 		return err
 	}
 	return v.goTo(at)

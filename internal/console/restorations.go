@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"fmt"
 	"net/url"
 	"slices"
 	"strconv"
@@ -21,6 +22,18 @@ type restorationData struct {
 	Others     []api.Correction // in force on its models, and not restored by it
 	Reason     string
 	Wrong      string
+
+	Announcement api.Announcement // only in the question: what the reader has typed
+}
+
+// HoldsSeen identifies what holds the restoration, so that an override covers nothing that the reader has not seen.
+func (d *restorationData) HoldsSeen() string {
+	return strings.Join(slicesx.Map(d.Holds(), func(u api.Unmet) string { return fmt.Sprint(u.ID, " ", u.Criterion, u.Failing) }), ", ")
+}
+
+// readAnnouncement returns what a form says has changed.
+func readAnnouncement(v *visit) api.Announcement {
+	return api.Announcement{NewVersion: strings.TrimSpace(v.r.PostFormValue("new_version")), WhatChanged: v.r.PostFormValue("what_changed")}
 }
 
 // stair is a stage as a bar, whose height is its share of the callers.
@@ -147,7 +160,7 @@ func postRestoration(v *visit) error {
 	case "tighten": // to the stage that the button named, so that a second click closes no more
 		to, _ := strconv.Atoi(v.r.PostFormValue("to")) // else every stage closes
 		ask = api.TightenRestoration{Reason: cmp.Or(reason, "no reason given"), Step: &to}
-	case "resume", "advance", "extend":
+	case "resume", "advance", "extend", "override":
 		if reason == "" {
 			return showRestoration(v, "", "Say why: it is written into the ledger.")
 		}
@@ -160,6 +173,14 @@ func postRestoration(v *visit) error {
 			return err
 		} else if strconv.Itoa(now.Step) != v.r.PostFormValue("from") {
 			return showRestoration(v, reason, "Another stage is open than the one that you saw. Nothing was done.")
+		}
+	}
+	if do == "override" {
+		now, err := get[api.Restoration](v, at)
+		if err != nil {
+			return err
+		} else if (&restorationData{Restoration: now}).HoldsSeen() != v.r.PostFormValue("seen") {
+			return showRestoration(v, reason, "The unmet evals and criteria have changed since you saw them. Nothing was done.")
 		}
 	}
 	if do == "extend" {
@@ -219,7 +240,7 @@ func askStages(v *visit, reason, wrong string) error {
 	} else if err != nil {
 		return err
 	}
-	d := &restorationData{Restoration: would, Correction: c, Reason: reason, Wrong: wrong}
+	d := &restorationData{Restoration: would, Correction: c, Reason: reason, Wrong: wrong, Announcement: readAnnouncement(v)}
 	if would.Command != nil {
 		d.Ask = whoMay(v, lackedRoles(would.Command.Problem))
 	}
@@ -229,6 +250,7 @@ func askStages(v *visit, reason, wrong string) error {
 // postStages starts a restoration, if its stages are still those that the reader saw.
 func postStages(v *visit) error {
 	ask := api.NewRestoration{Corrections: []string{v.r.PathValue("id")}, Reason: strings.TrimSpace(v.r.PostFormValue("reason")), Preview: true}
+	ask.Announcement = readAnnouncement(v)
 	if ask.Reason == "" {
 		return askStages(v, "", "Say why: it is written into the ledger.")
 	}

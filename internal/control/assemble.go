@@ -84,6 +84,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
 	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
 	c.restorations.Eval = c.evaluations.Gate
+	c.correct.EvalGate, c.approvals.AddStageTraffic = c.evaluations.GateOf, c.restorations.AddStageTraffic
 	c.restorations.Current = c.casework.Inbox.Counts.Current
 	c.alerts = alerts.New(k, c.fleet, c.operators)
 	c.notices = notices.New(k, c.alerts, c.preview)

@@ -62,10 +62,13 @@ of a scope that names several, which also serves those whom only the request nam
 }
 
 // liftAll lifts corrections. Several are one command, so that what needs approval is one request.
-func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wait string, atOnce bool) error {
+func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wait string, atOnce bool, a api.Announcement) error {
 	body := map[string]any{"reason": reason}
 	if atOnce { // earlier control planes do not know the member
 		body["at_once"] = true
+	}
+	if a != (api.Announcement{}) {
+		body["new_version"], body["what_changed"] = a.NewVersion, a.WhatChanged
 	}
 	if len(ids) == 1 {
 		return c.change(ctx, ids, action, reason, wait, body)

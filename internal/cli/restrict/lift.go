@@ -20,6 +20,7 @@ func (c *command) liftCmd() *cobra.Command {
 	var reason, wait string
 	var glass, preview, atOnce bool
 	var evidence term.EvidenceFlags
+	var announcement api.Announcement
 	var w which
 	cmd := &cobra.Command{
 		Use: "lift [ID… | user=NAME | key=ID | org=NAME | model=NAME] [--mine | --all]", Short: "Lift corrections",
@@ -44,17 +45,24 @@ pseudonym. For a user, key or org, it then says what still refuses that caller.`
 				return c.previewChange(cmd.Context(), args, "lift", glass, nil)
 			}
 			defer c.stillRefused(cmd.Context(), &w.named, args)
-			return c.liftAll(cmd.Context(), args, "lift"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, atOnce)
+			return c.liftAll(cmd.Context(), args, "lift"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, atOnce, announcement)
 		},
 	}
 	cmd.Flags().BoolVar(&atOnce, "at-once", false, "lift in one step although the plan has way_back: required")
 	term.AddReason(cmd, &reason)
+	addAnnouncementFlags(cmd, &announcement)
 	term.AddBreakGlass(cmd, &glass)
 	evidence.Add(cmd)
 	w.add(cmd)
 	addPreview(cmd, &preview)
 	term.AddWait(cmd, &wait)
 	return cmd
+}
+
+// addAnnouncementFlags adds the flags with which the notices of a lift or a restoration say what has changed.
+func addAnnouncementFlags(cmd *cobra.Command, a *api.Announcement) {
+	cmd.Flags().StringVar(&a.NewVersion, "new-version", "", "announce in notices that callers now get this version of the model")
+	cmd.Flags().StringVar(&a.WhatChanged, "what-changed", "", "one line for notices about what has changed; customers can read it")
 }
 
 func (c *command) extendCmd() *cobra.Command {

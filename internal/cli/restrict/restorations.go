@@ -32,6 +32,7 @@ func (c *command) restorationsCmd() *cobra.Command {
 	},
 		c.restorationVerb("pause", "Open no further stage; a breach still closes the open ones", "wait for the night shift", false, nil),
 		c.restorationVerb("advance", "Open the next stage without waiting for the gates; needs approval as a lift does", "checked with the only customer", true, nil),
+		c.restorationVerb("override", "Continue despite the evals and criteria that hold it now; needs approval as a lift does", "the eval tests an unrelated fault", true, nil),
 		c.restorationVerb("abort", "Close every stage and end the restoration", "the fix does not work", false, nil),
 		c.tightenCmd(), c.resumeCmd())
 	return cmd
@@ -168,6 +169,36 @@ func (c *command) printStages(v *api.Restoration) {
 	term.Table(c.Stdout, rows)
 }
 
+// printExpectedTraffic prints the stages of a preview, with the requests that each needs and can expect.
+func (c *command) printExpectedTraffic(v *api.Restoration) {
+	rows := [][]string{{"  STAGE", "CALLERS", "SOAK", "REQUESTS NEEDED", "EXPECTED"}}
+	for i, x := range v.Steps {
+		expected := "unknown"
+		if x.Expected != nil {
+			expected = strconv.FormatInt(*x.Expected, 10)
+		}
+		rows = append(rows, []string{"  " + strconv.Itoa(i+1), c.Cut(x.Whom, 120), x.Soak.String(), strconv.FormatInt(x.Needs(), 10), expected})
+	}
+	term.Table(c.Stdout, rows)
+	for _, t := range v.Traffic {
+		c.Printf("%s\n", t.Says)
+	}
+}
+
+// printConditions prints the evals and criteria that are unmet, and what notices will announce.
+func (c *command) printConditions(v *api.Restoration) {
+	for _, u := range v.Unmet {
+		if u.Overridden {
+			c.Printf("overridden: %s\n", u.Says)
+		} else {
+			c.Printf("HELD: %s\n", u.Says)
+		}
+	}
+	for _, sentence := range v.Announce {
+		c.Printf("notices say: %s\n", sentence)
+	}
+}
+
 func (c *command) printReadings(title string, all []stage.Reading) {
 	if len(all) == 0 {
 		return
@@ -195,6 +226,7 @@ func (c *command) printRestoration(v *api.Restoration, full bool) {
 		c.Printf("%s: %s\n", strings.ReplaceAll(v.Cause, "_", " "), v.Why)
 	}
 	c.printStages(v)
+	c.printConditions(v)
 	if full {
 		if v.Live() && v.Step > v.Proven {
 			c.printReadings(fmt.Sprintf("stage %d passes if all of these hold:", v.Step), v.Gates)

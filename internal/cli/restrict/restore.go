@@ -63,6 +63,8 @@ custody stay there, and lists, keys and applications stay as they are now.`,
 				return c.restoreInStages(cmd.Context(), args, &stages)
 			case stages.given() != "" || stages.incident != "":
 				return term.Usagef("andon restore c-12 --preview", "%s is for a restoration in stages: give the ids of the corrections", cmp.Or(stages.given(), "--incident"))
+			case stages.announcement != api.Announcement{}:
+				return term.Usagef("andon restore c-12 --preview", "--new-version and --what-changed are for a restoration in stages: give the ids of the corrections")
 			case given > 1:
 				return term.Usagef("andon restore --before c-12 --preview", "--before, --revision and --at each say which state; give one of them")
 			case before != "":
@@ -87,6 +89,7 @@ custody stay there, and lists, keys and applications stay as they are now.`,
 	f.StringVar(&at, "at", "", "the state at this time, such as 2h ago or \"today 14:00\"")
 	f.StringVar(&stages.incident, "incident", "", "whose cases the gates read; default: that of the corrections")
 	stages.add(cmd)
+	addAnnouncementFlags(cmd, &stages.announcement)
 	term.AddReason(cmd, &reason)
 	f.BoolVar(&preview, "preview", false, "show what it would do, do nothing")
 	f.BoolVar(&yes, "yes", false, "ask nothing")

@@ -153,6 +153,7 @@ type staged struct {
 	stageFlags
 	incident, reason, wait string
 	preview, yes, glass    bool
+	announcement           api.Announcement
 }
 
 // restoreInStages starts a restoration of corrections, or of those of an incident.
@@ -162,7 +163,7 @@ func (c *command) restoreInStages(ctx context.Context, ids []string, o *staged) 
 	if err != nil {
 		return err
 	}
-	ask := api.NewRestoration{Incident: o.incident, Reason: o.reason, Preview: true}
+	ask := api.NewRestoration{Incident: o.incident, Reason: o.reason, Announcement: o.announcement, Preview: true}
 	if ask.Corrections, err = c.correctionsOf(ctx, cl, ids); err != nil {
 		return err
 	}
@@ -224,7 +225,8 @@ func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []str
 // printWould prints the preview of a restoration.
 func (c *command) printWould(v *api.Restoration) {
 	c.Printf("%s would end in %s, from %s\n", strings.Join(v.Corrections, ", "), term.Plural(int64(len(v.Steps)), "stage"), v.Source)
-	c.printStages(v)
+	c.printExpectedTraffic(v)
+	c.printConditions(v)
 	for i, x := range v.Steps {
 		if i == 0 || x.Pass != v.Steps[i-1].Pass || x.Breach != v.Steps[i-1].Breach {
 			c.Printf("from stage %d on\n  passes if:   %s\n  breached if: %s\n", i+1, x.Pass, x.Breach)

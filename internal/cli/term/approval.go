@@ -48,6 +48,9 @@ func (c *Command) PrintAct(a *Act) {
 	if c.PrintChanges(a.Changes); len(a.Changes) > shownChanges {
 		c.Printf("    and %d more: andon approvals show %s -o json\n", len(a.Changes)-shownChanges, a.ID)
 	}
+	for _, t := range a.Traffic {
+		c.Printf("  traffic: %s\n", t.Says)
+	}
 	c.PrintChanges(a.Results)
 	for _, w := range a.Warnings {
 		c.Printf("  warning: %s\n", w.Detail)

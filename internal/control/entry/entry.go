@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/recovery"
 	"andon/order"
 )
 
@@ -78,6 +79,9 @@ type ChangedBody struct {
 
 	Shortened  bool `json:"shortened,omitzero"`  // the extension sets an earlier end
 	Unratified bool `json:"unratified,omitzero"` // the control plane lifts it, because it was not ratified in time
+
+	Unmet    []recovery.Unmet `json:"unmet,omitempty"`    // lifted: the evals and criteria that were unmet
+	Announce []string         `json:"announce,omitempty"` // lifted: what notices say has changed
 }
 
 // AdoptedBody is an emergency order as it was signed, and its corrections as they are now

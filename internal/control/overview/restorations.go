@@ -18,6 +18,10 @@ func (m *maker) restorations() (out []api.WaitingItem, err error) {
 	}
 	for _, r := range got.Restorations {
 		if r.State != recovery.Paused && r.State != recovery.Tightened {
+			if holds := r.Holds(); len(holds) > 0 {
+				out = append(out, api.WaitingItem{Kind: "restoration", ID: r.ID, Says: r.ID + " is held: " + holds[0].Says,
+					Details: r.Says, Action: words.ShowRestoration.On(r.ID), Route: "GET /api/v1/restorations/" + r.ID})
+			}
 			continue
 		}
 		says := r.ID + " is " + r.State

@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/entry"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/domain/recovery"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
@@ -32,6 +33,8 @@ type Record struct {
 	Receipts     []order.Receipt
 	Plan         *plan.Plan // in force when it was applied, which sets its way back; nil: none
 
+	LastLift *Lift // its last lift with unmet evals or criteria, or with an announcement; nil: none
+
 	Replaced   bool      // it replaced others, which do not come back when it is lifted
 	LiftedWith bool      // lifted by the command that lifted With
 	replacedBy string    // see ReplacedBy
@@ -39,6 +42,14 @@ type Record struct {
 	EndTold    time.Time // the end that operators were told about; zero: none
 	weight     int
 	place      int // in State.List
+}
+
+// Lift is what the ledger notes about the lift of a correction.
+type Lift struct {
+	At       time.Time
+	Entry    uint64
+	Unmet    []recovery.Unmet
+	Announce []string
 }
 
 // AsApplied reports whether no command has changed the correction since the one that applied it.
@@ -157,6 +168,9 @@ func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) 
 		r.Correction, r.Gone, r.Measured, r.LiftedWith = next, gone, nil, gone == "lifted" && b.With != ""
 		if gone != "" {
 			defer s.ended(r)
+		}
+		if len(b.Unmet)+len(b.Announce) > 0 {
+			r.LastLift = &Lift{At: e.At.UTC(), Entry: e.Seq, Unmet: b.Unmet, Announce: b.Announce}
 		}
 		if b.Ratification != nil {
 			r.Ratification = &Ratified{Ratification: *b.Ratification, asker: e.Actor, asked: e.At.UTC()}

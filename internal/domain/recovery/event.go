@@ -29,10 +29,12 @@ const (
 	TypeSoaked    = "restoration.soaked"   // saves watched time and counts for a restart
 	TypeRepeated  = "restoration.repeated" // counts may be missing, so the soak time of the open stage starts again
 	TypeBaseline  = "restoration.baseline" // of one correction, whose stages will read it; it has no id
+
+	TypeOverridden = "restoration.overridden" // it continues although some evals or criteria are unmet
 )
 
 // Types lists the types of entries.
-var Types = []string{TypeRequested, TypeAgreed, TypeOpened, TypePassed, TypePaused, TypeResumed, TypeClosed, TypeBreached, TypeTightened, TypeAborted, TypeDone, TypeSoaked, TypeBaseline,
+var Types = []string{TypeRequested, TypeAgreed, TypeOpened, TypePassed, TypePaused, TypeResumed, TypeClosed, TypeBreached, TypeTightened, TypeAborted, TypeDone, TypeSoaked, TypeBaseline, TypeOverridden,
 	TypeRepeated}
 
 // Event is the body of an entry.
@@ -54,6 +56,9 @@ type Event struct {
 	Incident string        `json:"incident,omitempty"` // requested
 	Seed     string        `json:"seed,omitempty"`     // requested
 	Before   *Baseline     `json:"before,omitzero"`    // requested, baseline
+
+	Unmet    []Unmet  `json:"unmet,omitempty"`    // overridden: what the override covers
+	Announce []string `json:"announce,omitempty"` // requested: what notices say has changed
 
 	Whom     string `json:"whom,omitempty"`     // opened: the stage's callers, in words
 	Versions string `json:"versions,omitempty"` // opened: of the models that are served
@@ -128,12 +133,14 @@ func (e *Event) Says() string {
 		text = step + " has been watched for " + e.Soaked.String()
 	case TypeRepeated:
 		text = step + " repeats its soak time"
+	case TypeOverridden:
+		text = "an override lets " + e.ID + " continue although " + ListUnmet(e.Unmet)
 	case TypeBaseline:
 		text = "the error rate and latency before " + all + " were recorded"
 	}
 	switch {
 	case e.Reason == "":
-	case e.Type == TypeAgreed, e.Cause == ByOperator && (e.Type == TypePassed || e.Type == TypeDone): // an approver may have written the entry
+	case e.Type == TypeAgreed, e.Type == TypeOverridden, e.Cause == ByOperator && (e.Type == TypePassed || e.Type == TypeDone): // an approver may have written the entry
 		text += "; the reason of the request: " + e.Reason
 	default:
 		text += ": " + e.Reason

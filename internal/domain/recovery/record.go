@@ -34,6 +34,7 @@ const (
 	NoData       = "no_data"      // a gateway does not report, or detectors do not run
 	Inconclusive = "inconclusive" // pass was still unknown after three soak times; it goes on if pass becomes true
 	Failing      = "failing"      // pass was false after three soak times; an operator has to decide
+	ByUnmet      = "unmet"        // an eval is failing or a criterion is not met; it continues once none holds it
 	Backup       = "backup"       // the ledger came from a backup, which may lack a breach
 	Declined     = "declined"     // its request for approval ended without one
 	Overtaken    = "overtaken"    // another command has ended or changed its corrections

@@ -88,7 +88,7 @@ func (c *Service) drafted(ctx context.Context, k *namedlist.Lookups, op *state.O
 			out = []api.ActChange{{What: api.ChangeNone, Then: gone}}
 			return nil, nil
 		}
-		out, begun = correct.Changes(c.fleet.ModelNames(), k, s, op, drafts, c.EarliestNow()), correct.Begun(drafts)
+		out, begun = c.correct.Changes(c.fleet.ModelNames(), k, s, op, drafts, c.EarliestNow()), correct.Begun(drafts)
 		out = append(out, correct.StricterForms(append(correct.StandInWarnings(c.fleet, s, drafts), c.listWarnings(p.Do, p.Subject)...))...)
 		return nil, nil
 	})

@@ -3,6 +3,8 @@
 package approvals
 
 import (
+	"context"
+
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
@@ -10,6 +12,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/records/retention"
+	"andon/internal/control/state"
 )
 
 // Service is this package's part of a control plane.
@@ -22,6 +25,9 @@ type Service struct {
 	retention *retention.Service
 	stale     stale // used only by EndStale
 	byState   core.Derived[map[string][]string]
+
+	// AddStageTraffic adds what the stages of a restoration can expect to its request. It is called without locks.
+	AddStageTraffic func(ctx context.Context, request *state.PendingAct, v *api.PendingAct)
 }
 
 // New returns the service.

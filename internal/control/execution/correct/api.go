@@ -218,10 +218,14 @@ func (c *Service) postLift(cl *core.Call, x api.LiftCorrections) error {
 		if err := c.mayLiftAtOnce(ids); err != nil && !x.AtOnce {
 			return err
 		}
+		announce, err := c.Announce(x.Announcement, ids)
+		if err != nil {
+			return err
+		}
 		c.fleet.Probes.Before(ctx, x.Also...)
-		return c.LiftAll(ctx, cl.Op, ids, x.Reason, glass)
-	}), c.unmetWarnings, func(_ *state.Operator, id string) []api.Warning {
-		return c.liftedUsersWarnings(append([]string{id}, x.Also...))
+		return c.LiftAll(ctx, cl.Op, ids, x.Reason, glass, announce...)
+	}), func(op *state.Operator, id string) []api.Warning {
+		return append(c.unmetWarnings(op, id, x.Also...), c.liftedUsersWarnings(append([]string{id}, x.Also...))...)
 	})
 }
 

@@ -167,7 +167,7 @@ func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *a
 				drafts = append(drafts, NotYetLifted(drafts, DraftLifted(s, o, "preview", c.EarliestNow()))...)
 			}
 		}
-		out = slices.DeleteFunc(Changes(names, k, s, cl.Op, drafts, c.EarliestNow()), func(x api.ActChange) bool { // the others have their own previews
+		out = slices.DeleteFunc(c.Changes(names, k, s, cl.Op, drafts, c.EarliestNow()), func(x api.ActChange) bool { // the others have their own previews
 			return slices.ContainsFunc(drafts[own:], func(d core.Draft) bool {
 				b, ok := d.Body.(entry.ChangedBody)
 				return ok && b.ID == x.Subject

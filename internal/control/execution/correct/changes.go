@@ -23,12 +23,16 @@ import (
 	"andon/plan"
 )
 
-// Changes describes the entries of a command, before and after. n are the names of models.
-func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *state.Operator, drafts []core.Draft, now time.Time) (out []api.ActChange) {
+// Changes describes the entries of a command, before and after. n are the names of models. The caller runs a
+// command, and does not hold the core's lock.
+func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *state.Operator, drafts []core.Draft, now time.Time) (out []api.ActChange) {
 	after, lists := inForceAfter(s, drafts, now), listReader{n, s, k, now}
+	unmet := func(id string) []string {
+		return describeUnmet(s, op, FindUnmet(s, c.lockingEvalGate, []string{id}, ""))
+	}
 	ends := func(id string) {
 		r := s.Corrections[id]
-		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction), Then: "nothing changes for callers: it has not begun", Unmet: Unmet(s, op, id)}
+		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction), Then: "nothing changes for callers: it has not begun", Unmet: unmet(id)}
 		if left := stagesLeft(s, id); left != "" {
 			v.Unmet = append(v.Unmet, left)
 		}
@@ -48,7 +52,7 @@ func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *stat
 			if b.Spares != nil || len(b.UsersOut) > 0 {
 				then := ""
 				then, v.Still = backFor(lists, s.Corrections[b.ID], &b, after)
-				v.Then, v.Unmet = v.Then+"; "+then, Unmet(s, op, b.ID)
+				v.Then, v.Unmet = v.Then+"; "+then, unmet(b.ID)
 			}
 			out = append(out, v)
 		case entry.CreatedBody:
@@ -65,6 +69,7 @@ func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *stat
 				out = append(out, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction), Then: state.CorrectionFully(&b.Change[i]) + untilWords(&b.Change[i])})
 			}
 		case *recovery.Event:
+			out = append(out, holdChanges(s, op, c.lockingEvalGate, b)...)
 			out = append(out, stageChanges(s, d, b, now)...)
 		case entry.ListBody:
 			v := api.ActChange{What: api.ChangeChanges, Subject: "list " + b.List.Name, Then: words.Plural(b.Names, "entry")}
@@ -83,7 +88,7 @@ func Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, op *stat
 			out = append(out, api.ActChange{What: api.ChangeBegins, Then: s.Tell(d.Entry()).Text})
 		}
 	}
-	return out
+	return append(out, announcedChanges(s, drafts)...)
 }
 
 // Results describes what has become of the corrections of a command that was carried out: what those in

@@ -162,7 +162,7 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 }
 
 // Lift lifts a correction. If that needs approvals, the error is a *core.PendingError.
-func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason string, glass bool) error {
+func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason string, glass bool, announce ...string) error {
 	if err := op.May("correction.lift"); err != nil {
 		return err
 	}
@@ -183,7 +183,7 @@ func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason strin
 			}
 		}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "lift", Subject: id,
-			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + titled(&r.Correction) + ")" + UnmetWords(s, id), What: LiftWhat{ID: id, Reason: reason}, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
+			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + titled(&r.Correction) + ")" + UnmetWords(s, id), What: LiftWhat{ID: id, Reason: reason, Announce: announce}, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
 	})
 }
 
@@ -206,8 +206,8 @@ func (c *Service) DraftLift(s *state.State, op *state.Operator, id, reason strin
 	return c.DraftEnd(s, id, reason)
 }
 
-// DraftEnd drafts the lift of a correction without checking approvals.
-func (c *Service) DraftEnd(s *state.State, id, reason string) ([]core.Draft, error) {
+// DraftEnd drafts the lift of a correction without checking approvals. announce is what notices say has changed.
+func (c *Service) DraftEnd(s *state.State, id, reason string, announce ...string) ([]core.Draft, error) {
 	if liftedWith(s, s.Corrections[id]) {
 		return nil, nil
 	}
@@ -218,7 +218,9 @@ func (c *Service) DraftEnd(s *state.State, id, reason string) ([]core.Draft, err
 	if err := s.InCustody(id, "lifted"); err != nil {
 		return nil, err
 	}
-	return DraftLifted(s, r, liftReason(s, id, reason), c.EarliestNow()), nil
+	lift := entry.ChangedBody{ID: id, Reason: liftReason(s, id, reason), Announce: announce}
+	lift.Unmet = FindUnmet(s, recordedGate, []string{id}, "")
+	return draftLift(s, r, lift, c.EarliestNow()), nil
 }
 
 // Extend moves a correction's expiry or review to a later time. An earlier expiry would

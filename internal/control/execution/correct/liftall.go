@@ -16,9 +16,9 @@ import (
 // LiftAll lifts several corrections in one command. Those that need approvals get one request for
 // all of them, and the error is a *core.PendingError; the others are lifted at once. Corrections
 // that have ended are left out.
-func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string, reason string, glass bool) error {
+func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string, reason string, glass bool, announce ...string) error {
 	if len(ids) == 1 {
-		return c.Lift(ctx, op, ids[0], reason, glass)
+		return c.Lift(ctx, op, ids[0], reason, glass, announce...)
 	}
 	if err := op.May("correction.lift"); err != nil {
 		return err
@@ -36,7 +36,7 @@ func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string,
 			free, asks = nil, append(free, asks...)
 		}
 		for _, r := range free {
-			more, err := c.DraftEnd(s, r.ID, reason)
+			more, err := c.DraftEnd(s, r.ID, reason, announce...)
 			if err != nil {
 				return w, err
 			}
@@ -53,7 +53,7 @@ func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string,
 			says = append(says, text+UnmetWords(s, r.ID))
 		}
 		w.Do, w.Subject, w.Says, w.Reason, w.Glass = "lift", w.Subjects[0], "lift "+strings.Join(says, " and "), reason, glass
-		w.What = LiftWhat{ID: w.Subject, Reason: reason, Also: w.Subjects[1:]}
+		w.What = LiftWhat{ID: w.Subject, Reason: reason, Also: w.Subjects[1:], Announce: announce}
 		if len(w.Subjects) == 1 {
 			w.Subjects = nil
 		}

@@ -126,6 +126,8 @@ type LiftWhat struct {
 	ID     string   `json:"id"`
 	Reason string   `json:"reason"`
 	Also   []string `json:"also,omitempty"` // others that are lifted with it
+
+	Announce []string `json:"announce,omitempty"` // what notices say has changed
 }
 
 // IDs returns all corrections that are lifted.
@@ -134,7 +136,7 @@ func (b *LiftWhat) IDs() []string { return append([]string{b.ID}, b.Also...) }
 func (c *Service) doLift(s *state.State, op *state.Operator, b LiftWhat, _ time.Time) ([]core.Draft, error) {
 	var out []core.Draft
 	for _, id := range b.IDs() {
-		more, err := c.DraftEnd(s, id, b.Reason)
+		more, err := c.DraftEnd(s, id, b.Reason, b.Announce...)
 		if err != nil {
 			return nil, err
 		}
@@ -151,34 +153,6 @@ func SeesDecision(s *state.State, op *state.Operator, d *incident.Decision) bool
 	}
 	b, r := s.Book(), fleet.ReaderOf(s, op)
 	return b.Sees(r, b.Incident(d.Incident)) && b.Sees(r, b.Root(d.Incident))
-}
-
-// criteriaUnmet returns the criteria for lifting a correction that are not met yet, and the
-// decision that set them.
-func criteriaUnmet(s *state.State, id string) (decision string, unmet []string) {
-	if d := s.Decision.All.Of(id); d != nil {
-		return d.ID, d.Unmet()
-	}
-	return "", nil
-}
-
-// Unmet returns the criteria for lifting a correction that are not met yet, as far as an
-// operator may see them.
-func Unmet(s *state.State, op *state.Operator, id string) []string {
-	d, unmet := criteriaUnmet(s, id)
-	if len(unmet) > 0 && !SeesDecision(s, op, s.Decision.All.Get(d)) {
-		return []string{fmt.Sprintf("%d that you may not see", len(unmet))}
-	}
-	return unmet
-}
-
-// UnmetWords notes that a correction is lifted before its criteria are met, or although probes find that
-// it does not work; "" if neither is so.
-func UnmetWords(s *state.State, id string) (note string) {
-	if d, unmet := criteriaUnmet(s, id); len(unmet) > 0 {
-		note = fmt.Sprintf(" [criteria unmet: %d of %d of %s]", len(unmet), len(s.Decision.All.Get(d).Criteria), d)
-	}
-	return note + probeWords(s, id)
 }
 
 // probeWords notes the worst verdict about corrections that are loosened, if it has failed; else "". It names
@@ -216,19 +190,13 @@ func Curtailed(text, end string) string {
 	return text + end
 }
 
-// unmetWarnings asks for an explanation if a correction was lifted before its criteria were
-// met. The caller must not hold mu.
-func (c *Service) unmetWarnings(op *state.Operator, id string) []api.Warning {
+// unmetWarnings warns if corrections were loosened although an eval or a criterion is unmet, or although probes
+// found that the first of them did not work. The caller must not hold mu.
+func (c *Service) unmetWarnings(op *state.Operator, id string, also ...string) []api.Warning {
 	c.RLock()
 	defer c.RUnlock()
-	d, unmet := criteriaUnmet(c.State, id)
-	var out []api.Warning
-	for _, text := range unmet {
-		if !SeesDecision(c.State, op, c.State.Decision.All.Get(d)) {
-			text = "a criterion that you may not see"
-		}
-		out = append(out, api.Warning{Code: "criteria_unmet", Field: "reason", Detail: fmt.Sprintf("%s has an unmet criterion for lifting %s: %s. The reason has to explain why it was lifted anyway, or mark the criterion as met (andon decide criteria %s)", d, id, text, d)})
-	}
+	lifted := slices.DeleteFunc(slices.Clone(also), func(other string) bool { return c.State.Corrections[other] == nil })
+	out := warnOfUnmet(c.State, op, append(lifted, id))
 	if v := c.fleet.Probes.Verified(c.State.Corrections[id], "", 0); v != nil && verdict.Failed(v.State) {
 		out = append(out, api.Warning{Code: "probes", Detail: fmt.Sprintf("probes found %s %s before it was lifted (%s), so it did not restrict exactly what it says", id, verdict.Words(v.State), v.Why)})
 	}

@@ -32,6 +32,9 @@ type Service struct {
 	// RestrictedAgain warns of the callers of overturned appeals whom a new correction restricts. id is ""
 	// for a preview. It is called without locks.
 	RestrictedAgain func(ctx context.Context, op *state.Operator, cor *correction.Correction, id string) []api.Warning
+
+	// EvalGate judges an eval by what gateways serve now. It is called with the core's lock.
+	EvalGate EvalGate
 }
 
 // New returns the service.

@@ -164,6 +164,11 @@ func restriction(s *state.State, r *state.Record, foreign bool) *thread.Restrict
 		back := s.Restorations.Of(r.ID)
 		x.Withdrawn = len(r.Returned) == 0 || back != nil && back.State == recovery.Tightened
 	}
+	if lift := r.LastLift; lift != nil && lift.Entry == r.History[len(r.History)-1].Entry {
+		x.Announce = lift.Announce
+	} else if back := s.Restorations.Of(r.ID); back != nil && !x.Ended && len(r.Returned) > 0 {
+		x.Announce = back.Announcements()
+	}
 	if fleet.EndMoves(s, r) {
 		x.ExpiresAt = time.Time{}
 		for i := len(r.History) - 1; i > 0 && r.History[i].Action == "extended"; i-- { // nothing that readers are told

@@ -7,6 +7,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -94,6 +95,11 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 	}
 	if in.Status == incident.StatusResolved {
 		v.Warnings = append(v.Warnings, stillInForce(v.Corrections)...)
+	}
+	if (in.Status == incident.StatusResolved || in.Status == incident.StatusClosed) && in.MergedInto == "" {
+		for _, u := range correct.IncidentUnmet(s, in) {
+			v.Warnings = append(v.Warnings, "the incident is "+string(in.Status)+", but "+correct.ViewUnmet(s, op, u).Says)
+		}
 	}
 	if in.Status == incident.StatusClosed && in.MergedInto == "" && v.Again != "" {
 		v.Warnings = append(v.Warnings, v.Again+", after the status was last set; if it is not over: andon incident reopen "+in.ID+` --reason "it has begun again"`)

@@ -186,6 +186,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 		g.addAlone()
 	}
 	g.addCorrections()
+	g.addUnmet()
 	g.addNotices()
 	g.addWaits()
 	g.addEarlier(g.planned())

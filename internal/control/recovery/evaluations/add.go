@@ -89,9 +89,9 @@ func (c *Service) draftCase(s *state.State, op *state.Operator, incidentID strin
 		}
 		switch cases++; {
 		case k.Name != f.Name:
-		case !sees(s, op, k):
+		case !correct.SeesEval(s, op, k):
 			return "", nil, refused("the name "+f.Name+" is taken", "give the case another name")
-		case fileOf(s, k).SHA256 == file.SHA256 && retired(s, k) == "":
+		case correct.EvalFile(s, k).SHA256 == file.SHA256 && retired(s, k) == "":
 			return k.ID, nil, nil
 		case k.Decided:
 			return "", nil, refused(k.ID+" is called "+f.Name+" and has passed or failed, so gates may rely on it", "give the changed case another name")

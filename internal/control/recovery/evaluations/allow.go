@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
@@ -54,7 +55,7 @@ func (c *Service) postRun(cl *core.Call, x api.RunEvaluation) error {
 	k, err := seen(c.State, cl.Op, cl.R.PathValue("id"))
 	var digest string
 	if err == nil {
-		digest, err = fileOf(c.State, k).SHA256, mayRun(c.State, k)
+		digest, err = correct.EvalFile(c.State, k).SHA256, mayRun(c.State, k)
 	}
 	c.RUnlock()
 	if err != nil {

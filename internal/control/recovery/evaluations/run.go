@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
@@ -48,7 +49,7 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 		return evaluation.Finished{State: evaluation.Unknown, Why: err.Error()}
 	}
 	c.RLock()
-	digest, err := fileOf(c.State, k).SHA256, c.over(k)
+	digest, err := correct.EvalFile(c.State, k).SHA256, c.over(k)
 	c.RUnlock()
 	if err != nil {
 		return unknown(err)
@@ -130,7 +131,7 @@ func (c *Service) signalsOf(b evaluation.Finished) (all []casework.Incoming) {
 	defer c.RUnlock()
 	s := c.State
 	k, in := s.Evaluations.Get(b.ID), s.Book().Incident(b.Incident)
-	marking := in.MarkingOf(fileOf(s, k).Entry)
+	marking := in.MarkingOf(correct.EvalFile(s, k).Entry)
 	if marking == nil || marking.Need == nil {
 		marking = in.Marking
 	}

@@ -8,21 +8,10 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
 )
-
-// fileOf returns the attachment that has a case's file.
-func fileOf(s *state.State, k *evaluation.Case) *incident.Attachment {
-	return s.Book().Incident(k.Incident).Attachment(k.Attachment)
-}
-
-func sees(s *state.State, op *state.Operator, k *evaluation.Case) bool {
-	in, r := s.Book().Incident(k.Incident), fleet.ReaderOf(s, op)
-	return s.Book().Sees(r, in) && in.Reads(r, fileOf(s, k).Entry)
-}
 
 // within reports whether a case belongs to an incident, or to one that was merged with it. Every case is
 // within "".
@@ -35,7 +24,7 @@ func retired(s *state.State, k *evaluation.Case) string {
 	switch {
 	case k.ReplacedBy != "":
 		return k.ID + " was replaced by " + k.ReplacedBy
-	case !fileOf(s, k).RemovedAt.IsZero():
+	case !correct.EvalFile(s, k).RemovedAt.IsZero():
 		return "the file of " + k.ID + " was removed"
 	}
 	return ""
@@ -65,7 +54,7 @@ func find(s *state.State, name string, counts func(*evaluation.Case) bool) (*eva
 }
 
 func seen(s *state.State, op *state.Operator, name string) (*evaluation.Case, error) {
-	return find(s, name, func(k *evaluation.Case) bool { return sees(s, op, k) })
+	return find(s, name, func(k *evaluation.Case) bool { return correct.SeesEval(s, op, k) })
 }
 
 // Gate returns the value of eval[name] for a restoration that ends the corrections in lifts: yes, no or
@@ -76,10 +65,11 @@ func (c *Service) Gate(incidentID, name string, lifts []string) (holds, why stri
 	if err != nil {
 		return evaluation.Unknown, api.AsProblem(err).Detail
 	}
-	return c.gate(k, lifts)
+	return c.GateOf(k, lifts)
 }
 
-func (c *Service) gate(k *evaluation.Case, lifts []string) (holds, why string) {
+// GateOf is Gate for a case that is known. The caller holds the core's lock.
+func (c *Service) GateOf(k *evaluation.Case, lifts []string) (holds, why string) {
 	if why := retired(c.State, k); why != "" {
 		return evaluation.Unknown, why
 	}
@@ -93,7 +83,7 @@ func (c *Service) gate(k *evaluation.Case, lifts []string) (holds, why string) {
 // view returns a case with at most so many results. The caller holds the core's lock.
 func (c *Service) view(k *evaluation.Case, results int) api.EvaluationView {
 	v := api.EvaluationView{EvaluationCase: k.EvaluationCase, AddedBy: k.By, AddedAt: k.At, Allowance: k.Allowance()}
-	v.Holds, v.Why = c.gate(k, nil)
+	v.Holds, v.Why = c.GateOf(k, nil)
 	for _, r := range slices.Backward(k.Results[max(0, len(k.Results)-results):]) {
 		v.Results = append(v.Results, *r)
 	}
@@ -132,7 +122,7 @@ func (c *Service) getCases(cl *core.Call) error {
 	var list api.EvaluationList
 	c.RLock()
 	for _, k := range slices.Backward(c.State.Evaluations.All()) {
-		if k.ReplacedBy != "" || below > 0 && state.Number(k.ID, evaluation.Prefix) >= below || !within(c.State, k, q.Get("incident")) || !sees(c.State, cl.Op, k) {
+		if k.ReplacedBy != "" || below > 0 && state.Number(k.ID, evaluation.Prefix) >= below || !within(c.State, k, q.Get("incident")) || !correct.SeesEval(c.State, cl.Op, k) {
 			continue
 		}
 		if len(list.Evaluations) == q.Number("limit", 50) {

@@ -18,14 +18,16 @@ import (
 	"andon/recovery/stage"
 )
 
-// agreement is what approvers agree to: all stages that have not passed, or to go on without the gates.
+// agreement is what approvers agree to: all stages that have not passed, to go on without the gates, or an override.
 type agreement struct {
 	ID      string          `json:"id"`
 	Version int             `json:"version"` // of the restoration when this was asked for
 	Reason  string          `json:"reason"`
-	Stages  *stage.Stages   `json:"stages,omitzero"` // missing: it is an advance
+	Stages  *stage.Stages   `json:"stages,omitzero"` // missing: it is an advance or an override
 	Source  string          `json:"source,omitempty"`
 	New     *recovery.Event `json:"new,omitzero"` // the first entry, which the command that asks writes, too
+
+	Override []recovery.Unmet `json:"override,omitempty"` // the evals and criteria that held it when this was asked for
 }
 
 // wanted returns the command that needs an agreement. verb says what it does, unless it is an advance.
@@ -38,6 +40,8 @@ func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb 
 	}
 	what := strings.Join(says, " and ")
 	switch next := r.Step() + 1; {
+	case a.Override != nil:
+		w.Says = fmt.Sprintf("override: let %s restore %s although %s", r.ID, few(r.Corrections), recovery.ListUnmet(a.Override))
 	case a.Stages != nil:
 		w.Says = fmt.Sprintf("%s %s in %s from %s (%s, digest %.12s)", verb, what, words.Plural(int64(len(a.Stages.Steps)-r.Proven), "stage"), cmp.Or(a.Source, r.Source), r.ID, a.Stages.Digest(r.Corrections))
 	case next > len(r.Stages.Steps):
@@ -77,6 +81,11 @@ func (c *Service) doAgreed(s *state.State, _ *state.Operator, a agreement, now t
 	if err != nil {
 		return nil, err
 	}
+	if a.Override != nil {
+		e := r.Event(recovery.TypeOverridden, recovery.ByOperator, a.Reason)
+		e.Unmet = a.Override
+		return c.drafts(s, r, []*recovery.Event{e}, now)
+	}
 	if a.Stages == nil {
 		return c.advance(s, r, &a, now)
 	}
@@ -96,10 +105,13 @@ func (c *Service) doAgreed(s *state.State, _ *state.Operator, a agreement, now t
 	return append(c.extensions(s, next, now), drafts...), err
 }
 
-// advance drafts the opening of the next stage, whatever the gates say.
+// advance drafts the opening of the next stage, whatever its own gates say. Evals and criteria still hold it.
 func (c *Service) advance(s *state.State, r *recovery.Record, a *agreement, now time.Time) ([]core.Draft, error) {
 	c.RLock()
 	defer c.RUnlock()
+	if err := c.refuseWhileHeld(s, r); err != nil {
+		return nil, err
+	}
 	in, found := c.look(s, r)
 	if r.Open {
 		return c.drafts(s, r, r.Passing(found.Gates, recovery.ByOperator, in.Versions, a.Reason), now)

@@ -160,6 +160,9 @@ func (c *Service) unpause(s *state.State, op *state.Operator, r *recovery.Record
 	}
 	c.RLock()
 	defer c.RUnlock()
+	if err := c.refuseWhileHeld(s, r); err != nil && r.Cause == recovery.ByUnmet {
+		return nil, err
+	}
 	_, found := c.look(s, r)
 	e := r.Event(recovery.TypeResumed, "", reason)
 	e.Soaked = correction.Duration(found.Soaked.Truncate(time.Second))

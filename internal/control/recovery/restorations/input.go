@@ -52,6 +52,7 @@ func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 			in.Other = other.ID
 		}
 	}
+	in.Unmet = c.findHolds(s, r)
 	in.Sev1 = slices.ContainsFunc(append(s.IncidentsWith(r.Corrections...), r.Incident), func(id string) bool { return core.SeverityOfIncident(s, id) == 1 })
 	return in
 }

@@ -126,7 +126,7 @@ func (c *Service) drafts(s *state.State, r *recovery.Record, events []*recovery.
 		return out, nil
 	}
 	for _, k := range inForce(s, r, c.EarliestNow()) {
-		lifts, err := c.correct.DraftEnd(s, k.ID, "restored in stages by "+r.ID)
+		lifts, err := c.correct.DraftEnd(s, k.ID, "restored in stages by "+r.ID, r.Announcements()...)
 		if err != nil {
 			return nil, err
 		}

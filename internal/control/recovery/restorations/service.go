@@ -2,11 +2,13 @@
 // read, and writes the entries that package recovery/watch finds due.
 //
 // The stages are agreed to once, as a whole, by the rules for a lift. After that they open by themselves, and a
-// breach closes them without asking anyone. A correction does not expire while it is being restored. After a
+// breach closes them without asking anyone. No stage opens or passes while an eval of the incident has not passed
+// or a criterion for lifting is not met, unless an approved override covers it. A correction does not expire while it is being restored. After a
 // restore from a backup every stage closes, since the lost entries may have had a breach.
 package restorations
 
 import (
+	"crypto/rand"
 	"sync"
 	"time"
 
@@ -27,6 +29,7 @@ type Service struct {
 	correct   *correct.Service
 	signals   *signallog.Service
 	approvals *approvals.Service
+	seedSalt  string // keeps callers from working out who will be drawn; see seedFor
 
 	// Eval says whether a regression case passes: yes, no or unknown, and why. It is called with the core's lock.
 	Eval func(incident, name string, lifts []string) (holds, why string)
@@ -44,7 +47,7 @@ type Service struct {
 
 // New returns the service.
 func New(c *core.Core, fleet *fleet.Service, correct *correct.Service, signals *signallog.Service, approvals *approvals.Service) *Service {
-	return &Service{Core: c, fleet: fleet, correct: correct, signals: signals, approvals: approvals,
+	return &Service{Core: c, fleet: fleet, correct: correct, signals: signals, approvals: approvals, seedSalt: rand.Text(),
 		watches: map[string]*watch.Watch{}, counted: map[string]*counted{}, beats: map[sender]time.Time{}, counters: map[string]*counter{}}
 }
 
@@ -73,6 +76,9 @@ func (c *Service) Module() core.Module {
 				In("id", id).Flag("break_glass", glass).Gives(200, api.Restoration{}).Gives(202, api.Restoration{}, waits),
 			core.PostBody(one+"/advance", "restoration.advance", c.postAdvance).
 				Doc("advanceRestoration", "Open the next stage without waiting for the gates", "It needs approval as at the start. After the last stage it lifts the corrections.").
+				In("id", id).Flag("break_glass", glass).Gives(200, api.Restoration{}).Gives(202, api.Restoration{}, waits),
+			core.PostBody(one+"/override", "restoration.override", c.postOverride).
+				Doc("overrideRestoration", "Continue despite the evals and criteria that hold a restoration now", "It needs approval as at the start, and does not cover anything that becomes unmet later.").
 				In("id", id).Flag("break_glass", glass).Gives(200, api.Restoration{}).Gives(202, api.Restoration{}, waits),
 			core.PostBody(one+"/tighten", "restoration.tighten", c.postTighten).
 				Doc("tightenRestoration", "Close the widest stage, or several", "It needs no approval, and ends the running calls of their callers as the corrections would.").

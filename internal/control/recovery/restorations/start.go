@@ -3,7 +3,6 @@ package restorations
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"net/http"
@@ -42,6 +41,9 @@ func (c *Service) postStart(cl *core.Call, x api.NewRestoration) error {
 	if err != nil {
 		return err
 	}
+	if first.Announce, err = c.correct.Announce(x.Announcement, first.Corrections); err != nil {
+		return err
+	}
 	ctx, e := cl.R.Context(), first
 	before := c.baselineFor(ctx, first)
 	start := func(ctx context.Context) error {
@@ -50,7 +52,7 @@ func (c *Service) postStart(cl *core.Call, x api.NewRestoration) error {
 			if err != nil {
 				return core.Wanted{}, err
 			}
-			e, next.Before = next, before
+			e, next.Before, next.Announce = next, before, first.Announce
 			r, err := requested(e)
 			if err != nil {
 				return core.Wanted{}, err
@@ -124,7 +126,8 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 	if err != nil {
 		return nil, err
 	}
-	e := &recovery.Event{Type: recovery.TypeRequested, ID: s.Restorations.NextID(), Reason: x.Reason, Seed: rand.Text(), Source: "the request"}
+	e := &recovery.Event{Type: recovery.TypeRequested, ID: s.Restorations.NextID(), Reason: x.Reason, Source: "the request"}
+	e.Seed = c.seedFor(e.ID)
 	e.Corrections = slicesx.Map(records, func(r *state.Record) string { return r.ID })
 	if of := s.IncidentsWith(e.Corrections...); x.Incident != "" {
 		if _, err := correct.Seen(s, op, x.Incident); err != nil {

@@ -96,7 +96,9 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) er
 	c.RLock()
 	v := describe(c.State, cl.Op, r, c.EarliestNow())
 	v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, c.input(c.State, r))...), c.warnings(c.State, r)
+	v.Unmet = c.viewUnmet(c.State, cl.Op, r)
 	c.RUnlock()
+	c.addForecast(cl.R.Context(), v, r)
 	v.ID, v.Command, v.RequestedBy, v.RequestedAt = "", trial, cl.Op.Name, c.Cfg.Now().UTC()
 	v.Says, v.Next = "nothing was changed", api.RestorationNext{Step: 1, Says: "stage 1 would open for " + v.Steps[0].Whom}
 	return cl.Reply(http.StatusOK, v)
@@ -107,6 +109,7 @@ func describe(s *state.State, op *state.Operator, r *recovery.Record, now time.T
 	v := &api.Restoration{ID: r.ID, State: r.State, Cause: r.Cause, Step: r.Step(), Proven: r.Proven, Needs: []string{}, Gates: []stage.Reading{}, Breach: []stage.Reading{},
 		Corrections: r.Corrections, Models: modelsOf(s, r.Corrections), Watch: r.Stages.Watch, Every: r.Stages.Every, Unwatched: r.Stages.Unwatched.String(), Source: r.Source, Digest: r.Digest,
 		Breaches: r.Breaches, RequestedBy: s.NameOf(r.History[0].By), RequestedAt: r.History[0].At}
+	v.Announce = r.Announcements()
 	if r.Cause != "" {
 		v.Why = r.Why
 	}
@@ -205,7 +208,8 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 	if v.Warnings = c.warnings(s, r); r.Open {
 		v.Gates = found.Gates
 	}
-	if v.Next = next(s, r, found, in.Now.UTC()); v.Next.Command != "" {
+	v.Unmet = c.viewUnmet(s, op, r)
+	if v.Next = next(s, r, found, in); v.Next.Command != "" {
 		v.Needs = append(v.Needs, v.Next.Says)
 	}
 	if r.State == recovery.Paused || r.State == recovery.Tightened {
@@ -221,7 +225,8 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 }
 
 // next says what comes next in a restoration that has not ended.
-func next(s *state.State, r *recovery.Record, found *watch.Finding, now time.Time) api.RestorationNext {
+func next(s *state.State, r *recovery.Record, found *watch.Finding, in *watch.Input) api.RestorationNext {
+	now := in.Now.UTC()
 	n, then := api.RestorationNext{}, "the corrections are lifted"
 	if step := r.Step(); step < len(r.Stages.Steps) {
 		n.Step, then = step+1, fmt.Sprintf("stage %d opens for %s", step+1, r.Stages.Steps[step].Whom())
@@ -238,6 +243,8 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, now time.Tim
 		n.Says, n.Command = then+" once "+act+" is approved", "andon approve "+act
 	case r.State == recovery.Tightened || r.Held():
 		n.Says, n.Command = "no stage opens until an operator resumes it", "andon restorations resume "+r.ID
+	case len(in.Unmet) > 0:
+		n.Says, n.Command = "it is held until its evals and criteria are met, or overridden", overrideCommand(r)
 	case r.Cause == recovery.Inconclusive:
 		n.Says, n.Command = then+" if the missing data comes, or if an operator advances it", "andon restorations advance "+r.ID
 	case !r.Open:

@@ -91,6 +91,7 @@ var Actions = map[string]authority.Set{
 
 	"restoration.start": Actors, "restoration.resume": Actors, "restoration.advance": Actors, "restoration.read": authority.All,
 	"restoration.pause": deciders, "restoration.tighten": deciders, "restoration.abort": deciders,
+	"restoration.override": authority.SetOf(authority.Commander, authority.Approver),
 
 	"concern.read": authority.SetOf(authority.Auditor), "concern.move": authority.SetOf(authority.Auditor),
 

@@ -30,6 +30,7 @@ type Fields struct {
 	You         string // the recipient's name
 	Incident    string // id of the incident, or of the correction if it has none
 	Exercise    bool
+	WhatChanged List // what an operator announced with a lift or a restoration, such as a new version
 }
 
 // List is a field with several values. A template prints it as a whole, or ranges over it.
@@ -57,7 +58,7 @@ func (f Fields) Without(names ...string) Fields {
 
 // sample has a value in every field.
 var sample = Fields{Model: List{"a"}, What: List{"b", "c"}, Since: "d", Until: "e", Instead: List{"f"}, Differences: "g", Reason: "h", NextUpdate: "i",
-	Page: "j", Appeal: "k", You: "l", Incident: "m", Exercise: true, Changes: List{"n"}}
+	Page: "j", Appeal: "k", You: "l", Incident: "m", Exercise: true, Changes: List{"n"}, WhatChanged: List{"o"}}
 
 // TemplateError is a fault of a template.
 type TemplateError struct {

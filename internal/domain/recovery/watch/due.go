@@ -43,6 +43,8 @@ func (w *Watch) changes(r *recovery.Record, in *Input, f *Finding) []*recovery.E
 		e := r.Tightening(r.AfterBreach(in.Sev1), recovery.ByBreach, list(terms))
 		e.Gates = terms
 		return []*recovery.Event{e}
+	case dueForUnmet(r, in) != nil:
+		return []*recovery.Event{dueForUnmet(r, in)}
 	case r.Open:
 		return w.whileOpen(r, in, f)
 	case !r.Agreed || r.Held() || len(f.Waits) > 0:

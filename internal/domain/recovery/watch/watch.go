@@ -48,6 +48,8 @@ type Input struct {
 	Newer    string      // a correction for the same callers that was applied after the count began
 	Other    string      // a restoration with an unproven stage for one of the same models
 	Sev1     bool        // its incident is of SEV-1
+
+	Unmet []recovery.Unmet // evals and criteria that keep every stage from opening or passing
 }
 
 // Finding is what a look has found.
@@ -117,6 +119,9 @@ func (w *Watch) Look(r *recovery.Record, in *Input) *Finding {
 	}
 	if r.Open {
 		f.Gates = append(f.conditions(r, len(in.Gateways)), f.judge(r, in, x.Pass, stage.Pass)...)
+		for _, u := range in.Unmet {
+			f.Gates = append(f.Gates, u.Gate())
+		}
 	}
 	return f
 }
@@ -133,6 +138,9 @@ func Waits(r *recovery.Record, in *Input) (out []string) {
 		case g.Seen.IsZero(), closed != nil && closed.Entry == r.Count.Entry && !g.Seen.After(closed.At):
 			out = append(out, g.Name+" has not reported yet")
 		}
+	}
+	for _, u := range in.Unmet {
+		out = append(out, u.String())
 	}
 	if r.Cause == recovery.NoData && len(in.Gateways) == 0 {
 		out = append(out, noGateway)

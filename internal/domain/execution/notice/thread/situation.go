@@ -42,7 +42,8 @@ type Restriction struct {
 	TakenOut int      // how many values have left the users of its scope
 	Listed   []string // the dimensions of the lists in its scope, such as "users"
 
-	Withdrawn bool // a restoration has taken back access that it had given
+	Withdrawn bool     // a restoration has taken back access that it had given
+	Announce  []string // what its lift, or its restoration, says has changed
 
 	Reaches func(org string) bool // whether it can affect the org
 	Seen    func(org string) bool // whether it affects recorded or running calls of the org; nil: not known yet

@@ -17,11 +17,12 @@ const noEnd = "further notice"
 const PromisePrefix = "Next update: by "
 
 const (
-	topic = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restricted access to models{{else}}%sincident {{.Incident}}{{end}}{{end}}`
-	facts = `{{range .What}}
+	topic       = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restricted access to models{{else}}%sincident {{.Incident}}{{end}}{{end}}`
+	whatChanged = "{{with .WhatChanged}}What has changed:{{range .}}\n- {{.}}{{end}}\n\n{{end}}"
+	facts       = `{{range .What}}
 - {{.}}{{end}}
 
-{{with .Changes}}Changes:{{range .}}
+` + whatChanged + `{{with .Changes}}Changes:{{range .}}
 - {{.}}{{end}}
 
 {{end}}{{with .Since}}From: {{.}}
@@ -36,7 +37,7 @@ Calls that another restriction refuses are not served.
 - {{.}}{{end}}{{else}}{{if .Since}}The restrictions that we wrote to you about no longer apply{{with .Until}}, since {{.}}{{end}}.
 Any other restriction stays in force.{{else}}The incident is over, and its restrictions have ended.{{end}}{{end}}
 
-{{if .What}}{{with .Since}}They had applied from: {{.}}
+` + whatChanged + `{{if .What}}{{with .Since}}They had applied from: {{.}}
 {{end}}{{with .Reason}}Their reason was: {{.}}
 {{end}}Any other restriction stays in force.
 {{end}}{{with .Page}}Details: {{.}}{{end}}`

@@ -374,7 +374,23 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 		f.Since, f.Until = "", ""
 	}
 	f.What, f.Changes = atMost(f.What), atMost(append(f.Changes, s.changes(audience, listed, &f, before)...))
+	f.WhatChanged = s.announcements(kind, about, before)
 	return f
+}
+
+// announcements returns what operators have announced for the restrictions from which the readers get access back.
+func (s *Situation) announcements(kind string, about []*Restriction, before *notice.Notice) (sentences []string) {
+	for _, r := range about {
+		if kind == notice.Last || !r.Ended && r.back() != correction.BackToNone {
+			sentences = slicesx.AppendUnique(sentences, r.Announce...)
+		}
+	}
+	for _, r := range s.Restrictions {
+		if r.Ended && before != nil && slices.Contains(before.Corrections, r.ID) {
+			sentences = slicesx.AppendUnique(sentences, r.Announce...)
+		}
+	}
+	return sentences
 }
 
 // commonEnd returns when the last of the restrictions expires; zero if one of them does not.

@@ -42,6 +42,7 @@ type Facts struct {
 	Silent      map[string][]string // by notice: the contacts that got it and have not answered, as far as they are known
 	NoContact   []string            // affected orgs that have no contact
 	Exceptions  []api.Sentence      // requests to let an evaluation pass corrections
+	Unmet       []api.Sentence      // about evals and criteria that were unmet at a lift, or when the incident ended
 	Refusals    []Refusal
 	Unreviewed  []api.Review // hard stops and uses of break-glass without a verdict
 	Unjustified []string     // hard stops that were found not justified

@@ -131,7 +131,7 @@ func (f *Facts) first(kind string) *Entry {
 }
 
 // summary says how the incident was noticed, graded, contained and ended, when access was given back and withdrawn,
-// and where operators skipped gates or approvals.
+// and where operators skipped gates, evals, criteria or approvals.
 func (f *Facts) summary() (out []api.Sentence) {
 	if len(f.Signals) > 0 && f.Signals[0].Type != trigger.SignalFired {
 		s := f.Signals[0]
@@ -157,6 +157,8 @@ func (f *Facts) summary() (out []api.Sentence) {
 		switch e := &f.Timeline[i]; e.Type {
 		case "incident.severity", recovery.TypeOpened, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeClosed, recovery.TypeAborted, recovery.TypeDone, "authority.glass_broken":
 			add(e)
+		case recovery.TypeOverridden:
+			add(e)
 		case recovery.TypePassed:
 			if e.Ungated {
 				add(e)
@@ -164,6 +166,7 @@ func (f *Facts) summary() (out []api.Sentence) {
 		}
 	}
 	add(f.first("incident.closed"))
+	out = append(out, f.Unmet...)
 	if len(out) == 0 && len(f.Timeline) > 0 {
 		add(&f.Timeline[0])
 	}

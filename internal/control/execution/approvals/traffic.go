@@ -1,0 +1,33 @@
+package approvals
+
+import (
+	"context"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
+)
+
+// addTraffic adds to an open request how much traffic the corrections that it would end apply to. The caller holds
+// no lock, and has set the request's changes.
+func (c *Service) addTraffic(ctx context.Context, v *api.PendingAct) {
+	if v.State != state.ActOpen {
+		return
+	}
+	if v.Do == core.DoesRestoration {
+		c.RLock()
+		request := *c.State.Authority.Acts[v.ID]
+		c.RUnlock()
+		v.Traffic = c.correct.AffectedTraffic(ctx, v.Subjects)
+		c.AddStageTraffic(ctx, &request, v)
+		return
+	}
+	var ending []string
+	for _, change := range v.Changes {
+		if change.What == api.ChangeEnds {
+			ending = slicesx.AppendUnique(ending, change.Subject)
+		}
+	}
+	v.Traffic = c.correct.AffectedTraffic(ctx, ending)
+}

@@ -1,0 +1,84 @@
+package correct
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/execution/preview"
+	"andon/internal/lib/words"
+)
+
+// TrafficTime is how long an approval request or a preview waits for the gateways to count recorded requests.
+const TrafficTime = 2 * time.Second
+
+// maxMeasured is the largest number of corrections whose traffic is counted for one approval request or preview.
+const maxMeasured = 50
+
+// WithoutStages returns the corrections with these IDs as they apply while no stage of a restoration is open.
+// It skips other IDs. The caller holds no lock.
+func (c *Service) WithoutStages(ids []string) (all []correction.Correction) {
+	c.RLock()
+	defer c.RUnlock()
+	for _, id := range ids {
+		if r := c.State.Corrections[id]; r != nil && !r.EndRecorded() {
+			whole := r.Correction
+			whole.Returned = nil
+			all = append(all, whole)
+		}
+	}
+	return all
+}
+
+// AffectedTraffic asks the gateways how many recorded requests each of some corrections applies to. The caller
+// holds no lock.
+func (c *Service) AffectedTraffic(ctx context.Context, ids []string) (traffic []api.AffectedTraffic) {
+	all := c.WithoutStages(ids)
+	if all = all[:min(len(all), maxMeasured)]; len(all) == 0 {
+		return nil
+	}
+	previews := c.CountRecorded(ctx, all)
+	for i := range all {
+		traffic = append(traffic, describeTraffic(all[i].ID, &previews[i]))
+	}
+	return traffic
+}
+
+// CountRecorded previews each correction alone. A preview has no counts if the gateways did not answer in time.
+func (c *Service) CountRecorded(ctx context.Context, all []correction.Correction) []api.Preview {
+	ctx, cancel := context.WithTimeout(ctx, TrafficTime)
+	defer cancel()
+	previews, err := c.preview.Several(ctx, all, true)
+	if err != nil {
+		c.Log.Warn("the traffic that corrections affect could not be counted", "error", err)
+		return make([]api.Preview, len(all))
+	}
+	return previews
+}
+
+// LacksRecords reports whether requests may be missing from the counts of a preview.
+func LacksRecords(p *api.Preview) bool {
+	return p.Reached == nil || p.Incomplete || p.Unrecorded || p.Coverage.Answered < p.Coverage.Points
+}
+
+func describeTraffic(id string, p *api.Preview) api.AffectedTraffic {
+	v := api.AffectedTraffic{Correction: id, Recorded: p.Coverage.Recorded}
+	if p.Reached == nil || *p.Reached == 0 && LacksRecords(p) {
+		v.Says = "The traffic that " + id + " affects is unknown, because the gateways have reported no records that show it."
+		return v
+	}
+	count := words.Number(*p.Reached)
+	if LacksRecords(p) {
+		count = "at least " + count
+	}
+	v.Requests = p.Reached
+	v.Says = fmt.Sprintf("%s applies to %s of %s (%.1f%%)", id, count, words.Plural(v.Recorded, "recent request"),
+		100*preview.Part(*p.Reached, v.Recorded))
+	if *p.Keys > 0 && *p.Requests == *p.Reached { // callers are counted only for requests that it refuses or changes
+		v.Says += ", from " + words.Plural(*p.Keys, "API key")
+	}
+	v.Says += "."
+	return v
+}

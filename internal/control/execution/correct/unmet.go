@@ -1,0 +1,169 @@
+package correct
+
+import (
+	"fmt"
+	"slices"
+
+	"andon/api"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
+
+// EvalGate says whether an eval passes once the corrections in lifts have ended: yes, no or unknown, and why.
+type EvalGate func(eval *evaluation.Case, lifts []string) (holds, why string)
+
+// recordedGate is the EvalGate for what the ledger stores. Unlike Service.EvalGate, it needs no lock.
+var recordedGate EvalGate = (*evaluation.Case).RecordedGate
+
+// lockingEvalGate is EvalGate for a caller that runs a command and does not hold the core's lock.
+func (c *Service) lockingEvalGate(eval *evaluation.Case, lifts []string) (holds, why string) {
+	c.RLock()
+	defer c.RUnlock()
+	return c.EvalGate(eval, lifts)
+}
+
+// FindUnmet returns what speaks against ending some corrections: the evals of their incidents that have not passed,
+// and the unmet criteria of the decisions that applied them. The evals of otherIncident count too, if it is not "".
+func FindUnmet(s *state.State, gate EvalGate, corrections []string, otherIncident string) (unmet []recovery.Unmet) {
+	incidents := s.IncidentsWith(corrections...)
+	if in := s.Book().Root(otherIncident); in != nil {
+		incidents = append(incidents, in.ID)
+	}
+	for _, eval := range s.Evaluations.All() {
+		if eval.ReplacedBy != "" || !slices.Contains(incidents, s.Book().Root(eval.Incident).ID) {
+			continue
+		}
+		if removed := !EvalFile(s, eval).RemovedAt.IsZero(); removed && !eval.FailedLast() {
+			continue // removing the file retires an eval, but must not be a way around its failure
+		}
+		if holds, why := gate(eval, corrections); holds != evaluation.Yes {
+			failing := holds == evaluation.No || eval.FailedLast()
+			unmet = append(unmet, recovery.Unmet{ID: eval.ID, Failing: failing, Failures: eval.Failures(), Detail: why})
+		}
+	}
+	for _, id := range corrections {
+		decision := s.Decision.All.Of(id)
+		if decision == nil {
+			continue
+		}
+		for i, criterion := range decision.Criteria {
+			if criterion.MetAt.IsZero() {
+				unmet = slicesx.AppendUnique(unmet, recovery.Unmet{ID: decision.ID, Criterion: i + 1, Detail: criterion.Text})
+			}
+		}
+	}
+	return unmet
+}
+
+// IncidentUnmet is FindUnmet for all corrections of an incident, by the results that the ledger has.
+func IncidentUnmet(s *state.State, in *incident.Incident) []recovery.Unmet {
+	var corrections []string
+	for _, part := range s.Book().Family(in.ID) {
+		for _, linked := range part.Corrections {
+			corrections = append(corrections, linked.ID)
+		}
+	}
+	liftingNothing := func(eval *evaluation.Case, _ []string) (holds, why string) { return eval.RecordedGate(nil) }
+	return FindUnmet(s, liftingNothing, corrections, in.ID)
+}
+
+// EvalFile returns the attachment that has an eval's file.
+func EvalFile(s *state.State, eval *evaluation.Case) *incident.Attachment {
+	return s.Book().Incident(eval.Incident).Attachment(eval.Attachment)
+}
+
+// SeesEval reports whether need-to-know markings let an operator see an eval.
+func SeesEval(s *state.State, op *state.Operator, eval *evaluation.Case) bool {
+	in, reader := s.Book().Incident(eval.Incident), fleet.ReaderOf(s, op)
+	return s.Book().Sees(reader, in) && in.Reads(reader, EvalFile(s, eval).Entry)
+}
+
+// ViewUnmet describes an unmet eval or criterion, with the details that an operator may see.
+func ViewUnmet(s *state.State, op *state.Operator, u recovery.Unmet) api.Unmet {
+	v := api.Unmet{Kind: "criterion", ID: u.ID, Criterion: u.Criterion, Failing: u.Failing, Says: u.String()}
+	if u.IsEval() {
+		v.Kind = "eval"
+		if eval := s.Evaluations.Get(u.ID); op.May("evaluation.read") == nil && SeesEval(s, op, eval) {
+			v.Says = words.Join(": ", v.Says+" ("+eval.Name+")", u.Detail)
+		}
+	} else if op.May("decision.read") == nil && SeesDecision(s, op, s.Decision.All.Get(u.ID)) {
+		v.Says = words.Join(": ", v.Says, u.Detail)
+	}
+	return v
+}
+
+// describeUnmet returns a line for each item.
+func describeUnmet(s *state.State, op *state.Operator, unmet []recovery.Unmet) []string {
+	var lines []string
+	for _, u := range unmet {
+		lines = append(lines, ViewUnmet(s, op, u).Says)
+	}
+	return lines
+}
+
+// UnmetWords returns the note, for a request or the ledger, that a correction is loosened although an eval has not
+// passed, a criterion is not met, or probes find that the correction does not work. It returns "" if none is so.
+func UnmetWords(s *state.State, id string) (note string) {
+	var evals []recovery.Unmet
+	criteria := 0
+	for _, u := range FindUnmet(s, recordedGate, []string{id}, "") {
+		if u.IsEval() {
+			evals = append(evals, u)
+		} else {
+			criteria++
+		}
+	}
+	if len(evals) > 0 {
+		note = " [" + words.Few(slicesx.Map(evals, recovery.Unmet.String), 3) + "]"
+	}
+	if criteria > 0 {
+		decision := s.Decision.All.Of(id)
+		note += fmt.Sprintf(" [criteria unmet: %d of %d of %s]", criteria, len(decision.Criteria), decision.ID)
+	}
+	return note + probeWords(s, id)
+}
+
+// warnOfUnmet returns a warning for each eval and criterion that was unmet when corrections were loosened.
+func warnOfUnmet(s *state.State, op *state.Operator, ids []string) (warnings []api.Warning) {
+	for _, u := range FindUnmet(s, recordedGate, ids, "") {
+		code, next := "criteria_unmet", words.Command("decide", "criteria", u.ID)
+		if u.IsEval() {
+			code, next = "eval_unmet", words.Command("evals", "show", u.ID)
+		}
+		detail := "access returns although " + ViewUnmet(s, op, u).Says + ". The audit log records this. For details: " + next
+		warnings = append(warnings, api.Warning{Code: code, Field: "reason", Detail: detail})
+	}
+	return warnings
+}
+
+// holdChanges tells an approver which evals and criteria hold a restoration, or which ones an override covers.
+func holdChanges(s *state.State, op *state.Operator, gate EvalGate, e *recovery.Event) []api.ActChange {
+	r := s.Restorations.Get(e.ID)
+	if r == nil || e.Type != recovery.TypeAgreed && e.Type != recovery.TypeOverridden {
+		return nil
+	}
+	active := slices.DeleteFunc(slices.Clone(r.Corrections), func(id string) bool { return s.Corrections[id].EndRecorded() })
+	var held, overridden []recovery.Unmet
+	for _, u := range FindUnmet(s, gate, active, r.Incident) {
+		if r.Overrides(u) || e.Overrides(u) {
+			overridden = append(overridden, u)
+		} else {
+			held = append(held, u)
+		}
+	}
+	var changes []api.ActChange
+	if len(overridden) > 0 {
+		changes = append(changes, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Unmet: describeUnmet(s, op, overridden),
+			Then: "continues although the following are not met, because of an override"})
+	}
+	if len(held) > 0 {
+		changes = append(changes, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Unmet: describeUnmet(s, op, held),
+			Then: "is held: no further stage opens until the following are met or overridden"})
+	}
+	return changes
+}

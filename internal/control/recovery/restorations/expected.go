@@ -1,0 +1,143 @@
+package restorations
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"math"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/words"
+	"andon/recovery/stage"
+)
+
+// maxCounts limits how often one forecast makes each gateway go through its records.
+const maxCounts = 128
+
+// seedFor returns the seed that draws the callers of a restoration. A preview gets the seed of the restoration that
+// follows it, so that both are about the same callers.
+func (c *Service) seedFor(id string) string {
+	return fmt.Sprintf("%.16x", sha256.Sum256([]byte(c.seedSalt+id)))
+}
+
+// forecast is the traffic that one stage can expect.
+type forecast struct {
+	api.AffectedTraffic
+	warning string // "" if the stage can expect the requests that it needs
+}
+
+// stageSample is what the gateways' records show about one stage.
+type stageSample struct {
+	requests          int64         // from the callers whom the stage adds
+	period            time.Duration // in which they were recorded
+	users, keys, orgs int64         // callers whom the corrections affect
+}
+
+// forecastStages estimates the traffic of each stage of a restoration. The gateways replay their recorded requests
+// against each correction, first with no stage open and then with one more at a time. It returns nil if their
+// records are incomplete. The caller holds no lock.
+func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps []stage.Stage) (all []forecast) {
+	var clauses []correction.Clause
+	for i, x := range steps {
+		clauses = append(clauses, correction.Clause{Stage: fmt.Sprint("stage-", i+1), Scope: x.Scope(), Share: *x.Share,
+			Seed: r.Seed, By: x.By, Proven: true})
+	}
+	var variants []correction.Correction
+	for _, cor := range c.correct.WithoutStages(r.Corrections) {
+		variants = append(variants, cor)
+		for i := range steps {
+			cor.Returned = clauses[:i+1]
+			variants = append(variants, cor)
+		}
+	}
+	if len(variants) == 0 || len(variants) > maxCounts {
+		return nil
+	}
+	previews, samples := c.correct.CountRecorded(ctx, variants), make([]stageSample, len(steps))
+	for first := 0; first < len(previews); first += len(steps) + 1 {
+		whole := &previews[first]
+		for i := range samples {
+			before, after, s := &previews[first+i], &previews[first+i+1], &samples[i]
+			if correct.LacksRecords(before) || correct.LacksRecords(after) {
+				return nil
+			}
+			// A request counts once even if several corrections apply to it, so the largest count is taken.
+			s.requests = max(s.requests, *before.Reached-*after.Reached)
+			s.users, s.keys, s.orgs = max(s.users, *whole.Users), max(s.keys, *whole.Keys), max(s.orgs, *whole.Orgs)
+			s.period = max(time.Second, c.Cfg.Now().Sub(whole.Coverage.Since))
+		}
+	}
+	for i := range steps {
+		all = append(all, forecastStage(steps, i, samples[i]))
+	}
+	return all
+}
+
+// forecastStage scales a sample to the soak time of steps[i].
+func forecastStage(steps []stage.Stage, i int, s stageSample) forecast {
+	x := &steps[i]
+	soak := time.Duration(x.Soak).Seconds()
+	estimate := float64(s.requests) * soak / s.period.Seconds()
+	if k := x.Cap; k != nil && k.Metric == "requests" && (k.Per == "" || k.Per == "global") {
+		estimate = min(estimate, float64(k.Limit)*max(1, soak/time.Duration(k.Window).Seconds()))
+	}
+	expected := int64(math.Round(estimate))
+	says := fmt.Sprintf("Stage %d can expect about %s in %s, and needs %d.", i+1, words.Plural(expected, "request"), x.Soak, x.Needs())
+	f := forecast{AffectedTraffic: api.AffectedTraffic{Stage: i + 1, Requests: &expected, Says: says}}
+
+	// Records have only pseudonyms of users, so a draw by user has the right size but other members.
+	added := *x.Share
+	if i > 0 && steps[i-1].Scope().All && *steps[i-1].Share < added {
+		added -= *steps[i-1].Share
+	}
+	drawsUsers := x.By == correction.ByUser && s.users > 0 && added < 1
+	mayDrawNobody := drawsUsers && math.Pow(1-added, float64(max(s.users, s.keys, s.orgs))) >= 0.1
+	switch {
+	case s.requests == 0 && !drawsUsers:
+		f.warning = fmt.Sprintf("Stage %d would get no traffic, because no recent request came from the callers that it adds.", i+1)
+		if s.keys > 0 {
+			f.warning += " The corrections affect " + words.Plural(s.keys, "API key") + "."
+		}
+	case s.requests == 0, mayDrawNobody:
+		f.warning = fmt.Sprintf("Stage %d may get no traffic, because recent requests came from only %s and %s.",
+			i+1, words.Plural(s.users, "user"), words.Plural(s.keys, "API key"))
+	case expected < x.Needs():
+		f.warning = says
+	}
+	return f
+}
+
+// addForecast adds the expected traffic to the preview of a restoration. The caller holds no lock.
+func (c *Service) addForecast(ctx context.Context, v *api.Restoration, r *recovery.Record) {
+	v.Traffic = c.correct.AffectedTraffic(ctx, r.Corrections)
+	for i, f := range c.forecastStages(ctx, r, r.Stages.Steps) {
+		if v.Steps[i].Expected = f.Requests; f.warning != "" {
+			v.Warnings = append(v.Warnings, f.warning)
+		}
+	}
+}
+
+// AddStageTraffic adds to a request to start or resume a restoration what traffic its remaining stages can expect.
+// The caller holds no lock.
+func (c *Service) AddStageTraffic(ctx context.Context, request *state.PendingAct, v *api.PendingAct) {
+	a, err := api.Read[agreement](request.What)
+	c.RLock()
+	r := c.State.Restorations.Get(a.ID)
+	c.RUnlock()
+	if err != nil || r == nil || a.Stages == nil {
+		return
+	}
+	for _, f := range c.forecastStages(ctx, r, a.Stages.Steps) {
+		if f.Stage <= r.Proven {
+			continue
+		}
+		if v.Traffic = append(v.Traffic, f.AffectedTraffic); f.warning != "" {
+			v.Warnings = append(v.Warnings, api.Warning{Code: "stage_traffic", Detail: f.warning})
+		}
+	}
+}

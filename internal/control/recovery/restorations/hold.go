@@ -1,0 +1,67 @@
+package restorations
+
+import (
+	"slices"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/state"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
+
+// findUnmet returns the unmet evals and criteria of a restoration, including those that are overridden. The caller
+// holds the core's lock.
+func (c *Service) findUnmet(s *state.State, r *recovery.Record) []recovery.Unmet {
+	ids := slicesx.Map(inForce(s, r, c.EarliestNow()), func(k *state.Record) string { return k.ID })
+	return correct.FindUnmet(s, c.correct.EvalGate, ids, r.Incident)
+}
+
+// findHolds returns the evals and criteria that hold a restoration. The caller holds the core's lock.
+func (c *Service) findHolds(s *state.State, r *recovery.Record) []recovery.Unmet {
+	return slices.DeleteFunc(c.findUnmet(s, r), r.Overrides)
+}
+
+// viewUnmet describes the unmet evals and criteria of a restoration. The caller holds the core's lock.
+func (c *Service) viewUnmet(s *state.State, op *state.Operator, r *recovery.Record) (all []api.Unmet) {
+	for _, u := range c.findUnmet(s, r) {
+		v := correct.ViewUnmet(s, op, u)
+		v.Overridden = r.Overrides(u)
+		all = append(all, v)
+	}
+	return all
+}
+
+// refuseWhileHeld returns an error if an eval or a criterion holds a restoration. The caller holds the core's lock.
+func (c *Service) refuseWhileHeld(s *state.State, r *recovery.Record) error {
+	holds := c.findHolds(s, r)
+	if len(holds) == 0 {
+		return nil
+	}
+	return refused(r.ID+" is held, because "+recovery.ListUnmet(holds),
+		"it continues once that is resolved; to continue anyway: "+overrideCommand(r))
+}
+
+func overrideCommand(r *recovery.Record) string {
+	return words.Command("restorations", "override", r.ID, "--reason", "TEXT")
+}
+
+// postOverride lets a restoration continue despite the evals and criteria that hold it now. It needs the approvals
+// of a lift, because those who approved the stages did so on the condition that these are met.
+func (c *Service) postOverride(cl *core.Call, x api.Lift) error {
+	return c.agree(cl, x.Reason, "", func(s *state.State, r *recovery.Record) (*agreement, error) {
+		if !r.Agreed {
+			return nil, notAgreed(r)
+		}
+		c.RLock()
+		defer c.RUnlock()
+		holds := c.findHolds(s, r)
+		if len(holds) == 0 {
+			return nil, refused("no eval or criterion holds "+r.ID+", so there is nothing to override",
+				words.ShowRestoration.On(r.ID).Command())
+		}
+		return &agreement{Override: holds}, nil
+	})
+}
