@@ -61,6 +61,9 @@ func TestRestoration_FailingEvalHoldsUntilOverridden(t *testing.T) {
 	in.post("/restorations/rs-1/advance", because)
 	in.post("/restorations/rs-1/advance", because)
 
+	for _, status := range []string{"investigating", "contained", "resolved"} {
+		in.post("/incidents/i-1/status", `{"to":"`+status+`"}`)
+	}
 	in.says(in.printed("incident", "close", "i-1", "resolved"), "the incident is closed, but eval ev-1 is failing")
 	var postmortem api.AfterAction
 	in.command(in.a.OperatorToken, "GET", "/after-actions/i-1", "", &postmortem)

@@ -101,8 +101,8 @@ func (d *restorationData) Coming() *api.RestorationStage {
 	return &d.Steps[d.Proven]
 }
 
-// Unmet returns how many gates do not hold.
-func (d *restorationData) Unmet() int {
+// UnmetGates returns how many gates do not hold.
+func (d *restorationData) UnmetGates() int {
 	return len(slices.DeleteFunc(slices.Clone(d.Gates), func(g stages.Reading) bool { return g.Holds == stages.Yes }))
 }
 
