@@ -4,11 +4,15 @@ import (
 	"errors"
 	"math"
 	"strconv"
+	"strings"
 )
 
 // ErrBudget is returned by Rewrite if the model accepts no budget of reasoning tokens as small
 // as the change requires, and cannot answer without reasoning.
 var ErrBudget = errors.New("rewrite body: this model accepts no reasoning budget as small as this, and cannot answer without reasoning")
+
+// ErrNoBudget is returned by Rewrite if a budget of reasoning tokens has to be added, and the API has no field for one.
+var ErrNoBudget = errors.New("rewrite body: this request cannot have a reasoning budget")
 
 // followers are the members of a body that have to change together with others, or the
 // provider would refuse the request.
@@ -62,7 +66,8 @@ type quiet struct {
 }
 
 // Unbudgeted records that the body has no budget of reasoning tokens, and where to insert one:
-// at, or with the other missing members if at is zero. For fit see AddBudgetOf.
+// at, or with the other missing members if at is zero. For fit see AddBudgetOf; nil means
+// that the API has no field for a budget.
 func (e *Envelope) Unbudgeted(at Region, before, after string, fit func(n int64, model string) (fits, least int64)) {
 	e.Quiet, e.quiet = true, quiet{at, before, after, fit}
 }
@@ -181,6 +186,9 @@ func (w *rewriting) lowerBudgets() error {
 		limit = max(w.c.ReasoningTokens, 0)
 	}
 	if q := &w.e.quiet; w.c.Budget && w.e.Quiet {
+		if q.fit == nil {
+			return ErrNoBudget
+		}
 		n := limit
 		if bound > 0 {
 			n = min(n, bound/2)
@@ -227,4 +235,18 @@ func (w *rewriting) lowerBudgets() error {
 		}
 	}
 	return nil
+}
+
+// FitGeminiBudget returns the largest reasoning budget, up to n, that a Gemini model accepts; or -1, if it
+// accepts none so small, and the smallest that it does. According to the API's documentation
+// Pro models always think, and Flash-Lite thinks with at least 512 tokens or not at all.
+func FitGeminiBudget(n int64, model string) (fits, least int64) {
+	const pro, lite = 128, 512
+	switch name := strings.ToLower(model); {
+	case strings.Contains(name, "-pro") && n < pro:
+		return -1, pro
+	case strings.Contains(name, "-lite") && n < lite:
+		return 0, 0
+	}
+	return n, 0
 }

@@ -44,6 +44,7 @@ type edits struct {
 	changes []splicing          // buffer for Rewrite
 
 	followers
+	overrides
 }
 
 func (d *edits) reset() {
@@ -52,6 +53,7 @@ func (d *edits) reset() {
 	d.Parallel, d.Store = Fix{}, Fix{}
 	d.fixed, d.kept, d.needed, d.idle, d.linked = 0, false, false, false, false
 	d.followers.reset()
+	d.overrides.reset()
 }
 
 // Into is the object into which missing members are inserted.

@@ -95,6 +95,7 @@ func Rewrite(dst, body []byte, e *Envelope, c *Change) ([]byte, error) {
 	}
 	w := rewriting{body: body, e: e, c: c, list: e.changes[:0]}
 	w.values()
+	w.lowerOverrides()
 	w.stored()
 	if err := w.cuts(); err != nil {
 		return dst, err

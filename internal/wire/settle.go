@@ -13,6 +13,7 @@ const mostCompared = 1 << 18
 
 // Settle determines what is optional. Call it when the whole body was read.
 func (e *Envelope) Settle() {
+	e.settleOverrides()
 	if e.linked {
 		e.settleLinks()
 	}

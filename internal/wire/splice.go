@@ -66,7 +66,7 @@ func (w *rewriting) values() {
 	}
 	if c.OutputTokens > 0 {
 		for _, at := range e.MaxAt {
-			if v := w.number(at); v > c.OutputTokens || v == 0 && e.Boundless {
+			if v := w.number(at); v > c.OutputTokens || v <= 0 && e.Boundless {
 				w.add(splicing{at: at, kind: putInt, n: c.OutputTokens})
 			}
 		}

@@ -21,6 +21,7 @@ type Traits struct {
 
 	UploadsByURL  bool // the parts of a file are uploaded to a URL from the first response, without a key
 	RepeatsAlways bool // clients retry a refused request whatever X-Should-Retry is; some wait as long as Retry-After-Ms says
+	SplitsTokens  bool // a stream may split the arguments of a tool call inside a token
 
 	// RateHeaders are the headers with the remaining quota of the provider's own limits, by
 	// the metric of a rate correction. RateResetAt means that their Reset is a time (RFC 3339)

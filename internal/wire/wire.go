@@ -160,8 +160,9 @@ type Envelope struct {
 	Tools     []string // names and types of tools offered, decoded; reused between reads
 	Users     []string // end users that the body names, unchanged: safety_identifier, user, metadata.user_id and others; in that order
 	MaxTokens int64    // the largest output limit given; 0 means none
-	Boundless bool     // a limit of 0 is given, which some providers of this wire treat as none; MaxTokens is 0 then
+	Boundless bool     // a limit of 0 or less is given, which some servers treat as none; MaxTokens is 0 then
 	Choices   int64    // number of requested answers, each with its own output limit; 1 unless the body says otherwise
+	Prompts   int64    // number of prompts in a list, each of which gets Choices answers; 0 if there is no list
 	Others    []string // further models that the provider may use for this body (fallbacks, the model of a tool)
 	Agent     string   // name of a stored agent that answers; the body has only part of its configuration, and its models are unknown
 	Runs      bool     // the body names no model, or an agent: treat the route as an OpRun
@@ -211,7 +212,7 @@ func (e *Envelope) Reset() {
 	e.Stream, e.HasTools, e.Boundless, e.Continues, e.Stored, e.Prior, e.Form, e.Misnamed = false, false, false, false, false, false, false, false
 	e.Effort, e.Background, e.SingleTools = false, false, false
 	e.Features, e.Optional = 0, 0
-	e.MaxTokens, e.Messages, e.Reasoning = 0, 0, 0
+	e.MaxTokens, e.Messages, e.Reasoning, e.Prompts = 0, 0, 0, 0
 	e.Choices, e.Temperature = 1, -1
 	e.First = nil
 	e.ModelAt, e.MaxNull, e.FileAt = Region{}, Region{}, Region{}
@@ -252,6 +253,14 @@ func Sum(a, b int64) int64 {
 		return math.MaxInt64
 	}
 	return a + b
+}
+
+// Product multiplies two non-negative counts, and returns the largest int64 on overflow.
+func Product(a, b int64) int64 {
+	if b > 0 && a > math.MaxInt64/b {
+		return math.MaxInt64
+	}
+	return a * b
 }
 
 // Problem is a refusal or an error of Andon itself, with the members of RFC 9457 and Andon's

@@ -27,7 +27,7 @@ var traits = wire.Traits{
 	GenAIProvider: "anthropic", GenAIGenerate: "chat",
 	KeyHeader:     "X-Api-Key",
 	VersionHeader: "Anthropic-Version", Version: "2023-06-01", BetaHeader: "Anthropic-Beta",
-	BatchInBody: true, BatchNamesModels: true,
+	BatchInBody: true, BatchNamesModels: true, SplitsTokens: true,
 	RateHeaders: map[string]wire.RateHeaders{
 		"requests": ratesOf("Requests"), "total_tokens": ratesOf("Tokens"),
 		"input_tokens": ratesOf("Input-Tokens"), "uncached_input_tokens": ratesOf("Input-Tokens"), "output_tokens": ratesOf("Output-Tokens"),

@@ -11,7 +11,7 @@ import (
 // by case is an error.
 var (
 	bodyNames = scan.NewNames(false, "model", "stream", "messages", "tools", "mcp_servers", "max_tokens", "metadata",
-		"container", "fallbacks", "tool_choice", "system", "temperature", "thinking", "output_config", "output_format", "context_management", "top_p")
+		"container", "fallbacks", "tool_choice", "system", "temperature", "thinking", "output_config", "output_format", "context_management", "top_p", "thread")
 	toolNames     = scan.NewNames(false, "type", "name", "mcp_server_name", "model", "max_tokens", "allowed_callers", "defer_loading")
 	serverNames   = scan.NewNames(false, "name")
 	choiceNames   = scan.NewNames(false, "type", "name", "disable_parallel_tool_use")
@@ -21,6 +21,7 @@ var (
 	sourceNames   = scan.NewNames(false, "content")
 	changeNames   = scan.NewNames(false, "definition", "name", "server_name")
 	heldNames     = scan.NewNames(false, "id")
+	threadNames   = scan.NewNames(false, "previous_message_id")
 	thinkingNames = scan.NewNames(false, "type", "budget_tokens")
 	outputNames   = scan.NewNames(false, "effort", "format")
 	fallbackNames = scan.NewNames(false, "model", "max_tokens", "thinking", "output_config")
@@ -154,11 +155,13 @@ func (r *reader) body() {
 			e.ReadUser(s)
 		case "container":
 			r.container()
+		case "thread":
+			r.thread()
 		case "fallbacks":
 			r.fallbacks()
 		default:
 			if !e.ReadRouterMember(s, name) {
-				s.Other(name, bodyNames)
+				e.ReadExtension(s, name, bodyNames)
 			}
 		}
 	}
@@ -202,6 +205,24 @@ func (r *reader) within(id string) {
 	r.e.Continues = true
 	r.e.Use(correction.StoredConversations)
 	r.e.GoesOn("container", id)
+}
+
+// thread reads a request to create or continue a conversation that the provider stores. A stored
+// conversation keeps its tools and its system prompt, which Andon cannot see.
+func (r *reader) thread() {
+	s, e := r.s, r.e
+	if s.Null() {
+		return
+	}
+	e.Use(correction.StoredConversations)
+	s.StrictField("previous_message_id", threadNames, func() {
+		if id, _, _ := s.Text(); id != "" {
+			e.Continues, e.Stored = true, true
+			e.Use(correction.Tools | wire.UnknownTool | correction.SystemPrompt)
+			e.Keep()
+			e.GoesOn("response", id)
+		}
+	})
 }
 
 // fallbacks reads the models with which the provider may answer after a refusal: a list, or

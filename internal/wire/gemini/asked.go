@@ -184,20 +184,6 @@ func (r *reader) modalities() {
 	}
 }
 
-// budgetOf returns the largest reasoning budget, up to n, that a model accepts; or -1, if it
-// accepts none so small, and the smallest that it does. According to the API's documentation
-// Pro models always think, and Flash-Lite thinks with at least 512 tokens or not at all.
-func budgetOf(n int64, model string) (fits, least int64) {
-	const pro, lite = 128, 512
-	switch name := strings.ToLower(model); {
-	case strings.Contains(name, "-pro") && n < pro:
-		return -1, pro
-	case strings.Contains(name, "-lite") && n < lite:
-		return 0, 0
-	}
-	return n, 0
-}
-
 // Thinks reports whether a model thinks by default, by its name: Gemini from 2.5 on, except
 // 2.5 Flash-Lite and the models for pictures, sound or embeddings.
 func Thinks(model string) bool {
@@ -214,7 +200,7 @@ func Thinks(model string) bool {
 func (r *reader) thinking() {
 	s, e := r.s, r.e
 	if s.Kind() == 'n' {
-		e.Unbudgeted(s.Skip(), `{"thinkingBudget":`, "}", budgetOf)
+		e.Unbudgeted(s.Skip(), `{"thinkingBudget":`, "}", wire.FitGeminiBudget)
 		return
 	}
 	if !s.Object() {
@@ -224,7 +210,7 @@ func (r *reader) thinking() {
 	off, open, after := false, s.Offset(), ""
 	defer func() {
 		if !budget && !level {
-			e.Unbudgeted(scan.Span{Start: open, End: open}, `"thinkingBudget":`, after, budgetOf)
+			e.Unbudgeted(scan.Span{Start: open, End: open}, `"thinkingBudget":`, after, wire.FitGeminiBudget)
 		}
 	}()
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
@@ -235,13 +221,13 @@ func (r *reader) thinking() {
 			v, at, ok := s.Int()
 			switch {
 			case !ok:
-				e.Unbudgeted(at, "", "", budgetOf)
+				e.Unbudgeted(at, "", "", wire.FitGeminiBudget)
 			case v < -1:
 				s.Fail(scan.CodeValue, at.Start, `"thinkingBudget" must be at least -1, which leaves it to the model`)
 			case v < 0:
-				e.AddBudgetOf(math.MaxInt64, at, budgetOf)
+				e.AddBudgetOf(math.MaxInt64, at, wire.FitGeminiBudget)
 			default:
-				e.AddBudgetOf(v, at, budgetOf)
+				e.AddBudgetOf(v, at, wire.FitGeminiBudget)
 				off = v == 0
 			}
 		case "thinkingLevel", "thinking_level":

@@ -79,7 +79,7 @@ func (api) read(rt wire.Route, body []byte, e *wire.Envelope) error {
 		return wire.BadBody(err)
 	}
 	if rt.Op == wire.OpGenerate && !r.thought {
-		e.Unbudgeted(scan.Span{}, `"thinkingConfig":{"thinkingBudget":`, "}", budgetOf)
+		e.Unbudgeted(scan.Span{}, `"thinkingConfig":{"thinkingBudget":`, "}", wire.FitGeminiBudget)
 	}
 	if rt.Op != wire.OpGenerate {
 		e.InsertKey, e.MaxNull, e.TempKey, e.TempAt = "", scan.Span{}, "", scan.Span{}

@@ -18,6 +18,9 @@ func (r *reader) first() {
 	}
 	s.Array()
 	for n := 0; s.Element(); n++ {
+		if s.Kind() != 0 { // a number is one token of a single prompt
+			r.e.Prompts++
+		}
 		if at := s.Skip(); n == 0 {
 			r.e.First = r.raw(at)
 		}

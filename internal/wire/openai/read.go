@@ -60,6 +60,7 @@ type reader struct {
 	unstored     bool   // the provider must not store the answer
 	nullStore    scan.Span
 	optioned     bool // the body has stream_options
+	reasons      bool // a chat says how much to reason, which excludes a budget in extra_body
 }
 
 func (api) read(rt wire.Route, body []byte, e *wire.Envelope) error {
@@ -119,6 +120,9 @@ func (r *reader) missing(rt wire.Route) {
 		key = `"max_completion_tokens":`
 		if !r.older {
 			e.Unbind(r.oldNull)
+		}
+		if !r.reasons {
+			e.AllowGeminiBudget()
 		}
 	case Responses:
 		key = `"max_output_tokens":`
@@ -200,11 +204,11 @@ func (r *reader) common(name []byte) bool {
 
 // output reads an output limit. key is the JSON text with which its member would be inserted.
 func (r *reader) output(key string) {
-	v, at, ok := r.s.Count()
+	v, at, ok := r.s.Int()
 	switch {
 	case ok:
 		r.bound = true
-		r.e.Boundless = r.e.Boundless || v == 0
+		r.e.Boundless = r.e.Boundless || v <= 0 // llama.cpp takes -1 as "no limit"
 		r.e.MaxTokens = max(r.e.MaxTokens, v)
 		r.e.MaxAt = append(r.e.MaxAt, at)
 	case r.s.Err() == nil && (r.nullKey == "" || key == `"max_completion_tokens":`):
@@ -250,10 +254,13 @@ func (r *reader) chat() {
 		case "logprobs":
 			r.asked(correction.Logprobs)
 		case "reasoning_effort":
+			r.reasons = r.reasons || s.Kind() != 'n'
 			wire.ReadEffort(s, e)
 		case "reasoning":
+			r.reasons = r.reasons || s.Kind() != 'n'
 			r.reasoning()
 		case "thinking":
+			r.reasons = r.reasons || s.Kind() != 'n'
 			r.thinking(index)
 		case "response_format":
 			e.ReadForm(s, formNames)
@@ -261,7 +268,7 @@ func (r *reader) chat() {
 			r.asked(correction.AudioOutput)
 		default:
 			if !r.shared(name, index) && !r.common(name) {
-				s.Other(name, chatNames)
+				e.ReadExtension(s, name, chatNames)
 			}
 		}
 	}
@@ -308,7 +315,7 @@ func (r *reader) responses() {
 			r.subagents()
 		default:
 			if !r.shared(name, index) && !r.common(name) {
-				s.Other(name, responseNames)
+				e.ReadExtension(s, name, responseNames)
 			}
 		}
 	}
@@ -352,7 +359,7 @@ func (r *reader) completions() {
 			r.asked(correction.Logprobs) // even 0 returns the probability of the chosen token
 		default:
 			if !r.common(name) {
-				s.Other(name, completionNames)
+				e.ReadExtension(s, name, completionNames)
 			}
 		}
 	}

@@ -29,6 +29,7 @@ type Spec struct {
 	MaxTokens   int64
 	Choices     int64
 	Reasoning   int64 // budget in tokens
+	NoReasoning bool  // a chat turns reasoning off, which some models do by default
 	Messages    int64 // the least number of turns
 	Temperature float64
 }
@@ -153,6 +154,9 @@ func forOpenAI(s *Spec) (path string, b object) {
 	}
 	set(b, "max_completion_tokens", s.MaxTokens)
 	set(b, "n", s.Choices)
+	if s.NoReasoning {
+		b["reasoning_effort"] = "none"
+	}
 	if name := s.function(); name != "" {
 		b["tools"] = list{object{"type": "function", "function": object{"name": name, "parameters": noArguments}}}
 	}

@@ -53,3 +53,8 @@ func WaitsForCaller(api, status string) bool {
 func OpensUnseen(rt wire.Route) bool {
 	return rt.API == "openai.realtime.sessions" || rt.API == "gemini.auth_tokens" && rt.Op == wire.OpRealtime
 }
+
+// RepeatsText reports whether a route's streams repeat the text of their deltas in later events.
+func RepeatsText(rt wire.Route) bool {
+	return rt.API == openai.Responses || rt.API == interactions.API
+}

@@ -400,7 +400,7 @@ func oracle(w wire.Wire, rt wire.Route, body []byte) (said, error) {
 	}
 	s.Tools, s.Others = set(s.Tools), set(s.Others)
 	slices.Sort(s.Maxs)
-	if w.Name() != "anthropic" && slices.Contains(s.Maxs, "0") {
+	if w.Name() != "anthropic" && slices.ContainsFunc(s.Maxs, func(n string) bool { return n == "0" || n[0] == '-' }) {
 		s.Max = 0 // some providers treat this as no limit
 	}
 	return s, err

@@ -217,6 +217,7 @@ func TestRecordedExchanges(t *testing.T) {
 				if n := bytes.Count(answer, []byte("data: ")); len(data) != n {
 					t.Errorf("%s: %d events of %d", filepath.Base(file), len(data), n)
 				}
+				checkLength(t, file, w, rt, data, use)
 				seen["streams"]++
 			} else {
 				w.Usage(rt, answer, &use)
@@ -291,6 +292,7 @@ func TestRecordedStreams(t *testing.T) {
 		} else if use != wantUse {
 			t.Errorf("%s: usage %+v, want %+v", file, use, wantUse)
 		}
+		checkLength(t, file, w, rt, data, use)
 		if use.Input > 0 && use.Output > 0 {
 			used++
 		}

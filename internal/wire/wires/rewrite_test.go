@@ -49,7 +49,7 @@ func checkRewrite(t failer, w wire.Wire, rt wire.Route, body []byte, e *wire.Env
 		for _, m := range was.Maxs {
 			var v int64
 			fmt.Sscan(m, &v)
-			if v == 0 && e.Boundless {
+			if v <= 0 && e.Boundless {
 				v = limit
 			}
 			v = min(v, limit)
@@ -164,7 +164,7 @@ func TestRewriteAnyBody(t *testing.T) {
 			may    []string
 		}{
 			{"/v1/chat/completions", []string{`"model":"a"`}, []string{`"max_tokens":%d`, `"max_completion_tokens":%d`, `"stream":true`, `"messages":[{"role":"user"}]`, `"x":{"max_tokens":"y"}`, `"tools":[{"type":"function","function":{"name":"f"}}]`}},
-			{"/v1/responses", []string{`"model":"a"`}, []string{`"max_output_tokens":%d`, `"input":"x"`, `"max_tokens":"y"`}},
+			{"/v1/responses", []string{`"model":"a"`}, []string{`"max_output_tokens":%d`, `"input":"x"`, `"max_words":"y"`}},
 			{"/v1/completions", []string{`"model":"a"`}, []string{`"max_tokens":%d`, `"prompt":"x"`}},
 			{"/v1/messages", []string{`"model":"a"`}, []string{`"max_tokens":%d`, `"fallbacks":[{"model":"f","max_tokens":%d}]`, `"messages":[]`}},
 			{"/v1beta/models/m:generateContent", nil, []string{`"generationConfig":{"maxOutputTokens":%d}`, `"model":"models/m"`, `"contents":[]`}},

@@ -242,6 +242,7 @@ func (p *planner) clamp() (all []trial) {
 	all[0].spared = []spared{{says: "no more than that", change: func(s *subject) {
 		s.spec.Text, s.spec.MaxTokens, s.spec.Choices, s.spec.Reasoning, s.spec.Messages = plainText, max(1, int64(clamps["output_tokens"])), 0, 0, 0
 		s.spec.Temperature = clamps["temperature"]
+		_, s.spec.NoReasoning = clamps["reasoning_tokens"]
 	}, fits: func(m *made) bool {
 		_, spend := clamps["session_spend"]
 		_, reasons := clamps["reasoning_tokens"] // some models reason unless they are told not to

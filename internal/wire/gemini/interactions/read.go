@@ -72,6 +72,9 @@ func Read(rt wire.Route, body []byte, e *wire.Envelope) error {
 		at := scan.Span{Start: r.open, End: r.open}
 		e.Store = wire.Fix{At: at, Text: `"store":false,`} // another member always follows, at least the model
 	}
+	if !e.Runs {
+		e.Unbudgeted(scan.Span{}, "", "", nil) // this API only has levels of reasoning
+	}
 	if e.Store.Set() {
 		e.Features |= correction.StoredConversations
 	}
