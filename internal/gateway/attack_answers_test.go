@@ -142,7 +142,7 @@ func TestTokensOfOddStatusesCount(t *testing.T) {
 		})
 		p, s := newPlane(t), startSim(t)
 		g := p.start(s, toProvider(pr, ""))
-		p.apply(1, `{"kind":"rate","params":{"metric":"output_tokens","limit":800,"window":"1h","per":"org"},"scope":{"all":true},"reason":"test"}`)
+		p.apply(1, `{"kind":"rate","params":{"metric":"output_tokens","limit":900,"window":"1h","per":"org"},"scope":{"all":true},"reason":"test"}`)
 		for i, want := range []int{status, 429} {
 			if a := send(t, g, "/v1/chat/completions", chat("sim-large", "x", `,"max_tokens":10`)); a.status != want {
 				t.Errorf("%d, call %d: %d, want %d", status, i+1, a.status, want)

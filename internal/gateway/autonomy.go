@@ -46,11 +46,16 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 			shadows = append(shadows, r)
 		}
 	}
-	if len(rules) == 0 && len(shadows) == 0 || x.rt.Op == wire.OpCountTokens { // counting tokens is not a step
+	if x.rt.Op == wire.OpCountTokens { // counting tokens is not a step
 		return nil, ""
 	}
 	g := x.g
 	mono := g.clock.Mono()
+	se.collectNames(c, mono)
+	if len(rules) == 0 && len(shadows) == 0 {
+		return nil, ""
+	}
+	defer g.autonomy.MarkChanged()
 	jobs, ok := se.find(c, mono)
 	if !ok {
 		if len(rules) == 0 {
@@ -136,9 +141,14 @@ func (se *sessionStage) follow(data []byte) {
 func (se *sessionStage) leave(counted bool) {
 	x := se.x
 	x.g.deadlines.Add(-present(x.call.end.Swap(nil)))
+	if counted && se.names.recent {
+		se.countRecent(x.call)
+	}
+	se.names.recent = false
 	if len(se.work) == 0 {
 		return
 	}
+	defer x.g.autonomy.MarkChanged()
 	mono := x.g.clock.Mono()
 	spent := 0.0
 	if p := se.price; p != nil {

@@ -122,7 +122,7 @@ func (g *Gateway) takeAll(to []grant, buckets []bucket, spec limit.Spec, now int
 		ok := true
 		if b.past {
 			if !a.Each {
-				_, no = g.limits.Look(b.key, spec, now, min(a.N, 1))
+				_, no = g.limits.Look(b.key, spec, now, a.Needs())
 			}
 			ok = no == limit.Denial{}
 		} else if got, no, ok = g.limits.Take(b.key, spec, now, a); ok {

@@ -23,7 +23,7 @@ type rewriteStage struct {
 	oldBound  bool        // a clamp on output tokens is written as max_tokens; see bounds.go
 	thinks    bool        // the model reasons unless told not to, and a clamp bounds that
 	rebounded bool        // the call was repeated with the other name for the bound
-	said      int64       // events with text, in a stream whose output tokens are clamped
+	length    wire.Length // of the response, if a correction limits its tokens
 }
 
 func (rw *rewriteStage) emptied() rewriteStage { return rewriteStage{body: keep(rw.body)} }
@@ -64,7 +64,7 @@ func (rw *rewriteStage) lower(ch *wire.Change, v *correction.Verdict) {
 	if rw.thinks {
 		ch.ReasoningTokens, ch.Budget = v.ReasoningTokens, true
 	}
-	if t := v.Temperature; t >= 0 && (e.Temperature > t || e.Temperature < 0 && t < 1 && (e.TempAt.End > 0 || e.TempKey != "")) && x.rt.Op == wire.OpGenerate {
+	if t := v.Temperature; t >= 0 && (e.HighestTemperature() > t || e.Temperature < 0 && t < 1 && (e.TempAt.End > 0 || e.TempKey != "")) && x.rt.Op == wire.OpGenerate {
 		ch.Temperature = t
 	}
 }
@@ -187,6 +187,9 @@ func (rw *rewriteStage) unfit(rl *ruleset, err error) *reason {
 		return &reason{ruleset: rl, refused: slices.Clone(v.Strips), detail: needed(&rw.x.env, v.Strips)}
 	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrBudget):
 		return &reason{ruleset: rl, refused: rw.clampsThat(rw.setsReasoning), detail: "This model needs more reasoning tokens than are allowed for now, and its reasoning cannot be switched off."}
+	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrNoBudget):
+		return &reason{ruleset: rl, refused: rw.clampsThat(rw.setsReasoning),
+			detail: "Reasoning tokens are limited for now. This model reasons by default, and this API cannot state a limit. Use generateContent instead."}
 	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrNoBound):
 		return &reason{ruleset: rl, refused: rw.clampsThat(func(own wire.Change) bool { return own.OutputTokens > 0 }),
 			detail: "The tokens of an answer are limited for now, and this kind of request cannot state a limit."}

@@ -100,7 +100,7 @@ func TestAllThatAProviderCounts(t *testing.T) {
 		answer, metric string
 		limit, passes  int
 	}{
-		{compacted, "input_tokens", 100_000, 1}, {compacted, "total_tokens", 100_000, 1}, {compacted, "output_tokens", 1500, 2},
+		{compacted, "input_tokens", 100_000, 1}, {compacted, "total_tokens", 100_000, 1}, {compacted, "output_tokens", 2000, 2},
 		{cached, "input_tokens", 100_000, 2}, {cached, "uncached_input_tokens", 450, 5}, {ran, "tool_calls", 10, 2},
 	} {
 		pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) { io.WriteString(w, c.answer) })

@@ -100,7 +100,7 @@ func TestQueuedCallIsDecidedByWhatIsInForceWhenItGoes(t *testing.T) {
 // An answer that is too long for memory counts like any other.
 func TestLongAnswersCountTheirTokens(t *testing.T) {
 	t.Parallel()
-	for name, usage := range map[string]string{"reported": `,"usage":{"prompt_tokens":5,"completion_tokens":9000,"total_tokens":9005}`, "not reported": ""} {
+	for name, usage := range map[string]string{"reported": `,"usage":{"prompt_tokens":5,"completion_tokens":10000,"total_tokens":10005}`, "not reported": ""} {
 		t.Run(name, func(t *testing.T) {
 			pr := newProvider(t, func(w http.ResponseWriter, r *http.Request) {
 				w.Header().Set("Content-Type", "application/json")
@@ -108,10 +108,12 @@ func TestLongAnswersCountTheirTokens(t *testing.T) {
 			})
 			p, s := newPlane(t), startSim(t)
 			g := p.start(s, toProvider(pr, ""))
-			p.apply(1, `{"kind":"rate","params":{"metric":"output_tokens","limit":5000,"window":"1h","per":"org"},"scope":{"all":true},"reason":"test"}`)
+			p.apply(1, `{"kind":"rate","params":{"metric":"output_tokens","limit":10000,"window":"1h","per":"org"},"scope":{"all":true},"reason":"test"}`)
 			for i, want := range []int{200, 429} {
-				if a := send(t, g, "/v1/chat/completions", chat("sim-large", "x")); a.status != want {
-					t.Errorf("call %d: %d, want %d", i+1, a.status, want)
+				pr.forget()
+				a := send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
+				if sent, _ := pr.last(); a.status != want || (sent != nil) != (want == 200) {
+					t.Errorf("call %d: %d, want %d; reached the provider: %v", i+1, a.status, want, sent != nil)
 				}
 			}
 		})

@@ -226,7 +226,7 @@ func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
 	if x.unseen() {
 		q.Features |= wire.StoredPrompt
 	}
-	q.OutputTokens, q.Choices, q.Messages, q.Temperature, q.Reasoning = e.MaxTokens, e.Choices, e.Messages, e.Temperature, e.Reasoning
+	q.OutputTokens, q.Choices, q.Messages, q.Temperature, q.Reasoning = e.MaxTokens, e.Choices, e.Messages, e.HighestTemperature(), e.Reasoning
 	q.Effort = e.Effort
 	q.InputTokens = x.env.InputTokens(len(x.body))
 }

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"strconv"
 	"time"
 
 	"andon/correction"
@@ -16,8 +17,9 @@ type limitStage struct {
 	x            *exchange
 	rules        []*correction.Rule // the rate rules that apply to the call
 	grants       []grant
-	shadowGrants []grant // under limits in shadow mode
-	patience     int64   // monotonic time until which the call waits in a queue; 0: it has not waited
+	shadowGrants []grant    // under limits in shadow mode
+	outputLeft   tokenLimit // what the limits on tokens leave for the response
+	patience     int64      // monotonic time until which the call waits in a queue; 0: it has not waited
 }
 
 func (l *limitStage) emptied() limitStage {
@@ -62,7 +64,7 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 	if why, fallback := x.sessions.enter(c, rl); why != nil {
 		return why, fallback
 	}
-	l.rules = x.verdict.Limits
+	l.rules, l.outputLeft = x.verdict.Limits, tokenLimit{}
 	if len(x.verdict.Limits) == 0 {
 		return nil, ""
 	}
@@ -74,6 +76,11 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 		if rule == nil {
 			l.boundAnswer(x.g.limits.Now(mono))
 			return nil, ""
+		}
+		if why := l.refuseLargePrompt(rl, rule); why != nil {
+			x.release()
+			c.retryAfter = 0 // waiting does not help
+			return why, c.model.fallbackFor(rule)
 		}
 		wait := no.Wait
 		queues, places := rule.Correction.Params.OnExceed == "queue", rule.Correction.Params.Metric == "concurrent"
@@ -142,7 +149,10 @@ func (l *limitStage) boundAnswer(now int64) {
 		default:
 			continue
 		}
-		left = max(left/max(x.env.Choices, 1), 1)
+		if left = max(left, 1); l.outputLeft.rule == nil || left < l.outputLeft.tokens {
+			l.outputLeft = tokenLimit{tokens: left, rule: g.rule}
+		}
+		left = max(left/answerCount(&x.env, 0), 1)
 		if x.env.MaxTokens > left || x.env.MaxTokens == 0 && left < smallBound {
 			if v.OutputTokens == 0 || left < v.OutputTokens {
 				v.OutputTokens = left
@@ -156,7 +166,30 @@ func (l *limitStage) limited(c *call, rl *ruleset, rule *correction.Rule, no lim
 	c.retryAfter = no.RetryAfter()
 	l.x.restoration.join(c, &l.x.verdict)
 	// Beyond the cap of a stop, the model's own fallback answers.
-	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: held(rule, no)}, c.model.fallbackFor(rule)
+	detail := held(rule, no)
+	if input := l.promptNeeds(rule); input > 0 && detail == "" {
+		detail = refusal.Detail(rule.Correction) + " This request has about " + strconv.FormatInt(input, 10) + " input tokens."
+	}
+	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: detail}, c.model.fallbackFor(rule)
+}
+
+// promptNeeds returns how much of a limit has to be left for the request's prompt.
+func (l *limitStage) promptNeeds(r *correction.Rule) int64 {
+	if l.x.probe != nil {
+		return 0 // a probe tests the last token of a limit, whatever the size of its prompt
+	}
+	return limit.PromptNeeds(r.Correction.Params.Metric, l.x.env.InputTokens(len(l.x.body)))
+}
+
+// refuseLargePrompt returns why a prompt is refused that is larger than the whole limit, or nil.
+func (l *limitStage) refuseLargePrompt(rl *ruleset, r *correction.Rule) *reason {
+	params, input := &r.Correction.Params, l.promptNeeds(r)
+	if input <= *params.Limit {
+		return nil
+	}
+	return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_prompt_too_large",
+		detail: "This request has about " + strconv.FormatInt(input, 10) + " input tokens, which is more than the whole " +
+			refusal.Limit(params) + ". Send a shorter prompt."}
 }
 
 // held explains a refusal under a limit that is not used up: its rest is reserved for running calls,
@@ -205,7 +238,7 @@ func (l *limitStage) longest(c *call, now int64, first *correction.Rule, no limi
 			continue
 		}
 		for _, b := range buckets {
-			_, more := l.x.g.limits.Look(b.key, spec, now, min(ask.N, 1))
+			_, more := l.x.g.limits.Look(b.key, spec, now, ask.Needs())
 			if more = l.x.g.capWait(more, r); more.Wait > no.Wait {
 				first, no = r, no.And(more)
 			}
@@ -241,7 +274,7 @@ func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, l
 	x := l.x
 	p := &r.Correction.Params
 	in, n := l.estimate(p.Metric)
-	a := limit.Ask{N: n, AtMost: tokens(p.Metric), Each: distinct(p.Metric)}
+	a := limit.Ask{N: n, Least: l.promptNeeds(r), AtMost: tokens(p.Metric), Each: distinct(p.Metric)}
 	buckets := x.g.bucketsOf(r, q)
 	if x.rt.Op == wire.OpCountTokens && !a.Each {
 		for i := range buckets {
@@ -267,7 +300,7 @@ func (l *limitStage) estimate(metric string) (input, n int64) {
 	if x.verdict.OutputTokens > 0 {
 		output = min(output, x.verdict.OutputTokens)
 	}
-	output = min(output, 1<<40) * min(x.env.Choices, 1<<10) // the bound applies to each choice
+	output = min(output, 1<<40) * min(answerCount(&x.env, 0), 1<<10) // the bound applies to each choice
 	if x.rt.Op != wire.OpGenerate {
 		output = 0
 	}

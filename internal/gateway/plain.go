@@ -78,6 +78,8 @@ func (a *plainAnswer) enough() int {
 	switch {
 	case a.metered, a.retrieved, a.screened, x.signals.readsAnswer(), len(x.signals.trials) > 0, a.begins && x.job.kind != job.Response:
 		return maxEvent // its usage, its model, or text to be filtered may be at its end
+	case x.rewrite.tokenLimit().rule != nil:
+		return maxEvent // it is withheld if it has too many tokens
 	case x.g.observed != nil && x.rt.Op == wire.OpGenerate:
 		return maxObserved // so may the provider's refusal
 	}
@@ -123,9 +125,9 @@ func (a *plainAnswer) check() (why *reason, again bool) {
 		}
 		return nil, true
 	}
-	if a.whole && answered(a.resp) && x.rewrite.beyond(a.body) {
-		x.wr.Usage(x.rt, a.body, &x.tally.usage)
-		return x.rewrite.unheld(), false
+	if a.whole && answered(a.resp) && x.rewrite.exceedsLimit(a.body) {
+		a.count()
+		return x.rewrite.tokenLimit().refusal(x.under), false
 	}
 	if a.begins && (a.whole || x.job.kind == job.Response) {
 		x.job.note(c, a.body)
@@ -192,7 +194,7 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 	}
 	a.conn.Release()
 	if x.limits.tallies(a.metered) && answered(a.resp) {
-		if a.metered || c.offersTools() {
+		if a.metered || c.offersTools() || x.env.Continues {
 			x.sessions.follow(a.body)
 		}
 		a.count()

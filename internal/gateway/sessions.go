@@ -2,10 +2,14 @@ package gateway
 
 import (
 	"hash/maphash"
+	"math/rand/v2"
 	"slices"
 	"strconv"
 	"sync/atomic"
 
+	"github.com/cespare/xxhash/v2"
+
+	"andon/internal/gateway/autonomy"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
@@ -22,11 +26,13 @@ import (
 // It is a fixed table of hashes without locks. A conversation is forgotten if another one gets
 // its slot; it then counts as new, which is safe.
 type sessions struct {
-	seed  maphash.Seed
-	slots [1 << 15]atomic.Uint64
+	seed     maphash.Seed
+	nameSeed uint64 // of the hashes that identify sessions; it is stored with their counts
+	slots    [1 << 15]atomic.Uint64
+	recent   autonomy.Recent
 }
 
-func newSessions() *sessions { return &sessions{seed: maphash.MakeSeed()} }
+func newSessions() *sessions { return &sessions{seed: maphash.MakeSeed(), nameSeed: rand.Uint64()} }
 
 func (s *sessions) add(h uint64)        { s.slots[h%uint64(len(s.slots))].Store(h) }
 func (s *sessions) known(h uint64) bool { return s.slots[h%uint64(len(s.slots))].Load() == h }
@@ -41,6 +47,8 @@ type sessionStage struct {
 	awaitsID      bool         // the ID of its response has yet to be linked to its session
 	fingerprint   uint64       // of the conversation; 0: not computed yet
 	fingerprinted *model       // the model that fingerprint was computed for
+
+	names sessionNames // of the current attempt
 
 	work  []work    // its parts in sessions that a correction limits
 	price *price    // of the model that serves it
@@ -72,13 +80,13 @@ func (se *sessionStage) conversationHash(c *call) uint64 {
 	if se.fingerprint != 0 && se.fingerprinted == c.model {
 		return se.fingerprint
 	}
-	var h maphash.Hash
-	h.SetSeed(x.g.sessions.seed)
+	var h xxhash.Digest
+	h.ResetWithSeed(x.g.sessions.nameSeed)
 	h.WriteString(c.model.Name)
 	writeCaller(&h, c)
-	h.WriteByte(0)
+	h.WriteString("\x00")
 	h.WriteString(first(c.req.Users))
-	h.WriteByte(0)
+	h.WriteString("\x00")
 	head := x.env.First[:min(len(x.env.First), fingerprinted)]
 	h.Write(head)
 	h.WriteString(strconv.Itoa(len(x.env.First)))
@@ -89,21 +97,21 @@ func (se *sessionStage) conversationHash(c *call) uint64 {
 // claimHash returns the hash of a session id that the caller has sent. on is where the id is
 // valid: a model or a provider.
 func (se *sessionStage) claimHash(c *call, on, id string) uint64 {
-	var h maphash.Hash
-	h.SetSeed(se.x.g.sessions.seed)
+	var h xxhash.Digest
+	h.ResetWithSeed(se.x.g.sessions.nameSeed)
 	h.WriteString("id")
 	h.WriteString(on)
 	writeCaller(&h, c)
-	h.WriteByte(0)
+	h.WriteString("\x00")
 	h.WriteString(id[:min(len(id), fingerprinted)])
 	h.WriteString(strconv.Itoa(len(id)))
 	return max(h.Sum64(), 1)
 }
 
-func writeCaller(h *maphash.Hash, c *call) {
-	h.WriteByte(0)
+func writeCaller(h *xxhash.Digest, c *call) {
+	h.WriteString("\x00")
 	h.WriteString(c.req.Org)
-	h.WriteByte(0)
+	h.WriteString("\x00")
 	h.WriteString(c.req.Key)
 }
 

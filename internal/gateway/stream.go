@@ -54,9 +54,9 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 	r.stands = r.framer
 	r.flusher, _ = x.w.(http.Flusher)
 	metered := x.limits.metered()
-	r.tallied, r.calls = x.limits.tallies(metered), metered || c.offersTools()
-	r.most, r.bounded = x.rewrite.bound()
-	x.rewrite.said = 0
+	r.tallied, r.calls = x.limits.tallies(metered), metered || c.offersTools() || x.env.Continues
+	r.limit = x.rewrite.tokenLimit()
+	x.rewrite.length.Reset()
 	x.sieve.Reset()
 	return r.run()
 }
@@ -72,8 +72,7 @@ type relay struct {
 	framer   wire.Framer // its state where the bytes that were read end
 	stands   wire.Framer // its state where the caller's copy of the stream ends
 	held     int         // bytes of an incomplete event at the start of x.buf
-	most     int64       // events with text that a clamp allows, if bounded
-	bounded  bool
+	limit    tokenLimit
 	tallied  bool // tokens are counted
 	calls    bool // tool calls are counted, too
 	filtered bool // events reach the caller through x.answer.out
@@ -194,9 +193,11 @@ func (r *relay) observe(event []byte) bool {
 // the event; nil if it may.
 func (r *relay) check(event []byte) (why *reason) {
 	x, c := r.x, r.c
-	if r.bounded && x.rewrite.says(&r.framer, event) > r.most {
-		x.g.bounds.Store(c.model, true)
-		return x.rewrite.unheld()
+	if r.limit.rule != nil && x.rewrite.eventExceeds(r.limit, &r.framer, event) {
+		if x.rt.API == openai.Chat && x.rewrite.change.OutputTokens > 0 {
+			x.g.bounds.Store(c.model, true)
+		}
+		return r.limit.refusal(x.under)
 	}
 	if x.answer.called != nil && filter.MayCall(event) {
 		x.answer.recordCalls(c, &r.framer, event)

@@ -46,6 +46,8 @@ type usageKeeper struct {
 	every  time.Duration // shortest time between two writes
 	failed bool          // the last write failed
 
+	sessions sessionStore
+
 	known  atomic.Pointer[string] // the content that peersFile should have; nil: not known yet
 	stored string                 // the content that it has
 }
@@ -61,6 +63,7 @@ const (
 // open restores the counts that this gateway stored before it restarted.
 func (u *usageKeeper) open(g *Gateway) {
 	u.g, u.path, u.every = g, g.cfg.Data, keepEvery
+	u.sessions.restore(g)
 	for _, name := range []string{usageFile, usageBefore} {
 		path := filepath.Join(u.path, name)
 		data, err := os.ReadFile(path)
@@ -140,6 +143,7 @@ func (u *usageKeeper) run(ctx context.Context) {
 		case <-ctx.Done():
 			u.store()
 			u.storePeers()
+			u.sessions.write(u.g)
 			return
 		case <-t.C:
 		}
@@ -149,6 +153,9 @@ func (u *usageKeeper) run(ctx context.Context) {
 			u.store()
 			u.storePeers()
 			next = now.Add(u.every)
+		}
+		if now.After(u.sessions.next) {
+			u.sessions.write(u.g)
 		}
 		if now.Sub(swept) > time.Minute {
 			swept = now

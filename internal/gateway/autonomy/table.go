@@ -13,8 +13,9 @@
 // shortened keeps its counts. They never reset a count: a call counts in every session that
 // one of its ids leads to, and an id without a session is added to one of these.
 //
-// Counts begin when a correction that limits sessions first reaches the call on this gateway.
-// They end when the session was idle for 24 hours, or the gateway restarts. The clamp on
+// A [Table] has the exact counts of the sessions under a clamp, and is stored on disk. It takes
+// what a session used before the clamp from [Recent], which is only in memory.
+// Counts end when the session was idle for 24 hours. The clamp on
 // parallel calls is meant for many agents at once, and callers must not evade it by hiding
 // that agents belong together: so calls without an id from the provider count together for
 // their caller (org, key and user).
@@ -30,6 +31,7 @@ package autonomy
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -41,7 +43,10 @@ const (
 
 // Table finds sessions by the hashes of their ids. Times are nanoseconds of a monotonic clock. The
 // zero value is ready, and safe for concurrent use.
-type Table struct{ shards [shardCount]shard }
+type Table struct {
+	shards  [shardCount]shard
+	changed atomic.Bool // since it was last stored
+}
 
 type shard struct {
 	mu    sync.Mutex
@@ -146,6 +151,7 @@ func (t *Table) Sweep(mono int64) {
 			a.mu.Unlock()
 			if idle {
 				delete(s.names, name)
+				t.MarkChanged()
 			}
 		}
 		s.mu.Unlock()

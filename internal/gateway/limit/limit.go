@@ -108,15 +108,6 @@ type Spec struct {
 	Window time.Duration
 }
 
-// Ask is what a call requests from a bucket.
-type Ask struct {
-	N      int64
-	AtMost bool   // N is an estimate: the call is admitted if anything is left
-	Value  string // the value to count, if distinct values are counted
-	Each   bool   // distinct values are counted; N is 1
-	Last   bool   // do not wait for the next round; accept a smaller part
-}
-
 // Limiter holds the buckets of one gateway.
 type Limiter struct {
 	buckets *xsync.Map[Key, *bucket]
@@ -265,23 +256,24 @@ func (b *bucket) takeLocked(l *Limiter, spec Spec, now int64, a Ask) (g Grant, n
 	}
 	left := spec.Limit - b.sum - b.othersLocked(now)
 	avail := left
+	partial := a.AtMost && a.Least <= left // the call may reserve less than its estimate
 	if t := l.turn.Load(); t != nil && (t.n > 1 || l.lacking.Load()) {
 		paused := now-l.offset.Load()-l.alive.Load() > int64(stood) // the others have continued without it
 		if avail = 0; !paused && !l.lacking.Load() {
 			b.openLocked(t, left)
 			avail = min(left, b.rest)
 		}
-		if avail < min(n, left) && left > 0 && (n <= left || a.AtMost) && !(a.Last && a.AtMost && avail > 0) {
+		if avail < min(n, left) && left > 0 && (n <= left || partial) && !(a.Last && a.AtMost && avail > 0) {
 			b.used = max(b.used, min(n, left)) // so that the part grows over the rounds
 			return g, Denial{Wait: shareWait, Share: true}, false
 		}
 	}
-	if a.AtMost && avail > 0 && n > avail {
+	if partial && avail > 0 && n > avail {
 		n = avail
 	}
 	if n > avail || a.AtMost && left <= 0 {
 		if a.AtMost {
-			n = min(n, 1) // it will be admitted as soon as anything is left
+			n = a.Needs()
 		}
 		return g, b.waitLocked(now, n), false
 	}

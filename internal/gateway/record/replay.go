@@ -271,6 +271,7 @@ func (w *worker) bucket(segments []segment, limiter *limit.Limiter, arrivals []a
 			}
 		}
 		ask, used := asks(params.Metric, x, p)
+		ask.Least = limit.PromptNeeds(params.Metric, int64(x.in))
 		grants, a.refused = takeAll(limiter, grants[:0], keys, x, spec, now, ask)
 		if !a.refused && used >= 0 && (params.Metric == "output_tokens" || params.Metric == "total_tokens") {
 			left := grants[0].Room(now)

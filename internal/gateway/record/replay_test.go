@@ -151,7 +151,7 @@ func TestTokensAreReplayedAsTheyWereUsed(t *testing.T) {
 	}
 	r := New(Config{Now: fixed}, names)
 	fill(r, calls)
-	for metric, want := range map[string]int64{"total_tokens": 3 /* the sixth answer is bounded to 50 tokens, so there is room for another */, "input_tokens": 0, "output_tokens": 0, "tool_calls": 0} {
+	for metric, want := range map[string]int64{"total_tokens": 4 /* the sixth answer leaves 10 tokens, too few for another prompt */, "input_tokens": 0, "output_tokens": 0, "tool_calls": 0} {
 		limit := int64(600)
 		c := correction.Correction{Kind: correction.Rate, Reason: "x", Scope: correction.Scope{All: true},
 			Params: correction.Params{Metric: metric, Limit: &limit, Window: correction.Duration(time.Hour), Per: "global"}}

@@ -109,6 +109,9 @@ func (k *checker) upstreams() {
 		if !slices.Contains([]string{"", "pass", "refuse"}, u.Account) {
 			k.fail(at+".account", fmt.Sprintf("unknown rule %q", u.Account), "pass", "refuse")
 		}
+		if !slices.Contains([]string{"", "pass", "refuse"}, u.UnknownFields) {
+			k.fail(at+".unknown_fields", fmt.Sprintf("unknown rule %q", u.UnknownFields), "pass", "refuse")
+		}
 		if err := upstream.CheckKeyHeader(u.KeyHeader); err != nil {
 			k.fail(at+".key_header", err.Error())
 		}

@@ -144,6 +144,10 @@ type Upstream struct {
 	// files and batches: `pass` or `refuse`. Left out, they may only if they use their own
 	// credentials there, since everything in a shared account is visible to all of its users.
 	Account string `yaml:"account"`
+	// What happens to a request with a field that Andon does not know, while a clamp, a limit on
+	// output or total tokens, or a disabled feature applies to it: `pass` or `refuse`. Use
+	// `refuse` for a server whose own fields could override such a correction. Left out, it is `pass`.
+	UnknownFields string `yaml:"unknown_fields"`
 }
 
 // Simulated as the base_url of an upstream stands for the simulated provider of the same process.
