@@ -12,7 +12,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"andon/internal/lib/durable"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/keyfile"
 )
 
 // NewSigner creates a key pair for a log with this name, in the text forms of C2SP signed-note:
@@ -34,7 +34,7 @@ func NewSigner(name string) (skey, vkey string, err error) {
 // 0600 and is written atomically. A key file that other users can read, or with another name in
 // it, is refused.
 func LoadOrCreateSigner(path, name string) (s note.Signer, vkey string, err error) {
-	data, err := textfile.ReadKey(path)
+	data, err := keyfile.Read(path)
 	if errors.Is(err, os.ErrNotExist) {
 		var skey string
 		if skey, _, err = NewSigner(name); err != nil {
@@ -43,7 +43,7 @@ func LoadOrCreateSigner(path, name string) (s note.Signer, vkey string, err erro
 		if err = writeNew(path, []byte(skey+"\n"), 0o600); err != nil {
 			return nil, "", fmt.Errorf("create key: %w", err)
 		}
-		data, err = textfile.ReadKey(path) // another process may have been first
+		data, err = keyfile.Read(path) // another process may have been first
 	}
 	if err != nil {
 		return nil, "", fmt.Errorf("read key: %w", err)
@@ -69,7 +69,7 @@ func LoadOrCreateSigner(path, name string) (s note.Signer, vkey string, err erro
 // publish writes the public key beside the private one. It fails if another public key is
 // there: a verifier that uses that one would report a fault.
 func publish(path, vkey string) error {
-	have, err := textfile.ReadKey(path)
+	have, err := keyfile.Read(path)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
 		if err := writeNew(path, []byte(vkey+"\n"), 0o644); err != nil {
@@ -85,7 +85,7 @@ func publish(path, vkey string) error {
 
 // ReadVerifier reads a public key from a file, such as <path>.pub.
 func ReadVerifier(path string) (note.Verifier, error) {
-	data, err := textfile.ReadKey(path)
+	data, err := keyfile.Read(path)
 	if err != nil {
 		return nil, fmt.Errorf("read public key: %w", err)
 	}

@@ -17,7 +17,7 @@ import (
 	"strings"
 
 	"andon/internal/lib/durable"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/keyfile"
 )
 
 const (
@@ -188,7 +188,7 @@ func loadSigner(path string) (Signer, error) {
 	if st.Mode().Perm()&0o077 != 0 {
 		return Signer{}, fmt.Errorf("read key file %s: others can read it (mode %04o); run: chmod 600 %s", path, st.Mode().Perm(), path)
 	}
-	text, err := textfile.ReadKey(path)
+	text, err := keyfile.Read(path)
 	if err != nil {
 		return Signer{}, fmt.Errorf("read key file: %w", err)
 	}

@@ -22,6 +22,7 @@ import (
 	"andon/internal/domain/people"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/keyfile"
 	"andon/internal/lib/textfile"
 	"andon/order"
 )
@@ -155,7 +156,7 @@ func (a *App) models() []api.Model {
 // lost, it makes a new one: access to the data folder is access to the installation.
 func (a *App) operator() error {
 	name := a.cfg.Layout().OperatorToken()
-	data, err := textfile.ReadKey(name)
+	data, err := keyfile.Read(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("read operator token: %w", err)
 	}

@@ -89,10 +89,9 @@ func vacant(dir string) error {
 	return nil
 }
 
-// warnOfUnreadFiles names the files that are not a part of the plan. With JSON output it prints nothing, because
-// standard error is then reserved for the error object.
+// warnOfUnreadFiles names the files that are not a part of the plan.
 func (c *command) warnOfUnreadFiles(dir string, names []string) {
-	if len(names) > 0 && c.Output != "json" {
+	if len(names) > 0 {
 		fmt.Fprintf(term.Clean(c.Stderr), "warning: only files that end in .yaml or .yml are part of the plan, so these files in %s were not read: %s\n",
 			dir, strings.Join(words.FewItems(names, 10), ", "))
 	}
@@ -106,10 +105,12 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 		return nil, term.Usagef("to write an example: andon plan init "+dir, "open the plan's folder: %v", err)
 	}
 	defer root.Close()
-	c.warnOfUnreadFiles(dir, plan.UnreadFiles(root.FS()))
 	p, err := plan.Load(root.FS())
 	if err == nil {
 		err = p.ValidateNew()
+	}
+	if err == nil || c.Output != "json" { // With JSON output, standard error has only the error object.
+		c.warnOfUnreadFiles(dir, plan.UnreadFiles(root.FS()))
 	}
 	var faults plan.Faults
 	switch {

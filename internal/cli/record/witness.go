@@ -16,7 +16,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/keyfile"
 	"andon/internal/lib/witness"
 	"andon/ledger"
 )
@@ -68,7 +68,7 @@ func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 	o.Quorum = a.quorum
 	for _, text := range a.witnesses {
 		keys := []string{text}
-		data, err := textfile.ReadKey(text)
+		data, err := keyfile.Read(text)
 		if err == nil {
 			keys = strings.Fields(string(data))
 		} else if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(text, "+") {

@@ -12,7 +12,7 @@ func TestReadPatterns_LinesThatAreNotPatterns(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "words.txt")
 	for text, want := range map[string]struct{ refused, warned string }{
 		"a b, c d, e f\n":             {refused: `line 1: "a b, c d, e f"`},
-		"Phrases\n- a b\n- c d\n":     {refused: `line 2: "- a b"`},
+		"Leaks\n- a b\n- c d\n":       {refused: `line 2: "- a b"`},
 		"1. a b\n2. c d\n":            {refused: `line 1: "1. a b"`},
 		"a b\n\n#\nc d\n":             {refused: `line 3: "#"`},
 		"[\n\"a b\",\n\"c d\"\n]\n":   {refused: `line 1: "["`},

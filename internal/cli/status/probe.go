@@ -175,7 +175,7 @@ func verdictCell(v *api.Verified, over bool) string {
 		return "-"
 	case over:
 		return "was " + term.Verdict(v.State)
-	case matchesNoKey(v):
+	case matchesNoKey(v), v.MatchesNobody && v.State == verdict.Unknown:
 		return strings.ToUpper(v.Caveat())
 	case v.Warning != "":
 		return term.Verdict(v.State) + ", but " + strings.ToUpper(v.Caveat())

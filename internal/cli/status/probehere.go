@@ -73,7 +73,11 @@ func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
 	v := probe.Whole(append([]api.VerifiedPoint{}, points...))
 	if c.Verified != nil {
 		v.Warning, v.KeyOfOtherOrg, v.MatchesNobody = c.Verified.Warning, c.Verified.KeyOfOtherOrg, c.Verified.MatchesNobody
-		if v.State == verdict.Effective && (matchesNoKey(c.Verified) || v.MatchesNobody) {
+		switch {
+		case v.State != verdict.Effective:
+		case v.MatchesNobody:
+			v.Doubt(verdict.NoKnownCaller)
+		case matchesNoKey(c.Verified):
 			v.Doubt(verdict.NoIssuedKey)
 			v.MatchesNoKey = true
 		}

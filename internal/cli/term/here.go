@@ -12,7 +12,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/app/running"
 	"andon/internal/lib/durable"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/keyfile"
 )
 
 // Here is the Andon of the data folder that a command finds from the working folder or --dev.
@@ -43,7 +43,7 @@ func (c *Command) Here() (Here, error) {
 	h := Here{File: l.Running(), data: dir, authority: l.CA() + ".crt"}
 	p, err := running.Read(h.File)
 	if err == nil {
-		token, err := textfile.ReadKey(l.OperatorToken())
+		token, err := keyfile.Read(l.OperatorToken())
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return Here{}, err
 		}
@@ -125,7 +125,7 @@ var leastRoom uint64 = 1 << 20
 // one that was started since cannot write where it is, and is the one to say what is wrong.
 func (c *Command) unannounced(l config.Layout) Here {
 	conf, err := c.Installation("", "")
-	token, unread := textfile.ReadKey(l.OperatorToken())
+	token, unread := keyfile.Read(l.OperatorToken())
 	free, known := durable.Free(filepath.Dir(l.OperatorToken()))
 	if err != nil || unread != nil || !known || free >= leastRoom {
 		return Here{}

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"andon/internal/lib/credential"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/keyfile"
 )
 
 // whereCA says how to get the file for --ca.
@@ -38,7 +38,7 @@ func (c *Command) trustedRoots(base string, here *Here, kept *KeptLogin) (*crede
 		if err != nil {
 			return nil, "", err
 		}
-		text, err := textfile.ReadKey(file)
+		text, err := keyfile.Read(file)
 		return &credential.Trusted{CA: pool, Others: pool}, string(text), err
 	}
 	if !strings.HasPrefix(base, "https://") {

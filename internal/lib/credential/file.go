@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"os"
 
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/keyfile"
 )
 
 // maxFile is the largest file with certificates or keys that is read, in bytes.
@@ -115,7 +115,7 @@ func readFile(file string) ([]byte, error) {
 	if !st.Mode().IsRegular() || st.Size() > maxFile {
 		return nil, fmt.Errorf("%s is not a regular file of at most 1 MiB", file)
 	}
-	return textfile.ReadKey(file)
+	return keyfile.Read(file)
 }
 
 func readPrivate(file string) ([]byte, error) {

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/keyfile"
 )
 
 // Source supplies a listener's certificate. Certificate is called for each handshake.
@@ -142,8 +142,8 @@ type Files struct {
 
 // ReadKeyPair is tls.LoadX509KeyPair for files that may have a byte-order mark.
 func ReadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
-	cert, certErr := textfile.ReadKey(certFile)
-	key, keyErr := textfile.ReadKey(keyFile)
+	cert, certErr := keyfile.Read(certFile)
+	key, keyErr := keyfile.Read(keyFile)
 	if err := cmp.Or(certErr, keyErr); err != nil {
 		return tls.Certificate{}, err
 	}

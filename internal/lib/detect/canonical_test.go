@@ -105,6 +105,17 @@ func TestFold_ClassesMatchDecomposedText(t *testing.T) {
 	}
 }
 
+func TestFold_WideClassesDoNotMatchPlainPunctuation(t *testing.T) {
+	t.Parallel()
+	for expr, want := range map[string]string{
+		`[\x{2000}-\x{2BFF}]`: "’—", `[\x{A0}-\x{FF}]`: "«", `[‘’]`: "'’", `[\x{2010}-\x{2015}]`: "-—", `['"]`: `'"’«`,
+	} {
+		if got := covered(t, mustSet(t, Spec{Regexps: []string{expr}, Fold: true}), `1 ' " - ’ — «`, 1); got != want {
+			t.Errorf("%s covers %q, want %q", expr, got, want)
+		}
+	}
+}
+
 func TestFold_RandomEquivalentsMatch(t *testing.T) {
 	t.Parallel()
 	letters, marks := []rune("aeéêệxガ비밀\u1107\u1175\u0958 "), []rune("\u0301\u0302\u0323\u0327\u3099")

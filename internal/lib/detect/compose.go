@@ -16,7 +16,18 @@ import (
 // Expressions are compared in the composed form (NFC), because their classes and repetitions count
 // characters as people do. The scan reads each character as it is written. If the last letter and
 // its marks are not in the composed form, it also reads that form, from the threads that it had
-// before the letter, and continues with the threads of both readings.
+// before the letter, and continues with the threads of both readings. The plain form of a
+// typographic character is such a second reading, too.
+
+// maxNamedRange is the size up to which a range of a class counts as naming its characters.
+const maxNamedRange = 16
+
+// names reports whether r is in a narrow range of the class. Only then does the class also match the plain
+// form of r: a filter for a whole block of symbols must not match every hyphen and space.
+func (c *class) names(r rune) bool {
+	i := sort.Search(len(c.wide)/2, func(i int) bool { return c.wide[2*i+1] >= r })
+	return c.has(r) && c.wide[2*i+1]-c.wide[2*i] < maxNamedRange
+}
 
 // composeLiteral returns the form in which an expression's literal text is compared.
 func composeLiteral(s string) string {
@@ -56,12 +67,17 @@ func (s *regexpScan) stepEquivalents(r rune, w int) {
 		s.openCluster()
 	}
 	joins = joins && s.inCluster() && len(s.cluster.text) < maxClusterBytes
-	s.step(s.prog.fold.rune(r), w)
+	typographic := s.prog.fold.isTypographic(r)
+	if typographic {
+		s.step(r, w)
+	} else {
+		s.step(s.prog.fold.rune(r), w)
+	}
 	s.last.r = r
 	switch {
 	case joins:
 		s.cluster.text, s.cluster.end = append(s.cluster.text, char...), s.end
-	case r == '…' || norm.NFC.QuickSpan(char) < len(char):
+	case typographic || r == '…' || norm.NFC.QuickSpan(char) < len(char):
 		s.openCluster()
 	default:
 		return
@@ -102,7 +118,7 @@ func (s *regexpScan) stepComposed() {
 	if string(c.composed) == ellipsis {
 		c.composed = append(c.composed[:0], threeDots...)
 	}
-	if bytes.Equal(c.composed, c.text) {
+	if bytes.Equal(c.composed, c.text) && !s.prog.fold.isTypographic(c.r) {
 		return
 	}
 	waiting := s.waiting

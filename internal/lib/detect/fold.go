@@ -26,7 +26,20 @@ var typographic = []struct {
 	{'\'', "‘’‚‛‹›′´ʹʻʼ"},
 	{'"', "“”„‟«»″"},
 	{'-', "\u2010\u2011\u2012\u2013\u2014\u2015\u2212\uFE58\uFE63"},
-	{' ', "\u00A0\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200A\u202F\u205F\u3000"},
+	{' ', "\u00A0\u2000\u2001\u2002\u2003\u2004\u2005\u2006\u2007\u2008\u2009\u200A\u202F\u205F"},
+}
+
+// isTypographic reports whether r is one of the forms in typographic.
+func (t *foldTable) isTypographic(r rune) bool {
+	if r < utf8.RuneSelf || t.rune(r) >= utf8.RuneSelf {
+		return false
+	}
+	for _, x := range typographic {
+		if strings.ContainsRune(x.forms, r) {
+			return true
+		}
+	}
+	return false
 }
 
 // foldTable maps each character to a representative of all characters that fold to the same:
@@ -50,6 +63,7 @@ var folding = sync.OnceValue(func() *foldTable {
 	for r := rune('!'); r <= '~'; r++ {
 		t.set(r-'!'+0xFF01, lowest(r))
 	}
+	t.set(0x3000, ' ')
 	for _, x := range typographic {
 		for _, r := range x.forms {
 			t.set(r, x.plain)

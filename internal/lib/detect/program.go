@@ -194,7 +194,7 @@ func (b *programBuilder) class(pairs []rune) uint32 {
 			raw.add(raw.wide[i], min(raw.wide[i+1], 127))
 		}
 		for _, r := range b.p.fold.from {
-			if to := b.p.fold.rune(r); to != skipped && raw.has(r) {
+			if to := b.p.fold.rune(r); to != skipped && raw.has(r) && (!b.p.fold.isTypographic(r) || raw.names(r)) {
 				c.wide = append(c.wide, to, to)
 			}
 		}

@@ -25,7 +25,7 @@ import (
 	"strings"
 	"time"
 
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/keyfile"
 )
 
 // Errors to compare with errors.Is.
@@ -123,7 +123,7 @@ func readPIN(path string) (string, error) {
 	if fi.Mode().Perm()&0o077 != 0 || !fi.Mode().IsRegular() {
 		return "", fmt.Errorf("%w: %s must be a file that only its owner can read (mode %04o); run: chmod 600 %s", ErrPIN, path, fi.Mode().Perm(), path)
 	}
-	data, err := textfile.ReadKey(path)
+	data, err := keyfile.Read(path)
 	if err != nil {
 		return "", fmt.Errorf("%w: read PIN: %w", ErrPIN, err)
 	}

@@ -146,8 +146,8 @@ func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 
 // readAnyFormat reads a text in the format that its beginning shows.
 func (x *reading) readAnyFormat(in *bufio.Reader, sample []byte) error {
-	if jsonArray.Match(sample) {
-		return x.readJSON(in)
+	if array := jsonArray.FindSubmatch(sample); array != nil {
+		return x.readJSON(in, array[1])
 	}
 	if err := foreign(sample, x.Strict); err != nil {
 		return err
@@ -374,7 +374,7 @@ func lineError(line int, err error) error {
 
 // take adds one entry.
 func (x *reading) take(entry string) error {
-	if x.Strict && strings.HasPrefix(entry, "```") { // the fence of a copied Markdown code block
+	if x.Strict && strings.HasPrefix(entry, fence) {
 		return nil
 	}
 	if !x.Lines && x.set.dimension != ips && hasMarkup(entry) {

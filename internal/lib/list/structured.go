@@ -1,6 +1,7 @@
 package list
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -15,8 +16,12 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 )
 
-// jsonArray matches the beginning of a JSON array of strings, numbers or objects.
-var jsonArray = regexp.MustCompile(`^\s*\[\s*(?:["{\]]|-?[0-9]+\s*[,\]])`)
+// fence begins and ends a Markdown code block, which people copy with a list.
+const fence = "```"
+
+// jsonArray matches the beginning of a JSON array of strings, numbers or objects. Its group has the
+// comments and the fence above the array.
+var jsonArray = regexp.MustCompile(`^((?:\s*(?:` + fence + `|//|#).*\n)*)\s*\[\s*(?:["{\]]|-?[0-9]+\s*[,\]])`)
 
 // itemReader counts the lines of a JSON text as its items are read, and limits the size of one item.
 type itemReader struct {
@@ -37,9 +42,23 @@ func (r *itemReader) lineAt(offset int64) int {
 	return r.line
 }
 
-// readJSON reads the items of a JSON array.
-func (x *reading) readJSON(in io.Reader) error {
-	text := &itemReader{source: source{r: in}, line: 1}
+// checkEnd reads the rest of the text, and refuses anything but a fence after the offset.
+func (r *itemReader) checkEnd(offset int64) error {
+	line := r.lineAt(offset)
+	if _, err := io.Copy(io.Discard, r); err != nil {
+		return readError(err, line)
+	}
+	if rest := bytes.TrimSpace(r.kept); len(rest) > 0 && string(rest) != fence {
+		line = r.lineAt(offset + int64(bytes.Index(r.kept, rest)))
+		return &LineError{Line: line, Detail: "more text follows the JSON array: give a file with one array"}
+	}
+	return nil
+}
+
+// readJSON reads the items of a JSON array. above is the text before it, with which in begins.
+func (x *reading) readJSON(in *bufio.Reader, above []byte) error {
+	text := &itemReader{source: source{r: in}, line: 1 + bytes.Count(above, []byte("\n"))}
+	in.Discard(len(above)) // It cannot fail, because the bytes are in the buffer.
 	decoder := jsontext.NewDecoder(text)
 	_, err := decoder.ReadToken()
 	for err == nil && decoder.PeekKind() != ']' {
@@ -55,11 +74,7 @@ func (x *reading) readJSON(in io.Reader) error {
 		_, err = decoder.ReadToken()
 	}
 	if err == nil {
-		if _, err = decoder.ReadToken(); err == io.EOF {
-			return nil
-		} else if err == nil {
-			err = &jsontext.SyntacticError{ByteOffset: decoder.InputOffset(), Err: errors.New("more text follows the array")}
-		}
+		return text.checkEnd(decoder.InputOffset())
 	}
 	if bad, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
 		return &LineError{Line: text.lineAt(bad.ByteOffset), Detail: fmt.Sprintf("the file begins like a JSON array, but is not valid JSON: %v", bad.Err)}
@@ -115,6 +130,11 @@ func (x *reading) chooseMember(names []string) (err error) {
 // listKey matches the line that names a YAML list, such as "users:".
 var listKey = regexp.MustCompile(`^[\w .-]+:$`)
 
+// isDocumentMark reports whether a line begins or ends a YAML document or a code block.
+func isDocumentMark(line string) bool {
+	return line == "---" || line == "..." || strings.HasPrefix(line, fence)
+}
+
 // bulletOf returns the text before each item, such as "- ", if a file begins as a YAML or Markdown
 // list; else "". One name that begins with a dash does not make a list of the other lines.
 func (s *Set) bulletOf(sample []byte) (bullet string) {
@@ -122,7 +142,7 @@ func (s *Set) bulletOf(sample []byte) (bullet string) {
 	for text := range bytes.Lines(sample) {
 		line := s.cutComment(strings.TrimSpace(string(text)))
 		switch {
-		case line == "" || line[0] == '#' || line == "---" || line == "..." || items == 0 && listKey.MatchString(line):
+		case line == "" || line[0] == '#' || isDocumentMark(line) || items == 0 && listKey.MatchString(line):
 		case items == 0 && (strings.HasPrefix(line, "- ") || strings.HasPrefix(line, "* ")):
 			bullet, items = line[:2], 1
 		case items == 0 || !strings.HasPrefix(line, bullet) && !listKey.MatchString(line):
@@ -140,7 +160,7 @@ func (s *Set) bulletOf(sample []byte) (bullet string) {
 func (x *reading) takeBullet(line string) error {
 	value, isItem := strings.CutPrefix(line, x.Bullet)
 	if !isItem {
-		if line = x.set.cutComment(line); line == "---" || line == "..." || x.First == "" && listKey.MatchString(line) {
+		if line = x.set.cutComment(line); isDocumentMark(line) || x.First == "" && listKey.MatchString(line) {
 			return nil
 		}
 		return fmt.Errorf("%.60q is not an item of the list above it: give a file with one list, in which every line begins with %q", line, x.Bullet)

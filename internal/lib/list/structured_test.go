@@ -12,6 +12,8 @@ func TestLoad_FilesThatToolsWrite(t *testing.T) {
 	for name, c := range map[string]struct{ dimension, column, text, want string }{
 		"JSON array":           {"users", "", "[\n  \"u-1\",\n  \"u-2\"\n]\n", "u-1|u-2"},
 		"JSON on one line":     {"users", "", `["a, b","c # d","\u00e9"]`, "a, b|c # d|é"},
+		"JSON in a fence":      {"users", "", "```json\n// banned\n[\"u-1\"]\n```\n", "u-1"},
+		"YAML in a fence":      {"users", "", "```yaml\n- u-1\n```\n", "u-1"},
 		"JSON numbers":         {"users", "", "[12345678901234567890, 7]", "12345678901234567890|7"},
 		"JSON objects":         {"users", "", `[{"n":1,"user_id":"u-1"},{"user_id":"u-2"}]`, "u-1|u-2"},
 		"JSON member by name":  {"users", "who", `[{"who":"u-1"},{"who":"u-2"}]`, "u-1|u-2"},

@@ -21,7 +21,7 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"andon/internal/lib/durable"
-	"andon/internal/lib/textfile"
+	"andon/internal/lib/keyfile"
 )
 
 // The signature types of timestamped cosignatures: Ed25519, which gateways use, and ML-DSA-44,
@@ -56,7 +56,7 @@ func NewCosigner(name string) (*Cosigner, error) {
 // LoadOrCreateCosigner reads the private key in the file at path, or creates one. The file has
 // mode 0600. A file that others can read, or with another name in it, is refused.
 func LoadOrCreateCosigner(path, name string) (*Cosigner, error) {
-	data, err := textfile.ReadKey(path)
+	data, err := keyfile.Read(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		c, err := NewCosigner(name)
 		if err != nil {

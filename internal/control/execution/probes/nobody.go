@@ -29,7 +29,11 @@ func (c *Service) doubt(s *state.State, r *state.Record, v *api.Verified) {
 			v.Warning, v.KeyOfOtherOrg, v.MatchesNobody = why, false, true
 		}
 	}
-	if v.State == verdict.Effective && (noKey || v.MatchesNobody) {
+	switch {
+	case v.State != verdict.Effective:
+	case v.MatchesNobody:
+		v.Doubt(verdict.NoKnownCaller)
+	case noKey:
 		v.Doubt(verdict.NoIssuedKey)
 		v.MatchesNoKey = true
 	}

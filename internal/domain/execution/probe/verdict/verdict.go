@@ -129,3 +129,6 @@ func (b *Book) Failing() (all []Recorded) {
 
 // NoIssuedKey is why the verdict is unknown although probes, which state their key, were refused.
 const NoIssuedKey = "it restricts the probes, and no issued key"
+
+// NoKnownCaller is why the verdict is unknown although probes, which state the values of the scope, were restricted.
+const NoKnownCaller = "it restricts the probes, but no known caller is in its scope"

@@ -1,0 +1,22 @@
+// Package keyfile reads files with a key, a certificate or a token as editors save them: with or without a
+// byte-order mark, in UTF-8 or UTF-16.
+package keyfile
+
+import (
+	"os"
+
+	"andon/internal/lib/textfile"
+)
+
+// Read returns the text of a file in UTF-8. A file that is not text is returned unchanged, so that no error
+// shows a byte of a secret; its parser then refuses it.
+func Read(path string) ([]byte, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return nil, err
+	}
+	if text, err := textfile.Decode(data); err == nil {
+		return text, nil
+	}
+	return data, nil
+}
