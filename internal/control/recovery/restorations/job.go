@@ -117,6 +117,9 @@ func (c *Service) overtaken(s *state.State, r *recovery.Record) *recovery.Event 
 func (c *Service) drafts(s *state.State, r *recovery.Record, events []*recovery.Event, now time.Time) (out []core.Draft, err error) {
 	for _, e := range events {
 		e.Reason = correct.Curtailed(e.Reason, "")
+		if e.Type == recovery.TypeOpened && e.Processes == nil { // an operator's command opens the stage
+			e.Processes = watch.Running(c.input(s, r))
+		}
 		if r, err = r.After(incident.Meta{Seq: s.Size + uint64(len(out)), At: now}, e); err != nil {
 			return nil, fmt.Errorf("%s of %s: %w", e.Type, e.ID, err)
 		}

@@ -240,8 +240,8 @@ func opening(r *recovery.Record, in *Input) *recovery.Event {
 	return e
 }
 
-// running returns the processes that will count a stage that opens now.
-func running(in *Input) (out []recovery.Process) {
+// Running returns the processes that will count a stage that opens now.
+func Running(in *Input) (out []recovery.Process) {
 	for _, g := range in.Gateways {
 		if g.Boot != "" && len(out) < maxProcessesPerEntry {
 			out = append(out, recovery.Process{ProcessID: recovery.ProcessID{Gateway: g.Name, Boot: g.Boot}})

@@ -26,7 +26,7 @@ func (w *Watch) Due(r *recovery.Record, in *Input, f *Finding) []*recovery.Event
 	events := w.changes(r, in, f)
 	for _, e := range events {
 		if e.Type == recovery.TypeOpened {
-			e.Processes = running(in)
+			e.Processes = Running(in)
 		}
 	}
 	if len(events) == 0 && w.unsaved(r) {

@@ -1,0 +1,93 @@
+package app
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/internal/domain/recovery"
+	"andon/recovery/stage"
+)
+
+func TestRestoration_CountsSurviveRestarts(t *testing.T) {
+	t.Parallel()
+	f := newFleet(t, "gw-1")
+	f.correct(stopOfLarge)
+	f.do("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h","pass":"errors == 0","breach":"false"}]}`, nil)
+	eventually(t, "the stage is open", func() bool { return f.call("gw-1", f.key, "sim-large") == 200 })
+
+	f.stopControl()
+	for range 3 {
+		if status := f.send("gw-1", f.key, `{"model":"sim-large","messages":[{"role":"user","content":"sim: error=500"}]}`); status != 500 {
+			t.Fatalf("status %d", status)
+		}
+	}
+	f.stopGateway("gw-1")
+	f.startGateway("gw-1")
+	f.startControl()
+	if v := f.restorationWhen("the gate knows the errors", gateSays("errors == 0", stage.No, "errors = 3")); gateSays("watched for", stage.No, "started again")(&v) {
+		t.Errorf("a planned restart has started the soak time again: %+v", v.Gates)
+	}
+	eventually(t, "the ledger has the errors", func() bool {
+		_, entries := f.andon("log", "-o", "json")
+		return strings.Contains(entries, recovery.TypeSoaked)
+	})
+
+	f.stopControl()
+	f.stopGateway("gw-1")
+	err := filepath.WalkDir(f.folders["gw-1"], func(path string, d fs.DirEntry, err error) error {
+		if err == nil && d.Name() == "stage-counts.json" {
+			return os.Remove(path)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.startGateway("gw-1")
+	f.startControl()
+	if v := f.restorationWhen("the soak time starts again", gateSays("watched for", stage.No, "gw-1 restarted without its counts")); v.Counts.Errors != 3 {
+		t.Errorf("%+v", v.Counts)
+	}
+}
+
+func TestRestoration_FiringAlertCounts(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	alert := func(status, name, labels string) {
+		in.post("/signals/alertmanager", fmt.Sprintf(`{"groupKey":%[2]q,"alerts":[{"status":%[1]q,"labels":{"alertname":%[2]q,%[3]s},`+
+			`"startsAt":"2020-01-01T00:00:00Z","fingerprint":%[2]q}]}`, status, name, labels))
+	}
+	report := func() {
+		in.post("/signals", `{"type":"report.customer","source":"help-desk","title":"wrong doses","dedup_key":"ticket-7"}`)
+	}
+	counts := func(alerts, reports int64) {
+		t.Helper()
+		in.restorationWhen("rs-1", func(v *api.Restoration) bool {
+			return gateSays("alert.firing", stage.TruthOf(alerts == 0), fmt.Sprint("'] = ", alerts))(v) &&
+				gateSays("report.customer", stage.TruthOf(reports == 0), fmt.Sprint("'] = ", reports))(v)
+		})
+	}
+	const wrong = `"model":"sim-large","severity":"critical"`
+	alert("firing", "WrongAnswers", wrong)
+	alert("firing", "Watchdog", `"severity":"none"`)
+	alert("firing", "OtherModel", `"model":"sim-small","severity":"critical"`)
+	report()
+	in.post("/corrections", stopOfLarge)
+	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h",
+		"pass":"signals['alert.firing'] == 0 && signals['report.customer'] == 0"}]}`)
+	counts(1, 0)
+
+	alert("firing", "WrongAnswers", wrong)
+	alert("firing", "Watchdog", `"severity":"none"`)
+	report()
+	report()
+	counts(1, 1)
+
+	alert("resolved", "WrongAnswers", wrong)
+	counts(0, 1)
+}
