@@ -107,9 +107,12 @@ func (g *gate) load(i int) {
 	var parts []string
 	for _, m := range models {
 		for _, p := range t.Peaks {
-			if p.Model == m && p.Second > 0 {
-				need += p.Second
-				parts = append(parts, fmt.Sprintf("%s %d", m, p.Second))
+			if p.Model != m {
+				continue
+			}
+			if peak := g.peakWithoutDrill(p); peak > 0 {
+				need += peak
+				parts = append(parts, fmt.Sprintf("%s %d", m, peak))
 			}
 		}
 	}

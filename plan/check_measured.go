@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"math"
 	"net/url"
 	"slices"
 	"strings"
@@ -70,6 +71,16 @@ func (g *gate) checkFallbackDrill(i int) {
 		last := Date{drill.At}
 		g.ask(ruleTestOld, subject, path, g.old(last, testAge), "its last drill was on %s", last)
 	}
+}
+
+// peakWithoutDrill returns a model's peak, less the rate of a fallback drill that is among the recorded requests.
+// A drill has to exceed the capacity in the plan, so its own requests would always look like an overload.
+func (g *gate) peakWithoutDrill(p Peak) int64 {
+	drill := slicesx.Find(g.seen.FallbackDrills, func(d FallbackDrill) bool { return d.Model == p.Model })
+	if !drill.Passed || drill.At.Before(g.seen.Traffic.Since) {
+		return p.Second
+	}
+	return max(0, p.Second-int64(math.Ceil(drill.PerSecond)))
 }
 
 // checkContactAnswer checks that a contact has answered a test message recently.

@@ -463,6 +463,21 @@ func TestCheck_TypedDatesAreOnlyDeclared(t *testing.T) {
 	}
 }
 
+func TestCheck_DrillIsNoOverload(t *testing.T) {
+	for _, tc := range []struct {
+		ago      time.Duration
+		large    int64
+		overload bool
+	}{{time.Minute, 30, false}, {time.Minute, 51, true}, {2 * time.Hour, 30, true}} {
+		o := goodSeen()
+		o.Traffic.Peaks = []Peak{{"large", tc.large}, {"small", 200}}
+		o.FallbackDrills[0].At, o.FallbackDrills[0].PerSecond = checkedAt.Add(-tc.ago), 200
+		if r := Check(loadText(t, goodPlan), o, checkedAt); len(found(&r, ruleOverload)) > 0 != tc.overload {
+			t.Errorf("%+v: %+v", tc, r.Findings)
+		}
+	}
+}
+
 func TestCheck_RevisedPlanIsTheReview(t *testing.T) {
 	p, o := loadText(t, goodPlan), goodSeen()
 	o.ReviewDue, o.PlanDigest = []ModelChange{{"large", "large has changed"}}, "that of the active plan"

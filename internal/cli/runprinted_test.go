@@ -180,6 +180,9 @@ func (p *printedRuns) as(who string, args ...string) result {
 			var got result
 			if !slices.ContainsFunc(by, func(who string) bool {
 				got = copied.person(who, one.env, one.words...)
+				if got.code == 1 && strings.Contains(got.out, ": NOT READY\n") { // plan check has run, and 1 is its verdict
+					return true
+				}
 				return got.code == 0 || got.code == 4 || strings.Contains(got.out, "not done yet: this needs approval")
 			}) {
 				p.t.Errorf("andon %s printed this to %s: andon %s\n  exit code %d: %s%s", strings.Join(args, " "), who, strings.Join(one.words, " "), got.code, got.out, got.err)
