@@ -12,7 +12,7 @@ import (
 // the seed of the hashes and the wall time, and then for each session: its age, its idle time, its steps, tool calls
 // and spend, whether it has reached a limit, the number of its hashed IDs, and these IDs.
 const (
-	storeMagic    = "andon sessions 1\n"
+	storeMagic    = "ANDONSE1"
 	headerNumbers = 2
 	recordNumbers = 7
 )
