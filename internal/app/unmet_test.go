@@ -92,6 +92,7 @@ func TestLift_WarnsOfFailingEval(t *testing.T) {
 	in.stoppedForIncident(in.a.OperatorToken)
 	in.failEval("moon")
 	in.colleague("lead-1", "commander").opens("/corrections/c-1/lift").reads("eval ev-1 is failing (moon)")
+	in.says(in.printed("restore", "--before", "c-1", "--preview"), "warning: access returns although eval ev-1 is failing")
 	var lifted api.Correction
 	in.command(in.a.OperatorToken, "POST", "/corrections/c-1/lift", because, &lifted)
 	if !slices.ContainsFunc(lifted.Warnings, func(w api.Warning) bool { return w.Code == "eval_unmet" }) {

@@ -268,9 +268,10 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	}
 	c.RLock()
 	planned := show(c.State, c.EarliestNow())
+	unmet := warnOfUnmet(c.State, cl.Op, planned.Lift)
 	c.RUnlock()
 	if ask.Preview {
-		v.Warnings = c.preview.WarningsOf(slices.Concat(planned.Reinstate, planned.Change)...)
+		v.Warnings = append(unmet, c.preview.WarningsOf(slices.Concat(planned.Reinstate, planned.Change)...)...)
 		return cl.Reply(http.StatusOK, v)
 	}
 	if len(planned.Reinstate) == 0 { // what restricts again does not wait
@@ -298,6 +299,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		v.Done = false
 	}
 	c.RUnlock()
+	v.Warnings = unmet
 	for _, line := range slices.Concat(v.Reinstate, v.Change) {
 		v.Warnings = append(v.Warnings, c.preview.InForceWarnings(line.ID)...)
 	}

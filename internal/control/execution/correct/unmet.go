@@ -128,14 +128,14 @@ func UnmetWords(s *state.State, id string) (note string) {
 	return note + probeWords(s, id)
 }
 
-// warnOfUnmet returns a warning for each eval and criterion that was unmet when corrections were loosened.
+// warnOfUnmet returns a warning for each eval and criterion that is unmet while corrections are loosened.
 func warnOfUnmet(s *state.State, op *state.Operator, ids []string) (warnings []api.Warning) {
 	for _, u := range FindUnmet(s, recordedGate, ids, "") {
 		code, next := "criteria_unmet", words.Command("decide", "criteria", u.ID)
 		if u.IsEval() {
 			code, next = "eval_unmet", words.Command("evals", "show", u.ID)
 		}
-		detail := "access returns although " + ViewUnmet(s, op, u).Says + ". The audit log records this. For details: " + next
+		detail := "access returns although " + ViewUnmet(s, op, u).Says + ". For details: " + next
 		warnings = append(warnings, api.Warning{Code: code, Field: "reason", Detail: detail})
 	}
 	return warnings
