@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"bytes"
 	"cmp"
 	"net/http"
 	"path/filepath"
@@ -148,7 +147,7 @@ func (ss *signalStage) observeAnswer(status int, data []byte) {
 func (ss *signalStage) observeEvent(framer *wire.Framer, event []byte, notable bool) {
 	x := ss.x
 	ss.tryEvent(event)
-	named := isErrorEvent(event)
+	named := wire.IsErrorEvent(event)
 	if x.rt.Answers || !named && !(notable && x.wr.Troubled(event)) {
 		return
 	}
@@ -168,13 +167,6 @@ func (ss *signalStage) tryEvent(event []byte) {
 			ss.reportMatch(t.rule, &filter.Hit{Cause: filter.Pattern})
 		}
 	}
-}
-
-// isErrorEvent reports whether a server-sent event is named as an error. Some versions of llama.cpp write
-// a field "error" instead of "data".
-func isErrorEvent(event []byte) bool {
-	return len(event) > 0 && event[0] == 'e' && (bytes.HasPrefix(event, []byte("event: error")) ||
-		bytes.HasPrefix(event, []byte("event:error")) || bytes.HasPrefix(event, []byte("error:")))
 }
 
 // reportTrouble reports a provider's refusal, and notes an error that the status of its response does not show.

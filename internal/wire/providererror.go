@@ -1,6 +1,7 @@
 package wire
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 	"strings"
@@ -113,4 +114,11 @@ func IsFailureStatus(status int) bool {
 
 func containsAny(text string, parts []string) bool {
 	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
+}
+
+// IsErrorEvent reports whether a server-sent event is named as an error. Some versions of llama.cpp write
+// a field "error" instead of "data".
+func IsErrorEvent(event []byte) bool {
+	return len(event) > 0 && event[0] == 'e' && (bytes.HasPrefix(event, []byte("event: error")) ||
+		bytes.HasPrefix(event, []byte("event:error")) || bytes.HasPrefix(event, []byte("error:")))
 }
