@@ -21,6 +21,7 @@ import (
 	apiclient "andon/api/client"
 	"andon/internal/app/config"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/internal/wire"
 	"andon/internal/wire/sample"
 	"andon/plan"
@@ -113,7 +114,7 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 		_ = json.Unmarshal(data, &dev)
 	}
 	if l.gateway, l.key = strings.TrimSuffix(cmp.Or(l.gateway, dev.Gateway), "/"), cmp.Or(c.Getenv("ANDON_CALLER_KEY"), dev.Key); l.gateway == "" {
-		return term.Usagef("andon drill fallback "+model+" --gateway http://10.0.0.5:8080", "--gateway is required, and a caller's key in ANDON_CALLER_KEY")
+		return term.Usagef(words.Command("drill", "fallback", model, "--gateway", "http://10.0.0.5:8080"), "--gateway is required, and a caller's key in ANDON_CALLER_KEY")
 	}
 	pool, err := c.Authorities()
 	l.http = term.SecuredGateway(apiclient.HTTP(), pool)

@@ -91,7 +91,7 @@ the recipients first. A notice to authorities needs a second operator.`,
 			}
 			if preview {
 				return term.Send(c.Command, cmd, http.MethodPost, "/notices/preview", b, func(p *api.NoticePreview) error {
-					c.Printf("%s%s\n", previewText(p), strings.Join(append(p.Questions, "nothing was sent"), "\n"))
+					c.Printf("%s%s\n", term.Lines(previewText(p)), term.Lines(strings.Join(append(p.Questions, "nothing was sent"), "\n")))
 					return nil
 				})
 			}

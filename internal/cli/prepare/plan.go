@@ -63,7 +63,7 @@ models. Existing files are never overwritten.`,
 			for _, name := range names {
 				c.Printf("%s\n", filepath.Join(dir, name))
 			}
-			c.Printf("\nThis is an example. It is not ready until you adapt it and test its contacts and fallbacks.\nnext: andon plan diff %s, then andon plan apply %s --reason \"first plan\"\n", dir, dir)
+			c.Printf("\nThis is an example. It is not ready until you adapt it and test its contacts and fallbacks.\nnext: andon plan diff %s, then andon plan apply %s --reason \"first plan\"\n", words.Quote(dir), words.Quote(dir))
 			return nil
 		},
 	}
@@ -102,7 +102,7 @@ func (c *command) warnOfUnreadFiles(dir string, names []string) {
 func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return nil, term.Usagef("to write an example: andon plan init "+dir, "open the plan's folder: %v", err)
+		return nil, term.Usagef("to write an example: andon plan init "+words.Quote(dir), "open the plan's folder: %v", err)
 	}
 	defer root.Close()
 	p, err := plan.Load(root.FS())
@@ -117,7 +117,7 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 	case err == nil:
 		return p, nil
 	case !errors.As(err, &faults):
-		return nil, term.Usagef("to write an example: andon plan init "+dir, "%s: %v", dir, err)
+		return nil, term.Usagef("to write an example: andon plan init "+words.Quote(dir), "%s: %v", dir, err)
 	}
 	for i := range faults { // relative to the current folder, as editors expect
 		if faults[i].File != "" {
@@ -199,7 +199,7 @@ than before are marked LOOSENS; "acts" is the combined effect of the authority r
 			}
 			c.printChanges(changes, replaces, proposesOnly)
 			if c.printAutomatic(old, p) || len(changes) > 0 {
-				c.Printf("\nput it in force: andon plan apply %s --replaces %d\n", dir, replaces)
+				c.Printf("\nput it in force: andon plan apply %s --replaces %d\n", words.Quote(dir), replaces)
 			}
 			return nil
 		},

@@ -322,8 +322,12 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 			if p.By == op.ID {
 				who = "you"
 			}
+			says := p.Says
+			if s.HiddenFrom(op, p.SubjectIDs()...) {
+				says = s.DescribeHidden(p.Do, p.SubjectIDs()...)
+			}
 			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s; no second request is made until that one has ended; to ask for something else, %s can run andon approvals withdraw %[2]s --reason why",
-				p.Says, p.ID, asker, who))
+				says, p.ID, asker, who))
 			Suggest(x, words.ShowApproval.On(p.ID))
 			return nil, "", x
 		}

@@ -14,6 +14,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
 )
 
 // Service is this package's part of a control plane.
@@ -50,7 +51,8 @@ func (c *Service) getOverview(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	m := &maker{now: c.Cfg.Now().UTC().Round(0), standing: c.standing, read: func(address string, into any) error {
+	standing := func(id string) *correction.Correction { return c.standing(cl.Op, id) }
+	m := &maker{now: c.Cfg.Now().UTC().Round(0), standing: standing, read: func(address string, into any) error {
 		if brief && strings.HasPrefix(address, "/corrections?") {
 			address += "&brief=true"
 		}
@@ -78,12 +80,16 @@ func (c *Service) getOverview(cl *core.Call) error {
 
 // standing returns a correction that is in force or scheduled, as it acts with the stops of its dependent
 // systems; nil if there is none with this id.
-func (c *Service) standing(id string) *correction.Correction {
+func (c *Service) standing(op *state.Operator, id string) *correction.Correction {
 	c.RLock()
 	defer c.RUnlock()
 	if r := c.State.Corrections[id]; r != nil {
 		if !r.Status(c.EarliestNow()).Ended() {
-			return new(preview.WithDependants(c.State, r, c.EarliestNow()))
+			whole := preview.WithDependants(c.State, r, c.EarliestNow())
+			if c.State.HiddenFrom(op, id) {
+				whole = state.Conceal(whole)
+			}
+			return &whole
 		}
 	}
 	return nil

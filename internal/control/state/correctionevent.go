@@ -24,7 +24,7 @@ var correctionEvents = []declared{
 			return incident.Told{Text: b.Text(), Refs: []string{b.Correction.ID}}
 		},
 		About: func(b entry.CreatedBody) Subject {
-			return Subject{Inside: incidentsOf(b.Correction), Corrections: b.Replaces}
+			return Subject{Inside: incidentsOf(b.Correction), Corrections: b.Replaces, Creates: []string{b.Correction.ID}}
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.CreatedBody) []Alert {
 			if b.With != "" { // a command sends one alert

@@ -20,6 +20,8 @@ type Subject struct {
 
 	Inside []string // incidents that only the body names: readers who may not see them get the entry without its body
 
+	Creates []string // corrections that the entry creates; they can be added to an incident later
+
 	Credential string // a login session or an API token; their ids look like those of signals and cases
 
 	mentions *mention.Refs // set while the entry is folded, if its type declares any

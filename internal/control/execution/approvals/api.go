@@ -40,6 +40,9 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 			v.Counted++
 		}
 	}
+	if s.HiddenFrom(to, p.SubjectIDs()...) {
+		concealTexts(s, p, &v)
+	}
 	if p.State != state.ActOpen {
 		return v
 	}
@@ -125,6 +128,7 @@ func (c *Service) answerAct(cl *core.Call, reasoned func(reason string) error, d
 		return err
 	}
 	c.addResults(cl.R.Context(), cl.Op, &v)
+	c.concealEffects(cl.Op, &v)
 	if len(v.Corrections) == 1 {
 		cl.W.Header().Set("Location", "/api/v1/corrections/"+v.Corrections[0])
 	}
@@ -182,6 +186,7 @@ func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
 	})
 	c.addTraffic(cl.R.Context(), &v)
 	c.addResults(cl.R.Context(), cl.Op, &v)
+	c.concealEffects(cl.Op, &v)
 	return v, nil
 }
 

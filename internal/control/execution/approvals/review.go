@@ -48,6 +48,7 @@ func (c *Service) getReviews(cl *core.Call) error {
 				shown.NoReviewer, shown.YourWord = !state.HasReviewer(c.State, v), act.Explain(whyNot(cl.Op))
 			}
 			shown.Says += narrowed(c.State, v, c.EarliestNow())
+			concealReview(c.State, cl.Op, &shown)
 			out.Reviews = append(out.Reviews, shown)
 		}
 		if len(out.Reviews) == limit {
@@ -80,7 +81,7 @@ func recoveredStops(s *state.State) (out []api.RecoveredStop) {
 	for key := range s.Restored.AsOf {
 		id, ok := strings.CutPrefix(key, state.RecoveredCorrection+" ")
 		if r := s.Corrections[id]; ok && r != nil && r.History[0].Action == "recovered" && state.HardStop(&r.Correction) {
-			out = append(out, api.RecoveredStop{Correction: id, Says: state.CorrectionFully(&r.Correction), At: r.Created()})
+			out = append(out, api.RecoveredStop{Correction: id, Says: s.Describe(&r.Correction), At: r.Created()})
 		}
 	}
 	slices.SortFunc(out, func(a, b api.RecoveredStop) int {
@@ -130,6 +131,7 @@ func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
 	}
 	c.RLock()
 	v := *c.State.Authority.Reviews[id]
+	concealReview(c.State, cl.Op, &v)
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, v)
 }

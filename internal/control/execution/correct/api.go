@@ -205,10 +205,14 @@ func (c *Service) getCorrection(cl *core.Call) error {
 		}
 	}
 	if !v.CurrentStatus.Ended() {
-		v.Instead = c.preview.Instead(&v.Correction)
-		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&v.Correction)...)
-		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&v.Correction)...)
+		c.RLock()
+		cor := c.State.Corrections[v.ID].Correction // The view may be concealed.
+		c.RUnlock()
+		v.Instead = c.preview.Instead(&cor)
+		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&cor)...)
+		v.Warnings = append(v.Warnings, c.preview.FallbackTaken(&cor)...)
 	}
+	c.fleet.ConcealWarnings(cl.Op, &v)
 	return cl.Reply(http.StatusOK, v)
 }
 

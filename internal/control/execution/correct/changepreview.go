@@ -107,6 +107,9 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		}
 		v.Next = &next
 	}
+	if c.concealPreview(cl.Op, &v) {
+		return cl.Reply(http.StatusOK, v)
+	}
 	if v.Now.Reach, err = c.reachNow(cl.R.Context(), whole, parts); err != nil {
 		return err
 	}
@@ -129,6 +132,18 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 		return err
 	}
 	return cl.Reply(http.StatusOK, v)
+}
+
+// concealPreview hides the details of a preview if its correction is hidden from the operator, and reports whether it is.
+func (c *Service) concealPreview(op *state.Operator, v *api.ChangePreview) bool {
+	c.RLock()
+	defer c.RUnlock()
+	if !c.State.HiddenFrom(op, v.ID) {
+		return false
+	}
+	v.Scope = state.ConcealScope(v.Scope)
+	fleet.ConcealChanges(c.State, op, v.Changes, v.ID)
+	return true
 }
 
 // changes returns what a lift or an exception changes for callers and, for a ratification, what

@@ -275,7 +275,7 @@ func back(lists listReader, cor *correction.Correction, whom string, after []*co
 	rest := lists.names.Catalog.AffectedBy(cor).Remaining(resolved)
 	for _, o := range rest.Restrict {
 		o = after[slices.IndexFunc(after, func(a *correction.Correction) bool { return a.ID == o.ID })] // with its lists
-		still = append(still, o.ID+" ("+state.CorrectionFully(o)+untilWords(o)+")")
+		still = append(still, o.ID+" ("+lists.s.Describe(o)+untilWords(o)+")")
 	}
 	var refusing []*correction.Correction
 	var diverted []string

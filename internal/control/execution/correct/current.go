@@ -39,6 +39,7 @@ func changeWords(s *state.State, id string, h *api.Change) string {
 		return id + " has ended: its time was over"
 	case h.Action == "extended" && shortened:
 		return id + " was shortened by " + s.DoneBy(ledger.Entry{Seq: h.Entry, Actor: h.By})
+	case s.RestrictedIncidents(id) != nil: // The reason is not for every reader.
 	case h.Action == "staged":
 		return id + " was changed by a restoration: " + h.Reason
 	case h.By == state.System:

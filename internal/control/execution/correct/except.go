@@ -173,6 +173,7 @@ func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
 		return err
 	}
 	v.Warnings = c.exceptedWarnings(id, &x, append(v.Warnings, c.unmetWarnings(cl.Op, id)...))
+	c.fleet.ConcealWarnings(cl.Op, &v)
 	return cl.Reply(http.StatusOK, v)
 }
 

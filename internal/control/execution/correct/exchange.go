@@ -11,16 +11,16 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
-	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/preparation/openc2"
 	"andon/ledger"
 )
 
 // openC2Of returns an entry as OpenC2 messages; none if it is not a command to an actuator.
-// Incidents for which knows returns false are left out.
-func openC2Of(e *ledger.Entry, knows func(incident string) bool) ([]openc2.Message, error) {
-	x := &exported{entry: e, knows: knows}
+// Corrections for which hidden returns true are concealed.
+func openC2Of(e *ledger.Entry, hidden func(ids ...string) bool) ([]openc2.Message, error) {
+	x := &exported{entry: e, hidden: hidden}
 	var err error
 	switch e.Type {
 	case entry.TypeCreated:
@@ -28,7 +28,7 @@ func openC2Of(e *ledger.Entry, knows func(incident string) bool) ([]openc2.Messa
 	case entry.TypeAdopted:
 		err = withBody(e, func(b *entry.AdoptedBody) { x.apply(b.Corrections...) })
 	case entry.TypeLifted:
-		err = withBody(e, func(b *entry.ChangedBody) { x.request(openc2.Cancel(b.ID, b.Reason, e.Seq)) })
+		err = withBody(e, func(b *entry.ChangedBody) { x.request(openc2.Cancel(b.ID, x.reason(b.ID, b.Reason), e.Seq)) })
 	case entry.TypeExpired:
 		err = withBody(e, func(*entry.ChangedBody) {}) // it was sent with a stop_time
 	case entry.TypeExtended, entry.TypeRatified, custody.TypeRaised, entry.TypeShared, entry.TypeExcepted:
@@ -53,7 +53,7 @@ func withBody[T any](e *ledger.Entry, use func(*T)) error {
 // exported collects the OpenC2 messages of one entry.
 type exported struct {
 	entry    *ledger.Entry
-	knows    func(incident string) bool
+	hidden   func(ids ...string) bool
 	messages []openc2.Message
 }
 
@@ -63,14 +63,28 @@ func (x *exported) request(cmd openc2.Command) {
 
 func (x *exported) apply(corrections ...correction.Correction) {
 	for _, c := range corrections {
-		if c.Incident != "" && !x.knows(c.Incident) {
-			c.Incident = ""
+		if x.hidden(c.ID, c.Incident) {
+			c = state.Conceal(c)
 		}
 		x.request(openc2.Apply(&c, x.entry.Seq))
 	}
 }
 
+// reason returns the reason for a change of a correction, as the reader may see it.
+func (x *exported) reason(id, reason string) string {
+	if x.hidden(id) {
+		return state.ConcealText(reason)
+	}
+	return reason
+}
+
 func (x *exported) changed(b *entry.ChangedBody) {
+	if x.hidden(b.ID) {
+		b.Reason, b.UsersOut = state.ConcealText(b.Reason), state.ConcealScope(correction.Scope{Users: b.UsersOut}).Users
+		if b.Except != nil {
+			b.Except = new(state.ConcealScope(*b.Except))
+		}
+	}
 	switch seq := x.entry.Seq; {
 	case b.Level != "":
 		x.request(openc2.Raise(b.ID, b.Level, b.Reason, seq))
@@ -87,7 +101,7 @@ func (x *exported) changed(b *entry.ChangedBody) {
 
 func (x *exported) restored(b *entry.RestoredBody) {
 	for _, id := range b.Lift {
-		x.request(openc2.Cancel(id, b.Reason, x.entry.Seq))
+		x.request(openc2.Cancel(id, x.reason(id, b.Reason), x.entry.Seq))
 	}
 	x.apply(b.Reinstate...)
 	x.apply(b.Change...)
@@ -124,14 +138,14 @@ func (c *Service) getOpenC2(cl *core.Call) error {
 			return p
 		}
 	}
-	knows := func(id string) bool {
+	hidden := func(ids ...string) bool {
 		c.RLock()
 		defer c.RUnlock()
-		return fleet.Knows(c.State, cl.Op, id)
+		return c.State.HiddenFrom(cl.Op, ids...)
 	}
 	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error {
 		return c.Cfg.Log.Read(cl.R.Context(), from, c.Cfg.Log.Size(), func(e ledger.Entry) error {
-			messages, err := openC2Of(&e, knows)
+			messages, err := openC2Of(&e, hidden)
 			if err != nil {
 				return err
 			}

@@ -196,13 +196,23 @@ func nameOtherIncidents(s *state.State, before string, v *api.Restored) {
 	}
 }
 
+// concealRestoreWarnings hides the details of the warnings if one can be about a correction that is hidden from an operator.
+func (c *Service) concealRestoreWarnings(op *state.Operator, v *api.Restored) {
+	c.RLock()
+	defer c.RUnlock()
+	isHidden := func(line api.RestoreLine) bool { return c.State.HiddenFrom(op, line.ID) }
+	if slices.ContainsFunc(slices.Concat(v.Reinstate, v.Change), isHidden) {
+		v.Warnings = fleet.HiddenWarnings(v.Warnings)
+	}
+}
+
 func restoreLines(s *state.State, ids []string, cs []correction.Correction) []api.RestoreLine {
 	out := []api.RestoreLine{}
 	for _, id := range ids {
-		out = append(out, api.RestoreLine{ID: id, Says: state.CorrectionFully(&s.Corrections[id].Correction)})
+		out = append(out, api.RestoreLine{ID: id, Says: s.Describe(&s.Corrections[id].Correction)})
 	}
 	for i := range cs {
-		out = append(out, api.RestoreLine{ID: cs[i].ID, Says: state.CorrectionFully(&cs[i])})
+		out = append(out, api.RestoreLine{ID: cs[i].ID, Says: s.Describe(&cs[i])})
 	}
 	return out
 }
@@ -272,6 +282,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	c.RUnlock()
 	if ask.Preview {
 		v.Warnings = append(unmet, c.preview.WarningsOf(slices.Concat(planned.Reinstate, planned.Change)...)...)
+		c.concealRestoreWarnings(cl.Op, &v)
 		return cl.Reply(http.StatusOK, v)
 	}
 	if len(planned.Reinstate) == 0 { // what restricts again does not wait
@@ -303,6 +314,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	for _, line := range slices.Concat(v.Reinstate, v.Change) {
 		v.Warnings = append(v.Warnings, c.preview.InForceWarnings(line.ID)...)
 	}
+	c.concealRestoreWarnings(cl.Op, &v)
 	return cl.Reply(http.StatusOK, v)
 }
 

@@ -40,7 +40,10 @@ func stagesLeft(s *state.State, id string) string {
 	}
 	left := fmt.Sprintf("%s has %d of %d stages left", r.ID, len(r.Stages.Steps)-r.Proven, len(r.Stages.Steps))
 	if r.Cause != "" {
-		left += ", and is " + r.State + ": " + r.Why
+		left += ", and is " + r.State
+	}
+	if r.Cause != "" && s.RestrictedIncidents(r.ID) == nil { // The reason is not for every reader.
+		left += ": " + r.Why
 	}
 	return left
 }

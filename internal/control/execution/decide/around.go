@@ -74,7 +74,7 @@ func (c *Service) listInForce(v *api.DecisionRecord, m matter) (now []*state.Rec
 		own := m.incident != "" && c.State.Book().IncidentOf(r.ID) == m.incident
 		restricts := status.EnforcedOrSuspended()
 		line := func() api.DecidedCorrection {
-			return api.DecidedCorrection{ID: r.ID, Says: standing(r, at), State: r.StateAt(at), Status: status}
+			return api.DecidedCorrection{ID: r.ID, Says: standing(c.State, r, at), State: r.StateAt(at), Status: status}
 		}
 		switch {
 		case lifts && !status.Ended():
@@ -94,8 +94,8 @@ func (c *Service) listInForce(v *api.DecisionRecord, m matter) (now []*state.Rec
 }
 
 // standing describes a correction that has not ended.
-func standing(r *state.Record, at time.Time) string {
-	text := says(&r.Correction, at)
+func standing(s *state.State, r *state.Record, at time.Time) string {
+	text := says(s.ForAnyReader(&r.Correction), at)
 	if r.With != "" {
 		text += " (made with " + r.With + ")"
 	}

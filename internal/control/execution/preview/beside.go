@@ -95,7 +95,8 @@ func callersIn(s *correction.Scope) correction.Scope {
 // partWords describes the callers whom a stop reaches, with the dependent systems of the plan among
 // them.
 func partWords(s *state.State, r *state.Record) string {
-	who := callersIn(&r.Scope)
+	shown := s.ForAnyReader(&r.Correction)
+	who := callersIn(&shown.Scope)
 	var words []string
 	if !who.HasOnly(correction.DimModels) {
 		words = append(words, who.String())
@@ -108,7 +109,7 @@ func partWords(s *state.State, r *state.Record) string {
 		}
 	}
 	if r.Except != nil {
-		words = append(words, "except "+r.Except.Spared())
+		words = append(words, "except "+shown.Except.Spared())
 	}
 	if len(r.Returned) > 0 {
 		words = append(words, "unless "+r.ID+" is given back to them")

@@ -85,7 +85,8 @@ func restrictsAsMuch(one, main *state.Record, now time.Time) bool {
 	return !late && one.Except == nil && one.Share == main.Share && (len(one.Returned) == 0 || reflect.DeepEqual(one.Returned, main.Returned))
 }
 
-// SaysAlone describes a correction where the stops of its dependent systems are not shown beside it.
+// SaysAlone describes a correction where the stops of its dependent systems are not shown beside it. The text
+// is fit for any reader.
 func SaysAlone(s *state.State, r *state.Record, now time.Time) string {
-	return state.CorrectionFully(new(WithDependants(s, r, now)))
+	return s.Describe(new(WithDependants(s, r, now)))
 }

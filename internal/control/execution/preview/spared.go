@@ -72,7 +72,7 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 			if len((&effect.Snapshot{Models: models}).FallbacksFor(callers, &r.Correction)) > 0 {
 				does = "refuses, or sends to a fallback,"
 			}
-			out = append(out, api.Warning{Code: "still_refused", Field: "except" + at, Detail: fmt.Sprintf("%s still %s %s: %s", r.ID, does, one.Spared(), state.CorrectionFully(&r.Correction)) + spareToo(r, &one)})
+			out = append(out, api.Warning{Code: "still_refused", Field: "except" + at, Detail: fmt.Sprintf("%s still %s %s: %s", r.ID, does, one.Spared(), c.State.Describe(&r.Correction)) + spareToo(r, &one)})
 			if len(out) == mostStill {
 				return out
 			}

@@ -55,6 +55,9 @@ func (c *Service) postProbe(cl *core.Call) error {
 	both.Wait()
 	c.RLock()
 	v := c.Verified(c.State.Corrections[j.correction.ID], c.incidentOf(cl.Op, j.correction.ID), math.MaxInt)
+	if c.State.HiddenFrom(cl.Op, j.correction.ID) {
+		fleet.ConcealVerdict(j.correction.ID, v)
+	}
 	c.RUnlock()
 	if v == nil {
 		return api.NewProblem("not_in_force", j.correction.ID+" has ended while it was probed")
@@ -69,7 +72,7 @@ func (c *Service) postCalls(cl *core.Call, ask api.ProbeCallsAsk) error {
 	}
 	v := api.ProbeCalls{Revision: j.revision, URLs: []string{}, Checks: []api.ProbeCheck{}}
 	c.RLock()
-	p := c.fleet.Points[ask.Gateway]
+	p, hidden := c.fleet.Points[ask.Gateway], c.State.HiddenFrom(cl.Op, j.correction.ID)
 	if err = c.probeable(p); err == nil {
 		v.Key, v.Why = p.Probing.Key.String(), c.waitsFor(p, c.State.Corrections[j.correction.ID])
 		if at := c.Cfg.Probes.Points[p.Gateway]; at != "" {
@@ -82,6 +85,10 @@ func (c *Service) postCalls(cl *core.Call, ask api.ProbeCallsAsk) error {
 	c.RUnlock()
 	i := slices.IndexFunc(j.gateways, func(t target) bool { return t.name == ask.Gateway })
 	switch {
+	case hidden:
+		problem := api.NewProblem("forbidden", "the probes of "+j.correction.ID+" contain its users and patterns, which are need-to-know")
+		problem.Hint = "let the control plane send them: " + words.Probe.On(j.correction.ID).Command()
+		return problem
 	case p == nil:
 		problem := api.NewProblem("not_found", "there is no gateway "+strconv.Quote(api.Short(ask.Gateway)))
 		problem.Hint = "their names are in: andon gateways"
@@ -130,8 +137,12 @@ func (c *Service) findings(op *state.Operator) api.Probes {
 		} else if r != nil {
 			step = verdict.Next(&r.Correction, f.State, c.incidentOf(op, r.ID))
 		}
+		next := probe.StepView(step)
+		if c.State.HiddenFrom(op, f.Correction) {
+			next = fleet.HiddenProbeStep(f.Correction)
+		}
 		v.Findings = append(v.Findings, api.ProbeFinding{Correction: f.Correction, Surface: f.Surface, State: f.State, Why: f.Why, Since: f.At,
-			Next: *probe.StepView(step)})
+			Next: *next})
 	}
 	return v
 }

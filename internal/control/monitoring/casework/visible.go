@@ -31,7 +31,7 @@ func seenSignal(s *state.State, op *state.Operator, id string) (*incident.Signal
 
 // VisibleTo reports whether an operator may see an entry, and its body. Entries about
 // incidents that the operator may not see are hidden completely. An entry that only
-// mentions such an incident, such as a correction, is shown without its body.
+// mentions such an incident or one of its records, such as the lift of a correction, is shown without its body.
 func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body bool) {
 	about, err := state.About(e)
 	if h := s.Retention.Hold(about.Hold); h != nil && !SeesHold(s, op, h) {
@@ -56,7 +56,8 @@ func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body 
 		run != nil && !Sees(s, op, run):
 		return false, false
 	}
-	return true, !slices.ContainsFunc(about.Inside, hidden)
+	records := slices.Concat(about.Corrections, about.Creates, s.Mentions.Of(e.Seq))
+	return true, !slices.ContainsFunc(about.Inside, hidden) && !s.HiddenFrom(op, records...)
 }
 
 // Tells prepares a message for an operator, and reports whether the operator may see it.

@@ -157,6 +157,9 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 	if v.Verified != nil && len(v.Verified.Points) == listedPoints || len(v.Effect.Points) == 0 {
 		v.Verified = c.Probes.Verified(r, v.Incident, math.MaxInt)
 	}
+	if c.State.HiddenFrom(op, id) { // Warnings and the verdict may be new.
+		concealView(&v)
+	}
 	if until := core.UndoAlone(c.State, op, r); c.EarliestNow().Before(until) {
 		v.UndoAlone = until
 	} else if a, err := core.Require(c.State, op, core.Question(c.State, authority.Loosen, &r.Correction, r.TrafficShare())); r.EndRecorded() {
@@ -210,6 +213,7 @@ func ChangeOne[T any](c *Service, cl *core.Call, x T, run func(ctx context.Conte
 	for _, w := range warn {
 		v.Warnings = append(v.Warnings, w(cl.Op, id)...)
 	}
+	c.ConcealWarnings(cl.Op, &v)
 	return cl.Reply(http.StatusOK, v)
 }
 
@@ -241,24 +245,10 @@ func viewRatification(s *state.State, of *state.Record, now time.Time) *api.Rati
 // ReaderOf returns an operator as a reader of incidents, with their teams in the current
 // plan.
 func ReaderOf(s *state.State, op *state.Operator) incident.Reader {
-	return incident.Reader{ID: op.ID, Roles: op.Roles, Teams: teamsOf(s, op)}
+	return s.ReaderOf(op)
 }
 
-// teamsOf returns the operator's teams in the current plan.
-func teamsOf(s *state.State, op *state.Operator) []string {
-	if s.Plan.Current == nil || op.Name == "" {
-		return nil
-	}
-	var out []string
-	for _, t := range s.Plan.Current.Teams {
-		if slices.Contains(t.Members, op.Name) {
-			out = append(out, t.Name)
-		}
-	}
-	return out
-}
-
-// ViewFor is view for an operator: it leaves out an incident that the operator may not see.
+// ViewFor is view for an operator: it conceals what belongs to an incident that the operator may not see.
 // The caller holds mu for writing.
 func (c *Service) ViewFor(op *state.Operator, r *state.Record) api.Correction {
 	return c.ViewWith(op, r, func(r *state.Record) (api.Effect, *float64) { return c.Effect(r, c.Cfg.Now()) })
@@ -267,9 +257,6 @@ func (c *Service) ViewFor(op *state.Operator, r *state.Record) api.Correction {
 // ViewWith is ViewFor with another way to find out where a correction is enforced, such as Tally.
 func (c *Service) ViewWith(op *state.Operator, r *state.Record, effect func(*state.Record) (api.Effect, *float64)) api.Correction {
 	v := c.view(r, effect)
-	if !Knows(c.State, op, v.Incident) {
-		v.Incident = ""
-	}
 	if lead := Leads(c.State, r); v.Ratification != nil && lead.Ratification.Pending() && !v.CurrentStatus.Ended() {
 		act := lead.Signoff()
 		operators, whyNot := c.State.Eligible(act)
@@ -277,6 +264,9 @@ func (c *Service) ViewWith(op *state.Operator, r *state.Record, effect func(*sta
 		v.Ratification.YourWord = act.Explain(whyNot(op))
 	}
 	v.Verified = c.Probes.Verified(r, v.Incident, min(listedPoints, listedPoints*len(v.Effect.Points)))
+	if c.State.HiddenFrom(op, r.ID) {
+		concealView(&v)
+	}
 	return v
 }
 

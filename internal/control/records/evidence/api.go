@@ -230,6 +230,9 @@ func (c *Service) getEvidenceContent(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
+	if err := c.checkNeedToKnow(cl.Op, v.ID, data); err != nil {
+		return err
+	}
 	h := cl.W.Header()
 	h.Set("Content-Type", "application/json")
 	h.Set("Content-Disposition", `attachment; filename="`+v.ID+`.json"`)

@@ -264,6 +264,9 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 			if !toldIn(s, r.Incident, b.Incident) {
 				x.Correction.Incident = ""
 			}
+			if slices.ContainsFunc(s.RestrictedIncidents(r.ID), func(in *incident.Incident) bool { return s.Book().Root(in.ID) != s.Book().Root(b.Incident) }) {
+				x.Correction, x.History = state.Conceal(r.Correction), state.ConcealHistory(r.History)
+			}
 			d.Corrections = append(d.Corrections, x)
 		}
 	}

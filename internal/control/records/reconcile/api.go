@@ -29,7 +29,7 @@ func (c *Service) getRecovered(cl *core.Call) error {
 		item.AdoptOnly = i.AdoptOnly || i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || c.State.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
 		if i.Kind == state.RecoveredCorrection {                                                                                                     // as it is now: its share may have changed
 			cor := &c.State.Corrections[i.ID].Correction
-			if item.Says = state.CorrectionFully(cor); cor.StartsAt.After(c.Cfg.Now()) {
+			if item.Says = c.State.Describe(cor); cor.StartsAt.After(c.Cfg.Now()) {
 				item.StartsAt = cor.StartsAt
 			}
 		}

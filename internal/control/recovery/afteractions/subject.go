@@ -51,7 +51,14 @@ func (x subject) partOf(s *state.State) string {
 }
 
 func (x subject) seenBy(s *state.State, r incident.Reader) bool {
-	return x.incident == nil || s.Book().Sees(r, x.incident)
+	if x.incident != nil {
+		return s.Book().Sees(r, x.incident)
+	}
+	records := []string{x.id} // Its postmortem may have begun before it was added to an incident.
+	if x.glass != nil {
+		records = s.Mentions.OfReview(x.glass)
+	}
+	return !slices.ContainsFunc(s.RestrictedIncidents(records...), func(in *incident.Incident) bool { return !s.Book().Sees(r, in) })
 }
 
 // seen returns a subject that an operator may see.

@@ -188,6 +188,8 @@ func (a *appellant) change(r *state.Record) api.AppealRemedy {
 	switch {
 	case except == nil, r.Level() >= 4, effect.ExceptsAll(&r.Correction, except), a.alone(r):
 		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + preview.SaysAlone(a.s, r, a.now) + ")", Action: a.action(words.Lift, r.ID)}
+	case len(r.Scope.Users) > 0 && a.s.RestrictedIncidents(r.ID) != nil: // The remedies below would name one of them.
+		return api.AppealRemedy{Do: "other", Action: words.ShowCorrection.On(r.ID), Says: "the users of " + r.ID + " are need-to-know: ask the operator who applied it"}
 	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && r.Action() != correction.ActionAllowOnly && len(a.among(r.Scope.Users)) < len(r.Scope.Users):
 		users := a.among(r.Scope.Users)
 		return api.AppealRemedy{Do: "except", Except: &correction.Scope{Users: users}, FromScope: true, Says: "take user " + users[0] + " out of " + r.ID,

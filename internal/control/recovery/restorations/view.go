@@ -50,7 +50,7 @@ func (c *Service) list(op *state.Operator, q core.Query) (*api.RestorationList, 
 	page, err := q.Page(len(ids), func(i int) string { return ids[i] })
 	list, first := &api.RestorationList{Restorations: []api.Restoration{}}, max(0, page.Below-page.Limit)
 	for _, id := range slices.Backward(ids[first:page.Below]) {
-		list.Restorations = append(list.Restorations, *c.view(c.State, op, book.Get(id)))
+		list.Restorations = append(list.Restorations, *shownTo(c.State, op, book.Get(id), c.view(c.State, op, book.Get(id))))
 	}
 	if first > 0 {
 		list.Next = ids[first]
@@ -84,7 +84,7 @@ func (c *Service) detailed(op *state.Operator, id string) (*api.Restoration, err
 	if v.Revision, v.Effect = s.Corrections[latest].Revision, &effect; op.May("approval.read") == nil && asked(s, id) != "" {
 		v.Approval = &api.PendingAct{ID: asked(s, id)}
 	}
-	return v, nil
+	return shownTo(s, op, r, v), nil
 }
 
 // preview answers with a restoration that was not requested.
@@ -101,6 +101,9 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) er
 	c.addForecast(cl.R.Context(), v, r)
 	v.ID, v.Command, v.RequestedBy, v.RequestedAt = "", trial, cl.Op.Name, c.Cfg.Now().UTC()
 	v.Says, v.Next = "nothing was changed", api.RestorationNext{Step: 1, Says: "stage 1 would open for " + v.Steps[0].Whom}
+	c.RLock()
+	v = shownTo(c.State, cl.Op, r, v)
+	c.RUnlock()
 	return cl.Reply(http.StatusOK, v)
 }
 
@@ -290,7 +293,7 @@ func again(s *state.State, r *recovery.Record, now time.Time) string {
 func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 	if ids := c.otherRefusals(s, r); len(ids) > 0 {
 		for i, id := range ids {
-			ids[i] += " (" + state.CorrectionFully(&s.Corrections[id].Correction) + ")"
+			ids[i] += " (" + s.Describe(&s.Corrections[id].Correction) + ")"
 		}
 		out = append(out, "this restoration does not end "+few(ids)+": those callers stay refused or on a fallback, and the gates get no served calls from them")
 	}

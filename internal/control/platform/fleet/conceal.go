@@ -1,0 +1,65 @@
+package fleet
+
+import (
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
+
+// concealView removes from the view of a correction what belongs to its incident.
+func concealView(v *api.Correction) {
+	v.Correction, v.Linked, v.Warnings = state.Conceal(v.Correction), nil, HiddenWarnings(v.Warnings)
+	v.History = state.ConcealHistory(v.History)
+	ConcealVerdict(v.ID, v.Verified)
+}
+
+// ConcealWarnings hides the details of a correction's warnings if it is hidden from an operator. Call it after adding a
+// warning to a view. The caller holds no lock.
+func (c *Service) ConcealWarnings(op *state.Operator, v *api.Correction) {
+	c.RLock()
+	defer c.RUnlock()
+	if c.State.HiddenFrom(op, v.ID) {
+		v.Warnings = HiddenWarnings(v.Warnings)
+	}
+}
+
+// HiddenWarnings returns warnings with only their codes, because the details quote values.
+func HiddenWarnings(all []api.Warning) []api.Warning {
+	return slicesx.Map(all, func(w api.Warning) api.Warning {
+		return api.Warning{Code: w.Code, Detail: w.Code + ": " + state.HiddenText}
+	})
+}
+
+// ConcealVerdict removes the texts of a verdict that can name the callers of a correction. v may be nil.
+func ConcealVerdict(id string, v *api.Verified) {
+	if v == nil {
+		return
+	}
+	if v.Warning = state.ConcealText(v.Warning); v.Next != nil {
+		v.Next = HiddenProbeStep(id)
+	}
+}
+
+// HiddenProbeStep is the next step after a failed probe, for a reader from whom the correction's callers are hidden.
+func HiddenProbeStep(id string) *api.ProbeStep {
+	show := words.ShowCorrection.On(id)
+	return &api.ProbeStep{Says: "tell the operator who applied it", Command: show.Command(), Action: show}
+}
+
+// ConcealChanges hides the details of changes from an operator who may not see the incident of their subject, or of
+// the records with these IDs. It reports whether it has hidden any. The caller holds mu.
+func ConcealChanges(s *state.State, op *state.Operator, changes []api.ActChange, ids ...string) (hidden bool) {
+	all := s.HiddenFrom(op, ids...)
+	for i, change := range changes {
+		if !all && !s.HiddenFrom(op, change.Subject) {
+			continue
+		}
+		shown := api.ActChange{What: change.What, Then: state.ConcealText(change.Then), Still: change.Still, Unmet: change.Unmet}
+		if r := s.Corrections[change.Subject]; r != nil {
+			shown.Subject, shown.Now = r.ID, state.CorrectionFully(new(state.Conceal(r.Correction)))
+		}
+		changes[i], hidden = shown, true
+	}
+	return hidden || all
+}

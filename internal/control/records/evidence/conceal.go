@@ -1,0 +1,34 @@
+package evidence
+
+import (
+	"fmt"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/state"
+)
+
+// checkNeedToKnow refuses a document that has the details of a correction which is hidden from the operator. That
+// happens if the document was sealed before the correction's incident was marked: a sealed document cannot be changed.
+func (c *Service) checkNeedToKnow(op *state.Operator, id string, document []byte) error {
+	var doc struct {
+		Corrections []struct {
+			Correction correction.Correction `json:"correction"`
+		} `json:"corrections"`
+	}
+	if err := json.Unmarshal(document, &doc); err != nil {
+		return fmt.Errorf("read the evidence %s: %w", id, err)
+	}
+	c.RLock()
+	defer c.RUnlock()
+	for _, x := range doc.Corrections {
+		if cor := x.Correction; c.State.HiddenFrom(op, cor.ID) && cor.Reason != state.Conceal(cor).Reason {
+			p := api.NewProblem("forbidden", id+" contains the details of "+cor.ID+", which became need-to-know after it was sealed")
+			p.Hint = "ask an auditor or an administrator to get it"
+			return p
+		}
+	}
+	return nil
+}
