@@ -27,6 +27,8 @@ type Model struct {
 	Base     string            `json:"base,omitempty"`     // the model that it is derived from
 	Aliases  []string          `json:"aliases,omitempty"`  // other names that callers can use for it
 	Versions map[string]string `json:"versions,omitempty"` // versions, by the names that callers can use
+
+	StoppedWith []string `json:"stopped_with,omitempty"` // models that a stop of this one includes, because they ask the same server for the same model
 }
 
 // Point is a gateway with its current state.

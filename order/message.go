@@ -61,6 +61,8 @@ type Beat struct {
 	Cuts map[uint64]int `json:"cuts,omitempty"`
 
 	Forgotten []string `json:"forgotten,omitempty"` // ids of corrections that it keeps in force and the control plane has lost
+
+	PinMismatches []PinMismatch `json:"pin_mismatches,omitempty"` // at most MaxPinMismatches
 }
 
 // Knows says what a gateway can know about its callers.
@@ -103,6 +105,9 @@ type ModelNames struct {
 	Aliases  []string          `json:"aliases,omitempty"`  // other names of the model itself
 	Versions map[string]string `json:"versions,omitempty"` // by name: the version that it means
 	Others   bool              `json:"others,omitempty"`   // unknown names are treated as this model
+
+	Sources     []ModelSource `json:"sources,omitempty"`      // older gateways do not send them
+	OwnUpstream []string      `json:"own_upstream,omitempty"` // the versions that another upstream serves than the model's
 }
 
 // The phases of an Ack.

@@ -37,6 +37,7 @@ const (
 	FilterMatched      = "filter.matched"
 	ProviderRefused    = "provider.refused"
 	UpstreamFailing    = "upstream.failing"
+	PinMismatch        = "pin.mismatch"
 	TrafficUnusual     = "traffic.unusual"
 	TrafficCalls       = "traffic.calls"
 	TrafficDisplaced   = "traffic.displaced"
@@ -73,6 +74,7 @@ var known = []Type{
 		Values: map[string][]string{"mode": {"enforce", "shadow"}, "direction": directions, "action": {"block", "redact", "cut", "reroute", "hold"}}},
 	{Name: ProviderRefused, From: Gateway, Sender: gateways, Says: "the provider refused a call or ended its answer, for safety", Fields: []string{"category"}},
 	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a call failed at the provider: 5xx, 429, no answer, or a broken stream", Fields: []string{"cause"}},
+	{Name: PinMismatch, From: Gateway, Sender: gateways, Says: "a response to a pinned request named another model", Fields: []string{"pinned", "answered"}},
 	{Name: TrafficUnusual, From: Gateway, Sender: gateways, Says: "a key or user has ten times the use of its busiest hour in 7 days", Fields: []string{"by", "metric", "used", "usual"},
 		Values: map[string][]string{"by": {"key", "user"}, "metric": {Requests, Tokens}}},
 	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "calls that have ended, by model, key, user and outcome", Fields: []string{"outcome"},

@@ -96,7 +96,7 @@ func (f *fleet) startGateway(name string) {
 	c.Gateway.Bus, c.Gateway.Trust, c.Gateway.Lease = "nats://"+f.cfg.Control.BusListen, []string{f.trust}, f.cfg.Gateway.Lease
 	c.Gateway.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: f.sim.URL()}}
 	c.Gateway.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", OnStale: "hold", Version: "v3", Versions: []settings.Version{{Version: "v1"}, {Version: "v2"}}}, {Name: "sim-small", Upstream: "sim", OnStale: "hold"},
-		{Name: "sim-strict", Upstream: "sim", UpstreamModel: "sim-small", OnStale: "refuse"}}
+		{Name: "sim-strict", Upstream: "sim", UpstreamModel: "sim-small-1", OnStale: "refuse"}}
 	a, err := New(c, Gateway, slog.New(slog.NewTextHandler(f.t.Output(), nil)))
 	if err == nil {
 		err = a.Start(bounded(f.t))

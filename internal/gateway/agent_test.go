@@ -210,7 +210,7 @@ func TestLeasePostures(t *testing.T) {
 	p, s := newPlane(t), startSim(t)
 	g := p.start(s, func(c *Config) {
 		c.Lease = 6 * time.Second // long enough for everything that happens during it
-		c.Models = []settings.Model{{Name: "holds", Upstream: "sim", UpstreamModel: "sim-large"},
+		c.Models = []settings.Model{{Name: "holds", Upstream: "sim", UpstreamModel: "sim-small"},
 			{Name: "refuses", Upstream: "sim", UpstreamModel: "sim-large", OnStale: settings.Refuse, Fallback: "holds"},
 			{Name: "switches", Upstream: "sim", UpstreamModel: "sim-large", OnStale: settings.UseFallback, Fallback: "holds"}}
 	})

@@ -46,14 +46,14 @@ func (j *jobStage) retrieved(c *call, data []byte, whole bool) *reason {
 			continue
 		}
 		add(said)
-		for _, m := range x.catalog.order { // several configured models may be the same one at the provider
+		for _, m := range x.catalog.hosted { // several configured models may be the same one at the provider
 			if m.Upstream == said.Upstream && m.UpstreamModel == said.UpstreamModel {
 				add(m)
 			}
 		}
 	}
 	if !sure && !told {
-		for _, m := range x.catalog.order {
+		for _, m := range x.catalog.hosted {
 			if m.Upstream == c.model.Upstream {
 				add(m)
 			}

@@ -162,7 +162,7 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 		}
 		switch x.rt.Op {
 		case wire.OpModerate, wire.OpRun, wire.OpBatch, wire.OpFineTune, wire.OpRealtime, wire.OpGenerate, wire.OpEmbed, wire.OpTranscribe, wire.OpSpeech, wire.OpImage:
-			for _, o := range x.catalog.order {
+			for _, o := range x.catalog.hosted {
 				if o.Upstream == m.Upstream && o != m {
 					c.others = append(c.others, o)
 				}

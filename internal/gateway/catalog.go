@@ -3,6 +3,7 @@ package gateway
 import (
 	"crypto/x509"
 	"fmt"
+	"sync"
 	"sync/atomic"
 
 	"andon/internal/domain/effect"
@@ -22,6 +23,7 @@ type catalog struct {
 	names     map[string]*model // by name, alias, version and what the provider calls them
 	accounts  map[string]*model // by provider API: the upstream that gets requests which name no model
 	order     []*model          // as configured
+	hosted    []*model          // those of order, and their versions that have an upstream of their own
 	placed    []*model          // by place: those of order, and models of earlier catalogs, whose calls may still run
 	hosts     map[string]*upstream.Host
 	endpoints map[string]*endpoint // by the name of their upstream
@@ -31,6 +33,8 @@ type catalog struct {
 	watchers  map[string]*monitor.Monitor // by detector: they score the calls of restorations' stages
 	settings  settings.Gateway            // only what Reload can change
 	pools     map[string]*x509.CertPool
+
+	pinMismatches *sync.Map // pinnedVersion → pinMismatch; shared with later catalogs
 }
 
 // catalog returns what new calls are offered. A call has its own: exchange.catalog.
@@ -40,7 +44,7 @@ func (g *Gateway) catalog() *catalog { return g.offer.Load() }
 // of the same name remember from the catalog before, which may be nil.
 func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	k := &catalog{models: map[string]*model{}, names: map[string]*model{}, accounts: map[string]*model{}, hosts: map[string]*upstream.Host{},
-		endpoints: map[string]*endpoint{}, settings: cfg.Gateway, pools: cfg.Authorities}
+		endpoints: map[string]*endpoint{}, settings: cfg.Gateway, pools: cfg.Authorities, pinMismatches: new(sync.Map)}
 	var err error
 	if k.detectors, err = newDetectors(cfg.Detectors); err != nil {
 		return nil, err
@@ -54,7 +58,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		}
 	}
 	if before != nil {
-		k.placed = append(k.placed, before.placed...)
+		k.placed, k.pinMismatches = append(k.placed, before.placed...), before.pinMismatches
 	}
 	for _, mc := range cfg.Models {
 		m := newModel(mc, k.endpoints[mc.Upstream])
@@ -67,15 +71,27 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		}
 	}
 	k.relate()
+	k.describeModels()
+	k.addVersions()
+	return k, nil
+}
+
+// describeModels describes the models to the evaluator, and takes over the fallbacks that it settles on.
+func (k *catalog) describeModels() {
 	k.evaluated = effect.Catalog{}
-	for _, m := range k.order {
+	for i, m := range k.order {
+		m.sources = k.settings.Sources(&k.settings.Models[i])
 		e := m.facts()
+		e.Sources, e.Upstreams = m.sources, map[string]string{}
 		for _, v := range m.Versions {
-			e.Versions = append(e.Versions, v.Version)
+			e.Versions, e.Upstreams[v.Version] = append(e.Versions, v.Version), v.Upstream
 		}
 		k.evaluated[m.Name] = &e
 	}
-	return k, nil
+	k.evaluated.Link()
+	for _, m := range k.order {
+		m.Fallback = k.evaluated[m.Name].Fallback
+	}
 }
 
 func (k *catalog) addUpstream(configured settings.Upstream, mode string, before *catalog) error {
@@ -141,8 +157,7 @@ func (g *Gateway) inherit(m *model, before *catalog) {
 	}
 }
 
-// relate places the models, and adds what they have from each other: the base of derivatives,
-// and the names that also lead to them.
+// relate places the models, and gives derivatives what they have from their base.
 func (k *catalog) relate() {
 	at := map[string]int{}
 	for i, m := range k.placed {
@@ -168,12 +183,21 @@ func (k *catalog) relate() {
 	if k.settings.UnknownModels != "refuse" {
 		k.unknown = k.models[k.settings.UnknownModels]
 	}
-	// Versions, and the names that the provider uses, also lead to the model.
+}
+
+// addVersions lets the names of versions, and the names that providers use, lead to their models.
+func (k *catalog) addVersions() {
 	for _, m := range k.order {
+		k.hosted = append(k.hosted, m)
 		for _, v := range m.Versions {
-			at := m.at(v.Version, v.UpstreamModel)
+			at := m.atListed(v)
 			k.know(v.Version, at)
-			k.know(v.UpstreamModel, at)
+			if at.Upstream != m.Upstream {
+				k.hosted = append(k.hosted, at)
+			}
+			if v.UpstreamModel != m.UpstreamModel { // Two servers can use one name for different versions.
+				k.know(v.UpstreamModel, at)
+			}
 		}
 		if m.Version != "" {
 			k.know(m.Version, m.exact())

@@ -51,7 +51,7 @@ func (e enforcer) Enforce(o *follow.Ordered) (cut int, err error) {
 
 // ruleBy compiles an order. It takes over what has not changed from before, which may be nil.
 func (g *Gateway) ruleBy(o *follow.Ordered, before *ruleset) (*ruleset, error) {
-	rl, err := compile(o.State, g.named(o.Emergencies), before, o.Lists)
+	rl, err := compile(g.catalog().withWidenedStops(o.State), g.named(o.Emergencies), before, o.Lists)
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func (e enforcer) Describe(b *order.Beat) {
 		}
 	}
 	b.Names, b.Knows, b.Unpriced = k.modelNames(), g.knowsOfCallers(), k.unpriced()
-	b.Knows.Pseudonyms = g.pseudo.ID()
+	b.Knows.Pseudonyms, b.PinMismatches = g.pseudo.ID(), g.mismatchedPins()
 }
 
 // listsNow returns the named lists that the active policy uses.

@@ -158,7 +158,8 @@ func TestFallbackGetsTheWholeBody(t *testing.T) {
 			g := p.start(s, func(c *Config) {
 				toProvider(pr, "")(c)
 				c.Models[0].Name, c.Models[0].UpstreamModel = "sim-large", large
-				c.Models[1].UpstreamModel = "sim-large"
+				c.Upstreams = append(c.Upstreams, settings.Upstream{Name: "second", Wire: "all", BaseURL: pr.URL + "/second"})
+				c.Models[1].Upstream, c.Models[1].UpstreamModel = "second", "sim-large"
 			})
 			got := make(chan answer, 1)
 			body := chat("sim-large", strings.Repeat("long ", 5000), `,"stream":true`)

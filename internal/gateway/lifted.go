@@ -73,9 +73,8 @@ func (m *model) called() string {
 // successors returns the models that are the same at their provider, but that corrections see
 // differently.
 func successors(before, next *catalog) (pairs []successor) {
-	type place struct{ provider, name string }
-	at := func(m *model) place { return place{m.from.BaseURL, m.UpstreamModel} }
-	offered, olds := map[place][]*model{}, map[place][]*model{}
+	at := func(m *model) string { return settings.SourceID(m.from.BaseURL, m.UpstreamModel) }
+	offered, olds := map[string][]*model{}, map[string][]*model{}
 	for _, m := range before.placed {
 		for _, v := range m.each() {
 			if olds[at(v)] = append(olds[at(v)], v); before.models[m.Name] == m {
@@ -98,8 +97,9 @@ func successors(before, next *catalog) (pairs []successor) {
 			add(v)
 		}
 	}
-	for old := range olds { // unknown_models may lead to it
-		if m := next.resolve(old.name); m != nil && next.names[old.name] == nil {
+	for _, old := range olds { // unknown_models may lead to it
+		name := old[0].UpstreamModel
+		if m := next.resolve(name); m != nil && next.names[name] == nil {
 			add(m)
 		}
 	}
@@ -110,7 +110,7 @@ func successors(before, next *catalog) (pairs []successor) {
 func (m *model) each() []*model {
 	all := []*model{m, m.exact()}
 	for _, v := range m.Versions {
-		all = append(all, m.at(v.Version, v.UpstreamModel))
+		all = append(all, m.atListed(v))
 	}
 	return all
 }

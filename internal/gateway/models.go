@@ -11,6 +11,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/upstream"
+	"andon/order"
 )
 
 // model is a configured model, or a version or derivative of one.
@@ -33,6 +34,8 @@ type model struct {
 	prompts        *sysprompt.Store // system prompts of its calls; nil: none are stored
 	place          int              // its index in catalog.placed, plus 1; 0 for an account
 	catalog        *catalog         // that it belongs to
+
+	sources []order.ModelSource // what it asks of which server, for each version
 }
 
 // serves reports whether the model can be called with this API.
@@ -107,6 +110,20 @@ func (m *model) at(version, name string) *model {
 	return &v
 }
 
+// atListed returns the configured model at one of its listed versions, which may have its own upstream.
+func (m *model) atListed(listed settings.Version) *model {
+	v := m.at(listed.Version, listed.UpstreamModel)
+	v.useUpstream(listed.Upstream)
+	return v
+}
+
+// useUpstream makes a copy of a model go to the named upstream; "" keeps the one that it has.
+func (m *model) useUpstream(name string) {
+	if from := m.catalog.endpoints[name]; from != nil {
+		m.Upstream, m.from, m.key, m.host = name, from, from.Key, m.catalog.hosts[name]
+	}
+}
+
 // exact returns the configured model with the provider's name for its version. The model's own
 // name may stand for a newer version one day; this one does not change.
 func (m *model) exact() *model {
@@ -128,7 +145,7 @@ func (m *model) pinned(version string) *model {
 	}
 	for _, v := range m.root.Versions {
 		if v.Version == version && version != m.root.Version {
-			return m.root.at(v.Version, v.UpstreamModel)
+			return m.root.atListed(v)
 		}
 	}
 	return m.root.exact()
@@ -171,6 +188,7 @@ func (k *catalog) derived(name string) *model {
 		v.madeOf = k.madeOf(called, n.Model, m)
 	} else if means := m.known.Means(correction.ModelName{Model: m.Name, Version: called}); means[0].Version != called {
 		v.madeOf = means[0].Version
+		v.useUpstream(k.evaluated[m.Name].Upstreams[v.madeOf])
 	}
 	return v
 }

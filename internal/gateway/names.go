@@ -7,6 +7,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -16,6 +17,12 @@ func (k *catalog) modelNames() []order.ModelNames {
 	at := map[string]int{}
 	for i, m := range k.order {
 		out[i] = order.ModelNames{Name: m.Name, Base: m.Base, Fallback: m.Fallback, Wire: m.wire, OnStale: m.OnStale, Others: m == k.unknown}
+		out[i].Sources = m.sources
+		for _, v := range m.Versions {
+			if v.Upstream != "" && v.Upstream != m.Upstream {
+				out[i].OwnUpstream = append(out[i].OwnUpstream, v.Version)
+			}
+		}
 		if at[m.Name] = i; m.derivative == "" {
 			out[i].Current = m.Version
 		}
@@ -105,8 +112,20 @@ func (k *catalog) namedHere(e order.Emergency) order.Emergency {
 		c := &e.Corrections[i]
 		c.NameModels(k.modelNamed, k.aliases)
 		k.nameVersions(&c.Scope)
+		*c = *k.evaluated.WidenStop(c)
 	}
 	return e
+}
+
+// withWidenedStops returns a state whose stops also name the other entries of their models at this gateway. The
+// control plane has added those that it knew, but a stop can be older than an entry or than this gateway.
+func (k *catalog) withWidenedStops(s *order.State) *order.State {
+	if !slices.ContainsFunc(k.order, func(m *model) bool { return len(k.evaluated[m.Name].Sources) > 0 }) {
+		return s
+	}
+	widened := *s
+	widened.Corrections = slicesx.Map(s.Corrections, k.evaluated.WidenStop)
+	return &widened
 }
 
 // named returns emergency orders with the models that their names stood for when each came into
@@ -147,6 +166,9 @@ const littleRoom = 64 << 20
 func (g *Gateway) notice() string {
 	if wrong := g.catalog().misconfigured(); wrong != "" {
 		return wrong
+	}
+	if mismatch := describeMismatch(g.mismatchedPins()); mismatch != "" {
+		return mismatch
 	}
 	if free, known := durable.Free(g.cfg.Data); known && free < littleRoom {
 		return fmt.Sprintf("the disk is nearly full (%d MB free): without space, new orders are lost when the gateway restarts", free>>20)

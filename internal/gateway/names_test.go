@@ -68,6 +68,12 @@ func TestABeatSaysByWhichNamesModelsAreCalled(t *testing.T) {
 	}
 	p.start(s, manyNames)
 	b := <-said
+	for i, want := range []int{3, 1, 1} { // The ids of sources are digests, which depend on the provider's port.
+		if got := b.Names[i].Sources; len(got) != want {
+			t.Errorf("%s has the sources %v, want %d", b.Names[i].Name, got, want)
+		}
+		b.Names[i].Sources = nil
+	}
 	got := fmt.Sprintf("%+v", b.Names)
 	want := fmt.Sprintf("%+v", []order.ModelNames{
 		{Name: "sim-large", Current: "sim-large-1", Fallback: "sim-small", Wire: "all", OnStale: "hold", Aliases: []string{"best"}, Versions: map[string]string{

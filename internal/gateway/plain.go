@@ -147,6 +147,9 @@ func (a *plainAnswer) observe() {
 		a.x.signals.tapAnswer(a.c, a.body)
 	}
 	a.x.signals.observeAnswer(a.resp.StatusCode, a.body)
+	if answered(a.resp) {
+		a.x.checkPinnedResponse(a.c, a.body)
+	}
 }
 
 // screen returns what the filters let pass, or why they withhold it and which model may serve instead.

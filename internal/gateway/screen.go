@@ -275,7 +275,7 @@ func (ps *promptStage) addProviderFilters(c *call, rl *ruleset) {
 	x := ps.x
 	now, _ := x.g.clock.Span()
 	var v correction.Verdict
-	for _, m := range x.catalog.order {
+	for _, m := range x.catalog.hosted {
 		if m.Upstream != c.model.Upstream {
 			continue
 		}

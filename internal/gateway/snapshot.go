@@ -216,7 +216,11 @@ func (g *Gateway) snapshotModels(wanted func(string) bool, missing *[]order.Snap
 		v := order.SnapshotModel{Name: m.Name, Version: m.Version, Upstream: m.Upstream, Wire: m.wire, UpstreamModel: m.UpstreamModel,
 			Base: m.Base, Aliases: m.Aliases, OnStale: string(m.OnStale), Fallback: m.Fallback}
 		for _, x := range m.Versions {
-			v.Versions = append(v.Versions, x.Version+"="+x.UpstreamModel)
+			text := x.Version + "=" + x.UpstreamModel
+			if x.Upstream != "" {
+				text += " at " + x.Upstream
+			}
+			v.Versions = append(v.Versions, text)
 		}
 		v.Digest = digestOf(v, "models."+m.Name, missing)
 		out = append(out, v)

@@ -78,6 +78,8 @@ type relay struct {
 	filtered bool // events reach the caller through x.answer.out
 	sent     bool // an event has gone out
 	known    bool // the model of an answer that is fetched again was checked
+
+	pinEvents int // events that were searched for the name of a pinned model
 }
 
 // run reads and passes on events until the stream is over. It returns what forward returns.
@@ -184,6 +186,7 @@ func (r *relay) observe(event []byte) bool {
 	if x.signals.readsAnswer() {
 		x.signals.tapEvent(r.c, &r.framer, event)
 	}
+	r.checkPinnedEvent(event)
 	notable := x.sieve.Notable(x.wr, event)
 	x.signals.observeEvent(&r.framer, event, notable)
 	return !(r.tallied && x.meter(&r.framer, event, notable, r.calls) && x.rewrite.change.Tally)

@@ -19,6 +19,9 @@ func (c *Config) Warnings() []error {
 		m := &g.Models[i]
 		at := fmt.Sprintf("gateway.models[%d]", i)
 		k.speaks(m, at)
+		if f := g.Model(m.Fallback); f != nil && g.SameModel(m, f) {
+			k.fail(at+".fallback", fmt.Sprintf("%s asks the same server for the same model as %s, so it is not used as its fallback: name another model", f.Name, m.Name))
+		}
 		for j, v := range m.Versions {
 			if v.Version == m.Version && v.Version != "" {
 				k.fail(fmt.Sprintf("%s.versions[%d].version", at, j), fmt.Sprintf("%q is the version that %s has now: list only others", v.Version, m.Name))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"math/big"
+	"path"
 	"reflect"
 	"regexp"
 	"slices"
@@ -194,23 +195,41 @@ func withoutPrefix(model string, address bool) string {
 }
 
 // add adds a model. A further deployment of a name gets a name of its own. It is a derivative of the
-// first, so that corrections of that reach it.
+// first, so that corrections of that reach it. A further name for a deployment becomes an alias or a derivative.
 func (c *conversion) add(m settings.Model, at string) {
 	first := c.model(m.Name)
-	if first != nil {
+	if name := m.Name; first != nil {
 		for n := 2; c.model(m.Name) != nil; n++ {
-			m.Name = first.Name + "-" + strconv.Itoa(n)
+			m.Name = name + "-" + strconv.Itoa(n)
 		}
-		m.UpstreamModel = cmp.Or(m.UpstreamModel, first.Name)
-		m.Base = first.Name
-		c.lose(at, fmt.Sprintf("calls are not spread over several deployments: %s has the first, and this one is %s", first.Name, m.Name))
+		m.UpstreamModel = cmp.Or(m.UpstreamModel, name)
+		m.Base = cmp.Or(first.Base, first.Name)
+		c.lose(at, fmt.Sprintf("calls are not spread over several deployments: %s has the first, and this one is %s", name, m.Name))
+	} else if same := c.sameModel(&m); same != nil {
+		if same.Upstream == m.Upstream && same.Base == "" && (m.Price == same.Price || m.Price == settings.Price{}) {
+			same.Aliases = append(same.Aliases, m.Name)
+			return
+		}
+		m.Base = cmp.Or(same.Base, same.Name) // It keeps its own key and price.
 	}
 	c.out.Models = append(c.out.Models, m)
 }
 
+// sameModel returns the converted model that asks the same server for the same model as m; nil if there is none.
+func (c *conversion) sameModel(m *settings.Model) *settings.Model {
+	g := settings.Gateway{Upstreams: c.out.Upstreams}
+	return slicesx.FindPointer(c.out.Models, func(have *settings.Model) bool { return g.SameModel(have, m) })
+}
+
+// model returns the converted model that has this name or alias; nil if there is none.
 func (c *conversion) model(name string) *settings.Model {
-	g := settings.Gateway{Models: c.out.Models}
-	return g.Model(name)
+	return slicesx.FindPointer(c.out.Models, func(m *settings.Model) bool { return m.Name == name || slices.Contains(m.Aliases, name) })
+}
+
+// isStandby reports whether a fallback is the model itself, on whichever server.
+func isStandby(m, fallback *settings.Model) bool {
+	providersName := func(m *settings.Model) string { return strings.ToLower(path.Base(cmp.Or(m.UpstreamModel, m.Name))) }
+	return providersName(m) == providersName(fallback)
 }
 
 // upstream returns the name of the upstream for a deployment, and adds it if it is new. why is set
@@ -327,10 +346,12 @@ func (c *conversion) fallbacks(section string, list []map[string][]string) {
 					c.lose(at, "a model has one fallback: "+to+" is left out")
 				case c.model(to) == nil:
 					c.lose(at, "there is no model "+to)
-				case c.leads(to, name):
+				case isStandby(m, c.model(to)):
+					c.lose(at, to+" is left out, because it is the same model as "+name+" and would answer while "+name+" is stopped")
+				case c.leads(to, m.Name):
 					c.lose(at, "the fallbacks would form a circle: "+to+" is left out")
 				default:
-					m.Fallback = to
+					m.Fallback = c.model(to).Name
 				}
 			}
 		}

@@ -118,3 +118,29 @@ func TestOtherFilesAreNotConverted(t *testing.T) {
 		}
 	}
 }
+
+func TestFromLiteLLM_LinksTheNamesOfOneModel(t *testing.T) {
+	t.Parallel()
+	f, _, err := FromLiteLLM("config.yaml", []byte(`model_list:
+  - {model_name: big, litellm_params: {model: hosted_vllm/big-70b, api_base: "http://127.0.0.1:8001/v1"}}
+  - {model_name: helpdesk, litellm_params: {model: hosted_vllm/big-70b, api_base: "http://127.0.0.1:8001/v1"}}
+  - {model_name: billed, litellm_params: {model: openai/big-70b, api_base: "http://localhost:8001/v1", api_key: os.environ/KEY}}
+  - {model_name: standby, litellm_params: {model: hosted_vllm/big-70b, api_base: "http://127.0.0.1:8002/v1"}}
+  - {model_name: small, litellm_params: {model: hosted_vllm/small-8b, api_base: "http://127.0.0.1:8002/v1"}}
+router_settings:
+  fallbacks: [{big: [standby, helpdesk, small]}, {standby: [helpdesk]}]
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	g := settings.Gateway{Models: f.Models}
+	if big := g.Model("big"); !slices.Equal(big.Aliases, []string{"helpdesk"}) || big.Fallback != "small" {
+		t.Errorf("big is %+v", big)
+	}
+	if g.Model("billed").Base != "big" || g.Model("standby").Fallback != "" {
+		t.Errorf("the models are %+v", f.Models)
+	}
+	if notes := strings.Join(f.Notes, "\n"); !strings.Contains(notes, "standby is left out") {
+		t.Errorf("the notes do not name the standby: %s", notes)
+	}
+}

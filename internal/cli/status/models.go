@@ -31,6 +31,11 @@ the control plane (its on_stale setting; mixed: gateways differ).`,
 					rows = append(rows, []string{m.Name, term.Dash(m.Version), c.Cut(term.Dash(strings.Join(others, " ")), 60), term.Dash(m.Fallback), term.Dash(m.Base), c.Cut(term.Dash(strings.Join(m.Aliases, " ")), 60), term.Dash(m.OnStale)})
 				}
 				term.Table(c.Stdout, rows)
+				for _, m := range l.Models {
+					if len(m.StoppedWith) > 0 {
+						c.Printf("A stop of %s includes %s: the same model on the same server.\n", term.Tidy(m.Name), term.Tidy(strings.Join(m.StoppedWith, ", ")))
+					}
+				}
 				return nil
 			})
 		},

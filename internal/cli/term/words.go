@@ -59,6 +59,8 @@ func Meant(named []api.NamedModel) (out []string) {
 	for _, n := range named {
 		what := n.Name + " is " + n.Model
 		switch {
+		case n.Linked:
+			what = n.Name + " is included, because it asks the same server for the same model as " + n.Model
 		case strings.HasPrefix(n.Version, "ft:"):
 			what = n.Name + " is a fine-tune of " + n.Model
 		case n.Version != "" && n.Version != n.Name:

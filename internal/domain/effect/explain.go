@@ -23,6 +23,7 @@ func Explain(w *Caller, active []correction.Correction, models Catalog, lists co
 	e := &Explainer{world: World{Models: models, Now: now}, dependsOn: map[string][]string{}}
 	var certain, changing, undecided []correction.Correction
 	for _, c := range active {
+		c = *models.WidenStop(&c)
 		misleading, missing := w.unknownFor(&c)
 		if len(misleading) == 0 {
 			if certain = append(certain, c); changesRequests(&c) {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/order"
 )
 
 // AllAPIs is the API of a model that callers can reach through every provider's API.
@@ -36,6 +37,9 @@ type Model struct {
 	API      string   // The API through which callers reach it, or AllAPIs. Empty if it is not known.
 	Upstream string   // The provider that serves it.
 	OnStale  OnStale
+
+	Sources   []order.ModelSource // What it asks of which server. See Catalog.Link.
+	Upstreams map[string]string   // The provider of each version, if some versions have their own.
 }
 
 // Describe makes q a request to this model.
@@ -49,7 +53,7 @@ func (m *Model) Describe(q *correction.Request) {
 // AtVersion returns the model as callers get it who ask for one of its versions by name.
 func (m Model) AtVersion(version string) Model {
 	if version != m.Version {
-		m.Version, m.BaseVersion = version, ""
+		m.Version, m.BaseVersion, m.Upstream = version, "", cmp.Or(m.Upstreams[version], m.Upstream)
 	}
 	return m
 }

@@ -103,7 +103,7 @@ func (w *World) followPin(r *Route, pins []*correction.Rule) Step {
 		return Step{Kind: Refuse, Pin: pin, Refused: pins[:1], Fallback: r.Model.FallbackFor(pin)}
 	case !otherVersion && pinned.Same(&r.Model):
 		return Step{Kind: Serve, Pin: pin}
-	case otherVersion && r.KeepVersion:
+	case otherVersion && r.KeepVersion, r.KeepUpstream && pinned.Upstream != r.Model.Upstream:
 		return Step{Kind: Refuse, Pin: pin, Refused: pins[:1]}
 	case r.pins == maxPins:
 		return Step{Kind: Refuse, Pin: pin, Refused: pins}
@@ -114,13 +114,17 @@ func (w *World) followPin(r *Route, pins []*correction.Rule) Step {
 }
 
 // FallBack moves a route to the named model, and reports whether that model can take the request. No
-// model is tried twice.
+// model is tried twice, not even under another name.
 func (r *Route) FallBack(models Catalog, name string) bool {
 	next := models[name]
 	if next == nil || r.KeepModel || r.KeepUpstream && next.Upstream != r.Model.Upstream {
 		return false
 	}
 	if r.fallbacks == MaxFallbacks || name == r.Model.Name || slices.Contains(r.passed[:r.fallbacks], name) {
+		return false
+	}
+	wasPassed := func(passed string) bool { return models.isSameModel(passed, models.Model(passed).Version, name) }
+	if models.isSameModel(r.Model.Name, r.Model.Version, name) || slices.ContainsFunc(r.passed[:r.fallbacks], wasPassed) {
 		return false
 	}
 	api, ok := SharedAPI(r.API, next.API)

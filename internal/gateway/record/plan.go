@@ -26,6 +26,8 @@ type plan struct {
 	beside *correction.Policy // corrections in force that affect versions; nil: none
 	models effect.Catalog     // the versions and fallbacks of the models
 
+	share *shareDraw // draws the callers of the correction's share, which full and possible lack; nil: it has none
+
 	unpriced func(model, derivative string) bool // nil: prices do not matter
 
 	users, addr bool              // full cannot decide calls with a user, or with an address
@@ -82,7 +84,12 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 		p.reaching(lists, c.Scope.Lists)
 	}
 	var err error
-	if p.full, err = compile(lists, c); err != nil {
+	if p.share, err = r.newShareDraw(&c); err != nil {
+		return nil, err
+	}
+	everyone := c
+	everyone.Share, open.Share = 0, 0
+	if p.full, err = compile(lists, everyone); err != nil {
 		return nil, err
 	}
 	if p.doubts() {
@@ -101,7 +108,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 	for _, s := range c.Except.Alternatives() {
 		asks(s)
 	}
-	drawn := c.Share > 0 && c.Share < 1
+	drawn := false
 	for _, cl := range c.Returned {
 		asks(&cl.Scope)
 		drawn = drawn || cl.Share > 0 && cl.Share < 1 && cmp.Or(cl.By, correction.ByUser) == correction.ByUser
@@ -115,7 +122,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 		p.incomplete = true
 	}
 	if drawn {
-		p.notes = append(p.notes, "recorded calls have pseudonyms for end users: the percentage of affected users is right, but they will not be the same users")
+		p.notes = append(p.notes, noteStagesEstimated)
 	}
 	return p, nil
 }

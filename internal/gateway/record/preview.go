@@ -108,6 +108,7 @@ type worker struct {
 	maybe                 int64 // others that may be
 	refusedFirst          bool  // a call under the limit was refused before it got there
 	earlier               bool  // a call is undecided because the first release has recorded it
+	guessedShare          bool  // the draw of a share needed a user's name or an address, and had a pseudonym
 	unknown               []int64
 	byProfile             map[*profile]*tally
 	distinct              order.Sketch // users
@@ -223,6 +224,9 @@ func (w *worker) count(e impact, t *tally, p *profile, x *row) {
 // judgeRequest returns the effect on a call. As in the gateway, the decision covers the model that
 // was called, the others that the body allowed, and the fallback that answered.
 func (w *worker) judgeRequest(q *correction.Request, p *profile, x *row) impact {
+	if !w.isInShare(q) {
+		return none
+	}
 	e := w.ask(q, p)
 	if w.p.beside != nil && e < refused {
 		e = w.pinned(q, p, e)
@@ -307,6 +311,7 @@ func (w *worker) merge(o *worker) {
 	w.stopped, w.maybe = w.stopped+o.stopped, w.maybe+o.maybe
 	w.refusedFirst = w.refusedFirst || o.refusedFirst
 	w.earlier = w.earlier || o.earlier
+	w.guessedShare = w.guessedShare || o.guessedShare
 	w.measured += o.measured
 	w.unnamed += o.unnamed
 	w.linked = append(w.linked, o.linked...)
@@ -361,6 +366,9 @@ func (w *worker) report(out *order.Preview) {
 	w.tools(out)
 	if len(w.noPrice) > 0 {
 		w.p.notes = append(w.p.notes, "session_spend refuses every call of a model without a price; in gateway.models, these have none: "+strings.Join(slices.Sorted(maps.Keys(w.noPrice)), ", "))
+	}
+	if w.guessedShare {
+		w.p.notes = append(w.p.notes, noteShareEstimated)
 	}
 	if w.refusedFirst {
 		w.p.notes = append(w.p.notes, order.NoteRefusedFirst)

@@ -170,6 +170,7 @@ func (k *checker) models() {
 		}
 		for j, v := range m.Versions {
 			take(fmt.Sprintf("%s.versions[%d].version", at, j), v.Version, m)
+			k.checkVersionUpstream(fmt.Sprintf("%s.versions[%d].upstream", at, j), m, v.Upstream)
 		}
 		if !slices.Contains(ups, m.Upstream) {
 			k.fail(at+".upstream", fmt.Sprintf("unknown upstream %q", m.Upstream), ups...)

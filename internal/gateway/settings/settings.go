@@ -196,6 +196,9 @@ type Version struct {
 	Version string `yaml:"version"`
 	// What the provider calls it. Left out, it is `version`.
 	UpstreamModel string `yaml:"upstream_model"`
+	// The name of the upstream that serves this version. Set it if a server runs only one model,
+	// as llama.cpp does. Left out, it is the model's upstream.
+	Upstream string `yaml:"upstream"`
 }
 
 // Price is what a model's tokens cost. Both prices are given, or neither.

@@ -10,12 +10,13 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 )
 
 // getByModel says for each model how many corrections restrict it, and lists the first of them.
 func (c *Service) getByModel(cl *core.Call) error {
 	q := cl.Query()
-	limit, models := q.Number("limit", 10), c.fleet.Models()
+	limit, models, catalog := q.Number("limit", 10), c.fleet.Models(), c.fleet.Catalog()
 	list := api.RestrictedModels{Models: []api.RestrictedModel{}}
 	c.Lock() // a view may complete a measurement
 	early, effect := c.EarliestNow(), c.fleet.Tally(c.Cfg.Now())
@@ -26,13 +27,14 @@ func (c *Service) getByModel(cl *core.Call) error {
 		}
 	}
 	slices.SortStableFunc(enforced, func(a, b *state.Record) int { return cmp.Compare(stopsFirst(a), stopsFirst(b)) })
+	scopes := slicesx.Map(enforced, func(r *state.Record) []string { return catalog.WidenStop(&r.Correction).Scope.Models })
 	for _, name := range slices.Sorted(maps.Keys(models)) {
 		if q.Has("model") && q.Get("model") != name {
 			continue
 		}
 		m, base := api.RestrictedModel{Model: name}, models[name].Base
-		for _, r := range enforced {
-			if named := r.Scope.Models; len(named) > 0 && !slices.Contains(named, name) && (base == "" || !slices.Contains(named, base)) {
+		for i, r := range enforced {
+			if named := scopes[i]; len(named) > 0 && !slices.Contains(named, name) && (base == "" || !slices.Contains(named, base)) {
 				continue
 			}
 			if m.Total++; m.Total <= limit {

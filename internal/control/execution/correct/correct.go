@@ -107,6 +107,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	if err == nil {
 		err = CheckIncident(s, op, &next)
 	}
+	if err == nil && !how.unhad { // Playbooks, decisions and legal orders do not pass through Create.
+		err = c.preview.CheckVersion(&next)
+	}
 	if err != nil {
 		return "", nil, err
 	}

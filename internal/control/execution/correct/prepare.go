@@ -85,7 +85,8 @@ func (c *Service) check(op *state.Operator, cor correction.Correction, validated
 
 // measureImpact asks the gateways which requests a correction would affect.
 func (c *Service) measureImpact(ctx context.Context, cor correction.Correction) (*api.Preview, error) {
-	if cor.ID == "" { // the callers of a share are drawn by the id
+	isNew := cor.ID == ""
+	if isNew { // the callers of a share are drawn by the id
 		c.RLock()
 		cor.ID = callers.CorrectionID(c.State, 0)
 		c.RUnlock()
@@ -93,6 +94,10 @@ func (c *Service) measureImpact(ctx context.Context, cor correction.Correction) 
 	v, err := c.preview.Preview(ctx, &cor)
 	if err != nil {
 		return nil, err
+	}
+	if isNew && preview.SharedOf(&cor) < 1 {
+		v.Coverage.Notes = append(v.Coverage.Notes, "the callers of a share are drawn by the correction's id, here "+cor.ID+
+			": if another correction is created first, these figures are only an estimate")
 	}
 	return &v, nil
 }

@@ -104,6 +104,9 @@ func (c *Service) topic(root string) (*topic, error) {
 		if len(r.Instead) > 0 && t.Withholds == nil {
 			t.Withholds = c.preview.Withholds()
 		}
+		if r.Params.Pin != "" && t.WithholdsVersion == nil {
+			t.WithholdsVersion = c.preview.WithholdsVersion()
+		}
 		c.records.inform(r)
 	}
 	return t, c.hear(t)

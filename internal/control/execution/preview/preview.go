@@ -14,6 +14,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/fleet"
+	"andon/internal/domain/effect"
 	"andon/order"
 	"andon/plan"
 )
@@ -40,7 +41,7 @@ func (c *Service) Preview(ctx context.Context, cor *correction.Correction) (api.
 // describe returns the preview for what gateways have counted, of which so many were live.
 func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *Merged, live int) api.Preview {
 	v := api.Preview{Coverage: api.Coverage{Points: live}, Unknown: []string{}}
-	if c.unserved(cor) {
+	if o := c.obstacleTo(cor); c.unserved(cor) || o.Extent == effect.All && len(o.ServedBy) == 0 {
 		m.Refused, m.Changed = m.Refused+m.Changed, 0 // recorded traffic does not show which other versions exist
 	}
 	v.Instead = c.Instead(cor)

@@ -22,6 +22,7 @@ func Snapshot(models effect.Catalog, s *state.State, now time.Time) *effect.Snap
 		if len(r.Held) > 0 {
 			a.Correction = new(WithDependants(s, r, now))
 		}
+		a.Correction = models.WidenStop(a.Correction) // Gateways do the same for names that were added since.
 		snapshot.Active = append(snapshot.Active, a)
 	}
 	return snapshot

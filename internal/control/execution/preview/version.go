@@ -17,9 +17,8 @@ import (
 	"andon/internal/lib/words"
 )
 
-// CheckVersion returns an error for a pin to a version of a model that no gateway has, if
-// gateways have other versions: it would refuse every call. If no gateway reports versions,
-// there is only a warning.
+// CheckVersion returns an error for a pin to a version that none of the model's gateways has, because the pin
+// would refuse every request. It accepts any version while no connected gateway serves the model.
 func (c *Service) CheckVersion(cor *correction.Correction) error {
 	if cor.Params.Pin == "" {
 		return nil
@@ -29,15 +28,16 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 	live := c.fleet.Live()
 	for _, m := range cor.Scope.Models {
 		var have []string
+		isServed := false
 		for _, p := range live {
-			have = append(have, p.Versions[m]...)
+			have, isServed = append(have, p.VersionsOf(m)...), isServed || slices.Contains(p.Models, m)
 		}
 		slices.Sort(have)
-		if have = slices.Compact(have); len(have) == 0 || slices.Contains(have, cor.Params.Pin) {
+		if have = slices.Compact(have); !isServed && len(have) == 0 || slices.Contains(have, cor.Params.Pin) {
 			continue
 		}
 		p := api.NewProblem("unknown_version", fmt.Sprintf("no gateway has version %s of %s: every call would be refused (available: %s)", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.Versions(live, m)))
-		p.Field, p.Allowed, p.Hint = "params.pin", have, "to pin it anyway, add --unknown-version (API: unknown_version=accept)"
+		p.Field, p.Allowed, p.Hint = "params.pin", have, "add the version to the model's configuration; to pin it anyway, use andon pin with --unknown-version (API: unknown_version=accept)"
 		return p
 	}
 	return nil

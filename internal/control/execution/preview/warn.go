@@ -30,6 +30,8 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, versionWarnings(names, cor)...)
 	out = append(out, whenWarnings(names, cor)...)
 	out = append(out, ExceptWarnings(names.Catalog, cor)...)
+	out = append(out, otherNameWarnings(names.Catalog, cor)...)
+	out = append(out, c.stoppedPinWarnings(cor)...)
 	out = append(out, verifiedUserWarnings(cor)...)
 	needing := *cor
 	c.sessions.Reach(&needing)

@@ -18,6 +18,9 @@ type scopeCheck struct {
 // if it is effective. Probes prove nothing about such a correction, because they state the values of its
 // scope. The doubt ends when it matches a real request. The caller holds both locks.
 func (c *Service) doubt(s *state.State, r *state.Record, v *api.Verified) {
+	if why := c.fleet.PinMismatch(&r.Correction); why != "" && v.State == verdict.Effective { // Probes never reach the real provider.
+		v.Doubt(why)
+	}
 	v.Warning = fleet.KeysOfOtherOrgs(s, &r.Scope)
 	if v.KeyOfOtherOrg = v.Warning != ""; c.fleet.HasMatched(r.ID) {
 		return

@@ -91,8 +91,9 @@ func (c *Service) newJob(r *state.Record, wanted func(*fleet.Point) bool) *job {
 func (c *Service) worldNow() *probe.World {
 	c.compiling.Lock()
 	defer c.compiling.Unlock()
+	models := c.fleet.Catalog()
 	c.RLock()
-	w := probe.World{Now: c.Cfg.Now(), InForce: c.world.InForce, Lists: c.world.Lists, Examples: map[string]string{}}
+	w := probe.World{Now: c.Cfg.Now(), Models: models, InForce: c.world.InForce, Lists: c.world.Lists, Examples: map[string]string{}}
 	if p := c.State.Plan.Current; p != nil {
 		for _, e := range p.Examples {
 			w.Examples[e.Name] = e.Text

@@ -35,7 +35,7 @@ func expired(ns []*notice.Notice, now time.Time) bool {
 // customers returns the page of each org that got a message. It holds the lock for one page at a time.
 func (c *Service) customers(threads []*history, key statuspage.Key, base string, now time.Time) iter.Seq2[*statuspage.Customer, error] {
 	return func(yield func(*statuspage.Customer, error) bool) {
-		withholds := c.preview.Withholds()
+		withholds, withholdsVersion := c.preview.Withholds(), c.preview.WithholdsVersion()
 		instead := map[string][]string{} // by correction; many pages share one
 		for _, t := range threads {
 			for org, ns := range t.byOrg() {
@@ -54,6 +54,9 @@ func (c *Service) customers(threads []*history, key statuspage.Key, base string,
 					}
 					if x := &page.Restrictions[i]; x.State != "ended" && !x.Suspended {
 						x.Instead = strings.Join(slices.DeleteFunc(slices.Clone(instead[cor.ID]), func(model string) bool { return withholds(&cor, org, model) }), ", ")
+						if withholdsVersion(&cor, org) {
+							x.What = words.Capital(thread.WithheldPin(&cor))
+						}
 					}
 				}
 				if !yield(page, nil) {

@@ -29,6 +29,7 @@ type ModelNames struct {
 	means   map[string][]meaning                 // names other than models' own; several meanings: gateways differ
 	known   map[string]*correction.KnownVersions // by model
 	others  []string                             // models for which a gateway accepts names that it does not know
+	sources map[string][]order.ModelSource       // by model, from all gateways
 }
 
 // meaning is what a name refers to at one gateway, or in the configuration.
@@ -59,7 +60,8 @@ func (c *Service) ModelNames() *ModelNames {
 	}
 	c.RLock()
 	defer c.RUnlock() // those who reset c.names hold it for writing
-	n := &ModelNames{Models: map[string]api.Model{}, Catalog: effect.Catalog{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{}}
+	n := &ModelNames{Models: map[string]api.Model{}, Catalog: effect.Catalog{}, means: map[string][]meaning{}, known: map[string]*correction.KnownVersions{},
+		sources: map[string][]order.ModelSource{}}
 	for _, name := range slices.Sorted(maps.Keys(c.Points)) {
 		p := c.Points[name]
 		for _, m := range p.Models {
@@ -93,6 +95,7 @@ func (c *Service) ModelNames() *ModelNames {
 		n.Models[name] = m
 		n.Catalog[name] = n.forEvaluator(&m)
 	}
+	n.linkSameModels()
 	c.names.Store(n)
 	return n
 }
@@ -100,7 +103,7 @@ func (c *Service) ModelNames() *ModelNames {
 // forEvaluator describes a model as gateways describe it to the evaluator.
 func (n *ModelNames) forEvaluator(m *api.Model) *effect.Model {
 	e := &effect.Model{Name: m.Name, Version: m.Version, Base: m.Name, Fallback: m.Fallback, API: m.Wire,
-		Versions: slices.Collect(maps.Values(m.Versions))}
+		Versions: slices.Collect(maps.Values(m.Versions)), Sources: n.sources[m.Name]}
 	if m.Base != "" {
 		e.Base, e.Derivative, e.Tuned, e.Version = m.Base, m.Name, true, cmp.Or(m.Version, m.Name)
 	} else if known := n.known[m.Name]; known != nil {
@@ -141,7 +144,8 @@ func staleSettings(points map[string]*Point) map[string]string {
 // sameNames reports whether a gateway's names for its models are unchanged.
 func sameNames(a, b []order.ModelNames) bool {
 	return slices.EqualFunc(a, b, func(a, b order.ModelNames) bool {
-		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions)
+		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions) &&
+			slices.Equal(a.Sources, b.Sources) && slices.Equal(a.OwnUpstream, b.OwnUpstream)
 	})
 }
 
@@ -153,6 +157,7 @@ func (n *ModelNames) add(m *order.ModelNames, by string) {
 	info.Fallback = cmp.Or(info.Fallback, m.Fallback)
 	info.Base = cmp.Or(info.Base, m.Base)
 	info.Wire = cmp.Or(info.Wire, m.Wire)
+	n.sources[m.Name] = slicesx.AppendUnique(n.sources[m.Name], m.Sources...)
 	mean := func(name string, what correction.ModelName) {
 		for _, have := range n.means[name] {
 			if have.ModelName == what {
@@ -357,6 +362,10 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 	} else if m.Version != "" {
 		took = append(took, m)
 	}
+	if err := names.checkOwnFallback(cor); err != nil {
+		return nil, err
+	}
+	took = append(took, names.widenStop(cor)...)
 	if slices.Contains(cor.Scope.Models, cor.Fallback) && len(cor.Scope.Versions) == 0 {
 		return nil, api.BadField("fallback", strconv.Quote(cor.Fallback)+" is in the scope itself and cannot be its fallback")
 	}
@@ -411,6 +420,7 @@ func (c *Service) ModelsHeld(cor *correction.Correction) (sure bool) {
 	spared := cor.Except
 	names.nameVersions(cor)
 	cor.Except = spared // gateways use the versions in exceptions as written
+	names.widenStop(cor)
 	return sure
 }
 

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"maps"
 	"slices"
 	"strings"
 
@@ -71,15 +72,25 @@ func (c *Service) Live() (out []*Point) {
 	return out
 }
 
+// VersionsOf returns the versions to which the gateway can pin a model. The caller holds mu.
+func (p *Point) VersionsOf(model string) []string {
+	for i := range p.names {
+		if m := &p.names[i]; m.Name == model && m.Base != "" { // Beat.Versions leaves out derived models.
+			return slices.Collect(maps.Values(m.Versions))
+		}
+	}
+	return p.Versions[model]
+}
+
 func Serves(points []*Point, model, version string) bool {
-	return slices.ContainsFunc(points, func(pt *Point) bool { return slices.Contains(pt.Versions[model], version) })
+	return slices.ContainsFunc(points, func(pt *Point) bool { return slices.Contains(pt.VersionsOf(model), version) })
 }
 
 // Versions lists the versions of a model that gateways report, for a message.
 func Versions(live []*Point, model string) string {
 	var all []string
 	for _, pt := range live {
-		all = append(all, pt.Versions[model]...)
+		all = append(all, pt.VersionsOf(model)...)
 	}
 	slices.Sort(all)
 	if all = slices.Compact(all); len(all) == 0 {

@@ -91,9 +91,11 @@ type Point struct {
 	Stages      map[string]order.Stage    // of its last heartbeat, by name; never changed in place
 	Err         string
 	notice      string // reported: any other problem
-	Refused     uint64 // revision that it refused last
-	Diverged    bool   // it has another hash for its revision than this ledger
-	foreign     bool   // it enforces an order that is not from this ledger
+
+	pinMismatches []order.PinMismatch // reported: pins for which another model has answered
+	Refused       uint64              // revision that it refused last
+	Diverged      bool                // it has another hash for its revision than this ledger
+	foreign       bool                // it enforces an order that is not from this ledger
 
 	Seen    time.Time // last heartbeat; zero: none since this process started
 	Lease   time.Time // when its lease has certainly run out
@@ -185,6 +187,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.Lease = now.Add(c.Cfg.Lease + LeaseSlack)
 	p.boot, p.Live, p.selfStale, p.emergencies, p.Seen = b.Boot, b.Live, b.Stale, b.Emergencies, now
 	p.Forgotten, p.Probing = b.Forgotten, b.Probing
+	p.pinMismatches = b.PinMismatches[:min(len(b.PinMismatches), order.MaxPinMismatches)]
 	p.noteStages(&b)
 	lease.Unwatched = p.reported(c.Unwatched.Load())
 	if !slices.Contains(b.Features, order.FeatureProbes) {

@@ -142,9 +142,14 @@ func (p *planner) candidates(wire string) iter.Seq[subject] {
 	for _, except := range p.c.Except.Alternatives() {
 		when += " " + except.When
 	}
+	targets := on(wire, p.targets)
+	namesVersion := func(t target) bool { return t.name != t.model }
+	if own := slices.DeleteFunc(slices.Clone(targets), namesVersion); p.c.Params.Pin != "" && len(own) > 0 && p.isRefusedByOther(own[0]) {
+		targets = own // A request for the pinned version would be served, and prove nothing about the model's callers.
+	}
 	return func(yield func(subject) bool) {
 		for n := range values {
-			for _, t := range on(wire, p.targets) {
+			for _, t := range targets {
 				for s := range variants(when, newSubject(t).enter(scope, n, p.c.Action() != correction.ActionAllowOnly)) {
 					if !yield(p.drawn(s, true)) {
 						return
@@ -250,6 +255,13 @@ func (p *planner) hidden(q *correction.Request) int {
 		return changed
 	}
 	return 0
+}
+
+// isRefusedByOther reports whether another correction refuses a model to a caller whom nothing singles out.
+func (p *planner) isRefusedByOther(t target) bool {
+	q := correction.Request{Generates: true}
+	t.describe(&q)
+	return p.hidden(&q) == refused
 }
 
 func (p *planner) isOther(r *correction.Rule) bool { return r.Correction.ID != p.c.ID }

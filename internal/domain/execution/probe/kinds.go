@@ -255,7 +255,9 @@ func (p *planner) clamp() (all []trial) {
 func (p *planner) pin() trial {
 	pin := p.c.Params.Pin
 	return trial{expect: func(m *made, w *Want) bool {
-		w.Version = pin
+		if w.Version = pin; slices.Contains(m.of.OwnUpstream, pin) { // Its server may know it by any name.
+			return !w.Shadow || m.version != pin
+		}
 		for _, name := range slices.Sorted(maps.Keys(m.of.Versions)) {
 			if m.of.Versions[name] != pin {
 				w.NotAs = append(w.NotAs, name)

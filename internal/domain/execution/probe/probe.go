@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/domain/execution/probe/call"
 	"andon/order"
 )
@@ -35,6 +36,7 @@ type World struct {
 	Now      time.Time
 	InForce  *correction.Policy // may be nil or incomplete; compile it with Lists
 	Lists    map[string]string  // the dimension of each named list
+	Models   effect.Catalog     // may be nil
 	Examples map[string]string  // by classifier: a text that it finds
 }
 
@@ -76,7 +78,7 @@ func (k *Check) Fresh() []call.Call {
 
 // For plans the probes of a correction in force at a gateway.
 func For(c *correction.Correction, g *Gateway, w *World) Plan {
-	if g.NoStages {
+	if c = w.Models.WidenStop(c); g.NoStages {
 		c = c.Keeping(func(*correction.Clause) bool { return false })
 	}
 	p, err := newPlanner(c, g, w)

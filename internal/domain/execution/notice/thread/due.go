@@ -219,7 +219,7 @@ func (d *drafts) outdated(page *Heard, hits []*Restriction) bool {
 func (d *drafts) digest(all []*Restriction) string {
 	ids := strings.Join(IDs(all), " ")
 	for _, r := range all {
-		ids += "\n" + fmt.Sprint(r.Instead, r.back(), r.widestStage(), len(r.orgs) > 0, r.Withdrawn, r.Ended)
+		ids += "\n" + fmt.Sprint(r.Instead, r.back(), r.widestStage(), len(r.orgs) > 0, r.Withdrawn, r.Ended, r.versionWithheld)
 	}
 	if d.digests[ids] == "" {
 		h := sha256.New()
@@ -292,9 +292,11 @@ func (s *Situation) Offered(all []*Restriction, parties ...Party) []*Restriction
 		if (len(r.Returned) > 0 || r.Withdrawn) && !slices.Contains(orgs, "") {
 			reached = slices.DeleteFunc(slices.Clone(orgs), func(org string) bool { return !r.Reaches(org) })
 		}
-		if len(left) < len(r.Instead) || len(reached) > 0 {
+		withheld := r.Params.Pin != "" && !r.Ended && s.WithholdsVersion != nil &&
+			slices.ContainsFunc(orgs, func(org string) bool { return s.WithholdsVersion(&r.Correction, org) })
+		if len(left) < len(r.Instead) || len(reached) > 0 || withheld {
 			out[i] = new(*r)
-			out[i].Instead, out[i].orgs = left, reached
+			out[i].Instead, out[i].orgs, out[i].versionWithheld = left, reached, withheld
 		}
 	}
 	return out

@@ -55,6 +55,9 @@ func digestFacts(all []*Restriction) string {
 			return ""
 		}
 		fmt.Fprintln(h, r.Instead, r.back(), r.widestStage(), len(r.orgs) > 0, r.Withdrawn, r.Ended, r.Covered, r.TakenOut, r.Listed)
+		if r.versionWithheld { // Only then, so that the digests of earlier releases stay valid.
+			fmt.Fprintln(h, "version withheld")
+		}
 	}
 	return hex.EncodeToString(h.Sum(nil)[:12])
 }

@@ -22,6 +22,9 @@ type Situation struct {
 	// Withholds reports whether another correction keeps a fallback from an org, or with "" from all. It may be nil.
 	Withholds func(cor *correction.Correction, org, fallback string) bool
 
+	// WithholdsVersion does the same for the version that a pin requires. It may be nil.
+	WithholdsVersion func(pin *correction.Correction, org string) bool
+
 	Exercise     bool
 	Closed       bool
 	Confidential bool // no message leaves the organisation without an operator, except the last
@@ -51,6 +54,8 @@ type Restriction struct {
 	Links   func(org string) bool // whether a link can lead it to an org outside its scope; nil: never
 
 	AppliedTo func(org string) *effect.Applied // when it applied to an org, or with "" to any caller
+
+	versionWithheld bool // it is a pin, and other corrections keep the readers of a message from its version
 
 	readers *effect.Applied // when it applied to the readers of a last message; nil: it is described for all callers
 	orgs    []string        // of the readers of a message, while it is lifted in stages; none: it is described for all callers

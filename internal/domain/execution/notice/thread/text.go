@@ -64,6 +64,11 @@ func Does(c *correction.Correction) string {
 	return strings.Join(parts, ", ")
 }
 
+// WithheldPin is Does for a pin whose version the readers do not get.
+func WithheldPin(pin *correction.Correction) string {
+	return "the model is held at version " + pin.Params.Pin + ", which is not available at the moment"
+}
+
 // what describes a restriction without naming a caller.
 func what(r *Restriction) string {
 	models := cmp.Or(strings.Join(slices.Concat(r.Scope.Models, r.Scope.Versions), ", "), "all models")
@@ -84,6 +89,9 @@ func what(r *Restriction) string {
 		return fmt.Sprintf("%s: %s (it was: %s). %s%s, but can apply again. Other restrictions may still apply", models, lifting, Does(&r.Correction), now, stage(r))
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
+	if r.versionWithheld {
+		text = models + ": " + WithheldPin(&r.Correction)
+	}
 	if r.Withdrawn && !r.Ended && len(r.Returned) == 0 {
 		return text + ". Its lifting in stages was taken back; it applies in full" // true also for those whom no stage had reached
 	}

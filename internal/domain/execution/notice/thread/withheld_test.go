@@ -17,3 +17,14 @@ func TestAFallbackThatIsWithheldIsNotNamed(t *testing.T) {
 		t.Errorf("%q", got)
 	}
 }
+
+func TestNotice_APinWhoseVersionIsStoppedDoesNotPromiseIt(t *testing.T) {
+	s := newStory(t)
+	pin := s.stop("large")
+	pin.Kind, pin.Params = correction.Capability, correction.Params{Pin: "large-0"}
+	s.counts(s.texts()["acme-desk"], map[string]int{Does(&pin.Correction): 1})
+	s.WithholdsVersion = func(_ *correction.Correction, org string) bool { return org == "acme" }
+	if got := s.texts(); len(got) != 1 || !strings.Contains(got["acme-desk"], WithheldPin(&pin.Correction)) {
+		t.Errorf("%q", got)
+	}
+}

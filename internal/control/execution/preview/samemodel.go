@@ -1,0 +1,70 @@
+package preview
+
+import (
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/effect"
+)
+
+// otherNameWarnings names the entries that serve the same model as one in a correction's scope, and that the
+// correction does not affect. A stop has such entries only if an expression selects its models.
+func otherNameWarnings(models effect.Catalog, cor *correction.Correction) (out []api.Warning) {
+	for _, o := range models.OtherNames(models.WidenStop(cor)) {
+		if o.InScope || cor.Params.Pin != "" && o.Of.Version == cor.Params.Pin || len(out) == maxInstead {
+			continue
+		}
+		name := o.Model.Name
+		if !o.Current {
+			name = o.Model.Version
+		}
+		w := warn("same_model", "scope.models", "%s is the same model as %s on the same server, but this correction does not affect its callers. "+
+			"Restrict %[1]s too, or make it an alias in the configuration", name, o.Of.Name)
+		if !slices.ContainsFunc(out, func(have api.Warning) bool { return have.Detail == w.Detail }) {
+			out = append(out, w)
+		}
+	}
+	return out
+}
+
+// obstacleTo returns what keeps the callers of a pin from its version. The caller must not hold mu.
+func (c *Service) obstacleTo(pin *correction.Correction) effect.PinObstacle {
+	if pin.Params.Pin == "" {
+		return effect.PinObstacle{}
+	}
+	models := c.fleet.Catalog()
+	c.RLock()
+	defer c.RUnlock()
+	return Snapshot(models, c.State, c.EarliestNow()).ObstacleTo(pin, "")
+}
+
+// stoppedPinWarnings warns if active corrections keep the callers of a pin from its version. The caller must not
+// hold mu.
+func (c *Service) stoppedPinWarnings(pin *correction.Correction) []api.Warning {
+	o := c.obstacleTo(pin)
+	if o.Extent == effect.None {
+		return nil
+	}
+	who, instead := "callers", "they are refused"
+	if o.Extent == effect.Some {
+		who, instead = "some callers", "they are refused or get a fallback"
+	} else if len(o.ServedBy) > 0 {
+		instead = "they get " + strings.Join(o.ServedBy, " or ") + " instead"
+	}
+	return []api.Warning{warn("still_refused", "params.pin", "%s do not get version %s until you lift %s: %s",
+		who, pin.Params.Pin, strings.Join(o.IDs[:min(len(o.IDs), maxRefusers)], " and "), instead)}
+}
+
+// WithholdsVersion returns a function that tells whether the active corrections keep an organization from the
+// version of a pin. The organization "" stands for all callers. The caller must not hold mu.
+func (c *Service) WithholdsVersion() func(pin *correction.Correction, org string) bool {
+	models := c.fleet.Catalog()
+	c.RLock()
+	snapshotFor := Snapshot(models, c.State, c.EarliestNow()).ByOrg()
+	c.RUnlock()
+	return func(pin *correction.Correction, org string) bool {
+		return pin.Params.Pin != "" && snapshotFor(org).ObstacleTo(pin, org).Extent == effect.All
+	}
+}

@@ -1,0 +1,74 @@
+package fleet
+
+import (
+	"fmt"
+	"slices"
+
+	"andon/api"
+	"andon/correction"
+)
+
+// linkSameModels links the entries that are the same model, and shows the result in the list of models.
+func (n *ModelNames) linkSameModels() {
+	n.Catalog.Link()
+	for name, m := range n.Models {
+		if m.Fallback = n.Catalog[name].Fallback; len(n.Catalog[name].Sources) > 0 {
+			stop := correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Models: []string{name}}}
+			for _, other := range n.widenStop(&stop) {
+				m.StoppedWith = append(m.StoppedWith, other.Name)
+			}
+		}
+		n.Models[name] = m
+	}
+}
+
+// widenStop adds the other names of a stop's models to its scope, and returns those that it added.
+func (n *ModelNames) widenStop(cor *correction.Correction) (added []api.NamedModel) {
+	wider := n.Catalog.WidenStop(cor)
+	if wider == cor {
+		return nil
+	}
+	before := cor.Scope
+	cor.Scope = wider.Scope
+	for _, o := range n.Catalog.OtherNames(cor) {
+		name := o.Model.Name
+		isNew := !slices.Contains(before.Models, name) && slices.Contains(cor.Scope.Models, name) || len(before.Models) == 0
+		if !o.Current {
+			name = o.Model.Version
+		}
+		if isNew && o.InScope && !slices.ContainsFunc(added, func(a api.NamedModel) bool { return a.Name == name }) {
+			added = append(added, api.NamedModel{Name: name, Model: o.Of.Name, Linked: true})
+		}
+	}
+	return added
+}
+
+// checkOwnFallback returns an error if a correction's fallback is another name for a model that it restricts.
+func (n *ModelNames) checkOwnFallback(cor *correction.Correction) error {
+	if n.Catalog[cor.Fallback] == nil || cor.Params.Pin != "" {
+		return nil
+	}
+	for _, o := range n.Catalog.OtherNames(cor) {
+		if o.Current && o.Model.Name == cor.Fallback {
+			return api.BadField("fallback", fmt.Sprintf("%s asks the same server for the same model as %s, so it cannot be its fallback; name another model, or none",
+				cor.Fallback, o.Of.Name))
+		}
+	}
+	return nil
+}
+
+// PinMismatch says which gateway has seen another model answer for a pin's version. It returns "" if none has.
+// The caller holds mu.
+func (c *Service) PinMismatch(pin *correction.Correction) string {
+	if pin.Params.Pin == "" {
+		return ""
+	}
+	for _, p := range c.Ordered() {
+		for _, m := range p.pinMismatches {
+			if m.Pin == pin.ID {
+				return fmt.Sprintf("%s asked for version %s, but the provider answered as %q", p.Gateway, pin.Params.Pin, api.Short(m.Answered))
+			}
+		}
+	}
+	return ""
+}

@@ -1,0 +1,49 @@
+package record
+
+import (
+	"andon/correction"
+)
+
+const (
+	noteShareEstimated = "these figures are an estimate: a share is drawn by a user's name or an address, and for some recorded requests " +
+		"the gateway has only a pseudonym"
+	noteStagesEstimated = "these figures are an estimate: recorded requests have pseudonyms, so a stage of the restoration gets other users here " +
+		"than it does in fact"
+)
+
+// shareDraw draws the callers of a share from recorded calls. Rows have pseudonyms, which would draw other users
+// than enforcement does, so it uses the names that the recorder still has in memory.
+type shareDraw struct {
+	policy *correction.Policy // Refuses exactly the callers in the share.
+	names  map[uint64]string  // By pseudonym.
+}
+
+// newShareDraw returns the draw of a correction's share; nil if the correction applies to all callers in its scope.
+func (r *Recorder) newShareDraw(c *correction.Correction) (*shareDraw, error) {
+	if c.Share <= 0 || c.Share >= 1 {
+		return nil, nil
+	}
+	block := correction.Correction{ID: c.ID, Kind: correction.Access, Params: correction.Params{Mode: "block"},
+		Scope: correction.Scope{All: true}, Share: c.Share}
+	policy, err := compile(nil, block)
+	return &shareDraw{policy, r.known()}, err
+}
+
+// isInShare reports whether the caller of a recorded call is in the previewed correction's share.
+func (w *worker) isInShare(q *correction.Request) bool {
+	draw := w.p.share
+	if draw == nil {
+		return true
+	}
+	caller, isExact := correction.Request{Key: q.Key, Org: q.Org, IP: q.IP}, q.Key != "" || q.Org != "" || !q.IP.IsValid()
+	if len(q.Users) > 0 {
+		var name string
+		if name, isExact = draw.names[parse(q.Users[0])]; !isExact {
+			name = q.Users[0]
+		}
+		caller.Users = []string{name}
+	}
+	w.guessedShare = w.guessedShare || !isExact
+	draw.policy.Decide(&caller, w.p.now, &w.verdict)
+	return !w.verdict.Allowed()
+}
