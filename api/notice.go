@@ -5,7 +5,6 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
-	"andon/plan"
 )
 
 // NewNotice is a message that an operator sends.
@@ -147,9 +146,8 @@ type Contact struct {
 	Name       string           `json:"name"`
 	Audience   string           `json:"audience"`
 	Orgs       []string         `json:"orgs,omitempty"`
-	VerifiedAt time.Time        `json:"verified_at,omitzero"`                     // when it last answered a test
-	DeclaredAt plan.Date        `json:"declared_at,omitzero"`                     // the verified_at of the plan, which verifies nothing
-	VerifiedBy string           `json:"verified_by,omitempty" enum:"answer,plan"` // only earlier releases send plan
+	VerifiedAt time.Time        `json:"verified_at,omitzero"`                     // when it last answered a test, unless verified_by is plan
+	VerifiedBy string           `json:"verified_by,omitempty" enum:"answer,plan"` // plan: it never answered, and the date is only declared in the plan
 	Due        bool             `json:"due,omitzero"`                             // it has to be tested
 	Channels   []ContactChannel `json:"channels"`
 }

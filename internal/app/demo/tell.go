@@ -17,7 +17,7 @@ import (
 // The contact of the plan that answers its mail.
 const (
 	desk     = "initech-desk"
-	deskMail = "desk@initech.example"
+	deskMail = "desk@initech.test"
 )
 
 var ackLink = regexp.MustCompile(`http://127\.0\.0\.1:\d+/ack/\S+`)

@@ -33,11 +33,11 @@ func (c *command) contactsCmd() *cobra.Command {
 // verified says when and how a contact was verified.
 func verified(k *api.Contact) string {
 	text := "never"
-	switch {
-	case k.VerifiedBy == "answer":
+	switch k.VerifiedBy {
+	case "answer":
 		text = k.VerifiedAt.Format(time.DateOnly) + ", answered a test"
-	case !k.DeclaredAt.IsZero():
-		text = "never (declared " + k.DeclaredAt.String() + ")"
+	case "plan":
+		text = "never (declared " + k.VerifiedAt.Format(time.DateOnly) + ")"
 	}
 	if k.Due {
 		text += "; test due"

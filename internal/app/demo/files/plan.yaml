@@ -111,7 +111,7 @@ contacts:
   - name: initech-desk
     orgs: [initech]
     channels:
-      - {kind: email, address: desk@initech.example}
+      - {kind: email, address: desk@initech.test}
   - name: initech-security
     orgs: [initech]
     channels:
@@ -120,7 +120,7 @@ contacts:
   - name: acme-desk
     orgs: [acme]
     channels:
-      - {kind: email, address: desk@acme.example}
+      - {kind: email, address: desk@acme.test}
 
 terms:
   - {name: standard, orgs: [acme, globex, initech, example], default: permitted, source: The terms of use}

@@ -41,8 +41,10 @@ func (c *Service) viewContact(dir *directory, k *plan.Contact, answers []notice.
 		}
 		v.Channels = append(v.Channels, x)
 	}
-	v.VerifiedAt, v.DeclaredAt = answered, k.VerifiedAt
-	if !answered.IsZero() {
+	last, declared := k.Verified(answered)
+	if v.VerifiedAt = last.Time; declared {
+		v.VerifiedBy = "plan"
+	} else if !last.IsZero() {
 		v.VerifiedBy = "answer"
 	}
 	v.Due = c.Cfg.Now().Sub(answered) > time.Duration(k.TestEvery())

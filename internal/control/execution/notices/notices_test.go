@@ -88,7 +88,7 @@ func TestAnOperatorCannotVerifyAChannelThatFailedItsTest(t *testing.T) {
 	w.answer("press", 404)
 	w.do(201, "POST /contact-tests", `{"contacts":["press"]}`, nil)
 	w.do(409, "POST /notices/n-1/answers", `{"contact":"press"}`, nil)
-	w.says("/contacts/press", `"declared_at":"2020-01-01","due":true`)
+	w.says("/contacts/press", `"verified_at":"2020-01-01T00:00:00Z","verified_by":"plan","due":true`)
 }
 
 func TestAPlaybookSendsItsNotices(t *testing.T) {
@@ -192,13 +192,13 @@ func TestWhoHasNotAnsweredIsListedWithThePhoneNumber(t *testing.T) {
 
 func TestAnAnsweredTestVerifiesAChannel(t *testing.T) {
 	w := newWorld(t)
-	w.says("/contacts/press", `"declared_at":"2020-01-01","due":true`)
+	w.says("/contacts/press", `"verified_at":"2020-01-01T00:00:00Z","verified_by":"plan","due":true`)
 	w.do(201, "POST /contact-tests", `{"contacts":["press"]}`, nil)
 	w.do(200, "POST "+w.hears("press", "test").AckURL, "", nil)
 	w.says("/contacts/press", `"verified_by":"answer","channels"`)
 	w.says("/readiness/observed", `"verified":{"press"`)
 	w.apply("HOOKS/press", "HOOKS/moved")
-	w.says("/contacts/press", `"declared_at":"2020-01-01","due":true`)
+	w.says("/contacts/press", `"verified_at":"2020-01-01T00:00:00Z","verified_by":"plan","due":true`)
 	w.until("readiness forgets it", func() bool { return !strings.Contains(w.do(200, "GET /readiness/observed", "", nil), `"verified"`) })
 }
 
