@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/wire"
 )
 
 func TestSessionClamp_SurvivesRestart(t *testing.T) {
@@ -85,5 +86,20 @@ func TestSessionClamp_CountsEarlierUse(t *testing.T) {
 		if a := send(t, g, chats, body); a.status != 200 {
 			t.Errorf("a new conversation with the same first message: %d %s", a.status, a.body)
 		}
+	}
+}
+
+func TestRecentSessions_CountedWithoutAllocating(t *testing.T) {
+	x := newExchange()
+	x.g, x.rt.Op = &Gateway{sessions: newSessions()}, wire.OpGenerate
+	x.env.First, x.sessions.claims = []byte(`{"role":"user","content":"x"}`), []string{"run-1"}
+	c := &call{model: &model{}}
+	allocations := testing.AllocsPerRun(100, func() {
+		x.sessions.fingerprint = 0
+		x.sessions.collectNames(c, 1)
+		x.sessions.countRecent(c)
+	})
+	if allocations != 0 {
+		t.Errorf("%v allocations for each request", allocations)
 	}
 }
