@@ -293,7 +293,7 @@ type NamedModel struct {
 	Model   string `json:"model"`             // model that it means
 	Version string `json:"version,omitempty"` // version that it means; missing: all versions of the model
 
-	Linked bool `json:"linked,omitempty"` // the name was not given: a stop includes it, because it asks the same server for Model
+	Linked bool `json:"linked,omitzero"` // the name was not given: a stop includes it, because it asks the same server for Model
 }
 
 // Restore names the state to restore. Exactly one of the first three fields is given.

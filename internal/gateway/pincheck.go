@@ -76,7 +76,7 @@ func (x *exchange) checkPinnedResponse(c *call, data []byte) bool {
 	}
 	x.outcome.headers.version = "" // The caller must not be told that it got the version.
 	if g.observed != nil {
-		x.signals.signal(order.GatewaySignal{Type: signaltype.PinMismatch, Source: "pin:" + x.verdict.Pins[0].Correction.ID,
+		x.signals.signal(order.GatewaySignal{Type: signaltype.PinMismatch, Source: "provider:" + c.model.Upstream,
 			Data: map[string]string{"pinned": c.model.Version, "answered": answered}})
 	}
 	return true

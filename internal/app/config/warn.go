@@ -19,8 +19,8 @@ func (c *Config) Warnings() []error {
 		m := &g.Models[i]
 		at := fmt.Sprintf("gateway.models[%d]", i)
 		k.speaks(m, at)
-		if f := g.Model(m.Fallback); f != nil && g.SameModel(m, f) {
-			k.fail(at+".fallback", fmt.Sprintf("%s asks the same server for the same model as %s, so it is not used as its fallback: name another model", f.Name, m.Name))
+		if g.IsOwnFallback(m) {
+			k.fail(at+".fallback", fmt.Sprintf("%s asks the same server for the same model as %s, so it is not used as its fallback: name another model", m.Fallback, m.Name))
 		}
 		for j, v := range m.Versions {
 			if v.Version == m.Version && v.Version != "" {

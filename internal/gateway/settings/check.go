@@ -214,6 +214,13 @@ func (k *checker) relatives(m *Model, at string) {
 	}
 }
 
+// IsOwnFallback reports whether a model's fallback is the same model under another name. That is not an error,
+// because earlier releases accepted it, but gateways do not use such a fallback.
+func (g *Gateway) IsOwnFallback(m *Model) bool {
+	fallback := g.Model(m.Fallback)
+	return fallback != nil && g.SameModel(m, fallback)
+}
+
 // ring returns the models on a chain of fallbacks that leads back to start; nil if it does
 // not.
 func (g *Gateway) ring(start string) []string {

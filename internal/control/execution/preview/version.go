@@ -37,7 +37,7 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 			continue
 		}
 		p := api.NewProblem("unknown_version", fmt.Sprintf("no gateway has version %s of %s: every call would be refused (available: %s)", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.Versions(live, m)))
-		p.Field, p.Allowed, p.Hint = "params.pin", have, "add the version to the model's configuration; to pin it anyway, use andon pin with --unknown-version (API: unknown_version=accept)"
+		p.Field, p.Allowed, p.Hint = "params.pin", have, "to pin it anyway, add --unknown-version (API: unknown_version=accept)"
 		return p
 	}
 	return nil

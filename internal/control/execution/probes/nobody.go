@@ -16,7 +16,8 @@ type scopeCheck struct {
 
 // doubt adds a warning to the verdict about a correction that may match no caller, and makes the verdict unknown
 // if it is effective. Probes prove nothing about such a correction, because they state the values of its
-// scope. The doubt ends when it matches a real request. The caller holds both locks.
+// scope. The doubt ends when it matches a real request. A pin for which another model has answered is in doubt too.
+// The caller holds both locks.
 func (c *Service) doubt(s *state.State, r *state.Record, v *api.Verified) {
 	if why := c.fleet.PinMismatch(&r.Correction); why != "" && v.State == verdict.Effective { // Probes never reach the real provider.
 		v.Doubt(why)

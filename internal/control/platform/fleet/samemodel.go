@@ -45,7 +45,7 @@ func (n *ModelNames) widenStop(cor *correction.Correction) (added []api.NamedMod
 
 // checkOwnFallback returns an error if a correction's fallback is another name for a model that it restricts.
 func (n *ModelNames) checkOwnFallback(cor *correction.Correction) error {
-	if n.Catalog[cor.Fallback] == nil || cor.Params.Pin != "" {
+	if cor.Fallback == "" || cor.Params.Pin != "" {
 		return nil
 	}
 	for _, o := range n.Catalog.OtherNames(cor) {
