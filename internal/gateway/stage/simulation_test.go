@@ -77,6 +77,7 @@ type simulation struct {
 	now       time.Time
 	maxErrors int64 // of the gate; -1: the gate is for the error rate
 	failRate  float64
+	hidden    bool // requests fail only when that is hard to see: during an outage, and just before a gateway stops
 	gateways  []*simGateway
 	network   []simHeartbeat
 	boots     int
@@ -137,7 +138,7 @@ func (s *simulation) run() (wrong string) {
 			break
 		}
 		for _, g := range s.gateways {
-			s.serve(g)
+			s.serve(g, s.watch == nil || s.now.Before(g.cutUntil))
 		}
 		s.disturb()
 		s.now = s.now.Add(order.StageEvery / 2)
@@ -163,6 +164,9 @@ func (s *simulation) run() (wrong string) {
 // request starts the gateways and the control plane, and requests a restoration of one or two stages.
 func (s *simulation) request() {
 	s.maxErrors, s.failRate = s.random.Int64N(5)-1, []float64{0, 0, 0.02, 0.05, 0.15}[s.random.IntN(5)]
+	if s.hidden = s.chance(0.3); s.hidden {
+		s.failRate = 0
+	}
 	pass := fmt.Sprintf("errors <= %d", s.maxErrors)
 	if s.maxErrors < 0 {
 		pass = fmt.Sprint("error_rate < ", simMaxRate)
@@ -210,7 +214,7 @@ func (s *simulation) start(g *simGateway) {
 }
 
 // serve lets a gateway answer a few requests of the stage that has not passed, if it obeys that stage.
-func (s *simulation) serve(g *simGateway) {
+func (s *simulation) serve(g *simGateway, unseen bool) {
 	if g.set == nil {
 		return
 	}
@@ -221,7 +225,7 @@ func (s *simulation) serve(g *simGateway) {
 		for i, clause := range c.Returned {
 			for n := s.random.IntN(3); n > 0 && !clause.Proven; n-- {
 				q, outcome := &simRequest{at: s.now, gateway: g, counter: simCounter{g.boot, clause.Stage}, step: i + 1}, Served
-				if s.chance(s.failRate) {
+				if s.chance(s.failRate) || s.hidden && unseen && s.chance(0.5) {
 					s.failures[q.counter]++
 					q.failure, outcome = s.failures[q.counter], Failed
 				}
@@ -267,6 +271,7 @@ func (s *simulation) disturb() {
 
 // stop ends the process of a gateway, in order or by a crash, and sometimes loses its disk.
 func (s *simulation) stop(g *simGateway) {
+	s.serve(g, true)
 	if s.chance(0.5) {
 		s.tally["gateway crash"]++
 		s.erase(g, func(q *simRequest) bool { return q.at.Equal(s.now) })

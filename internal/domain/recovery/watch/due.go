@@ -29,8 +29,10 @@ func (w *Watch) Due(r *recovery.Record, in *Input, f *Finding) []*recovery.Event
 			e.Processes = Running(in)
 		}
 	}
-	if len(events) == 0 && w.unsaved(r) {
-		return []*recovery.Event{w.saved(r)}
+	// Every other entry saves the counts itself, or ends them.
+	countGoesOn := len(events) == 0 || events[0].Type == recovery.TypePaused || events[0].Type == recovery.TypeResumed
+	if countGoesOn && w.unsaved(r) {
+		return slices.Insert(events, 0, w.saved(r))
 	}
 	return events
 }
