@@ -17,6 +17,7 @@ func TestRestoration_CountsSurviveRestarts(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "gw-1")
 	f.correct(stopOfLarge)
+	f.settled()
 	f.do("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h","pass":"errors == 0","breach":"false"}]}`, nil)
 	eventually(t, "the stage is open", func() bool { return f.call("gw-1", f.key, "sim-large") == 200 })
 

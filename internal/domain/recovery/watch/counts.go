@@ -240,6 +240,17 @@ func opening(r *recovery.Record, in *Input) *recovery.Event {
 	return e
 }
 
+// renewing returns the entry that starts the count of the open stage again. If the stage opened before any gateway had
+// reported, the versions have only become known, so the counts go on.
+func renewing(r *recovery.Record, in *Input, f *Finding) *recovery.Event {
+	if r.Count.Versions != "" || in.Newer != "" || len(r.Last(recovery.TypeOpened).Processes) > 0 {
+		return r.Opening(r.Step(), in.Versions, "its count starts again, since "+f.renew)
+	}
+	e := r.Opening(r.Step(), in.Versions, "its soak time starts again, since "+f.renew)
+	e.Ended, e.Since = &f.Counts, r.Count.Began()
+	return e
+}
+
 // Running returns the processes that will count a stage that opens now.
 func Running(in *Input) (out []recovery.Process) {
 	for _, g := range in.Gateways {

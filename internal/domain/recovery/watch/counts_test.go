@@ -105,6 +105,17 @@ func TestOlderLedger_RepeatsTheSoakTimeAndKeepsItsCounts(t *testing.T) {
 	w.is(recovery.Running, 2)
 }
 
+func TestFirstReportOfVersions_KeepsErrors(t *testing.T) {
+	t.Parallel()
+	w := begin(t, "errors == 0", "false")
+	w.write(w.record().Opening(1, "", "")) // no gateway has reported yet
+	w.report(&w.Gateways[0]).Errors = 3
+	w.seconds(15)
+	if w.is(recovery.Running, 1); w.found.Counts.Errors != 3 || w.record().Count.Versions != w.Versions {
+		t.Errorf("%+v", w.found.Counts)
+	}
+}
+
 func TestDelayedReports_PassNoStage(t *testing.T) {
 	t.Parallel()
 	w := begin(t, goodPass, goodBreach)

@@ -89,7 +89,7 @@ func (w *Watch) whileOpen(r *recovery.Record, in *Input, f *Finding) []*recovery
 	case holds:
 		return nil
 	case f.renew != "":
-		return one(r.Opening(r.Step(), in.Versions, "its count starts again, since "+f.renew))
+		return one(renewing(r, in, f))
 	case f.Soaked >= r.Count.Resumed+Patience*soak && (r.State == recovery.Running || r.Cause == recovery.Inconclusive && passes == stage.No):
 		open := slices.DeleteFunc(slices.Clone(f.Gates), func(g stage.Reading) bool { return g.Holds == stage.Yes })
 		e := r.Event(recovery.TypePaused, recovery.Inconclusive, "not passed after three soak times: "+list(open))
