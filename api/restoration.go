@@ -1,7 +1,6 @@
 package api
 
 import (
-	"slices"
 	"time"
 
 	"andon/correction"
@@ -130,11 +129,6 @@ type RestorationChange struct {
 type RestorationList struct {
 	Restorations []Restoration `json:"restorations"`   // newest first
 	Next         string        `json:"next,omitempty"` // there are more: send this value as after to get them
-}
-
-// Holds returns the unmet evals and criteria that are not overridden.
-func (r *Restoration) Holds() []Unmet {
-	return slices.DeleteFunc(slices.Clone(r.Unmet), func(u Unmet) bool { return u.Overridden })
 }
 
 // Live reports whether the restoration has not ended.

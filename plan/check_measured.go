@@ -10,6 +10,7 @@ import (
 
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 )
 
 // The checks in this file compare a plan with what a control plane has measured. A date that was typed into the
@@ -99,10 +100,8 @@ func (g *gate) checkReceiver(i int) {
 	d := &g.p.Dependants[i]
 	subject, path := "dependant/"+d.Name, ref("dependants", i, "receiver_tested_at")
 	var last Date
-	for _, r := range g.seen.Receivers {
-		if slices.Contains(d.Contacts, r.Contact) && r.At.After(last.Time) {
-			last = Date{r.At}
-		}
+	for _, contact := range d.Contacts {
+		last.Time = timex.Later(last.Time, g.seen.Received[contact])
 	}
 	g.ask(ruleUntested, subject, path, last.IsZero(), "its criticality is %s, and its receiver was never tested%s",
 		d.Criticality, declaredNote(d.ReceiverTestedAt.String()))

@@ -22,19 +22,13 @@ type Observed struct {
 	Held []DrillHeld `json:"drills_held,omitempty"` // the last drill of each kind
 
 	Verified map[string]time.Time `json:"verified,omitempty"` // by contact: when it last answered a test message
+	Received map[string]time.Time `json:"received,omitempty"` // by contact: when it last followed the link in a test message
 
-	Receivers      []Receiver      `json:"receivers,omitempty"`       // contacts that have followed the link in a test message
 	FallbackDrills []FallbackDrill `json:"fallback_drills,omitempty"` // the last one of each model
 	Surfaces       []SurfaceProbe  `json:"surfaces,omitempty"`        // those of the active plan that have a url
 
 	PlanDigest string        `json:"plan_digest,omitempty"` // of the active plan
 	ReviewDue  []ModelChange `json:"review_due,omitempty"`  // what has changed since that plan was applied
-}
-
-// Receiver says when a contact last followed the link in a test message.
-type Receiver struct {
-	Contact string    `json:"contact"`
-	At      time.Time `json:"at"`
 }
 
 // FallbackDrill is the result of a drill that sent real requests to a fallback model.

@@ -116,7 +116,7 @@ func goodSeen() Observed {
 		Traffic: &Traffic{Since: checkedAt.Add(-time.Hour), Until: checkedAt, Requests: 1000,
 			Peaks: []Peak{{"large", 30}, {"small", 10}}, Unknown: []Unknown{{"orgs", 0.01}}}}
 	answered := dayOf("2026-11-01").Time
-	o.Verified, o.Receivers = map[string]time.Time{"desk": answered}, []Receiver{{"desk", answered}}
+	o.Verified, o.Received = map[string]time.Time{"desk": answered}, map[string]time.Time{"desk": answered}
 	o.Drills = []Drill{{"jailbreak", answered}}
 	o.FallbackDrills = []FallbackDrill{{Model: "small", ID: "dr-2", At: answered, Passed: true, PerSecond: 50}}
 	o.Surfaces = []SurfaceProbe{{Surface: "api", URL: "https://api.acme.test", Confirmed: true}, {Surface: "inside", URL: "https://inside.acme.test", Confirmed: true}}
@@ -344,8 +344,8 @@ var gapCases = []struct {
 	{ruleNoSafety, "dependant/clinic", "no fallback", "  - {name: clinic", func(w world) {
 		w.p.Dependants[0].Fallback, w.p.Models[0].Fallback, w.p.Models[0].NoFallback = "", NoFallback, "x"
 	}},
-	{ruleUntested, "dependant/clinic", "never tested", "  - {name: clinic", func(w world) { w.o.Receivers[0].Contact = "other" }},
-	{ruleReceiverOld, "dependant/clinic", "2026-01-10", "  - {name: clinic", func(w world) { w.o.Receivers[0].At = dayOf("2026-01-10").Time }},
+	{ruleUntested, "dependant/clinic", "never tested", "  - {name: clinic", func(w world) { w.o.Received = map[string]time.Time{"other": w.o.Received["desk"]} }},
+	{ruleReceiverOld, "dependant/clinic", "2026-01-10", "  - {name: clinic", func(w world) { w.o.Received["desk"] = dayOf("2026-01-10").Time }},
 	{ruleOrgNoKeys, "dependant/clinic/clinic", "no key", "  - {name: clinic", func(w world) { w.o.Orgs = w.o.Orgs[1:] }},
 	{ruleUnplannedOrg, "org/ward", "criticality high", "dependants", func(w world) { w.o.Orgs = append(w.o.Orgs, OrgSeen{"ward", 1, "high"}) }},
 
@@ -451,7 +451,7 @@ func TestWithoutAServerItSaysWhatWasNotChecked(t *testing.T) {
 
 func TestCheck_TypedDatesAreOnlyDeclared(t *testing.T) {
 	p, o := loadText(t, goodPlan), goodSeen()
-	o.Verified, o.Receivers, o.Drills, o.FallbackDrills = nil, nil, nil, nil
+	o.Verified, o.Received, o.Drills, o.FallbackDrills = nil, nil, nil, nil
 	r := Check(p, o, checkedAt)
 	for rule, day := range map[string]string{ruleNeverDrilled: "2026-10-01", ruleNeverTested: "2026-09-01", ruleUnverified: "2026-11-01", ruleUntested: "2026-10-10"} {
 		if f := found(&r, rule); len(f) != 1 || !strings.Contains(f[0].Message, day) {

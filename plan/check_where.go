@@ -8,12 +8,11 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/field"
+	"andon/internal/lib/slicesx"
 	"andon/signaltype"
 )
-
-// signalSeverities are the severities that a signal can have.
-var signalSeverities = []string{"SEV-1", "SEV-2", "SEV-3", "SEV-4"}
 
 // comparison matches a comparison of a field with a text in a trigger's when, such as model == "sim-large".
 var comparison = regexp.MustCompile(`(?:^|[^\w.])(?:data\.)?(\w+)\s*[=!]=\s*(?:"([^"\\]+)"|'([^'\\]+)')`)
@@ -42,7 +41,7 @@ func (p *Plan) impossibleValue(kind signaltype.Type, name, value string) string 
 	allowed := kind.Values[name]
 	switch name {
 	case "severity":
-		allowed = signalSeverities
+		allowed = slicesx.Strings(incident.Severities)
 	case "type":
 		allowed = []string{kind.Name}
 	case "model":

@@ -73,7 +73,7 @@ var known = []Type{
 	{Name: FilterMatched, From: Gateway, Sender: gateways, Says: "a filter matched a prompt or an answer", Fields: []string{"mode", "direction", "action"},
 		Values: map[string][]string{"mode": {"enforce", "shadow"}, "direction": directions, "action": {"block", "redact", "cut", "reroute", "hold"}}},
 	{Name: ProviderRefused, From: Gateway, Sender: gateways, Says: "the provider refused a call or ended its answer, for safety", Fields: []string{"category"}},
-	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a call failed at the provider: 5xx, 429, no answer, or a broken stream", Fields: []string{"cause"}},
+	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a request failed at the provider: an error such as 5xx or 429, no response, or a broken stream", Fields: []string{"cause"}},
 	{Name: PinMismatch, From: Gateway, Sender: gateways, Says: "a response to a pinned request named another model", Fields: []string{"pinned", "answered"}},
 	{Name: TrafficUnusual, From: Gateway, Sender: gateways, Says: "a key or user has ten times the use of its busiest hour in 7 days", Fields: []string{"by", "metric", "used", "usual"},
 		Values: map[string][]string{"by": {"key", "user"}, "metric": {Requests, Tokens}}},

@@ -22,8 +22,10 @@ func (in *installation) failEval(name string) {
 }
 
 func holdIDs(v *api.Restoration) (ids []string) {
-	for _, u := range v.Holds() {
-		ids = append(ids, u.ID)
+	for _, u := range v.Unmet {
+		if !u.Overridden {
+			ids = append(ids, u.ID)
+		}
 	}
 	return ids
 }
@@ -142,7 +144,7 @@ func TestApprover_SeesHoldsTrafficAndAnnouncement(t *testing.T) {
 	in.refuses("POST", "/restorations/rs-1/override", because, "restoration_state")
 	in.command(lead, "POST", "/approvals/"+start.ID+"/approve", because, nil)
 	override := in.post("/restorations/rs-1/override", because)
-	if override.Approval == nil || override.State != "waiting" || len(override.Holds()) != 1 {
+	if override.Approval == nil || override.State != "waiting" || len(holdIDs(&override)) != 1 {
 		t.Fatalf("an override must wait for its own approval: %+v", override)
 	}
 	in.command(lead, "POST", "/approvals/"+override.Approval.ID+"/approve", because, nil)

@@ -26,6 +26,11 @@ type restorationData struct {
 	Announcement api.Announcement // only in the question: what the reader has typed
 }
 
+// Holds returns the unmet evals and criteria that are not overridden.
+func (d *restorationData) Holds() []api.Unmet {
+	return slicesx.Filter(d.Unmet, func(u api.Unmet) bool { return !u.Overridden })
+}
+
 // HoldsSeen identifies what holds the restoration, so that an override covers nothing that the reader has not seen.
 func (d *restorationData) HoldsSeen() string {
 	return strings.Join(slicesx.Map(d.Holds(), func(u api.Unmet) string { return fmt.Sprint(u.ID, " ", u.Criterion, u.Failing) }), ", ")

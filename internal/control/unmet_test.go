@@ -19,14 +19,14 @@ func TestRestoration_UnmetCriterionHolds(t *testing.T) {
 	}
 	w.ok(201, "POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed"}`, nil)
 	w.restart()
-	if v := read(); v.Step != 0 || len(v.Holds()) != 1 || v.Unmet[0].Kind != "criterion" || !strings.Contains(v.Unmet[0].Says, "zebra") {
+	if v := read(); v.Step != 0 || len(v.Unmet) != 1 || v.Unmet[0].Overridden || v.Unmet[0].Kind != "criterion" || !strings.Contains(v.Unmet[0].Says, "zebra") {
 		t.Fatal(jsonText(v))
 	}
 	w.bad(409, "restoration_state", "POST", "/restorations/rs-1/advance", `{"reason":"r"}`)
 
 	insider := w.token
 	_, w.token = w.outsider("oncall-1", "responder")
-	if v := read(); len(v.Holds()) != 1 || strings.Contains(jsonText(v), "zebra") {
+	if v := read(); len(v.Unmet) != 1 || v.Unmet[0].Overridden || strings.Contains(jsonText(v), "zebra") {
 		t.Errorf("an outsider must see the hold, but not the criterion's text: %s", jsonText(v))
 	}
 	w.bad(403, "forbidden", "POST", "/restorations/rs-1/override", `{"reason":"r"}`)

@@ -83,7 +83,7 @@ func (p *play) tell(ctx context.Context) error {
 func (p *play) acknowledge(ctx context.Context, text string) error {
 	link := ackLink.FindString(text)
 	if link == "" {
-		return errors.New("the mail has no link to acknowledge it")
+		return errors.New("the message has no link to acknowledge it")
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, link, nil)
 	if err != nil {

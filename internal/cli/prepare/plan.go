@@ -89,14 +89,6 @@ func vacant(dir string) error {
 	return nil
 }
 
-// warnOfUnreadFiles names the files that are not a part of the plan.
-func (c *command) warnOfUnreadFiles(dir string, names []string) {
-	if len(names) > 0 {
-		fmt.Fprintf(term.Clean(c.Stderr), "warning: only files that end in .yaml or .yml are part of the plan, so these files in %s were not read: %s\n",
-			dir, strings.Join(words.FewItems(names, 10), ", "))
-	}
-}
-
 // loadPlan reads the plan in a folder. It prints the faults of the plan with their positions;
 // the error then only sets the exit code.
 func (c *command) loadPlan(dir string) (*plan.Plan, error) {
@@ -109,8 +101,10 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 	if err == nil {
 		err = p.ValidateNew()
 	}
-	if err == nil || c.Output != "json" { // With JSON output, standard error has only the error object.
-		c.warnOfUnreadFiles(dir, plan.UnreadFiles(root.FS()))
+	// With JSON output, standard error has only the error object.
+	if unread := plan.UnreadFiles(root.FS()); len(unread) > 0 && (err == nil || c.Output != "json") {
+		c.Warnf("warning: only files that end in .yaml or .yml are part of the plan, so these files in %s were not read: %s\n",
+			dir, words.Few(unread, 10))
 	}
 	var faults plan.Faults
 	switch {

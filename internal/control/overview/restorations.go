@@ -6,6 +6,7 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -18,8 +19,8 @@ func (m *maker) restorations() (out []api.WaitingItem, err error) {
 	}
 	for _, r := range got.Restorations {
 		if r.State != recovery.Paused && r.State != recovery.Tightened {
-			if holds := r.Holds(); len(holds) > 0 {
-				out = append(out, api.WaitingItem{Kind: "restoration", ID: r.ID, Says: r.ID + " is held: " + holds[0].Says,
+			if hold := slicesx.FindPointer(r.Unmet, func(u *api.Unmet) bool { return !u.Overridden }); hold != nil {
+				out = append(out, api.WaitingItem{Kind: "restoration", ID: r.ID, Says: r.ID + " is held: " + hold.Says,
 					Details: r.Says, Action: words.ShowRestoration.On(r.ID), Route: "GET /api/v1/restorations/" + r.ID})
 			}
 			continue

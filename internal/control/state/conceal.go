@@ -111,8 +111,8 @@ func Conceal(c correction.Correction) correction.Correction {
 		out.Except = new(ConcealScope(*c.Except))
 	}
 	if c.Params.Filter != nil {
-		filter := *c.Params.Filter
-		filter.Patterns, filter.Regexps = concealEach(filter.Patterns), concealEach(filter.Regexps)
+		filter := *c.Params.Filter // The number of its texts stays, because descriptions show it.
+		filter.Patterns, filter.Regexps = slicesx.Map(filter.Patterns, ConcealText), slicesx.Map(filter.Regexps, ConcealText)
 		out.Params.Filter = &filter
 	}
 	out.Returned = slices.Clone(c.Returned)
@@ -129,9 +129,7 @@ func ConcealScope(scope correction.Scope) correction.Scope {
 			*values = []string{HiddenText}
 		}
 	}
-	if scope.When = ConcealText(scope.When); scope.Or != nil {
-		scope.Or = slicesx.Map(scope.Or, ConcealScope)
-	}
+	scope.When, scope.Or = ConcealText(scope.When), slicesx.Map(scope.Or, ConcealScope)
 	return scope
 }
 
@@ -149,12 +147,4 @@ func ConcealText(text string) string {
 		return ""
 	}
 	return HiddenText
-}
-
-// concealEach keeps the number of texts, which descriptions show.
-func concealEach(texts []string) []string {
-	if texts == nil {
-		return nil
-	}
-	return slicesx.Map(texts, ConcealText)
 }

@@ -49,16 +49,12 @@ func (c *Service) modelsServing(version string, corrections []string) (models []
 		r := c.State.Corrections[id]
 		return r != nil && (len(r.Scope.Models) == 0 || slices.Contains(r.Scope.Models, model))
 	}
-	served := map[string][]string{} // versions, by model
 	var all []string
-	for _, gateway := range c.fleet.Live() {
-		for _, m := range gateway.Names() {
-			if m.Current != "" && slices.ContainsFunc(corrections, func(id string) bool { return covers(id, m.Name) }) {
-				served[m.Name], all = slicesx.AppendUnique(served[m.Name], m.Current), append(all, m.Current)
-			}
+	for model, versions := range c.fleet.CurrentVersions() {
+		if !slices.ContainsFunc(corrections, func(id string) bool { return covers(id, model) }) {
+			continue
 		}
-	}
-	for model, versions := range served {
+		all = append(all, versions...)
 		if slices.Equal(versions, []string{version}) {
 			models = append(models, model)
 		}

@@ -5,7 +5,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 )
@@ -14,7 +13,7 @@ import (
 // error is the same as if it did not exist.
 func Seen(s *state.State, op *state.Operator, id string) (*incident.Incident, error) {
 	in := s.Book().Incident(id)
-	if !s.Book().Sees(fleet.ReaderOf(s, op), in) {
+	if !s.Book().Sees(s.ReaderOf(op), in) {
 		return nil, api.NewProblem("not_found", "there is no incident "+strconv.Quote(api.Short(id)))
 	}
 	return in, nil
@@ -33,7 +32,7 @@ func CheckIncident(s *state.State, op *state.Operator, cor *correction.Correctio
 		return p
 	}
 	in, err := Seen(s, op, cor.Incident)
-	if k := s.Book().Case(cor.Incident); err != nil && k != nil && s.Book().SeesCase(fleet.ReaderOf(s, op), k) {
+	if k := s.Book().Case(cor.Incident); err != nil && k != nil && s.Book().SeesCase(s.ReaderOf(op), k) {
 		hint := "open an incident for it first (andon incident open), or leave it out: a correction needs none"
 		if of, err := Seen(s, op, k.Incident); err == nil {
 			hint = "it is part of " + s.Book().Root(of.ID).ID + ": name that incident"

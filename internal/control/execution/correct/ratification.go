@@ -151,7 +151,7 @@ func SeesDecision(s *state.State, op *state.Operator, d *incident.Decision) bool
 	if d == nil || d.Incident == "" {
 		return d != nil
 	}
-	b, r := s.Book(), fleet.ReaderOf(s, op)
+	b, r := s.Book(), s.ReaderOf(op)
 	return b.Sees(r, b.Incident(d.Incident)) && b.Sees(r, b.Root(d.Incident))
 }
 

@@ -11,8 +11,8 @@ import (
 	"andon/internal/lib/words"
 )
 
-// TrafficTime is how long an approval request or a preview waits for the gateways to count recorded requests.
-const TrafficTime = 2 * time.Second
+// trafficTimeout is how long an approval request or a preview waits for the gateways to count recorded requests.
+const trafficTimeout = 2 * time.Second
 
 // maxMeasured is the largest number of corrections whose traffic is counted for one approval request or preview.
 const maxMeasured = 50
@@ -48,7 +48,7 @@ func (c *Service) AffectedTraffic(ctx context.Context, ids []string) (traffic []
 
 // CountRecorded previews each correction alone. A preview has no counts if the gateways did not answer in time.
 func (c *Service) CountRecorded(ctx context.Context, all []correction.Correction) []api.Preview {
-	ctx, cancel := context.WithTimeout(ctx, TrafficTime)
+	ctx, cancel := context.WithTimeout(ctx, trafficTimeout)
 	defer cancel()
 	previews, err := c.preview.Several(ctx, all, true)
 	if err != nil {

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
@@ -79,7 +78,7 @@ func EvalFile(s *state.State, eval *evaluation.Case) *incident.Attachment {
 
 // SeesEval reports whether need-to-know markings let an operator see an eval.
 func SeesEval(s *state.State, op *state.Operator, eval *evaluation.Case) bool {
-	in, reader := s.Book().Incident(eval.Incident), fleet.ReaderOf(s, op)
+	in, reader := s.Book().Incident(eval.Incident), s.ReaderOf(op)
 	return s.Book().Sees(reader, in) && in.Reads(reader, EvalFile(s, eval).Entry)
 }
 
@@ -99,11 +98,7 @@ func ViewUnmet(s *state.State, op *state.Operator, u recovery.Unmet) api.Unmet {
 
 // describeUnmet returns a line for each item.
 func describeUnmet(s *state.State, op *state.Operator, unmet []recovery.Unmet) []string {
-	var lines []string
-	for _, u := range unmet {
-		lines = append(lines, ViewUnmet(s, op, u).Says)
-	}
-	return lines
+	return slicesx.Map(unmet, func(u recovery.Unmet) string { return ViewUnmet(s, op, u).Says })
 }
 
 // UnmetWords returns the note, for a request or the ledger, that a correction is loosened although an eval has not

@@ -32,8 +32,7 @@ func seenDecision(s *state.State, op *state.Operator, id string) (*incident.Deci
 
 // restricted reports whether a decision is not visible to all operators.
 func restricted(s *state.State, d *incident.Decision) bool {
-	in := s.Book().Incident(d.Incident)
-	return in != nil && (in.Marking != nil && in.Marking.Need != nil || s.Book().Root(in.ID).Marking != nil && s.Book().Root(in.ID).Marking.Need != nil)
+	return s.RestrictedIncidents(d.Incident) != nil
 }
 
 // decisionDraft checks an event and drafts its entry.

@@ -75,7 +75,7 @@ func runChoice(s *state.State, op *state.Operator, id string) (r *playbook.Run, 
 func (c *Service) viewRunChoice(r *playbook.Run, n int, options []string) (api.DecisionRecord, error) {
 	v := api.DecisionRecord{ID: runChoiceID(r.ID, n), Run: r.ID, Incident: r.Incident, Exercise: c.State.InExercise(r.Incident), OpenedBy: r.By, State: incident.DecisionOpen, Options: []api.DecisionOptionSeen{}, Criteria: []incident.LiftCriterion{}, Dissents: []incident.Dissent{}}
 	if in := c.State.Book().Incident(r.Incident); in != nil {
-		v.TLP, v.Restricted = in.Marking.Label(), in.Marking != nil && in.Marking.Need != nil
+		v.TLP, v.Restricted = in.Marking.Label(), in.NeedToKnow()
 	}
 	for i, o := range options {
 		v.Options = append(v.Options, api.DecisionOptionSeen{N: i + 1, Option: incident.Option{Title: o}})

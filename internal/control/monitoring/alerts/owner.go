@@ -6,7 +6,6 @@ import (
 
 	"andon/authority"
 	"andon/internal/control/entry"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/recovery/afteractions"
 	"andon/internal/control/state"
@@ -48,7 +47,7 @@ func answersFor(s *state.State, r *state.Record) *answerable {
 // other commander stays with its owner.
 func (a *answerable) address(s *state.State, item string, again bool, now time.Time) []entry.Addressed {
 	can := func(id string) bool {
-		return s.Active(id) && (!a.hidden || a.incident == nil || s.Book().Sees(fleet.ReaderOf(s, s.Operators[id]), a.incident))
+		return s.Active(id) && (!a.hidden || a.incident == nil || s.Book().Sees(s.ReaderOf(s.Operators[id]), a.incident))
 	}
 	if again || !can(a.owner) {
 		for _, group := range commanders(s, a.incident, now) {

@@ -8,7 +8,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -69,7 +68,7 @@ func (c *Service) postTriage(cl *core.Call, x incident.CaseSpec) error {
 				return nil, err
 			}
 		}
-		if x.Marking != nil && !x.Marking.Allows(fleet.ReaderOf(s, cl.Op)) {
+		if x.Marking != nil && !x.Marking.Allows(s.ReaderOf(cl.Op)) {
 			return nil, api.BadField("marking.need_to_know", "excludes you; add yourself")
 		}
 		id = s.Book().NextCase()

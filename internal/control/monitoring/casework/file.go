@@ -13,7 +13,6 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/blob"
@@ -118,7 +117,7 @@ func seenAttachment(s *state.State, op *state.Operator, id, attachment string) (
 		return nil, nil, err
 	}
 	a := in.Attachment(attachment)
-	if a == nil || !in.Reads(fleet.ReaderOf(s, op), a.Entry) {
+	if a == nil || !in.Reads(s.ReaderOf(op), a.Entry) {
 		return nil, nil, api.NewProblem("not_found", id+" has no attachment "+strconv.Quote(api.Short(attachment)))
 	}
 	return in, a, nil
@@ -266,5 +265,5 @@ func SeesHold(s *state.State, op *state.Operator, h *api.RecordHold) bool {
 		return ReadsConcerns(s, op)
 	}
 	in := s.Book().Incident(h.Incident)
-	return in == nil || s.Book().Sees(fleet.ReaderOf(s, op), in)
+	return in == nil || s.Book().Sees(s.ReaderOf(op), in)
 }

@@ -14,7 +14,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -171,7 +170,7 @@ func checkMarking(s *state.State, op *state.Operator, in *incident.Incident, x *
 	}
 	after := *in
 	after.Marking = x.Marking
-	if x.Entry == nil && !s.Book().Sees(fleet.ReaderOf(s, op), &after) {
+	if x.Entry == nil && !s.Book().Sees(s.ReaderOf(op), &after) {
 		return api.BadField("marking.need_to_know", "excludes you; add yourself, or let an operator who is on the list do it")
 	}
 	return nil
@@ -272,7 +271,7 @@ func (c *Service) postIncident(cl *core.Call, spec incident.OpenSpec) error {
 		if err := checkOpen(s, cl.Op, "", &spec); err != nil {
 			return nil, err
 		}
-		if in, same := s.Book().OpenedFrom(&spec); in != nil && s.Book().Sees(fleet.ReaderOf(s, cl.Op), in) {
+		if in, same := s.Book().OpenedFrom(&spec); in != nil && s.Book().Sees(s.ReaderOf(cl.Op), in) {
 			taken := slices.DeleteFunc(slices.Clone(spec.Cases), func(id string) bool { return s.Book().Case(id).Incident == "" })
 			already := fmt.Sprintf("%s is %s already, opened by %s", strings.Join(taken, ", "), in.ID, s.NameOf(in.OpenedBy))
 			if same {
@@ -341,7 +340,7 @@ func (c *Service) getIncidents(cl *core.Call) error {
 	}
 	c.RLock()
 	s := c.State
-	r, all := fleet.ReaderOf(s, cl.Op), s.Book().Incidents()
+	r, all := s.ReaderOf(cl.Op), s.Book().Incidents()
 	p, err := q.Page(len(all), func(i int) string { return all[i].ID })
 	if err != nil {
 		c.RUnlock()
@@ -371,7 +370,7 @@ func (c *Service) getIncidents(cl *core.Call) error {
 func (c *Service) shownRow(op *state.Operator, in *incident.Incident) api.IncidentRow {
 	s := c.State
 	v := rowOf(s, op, in, c.EarliestNow())
-	if !s.Book().Sees(fleet.ReaderOf(s, op), s.Book().Incident(v.MergedInto)) {
+	if !s.Book().Sees(s.ReaderOf(op), s.Book().Incident(v.MergedInto)) {
 		v.MergedInto = ""
 	}
 	return v
@@ -383,7 +382,7 @@ func (c *Service) getIncident(cl *core.Call) error {
 
 func (c *Service) getNearMisses(cl *core.Call) error {
 	c.RLock()
-	b, r := c.State.Book(), fleet.ReaderOf(c.State, cl.Op)
+	b, r := c.State.Book(), c.State.ReaderOf(cl.Op)
 	list := api.NearMissList{Patterns: b.NearMisses(func(in *incident.Incident) bool { return b.Sees(r, in) })}
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, list)
@@ -448,7 +447,7 @@ func losesAccess(s *state.State, in, into *incident.Incident) (names []string) {
 		if !op.Active() {
 			continue
 		}
-		r := fleet.ReaderOf(s, op)
+		r := s.ReaderOf(op)
 		if !s.Book().Sees(r, in) || s.Book().Sees(r, into) {
 			continue
 		}
@@ -470,7 +469,7 @@ func (c *Service) postSplit(cl *core.Call, x incident.SplitSpec) error {
 		if err := checkOpen(s, cl.Op, from.ID, &x.OpenSpec); err != nil {
 			return nil, err
 		}
-		r := fleet.ReaderOf(s, cl.Op)
+		r := s.ReaderOf(cl.Op)
 		for i, seq := range x.Entries {
 			if !s.Book().Tells(r, from, seq) {
 				return nil, api.BadField("entries["+strconv.Itoa(i)+"]", "entry "+strconv.FormatUint(seq, 10)+" is not on the timeline of "+from.ID)

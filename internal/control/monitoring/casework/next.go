@@ -6,7 +6,6 @@ import (
 	"andon/api"
 	"andon/authority"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/control/state/permit"
 	"andon/internal/domain/monitoring/incident"
@@ -15,7 +14,7 @@ import (
 
 // nextOf returns the next step of a triage case; nil if there is none, or if the operator may not see it.
 func nextOf(s *state.State, op *state.Operator, k *incident.Case, early time.Time) *api.Step {
-	if in := s.Book().Root(k.Incident); in != nil && !s.Book().Sees(fleet.ReaderOf(s, op), in) {
+	if in := s.Book().Root(k.Incident); in != nil && !s.Book().Sees(s.ReaderOf(op), in) {
 		return nil
 	}
 	return stepFor(s, op, s.Book().NextOf(k, func(in *incident.Incident) incident.Facts { return factsOf(s, in, early) }))

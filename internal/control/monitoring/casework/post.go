@@ -13,7 +13,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -85,7 +84,7 @@ func (c *Inbox) postSignal(cl *core.Call, x incident.SignalSpec) error {
 		e := incident.SignalReceived{Signal: got[0].ID, Case: got[0].Case, SignalSpec: all[0].SignalSpec}
 		signal = e.Header(incident.Meta{At: c.Cfg.Now().UTC(), Actor: cl.Op.ID})
 	}
-	v.Signal = viewSignal(c.State, fleet.ReaderOf(c.State, cl.Op), signal)
+	v.Signal = viewSignal(c.State, c.State.ReaderOf(cl.Op), signal)
 	if k := c.State.Book().Case(v.Case); k != nil {
 		v.Step = nextOf(c.State, cl.Op, k, c.EarliestNow())
 		v.NextStep = v.Step.Line()

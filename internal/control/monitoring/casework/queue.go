@@ -9,7 +9,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -25,7 +24,7 @@ type queue struct {
 }
 
 func (c *Service) queueFor(op *state.Operator) *queue {
-	return &queue{c.State, c.Inbox.Counts, fleet.ReaderOf(c.State, op), c.RecordTime(c.State)}
+	return &queue{c.State, c.Inbox.Counts, c.State.ReaderOf(op), c.RecordTime(c.State)}
 }
 
 // getTriages lists triage cases.
@@ -155,7 +154,7 @@ func (q *queue) view(k *incident.Case, whole bool) api.TriageCase {
 // getOutcomes returns how often signals of each source were right.
 func (c *Service) getOutcomes(cl *core.Call) error {
 	c.RLock()
-	b, r := c.State.Book(), fleet.ReaderOf(c.State, cl.Op)
+	b, r := c.State.Book(), c.State.ReaderOf(cl.Op)
 	list := api.SignalOutcomes{Outcomes: b.Outcomes(func(k *incident.Case) bool { return b.SeesCase(r, k) }), Tasks: DetectorTasks(c.State)}
 	logged := map[triage.Kind]triage.Tally{}
 	for _, id := range c.Inbox.Counts.Cases() {

@@ -7,7 +7,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 )
@@ -31,7 +30,7 @@ type sought struct {
 func (c *Service) searchTexts(ctx context.Context, op *state.Operator, words []string, p core.Page, fits func(*incident.Incident) bool) (api.IncidentList, error) {
 	list := api.IncidentList{ByStatus: map[string]int{}, Incidents: []api.IncidentRow{}, Searched: new(int), Found: []api.IncidentFound{}}
 	c.RLock()
-	todo := planSearch(c.State.Book(), fleet.ReaderOf(c.State, op), words, p.Below, fits, &list)
+	todo := planSearch(c.State.Book(), c.State.ReaderOf(op), words, p.Below, fits, &list)
 	c.RUnlock()
 	var hits []*incident.Incident
 	for i, x := range todo {
@@ -58,7 +57,7 @@ func (c *Service) searchTexts(ctx context.Context, op *state.Operator, words []s
 	c.RLock()
 	defer c.RUnlock()
 	for _, in := range hits {
-		if !c.State.Book().Sees(fleet.ReaderOf(c.State, op), in) { // access was removed in the meantime
+		if !c.State.Book().Sees(c.State.ReaderOf(op), in) { // access was removed in the meantime
 			list.Found = slices.DeleteFunc(list.Found, func(f api.IncidentFound) bool { return f.Incident == in.ID })
 			continue
 		}

@@ -14,7 +14,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
 )
@@ -85,7 +84,7 @@ func (c *Service) getSignals(cl *core.Call) error {
 	var entries []api.Signal // one more than fits
 	c.RLock()
 	s := c.State
-	b, r := s.Book(), fleet.ReaderOf(s, cl.Op)
+	b, r := s.Book(), s.ReaderOf(cl.Op)
 	below := cmp.Or(q.belowLedger, incident.Number(b.NextSignal()))
 	for _, x := range slices.Backward(b.Signals()) {
 		if q.selects(x) && b.SeesSignal(r, x) {
@@ -138,7 +137,7 @@ func (c *Service) getSignal(cl *core.Call) error {
 	x, err := seenSignal(c.State, cl.Op, cl.R.PathValue("id"))
 	var v api.Signal
 	if err == nil {
-		v = viewSignal(c.State, fleet.ReaderOf(c.State, cl.Op), c.Inbox.Counts.Current(x))
+		v = viewSignal(c.State, c.State.ReaderOf(cl.Op), c.Inbox.Counts.Current(x))
 	}
 	c.RUnlock()
 	if err != nil {

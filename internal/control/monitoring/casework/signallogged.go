@@ -11,7 +11,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/monitoring/signallog"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/signaltype"
 )
@@ -25,7 +24,7 @@ const (
 // by the rules for other signals. It takes the read lock.
 func (c *Service) seesLogged(op *state.Operator) func(*signallog.Record) bool {
 	c.RLock()
-	reader := fleet.ReaderOf(c.State, op)
+	reader := c.State.ReaderOf(op)
 	c.RUnlock()
 	cases := map[string]bool{"": true}
 	return func(r *signallog.Record) bool {

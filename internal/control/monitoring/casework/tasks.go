@@ -6,7 +6,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/monitoring/incident"
 )
 
@@ -19,7 +18,7 @@ func (c *Service) getTasks(cl *core.Call) error {
 	v := api.TaskList{Tasks: []api.Task{}}
 	early, id := c.EarliestNow(), cl.Query().Get("id")
 	c.RLock()
-	b, r := c.State.Book(), fleet.ReaderOf(c.State, cl.Op)
+	b, r := c.State.Book(), c.State.ReaderOf(cl.Op)
 	for _, i := range slices.Backward(slices.Collect(c.places(id == ""))) {
 		in := b.Incidents()[i]
 		if id == "" && (in.MergedInto != "" || in.Kind == incident.Exercise) || !b.Sees(r, in) {

@@ -10,7 +10,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
@@ -122,7 +121,7 @@ func (c *Service) getTimeline(cl *core.Call) error {
 	in, err := correct.Seen(c.State, cl.Op, id)
 	var at []place
 	var more bool
-	r := fleet.ReaderOf(c.State, cl.Op)
+	r := c.State.ReaderOf(cl.Op)
 	if err == nil {
 		at, more = places(c.State, r, in, after, before, limit)
 	}
@@ -152,7 +151,7 @@ func (c *Service) getExtract(cl *core.Call) error {
 	_, err := correct.Seen(c.State, cl.Op, id)
 	var entries, ofCases []uint64
 	for _, in := range c.State.Book().Family(id) {
-		if c.State.Book().Sees(fleet.ReaderOf(c.State, cl.Op), in) {
+		if c.State.Book().Sees(c.State.ReaderOf(cl.Op), in) {
 			entries = append(entries, in.Entries...)
 			for _, k := range in.Cases {
 				ofCases = append(ofCases, c.State.Book().Case(k).Entries...)

@@ -8,7 +8,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/playbook"
@@ -19,7 +18,7 @@ import (
 func rowOf(s *state.State, op *state.Operator, in *incident.Incident, early time.Time) api.IncidentRow {
 	v := api.IncidentRow{ID: in.ID, Title: in.Title, Kind: in.Kind, Entry: in.Entry, Status: in.Status, Severity: in.Severity, Assumed: in.Assumed, Lead: in.Lead(),
 		OpenedAt: in.OpenedAt, OpenedBy: in.OpenedBy, ChangedAt: in.ChangedAt, ClosedAt: in.ClosedAt, Closing: in.Closing, Subject: in.Subject,
-		TLP: in.Marking.Label(), Restricted: in.Marking != nil && in.Marking.Need != nil, NearMiss: in.NearMiss, MergedInto: in.MergedInto}
+		TLP: in.Marking.Label(), Restricted: in.NeedToKnow(), NearMiss: in.NearMiss, MergedInto: in.MergedInto}
 	if t, ok := in.Time("first_signal_at"); ok {
 		v.FirstSignal, v.Fired = t.Value, core.FiredAt(s, in, t.Value)
 	}
@@ -32,7 +31,7 @@ func rowOf(s *state.State, op *state.Operator, in *incident.Incident, early time
 			v.InForce++
 		}
 	}
-	if root := s.Book().Root(in.ID); s.Book().Sees(fleet.ReaderOf(s, op), root) {
+	if root := s.Book().Root(in.ID); s.Book().Sees(s.ReaderOf(op), root) {
 		v.Again, v.Step = f.Again, stepFor(s, op, f.Next(s.Book(), in))
 		if v.NextStep = v.Step.Line(); v.Step != nil && v.Step.Who == "" {
 			v.NextCommand = v.Step.Action.Command()
@@ -45,7 +44,7 @@ func rowOf(s *state.State, op *state.Operator, in *incident.Incident, early time
 // are included as far as the reader may see them. The caller holds mu.
 func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.Incident {
 	s := c.State
-	b, r, early := s.Book(), fleet.ReaderOf(s, op), c.EarliestNow()
+	b, r, early := s.Book(), s.ReaderOf(op), c.EarliestNow()
 	sees := func(id string) bool { return b.Sees(r, b.Incident(id)) }
 	seen := func(ids []string) []string {
 		out := []string{}
@@ -191,7 +190,7 @@ func viewSignal(s *state.State, r incident.Reader, x *incident.Signal) api.Signa
 // Sees reports whether an operator may see a run, which depends on its incident.
 func Sees(s *state.State, op *state.Operator, r *playbook.Run) bool {
 	in := s.Book().Incident(r.Incident)
-	return in == nil || s.Book().Sees(fleet.ReaderOf(s, op), in)
+	return in == nil || s.Book().Sees(s.ReaderOf(op), in)
 }
 
 // takenBack reports whether a time was set by a status that the incident has gone back from. The

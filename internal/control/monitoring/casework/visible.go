@@ -7,7 +7,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
@@ -15,7 +14,7 @@ import (
 
 func seenCase(s *state.State, op *state.Operator, id string) (*incident.Case, error) {
 	k := s.Book().Case(id)
-	if !s.Book().SeesCase(fleet.ReaderOf(s, op), k) {
+	if !s.Book().SeesCase(s.ReaderOf(op), k) {
 		return nil, api.NewProblem("not_found", "there is no triage case "+strconv.Quote(api.Short(id)))
 	}
 	return k, nil
@@ -23,7 +22,7 @@ func seenCase(s *state.State, op *state.Operator, id string) (*incident.Case, er
 
 func seenSignal(s *state.State, op *state.Operator, id string) (*incident.Signal, error) {
 	x := s.Book().Signal(id)
-	if !s.Book().SeesSignal(fleet.ReaderOf(s, op), x) {
+	if !s.Book().SeesSignal(s.ReaderOf(op), x) {
 		return nil, api.NewProblem("not_found", "there is no signal "+strconv.Quote(api.Short(id)))
 	}
 	return x, nil
@@ -37,7 +36,7 @@ func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body 
 	if h := s.Retention.Hold(about.Hold); h != nil && !SeesHold(s, op, h) {
 		return false, false
 	}
-	b, r := s.Book(), fleet.ReaderOf(s, op)
+	b, r := s.Book(), s.ReaderOf(op)
 	if r.All() || s.Incident.Entries == nil {
 		return true, true
 	}

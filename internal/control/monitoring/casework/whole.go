@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"andon/api"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/ledger"
 )
@@ -20,7 +19,7 @@ func (c *Service) Timeline(ctx context.Context, op *state.Operator, id string, f
 	in := c.State.Book().Incident(id)
 	if in != nil {
 		var at []place
-		at, more = places(c.State, fleet.ReaderOf(c.State, op), in, nil, nil, limit)
+		at, more = places(c.State, c.State.ReaderOf(op), in, nil, nil, limit)
 		for _, p := range at {
 			want = append(want, seek{p.seq, p.in.ID, p.in.MarkingOf(p.seq)})
 		}

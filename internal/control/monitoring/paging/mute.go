@@ -10,7 +10,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/triage"
 )
@@ -24,7 +23,7 @@ func matchOf(s *state.State, op *state.Operator, x *api.NewMute) (triage.Match, 
 	switch {
 	case !reflect.ValueOf(x.MuteMatch).IsZero():
 		return triage.Match{}, api.BadField("case", "give either a case or the values, not both")
-	case !s.Book().SeesCase(fleet.ReaderOf(s, op), k):
+	case !s.Book().SeesCase(s.ReaderOf(op), k):
 		return triage.Match{}, api.BadField("case", "there is no triage case "+strconv.Quote(api.Short(x.Case)))
 	}
 	match, err := s.Triage().MatchOf(k)

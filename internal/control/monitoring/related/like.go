@@ -14,7 +14,6 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/control/state/disclosure"
 	"andon/internal/domain/monitoring/incident"
@@ -94,7 +93,7 @@ func sinceOf(text string, now time.Time) (time.Time, error) {
 func openIncident(s *state.State, op *state.Operator, id string) error {
 	switch in := s.Book().Incident(id); {
 	case id == "":
-	case in == nil || !s.Book().Sees(fleet.ReaderOf(s, op), in):
+	case in == nil || !s.Book().Sees(s.ReaderOf(op), in):
 		return api.BadField("incident", "there is no incident "+strconv.Quote(api.Short(id)))
 	case s.Book().Root(id).Status == incident.StatusClosed:
 		return api.BadField("incident", id+" is closed; give an open one")

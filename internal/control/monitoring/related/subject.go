@@ -10,7 +10,6 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/monitoring/signallog"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/order"
@@ -194,7 +193,7 @@ const lookBack = time.Hour
 func (c *Service) inLedger(op *state.Operator, id string, n *named) ([]signallog.Filter, error) {
 	c.RLock()
 	defer c.RUnlock()
-	l := lookup{book: c.State.Book(), corrections: c.State.Corrections, reader: fleet.ReaderOf(c.State, op), named: n}
+	l := lookup{book: c.State.Book(), corrections: c.State.Corrections, reader: c.State.ReaderOf(op), named: n}
 	what, add := "incident", l.addIncident
 	switch id[0] {
 	case 's':
@@ -308,6 +307,6 @@ func (c *Service) inLog(ctx context.Context, op *state.Operator, f signallog.Fil
 func (c *Service) sees(op *state.Operator) func(*signallog.Record) bool {
 	c.RLock()
 	defer c.RUnlock()
-	reader := fleet.ReaderOf(c.State, op)
+	reader := c.State.ReaderOf(op)
 	return func(r *signallog.Record) bool { return r.Marking == nil || r.Marking.Allows(reader) }
 }

@@ -7,7 +7,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/report"
 )
@@ -30,7 +29,7 @@ func (c *Service) list(op *state.Operator, q core.Query) (api.ReportList, error)
 	c.RLock()
 	defer c.RUnlock()
 	s, list := c.State, api.ReportList{Reports: []api.Report{}}
-	reader, limit, after := fleet.ReaderOf(s, op), q.Number("limit", 50), s.Reports.Get(q.Get("after"))
+	reader, limit, after := s.ReaderOf(op), q.Number("limit", 50), s.Reports.Get(q.Get("after"))
 	if after == nil && q.Get("after") != "" {
 		return list, core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not an id of this list")
 	}
@@ -58,7 +57,7 @@ func (c *Service) getReport(cl *core.Call) error {
 	c.RLock()
 	s := c.State
 	r := s.Reports.Get(id)
-	if r == nil || !s.Book().SeesCase(fleet.ReaderOf(s, cl.Op), CaseOf(s, r)) {
+	if r == nil || !s.Book().SeesCase(s.ReaderOf(cl.Op), CaseOf(s, r)) {
 		c.RUnlock()
 		p := api.NewProblem("not_found", "there is no report "+strconv.Quote(api.Short(id)))
 		p.Hint = "andon reports ls"

@@ -10,7 +10,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -44,7 +43,7 @@ func (c *Service) tallies(op *state.Operator, since time.Time) []Tally {
 	var sum summary
 	hidden := map[[2]string]bool{}
 	c.RLock()
-	book, reader := c.State.Book(), fleet.ReaderOf(c.State, op)
+	book, reader := c.State.Book(), c.State.ReaderOf(op)
 	for _, s := range book.Signals() {
 		if !book.SeesSignal(reader, s) {
 			hidden[[2]string{s.Type, s.Source}] = true

@@ -13,7 +13,6 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -111,7 +110,7 @@ func (c *Service) view(cl *core.Call, p *plan.Plan, triggers []plan.Trigger, sho
 func (c *Service) firings(op *state.Operator, p *plan.Plan, v *api.Trigger, shown int, now time.Time) (latest []*trigger.Record) {
 	c.RLock()
 	defer c.RUnlock()
-	s, reader := c.State, fleet.ReaderOf(c.State, op)
+	s, reader := c.State, c.State.ReaderOf(op)
 	if v.StopGap {
 		v.Why = cmp.Or(p.NeverApplies(&v.Trigger), withheld(s, &v.Trigger, false, now))
 		v.Applies = v.Why == ""
@@ -230,7 +229,7 @@ func (c *Service) getSubjects(cl *core.Call) error {
 	}
 	var firings []*trigger.Record
 	c.RLock()
-	s, reader := c.State, fleet.ReaderOf(c.State, cl.Op)
+	s, reader := c.State, c.State.ReaderOf(cl.Op)
 	for _, r := range s.Triggers.Of(t.Name) {
 		in := s.Book().Root(r.Incident)
 		if r.UpdatedAt.After(from) && !r.Subject.Exercise && s.Book().Sees(reader, in) && verdict(closing(in)) != api.VerdictFalseAlarm {

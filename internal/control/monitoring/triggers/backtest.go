@@ -13,7 +13,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/timex"
 	"andon/plan"
@@ -89,7 +88,7 @@ type result struct {
 func (c *Service) test(cl *core.Call, p *plan.Plan, names []string, from time.Time) ([]api.TriggerTest, error) {
 	now := c.Cfg.Now().UTC()
 	c.RLock()
-	reader := fleet.ReaderOf(c.State, cl.Op)
+	reader := c.State.ReaderOf(cl.Op)
 	c.RUnlock()
 	c.mu.Lock()
 	progress := c.progress

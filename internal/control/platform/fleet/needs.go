@@ -7,6 +7,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
@@ -70,6 +71,20 @@ func (c *Service) Live() (out []*Point) {
 		}
 	}
 	return out
+}
+
+// CurrentVersions returns, by model, the sorted versions that live gateways serve under the model's own name. The
+// caller holds mu.
+func (c *Service) CurrentVersions() map[string][]string {
+	versions := map[string][]string{}
+	for _, p := range c.Live() {
+		for _, m := range p.Names() {
+			if m.Current != "" {
+				versions[m.Name] = slicesx.SortUnique(append(versions[m.Name], m.Current))
+			}
+		}
+	}
+	return versions
 }
 
 // VersionsOf returns the versions to which the gateway can pin a model. The caller holds mu.

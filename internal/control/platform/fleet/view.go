@@ -15,7 +15,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 )
 
@@ -242,12 +241,6 @@ func viewRatification(s *state.State, of *state.Record, now time.Time) *api.Rati
 	return v
 }
 
-// ReaderOf returns an operator as a reader of incidents, with their teams in the current
-// plan.
-func ReaderOf(s *state.State, op *state.Operator) incident.Reader {
-	return s.ReaderOf(op)
-}
-
 // ViewFor is view for an operator: it conceals what belongs to an incident that the operator may not see.
 // The caller holds mu for writing.
 func (c *Service) ViewFor(op *state.Operator, r *state.Record) api.Correction {
@@ -273,7 +266,7 @@ func (c *Service) ViewWith(op *state.Operator, r *state.Record, effect func(*sta
 // Knows reports whether an operator may see the incident with an id.
 func Knows(s *state.State, op *state.Operator, id string) bool {
 	in := s.Book().Incident(id)
-	return in == nil || s.Book().Sees(ReaderOf(s, op), in)
+	return in == nil || s.Book().Sees(s.ReaderOf(op), in)
 }
 
 func viewLinks(l *state.Links) *api.Links {

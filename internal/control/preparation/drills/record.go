@@ -19,7 +19,7 @@ func incidentsOf(s *state.State, d *drill.Drill) (out []*incident.Incident) {
 		if in.OpenedAt.Before(d.StartedAt) {
 			break
 		}
-		if in.Kind == incident.Exercise && (in.Marking == nil || in.Marking.Need == nil) {
+		if in.Kind == incident.Exercise && !in.NeedToKnow() {
 			out = append(out, in)
 		}
 	}

@@ -15,20 +15,13 @@ func (c *Service) servedModels() map[string]entry.ServedModel {
 	models := c.fleet.Models()
 	c.RLock()
 	defer c.RUnlock()
-	versions := map[string][]string{}
-	for _, p := range c.fleet.Live() {
-		for _, n := range p.Names() {
-			if n.Current != "" {
-				versions[n.Name] = append(versions[n.Name], n.Current)
-			}
-		}
-	}
+	versions := c.fleet.CurrentVersions()
 	served := map[string]entry.ServedModel{}
 	for name, m := range models {
 		if len(versions[name]) == 0 && m.Version != "" {
 			versions[name] = []string{m.Version}
 		}
-		served[name] = entry.ServedModel{Versions: slicesx.Union(versions[name]), Upstream: m.Upstream}
+		served[name] = entry.ServedModel{Versions: versions[name], Upstream: m.Upstream}
 	}
 	return served
 }

@@ -45,9 +45,10 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 	}
 	o.At = c.RecordTime(c.State)
 	o.Verified = c.State.Notices.VerifiedAt()
-	for _, contact := range slices.Sorted(maps.Keys(o.Verified)) {
+	o.Received = map[string]time.Time{}
+	for contact := range o.Verified {
 		if at := c.State.Notices.ReceivedAt(contact); !at.IsZero() {
-			o.Receivers = append(o.Receivers, plan.Receiver{Contact: contact, At: at})
+			o.Received[contact] = at
 		}
 	}
 	o.FallbackDrills, o.Surfaces = c.State.Drills.FallbackDrills(), c.fleet.Probes.Surfaces()

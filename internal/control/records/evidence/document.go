@@ -298,8 +298,7 @@ func stoodBefore(r *state.Record, entry uint64) bool {
 // toldIn reports whether an incident may be named in the evidence of another one, whose
 // readers may then see its id. Restricted incidents are only named in their own evidence.
 func toldIn(s *state.State, id, own string) bool {
-	in := s.Book().Incident(id)
-	return id == own || in == nil || in.Marking == nil || in.Marking.Need == nil
+	return id == own || !s.Book().Incident(id).NeedToKnow()
 }
 
 // open adds the open incidents, runs and decisions about the models.

@@ -29,8 +29,7 @@ const (
 // seesEvidence reports whether an operator may see an evidence, which depends on its
 // incident.
 func seesEvidence(s *state.State, op *state.Operator, x *state.Evidence) bool {
-	in := s.Book().Incident(s.IncidentOfEvidence(x))
-	return in == nil || s.Book().Sees(fleet.ReaderOf(s, op), in)
+	return fleet.Knows(s, op, s.IncidentOfEvidence(x))
 }
 
 // Some evidence is taken without a request: for a step of a playbook run, or before a

@@ -45,14 +45,14 @@ func seesRetained(s *state.State, op *state.Operator, x *Retained) bool {
 	if in == nil {
 		return true
 	}
-	if !s.Book().Sees(fleet.ReaderOf(s, op), in) {
+	if !s.Book().Sees(s.ReaderOf(op), in) {
 		return false
 	}
 	if x.Class != "incidents" {
 		return true
 	}
 	seq := x.seq // a file or note may be more restricted than its incident
-	return in.Reads(fleet.ReaderOf(s, op), seq)
+	return in.Reads(s.ReaderOf(op), seq)
 }
 
 // seesErasure reports whether an operator may see an erasure.
@@ -61,7 +61,7 @@ func seesErasure(s *state.State, op *state.Operator, x *api.RetentionErasure) bo
 		return casework.ReadsConcerns(s, op)
 	}
 	in := s.Book().Incident(x.Incident)
-	return in == nil || s.Book().Sees(fleet.ReaderOf(s, op), in)
+	return in == nil || s.Book().Sees(s.ReaderOf(op), in)
 }
 
 // retentionSays describes what belongs to each class.

@@ -15,7 +15,6 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/monitoring/casework"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/recovery/measures"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/probe/verdict"
@@ -170,7 +169,7 @@ func (c *Service) gather(op *state.Operator, id string) (*gatherer, error) {
 	if err != nil {
 		return nil, err
 	}
-	g := &gatherer{subject: x, s: s, op: op, reader: fleet.ReaderOf(s, op), parts: []string{x.id}, names: map[string]string{},
+	g := &gatherer{subject: x, s: s, op: op, reader: s.ReaderOf(op), parts: []string{x.id}, names: map[string]string{},
 		Facts: &draft.Facts{Row: x.row(s, now), Review: *s.AfterActions.Get(x.id), TLP: incident.DefaultTLP, Plan: s.Plan.Current, Then: s.Plan.ThreatsAt(x.began()), Now: now,
 			Limits: cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds)}}
 	for id, op := range s.Operators {
@@ -459,7 +458,7 @@ func (g *gatherer) addEarlier(threats []string) {
 			e.Recurrence = api.Recurrence{ID: in.ID, Title: in.Title, At: in.OpenedAt,
 				Actions: slices.DeleteFunc(actions(g.s, in.ID, g.Now), func(a api.CorrectiveAction) bool { return afteraction.IsIdea(&a) })}
 			g.Earlier = append(g.Earlier, e)
-			if in.Marking != nil && in.Marking.Need != nil { // a review is passed on
+			if in.NeedToKnow() { // a review is passed on
 				g.Earlier[len(g.Earlier)-1].Title, g.Earlier[len(g.Earlier)-1].Actions = "need to know", nil
 			}
 		}

@@ -9,7 +9,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/afteraction"
 )
@@ -79,7 +78,7 @@ func (c *Service) getReviews(cl *core.Call) error {
 	limit, list := cl.Query().Number("limit", 100), api.AfterActionList{}
 	c.RLock()
 	s, now := c.State, c.EarliestNow()
-	reader := fleet.ReaderOf(s, cl.Op)
+	reader := s.ReaderOf(cl.Op)
 	for _, x := range c.listings.of(s, cl.Query().Get("waiting") == "true", now) {
 		if !x.seenBy(s, reader) {
 			continue

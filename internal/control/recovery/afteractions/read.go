@@ -11,7 +11,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
@@ -24,7 +23,7 @@ const maxListed = 500
 func (c *Service) begun(cl *core.Call, withActions bool, use func(x subject, now time.Time)) {
 	c.RLock()
 	defer c.RUnlock()
-	reader, now := fleet.ReaderOf(c.State, cl.Op), c.EarliestNow()
+	reader, now := c.State.ReaderOf(cl.Op), c.EarliestNow()
 	for _, r := range c.State.AfterActions.All() {
 		if withActions && len(r.Actions) == 0 {
 			continue

@@ -7,7 +7,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/execution/preview"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/afteraction"
@@ -64,7 +63,7 @@ func (x subject) seenBy(s *state.State, r incident.Reader) bool {
 // seen returns a subject that an operator may see.
 func seen(s *state.State, op *state.Operator, id string) (subject, error) {
 	x, ok := subjectOf(s, id)
-	if !ok || !x.seenBy(s, fleet.ReaderOf(s, op)) {
+	if !ok || !x.seenBy(s, s.ReaderOf(op)) {
 		p := api.NewProblem("not_found", "there is no after-action review "+field.Quote(id))
 		p.Hint = "give the id of an incident, or of a correction without one: andon after-action ls"
 		return x, p

@@ -10,7 +10,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/control/state/permit"
@@ -97,7 +96,7 @@ func checkOwner(s *state.State, x subject, caller *state.Operator, who *string) 
 		*who = caller.ID
 	}
 	op, err := operators.Person(s, "owner", who)
-	if err == nil && (op.May("after_action.action") != nil || !x.seenBy(s, fleet.ReaderOf(s, op))) {
+	if err == nil && (op.May("after_action.action") != nil || !x.seenBy(s, s.ReaderOf(op))) {
 		return api.BadField("owner", op.Name+" cannot read this review; an owner needs to see the incident, and one of these roles", permit.Actions["after_action.action"].Names()...)
 	}
 	return err
@@ -106,7 +105,7 @@ func checkOwner(s *state.State, x subject, caller *state.Operator, who *string) 
 // checkEvidence refuses evidence that cannot be opened. An address is only checked for its form: the
 // control plane fetches nothing that an operator has typed.
 func checkEvidence(s *state.State, op *state.Operator, evidence string) error {
-	b, reader := s.Book(), fleet.ReaderOf(s, op)
+	b, reader := s.Book(), s.ReaderOf(op)
 	version, isPlan := strings.CutPrefix(evidence, "plan:")
 	n, _ := strconv.Atoi(version)
 	u, err := url.Parse(evidence)

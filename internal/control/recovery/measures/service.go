@@ -13,7 +13,6 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
-	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
@@ -49,7 +48,7 @@ func (c *Service) getMetrics(cl *core.Call) error {
 		}
 	}
 	c.RLock()
-	reader := fleet.ReaderOf(c.State, cl.Op)
+	reader := c.State.ReaderOf(cl.Op)
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, c.compute(reader, since.UTC()))
 }

@@ -3,8 +3,9 @@
 //
 // The stages are agreed to once, as a whole, by the rules for a lift. After that they open by themselves, and a
 // breach closes them without asking anyone. No stage opens or passes while an eval of the incident has not passed
-// or a criterion for lifting is not met, unless an approved override covers it. A correction does not expire while it is being restored. After a
-// restore from a backup every stage closes, since the lost entries may have had a breach.
+// or a criterion for lifting is not met, unless an approved override covers it. A correction does not expire
+// while it is being restored. After a restore from a backup every stage closes, since the lost entries may have had a
+// breach.
 package restorations
 
 import (

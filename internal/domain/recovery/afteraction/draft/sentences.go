@@ -155,9 +155,8 @@ func (f *Facts) summary() (out []api.Sentence) {
 	}
 	for i := range f.Timeline {
 		switch e := &f.Timeline[i]; e.Type {
-		case "incident.severity", recovery.TypeOpened, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeClosed, recovery.TypeAborted, recovery.TypeDone, "authority.glass_broken":
-			add(e)
-		case recovery.TypeOverridden:
+		case "incident.severity", recovery.TypeOpened, recovery.TypeBreached, recovery.TypeTightened, recovery.TypeClosed, recovery.TypeAborted, recovery.TypeDone,
+			recovery.TypeOverridden, "authority.glass_broken":
 			add(e)
 		case recovery.TypePassed:
 			if e.Ungated {
