@@ -59,9 +59,10 @@ func TestRestoration_CountsSurviveRestarts(t *testing.T) {
 func TestRestoration_FiringAlertCounts(t *testing.T) {
 	t.Parallel()
 	in := install(t)
+	start := "2020-01-01T00:00:00Z"
 	alert := func(status, name, labels string) {
 		in.post("/signals/alertmanager", fmt.Sprintf(`{"groupKey":%[2]q,"alerts":[{"status":%[1]q,"labels":{"alertname":%[2]q,%[3]s},`+
-			`"startsAt":"2020-01-01T00:00:00Z","fingerprint":%[2]q}]}`, status, name, labels))
+			`"startsAt":%[4]q,"fingerprint":%[2]q}]}`, status, name, labels, start))
 	}
 	report := func() {
 		in.post("/signals", `{"type":"report.customer","source":"help-desk","title":"wrong doses","dedup_key":"ticket-7"}`)
@@ -89,6 +90,13 @@ func TestRestoration_FiringAlertCounts(t *testing.T) {
 	report()
 	counts(1, 1)
 
+	alert("resolved", "WrongAnswers", wrong)
+	counts(0, 1)
+
+	start = "2020-01-02T00:00:00Z"
+	alert("firing", "WrongAnswers", wrong)
+	counts(1, 1)
+	start = "2020-01-03T00:00:00Z"
 	alert("resolved", "WrongAnswers", wrong)
 	counts(0, 1)
 }

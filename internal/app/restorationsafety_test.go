@@ -158,6 +158,7 @@ func TestAnErrorInStagesNamesItsFlagOrFile(t *testing.T) {
 	check := func(command ...string) {
 		for want, flags := range map[string][]string{
 			"--pass": {"--pass", "finds >"}, "--breach": {"--breach", "fnids > 1"}, "--stages": {"--stages", "50%,10%"}, "--soak": {"--soak", "900h"},
+			"stage 2 adds no callers to those of stage 1": {"--stages", "50%,10%"},
 			"--samples": {"--samples", "-1"}, "--unwatched": {"--unwatched", "1s"}, file + ": steps[0].breach": {"--file", file, "--pass", "probes"},
 		} {
 			var out bytes.Buffer

@@ -39,7 +39,8 @@ func (s *Stages) Validate(signal func(name string) string) []*correction.FieldEr
 	filled := s.Filled()
 	for i := range filled.Steps {
 		if j := slices.IndexFunc(filled.Steps[:i], filled.Steps[i].within); j >= 0 {
-			c.add(fmt.Sprintf("steps[%d]", i), fmt.Sprintf("serves no caller that stage %d has not served, so it would see no calls; each stage has to be wider, or the same with another cap or gate", j+1))
+			c.add(fmt.Sprintf("steps[%d]", i), fmt.Sprintf("stage %d adds no callers to those of stage %d, so it would get no requests; "+
+				"make each stage wider than the earlier ones, or the same with another cap or gate", i+1, j+1))
 		}
 	}
 	reads := filled.Reads()

@@ -32,7 +32,7 @@ func (c *command) restorationsCmd() *cobra.Command {
 	},
 		c.restorationVerb("pause", "Open no further stage; a breach still closes the open ones", "wait for the night shift", false, nil),
 		c.restorationVerb("advance", "Open the next stage without waiting for the gates; needs approval as a lift does", "checked with the only customer", true, nil),
-		c.restorationVerb("override", "Continue despite the evals and criteria that hold it now; needs approval as a lift does", "the eval tests an unrelated fault", true, nil),
+		c.overrideCmd(),
 		c.restorationVerb("abort", "Close every stage and end the restoration", "the fix does not work", false, nil),
 		c.tightenCmd(), c.resumeCmd())
 	return cmd
@@ -87,6 +87,19 @@ func (c *command) restorationVerb(name, short, example string, loosens bool, bod
 	if term.AddWait(cmd, &wait); loosens {
 		term.AddBreakGlass(cmd, &glass)
 	}
+	return cmd
+}
+
+func (c *command) overrideCmd() *cobra.Command {
+	const short = "Continue despite the evals and criteria that hold it now; needs approval as a lift does"
+	const example = "the eval tests an unrelated fault"
+	cmd := c.restorationVerb("override", short, example, true, func(_ context.Context, _, reason string) (any, error) {
+		err := c.Need(&reason, "--reason", example)
+		return api.Lift{Reason: reason}, err
+	})
+	reason := cmd.Flags().Lookup("reason")
+	reason.DefValue, reason.Usage = "", "why access can return anyway (required)"
+	_ = reason.Value.Set("") // a string flag accepts every value
 	return cmd
 }
 

@@ -49,7 +49,9 @@ func (c *Command) PrintAct(a *Act) {
 		c.Printf("    and %d more: andon approvals show %s -o json\n", len(a.Changes)-shownChanges, a.ID)
 	}
 	for _, t := range a.Traffic {
-		c.Printf("  traffic: %s\n", t.Says)
+		if !slices.ContainsFunc(a.Warnings, func(w api.Warning) bool { return w.Detail == t.Says }) {
+			c.Printf("  traffic: %s\n", t.Says)
+		}
 	}
 	c.PrintChanges(a.Results)
 	for _, w := range a.Warnings {

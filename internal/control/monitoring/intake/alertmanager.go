@@ -86,6 +86,11 @@ func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Val
 		}
 		got = append(got, more...)
 	}
+	for some := range slices.Chunk(c.endEarlierFirings(cl.Op.ID, source, all), alertsAtOnce) {
+		if _, err := c.inbox.Receive(cl.R.Context(), cl.Op.ID, some, nil); err != nil {
+			return err
+		}
+	}
 	v := c.inbox.Answer(all, got)
 	if len(v.Refused) > 0 { // neither Alertmanager nor Prometheus shows the body of a success
 		r := v.Refused[0]
@@ -94,8 +99,37 @@ func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Val
 	return cl.Reply(http.StatusOK, v)
 }
 
+// endEarlierFirings returns an end for each open firing that started before a resolved one of the same alert.
+// Alertmanager changes the start of an alert if its client leaves the start out, so a resolution can have another
+// dedup key than its firing. Such a key is the fingerprint, a space and the start in UTC, so the keys of one alert
+// sort by their start.
+func (c *Service) endEarlierFirings(sender, source string, all []casework.Incoming) (ends []casework.Incoming) {
+	resolved := map[string]casework.Incoming{} // the newest of each fingerprint
+	for _, x := range all {
+		if fingerprint, _, ok := strings.Cut(x.Dedup, " "); ok && x.Ends && x.Dedup > resolved[fingerprint].Dedup {
+			resolved[fingerprint] = x
+		}
+	}
+	if len(resolved) == 0 {
+		return nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	for _, s := range c.State.Book().Signals() {
+		if s.By != sender || s.Source != source || !s.EndedAt.IsZero() {
+			continue
+		}
+		fingerprint, _, _ := strings.Cut(s.Dedup, " ")
+		if end := resolved[fingerprint]; s.Dedup < end.Dedup {
+			end.Dedup = s.Dedup
+			ends = append(ends, end)
+		}
+	}
+	return ends
+}
+
 func (a *alert) signal(source, group string, now time.Time) casework.Incoming {
-	// Alertmanager keeps the start of an alert until it is resolved. Clients of its API name an alert by
+	// The start tells the firings of an alert apart. Clients of Alertmanager's API name an alert by
 	// its labels alone, and may leave the start out when they resolve it.
 	dedup := digest(core.Body(a.Labels))
 	if a.Fingerprint != "" {

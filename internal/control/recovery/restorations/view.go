@@ -95,7 +95,9 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) er
 	}
 	c.RLock()
 	v := describe(c.State, cl.Op, r, c.EarliestNow())
-	v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, c.input(c.State, r))...), c.warnings(c.State, r)
+	in := c.input(c.State, r)
+	in.Unmet = nil // v.Unmet lists them, with their details
+	v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, in)...), c.warnings(c.State, r)
 	v.Unmet = c.viewUnmet(c.State, cl.Op, r)
 	c.RUnlock()
 	c.addForecast(cl.R.Context(), v, r)
