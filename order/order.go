@@ -131,7 +131,8 @@ type Lease struct {
 	Witnesses map[string]string `json:"witnesses,omitempty"` // witness keys of the gateways that the heartbeat asked for; gateways without one are missing
 
 	// Unwatched names unproven stages that the gateway has to close, since a breach could not be written to the
-	// ledger. It has only stages that the heartbeat has reported, so a gateway without stages never gets it.
+	// ledger, or counts are lacking. It has only stages that the heartbeat has reported, so a gateway without stages
+	// never gets it.
 	Unwatched []string `json:"unwatched,omitempty"`
 }
 

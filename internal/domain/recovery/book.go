@@ -128,6 +128,7 @@ func (r *Record) take(m incident.Meta, e *Event) error {
 			r.open(m, r.Proven, false)
 		}
 		r.Agreed = true
+		r.Count.acceptLoss(m)
 		r.goOn(e)
 		r.Version++
 		return r.setStages(e)
@@ -151,7 +152,14 @@ func (r *Record) take(m incident.Meta, e *Event) error {
 		if !r.Agreed {
 			return errState
 		}
-		if r.stop(Paused, e); e.Cause == ByOperator {
+		if e.Cause == CountsMissing {
+			if !r.Open || e.Mark == nil {
+				return errState
+			}
+			r.Count.takeCounts(e)
+			r.Count.Missing, r.Count.Mark = e.Reason, *e.Mark
+		}
+		if r.stop(Paused, e); e.Cause == ByOperator || e.Cause == CountsMissing {
 			r.Version++
 		}
 	case TypeResumed:
@@ -159,12 +167,13 @@ func (r *Record) take(m incident.Meta, e *Event) error {
 			return errState
 		}
 		r.Count.Soaked, r.Count.Resumed = max(r.Count.Soaked, time.Duration(e.Soaked)), max(r.Count.Resumed, time.Duration(e.Soaked))
+		r.Count.acceptLoss(m)
 		r.goOn(e)
 	case TypeClosed:
 		if !r.Open {
 			return errState
 		}
-		if r.open(m, r.Proven, false); !r.Held() {
+		if r.open(m, r.Proven, false); !r.Held() || e.Cause == CountsMissing {
 			r.stop(Paused, e)
 		}
 	case TypeBreached, TypeTightened:
@@ -191,19 +200,20 @@ func (r *Record) take(m incident.Meta, e *Event) error {
 	case TypeSoaked:
 		r.Count.takeCounts(e)
 		r.Count.Soaked = time.Duration(e.Soaked)
-	case TypeRepeated:
-		if !r.Open || e.Mark == nil {
-			return errState
-		}
-		r.Count.takeCounts(e)
-		r.Count.Soaked, r.Count.Resumed, r.Count.Repeated, r.Count.Mark = 0, 0, m.Seq, *e.Mark
 	}
 	return nil
 }
 
 // Held reports whether the restoration is paused until an operator resumes it.
 func (r *Record) Held() bool {
-	return r.State == Paused && (r.Cause == ByOperator || r.Cause == Failing)
+	return r.State == Paused && (r.Cause == ByOperator || r.Cause == Failing || r.Cause == CountsMissing)
+}
+
+// acceptLoss begins a new soak time if an operator continues although counts may be missing. The known counts stay.
+func (c *Count) acceptLoss(m incident.Meta) {
+	if c.Missing != "" {
+		c.Missing, c.Soaked, c.Resumed, c.Repeated = "", 0, 0, m.Seq
+	}
 }
 
 func (r *Record) setStages(e *Event) error {

@@ -21,21 +21,19 @@ const (
 	TypePassed    = "restoration.passed" // the open stage is proven
 	TypePaused    = "restoration.paused"
 	TypeResumed   = "restoration.resumed" // after a pause
-	TypeClosed    = "restoration.closed"  // the open stage had no data; it opens again once there is
+	TypeClosed    = "restoration.closed"  // the open stage had no data; its cause says whether it opens again by itself
 	TypeBreached  = "restoration.breached"
 	TypeTightened = "restoration.tightened" // for another cause than a breach
 	TypeAborted   = "restoration.aborted"
 	TypeDone      = "restoration.done"     // the lifts of its corrections follow
 	TypeSoaked    = "restoration.soaked"   // saves watched time and counts for a restart
-	TypeRepeated  = "restoration.repeated" // counts may be missing, so the soak time of the open stage starts again
 	TypeBaseline  = "restoration.baseline" // of one correction, whose stages will read it; it has no id
 
 	TypeOverridden = "restoration.overridden" // it continues although some evals or criteria are unmet
 )
 
 // Types lists the types of entries.
-var Types = []string{TypeRequested, TypeAgreed, TypeOpened, TypePassed, TypePaused, TypeResumed, TypeClosed, TypeBreached, TypeTightened, TypeAborted, TypeDone, TypeSoaked, TypeBaseline, TypeOverridden,
-	TypeRepeated}
+var Types = []string{TypeRequested, TypeAgreed, TypeOpened, TypePassed, TypePaused, TypeResumed, TypeClosed, TypeBreached, TypeTightened, TypeAborted, TypeDone, TypeSoaked, TypeBaseline, TypeOverridden}
 
 // Event is the body of an entry.
 type Event struct {
@@ -67,8 +65,8 @@ type Event struct {
 	Ended  *order.StageCounts  `json:"ended,omitzero"`  // closed, opened: counts that go on; soaked, in older releases: of ended processes
 	Since  time.Time           `json:"since,omitzero"`  // closed, opened: when the counts in Ended began
 
-	Processes []Process          `json:"processes,omitempty"` // opened, soaked, repeated: those that are new or have changed
-	Mark      *order.StageCounts `json:"mark,omitzero"`       // repeated: see Count.Mark
+	Processes []Process          `json:"processes,omitempty"` // opened, soaked, paused: those that are new or have changed
+	Mark      *order.StageCounts `json:"mark,omitzero"`       // paused for missing counts: see Count.Mark
 }
 
 // Read parses the body of an entry strictly.
@@ -118,7 +116,9 @@ func (e *Event) Says() string {
 	case TypeResumed:
 		text = e.ID + " resumed"
 	case TypeClosed:
-		text = step + " closed until there is data"
+		if text = step + " closed until there is data"; e.Cause == CountsMissing {
+			text = step + " closed until an operator resumes it"
+		}
 	case TypeBreached:
 		text = step + " was breached, " + left
 	case TypeTightened:
@@ -131,8 +131,6 @@ func (e *Event) Says() string {
 		}
 	case TypeSoaked:
 		text = step + " has been watched for " + e.Soaked.String()
-	case TypeRepeated:
-		text = step + " repeats its soak time"
 	case TypeOverridden:
 		text = "an override lets " + e.ID + " continue although " + ListUnmet(e.Unmet)
 	case TypeBaseline:

@@ -38,6 +38,8 @@ const (
 	Backup       = "backup"       // the ledger came from a backup, which may lack a breach
 	Declined     = "declined"     // its request for approval ended without one
 	Overtaken    = "overtaken"    // another command has ended or changed its corrections
+
+	CountsMissing = "counts_missing" // a gateway may have counted errors that no gate can see; an operator has to decide
 )
 
 // MaxCorrections is how many corrections one restoration can end.
@@ -86,8 +88,9 @@ type Count struct {
 	Ended     order.StageCounts     // further counts, such as those from before the stage was closed for lack of data
 	Earlier   time.Time             // when the stage first opened, if it was closed for lack of data since
 
-	Repeated uint64            // the entry with which the soak time last started again; 0: it has not
-	Mark     order.StageCounts // what the processes that are not lost had counted then
+	Missing  string            // why counts may be missing, until an operator resumes the restoration
+	Mark     order.StageCounts // what the processes that are not lost had counted when it last paused for that
+	Repeated uint64            // the entry with which an operator last began a new soak time after such a pause
 }
 
 // Began returns the time from which gates count.

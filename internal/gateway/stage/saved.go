@@ -19,6 +19,10 @@ const saveEvery = order.StageEvery / 2
 // countsFile is the content of the file of counts: by stage, the gateway's processes, oldest first.
 type countsFile map[string][]order.StageProcess
 
+// otherStages is the key under which a process that has stopped in order says that it counted for no other stage.
+// The control plane may expect counts from it for a stage that opened while it was stopping, or was down.
+const otherStages = ""
+
 // savedCounts carries the counts of stages from one process of a gateway to the next.
 type savedCounts struct {
 	boot    string
@@ -31,13 +35,21 @@ type savedCounts struct {
 	stopped map[string]bool  // by stage: whether the counts are final; nil until Finish
 }
 
+// earlierFor returns what earlier processes have counted for a stage.
+func (k *savedCounts) earlierFor(name string) []order.StageProcess {
+	if processes, ok := k.earlier[name]; ok {
+		return processes
+	}
+	return k.earlier[otherStages]
+}
+
 // KeepCounts makes the set save its counts at path, and report those that earlier processes have saved there.
 // boot identifies this process. It must be called before the first order is enforced.
 func (s *Set) KeepCounts(path, boot string) {
 	var earlier countsFile
 	if err := durable.ReadJSON(path, &earlier); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		earlier = nil
-		s.log.Error("cannot read the saved counts of restorations; open stages repeat their soak time", "file", path, "error", err)
+		s.log.Error("cannot read the saved counts of restorations; restorations with an open stage may pause", "file", path, "error", err)
 	}
 	written := false
 	s.keepCounts(boot, earlier, func(file countsFile) error {
@@ -78,7 +90,7 @@ func (s *Set) Finish() {
 	for name := range s.stages {
 		s.saved.stopped[name] = s.Counter(name).idle()
 	}
-	s.save(s.counts(), len(s.stages) > 0)
+	s.save(s.counts(), true)
 }
 
 // counts returns this process's counts, by stage.
@@ -91,7 +103,7 @@ func (s *Set) counts() map[string]order.StageCounts {
 }
 
 // save writes the file if the stages or their adverse counts have changed, or if always is set. It reports whether
-// it has tried. Other counts are not worth a write, because no stage passes on the counts of a process that crashed.
+// it has tried. Other counts are not worth a write, because a crash pauses the restoration anyway.
 func (s *Set) save(counts map[string]order.StageCounts, always bool) bool {
 	k, adverse := &s.saved, map[string]int64{}
 	for name, n := range counts {
@@ -102,13 +114,16 @@ func (s *Set) save(counts map[string]order.StageCounts, always bool) bool {
 	}
 	file := countsFile{}
 	for name, n := range counts {
-		file[name] = append(slices.Clip(k.earlier[name]), order.StageProcess{Boot: k.boot, Counts: n, Final: k.stopped[name]})
+		file[name] = append(slices.Clip(k.earlierFor(name)), order.StageProcess{Boot: k.boot, Counts: n, Final: k.stopped[name]})
+	}
+	if k.stopped != nil {
+		file[otherStages] = []order.StageProcess{{Boot: k.boot, Final: true}}
 	}
 	err := k.write(file)
 	if err == nil {
 		k.adverse = adverse
 	} else if !k.failed {
-		s.log.Error("cannot save the counts of restorations; after a restart, open stages repeat their soak time", "error", err)
+		s.log.Error("cannot save the counts of restorations; after a restart, restorations with an open stage may pause", "error", err)
 	}
 	k.failed = err != nil
 	return true

@@ -218,7 +218,7 @@ func (s *Set) Confirmed(revision uint64, sent Time) (changed bool) {
 func (s *Set) Close(names []string) (changed bool) {
 	for _, name := range names {
 		if st := s.stages[name]; st != nil && st.patience > 0 && st.closed == 0 {
-			s.log.Warn("closed an unproven stage of a restoration: the control plane cannot write to its ledger", "stage", name, "revision", s.revision)
+			s.log.Warn("closed an unproven stage of a restoration: the control plane lacks counts, or cannot write to its ledger", "stage", name, "revision", s.revision)
 			changed = changed || st.open
 			st.open, st.closed = false, s.revision
 		}
@@ -277,7 +277,7 @@ func (s *Set) Report() map[string]order.Stage {
 	for _, name := range names[:min(len(names), order.MaxStages)] {
 		st := s.stages[name]
 		all[name] = order.Stage{StageCounts: counts[name], Closed: st.patience > 0 && st.closed != 0,
-			Final: s.saved.stopped[name], Earlier: s.saved.earlier[name], After: s.answered}
+			Final: s.saved.stopped[name], Earlier: s.saved.earlierFor(name), After: s.answered}
 	}
 	return all
 }

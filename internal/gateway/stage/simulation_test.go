@@ -27,9 +27,6 @@ const (
 	simSoak     = 4 * time.Second
 	simMaxDelay = 3 * order.StageEvery // of a heartbeat
 	simMaxRate  = 0.1
-
-	// simLag bounds how old the reports can be on which a stage passes. No gate can know what happened since.
-	simLag = watch.Late + simMaxDelay
 )
 
 // simRequest is a request that a stage gave back.
@@ -57,9 +54,15 @@ type simGateway struct {
 	disk     []byte
 	order    *order.State
 	obeyed   *order.State
+
+	leased    time.Time // when the control plane last answered it, which Set.Store keeps on disk
+	confirmed time.Time // when it sent the heartbeat that the control plane has now
+	delivered time.Time // when it sent the newest heartbeat that has ever arrived
 }
 
 type simHeartbeat struct {
+	from    *simGateway
+	sent    time.Time
 	arrives time.Time
 	data    []byte
 }
@@ -78,6 +81,7 @@ type simulation struct {
 	maxErrors int64 // of the gate; -1: the gate is for the error rate
 	failRate  float64
 	hidden    bool // requests fail only when that is hard to see: during an outage, and just before a gateway stops
+	operator  bool // an operator resumes after each pause for missing counts
 	gateways  []*simGateway
 	network   []simHeartbeat
 	boots     int
@@ -94,28 +98,33 @@ type simulation struct {
 	failures  map[simCounter]int64
 	counted   map[simCounter]int64 // failures that a gate has seen
 	soakStart time.Time
+	lossy     bool // a gateway has crashed, lost its disk or gone, or was out of reach until its stage closed
+	resumes   int
+	resumedAt time.Time       // when an operator last resumed the open stage
+	accepted  map[string]bool // the counts that had closed by then
 	tally     map[string]int
 }
 
 func TestSimulation_NoStagePassesOverItsGate(t *testing.T) {
 	t.Parallel()
-	const restorations = 1000
+	const restorations = 1250 // every fifth has an operator
 	tally, dir := map[string]int{}, t.TempDir()
 	for seed := range uint64(restorations) {
 		s := &simulation{T: t, random: rand.New(rand.NewPCG(seed, 34)), dir: dir, now: time.Unix(1_800_000_000, 0).UTC(), tally: tally,
-			failures: map[simCounter]int64{}, counted: map[simCounter]int64{}}
+			failures: map[simCounter]int64{}, counted: map[simCounter]int64{}, accepted: map[string]bool{}, operator: seed%5 == 4}
 		if wrong := s.run(); wrong != "" {
-			if tally["passed over the gate"]++; tally["passed over the gate"] <= 3 {
+			if tally["wrong"]++; tally["wrong"] <= 3 {
 				t.Errorf("seed %d: %s", seed, wrong)
 			}
 		}
 	}
 	t.Log(tally)
-	if tally["healthy, lifted"] < tally["healthy"]*9/10 {
-		t.Errorf("only %d of %d restorations without errors were lifted", tally["healthy, lifted"], tally["healthy"])
+	if n := tally["healthy without a loss, not lifted"]; n > 0 {
+		t.Errorf("%d restorations without errors and without a loss were not lifted", n)
 	}
-	for _, kind := range []string{"healthy", "with errors, lifted", "with errors, not lifted", "gateway crash", "gateway stop",
-		"control plane restart", "both restart", "disk lost", recovery.TypeRepeated, recovery.TypeClosed} {
+	for _, kind := range []string{"healthy without a loss, lifted", "with errors, lifted", "with errors, not lifted",
+		"resumed, lifted", "gateway crash", "gateway stop", "control plane restart", "both restart", "disk lost",
+		recovery.CountsMissing, recovery.TypeClosed} {
 		if tally[kind] < restorations/50 {
 			t.Errorf("the simulation has only %d cases of %q", tally[kind], kind)
 		}
@@ -134,7 +143,14 @@ func (s *simulation) record() *recovery.Record { return s.book.Get("rs-1") }
 func (s *simulation) run() (wrong string) {
 	s.request()
 	for end := s.now.Add(time.Minute); wrong == "" && s.now.Before(end); {
-		if r := s.record(); !r.Live() || r.Held() || r.State == recovery.Tightened {
+		if s.operator && s.watch != nil && s.record().Cause == recovery.CountsMissing && s.chance(0.3) {
+			s.resume()
+		}
+		if r := s.record(); r.Cause == recovery.CountsMissing {
+			if paused := r.Last(recovery.TypePaused, recovery.TypeClosed); s.now.Sub(paused.At) > 2*simSoak {
+				break // a stage that could pass by itself would have done so
+			}
+		} else if !r.Live() || r.Held() || r.State == recovery.Tightened {
 			break
 		}
 		for _, g := range s.gateways {
@@ -149,16 +165,31 @@ func (s *simulation) run() (wrong string) {
 		s.now = s.now.Add(order.StageEvery / 2)
 		wrong = s.look()
 	}
-	kind := "healthy"
-	if len(s.failures) > 0 {
+	kind := "healthy without a loss"
+	switch {
+	case s.resumes > 0:
+		kind = "resumed"
+	case len(s.failures) > 0:
 		kind = "with errors"
+	case s.lossy:
+		kind = "healthy with a possible loss"
 	}
-	if s.tally[kind]++; s.record().State == recovery.Done {
+	if s.record().State == recovery.Done {
 		s.tally[kind+", lifted"]++
 	} else {
 		s.tally[kind+", not lifted"]++
 	}
 	return wrong
+}
+
+// resume continues the restoration as an operator does, who thereby accepts the losses so far.
+func (s *simulation) resume() {
+	r := s.record()
+	for _, q := range s.requests {
+		s.accepted[q.counter.stage] = !r.Open || q.counter.stage != r.Count.Name
+	}
+	s.resumes, s.resumedAt, s.soakStart = s.resumes+1, s.now, s.now
+	s.write(r.Event(recovery.TypeResumed, "", "the provider's logs show no errors"))
 }
 
 // request starts the gateways and the control plane, and requests a restoration of one or two stages.
@@ -210,6 +241,7 @@ func (s *simulation) start(g *simGateway) {
 			return err
 		})
 	}
+	g.set.stored.Heard = g.leased
 	s.must(g.set.Resume(g.order, s.timeAt(g), g.put))
 }
 
@@ -257,6 +289,7 @@ func (s *simulation) disturb() {
 		case g.set != nil && (both || s.chance(0.01)):
 			s.stop(g)
 			g.gone = i > 0 && s.chance(0.1)
+			s.lossy = s.lossy || g.gone
 		case g.set != nil && s.chance(0.01):
 			g.cutUntil = s.within(5 * time.Second)
 		case g.set != nil || s.now.Before(g.upAt):
@@ -274,6 +307,7 @@ func (s *simulation) stop(g *simGateway) {
 	s.serve(g, true)
 	if s.chance(0.5) {
 		s.tally["gateway crash"]++
+		s.lossy = true
 		s.erase(g, func(q *simRequest) bool { return q.at.Equal(s.now) })
 	} else if s.tally["gateway stop"]++; !g.older {
 		g.set.Finish()
@@ -281,7 +315,7 @@ func (s *simulation) stop(g *simGateway) {
 	}
 	if g.older || s.chance(0.15) {
 		s.tally["disk lost"]++
-		g.disk = nil
+		g.disk, s.lossy = nil, true
 		s.erase(g, func(*simRequest) bool { return true })
 	}
 	g.set, g.upAt = nil, s.within(2*time.Second)
@@ -313,13 +347,16 @@ func (s *simulation) sendHeartbeat(g *simGateway) {
 	if s.now.Before(g.cutUntil) {
 		return
 	}
+	heartbeat := simHeartbeat{from: g, sent: s.now, data: data}
 	if s.chance(0.15) {
-		s.network = append(s.network, simHeartbeat{s.within(simMaxDelay - order.StageEvery), data})
+		heartbeat.arrives = s.within(simMaxDelay - order.StageEvery)
+		s.network = append(s.network, heartbeat)
 	}
-	if s.chance(0.15) || !s.deliver(data) || s.chance(0.05) {
+	if s.chance(0.15) || !s.deliver(heartbeat) || s.chance(0.05) {
 		return
 	}
 	r, now := s.record(), s.timeAt(g)
+	g.leased = s.now
 	if revision := uint64(r.Version); revision > g.order.Revision {
 		g.order = &order.State{Revision: revision, IssuedAt: s.now, Corrections: []*correction.Correction{{ID: "c-1", Returned: r.Clauses()}}}
 		s.must(g.set.Enforce(g.order, now, true, g.put))
@@ -328,7 +365,8 @@ func (s *simulation) sendHeartbeat(g *simGateway) {
 	if !g.older {
 		g.set.Answered(s.now)
 	}
-	if g.set.Confirmed(g.order.Revision, now) {
+	changed := g.set.Confirmed(g.order.Revision, now)
+	if s.watch.Closing() && g.set.Close([]string{r.Count.Name}) || changed {
 		s.must(g.set.Enforce(g.order, now, true, g.put))
 	}
 }
@@ -338,20 +376,22 @@ func (s *simulation) deliverDelayed() {
 		if h.arrives.After(s.now) {
 			return false
 		}
-		s.deliver(h.data)
+		s.deliver(h)
 		return true
 	})
 }
 
-func (s *simulation) deliver(data []byte) bool {
+func (s *simulation) deliver(heartbeat simHeartbeat) bool {
 	if s.watch == nil {
 		return false
 	}
 	var beat order.Beat
-	s.must(json.Unmarshal(data, &beat))
+	s.must(json.Unmarshal(heartbeat.data, &beat))
 	i := slices.IndexFunc(s.heard, func(h watch.Gateway) bool { return h.Name == beat.Gateway })
 	if i >= 0 {
 		s.heard[i] = watch.Gateway{Name: beat.Gateway, Boot: beat.Boot, Seen: s.now, Stages: beat.Stages}
+		g := heartbeat.from
+		g.confirmed, g.delivered = heartbeat.sent, later(g.delivered, heartbeat.sent)
 	}
 	return i >= 0
 }
@@ -367,10 +407,18 @@ func (s *simulation) look() (wrong string) {
 		s.counted[counter] = max(s.counted[counter], h.Stages[r.Count.Name].Errors)
 	}
 	for _, e := range s.watch.Due(r, in, s.watch.Look(r, in)) {
+		for _, g := range s.gateways {
+			s.lossy = s.lossy || e.Type == recovery.TypeClosed && s.now.Before(g.cutUntil.Add(order.StageEvery))
+		}
+		if e.Cause == recovery.CountsMissing {
+			if s.tally[e.Cause]++; !s.lossy {
+				wrong = "it paused without a loss: " + e.Says()
+			}
+		}
 		switch s.tally[e.Type]++; e.Type {
 		case recovery.TypePassed, recovery.TypeDone:
-			wrong = s.checkPass(r)
-		case recovery.TypeOpened, recovery.TypeRepeated:
+			wrong, s.resumedAt = s.checkPass(r), time.Time{}
+		case recovery.TypeOpened:
 			s.soakStart = s.now
 		}
 		s.write(e)
@@ -378,42 +426,54 @@ func (s *simulation) look() (wrong string) {
 	return wrong
 }
 
-// checkPass compares a stage that passes with what really happened. Every failure of its last soak time counts,
-// reported or not. An earlier one counts unless no gate has seen it and no gateway can report it any more.
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// checkPass compares a stage that passes with what really happened. Every failure counts, reported or lost, up to the
+// moment that its gateway has confirmed, and at least to the end of the soak time. Only an operator's resume excuses
+// any: those that no gate had seen, and that no gateway could report any more.
 func (s *simulation) checkPass(r *recovery.Record) (wrong string) {
 	soakEnd := s.soakStart.Add(simSoak)
 	if s.now.Before(soakEnd) {
 		return fmt.Sprintf("stage %d passed after %s", r.Step(), s.now.Sub(s.soakStart))
 	}
-	var failed, failedInSoak, requestsInSoak, unknowable int64
+	var failed, requests, excused int64
 	for _, q := range s.requests {
-		if q.step != r.Step() {
+		until := later(q.gateway.confirmed, soakEnd)
+		switch {
+		case !slices.ContainsFunc(s.heard, func(h watch.Gateway) bool { return h.Name == q.gateway.name }):
+			until = s.now
+		case q.gateway.older: // its reports do not show that they were delayed
+			until = later(q.gateway.confirmed, soakEnd.Add(-simMaxDelay))
+		}
+		if q.step != r.Step() || q.at.After(later(until, q.gateway.delivered)) {
 			continue
 		}
-		if q.at.After(s.soakStart.Add(-simLag)) {
-			requestsInSoak++
-		}
-		reportedBy := soakEnd
-		if q.gateway.older { // its reports do not show that they were delayed
-			reportedBy = soakEnd.Add(-simMaxDelay)
-		}
-		switch current := q.counter.stage == r.Count.Name; {
-		case q.failure == 0, q.at.After(reportedBy) && s.now.Sub(q.at) <= simLag:
-		case current && !q.at.Before(s.soakStart):
-			failed, failedInSoak = failed+1, failedInSoak+1
-		case q.failure <= s.counted[q.counter], current && !q.erased:
-			failed++
+		accepted := s.accepted[q.counter.stage] || q.erased && q.at.Before(s.resumedAt)
+		switch requests++; {
+		case q.failure == 0, q.at.After(until):
+		case accepted && q.failure > s.counted[q.counter]:
+			excused++
 		default:
-			unknowable++
+			failed++
 		}
 	}
-	switch {
-	case s.maxErrors < 0 && float64(failedInSoak) >= simMaxRate*float64(requestsInSoak):
-		return fmt.Sprintf("stage %d passed although %d of at most %d requests failed", r.Step(), failedInSoak, requestsInSoak)
-	case s.maxErrors >= 0 && failed > s.maxErrors:
-		return fmt.Sprintf("stage %d passed with %d errors, and its gate allows %d", r.Step(), failed, s.maxErrors)
-	case s.maxErrors >= 0 && failed+unknowable > s.maxErrors:
-		s.tally["passed on a new soak after unreported errors were lost"]++
+	overGate := func(failed int64) bool {
+		if s.maxErrors < 0 {
+			return float64(failed) >= simMaxRate*float64(requests)
+		}
+		return failed > s.maxErrors
+	}
+	if overGate(failed) {
+		s.tally["passed over the gate"]++
+		return fmt.Sprintf("stage %d passed although %d of %d requests failed: %s", r.Step(), failed, requests, r.Stage().Pass)
+	}
+	if overGate(failed + excused) {
+		s.tally["passed over the gate after an operator accepted the loss"]++
 	}
 	return ""
 }

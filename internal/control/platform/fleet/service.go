@@ -25,7 +25,7 @@ type Service struct {
 	Displaced map[string]int             // by block: how many callers have come back under another name; package related sets it
 	Probes    Probes                     // package probes sets it
 	OrderKey  func() order.PublicKey     // the key that signs orders now; it comes from package trust
-	Unwatched atomic.Pointer[[]string]   // stages whose breach could not be written to the ledger; package restorations sets it
+	Unwatched atomic.Pointer[[]string]   // stages that gateways have to close (order.Lease.Unwatched); package restorations sets it
 	endedHits map[string]api.Hits        // by correction that has ended: the counts that gateways no longer report
 	matched   map[string]bool            // corrections whose hits a gateway has reported and then forgotten
 	syncs     stateCache

@@ -42,12 +42,19 @@ func (c *Service) run(ctx context.Context) {
 					c.Alarm("a step of a restoration could not be written to the ledger; this is retried. Gateways close a stage that has not passed, and those that have passed stay open", "restoration", r.ID, "error", err)
 				}
 			})
-			if r.Open && (!followed || c.Unwritten.Load()) { // what the disk has refused may have been a tightening
+			if r.Open && (!followed || c.Unwritten.Load() || c.closing(r.ID)) { // what the disk has refused may have been a tightening
 				unwatched = append(unwatched, r.Count.Name)
 			}
 		}
 		c.fleet.Unwatched.Store(&unwatched)
 	}
+}
+
+// closing reports whether the open stage of a restoration is about to close for lack of data.
+func (c *Service) closing(id string) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.watches[id] != nil && c.watches[id].Closing()
 }
 
 func (c *Service) forgetAllBut(all []*recovery.Record) {

@@ -56,11 +56,18 @@ func (w *Watch) process(id recovery.ProcessID) *recovery.Process {
 func (w *Watch) takeReports(r *recovery.Record, in *Input, f *Finding) {
 	var missing []string
 	current := map[string]string{} // by gateway: the process that has reported, or ""
+	closed := map[string]bool{}    // by gateway: whether it has closed the stage by itself
 	f.reported = in.Now
 	for _, g := range in.Gateways {
 		report, ok := g.Stages[w.count]
 		if current[g.Name] = ""; ok && w.takeReport(r, &g, &report) {
-			current[g.Name] = g.Boot
+			current[g.Name], closed[g.Name] = g.Boot, report.Closed
+		}
+		if !ok {
+			f.counting = append(f.counting, g.Name)
+		}
+		if !ok && !g.Seen.IsZero() && g.running() { // it may get the stage, and crash before it reports on it
+			w.process(recovery.ProcessID{Gateway: g.Name, Boot: g.Boot})
 		}
 		switch age := in.Now.Sub(g.Seen); {
 		case g.Seen.IsZero():
@@ -86,6 +93,8 @@ func (w *Watch) takeReports(r *recovery.Record, in *Input, f *Finding) {
 			p.End = recovery.Removed
 		case boot != "" && boot != p.Boot:
 			p.End = recovery.Restarted
+		case !closed[p.Gateway]:
+			f.counting = append(f.counting, p.Gateway)
 		}
 	}
 	if len(in.Gateways) == 0 {
@@ -137,14 +146,13 @@ func (w *Watch) findUntracked(r *recovery.Record, in *Input) {
 
 // addUp sets the counts of a finding, and says which losses the ledger does not have yet.
 func (w *Watch) addUp(r *recovery.Record, f *Finding) {
-	var lost []string
 	f.Counts.Add(&r.Count.Ended)
 	for id, p := range w.processes {
 		if f.Counts.Add(&p.Counts); r.Count.Processes[id].Lost() {
 			continue
 		}
 		if f.recent.Add(&p.Counts); p.Lost() {
-			lost = append(lost, p.Gateway+whyLost[p.End])
+			f.losses = append(f.losses, p.Gateway+whyLost[p.End])
 		}
 	}
 	subtract(&f.recent, &r.Count.Mark)
@@ -152,9 +160,19 @@ func (w *Watch) addUp(r *recovery.Record, f *Finding) {
 	if f.recent.Unchecked > f.recent.Checked {
 		f.unread = uncheckedWords(f.recent.Unchecked)
 	}
-	if len(lost) > 0 {
-		f.lost = "counts may be missing: " + strings.Join(words.FewItems(slicesx.SortUnique(lost), 3), ", ")
+}
+
+// describeLosses joins the reasons why counts may be missing. It returns "" if there are none.
+func describeLosses(losses []string) string {
+	if len(losses) == 0 {
+		return ""
 	}
+	return "counts may be missing: " + strings.Join(words.FewItems(slicesx.SortUnique(slices.Clone(losses)), 3), ", ")
+}
+
+// askToResume returns the reason of a pause for missing counts, with the command that ends the pause.
+func askToResume(r *recovery.Record, losses []string) string {
+	return describeLosses(losses) + ". To continue with a new soak time: andon restorations resume " + r.ID + " --reason TEXT"
 }
 
 // subtract takes the counts of an earlier time off n. No count falls below zero.
@@ -169,7 +187,7 @@ func subtract(n, earlier *order.StageCounts) {
 }
 
 // changed returns copies of the processes that differ from the ledger in what a gate must not forget. A loss is
-// left out unless withLosses is set: only the entry that starts the soak time again may record it.
+// left out unless withLosses is set: only the entry that pauses the restoration for it may record it.
 func (w *Watch) changed(r *recovery.Record, withLosses bool) (out []recovery.Process) {
 	for id, p := range w.processes {
 		saved, known := r.Count.Processes[id]
@@ -210,9 +228,9 @@ func (w *Watch) saved(r *recovery.Record) *recovery.Event {
 	return e
 }
 
-// repeating returns the entry that records lost counts, and starts the soak time again.
-func (w *Watch) repeating(r *recovery.Record, f *Finding) *recovery.Event {
-	e := r.Event(recovery.TypeRepeated, "", f.lost)
+// pausing returns the entry that records lost counts, and holds the restoration until an operator resumes it.
+func (w *Watch) pausing(r *recovery.Record, f *Finding) *recovery.Event {
+	e := r.Event(recovery.TypePaused, recovery.CountsMissing, askToResume(r, f.losses))
 	e.Processes, e.Mark = w.changed(r, true), &order.StageCounts{}
 	for _, p := range w.processes {
 		if !p.Lost() {
@@ -223,8 +241,16 @@ func (w *Watch) repeating(r *recovery.Record, f *Finding) *recovery.Event {
 }
 
 // closing returns the entry that closes the open stage for lack of data. It keeps the counts for the next opening.
+// Gateways do not report on a closed stage, so it opens again by itself only if all their counts are final.
 func closing(r *recovery.Record, f *Finding, reason string) *recovery.Event {
-	e := r.Event(recovery.TypeClosed, recovery.NoData, reason)
+	cause, losses := recovery.NoData, slices.Clone(f.losses)
+	for _, name := range f.counting {
+		losses = append(losses, name+" had not reported its last counts")
+	}
+	if len(losses) > 0 {
+		cause, reason = recovery.CountsMissing, reason+"; "+askToResume(r, losses)
+	}
+	e := r.Event(recovery.TypeClosed, cause, reason)
 	e.Ended, e.Since = &f.Counts, r.Count.Began()
 	return e
 }
@@ -251,10 +277,20 @@ func renewing(r *recovery.Record, in *Input, f *Finding) *recovery.Event {
 	return e
 }
 
+// running reports whether the gateway has a known process that has not announced its stop.
+func (g *Gateway) running() bool {
+	for _, report := range g.Stages {
+		if report.Final {
+			return false
+		}
+	}
+	return g.Boot != ""
+}
+
 // Running returns the processes that will count a stage that opens now.
 func Running(in *Input) (out []recovery.Process) {
 	for _, g := range in.Gateways {
-		if g.Boot != "" && len(out) < maxProcessesPerEntry {
+		if g.running() && len(out) < maxProcessesPerEntry {
 			out = append(out, recovery.Process{ProcessID: recovery.ProcessID{Gateway: g.Name, Boot: g.Boot}})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/correction"
 	"andon/internal/domain/recovery"
 	"andon/order"
 )
@@ -24,7 +25,16 @@ var losses = map[string]func(*world){
 	"gw-1 was removed":                  func(w *world) { w.Gateways = w.Gateways[1:] },
 }
 
-func TestLostCounts_RepeatTheSoakTime(t *testing.T) {
+// resume checks that the restoration is paused for missing counts, and resumes it as an operator does.
+func (w *world) resume(step int) {
+	w.Helper()
+	w.is(recovery.Paused, step, recovery.CountsMissing)
+	e := w.record().Event(recovery.TypeResumed, "", "the provider's logs show no errors")
+	e.Soaked = correction.Duration(w.found.Soaked)
+	w.write(e)
+}
+
+func TestLostCounts_PauseUntilAnOperatorResumes(t *testing.T) {
 	t.Parallel()
 	for why, lose := range losses {
 		w := begin(t, goodPass, goodBreach)
@@ -32,14 +42,50 @@ func TestLostCounts_RepeatTheSoakTime(t *testing.T) {
 		lose(w)
 		w.seconds(3)
 		w.restart()
+		w.seconds(100)
+		w.is(recovery.Paused, 1, recovery.CountsMissing)
+		r := w.record()
+		for _, text := range []string{r.Why, r.Last(recovery.TypePaused).Says(), list(w.found.Gates)} {
+			if !strings.Contains(text, why) || !strings.Contains(text, "andon restorations resume rs-1") || !r.Alerted {
+				t.Errorf("%s: %q, alerted: %v", why, text, r.Alerted)
+			}
+		}
+		w.resume(1)
 		w.seconds(10)
-		w.is(recovery.Running, 1)
-		if last := w.record().Last(recovery.TypeRepeated); last == nil || !strings.Contains(last.Says(), why) || !strings.Contains(list(w.found.Gates), why) {
-			t.Fatalf("%s: the history has %+v, and the gates are %s", why, last, list(w.found.Gates))
+		if w.is(recovery.Running, 1); w.record().Alerted {
+			t.Errorf("%s: the alert is not over", why)
 		}
 		w.seconds(1)
 		w.is(recovery.Running, 2)
 	}
+}
+
+func TestLostCounts_EveryWayOnNeedsANewSoakTime(t *testing.T) {
+	t.Parallel()
+	for _, goOn := range []func(*world){(*world).agree, func(w *world) {
+		w.write(w.record().Event(recovery.TypePaused, recovery.ByOperator, ""))
+		w.write(w.record().Event(recovery.TypeResumed, "", ""))
+	}} {
+		w := begin(t, goodPass, goodBreach)
+		restartGateway(w, true, false)
+		w.seconds(20)
+		goOn(w)
+		w.seconds(10)
+		w.is(recovery.Running, 1)
+		w.seconds(1)
+		w.is(recovery.Running, 2)
+	}
+}
+
+func TestLostCounts_ABreachStillCloses(t *testing.T) {
+	t.Parallel()
+	w := begin(t, goodPass, goodBreach)
+	restartGateway(w, true, false)
+	w.seconds(2)
+	w.is(recovery.Paused, 1, recovery.CountsMissing)
+	w.report(&w.Gateways[0]).Finds = 5
+	w.seconds(1)
+	w.is(recovery.Tightened, 0, recovery.ByBreach)
 }
 
 func TestLostCounts_KnownErrorsStay(t *testing.T) {
@@ -51,6 +97,9 @@ func TestLostCounts_KnownErrorsStay(t *testing.T) {
 		w.seconds(2)
 		lose(w)
 		w.seconds(3)
+		if w.record().Held() {
+			w.resume(1)
+		}
 		w.restart()
 		w.seconds(40)
 		if w.is(recovery.Paused, 1, recovery.Failing); w.found.Counts.Errors != 4 {
@@ -65,6 +114,8 @@ func TestLostCounts_DoNotDiluteARate(t *testing.T) {
 	w.report(&w.Gateways[1]).Served = 100_000
 	w.seconds(2)
 	restartGateway(w, true, false)
+	w.seconds(1)
+	w.resume(1)
 	w.calls.Errors = 1
 	w.seconds(40)
 	w.is(recovery.Paused, 1, recovery.Failing)
@@ -83,13 +134,13 @@ func TestPlannedRestart_KeepsTheSoakTime(t *testing.T) {
 		w := begin(t, goodPass, goodBreach)
 		w.seconds(9)
 		stop(w)
-		if w.seconds(3); w.record().Step() != 2 || w.record().Last(recovery.TypeRepeated) != nil {
+		if w.seconds(3); w.record().Step() != 2 || w.record().Last(recovery.TypePaused) != nil {
 			t.Errorf("%s: %+v", name, w.record())
 		}
 	}
 }
 
-func TestOlderLedger_RepeatsTheSoakTimeAndKeepsItsCounts(t *testing.T) {
+func TestOlderLedger_PausesAndKeepsItsCounts(t *testing.T) {
 	t.Parallel()
 	w := begin(t, goodPass, goodBreach)
 	w.write(w.record().Opening(1, w.Versions, "")) // an older release names no processes
@@ -98,6 +149,8 @@ func TestOlderLedger_RepeatsTheSoakTimeAndKeepsItsCounts(t *testing.T) {
 	w.write(soaked)
 	w.restart()
 	w.seconds(11)
+	w.resume(1)
+	w.seconds(10)
 	if w.is(recovery.Running, 1); w.found.Counts.Errors != 2 {
 		t.Errorf("%+v", w.found.Counts)
 	}

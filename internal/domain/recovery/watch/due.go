@@ -72,14 +72,16 @@ func (w *Watch) whileOpen(r *recovery.Record, in *Input, f *Finding) []*recovery
 	switch {
 	case f.blind >= unwatched && f.missing == "": // nothing would show that the detector is back, so it does not open by itself
 		return one(r.Tightening(r.Proven, recovery.NoData, blind))
+	case w.Closing():
+		return w.close(r, in, f, w.closeReason)
 	case f.blind >= unwatched:
-		return one(closing(r, f, blind))
+		return w.close(r, in, f, blind)
 	case f.closed != "" && blind == "":
-		return one(closing(r, f, f.closed+" was without the control plane for "+r.Stages.Unwatched.String()))
+		return w.close(r, in, f, f.closed+" was without the control plane for "+r.Stages.Unwatched.String())
 	case confirmed:
 		return r.Passing(f.Gates, "", in.Versions, "")
-	case f.lost != "" && f.missing == "":
-		return one(w.repeating(r, f))
+	case len(f.losses) > 0 && f.missing == "":
+		return one(w.pausing(r, f))
 	case f.blind >= min(pauseAfter, unwatched/2) && r.State == recovery.Running:
 		return one(r.Event(recovery.TypePaused, recovery.NoData, blind))
 	case blind != "":
@@ -101,6 +103,21 @@ func (w *Watch) whileOpen(r *recovery.Record, in *Input, f *Finding) []*recovery
 		return one(w.saved(r))
 	}
 	return nil
+}
+
+// Closing reports whether gateways have to be told to close the open stage; see order.Lease.Unwatched.
+func (w *Watch) Closing() bool { return !w.closeSince.IsZero() }
+
+// close returns the entry that closes the open stage for lack of data. Gateways stop reporting on the stage with that
+// entry, so they first get a moment to close the stage themselves and to report their last counts.
+func (w *Watch) close(r *recovery.Record, in *Input, f *Finding, reason string) []*recovery.Event {
+	if !w.Closing() {
+		w.closeSince, w.closeReason = in.Now, reason
+	}
+	if len(f.counting) > 0 && in.Now.Sub(w.closeSince).Abs() < Late {
+		return nil
+	}
+	return []*recovery.Event{closing(r, f, reason)}
 }
 
 // confirmed reports whether the open stage may pass. Reports are always somewhat old, so once all gates hold, they

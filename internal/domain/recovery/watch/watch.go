@@ -3,12 +3,14 @@
 //
 // A stage passes only if every condition is known to be true. Reports are cumulative for each process of a
 // gateway and named by the count that they belong to, so one that is repeated, late or about an earlier count
-// changes nothing. The ledger names every process. If one ends without its final counts, the soak time starts
-// again, and the gates then have to hold twice: for the complete counts since then, and for all known counts.
+// changes nothing. The ledger names every process. If one ends without its final counts, the restoration pauses
+// until an operator resumes it. That begins a new soak time, and the gates then have to hold twice: for the complete
+// counts since the loss, and for all known counts.
 // A breach acts in every state. The package does no I/O; the time is a parameter.
 package watch
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -60,10 +62,12 @@ type Finding struct {
 	Breach []stage.Reading // one that is true is a breach of the widest open stage
 	Waits  []string        // what the next stage waits for, if none is open
 
-	recent   order.StageCounts // the part of Counts since the soak time last started
+	recent   order.StageCounts // the part of Counts since the last loss
 	reported time.Time         // the current reports have all counts up to this time
 
-	lost    string        // why the soak time has to start again; "": it does not
+	losses   []string // why counts may be missing, as far as the ledger does not say so yet
+	counting []string // gateways that may still count for the stage: they have neither stopped nor closed it
+
 	missing string        // why the counts are incomplete; "": they are not
 	unread  string        // why most calls are not checked; "": they are
 	blind   time.Duration // for how long one of the two has been so
@@ -82,6 +86,9 @@ type Watch struct {
 	looked    time.Time // the last look, if it had all data
 	blind     time.Time // since when data is missing; zero: it is not
 	ready     time.Time // since when all gates hold; zero: they do not
+
+	closeSince  time.Time // since when gateways are told to close the stage; zero: they are not
+	closeReason string
 }
 
 // New returns a watch. It takes watched time from the record, so it can replace one that a restart has lost.
@@ -175,8 +182,8 @@ func (w *Watch) measure(now time.Time, f *Finding) {
 	f.Soaked = w.soaked
 }
 
-// judge evaluates a gate for all known counts. If the soak time has started again, it also does so for the counts
-// since then, and takes the worse reading of each term: the earlier counts may lack errors, so they must not dilute a rate.
+// judge evaluates a gate for all known counts. If some may be missing, it also does so for the counts
+// since that loss, and takes the worse reading of each term: the earlier counts may lack errors, so they must not dilute a rate.
 func (f *Finding) judge(r *recovery.Record, in *Input, gate string, role stage.Role) []stage.Reading {
 	read := func(n *order.StageCounts) []stage.Reading {
 		return evaluate(gate, role, f.facts(r, n, in.Facts), n.Served+n.Errors)
@@ -188,7 +195,7 @@ func (f *Finding) judge(r *recovery.Record, in *Input, gate string, role stage.R
 	for i, recent := range read(&f.recent) {
 		if role == stage.Pass && all[i].Holds == stage.Yes && recent.Holds != stage.Yes ||
 			role == stage.Breach && all[i].Holds != stage.Yes && recent.Holds == stage.Yes {
-			recent.Is += " since the soak time started again"
+			recent.Is += " since counts went missing"
 			all[i] = recent
 		}
 	}
@@ -242,12 +249,12 @@ func known(value float64, ok bool, why string) stage.Fact {
 func (f *Finding) conditions(r *recovery.Record, gateways int) []stage.Reading {
 	x := r.Stage()
 	reports := stage.Reading{Text: "every gateway reports", Is: words.Plural(int64(gateways), "gateway"), Holds: stage.Yes}
-	if why := slices.DeleteFunc([]string{f.missing, f.lost, f.unread, f.renew}, func(s string) bool { return s == "" }); len(why) > 0 {
+	if why := slices.DeleteFunc([]string{f.missing, cmp.Or(r.Count.Missing, describeLosses(f.losses)), f.unread, f.renew}, func(s string) bool { return s == "" }); len(why) > 0 {
 		reports.Is, reports.Holds, reports.Why = string(stage.Unknown), stage.Unknown, strings.Join(why, "; ")
 	}
 	soak := stage.Reading{Text: "watched for " + x.Soak.String(), Is: words.Span(f.Soaked), Holds: stage.TruthOf(f.Soaked >= time.Duration(x.Soak))}
 	if r.Count.Repeated != 0 && soak.Holds != stage.Yes {
-		soak.Why = soak.Is + " since it started again, because " + r.Last(recovery.TypeRepeated).Reason
+		soak.Why = soak.Is + " since it started again, because counts may be missing"
 	}
 	if *x.Samples == 0 {
 		return []stage.Reading{reports, soak}

@@ -134,6 +134,7 @@ func (w *world) tick(d time.Duration) {
 		if g := &w.Gateways[i]; !w.silent[g.Name] {
 			n := w.report(g)
 			n.Add(&w.calls)
+			n.Closed = n.Closed || w.watch != nil && w.watch.count == r.Count.Name && w.watch.Closing()
 			if g.Seen, g.Stages = w.Now, (map[string]order.Stage{r.Count.Name: *n}); w.tamper != nil {
 				w.tamper(g)
 			}
@@ -223,6 +224,8 @@ var badData = map[string]func(*world){
 				g.Stages[w.record().Count.Name] = order.Stage{StageCounts: order.StageCounts{Served: 45}}
 			}
 		}
+		w.seconds(6)
+		w.resume(1)
 	},
 	"reports are of another count": func(w *world) {
 		soaked(w)
@@ -323,15 +326,17 @@ func TestWithoutDataTheUnprovenStageCloses(t *testing.T) {
 	w.silent["gw-2"] = true
 	w.seconds(13)
 	w.is(recovery.Paused, 2, recovery.NoData)
-	w.seconds(50)
-	w.is(recovery.Paused, 1, recovery.NoData)
+	w.seconds(52)
+	w.is(recovery.Paused, 1, recovery.CountsMissing)
 	clear(w.silent)
+	w.seconds(100)
+	w.resume(1)
 	w.seconds(1)
 	w.is(recovery.Running, 2)
 
 	was := w.record().Count.Name
 	w.report(&w.Gateways[0]).Closed = true // it was without the control plane
-	w.seconds(2)
+	w.seconds(3)
 	if w.is(recovery.Running, 2); w.record().Count.Name == was || w.record().Alerted {
 		t.Errorf("it did not open again with a new count: %+v", w.record())
 	}
