@@ -30,8 +30,8 @@ func TestRestoration_CountsSurviveRestarts(t *testing.T) {
 	f.stopGateway("gw-1")
 	f.startGateway("gw-1")
 	f.startControl()
-	if v := f.restorationWhen("the gate knows the errors", gateSays("errors == 0", stage.No, "errors = 3")); gateSays("watched for", stage.No, "started again")(&v) {
-		t.Errorf("a planned restart has started the soak time again: %+v", v.Gates)
+	if v := f.restorationWhen("the gate knows the errors", gateSays("errors == 0", stage.No, "errors = 3")); v.State != recovery.Running {
+		t.Errorf("a planned restart has paused the restoration: %+v", v)
 	}
 	eventually(t, "the ledger has the errors", func() bool {
 		_, entries := f.andon("log", "-o", "json")
@@ -51,7 +51,15 @@ func TestRestoration_CountsSurviveRestarts(t *testing.T) {
 	}
 	f.startGateway("gw-1")
 	f.startControl()
-	if v := f.restorationWhen("the soak time starts again", gateSays("watched for", stage.No, "gw-1 restarted without its counts")); v.Counts.Errors != 3 {
+	v := f.restorationWhen("it pauses", inState(recovery.Paused, 1))
+	if v.Cause != recovery.CountsMissing || v.Next.Command != "andon restorations resume rs-1" {
+		t.Errorf("%+v", v)
+	}
+	if _, status := f.andon("status"); !strings.Contains(status, "gw-1 restarted without its counts") {
+		t.Errorf("the status does not say why: %s", status)
+	}
+	f.do("POST", "/restorations/rs-1/resume", because, nil)
+	if v := f.restorationWhen("the soak time starts again", gateSays("watched for", stage.No, "started again")); v.Counts.Errors != 3 {
 		t.Errorf("%+v", v.Counts)
 	}
 }
