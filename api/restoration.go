@@ -35,8 +35,8 @@ type Restoration struct {
 	ID    string `json:"id"` // empty in a preview
 	State string `json:"state" enum:"waiting,running,paused,tightened,done,aborted"`
 	Cause string `json:"cause,omitempty" enum:"operator,breach,no_data,inconclusive,failing,backup,declined,overtaken,unmet,counts_missing"` // why it is paused, tightened or aborted, or done without its gates
-	Why   string `json:"why,omitempty"`                                                                                       // the same in words
-	Says  string `json:"says"`                                                                                                // its state in one line
+	Why   string `json:"why,omitempty"`                                                                                                      // the same in words
+	Says  string `json:"says"`                                                                                                               // its state in one line
 
 	Step   int             `json:"step"`   // the widest open stage, from 1; 0: none
 	Proven int             `json:"proven"` // number of stages that have passed and are open
