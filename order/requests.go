@@ -42,7 +42,7 @@ type RecordedRequest struct {
 	User         string    `json:"user,omitempty"` // a pseudonym
 	Outcome      string    `json:"outcome"`
 	Status       int       `json:"status,omitempty"` // HTTP status of its answer
-	Code         string    `json:"code,omitempty"`   // of the error that the gateway answered, if no correction caused it
+	Code         string    `json:"code,omitempty"`   // of the gateway's error or of a problem at the provider, if no correction caused it
 	Corrections  []string  `json:"corrections,omitempty"`
 	Shadows      []string  `json:"shadows,omitempty"` // corrections in shadow mode that would have affected it
 	InputTokens  int64     `json:"input_tokens,omitempty"`

@@ -361,11 +361,12 @@ func why(r *order.RecordedRequest, known []api.Correction) string {
 	return ""
 }
 
-// causes are the codes of the gateway's own errors, in words.
+// causes are the codes of recorded requests, in words.
 var causes = map[string]string{
 	"upstream_unreachable": "The provider was not reached", "upstream_broke_off": "The provider broke off", "upstream_timeout": "The provider did not answer in time",
 	"upstream_redirect": "The provider named another address", "andon_stale": "The gateway had lost the control plane", "invalid_api_key": "Its key was revoked, or had expired",
-	"internal_error": "The gateway failed on it",
+	"internal_error": "The gateway failed on it", "provider_refused": "The provider refused it for safety",
+	"upstream_error_event": "The provider's response contained an error", "upstream_incomplete": "The provider's response was incomplete",
 }
 
 // command returns the command that shows the same in a terminal.

@@ -127,6 +127,12 @@ func ownCause(code string) string {
 	switch code {
 	case keyGone.code:
 		return "error " + code + ": " + keyGone.detail
+	case "upstream_" + failureErrorEvent:
+		return "The provider's response contained an error."
+	case "upstream_" + failureIncomplete:
+		return "The provider's response was empty, was not JSON, or ended early."
+	case "provider_refused":
+		return "The provider refused the request for safety."
 	case "andon_stale":
 		return "error " + code + ": the gateway had lost contact with its control plane; see on_stale"
 	}

@@ -75,11 +75,12 @@ type exchange struct {
 	outcome outcome
 
 	// Memory for the response.
-	buf     []byte      // what was read from the provider
-	head    []byte      // what the gateway writes itself, such as an error
-	scratch []byte      // for events whose data spans lines
-	sieve   sieve.Sieve // finds the few events of a stream that are worth parsing
-	timed   time.Time   // when the write deadline was last set
+	buf       []byte      // what was read from the provider
+	head      []byte      // what the gateway writes itself, such as an error
+	scratch   []byte      // for events whose data spans lines
+	lastEvent []byte      // the latest event of the stream, unless it is longer than maxLastEvent
+	sieve     sieve.Sieve // finds the few events of a stream that are worth parsing
+	timed     time.Time   // when the write deadline was last set
 }
 
 var exchanges = sync.Pool{New: func() any { return newExchange() }}
@@ -111,7 +112,7 @@ func (x *exchange) free() {
 	}
 	x.env.Reset()
 	*x = exchange{
-		env: x.env, verdict: x.verdict, sieve: x.sieve, body: keep(x.body), buf: keep(x.buf), head: keep(x.head),
+		env: x.env, verdict: x.verdict, sieve: x.sieve, body: keep(x.body), buf: keep(x.buf), head: keep(x.head), lastEvent: x.lastEvent[:0],
 		sessions: x.sessions.emptied(), limits: x.limits.emptied(), rewrite: x.rewrite.emptied(),
 		provider: x.provider.emptied(), answer: x.answer.emptied(), outcome: x.outcome.emptied(),
 	}

@@ -138,6 +138,9 @@ func (ss *signalStage) observeAnswer(status int, data []byte) {
 	if status == http.StatusNotFound {
 		x.outcome.invalid = x.namesMissingObject(data)
 	}
+	if status == http.StatusOK && x.generates() && wire.IsUnreadable(data) {
+		x.outcome.failure = failureIncomplete
+	}
 	if !x.rt.Answers && x.wr.Troubled(data) { // The errors of a stored response happened when it was made.
 		ss.reportTrouble(status, x.wr.Trouble(x.rt, data))
 	}
@@ -174,7 +177,7 @@ func (ss *signalStage) reportTrouble(status int, t wire.Trouble) {
 	x := ss.x
 	if status < http.StatusMultipleChoices && x.runsModel() {
 		if t.Failed {
-			x.outcome.failure = "error_event"
+			x.outcome.failure = failureErrorEvent
 		}
 		x.outcome.invalid = x.outcome.invalid || t.Invalid && !x.rt.Upgrade // A realtime session continues.
 	}

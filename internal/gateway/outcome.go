@@ -47,6 +47,12 @@ var results = [resultCount]struct {
 	resultCrashed:        {"broken", record.Failed},
 }
 
+// Failures that the status of a response does not show.
+const (
+	failureErrorEvent = "error_event" // an error with status 200, or inside a stream
+	failureIncomplete = "incomplete"  // a response that is empty or not JSON, or a stream that was closed before its end
+)
+
 // outcome is what became of a request. The response's headers, the metrics, the record, the hits of
 // corrections, signals and the gates of restorations all read it, so they cannot disagree.
 //
@@ -178,6 +184,25 @@ func (x *exchange) finish() {
 	x.addToRecord(c)
 	x.observeGenAI(c)
 	x.signals.observeEnd(c)
+}
+
+// generates reports whether a request asks a model for output over HTTP.
+func (x *exchange) generates() bool {
+	return x.rt.Op == wire.OpGenerate && !x.rt.Answers && !x.rt.Upgrade
+}
+
+// cause returns the code that explains a request in the record: the gateway's own error, or what the provider
+// has reported without showing it in the status.
+func (x *exchange) cause() string {
+	switch o := &x.outcome; {
+	case o.code != "":
+		return o.code
+	case o.failure == failureErrorEvent || o.failure == failureIncomplete:
+		return "upstream_" + o.failure
+	case x.signals.refused != "":
+		return "provider_refused"
+	}
+	return ""
 }
 
 // runsModel reports whether a request uses a model, and does not only manage objects at the provider.

@@ -158,3 +158,46 @@ func TestInputLimit_PromptMustFit(t *testing.T) {
 		p.lift(1, id)
 	}
 }
+
+func TestFallbackSettings_RefusedUnderAClampOfTheFallback(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	withSettings := chat("sim-small", "x", `,"fallbacks":[{"model":"sim-large","max_tokens":500}]`)
+	if a := send(t, g, chatPath, withSettings); a.status != 200 {
+		t.Errorf("without a correction: %d %s", a.status, a.body)
+	}
+	p.apply(1, `{"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":{"models":["sim-large"]},"reason":"test"}`)
+	if a := send(t, g, chatPath, withSettings); !strings.Contains(a.body, "andon_unknown_field") {
+		t.Errorf("under the clamp: %d %s", a.status, a.body)
+	}
+	if a := send(t, g, chatPath, chat("sim-small", "x", `,"fallbacks":[{"model":"sim-large"}]`)); a.status != 200 {
+		t.Errorf("a fallback without settings: %d %s", a.status, a.body)
+	}
+}
+
+// llama.cpp reports the usage of one choice only.
+func TestOutputLimit_CountsEveryChoice(t *testing.T) {
+	t.Parallel()
+	const usage = `"usage":{"prompt_tokens":3,"completion_tokens":5}`
+	choice, event := `{"text":" a b c d e"}`, `data: {"choices":[{"text":" a"}]}`+"\n\n"
+	for more, response := range map[string]string{
+		"":         `{"choices":[` + strings.Repeat(choice+",", 3) + choice + `],` + usage + `}`,
+		withStream: strings.Repeat(event, 20) + `data: {"choices":[{"finish_reason":"length"}],` + usage + "}\n\ndata: [DONE]\n\n",
+	} {
+		pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
+			if more == withStream {
+				w.Header().Set("Content-Type", "text/event-stream")
+			}
+			io.WriteString(w, response)
+		})
+		p := newPlane(t)
+		g := p.start(startSim(t), toProvider(pr, ""))
+		p.apply(1, limitAll("output_tokens", 40))
+		for i, want := range []int{200, 200, 429} {
+			if a := send(t, g, "/v1/completions", `{"model":"sim-large","prompt":"x","max_tokens":5,"n":4`+more+`}`); a.status != want {
+				t.Errorf("request %d with %q: status %d, want %d", i+1, more, a.status, want)
+			}
+		}
+	}
+}

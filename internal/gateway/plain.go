@@ -185,6 +185,8 @@ func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
 func (a *plainAnswer) count() {
 	if x := a.x; !x.wr.Usage(x.rt, a.body, &x.tally.usage) {
 		x.estimated(len(a.body))
+	} else if x.generates() && answerCount(&x.env, x.verdict.Choices) > 1 {
+		x.correctUsage(x.rewrite.length.CountWords(x.wr, x.rt, a.body))
 	}
 }
 

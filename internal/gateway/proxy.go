@@ -50,7 +50,7 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	if len(x.verdict.Clamps) > 0 && x.unseen() {
 		return &reason{ruleset: rl, refused: slices.Clone(x.verdict.Clamps)}, "" // the request has no field to clamp
 	}
-	if why := refuseUnknownField(rl, now, c.model, &x.env, &c.req); why != nil {
+	if why := refuseUnknownField(rl, now, c.model, c.others, &x.env, &c.req); why != nil {
 		return why, ""
 	}
 	if step.Kind == effect.RefuseStale {

@@ -103,7 +103,7 @@ func (x *exchange) addToRecord(c *call) {
 		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached,
 		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens}
 	if len(r.Corrections) == 0 {
-		r.Code = x.outcome.code
+		r.Code = x.cause()
 	}
 	c.asked.describe(&r.Request)
 	if m := c.model; m != nil && (!m.same(c.asked) || m.Version != c.asked.Version) {

@@ -58,6 +58,7 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 	r.limit = x.rewrite.tokenLimit()
 	x.rewrite.length.Reset()
 	x.sieve.Reset()
+	x.lastEvent = x.lastEvent[:0]
 	return r.run()
 }
 
@@ -187,6 +188,7 @@ func (r *relay) observe(event []byte) bool {
 		x.signals.tapEvent(r.c, &r.framer, event)
 	}
 	r.checkPinnedEvent(event)
+	x.rememberEvent(event)
 	notable := x.sieve.Notable(x.wr, event)
 	x.signals.observeEvent(&r.framer, event, notable)
 	return !(r.tallied && x.meter(&r.framer, event, notable, r.calls) && x.rewrite.change.Tally)

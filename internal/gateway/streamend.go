@@ -19,7 +19,12 @@ func (r *relay) complete() bool {
 	r.conn.Release()
 	x.job.over()
 	if x.tally.usage.Output > 0 {
+		const eventsWithoutText = 3 // At most so many begin and end each choice.
+		x.correctUsage(x.tally.estimated - eventsWithoutText*answerCount(&x.env, x.verdict.Choices))
 		x.tally.estimated = 0 // the provider has reported it
+	}
+	if x.generates() && x.outcome.failure == "" && (!r.sent && r.held == 0 || wire.EndsEarly(x.lastEvent)) {
+		x.outcome.failure = failureIncomplete
 	}
 	if !r.sent {
 		x.copyHead(r.c, r.resp, -1)
@@ -126,4 +131,16 @@ func (r *relay) cut() bool {
 		panic(http.ErrAbortHandler)
 	}
 	return true
+}
+
+// maxLastEvent is the size, in bytes, up to which an event is kept to tell whether the stream was complete.
+const maxLastEvent = 512
+
+// rememberEvent keeps a copy of an event, unless it is only a comment.
+func (x *exchange) rememberEvent(event []byte) {
+	if len(event) > maxLastEvent {
+		x.lastEvent = x.lastEvent[:0]
+	} else if len(event) > 0 && event[0] != ':' {
+		x.lastEvent = append(x.lastEvent[:0], event...)
+	}
 }

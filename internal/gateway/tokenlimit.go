@@ -66,3 +66,11 @@ func (rw *rewriteStage) eventExceeds(limit tokenLimit, framer *wire.Framer, even
 	}
 	return rw.length.Exceeds(limit.tokens)
 }
+
+// correctUsage counts the reported output tokens once for each choice, if the response is known to have more than
+// were reported. For example, llama.cpp reports the usage of only one of several choices.
+func (x *exchange) correctUsage(atLeast int64) {
+	if usage := &x.tally.usage; atLeast > usage.Output {
+		usage.Output = wire.Product(usage.Output, answerCount(&x.env, x.verdict.Choices))
+	}
+}

@@ -11,26 +11,36 @@ import (
 // fieldFeatures are the features that a field of a request can turn on.
 const fieldFeatures = wire.StoredPrompt | correction.Logprobs | correction.StoredConversations
 
-// refuseUnknownField returns why a request is refused under the setting unknown_fields, or nil. An unknown field could
-// do anything, so the request is refused if a correction would change or refuse the most demanding form of it.
-func refuseUnknownField(rl *ruleset, now correction.Span, m *model, e *wire.Envelope, q *correction.Request) *reason {
-	if !e.HasUnknownField || m.from.UnknownFields != "refuse" {
+// refuseUnknownField returns why a request to m is refused for a field that the gateway cannot restrict, or nil. That
+// is an unknown field under the setting unknown_fields, or a fallback with settings of its own. Such a field could do
+// anything, so the request is refused if a correction would change or refuse the most demanding form of it.
+func refuseUnknownField(rl *ruleset, now correction.Span, m *model, others []*model, e *wire.Envelope, q *correction.Request) *reason {
+	unknown := e.HasUnknownField && m.from.UnknownFields == "refuse"
+	if !unknown && !e.HasFallbackSettings {
 		return nil
 	}
 	demanding := *q
 	demanding.Features |= fieldFeatures
 	demanding.Optional = 0
-	var v correction.Verdict
-	rl.policy.Decide(&demanding, now, &v)
-	limits := slices.DeleteFunc(v.Limits, func(r *correction.Rule) bool {
-		metric := r.Correction.Params.Metric
-		return metric != "output_tokens" && metric != "total_tokens"
-	})
-	rules := slices.Concat(v.Refused, v.Strips, v.Clamps, limits)
-	if len(rules) == 0 {
-		return nil
+	for _, o := range slices.Concat([]*model{m}, others) {
+		o.describe(&demanding)
+		var v correction.Verdict
+		rl.policy.Decide(&demanding, now, &v)
+		limits := slices.DeleteFunc(v.Limits, func(r *correction.Rule) bool {
+			metric := r.Correction.Params.Metric
+			return metric != "output_tokens" && metric != "total_tokens"
+		})
+		rules := slices.Concat(v.Refused, v.Strips, v.Clamps, limits)
+		detail := "Requests to this model are restricted for now, and the gateway cannot tell whether the field " +
+			strconv.Quote(printable(string(e.UnknownField))) + " overrides the restriction. Send the request without that field."
+		if e.HasFallbackSettings {
+			rules = append(rules, v.Filters...)
+			detail = "Requests to this model are restricted for now, and the settings of a fallback could override the " +
+				"restriction. Give each fallback only the name of its model."
+		}
+		if len(rules) > 0 {
+			return &reason{ruleset: rl, refused: rules[:1], code: "andon_unknown_field", detail: detail}
+		}
 	}
-	return &reason{ruleset: rl, refused: rules[:1], code: "andon_unknown_field",
-		detail: "Requests to this model are restricted for now, and the gateway cannot tell whether the field " +
-			strconv.Quote(printable(string(e.UnknownField))) + " overrides the restriction. Send the request without that field."}
+	return nil
 }

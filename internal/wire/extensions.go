@@ -17,6 +17,10 @@ type overrides struct {
 	HasUnknownField bool
 	UnknownField    []byte // the name of the first such field, shortened to maxFieldName bytes
 
+	// HasFallbackSettings means that a router's fallback has fields besides its model. They replace those of the
+	// request, and the gateway neither reads nor rewrites them.
+	HasFallbackSettings bool
+
 	clamped []override
 
 	geminiBudget    quiet // where Gemini's budget is missing inside extra_body; zero if there is no extra_body

@@ -44,6 +44,7 @@ func (e *Envelope) readRouterSettings(s *scan.Scanner) {
 func (e *Envelope) readModelList(s *scan.Scanner, name []byte) bool {
 	switch {
 	case string(name) == "model_list": // LiteLLM's deployments.
+		e.HasFallbackSettings = true
 		s.Elements(func() { s.Field("litellm_params", func() { e.ReadModelNames(s) }) })
 	case !slices.ContainsFunc(fallbackMembers, func(member string) bool { return member == string(name) }):
 		s.Distinct(name, routerNames) // Routers that are written in Go ignore the case of names.
@@ -64,22 +65,23 @@ func (e *Envelope) readFallback(s *scan.Scanner) {
 		return
 	}
 	var asMap Envelope // Collects names that only count if the entry turns out not to be a request.
-	isRequest, isFirst := false, true
+	isRequest, members := false, 0
 	s.Members(func(name []byte) {
 		switch {
 		case strings.EqualFold(string(name), "model"):
 			isRequest = true
 			e.ReadModelNames(s)
-		case isFirst && s.Kind() == '[': // LiteLLM can read an entry as a map by its first member alone.
+		case members == 0 && s.Kind() == '[': // LiteLLM can read an entry as a map by its first member alone.
 			e.ReadModelNames(s)
 		default:
 			asMap.ReadModelNames(s)
 		}
-		isFirst = false
+		members++
 	})
 	if !isRequest {
 		e.Others = append(e.Others, asMap.Others...)
 	}
+	e.HasFallbackSettings = e.HasFallbackSettings || isRequest && members > 1
 }
 
 // ReadModelNames adds the models of the next value to e.Others. The value is a name, an object with the member

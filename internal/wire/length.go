@@ -64,6 +64,17 @@ func (l *Length) addText(w Wire, rt Route, data []byte) {
 	l.events, l.words = l.events+events, l.words+words
 }
 
+// CountWords returns the number of words in all choices of a whole response, which has at least as many tokens.
+func (l *Length) CountWords(w Wire, rt Route, body []byte) (words int64) {
+	l.pieces = w.AppendPieces(l.pieces[:0], rt, body, &l.scratch)
+	for i := range l.pieces {
+		if p := &l.pieces[i]; p.Kind == PieceText && !p.Spelled {
+			words += max(countWordStarts(p.Text), min(int64(len(p.Text)), 1))
+		}
+	}
+	return words
+}
+
 // countWordStarts counts the words that begin after a space. A word at the start of text may continue an earlier one.
 func countWordStarts(text []byte) (n int64) {
 	for i := 1; i < len(text); i++ {

@@ -122,3 +122,19 @@ func IsErrorEvent(event []byte) bool {
 	return len(event) > 0 && event[0] == 'e' && (bytes.HasPrefix(event, []byte("event: error")) ||
 		bytes.HasPrefix(event, []byte("event:error")) || bytes.HasPrefix(event, []byte("error:")))
 }
+
+// IsUnreadable reports whether the body of a successful response cannot be a model's output, because it is empty
+// or not JSON. Proxies send such texts when the server behind them has failed.
+func IsUnreadable(body []byte) bool {
+	body = bytes.TrimLeft(body, " \t\r\n\ufeff")
+	return len(body) == 0 || body[0] != '{' && body[0] != '[' && !bytes.Contains(body, []byte("data:"))
+}
+
+// EndsEarly reports whether a stream whose last event is this one was closed in the middle of its output.
+func EndsEarly(last []byte) bool {
+	has := func(text string) bool { return bytes.Contains(last, []byte(text)) }
+	if Unusual(last, `finish_reason"`, "null", `""`) || Unusual(last, `"usage"`, "null") || has(`Reason"`) {
+		return false
+	}
+	return has(`"delta"`) || has(`"finish_reason"`) || has(`"candidates"`) || has(`"content_block_`)
+}
