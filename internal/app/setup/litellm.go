@@ -226,6 +226,14 @@ func (c *conversion) model(name string) *settings.Model {
 	return slicesx.FindPointer(c.out.Models, func(m *settings.Model) bool { return m.Name == name || slices.Contains(m.Aliases, name) })
 }
 
+// linkStandby makes corrections of a model apply to its standby too, unless the standby is linked already.
+func (c *conversion) linkStandby(m, standby *settings.Model) {
+	isBase := slices.ContainsFunc(c.out.Models, func(o settings.Model) bool { return o.Base == standby.Name })
+	if standby != m && standby.Base == "" && !isBase {
+		standby.Base = cmp.Or(m.Base, m.Name)
+	}
+}
+
 // isStandby reports whether a fallback is the model itself, on whichever server.
 func isStandby(m, fallback *settings.Model) bool {
 	providersName := func(m *settings.Model) string { return strings.ToLower(path.Base(cmp.Or(m.UpstreamModel, m.Name))) }
@@ -348,6 +356,7 @@ func (c *conversion) fallbacks(section string, list []map[string][]string) {
 					c.lose(at, "there is no model "+to)
 				case isStandby(m, c.model(to)):
 					c.lose(at, to+" is left out, because it is the same model as "+name+" and would answer while "+name+" is stopped")
+					c.linkStandby(m, c.model(to))
 				case c.leads(to, m.Name):
 					c.lose(at, "the fallbacks would form a circle: "+to+" is left out")
 				default:

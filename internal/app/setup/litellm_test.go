@@ -137,7 +137,7 @@ router_settings:
 	if big := g.Model("big"); !slices.Equal(big.Aliases, []string{"helpdesk"}) || big.Fallback != "small" {
 		t.Errorf("big is %+v", big)
 	}
-	if g.Model("billed").Base != "big" || g.Model("standby").Fallback != "" {
+	if g.Model("billed").Base != "big" || g.Model("standby").Base != "big" || g.Model("standby").Fallback != "" {
 		t.Errorf("the models are %+v", f.Models)
 	}
 	if notes := strings.Join(f.Notes, "\n"); !strings.Contains(notes, "standby is left out") {
