@@ -182,7 +182,7 @@ func TestMeasuredTimeToEffect(t *testing.T) {
 	}
 	pin := `{"kind":"capability","params":{"pin":"v1"},"scope":{"models":["sim-large"]},"reason":"r"}`
 	for _, body := range []string{stopLarge, pin, strings.Replace(stopLarge, "L3", "L2", 1), stopLarge} {
-		w.create(body)
+		w.ok(201, "POST", "/corrections?unknown_version=accept", body, nil)
 		g.next()
 	}
 	w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"r"}`, nil)

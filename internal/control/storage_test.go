@@ -3,6 +3,7 @@ package control
 import (
 	"io"
 	"net/http"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -93,4 +94,22 @@ func TestStorage_LowSpaceAlertsOnce(t *testing.T) {
 	if got := pager.typesOf(t, "alarm:disk_space"); len(got) != 2 || len(other.Taken()) > 0 {
 		t.Errorf("the pager got %v, and an endpoint without the event got %d alerts", got, len(other.Taken()))
 	}
+}
+
+func TestStorage_AlertEndsAfterARestart(t *testing.T) {
+	t.Parallel()
+	var free, reads atomic.Uint64
+	free.Store(99 << 20)
+	pager, file := newReceived(t, "pager"), filepath.Join(t.TempDir(), "alerts.json")
+	w := newWorld(t, func(c *core.Config) {
+		c.Alerts, c.AlertFile = []core.AlertEndpoint{pager.AlertEndpoint}, file
+		c.FreeSpace = func() uint64 { reads.Add(1); return free.Load() }
+	})
+	pager.awaitAlert(t, "alert.alarm", "alarm:disk_space")
+	before := reads.Load()
+	soon(t, "the next round has begun", func() bool { return reads.Load() > before })
+	w.stop()
+	free.Store(1 << 30)
+	w.start()
+	pager.awaitAlert(t, "alert.alarm.over", "alarm:disk_space")
 }

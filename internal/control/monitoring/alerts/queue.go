@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -120,7 +121,7 @@ func (c *Service) OpenAlerts() error {
 		c.Alerts.Ends = append(c.Alerts.Ends, e)
 	}
 	c.Alerts.cursors.keep(func(name string) bool {
-		return slices.ContainsFunc(c.Alerts.Ends, func(e *alertEnd) bool { return e.Name == name })
+		return slices.ContainsFunc(c.Alerts.Ends, func(e *alertEnd) bool { return e.Name == strings.TrimSuffix(name, storageCursor) })
 	})
 	return nil
 }

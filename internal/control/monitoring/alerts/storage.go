@@ -24,6 +24,9 @@ const (
 	spaceMargin = 32 << 20
 
 	maxStorageRetry = 30 * time.Second
+
+	// storageCursor follows an endpoint's name in the file of cursors. No endpoint has such a name.
+	storageCursor = "/storage"
 )
 
 // storageAlert is what one endpoint has been told about one problem of the storage.
@@ -31,29 +34,37 @@ type storageAlert struct {
 	key     string
 	ended   string // the text for the end of the problem
 	open    bool   // the endpoint has accepted the alert, and not yet its end
+	unsure  bool   // the alert may have been open when the control plane stopped
 	pending *queued
 }
 
 // WatchStorage alerts an endpoint while the disk is nearly full or the ledger cannot be written, until the
-// control plane stops. After a restart, a problem that continues is reported again.
+// control plane stops. After a restart, a problem that continues is reported again, and one that is over is ended.
 func (c *Service) WatchStorage(ctx context.Context, e *alertEnd) {
 	if !slices.Contains(e.Events, state.AlertAlarm) {
 		return
 	}
 	unwritable := storageAlert{key: keyUnwritable, ended: "The control plane can write to its disk again."}
 	lowSpace := storageAlert{key: keyLowSpace, ended: "The disk of the control plane has enough free space again."}
+	openBefore, _ := c.Alerts.cursors.of(e.Name + storageCursor)
+	unwritable.unsure, lowSpace.unsure = openBefore > 0, openBefore > 0
 	for wait := alertPace; timex.Sleep(ctx, wait) == nil; {
 		if c.alertOff(e) {
 			continue
 		}
 		s, now := c.Storage(), c.Cfg.Now().UTC().Round(0)
 		unwritable.update(!s.Writable, s.Problem, now)
+		enough := uint64(core.LowDiskSpace)
 		if lowSpace.open {
-			lowSpace.update(s.FreeKnown && s.Free < core.LowDiskSpace+spaceMargin, s.Problem, now)
-		} else {
-			lowSpace.update(s.Writable && s.Problem != "", s.Problem, now)
+			enough += spaceMargin
 		}
+		lowSpace.update(s.FreeKnown && s.Free < enough, s.Problem, now)
 		first, second := c.sendPending(ctx, e, &unwritable), c.sendPending(ctx, e, &lowSpace)
+		if unwritable.open || lowSpace.open {
+			c.rememberOpenAlerts(e, 1)
+		} else if first && second {
+			c.rememberOpenAlerts(e, 0)
+		}
 		if first && second {
 			wait = alertPace
 		} else {
@@ -62,9 +73,16 @@ func (c *Service) WatchStorage(ctx context.Context, e *alertEnd) {
 	}
 }
 
+// rememberOpenAlerts stores whether the endpoint has an alert that must be ended after a restart.
+func (c *Service) rememberOpenAlerts(e *alertEnd, open uint64) {
+	if was, _ := c.Alerts.cursors.of(e.Name + storageCursor); was != open {
+		_ = c.Alerts.cursors.set(e.Name+storageCursor, open) // This fails if the disk is full, which the alert says.
+	}
+}
+
 // update prepares a message if the endpoint has not been told whether the problem is present.
 func (a *storageAlert) update(present bool, problem string, now time.Time) {
-	if a.pending != nil || present == a.open {
+	if a.pending != nil || present == a.open && !a.unsure {
 		return
 	}
 	m := Message{Type: "alert." + state.AlertAlarm, Timestamp: now, Data: alertData{Key: a.key, Says: problem, By: core.System}}
@@ -85,7 +103,7 @@ func (c *Service) sendPending(ctx context.Context, e *alertEnd, a *storageAlert)
 		}
 		return false
 	}
-	a.open, a.pending = !a.open, nil
+	a.open, a.unsure, a.pending = !a.pending.what.Data.Over, false, nil
 	return true
 }
 
