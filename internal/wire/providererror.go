@@ -133,7 +133,7 @@ func IsUnreadable(body []byte) bool {
 // EndsEarly reports whether a stream whose last event is this one was closed in the middle of its output.
 func EndsEarly(last []byte) bool {
 	has := func(text string) bool { return bytes.Contains(last, []byte(text)) }
-	if Unusual(last, `finish_reason"`, "null", `""`) || Unusual(last, `"usage"`, "null") || has(`Reason"`) {
+	if Unusual(last, `_reason"`, "null", `""`) || Unusual(last, `"usage"`, "null") || has(`Reason"`) {
 		return false
 	}
 	return has(`"delta"`) || has(`"finish_reason"`) || has(`"candidates"`) || has(`"content_block_`)
