@@ -57,3 +57,20 @@ func TestListLoad_WarnsOfPrivateNetworks(t *testing.T) {
 		t.Errorf("a public address: %+v", l.Warnings)
 	}
 }
+
+func TestCorrection_ListMatchesNobodyUntilItDoes(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.key(`{"org":"acme"}`)
+	in.do(http.MethodPut, in.a.ControlURL()+"/api/v1/lists/typos?dimension=orgs&reason=r", in.a.OperatorToken, "acmee\n", "Content-Type", "text/plain")
+	var made api.Correction
+	in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"lists":["typos"]},"reason":"r"}`, &made)
+	probed := func() (v api.Verified) {
+		in.command(in.a.OperatorToken, http.MethodPost, "/corrections/"+made.ID+"/probe", `{}`, &v)
+		return v
+	}
+	in.eventually("the list is in doubt", func() bool { v := probed(); return v.MatchesNobody && v.State == "unknown" })
+	in.eventually("the table says so", func() bool { return strings.Contains(in.printed("corrections"), "MATCHES NOBODY") })
+	in.key(`{"org":"acmee"}`)
+	in.eventually("the doubt ends", func() bool { v := probed(); return !v.MatchesNobody && v.State == "effective" })
+}

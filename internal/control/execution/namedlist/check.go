@@ -38,29 +38,14 @@ type entryCheck struct {
 
 // checkEntries prepares the check of a list's entries. The caller must not hold mu.
 func (c *Service) checkEntries(cl *core.Call, dimension string) *entryCheck {
-	e := &entryCheck{c: c, cl: cl, dimension: dimension, pseudonyms: pseudonyms{known: true}}
-	switch dimension {
-	case "orgs":
-		e.of = func(k *state.KeyRecord) []string { return []string{k.Org} }
-	case "tiers":
-		e.of = func(k *state.KeyRecord) []string { return []string{k.Tier} }
-	case "attributes":
-		e.of = func(k *state.KeyRecord) []string { return k.Attributes }
-	case "keys":
-		e.of = func(k *state.KeyRecord) []string { return []string{k.ID} }
-	}
+	e := &entryCheck{c: c, cl: cl, dimension: dimension, of: keyValues(dimension), pseudonyms: pseudonyms{known: true}}
 	c.RLock()
 	defer c.RUnlock()
 	if len(c.State.Keys) == 0 { // a proxy names the callers
 		e.of = nil
 	}
 	if e.of != nil {
-		e.known = map[string]bool{}
-		for _, k := range c.State.Keys {
-			for _, v := range e.of(k) {
-				e.known[v] = true
-			}
-		}
+		e.known = knownValues(c.State, e.of)
 	}
 	return e
 }

@@ -21,11 +21,14 @@ type Service struct {
 
 	prepared prepared
 	names    askedNames
+
+	keyChecks map[string]keyCheck // by name of the list; guarded by Store.reading
 }
 
 // New returns the service.
 func New(c *core.Core, fleet *fleet.Service, traffic *traffic.Service) *Service {
-	return &Service{Core: c, fleet: fleet, traffic: traffic, Store: newStore(c.Cfg.Lists), names: askedNames{by: map[string]changedNames{}}}
+	return &Service{Core: c, fleet: fleet, traffic: traffic, Store: newStore(c.Cfg.Lists), names: askedNames{by: map[string]changedNames{}},
+		keyChecks: map[string]keyCheck{}}
 }
 
 // Module returns the package's routes, actions and message handlers.

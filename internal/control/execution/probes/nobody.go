@@ -43,10 +43,13 @@ func (c *Service) doubt(s *state.State, r *state.Record, v *api.Verified) {
 	}
 }
 
-// matchesNobody is preview.MatchesNobody. It remembers that a scope is sound, because the check can read
-// every key.
+// matchesNobody is preview.MatchesNobody, with what the last round found about the lists of the scope. It remembers
+// that a scope is sound, because the check can read every key.
 func (c *Service) matchesNobody(s *state.State, r *state.Record) string {
 	k, check := c.known[r.ID], scopeCheck{r.Revision, c.fleetNow, len(s.Keys)}
+	if k != nil && k.listWarning != "" {
+		return k.listWarning
+	}
 	if k != nil && k.soundScope == check {
 		return ""
 	}

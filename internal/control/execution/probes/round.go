@@ -41,6 +41,8 @@ type job struct {
 	revision   uint64
 	gateways   []target
 	calls      atomic.Int64 // that were sent
+
+	listWarning string // why the lists of the scope match no known caller; "": they may match one
 }
 
 // target is a gateway in a round.
@@ -122,6 +124,9 @@ func (c *Service) worldNow() *probe.World {
 
 // round sends the probes of a job, stores what they show, and writes a changed verdict to the ledger.
 func (c *Service) round(ctx context.Context, j *job) {
+	if cor := &j.correction; cor.Action() != correction.ActionAllowOnly && cor.Scope.Unknown != "include" {
+		j.listWarning = c.lists.MatchNoKey(cor.Scope.Lists) // Verdicts are computed under locks, and cannot read lists.
+	}
 	w := c.worldNow()
 	type planned struct {
 		of *probe.Gateway

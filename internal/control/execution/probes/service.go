@@ -17,6 +17,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/execution/probe"
 )
@@ -25,6 +26,7 @@ import (
 type Service struct {
 	*core.Core
 	fleet     *fleet.Service
+	lists     *namedlist.Service
 	client    *http.Client
 	unreached sync.Map // gateway → unreached
 
@@ -41,8 +43,8 @@ type Service struct {
 }
 
 // New returns the service, and makes the fleet show its verdicts.
-func New(c *core.Core, fleet *fleet.Service) *Service {
-	s := &Service{Core: c, fleet: fleet, known: map[string]*standing{}, surfaces: map[string]*surface{}}
+func New(c *core.Core, fleet *fleet.Service, lists *namedlist.Service) *Service {
+	s := &Service{Core: c, fleet: fleet, lists: lists, known: map[string]*standing{}, surfaces: map[string]*surface{}}
 	s.client = s.newClient()
 	fleet.Probes = s
 	return s

@@ -26,6 +26,7 @@ type standing struct {
 	summary      *api.Verified // of the gateways, without points; nil: it has to be computed
 	summaryFleet uint64        // the fleetNow that it is for
 	soundScope   scopeCheck    // the last check which found that the scope may match a caller
+	listWarning  string        // of the last round; see job
 
 	// For the background rounds.
 	running   bool
@@ -67,6 +68,7 @@ func (c *Service) store(j *job, gateway string, res result) {
 		res.rows = k.rows
 	}
 	k.results[gateway], k.rows, k.summary = res, res.rows, nil
+	k.listWarning = j.listWarning
 }
 
 // unprobed says why a correction has no verdict. Any change of it, such as its ratification, needs a new probe.
