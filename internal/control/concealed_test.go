@@ -58,6 +58,9 @@ func plantMarkers(w *world, tok map[string]string) {
 	post("com", "/corrections/c-1/lift", `{"reason":"zanzibar-waiting"}`)
 	post("com", "/corrections/c-6/lift?break_glass=true", `{"reason":"zanzibar-glass"}`)
 	post("ap1", "/reviews/v-1", `{"finding":"justified","statement":"zanzibar-statement"}`)
+	appealID, err := w.submitAppeal("zanzibar-appeal")
+	must(w.t, err)
+	post("com", "/appeals/"+appealID+"/decide", `{"outcome":"overturned","correction":"c-1","reason":"zanzibar-overturn","answer":"zanzibar-answer"}`)
 	w.connect(1, []string{"sim-large", "sim-small"})
 	const source = "name: zanzibar-eval\nmodel: sim-large\nincident_version: sim-large-0\nrequests: [{prompt: hello}]\njudge: {cel: refused}\n"
 	post("com", "/evaluations", `{"incident":"i-1","source":`+strconv.Quote(source)+`}`)
@@ -113,6 +116,11 @@ func readEverything(w *world) map[string]string {
 	}
 	for _, path := range []string{"/explain?org=acme", "/corrections?q=zanzibar", "/log?q=zanzibar", "/log?limit=500", "/overview?limit=1", "/models/corrections?model=sim-large"} {
 		send("GET", path, "")
+	}
+	var appeals api.AppealList // Their IDs are not numbered.
+	w.ok(200, "GET", "/appeals", "", &appeals)
+	for _, a := range appeals.Appeals {
+		send("GET", "/appeals/"+a.ID, "")
 	}
 	for _, id := range recordIDs["corrections"] {
 		for _, change := range []string{`"lift"`, `"ratify"`, `"share","share":0.5`, `"except","except":{"orgs":["acme"]}`, `"except","except":{"keys":["k-1"]}`} {
@@ -186,7 +194,7 @@ func TestNeedToKnow_NoRouteOrPageShowsAMarker(t *testing.T) {
 	for _, answer := range readEverything(w) {
 		seen.WriteString(answer)
 	}
-	for _, planted := range strings.Fields("title reason ticket user pattern regexp except later attribute when session extend lift approve out declined why waiting glass statement eval restore stage pause") {
+	for _, planted := range strings.Fields("title reason ticket user pattern regexp except later attribute when session extend lift approve out declined why waiting glass statement eval restore stage pause appeal overturn answer") {
 		if !strings.Contains(seen.String(), "zanzibar-"+planted) {
 			t.Errorf("an operator who needs to know does not see zanzibar-%s", planted)
 		}

@@ -28,14 +28,14 @@ func view(s *state.State, a *appeal.Appeal, now time.Time, k known) api.Appeal {
 
 func (c *Service) getAppeals(cl *core.Call) error {
 	c.checkLists(cl.R.Context())
-	list, err := c.list(cl.Query())
+	list, err := c.list(cl.Op, cl.Query())
 	if err != nil {
 		return err
 	}
 	return cl.Reply(http.StatusOK, list)
 }
 
-func (c *Service) list(q core.Query) (api.AppealList, error) {
+func (c *Service) list(op *state.Operator, q core.Query) (api.AppealList, error) {
 	c.RLock()
 	defer c.RUnlock()
 	s, now, list := c.State, c.EarliestNow(), api.AppealList{Appeals: []api.Appeal{}}
@@ -60,7 +60,7 @@ func (c *Service) list(q core.Query) (api.AppealList, error) {
 		switch list.Total++; {
 		case skipped:
 		case len(list.Appeals) < limit:
-			list.Appeals = append(list.Appeals, view(s, a, now, k))
+			list.Appeals = append(list.Appeals, conceal(s, op, a, view(s, a, now, k)))
 		default:
 			list.After = list.Appeals[limit-1].ID
 		}
@@ -78,7 +78,7 @@ func (c *Service) getAppeal(cl *core.Call) error {
 		c.RUnlock()
 		return notFound(id)
 	}
-	v := view(c.State, a, c.EarliestNow(), c.known())
+	v, hidden := conceal(c.State, cl.Op, a, view(c.State, a, c.EarliestNow(), c.known())), hiddenFrom(c.State, cl.Op, a)
 	c.RUnlock()
 
 	p, err := reports.ReadPersonal[appeal.Words](cl.R.Context(), c.Core, a.Words, a.Contact)
@@ -86,6 +86,9 @@ func (c *Service) getAppeal(cl *core.Call) error {
 		return err
 	}
 	v.Text, v.Request, v.Contact, v.Erased, v.Personal = p.Words.Text, p.Words.Request, p.Contact, p.Erased, p.Left
+	if hidden {
+		v.Text, v.Contact, v.Personal = state.ConcealText(v.Text), state.ConcealText(v.Contact), nil
+	}
 	return cl.Reply(http.StatusOK, v)
 }
 
