@@ -238,6 +238,7 @@ var gapCases = []struct {
 	{ruleTriggerType, "trigger/many-matches", `did you mean "filter.matched"?`, "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "filter.match" }},
 	{ruleTriggerField, "trigger/many-matches", `did you mean "user"?`, "  - {name: many", func(w world) { w.p.Triggers[0].Distinct = "users" }},
 	{ruleTriggerField, "trigger/many-matches", `never "enforced", only one of enforce, shadow`, "  - {name: many", func(w world) { w.p.Triggers[0].Where = map[string]string{"mode": "enforced"} }},
+	{ruleTriggerField, "trigger/many-matches", `"acmee" has no valid API key`, "  - {name: many", func(w world) { w.p.Triggers[0].Where = map[string]string{"org": "acmee"} }},
 	{ruleTriggerType, "trigger/many-matches", "do not count trigger.fired", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "trigger.fired" }},
 	{ruleTriggerFills, "trigger/many-matches", "needs the variable key", "  - {name: many", func(w world) {
 		w.p.Triggers[0].StopGap, w.p.Triggers[0].Per = false, "user"

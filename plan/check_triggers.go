@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/report"
 	"andon/internal/lib/slicesx"
 	"andon/signaltype"
 	"andon/trigger"
@@ -16,7 +19,9 @@ import (
 func (g *gate) triggerWorks(t *Trigger, subject string, path func(string) string) {
 	field, why := g.p.unknownType(t)
 	g.ask(ruleTriggerType, subject, path(field), why != "", "%s", why)
-	field, why = g.p.unknownField(t)
+	if field, why = g.p.unknownField(t); why == "" {
+		field, why = g.seen.unknownCaller(t)
+	}
 	g.ask(ruleTriggerField, subject, path(field), why != "", "%s", why)
 	why = g.p.longWindow(t)
 	g.ask(ruleTriggerWindow, subject, path("window"), why != "", "%s", why)
@@ -68,6 +73,25 @@ func (p *Plan) unknownType(t *Trigger) (field, why string) {
 	return "of", unknown(t.Of)
 }
 
+// unknownCaller returns the first condition of a trigger that names a caller without an API key, and says so.
+// If no keys are known, gateways identify callers by other means, and any name is possible.
+func (o *Observed) unknownCaller(t *Trigger) (field, why string) {
+	orgs := slicesx.Map(o.Orgs, func(org OrgSeen) string { return org.Name })
+	steps, prefixes := t.steps()
+	for i, step := range steps {
+		if org := step.Where["org"]; org != "" && len(orgs) > 0 && !slices.Contains(orgs, org) {
+			return prefixes[i] + "where.org", "org " + quote(org) + " has no valid API key" + meant(correction.Nearest(org, orgs))
+		}
+		if key := step.Where["key"]; key != "" && o.LastKey > 0 {
+			digits, isID := strings.CutPrefix(key, "k-")
+			if number, _ := strconv.Atoi(digits); !isID || number < 1 || number > o.LastKey {
+				return prefixes[i] + "where.key", "no API key has the ID " + quote(key)
+			}
+		}
+	}
+	return "", ""
+}
+
 func meant(nearest string) string {
 	if nearest == "" {
 		return ""
@@ -85,6 +109,9 @@ func (p *Plan) unknownField(t *Trigger) (field, why string) {
 	for i, step := range steps {
 		kind, _ := p.SignalType(step.Signal)
 		kind.Name = step.Signal
+		if kind.Name == signaltype.ReportPublic || kind.Name == signaltype.ReportResearcher {
+			kind.Values = map[string][]string{"topic": slicesx.Map(report.Topics, func(t report.Topic) string { return t.Name })}
+		}
 		if path, why := p.impossibleCondition(step, kind); why != "" {
 			return prefixes[i] + path, why
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -71,6 +72,10 @@ func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {
 	slices.SortFunc(o.Speeds, func(a, b plan.Speed) int { return strings.Compare(a.Class, b.Class) })
 	o.Orgs, o.Drills = orgsSeen(c.State, now), drills(c.State)
 	o.Held = c.State.Drills.Held()
+	for _, k := range c.State.KeyList {
+		number, _ := strconv.Atoi(strings.TrimPrefix(k.ID, "k-"))
+		o.LastKey = max(o.LastKey, number)
+	}
 	for _, id := range c.State.OperatorList {
 		if op := c.State.Operators[id]; op.Active() {
 			o.Accounts = append(o.Accounts, plan.Account{Name: op.Name, Roles: op.Roles.List()})
