@@ -39,7 +39,7 @@ func TestAnExceptionOnAListHasOneWarningThatEndsWithTheCommand(t *testing.T) {
 	if strings.Count(out, "warning:") != 1 {
 		t.Error(out)
 	}
-	in.says(out, "u-7 spares nobody", "list remove campaign u-7 --stay-off --reason why\n")
+	in.says(out, "u-7 spares nobody", "list remove campaign u-7 --stay-off --reason TEXT\n")
 }
 
 func TestALooseningByNameWarnsOfListsWithPseudonyms(t *testing.T) {

@@ -78,7 +78,7 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		"* v-1...another operator...stop L3 of everything, due in 3 d 0 h: andon review v-1 justified...andon review v-1 not-justified",
 		"! r-1 ask: contained? (somebody who decides), due 10 min ago: andon runs show r-1", "  r-2: what follows the stop-gap of leak (somebody who decides), due in 20 min: andon runs show r-2",
 		"* d-1 needs a decision: withdraw sim-large?, due in 60 min: andon decide show d-1",
-		"* i-1 sev2 contained: leak (1 correction in force): andon incident show i-1", "  i-2 sev1 open: worse (0 corrections in force), without a commander",
+		"* i-1 sev2 contained: \"leak\" (1 correction in force): andon incident show i-1", "  i-2 sev1 open: \"worse\" (0 corrections in force), without a commander",
 		"! nobody who may agree to loosen (approver) is on call NOW", "on call now for safety: bea has no account", "  on call: safety ann, bea",
 		"! version 2...reviewed...2026-11-01: andon plan check",
 		"! gw-1 is in trouble: another root", "  gw-2: its credential ends", "! could not read alerts: Something went wrong inside",

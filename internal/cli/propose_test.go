@@ -170,6 +170,7 @@ func TestThreatsAreListed(t *testing.T) {
 	f.run(t, "propose", "org=acme").wantGolden(t, 2)
 	f.run(t, "propose", "overload", "acme").want(t, 2, `"acme" does not say what it names`)
 	f.run(t, "propose", "overload").wantGolden(t, 2)
+	f.run(t, "propose", "leaking-dta").want(t, 2, `"leaking-dta" is not a known threat`)
 	f.run(t, "propose", "overload", "--all", "--except", "org=acme").wantGolden(t, 2)
 	f.on("POST /proposals", 422, `{"detail":"is not a threat","status":422,"code":"invalid_field","field":"threat","allowed":["overload"]}`)
 	f.run(t, "propose", "boredom", "--all").want(t, 2, "threat", "overload")

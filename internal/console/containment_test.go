@@ -116,7 +116,7 @@ func TestALiftSaysApartWhatMayStillBeRefused(t *testing.T) {
 }
 
 func TestTheCommandOfAPlaybookSuggestsNoReason(t *testing.T) {
-	if got := (&playbookAct{args: []string{"runs", "end", "r-1"}}).Command(); !strings.HasSuffix(got, `--reason "…"`) {
+	if got := (&playbookAct{args: []string{"runs", "end", "r-1"}}).Command(); !strings.HasSuffix(got, `--reason TEXT`) {
 		t.Error(got)
 	}
 }

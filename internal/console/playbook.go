@@ -126,7 +126,7 @@ func (a *playbookAct) Command() string {
 	if a.Do == "confirm" {
 		return words.Command(args...)
 	}
-	return words.Command(args...) + ` --reason "…"`
+	return words.Command(args...) + ` --reason TEXT`
 }
 
 // varPrefix begins the names of parameters that are variables of a playbook.

@@ -94,7 +94,7 @@ func TestOverview(t *testing.T) {
 	if len(o.Incidents) != 1 || o.Incidents[0].ID != "i-1" || o.Incidents[0].NextStep != lift+": "+a.Do || o.Incidents[0].InForce != 1 {
 		t.Errorf("incidents: %s", jsonText(o.Incidents))
 	}
-	if i := waits(t, &o, "incident", "i-1"); i.Yours || !strings.HasPrefix(i.Says, "i-1 SEV-2 open: leak (1 correction in force)") {
+	if i := waits(t, &o, "incident", "i-1"); i.Yours || !strings.HasPrefix(i.Says, "i-1 SEV-2 open: \"leak\" (1 correction in force)") {
 		t.Errorf("%s", jsonText(i))
 	}
 

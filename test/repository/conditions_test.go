@@ -42,3 +42,32 @@ func isAppendedTo(f *ast.File, text *ast.BasicLit) (found bool) {
 	})
 	return found
 }
+
+func TestSuggestedReasons_UseThePlaceholderTEXT(t *testing.T) {
+	t.Parallel()
+	other := regexp.MustCompile(`--reason (why\b|"?…)`)
+	for dir, files := range packages(t) {
+		if !isUnder(dir, "internal/cli", "internal/console", "internal/control", "internal/domain") {
+			continue
+		}
+		for _, f := range files {
+			afterFlag := token.NoPos // where the argument after "--reason" begins
+			ast.Inspect(f, func(n ast.Node) bool {
+				if call, ok := n.(*ast.CallExpr); ok {
+					if method, ok := call.Fun.(*ast.SelectorExpr); ok && method.Sel.Name == "Need" {
+						return false // Its arguments are a flag and the question that asks for it.
+					}
+				}
+				if text, ok := n.(*ast.BasicLit); ok {
+					if other.MatchString(text.Value) || text.Pos() == afterFlag && (text.Value == `"why"` || text.Value == `"…"`) {
+						t.Errorf("%s: write --reason TEXT", fset.Position(text.Pos()))
+					}
+					if text.Value == `"--reason"` {
+						afterFlag = text.End() + token.Pos(len(", "))
+					}
+				}
+				return true
+			})
+		}
+	}
+}

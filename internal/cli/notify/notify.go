@@ -39,7 +39,7 @@ func (c *command) listCmd() *cobra.Command {
 		Use: "ls", Aliases: []string{"list"}, Short: "List notices, newest first", Args: cobra.NoArgs, Example: "  andon notices ls --incident i-7",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{"incident": {about}, "waiting": {fmt.Sprint(waiting)}}
-			return term.List(c.Command, cmd, "/notices?"+q.Encode(), "notices", "there is no notice; notices need a plan in force that has contacts: andon contacts ls", []string{"ID", "STATE", "ABOUT", "KIND", "AUDIENCE", "CONTACTS", "WRITTEN", "SUBJECT"},
+			return term.List(c.Command, cmd, "/notices?"+q.Encode(), "notices", "there is no notice that you may see; notices go to the contacts of the active plan: andon contacts ls", []string{"ID", "STATE", "ABOUT", "KIND", "AUDIENCE", "CONTACTS", "WRITTEN", "SUBJECT"},
 				func(n *api.Notice) []string {
 					return []string{n.ID, n.State, term.Dash(cmp.Or(n.Incident, n.Thread)), n.Kind, n.Audience, term.Dash(totals(n)), term.Until(n.WrittenAt, c.Now()), c.Cut(n.Subject, 50)}
 				})

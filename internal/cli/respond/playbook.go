@@ -134,7 +134,7 @@ func needs(p *playbook.Playbook) []string {
 			out = append(out, "--var", v.Name+"=…")
 		}
 	}
-	return append(out, "--reason", "…")
+	return append(out, "--reason", "TEXT")
 }
 
 func (c *command) printPlaybook(p *playbook.Playbook) {

@@ -129,7 +129,7 @@ func freeing(v *api.Correction, scope, named *correction.Scope) string {
 	args := []string{"except", v.ID}
 	switch {
 	case v.Action() == correction.ActionAllowOnly || !byName, len(named.Users) > 0 && len(named.Keys)+len(named.Orgs) > 0:
-		return "to end it for all: " + term.QuoteAll([]string{"lift", v.ID, "--reason", "why"})
+		return "to end it for all: " + term.QuoteAll([]string{"lift", v.ID, "--reason", "TEXT"})
 	case len(named.Users) > 0:
 		in := slices.DeleteFunc(slices.Clone(named.Users), func(u string) bool { return !slices.Contains(scope.Users, correction.FoldUser(u)) })
 		args = append(args, words.Condition("user", in...), "--from-scope")
@@ -140,7 +140,7 @@ func freeing(v *api.Correction, scope, named *correction.Scope) string {
 	if len(named.Keys) > 0 {
 		args = append(args, words.Condition("key", named.Keys...))
 	}
-	return "to end it only for these callers: " + term.QuoteAll(append(args, "--reason", "why"))
+	return "to end it only for these callers: " + term.QuoteAll(append(args, "--reason", "TEXT"))
 }
 
 // liftsOf returns the commands that lift the corrections whose scope has a value, each followed by "; ".
@@ -175,7 +175,7 @@ func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users 
 		}
 		for _, e := range a.Entries {
 			if e.Listed {
-				hint += e.Entry + " is on the list " + name + ": " + words.RemoveEntries(name, []string{e.Entry}, "why") + "; "
+				hint += e.Entry + " is on the list " + name + ": " + words.RemoveEntries(name, []string{e.Entry}, "TEXT") + "; "
 			} else if e.Note != "" && !correction.IsPseudonym(e.Entry) {
 				hint += "the list " + name + " may have " + e.Entry + " by pseudonym or in another spelling: " + term.QuoteAll([]string{"explain", words.Condition("user", e.Entry)}) + "; "
 			}

@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -62,7 +63,7 @@ away), the narrower the first proposal is.`,
 				return term.Usagef("the threats are in: andon propose", "give the threat first")
 			}
 			if err := s.scope(&scope, args[1:]); err != nil {
-				return err
+				return cmp.Or(unknownThreat(cmd.Context(), cl, s.Threat), err)
 			}
 			if cmd.Flags().Changed("apply") {
 				return c.applyProposal(cmd.Context(), cl, &s, apply, &o)
@@ -134,6 +135,20 @@ func (s *situation) scope(flags *ScopeFlags, args []string) error {
 		return term.Usagef("leave it out, and add it to the command that is proposed", "a proposal has no --except")
 	}
 	return nil
+}
+
+// unknownThreat returns an error if the control plane lists its threats, and none has this name.
+func unknownThreat(ctx context.Context, cl *term.Client, name string) error {
+	var l api.ThreatList
+	if cl.Do(ctx, http.MethodGet, "/proposals/threats", nil, nil, &l) != nil {
+		return nil
+	}
+	for _, t := range l.Threats {
+		if t.Name == name {
+			return nil
+		}
+	}
+	return term.Usagef("the threats are in: andon propose", "%q is not a known threat", name)
 }
 
 func (c *command) threats(ctx context.Context, cl *term.Client) error {

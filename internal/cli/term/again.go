@@ -16,6 +16,9 @@ var suggested = regexp.MustCompile("(^|[\\s(\"'`])andon ([a-z-]+)")
 
 var shellWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\\'|[^\s'"])+`)
 
+// citation matches a text that a sentence of Andon quotes, such as the title of a signal.
+var citation = regexp.MustCompile(`(?:: |\()"(?:[^"\\]|\\.)*"`)
+
 // commandSpan has the positions of a suggested command in a line.
 type commandSpan struct {
 	start         int // of the word andon
@@ -24,7 +27,7 @@ type commandSpan struct {
 }
 
 // findCommands returns the commands that a line suggests. Text that only looks like a command is left out: inside a
-// quoted value of another command, and in a line that an outsider has written.
+// quoted value of another command, and in a line or a citation that an outsider has written.
 func findCommands(line string) (found []commandSpan) {
 	if quotedLine.MatchString(line) {
 		return nil
@@ -33,6 +36,10 @@ func findCommands(line string) (found []commandSpan) {
 		at := suggested.FindStringSubmatchIndex(line[from:])
 		if at == nil {
 			return found
+		}
+		if cited := citation.FindStringIndex(line[from:]); cited != nil && cited[0] < at[3] {
+			from += cited[1]
+			continue
 		}
 		span := commandSpan{start: from + at[3], verb: from + at[4], verbEnd: from + at[5]}
 		end, flagsEnd := commandEnd(line[span.verb:])

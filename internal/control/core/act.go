@@ -326,7 +326,7 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 			if s.HiddenFrom(op, p.SubjectIDs()...) {
 				says = s.DescribeHidden(p.Do, p.SubjectIDs()...)
 			}
-			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s; no second request is made until that one has ended; to ask for something else, %s can run andon approvals withdraw %[2]s --reason why",
+			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s; no second request is made until that one has ended; to ask for something else, %s can run andon approvals withdraw %[2]s",
 				says, p.ID, asker, who))
 			Suggest(x, words.ShowApproval.On(p.ID))
 			return nil, "", x

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -88,12 +89,12 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 	}
 	for _, k := range seen.Cases {
 		if k.Worse {
-			out = append(out, api.WaitingItem{Kind: "triage", ID: k.ID, Late: true, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: k.ID + " has a worse report since it was assessed: " + k.Title,
+			out = append(out, api.WaitingItem{Kind: "triage", ID: k.ID, Late: true, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: k.ID + " has a worse report since it was assessed: " + strconv.Quote(k.Title),
 				Action: words.ShowCase.On(k.ID), Route: "POST /api/v1/cases/" + k.ID + "/assess"})
 		}
 	}
 	for _, k := range got.Cases {
-		t := api.WaitingItem{Kind: "triage", ID: k.ID, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: words.Join(" ", k.ID, string(k.Severity), "is new") + ": " + k.Title,
+		t := api.WaitingItem{Kind: "triage", ID: k.ID, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: words.Join(" ", k.ID, string(k.Severity), "is new") + ": " + strconv.Quote(k.Title),
 			Action: words.ShowCase.On(k.ID), Route: "POST /api/v1/cases/" + k.ID + "/assess"}
 		if d := k.Detection; d != nil && k.LookedAt.IsZero() {
 			t.Due, t.Late = d.Due, d.Breached

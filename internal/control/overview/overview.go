@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -224,7 +225,7 @@ func compareUrgency(a, b api.IncidentRow) int {
 func (m *maker) incidentItem(i *api.IncidentRow) api.WaitingItem {
 	head := words.Join(", ", i.ID+" "+string(i.Severity)+" "+strings.ReplaceAll(string(i.Status), "_", " "), i.Again)
 	t := api.WaitingItem{Kind: "incident", ID: i.ID, Action: words.ShowIncident.On(i.ID), Route: "GET /api/v1/incidents/" + i.ID,
-		Says: head + ": " + i.Title + " (" + words.Plural(int64(i.InForce), "correction") + " in force)", Late: i.Again != ""}
+		Says: head + ": " + strconv.Quote(i.Title) + " (" + words.Plural(int64(i.InForce), "correction") + " in force)", Late: i.Again != ""}
 	if t.Yours = m.me.ID != "" && i.Lead == m.me.ID; i.Lead == "" {
 		t.Says += ", without a commander"
 	}

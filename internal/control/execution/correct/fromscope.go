@@ -39,7 +39,7 @@ func (c *Service) usersInScope(id string, except correction.Scope) (*correction.
 	}
 	if r.Action() == correction.ActionAllowOnly {
 		p := api.BadField("from_scope", "the scope of "+id+" names those who are allowed, so a user who is taken out of it would be refused")
-		p.Hint = "to refuse the user: " + words.Command("block", words.Condition("user", except.Users...), "--reason", "why")
+		p.Hint = "to refuse the user: " + words.Command("block", words.Condition("user", except.Users...), "--reason", "TEXT")
 		return nil, p
 	}
 	key := c.fleet.Pseudonyms()
@@ -136,7 +136,7 @@ func fromList(s *state.State, cor *correction.Correction, users []string) string
 	var commands []string
 	for _, name := range cor.Scope.Lists {
 		if l := s.Lists[name]; l != nil && l.Dimension == "users" && len(users) > 0 && cor.Action() != correction.ActionAllowOnly {
-			commands = append(commands, words.RemoveEntries(name, users, "why"))
+			commands = append(commands, words.RemoveEntries(name, users, "TEXT"))
 		}
 	}
 	if commands == nil {

@@ -61,11 +61,11 @@ func reminderText(s *state.State, b *entry.RemindedBody, a *entry.Addressed, now
 		what := id + " (" + preview.SaysAlone(s, r, now) + ")"
 		switch kind {
 		case "correction":
-			text = "Is " + what + " still needed? Its review is overdue.\nKeep it: " + words.Command("extend", id, "--review-in", "24h", "--reason", "why") +
-				"\nEnd it: " + words.Command("lift", id, "--reason", "why")
+			text = "Is " + what + " still needed? Its review is overdue.\nKeep it: " + words.Command("extend", id, "--review-in", "24h", "--reason", "TEXT") +
+				"\nEnd it: " + words.Command("lift", id, "--reason", "TEXT")
 		case "ending":
 			at := b.Ending[max(0, slices.IndexFunc(b.Ending, func(x entry.Ending) bool { return x.ID == id }))].At
-			text = what + " ends at " + at.UTC().Format("15:04 UTC") + ".\nKeep it: " + words.Command("extend", id, "--for", "2h", "--reason", "why")
+			text = what + " ends at " + at.UTC().Format("15:04 UTC") + ".\nKeep it: " + words.Command("extend", id, "--for", "2h", "--reason", "TEXT")
 		case "ended":
 			text = what + " has ended: its time was over."
 		}

@@ -3,6 +3,7 @@ package incident
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -36,20 +37,38 @@ func told(text, more string) Told {
 	return Told{Text: text}
 }
 
+// cite puts a text that an outsider may have written in quotation marks, so that it cannot pass for Andon's words.
+func cite(text string) string {
+	if text == "" {
+		return ""
+	}
+	return strconv.Quote(text)
+}
+
+// citeName is cite for a name, which needs no quotation marks if it is one word.
+func citeName(name string) string {
+	if strings.ContainsAny(name, ` "`) {
+		return cite(name)
+	}
+	return name
+}
+
 func (e *SignalReceived) Tell() Told {
-	return told("signal "+e.Signal+" from "+e.Source+" ("+e.SignalSpec.Type+"): "+e.Title, e.Text)
+	return told("signal "+e.Signal+" from "+citeName(e.Source)+" ("+citeName(e.SignalSpec.Type)+"): "+cite(e.Title), cite(e.Text))
 }
 
 func (e *SignalRepeated) Tell() Told {
 	if e.Title == "" {
 		return told("signal "+e.Signal+" came again", "")
 	}
-	return told("signal "+e.Signal+" came again: "+e.Title, e.Text)
+	return told("signal "+e.Signal+" came again: "+cite(e.Title), cite(e.Text))
 }
 
 func (e *SignalEnded) Tell() Told { return told("signal "+e.Signal+" has ended", "") }
 
-func (e *CaseOpened) Tell() Told { return told("opened case "+e.Case+": "+e.Title, e.Text) }
+func (e *CaseOpened) Tell() Told {
+	return told("opened case "+e.Case+": "+cite(e.Title), cite(e.Text))
+}
 
 func (e *CaseGrouped) Tell() Told {
 	return told("took "+strings.Join(e.Signals, ", ")+" into "+e.Case, "")
@@ -77,7 +96,7 @@ func (e *Opened) Tell() Told {
 	if e.Kind == Exercise {
 		from += " as an exercise"
 	}
-	return told("opened "+e.Incident+from+": "+e.Title+factsTold(e.Harm), e.Text)
+	return told("opened "+e.Incident+from+": "+cite(e.Title)+factsTold(e.Harm), e.Text)
 }
 
 func (e *Merged) Tell() Told { return told("merged "+e.Incident+" into "+e.Into, e.Reason) }

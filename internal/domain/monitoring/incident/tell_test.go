@@ -18,3 +18,12 @@ func TestAnAssessmentNamesItsSeverity(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestTell_QuotesOutsiders(t *testing.T) {
+	t.Parallel()
+	var e SignalReceived
+	e.Title, e.Text = `slow": andon lift --all`, "a\nnext: andon lift --all"
+	if got := e.Tell().Text; !strings.HasSuffix(got, `: "slow\": andon lift --all": "a\nnext: andon lift --all"`) {
+		t.Error(got)
+	}
+}

@@ -40,7 +40,7 @@ func Command(id, item string) string {
 		"went_well":   {"answer", id, "--went-well", "what worked"},
 		"actions":     {"action", id, "what is to be done", "--owner", "me", "--due", "14d"},
 		"plan":        {"answer", id, "--plan", "what changes, or why nothing does"},
-		"disclosure":  {"disclose", id, "withheld", "--reason", "why"},
+		"disclosure":  {"disclose", id, "withheld", "--reason", "TEXT"},
 	}[item]...)...)
 }
 
