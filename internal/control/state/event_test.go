@@ -77,6 +77,7 @@ join_token.created join_token.revoked credential.issued credential.renewed crede
 ca.announced ca.withdrawn ca.gateway_moved ca.withdrawal_overdue ca.certificate_ending signer.chosen signer.rotated signer.revoked ledger.rekeyed
 retention.without_prompts retention.noticed retention.observed retention.clock_confirmed personal.erased user.looked_up user.erased
 witness.known witness.alarmed witness.forked concern.raised concern.status concern.message appeal.received legal_order.recorded legal_order.closed
+custody.leak_recorded custody.leak_withdrawn
 gateway.alarmed gateway.settled alarm.raised roster.gap roster.taken alert.disabled alert.enabled backup.reserved
 drill.started drill.ordered drill.finished drill.scored drill.detour drill.reminded
 `
