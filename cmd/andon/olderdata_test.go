@@ -78,7 +78,7 @@ func getJSON(ts *testscript.TestScript, route string) (response any) {
 
 // comparison compares the responses of two releases.
 type comparison struct {
-	ignored     []string // a path, or the end of a path from a dot on
+	ignored     []string // a path, or the end of a path from a dot on; with "+", a list that may gain items at its end
 	same        int
 	differences []error
 }
@@ -98,7 +98,8 @@ func (c *comparison) compare(path string, was, is any) {
 			return
 		}
 	case []any:
-		if is, ok := is.([]any); ok && len(is) == len(was) {
+		grows := slices.Contains(c.ignored, path+"+")
+		if is, ok := is.([]any); ok && (len(is) == len(was) || grows && len(is) > len(was)) {
 			for i := range was {
 				c.compare(path, was[i], is[i])
 			}
