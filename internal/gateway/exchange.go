@@ -78,7 +78,7 @@ type exchange struct {
 	buf       []byte      // what was read from the provider
 	head      []byte      // what the gateway writes itself, such as an error
 	scratch   []byte      // for events whose data spans lines
-	lastEvent []byte      // the latest event of the stream, unless it is longer than maxLastEvent
+	lastEvent []byte      // of the stream; see rememberEvent
 	sieve     sieve.Sieve // finds the few events of a stream that are worth parsing
 	timed     time.Time   // when the write deadline was last set
 }

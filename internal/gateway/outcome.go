@@ -197,7 +197,7 @@ func (x *exchange) cause() string {
 	switch o := &x.outcome; {
 	case o.code != "":
 		return o.code
-	case o.failure == failureErrorEvent || o.failure == failureIncomplete:
+	case o.failure == failureErrorEvent || o.failure == failureIncomplete || o.isProviderFailure():
 		return "upstream_" + o.failure
 	case x.signals.refused != "":
 		return "provider_refused"

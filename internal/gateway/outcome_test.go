@@ -162,6 +162,8 @@ func TestOutcome_ErrorsOfCompatibleServers(t *testing.T) {
 		{name: "text of a proxy", status: 200, body: "upstream connect error", failure: "incomplete"},
 		{name: "stream without an end", more: withStream, status: 200, body: chunk + ": ping\n\n", failure: "incomplete"},
 		{name: "stream without [DONE]", more: withStream, status: 200, body: chunk + `data: {"choices":[{"delta":{},"finish_reason":"stop"}]}` + "\n\n"},
+		{name: "long first event only", path: "/v1/responses", more: withStream, status: 200, failure: "incomplete",
+			body: "event: response.created\ndata: {\"type\":\"response.created\",\"x\":\"" + strings.Repeat("x", 600) + "\"}\n\n"},
 		{name: "named event", more: withStream, status: 200, body: chunk + "event: error\ndata: it failed\n\n", failure: "error_event"},
 		{name: "error field", more: withStream, status: 200, body: chunk + `error: {"code":500}` + "\n\n", failure: "error_event"},
 		{name: "caller's fault in a stream", more: withStream, status: 200, body: `data: {"error":{"type":"BadRequestError","code":400}}` + "\n\n"},

@@ -136,11 +136,16 @@ func (r *relay) cut() bool {
 // maxLastEvent is the size, in bytes, up to which an event is kept to tell whether the stream was complete.
 const maxLastEvent = 512
 
-// rememberEvent keeps a copy of an event, unless it is only a comment.
+// rememberEvent keeps a copy of an event, unless it is only a comment. Of a long event it keeps the name, if it has one.
 func (x *exchange) rememberEvent(event []byte) {
-	if len(event) > maxLastEvent {
-		x.lastEvent = x.lastEvent[:0]
-	} else if len(event) > 0 && event[0] != ':' {
-		x.lastEvent = append(x.lastEvent[:0], event...)
+	switch {
+	case len(event) == 0 || event[0] == ':':
+		return
+	case len(event) <= maxLastEvent:
+	case event[0] == 'e':
+		event = event[:maxLastEvent]
+	default:
+		event = nil
 	}
+	x.lastEvent = append(x.lastEvent[:0], event...)
 }

@@ -133,6 +133,15 @@ func IsUnreadable(body []byte) bool {
 // EndsEarly reports whether a stream whose last event is this one was closed in the middle of its output.
 func EndsEarly(last []byte) bool {
 	has := func(text string) bool { return bytes.Contains(last, []byte(text)) }
+	if rest, named := bytes.CutPrefix(last, []byte("event: ")); named {
+		line, _, _ := bytes.Cut(rest, []byte("\n"))
+		switch name := string(bytes.TrimSpace(line)); name {
+		case "response.completed", "response.incomplete", "response.failed", "response.cancelled", "response.done":
+			return false
+		default:
+			return name == "message_start" || strings.HasPrefix(name, "content_block_") || strings.HasPrefix(name, "response.")
+		}
+	}
 	if Unusual(last, `_reason"`, "null", `""`) || Unusual(last, `"usage"`, "null") || has(`Reason"`) {
 		return false
 	}
