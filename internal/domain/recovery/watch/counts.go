@@ -170,9 +170,9 @@ func describeLosses(losses []string) string {
 	return "counts may be missing: " + strings.Join(words.FewItems(slicesx.SortUnique(slices.Clone(losses)), 3), ", ")
 }
 
-// askToResume returns the reason of a pause for missing counts, with the command that ends the pause.
-func askToResume(r *recovery.Record, losses []string) string {
-	return describeLosses(losses) + ". To continue with a new soak time: andon restorations resume " + r.ID + " --reason TEXT"
+// askToResume returns the reason of a pause for missing counts. The restoration's next step has the command.
+func askToResume(losses []string) string {
+	return describeLosses(losses) + ". Resume it to begin a new soak time"
 }
 
 // subtract takes the counts of an earlier time off n. No count falls below zero.
@@ -230,7 +230,7 @@ func (w *Watch) saved(r *recovery.Record) *recovery.Event {
 
 // pausing returns the entry that records lost counts, and holds the restoration until an operator resumes it.
 func (w *Watch) pausing(r *recovery.Record, f *Finding) *recovery.Event {
-	e := r.Event(recovery.TypePaused, recovery.CountsMissing, askToResume(r, f.losses))
+	e := r.Event(recovery.TypePaused, recovery.CountsMissing, askToResume(f.losses))
 	e.Processes, e.Mark = w.changed(r, true), &order.StageCounts{}
 	for _, p := range w.processes {
 		if !p.Lost() {
@@ -248,7 +248,7 @@ func closing(r *recovery.Record, f *Finding, reason string) *recovery.Event {
 		losses = append(losses, name+" had not reported its last counts")
 	}
 	if len(losses) > 0 {
-		cause, reason = recovery.CountsMissing, reason+"; "+askToResume(r, losses)
+		cause, reason = recovery.CountsMissing, reason+"; "+askToResume(losses)
 	}
 	e := r.Event(recovery.TypeClosed, cause, reason)
 	e.Ended, e.Since = &f.Counts, r.Count.Began()

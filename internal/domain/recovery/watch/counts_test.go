@@ -46,7 +46,7 @@ func TestLostCounts_PauseUntilAnOperatorResumes(t *testing.T) {
 		w.is(recovery.Paused, 1, recovery.CountsMissing)
 		r := w.record()
 		for _, text := range []string{r.Why, r.Last(recovery.TypePaused).Says(), list(w.found.Gates)} {
-			if !strings.Contains(text, why) || !strings.Contains(text, "andon restorations resume rs-1") || !r.Alerted {
+			if !strings.Contains(text, why) || !strings.Contains(text, "Resume it") || !r.Alerted {
 				t.Errorf("%s: %q, alerted: %v", why, text, r.Alerted)
 			}
 		}
