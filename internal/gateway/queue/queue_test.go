@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -42,6 +43,40 @@ func TestItemsKeepTheirOrder(t *testing.T) {
 		second, _ := q.Take()
 		if first != n || second != next {
 			t.Fatalf("took %d and %d, want %d and %d", first, second, n, next)
+		}
+	}
+}
+
+// Blocks are reused while adders run ahead of the worker, also when the queue is full.
+func TestQueue_ConcurrentUseLosesNothing(t *testing.T) {
+	t.Parallel()
+	const adders, each = 4, 20_000
+	q := New[[2]int](2 * blockSize)
+	for adder := range adders {
+		go func() {
+			for n := range each {
+				for !q.Add(&[2]int{adder, n}) {
+					runtime.Gosched()
+				}
+			}
+		}()
+	}
+	var next [adders]int
+	for taken := 0; taken < adders*each; {
+		item, ok := q.Take()
+		if !ok {
+			runtime.Gosched()
+			continue
+		}
+		if adder, n := item[0], item[1]; n != next[adder] {
+			t.Fatalf("took item %d of adder %d, want item %d", n, adder, next[adder])
+		}
+		next[item[0]]++
+		taken++
+	}
+	for i := range q.blocks {
+		if q.blocks[i].Load() != nil {
+			t.Errorf("the empty queue still has block %d", i)
 		}
 	}
 }
