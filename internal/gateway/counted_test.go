@@ -70,7 +70,8 @@ func TestReservedIsNotUsedUp(t *testing.T) {
 	})
 	p.await("the limit is used up", func() bool { // an answer gets what is left while others still run
 		a = send(t, g, "/v1/chat/completions", chat("sim-large", "sim: tokens=6000"))
-		return a.status == 429 && !strings.Contains(a.body, "reserved")
+		// A response that exceeds what is left is withheld, also with 429, but names no time to wait.
+		return a.status == 429 && strings.Contains(a.body, `"retry_after"`) && !strings.Contains(a.body, "reserved")
 	})
 	_, after, _ := strings.Cut(a.body, `"retry_after":`)
 	after, _, _ = strings.Cut(after, ",")

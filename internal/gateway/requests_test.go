@@ -74,7 +74,7 @@ func TestRecordedRequests(t *testing.T) {
 	st.rest(t)
 	expect(answer{status: 200, header: st.resp.Header}, order.RecordedRequest{Model: "sim-large", Version: "sim-large-1", Outcome: "cut", Corrections: []string{block}})
 	expect(answer{status: 200, header: gone.resp.Header}, order.RecordedRequest{Model: "sim-small", Outcome: "client_gone"})
-	expect(answer{status: 200, header: off.resp.Header}, order.RecordedRequest{Model: "sim-broken", Outcome: "failed"})
+	expect(answer{status: 200, header: off.resp.Header}, order.RecordedRequest{Model: "sim-broken", Outcome: "failed", Code: "upstream_broke_off"})
 	expect(send(t, g, path, chat("sim-large", "hello")), order.RecordedRequest{Model: "sim-large", Version: "sim-large-1", Outcome: "fallback", ServedBy: "sim-small", Corrections: []string{block}})
 	expect(send(t, g, path, chat("sim-large", "hello", `,"tools":[]`)), order.RecordedRequest{Model: "sim-large", Version: "sim-large-1", Outcome: "fallback", ServedBy: "sim-small", Corrections: []string{block}})
 	p.lift(1, block)
