@@ -31,10 +31,13 @@ func spellFlags(cmd *cobra.Command, above map[string]bool) {
 	for name := range above {
 		inherited[name] = true
 	}
-	cmd.PersistentFlags().VisitAll(func(f *pflag.Flag) { inherited[f.Name] = true })
+	visitUnsorted(cmd.PersistentFlags(), func(f *pflag.Flag) { inherited[f.Name] = true })
 	own := map[string]bool{}
-	cmd.Flags().VisitAll(func(f *pflag.Flag) { own[f.Name] = true })
+	visitUnsorted(cmd.Flags(), func(f *pflag.Flag) { own[f.Name] = true })
 	cmd.Flags().SetNormalizeFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
+		if own[name] {
+			return pflag.NormalizedName(name)
+		}
 		plain := strings.ReplaceAll(name, "_", "-")
 		for _, spelt := range append([]string{name, plain, otherNumber(plain)}, sameFlags[plain]...) {
 			if own[spelt] && !inherited[name] {
@@ -46,4 +49,13 @@ func spellFlags(cmd *cobra.Command, above map[string]bool) {
 	for _, below := range cmd.Commands() {
 		spellFlags(below, inherited)
 	}
+}
+
+// visitUnsorted calls visit for each flag. Every start of the program visits the flags of all commands, and
+// sorting them would take longer than the visits.
+func visitUnsorted(flags *pflag.FlagSet, visit func(*pflag.Flag)) {
+	sorted := flags.SortFlags
+	flags.SortFlags = false
+	flags.VisitAll(visit)
+	flags.SortFlags = sorted
 }

@@ -49,7 +49,7 @@ func MustNotRepeat(cmd *cobra.Command, names ...string) {
 // meant. Other empty flags are ignored with a warning: a stop must not fail for a missing incident.
 func nameEmpty(cmd *cobra.Command) {
 	for _, flags := range []*pflag.FlagSet{cmd.Flags(), cmd.PersistentFlags()} {
-		flags.VisitAll(func(f *pflag.Flag) {
+		visitUnsorted(flags, func(f *pflag.Flag) {
 			switch f.Value.Type() {
 			case "string":
 			case "stringSlice", "stringArray":
