@@ -11,8 +11,8 @@ export GOFLAGS := -trimpath -gcflags=all=-dwarf=false $(shell $(GO) env GOFLAGS 
 # Without optimization, these packages compile in half the time. No test counts their allocations.
 UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook recovery signaltype test trigger) \
 	$(addprefix andon/internal/,app cli console control domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
-	$(addprefix github.com/,antlr4-go go-jose google/go-cmp nats-io/nats-server oschwald prometheus santhosh-tekuri) \
-	cel.dev google.golang.org go
+	$(addprefix github.com/,antlr4-go go-jose goccy google/go-cmp nats-io oschwald prometheus santhosh-tekuri) \
+	cel.dev go.yaml.in google.golang.org go
 test test-slow test-sdks golden lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
@@ -49,6 +49,7 @@ SLOW_TESTS = $(shell sed -n 's/^func \(Test[A-Za-z0-9_]*\).t \*.*/\1/p' $(SLOW_F
 
 # The packages that have tests. Those that take longest begin first, so that none of them runs alone at the end.
 TEST_PACKAGES = ./internal/app ./internal/control ./internal/gateway ./internal/cli ./ledger ./plan \
+	./order ./trigger ./test/repository \
 	$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 
 test: ## all but the slow tests, the long ones with fewer rounds; ends with what ran and how long it took
