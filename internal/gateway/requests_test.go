@@ -94,7 +94,7 @@ func TestRecordedRequests(t *testing.T) {
 		for _, r := range got.Requests {
 			w := want[r.ID]
 			if r.Gateway != "gw-1" || r.Model != w.Model || r.Version != w.Version || r.Outcome != w.Outcome || r.ServedBy != w.ServedBy || r.Status != w.Status || r.Org != w.Org || r.Key != w.Key ||
-				strings.Join(r.Corrections, " ") != strings.Join(w.Corrections, " ") || strings.Join(r.Shadows, " ") != strings.Join(w.Shadows, " ") || r.Code != "" || time.Since(r.At) > time.Hour {
+				strings.Join(r.Corrections, " ") != strings.Join(w.Corrections, " ") || strings.Join(r.Shadows, " ") != strings.Join(w.Shadows, " ") || r.Code != w.Code || time.Since(r.At) > time.Hour {
 				t.Errorf("%s:\n%+v, want\n%+v", when, r, w)
 			}
 			if d := about[order.Decision](t, p, order.SubjectExplain, order.ExplainRequest{RequestID: r.ID}); d.RequestID != r.ID || d.Model != r.Model || d.Status != r.Status && r.Outcome != order.OutcomeCut { // a cut answer had begun with 200
