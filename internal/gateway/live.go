@@ -194,7 +194,7 @@ type registry struct {
 type shard struct {
 	mu    sync.Mutex
 	first *call
-	n     int
+	n     atomic.Int32
 	_     [64]byte // keeps shards in different cache lines
 }
 
@@ -208,7 +208,7 @@ func (g *registry) add(c *call) {
 		s.first.prev = c
 	}
 	s.first = c
-	s.n++
+	s.n.Add(1)
 	s.mu.Unlock()
 }
 
@@ -226,7 +226,7 @@ func (g *registry) remove(c *call) {
 	if c.next != nil {
 		c.next.prev = c.prev
 	}
-	s.n--
+	s.n.Add(-1)
 	s.mu.Unlock()
 	c.shard, c.prev, c.next = nil, nil, nil
 }
@@ -248,13 +248,10 @@ func (g *registry) each(i int, visit func(*call)) {
 	}
 }
 
-// len is the number of running calls.
+// len is the number of running calls. It takes no lock, because a heartbeat that waits for one delays the next order.
 func (g *registry) len() (n int) {
 	for i := range g.shards {
-		s := &g.shards[i]
-		s.mu.Lock()
-		n += s.n
-		s.mu.Unlock()
+		n += int(g.shards[i].n.Load())
 	}
 	return n
 }
