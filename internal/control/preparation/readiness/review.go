@@ -35,7 +35,7 @@ func (c *Service) reviewDue() []plan.ModelChange {
 }
 
 // modelChanges compares the models that are served now with those that were served when p was applied. If the
-// version of a model was not known then, the versions that p lists stand in for it. then is nil for a plan that an
+// version of a model was not known then, the versions that p lists are used instead. then is nil for a plan that an
 // earlier release applied.
 func modelChanges(p *plan.Plan, then, now map[string]entry.ServedModel) (changes []plan.ModelChange) {
 	if p == nil {
