@@ -8,9 +8,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"andon/api"
 	"andon/internal/app/config"
+	"andon/internal/cli"
 	"andon/internal/gateway/settings"
 )
 
@@ -110,6 +112,12 @@ func TestPin_ARollbackIsRealOrReported(t *testing.T) {
 		in.eventually("status reports "+version, func() bool { return strings.Contains(in.printed("status"), "to version "+version+", but") })
 		if state := in.probedState(made.ID); state != "unknown" {
 			t.Errorf("probes find the pin to %s %s", version, state)
+		}
+		var out strings.Builder
+		cli.Main(t.Context(), cli.Env{Args: []string{"probe", made.ID, "--from-here", "-o", "json", "--server", in.a.ControlURL(), "--token", op},
+			Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now, Lookup: func(string) (string, bool) { return "", false }})
+		if got := out.String(); !strings.Contains(got, "but the provider answered as") {
+			t.Errorf("probe --from-here does not doubt the pin to %s: %s", version, got)
 		}
 	}
 
