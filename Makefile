@@ -13,10 +13,10 @@ UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook reco
 	$(addprefix andon/internal/,app cli console control domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
 	$(addprefix github.com/,antlr4-go go-jose goccy google/go-cmp nats-io oschwald prometheus santhosh-tekuri) \
 	cel.dev go.yaml.in google.golang.org go
-test test-slow test-sdks golden lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
+test test-slow test-sdks test-real golden lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-long test-packages golden shots suites agents lint check bench soak fuzz
+.PHONY: help run demo build install dist test test-slow test-sdks test-real test-long test-packages golden shots suites agents lint check bench soak fuzz
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -63,6 +63,9 @@ test-slow: ## a browser, the npm SDKs, fleets of real processes, earlier release
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
 	@GO="$(GO)" WANT="$(NODE)" PACKAGES="./test/sdktest ./internal/wire/wires" sh .ci/test.sh -tags gosdk -timeout 30m
 
+test-real: ## installs model servers, proxies and monitoring systems, and runs Andon among them; not in CI; ONLY=HAProxy selects tests
+	@GO="$(GO)" PACKAGES=./test/realtest sh .ci/test.sh -tags real -count=1 -timeout 60m $(if $(ONLY),-run "$(ONLY)")
+
 test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
 	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER)" sh .ci/test.sh -tags gosdk,slow -count=1 -timeout 60m
 
@@ -89,7 +92,7 @@ agents: build ## coding agents from npm through a gateway, and what their users 
 	@$(GO) run ./test/sdktest/agents $(if $(ONLY),-only "$(ONLY)") $(if $(ROWS),-rows "$(ROWS)") $(if $(SHOW),-show)
 
 lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes minutes the first time
-	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk,slow ./...
+	@$(GO) tool -modfile=tools/go.mod staticcheck -tags gosdk,slow,real ./...
 
 check: ## what CI runs: formatting, vet, lint, test, test-slow, test-sdks, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh

@@ -11,7 +11,7 @@ if [ -n "$unformatted" ]; then
 	echo "$unformatted"
 	bad=1
 fi
-"$GO" vet -tags gosdk,slow ./... || bad=1
+"$GO" vet -tags gosdk,slow,real ./... || bad=1
 make --no-print-directory lint || bad=1
 make --no-print-directory test-sdks || bad=1
 make --no-print-directory test-slow || bad=1
