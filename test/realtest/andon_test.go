@@ -16,6 +16,9 @@ import (
 var andonProgram = os.Getenv("ANDON_PROGRAM")
 
 func TestMain(m *testing.M) {
+	// Andon warns about variables with its prefix that are not settings.
+	os.Unsetenv("ANDON_PROGRAM")
+	os.Unsetenv("ANDON_REAL_DIR")
 	if andonProgram == "" {
 		dir, err := os.MkdirTemp("", "andon-real")
 		if err != nil {
@@ -105,8 +108,11 @@ func (a *installation) createKey(t *testing.T, org string) string {
 // correct applies a correction, waits until the gateways enforce it, and returns its ID.
 func (a *installation) correct(t *testing.T, args ...string) string {
 	t.Helper()
-	type created struct{ Correction struct{ ID string } }
-	return runJSON[created](t, a, append(args, "--reason", "a test with real programs")...).Correction.ID
+	id := runJSON[struct{ ID string }](t, a, append(args, "--reason", "a test with real programs")...).ID
+	if id == "" {
+		t.Fatalf("andon %q did not return the ID of a correction", args)
+	}
+	return id
 }
 
 // lift lifts a correction and waits until the gateways have stopped enforcing it.

@@ -26,10 +26,12 @@ var noTelemetry = []string{
 	"NO_GCE_CHECK=true",
 }
 
+var chosenInstallDir = os.Getenv("ANDON_REAL_DIR")
+
 // installDir returns the folder that keeps the installed programs between runs. ANDON_REAL_DIR overrides it.
 func installDir(t *testing.T) string {
 	t.Helper()
-	dir := os.Getenv("ANDON_REAL_DIR")
+	dir := chosenInstallDir
 	if dir == "" {
 		cache, err := os.UserCacheDir()
 		if err != nil {
