@@ -71,7 +71,10 @@ type Route struct {
 	Op     Op
 	Model  string // from the path or the query, if the route names it there; decoded
 	Stream bool   // the path or the query itself asks for a stream
-	SSE    bool   // a stream on this route is server-sent events (false: Gemini's JSON array)
+	SSE    bool   // a stream on this route is server-sent events (false: Gemini's JSON array, or Lines)
+	Lines  bool   // a stream on this route is newline-delimited JSON
+
+	Servers ServerSet // only these self-hosted servers have the route; empty for a route of the provider's API
 
 	ModelPath Region // position of the model in the escaped path, with its collection (Gemini); zero if it is not there
 

@@ -11,6 +11,7 @@ import (
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/slicesx"
+	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
 
@@ -105,6 +106,9 @@ func (k *checker) upstreams() {
 		seen[u.Name] = true
 		if apis := append(wires.Names(), "all"); !slices.Contains(apis, u.Wire) {
 			k.fail(at+".wire", fmt.Sprintf("unknown wire %q", u.Wire), apis...)
+		}
+		if u.Server != "" && wire.ServerNamed(u.Server) == 0 {
+			k.fail(at+".server", fmt.Sprintf("unknown server %q", u.Server), wire.Servers...)
 		}
 		if !slices.Contains([]string{"", "pass", "refuse"}, u.Account) {
 			k.fail(at+".account", fmt.Sprintf("unknown rule %q", u.Account), "pass", "refuse")
