@@ -297,6 +297,8 @@ type Problem struct {
 	Revision   uint64
 	Stands     Position // position in the stream that it ends
 	API        string   // API of the route, if known: some APIs of a wire have their own error format
+
+	ErrorEventOnly bool // a stream of OpenAI's Responses API ends without the event response.failed
 }
 
 // Position is the position in a stream whose events are numbered and belong to a response

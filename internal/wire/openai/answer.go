@@ -59,9 +59,12 @@ func (api) AppendStreamEnd(dst []byte, rt wire.Route, p *wire.Problem) []byte {
 		dst = appendErrorMember(dst, p)
 		return append(dst, "}\n\n"...)
 	}
-	dst = appendFailed(dst, p)
+	next := p.Stands.Next
+	if !p.ErrorEventOnly {
+		dst, next = appendFailed(dst, p), next+1
+	}
 	dst = append(dst, "event: error\ndata: {\"type\":\"error\",\"sequence_number\":"...)
-	dst = strconv.AppendInt(dst, p.Stands.Next+1, 10)
+	dst = strconv.AppendInt(dst, next, 10)
 	dst = append(dst, `,"code":`...)
 	dst = wire.AppendString(dst, p.Code)
 	dst = append(dst, `,"message":`...)
@@ -76,7 +79,7 @@ func (api) AppendStreamEnd(dst []byte, rt wire.Route, p *wire.Problem) []byte {
 // appendFailed appends the event response.failed. Its code is one of the API's own, by which
 // clients decide whether to retry: after invalid_prompt they stop and show the message, after
 // server_error they repeat the request. If the retry is refused later as well, it only costs
-// another answer that is not shown.
+// another answer that is not shown. Andon's own code is in the member "type".
 func appendFailed(dst []byte, p *wire.Problem) []byte {
 	dst = append(dst, "event: response.failed\ndata: {\"type\":\"response.failed\",\"sequence_number\":"...)
 	dst = strconv.AppendInt(dst, p.Stands.Next, 10)
@@ -88,6 +91,7 @@ func appendFailed(dst []byte, p *wire.Problem) []byte {
 	}
 	dst = append(append(append(dst, `,"status":"failed","error":{"code":"`...), code...), `","message":`...)
 	dst = wire.AppendString(dst, p.Message())
+	dst = p.AppendMembers(dst, "type", true)
 	return append(dst, "},\"incomplete_details\":null,\"output\":[],\"usage\":null}}\n\n"...)
 }
 

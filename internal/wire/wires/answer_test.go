@@ -116,8 +116,8 @@ func TestEndOfAResponse(t *testing.T) {
 			}
 			got := string(w.AppendStreamEnd(nil, rt, &p))
 			message := string(wire.AppendString(nil, p.Message()))
-			want := fmt.Sprintf("event: response.failed\ndata: {\"type\":\"response.failed\",\"sequence_number\":%d,\"response\":{\"object\":\"response\",%s\"status\":\"failed\",\"error\":{\"code\":%q,\"message\":%s},"+
-				"\"incomplete_details\":null,\"output\":[],\"usage\":null}}\n\nevent: error\ndata: {\"type\":\"error\",\"sequence_number\":%d,\"code\":\"andon_correction\",\"message\":%s,", c.next, c.response, code, message, c.next+1, message)
+			want := fmt.Sprintf("event: response.failed\ndata: {\"type\":\"response.failed\",\"sequence_number\":%d,\"response\":{\"object\":\"response\",%s\"status\":\"failed\",\"error\":{\"code\":%q,\"message\":%s%s},"+
+				"\"incomplete_details\":null,\"output\":[],\"usage\":null}}\n\nevent: error\ndata: {\"type\":\"error\",\"sequence_number\":%d,\"code\":\"andon_correction\",\"message\":%s,", c.next, c.response, code, message, p.AppendMembers(nil, "type", true), c.next+1, message)
 			if !strings.HasPrefix(got, want) {
 				t.Errorf("%s:\n%s\nwant\n%s", c.name, got, want)
 			}
