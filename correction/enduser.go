@@ -10,6 +10,9 @@ import (
 // MaxUsers is the number of end users of a request that are decided on.
 const MaxUsers = 4
 
+// maxFolded is the length of Request.Folded from which AddUser ignores users beyond MaxUsers.
+const maxFolded = 32
+
 // EndUser extracts the end user from the text by which a client names one. Most clients send
 // just the user. Claude Code sends an account, a device and a session in one text: as JSON, and
 // in earlier versions as user_DEVICE_account_ACCOUNT_session_SESSION. Then the user is the
@@ -49,7 +52,8 @@ func EndUser(text string) (user, session string) {
 // AddUser adds an end user that the caller claims to act for, as the client wrote it; see
 // EndUser. If the text contains more than the user, it is also added to Folded, so that a block
 // of the whole text still reaches the request. AddUser returns the session that the text names,
-// or "". It does not add an empty text, a user that is already there, or more than MaxUsers.
+// or "". It does not add an empty text or a user that is already there. Users beyond MaxUsers are
+// only added to Folded, so that other claims cannot hide a blocked user.
 func (r *Request) AddUser(text string) (session string) {
 	if text == "" {
 		return ""
@@ -60,6 +64,10 @@ func (r *Request) AddUser(text string) (session string) {
 	}
 	known := slices.Contains(r.Users, user)
 	if len(r.Users) >= MaxUsers && !known {
+		if len(r.Folded) < maxFolded {
+			r.reachedBy(user)
+			r.reachedBy(FoldUser(user))
+		}
 		return session
 	}
 	if user != text && len(r.Sent) == 0 {

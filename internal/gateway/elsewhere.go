@@ -23,7 +23,7 @@ func dropped(k string) bool {
 		"X-Accel-Redirect", "X-Sendfile", "X-Lighttpd-Send-File", "X-Reproxy-Url":
 		return true
 	}
-	return false
+	return strings.HasPrefix(k, "Access-Control-") // The gateway decides which pages may read its responses.
 }
 
 // addressed reports whether a header, in canonical form, holds the address of something that

@@ -70,6 +70,9 @@ type Gateway struct {
 	proxies     []netip.Prefix // trusted to state callers' identity and addresses
 	geo         *geo.DB        // nil: no database
 
+	identityHeaders identityHeaders
+	lastAnonymous   atomic.Pointer[time.Time] // when a trusted proxy last sent a request without an identity
+
 	countryHeader string // canonical; empty: no such header is trusted
 	clock         *follow.Clock
 	lease         *follow.Lease
@@ -146,6 +149,7 @@ func create(cfg Config) (*Gateway, error) {
 	}
 	g.offer.Store(offer)
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
+	g.identityHeaders = newIdentityHeaders(cfg.Identity)
 	g.startRecord()
 	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})

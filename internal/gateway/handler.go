@@ -25,6 +25,9 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		g.probes.ServeHTTP(w, r)
 		return
 	}
+	if r.Header["Origin"] != nil && g.serveCORS(w, r) {
+		return
+	}
 	g.handle(w, r, upstream.HTTP{}, nil)
 }
 
@@ -88,6 +91,10 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	if rl != nil {
 		x.w.Header()["Andon-Revision"] = rl.header
 	}
+	if isPreflight(r) {
+		x.wr = wires.Guess(path, header)
+		return refusePreflight(r)
+	}
 	if path == ownPath {
 		return x.own(c, rl, path)
 	}
@@ -107,7 +114,7 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	} else if c.caller, p = g.identify(r, rl, now, &x.secret); p != nil {
 		return p
 	}
-	c.wire, c.route = x.wr, x.rt
+	c.wire, c.route, c.userAgent = x.wr, x.rt, first(r.Header["User-Agent"])
 	c.client = *http.NewResponseController(x.w)
 	if p = x.upgrade(c); p != nil {
 		return p

@@ -28,7 +28,8 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	}
 	named := r.Header["Connection"]
 	for k, vs := range r.Header {
-		if upstream.Stays(k) || k == x.g.countryHeader || m.key != "" && (slices.Contains(wires.AccountHeaders[:], k) || k == m.from.KeyHeader) || len(named) > 0 && listed(named, k) {
+		if upstream.Stays(k) || k == x.g.countryHeader || slices.Contains(x.g.identityHeaders.configured, k) ||
+			m.key != "" && (slices.Contains(wires.AccountHeaders[:], k) || k == m.from.KeyHeader) || len(named) > 0 && listed(named, k) {
 			continue
 		}
 		for _, v := range vs {
@@ -82,6 +83,9 @@ func (x *exchange) copyHead(c *call, resp *http.Response, n int64) {
 				h[k] = []string{at}
 			}
 			continue
+		}
+		if k == "Vary" && h[k] != nil { // set by serveCORS
+			vs = append(h[k], vs...)
 		}
 		h[k] = vs
 	}

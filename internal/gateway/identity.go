@@ -11,18 +11,11 @@ import (
 	"andon/correction"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
-	"andon/order"
 )
 
-// Headers by which a trusted proxy identifies the caller (identity mode header), and by which
-// any caller declares its use case.
+// Headers about use cases.
 const (
-	headerOrg        = "Andon-Org"
-	headerUser       = "Andon-User"
-	headerKey        = "Andon-Key"
-	headerTier       = "Andon-Tier"
-	headerAttributes = "Andon-Attributes" // "name=value, name=value"
-	headerUseCase    = "Andon-Use-Case"   // "node, node"
+	headerUseCase = "Andon-Use-Case" // "node, node"
 
 	headerUnknownUse = "Andon-Unknown-Use-Case" // in an answer: declared use cases that are not in the taxonomy
 )
@@ -39,19 +32,11 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, ke
 			return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "untrusted_source", Title: "Unknown caller",
 				Detail: "this gateway accepts connections only from its trusted proxies, which identify the caller"}
 		}
-		c := &caller{org: r.Header.Get(headerOrg), user: r.Header.Get(headerUser), key: r.Header.Get(headerKey), tier: r.Header.Get(headerTier)}
-		for _, h := range []string{headerOrg, headerUser, headerKey, headerTier, headerAttributes} {
-			if len(r.Header[h]) > 1 {
-				return nil, &wire.Problem{Status: http.StatusBadRequest, Code: "ambiguous_identity", Title: "Ambiguous identity",
-					Detail: "the header " + strings.ToLower(h) + " is given more than once", Param: strings.ToLower(h)}
-			}
+		c, p := g.identityHeaders.readCaller(r.Header)
+		if p == nil && c.org == "" && c.user == "" && c.key == "" && c.tier == "" && len(c.attributes) == 0 {
+			g.noteAnonymous(r)
 		}
-		if order.ReservedOrg(c.org) {
-			return nil, &wire.Problem{Status: http.StatusForbidden, Code: "reserved_org", Title: "Reserved organisation",
-				Detail: c.org + " is reserved for Andon's own calls; the proxy must name another organisation", Param: strings.ToLower(headerOrg)}
-		}
-		c.attributes = split(r.Header.Get(headerAttributes))
-		return c, nil
+		return c, p
 	}
 	secret, ok := credential(r)
 	if !ok {
@@ -186,7 +171,9 @@ func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
 		x.describeProbe(q)
 	}
 	q.AddVerified(c.user)
-	x.sessions.claims = append(x.sessions.claims[:0], e.Claimed...)
+	x.sessions.claims = x.sessions.claims[:0]
+	x.addFrontEndClaims(q)
+	x.sessions.claims = append(x.sessions.claims, e.Claimed...)
 	for _, u := range e.Users {
 		x.sessions.addClaim(q.AddUser(strings.Clone(u)))
 	}
@@ -195,9 +182,10 @@ func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
 			x.sessions.addClaim(q.AddUser(u))
 		}
 	}
+	x.addDisplayName(q)
 	x.sessions.readSessions(q)
 	q.UseCases = c.useCases
-	if h := r.Header[headerUseCase]; len(h) > 0 {
+	if h := x.useCaseHeaders(); len(h) > 0 {
 		q.UseCases = append(q.UseCases[:len(q.UseCases):len(q.UseCases)], declaredUses(h)...)
 		q.ClaimedUses = len(q.UseCases) - len(c.useCases)
 	}
@@ -251,7 +239,7 @@ func (x *exchange) brings() bool {
 // sayUnknownUses tells the caller, in a header, which of its declared use cases are not in the
 // taxonomy. Only corrections that name such a use case apply to it.
 func (x *exchange) sayUnknownUses() {
-	declared := x.r.Header[headerUseCase]
+	declared := x.useCaseHeaders()
 	if len(declared) == 0 {
 		return
 	}

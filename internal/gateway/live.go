@@ -42,6 +42,8 @@ type call struct {
 	can    upstream.Capabilities // of its transport
 	sent   bool                  // a provider may have received the request; only the call's goroutine uses it
 
+	userAgent string // of the client, which decides how a stream is ended
+
 	state  atomic.Int32
 	why    atomic.Pointer[reason]
 	conn   attachment

@@ -1,9 +1,11 @@
 package gateway
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"andon/correction"
 	"andon/internal/lib/durable"
@@ -173,5 +175,5 @@ func (g *Gateway) notice() string {
 	if free, known := durable.Free(g.cfg.Data); known && free < littleRoom {
 		return fmt.Sprintf("the disk is nearly full (%d MB free): without space, new orders are lost when the gateway restarts", free>>20)
 	}
-	return g.geo.Trouble()
+	return cmp.Or(g.geo.Trouble(), g.anonymousWarning(time.Now()))
 }

@@ -83,6 +83,10 @@ func (x *exchange) fail(p *wire.Problem) {
 			h["Retry-After-Ms"] = []string{"1"}
 		}
 	}
+	if p.CorrectionID != "" && wires.IsLiteLLM(x.r.Header) {
+		// LiteLLM would refuse all of its callers for this long, also after a lift. The body keeps the real time.
+		h["Retry-After"] = []string{"0"}
+	}
 	x.limits.rateHeaders(h)
 	if p.Status == http.StatusUnauthorized {
 		h["Www-Authenticate"] = []string{`Bearer realm="andon"`}
@@ -95,6 +99,7 @@ func (x *exchange) fail(p *wire.Problem) {
 func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	offer := &g.catalog().settings
 	p := &wire.Problem{Status: why.status, Code: why.code, Detail: why.detail, RequestID: c.id, NoticeURL: offer.NoticeURL}
+	p.ErrorEventOnly = wires.StopsAtFailedResponse(c.userAgent)
 	if rl := why.ruleset; rl != nil {
 		p.Revision = rl.revision
 	} else if rl := g.current.Load(); rl != nil {

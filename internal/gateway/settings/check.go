@@ -50,6 +50,8 @@ func (g *Gateway) Check() []correction.FieldError {
 	k.link("notice_url", g.NoticeURL)
 	k.link("appeal_url", g.AppealURL)
 	k.identity()
+	k.checkIdentityHeaders()
+	k.checkOrigins()
 	k.upstreams()
 	k.unknown()
 	k.models()

@@ -41,6 +41,8 @@ type Gateway struct {
 	Surface string `yaml:"surface"`
 	// How callers are identified.
 	Identity Identity `yaml:"identity"`
+	// Which web pages may call the gateway from a browser.
+	CORS CORS `yaml:"cors"`
 	// How long the gateway treats its last order as current without hearing from the control
 	// plane, 1s to 1h. After that, each model follows its `on_stale` setting.
 	Lease time.Duration `yaml:"lease"`
@@ -105,6 +107,8 @@ type Identity struct {
 	Mode string `yaml:"mode"`
 	// The networks whose identity and forwarding headers are believed. Mode `header` needs them.
 	TrustedProxies []string `yaml:"trusted_proxies"`
+	// The names of the headers that identify a caller. None of these headers is sent to a provider.
+	Headers IdentityHeaders `yaml:"headers"`
 }
 
 // Record bounds what a gateway remembers about finished calls.
@@ -244,6 +248,7 @@ func Default() Gateway {
 	return Gateway{
 		Name: "gw-1", Listen: "127.0.0.1:8080", Admin: "127.0.0.1:8081", Surface: "api",
 		Identity: Identity{Mode: "keys"}, Lease: 15 * time.Second, MaxBody: 32 << 20,
+		CORS:          CORS{Origins: []string{AutoOrigins}},
 		UnknownModels: "refuse", SystemPrompts: "texts",
 		Record: Record{Requests: record.DefaultRequests, Keep: record.DefaultKeep},
 	}

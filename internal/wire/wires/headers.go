@@ -21,9 +21,15 @@ var (
 	// UserHeaders name an end user outside of the body: OpenAI's for realtime sessions,
 	// Anthropic's for the user of a request, and Perplexity's.
 	UserHeaders = [...]string{"Openai-Safety-Identifier", "Anthropic-User-Profile-Id", "Perplexity-Safety-Identifier"}
+
+	// FrontEndUserHeaders are the headers in which Open WebUI identifies the user who has signed in to it.
+	FrontEndUserHeaders = [...]string{"X-Openwebui-User-Id", "X-Openwebui-User-Email"}
 )
 
 const (
+	// DisplayNameHeader has the percent-encoded name that a user has chosen in Open WebUI.
+	DisplayNameHeader = "X-Openwebui-User-Name"
+
 	// FieldsHeader selects the members of Google's responses, and may omit the usage.
 	FieldsHeader = "X-Goog-Fieldmask"
 
@@ -75,6 +81,24 @@ func Repeats(w wire.Wire, userAgent string) bool {
 	}
 	agent := strings.ToLower(userAgent)
 	return slices.ContainsFunc(repeaters, func(name string) bool { return strings.Contains(agent, name) })
+}
+
+// IsLiteLLM reports whether a request shows that LiteLLM has sent it. Where LiteLLM uses OpenAI's SDK, it shows that
+// only if add_user_information_to_llm_headers is set.
+func IsLiteLLM(h http.Header) bool {
+	for name := range h {
+		if strings.HasPrefix(name, "X-Litellm-") {
+			return true
+		}
+	}
+	return strings.HasPrefix(h.Get("User-Agent"), "litellm/")
+}
+
+// StopsAtFailedResponse reports whether a client is an agent framework that stops reading at the event response.failed
+// and keeps only its text. Without that event, the OpenAI SDK below it raises an error that has all of Andon's fields.
+func StopsAtFailedResponse(userAgent string) bool {
+	return strings.HasPrefix(userAgent, "Agents/Python") || strings.HasPrefix(userAgent, "pydantic-ai/") ||
+		strings.HasPrefix(userAgent, "langchain")
 }
 
 // ShowLimit changes a refusal and its headers, so that Codex shows why a limit refuses the call. Of a 429 it

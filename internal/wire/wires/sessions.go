@@ -20,6 +20,7 @@ const (
 	opencodeAffinity
 	codexSessionOld
 	codexConversationOld
+	openWebUIChat
 
 	claudeAgent // a subagent; missing in calls of the main agent
 	andonParent
@@ -51,6 +52,8 @@ func sessionHeader(name string) int {
 		return codexSessionOld
 	case "Conversation_id":
 		return codexConversationOld
+	case "X-Openwebui-Chat-Id":
+		return openWebUIChat
 	case "X-Claude-Code-Agent-Id":
 		return claudeAgent
 	case "Andon-Parent-Session":
