@@ -1,0 +1,69 @@
+package wires
+
+import (
+	"path"
+	"strings"
+
+	"andon/internal/wire"
+	"andon/internal/wire/route"
+)
+
+// unserved lists families of routes that providers have and that a gateway refuses. A path is a pattern of path.Match
+// without the API's root, such as /v1, and includes everything below it. Routes that a wire matches are still served.
+// A reason completes the sentence "This gateway does not serve the route, because ...".
+var unserved = []struct{ paths, reason string }{
+	{
+		"/organization /organizations /user_profiles /compliance",
+		"it administers your account at the provider. Send it directly to the provider",
+	},
+	{
+		"/agents/automations",
+		"automations run models at the provider, where Andon can neither decide their requests nor stop them. " +
+			"Schedule the work yourself, and create an agent session for each run",
+	},
+	{
+		"/agents/memory_stores /agents/history_stores /agents/sessions/*/outcomes",
+		"it holds text that models have written at the provider, and Andon cannot tell which corrections apply to " +
+			"that text. Keep such data in your application, or ask the gateway's operator",
+	},
+	{
+		"/projects/*/locations /publishers /batchPredictionJobs /tuningJobs /models/*:computeTokens " +
+			"/models/*:fetchPredictOperation",
+		"it belongs to Vertex AI. Set up the client for the Gemini API instead",
+	},
+	{
+		"/ws/*.BidiGenerateMusic",
+		"Andon cannot read music sessions, so it could not enforce corrections on them. Ask the gateway's operator",
+	},
+}
+
+// WhyUnserved explains why a gateway refuses a path that no wire matches. It returns "" if the path is unknown.
+func WhyUnserved(escapedPath string) string {
+	for _, root := range [...]string{"/openai/v1/", "/v1/", "/v1beta/", "/v1beta1/", "/v1alpha/"} {
+		if rest, ok := strings.CutPrefix(escapedPath, root); ok {
+			escapedPath = "/" + rest
+			break
+		}
+	}
+	const maxDepth = 8 // No pattern has more segments.
+	segments := strings.SplitN(escapedPath, "/", maxDepth+2)
+	for _, family := range unserved {
+		for pattern := range strings.FieldsSeq(family.paths) {
+			start := segments[:min(len(segments), strings.Count(pattern, "/")+1)]
+			if ok, _ := path.Match(pattern, strings.Join(start, "/")); ok {
+				return family.reason
+			}
+		}
+	}
+	return ""
+}
+
+// namesUnservedCollection reports whether a wire has mistaken the name of an unserved collection for the ID of an
+// object. For example, a POST to /agents/automations does not update an agent.
+func namesUnservedCollection(rt wire.Route) bool {
+	if rt.API != "openai.agents" && rt.API != "anthropic.user_profiles" {
+		return false
+	}
+	id, _ := route.Decode(rt.ID)
+	return id == "automations" || id == "memory_stores" || id == "history_stores" || id == "eligibility_lists"
+}
