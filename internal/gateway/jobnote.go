@@ -109,9 +109,6 @@ func (j *jobStage) paths(id, thread, query string) (read, cancel string) {
 			cancel = try
 		}
 	}
-	if cancel == "" && wires.CancelledByPost(x.rt) && known("POST", read) {
-		cancel = read
-	}
 	if !known("GET", read) {
 		read = ""
 	}

@@ -63,6 +63,7 @@ var table = route.NewTable(
 	route.On(kept("gemini.tunedModels", 0), `
 		GET                   /tunedModels
 		GET,PATCH:json,DELETE /tunedModels/{model}
+		POST:none             /tunedModels/{model}:cancel
 		GET                   /tunedModels/{model}/operations
 		GET                   /tunedModels/{model}/operations/{operation}
 		POST:none             /tunedModels/{model}/operations/{operation}:cancel

@@ -182,6 +182,7 @@ var table = route.NewTable(
 		GET,POST:json,DELETE /evals/{eval}
 		GET                  /evals/{eval}/runs
 		POST:none,DELETE     /evals/{eval}/runs/{run}
+		POST:none            /evals/{eval}/runs/{run}/cancel
 	`),
 	route.On(answers("openai.evals", 0), `
 		GET /evals/{eval}/runs/{run}

@@ -38,9 +38,6 @@ func MakesSandbox(api string) bool {
 // FromSandbox reports whether a route returns files that code from a model may have written.
 func FromSandbox(rt wire.Route) bool { return strings.HasPrefix(rt.API, "openai.containers") }
 
-// CancelledByPost reports whether a POST to an object's own path cancels it.
-func CancelledByPost(rt wire.Route) bool { return rt.API == "openai.evals" }
-
 // WaitsForCaller reports whether this status of an answer means that it is complete, and that
 // another request continues it.
 func WaitsForCaller(api, status string) bool {

@@ -168,6 +168,9 @@ func reference(t *testing.T, module, root string, into map[string]operation) {
 // sockets are opened by a GET that no documentation of paths lists.
 var sockets = []string{"GET /responses", "GET /realtime", "GET /realtime/translations", "GET /live/sessions", "GET /live/sessions/{}/attach", "GET /live/sessions/{}/fork"}
 
+// cancelEvalRun is what OpenAI's Python SDK sends. The OpenAPI document has that path only in an example.
+const cancelEvalRun = "POST /evals/{}/runs/{}/cancel"
+
 // odd are routes for which the table differs from the documentation on purpose.
 var odd = map[string]string{
 	"POST /responses":         "the model may be left out beside a stored prompt, whose model cannot be judged",
@@ -181,7 +184,7 @@ func TestRoutesAreTheDocumentedOnes(t *testing.T) {
 		rows                     []string
 		beyond                   []string
 	}{
-		{"openai", "openai-openapi/openapi.json.gz", "github.com/openai/openai-go/v3", "", headers(), openai.Routes(), sockets},
+		{"openai", "openai-openapi/openapi.json.gz", "github.com/openai/openai-go/v3", "", headers(), openai.Routes(), append(sockets, cancelEvalRun)},
 		{"anthropic", "anthropic-openapi/mock-spec.json.gz", "github.com/anthropics/anthropic-sdk-go", "/v1", headers("anthropic-version", "2023-06-01"), anthropic.Routes(), nil},
 	} {
 		documented := readSpec(t, c.file).operations(c.root)
