@@ -47,6 +47,7 @@ type RecordedRequest struct {
 	Shadows      []string  `json:"shadows,omitempty"` // corrections in shadow mode that would have affected it
 	InputTokens  int64     `json:"input_tokens,omitempty"`
 	OutputTokens int64     `json:"output_tokens,omitempty"`
+	TraceID      string    `json:"trace_id,omitempty"` // from the caller's traceparent header, or of the span that the gateway has exported
 }
 
 // RequestCaller is who made some of the requests that were asked for.
@@ -78,6 +79,7 @@ type RequestsAsk struct {
 	After      RequestPlace `json:"after,omitzero"`       // only those that follow this one
 	Oldest     bool         `json:"oldest,omitempty"`     // the oldest first
 	Limit      int          `json:"limit"`                // at most MaxRecordedRequests
+	TraceID    string       `json:"trace_id,omitempty"`   // 32 hexadecimal digits; older gateways ignore it
 }
 
 // RequestPlace is the place of a request in a list by time.
@@ -109,6 +111,7 @@ type Requests struct {
 	Requests []RecordedRequest `json:"requests"`
 	Callers  []RequestCaller   `json:"callers"` // of all that match: the MaxRequestCallers with the most requests
 	Distinct int64             `json:"distinct"`
+	TraceID  string            `json:"trace_id,omitempty"` // repeats that of the question, unless the gateway has ignored it
 }
 
 // TrafficAsk asks how many requests have ended, by model, outcome and time.

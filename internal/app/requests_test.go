@@ -34,3 +34,22 @@ func TestRequestsAreFoundByTheModelThatAnswered(t *testing.T) {
 	in.says(in.printed("requests", "--model", "sim-small"), "no such request", "--answered")
 	in.says(in.printed("requests", "--model", "sim-small", "--answered"), header.Get("Andon-Request-Id"))
 }
+
+func TestRequests_FoundByTraceID(t *testing.T) {
+	t.Parallel()
+	const trace = "0af7651916cd43dd8448eb211c80319c"
+	const parent = "00-" + trace + "-b7ad6b7169203331-01"
+	in := install(t)
+	in.expect("without a trace", 200, in.d.CallerKey, "sim-large")
+	header, _ := in.expect("with a trace", 200, in.d.CallerKey, "sim-large", "Traceparent", parent)
+	id := header.Get("Andon-Request-Id")
+	in.recorded("", 2)
+	if r := in.recorded("trace_id="+parent, 1).Requests[0]; r.ID != id || r.TraceID != trace {
+		t.Errorf("found %+v", r)
+	}
+	in.refuses("GET", "/requests?trace_id=0af7", "", "trace_id")
+	in.says(in.printed("requests", "--trace", trace), id, "TRACE", trace)
+	in.says(in.printed("requests", trace), "andon requests --trace "+trace)
+	page := in.colleague("oncall-2", "responder").opens("/requests?trace_id=" + trace + "&id=" + id)
+	in.says(textOf(page.page), id, "trace", trace, "1 request;")
+}

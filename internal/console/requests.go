@@ -40,7 +40,7 @@ func periodOf(text string, now time.Time) (value string, since time.Time) {
 
 // requestFilter is what the page's address asks for.
 type requestFilter struct {
-	Model, Org, Who, Outcome, Correction, Since, After string
+	Model, Org, Who, Outcome, Correction, Trace, Since, After string
 }
 
 // link returns the page's address with some of its parameters changed: pairs of name and value.
@@ -66,7 +66,7 @@ func (f requestFilter) link(changes ...string) string {
 // Given returns the parameters that are set, by name.
 func (f requestFilter) Given() map[string]string {
 	given := map[string]string{}
-	for name, value := range map[string]string{"model": f.Model, "org": f.Org, "who": f.Who, "outcome": f.Outcome, "correction": f.Correction, "since": f.Since} {
+	for name, value := range map[string]string{"model": f.Model, "org": f.Org, "who": f.Who, "outcome": f.Outcome, "correction": f.Correction, "trace_id": f.Trace, "since": f.Since} {
 		if value != "" {
 			given[name] = value
 		}
@@ -143,6 +143,7 @@ func (v *visit) requests() error {
 	q := v.r.URL.Query()
 	now := v.Now().UTC()
 	d := &requestsData{Periods: periods, requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: strings.TrimSpace(q.Get("who")), Outcome: q.Get("outcome"), Correction: q.Get("correction"), After: q.Get("after")}}
+	d.Trace = strings.TrimSpace(q.Get("trace_id"))
 	o, err := v.briefCounts()
 	if err != nil {
 		return err
@@ -375,7 +376,7 @@ func (d *requestsData) command() string {
 	if d.Who != "" {
 		args = append(args, words.Bare("user", d.Who))
 	}
-	for _, f := range [][2]string{{"--model", d.Model}, {"--org", d.Org}, {"--outcome", d.Outcome}, {"--correction", d.Correction}, {"--since", d.Since}} {
+	for _, f := range [][2]string{{"--model", d.Model}, {"--org", d.Org}, {"--outcome", d.Outcome}, {"--correction", d.Correction}, {"--trace", d.Trace}, {"--since", d.Since}} {
 		if f[1] != "" {
 			args = append(args, f[0], f[1])
 		}

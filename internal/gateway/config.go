@@ -10,6 +10,7 @@ import (
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/settings"
+	"andon/internal/gateway/telemetry"
 	"andon/order"
 )
 
@@ -32,6 +33,8 @@ type Config struct {
 	Trust  order.Trust // keys that may sign orders and emergency orders
 	Bus    Bus         // nil: no control plane; the last stored order and emergency orders apply
 	Logger *slog.Logger
+
+	Telemetry telemetry.Outputs // replaces Tracing and AccessLog; its owner closes the sinks after Stop
 }
 
 // Bus is the part of *bus.Bus that a gateway uses.

@@ -28,7 +28,7 @@ import (
 //	rewrite      clamps.go    applies clamps, and removes disabled features
 //	provider     provider.go  sends the request through its transport
 //	answer       screened.go  runs the output filters, while plain.go or stream.go passes the response on
-//	finish       outcome.go   settles limits, and reports the outcome to metrics, the record and signals
+//	finish       outcome.go   settles limits, and reports the outcome to metrics, the record, traces and signals
 //
 // The steps from decide to answer are one round (rounds.go). While the caller has received nothing,
 // another round may follow, for example with a fallback.
@@ -43,6 +43,7 @@ type exchange struct {
 	id      string
 	probe   *order.Probe // nil: it is a caller's request
 	secret  string       // the Andon key that the caller sent; it is not forwarded
+	trace   requestTrace
 
 	// The request, as it was read.
 	wr   wire.Wire

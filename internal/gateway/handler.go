@@ -41,6 +41,7 @@ func (g *Gateway) handle(w http.ResponseWriter, r *http.Request, transport upstr
 	c := &call{id: x.id, began: time.Now(), can: transport.Capabilities()}
 	x.provider.transport = transport
 	x.call = c
+	x.beginTrace(c)
 	defer func() {
 		if p := recover(); p != nil {
 			// The exchange is not reused: after a panic its state is unknown.

@@ -387,9 +387,9 @@ func (l *limitStage) metered() bool {
 }
 
 // tallies reports whether the usage of this call's answer is read: if it counts for a
-// correction, if calls are recorded, since previews of limits replay them, and if they become signals.
+// correction, if calls are recorded, since previews of limits replay them, and if they become signals or telemetry.
 func (l *limitStage) tallies(metered bool) bool {
-	return metered || l.x.g.recorder != nil || l.x.g.observed != nil || len(l.shadowGrants) > 0
+	return metered || l.x.g.recorder != nil || l.x.g.observed != nil || len(l.shadowGrants) > 0 || l.x.g.cfg.Telemetry.On()
 }
 
 // offersTools reports whether the answer may call tools.

@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/genai"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/telemetry"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
 )
@@ -86,6 +87,11 @@ func newMetrics(g *Gateway) *metrics {
 	})
 	gauge("andon_limit_gateways", "Other gateways that share limits with this one.", func() float64 { return float64(g.counted.peers.Load()) })
 	gauge("andon_limit_buckets", "Rate limit buckets in memory.", func() float64 { return float64(g.limits.Len()) })
+	for _, sink := range []*telemetry.Sink{g.cfg.Telemetry.Traces, g.cfg.Telemetry.AccessLog} {
+		if sink != nil {
+			reg.MustRegister(sink.Dropped)
+		}
+	}
 	reg.MustRegister(requests, refusals, m.sweep, m.genai, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
@@ -106,19 +112,30 @@ func (m *metrics) refused(kind string) { m.refusals[kind].Inc() }
 // errorTypes has the error.type of calls that did not succeed.
 var errorTypes = [...]string{record.Refused: "refused", record.Limited: "limited", record.Cut: "cut", record.Broken: "client_gone", record.Failed: "provider_failed"}
 
+// genAILabels describes a request that has ended, for its span and its metrics. Only requests for output or
+// embeddings have an operation and a provider.
+func (x *exchange) genAILabels() genai.Labels {
+	l := genai.Labels{Error: errorTypes[x.outcome.class]}
+	if l.Error == "" && x.outcome.isRejectedByProvider() {
+		l.Error = "invalid_request"
+	}
+	switch {
+	case x.rt.Upgrade:
+	case x.rt.Op == wire.OpGenerate:
+		l.Operation, l.Provider = x.wr.Traits().GenAIGenerate, x.wr.Traits().GenAIProvider
+	case x.rt.Op == wire.OpEmbed:
+		l.Operation, l.Provider = "embeddings", x.wr.Traits().GenAIProvider
+	}
+	return l
+}
+
 // observeGenAI counts a call for output or embeddings that has ended, if it was decided.
 func (x *exchange) observeGenAI(c *call) {
-	if c.asked == nil || x.rt.Upgrade || x.rt.Op != wire.OpGenerate && x.rt.Op != wire.OpEmbed {
+	labels := x.genAILabels()
+	if c.asked == nil || labels.Operation == "" {
 		return
 	}
-	traits := x.wr.Traits()
-	m := genai.Call{Labels: genai.Labels{Operation: traits.GenAIGenerate, Provider: traits.GenAIProvider, Model: c.asked.as, Error: errorTypes[x.outcome.class]},
-		Timing: x.timing, Ended: time.Since(c.began), Input: x.tally.usage.Input, Output: x.tally.usage.Output}
-	if x.rt.Op == wire.OpEmbed {
-		m.Operation = "embeddings"
-	}
-	if m.Error == "" && x.outcome.isRejectedByProvider() {
-		m.Error = "invalid_request"
-	}
-	x.g.metrics.genai.Observe(&m)
+	labels.Model = c.asked.as
+	x.g.metrics.genai.Observe(&genai.Call{Labels: labels, Timing: x.timing, Ended: time.Since(c.began),
+		Input: x.tally.usage.Input, Output: x.tally.usage.Output})
 }

@@ -67,6 +67,8 @@ type outcome struct {
 	invalid bool           // the provider has reported a mistake in the request
 	headers outcomeHeaders
 
+	responseID, responseModel string // as the provider names them; read only for a pin or for telemetry
+
 	corrections  []string       // that refused, ended or changed the request
 	shadows      []string       // corrections in shadow mode that would have
 	hits         []string       // corrections whose hits include the request
@@ -107,6 +109,7 @@ func (o *outcome) isRejectedByProvider() bool {
 // beginAttempt forgets an earlier attempt, whose response did not reach the caller.
 func (o *outcome) beginAttempt(h outcomeHeaders) {
 	o.corrections, o.failure, o.invalid, o.headers = nil, "", false, h
+	o.responseID, o.responseModel = "", ""
 }
 
 // addDecision adds the corrections of a decision. continues reports whether the request goes on after a
@@ -181,7 +184,7 @@ func (x *exchange) finish() {
 	x.job.uncount()
 	x.settle()
 	x.limits.settleShadows()
-	x.addToRecord(c)
+	x.reportRequest(c)
 	x.observeGenAI(c)
 	x.signals.observeEnd(c)
 }

@@ -40,9 +40,14 @@ type pinMismatch struct {
 	at       time.Time
 }
 
+// readsResponseModel reports whether a pin or telemetry needs the name of the model that has responded.
+func (x *exchange) readsResponseModel() bool {
+	return len(x.verdict.Pins) > 0 || x.g.cfg.Telemetry.On()
+}
+
 // checkPinnedEvent checks the first events of a stream, until one of them names its model.
 func (r *relay) checkPinnedEvent(event []byte) {
-	if len(r.x.verdict.Pins) == 0 || r.pinEvents == maxPinEvents {
+	if !r.x.readsResponseModel() || r.pinEvents == maxPinEvents {
 		return
 	}
 	if data, ok := r.framer.Data(event, r.x.scratch[:0]); ok {
@@ -52,15 +57,19 @@ func (r *relay) checkPinnedEvent(event []byte) {
 	}
 }
 
-// checkPinnedResponse compares the model that a response or an event names with the version that a pin requires.
-// It reports whether there was a name to compare.
+// checkPinnedResponse notes the model that a response or an event names, and compares it with the version that a pin
+// requires. It reports whether there was a name.
 func (x *exchange) checkPinnedResponse(c *call, data []byte) bool {
-	if len(x.verdict.Pins) == 0 || x.probe != nil || x.rt.Answers || c.model.account {
+	if !x.readsResponseModel() || x.rt.Answers || c.model.account {
 		return false
 	}
 	var response wire.Outcome
 	if x.wr.Outcome(x.rt, data, &response); response.Model == "" {
 		return false
+	}
+	x.outcome.responseID, x.outcome.responseModel = response.ID, response.Model
+	if len(x.verdict.Pins) == 0 || x.probe != nil {
+		return true
 	}
 	g, reports, key := x.g, x.catalog.pinMismatches, c.model.pinnedVersion()
 	if c.model.answersAs(response.Model) {

@@ -261,7 +261,7 @@ func BenchmarkRemember(b *testing.B) {
 	c := &call{began: time.Now(), asked: m, model: m, req: correction.Request{Org: "acme", Key: "k-1", Users: []string{"u-1"}}}
 	b.ReportAllocs()
 	for b.Loop() {
-		x.addToRecord(c)
+		x.reportRequest(c)
 	}
 	cancel()
 	<-done

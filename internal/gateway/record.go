@@ -92,19 +92,36 @@ func merged(a, b []string) []string {
 	return a
 }
 
-// addToRecord records a call that has ended, if it was decided.
-func (x *exchange) addToRecord(c *call) {
-	if c.asked == nil || x.g.recorder == nil {
+// reportRequest records a request that has ended, if it was decided, and passes it to telemetry in any case.
+func (x *exchange) reportRequest(c *call) {
+	recorded, exported := c.asked != nil && x.g.recorder != nil, x.g.cfg.Telemetry.On()
+	if !recorded && !exported {
 		return
 	}
+	r := x.summarize(c)
+	if recorded {
+		x.g.recorder.Add(&r)
+		x.signals.noteTraits(c, &r)
+	}
+	if exported {
+		x.exportRequest(c, &r)
+	}
+}
+
+// summarize returns the facts of a request that has ended, for the record, its span and the access log.
+func (x *exchange) summarize(c *call) record.Call {
 	now := time.Now()
 	r := record.Call{Request: c.req, At: c.began, Took: now.Sub(c.began), Outcome: x.outcome.class,
-		ID: x.id, Name: c.asked.Name, Status: x.outcome.status, Corrections: x.outcome.corrections, Shadows: x.outcome.shadows,
+		ID: x.id, TraceID: x.trace.id, Status: x.outcome.status, Corrections: x.outcome.corrections, Shadows: x.outcome.shadows,
 		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached,
 		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens}
 	if len(r.Corrections) == 0 {
 		r.Code = x.cause()
 	}
+	if c.asked == nil {
+		return r
+	}
+	r.Name = c.asked.Name
 	c.asked.describe(&r.Request)
 	if m := c.model; m != nil && (!m.same(c.asked) || m.Version != c.asked.Version) {
 		r.Served, r.ServedVersion, r.ServedDerivative = m.as, m.Version, m.derivative
@@ -118,6 +135,5 @@ func (x *exchange) addToRecord(c *call) {
 	for i := range r.OtherDerivatives {
 		r.OtherDerivatives[i] = c.others[i].derivative
 	}
-	x.g.recorder.Add(&r)
-	x.signals.noteTraits(c, &r)
+	return r
 }

@@ -45,7 +45,7 @@ func (l *likeFlags) asked(cmd *cobra.Command, args []string) (bool, error) {
 	like := l.Like.Like != "" || l.textFile != ""
 	wrong, why := []string{"by", "common", "incident", "make-list", "reason"}, "needs --like or --text-file"
 	if like {
-		wrong, why = []string{"model", "answered", "outcome", "correction", "oldest"}, "is for requests, and a search for related callers lists callers"
+		wrong, why = []string{"model", "answered", "outcome", "correction", "trace", "oldest"}, "is for requests, and a search for related callers lists callers"
 	}
 	for _, name := range wrong {
 		if cmd.Flags().Changed(name) {

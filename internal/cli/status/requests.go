@@ -16,7 +16,7 @@ import (
 )
 
 func (c *command) requestsCmd() *cobra.Command {
-	var model, org, outcome, correction, since string
+	var model, org, outcome, correction, trace, since string
 	var oldest, callers, answered bool
 	var like likeFlags
 	limit := 50
@@ -49,6 +49,7 @@ of the account, or a use. --make-list turns them into a named list, which one bl
 				"org":        org,
 				"outcome":    strings.ReplaceAll(outcome, " ", "_"),
 				"correction": correction,
+				"trace_id":   trace,
 				"who":        strings.Join(args, ""),
 				"limit":      strconv.Itoa(limit),
 			})
@@ -82,6 +83,9 @@ of the account, or a use. --make-list turns them into a named list, which one bl
 				if model != "" && !answered && len(l.Requests) == 0 {
 					c.Printf("--model means the model that was called; add --answered for calls that it answered as a fallback\n")
 				}
+				if len(l.Requests) == 0 && len(args) == 1 && len(args[0]) == 32 && strings.Trim(args[0], "0123456789abcdef") == "" {
+					c.Printf("If that is a trace ID, run: %s\n", term.QuoteAll([]string{"requests", "--trace", args[0]}))
+				}
 				c.printMissing(l.Missing, l.Lost)
 				return nil
 			})
@@ -93,6 +97,7 @@ of the account, or a use. --make-list turns them into a named list, which one bl
 	f.StringVar(&org, "org", "", "only of this organisation")
 	f.StringVar(&outcome, "outcome", "", "only "+term.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
 	f.StringVar(&correction, "correction", "", "only those that this correction affected, or would have in shadow mode")
+	f.StringVar(&trace, "trace", "", "only those with this trace ID, or of this traceparent")
 	f.StringVar(&since, "since", "", "only those that ended since this time, such as 2h or \"yesterday 18:00\" (with --like, default: 7d)")
 	f.BoolVar(&oldest, "oldest", false, "the oldest first")
 	f.BoolVar(&callers, "callers", false, "list who made them")
@@ -143,6 +148,12 @@ func (c *command) printRequests(l *api.RequestList) {
 	for i := range l.Requests {
 		r := &l.Requests[i]
 		rows = append(rows, []string{r.At.Local().Format("2006-01-02 15:04:05"), ended(r), c.Cut(r.Model, 40), c.Cut(term.Dash(r.Org), 40), term.Dash(r.Key), term.Dash(r.User), term.Dash(why(r)), r.ID})
+	}
+	if slices.ContainsFunc(l.Requests, func(r order.RecordedRequest) bool { return r.TraceID != "" }) {
+		rows[0] = append(rows[0], "TRACE")
+		for i, r := range l.Requests {
+			rows[i+1] = append(rows[i+1], term.Dash(r.TraceID))
+		}
 	}
 	term.Table(c.Stdout, rows)
 	if l.Next != "" {

@@ -16,15 +16,15 @@ import (
 
 // files stores segments on disk. Each has one file, to which frames are appended.
 //
-//	file:  "andonrec3" key-id boot frame…
+//	file:  "andonrec4" key-id boot frame…
 //	frame: length of the payload (4 bytes), CRC-32C of it (4), payload
 //	payload: profiles (4), rows (4), then each profile with its length before
 //	         it, and each row
 //
 // boot is the beginning of the calls' ids, with its length before it. The profile number in a
 // row is its position in the same file. Reading stops at the first damaged frame: what follows is
-// dropped. Files of earlier releases begin with "andonrec2"; they have no boot, and their rows end
-// before the call's number.
+// dropped. Files of earlier releases begin with "andonrec3", whose rows end before the trace ID, or with
+// "andonrec2", which has no boot, and whose rows end before the call's number.
 type files struct {
 	dir   string
 	next  uint64
@@ -37,12 +37,13 @@ type files struct {
 }
 
 const (
-	magic     = "andonrec3"
-	oldMagic  = "andonrec2"
-	suffix    = ".rec"
-	every     = time.Second
-	maxFrame  = 64 << 20
-	batchRows = 1 << 14 // rows in one frame
+	magic         = "andonrec4"
+	untracedMagic = "andonrec3"
+	oldMagic      = "andonrec2"
+	suffix        = ".rec"
+	every         = time.Second
+	maxFrame      = 64 << 20
+	batchRows     = 1 << 14 // rows in one frame
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -107,10 +108,13 @@ func (r *Recorder) load(n uint64) error {
 		return err
 	}
 	s := &segment{sealed: true, file: n}
-	size := rowBytes
+	format, size := magic, rowBytes
+	if bytes.HasPrefix(data, []byte(untracedMagic)) {
+		format, size = untracedMagic, untracedBytes
+	}
 	if rest, old := bytes.CutPrefix(data, []byte(oldMagic+r.names.ID())); old {
 		data, size = rest, oldBytes
-	} else if data, s.boot, err = readHead(data, r.names.ID()); err != nil {
+	} else if data, s.boot, err = readHead(data, format+r.names.ID()); err != nil {
 		os.Remove(name) // written with another key: its pseudonyms cannot be compared
 		return err
 	}
@@ -134,9 +138,9 @@ func head(id, boot string) string {
 	return magic + id + string(binary.AppendUvarint(nil, uint64(len(boot)))) + boot
 }
 
-// readHead is the inverse of head. It returns the rest of the file.
-func readHead(data []byte, id string) (rest []byte, boot string, err error) {
-	rest, ok := bytes.CutPrefix(data, []byte(magic+id))
+// readHead is the inverse of head. prefix is the magic and the key's id. It returns the rest of the file.
+func readHead(data []byte, prefix string) (rest []byte, boot string, err error) {
+	rest, ok := bytes.CutPrefix(data, []byte(prefix))
 	n, k := binary.Uvarint(rest)
 	if !ok || k <= 0 || n > uint64(min(len(rest)-k, maxName)) {
 		return nil, "", fmt.Errorf("it has another format, or was written with another pseudonym key")

@@ -3,7 +3,7 @@
 // calls ended over time.
 //
 // Guarantees:
-//   - Storage is bounded: at most Config.Requests records of 104 bytes, none older than
+//   - Storage is bounded: at most Config.Requests records of 120 bytes, none older than
 //     Config.Keep, 32 MiB for what records have in common, and 9 MiB for counts over time. The
 //     oldest records and counts are deleted first. Calls that could not be recorded are counted as lost.
 //   - Records are pseudonymous: end users and addresses are stored only as pseudonyms (see
@@ -87,6 +87,7 @@ type Call struct {
 	Counts        bool  // it only counted tokens; limits count such calls separately
 
 	ID          string   // Config.Boot and a number in base 36; "": the call is not listed
+	TraceID     [16]byte // of its distributed trace; zero: it has none
 	Name        string   // the configured model that was called
 	Status      int      // HTTP status of the answer; 0: there was none
 	Code        string   // of the error that the gateway answered; "" if a correction caused it

@@ -2,6 +2,7 @@ package record
 
 import (
 	"cmp"
+	"encoding/hex"
 	"runtime"
 	"slices"
 	"strconv"
@@ -52,10 +53,11 @@ type found struct {
 // search is the state of one question for calls.
 type search struct {
 	q     *order.RequestsAsk
-	since int64  // Unix ns
-	after int64  // Unix ns of q.After; 0: there is none
-	limit int    // for found
-	user  uint64 // pseudonym of q.Who as a name
+	since int64    // Unix ns
+	after int64    // Unix ns of q.After; 0: there is none
+	limit int      // for found
+	user  uint64   // pseudonym of q.Who as a name
+	trace [16]byte // q.TraceID
 	ends  [kinds]bool
 	found []found
 	last  *found // limit calls come before it: no later one is in the answer
@@ -65,7 +67,7 @@ type search struct {
 
 // Requests returns recorded calls that have ended, and who made them.
 func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
-	out := &order.Requests{Requests: []order.RecordedRequest{}, Callers: []order.RequestCaller{}}
+	out := &order.Requests{Requests: []order.RecordedRequest{}, Callers: []order.RequestCaller{}, TraceID: q.TraceID}
 	if r == nil {
 		out.Why = unrecorded
 		return out
@@ -87,6 +89,8 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 			w.user = r.names.number(correction.FoldUser(who))
 		}
 	}
+	trace, _ := hex.DecodeString(q.TraceID) // The control plane has checked it.
+	copy(w.trace[:], trace)
 	for i := range w.ends {
 		w.ends[i] = len(q.Outcomes) == 0 || slices.Contains(q.Outcomes, order.Outcomes[i])
 	}
@@ -148,7 +152,7 @@ func (w *search) segment(s *segment) {
 			i = len(s.rows) - 1 - i
 		}
 		x := &s.rows[i]
-		if !wanted[x.profile] || x.call == 0 {
+		if !wanted[x.profile] || x.call == 0 || q.TraceID != "" && x.trace != w.trace {
 			continue
 		}
 		p, end := s.profiles[x.profile], x.end()
@@ -247,6 +251,7 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 	d := order.RecordedRequest{ID: s.id(x), At: time.Unix(0, x.end()).UTC(), TookMS: int64(x.took) * int64(tick) / int64(time.Millisecond),
 		Model: p.name, Version: p.req.Version, Org: valid(p.req.Org), Key: p.req.Key, Outcome: order.Outcomes[kindOf(x.outcome, len(p.corrections) > 0)],
 		Status: int(x.call & 0xffff), Code: p.code, Corrections: p.corrections, Shadows: p.shadows, InputTokens: in, OutputTokens: out}
+	d.TraceID = formatTraceID(x.trace)
 	if u := x.first(); u != 0 {
 		d.User = text(u)
 	}
@@ -256,4 +261,25 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 		d.Version = p.servedVersion
 	}
 	return d
+}
+
+// Describe returns the call as Requests will list it, except for the gateway's name and the user.
+func (c *Call) Describe() order.RecordedRequest {
+	q := &c.Request
+	d := order.RecordedRequest{ID: c.ID, TraceID: formatTraceID(c.TraceID), At: c.At.Add(c.Took).UTC(), TookMS: c.Took.Milliseconds(),
+		Model: c.Name, Version: q.Version, Org: q.Org, Key: q.Key, Outcome: order.Outcomes[kindOf(c.Outcome, len(c.Corrections) > 0)],
+		Status: c.Status, Code: c.Code, Corrections: c.Corrections, Shadows: c.Shadows, InputTokens: c.Input, OutputTokens: c.Output}
+	if c.Outcome == Fallback {
+		d.ServedBy = cmp.Or(c.ServedDerivative, c.Served)
+	} else if c.ServedVersion != "" {
+		d.Version = c.ServedVersion
+	}
+	return d
+}
+
+func formatTraceID(id [16]byte) string {
+	if id == [16]byte{} {
+		return ""
+	}
+	return hex.EncodeToString(id[:])
 }

@@ -269,3 +269,32 @@ func TestRecordsOfEarlierReleases(t *testing.T) {
 		t.Errorf("%v", got)
 	}
 }
+
+// TestTraceID_SurvivesARestartAndAnUpgrade also reads the same row in the format of release f3384aa4.
+func TestTraceID_SurvivesARestartAndAnUpgrade(t *testing.T) {
+	t.Parallel()
+	cfg := Config{Boot: "r-1-", Dir: t.TempDir(), Now: fixed}
+	r := New(cfg, names)
+	fill(r, []Call{{ID: "r-1-1", Name: "large", At: noon, Status: 200, TraceID: [16]byte{15: 1}}})
+	r.mu.Lock()
+	r.flushLocked()
+	r.closeLocked()
+	r.mu.Unlock()
+	if got := New(cfg, names).Request("r-1-1"); got == nil || got.TraceID != "00000000000000000000000000000001" {
+		t.Errorf("after a restart: %+v", got)
+	}
+	data, err := os.ReadFile(r.files.name(1))
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := head(names.ID(), cfg.Boot)
+	payload := data[len(start)+8 : len(data)-(rowBytes-untracedBytes)]
+	file := binary.LittleEndian.AppendUint32([]byte(strings.Replace(start, magic, "andonrec3", 1)), uint32(len(payload)))
+	file = binary.LittleEndian.AppendUint32(file, crc32.Checksum(payload, castagnoli))
+	if err := os.WriteFile(r.files.name(1), append(file, payload...), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if got := New(cfg, names).Request("r-1-1"); got == nil || got.Status != 200 || got.TraceID != "" {
+		t.Errorf("after an upgrade: %+v", got)
+	}
+}

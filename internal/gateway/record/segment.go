@@ -11,10 +11,11 @@ import (
 	"andon/correction"
 )
 
-// The size of a row, in memory and on disk, and its size in files of earlier releases.
+// The size of a row, in memory and on disk, and its sizes in files of earlier releases.
 const (
-	rowBytes = 104
-	oldBytes = 96
+	rowBytes      = 120
+	untracedBytes = 104
+	oldBytes      = 96
 )
 
 // row is one call: what distinguishes it from others with the same profile. It contains no
@@ -37,8 +38,9 @@ type row struct {
 	outcome     Outcome
 	country     [2]byte
 	flags       uint8
-	names       uint8  // the number of users in the low 4 bits; the others tell which of them have a normalized form
-	call        uint64 // its number in the process, and the HTTP status in the low 16 bits; 0: an earlier release has recorded it
+	names       uint8    // the number of users in the low 4 bits; the others tell which of them have a normalized form
+	call        uint64   // its number in the process, and the HTTP status in the low 16 bits; 0: an earlier release has recorded it
+	trace       [16]byte // ID of its distributed trace; zero: it has none
 }
 
 // The flags of a row.
@@ -95,7 +97,7 @@ func (r *Recorder) rowLocked(c *Call, profile uint32) row {
 	x := row{at: c.At.UnixNano(), profile: profile, in: small(q.InputTokens), asked: small(q.OutputTokens), reasoning: min(small(q.Reasoning), inWords-1),
 		usedIn: small(c.Input), usedOut: min(small(c.Output), 1<<usedBits-1), took: small(int64(c.Took / tick)),
 		messages: uint16(min(small(q.Messages), math.MaxUint16)), calls: uint16(min(small(c.ToolCalls), math.MaxUint16)),
-		choices: uint8(min(small(q.Choices), math.MaxUint8)), outcome: c.Outcome}
+		choices: uint8(min(small(q.Choices), math.MaxUint8)), outcome: c.Outcome, trace: c.TraceID}
 	if n := number(c.ID, r.cfg.Boot); n != 0 {
 		x.call = n<<16 | uint64(uint16(c.Status))
 	}
@@ -293,10 +295,10 @@ func (x *row) append(b []byte) []byte {
 		b = le.AppendUint16(b, n)
 	}
 	b = append(b, x.choices, uint8(x.outcome), x.country[0], x.country[1], x.flags, x.names)
-	return le.AppendUint64(b, x.call)
+	return append(le.AppendUint64(b, x.call), x.trace[:]...)
 }
 
-// read is the inverse of append; b has rowBytes bytes, or oldBytes.
+// read is the inverse of append; b has rowBytes, untracedBytes or oldBytes bytes.
 func (x *row) read(b []byte) {
 	le := binary.LittleEndian
 	x.at = int64(le.Uint64(b))
@@ -311,8 +313,9 @@ func (x *row) read(b []byte) {
 		*n = le.Uint16(b[84+2*i:])
 	}
 	x.choices, x.outcome, x.country, x.flags = b[90], Outcome(b[91]), [2]byte(b[92:94]), b[94]
-	if x.names = b[95]; len(b) == rowBytes {
-		x.call = le.Uint64(b[96:])
+	if x.names = b[95]; len(b) >= untracedBytes {
+		x.call = le.Uint64(b[oldBytes:])
+		copy(x.trace[:], b[untracedBytes:])
 	}
 }
 

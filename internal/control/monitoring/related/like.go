@@ -233,7 +233,7 @@ func (c *Service) getRequests(cl *core.Call) error {
 	q := cl.Query()
 	wrong, why := []string{"by", "common", "incident"}, "needs like"
 	if q.Get("like") != "" {
-		wrong, why = []string{"model", "who", "outcome", "correction", "order", "after"}, "cannot be combined with like, which lists callers and not requests"
+		wrong, why = []string{"model", "who", "outcome", "correction", "trace_id", "order", "after"}, "cannot be combined with like, which lists callers and not requests"
 	}
 	for _, name := range wrong {
 		if q.Get(name) != "" {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,9 @@ const requestsTime = 2 * time.Second
 
 // shownCallers limits the callers in one answer.
 const shownCallers = 100
+
+// traceID matches the ID of a trace, alone or in the value of a traceparent header.
+var traceID = regexp.MustCompile(`^(?:[0-9a-f]{2}-)?([0-9a-f]{32})(?:-[0-9a-f]{16}-[0-9a-f]{2})?$`)
 
 // recording returns the live gateways that answer questions about recorded requests, and why the
 // others do not.
@@ -106,6 +110,13 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 		ask.Outcomes = []string{order.OutcomeRefused, order.OutcomeCut, order.OutcomeFailed}
 	default:
 		ask.Outcomes = []string{o}
+	}
+	if text := q.Get("trace_id"); text != "" {
+		match := traceID.FindStringSubmatch(strings.ToLower(text))
+		if match == nil || strings.Trim(match[1], "0") == "" {
+			return nil, core.BadQuery("trace_id", strconv.Quote(api.Short(text))+" is not a trace ID: give its 32 hexadecimal digits, or a whole traceparent")
+		}
+		ask.TraceID = match[1]
 	}
 	var err error
 	if ask.Since, err = q.Time("since"); err != nil {
@@ -197,6 +208,9 @@ func gatherPage(ask order.RequestsAsk, gateways int, round func(*order.RequestsA
 		m.Requests = make([]order.RecordedRequest, 0, min(gateways*ask.Limit, 1000))
 		var ends []order.RecordedRequest // after which a gateway may have more
 		missing, err := round(&ask, func(a *order.Requests) answer {
+			if a.TraceID != ask.TraceID {
+				return answer{gateway: a.Gateway, why: "it runs an earlier release, which records no trace IDs"}
+			}
 			if len(a.Requests) >= ask.Limit {
 				ends = append(ends, slices.MaxFunc(a.Requests, compare))
 			}

@@ -72,3 +72,16 @@ func TestOnlyCompleteCountsAreKeptLonger(t *testing.T) {
 		}
 	}
 }
+
+func TestGatherPage_DiscardsGatewaysThatIgnoreTheTraceID(t *testing.T) {
+	t.Parallel()
+	var older answer
+	m, err := gatherPage(order.RequestsAsk{TraceID: "0a", Limit: 10}, 2, func(q *order.RequestsAsk, add func(*order.Requests) answer) ([]api.MissingRecord, error) {
+		add(&order.Requests{Gateway: "gw-1", TraceID: q.TraceID, Total: 1, Requests: []order.RecordedRequest{{ID: "traced"}}})
+		older = add(&order.Requests{Gateway: "gw-2", Total: 1, Requests: []order.RecordedRequest{{ID: "unrelated"}}})
+		return nil, nil
+	})
+	if err != nil || m.Total != 1 || len(m.Requests) != 1 || m.Requests[0].ID != "traced" || older.gateway != "gw-2" || older.why == "" {
+		t.Errorf("page %+v, older gateway %+v, error %v", m.RequestList, older, err)
+	}
+}

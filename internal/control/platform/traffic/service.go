@@ -48,6 +48,7 @@ func RequestsRoute(serve func(*core.Call) error) core.Route {
 		With(text("who", "only of this key or end user, by pseudonym or name; or the request with this id. A look-up by name is recorded in the ledger")).
 		Query("outcome", "only those that ended in this way; not_served means refused, cut or failed", append(slices.Clone(order.Outcomes), notServed)...).
 		Query("correction", "only those that this correction affected, or would have in shadow mode").
+		Query("trace_id", "only those of this distributed trace: 32 hexadecimal digits, or the value of a traceparent header").
 		Query("since", "only those that ended at or after this time, such as 2026-11-20T12:00:00Z").
 		Flag("brief", "true: without the callers, unless who is given").
 		Number("max_age", "how many seconds old the list may be, so that pages which ask again and again share it; default: gateways are asked now", 1, int(keptLongest.Seconds())).

@@ -1,0 +1,92 @@
+package gateway
+
+import (
+	"encoding/hex"
+	"net/http"
+	"strings"
+
+	"andon/internal/gateway/record"
+	"andon/internal/gateway/telemetry"
+	"andon/internal/gateway/upstream"
+	"andon/order"
+)
+
+// requestTrace is the place of a request in a distributed trace.
+type requestTrace struct {
+	id   [16]byte          // of the caller's trace, or of a new one that is exported; zero: there is none
+	span telemetry.Span    // nil: tracing is off
+	own  telemetry.Context // of span
+}
+
+// beginTrace notes the caller's trace, and starts the request's span if tracing is on.
+func (x *exchange) beginTrace(c *call) {
+	t, parent := &x.trace, telemetry.ReadContext(x.r.Header)
+	t.id = parent.TraceID
+	if tracer := x.g.cfg.Telemetry.Tracer; tracer != nil {
+		if t.span, t.own = tracer.Start(parent, c.began); t.own.Sampled() {
+			t.id = t.own.TraceID
+		}
+	}
+}
+
+// replacesHeader reports whether the provider gets this header from addHeaders, and not from the caller.
+func (t *requestTrace) replacesHeader(name string) bool {
+	return t.span != nil && (name == telemetry.ParentHeader || name == telemetry.StateHeader)
+}
+
+// addHeaders makes the request's span the parent of the provider's spans.
+func (t *requestTrace) addHeaders(req *upstream.Outbound) {
+	if t.span == nil {
+		return
+	}
+	req.AddHeader(telemetry.ParentHeader, t.own.Traceparent())
+	for _, state := range t.own.State {
+		req.AddHeader(telemetry.StateHeader, state)
+	}
+}
+
+// exportRequest queues a request that has ended for its span and for the access log. Texts from callers and
+// providers pass through printable, because one invalid character would fail a whole batch of spans.
+func (x *exchange) exportRequest(c *call, summary *record.Call) {
+	o, labels := &x.outcome, x.genAILabels()
+	r := telemetry.Request{
+		RecordedRequest: summary.Describe(),
+		Method:          printable(x.r.Method),
+		API:             x.rt.API,
+		Operation:       labels.Operation,
+		Provider:        labels.Provider,
+		ErrorType:       labels.Error,
+		Stream:          x.rt.Stream || x.env.Stream,
+		ResponseID:      printable(o.responseID),
+		ResponseModel:   printable(o.responseModel),
+		Span:            x.trace.span,
+		Usage:           x.tally.usage,
+		FirstChunk:      x.timing.First,
+	}
+	r.Gateway, r.User = x.g.cfg.Name, order.Pseudonym(x.g.userOf(c))
+	r.Model, r.Version, r.ServedBy = printable(r.Model), printable(r.Version), printable(r.ServedBy)
+	r.Org, r.Key = printable(r.Org), printable(r.Key)
+	if x.rt.API != "" { // An unknown path can hold anything, and the ID of an object can be a credential.
+		if r.Path = x.r.URL.EscapedPath(); x.rt.ID != "" {
+			r.Path = strings.ReplaceAll(r.Path, "/"+x.rt.ID, "/{id}")
+		}
+		r.Path = printable(r.Path)
+	}
+	if c.sent {
+		r.Upstream = c.model.Upstream
+	}
+	if o.result == resultRejected && c.asked == nil { // The record has no class for requests that were not decided.
+		r.Outcome, r.ErrorType = order.OutcomeRefused, o.code
+	}
+	if o.result == resultOK && r.Status == 0 { // The gateway has answered by itself, such as with a list of models.
+		r.Status = http.StatusOK
+	}
+	outputs := &x.g.cfg.Telemetry
+	if x.trace.own.Sampled() {
+		r.SpanID = hex.EncodeToString(x.trace.own.SpanID[:])
+		outputs.Traces.Add(&r)
+	}
+	if outputs.AccessLog != nil {
+		outputs.AccessLog.Add(&r)
+	}
+}
