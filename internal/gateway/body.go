@@ -74,7 +74,7 @@ func (x *exchange) readable(given []string) *wire.Problem {
 	if len(given) == 1 && given[0] == "application/json" && (x.rt.Body == wire.BodyJSON || x.rt.Body == wire.BodyEither) {
 		return nil
 	}
-	if x.rt.Body == wire.BodyAny && len(given) <= 1 {
+	if x.rt.Body == wire.BodyAny && len(given) <= 1 || x.isCurlForOllama(given) {
 		return nil
 	}
 	allowed := "application/json in UTF-8"
@@ -144,13 +144,16 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 	if p := x.around(); p != nil {
 		return nil, p
 	}
+	if x.env.Model == "" && x.rt.Servers != 0 {
+		return x.onlyModel()
+	}
 	var m *model
 	if x.env.Model != "" {
 		if m = x.catalog.resolve(x.env.Model); x.probe != nil && x.probe.Evaluation != nil {
 			m = x.evaluatedModel()
 		}
-		if m == nil || !m.serves(w) {
-			return nil, unknownModel(x.env.Model)
+		if m == nil || !x.reaches(m) {
+			return nil, x.unreachedModel(x.env.Model, m)
 		}
 	} else {
 		if m = x.catalog.agentNamed(x.env.Agent, w); m == nil {

@@ -34,6 +34,8 @@ type catalog struct {
 	settings  settings.Gateway            // only what Reload can change
 	pools     map[string]*x509.CertPool
 
+	ollamaNames map[string]*model // the models that Ollama serves, by ollama.ShortName of each of their names
+
 	pinMismatches *sync.Map // pinnedVersion → pinMismatch; shared with later catalogs
 }
 
@@ -73,6 +75,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	k.relate()
 	k.describeModels()
 	k.addVersions()
+	k.addOllamaNames()
 	return k, nil
 }
 

@@ -131,12 +131,12 @@ func (rw *rewriteStage) changed() (ids []string) {
 	return ids
 }
 
-// outgoing returns the body for the provider. If Azure's path named the model and the
-// provider's path does not, the model is added to the body.
+// outgoing returns the body for the provider. The model is added to it if Azure's path named the model and the
+// provider's path does not, or if a request to a self-hosted server named none.
 func (rw *rewriteStage) outgoing(c *call) ([]byte, error) {
 	x := rw.x
 	body, err := rw.changedBody(c)
-	if err == nil && x.rt.Deployed && x.env.ModelAt.End == 0 && !x.env.Form && c.model.host.Translates(x.r.URL.Path) {
+	if err == nil && x.env.ModelAt.End == 0 && !x.env.Form && (x.rt.Servers != 0 || x.rt.Deployed && c.model.host.Translates(x.r.URL.Path)) {
 		body = withModel(body, c.model.UpstreamModel)
 	}
 	return body, err

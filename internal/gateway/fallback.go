@@ -41,6 +41,7 @@ func (c *call) newRoute() effect.Route {
 		KeepModel:    !c.canReroute(),
 		KeepVersion:  c.route.Op == wire.OpEmbed,
 		KeepUpstream: len(c.others) > 0,
+		Servers:      c.route.Servers,
 	})
 }
 
@@ -55,7 +56,7 @@ func (c *call) offered(why *reason, now correction.Span, t *effect.Trial) string
 		return ""
 	}
 	world := effect.World{Policy: why.ruleset.policy, Models: c.model.catalog.evaluated, Now: now}
-	route := effect.NewRoute(c.model.facts(), effect.Constraints{API: c.wire.Name()})
+	route := effect.NewRoute(c.model.facts(), effect.Constraints{API: c.wire.Name(), Servers: c.route.Servers})
 	if t == nil {
 		t = new(effect.Trial)
 	}

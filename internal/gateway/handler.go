@@ -104,6 +104,9 @@ func (x *exchange) serve(c *call) *wire.Problem {
 		x.wr = wires.Guess(path, header)
 		return x.unknownRoute(path, header)
 	}
+	if p := x.missingServer(); p != nil {
+		return p
+	}
 	if rl == nil {
 		return &wire.Problem{Status: http.StatusServiceUnavailable, Code: "andon_no_order", Title: "Not ready",
 			Detail: "this gateway has received no valid order yet, and serves nothing without one", Retry: true}
@@ -168,7 +171,7 @@ func (x *exchange) shutOut(c *call, rl *ruleset) *reason {
 	var out []*correction.Rule // that refuse on every model so far
 	some := false
 	for _, m := range x.catalog.order {
-		if !m.serves(x.wr.Name()) {
+		if !x.reaches(m) {
 			continue
 		}
 		m.describe(&q)
@@ -212,14 +215,14 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 	var names []string
 	asked := x.catalog.resolve(x.rt.Model)
 	for _, m := range x.catalog.order {
-		if !m.serves(x.wr.Name()) || x.rt.Op == wire.OpGetModel && (asked == nil || asked.Name != m.Name) {
+		if !x.reaches(m) || x.rt.Op == wire.OpGetModel && (asked == nil || asked.Name != m.Name) {
 			continue
 		}
 		if x.rt.Op == wire.OpGetModel {
 			m = asked // The name may be that of a version.
 		}
 		m.describe(&c.req)
-		if to := effect.NewRoute(m.facts(), effect.Constraints{API: x.wr.Name(), KeepModel: !c.can.Reroute}); world.Serves(&to, &t) {
+		if to := effect.NewRoute(m.facts(), effect.Constraints{API: x.wr.Name(), KeepModel: !c.can.Reroute, Servers: x.rt.Servers}); world.Serves(&to, &t) {
 			names = append(names, m.Name)
 		}
 	}

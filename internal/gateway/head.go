@@ -22,7 +22,11 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	if x.env.Model == name {
 		name = ""
 	}
-	req.Path = m.host.AppendPath(req.Path, x.rt.Path(r.URL.EscapedPath(), name))
+	if path := r.URL.EscapedPath(); x.rt.Servers != 0 {
+		req.Path = m.host.AppendServerPath(req.Path, path, m.servers())
+	} else {
+		req.Path = m.host.AppendPath(req.Path, x.rt.Path(path, name))
+	}
 	if q := r.URL.RawQuery; q != "" {
 		req.Query = m.host.Query(r.URL.Path, x.rt.Query(wires.WithoutKey(q, x.secret), name))
 	}

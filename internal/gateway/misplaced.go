@@ -20,13 +20,17 @@ const mostPrefixes = 5
 // the right one.
 func (x *exchange) unknownRoute(path string, header func(string) string) *wire.Problem {
 	r := x.r
+	if why := wires.WhyUnserved(path); why != "" {
+		return &wire.Problem{Status: http.StatusNotFound, Code: "route_not_served", Title: "Route not served",
+			Detail: "This gateway does not serve " + printable(r.Method+" "+path) + ", because " + why + "."}
+	}
 	p := &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unknown route",
 		Detail: "this gateway does not serve " + printable(r.Method+" "+path) + ": only known paths are served, exactly as documented"}
 	for i, at := 0, 0; i < mostPrefixes; i++ {
 		for _, version := range [...]string{"", "/v1", "/v1beta"} {
 			meant := version + path[at:]
 			w, rt, ok := wires.Match(r.Method, meant, r.URL.RawQuery, header)
-			if !ok {
+			if !ok || meant == "/" {
 				continue
 			}
 			base := x.scheme() + "://" + r.Host

@@ -11,6 +11,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/upstream"
+	"andon/internal/wire/ollama"
 	"andon/order"
 )
 
@@ -44,7 +45,7 @@ func (m *model) serves(wire string) bool { return m.wire == "all" || m.wire == w
 // facts describes the model to the evaluator, which finds its other versions in catalog.evaluated.
 func (m *model) facts() effect.Model {
 	return effect.Model{Name: m.Name, Version: m.Version, Base: m.as, Derivative: m.derivative, BaseVersion: m.madeOf, Tuned: m.tuned,
-		Fallback: m.Fallback, API: m.wire, Upstream: m.Upstream, OnStale: effect.OnStale(m.OnStale)}
+		Fallback: m.Fallback, API: m.wire, Upstream: m.Upstream, OnStale: effect.OnStale(m.OnStale), Servers: m.servers()}
 }
 
 // fallbackFor returns the name of the model that may serve a request which these rules refuse; "" if there is none.
@@ -171,11 +172,11 @@ func (k *catalog) resolve(name string) *model {
 }
 
 // derived returns the model for a name that is not configured itself: with the provider in
-// front, a dated snapshot, or a fine-tune. It returns nil if there is none.
+// front, a dated snapshot, a fine-tune, or another spelling that Ollama accepts. It returns nil if there is none.
 func (k *catalog) derived(name string) *model {
 	n, ok := correction.FindModel(name, k.listed)
 	if !ok {
-		return nil
+		return k.ollamaNames[ollama.ShortName(name)]
 	}
 	m := k.names[n.Model]
 	if n.Version == "" {

@@ -22,6 +22,7 @@ type endpoint struct {
 	bearer     string                 // the key as the value of an Authorization header
 	azure      bool                   // its address is one of Azure's
 	mayBeAzure bool                   // or calls to it may be Azure's
+	servers    wire.ServerSet         // the self-hosted servers that it may be
 	wrong      atomic.Pointer[string] // what the operator has to correct; nil: nothing is known
 }
 
@@ -30,7 +31,7 @@ func newEndpoint(u settings.Upstream) (*endpoint, error) {
 	if err != nil {
 		return nil, fmt.Errorf("base_url: %w", err)
 	}
-	p := &endpoint{Upstream: u, azure: ofAzure(base.Hostname())}
+	p := &endpoint{Upstream: u, azure: ofAzure(base.Hostname()), servers: u.Servers()}
 	p.KeyHeader = http.CanonicalHeaderKey(u.KeyHeader)
 	return p, p.settleKey()
 }

@@ -29,6 +29,9 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	}
 	if step.Pin != nil {
 		if p := c.model.pinned(route.Model.Version); p != c.model { // Only the provider's name for it may differ.
+			if !x.reaches(p) { // That version has an upstream without this route.
+				return &reason{ruleset: rl, refused: []*correction.Rule{step.Pin}}, ""
+			}
 			x.pinned = p
 			return nil, ""
 		}

@@ -22,7 +22,8 @@ func (x *exchange) streams(resp *http.Response) bool {
 	}
 	const events = "text/event-stream"
 	kind := resp.Header.Get("Content-Type")
-	return len(kind) >= len(events) && strings.EqualFold(kind[:len(events)], events) || x.rt.Stream && !x.rt.SSE && !x.webPage(resp)
+	return len(kind) >= len(events) && strings.EqualFold(kind[:len(events)], events) ||
+		(x.rt.Stream && !x.rt.SSE || x.rt.Lines && x.env.Stream) && !x.webPage(resp)
 }
 
 // answered reports whether the provider's status is a success.
@@ -302,7 +303,7 @@ func (r *relay) pass(events []byte) bool {
 	}
 	r.flusher.Flush()
 	r.sent = true
-	if first && x.rt.SSE && c.can.EndStreams {
+	if first && (x.rt.SSE || x.rt.Lines) && c.can.EndStreams {
 		c.sink, _ = x.w.(ender)
 	}
 	return true
@@ -321,7 +322,7 @@ func (x *exchange) keepOnly(c *call, resp *http.Response) {
 // meter counts the tokens of one event and, if calls is set, the tool calls that begin in it.
 // It reports whether the event holds only the usage. Only a notable event can have usage.
 func (x *exchange) meter(framer *wire.Framer, event []byte, notable, calls bool) (alone bool) {
-	if !calls && (!notable || !bytes.Contains(event, []byte("usage"))) { // true of nearly all events; usage is then only recorded
+	if !calls && (!notable || !x.rt.Lines && !bytes.Contains(event, []byte("usage"))) { // true of nearly all events; usage is then only recorded
 		x.tally.estimated++
 		return false
 	}

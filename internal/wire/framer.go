@@ -1,28 +1,36 @@
 package wire
 
-import "andon/internal/wire/sse"
+import (
+	"bytes"
+
+	"andon/internal/wire/sse"
+)
 
 // Framer splits the body of a streamed answer into events without changing a byte, and knows
 // how the stream can be ended at its current position. It is not safe for concurrent use, and
 // does not allocate.
 type Framer struct {
 	json  bool
+	lines bool
 	begun bool
 	sse   sse.Framer
 	array array
 }
 
 // NewFramer returns a Framer for a stream of this route.
-func NewFramer(rt Route) Framer { return Framer{json: !rt.SSE} }
+func NewFramer(rt Route) Framer { return Framer{json: !rt.SSE && !rt.Lines, lines: rt.Lines} }
 
 // Frame takes the next bytes of the stream and returns how many of them complete the current
 // event, or 0 if the event continues after b. After n > 0, call it again with b[n:]; after 0,
 // with the next bytes of the stream. In a JSON array, an event is an element with the
 // punctuation before it, and the closing bracket is an event of its own.
 func (f *Framer) Frame(b []byte) (n int) {
-	if f.json {
+	switch {
+	case f.json:
 		n = f.array.frame(b)
-	} else {
+	case f.lines:
+		n = bytes.IndexByte(b, '\n') + 1
+	default:
 		n = f.sse.Frame(b)
 	}
 	f.begun = f.begun || n > 0
@@ -38,6 +46,10 @@ func (f *Framer) Begun() bool { return f.begun }
 func (f *Framer) Data(event, dst []byte) (data []byte, ok bool) {
 	if f.json {
 		return element(event)
+	}
+	if f.lines {
+		data = bytes.TrimSpace(event)
+		return data, len(data) > 0
 	}
 	return sse.Data(event, dst)
 }

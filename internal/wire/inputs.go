@@ -23,7 +23,7 @@ func AppendInputs(dst []Piece, rt Route, body []byte, scratch *[]byte) []Piece {
 		return dst
 	}
 	r := ReadPieces(dst, body, scratch)
-	r.generates = rt.Op == OpGenerate
+	r.generates, r.selfHosted = rt.Op == OpGenerate, rt.Servers != 0
 	s := r.S
 	s.Loose() // where an API refuses this, Read has already returned an error
 	if s.Kind() != '{' {
@@ -36,10 +36,11 @@ func AppendInputs(dst []Piece, rt Route, body []byte, scratch *[]byte) []Piece {
 
 // inputs is the state for reading request texts.
 type inputs struct {
-	signature Region // the last signature whose text was not found yet
-	answer    bool   // the element that was read last is a message of a model
-	bare      bool   // it is a part without a message around it
-	generates bool   // the route does
+	signature  Region // the last signature whose text was not found yet
+	answer     bool   // the element that was read last is a message of a model
+	bare       bool   // it is a part without a message around it
+	generates  bool   // the route does
+	selfHosted bool   // the route is one of a self-hosted server
 }
 
 // Replacements for data that a provider has signed, if a signed text changes. The
@@ -83,6 +84,9 @@ func (r *PieceReader) body(depth int) {
 	s.Object()
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
 		ch := Channel{Group: Name(name), Text: inputText}
+		if r.selfHosted && r.serverMember(name, ch) {
+			continue
+		}
 		switch string(name) {
 		case "session", "response", "thread", "item", "generateContentRequest", "generate_content_request":
 			switch {
@@ -120,6 +124,24 @@ func (r *PieceReader) body(depth int) {
 			r.Walk(PieceOther, Channel{}, Fixed)
 		}
 	}
+}
+
+// serverMember reads a member that has its own meaning on the routes of self-hosted servers, and reports whether name
+// is one. Ollama's "context" has token numbers, which make the body unreadable.
+func (r *PieceReader) serverMember(name []byte, ch Channel) bool {
+	switch string(name) {
+	case "query", "queries", "documents", "text_1", "text_2", "data_1", "data_2", "items", "inputs", "content", "context":
+		if r.S.Kind() == '[' {
+			r.messages(ch, false)
+		} else {
+			r.input(ch, false)
+		}
+	case "images":
+		r.S.Skip()
+	default:
+		return false
+	}
+	return true
 }
 
 // messages reads a list of messages or of prompts, each of which is a running text. Parts that
@@ -267,6 +289,8 @@ func (r *PieceReader) inputMember(o *inputFacts, name []byte, ch Channel, fixed 
 		o.media = r.Token()
 	default:
 		switch {
+		case r.selfHosted && string(name) == "images":
+			s.Skip()
 		case kind == '"':
 			r.inputString(o, name, ch)
 		case kind == '{' && string(name) == "result":

@@ -37,6 +37,12 @@ func BadBody(err *scan.Error) error {
 	}
 }
 
+// MissingModel returns the Problem for a body that has to name its model and does not.
+func MissingModel() *Problem {
+	return &Problem{Status: 400, Code: scan.CodeMissing, Title: "The request body cannot be used", Param: "model",
+		Detail: `"model" is missing; it must be a string that names the model`}
+}
+
 // AsProblem returns the Problem in err's chain, or nil.
 func AsProblem(err error) *Problem {
 	var p *Problem

@@ -96,11 +96,7 @@ func (w *rewriting) number(at Region) int64 {
 	if at.Start < 0 || at.End > len(w.body) || at.Start > at.End {
 		return math.MinInt64
 	}
-	v, err := strconv.ParseInt(string(w.body[at.Start:at.End]), 10, 64)
-	if err != nil {
-		return math.MinInt64
-	}
-	return v
+	return parseWhole(w.body[at.Start:at.End])
 }
 
 // stored collects the changes that forbid the provider to store the answer, and that make it

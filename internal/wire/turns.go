@@ -1,6 +1,8 @@
 package wire
 
 import (
+	"strings"
+
 	"andon/correction"
 	"andon/internal/wire/scan"
 )
@@ -22,7 +24,7 @@ func (e *Envelope) ReadTurns(s *scan.Scanner, names *scan.Names, model string, m
 			for name, ok := s.Member(); ok; name, ok = s.Member() {
 				if string(name) == "role" {
 					role, _, _ := s.Text()
-					system = e.Turn(role, model)
+					system = e.Turn(strings.ToLower(role), model) // Ollama ignores the case of a role.
 				} else if !member(name) {
 					s.Other(name, names)
 				}
@@ -59,8 +61,12 @@ func (e *Envelope) Instructed(at Region) {
 	}
 }
 
-// ReadTemperature reads the temperature.
+// ReadTemperature reads the temperature. A negative one, which llama.cpp and Ollama accept, counts as null.
 func (e *Envelope) ReadTemperature(s *scan.Scanner) {
+	if s.IsNegative() {
+		e.TempAt = s.Skip()
+		return
+	}
 	v, at, ok := s.Real()
 	if e.TempAt = at; ok {
 		e.Temperature = v
@@ -69,7 +75,11 @@ func (e *Envelope) ReadTemperature(s *scan.Scanner) {
 
 // ReadChoices reads the number of requested answers.
 func (e *Envelope) ReadChoices(s *scan.Scanner) {
-	if v, at, ok := s.Count(); ok {
+	read := (*scan.Scanner).Count
+	if s.IsFloat() && !s.IsNegative() {
+		read = readWhole
+	}
+	if v, at, ok := read(s); ok {
 		e.Choices = max(e.Choices, v)
 		e.ChoicesAt = append(e.ChoicesAt, at)
 	}

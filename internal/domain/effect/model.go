@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/wire"
 	"andon/order"
 )
 
@@ -37,6 +38,7 @@ type Model struct {
 	API      string   // The API through which callers reach it, or AllAPIs. Empty if it is not known.
 	Upstream string   // The provider that serves it.
 	OnStale  OnStale
+	Servers  wire.ServerSet // The self-hosted servers that Upstream may be. Only gateways know them.
 
 	Sources   []order.ModelSource // What it asks of which server. See Catalog.Link.
 	Upstreams map[string]string   // The provider of each version, if some versions have their own.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/wire"
 )
 
 const (
@@ -29,6 +30,8 @@ type Constraints struct {
 	KeepModel    bool   // No fallback can serve it, for example because it creates a fine-tune.
 	KeepVersion  bool   // No other version can serve it. Embeddings of two versions cannot be compared.
 	KeepUpstream bool   // It names further models, which only the same provider knows.
+
+	Servers wire.ServerSet // Only these self-hosted servers have its route; empty if any provider of the API has it.
 }
 
 // Route is the progress of a request from the model that it asked for to the one that serves it.
@@ -128,7 +131,7 @@ func (r *Route) FallBack(models Catalog, name string) bool {
 		return false
 	}
 	api, ok := SharedAPI(r.API, next.API)
-	if !ok {
+	if !ok || !next.Servers.Offers(r.Servers) {
 		return false
 	}
 	r.passed[r.fallbacks] = r.Model.Name

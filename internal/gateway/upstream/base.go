@@ -8,6 +8,8 @@ import (
 	"regexp"
 	"strings"
 
+	"andon/internal/wire"
+	"andon/internal/wire/openai"
 	"andon/internal/wire/route"
 	"andon/internal/wire/wires"
 )
@@ -29,7 +31,7 @@ var called = [...]string{"/openai/v1", "/v1beta/openai", "/v1beta", "/v1alpha", 
 
 // Check returns an error if no request could succeed with this base URL and API, or "all". The
 // error says what to write instead.
-func Check(base, wire string) error {
+func Check(base, wireName string) error {
 	u, err := url.Parse(base)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" {
 		return errors.New("must be http:// or https://, a host, and at most a path")
@@ -49,7 +51,7 @@ func Check(base, wire string) error {
 	if m == nil {
 		return nil
 	}
-	w := wires.ByName(wire)
+	w := wires.ByName(wireName)
 	if w == nil {
 		return nil
 	}
@@ -154,6 +156,12 @@ func (h *Host) AppendPath(b []byte, path string) []byte {
 		b = append(b, h.version...)
 	}
 	return append(b, rest...)
+}
+
+// AppendServerPath appends the path at which a self-hosted server has one of its own routes. The version at the end of
+// the base URL does not apply to them. servers are those that the host may be.
+func (h *Host) AppendServerPath(b []byte, path string, servers wire.ServerSet) []byte {
+	return append(append(b, h.root...), openai.ServerPath(path, servers)...)
 }
 
 // Path returns the result of AppendPath as a string.

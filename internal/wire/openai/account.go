@@ -42,7 +42,7 @@ func (api) Match(method, path, rawQuery string, header func(string) string) (rt 
 	default:
 		return rt, false
 	}
-	if rt, ok = table.Find(method, path, from); !ok {
+	if rt, ok = table.Find(method, path, from); !ok || isServerOperation(&rt) {
 		return wire.Route{}, false
 	}
 	return queried(rt, method, rawQuery, isDated)
@@ -133,6 +133,9 @@ func (a api) Read(rt wire.Route, body []byte, e *wire.Envelope) error {
 		return a.read(rt, body, e) // they have the same body as responses
 	case Decisions:
 		return a.read(rt, body, e)
+	}
+	if rt.Servers != 0 {
+		return readServerBody(body, e)
 	}
 	return wire.ReadAccount(rt, body, e)
 }

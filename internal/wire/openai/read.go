@@ -92,8 +92,7 @@ func (api) read(rt wire.Route, body []byte, e *wire.Envelope) error {
 	if rt.Deployed {
 		e.Deploy(rt)
 	} else if !r.model && rt.Named {
-		return &wire.Problem{Status: 400, Code: scan.CodeMissing, Title: "The request body cannot be used", Param: "model",
-			Detail: `"model" is missing; it must be a string that names the model`}
+		return wire.MissingModel()
 	}
 	for _, u := range [...]string{r.safety, r.user, r.context, r.meta} {
 		if u != "" {
@@ -204,13 +203,9 @@ func (r *reader) common(name []byte) bool {
 
 // output reads an output limit. key is the JSON text with which its member would be inserted.
 func (r *reader) output(key string) {
-	v, at, ok := r.s.Int()
-	switch {
-	case ok:
+	switch at, given := r.e.ReadOutputLimit(r.s); {
+	case given:
 		r.bound = true
-		r.e.Boundless = r.e.Boundless || v <= 0 // llama.cpp takes -1 as "no limit"
-		r.e.MaxTokens = max(r.e.MaxTokens, v)
-		r.e.MaxAt = append(r.e.MaxAt, at)
 	case r.s.Err() == nil && (r.nullKey == "" || key == `"max_completion_tokens":`):
 		r.nullKey, r.nullAt = key, at
 	}

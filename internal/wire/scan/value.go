@@ -192,9 +192,25 @@ func (s *Scanner) Count() (v int64, at Span, ok bool) {
 	return v, at, true
 }
 
+// IsFloat reports whether the next value is a number with a point or an exponent.
+func (s *Scanner) IsFloat() bool {
+	if s.Kind() != 0 {
+		return false
+	}
+	for _, c := range s.b[s.i+1:] {
+		if c-'0' > 9 {
+			return c == '.' || c == 'e' || c == 'E'
+		}
+	}
+	return false
+}
+
+// IsNegative reports whether the next value is a number with a minus sign.
+func (s *Scanner) IsNegative() bool { return s.Kind() == 0 && s.b[s.i] == '-' }
+
 // Int is Count for a number that may be negative.
 func (s *Scanner) Int() (v int64, at Span, ok bool) {
-	if s.Kind() == 0 && s.b[s.i] == '-' {
+	if s.IsNegative() {
 		start := s.i
 		s.i++
 		if s.i < len(s.b) && s.b[s.i]-'0' <= 9 {

@@ -35,6 +35,31 @@ var unserved = []struct{ paths, reason string }{
 		"/ws/*.BidiGenerateMusic",
 		"Andon cannot read music sessions, so it could not enforce corrections on them. Ask the gateway's operator",
 	},
+	{
+		"/completion /infill /generate /inference /invocations /predict /cohere /systemone /chat/completions/batch " +
+			"/chat/completions/*render /completions/*render /responses/render /messages/render",
+		"Andon cannot apply corrections to a model server's native generation routes. " +
+			"Use /v1/chat/completions or /v1/completions",
+	},
+	{
+		"/embedding /encode",
+		"Andon cannot apply corrections to a model server's native embedding routes. Use /v1/embeddings",
+	},
+	{
+		"/api/pull /api/push /api/create /api/copy /api/delete /api/blobs",
+		"it adds, copies or removes models, and a copy would escape the corrections of its original. " +
+			"Run the command on the Ollama server, and add the model to the gateway's configuration",
+	},
+	{
+		"/props /slots /lora-adapters /models/load /models/unload /tools /metrics /version /load /loads /*_info " +
+			"/*_lora_* /*weight* /*_cache /*_profile /sleep /wake_up /pause* /resume* /abort_* /collective_rpc /checkpoint " +
+			"/api/me /api/signout /api/user /api/status",
+		"it administers the model server or shows its internal state. Send it directly to that server",
+	},
+	{
+		"/health* /ping /ready /readyz",
+		"it stands for several servers, and has no health check on the port for callers. Use /readyz on its admin port",
+	},
 }
 
 // WhyUnserved explains why a gateway refuses a path that no wire matches. It returns "" if the path is unknown.

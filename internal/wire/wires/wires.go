@@ -10,10 +10,12 @@ import (
 	"andon/internal/wire"
 	"andon/internal/wire/anthropic"
 	"andon/internal/wire/gemini"
+	"andon/internal/wire/ollama"
 	"andon/internal/wire/openai"
 )
 
-// All has every wire. Each route belongs to at most one of them.
+// All has every wire that an upstream can be configured with. Each route belongs to at most one of them. Ollama's own
+// API is not among them, because it is served by upstreams with OpenAI's wire.
 var All = []wire.Wire{openai.Wire, anthropic.Wire, gemini.Wire}
 
 // Names returns the names of all wires, as used in the configuration.
@@ -38,11 +40,17 @@ func ByName(name string) wire.Wire {
 // sent, its raw query, and a function that returns a request header.
 func Match(method, escapedPath, rawQuery string, header func(string) string) (w wire.Wire, rt wire.Route, ok bool) {
 	for _, w := range All {
-		if rt, ok := w.Match(method, escapedPath, rawQuery, header); ok {
+		if rt, ok := w.Match(method, escapedPath, rawQuery, header); ok && !namesUnservedCollection(rt) {
 			return w, rt, true
 		}
 	}
-	return nil, rt, false
+	if rt, ok = openai.MatchServerRoute(method, escapedPath); ok {
+		return openai.Wire, rt, true
+	}
+	if rt, ok = ollama.Wire.Match(method, escapedPath, rawQuery, header); ok {
+		return ollama.Wire, rt, true
+	}
+	return nil, wire.Route{}, false
 }
 
 // Guess returns the wire whose error format to use for a request of an unknown route: by its
@@ -52,6 +60,8 @@ func Guess(escapedPath string, header func(string) string) wire.Wire {
 	has := func(name string) bool { return header != nil && header(name) != "" }
 	path := strings.ToLower(escapedPath)
 	switch {
+	case strings.HasPrefix(path, "/api/") && !strings.HasPrefix(path, "/api/v"):
+		return ollama.Wire
 	case strings.Contains(path, "/v1beta"), strings.Contains(path, "/v1alpha"), strings.Contains(path, "generatecontent"),
 		strings.Contains(path, "tunedmodels"), has("x-goog-api-key"), has("x-goog-api-client"):
 		return gemini.Wire

@@ -1,0 +1,88 @@
+package gateway
+
+import (
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/internal/wire"
+	"andon/internal/wire/ollama"
+)
+
+// Self-hosted servers have routes that hosted providers lack (wire.Route.Servers). Only a model whose upstream may be
+// such a server takes a request on one of them, also as a fallback or as a pinned version.
+
+// reaches reports whether the request's API and route lead to a model.
+func (x *exchange) reaches(m *model) bool {
+	return m.serves(x.wr.Name()) && m.servers().Offers(x.rt.Servers)
+}
+
+// servers returns the self-hosted servers that the model's upstream may be.
+func (m *model) servers() wire.ServerSet {
+	if m.from == nil { // The model is no longer configured.
+		return 0
+	}
+	return m.from.servers
+}
+
+// missingServer refuses a route that no upstream has; it returns nil for any other route.
+func (x *exchange) missingServer() *wire.Problem {
+	if x.rt.Servers == 0 || slices.ContainsFunc(x.catalog.hosted, x.reaches) {
+		return nil
+	}
+	return &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unknown route",
+		Detail: "this gateway does not serve " + printable(x.r.Method+" "+x.r.URL.Path) + ", because none of its upstreams has that route" + x.serverAdvice()}
+}
+
+// unreachedModel refuses a request for a name that the request's route does not lead to. m is nil for an unknown name.
+func (x *exchange) unreachedModel(name string, m *model) *wire.Problem {
+	p := unknownModel(name)
+	if m != nil && m.serves(x.wr.Name()) {
+		p.Detail = "the upstream of the model " + strconv.Quote(printable(name)) + " does not have the route " + printable(x.r.URL.Path) + x.serverAdvice()
+	}
+	return p
+}
+
+func (x *exchange) serverAdvice() string {
+	return ". It needs an upstream with the setting server: " + strings.Join(x.rt.Servers.Names(), " or ")
+}
+
+// onlyModel returns the model for a request to a self-hosted server that names none, as is usual for llama.cpp.
+func (x *exchange) onlyModel() (only *model, p *wire.Problem) {
+	for _, m := range x.catalog.order {
+		if !x.reaches(m) {
+			continue
+		}
+		if only != nil {
+			return nil, wire.MissingModel()
+		}
+		only = m
+	}
+	if only == nil {
+		return nil, wire.MissingModel()
+	}
+	return only, nil
+}
+
+// addOllamaNames lets the other names under which Ollama finds a model lead to that model. Only "x:latest" and "x"
+// become part of k.names, which the control plane learns, so that corrections can use either.
+func (k *catalog) addOllamaNames() {
+	k.ollamaNames = map[string]*model{}
+	for _, name := range slices.Sorted(maps.Keys(k.names)) {
+		if m := k.names[name]; m.servers() == wire.OnOllama {
+			k.know(ollama.OtherSpelling(name), m)
+			if short := ollama.ShortName(name); k.ollamaNames[short] == nil {
+				k.ollamaNames[short] = m
+			}
+		}
+	}
+}
+
+// isCurlForOllama reports whether a request has the content type that curl sends by default. Ollama reads such a body
+// as JSON, and all examples in its manual rely on that. A form in a web page sends the same type, but with an Origin.
+func (x *exchange) isCurlForOllama(contentTypes []string) bool {
+	return x.rt.Servers == wire.OnOllama && x.r.Header["Origin"] == nil &&
+		len(contentTypes) == 1 && contentTypes[0] == "application/x-www-form-urlencoded"
+}
