@@ -21,6 +21,7 @@ import (
 
 	"andon/api"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/netproxy"
 )
 
 // MaxAnswer limits the size of an answer, in bytes.
@@ -46,7 +47,7 @@ type Trusted = credential.Trusted
 
 // New returns a client for an address such as https://andon.example.com:7070 or 127.0.0.1:7070.
 // ca holds the authorities that the control plane's certificate may come from; nil means those
-// of the system.
+// of the system. An https address is reached through HTTPS_PROXY, or directly if that proxy fails.
 func New(address, token string, ca *credential.Trusted) (*Client, error) {
 	c := &Client{Base: address, Token: token, HTTP: HTTP(), From: address}
 	scheme := "http://"
@@ -62,10 +63,14 @@ func New(address, token string, ca *credential.Trusted) (*Client, error) {
 		return nil, errors.New("this is not the address of a control plane")
 	}
 	c.Base = strings.TrimRight(c.Base, "/")
+	if proxy, _ := netproxy.For(c.Base); proxy != nil && u.Scheme == "https" { // Over plain HTTP, the proxy would see the token.
+		transport := c.HTTP.Transport.(*http.Transport)
+		transport.DialContext = proxy.TunnelOr(transport.DialContext)
+	}
 	return c, nil
 }
 
-// HTTP returns the http.Client of a Client: it uses no proxy and does not follow redirects.
+// HTTP returns the http.Client that a Client starts from: it uses no proxy and does not follow redirects.
 func HTTP() *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{Proxy: nil, DialContext: (&net.Dialer{Timeout: 10 * time.Second}).DialContext, ResponseHeaderTimeout: 60 * time.Second, MaxIdleConnsPerHost: 4,

@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"fmt"
 	"os"
 	"os/signal"
 	"syscall"
@@ -14,6 +15,7 @@ import (
 	"andon/internal/app"
 	"andon/internal/app/demo"
 	"andon/internal/cli"
+	"andon/internal/lib/netproxy"
 )
 
 // Builds set these with -ldflags "-X main.version=…". Without commit, that of the build
@@ -28,6 +30,10 @@ func run() int {
 	// The first signal starts an orderly end; the second kills the process.
 	context.AfterFunc(ctx, stop)
 	outlast()
+	if err := installRoots(os.Getenv(netproxy.ExtraCAVariable)); err != nil {
+		fmt.Fprintf(os.Stderr, "error: %v. Correct the variable, or unset it.\n", err)
+		return 2
+	}
 	app.SetVersion(version)
 	return cli.Main(ctx, cli.Env{
 		Args:  os.Args[1:],

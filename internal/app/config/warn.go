@@ -53,7 +53,7 @@ func (k *checker) speaks(m *settings.Model, at string) {
 
 // Others are variables named ANDON_… that are not part of the configuration. Commands read
 // them, and callers' clients use ANDON_KEY.
-var Others = []string{"ANDON_CA", "ANDON_CONFIG", "ANDON_KEY", "ANDON_RECEIPT", "ANDON_SERVER", "ANDON_SINK_SECRET", "ANDON_TOKEN"}
+var Others = []string{"ANDON_CA", "ANDON_CONFIG", "ANDON_EXTRA_CA_CERTS", "ANDON_KEY", "ANDON_RECEIPT", "ANDON_SERVER", "ANDON_SINK_SECRET", "ANDON_TOKEN"}
 
 // service matches the end of the variables that Kubernetes sets in every container for
 // services: ANDON_GATEWAY_SERVICE_HOST, ANDON_PORT_7070_TCP_ADDR.

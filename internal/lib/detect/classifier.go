@@ -16,6 +16,7 @@ import (
 	"unicode/utf8"
 
 	"andon/internal/lib/guard"
+	"andon/internal/lib/netproxy"
 )
 
 // Types of classifier.
@@ -268,7 +269,7 @@ func broken(ctx, outer context.Context, err error) *ScoreError {
 		return ended(outer)
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return &ScoreError{Failure: Unreachable, Detail: "the endpoint's certificate is not trusted"}
+		return &ScoreError{Failure: Unreachable, Detail: "the endpoint's certificate is not trusted; for a private CA, set " + netproxy.ExtraCAVariable}
 	}
 	return &ScoreError{Failure: Unreachable, Detail: "the connection failed or was interrupted"}
 }

@@ -21,6 +21,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/lib/netproxy"
 	"andon/internal/lib/slicesx"
 )
 
@@ -179,6 +180,11 @@ func (r *router) CloseIdleConnections() {
 }
 
 func (r *router) RoundTrip(req *http.Request) (*http.Response, error) {
+	resp, err := r.route(req)
+	return resp, netproxy.ExplainAuthority(err)
+}
+
+func (r *router) route(req *http.Request) (*http.Response, error) {
 	if req.URL.Scheme != "https" {
 		return r.plain.RoundTrip(req)
 	}
