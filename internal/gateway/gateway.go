@@ -143,7 +143,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.observed = g.newCollector()
 	g.lineage, g.monitors = lineage.New(), monitor.NewPool(g.observed.Add, g.guard)
 	g.promptRoom.Store(sysprompt.MaxBytes)
-	offer, err := g.newCatalog(&cfg, nil)
+	offer, err := g.newCatalogWithProxies(&cfg, nil)
 	if err != nil {
 		return nil, fmt.Errorf("create gateway: %w", err)
 	}

@@ -31,8 +31,9 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 		req.Query = m.host.Query(r.URL.Path, x.rt.Query(wires.WithoutKey(q, x.secret), name))
 	}
 	named := r.Header["Connection"]
+	rules := upstream.HeaderRules{Pass: m.from.PassHeaders, Drop: m.from.DropHeaders}
 	for k, vs := range r.Header {
-		if upstream.Stays(k) || k == x.g.countryHeader || slices.Contains(x.g.identityHeaders.configured, k) ||
+		if !rules.Forwards(k) || k == x.g.countryHeader || slices.Contains(x.g.identityHeaders.configured, k) ||
 			m.key != "" && (slices.Contains(wires.AccountHeaders[:], k) || k == m.from.KeyHeader) || len(named) > 0 && listed(named, k) {
 			continue
 		}

@@ -84,7 +84,10 @@ func TestUntouchedPassesByteForByte(t *testing.T) {
 	if r.Header.Get("Authorization") != "Bearer provider-secret" || r.Header.Get("X-Custom") != "kept" {
 		t.Errorf("headers to the provider: %v", r.Header)
 	}
-	for _, h := range []string{"Accept-Encoding", "Cookie", "X-Forwarded-For", "Andon-Use-Case", "X-Api-Key"} {
+	if got := r.Header["Accept-Encoding"]; len(got) != 1 || got[0] != "identity" {
+		t.Errorf("Accept-Encoding = %q, want identity", got)
+	}
+	for _, h := range []string{"Cookie", "X-Forwarded-For", "Andon-Use-Case", "X-Api-Key"} {
 		if v := r.Header[h]; v != nil {
 			t.Errorf("%s travelled on: %v", h, v)
 		}

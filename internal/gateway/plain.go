@@ -20,13 +20,19 @@ const maxObserved = 1 << 20
 // to be known first (up to 16 MiB). Until then the caller can still get a refusal or the
 // answer of a fallback. It returns what forward returns.
 func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool {
+	text, err := upstream.Decompress(conn, resp)
+	if err != nil {
+		conn.Close()
+		return x.answerFailure(c, retryableFailure(answerUnreadable.code, "The provider compressed its response in a way that the gateway cannot read."))
+	}
+	conn = text
 	a := plainAnswer{x: x, c: c, conn: conn, resp: resp, screened: x.answer.screensPlain(c)}
 	if answered(resp) {
 		a.metered = x.limits.metered()
 		a.retrieved = x.rt.Answers && x.r.Method != http.MethodDelete // deleting is always allowed
 		a.begins = x.job.kind != "" || x.job.about != nil
 	}
-	err := a.read()
+	err = a.read()
 	x.tally.unused = a.whole && refusedUnused(resp.StatusCode, a.body)
 	if err != nil {
 		conn.Close()

@@ -199,8 +199,7 @@ func (x *exchange) answerFailedHandshake(c *call, d *dialling, err error) bool {
 			return true
 		}
 	}
-	x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", err)
-	return x.answerFailure(c, retryableFailure("upstream_unreachable", "the provider could not be reached or did not open a session"))
+	return x.answerUnreachable(c, err, "the provider could not be reached or did not open a session")
 }
 
 // taken gives access to the caller's connection after the handshake.

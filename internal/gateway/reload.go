@@ -41,7 +41,7 @@ func (f Faults) Error() string {
 // to it.
 func (g *Gateway) reload(cfg *Config) error {
 	before := g.catalog()
-	next, err := g.newCatalog(cfg, before)
+	next, err := g.newCatalogWithProxies(cfg, before)
 	if err != nil {
 		return fmt.Errorf("reload gateway: %w", err)
 	}

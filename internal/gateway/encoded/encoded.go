@@ -1,6 +1,6 @@
-// Package encoded decompresses the bodies of requests.
+// Package encoded decompresses the bodies of requests and responses.
 //
-// A body is sent to the provider decompressed, so the provider reads exactly what was decided on.
+// A request's body is sent to the provider decompressed, so the provider reads exactly what was decided on.
 // One that expands more than 200 times is refused.
 package encoded
 
@@ -9,6 +9,7 @@ import (
 	"compress/flate"
 	"compress/gzip"
 	"compress/zlib"
+	"errors"
 	"io"
 	"net/http"
 	"strconv"
@@ -54,10 +55,32 @@ func (c *counter) Read(p []byte) (int, error) {
 // encoding that is not supported, it adds Accept-Encoding to the header of the answer.
 func Open(r *http.Request, w http.ResponseWriter) (*Body, *wire.Problem) {
 	given := r.Header["Content-Encoding"]
-	if len(given) == 0 || len(given) == 1 && (given[0] == "" || strings.EqualFold(given[0], "identity")) || r.ContentLength == 0 {
+	if !Compresses(given) || r.ContentLength == 0 {
 		return nil, nil
 	}
-	b := &Body{name: strings.ToLower(strings.Join(given, ", ")), in: counter{Reader: r.Body}}
+	b, err := Decode(given, r.Body)
+	if errors.Is(err, errUnsupported) {
+		w.Header()["Accept-Encoding"] = []string{encodings}
+		return nil, &wire.Problem{Status: http.StatusUnsupportedMediaType, Code: "encoded_body", Title: "Encoded body", Param: "content-encoding",
+			Detail: "the Content-Encoding " + strconv.QuoteToASCII(b.name[:min(len(b.name), 100)]) + " is not supported here: send one of " + encodings + ", or the body uncompressed"}
+	}
+	if err != nil {
+		b.Close()
+		return nil, b.Broken()
+	}
+	return b, nil
+}
+
+// Compresses reports whether the values of a Content-Encoding header name any encoding.
+func Compresses(given []string) bool {
+	return len(given) > 1 || len(given) == 1 && given[0] != "" && !strings.EqualFold(given[0], "identity")
+}
+
+var errUnsupported = errors.New("its Content-Encoding is not one of " + encodings)
+
+// Decode returns the body that r holds in the given Content-Encoding. After an error, the body must not be read.
+func Decode(given []string, r io.Reader) (*Body, error) {
+	b := &Body{name: strings.ToLower(strings.Join(given, ", ")), in: counter{Reader: r}}
 	var err error
 	switch b.name {
 	case "gzip", "x-gzip":
@@ -70,15 +93,9 @@ func Open(r *http.Request, w http.ResponseWriter) (*Body, *wire.Problem) {
 		b.zstd = zstds.Get().(*zstd.Decoder)
 		b.out, err = b.zstd, b.zstd.Reset(&b.in)
 	default:
-		w.Header()["Accept-Encoding"] = []string{encodings}
-		return nil, &wire.Problem{Status: http.StatusUnsupportedMediaType, Code: "encoded_body", Title: "Encoded body", Param: "content-encoding",
-			Detail: "the Content-Encoding " + strconv.QuoteToASCII(b.name[:min(len(b.name), 100)]) + " is not supported here: send one of " + encodings + ", or the body uncompressed"}
+		err = errUnsupported
 	}
-	if err != nil {
-		b.Close()
-		return nil, b.Broken()
-	}
-	return b, nil
+	return b, err
 }
 
 // Read reads decompressed bytes.

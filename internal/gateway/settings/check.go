@@ -121,6 +121,8 @@ func (k *checker) upstreams() {
 		if err := upstream.CheckKeyHeader(u.KeyHeader); err != nil {
 			k.fail(at+".key_header", err.Error())
 		}
+		k.headerPatterns(at+".drop_headers", u.DropHeaders, false)
+		k.headerPatterns(at+".pass_headers", u.PassHeaders, true)
 		if u.AnswerWithin != 0 {
 			k.between(at+".answer_within", u.AnswerWithin, time.Second, time.Hour, "1s to 1h")
 		}
@@ -137,6 +139,14 @@ func (k *checker) upstreams() {
 			if err := upstream.Check(u.BaseURL, u.Wire); err != nil {
 				k.fail(at+".base_url", err.Error())
 			}
+		}
+	}
+}
+
+func (k *checker) headerPatterns(at string, patterns []string, pass bool) {
+	for i, pattern := range patterns {
+		if err := upstream.CheckHeaderPattern(pattern, pass); err != nil {
+			k.fail(fmt.Sprintf("%s[%d]", at, i), err.Error())
 		}
 	}
 }

@@ -143,8 +143,14 @@ type Upstream struct {
 	// is. Left out, it is the header that the API's own clients use.
 	KeyHeader string `yaml:"key_header"`
 	// A file with the certificate authorities that are accepted there. Left out, they are
-	// those of the system.
+	// those of the system and of `ANDON_EXTRA_CA_CERTS`.
 	CA string `yaml:"ca"`
+	// Headers of callers that this upstream must not get, besides those of CDNs, load balancers and login proxies.
+	// A name can end in `*`, as in `x-acme-*`.
+	DropHeaders []string `yaml:"drop_headers"`
+	// Headers of callers that this upstream gets although they would be dropped, such as `x-forwarded-for`.
+	// A name can end in `*`.
+	PassHeaders []string `yaml:"pass_headers"`
 	// How long the provider may take to start an answer, 1s to 1h. After that the model's
 	// fallback answers, or the caller gets a 504. Left out, the gateway waits as long as the
 	// caller does.

@@ -16,6 +16,8 @@ import (
 // and one may write.
 type Conn struct {
 	net.Conn
+	Written int // bytes that Write and WriteNow have written; the writer may reset it
+
 	sys syscall.RawConn // nil: it cannot be used without blocking
 
 	trying bool    // Read must not block
@@ -78,6 +80,7 @@ func (c *Conn) Write(p []byte) (n int, err error) {
 		}
 	}
 	more, err := c.Conn.Write(p[n:])
+	c.Written += more
 	return n + more, err
 }
 
@@ -96,6 +99,7 @@ func (c *Conn) WriteNow(p []byte) int {
 	c.sys.Write(c.write)
 	n := len(p) - len(c.unsent)
 	c.unsent = nil
+	c.Written += n
 	return n
 }
 

@@ -18,7 +18,10 @@ func Fetch(ctx context.Context, t Transport, req *Outbound, maxBytes int64) (sta
 	if err != nil {
 		return 0, nil, err
 	}
-	data, err = io.ReadAll(io.LimitReader(body, maxBytes+1))
+	text, err := Decompress(body, resp)
+	if err == nil {
+		data, err = io.ReadAll(io.LimitReader(text, maxBytes+1))
+	}
 	if err == nil && int64(len(data)) > maxBytes {
 		err = fmt.Errorf("receive from upstream: the answer exceeds %d MiB", maxBytes>>20)
 	}
@@ -27,7 +30,7 @@ func Fetch(ctx context.Context, t Transport, req *Outbound, maxBytes int64) (sta
 		return 0, nil, err
 	}
 	if owner.detach() {
-		body.Release()
+		text.Release()
 	} else {
 		body.Close() // it is being interrupted, so another request must not get its connection
 	}

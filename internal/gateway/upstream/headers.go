@@ -17,8 +17,6 @@ var ownHeaders = map[string]bool{
 	"Connection": true, "Keep-Alive": true, "Proxy-Connection": true, "Proxy-Authenticate": true, "Proxy-Authorization": true,
 	"Te": true, "Trailer": true, "Transfer-Encoding": true, "Upgrade": true, "Expect": true,
 	"Host": true, "Content-Length": true, "Content-Encoding": true, "Accept-Encoding": true,
-	"Cookie":    true,
-	"Forwarded": true, "X-Forwarded-For": true, "X-Forwarded-Host": true, "X-Forwarded-Proto": true, "X-Forwarded-Prefix": true, "X-Real-Ip": true,
 	wires.FieldsHeader:       true, // could remove the usage from the answer
 	"Range":                  true, // a part of an answer cannot be checked
 	"If-Range":               true,
@@ -31,9 +29,9 @@ func init() {
 	}
 }
 
-// Stays reports whether a header of a caller's request, in canonical form, is not forwarded to
-// the provider.
-func Stays(name string) bool {
+// stays reports whether a header of a caller's request, in canonical form, is never forwarded to
+// the provider, whatever its HeaderRules say.
+func stays(name string) bool {
 	return ownHeaders[name] || strings.HasPrefix(name, "Andon-") || strings.HasPrefix(name, "Sec-Websocket-")
 }
 
@@ -45,7 +43,7 @@ func CheckKeyHeader(name string) error {
 		return nil
 	case !httpguts.ValidHeaderFieldName(name):
 		return errors.New("must be the name of a header, such as api-key")
-	case Stays(k) || k == "Content-Type":
+	case stays(k) || k == "Content-Type" || k == "Cookie":
 		return errors.New("must be a header for keys, such as api-key; " + strings.ToLower(name) + " is not allowed")
 	}
 	return nil

@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
+
+	"andon/internal/lib/netproxy"
 )
 
 // HTTP is the Transport that connects to providers itself, with HTTP/1.1.
@@ -16,8 +19,8 @@ func (HTTP) Capabilities() Capabilities {
 	return Capabilities{Reroute: true, Resend: true, EndStreams: true, Upgrade: true}
 }
 
-// RoundTrip implements Transport. It uses an idle connection if there is one. If the provider turns out
-// to have closed that connection, it has not seen the request, so RoundTrip retries once on a new one.
+// RoundTrip implements Transport. It uses an idle connection if there is one. If that connection turns out
+// to be closed, RoundTrip retries once on a new one, provided that mayRepeat allows it.
 func (HTTP) RoundTrip(ctx context.Context, req *Outbound) (Body, *http.Response, error) {
 	head := req.appendHead(req.buffer[:0])
 	if !req.Upgrade {
@@ -28,7 +31,7 @@ func (HTTP) RoundTrip(ctx context.Context, req *Outbound) (Body, *http.Response,
 		}
 	}
 	ctx, done := req.Owner.Cancelable(ctx)
-	c, err := req.Host.Dial(ctx)
+	c, err := req.Host.dial(ctx, req.goesToProxy())
 	done()
 	if err != nil {
 		return nil, nil, err
@@ -41,14 +44,7 @@ func (c *Conn) roundTrip(req *Outbound, head []byte) (Body, *http.Response, erro
 	var resp *http.Response
 	err := req.Owner.Attach(c, !c.Reused)
 	if err == nil {
-		err = c.Send(head, req.Body)
-	}
-	switch {
-	case err != nil:
-	case req.Upgrade:
-		resp, err = c.receiveUpgrade()
-	default:
-		resp, err = c.Receive(req.Response)
+		resp, err = c.exchange(req, head)
 	}
 	if err != nil {
 		c.Close()
@@ -57,16 +53,71 @@ func (c *Conn) roundTrip(req *Outbound, head []byte) (Body, *http.Response, erro
 	return c, resp, nil
 }
 
+// exchange sends a request and reads the head of its response.
+func (c *Conn) exchange(req *Outbound, head []byte) (resp *http.Response, err error) {
+	sendErr := c.Send(head, req.Body)
+	// Read even if sending has failed: a provider may refuse a large request and close the connection without reading it.
+	if req.Upgrade {
+		resp, err = c.receiveUpgrade()
+	} else {
+		resp, err = c.Receive(req.Response)
+	}
+	switch {
+	case err != nil && c.mayRepeat(req, err):
+		return nil, errReset
+	case sendErr != nil && (err != nil || resp.StatusCode < http.StatusMultipleChoices):
+		return nil, sendErr
+	case err != nil:
+		return nil, err
+	case req.goesToProxy() && isProxyRefusal(resp):
+		return nil, &netproxy.Error{Proxy: c.host.Proxy, Status: resp.StatusCode}
+	}
+	// Some proxies close their connection after each response without announcing it, which would fail the next request.
+	resp.Close = resp.Close || sendErr != nil || req.goesToProxy()
+	return resp, nil
+}
+
+// mayRepeat reports whether a request whose response has failed with err can be sent again on a new connection.
+//
+// A provider can close an idle connection while a request is on its way. The TCP segment that closes the connection
+// acknowledges all that has arrived, so if it acknowledges nothing, the provider closed before it had any of the
+// request. A reset proves nothing of the kind.
+func (c *Conn) mayRepeat(req *Outbound, err error) bool {
+	if !c.Reused || c.got || c.broken.Load() {
+		return false
+	}
+	return req.Method == http.MethodGet || c.raw.Written == 0 || err == errClosed && c.raw.Unacknowledged() >= c.raw.Written
+}
+
+// goesToProxy reports whether the request is handed to an HTTP proxy. A WebSocket always needs a tunnel.
+func (o *Outbound) goesToProxy() bool { return o.Host.forwardsByProxy() && !o.Upgrade }
+
+// isProxyRefusal reports whether the response to a request that was handed to a proxy is the proxy's own refusal.
+// Proxies use 401 and 403 as well as 407, but unlike providers they do not explain themselves in JSON.
+func isProxyRefusal(resp *http.Response) bool {
+	if resp.StatusCode == http.StatusUnauthorized || resp.StatusCode == http.StatusForbidden {
+		return !strings.Contains(resp.Header.Get("Content-Type"), "json")
+	}
+	return resp.StatusCode == http.StatusProxyAuthRequired
+}
+
 // appendHead appends the request line and the headers. All text passes through appendText or
 // endRequestLine, so that no value can end a line.
 func (o *Outbound) appendHead(b []byte) []byte {
 	b = append(appendText(b, o.Method), ' ')
 	target := len(b)
+	if o.goesToProxy() {
+		b = append(append(b, "http://"...), o.Host.Name...)
+	}
 	b = append(b, o.Path...)
 	if o.Query != "" {
 		b = append(append(b, '?'), o.Query...)
 	}
 	b = appendHeader(endRequestLine(b, target), "Host", o.Host.Name)
+	b = append(b, "Accept-Encoding: identity\r\n"...) // Without this header, a server may use any compression.
+	if o.goesToProxy() && o.Host.Proxy.Authorization != "" {
+		b = appendHeader(b, "Proxy-Authorization", o.Host.Proxy.Authorization)
+	}
 	if !o.Upgrade {
 		b = append(b, "Content-Length: "...)
 		b = strconv.AppendInt(b, int64(len(o.Body)), 10)

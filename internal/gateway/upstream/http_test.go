@@ -29,7 +29,7 @@ func TestOutbound_HeadNeedsNoAllocation(t *testing.T) {
 	if n := testing.AllocsPerRun(100, func() { head = req.appendHead(req.buffer[:0]) }); n > 0 {
 		t.Errorf("%v allocations", n)
 	}
-	if want := "POST /v1/a?b=c HTTP/1.1\r\nHost: provider\r\nContent-Length: 2\r\nAccept: */*\r\n\r\n"; string(head) != want {
+	if want := "POST /v1/a?b=c HTTP/1.1\r\nHost: provider\r\nAccept-Encoding: identity\r\nContent-Length: 2\r\nAccept: */*\r\n\r\n"; string(head) != want {
 		t.Errorf("head = %q, want %q", head, want)
 	}
 }

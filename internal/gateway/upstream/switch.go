@@ -16,7 +16,7 @@ func (c *Conn) receiveUpgrade() (*http.Response, error) {
 		resp, err := http.ReadResponse(&c.r.Reader, get)
 		switch {
 		case errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF):
-			return nil, errors.New("receive from upstream: connection closed before an answer")
+			return nil, errClosed
 		case err != nil:
 			return nil, fmt.Errorf("receive from upstream: %w", err)
 		case resp.StatusCode == http.StatusSwitchingProtocols:

@@ -7,6 +7,8 @@
 // that are accessed by single atomic operations: requests share no lock. A connection that waits
 // holds no buffer.
 //
+// A request other than GET is sent a second time only if the provider has certainly received none of it.
+//
 // A Host is safe for concurrent use. A Conn belongs to one exchange; only Interrupt and Close
 // may be called from other goroutines.
 package upstream
@@ -27,18 +29,21 @@ import (
 
 	"andon/internal/gateway/head"
 	"andon/internal/gateway/socket"
+	"andon/internal/lib/netproxy"
 )
 
 const (
 	slots       = 256              // idle connections for each host
 	dialTimeout = 10 * time.Second // to connect, including the TLS handshake
 	idleFor     = 55 * time.Second // common servers close idle connections after 60 s
-	resetWithin = 2 * time.Second  // after that, a provider that closes the connection may have processed the request
+	maxAge      = 5 * time.Minute  // an older connection is not reused, so that changes in DNS take effect
 	maxHead     = 64 << 10         // bytes of status line and header of an answer
 )
 
-// errReset reports that the provider had closed a reused connection before it answered: the
-// exchange may be repeated on a new one.
+// errClosed reports that the provider has closed the connection in the orderly way, without an answer.
+var errClosed = errors.New("receive from upstream: connection closed before an answer")
+
+// errReset reports that a reused connection has failed, and that the request can safely be repeated on a new one.
 var errReset = errors.New("upstream closed an idle connection")
 
 // Host is one provider address.
@@ -54,6 +59,8 @@ type Host struct {
 
 	addr string
 	tls  *tls.Config
+
+	Proxy *netproxy.Proxy // nil: connections are direct. It must be set before the first exchange
 
 	// DialContext connects. Tests may replace it before the first exchange.
 	DialContext func(ctx context.Context, network, addr string) (net.Conn, error)
@@ -115,17 +122,39 @@ func (h *Host) Kept() *Conn {
 }
 
 // Dial returns a new connection. It includes the TLS handshake.
-func (h *Host) Dial(ctx context.Context) (*Conn, error) {
+func (h *Host) Dial(ctx context.Context) (*Conn, error) { return h.dial(ctx, h.forwardsByProxy()) }
+
+// forwardsByProxy reports whether requests are handed to the proxy, instead of being sent through a tunnel. That is
+// how clients send plain HTTP, and many proxies allow tunnels only to port 443.
+func (h *Host) forwardsByProxy() bool { return h.Proxy != nil && h.tls == nil && h.Proxy.SpeaksHTTP() }
+
+// dial returns a new connection to the provider or, if toProxy is set, to the proxy itself.
+func (h *Host) dial(ctx context.Context, toProxy bool) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
-	nc, err := h.DialContext(ctx, "tcp", h.addr)
+	first, target := h.addr, h.addr
+	if h.Proxy != nil {
+		first = h.Proxy.Address
+	}
+	if toProxy {
+		target = ""
+	}
+	nc, err := h.DialContext(ctx, "tcp", first)
 	if err != nil {
+		if h.Proxy != nil {
+			err = &netproxy.Error{Proxy: h.Proxy, Cause: err}
+		}
 		return nil, fmt.Errorf("connect to upstream: %w", err)
 	}
 	sock := socket.New(nc)
-	c := &Conn{host: h, raw: sock, net: sock}
+	c := &Conn{host: h, raw: sock, net: sock, dialedAt: time.Now()}
+	if h.Proxy != nil {
+		if c.net, err = h.Proxy.Open(ctx, sock, target); err != nil {
+			return nil, fmt.Errorf("connect to upstream: %w", err)
+		}
+	}
 	if h.tls != nil {
-		tc := tls.Client(sock, h.tls)
+		tc := tls.Client(c.net, h.tls)
 		if err := tc.HandshakeContext(ctx); err != nil {
 			nc.Close()
 			return nil, fmt.Errorf("connect to upstream: %w", err)
@@ -193,7 +222,8 @@ type Conn struct {
 	broken atomic.Bool // interrupted: must not be reused
 	head   int         // bytes that the head of an answer may still have; -1: not reading a head
 	got    bool        // a byte of the answer has arrived
-	sentAt time.Time   // when the last request was sent
+
+	dialedAt time.Time
 }
 
 // limited limits the size of an answer's head, so that a provider cannot fill the memory.
@@ -220,7 +250,7 @@ func (l *limited) Read(p []byte) (int, error) {
 // both in one write; head itself is not changed.
 func (c *Conn) Send(head, body []byte) error {
 	var err error
-	c.sentAt = time.Now()
+	c.raw.Written = 0
 	switch {
 	case len(body) == 0:
 		_, err = c.net.Write(head)
@@ -228,16 +258,15 @@ func (c *Conn) Send(head, body []byte) error {
 		_, err = c.net.Write(append(head, body...))
 	default:
 		bufs := net.Buffers{head, body}
-		to := c.net
-		if to == c.raw {
-			to = c.raw.Conn // which writes both in one call
+		if c.net == c.raw {
+			var n int64
+			n, err = bufs.WriteTo(c.raw.Conn) // which writes both in one call
+			c.raw.Written = int(n)
+		} else {
+			_, err = bufs.WriteTo(c.net)
 		}
-		_, err = bufs.WriteTo(to)
 	}
 	if err != nil {
-		if c.Reused && !c.broken.Load() {
-			return errReset
-		}
 		return fmt.Errorf("send to upstream: %w", err)
 	}
 	return nil
@@ -262,11 +291,8 @@ func (c *Conn) Receive(m *head.Response) (*http.Response, error) {
 	for {
 		resp, err := http.ReadResponse(&c.r.Reader, post)
 		if err != nil {
-			if c.Reused && !c.got && !c.broken.Load() && time.Since(c.sentAt) < resetWithin {
-				return nil, errReset
-			}
 			if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
-				return nil, errors.New("receive from upstream: connection closed before an answer")
+				return nil, errClosed
 			}
 			return nil, fmt.Errorf("receive from upstream: %w", err)
 		}
@@ -319,12 +345,13 @@ func (c *Conn) Close() error {
 func (c *Conn) Release() {
 	resp := c.resp
 	c.resp = nil
-	if resp.Close || c.broken.Load() || c.r.Buffered() > 0 || resp.ContentLength < 0 && len(resp.TransferEncoding) == 0 {
+	c.keptAt = time.Now()
+	if resp.Close || c.broken.Load() || c.keptAt.Sub(c.dialedAt) > maxAge ||
+		c.r.Buffered() > 0 || resp.ContentLength < 0 && len(resp.TransferEncoding) == 0 {
 		c.Close()
 		return
 	}
 	c.r.Rest()
-	c.keptAt = time.Now()
 	at := rand.Uint32()
 	for i := range uint32(slots) {
 		if c.host.kept[(at+i)%slots].CompareAndSwap(nil, c) {

@@ -1,0 +1,53 @@
+package gateway
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+
+	"andon/internal/lib/netproxy"
+	"andon/internal/wire"
+)
+
+// newCatalogWithProxies is newCatalog for real providers: each host gets the proxy that the environment selects.
+func (g *Gateway) newCatalogWithProxies(cfg *Config, before *catalog) (*catalog, error) {
+	k, err := g.newCatalog(cfg, before)
+	if err != nil {
+		return nil, err
+	}
+	for _, u := range k.settings.Upstreams {
+		host := k.hosts[u.Name]
+		if before != nil && before.hosts[u.Name] == host {
+			continue // It is in use, and has its proxy already.
+		}
+		if host.Proxy, err = netproxy.For(u.BaseURL); err != nil {
+			return nil, fmt.Errorf("upstream %s: %w", u.Name, err)
+		}
+		if host.Proxy != nil {
+			g.log.Info("requests to this upstream go through a proxy", "upstream", u.Name, "proxy", host.Proxy.String())
+		}
+	}
+	return k, nil
+}
+
+// answerUnreachable answers a call whose provider sent no response. detail describes that, unless a proxy is at fault.
+// It returns what forward returns.
+func (x *exchange) answerUnreachable(c *call, err error, detail string) bool {
+	x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", netproxy.ExplainAuthority(err))
+	failure, byProxy := errors.AsType[*netproxy.Error](err)
+	if !byProxy {
+		return x.answerFailure(c, retryableFailure("upstream_unreachable", detail))
+	}
+	x.tally.unused = true
+	return x.answerFailure(c, proxyProblem(failure))
+}
+
+func proxyProblem(failure *netproxy.Error) *wire.Problem {
+	detail := "The provider could not be reached through the proxy " + failure.Proxy.String() + "."
+	if failure.Status != 0 {
+		detail = "The provider could not be reached, because " + failure.Error() + "."
+	}
+	p := retryableFailure("upstream_proxy_failed", detail+" The operator of this gateway has to check the proxy, its credentials and NO_PROXY.")
+	p.Retry = failure.Status == 0 || failure.Status == http.StatusTooManyRequests || failure.Status >= http.StatusInternalServerError
+	return p
+}
