@@ -16,7 +16,7 @@ import (
 // are rewritten or removed.
 
 // dropped reports whether a header of a provider's answer, in canonical form, could send a
-// client or a proxy in front of the gateway to another address. Such headers are removed.
+// client or a proxy in front of the gateway to another address, or is a CORS header. Such headers are removed.
 func dropped(k string) bool {
 	switch k {
 	case "Alt-Svc", "Refresh", "Link", "Alternates", "Report-To", "Reporting-Endpoints", "Nel",

@@ -135,6 +135,10 @@ func TestIdentityHeaders_Configured(t *testing.T) {
 	if a := send(t, g, completionsPath, body, openWebUIHeaders("u17")...); a.status != 200 {
 		t.Errorf("the verified user gets status %d", a.status)
 	}
+	p.apply(1, blockOf(`{"users":["id-u17"]}`))
+	if a := send(t, g, completionsPath, body, openWebUIHeaders("u17")...); a.status != 403 {
+		t.Errorf("a block of the verified user's ID gives status %d", a.status)
+	}
 }
 
 func TestIdentityHeaders_AnonymousRequestWarns(t *testing.T) {

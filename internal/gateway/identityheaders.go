@@ -71,10 +71,15 @@ func (h *identityHeaders) readCaller(header http.Header) (*caller, *wire.Problem
 // before the claims of the body are added: the end user may control the body, and could fill every place with them.
 func (x *exchange) addFrontEndClaims(q *correction.Request) {
 	header, names := x.r.Header, &x.g.identityHeaders
+	verified := len(q.Users) > 0
 	for _, list := range [...][]string{names.claimedUsers, wires.FrontEndUserHeaders[:]} {
 		for _, name := range list {
 			for _, user := range header[name] {
-				q.AddUser(user)
+				if verified { // As one more user, it would void an exception for the verified one.
+					addAlias(q, user)
+				} else {
+					q.AddUser(user)
+				}
 			}
 		}
 	}
@@ -96,8 +101,13 @@ func (x *exchange) addDisplayName(q *correction.Request) {
 	if len(q.Users) == 0 {
 		q.AddUser(name)
 	} else {
-		q.Folded = append(q.Folded, name, correction.FoldUser(name))
+		addAlias(q, name)
 	}
+}
+
+// addAlias adds another name of the request's user. Scopes match it, but exceptions and limits per user ignore it.
+func addAlias(q *correction.Request, name string) {
+	q.Folded = append(q.Folded, name, correction.FoldUser(name))
 }
 
 // useCaseHeaders returns the values of all headers in which the request declares use cases.

@@ -13,6 +13,7 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/guard"
 	"andon/internal/wire"
+	"andon/internal/wire/wires"
 )
 
 // patience is how long a call that was ended may take to stop by itself. Then its connections
@@ -174,6 +175,8 @@ type lastEvents struct {
 	again bool   // the same call would be served now
 	offer string // the model that may serve instead
 	own   *call  // if the text describes what this call has asked for or used; else nil
+
+	errorEventOnly bool // as in wire.Problem
 }
 
 // template is the text of these last events, with gaps for what differs between calls.
@@ -191,7 +194,8 @@ var owns = [...]string{"r-00000000-some-request", `,"some":"response"`, "4503599
 // end for the same reason, on the same API and model; then only the gaps are filled. more
 // reports whether further events have to follow.
 func (s *sweeper) lastEvents(c *call, why *reason) (events []byte, more bool) {
-	key := lastEvents{why, c.route.API, c.model, s.g.serves(c, why, s.now, s.stale, &s.trial), c.offered(why, s.now, &s.trial), nil}
+	key := lastEvents{why, c.route.API, c.model, s.g.serves(c, why, s.now, s.stale, &s.trial), c.offered(why, s.now, &s.trial), nil,
+		wires.StopsAtFailedResponse(c.userAgent)}
 	if len(why.refused) > 0 {
 		if top := why.refused[0].Correction; top.Kind == correction.Rate || len(top.Params.Clamp) > 0 {
 			key.own = c
@@ -206,7 +210,7 @@ func (s *sweeper) lastEvents(c *call, why *reason) (events []byte, more bool) {
 			like.req, like.retryAfter = c.req, c.retryAfter
 		}
 		p := s.g.ending(like, why, key.again)
-		p.Fallback = key.offer
+		p.Fallback, p.ErrorEventOnly = key.offer, key.errorEventOnly
 		p.Stands = wire.Position{Response: owns[1], Next: 4503599627370494}
 		t = &template{more: c.route.Breaks || len(c.wire.AppendAfterEnd(nil, c.route, p)) > 0}
 		t.cut(c.wire.AppendStreamEnd(nil, c.route, p))
