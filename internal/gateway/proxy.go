@@ -148,8 +148,7 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 		if errors.Is(err, errMoved) || c.state.Load() != running {
 			return false
 		}
-		x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", err)
-		return x.answerFailure(c, retryableFailure("upstream_unreachable", "the provider could not be reached, or broke off before it answered"))
+		return x.answerUnreachable(c, err, "the provider could not be reached, or broke off before it answered")
 	}
 	if x.redirects(resp) {
 		conn.Close()
