@@ -145,8 +145,9 @@ func TestIdentityHeaders_AnonymousRequestWarns(t *testing.T) {
 	t.Parallel()
 	g := newPlane(t).start(startSim(t), asProxy)
 	send(t, g, completionsPath, chat("sim-small", "hello"), "Andon-Org", "acme")
+	must(http.Get("http://" + g.Addr() + "/v1/models")).Body.Close()
 	if warning := g.anonymousWarning(time.Now()); warning != "" {
-		t.Errorf("warning after an identified request: %s", warning)
+		t.Errorf("warning after an identified request and a list of models: %s", warning)
 	}
 	send(t, g, completionsPath, chat("sim-small", "hello"))
 	if warning := g.anonymousWarning(time.Now()); warning == "" || g.notice() != warning {

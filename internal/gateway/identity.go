@@ -33,7 +33,8 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, ke
 				Detail: "this gateway accepts connections only from its trusted proxies, which identify the caller"}
 		}
 		c, p := g.identityHeaders.readCaller(r.Header)
-		if p == nil && c.org == "" && c.user == "" && c.key == "" && c.tier == "" && len(c.attributes) == 0 {
+		anonymous := p == nil && c.org == "" && c.user == "" && c.key == "" && c.tier == "" && len(c.attributes) == 0
+		if anonymous && r.Method == http.MethodPost { // Proxies such as LiteLLM list the models for themselves.
 			g.noteAnonymous(r)
 		}
 		return c, p
