@@ -20,7 +20,9 @@ type Verified struct {
 
 	KeyOfOtherOrg bool `json:"key_of_other_org,omitzero"` // the warning is about a key of another org, not about keys that do not exist
 	MatchesNoKey  bool `json:"matches_no_key,omitzero"`   // the state is unknown only because it restricts the probes, and no issued key
-	MatchesNobody bool `json:"matches_nobody,omitzero"`   // the warning is about another condition than keys, which no known caller meets; it stays until the correction has matched a request
+
+	Unproven      string `json:"unproven,omitempty"`      // why successful probes do not prove that the correction is effective, whatever the state is
+	MatchesNobody bool   `json:"matches_nobody,omitzero"` // the warning is about another condition than keys, which no known caller meets; it stays until the correction has matched a request
 }
 
 // Caveat returns the warning in a few words; "" if there is none.

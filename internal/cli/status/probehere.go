@@ -73,26 +73,15 @@ func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
 	v := probe.Whole(append([]api.VerifiedPoint{}, points...))
 	if c.Verified != nil {
 		v.Warning, v.KeyOfOtherOrg, v.MatchesNobody = c.Verified.Warning, c.Verified.KeyOfOtherOrg, c.Verified.MatchesNobody
-		switch {
-		case v.State != verdict.Effective:
-		case v.MatchesNobody:
-			v.Doubt(verdict.NoKnownCaller)
-		case matchesNoKey(c.Verified):
-			v.Doubt(verdict.NoIssuedKey)
-			v.MatchesNoKey = true
-		case c.Params.Pin != "" && isDoubted(c.Verified): // Only real responses show that another model has answered.
-			v.Doubt(c.Verified.Why)
+		if v.Unproven = c.Verified.Unproven; matchesNoKey(c.Verified) {
+			v.Unproven = verdict.NoIssuedKey
 		}
+		probe.ApplyDoubt(&v)
 	}
 	if verdict.Failed(v.State) {
 		v.Next = probe.StepView(verdict.Next(&c.Correction, v.State, c.Incident))
 	}
 	return v, nil
-}
-
-// isDoubted reports whether a verdict is unknown although the probes of all gateways have succeeded.
-func isDoubted(v *api.Verified) bool {
-	return v.State == verdict.Unknown && v.Gateways > 0 && v.Effective == v.Gateways
 }
 
 // notOurs returns the verdict about the address in --url, if no known gateway signs the answer there.

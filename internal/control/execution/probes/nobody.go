@@ -1,10 +1,13 @@
 package probes
 
 import (
+	"cmp"
+
 	"andon/api"
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/verdict"
 )
 
@@ -14,33 +17,31 @@ type scopeCheck struct {
 	keys            int
 }
 
-// doubt adds a warning to the verdict about a correction that may match no caller, and makes the verdict unknown
-// if it is effective. Probes prove nothing about such a correction, because they state the values of its
-// scope. The doubt ends when it matches a real request. A pin for which another model has answered is in doubt too.
-// The caller holds both locks.
+// doubt makes an effective verdict unknown if the probes prove nothing. That is so for a pin for which another model
+// has answered, because probes never reach the provider. It is also so for a correction that may match no caller,
+// because probes state the values of its scope. The caller holds both locks.
 func (c *Service) doubt(s *state.State, r *state.Record, v *api.Verified) {
-	if why := c.fleet.PinMismatch(&r.Correction); why != "" && v.State == verdict.Effective { // Probes never reach the real provider.
-		v.Doubt(why)
-	}
+	aboutScope := c.checkScope(s, r, v)
+	v.Unproven = cmp.Or(c.fleet.PinMismatch(&r.Correction), aboutScope)
+	probe.ApplyDoubt(v)
+}
+
+// checkScope adds the warning about a scope that may match no caller to a verdict, and returns the reason to doubt
+// the verdict. The doubt ends when the correction matches a real request.
+func (c *Service) checkScope(s *state.State, r *state.Record, v *api.Verified) string {
 	v.Warning = fleet.KeysOfOtherOrgs(s, &r.Scope)
 	if v.KeyOfOtherOrg = v.Warning != ""; c.fleet.HasMatched(r.ID) {
-		return
+		return ""
 	}
 	v.Warning = fleet.UnknownKeys(s, &r.Scope)
-	noKey := fleet.MatchesNoKey(s, &r.Scope) != ""
-	if !noKey {
-		if why := c.matchesNobody(s, r); why != "" {
-			v.Warning, v.KeyOfOtherOrg, v.MatchesNobody = why, false, true
-		}
+	if fleet.MatchesNoKey(s, &r.Scope) != "" {
+		return verdict.NoIssuedKey
 	}
-	switch {
-	case v.State != verdict.Effective:
-	case v.MatchesNobody:
-		v.Doubt(verdict.NoKnownCaller)
-	case noKey:
-		v.Doubt(verdict.NoIssuedKey)
-		v.MatchesNoKey = true
+	if why := c.matchesNobody(s, r); why != "" {
+		v.Warning, v.KeyOfOtherOrg, v.MatchesNobody = why, false, true
+		return verdict.NoKnownCaller
 	}
+	return ""
 }
 
 // matchesNobody is preview.MatchesNobody, with what the last round found about the lists of the scope. It remembers

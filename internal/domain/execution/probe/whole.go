@@ -81,3 +81,11 @@ func Whole(points []api.VerifiedPoint) api.Verified {
 func StepView(step words.Step) *api.ProbeStep {
 	return &api.ProbeStep{Says: step.Says, Command: step.Action.Command(), Action: step.Action}
 }
+
+// ApplyDoubt makes an effective verdict unknown if it has a reason why its probes prove nothing.
+func ApplyDoubt(v *api.Verified) {
+	if v.State == verdict.Effective && v.Unproven != "" {
+		v.Doubt(v.Unproven)
+		v.MatchesNoKey = v.Unproven == verdict.NoIssuedKey
+	}
+}
