@@ -14,6 +14,7 @@ import (
 	"log/slog"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -159,6 +160,11 @@ func (a *App) onStop(name string, fn func(context.Context) error) {
 // that one that hangs leaves time for the others.
 func (a *App) Stop(ctx context.Context) error {
 	a.missing.close()
+	// The gateway reports its last counts to the control plane, even if that started late.
+	if i := slices.IndexFunc(a.stops, func(s stop) bool { return s.name == "gateway" }); i >= 0 {
+		gateway := a.stops[i]
+		a.stops = append(slices.Delete(a.stops, i, i+1), gateway)
+	}
 	var errs []error
 	for i := len(a.stops) - 1; i >= 0; i-- {
 		one, cancel := ctx, context.CancelFunc(func() {})

@@ -9,6 +9,8 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/mattn/go-isatty"
@@ -18,7 +20,7 @@ import (
 )
 
 // startBound is how long a part may take to start, and stopBound how long all may take to
-// stop.
+// stop after the gateway has drained.
 const (
 	startBound = 30 * time.Second
 	stopBound  = 10 * time.Second
@@ -28,7 +30,9 @@ const (
 func run(ctx context.Context, a *App, out io.Writer, started func() error) error {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	a.hangups = hangups(ctx, end)
+	alive, exit := context.WithCancel(context.WithoutCancel(ctx)) // SIGHUP must not kill a process that drains.
+	defer exit()
+	a.hangups = hangups(alive, end)
 	if err := a.Start(ctx); err != nil {
 		return err
 	}
@@ -36,12 +40,24 @@ func run(ctx context.Context, a *App, out io.Writer, started func() error) error
 	if err == nil {
 		a.announce()
 		a.until(ctx, tryControlEvery)
-		fmt.Fprintln(out, "stopping; press Ctrl-C again to end it at once")
+		a.drain(alive, out)
 	}
 	// ctx has ended, so stopping needs a context of its own.
 	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopBound)
 	defer cancel()
 	return errors.Join(err, a.Stop(stopping))
+}
+
+// drain lets the gateway's requests finish while all other parts still run. Another signal cuts that short, and one
+// after that kills the process.
+func (a *App) drain(ctx context.Context, out io.Writer) {
+	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	context.AfterFunc(ctx, stop)
+	fmt.Fprintln(out, "stopping; press Ctrl-C again to end it at once")
+	if a.gateway != nil {
+		a.gateway.Drain(ctx)
+	}
 }
 
 // logger returns a logger that writes to stderr: text on a terminal, else JSON.

@@ -25,6 +25,7 @@ type Config struct {
 	Data     string      // folder for everything that the gateway stores; required
 	TLS      *tls.Config // of the callers' listener; nil: plaintext
 	AdminTLS *tls.Config // of the admin listener; nil: plaintext
+	Balanced bool        // Drain assumes a load balancer, even if none has checked /readyz
 
 	Authorities  map[string]*x509.CertPool // by upstream: the CAs trusted there; without an entry, those of the system
 	SharedSecret string                    // for pseudonyms if PseudonymKey is empty; if both are, the gateway creates a secret

@@ -133,6 +133,8 @@ func ownCause(code string) string {
 		return "The provider's response was empty, was not JSON, or ended early."
 	case "provider_refused":
 		return "The provider refused the request for safety."
+	case shuttingDown.code:
+		return "The gateway shut down before the request was complete. See gateway.drain_timeout."
 	case "andon_stale":
 		return "error " + code + ": the gateway had lost contact with its control plane; see on_stale"
 	}

@@ -81,7 +81,8 @@ type exchange struct {
 	scratch   []byte      // for events whose data spans lines
 	lastEvent []byte      // of the stream; see rememberEvent
 	sieve     sieve.Sieve // finds the few events of a stream that are worth parsing
-	timed     time.Time   // when the write deadline was last set
+	keepAlive keepAlive
+	timed     time.Time // when the write deadline was last set
 }
 
 var exchanges = sync.Pool{New: func() any { return newExchange() }}

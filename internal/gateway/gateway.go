@@ -110,7 +110,11 @@ type Gateway struct {
 	uploads       [32]byte // encrypts upload URLs where there is no provider's key to do it with
 
 	data, admin net.Listener
+	callers     *front.Server // serves data
 	servers     []server
+	readiness   readinessChecks
+	draining    atomic.Bool // Drain has begun
+	drained     atomic.Bool // Drain has ended the running calls
 	stop        context.CancelFunc
 	running     sync.WaitGroup
 	finish      sync.Once
@@ -187,13 +191,14 @@ func (g *Gateway) Start(ctx context.Context) error {
 		g.admin.Close()
 		return fmt.Errorf("start gateway: %w", err)
 	}
-	data := &front.Server{Handler: g, Log: g.log, TLS: g.cfg.TLS}
+	g.callers = &front.Server{Handler: g, Log: g.log, TLS: g.cfg.TLS, IdleTimeout: g.cfg.IdleTimeout,
+		Proxies: settings.Networks(g.cfg.ProxyProtocol)}
 	admin := &http.Server{Handler: g.adminHandler(), ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute,
 		ErrorLog: slog.NewLogLogger(g.log.Handler(), slog.LevelDebug)}
 	admin.TLSConfig = g.cfg.AdminTLS
-	g.servers = []server{data, admin}
+	g.servers = []server{g.callers, admin}
 	ctx = context.WithoutCancel(ctx) // the servers end by Shutdown in Stop, not with ctx
-	g.keep(ctx, "callers' listener", func() { g.serve(data, g.data) })
+	g.keep(ctx, "callers' listener", func() { g.serve(g.callers, g.data) })
 	g.keep(ctx, "admin listener", func() { g.serve(admin, g.admin) }) // health, metrics, emergency orders
 	return nil
 }
@@ -229,6 +234,9 @@ func (g *Gateway) background(ctx context.Context) error {
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
 	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
 	g.keep(ctx, "background jobs at providers", func() { g.runJobs(ctx) })
+	if g.cfg.KeepAlive > 0 {
+		g.keep(ctx, "keep-alives", func() { g.sendKeepAlives(ctx) })
+	}
 	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
 	return nil
 }
@@ -300,7 +308,7 @@ func (g *Gateway) Addr() string { return g.data.Addr().String() }
 func (g *Gateway) AdminAddr() string { return g.admin.Addr().String() }
 
 // Stop shuts the gateway down: it takes no new calls. Running calls can finish until ctx ends;
-// then their connections are closed.
+// then their connections are closed. After Drain there are none.
 func (g *Gateway) Stop(ctx context.Context) error {
 	var errs []error
 	for _, s := range g.servers {
@@ -331,8 +339,11 @@ func (r *registry) all(visit func(*call)) {
 	}
 }
 
-// Ready reports whether the gateway enforces a valid order, and why not.
+// Ready reports whether load balancers should send requests to the gateway, and why not.
 func (g *Gateway) Ready() (bool, string) {
+	if g.draining.Load() {
+		return false, "shutting down"
+	}
 	if g.current.Load() == nil {
 		return false, "no valid order yet"
 	}

@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/front"
 	"andon/internal/gateway/probing"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
@@ -21,6 +22,10 @@ import (
 // ServeHTTP serves the callers' listener: the APIs of all providers, below one root. Nothing in
 // it waits for the control plane, a database or the bus, except on ownPath.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.URL.Path == "/readyz" {
+		g.serveReadiness(w, r)
+		return
+	}
 	if probing.Asked(r) {
 		g.probes.ServeHTTP(w, r)
 		return
@@ -95,6 +100,10 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	if isPreflight(r) {
 		x.wr = wires.Guess(path, header)
 		return refusePreflight(r)
+	}
+	if r.RemoteAddr == front.UnknownAddress && x.probe == nil {
+		x.wr = wires.Guess(path, header)
+		return missingProxyHeader()
 	}
 	if path == ownPath {
 		return x.own(c, rl, path)

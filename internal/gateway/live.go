@@ -19,7 +19,7 @@ import (
 // reason to end it counts.
 const (
 	running int32 = iota
-	cut           // a correction, the on_stale setting or a revoked key ended it
+	cut           // a correction, the on_stale setting, a revoked key or a shutdown ended it
 	gone          // its client disconnected
 	done
 )
@@ -58,6 +58,9 @@ type call struct {
 	told  bool            // under out: a sweep has written the end
 	woken <-chan struct{} // if told: closed when its goroutine may go on
 	again bool            // under out: that end told the caller that the same call would be served now
+
+	silentChecks uint8     // under out: checks for silence since the last write; see keepalive.go
+	silent       *exchange // under out: through which a keep-alive may be written; nil if none may
 
 	calls atomic.Pointer[filter.Calls] // the tools that its streamed answer has called so far; nil: unknown, or the caller has received nothing
 

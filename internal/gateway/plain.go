@@ -32,6 +32,8 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		a.retrieved = x.rt.Answers && x.r.Method != http.MethodDelete // deleting is always allowed
 		a.begins = x.job.kind != "" || x.job.about != nil
 	}
+	x.chooseKeepAlive(c, resp, false)
+	defer c.stopKeepAlives()
 	err = a.read()
 	x.tally.unused = a.whole && refusedUnused(resp.StatusCode, a.body)
 	if err != nil {
@@ -56,6 +58,7 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		conn.Close()
 		return x.deny(c, why, fallback)
 	}
+	c.stopKeepAlives()
 	if a.whole {
 		return a.sendWhole(out)
 	}
@@ -103,7 +106,9 @@ func (a *plainAnswer) read() (err error) {
 			x.buf = append(x.buf, make([]byte, n)...)
 		}
 		var k int
-		if k, err = a.conn.Read(x.buf[n:]); k > 0 {
+		x.beginWait(a.c)
+		k, err = a.conn.Read(x.buf[n:])
+		if x.endWait(a.c); k > 0 {
 			x.provider.stopResponseTimer()
 		}
 		n += k
@@ -213,7 +218,7 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 	if ids := x.answer.redacted; len(ids) > 0 {
 		x.recordDecision(c, order.ActionClamped, ids)
 	}
-	x.copyHead(c, a.resp, int64(len(out)))
+	x.sendHead(c, a.resp, int64(len(out)))
 	x.w.Write(out)
 	x.outcome.end(resultOK)
 	return true
@@ -223,7 +228,7 @@ func (a *plainAnswer) sendWhole(out []byte) bool {
 // call breaks the connection.
 func (a *plainAnswer) sendInPieces() {
 	x, c := a.x, a.c
-	x.copyHead(c, a.resp, a.resp.ContentLength)
+	x.sendHead(c, a.resp, a.resp.ContentLength)
 	defer a.conn.Close()
 	var last tail
 	var err error

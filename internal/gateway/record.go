@@ -115,7 +115,7 @@ func (x *exchange) summarize(c *call) record.Call {
 		ID: x.id, TraceID: x.trace.id, Status: x.outcome.status, Corrections: x.outcome.corrections, Shadows: x.outcome.shadows,
 		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached,
 		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens}
-	if len(r.Corrections) == 0 {
+	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code {
 		r.Code = x.cause()
 	}
 	if c.asked == nil {

@@ -54,6 +54,9 @@ func action(p *wire.Problem) string {
 // fail sends the problem as an error of the API that the caller uses.
 func (x *exchange) fail(p *wire.Problem) {
 	x.outcome.endWithError(p)
+	if x.outcome.hasResponded() {
+		x.failAfterHead(p)
+	}
 	x.beginResponse(p.Status)
 	h := x.w.Header()
 	p.RequestID, p.API = x.id, x.rt.API
@@ -107,7 +110,9 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	}
 	if len(why.refused) == 0 {
 		p.Title = titleOf(p.Status)
-		if p.Status == http.StatusServiceUnavailable {
+		if why == &shuttingDown {
+			p.Title, p.RetryAfter, p.Retry = "Gateway shutting down", time.Second, true
+		} else if p.Status == http.StatusServiceUnavailable {
 			p.RetryAfter, p.Retry = 30*time.Second, false
 		}
 		return p

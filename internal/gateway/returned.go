@@ -156,7 +156,9 @@ func (rs *restorationStage) end(c *call) {
 	case record.Refused, record.Limited:
 		last = stage.Refused
 	case record.Cut:
-		last = stage.Cut
+		if last = stage.Cut; x.outcome.code == shuttingDown.code { // This says nothing about the model.
+			last = stage.Left
+		}
 	case record.Failed:
 		last = stage.Failed
 	case record.Broken:

@@ -1,6 +1,8 @@
 package gateway
 
 import (
+	"cmp"
+
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/job"
 )
@@ -103,6 +105,9 @@ func (r *rounds) register() {
 	c.left = nil
 	c.calls.Store(nil)
 	x.g.live.add(c)
+	if x.g.drained.Load() {
+		c.mark(cut, &shuttingDown)
+	}
 }
 
 // admit passes an allowed call through filters and limits, both of which may wait.
@@ -138,6 +143,10 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 		return false
 	}
 	x.release()
+	if why == nil && c.why.Load() == &shuttingDown || x.outcome.hasResponded() {
+		x.cutUnanswered(c, cmp.Or(why, c.why.Load())) // No other round can follow.
+		return false
+	}
 	if why == nil && x.job.work != nil && x.job.kind != job.Response {
 		why = c.why.Load() // the job has started at the provider, and must not be started twice
 	}

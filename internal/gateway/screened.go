@@ -165,7 +165,10 @@ func (a *answerStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 	end := holdRefused
 	if hit.Cause != filter.Unreadable {
 		x.signals.reportMatch(rule, hit)
-		end = x.awaitOperator(c, rule, "output", a.heldExcerpt(rule))
+		excerpt := a.heldExcerpt(rule)
+		x.beginWait(c)
+		end = x.awaitOperator(c, rule, "output", excerpt)
+		x.endWait(c)
 	}
 	waits := a.held
 	switch end {

@@ -12,6 +12,7 @@ import (
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
 	"andon/internal/wire/openai"
+	"andon/internal/wire/wires"
 )
 
 // streams reports whether the answer is a stream of events, whether or not the caller asked
@@ -31,8 +32,8 @@ func answered(resp *http.Response) bool { return resp.StatusCode/100 == 2 }
 
 // stream passes on a stream as it arrives. It holds an incomplete event back until the rest
 // has come. So the caller is always at the end of an event, and the stream can be ended at any
-// time with the API's own error event. The head is sent with the first event: before that, the
-// call can still be refused or served by a fallback. It returns what forward returns.
+// time with the API's own error event. The head is sent with the first event or keep-alive: before that,
+// the call can still be refused or served by a fallback. It returns what forward returns.
 func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool {
 	if c.state.Load() != running {
 		conn.Close()
@@ -60,6 +61,8 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 	x.rewrite.length.Reset()
 	x.sieve.Reset()
 	x.lastEvent = x.lastEvent[:0]
+	x.chooseKeepAlive(c, resp, true)
+	defer c.stopKeepAlives()
 	return r.run()
 }
 
@@ -133,6 +136,10 @@ func (r *relay) run() bool {
 // waits without a buffer.
 func (r *relay) read() (int, error) {
 	x := r.x
+	if !r.sent {
+		x.beginWait(r.c)
+		defer x.endWait(r.c)
+	}
 	if r.held == 0 && !r.conn.Buffered() {
 		giveBack(&x.buf)
 	}
@@ -291,7 +298,10 @@ func (r *relay) pass(events []byte) bool {
 		return false
 	}
 	if first {
-		x.copyHead(c, r.resp, -1)
+		x.sendHead(c, r.resp, -1)
+		if x.keepAlive.text != "" {
+			c.silent, x.keepAlive.text = x, wires.KeepAlive(x.wr, x.rt, events)
+		}
 		x.keepOnly(c, r.resp) // until now the call could be repeated
 		c.calls.Store(x.answer.called)
 		x.timing.First = time.Since(c.began)
@@ -302,7 +312,7 @@ func (r *relay) pass(events []byte) bool {
 		c.depart()
 	}
 	r.flusher.Flush()
-	r.sent = true
+	r.sent, c.silentChecks = true, 0
 	if first && (x.rt.SSE || x.rt.Lines) && c.can.EndStreams {
 		c.sink, _ = x.w.(ender)
 	}

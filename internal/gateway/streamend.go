@@ -16,6 +16,7 @@ const afterEnd = 50 * time.Millisecond
 // complete ends a stream that the provider has completed.
 func (r *relay) complete() bool {
 	x := r.x
+	r.c.stopKeepAlives()
 	r.conn.Release()
 	x.job.over()
 	if x.tally.usage.Output > 0 {
@@ -26,9 +27,7 @@ func (r *relay) complete() bool {
 	if x.generates() && x.outcome.failure == "" && (!r.sent && r.held == 0 || wire.EndsEarly(x.lastEvent)) {
 		x.outcome.failure = failureIncomplete
 	}
-	if !r.sent {
-		x.copyHead(r.c, r.resp, -1)
-	}
+	x.sendHead(r.c, r.resp, -1)
 	x.w.Write(x.buf[:r.held])
 	x.outcome.end(resultOK)
 	return true
@@ -44,7 +43,7 @@ func (r *relay) refuseHit(hit *filter.Hit) bool {
 	// If the tool was still on offer when the call was decided, the same call would be made
 	// without it now.
 	why.swept = why.swept || hit.Cause == filter.Tool && ruleOf(&x.verdict, hit.ID) == nil
-	if r.sent {
+	if x.outcome.hasResponded() {
 		return r.refuse(why, "")
 	}
 	return r.refuse(why, x.filterFallback(r.c, x.answer.hitter, hit))
@@ -53,7 +52,7 @@ func (r *relay) refuseHit(hit *filter.Hit) bool {
 // refuse ends the stream with an error event. If the caller has received nothing yet, it withholds
 // the answer instead, so that the fallback can serve. It returns what forward returns.
 func (r *relay) refuse(why *reason, fallback string) bool {
-	if !r.sent {
+	if !r.x.outcome.hasResponded() {
 		r.conn.Close()
 		return r.x.deny(r.c, why, fallback)
 	}
@@ -69,12 +68,12 @@ func (x *exchange) deny(c *call, why *reason, fallback string) bool {
 }
 
 // broken ends a stream that the provider did not complete or that was ended here. Before the
-// first event the caller has received nothing, and the call can still be answered in another
+// head is sent the caller has received nothing, and the call can still be answered in another
 // way. It returns what forward returns.
 func (r *relay) broken(err error) bool {
 	x, c, conn := r.x, r.c, r.conn
 	switch {
-	case !r.sent:
+	case !x.outcome.hasResponded():
 		conn.Close()
 		return x.answerFailure(c, retryableFailure("upstream_broke_off", "the provider broke off before the first event of its stream"))
 	case c.state.CompareAndSwap(running, done):

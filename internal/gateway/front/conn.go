@@ -2,6 +2,7 @@ package front
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -51,12 +52,9 @@ type conn struct {
 	depart  func()        // called then; nil: nothing
 }
 
-// newConn prepares a connection; config is nil for plaintext.
-func (s *Server) newConn(nc net.Conn, config *tls.Config) *conn {
+func (s *Server) newConn(nc net.Conn) *conn {
 	c := &conn{s: s, sock: socket.New(nc), left: -1}
-	if c.nc = c.sock; config != nil {
-		c.nc = tls.Server(c.sock, config)
-	}
+	c.nc = c.sock
 	c.r, c.w.c = socket.NewReader(c.sock, c), c
 	c.ctx, c.cancel = context.WithCancel(context.Background())
 	return c
@@ -79,7 +77,8 @@ func (c *conn) Read(p []byte) (int, error) {
 
 var errHeadTooLarge = errors.New("head too large")
 
-func (c *conn) serve() {
+// serve serves the requests of the connection. config is nil for plaintext.
+func (c *conn) serve(config *tls.Config) {
 	handed := false
 	defer func() {
 		c.cancel()
@@ -88,12 +87,13 @@ func (c *conn) serve() {
 			c.nc.Close()
 		}
 	}()
-	if t, ok := c.nc.(*tls.Conn); ok && !c.handshake(t) {
+	remote, err := c.readRemoteAddress()
+	if err != nil || config != nil && !c.handshake(config) {
 		return
 	}
-	remote := c.nc.RemoteAddr().String()
+	idleFor := cmp.Or(c.s.IdleTimeout, idleTimeout)
 	for first := true; ; first = false {
-		c.allow(idleTimeout, idleTimeout/2)
+		c.allow(idleFor+idleFor/16, idleFor/16)
 		if c.r.Wait() != nil {
 			return
 		}
@@ -104,7 +104,7 @@ func (c *conn) serve() {
 				handed = true
 				c.allow(0, 0)
 				select {
-				case c.s.twos.conns <- &reread{c.nc, &c.r.Reader}:
+				case c.s.twos.conns <- &reread{c.nc, &c.r.Reader, address(remote)}:
 				case <-c.s.twos.done:
 					c.nc.Close()
 				}
@@ -114,6 +114,7 @@ func (c *conn) serve() {
 		if !c.one(remote) {
 			return
 		}
+		c.s.expectReuse()
 		if c.busy.Store(false); c.s.closed.Load() { // Shutdown does the same in the opposite order
 			return
 		}
@@ -121,7 +122,9 @@ func (c *conn) serve() {
 }
 
 // handshake performs the TLS handshake, and reports whether it succeeded.
-func (c *conn) handshake(t *tls.Conn) bool {
+func (c *conn) handshake(config *tls.Config) bool {
+	t := tls.Server(c.unbuffer(), config)
+	c.nc = t
 	t.SetDeadline(time.Now().Add(headTimeout))
 	if err := t.Handshake(); err != nil {
 		var plain tls.RecordHeaderError

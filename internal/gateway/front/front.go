@@ -20,12 +20,14 @@
 package front
 
 import (
-	"bufio"
+	"cmp"
 	"context"
 	"crypto/tls"
+	"io"
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -38,7 +40,7 @@ import (
 const (
 	maxHead     = 64 << 10         // request line and header
 	headTimeout = 10 * time.Second // from a request's first byte to the end of its header
-	idleTimeout = 2 * time.Minute  // between requests
+	idleTimeout = 2 * time.Minute  // between requests, unless Server.IdleTimeout is set
 	unread      = 30 * time.Second // how long a client may read nothing of an answer
 	watchAfter  = 25 * time.Millisecond
 	preface     = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
@@ -49,6 +51,15 @@ type Server struct {
 	Handler http.Handler
 	Log     *slog.Logger
 	TLS     *tls.Config // nil: plaintext
+
+	IdleTimeout time.Duration  // A connection without a request stays open for at least this long.
+	Proxies     []netip.Prefix // Connections from these networks begin with a header of the PROXY protocol.
+
+	draining      atomic.Bool
+	refusing      atomic.Bool   // the listener was closed on purpose
+	http2Requests atomic.Int32  // that are running
+	expectedUntil atomic.Int64  // a duration since began; see expectReuse
+	proxyTimeout  time.Duration // replaces headTimeout for the PROXY header; 0: it does not
 
 	began   time.Time
 	watcher *socket.Watcher
@@ -67,8 +78,9 @@ type Server struct {
 // returns http.ErrServerClosed.
 func (s *Server) Serve(l net.Listener) error {
 	s.mu.Lock()
-	if s.closed.Load() {
+	if s.refusing.Load() {
 		s.mu.Unlock()
+		l.Close()
 		return http.ErrServerClosed
 	}
 	s.l, s.conns, s.empty = l, map[*conn]struct{}{}, make(chan struct{})
@@ -76,8 +88,8 @@ func (s *Server) Serve(l net.Listener) error {
 	protocols := new(http.Protocols)
 	protocols.SetUnencryptedHTTP2(true)
 	s.twos = &handedOver{addr: l.Addr(), conns: make(chan net.Conn), done: make(chan struct{})}
-	s.two = &http.Server{Handler: s.Handler, Protocols: protocols, ReadHeaderTimeout: headTimeout, IdleTimeout: idleTimeout,
-		MaxHeaderBytes: maxHead, ErrorLog: slog.NewLogLogger(s.Log.Handler(), slog.LevelDebug)}
+	s.two = &http.Server{Handler: http.HandlerFunc(s.serveHTTP2), Protocols: protocols, ReadHeaderTimeout: headTimeout,
+		IdleTimeout: cmp.Or(s.IdleTimeout, idleTimeout), MaxHeaderBytes: maxHead, ErrorLog: slog.NewLogLogger(s.Log.Handler(), slog.LevelDebug)}
 	config := s.TLS
 	if config != nil {
 		config = config.Clone()
@@ -89,7 +101,7 @@ func (s *Server) Serve(l net.Listener) error {
 	for {
 		nc, err := l.Accept()
 		if err != nil {
-			if s.closed.Load() {
+			if s.refusing.Load() {
 				return http.ErrServerClosed
 			}
 			if ne, ok := err.(net.Error); ok && ne.Timeout() || strings.Contains(err.Error(), "too many open files") {
@@ -102,12 +114,12 @@ func (s *Server) Serve(l net.Listener) error {
 			return err
 		}
 		pause = 0
-		c := s.newConn(nc, config)
+		c := s.newConn(nc)
 		if !s.track(c) {
 			nc.Close()
 			return http.ErrServerClosed
 		}
-		go c.serve()
+		go c.serve(config)
 	}
 }
 
@@ -140,6 +152,7 @@ func (s *Server) forget(c *conn) {
 func (s *Server) Shutdown(ctx context.Context) error {
 	s.mu.Lock()
 	s.closed.Store(true)
+	s.refusing.Store(true)
 	if s.l == nil {
 		s.mu.Unlock()
 		return nil
@@ -220,7 +233,10 @@ func (h *handedOver) Addr() net.Addr { return h.addr }
 // reread is a connection whose first bytes are already in a buffer.
 type reread struct {
 	net.Conn
-	r *bufio.Reader
+	r      io.Reader
+	remote net.Addr
 }
+
+func (c *reread) RemoteAddr() net.Addr { return c.remote }
 
 func (c *reread) Read(p []byte) (int, error) { return c.r.Read(p) }

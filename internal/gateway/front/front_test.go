@@ -340,7 +340,7 @@ func FuzzRequests(f *testing.F) {
 		s.twos.Close()
 		ended := make(chan struct{})
 		go func() {
-			s.newConn(server, nil).serve()
+			s.newConn(server).serve(nil)
 			close(ended)
 		}()
 		go func() {

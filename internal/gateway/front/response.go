@@ -216,7 +216,7 @@ func (w *response) decide(final bool) {
 	default:
 		w.close = true // the end of the connection is the end of the body
 	}
-	if w.r.Close || w.close || w.r.ProtoMajor == 1 && w.r.ProtoMinor == 0 {
+	if w.r.Close || w.close || w.r.ProtoMajor == 1 && w.r.ProtoMinor == 0 || w.c.s.draining.Load() {
 		w.close = true
 		b = append(b, "Connection: close\r\n"...)
 	}

@@ -49,6 +49,7 @@ func (g *Gateway) Check() []correction.FieldError {
 	}
 	k.link("notice_url", g.NoticeURL)
 	k.link("appeal_url", g.AppealURL)
+	k.checkConnections()
 	k.identity()
 	k.checkIdentityHeaders()
 	k.checkOrigins()
@@ -57,6 +58,21 @@ func (g *Gateway) Check() []correction.FieldError {
 	k.models()
 	k.detectors()
 	return k.faults
+}
+
+// checkConnections checks the settings of callers' connections.
+func (k *checker) checkConnections() {
+	for i, network := range k.ProxyProtocol {
+		if _, err := ParseNetwork(network); err != nil {
+			k.fail(fmt.Sprintf("proxy_protocol[%d]", i), err.Error())
+		}
+	}
+	k.between("idle_timeout", k.IdleTimeout, time.Second, 24*time.Hour, "1s to 24h")
+	if k.KeepAlive != 0 {
+		k.between("keep_alive", k.KeepAlive, 100*time.Millisecond, time.Hour, "100ms to 1h, or 0 for none")
+	}
+	k.between("shutdown_delay", k.ShutdownDelay, 0, time.Hour, "0 to 1h")
+	k.between("drain_timeout", k.DrainTimeout, 0, 24*time.Hour, "0 to 24h")
 }
 
 // between checks that a duration is within bounds.

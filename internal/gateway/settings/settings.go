@@ -22,6 +22,20 @@ type Gateway struct {
 	TLS TLS `yaml:"tls"`
 	// TLS of `admin`.
 	AdminTLS TLS `yaml:"admin_tls"`
+	// The networks of load balancers that send the PROXY protocol, version 1 or 2, to `listen`. Requests from
+	// these networks must come with it, and requests from others must not.
+	ProxyProtocol []string `yaml:"proxy_protocol"`
+	// How long a caller's connection stays open without a request, 1s to 24h. Keep it longer than the idle
+	// timeout of your load balancer.
+	IdleTimeout time.Duration `yaml:"idle_timeout"`
+	// The longest silence in a response that the provider has begun, 100ms to 1h. The gateway fills it with
+	// bytes that clients ignore. 0 sends none.
+	KeepAlive time.Duration `yaml:"keep_alive"`
+	// How long the gateway still accepts connections after SIGTERM while `/readyz` fails, 0 to 1h. Unless you
+	// set it, a gateway that no load balancer has been checking exits as soon as no request runs.
+	ShutdownDelay time.Duration `yaml:"shutdown_delay"`
+	// How long requests have to finish after `shutdown_delay`, 0 to 24h. Then they end with a retryable error.
+	DrainTimeout time.Duration `yaml:"drain_timeout"`
 	// A join token from `andon join-token add`, for `andon gateway`. The gateway uses it once
 	// to get its own credentials, and then needs neither `bus` nor `trust`.
 	Join string `yaml:"join"`
@@ -254,7 +268,8 @@ func Default() Gateway {
 	return Gateway{
 		Name: "gw-1", Listen: "127.0.0.1:8080", Admin: "127.0.0.1:8081", Surface: "api",
 		Identity: Identity{Mode: "keys"}, Lease: 15 * time.Second, MaxBody: 32 << 20,
-		CORS:          CORS{Origins: []string{AutoOrigins}},
+		CORS:        CORS{Origins: []string{AutoOrigins}},
+		IdleTimeout: 620 * time.Second, KeepAlive: 15 * time.Second, ShutdownDelay: 10 * time.Second, DrainTimeout: 15 * time.Second,
 		UnknownModels: "refuse", SystemPrompts: "texts",
 		Record: Record{Requests: record.DefaultRequests, Keep: record.DefaultKeep},
 	}

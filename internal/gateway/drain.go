@@ -1,0 +1,128 @@
+package gateway
+
+import (
+	"context"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"andon/internal/wire"
+)
+
+// shuttingDown ends the requests that still run when the drain is over.
+var shuttingDown = reason{status: http.StatusServiceUnavailable, code: "andon_shutting_down",
+	detail: "The gateway shut down before this request was complete. Send the request again."}
+
+// lastWords is how long callers have to receive that error before their connections are closed.
+const lastWords = 2 * time.Second
+
+// Drain takes the gateway out of service without failing requests. Call it before Stop.
+//
+// First /readyz fails, and responses ask their clients to close their connections. The gateway accepts connections
+// for ShutdownDelay longer, so that load balancers can notice. Requests then have DrainTimeout to finish, and those
+// that still run end with a retryable error. Corrections apply throughout. If ctx ends, Drain skips to that error.
+//
+// If no load balancer is known, Drain returns as soon as no request runs.
+func (g *Gateway) Drain(ctx context.Context) {
+	delay, total := g.cfg.ShutdownDelay, g.cfg.ShutdownDelay+g.cfg.DrainTimeout
+	balanced := g.cfg.Balanced || g.readiness.isWatched(time.Now())
+	g.draining.Store(true)
+	g.callers.Drain()
+	g.log.Info("draining", "load_balancer", balanced, "requests", g.live.len(), "at_most", total.String())
+
+	ctx, cancel := context.WithTimeout(ctx, total)
+	defer cancel()
+	quiet := func() bool { return g.callers.Quiet() && g.live.len() == 0 }
+	waitUntil(ctx, delay, func() bool { return !balanced && quiet() })
+	g.callers.StopAccepting()
+	waitUntil(ctx, total, quiet)
+
+	g.endRunningCalls()
+	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), lastWords)
+	defer cancel()
+	waitUntil(ctx, lastWords, quiet)
+	g.callers.Shutdown(ctx) // Its only error is that ctx has ended.
+}
+
+// waitUntil returns when done reports true, the limit has passed or ctx ends.
+func waitUntil(ctx context.Context, limit time.Duration, done func() bool) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	for ctx.Err() == nil && !done() {
+		time.Sleep(5 * time.Millisecond)
+	}
+}
+
+// endRunningCalls ends all calls because the gateway shuts down. A call that registers later finds g.drained set.
+func (g *Gateway) endRunningCalls() {
+	g.drained.Store(true)
+	var ended []waker
+	g.live.all(func(c *call) {
+		if w, ok := c.mark(cut, &shuttingDown); ok {
+			ended = append(ended, w)
+		}
+	})
+	if len(ended) > 0 {
+		wakeAll(ended)
+		g.log.Warn("ended requests that did not finish in time; gateway.drain_timeout sets that time", "requests", len(ended))
+		time.AfterFunc(g.patience, func() { g.guard.Do("closing of calls that were ended", g.force) })
+	}
+}
+
+// serveReadiness answers GET /readyz, on both listeners.
+func (g *Gateway) serveReadiness(w http.ResponseWriter, r *http.Request) {
+	if ok, why := g.Ready(); !ok {
+		w.WriteHeader(http.StatusServiceUnavailable)
+		io.WriteString(w, why+"\n")
+		return
+	}
+	g.readiness.noteCheck(r.UserAgent(), time.Now())
+	io.WriteString(w, "ok\n")
+}
+
+// readinessChecks tells a load balancer, which keeps checking /readyz, from a script that waits for the start.
+type readinessChecks struct {
+	mu       sync.Mutex
+	last     time.Time
+	evidence int // from the current series of successful checks; enoughChecks of it mean a load balancer
+}
+
+const (
+	enoughChecks    = 3
+	longestCheckGap = 65 * time.Second // A longer pause ends a series.
+)
+
+// healthCheckers are parts of the User-Agent of load balancers, in lower case. HAProxy sends no User-Agent.
+var healthCheckers = []string{"health", "probe", "googlehc", "envoy"}
+
+// noteCheck counts a successful check. One is enough if it comes from a known load balancer.
+func (c *readinessChecks) noteCheck(userAgent string, now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if now.Sub(c.last) > longestCheckGap {
+		c.evidence = 0
+	}
+	c.last = now
+	c.evidence++
+	userAgent = strings.ToLower(userAgent)
+	if userAgent == "" || slices.ContainsFunc(healthCheckers, func(s string) bool { return strings.Contains(userAgent, s) }) {
+		c.evidence = enoughChecks
+	}
+}
+
+// isWatched reports whether a load balancer may still take the gateway for ready.
+func (c *readinessChecks) isWatched(now time.Time) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.evidence >= enoughChecks && now.Sub(c.last) <= longestCheckGap
+}
+
+// missingProxyHeader refuses a request whose caller's address a load balancer should have given.
+func missingProxyHeader() *wire.Problem {
+	return &wire.Problem{Status: http.StatusBadRequest, Code: "proxy_header_missing", Title: "PROXY header missing",
+		Detail: "This connection came from a network in gateway.proxy_protocol, but no PROXY header named a TCP client. " +
+			"Enable the PROXY protocol on the load balancer, or remove its network from that setting."}
+}

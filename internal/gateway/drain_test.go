@@ -1,0 +1,227 @@
+package gateway
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/coder/websocket"
+
+	wiresample "andon/internal/wire/sample"
+	"andon/order"
+)
+
+// longDrain makes a drain last until the test ends it.
+func longDrain(c *Config) { c.ShutdownDelay, c.DrainTimeout = time.Hour, time.Hour }
+
+// startDrain begins a drain. hurry acts as a second signal, and wait fails the test unless the drain ends.
+func (p *plane) startDrain(g *Gateway) (hurry, wait func()) {
+	ctx, cancel := context.WithCancel(p.t.Context())
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		g.Drain(ctx)
+	}()
+	p.await("the drain to begin", g.draining.Load)
+	return cancel, func() {
+		p.t.Helper()
+		select {
+		case <-done:
+		case <-time.After(generous):
+			p.t.Fatal("the drain did not end")
+		}
+	}
+}
+
+func checkReadiness(t *testing.T, address, userAgent string) int {
+	t.Helper()
+	req := must(http.NewRequest("GET", "http://"+address+"/readyz", nil))
+	req.Header.Set("User-Agent", userAgent)
+	resp := must(http.DefaultClient.Do(req))
+	resp.Body.Close()
+	return resp.StatusCode
+}
+
+func TestDrain_EndsAtOnceWithoutALoadBalancer(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), longDrain)
+	checkReadiness(t, g.AdminAddr(), "curl/8")
+	send(t, g, chatPath, chat("sim-large", "hello")) // It leaves an idle connection.
+	_, wait := p.startDrain(g)
+	wait()
+}
+
+func TestDrain_ServesAndEnforcesWhileNotReady(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), longDrain)
+	if status := checkReadiness(t, g.Addr(), ""); status != 200 {
+		t.Fatalf("/readyz has status %d", status)
+	}
+	hurry, wait := p.startDrain(g)
+	if admin, callers := checkReadiness(t, g.AdminAddr(), ""), checkReadiness(t, g.Addr(), ""); admin != 503 || callers != 503 {
+		t.Errorf("/readyz has status %d and %d", admin, callers)
+	}
+	if a := send(t, g, chatPath, chat("sim-large", "hello")); a.status != 200 {
+		t.Errorf("a new request got %+v", a)
+	}
+	s := openStream(t, g, chatPath, chat("sim-large", "sim: stall=1", `,"stream":true`))
+	p.apply(1, stopOfLarge)
+	if rest := strings.Join(s.rest(t), ""); !strings.Contains(rest, "andon_correction") {
+		t.Errorf("the stopped stream ends with %s", rest)
+	}
+	hurry()
+	wait()
+}
+
+func TestDrain_WaitsForARunningRequest(t *testing.T) {
+	t.Parallel()
+	p, g, say := slowProvider(t, "text/event-stream", func(c *Config) { c.ShutdownDelay, c.DrainTimeout = 0, time.Hour })
+	s := openStream(t, g, chatPath, chat("sim-large", "hello", `,"stream":true`))
+	_, wait := p.startDrain(g)
+	p.await("the port to close", func() bool {
+		resp, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Get("http://" + g.Addr() + "/readyz")
+		return err != nil || resp.Body.Close() != nil
+	})
+	say <- "data: [DONE]\n\n"
+	say <- ""
+	s.awaitEvent(t, "data: [DONE]\n\n")
+	if s.rest(t); s.err != nil {
+		t.Error(s.err)
+	}
+	wait()
+}
+
+func TestDrain_EndsWhatStillRunsWithARetryableError(t *testing.T) {
+	t.Parallel()
+	r, sim := newRestoring(t), startSim(t)
+	g := r.start(sim, func(c *Config) { c.ShutdownDelay, c.DrainTimeout = 0, time.Millisecond })
+	r.g = g
+	r.giveBack(stopOfLarge, forAll("1"))
+	r.chat(200, "hello")
+	var streams []*stream
+	for _, api := range spoken {
+		streams = append(streams, openStream(t, g, api.path, said(api.stream, "sim: stall=1")))
+	}
+	session := openRealtime(t, g, "?model=sim-large", nil)
+	r.apply(1, phraseFilter("input", "hold"))
+	unanswered := make(chan answer, 2)
+	for _, text := range []string{"sim: stall=1", "a forbidden phrase"} {
+		go func() { unanswered <- send(t, g, chatPath, chat("sim-large", text)) }()
+	}
+	r.await("all requests to run", func() bool { return g.live.len() == len(streams)+3 })
+
+	_, wait := r.startDrain(g)
+	var ids []string
+	for i, s := range streams {
+		if rest := strings.Join(s.rest(t), ""); !strings.Contains(rest, shuttingDown.code) {
+			t.Errorf("%s ends with %s", spoken[i].name, rest)
+		}
+		ids = append(ids, s.resp.Header.Get("Andon-Request-Id"))
+	}
+	for range cap(unanswered) {
+		a := <-unanswered
+		if a.status != 503 || a.header.Get("X-Should-Retry") != "true" || !strings.Contains(a.body, shuttingDown.code) {
+			t.Errorf("got %+v", a)
+		}
+		ids = append(ids, a.header.Get("Andon-Request-Id"))
+	}
+	if rest := strings.Join(session.rest(), ""); !strings.Contains(rest, shuttingDown.code) || websocket.CloseStatus(session.err) != 4503 {
+		t.Errorf("the realtime session ends with %s and %v", rest, session.err)
+	}
+	wait()
+	for _, id := range ids {
+		r.await("the record of "+id, func() bool { return g.recorder.Request(id) != nil })
+		if got := g.recorder.Request(id); got.Outcome != order.ActionCut || got.Code != shuttingDown.code {
+			t.Errorf("%s is recorded as %+v", id, got)
+		}
+	}
+	if metrics := metricsOf(g); !strings.Contains(metrics, "andon_upstream_errors_total 0") {
+		t.Errorf("the provider is blamed:\n%s", metrics)
+	}
+	r.await("the stage's counts", func() bool {
+		g.agent.Announce()
+		counts := r.stages["1"]
+		if counts.Errors+counts.Cut > 0 {
+			t.Fatalf("the stage counts %+v", counts)
+		}
+		return counts.Served == 1
+	})
+}
+
+func TestDrain_SecondSignalEndsHTTP2Streams(t *testing.T) {
+	t.Parallel()
+	secure, client := protected(t)
+	p := newPlane(t)
+	g := p.start(startSim(t), func(c *Config) { secure(c); longDrain(c) })
+	s := openTLS(t, client(true), g, chatPath, chat("sim-large", "sim: stall=1", `,"stream":true`))
+	hurry, wait := p.startDrain(g)
+	hurry()
+	if rest := strings.Join(s.rest(t), ""); s.resp.ProtoMajor != 2 || s.err != nil || !strings.Contains(rest, shuttingDown.code) {
+		t.Errorf("%s ends with %s and %v", s.resp.Proto, rest, s.err)
+	}
+	wait()
+}
+
+func TestReadinessChecks_TellLoadBalancersFromScripts(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		userAgent  string
+		checks     int
+		gap, since time.Duration
+		want       bool
+	}{
+		{"", 0, 0, 0, false},
+		{"", 1, 0, time.Second, true},
+		{"kube-probe/1.33", 1, 0, 10 * time.Second, true},
+		{"ELB-HealthChecker/2.0", 1, 0, 30 * time.Second, true},
+		{"curl/8", 2, time.Second, 0, false},
+		{"Go-http-client/1.1", 3, 30 * time.Second, 30 * time.Second, true},
+		{"curl/8", 3, time.Hour, 0, false},
+		{"", 3, time.Second, time.Hour, false},
+	} {
+		var checks readinessChecks
+		now := time.Now()
+		for range c.checks {
+			now = now.Add(c.gap)
+			checks.noteCheck(c.userAgent, now)
+		}
+		if got := checks.isWatched(now.Add(c.since)); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestProxyProtocol_BlocksByTheAddressInTheHeader(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), func(c *Config) { c.ProxyProtocol = []string{"127.0.0.1"} })
+	p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"ips":["203.0.113.0/24"]},"reason":"test"}`)
+	body := chat("sim-large", "hello")
+	for header, want := range map[string]string{
+		"PROXY TCP4 203.0.113.7 192.0.2.1 4000 443\r\n":  "HTTP/1.1 403",
+		"PROXY TCP4 198.51.100.7 192.0.2.1 4000 443\r\n": "HTTP/1.1 200",
+		"": "proxy_header_missing",
+	} {
+		conn := must(net.Dial("tcp", g.Addr()))
+		defer conn.Close()
+		conn.SetDeadline(time.Now().Add(generous))
+		fmt.Fprintf(conn, "%sPOST %s HTTP/1.0\r\nAuthorization: Bearer %s\r\nContent-Length: %d\r\n\r\n%s", header, chatPath, secret, len(body), body)
+		if got := string(must(io.ReadAll(conn))); !strings.Contains(got, want) {
+			t.Errorf("after %q: %s", header, got)
+		}
+	}
+	if status := checkReadiness(t, g.Addr(), ""); status != 200 {
+		t.Errorf("/readyz without a header has status %d", status)
+	}
+	probe := probeOf("openai", wiresample.Spec{Model: "sim-large", Text: "hello"}, order.ProbeCaller{Org: "acme"})
+	if a := sendProbe(g, p.signProbe(g, probe)); a.Status != 200 {
+		t.Errorf("a probe without a header got %+v", a)
+	}
+}
