@@ -25,7 +25,9 @@ func (x *exchange) unknownRoute(path string, header func(string) string) *wire.P
 			Detail: "This gateway does not serve " + printable(r.Method+" "+path) + ", because " + why + "."}
 	}
 	p := &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unknown route",
-		Detail: "this gateway does not serve " + printable(r.Method+" "+path) + ": only known paths are served, exactly as documented"}
+		Detail: "This gateway does not serve " + printable(r.Method+" "+path) + ", because only known paths are served. " +
+			"Compare the method and the path with the provider's documentation. If the route is new, ask the gateway's " +
+			"operator to upgrade Andon."}
 	for i, at := 0, 0; i < mostPrefixes; i++ {
 		for _, version := range [...]string{"", "/v1", "/v1beta"} {
 			meant := version + path[at:]

@@ -39,6 +39,31 @@ func TestAWrongBaseURLIsAnsweredWithTheRightOne(t *testing.T) {
 	}
 }
 
+func TestUnservedRoutes_RefusedWithAReason(t *testing.T) {
+	t.Parallel()
+	pr := newProvider(t, fine)
+	g := newPlane(t).start(startSim(t), func(c *Config) { toProvider(pr, "")(c); c.Upstreams[0].Account = "pass" })
+	for path, reason := range map[string]string{
+		"/v1/agents/automations":                 "run models at the provider",
+		"/v1/agents/%61utomations":               "only known paths",
+		"/openai/v1/agents/memory_stores":        "text that models have written",
+		"/v1/organization/webhook_endpoints":     "administers your account",
+		"/v1beta/models/sim-large:computeTokens": "Vertex AI",
+	} {
+		if a := send(t, g, path, "{}"); a.status != 404 || !strings.Contains(a.body, reason) {
+			t.Errorf("%s: %d %s", path, a.status, a.body)
+		}
+	}
+	if got, _ := pr.last(); got != nil {
+		t.Errorf("the provider got %s", got.URL)
+	}
+	const cancel = "/v1/evals/eval_1/runs/run_1/cancel"
+	a := send(t, g, cancel, "")
+	if got, _ := pr.last(); a.status != 200 || got == nil || got.URL.Path != cancel {
+		t.Errorf("cancel an eval run: %d %s", a.status, a.body)
+	}
+}
+
 // A request to one upstream that names a model of another is refused with an explanation.
 func TestAModelOfAnotherUpstreamIsRefusedWithTheCause(t *testing.T) {
 	t.Parallel()

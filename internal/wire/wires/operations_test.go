@@ -58,6 +58,7 @@ var namingIdleModels = []string{
 	"gemini GET /tunedModels/{model}",
 	"gemini PATCH /tunedModels/{model}",
 	"gemini DELETE /tunedModels/{model}",
+	"gemini POST /tunedModels/{model}:cancel",
 	"gemini POST /tunedModels/{model}:transferOwnership",
 	"gemini GET /tunedModels/{model}/operations",
 	"gemini GET /tunedModels/{model}/operations/{operation}",
