@@ -53,6 +53,9 @@ func (a *App) startGateway(ctx context.Context) error {
 	}
 	gc.Bus = b
 	a.onStop("gateway's bus", func(context.Context) error { b.Close(); return nil })
+	if gc.Telemetry, err = a.startTelemetry(ctx); err != nil {
+		return err
+	}
 	g, err := gateway.New(*gc)
 	if err != nil {
 		return err

@@ -32,7 +32,11 @@ func (x *exchange) newOutbound(c *call, body []byte) *upstream.Outbound {
 	}
 	named := r.Header["Connection"]
 	rules := upstream.HeaderRules{Pass: m.from.PassHeaders, Drop: m.from.DropHeaders}
+	x.trace.addHeaders(req, rules)
 	for k, vs := range r.Header {
+		if x.trace.replacesHeader(k) {
+			continue
+		}
 		if !rules.Forwards(k) || k == x.g.countryHeader || slices.Contains(x.g.identityHeaders.configured, k) ||
 			m.key != "" && (slices.Contains(wires.AccountHeaders[:], k) || k == m.from.KeyHeader) || len(named) > 0 && listed(named, k) {
 			continue

@@ -34,14 +34,14 @@ func (t *requestTrace) replacesHeader(name string) bool {
 	return t.span != nil && (name == telemetry.ParentHeader || name == telemetry.StateHeader)
 }
 
-// addHeaders makes the request's span the parent of the provider's spans.
-func (t *requestTrace) addHeaders(req *upstream.Outbound) {
-	if t.span == nil {
+// addHeaders makes the request's span the parent of the provider's spans, unless the upstream drops these headers.
+func (t *requestTrace) addHeaders(req *upstream.Outbound, rules upstream.HeaderRules) {
+	if t.span == nil || !rules.Forwards(telemetry.ParentHeader) {
 		return
 	}
 	req.AddHeader(telemetry.ParentHeader, t.own.Traceparent())
-	for _, state := range t.own.State {
-		req.AddHeader(telemetry.StateHeader, state)
+	if len(t.own.State) > 0 && rules.Forwards(telemetry.StateHeader) {
+		req.AddHeader(telemetry.StateHeader, strings.Join(t.own.State, ","))
 	}
 }
 

@@ -47,6 +47,10 @@ func (g *Gateway) Check() []correction.FieldError {
 	if n := len(g.PseudonymKey); n != 0 && n < 16 {
 		k.fail("pseudonym_key", "must have at least 16 bytes, since a short secret can be guessed, or be empty")
 	}
+	k.link("tracing.endpoint", g.Tracing.Endpoint)
+	if p := g.Tracing.Protocol; p != "" && p != "http/protobuf" && p != "grpc" {
+		k.fail("tracing.protocol", fmt.Sprintf("unknown protocol %q", p), "http/protobuf", "grpc")
+	}
 	k.link("notice_url", g.NoticeURL)
 	k.link("appeal_url", g.AppealURL)
 	k.checkConnections()

@@ -79,6 +79,11 @@ type Gateway struct {
 	// What the gateway remembers about finished calls, for previews of corrections, lists of
 	// requests and traffic. Prompts are never kept, and users and addresses only as pseudonyms.
 	Record Record `yaml:"record"`
+	// Where OpenTelemetry traces are sent. The standard `OTEL_` variables work too.
+	Tracing Tracing `yaml:"tracing"`
+	// Where one line of JSON is written for each request: `stdout`, `stderr`, or the path of a
+	// file, which can be rotated at any time. Left out, there is no access log.
+	AccessLog string `yaml:"access_log"`
 	// What is kept of callers' system prompts, for evidence: `off`, `digests` or `texts`. They
 	// stay in memory until evidence is taken.
 	SystemPrompts string `yaml:"system_prompts"`
@@ -123,6 +128,16 @@ type Identity struct {
 	TrustedProxies []string `yaml:"trusted_proxies"`
 	// The names of the headers that identify a caller. None of these headers is sent to a provider.
 	Headers IdentityHeaders `yaml:"headers"`
+}
+
+// Tracing says where a gateway exports its spans.
+type Tracing struct {
+	// The address of an OTLP collector, such as `http://127.0.0.1:4318`. Left out, it is
+	// `OTEL_EXPORTER_OTLP_TRACES_ENDPOINT` or `OTEL_EXPORTER_OTLP_ENDPOINT`. Without any of them,
+	// tracing is off.
+	Endpoint string `yaml:"endpoint"`
+	// `http/protobuf` or `grpc`. Left out, it is `OTEL_EXPORTER_OTLP_PROTOCOL`, or else `http/protobuf`.
+	Protocol string `yaml:"protocol"`
 }
 
 // Record bounds what a gateway remembers about finished calls.
