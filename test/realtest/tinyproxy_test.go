@@ -3,6 +3,7 @@
 package realtest
 
 import (
+	"crypto/tls"
 	"encoding/pem"
 	"fmt"
 	"io"
@@ -31,6 +32,33 @@ func tinyproxyProvider(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
+// spliceTo copies between a connection and a new one to an address, until one of them ends.
+func spliceTo(caller net.Conn, address string) {
+	defer caller.Close()
+	if server, err := net.Dial("tcp", address); err == nil {
+		go func() {
+			io.Copy(server, caller)
+			server.Close()
+		}()
+		io.Copy(caller, server)
+	}
+}
+
+// terminateTLS returns an address that accepts TLS with a test server's certificate, and leads to another address.
+func terminateTLS(t *testing.T, certified *httptest.Server, address string) string {
+	listener, err := tls.Listen("tcp", "127.0.0.1:0", certified.TLS)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			go spliceTo(conn, address)
+		}
+	}()
+	return listener.Addr().String()
+}
+
 // startTinyproxy starts tinyproxy with a password, and returns its address. It has no table of hosts, so it passes
 // each request on to a second proxy, which alone knows that the provider's name means the test server.
 func startTinyproxy(t *testing.T, provider *httptest.Server) string {
@@ -39,19 +67,9 @@ func startTinyproxy(t *testing.T, provider *httptest.Server) string {
 			tinyproxyProvider(w, r)
 			return
 		}
-		server, err := net.Dial("tcp", provider.Listener.Addr().String())
-		if err != nil {
-			t.Error(err)
-			return
-		}
 		caller, _, _ := http.NewResponseController(w).Hijack()
-		defer caller.Close()
 		io.WriteString(caller, "HTTP/1.1 200 OK\r\n\r\n")
-		go func() {
-			io.Copy(server, caller)
-			server.Close()
-		}()
-		io.Copy(caller, server)
+		spliceTo(caller, provider.Listener.Addr().String())
 	}))
 	t.Cleanup(resolver.Close)
 	dir, address := t.TempDir(), freeAddress(t)
@@ -81,20 +99,27 @@ func startBehindProxy(t *testing.T, provider *httptest.Server, proxy, password s
 		t.Setenv(name, "")
 		os.Unsetenv(name)
 	}
-	env := pageBlock(t, "proxies.md", "environment", "proxy.acme.internal:3128", proxy, "/etc/andon/acme-ca.pem", ca, "PASSWORD", password)
+	env := pageBlock(t, "proxies.md", "environment", "/etc/andon/acme-ca.pem", ca,
+		"http://andon:PASSWORD@proxy.acme.internal:3128", strings.Replace(proxy, "://", "://andon:"+password+"@", 1))
 	config := pageBlock(t, "proxies.md", "headers", "https://api.openai.com", scheme+"://provider.example.com")
 	return startAndon(t, config, append(strings.Fields(env), "OPENAI_API_KEY=provider-key")...)
 }
 
 func TestTinyproxy(t *testing.T) {
 	const chat = `{"model":"chat","messages":[{"role":"user","content":"Hello"}]}`
-	for scheme, start := range map[string]func(http.Handler) *httptest.Server{"http": httptest.NewServer, "https": httptest.NewTLSServer} {
-		t.Run(scheme, func(t *testing.T) {
+	for name, start := range map[string]func(http.Handler) *httptest.Server{
+		"http": httptest.NewServer, "https": httptest.NewTLSServer, "https proxy": httptest.NewTLSServer,
+	} {
+		t.Run(name, func(t *testing.T) {
 			provider := start(http.HandlerFunc(tinyproxyProvider))
 			t.Cleanup(provider.Close)
-			proxy := startTinyproxy(t, provider)
+			address := startTinyproxy(t, provider)
+			proxy := "http://" + address
+			if name == "https proxy" { // tinyproxy itself does not speak TLS.
+				proxy = "https://" + terminateTLS(t, provider, address)
+			}
 			a := startBehindProxy(t, provider, proxy, "PASSWORD")
-			if log := a.output(); !strings.Contains(log, "http://"+proxy) || strings.Contains(log, "PASSWORD") {
+			if log := a.output(); !strings.Contains(log, proxy) || strings.Contains(log, "PASSWORD") {
 				t.Errorf("The log must name the proxy without its password:\n%s", log)
 			}
 			header := bearer(a.key)
