@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/gateway/encoded"
 	"andon/internal/gateway/filter"
 	"andon/internal/gateway/upstream"
 	"andon/internal/wire"
@@ -39,7 +40,7 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 		conn.Close()
 		return false
 	}
-	if e := resp.Header.Get("Content-Encoding"); e != "" && !strings.EqualFold(e, "identity") {
+	if encoded.Compresses(resp.Header["Content-Encoding"]) {
 		// The gateway did not ask for compression. It could neither filter this stream nor end
 		// it with an error event.
 		conn.Close()
