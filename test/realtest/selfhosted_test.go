@@ -13,21 +13,20 @@ import (
 	"andon/api"
 )
 
+// Both tests use the manual's configuration, and give its model an earlier version so that it can be pinned.
+
 func TestLlamaCpp_Corrections(t *testing.T) {
 	current, previous := startLlama(t, "--alias", "smol-2"), startLlama(t, "--alias", "smol-1")
-	checkCorrections(t, startAndon(t, `gateway:
-  upstreams: [{name: l, wire: all, base_url: "http://`+current+`"}, {name: o, wire: all, base_url: "http://`+previous+`"}]
-  models: [{name: smol, upstream: l, version: smol-2, versions: [{version: smol-1, upstream: o}]}]
-`))
+	secondServer := fmt.Sprintf("    - {name: previous, wire: openai, server: llama.cpp, base_url: 'http://%s/v1'}\n", previous)
+	config := pageBlock(t, "self-hosted.md", "llama.cpp", "127.0.0.1:8000", current, "  models:\n", secondServer+"  models:\n")
+	checkCorrections(t, startAndon(t, config+"      version: smol-2\n      versions: [{version: smol-1, upstream: previous}]\n"))
 }
 
 func TestOllama_Corrections(t *testing.T) {
 	address := startOllama(t)
 	runOllama(t, address, "cp", "smol", "smol-1")
-	checkCorrections(t, startAndon(t, `gateway:
-  upstreams: [{name: l, wire: all, base_url: "http://`+address+`"}]
-  models: [{name: smol, upstream: l, version: smol-2, versions: [{version: smol-1}]}]
-`))
+	config := pageBlock(t, "self-hosted.md", "ollama", "127.0.0.1:11434", address)
+	checkCorrections(t, startAndon(t, config+"      version: smol-2\n      versions: [{version: smol-1}]\n"))
 }
 
 // With temperature 0, the model answers the first prompt with "Paris", and the second with hundreds of tokens.
