@@ -33,14 +33,16 @@ func (x *exchange) missingServer() *wire.Problem {
 		return nil
 	}
 	return &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unknown route",
-		Detail: "this gateway does not serve " + printable(x.r.Method+" "+x.r.URL.Path) + ", because none of its upstreams has that route" + x.serverAdvice()}
+		Detail: "this gateway does not serve " + printable(x.r.Method+" "+x.r.URL.Path) +
+			", because none of its upstreams has that route" + x.serverAdvice()}
 }
 
 // unreachedModel refuses a request for a name that the request's route does not lead to. m is nil for an unknown name.
 func (x *exchange) unreachedModel(name string, m *model) *wire.Problem {
 	p := unknownModel(name)
 	if m != nil && m.serves(x.wr.Name()) {
-		p.Detail = "the upstream of the model " + strconv.Quote(printable(name)) + " does not have the route " + printable(x.r.URL.Path) + x.serverAdvice()
+		p.Detail = "the upstream of the model " + strconv.Quote(printable(name)) + " does not have the route " +
+			printable(x.r.URL.Path) + x.serverAdvice()
 	}
 	return p
 }

@@ -346,6 +346,29 @@ func TestOllama_FiltersReadEveryKindOfOutput(t *testing.T) {
 	}
 }
 
+func TestOllama_StreamsAreRedactedAndHeldToCorrections(t *testing.T) {
+	t.Parallel()
+	p, g, _ := startOllama(t)
+	id := p.apply(1, filterAll("output", "redact"))
+	a := send(t, g, "/api/generate", `{"model":"m"}`, "Lines", `{"response":"a purple"}|{"response":" elephant walks"}|{"done":true}`)
+	if want := `{"response":"a [removed]"}` + "\n" + `{"response":" walks"}` + "\n" + `{"done":true}` + "\n"; a.body != want {
+		t.Errorf("got %d %s, want %s", a.status, a.body, want)
+	}
+	p.lift(1, id)
+	// The server calls a tool that was removed from the request, or ignores num_predict.
+	for correction, lines := range map[string]string{
+		disableAll("tool:send"):       `{"message":{"tool_calls":[{"function":{"name":"send","arguments":{}}}]}}|{"done":true}`,
+		clampAll(`"output_tokens":2`): strings.Repeat(`{"message":{"content":" word"}}|`, 5) + `{"done":true}`,
+	} {
+		id := p.apply(1, correction)
+		a := send(t, g, "/api/chat", `{"model":"m","tools":[{"function":{"name":"send"}},{"function":{"name":"read"}}]}`, "Lines", lines)
+		if strings.Contains(a.body, "tool_calls") || strings.Contains(a.body, `"done"`) || !strings.Contains(a.body, `"correction_id":"`+id) {
+			t.Errorf("%s: %d %s", correction, a.status, a.body)
+		}
+		p.lift(1, id)
+	}
+}
+
 func TestOllama_LimitsCountTheReportedTokens(t *testing.T) {
 	t.Parallel()
 	p, g, _ := startOllama(t)

@@ -26,7 +26,7 @@ func startAndonForOllama(t *testing.T, ollama string, env ...string) *installati
 
 func TestOllamaAPI_Corrections(t *testing.T) {
 	a := startAndonForOllama(t, startOllama(t))
-	const counting = `{"model":"smol:latest","raw":true,"prompt":"one, two, three, four,","options":{"temperature":0,"num_predict":`
+	const counting = `{"model":"smol:latest","raw":true,"prompt":"1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12,","options":{"temperature":0,"num_predict":`
 	generate := func(tokens string) (status int, text string, last ollamaLine) {
 		r := send(t, http.MethodPost, a.gateway+"/api/generate", counting+tokens+"}}", bearer(a.key))
 		for line := range strings.Lines(r.body) {
@@ -35,7 +35,7 @@ func TestOllamaAPI_Corrections(t *testing.T) {
 		}
 		return r.status, text, last
 	}
-	if _, text, last := generate("8"); !strings.Contains(text, "five, six") || !last.Done {
+	if _, text, last := generate("8"); !strings.Contains(text, "13, 14") || !last.Done {
 		t.Fatalf("Without a correction, the stream has %q and ends with %+v", text, last)
 	}
 
@@ -47,8 +47,8 @@ func TestOllamaAPI_Corrections(t *testing.T) {
 	}
 	a.lift(t, id)
 
-	id = a.correct(t, "filter", "smol", "--pattern", "five, six")
-	if _, text, last := generate("8"); strings.Contains(text, "six") || !strings.Contains(last.Error, id) {
+	id = a.correct(t, "filter", "smol", "--pattern", "13, 14")
+	if _, text, last := generate("8"); strings.Contains(text, "14") || !strings.Contains(last.Error, id) {
 		t.Errorf("Under a filter, the stream has %q and ends with %+v", text, last)
 	}
 	a.lift(t, id)
