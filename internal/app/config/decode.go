@@ -78,7 +78,7 @@ func misread(path, raw string) string {
 		return ""
 	}
 	raw = strings.TrimSpace(raw)
-	chosen := path == "control.notices.smtp.password" || path == "control.token" || path == "control.oidc.client_secret" || path == "gateway.pseudonym_key"
+	chosen := smtpSecret(path) || path == "control.token" || path == "control.oidc.client_secret" || path == "gateway.pseudonym_key"
 	if m := litellm.FindStringSubmatch(raw); m != nil {
 		return fmt.Sprintf("%s would be taken as text: a variable is written ${%s}", m[0], m[1])
 	}

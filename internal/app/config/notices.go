@@ -39,6 +39,24 @@ type SMTP struct {
 	Username string `yaml:"username"`
 	// The password.
 	Password string `yaml:"password"`
+	// Signs in with OAuth 2.0 instead of a password. `username` is then the mailbox; left out, it is the sender's address.
+	OAuth SMTPOAuth `yaml:"oauth"`
+}
+
+// SMTPOAuth says how Andon gets access tokens for the mail server.
+type SMTPOAuth struct {
+	// The token endpoint, such as `https://login.microsoftonline.com/TENANT/oauth2/v2.0/token` or
+	// `https://oauth2.googleapis.com/token`.
+	TokenURL string `yaml:"token_url"`
+	// The ID of the application that you have registered for Andon.
+	ClientID string `yaml:"client_id"`
+	// The application's secret.
+	ClientSecret string `yaml:"client_secret"`
+	// A refresh token of the mailbox's user, as Gmail requires. Left out, Andon uses the client credentials grant.
+	RefreshToken string `yaml:"refresh_token"`
+	// The scopes for the client credentials grant, separated by spaces. Left out, it is
+	// `https://outlook.office365.com/.default` for a server of Exchange Online.
+	Scope string `yaml:"scope"`
 }
 
 // NamedSecret is a secret that the plan refers to by its name.
@@ -57,13 +75,16 @@ func (c *Config) Notices() core.Notices {
 		out.Secrets[s.Name] = s.Value
 	}
 	if s := n.SMTP; s != (SMTP{}) {
-		out.Mail = &channel.SMTP{Server: s.Server, From: s.From, Bounces: s.Bounces, TLS: s.TLS, Username: s.Username, Password: s.Password}
+		out.Mail = &channel.SMTP{Server: s.Server, From: s.From, Bounces: s.Bounces, TLS: s.TLS, Username: s.Username, Password: s.Password,
+			OAuth: channel.OAuth(s.OAuth)}
 	}
 	return out
 }
 
 func (n *Notices) trim() {
-	n.SMTP.Password = strings.TrimSpace(n.SMTP.Password)
+	for _, secret := range []*string{&n.SMTP.Password, &n.SMTP.OAuth.ClientSecret, &n.SMTP.OAuth.RefreshToken} {
+		*secret = strings.TrimSpace(*secret)
+	}
 	for i := range n.Secrets {
 		n.Secrets[i].Value = strings.TrimSpace(n.Secrets[i].Value)
 	}
@@ -71,7 +92,12 @@ func (n *Notices) trim() {
 
 // noticeSecret reports whether the value at a path is a secret of control.notices.
 func noticeSecret(path string) bool {
-	return path == "control.notices.smtp.password" || strings.HasPrefix(path, "control.notices.secrets[") && strings.HasSuffix(path, ".value")
+	return smtpSecret(path) || strings.HasPrefix(path, "control.notices.secrets[") && strings.HasSuffix(path, ".value")
+}
+
+func smtpSecret(path string) bool {
+	name, ok := strings.CutPrefix(path, "control.notices.smtp.")
+	return ok && (name == "password" || name == "oauth.client_secret" || name == "oauth.refresh_token")
 }
 
 // notices checks control.notices and control.private_networks.

@@ -40,7 +40,7 @@ func (c *command) alertsListCmd() *cobra.Command {
 				if e.State == "failing" {
 					note = fmt.Sprintf("since %s, next %s: %s", term.Until(e.Failing, c.Now()), term.Until(e.Next, c.Now()), e.Error)
 				}
-				return []string{e.Name, e.State, waiting, last, c.Cut(events, 30), c.Cut(note, 200)}
+				return []string{e.Name, e.State, waiting, last, c.Cut(events, 30), c.Cut(note, 400)}
 			})
 		},
 	}

@@ -108,6 +108,14 @@ func (c *Service) target(contact string, ch *thread.Channel) (channel.Target, *c
 	return to, c.sender.Cannot(to)
 }
 
+// Failing returns how many addresses have a notice waiting after a failed attempt.
+func (c *Service) Failing() int {
+	if c.outbox == nil {
+		return 0
+	}
+	return c.outbox.Failing()
+}
+
 // send makes an attempt of the outbox.
 func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 	if !a.Urgent {
@@ -129,7 +137,7 @@ func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 			return
 		}
 		subject, text := c.filled(written, &a.To.Party)
-		err = c.sender.Send(ctx, to, &channel.Message{ID: c.outbox.Token(delivery.MessageID, n, a.Place), At: n.ReleasedAt, Urgent: a.Urgent,
+		err = c.sender.Send(ctx, to, &channel.Message{ID: c.outbox.Token(delivery.MessageID, n, a.Place), At: n.ReleasedAt, Urgent: a.Urgent, OnSlow: a.OnSlow,
 			Notice: n.ID, Kind: n.Kind, Thread: c.outbox.Thread(n, &a.To.Party), Incident: n.Incident, Contact: a.To.Contact, Subject: subject, Text: text,
 			Models: n.Models, Corrections: n.Corrections, NextUpdate: n.NextUpdate, Exercise: n.Exercise,
 			AckURL: cmp.Or(c.Cfg.Notices.URL, c.alerts.Base()) + ackPath + c.outbox.Token(delivery.AckLink, n, a.Place)})

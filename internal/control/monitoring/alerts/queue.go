@@ -240,7 +240,7 @@ func (c *Service) turnOff(ctx context.Context, e *alertEnd, why error) time.Dura
 		if s.Alert.Off[e.Name] == e.digest {
 			return nil, nil
 		}
-		return []core.Draft{{Kind: entry.TypeAlertOff, Body: entry.AlertOffBody{Name: e.Name, Address: e.digest, Says: why.Error()}}}, nil
+		return []core.Draft{{Kind: entry.TypeAlertOff, Body: entry.AlertOffBody{Name: e.Name, Address: e.digest, Says: channel.AsFailure(why).Cause}}}, nil
 	})
 	if err != nil {
 		return c.failed(e, errors.Join(why, err), 1)
@@ -248,6 +248,19 @@ func (c *Service) turnOff(ctx context.Context, e *alertEnd, why error) time.Dura
 	e.queue = nil // they will never be accepted
 	c.saveCursor(e)
 	return alertPace
+}
+
+// Failing returns how many endpoints are failing or disabled.
+func (c *Service) Failing() (n int) {
+	for _, e := range c.Alerts.Ends {
+		off := c.alertOff(e)
+		e.note(func(p *alertProgress) {
+			if off || !p.failing.IsZero() {
+				n++
+			}
+		})
+	}
+	return n
 }
 
 // alertOff reports whether an endpoint is disabled because it answered 410.

@@ -84,8 +84,19 @@ type pool struct {
 
 const slowAfter = 50 * time.Millisecond
 
-// newPools returns the pool for large audiences and retries, and the one for urgent deliveries.
-func newPools() [2]pool { return [2]pool{{maxYoung: 16, maxOpen: 2048}, {maxYoung: 64, maxOpen: 1024}} }
+// Mail has pools of its own, so that a slow mail server holds up no other channel.
+const (
+	bulkPool = iota // for large audiences and retries
+	urgentPool
+	bulkMailPool
+	urgentMailPool
+	poolCount
+)
+
+func newPools() [poolCount]pool {
+	bulk, urgent := pool{maxYoung: 16, maxOpen: 2048}, pool{maxYoung: 64, maxOpen: 1024}
+	return [...]pool{bulkPool: bulk, urgentPool: urgent, bulkMailPool: bulk, urgentMailPool: urgent}
+}
 
 // The functions below are called with mu held.
 
@@ -138,9 +149,14 @@ func (o *Outbox) ready(l *lane) {
 	if o.head(l) == nil {
 		return
 	}
-	p := &o.pools[0]
-	if l.rows[0].urgent() {
-		p = &o.pools[1]
+	p := &o.pools[bulkPool]
+	switch urgent, mail := l.rows[0].urgent(), l.key.kind == channel.Email; {
+	case urgent && mail:
+		p = &o.pools[urgentMailPool]
+	case mail:
+		p = &o.pools[bulkMailPool]
+	case urgent:
+		p = &o.pools[urgentPool]
 	}
 	p.ready = append(p.ready, l)
 }
@@ -178,7 +194,7 @@ func (o *Outbox) attempt(p *pool, l *lane, r *row) {
 		}
 	}
 	slow := o.after(slowAfter, age)
-	a := &Attempt{r.Place, &r.notice, r.status[r.Recipient].Recipient, r.urgent()}
+	a := &Attempt{r.Place, &r.notice, r.status[r.Recipient].Recipient, r.urgent(), func() { o.noteSlow(r) }}
 	known := o.health.Channels[o.Fingerprint(r.channel())]
 	o.under.Go(func() {
 		var err error = &channel.Failure{Cause: known.Cause, Status: gone, Permanent: true}
@@ -194,6 +210,17 @@ func (o *Outbox) attempt(p *pool, l *lane, r *row) {
 			o.pump()
 		}
 	})
+}
+
+// noteSlow marks the channel of a running attempt as troubled, so that the contact's next channel need not wait until
+// that attempt times out. It takes mu itself.
+func (o *Outbox) noteSlow(r *row) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if result := r.result(); result.State == notice.Queued {
+		result.Cause, result.Next = "the mail server is slow, and has not accepted the mail yet", time.Time{}
+		o.health.note(o.Fingerprint(r.channel()), Trouble{Cause: result.Cause})
+	}
 }
 
 // after calls f with mu held, unless the Outbox was closed.
@@ -220,9 +247,9 @@ func (o *Outbox) finish(l *lane, r *row, err error) {
 		f := channel.AsFailure(err)
 		result.Tries++
 		if f.Permanent {
-			o.fail(r, f.Cause, f.Gone())
+			o.fail(r, f.Error(), f.Gone())
 		} else if result.Tries >= len(retries) && o.cfg.Now().Sub(r.notice.ReleasedAt) >= GiveUpAfter {
-			o.fail(r, "given up after three days: "+f.Cause, false)
+			o.fail(r, "given up after three days: "+f.Error(), false)
 		} else {
 			o.retry(l, r, f)
 			return
@@ -235,7 +262,7 @@ func (o *Outbox) retry(l *lane, r *row, f *channel.Failure) {
 	result := r.result()
 	wait := retries[min(result.Tries, len(retries))-1]
 	wait = max(wait*4/5+rand.N(wait*2/5), f.After)
-	result.Cause, result.Next = scrub(f.Cause, r.channel()), o.cfg.Now().Add(wait).UTC()
+	result.Cause, result.Next = scrub(f.Error(), r.channel()), o.cfg.Now().Add(wait).UTC()
 	o.health.note(o.Fingerprint(r.channel()), Trouble{Cause: result.Cause})
 	l.asked = f.After > 0
 	l.timer = o.after(wait, func() {
@@ -258,7 +285,7 @@ func (o *Outbox) fail(r *row, cause string, gone bool) {
 
 // scrub makes a cause fit to be stored and shown: one line without the address.
 func scrub(cause string, c *thread.Channel) string {
-	const most = 300
+	const most = 400
 	if c.Address != "" {
 		cause = strings.ReplaceAll(cause, c.Address, "its address")
 	}

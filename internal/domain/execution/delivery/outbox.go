@@ -52,6 +52,7 @@ type Attempt struct {
 	Notice *notice.Notice
 	To     *thread.Recipient
 	Urgent bool
+	OnSlow func() // see channel.Message
 }
 
 // Result is the state of a delivery.
@@ -127,7 +128,7 @@ type Outbox struct {
 	idle    []*batch // that may be dropped from memory, the oldest first
 	lanes   map[laneKey]*lane
 	threads map[[2]string][]*row // by contact and thread: recipients in live batches, in order
-	pools   [2]pool
+	pools   [poolCount]pool
 	open    openJournal
 	health  health
 	paused  bool
@@ -172,6 +173,18 @@ func (o *Outbox) Pause(paused bool) {
 	defer o.mu.Unlock()
 	o.paused = paused
 	o.pump()
+}
+
+// Failing returns how many addresses have a message waiting after a failed attempt.
+func (o *Outbox) Failing() (n int) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for _, l := range o.lanes {
+		if len(l.rows) > 0 && l.rows[0].result().State == notice.Queued && l.rows[0].result().Tries > 0 {
+			n++
+		}
+	}
+	return n
 }
 
 // with calls use for the batch of a notice, with mu held.

@@ -1,8 +1,9 @@
 // Package channel makes one attempt to hand a message to a receiver: a webhook (Standard Webhooks
 // 1.0), a mail server, a Slack-compatible webhook, or PagerDuty's Events API v2.
 //
-// An attempt ends within Timeout. Its error says whether another one can help, and contains
-// neither a secret nor the path of a URL, which can be one.
+// An attempt over HTTP ends within Timeout, and each step of a mail has the timeout of RFC 5321. An attempt's error
+// says whether another one can help, and quotes the receiver's reason. It contains neither a secret nor the path of a
+// URL, which can be one.
 package channel
 
 import (
@@ -22,7 +23,7 @@ const (
 	PagerDuty = "pagerduty"
 )
 
-// Timeout bounds one attempt.
+// Timeout bounds one attempt over HTTP. A mail that takes longer is slow.
 const Timeout = 15 * time.Second
 
 // Message is a notice to one contact. A webhook gets it as the data of its payload.
@@ -30,6 +31,7 @@ type Message struct {
 	ID     string    `json:"-"` // the same in every attempt; letters, digits, - and _
 	At     time.Time `json:"-"` // when it was released
 	Urgent bool      `json:"-"` // it does not wait for connections that others use
+	OnSlow func()    `json:"-"` // is called if a mail server has not accepted it within Timeout; optional
 
 	Notice      string    `json:"notice"`
 	Kind        string    `json:"kind"`   // first, update, last or test
@@ -60,13 +62,19 @@ type Target struct {
 // Failure is an attempt that a receiver refused, or that could not be made. Other errors are
 // temporary.
 type Failure struct {
-	Cause     string
+	Cause     string        // in Andon's words
+	Reply     string        // the receiver's own text, from excerpt; it is shown to operators, and never enters the ledger
 	Status    int           // of an HTTP response; 0: there was none
 	Permanent bool          // another attempt with this message will fail as well
 	After     time.Duration // the receiver asks to wait so long
 }
 
-func (f *Failure) Error() string { return f.Cause }
+func (f *Failure) Error() string {
+	if f.Reply == "" {
+		return f.Cause
+	}
+	return f.Cause + "; it said: “" + f.Reply + "”"
+}
 
 // Gone reports whether the receiver wants no further message.
 func (f *Failure) Gone() bool { return f.Status == http.StatusGone }

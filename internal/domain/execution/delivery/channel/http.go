@@ -82,8 +82,9 @@ func (s *Signature) set(h http.Header, payload []byte) {
 	h.Set("Webhook-Signature", "v1,"+base64.StdEncoding.EncodeToString(m.Sum(nil)))
 }
 
-// Post sends a value as JSON, signed unless signed is nil. A response other than 2xx is a *Failure.
-func Post(ctx context.Context, client *http.Client, address string, v any, signed *Signature) (status int, err error) {
+// Post sends a value as JSON, signed unless signed is nil. A response other than 2xx is a *Failure, whose Reply has
+// neither the secrets of the address nor the hidden texts.
+func Post(ctx context.Context, client *http.Client, address string, v any, signed *Signature, hidden ...string) (status int, err error) {
 	payload, err := json.Marshal(v, json.Deterministic(true))
 	if err != nil {
 		return 0, Unusable("the message cannot be encoded: %v", err)
@@ -108,16 +109,20 @@ func Post(ctx context.Context, client *http.Client, address string, v any, signe
 		return 0, err
 	}
 	defer resp.Body.Close()
-	_, _ = io.Copy(io.Discard, io.LimitReader(resp.Body, maxReply)) // so that the connection can be reused
-	if resp.StatusCode/100 != 2 {
-		return resp.StatusCode, refusal(resp)
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxReply)) // the status decides, even if the body breaks off
+	if resp.StatusCode/100 == 2 {
+		return resp.StatusCode, nil
 	}
-	return resp.StatusCode, nil
+	f := refusal(resp)
+	if resp.StatusCode >= 400 { // the body of a redirect has another address, which can be a secret too
+		f.Reply = excerpt(string(body), append(secretsOf(req), hidden...))
+	}
+	return resp.StatusCode, f
 }
 
 func refusal(resp *http.Response) *Failure {
 	status := resp.StatusCode
-	f := &Failure{Cause: fmt.Sprintf("it answered %d %s; success is 2xx", status, http.StatusText(status)), Status: status, Permanent: status < 500,
+	f := &Failure{Cause: fmt.Sprintf("it answered %d %s", status, http.StatusText(status)), Status: status, Permanent: status < 500,
 		After: RetryAfter(resp.Header, time.Now())}
 	switch {
 	case status == http.StatusRequestTimeout, status == http.StatusTooEarly, status == http.StatusTooManyRequests:
@@ -155,7 +160,7 @@ func (s *Sender) webhook(ctx context.Context, to Target, m *Message) error {
 		Timestamp time.Time `json:"timestamp"`
 		Data      *Message  `json:"data"`
 	}{"notice." + m.Kind, m.At, m}
-	_, err = Post(ctx, s.HTTP, to.Address, payload, &Signature{key, m.ID, s.Now()})
+	_, err = Post(ctx, s.HTTP, to.Address, payload, &Signature{key, m.ID, s.Now()}, m.hiddenTexts(to.Secret)...)
 	return err
 }
 
@@ -164,7 +169,7 @@ var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 func (s *Sender) chat(ctx context.Context, to Target, m *Message) error {
 	payload := map[string]any{"text": slackText.Replace("*" + m.Subject + "*\n" + m.withLink()), "unfurl_links": false}
-	_, err := Post(ctx, s.HTTP, to.URL(), payload, nil)
+	_, err := Post(ctx, s.HTTP, to.URL(), payload, nil, m.hiddenTexts()...)
 	return err
 }
 
@@ -181,6 +186,6 @@ func (s *Sender) pagerDuty(ctx context.Context, to Target, m *Message) error {
 		event["payload"] = map[string]any{"summary": m.Subject, "source": "andon", "severity": severity, "timestamp": m.At,
 			"custom_details": map[string]string{"text": m.Text, "notice": m.Notice}}
 	}
-	_, err := Post(ctx, s.HTTP, to.Address, event, nil)
+	_, err := Post(ctx, s.HTTP, to.Address, event, nil, m.hiddenTexts(to.Secret)...)
 	return err
 }

@@ -6,13 +6,10 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
-	"fmt"
 	"mime"
 	"mime/quotedprintable"
 	"net"
 	"net/mail"
-	"net/smtp"
-	"net/textproto"
 	"regexp"
 	"strings"
 	"time"
@@ -32,11 +29,13 @@ type SMTP struct {
 	Bounces  string // where undeliverable mail is returned; default: From
 	Username string // "": no authentication
 	Password string
+	OAuth    OAuth       // instead of Password; Username then defaults to the address of From
 	TLS      string      // default: StartTLS, and NoTLS on loopback
 	Trust    *tls.Config // default: the system's roots
 }
 
-// maxSessions bounds the connections to the server, for urgent messages and for the others each.
+// maxSessions bounds the connections to the server, for urgent messages and for the others each. A session that has
+// taken longer than Timeout no longer counts.
 const maxSessions = 8
 
 // Mailer sends mail through one server.
@@ -45,6 +44,8 @@ type Mailer struct {
 	host, domain string
 	from         *mail.Address
 	sessions     map[bool]chan struct{} // by Message.Urgent
+	tokens       *tokenCache            // nil without OAuth
+	dial         func(ctx context.Context, network, address string) (net.Conn, error)
 }
 
 // SettingError says which setting of SMTP is wrong.
@@ -66,7 +67,14 @@ func NewMailer(s SMTP) (*Mailer, error) {
 	if err != nil {
 		return nil, &SettingError{"bounces", "write an e-mail address"}
 	}
-	local := host == "localhost" || net.ParseIP(host).IsLoopback()
+	var tokens *tokenCache
+	if s.OAuth != (OAuth{}) {
+		if tokens, err = newTokenCache(&s, host); err != nil {
+			return nil, err
+		}
+		s.Username = cmp.Or(s.Username, from.Address)
+	}
+	local := isLoopback(host)
 	if s.TLS == "" && local {
 		s.TLS = NoTLS
 	}
@@ -74,7 +82,7 @@ func NewMailer(s SMTP) (*Mailer, error) {
 	case s.TLS != StartTLS && s.TLS != ImplicitTLS && s.TLS != NoTLS:
 		return nil, &SettingError{"tls", "write starttls, implicit or none"}
 	case s.TLS == NoTLS && s.Username != "" && !local:
-		return nil, &SettingError{"tls", "a password is not sent without TLS"}
+		return nil, &SettingError{"tls", "a password or token is not sent without TLS"}
 	}
 	if s.Trust == nil {
 		s.Trust = &tls.Config{MinVersion: tls.VersionTLS12}
@@ -82,88 +90,11 @@ func NewMailer(s SMTP) (*Mailer, error) {
 	s.Bounces, s.Trust = back.Address, s.Trust.Clone()
 	s.Trust.ServerName = host
 	return &Mailer{SMTP: s, host: host, domain: from.Address[strings.LastIndex(from.Address, "@")+1:], from: from,
+		tokens: tokens, dial: (&net.Dialer{Timeout: Timeout}).DialContext,
 		sessions: map[bool]chan struct{}{false: make(chan struct{}, maxSessions), true: make(chan struct{}, maxSessions)}}, nil
 }
 
-func (s *Mailer) send(ctx context.Context, to string, m *Message) error {
-	select {
-	case s.sessions[m.Urgent] <- struct{}{}:
-		defer func() { <-s.sessions[m.Urgent] }()
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-	ctx, cancel := context.WithTimeout(ctx, Timeout)
-	defer cancel()
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", s.Server)
-	if err != nil {
-		return fmt.Errorf("mail server: %w", err)
-	}
-	defer conn.Close()
-	defer context.AfterFunc(ctx, func() { conn.Close() })()
-	c, err := s.greet(conn)
-	if err != nil { // the fault is not this message's: it is kept until the server or the settings work
-		return fmt.Errorf("mail server: %w", cmp.Or(ctx.Err(), err))
-	}
-	if err = s.transfer(c, to, m); err == nil {
-		_ = c.Quit() // the mail was accepted
-		return nil
-	}
-	if reply, ok := errors.AsType[*textproto.Error](err); ok {
-		return &Failure{Cause: fmt.Sprintf("the mail server answered %d %s", reply.Code, reply.Msg), Permanent: reply.Code >= 500}
-	}
-	return fmt.Errorf("mail server: %w", cmp.Or(ctx.Err(), err))
-}
-
-// greet runs a session up to the first recipient.
-func (s *Mailer) greet(conn net.Conn) (*smtp.Client, error) {
-	if s.TLS == ImplicitTLS {
-		conn = tls.Client(conn, s.Trust)
-	}
-	c, err := smtp.NewClient(conn, s.host)
-	if err == nil {
-		err = c.Hello(s.domain)
-	}
-	if err == nil && s.TLS == StartTLS {
-		err = c.StartTLS(s.Trust)
-	}
-	if err == nil && s.Username != "" {
-		auth := smtp.PlainAuth("", s.Username, s.Password, s.host)
-		if _, offered := c.Extension("AUTH"); !strings.Contains(offered, "PLAIN") && strings.Contains(offered, "LOGIN") {
-			auth = &login{s.Username, s.Password}
-		}
-		err = c.Auth(auth)
-	}
-	if err == nil {
-		err = c.Mail(s.Bounces)
-	}
-	return c, err
-}
-
-// login is the mechanism LOGIN, for servers without PLAIN. It holds the answers that are left.
-type login []string
-
-func (*login) Start(*smtp.ServerInfo) (string, []byte, error) { return "LOGIN", nil, nil }
-
-func (l *login) Next(_ []byte, more bool) (answer []byte, err error) {
-	if more && len(*l) > 0 {
-		answer, *l = []byte((*l)[0]), (*l)[1:]
-	}
-	return answer, nil
-}
-
-func (s *Mailer) transfer(c *smtp.Client, to string, m *Message) error {
-	if err := c.Rcpt(to); err != nil {
-		return err
-	}
-	w, err := c.Data()
-	if err != nil {
-		return err
-	}
-	if _, err := w.Write(s.compose(to, m)); err != nil {
-		return err
-	}
-	return w.Close()
-}
+func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 func (s *Mailer) compose(to string, m *Message) []byte {
 	var b bytes.Buffer
@@ -203,7 +134,7 @@ func ReadBounce(text string) (id, cause string, err error) {
 	cause = "the mail bounced"
 	for _, field := range []*regexp.Regexp{diagnostic, statusField} {
 		if m := field.FindStringSubmatch(text); m != nil {
-			return returned[1], cause + ": " + strings.TrimSpace(m[1]), nil
+			return returned[1], (&Failure{Cause: cause, Reply: excerpt(m[1], nil)}).Error(), nil
 		}
 	}
 	return returned[1], cause, nil
