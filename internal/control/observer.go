@@ -17,12 +17,14 @@ var (
 	descWatchers = prometheus.NewDesc("andon_control_watchers", "Open event streams.", nil, nil)
 	descWritable = prometheus.NewDesc("andon_control_writable", "1 while the control plane can record commands, else 0.", nil, nil)
 	descFree     = prometheus.NewDesc("andon_control_disk_free_bytes", "Free space on the ledger's disk.", nil, nil)
+	descAlerts   = prometheus.NewDesc("andon_control_alert_endpoints_failing", "Alert endpoints that are failing or disabled.", nil, nil)
+	descNotices  = prometheus.NewDesc("andon_control_notice_channels_failing", "Channels of contacts on which a notice waits after a failed attempt.", nil, nil)
 )
 
 // Describe lists the metrics.
 func (o observer) Describe(ch chan<- *prometheus.Desc) {
 	o.c.signals.Describe(ch)
-	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descWatchers, descWritable, descFree} {
+	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descWatchers, descWritable, descFree, descAlerts, descNotices} {
 		ch <- d
 	}
 }
@@ -50,6 +52,8 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 	gauge(descRevision, float64(revision))
 	gauge(descEntries, float64(entries))
 	gauge(descWatchers, float64(c.Hub.Count()))
+	gauge(descAlerts, float64(c.alerts.Failing()))
+	gauge(descNotices, float64(c.notices.Failing()))
 	storage := c.Storage()
 	if storage.Writable {
 		gauge(descWritable, 1)
