@@ -63,7 +63,7 @@ func (a *App) startControl(ctx context.Context) error {
 		Listen: a.cfg.Control.Listen, Bus: a.bus, Log: record, LedgerFile: l.Ledger(), Lists: l.Lists(), Attachments: l.Attachments(), Evidence: l.Evidence(), Signals: l.Signals(), AgentSessions: l.AgentSessions(), MarkKey: l.MarkKey(),
 		People: l.People(), OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
 		Sessions: people.Span{Idle: a.cfg.Control.Sessions.Idle, Absolute: a.cfg.Control.Sessions.Absolute},
-		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: trust.Emergency, Models: a.models(),
+		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: trust.Emergency, Models: a.models(), UpstreamNames: a.upstreamNames(),
 		TriggerMemory: int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, LedgerKey: ledgerKey, Rekeyed: rekeyed, Logger: a.log,
 	}
 	restored, taken, err := a.restored(l)
@@ -150,6 +150,19 @@ func (a *App) models() []api.Model {
 		out = append(out, i)
 	}
 	return out
+}
+
+// upstreamNames returns the configured models by their upstream_model.
+func (a *App) upstreamNames() map[string][]string {
+	names := map[string][]string{}
+	for _, m := range a.cfg.Gateway.Models {
+		names[m.UpstreamModel] = append(names[m.UpstreamModel], m.Name)
+		for _, v := range m.Versions {
+			names[v.UpstreamModel] = append(names[v.UpstreamModel], m.Name)
+		}
+	}
+	delete(names, "")
+	return names
 }
 
 // operator creates the first operator, or reads its token from the data folder. If the token is

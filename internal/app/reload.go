@@ -170,7 +170,7 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 	g, n := &a.cfg.Gateway, &next.Gateway
 	g.Upstreams, g.Models, g.Detectors = n.Upstreams, n.Models, n.Detectors
 	if a.control != nil {
-		a.control.Configure(a.models())
+		a.control.Configure(a.models(), a.upstreamNames())
 	}
 	out = running.Reloaded{Changed: []string{}, Restart: []string{}, Warnings: []string{}}
 	for _, path := range a.loaded.Changed(next) {

@@ -65,7 +65,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.correct = correct.New(k, c.callers, c.fleet, c.namedlist, c.preview)
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
-	c.intake = intake.New(k, c.casework, c.operators)
+	c.intake = intake.New(k, c.casework, c.fleet, c.operators)
 	c.reports = reports.New(k, c.fleet, c.casework.Inbox)
 	c.appeals = appeals.New(k, c.fleet, c.namedlist)
 	c.statusPages = statuspages.New(k, c.callers, c.preview)

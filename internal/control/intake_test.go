@@ -162,12 +162,12 @@ func TestAlertsOfPrometheusEnd(t *testing.T) {
 		w.ok(200, "POST", "/signals/alertmanager/api/"+path+"/alerts", `[{"labels":{"alertname":"Direct"},`+times+`}]`, nil)
 	}
 	send("v2", `"startsAt":"2026-01-01T12:00:00Z","endsAt":"2099-01-01T00:00:00Z"`)
-	if all := w.allSignals(); len(all) != 1 || !all[0].EndedAt.IsZero() {
+	if all := w.allSignals(); len(all) != 1 || all[0].EndedAt.Year() != 2099 {
 		t.Fatalf("%s", jsonText(all))
 	}
 	send("v1", `"endsAt":"2026-01-01T12:05:00Z"`)
 	send("v2", `"startsAt":"2026-01-01T13:00:00Z"`)
-	if all := w.allSignals(); len(all) != 2 || !all[0].EndedAt.IsZero() || all[1].EndedAt.IsZero() {
+	if all := w.allSignals(); len(all) != 2 || !all[0].EndedAt.IsZero() || all[1].EndedAt.Year() != 2026 {
 		t.Errorf("%s", jsonText(all))
 	}
 }

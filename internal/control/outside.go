@@ -25,8 +25,13 @@ func (c *Control) ReplaceToken(name string) (token string, err error) {
 	return c.operators.ReplaceToken(name)
 }
 
-// Configure replaces the models that the configuration names.
-func (c *Control) Configure(models []api.Model) { c.fleet.Configure(models) }
+// Configure replaces the models that the configuration names, and their names at the providers.
+func (c *Control) Configure(models []api.Model, upstreamNames map[string][]string) {
+	c.fleet.Configure(models)
+	c.Lock()
+	defer c.Unlock()
+	c.Cfg.UpstreamNames = upstreamNames
+}
 
 // TokenValid reports whether a token is an operator's valid token.
 func (c *Control) TokenValid(token string) bool { return c.operators.TokenValid(token) }

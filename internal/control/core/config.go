@@ -105,6 +105,8 @@ type Config struct {
 	// While no model is known, any name is accepted: a stop must not fail because a list is
 	// missing.
 	Models []api.Model
+	// UpstreamNames has the configured models by the names that their providers use. Alerts can name a model so.
+	UpstreamNames map[string][]string
 
 	TLS         *tls.Config // of the API; nil: plaintext
 	ClientCerts bool        // operators need a client certificate that TLS verifies

@@ -110,6 +110,7 @@ type Route struct {
 	Command string // name of the command in logs and metrics; "" if it changes nothing
 	Action  string // what the caller's roles must allow; see permit.Actions
 	Open    bool   // needs no token
+	Basic   bool   // the token can also be the password of Basic authentication
 
 	Operation openapi.Operation
 
@@ -122,6 +123,12 @@ type Route struct {
 // It must return an error.
 func (rt Route) Explains(explain func(cl *Call, refusal error) error) Route {
 	rt.explain = explain
+	return rt
+}
+
+// AcceptsBasic lets senders that cannot send a bearer token, such as Grafana, use Basic authentication on the route.
+func (rt Route) AcceptsBasic() Route {
+	rt.Basic = true
 	return rt
 }
 

@@ -21,6 +21,9 @@ import (
 const (
 	maxAlerts    = 50_000 // of one message; real ones reach the limit of a body first
 	alertsAtOnce = 1000   // in one transaction, so that no command waits long for the ledger
+
+	sourcePrometheus = "prometheus"    // of alerts from any client of Alertmanager's API
+	resolveTimeout   = 5 * time.Minute // Alertmanager's default
 )
 
 // alert is an alert of Prometheus and Alertmanager.
@@ -53,7 +56,7 @@ func (c *Service) postPrometheus(cl *core.Call) error {
 	if err := read(cl, &all); err != nil {
 		return err
 	}
-	return c.alerts(cl, "prometheus", "", all)
+	return c.alerts(cl, sourcePrometheus, "", all)
 }
 
 // alerts makes a signal of each alert that fires, and ends those of resolved alerts. Alerts of one
@@ -75,7 +78,7 @@ func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Val
 		case a.Labels["alertname"] == "":
 			all[i].Err = api.BadField("labels.alertname", "missing: every alert has this label")
 		default:
-			all[i] = a.signal(source, group, now)
+			all[i] = c.alertSignal(&a, cl.Op.ID, source, group, now)
 		}
 	}
 	var got []casework.Received
@@ -128,7 +131,7 @@ func (c *Service) endEarlierFirings(sender, source string, all []casework.Incomi
 	return ends
 }
 
-func (a *alert) signal(source, group string, now time.Time) casework.Incoming {
+func (c *Service) alertSignal(a *alert, sender, source, group string, now time.Time) casework.Incoming {
 	// The start tells the firings of an alert apart. Clients of Alertmanager's API name an alert by
 	// its labels alone, and may leave the start out when they resolve it.
 	dedup := digest(core.Body(a.Labels))
@@ -141,8 +144,29 @@ func (a *alert) signal(source, group string, now time.Time) casework.Incoming {
 	}
 	name, data := a.Labels["alertname"], maps.Clone(a.Labels)
 	data["generator_url"] = a.GeneratorURL
+	var end time.Time
+	if source == sourcePrometheus { // a webhook is repeated only every few hours, so its endsAt is never renewed in time
+		end = c.expiryOf(a, sender, dedup, now)
+	}
 	return casework.Incoming{SignalSpec: incident.SignalSpec{Type: "alert.firing", Source: source, Dedup: dedup, Group: key(source + " " + cmp.Or(group, name)),
 		Title: cmp.Or(oneLine(a.Annotations["summary"]), oneLine(a.Annotations["title"]), oneLine(name)),
 		Text:  fit(strings.TrimSpace(cmp.Or(a.Annotations["description"], a.Annotations["message"])), incident.MaxText), Data: dataOf(data),
-		Severity: severity(a.Labels["severity"]), Subject: about(a.Labels), ObservedAt: a.StartsAt}}
+		Severity: severityOf(a.Labels), Subject: c.subjectOf(a.Labels), ObservedAt: a.StartsAt, EndedAt: end}}
+}
+
+// expiryOf returns when a firing alert ends unless it is sent again. Without an endsAt it fires until it is resolved,
+// because Grafana sends none and repeats an alert only every few hours. A stored expiry cannot be removed, so such an
+// alert extends it instead.
+func (c *Service) expiryOf(a *alert, sender, dedup string, now time.Time) time.Time {
+	if a.EndsAt.After(now) {
+		return a.EndsAt
+	}
+	c.RLock()
+	defer c.RUnlock()
+	if s := c.inbox.Counts.Current(c.State.Book().Keyed(sender, sourcePrometheus, dedup)); s != nil && s.Expires() {
+		if s.EndedAt.After(now) || !a.StartsAt.IsZero() && !a.StartsAt.After(s.EndedAt) { // it is the same firing
+			return now.Add(resolveTimeout)
+		}
+	}
+	return time.Time{}
 }

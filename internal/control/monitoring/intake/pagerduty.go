@@ -3,6 +3,8 @@ package intake
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
+	"maps"
 	"net/http"
 	"strings"
 	"time"
@@ -15,7 +17,11 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/operators"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 )
+
+// maxFiring is how many alerts of one event are read.
+const maxFiring = 5000
 
 // event is an event of PagerDuty's Events API v2.
 type event struct {
@@ -53,7 +59,7 @@ func (c *Service) postPagerDuty(cl *core.Call) error {
 		cl.W.Header().Set("Retry-After", core.Seconds(wait))
 		return cl.Reply(http.StatusTooManyRequests, api.PagerDutyAnswer{Status: "throttle exceeded", Message: "this token has sent too many events in a short time"})
 	}
-	dedup := cmp.Or(e.Dedup, digest([]byte(e.Payload.Source+"\x00"+e.Payload.Summary)))
+	dedup := cmp.Or(e.Dedup, digest([]byte(rand.Text()))) // without a key, each event is a new alert
 	var x *casework.Incoming
 	switch {
 	case e.Action != "trigger" && e.Action != "acknowledge" && e.Action != "resolve":
@@ -66,7 +72,7 @@ func (c *Service) postPagerDuty(cl *core.Call) error {
 	case e.Payload.Summary == "" || e.Payload.Source == "":
 		err = api.BadField("payload", "summary and source are required")
 	default:
-		x = &casework.Incoming{SignalSpec: e.signal(key(dedup))}
+		x = &casework.Incoming{SignalSpec: c.eventSignal(&e, key(dedup))}
 	}
 	if x != nil {
 		_, err = c.receiveOne(context.WithValue(cl.R.Context(), operators.CallerKey{}, op.Via), op.ID, x)
@@ -77,7 +83,7 @@ func (c *Service) postPagerDuty(cl *core.Call) error {
 	return cl.Reply(http.StatusAccepted, api.PagerDutyAnswer{Status: "success", Message: "Event processed", Dedup: dedup})
 }
 
-func (e *event) signal(dedup string) incident.SignalSpec {
+func (c *Service) eventSignal(e *event, dedup string) incident.SignalSpec {
 	p := &e.Payload
 	labels := map[string]string{"source": p.Source, "component": p.Component, "group": p.Group, "class": p.Class}
 	var details map[string]jsontext.Value
@@ -91,13 +97,66 @@ func (e *event) signal(dedup string) incident.SignalSpec {
 		}
 	}
 	x := incident.SignalSpec{Type: "alert.firing", Source: fit(oneLine(cmp.Or(e.Client, p.Source)), incident.MaxName), Title: oneLine(p.Summary),
-		Severity: severity(p.Severity), Dedup: dedup, Subject: about(labels), Data: dataOf(labels)}
+		Severity: cmp.Or(parseSeverity(p.Severity), severityOf(labels)), Dedup: dedup, Subject: c.subjectOf(labels)}
+	// An event of Alertmanager or Grafana stands for a group of alerts.
+	var worst incident.Severity
+	alerts := parseFiring(labels["firing"])
+	for _, alert := range alerts {
+		x.Subject.Add(c.subjectOf(alert))
+		if severity := severityOf(alert); severity.Worse(worst) {
+			worst = severity
+		}
+	}
+	if p.Severity == "error" || x.Severity == "" { // Alertmanager sends "error" unless it is configured otherwise
+		x.Severity = cmp.Or(worst, x.Severity)
+	}
+	for name, value := range commonLabels(alerts) {
+		labels[name] = cmp.Or(labels[name], value)
+	}
+	x.Data = dataOf(labels)
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700"} { // a time without a zone counts as now
 		if at, err := time.Parse(layout, p.Timestamp); err == nil {
 			x.ObservedAt = at
 		}
 	}
 	return x
+}
+
+// parseFiring returns the labels of each alert in custom_details.firing. Newer versions of Alertmanager put JSON
+// there. Older ones and Grafana write the line "Labels:" for each alert, followed by lines like " - name = value".
+func parseFiring(text string) (alerts []map[string]string) {
+	var list []alert
+	if json.Unmarshal([]byte(text), &list, tolerant) == nil {
+		return slicesx.Map(list[:min(len(list), maxFiring)], func(a alert) map[string]string { return a.Labels })
+	}
+	var labels map[string]string // nil outside a list of labels
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		pair, isItem := strings.CutPrefix(line, "- ")
+		name, value, isPair := strings.Cut(pair, " = ")
+		switch {
+		case line == "Labels:" && len(alerts) < maxFiring:
+			labels = map[string]string{}
+			alerts = append(alerts, labels)
+		case line == "Labels:", line == "Annotations:":
+			labels = nil
+		case labels != nil && isItem && isPair:
+			labels[name] = value
+		}
+	}
+	return alerts
+}
+
+// commonLabels returns the labels that have the same value in all alerts.
+func commonLabels(alerts []map[string]string) map[string]string {
+	if len(alerts) == 0 {
+		return nil
+	}
+	common := maps.Clone(alerts[0])
+	for _, labels := range alerts[1:] {
+		maps.DeleteFunc(common, func(name, value string) bool { return labels[name] != value })
+	}
+	return common
 }
 
 // invalid answers a sender's mistake in the form that clients of PagerDuty read. They send again

@@ -23,38 +23,39 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/operators"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/lib/slicesx"
 )
 
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
 	inbox     *casework.Inbox
+	fleet     *fleet.Service
 	operators *operators.Service
 	delivered deliveries
 }
 
 // New returns the service.
-func New(c *core.Core, casework *casework.Service, operators *operators.Service) *Service {
-	return &Service{Core: c, inbox: casework.Inbox, operators: operators}
+func New(c *core.Core, casework *casework.Service, fleet *fleet.Service, operators *operators.Service) *Service {
+	return &Service{Core: c, inbox: casework.Inbox, fleet: fleet, operators: operators}
 }
 
 // Module returns the package's routes.
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
-		core.Post("/api/v1/signals/alertmanager", "signal.send", c.postAlertmanager).
-			Doc("sendAlertmanager", "Send alerts as Alertmanager's webhook does", "Each firing alert becomes a signal of the type alert.firing, and a resolved one ends its signal. In Alertmanager: webhook_configs with this URL, and the token as http_config.authorization.credentials.").
+		core.Post("/api/v1/signals/alertmanager", "signal.send", c.postAlertmanager).AcceptsBasic().
+			Doc("sendAlertmanager", "Send alerts as Alertmanager's webhook does", "Each firing alert becomes a signal of the type alert.firing, and a resolved one ends its signal. In Alertmanager: webhook_configs with this URL, and the token as http_config.authorization.credentials. The token can also be the password of Basic authentication.").
 			Takes(map[string]any{}).Gives(200, api.SignalsTaken{}),
-		core.Post("/api/v1/signals/alertmanager/api/v2/alerts", "signal.send", c.postPrometheus).
-			Doc("sendPrometheus", "Send alerts as Prometheus does to an Alertmanager", "In Prometheus: alerting.alertmanagers with path_prefix /api/v1/signals/alertmanager.").
+		core.Post("/api/v1/signals/alertmanager/api/v2/alerts", "signal.send", c.postPrometheus).AcceptsBasic().
+			Doc("sendPrometheus", "Send alerts as Prometheus does to an Alertmanager", "In Prometheus: alerting.alertmanagers with path_prefix /api/v1/signals/alertmanager. A signal ends at its alert's endsAt, unless the alert is sent again. The token can also be the password of Basic authentication.").
 			Takes([]any{}).Gives(200, api.SignalsTaken{}),
-		core.Post("/api/v1/signals/alertmanager/api/v1/alerts", "signal.send", c.postPrometheus).
+		core.Post("/api/v1/signals/alertmanager/api/v1/alerts", "signal.send", c.postPrometheus).AcceptsBasic().
 			Doc("sendPrometheusV1", "The same, at the path that older clients add").
 			Takes([]any{}).Gives(200, api.SignalsTaken{}),
 		core.OpenPost("/api/v1/signals/pagerduty", "signal.send", c.postPagerDuty).
-			Doc("sendPagerDuty", "Send an event as clients of PagerDuty's Events API v2 do", "routing_key, or the header X-Routing-Key, is a token of an operator who may send signals. resolve ends the signal.").
+			Doc("sendPagerDuty", "Send an event as clients of PagerDuty's Events API v2 do", "routing_key, or the header X-Routing-Key, is a token of an operator who may send signals. resolve ends the signal. A trigger without a dedup_key is a new signal, and the response has its key.").
 			Takes(map[string]any{}).Gives(202, api.PagerDutyAnswer{}),
 		core.OpenPost("/api/v1/signals/pagerduty/v2/enqueue", "signal.send", c.postPagerDuty).
 			Doc("enqueuePagerDuty", "The same, at the path that those clients add").
@@ -105,31 +106,6 @@ func (c *Service) receiveOne(ctx context.Context, sender string, x *casework.Inc
 		return casework.Received{}, err
 	}
 	return got[0], got[0].Err
-}
-
-// severities translates the names that other systems use.
-var severities = map[string]incident.Severity{
-	"critical": incident.Sev1, "emergency": incident.Sev1, "page": incident.Sev2, "error": incident.Sev2, "high": incident.Sev2,
-	"warning": incident.Sev3, "medium": incident.Sev3, "info": incident.Sev4, "low": incident.Sev4, "none": incident.Sev4,
-}
-
-func severity(name string) incident.Severity {
-	if s, ok := severities[strings.ToLower(name)]; ok {
-		return s
-	}
-	return slicesx.Find(incident.Severities, func(s incident.Severity) bool {
-		return strings.EqualFold(string(s), name)
-	})
-}
-
-// about returns the subject that labels of these names give.
-func about(labels map[string]string) (x incident.Subject) {
-	for name, to := range map[string]*[]string{"model": &x.Models, "org": &x.Orgs, "user": &x.Users, "key": &x.Keys} {
-		if v := fit(oneLine(labels[name]), incident.MaxName); v != "" {
-			*to = []string{v}
-		}
-	}
-	return x
 }
 
 // fit cuts a text to a number of bytes.

@@ -53,6 +53,19 @@ func (c *Service) Authenticate(r *http.Request) (*state.Operator, error) {
 	return c.ByToken(cookie.Value, true)
 }
 
+// authenticateFor is Authenticate with Basic authentication on the routes that accept it. A browser remembers such
+// credentials and sends them by itself, so Andon never asks for them, and refuses them from the pages of other sites.
+func (c *Service) authenticateFor(rt *core.Route, r *http.Request) (*state.Operator, error) {
+	_, token, isBasic := r.BasicAuth()
+	if !rt.Basic || !isBasic || len(r.Header.Values("Authorization")) > 1 {
+		return c.Authenticate(r)
+	}
+	if err := c.Logins.csrf.Check(r); err != nil {
+		return nil, api.NewProblem("cross_origin", "Basic authentication is not accepted from a page of another site; send a bearer token instead")
+	}
+	return c.ByToken(strings.TrimSpace(token), false)
+}
+
 // ByToken returns the operator of a token.
 func (c *Service) ByToken(token string, cookie bool) (*state.Operator, error) {
 	if !strings.HasPrefix(token, TokenPrefix) && !strings.HasPrefix(token, apiPrefix) && !strings.HasPrefix(token, SessionPrefix) {
@@ -134,7 +147,7 @@ func (c *Service) Gone(op *state.Operator) bool {
 // Enter authenticates a request and applies the rate limit. Creating corrections has a
 // limit of its own, so that other requests cannot use it up.
 func (c *Service) Enter(w http.ResponseWriter, cl *core.Call, rt *core.Route) error {
-	op, err := c.Authenticate(cl.R)
+	op, err := c.authenticateFor(rt, cl.R)
 	if err != nil {
 		if api.AsProblem(err).Status == http.StatusUnauthorized {
 			challenge := `Bearer realm="andon"`

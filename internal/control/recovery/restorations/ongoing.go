@@ -5,11 +5,15 @@ import (
 
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/timex"
 	"andon/signaltype"
 )
 
 // maxLoggedKeys is how many dedup keys of the signal log one stage remembers.
 const maxLoggedKeys = 100_000
+
+// maxRenewalWait is how long an expired alert can still count after a restart. Prometheus renews alerts every minute.
+const maxRenewalWait = 5 * time.Minute
 
 // signalKey identifies a signal of the signal log across its repetitions.
 type signalKey struct{ sender, source, dedup string }
@@ -57,10 +61,15 @@ func (o *ongoing) each(book *incident.Book, current func(*incident.Signal) *inci
 
 // goesOn reports whether a signal from before a stage still counts for it. It has to be repeated since the stage
 // began, unless it is an alert: Alertmanager repeats those only every few hours. It no longer counts once it has
-// ended, or has not been received for the time that its source may be silent.
-func goesOn(s *incident.Signal, since, now time.Time, silence time.Duration) bool {
+// ended, or has not been received for the time that its source may be silent. started is when the control plane started.
+func goesOn(s *incident.Signal, since, now, started time.Time, silence time.Duration) bool {
+	end := s.EndedAt
+	if s.Type == signaltype.AlertFiring && s.Expires() && end.After(since) && s.LastAt.Before(started) {
+		// Nobody could renew the alert while the control plane was down, so its sender gets the time again.
+		end = timex.Later(end, started.Add(min(end.Sub(s.LastAt), maxRenewalWait)))
+	}
 	switch {
-	case !s.EndedAt.IsZero() && !s.EndedAt.After(now), now.Sub(s.LastAt) > silence:
+	case !end.IsZero() && !end.After(now), now.Sub(s.LastAt) > silence:
 		return false
 	case s.Type == signaltype.AlertFiring: // a watchdog always fires, and would hold every stage
 		return s.Severity != incident.Sev4 || len(s.Subject.Models) > 0

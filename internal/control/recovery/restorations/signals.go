@@ -85,7 +85,7 @@ func (c *Service) countSignals(r *recovery.Record) {
 		k.hear(sender{s.Type, s.By}, c.Current(s).LastAt)
 	}
 	k.earlier.each(c.State.Book(), c.Current, func(s *incident.Signal) {
-		if goesOn(s, since, now, allowedSilence(r, s.Type)) && overlap(s.Subject.Models, models) {
+		if goesOn(s, since, now, c.Started, allowedSilence(r, s.Type)) && overlap(s.Subject.Models, models) {
 			counts[s.Type] = signaltype.Sum(counts[s.Type], max(1, s.Weight))
 		}
 	})

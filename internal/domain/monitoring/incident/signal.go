@@ -143,6 +143,9 @@ type Signal struct {
 	AheadMS int64     // by how much its sender dated it in the future
 }
 
+// Expires reports whether the signal's end was announced in advance. Its sender can still move such an end.
+func (s *Signal) Expires() bool { return s.EndedAt.After(s.LastAt) }
+
 type dedupKey struct{ by, source, key string }
 
 // SignalReceived records a new signal and its triage case.
