@@ -74,8 +74,8 @@ func CheckHeaderPattern(pattern string, pass bool) error {
 	return nil
 }
 
-// patterns holds patterns by their first letter after "x-", so that a header is compared with only a few of them.
-type patterns [32][]string
+// patterns holds patterns by their first two letters after "x-", so that most headers are compared with none.
+type patterns [32 * 32][]string
 
 // newPatterns returns the patterns in lists that are separated by spaces.
 func newPatterns(lists ...string) *patterns {
@@ -86,13 +86,16 @@ func newPatterns(lists ...string) *patterns {
 	return all
 }
 
-func (p *patterns) match(name string) bool { return name != "" && matchAny(p[bucketOf(name)], name) }
+func (p *patterns) match(name string) bool { return matchAny(p[bucketOf(name)], name) }
 
-func bucketOf(name string) byte {
+func bucketOf(name string) int {
 	if len(name) > 2 && fold(name[0]) == 'x' && fold(name[1]) == '-' {
 		name = name[2:]
 	}
-	return name[0] % 32 // the same for both cases
+	if len(name) < 2 {
+		return 0
+	}
+	return int(fold(name[0])%32)*32 + int(fold(name[1])%32)
 }
 
 // matchAny reports whether a name equals one of the patterns, or begins like one that ends in "*".
