@@ -24,7 +24,13 @@ func (c *Config) read(file string, data []byte, lookup func(string) (string, boo
 		causes[path] = single(path, written, into, lookup)
 		return causes[path]
 	}
+	// The reader appends to lists, but the origins of the file have to replace the default.
+	defaultOrigins := c.Gateway.CORS.Origins
+	c.Gateway.CORS.Origins = nil
 	r.Read(file, data, c)
+	if _, written := r.Places["gateway.cors.origins"]; !written {
+		c.Gateway.CORS.Origins = defaultOrigins
+	}
 	for i := range r.Faults {
 		if f := &r.Faults[i]; f.Path == "model_list" {
 			*f = yamlfile.Fault{Position: f.Position, Path: f.Path, Detail: "this is a configuration of LiteLLM; to convert it: andon config import litellm " + words.Quote(file)}
