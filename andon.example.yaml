@@ -56,9 +56,9 @@ gateway:
   models:
     - {name: sim-large, upstream: sim, fallback: sim-small}
     - {name: sim-small, upstream: sim}
-    # - {name: gpt-5, upstream: openai}
-    # - {name: claude-sonnet-4-5, upstream: anthropic}
-    # - {name: gemini-2.5-pro, upstream: gemini}
+    # - {name: gpt-5.5, upstream: openai}
+    # - {name: claude-sonnet-5-5, upstream: anthropic}
+    # - {name: gemini-3.8-flash, upstream: gemini}
 
   # Classifiers that filters can use.
   # detectors:

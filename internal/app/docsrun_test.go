@@ -28,6 +28,7 @@ var pageFiles = map[string]string{
 // elsewhere are commands that need what this installation does not have.
 var elsewhere = map[string]string{
 	"login":                          "an issuer",
+	"config init --provider ollama":  "a model server",
 	"logout":                         "a login",
 	"signing-keys rotate --to agent": "an SSH agent",
 	"signing-keys rotate --to pkcs1": "a PKCS#11 module",

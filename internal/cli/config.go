@@ -12,7 +12,9 @@ import (
 
 	"andon/internal/app/setup"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/internal/wire"
 )
 
 func (c *command) configCmd() *cobra.Command {
@@ -43,27 +45,38 @@ func (c *command) configCmd() *cobra.Command {
 }
 
 func (c *command) configInitCmd() *cobra.Command {
-	var file, data, gateway, variables string
-	var providers []string
+	var file, data, gateway, variables, baseURL string
+	var providers, models []string
 	cmd := &cobra.Command{
 		Use: "init", Short: "Write an andon.yaml that starts as it is", Args: cobra.NoArgs,
 		Long: `Write an andon.yaml for the providers whose keys are in the environment, such as
 OPENAI_API_KEY. The file names the variables and holds no keys. Without any key it has the
 simulated provider. An existing file is not overwritten.
 
---provider adds a provider whose key is not set yet: ` + strings.Join(setup.Names(), ", ") + `.`,
-		Example: "  andon config init\n  andon config init --gateway gw-2                 # for a gateway on another machine\n  andon config init --data /var/lib/andon -f /etc/andon/andon.yaml",
+--provider adds a provider whose key is not set yet: ` + strings.Join(setup.Names(), ", ") + `.
+
+--provider also adds a self-hosted server, which needs no key: ` + strings.Join(wire.Servers, ", ") + `.
+Andon asks the server for its models, at its usual port on this machine or at --base-url.`,
+		Example: "  andon config init\n  andon config init --provider ollama\n  andon config init --provider vllm --base-url http://gpu-1:8000\n  andon config init --gateway gw-2                 # for a gateway on another machine\n  andon config init --data /var/lib/andon -f /etc/andon/andon.yaml",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			for _, name := range providers {
-				if !slices.Contains(setup.Names(), name) {
-					return term.Usagef("--provider "+strings.Join(setup.Names(), ", or "), "unknown provider %q; add it to the file by hand", name)
-				}
+			servers, err := c.findServers(providers, baseURL, models)
+			if err != nil {
+				return err
 			}
 			found := setup.Found(providers, c.Lookup)
-			if gateway != "" && len(found) == 0 {
+			if gateway != "" && len(found)+len(servers) == 0 {
 				return term.Usagef("set OPENAI_API_KEY or the variable of another provider, or name one: --provider openai", "no provider's key is in the environment")
 			}
 			f := setup.New(found)
+			for _, server := range servers {
+				if len(server.Models) == 0 {
+					if server.Models, err = server.ListModels(cmd.Context()); err != nil {
+						c.Warnf("warning: Could not list the models of %s: %v. Replace %s in the file with a model's name.\n",
+							server.Kind, err, server.Placeholder())
+					}
+				}
+				f.AddServer(server)
+			}
 			f.Data, f.Gateway, f.Variables = data, gateway, variables
 			if err := c.writeConfig(file, f); err != nil || file == "-" {
 				return err
@@ -71,7 +84,7 @@ simulated provider. An existing file is not overwritten.
 			if c.Output == "json" {
 				return c.JSON(map[string]any{"file": file, "providers": f.ProviderNames()})
 			}
-			if len(found) == 0 {
+			if len(f.Upstreams) == 0 {
 				c.Printf("%s has the simulated provider, since no provider's key is in the environment (such as OPENAI_API_KEY)\n", file)
 			} else {
 				c.Printf("%s has %s\n", file, strings.Join(f.ProviderNames(), ", "))
@@ -81,6 +94,7 @@ simulated provider. An existing file is not overwritten.
 					c.Printf("set %s before the start\n", p.Variables[0])
 				}
 			}
+			c.printMovedPort(f)
 			start := "andon serve"
 			if gateway != "" {
 				c.Printf("next: check its models, then start it with what this prints: andon join-token add --gateway %s\n", words.Quote(gateway))
@@ -95,8 +109,41 @@ simulated provider. An existing file is not overwritten.
 	f.StringVar(&gateway, "gateway", "", "write the file of a gateway that joins, with this `name`")
 	f.StringVar(&data, "data", "", "data `folder` in the file (default ./andon-data)")
 	f.StringSliceVar(&providers, "provider", nil, "`name` of a provider to add, also if its key is not set")
+	f.StringVar(&baseURL, "base-url", "", "`address` of the self-hosted server (default: its usual port on this machine)")
+	f.StringSliceVar(&models, "model", nil, "`name` of a model of the self-hosted server (default: all that it lists)")
 	f.StringVar(&variables, "variables-file", "", "`file` from which the service reads environment variables; a comment says so")
 	return cmd
+}
+
+// findServers checks the names of providers, and returns the self-hosted servers among them.
+func (c *command) findServers(providers []string, baseURL string, models []string) (servers []setup.Server, err error) {
+	for _, name := range providers {
+		kind := setup.ServerKind(name)
+		if kind == "" && !slices.Contains(setup.Names(), name) {
+			known := slices.Concat(setup.Names(), wire.Servers)
+			return nil, term.Usagef("--provider "+words.Either(known), "unknown provider %q; add it to the file by hand", name)
+		}
+		if kind == "" || slices.ContainsFunc(servers, func(s setup.Server) bool { return s.Kind == kind }) {
+			continue
+		}
+		server, err := setup.NewServer(kind, baseURL, c.Lookup)
+		if err != nil {
+			return nil, term.Usagef("--base-url http://HOST:PORT", "%v", err)
+		}
+		server.Models = slicesx.Filter(models, func(name string) bool { return name != "" })
+		servers = append(servers, server)
+	}
+	if (baseURL != "" || len(models) > 0) && len(servers) != 1 {
+		return nil, term.Usagef("--provider "+words.Either(wire.Servers), "--base-url and --model need exactly one self-hosted server")
+	}
+	return servers, nil
+}
+
+// printMovedPort says so if the new file has the gateway on another port than the manual does.
+func (c *command) printMovedPort(f *setup.File) {
+	if port := f.GatewayPort(); port != setup.UsualGatewayPort {
+		c.Printf("The gateway listens on port %d, because a model server uses one of its usual ports.\n", port)
+	}
 }
 
 // named returns the flag that names a configuration file, if a command does not find it by itself.

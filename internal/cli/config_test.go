@@ -1,6 +1,9 @@
 package cli
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
@@ -27,4 +30,21 @@ func TestConfigInitWritesOnlyNamesOfKeys(t *testing.T) {
 	inFolder(t, nil, "config", "init", "-f", "-").want(t, 0, "sim-large")
 	inFolder(t, nil, "config", "init", "--gateway", "gw-2").wantGolden(t, 2, "--provider openai")
 	inFolder(t, nil, "config", "init", "--gateway", "gw-2", "--provider", "gemini", "-f", "gw.yaml").wantGolden(t, 0, "andon join-token add --gateway gw-2")
+}
+
+func TestConfigInit_SelfHostedServer(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v1/models" {
+			fmt.Fprint(w, `{"data": [{"id": "listed"}]}`)
+		}
+	}))
+	defer server.Close()
+	initWith := func(args ...string) result {
+		return inFolder(t, nil, append([]string{"config", "init", "-f", "-"}, args...)...)
+	}
+	initWith("--provider", "llamacpp", "--base-url", server.URL).want(t, 0, "{name: listed, upstream: llama.cpp}")
+	initWith("--provider", "vllm", "--base-url", server.URL, "--model", "named").want(t, 0, "{name: named, upstream: vllm}")
+	initWith("--provider", "sglang", "--base-url", server.URL+"/empty").want(t, 0, "REPLACE-WITH-YOUR-SGLANG-MODEL")
+	initWith("--provider", "openai", "--base-url", server.URL).want(t, 2, "exactly one self-hosted server")
 }

@@ -1,7 +1,8 @@
 package cli
 
 import (
-	"os"
+	"errors"
+	"io/fs"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -14,17 +15,18 @@ func (c *command) importLiteLLMCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "litellm FILE", Short: "Convert the configuration of LiteLLM's proxy", Args: term.Exactly(1),
-		Long: `Convert the configuration of LiteLLM's proxy: models, providers, aliases, fallbacks and
-prices. Keys are not copied: the new file names environment variables. Its first lines say
-line by line what was not converted. Callers keep using OpenAI's API, with keys of andon
-keys create. An existing file is not overwritten.`,
+		Long: `Convert the configuration of LiteLLM's proxy: models, providers, aliases, fallbacks, timeouts
+and prices. Run it with LiteLLM's environment variables, because they can hold addresses.
+
+Keys are not copied: the new file names environment variables. A model whose address is in
+doubt is left out. The notes list lost protections, such as guardrails and budgets, first.
+An existing file is not overwritten.`,
 		Example: "  andon config import litellm config.yaml",
 		RunE: func(_ *cobra.Command, args []string) error {
-			data, err := os.ReadFile(args[0])
-			if err != nil {
+			f, variables, err := setup.FromLiteLLM(args[0], c.Lookup)
+			if _, isUnreadable := errors.AsType[*fs.PathError](err); isUnreadable {
 				return err
 			}
-			f, variables, err := setup.FromLiteLLM(args[0], data)
 			if err != nil {
 				return term.Usagef("", "%v", err)
 			}
@@ -36,8 +38,10 @@ keys create. An existing file is not overwritten.`,
 			}
 			c.Printf("%s has %s of %s\n", file, term.Plural(int64(len(f.Models)), "model"), strings.Join(f.ProviderNames(), ", "))
 			for _, n := range f.Notes[1:] {
-				c.Printf("%s\n", n)
+				c.Printf("\n%s\n", term.Lines(n))
 			}
+			c.Printf("\n")
+			c.printMovedPort(f)
 			for _, name := range variables {
 				if c.Getenv(name) == "" {
 					c.Printf("set %s before the start\n", name)

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/gateway/upstream"
 	"andon/internal/lib/slicesx"
 )
 
@@ -48,6 +49,24 @@ func (f *File) ProviderNames() []string {
 	return slicesx.Map(f.Upstreams, func(u settings.Upstream) string { return u.Name })
 }
 
+// UsualGatewayPort is the port on which callers reach the gateway, unless a model server has it.
+const UsualGatewayPort = 8080
+
+// GatewayPort returns the port for callers. The admin port is the next one. Both avoid the ports of upstreams on the
+// same machine, because llama.cpp also listens on 8080 by default.
+func (f *File) GatewayPort() int {
+	isTaken := func(port int) bool {
+		return slices.ContainsFunc(f.Upstreams, func(u settings.Upstream) bool {
+			return strings.HasPrefix(upstream.Server(u.BaseURL)+"/", fmt.Sprintf("localhost:%d/", port))
+		})
+	}
+	port := UsualGatewayPort
+	for isTaken(port) || isTaken(port+1) {
+		port += 10
+	}
+	return port
+}
+
 // String returns the text of the file.
 func (f *File) String() string {
 	var b strings.Builder
@@ -73,7 +92,7 @@ func (f *File) String() string {
 
 func (f *File) gateway(b *strings.Builder, simulated bool) {
 	fmt.Fprintf(b, "\ngateway:\n  name: %-26s # unique among the gateways of one control plane\n", scalar(cmp.Or(f.Gateway, "gw-1")))
-	b.WriteString(listeners)
+	fmt.Fprintf(b, listeners, f.GatewayPort(), f.GatewayPort()+1)
 	if f.Gateway != "" {
 		b.WriteString(joined)
 	}
@@ -114,6 +133,9 @@ type field struct{ key, value string }
 
 func upstreamFields(u *settings.Upstream) []field {
 	out := []field{{"name", scalar(u.Name)}, {"wire", u.Wire}, {"base_url", quote(u.BaseURL)}}
+	if u.Server != "" {
+		out = append(out, field{"server", u.Server})
+	}
 	for _, f := range []field{{"key", u.Key}, {"key_header", u.KeyHeader}} {
 		if f.value != "" {
 			out = append(out, field{f.key, quote(f.value)})

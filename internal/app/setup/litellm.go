@@ -2,377 +2,289 @@ package setup
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"maps"
-	"math/big"
+	"math"
 	"path"
-	"reflect"
-	"regexp"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 
 	"andon/internal/gateway/settings"
-	"andon/internal/gateway/upstream"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/yamlfile"
-)
-
-// liteLLM is what is read of the configuration of LiteLLM's proxy. Everything else in the file is
-// reported as not converted.
-type liteLLM struct {
-	Models []struct {
-		Name   string `yaml:"model_name"`
-		Params struct {
-			Model    string `yaml:"model"`
-			Provider string `yaml:"custom_llm_provider"`
-			Base     string `yaml:"api_base"`
-			Key      string `yaml:"api_key"`
-			Version  string `yaml:"api_version"`
-			Input    string `yaml:"input_cost_per_token"`
-			Output   string `yaml:"output_cost_per_token"`
-		} `yaml:"litellm_params"`
-		Info struct {
-			Input  string `yaml:"input_cost_per_token"`
-			Output string `yaml:"output_cost_per_token"`
-		} `yaml:"model_info"`
-	} `yaml:"model_list"`
-	Router struct {
-		Fallbacks []map[string][]string `yaml:"fallbacks"`
-		Aliases   map[string]string     `yaml:"model_group_alias"`
-	} `yaml:"router_settings"`
-	Library struct {
-		Fallbacks []map[string][]string `yaml:"fallbacks"`
-	} `yaml:"litellm_settings"`
-	General struct {
-		MasterKey string `yaml:"master_key"`
-	} `yaml:"general_settings"`
-}
-
-// speaking lists LiteLLM's providers that have an address of their own, with their names in
-// Providers. Callers of LiteLLM use OpenAI's API, so a provider with another one is used at its
-// compatible address, if that differs.
-var speaking = map[string]struct{ provider, base string }{
-	"openai": {provider: "openai"}, "text-completion-openai": {provider: "openai"},
-	"anthropic": {"anthropic", "https://api.anthropic.com/v1"},
-	"gemini":    {"gemini", "https://generativelanguage.googleapis.com/v1beta/openai"},
-	"mistral":   {provider: "mistral"}, "groq": {provider: "groq"}, "deepseek": {provider: "deepseek"}, "xai": {provider: "xai"},
-	"openrouter": {provider: "openrouter"}, "together_ai": {provider: "together"}, "fireworks_ai": {provider: "fireworks"},
-	"perplexity": {provider: "perplexity"}, "cerebras": {provider: "cerebras"},
-}
-
-// hosted lists LiteLLM's providers that are servers with OpenAI's API at an address in the file,
-// with their usual address.
-var hosted = map[string]string{"azure": "", "azure_ai": "", "azure_text": "", "hosted_vllm": "", "vllm": "", "litellm_proxy": "", "custom_openai": "", "openai_like": "", "llamafile": "",
-	"lm_studio": "http://localhost:1234/v1", "ollama": "http://localhost:11434/v1", "ollama_chat": "http://localhost:11434/v1"}
-
-var (
-	ofOpenAI    = regexp.MustCompile(`^(gpt-|chatgpt-|o[0-9]|ft:|text-embedding-|text-moderation-|omni-|dall-e-|whisper-|tts-|sora-|codex-)`)
-	ofAnthropic = regexp.MustCompile(`^claude-`)
-	fromEnv     = regexp.MustCompile(`^os\.environ/([A-Za-z_][A-Za-z0-9_]*)$`)
-	notInName   = regexp.MustCompile(`[^A-Z0-9]+`)
-	ofResource  = regexp.MustCompile(`^(https?://([^/.:]+)[^/]*\.azure\.(?:com|us|cn))`)
+	"andon/internal/wire"
 )
 
 // conversion is the state of FromLiteLLM.
 type conversion struct {
-	file   string
-	reader yamlfile.Reader
-	out    *File
-	lost   []yamlfile.Fault  // what is not converted
-	vars   []string          // variables that the new file needs
-	keys   map[string]string // keys that the old file has in clear → the variables that replace them
+	*source
+	file      string
+	out       *File
+	variables []string            // that the new file needs
+	newKeys   map[[2]value]string // the variable that was chosen for an address and a key
+	reserved  map[string]bool     // names of models and variables that the configuration uses
+	byName    map[string]int      // the index in out.Models for each name and alias
+	bySource  map[string]string   // the first model for each settings.SourceID
+	upstreams map[string]bool     // the names in out.Upstreams
+	aliases   []*yamlfile.Node    // with the alias as Key and the model as value
+	notes     []*note
+	notesByID map[string]*note
 }
 
-// FromLiteLLM converts the configuration of LiteLLM's proxy. Notes of the new file say line by line
-// what was not converted. variables are those that it needs.
-func FromLiteLLM(file string, data []byte) (out *File, variables []string, err error) {
-	c := &conversion{file: file, out: &File{}, keys: map[string]string{}}
-	c.reader = yamlfile.Reader{Tag: "yaml", MaxWords: 1_000_000, Single: func(_, written string, into reflect.Value) error {
-		if into.Kind() != reflect.String {
-			return errors.New("a text is expected")
-		}
-		into.SetString(written)
-		return nil
-	}}
-	var in liteLLM
-	c.reader.Read(file, data, &in)
-	for _, f := range c.reader.Faults {
-		if f.Path == "" { // the file cannot be read at all
-			return nil, nil, &f
-		}
-		if f.Unknown {
-			f.Detail = "has no equivalent here"
-		}
-		f.Allowed, f.Near = nil, ""
-		c.lost = append(c.lost, f)
+// FromLiteLLM converts the configuration of LiteLLM's proxy. It returns the new file, whose notes say what was not
+// converted, and the environment variables that the new file needs.
+//
+// A provider's usual key variable is used only for that provider's own address. A model is left out if its address
+// is in doubt. Neither the file nor an error contains a key.
+func FromLiteLLM(file string, lookup func(string) (string, bool)) (out *File, variables []string, err error) {
+	s, err := readSource(file, lookup)
+	if err != nil {
+		return nil, nil, err
 	}
-	if len(in.Models) == 0 {
-		return nil, nil, fmt.Errorf("%s has no model_list: it is no configuration of LiteLLM's proxy", file)
+	switch list := s.root.Get("model_list"); {
+	case list == nil || len(list.Items) == 0:
+		return nil, nil, fmt.Errorf("%s has no model_list with entries. Name the file that LiteLLM gets with --config", file)
+	case len(list.Items) > maxImportModels:
+		return nil, nil, fmt.Errorf("%s has more than %d models. Import them in parts", file, maxImportModels)
 	}
-	c.models(&in)
+	c := &conversion{source: s, file: filepath.Clean(file), out: &File{}, newKeys: map[[2]value]string{},
+		reserved: map[string]bool{}, byName: map[string]int{}, bySource: map[string]string{},
+		upstreams: map[string]bool{}, notesByID: map[string]*note{}}
+	c.aliases = slices.Concat(c.readSection("router_settings", "model_group_alias"), c.readSection("litellm_settings", "model_alias_map"))
+	for _, alias := range c.aliases {
+		c.reserved[alias.Key] = true
+	}
+	for _, d := range c.readDeployments() {
+		c.addModel(d)
+		c.noteUnread(d.entry)
+		c.noteUnread(d.credential)
+	}
 	if len(c.out.Models) == 0 {
-		return nil, nil, fmt.Errorf("no model of %s can be converted:\n%s", file, c.notes())
+		return nil, nil, fmt.Errorf("no model of %s can be converted.\n%s", file, c.formatNotes(leftOut)[0])
 	}
-	for _, alias := range slices.Sorted(maps.Keys(in.Router.Aliases)) {
-		c.alias(alias, in.Router.Aliases[alias])
-	}
-	c.fallbacks("router_settings", in.Router.Fallbacks)
-	c.fallbacks("litellm_settings", in.Library.Fallbacks)
-	if in.General.MasterKey != "" {
-		c.lose("general_settings.master_key", "callers get keys of their own: andon keys create --org acme")
-	}
-	c.out.Notes = append(c.out.Notes, "Converted from "+file+". Callers keep using OpenAI's API.")
-	if len(c.lost) > 0 || c.reader.More > 0 {
-		c.out.Notes = append(c.out.Notes, "Not converted:\n"+c.notes())
-	}
-	return c.out, c.vars, nil
+	c.addAliases()
+	c.addFallbacks()
+	c.readSection("credential_list")
+	c.noteUnread(c.root)
+	c.out.Notes = append([]string{"Converted from " + oneLine(file) + "."},
+		c.formatNotes(lostProtection, leftOut, newKey, differs, harmless)...)
+	return c.out, c.variables, nil
 }
 
-// lose reports that the value at a path is not converted.
-func (c *conversion) lose(path, detail string) {
-	at := c.reader.Places[path].Position
-	c.lost = append(c.lost, yamlfile.Fault{Position: at, Path: path, Detail: detail})
+// readSection returns the contents of a list or map, and marks it as read.
+func (c *conversion) readSection(keys ...string) []*yamlfile.Node {
+	section := c.root.Get(keys...)
+	c.read[section] = len(section.Children()) > 0
+	return section.Children()
 }
 
-// notes lists what is not converted, by line.
-func (c *conversion) notes() string {
-	slices.SortStableFunc(c.lost, func(a, b yamlfile.Fault) int { return a.Line - b.Line })
-	var lines []string
-	for _, f := range c.lost {
-		lines = append(lines, fmt.Sprintf("line %d: %s: %s", f.Line, f.Path, strings.ReplaceAll(f.Detail, "\n", " ")))
+// readDeployments returns the entries that can be converted, in the order in which LiteLLM prefers them.
+func (c *conversion) readDeployments() (deployments []*deployment) {
+	rank := func(entry *yamlfile.Node) float64 {
+		order, _ := c.readNumber(entry.Get("litellm_params", "order"))
+		return cmp.Or(order, math.Inf(1))
 	}
-	if c.reader.More > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", c.reader.More))
-	}
-	return strings.Join(lines, "\n")
-}
-
-func (c *conversion) models(in *liteLLM) {
-	for i := range in.Models {
-		m, at := &in.Models[i], fmt.Sprintf("model_list[%d]", i)
-		p := &m.Params
-		if m.Name == "" || p.Model == "" {
-			c.lose(at, "has no model_name, or no model in litellm_params")
+	entries := c.readSection("model_list")
+	slices.SortStableFunc(entries, func(a, b *yamlfile.Node) int { return cmp.Compare(rank(a), rank(b)) })
+	firstRank, converted := map[string]float64{}, map[string]bool{}
+	for _, entry := range entries {
+		d, err := c.readDeployment(entry)
+		firstRank[d.name] = cmp.Or(firstRank[d.name], rank(entry))
+		alias := slicesx.Find(c.aliases, func(a *yamlfile.Node) bool { return a.Key == d.name && c.aliasTarget(a) != d.name })
+		switch {
+		case err != nil:
+		case alias != nil:
+			err = fmt.Errorf("%s sends its requests to another model", alias.Path)
+		case !converted[d.name] && rank(entry) > firstRank[d.name]:
+			err = fmt.Errorf("it is only the backup of a deployment of %s that is left out", d.name)
+		}
+		c.reserved[d.name] = true
+		if err != nil {
+			c.note(leftOut, entry, cmp.Or(d.name, "This entry")+" is left out: "+err.Error())
 			continue
 		}
-		if strings.Contains(m.Name, "*") || strings.Contains(p.Model, "*") {
-			c.lose(at, "stands for many models: name each one that callers use")
-			continue
+		if !d.needsNewKey {
+			c.reserved[d.key.variable] = true
 		}
-		kind, name, found := strings.Cut(p.Model, "/")
-		if p.Provider != "" {
-			kind, name = p.Provider, strings.TrimPrefix(p.Model, p.Provider+"/")
-		} else if !found {
-			kind, name = withoutPrefix(p.Model, p.Base != ""), p.Model
-		}
-		up, why := c.upstream(at, kind, p.Base, p.Key)
-		if why != "" {
-			c.lose(at, m.Name+" is left out: "+why)
-			continue
-		}
-		if p.Version != "" {
-			c.lose(at+".litellm_params.api_version", "is not needed: the gateway uses Azure's API without versions")
-		}
-		one := settings.Model{Name: m.Name, Upstream: up}
-		if name != m.Name {
-			one.UpstreamModel = name
-		}
-		one.Price = price(cmp.Or(p.Input, m.Info.Input), cmp.Or(p.Output, m.Info.Output))
-		c.add(one, at)
+		deployments, converted[d.name] = append(deployments, d), true
 	}
+	return deployments
 }
 
-// withoutPrefix returns the provider of a model that names none.
-func withoutPrefix(model string, address bool) string {
-	for kind, is := range map[string]bool{"openai": address || ofOpenAI.MatchString(model), "anthropic": !address && ofAnthropic.MatchString(model)} {
-		if is {
-			return kind
-		}
-	}
-	return ""
-}
-
-// add adds a model. A further deployment of a name gets a name of its own. It is a derivative of the
-// first, so that corrections of that reach it. A further name for a deployment becomes an alias or a derivative.
-func (c *conversion) add(m settings.Model, at string) {
-	first := c.model(m.Name)
-	if name := m.Name; first != nil {
-		for n := 2; c.model(m.Name) != nil; n++ {
-			m.Name = name + "-" + strconv.Itoa(n)
-		}
-		m.UpstreamModel = cmp.Or(m.UpstreamModel, name)
-		m.Base = cmp.Or(first.Base, first.Name)
-		c.lose(at, fmt.Sprintf("calls are not spread over several deployments: %s has the first, and this one is %s", name, m.Name))
-	} else if same := c.sameModel(&m); same != nil {
+// addModel adds a deployment. A further deployment of a name gets a name of its own, with the first as its base, so
+// that corrections apply to both. A further name for the same model becomes an alias or gets a base.
+func (c *conversion) addModel(d *deployment) {
+	m := settings.Model{Name: d.name, Upstream: c.addUpstream(d), Price: c.readPrice(d)}
+	sourceID := settings.SourceID(cmp.Or(d.address.text, d.address.variable), d.model)
+	if first := c.findModel(d.name); first != nil {
+		m.Name = uniqueName(d.name, "-", func(name string) bool { return c.reserved[name] })
+		m.Base, c.reserved[m.Name] = cmp.Or(first.Base, first.Name), true
+		c.note(differs, d.entry, fmt.Sprintf("Andon does not balance load: %s uses its first deployment, and this one is %s", d.name, m.Name))
+	} else if same := c.findModel(c.bySource[sourceID]); same != nil {
 		if same.Upstream == m.Upstream && same.Base == "" && (m.Price == same.Price || m.Price == settings.Price{}) {
-			same.Aliases = append(same.Aliases, m.Name)
+			same.Aliases, c.byName[m.Name] = append(same.Aliases, m.Name), c.byName[same.Name]
 			return
 		}
-		m.Base = cmp.Or(same.Base, same.Name) // It keeps its own key and price.
+		m.Base = cmp.Or(same.Base, same.Name) // It keeps its own key, timeout and price.
 	}
+	if d.model != m.Name {
+		m.UpstreamModel = d.model
+	}
+	c.bySource[sourceID] = cmp.Or(c.bySource[sourceID], m.Name)
+	c.byName[m.Name] = len(c.out.Models)
 	c.out.Models = append(c.out.Models, m)
 }
 
-// sameModel returns the converted model that asks the same server for the same model as m; nil if there is none.
-func (c *conversion) sameModel(m *settings.Model) *settings.Model {
-	g := settings.Gateway{Upstreams: c.out.Upstreams}
-	return slicesx.FindPointer(c.out.Models, func(have *settings.Model) bool { return g.SameModel(have, m) })
-}
-
-// model returns the converted model that has this name or alias; nil if there is none.
-func (c *conversion) model(name string) *settings.Model {
-	return slicesx.FindPointer(c.out.Models, func(m *settings.Model) bool { return m.Name == name || slices.Contains(m.Aliases, name) })
-}
-
-// linkStandby makes corrections of a model apply to its standby too, unless the standby is linked already.
-func (c *conversion) linkStandby(m, standby *settings.Model) {
-	isBase := slices.ContainsFunc(c.out.Models, func(o settings.Model) bool { return o.Base == standby.Name })
-	if standby != m && standby.Base == "" && !isBase {
-		standby.Base = cmp.Or(m.Base, m.Name)
+// addUpstream returns the name of the upstream for a deployment. Deployments share one only if all its settings agree.
+func (c *conversion) addUpstream(d *deployment) string {
+	p, host := d.provider, parseAddress(d.address.text)
+	u := settings.Upstream{Wire: d.wire(), BaseURL: cmp.Or(c.useVariable(d.address.variable), d.address.text),
+		Key: c.useVariable(c.keyVariable(d)), AnswerWithin: d.timeout}
+	name := p.prefix
+	switch isOwn := p.owns(d.address); {
+	case p.prefix == "ollama":
+		u.Server = wire.Ollama
+	case p.isAzure() && isOwn && host.Host != "":
+		name, _, _ = strings.Cut(host.Hostname(), ".")
+	case u.Wire != "openai":
+		c.note(differs, d.entry, "Andon does not translate between APIs, so callers of this model must use the API of "+u.Wire)
+	case !isOwn && host.Host != "" && host.Path == "":
+		c.note(differs, d.entry, "Andon adds /v1 to this address, and LiteLLM does not")
 	}
-}
-
-// isStandby reports whether a fallback is the model itself, on whichever server.
-func isStandby(m, fallback *settings.Model) bool {
-	providersName := func(m *settings.Model) string { return strings.ToLower(path.Base(cmp.Or(m.UpstreamModel, m.Name))) }
-	return providersName(m) == providersName(fallback)
-}
-
-// upstream returns the name of the upstream for a deployment, and adds it if it is new. why is set
-// if there can be none.
-func (c *conversion) upstream(at, kind, base, key string) (name, why string) {
-	u := settings.Upstream{Name: kind, Wire: Providers[0].Wire, BaseURL: strings.TrimRight(c.value(base), "/")}
-	variable := strings.Trim(notInName.ReplaceAllString(strings.ToUpper(kind), "_"), "_") + "_API_KEY"
-	own, known := speaking[kind]
-	usual, server := hosted[kind]
-	switch {
-	case known:
-		i := slices.IndexFunc(Providers, func(p Provider) bool { return p.Name == own.provider })
-		if u.BaseURL == "" {
-			u.Name, u.BaseURL = own.provider, cmp.Or(own.base, Providers[i].BaseURL)
-		}
-		variable = Providers[i].Variables[0]
-		if key == "" && base == "" {
-			key = "os.environ/" + variable
-		}
-	case server && cmp.Or(u.BaseURL, usual) != "":
-		u.BaseURL = cmp.Or(u.BaseURL, usual)
-		if m := ofResource.FindStringSubmatch(u.BaseURL); m != nil { // without the path of a deployment
-			u.Name, u.BaseURL = m[2], m[1]
-		}
-		if key == "" && usual == "" && strings.HasPrefix(kind, "azure") {
-			key = "os.environ/" + variable
-		}
-	case server:
-		return "", "it has no api_base"
-	case kind == "":
-		return "", "its provider is not named: write model: PROVIDER/MODEL"
-	default:
-		return "", "there is no upstream for " + kind + ", which does not have OpenAI's API at a fixed address"
+	if p.baseURL != "" && !p.owns(d.address) {
+		name += "-compatible"
 	}
-	if err := upstream.Check(u.BaseURL, u.Wire); err != nil && !strings.Contains(u.BaseURL, "${") {
-		return "", "api_base " + err.Error()
-	}
-	if key != "" && !fromEnv.MatchString(key) { // the new file holds no secrets
-		if c.keys[key] == "" {
-			name := variable
-			for n := 2; slices.Contains(c.vars, name); n++ {
-				name = variable + "_" + strconv.Itoa(n)
-			}
-			c.keys[key] = name
-			c.lose(at+".litellm_params.api_key", "is not copied: put the key into the variable "+name)
-		}
-		key = "os.environ/" + c.keys[key]
-	}
-	u.Key = c.value(key)
 	for _, have := range c.out.Upstreams {
-		if have.BaseURL == u.BaseURL && have.Key == u.Key {
-			return have.Name, ""
+		if have.BaseURL == u.BaseURL && have.Key == u.Key && have.Wire == u.Wire && have.AnswerWithin == u.AnswerWithin {
+			return have.Name
 		}
 	}
-	wanted := u.Name
-	for n := 2; c.out.has(u.Name); n++ {
-		u.Name = wanted + "-" + strconv.Itoa(n)
-	}
+	u.Name = uniqueName(name, "-", func(name string) bool { return c.upstreams[name] })
+	c.upstreams[u.Name] = true
 	c.out.Upstreams = append(c.out.Upstreams, u)
-	return u.Name, ""
+	return u.Name
 }
 
-// value returns a value with LiteLLM's form of a variable replaced.
-func (c *conversion) value(text string) string {
-	m := fromEnv.FindStringSubmatch(text)
-	if m == nil {
-		return text
+// keyVariable returns the variable for a deployment's key, and chooses a new one if it needs that.
+func (c *conversion) keyVariable(d *deployment) string {
+	if !d.needsNewKey {
+		return d.key.variable
 	}
-	c.vars = slicesx.AppendUnique(c.vars, m[1])
-	return "${" + m[1] + "}"
+	id := [2]value{d.address, d.key}
+	if c.newKeys[id] != "" {
+		return c.newKeys[id]
+	}
+	server := cmp.Or(d.address.variable, parseAddress(d.address.text).Host)
+	name := variableName("UPSTREAM_" + server + "_API_KEY")
+	if d.provider.owns(d.address) {
+		name = d.provider.keyVariables()[0]
+	}
+	name = uniqueName(name, "_", func(name string) bool {
+		current, _ := c.lookup(name) // The usual variable may hold the key of another account.
+		return c.reserved[name] || name == d.provider.keyVariables()[0] && current != "" && current != d.key.text
+	})
+	c.newKeys[id], c.reserved[name] = name, true
+	why := "Keys are not copied"
+	if d.key.variable != "" {
+		why = d.key.variable + " is used only for its provider's own address"
+	}
+	c.note(newKey, d.entry, fmt.Sprintf("%s. Put the key for %s into the variable %s", why, server, name))
+	return name
 }
 
-// price converts US dollars for a token. It is none if one of the two is missing.
-func price(in, out string) settings.Price {
-	million := func(text string) settings.Amount {
-		r, ok := new(big.Rat).SetString(text)
-		if !ok {
-			return ""
+// useVariable returns how the new file refers to a variable, or "" if name is empty.
+func (c *conversion) useVariable(name string) string {
+	if name == "" {
+		return ""
+	}
+	c.variables = slicesx.AppendUnique(c.variables, name)
+	return "${" + name + "}"
+}
+
+// uniqueName returns wanted, with a number if that name is taken.
+func uniqueName(wanted, separator string, isTaken func(string) bool) string {
+	name := wanted
+	for n := 2; isTaken(name); n++ {
+		name = wanted + separator + strconv.Itoa(n)
+	}
+	return name
+}
+
+// findModel returns the converted model that has this name or alias, or nil.
+func (c *conversion) findModel(name string) *settings.Model {
+	if i, ok := c.byName[name]; ok {
+		return &c.out.Models[i]
+	}
+	return nil
+}
+
+func (c *conversion) aliasTarget(alias *yamlfile.Node) string {
+	target := c.resolve(cmp.Or(alias.Get("model"), alias))
+	return cmp.Or(target.text, target.variable)
+}
+
+func (c *conversion) addAliases() {
+	for _, alias := range c.aliases {
+		switch m := c.findModel(c.aliasTarget(alias)); {
+		case m == nil:
+			c.note(leftOut, alias, "This alias is left out: there is no model "+c.aliasTarget(alias))
+		case alias.Key == "" || strings.ContainsAny(alias.Key, "*$"):
+			c.note(leftOut, alias, "This alias is left out: it is not a plain name")
+		case c.findModel(alias.Key) == nil:
+			m.Aliases, c.byName[alias.Key] = append(m.Aliases, alias.Key), c.byName[m.Name]
 		}
-		text = r.Mul(r, big.NewRat(1_000_000, 1)).FloatString(6)
-		return settings.Amount(strings.TrimSuffix(strings.TrimRight(text, "0"), "."))
-	}
-	if p := (settings.Price{InputPerM: million(in), OutputPerM: million(out)}); p.InputPerM != "" && p.OutputPerM != "" {
-		return p
-	}
-	return settings.Price{}
-}
-
-func (c *conversion) alias(name, of string) {
-	at := "router_settings.model_group_alias." + name
-	switch m := c.model(of); {
-	case m == nil:
-		c.lose(at, "there is no model "+of)
-	case c.model(name) != nil:
-		c.lose(at, "is the name of a model already")
-	default:
-		m.Aliases = append(m.Aliases, name)
 	}
 }
 
-// fallbacks sets the first fallback of each model. Here it answers while the model is stopped, or
-// late.
-func (c *conversion) fallbacks(section string, list []map[string][]string) {
-	for i, one := range list {
-		for _, name := range slices.Sorted(maps.Keys(one)) {
-			at, m := fmt.Sprintf("%s.fallbacks[%d].%s", section, i, name), c.model(name)
-			if m == nil {
-				c.lose(at, "there is no model "+name)
-				continue
-			}
-			for _, to := range one[name] {
-				switch {
-				case m.Fallback != "":
-					c.lose(at, "a model has one fallback: "+to+" is left out")
-				case c.model(to) == nil:
-					c.lose(at, "there is no model "+to)
-				case isStandby(m, c.model(to)):
-					c.lose(at, to+" is left out, because it is the same model as "+name+" and would answer while "+name+" is stopped")
-					c.linkStandby(m, c.model(to))
-				case c.leads(to, m.Name):
-					c.lose(at, "the fallbacks would form a circle: "+to+" is left out")
-				default:
-					m.Fallback = c.model(to).Name
+// addFallbacks gives each model the first of its fallbacks that is safe to use while the model is stopped.
+func (c *conversion) addFallbacks() {
+	for _, rule := range slices.Concat(c.readSection("router_settings", "fallbacks"), c.readSection("litellm_settings", "fallbacks")) {
+		c.note(differs, nil, "LiteLLM's fallbacks answer when a provider fails. Andon's do not: they answer while a model is "+
+			"stopped or after answer_within, and a provider's error reaches the caller")
+		if rule.Fields == nil || slices.ContainsFunc(rule.Fields, func(list *yamlfile.Node) bool { return list.Text != "" }) {
+			c.note(differs, rule, "This is left out: a fallback is written as MODEL: [FALLBACK]")
+		}
+		for _, list := range rule.Fields {
+			for _, item := range list.Items {
+				target := c.resolve(item)
+				name := cmp.Or(target.text, target.variable, item.Path)
+				if why := c.setFallback(c.findModel(list.Key), c.findModel(name)); why != "" {
+					c.note(differs, list, name+" is left out as a fallback, because "+why)
 				}
 			}
 		}
 	}
 }
 
-// leads reports whether the fallbacks of a model lead to another one.
-func (c *conversion) leads(from, to string) bool {
-	for m := c.model(from); m != nil; m = c.model(m.Fallback) {
-		if m.Name == to {
-			return true
+// setFallback sets a fallback, or says why it does not.
+func (c *conversion) setFallback(m, fallback *settings.Model) (why string) {
+	providersName := func(m *settings.Model) string { return strings.ToLower(path.Base(cmp.Or(m.UpstreamModel, m.Name))) }
+	gateway := settings.Gateway{Upstreams: c.out.Upstreams}
+	switch {
+	case m == nil || fallback == nil:
+		return "one of the two models is not in the new file"
+	case providersName(m) == providersName(fallback) || gateway.SameModel(m, fallback):
+		c.linkStandby(m, fallback)
+		return "it is the same model as " + m.Name + " and would answer while that is stopped"
+	case m.Fallback != "":
+		return "a model has only one fallback"
+	case gateway.Speaks(m) != gateway.Speaks(fallback):
+		return "it has another API"
+	}
+	for next := fallback; next != nil; next = c.findModel(next.Fallback) {
+		if next == m {
+			return "the fallbacks would form a circle"
 		}
 	}
-	return false
+	m.Fallback = fallback.Name
+	return ""
+}
+
+// linkStandby makes corrections of a model apply to its standby too, unless the standby is linked already.
+func (c *conversion) linkStandby(m, standby *settings.Model) {
+	isBase := slices.ContainsFunc(c.out.Models, func(other settings.Model) bool { return other.Base == standby.Name })
+	if standby != m && standby.Base == "" && !isBase {
+		standby.Base = cmp.Or(m.Base, m.Name)
+	}
 }

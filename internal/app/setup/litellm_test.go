@@ -46,7 +46,7 @@ general_settings:
 `
 
 func TestALiteLLMConfigurationIsConverted(t *testing.T) {
-	f, variables, err := FromLiteLLM("config.yaml", []byte(proxyConfig))
+	f, variables, err := importText(t, proxyConfig, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func TestALiteLLMConfigurationIsConverted(t *testing.T) {
 			t.Errorf("the file has the secret %s", secret)
 		}
 	}
-	if want := []string{"AZURE_API_KEY_EU", "AZURE_API_KEY", "ANTHROPIC_API_KEY", "OPENAI_API_KEY", "OWN_BASE", "OPENAI_API_KEY_2"}; !slices.Equal(variables, want) {
+	if want := []string{"AZURE_API_KEY_EU", "AZURE_API_KEY", "ANTHROPIC_API_KEY", "OPENAI_API_KEY", "OWN_BASE"}; !slices.Equal(variables, want) {
 		t.Errorf("variables %v", variables)
 	}
 	text = strings.Replace(text, "${OWN_BASE}", "http://127.0.0.1:8000/v1", 1) // the test's variables are no addresses
@@ -71,7 +71,7 @@ func TestALiteLLMConfigurationIsConverted(t *testing.T) {
 		"claude":     {Upstream: "anthropic", UpstreamModel: "claude-sonnet-4-5"},
 		"gpt-5-mini": {Upstream: "openai"},
 		"llama":      {Upstream: "ollama", UpstreamModel: "llama3.1"},
-		"own":        {Upstream: "openai-2", UpstreamModel: "acme/own"},
+		"own":        {Upstream: "openai-compatible", UpstreamModel: "acme/own"},
 	} {
 		m := g.Model(name)
 		if m == nil {
@@ -86,16 +86,16 @@ func TestALiteLLMConfigurationIsConverted(t *testing.T) {
 		t.Errorf("%d models", len(g.Models))
 	}
 	for _, note := range []string{
-		"line 8: model_list[0].litellm_params.rpm: has no equivalent here",
-		"line 10: model_list[1]: calls are not spread over several deployments: gpt-4o has the first, and this one is gpt-4o-2",
-		"line 11: model_list[1].litellm_params.api_key: ...not copied...AZURE_API_KEY",
+		"line 8: model_list[0].litellm_params.rpm: This limit no longer applies",
+		"line 10: model_list[1]: Andon does not balance load: gpt-4o uses its first deployment, and this one is gpt-4o-2",
+		"line 10: model_list[1]: ...not copied...AZURE_API_KEY",
 		"titan is left out: there is no upstream for bedrock",
 		"stands for many models",
-		"litellm_settings.drop_params: has no equivalent here",
-		"the fallbacks would form a circle: gpt-4o is left out",
-		"a model has one fallback: gpt-5-mini is left out",
-		"router_settings.model_group_alias.lost: there is no model nothing",
-		"general_settings.master_key: callers get keys of their own",
+		"litellm_settings.drop_params: Andon forwards parameters unchanged",
+		"gpt-4o is left out as a fallback, because the fallbacks would form a circle",
+		"gpt-5-mini is left out as a fallback, because a model has only one",
+		"router_settings.model_group_alias.lost: ...there is no model nothing",
+		"general_settings.master_key: ...andon keys create",
 	} {
 		if !wordstest.Contains(text, note) {
 			t.Errorf("no note %q", note)
@@ -111,17 +111,26 @@ func TestOtherFilesAreNotConverted(t *testing.T) {
 		"gateway: {}\n":         "has no model_list",
 		"model_list: [\n":       "config.yaml:1:13: ",
 		"model_list:\n\t- a: b": "config.yaml:2:1: a tab in the indentation",
-		"model_list: [{model_name: a, litellm_params: {model: bedrock/a}}]": "no model of config.yaml can be converted:\nline 1: ",
+		"model_list: [{model_name: a, litellm_params: {model: bedrock/a}}]": "config.yaml can be converted.\nModels that were left out:\n  line 1: ",
+		"":                       "has no model_list",
+		"- model_list\n":         "has no model_list",
+		"model_list: {a: b}\n":   "has no model_list",
+		"model_list: [a]\n":      "it has no model_name",
+		"model_list: &a [*a]\n":  "holds itself",
+		"include: more.yaml\n":   "include must be a list",
+		"include: [gone.yaml]\n": "gone.yaml",
+		"#" + strings.Repeat("x", maxImportBytes):                      "at most 1 MiB",
+		"model_list: [" + strings.Repeat("a,", maxImportModels) + "a]": "more than 2000 models",
 	} {
-		if _, _, err := FromLiteLLM("config.yaml", []byte(text)); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("%q: %v", text, err)
+		if _, _, err := importText(t, text, nil); err == nil || !strings.Contains(err.Error(), says) {
+			t.Errorf("%.80q: %v", text, err)
 		}
 	}
 }
 
 func TestFromLiteLLM_LinksTheNamesOfOneModel(t *testing.T) {
 	t.Parallel()
-	f, _, err := FromLiteLLM("config.yaml", []byte(`model_list:
+	f, _, err := importText(t, `model_list:
   - {model_name: big, litellm_params: {model: hosted_vllm/big-70b, api_base: "http://127.0.0.1:8001/v1"}}
   - {model_name: helpdesk, litellm_params: {model: hosted_vllm/big-70b, api_base: "http://127.0.0.1:8001/v1"}}
   - {model_name: billed, litellm_params: {model: openai/big-70b, api_base: "http://localhost:8001/v1", api_key: os.environ/KEY}}
@@ -129,7 +138,7 @@ func TestFromLiteLLM_LinksTheNamesOfOneModel(t *testing.T) {
   - {model_name: small, litellm_params: {model: hosted_vllm/small-8b, api_base: "http://127.0.0.1:8002/v1"}}
 router_settings:
   fallbacks: [{big: [standby, helpdesk, small]}, {standby: [helpdesk]}]
-`))
+`, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -32,9 +32,9 @@ sim:
   listen: 127.0.0.1:8082
 `
 
-	listeners = `  listen: 127.0.0.1:8080           # callers
-  admin: 127.0.0.1:8081            # health, metrics, emergency orders; keep it private
-  # listen: 0.0.0.0:8080           # callers on other machines; needs tls
+	listeners = `  listen: 127.0.0.1:%[1]d           # callers
+  admin: 127.0.0.1:%[2]d            # health, metrics, emergency orders; keep it private
+  # listen: 0.0.0.0:%[1]d           # callers on other machines; needs tls
   # tls: {mode: auto, hosts: [gw.example.com]}            # or {cert: FILE, key: FILE}, or {mode: off} behind a proxy
 `
 

@@ -114,10 +114,14 @@ func (r *Reader) Read(name string, data []byte, into any) {
 		d.collect(body)
 		d.fields(body, reflect.ValueOf(into).Elem(), "", 0)
 	}
-	// Under a character that only looks like a blank, the parser sees another name or
-	// another level, and its message names those.
-	for i := range r.Faults[before:] {
-		f := &r.Faults[before+i]
+	explainFalseBlanks(r.Faults[before:], text)
+}
+
+// explainFalseBlanks rewrites the faults in lines with a character that only looks like a blank. There the parser
+// sees another name or another level, and its message names those.
+func explainFalseBlanks(faults []Fault, text []byte) {
+	for i := range faults {
+		f := &faults[i]
 		if f.Line == 0 {
 			continue
 		}

@@ -18,14 +18,14 @@ var agents = []*agent{
 		sends: sent{session: true, user: true},
 	},
 	{
-		name: "gemini-cli", file: ".bin/gemini", model: "gemini-2.5-pro",
+		name: "gemini-cli", file: ".bin/gemini", model: "gemini-3.1-pro-preview",
 		tool: "run_shell_command", input: `{"command":%s}`,
 		env:   []string{"GEMINI_TELEMETRY_ENABLED=false", "GEMINI_SANDBOX=false", "GEMINI_CLI_TRUST_WORKSPACE=true"},
 		run:   []string{"--yolo", "--prompt"},
 		again: []string{"--yolo", "--resume", "latest", "--prompt"},
 	},
 	{
-		name: "opencode", file: "opencode-linux-*/bin/opencode", model: "gpt-5.2", others: []string{"gpt-5-mini"},
+		name: "opencode", file: "opencode-linux-*/bin/opencode", model: "gpt-5.2", others: []string{"gpt-5.4-mini"},
 		tool: "bash", input: `{"command":%s,"description":"count"}`,
 		run:   []string{"run"},
 		again: []string{"run", "--continue"},
