@@ -54,7 +54,15 @@ func (a *App) drain(ctx context.Context, out io.Writer) {
 	ctx, stop := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	context.AfterFunc(ctx, stop)
-	fmt.Fprintln(out, "stopping; press Ctrl-C again to end it at once")
+	printed := make(chan struct{})
+	go func() {
+		fmt.Fprintln(out, "stopping; press Ctrl-C again to end it at once")
+		close(printed)
+	}()
+	select {
+	case <-printed:
+	case <-time.After(flushTimeout): // The access log may have filled a pipe that nobody reads.
+	}
 	if a.gateway != nil {
 		a.gateway.Drain(ctx)
 	}

@@ -25,6 +25,13 @@ func TestAClampOnReasoningReachesModelsThatThinkByDefault(t *testing.T) {
 			t.Errorf("%s: %d, sent %s", more, a.status, got)
 		}
 	}
+	a := send(t, g, "/v1beta/openai/chat/completions", chat("sim-large", "x"))
+	if _, got := pr.last(); a.status != 200 || !strings.Contains(got, `"thinking_budget":300`) {
+		t.Errorf("the compatible route: %d, sent %s", a.status, got)
+	}
+	if a := send(t, g, "/v1beta/interactions", `{"model":"sim-large","input":"x"}`); a.status != 422 {
+		t.Errorf("an interaction, which has no budget: %d %s", a.status, a.body)
+	}
 	for more, want := range map[string]int{``: 422, `,"generationConfig":{"thinkingConfig":{"thinkingBudget":200}}`: 200} { // a batch cannot be changed
 		a := send(t, g, strings.Replace(path, ":g", ":batchG", 1), `{"batch":{"inputConfig":{"requests":{"requests":[{"request":{"contents":[{"parts":[{"text":"x"}]}]`+more+`}}]}}}}`)
 		if a.status != want {

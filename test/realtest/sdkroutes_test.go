@@ -23,7 +23,7 @@ func TestSDKRoutes_ServedOrRefusedWithAReason(t *testing.T) {
 	}
 	a := startAndon(t, "gateway:\n"+tracedModels)
 	for _, sdk := range []struct{ name, wire, header, errorShape string }{
-		{"openai", "openai", "X-Stainless-Lang", `"type":"invalid_request_error"`},
+		{"openai", "openai", "X-Stainless-Lang", `"param":null,"code":`},
 		{"anthropic", "anthropic", "Anthropic-Version", `"type":"not_found_error"`},
 		{"google-genai", "gemini", "X-Goog-Api-Client", `"status":"NOT_FOUND"`},
 	} {
