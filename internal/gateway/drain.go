@@ -14,7 +14,7 @@ import (
 
 // shuttingDown ends the requests that still run when the drain is over.
 var shuttingDown = reason{status: http.StatusServiceUnavailable, code: "andon_shutting_down",
-	detail: "The gateway shut down before this request was complete. Send the request again."}
+	detail: "The gateway shut down before this request was complete."}
 
 // lastWords is how long callers have to receive that error before their connections are closed.
 const lastWords = 2 * time.Second
