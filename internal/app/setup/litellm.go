@@ -143,11 +143,11 @@ func (c *conversion) addUpstream(d *deployment) string {
 		Key: c.useVariable(c.keyVariable(d)), AnswerWithin: d.timeout}
 	name := p.prefix
 	switch isOwn := p.owns(d.address); {
-	case p.prefix == "ollama":
+	case p.prefix == wire.Ollama:
 		u.Server = wire.Ollama
 	case p.isAzure() && isOwn && host.Host != "":
 		name, _, _ = strings.Cut(host.Hostname(), ".")
-	case u.Wire != "openai":
+	case p.wire != "" && !isOwn:
 		c.note(differs, d.entry, "Andon does not translate between APIs, so callers of this model must use the API of "+u.Wire)
 	case !isOwn && host.Host != "" && host.Path == "":
 		c.note(differs, d.entry, "Andon adds /v1 to this address, and LiteLLM does not")

@@ -76,17 +76,14 @@ func (c *conversion) readDeployment(entry *yamlfile.Node) (*deployment, error) {
 func (d *deployment) setProvider(prefix string) error {
 	if before, _, found := strings.Cut(d.model, "/"); found {
 		prefix = cmp.Or(prefix, before)
-	} else if prefix == "" && findProvider("anthropic").models.MatchString(d.model) {
-		prefix = "anthropic"
 	}
-	d.provider = findProvider(cmp.Or(prefix, "openai"))
+	prefix = cmp.Or(prefix, guessPrefix(d.model))
+	d.provider = findProvider(prefix)
 	if d.provider == nil {
 		return fmt.Errorf("there is no upstream for %s. If it has OpenAI's API, write openai/MODEL with an api_base", prefix)
 	}
 	d.model = strings.TrimPrefix(d.model, prefix+"/")
-	if d.provider.isAzure() || d.provider.prefix == "openai" {
-		d.model = routingPrefix.ReplaceAllString(d.model, "")
-	}
+	d.model = routingPrefix.ReplaceAllString(d.model, "")
 	if d.name == "" || d.model == "" {
 		return errors.New("it has no model_name, or no model in litellm_params")
 	}
@@ -114,7 +111,7 @@ func (c *conversion) findAddress(d *deployment) error {
 	// Which of these places wins depends on the route and on LiteLLM's version, so they must agree.
 	places := []*yamlfile.Node{d.params, credential, c.root.Get("router_settings", "default_litellm_params")}
 	hasAddress := func(n *yamlfile.Node) bool { return !isEmpty(n.Get("api_base")) || !isEmpty(n.Get("base_url")) }
-	if d.provider.prefix == "ollama" || d.provider.prefix == "openai" && !slices.ContainsFunc(places, hasAddress) {
+	if d.provider.prefix == "ollama" || d.provider.isDefault && !slices.ContainsFunc(places, hasAddress) {
 		places = append(places, library)
 	}
 	for _, place := range places {

@@ -9,18 +9,19 @@ import (
 
 // liteLLMProvider is a provider of LiteLLM that Andon can forward requests to. The facts are those of LiteLLM 1.115.
 type liteLLMProvider struct {
-	prefix      string   // before the slash in a model
-	baseURL     string   // its public address with OpenAI's API, if it has one
-	localURL    string   // the usual address of a self-hosted server
-	otherHosts  []string // that also belong to the provider
-	keyVars     []string // besides PREFIX_API_KEY
-	addressVars []string // besides PREFIX_API_BASE
-	wire        string   // what LiteLLM speaks to another address than the public one, if not OpenAI's API
-	models      *regexp.Regexp
+	prefix      string         // before the slash in a model
+	baseURL     string         // its public address with OpenAI's API, if it has one
+	localURL    string         // the usual address of a self-hosted server
+	otherHosts  []string       // that also belong to the provider
+	keyVars     []string       // besides PREFIX_API_KEY
+	addressVars []string       // besides PREFIX_API_BASE
+	wire        string         // what LiteLLM speaks to another address than the public one, if not OpenAI's API
+	models      *regexp.Regexp // the names of its public models, if private servers often use its prefix
+	isDefault   bool           // it gets the models without a prefix, and the api_base of litellm_settings
 }
 
 var liteLLMProviders = []liteLLMProvider{
-	{prefix: "openai", baseURL: "https://api.openai.com", addressVars: []string{"OPENAI_BASE_URL"},
+	{prefix: "openai", baseURL: "https://api.openai.com", addressVars: []string{"OPENAI_BASE_URL"}, isDefault: true,
 		models: regexp.MustCompile(`^(gpt-([0-9]|image|audio|realtime|rosalind)|chatgpt-|chat-latest|o[0-9]+(-|$)|ft:|` +
 			`text-(embedding-(3|ada)|moderation)|omni-|dall-e|whisper-1|tts-1|sora-|codex-|computer-use|(davinci|babbage)-002)`)},
 	{prefix: "anthropic", baseURL: "https://api.anthropic.com/v1", addressVars: []string{"ANTHROPIC_BASE_URL"},
@@ -90,6 +91,16 @@ func findProvider(prefix string) *liteLLMProvider {
 		return &liteLLMProvider{prefix: prefix}
 	}
 	return nil
+}
+
+// guessPrefix returns the provider of a model that names none.
+func guessPrefix(model string) (prefix string) {
+	for _, p := range liteLLMProviders {
+		if p.isDefault || p.models != nil && p.models.MatchString(model) {
+			prefix = p.prefix
+		}
+	}
+	return prefix
 }
 
 func (p *liteLLMProvider) keyVariables() []string {

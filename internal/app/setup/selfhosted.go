@@ -19,6 +19,9 @@ import (
 	"andon/internal/wire"
 )
 
+// serverWire is the API that all self-hosted servers have.
+const serverWire = "openai"
+
 // usualPorts has the port on which each self-hosted server listens by default.
 var usualPorts = map[string]string{wire.LlamaCpp: "8080", wire.Ollama: "11434", wire.VLLM: "8000", wire.SGLang: "30000"}
 
@@ -58,7 +61,7 @@ func NewServer(kind, address string, lookup func(string) (string, bool)) (Server
 		u.Host = net.JoinHostPort(host, cmp.Or(u.Port(), usualPorts[kind]))
 	}
 	u.Path = strings.TrimSuffix(strings.TrimRight(u.Path, "/"), "/v1") + "/v1"
-	if u.User != nil || u.RawQuery != "" || u.Fragment != "" || upstream.Check(u.String(), "openai") != nil {
+	if u.User != nil || u.RawQuery != "" || u.Fragment != "" || upstream.Check(u.String(), serverWire) != nil {
 		return Server{}, fmt.Errorf("the address of %s must be http:// or https://, a host, and at most a path such as /v1", kind)
 	}
 	return Server{Kind: kind, BaseURL: u.String()}, nil
@@ -102,7 +105,7 @@ func (s *Server) Placeholder() string { return "REPLACE-WITH-YOUR-" + variableNa
 
 // AddServer adds a self-hosted server with its models, or with a placeholder if it has none.
 func (f *File) AddServer(s Server) {
-	f.Upstreams = append(f.Upstreams, settings.Upstream{Name: s.Kind, Wire: "openai", Server: s.Kind, BaseURL: s.BaseURL})
+	f.Upstreams = append(f.Upstreams, settings.Upstream{Name: s.Kind, Wire: serverWire, Server: s.Kind, BaseURL: s.BaseURL})
 	if len(s.Models) == 0 {
 		s.Models = []string{s.Placeholder()}
 		f.Notes = append(f.Notes, "TO DO: replace "+s.Placeholder()+" below with a model that "+s.BaseURL+"/models lists.")
