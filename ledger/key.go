@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"syscall"
 
 	"golang.org/x/mod/sumdb/note"
 
@@ -30,9 +31,9 @@ func NewSigner(name string) (skey, vkey string, err error) {
 }
 
 // LoadOrCreateSigner reads the private key at path, or creates one, and returns it with the
-// text of its public key. It also writes the public key to <path>.pub. The key file has mode
-// 0600 and is written atomically. A key file that other users can read, or with another name in
-// it, is refused.
+// text of its public key. It also writes the public key to <path>.pub, unless the folder is
+// read-only. The key file has mode 0600 and is written atomically. A key file that other users can
+// read, or with another name in it, is refused.
 func LoadOrCreateSigner(path, name string) (s note.Signer, vkey string, err error) {
 	data, err := keyfile.Read(path)
 	if errors.Is(err, os.ErrNotExist) {
@@ -48,10 +49,8 @@ func LoadOrCreateSigner(path, name string) (s note.Signer, vkey string, err erro
 	if err != nil {
 		return nil, "", fmt.Errorf("read key: %w", err)
 	}
-	if fi, err := os.Stat(path); err != nil {
+	if err := keyfile.CheckPrivate(path); err != nil {
 		return nil, "", fmt.Errorf("read key: %w", err)
-	} else if fi.Mode().Perm()&0o077 != 0 {
-		return nil, "", fmt.Errorf("read key: %s has mode %#o: other users can read it; make a new key, or chmod 600 if none has read it", path, fi.Mode().Perm())
 	}
 	skey := strings.TrimSpace(string(data))
 	if s, err = note.NewSigner(skey); err == nil {
@@ -72,7 +71,8 @@ func publish(path, vkey string) error {
 	have, err := keyfile.Read(path)
 	switch {
 	case errors.Is(err, os.ErrNotExist):
-		if err := writeNew(path, []byte(vkey+"\n"), 0o644); err != nil {
+		err := writeNew(path, []byte(vkey+"\n"), 0o644)
+		if err != nil && !errors.Is(err, syscall.EROFS) && !errors.Is(err, os.ErrPermission) {
 			return fmt.Errorf("publish key: %w", err)
 		}
 	case err != nil:

@@ -181,12 +181,8 @@ func LoadOrCreate(path string) (Signer, error) {
 }
 
 func loadSigner(path string) (Signer, error) {
-	st, err := os.Stat(path)
-	if err != nil {
+	if err := keyfile.CheckPrivate(path); err != nil {
 		return Signer{}, fmt.Errorf("read key file: %w", err)
-	}
-	if st.Mode().Perm()&0o077 != 0 {
-		return Signer{}, fmt.Errorf("read key file %s: others can read it (mode %04o); run: chmod 600 %s", path, st.Mode().Perm(), path)
 	}
 	text, err := keyfile.Read(path)
 	if err != nil {

@@ -63,7 +63,7 @@ func TestTheAuthorityIsMadeOnce(t *testing.T) {
 	if _, err := ReadPool(file); err == nil || !strings.Contains(err.Error(), "private key") {
 		t.Errorf("a private key was taken for certificates: %v", err)
 	}
-	if err := os.Chmod(file, 0o640); err != nil {
+	if err := os.Chmod(file, 0o644); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := LoadOrCreateCA(file, "test", time.Now); err == nil || !strings.Contains(err.Error(), "chmod 600") {

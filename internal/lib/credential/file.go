@@ -119,12 +119,8 @@ func readFile(file string) ([]byte, error) {
 }
 
 func readPrivate(file string) ([]byte, error) {
-	st, err := os.Stat(file)
-	if err != nil {
+	if err := keyfile.CheckPrivate(file); err != nil {
 		return nil, err
-	}
-	if st.Mode().Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("%s: others can read it (mode %04o); run: chmod 600 %s", file, st.Mode().Perm(), file)
 	}
 	return readFile(file)
 }

@@ -111,7 +111,7 @@ func (k *Key) Close() error {
 	return k.close()
 }
 
-// readPIN reads the PIN from a file, which only its owner may be able to read.
+// readPIN reads the PIN from a file, which other users must not be able to read.
 func readPIN(path string) (string, error) {
 	if path == "" {
 		return "", fmt.Errorf("%w: the token needs a PIN: configure the file that holds it", ErrPIN)
@@ -120,8 +120,11 @@ func readPIN(path string) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("%w: read PIN: %w", ErrPIN, err)
 	}
-	if fi.Mode().Perm()&0o077 != 0 || !fi.Mode().IsRegular() {
-		return "", fmt.Errorf("%w: %s must be a file that only its owner can read (mode %04o); run: chmod 600 %s", ErrPIN, path, fi.Mode().Perm(), path)
+	if !fi.Mode().IsRegular() {
+		return "", fmt.Errorf("%w: %s must be a regular file", ErrPIN, path)
+	}
+	if err := keyfile.CheckPrivate(path); err != nil {
+		return "", fmt.Errorf("%w: %w", ErrPIN, err)
 	}
 	data, err := keyfile.Read(path)
 	if err != nil {

@@ -12,7 +12,6 @@ import (
 	"io/fs"
 	"math"
 	"net/url"
-	"os"
 	"strconv"
 	"strings"
 	"time"
@@ -71,10 +70,8 @@ func LoadOrCreateCosigner(path, name string) (*Cosigner, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read cosigner's key: %w", err)
 	}
-	if fi, err := os.Stat(path); err != nil {
+	if err := keyfile.CheckPrivate(path); err != nil {
 		return nil, fmt.Errorf("read cosigner's key: %w", err)
-	} else if fi.Mode().Perm()&0o077 != 0 {
-		return nil, fmt.Errorf("read cosigner's key: %s has mode %#o, and other users can read it: remove it for a new key, or chmod 600 if none has read it", path, fi.Mode().Perm())
 	}
 	f := strings.SplitN(strings.TrimSpace(string(data)), "+", 5)
 	bad := fmt.Errorf("read cosigner's key: %s does not hold PRIVATE+KEY+<name>+<hash>+<key>", path)

@@ -1,0 +1,5 @@
+//go:build unix && !linux
+
+package keyfile
+
+func isSecretMount(string) bool { return false }
