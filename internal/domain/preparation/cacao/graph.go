@@ -32,6 +32,9 @@ type reader struct {
 	nodes  map[string]*node  // the first playbook step for each step of the workflow
 	order  []*node
 	names  map[string]bool
+
+	declared map[string]bool // variables that have become the playbook's, by their names in the document
+	inserted int             // bytes that variables and targets have added to texts
 }
 
 // node is a playbook step that is being built.
@@ -56,7 +59,8 @@ type condition struct {
 
 func (r *reader) read() error {
 	d := r.d
-	if r.p = (&playbook.Playbook{Name: slug(d.Name), Description: prose(d.Description), Steps: []playbook.Step{}}); len(r.p.Description) > playbook.MaxText {
+	global := scope{reader: r}
+	if r.p = (&playbook.Playbook{Name: slug(global.label(d.Name)), Description: prose(global.label(d.Description)), Steps: []playbook.Step{}}); len(r.p.Description) > playbook.MaxText {
 		r.p.Description = strings.ToValidUTF8(r.p.Description[:playbook.MaxText], "")
 		r.imp.note("the description was cut after %d bytes", playbook.MaxText)
 	}
@@ -66,9 +70,14 @@ func (r *reader) read() error {
 	if d.WorkflowException != "" {
 		r.imp.note("workflow_exception %s was left out: a failed step waits until an operator retries or skips it", short(d.WorkflowException))
 	}
+	r.noteLeftOut("the playbook", map[string]bool{"authentication_info_definitions": len(d.AuthenticationInfo) > 0,
+		"markings": len(d.Markings) > 0, "playbook_extensions": len(d.PlaybookExtensions) > 0, "external_references": len(d.ExternalReferences) > 0})
 	r.variables()
 	if _, err := r.walk([]edge{{}}, d.WorkflowStart, ""); err != nil {
 		return err
+	}
+	if r.inserted > MaxDocument {
+		return bad("", "its variables and targets would add more than %d bytes to its texts", MaxDocument)
 	}
 	for at := range d.Workflow {
 		if _, met := r.seen[at]; !met && d.Workflow[at].Type != typeEnd {
@@ -144,6 +153,12 @@ func (r *reader) first(in []edge, at string, s playbook.Step) *node {
 }
 
 func (r *reader) step(in []edge, at string, s *Step) ([]edge, error) {
+	vars := scope{r, s.Variables}
+	s.Name = vars.label(s.Name)
+	isTask := s.Type == typeAction || s.Type == typePlaybook
+	r.noteLeftOut(at, map[string]bool{"in_args": len(s.InArgs) > 0, "out_args": len(s.OutArgs) > 0, "owner": s.Owner != "",
+		"step_extensions": len(s.Extensions) > 0, "external_references": len(s.ExternalReferences) > 0,
+		"description": !isTask && s.Description != "", "step_variables": s.Type == typePlaybook && len(s.Variables) > 0})
 	if s.Delay > 0 && s.Type != typeStart {
 		wait := time.Duration(min(s.Delay, (30*24*time.Hour).Milliseconds())) * time.Millisecond
 		n := r.first(in, at, playbook.Step{Name: r.name("before " + cmp.Or(s.Name, at)), Wait: correction.Duration(max(wait, time.Second))})
@@ -162,7 +177,8 @@ func (r *reader) step(in []edge, at string, s *Step) ([]edge, error) {
 		}
 		return r.then(in, at, s)
 	case typePlaybook:
-		n := r.first(in, at, playbook.Step{Name: r.name(title), Task: &playbook.Task{Do: "Carry out the playbook " + line(s.PlaybookID, 128) + ", then say that it is done."}})
+		c := Command{Type: "manual", Command: "Carry out the playbook " + line(s.PlaybookID, 128) + ", then say that it is done."}
+		n := r.first(in, at, playbook.Step{Name: r.name(title), Task: &playbook.Task{Do: c.text(vars, s)}})
 		return r.then([]edge{{node: n}}, at, s)
 	case typeParallel:
 		if len(s.NextSteps) < 2 {
@@ -178,7 +194,7 @@ func (r *reader) step(in []edge, at string, s *Step) ([]edge, error) {
 		}
 		return r.then(out, at, s)
 	case typeIf:
-		return r.branches(in, at, s, line("Does this hold? "+s.Condition, playbook.MaxText-8), []branch{{"true", s.OnTrue}, {"false", s.OnFalse}}, "false")
+		return r.branches(in, at, s, line("Does this hold? "+vars.text(s.Condition), playbook.MaxText-8), []branch{{"true", s.OnTrue}, {"false", s.OnFalse}}, "false")
 	case typeSwitch:
 		var list []branch
 		for _, c := range slices.Sorted(maps.Keys(s.Cases)) {
@@ -189,7 +205,7 @@ func (r *reader) step(in []edge, at string, s *Step) ([]edge, error) {
 			usual = "none of these"
 			list = append(list, branch{usual, ""})
 		}
-		return r.branches(in, at, s, line("Which is it? "+s.Switch, playbook.MaxText-8), list, usual)
+		return r.branches(in, at, s, line("Which is it? "+vars.text(s.Switch), playbook.MaxText-8), list, usual)
 	case typeWhile:
 		return nil, bad(at, "while-conditions are not supported: write the steps out, or as a task that people repeat")
 	}
@@ -252,10 +268,10 @@ func (r *reader) then(in []edge, at string, s *Step) ([]edge, error) {
 // command converts one command of an action into a playbook step. If it is not a correction, it
 // becomes a task that shows its text; nothing is executed.
 func (r *reader) command(at string, s *Step, i int) playbook.Step {
-	c := &s.Commands[i]
+	c, vars := &s.Commands[i], scope{r, s.Variables}
 	out := playbook.Step{Name: r.name(cmp.Or(s.Name, at))}
 	if c.Type == "openc2-http" {
-		cor, stands, err := c.read(line(cmp.Or(s.Name, at), playbook.MaxLine))
+		cor, stands, err := vars.inContent(*c).read(line(cmp.Or(s.Name, at), playbook.MaxLine))
 		if err == nil {
 			alone := playbook.Playbook{Name: "x", Vars: r.p.Vars, Steps: []playbook.Step{{Name: "x", Correction: cor, For: stands}}, Exit: []string{"x"}}
 			for _, f := range alone.Validate(playbook.Known{}) {
@@ -267,6 +283,7 @@ func (r *reader) command(at string, s *Step, i int) playbook.Step {
 		if err == nil {
 			out.Correction, out.For, out.Confirm = cor, stands, true
 			r.imp.note("step %s is a correction now, and has to be confirmed by an operator", at)
+			r.noteLeftOut("the correction in "+at, map[string]bool{"agent": s.Agent != "", "targets": len(s.Targets) > 0, "description": s.Description != ""})
 			return out
 		}
 		if !errors.Is(err, errNoCorrection) {
@@ -276,7 +293,8 @@ func (r *reader) command(at string, s *Step, i int) playbook.Step {
 	} else if c.Type != "manual" {
 		r.imp.note("command %d of %s (%s) is a task now: it is not executed", i+1, at, short(c.Type))
 	}
-	out.Task = &playbook.Task{Do: c.text(), Who: r.who(s.Agent)}
+	r.noteLeftOut("a command of "+at, map[string]bool{"headers": len(c.Headers) > 0, "members of its type": len(c.Other) > len("{}")})
+	out.Task = &playbook.Task{Do: c.text(vars, s), Who: line(vars.label(r.d.AgentDefinitions[vars.label(s.Agent)].Name), playbook.MaxLine)}
 	if s.Timeout > 0 {
 		out.Task.Within = within(s.Timeout, 0)
 	}
@@ -284,11 +302,12 @@ func (r *reader) command(at string, s *Step, i int) playbook.Step {
 }
 
 // text returns the text of a command for a person.
-func (c *Command) text() string {
+func (c *Command) text(vars scope, s *Step) string {
 	parts := []string{}
 	if c.Type != "manual" {
 		parts = append(parts, "By hand, after reading it ("+line(c.Type, 40)+"):")
 	}
+	parts = append(parts, vars.context(s)...)
 	for _, t := range []struct {
 		text string
 		b64  bool
@@ -302,12 +321,12 @@ func (c *Command) text() string {
 				text = string(data)
 			}
 		}
-		if text = prose(text); text != "" {
+		if text = prose(vars.text(text)); text != "" {
 			parts = append(parts, text)
 		}
 	}
 	out := strings.Join(parts, "\n")
-	if len(c.Other) > len("{}") {
+	if len(c.Other) > len("{}") || len(c.Headers) > 0 {
 		out += "\n(its other members are in the imported file)"
 	}
 	if strings.TrimSpace(out) == "" {
@@ -318,11 +337,6 @@ func (c *Command) text() string {
 		out = strings.ToValidUTF8(out[:playbook.MaxText-len(cut)], "") + cut
 	}
 	return out
-}
-
-// who returns the agent's name.
-func (r *reader) who(agent string) string {
-	return line(r.d.AgentDefinitions[agent].Name, playbook.MaxLine)
 }
 
 // within returns a timeout in the range for decisions by people: a minute to a week.
@@ -432,23 +446,5 @@ func anyOf(ways []*condition) (_ *condition, ok bool) {
 		default:
 			return nil, false
 		}
-	}
-}
-
-// variables imports the variables that can have a value before the run.
-func (r *reader) variables() {
-	for _, name := range slices.Sorted(maps.Keys(r.d.Variables)) {
-		v := r.d.Variables[name]
-		bare := strings.TrimSuffix(strings.TrimPrefix(name, "__"), "__")
-		one := playbook.Var{Name: bare, Description: prose(v.Description)}
-		if v.Value != nil {
-			one.Default = *v.Value
-		}
-		p := playbook.Playbook{Name: "x", Vars: []playbook.Var{one}, Steps: []playbook.Step{{Name: "x", Wait: correction.Duration(time.Minute)}}, Exit: []string{"x"}}
-		if playbook.Broken(p.Validate(playbook.Known{})) || len(r.p.Vars) == playbook.MaxVars || !v.External && one.Default == "" {
-			r.imp.note("the variable %s was left out: it has no value before a run, or none that can be imported; texts that refer to it are unchanged", short(name))
-			continue
-		}
-		r.p.Vars = append(r.p.Vars, one)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/playbook"
 )
@@ -146,7 +147,7 @@ func Read(data []byte, now time.Time) (*Import, error) {
 	if raw, ok := d.PlaybookExtensions[extensionID]; ok {
 		return imp, imp.own(d, raw)
 	}
-	r := &reader{d: d, imp: imp, seen: map[string][]edge{}, active: map[string]bool{}, nodes: map[string]*node{}, names: map[string]bool{}}
+	r := &reader{d: d, imp: imp, seen: map[string][]edge{}, active: map[string]bool{}, nodes: map[string]*node{}, names: map[string]bool{}, declared: map[string]bool{}}
 	if err := r.read(); err != nil {
 		return nil, err
 	}
@@ -192,8 +193,8 @@ func (imp *Import) own(d *Document, raw jsontext.Value) error {
 }
 
 func (imp *Import) note(format string, args ...any) {
-	if len(imp.Notes) < 2*MaxWorkflow {
-		imp.Notes = append(imp.Notes, fmt.Sprintf(format, args...))
+	if len(imp.Notes) < 4*MaxWorkflow {
+		imp.Notes = slicesx.AppendUnique(imp.Notes, fmt.Sprintf(format, args...))
 	}
 }
 
