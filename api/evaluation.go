@@ -9,8 +9,22 @@ import (
 // NewEvaluation adds a regression case to an incident.
 type NewEvaluation struct {
 	Incident string `json:"incident"`
-	Source   string `json:"source"`         // the case file, in YAML. It becomes an attachment of the incident
-	File     string `json:"file,omitempty"` // what errors call it; default case.yaml
+	Source   string `json:"source"`         // the case file in YAML, or a dataset in JSON Lines or CSV. The case becomes an attachment of the incident
+	File     string `json:"file,omitempty"` // what errors call it; default case.yaml. The name of a table has to end in .csv or .tsv
+
+	Dataset EvaluationDataset `json:"dataset,omitzero"` // only for a source in JSON Lines or CSV
+}
+
+// EvaluationDataset has what a dataset of another evaluation tool does not say about a regression case.
+type EvaluationDataset struct {
+	Name            string   `json:"name,omitempty"`             // default: the file's name
+	Model           string   `json:"model,omitempty"`            // default: the incident's model
+	IncidentVersion string   `json:"incident_version,omitempty"` // default: the one that is served
+	FixVersion      string   `json:"fix_version,omitempty"`      // default: the one that is served
+	Match           string   `json:"match,omitempty"`            // how a response is compared with a row's expected text; default equals
+	FailIf          string   `json:"fail_if,omitempty"`          // a CEL expression that fails a response to any row
+	Rows            string   `json:"rows,omitempty"`             // the rows to use, such as 21-40; default: all
+	Ignore          []string `json:"ignore,omitempty"`           // columns or fields to leave out
 }
 
 // RunEvaluation asks for a run of a regression case. Bounds that are left out are those of the plan.

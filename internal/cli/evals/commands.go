@@ -47,10 +47,16 @@ func (c *command) exampleCmd() *cobra.Command {
 }
 
 func (c *command) addCmd() *cobra.Command {
-	return &cobra.Command{
-		Use: "add INCIDENT FILE", Short: "Store a regression case with an incident", Args: term.Exactly(2), Example: "  andon evals add i-7 moon.yaml",
+	var o api.EvaluationDataset
+	cmd := &cobra.Command{
+		Use: "add INCIDENT FILE", Short: "Store a regression case with an incident", Args: term.Exactly(2),
+		Example: "  andon evals add i-7 moon.yaml\n  andon evals add i-7 capitals.jsonl --match contains",
 		Long: `Store a regression case with an incident: requests, a judge, the incident's version and the fix.
-The file becomes an attachment of the incident, with its need-to-know and retention. For its form: andon evals example`,
+The file becomes an attachment of the incident, with its need-to-know and retention. For its form: andon evals example
+
+The file can also be a dataset of another evaluation tool, in JSON Lines or CSV, of at most 1 MiB and 20 rows. Each row
+needs a prompt (input, prompt, question or messages) and an expectation (ideal, target, expected, answer, or promptfoo's
+assert or __expected). The flags are for such files. Without --match, a response must equal the expected text.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			data, err := os.ReadFile(args[1])
 			if err == nil {
@@ -59,16 +65,30 @@ The file becomes an attachment of the incident, with its need-to-know and retent
 			if err != nil {
 				return term.WithHint(fmt.Errorf("read the case: %w", err), "to begin with one: andon evals example")
 			}
-			if _, err := casefile.Read(args[1], data); err != nil {
-				return err
+			isDataset := casefile.IsDataset(args[1], data)
+			if !isDataset || len(data) > casefile.MaxSize { // The control plane converts a dataset.
+				if _, err := casefile.Read(args[1], data); err != nil {
+					return term.WithHint(err, casefile.Hint)
+				}
 			}
-			return term.Send(c.Command, cmd, http.MethodPost, "/evaluations", api.NewEvaluation{Incident: args[0], Source: string(data), File: args[1]}, func(v *api.EvaluationView) error {
-				c.printCase(v)
+			return term.Send(c.Command, cmd, http.MethodPost, "/evaluations", api.NewEvaluation{Incident: args[0], Source: string(data), File: args[1], Dataset: o}, func(v *api.EvaluationView) error {
+				if c.printCase(v); isDataset && o.Match == "" && o.FailIf == "" {
+					c.Printf("  a response must equal its row's expected text, unless the row names another check; see --match\n")
+				}
 				c.PrintNext("andon evals run " + v.ID + ` --reason "test the fix"`)
 				return nil
 			})
 		},
 	}
+	cmd.Flags().StringVar(&o.Name, "name", "", "the name of the case (default: the file's name)")
+	cmd.Flags().StringVar(&o.Model, "model", "", "the model to test (default: the incident's model)")
+	cmd.Flags().StringVar(&o.IncidentVersion, "incident-version", "", "the version that misbehaved (default: the one that is served)")
+	cmd.Flags().StringVar(&o.FixVersion, "fix-version", "", "the version to test (default: the one that is served)")
+	cmd.Flags().StringVar(&o.Match, "match", "", "how to compare a response with the expected text: equals, contains, icontains, starts-with or regex, or one of them after not-")
+	cmd.Flags().StringVar(&o.FailIf, "fail-if", "", "a CEL expression that fails a response to any row, such as '!refused'")
+	cmd.Flags().StringVar(&o.Rows, "rows", "", "the rows to use, such as 21-40")
+	cmd.Flags().StringSliceVar(&o.Ignore, "ignore", nil, "columns or fields to leave out")
+	return cmd
 }
 
 func (c *command) lsCmd() *cobra.Command {

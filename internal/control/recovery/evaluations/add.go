@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"reflect"
 	"slices"
 	"syscall"
 	"time"
@@ -31,6 +32,44 @@ func refused(detail, hint string) error {
 	return p
 }
 
+// readCase reads the source of a new case. It replaces a dataset by the case file that it converts to.
+func (c *Service) readCase(op *state.Operator, x *api.NewEvaluation) (f *casefile.File, err error) {
+	name, source := cmp.Or(x.File, "case.yaml"), []byte(x.Source)
+	if casefile.IsDataset(name, source) {
+		if x.Dataset.Model == "" {
+			if x.Dataset.Model, err = c.onlyModelOf(op, x.Incident); err != nil {
+				return nil, err
+			}
+		}
+		source, err = casefile.FromDataset(cmp.Or(x.File, "dataset"), source, x.Dataset)
+		name, x.Source = "the case made from "+name, string(source)
+	} else if !reflect.ValueOf(x.Dataset).IsZero() {
+		return nil, api.BadField("dataset", "these options are for JSON Lines and CSV; a case in YAML has its own fields for them")
+	}
+	if err == nil {
+		f, err = casefile.Read(api.Short(name), source)
+	}
+	if err != nil {
+		p := api.BadField("source", err.Error())
+		p.Hint = casefile.Hint
+		return nil, p
+	}
+	return f, nil
+}
+
+func (c *Service) onlyModelOf(op *state.Operator, incidentID string) (string, error) {
+	c.RLock()
+	defer c.RUnlock()
+	in, err := correct.Seen(c.State, op, incidentID)
+	if err != nil {
+		return "", err
+	}
+	if len(in.Subject.Models) != 1 {
+		return "", api.BadField("dataset.model", in.ID+" is not about exactly one model, so name the model to test with --model")
+	}
+	return in.Subject.Models[0], nil
+}
+
 // postCase stores a case file. As for any attachment, the file is durable before its entry is written.
 func (c *Service) postCase(cl *core.Call, x api.NewEvaluation) error {
 	if c.casework.Files == nil {
@@ -39,9 +78,9 @@ func (c *Service) postCase(cl *core.Call, x api.NewEvaluation) error {
 	if x.Incident == "" {
 		return api.BadField("incident", "missing: a regression case is stored with an incident")
 	}
-	f, err := casefile.Read(api.Short(cmp.Or(x.File, "case.yaml")), []byte(x.Source))
+	f, err := c.readCase(cl.Op, &x)
 	if err != nil {
-		return api.BadField("source", err.Error())
+		return err
 	}
 	file := incident.Attached{Name: f.Name + ".yaml", Media: "text/plain", Size: int64(len(x.Source)), SHA256: blob.Digest([]byte(x.Source)), Text: "a regression case"}
 	var id string

@@ -1,4 +1,5 @@
-// Package casefile reads the YAML file of a regression case, and judges answers by its CEL expression.
+// Package casefile reads the YAML file of a regression case, and judges answers by its CEL expression. It also
+// converts the datasets of other evaluation tools into such files.
 //
 // Read reports every fault with its line. A file that it accepts has only requests that are answered at
 // once and whose output is bounded, so the most that a call can cost is known before it is sent. The
@@ -36,6 +37,9 @@ const (
 //
 //go:embed example.yaml
 var Example string
+
+// Hint is the next step for someone whose file cannot be read.
+const Hint = "andon evals example prints a case in YAML, and andon evals add --help describes JSON Lines and CSV"
 
 // File is a regression case.
 type File struct {
