@@ -2,6 +2,7 @@ package console
 
 import (
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -16,6 +17,7 @@ type refusedData struct {
 	*client.Problem
 	Takes  string   // who may do it: "a commander or an approver"; "" if that is not the reason
 	OnCall []string // people on call who may
+	StepUp string   // the address at which the reader authenticates again; "" if that would not help
 	Did    bool     // something was to be changed
 }
 
@@ -32,6 +34,13 @@ func (v *visit) refused(p *client.Problem) error {
 		if out.Me, err = get[*api.Operator](v, "/whoami"); err == nil {
 			out.Overview = o // without them the page has no navigation
 		}
+	}
+	if p.Code == "step_up_needed" && out.Me != nil && len(out.Me.Factors) > 0 {
+		d.StepUp = "/login?next="
+		if slices.Contains(out.Me.Factors, "oidc") {
+			d.StepUp = "/api/v1/oidc/login?fresh=true&next="
+		}
+		d.StepUp += url.QueryEscape(back(v.r))
 	}
 	if forbidden {
 		roles := slices.DeleteFunc(slices.Clone(p.Allowed), func(r string) bool { return r == "administrator" && len(p.Allowed) > 1 })

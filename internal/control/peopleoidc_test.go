@@ -186,15 +186,15 @@ func TestLogInAtTheIssuer(t *testing.T) {
 	}
 }
 
-// If the issuer's token lacks the claim, the account keeps its roles and sessions. If only
-// UserInfo has the claim, it is read there.
-func TestAMissingClaimIsNoEmptyOne(t *testing.T) {
+// If the user's groups are unknown, the account keeps its roles and sessions. If only UserInfo
+// has the claim, it is read there.
+func TestOIDC_UnknownGroupsKeepTheRoles(t *testing.T) {
 	t.Parallel()
 	o := newOffice(t)
 	o.iss.Put(oidcsim.Person{Name: "bea", Groups: []string{"andon-administrators"}})
 	b, _, _ := o.login("bea", "")
 	token := b.cookies[operators.SessionCookie]
-	for _, mode := range []string{"no_groups", "other_userinfo"} {
+	for _, mode := range []string{"too_many_groups", "no_userinfo", "other_userinfo"} {
 		must(t, o.iss.SetMode(mode, 0))
 		if _, status, body := o.login("bea", ""); status != 401 || !strings.Contains(body, "oidc_failed") {
 			t.Fatalf("%s: %d %s", mode, status, body)
@@ -223,6 +223,48 @@ func TestAMissingClaimIsNoEmptyOne(t *testing.T) {
 	o.fails("unauthenticated", token, "GET", "/whoami", "")
 }
 
+func TestOIDC_LeavingTheLastGroupEndsAccess(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	b, _, _ := o.login("cem", "")
+	token := b.cookies[operators.SessionCookie]
+	// A link does not extend the session, or it would postpone the next check of the groups forever.
+	var me api.Operator
+	var first, unused api.LoginLink
+	var linked api.Session
+	o.good(token, "GET", "/whoami", "", &me)
+	o.good(token, "POST", "/session/link", "", &first)
+	o.good(token, "POST", "/session/link", "", &unused)
+	o.good("", "POST", "/session", jsonText(api.LogIn{Link: first.Link}), &linked)
+	if !linked.ExpiresAt.Equal(me.ExpiresAt) {
+		t.Errorf("the link's session ends at %v, and the one that made it at %v", linked.ExpiresAt, me.ExpiresAt)
+	}
+	must(t, o.iss.SetMode("no_groups", 0))
+	if _, status, body := o.login("cem", ""); status != 401 || !strings.Contains(body, "login_failed") {
+		t.Fatalf("%d %s", status, body)
+	}
+	o.fails("login_failed", "", "POST", "/session", jsonText(api.LogIn{Link: unused.Link}))
+	o.restart()
+	o.fails("unauthenticated", token, "GET", "/whoami", "")
+	o.fails("unauthenticated", linked.Token, "GET", "/whoami", "")
+}
+
+func TestOIDC_PersonGetsTheRealName(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	var before, after api.Operator
+	o.iss.Put(oidcsim.Person{Name: "person", Subject: "sub-1", Groups: []string{"andon-responders"}})
+	b, _, _ := o.login("person", "")
+	o.good(b.cookies[operators.SessionCookie], "GET", "/whoami", "", &before)
+	o.iss.Put(oidcsim.Person{Name: "lead-1", Subject: "sub-1", Groups: []string{"andon-commanders"}})
+	o.login("lead-1", "")
+	o.restart()
+	o.good(b.cookies[operators.SessionCookie], "GET", "/whoami", "", &after)
+	if before.Name != "person" || after.Name != "lead-1" || after.ID != before.ID || after.Role != "commander" {
+		t.Errorf("%+v became %+v", before, after)
+	}
+}
+
 // TestBadTokensOfTheIssuer tries every mode of the simulated issuer.
 func TestBadTokensOfTheIssuer(t *testing.T) {
 	t.Parallel()
@@ -232,7 +274,11 @@ func TestBadTokensOfTheIssuer(t *testing.T) {
 			must(t, o.iss.SetMode(mode, 0))
 			b, status, body := o.login("cem", "")
 			took := status == 200 && b.cookies[operators.SessionCookie] != ""
-			if took == strings.HasPrefix(does, "refuse") || !took && !strings.Contains(body, "oidc_failed") {
+			code := "oidc_failed"
+			if mode == "no_groups" {
+				code = "login_failed"
+			}
+			if took == strings.HasPrefix(does, "refuse") || !took && !strings.Contains(body, code) {
 				t.Fatalf("%s: %d %s", does, status, body)
 			}
 			if !took {

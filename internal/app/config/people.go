@@ -33,8 +33,11 @@ type OIDC struct {
 	RoleClaim string `yaml:"role_claim"`
 	// Which roles each value of the claim gives, such as `{sre: [responder]}`.
 	Roles RoleMap `yaml:"roles"`
-	// The scopes that are requested besides `openid`.
+	// The scopes that are requested besides `openid`, `profile` and `email`, such as `groups`.
 	Scopes []string `yaml:"scopes"`
+	// Your organization's email domains. If the provider names users by address, only an address
+	// in these domains gets the name of a team member in the plan.
+	NameDomains []string `yaml:"name_domains"`
 	// The authentication class (`acr`) that is required when operators confirm their identity.
 	// Left out, any recent log-in counts.
 	StepUpACR string `yaml:"step_up_acr"`
@@ -79,7 +82,8 @@ func (c *Control) Issuer() *core.OIDC {
 	if o.Issuer == "" {
 		return nil
 	}
-	return &core.OIDC{Issuer: o.Issuer, ClientID: o.ClientID, ClientSecret: o.ClientSecret, RedirectURL: c.Redirect(), RoleClaim: o.RoleClaim, Roles: o.Roles, Scopes: o.Scopes, StepUpACR: o.StepUpACR}
+	return &core.OIDC{Issuer: o.Issuer, ClientID: o.ClientID, ClientSecret: o.ClientSecret, RedirectURL: c.Redirect(), RoleClaim: o.RoleClaim, Roles: o.Roles, Scopes: o.Scopes,
+		NameDomains: o.NameDomains, StepUpACR: o.StepUpACR}
 }
 
 // Proxies returns the networks in control.trusted_proxies.

@@ -141,6 +141,9 @@ func (c *command) byDevice(ctx context.Context, cl *term.Client, fresh bool) (ap
 	if err := cl.Do(ctx, http.MethodPost, "/oidc/device", nil, map[string]bool{"fresh": fresh}, &d); err != nil {
 		return api.Session{}, err
 	}
+	if fresh {
+		fmt.Fprintln(c.Stderr, "Use a private browser window, so that the identity provider asks you to authenticate again.")
+	}
 	fmt.Fprintf(term.Clean(c.Stderr), "open %s and enter %s\n", d.URL, d.UserCode)
 	if d.Complete != "" {
 		fmt.Fprintf(term.Clean(c.Stderr), "or open %s and check that it shows the same code\n", d.Complete)
@@ -199,13 +202,17 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 		}
 		<-served
 	}()
+	if fresh {
+		fmt.Fprintln(c.Stderr, "If this machine has no browser, use: andon step-up --device")
+	}
 	fmt.Fprintf(term.Clean(c.Stderr), "open in a browser on this machine:\n%s/api/v1/oidc/login?%s\n", cl.Base, q.Encode())
 	select {
 	case <-ctx.Done():
 		return api.Session{}, errors.New("the log-in was not completed in time; run andon login again")
 	case got := <-came:
 		if code := got.Get("error"); code != "" {
-			return api.Session{}, &term.Problem{Status: http.StatusUnauthorized, Code: term.Shorten(code, 64), Detail: term.Shorten(got.Get("detail"), 300), Hint: "run andon login again"}
+			return api.Session{}, &term.Problem{Status: http.StatusUnauthorized, Code: term.Shorten(code, 64), Detail: term.Shorten(got.Get("detail"), 300),
+				Hint: cmp.Or(term.Shorten(got.Get("hint"), 300), "run andon login again")}
 		}
 		var s api.Session
 		return s, cl.Do(ctx, http.MethodPost, "/session", nil, map[string]string{"grant": got.Get("grant"), "verifier": verifier}, &s)
@@ -246,7 +253,7 @@ func (c *command) logoutCmd() *cobra.Command {
 }
 
 func (c *command) stepUpCmd() *cobra.Command {
-	var browser bool
+	var device bool
 	cmd := &cobra.Command{
 		Use: "step-up", Short: "Authenticate again, for commands that cannot be undone; valid for five minutes", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -259,7 +266,8 @@ func (c *command) stepUpCmd() *cobra.Command {
 				return err
 			}
 			if me.Kind == "session" && me.Method == "oidc" {
-				s, err := c.logIn(cmd.Context(), cl, "", browser, true)
+				// Only the browser flow has a standard way to ask for a new authentication.
+				s, err := c.logIn(cmd.Context(), cl, "", !device, true)
 				if err != nil {
 					return err
 				}
@@ -283,6 +291,8 @@ func (c *command) stepUpCmd() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&browser, "browser", false, "use a browser on this machine")
+	cmd.Flags().Bool("browser", false, "with single sign-on, use a browser on this machine, which is the default")
+	cmd.Flags().BoolVar(&device, "device", false, "with single sign-on, enter a code in a browser on any machine")
+	cmd.MarkFlagsMutuallyExclusive("browser", "device")
 	return cmd
 }

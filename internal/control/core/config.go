@@ -203,6 +203,7 @@ type OIDC struct {
 	RoleClaim    string              // the claim with the user's roles, in the ID token or else from UserInfo; dots reach into objects: realm_access.roles
 	Roles        map[string][]string // value of the claim → roles in Andon
 	Scopes       []string            // requested in addition to openid
+	NameDomains  []string            // email domains whose addresses can give a name that is in the plan
 	StepUpACR    string              // authentication class that a step-up needs; "": any recent log-in
 }
 

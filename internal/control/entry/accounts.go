@@ -23,6 +23,7 @@ type EnrolledBody struct {
 // Types of entries about accounts; entry.go has more. None makes a revision.
 const (
 	TypeRoles         = "operator.roles_changed"
+	TypeRenamed       = "operator.renamed"
 	TypePassword      = "operator.password_set"
 	TypePasswordGone  = "operator.password_removed"
 	TypeProved        = "operator.proved"
@@ -44,6 +45,12 @@ type RolesBody struct {
 	ID     string   `json:"id"`
 	Roles  []string `json:"roles"`
 	Reason string   `json:"reason"`
+}
+
+// RenamedBody gives an operator of the identity provider another name.
+type RenamedBody struct {
+	ID   string `json:"id"`
+	Name string `json:"name"`
 }
 
 // PasswordBody records that a password was set. Its hash is in the private file, under the

@@ -155,6 +155,9 @@ var peopleEvents = []declared{
 	Event[entry.RolesBody]{Type: entry.TypeRoles, Fold: foldRoles, Text: func(b entry.RolesBody) string {
 		return "operator " + b.ID + " has the roles " + cmp.Or(strings.Join(b.Roles, ", "), "none") + because(b.Reason)
 	}},
+	Event[entry.RenamedBody]{Type: entry.TypeRenamed, Fold: foldRenamed, Text: func(b entry.RenamedBody) string {
+		return "operator " + b.ID + " is now called " + b.Name
+	}},
 	Event[entry.PasswordBody]{Type: entry.TypePassword, Fold: foldPassword, Text: func(b entry.PasswordBody) string { return "operator " + b.ID + " has set a password" }},
 	Event[entry.RemovedOperatorBody]{Type: entry.TypePasswordGone, Fold: foldPasswordGone, Text: func(b entry.RemovedOperatorBody) string {
 		return "password of operator " + b.ID + " removed" + because(b.Reason)
@@ -280,6 +283,18 @@ func foldRoles(s *State, e ledger.Entry, b entry.RolesBody, _ *order.Order) (fun
 			op.given = append(op.given, granted{e.Actor, e.At.UTC()})
 		}
 		op.Roles, op.Tenures = roles, op.Tenures.Begin(roles, e.At.UTC())
+	}, nil
+}
+
+func foldRenamed(s *State, _ ledger.Entry, b entry.RenamedBody, _ *order.Order) (func(), error) {
+	old := s.Operators[b.ID]
+	if !old.Active() || old.Own() || b.Name == "" {
+		return nil, fmt.Errorf("new name of operator %q: %w", b.ID, api.ErrInconsistent)
+	}
+	return func() {
+		op := *old // Requests may read the old name without the lock.
+		op.Name = b.Name
+		s.Operators[op.ID] = &op
 	}, nil
 }
 

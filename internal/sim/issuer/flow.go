@@ -245,7 +245,10 @@ func (i *Issuer) userInfo(w http.ResponseWriter, r *http.Request) {
 	p := i.people[name]
 	claims := map[string]any{"sub": p.Subject, "groups": p.Groups, "realm_access": map[string]any{"roles": p.Groups}}
 	switch i.mode {
-	case "no_groups":
+	case "no_userinfo":
+		refuse(w, 503, "temporarily_unavailable", "UserInfo is down")
+		return
+	case "no_groups", "too_many_groups":
 		claims = map[string]any{"sub": p.Subject}
 	case "other_userinfo":
 		claims["sub"] = "sub-of-somebody-else"
@@ -254,8 +257,8 @@ func (i *Issuer) userInfo(w http.ResponseWriter, r *http.Request) {
 }
 
 func (i *Issuer) deviceAuthorization(w http.ResponseWriter, r *http.Request) {
-	if err := r.ParseForm(); err != nil || r.PostForm.Get("client_id") != i.cfg.Client {
-		refuse(w, 400, "invalid_client", "unknown client_id; the only client is "+i.cfg.Client)
+	if err := r.ParseForm(); err != nil || !i.client(r) {
+		refuse(w, 401, "invalid_client", "the client's id or secret is wrong")
 		return
 	}
 	d := &device{userCode: rand.Text()[:8], challenge: r.PostForm.Get("code_challenge"), at: i.cfg.Now()}

@@ -15,28 +15,30 @@ import (
 
 // Modes are the possible errors in a token, each with what a client has to do.
 var Modes = map[string]string{
-	"":               "the token is good",
-	"wrong_nonce":    "refuse: it is for another login",
-	"no_nonce":       "refuse: it is not bound to a login",
-	"wrong_audience": "refuse: it is for another client",
-	"two_audiences":  "refuse: it is for two clients, and has no authorized party",
-	"other_party":    "refuse: its authorized party (azp) is another client",
-	"other_issuer":   "refuse: it is from another issuer",
-	"expired":        "refuse: it expired ten minutes ago",
-	"not_yet":        "refuse: it is not valid for another hour",
-	"from_future":    "refuse: it was issued an hour in the future",
-	"alg_none":       "refuse: it is not signed",
-	"hs256":          "refuse: it is signed with the public key as a shared secret",
-	"other_key":      "refuse: it is signed with a key that the issuer does not publish",
-	"broken":         "refuse: its signature does not match",
-	"no_id_token":    "refuse: there is no token",
-	"no_subject":     "refuse: it has no subject",
-	"no_auth_time":   "accept it, but not as proof of a recent login",
-	"old_auth_time":  "accept it as proof of a login an hour ago",
-	"next_auth_time": "refuse: the login is an hour in the future",
-	"only_userinfo":  "accept it, and get the missing groups and roles from UserInfo",
-	"no_groups":      "refuse: neither the token nor UserInfo has groups and roles",
-	"other_userinfo": "refuse: the token has no groups and roles, and UserInfo is for another person",
+	"":                "the token is good",
+	"wrong_nonce":     "refuse: it is for another login",
+	"no_nonce":        "refuse: it is not bound to a login",
+	"wrong_audience":  "refuse: it is for another client",
+	"two_audiences":   "refuse: it is for two clients, and has no authorized party",
+	"other_party":     "refuse: its authorized party (azp) is another client",
+	"other_issuer":    "refuse: it is from another issuer",
+	"expired":         "refuse: it expired ten minutes ago",
+	"not_yet":         "refuse: it is not valid for another hour",
+	"from_future":     "refuse: it was issued an hour in the future",
+	"alg_none":        "refuse: it is not signed",
+	"hs256":           "refuse: it is signed with the public key as a shared secret",
+	"other_key":       "refuse: it is signed with a key that the issuer does not publish",
+	"broken":          "refuse: its signature does not match",
+	"no_id_token":     "refuse: there is no token",
+	"no_subject":      "refuse: it has no subject",
+	"no_auth_time":    "accept it, but not as proof of a recent login",
+	"old_auth_time":   "accept it as proof of a login an hour ago",
+	"next_auth_time":  "refuse: the login is an hour in the future",
+	"only_userinfo":   "accept it, and get the missing groups and roles from UserInfo",
+	"no_groups":       "refuse, and remove the roles: neither the token nor UserInfo has groups and roles",
+	"too_many_groups": "refuse, but keep the roles: the token says that groups and roles are too long to include",
+	"no_userinfo":     "refuse, but keep the roles: the token has no groups and roles, and UserInfo fails",
+	"other_userinfo":  "refuse: the token has no groups and roles, and UserInfo is for another person",
 }
 
 func modeNames() []string { return slices.Sorted(maps.Keys(Modes)) }
@@ -77,7 +79,10 @@ func (i *Issuer) idToken(p Person, nonce string, authTime time.Time) string {
 		claims["iat"], claims["exp"] = now.Add(time.Hour).Unix(), now.Add(2*time.Hour).Unix()
 	case "no_subject":
 		delete(claims, "sub")
-	case "only_userinfo", "no_groups", "other_userinfo":
+	case "too_many_groups":
+		claims["_claim_names"] = map[string]string{"groups": "src1", "realm_access": "src1"}
+		fallthrough
+	case "only_userinfo", "no_groups", "other_userinfo", "no_userinfo":
 		delete(claims, "groups")
 		delete(claims, "realm_access")
 	case "no_auth_time":

@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"net/http"
+	"net/url"
+	"slices"
 	"time"
 
+	"github.com/coreos/go-oidc/v3/oidc"
 	"golang.org/x/oauth2"
 
 	"andon/api"
@@ -14,11 +17,12 @@ import (
 
 // deviceTrip is the state of a device log-in. The waiting program keeps it, encrypted.
 type deviceTrip struct {
-	Code     string    `json:"c"`
-	Verifier string    `json:"v"`
-	Interval int64     `json:"i"`
-	Fresh    bool      `json:"f,omitempty"`
-	Until    time.Time `json:"u"`
+	Code     string           `json:"c"`
+	Verifier string           `json:"v"`
+	Interval int64            `json:"i"`
+	Fresh    bool             `json:"f,omitempty"`
+	Until    time.Time        `json:"u"`
+	Style    oauth2.AuthStyle `json:"s"` // how the provider has accepted the client secret
 }
 
 const (
@@ -41,23 +45,62 @@ func (c *Service) postDevice(cl *core.Call) error {
 		return err
 	}
 	if conf.Endpoint.DeviceAuthURL == "" {
-		return api.NewProblem("not_found", "the identity provider does not support device log-ins; log in with a browser (GET /api/v1/oidc/login)")
+		return suggestBrowser("not_found", "the identity provider does not support device log-ins")
 	}
 	if wait := c.Logins.devices.Take(c.Logins.Source(cl.R), c.Cfg.Now()); wait > 0 {
 		return c.tooMany(cl, wait, "too many device log-ins were started from here; wait "+core.Seconds(wait)+" s")
 	}
 	verifier := oauth2.GenerateVerifier()
-	d, err := conf.DeviceAuth(ctx, oauth2.S256ChallengeOption(verifier))
+	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(verifier)}
+	if b.Fresh {
+		options = append(options, c.Logins.Issuer.stepUpOptions()...)
+	}
+	d, style, err := c.Logins.Issuer.beginDevice(ctx, conf, options)
 	if err != nil {
 		c.Log.Warn("the identity provider refused to start a device log-in", "error", redacted(err))
-		return api.NewProblem("oidc_unavailable", "the identity provider refused to start a device log-in; the control plane's log says why")
+		return suggestBrowser("oidc_unavailable", "the identity provider refused to start a device log-in; the control plane's log says why")
 	}
 	until := c.LatestNow().Add(maxDeviceTrip)
 	if !d.Expiry.IsZero() && d.Expiry.Before(until) {
 		until = d.Expiry.UTC()
 	}
 	return cl.Reply(http.StatusOK, api.Device{UserCode: d.UserCode, URL: d.VerificationURI, Complete: d.VerificationURIComplete, ExpiresAt: until,
-		Handle: c.Logins.Seal(deviceTripPurpose, deviceTrip{d.DeviceCode, verifier, d.Interval, b.Fresh, until})})
+		Handle: c.Logins.Seal(deviceTripPurpose, deviceTrip{d.DeviceCode, verifier, d.Interval, b.Fresh, until, style})})
+}
+
+func suggestBrowser(code, detail string) error {
+	p := api.NewProblem(code, detail)
+	p.Hint = "use a browser on this machine: andon login --browser"
+	return p
+}
+
+// beginDevice sends the device authorization request with the client secret, which RFC 8628 (section 3.1) requires and
+// package oauth2 leaves out. It tries the form and then Basic authentication, and returns the one that has worked.
+func (i *issuer) beginDevice(ctx context.Context, conf *oauth2.Config, options []oauth2.AuthCodeOption) (*oauth2.DeviceAuthResponse, oauth2.AuthStyle, error) {
+	if i.ClientSecret == "" {
+		d, err := conf.DeviceAuth(ctx, options...)
+		return d, oauth2.AuthStyleInParams, err
+	}
+	if methods := i.offers.AuthMethods; len(methods) == 0 || slices.Contains(methods, "client_secret_post") {
+		d, err := conf.DeviceAuth(ctx, append(options, oauth2.SetAuthURLParam("client_secret", i.ClientSecret))...)
+		if _, refused := errors.AsType[*oauth2.RetrieveError](err); !refused {
+			return d, oauth2.AuthStyleInParams, err
+		}
+	}
+	client := *i.http
+	client.Transport = basicAuth{i}
+	d, err := conf.DeviceAuth(oidc.ClientContext(ctx, &client), options...)
+	return d, oauth2.AuthStyleInHeader, err
+}
+
+// basicAuth adds the client's ID and secret to requests (RFC 6749, section 2.3.1).
+type basicAuth struct{ issuer *issuer }
+
+// RoundTrip sends a copy of the request with the Authorization header.
+func (b basicAuth) RoundTrip(r *http.Request) (*http.Response, error) {
+	r = r.Clone(r.Context())
+	r.SetBasicAuth(url.QueryEscape(b.issuer.ClientID), url.QueryEscape(b.issuer.ClientSecret))
+	return b.issuer.http.Transport.RoundTrip(r)
 }
 
 // postDeviceToken waits up to 20 s for the person to log in, and then opens the session.
@@ -79,6 +122,7 @@ func (c *Service) postDeviceToken(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
+	conf.Endpoint.AuthStyle = t.Style // Otherwise package oauth2 repeats each pending poll in the other style.
 	waiting, cancel := context.WithTimeout(ctx, pollFor)
 	defer cancel()
 	tok, err := conf.DeviceAccessToken(waiting, &oauth2.DeviceAuthResponse{DeviceCode: t.Code, Interval: t.Interval}, oauth2.VerifierOption(t.Verifier))
@@ -88,7 +132,7 @@ func (c *Service) postDeviceToken(cl *core.Call) error {
 	fail := func(err error) (identity, error) {
 		c.Log.Warn("refused the identity provider's answer to a device log-in", "error", err)
 		c.Metrics.Logins.WithLabelValues("failed").Inc()
-		return identity{}, api.NewProblem("oidc_failed", "the identity provider refused, or its answer is not valid; the control plane's log says why. Start again.")
+		return identity{}, suggestBrowser("oidc_failed", "the identity provider refused, or its answer is not valid; the control plane's log says why. Start again.")
 	}
 	if err != nil {
 		_, err = fail(redacted(err))

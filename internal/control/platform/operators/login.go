@@ -211,8 +211,15 @@ func (c *Service) openSession(ctx context.Context, method string, decide func(s 
 		if drafts, err = lastSessions(s, drafts, who); err != nil {
 			return nil, err
 		}
+		expires := now.Add(c.Logins.span.Absolute)
+		if method == entry.MethodLink && !s.Operators[who].Own() {
+			// Otherwise links could keep an account alive without another check of its groups at the identity provider.
+			if expires = lastSessionEnd(s, who); !expires.After(now) {
+				return nil, api.NewProblem("login_failed", "the session that made this link has ended; log in at the identity provider")
+			}
+		}
 		id = "s-" + strconv.Itoa(s.People.NSessions+1)
-		return append(drafts, core.Draft{Kind: entry.TypeSession, Body: entry.SessionBody{ID: id, Operator: who, Method: method, Token: hash, ExpiresAt: now.Add(c.Logins.span.Absolute), ProvedAt: proved}}), nil
+		return append(drafts, core.Draft{Kind: entry.TypeSession, Body: entry.SessionBody{ID: id, Operator: who, Method: method, Token: hash, ExpiresAt: expires, ProvedAt: proved}}), nil
 	})
 	if err != nil {
 		return api.Session{}, err
@@ -226,6 +233,16 @@ func (c *Service) openSession(ctx context.Context, method string, decide func(s 
 	}
 	v.Token = token
 	return v, nil
+}
+
+// lastSessionEnd returns when the last of an operator's sessions expires.
+func lastSessionEnd(s *state.State, who string) (end time.Time) {
+	for _, k := range s.People.ByID {
+		if k.Kind == entry.KindSession && k.Owner == who && k.Expires.After(end) {
+			end = k.Expires
+		}
+	}
+	return end
 }
 
 // lastSessions drafts the end of an operator's oldest session if there would be too many.

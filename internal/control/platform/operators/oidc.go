@@ -21,6 +21,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 )
 
 // Bounds of data from the identity provider.
@@ -46,7 +47,15 @@ type issuer struct {
 
 	mu       sync.Mutex
 	provider *oidc.Provider
+	offers   discovery // set with provider
 	failed   time.Time // when fetching the configuration last failed
+}
+
+// discovery is the part of a provider's configuration that package oidc does not return.
+type discovery struct {
+	JWKS        string   `json:"jwks_uri"`
+	Scopes      []string `json:"scopes_supported"`
+	AuthMethods []string `json:"token_endpoint_auth_methods_supported"`
 }
 
 // CheckOIDC returns what is wrong with the settings of an identity provider, by field.
@@ -127,6 +136,9 @@ func (i *issuer) reach(ctx context.Context, now time.Time) (*oidc.Provider, *oau
 		}
 		p, err := oidc.NewProvider(oidc.ClientContext(context.Background(), i.http), i.Issuer) // used after this request ends
 		if err == nil {
+			err = p.Claims(&i.offers)
+		}
+		if err == nil {
 			err = i.endpoints(p)
 		}
 		if err != nil {
@@ -135,21 +147,21 @@ func (i *issuer) reach(ctx context.Context, now time.Time) (*oidc.Provider, *oau
 		}
 		i.provider = p
 	}
+	scopes := []string{oidc.ScopeOpenID}
+	for _, scope := range []string{"profile", "email"} { // for the user's name
+		if len(i.offers.Scopes) == 0 || slices.Contains(i.offers.Scopes, scope) {
+			scopes = append(scopes, scope)
+		}
+	}
 	return i.provider, &oauth2.Config{ClientID: i.ClientID, ClientSecret: i.ClientSecret, Endpoint: i.provider.Endpoint(), RedirectURL: i.RedirectURL,
-		Scopes: append([]string{oidc.ScopeOpenID}, i.Scopes...)}, ctx, nil
+		Scopes: slicesx.AppendUnique(scopes, i.Scopes...)}, ctx, nil
 }
 
 // endpoints returns an error if the configuration has endpoints that would send secrets
 // unencrypted.
 func (i *issuer) endpoints(p *oidc.Provider) error {
-	var d struct {
-		JWKS string `json:"jwks_uri"`
-	}
-	if err := p.Claims(&d); err != nil {
-		return err
-	}
 	e := p.Endpoint()
-	for at, raw := range []string{e.AuthURL, e.TokenURL, d.JWKS, e.DeviceAuthURL, p.UserInfoEndpoint()} {
+	for at, raw := range []string{e.AuthURL, e.TokenURL, i.offers.JWKS, e.DeviceAuthURL, p.UserInfoEndpoint()} {
 		u, err := url.Parse(raw)
 		if raw == "" && at >= 3 { // the last two are optional
 			continue
@@ -164,10 +176,11 @@ func (i *issuer) endpoints(p *oidc.Provider) error {
 // identity is a user as the identity provider describes them. Clients only get it
 // encrypted.
 type identity struct {
-	Subject string    `json:"s"` // hash of issuer and subject
-	Name    string    `json:"n"`
-	Roles   []string  `json:"r"`
-	Proved  time.Time `json:"p,omitzero"` // when the person last confirmed their identity there
+	Subject  string    `json:"s"` // hash of issuer and subject
+	Name     string    `json:"n"`
+	Verified bool      `json:"v,omitzero"` // the provider controls the name; see nameOf
+	Roles    []string  `json:"r"`
+	Proved   time.Time `json:"p,omitzero"` // when the person last confirmed their identity there
 }
 
 // verify checks the ID token raw, which came with the access token tok. nonce is "" for the
@@ -183,8 +196,6 @@ func (c *Service) verify(ctx context.Context, p *oidc.Provider, tok *oauth2.Toke
 		AZP      string `json:"azp"`
 		AuthTime *int64 `json:"auth_time"`
 		ACR      string `json:"acr"`
-		Login    string `json:"preferred_username"`
-		Name     string `json:"name"`
 	}
 	all := map[string]any{}
 	if err := errors.Join(t.Claims(&claims), t.Claims(&all)); err != nil {
@@ -200,7 +211,7 @@ func (c *Service) verify(ctx context.Context, p *oidc.Provider, tok *oauth2.Toke
 	case t.IssuedAt.After(now.Add(issuerSkew)):
 		return identity{}, errors.New("it is issued in the future: the clocks differ by more than " + issuerSkew.String())
 	}
-	who := identity{Subject: c.Logins.subjectHash(t.Issuer, t.Subject), Name: displayName(claims.Login, claims.Name)}
+	who := identity{Subject: c.Logins.subjectHash(t.Issuer, t.Subject)}
 	if claims.AuthTime != nil {
 		at := time.Unix(*claims.AuthTime, 0).UTC()
 		if at.After(now.Add(issuerSkew)) {
@@ -214,13 +225,15 @@ func (c *Service) verify(ctx context.Context, p *oidc.Provider, tok *oauth2.Toke
 		}
 	}
 	if fresh && (who.Proved.IsZero() || now.Sub(who.Proved) >= state.StepUpFor) {
-		return identity{}, errors.New("it does not show that the person has just confirmed their identity (auth_time, acr)")
+		return identity{}, errNotFresh
 	}
+	if err := i.addUserInfo(ctx, p, tok, all); err != nil {
+		return identity{}, err
+	}
+	who.Name, who.Verified = i.nameOf(all)
 	v := i.claimed(all)
-	if v == nil {
-		if v, err = i.elsewhere(ctx, p, tok, t.Subject); err != nil {
-			return identity{}, err
-		}
+	if v == nil && i.isOverage(all) {
+		return identity{}, &errUnsaid{i.RoleClaim, errors.New("the user is in too many groups")}
 	}
 	roles, err := i.rolesOf(v)
 	if err != nil {
@@ -230,40 +243,62 @@ func (c *Service) verify(ctx context.Context, p *oidc.Provider, tok *oauth2.Toke
 	return who, nil
 }
 
-// errUnsaid means that the identity provider did not send the claim with the roles. The
-// account keeps its roles then, unlike with an empty claim.
+var errNotFresh = errors.New("it does not show that the person has just confirmed their identity (auth_time, acr)")
+
+// errUnsaid means that the user's roles are unknown, so the account keeps those that it has. A claim that is missing
+// without a cause means no roles: providers such as Keycloak leave out an empty list.
 type errUnsaid struct {
 	claim string
-	cause error // why UserInfo failed; nil: it answered without the claim
+	cause error
 }
 
 func (e *errUnsaid) Error() string {
-	text := "the claim " + e.claim + " is missing in the ID token and at UserInfo"
-	if e.cause != nil {
-		text += ", which failed: " + e.cause.Error()
-	}
-	return text
+	return "the claim " + e.claim + " is missing, because " + e.cause.Error()
 }
 
-// elsewhere asks UserInfo for the claim that the ID token lacks, since some providers only
-// have it there.
-func (i *issuer) elsewhere(ctx context.Context, p *oidc.Provider, tok *oauth2.Token, subject string) (any, error) {
+// addUserInfo adds the claims from UserInfo to those of an ID token that lacks the roles or the user name, since some
+// providers only have them there.
+func (i *issuer) addUserInfo(ctx context.Context, p *oidc.Provider, tok *oauth2.Token, claims map[string]any) error {
+	hasRoles := i.claimed(claims) != nil
+	if hasRoles && claims["preferred_username"] != nil || p.UserInfoEndpoint() == "" {
+		return nil
+	}
+	more := map[string]any{}
 	info, err := p.UserInfo(ctx, oauth2.StaticTokenSource(tok))
-	if err != nil {
-		return nil, &errUnsaid{i.RoleClaim, withoutBody(err)}
+	if err == nil {
+		err = info.Claims(&more)
 	}
-	if info.Subject != subject { // OpenID Connect Core, section 5.3.2
-		return nil, errors.New("UserInfo is about another user")
+	switch {
+	case err != nil && hasRoles:
+		return nil // A later log-in adds the name.
+	case err != nil:
+		return &errUnsaid{i.RoleClaim, fmt.Errorf("UserInfo failed (%w)", withoutBody(err))}
+	case claims["sub"] != info.Subject: // OpenID Connect Core, section 5.3.2
+		return errors.New("UserInfo is about another user")
 	}
-	all := map[string]any{}
-	if err := info.Claims(&all); err != nil {
-		return nil, &errUnsaid{i.RoleClaim, err}
+	if email, ok := claims["email"].(string); ok && more["email"] != email {
+		delete(more, "email_verified") // It is about another address.
 	}
-	v := i.claimed(all)
-	if v == nil {
-		return nil, &errUnsaid{claim: i.RoleClaim}
+	roles := i.claimed(claims)
+	if !hasRoles {
+		roles = i.claimed(more)
 	}
-	return v, nil
+	claims[i.RoleClaim] = roles // also if the claim is nested
+	for name, value := range more {
+		if claims[name] == nil {
+			claims[name] = value
+		}
+	}
+	return nil
+}
+
+// isOverage reports whether the provider says that it has left out the claim with the roles because of its size
+// (OpenID Connect Core, section 5.6.2, and Microsoft Entra's hasgroups).
+func (i *issuer) isOverage(claims map[string]any) bool {
+	elsewhere, _ := claims["_claim_names"].(map[string]any)
+	outermost, _, _ := strings.Cut(i.RoleClaim, ".")
+	hasGroups := claims["hasgroups"] == true || claims["hasgroups"] == "true"
+	return elsewhere[i.RoleClaim] != nil || elsewhere[outermost] != nil || hasGroups && i.RoleClaim == "groups"
 }
 
 // withoutBody returns only the first part of an error, without the text of a response,
@@ -290,6 +325,7 @@ func (i *issuer) claimed(claims map[string]any) any {
 func (i *issuer) rolesOf(v any) (authority.Set, error) {
 	var values []string
 	switch v := v.(type) {
+	case nil:
 	case string:
 		values = []string{v}
 	case []any:
@@ -315,16 +351,4 @@ func (i *issuer) rolesOf(v any) (authority.Set, error) {
 		}
 	}
 	return out, nil
-}
-
-// displayName returns the name of a new account. It is not an email address, since names
-// stay in the ledger permanently.
-func displayName(names ...string) string {
-	for _, n := range names {
-		n, _, _ = strings.Cut(n, "@")
-		if n = strings.TrimSpace(n); n != "" && api.CheckLine("name", n, 100) == nil {
-			return n
-		}
-	}
-	return "person"
 }

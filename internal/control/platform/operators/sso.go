@@ -22,6 +22,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
+	"andon/internal/lib/netproxy"
 	"andon/internal/lib/timex"
 )
 
@@ -73,7 +74,7 @@ func (c *Service) atIssuer(cl *core.Call) (*oidc.Provider, *oauth2.Config, conte
 	}
 	p, conf, ctx, err := c.Logins.Issuer.reach(cl.R.Context(), c.Cfg.Now())
 	if err != nil {
-		c.Log.Warn("the identity provider cannot be reached", "issuer", c.Logins.Issuer.Issuer, "error", err)
+		c.Log.Warn("the identity provider cannot be reached", "issuer", c.Logins.Issuer.Issuer, "error", netproxy.ExplainAuthority(err))
 		return nil, nil, nil, api.NewProblem("oidc_unavailable", "the identity provider cannot be reached; local accounts and tokens still work")
 	}
 	return p, conf, ctx, nil
@@ -119,15 +120,21 @@ func (c *Service) getOIDCLogin(cl *core.Call) error {
 	}
 	options := []oauth2.AuthCodeOption{oidc.Nonce(t.Nonce), oauth2.S256ChallengeOption(t.Verifier)}
 	if t.Fresh {
-		options = append(options, oauth2.SetAuthURLParam("max_age", "0"), oauth2.SetAuthURLParam("prompt", "login"))
-		if acr := c.Logins.Issuer.StepUpACR; acr != "" {
-			options = append(options, oauth2.SetAuthURLParam("acr_values", acr))
-		}
+		options = append(options, c.Logins.Issuer.stepUpOptions()...)
 	}
 	c.Logins.setCookie(cl, LoginCookie, c.Logins.Seal(tripPurpose, t), tripFor, http.SameSiteLaxMode) // not Strict, since the browser comes back from another site
 	cl.W.Header().Set("Location", conf.AuthCodeURL(t.State, options...))
 	cl.W.WriteHeader(http.StatusFound)
 	return nil
+}
+
+// stepUpOptions ask the provider to authenticate the user again, even if they have a session there.
+func (i *issuer) stepUpOptions() []oauth2.AuthCodeOption {
+	options := []oauth2.AuthCodeOption{oauth2.SetAuthURLParam("max_age", "0"), oauth2.SetAuthURLParam("prompt", "login")}
+	if i.StepUpACR != "" {
+		options = append(options, oauth2.SetAuthURLParam("acr_values", i.StepUpACR))
+	}
+	return options
 }
 
 // LocalPath reports whether s is a path on this server, not an address elsewhere.
@@ -151,7 +158,8 @@ func (c *Service) getOIDCCallback(cl *core.Call) error {
 		if t.Port == 0 {
 			return err
 		}
-		return c.toProgram(cl, &t, url.Values{"error": {api.AsProblem(err).Code}, "detail": {api.AsProblem(err).Detail}})
+		p := api.AsProblem(err)
+		return c.toProgram(cl, &t, url.Values{"error": {p.Code}, "detail": {p.Detail}, "hint": {p.Hint}})
 	}
 	if t.Port != 0 {
 		g := Grant{ID: rand.Text(), Who: who, Challenge: t.Challenge, Until: now.Add(grantFor)}
@@ -218,8 +226,14 @@ func (c *Service) fromToken(ctx context.Context, p *oidc.Provider, tok *oauth2.T
 	who, err := c.verify(ctx, p, tok, raw, nonce, fresh)
 	if unsaid, ok := errors.AsType[*errUnsaid](err); ok {
 		fail(err)
-		p := api.NewProblem("oidc_failed", "the identity provider did not send your roles: the claim "+unsaid.claim+" is missing in the ID token and at UserInfo. Your account keeps its roles.")
+		p := api.NewProblem("oidc_failed", "the identity provider did not send your roles: "+unsaid.Error()+". Your account keeps its roles.")
 		p.Hint = "an administrator of the identity provider can add the claim to the token. If users have too many groups, add only this application's groups or roles, and change control.oidc.role_claim to match"
+		return identity{}, p
+	}
+	if errors.Is(err, errNotFresh) {
+		fail(err)
+		p := api.NewProblem("oidc_failed", "the identity provider did not confirm that you have just authenticated (auth_time, acr), so the step-up failed")
+		p.Hint = "try again in a private browser window. If the provider cannot authenticate you again, use a local account with a password: andon login NAME"
 		return identity{}, p
 	}
 	if err != nil {
@@ -282,15 +296,20 @@ func (c *Service) loginAs(ctx context.Context, who identity) (api.Session, error
 		switch {
 		case id == "":
 			id = "op-" + strconv.Itoa(s.NOperators+1)
-			b := entry.OperatorBody{ID: id, Name: freeName(s, who.Name), Roles: roles.Names(), Subject: who.Subject}
+			b := entry.OperatorBody{ID: id, Name: freeName(s, who), Roles: roles.Names(), Subject: who.Subject}
 			return id, proved, []core.Draft{{Kind: entry.TypeOperator, Body: b}}, nil
 		case !op.Active():
 			p := api.NewProblem("login_failed", "this account was removed by an administrator")
 			return "", now, nil, p
-		case op.Roles != roles:
-			return id, proved, []core.Draft{{Kind: entry.TypeRoles, Body: entry.RolesBody{ID: id, Roles: roles.Names(), Reason: "from the identity provider at log-in"}}}, nil
 		}
-		return id, proved, nil, nil
+		var drafts []core.Draft
+		if op.Roles != roles {
+			drafts = append(drafts, core.Draft{Kind: entry.TypeRoles, Body: entry.RolesBody{ID: id, Roles: roles.Names(), Reason: "from the identity provider at log-in"}})
+		}
+		if name := betterName(s, op, who); name != "" {
+			drafts = append(drafts, core.Draft{Kind: entry.TypeRenamed, Body: entry.RenamedBody{ID: id, Name: name}})
+		}
+		return id, proved, drafts, nil
 	})
 	if err == nil {
 		c.Metrics.Logins.WithLabelValues("done").Inc()
@@ -311,20 +330,6 @@ func (c *Service) withoutRole(ctx context.Context, who identity) error {
 		return err
 	}
 	p := api.NewProblem("login_failed", "the identity provider sent no claim that gives you a role here")
-	p.Hint = "change the user's groups at the identity provider, or control.oidc.roles"
+	p.Hint = "check the user's groups at the identity provider, that it sends the claim " + c.Logins.Issuer.RoleClaim + ", and control.oidc.roles"
 	return p
-}
-
-// freeName returns a name that no operator has, since names must be unique. It changes a reserved
-// name instead of refusing it: users often cannot choose their names at the provider.
-func freeName(s *state.State, name string) string {
-	for n, out := 2, name; ; n++ {
-		if api.ReservedName(out) {
-			out = "sso_" + strings.ReplaceAll(out, "-", "_")
-		}
-		if OperatorNamed(s, out) == nil {
-			return out
-		}
-		out = name + "-" + strconv.Itoa(n)
-	}
 }

@@ -1,0 +1,77 @@
+package operators
+
+import (
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/plan"
+)
+
+// unnamed is the name of an operator for whom the identity provider sent no usable name.
+const unnamed = "person"
+
+// nameOf returns the name that a user's claims suggest. It is never an email address, because names stay in the ledger
+// permanently. verified is true if the provider controls the name: it is the user name, or a user name or verified
+// address in one of NameDomains. Users can usually choose their display name, and ann@globex.example is not acme's ann.
+func (i *issuer) nameOf(claims map[string]any) (name string, verified bool) {
+	for _, claim := range []string{"preferred_username", "email", "name"} {
+		text, _ := claims[claim].(string)
+		name, domain, isAddress := strings.Cut(text, "@")
+		if name = strings.TrimSpace(name); name == "" || api.CheckLine("name", name, 100) != nil {
+			continue
+		}
+		controlled := claim == "preferred_username" || claim == "email" && claims["email_verified"] == true
+		return name, controlled && (!isAddress || containsFold(i.NameDomains, domain))
+	}
+	return unnamed, false
+}
+
+// freeName returns a name that no operator has, since names must be unique. It changes a reserved or taken name
+// instead of refusing it: users often cannot choose their names at the provider.
+//
+// A name in the plan gives access to its teams' need-to-know incidents. A user gets such a name only if it is their
+// verified name, and if no other user of the provider has had it.
+func freeName(s *state.State, who identity) string {
+	for n, name := 2, who.Name; ; n++ {
+		if api.ReservedName(name) {
+			name = "sso_" + strings.ReplaceAll(name, "-", "_")
+		}
+		planned := isInPlan(s, name)
+		taken := slices.ContainsFunc(s.OperatorList, func(id string) bool {
+			op := s.Operators[id]
+			return strings.EqualFold(op.Name, name) && (op.Active() || planned && !op.Own())
+		})
+		if !taken && (!planned || who.Verified && name == who.Name) {
+			return name
+		}
+		name = who.Name + "-" + strconv.Itoa(n)
+	}
+}
+
+var nameNumber = regexp.MustCompile(`-[0-9]+$`)
+
+// betterName returns a new name for an operator who is still called "person", or whose real name was not available
+// and now is. It returns "" if the name stays, as it always does while the plan refers to it.
+func betterName(s *state.State, op *state.Operator, who identity) string {
+	if who.Name == unnamed || who.Name == op.Name || isInPlan(s, op.Name) {
+		return ""
+	}
+	base, name := nameNumber.ReplaceAllString(op.Name, ""), freeName(s, who)
+	if base == unnamed || base == who.Name && name == who.Name {
+		return name
+	}
+	return ""
+}
+
+func isInPlan(s *state.State, name string) bool {
+	p := s.Plan.Current
+	return p != nil && slices.ContainsFunc(p.Teams, func(t plan.Team) bool { return containsFold(t.Members, name) })
+}
+
+func containsFold(list []string, text string) bool {
+	return slices.ContainsFunc(list, func(s string) bool { return strings.EqualFold(s, text) })
+}
