@@ -16,6 +16,7 @@ import (
 	"github.com/mattn/go-isatty"
 
 	"andon/internal/app/config"
+	"andon/internal/lib/keyfile"
 	"andon/internal/sim"
 )
 
@@ -68,13 +69,16 @@ func (a *App) drain(ctx context.Context, out io.Writer) {
 	}
 }
 
-// logger returns a logger that writes to stderr: text on a terminal, else JSON.
+// logger returns a logger that writes to stderr: text on a terminal, else JSON. The logger also gets the warnings about
+// key files.
 func logger(level slog.Level) *slog.Logger {
 	o := &slog.HandlerOptions{Level: level}
+	log := slog.New(slog.NewJSONHandler(os.Stderr, o))
 	if isatty.IsTerminal(os.Stderr.Fd()) {
-		return slog.New(slog.NewTextHandler(os.Stderr, o))
+		log = slog.New(slog.NewTextHandler(os.Stderr, o))
 	}
-	return slog.New(slog.NewJSONHandler(os.Stderr, o))
+	keyfile.Log.Store(log)
+	return log
 }
 
 // Serve runs everything in one process until ctx ends.

@@ -17,7 +17,6 @@ import (
 	"golang.org/x/term"
 
 	"andon/internal/lib/durable"
-	"andon/internal/lib/keyfile"
 	"andon/internal/lib/words"
 )
 
@@ -84,13 +83,13 @@ func (c *Command) KeptLogin(base string) (KeptLogin, error) {
 	if name == "" {
 		return k, nil
 	}
-	_, err := os.Stat(name)
+	info, err := os.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return k, nil
 	}
 	var data []byte
 	if err == nil {
-		if keyfile.CheckPrivate(name) != nil {
+		if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" {
 			return k, WithHint(fmt.Errorf("other users can read %s, so its token is not used", name), "chmod 600 "+words.Quote(name)+", then end what others may have read: andon sessions revoke")
 		}
 		data, err = os.ReadFile(name)

@@ -3,10 +3,15 @@
 package keyfile
 
 import (
+	"log/slog"
 	"os"
+	"sync/atomic"
 
 	"andon/internal/lib/textfile"
 )
+
+// Log gets the warnings of CheckPrivate. Until a server sets it, they go to the default logger.
+var Log atomic.Pointer[slog.Logger]
 
 // Read returns the text of a file in UTF-8. A file that is not text is returned unchanged, so that no error
 // shows a byte of a secret; its parser then refuses it.
