@@ -107,4 +107,11 @@ func TestRestoration_FiringAlertCounts(t *testing.T) {
 	start = "2020-01-03T00:00:00Z"
 	alert("resolved", "WrongAnswers", wrong)
 	counts(0, 1)
+
+	// A name that is not served could be any model, unless it is in the label "model".
+	alert("firing", "Elsewhere", `"model":"not-served"`)
+	alert("firing", "Small", `"model_name":"sim-small"`)
+	alert("firing", "Path", `"model_name":"/models/llama"`)
+	alert("firing", "Deployment", `"model_id":"7f3a"`)
+	counts(2, 1)
 }

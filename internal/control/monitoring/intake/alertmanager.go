@@ -144,6 +144,10 @@ func (c *Service) alertSignal(a *alert, sender, source, group string, now time.T
 	}
 	name, data := a.Labels["alertname"], maps.Clone(a.Labels)
 	data["generator_url"] = a.GeneratorURL
+	subject, guessed := c.subjectOf(a.Labels)
+	if guessed {
+		data[incident.AnyModel] = "true"
+	}
 	var end time.Time
 	if source == sourcePrometheus { // a webhook is repeated only every few hours, so its endsAt is never renewed in time
 		end = c.expiryOf(a, sender, dedup, now)
@@ -151,7 +155,7 @@ func (c *Service) alertSignal(a *alert, sender, source, group string, now time.T
 	return casework.Incoming{SignalSpec: incident.SignalSpec{Type: "alert.firing", Source: source, Dedup: dedup, Group: key(source + " " + cmp.Or(group, name)),
 		Title: cmp.Or(oneLine(a.Annotations["summary"]), oneLine(a.Annotations["title"]), oneLine(name)),
 		Text:  fit(strings.TrimSpace(cmp.Or(a.Annotations["description"], a.Annotations["message"])), incident.MaxText), Data: dataOf(data),
-		Severity: severityOf(a.Labels), Subject: c.subjectOf(a.Labels), ObservedAt: a.StartsAt, EndedAt: end}}
+		Severity: severityOf(a.Labels), Subject: subject, ObservedAt: a.StartsAt, EndedAt: end}}
 }
 
 // expiryOf returns when a firing alert ends unless it is sent again. Without an endsAt it fires until it is resolved,

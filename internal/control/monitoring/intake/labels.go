@@ -67,20 +67,21 @@ func severityOf(labels map[string]string) incident.Severity {
 	return ""
 }
 
-// subjectOf returns the models and the callers that an alert's labels name.
-func (c *Service) subjectOf(labels map[string]string) incident.Subject {
-	subject := incident.Subject{Models: c.modelsOf(labels)}
+// subjectOf returns the models and the callers that an alert's labels name. guessed is as for modelsOf.
+func (c *Service) subjectOf(labels map[string]string) (subject incident.Subject, guessed bool) {
+	subject.Models, guessed = c.modelsOf(labels)
 	for name, to := range map[string]*[]string{"org": &subject.Orgs, "user": &subject.Users, "key": &subject.Keys} {
 		if value := fit(oneLine(labels[name]), incident.MaxName); value != "" {
 			*to = []string{value}
 		}
 	}
-	return subject
+	return subject, guessed
 }
 
 // modelsOf returns the served models that an alert's labels name, by Andon's name or by the provider's. If there is
-// none, it returns the first name as it is.
-func (c *Service) modelsOf(labels map[string]string) (models []string) {
+// none, it returns the first name as it is. Unless that name is in the label "model", it is only guessed: a path or a
+// deployment's ID can stand for any served model.
+func (c *Service) modelsOf(labels map[string]string) (models []string, guessed bool) {
 	served, values := c.fleet.ModelNames(), labelValues(labels, modelLabels)
 	c.RLock()
 	upstream := c.Cfg.UpstreamNames
@@ -88,7 +89,7 @@ func (c *Service) modelsOf(labels map[string]string) (models []string) {
 	isUpstream := func(name string) (listed, derivative bool) { return upstream[name] != nil, false }
 	for _, value := range values {
 		_, withoutProvider, _ := strings.Cut(value, "/") // LiteLLM writes hosted_vllm/NAME, for example
-		for _, name := range []string{value, withoutProvider} {
+		for _, name := range []string{value, withoutProvider, strings.ToLower(value), strings.ToLower(withoutProvider)} {
 			if _, ok, _ := served.Find(name); ok {
 				models = slicesx.AppendUnique(models, name)
 				break
@@ -100,7 +101,7 @@ func (c *Service) modelsOf(labels map[string]string) (models []string) {
 		}
 	}
 	if len(models) == 0 && len(values) > 0 {
-		return values[:1]
+		return values[:1], values[0] != fit(oneLine(labels["model"]), incident.MaxName)
 	}
-	return models
+	return models, false
 }

@@ -96,22 +96,32 @@ func (c *Service) eventSignal(e *event, dedup string) incident.SignalSpec {
 			labels[name] = text
 		}
 	}
+	subject, anyModel := c.subjectOf(labels)
 	x := incident.SignalSpec{Type: "alert.firing", Source: fit(oneLine(cmp.Or(e.Client, p.Source)), incident.MaxName), Title: oneLine(p.Summary),
-		Severity: cmp.Or(parseSeverity(p.Severity), severityOf(labels)), Dedup: dedup, Subject: c.subjectOf(labels)}
+		Severity: cmp.Or(parseSeverity(p.Severity), severityOf(labels)), Dedup: dedup, Subject: subject}
 	// An event of Alertmanager or Grafana stands for a group of alerts.
 	var worst incident.Severity
 	alerts := parseFiring(labels["firing"])
+	lacksModel := len(alerts) == maxFiring // The alerts that were not read may have none.
 	for _, alert := range alerts {
-		x.Subject.Add(c.subjectOf(alert))
+		own, guessed := c.subjectOf(alert)
+		x.Subject.Add(own)
+		anyModel, lacksModel = anyModel || guessed, lacksModel || len(own.Models) == 0
 		if severity := severityOf(alert); severity.Worse(worst) {
 			worst = severity
 		}
+	}
+	if lacksModel && len(subject.Models) == 0 { // A model of the event itself applies to all its alerts.
+		x.Subject.Models, anyModel = nil, true // The mark is needed too, since a signal keeps the models of earlier events.
 	}
 	if p.Severity == "error" || x.Severity == "" { // Alertmanager sends "error" unless it is configured otherwise
 		x.Severity = cmp.Or(worst, x.Severity)
 	}
 	for name, value := range commonLabels(alerts) {
 		labels[name] = cmp.Or(labels[name], value)
+	}
+	if anyModel {
+		labels[incident.AnyModel] = "true"
 	}
 	x.Data = dataOf(labels)
 	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04:05Z0700"} { // a time without a zone counts as now

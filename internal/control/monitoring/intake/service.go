@@ -139,6 +139,9 @@ func digest(b []byte) string {
 func dataOf(labels map[string]string) jsontext.Value {
 	names := slices.Sorted(maps.Keys(labels))
 	slices.SortStableFunc(names, func(a, b string) int { return len(a) + len(labels[a]) - len(b) - len(labels[b]) })
+	if i := slices.Index(names, incident.AnyModel); i > 0 { // This one must not be dropped.
+		names[0], names[i] = names[i], names[0]
+	}
 	kept, size := map[string]string{}, len("{}")
 	for _, name := range names {
 		if labels[name] == "" {

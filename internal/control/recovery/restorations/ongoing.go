@@ -38,6 +38,9 @@ func (o *ongoing) noteRecord(r *signallog.Record, counted bool) {
 			o.logged[key].Count++
 		}
 	case s != nil:
+		if len(r.Subject.Models) == 0 {
+			s.Subject.Models = nil
+		}
 		if s.Count, s.LastAt = s.Count+1, r.At; !r.EndedAt.IsZero() {
 			s.EndedAt = r.EndedAt
 		}
@@ -72,7 +75,7 @@ func goesOn(s *incident.Signal, since, now, started time.Time, silence time.Dura
 	case !end.IsZero() && !end.After(now), now.Sub(s.LastAt) > silence:
 		return false
 	case s.Type == signaltype.AlertFiring: // a watchdog always fires, and would hold every stage
-		return s.Severity != incident.Sev4 || len(s.Subject.Models) > 0
+		return s.Severity != incident.Sev4 || len(s.CertainModels()) > 0
 	}
 	return s.Count > 1 && !s.LastAt.Before(since)
 }

@@ -85,7 +85,7 @@ func (c *Service) countSignals(r *recovery.Record) {
 		k.hear(sender{s.Type, s.By}, c.Current(s).LastAt)
 	}
 	k.earlier.each(c.State.Book(), c.Current, func(s *incident.Signal) {
-		if goesOn(s, since, now, c.Started, allowedSilence(r, s.Type)) && overlap(s.Subject.Models, models) {
+		if goesOn(s, since, now, c.Started, allowedSilence(r, s.Type)) && overlap(s.CertainModels(), models) {
 			counts[s.Type] = signaltype.Sum(counts[s.Type], max(1, s.Weight))
 		}
 	})
@@ -138,7 +138,7 @@ func (k *counter) readLedger(all []*incident.Signal, since time.Time, models []s
 			continue
 		}
 		k.hear(sender{s.Type, s.By}, s.LastAt)
-		counted := !s.At.Before(since) && k.add(s.Type, s.Weight, cmp.Or(s.ObservedAt, s.At), since, s.Subject.Models, models)
+		counted := !s.At.Before(since) && k.add(s.Type, s.Weight, cmp.Or(s.ObservedAt, s.At), since, s.CertainModels(), models)
 		if s.Dedup == "" {
 			continue
 		}
@@ -160,7 +160,11 @@ func (k *counter) readLog(last uint64, since time.Time, models []string) (behind
 		for i := range records {
 			if r := &records[i]; !r.Exercise && slices.Contains(k.kinds, r.Type) {
 				k.hear(sender{r.Type, r.Via}, r.At)
-				k.earlier.noteRecord(r, r.Repeats == "" && k.add(r.Type, r.Count, r.ObservedAt, since, r.Subject.Models, models))
+				r := *r // Other readers share the records.
+				if incident.MayBeAnyModel(r.Data) {
+					r.Subject.Models = nil
+				}
+				k.earlier.noteRecord(&r, r.Repeats == "" && k.add(r.Type, r.Count, r.ObservedAt, since, r.Subject.Models, models))
 			}
 		}
 		if len(records) == 0 || records[len(records)-1].N >= last {

@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"hash/fnv"
@@ -35,6 +36,12 @@ type SignalSpec struct {
 
 // Weight returns how many observations the signal stands for.
 func (x *SignalSpec) Weight() int64 { return max(x.Count, 1) }
+
+// AnyModel is the member of a signal's data that says that the signal may be about other models than those it names.
+const AnyModel = "andon_any_model"
+
+// MayBeAnyModel reports whether a signal's data has the member AnyModel.
+func MayBeAnyModel(data jsontext.Value) bool { return bytes.Contains(data, []byte(`"`+AnyModel+`"`)) }
 
 // Limits of a signal.
 const (
@@ -141,6 +148,16 @@ type Signal struct {
 	Group   string
 	EndedAt time.Time // zero: not known; it can be in the future
 	AheadMS int64     // by how much its sender dated it in the future
+
+	anyModel bool // its data has had the member AnyModel
+}
+
+// CertainModels returns the only models that the signal can be about, or nil if it can be about any.
+func (s *Signal) CertainModels() []string {
+	if s.anyModel {
+		return nil
+	}
+	return s.Subject.Models
 }
 
 // Expires reports whether the signal's end was announced in advance. Its sender can still move such an end.
@@ -226,7 +243,7 @@ func (s *Signal) tells(x *SignalSpec) bool {
 // update keeps the newest words and the highest severity. A severity that the signal did not have
 // when an operator assessed its case counts all the same.
 func (s *Signal) update(b *Book, x *SignalSpec, m Meta) {
-	s.Title = x.Title
+	s.Title, s.anyModel = x.Title, s.anyModel || MayBeAnyModel(x.Data)
 	s.Subject.Add(x.Subject)
 	if x.hasWords() {
 		s.Entry, s.words = m.Seq, x.words()
@@ -302,7 +319,8 @@ func (b *Book) Receive(x SignalSpec, m Meta) Event {
 func (x *SignalReceived) Header(m Meta) *Signal {
 	return &Signal{ID: x.Signal, Type: x.SignalSpec.Type, Source: x.Source, Title: x.Title, Severity: x.Severity, Subject: x.Subject, ObservedAt: cmp.Or(x.ObservedAt.UTC(), m.At), Dedup: x.Dedup,
 		Marking: x.Marking, Exercise: x.Exercise, At: m.At, LastAt: m.At, Count: 1, By: m.Actor, Case: x.Case, Entry: m.Seq, words: x.words(),
-		Weight: x.Weight(), Score: x.Score, Request: x.Request, Group: x.Group, EndedAt: x.EndedAt.UTC(), AheadMS: x.AheadMS}
+		Weight: x.Weight(), Score: x.Score, Request: x.Request, Group: x.Group, EndedAt: x.EndedAt.UTC(), AheadMS: x.AheadMS,
+		anyModel: MayBeAnyModel(x.Data)}
 }
 
 func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
