@@ -124,7 +124,13 @@ func readTableRows(data []byte) (rows []row, err error) {
 	for _, r := range table[1:] {
 		rows = append(rows, row{line: r.Line})
 		for i, cell := range r.Cells[:min(len(r.Cells), len(header))] {
+			if i > 0 && strings.HasPrefix(header[i], " ") { // The file has a space after each separator.
+				cell = strings.TrimPrefix(cell, " ")
+			}
 			value, _ := json.Marshal(cell) // The text is valid UTF-8.
+			if raw := jsontext.Value(strings.TrimSpace(cell)); allowsAlternatives(header[i]) && raw.Kind() == '[' && raw.IsValid() {
+				value = raw
+			}
 			last := &rows[len(rows)-1]
 			last.fields = append(last.fields, column{strings.TrimSpace(header[i]), value})
 		}
@@ -157,7 +163,7 @@ func readJSONRows(data []byte) (rows []row, err error) {
 func columnsOf(object map[string]jsontext.Value) (out []column) {
 	for _, name := range slices.Sorted(maps.Keys(object)) {
 		var vars map[string]jsontext.Value
-		if name == "vars" && json.Unmarshal(object[name], &vars) == nil {
+		if (name == "vars" || name == "item") && json.Unmarshal(object[name], &vars) == nil {
 			out = append(out, columnsOf(vars)...)
 		} else {
 			out = append(out, column{name, object[name]})

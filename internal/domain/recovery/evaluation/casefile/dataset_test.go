@@ -33,6 +33,12 @@ func TestDataset_JudgesTheLastRow(t *testing.T) {
 		{"a.txt", `{"vars":{"prompt":"q"},"assert":[{"type":"contains","value":"a"},{"type":"not-regex","value":"b+"}]}`, options{}, "a", "ab"},
 		{"a.csv", "prompt,__expected1,__expected2\nq,\"contains-all: a, b\",not-icontains: C", options{}, "ba", "abc"},
 		{"a.csv", "sep=;\rMy tests\rQuestion;Expected Output\r\"x,\ry,\rz\";1\r;\rq;a, b\r", options{}, "a, b", "a"},
+		{"a.csv", "input,Target\n" + `q,"[""a"", ""b""]"`, options{Match: "not-contains"}, "c", "b"},
+		{"a.csv", "input,expected\n" + `q,"[""a"", ""b""]"`, options{Match: "not-contains-any"}, "c", "b"},
+		{"a.csv", "input,ideal\nq,[a]", options{}, "[a]", "a"},
+		{"a.jsonl", `{"input":"q","target":"[1]"}`, options{}, "[1]", "1"},
+		{"a.jsonl", `{"item":{"input":"q","assert":[{"type":"equals","value":"a","weight":2}]}}`, options{}, "a", "b"},
+		{"a.csv", "answer, question\na, q", options{Match: "contains"}, "a", "b"},
 		{"a.tsv", "prompt\trubric\nq\tis polite", options{FailIf: "answer == 'no'", Ignore: []string{"rubric"}}, "yes", "no"},
 		{"a.csv", "input,target\n" + strings.Repeat("q,a\n", 30) + "q,b", options{Rows: "12-31"}, "b", "a"},
 	} {
@@ -84,9 +90,10 @@ func TestDataset_DropsNothingSilently(t *testing.T) {
 		`{"messages":[{"role":"assistant","content":"a"}],"target":"a"}`:       "assistant",
 		`{"input":[{"role":"human","content":"q"}],"target":"a"}`:              "roles",
 		`{"input":[{"role":"user"}],"target":"a"}`:                             "content",
-		`{"target":"a"}`: "no prompt",
-		`{"input":"q",`:  "valid JSON",
-		`7`:              "valid JSON",
+		`{"question":"","target":"a"}`:                                         "is empty",
+		`{"target":"a"}`:                                                       "no prompt",
+		`{"input":"q",`:                                                        "valid JSON",
+		`7`:                                                                    "valid JSON",
 	} {
 		_, err := readDataset("a.jsonl", `{"input":"q","target":"a"}`+"\n\n"+text, options{})
 		if err == nil || !strings.HasPrefix(err.Error(), "a.jsonl: line 3: ") || !strings.Contains(err.Error(), want) {

@@ -34,6 +34,11 @@ func plainName(name string) string {
 	return strings.Join(strings.FieldsFunc(words, func(r rune) bool { return strings.ContainsRune(" \u00a0_-", r) }), "_")
 }
 
+// allowsAlternatives reports whether a list in a column means any of its values.
+func allowsAlternatives(column string) bool {
+	return plainName(column) == "ideal" || plainName(column) == "target"
+}
+
 // convertRow returns a row's request in YAML, and the CEL conditions that a good response meets.
 func convertRow(r row, o api.EvaluationDataset) (request string, conditions []string, err error) {
 	var prompts, expected []column
@@ -48,14 +53,14 @@ func convertRow(r row, o api.EvaluationDataset) (request string, conditions []st
 		case name == "assert":
 			var some []check
 			if json.Unmarshal([]byte(text), &some, json.RejectUnknownMembers(true)) != nil {
-				return "", nil, errors.New("assert must be a list of objects with only type, value and metric")
+				return "", nil, errors.New("assert must be a list of objects with only type, value, metric and weight")
 			}
 			checks = append(checks, some...)
 		case slices.Contains(promptNames, name):
 			prompts = append(prompts, c)
 		case slices.Contains(expectedNames, name):
 			expected = append(expected, c)
-			checks = append(checks, check{Type: cmp.Or(o.Match, "equals"), Value: c.value, literal: true, anyOf: name == "ideal" || name == "target"})
+			checks = append(checks, check{Type: cmp.Or(o.Match, "equals"), Value: c.value, literal: true, anyOf: allowsAlternatives(c.name)})
 		case slices.Contains(systemNames, name) && system == "":
 			system = text
 		case c.name == "" && strings.Trim(text, "0123456789") != "" || !metadataName.MatchString(name):
@@ -67,7 +72,12 @@ func convertRow(r row, o api.EvaluationDataset) (request string, conditions []st
 			return "", nil, fmt.Errorf("%q and %q mean the same. Leave one out with --ignore", same[0].name, same[1].name)
 		}
 	}
-	switch {
+	isPrompt := func(c column) bool {
+		return slices.Contains(promptNames, plainName(c.name)) && !slices.Contains(o.Ignore, c.name)
+	}
+	switch empty := slices.IndexFunc(r.fields, isPrompt); {
+	case len(prompts) == 0 && empty >= 0:
+		return "", nil, fmt.Errorf("%q is empty. Fill it in, or remove the row", r.fields[empty].name)
 	case len(prompts) == 0:
 		return "", nil, errors.New("the row has no prompt in one of these fields: " + strings.Join(promptNames, ", "))
 	case len(unknown) > 0:
@@ -141,6 +151,7 @@ type check struct {
 	Type   string         `json:"type"`
 	Value  jsontext.Value `json:"value"`
 	Metric string         `json:"metric"` // only a label
+	Weight float64        `json:"weight"` // not used, because every check has to pass
 
 	literal bool // the value is not one of promptfoo's templates
 	anyOf   bool // a list means any of its values, as in OpenAI's evals and in Inspect
@@ -173,7 +184,7 @@ func (c check) toCEL() (string, error) {
 	all := strings.HasSuffix(kind, "-all")
 	values, isList := []string{textOf(c.Value)}, all || strings.HasSuffix(kind, "-any")
 	var elements []jsontext.Value
-	if (isList || c.anyOf) && json.Unmarshal(c.Value, &elements) == nil {
+	if (isList || c.anyOf && c.Value.Kind() == '[') && json.Unmarshal([]byte(values[0]), &elements) == nil {
 		values = slicesx.Map(elements, textOf)
 	} else if isList {
 		values = slicesx.Map(strings.Split(values[0], ","), strings.TrimSpace)
