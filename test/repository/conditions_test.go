@@ -9,9 +9,8 @@ import (
 	"testing"
 )
 
-// linkFiles build links between accounts, or the login of XOAUTH2. Those look like conditions but are not arguments
-// of a command.
-var linkFiles = []string{"linked.go", "terms.go", "subjects.go", "smtp.go"}
+// linkFiles build links between accounts. Those look like conditions but are not arguments of a command.
+var linkFiles = []string{"linked.go", "terms.go", "subjects.go"}
 
 // A value that is appended to "user=" is split at its commas when the command is pasted.
 func TestConditions_AreNotConcatenated(t *testing.T) {

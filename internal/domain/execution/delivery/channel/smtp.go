@@ -172,7 +172,7 @@ func (x *session) chooseMechanism(secret string) *mechanism {
 		user := strings.NewReplacer("=", "=3D", ",", "=2C").Replace(x.Username)
 		m = mechanism{"OAUTHBEARER", []string{"n,a=" + user + ",\x01auth=Bearer " + secret + "\x01\x01", "\x01"}}
 	case x.tokens != nil:
-		m = mechanism{"XOAUTH2", []string{"user=" + x.Username + "\x01auth=Bearer " + secret + "\x01\x01", ""}}
+		m = mechanism{"XOAUTH2", []string{fmt.Sprintf("user=%s\x01auth=Bearer %s\x01\x01", x.Username, secret), ""}}
 	case offers("LOGIN") && !offers("PLAIN"):
 		m = mechanism{"LOGIN", []string{x.Username, secret}}
 	default:
