@@ -23,7 +23,12 @@ func (v *visit) login() error {
 	if link := v.r.URL.Query().Get("link"); link != "" {
 		return v.begin(api.LogIn{Link: link}, loginData{Next: "/"})
 	}
-	return askLogin(v, loginData{Next: local(v.r.URL.Query().Get("next"))})
+	d := loginData{Next: local(v.r.URL.Query().Get("next"))}
+	if failure, err := v.r.Cookie("andon-login-failure"); err == nil { // The API sets it when single sign-on fails.
+		d.Wrong, _ = url.QueryUnescape(failure.Value)
+		http.SetCookie(v.w, &http.Cookie{Name: failure.Name, Path: "/login", MaxAge: -1})
+	}
+	return askLogin(v, d)
 }
 
 func askLogin(v *visit, d loginData) error {

@@ -118,21 +118,22 @@ func TestSingleSignOn_Keycloak(t *testing.T) {
 	a := startAndon(t, gateway+pageBlock(t, "single-sign-on.md", "keycloak", "  url: https://andon.example.com:7070\n", "",
 		"https://login.example.com", base), "OIDC_SECRET=client-secret")
 	home, browser := t.TempDir(), &ssoBrowser{cookies: map[string]string{}}
-	// run runs a command as the user, opens the link that it prints, and returns its output and whether it succeeded.
+	// run runs a command as the user, opens the links that it prints, and returns its output and whether it succeeded.
 	run := func(args ...string) (string, bool) {
 		t.Helper()
-		env := []string{"HOME=" + home, "XDG_CONFIG_HOME=" + home, "ANDON_SERVER=" + a.control, "ANDON_TOKEN="}
-		p, visited := startProcess(t, home, env, andonProgram, args...), false
+		env := []string{"HOME=" + home, "XDG_CONFIG_HOME=" + home, "ANDON_SERVER=" + a.control, "ANDON_TOKEN=",
+			"SSH_CONNECTION=", "SSH_CLIENT=", "SSH_TTY="}
+		p, visited := startProcess(t, home, env, andonProgram, args...), 0
 		eventually(t, "andon "+args[0]+" has ended", func() error {
 			select {
 			case <-p.exited:
 				return nil
 			default:
 			}
-			if link := printedLink.FindString(p.output()); link != "" && !visited {
-				visited = true
+			if links := printedLink.FindAllString(p.output(), -1); len(links) > visited {
 				time.Sleep(2500 * time.Millisecond) // A person needs longer than the first poll.
-				browser.visit(t, link)
+				browser.visit(t, links[visited])
+				visited++
 			}
 			return fmt.Errorf("it has printed %q", p.output())
 		})
@@ -158,11 +159,13 @@ func TestSingleSignOn_Keycloak(t *testing.T) {
 	if reused := logIn(1, "login", "--browser"); reused.Until.After(first.Until.Add(time.Second)) {
 		t.Errorf("A reused session of the provider counts as a new authentication: %+v", reused)
 	}
+	// Without a terminal, the step-up begins with a code. Keycloak reuses its session for that, so the browser follows.
 	if fresh := logIn(2, "step-up"); !fresh.Until.After(first.Until) {
 		t.Errorf("The step-up is not newer than the first log-in: %+v", fresh)
 	}
 	clear(browser.cookies) // a private window
 	logIn(3, "step-up", "--device")
+	logIn(4, "step-up", "--browser")
 
 	idOf := func(path string) string {
 		return decode[[]struct{ ID string }](t, admin(http.MethodGet, path, ""))[0].ID

@@ -12,6 +12,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"runtime"
 	"strconv"
 	"strings"
 	"time"
@@ -202,9 +203,6 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 		}
 		<-served
 	}()
-	if fresh {
-		fmt.Fprintln(c.Stderr, "If this machine has no browser, use: andon step-up --device")
-	}
 	fmt.Fprintf(term.Clean(c.Stderr), "open in a browser on this machine:\n%s/api/v1/oidc/login?%s\n", cl.Base, q.Encode())
 	select {
 	case <-ctx.Done():
@@ -253,7 +251,7 @@ func (c *command) logoutCmd() *cobra.Command {
 }
 
 func (c *command) stepUpCmd() *cobra.Command {
-	var device bool
+	var browser, device bool
 	cmd := &cobra.Command{
 		Use: "step-up", Short: "Authenticate again, for commands that cannot be undone; valid for five minutes", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -266,8 +264,10 @@ func (c *command) stepUpCmd() *cobra.Command {
 				return err
 			}
 			if me.Kind == "session" && me.Method == "oidc" {
-				// Only the browser flow has a standard way to ask for a new authentication.
-				s, err := c.logIn(cmd.Context(), cl, "", !device, true)
+				if cmd.Flags().Changed("device") {
+					browser = !device
+				}
+				s, err := c.stepUpAtIssuer(cmd.Context(), cl, browser, cmd.Flags().Changed("browser") || cmd.Flags().Changed("device"))
 				if err != nil {
 					return err
 				}
@@ -291,8 +291,31 @@ func (c *command) stepUpCmd() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().Bool("browser", false, "with single sign-on, use a browser on this machine, which is the default")
+	cmd.Flags().BoolVar(&browser, "browser", false, "with single sign-on, use a browser on this machine; the default in a desktop terminal")
 	cmd.Flags().BoolVar(&device, "device", false, "with single sign-on, enter a code in a browser on any machine")
 	cmd.MarkFlagsMutuallyExclusive("browser", "device")
 	return cmd
+}
+
+// stepUpAtIssuer logs in again at the identity provider. Unless a flag has chosen the flow, it prefers this machine's
+// browser, because some providers ignore the request for a new authentication in the device flow.
+func (c *command) stepUpAtIssuer(ctx context.Context, cl *term.Client, browser, chosen bool) (api.Session, error) {
+	remote, display := desktopOf(c.Getenv, runtime.GOOS)
+	if !chosen {
+		browser = c.Interactive && display && !remote
+	}
+	s, err := c.logIn(ctx, cl, "", browser, true)
+	p, refused := errors.AsType[*term.Problem](err)
+	if refused && !browser && !chosen && !remote && (p.Field == "auth_time" || p.Code == "oidc_unavailable") {
+		fmt.Fprintln(c.Stderr, "The identity provider did not authenticate you again with a code. If this machine has no browser, "+
+			"press Ctrl-C, run andon step-up --device, and open its link in a private window.")
+		return c.logIn(ctx, cl, "", true, true)
+	}
+	return s, err
+}
+
+// desktopOf reports whether the user is logged in over SSH, and whether this machine can show a browser.
+func desktopOf(getenv func(string) string, system string) (remote, display bool) {
+	return cmp.Or(getenv("SSH_CONNECTION"), getenv("SSH_CLIENT"), getenv("SSH_TTY")) != "",
+		system == "darwin" || system == "windows" || cmp.Or(getenv("DISPLAY"), getenv("WAYLAND_DISPLAY")) != ""
 }

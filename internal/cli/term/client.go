@@ -15,6 +15,7 @@ import (
 type Client struct {
 	apiclient.Client
 	Authority      string        // the certificates in PEM that the control plane's has to come from, if they were given
+	loggedIn       bool          // the token is that of a saved login
 	instead        string        // the hint if the control plane does not answer
 	otherAuthority string        // hint if the control plane's certificate comes from an unknown authority
 	start          func() string // replaces instead if nothing listens at the address; "": it does not
@@ -111,7 +112,7 @@ func (c *Command) Reach() (*Client, error) {
 	cl.start = func() string { return startDev(c, base) }
 	cl.Explain = cl.explain
 	if c.token == "" && c.Getenv("ANDON_TOKEN") == "" && kept.Token != "" && kept.Server == cl.Base {
-		cl.Token = kept.Token // a login takes precedence over the first operator
+		cl.Token, cl.loggedIn = kept.Token, true // a login takes precedence over the first operator
 	}
 	if c.Output != "json" {
 		cl.Late = sayLate(c, cl, late)
@@ -171,6 +172,8 @@ func (cl *Client) explain(err error) error {
 	case answered && p.Hint != "":
 	case answered && p.Code == "unknown_route":
 		p.Hint = "the control plane runs an earlier release, which cannot do this: update it"
+	case answered && p.Status == http.StatusUnauthorized && cl.loggedIn:
+		p.Hint = "andon login"
 	case answered && p.Status == http.StatusUnauthorized:
 		p.Hint = "check --token or ANDON_TOKEN"
 	case answered && p.Status == http.StatusNotFound && p.Code == "":

@@ -78,7 +78,7 @@ func (cl *Call) StepUp(what string) error {
 	if !Irreversible[what] && !cl.Op.Factor() && !via.Always {
 		return nil
 	}
-	p := api.NewProblem("step_up_needed", what+" needs a confirmation of who you are within the last "+strconv.Itoa(int(state.StepUpFor/time.Minute))+" minutes; a token alone is not enough")
+	p := api.NewProblem("step_up_needed", what+": this needs a confirmation of who you are within the last "+strconv.Itoa(int(state.StepUpFor/time.Minute))+" minutes; a token alone is not enough")
 	switch {
 	case via.Cred.Kind == entry.KindAPI:
 		p.Hint = "an API token cannot do this: andon login, then the same command"

@@ -45,7 +45,7 @@ func (c *Service) postDevice(cl *core.Call) error {
 		return err
 	}
 	if conf.Endpoint.DeviceAuthURL == "" {
-		return suggestBrowser("not_found", "the identity provider does not support device log-ins")
+		return suggestBrowser(b.Fresh, "not_found", "the identity provider does not support device log-ins")
 	}
 	if wait := c.Logins.devices.Take(c.Logins.Source(cl.R), c.Cfg.Now()); wait > 0 {
 		return c.tooMany(cl, wait, "too many device log-ins were started from here; wait "+core.Seconds(wait)+" s")
@@ -58,7 +58,7 @@ func (c *Service) postDevice(cl *core.Call) error {
 	d, style, err := c.Logins.Issuer.beginDevice(ctx, conf, options)
 	if err != nil {
 		c.Log.Warn("the identity provider refused to start a device log-in", "error", redacted(err))
-		return suggestBrowser("oidc_unavailable", "the identity provider refused to start a device log-in; the control plane's log says why")
+		return suggestBrowser(b.Fresh, "oidc_unavailable", "the identity provider refused to start a device log-in; the control plane's log says why")
 	}
 	until := c.LatestNow().Add(maxDeviceTrip)
 	if !d.Expiry.IsZero() && d.Expiry.Before(until) {
@@ -68,9 +68,12 @@ func (c *Service) postDevice(cl *core.Call) error {
 		Handle: c.Logins.Seal(deviceTripPurpose, deviceTrip{d.DeviceCode, verifier, d.Interval, b.Fresh, until, style})})
 }
 
-func suggestBrowser(code, detail string) error {
+func suggestBrowser(stepUp bool, code, detail string) error {
 	p := api.NewProblem(code, detail)
 	p.Hint = "use a browser on this machine: andon login --browser"
+	if stepUp {
+		p.Hint = "use a browser on this machine: andon step-up --browser"
+	}
 	return p
 }
 
@@ -132,7 +135,7 @@ func (c *Service) postDeviceToken(cl *core.Call) error {
 	fail := func(err error) (identity, error) {
 		c.Log.Warn("refused the identity provider's answer to a device log-in", "error", err)
 		c.Metrics.Logins.WithLabelValues("failed").Inc()
-		return identity{}, suggestBrowser("oidc_failed", "the identity provider refused, or its answer is not valid; the control plane's log says why. Start again.")
+		return identity{}, suggestBrowser(t.Fresh, "oidc_failed", "the identity provider refused, or its answer is not valid; the control plane's log says why. Start again.")
 	}
 	if err != nil {
 		_, err = fail(redacted(err))

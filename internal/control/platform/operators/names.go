@@ -30,11 +30,18 @@ func (i *issuer) nameOf(claims map[string]any) (name string, verified bool) {
 	return unnamed, false
 }
 
+// isOutsider reports whether NameDomains is set and does not vouch for a user's name. Without that setting, guests
+// cannot be told from other users.
+func (i *issuer) isOutsider(who identity) bool {
+	return len(i.NameDomains) > 0 && !who.Verified && who.Name != unnamed
+}
+
 // freeName returns a name that no operator has, since names must be unique. It changes a reserved or taken name
 // instead of refusing it: users often cannot choose their names at the provider.
 //
 // A name in the plan gives access to its teams' need-to-know incidents. A user gets such a name only if it is their
-// verified name, and if no other user of the provider has had it.
+// verified name, and if no other account has had it. An outsider's name always gets a number, because a later plan
+// may use the plain name for somebody else.
 func freeName(s *state.State, who identity) string {
 	for n, name := 2, who.Name; ; n++ {
 		if api.ReservedName(name) {
@@ -43,9 +50,13 @@ func freeName(s *state.State, who identity) string {
 		planned := isInPlan(s, name)
 		taken := slices.ContainsFunc(s.OperatorList, func(id string) bool {
 			op := s.Operators[id]
-			return strings.EqualFold(op.Name, name) && (op.Active() || planned && !op.Own())
+			return strings.EqualFold(op.Name, name) && (op.Active() || planned)
 		})
-		if !taken && (!planned || who.Verified && name == who.Name) {
+		allowed := !planned
+		if name == who.Name {
+			allowed = who.Verified || !planned && !who.Outsider
+		}
+		if allowed && !taken {
 			return name
 		}
 		name = who.Name + "-" + strconv.Itoa(n)
@@ -67,9 +78,33 @@ func betterName(s *state.State, op *state.Operator, who identity) string {
 	return ""
 }
 
+// warnAboutName logs if a user did not get their own name, or has a name in the plan that the provider does not verify.
+func (c *Service) warnAboutName(name string, who identity) {
+	c.RLock()
+	planned := isInPlan(c.State, name)
+	c.RUnlock()
+	const advice = "If the provider names users by address, list your domains in control.oidc.name_domains."
+	switch {
+	case !planned && who.Name != unnamed && nameNumber.ReplaceAllString(name, "") == who.Name && name != who.Name:
+		c.Log.Warn("an operator's name was withheld, because it is not verified or another account has had it. "+advice,
+			"operator", name, "withheld", who.Name, "verified", who.Verified)
+	case planned && name == who.Name && !who.Verified:
+		c.Log.Warn("the plan trusts an operator whose name is not verified. Check who this is. "+advice, "operator", name)
+	}
+}
+
+// isInPlan reports whether the plan trusts a name, as a member of a team or as a sender of signals.
 func isInPlan(s *state.State, name string) bool {
 	p := s.Plan.Current
-	return p != nil && slices.ContainsFunc(p.Teams, func(t plan.Team) bool { return containsFold(t.Members, name) })
+	if p == nil {
+		return false
+	}
+	for _, senders := range p.SignalSenders {
+		if containsFold(senders, name) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(p.Teams, func(t plan.Team) bool { return containsFold(t.Members, name) })
 }
 
 func containsFold(list []string, text string) bool {

@@ -179,6 +179,7 @@ type identity struct {
 	Subject  string    `json:"s"` // hash of issuer and subject
 	Name     string    `json:"n"`
 	Verified bool      `json:"v,omitzero"` // the provider controls the name; see nameOf
+	Outsider bool      `json:"o,omitzero"` // see isOutsider
 	Roles    []string  `json:"r"`
 	Proved   time.Time `json:"p,omitzero"` // when the person last confirmed their identity there
 }
@@ -231,6 +232,7 @@ func (c *Service) verify(ctx context.Context, p *oidc.Provider, tok *oauth2.Toke
 		return identity{}, err
 	}
 	who.Name, who.Verified = i.nameOf(all)
+	who.Outsider = i.isOutsider(who)
 	v := i.claimed(all)
 	if v == nil && i.isOverage(all) {
 		return identity{}, &errUnsaid{i.RoleClaim, errors.New("the user is in too many groups")}

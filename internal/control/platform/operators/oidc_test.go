@@ -26,7 +26,8 @@ func parseClaims(t *testing.T, text string) (claims map[string]any) {
 
 func stateWithNames() *state.State {
 	s := state.New()
-	s.Plan.Current = &plan.Plan{Teams: []plan.Team{{Members: []string{"lead", "former", "moved", "local-2", "person-7"}}}}
+	s.Plan.Current = &plan.Plan{Teams: []plan.Team{{Members: []string{"lead", "former", "moved", "local-2", "person-7"}}},
+		SignalSenders: map[string][]string{"alert.firing": {"monitor"}}}
 	removed := time.Unix(1, 0)
 	for i, op := range []*state.Operator{{Name: "local"}, {Name: "former", Removed: removed}, {Name: "moved", Removed: removed}} {
 		op.ID = fmt.Sprint("op-", i+1)
@@ -41,8 +42,8 @@ func TestNames_OnlyItsOwnerGetsANameInThePlan(t *testing.T) {
 	i := &issuer{OIDC: core.OIDC{NameDomains: []string{"acme.example"}}}
 	for claims, want := range map[string]string{
 		`{}`: "person",
-		`{"preferred_username":"a\nb","name":"On Call"}`:       "On Call",
-		`{"email":"oncall@globex.example"}`:                    "oncall",
+		`{"preferred_username":"a\nb","name":"On Call"}`:       "On Call-2",
+		`{"email":"oncall@globex.example"}`:                    "oncall-2",
 		`{"preferred_username":"lead"}`:                        "lead",
 		`{"preferred_username":"lead@ACME.example"}`:           "lead",
 		`{"email":"lead@acme.example","email_verified":true}`:  "lead",
@@ -50,11 +51,31 @@ func TestNames_OnlyItsOwnerGetsANameInThePlan(t *testing.T) {
 		`{"preferred_username":"lead@globex.example"}`:         "lead-2",
 		`{"name":"Lead"}`:                 "Lead-2",
 		`{"preferred_username":"former"}`: "former-2",
-		`{"preferred_username":"moved"}`:  "moved",
+		`{"preferred_username":"moved"}`:  "moved-2",
 		`{"preferred_username":"Local"}`:  "Local-3",
 	} {
 		var who identity
 		who.Name, who.Verified = i.nameOf(parseClaims(t, claims))
+		who.Outsider = i.isOutsider(who)
+		if got := freeName(stateWithNames(), who); got != want {
+			t.Errorf("%s is called %q, want %q", claims, got, want)
+		}
+	}
+}
+
+func TestNames_WithoutNameDomains(t *testing.T) {
+	t.Parallel()
+	i := &issuer{}
+	for claims, want := range map[string]string{
+		`{"preferred_username":"oncall@acme.example"}`: "oncall",
+		`{"email":"oncall@acme.example"}`:              "oncall",
+		`{"name":"On Call"}`:                           "On Call",
+		`{"name":"lead"}`:                              "lead-2",
+		`{"name":"monitor"}`:                           "monitor-2",
+	} {
+		var who identity
+		who.Name, who.Verified = i.nameOf(parseClaims(t, claims))
+		who.Outsider = i.isOutsider(who)
 		if got := freeName(stateWithNames(), who); got != want {
 			t.Errorf("%s is called %q, want %q", claims, got, want)
 		}
@@ -64,7 +85,7 @@ func TestNames_OnlyItsOwnerGetsANameInThePlan(t *testing.T) {
 func TestNames_OnlyPlaceholdersAreReplaced(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ stored, sent, want string }{
-		{"person", "lead", "lead"}, {"person-3", "local", "local-3"}, {"moved-2", "moved", "moved"},
+		{"person", "lead", "lead"}, {"person-3", "local", "local-3"}, {"moved-2", "moved", ""}, {"free-2", "free", "free"},
 		{"person-7", "lead", ""}, {"oncall", "lead", ""}, {"local-3", "local", ""}, {"person-3", "person", ""},
 	} {
 		if got := betterName(stateWithNames(), &state.Operator{Name: tc.stored}, identity{Name: tc.sent, Verified: true}); got != tc.want {

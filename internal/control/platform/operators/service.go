@@ -68,11 +68,11 @@ func (c *Service) Module() core.Module {
 				Doc("revokeSession", "Revoke a session").In("id", "of the session").Reason(false).Gives(200, api.Ended{}, "The session has ended"),
 			core.OpenGet("/api/v1/oidc", c.getOIDC).
 				Doc("getIssuer", "Get whether operators can log in with an identity provider").Gives(200, api.Issuer{}, "The identity provider"),
-			core.OpenGet("/api/v1/oidc/login", c.getOIDCLogin).
+			core.OpenGet("/api/v1/oidc/login", c.withLoginPage(c.getOIDCLogin)).
 				Doc("beginLogIn", "Send a browser to the identity provider").Query("fresh", "true: require a new log-in there").
 				Query("next", "path on this server to open afterwards").Query("port", "port of a program on the same machine that waits for the grant").
 				Query("state", "returned to that program unchanged").Query("challenge", "S256 challenge of that program's verifier").Gives(302, nil, "Redirect to the identity provider"),
-			core.OpenGet("/api/v1/oidc/callback", c.getOIDCCallback).
+			core.OpenGet("/api/v1/oidc/callback", c.withLoginPage(c.getOIDCCallback)).
 				Doc("endLogIn", "Finish a log-in: the identity provider sends the browser here").Query("code", "from the identity provider").Query("state", "of the log-in").
 				Query("iss", "identifier of the identity provider, RFC 9207").Query("error", "error code of the identity provider").Gives(200, openapi.Raw{Type: "text/html"}, "A page; the session is in a cookie").
 				Gives(302, nil, "Redirect to the waiting program"),

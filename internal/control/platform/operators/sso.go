@@ -80,6 +80,34 @@ func (c *Service) atIssuer(cl *core.Call) (*oidc.Provider, *oauth2.Config, conte
 	return p, conf, ctx, nil
 }
 
+// failureCookie carries the explanation of a failed log-in to the console's log-in page. In the address, anyone could
+// put a text of their own on that page.
+const failureCookie = "andon-login-failure"
+
+// withLoginPage logs the errors of a route, and shows them to browsers on the console's log-in page.
+func (c *Service) withLoginPage(handle func(*core.Call) error) func(*core.Call) error {
+	return func(cl *core.Call) error {
+		err := handle(cl)
+		if err == nil {
+			return nil
+		}
+		c.Log.Warn("a log-in with single sign-on failed", "error", err)
+		if !strings.Contains(cl.R.Header.Get("Accept"), "text/html") {
+			return err
+		}
+		p := api.AsProblem(err)
+		text := "The log-in failed: " + strings.TrimSuffix(p.Detail, ".") + "."
+		if p.Hint != "" {
+			text += " What to do: " + p.Hint
+		}
+		http.SetCookie(cl.W, &http.Cookie{Name: failureCookie, Value: url.QueryEscape(text), Path: "/login", MaxAge: 60,
+			HttpOnly: true, SameSite: http.SameSiteLaxMode})
+		cl.W.Header().Set("Location", "/login")
+		cl.W.WriteHeader(http.StatusFound)
+		return nil
+	}
+}
+
 // getOIDCLogin sends a browser to the identity provider, by the code flow with PKCE, state
 // and nonce.
 func (c *Service) getOIDCLogin(cl *core.Call) error {
@@ -233,7 +261,8 @@ func (c *Service) fromToken(ctx context.Context, p *oidc.Provider, tok *oauth2.T
 	if errors.Is(err, errNotFresh) {
 		fail(err)
 		p := api.NewProblem("oidc_failed", "the identity provider did not confirm that you have just authenticated (auth_time, acr), so the step-up failed")
-		p.Hint = "try again in a private browser window. If the provider cannot authenticate you again, use a local account with a password: andon login --help"
+		p.Field, p.Hint = "auth_time", "run andon step-up --browser, or run andon step-up --device and open its link in a private browser window. "+
+			"If the provider cannot authenticate you again, use a local account with a password: andon login --help"
 		return identity{}, p
 	}
 	if err != nil {
@@ -313,6 +342,7 @@ func (c *Service) loginAs(ctx context.Context, who identity) (api.Session, error
 	})
 	if err == nil {
 		c.Metrics.Logins.WithLabelValues("done").Inc()
+		c.warnAboutName(v.Name, who)
 	}
 	return v, err
 }
