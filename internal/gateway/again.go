@@ -1,8 +1,12 @@
 package gateway
 
 import (
+	"net/http"
+	"strings"
+
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/job"
 	"andon/internal/wire"
 )
 
@@ -40,4 +44,23 @@ func (g *Gateway) serves(c *call, why *reason, now correction.Span, stale bool, 
 	t.Request = c.req
 	t.Request.Live = false
 	return world.Serves(&route, t) && (len(c.others) == 0 || c.decideOthers(why.ruleset, now, false, nil) == nil)
+}
+
+// preventDuplicate tells the caller not to retry after a shutdown or a provider's failure, if the provider may have
+// created something for the request, such as a batch.
+func (x *exchange) preventDuplicate(p *wire.Problem) {
+	if p.Retry && p.CorrectionID == "" && x.call.sent && !x.tally.unused && x.createsObject() {
+		p.Retry, p.RetryAfter = false, 0
+		p.Detail = strings.TrimSuffix(p.Detail, ".") +
+			". Check whether the provider has carried out this request before you send it again."
+	}
+}
+
+// createsObject reports whether repeating the request could leave a second job or object at the provider. A second
+// stored response or secret for a realtime session does no harm.
+func (x *exchange) createsObject() bool {
+	if x.job.kind != "" {
+		return x.job.kind != job.Response && x.job.kind != job.Session
+	}
+	return x.r.Method == http.MethodPost && !x.runsModel()
 }

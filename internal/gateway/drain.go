@@ -19,11 +19,15 @@ var shuttingDown = reason{status: http.StatusServiceUnavailable, code: "andon_sh
 // lastWords is how long callers have to receive that error before their connections are closed.
 const lastWords = 2 * time.Second
 
+// jobGrace is how much of lastWords a provider has to say which job it has started. The caller must get its error in
+// the rest of that time, because SDKs repeat a request whose connection closes.
+const jobGrace = lastWords / 4
+
 // Drain takes the gateway out of service without failing requests. Call it before Stop.
 //
 // First /readyz fails, and responses ask their clients to close their connections. The gateway accepts connections
 // for ShutdownDelay longer, so that load balancers can notice. Requests then have DrainTimeout to finish, and those
-// that still run end with a retryable error. Corrections apply throughout. If ctx ends, Drain skips to that error.
+// that still run end with an error. Corrections apply throughout. If ctx ends, Drain skips to that error.
 //
 // If no load balancer is known, Drain returns as soon as no request runs.
 func (g *Gateway) Drain(ctx context.Context) {
@@ -63,6 +67,9 @@ func (g *Gateway) endRunningCalls() {
 	g.live.all(func(c *call) {
 		if w, ok := c.mark(cut, &shuttingDown); ok {
 			ended = append(ended, w)
+			if conn := c.starts.Load(); conn != nil {
+				time.AfterFunc(jobGrace, conn.Interrupt)
+			}
 		}
 	})
 	if len(ended) > 0 {

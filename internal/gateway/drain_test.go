@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -141,6 +142,9 @@ func TestDrain_EndsWhatStillRunsWithARetryableError(t *testing.T) {
 		if got := g.recorder.Request(id); got.Outcome != order.ActionCut || got.Code != shuttingDown.code {
 			t.Errorf("%s is recorded as %+v", id, got)
 		}
+		if got := g.recordedDecision(id); got.Status != 503 {
+			t.Errorf("%s is explained as %+v", id, got)
+		}
 	}
 	if metrics := metricsOf(g); !strings.Contains(metrics, "andon_upstream_errors_total 0") {
 		t.Errorf("the provider is blamed:\n%s", metrics)
@@ -224,4 +228,42 @@ func TestProxyProtocol_BlocksByTheAddressInTheHeader(t *testing.T) {
 	if a := sendProbe(g, p.signProbe(g, probe)); a.Status != 200 {
 		t.Errorf("a probe without a header got %+v", a)
 	}
+}
+
+func TestDrain_RequestsThatCreateSomethingAreNotRetryable(t *testing.T) {
+	t.Parallel()
+	p, sim := newPlane(t), startSim(t)
+	arrived := make(chan struct{})
+	stalling := before(t, sim, func(_ http.ResponseWriter, r *http.Request) bool {
+		io.Copy(io.Discard, r.Body)
+		arrived <- struct{}{}
+		<-r.Context().Done()
+		return true
+	})
+	g := p.start(sim, func(c *Config) { stalling(c); c.ShutdownDelay, c.DrainTimeout = 0, time.Millisecond })
+	requests := []struct{ method, path, body, retry string }{
+		{"POST", "/v1/batches", `{"input_file_id":"file-1","endpoint":"/v1/chat/completions"}`, "false"},
+		{"POST", "/v1/fine_tuning/jobs", `{"model":"sim-large","training_file":"file-1"}`, "false"},
+		{"POST", "/v1/responses", `{"model":"sim-large","input":"hello","background":true}`, "false"},
+		{"POST", "/v1/vector_stores", `{"name":"acme"}`, "false"},
+		{"POST", "/v1/responses", `{"model":"sim-large","input":"hello"}`, "true"},
+		{"GET", "/v1/batches", "", "true"},
+	}
+	var answered sync.WaitGroup
+	for _, r := range requests {
+		answered.Go(func() {
+			a := ask(t, g, r.method, r.path, "application/json", r.body)
+			if !strings.Contains(a.body, shuttingDown.code) || a.header.Get("X-Should-Retry") != r.retry {
+				t.Errorf("%+v got %+v", r, a)
+			}
+		})
+		select {
+		case <-arrived:
+		case <-time.After(generous):
+			t.Fatalf("%+v did not reach the provider", r)
+		}
+	}
+	_, wait := p.startDrain(g)
+	answered.Wait()
+	wait()
 }

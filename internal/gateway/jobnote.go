@@ -144,6 +144,7 @@ func (j *jobStage) hold(c *call, conn upstream.Body) bool {
 		j.timer.Stop()
 	}
 	j.timer = time.AfterFunc(beginTime, conn.Interrupt)
+	c.starts.Store(conn)
 	return c.state.Load() == running
 }
 

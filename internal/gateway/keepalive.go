@@ -125,6 +125,9 @@ func (x *exchange) sendHead(c *call, resp *http.Response, n int64) {
 	}
 }
 
+// canRepeat reports whether the call can be sent again in another form. After a keep-alive it cannot.
+func (x *exchange) canRepeat(c *call) bool { return c.canSend() && !x.outcome.hasResponded() }
+
 // cutUnanswered ends a call for good whose caller has received nothing of the provider's response.
 func (x *exchange) cutUnanswered(c *call, why *reason) {
 	if why.upstream() {

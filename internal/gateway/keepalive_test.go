@@ -165,3 +165,17 @@ func TestKeepAlive_LeavesAnswerWithinItsFallback(t *testing.T) {
 		t.Errorf("got %+v", a)
 	}
 }
+
+// Without a keep-alive, this request would be sent again with max_tokens.
+func TestKeepAlive_ProviderIgnoresTheClamp(t *testing.T) {
+	t.Parallel()
+	p, g, say := slowProvider(t, "application/json", keepDefaults)
+	id := p.apply(1, clampAll(`"output_tokens":3`))
+	g.bounds.Store(g.catalog().models["sim-large"], false)
+	s := openStream(t, g, chatPath, chat("sim-large", "hello"))
+	say <- saidWhole(strings.Repeat("many words ", 500))
+	say <- ""
+	if body := strings.Join(s.rest(t), ""); s.err == nil || !strings.Contains(body, `"`+id+`"`) || strings.Contains(body, "many words") {
+		t.Errorf("error %v after %q", s.err, body)
+	}
+}

@@ -47,6 +47,7 @@ type call struct {
 	state  atomic.Int32
 	why    atomic.Pointer[reason]
 	conn   attachment
+	starts attachment                              // replaces conn while a job starts, because corrections wait for that response
 	cancel atomic.Pointer[context.CancelCauseFunc] // ends waiting: for a connection, or for a limit
 	client http.ResponseController
 

@@ -30,12 +30,15 @@ func (g *Gateway) newCatalogWithProxies(cfg *Config, before *catalog) (*catalog,
 	return k, nil
 }
 
-// answerUnreachable answers a call whose provider sent no response. detail describes that, unless a proxy is at fault.
-// It returns what forward returns.
+// answerUnreachable answers a call whose provider sent no valid response. detail describes that, if the provider may
+// have received the request. It returns what forward returns.
 func (x *exchange) answerUnreachable(c *call, err error, detail string) bool {
 	x.g.log.Warn("upstream failed", "request", x.id, "upstream", c.model.Upstream, "error", netproxy.ExplainAuthority(err))
 	failure, byProxy := errors.AsType[*netproxy.Error](err)
 	if !byProxy {
+		if !c.sent {
+			detail = "The gateway could not connect to the provider, so the request was not sent."
+		}
 		return x.answerFailure(c, retryableFailure("upstream_unreachable", detail))
 	}
 	x.tally.unused = true

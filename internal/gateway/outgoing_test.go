@@ -68,3 +68,21 @@ func TestOutgoing_RefusalOfAProxyIsNotBlamedOnTheKey(t *testing.T) {
 		t.Errorf("The operator is told: %s", notice)
 	}
 }
+
+func TestOutgoing_FailureSaysWhetherTheRequestWasSent(t *testing.T) {
+	t.Parallel()
+	pr := newProvider(t, func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
+	for _, c := range []struct{ scheme, want, retry string }{
+		{"https", "was not sent", "true"}, // The TLS handshake fails.
+		{"http", "may have received", "false"},
+	} {
+		g := newPlane(t).start(startSim(t), func(config *Config) {
+			pass(config)
+			config.Upstreams[0].BaseURL = c.scheme + "://" + pr.Listener.Addr().String()
+		})
+		a := send(t, g, "/v1/vector_stores", `{"name":"acme"}`)
+		if a.status != 502 || !strings.Contains(a.body, c.want) || a.header.Get("X-Should-Retry") != c.retry {
+			t.Errorf("%s: got %+v", c.scheme, a)
+		}
+	}
+}

@@ -123,7 +123,7 @@ func (a *plainAnswer) read() (err error) {
 // that the call has to be repeated in another form.
 func (a *plainAnswer) check() (why *reason, again bool) {
 	x, c := a.x, a.c
-	if x.rewrite.rebound(c, a.resp, a.body, a.whole) && c.canSend() {
+	if x.rewrite.rebound(c, a.resp, a.body, a.whole) && x.canRepeat(c) {
 		return nil, true
 	}
 	if why := x.rewrite.misfit(a.body); why != nil {
@@ -131,7 +131,7 @@ func (a *plainAnswer) check() (why *reason, again bool) {
 	}
 	if x.tally.unused && x.rewrite.change.Tally && bytes.Contains(a.body, []byte("stream_options")) {
 		x.g.silent.Store(c.model.host, nil) // so that it is sent without them
-		if !c.canSend() {
+		if !x.canRepeat(c) {
 			return &usageOptionRefused, false
 		}
 		return nil, true

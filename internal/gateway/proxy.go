@@ -148,7 +148,7 @@ func (x *exchange) forward(c *call, rl *ruleset) bool {
 		if errors.Is(err, errMoved) || c.state.Load() != running {
 			return false
 		}
-		return x.answerUnreachable(c, err, "the provider could not be reached, or broke off before it answered")
+		return x.answerUnreachable(c, err, "The provider may have received the request, but the gateway got no valid response.")
 	}
 	if x.redirects(resp) {
 		conn.Close()

@@ -53,6 +53,7 @@ func action(p *wire.Problem) string {
 
 // fail sends the problem as an error of the API that the caller uses.
 func (x *exchange) fail(p *wire.Problem) {
+	x.preventDuplicate(p)
 	x.outcome.endWithError(p)
 	if x.outcome.hasResponded() {
 		x.failAfterHead(p)

@@ -48,6 +48,9 @@ func (g *Gateway) recordedDecision(id string) *order.Decision {
 	}
 	d := &order.Decision{RequestID: id, Gateway: g.cfg.Name, At: r.At, Model: r.Model, Org: r.Org, Key: r.Key, User: r.User,
 		Action: r.Outcome, Status: r.Status, Corrections: r.Corrections, ServedBy: r.ServedBy}
+	if r.Code == shuttingDown.code { // The record has the status with which a stream began, not that of its error.
+		d.Status = shuttingDown.status
+	}
 	switch {
 	case r.Outcome == order.OutcomeChanged:
 		d.Action = order.ActionClamped

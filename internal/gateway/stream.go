@@ -325,7 +325,8 @@ func (r *relay) pass(events []byte) bool {
 func (x *exchange) keepOnly(c *call, resp *http.Response) {
 	if cap(x.body) > bufferSize {
 		x.signals.notePrompt(c)
-		x.body, x.env = nil, wire.Envelope{} // env refers to the body
+		// env refers to the body. Only what the end of the request reads is kept.
+		x.body, x.env = nil, wire.Envelope{Stream: x.env.Stream, Choices: x.env.Choices, Prompts: x.env.Prompts}
 	}
 	x.rewrite.body, x.head, resp.Header = nil, nil, nil
 }

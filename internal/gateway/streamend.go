@@ -109,6 +109,7 @@ func (r *relay) cut() bool {
 		p = x.g.ended(c, c.why.Load())
 	}
 	p.Stands = stands
+	x.preventDuplicate(p)
 	if !told && c.can.EndStreams {
 		x.head = r.stands.AppendEnd(x.head[:0], x.wr, x.rt, p)
 		x.deadline(c)

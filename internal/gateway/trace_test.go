@@ -202,3 +202,21 @@ func TestTracing_UpstreamCanDropTheHeaders(t *testing.T) {
 		t.Errorf("the provider got %v", got.Header)
 	}
 }
+
+func TestAccessLog_LargeRequestsAreDescribedLikeSmallOnes(t *testing.T) {
+	t.Parallel()
+	pr := newProvider(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "text/event-stream")
+		io.WriteString(w, strings.Repeat(textEvent("word "), 20))
+		w.(http.Flusher).Flush()
+		io.WriteString(w, `data: {"choices":[],"usage":{"prompt_tokens":1,"completion_tokens":10}}`+"\n\ndata: [DONE]\n\n")
+	})
+	sink, lines := startSink(t, "access_log")
+	g := newPlane(t).start(startSim(t), func(c *Config) { toProvider(pr, "")(c); c.Telemetry.AccessLog = sink })
+	for _, size := range []int{1, 2 * bufferSize} {
+		send(t, g, chatPath, chat("sim-large", strings.Repeat("x", size), `,"stream":true,"n":2`))
+		if r := lines.next(t); !r.Stream || r.OutputTokens != 20 { // The provider has counted only one of two choices.
+			t.Errorf("%d bytes: got %+v", size, r)
+		}
+	}
+}

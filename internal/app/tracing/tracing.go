@@ -44,7 +44,7 @@ func Start(ctx context.Context, g *settings.Gateway, version string, log *slog.L
 	sink := telemetry.NewSink("traces", log)
 	// The batcher blocks only the sink's goroutine. So spans are dropped at the sink, which counts them.
 	provider := sdk.NewTracerProvider(sdk.WithResource(service),
-		sdk.WithBatcher(countingExporter{exporter, sink}, sdk.WithBlocking()))
+		sdk.WithBatcher(countingExporter{exporter, sink, mentionProxy(g.Tracing)}, sdk.WithBlocking()))
 	t := newTracer(provider, version)
 	sink.Start(t)
 	return t, sink, nil
@@ -84,13 +84,27 @@ func newExporter(ctx context.Context, s settings.Tracing) (sdk.SpanExporter, err
 	}
 }
 
+// mentionProxy returns the words that name the exporter's proxy in an error.
+func mentionProxy(s settings.Tracing) string {
+	endpoint := cmp.Or(s.Endpoint, otlpVariable("ENDPOINT"))
+	if cmp.Or(s.Protocol, otlpVariable("PROTOCOL")) == "grpc" { // gRPC follows HTTPS_PROXY even without TLS.
+		endpoint = strings.Replace(endpoint, "http://", "https://", 1)
+	}
+	return netproxy.Mention(endpoint)
+}
+
 // countingExporter reports failures to the sink, because the SDK would log each of them.
 type countingExporter struct {
 	sdk.SpanExporter
-	sink *telemetry.Sink
+	sink  *telemetry.Sink
+	proxy string // from mentionProxy
 }
 
 func (e countingExporter) ExportSpans(ctx context.Context, spans []sdk.ReadOnlySpan) error {
-	e.sink.ReportLoss(len(spans), netproxy.ExplainAuthority(e.SpanExporter.ExportSpans(ctx, spans)))
+	err := e.SpanExporter.ExportSpans(ctx, spans)
+	if err != nil {
+		err = netproxy.ExplainAuthority(fmt.Errorf("%w%s", err, e.proxy))
+	}
+	e.sink.ReportLoss(len(spans), err)
 	return nil
 }

@@ -56,10 +56,14 @@ the caller is added to what you give.`,
 
 func (c *command) printDecision(d *order.Decision) {
 	what := term.Action(d.Action)
-	if d.Status != 0 && d.Action == order.ActionCut { // its answer may have begun with 200
-		what += " with the error " + strconv.Itoa(d.Status) + " " + http.StatusText(d.Status)
-	} else if d.Status != 0 {
-		what += " with " + strconv.Itoa(d.Status) + " " + http.StatusText(d.Status)
+	switch status := strconv.Itoa(d.Status) + " " + http.StatusText(d.Status); {
+	case d.Status == 0:
+	case d.Action != order.ActionCut:
+		what += " with " + status
+	case d.Status >= http.StatusBadRequest:
+		what += " with the error " + status
+	default: // A decision from the record has only the status of the response.
+		what += " after its response began with " + status
 	}
 	c.Printf("%s  %s\n", d.RequestID, what)
 	c.Printf("  at %s (%s) on %s", d.At.UTC().Format("2006-01-02T15:04:05.000Z"), term.Until(d.At, c.Now()), d.Gateway)

@@ -110,6 +110,9 @@ func (c *conn) serve(config *tls.Config) {
 				}
 				return
 			}
+			if b, _ := c.r.Peek(c.r.Buffered()); config == nil && c.refuseProxyHeader(b) {
+				return
+			}
 		}
 		if !c.one(remote) {
 			return
@@ -128,9 +131,9 @@ func (c *conn) handshake(config *tls.Config) bool {
 	t.SetDeadline(time.Now().Add(headTimeout))
 	if err := t.Handshake(); err != nil {
 		var plain tls.RecordHeaderError
-		if errors.As(err, &plain) && plain.Conn != nil && letters(plain.RecordHeader[:]) {
-			io.WriteString(plain.Conn, "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\nThis address requires HTTPS, but the request was plain HTTP.\n")
-			lingering(c.sock)
+		notTLS := errors.As(err, &plain) && plain.Conn != nil
+		if notTLS && !c.refuseProxyHeader(plain.RecordHeader[:]) && letters(plain.RecordHeader[:]) {
+			answerAndClose(c.sock, "400 Bad Request", "This address requires HTTPS, but the request was plain HTTP.\n")
 		}
 		c.s.Log.Debug("TLS handshake failed", "from", c.sock.RemoteAddr().String(), "error", err)
 		return false
@@ -278,9 +281,14 @@ func (c *conn) refuse(err error) {
 	if errors.Is(err, errHeadTooLarge) || strings.Contains(err.Error(), errHeadTooLarge.Error()) {
 		status = "431 Request Header Fields Too Large"
 	}
-	c.nc.SetWriteDeadline(time.Now().Add(time.Second))
-	io.WriteString(c.nc, "HTTP/1.1 "+status+"\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n"+status)
-	lingering(c.nc)
+	answerAndClose(c.nc, status, status)
+}
+
+// answerAndClose sends a plain text as the last response of a connection.
+func answerAndClose(nc net.Conn, status, text string) {
+	nc.SetWriteDeadline(time.Now().Add(time.Second))
+	io.WriteString(nc, "HTTP/1.1 "+status+"\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n"+text)
+	lingering(nc)
 }
 
 // lingering closes the sending side and discards what the client still sends, for at most half

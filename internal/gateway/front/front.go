@@ -59,6 +59,7 @@ type Server struct {
 	refusing      atomic.Bool   // the listener was closed on purpose
 	http2Requests atomic.Int32  // that are running
 	expectedUntil atomic.Int64  // a duration since began; see expectReuse
+	warnedAt      atomic.Int64  // Unix time of the last warning about an unexpected PROXY header
 	proxyTimeout  time.Duration // replaces headTimeout for the PROXY header; 0: it does not
 
 	began   time.Time

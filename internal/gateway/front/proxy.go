@@ -66,6 +66,22 @@ func (c *conn) bufferProxyLine() {
 	}
 }
 
+// refuseProxyHeader answers a connection that begins with a PROXY header although its peer is not one of
+// Server.Proxies, and reports whether it did. start is the first bytes of the connection.
+func (c *conn) refuseProxyHeader(start []byte) bool {
+	peer := c.sock.RemoteAddr()
+	isHeader := bytes.HasPrefix(start, proxyproto.SIGV1) || bytes.HasPrefix(start, proxyproto.SIGV2[:5])
+	if !isHeader || c.s.isProxy(peer) {
+		return false
+	}
+	if now, last := time.Now().Unix(), c.s.warnedAt.Load(); now/60 != last/60 && c.s.warnedAt.CompareAndSwap(last, now) {
+		c.s.Log.Warn("refused a PROXY header from an address that gateway.proxy_protocol does not list", "from", peer.String())
+	}
+	answerAndClose(c.sock, "400 Bad Request", "This connection began with a PROXY header, but gateway.proxy_protocol does not "+
+		"list its address. Add the load balancer's network to that setting, or turn off its PROXY protocol.\n")
+	return true
+}
+
 func (s *Server) isProxy(peer net.Addr) bool {
 	tcp, ok := peer.(*net.TCPAddr)
 	return ok && slices.ContainsFunc(s.Proxies, func(network netip.Prefix) bool {

@@ -143,3 +143,17 @@ func TestDrain_AsksClientsToLeave(t *testing.T) {
 		}
 	}
 }
+
+func TestProxyProtocol_UnexpectedHeaderNamesTheSetting(t *testing.T) {
+	t.Parallel()
+	issuer := httptest.NewTLSServer(nil)
+	defer issuer.Close()
+	for _, config := range []*tls.Config{nil, {Certificates: issuer.TLS.Certificates}} {
+		addr := startEchoingAddress(t, &Server{TLS: config})
+		for _, header := range []string{proxyV1, proxyV2} {
+			if got := talk(t, addr, header+"GET / HTTP/1.0\r\n\r\n"); !strings.Contains(got, "gateway.proxy_protocol") {
+				t.Errorf("after %q, with TLS %v: got %q", header, config != nil, got)
+			}
+		}
+	}
+}

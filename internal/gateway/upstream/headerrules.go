@@ -17,6 +17,8 @@ var intermediaryHeaders = newPatterns(
 	"cookie forwarded via cdn-loop max-forwards early-data surrogate-capability x-forwarded* x-original-* x-real-*",
 	"x-scheme x-url-scheme x-request-start x-queue-start x-proxyuser-ip x-cluster-client-ip x-originating-ip",
 	"client-ip x-client-ip x-client-port true-client-* x-true-client-* x-geo-* x-geoip-* geoip-* x-country-code",
+	// The address of a browser's page, and credentials that are meant for a load balancer or an API gateway.
+	"referer x-origin-verify x-amz-security-token x-zumo-*",
 	// Client certificates.
 	"client-cert* x-client-cert* x-client-dn x-client-verify ssl-* x-ssl-* x-tls-*",
 	// Cloudflare, Fastly, Varnish, Akamai, Imperva and Sucuri.

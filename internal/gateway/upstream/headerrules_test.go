@@ -26,7 +26,8 @@ func TestHeaderRules_DropsHeadersOfIntermediaries(t *testing.T) {
 		Fastly-Client-IP Akamai-Origin-Hop X-Akamai-Edgescape X-Envoy-External-Address X-Forwarded-Client-Cert l5d-client-id
 		X-Forwarded-Access-Token X-Auth-Request-Email X-Pomerium-Jwt-Assertion Remote-User Remote-Groups X-authentik-jwt
 		Tailscale-User-Login X-Vercel-Oidc-Token Fly-Client-IP Client-Cert Client-Cert-Chain ssl-client-cert SSL_CLIENT_S_DN
-		OIDC_CLAIM_email X-OpenWebUI-User-Email x-litellm-user_api_key_user_email Proxy-Authorization Andon-Org`)
+		OIDC_CLAIM_email X-OpenWebUI-User-Email x-litellm-user_api_key_user_email Proxy-Authorization Andon-Org
+		X-Amz-Security-Token X-ZUMO-AUTH X-Origin-Verify Referer`)
 }
 
 func TestHeaderRules_ForwardsHeadersOfClients(t *testing.T) {

@@ -121,9 +121,6 @@ func (h *Host) Kept() *Conn {
 	return nil
 }
 
-// Dial returns a new connection. It includes the TLS handshake.
-func (h *Host) Dial(ctx context.Context) (*Conn, error) { return h.dial(ctx, h.forwardsByProxy()) }
-
 // forwardsByProxy reports whether requests are handed to the proxy, instead of being sent through a tunnel. That is
 // how clients send plain HTTP, and many proxies allow tunnels only to port 443.
 func (h *Host) forwardsByProxy() bool { return h.Proxy != nil && h.tls == nil && h.Proxy.SpeaksHTTP() }

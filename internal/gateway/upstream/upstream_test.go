@@ -30,7 +30,7 @@ func exchange(h *Host, c *Conn, body string) (*http.Response, string, error) {
 
 func dial(t *testing.T, h *Host) *Conn {
 	t.Helper()
-	c, err := h.Dial(t.Context())
+	c, err := h.dial(t.Context(), false)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +224,7 @@ func TestBaseURLs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := h.Dial(ctx); err == nil {
+	if _, err := h.dial(ctx, false); err == nil {
 		t.Error("dialled under a cancelled context")
 	}
 }

@@ -176,6 +176,9 @@ func (c *Classifier) Score(ctx context.Context, text string) (float64, error) {
 	}
 	wg.Wait()
 	if first != nil {
+		if first.Failure == Unreachable || first.Failure == Timeout || first.Failure == Refused {
+			first.Detail += netproxy.Mention(c.url)
+		}
 		return 0, first
 	}
 	return high, nil

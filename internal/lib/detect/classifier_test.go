@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -363,5 +364,24 @@ func TestKeyInAnotherHeader(t *testing.T) {
 	}
 	if h := <-got; h.Get("Api-Key") != secret || h["Authorization"] != nil {
 		t.Errorf("it got %v", h)
+	}
+}
+
+// This test sets environment variables, so it cannot run in parallel.
+func TestClassifier_FailureNamesTheProxy(t *testing.T) {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.WriteHeader(http.StatusProxyAuthRequired)
+	}))
+	defer proxy.Close()
+	address := "http://user:password@" + proxy.Listener.Addr().String()
+	t.Setenv("HTTPS_PROXY", address)
+	t.Setenv("https_proxy", address)
+	t.Setenv("NO_PROXY", "other.test")
+	c, _ := endpoint(t, Config{Type: Moderation}, nil)
+	c.url = "https://detector.test/v1/moderations"
+	c.client.Transport.(*http.Transport).Proxy = func(*http.Request) (*url.URL, error) { return url.Parse(address) }
+	_, err := c.Score(t.Context(), "hello")
+	if err == nil || !strings.Contains(err.Error(), proxy.URL) || strings.Contains(err.Error(), "password") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -70,6 +70,14 @@ func For(target string) (*Proxy, error) {
 	return p, nil
 }
 
+// Mention returns words to append to an error about a request to a URL. They name the proxy, and are "" without one.
+func Mention(target string) string {
+	if p, _ := For(target); p != nil {
+		return " (through the proxy " + p.String() + ")"
+	}
+	return ""
+}
+
 // String returns the proxy's URL without its credentials.
 func (p *Proxy) String() string { return p.url.Scheme + "://" + p.Address }
 
