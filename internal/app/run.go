@@ -57,7 +57,7 @@ func (a *App) drain(ctx context.Context, out io.Writer) {
 	context.AfterFunc(ctx, stop)
 	printed := make(chan struct{})
 	go func() {
-		fmt.Fprintln(out, "stopping; press Ctrl-C again to end it at once")
+		fmt.Fprintln(out, "stopping; a second Ctrl-C or SIGTERM ends running requests at once")
 		close(printed)
 	}()
 	select {
