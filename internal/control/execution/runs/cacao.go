@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/preparation/cacao"
@@ -80,6 +81,16 @@ func (c *Service) postCACAO(cl *core.Call, b api.NewImport) error {
 }
 
 func (c *Service) viewImport(imp *cacao.Import, signatures []cacao.Signed) api.Import {
+	owner, assignees := "", authority.All.Names()
+	c.RLock()
+	if current := core.Planned(c.State); current != nil {
+		owner = current.Owner
+		for _, team := range current.Teams {
+			assignees = append(assignees, team.Name)
+		}
+	}
+	c.RUnlock()
+	imp.FitPlan(owner, assignees)
 	v := api.Import{Playbook: imp.Playbook, ID: imp.ID, Modified: imp.Modified, Own: imp.Own, Notes: append([]string{}, imp.Notes...), Signatures: []api.ImportSignature{}}
 	for _, s := range signatures {
 		k, err := order.NewPublicKey(s.Key)
@@ -88,7 +99,7 @@ func (c *Service) viewImport(imp *cacao.Import, signatures []cacao.Signed) api.I
 		}
 		v.Signatures = append(v.Signatures, api.ImportSignature{By: s.By, Key: k.String(), Trusted: s.Trusted, At: s.At})
 	}
-	v.Faults = append([]playbook.Fault{}, imp.Playbook.Validate(playbook.Known{Now: c.Cfg.Now(), Points: c.enforcers()})...)
+	v.Faults = append([]playbook.Fault{}, imp.Playbook.Validate(playbook.Known{Now: c.Cfg.Now(), Points: c.enforcers(), Teams: assignees})...)
 	return v
 }
 

@@ -34,6 +34,7 @@ type reader struct {
 	names  map[string]bool
 
 	declared map[string]bool // variables that have become the playbook's, by their names in the document
+	secrets  map[string]bool // variables that are used as credentials in URLs, by their names in the playbook
 	inserted int             // bytes that variables and targets have added to texts
 }
 
@@ -92,6 +93,12 @@ func (r *reader) read() error {
 	}
 	if err := r.arrange(); err != nil {
 		return err
+	}
+	for i, v := range r.p.Vars {
+		if r.secrets[v.Name] && v.Default != "" {
+			r.p.Vars[i].Default = ""
+			r.imp.note("the value of the variable %s was left out, because a URL uses it as a credential", v.Name)
+		}
 	}
 	r.p.Exit = []string{"the steps of the imported playbook have had their effect"}
 	slices.Sort(r.imp.Notes)
@@ -198,7 +205,7 @@ func (r *reader) step(in []edge, at string, s *Step) ([]edge, error) {
 	case typeSwitch:
 		var list []branch
 		for _, c := range slices.Sorted(maps.Keys(s.Cases)) {
-			list = append(list, branch{c, s.Cases[c]})
+			list = append(list, branch{r.removeCredentials(c), s.Cases[c]})
 		}
 		usual := "default"
 		if _, ok := s.Cases[usual]; !ok {

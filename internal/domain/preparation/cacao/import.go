@@ -46,6 +46,8 @@ func bad(step, format string, args ...any) error {
 	return &Error{short(step), fmt.Sprintf(format, args...)}
 }
 
+const exampleUUID = "7c9e6679-7425-40de-944b-e07fc1f90ae7"
+
 var identifier = regexp.MustCompile(`^[a-z][a-z0-9-]+[a-z0-9]--[0-9a-fA-F]{8}-[0-9a-fA-F]{4}-[1-5][0-9a-fA-F]{3}-[89abAB][0-9a-fA-F]{3}-[0-9a-fA-F]{12}$`)
 
 // bounded refuses data that is too large or too deeply nested, has duplicate names, or is not a
@@ -102,7 +104,7 @@ func parse(data []byte) (*Document, error) {
 		return nil, bad("", "%v", err)
 	}
 	if !identifier.MatchString(d.ID) || !strings.HasPrefix(d.ID, "playbook--") {
-		return nil, bad("", "id is %q, which is not an identifier of a playbook", short(d.ID))
+		return nil, bad("", "id is %q, which is not an identifier of a playbook, such as playbook--%s", short(d.ID), exampleUUID)
 	}
 	for name, at := range map[string]string{"created": d.Created, "modified": d.Modified} {
 		if _, err := time.Parse(time.RFC3339Nano, at); err != nil {
@@ -114,7 +116,7 @@ func parse(data []byte) (*Document, error) {
 	}
 	for at, s := range d.Workflow {
 		if s == nil || !identifier.MatchString(at) {
-			return nil, bad(at, "is not an identifier of a step")
+			return nil, bad(at, "is not an identifier of a step, which is its type, two hyphens and a UUID, such as action--%s", exampleUUID)
 		}
 		if kind, _, _ := strings.Cut(at, "--"); kind != s.Type {
 			return nil, bad(at, "its type is %q, and its identifier says %q", short(s.Type), short(kind))
@@ -147,7 +149,8 @@ func Read(data []byte, now time.Time) (*Import, error) {
 	if raw, ok := d.PlaybookExtensions[extensionID]; ok {
 		return imp, imp.own(d, raw)
 	}
-	r := &reader{d: d, imp: imp, seen: map[string][]edge{}, active: map[string]bool{}, nodes: map[string]*node{}, names: map[string]bool{}, declared: map[string]bool{}}
+	r := &reader{d: d, imp: imp, seen: map[string][]edge{}, active: map[string]bool{}, nodes: map[string]*node{}, names: map[string]bool{},
+		declared: map[string]bool{}, secrets: map[string]bool{}}
 	if err := r.read(); err != nil {
 		return nil, err
 	}

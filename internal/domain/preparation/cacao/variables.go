@@ -24,9 +24,9 @@ const maxNesting = 8
 // declare makes a variable one of the playbook, to which a run can give a value, unless it is a constant or has no
 // value before a run.
 func (r *reader) declare(name string, v Variable) {
-	one := playbook.Var{Name: strings.TrimSuffix(strings.TrimPrefix(name, "__"), "__"), Description: prose(v.Description)}
+	one := playbook.Var{Name: strings.TrimSuffix(strings.TrimPrefix(name, "__"), "__"), Description: prose(r.removeCredentials(v.Description))}
 	if v.Value != nil {
-		one.Default = *v.Value
+		one.Default = r.removeCredentials(*v.Value)
 	}
 	p := playbook.Playbook{Name: "x", Vars: append(slices.Clone(r.p.Vars), one), Steps: []playbook.Step{{Name: "x", Wait: correction.Duration(time.Minute)}}, Exit: []string{"x"}}
 	if (one.Default == "" && v.External || one.Default != "" && !v.Constant) && !playbook.Broken(p.Validate(playbook.Known{})) {
@@ -58,10 +58,10 @@ type scope struct {
 }
 
 // text inserts values into a text that a run fills in, so the playbook's declared variables stay in it.
-func (s scope) text(text string) string { return s.insert(text, true, 0) }
+func (s scope) text(text string) string { return s.removeCredentials(s.insert(text, true, 0)) }
 
 // label inserts values into a text that no run changes, such as a name. Declared variables give their defaults.
-func (s scope) label(text string) string { return s.insert(text, false, 0) }
+func (s scope) label(text string) string { return s.removeCredentials(s.insert(text, false, 0)) }
 
 func (s scope) insert(text string, keepDeclared bool, depth int) string {
 	return reference.ReplaceAllStringFunc(text, func(ref string) string {
@@ -84,10 +84,11 @@ func (s scope) insert(text string, keepDeclared bool, depth int) string {
 // inContent returns a command with values inserted into the strings of its content, which is JSON.
 func (s scope) inContent(c Command) *Command {
 	if data, err := base64.StdEncoding.Strict().DecodeString(c.ContentB64); err == nil {
-		c.ContentB64 = base64.StdEncoding.EncodeToString(reference.ReplaceAllFunc(data, func(ref []byte) []byte {
+		data = reference.ReplaceAllFunc(data, func(ref []byte) []byte {
 			quoted, _ := json.Marshal(s.text(string(ref))) // Values are valid UTF-8.
 			return quoted[1 : len(quoted)-1]
-		}))
+		})
+		c.ContentB64 = base64.StdEncoding.EncodeToString([]byte(s.removeCredentials(string(data))))
 	}
 	return &c
 }

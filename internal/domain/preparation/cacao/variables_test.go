@@ -59,3 +59,45 @@ func TestImport_VariablesCannotGrowWithoutLimit(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestImport_RemovesCredentialsFromURLs(t *testing.T) {
+	t.Parallel()
+	for command, want := range map[string]string{
+		"curl https://u:s3cret@acme.example/a@b":            "curl https://acme.example/a@b",
+		"psql postgres://u:p@s3cret#1@db/x":                 "psql postgres://db/x",
+		"git clone https://s3cret@acme.example/x":           "git clone https://acme.example/x",
+		"curl https://acme.example/?n=1&api_key=s3cret&m=2": "curl https://acme.example/?n=1&api_key=REDACTED&m=2",
+		"curl __url__:value ssh://git@acme.example/x":       "curl https://acme.example ssh://git@acme.example/x",
+		"curl https://u:__host__:value@acme.example":        "curl https://acme.example",
+	} {
+		imp, err := Read(oneAction(`"step_variables":{"__url__":{"type":"uri","value":"https://u:s3cret@acme.example"}},
+			"commands":[{"type":"manual","command":"`+command+`"}]`), when)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := imp.Playbook.Steps[0].Task.Do; got != want || !strings.Contains(strings.Join(imp.Notes, " "), "credentials were removed") {
+			t.Errorf("%s: %q, notes %q", command, got, imp.Notes)
+		}
+		for _, v := range imp.Playbook.Vars {
+			if v.Name == "host" && (v.Default == "") != strings.Contains(command, "__host__") {
+				t.Errorf("%s: %+v", command, v)
+			}
+		}
+	}
+}
+
+func TestFitPlan_AssignsOnlyToWhomThePlanHas(t *testing.T) {
+	t.Parallel()
+	for agent, who := range map[string]string{"net-ops": "net-ops", "Net Ops": "net-ops", "Help Desk": ""} {
+		imp, err := Read(oneAction(`"commands":[{"type":"manual","command":"call"}]`), when)
+		if err != nil {
+			t.Fatal(err)
+		}
+		task := imp.Playbook.Steps[0].Task
+		task.Who = agent
+		imp.FitPlan("safety", []string{"safety", "net-ops"})
+		if imp.Playbook.Owner != "safety" || task.Who != who || strings.Contains(task.Do, agent) != (who == "") {
+			t.Errorf("%s: owner %q, task %+v", agent, imp.Playbook.Owner, task)
+		}
+	}
+}

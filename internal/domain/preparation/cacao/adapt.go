@@ -1,0 +1,67 @@
+package cacao
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"andon/playbook"
+)
+
+var (
+	// userInfo matches a URL up to the @ after its user and password. JSON may escape the slashes.
+	userInfo = regexp.MustCompile(`(\w+:(?:\\?/){2})(?:[^/\s":]*:[^/\s"]*|[^/\s"?#]*)@`)
+	// secretParameter matches a parameter of a query whose name says that it holds a credential.
+	secretParameter = regexp.MustCompile(`(?i)([?&](?:[\w.-]*(?:token|secret|password|passwd|signature|api[_-]?key|access[_-]?key)|key|sig|pwd|auth)=)[^&#\s"'\\]+`)
+)
+
+// removeCredentials removes users, passwords and tokens from the URLs in a text, because many people read a plan.
+func (r *reader) removeCredentials(text string) string {
+	out := userInfo.ReplaceAllStringFunc(text, func(match string) string {
+		if user, isSSH := strings.CutPrefix(match, "ssh://"); isSSH && !strings.Contains(user, ":") {
+			return match // In other schemes, a user without a password is often a token.
+		}
+		return r.dropCredential(match, userInfo)
+	})
+	return secretParameter.ReplaceAllStringFunc(out, func(match string) string {
+		return r.dropCredential(match, secretParameter) + "REDACTED"
+	})
+}
+
+// dropCredential returns the first group of a match, which is the part before the credential. A variable that is part
+// of the credential loses its default.
+func (r *reader) dropCredential(match string, pattern *regexp.Regexp) string {
+	r.imp.note("credentials were removed from a URL; whoever carries out the step needs them from another place")
+	for _, ref := range reference.FindAllString(match, -1) {
+		r.secrets[strings.TrimSuffix(strings.TrimPrefix(ref, "__"), "__:value")] = true
+	}
+	return pattern.FindStringSubmatch(match)[1]
+}
+
+// FitPlan makes a converted playbook valid in a plan. owner is the team that owns the plan, or "" if there is no plan
+// yet, and assignees are its teams and roles. A playbook that Andon exported is left as it is.
+func (imp *Import) FitPlan(owner string, assignees []string) {
+	if imp.Own {
+		return
+	}
+	if imp.Playbook.Owner = owner; owner == "" {
+		imp.note("the playbook has no owner: add \"owner: TEAM\" with a team of your plan")
+	} else {
+		imp.note("the playbook's owner is %s, the team that owns the plan; change it if another team is responsible", owner)
+	}
+	for _, step := range imp.Playbook.Steps {
+		task := step.Task
+		if task == nil || task.Who == "" || slices.Contains(assignees, task.Who) {
+			continue
+		}
+		agent := task.Who
+		if task.Who = slug(agent); slices.Contains(assignees, task.Who) {
+			continue
+		}
+		task.Who = ""
+		imp.note("the agent %q is not a team or a role of the plan, so its tasks have no assignee; set task.who to assign them", short(agent))
+		if text := "Agent: " + agent; !strings.Contains(task.Do, text) && len(task.Do)+len(text) < playbook.MaxText {
+			task.Do += "\n" + text
+		}
+	}
+}
