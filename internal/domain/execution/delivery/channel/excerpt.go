@@ -1,10 +1,13 @@
 package channel
 
 import (
+	"bytes"
 	"encoding/base64"
 	"net/http"
 	"slices"
 	"strings"
+
+	"golang.org/x/net/html"
 
 	"andon/internal/lib/words"
 )
@@ -39,6 +42,24 @@ func excerpt(text string, hidden []string) string {
 		}
 	}
 	return words.Clip(strings.ToValidUTF8(out.String(), ""), maxExcerpt)
+}
+
+// readableText returns the body of a response, or only the text if the body is an HTML page.
+func readableText(body []byte) string {
+	if !strings.HasPrefix(http.DetectContentType(body), "text/html") {
+		return string(body)
+	}
+	var parts []string
+	tokens, inCode := html.NewTokenizer(bytes.NewReader(body)), false
+	for tokens.Next() != html.ErrorToken {
+		token := tokens.Token()
+		if text := strings.TrimSpace(token.Data); token.Type == html.TextToken && !inCode && text != "" {
+			parts = append(parts, text)
+		}
+		// The tokenizer returns the content of these elements as one text, with any markup in it.
+		inCode = token.Type == html.StartTagToken && slices.Contains([]string{"style", "script", "noscript", "iframe"}, token.Data)
+	}
+	return strings.Join(slices.Compact(parts), " ") // The title is often repeated as the heading.
 }
 
 var straightQuotes = strings.NewReplacer("“", `"`, "”", `"`)

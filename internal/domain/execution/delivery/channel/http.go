@@ -2,6 +2,7 @@ package channel
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/hmac"
 	"crypto/sha256"
@@ -22,7 +23,7 @@ import (
 )
 
 const (
-	maxReply = 4 << 10 // bytes of a response that are read
+	maxReply = 64 << 10 // bytes of a response that are read; a page can have much style before its text
 
 	// MaxRetryAfter is the longest wait that a receiver can ask for.
 	MaxRetryAfter = time.Hour
@@ -85,6 +86,13 @@ func (s *Signature) set(h http.Header, payload []byte) {
 // Post sends a value as JSON, signed unless signed is nil. A response other than 2xx is a *Failure, whose Reply has
 // neither the secrets of the address nor the hidden texts.
 func Post(ctx context.Context, client *http.Client, address string, v any, signed *Signature, hidden ...string) (status int, err error) {
+	return post(ctx, client, address, v, signed, hidden, nil)
+}
+
+// post is Post for receivers that can also refuse a message in the body of a 2xx response. findRefusal, unless it is
+// nil, reports whether a body does that, and with what text.
+func post(ctx context.Context, client *http.Client, address string, v any, signed *Signature, hidden []string,
+	findRefusal func(body []byte) (text string, refused bool)) (status int, err error) {
 	payload, err := json.Marshal(v, json.Deterministic(true))
 	if err != nil {
 		return 0, Unusable("the message cannot be encoded: %v", err)
@@ -110,12 +118,21 @@ func Post(ctx context.Context, client *http.Client, address string, v any, signe
 	}
 	defer resp.Body.Close()
 	body, _ := io.ReadAll(io.LimitReader(resp.Body, maxReply)) // the status decides, even if the body breaks off
+	hidden = append(secretsOf(req), hidden...)
 	if resp.StatusCode/100 == 2 {
-		return resp.StatusCode, nil
+		if findRefusal == nil {
+			return resp.StatusCode, nil
+		}
+		text, refused := findRefusal(body)
+		if !refused {
+			return resp.StatusCode, nil
+		}
+		return resp.StatusCode, &Failure{Cause: fmt.Sprintf("it answered %d, but refused the message", resp.StatusCode),
+			Reply: excerpt(text, hidden), Status: resp.StatusCode, Permanent: true}
 	}
 	f := refusal(resp)
 	if resp.StatusCode >= 400 { // the body of a redirect has another address, which can be a secret too
-		f.Reply = excerpt(string(body), append(secretsOf(req), hidden...))
+		f.Reply = excerpt(readableText(body), hidden)
 	}
 	return resp.StatusCode, f
 }
@@ -169,8 +186,18 @@ var slackText = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 func (s *Sender) chat(ctx context.Context, to Target, m *Message) error {
 	payload := map[string]any{"text": slackText.Replace("*" + m.Subject + "*\n" + m.withLink()), "unfurl_links": false}
-	_, err := Post(ctx, s.HTTP, to.URL(), payload, nil, m.hiddenTexts()...)
+	_, err := post(ctx, s.HTTP, to.URL(), payload, nil, m.hiddenTexts(), findChatRefusal)
 	return err
+}
+
+// findChatRefusal recognizes a response such as {"ok":false,"error":"channel_not_found"}.
+func findChatRefusal(body []byte) (text string, refused bool) {
+	var reply struct {
+		OK    *bool  `json:"ok"`
+		Error string `json:"error"`
+	}
+	_ = json.Unmarshal(body, &reply) // Most chats answer with plain text, and "error" may be of another type.
+	return cmp.Or(reply.Error, string(body)), reply.OK != nil && !*reply.OK
 }
 
 // pagerDuty triggers one alert for a thread, and resolves it with the last message.
