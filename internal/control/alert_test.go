@@ -588,3 +588,19 @@ func TestAnAlertOfBreakGlassLeadsToTheReviews(t *testing.T) {
 		t.Error(link)
 	}
 }
+
+func TestAlertTest_FailureShowsInTheList(t *testing.T) {
+	t.Parallel()
+	r := newReceived(t, "pager")
+	w := alerted(t, r)
+	for _, tc := range []struct {
+		status int
+		state  string
+	}{{503, alerts.Failing}, {200, alerts.Ready}} {
+		must(t, r.Answer(sink.Answer{Status: tc.status}))
+		w.ok(200, "POST", "/alerts/pager/test", "", &api.AlertTest{})
+		if e := w.endpoint("pager"); e.State != tc.state || strings.Contains(e.Error, "503") != (tc.status == 503) {
+			t.Errorf("%s", jsonText(e))
+		}
+	}
+}

@@ -37,7 +37,7 @@ func (c *command) alertsListCmd() *cobra.Command {
 					events = "all"
 				}
 				note := e.Error
-				if e.State == "failing" {
+				if e.State == "failing" && !e.Failing.IsZero() {
 					note = fmt.Sprintf("since %s, next %s: %s", term.Until(e.Failing, c.Now()), term.Until(e.Next, c.Now()), e.Error)
 				}
 				return []string{e.Name, e.State, waiting, last, c.Cut(events, 30), c.Cut(note, 400)}

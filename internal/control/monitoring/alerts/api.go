@@ -36,6 +36,8 @@ func (c *Service) getAlerts(cl *core.Call) error {
 			v.State, v.Error = Gone, "it answered 410, so it was disabled; a successful test or another address enables it again"
 		case !p.failing.IsZero():
 			v.State = Failing
+		case p.testErr != "":
+			v.State, v.Error = Failing, "the last test failed: "+p.testErr
 		}
 		out.Alerts = append(out.Alerts, v)
 	}
@@ -72,6 +74,9 @@ func (c *Service) postAlertTest(cl *core.Call) error {
 	v.TookMS = float64(time.Since(began).Microseconds()) / 1000
 	if err != nil {
 		v.Error = strings.ToValidUTF8(err.Error(), "")
+	}
+	e.note(func(p *alertProgress) { p.testErr = v.Error })
+	if err != nil {
 		return cl.Reply(http.StatusOK, v)
 	}
 	v.Delivered = true

@@ -69,6 +69,7 @@ type queued struct {
 
 // alertProgress is the state of an endpoint's deliveries.
 type alertProgress struct {
+	testErr string // why the last test failed, until a test or an alert is delivered
 	last    *api.AlertDelivered
 	failing time.Time // since when; zero: it works
 	alarmed bool
