@@ -125,12 +125,20 @@ func (c *command) signalListCmd() *cobra.Command {
 		}
 		q["since"] = &from
 		return term.List(c.Command, cmd, "/signals?"+encoded(q), "signals", "", []string{"ID", "CASE", "TYPE", "SOURCE", "TITLE", "ABOUT", "HINT", "TIMES", "LAST"}, func(v *api.Signal) []string {
+			last := term.Until(v.LastAt, c.Now())
+			if c.hasEnded(v) {
+				last = "ended " + term.Until(v.EndedAt, c.Now())
+			}
 			return []string{v.ID, term.Dash(v.Case), c.Cut(v.Type, 16), c.Cut(v.Source, 16), c.Titled(v.Title, 36, v.Exercise), c.Cut(append(about(v), "-")[0], 22), term.Dash(v.Severity),
-				strconv.Itoa(v.Count), term.Until(v.LastAt, c.Now())}
+				strconv.Itoa(v.Count), last}
 		})
 	}
 	filters(cmd, q, "type", "source", "case", "model", "org", "user", "key", "after", "limit")
 	return cmd
+}
+
+func (c *command) hasEnded(v *api.Signal) bool {
+	return !v.EndedAt.IsZero() && !v.EndedAt.After(c.Now())
 }
 
 // filters adds flags whose values go unchanged into the query.
@@ -159,6 +167,11 @@ func (c *command) signalShowCmd() *cobra.Command {
 			return term.Show(c.Command, cmd, "/signals/"+url.PathEscape(args[0]), func(v *api.Signal) error {
 				c.Printf("%s  %s  %s  from %s\n  | %s\nobserved %s, %s, last %s; sent by %s; case %s; TLP:%s\n", v.ID, v.Type, term.Dash(v.Severity), v.Source, v.Title,
 					v.ObservedAt.Format(time.RFC3339), term.Plural(int64(v.Count), "time"), term.Until(v.LastAt, c.Now()), c.Person(v.By), term.Dash(v.Case), v.TLP)
+				if end := v.EndedAt.Format(time.RFC3339); c.hasEnded(v) {
+					c.Printf("ended %s (%s)\n", term.Until(v.EndedAt, c.Now()), end)
+				} else if !v.EndedAt.IsZero() {
+					c.Printf("ends %s (%s) unless it is sent again\n", term.Until(v.EndedAt, c.Now()), end)
+				}
 				if parts := about(v); parts != nil {
 					c.Printf("about %s\n", strings.Join(parts, "; "))
 				}
