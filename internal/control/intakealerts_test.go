@@ -161,3 +161,13 @@ func TestBasicAuthentication_OnlyForAlerts(t *testing.T) {
 		}
 	}
 }
+
+func TestBasicAuthentication_ExplainsThePassword(t *testing.T) {
+	t.Parallel()
+	var p api.Problem
+	basic := "Basic " + base64.StdEncoding.EncodeToString([]byte("grafana:hunter2"))
+	newWorld(t, nil).do("POST", apiRoot+alertsRoute, "[]", &p, "Authorization", basic)
+	if p.Code != "unauthenticated" || !strings.Contains(p.Detail, "password") {
+		t.Errorf("%+v", p)
+	}
+}

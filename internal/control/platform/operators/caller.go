@@ -63,12 +63,19 @@ func (c *Service) authenticateFor(rt *core.Route, r *http.Request) (*state.Opera
 	if err := c.Logins.csrf.Check(r); err != nil {
 		return nil, api.NewProblem("cross_origin", "Basic authentication is not accepted from a page of another site; send a bearer token instead")
 	}
-	return c.ByToken(strings.TrimSpace(token), false)
+	if token = strings.TrimSpace(token); !hasTokenPrefix(token) {
+		return nil, api.NewProblem("unauthenticated", "the password of Basic authentication must be an Andon token, such as ot_…; the user name is ignored")
+	}
+	return c.ByToken(token, false)
+}
+
+func hasTokenPrefix(token string) bool {
+	return strings.HasPrefix(token, TokenPrefix) || strings.HasPrefix(token, apiPrefix) || strings.HasPrefix(token, SessionPrefix)
 }
 
 // ByToken returns the operator of a token.
 func (c *Service) ByToken(token string, cookie bool) (*state.Operator, error) {
-	if !strings.HasPrefix(token, TokenPrefix) && !strings.HasPrefix(token, apiPrefix) && !strings.HasPrefix(token, SessionPrefix) {
+	if !hasTokenPrefix(token) {
 		return nil, api.NewProblem("unauthenticated", "this is not a token of a control plane: those begin with op_, ot_ or os_")
 	}
 	sum := sha256.Sum256([]byte(token))
