@@ -57,7 +57,8 @@ func LoadOrCreateSigner(path, name string) (s note.Signer, vkey string, err erro
 		vkey, err = publicKey(skey)
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("read key: %s: %w", path, err)
+		return nil, "", fmt.Errorf("read key: %s is not a ledger key, which begins with PRIVATE+KEY+ (%w); to get one, "+
+			"run \"andon dev --data NEW-FOLDER --set control.origin=%s\" once and copy ledger.key from that folder", path, err, name)
 	}
 	if s.Name() != name {
 		return nil, "", fmt.Errorf("read key: %s is of log %q, not of %q", path, s.Name(), name)

@@ -190,7 +190,8 @@ func loadSigner(path string) (Signer, error) {
 	}
 	s, err := ParseSigner(string(bytes.TrimSpace(text)))
 	if err != nil {
-		return Signer{}, fmt.Errorf("read key file %s: %w", path, err)
+		return Signer{}, fmt.Errorf("read key file %s: %w; to get a key in Andon's format, "+
+			"run \"andon dev --data NEW-FOLDER\" once and copy order.key from that folder", path, err)
 	}
 	return s, nil
 }

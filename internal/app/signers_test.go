@@ -147,3 +147,20 @@ func TestKeysInAnAgent(t *testing.T) {
 		t.Error("it came before itself:", err)
 	}
 }
+
+func TestSigningKeys_OtherFormatSaysHowToGetOne(t *testing.T) {
+	t.Parallel()
+	a := signingApp(t)
+	path := filepath.Join(t.TempDir(), "key.pem")
+	if err := os.WriteFile(path, []byte("a key in another format\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	a.cfg.Control.OrderKey = "file:" + path
+	_, orderErr := a.openSigner("file:"+path, true)
+	_, _, ledgerErr := a.ledgerSigner(a.cfg.Layout(), "file:"+path)
+	for _, err := range []error{orderErr, ledgerErr} {
+		if err == nil || !strings.Contains(err.Error(), "andon dev --data") {
+			t.Error(err)
+		}
+	}
+}
