@@ -113,6 +113,9 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 	if gc.AdminTLS, err = a.serverTLS("gateway.admin_tls", &c.AdminTLS, c.Admin, a.own()); err != nil {
 		return nil, err
 	}
+	if a.sim != nil {
+		gc.Simulator = a.sim.URL()
+	}
 	gc.Upstreams, gc.Authorities, err = a.providers(a.cfg)
 	return gc, err
 }

@@ -136,6 +136,10 @@ func (x *exchange) understand() *wire.Problem {
 	return nil
 }
 
+// accountAdvice ends the refusal of a request that needs the setting account: pass.
+const accountAdvice = "The gateway's operator can allow the request by setting `account: pass` on the upstream. If that upstream " +
+	"has a key, all callers then share the provider's account, and can read and delete each other's stored data."
+
 // asked returns the model that the request asks for. It puts all others that the provider may
 // use into c.others. A route that names no model goes to the provider's account; if it runs a
 // model all the same, that may be any model served there.
@@ -144,11 +148,13 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 	if p := x.around(); p != nil {
 		return nil, p
 	}
-	if x.env.Model == "" && x.rt.Servers != 0 {
-		return x.onlyModel()
-	}
 	var m *model
-	if x.env.Model != "" {
+	if x.env.Model == "" && x.rt.Servers != 0 {
+		var p *wire.Problem
+		if m, p = x.onlyModel(); p != nil {
+			return nil, p
+		}
+	} else if x.env.Model != "" {
 		if m = x.catalog.resolve(x.env.Model); x.probe != nil && x.probe.Evaluation != nil {
 			m = x.evaluatedModel()
 		}
@@ -161,7 +167,8 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 		}
 		if m == nil {
 			return nil, &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Not served here",
-				Detail: "this request goes to the provider's account and not to a model: this gateway's configuration does not allow such requests (upstreams: account: pass)"}
+				Detail: "This gateway does not allow this request, because it goes to the provider's account and not to a model. " +
+					accountAdvice}
 		}
 		switch x.rt.Op {
 		case wire.OpModerate, wire.OpRun, wire.OpBatch, wire.OpFineTune, wire.OpRealtime, wire.OpGenerate, wire.OpEmbed, wire.OpTranscribe, wire.OpSpeech, wire.OpImage:
@@ -171,6 +178,9 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 				}
 			}
 		}
+	}
+	if adapter := x.catalog.adapterOf(m); adapter != nil {
+		c.others = append(c.others, adapter)
 	}
 	x.env.Others = append(x.env.Others, x.r.Header[wires.ImageModelHeader]...)
 	for _, name := range x.env.Others {

@@ -58,6 +58,9 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		if err := k.addUpstream(configured, mode, before); err != nil {
 			return nil, fmt.Errorf("upstream %s: %w", configured.Name, err)
 		}
+		if configured.BaseURL == g.cfg.Simulator && configured.Server == "" {
+			k.endpoints[configured.Name].servers = 0
+		}
 	}
 	if before != nil {
 		k.placed, k.pinMismatches = append(k.placed, before.placed...), before.pinMismatches

@@ -27,6 +27,8 @@ type Config struct {
 	AdminTLS *tls.Config // of the admin listener; nil: plaintext
 	Balanced bool        // Drain assumes a load balancer, even if none has checked /readyz
 
+	Simulator string // The address of the simulated provider, which has no routes of self-hosted servers. It may be empty.
+
 	Authorities  map[string]*x509.CertPool // by upstream: the CAs trusted there; without an entry, those of the system
 	SharedSecret string                    // for pseudonyms if PseudonymKey is empty; if both are, the gateway creates a secret
 	Pseudonyms   *record.Pseudonyms        // as the control plane handed them to a gateway that joined; nil: they are made from a secret

@@ -1,14 +1,17 @@
 package gateway
 
 import (
+	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"andon/internal/gateway/settings"
+	"andon/order"
 )
 
 const completionsPath = "/v1/chat/completions"
@@ -93,6 +96,64 @@ func TestOpenWebUI_SameDisplayNameSharesNoLimit(t *testing.T) {
 	}
 }
 
+func TestOpenWebUI_PreviewsSeeOnePersonByEveryName(t *testing.T) {
+	t.Parallel()
+	for mode, change := range map[string]func(*Config){"claimed": nil, "verified": func(c *Config) {
+		asProxy(c)
+		c.Identity.Headers.User = "X-OpenWebUI-User-Email"
+	}} {
+		g := newPlane(t).start(startSim(t), change)
+		send(t, g, completionsPath, chat("sim-small", "hello"), openWebUIHeaders("u17")...)
+		for deadline := time.Now().Add(generous); must(g.preview([]byte(stopModel("sim-small")))).Recorded == 0; {
+			if time.Now().After(deadline) {
+				t.Fatal("the request was not recorded")
+			}
+			runtime.Gosched()
+		}
+		for name, want := range map[string]int64{"u17@acme.example": 1, "id-u17": 1, "zoë": 1, "id-u18": 0} {
+			preview := must(g.preview([]byte(blockOf(`{"users":["` + name + `"]}`))))
+			users, _ := preview.Users.Count()
+			listed := g.recorder.Requests(&order.RequestsAsk{Who: name, Limit: 5}).Requests
+			if preview.Refused != want || users != want || int64(len(listed)) != want {
+				t.Errorf("%s, %s: %d refused, %d users, %d listed", mode, name, preview.Refused, users, len(listed))
+			}
+		}
+	}
+}
+
+func TestOpenWebUI_BodysUserStaysFirstButEscapesNoLimit(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	p.apply(1, `{"kind":"rate","params":{"metric":"requests","limit":1,"window":"1h","per":"user"},"scope":{"when":"user.startsWith('body') && size(users) == 2"},"reason":"test"}`)
+	for i, want := range []int{200, 429} {
+		body := chat("sim-small", "hello", fmt.Sprintf(`,"user":"body-%d"`, i))
+		if a := send(t, g, completionsPath, body, openWebUIHeaders("u17")...); a.status != want {
+			t.Errorf("got %d %s, want %d", a.status, a.body, want)
+		}
+	}
+}
+
+func TestOpenWebUI_RepeatedHeaderHidesNobody(t *testing.T) {
+	t.Parallel()
+	p := newPlane(t)
+	g := p.start(startSim(t), nil)
+	p.apply(1, blockOf(`{"users":["id-u17"]}`))
+	for different, want := range map[int]int{1: 403, maxUserNames - 1: 403, maxUserNames: 400, 100: 400} {
+		req := must(http.NewRequest("POST", "http://"+g.Addr()+completionsPath, strings.NewReader(chat("sim-small", "hello"))))
+		req.Header.Set("Authorization", "Bearer "+secret)
+		for i := range 100 {
+			req.Header.Add("X-OpenWebUI-User-Id", fmt.Sprint("other-", i%different))
+		}
+		req.Header.Add("X-OpenWebUI-User-Id", "id-u17")
+		resp := must(http.DefaultClient.Do(req))
+		resp.Body.Close()
+		if resp.StatusCode != want {
+			t.Errorf("after %d other names: status %d, want %d", different, resp.StatusCode, want)
+		}
+	}
+}
+
 func TestIdentityHeaders_Configured(t *testing.T) {
 	t.Parallel()
 	p := newPlane(t)
@@ -134,6 +195,10 @@ func TestIdentityHeaders_Configured(t *testing.T) {
 	p.apply(1, `{"kind":"access","params":{"mode":"allow_only"},"scope":{"users":["u17@acme.example"]},"reason":"test"}`)
 	if a := send(t, g, completionsPath, body, openWebUIHeaders("u17")...); a.status != 200 {
 		t.Errorf("the verified user gets status %d", a.status)
+	}
+	p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"all":true},"except":{"users":["u17@acme.example"]},"reason":"test"}`)
+	if a := send(t, g, completionsPath, body, openWebUIHeaders("u17")...); a.status != 200 {
+		t.Errorf("the exempted user gets status %d", a.status)
 	}
 	p.apply(1, blockOf(`{"users":["id-u17"]}`))
 	if a := send(t, g, completionsPath, body, openWebUIHeaders("u17")...); a.status != 403 {

@@ -109,8 +109,9 @@ func (x *exchange) serve(c *call) *wire.Problem {
 		return x.own(c, rl, path)
 	}
 	var ok bool
-	if x.wr, x.rt, ok = wires.Match(r.Method, path, r.URL.RawQuery, header); !ok || strings.Contains(r.URL.RawQuery, " ") {
-		x.wr = wires.Guess(path, header)
+	if x.wr, x.rt, ok = wires.Match(r.Method, path, r.URL.RawQuery, header); !ok || strings.Contains(r.URL.RawQuery, " ") ||
+		path == "/" && !x.servesOllamaRoot() {
+		x.wr, x.rt = wires.Guess(path, header), wire.Route{}
 		return x.unknownRoute(path, header)
 	}
 	if p := x.missingServer(); p != nil {
@@ -125,6 +126,9 @@ func (x *exchange) serve(c *call) *wire.Problem {
 	if x.probe != nil {
 		c.caller = x.probeCaller()
 	} else if c.caller, p = g.identify(r, rl, now, &x.secret); p != nil {
+		return p
+	}
+	if p = g.identityHeaders.checkUserNames(r.Header); p != nil {
 		return p
 	}
 	c.wire, c.route, c.userAgent = x.wr, x.rt, first(r.Header["User-Agent"])

@@ -173,17 +173,26 @@ func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
 	}
 	q.AddVerified(c.user)
 	x.sessions.claims = x.sessions.claims[:0]
-	x.addFrontEndClaims(q)
+	headers := &g.identityHeaders
+	for _, name := range headers.sessions {
+		x.sessions.addClaim(first(r.Header[name]))
+	}
 	x.sessions.claims = append(x.sessions.claims, e.Claimed...)
-	for _, u := range e.Users {
+	for i, u := range e.Users {
 		x.sessions.addClaim(q.AddUser(strings.Clone(u)))
+		if i == 0 { // The body's user stays first, but an end user who controls the body must not fill every place.
+			headers.addUsers(q, r.Header)
+		}
 	}
 	for _, h := range wires.UserHeaders {
 		for _, u := range r.Header[h] {
 			x.sessions.addClaim(q.AddUser(u))
 		}
 	}
-	x.addDisplayName(q)
+	if len(e.Users) == 0 {
+		headers.addUsers(q, r.Header)
+	}
+	headers.addAliases(q, r.Header)
 	x.sessions.readSessions(q)
 	q.UseCases = c.useCases
 	if h := x.useCaseHeaders(); len(h) > 0 {

@@ -19,6 +19,7 @@ import (
 type identityHeaders struct {
 	org, user, key, tier, attributes string   // A trusted proxy verifies these, in identity mode header.
 	claimedUsers, sessions, useCases []string // Any caller can claim these.
+	userNames                        []string // All headers that can have an unverified name of the end user.
 	configured                       []string // All names from the settings. Providers do not get these headers.
 }
 
@@ -47,6 +48,7 @@ func newIdentityHeaders(id settings.Identity) (h identityHeaders) {
 	if id.Mode != "header" && s.User != "" {
 		h.claimedUsers = append(h.claimedUsers, h.user)
 	}
+	h.userNames = append(slices.Clone(h.claimedUsers), wires.UserEmailHeader, wires.UserIDHeader, wires.DisplayNameHeader)
 	return h
 }
 
@@ -67,47 +69,69 @@ func (h *identityHeaders) readCaller(header http.Header) (*caller, *wire.Problem
 	return c, nil
 }
 
-// addFrontEndClaims adds the end user and the session that a front end, such as Open WebUI, names in headers. Call it
-// before the claims of the body are added: the end user may control the body, and could fill every place with them.
-func (x *exchange) addFrontEndClaims(q *correction.Request) {
-	header, names := x.r.Header, &x.g.identityHeaders
-	verified := len(q.Users) > 0
-	for _, list := range [...][]string{names.claimedUsers, wires.FrontEndUserHeaders[:]} {
-		for _, name := range list {
-			for _, user := range header[name] {
-				if verified { // As one more user, it would void an exception for the verified one.
-					addAlias(q, user)
-				} else {
-					q.AddUser(user)
-				}
+// maxUserNames is how many different names a request may have in the headers of identityHeaders.userNames.
+const maxUserNames = 8
+
+// readUserNames returns the different names that headers claim for the end user, but at most one more than maxUserNames.
+func (h *identityHeaders) readUserNames(header http.Header) (names []string) {
+	for _, key := range h.userNames {
+		for _, name := range header[key] {
+			if key == wires.DisplayNameHeader {
+				name = decodeDisplayName(name)
+			}
+			if name != "" && len(names) <= maxUserNames && !slices.Contains(names, name) {
+				names = append(names, name)
 			}
 		}
 	}
-	for _, name := range names.sessions {
-		x.sessions.addClaim(first(header[name]))
-	}
+	return names
 }
 
-// addDisplayName lets corrections match the display name that Open WebUI sends. Users choose that name themselves, and
-// two can have the same. So it counts in limits per user only if the request names its user in no other way.
-func (x *exchange) addDisplayName(q *correction.Request) {
-	name := first(x.r.Header[wires.DisplayNameHeader])
-	if name == "" {
+func decodeDisplayName(name string) string {
+	if decoded, err := url.PathUnescape(name); err == nil {
+		return decoded
+	}
+	return name
+}
+
+// checkUserNames refuses a request with too many names, because ignoring some of them could hide a blocked user.
+func (h *identityHeaders) checkUserNames(header http.Header) *wire.Problem {
+	if len(h.readUserNames(header)) <= maxUserNames {
+		return nil
+	}
+	return &wire.Problem{Status: http.StatusBadRequest, Code: "ambiguous_identity", Title: "Ambiguous identity",
+		Detail: "The request's headers have too many different names for its end user. Send each user header only once."}
+}
+
+// addUsers adds the end users that headers claim. Open WebUI's email address and ID are one person, who is added once.
+// It adds nobody beside a verified user, because one more user would void an exception for the verified one.
+func (h *identityHeaders) addUsers(q *correction.Request, header http.Header) {
+	if len(q.Users) > q.ClaimedUsers {
 		return
 	}
-	if decoded, err := url.PathUnescape(name); err == nil {
-		name = decoded
+	for _, key := range h.claimedUsers {
+		for _, user := range header[key] {
+			q.AddUser(user)
+		}
 	}
-	if len(q.Users) == 0 {
-		q.AddUser(name)
-	} else {
-		addAlias(q, name)
+	if id := first(header[wires.UserIDHeader]); !slices.Contains(q.Users, id) {
+		q.AddUser(cmp.Or(first(header[wires.UserEmailHeader]), id))
 	}
 }
 
-// addAlias adds another name of the request's user. Scopes match it, but exceptions and limits per user ignore it.
-func addAlias(q *correction.Request, name string) {
-	q.Folded = append(q.Folded, name, correction.FoldUser(name))
+// addAliases adds the remaining names from headers. Scopes match them, but exceptions and limits per user ignore them.
+// A display name, which two people can share, becomes the user only if the request has no other.
+func (h *identityHeaders) addAliases(q *correction.Request, header http.Header) {
+	for _, name := range h.readUserNames(header) {
+		if len(q.Users) == 0 {
+			q.AddUser(name)
+		}
+		for _, alias := range [...]string{name, correction.FoldUser(name)} {
+			if !slices.Contains(q.Users, alias) && !slices.Contains(q.Folded, alias) {
+				q.Folded = append(q.Folded, alias)
+			}
+		}
+	}
 }
 
 // useCaseHeaders returns the values of all headers in which the request declares use cases.

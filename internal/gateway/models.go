@@ -11,7 +11,6 @@ import (
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/gateway/upstream"
-	"andon/internal/wire/ollama"
 	"andon/order"
 )
 
@@ -176,7 +175,7 @@ func (k *catalog) resolve(name string) *model {
 func (k *catalog) derived(name string) *model {
 	n, ok := correction.FindModel(name, k.listed)
 	if !ok {
-		return k.ollamaNames[ollama.ShortName(name)]
+		return k.findOllamaModel(name)
 	}
 	m := k.names[n.Model]
 	if n.Version == "" {

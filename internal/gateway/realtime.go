@@ -108,7 +108,9 @@ func (x *exchange) around() *wire.Problem {
 		return nil
 	}
 	return &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Not served here",
-		Detail: "this request opens sessions directly with the provider, without this gateway: have its operator allow such requests (upstreams: account: pass), or, with OpenAI's API, open a WebSocket on GET /v1/realtime with a key of this gateway"}
+		Detail: "This gateway does not allow this request, because it opens sessions directly with the provider, where no " +
+			"correction applies. With OpenAI's API, open a WebSocket on GET /v1/realtime with a key of this gateway instead. " +
+			accountAdvice}
 }
 
 // past reports whether the request concerns a session that does not go through this gateway.

@@ -37,6 +37,25 @@ func (x *exchange) missingServer() *wire.Problem {
 			", because none of its upstreams has that route" + x.serverAdvice()}
 }
 
+// servesOllamaRoot reports whether the path "/" is Ollama's route. Browsers and health checks ask for it too, so an
+// upstream that only may be Ollama counts only for Ollama's own clients.
+func (x *exchange) servesOllamaRoot() bool {
+	isOllamaClient := strings.HasPrefix(x.r.UserAgent(), wire.Ollama)
+	return slices.ContainsFunc(x.catalog.hosted, func(m *model) bool {
+		return m.servers() == wire.OnOllama || isOllamaClient && x.reaches(m)
+	})
+}
+
+// adapterOf returns the configured model that SGLang runs as an adapter if m's name has the form "base:adapter".
+func (k *catalog) adapterOf(m *model) *model {
+	_, name, _ := strings.Cut(m.UpstreamModel, ":")
+	adapter := k.names[strings.TrimSpace(name)]
+	if adapter == nil || !m.servers().Offers(wire.OnSGLang) || adapter.Upstream != m.Upstream || adapter.UpstreamModel == m.UpstreamModel {
+		return nil
+	}
+	return adapter
+}
+
 // unreachedModel refuses a request for a name that the request's route does not lead to. m is nil for an unknown name.
 func (x *exchange) unreachedModel(name string, m *model) *wire.Problem {
 	p := unknownModel(name)
@@ -69,7 +88,8 @@ func (x *exchange) onlyModel() (only *model, p *wire.Problem) {
 }
 
 // addOllamaNames lets the other names under which Ollama finds a model lead to that model. Only "x:latest" and "x"
-// become part of k.names, which the control plane learns, so that corrections can use either.
+// become part of k.names, which the control plane learns, so that corrections can use either. If the upstream only
+// may be Ollama, a configured "x:latest" gains the name "x", and findOllamaModel covers the reverse.
 func (k *catalog) addOllamaNames() {
 	k.ollamaNames = map[string]*model{}
 	for _, name := range slices.Sorted(maps.Keys(k.names)) {
@@ -78,8 +98,18 @@ func (k *catalog) addOllamaNames() {
 			if short := ollama.ShortName(name); k.ollamaNames[short] == nil {
 				k.ollamaNames[short] = m
 			}
+		} else if bare, ok := strings.CutSuffix(name, ollama.DefaultTag); ok && m.servers().Offers(wire.OnOllama) {
+			k.know(bare, m)
 		}
 	}
+}
+
+// findOllamaModel returns the model that Ollama would find under a name that is not in k.names, or nil.
+func (k *catalog) findOllamaModel(name string) *model {
+	if m := k.names[strings.TrimSuffix(name, ollama.DefaultTag)]; m != nil && m.servers().Offers(wire.OnOllama) {
+		return m
+	}
+	return k.ollamaNames[ollama.ShortName(name)]
 }
 
 // isCurlForOllama reports whether a request has the content type that curl sends by default. Ollama reads such a body

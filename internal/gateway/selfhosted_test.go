@@ -56,7 +56,7 @@ func TestServerRoutes_SentToTheServersPathUntilStopped(t *testing.T) {
 		{"vllm", "/reranking", "/vllm/v1/rerank"}, {"vllm", "/v1/classify", "/vllm/classify"}, {"vllm", "/v1/pooling", "/vllm/pooling"},
 		{"vllm", "/v2/embed", "/vllm/v2/embed"}, {"vllm", "/generative_scoring", "/vllm/generative_scoring"},
 		{"sglang", "/classify", "/sglang/v1/classify"}, {"sglang", "/score", "/sglang/v1/score"},
-		{"unnamed", "/v1/rerank", "/v1/rerank"}, {"unnamed", "/classify", "/classify"},
+		{"unnamed", "/v1/rerank", "/v1/rerank"}, {"unnamed", "/classify", "/classify"}, {"unnamed", "/api/chat", "/api/chat"},
 	}
 	for _, c := range routes {
 		body := `{"model":"` + c.model + `","query":"tea"}`
@@ -85,7 +85,8 @@ func TestServerRoutes_OnlyForServersThatHaveThem(t *testing.T) {
 	}{
 		{"/v1/rerank", `{"model":"hosted"}`, 404, "model_not_found"},
 		{"/pooling", `{"model":"llama"}`, 404, "model_not_found"},
-		{"/api/chat", `{"model":"unnamed"}`, 404, "unknown_route"},
+		{"/api/chat", `{"model":"hosted"}`, 404, "model_not_found"},
+		{"/api/chat", `{"model":"vllm"}`, 404, "model_not_found"},
 		{"/tokenize", `{"content":"tea"}`, 400, "missing_field"},
 		{"/rerank", `{"model":"llama","Model":"vllm"}`, 400, "case_variant"},
 		{"/v1/chat/completions/batch", `{"model":"llama","messages":[]}`, 404, "route_not_served"},
@@ -184,7 +185,7 @@ func startOllama(t *testing.T) (*plane, *Gateway, *provider) {
 	p := newPlane(t)
 	return p, p.start(startSim(t), func(c *Config) {
 		c.Upstreams = []settings.Upstream{{Name: "ollama", Wire: "openai", Server: wire.Ollama, BaseURL: pr.URL + "/v1"},
-			{Name: "other", Wire: "all", BaseURL: pr.URL + "/other"}}
+			{Name: "other", Wire: "all", Server: wire.VLLM, BaseURL: pr.URL + "/other"}}
 		c.UnknownModels = "spare:latest"
 		c.Models = []settings.Model{
 			{Name: "m", Upstream: "ollama", Version: "m:v3", Versions: []settings.Version{{Version: "m:v2"}, {Version: "m:v1", Upstream: "other"}}},

@@ -18,14 +18,16 @@ var (
 	routerSettingNames = scan.NewNames(false, "gateway")
 )
 
-// ReadRouterMember reads the value of a top-level member in which a router accepts other models. It reports false,
-// and leaves the value unread, for any other member.
+// ReadRouterMember reads the value of a top-level member in which a router or a server accepts other models. It
+// reports false, and leaves the value unread, for any other member.
 func (e *Envelope) ReadRouterMember(s *scan.Scanner, name []byte) bool {
 	switch string(name) {
 	case "user_config", "router_settings_override": // LiteLLM's settings for one request.
 		e.readRouterSettings(s)
 	case "providerOptions": // Vercel's AI Gateway.
 		s.StrictField("gateway", routerSettingNames, func() { e.readRouterSettings(s) })
+	case "lora_path": // SGLang's adapter, or one for each prompt of a batch.
+		e.ReadModelNames(s)
 	default:
 		return e.readModelList(s, name)
 	}

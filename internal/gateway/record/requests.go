@@ -198,17 +198,9 @@ func (w *search) compare(a, b *found) int {
 	return w.order(a.end, b.end, func() int { return strings.Compare(a.s.id(a.x), b.s.id(b.x)) })
 }
 
-// made reports whether the key or one of the users is q.Who.
+// made reports whether the key or any name of one of the users is q.Who.
 func (w *search) made(p *profile, x *row) bool {
-	if p.req.Key == w.q.Who {
-		return true
-	}
-	for i, u := range x.written() {
-		if u == w.user || x.user(i) == w.user {
-			return true
-		}
-	}
-	return false
+	return p.req.Key == w.q.Who || w.user != 0 && slices.Contains(x.users[:], w.user)
 }
 
 func (w *search) count(p *profile, x *row, end int64) {

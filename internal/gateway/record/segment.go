@@ -1,6 +1,7 @@
 package record
 
 import (
+	"cmp"
 	"encoding/binary"
 	"math"
 	"math/bits"
@@ -22,7 +23,7 @@ const (
 // pointers, so that the garbage collector does not scan it.
 type row struct {
 	at          int64     // when it began, Unix ns
-	users       [4]uint64 // pseudonyms of the users; then those of their normalized forms, where they differ
+	users       [4]uint64 // pseudonyms of the users; then those of their normalized forms, where they differ; then aliases
 	ip          [16]byte  // pseudonym; IPv4 in the first four
 	profile     uint32    // index in its segment's profiles
 	in          uint32    // tokens of the request, estimated
@@ -111,6 +112,7 @@ func (r *Recorder) rowLocked(c *Call, profile uint32) row {
 		x.flags |= flagUnused
 	}
 	x.name(r, q.Users)
+	x.addAliases(r, q.Folded)
 	verified := 0
 	for _, u := range q.Users[:max(len(q.Users)-q.ClaimedUsers, 0)] {
 		if u != "" {
@@ -180,7 +182,34 @@ func (x *row) name(r *Recorder, users []string) {
 	x.names |= uint8(n)
 }
 
-// written and folded return the two parts of users.
+// addAliases stores other names by which scopes match the request, such as a front end's ID for its user, in the
+// places that name has left free.
+func (x *row) addAliases(r *Recorder, names []string) {
+	for _, name := range names {
+		a := r.aliasLocked(name)
+		pseudonym := cmp.Or(a.folded, a.written)
+		if slices.Contains(x.users[:], pseudonym) {
+			continue
+		}
+		free := slices.Index(x.users[:], 0)
+		if free < 0 {
+			x.flags |= flagCut
+			return
+		}
+		x.users[free] = pseudonym
+	}
+}
+
+// otherNames returns the pseudonyms of the users' normalized forms and of their aliases.
+func (x *row) otherNames() []uint64 {
+	rest := x.users[x.names&15:]
+	if end := slices.Index(rest, 0); end >= 0 {
+		return rest[:end]
+	}
+	return rest
+}
+
+// written and folded return the first two parts of users.
 func (x *row) written() []uint64 { return x.users[:x.names&15] }
 func (x *row) folded() []uint64 {
 	n := int(x.names & 15)
@@ -261,7 +290,7 @@ func (x *row) fill(q *correction.Request, users []string) {
 		users = append(users, text(u))
 	}
 	n := len(users)
-	for _, u := range x.folded() {
+	for _, u := range x.otherNames() {
 		users = append(users, text(u))
 	}
 	q.Users, q.Folded = users[:n:n], users[n:]

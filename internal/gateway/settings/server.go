@@ -23,7 +23,7 @@ func (u *Upstream) Servers() wire.ServerSet {
 		return wire.ServerNamed(name)
 	}
 	if base, err := url.Parse(u.BaseURL); err == nil && base.Scheme == "http" {
-		return wire.OnLlamaCpp | wire.OnVLLM | wire.OnSGLang
+		return wire.OnLlamaCpp | wire.OnOllama | wire.OnVLLM | wire.OnSGLang
 	}
 	return 0
 }

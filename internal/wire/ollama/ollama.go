@@ -104,14 +104,15 @@ func appendModel(dst []byte, name string) []byte {
 	return append(dst, `","modified_at":"0001-01-01T00:00:00Z","size":0,"details":{}}`...)
 }
 
-const defaultTag = ":latest"
+// DefaultTag is the tag that Ollama assumes for a name without one.
+const DefaultTag = ":latest"
 
 // OtherSpelling returns "x:latest" for "x", and the reverse. A name with another tag has none, and is returned as it is.
 func OtherSpelling(name string) string {
-	if bare, ok := strings.CutSuffix(name, defaultTag); ok || strings.Contains(name[strings.LastIndexByte(name, '/')+1:], ":") {
+	if bare, ok := strings.CutSuffix(name, DefaultTag); ok || strings.Contains(name[strings.LastIndexByte(name, '/')+1:], ":") {
 		return bare
 	}
-	return name + defaultTag
+	return name + DefaultTag
 }
 
 // ShortName returns a text that is equal for all names under which Ollama finds one model. Ollama ignores case, and
@@ -122,5 +123,5 @@ func ShortName(name string) string {
 		name = rest
 	}
 	name = strings.TrimPrefix(strings.TrimPrefix(name, "registry.ollama.ai/"), "library/")
-	return strings.TrimSuffix(strings.TrimSuffix(name, ":local"), defaultTag)
+	return strings.TrimSuffix(strings.TrimSuffix(name, ":local"), DefaultTag)
 }

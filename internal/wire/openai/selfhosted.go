@@ -72,7 +72,7 @@ func isServerOperation(rt *wire.Route) bool {
 	return rt.Object == "completion" && (rt.ID == "batch" || rt.ID == "render" || rt.ID == "derender")
 }
 
-var serverNames = scan.NewNames(false, "model", "user")
+var serverNames = scan.NewNames(false, "model", "user", "lora_path")
 
 // readServerBody reads the body of any serverRoute. The model may be missing, because most servers run only one.
 func readServerBody(body []byte, e *wire.Envelope) error {
@@ -102,6 +102,8 @@ func readServerMember(s *scan.Scanner, name []byte, e *wire.Envelope) {
 		if user, _, _ := s.Text(); user != "" {
 			e.Users = append(e.Users, user)
 		}
+	case "lora_path":
+		e.ReadModelNames(s)
 	case "images":
 		s.Elements(func() { e.Use(correction.ImageInput); s.Skip() })
 	case "label_token_ids": // The scores are the probabilities of these tokens.

@@ -21,12 +21,13 @@ var (
 	// UserHeaders name an end user outside of the body: OpenAI's for realtime sessions,
 	// Anthropic's for the user of a request, and Perplexity's.
 	UserHeaders = [...]string{"Openai-Safety-Identifier", "Anthropic-User-Profile-Id", "Perplexity-Safety-Identifier"}
-
-	// FrontEndUserHeaders are the headers in which Open WebUI identifies the user who has signed in to it.
-	FrontEndUserHeaders = [...]string{"X-Openwebui-User-Id", "X-Openwebui-User-Email"}
 )
 
 const (
+	// UserIDHeader and UserEmailHeader identify the user who has signed in to Open WebUI.
+	UserIDHeader    = "X-Openwebui-User-Id"
+	UserEmailHeader = "X-Openwebui-User-Email"
+
 	// DisplayNameHeader has the percent-encoded name that a user has chosen in Open WebUI.
 	DisplayNameHeader = "X-Openwebui-User-Name"
 

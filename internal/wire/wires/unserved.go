@@ -58,7 +58,7 @@ var unserved = []struct{ paths, reason string }{
 	},
 	{
 		"/health* /ping /ready /readyz",
-		"it stands for several servers, and has no health check on the port for callers. Use /readyz on its admin port",
+		"the gateway stands for several servers and cannot report the health of one. Use GET /readyz to check the gateway",
 	},
 }
 
