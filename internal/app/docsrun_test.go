@@ -30,6 +30,7 @@ var elsewhere = map[string]string{
 	"login":                          "an issuer",
 	"config init --provider ollama":  "a model server",
 	"logout":                         "a login",
+	"step-up":                        "a login",
 	"signing-keys rotate --to agent": "an SSH agent",
 	"signing-keys rotate --to pkcs1": "a PKCS#11 module",
 	"drill restore --config /etc/":   "the package",
