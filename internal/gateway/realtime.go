@@ -201,7 +201,7 @@ func (x *exchange) answerFailedHandshake(c *call, d *dialling, err error) bool {
 			return true
 		}
 	}
-	return x.answerUnreachable(c, err, "the provider could not be reached or did not open a session")
+	return x.answerUnreachable(c, err, "The provider may have received the request, but did not open a session.")
 }
 
 // taken gives access to the caller's connection after the handshake.

@@ -240,17 +240,14 @@ func (w *search) sort() {
 func (s *segment) describe(x *row) order.RecordedRequest {
 	p := s.profiles[x.profile]
 	in, out, _ := x.used()
-	d := order.RecordedRequest{ID: s.id(x), At: time.Unix(0, x.end()).UTC(), TookMS: int64(x.took) * int64(tick) / int64(time.Millisecond),
-		Model: p.name, Version: p.req.Version, Org: valid(p.req.Org), Key: p.req.Key, Outcome: order.Outcomes[kindOf(x.outcome, len(p.corrections) > 0)],
-		Status: int(x.call & 0xffff), Code: p.code, Corrections: p.corrections, Shadows: p.shadows, InputTokens: in, OutputTokens: out}
-	d.TraceID = formatTraceID(x.trace)
+	c := Call{Request: p.req, ID: s.id(x), TraceID: x.trace, At: time.Unix(0, x.at), Took: time.Duration(x.end() - x.at),
+		Name: p.name, Served: p.served, ServedVersion: p.servedVersion, ServedDerivative: p.derivative,
+		Outcome: x.outcome, Status: int(x.call & 0xffff), Code: p.code, Corrections: p.corrections, Shadows: p.shadows,
+		Input: in, Output: out}
+	d := c.Describe()
+	d.Org = valid(d.Org)
 	if u := x.first(); u != 0 {
 		d.User = text(u)
-	}
-	if x.outcome == Fallback {
-		d.ServedBy = cmp.Or(p.derivative, p.served)
-	} else if p.servedVersion != "" { // a pin has chosen another version
-		d.Version = p.servedVersion
 	}
 	return d
 }
@@ -263,7 +260,7 @@ func (c *Call) Describe() order.RecordedRequest {
 		Status: c.Status, Code: c.Code, Corrections: c.Corrections, Shadows: c.Shadows, InputTokens: c.Input, OutputTokens: c.Output}
 	if c.Outcome == Fallback {
 		d.ServedBy = cmp.Or(c.ServedDerivative, c.Served)
-	} else if c.ServedVersion != "" {
+	} else if c.ServedVersion != "" { // A pin has chosen another version.
 		d.Version = c.ServedVersion
 	}
 	return d
