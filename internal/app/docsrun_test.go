@@ -7,6 +7,8 @@ import (
 	"context"
 	"io"
 	"maps"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"slices"
 	"strings"
@@ -28,7 +30,6 @@ var pageFiles = map[string]string{
 // elsewhere are commands that need what this installation does not have.
 var elsewhere = map[string]string{
 	"login":                          "an issuer",
-	"config init --provider ollama":  "a model server",
 	"logout":                         "a login",
 	"step-up":                        "a login",
 	"signing-keys rotate --to agent": "an SSH agent",
@@ -84,6 +85,11 @@ func runPage(t *testing.T, page, text string, servers cli.Daemons) (done, all in
 		"2026-11-26T09:30:00Z", time.Now().UTC().Format(time.RFC3339), "/backups/andon-$(date +%F)", dir+"/backup", "/backups/andon-2030-01-31", dir+"/backup",
 		" big big-2026-10-01 ", " sim-large sim-large-0 ", " big previous ", " sim-large previous ").Replace(text)
 	env := map[string]string{"ANDON_SERVER": in.a.ControlURL(), "ANDON_TOKEN": in.a.OperatorToken, "ANDON_DATA": in.a.cfg.Data, "ANTHROPIC_API_KEY": "a key"}
+	ollama := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"data": [{"id": "smol:latest"}]}`)
+	}))
+	defer ollama.Close()
+	env["OLLAMA_HOST"] = ollama.URL
 	for _, c := range commands(text) {
 		line := strings.Join(c.args, " ")
 		if !c.whole || c.args[0] == "watch" || slices.ContainsFunc(slices.Collect(maps.Keys(elsewhere)), func(begin string) bool { return strings.HasPrefix(line, begin) }) {

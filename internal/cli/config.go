@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -69,12 +70,7 @@ Andon asks the server for its models, at its usual port on this machine or at --
 			}
 			f := setup.New(found)
 			for _, server := range servers {
-				if len(server.Models) == 0 {
-					if server.Models, err = server.ListModels(cmd.Context()); err != nil {
-						c.Warnf("warning: Could not list the models of %s: %v. Replace %s in the file with a model's name.\n",
-							server.Kind, err, server.Placeholder())
-					}
-				}
+				c.readServerModels(cmd.Context(), &server)
 				f.AddServer(server)
 			}
 			f.Data, f.Gateway, f.Variables = data, gateway, variables
@@ -137,6 +133,22 @@ func (c *command) findServers(providers []string, baseURL string, models []strin
 		return nil, term.Usagef("--provider "+words.Either(wire.Servers), "--base-url and --model need exactly one self-hosted server")
 	}
 	return servers, nil
+}
+
+// readServerModels asks a server about its models, and warns if that fails.
+func (c *command) readServerModels(ctx context.Context, server *setup.Server) {
+	if len(server.Models) == 1 { // A single model has no base in the file.
+		return
+	}
+	switch err := server.ReadModels(ctx); {
+	case err == nil:
+	case len(server.Models) == 0:
+		c.Warnf("warning: Could not list the models of %s: %v. Replace %s in the file with a model's name.\n",
+			server.Kind, err, server.Placeholder())
+	default:
+		c.Warnf("warning: Could not ask %s which models are derived from others: %v. Add base: MODEL to each derived model.\n",
+			server.Kind, err)
+	}
 }
 
 // printMovedPort says so if the new file has the gateway on another port than the manual does.

@@ -19,8 +19,8 @@ func (c *command) importLiteLLMCmd() *cobra.Command {
 and prices. Run it with LiteLLM's environment variables, because they can hold addresses.
 
 Keys are not copied: the new file names environment variables. A model whose address is in
-doubt is left out. The notes list lost protections, such as guardrails and budgets, first.
-An existing file is not overwritten.`,
+doubt is left out. The notes begin with lost protections, such as guardrails and budgets,
+and with the models that go to a public API. An existing file is not overwritten.`,
 		Example: "  andon config import litellm config.yaml",
 		RunE: func(_ *cobra.Command, args []string) error {
 			f, variables, err := setup.FromLiteLLM(args[0], c.Lookup)

@@ -35,8 +35,6 @@ var allowedSearches = map[string][]string{
 		"api/openapi/texts.go readFields",
 		"correction/snapshot.go versionsOf",
 		"internal/app/restored.go isCopy",
-		"internal/app/setup/litellm_notes.go noteSetting",
-		"internal/app/setup/litellm_source.go resolve",
 		"internal/console/overview.go place",
 		"internal/control/execution/approvals/changes.go listWarnings",
 		"internal/control/execution/approvals/review.go recoveredStops",

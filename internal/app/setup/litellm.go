@@ -21,13 +21,14 @@ type conversion struct {
 	*source
 	file      string
 	out       *File
-	variables []string            // that the new file needs
-	newKeys   map[[2]value]string // the variable that was chosen for an address and a key
-	reserved  map[string]bool     // names of models and variables that the configuration uses
-	byName    map[string]int      // the index in out.Models for each name and alias
-	bySource  map[string]string   // the first model for each settings.SourceID
-	upstreams map[string]bool     // the names in out.Upstreams
-	aliases   []*yamlfile.Node    // with the alias as Key and the model as value
+	variables []string               // that the new file needs
+	newKeys   map[[2]value]string    // the variable that was chosen for an address and a key
+	reserved  map[string]bool        // names of models and variables that the configuration uses
+	byName    map[string]int         // the index in out.Models for each name and alias
+	bySource  map[string]string      // the first model for each settings.SourceID
+	upstreams map[string]bool        // the names in out.Upstreams
+	origins   map[string]*deployment // the entry from which each of out.Models comes
+	aliases   []*yamlfile.Node       // with the alias as Key and the model as value
 	notes     []*note
 	notesByID map[string]*note
 }
@@ -50,7 +51,7 @@ func FromLiteLLM(file string, lookup func(string) (string, bool)) (out *File, va
 	}
 	c := &conversion{source: s, file: filepath.Clean(file), out: &File{}, newKeys: map[[2]value]string{},
 		reserved: map[string]bool{}, byName: map[string]int{}, bySource: map[string]string{},
-		upstreams: map[string]bool{}, notesByID: map[string]*note{}}
+		upstreams: map[string]bool{}, origins: map[string]*deployment{}, notesByID: map[string]*note{}}
 	c.aliases = slices.Concat(c.readSection("router_settings", "model_group_alias"), c.readSection("litellm_settings", "model_alias_map"))
 	for _, alias := range c.aliases {
 		c.reserved[alias.Key] = true
@@ -68,7 +69,7 @@ func FromLiteLLM(file string, lookup func(string) (string, bool)) (out *File, va
 	c.readSection("credential_list")
 	c.noteUnread(c.root)
 	c.out.Notes = append([]string{"Converted from " + oneLine(file) + "."},
-		c.formatNotes(lostProtection, leftOut, newKey, differs, harmless)...)
+		c.formatNotes(lostProtection, publicDefault, leftOut, newKey, differs, harmless)...)
 	return c.out, c.variables, nil
 }
 
@@ -116,6 +117,9 @@ func (c *conversion) readDeployments() (deployments []*deployment) {
 // that corrections apply to both. A further name for the same model becomes an alias or gets a base.
 func (c *conversion) addModel(d *deployment) {
 	m := settings.Model{Name: d.name, Upstream: c.addUpstream(d), Price: c.readPrice(d)}
+	if d.isDefaulted {
+		c.noteDefaultAddress(d)
+	}
 	sourceID := settings.SourceID(cmp.Or(d.address.text, d.address.variable), d.model)
 	if first := c.findModel(d.name); first != nil {
 		m.Name = uniqueName(d.name, "-", func(name string) bool { return c.reserved[name] })
@@ -132,7 +136,7 @@ func (c *conversion) addModel(d *deployment) {
 		m.UpstreamModel = d.model
 	}
 	c.bySource[sourceID] = cmp.Or(c.bySource[sourceID], m.Name)
-	c.byName[m.Name] = len(c.out.Models)
+	c.byName[m.Name], c.origins[m.Name] = len(c.out.Models), d
 	c.out.Models = append(c.out.Models, m)
 }
 
@@ -141,10 +145,12 @@ func (c *conversion) addUpstream(d *deployment) string {
 	p, host := d.provider, parseAddress(d.address.text)
 	u := settings.Upstream{Wire: d.wire(), BaseURL: cmp.Or(c.useVariable(d.address.variable), d.address.text),
 		Key: c.useVariable(c.keyVariable(d)), AnswerWithin: d.timeout}
+	if !isProviderAddress(d.address) {
+		u.Server = p.server
+	}
 	name := p.prefix
 	switch isOwn := p.owns(d.address); {
-	case p.prefix == wire.Ollama:
-		u.Server = wire.Ollama
+	case p.server == wire.Ollama:
 	case p.isAzure() && isOwn && host.Host != "":
 		name, _, _ = strings.Cut(host.Hostname(), ".")
 	case p.wire != "" && !isOwn:
@@ -155,8 +161,9 @@ func (c *conversion) addUpstream(d *deployment) string {
 	if p.baseURL != "" && !p.owns(d.address) {
 		name += "-compatible"
 	}
-	for _, have := range c.out.Upstreams {
+	for i, have := range c.out.Upstreams {
 		if have.BaseURL == u.BaseURL && have.Key == u.Key && have.Wire == u.Wire && have.AnswerWithin == u.AnswerWithin {
+			c.out.Upstreams[i].Server = cmp.Or(have.Server, u.Server)
 			return have.Name
 		}
 	}
@@ -185,6 +192,9 @@ func (c *conversion) keyVariable(d *deployment) string {
 		return c.reserved[name] || name == d.provider.keyVariables()[0] && current != "" && current != d.key.text
 	})
 	c.newKeys[id], c.reserved[name] = name, true
+	if d.address.variable != "" {
+		server = "the server whose address is in " + server
+	}
 	why := "Keys are not copied"
 	if d.key.variable != "" {
 		why = d.key.variable + " is used only for its provider's own address"
@@ -239,19 +249,28 @@ func (c *conversion) addAliases() {
 
 // addFallbacks gives each model the first of its fallbacks that is safe to use while the model is stopped.
 func (c *conversion) addFallbacks() {
+	var lists []*yamlfile.Node
 	for _, rule := range slices.Concat(c.readSection("router_settings", "fallbacks"), c.readSection("litellm_settings", "fallbacks")) {
 		c.note(differs, nil, "LiteLLM's fallbacks answer when a provider fails. Andon's do not: they answer while a model is "+
 			"stopped or after answer_within, and a provider's error reaches the caller")
-		if rule.Fields == nil || slices.ContainsFunc(rule.Fields, func(list *yamlfile.Node) bool { return list.Text != "" }) {
+		if rule.Fields == nil || slices.ContainsFunc(rule.Fields, func(list *yamlfile.Node) bool { return list.Scalar != "" }) {
 			c.note(differs, rule, "This is left out: a fallback is written as MODEL: [FALLBACK]")
 		}
-		for _, list := range rule.Fields {
-			for _, item := range list.Items {
-				target := c.resolve(item)
-				name := cmp.Or(target.text, target.variable, item.Path)
-				if why := c.setFallback(c.findModel(list.Key), c.findModel(name)); why != "" {
-					c.note(differs, list, name+" is left out as a fallback, because "+why)
-				}
+		lists = append(lists, rule.Fields...)
+	}
+	targetName := func(item *yamlfile.Node) string {
+		target := c.resolve(item)
+		return cmp.Or(target.text, target.variable, item.Path)
+	}
+	for _, list := range lists { // Standbys come first, because they inherit the fallback of their base.
+		for _, item := range list.Items {
+			c.linkStandby(c.findModel(list.Key), c.findModel(targetName(item)))
+		}
+	}
+	for _, list := range lists {
+		for _, item := range list.Items {
+			if why := c.setFallback(c.findModel(list.Key), c.findModel(targetName(item))); why != "" {
+				c.note(differs, list, targetName(item)+" is left out as a fallback, because "+why)
 			}
 		}
 	}
@@ -259,18 +278,22 @@ func (c *conversion) addFallbacks() {
 
 // setFallback sets a fallback, or says why it does not.
 func (c *conversion) setFallback(m, fallback *settings.Model) (why string) {
-	providersName := func(m *settings.Model) string { return strings.ToLower(path.Base(cmp.Or(m.UpstreamModel, m.Name))) }
 	gateway := settings.Gateway{Upstreams: c.out.Upstreams}
 	switch {
 	case m == nil || fallback == nil:
 		return "one of the two models is not in the new file"
-	case providersName(m) == providersName(fallback) || gateway.SameModel(m, fallback):
-		c.linkStandby(m, fallback)
+	case c.isSameModel(m, fallback):
 		return "it is the same model as " + m.Name + " and would answer while that is stopped"
 	case m.Fallback != "":
 		return "a model has only one fallback"
 	case gateway.Speaks(m) != gateway.Speaks(fallback):
 		return "it has another API"
+	}
+	for _, user := range c.out.Models {
+		if (user.Name == m.Name || user.Base == m.Name) && c.origins[user.Name].mayExpose(c.origins[fallback.Name]) {
+			return fmt.Sprintf("a stop of %s could send its prompts from a private server to a public API. "+
+				"If you want that, add fallback: %s to the model %s", user.Name, fallback.Name, m.Name)
+		}
 	}
 	for next := fallback; next != nil; next = c.findModel(next.Fallback) {
 		if next == m {
@@ -281,8 +304,16 @@ func (c *conversion) setFallback(m, fallback *settings.Model) (why string) {
 	return ""
 }
 
-// linkStandby makes corrections of a model apply to its standby too, unless the standby is linked already.
+func (c *conversion) isSameModel(a, b *settings.Model) bool {
+	providersName := func(m *settings.Model) string { return strings.ToLower(path.Base(cmp.Or(m.UpstreamModel, m.Name))) }
+	return providersName(a) == providersName(b) || (&settings.Gateway{Upstreams: c.out.Upstreams}).SameModel(a, b)
+}
+
+// linkStandby makes corrections of a model apply to a fallback that is the same model, unless that is linked already.
 func (c *conversion) linkStandby(m, standby *settings.Model) {
+	if m == nil || standby == nil || !c.isSameModel(m, standby) {
+		return
+	}
 	isBase := slices.ContainsFunc(c.out.Models, func(other settings.Model) bool { return other.Base == standby.Name })
 	if standby != m && standby.Base == "" && !isBase {
 		standby.Base = cmp.Or(m.Base, m.Name)

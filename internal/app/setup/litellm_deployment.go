@@ -25,6 +25,7 @@ type deployment struct {
 	address       value // without a variable if the new file must have the text
 	key           value
 	needsNewKey   bool // the key must come from a variable that the configuration does not name
+	isDefaulted   bool // the address is the provider's usual one, because the configuration gives none
 	timeout       time.Duration
 }
 
@@ -33,7 +34,6 @@ var (
 	routingPrefix  = regexp.MustCompile(`^((gpt5_series|o_series|responses|chat_completions)/)+`)
 	operationPath  = regexp.MustCompile(`/(chat/completions|completions|embeddings|responses|messages|api/chat|api/generate)$`)
 	deploymentPath = regexp.MustCompile(`/openai/deployments/([^/]+).*`)
-	addressSetting = regexp.MustCompile(`(?i)api.?base|url$|endpoint$|host$`)
 	placeholderKey = regexp.MustCompile(`(?i)^(sk[-_])?(my[-_])?(empty|none|null|n/?a|x+|-|no|dummy|fake|placeholder|unused|` +
 		`any(thing)?|ignored|ollama|lm[-_]?studio|no[-_ ]?(api[-_ ]?)?key|no[-_ ]?(auth|need)|not[-_ ]?(needed|required|used))` +
 		`([-_ ]?(api[-_ ]?)?key)?([-_ ](needed|required))?$`)
@@ -155,35 +155,6 @@ func (c *conversion) findCredential(d *deployment) (*yamlfile.Node, error) {
 		cmp.Or(name.text, name.variable))
 }
 
-// useDefaultAddress gives an entry its provider's usual address, unless anything suggests that it has another one.
-func (c *conversion) useDefaultAddress(d *deployment) error {
-	fields := slices.Concat(d.entry.Children(), d.params.Children(), d.credential.Children(), d.entry.Get("model_info").Children())
-	p, variables := d.provider, d.provider.addressVariables()
-	misplaced := slices.IndexFunc(fields, func(f *yamlfile.Node) bool { return addressSetting.MatchString(f.Key) && !isEmpty(f) })
-	doubt := ""
-	switch {
-	case p.baseURL == "" && p.localURL == "":
-		doubt = p.prefix + " has no default here"
-	case misplaced >= 0:
-		doubt = fields[misplaced].Path + " looks like one"
-	case slices.ContainsFunc(variables, c.isInDotEnv):
-		doubt = "the file .env sets one"
-	case !isEmpty(c.root.Get("general_settings", "key_management_system")):
-		doubt = "the secret manager may hold one"
-	case p.models != nil && !p.models.MatchString(d.model):
-		doubt = d.model + " is not known as a public model of " + p.prefix
-	case p.isCloud() && (placeholderKey.MatchString(d.key.text) || isForeignKey(d.key.variable, value{text: p.baseURL})):
-		doubt = "its key is a placeholder or another provider's"
-	}
-	if doubt != "" {
-		return fmt.Errorf("it has no address, and %s. Give it an api_base or set %s, and import again", doubt, variables[0])
-	}
-	d.address = value{text: cmp.Or(p.baseURL, p.localURL)}
-	c.note(differs, nil, fmt.Sprintf("Models of %s without an api_base use %s. If LiteLLM runs with %s, set it and import again",
-		p.prefix, d.address.text, strings.Join(variables, " or ")))
-	return nil
-}
-
 // normalizeAddress turns the address into a base URL that the gateway accepts. Its errors never show the address,
 // which may contain a secret.
 func (d *deployment) normalizeAddress() error {
@@ -212,15 +183,14 @@ func (d *deployment) normalizeAddress() error {
 	case p.wire != "" && u.Host == parseAddress(p.baseURL).Host:
 		u = parseAddress(p.baseURL)
 	case p.prefix == "ollama" && d.address.variable == "":
-		u.Path = strings.TrimSuffix(u.Path, "/v1") + "/v1"
+		u.Path = ollamaPath.ReplaceAllString(u.Path, "") + "/v1"
 	}
 	d.address.text = u.String()
 	if upstream.Check(d.address.text, d.wire()) != nil {
 		return errors.New("its address is not the http:// or https:// base URL of an API that Andon supports")
 	}
 	// A provider's own address is written out, so that its key cannot follow a variable to another host.
-	isOwned := slices.ContainsFunc(liteLLMProviders, func(p liteLLMProvider) bool { return p.owns(d.address) })
-	if isOwned || d.address.text != strings.TrimRight(given, "/") {
+	if isProviderAddress(d.address) || d.address.text != strings.TrimRight(given, "/") {
 		d.address.variable = ""
 	}
 	return nil

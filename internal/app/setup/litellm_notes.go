@@ -16,6 +16,7 @@ type topic int
 
 const (
 	lostProtection topic = iota
+	publicDefault
 	leftOut
 	newKey
 	differs
@@ -24,6 +25,7 @@ const (
 
 var topicHeadings = [...]string{
 	lostProtection: "LOST PROTECTIONS. Replace these before you send traffic to Andon:",
+	publicDefault:  "PUBLIC APIS. These models have no api_base. If one is private, give it an api_base and import again:",
 	leftOut:        "Models that were left out:",
 	newKey:         "Keys that you have to provide:",
 	differs:        "Behavior that differs:",
@@ -105,8 +107,8 @@ var sectionNames = []string{"litellm_params", "model_info", "litellm_settings", 
 
 func (c *conversion) noteSetting(n *yamlfile.Node) {
 	callback := ""
-	if strings.Contains(n.Path, "callback") && callbackName.MatchString(n.Text) {
-		callback = n.Text
+	if strings.Contains(n.Path, "callback") && callbackName.MatchString(n.Scalar) {
+		callback = n.Scalar
 	}
 	for _, kind := range settingKinds {
 		if kind.pattern.MatchString(n.Path + ": " + callback) {

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"andon/internal/wire"
 )
 
 // liteLLMProvider is a provider of LiteLLM that Andon can forward requests to. The facts are those of LiteLLM 1.115.
@@ -16,8 +18,10 @@ type liteLLMProvider struct {
 	keyVars     []string       // besides PREFIX_API_KEY
 	addressVars []string       // besides PREFIX_API_BASE
 	wire        string         // what LiteLLM speaks to another address than the public one, if not OpenAI's API
-	models      *regexp.Regexp // the names of its public models, if private servers often use its prefix
+	models      *regexp.Regexp // the names of its public models, if they belong to a few families
+	server      string         // the kind of self-hosted server, if the prefix tells it
 	isDefault   bool           // it gets the models without a prefix, and the api_base of litellm_settings
+	isGuessed   bool           // a name that matches models needs no prefix
 }
 
 var liteLLMProviders = []liteLLMProvider{
@@ -25,17 +29,17 @@ var liteLLMProviders = []liteLLMProvider{
 		models: regexp.MustCompile(`^(gpt-([0-9]|image|audio|realtime|rosalind)|chatgpt-|chat-latest|o[0-9]+(-|$)|ft:|` +
 			`text-(embedding-(3|ada)|moderation)|omni-|dall-e|whisper-1|tts-1|sora-|codex-|computer-use|(davinci|babbage)-002)`)},
 	{prefix: "anthropic", baseURL: "https://api.anthropic.com/v1", addressVars: []string{"ANTHROPIC_BASE_URL"},
-		keyVars: []string{"ANTHROPIC_AUTH_TOKEN"}, wire: "anthropic", models: regexp.MustCompile(`^claude-`)},
+		keyVars: []string{"ANTHROPIC_AUTH_TOKEN"}, wire: "anthropic", models: regexp.MustCompile(`^claude-`), isGuessed: true},
 	{prefix: "gemini", baseURL: "https://generativelanguage.googleapis.com/v1beta/openai",
 		keyVars: []string{"GOOGLE_API_KEY"}, otherHosts: []string{"aiplatform.googleapis.com"}, wire: "gemini"},
 	{prefix: "azure", keyVars: []string{"AZURE_OPENAI_API_KEY"}, otherHosts: azureHosts},
 	{prefix: "azure_ai", otherHosts: azureHosts},
 	{prefix: "cerebras", baseURL: "https://api.cerebras.ai/v1"},
-	{prefix: "codestral", baseURL: "https://codestral.mistral.ai/v1"},
+	{prefix: "codestral", baseURL: "https://codestral.mistral.ai/v1", models: mistralModels},
 	{prefix: "dashscope", baseURL: "https://dashscope.aliyuncs.com/compatible-mode/v1",
 		otherHosts: []string{"dashscope-intl.aliyuncs.com"}},
 	{prefix: "deepinfra", baseURL: "https://api.deepinfra.com/v1/openai"},
-	{prefix: "deepseek", baseURL: "https://api.deepseek.com/v1"},
+	{prefix: "deepseek", baseURL: "https://api.deepseek.com/v1", models: regexp.MustCompile(`^deepseek-`)},
 	{prefix: "featherless_ai", baseURL: "https://api.featherless.ai/v1"},
 	{prefix: "fireworks_ai", baseURL: "https://api.fireworks.ai/inference/v1",
 		keyVars: []string{"FIREWORKS_API_KEY", "FIREWORKSAI_API_KEY", "FIREWORKS_AI_TOKEN"}, addressVars: []string{"FIREWORKS_API_BASE"}},
@@ -45,8 +49,9 @@ var liteLLMProviders = []liteLLMProvider{
 	{prefix: "lambda_ai", baseURL: "https://api.lambda.ai/v1", keyVars: []string{"LAMBDA_API_KEY"}, addressVars: []string{"LAMBDA_API_BASE"}},
 	{prefix: "minimax", baseURL: "https://api.minimax.io/v1", otherHosts: []string{"api.minimaxi.com"}},
 	{prefix: "mistral", baseURL: "https://api.mistral.ai/v1", otherHosts: []string{"codestral.mistral.ai"},
-		addressVars: []string{"MISTRAL_AZURE_API_BASE"}},
-	{prefix: "moonshot", baseURL: "https://api.moonshot.ai/v1", otherHosts: []string{"api.moonshot.cn"}},
+		addressVars: []string{"MISTRAL_AZURE_API_BASE"}, models: mistralModels},
+	{prefix: "moonshot", baseURL: "https://api.moonshot.ai/v1", otherHosts: []string{"api.moonshot.cn"},
+		models: regexp.MustCompile(`^(kimi|moonshot)-`)},
 	{prefix: "nebius", baseURL: "https://api.studio.nebius.ai/v1"},
 	{prefix: "novita", baseURL: "https://api.novita.ai/v3/openai"},
 	{prefix: "nvidia_nim", baseURL: "https://integrate.api.nvidia.com/v1"},
@@ -58,17 +63,21 @@ var liteLLMProviders = []liteLLMProvider{
 	{prefix: "vercel_ai_gateway", baseURL: "https://ai-gateway.vercel.sh/v1"},
 	{prefix: "volcengine", baseURL: "https://ark.cn-beijing.volces.com/api/v3"},
 	{prefix: "wandb", baseURL: "https://api.inference.wandb.ai/v1"},
-	{prefix: "xai", baseURL: "https://api.x.ai/v1"},
+	{prefix: "xai", baseURL: "https://api.x.ai/v1", models: regexp.MustCompile(`^grok-`)},
 	{prefix: "zai", baseURL: "https://api.z.ai/api/paas/v4"},
 	{prefix: "lm_studio", localURL: "http://localhost:1234/v1"},
-	{prefix: "ollama", localURL: "http://localhost:11434/v1"},
+	{prefix: "ollama", localURL: "http://localhost:11434/v1", server: wire.Ollama},
+	{prefix: "hosted_vllm", server: wire.VLLM},
+	{prefix: "vllm", server: wire.VLLM},
 }
+
+var mistralModels = regexp.MustCompile(`^(ft:|open-|labs-|[a-z]+tral|deepseek|glm|zai)`)
 
 var azureHosts = []string{"openai.azure.com", "openai.azure.us", "openai.azure.cn", "cognitiveservices.azure.com",
 	"cognitiveservices.azure.us", "api.cognitive.microsoft.com", "ai.azure.com"}
 
 // providersWithoutAddress speak OpenAI's API too, but are converted only if the configuration gives their address.
-var providersWithoutAddress = strings.Fields(`hosted_vllm vllm llamafile litellm_proxy openai_like docker_model_runner
+var providersWithoutAddress = strings.Fields(`llamafile litellm_proxy openai_like docker_model_runner
 	lemonade xinference huggingface databricks github anyscale baseten ai21 ai21_chat tencent empower galadriel meta meta_llama
 	nscale qwencloud modelscope v0 morph inception hyperbolic aiml cometapi clarifai ovhcloud heroku publicai helicone
 	veniceai xiaomi_mimo scaleway synthetic apertis nano-gpt poe chutes llamagate gmi sarvam aihubmix crusoe parasail reka
@@ -93,10 +102,11 @@ func findProvider(prefix string) *liteLLMProvider {
 	return nil
 }
 
-// guessPrefix returns the provider of a model that names none.
+// guessPrefix returns the provider of a model that names none. A name such as mistral-7b does not tell it, because
+// anyone can serve open weights.
 func guessPrefix(model string) (prefix string) {
 	for _, p := range liteLLMProviders {
-		if p.isDefault || p.models != nil && p.models.MatchString(model) {
+		if p.isDefault || p.isGuessed && p.models.MatchString(model) {
 			prefix = p.prefix
 		}
 	}
@@ -125,6 +135,11 @@ func (p *liteLLMProvider) owns(address value) bool {
 	isUnder := func(own string) bool { return own != "" && strings.HasSuffix(strings.ToLower(host), "."+own) }
 	return strings.HasPrefix(address.text, "https://") &&
 		(isUnder(parseAddress(p.baseURL).Hostname()) || slices.ContainsFunc(p.otherHosts, isUnder))
+}
+
+// isProviderAddress reports whether an address belongs to one of the known providers.
+func isProviderAddress(address value) bool {
+	return slices.ContainsFunc(liteLLMProviders, func(p liteLLMProvider) bool { return p.owns(address) })
 }
 
 // isForeignKey reports whether a variable is the usual one of a provider that does not own the address.

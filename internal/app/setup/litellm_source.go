@@ -75,11 +75,11 @@ func readSource(file string, lookup func(string) (string, bool)) (*source, error
 // appendIncludes adds the files that are not listed yet. LiteLLM looks beside the including file, then beside the first.
 func appendIncludes(files []string, including string, include *yamlfile.Node) []string {
 	for _, item := range include.Items {
-		name := filepath.Clean(item.Text)
+		name := filepath.Clean(item.Scalar)
 		if !filepath.IsAbs(name) {
-			name = filepath.Join(filepath.Dir(including), item.Text)
+			name = filepath.Join(filepath.Dir(including), item.Scalar)
 			if _, err := os.Stat(name); err != nil {
-				name = filepath.Join(filepath.Dir(files[0]), item.Text)
+				name = filepath.Join(filepath.Dir(files[0]), item.Scalar)
 			}
 		}
 		if !slices.Contains(files, name) {
@@ -98,7 +98,7 @@ func readAtMost(file string, limit int) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, int64(limit)))
 }
 
-func isEmpty(n *yamlfile.Node) bool { return n == nil || n.Text == "" && len(n.Children()) == 0 }
+func isEmpty(n *yamlfile.Node) bool { return n == nil || n.Scalar == "" && len(n.Children()) == 0 }
 
 // resolve returns the value of a node, and marks the node as read.
 func (s *source) resolve(n *yamlfile.Node) value {
@@ -106,7 +106,7 @@ func (s *source) resolve(n *yamlfile.Node) value {
 		return value{}
 	}
 	s.read[n] = true
-	text := strings.TrimSpace(n.Text)
+	text := strings.TrimSpace(n.Scalar)
 	match := variableReference.FindStringSubmatch(text)
 	if match == nil {
 		return value{text: text}
@@ -114,8 +114,8 @@ func (s *source) resolve(n *yamlfile.Node) value {
 	name := match[1] + match[2]
 	if defined := s.root.Get("environment_variables", name); defined != nil { // It overrides the process's variable.
 		s.read[defined] = true
-		if match = variableReference.FindStringSubmatch(defined.Text); match == nil {
-			return value{text: strings.TrimSpace(defined.Text)}
+		if match = variableReference.FindStringSubmatch(defined.Scalar); match == nil {
+			return value{text: strings.TrimSpace(defined.Scalar)}
 		}
 		name = match[1] + match[2]
 	}
@@ -126,7 +126,7 @@ func (s *source) resolve(n *yamlfile.Node) value {
 // firstVariable returns the first of the variables that is set or that the configuration defines.
 func (s *source) firstVariable(names ...string) value {
 	for _, name := range names {
-		v := s.resolve(&yamlfile.Node{Text: "os.environ/" + name})
+		v := s.resolve(&yamlfile.Node{Scalar: "os.environ/" + name})
 		if v.text != "" || s.root.Get("environment_variables", name) != nil {
 			return v
 		}

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -9,6 +10,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -25,11 +27,15 @@ const serverWire = "openai"
 // usualPorts has the port on which each self-hosted server listens by default.
 var usualPorts = map[string]string{wire.LlamaCpp: "8080", wire.Ollama: "11434", wire.VLLM: "8000", wire.SGLang: "30000"}
 
+// ollamaPath matches the end of an address of Ollama that names one of its two APIs.
+var ollamaPath = regexp.MustCompile(`/(v1|api|api/tags)$`)
+
 // Server is a self-hosted model server.
 type Server struct {
 	Kind    string // one of wire.Servers
 	BaseURL string
 	Models  []string
+	parents map[string]string // the model from which each model is derived, without circles
 }
 
 // ServerKind returns the self-hosted server that a name stands for, or "".
@@ -60,44 +66,101 @@ func NewServer(kind, address string, lookup func(string) (string, bool)) (Server
 		}
 		u.Host = net.JoinHostPort(host, cmp.Or(u.Port(), usualPorts[kind]))
 	}
-	u.Path = strings.TrimSuffix(strings.TrimRight(u.Path, "/"), "/v1") + "/v1"
+	u.Path = operationPath.ReplaceAllString(strings.TrimSuffix(strings.TrimRight(u.Path, "/"), "/v1/models"), "")
+	if kind == wire.Ollama {
+		u.Path = ollamaPath.ReplaceAllString(u.Path, "")
+	}
+	u.Path = strings.TrimSuffix(u.Path, "/v1") + "/v1"
 	if u.User != nil || u.RawQuery != "" || u.Fragment != "" || upstream.Check(u.String(), serverWire) != nil {
 		return Server{}, fmt.Errorf("the address of %s must be http:// or https://, a host, and at most a path such as /v1", kind)
 	}
 	return Server{Kind: kind, BaseURL: u.String()}, nil
 }
 
-// ListModels asks the server for its models. It sends no key.
-func (s *Server) ListModels(ctx context.Context) ([]string, error) {
+// ReadModels asks the server which of its models are derived from others, such as LoRA adapters. If s has no models,
+// it gets all that the server lists.
+func (s *Server) ReadModels(ctx context.Context) error {
+	var list struct{ Data []struct{ ID, Parent string } }
+	if err := fetchJSON(ctx, http.MethodGet, s.BaseURL+"/models", nil, &list); err != nil {
+		return err
+	}
+	var names []string
+	s.parents = map[string]string{}
+	for _, model := range list.Data {
+		if model.ID != "" && !strings.Contains(model.ID, "$") { // A name must not read a variable of the gateway.
+			names = append(names, model.ID)
+			s.setParent(model.ID, model.Parent)
+		}
+	}
+	if len(s.Models) == 0 {
+		s.Models = names
+	}
+	if names == nil {
+		return errors.New("it has no models yet")
+	}
+	if s.Kind == wire.Ollama {
+		return s.readOllamaParents(ctx, names)
+	}
+	return nil
+}
+
+// readOllamaParents asks about each model, because Ollama's lists of models do not name the parents.
+func (s *Server) readOllamaParents(ctx context.Context, names []string) error {
+	for _, name := range names {
+		var shown struct {
+			Details struct {
+				Parent string `json:"parent_model"`
+			}
+		}
+		body, _ := json.Marshal(map[string]string{"model": name}) // Strings always encode.
+		if err := fetchJSON(ctx, http.MethodPost, strings.TrimSuffix(s.BaseURL, "/v1")+"/api/show", body, &shown); err != nil {
+			return err
+		}
+		s.setParent(name, shown.Details.Parent)
+	}
+	return nil
+}
+
+// fetchJSON sends a request without a key, and decodes the response.
+func fetchJSON(ctx context.Context, method, address string, body []byte, result any) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.BaseURL+"/models", nil)
+	request, err := http.NewRequestWithContext(ctx, method, address, bytes.NewReader(body))
 	if err != nil {
-		return nil, err
+		return err
 	}
 	client := http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	response, err := client.Do(request)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer response.Body.Close()
-	if response.StatusCode == http.StatusUnauthorized {
-		return nil, errors.New(`it needs a key, so add key: "${VARIABLE}" to its upstream`)
+	switch {
+	case response.StatusCode == http.StatusUnauthorized:
+		return errors.New(`it needs a key, so add key: "${VARIABLE}" to its upstream`)
+	case response.StatusCode != http.StatusOK:
+		return fmt.Errorf("%s returned status %d, so check the address", address, response.StatusCode)
+	case json.NewDecoder(io.LimitReader(response.Body, maxImportBytes)).Decode(result) != nil:
+		return fmt.Errorf("%s did not return the expected JSON, or returned more than 1 MiB", address)
 	}
-	var list struct{ Data []struct{ ID string } }
-	if response.StatusCode != http.StatusOK || json.NewDecoder(io.LimitReader(response.Body, maxImportBytes)).Decode(&list) != nil {
-		return nil, fmt.Errorf("its response (status %d) is not a list of models of at most 1 MiB", response.StatusCode)
+	return nil
+}
+
+// shortName removes the tag that Ollama adds to a name without one.
+func shortName(model string) string { return strings.TrimSuffix(model, ":latest") }
+
+func (s *Server) setParent(model, parent string) {
+	if !slices.Contains(s.listAncestry(parent), shortName(model)) {
+		s.parents[shortName(model)] = shortName(parent)
 	}
-	var names []string
-	for _, model := range list.Data {
-		if model.ID != "" && !strings.Contains(model.ID, "$") { // A name must not read a variable of the gateway.
-			names = append(names, model.ID)
-		}
+}
+
+// listAncestry returns the short names of a model, its parent, and so on.
+func (s *Server) listAncestry(model string) (names []string) {
+	for name := shortName(model); name != ""; name = s.parents[name] {
+		names = append(names, name)
 	}
-	if names == nil {
-		return nil, errors.New("it has no models yet")
-	}
-	return names, nil
+	return names
 }
 
 // Placeholder is the model name that is written while the server's models are unknown.
@@ -110,6 +173,7 @@ func (f *File) AddServer(s Server) {
 		s.Models = []string{s.Placeholder()}
 		f.Notes = append(f.Notes, "TO DO: replace "+s.Placeholder()+" below with a model that "+s.BaseURL+"/models lists.")
 	}
+	first, written := len(f.Models), map[string]string{}
 	for _, name := range slicesx.AppendUnique([]string{}, s.Models...) {
 		m := settings.Model{Upstream: s.Kind, Name: uniqueName(name, "-", func(name string) bool {
 			return slices.ContainsFunc(f.Models, func(m settings.Model) bool { return m.Name == name })
@@ -117,6 +181,12 @@ func (f *File) AddServer(s Server) {
 		if m.Name != name {
 			m.UpstreamModel = name
 		}
-		f.Models = append(f.Models, m)
+		f.Models, written[shortName(name)] = append(f.Models, m), m.Name
+	}
+	for i, m := range f.Models[first:] {
+		for _, ancestor := range s.listAncestry(s.parents[shortName(cmp.Or(m.UpstreamModel, m.Name))]) {
+			// The most distant ancestor counts, because a base cannot have a base.
+			f.Models[first+i].Base = cmp.Or(written[ancestor], f.Models[first+i].Base)
+		}
 	}
 }

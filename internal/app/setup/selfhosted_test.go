@@ -1,10 +1,12 @@
 package setup
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
 )
 
@@ -18,6 +20,11 @@ func TestNewServer_Addresses(t *testing.T) {
 		{"vLLM", "", "gpu", "http://127.0.0.1:8000/v1"},
 		{"sglang", "", "", "http://127.0.0.1:30000/v1"},
 		{"sglang", "https://gpu/a/v1/", "", "https://gpu/a/v1"},
+		{"ollama", "http://gpu:9/api/", "", "http://gpu:9/v1"},
+		{"ollama", "http://gpu:9/api/chat", "", "http://gpu:9/v1"},
+		{"vllm", "http://gpu:9/api", "", "http://gpu:9/api/v1"},
+		{"vllm", "http://gpu:9/v1/models", "", "http://gpu:9/v1"},
+		{"vllm", "http://gpu:9/v1/chat/completions", "", "http://gpu:9/v1"},
 		{"vllm", "ftp://gpu", "", ""},
 		{"vllm", "http://user:password@gpu", "", ""},
 	} {
@@ -28,7 +35,7 @@ func TestNewServer_Addresses(t *testing.T) {
 	}
 }
 
-func TestServer_ListModels(t *testing.T) {
+func TestServer_ReadModels(t *testing.T) {
 	t.Parallel()
 	for body, want := range map[string][]string{
 		`{"data": [{"id": "a:latest"}, {"id": "${OPENAI_API_KEY}"}, {"id": "b"}]}`: {"a:latest", "b"},
@@ -38,10 +45,58 @@ func TestServer_ListModels(t *testing.T) {
 		mux := http.NewServeMux()
 		mux.HandleFunc("GET /v1/models", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, body) })
 		server := httptest.NewServer(mux)
-		got, err := (&Server{BaseURL: server.URL + "/v1"}).ListModels(t.Context())
+		s, wrong := Server{BaseURL: server.URL + "/v1"}, Server{BaseURL: server.URL + "/api/v1"}
+		if err := wrong.ReadModels(t.Context()); err == nil || !strings.Contains(err.Error(), "/api/v1/models returned status 404") {
+			t.Errorf("a wrong path gives %v", err)
+		}
+		err := s.ReadModels(t.Context())
 		server.Close()
-		if !slices.Equal(got, want) || (err != nil) != (want == nil) {
-			t.Errorf("%s: %q, %v", body, got, err)
+		if !slices.Equal(s.Models, want) || (err != nil) != (want == nil) {
+			t.Errorf("%s: %q, %v", body, s.Models, err)
+		}
+	}
+}
+
+func TestAddServer_LinksDerivedModels(t *testing.T) {
+	t.Parallel()
+	mux := http.NewServeMux()
+	mux.HandleFunc("GET /vllm/v1/models", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"data": [{"id": "lora", "parent": "big"}, {"id": "big", "parent": null}, {"id": "orphan", "parent": "gone"},
+			{"id": "a", "parent": "b"}, {"id": "b", "parent": "a"}]}`)
+	})
+	mux.HandleFunc("GET /ollama/v1/models", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"data": [{"id": "third:latest"}, {"id": "second:latest"}, {"id": "first:latest"}]}`)
+	})
+	mux.HandleFunc("POST /ollama/api/show", func(w http.ResponseWriter, r *http.Request) {
+		var asked struct{ Model string }
+		if err := json.NewDecoder(r.Body).Decode(&asked); err != nil {
+			t.Error(err)
+		}
+		parents := map[string]string{"third:latest": "second:latest", "second:latest": "first:latest"}
+		fmt.Fprintf(w, `{"details": {"parent_model": %q}}`, parents[asked.Model])
+	})
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	for _, c := range []struct {
+		kind         string
+		named, bases []string
+	}{
+		{"vllm", nil, []string{"big-2", "", "", "b", ""}},
+		{"ollama", nil, []string{"first:latest", "first:latest", ""}},
+		{"ollama", []string{"second", "third"}, []string{"", "second"}},
+	} {
+		f, s := New(nil), Server{Kind: c.kind, BaseURL: server.URL + "/" + c.kind + "/v1", Models: c.named}
+		if err := s.ReadModels(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		f.AddServer(Server{Kind: "sglang", BaseURL: server.URL + "/v1", Models: []string{"big"}})
+		f.AddServer(s)
+		var bases []string
+		for _, m := range load(t, f.String()).Gateway.Models[1:] {
+			bases = append(bases, m.Base)
+		}
+		if !slices.Equal(bases, c.bases) {
+			t.Errorf("%+v: the bases are %q", c, bases)
 		}
 	}
 }

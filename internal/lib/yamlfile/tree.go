@@ -13,7 +13,7 @@ type Node struct {
 	Position
 	Path   string  // such as "model_list[1].model_name"
 	Key    string  // its name, if it is a field of a map
-	Text   string  // of a single value, as it was written
+	Scalar string  // a single value, as it was written
 	Items  []*Node // of a list
 	Fields []*Node // of a map
 }
@@ -74,7 +74,7 @@ func (d *decoder) readNode(n ast.Node, path string, depth int) *Node {
 	case *ast.MappingNode:
 		d.readFields(node, n.Values, depth+1)
 	default:
-		node.Text, _ = written(n)
+		node.Scalar, _ = written(n)
 	}
 	return node
 }
