@@ -159,8 +159,8 @@ type Upstream struct {
 	Wire string `yaml:"wire"`
 	// The program behind a self-hosted upstream: `llama.cpp`, `ollama`, `vllm` or `sglang`. Callers
 	// can then use that server's own routes, such as `/v1/rerank` or Ollama's `/api/chat`. Left out,
-	// an address with port 11434 is Ollama, any other `http://` address may be one of the other
-	// three, and an `https://` address gets none of these routes.
+	// an address with port 11434 is Ollama, any other `http://` address may be any of the
+	// four, and an `https://` address gets none of these routes.
 	Server string `yaml:"server"`
 	// Its address as the provider prints it: scheme, host and an optional path. A version at
 	// its end, such as `/v1`, replaces the one in the caller's path. `sim:` is the simulated
