@@ -60,7 +60,7 @@ func (imp *Import) FitPlan(owner string, assignees []string) {
 		}
 		task.Who = ""
 		imp.note("the agent %q is not a team or a role of the plan, so its tasks have no assignee; set task.who to assign them", short(agent))
-		if text := "Agent: " + agent; !strings.Contains(task.Do, text) && len(task.Do)+len(text) < playbook.MaxText {
+		if text := "To be carried out by " + agent + "."; len(task.Do)+len(text) < playbook.MaxText {
 			task.Do += "\n" + text
 		}
 	}
