@@ -1,0 +1,23 @@
+package control
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+)
+
+func TestOIDC_BrowsersSeeFailuresOnTheLoginPage(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	for _, path := range []string{"/oidc/callback?code=x", "/oidc/login?fresh=x"} {
+		req, err := http.NewRequestWithContext(t.Context(), "GET", "http://"+o.addr+apiRoot+path, nil)
+		must(t, err)
+		req.Header.Set("Accept", "text/html")
+		resp, err := http.DefaultTransport.RoundTrip(req)
+		must(t, err)
+		resp.Body.Close()
+		if resp.Header.Get("Location") != "/login" || !strings.HasPrefix(resp.Header.Get("Set-Cookie"), "andon-login-failure=The") {
+			t.Errorf("%s: %d %v", path, resp.StatusCode, resp.Header)
+		}
+	}
+}
