@@ -159,13 +159,15 @@ func TestSingleSignOn_Keycloak(t *testing.T) {
 	if reused := logIn(1, "login", "--browser"); reused.Until.After(first.Until.Add(time.Second)) {
 		t.Errorf("A reused session of the provider counts as a new authentication: %+v", reused)
 	}
-	// Without a terminal, the step-up begins with a code. Keycloak reuses its session for that, so the browser follows.
-	if fresh := logIn(2, "step-up"); !fresh.Until.After(first.Until) {
+	// Without a terminal, the step-up begins with a code. Keycloak reuses its session, which is still recent enough.
+	if reused := logIn(1, "step-up"); reused.Until.After(first.Until.Add(time.Second)) {
+		t.Errorf("A reused session of the provider extends the step-up: %+v", reused)
+	}
+	if fresh := logIn(2, "step-up", "--browser"); !fresh.Until.After(first.Until) {
 		t.Errorf("The step-up is not newer than the first log-in: %+v", fresh)
 	}
 	clear(browser.cookies) // a private window
 	logIn(3, "step-up", "--device")
-	logIn(4, "step-up", "--browser")
 
 	idOf := func(path string) string {
 		return decode[[]struct{ ID string }](t, admin(http.MethodGet, path, ""))[0].ID
