@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/netproxy"
 )
 
 // Notices configures the messages to the contacts of the plan.
@@ -108,7 +109,7 @@ func (k *checker) notices() {
 			k.fail(fmt.Sprintf("control.private_networks[%d]", i), err.Error())
 		}
 	}
-	if u, err := url.Parse(n.URL); n.URL != "" && (err != nil || u.Host == "" || u.RawQuery != "" || u.Scheme != "https" && !(u.Scheme == "http" && core.Loopback(u.Hostname()))) {
+	if u, err := url.Parse(n.URL); n.URL != "" && (err != nil || u.RawQuery != "" || !netproxy.IsSecure(u)) {
 		k.fail("control.notices.url", "must be https://host, with or without a path")
 	}
 	for i, s := range n.Secrets {

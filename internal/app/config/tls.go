@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/netproxy"
 )
 
 // listener returns the TLS section at a path, with the path and value of the address that it
@@ -60,8 +61,7 @@ func (k *checker) protected(paths ...string) {
 // open reports whether other machines can reach a listening address.
 func open(addr string) bool {
 	host, _, err := net.SplitHostPort(addr)
-	ip := net.ParseIP(host)
-	return err == nil && host != "localhost" && (ip == nil || !ip.IsLoopback())
+	return err == nil && !netproxy.IsLoopback(host)
 }
 
 // JoinedAs returns the name under which this configuration's gateway has joined a control

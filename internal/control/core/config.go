@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"net/netip"
 	"net/url"
@@ -20,6 +19,7 @@ import (
 	"andon/internal/domain/people"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/netproxy"
 	"andon/ledger"
 	"andon/order"
 )
@@ -55,7 +55,7 @@ func (e *AlertEndpoint) Address() (*url.URL, error) {
 		return nil, errors.New("must not contain credentials: requests are signed with secret")
 	case u.Fragment != "":
 		return nil, errors.New("a fragment has no meaning here")
-	case u.Scheme == "http" && !Loopback(u.Hostname()):
+	case u.Scheme == "http" && !netproxy.IsLoopback(u.Hostname()):
 		return nil, errors.New("http:// is only allowed on a loopback address; use https://")
 	}
 	if a, err := netip.ParseAddr(u.Hostname()); err == nil && NeverSent(a) {
@@ -205,11 +205,6 @@ type OIDC struct {
 	Scopes       []string            // requested in addition to openid
 	NameDomains  []string            // email domains whose addresses can give a name that is in the plan
 	StepUpACR    string              // authentication class that a step-up needs; "": any recent log-in
-}
-
-func Loopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // Bounds of what gateways can make the control plane store.

@@ -13,6 +13,8 @@ import (
 
 	"github.com/nats-io/nats-server/v2/server"
 	"github.com/nats-io/nats.go"
+
+	"andon/internal/lib/netproxy"
 )
 
 // Options configure an embedded server. With the zero value it only serves this process.
@@ -72,7 +74,7 @@ func Embedded(o Options) (*Server, error) {
 		if err != nil {
 			return nil, fmt.Errorf("start bus: listen: %w", err)
 		}
-		if o.Token == "" && o.Own == nil && !loopback(host) {
+		if o.Token == "" && o.Own == nil && !netproxy.IsLoopback(host) {
 			return nil, fmt.Errorf("start bus: listening on %s for other machines needs a token or certificates", o.Listen)
 		}
 		n, err := strconv.ParseUint(port, 10, 16)
@@ -148,11 +150,6 @@ func (s *Server) Listen() error {
 func (s *Server) listens() {
 	addr := s.ns.Addr().String()
 	s.addr.Store(&addr)
-}
-
-func loopback(host string) bool {
-	ip := net.ParseIP(host)
-	return host == "localhost" || ip != nil && ip.IsLoopback()
 }
 
 // Addr returns the address for other processes, host:port; "" if the server is in-process

@@ -21,6 +21,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/lib/netproxy"
 	"andon/internal/lib/slicesx"
 )
 
@@ -66,7 +67,7 @@ func CheckOIDC(o *core.OIDC) map[string]error {
 		switch {
 		case err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.RawQuery != "" || u.Scheme != "https" && u.Scheme != "http":
 			out[field] = errors.New("must be an https:// address without credentials, query or fragment")
-		case u.Scheme == "http" && !core.Loopback(u.Hostname()):
+		case u.Scheme == "http" && !netproxy.IsLoopback(u.Hostname()):
 			out[field] = errors.New("must be https://; http:// is allowed for addresses of this machine only")
 		}
 	}
@@ -166,7 +167,7 @@ func (i *issuer) endpoints(p *oidc.Provider) error {
 		if raw == "" && at >= 3 { // the last two are optional
 			continue
 		}
-		if err != nil || u.Host == "" || u.Scheme != "https" && !(u.Scheme == "http" && core.Loopback(u.Hostname())) {
+		if err != nil || !netproxy.IsSecure(u) {
 			return fmt.Errorf("its configuration has %q, which is not an https:// address", raw)
 		}
 	}

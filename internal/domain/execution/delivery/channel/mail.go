@@ -13,6 +13,8 @@ import (
 	"regexp"
 	"strings"
 	"time"
+
+	"andon/internal/lib/netproxy"
 )
 
 // How the connection to a mail server is protected.
@@ -74,7 +76,7 @@ func NewMailer(s SMTP) (*Mailer, error) {
 		}
 		s.Username = cmp.Or(s.Username, from.Address)
 	}
-	local := isLoopback(host)
+	local := netproxy.IsLoopback(host)
 	if s.TLS == "" && local {
 		s.TLS = NoTLS
 	}
@@ -93,8 +95,6 @@ func NewMailer(s SMTP) (*Mailer, error) {
 		tokens: tokens, dial: (&net.Dialer{Timeout: Timeout}).DialContext,
 		sessions: map[bool]chan struct{}{false: make(chan struct{}, maxSessions), true: make(chan struct{}, maxSessions)}}, nil
 }
-
-func isLoopback(host string) bool { return host == "localhost" || net.ParseIP(host).IsLoopback() }
 
 func (s *Mailer) compose(to string, m *Message) []byte {
 	var b bytes.Buffer

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/oauth2/clientcredentials"
 
 	"andon/internal/domain/execution/delivery/egress"
+	"andon/internal/lib/netproxy"
 )
 
 // OAuth says how to get access tokens for a mail server.
@@ -40,7 +41,7 @@ type tokenCache struct {
 func newTokenCache(s *SMTP, host string) (*tokenCache, error) {
 	o := s.OAuth
 	switch u, err := url.Parse(o.TokenURL); {
-	case err != nil || u.Host == "" || u.Scheme != "https" && (u.Scheme != "http" || !isLoopback(u.Hostname())):
+	case err != nil || !netproxy.IsSecure(u):
 		return nil, &SettingError{"oauth.token_url", "write the https URL of the token endpoint, such as https://oauth2.googleapis.com/token"}
 	case o.ClientID == "":
 		return nil, &SettingError{"oauth.client_id", "write the ID of the application that you have registered for Andon"}
