@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/goccy/go-yaml/ast"
+
+	"andon/internal/lib/slicesx"
 )
 
 // Node is a value in another program's file, for which Andon has no struct. Its methods accept a nil Node, which
@@ -23,10 +25,7 @@ func (n *Node) Get(keys ...string) *Node {
 	if n == nil || len(keys) == 0 {
 		return n
 	}
-	if i := slices.IndexFunc(n.Fields, func(f *Node) bool { return f.Key == keys[0] }); i >= 0 {
-		return n.Fields[i].Get(keys[1:]...)
-	}
-	return nil
+	return slicesx.Find(n.Fields, func(f *Node) bool { return f.Key == keys[0] }).Get(keys[1:]...)
 }
 
 // Children returns the items of a list or the fields of a map.
@@ -40,17 +39,11 @@ func (n *Node) Children() []*Node {
 // ReadTree reads a file as most YAML libraries do: merge keys (<<) apply, and the last of two equal keys counts.
 // It has the bounds of a Reader, and returns the first fault. The tree of an empty file is nil.
 func ReadTree(name string, data []byte, maxWords int) (*Node, error) {
-	d := &decoder{Reader: &Reader{MaxWords: maxWords}, file: name}
 	var root *Node
-	if text, ok := d.text(data); ok {
-		if body := d.parse(string(text)); body != nil {
-			d.collect(body)
-			root = d.readNode(body, "", 0)
-		}
-		explainFalseBlanks(d.Faults[:min(len(d.Faults), 1)], text)
-	}
-	if len(d.Faults) > 0 {
-		return nil, &d.Faults[0]
+	r := &Reader{MaxWords: maxWords}
+	r.readFile(name, data, func(d *decoder, body ast.Node) { root = d.readNode(body, "", 0) })
+	if len(r.Faults) > 0 {
+		return nil, &r.Faults[0]
 	}
 	return root, nil
 }

@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/goccy/go-yaml/ast"
+
 	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
 )
@@ -104,6 +106,11 @@ func (r *Reader) Read(name string, data []byte, into any) {
 	if r.Places == nil {
 		r.Places = map[string]Place{}
 	}
+	r.readFile(name, data, func(d *decoder, body ast.Node) { d.fields(body, reflect.ValueOf(into).Elem(), "", 0) })
+}
+
+// readFile parses a file, and passes its body to readBody unless the file is empty or malformed.
+func (r *Reader) readFile(name string, data []byte, readBody func(*decoder, ast.Node)) {
 	before := len(r.Faults)
 	d := &decoder{Reader: r, file: name}
 	text, ok := d.text(data)
@@ -112,16 +119,12 @@ func (r *Reader) Read(name string, data []byte, into any) {
 	}
 	if body := d.parse(string(text)); body != nil {
 		d.collect(body)
-		d.fields(body, reflect.ValueOf(into).Elem(), "", 0)
+		readBody(d, body)
 	}
-	explainFalseBlanks(r.Faults[before:], text)
-}
-
-// explainFalseBlanks rewrites the faults in lines with a character that only looks like a blank. There the parser
-// sees another name or another level, and its message names those.
-func explainFalseBlanks(faults []Fault, text []byte) {
-	for i := range faults {
-		f := &faults[i]
+	// In a line with a character that only looks like a blank, the parser sees another name or another level, and
+	// its message names those.
+	for i := before; i < len(r.Faults); i++ {
+		f := &r.Faults[i]
 		if f.Line == 0 {
 			continue
 		}
