@@ -120,7 +120,7 @@ func (c *conversion) addModel(d *deployment) {
 	if d.isDefaulted {
 		c.noteDefaultAddress(d)
 	}
-	sourceID := settings.SourceID(cmp.Or(d.address.text, d.address.variable), d.model)
+	sourceID := settings.SourceID(d.address.textOrVariable(), d.model)
 	if first := c.findModel(d.name); first != nil {
 		m.Name = uniqueName(d.name, "-", func(name string) bool { return c.reserved[name] })
 		m.Base, c.reserved[m.Name] = cmp.Or(first.Base, first.Name), true
@@ -148,8 +148,8 @@ func (c *conversion) addUpstream(d *deployment) string {
 	if !isProviderAddress(d.address) {
 		u.Server = p.server
 	}
-	name := p.prefix
-	switch isOwn := p.owns(d.address); {
+	name, isOwn := p.prefix, p.owns(d.address)
+	switch {
 	case p.server == wire.Ollama:
 	case p.isAzure() && isOwn && host.Host != "":
 		name, _, _ = strings.Cut(host.Hostname(), ".")
@@ -158,7 +158,7 @@ func (c *conversion) addUpstream(d *deployment) string {
 	case !isOwn && host.Host != "" && host.Path == "":
 		c.note(differs, d.entry, "Andon adds /v1 to this address, and LiteLLM does not")
 	}
-	if p.baseURL != "" && !p.owns(d.address) {
+	if p.baseURL != "" && !isOwn {
 		name += "-compatible"
 	}
 	for i, have := range c.out.Upstreams {
@@ -230,8 +230,7 @@ func (c *conversion) findModel(name string) *settings.Model {
 }
 
 func (c *conversion) aliasTarget(alias *yamlfile.Node) string {
-	target := c.resolve(cmp.Or(alias.Get("model"), alias))
-	return cmp.Or(target.text, target.variable)
+	return c.resolve(cmp.Or(alias.Get("model"), alias)).textOrVariable()
 }
 
 func (c *conversion) addAliases() {
@@ -258,10 +257,7 @@ func (c *conversion) addFallbacks() {
 		}
 		lists = append(lists, rule.Fields...)
 	}
-	targetName := func(item *yamlfile.Node) string {
-		target := c.resolve(item)
-		return cmp.Or(target.text, target.variable, item.Path)
-	}
+	targetName := func(item *yamlfile.Node) string { return cmp.Or(c.resolve(item).textOrVariable(), item.Path) }
 	for _, list := range lists { // Standbys come first, because they inherit the fallback of their base.
 		for _, item := range list.Items {
 			c.linkStandby(c.findModel(list.Key), c.findModel(targetName(item)))

@@ -152,7 +152,7 @@ func (c *conversion) findCredential(d *deployment) (*yamlfile.Node, error) {
 		}
 	}
 	return nil, fmt.Errorf("its credential %s is not in credential_list, so its address is unknown. Give it an api_base",
-		cmp.Or(name.text, name.variable))
+		name.textOrVariable())
 }
 
 // normalizeAddress turns the address into a base URL that the gateway accepts. Its errors never show the address,

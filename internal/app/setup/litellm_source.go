@@ -1,14 +1,15 @@
 package setup
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/yamlfile"
 )
 
@@ -35,6 +36,9 @@ type value struct {
 }
 
 func (v value) isGiven() bool { return v != value{} }
+
+// textOrVariable returns the text, or the name of the variable if that is not set.
+func (v value) textOrVariable() string { return cmp.Or(v.text, v.variable) }
 
 // readSource reads a configuration. As in LiteLLM, an included file extends lists and replaces other sections.
 func readSource(file string, lookup func(string) (string, bool)) (*source, error) {
@@ -82,9 +86,7 @@ func appendIncludes(files []string, including string, include *yamlfile.Node) []
 				name = filepath.Join(filepath.Dir(files[0]), item.Scalar)
 			}
 		}
-		if !slices.Contains(files, name) {
-			files = append(files, name)
-		}
+		files = slicesx.AppendUnique(files, name)
 	}
 	return files
 }

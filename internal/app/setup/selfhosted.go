@@ -19,6 +19,7 @@ import (
 	"andon/internal/gateway/upstream"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
+	"andon/internal/wire/ollama"
 )
 
 // serverWire is the API that all self-hosted servers have.
@@ -147,7 +148,7 @@ func fetchJSON(ctx context.Context, method, address string, body []byte, result 
 }
 
 // shortName removes the tag that Ollama adds to a name without one.
-func shortName(model string) string { return strings.TrimSuffix(model, ":latest") }
+func shortName(model string) string { return strings.TrimSuffix(model, ollama.DefaultTag) }
 
 func (s *Server) setParent(model, parent string) {
 	if !slices.Contains(s.listAncestry(parent), shortName(model)) {
