@@ -21,10 +21,6 @@ type tracer struct {
 	tracer   trace.Tracer
 }
 
-func newTracer(provider *sdk.TracerProvider, version string) tracer {
-	return tracer{provider, provider.Tracer("andon", trace.WithInstrumentationVersion(version), trace.WithSchemaURL(schemaURL))}
-}
-
 // Start implements telemetry.Tracer. The SDK only draws IDs and asks the sampler here.
 func (t tracer) Start(parent telemetry.Context, at time.Time) (telemetry.Span, telemetry.Context) {
 	state, _ := trace.ParseTraceState(strings.Join(parent.State, ",")) // A malformed state is dropped.

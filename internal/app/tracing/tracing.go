@@ -17,6 +17,7 @@ import (
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracehttp"
 	"go.opentelemetry.io/otel/sdk/resource"
 	sdk "go.opentelemetry.io/otel/sdk/trace"
+	"go.opentelemetry.io/otel/trace"
 
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/telemetry"
@@ -45,7 +46,7 @@ func Start(ctx context.Context, g *settings.Gateway, version string, log *slog.L
 	// The batcher blocks only the sink's goroutine. So spans are dropped at the sink, which counts them.
 	provider := sdk.NewTracerProvider(sdk.WithResource(service),
 		sdk.WithBatcher(countingExporter{exporter, sink, mentionProxy(g.Tracing)}, sdk.WithBlocking()))
-	t := newTracer(provider, version)
+	t := tracer{provider, provider.Tracer("andon", trace.WithInstrumentationVersion(version), trace.WithSchemaURL(schemaURL))}
 	sink.Start(t)
 	return t, sink, nil
 }
