@@ -84,13 +84,13 @@ func (s *Signature) set(h http.Header, payload []byte) {
 }
 
 // Post sends a value as JSON, signed unless signed is nil. A response other than 2xx is a *Failure, whose Reply has
-// neither the secrets of the address nor the hidden texts.
-func Post(ctx context.Context, client *http.Client, address string, v any, signed *Signature, hidden ...string) (status int, err error) {
-	return post(ctx, client, address, v, signed, hidden, nil)
+// none of the secrets of the address.
+func Post(ctx context.Context, client *http.Client, address string, v any, signed *Signature) (status int, err error) {
+	return post(ctx, client, address, v, signed, nil, nil)
 }
 
-// post is Post for receivers that can also refuse a message in the body of a 2xx response. findRefusal, unless it is
-// nil, reports whether a body does that, and with what text.
+// post is Post with further texts that a Reply must not repeat. findRefusal, unless it is nil, reports whether the
+// body of a 2xx response refuses the message, and with what text.
 func post(ctx context.Context, client *http.Client, address string, v any, signed *Signature, hidden []string,
 	findRefusal func(body []byte) (text string, refused bool)) (status int, err error) {
 	payload, err := json.Marshal(v, json.Deterministic(true))
@@ -177,7 +177,7 @@ func (s *Sender) webhook(ctx context.Context, to Target, m *Message) error {
 		Timestamp time.Time `json:"timestamp"`
 		Data      *Message  `json:"data"`
 	}{"notice." + m.Kind, m.At, m}
-	_, err = Post(ctx, s.HTTP, to.Address, payload, &Signature{key, m.ID, s.Now()}, m.hiddenTexts(to.Secret)...)
+	_, err = post(ctx, s.HTTP, to.Address, payload, &Signature{key, m.ID, s.Now()}, m.hiddenTexts(to.Secret), nil)
 	return err
 }
 
@@ -213,6 +213,6 @@ func (s *Sender) pagerDuty(ctx context.Context, to Target, m *Message) error {
 		event["payload"] = map[string]any{"summary": m.Subject, "source": "andon", "severity": severity, "timestamp": m.At,
 			"custom_details": map[string]string{"text": m.Text, "notice": m.Notice}}
 	}
-	_, err := Post(ctx, s.HTTP, to.Address, event, nil, m.hiddenTexts(to.Secret)...)
+	_, err := post(ctx, s.HTTP, to.Address, event, nil, m.hiddenTexts(to.Secret), nil)
 	return err
 }
