@@ -112,9 +112,7 @@ func readRows(name string, data []byte, only string) ([]row, error) {
 }
 
 func readTableRows(data []byte) (rows []row, err error) {
-	table, err := list.ReadTable(data, func(cells []string) bool {
-		return slices.ContainsFunc(cells, func(cell string) bool { return slices.Contains(promptNames, plainName(cell)) })
-	})
+	table, err := list.ReadTable(data, func(cells []string) bool { return slices.ContainsFunc(cells, isPromptName) })
 	if err != nil {
 		return nil, err
 	} else if table == nil {

@@ -34,6 +34,8 @@ func plainName(name string) string {
 	return strings.Join(strings.FieldsFunc(words, func(r rune) bool { return strings.ContainsRune(" \u00a0_-", r) }), "_")
 }
 
+func isPromptName(column string) bool { return slices.Contains(promptNames, plainName(column)) }
+
 // allowsAlternatives reports whether a list in a column means any of its values.
 func allowsAlternatives(column string) bool {
 	return plainName(column) == "ideal" || plainName(column) == "target"
@@ -56,7 +58,7 @@ func convertRow(r row, o api.EvaluationDataset) (request string, conditions []st
 				return "", nil, errors.New("assert must be a list of objects with only type, value, metric and weight")
 			}
 			checks = append(checks, some...)
-		case slices.Contains(promptNames, name):
+		case isPromptName(c.name):
 			prompts = append(prompts, c)
 		case slices.Contains(expectedNames, name):
 			expected = append(expected, c)
@@ -72,9 +74,7 @@ func convertRow(r row, o api.EvaluationDataset) (request string, conditions []st
 			return "", nil, fmt.Errorf("%q and %q mean the same. Leave one out with --ignore", same[0].name, same[1].name)
 		}
 	}
-	isPrompt := func(c column) bool {
-		return slices.Contains(promptNames, plainName(c.name)) && !slices.Contains(o.Ignore, c.name)
-	}
+	isPrompt := func(c column) bool { return isPromptName(c.name) && !slices.Contains(o.Ignore, c.name) }
 	switch empty := slices.IndexFunc(r.fields, isPrompt); {
 	case len(prompts) == 0 && empty >= 0:
 		return "", nil, fmt.Errorf("%q is empty. Fill it in, or remove the row", r.fields[empty].name)
