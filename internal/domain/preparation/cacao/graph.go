@@ -278,7 +278,7 @@ func (r *reader) command(at string, s *Step, i int) playbook.Step {
 	c, vars := &s.Commands[i], scope{r, s.Variables}
 	out := playbook.Step{Name: r.name(cmp.Or(s.Name, at))}
 	if c.Type == "openc2-http" {
-		cor, stands, err := vars.inContent(*c).read(line(cmp.Or(s.Name, at), playbook.MaxLine))
+		cor, stands, err := vars.insertIntoContent(*c).read(line(cmp.Or(s.Name, at), playbook.MaxLine))
 		if err == nil {
 			alone := playbook.Playbook{Name: "x", Vars: r.p.Vars, Steps: []playbook.Step{{Name: "x", Correction: cor, For: stands}}, Exit: []string{"x"}}
 			for _, f := range alone.Validate(playbook.Known{}) {
@@ -314,7 +314,7 @@ func (c *Command) text(vars scope, s *Step) string {
 	if c.Type != "manual" {
 		parts = append(parts, "By hand, after reading it ("+line(c.Type, 40)+"):")
 	}
-	parts = append(parts, vars.context(s)...)
+	parts = append(parts, vars.describeStep(s)...)
 	for _, t := range []struct {
 		text string
 		b64  bool

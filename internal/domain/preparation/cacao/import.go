@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -198,6 +199,14 @@ func (imp *Import) own(d *Document, raw jsontext.Value) error {
 func (imp *Import) note(format string, args ...any) {
 	if len(imp.Notes) < 4*MaxWorkflow {
 		imp.Notes = slicesx.AppendUnique(imp.Notes, fmt.Sprintf(format, args...))
+	}
+}
+
+// noteLeftOut notes the members of a document or a step that are present, and that a playbook has no place for.
+func (r *reader) noteLeftOut(where string, present map[string]bool) {
+	maps.DeleteFunc(present, func(_ string, is bool) bool { return !is })
+	if len(present) > 0 {
+		r.imp.note("these members of %s were left out: %s", where, strings.Join(slices.Sorted(maps.Keys(present)), ", "))
 	}
 }
 

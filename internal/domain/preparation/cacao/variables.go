@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
 	"andon/playbook"
@@ -81,8 +80,8 @@ func (s scope) insert(text string, keepDeclared bool, depth int) string {
 	})
 }
 
-// inContent returns a command with values inserted into the strings of its content, which is JSON.
-func (s scope) inContent(c Command) *Command {
+// insertIntoContent returns a command with values inserted into the strings of its content, which is JSON.
+func (s scope) insertIntoContent(c Command) *Command {
 	if data, err := base64.StdEncoding.Strict().DecodeString(c.ContentB64); err == nil {
 		data = reference.ReplaceAllFunc(data, func(ref []byte) []byte {
 			quoted, _ := json.Marshal(s.text(string(ref))) // Values are valid UTF-8.
@@ -91,75 +90,4 @@ func (s scope) inContent(c Command) *Command {
 		c.ContentB64 = base64.StdEncoding.EncodeToString([]byte(s.removeCredentials(string(data))))
 	}
 	return &c
-}
-
-// party is an agent or a target, section 7.
-type party struct {
-	Type        string              `json:"type"`
-	Name        string              `json:"name"`
-	Description string              `json:"description"`
-	Address     map[string][]string `json:"address"`
-	Port        string              `json:"port"`
-
-	Other map[string]jsontext.Value `json:",embed"`
-}
-
-// describe returns an agent or a target in one line, such as "gpu-host-7 (ssh, 192.0.2.7, port 22)". hasDetails is
-// false if there is only a name and a type.
-func (s scope) describe(id string, definition []byte) (text string, hasDetails bool) {
-	var p party
-	if err := json.Unmarshal(definition, &p); err != nil {
-		s.imp.note("the definition of %s is missing or cannot be read completely", short(id))
-	}
-	if len(p.Other) > 0 {
-		s.imp.note("these members of %s were left out: %s", short(id), short(strings.Join(slices.Sorted(maps.Keys(p.Other)), ", ")))
-	}
-	details := []string{cmp.Or(p.Type, "not defined")}
-	for _, kind := range slices.Sorted(maps.Keys(p.Address)) {
-		details = append(details, p.Address[kind]...)
-	}
-	if p.Port != "" {
-		details = append(details, "port "+p.Port)
-	}
-	if p.Description != "" {
-		details = append(details, p.Description)
-	}
-	return line(s.text(cmp.Or(p.Name, id)+" ("+strings.Join(details, ", ")+")"), playbook.MaxText), len(details) > 1
-}
-
-// context returns the lines of a task that say where and why a step is carried out.
-func (s scope) context(step *Step) (lines []string) {
-	s.inserted += len(step.Description) + len(s.d.AgentDefinitions[step.Agent].Other)
-	for _, target := range step.Targets {
-		s.inserted += len(target) + len(s.d.TargetDefinitions[s.label(target)])
-	}
-	if s.inserted > MaxDocument {
-		return nil // read refuses the document.
-	}
-	if id := s.label(step.Agent); id != "" {
-		var definition []byte
-		if agent, ok := s.d.AgentDefinitions[id]; ok {
-			definition, _ = json.Marshal(agent) // It was read from JSON.
-		}
-		if text, hasDetails := s.describe(id, definition); hasDetails {
-			lines = append(lines, "Agent: "+text)
-		}
-	}
-	for _, target := range step.Targets {
-		id := s.label(target)
-		text, _ := s.describe(id, s.d.TargetDefinitions[id])
-		lines = append(lines, "Target: "+text)
-	}
-	if text := prose(s.text(step.Description)); text != "" {
-		lines = append(lines, text)
-	}
-	return lines
-}
-
-// noteLeftOut notes the members of a document or a step that are present, and that a playbook has no place for.
-func (r *reader) noteLeftOut(where string, present map[string]bool) {
-	maps.DeleteFunc(present, func(_ string, is bool) bool { return !is })
-	if len(present) > 0 {
-		r.imp.note("these members of %s were left out: %s", where, strings.Join(slices.Sorted(maps.Keys(present)), ", "))
-	}
 }

@@ -2,10 +2,7 @@ package cacao
 
 import (
 	"regexp"
-	"slices"
 	"strings"
-
-	"andon/playbook"
 )
 
 var (
@@ -36,32 +33,4 @@ func (r *reader) dropCredential(match string, pattern *regexp.Regexp) string {
 		r.secrets[strings.TrimSuffix(strings.TrimPrefix(ref, "__"), "__:value")] = true
 	}
 	return pattern.FindStringSubmatch(match)[1]
-}
-
-// FitPlan makes a converted playbook valid in a plan. owner is the team that owns the plan, or "" if there is no plan
-// yet, and assignees are its teams and roles. A playbook that Andon exported is left as it is.
-func (imp *Import) FitPlan(owner string, assignees []string) {
-	if imp.Own {
-		return
-	}
-	if imp.Playbook.Owner = owner; owner == "" {
-		imp.note("the playbook has no owner: add \"owner: TEAM\" with a team of your plan")
-	} else {
-		imp.note("the playbook's owner is %s, the team that owns the plan; change it if another team is responsible", owner)
-	}
-	for _, step := range imp.Playbook.Steps {
-		task := step.Task
-		if task == nil || task.Who == "" || slices.Contains(assignees, task.Who) {
-			continue
-		}
-		agent := task.Who
-		if task.Who = slug(agent); slices.Contains(assignees, task.Who) {
-			continue
-		}
-		task.Who = ""
-		imp.note("the agent %q is not a team or a role of the plan, so its tasks have no assignee; set task.who to assign them", short(agent))
-		if text := "To be carried out by " + agent + "."; len(task.Do)+len(text) < playbook.MaxText {
-			task.Do += "\n" + text
-		}
-	}
 }
