@@ -11,7 +11,13 @@ import (
 
 func match(path string) (wire.Wire, wire.Route, bool) {
 	path, query, _ := strings.Cut(path, "?")
-	return wires.Match(http.MethodPost, path, query, func(string) string { return "" })
+	// A provider's name for a model may contain colons, as in "smol:latest". Callers cannot put such a name in a path,
+	// where a colon begins the method, so the routes must be matched without them.
+	const colon = "~3A"
+	path = strings.Replace(path, ":", colon, max(0, strings.Count(path, ":")-1))
+	w, rt, ok := wires.Match(http.MethodPost, path, query, func(string) string { return "" })
+	rt.Model = strings.ReplaceAll(rt.Model, colon, ":")
+	return w, rt, ok
 }
 
 // Read returns what a POST request asks for, and the users that its body names. Model is the name as it is written; "" if

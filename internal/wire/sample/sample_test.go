@@ -42,3 +42,13 @@ func TestValuesAreReadBack(t *testing.T) {
 		}
 	}
 }
+
+func TestRead_ModelWithAColonInThePath(t *testing.T) {
+	t.Parallel()
+	for _, model := range []string{"smol", "smol:latest", "ft:smol:acme::1"} {
+		q, ok := Read("/v1beta/models/"+model+":generateContent", `{"contents":[{"parts":[{"text":"Hello."}]}]}`)
+		if !ok || q.Model != model {
+			t.Errorf("the request for %s is read as one for %q (ok: %t)", model, q.Model, ok)
+		}
+	}
+}
