@@ -111,7 +111,7 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 		{[]string{"stop", "--reason", "r"}, "the scope is missing"},
 		{[]string{"stop", "x", "--all", "--reason", "r"}, "--all contradicts"},
 		{[]string{"block", "acme", "--reason", "r"}, "org=acme, user=acme"},
-		{[]string{"block", "orgg=acme", "--reason", "r"}, "nothing that a correction can reach"},
+		{[]string{"block", "orgg=acme", "--reason", "r"}, "a correction has no condition named"},
 		{[]string{"block", "org=", "--reason", "r"}, "names no value"},
 		{[]string{"block", "org=a", "--except", "acme", "--reason", "r"}, "does not say what it names"},
 		{[]string{"block", "org=a,tier=gold", "--reason", "r"}, "holds two conditions; write them apart"},

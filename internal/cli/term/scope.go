@@ -52,7 +52,7 @@ func Pair(s string, scope *correction.Scope) (ok bool, err error) {
 		if near := correction.Nearest(name, conditions()); near != "" {
 			hint = near + "=" + value
 		}
-		return false, Usagef(hint, "%q: %q is nothing that a correction can reach", s, written)
+		return false, Usagef(hint, "%q: a correction has no condition named %q", s, written)
 	}
 	if strings.Trim(value, ", \t") == "" { // a variable of the shell is not set
 		return false, Usagef(name+"=VALUE", "%q names no value", s)
