@@ -56,7 +56,9 @@ func (c *Service) postDevice(cl *core.Call) error {
 		options = append(options, c.Logins.Issuer.stepUpOptions()...)
 	}
 	d, style, err := c.Logins.Issuer.beginDevice(ctx, conf, options)
-	if err != nil {
+	if _, unanswered := errors.AsType[*url.Error](err); unanswered {
+		return c.reportUnreachable(err)
+	} else if err != nil {
 		c.Log.Warn("the identity provider refused to start a device log-in", "error", redacted(err))
 		return suggestBrowser(b.Fresh, "oidc_unavailable", "the identity provider refused to start a device log-in; the control plane's log says why")
 	}

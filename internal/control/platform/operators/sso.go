@@ -74,10 +74,15 @@ func (c *Service) atIssuer(cl *core.Call) (*oidc.Provider, *oauth2.Config, conte
 	}
 	p, conf, ctx, err := c.Logins.Issuer.reach(cl.R.Context(), c.Cfg.Now())
 	if err != nil {
-		c.Log.Warn("the identity provider cannot be reached", "issuer", c.Logins.Issuer.Issuer, "error", netproxy.ExplainAuthority(err))
-		return nil, nil, nil, api.NewProblem("oidc_unavailable", "the identity provider cannot be reached; local accounts and tokens still work")
+		return nil, nil, nil, c.reportUnreachable(err)
 	}
 	return p, conf, ctx, nil
+}
+
+// reportUnreachable logs why a request to the identity provider got no response, and returns the error for the user.
+func (c *Service) reportUnreachable(err error) error {
+	c.Log.Warn("the identity provider cannot be reached", "issuer", c.Logins.Issuer.Issuer, "error", netproxy.ExplainAuthority(err))
+	return api.NewProblem("oidc_unavailable", "the identity provider cannot be reached; local accounts and tokens still work")
 }
 
 // failureCookie carries the explanation of a failed log-in to the console's log-in page. In the address, anyone could
@@ -359,7 +364,7 @@ func (c *Service) withoutRole(ctx context.Context, who identity) error {
 	if err != nil {
 		return err
 	}
-	p := api.NewProblem("login_failed", "the identity provider sent no claim that gives you a role here")
-	p.Hint = "check the user's groups at the identity provider, that it sends the claim " + c.Logins.Issuer.RoleClaim + ", and control.oidc.roles"
+	p := api.NewProblem("login_failed", "your account at the identity provider is in no group that gives you a role in Andon")
+	p.Hint = "ask an administrator to check your groups, that the provider sends them in the claim " + c.Logins.Issuer.RoleClaim + ", and control.oidc.roles"
 	return p
 }
