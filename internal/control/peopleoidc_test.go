@@ -415,16 +415,6 @@ func TestLogInOnADevice(t *testing.T) {
 	o.fails("login_failed", "", "POST", "/oidc/device/token", `{"handle":"made up"}`)
 }
 
-func TestDeviceLogin_IssuerFailsAfterDiscovery(t *testing.T) {
-	t.Parallel()
-	o := newOffice(t)
-	o.good("", "POST", "/oidc/device", `{}`, nil)
-	must(t, o.iss.Stop(t.Context()))
-	if p := o.fails("oidc_unavailable", "", "POST", "/oidc/device", `{}`); strings.Contains(p.Hint, "--browser") {
-		t.Errorf("the error suggests a browser, which cannot reach the provider either: %v", p)
-	}
-}
-
 func TestWithoutTheIssuerTheRestGoesOn(t *testing.T) {
 	t.Parallel()
 	o := newOffice(t)

@@ -21,3 +21,13 @@ func TestOIDC_BrowsersSeeFailuresOnTheLoginPage(t *testing.T) {
 		}
 	}
 }
+
+func TestDeviceLogin_IssuerFailsAfterDiscovery(t *testing.T) {
+	t.Parallel()
+	o := newOffice(t)
+	o.good("", "POST", "/oidc/device", `{}`, nil)
+	must(t, o.iss.Stop(t.Context()))
+	if p := o.fails("oidc_unavailable", "", "POST", "/oidc/device", `{}`); strings.Contains(p.Hint, "--browser") {
+		t.Errorf("the error suggests a browser, which cannot reach the provider either: %v", p)
+	}
+}
