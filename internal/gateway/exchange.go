@@ -34,6 +34,8 @@ import (
 // another round may follow, for example with a fallback.
 //
 // A step that has state of its own is a stage: a field below, with its own type and methods.
+//
+// Every running stream has an exchange. Above 4,088 bytes, Go allocates 4,864, so keep rarely used state behind a pointer.
 type exchange struct {
 	g       *Gateway
 	catalog *catalog

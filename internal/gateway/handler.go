@@ -87,9 +87,19 @@ func clean(r *http.Request) *http.Request {
 	return &c
 }
 
-// serve reads the request, identifies its caller and its model, and runs it. The caller still
-// has to be sent a problem that it returns.
+// serve prepares the request and runs it. The caller still has to be sent a problem that it returns.
 func (x *exchange) serve(c *call) *wire.Problem {
+	p := x.prepare(c)
+	if c.asked != nil {
+		x.run(c, c.asked)
+	}
+	return p
+}
+
+// prepare reads the request, and identifies its caller and its model. It sets c.asked if the request is to be run.
+// Otherwise it answers the request or returns a problem. It has returned before a stream waits, so that its large
+// stack frame does not add to the memory of each stream.
+func (x *exchange) prepare(c *call) *wire.Problem {
 	g, r := x.g, x.r
 	path := r.URL.EscapedPath()
 	header := func(name string) string { return r.Header.Get(name) }
@@ -155,7 +165,6 @@ func (x *exchange) serve(c *call) *wire.Problem {
 		return p
 	}
 	c.asked = m
-	x.run(c, m)
 	return nil
 }
 

@@ -17,10 +17,19 @@ import (
 //     is right now.
 //   - It is refused, and run returns.
 func (x *exchange) run(c *call, asked *model) {
-	r := rounds{x: x, c: c, asked: asked, model: asked, route: c.newRoute()}
+	var r rounds
+	r.begin(x, c, asked)
 	defer func() { r.slot.free() }()
 	for r.next() {
 	}
+}
+
+// begin prepares the first round. It is not inlined, because its temporary copies of the route would stay on the stack
+// of every waiting stream. Go halves a stack only if less than a quarter of it is in use.
+//
+//go:noinline
+func (r *rounds) begin(x *exchange, c *call, asked *model) {
+	*r = rounds{x: x, c: c, asked: asked, model: asked, route: c.newRoute()}
 }
 
 // rounds is what a call keeps from one round to the next.

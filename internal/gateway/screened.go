@@ -15,8 +15,8 @@ import (
 // to out.
 type answerStage struct {
 	x      *exchange
-	later  correction.Verdict // under a policy that came into force during the answer
-	called *filter.Calls      // the tools that the streamed answer has called; nil: they are not recorded
+	later  *correction.Verdict // under a policy that became active during the response; nil until there is one
+	called *filter.Calls       // the tools that the streamed answer has called; nil: they are not recorded
 
 	under   *ruleset            // the ruleset whose filters these are
 	verdict *correction.Verdict // the verdict that requires them
@@ -85,10 +85,13 @@ func (a *answerStage) again(c *call) (*ruleset, *correction.Verdict) {
 	q := *c.asSent()
 	q.Live = true
 	now, _ := x.g.clock.Span()
-	rl.policy.Decide(&q, now, &a.later)
-	x.place.filters(rl, now, &q, &a.later)
-	c.decideOthers(rl, now, true, &a.later)
-	return rl, &a.later
+	if a.later == nil {
+		a.later = new(correction.Verdict)
+	}
+	rl.policy.Decide(&q, now, a.later)
+	x.place.filters(rl, now, &q, a.later)
+	c.decideOthers(rl, now, true, a.later)
+	return rl, a.later
 }
 
 // reguard filters a stream under the active policy.

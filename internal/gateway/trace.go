@@ -13,9 +13,9 @@ import (
 
 // requestTrace is the place of a request in a distributed trace.
 type requestTrace struct {
-	id   [16]byte          // of the caller's trace, or of a new one that is exported; zero: there is none
-	span telemetry.Span    // nil: tracing is off
-	own  telemetry.Context // of span
+	id   [16]byte           // of the caller's trace, or of a new one that is exported; zero: there is none
+	span telemetry.Span     // nil: tracing is off
+	own  *telemetry.Context // of span; nil: tracing is off
 }
 
 // beginTrace notes the caller's trace, and starts the request's span if tracing is on.
@@ -23,8 +23,9 @@ func (x *exchange) beginTrace(c *call) {
 	t, parent := &x.trace, telemetry.ReadContext(x.r.Header)
 	t.id = parent.TraceID
 	if tracer := x.g.cfg.Telemetry.Tracer; tracer != nil {
-		if t.span, t.own = tracer.Start(parent, c.began); t.own.Sampled() {
-			t.id = t.own.TraceID
+		span, own := tracer.Start(parent, c.began)
+		if t.span, t.own = span, &own; own.Sampled() {
+			t.id = own.TraceID
 		}
 	}
 }
@@ -82,7 +83,7 @@ func (x *exchange) exportRequest(c *call, summary *record.Call) {
 		r.Status = http.StatusOK
 	}
 	outputs := &x.g.cfg.Telemetry
-	if x.trace.own.Sampled() {
+	if x.trace.own != nil && x.trace.own.Sampled() {
 		r.SpanID = hex.EncodeToString(x.trace.own.SpanID[:])
 		outputs.Traces.Add(&r)
 	}
