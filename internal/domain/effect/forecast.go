@@ -185,7 +185,10 @@ func (b *forecastBuilder) add(rule correction.Correction, p *premise) {
 		b.addAlone(rule, p)
 		return
 	}
-	key := fmt.Sprint(p.certain, rule.Scope, rule.Except)
+	key := fmt.Sprint(p.certain, rule.Scope)
+	if rule.Except != nil { // For a nil pointer, fmt would recover from a panic in String, which is very slow.
+		key += fmt.Sprint(*rule.Except)
+	}
 	if group := b.groups[key]; group != nil {
 		group.ids = append(group.ids, p.ids...)
 		return
