@@ -102,6 +102,8 @@ func TestAStopOfADerivativeHoldsEverywhere(t *testing.T) {
 			t.Errorf("%s before the stop: %d", name, status)
 		}
 	}
+	// The gateway notices the closed realtime connection a moment later. Until then, a preview counts it.
+	p.await("an empty registry", func() bool { return g.live.len() == 0 })
 	running := openStream(t, g, "/v1/chat/completions", chat("big-med", "sim: tokens=2000 interval=20ms", `,"stream":true`))
 	running.next(t)
 	base := openStream(t, g, "/v1/chat/completions", chat("big", "sim: tokens=2000 interval=20ms", `,"stream":true`))
