@@ -178,7 +178,7 @@ var patterns = map[string]string{
 func (c check) toCEL() (string, error) {
 	kind, negated := strings.CutPrefix(c.Type, "not-")
 	if patterns[kind] == "" {
-		return "", fmt.Errorf("Andon cannot check %.40q. It knows equals, starts-with, regex, contains, icontains, "+
+		return "", fmt.Errorf("the check %.40q is not supported. Andon knows equals, starts-with, regex, contains, icontains, "+
 			"contains-any and contains-all, each also with not- in front", c.Type)
 	}
 	all := strings.HasSuffix(kind, "-all")
