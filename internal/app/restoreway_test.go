@@ -2,7 +2,6 @@ package app
 
 import (
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -107,8 +106,8 @@ func TestRestoreASecondTime(t *testing.T) {
 		}
 		f.settled()
 		f.stopAll()
-		if out, err := exec.Command("mv", f.cfg.Data, old).CombinedOutput(); err != nil {
-			t.Fatal(err, string(out))
+		if err := os.Rename(f.cfg.Data, from); err != nil {
+			t.Fatal(err)
 		}
 		if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "restored the newest orders of "+name+" from "+from+"\n") {
 			t.Fatal(code, text)

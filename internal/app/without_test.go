@@ -117,8 +117,10 @@ func (s *stopped) recovers(operator string) {
 
 // TestServeOnAFullDisk simulates a full disk with a limit on file sizes in a child process. The
 // gateway must serve, and the control plane must start once there is space.
+//
+// It does not run in parallel. While a child process starts, it holds a copy of every listener of
+// its parent, so another test could find its own address in use during a restart.
 func TestServeOnAFullDisk(t *testing.T) {
-	t.Parallel()
 	s := newStopped(t)
 	child := exec.Command(os.Args[0], "-test.run=^TestServeChild$")
 	child.Env = append(os.Environ(), "ANDON_TEST_CHILD="+strings.Join([]string{s.cfg.Data, s.cfg.Control.Listen, s.cfg.Gateway.Listen, s.cfg.Gateway.Admin, s.cfg.Sim.Listen}, " "))
