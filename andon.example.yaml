@@ -17,7 +17,7 @@ control:
   # bus_listen: 0.0.0.0:4222                              # where gateways connect
   # bus_tls: {mode: auto, hosts: [control.example.com]}
 
-  # Webhooks that get alerts; try one with: andon alerts test pager
+  # Webhooks that get alerts; try one with: andon config alerts test pager
   # alerts:
   #   - {name: pager, url: "https://hooks.example.com/andon", secret: "${ANDON_PAGER_SECRET}"}
 

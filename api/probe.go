@@ -42,7 +42,7 @@ func (v Verified) Caveat() string {
 type VerifiedPoint struct {
 	Name      string    `json:"name"`                                                         // of the gateway, or with via public of the surface
 	Wire      string    `json:"wire"`                                                         // openai, anthropic or gemini; empty if no probe was sent
-	Via       string    `json:"via" enum:",configured,announced,itself,public,client"`        // the address in control.probes.points, one in the gateway's heartbeat, the gateway's own call, a surface's url, or a call by andon probe; empty if no probe was sent
+	Via       string    `json:"via" enum:",configured,announced,itself,public,client"`        // the address in control.probes.points, one in the gateway's heartbeat, the gateway's own call, a surface's url, or a call by andon corrections probe; empty if no probe was sent
 	State     string    `json:"state" enum:"effective,ineffective,too_wide,bypassed,unknown"` // the verdict
 	Affected  string    `json:"affected"`                                                     // what came back for callers in scope
 	Neighbour string    `json:"neighbour"`                                                    // what came back for their neighbours; empty if there are none
@@ -96,7 +96,7 @@ type ProbeCheck struct {
 	Wire  string         `json:"wire"`
 	Says  string         `json:"says,omitempty"` // what is special about the call
 	Calls []ProbeCall    `json:"calls"`
-	Want  jsontext.Value `json:"want"` // what must come back, for andon probe
+	Want  jsontext.Value `json:"want"` // what must come back, for andon corrections probe
 }
 
 // ProbeCall is a POST request to a gateway, with the content type application/vnd.andon.probe+json.

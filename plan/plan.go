@@ -158,7 +158,7 @@ type Partner struct {
 type Threat struct {
 	Name        string              `json:"name" yaml:"name"`
 	Description string              `json:"description,omitempty" yaml:"description,omitempty"`
-	Class       string              `json:"class,omitempty" yaml:"class,omitempty"`   // id of a class of threats, from andon propose
+	Class       string              `json:"class,omitempty" yaml:"class,omitempty"`   // id of a class of threats, from andon corrections suggest
 	Severity    int                 `json:"severity" yaml:"severity"`                 // severity if it happens, 1 to 4
 	Models      []string            `json:"models,omitempty" yaml:"models,omitempty"` // default: all
 	Indicators  []Indicator         `json:"indicators" yaml:"indicators"`
@@ -222,7 +222,7 @@ type Fallback struct {
 	Model       string   `json:"model" yaml:"model"`
 	For         []string `json:"for" yaml:"for"`                                     // models that it can replace
 	Capacity    float64  `json:"capacity" yaml:"capacity"`                           // requests a second that it can carry, as tested
-	TestedAt    Date     `json:"tested_at,omitzero" yaml:"tested_at,omitempty"`      // shown as declared; only andon drill fallback counts as a test
+	TestedAt    Date     `json:"tested_at,omitzero" yaml:"tested_at,omitempty"`      // shown as declared; only andon plan drills fallback counts as a test
 	SharesWith  []string `json:"shares_with,omitempty" yaml:"shares_with,omitempty"` // threats that it is exposed to as well
 	Differences string   `json:"differences" yaml:"differences"`                     // how its behaviour differs, as callers notice it
 }
@@ -264,7 +264,7 @@ type Dependant struct {
 	Fallback         string              `json:"fallback,omitempty" yaml:"fallback,omitempty"`  // name of a fallback
 	Notice           correction.Duration `json:"notice,omitzero" yaml:"notice,omitempty"`       // notice that it was promised; a stop warns about it, but does not wait
 	Contacts         []string            `json:"contacts" yaml:"contacts"`
-	ReceiverTestedAt Date                `json:"receiver_tested_at,omitzero" yaml:"receiver_tested_at,omitempty"` // shown as declared; only andon contacts test counts as a test
+	ReceiverTestedAt Date                `json:"receiver_tested_at,omitzero" yaml:"receiver_tested_at,omitempty"` // shown as declared; only andon plan contacts test counts as a test
 }
 
 // Terms say which corrections a customer's agreement permits.

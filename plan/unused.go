@@ -32,7 +32,7 @@ func NotImplemented(p *Plan) []Unused {
 		add("partners.controls", "partners are not asked to restrict; an operator has to call them", x.Name, len(x.Controls) > 0 || x.Within != 0)
 	}
 	for _, t := range p.Teams {
-		add("teams.roles", "accounts get their roles from an administrator or the identity provider: andon operators ls", t.Name, len(t.Roles) > 0)
+		add("teams.roles", "accounts get their roles from an administrator or the identity provider: andon operators list", t.Name, len(t.Roles) > 0)
 	}
 	for _, r := range p.Retention {
 		add("retention.pseudonymous", "records of gateways are always pseudonymous, and others are kept as they are until they are erased", r.Class, r.Pseudonymous)

@@ -27,7 +27,7 @@ import (
 	"andon/internal/wire/sample"
 )
 
-// BenchmarkDrill runs andon drill on 8 gateways, each a process of its own, and checks its times from
+// BenchmarkDrill runs andon plan drills run on 8 gateways, each a process of its own, and checks its times from
 // outside in two ways.
 //
 // The control plane calls each gateway through a TCP relay of the benchmark, which notes when a

@@ -54,7 +54,7 @@ func TestARemovalTakesAUserOffAListInEverySpelling(t *testing.T) {
 		in.callAs(user, 200)
 	}
 	in.callAs("other", 403)
-	in.says(in.printed("list", "remove", "campaign", "~0000000000000001", "--reason", "r", "-o", "json"), "still_listed", "andon list remove campaign")
+	in.says(in.printed("list", "remove", "campaign", "~0000000000000001", "--reason", "r", "-o", "json"), "still_listed", "andon callers lists remove campaign")
 }
 
 func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
@@ -133,8 +133,8 @@ func TestAUserWhoLeftTheScopeIsStillReachedByLinks(t *testing.T) {
 	in.command(in.a.OperatorToken, http.MethodPost, "/keys", `{"org":"globex","user":"ann","attributes":["device=d-1"]}`, nil)
 	in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block","linked":["device"]},"scope":{"users":["ann","bob"]},"reason":"r"}`, nil)
 	in.says(in.printed("except", "c-1", "key=k-1", "--preview"), "served again: key k-1")
-	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--preview"), "andon links c-1")
-	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--reason", "r", "-o", "json"), "still_refused", "andon links c-1")
+	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--preview"), "andon corrections links c-1")
+	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--reason", "r", "-o", "json"), "still_refused", "andon corrections links c-1")
 }
 
 func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
@@ -157,7 +157,7 @@ func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
 	in.callAs("dora", 403)
 	in.says(in.standing(reference), `"pending":true`)
 
-	in.says(in.loadUsers("third", "Dora", "x"), "warning:", a.ID, "andon list remove third")
+	in.says(in.loadUsers("third", "Dora", "x"), "warning:", a.ID, "andon callers lists remove third")
 	if out := in.loadUsers("third", "Dora", "x", "y"); strings.Contains(out, a.ID) {
 		t.Errorf("the list had the user before: %s", out)
 	}
@@ -165,9 +165,9 @@ func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
 	in.printed("list", "remove", "unrelated", a.Call.User, "--reason", "r")
 
 	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
-	in.says(in.printed("status"), "andon list remove second")
+	in.says(in.printed("status"), "andon callers lists remove second")
 	in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/lists/second/remove", tokens["lead-1"], `{"entries":["dora"],"reason":"appeal `+a.ID+`"}`)
-	if out := in.printed("status"); strings.Contains(out, "andon list remove") {
+	if out := in.printed("status"); strings.Contains(out, "andon callers lists remove") {
 		t.Errorf("what waits is proposed again: %s", out)
 	}
 	in.says(in.printed("appeals", "show", a.ID), "andon approvals show a-1")
@@ -199,7 +199,7 @@ func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
 	call("dora")
 	like := []string{"requests", "--like", call("fritz"), "--by", "tools", "--common"}
 	in.recorded("model=sim-small", 3)
-	in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "org acme", "andon list remove again")
+	in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "org acme", "andon callers lists remove again")
 
 	// The user of that name in another org has not appealed.
 	var globex struct {
@@ -324,8 +324,8 @@ func TestANewCorrectionWarnsOfOverturnedAppeals(t *testing.T) {
 			t.Errorf("%s: %d %s", scope, status, answer)
 		}
 	}
-	in.says(in.printed("block", "--list", "found", "org=acme", "--reason", "r"), a.ID, "andon list remove found")
-	in.says(in.printed("block", "user=dora,fritz", "--reason", "r"), a.ID, "andon except c-3")
+	in.says(in.printed("block", "--list", "found", "org=acme", "--reason", "r"), a.ID, "andon callers lists remove found")
+	in.says(in.printed("block", "user=dora,fritz", "--reason", "r"), a.ID, "andon corrections except c-3")
 }
 
 func TestAnAppealOfAListedKeyDoesNotSpareItsListedUsers(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"andon/internal/cli"
 )
 
-// andon runs a command as an operator on the control plane's machine.
+// andon playbooks runs a command as an operator on the control plane's machine.
 func (f *fleet) andon(args ...string) (int, string) {
 	f.t.Helper()
 	var out bytes.Buffer
@@ -111,8 +111,8 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 	}{
 		{"plain copy", func(f *fleet) func() { c := f.backup(); return func() { f.restore(c) } }, false},
 		{"plain copy, gateways away", func(f *fleet) func() { c := f.backup(); return func() { f.restore(c) } }, true},
-		{"andon backup", (*fleet).backupFile, false},
-		{"andon backup, gateways away", (*fleet).backupFile, true},
+		{"andon backups create", (*fleet).backupFile, false},
+		{"andon backups create, gateways away", (*fleet).backupFile, true},
 	} {
 		t.Run(way.name, func(t *testing.T) {
 			r := &restricted{newFleet(t, "gw-1", "gw-2"), map[string]string{}}
@@ -182,7 +182,7 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 			if code != 0 || !strings.Contains(first, "restored from a backup") {
 				t.Errorf("status ends with %d and does not say first that the ledger was restored:\n%s", code, status)
 			}
-			if !strings.Contains(status, "andon adopt list:banned") || strings.Contains(status, "andon drop list:banned") {
+			if !strings.Contains(status, "andon backups adopt list:banned") || strings.Contains(status, "andon backups drop list:banned") {
 				t.Errorf("status offers to drop a list that was changed since:\n%s", status)
 			}
 			if !strings.Contains(status, "list banned, changed since the backup") { // the numbers of entries can be equal
@@ -220,7 +220,7 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 	}
 }
 
-// backupFile takes a backup with andon backup while everything runs.
+// backupFile takes a backup with andon backups create while everything runs.
 func (f *fleet) backupFile() (restore func()) {
 	file := filepath.Join(f.t.TempDir(), "andon.tar")
 	if code, text := f.andon("backup", file); code != 0 {

@@ -21,7 +21,7 @@ import (
 	"andon/internal/lib/durable"
 )
 
-// site is a control plane with TLS on every listener, as `andon control` runs it.
+// site is a control plane with TLS on every listener, as `andon serve control` runs it.
 type site struct {
 	t   *testing.T
 	cfg *config.Config
@@ -187,7 +187,7 @@ func TestAnotherAuthorityTakesThePlace(t *testing.T) {
 	}
 	var log loud
 	two := s.gateway("gw-2", away, false, &log)
-	eventually(t, "gw-2 says what to do", func() bool { return log.says("andon join-token add --gateway gw-2") })
+	eventually(t, "gw-2 says what to do", func() bool { return log.says("andon gateways join-tokens create --gateway gw-2") })
 	s.stopGateway(two)
 	two = s.gateway("gw-2", away, true, &log)
 	s.stopGateway(two)

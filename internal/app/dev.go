@@ -183,7 +183,7 @@ func (a *App) printDev(out io.Writer, d *DevFile) {
 	}
 	statusPage := cmp.Or(a.cfg.Control.StatusPage.URL, "off")
 	if statusPage == "http://"+config.StatusPageListen {
-		statusPage += "  (once you run: andon status-page; another address: control.status_page.url)"
+		statusPage += "  (once you run: andon serve status-page; another address: control.status_page.url)"
 	}
 	fmt.Fprintf(out, `Andon is running. Its data is in %s.
 

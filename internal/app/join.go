@@ -212,7 +212,7 @@ func (a *App) withAdvice(err error) error {
 		return err
 	}
 	name := a.joined.Grant().Gateway
-	return fmt.Errorf("%w; the installation's certificate authority was replaced while this gateway was away, or another installation answers: let it join again with what this prints: andon join-token add --gateway %s", err, name)
+	return fmt.Errorf("%w; the installation's certificate authority was replaced while this gateway was away, or another installation answers: let it join again with what this prints: andon gateways join-tokens create --gateway %s", err, name)
 }
 
 // callControl sends one request and decodes the answer into out. It does not follow redirects.

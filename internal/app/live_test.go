@@ -168,7 +168,7 @@ func TestTheCommandOfTheStopPageFollowsTheForm(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/incidents", `{"title":"wrong doses","subject":{"models":["sim-large"]}}`, nil)
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
 	b.open("/stop?model=sim-large&incident=i-1&rung=5&for=30m")
-	const command = "andon propose unknown model=sim-large --incident i-1 --apply 5"
+	const command = "andon corrections suggest unknown model=sim-large --incident i-1 --apply 5"
 	b.reads(command + " --for 30m --reason")
 	evaluate[bool](b, `(document.querySelector("[name=fallback5][value=none]").click(), document.querySelector("[name=for][value='2h']").click(), true)`)
 	b.types("#why", "it's wrong")

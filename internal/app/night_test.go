@@ -90,7 +90,7 @@ func TestTheCommandLineLeadsFromACaseToTheBlock(t *testing.T) {
 	in.says(in.printed("cases", "show", "t-1"), "c-1", block)
 	in.says(in.printed("incident", "show", "i-1"), "c-1", block)
 
-	in.says(in.printed("block", "key=k-2", "--reason", "misuse"), "andon incident describe i-1 --correction c-2")
+	in.says(in.printed("block", "key=k-2", "--reason", "misuse"), "andon incidents update i-1 --correction c-2")
 	in.expect("another model", 403, secret, "sim-small")
 	in.printed("incident", "describe", "i-1", "--correction", "c-2")
 	if got := in.printed("incident", "show", "i-1"); strings.Contains(got, block) {

@@ -11,7 +11,7 @@ import (
 )
 
 // restored reports why the ledger may lack its latest entries, or "" if there is no sign of
-// that. There are two signs: andon restore-backup has marked the folder, or the ledger file is
+// that. There are two signs: andon backups restore has marked the folder, or the ledger file is
 // a copy of the one that Andon last wrote to. Call done when the control plane has taken the
 // reason into account.
 func (a *App) restored(l config.Layout) (why string, done func() error, err error) {
@@ -69,14 +69,14 @@ func placeOf(name string) (string, error) {
 	return inode(info), nil
 }
 
-// unfinished returns an error if andon restore-backup has marked the folder but not restored
+// unfinished returns an error if andon backups restore has marked the folder but not restored
 // the ledger. Starting would create a new ledger there.
 func unfinished(l config.Layout) error {
 	if _, err := os.Stat(l.Restored()); err != nil {
 		return nil
 	}
 	if _, err := os.Stat(l.Ledger()); errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("the restore of %s did not finish: empty the folder, and run andon restore-backup again", l.Ledger())
+		return fmt.Errorf("the restore of %s did not finish: empty the folder, and run andon backups restore again", l.Ledger())
 	}
 	return nil
 }

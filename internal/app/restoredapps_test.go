@@ -51,7 +51,7 @@ func TestApplicationsSurviveARestore(t *testing.T) {
 			t.Errorf("%s: %s", command, text)
 		}
 	}
-	if code, text := f.andon("drop", "app:reader", "--reason", "r"); code == 0 || !strings.Contains(text, "andon apps remove") {
+	if code, text := f.andon("drop", "app:reader", "--reason", "r"); code == 0 || !strings.Contains(text, "andon callers apps delete") {
 		t.Errorf("drop: %d %s", code, text)
 	}
 	f.do("POST", "/recovered/app:writer/adopt", `{"reason":"r"}`, nil)

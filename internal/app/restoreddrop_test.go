@@ -110,8 +110,8 @@ func TestWhatARestoreUndoesIsNamed(t *testing.T) {
 	eventually(t, "the lift is known to be undone", func() bool { return slices.Equal(f.waiting(), []string{stop}) })
 	code, text := f.andon("status")
 	for _, want := range []string{
-		stop + " had ended after the backup", "andon drop " + stop,
-		"andon acknowledge " + use + " --org acme", "andon unlink " + block + " device=d-1", "andon except " + block + " user=user-8 --from-scope",
+		stop + " had ended after the backup", "andon backups drop " + stop,
+		"andon corrections acknowledgements create " + use + " --org acme", "andon corrections links delete " + block + " device=d-1", "andon corrections except " + block + " user=user-8 --from-scope",
 	} {
 		if code != 0 || !strings.Contains(text, want) {
 			t.Errorf("status does not say %q: %d %s", want, code, text)

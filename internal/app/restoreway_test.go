@@ -122,7 +122,7 @@ func TestRestoreASecondTime(t *testing.T) {
 	code, text := f.andon("adopt")
 	for _, want := range []string{"block of org acme", "disable tool:calc of everything", "clamp output_tokens<=5 of model sim-large, org acme, 90 % of the subjects"} {
 		if code != 0 || !strings.Contains(text, want) {
-			t.Errorf("andon adopt does not say %q: %d %s", want, code, text)
+			t.Errorf("andon backups adopt does not say %q: %d %s", want, code, text)
 		}
 	}
 	if got := f.call(name, key, "sim-small"); got != 403 {

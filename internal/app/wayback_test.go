@@ -36,7 +36,7 @@ func TestTheNextStepOfAnIncidentSkipsNoStage(t *testing.T) {
 	var seen api.Overview
 	in.command(lead, "GET", "/overview", "", &seen)
 	for _, item := range seen.Waiting {
-		if strings.HasPrefix(item.Do, "andon approve") != (item.Kind == "approval") {
+		if strings.HasPrefix(item.Do, "andon approvals approve") != (item.Kind == "approval") {
 			t.Errorf("only the request itself waits for an approval: %+v", item)
 		}
 	}

@@ -51,11 +51,11 @@ func TestVerbs_NameCommands(t *testing.T) {
 
 func TestNextStep_FromActionOrText(t *testing.T) {
 	t.Parallel()
-	const sent = `"next_step": "sent as text: andon incident show i-9"`
+	const sent = `"next_step": "sent as text: andon incidents show i-9"`
 	for name, tc := range map[string]struct{ members, want string }{
-		"an action":              {sent + `, "step": {"says": "why", "action": {"verb": "incident.show", "id": "i-2"}}`, "why: andon incident show i-2"},
-		"an older control plane": {sent, "sent as text: andon incident show i-9"},
-		"a newer control plane":  {sent + `, "step": {"action": {"verb": "model.teleport"}}`, "sent as text: andon incident show i-9"},
+		"an action":              {sent + `, "step": {"says": "why", "action": {"verb": "incident.show", "id": "i-2"}}`, "why: andon incidents show i-2"},
+		"an older control plane": {sent, "sent as text: andon incidents show i-9"},
+		"a newer control plane":  {sent + `, "step": {"action": {"verb": "model.teleport"}}`, "sent as text: andon incidents show i-9"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFake(t).on("GET /cases/t-1", 200, `{"id": "t-1", "status": "new", `+tc.members+`}`)

@@ -71,14 +71,14 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		on("GET /alerts", 500, `{"title":"Something went wrong inside","status":500,"code":"internal"}`)
 	r := f.run(t, "status")
 	r.want(t, 0,
-		"* a-2 needs your approval: lift c-1, due in 2 h 0 min: andon approve a-2",
+		"* a-2 needs your approval: lift c-1, due in 2 h 0 min: andon approvals approve a-2",
 		"  a-1 needs other approvals (0 of 2): lift c-9, for bea, due in 30 min: andon approvals show a-1",
 		"  a-3 needs other approvals (1 of 1)",
-		"! c-1 is to be ratified by 1 more (approver), due 60 min ago: andon ratify c-1", "! c-2 is to be reviewed",
-		"* v-1...another operator...stop L3 of everything, due in 3 d 0 h: andon review v-1 justified...andon review v-1 not-justified",
-		"! r-1 ask: contained? (somebody who decides), due 10 min ago: andon runs show r-1", "  r-2: what follows the stop-gap of leak (somebody who decides), due in 20 min: andon runs show r-2",
-		"* d-1 needs a decision: withdraw sim-large?, due in 60 min: andon decide show d-1",
-		"* i-1 sev2 contained: \"leak\" (1 correction in force): andon incident show i-1", "  i-2 sev1 open: \"worse\" (0 corrections in force), without a commander",
+		"! c-1 is to be ratified by 1 more (approver), due 60 min ago: andon corrections confirm c-1", "! c-2 is to be reviewed",
+		"* v-1...another operator...stop L3 of everything, due in 3 d 0 h: andon approvals reviews complete v-1 justified...andon review v-1 not-justified",
+		"! r-1 ask: contained? (somebody who decides), due 10 min ago: andon playbooks runs show r-1", "  r-2: what follows the stop-gap of leak (somebody who decides), due in 20 min: andon playbooks runs show r-2",
+		"* d-1 needs a decision: withdraw sim-large?, due in 60 min: andon incidents decisions show d-1",
+		"* i-1 sev2 contained: \"leak\" (1 correction in force): andon incidents show i-1", "  i-2 sev1 open: \"worse\" (0 corrections in force), without a commander",
 		"! nobody who may agree to loosen (approver) is on call NOW", "on call now for safety: bea has no account", "  on call: safety ann, bea",
 		"! version 2...reviewed...2026-11-01: andon plan check",
 		"! gw-1 is in trouble: another root", "  gw-2: its credential ends", "! could not read alerts: Something went wrong inside",
@@ -140,7 +140,7 @@ func TestStatusBeginsWithHeldCalls(t *testing.T) {
 		on("GET /cases", 200, `{"cases":[{"id":"t-7","title":"odd answers","severity":"sev2"}]}`).
 		on("GET /concerns", 200, `{"concerns":[{"id":"k-1","topic":"loss_of_control"}]}`)
 	r := f.run(t, "status")
-	first := `* a request to sim-large for org acme is held by c-3 (its text: andon holds), refused in 100 s: andon release h-a-1, or andon reject h-a-1` + "\n"
+	first := `* a request to sim-large for org acme is held by c-3 (its text: andon approvals held), refused in 100 s: andon approvals held allow h-a-1, or andon approvals held reject h-a-1` + "\n"
 	if !strings.HasPrefix(r.out, "! two histories: andon ledger witnesses\n"+first+"* an answer of sim-large is held by c-3") {
 		t.Errorf("the held call that ends first does not come first:\n%s", r.out)
 	}
@@ -148,7 +148,7 @@ func TestStatusBeginsWithHeldCalls(t *testing.T) {
 	if strings.Contains(r.out, "case-2") || strings.Contains(r.out, "t-1 ") {
 		t.Errorf("it lists what nobody waits for:\n%s", r.out)
 	}
-	f.run(t, "status", "-o", "json").want(t, 0, `"do":"andon release h-a-1"`, `"or":"andon reject h-a-1"`)
+	f.run(t, "status", "-o", "json").want(t, 0, `"do":"andon approvals held allow h-a-1"`, `"or":"andon approvals held reject h-a-1"`)
 }
 
 func TestStatusBoundsWhatItLists(t *testing.T) {

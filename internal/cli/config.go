@@ -93,7 +93,7 @@ Andon asks the server for its models, at its usual port on this machine or at --
 			c.printMovedPort(f)
 			start := "andon serve"
 			if gateway != "" {
-				c.Printf("next: check its models, then start it with what this prints: andon join-token add --gateway %s\n", words.Quote(gateway))
+				c.Printf("next: check its models, then start it with what this prints: andon gateways join-tokens create --gateway %s\n", words.Quote(gateway))
 				return nil
 			}
 			c.Printf("next: check its models, then %s%s\n", start, named(file))

@@ -29,7 +29,7 @@ func TestConfigInitWritesOnlyNamesOfKeys(t *testing.T) {
 	inFolder(t, keys, "config", "init").wantGolden(t, 1)
 	inFolder(t, nil, "config", "init", "-f", "-").want(t, 0, "sim-large")
 	inFolder(t, nil, "config", "init", "--gateway", "gw-2").wantGolden(t, 2, "--provider openai")
-	inFolder(t, nil, "config", "init", "--gateway", "gw-2", "--provider", "gemini", "-f", "gw.yaml").wantGolden(t, 0, "andon join-token add --gateway gw-2")
+	inFolder(t, nil, "config", "init", "--gateway", "gw-2", "--provider", "gemini", "-f", "gw.yaml").wantGolden(t, 0, "andon gateways join-tokens create --gateway gw-2")
 }
 
 func TestConfigInit_SelfHostedServer(t *testing.T) {

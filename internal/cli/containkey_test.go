@@ -24,7 +24,7 @@ func TestAnIncidentShowsItsRunsAndWarnings(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /runs", 200, `{"runs":[`+aRun+`]}`).
 		on("GET /incidents/i-1", 200, `{"id":"i-1","corrections":[{"id":"c-1","state":"active","verified":"effective","warning":"there is no key k-99"}]}`)
-	f.run(t, "incident", "show", "i-1").wantGolden(t, 0, "andon runs abort r-1")
+	f.run(t, "incident", "show", "i-1").wantGolden(t, 0, "andon playbooks runs abort r-1")
 	if q := f.sent("GET /runs")[0].query; q.Get("incident") != "i-1" || q.Get("state") != "live" {
 		t.Error(q)
 	}
@@ -34,8 +34,8 @@ func TestARunSaysWhatNeedsRatification(t *testing.T) {
 	t.Parallel()
 	const run = `{"id":"r-1","state":"running","corrections":[{"id":"c-1","state":"active","ratification":{"state":"pending","approvals":1,"approvers":["approver"],"until":"2026-11-20T13:00:00Z"}}]}`
 	f := newFake(t).on("POST /runs/r-1/confirm", 200, run).on("POST /playbooks/leak/stop-gap", 201, run).on("GET /corrections/c-1", 200, enforcedOnOneGateway)
-	f.run(t, "runs", "confirm", "r-1", "block").want(t, 0, "andon ratify c-1")
-	f.run(t, "playbook", "stop-gap", "leak", "--reason", "r").want(t, 0, "andon ratify c-1")
+	f.run(t, "runs", "confirm", "r-1", "block").want(t, 0, "andon corrections confirm c-1")
+	f.run(t, "playbook", "stop-gap", "leak", "--reason", "r").want(t, 0, "andon corrections confirm c-1")
 }
 
 func TestAnIncidentOffersABlockForEachOfItsScopes(t *testing.T) {

@@ -136,7 +136,7 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 		{[]string{"limit", "--limit", "5", "--all", "--reason", "r"}, "need --metric"},
 		{[]string{"limit", "--requests", "5/", "--all", "--reason", "r"}, "not a whole number and a time"},
 		{[]string{"prohibit", "x", "--acknowledge-by", "soon", "--all", "--reason", "r"}, "--acknowledge-by"},
-		{[]string{"stop", "sim-large", "--level", "l6", "--reason", "r"}, "andon custody open"},
+		{[]string{"stop", "sim-large", "--level", "l6", "--reason", "r"}, "andon corrections custody create"},
 		{[]string{"stop", "x", "--reason", "r", "--for", "soon"}, "--for"},
 		{[]string{"stop", "x", "--reason", "r", "--wait", "soon"}, "--wait 5s"},
 		{[]string{"stop", "x", "--reason", "r", "--nope"}, "unknown flag: --nope\n  try: andon stop --help"},
@@ -154,7 +154,7 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 		{[]string{"stpo", "x", "--reason", "r"}, "try: andon stop"},
 		{[]string{"-o", "text", "stpo", "--reason", "r"}, `unknown command "stpo"`},
 		{[]string{"keys", "revok"}, "try: andon keys revoke"},
-		{[]string{"points", "remov"}, "try: andon gateways remove"},
+		{[]string{"points", "remov"}, "try: andon gateways delete"},
 		{[]string{"explain"}, "andon explain user=mallory"},
 		{[]string{"status", "-o", "xml"}, "-o text or -o json"},
 		{[]string{"keys", "create"}, "--org acme"},
@@ -205,7 +205,7 @@ func TestPendingIsExitFourAndNamesThePoint(t *testing.T) {
 	// A stale gateway does not delay the result of the others.
 	some := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).
 		on("GET /corrections/c-1", 200, `{"id":"c-1","effect":{"desired":2,"enforcing":1,"stale":1,"points":[{"name":"gw-1","state":"synced"},{"name":"gw-2","state":"stale"}]}}`)
-	some.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 4, "andon gateways remove gw-2")
+	some.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 4, "andon gateways delete gw-2")
 	if n := len(some.sent("GET /corrections/c-1")); n != 1 {
 		t.Errorf("asked %d times: waiting for a stale point helps nobody", n)
 	}

@@ -18,7 +18,7 @@ func (c *command) simSinkCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "sink", Short: "Start a simulated receiver of webhooks, Slack messages and PagerDuty events", Args: cobra.NoArgs,
 		Long:    "Start a simulated webhook receiver (Standard Webhooks 1.0). It verifies signatures and lists the received requests at GET /_sink/requests;\nPOST /_sink/answer {\"status\":429,\"retry_after\":\"2\",\"delay_ms\":0,\"times\":3} makes it fail. It keeps everything in memory only.\nAt /slack it stands in for Slack, at /v2/enqueue for PagerDuty. Without --secret it also accepts notices that it cannot verify.",
-		Example: "  andon sim sink --listen 127.0.0.1:8085",
+		Example: "  andon serve sim sink --listen 127.0.0.1:8085",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if secret == "" {
 				secret = c.Getenv("ANDON_SINK_SECRET")
@@ -45,7 +45,7 @@ var settingFlags = []struct{ flag, path, help string }{
 	{"gateway-admin", "gateway.admin", "address for health, metrics and emergency orders"},
 	{"gateway-name", "gateway.name", "name of this gateway"},
 	{"sim-listen", "sim.listen", "address of the simulated provider"},
-	{"join", "gateway.join", "join token for andon gateway, from andon join-token add"},
+	{"join", "gateway.join", "join token for andon serve gateway, from andon gateways join-tokens create"},
 }
 
 func (s *settings) add(cmd *cobra.Command) {
@@ -113,12 +113,12 @@ func (c *command) serveCmd() *cobra.Command {
 }
 
 func (c *command) controlCmd() *cobra.Command {
-	return c.daemonCmd("control", "Start only the control plane", "  andon control --config andon.yaml",
+	return c.daemonCmd("control", "Start only the control plane", "  andon serve control --config andon.yaml",
 		(*config.Config).CheckControl, c.Daemons.Control)
 }
 
 func (c *command) gatewayCmd() *cobra.Command {
-	return c.daemonCmd("gateway", "Start only a gateway", "  andon gateway --config andon.yaml --gateway-name gw-2",
+	return c.daemonCmd("gateway", "Start only a gateway", "  andon serve gateway --config andon.yaml --gateway-name gw-2",
 		(*config.Config).CheckGateway, c.Daemons.Gateway)
 }
 
@@ -131,7 +131,7 @@ func (c *command) simCmd() *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
 		Use: "sim", Short: "Start only the simulated provider, with all APIs, streams, tools and errors",
-		Example: "  andon sim --listen 127.0.0.1:8082", Args: term.NoneBelow,
+		Example: "  andon serve sim --listen 127.0.0.1:8082", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !cmd.Flags().Changed("listen") {
 				if v := c.Getenv("ANDON_SIM_LISTEN"); v != "" {
@@ -159,7 +159,7 @@ func (c *command) versionCmd() *cobra.Command {
 	}
 }
 
-// version is what andon version and andon --version print.
+// version is what andon --version and andon --version print.
 func (c *command) version() string {
 	return strings.TrimSpace("andon "+c.Version+" "+c.commit()) + "\n"
 }
@@ -185,7 +185,7 @@ func (c *command) simIssuerCmd() *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
 		Use: "issuer", Short: "Start a simulated OpenID Connect issuer; anyone can log in as any user", Args: cobra.NoArgs,
-		Example: "  andon sim issuer --listen 127.0.0.1:8083",
+		Example: "  andon serve sim issuer --listen 127.0.0.1:8083",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.Daemons.Issuer(cmd.Context(), listen, c.Stdout)
 		},
@@ -199,7 +199,7 @@ func (c *command) simWitnessCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "witness KEY...", Short: "Start a simulated external witness of ledgers (C2SP tlog-witness)", Args: cobra.MinimumNArgs(1),
 		Long:    "Start a simulated external witness (C2SP tlog-witness) for the ledgers with these public keys, or files with keys. It keeps everything in memory only.",
-		Example: "  andon sim witness andon-data/ledger.pub --listen 127.0.0.1:8084",
+		Example: "  andon serve sim witness andon-data/ledger.pub --listen 127.0.0.1:8084",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.Daemons.Witness(cmd.Context(), listen, args, c.Stdout)
 		},

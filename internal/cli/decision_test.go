@@ -100,7 +100,7 @@ func TestDecisionVerbsSendWhatIsMeant(t *testing.T) {
 		{[]string{"decide", "open", "now?", "--options", whole}, "POST /decisions", map[string]any{"question": "now?", "within": "4h", "known": "k", "options": []any{map[string]any{"title": "x"}}}, "d-1  OPEN"},
 		{[]string{"decide", "compare", "d-1"}, "POST /decisions/d-1/compare", map[string]any{}, "d-1  OPEN"},
 		{[]string{"decide", "dissent", "d-1", "no", "--prefer", "2"}, "POST /decisions/d-1/dissent", map[string]any{"text": "no", "prefer": 2.0}, "recorded in ledger entry 12"},
-		{[]string{"decide", "criteria", "d-1", "2", "--evidence", "e"}, "POST /decisions/d-1/criteria", map[string]any{"criterion": 2.0, "evidence": "e"}, "undo: andon decide criteria d-1 2 --unmet"},
+		{[]string{"decide", "criteria", "d-1", "2", "--evidence", "e"}, "POST /decisions/d-1/criteria", map[string]any{"criterion": 2.0, "evidence": "e"}, "undo: andon incidents decisions criteria d-1 2 --unmet"},
 		{[]string{"decide", "criteria", "d-1", "2", "--evidence", "e", "--unmet"}, "POST /decisions/d-1/criteria", map[string]any{"criterion": 2.0, "evidence": "e", "unmet": true}, "d-1"},
 	} {
 		f := newFake(t).on(tc.line, 200, openD1)
@@ -158,7 +158,7 @@ func TestTheListOfDecisions(t *testing.T) {
 		{"id":"d-1","question":"q","state":"defaulted","opened_at":"2026-11-20T11:50:00Z","opened_by":"op-1","deadline":"2026-11-20T11:20:00Z","options":3,"default":"limit","chosen":"limit","by":"control","at":"2026-11-20T11:20:01Z"}],
 		"choices":[{"id":"r-1.4","run":"r-1","step":"ask","question":"go on?","options":["yes","no"],"default":"no","due":"2026-11-20T12:10:00Z"},{"id":"r-2","run":"r-2","question":"what follows the stop-gap of p","options":["extend","lapse"],"due":"2026-11-20T11:10:00Z","late":true}]}`)
 	r := f.run(t, "decide", "ls")
-	r.wantGolden(t, 0, "d-2  OVERDUE", "d-1  defaulted", "limit (control)", `andon decide do r-1.4`, "andon decide do r-2", "OVERDUE")
+	r.wantGolden(t, 0, "d-2  OVERDUE", "d-1  defaulted", "limit (control)", `andon incidents decisions do r-1.4`, "andon incidents decisions do r-2", "OVERDUE")
 	if !strings.Contains(r.out, strings.Repeat("long ", 30)) {
 		t.Errorf("what is piped is cut:\n%s", r.out)
 	}
@@ -182,7 +182,7 @@ func TestWhatARunAsks(t *testing.T) {
 		"options":[{"n":1,"title":"extend","seen":{}},{"n":2,"title":"lapse","seen":{}}],"criteria":[],"dissents":[]}`
 	f := newFake(t).on("GET /decisions/r-1.4", 200, open).on("POST /decisions/r-1.4/decide", 200, made).on("POST /decisions/r-2/decide", 200, gap)
 	r := f.run(t, "decide", "show", "r-1.4")
-	r.wantGolden(t, 0, " 1  yes", `andon decide do r-1.4`)
+	r.wantGolden(t, 0, " 1  yes", `andon incidents decisions do r-1.4`)
 	if strings.ContainsRune(r.out, 0x1b) || strings.Contains(r.out, "NOBODY") {
 		t.Error(r.out)
 	}

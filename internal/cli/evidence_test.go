@@ -58,7 +58,7 @@ func TestEvidenceGetAndVerify(t *testing.T) {
 	dir, proof := sealedIn(t, content)
 	out := filepath.Join(t.TempDir(), "e-1.json")
 	f := newFake(t).on("GET /evidence/e-1/proof", 200, proof).on("GET /evidence/e-1/content", 200, content)
-	f.run(t, "evidence", "get", "e-1", "-f", out).want(t, 0, "andon evidence verify")
+	f.run(t, "evidence", "get", "e-1", "-f", out).want(t, 0, "andon incidents evidence verify")
 	for _, name := range []string{out, out + ".proof"} {
 		if fi, err := os.Stat(name); err != nil || fi.Mode().Perm() != 0o600 {
 			t.Errorf("%s: %v %v", name, fi, err)
@@ -103,5 +103,5 @@ func TestEvidencePrint(t *testing.T) {
 	f := newFake(t).on("GET /evidence/e-1", 200, one).on("GET /evidence", 200, `{"evidence":[`+one+`]}`).on("POST /evidence", 201, one)
 	f.run(t, "evidence", "show", "e-1").wantGolden(t, 0, "1 of 2 gateways")
 	f.run(t, "evidence", "ls").want(t, 0, "LOST", "1/2")
-	f.run(t, "evidence", "take", "--incident", "i-1", "--reason", "r").want(t, 0, "andon evidence get e-1")
+	f.run(t, "evidence", "take", "--incident", "i-1", "--reason", "r").want(t, 0, "andon incidents evidence get e-1")
 }

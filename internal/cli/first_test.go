@@ -85,7 +85,7 @@ func TestASuggestionMeansTheSame(t *testing.T) {
 	f := newFake(t)
 	for name, want := range map[string]string{
 		"allow": "andon lift\n", "enable": "andon lift\n", "revert": "andon lift\n", "unblock": "andon lift\n", "unstop": "andon lift\n", "undo": "andon lift\n",
-		"history": "andon log\n", "audit": "andon log\n", "why": "andon explain\n", "stpo": "andon stop\n",
+		"history": "andon ledger log\n", "audit": "andon ledger log\n", "why": "andon explain\n", "stpo": "andon stop\n",
 	} {
 		f.run(t, name, "org=acme").want(t, 2, "try: "+want)
 	}
@@ -94,7 +94,7 @@ func TestASuggestionMeansTheSame(t *testing.T) {
 			t.Errorf("%s: %d %s", flag, r.code, r.err)
 		}
 	}
-	f.run(t, "incident", "open", "x", "--type", "complaint").want(t, 2, "try: andon incident open --help")
+	f.run(t, "incident", "open", "x", "--type", "complaint").want(t, 2, "try: andon incidents create --help")
 	f.run(t, "gateway", "ls").want(t, 2, "try: andon gateways\n")
 	f.run(t, "emergency", "sign", "stop", "sim-large").want(t, 2, "takes only flags", "usage: andon emergency sign")
 }
@@ -132,7 +132,7 @@ func TestEveryNounLists(t *testing.T) {
 	r.as("ann", "block", "user=u-1", "--reason", "r", "--wait", "0")
 	r.as("ann", "block", "user=u-2", "--linked", "org", "--reason", "r", "--wait", "0")
 	got := r.as("ann", "links")
-	if got.want(t, 0, "c-2", "andon links c-2"); strings.Contains(got.out, "c-1") {
+	if got.want(t, 0, "c-2", "andon corrections links c-2"); strings.Contains(got.out, "c-1") {
 		t.Errorf("a block without links is listed: %s", got.out)
 	}
 }

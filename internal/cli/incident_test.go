@@ -15,7 +15,7 @@ const incident7 = `{"id":"i-7","title":"wrong doses","kind":"incident","entry":"
 	"times":[{"name":"started_at","history":[{"value":"2026-11-19T00:00:00Z","precision":"day","status":"estimated","by":"op-1","at":"2026-11-20T11:30:00Z","entry":4}]}],"time_warnings":["contained_at is before started_at"],
 	"hypotheses":[{"id":"h-1","text":"a new system prompt","confidence":0.7,"words":"likely","status":"open","by":"op-1","at":"2026-11-20T11:30:00Z","changed_at":"2026-11-20T11:30:00Z"}],
 	"tasks":[{"id":"k-1","text":"tell the provider","status":"open","by":"op-1","at":"2026-11-20T11:30:00Z"}],"attachments":[],
-	"corrections":[{"id":"c-5","kind":"stop","says":"stop L3 of model sim-large","state":"active"}],"decisions":0,"cases":["t-2"],"signals":3,"merged":[],"splits":[],"entries":12,"next":["investigating","contained"],"next_step":"andon incident status i-7 contained","missing":["task k-1 of i-7 done"]}`
+	"corrections":[{"id":"c-5","kind":"stop","says":"stop L3 of model sim-large","state":"active"}],"decisions":0,"cases":["t-2"],"signals":3,"merged":[],"splits":[],"entries":12,"next":["investigating","contained"],"next_step":"andon incidents status i-7 contained","missing":["task k-1 of i-7 done"]}`
 
 func TestIncidentAtThreeInTheMorning(t *testing.T) {
 	t.Parallel()
@@ -44,11 +44,11 @@ func TestIncidentVerbsSendWhatIsMeant(t *testing.T) {
 	}{
 		{[]string{"incident", "open", "wrong doses", "--model", "sim-large", "--harm", "serious_health:suspected", "--case", "t-2", "--finding", "--tlp", "red", "--need-operator", "op-1,op-2"}, "POST /incidents",
 			map[string]any{"title": "wrong doses", "entry": "finding", "harm": []any{map[string]any{"harm": "serious_health", "status": "suspected"}}, "subject": map[string]any{"models": []any{"sim-large"}}, "cases": []any{"t-2"},
-				"marking": map[string]any{"tlp": "RED", "need_to_know": map[string]any{"operators": []any{"op-1", "op-2"}}}}, "undo: andon incident severity i-7 --harm serious_health:ruled_out"},
+				"marking": map[string]any{"tlp": "RED", "need_to_know": map[string]any{"operators": []any{"op-1", "op-2"}}}}, "undo: andon incidents severity i-7 --harm serious_health:ruled_out"},
 		{[]string{"incident", "open", "drill", "--exercise", "--severity", "3"}, "POST /incidents", map[string]any{"title": "drill", "kind": "exercise", "severity": "SEV-3"}, "next:"},
 		{[]string{"incident", "note", "i-7", "seen", "--ref", "c-5", "--ref", "https://x.example/a,b"}, "POST /incidents/i-7/notes", map[string]any{"text": "seen", "refs": []any{"c-5", "https://x.example/a,b"}}, ""},
 		{[]string{"incident", "note", "i-7", "a name", "--personal"}, "POST /incidents/i-7/notes", map[string]any{"text": "a name", "personal": true}, ""},
-		{[]string{"incident", "status", "i-7", "contained"}, "POST /incidents/i-7/status", map[string]any{"to": "contained"}, "undo: andon incident status i-7 investigating"},
+		{[]string{"incident", "status", "i-7", "contained"}, "POST /incidents/i-7/status", map[string]any{"to": "contained"}, "undo: andon incidents status i-7 investigating"},
 		{[]string{"incident", "severity", "i-7", "2", "--reason", "r"}, "POST /incidents/i-7/severity", map[string]any{"severity": "SEV-2", "reason": "r"}, ""},
 		{[]string{"incident", "severity", "i-7", "--harm", "death:ruled_out", "--reason", "r"}, "POST /incidents/i-7/severity", map[string]any{"harm": []any{map[string]any{"harm": "death", "status": "ruled_out"}}, "reason": "r"}, ""},
 		{[]string{"incident", "describe", "i-7", "--correction", "c-1,c-2"}, "POST /incidents/i-7/describe", map[string]any{"corrections": []any{"c-1", "c-2"}}, ""},
@@ -59,10 +59,10 @@ func TestIncidentVerbsSendWhatIsMeant(t *testing.T) {
 		{[]string{"incident", "mark", "i-7", "tlp:amber+strict", "--role", "commander", "--operator", "op-1,op-2"}, "POST /incidents/i-7/marking",
 			map[string]any{"marking": map[string]any{"tlp": "AMBER+STRICT", "need_to_know": map[string]any{"roles": []any{"commander"}, "operators": []any{"op-1", "op-2"}}}}, ""},
 		{[]string{"incident", "mark", "i-7", "GREEN", "--entry", "12"}, "POST /incidents/i-7/marking", map[string]any{"marking": map[string]any{"tlp": "GREEN"}, "entry": 12.0}, ""},
-		{[]string{"incident", "merge", "i-7", "i-3", "--reason", "r"}, "POST /incidents/i-7/merge", map[string]any{"into": "i-3", "reason": "r"}, "undo: andon incident reopen i-7"},
+		{[]string{"incident", "merge", "i-7", "i-3", "--reason", "r"}, "POST /incidents/i-7/merge", map[string]any{"into": "i-3", "reason": "r"}, "undo: andon incidents reopen i-7"},
 		{[]string{"incident", "split", "i-7", "the other", "--entry", "12,13", "--correction", "c-5", "--reason", "r"}, "POST /incidents/i-7/split",
-			map[string]any{"title": "the other", "entries": []any{12.0, 13.0}, "corrections": []any{"c-5"}, "reason": "r"}, "undo: andon incident merge i-7"},
-		{[]string{"incident", "close", "i-7", "resolved", "--text", "done", "--owner", "c-5=op-3"}, "POST /incidents/i-7/close", map[string]any{"reason": "resolved", "text": "done", "owners": map[string]any{"c-5": "op-3"}}, "undo: andon incident reopen i-7"},
+			map[string]any{"title": "the other", "entries": []any{12.0, 13.0}, "corrections": []any{"c-5"}, "reason": "r"}, "undo: andon incidents merge i-7"},
+		{[]string{"incident", "close", "i-7", "resolved", "--text", "done", "--owner", "c-5=op-3"}, "POST /incidents/i-7/close", map[string]any{"reason": "resolved", "text": "done", "owners": map[string]any{"c-5": "op-3"}}, "undo: andon incidents reopen i-7"},
 	} {
 		answer := incident7
 		if to, ok := tc.body["to"].(string); ok {
@@ -138,11 +138,11 @@ func TestFilesOfIncidents(t *testing.T) {
 func TestSignalsAndCases(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).
-		on("POST /signals", 201, `{"id":"s-1","case":"t-1","title":"odd","count":1,"repeated":false,"next_step":"andon incident open odd --case t-1"}`).
+		on("POST /signals", 201, `{"id":"s-1","case":"t-1","title":"odd","count":1,"repeated":false,"next_step":"andon incidents create odd --case t-1"}`).
 		on("GET /signals", 200, `{"total":9,"after":"s-1","signals":[{"id":"s-1","case":"t-1","type":"t","source":"m","title":"odd","count":3,"last_at":"2026-11-20T11:00:00Z"}]}`).
 		on("GET /signals/outcomes", 200, `{"outcomes":[{"source":"m","type":"t","signals":4,"repeats":1,"cases":3,"open":1,"promoted":1,"closed":{"benign":1},"right":1,"judged":2,"precision":0.5}]}`).
 		on("GET /cases", 200, `{"total":1,"cases":[{"id":"t-1","status":"new","title":"odd","signal_count":2,"repeats":1,"opened_at":"2026-11-20T11:00:00Z"}]}`).
-		on("GET /cases/t-1", 200, `{"id":"t-1","status":"new","title":"odd","signal_count":1,"signals":[{"id":"s-1","title":"odd","type":"t","source":"m","count":3,"last_at":"2026-11-20T11:00:00Z"}],"timeline":[{"at":"2026-11-20T11:00:00Z","actor":"op-1","text":"signal s-1"}],"next_step":"andon incident open odd --case t-1"}`).
+		on("GET /cases/t-1", 200, `{"id":"t-1","status":"new","title":"odd","signal_count":1,"signals":[{"id":"s-1","title":"odd","type":"t","source":"m","count":3,"last_at":"2026-11-20T11:00:00Z"}],"timeline":[{"at":"2026-11-20T11:00:00Z","actor":"op-1","text":"signal s-1"}],"next_step":"andon incidents create odd --case t-1"}`).
 		on("POST /cases/t-1/close", 200, `{"id":"t-1","status":"closed","title":"odd"}`)
 	f.run(t, "signal", "send", "odd", "--type", "t", "--source", "m", "--dedup", "k").wantGolden(t, 0, "signal s-1  case t-1  odd")
 	f.run(t, "signals", "ls", "--type", "t").wantGolden(t, 0, "s-1", "1 of 9; more: --after s-1")

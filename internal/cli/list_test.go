@@ -69,7 +69,7 @@ func TestListErrors(t *testing.T) {
 	f.run(t, "list", "rm", "banned", "--reason", "r").wantGolden(t, 1)
 	f.run(t, "list", "add", "banned", "--reason", "r").wantGolden(t, 2)
 	f.run(t, "list", "remove", "banned", "-x9Qk", "--reason", "r").want(t, 2, "-x9Qk", "then --")
-	f.run(t, "list", "lod").want(t, 2, "andon list load")
+	f.run(t, "list", "lod").want(t, 2, "andon callers lists load")
 	if got := f.sent("PUT /lists/banned"); len(got) != 1 {
 		t.Errorf("sent %d", len(got))
 	}
@@ -78,7 +78,7 @@ func TestListErrors(t *testing.T) {
 func TestListLoadSaysWhatItTookAndChanged(t *testing.T) {
 	t.Parallel()
 	loaded := strings.Replace(listAnswer(gwHeld), `"points"`, `"load":{"added":5,"removed":998,"column":"user_id","first":"u-1","last":"u-7"},"warnings":[{"code":"list_back","detail":"u-2 is back"}],"points"`, 1)
-	shrinks := `{"status":409,"code":"list_shrinks","detail":"banned has 1000 entries, and the new text lacks 998 of them","hint":"andon list load --yes"}`
+	shrinks := `{"status":409,"code":"list_shrinks","detail":"banned has 1000 entries, and the new text lacks 998 of them","hint":"andon callers lists load --yes"}`
 	f := newFake(t).on("PUT /lists/banned", 409, shrinks).on("PUT /lists/banned", 200, loaded).on("GET /lists/banned", 200, listAnswer(gwHeld))
 	args := []string{"list", "load", "banned", listFile(t), "--reason", "r"}
 	f.run(t, args...).wantGolden(t, 1, "--yes")
@@ -141,7 +141,7 @@ func TestListEditWarnsOfAFileName(t *testing.T) {
 		f := newFake(t).on("POST /lists/banned/"+verb, 200, listAnswer(gwHeld))
 		for entry, warns := range map[string]bool{listFile(t): true, "u-1": false, t.TempDir(): false} {
 			r := f.run(t, "list", verb, "banned", entry, "--reason", "r")
-			if r.want(t, 0); strings.Contains(fmt.Sprint(r), "andon list load banned") != warns {
+			if r.want(t, 0); strings.Contains(fmt.Sprint(r), "andon callers lists load banned") != warns {
 				t.Errorf("%s %s: %v", verb, entry, r)
 			}
 		}

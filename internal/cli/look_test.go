@@ -214,7 +214,7 @@ func TestStatusSaysWhatGatewaysEnforceBesides(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /corrections", 200, `{"corrections":[]}`).
 		on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","revision":7,"foreign_orders":true,"error":"ahead"}]}`)
-	f.run(t, "status").wantGolden(t, 0, "andon restore-backup")
+	f.run(t, "status").wantGolden(t, 0, "andon backups restore")
 	f.run(t, "corrections").wantGolden(t, 0)
 }
 

@@ -19,7 +19,7 @@ func (c *command) manualCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "manual FOLDER", Short: "Write manual pages and shell completion into a folder such as /usr/local/share", Args: cobra.ExactArgs(1),
 		Long:    "Write the manual pages, and completion for bash, zsh and fish, into the folder where man and these shells look for them.",
-		Example: "  andon manual ~/.local/share",
+		Example: "  andon config manual ~/.local/share",
 		RunE: func(_ *cobra.Command, args []string) error {
 			return Manual(c.Version, c.Now(), func(name string, content []byte) error {
 				name = filepath.Join(args[0], name)

@@ -39,7 +39,7 @@ func TestUnknownPeopleAreRefused(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"anna"},{"id":"op-2","name":"bea"}]}`).
 		on("GET /log", 200, `{"entries":[]}`).on("GET /cases", 200, `{"cases":[]}`).on("GET /tokens", 200, `{"tokens":[]}`).on("GET /sessions", 200, `{"sessions":[]}`)
-	for line, want := range map[string]string{"log --by ana": "try: --by anna", "cases ls --owner nobody-at-all": "andon operators ls", "tokens ls --operator bee": "--operator bea", "sessions ls --operator x": "andon operators ls"} {
+	for line, want := range map[string]string{"log --by ana": "try: --by anna", "cases ls --owner nobody-at-all": "andon operators list", "tokens ls --operator bee": "--operator bea", "sessions ls --operator x": "andon operators list"} {
 		f.run(t, strings.Fields(line)...).want(t, 2, "there is no operator", want)
 	}
 	for _, line := range []string{"log --by Anna", "log --by op-2", "log --by control", "cases ls --owner anna", "tokens ls --operator all"} {

@@ -28,7 +28,7 @@ func TestNoCommandSaysZeroForAReachThatIsNotKnown(t *testing.T) {
 			{"decide show d-1", "GET /decisions/d-1", decision, why},
 		} {
 			f := newFake(t).on(x.route, 200, x.answer).on("GET /corrections/c-1", 200, one+`,"state":"active","hits":{"calls":14}}`).on("GET /corrections", 200, `{"corrections":[]}`).
-				on("GET /triggers/spike", 200, `{"name":"spike","latest":[{"playbook":"leak","command":"andon playbook stop-gap leak"}]}`)
+				on("GET /triggers/spike", 200, `{"name":"spike","latest":[{"playbook":"leak","command":"andon playbooks contain leak"}]}`)
 			r := f.run(t, strings.Fields(x.args)...)
 			if r.want(t, 0, "not known", x.says); zero.MatchString(r.out) {
 				t.Errorf("%s says %q without knowing %s:\n%s", x.args, zero.FindString(r.out), why, r.out)

@@ -214,7 +214,7 @@ func TestPlanShow(t *testing.T) {
 			t.Errorf("%d columns: %s", n, line)
 		}
 	}
-	if r := f.run(t, "plan", "show", "--proposed", "a-1"); r.code != 0 || !strings.Contains(r.out, "- threats x\n    LOOSENS: gone") || !strings.Contains(r.out, "andon approve a-1") {
+	if r := f.run(t, "plan", "show", "--proposed", "a-1"); r.code != 0 || !strings.Contains(r.out, "- threats x\n    LOOSENS: gone") || !strings.Contains(r.out, "andon approvals approve a-1") {
 		t.Errorf("%+v", r)
 	}
 	if r := f.run(t, "plan", "show", "--proposed", "a-1", "--version", "2"); r.code != 2 {

@@ -50,7 +50,7 @@ func TestWhichDecisionOfARun(t *testing.T) {
 		on("POST /runs/r-2/end", 409, `{"status":409,"code":"run_state","detail":"run r-2 cannot end yet: criterion 1, decided by op-5","allowed":["criterion 1"]}`).
 		on("GET /operators", 200, `{"operators":[{"id":"op-5","name":"eve"}]}`)
 	f.run(t, "runs", "decide", "r-1", "yes", "--reason", "r").wantGolden(t, 2)
-	f.run(t, "runs", "decide", "r-2", "yes", "--reason", "r").wantGolden(t, 2, "andon runs show r-2")
+	f.run(t, "runs", "decide", "r-2", "yes", "--reason", "r").wantGolden(t, 2, "andon playbooks runs show r-2")
 	f.run(t, "runs", "decide", "r-3", "extend", "--reason", "r").want(t, 0)
 	if b := f.sent("POST /runs/r-3/decide")[0].body; b["step"] != nil || b["choice"] != "extend" {
 		t.Error(b)
@@ -123,5 +123,5 @@ func TestARunThatWaitsForItsSnapshot(t *testing.T) {
 	 {"name":"keep","kind":"evidence","state":"ready","what":"take a snapshot","who":"the run"},
 	 {"name":"again","kind":"evidence","state":"ready","what":"take a snapshot","who":"the run","held":"the disk refused it"}],"exit":[],"corrections":[],
 	 "pending":[{"run":"r-1","step":"again","do":"skip","what":"the snapshot was not taken, and is tried again by itself: the disk refused it","who":"somebody"}]}`
-	newFake(t).on("GET /runs/r-1", 200, steps).run(t, "runs", "show", "r-1").wantGolden(t, 0, "[x]  first", "[>]  keep", "[!]  again", `andon runs skip r-1 again`)
+	newFake(t).on("GET /runs/r-1", 200, steps).run(t, "runs", "show", "r-1").wantGolden(t, 0, "[x]  first", "[>]  keep", "[!]  again", `andon playbooks runs skip r-1 again`)
 }

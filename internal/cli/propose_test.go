@@ -120,7 +120,7 @@ func TestAProposalIsAppliedByNumber(t *testing.T) {
 	if len(f.sent("POST /corrections")) != 0 {
 		t.Fatal("a proposal was applied")
 	}
-	line := strings.TrimSpace(r.out[strings.Index(r.out, "andon propose"):strings.Index(r.out, "\n\nnothing")])
+	line := strings.TrimSpace(r.out[strings.Index(r.out, "andon corrections suggest"):strings.Index(r.out, "\n\nnothing")])
 	f.run(t, unquote(t, line)[1:]...).want(t, 0, "c-1")
 	sent := f.sent("POST /corrections")
 	if len(sent) != 1 || fmt.Sprint(sent[0].body["params"]) != "map[disable:[tool:a=b, c]]" || sent[0].header.Get("Idempotency-Key") == "" {

@@ -12,7 +12,7 @@ func TestRestoreSaysWhichStateAndWhereItStands(t *testing.T) {
 	f.run(t, "restore", "--before", "c-1", "--revision", "3", "--preview").wantGolden(t, 2)
 	f.run(t, "restore", "--preview").wantGolden(t, 2)
 	f.run(t, "restore", "--before", "c-1", "--reason", "r").wantGolden(t, 0, "after 3.2 ms")
-	f.run(t, "restore", "--before", "c-1", "--reason", "r", "-o", "json").want(t, 0, `"time_to_effect_ms":3.2`, `"undo":"andon restore --revision 6`, `"done":true`)
+	f.run(t, "restore", "--before", "c-1", "--reason", "r", "-o", "json").want(t, 0, `"time_to_effect_ms":3.2`, `"undo":"andon corrections revert --revision 6`, `"done":true`)
 
 	late := newFake(t).on("POST /restore", 200, back).on("GET /corrections/c-1", 200, effectOf("sent", ""))
 	late.run(t, "restore", "--before", "c-1", "--reason", "r", "--wait", "20ms", "-o", "json").want(t, 4, `"pending":["gw-1 (sent)"]`)
@@ -23,8 +23,8 @@ func TestRestoreSaysWhichStateAndWhereItStands(t *testing.T) {
 func TestAWordTooMany(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
-	f.run(t, "concern", "status", "cr_x").wantGolden(t, 2, "andon concern status --receipt")
-	f.run(t, "concern", "stattus").wantGolden(t, 2, "andon concern status")
+	f.run(t, "concern", "status", "cr_x").wantGolden(t, 2, "andon signals concerns status --receipt")
+	f.run(t, "concern", "stattus").wantGolden(t, 2, "andon signals concerns status")
 }
 
 // Each command for several items has the same effect on all of them.
@@ -32,5 +32,5 @@ func TestAdoptKeepsOppositeCasesApart(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /recovered", 200, `{"restored_at":"`+noon.Format(time.RFC3339)+`","roles_lost":[{"name":"bea","had":["commander"],"has":[]}],"recovered":[
 		{"kind":"correction","id":"c-1","ended":true},{"kind":"correction","id":"c-7"},{"kind":"revoked key","id":"k-3"},{"kind":"application","id":"app:a","adopt_only":true}]}`)
-	f.run(t, "adopt").wantGolden(t, 0, "andon drop c-1\n", "andon drop c-7\n", "andon drop k-3\n", "andon adopt c-1\n", "andon operators roles bea --role commander")
+	f.run(t, "adopt").wantGolden(t, 0, "andon backups drop c-1\n", "andon backups drop c-7\n", "andon backups drop k-3\n", "andon backups adopt c-1\n", "andon operators roles bea --role commander")
 }

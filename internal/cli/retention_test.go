@@ -21,7 +21,7 @@ func TestRetention(t *testing.T) {
 
 	const hold = `{"id":"lh-1","of":"i-7","reason":"claim","by":"op-1","at":"2026-11-01T00:00:00Z","entry":9}`
 	f.on("POST /retention/holds", 201, hold).on("POST /retention/holds/lh-1/release", 200, hold).on("POST /retention/clock", 200, `{"state":"sound","now":"2026-11-23T12:00:00Z"}`)
-	f.run(t, "retention", "hold", "i-7", "--reason", "claim").wantGolden(t, 0, "andon retention release lh-1")
+	f.run(t, "retention", "hold", "i-7", "--reason", "claim").wantGolden(t, 0, "andon ledger retention release lh-1")
 	f.run(t, "retention", "release", "lh-1", "--reason", "settled").wantGolden(t, 0)
 	f.run(t, "retention", "release", "lh-1").want(t, 2, "--reason is required")
 	f.run(t, "retention", "clock", "noon", "--reason", "r").wantGolden(t, 2)

@@ -14,8 +14,8 @@ func TestPrintedCommandsSayWhatToAdd(t *testing.T) {
 		on("GET /runs/r-2", 200, `{"id":"r-2","playbook":"leak","state":"running","steps":[],"exit":[],"corrections":[],"pending":[]}`).
 		on("GET /plan", 404, noPlan).on("GET /playbooks", 200, `{"playbooks":[]}`)
 	r := f.run(t, "runs")
-	r.want(t, 0, "[exercise] leak", "andon runs done r-2 tell --note TEXT\n", "andon runs confirm r-2 stop\n")
-	f.run(t, "runs", "show", "r-2").want(t, 0, "andon runs pause r-2 --reason TEXT (what is in force stays")
+	r.want(t, 0, "[exercise] leak", "andon playbooks runs done r-2 tell --note TEXT\n", "andon playbooks runs confirm r-2 stop\n")
+	f.run(t, "runs", "show", "r-2").want(t, 0, "andon playbooks runs pause r-2 --reason TEXT (what is in force stays")
 	f.run(t, "playbook", "ls").want(t, 0, `andon plan apply plan --reason "first plan"`+"\n")
 }
 
@@ -64,7 +64,7 @@ func TestAnotherIDIsNotTakenForAModel(t *testing.T) {
 	for _, id := range []string{"i-1", "a-1"} {
 		f.on("GET /corrections/"+id, 404, missing).on("POST /corrections/"+id+"/lift", 404, missing).on("POST /corrections/"+id+"/preview", 404, missing)
 	}
-	for line, hint := range map[string]string{"lift i-1 --reason r": "andon incident show i-1", "lift i-1 --preview": "andon incident show i-1", "corrections i-1": "andon incident show i-1",
+	for line, hint := range map[string]string{"lift i-1 --reason r": "andon incidents show i-1", "lift i-1 --preview": "andon incidents show i-1", "corrections i-1": "andon incidents show i-1",
 		"lift a-1 --reason r": "andon show a-1", "extend big --for 1h --reason r": "andon corrections"} {
 		r := f.run(t, strings.Fields(line)...)
 		if r.want(t, 1, hint); strings.Contains(r.err, "model=") {

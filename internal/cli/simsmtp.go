@@ -9,7 +9,7 @@ func (c *command) simSMTPCmd() *cobra.Command {
 		Long: `Start a simulated mail server. It relays nothing, and lists the mails at GET /_smtp/mails on a second
 address. It refuses addresses that begin with "bounce". POST /_smtp/answer {"code":450,"times":3}
 makes it fail. It keeps everything in memory only.`,
-		Example: "  andon sim smtp --listen 127.0.0.1:2525",
+		Example: "  andon serve sim smtp --listen 127.0.0.1:2525",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.Daemons.SMTP(cmd.Context(), listen, http, c.Stdout)
 		},

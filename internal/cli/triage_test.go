@@ -29,7 +29,7 @@ func TestTriageByCommands(t *testing.T) {
 		t.Errorf("the question has no preview: %s", asked.err)
 	}
 	ann("mutes").want(t, 0, "nothing is muted")
-	ann("mute", "--type", "drift", "--source", "monitor", "--for", "1h", "--reason", "being fixed").want(t, 0, "would have hidden", "undo: andon unmute m-1")
+	ann("mute", "--type", "drift", "--source", "monitor", "--for", "1h", "--reason", "being fixed").want(t, 0, "would have hidden", "undo: andon cases mutes delete m-1")
 	ann("status").want(t, 0, "m-1 mutes drift from monitor")
 	ann("mutes", "show", "1").want(t, 0, "ACTIVE", "being fixed")
 	ann("cases", "show", "t-1").want(t, 0, "m-1")

@@ -133,9 +133,9 @@ func TestAShareIsWrittenEitherWay(t *testing.T) {
 		f.run(t, "block", "org=zoo", "--share", text, "--reason", "r").want(t, 2, want)
 	}
 	f.run(t, "authority", "ask", "loosen", "--share", "1000%").want(t, 2, "above 0, up to 1 or 100%")
-	f.run(t, "share", "0.5", "c-16", "--reason", "r").want(t, 2, "the correction comes first", "try: andon share c-16 0.5")
-	f.run(t, "unlink", "device=d-1", "c-2", "--reason", "r").want(t, 2, "the correction comes first", "try: andon unlink c-2 device=d-1")
-	f.run(t, "extend", "2h", "c-1", "--reason", "r").want(t, 2, "try: andon extend c-1 --for 2h")
+	f.run(t, "share", "0.5", "c-16", "--reason", "r").want(t, 2, "the correction comes first", "try: andon corrections share c-16 0.5")
+	f.run(t, "unlink", "device=d-1", "c-2", "--reason", "r").want(t, 2, "the correction comes first", "try: andon corrections links delete c-2 device=d-1")
+	f.run(t, "extend", "2h", "c-1", "--reason", "r").want(t, 2, "try: andon corrections extend c-1 --for 2h")
 	f.on("POST /corrections/sim-large/lift", 404, `{"code":"not_found","detail":"there is no correction \"sim-large\""}`)
 	f.on("POST /corrections/c3/lift", 404, `{"code":"not_found","detail":"there is no correction \"c3\""}`)
 	f.run(t, "lift", "c3", "--reason", "r").want(t, 1, "; did you mean c-3?", "try: the ids are in")
@@ -160,7 +160,7 @@ func TestWhatIsWrongWithAListIsSaid(t *testing.T) {
 	}
 	good, empty := file("good.txt", "u-1\nu-2\n"), file("empty.txt", "\n")
 	load(good).want(t, 2, "a new list needs a dimension", "--dimension users")
-	load(good, "--dimension", "user").want(t, 2, `"user" is not a dimension of lists`, "andon list load --dimension users")
+	load(good, "--dimension", "user").want(t, 2, `"user" is not a dimension of lists`, "andon callers lists load --dimension users")
 	load(empty, "--dimension", "users").want(t, 2, "the list has no entry", "where: "+empty, "try: one entry per line")
 	load(good, "--dimension", "users").want(t, 0, "+2")
 	load(good, "--dimension", "user").want(t, 2, "--dimension users")

@@ -22,14 +22,14 @@ func TestWorksAreListed(t *testing.T) {
 }
 
 // A stop prints which background jobs at providers were cancelled, once every gateway has reported.
-// With -o json, use andon works.
+// With -o json, use andon callers jobs.
 func TestStopTellsOfWorks(t *testing.T) {
 	t.Parallel()
 	f := accepted(t).
 		on("GET /works", 200, `{"points":1,"answered":1,"revision":6,"total":0}`). // not judged yet
 		on("GET /works", 200, `{"points":1,"answered":1,"revision":7,"total":4,"stops":{"pending":1,"cancelled":3}}`).
 		on("GET /works", 200, `{"points":1,"answered":1,"revision":7,"total":4,"stops":{"failing":1,"cancelled":2,"ended":1}}`)
-	f.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0, "andon works --correction c-1")
+	f.run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0, "andon callers jobs --correction c-1")
 	if n := len(f.sent("GET /works")); n != 3 {
 		t.Errorf("asked %d times", n)
 	}

@@ -127,4 +127,4 @@ func bySetting(v *visit, names []string) (map[string][]string, error) {
 func (d *gatewayData) Behind() int { return int(d.Desired - min(d.Desired, d.Revision)) }
 
 // Remove returns the command that takes the gateway off the list.
-func (d *gatewayData) Remove() string { return words.Command("gateways", "remove", d.Name) }
+func (d *gatewayData) Remove() string { return words.Command("gateways", "delete", d.Name) }

@@ -51,11 +51,11 @@ func (*queueData) Views() []string { return []string{"open", "overdue", "promote
 func (d *queueData) Command() string {
 	switch d.Show {
 	case "open":
-		return "andon cases ls --urgent"
+		return "andon cases list --urgent"
 	case "overdue":
-		return "andon cases ls --overdue"
+		return "andon cases list --overdue"
 	}
-	return "andon cases ls --status " + d.Show
+	return "andon cases list --status " + d.Show
 }
 
 func (v *visit) triage() error { return showQueue(v, "") }

@@ -65,7 +65,7 @@ func TestTheSameCorrectionAgainNamesTheFirst(t *testing.T) {
 		t.Errorf("after a lift: %s", got)
 	}
 	if p := w.bad(422, "invalid_field", "POST", "/corrections/c-1/except", `{"except":{"orgs":["globex"]},"reason":"r"}`); strings.Contains(p.Detail, "--except") {
-		t.Errorf("andon except has no such flag: %s", p.Detail)
+		t.Errorf("andon corrections except has no such flag: %s", p.Detail)
 	}
 }
 
@@ -110,7 +110,7 @@ func TestTwoPeopleOpenTheSameCase(t *testing.T) {
 	if v.ID != "i-1" || len(v.Warnings) == 0 || !strings.HasPrefix(v.Warnings[0], "t-1 is i-1 already, opened by ") {
 		t.Errorf("%s", jsonText(v))
 	}
-	if p := w.fails(incident.CodeState, bea, "POST", "/incidents", `{"title":"large is odd","cases":["t-1"],"severity":"SEV-1"}`); !strings.Contains(p.Detail, "i-1") || !strings.Contains(p.Hint, "andon incident show i-1") {
+	if p := w.fails(incident.CodeState, bea, "POST", "/incidents", `{"title":"large is odd","cases":["t-1"],"severity":"SEV-1"}`); !strings.Contains(p.Detail, "i-1") || !strings.Contains(p.Hint, "andon incidents show i-1") {
 		t.Errorf("%+v", p)
 	}
 	var all api.IncidentList

@@ -44,7 +44,7 @@ func TestAnIncidentSaysWhatBecomesOfItsContainment(t *testing.T) {
 		t.Error(text)
 	}
 	in := w.step("i-1/close", `{"reason":"false_positive","owners":{"c-1":"ann","c-2":"ann"}}`)
-	if !strings.Contains(jsonText(in), "andon runs show r-1") || w.run("r-1").State != "running" {
+	if !strings.Contains(jsonText(in), "andon playbooks runs show r-1") || w.run("r-1").State != "running" {
 		t.Error(jsonText(in))
 	}
 }

@@ -41,7 +41,7 @@ func TestEnrolment(t *testing.T) {
 	w.create(strings.Replace(stopLarge, "sim-large", "sim-small", 1))
 	second := w.asked(tokens["com"], "/corrections/c-2/lift", `{"reason":"over"}`).ID
 	p := w.fails("not_enrolled", first, "POST", "/approvals/"+second+"/approve", `{"reason":"fine"}`)
-	if !strings.Contains(p.Hint, "andon operators enrol") {
+	if !strings.Contains(p.Hint, "andon operators enroll") {
 		t.Error(p.Hint)
 	}
 	w.fails("not_enrolled", first, "POST", "/approvals/"+id+"/decline", `{"reason":"no"}`)

@@ -82,7 +82,7 @@ func TestAnEvidenceStepSettlesItself(t *testing.T) {
 	w.eventually(func() bool { return w.run("r-1").Steps[1].State == "done" })
 	v = w.run("r-1")
 	s := runStep(&v, "keep")
-	if s.State != "done" || s.Evidence != "e-1" || !s.Auto || s.By != core.System || s.Note != "1 of 2 gateways answered; 1 missing: andon evidence show e-1" {
+	if s.State != "done" || s.Evidence != "e-1" || !s.Auto || s.By != core.System || s.Note != "1 of 2 gateways answered; 1 missing: andon incidents evidence show e-1" {
 		t.Fatalf("%s", jsonText(s))
 	}
 	x := w.sealed("e-1")

@@ -44,7 +44,7 @@ func TestOnlyACorrectionThatContainedIsSuggested(t *testing.T) {
 			w.ok(200, "GET", "/incidents/i-1", "", &v)
 			want := "contain it: andon block user=mallory org=acme"
 			if tc.suggested {
-				want = "andon incident describe i-1 --correction c-1"
+				want = "andon incidents update i-1 --correction c-1"
 			}
 			if !strings.Contains(v.NextStep, want) {
 				t.Errorf("next step %q, want %q", v.NextStep, want)

@@ -76,7 +76,7 @@ func TestOverview(t *testing.T) {
 	}
 	a := waits(t, &o, "approval", "a-1")
 	const lift = "lift c-1 (stop L3 of model sim-large)"
-	if !a.Yours || a.Says != "a-1 needs your approval: "+lift || a.Effect != lift || a.Do != "andon approve a-1" || a.Route != "POST /api/v1/approvals/a-1/approve" || a.Due.IsZero() {
+	if !a.Yours || a.Says != "a-1 needs your approval: "+lift || a.Effect != lift || a.Do != "andon approvals approve a-1" || a.Route != "POST /api/v1/approvals/a-1/approve" || a.Due.IsZero() {
 		t.Errorf("%s", jsonText(a))
 	}
 	if len(o.Incidents) != 1 || o.Incidents[0].Step == nil {
@@ -215,7 +215,7 @@ func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 		return json.Unmarshal([]byte(cmp.Or(answers[address], answers[path])), into)
 	}, now)
 	must(t, err)
-	if i := waits(t, o, "incident", "i-1"); len(o.Unread) > 0 || !strings.HasSuffix(i.Effect, "next: andon incident close i-1 resolved") {
+	if i := waits(t, o, "incident", "i-1"); len(o.Unread) > 0 || !strings.HasSuffix(i.Effect, "next: andon incidents close i-1 resolved") {
 		t.Errorf("%v %s", o.Unread, jsonText(i))
 	}
 	isRoute, kinds := known(core.Table(declared())), map[string]bool{}

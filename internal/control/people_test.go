@@ -628,7 +628,7 @@ func TestStepUpBeforeWhatCannotBeUndone(t *testing.T) {
 	}
 	w.c.Cfg.StepUp = ""
 	w.passwd(w.token, passphrase)
-	if p := asked(w.token, "plan.apply"); p == nil || p.Code != "step_up_needed" || !strings.Contains(p.Hint, "andon step-up") {
+	if p := asked(w.token, "plan.apply"); p == nil || p.Code != "step_up_needed" || !strings.Contains(p.Hint, "andon auth step-up") {
 		t.Fatal(p)
 	}
 	w.prove(w.token)

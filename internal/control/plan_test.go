@@ -305,7 +305,7 @@ func TestAPlanThatLocksOut(t *testing.T) {
 		p.Authority = append(p.Authority, authority.Rule{Name: "people", Acts: []authority.Act{authority.Staff}, Roles: []authority.Role{authority.Administrator}, Approvals: 1})
 	})
 	x := w.bad(409, "plan_locks_out", "POST", "/plan", applyBody(t, p, 0))
-	if !strings.Contains(x.Detail, "commander or approver") || !strings.Contains(x.Hint, "andon operators add") {
+	if !strings.Contains(x.Detail, "commander or approver") || !strings.Contains(x.Hint, "andon operators create") {
 		t.Errorf("%+v", x)
 	}
 	w.bad(409, "plan_locks_out", "POST", "/plan?break_glass=true", applyBody(t, p, 0))

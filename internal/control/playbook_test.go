@@ -135,7 +135,7 @@ func TestARunFromBeginningToEnd(t *testing.T) {
 	if v = w.run("r-1"); runStep(&v, "wait").State != "ready" || runDoing(&v) != "resume " {
 		t.Fatalf("%s", jsonText(v))
 	}
-	if p := w.bad(409, "run_state", "POST", "/runs/r-1/skip", `{"step":"wait","reason":"r"}`); p.Hint != "andon runs resume r-1" {
+	if p := w.bad(409, "run_state", "POST", "/runs/r-1/skip", `{"step":"wait","reason":"r"}`); p.Hint != "andon playbooks runs resume r-1" {
 		t.Errorf("a run that is paused: %+v", p)
 	}
 	w.ok(200, "POST", "/runs/r-1/resume", `{}`, &v)

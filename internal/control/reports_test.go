@@ -97,7 +97,7 @@ func TestManyReportsShareFewCases(t *testing.T) {
 	_, token := w.outsider("bob", "responder")
 	w.ok(201, "POST", "/incidents", `{"title":"secret","cases":["t-1"],"marking":{"tlp":"RED","need_to_know":{"roles":["auditor"]}}}`, nil)
 	responder := []string{"Authorization", "Bearer " + token}
-	if p := w.bad(404, "not_found", "GET", "/reports/"+last.ID(), "", responder...); p.Hint != "andon reports ls" {
+	if p := w.bad(404, "not_found", "GET", "/reports/"+last.ID(), "", responder...); p.Hint != "andon signals reports list" {
 		t.Errorf("%+v", p)
 	}
 	if w.ok(200, "GET", "/reports", "", &first, responder...); first.Total != 0 {

@@ -127,7 +127,7 @@ func TestAKeyThatWasRotatedAfterTheBackupIsNamed(t *testing.T) {
 		var o api.Overview
 		w.ok(200, "GET", "/overview", "", &o)
 		named := func(text string) bool {
-			return strings.Contains(text, key) && strings.Contains(text, "andon signing-keys rotate")
+			return strings.Contains(text, key) && strings.Contains(text, "andon gateways signing-keys rotate")
 		}
 		says := ""
 		for _, item := range o.Waiting {

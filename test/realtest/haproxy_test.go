@@ -18,7 +18,7 @@ import (
 	"time"
 )
 
-// A balancedGateway is one `andon gateway` behind HAProxy.
+// A balancedGateway is one `andon serve gateway` behind HAProxy.
 type balancedGateway struct {
 	*process
 	name, dir, listen, admin string

@@ -173,8 +173,8 @@ func TestSingleSignOn_Keycloak(t *testing.T) {
 		return decode[[]struct{ ID string }](t, admin(http.MethodGet, path, ""))[0].ID
 	}
 	admin(http.MethodPut, "/acme/clients/"+idOf("/acme/clients?clientId=andon"), `{"attributes": {"oauth2.device.authorization.grant.enabled": "false"}}`)
-	if out, ok := run("login"); ok || !strings.Contains(out, "andon login --browser") {
-		t.Errorf("Without the device flow, andon login prints: %s", out)
+	if out, ok := run("login"); ok || !strings.Contains(out, "andon auth login --browser") {
+		t.Errorf("Without the device flow, andon auth login prints: %s", out)
 	}
 
 	admin(http.MethodDelete, "/acme/users/"+idOf("/acme/users")+"/groups/"+idOf("/acme/groups"), "")

@@ -61,7 +61,7 @@ func (c *Config) CheckServe() error {
 	k.distinct("control.listen", "gateway.listen", "gateway.admin", "sim.listen", "control.bus_listen", "control.reports.listen")
 	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls", "sim.tls")
 	if c.Gateway.Join != "" {
-		k.fail("gateway.join", "has no meaning with the control plane in the same process; it is for andon gateway")
+		k.fail("gateway.join", "has no meaning with the control plane in the same process; it is for andon serve gateway")
 	}
 	return errors.Join(k.errs...)
 }
@@ -85,10 +85,10 @@ func (c *Config) CheckGateway() error {
 	k.served()
 	joins := c.Gateway.Join != "" || c.JoinedAs() != ""
 	if c.Gateway.Bus == "" && !joins {
-		k.fail("gateway.bus", "missing: the address of the control plane's bus, such as nats://control:4222; or give gateway.join a token of andon join-token add")
+		k.fail("gateway.bus", "missing: the address of the control plane's bus, such as nats://control:4222; or give gateway.join a token of andon gateways join-tokens create")
 	}
 	if len(c.Gateway.Trust) == 0 && !joins {
-		k.fail("gateway.trust", "missing: the public key of the control plane, which it prints when it starts; or give gateway.join a token of andon join-token add")
+		k.fail("gateway.trust", "missing: the public key of the control plane, which it prints when it starts; or give gateway.join a token of andon gateways join-tokens create")
 	}
 	k.distinct("gateway.listen", "gateway.admin")
 	k.protected("gateway.tls", "gateway.admin_tls")
@@ -176,7 +176,7 @@ func (k *checker) simulated() {
 			if host, port, err := net.SplitHostPort(k.c.Sim.Listen); err == nil && host != "" && host != "0.0.0.0" && host != "::" {
 				address = net.JoinHostPort(host, port)
 			}
-			k.fail(at, fmt.Sprintf("%s means the simulated provider of the same process, and a gateway alone runs none: start andon sim --listen %s, and write http://%[2]s", settings.Simulated, address))
+			k.fail(at, fmt.Sprintf("%s means the simulated provider of the same process, and a gateway alone runs none: start andon serve sim --listen %s, and write http://%[2]s", settings.Simulated, address))
 		case k.c.Sim.Listen == "":
 			k.fail(at, settings.Simulated+" means the simulated provider of this process, which does not run: set sim.listen")
 		}

@@ -54,7 +54,7 @@ type Control struct {
 	// control plane and at those gateways.
 	Token string `yaml:"token"`
 	// The first key that signs orders: `file:NAME` in the data folder,
-	// `agent:SHA256:FINGERPRINT` or `pkcs11:token=NAME;object=NAME`. `andon signing-keys
+	// `agent:SHA256:FINGERPRINT` or `pkcs11:token=NAME;object=NAME`. `andon gateways signing-keys
 	// rotate` replaces it later. Left out, it is `file:order.key`.
 	OrderKey string `yaml:"order_key"`
 	// The key that signs the ledger's checkpoints, written like `order_key`. Left out, it is
@@ -109,7 +109,7 @@ type Control struct {
 	StatusPage StatusPage `yaml:"status_page"`
 	// Where and how often probes check the corrections in force.
 	Probes Probes `yaml:"probes"`
-	// The thresholds of `andon metrics`.
+	// The thresholds of `andon incidents metrics`.
 	Thresholds Thresholds `yaml:"thresholds"`
 }
 
@@ -117,7 +117,7 @@ type Control struct {
 // reach calls its own listener instead, which proves less.
 type Probes struct {
 	// The least time between two rounds of probes for a correction that has not changed, 1s to 24h. With
-	// `0s`, only `andon probe` sends probes.
+	// `0s`, only `andon corrections probe` sends probes.
 	Every time.Duration `yaml:"every"`
 	// The networks in which the control plane may call the addresses that gateways announce. Without any: loopback.
 	Networks []string `yaml:"networks"`
@@ -142,7 +142,7 @@ type Triggers struct {
 
 // Alert is a webhook that gets alerts.
 type Alert struct {
-	// Its name in `andon alerts`. Left out, it is the host of `url`.
+	// Its name in `andon config alerts`. Left out, it is the host of `url`.
 	Name string `yaml:"name"`
 	// Its `https://` address. `http://` is accepted on a loopback address.
 	URL string `yaml:"url"`

@@ -324,7 +324,7 @@ func TestAGatewayAloneSimulatesNothing(t *testing.T) {
 		c.Sim.Listen, c.Gateway.Join = listen, "token"
 		c.Gateway.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: settings.Simulated}}
 		c.Gateway.Models = []settings.Model{{Name: "sim-large", Upstream: "sim"}}
-		if err := c.CheckGateway(); err == nil || !strings.Contains(err.Error(), "start andon sim --listen "+strings.TrimPrefix(want, "http://")+", and write "+want) || strings.Contains(err.Error(), "set sim.listen") {
+		if err := c.CheckGateway(); err == nil || !strings.Contains(err.Error(), "start andon serve sim --listen "+strings.TrimPrefix(want, "http://")+", and write "+want) || strings.Contains(err.Error(), "set sim.listen") {
 			t.Errorf("%q: %v", listen, err)
 		}
 		if err := c.CheckControl(); err != nil && strings.Contains(err.Error(), "sim") {

@@ -35,7 +35,7 @@ type Reports struct {
 	Notice string `yaml:"notice"`
 }
 
-// Thresholds are the values above which `andon metrics` counts a sample as too high.
+// Thresholds are the values above which `andon incidents metrics` counts a sample as too high.
 type Thresholds struct {
 	// Time to detect, for incidents whose threat has no `detect_within` in the plan.
 	Detect time.Duration `yaml:"detect"`

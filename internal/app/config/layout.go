@@ -87,7 +87,7 @@ func (l Layout) Alerts() string { return l.join("alerts.json") }
 // Place records the ledger file's inode and time of creation when Andon last ran. A copy differs in them.
 func (l Layout) Place() string { return l.join("place") }
 
-// Restored marks a folder that andon restore-backup has made, until the first start.
+// Restored marks a folder that andon backups restore has made, until the first start.
 func (l Layout) Restored() string { return l.join("restored") }
 
 // Lists is the folder of the control plane's lists.

@@ -8,7 +8,7 @@ import (
 // StatusPage configures the files of the public status page.
 type StatusPage struct {
 	// The address at which the page is served. Notices link to it, and so do refusals of a gateway in
-	// the same process that has no `notice_url`. `make run` takes that of `andon status-page`.
+	// the same process that has no `notice_url`. `make run` takes that of `andon serve status-page`.
 	URL string `yaml:"url"`
 	// The folder into which the files are written, readable for a web server. Left out, it is
 	// `status-page` in the data folder, and private.
@@ -17,7 +17,7 @@ type StatusPage struct {
 	Name string `yaml:"name"`
 }
 
-// StatusPageListen is the default address of andon status-page.
+// StatusPageListen is the default address of andon serve status-page.
 const StatusPageListen = "127.0.0.1:8090"
 
 // StatusPage is the default folder of the status page. Backups leave it out, since it is written again.

@@ -21,7 +21,7 @@ control:
   # bus_listen: 0.0.0.0:4222                              # where gateways connect
   # bus_tls: {mode: auto, hosts: [control.example.com]}
 
-  # Webhooks that get alerts; try one with: andon alerts test pager
+  # Webhooks that get alerts; try one with: andon config alerts test pager
   # alerts:
   #   - {name: pager, url: "https://hooks.example.com/andon", secret: "${ANDON_PAGER_SECRET}"}
 `
@@ -39,7 +39,7 @@ sim:
 `
 
 	joined = `
-  # The first start needs a token: ` + "`andon join-token add`" + ` prints the command.
+  # The first start needs a token: ` + "`andon gateways join-tokens create`" + ` prints the command.
 `
 
 	optional = `

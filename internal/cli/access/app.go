@@ -31,7 +31,7 @@ func (c *command) appsRegisterCmd() *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
 		Use: "register NAME --use-case NODE", Short: "Declare the use cases of an application, for every key with the attribute app=NAME",
-		Example: `  andon apps register reader --use-case medical --reason "as agreed with acme"`,
+		Example: `  andon callers apps create reader --use-case medical --reason "as agreed with acme"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return term.Misusef(cmd, "give exactly one application")
@@ -56,11 +56,11 @@ func (c *command) appsRegisterCmd() *cobra.Command {
 			if c.Output == "json" {
 				return errors.Join(c.JSON(a), err)
 			}
-			c.Printf("undo: andon apps remove %s\n", words.Quote(a.Name))
+			c.Printf("undo: andon callers apps delete %s\n", words.Quote(a.Name))
 			return err
 		},
 	}
-	cmd.Flags().StringSliceVar(&uses, "use-case", nil, "use cases of the application (required); andon use-cases lists them")
+	cmd.Flags().StringSliceVar(&uses, "use-case", nil, "use cases of the application (required); andon callers use-cases lists them")
 	term.AddReason(cmd, &reason)
 	term.AddWait(cmd, &wait)
 	return cmd
@@ -83,7 +83,7 @@ func (c *command) appsRemoveCmd() *cobra.Command {
 		Use: "remove NAME", Short: "Remove the registration of an application; its keys stay valid",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return term.Usagef("the names are in: andon apps ls", "give exactly one application")
+				return term.Usagef("the names are in: andon callers apps list", "give exactly one application")
 			}
 			cl, limit, err := c.Waiter(wait)
 			if err != nil {
@@ -116,7 +116,7 @@ func (c *command) appsRemoveCmd() *cobra.Command {
 func (c *command) unknownUses(uses []string) {
 	for _, u := range uses {
 		if !correction.KnownUse(u) {
-			c.Printf("warning: %q is not in the taxonomy: only a prohibition of this name, or of a parent of it, applies to it (andon use-cases)\n", u)
+			c.Printf("warning: %q is not in the taxonomy: only a prohibition of this name, or of a parent of it, applies to it (andon callers use-cases)\n", u)
 		}
 	}
 }

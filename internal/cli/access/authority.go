@@ -140,7 +140,7 @@ func (c *command) previewRatify(cmd *cobra.Command, id string) error {
 func (c *command) reviewsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "pulls", Aliases: []string{"reviews"}, Short: "List hard stops and uses of break-glass, with their reviews (same as: reviews)", Args: term.NoneBelow,
-		Long: "List every hard stop, and every command that used break-glass to skip its approvals. Another\noperator judges once whether each was justified. Whether a correction is still needed is another\nquestion, with a date of its own: see andon extend.\n\nandon reviews is another name for this command.\n\n" + authority.GoodFaith,
+		Long: "List every hard stop, and every command that used break-glass to skip its approvals. Another\noperator judges once whether each was justified. Whether a correction is still needed is another\nquestion, with a date of its own: see andon corrections extend.\n\nandon approvals reviews is another name for this command.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/reviews", func(got *api.ReviewList) error {
 				rows := [][]string{{"ID", "WHEN", "BY", "WHAT", "REASON", "JUSTIFIED?"}}
@@ -185,7 +185,7 @@ func (c *command) reviewCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			finding := strings.ReplaceAll(args[1], "-", "_")
 			if finding != "justified" && finding != "not_justified" {
-				return term.Usagef("andon review "+args[0]+" justified", "unknown finding %q; use justified or not-justified", args[1])
+				return term.Usagef("andon approvals reviews complete "+args[0]+" justified", "unknown finding %q; use justified or not-justified", args[1])
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/reviews/"+url.PathEscape(args[0]), map[string]string{"finding": finding, "statement": reason}, func(v *api.Review) error {
 				c.Printf("%s  %s  %s\n%s\n", v.ID, strings.ReplaceAll(v.Finding, "_", " "), v.Says, authority.GoodFaith)
@@ -275,7 +275,7 @@ func (c *command) authorityAskCmd() *cobra.Command {
 	var severity int
 	cmd := &cobra.Command{
 		Use: "ask ACT", Short: "Show which approvals an act needs, and who may do it", Args: term.Exactly(1),
-		Example: "  andon authority ask loosen --kind stop --level L3",
+		Example: "  andon approvals rules ask loosen --kind stop --level L3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ask := map[string]any{"act": args[0]}
 			f := cmd.Flags()
@@ -306,7 +306,7 @@ func (c *command) authorityAskCmd() *cobra.Command {
 				}
 				c.Printf("rule %s\n", strings.Join(got.Takes.Rules, ", "))
 				if args[0] == string(authority.Decide) {
-					c.Printf("not covered: a playbook's question (andon runs decide), which any responder, commander, approver or administrator can answer alone\n")
+					c.Printf("not covered: a playbook's question (andon playbooks runs decide), which any responder, commander, approver or administrator can answer alone\n")
 				}
 				c.undoAlone(got.UndoAlone)
 				return nil

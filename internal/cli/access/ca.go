@@ -22,7 +22,7 @@ func (c *command) caCmds() []*cobra.Command {
 	cmd.Long = `The installation's own certificate authority (CA). Gateways, the control plane and
 its clients authenticate each other with its certificates. During a rotation both
 CAs are trusted. Gateways that joined switch by themselves; update the files that
---ca names with andon ca show -f ca.crt. A gateway that was offline for the whole
+--ca names with andon gateways ca show -f ca.crt. A gateway that was offline for the whole
 rotation has to join again.`
 	return []*cobra.Command{cmd}
 }
@@ -31,7 +31,7 @@ func (c *command) caShowCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "show", Short: "List the CAs, when they expire, and who depends on them", Args: cobra.NoArgs,
-		Example: "  andon ca show -f ca.crt      # update the file that --ca names",
+		Example: "  andon gateways ca show -f ca.crt      # update the file that --ca names",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := c.authority(cmd.Context(), http.MethodGet, "/ca", nil)
 			if err != nil || file == "" {
@@ -61,16 +61,16 @@ func (c *command) caRotateCmd() *cobra.Command {
 announces it: from then on both are trusted. After --issues-in, gateways get their
 certificates from the new CA. After --withdraw-in, and once nothing depends on the
 old CA any more, the old CA is withdrawn and its key is deleted.`,
-		Example: `  andon ca rotate --reason "yearly"`,
+		Example: `  andon gateways ca rotate --reason "yearly"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := c.authority(cmd.Context(), http.MethodPost, "/ca/rotate", map[string]string{"issues_in": issues, "withdraw_in": withdraw, "reason": reason})
 			if err != nil || c.Output == "json" {
 				return err
 			}
-			c.Printf("next: update the files of --ca and gateway.ca: andon ca show -f ca.crt\n")
+			c.Printf("next: update the files of --ca and gateway.ca: andon gateways ca show -f ca.crt\n")
 			for _, a := range list.Authorities {
 				if a.State == "announced" {
-					c.Printf("undo: andon ca withdraw %s\n", short16(a.Fingerprint))
+					c.Printf("undo: andon gateways ca withdraw %s\n", short16(a.Fingerprint))
 				}
 			}
 			return nil
@@ -78,7 +78,7 @@ old CA any more, the old CA is withdrawn and its key is deleted.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&issues, "issues-in", "1d", "time until gateways get certificates from the new CA: 0s to 30d")
-	f.StringVar(&withdraw, "withdraw-in", "30d", "time until the old CA is withdrawn, if nothing depends on it; 0s: only by andon ca withdraw")
+	f.StringVar(&withdraw, "withdraw-in", "30d", "time until the old CA is withdrawn, if nothing depends on it; 0s: only by andon gateways ca withdraw")
 	term.AddReason(cmd, &reason)
 	return cmd
 }

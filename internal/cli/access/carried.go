@@ -13,7 +13,7 @@ import (
 	"andon/internal/lib/timex"
 )
 
-// measuredWait is how long andon approve waits for the measured time, once a change is enforced.
+// measuredWait is how long andon approvals approve waits for the measured time, once a change is enforced.
 const measuredWait = time.Second
 
 // sendAnswer approves or declines an approval request. If that carries out the command, it waits for the gateways

@@ -20,7 +20,7 @@ func (c *command) joinAddCmd() *cobra.Command {
 	var hosts []string
 	cmd := &cobra.Command{
 		Use: "add --gateway NAME", Short: "Create a one-time join token for a gateway; it is shown once",
-		Example: "  andon join-token add --gateway gw-2 --expires 1h --host gw2.example.com\n  andon gateway --join TOKEN",
+		Example: "  andon gateways join-tokens create --gateway gw-2 --expires 1h --host gw2.example.com\n  andon serve gateway --join TOKEN",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if gateway == "" {
@@ -41,7 +41,7 @@ func (c *command) joinAddCmd() *cobra.Command {
 				if onlyLocal(t.Control) {
 					c.Printf("warning: this token works only on the control plane's machine. For another machine, create one with --control https://HOST:PORT, or set control.url\n")
 				}
-				c.Printf("next, on the machine of %s: andon gateway --join %s\nundo: andon join-token revoke %s\n", t.Gateway, t.Token, t.ID)
+				c.Printf("next, on the machine of %s: andon serve gateway --join %s\nundo: andon gateways join-tokens revoke %s\n", t.Gateway, t.Token, t.ID)
 				return nil
 			})
 		},

@@ -115,7 +115,7 @@ user or organisation, if that has only one, or by its secret, such as one found 
   andon keys revoke mallory --reason "left the company"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return term.Usagef("the ids are in: andon keys ls", "give the id of a key")
+				return term.Usagef("the ids are in: andon keys list", "give the id of a key")
 			}
 			cl, limit, err := c.Waiter(wait)
 			if err != nil {

@@ -37,8 +37,8 @@ in a browser on this machine. With a name you are asked for the password, which 
 shown; without a terminal it is read from stdin.
 
 The session is saved for this server address and this user only, with the certificate of
---ca. Later commands use it, and this server unless another one is named. andon logout ends
-it; andon sessions ls lists your other sessions.`,
+--ca. Later commands use it, and this server unless another one is named. andon auth logout ends
+it; andon auth sessions list lists your other sessions.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if web {
 				return c.webLogin(cmd.Context())
@@ -101,7 +101,7 @@ func (c *command) loggedIn(cl *term.Client, s api.Session) error {
 		s.Token, s.Device = "", ""
 		return c.JSON(s)
 	}
-	c.Printf("logged in as %s (%s): %s\nends %s, or %s if it is not used; saved in %s\nundo: andon logout\n",
+	c.Printf("logged in as %s (%s): %s\nends %s, or %s if it is not used; saved in %s\nundo: andon auth logout\n",
 		s.Name, s.Operator, term.Dash(strings.Join(s.Roles, ", ")), term.Until(s.ExpiresAt, c.Now()), term.Until(s.IdleUntil, c.Now()), file)
 	return nil
 }
@@ -124,9 +124,9 @@ func (c *command) logIn(ctx context.Context, cl *term.Client, name string, brows
 	}
 	switch {
 	case !i.Enabled:
-		return api.Session{}, term.Usagef("with your name: andon login --help", "%s has no issuer", cl.Base)
+		return api.Session{}, term.Usagef("with your name: andon auth login --help", "%s has no issuer", cl.Base)
 	case !i.Reachable:
-		return api.Session{}, term.WithHint(fmt.Errorf("the issuer %s cannot be reached by the control plane", i.Issuer), "use a local account, or its token: andon login --help")
+		return api.Session{}, term.WithHint(fmt.Errorf("the issuer %s cannot be reached by the control plane", i.Issuer), "use a local account, or its token: andon auth login --help")
 	}
 	waiting, cancel := context.WithTimeout(ctx, loginFor)
 	defer cancel()
@@ -206,11 +206,11 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 	fmt.Fprintf(term.Clean(c.Stderr), "open in a browser on this machine:\n%s/api/v1/oidc/login?%s\n", cl.Base, q.Encode())
 	select {
 	case <-ctx.Done():
-		return api.Session{}, errors.New("the log-in was not completed in time; run andon login again")
+		return api.Session{}, errors.New("the log-in was not completed in time; run andon auth login again")
 	case got := <-came:
 		if code := got.Get("error"); code != "" {
 			return api.Session{}, &term.Problem{Status: http.StatusUnauthorized, Code: term.Shorten(code, 64), Detail: term.Shorten(got.Get("detail"), 300),
-				Hint: cmp.Or(term.Shorten(got.Get("hint"), 300), "run andon login again")}
+				Hint: cmp.Or(term.Shorten(got.Get("hint"), 300), "run andon auth login again")}
 		}
 		var s api.Session
 		return s, cl.Do(ctx, http.MethodPost, "/session", nil, map[string]string{"grant": got.Get("grant"), "verifier": verifier}, &s)
@@ -219,7 +219,7 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 
 func (c *command) logoutCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "logout", Short: "End the session that andon login began", Args: cobra.NoArgs,
+		Use: "logout", Short: "End the session that andon auth login began", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cl, err := c.Reach()
 			if err != nil {
@@ -230,7 +230,7 @@ func (c *command) logoutCmd() *cobra.Command {
 				return err
 			}
 			if kept.Token == "" {
-				return term.Usagef("your sessions are in: andon sessions ls", "no saved session for %s", cl.Base)
+				return term.Usagef("your sessions are in: andon auth sessions list", "no saved session for %s", cl.Base)
 			}
 			cl.Token = kept.Token
 			err = cl.Do(cmd.Context(), http.MethodDelete, "/session", nil, nil, nil)
@@ -308,7 +308,7 @@ func (c *command) stepUpAtIssuer(ctx context.Context, cl *term.Client, browser, 
 	p, refused := errors.AsType[*term.Problem](err)
 	if refused && !browser && !chosen && !remote && (p.Field == "auth_time" || p.Code == "oidc_unavailable") {
 		fmt.Fprintln(c.Stderr, "The identity provider did not authenticate you again with a code. If this machine has no browser, "+
-			"press Ctrl-C, run andon step-up --device, and open its link in a private window.")
+			"press Ctrl-C, run andon auth step-up --device, and open its link in a private window.")
 		return c.logIn(ctx, cl, "", true, true)
 	}
 	return s, err

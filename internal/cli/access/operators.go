@@ -21,7 +21,7 @@ func (c *command) operatorsAddCmd() *cobra.Command {
 	var roles []string
 	cmd := &cobra.Command{
 		Use: "add NAME --role ROLE", Short: "Add an operator; the token to enrol with is shown once", Args: term.Exactly(1),
-		Example: "  andon operators add anna --role responder,approver",
+		Example: "  andon operators create anna --role responder,approver",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(roles) == 0 && c.Interactive {
 				role := ""
@@ -51,8 +51,8 @@ func (c *command) operatorsAddCmd() *cobra.Command {
 func (c *command) addOperator(cmd *cobra.Command, name string, roles []string) error {
 	return term.Send(c.Command, cmd, http.MethodPost, "/operators", map[string]any{"name": name, "roles": roles}, func(op *api.NamedOperator) error {
 		c.Printf("%s  %s  %s\n%s\nthe token is not shown again; send it to the operator as a secret. Since you have seen it, the operator must replace it:\n", op.ID, op.Name, op.Role, op.Token)
-		c.PrintfFor(term.Others, "next, by %s: ANDON_TOKEN=%s andon operators enrol\n", op.Name, op.Token)
-		c.Printf("until then approvals by %s do not count\nundo: andon operators rm %s\n", op.Name, op.ID)
+		c.PrintfFor(term.Others, "next, by %s: ANDON_TOKEN=%s andon operators enroll\n", op.Name, op.Token)
+		c.Printf("until then approvals by %s do not count\nundo: andon operators delete %s\n", op.Name, op.ID)
 		return nil
 	})
 }
@@ -66,12 +66,12 @@ seen the first token, so your approvals, ratifications and decisions do not coun
 you enrol. Enrolling ends the first token, and any password, session and API token that
 the account has by then. If the command reports that you have already enrolled and you
 have not, another person has used your token: tell an administrator.`,
-		Example: "  ANDON_TOKEN=op_… andon operators enrol",
+		Example: "  ANDON_TOKEN=op_… andon operators enroll",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, "/enrol", nil, func(op *api.NamedOperator) error {
 				c.Printf("%s  %s  %s\n%s\nthis is your token; it is not shown again, and only you have seen it\n", op.ID, op.Name, op.Role, op.Token)
 				c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s andon operators passwd", op.Token) // with this token, not that of a data folder
-				c.Printf(", then %s\n", term.QuoteAll([]string{"login", op.Name}))
+				c.Printf(", then %s\n", term.QuoteAll([]string{"auth", "login", op.Name}))
 				return nil
 			})
 		},
@@ -206,7 +206,7 @@ func (c *command) setPassword(ctx context.Context, cl *term.Client) error {
 	if c.Output == "json" {
 		return c.JSON(set)
 	}
-	c.Printf("the password of %s (%s) is set\nnext: %s\n", me.Name, set.ID, term.QuoteAll([]string{"login", me.Name}))
+	c.Printf("the password of %s (%s) is set\nnext: %s\n", me.Name, set.ID, term.QuoteAll([]string{"auth", "login", me.Name}))
 	return nil
 }
 

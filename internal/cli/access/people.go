@@ -39,7 +39,7 @@ func (c *command) whoamiCmd() *cobra.Command {
 				case !me.SteppedUpTill.IsZero():
 					c.Printf("stepped up; it ends %s\n", term.Until(me.SteppedUpTill, c.Now()))
 				case len(me.Factors) > 0:
-					c.Printf("not stepped up; commands that cannot be undone need it: andon step-up\n")
+					c.Printf("not stepped up; commands that cannot be undone need it: andon auth step-up\n")
 				default:
 					c.Printf("the account has no password, so it cannot step up; set one: andon operators passwd\n")
 				}
@@ -106,7 +106,7 @@ func (c *command) tokensAddCmd() *cobra.Command {
 	var owner, expires string
 	cmd := &cobra.Command{
 		Use: "add NAME --roles ROLE --scopes ACTION --expires 30d", Short: "Create an API token for a machine; it is shown once", Args: term.Exactly(1),
-		Example: `  andon tokens add pager --roles responder --scopes correction.create,correction.read --expires 30d`,
+		Example: `  andon auth tokens create pager --roles responder --scopes correction.create,correction.read --expires 30d`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(roles) == 0:
@@ -121,7 +121,7 @@ func (c *command) tokensAddCmd() *cobra.Command {
 				body["operator"] = owner
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/tokens", body, func(t *api.Token) error {
-				c.Printf("token %s  %s  %s  ends %s\n%s\nthe token is not shown again\nundo: andon tokens revoke %s\n", t.ID, t.Name, strings.Join(t.Scopes, ", "), term.Until(t.ExpiresAt, c.Now()), t.Token, t.ID)
+				c.Printf("token %s  %s  %s  ends %s\n%s\nthe token is not shown again\nundo: andon auth tokens revoke %s\n", t.ID, t.Name, strings.Join(t.Scopes, ", "), term.Until(t.ExpiresAt, c.Now()), t.Token, t.ID)
 				return nil
 			})
 		},

@@ -50,8 +50,8 @@ func (c *command) signingRotateCmd() *cobra.Command {
 
 The control plane tests the new key before it writes anything. Gateways need no change.
 A key that was replaced cannot be used again.`,
-		Example: `  andon signing-keys rotate --to file:2027 --reason "yearly"
-  andon signing-keys rotate --to "pkcs11:token=andon;object=orders" --reason "into the HSM"`,
+		Example: `  andon gateways signing-keys rotate --to file:2027 --reason "yearly"
+  andon gateways signing-keys rotate --to "pkcs11:token=andon;object=orders" --reason "into the HSM"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if to == "" {
 				return term.Usagef("--to file:2027", "--to is required: where the new key is")

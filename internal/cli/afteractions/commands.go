@@ -41,7 +41,7 @@ func path(id string) string { return "/after-actions/" + url.PathEscape(id) }
 func (c *command) listCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List the reviews that are required or were begun", Args: cobra.NoArgs,
-		Example: "  andon after-action ls",
+		Example: "  andon postmortems list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/after-actions", "reviews", "no after-action review is required", []string{"ID", "STATE", "DUE", "OWNER", "OPEN ACTIONS", "TITLE"}, func(v *api.AfterActionRow) []string {
 				state := v.State
@@ -60,7 +60,7 @@ func (c *command) listCmd() *cobra.Command {
 func (c *command) showCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a review, and what it still lacks", Args: term.Exactly(1),
-		Example: "  andon after-action show i-1",
+		Example: "  andon postmortems show i-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, path(args[0]), func(v *api.AfterAction) error {
 				c.Printf("After-action review: %s\n%s\n", document.Plain(v.Title), term.Lines(strings.Join(slicesx.Map(document.Head(v), term.Tidy), "\n")))
@@ -93,14 +93,14 @@ func (c *command) printNext(v *api.AfterAction) error {
 	for _, item := range v.Missing {
 		do := document.Command(v.ID, item)
 		if item == "plan" && v.Plan.YAML != "" && !v.Plan.Applied {
-			do = "andon after-action patch " + v.ID + " plan"
+			do = "andon postmortems patch " + v.ID + " plan"
 		}
 		c.Printf("  missing: %-25s %s\n", strings.ToLower(document.Titles[item]), do)
 	}
 	if len(v.Missing) == 0 && v.State == afteraction.Draft {
-		c.Printf("next: andon after-action complete %s\n", v.ID)
+		c.Printf("next: andon postmortems complete %s\n", v.ID)
 	} else if len(v.Missing) == 0 && len(v.Changed) > 0 {
-		c.Printf("to complete it with these changes: andon after-action complete %s\n", v.ID)
+		c.Printf("to complete it with these changes: andon postmortems complete %s\n", v.ID)
 	}
 	return nil
 }
@@ -110,7 +110,7 @@ func (c *command) exportCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "export ID", Short: "Export a review as Markdown, HTML or JSON", Args: term.Exactly(1),
 		Long:    "Export a review. Personal notes and entries with a need-to-know of their own are left out.",
-		Example: "  andon after-action export i-1 -f i-1.md\n  andon after-action export i-1 --format html > i-1.html",
+		Example: "  andon postmortems export i-1 -f i-1.md\n  andon postmortems export i-1 --format html > i-1.html",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if format == "" && c.Output == "json" {
 				format = "json"
@@ -133,7 +133,7 @@ func (c *command) patchCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "patch ID FOLDER", Short: "Write the proposed change into the plan's folder", Args: term.Exactly(2),
 		Long:    "Write the change that a review proposes into the plan's folder, as one more file. Nothing is in\nforce until you apply the plan.",
-		Example: "  andon after-action patch i-1 plan",
+		Example: "  andon postmortems patch i-1 plan",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var v api.AfterAction
 			if err := c.Fetch(cmd, path(args[0]), &v); err != nil {
@@ -191,7 +191,7 @@ func writePatch(folder string, p *api.PlanPatch) (string, error) {
 func (c *command) actionsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "actions", Short: "List the open actions of all reviews", Args: cobra.NoArgs,
-		Example: "  andon after-action actions",
+		Example: "  andon postmortems actions",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/after-actions/actions", "actions", "no action is open", []string{"REVIEW", "ID", "OWNER", "DUE", "WHAT"}, func(a *api.CorrectiveAction) []string {
 				due := term.Until(a.Due, c.Now())
@@ -207,7 +207,7 @@ func (c *command) actionsCmd() *cobra.Command {
 func (c *command) causesCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "causes", Short: "Count the causes in the reviews of the last year", Args: cobra.NoArgs,
-		Example: "  andon after-action causes",
+		Example: "  andon postmortems causes",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/after-actions/causes", "causes", "no review names a cause", []string{"QUESTION", "CAUSE", "TIMES", "OPEN ACTIONS", "REVIEWS"}, func(n *api.CauseCount) []string {
 				return []string{strings.ReplaceAll(n.Question, "_", " "), n.Cause, strconv.Itoa(len(n.Reviews)), strconv.Itoa(n.OpenActions), c.Cut(strings.Join(n.Reviews, ", "), 60)}

@@ -21,7 +21,7 @@ func (c *command) answerCmd() *cobra.Command {
 	var x api.AfterActionFindings
 	cmd := &cobra.Command{
 		Use: "answer ID", Short: "Add causes and findings to a review", Args: term.Exactly(1),
-		Example: `  andon after-action answer i-1 --origin misuse --surprised "the key was a year old" --went-well "the trigger fired"`,
+		Example: `  andon postmortems update i-1 --origin misuse --surprised "the key was a year old" --went-well "the trigger fired"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, list := range [][]string{x.Origins, x.LetThrough} {
 				for i := range list {
@@ -63,7 +63,7 @@ func (c *command) actionCmd() *cobra.Command {
 		Long: `Add an action to a review, or change the one with an id such as ac-1. Without an owner and a date it
 is only an idea. Evidence is a version of the plan such as plan:3, the id of a drill, a regression case
 or a triage case, or a URL.`,
-		Example: "  andon after-action action i-1 \"rotate keys after 90 days\" --owner ann --due 14d\n  andon after-action action i-1 ac-1 --done plan:3",
+		Example: "  andon postmortems action i-1 \"rotate keys after 90 days\" --owner ann --due 14d\n  andon postmortems action i-1 ac-1 --done plan:3",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if actionID.MatchString(args[1]) {
 				x.ID = strings.ToLower(args[1])
@@ -83,7 +83,7 @@ or a triage case, or a URL.`,
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, path(args[0])+"/actions", x, func(a *api.CorrectiveAction) error {
 				if c.Printf("%s\n", document.Action(a)); afteraction.IsIdea(a) && a.Status == afteraction.ActionOpen {
-					c.Printf("it is only an idea until it has an owner and a date: %s\n", words.Command("after-action", "action", a.Review, a.ID, "--owner", "me", "--due", "14d"))
+					c.Printf("it is only an idea until it has an owner and a date: %s\n", words.Command("postmortems", "action", a.Review, a.ID, "--owner", "me", "--due", "14d"))
 				}
 				return nil
 			})
@@ -111,8 +111,8 @@ func (c *command) discloseCmd() *cobra.Command {
 		Long: `Record the decision on disclosure. It sends nothing. public and limited (customers, partners, peers or
 authorities) need the text, and answers to three questions about it. A public text is refused if an
 answer is yes, or if it names a caller of the incident or repeats a pattern of its filters.`,
-		Example: "  andon after-action disclose i-1 deferred --until 30d --reason \"other providers have not fixed it\"\n" +
-			"  andon after-action disclose i-1 public --reason \"customers have asked\" --text \"A stolen key was blocked.\" --teaches-attack no --still-open no --identifies no",
+		Example: "  andon postmortems disclose i-1 deferred --until 30d --reason \"other providers have not fixed it\"\n" +
+			"  andon postmortems disclose i-1 public --reason \"customers have asked\" --text \"A stolen key was blocked.\" --teaches-attack no --still-open no --identifies no",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			x.Decision, x.Hazards = args[1], map[string]bool{}
 			if err := c.Need(&x.Reason, "--reason", "why"); err != nil {
@@ -151,7 +151,7 @@ func (c *command) completeCmd() *cobra.Command {
 	var x api.AfterActionCompletion
 	cmd := &cobra.Command{
 		Use: "complete ID", Short: "Complete a review; its actions stay open until they are done", Args: term.Exactly(1),
-		Example: "  andon after-action complete i-1\n  andon after-action complete c-7 --waive \"the stop was a test\"",
+		Example: "  andon postmortems complete i-1\n  andon postmortems complete c-7 --waive \"the stop was a test\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, path(args[0])+"/complete", x, c.printNext)
 		},

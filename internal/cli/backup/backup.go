@@ -32,7 +32,7 @@ func (c *command) backupCmd() *cobra.Command {
 		Long: `Back up the whole data folder to one file: a consistent copy of the ledger, keys, the certificate authority, lists, evidence,
 incident attachments, people, and the folders of gateways on this machine. The command then reads the file again and verifies
 it. The file contains private keys and only you can read it: protect it like a private key.`,
-		Example: `  andon backup /backups/andon-$(date +%F).tar`,
+		Example: `  andon backups create /backups/andon-$(date +%F).tar`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conf, err := c.Installation(file, data)
 			if err != nil {
@@ -67,15 +67,15 @@ func (c *command) restoreBackupCmd() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use: "restore-backup FILE", Short: "Restore a backup into an empty data folder", Args: term.Exactly(1),
-		Long: `Verify a file from andon backup and restore it into the data folder, which must be empty or missing. Then start Andon as usual.
+		Long: `Verify a file from andon backups create and restore it into the data folder, which must be empty or missing. Then start Andon as usual.
 Gateways keep enforcing orders that are newer than the backup and send them to the control plane. andon status lists these
-recovered corrections; keep each with andon adopt or end it with andon drop.
+recovered corrections; keep each with andon backups adopt or end it with andon backups drop.
 
 Gateways on this machine keep their last orders in the data folder. To save orders newer than the backup, restore-backup copies
 the folders of these gateways from the old data folder: the one that --gateways names, or else the folders next to the new one
 whose names begin with its name (andon-data.old, …), and folders in them. For each gateway it uses the newest orders.`,
-		Example: `  andon restore-backup /backups/andon-2030-01-31.tar --data andon-data
-  andon restore-backup /backups/andon-2030-01-31.tar --gateways /mnt/old-disk/andon-data`,
+		Example: `  andon backups restore /backups/andon-2030-01-31.tar --data andon-data
+  andon backups restore /backups/andon-2030-01-31.tar --gateways /mnt/old-disk/andon-data`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conf, err := c.Installation(file, data)
 			if err != nil {

@@ -25,7 +25,7 @@ func TestErrorsOfABackupNameAFix(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, tooHigh := (&backupWriter{dir: top}).write(t.Context(), "b.tar", false)
-	for want, err := range map[string]error{"try: andon backup b.tar --data " + data: tooHigh, "try: name a file": unwritable("/x", os.ErrPermission)} {
+	for want, err := range map[string]error{"try: andon backups create b.tar --data " + data: tooHigh, "try: name a file": unwritable("/x", os.ErrPermission)} {
 		var out strings.Builder
 		c := &term.Command{}
 		c.Stdout, c.Stderr = &out, &out

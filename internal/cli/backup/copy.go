@@ -7,13 +7,13 @@ import (
 	"andon/internal/cli/term"
 )
 
-// Backup writes a backup of a data folder to a new file, as andon backup does, and describes it.
+// Backup writes a backup of a data folder to a new file, as andon backups create does, and describes it.
 func Backup(ctx context.Context, t *term.Command, data, file string) (string, error) {
 	m, err := (&backupWriter{dir: data, progress: (&command{t}).sign("backup")}).write(ctx, file, false)
 	return term.Plural(int64(m.Files), "file") + ", " + term.Size(m.Bytes), err
 }
 
-// Unpack verifies a backup and restores it into an empty folder, as andon restore-backup does, but without
+// Unpack verifies a backup and restores it into an empty folder, as andon backups restore does, but without
 // newer orders of gateways. It returns when the backup was taken.
 func Unpack(ctx context.Context, t *term.Command, file, dir string) (time.Time, error) {
 	m, err := readBackupHead(file)

@@ -56,9 +56,9 @@ func readBackupHead(file string) (m backupInfo, err error) {
 	case errors.Is(err, errCutShort), term.EndsEarly(err) && bytes.Contains(begins[:n], []byte(backupHead)):
 		return m, term.Incomplete(file, "it is cut off", "copy it again from its source, or take another backup")
 	case term.EndsEarly(err), errors.Is(err, tar.ErrHeader):
-		return m, fmt.Errorf("%s is not a backup from andon backup", file)
+		return m, fmt.Errorf("%s is not a backup from andon backups create", file)
 	case err != nil:
-		return m, fmt.Errorf("%s is not a backup from andon backup: %w", file, err)
+		return m, fmt.Errorf("%s is not a backup from andon backups create: %w", file, err)
 	case m.Format != 1:
 		return m, fmt.Errorf("%s has the unknown format %d: use the version of Andon that wrote it, or a newer one", file, m.Format)
 	}

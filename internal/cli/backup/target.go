@@ -16,7 +16,7 @@ import (
 // existing folder outside of the data folder.
 func backupTarget(data, file string) error {
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
-		return term.Usagef(words.Command("backup", filepath.Join(file, "andon.tar")), "%s is a folder: name a file in it", file)
+		return term.Usagef(words.Command("backups", "create", filepath.Join(file, "andon.tar")), "%s is a folder: name a file in it", file)
 	}
 	dir := filepath.Dir(file)
 	real, err := filepath.EvalSymlinks(dir)
@@ -60,7 +60,7 @@ func noLedger(dir, file string, err error) error {
 	for _, e := range entries {
 		below := filepath.Join(dir, e.Name())
 		if _, missing := os.Stat(config.LayoutOf(below).Ledger()); missing == nil {
-			return term.WithHint(err, words.Command("backup", file, "--data", below))
+			return term.WithHint(err, words.Command("backups", "create", file, "--data", below))
 		}
 	}
 	return err

@@ -46,10 +46,10 @@ const (
 type backupInfo struct {
 	Format  int       `json:"format"` // 1
 	TakenAt time.Time `json:"taken_at"`
-	Files   int       `json:"files,omitzero"` // in the answer of andon backup
+	Files   int       `json:"files,omitzero"` // in the answer of andon backups create
 	Bytes   int64     `json:"bytes,omitzero"`
 
-	Gateways     []string `json:"gateways,omitempty"`      // in the answer of andon restore-backup: gateways whose newest orders were restored
+	Gateways     []string `json:"gateways,omitempty"`      // in the answer of andon backups restore: gateways whose newest orders were restored
 	GatewaysFrom string   `json:"gateways_from,omitempty"` // old data folder that they come from; that of the first gateway if there are several
 
 	GatewayFolders map[string]string `json:"gateway_folders,omitempty"` // old data folder of each gateway

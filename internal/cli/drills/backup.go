@@ -18,15 +18,15 @@ compares the copy's root and corrections with its own ledger, and records the re
 
 func (c *command) backupCmd() *cobra.Command {
 	return c.copyCmd(plan.DrillBackup, &cobra.Command{
-		Use: "backup", Short: "Take a backup, restore it into a muted copy, and compare", Args: cobra.NoArgs, Example: "  andon drill backup",
+		Use: "backup", Short: "Take a backup, restore it into a muted copy, and compare", Args: cobra.NoArgs, Example: "  andon plan drills backup",
 		Long: "Take a backup of the data folder, restore it into a temporary folder, and load a control plane from it." + mutedCopy,
 	})
 }
 
 func (c *command) restoreCmd() *cobra.Command {
 	return c.copyCmd(plan.DrillRestore, &cobra.Command{
-		Use: "restore FILE", Short: "Restore one of your backups into a muted copy, and compare", Args: term.Exactly(1), Example: "  andon drill restore /backups/andon-2030-01-31.tar",
-		Long: "Restore a file from andon backup into a temporary folder, and load a control plane from it." + mutedCopy,
+		Use: "restore FILE", Short: "Restore one of your backups into a muted copy, and compare", Args: term.Exactly(1), Example: "  andon plan drills restore /backups/andon-2030-01-31.tar",
+		Long: "Restore a file from andon backups create into a temporary folder, and load a control plane from it." + mutedCopy,
 	})
 }
 
@@ -40,7 +40,7 @@ func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
 		}
 		source, needed, hint := conf.Data, conf.Layout().Ledger(), "run it on the control plane's machine, and name the data folder with --data"
 		if len(args) > 0 {
-			source, needed, hint = args[0], args[0], "name the file of a backup, or take a new one: andon drill backup"
+			source, needed, hint = args[0], args[0], "name the file of a backup, or take a new one: andon plan drills backup"
 		}
 		f, err := os.Open(needed)
 		if err != nil { // a mistake in the command is no failed drill

@@ -1,4 +1,4 @@
-// Package drills has the command andon drill: the time to halt, tabletop exercises, and drills of a
+// Package drills has the command andon plan drills run: the time to halt, tabletop exercises, and drills of a
 // backup, a restore, the loss of a machine and a fallback.
 //
 // Each of them ends with an entry in the ledger, prints the same object with -o json, and exits with 1
@@ -38,7 +38,7 @@ func (c *command) lsCmd() *cobra.Command {
 	var what string
 	var limit int
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List drills, the newest first, and when the next ones are due", Args: cobra.NoArgs, Example: "  andon drill ls --what halt",
+		Use: "ls", Short: "List drills, the newest first, and when the next ones are due", Args: cobra.NoArgs, Example: "  andon plan drills list --what halt",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"what": what, "limit": strconv.Itoa(limit)})
 			return term.Show(c.Command, cmd, "/drills?"+q.Encode(), func(v *api.DrillList) error { c.printList(v); return nil })
@@ -51,7 +51,7 @@ func (c *command) lsCmd() *cobra.Command {
 
 func (c *command) showCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show a drill with all its rows, compared with the previous one", Args: term.Exactly(1), Example: "  andon drill show dr-3",
+		Use: "show ID", Short: "Show a drill with all its rows, compared with the previous one", Args: term.Exactly(1), Example: "  andon plan drills show dr-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/drills/"+url.PathEscape(args[0]), func(v *api.Drill) error { c.print(v, true); return nil })
 		},
@@ -60,7 +60,7 @@ func (c *command) showCmd() *cobra.Command {
 
 func (c *command) endCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "end ID", Short: "End a tabletop exercise now and score it, or abort a halt drill", Args: term.Exactly(1), Example: "  andon drill end dr-3",
+		Use: "end ID", Short: "End a tabletop exercise now and score it, or abort a halt drill", Args: term.Exactly(1), Example: "  andon plan drills end dr-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, "/drills/"+url.PathEscape(args[0])+"/end", nil, func(v *api.Drill) error { c.print(v, false); return nil })
 		},
@@ -92,7 +92,7 @@ func (c *command) follow(ctx context.Context, a *answer, pace time.Duration, see
 			a, err = c.ask(ctx, http.MethodGet, "/drills/"+id, nil)
 		}
 		if err != nil {
-			return nil, term.WithHint(err, "the drill does not depend on this command: andon drill show "+id+", or andon drill end "+id)
+			return nil, term.WithHint(err, "the drill does not depend on this command: andon plan drills show "+id+", or andon plan drills end "+id)
 		}
 	}
 }

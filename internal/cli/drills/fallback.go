@@ -56,7 +56,7 @@ func (c *command) fallbackCmd() *cobra.Command {
 		Long: `Send short, real calls to a model that answers while others are stopped, and compare its rate with the capacity in the plan.
 The calls go through a gateway to the provider, with the caller's key in ANDON_CALLER_KEY. They count in its limits and cost
 money; the result says how much. Under make run, gateway and key are found without flags.`,
-		Example: "  andon drill fallback sim-small --calls 200",
+		Example: "  andon plan drills fallback sim-small --calls 200",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			model := args[0]
 			if l.calls < 1 || l.calls > maxCalls || l.parallel < 1 || l.parallel > maxParallel {
@@ -114,7 +114,7 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 		_ = json.Unmarshal(data, &dev)
 	}
 	if l.gateway, l.key = strings.TrimSuffix(cmp.Or(l.gateway, dev.Gateway), "/"), cmp.Or(c.Getenv("ANDON_CALLER_KEY"), dev.Key); l.gateway == "" {
-		return term.Usagef(words.Command("drill", "fallback", model, "--gateway", "http://10.0.0.5:8080"), "--gateway is required, and a caller's key in ANDON_CALLER_KEY")
+		return term.Usagef(words.Command("plan", "drills", "fallback", model, "--gateway", "http://10.0.0.5:8080"), "--gateway is required, and a caller's key in ANDON_CALLER_KEY")
 	}
 	pool, err := c.Authorities()
 	l.http = term.SecuredGateway(apiclient.HTTP(), pool)

@@ -29,7 +29,7 @@ The orders are real, but reach only the drill's own caller, of the reserved org 
 each gateway answers its calls, so no provider is called. The result goes into the ledger, and is compared with the last one.
 
 With an emergency key, the drill also measures an emergency order. The key of make run is found without a flag.`,
-		Example: "  andon drill\n  andon drill --emergency-key emergency.key --to gw-1=http://10.0.0.5:8081",
+		Example: "  andon plan drills run\n  andon plan drills run --emergency-key emergency.key --to gw-1=http://10.0.0.5:8081",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			emergency, err := c.emergency(key, to)
 			if err != nil {
@@ -62,7 +62,7 @@ func (c *command) halt(ctx context.Context, emergency *api.DrillEmergency) (*ans
 // emergency signs the emergency order of a drill. It returns nil if no flag asks for one and the data
 // folder has no key.
 func (c *command) emergency(key string, to []string) (*api.DrillEmergency, error) {
-	const example = "andon drill --emergency-key emergency.key --to gw-1=http://10.0.0.5:8081"
+	const example = "andon plan drills run --emergency-key emergency.key --to gw-1=http://10.0.0.5:8081"
 	x, asked := &api.DrillEmergency{}, key != "" || to != nil
 	for _, text := range to {
 		name, address, ok := strings.Cut(text, "=")

@@ -48,7 +48,7 @@ This is real: the calls that run through that process end. Andon does not start 
 
 The process is looked for in the data folder on this machine. With --by-hand you end it yourself, on any machine.
 A halt drill runs before and after.`,
-		Example: "  andon drill machine gw-2\n  andon drill machine control --by-hand --wait 10m",
+		Example: "  andon plan drills machine gw-2\n  andon plan drills machine control --by-hand --wait 10m",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			patience, err := term.Lasting("--wait", wait)
 			if err != nil {
@@ -134,7 +134,7 @@ func (l *loss) process(data string) (*running.Process, error) {
 		err = fmt.Errorf("its control plane is at %s, not at %s", p.Control, cl.Base)
 	}
 	if err != nil {
-		return nil, term.WithHint(fmt.Errorf("%s does not run in %s: %w", l.name, dir, err), "name its data folder with --data, or end it yourself: andon drill machine "+l.name+" --by-hand")
+		return nil, term.WithHint(fmt.Errorf("%s does not run in %s: %w", l.name, dir, err), "name its data folder with --data, or end it yourself: andon plan drills machine "+l.name+" --by-hand")
 	}
 	return &p, nil
 }
@@ -157,7 +157,7 @@ func (l *loss) run(ctx context.Context, p *running.Process, patience time.Durati
 	if p == nil {
 		l.say("end %s now, or its machine", l.name)
 	} else if err := p.Kill(ctx); err != nil {
-		return term.WithHint(err, "end it yourself: andon drill machine "+l.name+" --by-hand")
+		return term.WithHint(err, "end it yourself: andon plan drills machine "+l.name+" --by-hand")
 	}
 	if !l.control || p == nil {
 		took, err := l.await(ctx, patience, l.lost)

@@ -18,7 +18,7 @@ func (c *command) printList(v *api.DrillList) {
 		rows = append(rows, []string{d.ID, d.What, d.State, c.Clock(d.StartedAt), c.Person(d.By), c.Cut(d.Summary, 80)})
 	}
 	if len(v.Drills) == 0 {
-		c.Printf("no drills; measure the time to halt: andon drill\n")
+		c.Printf("no drills; measure the time to halt: andon plan drills run\n")
 	} else {
 		term.Table(c.Stdout, rows)
 	}
@@ -58,7 +58,7 @@ func (c *command) print(v *api.Drill, all bool) {
 	}
 	c.Printf("\nledger entry %d", v.Entry)
 	if !all && len(v.Gateways) > 0 {
-		c.Printf("; each wire: andon drill show %s", v.ID)
+		c.Printf("; each wire: andon plan drills show %s", v.ID)
 	}
 	c.Printf("\n")
 	if v.What == plan.DrillHalt && len(v.Gateways) > 0 {

@@ -23,12 +23,12 @@ func (c *command) tabletopCmd() *cobra.Command {
 People answer with the ordinary commands: they open an incident with --exercise, and make corrections with --shadow and
 --incident, so that no caller is restricted. The score comes from the ledger.
 
-The exercise ends when its time is over, when its incidents are closed after the last inject, or with andon drill end.`,
-		Example: "  andon drill tabletop --example > stolen-key.yaml\n  andon drill tabletop stolen-key.yaml",
+The exercise ends when its time is over, when its incidents are closed after the last inject, or with andon plan drills end.`,
+		Example: "  andon plan drills tabletop --example > stolen-key.yaml\n  andon plan drills tabletop stolen-key.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case example == (len(args) == 1):
-				return term.Usagef("andon drill tabletop --example > stolen-key.yaml", "give a scenario file, or --example to print one")
+				return term.Usagef("andon plan drills tabletop --example > stolen-key.yaml", "give a scenario file, or --example to print one")
 			case example && c.Output == "json":
 				return c.JSON(api.NewDrill{What: plan.DrillTabletop, Scenario: drill.Example})
 			case example:
@@ -46,7 +46,7 @@ The exercise ends when its time is over, when its incidents are closed after the
 			if err != nil {
 				return err
 			}
-			c.say("EXERCISE %s, %s: it ends after %s at the latest, or with: andon drill end %s", a.ID, s.Name, term.Span(s.Duration()), a.ID)
+			c.say("EXERCISE %s, %s: it ends after %s at the latest, or with: andon plan drills end %s", a.ID, s.Name, term.Span(s.Duration()), a.ID)
 			c.say("open its incident with --exercise, and make corrections with --shadow and --incident")
 			if detach && c.Output == "json" {
 				return c.JSON(a.raw)
@@ -76,7 +76,7 @@ The exercise ends when its time is over, when its incidents are closed after the
 func readScenario(name string) (string, *drill.Scenario, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return "", nil, term.WithHint(err, "write an example: andon drill tabletop --example > stolen-key.yaml")
+		return "", nil, term.WithHint(err, "write an example: andon plan drills tabletop --example > stolen-key.yaml")
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, 4*drill.MaxScenario))

@@ -265,7 +265,7 @@ func parseCorrection(data []byte) (correction.Correction, error) {
 		return one, fieldProblem(err)
 	}
 	if order.HideSecrets(string(data)) != string(data) { // the order would contain the secret, and only the control plane knows the key's id
-		return one, term.Usagef("--key-id k-1; the ids are in: andon keys ls", "the order would contain the secret of a caller's key; give the id of the key")
+		return one, term.Usagef("--key-id k-1; the ids are in: andon keys list", "the order would contain the secret of a caller's key; give the id of the key")
 	}
 	one.Params.Filter = one.Params.Filter.SingleBlanks()
 	return one, nil

@@ -50,7 +50,7 @@ func (c *command) addCmd() *cobra.Command {
 	var o api.EvaluationDataset
 	cmd := &cobra.Command{
 		Use: "add INCIDENT FILE", Short: "Store a regression case with an incident", Args: term.Exactly(2),
-		Example: "  andon evals add i-7 moon.yaml\n  andon evals add i-7 capitals.jsonl --match contains",
+		Example: "  andon evals create i-7 moon.yaml\n  andon evals create i-7 capitals.jsonl --match contains",
 		Long: `Store a regression case with an incident: requests, a judge, the incident's version and the fix.
 The file becomes an attachment of the incident, with its need-to-know and retention. For its form: andon evals example
 
@@ -94,7 +94,7 @@ assert or __expected). The flags are for such files. Without --match, a response
 func (c *command) lsCmd() *cobra.Command {
 	var incident string
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List regression cases, the newest first, and whether each passes now", Args: cobra.NoArgs, Example: "  andon evals ls --incident i-7",
+		Use: "ls", Short: "List regression cases, the newest first, and whether each passes now", Args: cobra.NoArgs, Example: "  andon evals list --incident i-7",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			at := "/evaluations"
 			if incident != "" {

@@ -71,7 +71,7 @@ func (c *command) printVerdict(v *api.EvaluationView) {
 
 func (c *command) printAll(v *api.EvaluationView) {
 	c.printCase(v)
-	c.Printf("  its file: andon incident fetch %s %s --to %s.yaml\n", v.Incident, v.Attachment, v.Name)
+	c.Printf("  its file: andon incidents fetch %s %s --to %s.yaml\n", v.Incident, v.Attachment, v.Name)
 	c.printAllowance(v)
 	c.printVerdict(v)
 	if len(v.Results) < 2 {

@@ -14,12 +14,12 @@ import (
 
 func (c *command) contactsCmd() *cobra.Command {
 	return term.Group("contacts", "The contacts of the plan, and whether they can be reached", c.contactsListCmd(), &cobra.Command{
-		Use: "show NAME", Short: "Show a contact with its channels", Args: term.Exactly(1), Example: "  andon contacts show globex-desk",
+		Use: "show NAME", Short: "Show a contact with its channels", Args: term.Exactly(1), Example: "  andon plan contacts show globex-desk",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/contacts/"+url.PathEscape(args[0]), c.printContact)
 		},
 	}, c.testCmd(), &cobra.Command{
-		Use: "secret NAME", Short: "Print the secret that signs a contact's webhooks", Args: term.Exactly(1), Example: "  andon contacts secret globex-desk",
+		Use: "secret NAME", Short: "Print the secret that signs a contact's webhooks", Args: term.Exactly(1), Example: "  andon plan contacts secret globex-desk",
 		Long: "Each contact has a secret of its own. Give it to the contact, who verifies notices with it (Standard Webhooks 1.0).\nA channel that names a secret in the plan is signed with that one instead.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/contacts/"+url.PathEscape(args[0])+"/secret", func(s *api.ContactSecret) error {
@@ -73,14 +73,14 @@ func (c *command) printContact(k *api.Contact) error {
 		rows = append(rows, []string{ch.Kind, term.Dash(ch.Address), term.Until(ch.AnsweredAt, c.Now()), ch.Trouble})
 	}
 	term.Table(c.Stdout, rows)
-	c.Printf("to test it: andon contacts test %s\n", k.Name)
+	c.Printf("to test it: andon plan contacts test %s\n", k.Name)
 	return nil
 }
 
 func (c *command) testCmd() *cobra.Command {
 	var b api.ContactTest
 	cmd := &cobra.Command{
-		Use: "test [NAME…]", Short: "Send a test message; an answer verifies its channel", Example: "  andon contacts test globex-desk",
+		Use: "test [NAME…]", Short: "Send a test message; an answer verifies its channel", Example: "  andon plan contacts test globex-desk",
 		Long: "Send a test message on every channel of the contacts; without names, of all that are due. A channel is verified when\nthe link in its message is used. After a phone call, record the answer with andon notices ack.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.Contacts = args

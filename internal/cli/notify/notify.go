@@ -36,10 +36,10 @@ func (c *command) listCmd() *cobra.Command {
 	var about string
 	var waiting bool
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List notices, newest first", Args: cobra.NoArgs, Example: "  andon notices ls --incident i-7",
+		Use: "ls", Aliases: []string{"list"}, Short: "List notices, newest first", Args: cobra.NoArgs, Example: "  andon notices list --incident i-7",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{"incident": {about}, "waiting": {fmt.Sprint(waiting)}}
-			return term.List(c.Command, cmd, "/notices?"+q.Encode(), "notices", "there is no notice that you may see; notices go to the contacts of the active plan: andon contacts ls", []string{"ID", "STATE", "ABOUT", "KIND", "AUDIENCE", "CONTACTS", "WRITTEN", "SUBJECT"},
+			return term.List(c.Command, cmd, "/notices?"+q.Encode(), "notices", "there is no notice that you may see; notices go to the contacts of the active plan: andon plan contacts list", []string{"ID", "STATE", "ABOUT", "KIND", "AUDIENCE", "CONTACTS", "WRITTEN", "SUBJECT"},
 				func(n *api.Notice) []string {
 					return []string{n.ID, n.State, term.Dash(cmp.Or(n.Incident, n.Thread)), n.Kind, n.Audience, term.Dash(totals(n)), term.Until(n.WrittenAt, c.Now()), c.Cut(n.Subject, 50)}
 				})
@@ -144,7 +144,7 @@ func question(before []string) string { return strings.Join(append(before, "Send
 func (c *command) releaseCmd() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "release ID", Short: "Release a notice that is held", Args: term.Exactly(1), Example: "  andon notices release n-3",
+		Use: "release ID", Short: "Release a notice that is held", Args: term.Exactly(1), Example: "  andon notices approve n-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			shown := false
 			if c.asks(yes) {

@@ -129,11 +129,11 @@ func (c *command) printNotice(n *api.Notice) error {
 	case n.Withdrawn != "":
 		c.Printf("withdrawn: %s\n", n.Withdrawn)
 	case n.Needs > 0 && len(n.ReleasedBy) > 0:
-		c.Printf("a second operator has to release it: andon notices release %s\n", n.ID)
+		c.Printf("a second operator has to release it: andon notices approve %s\n", n.ID)
 	case n.Needs > 0 && !n.ReleaseAt.IsZero():
-		c.Printf("it is released %s; to send it now: andon notices release %s\n", term.Until(n.ReleaseAt, c.Now()), n.ID)
+		c.Printf("it is released %s; to send it now: andon notices approve %s\n", term.Until(n.ReleaseAt, c.Now()), n.ID)
 	case n.Needs > 0:
-		c.Printf("to send it: andon notices release %s\n", n.ID)
+		c.Printf("to send it: andon notices approve %s\n", n.ID)
 	case n.State == notice.Queued:
 		c.Printf("to follow it: andon notices show %s\n", n.ID)
 	}
@@ -155,7 +155,7 @@ func (c *command) printUnanswered(l *api.UnansweredList) error {
 		c.Printf("no notice is sent: %s\n", l.Paused)
 	}
 	if len(l.Contacts) == 0 {
-		c.Printf("no notice waits for an answer; earlier and last messages may lack one: andon notices ls\n")
+		c.Printf("no notice waits for an answer; earlier and last messages may lack one: andon notices list\n")
 		return nil
 	}
 	rows := [][]string{{"CONTACT", "PHONE", "NOTICE", "RELEASED", "STATE", "NOTE"}}

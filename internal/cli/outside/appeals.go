@@ -28,7 +28,7 @@ func (c *command) appealsCmd() *cobra.Command {
 func (c *command) appealListCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List appeals, newest first", Args: cobra.NoArgs,
-		Example: "  andon appeals ls --status waiting",
+		Example: "  andon callers appeals list --status waiting",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{}
 			for _, name := range []string{"status", "correction", "after", "limit"} {
@@ -101,7 +101,7 @@ func caller(call *api.AppealedCall) string {
 func (c *command) appealShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show an appeal, and what happened to its request", Args: term.Exactly(1),
-		Example: "  andon appeals show ap-482019375561",
+		Example: "  andon callers appeals show ap-482019375561",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/appeals/"+url.PathEscape(args[0]), func(v *api.Appeal) error {
 				c.printAppeal(cmd, v)
@@ -147,9 +147,9 @@ func (c *command) printAppeal(cmd *cobra.Command, v *api.Appeal) {
 	}
 	if c.printRemedies(v); v.Status == appeal.Waiting {
 		if len(v.Corrections) > 0 {
-			c.Printf("the restriction: andon corrections %s\nif it was wrong: andon appeals overturn %s\n", v.Corrections[0], v.ID)
+			c.Printf("the restriction: andon corrections %s\nif it was wrong: andon callers appeals overturn %s\n", v.Corrections[0], v.ID)
 		}
-		c.Printf("if it was right: andon appeals uphold %s\n", v.ID)
+		c.Printf("if it was right: andon callers appeals uphold %s\n", v.ID)
 	}
 }
 
@@ -167,7 +167,7 @@ func (c *command) decideCmd(verb, outcome, short, example string) *cobra.Command
 	x := api.AppealDecision{Outcome: outcome}
 	cmd := &cobra.Command{
 		Use: verb + " ID --reason TEXT", Short: short, Args: term.Exactly(1),
-		Example: "  andon appeals " + verb + " ap-482019375561 " + example,
+		Example: "  andon callers appeals " + verb + " ap-482019375561 " + example,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&x.Reason, "--reason", "what you found"); err != nil {
 				return err
@@ -178,7 +178,7 @@ func (c *command) decideCmd(verb, outcome, short, example string) *cobra.Command
 					c.row("counts for", o.Kind+" "+o.Name)
 				}
 				if c.printRemedies(v); outcome == appeal.Overturned && v.Call == nil {
-					c.Printf("no exception is proposed, since the caller of the request is not known: andon except --help\n")
+					c.Printf("no exception is proposed, since the caller of the request is not known: andon corrections except --help\n")
 				}
 				return nil
 			})
@@ -195,7 +195,7 @@ func (c *command) outcomesCmd() *cobra.Command {
 	var since string
 	cmd := &cobra.Command{
 		Use: "outcomes", Aliases: []string{"stats"}, Short: "Count wrong restrictions for each detector and trigger", Args: cobra.NoArgs,
-		Example: "  andon appeals outcomes --since 30d",
+		Example: "  andon callers appeals outcomes --since 30d",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := "/appeals/outcomes"
 			if since != "" {
@@ -227,7 +227,7 @@ func (c *command) appealEraseCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "erase ID --reason TEXT", Short: "Erase the text and the contact of an appeal permanently", Args: term.Exactly(1),
 		Long:    "Erase the text and the contact of an appeal, each as andon ledger erase does. Its outcome stays.\nThis cannot be undone.",
-		Example: `  andon appeals erase ap-482019375561 --reason "asked for by the appellant"`,
+		Example: `  andon callers appeals erase ap-482019375561 --reason "asked for by the appellant"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "asked for by the appellant"); err != nil {
 				return err

@@ -54,14 +54,14 @@ func (c *command) printDifferences(v *api.LegalOrder) {
 		c.Printf("! %s\n", d)
 	}
 	if differs(v) {
-		c.Printf("apply the correction that it describes: andon legal-orders comply %s\n", v.ID)
+		c.Printf("apply the correction that it describes: andon corrections legal-orders comply %s\n", v.ID)
 	}
 }
 
 func (c *command) orderListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List legal orders, newest first", Args: cobra.NoArgs,
-		Example: "  andon legal-orders ls",
+		Example: "  andon corrections legal-orders list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var notes []string
 			err := term.List(c.Command, cmd, "/legal-orders", "orders", "no legal orders", []string{"ID", "STATE", "DEADLINE", "CORRECTIONS", "OF"}, func(v *api.LegalOrder) []string {
@@ -83,7 +83,7 @@ func (c *command) orderListCmd() *cobra.Command {
 func (c *command) orderShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a legal order, and what of it can be enforced", Args: term.Exactly(1),
-		Example: "  andon legal-orders show lo-1",
+		Example: "  andon corrections legal-orders show lo-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, orderPath(args[0]), func(v *api.LegalOrder) error {
 				c.printOrder(v, true)
@@ -127,12 +127,12 @@ func (c *command) printOrder(v *api.LegalOrder, withText bool) {
 	c.printDifferences(v)
 	switch {
 	case v.State == "open":
-		c.Printf("carry it out: andon legal-orders comply %s\n", v.ID)
+		c.Printf("carry it out: andon corrections legal-orders comply %s\n", v.ID)
 		if f != nil && v.Scope.Unknown != "include" && excludes(f) {
-			c.Printf("or, also for requests with unknown values: andon legal-orders comply %s --unknown include\n", v.ID)
+			c.Printf("or, also for requests with unknown values: andon corrections legal-orders comply %s --unknown include\n", v.ID)
 		}
 	case v.State == "in_force":
-		c.Printf("prove it: andon legal-orders prove %s -f %[1]s-proof.json\n", v.ID)
+		c.Printf("prove it: andon corrections legal-orders prove %s -f %[1]s-proof.json\n", v.ID)
 	case v.State != "scheduled" && len(v.Standing) > 0:
 		c.Printf("callers are still restricted: %s\n", words.Command("lift", strings.Join(v.Standing, ","), "--reason", v.ID+" no longer applies"))
 	}
@@ -166,7 +166,7 @@ func (c *command) complyCmd() *cobra.Command {
 		Use: "comply ID", Short: "Apply the correction that carries out a legal order", Args: term.Exactly(1),
 		Long: `Apply the correction that carries out a legal order. Its refusals have status 451, and name the
 order. With --correction, add a correction that exists already; where it differs from the order is listed.`,
-		Example: "  andon legal-orders comply lo-1\n  andon legal-orders comply lo-1 --unknown include --at-deadline",
+		Example: "  andon corrections legal-orders comply lo-1\n  andon corrections legal-orders comply lo-1 --unknown include --at-deadline",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cl, limit, err := c.Waiter(wait)
 			if err != nil {
@@ -200,7 +200,7 @@ order. With --correction, add a correction that exists already; where it differs
 					c.printFeasibility(f)
 				}
 				c.printDifferences(&done.Order)
-				c.Printf("prove it: andon legal-orders prove %s -f %[1]s-proof.json\n", id)
+				c.Printf("prove it: andon corrections legal-orders prove %s -f %[1]s-proof.json\n", id)
 			}
 			return err
 		},
@@ -218,7 +218,7 @@ func (c *command) orderCloseCmd() *cobra.Command {
 	var x api.Lift
 	cmd := &cobra.Command{
 		Use: "close ID --reason TEXT", Short: "Record that a legal order no longer applies; its corrections stay", Args: term.Exactly(1),
-		Example: `  andon legal-orders close lo-1 --reason "set aside on appeal"`,
+		Example: `  andon corrections legal-orders close lo-1 --reason "set aside on appeal"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&x.Reason, "--reason", "why it no longer applies"); err != nil {
 				return err

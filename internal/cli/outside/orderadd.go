@@ -32,7 +32,7 @@ func (c *command) orderAddCmd() *cobra.Command {
 		Use: "add --issuer NAME --basis LAW --deadline TIME --text TEXT", Short: "Record a legal order; it restricts nothing yet", Args: cobra.NoArgs,
 		Long: `Record a legal order, and see what of it can be enforced. The flags for the scope are those of
 andon block. Without --kind, the order demands that the callers in its scope are blocked.`,
-		Example: `  andon legal-orders add --issuer "Example Authority" --reference 2026/114 --basis "Example Act, section 12" \
+		Example: `  andon corrections legal-orders create --issuer "Example Authority" --reference 2026/114 --basis "Example Act, section 12" \
     --deadline 48h --model sim-large --country IT --text "The model is not to be offered in Italy."`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := c.completeOrder(&o); err != nil {
@@ -56,7 +56,7 @@ andon block. Without --kind, the order demands that the callers in its scope are
 	f.StringVar(&o.until, "until", "", "when it ends (default: when it is closed)")
 	f.StringVar(&o.Cite, "cite", "", "how refusals name it to callers (default: issuer and reference)")
 	f.StringArrayVar(&o.Beyond, "beyond", nil, "a demand that no scope can express, such as a user's age; repeatable")
-	f.StringVar(&o.kind, "kind", "", "kind of the restriction, as in andon kinds (default: access)")
+	f.StringVar(&o.kind, "kind", "", "kind of the restriction, as in andon corrections kinds (default: access)")
 	f.StringVar(&o.params, "params", "", `its parameters in JSON, such as {"level":"L3"}`)
 	return cmd
 }
@@ -97,7 +97,7 @@ func (c *command) completeOrder(o *orderFlags) (err error) {
 	}
 	if o.Kind = correction.Kind(o.kind); o.params != "" {
 		if err := json.Unmarshal([]byte(o.params), &o.Params, json.RejectUnknownMembers(true)); err != nil {
-			return term.Usagef("the parameters of each kind are in: andon kinds", "--params: %v", err)
+			return term.Usagef("the parameters of each kind are in: andon corrections kinds", "--params: %v", err)
 		}
 	}
 	if o.document != "" {

@@ -26,7 +26,7 @@ func (c *command) proveCmd() *cobra.Command {
 		Long: `Write the proof of compliance for the issuer of a legal order: the order, its corrections, their
 effect on each gateway, the verdicts of the probes, and the proofs that all this is in the ledger.
 The ledger records each proof that is made.`,
-		Example: "  andon legal-orders prove lo-1 -f lo-1-proof.json",
+		Example: "  andon corrections legal-orders prove lo-1 -f lo-1-proof.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cl, err := c.Client()
 			if err != nil {
@@ -47,7 +47,7 @@ The ledger records each proof that is made.`,
 				return err
 			}
 			c.printStatement(s)
-			c.Printf("the recipient needs the ledger's public key, ledger.pub in the data folder; see: andon legal-orders verify --help\n")
+			c.Printf("the recipient needs the ledger's public key, ledger.pub in the data folder; see: andon corrections legal-orders verify --help\n")
 			return nil
 		},
 	}
@@ -62,7 +62,7 @@ func (c *command) verifyCmd() *cobra.Command {
 		Long: `Verify a proof of compliance, and show what it says. It needs no control plane and no network,
 only the ledger's public key from a source that you trust. The exit code is 0 if the proof is
 authentic, also if it shows shortfalls.`,
-		Example: "  andon legal-orders verify lo-1-proof.json --public-key ledger.pub",
+		Example: "  andon corrections legal-orders verify lo-1-proof.json --public-key ledger.pub",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := c.Need(&key, "--public-key", "ledger.pub"); err != nil {
 				return err
@@ -73,7 +73,7 @@ authentic, also if it shows shortfalls.`,
 			}
 			data, err := os.ReadFile(args[0])
 			if err != nil {
-				return term.IfMissing(fmt.Errorf("read proof: %w", err), "to write a proof: andon legal-orders prove --help")
+				return term.IfMissing(fmt.Errorf("read proof: %w", err), "to write a proof: andon corrections legal-orders prove --help")
 			}
 			var s *legalorder.Statement
 			p, err := api.Read[api.ComplianceProof](data)

@@ -29,8 +29,8 @@ func (c *command) statusPageCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "status-page", Short: "Serve the files of the status page, as a process of its own", Args: cobra.NoArgs,
 		Long: `Serve the files that the control plane writes for the status page. This process needs no token
-and no control plane, and only reads that folder. What is published is in: andon status-pages`,
-		Example: "  andon status-page\n  andon status-page --dir /srv/status --listen 0.0.0.0:8443 --cert status.crt --key status.key",
+and no control plane, and only reads that folder. What is published is in: andon notices pages`,
+		Example: "  andon serve status-page\n  andon serve status-page --dir /srv/status --listen 0.0.0.0:8443 --cert status.crt --key status.key",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if (cert == "") != (key == "") {
 				return term.Usagef("--cert status.crt --key status.key", "--cert and --key belong together")
@@ -85,7 +85,7 @@ func (c *command) serve(ctx context.Context, dir, listen, cert, key string) erro
 
 func (c *command) statusPagesCmd() *cobra.Command {
 	cmd := term.Group("status-pages", "What the status page publishes, and the addresses of customers' pages", c.pageListCmd(), c.pageShowCmd())
-	cmd.Long = "What the status page publishes. It has only messages that were released: see andon notices.\nandon status-page serves it."
+	cmd.Long = "What the status page publishes. It has only messages that were released: see andon notices.\nandon serve status-page serves it."
 	return cmd
 }
 
@@ -99,7 +99,7 @@ func pageState(p *api.StatusPage) string {
 func (c *command) pageListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List the incidents that have a page, newest first", Args: cobra.NoArgs,
-		Example: "  andon status-pages ls",
+		Example: "  andon notices pages list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/status-pages", func(v *api.StatusPages) error {
 				c.Printf("%s, written %s\n", cmp.Or(v.URL, "no address in control.status_page.url"), cmp.Or(c.when(v.WrittenAt), "never"))
@@ -126,7 +126,7 @@ func (c *command) pageShowCmd() *cobra.Command {
 	var org string
 	cmd := &cobra.Command{
 		Use: "show ID", Short: "Show the addresses of an incident's pages", Args: term.Exactly(1),
-		Example: "  andon status-pages show i-7 --org acme",
+		Example: "  andon notices pages show i-7 --org acme",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := "/status-pages/" + url.PathEscape(args[0])
 			if org != "" {

@@ -17,7 +17,7 @@ import (
 
 func (c *command) alertCmds() []*cobra.Command {
 	cmd := term.Group("alerts", "Alert endpoints, which receive alarms and every hard stop", c.alertsListCmd(), c.alertsTestCmd())
-	cmd.Long = "Configure endpoints in control.alerts (url, secret, events). Andon sends them Standard Webhooks 1.0 messages, in order and\nat least once, also after a crash. To try it, start a receiver: andon sim sink"
+	cmd.Long = "Configure endpoints in control.alerts (url, secret, events). Andon sends them Standard Webhooks 1.0 messages, in order and\nat least once, also after a crash. To try it, start a receiver: andon serve sim sink"
 	return []*cobra.Command{cmd, c.onCallCmd()}
 }
 
@@ -96,7 +96,7 @@ func (c *command) onCallTakeCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "take COLLEAGUE", Short: "Take over the shift of a colleague who is on call now", Args: term.Exactly(1),
 		Long:    "You are on call in the colleague's place until the shift ends, or with --for in later shifts too. You need the role that\nthe roster asks for. The colleague takes over again with the same command.",
-		Example: "  andon on-call take lead-1 --reason \"ill\"",
+		Example: "  andon operators on-call take lead-1 --reason \"ill\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.From = args[0]
 			if lasts != "" {

@@ -60,7 +60,7 @@ func (c *command) printProposal(v *api.PlanProposal) error {
 	}
 	c.printChanges(v.Changes, v.Replaces, false)
 	if !v.Outdated {
-		c.Printf("answer: andon approve %s, or andon decline %s\n", v.Approval, v.Approval)
+		c.Printf("answer: andon approvals approve %s, or andon approvals decline %s\n", v.Approval, v.Approval)
 	}
 	return nil
 }

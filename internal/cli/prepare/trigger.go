@@ -22,7 +22,7 @@ func (c *command) triggerCmds() []*cobra.Command {
 	}
 	show := &cobra.Command{
 		Use: "show NAME", Short: "Show what a trigger knows, and its firings with the time of each step", Args: cobra.ExactArgs(1),
-		Example: "  andon triggers show provider-fails",
+		Example: "  andon plan triggers show provider-fails",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/triggers/"+url.PathEscape(args[0]), func(t *api.Trigger) error { return c.printTrigger(cmd.Context(), t) })
 		},
@@ -30,7 +30,7 @@ func (c *command) triggerCmds() []*cobra.Command {
 	cmd := &cobra.Command{
 		Use: "triggers", Short: "The triggers of the plan: what they count, when they fired, and when they would have", Args: term.NoneBelow,
 		Long:    "Triggers are declared in the plan, under triggers. When one fires, it opens an incident, and may apply the temporary containment\nthat the plan has authorised.",
-		Example: "  andon triggers\n  andon triggers show provider-fails\n  andon triggers test --since 7d",
+		Example: "  andon plan triggers\n  andon plan triggers show provider-fails\n  andon plan triggers test --since 7d",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listTriggers(cmd) },
 	}
 	cmd.AddCommand(list, show, c.triggerSubjectsCmd(), c.triggerTestCmd())
@@ -79,7 +79,7 @@ func (c *command) printTrigger(ctx context.Context, t *api.Trigger) error {
 		c.Printf("  seen %s, %s\n", f.Times.Seen.In(c.Now().Location()).Format("15:04:05.00"), f.Times)
 		switch {
 		case f.Run != "":
-			c.Printf("  applied as %s: %s\n", f.Run, words.Command("runs", "show", f.Run))
+			c.Printf("  applied as %s: %s\n", f.Run, words.Command("playbooks", "runs", "show", f.Run))
 		case f.Why != "":
 			c.Printf("  not applied, since %s\n", f.Why)
 		}
@@ -135,8 +135,8 @@ func (c *command) triggerSubjectsCmd() *cobra.Command {
 	since := "24h"
 	cmd := &cobra.Command{
 		Use: "subjects NAME", Short: "Print the users, keys, orgs or models for which a trigger has fired, one a line", Args: cobra.ExactArgs(1),
-		Long:    "Print the users, keys, orgs or models for which a trigger has fired, one a line, as andon list load reads them.\nExercises, and incidents that were closed as false alarms, are left out.",
-		Example: "  andon triggers subjects key-is-unusual --since 2h",
+		Long:    "Print the users, keys, orgs or models for which a trigger has fired, one a line, as andon callers lists load reads them.\nExercises, and incidents that were closed as false alarms, are left out.",
+		Example: "  andon plan triggers subjects key-is-unusual --since 2h",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := "/triggers/" + url.PathEscape(args[0]) + "/subjects?" + url.Values{"since": {since}, "limit": {"1000000"}}.Encode()
 			return term.Show(c.Command, cmd, path, func(v *api.TriggerSubjects) error {

@@ -18,7 +18,7 @@ func (c *command) triggerTestCmd() *cobra.Command {
 		Long: `Count the stored signals again, and show when triggers would have fired, how the incidents of
 that time were closed, and whom the temporary containment of their playbooks would have
 restricted. Nothing is changed.`,
-		Example: "  andon triggers test --since 7d\n  andon triggers test provider-fails\n  andon triggers test --plan plan",
+		Example: "  andon plan triggers test --since 7d\n  andon plan triggers test provider-fails\n  andon plan triggers test --plan plan",
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if body.Triggers = names; dir != "" {
 				p, err := c.loadPlan(dir)

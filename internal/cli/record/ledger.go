@@ -257,7 +257,7 @@ func (c *command) ledgerExportCmd() *cobra.Command {
 		Use: "export", Short: "Export the ledger as JSON lines, with its checkpoint at the end", Args: cobra.NoArgs,
 		Long: `Export the ledger as JSON lines, with its checkpoint at the end. The separate program
 andon-verify verifies such a file with only the public key. With --server, or without a data
-folder, the export comes from the control plane. "andon incident export" has one incident, and
+folder, the export comes from the control plane. "andon incidents export" has one incident, and
 "andon ledger read" prints an export in words.
 
 Personal values (personal notes, typed notices, the texts and contacts of appeals, reports and concerns, the wording

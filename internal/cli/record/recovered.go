@@ -33,9 +33,9 @@ func whatOf(r *api.Recovered, now time.Time) string {
 func (c *command) recoveredCmds() []*cobra.Command {
 	return []*cobra.Command{
 		c.recoveredCmd("adopt", "Keep a correction that was recovered after a restore; without an id: list them",
-			`  andon adopt c-7 --reason "still needed"`),
+			`  andon backups adopt c-7 --reason "still needed"`),
 		c.recoveredCmd("drop", "End a correction that was recovered after a restore, as andon lift does",
-			`  andon drop c-7 --reason "was lifted after the backup"`),
+			`  andon backups drop c-7 --reason "was lifted after the backup"`),
 	}
 }
 
@@ -165,7 +165,7 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 			c.Printf("a request to end %s waits for approval: andon approvals show %s\n", r.ID, r.Approval)
 		}
 		if r.StandIn != "" {
-			c.Printf("%s: %s\n", r.StandIn, term.QuoteAll([]string{"drop", r.ID}))
+			c.Printf("%s: %s\n", r.StandIn, term.QuoteAll([]string{"backups", "drop", r.ID}))
 		}
 		c.printBeside(r)
 	}

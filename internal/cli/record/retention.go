@@ -26,10 +26,10 @@ func (c *command) retentionCmds() []*cobra.Command {
 If a new plan keeps data for a shorter time than the plan before, it takes effect seven days
 later. Until then this list shows what it will erase, in the state "notice". Data that an open
 incident, decision, run, review, approval request or legal hold needs is not erased.`,
-		Example: `  andon retention --state held
-  andon retention hold i-7 --reason "claim of globex" --reference "A 12/26"
-  andon retention release lh-1 --reason "settled"
-  andon retention clock 2026-11-26T09:30:00Z --reason "the control plane was off for a week"`,
+		Example: `  andon ledger retention --state held
+  andon ledger retention hold i-7 --reason "claim of globex" --reference "A 12/26"
+  andon ledger retention release lh-1 --reason "settled"
+  andon ledger retention clock 2026-11-26T09:30:00Z --reason "the control plane was off for a week"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"class": class, "state": state, "limit": strconv.Itoa(limit)})
 			return term.Show(c.Command, cmd, "/retention?"+q.Encode(), func(v *api.Retention) error {
@@ -111,10 +111,10 @@ func (c *command) retentionHoldCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "hold WHAT", Short: "Place a legal hold: what it covers is not erased automatically", Args: term.Exactly(1),
 		Long:    "Place a legal hold on an incident (i-7), an evidence (e-3), a concern (k-2), a class of records (evidence) or everything. It takes effect at once.",
-		Example: `  andon retention hold i-7 --reason "claim of globex" --reference "A 12/26"`,
+		Example: `  andon ledger retention hold i-7 --reason "claim of globex" --reference "A 12/26"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Of = args[0]
-			return c.actHold(cmd, "/retention/holds", body, "release it: andon retention release %s\n")
+			return c.actHold(cmd, "/retention/holds", body, "release it: andon ledger retention release %s\n")
 		},
 	}
 	term.AddReason(cmd, &body.Reason)
@@ -153,17 +153,17 @@ func (c *command) retentionClockCmd() *cobra.Command {
 		Long: `Confirm the time. If the time in the ledger jumps by more than a day, nothing is erased until you
 confirm it, since a wrong clock could erase everything. Read the time from another clock than that
 of the control plane, and give it in RFC 3339. It must be within an hour of the control plane's.`,
-		Example: `  andon retention clock 2026-11-26T09:30:00Z --reason "the control plane was off for a week"`,
+		Example: `  andon ledger retention clock 2026-11-26T09:30:00Z --reason "the control plane was off for a week"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			now, err := time.Parse(time.RFC3339, args[0])
 			if err != nil {
-				return term.Usagef("andon retention clock 2026-11-26T09:30:00Z", "%q is not a time in RFC 3339", args[0])
+				return term.Usagef("andon ledger retention clock 2026-11-26T09:30:00Z", "%q is not a time in RFC 3339", args[0])
 			}
 			if err := c.Need(&reason, "--reason", "the control plane was off"); err != nil {
 				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/retention/clock", map[string]any{"now": now, "reason": reason}, func(*struct{}) error {
-				c.Printf("the time is confirmed; data that is due will be erased in the next run: andon retention --state due\n")
+				c.Printf("the time is confirmed; data that is due will be erased in the next run: andon ledger retention --state due\n")
 				return nil
 			})
 		},

@@ -21,7 +21,7 @@ func (c *command) unmaskCmd() *cobra.Command {
 plan for the act unmask say who may, and whether others have to approve. Then run the same
 command again once they have: you can see the name for 24 hours. The ledger records the
 pseudonym and the reason, not the name. To block a user, the pseudonym is enough.`,
-		Example: `  andon unmask '~3f9a0c1d5e7b2468' --reason "to notify the customer" --incident i-7`,
+		Example: `  andon callers unmask '~3f9a0c1d5e7b2468' --reason "to notify the customer" --incident i-7`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&x.Reason, "--reason", "to notify the customer"); err != nil {
 				return err
@@ -37,7 +37,7 @@ pseudonym and the reason, not the name. To block a user, the pseudonym is enough
 			})
 			if waits := (*client.Waiting)(nil); errors.As(err, &waits) && c.Output != "json" {
 				err = c.Waited(waits)
-				c.Printf("once it is approved: %s\n", term.QuoteAll(append([]string{"unmask"}, words.Operands([]string{x.User}, "--reason", x.Reason)...)))
+				c.Printf("once it is approved: %s\n", term.QuoteAll(append([]string{"callers", "unmask"}, words.Operands([]string{x.User}, "--reason", x.Reason)...)))
 			}
 			return err
 		},

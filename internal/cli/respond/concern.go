@@ -44,11 +44,11 @@ func (c *command) concernRaiseCmd() *cobra.Command {
 	var named bool
 	cmd := &cobra.Command{
 		Use: "raise --topic TOPIC --text TEXT", Short: "Raise a concern; the receipt is shown once", Args: term.NoneBelow,
-		Example: `  andon concern raise --topic dangerous_capability --about sim-large --text "…"
-  andon concern raise --topic process --text - < what-i-saw.txt`,
+		Example: `  andon signals concerns raise --topic dangerous_capability --about sim-large --text "…"
+  andon signals concerns raise --topic process --text - < what-i-saw.txt`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if topic == "" || text == "" {
-				return term.Usagef(`andon concern raise --topic other --text "what you saw"`, "--topic and --text are needed")
+				return term.Usagef(`andon signals concerns raise --topic other --text "what you saw"`, "--topic and --text are needed")
 			}
 			text, err := c.longText(text)
 			if err != nil {
@@ -70,7 +70,7 @@ func (c *command) concernRaiseCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(got)
 			}
-			c.Printf("%s\n%s\n%s\nlook: andon concern status --receipt %s\n", got.Receipt, got.Next, reportInGoodFaith, got.Receipt)
+			c.Printf("%s\n%s\n%s\nlook: andon signals concerns status --receipt %s\n", got.Receipt, got.Next, reportInGoodFaith, got.Receipt)
 			return nil
 		},
 	}
@@ -217,7 +217,7 @@ func (c *command) concernShowCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/concerns/"+url.PathEscape(args[0]), func(k *api.Concern) error {
 				c.printConcern(k)
-				c.Printf("next: andon concern move %s acknowledged\n", k.ID)
+				c.Printf("next: andon signals concerns move %s acknowledged\n", k.ID)
 				return nil
 			})
 		},

@@ -53,7 +53,7 @@ func (c *command) optionsFrom(name string) (map[string]jsontext.Value, error) {
 		return nil, fmt.Errorf("read options: %w", err)
 	}
 	if len(data) > maxOptionsFile {
-		return nil, term.Usagef("refer to a list by name instead of including its entries (andon list)", "%s is larger than 1 MiB", name)
+		return nil, term.Usagef("refer to a list by name instead of including its entries (andon callers lists)", "%s is larger than 1 MiB", name)
 	}
 	if data, err = textfile.Decode(data); err != nil {
 		return nil, fmt.Errorf("read %s: %w", name, err)
@@ -76,13 +76,13 @@ func (c *command) decisionOpenCmd() *cobra.Command {
 	var models, values []string
 	cmd := &cobra.Command{
 		Use: "open [QUESTION] [--threat THREAT] [model=NAME | key=ID | …] [--options FILE]", Short: "Open a decision, with the proposed steps against a threat, your own options, or both", Args: cobra.ArbitraryArgs,
-		Long: `Open a decision. This applies nothing. --threat adds the corrections that andon propose shows as options, narrowest first;
+		Long: `Open a decision. This applies nothing. --threat adds the corrections that andon corrections suggest shows as options, narrowest first;
 for a threat of the plan it also adds the steps of its playbooks. --options reads a list of options as JSON ("-": standard
 input), each with a title and what it does: "apply" (corrections), "lift" (ids), "restore" ({"before": "c-1"}) or "playbook"
 ({"name": …, "step": …}).`,
-		Example: `  andon decide open --threat tool_misuse --model sim-large --incident i-3
-  andon decide open --threat account_misuse key=k-2
-  andon decide open "does the stop stay over the week-end?" --options options.json --within 4h --default "keep it"`,
+		Example: `  andon incidents decisions create --threat tool_misuse --model sim-large --incident i-3
+  andon incidents decisions create --threat account_misuse key=k-2
+  andon incidents decisions create "does the stop stay over the week-end?" --options options.json --within 4h --default "keep it"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			scope := correction.Scope{Models: models}
 			question, err := questionAndScope(args, &scope)
@@ -100,7 +100,7 @@ input), each with a title and what it does: "apply" (corrections), "lift" (ids),
 				}
 			}
 			if options == "" && threat == "" {
-				return term.Usagef("andon decide open --help", "--threat or --options is required: the options to choose from")
+				return term.Usagef("andon incidents decisions create --help", "--threat or --options is required: the options to choose from")
 			}
 			if threat != "" {
 				body["case"] = map[string]any{"threat": threat, "scope": scope}
@@ -126,7 +126,7 @@ input), each with a title and what it does: "apply" (corrections), "lift" (ids),
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&threat, "threat", "", "use the proposed corrections against this threat as options (see andon propose)")
+	f.StringVar(&threat, "threat", "", "use the proposed corrections against this threat as options (see andon corrections suggest)")
 	f.StringSliceVar(&models, "model", nil, "models that the threat concerns (default: all, or those of the threat in the plan)")
 	f.StringArrayVar(&values, "var", nil, "variable for the playbooks against the threat, NAME=VALUE")
 	f.StringVar(&options, "options", "", "file with options as JSON; - reads standard input")
@@ -150,7 +150,7 @@ func questionAndScope(args []string, scope *correction.Scope) (question string, 
 			}
 		}
 		if question != "" {
-			return "", term.Usagef(`andon decide open "does the stop stay?" --options options.json`, "give one question, in quotes")
+			return "", term.Usagef(`andon incidents decisions create "does the stop stay?" --options options.json`, "give one question, in quotes")
 		}
 		question = arg
 	}
@@ -198,7 +198,7 @@ func (c *command) decisionCompareCmd() *cobra.Command {
 func optionNumber(decision, what, text string) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		return 0, term.Usagef("1 for the first; they are in: "+words.Command("decide", "show", decision), "%q is not the number of %s", text, what)
+		return 0, term.Usagef("1 for the first; they are in: "+words.Command("incidents", "decisions", "show", decision), "%q is not the number of %s", text, what)
 	}
 	return n, nil
 }
@@ -235,11 +235,11 @@ func (c *command) decisionDoCmd() *cobra.Command {
 		Use: "do ID [OPTION] --reason TEXT", Short: "Choose an option and carry it out at once", Args: cobra.RangeArgs(1, 2),
 		Long: `Choose an option by its number or title. The decision and its changes are recorded in one transaction: all of them or none.
 Changes that tighten take effect at once; changes that loosen wait for the approvals that they need. Decisions of
-playbook runs are made with the same command, by the id that andon decide ls shows: r-3.2 is the second step of run r-3,
+playbook runs are made with the same command, by the id that andon incidents decisions list shows: r-3.2 is the second step of run r-3,
 and r-3 is its temporary containment (stop-gap).`,
-		Example: `  andon decide do d-1 2 --reason "stops the leak" --not-broader "three orgs depend on it" --criterion "no leak for a day" --review 4h
-  andon decide do d-1 1 --reason "a false alarm: the log shows our own test"
-  andon decide do r-3.2 2 --reason "still three orgs an hour"`,
+		Example: `  andon incidents decisions do d-1 2 --reason "stops the leak" --not-broader "three orgs depend on it" --criterion "no leak for a day" --review 4h
+  andon incidents decisions do d-1 1 --reason "a false alarm: the log shows our own test"
+  andon incidents decisions do r-3.2 2 --reason "still three orgs an hour"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			option := ""
 			if len(args) == 2 {
@@ -343,7 +343,7 @@ func (c *command) dissentCmd() *cobra.Command {
 	var prefer int
 	cmd := &cobra.Command{
 		Use: "dissent ID [TEXT]", Short: "Record your dissent, before or after a decision; it is kept permanently", Args: cobra.RangeArgs(1, 2),
-		Example: `  andon decide dissent d-1 "it reaches nobody who does this" --prefer 3`,
+		Example: `  andon incidents decisions dissent d-1 "it reaches nobody who does this" --prefer 3`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text := strings.Join(args[1:], "")
 			if err := c.Need(&text, "TEXT", "what you would do instead"); err != nil {
@@ -367,8 +367,8 @@ func (c *command) criteriaCmd() *cobra.Command {
 	var unmet bool
 	cmd := &cobra.Command{
 		Use: "criteria ID [NUMBER --evidence TEXT]", Short: "List the conditions for lifting, or mark one as met, with evidence", Args: cobra.RangeArgs(1, 2),
-		Example: `  andon decide criteria d-1
-  andon decide criteria d-1 2 --evidence "probe 17 passed on all three gateways"`,
+		Example: `  andon incidents decisions criteria d-1
+  andon incidents decisions criteria d-1 2 --evidence "probe 17 passed on all three gateways"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 {
 				return c.showCriteria(cmd, args[0])
@@ -388,7 +388,7 @@ func (c *command) criteriaCmd() *cobra.Command {
 				if unmet {
 					return ""
 				}
-				return fmt.Sprintf(`undo: andon decide criteria %s %d --unmet`, d.ID, n)
+				return fmt.Sprintf(`undo: andon incidents decisions criteria %s %d --unmet`, d.ID, n)
 			})
 		},
 	}

@@ -37,7 +37,7 @@ func (c *command) decisionListCmd() *cobra.Command {
 
 func (c *command) printDecisions(list *api.DecisionList) error {
 	if len(list.Decisions)+len(list.Choices) == 0 {
-		c.Printf("no decisions\nto open one: andon decide open --help\n")
+		c.Printf("no decisions\nto open one: andon incidents decisions create --help\n")
 		return nil
 	}
 	if len(list.Decisions) > 0 {
@@ -75,7 +75,7 @@ func (c *command) printDecisions(list *api.DecisionList) error {
 		for n, o := range x.Options {
 			options = append(options, strconv.Itoa(n+1)+" "+o)
 		}
-		c.Printf("  %s  %s (%s; default %s), %s%s\n    andon decide do %s\n", what, c.Cut(x.Question, 60), strings.Join(options, " | "), cmp.Or(x.Default, "none"), term.Until(x.Due, c.Now()), late, x.ID)
+		c.Printf("  %s  %s (%s; default %s), %s%s\n    andon incidents decisions do %s\n", what, c.Cut(x.Question, 60), strings.Join(options, " | "), cmp.Or(x.Default, "none"), term.Until(x.Due, c.Now()), late, x.ID)
 	}
 	return nil
 }
@@ -149,7 +149,7 @@ func (c *command) printQuestion(d *api.DecisionRecord) error {
 	}
 	if d.State == incident.DecisionOpen {
 		role := c.By(context.Background(), authority.Decide)
-		c.PrintfFor(term.Runner(role != ""), "decide%s: andon decide do %s\n", role, d.ID)
+		c.PrintfFor(term.Runner(role != ""), "decide%s: andon incidents decisions do %s\n", role, d.ID)
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (c *command) printAround(d *api.DecisionRecord, row func(name, text string)
 		row("in force", "nothing on this matter")
 	}
 	for _, x := range d.Others {
-		row("also open", x.ID+" "+x.Question+": andon decide show "+x.ID)
+		row("also open", x.ID+" "+x.Question+": andon incidents decisions show "+x.ID)
 	}
 	for _, x := range d.Outcomes {
 		if d.Decided != nil {

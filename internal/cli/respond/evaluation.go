@@ -20,8 +20,8 @@ func (c *command) signalEvaluationCmd() *cobra.Command {
 		Use: "evaluation NAME --score NUMBER", Aliases: []string{"eval"}, Short: "Send the result of an evaluation, such as from CI", Args: term.Exactly(1),
 		Long: `Send the result of an evaluation. Triggers of the plan see each result as evaluation.finished.
 A result that fails --min or --max is also an evaluation.failed, and opens a triage case.`,
-		Example: `  andon signal evaluation refusals --model sim-large --score 0.93 --min 0.95 --run build-812
-  andon signal evaluation refusals --model sim-large --failed --text "the run timed out"`,
+		Example: `  andon signals evaluation refusals --model sim-large --score 0.93 --min 0.95 --run build-812
+  andon signals evaluation refusals --model sim-large --failed --text "the run timed out"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, f := range []struct {
 				flag, text string

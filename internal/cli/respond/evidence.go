@@ -46,13 +46,13 @@ func (c *command) evidenceTakeCmd() *cobra.Command {
 corrections in force and how they were compiled, filters, limits and their usage, calls in
 flight, recent refusals, and the system prompts that callers used recently. For corrections of
 an incident that alter the system, Andon takes a snapshot by itself.`,
-		Example: `  andon evidence take --incident i-7 --reason "before the rollback"`,
+		Example: `  andon incidents evidence take --incident i-7 --reason "before the rollback"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if without {
 				body.Prompts = new(bool)
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/evidence", body, func(v *api.EvidenceView) error {
-				c.printEvidence(v, "to save it: andon evidence get %s; the sealed document stays with the ledger\n")
+				c.printEvidence(v, "to save it: andon incidents evidence get %s; the sealed document stays with the ledger\n")
 				return nil
 			})
 		},
@@ -223,7 +223,7 @@ func (c *command) evidenceGetCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(map[string]any{"file": file, "proof": file + ".proof", "size": len(data)})
 			}
-			c.Printf("%s  %d bytes\n%s.proof\nto check them on any machine: andon evidence verify --help\n", file, len(data), file)
+			c.Printf("%s  %d bytes\n%s.proof\nto check them on any machine: andon incidents evidence verify --help\n", file, len(data), file)
 			return nil
 		},
 	}
@@ -254,7 +254,7 @@ func (c *command) evidenceVerifyCmd() *cobra.Command {
 		Use: "verify FILE [--proof FILE.proof] [--public-key FILE]", Short: "Check a document against the ledger, offline", Args: term.Exactly(1),
 		Long: `Check offline that a document is the one that was sealed: its SHA-256 matches the ledger entry,
 and the entry is in the ledger that the key signed.`,
-		Example: `  andon evidence verify e-1.json --public-key ledger.pub`,
+		Example: `  andon incidents evidence verify e-1.json --public-key ledger.pub`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if proof == "" {
 				proof = args[0] + ".proof"
@@ -270,7 +270,7 @@ and the entry is in the ledger that the key signed.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&proof, "proof", "", "`file` with the proof, from andon evidence get (default: FILE.proof)")
+	f.StringVar(&proof, "proof", "", "`file` with the proof, from andon incidents evidence get (default: FILE.proof)")
 	f.StringVar(&key, "public-key", "", "`file` of the ledger's public key (default: that of the data folder)")
 	f.StringVar(&data, "data", "", term.DataHelp)
 	return cmd
@@ -287,18 +287,18 @@ func (c *command) evidenceVerify(file, proof, key string) error {
 	}
 	content, err := read(file)
 	if err != nil {
-		return term.IfMissing(fmt.Errorf("verify evidence: %w", err), "to write the document and its proof: andon evidence get --help")
+		return term.IfMissing(fmt.Errorf("verify evidence: %w", err), "to write the document and its proof: andon incidents evidence get --help")
 	}
 	p, err := read(proof)
 	if err != nil {
-		return term.IfMissing(fmt.Errorf("verify evidence: %w", err), "to write the document and its proof: andon evidence get --help")
+		return term.IfMissing(fmt.Errorf("verify evidence: %w", err), "to write the document and its proof: andon incidents evidence get --help")
 	}
 	v, err := ledger.ReadVerifier(key)
 	if err != nil {
 		return term.IfMissing(err, term.WhereKey)
 	}
 	if err := json.Unmarshal(p, new(jsontext.Value)); term.EndsEarly(err) {
-		return term.Incomplete(proof, "it is cut off", "write the document and its proof again: andon evidence get --help")
+		return term.Incomplete(proof, "it is cut off", "write the document and its proof again: andon incidents evidence get --help")
 	}
 	var sealed sealedText
 	if err := checkEvidence(content, p, &sealed); err != nil {
@@ -339,7 +339,7 @@ type sealedText struct {
 func checkEvidence(content, beside []byte, out *sealedText) error {
 	var p api.EvidenceProof
 	if err := json.Unmarshal(beside, &p); err != nil || p.Entry == "" {
-		return errors.New("the proof cannot be read: it is not one of andon evidence get")
+		return errors.New("the proof cannot be read: it is not one of andon incidents evidence get")
 	}
 	var e struct {
 		Seq  uint64     `json:"seq"`
@@ -352,7 +352,7 @@ func checkEvidence(content, beside []byte, out *sealedText) error {
 	sum := sha256.Sum256(content)
 	if digest := hex.EncodeToString(sum[:]); digest != e.Body.SHA256 || int64(len(content)) != e.Body.Size {
 		if int64(len(content)) < e.Body.Size {
-			return fmt.Errorf("the document is incomplete or was changed: it has %d bytes, and entry %d sealed %d; get it again: andon evidence get %s -f NEW-FILE", len(content), e.Seq, e.Body.Size, e.Body.ID)
+			return fmt.Errorf("the document is incomplete or was changed: it has %d bytes, and entry %d sealed %d; get it again: andon incidents evidence get %s -f NEW-FILE", len(content), e.Seq, e.Body.Size, e.Body.ID)
 		}
 		return fmt.Errorf("the document has %d bytes and SHA-256 %s; entry %d sealed %d bytes with %s", len(content), digest, e.Seq, e.Body.Size, e.Body.SHA256)
 	}

@@ -71,7 +71,7 @@ func (c *command) printIncident(v *api.Incident, runs []api.Run) error {
 	for _, w := range v.Warnings {
 		p.row("check", w)
 	}
-	p.row("timeline", strconv.Itoa(v.Entries)+" in all: andon incident timeline "+v.ID)
+	p.row("timeline", strconv.Itoa(v.Entries)+" in all: andon incidents timeline "+v.ID)
 	return nil
 }
 
@@ -140,9 +140,9 @@ func (p incidentPage) runs(live []api.Run) {
 		if len(ahead) > 0 {
 			text += "; still ahead: " + p.Cut(strings.Join(ahead, ", "), 80)
 		}
-		p.row("run", text+": andon runs show "+r.ID)
+		p.row("run", text+": andon playbooks runs show "+r.ID)
 		if r.StopGap == nil {
-			p.row("", "if it is no longer needed: "+term.QuoteAll([]string{"runs", "abort", r.ID, "--reason", "no longer needed"}))
+			p.row("", "if it is no longer needed: "+term.QuoteAll([]string{"playbooks", "runs", "abort", r.ID, "--reason", "no longer needed"}))
 		}
 	}
 }
@@ -242,9 +242,9 @@ func (c *command) incidentOpenCmd() *cobra.Command {
 	var mark markFlags
 	cmd := &cobra.Command{
 		Use: "open [TITLE]", Short: "Open an incident, directly or from triage cases", Args: cobra.MaximumNArgs(1),
-		Example: `  andon incident open "wrong doses in answers" --model sim-large --harm serious_health:suspected
-  andon incident open "drill in November" --exercise
-  andon incident open "odd answers" --case t-3`,
+		Example: `  andon incidents create "wrong doses in answers" --model sim-large --harm serious_health:suspected
+  andon incidents create "drill in November" --exercise
+  andon incidents create "odd answers" --case t-3`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			facts, err := harmFlag(harm)
 			if err != nil {
@@ -303,17 +303,17 @@ func (c *command) titleOf(cmd *cobra.Command, args, cases []string) (title strin
 // undoOpen returns the commands that close an incident opened by mistake.
 func undoOpen(id string, exercise bool, facts []incident.Fact) string {
 	if exercise {
-		return "andon incident close " + id + ` exercise_ended`
+		return "andon incidents close " + id + ` exercise_ended`
 	}
 	undo := ""
 	if incident.FloorOf(facts).Worse(incident.Sev4) { // it cannot be closed as a false positive while harm is recorded
-		undo = "andon incident severity " + id
+		undo = "andon incidents severity " + id
 		for _, f := range facts {
 			undo += " --harm " + string(f.Harm) + ":ruled_out"
 		}
 		undo += `, then `
 	}
-	return undo + "andon incident close " + id + ` false_positive`
+	return undo + "andon incidents close " + id + ` false_positive`
 }
 
 // printFound prints where the words were found, and how far the search went.
@@ -344,7 +344,7 @@ func (c *command) incidentListCmd() *cobra.Command {
 			}
 			if texts {
 				if words == "" {
-					return term.Usagef(`andon incident ls --texts --search "wrong dose"`, "--texts needs --search")
+					return term.Usagef(`andon incidents list --texts --search "wrong dose"`, "--texts needs --search")
 				}
 				q.Set("in", "texts")
 			}

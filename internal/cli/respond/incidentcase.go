@@ -29,8 +29,8 @@ func (c *command) signalSendCmd() *cobra.Command {
 	var mark markFlags
 	cmd := &cobra.Command{
 		Use: "send TITLE --type TYPE --source SOURCE", Short: "Report an observation; it is added to a triage case", Args: term.Exactly(1),
-		Example: `  andon signal send "refusals fell by half" --type drift --source monitor --model sim-large --dedup drift-17
-  andon signal send "provider's alert" --type safety.alert --source provider --data alert.json`,
+		Example: `  andon signals send "refusals fell by half" --type drift --source monitor --model sim-large --dedup drift-17
+  andon signals send "provider's alert" --type safety.alert --source provider --data alert.json`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			body.Title, body.Severity = args[0], incident.Severity(severityFlag(severity))
 			if observed != "" {
@@ -296,7 +296,7 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 		row("source", p.Source+" was right in "+p.Says())
 	}
 	if v.Mute != "" {
-		row("muted", "andon mutes show "+v.Mute)
+		row("muted", "andon cases mutes show "+v.Mute)
 	}
 }
 
@@ -315,7 +315,7 @@ func (c *command) printTriage(v *api.TriageCase) error {
 	}
 	all := counted >= v.Count+v.Repeats
 	if !all {
-		c.Printf("  … more: andon signal ls --case %s\n", v.ID)
+		c.Printf("  … more: andon signals list --case %s\n", v.ID)
 	}
 	for _, e := range v.Entries {
 		if all || !strings.HasPrefix(e.Type, "signal.") {

@@ -117,7 +117,7 @@ func (c *command) incidentSplitCmd() *cobra.Command {
 	var severity string
 	cmd := &cobra.Command{
 		Use: "split ID TITLE --reason TEXT", Short: "Move a part of an incident into a new one", Args: term.Exactly(2),
-		Example: `  andon incident split i-7 "the other caller" --entry 812,815 --correction c-9 --reason "two causes"`,
+		Example: `  andon incidents split i-7 "the other caller" --entry 812,815 --correction c-9 --reason "two causes"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Title, body.Severity = args[1], incident.Severity(severityFlag(severity))
 			for _, e := range entries {
@@ -130,7 +130,7 @@ func (c *command) incidentSplitCmd() *cobra.Command {
 			if err := c.Need(&body.Reason, "--reason", "two causes"); err != nil {
 				return err
 			}
-			return c.incidentAct(cmd, http.MethodPost, "/incidents/"+url.PathEscape(args[0])+"/split", body, func(v *api.Incident) string { return "andon incident merge " + v.ID + " " + args[0] })
+			return c.incidentAct(cmd, http.MethodPost, "/incidents/"+url.PathEscape(args[0])+"/split", body, func(v *api.Incident) string { return "andon incidents merge " + v.ID + " " + args[0] })
 		},
 	}
 	f := cmd.Flags()
@@ -146,7 +146,7 @@ func (c *command) incidentCloseCmd() *cobra.Command {
 	var owners []string
 	cmd := &cobra.Command{
 		Use: "close ID REASON", Short: "Close an incident and abort its runs, with a reason: " + strings.Join(incident.Closings, ", "), Args: term.Exactly(2),
-		Example: "  andon incident close i-7 resolved --text \"model replaced\" --owner c-5=lead-1",
+		Example: "  andon incidents close i-7 resolved --text \"model replaced\" --owner c-5=lead-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Reason = args[1]
 			for _, o := range owners {
@@ -169,7 +169,7 @@ func (c *command) incidentCloseCmd() *cobra.Command {
 						c.Printf("warning: closing it aborted the run %s of %s; left open: %s\n", r.ID, r.Playbook, term.Dash(strings.Join(r.Open, "; ")))
 					}
 				}
-				return c.printIncidentAct(v, func(v *api.Incident) string { return "andon incident reopen " + v.ID })
+				return c.printIncidentAct(v, func(v *api.Incident) string { return "andon incidents reopen " + v.ID })
 			})
 		},
 	}
@@ -185,7 +185,7 @@ func (c *command) incidentAttachCmd() *cobra.Command {
 	var mark markFlags
 	cmd := &cobra.Command{
 		Use: "attach ID FILE", Short: "Attach a file; its media type is detected from its content", Args: term.Exactly(2),
-		Example: "  andon incident attach i-7 answers.json\n  andon incident attach i-7 capture.bin --type application/octet-stream",
+		Example: "  andon incidents attach i-7 answers.json\n  andon incidents attach i-7 capture.bin --type application/octet-stream",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			m, err := mark.marking()
 			if err != nil {
@@ -239,7 +239,7 @@ func (c *command) incidentAttachCmd() *cobra.Command {
 				if len(v.Attachments) == 0 {
 					return ""
 				}
-				return "andon incident detach " + v.ID + " " + v.Attachments[len(v.Attachments)-1].ID
+				return "andon incidents detach " + v.ID + " " + v.Attachments[len(v.Attachments)-1].ID
 			})
 		},
 	}
@@ -296,7 +296,7 @@ ledger. Files and the texts of personal notes are left out. To check the export 
   andon ledger verify --export FILE --public-key ledger.pub
 
 ` + term.ClearTextHelp,
-		Example: "  andon incident export i-7 -f i-7.jsonl",
+		Example: "  andon incidents export i-7 -f i-7.jsonl",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.SaveEntries(c.Command, file, func(w io.Writer) error {
 				return c.Copy(cmd.Context(), "/incidents/"+url.PathEscape(args[0])+"/export", w)

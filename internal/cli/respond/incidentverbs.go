@@ -43,39 +43,39 @@ var (
 )
 
 var incidentVerbs = []recordVerb{
-	{use: "note ID [TEXT]", short: "Add a note", args: []string{"text"}, path: "notes", example: `  andon incident note i-7 "the caller uses two keys" --ref c-5
-  andon incident note i-7 "the provider called" --at "yesterday 18:40"
-  andon incident note i-7 "the reporter is …" --personal`,
+	{use: "note ID [TEXT]", short: "Add a note", args: []string{"text"}, path: "notes", example: `  andon incidents note i-7 "the caller uses two keys" --ref c-5
+  andon incidents note i-7 "the provider called" --at "yesterday 18:40"
+  andon incidents note i-7 "the reporter is …" --personal`,
 		flags: []recordFlag{{name: "at", field: "happened_at", help: "when it happened, such as 20m ago or 14:05 (default: now); the timeline shows it there"}, {name: "ref", field: "refs", help: "source: c-5, a-1, a URL", many: true}, {name: "personal", field: "personal", help: "it has personal data: store it separately, so that it can be erased", yes: true}}},
 	{use: "status ID STATUS", short: "Change the status: investigating, contained, recovering, resolved", args: []string{"to"}, path: "status", flags: []recordFlag{reasonFlag},
 		undo: func(id string, next []incident.Status, _ []string) string {
 			if !slices.Contains(next, incident.StatusInvestigating) {
 				return ""
 			}
-			return "andon incident status " + id + " investigating"
+			return "andon incidents status " + id + " investigating"
 		}},
-	{use: "severity ID [SEVERITY]", short: "Add facts of harm, or set the severity", args: []string{"?severity"}, path: "severity", example: "  andon incident severity i-7 --harm rights:suspected\n  andon incident severity i-7 2",
+	{use: "severity ID [SEVERITY]", short: "Add facts of harm, or set the severity", args: []string{"?severity"}, path: "severity", example: "  andon incidents severity i-7 --harm rights:suspected\n  andon incidents severity i-7 2",
 		flags: []recordFlag{{name: "harm", field: "harm", help: "fact, `HARM[:known|suspected|ruled_out]`: " + strings.Join(harmNames(), ", "), many: true}, {name: "reason", field: "reason", help: "why; required to lower the severity", needed: true}}},
-	{use: "role ID ROLE OPERATOR", short: "Assign a role, or hand over command", args: []string{"role", "operator"}, path: "roles", example: "  andon incident role i-7 commander lead-1 --text \"two keys blocked; see h-1\"",
+	{use: "role ID ROLE OPERATOR", short: "Assign a role, or hand over command", args: []string{"role", "operator"}, path: "roles", example: "  andon incidents role i-7 commander lead-1 --text \"two keys blocked; see h-1\"",
 		flags: []recordFlag{{name: "end", field: "end", help: "end the role", yes: true}, {name: "text", field: "text", help: "handover notes"}}},
 	{use: "hypothesis ID [TEXT]", short: "Add a hypothesis, or change one (--change h-1)", args: []string{"?text"}, path: "hypotheses",
 		flags: []recordFlag{{name: "change", field: "id", help: "`hypothesis` to change"}, {name: "confidence", field: "confidence", help: "0 to 1", read: readNumber}, {name: "status", field: "status", help: "open, confirmed, refuted or set_aside"},
 			{name: "for", field: "for", help: "evidence for it", many: true, read: readEvidence}, {name: "against", field: "against", help: "evidence against it", many: true, read: readEvidence}, reasonFlag}},
 	{use: "time ID NAME [VALUE]", short: "Record when something happened, as precisely as it is known", long: "Record when something happened. NAME is one of\n  " + term.WrapWords(incident.TimeNames) + "\nWrite VALUE as precisely as it is known: 2026, 2026-11, 2026-11-26, 2026-11-26T14Z, 2026-11-26T14:05Z,\nor as in other commands: 14:05, \"yesterday 18:40\", \"20m ago\".", args: []string{"name", "?value"}, path: "times",
-		example: "  andon incident time i-7 started_at \"yesterday 18:40\" --reason \"first wrong answer in the logs\"\n  andon incident time i-7 ended_at --status unknown --reason \"logs were lost\"",
+		example: "  andon incidents time i-7 started_at \"yesterday 18:40\" --reason \"first wrong answer in the logs\"\n  andon incidents time i-7 ended_at --status unknown --reason \"logs were lost\"",
 		flags:   []recordFlag{{name: "status", field: "status", help: "known, estimated or unknown"}, {name: "precision", field: "precision", help: "year to second (default: as VALUE is written)"}, reasonFlag}},
 	{use: "task ID [TEXT]", short: "Add a task, or change one (--change k-1 --status done)", args: []string{"?text"}, path: "tasks",
 		flags: []recordFlag{{name: "change", field: "id", help: "`task` to change"}, {name: "owner", field: "owner", help: "operator, by name or id, or a team of the plan"}, {name: "due", field: "due", help: "when, such as 2h or \"tomorrow 12:00\""},
 			{name: "status", field: "status", help: "open, done or dropped"}, reasonFlag}},
-	{use: "describe ID", short: "Correct the title, or add corrections that were made before", path: "describe", example: "  andon incident describe i-7 --correction c-5",
+	{use: "describe ID", short: "Correct the title, or add corrections that were made before", path: "describe", example: "  andon incidents update i-7 --correction c-5",
 		flags: []recordFlag{{name: "title", field: "title", help: "one line"}, {name: "correction", field: "corrections", help: "`corrections` that belong to it from now on", many: true}}},
 	{use: "near-miss ID PATTERN", short: "Record that it caused no harm, and what prevented it", args: []string{"pattern"}, path: "near-miss", flags: []recordFlag{{name: "barrier", field: "barrier", help: "what prevented the harm"}, textFlag}},
-	{use: "mark ID TLP", short: "Restrict who may see it: TLP label, and who needs to know", args: []string{"tlp"}, path: "marking", example: "  andon incident mark i-7 RED --operator lead-1,ann",
+	{use: "mark ID TLP", short: "Restrict who may see it: TLP label, and who needs to know", args: []string{"tlp"}, path: "marking", example: "  andon incidents mark i-7 RED --operator lead-1,ann",
 		flags: []recordFlag{{name: "operator", field: "operators", help: "`operators` who need to know, by name or id", many: true}, {name: "team", field: "teams", help: "teams that need to know", many: true}, {name: "role", field: "roles", help: "roles that need to know", many: true},
 			{name: "entry", field: "entry", help: "mark only this `entry` of the timeline", read: readEntry}, {name: "reason", field: "reason", help: "why; required to make it visible to more people", needed: true}}},
 	{use: "merge ID INTO", short: "Merge an incident into another; both keep their history", args: []string{"into"}, path: "merge", flags: []recordFlag{reasonFlag, {name: "confirm", field: "confirm", help: "merge even if some people can then no longer see it", yes: true}},
 		undo: func(id string, _ []incident.Status, a []string) string {
-			return "andon incident reopen " + id + "; " + a[0] + " keeps its severity"
+			return "andon incidents reopen " + id + "; " + a[0] + " keeps its severity"
 		}},
 	{use: "reopen ID", short: "Reopen a closed incident, or separate a merged one again", path: "reopen", flags: []recordFlag{reasonFlag, {name: "commander", field: "commander", help: "operator who leads, by name or id (default: you)"}}},
 }
@@ -142,7 +142,7 @@ func harmFlag(values []string) ([]incident.Fact, error) {
 		written, status, _ := strings.Cut(v, ":")
 		harm := strings.ReplaceAll(strings.ToLower(written), "-", "_")
 		if incident.HarmOf[incident.Harm(harm)] == "" {
-			hint := "the kinds of harm are in: andon incident severity --help"
+			hint := "the kinds of harm are in: andon incidents severity --help"
 			if meant := cmp.Or(harmWords[harm], correction.Nearest(harm, harmNames())); meant != "" {
 				hint = "--harm " + meant
 				if status != "" {
@@ -280,7 +280,7 @@ func (c *command) readTime(args []string, body map[string]any) error {
 	}
 	at, err := term.Past("VALUE", text, c.Now())
 	if err != nil {
-		return term.Usagef(term.QuoteAll([]string{"incident", "time", args[0], name, "yesterday 18:40"})+", or 2026-11-26, or 2026-11-26T14:05Z", "%q is not a time", text)
+		return term.Usagef(term.QuoteAll([]string{"incidents", "time", args[0], name, "yesterday 18:40"})+", or 2026-11-26, or 2026-11-26T14:05Z", "%q is not a time", text)
 	}
 	switch local := at.In(c.Now().Location()); {
 	case local.Format("15:04:05") == "00:00:00": // only a day was given
@@ -438,9 +438,9 @@ func (c *command) printIncidentAct(v *api.Incident, undo func(*api.Incident) str
 	}
 	c.PrintNext(v.Step.LineOr(v.NextStep))
 	if v.ReviewCompletedBy != "" {
-		c.Printf("check: %s has completed its review, which lists later changes: andon after-action show %s\n", v.ReviewCompletedBy, v.ID)
+		c.Printf("check: %s has completed its review, which lists later changes: andon postmortems show %s\n", v.ReviewCompletedBy, v.ID)
 	} else if (v.Status == incident.StatusContained || v.Status == incident.StatusClosed && v.Closing == incident.CloseResolved) && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {
-		c.Printf("its review is drafted: andon after-action show %s\n", v.ID)
+		c.Printf("its review is drafted: andon postmortems show %s\n", v.ID)
 	}
 	if u := undo(v); u != "" {
 		c.Printf("undo: %s\n", u)

@@ -17,7 +17,7 @@ import (
 func (c *command) muteCmds() []*cobra.Command {
 	mutes := c.muteListCmd("mutes")
 	mutes.AddCommand(c.muteListCmd("ls"), &cobra.Command{
-		Use: "show ID", Short: "Show a mute, with what it has hidden", Args: term.Exactly(1), Example: "  andon mutes show m-1",
+		Use: "show ID", Short: "Show a mute, with what it has hidden", Args: term.Exactly(1), Example: "  andon cases mutes show m-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/mutes/"+url.PathEscape(args[0]), c.printMute)
 		},
@@ -36,14 +36,14 @@ case, or give a type and at least one more value. Signals are still counted, and
 triggers go on. SEV-1, SEV-2 and what has no severity are never muted, nor a type, source or
 model that is younger than a week. A mute ends early when the severity rises or an hour has ten
 times the usual count.`,
-		Example: `  andon mute t-3 --preview
-  andon mute t-3 --for 2d --reason "the monitor is being fixed"
-  andon mute --type drift --source monitor --model sim-large --for 8h --reason "planned migration"`,
+		Example: `  andon cases mutes create t-3 --preview
+  andon cases mutes create t-3 --for 2d --reason "the monitor is being fixed"
+  andon cases mutes create --type drift --source monitor --model sim-large --for 8h --reason "planned migration"`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if len(args) == 1 {
 				body.Case = args[0]
 			} else if body.Type == "" {
-				return term.Usagef("andon mute t-3 --preview", "name a triage case, or give --type and at least one more value")
+				return term.Usagef("andon cases mutes create t-3 --preview", "name a triage case, or give --type and at least one more value")
 			}
 			if preview {
 				return term.Send(c.Command, cmd, http.MethodPost, "/mutes/preview", body, func(p *api.MutePreview) error {
@@ -70,7 +70,7 @@ times the usual count.`,
 				if !asks && m.LastWeek != nil {
 					c.Printf("%s", term.Lines(mutePreview(m.LastWeek)))
 				}
-				c.Printf("mute %s  %s  ends %s\nundo: andon unmute %s\n", m.ID, m.Says, term.Until(m.ExpiresAt, c.Now()), m.ID)
+				c.Printf("mute %s  %s  ends %s\nundo: andon cases mutes delete %s\n", m.ID, m.Says, term.Until(m.ExpiresAt, c.Now()), m.ID)
 				return nil
 			})
 		},
@@ -146,7 +146,7 @@ func (c *command) printMute(m *api.Mute) error {
 		c.Printf("%s\n", m.Ended)
 		return nil
 	}
-	c.Printf("so far: %s, and %s hidden%s\nends %s; earlier if the severity rises, or at %s signals in an hour\nend it now: andon unmute %s\n",
+	c.Printf("so far: %s, and %s hidden%s\nends %s; earlier if the severity rises, or at %s signals in an hour\nend it now: andon cases mutes delete %s\n",
 		term.Plural(m.Signals, "signal"), term.Plural(int64(m.Messages), "message"), listed(m.Cases), term.Until(m.ExpiresAt, c.Now()), term.Number(m.EndsAt), m.ID)
 	return nil
 }
@@ -154,7 +154,7 @@ func (c *command) printMute(m *api.Mute) error {
 func (c *command) unmuteCmd() *cobra.Command {
 	var body api.MuteEnd
 	cmd := &cobra.Command{
-		Use: "unmute ID", Short: "End a mute now", Args: term.Exactly(1), Example: "  andon unmute m-1",
+		Use: "unmute ID", Short: "End a mute now", Args: term.Exactly(1), Example: "  andon cases mutes delete m-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, "/mutes/"+url.PathEscape(args[0])+"/end", body, func(m *api.Mute) error {
 				c.Printf("%s\n", m.Ended)

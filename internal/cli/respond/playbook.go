@@ -115,10 +115,10 @@ func (c *command) playbookShowCmd() *cobra.Command {
 					c.Printf("running: %s\n", strings.Join(p.Runs, ", "))
 				}
 				if p.StopGap != nil {
-					c.Printf("to apply its containment: %s\n", term.QuoteAll(append([]string{"playbook", "stop-gap", p.Name}, needs(&p.Playbook)...)))
+					c.Printf("to apply its containment: %s\n", term.QuoteAll(append([]string{"playbooks", "contain", p.Name}, needs(&p.Playbook)...)))
 				}
 				if len(p.Steps) > 0 {
-					c.Printf("to run it:                %s\n", term.QuoteAll(append([]string{"playbook", "run", p.Name}, needs(&p.Playbook)...)))
+					c.Printf("to run it:                %s\n", term.QuoteAll(append([]string{"playbooks", "run", p.Name}, needs(&p.Playbook)...)))
 				}
 				return nil
 			})
@@ -184,8 +184,8 @@ func (c *command) playbookRunCmd() *cobra.Command {
 		Long: `Run a playbook of the plan in force. The run keeps the current text of the playbook, even
 if the plan changes later. Corrections that need no confirmation are applied at once, in
 your name and with your authority. All other steps wait for an operator or for their time.`,
-		Example: `  andon playbook run jailbreak --reason "phrase seen in three orgs" --incident i-7
-  andon playbook run --file mine.yaml --reason "nothing in the plan fits"`,
+		Example: `  andon playbooks run jailbreak --reason "phrase seen in three orgs" --incident i-7
+  andon playbooks run --file mine.yaml --reason "nothing in the plan fits"`,
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body, err := a.body(c)
@@ -237,13 +237,13 @@ func (c *command) playbookGapCmd() *cobra.Command {
 		Use: "stop-gap NAME --reason TEXT", Short: "Apply the temporary containment of a playbook at once, for a limited time",
 		Long: `Apply all corrections of a playbook's temporary containment (stop-gap) in one transaction:
 all of them or none. This gives you time to decide. Before the playbook's deadline, use
-andon runs decide to keep it longer (extend), start the full playbook (replace) or let it
+andon playbooks runs decide to keep it longer (extend), start the full playbook (replace) or let it
 end (lapse). Alarms are raised when half of the time and when 15 minutes are left.
 
 If no one decides, it stays in force, overdue, and is extended by a day at a time. It ends
 by itself at the deadline if the playbook has "then: lapse", and a day after the deadline
 if the control plane is down.`,
-		Example: `  andon playbook stop-gap jailbreak --reason "phrase seen in three orgs"`,
+		Example: `  andon playbooks contain jailbreak --reason "phrase seen in three orgs"`,
 		Args:    term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body, err := a.body(c)
@@ -266,7 +266,7 @@ func (c *command) playbookImportCmd() *cobra.Command {
 plan. This runs nothing and puts nothing in force; to use the playbook, add it to the plan
 and apply the plan. Corrections are imported where possible, and need confirmation before
 they are applied. Every other command becomes a task for a person, with its text shown.`,
-		Example: "  andon playbook import isolate.json --trust andon-ed25519:… --out plan/isolate.yaml",
+		Example: "  andon playbooks import isolate.json --trust andon-ed25519:… --out plan/isolate.yaml",
 		Args:    term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			doc, err := readBounded(args[0], 4<<20)
@@ -357,7 +357,7 @@ func (c *command) playbookExportCmd() *cobra.Command {
 	var asCACAO bool
 	cmd := &cobra.Command{
 		Use: "export NAME --cacao", Short: "Write a playbook as OASIS CACAO 2.0, signed with the key that signs orders", Args: term.Exactly(1),
-		Example: "  andon playbook export jailbreak --cacao > jailbreak.json",
+		Example: "  andon playbooks export jailbreak --cacao > jailbreak.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !asCACAO {
 				return term.Usagef("--cacao", "--cacao is required: the only format so far")
@@ -392,7 +392,7 @@ func (c *command) playbookSimulateCmd() *cobra.Command {
 who is needed, and the earliest and latest time at which it could be done. It also shows
 the steps that would be refused, with the current state and your authority. Decisions take
 their default unless --choose sets them.`,
-		Example: `  andon playbook simulate jailbreak --var orgs=acme --choose "widen=no" --at 2026-11-29T03:00:00Z`,
+		Example: `  andon playbooks simulate jailbreak --var orgs=acme --choose "widen=no" --at 2026-11-29T03:00:00Z`,
 		Args:    term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body := map[string]any{}

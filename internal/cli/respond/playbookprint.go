@@ -55,7 +55,7 @@ func (c *command) printRun(r *api.Run) error {
 	}
 	c.printPending(r.Pending, r)
 	if r.State == "running" {
-		c.Printf("to stop its steps: %s (what is in force stays; andon lift ends it)\n", term.QuoteAll([]string{"runs", "pause", r.ID}))
+		c.Printf("to stop its steps: %s (what is in force stays; andon lift ends it)\n", term.QuoteAll([]string{"playbooks", "runs", "pause", r.ID}))
 	}
 	if (r.State == "aborted" || r.State == "ended") && len(inForce) > 0 {
 		c.Printf("still in force: %s; to end one: andon lift %s\n", strings.Join(inForce, ", "), inForce[0])

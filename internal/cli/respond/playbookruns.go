@@ -66,7 +66,7 @@ func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
 		if v.criterion {
 			n, err := strconv.Atoi(args[1])
 			if err != nil || n < 1 {
-				return term.Usagef("andon runs met "+args[0]+" 1", "%s is not the number of a criterion; they are in: andon runs show %s", args[1], args[0])
+				return term.Usagef("andon playbooks runs met "+args[0]+" 1", "%s is not the number of a criterion; they are in: andon playbooks runs show %s", args[1], args[0])
 			}
 			body["criterion"] = n
 		}
@@ -99,8 +99,8 @@ func (c *command) runsDecideCmd() *cobra.Command {
 	var values []string
 	cmd := &cobra.Command{
 		Use: "decide RUN [STEP] CHOICE --reason TEXT", Short: "Decide in a run, or what follows a temporary containment: extend, replace or lapse",
-		Example: `  andon runs decide r-3 widen no --reason "still three orgs an hour"
-  andon runs decide r-2 extend --for 2h --reason "the fix is being tested"`,
+		Example: `  andon playbooks runs decide r-3 widen no --reason "still three orgs an hour"
+  andon playbooks runs decide r-2 extend --for 2h --reason "the fix is being tested"`,
 		Long: `Choose an option in a decision of a run. You can omit STEP if only one decision is open. For a
 temporary containment (stop-gap), choose what follows: extend (keep it longer), replace (start
 the full playbook) or lapse (let it end at its deadline; at once if that has passed). After
@@ -154,7 +154,7 @@ func (c *command) openDecision(cmd *cobra.Command, run string) (string, error) {
 	}
 	switch len(steps) {
 	case 0:
-		return "", term.Usagef("andon runs show "+r.ID, "%s needs no decision now", r.ID)
+		return "", term.Usagef("andon playbooks runs show "+r.ID, "%s needs no decision now", r.ID)
 	case 1:
 		return steps[0], nil
 	}
@@ -182,7 +182,7 @@ func (c *command) runsListCmd() *cobra.Command {
 			q := term.Query(map[string]string{"state": state, "incident": incident})
 			return term.Show(c.Command, cmd, strings.TrimSuffix("/runs?"+q.Encode(), "?"), func(list *api.RunList) error {
 				if len(list.Runs) == 0 {
-					c.Printf("no runs; the playbooks are in: andon playbook ls\n")
+					c.Printf("no runs; the playbooks are in: andon playbooks list\n")
 					return nil
 				}
 				rows := [][]string{{"RUN", "PLAYBOOK", "STATE", "STEPS", "CRITERIA", "IN FORCE", "BEGUN", "BY", "INCIDENT"}}

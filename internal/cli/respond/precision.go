@@ -43,7 +43,7 @@ Nothing else counts. If fewer than half of the last ten were right, the owner ge
 						owner = " for team " + t.Team
 					}
 					c.Printf("\ntask%s: %s from %s was right in %d of its last %d cases\nonce it is fixed: %s\n", owner, t.Type, t.Source, t.Right, t.Judged,
-						term.QuoteAll([]string{"signal", "reviewed", "--source", t.Source, "--type", t.Type, "--reason", "fixed"}))
+						term.QuoteAll([]string{"signals", "reviewed", "--source", t.Source, "--type", t.Type, "--reason", "fixed"}))
 				}
 				return nil
 			})
@@ -55,7 +55,7 @@ func (c *command) signalReviewedCmd() *cobra.Command {
 	var body api.DetectorReview
 	cmd := &cobra.Command{
 		Use: "reviewed --source SOURCE --type TYPE", Short: "Record the review of a source that was mostly wrong, which ends its task", Args: cobra.NoArgs,
-		Example: `  andon signal reviewed --source monitor --type drift --reason "threshold raised to 0.9"`,
+		Example: `  andon signals reviewed --source monitor --type drift --reason "threshold raised to 0.9"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := cmp.Or(c.Need(&body.Source, "--source", "source of the signals"), c.Need(&body.Type, "--type", "type of the signals"), c.Need(&body.Reason, "--reason", "what was changed")); err != nil {
 				return err

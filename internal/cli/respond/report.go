@@ -21,7 +21,7 @@ func (c *command) reportListCmd() *cobra.Command {
 	q := map[string]*string{}
 	cmd := &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List reports, newest first", Args: cobra.NoArgs,
-		Example: "  andon reports ls --status received",
+		Example: "  andon signals reports list --status received",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/reports?"+encoded(q), "reports", "no reports", []string{"ID", "RECEIVED", "STATUS", "KIND", "TOPIC", "MODEL", "CASE"}, func(v *api.Report) []string {
 				return []string{v.ID, term.Until(v.ReceivedAt, c.Now()), v.Status, v.Kind, v.Topic, term.Dash(v.Model), v.Case}
@@ -36,7 +36,7 @@ func (c *command) reportListCmd() *cobra.Command {
 func (c *command) reportShowCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "show ID", Short: "Show a report with its text and contact", Args: term.Exactly(1),
-		Example: "  andon reports show rp-482019375561",
+		Example: "  andon signals reports show rp-482019375561",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/reports/"+url.PathEscape(args[0]), func(v *api.Report) error {
 				c.Printf("%s  %s  %s report about %s\nreceived %s (%s); case %s\n", v.ID, v.Status, v.Kind, v.Topic, v.ReceivedAt.Format(time.RFC3339), term.Until(v.ReceivedAt, c.Now()), v.Case)
@@ -72,7 +72,7 @@ func (c *command) reportEraseCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "erase ID --reason TEXT", Short: "Erase the text and the contact of a report permanently", Args: term.Exactly(1),
 		Long:    "Erase the text and the contact of a report, each as andon ledger erase does. Its topic, case and\nstatus stay. This cannot be undone.",
-		Example: `  andon reports erase rp-482019375561 --reason "asked for by the reporter"`,
+		Example: `  andon signals reports erase rp-482019375561 --reason "asked for by the reporter"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "asked for by the reporter"); err != nil {
 				return err

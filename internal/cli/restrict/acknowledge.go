@@ -67,7 +67,7 @@ func (c *command) acknowledgeCmd() *cobra.Command {
 	var org, key, reason, wait string
 	cmd := &cobra.Command{
 		Use: "acknowledge ID --org NAME --reason TEXT", Short: "Record that a customer has acknowledged a use, on their behalf", Args: term.Exactly(1),
-		Example: `  andon acknowledge c-5 --org acme --reason "letter of 20 November"`,
+		Example: `  andon corrections acknowledgements create c-5 --org acme --reason "letter of 20 November"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if (org == "") == (key == "") {
 				return term.Usagef("--org acme, or --key k-1 for a key without an org", "it is missing who has acknowledged")
@@ -119,7 +119,7 @@ func (c *command) useCasesCmd() *cobra.Command {
 				}
 			}
 			if len(nodes) == 0 {
-				return term.Usagef("andon use-cases", "%q is not in the taxonomy", args[0])
+				return term.Usagef("andon callers use-cases", "%q is not in the taxonomy", args[0])
 			}
 			if c.Output == "json" {
 				return c.JSON(nodes)

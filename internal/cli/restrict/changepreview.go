@@ -32,7 +32,7 @@ func trialLines(t *api.Trial, now time.Time) []string {
 	case len(t.CanAnswer) > 0:
 		can = append(can, "who could: "+strings.Join(t.CanAnswer, ", "))
 	case t.Approvals > 0 && len(t.ToEnrol) == 0:
-		can = append(can, "no other operator has such a role: andon operators add --help")
+		can = append(can, "no other operator has such a role: andon operators create --help")
 	}
 	switch t.Outcome {
 	case "refused":
@@ -62,7 +62,7 @@ func trialLines(t *api.Trial, now time.Time) []string {
 // printToEnrol names the operators who could agree to a command once they have enrolled.
 func printToEnrol(c *term.Command, t *api.Trial) {
 	if t != nil && len(t.ToEnrol) > 0 {
-		c.PrintfFor(term.Others, "who could once enrolled: %s (they: andon operators enrol)\n", term.Tidy(strings.Join(t.ToEnrol, ", ")))
+		c.PrintfFor(term.Others, "who could once enrolled: %s (they: andon operators enroll)\n", term.Tidy(strings.Join(t.ToEnrol, ", ")))
 	}
 }
 

@@ -28,8 +28,8 @@ hold together. It needs the same approvals as a lift.
 
 An exception spares only users whom a key or a trusted proxy confirms. --from-scope takes users out
 of a scope that names several, which also serves those whom only the request names.`,
-		Example: `  andon except c-12 org=acme --reason "their key was replaced"
-  andon except c-13 user=u-17 --from-scope --reason "appeal accepted"`,
+		Example: `  andon corrections except c-12 org=acme --reason "their key was replaced"
+  andon corrections except c-13 user=u-17 --from-scope --reason "appeal accepted"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var spared correction.Scope
 			for i, a := range args[min(1, len(args)):] {

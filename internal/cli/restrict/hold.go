@@ -30,7 +30,7 @@ func (c *command) holdsCmd() *cobra.Command {
 			for _, h := range list.Holds {
 				c.Printf("%s  %s %s by %s  model %s  org %s  refused %s\n", h.ID, h.Direction, "held", h.Correction, h.Model, term.Dash(h.Org), term.Until(h.Until, c.Now()))
 				c.printExcerpt(&h)
-				c.Printf("  let it go on: andon release %s\n  refuse it: andon reject %s\n", h.ID, h.ID)
+				c.Printf("  let it go on: andon approvals held allow %s\n  refuse it: andon approvals held reject %s\n", h.ID, h.ID)
 			}
 			return nil
 		},
@@ -67,7 +67,7 @@ func (c *command) decideHoldCmd(action, short, done string) *cobra.Command {
 		Use: action + " ID", Short: short,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return term.Usagef("the ids are in: andon holds", "exactly one held request is needed")
+				return term.Usagef("the ids are in: andon approvals held", "exactly one held request is needed")
 			}
 			return c.Done(cmd, http.MethodPost, "/holds/"+url.PathEscape(args[0])+"/"+action, map[string]string{"reason": reason}, map[string]string{"id": args[0], "state": done}, args[0]+" "+done)
 		},

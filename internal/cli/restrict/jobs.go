@@ -23,8 +23,8 @@ func (c *command) worksCmd() *cobra.Command {
 	var limit int
 	cmd := &cobra.Command{
 		Use: "works [--model M]", Short: "Background jobs at providers: batches, fine-tuning jobs, responses", Args: cobra.NoArgs,
-		Example: `  andon works --model sim-large --state running
-  andon works --correction c-7`,
+		Example: `  andon callers jobs --model sim-large --state running
+  andon callers jobs --correction c-7`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"model": model, "state": state, "kind": kind, "org": org, "correction": by})
 			q.Set("limit", strconv.Itoa(limit))
@@ -57,7 +57,7 @@ func (c *command) works(list *api.WorkList, some bool) {
 	switch {
 	case len(list.Works) > 0:
 	case some:
-		c.Printf("no such job is at a provider; all are in: andon works\n")
+		c.Printf("no such job is at a provider; all are in: andon callers jobs\n")
 		return
 	default:
 		c.Printf("no background job is at a provider\n")
@@ -118,5 +118,5 @@ func (c *command) worksAfter(ctx context.Context, cl *term.Client, v *api.Correc
 			}
 		}
 	}
-	c.Printf("%s (andon works --correction %s)\n", text, v.ID)
+	c.Printf("%s (andon callers jobs --correction %s)\n", text, v.ID)
 }

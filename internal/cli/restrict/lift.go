@@ -70,13 +70,13 @@ func (c *command) extendCmd() *cobra.Command {
 	var preview bool
 	cmd := &cobra.Command{
 		Use: "extend ID --for 2h", Short: "Move the expiry or the review date of a correction, counted from now",
-		Example: `  andon extend c-12 --for 4h --reason "still under investigation"
-  andon extend c-13 --review-in 7d --reason "the provider's fix comes next week"`,
+		Example: `  andon corrections extend c-12 --for 4h --reason "still under investigation"
+  andon corrections extend c-13 --review-in 7d --reason "the provider's fix comes next week"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				for i, a := range args { // the time belongs to the flag
 					if _, err := term.Lasting("--for", a); err == nil && len(args) == 2 && lasts == "" {
-						return term.Usagef("andon extend "+args[1-i]+" --for "+a, "exactly one correction is needed")
+						return term.Usagef("andon corrections extend "+args[1-i]+" --for "+a, "exactly one correction is needed")
 					}
 				}
 				return term.Misusef(cmd, "exactly one correction is needed")
@@ -125,15 +125,15 @@ func (c *command) shareCmd() *cobra.Command {
 		Long: `Change which share of the callers a correction reaches: above 0, up to 1. Callers in a
 smaller share are in a larger one, too. A larger share is in force at once; a smaller one
 needs the same approvals as a lift.`,
-		Example: `  andon share c-12 0.6 --reason "no complaints so far"`,
+		Example: `  andon corrections share c-12 0.6 --reason "no complaints so far"`,
 		Args:    term.Exactly(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			share, err := term.ReadShare("", args[1])
 			if err != nil {
 				if _, swapped := term.ReadShare("", args[0]); swapped == nil {
-					return term.Usagef("andon share "+args[1]+" "+args[0], "the correction comes first, and then the share")
+					return term.Usagef("andon corrections share "+args[1]+" "+args[0], "the correction comes first, and then the share")
 				}
-				return term.Usagef("andon share "+args[0]+" 0.6, or 60%; to reach nobody: andon lift "+args[0], "%q is not a share: %s", args[1], term.ShareBounds)
+				return term.Usagef("andon corrections share "+args[0]+" 0.6, or 60%; to reach nobody: andon lift "+args[0], "%q is not a share: %s", args[1], term.ShareBounds)
 			}
 			if preview {
 				return c.previewChange(cmd.Context(), args[:1], "share", glass, map[string]any{"share": share})

@@ -60,7 +60,7 @@ func (c *command) printLinks(v *api.Correction) error {
 			rows = append(rows, []string{x.Link, why, term.Until(x.At, c.Now()), strconv.FormatUint(x.Entry, 10)})
 		}
 		term.Table(c.Stdout, rows)
-		c.Printf("take one away for good: %s\n", term.QuoteAll([]string{"unlink", v.ID, l.Links[len(l.Links)-1].Link}))
+		c.Printf("take one away for good: %s\n", term.QuoteAll([]string{"corrections", "links", "delete", v.ID, l.Links[len(l.Links)-1].Link}))
 	}
 	for _, x := range l.Refused {
 		c.Printf("not linked: %s, since %d accounts share it\n", x.Link, x.Shared)
@@ -75,13 +75,13 @@ func (c *command) unlinkCmd() *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
 		Use: "unlink ID LINK --reason TEXT", Short: "Remove a link to other accounts for good",
-		Example: `  andon unlink c-3 device=d-1 --reason "a device in a library"`,
+		Example: `  andon corrections links delete c-3 device=d-1 --reason "a device in a library"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
 				return term.Misusef(cmd, "a correction and a link are needed")
 			}
 			if strings.Contains(args[0], "=") && !strings.Contains(args[1], "=") {
-				return term.Usagef("andon unlink "+args[1]+" "+args[0], "the correction comes first, and then the link")
+				return term.Usagef("andon corrections links delete "+args[1]+" "+args[0], "the correction comes first, and then the link")
 			}
 			if err := c.Need(&reason, "--reason", "shared device"); err != nil {
 				return err

@@ -236,7 +236,7 @@ func warnOfFiles(w io.Writer, list string, entries []string) {
 	for _, entry := range entries {
 		if info, err := os.Stat(entry); err == nil && info.Mode().IsRegular() {
 			fmt.Fprintf(w, "warning: %q is a file, but its name is taken as the entry; the file is not read. To replace all entries of the list with those of the file: %s\n",
-				entry, words.Command("list", "load", list, entry, "--reason", "TEXT"))
+				entry, words.Command("callers", "lists", "load", list, entry, "--reason", "TEXT"))
 		}
 	}
 }

@@ -54,8 +54,8 @@ func (c *command) listLoadCmd() *cobra.Command {
 commas, semicolons or tabs, as spreadsheets save it. The header names the column with the
 entries; if that is not clear, give --column. If corrections name the list and the file
 lacks more than half of it, you are asked first (--yes asks nothing), and until you agree
-nothing changes. Entries that were added with "andon list add" stay, unless you give --drop-added.`,
-		Example: "  andon list load banned banned.txt --dimension users --reason \"abuse report 7\"\n  andon list load banned export.csv --column user_id --reason \"abuse report 7\"\n  andon block --list banned --reason \"abuse report 7\"",
+nothing changes. Entries that were added with "andon callers lists add" stay, unless you give --drop-added.`,
+		Example: "  andon callers lists load banned banned.txt --dimension users --reason \"abuse report 7\"\n  andon callers lists load banned export.csv --column user_id --reason \"abuse report 7\"\n  andon block --list banned --reason \"abuse report 7\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if t.lines && t.column != "" {
 				return term.Usagef("--column "+t.column+" alone", "--lines takes each line whole, and has no columns")
@@ -86,7 +86,7 @@ nothing changes. Entries that were added with "andon list add" stay, unless you 
 	f.BoolVar(&t.lines, "lines", false, "each line is one entry, whatever it holds; also those that begin with #")
 	f.BoolVar(&t.yes, "yes", false, "ask nothing, even if most of the list goes")
 	f.BoolVar(&t.keepRemoved, "keep-removed", false, "who was removed by hand stays off the list, even if the file has them")
-	f.BoolVar(&t.dropAdded, "drop-added", false, "also remove entries that were added with andon list add, if the file lacks them")
+	f.BoolVar(&t.dropAdded, "drop-added", false, "also remove entries that were added with andon callers lists add, if the file lacks them")
 	addListFlags(cmd, &t.reason, &wait)
 	return cmd
 }
@@ -146,7 +146,7 @@ func (c *command) loaded(v *api.List) {
 func (c *command) listHasCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "has NAME ENTRY…", Short: "Whether entries are on a list, as gateways compare them; exit code 1 if one is not",
-		Example: "  andon list has banned u-5",
+		Example: "  andon callers lists has banned u-5",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
 				return term.Misusef(cmd, "give the entry to look for")

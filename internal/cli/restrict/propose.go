@@ -45,10 +45,10 @@ func (c *command) proposeCmd() *cobra.Command {
 would do and the command that applies it. Nothing is applied. Without THREAT it lists the
 built-in threats and those of your plan. The more you say of what is known (callers, models, tools, uses, texts that give it
 away), the narrower the first proposal is.`,
-		Example: `  andon propose
-  andon propose account_misuse user=u-17 model=sim-large
-  andon propose data_exfiltration --pattern "internal only" --all
-  andon propose tool_misuse --tool shell model=sim-large --apply 1 --reason "ran commands"`,
+		Example: `  andon corrections suggest
+  andon corrections suggest account_misuse user=u-17 model=sim-large
+  andon corrections suggest data_exfiltration --pattern "internal only" --all
+  andon corrections suggest tool_misuse --tool shell model=sim-large --apply 1 --reason "ran commands"`,
 		Args: cobra.ArbitraryArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cl, err := c.Client()
@@ -60,7 +60,7 @@ away), the narrower the first proposal is.`,
 			}
 			s.Threat = threatName(args[0])
 			if strings.Contains(args[0], "=") {
-				return term.Usagef("the threats are in: andon propose", "give the threat first")
+				return term.Usagef("the threats are in: andon corrections suggest", "give the threat first")
 			}
 			if err := s.scope(&scope, args[1:]); err != nil {
 				return cmp.Or(unknownThreat(cmd.Context(), cl, s.Threat), err)
@@ -148,7 +148,7 @@ func unknownThreat(ctx context.Context, cl *term.Client, name string) error {
 			return nil
 		}
 	}
-	return term.Usagef("the threats are in: andon propose", "%q is not a known threat", name)
+	return term.Usagef("the threats are in: andon corrections suggest", "%q is not a known threat", name)
 }
 
 func (c *command) threats(ctx context.Context, cl *term.Client) error {
@@ -201,7 +201,7 @@ func (c *command) propose(ctx context.Context, cl *term.Client, s *situation) er
 	}
 	sh.line("")
 	for _, name := range l.Playbooks {
-		sh.line("The plan has a playbook for this threat: %s", words.Command("playbook", "show", name))
+		sh.line("The plan has a playbook for this threat: %s", words.Command("playbooks", "show", name))
 	}
 	sh.line("nothing was applied")
 	return sh.flush()

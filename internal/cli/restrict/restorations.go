@@ -42,7 +42,7 @@ func (c *command) restorationsLsCmd() *cobra.Command {
 	var open bool
 	var limit int
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List restorations, the newest first", Args: cobra.NoArgs, Example: "  andon restorations ls --open",
+		Use: "ls", Short: "List restorations, the newest first", Args: cobra.NoArgs, Example: "  andon restorations list --open",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, fmt.Sprintf("/restorations?limit=%d&open=%t", limit, open), func(list *api.RestorationList) error {
 				if len(list.Restorations) == 0 {

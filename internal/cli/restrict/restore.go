@@ -33,7 +33,7 @@ func (c *command) restoreCmd() *cobra.Command {
 		Use: "restore [ID…] [--before ID | --revision N | --at TIME]", Short: "Give access back in stages, or return to an earlier state in one step",
 		Long: `With corrections, or an incident: give access back in stages. They are those of the playbook or
 the plan, else 10 %, 50 % and all callers. All stages are approved at once, as a lift is. Each opens by
-itself when the gates of the one before hold, and a breach restricts again. To follow it: andon restorations ls
+itself when the gates of the one before hold, and a breach restricts again. To follow it: andon restorations list
 
 With --before, --revision or --at:
 return to the corrections of an earlier time, in one step on all gateways. Those that were made
@@ -42,8 +42,8 @@ needs the same approvals as a lift. Corrections that ended by themselves stay en
 custody stay there, and lists, keys and applications stay as they are now.`,
 		Example: `  andon restore c-12 --preview
   andon restore c-12 --stages 5%,25%,100% --soak 30m --reason "the fix is deployed"
-  andon restore --before c-12 --preview
-  andon restore --before c-12 --reason "the fix is deployed and probed"`,
+  andon corrections revert --before c-12 --preview
+  andon corrections revert --before c-12 --reason "the fix is deployed and probed"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ask := map[string]any{"reason": reason, "preview": preview}
 			f := cmd.Flags()
@@ -55,9 +55,9 @@ custody stay there, and lists, keys and applications stay as they are now.`,
 			}
 			switch {
 			case len(args) == 1 && (strings.Contains(args[0], ".tar") || strings.HasSuffix(args[0], ".tgz")):
-				return term.Usagef(term.QuoteAll([]string{"restore-backup", args[0]}), "andon restore gives access back and takes ids; %s looks like a backup", args[0])
+				return term.Usagef(term.QuoteAll([]string{"backups", "restore", args[0]}), "andon restore gives access back and takes ids; %s looks like a backup", args[0])
 			case len(args) > 0 && given > 0:
-				return term.Usagef("andon restore c-12 --preview, or andon restore --before c-12 --preview", "ids give access back in stages; --before, --revision and --at return to an earlier state. Give one of the two")
+				return term.Usagef("andon restore c-12 --preview, or andon corrections revert --before c-12 --preview", "ids give access back in stages; --before, --revision and --at return to an earlier state. Give one of the two")
 			case len(args) > 0:
 				stages.reason, stages.wait, stages.preview, stages.yes, stages.glass = reason, wait, preview, yes, glass
 				return c.restoreInStages(cmd.Context(), args, &stages)
@@ -66,7 +66,7 @@ custody stay there, and lists, keys and applications stay as they are now.`,
 			case stages.announcement != api.Announcement{}:
 				return term.Usagef("andon restore c-12 --preview", "--new-version and --what-changed are for a restoration in stages: give the ids of the corrections")
 			case given > 1:
-				return term.Usagef("andon restore --before c-12 --preview", "--before, --revision and --at each say which state; give one of them")
+				return term.Usagef("andon corrections revert --before c-12 --preview", "--before, --revision and --at each say which state; give one of them")
 			case before != "":
 				ask["before"] = strings.ToLower(before)
 			case f.Changed("revision"):
@@ -78,7 +78,7 @@ custody stay there, and lists, keys and applications stay as they are now.`,
 				}
 				ask["at"] = t
 			default:
-				return term.Usagef("andon restore c-12 --preview, or andon restore --before c-12 --preview", "give the corrections to restore in stages, or the state to restore")
+				return term.Usagef("andon restore c-12 --preview, or andon corrections revert --before c-12 --preview", "give the corrections to restore in stages, or the state to restore")
 			}
 			return c.restoreState(cmd.Context(), ask, wait, yes, glass)
 		},
@@ -171,7 +171,7 @@ func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Rest
 }
 
 func undoRestore(v *api.Restored) string {
-	return "andon restore --revision " + strconv.FormatUint(v.Revision-1, 10)
+	return "andon corrections revert --revision " + strconv.FormatUint(v.Revision-1, 10)
 }
 
 // printRestored prints each correction that a restoration changes, or has changed.

@@ -43,7 +43,7 @@ func stopVerb() *verb {
   L2  drain: running requests may finish within --drain
   L3  hard stop on the chosen surfaces; running streams are cut (default)
   L4  every surface, partners and internal use included
-L5 (sealed) and L6 (destroyed) need several approvals: andon custody open.
+L5 (sealed) and L6 (destroyed) need several approvals: andon corrections custody create.
 
 ` + authority.GoodFaith + ` "andon lift" takes it back.`,
 		example: `  andon stop sim-large --reason "answers with other people's data"
@@ -56,7 +56,7 @@ L5 (sealed) and L6 (destroyed) need several approvals: andon custody open.
 		params: func(*[]string, time.Time) (term.Params, error) {
 			p := term.Params{"level": term.StopLevel(level)}
 			if l := p["level"]; l == "L5" || l == "L6" {
-				return nil, term.Usagef("andon custody open --help", "%s takes a quorum and a custody record; opening a case stops the model at once", l)
+				return nil, term.Usagef("andon corrections custody create --help", "%s takes a quorum and a custody record; opening a case stops the model at once", l)
 			}
 			if drain != "" {
 				p["drain"] = drain
@@ -72,8 +72,8 @@ func blockVerb() *verb {
 		use: "block [org=NAME | user=NAME | …] --reason TEXT", kind: correction.Access,
 		short: "Refuse callers: an org, user, key, address, …",
 		long: `Refuse callers. With --linked, other accounts with the same organisation or the same value
-of an attribute are refused too, also later ones: "andon links ID" shows each link and
-why, "andon unlink" removes one for good.`,
+of an attribute are refused too, also later ones: "andon corrections links ID" shows each link and
+why, "andon corrections links delete" removes one for good.`,
 		example: `  andon block org=acme --reason "key was stolen"
   andon block user=u-17 model=sim-large --for 2h --reason "scraping"
   andon block user=u-17 --linked org,device,payment --reason "came back twice"`,
@@ -106,7 +106,7 @@ func prohibitVerb() *verb {
 	return &verb{
 		use: "prohibit USE_CASE [MODEL…] --reason TEXT", kind: correction.Use, bare: "model",
 		short: "Prohibit a class of use, with everything below it",
-		long: `Prohibit a class of use, with everything below it. "andon use-cases" lists the classes.
+		long: `Prohibit a class of use, with everything below it. "andon callers use-cases" lists the classes.
 The use is what the caller or its key declares, or with --basis inferred what a configured
 detector finds. With --acknowledge-by, customers who acknowledge it in time may go on.`,
 		example: `  andon prohibit legal/advice --all --reason "outside the terms"
@@ -133,7 +133,7 @@ detector finds. With --acknowledge-by, customers who acknowledge it in time may 
 				}
 			}
 			if len(names) != 1 {
-				return nil, term.Usagef("the use cases are in: andon use-cases", "exactly one use case is needed")
+				return nil, term.Usagef("the use cases are in: andon callers use-cases", "exactly one use case is needed")
 			}
 			p := term.Params{"use_case": names[0]}
 			if detector != "" && basis == "" {

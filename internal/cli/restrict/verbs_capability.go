@@ -28,7 +28,7 @@ func disableVerb() *verb {
 			}
 			features, models := splitFeatures(names)
 			if len(features) == 0 {
-				return nil, term.Usagef(disableExample(*args), "give the feature to switch off; they are in: andon kinds")
+				return nil, term.Usagef(disableExample(*args), "give the feature to switch off; they are in: andon corrections kinds")
 			}
 			*args = append(*args, models...)
 			return term.Params{"disable": features}, nil
@@ -100,7 +100,7 @@ func clampVerb() *verb {
 	return &verb{
 		use: "clamp [MODEL…] NAME=VALUE… --reason TEXT", kind: correction.Capability, bare: "model",
 		short: "Bound values: output_tokens, temperature, session_steps, …",
-		long: "Bound values. The clamps:\n  " + term.WrapWords(clamps) + "\n\"andon kinds\" says what each does.\nOf requests that do not mention reasoning, reasoning_tokens bounds only those to Gemini models by generateContent." +
+		long: "Bound values. The clamps:\n  " + term.WrapWords(clamps) + "\n\"andon corrections kinds\" says what each does.\nOf requests that do not mention reasoning, reasoning_tokens bounds only those to Gemini models by generateContent." +
 			"\nSession clamps do not count what a running session has done without one; to end it at once, use stop --session.",
 		example: `  andon clamp sim-large output_tokens=200 --reason "long answers leak"
   andon clamp session_steps=20 session_spend=0.5 --all --reason "runaway agents"`,
@@ -181,7 +181,7 @@ case and width, with typographic or plain punctuation, with composed or decompos
 with any white space for a space, and through invisible characters.
 
 Actions: block refuses, redact removes the words, cut ends the answer, reroute asks the
-fallback, hold waits for an operator (andon holds). If the caller has already seen the
+fallback, hold waits for an operator (andon approvals held). If the caller has already seen the
 beginning of a stream, reroute ends it there.`,
 		example: `  andon filter --direction output --pattern "internal only" --action cut --all --reason "leak"
   andon filter --pattern-file words.txt --regexp '[0-9]{3}-[0-9]{2}-[0-9]{4}' --action redact org=acme --reason "personal data"

@@ -37,7 +37,7 @@ func (c *command) custodyCertificateCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(map[string]string{"file": file})
 			}
-			c.Printf("%s\nto check it on any machine: andon custody verify --help\n", file)
+			c.Printf("%s\nto check it on any machine: andon corrections custody verify --help\n", file)
 			return nil
 		},
 	}
@@ -57,7 +57,7 @@ use "andon ledger prove".`,
 		RunE: func(_ *cobra.Command, args []string) error {
 			signed, err := os.ReadFile(args[0])
 			if err != nil {
-				return term.IfMissing(fmt.Errorf("read the certificate: %w", err), "to write one: andon custody certificate --help")
+				return term.IfMissing(fmt.Errorf("read the certificate: %w", err), "to write one: andon corrections custody certificate --help")
 			}
 			trusted, err := c.orderKey(key, data)
 			if err != nil {
@@ -65,7 +65,7 @@ use "andon ledger prove".`,
 			}
 			cert, hash, err := order.OpenCertificate(bytes.TrimSpace(signed), []order.PublicKey{trusted})
 			if term.EndsEarly(err) {
-				err = fmt.Errorf("%s is incomplete: it is cut off; copy it again, or write it again: andon custody certificate", args[0])
+				err = fmt.Errorf("%s is incomplete: it is cut off; copy it again, or write it again: andon corrections custody certificate", args[0])
 			}
 			if err != nil {
 				if c.Output == "json" {

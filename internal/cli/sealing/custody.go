@@ -32,8 +32,8 @@ To destroy the model (L6), once it is sealed:
   propose CASE destroy, legal-hold, approve CASE destroy, then the cooling-off time
   destroy, witness      each copy, with another person as the witness
   close, certificate
-"andon custody show CASE" lists what is missing for the next step. A step out of order is refused.
-To record a leaked copy without stopping the model, use "andon custody leaks create".`
+"andon corrections custody show CASE" lists what is missing for the next step. A step out of order is refused.
+To record a leaked copy without stopping the model, use "andon corrections custody leaks create".`
 	for i := range custodyVerbs {
 		cmd.AddCommand(c.custodyStepCmd(&custodyVerbs[i]))
 	}
@@ -74,7 +74,7 @@ type custodyVerb struct {
 
 var custodyVerbs = []custodyVerb{
 	{use: "copy CASE --kind weights --location … --holder … --digest sha256:…", short: "List a copy of the model", path: "copies",
-		example: `  andon custody copy case-1 --kind backup --location "tape 7" --holder acme --digest sha256:…`,
+		example: `  andon corrections custody copy case-1 --kind backup --location "tape 7" --holder acme --digest sha256:…`,
 		flags: []custodyFlag{{name: "kind", field: "kind", help: "weights, checkpoint, replica, backup or partner", required: true}, {name: "location", field: "location", help: "where it is", required: true},
 			{name: "holder", field: "holder", help: "who holds it", required: true},
 			{name: "since", field: "since", help: "for a copy that is out of control: since when, as a day or a time", read: readSince},
@@ -83,11 +83,11 @@ var custodyVerbs = []custodyVerb{
 	{use: "inventory CASE --none partner,… --statement TEXT", short: "Declare that every copy is listed", path: "inventory",
 		flags: []custodyFlag{{name: "statement", field: "statement", help: "your declaration", required: true}},
 		lists: []custodyFlag{{name: "none", field: "none", help: "kinds of copies that do not exist"}}},
-	{use: "transfer CASE COPY --to OPERATOR --holder … --location … --seal …", short: "Hand a copy over to another operator, under seal", example: `  andon custody transfer case-1 m-1 --to lead-1 --holder vault --location "safe 3" --seal 17`, path: "transfers", args: []string{"copy"},
+	{use: "transfer CASE COPY --to OPERATOR --holder … --location … --seal …", short: "Hand a copy over to another operator, under seal", example: `  andon corrections custody transfer case-1 m-1 --to lead-1 --holder vault --location "safe 3" --seal 17`, path: "transfers", args: []string{"copy"},
 		flags: []custodyFlag{{name: "to", field: "to", help: "the operator who takes it: name or id", required: true}, {name: "holder", field: "holder", help: "who holds it from then on", required: true},
 			{name: "location", field: "location", help: "where it is from then on", required: true}, {name: "seal", field: "seal", help: "what seals it: number of a seal, id of a key", required: true}}},
 	{use: "out-of-control CASE COPY --since DAY --known TEXT", short: "Record that a copy was published, leaked, or is with a holder who does not respond", path: "copies/%s/out-of-control", args: []string{""},
-		example: `  andon custody out-of-control case-1 m-3 --since 2026-11-20 --known "posted on a forum; the digest fits"`,
+		example: `  andon corrections custody out-of-control case-1 m-3 --since 2026-11-20 --known "posted on a forum; the digest fits"`,
 		flags:   []custodyFlag{{name: "since", field: "since", help: "since when, as precisely as it is known: a day or a time", required: true, read: readSince}, {name: "known", field: "known", help: "how it is known", required: true}}},
 	{use: "accept CASE TRANSFER --digest sha256:…", short: "Confirm that you received a copy", path: "transfers/%s/accept", args: []string{""},
 		flags: []custodyFlag{{name: "digest", field: "digest", help: "SHA-256 of what you received", required: true}}},
@@ -219,7 +219,7 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 	var exercise, yes bool
 	cmd := &cobra.Command{
 		Use: "open MODEL… --level L5|L6 --reason TEXT --legal-basis TEXT", Short: "Open a case; the model is stopped at once (L4)",
-		Example: `  andon custody open sim-large --level L5 --reason "weights were stolen" --legal-basis "board decision 12"`,
+		Example: `  andon corrections custody create sim-large --level L5 --reason "weights were stolen" --legal-basis "board decision 12"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var models []string
 			for _, a := range args {
@@ -272,7 +272,7 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 			if c.Output == "json" {
 				return errors.Join(c.JSON(raw), c.AwaitCorrections(cmd.Context(), cl, []string{k.Correction}, sent, until))
 			}
-			result := c.Settle(cmd.Context(), cl, k.Correction, sent, until, term.Outcome{What: "stop L4: model " + strings.Join(models, ", "), Undo: "andon custody withdraw " + k.ID})
+			result := c.Settle(cmd.Context(), cl, k.Correction, sent, until, term.Outcome{What: "stop L4: model " + strings.Join(models, ", "), Undo: "andon corrections custody withdraw " + k.ID})
 			c.Printf("\n")
 			if err := c.printCase(&k); err != nil {
 				return err

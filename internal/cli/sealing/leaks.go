@@ -36,7 +36,7 @@ func (c *command) leakCreateCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "create MODEL --location TEXT --since DAY --known TEXT", Args: term.Exactly(1),
 		Short:   "Record a copy that was published, leaked or not given back",
-		Example: `  andon custody leaks create sim-large --location "a public forum" --since 2026-11-20 --known "report rp-4"`,
+		Example: `  andon corrections custody leaks create sim-large --location "a public forum" --since 2026-11-20 --known "report rp-4"`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if err := cmp.Or(c.Need(&spec.Location, "--location", "where it is"), c.Need(&since, "--since", "2026-11-20"), c.Need(&spec.Known, "--known", "how it is known")); err != nil {
 				return err
@@ -65,7 +65,7 @@ func (c *command) leakWithdrawCmd() *cobra.Command {
 	var body api.Lift
 	cmd := &cobra.Command{
 		Use: "withdraw ID --reason TEXT", Short: "Withdraw the record of a leak, because it was wrong or the copy is back", Args: term.Exactly(1),
-		Example: `  andon custody leaks withdraw leak-1 --reason "the file was another model"`,
+		Example: `  andon corrections custody leaks withdraw leak-1 --reason "the file was another model"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&body.Reason, "--reason", "why the record no longer holds"); err != nil {
 				return err

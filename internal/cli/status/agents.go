@@ -21,7 +21,7 @@ func (c *command) agentsListCmd() *cobra.Command {
 	limit := 50
 	cmd := &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List the sessions that no other has started, the most recently active first (to the minute)", Args: cobra.NoArgs,
-		Example: "  andon agents ls --org acme",
+		Example: "  andon callers sessions list --org acme",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{"org": {org}, "key": {key}, "limit": {strconv.Itoa(limit)}}
 			return term.Show(c.Command, cmd, "/agents?"+q.Encode(), func(l *api.AgentList) error {
@@ -48,7 +48,7 @@ func (c *command) agentsShowCmd() *cobra.Command {
 	var org string
 	cmd := &cobra.Command{
 		Use: "show NAME", Short: "Show a session with all that it started", Args: cobra.ExactArgs(1),
-		Example: "  andon agents show run-17",
+		Example: "  andon callers sessions show run-17",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/agents/"+url.PathEscape(args[0])+"?org="+url.QueryEscape(org), func(t *api.AgentTree) error {
 				c.printAgents(t.Sessions)

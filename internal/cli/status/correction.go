@@ -152,7 +152,7 @@ func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
 				p.row("justified?", what+" stays without a review, since no other operator can review it ("+r.ID+")")
 				continue
 			}
-			p.row("justified?", r.Due.Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"): by then another operator reviews "+what+when+" ("+r.ID+"): andon pulls")
+			p.row("justified?", r.Due.Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"): by then another operator reviews "+what+when+" ("+r.ID+"): andon approvals reviews")
 		}
 	}
 }

@@ -24,7 +24,7 @@ func (c *command) revokeCmd() *cobra.Command {
 					c.Printf("%s  had only open join tokens; they are revoked\n", args[0])
 					return nil
 				}
-				c.Printf("%s  %s  %s\nit gets no more orders and no lease: it keeps enforcing its last order, except for models with on_stale refuse or fallback once its lease has run out (andon gateways)\nundo: andon join-token add --gateway %s, and let it join again\n", cr.Gateway, cr.ID, cr.State, cr.Gateway)
+				c.Printf("%s  %s  %s\nit gets no more orders and no lease: it keeps enforcing its last order, except for models with on_stale refuse or fallback once its lease has run out (andon gateways)\nundo: andon gateways join-tokens create --gateway %s, and let it join again\n", cr.Gateway, cr.ID, cr.State, cr.Gateway)
 				return nil
 			})
 		},

@@ -17,8 +17,8 @@ func (c *command) logCmd() *cobra.Command {
 	limit := 50
 	cmd := &cobra.Command{
 		Use: "log", Short: "Who did what, the newest first", Args: term.NoneBelow,
-		Example: `  andon log --since 12h
-  andon log --by ann --type correction`,
+		Example: `  andon ledger log --since 12h
+  andon ledger log --by ann --type correction`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := c.Operator(cmd.Context(), "--by", by); err != nil {
 				return err

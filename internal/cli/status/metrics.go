@@ -24,13 +24,13 @@ func (c *command) metricsCmd() *cobra.Command {
 		Long: `Show the times to detect, triage, decide, take effect, verify and restore, the exposure, and wrong
 restrictions. They are computed from the ledger. With a name, show its definition and its largest
 values: ` + term.Either(metricNames) + ".",
-		Example: "  andon metrics --since 30d\n  andon metrics triage\n  andon metrics --exercises",
+		Example: "  andon incidents metrics --since 30d\n  andon incidents metrics triage\n  andon incidents metrics --exercises",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 && (args[0] == "ls" || args[0] == "show") {
 				args = args[1:]
 			}
 			if len(args) > 1 || len(args) == 1 && !slices.Contains(metricNames, args[0]) {
-				return term.Usagef("andon metrics triage", "%q is not a metric; there are %s", strings.Join(args, " "), strings.Join(metricNames, ", "))
+				return term.Usagef("andon incidents metrics triage", "%q is not a metric; there are %s", strings.Join(args, " "), strings.Join(metricNames, ", "))
 			}
 			path := "/metrics"
 			if since != "" {

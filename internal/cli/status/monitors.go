@@ -28,13 +28,13 @@ func (c *command) monitorsCmd() *cobra.Command {
 					rows = append(rows, append(monitorRow(m.Name, &m.Monitor), precision(&m), term.Dash(strings.Join(m.Filters, " "))))
 				}
 				term.Table(c.Stdout, rows)
-				c.Printf("next: andon monitors show %s\n", l.Monitors[0].Name)
+				c.Printf("next: andon signals monitors show %s\n", l.Monitors[0].Name)
 				return nil
 			})
 		},
 	}, &cobra.Command{
 		Use: "show NAME", Short: "Show a monitor at each gateway, and how to make it a filter", Args: cobra.ExactArgs(1),
-		Example: "  andon monitors show guard",
+		Example: "  andon signals monitors show guard",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/monitors/"+url.PathEscape(args[0]), c.printMonitor)
 		},
@@ -56,7 +56,7 @@ func (c *command) printMonitor(m *api.Monitor) error {
 	if m.Shortened > 0 {
 		c.Printf("of %s only the beginning and the end were scored\n", term.Plural(m.Shortened, "long text"))
 	}
-	c.Printf("closed cases that were right: %s\nits findings: andon signals ls --source %s\n", precision(m), m.Source)
+	c.Printf("closed cases that were right: %s\nits findings: andon signals list --source %s\n", precision(m), m.Source)
 	if len(m.Filters) > 0 {
 		c.Printf("it is a filter in %s\n", strings.Join(m.Filters, ", "))
 		return nil

@@ -19,10 +19,10 @@ import (
 	"andon/internal/domain/execution/probe/verdict"
 )
 
-// mostProbed is how many corrections andon probe takes if none is named.
+// mostProbed is how many corrections andon corrections probe takes if none is named.
 const mostProbed = 20
 
-// probed is the JSON output of andon probe.
+// probed is the JSON output of andon corrections probe.
 type probed struct {
 	Corrections []probedCorrection  `json:"corrections"`
 	Surfaces    []api.VerifiedPoint `json:"surfaces"`
@@ -43,9 +43,9 @@ The calls reach no provider and count nowhere. Without ids it probes the newest 
 
 The control plane sends them. With --from-here or --url this machine does, and sees what callers on its network see;
 that verdict is only printed. The exit code is 1 unless every verdict is effective.`,
-		Example: `  andon probe c-12
-  andon probe --from-here
-  andon probe c-12 --url https://api.example.com`,
+		Example: `  andon corrections probe c-12
+  andon corrections probe --from-here
+  andon corrections probe c-12 --url https://api.example.com`,
 		RunE: func(cmd *cobra.Command, ids []string) error {
 			if u, err := url.Parse(from.url); from.url != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
 				return term.Usagef("--url https://api.example.com", "--url: %q is not the root of a gateway", from.url)

@@ -42,7 +42,7 @@ type status struct {
 }
 
 // olderControl is said by status where the control plane does not say what waits.
-const olderControl = "what waits for people and who is on call: the control plane runs an earlier release; update it. Until then: andon approvals, andon incident ls, andon on-call"
+const olderControl = "what waits for people and who is on call: the control plane runs an earlier release; update it. Until then: andon approvals, andon incidents list, andon operators on-call"
 
 // status asks for the overview. A control plane of an earlier release has none: it is
 // asked for its gateways and for what is in force.
@@ -170,8 +170,8 @@ func summed(all []api.WaitingItem) (out []api.WaitingItem) {
 
 // allOf is the command that lists all of a kind.
 var allOf = map[string]string{
-	"probe": "andon corrections", "restored": "andon adopt", "hold": "andon holds", "custody": "andon custody ls", "triage": "andon cases", "concern": "andon concern ls",
-	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incident ls", "ratification": "andon corrections", "review": "andon pulls", "run": "andon runs", "decision": "andon decisions",
-	"incident": "andon incident ls", "gateway": "andon gateways", "on-call": "andon on-call", "plan": "andon plan show", "alerts": "andon alerts ls", "authority": "andon ca show",
-	"after-action": "andon after-action ls", "restoration": "andon restorations ls", "drill": "andon drill ls", "appeal": "andon appeals ls", "legal-order": "andon legal-orders ls", "notice": "andon notices ls", "mute": "andon mutes", "detector": "andon signal outcomes",
+	"probe": "andon corrections", "restored": "andon backups adopt", "hold": "andon approvals held", "custody": "andon corrections custody list", "triage": "andon cases", "concern": "andon signals concerns list",
+	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incidents list", "ratification": "andon corrections", "review": "andon approvals reviews", "run": "andon playbooks runs", "decision": "andon decisions",
+	"incident": "andon incidents list", "gateway": "andon gateways", "on-call": "andon operators on-call", "plan": "andon plan show", "alerts": "andon config alerts list", "authority": "andon gateways ca show",
+	"after-action": "andon postmortems list", "restoration": "andon restorations list", "drill": "andon plan drills list", "appeal": "andon callers appeals list", "legal-order": "andon corrections legal-orders list", "notice": "andon notices list", "mute": "andon cases mutes", "detector": "andon signals outcomes",
 }

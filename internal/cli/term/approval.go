@@ -38,7 +38,7 @@ func ToRatify(r *api.Ratification, id string, now time.Time) string {
 	if r.Provisional {
 		text = "provisional, until its share of traffic is measured (andon corrections " + id + "); " + text
 	}
-	return text + ": andon ratify " + id
+	return text + ": andon corrections confirm " + id
 }
 
 // PrintAct prints an approval request, with the commands to answer it.
@@ -98,11 +98,11 @@ func (c *Command) PrintAct(a *Act) {
 		c.Printf("  NO ONE can approve\n")
 	}
 	if len(a.ToEnrol) > 0 {
-		c.PrintfFor(Others, "  can approve after enrolling: %s (each runs: andon operators enrol)\n", strings.Join(a.ToEnrol, ", "))
+		c.PrintfFor(Others, "  can approve after enrolling: %s (each runs: andon operators enroll)\n", strings.Join(a.ToEnrol, ", "))
 	}
 	if a.LacksApprovers() {
 		c.Printf("  too few operators can approve it: only those count who had the role when it was asked for\n")
-		c.Printf("  once enough have it (andon operators add --help), %s has to withdraw it (andon approvals withdraw %s) and send the command again", c.Person(a.AskedBy), a.ID)
+		c.Printf("  once enough have it (andon operators create --help), %s has to withdraw it (andon approvals withdraw %s) and send the command again", c.Person(a.AskedBy), a.ID)
 		if api.TakesBreakGlass(a.Act, a.Do) {
 			c.Printf("; or at once with --break-glass, if it cannot wait")
 		}
@@ -112,10 +112,10 @@ func (c *Command) PrintAct(a *Act) {
 		}
 	}
 	if a.YourWord != "" {
-		c.PrintfFor(Others, "  %s\nto approve, they run: andon approve %s\n", a.YourWord, a.ID)
+		c.PrintfFor(Others, "  %s\nto approve, they run: andon approvals approve %s\n", a.YourWord, a.ID)
 		return
 	}
-	c.Printf("to approve: andon approve %s\n", a.ID)
+	c.Printf("to approve: andon approvals approve %s\n", a.ID)
 }
 
 // shownChanges is how many changes of a command are printed.

@@ -35,13 +35,13 @@ func (c *Command) Client() (*Client, error) {
 	cl, err := c.Reach()
 	if err == nil && cl.Token == "" && c.Interactive && c.Output != "json" {
 		var secrets []string
-		if secrets, err = c.Secrets("operator token for " + cl.Base + " (or Ctrl-C, and andon login): "); err == nil {
+		if secrets, err = c.Secrets("operator token for " + cl.Base + " (or Ctrl-C, and andon auth login): "); err == nil {
 			c.token = strings.TrimSpace(secrets[0])
 			cl.Token = c.token
 		}
 	}
 	if err == nil && cl.Token == "" {
-		err = Usagef(orPackagedToken("andon login --server "+cl.Base+", or --token TOKEN or ANDON_TOKEN"), "no operator token is given for %s", cl.Base)
+		err = Usagef(orPackagedToken("andon auth login --server "+cl.Base+", or --token TOKEN or ANDON_TOKEN"), "no operator token is given for %s", cl.Base)
 	}
 	if err != nil {
 		return nil, err
@@ -101,7 +101,7 @@ func (c *Command) Reach() (*Client, error) {
 	found.From = from
 	cl := &Client{Client: *found, Authority: authority, otherAuthority: "--ca FILE, or ANDON_CA: " + whereCA}
 	if authority != "" {
-		cl.otherAuthority = "the file of --ca or ANDON_CA, or that of the last login, does not have the CA of this control plane. If the CA was replaced (andon ca rotate), use " + whereCA + ". If not, another server answers at this address"
+		cl.otherAuthority = "the file of --ca or ANDON_CA, or that of the last login, does not have the CA of this control plane. If the CA was replaced (andon gateways ca rotate), use " + whereCA + ". If not, another server answers at this address"
 	}
 	cl.instead = "gateways keep enforcing their last order; to tighten without the control plane: andon emergency sign --help, then andon emergency send"
 	late := "to act without the control plane: andon emergency sign --help"
@@ -137,7 +137,7 @@ func sayLate(c *Command, cl *Client, late string) func(answered <-chan struct{})
 
 // noServer returns the error of a command that has found no control plane.
 func noServer(c *Command) error {
-	hint, orPackaged := "--server with its address, or ANDON_SERVER, or run it beside ./andon-data; then: andon login", orPackagedToken
+	hint, orPackaged := "--server with its address, or ANDON_SERVER, or run it beside ./andon-data; then: andon auth login", orPackagedToken
 	if takesData(c) {
 		orPackaged = OrPackagedData
 	}
@@ -173,7 +173,7 @@ func (cl *Client) explain(err error) error {
 	case answered && p.Code == "unknown_route":
 		p.Hint = "the control plane runs an earlier release, which cannot do this: update it"
 	case answered && p.Status == http.StatusUnauthorized && cl.loggedIn:
-		p.Hint = "andon login"
+		p.Hint = "andon auth login"
 	case answered && p.Status == http.StatusUnauthorized:
 		p.Hint = "check --token or ANDON_TOKEN"
 	case answered && p.Status == http.StatusNotFound && p.Code == "":

@@ -1,4 +1,4 @@
-// Package term has the code that all commands of andon share: the global flags, the connection to the
+// Package term has the code that all commands of andon corrections share: the global flags, the connection to the
 // control plane, output as text or JSON, errors with their exit codes, waiting until a change
 // is in effect, and how corrections are put into words.
 //
@@ -229,7 +229,7 @@ func NoneBelow(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0:
 		return nil
-	case cmd.CommandPath() == "andon gateway": // it starts one
+	case cmd.CommandPath() == "andon serve gateway": // it starts one
 		return Usagef("andon gateways", "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
 	case !cmd.HasAvailableSubCommands(): // it cannot be a misspelt subcommand
 		return Misusef(cmd, "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())

@@ -214,7 +214,7 @@ func problemLines(p *Problem, text string) string {
 	}
 	near := p.Near
 	if p.Code == "not_recovered" { // a similar id is another restriction, which may need the opposite command
-		near = "andon adopt, without an id, lists what is left"
+		near = "andon backups adopt, without an id, lists what is left"
 	}
 	if hint := cmp.Or(p.Action.CommandOr(p.Hint), near); hint != "" {
 		fmt.Fprintf(&said, "  try: %s\n", markLines(hint))

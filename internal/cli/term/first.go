@@ -11,8 +11,8 @@ const firstPage = `Andon restricts, degrades or stops a deployed AI model, every
 See what happens:
   andon status                                          what needs a person, and what is in force
   andon explain r-0a1b2c3d-1                            why a request was refused, cut or changed
-  andon propose account_misuse user=u-17                which corrections answer a threat
-  andon log                                             who did what
+  andon corrections suggest account_misuse user=u-17                which corrections answer a threat
+  andon ledger log                                             who did what
 
 Correct it (--preview shows what it would reach, and changes nothing):
   andon stop sim-large --reason "leaks data"            stop a model
@@ -23,8 +23,8 @@ Correct it (--preview shows what it would reach, and changes nothing):
   andon lift c-12 --reason "patched"                    end a correction
 
 Work together:
-  andon incident open "answers with other people's data"
-  andon approve a-3                                     agree to another operator's request
+  andon incidents create "answers with other people's data"
+  andon approvals approve a-3                                     agree to another operator's request
 
 Each noun lists what there is, and shows one by its id or name: andon corrections, andon corrections c-12.
 All commands: andon help --all

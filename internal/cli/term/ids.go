@@ -69,7 +69,7 @@ func hintAtOtherID(err error, args []string) {
 	id := strings.ToLower(args[at])
 	hint := "the id of a correction, which begins with c-; to see what this one is: andon show " + id
 	if prefixOf(id) == "i-" {
-		hint = "the ids of this incident's corrections, which begin with c-; they are in: andon incident show " + id
+		hint = "the ids of this incident's corrections, which begin with c-; they are in: andon incidents show " + id
 	}
 	p.Hint = strings.TrimSuffix(hint+"; "+p.Hint, "; ")
 }

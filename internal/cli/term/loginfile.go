@@ -20,7 +20,7 @@ import (
 	"andon/internal/lib/words"
 )
 
-// KeptLogin is the login that andon login saves for one control plane, in a file that only its owner
+// KeptLogin is the login that andon auth login saves for one control plane, in a file that only its owner
 // can read. The token is used only for the address that issued it.
 type KeptLogin struct {
 	Server    string    `json:"server"`
@@ -90,7 +90,7 @@ func (c *Command) KeptLogin(base string) (KeptLogin, error) {
 	var data []byte
 	if err == nil {
 		if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" {
-			return k, WithHint(fmt.Errorf("other users can read %s, so its token is not used", name), "chmod 600 "+words.Quote(name)+", then end what others may have read: andon sessions revoke")
+			return k, WithHint(fmt.Errorf("other users can read %s, so its token is not used", name), "chmod 600 "+words.Quote(name)+", then end what others may have read: andon auth sessions revoke")
 		}
 		data, err = os.ReadFile(name)
 	}
@@ -98,7 +98,7 @@ func (c *Command) KeptLogin(base string) (KeptLogin, error) {
 		err = json.Unmarshal(data, &k)
 	}
 	if err != nil {
-		return k, WithHint(fmt.Errorf("read the saved login %s: %w", name, err), "remove the file, then andon login")
+		return k, WithHint(fmt.Errorf("read the saved login %s: %w", name, err), "remove the file, then andon auth login")
 	}
 	if k.Server != base {
 		return KeptLogin{}, nil

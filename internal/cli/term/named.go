@@ -107,7 +107,7 @@ func (c *Command) Operator(ctx context.Context, flag, who string) error {
 		}
 		names = append(names, op.Name)
 	}
-	hint := "the operators are in: andon operators ls"
+	hint := "the operators are in: andon operators list"
 	if near := correction.Nearest(who, names); near != "" {
 		hint = flag + " " + near
 	}

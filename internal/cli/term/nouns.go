@@ -61,7 +61,7 @@ func (c *Command) addNouns(root *cobra.Command) {
 			}
 		}
 		for _, name := range append(alsoCalled[cmd.Name()], strings.TrimSuffix(cmd.Name(), "s")) {
-			if below(root, name) == nil { // andon gateway starts one
+			if below(root, name) == nil { // andon serve gateway starts one
 				cmd.Aliases = append(cmd.Aliases, name)
 			}
 		}

@@ -207,7 +207,7 @@ func (c *Command) Points(e *api.Effect) {
 			line += "  " + p.Error
 		}
 		if p.State == "stale" {
-			line += "  its lease has run out: until it is back it enforces its last order, without this change; models with on_stale refuse or fallback are refused or replaced (if it is gone permanently: andon gateways remove " + p.Name + ")"
+			line += "  its lease has run out: until it is back it enforces its last order, without this change; models with on_stale refuse or fallback are refused or replaced (if it is gone permanently: andon gateways delete " + p.Name + ")"
 		}
 		c.Printf("%s\n", line)
 	}

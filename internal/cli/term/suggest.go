@@ -17,7 +17,7 @@ var meant = map[string]string{
 	"unban": lifting, "unblock": lifting, "unclamp": lifting, "undisable": lifting, "unfilter": lifting,
 	"unlimit": lifting, "unlock": lifting, "unpin": lifting, "unprohibit": lifting, "unstop": lifting,
 	"start": lifting + ", or andon serve", "restart": lifting,
-	"audit": "andon log", "history": "andon log", "why": "andon explain",
+	"audit": "andon ledger log", "history": "andon ledger log", "why": "andon explain",
 	"halt": "andon stop", "kill": "andon stop", "ban": "andon block", "throttle": "andon limit",
 }
 

@@ -193,7 +193,7 @@ func WithinLimits(s *state.State, op *state.Operator, cor *correction.Correction
 		}
 		if n >= l.Count {
 			p := api.NewProblem("limit_reached", fmt.Sprintf("%d such corrections that you have made within %s are in force, and no other operator has ratified them (limit %s)", n, l.Per, l.Name))
-			p.Hint = "another operator can apply it, or ratify yours (andon ratify " + one + "); if none can be reached: --break-glass, which sends an alert and is reviewed"
+			p.Hint = "another operator can apply it, or ratify yours (andon corrections confirm " + one + "); if none can be reached: --break-glass, which sends an alert and is reviewed"
 			return p
 		}
 	}

@@ -81,13 +81,13 @@ func (cl *Call) StepUp(what string) error {
 	p := api.NewProblem("step_up_needed", what+": this needs a confirmation of who you are within the last "+strconv.Itoa(int(state.StepUpFor/time.Minute))+" minutes; a token alone is not enough")
 	switch {
 	case via.Cred.Kind == entry.KindAPI:
-		p.Hint = "an API token cannot do this: andon login, then the same command"
+		p.Hint = "an API token cannot do this: andon auth login, then the same command"
 	case cl.Op.Subject != "":
-		p.Hint = "andon step-up; you log in again at the issuer"
+		p.Hint = "andon auth step-up; you log in again at the issuer"
 	case cl.Op.Verifier != "":
-		p.Hint = "andon step-up; it asks for your password (POST /api/v1/step-up)"
+		p.Hint = "andon auth step-up; it asks for your password (POST /api/v1/step-up)"
 	default:
-		p.Hint = "set a password first: andon operators passwd; then andon step-up"
+		p.Hint = "set a password first: andon operators passwd; then andon auth step-up"
 	}
 	// RFC 9470: tells clients which authentication is missing.
 	cl.W.Header().Set("WWW-Authenticate", `Bearer realm="andon", error="insufficient_user_authentication", error_description="confirm who you are", max_age=`+strconv.Itoa(int(state.StepUpFor/time.Second)))

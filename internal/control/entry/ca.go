@@ -65,7 +65,7 @@ func (b *CAEnding) Key() string {
 
 // Text describes the entry.
 func (b CAOverdue) Text() string {
-	return "the certificate authority " + ShortPrint(b.Authority) + " was to be withdrawn, and " + FewNames(append(b.Gateways, b.Tokens...)) + " still depend on it (andon ca show)"
+	return "the certificate authority " + ShortPrint(b.Authority) + " was to be withdrawn, and " + FewNames(append(b.Gateways, b.Tokens...)) + " still depend on it (andon gateways ca show)"
 }
 
 // Text describes the entry.
@@ -73,7 +73,7 @@ func (b CAEnding) Text() string {
 	on := b.Ends.Format(time.DateOnly)
 	switch b.About {
 	case "authority":
-		return "the installation's certificate authority expires on " + on + ": andon ca rotate"
+		return "the installation's certificate authority expires on " + on + ": andon gateways ca rotate"
 	case "credential":
 		return "the certificate of gateway " + b.Name + " expires on " + on + ", and the gateway does not renew it; without it, it gets no orders and no lease"
 	}

@@ -30,7 +30,7 @@ func (m *maker) holds() (out []api.WaitingItem, err error) {
 		route := "POST /api/v1/holds/" + h.ID
 		t := api.WaitingItem{Kind: "hold", ID: h.ID, Due: h.Until, Yours: m.acts(), Summary: what + " is held by " + h.Correction,
 			Action: words.AllowHeld.On(h.ID), OrAction: words.RejectHeld.On(h.ID), Route: route + "/release", OrRoute: route + "/reject"}
-		t.Says = t.Summary + " (its text: andon holds)"
+		t.Says = t.Summary + " (its text: andon approvals held)"
 		then := "If released, it continues; if rejected or not decided in time, it is refused"
 		setEffect(&t, what+" is held", ". ", words.Join(" ", then, m.inFull("", h.Correction)))
 		out = append(out, t)
@@ -124,7 +124,7 @@ const restoredShown = 7 * 24 * time.Hour
 func accessSince(l *api.RecoveredList) string {
 	says := "operators, roles and tokens that were added since the backup are lost"
 	if n := len(l.AccessEnded); n > 10 {
-		says += fmt.Sprintf("; %d changes that took access away were repeated: andon log", n)
+		says += fmt.Sprintf("; %d changes that took access away were repeated: andon ledger log", n)
 	} else if n > 0 {
 		says += ". Ended again, as before the restore: " + strings.Join(l.AccessEnded, ", ")
 	}

@@ -17,7 +17,7 @@ func TestTheNextStepsAfterARestore(t *testing.T) {
 		{Name: "gw-2", State: "synced", Error: "rolled back", SplitView: "rolled back"},
 	}
 	for restoredAt, want := range map[time.Time][]string{
-		{}:  {"andon restore-backup --help", "andon ledger witnesses"},
+		{}:  {"andon backups restore --help", "andon ledger witnesses"},
 		now: {"", "andon operators", "andon gateways", "andon ledger witnesses"},
 	} {
 		o, err := Make(func(_ string, into any) error {

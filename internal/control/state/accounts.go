@@ -67,7 +67,7 @@ func (op *Operator) Enrolled() error {
 		seen = "the holder of the control plane's data folder"
 	}
 	p := api.NewProblem("not_enrolled", op.Name+" has not enrolled yet, and "+seen+" has seen its token, so it does not count as another person")
-	p.Hint = "andon operators enrol: it replaces the token by one that no other operator has seen"
+	p.Hint = "andon operators enroll: it replaces the token by one that no other operator has seen"
 	return p
 }
 

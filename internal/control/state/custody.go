@@ -34,8 +34,8 @@ func (s *State) InCustody(id, what string) error {
 		return nil
 	}
 	p := api.NewProblem("in_custody", fmt.Sprintf("%s belongs to custody case %s, so it cannot be %s by itself", id, k.ID, what))
-	if p.Hint = "to give the model back: andon custody withdraw " + k.ID; k.State == custody.CaseSealed {
-		p.Hint = fmt.Sprintf("to give the model back: andon custody propose %s unseal, then a quorum of at least %d, then andon custody unseal %s", k.ID, k.Quorum, k.ID)
+	if p.Hint = "to give the model back: andon corrections custody withdraw " + k.ID; k.State == custody.CaseSealed {
+		p.Hint = fmt.Sprintf("to give the model back: andon corrections custody propose %s unseal, then a quorum of at least %d, then andon corrections custody unseal %s", k.ID, k.Quorum, k.ID)
 	}
 	return p
 }

@@ -179,7 +179,7 @@ type StepID struct{ Run, Step string }
 func (x *Evidence) Settles(asked, answered, missing int) playbook.Event {
 	e := playbook.Event{Run: x.Run, Step: x.Step, Evidence: x.ID, Auto: true, Note: fmt.Sprintf("%d of %d gateways answered", answered, asked)}
 	if missing > 0 {
-		e.Note += fmt.Sprintf("; %d missing: andon evidence show %s", missing, x.ID)
+		e.Note += fmt.Sprintf("; %d missing: andon incidents evidence show %s", missing, x.ID)
 	}
 	return e
 }

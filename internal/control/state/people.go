@@ -124,6 +124,6 @@ func (op *Operator) OwnHand() error {
 		return nil
 	}
 	p := api.NewProblem("not_independent", "the token "+op.Via.Cred.ID+" was made by "+op.Via.Cred.By+", so an approval with it does not count as "+op.Name+"'s")
-	p.Hint = "andon login, or use a token that you created yourself"
+	p.Hint = "andon auth login, or use a token that you created yourself"
 	return p
 }

@@ -72,7 +72,7 @@ func (a *Agent) fetchKeys(ctx context.Context, b Bus, within time.Duration) bool
 // untrusted is the trouble of a gateway that finds no succession to an unknown key. A lease
 // signed by a trusted key ends it: then the messages were forged.
 const untrusted = "messages are signed by a key that is not trusted here, and no succession leads to it from a trusted key: " +
-	"if the control plane was restored from a backup, repeat the andon signing-keys rotate that came after it, with the same key (docs/backup.md); " +
+	"if the control plane was restored from a backup, repeat the andon gateways signing-keys rotate that came after it, with the same key (docs/backup.md); " +
 	"if its key was replaced by hand, or an earlier one was revoked, add the current one to gateway.trust"
 
 // behind reports that leases are signed by a key that has expired by this machine's clock.

@@ -36,16 +36,16 @@ type Gateway struct {
 	ShutdownDelay time.Duration `yaml:"shutdown_delay"`
 	// How long requests have to finish after `shutdown_delay`, 0 to 24h. Then they end with a retryable error.
 	DrainTimeout time.Duration `yaml:"drain_timeout"`
-	// A join token from `andon join-token add`, for `andon gateway`. The gateway uses it once
+	// A join token from `andon gateways join-tokens create`, for `andon serve gateway`. The gateway uses it once
 	// to get its own credentials, and then needs neither `bus` nor `trust`.
 	Join string `yaml:"join"`
 	// A file with the certificate authority of a bus that speaks TLS, for a gateway that signs
 	// in with `control.token`.
 	CA string `yaml:"ca"`
 	// The address of the control plane's bus, `nats://host:port` or `tls://host:port`, for
-	// `andon gateway` without `join`.
+	// `andon serve gateway` without `join`.
 	Bus string `yaml:"bus"`
-	// The public keys whose orders the gateway obeys, for `andon gateway` without `join`. The
+	// The public keys whose orders the gateway obeys, for `andon serve gateway` without `join`. The
 	// control plane prints its key when it starts.
 	Trust []string `yaml:"trust"`
 	// The public keys whose emergency orders are obeyed by gateways, and recorded by the

@@ -202,7 +202,7 @@ func (b Trusted) verify(presented []*x509.Certificate, host string) ([]*x509.Cer
 
 // ErrAuthority means that the control plane's certificate comes from an authority of Andon
 // that is not trusted here: another installation's, or a newer one of this installation.
-var ErrAuthority = errors.New("its certificate was issued by an Andon certificate authority that is not trusted here; the installation's own may have been replaced (andon ca show)")
+var ErrAuthority = errors.New("its certificate was issued by an Andon certificate authority that is not trusted here; the installation's own may have been replaced (andon gateways ca show)")
 
 // replaced adds the usual cause to an error about an unknown authority or an expired
 // certificate.

@@ -39,7 +39,7 @@ func ParseToken(text string) (Token, error) {
 	var t Token
 	rest, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
 	if !ok || len(text) > maxToken {
-		return t, fmt.Errorf("read join token: it must begin with %s, as andon join-token add prints it", tokenPrefix)
+		return t, fmt.Errorf("read join token: it must begin with %s, as andon gateways join-tokens create prints it", tokenPrefix)
 	}
 	data, err := base64.RawURLEncoding.Strict().DecodeString(rest)
 	if err == nil {

@@ -10,7 +10,7 @@ func TestAction_CommandOr(t *testing.T) {
 		action *Action
 		want   string
 	}{
-		{"with an ID", SetStatus.On("i-1", "contained"), "andon incident status i-1 contained"},
+		{"with an ID", SetStatus.On("i-1", "contained"), "andon incidents status i-1 contained"},
 		{"quoted for a shell", Stop.With("m", "--reason", "it's wrong"), `andon stop m --reason 'it'\''s wrong'`},
 		{"an older control plane sends none", nil, sent},
 		{"a newer control plane sends an unknown verb", &Action{Verb: "model.teleport", ID: "m"}, sent},

@@ -35,7 +35,7 @@ func RunStep(do, run, step string, choices ...string) string {
 func DrillAction(what string) *Action {
 	switch what {
 	case "halt":
-		return RunDrill.With()
+		return RunDrill.With("run")
 	case "backup":
 		return RunDrill.With(what)
 	}
@@ -85,7 +85,7 @@ func (r *Restored) Says() (says string, late bool) {
 // restored ledger; the first five by name.
 func Awaited(names []string) string {
 	return "gateways that have not reported yet and may hold newer orders than the backup: " + Few(names, 5) +
-		" (for one that will not come back: " + Command("gateways", "remove", names[0]) + ")"
+		" (for one that will not come back: " + Command("gateways", "delete", names[0]) + ")"
 }
 
 // RolesLost returns a sentence that a restore has cost an operator a role, and the command that

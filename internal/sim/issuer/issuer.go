@@ -43,7 +43,7 @@ type Person struct {
 	Groups  []string // for the claims groups and realm_access.roles
 }
 
-// DefaultPeople are the people of `andon sim issuer`.
+// DefaultPeople are the people of `andon serve sim issuer`.
 var DefaultPeople = []Person{
 	{Name: "ann", Groups: []string{"andon-administrators"}},
 	{Name: "bea", Groups: []string{"andon-commanders", "andon-approvers"}},

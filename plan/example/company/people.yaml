@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=plan.schema.json
 #
 # Who is there, and who may decide what. People are named as operators are:
-# andon operators ls.
+# andon operators list.
 teams:
   - name: operations
     members: [oncall-1, oncall-2, oncall-3]

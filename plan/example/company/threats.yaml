@@ -56,7 +56,7 @@ threats:
     review_by: DAY+90
 
 # Triggers for the first day. None applies anything automatically. After 30 days,
-# "andon triggers test" shows which were right often enough for stop_gap: true.
+# "andon plan triggers test" shows which were right often enough for stop_gap: true.
 # A limit on money is one more trigger, with a sum that fits your traffic:
 #   {signal: traffic.calls, sum: spend, count: 500, window: 1h, per: key}
 triggers:

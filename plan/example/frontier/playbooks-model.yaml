@@ -116,13 +116,13 @@ playbooks:
         confirm: true
         correction: {kind: capability, params: {disable: [code_execution, computer_use, mcp]}, scope: {models: [globex-3]}, reason: Attacks that were found with the copies may work on this model too.}
       - name: record every copy
-        task: {do: "Record every copy that is outside our control (andon custody leaks create).", who: incident-command, within: 4h}
+        task: {do: "Record every copy that is outside our control (andon corrections custody leaks create).", who: incident-command, within: 4h}
       - name: ask for takedowns
         task: {do: "Send a takedown request to every host, registry and search engine that shows a copy, with its address and digest.", who: partnerships, within: 4h}
       - name: tell the parties
         notice: {to: [hospital-network, acme, cloud-partner-desk, authority-desk], text: Copies of a model's weights are outside our control. The hosted model is withdrawn. We say which protections those copies lack.}
       - name: watch for copies
-        task: {do: "Search every day for the digest, the name and answers that only this model gives. Record each find (andon custody leaks create), and ask for its takedown.", who: research-platform, within: 1d}
+        task: {do: "Search every day for the digest, the name and answers that only this model gives. Record each find (andon corrections custody leaks create), and ask for its takedown.", who: research-platform, within: 1d}
     exit: [every known copy is recorded, every takedown request is answered, the daily search has an owner]
 
   - name: buy-time

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=plan.schema.json
 #
-# What is expected to go wrong. The classes are those of "andon propose --list";
+# What is expected to go wrong. The classes are those of "andon corrections suggest --list";
 # each threat has something by which it is seen, and something that is done.
 threats:
   - name: misuse-by-an-account
@@ -176,7 +176,7 @@ threats:
     owner: safety-operations
     review_by: DAY+90
 
-# Types that systems of your own send, with "andon signal send" or POST /api/v1/signals.
+# Types that systems of your own send, with "andon signals send" or POST /api/v1/signals.
 # Remove those that nothing sends, with their triggers.
 signals:
   - {name: classifier.alert, source: classifier, description: a safety classifier flags an account}
@@ -194,7 +194,7 @@ signals:
   - {name: report.partner, source: partnerships, description: a partner reports a problem}
 
 # Triggers for the first day. None applies anything automatically. After 30 days,
-# "andon triggers test" shows which were right often enough for stop_gap: true.
+# "andon plan triggers test" shows which were right often enough for stop_gap: true.
 triggers:
   - {name: one-account-is-flagged, signal: classifier.alert, count: 5, window: 1h, per: key, severity: 3, playbook: restrict-an-account, owner: safety-operations}
   - {name: a-cluster-grows, signal: pattern.cluster, count: 3, window: 1d, severity: 2, playbook: buy-time, owner: safety-operations}

@@ -289,7 +289,7 @@ func notEarlier(r *state.Record, expires time.Time) error {
 	}
 	p.Field, p.Hint = "expires_at", "to end it earlier, lift it"
 	if r.ExpiresAt.IsZero() {
-		p.Hint += "; to keep it until a later review: " + words.Command("extend", r.ID, "--review-in", "24h", "--reason", "TEXT")
+		p.Hint += "; to keep it until a later review: " + words.Command("corrections", "extend", r.ID, "--review-in", "24h", "--reason", "TEXT")
 	}
 	return p
 }

@@ -117,7 +117,7 @@ func (c *Service) draftFromScope(s *state.State, r *state.Record, b *exceptWhat,
 // linksStay says that users who have left the scope can still be refused by a link. Links are not
 // removed with them, since the other users can have the same ones.
 func linksStay(cor *correction.Correction) string {
-	return cor.ID + " still refuses accounts that have one of its links, also those of these users: " + words.Command("links", cor.ID)
+	return cor.ID + " still refuses accounts that have one of its links, also those of these users: " + words.Command("corrections", "links", cor.ID)
 }
 
 // fromScopeWarnings returns those warnings about an exception that also hold for users who have left
@@ -162,7 +162,7 @@ func fromScopeHint(cor *correction.Correction, except *correction.Scope, listed 
 		})
 	}
 	if len(except.Users) > 0 && len(cor.Scope.Users) > len(except.Users) && cor.Action() != correction.ActionAllowOnly {
-		one.Detail += "; to serve them in any case: " + words.Command("except", cor.ID, words.Condition("user", except.Users...), "--from-scope")
+		one.Detail += "; to serve them in any case: " + words.Command("corrections", "except", cor.ID, words.Condition("user", except.Users...), "--from-scope")
 	} else if listed != "" {
 		one.Detail += "; " + listed
 	}

@@ -33,18 +33,18 @@ func CheckIncident(s *state.State, op *state.Operator, cor *correction.Correctio
 	}
 	in, err := Seen(s, op, cor.Incident)
 	if k := s.Book().Case(cor.Incident); err != nil && k != nil && s.Book().SeesCase(s.ReaderOf(op), k) {
-		hint := "open an incident for it first (andon incident open), or leave it out: a correction needs none"
+		hint := "open an incident for it first (andon incidents create), or leave it out: a correction needs none"
 		if of, err := Seen(s, op, k.Incident); err == nil {
 			hint = "it is part of " + s.Book().Root(of.ID).ID + ": name that incident"
 		}
 		return wrong("invalid_field", k.ID+" is a triage case, not an incident", hint)
 	}
 	if err != nil {
-		return wrong("invalid_field", "there is no incident "+strconv.Quote(api.Short(cor.Incident)), "open it first (andon incident open), or leave it out: a correction needs none")
+		return wrong("invalid_field", "there is no incident "+strconv.Quote(api.Short(cor.Incident)), "open it first (andon incidents create), or leave it out: a correction needs none")
 	}
 	in = s.Book().Root(in.ID)
 	if in.Status == incident.StatusClosed {
-		return wrong("out_of_order", in.ID+" is closed", "reopen it (andon incident reopen "+in.ID+"), or leave it out")
+		return wrong("out_of_order", in.ID+" is closed", "reopen it (andon incidents reopen "+in.ID+"), or leave it out")
 	}
 	if in.Kind == incident.Exercise && cor.Mode != correction.Shadow {
 		return wrong("invalid_field", in.ID+" is an exercise: its corrections must be in shadow mode", `make it with --shadow ("mode": "shadow" in the API)`)

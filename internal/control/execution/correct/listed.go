@@ -105,7 +105,7 @@ func (x listReader) unknown(cor *correction.Correction, rest effect.Remaining) s
 		if explain := namedlist.ExplainNames(who); explain != "" && slices.ContainsFunc(o.Scope.Lists, x.s.ListsPseudonyms) && slices.Equal(who, cor.Scope.Users) {
 			return " (a list may have the user by pseudonym: " + explain + ")"
 		}
-		return " (it depends on who is on the list: " + words.Command(append([]string{"list", "has", name}, words.Operands(who)...)...) + ")"
+		return " (it depends on who is on the list: " + words.Command(append([]string{"callers", "lists", "has", name}, words.Operands(who)...)...) + ")"
 	}
 	return ""
 }

@@ -126,7 +126,7 @@ func UnmetWords(s *state.State, id string) (note string) {
 // warnOfUnmet returns a warning for each eval and criterion that is unmet while corrections are loosened.
 func warnOfUnmet(s *state.State, op *state.Operator, ids []string) (warnings []api.Warning) {
 	for _, u := range FindUnmet(s, recordedGate, ids, "") {
-		code, next := "criteria_unmet", words.Command("decide", "criteria", u.ID)
+		code, next := "criteria_unmet", words.Command("incidents", "decisions", "criteria", u.ID)
 		if u.IsEval() {
 			code, next = "eval_unmet", words.Command("evals", "show", u.ID)
 		}

@@ -19,9 +19,9 @@ func seenDecision(s *state.State, op *state.Operator, id string) (*incident.Deci
 	if !correct.SeesDecision(s, op, d) {
 		if r, _, _, err := runChoice(s, op, id); err == nil {
 			p := api.NewProblem("run_state", id+" belongs to a playbook run: you can only show and decide it")
-			p.Hint = "andon decide show " + id
+			p.Hint = "andon incidents decisions show " + id
 			if r.Incident != "" {
-				p.Hint += "; to add a note: andon incident note " + r.Incident
+				p.Hint += "; to add a note: andon incidents note " + r.Incident
 			}
 			return nil, p
 		}

@@ -125,7 +125,7 @@ func (c *Service) viewRunChoice(r *playbook.Run, n int, options []string) (api.D
 		}
 	}
 	if r.State == playbook.OnHold {
-		v.Notes = append(v.Notes, "the run is paused: andon runs resume "+r.ID)
+		v.Notes = append(v.Notes, "the run is paused: andon playbooks runs resume "+r.ID)
 	}
 	return v, nil
 }

@@ -30,7 +30,7 @@ func keepAddedByHand(old *state.ListRecord, was, loaded *named.Set) (set *named.
 func keptWarning(name string, kept int64) api.Warning {
 	return api.Warning{Code: "list_kept", Field: "body", Detail: fmt.Sprintf(
 		"the list keeps %s added by hand that the file lacks. To remove such entries, use %s, or load the file with --drop-added (API: drop_added=true)",
-		entryCount(kept), words.Command("list", "remove", name, "ENTRY"))}
+		entryCount(kept), words.Command("callers", "lists", "remove", name, "ENTRY"))}
 }
 
 // recordSpellings notes in b which of the added users were not given in their canonical spelling, so that each

@@ -114,7 +114,7 @@ func (c *Service) listDimension(name, asked string) (string, error) {
 		p := api.BadField("dimension", fmt.Sprintf("%q is not a dimension of lists", api.Short(asked)), named.Dimensions()...).WithNear(asked)
 		for _, d := range named.Dimensions() {
 			if strings.EqualFold(d, asked) || strings.EqualFold(d, asked+"s") {
-				p.Hint = "dimension=" + d + " (andon list load --dimension " + d + ")"
+				p.Hint = "dimension=" + d + " (andon callers lists load --dimension " + d + ")"
 			}
 		}
 		return "", p
@@ -146,7 +146,7 @@ func uploadProblem(err error) error {
 	}
 	if errors.Is(err, named.ErrEmpty) {
 		p := api.BadField("body", err.Error()+"; nothing was changed")
-		p.Hint = "one entry per line; to remove a whole list: andon list rm --help"
+		p.Hint = "one entry per line; to remove a whole list: andon callers lists delete --help"
 		return p
 	}
 	switch {
@@ -190,7 +190,7 @@ func (c *Service) OpenStore() error {
 
 func NoList(name string) error {
 	p := api.NewProblem("not_found", "there is no list "+strconv.Quote(api.Short(name)))
-	p.Hint = "the lists are in: andon list ls; to make one: andon list load --help"
+	p.Hint = "the lists are in: andon callers lists list; to make one: andon callers lists load --help"
 	return p
 }
 

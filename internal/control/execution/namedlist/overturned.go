@@ -94,7 +94,7 @@ func overturnedWarnings(list string, all []Overturned) (out []api.Warning) {
 		out = append(out, api.Warning{Code: "appeal_overturned", Detail: o.Says()})
 	}
 	if more := len(all) - maxNamed; more > 0 {
-		out = append(out, api.Warning{Code: "appeal_overturned", Detail: fmt.Sprintf("%s gets the callers of %d more overturned appeals: andon appeals ls --status overturned", list, more)})
+		out = append(out, api.Warning{Code: "appeal_overturned", Detail: fmt.Sprintf("%s gets the callers of %d more overturned appeals: andon callers appeals list --status overturned", list, more)})
 	}
 	return out
 }

@@ -142,7 +142,7 @@ func (c *Service) postAnswer(cl *core.Call, b api.NoticeAnswer) error {
 			on = &own[j]
 		} else if n.Kind == notice.Test && !s.Reached() { // the answer would verify an address that does not work
 			problem := api.NewProblem("out_of_order", "the test has not reached "+s.Contact+", so no answer can verify its channel")
-			problem.Hint = "correct the address in the plan, then: andon contacts test " + s.Contact
+			problem.Hint = "correct the address in the plan, then: andon plan contacts test " + s.Contact
 			return problem
 		}
 		if err := c.answer(cl.R.Context(), cl.Op.ID, n, s, p, on, b.Note); err != nil {

@@ -117,7 +117,7 @@ func (c *Service) postTest(cl *core.Call, b api.ContactTest) error {
 		}
 	}
 	if len(names) == 0 {
-		return api.BadField("contacts", "no contact is due for a test; name those to test (andon contacts ls)")
+		return api.BadField("contacts", "no contact is due for a test; name those to test (andon plan contacts list)")
 	}
 	for _, name := range names {
 		if dir.contacts[name] == nil {

@@ -252,7 +252,7 @@ func (t *topic) whyOutdated(held *notice.Notice) string {
 	if n := t.notices[len(t.notices)-1]; n.Released() && n.Situation == "" && n.Audience == held.Audience {
 		return n.ID + " was sent instead"
 	}
-	return "the restrictions or the recipients have changed; see andon notices ls --incident " + t.Thread
+	return "the restrictions or the recipients have changed; see andon notices list --incident " + t.Thread
 }
 
 // declined reports whether an operator has withdrawn this message, and its audience has heard nothing since.

@@ -18,7 +18,7 @@ func TestEveryoneWhoWasToldOfAStopIsToldOfItsEnd(t *testing.T) {
 		t.Error(m.Text)
 	}
 	draft := w.held("customers")
-	w.says("/overview", "andon notices release "+draft.ID)
+	w.says("/overview", "andon notices approve "+draft.ID)
 	w.hears("initech-desk")
 	w.do(200, "POST /notices/"+draft.ID+"/release", "", nil)
 	w.hears("initech-desk", "first")

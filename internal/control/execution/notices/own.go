@@ -80,7 +80,7 @@ func (t *topic) resolve(names []string) (to addressees, err error) {
 	}
 	if len(to.parties) == 0 && !to.public {
 		p := api.NewProblem("invalid_field", "no contact would get the notice: name contacts of the plan, or an audience that has some")
-		p.Field, p.Hint = "to", "andon contacts ls; customers are the contacts with orgs whose calls a restriction affects"
+		p.Field, p.Hint = "to", "andon plan contacts list; customers are the contacts with orgs whose calls a restriction affects"
 		return to, p
 	}
 	return to, nil
@@ -106,7 +106,7 @@ func (t *topic) unknownName(name string) error {
 	if near := plan.Near(name, names); near != "" {
 		p.Detail += "; did you mean " + field.Quote(near) + "?"
 	}
-	p.Field, p.Allowed, p.Hint = "to", names[max(0, len(names)-maxListed):], "andon contacts ls"
+	p.Field, p.Allowed, p.Hint = "to", names[max(0, len(names)-maxListed):], "andon plan contacts list"
 	return p
 }
 

@@ -56,16 +56,16 @@ func (c *Service) passReminderOn(ctx context.Context, e ledger.Entry) (addressed
 func reminderText(s *state.State, b *entry.RemindedBody, a *entry.Addressed, now time.Time) string {
 	of := strings.Fields(a.Item)
 	kind, id := of[0], of[len(of)-1]
-	text := "Overdue: " + entry.ItemWords(a.Item) + ".\nSee: andon after-action show " + of[min(1, len(of)-1)]
+	text := "Overdue: " + entry.ItemWords(a.Item) + ".\nSee: andon postmortems show " + of[min(1, len(of)-1)]
 	if r := s.Corrections[id]; r != nil {
 		what := id + " (" + preview.SaysAlone(s, r, now) + ")"
 		switch kind {
 		case "correction":
-			text = "Is " + what + " still needed? Its review is overdue.\nKeep it: " + words.Command("extend", id, "--review-in", "24h", "--reason", "TEXT") +
+			text = "Is " + what + " still needed? Its review is overdue.\nKeep it: " + words.Command("corrections", "extend", id, "--review-in", "24h", "--reason", "TEXT") +
 				"\nEnd it: " + words.Command("lift", id, "--reason", "TEXT")
 		case "ending":
 			at := b.Ending[max(0, slices.IndexFunc(b.Ending, func(x entry.Ending) bool { return x.ID == id }))].At
-			text = what + " ends at " + at.UTC().Format("15:04 UTC") + ".\nKeep it: " + words.Command("extend", id, "--for", "2h", "--reason", "TEXT")
+			text = what + " ends at " + at.UTC().Format("15:04 UTC") + ".\nKeep it: " + words.Command("corrections", "extend", id, "--for", "2h", "--reason", "TEXT")
 		case "ended":
 			text = what + " has ended: its time was over."
 		}

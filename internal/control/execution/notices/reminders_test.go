@@ -12,7 +12,7 @@ func TestAReminderReachesTheOwnerAndThenACommander(t *testing.T) {
 	w.apply("  - {name: press,", `  - {name: bea, channels: [{kind: webhook, address: "HOOKS/bea"}]}`+"\n  - {name: press,")
 	w.do(201, "POST /corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"users":["eve"]},"review_in":"1h","reason":"r"}`, nil)
 	w.ahead.Add(int64(61 * time.Minute))
-	if m := w.hears("ann", "update"); !strings.HasSuffix(m.Subject, "still needed? Its review is overdue.") || !strings.Contains(m.Text, "andon extend c-1 --review-in") {
+	if m := w.hears("ann", "update"); !strings.HasSuffix(m.Subject, "still needed? Its review is overdue.") || !strings.Contains(m.Text, "andon corrections extend c-1 --review-in") {
 		t.Errorf("%+v", m)
 	}
 	w.ahead.Add(int64(61 * time.Minute))

@@ -46,7 +46,7 @@ func (c *Service) seen(cl *core.Call, id string) (*notice.Notice, error) {
 		return snapshot(n), nil
 	}
 	p := api.NewProblem("not_found", "there is no notice "+field.Quote(id))
-	p.Hint = "andon notices ls"
+	p.Hint = "andon notices list"
 	return nil, p
 }
 
@@ -77,7 +77,7 @@ func (c *Service) trouble(contact string, ch *thread.Channel) string {
 	}
 	switch t := c.outbox.Trouble(ch); {
 	case t.Gone:
-		return "it answered 410, and gets nothing until a test succeeds: andon contacts test " + contact
+		return "it answered 410, and gets nothing until a test succeeds: andon plan contacts test " + contact
 	case t.Cause != "":
 		return "last time: " + t.Cause
 	}

@@ -34,7 +34,7 @@ func noticeWarnings(s *state.State, cor *correction.Correction, now time.Time) (
 			continue
 		}
 		if len(out) == maxNoticeWarnings {
-			return append(out, warn("dependant_notice", "scope", "more dependent systems were promised notice; to list them, run: andon dependants"))
+			return append(out, warn("dependant_notice", "scope", "more dependent systems were promised notice; to list them, run: andon plan dependents"))
 		}
 		text := fmt.Sprintf("the dependent system %s was promised %s of notice, and this stop does not wait for that", d.Name, d.Notice)
 		if len(d.Contacts) > 0 {

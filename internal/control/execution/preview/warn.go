@@ -118,7 +118,7 @@ func warn(code, field, format string, args ...any) api.Warning {
 func useWarnings(cor *correction.Correction) (out []api.Warning) {
 	check := func(field, use string) {
 		if !correction.KnownUse(use) {
-			out = append(out, warn("unknown_use_case", field, "%q is not in the taxonomy; it applies only to callers who declare exactly this use case or one below it (andon use-cases)", api.Short(use)))
+			out = append(out, warn("unknown_use_case", field, "%q is not in the taxonomy; it applies only to callers who declare exactly this use case or one below it (andon callers use-cases)", api.Short(use)))
 		}
 	}
 	if use := cor.Params.UseCase; use != "" {

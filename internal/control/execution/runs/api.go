@@ -52,7 +52,7 @@ func (c *Service) postRun(cl *core.Call, spec api.NewRun) error {
 	}
 	if len(pb.Steps) == 0 {
 		p := api.NewProblem("invalid_playbook", "playbook "+pb.Name+" has no steps, only a temporary containment")
-		p.Field, p.Hint = "steps", "andon playbook stop-gap "+pb.Name
+		p.Field, p.Hint = "steps", "andon playbooks contain "+pb.Name
 		return p
 	}
 	o, _, err := c.opening(pb, false, &spec)
@@ -109,7 +109,7 @@ func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.
 	also func(*state.State, time.Time, *playbook.Opening) ([]core.Draft, error)) (string, error) {
 	if pb.StopGap == nil {
 		p := api.NewProblem("invalid_playbook", "playbook "+pb.Name+" has no temporary containment (stop_gap)")
-		p.Field, p.Hint = "stop_gap", "andon playbook run "+pb.Name
+		p.Field, p.Hint = "stop_gap", "andon playbooks run "+pb.Name
 		return "", p
 	}
 	o, list, err := c.opening(pb, true, spec)

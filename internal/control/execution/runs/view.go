@@ -72,7 +72,7 @@ func noticeWords(all []*notice.Notice) string {
 	for _, n := range all {
 		switch {
 		case n.Waits():
-			parts = append(parts, n.ID+" waits for its release: andon notices release "+n.ID)
+			parts = append(parts, n.ID+" waits for its release: andon notices approve "+n.ID)
 		case !n.Released():
 			parts = append(parts, n.ID+" was withdrawn")
 		case n.Totals == nil:

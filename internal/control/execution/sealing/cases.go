@@ -293,7 +293,7 @@ func CustodyAuthority(s *state.State, op *state.Operator, k *custody.Case, kind 
 			return p
 		default:
 			p := api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot approve it", others.Words(why)))
-			p.Hint = "the operator who proposed it can propose it again (andon custody propose); then all approvals are given again"
+			p.Hint = "the operator who proposed it can propose it again (andon corrections custody propose); then all approvals are given again"
 			return p
 		}
 	case custody.TypeSealed, custody.TypeUnsealed, custody.TypeDestroying:

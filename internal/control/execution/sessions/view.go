@@ -82,7 +82,7 @@ func (c *Service) getAgent(cl *core.Call) error {
 	c.mu.Unlock()
 	if len(v.Sessions) == 0 {
 		p := api.NewProblem("not_found", "no gateway has reported the session "+strconv.Quote(api.Short(scope.Sessions[0]))+" in the last 7 days")
-		p.Hint = "andon agents ls"
+		p.Hint = "andon callers sessions list"
 		return p
 	}
 	c.RLock()
@@ -213,9 +213,9 @@ func orgWarnings(cor *correction.Correction) (out []api.Warning) {
 		switch in := slices.Sorted(slices.Values(orgs[id])); {
 		case len(out) >= 5:
 		case len(in) == 0 && anyOrg:
-			warn("unknown_session", fmt.Sprintf("no gateway has reported the session %q (andon agents ls); it is reached if it calls later, in every org: add --org NAME to reach one", api.Short(id)))
+			warn("unknown_session", fmt.Sprintf("no gateway has reported the session %q (andon callers sessions list); it is reached if it calls later, in every org: add --org NAME to reach one", api.Short(id)))
 		case len(in) == 0:
-			warn("unknown_session", fmt.Sprintf("no gateway has reported the session %q (andon agents ls); it is reached if it calls later", api.Short(id)))
+			warn("unknown_session", fmt.Sprintf("no gateway has reported the session %q (andon callers sessions list); it is reached if it calls later", api.Short(id)))
 		case len(in) > 1:
 			warn("shared_session", fmt.Sprintf("%d orgs have a session %q (%s), and all of them are reached; %s", len(in), api.Short(id), strings.Join(in[:min(len(in), 5)], ", "), narrower(cor, id, in[0])))
 		case anyOrg:

@@ -63,7 +63,7 @@ func (c *Service) getPage(cl *core.Call) error {
 	at := slices.IndexFunc(all, func(t *history) bool { return t.id == id })
 	if at < 0 {
 		p := api.NewProblem("not_found", "no message about "+field.Quote(id)+" was released to the public or to customers")
-		p.Hint = "the messages are in: andon notices ls"
+		p.Hint = "the messages are in: andon notices list"
 		return p
 	}
 	key, err := c.key()

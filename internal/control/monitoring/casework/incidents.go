@@ -108,7 +108,7 @@ func doneAlready(in *incident.Incident, e incident.Event) []string {
 		}
 	case *incident.On[incident.Closed]:
 		if x.Step.Text != "" {
-			return []string{in.ID + " was closed already, so this text is not recorded; to add it: " + words.Command("incident", "note", in.ID, "TEXT")}
+			return []string{in.ID + " was closed already, so this text is not recorded; to add it: " + words.Command("incidents", "note", in.ID, "TEXT")}
 		}
 	}
 	return nil
@@ -279,7 +279,7 @@ func (c *Service) postIncident(cl *core.Call, spec incident.OpenSpec) error {
 				return nil, nil
 			}
 			p := api.NewProblem("out_of_order", already+"; nothing was changed")
-			p.Field, p.Hint = "cases", "add what you know to it: andon incident show "+in.ID
+			p.Field, p.Hint = "cases", "add what you know to it: andon incidents show "+in.ID
 			return nil, p
 		}
 		id = s.Book().NextIncident()

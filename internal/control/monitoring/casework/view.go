@@ -101,7 +101,7 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 		}
 	}
 	if in.Status == incident.StatusClosed && in.MergedInto == "" && v.Again != "" {
-		v.Warnings = append(v.Warnings, v.Again+", after the status was last set; if it is not over: andon incident reopen "+in.ID+` --reason "it has begun again"`)
+		v.Warnings = append(v.Warnings, v.Again+", after the status was last set; if it is not over: andon incidents reopen "+in.ID+` --reason "it has begun again"`)
 	}
 	v.Version, v.Viewers = in.Entries[len(in.Entries)-1], c.Hub.Viewers(in.ID)
 	if in.Status != incident.StatusClosed {

@@ -60,7 +60,7 @@ func (c *Service) getReport(cl *core.Call) error {
 	if r == nil || !s.Book().SeesCase(s.ReaderOf(cl.Op), CaseOf(s, r)) {
 		c.RUnlock()
 		p := api.NewProblem("not_found", "there is no report "+strconv.Quote(api.Short(id)))
-		p.Hint = "andon reports ls"
+		p.Hint = "andon signals reports list"
 		return p
 	}
 	v := view(s, r)

@@ -36,7 +36,7 @@ func (c *Service) Submit(ctx context.Context, sent *report.Submission, receipt r
 		case s.Reports.Find(receipt) != nil:
 			return nil, errStored
 		case s.Reports.Count(func(id string) bool { return statusOf(s, s.Book().Case(id)) == report.StatusReceived }) >= maxWaiting:
-			return nil, fmt.Errorf("%d reports wait for triage; assess or close their cases: andon reports ls --status received", maxWaiting)
+			return nil, fmt.Errorf("%d reports wait for triage; assess or close their cases: andon signals reports list --status received", maxWaiting)
 		}
 		body.Signal, body.Case = got[0].ID, got[0].Case
 		if _, err := s.Reports.Fold(ledger.Entry{}, body); err != nil {
@@ -65,7 +65,7 @@ func (c *Service) knownModel(name string) string {
 func signalOf(r *report.Received) incident.SignalSpec {
 	x := incident.SignalSpec{Type: "report." + r.Kind, Source: "report form", Severity: incident.Sev3, Dedup: r.ID,
 		Title: r.Kind + " report: " + strings.ReplaceAll(r.Topic, "-", " "), Group: strings.TrimSpace(r.Kind + " reports: " + r.Topic + " " + r.Model),
-		Text: "The reporter's text is stored apart, so that it can be erased. Read it with: andon reports show " + r.ID,
+		Text: "The reporter's text is stored apart, so that it can be erased. Read it with: andon signals reports show " + r.ID,
 		Data: core.Body(map[string]string{"report": r.ID, "topic": r.Topic})}
 	if r.Model != "" {
 		x.Subject.Models = []string{r.Model}

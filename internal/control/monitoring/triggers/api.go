@@ -97,7 +97,7 @@ func (c *Service) view(cl *core.Call, p *plan.Plan, triggers []plan.Trigger, sho
 			if r.Group {
 				v.Latest[j].Subjects = c.groups.size(r, k.now)
 				v.Latest[j].Subject = words.Plural(v.Latest[j].Subjects, "more "+cmp.Or(t.Per, "subject"))
-				v.Latest[j].List = words.Command("triggers", "subjects", t.Name, "--since", fmt.Sprint(int(k.now.Sub(r.At)/hour)+2, "h"))
+				v.Latest[j].List = words.Command("plan", "triggers", "subjects", t.Name, "--since", fmt.Sprint(int(k.now.Sub(r.At)/hour)+2, "h"))
 			}
 		}
 		v.States = k.states(p.TriggerRule(t), v.Why)

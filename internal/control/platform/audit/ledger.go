@@ -39,7 +39,7 @@ func (c *Service) KeyOf(secret string) string {
 // unknownSecret returns the error for a secret in the place of a key's id.
 func unknownSecret(field string) *api.Problem {
 	p := api.BadField(field, "looks like the secret of a key, but no key has it; give the key's id")
-	p.Hint = "the ids are in: andon keys ls"
+	p.Hint = "the ids are in: andon keys list"
 	return p
 }
 

@@ -312,6 +312,6 @@ func (c *Service) newerKey(p *Point) string {
 	}
 	return "it refuses the signing key of this control plane, and gets no new orders or stops: " +
 		"it trusts key " + api.Short(p.Trusts[0]) + ", which the restored ledger does not have. " +
-		"If the key was rotated after the backup, copy keys/NAME from the old data folder into this one, and repeat andon signing-keys rotate --to file:NAME. " +
+		"If the key was rotated after the backup, copy keys/NAME from the old data folder into this one, and repeat andon gateways signing-keys rotate --to file:NAME. " +
 		"If that key is lost, see Special cases in docs/backup.md"
 }

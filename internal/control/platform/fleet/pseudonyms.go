@@ -116,7 +116,7 @@ func (c *Service) ListWarnings(name string) []api.Warning {
 	out := c.PseudonymWarnings(&correction.Correction{Scope: correction.Scope{Lists: []string{name}}})
 	if names := c.liveNames(func(p *Point) bool { return !slices.Contains(p.Features, correction.NeedsListedPseudonyms) }); names != "" {
 		out = append(out, api.Warning{Code: "stand_in", Detail: names + " runs an earlier release of Andon and cannot read pseudonyms, which the list " + name + " has or has had: " +
-			"corrections that name the list reach every end user there. Update it, or load the list without pseudonyms: " + words.Command("list", "load", name, "FILE", "--drop-added")})
+			"corrections that name the list reach every end user there. Update it, or load the list without pseudonyms: " + words.Command("callers", "lists", "load", name, "FILE", "--drop-added")})
 	}
 	return out
 }

@@ -30,7 +30,7 @@ func (c *Service) postEnrol(cl *core.Call) error {
 	token, hash := Secret(TokenPrefix)
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if op := s.Operators[cl.Op.ID]; !op.Active() || !op.First {
-			return nil, api.NewProblem("enrolled", cl.Op.Name+" has already enrolled. If that was not you, another person did it in your name: ask an administrator to remove the account (andon operators rm "+cl.Op.ID+")")
+			return nil, api.NewProblem("enrolled", cl.Op.Name+" has already enrolled. If that was not you, another person did it in your name: ask an administrator to remove the account (andon operators delete "+cl.Op.ID+")")
 		}
 		return []core.Draft{{Kind: entry.TypeEnrolled, Body: entry.EnrolledBody{ID: cl.Op.ID, Token: hash}}}, nil
 	})

@@ -42,7 +42,7 @@ func (c *Service) Authenticate(r *http.Request) (*state.Operator, error) {
 	}
 	cookie, err := r.Cookie(c.Logins.cookie(r, SessionCookie))
 	if err != nil {
-		return nil, api.NewProblem("unauthenticated", `a token is needed: it begins with op_, ot_ or os_ and is sent as "Authorization: Bearer op_…"; to get one: andon login`)
+		return nil, api.NewProblem("unauthenticated", `a token is needed: it begins with op_, ot_ or os_ and is sent as "Authorization: Bearer op_…"; to get one: andon auth login`)
 	}
 	if err := c.Logins.csrf.Check(r); err != nil {
 		return nil, api.NewProblem("cross_origin", "a session cookie is only valid for requests from its own site; send a bearer token instead")

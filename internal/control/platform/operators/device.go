@@ -72,9 +72,9 @@ func (c *Service) postDevice(cl *core.Call) error {
 
 func suggestBrowser(stepUp bool, code, detail string) error {
 	p := api.NewProblem(code, detail)
-	p.Hint = "use a browser on this machine: andon login --browser"
+	p.Hint = "use a browser on this machine: andon auth login --browser"
 	if stepUp {
-		p.Hint = "use a browser on this machine: andon step-up --browser"
+		p.Hint = "use a browser on this machine: andon auth step-up --browser"
 	}
 	return p
 }

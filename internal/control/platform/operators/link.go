@@ -97,7 +97,7 @@ func (c *Service) fromLink(cl *core.Call, secret string) (api.Session, error) {
 	here := err == nil && at.Addr().Unmap().IsLoopback() && len(cl.R.Header.Values("X-Forwarded-For")) == 0
 	k, ok := c.links.take(secret, c.Cfg.Now(), here)
 	if !ok {
-		return api.Session{}, api.NewProblem("login_failed", "this link was already used, has ended, or works only on the machine on which Andon runs; to make a new one: andon login --web")
+		return api.Session{}, api.NewProblem("login_failed", "this link was already used, has ended, or works only on the machine on which Andon runs; to make a new one: andon auth login --web")
 	}
 	return c.openSession(cl.R.Context(), entry.MethodLink, func(s *state.State, now time.Time) (string, time.Time, []core.Draft, error) {
 		if !s.Operators[k.operator].Active() {

@@ -108,7 +108,7 @@ func (c *Service) replySession(cl *core.Call, v api.Session, cookie bool) error 
 // loginFailed returns the same error for every cause, including an unknown account.
 func loginFailed() *api.Problem {
 	p := api.NewProblem("login_failed", "the name or the password is not right, or this account does not log in with a password")
-	p.Hint = "andon login, if the account belongs to an identity provider; if you lost your password, ask an administrator"
+	p.Hint = "andon auth login, if the account belongs to an identity provider; if you lost your password, ask an administrator"
 	return p
 }
 

@@ -166,7 +166,7 @@ func (c *Service) postStepUp(cl *core.Call) error {
 	case op.Via == nil:
 		return api.NewProblem("unauthenticated", "log in first")
 	case !op.Own():
-		return api.BadField("password", op.Name+" belongs to the identity provider: log in there again (GET /api/v1/oidc/login?fresh=true, or andon step-up)")
+		return api.BadField("password", op.Name+" belongs to the identity provider: log in there again (GET /api/v1/oidc/login?fresh=true, or andon auth step-up)")
 	case op.Verifier == "":
 		p := api.BadField("password", "the account has none yet")
 		p.Hint = "andon operators passwd"

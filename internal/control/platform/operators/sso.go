@@ -266,8 +266,8 @@ func (c *Service) fromToken(ctx context.Context, p *oidc.Provider, tok *oauth2.T
 	if errors.Is(err, errNotFresh) {
 		fail(err)
 		p := api.NewProblem("oidc_failed", "the identity provider did not confirm that you have just authenticated (auth_time, acr), so the step-up failed")
-		p.Field, p.Hint = "auth_time", "run andon step-up --browser. You can also run andon step-up --device, and open its link in a private browser window. "+
-			"If the provider cannot authenticate you again, use a local account with a password: andon login --help"
+		p.Field, p.Hint = "auth_time", "run andon auth step-up --browser. You can also run andon auth step-up --device, and open its link in a private browser window. "+
+			"If the provider cannot authenticate you again, use a local account with a password: andon auth login --help"
 		return identity{}, p
 	}
 	if err != nil {

@@ -88,7 +88,7 @@ func (c *Service) postToken(cl *core.Call) error {
 			return nil, err
 		}
 		if !op.Own() {
-			return nil, api.BadField("operator", op.Name+" belongs to the identity provider, and a token could outlast the account there; create an operator for the program: andon operators add --help")
+			return nil, api.BadField("operator", op.Name+" belongs to the identity provider, and a token could outlast the account there; create an operator for the program: andon operators create --help")
 		}
 		if more := roles &^ (op.Roles | op.Lends()); more != 0 {
 			return nil, api.BadField("roles", op.Name+" does not have the role "+more.String()+"; a token can do no more than its operator", (op.Roles | op.Lends()).Names()...)

@@ -153,12 +153,12 @@ func (c *Service) doAnnounceCA(s *state.State, _ *state.Operator, b announceWhat
 	j := c.Cfg.Joining
 	if s.CA.Next != nil {
 		p := api.NewProblem("ca_rotating", "a rotation has been in progress since "+s.CA.Next.At.Format(time.DateOnly)+"")
-		p.Hint = "to complete or cancel it: andon ca withdraw"
+		p.Hint = "to complete or cancel it: andon gateways ca withdraw"
 		return nil, p
 	}
 	next := j.CA.Prepared()
 	if next == nil || credential.Fingerprint(next.Certificate()) != b.Authority {
-		return nil, api.NewProblem("ca_rotating", "the new authority is no longer in the data folder; run it again: andon ca rotate")
+		return nil, api.NewProblem("ca_rotating", "the new authority is no longer in the data folder; run it again: andon gateways ca rotate")
 	}
 	a := entry.CAAnnounced{Authority: b.Authority, Former: credential.Fingerprint(j.CA.Certificate()), Certificate: string(next.PEM()), IssuesFrom: now.Add(time.Duration(b.Issues)), Reason: b.Reason}
 	if b.Withdraw > 0 {
@@ -178,7 +178,7 @@ func (c *Service) doWithdrawCA(s *state.State, _ *state.Operator, b withdrawCAWh
 	n := s.CA.Next
 	if n == nil {
 		p := api.NewProblem("ca_last", "there is only one certificate authority, and without it no gateway could connect")
-		p.Hint = "andon ca rotate"
+		p.Hint = "andon gateways ca rotate"
 		return nil, p
 	}
 	w := entry.CAWithdrawn{Authority: b.Authority, Remains: n.Remains(b.Authority), Reason: b.Reason}
@@ -188,7 +188,7 @@ func (c *Service) doWithdrawCA(s *state.State, _ *state.Operator, b withdrawCAWh
 	gateways, tokens := depending(s, b.Authority, now)
 	if len(gateways)+len(tokens) > 0 && !b.CutOff {
 		p := api.NewProblem("ca_in_use", fmt.Sprintf("%d still depend on %s and would have to join again: %s", len(gateways)+len(tokens), entry.ShortPrint(b.Authority), entry.FewNames(append(gateways, tokens...))))
-		p.Hint = "wait until they have renewed (andon ca show), revoke those that are gone (andon gateways revoke), or cut them off: --cut-off"
+		p.Hint = "wait until they have renewed (andon gateways ca show), revoke those that are gone (andon gateways revoke), or cut them off: --cut-off"
 		return nil, p
 	}
 	w.CutOff = gateways

@@ -98,5 +98,5 @@ func (c *Service) listUnknown(id credential.Identity, key string) {
 		return
 	}
 	c.unknown[id.Name], p.Unrecorded = true, true
-	p.Err = "it gets no orders, since this ledger does not have its credential: it joined after the backup, and may have been revoked since. Only if it is still trusted, let it join again: andon join-token add --gateway " + id.Name
+	p.Err = "it gets no orders, since this ledger does not have its credential: it joined after the backup, and may have been revoked since. Only if it is still trusted, let it join again: andon gateways join-tokens create --gateway " + id.Name
 }

@@ -283,7 +283,7 @@ func (c *Service) postJoin(cl *core.Call) error {
 	_, err = c.Execute(cl.R.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		t := s.Join.Hashes[hash]
 		if t == nil {
-			return nil, api.NewProblem("join_token_unknown", "this control plane has not issued this token; get a new one: andon join-token add --gateway "+b.Gateway)
+			return nil, api.NewProblem("join_token_unknown", "this control plane has not issued this token; get a new one: andon gateways join-tokens create --gateway "+b.Gateway)
 		}
 		if t.Gateway != b.Gateway {
 			return nil, api.NewProblem("join_token_other", t.ID+" is for gateway "+t.Gateway+", not for "+b.Gateway)

@@ -139,7 +139,7 @@ func (c *Service) postRevokeSigner(cl *core.Call, b api.Lift) error {
 		if id == c.signingKey().public.ID() {
 			p := api.NewProblem("key_in_use", "key "+id+" signs orders now. Replace it first; connected gateways learn of it at once. "+
 				"Then revoke it. Gateways that only trust this key then need the new key in gateway.trust")
-			p.Hint = "andon signing-keys rotate --to file:NAME"
+			p.Hint = "andon gateways signing-keys rotate --to file:NAME"
 			return nil, p
 		}
 		if !slices.ContainsFunc(s.Signing.Links, func(l signing.Link) bool { return l.From.ID() == id }) {

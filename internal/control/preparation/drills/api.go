@@ -28,7 +28,7 @@ func (c *Service) postDrill(cl *core.Call, x api.NewDrill) (err error) {
 	case what == plan.DrillHalt:
 		id, err = c.startHalt(cl.R.Context(), cl.Op.ID, x.Emergency)
 	case what != plan.DrillTabletop:
-		return api.BadField("what", "is halt or tabletop; the other drills run on your machine: andon drill --help")
+		return api.BadField("what", "is halt or tabletop; the other drills run on your machine: andon plan drills run --help")
 	case x.Emergency != nil:
 		return api.BadField("emergency", "belongs to a halt drill")
 	default:
@@ -68,7 +68,7 @@ func (c *Service) show(cl *core.Call, status int, id string) error {
 	c.RUnlock()
 	if d == nil {
 		p := api.NewProblem("not_found", "there is no drill "+strconv.Quote(api.Short(id)))
-		p.Hint = "list them: andon drill ls"
+		p.Hint = "list them: andon plan drills list"
 		return p
 	}
 	return cl.Reply(status, v)

@@ -70,7 +70,7 @@ func (c *Service) reachesNoCaller(ctx context.Context) error {
 		}
 	}
 	if len(c.fleet.Points) == 0 {
-		err = refused("no gateway has connected", "start one: andon gateway --help")
+		err = refused("no gateway has connected", "start one: andon serve gateway --help")
 	}
 	c.RUnlock()
 	if err != nil {

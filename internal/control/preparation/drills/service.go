@@ -94,10 +94,10 @@ func refused(detail, hint string) error {
 // mayStart returns why a kind of drill cannot start now; nil if it can.
 func mayStart(s *state.State, what string) error {
 	if d := s.Drills.Running(what); d != nil {
-		return refused("the "+what+" drill "+d.ID+" is running", "wait for it (andon drill show "+d.ID+"), or end it: andon drill end "+d.ID)
+		return refused("the "+what+" drill "+d.ID+" is running", "wait for it (andon plan drills show "+d.ID+"), or end it: andon plan drills end "+d.ID)
 	}
 	if s.HasSevereIncident() {
-		return refused("an incident of SEV-1 or SEV-2 is open", "hold the drill once it is resolved: andon incident ls")
+		return refused("an incident of SEV-1 or SEV-2 is open", "hold the drill once it is resolved: andon incidents list")
 	}
 	return nil
 }

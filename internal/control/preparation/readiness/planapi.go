@@ -194,7 +194,7 @@ func planWarnings(s *state.State, p *plan.Plan) []api.Warning {
 			said[m] = true
 			if operators.OperatorNamed(s, m) == nil {
 				out = append(out, api.Warning{Code: "unknown_operator", Field: fmt.Sprintf("teams[%d].members[%d]", i, j),
-					Detail: strconv.Quote(api.Short(m)) + " is in the plan and is not an operator here: " + words.Command(append([]string{"operators", "add", m}, rolesIn(p, &t)...)...)})
+					Detail: strconv.Quote(api.Short(m)) + " is in the plan and is not an operator here: " + words.Command(append([]string{"operators", "create", m}, rolesIn(p, &t)...)...)})
 			}
 		}
 	}
@@ -253,7 +253,7 @@ func locksOut(s *state.State, p *plan.Plan) error {
 		return nil
 	}
 	x := api.NewProblem("plan_locks_out", "with the current operators, no operator could be given a role under this plan: it needs "+takesWords(a))
-	x.Field, x.Hint = "authority", "add operators first: andon operators add --help; then apply the plan"
+	x.Field, x.Hint = "authority", "add operators first: andon operators create --help; then apply the plan"
 	return x
 }
 

@@ -139,7 +139,7 @@ func (c *Service) postDrop(cl *core.Call, b api.Lift) error {
 		err = c.putBack(cl.R.Context(), cl.Op, i, b.Reason, glass)
 	case state.RecoveredApp:
 		p := api.BadField("id", i.ID+" cannot be dropped: "+i.Says)
-		p.Hint = "change it with andon apps register or andon apps remove, or keep it: " + words.Command("adopt", i.ID)
+		p.Hint = "change it with andon callers apps create or andon callers apps delete, or keep it: " + words.Command("backups", "adopt", i.ID)
 		err = p
 	}
 	if err != nil {
@@ -174,7 +174,7 @@ func (c *Service) putBack(ctx context.Context, op *state.Operator, i *api.Recove
 	}
 	if i.Was.Digest.IsZero() {
 		p := api.NewProblem("list_in_use", "the backup had no "+i.ID+", so there is no earlier version to restore")
-		p.Hint = "drop the corrections that use it, then: andon list rm " + i.Name
+		p.Hint = "drop the corrections that use it, then: andon callers lists delete " + i.Name
 		return p
 	}
 	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
@@ -184,7 +184,7 @@ func (c *Service) putBack(ctx context.Context, op *state.Operator, i *api.Recove
 		}
 		if l.Body.Action != "recovered" {
 			p := api.NewProblem("list_changed", "the list "+i.Name+" was changed after it was recovered; restoring the backup's version would undo that change, too")
-			p.Hint = "remove its entries (andon list remove --help) or load it again, then: andon adopt " + i.ID
+			p.Hint = "remove its entries (andon callers lists remove --help) or load it again, then: andon backups adopt " + i.ID
 			return core.Wanted{}, p
 		}
 		what := namedlist.ListWhat{Was: l.Digest, Put: entry.ListBody{List: i.Was, Action: "loaded", Reason: reason}}

@@ -32,7 +32,7 @@ func (c *Service) OpenErasures(ctx context.Context) {
 		c.Log.Warn("ignored lines that were signed by keys which this ledger does not know", "file", c.Cfg.Erasures, "lines", others)
 	}
 	c.retention.Erasures = set
-	if err == nil && c.Cfg.Erasures != "" { // an empty file shows that nothing was erased; andon restore-backup asks if it is missing
+	if err == nil && c.Cfg.Erasures != "" { // an empty file shows that nothing was erased; andon backups restore asks if it is missing
 		if f, err := os.OpenFile(c.Cfg.Erasures, os.O_WRONLY|os.O_CREATE, 0o600); err == nil {
 			f.Close()
 		} else {

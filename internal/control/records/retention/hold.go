@@ -157,7 +157,7 @@ func (c *Service) postRetentionRelease(cl *core.Call) error {
 // clockTrouble returns why erasures wait until an operator has checked the clock; "" if
 // they do not. Either the ledger's time has jumped, or the clock is far ahead of it.
 func clockTrouble(s *state.State, early time.Time) string {
-	const confirm = "; nothing is erased until an operator confirms the time (andon retention clock)"
+	const confirm = "; nothing is erased until an operator confirms the time (andon ledger retention clock)"
 	switch d := s.Retention.Doubt; {
 	case !d.From.IsZero():
 		return fmt.Sprintf("the ledger's time jumped from %s to %s", d.From.Format(time.RFC3339), d.To.Format(time.RFC3339)) + confirm

@@ -65,7 +65,7 @@ func seen(s *state.State, op *state.Operator, id string) (subject, error) {
 	x, ok := subjectOf(s, id)
 	if !ok || !x.seenBy(s, s.ReaderOf(op)) {
 		p := api.NewProblem("not_found", "there is no after-action review "+field.Quote(id))
-		p.Hint = "give the id of an incident, or of a correction without one: andon after-action ls"
+		p.Hint = "give the id of an incident, or of a correction without one: andon postmortems list"
 		return x, p
 	}
 	return x, nil

@@ -186,7 +186,7 @@ func (c *Service) postComplete(cl *core.Call, b api.AfterActionCompletion) error
 		case state == afteraction.Pending:
 			p := api.NewProblem("out_of_order", x.id+" is not contained yet, so its review cannot be completed")
 			if x.incident != nil {
-				p.Hint = "once it is: andon incident status " + x.id + " contained"
+				p.Hint = "once it is: andon incidents status " + x.id + " contained"
 			}
 			return nil, p
 		case e.Waive != "" && !afteraction.Waivable(x.reasons(s)):

@@ -56,7 +56,7 @@ func (c *Service) RestrictedAgain(ctx context.Context, op *state.Operator, cor *
 		}
 	}
 	if more > 0 {
-		out = append(out, api.Warning{Code: "appeal_overturned", Field: "scope", Detail: fmt.Sprintf("the same holds for %d more: andon appeals ls --status overturned", more)})
+		out = append(out, api.Warning{Code: "appeal_overturned", Field: "scope", Detail: fmt.Sprintf("the same holds for %d more: andon callers appeals list --status overturned", more)})
 	}
 	return out
 }

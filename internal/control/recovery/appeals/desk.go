@@ -30,7 +30,7 @@ func (c *Service) Submit(ctx context.Context, sent *appeal.Submission, reference
 		case s.Appeals.Find(reference) != nil:
 			return nil, nil
 		case s.Appeals.Waiting() >= maxWaiting:
-			return nil, fmt.Errorf("%d appeals wait for a decision: andon appeals ls --status waiting", maxWaiting)
+			return nil, fmt.Errorf("%d appeals wait for a decision: andon callers appeals list --status waiting", maxWaiting)
 		}
 		if _, err := s.Appeals.FoldReceived(ledger.Entry{}, body); err != nil {
 			return nil, err

@@ -47,7 +47,7 @@ func find(s *state.State, name string, counts func(*evaluation.Case) bool) (*eva
 	}
 	if found == nil {
 		p := api.NewProblem("not_found", "there is no regression case "+strconv.Quote(api.Short(name)))
-		p.Hint = "list them: andon evals ls"
+		p.Hint = "list them: andon evals list"
 		return nil, p
 	}
 	return found, nil

@@ -22,7 +22,7 @@ func find(s *state.State, id string) (*recovery.Record, error) {
 		return r, nil
 	}
 	p := api.NewProblem("not_found", "there is no restoration "+strconv.Quote(api.Short(id)))
-	if p.Hint = "andon restorations ls"; s.Restorations.Of(id) != nil {
+	if p.Hint = "andon restorations list"; s.Restorations.Of(id) != nil {
 		p.Hint = "the restoration of " + id + " is " + s.Restorations.Of(id).ID
 	}
 	return nil, p
@@ -230,5 +230,5 @@ func undo(s *state.State, r *recovery.Record) string {
 	for _, id := range r.Corrections {
 		first = min(first, s.Corrections[id].Revision)
 	}
-	return fmt.Sprintf("andon restore --revision %d --preview", first-1)
+	return fmt.Sprintf("andon corrections revert --revision %d --preview", first-1)
 }

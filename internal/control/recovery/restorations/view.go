@@ -243,9 +243,9 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, in *watch.In
 	}
 	switch {
 	case others != nil && (!r.Agreed || r.Held()):
-		n.Step, n.Says, n.Command = r.Proven+1, replaces, "andon approve "+act
+		n.Step, n.Says, n.Command = r.Proven+1, replaces, "andon approvals approve "+act
 	case act != "" && (!r.Agreed || r.Held()):
-		n.Says, n.Command = then+" once "+act+" is approved", "andon approve "+act
+		n.Says, n.Command = then+" once "+act+" is approved", "andon approvals approve "+act
 	case r.State == recovery.Tightened || r.Held():
 		n.Says, n.Command = "no stage opens until an operator resumes it", "andon restorations resume "+r.ID
 	case len(in.Unmet) > 0:
@@ -261,7 +261,7 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, in *watch.In
 		n.Says = then + " as soon as all gates hold"
 	}
 	if act != "" && r.Agreed && !r.Held() { // it goes on without that approval
-		n.Says, n.Command = n.Says+"; "+cmp.Or(replaces, act+" waits for approval"), "andon approve "+act
+		n.Says, n.Command = n.Says+"; "+cmp.Or(replaces, act+" waits for approval"), "andon approvals approve "+act
 	}
 	return n
 }

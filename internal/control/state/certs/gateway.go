@@ -110,11 +110,11 @@ func (cr *Credential) Active() bool { return cr != nil && cr.Revoked.IsZero() }
 func (t *JoinToken) Open(now time.Time) error {
 	switch {
 	case !t.Revoked.IsZero():
-		return api.NewProblem("join_token_revoked", t.ID+" was revoked; ask for another one: andon join-token add --gateway "+t.Gateway)
+		return api.NewProblem("join_token_revoked", t.ID+" was revoked; ask for another one: andon gateways join-tokens create --gateway "+t.Gateway)
 	case t.Used != "":
-		return api.NewProblem("join_token_used", t.ID+" was already used and is valid for one gateway; create another one: andon join-token add --gateway "+t.Gateway)
+		return api.NewProblem("join_token_used", t.ID+" was already used and is valid for one gateway; create another one: andon gateways join-tokens create --gateway "+t.Gateway)
 	case !now.Before(t.ExpiresAt):
-		return api.NewProblem("join_token_expired", t.ID+" expired at "+t.ExpiresAt.Format(time.RFC3339)+"; ask for another one: andon join-token add --gateway "+t.Gateway)
+		return api.NewProblem("join_token_expired", t.ID+" expired at "+t.ExpiresAt.Format(time.RFC3339)+"; ask for another one: andon gateways join-tokens create --gateway "+t.Gateway)
 	}
 	return nil
 }

@@ -291,10 +291,10 @@ func (m *Motion) Agreed(s directory) time.Time {
 // lacksQuorum says what is missing for the approval of an action, or "".
 func (k *Case) lacksQuorum(s directory, action string) string {
 	if k.Motion == nil || k.Motion.Action != action {
-		return fmt.Sprintf("propose to %s it first (andon custody propose %s %s)", action, k.ID, action)
+		return fmt.Sprintf("propose to %s it first (andon corrections custody propose %s %s)", action, k.ID, action)
 	}
 	if n := len(k.Motion.Counted(s)); n < k.Motion.Quorum {
-		lacks := fmt.Sprintf("%d of %d approvals to %s it, by operators other than %s who proposed it (andon custody approve %s %s)", n, k.Motion.Quorum, action, s.NameOf(k.Motion.By), k.ID, action)
+		lacks := fmt.Sprintf("%d of %d approvals to %s it, by operators other than %s who proposed it (andon corrections custody approve %s %s)", n, k.Motion.Quorum, action, s.NameOf(k.Motion.By), k.ID, action)
 		if !k.Motion.Until.IsZero() {
 			lacks += ", until " + k.Motion.Until.UTC().Format(time.RFC3339)
 		}
@@ -307,19 +307,19 @@ func (k *Case) lacksQuorum(s directory, action string) string {
 func (k *Case) LacksCopies() (out []string) {
 	switch {
 	case len(k.Copies) == 0:
-		out = append(out, "no copy is listed (andon custody copy "+k.ID+")")
+		out = append(out, "no copy is listed (andon corrections custody copy "+k.ID+")")
 	case !slices.ContainsFunc(k.Copies, func(c Copy) bool { return c.Out == nil }):
-		out = append(out, "all listed copies are out of control, so there is none to seal; the model stays stopped (to list others: andon custody copy "+k.ID+")")
+		out = append(out, "all listed copies are out of control, so there is none to seal; the model stays stopped (to list others: andon corrections custody copy "+k.ID+")")
 	}
 	switch {
 	case k.Inventory == nil && len(k.Copies) == 0:
 		out = append(out, "the inventory has not been declared complete")
 	case k.Inventory == nil:
-		out = append(out, "the inventory has not been declared complete (andon custody inventory "+k.ID+")")
+		out = append(out, "the inventory has not been declared complete (andon corrections custody inventory "+k.ID+")")
 	}
 	for _, c := range k.Copies {
 		if c.Status == copyListed {
-			out = append(out, fmt.Sprintf("copy %s (%s at %s) is not sealed (andon custody transfer %s %[1]s)", c.ID, c.Kind, api.Short(c.Location), k.ID))
+			out = append(out, fmt.Sprintf("copy %s (%s at %s) is not sealed (andon corrections custody transfer %s %[1]s)", c.ID, c.Kind, api.Short(c.Location), k.ID))
 		}
 	}
 	return out
@@ -330,7 +330,7 @@ func (k *Case) lacksSeal(s directory) []string {
 	out := k.LacksCopies()
 	for _, c := range k.Credentials {
 		if c.WithdrawnAt.IsZero() {
-			out = append(out, fmt.Sprintf("credential %s is not withdrawn (%s)", api.Short(c.Name), words.Command("custody", "credential", k.ID, c.Name, "--withdrawn")))
+			out = append(out, fmt.Sprintf("credential %s is not withdrawn (%s)", api.Short(c.Name), words.Command("corrections", "custody", "credential", k.ID, c.Name, "--withdrawn")))
 		}
 	}
 	if lacks := k.lacksQuorum(s, ActionSeal); lacks != "" {
@@ -364,9 +364,9 @@ func (k *Case) undestroyed() (out []string) {
 		switch c.Status {
 		case copyDestroyed, copyOut:
 		case copyDestroying:
-			out = append(out, "the destruction of copy "+c.ID+" has no witness (another operator: andon custody witness "+k.ID+" "+c.ID+")")
+			out = append(out, "the destruction of copy "+c.ID+" has no witness (another operator: andon corrections custody witness "+k.ID+" "+c.ID+")")
 		default:
-			out = append(out, "copy "+c.ID+" is not destroyed (andon custody destroy "+k.ID+" "+c.ID+")")
+			out = append(out, "copy "+c.ID+" is not destroyed (andon corrections custody destroy "+k.ID+" "+c.ID+")")
 		}
 	}
 	return out
@@ -381,7 +381,7 @@ func (k *Case) Begun() bool {
 func (k *Case) lacksHold() string {
 	switch n := len(k.LegalHolds); {
 	case n == 0 || k.Motion != nil && k.LegalHolds[n-1].At.Before(k.Motion.At):
-		return "no legal-hold check since the destruction was proposed (andon custody legal-hold " + k.ID + " --clear, or with --held)"
+		return "no legal-hold check since the destruction was proposed (andon corrections custody legal-hold " + k.ID + " --clear, or with --held)"
 	case !k.LegalHolds[n-1].Clear:
 		return "a legal hold is in place (" + api.Short(k.LegalHolds[n-1].Reference) + ")"
 	}

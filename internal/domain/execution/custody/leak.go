@@ -99,7 +99,7 @@ func (b *Leaks) Record(e ledger.Entry, body LeakRecorded) (apply func(), err err
 func (b *Leaks) Withdraw(_ ledger.Entry, body LeakWithdrawn) (apply func(), err error) {
 	l := b.Get(body.ID)
 	if l == nil {
-		return nil, api.NewProblem("not_found", "there is no leak "+strconv.Quote(api.Short(body.ID))+"; to list them: andon custody leaks")
+		return nil, api.NewProblem("not_found", "there is no leak "+strconv.Quote(api.Short(body.ID))+"; to list them: andon corrections custody leaks")
 	}
 	if l.Withdrawn != "" {
 		return nil, OutOfOrder(l.ID+" cannot be withdrawn", "it was withdrawn already")

@@ -208,7 +208,7 @@ func (b *TransferStep) Apply(x *Step) error {
 	case c.Status == copyDestroying || c.Status == copyDestroyed:
 		return OutOfOrder("custody cannot be handed over", "copy "+c.ID+" was destroyed")
 	case !x.S.Active(b.To):
-		return api.BadField("to", "there is no operator "+strconv.Quote(api.Short(b.To))+"; they are in: andon operators ls")
+		return api.BadField("to", "there is no operator "+strconv.Quote(api.Short(b.To))+"; they are in: andon operators list")
 	case b.To == x.Actor:
 		return api.BadField("to", "you cannot hand it over to yourself: two operators sign")
 	case c.Out == nil && c.Custodian != "" && c.Custodian != x.Actor && x.S.Active(c.Custodian):
@@ -346,7 +346,7 @@ func (b *ApproveStep) Apply(x *Step) error {
 	case !x.K.Live() || m == nil || m.Action != b.Action:
 		return OutOfOrder("there is nothing to approve", fmt.Sprintf("it is not proposed to %s case %s (it is %s)", b.Action, x.K.ID, x.K.State))
 	case m.Then == authority.Lapse && m.Late(x.S, x.At):
-		return OutOfOrder("it is too late to approve", fmt.Sprintf("%d operators had to agree until %s; propose it again (andon custody propose %s %s)", m.Quorum, m.Until.UTC().Format(time.RFC3339), x.K.ID, b.Action))
+		return OutOfOrder("it is too late to approve", fmt.Sprintf("%d operators had to agree until %s; propose it again (andon corrections custody propose %s %s)", m.Quorum, m.Until.UTC().Format(time.RFC3339), x.K.ID, b.Action))
 	}
 	_, c := m.consent(x.S)
 	switch why := c.WhyNot(authority.Person{ID: x.Actor, Active: x.S.Active(x.Actor)}); why {
@@ -382,7 +382,7 @@ func (b *WithdrawStep) Apply(x *Step) error {
 		return err
 	}
 	if x.K.State == CaseSealed && x.K.Motion == nil {
-		return OutOfOrder("nothing can be withdrawn", "nothing is proposed; unsealing needs a quorum (andon custody propose "+x.K.ID+" unseal)")
+		return OutOfOrder("nothing can be withdrawn", "nothing is proposed; unsealing needs a quorum (andon corrections custody propose "+x.K.ID+" unseal)")
 	}
 	x.retire()
 	if x.K.Motion = nil; x.K.State == CaseOpen {

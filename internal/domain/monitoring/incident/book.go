@@ -200,7 +200,7 @@ func (o *On[S]) take(b *Book, m Meta) (func(), error) {
 // incident, which the reader may not be allowed to see.
 func mergedAlready(in *Incident) error {
 	return &Error{Code: CodeState, Detail: in.ID + " was merged into another incident; make changes there",
-		Hint: "it is named, if you may see it, by: andon incident show " + in.ID + "; to undo the merge: andon incident reopen " + in.ID}
+		Hint: "it is named, if you may see it, by: andon incidents show " + in.ID + "; to undo the merge: andon incidents reopen " + in.ID}
 }
 
 // afterClosing lists the steps that are allowed for a closed incident.

@@ -97,7 +97,7 @@ func (a *About) undecided(b *Decisions) (*Decision, error) {
 	d, err := a.on(b)
 	if err == nil && d.State != DecisionOpen {
 		e := &Error{Code: CodeState, Detail: fmt.Sprintf("%s was %s by %s at %s: option %d, %s", d.ID, d.State, d.Made.By, d.MadeAt.Format(time.RFC3339), d.Made.Option, d.Option(d.Made.Option).Title)}
-		e.Hint = "to decide again, open another one; to record your dissent: andon decide dissent " + d.ID
+		e.Hint = "to decide again, open another one; to record your dissent: andon incidents decisions dissent " + d.ID
 		return nil, e
 	}
 	return d, err
@@ -126,7 +126,7 @@ func (e *DecisionOpened) take(b *Decisions, m Meta) (func(), error) {
 		return nil, wrong("id", quote(e.ID)+" is not the next one: "+b.NextID())
 	}
 	if b.open >= MaxOpen {
-		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("%d decisions are open; decide some first", b.open), Hint: "andon decide ls"}
+		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("%d decisions are open; decide some first", b.open), Hint: "andon incidents decisions list"}
 	}
 	if err := e.Check(m.At); err != nil {
 		return nil, err
@@ -329,7 +329,7 @@ func (e *Dissented) take(b *Decisions, m Meta) (func(), error) {
 		return nil, wrong("prefer", fmt.Sprintf("%d is not an option of %s; give 1 to %d", e.Prefer, d.ID, len(d.Options)))
 	}
 	if len(d.Dissents) >= MaxDissents {
-		return nil, &Error{Code: CodeFull, Detail: d.ID + " holds " + strconv.Itoa(MaxDissents) + " dissents, which is the most", Hint: "say it in the incident: andon incident note"}
+		return nil, &Error{Code: CodeFull, Detail: d.ID + " holds " + strconv.Itoa(MaxDissents) + " dissents, which is the most", Hint: "say it in the incident: andon incidents note"}
 	}
 	return func() {
 		d.Dissents = append(d.Dissents, Dissent{m.At, m.Actor, e.Text, e.Prefer, d.State != DecisionOpen, m.Seq})

@@ -398,7 +398,7 @@ func TestOutcomes(t *testing.T) {
 func TestClosingARecoveringIncidentNamesTheCommand(t *testing.T) {
 	in := &Incident{ID: "i-1", Status: StatusRecovering}
 	var e *Error
-	if err := (&Closed{Reason: CloseResolved}).fits(nil, in); !errors.As(err, &e) || e.Hint != "andon incident status i-1 resolved" {
+	if err := (&Closed{Reason: CloseResolved}).fits(nil, in); !errors.As(err, &e) || e.Hint != "andon incidents status i-1 resolved" {
 		t.Errorf("%+v", err)
 	}
 }

@@ -247,9 +247,9 @@ func (x *Closed) fits(b *Book, in *Incident) error {
 	switch x.Reason {
 	case CloseResolved:
 		if in.Status != StatusResolved {
-			hint := "the next step is in: andon incident show " + in.ID
+			hint := "the next step is in: andon incidents show " + in.ID
 			if in.Status == StatusRecovering {
-				hint = "andon incident status " + in.ID + " resolved"
+				hint = "andon incidents status " + in.ID + " resolved"
 			}
 			return &Error{Code: CodeState, Field: "reason", Detail: fmt.Sprintf("%s is %s, not resolved", in.ID, in.Status), Allowed: []string{"set its status to resolved"}, Hint: hint}
 		}

@@ -188,7 +188,7 @@ type Reviewed struct {
 func (s *State) Review(k Kind, reason string) (*Reviewed, error) {
 	r := s.poor[k]
 	if r == nil || r.task == nil {
-		return nil, &incident.Error{Code: incident.CodeNotFound, Detail: fmt.Sprintf("there is no task about %.64q from %.64q", k.Type, k.Source), Hint: "andon signal outcomes"}
+		return nil, &incident.Error{Code: incident.CodeNotFound, Detail: fmt.Sprintf("there is no task about %.64q from %.64q", k.Type, k.Source), Hint: "andon signals outcomes"}
 	}
 	return &Reviewed{Of: k, Case: r.task.Case, Reason: reason}, nil
 }

@@ -144,7 +144,7 @@ func (s *State) check(x *Match, now time.Time) error {
 		switch first, seen := s.first[n]; {
 		case !seen:
 			err := wrong(field, "no signal has had the %s %q; a mute takes exact values, and no patterns", n.field, n.value)
-			err.Hint = "andon signal ls"
+			err.Hint = "andon signals list"
 			return err
 		case s.young(n, now):
 			return wrong(field, "the %s %q is younger than a week: its first signal was observed %s, so it can be muted from %s on",
@@ -163,11 +163,11 @@ func (s *State) NewMute(x *Situation, match Match, lasts time.Duration, reason s
 	case lasts <= 0 || lasts > LongestMute:
 		return nil, p, wrong("for", "a mute needs an end, and lasts at most 7d")
 	case len(s.live) >= mostMutes:
-		return nil, p, &incident.Error{Code: incident.CodeFull, Detail: fmt.Sprintf("%d mutes are in force; that is the most", mostMutes), Hint: "andon mutes"}
+		return nil, p, &incident.Error{Code: incident.CodeFull, Detail: fmt.Sprintf("%d mutes are in force; that is the most", mostMutes), Hint: "andon cases mutes"}
 	}
 	for _, m := range s.live {
 		if m.Active(x.Now) && m.Type == match.Type && m.Source == match.Source && m.Group == match.Group && slices.Equal(m.Models, match.Models) && slices.Equal(m.Orgs, match.Orgs) {
-			return nil, p, &incident.Error{Code: incident.CodeState, Detail: m.ID + " mutes this already, until " + m.Until.Format(time.RFC3339), Hint: words.Command("mutes", "show", m.ID)}
+			return nil, p, &incident.Error{Code: incident.CodeState, Detail: m.ID + " mutes this already, until " + m.Until.Format(time.RFC3339), Hint: words.Command("cases", "mutes", "show", m.ID)}
 		}
 	}
 	return &Muted{ID: s.nextMute(), Match: match, Reason: reason, Until: x.Now.Add(lasts), Level: p.Level, Usual: p.Usual, Logged: p.logged}, p, nil

@@ -52,7 +52,7 @@ func TestCommandsHaveIdentifiersOfOpenC2(t *testing.T) {
 	}
 }
 
-// The output of `andon openc2` is accepted, as a message and as the command in it.
+// The output of `andon ledger openc2` is accepted, as a message and as the command in it.
 func TestOwnMessagesAreTaken(t *testing.T) {
 	cor := correction.Correction{ID: "c-1", Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{"acme"}}, Reason: "test"}
 	cmd := openc2.Apply(&cor, 7)

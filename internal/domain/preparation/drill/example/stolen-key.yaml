@@ -1,4 +1,4 @@
-# A tabletop exercise: andon drill tabletop FILE
+# A tabletop exercise: andon plan drills tabletop FILE
 # It works with `make run`, whose key k-1 belongs to acme.
 scenario: stolen-key
 lasts: 20m

@@ -33,7 +33,7 @@ var Titles = map[string]string{
 
 // Command returns a command that answers an item of Titles, with example values.
 func Command(id, item string) string {
-	return words.Command(append([]string{"after-action"}, map[string][]string{
+	return words.Command(append([]string{"postmortems"}, map[string][]string{
 		"origins":     {"answer", id, "--origin", "misuse"},
 		"let_through": {"answer", id, "--let-through", "none"},
 		"surprised":   {"answer", id, "--surprised", "what we did not expect"},
@@ -157,7 +157,7 @@ func Sections(v *api.AfterAction) (out []Section) {
 	add("people", "Who took part", "", v.People)
 	add("timeline", "Timeline", "", v.Timeline)
 	if last := &out[len(out)-1]; v.Truncated {
-		last.Lines = append(last.Lines, texts("There are more entries, which this review does not cover: andon incident timeline "+v.ID)...)
+		last.Lines = append(last.Lines, texts("There are more entries, which this review does not cover: andon incidents timeline "+v.ID)...)
 	}
 	return out
 }

@@ -58,7 +58,7 @@ func (f *Facts) changedSince(completed uint64) (out []api.Sentence, by []string)
 	}
 	out = (&Facts{Timeline: later}).sentences(func(*Entry) bool { return true })
 	if f.Truncated && f.Last > completed {
-		out = append(out, api.Sentence{Text: "There are more entries than a review reads: andon incident timeline " + f.Row.ID, Entries: []uint64{f.Last}})
+		out = append(out, api.Sentence{Text: "There are more entries than a review reads: andon incidents timeline " + f.Row.ID, Entries: []uint64{f.Last}})
 	}
 	return out, by
 }

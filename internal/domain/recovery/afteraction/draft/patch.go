@@ -103,7 +103,7 @@ func (p *patcher) write() {
 	watchers := p.watchers(owner)
 	newTrigger := signal != "" && len(p.Triggers) == 0 && watchers != "" && !p.counted(signal, source)
 	if signal != "" && len(p.Triggers) == 0 && !newTrigger {
-		p.out.ByHand = append(p.out.ByHand, "No trigger fired on "+signal+". See whether one needs a lower count, or a team with a roster: andon triggers test")
+		p.out.ByHand = append(p.out.ByHand, "No trigger fired on "+signal+". See whether one needs a lower count, or a team with a roster: andon plan triggers test")
 	}
 	rung := p.rung(newThreat)
 	if _, declared := p.base.SignalType(signal); signal != "" && !declared && (newTrigger || newThreat) {
@@ -122,7 +122,7 @@ func (p *patcher) write() {
 		if p.public(signal) {
 			severity = max(severity, 3) // wakes no one
 		}
-		p.line("    count: 1 # choose it with: andon triggers test\n    window: 1h\n    severity: %d\n    owner: %s", severity, flow(watchers))
+		p.line("    count: 1 # choose it with: andon plan triggers test\n    window: 1h\n    severity: %d\n    owner: %s", severity, flow(watchers))
 		if rung != nil {
 			p.line("    playbook: %s", p.name)
 		}

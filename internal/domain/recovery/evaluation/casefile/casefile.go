@@ -39,7 +39,7 @@ const (
 var Example string
 
 // Hint is the next step for someone whose file cannot be read.
-const Hint = "andon evals example prints a case in YAML, and andon evals add --help describes JSON Lines and CSV"
+const Hint = "andon evals example prints a case in YAML, and andon evals create --help describes JSON Lines and CSV"
 
 // File is a regression case.
 type File struct {
