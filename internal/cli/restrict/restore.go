@@ -24,78 +24,143 @@ func (c *command) restoreCmds() []*cobra.Command {
 
 func (c *command) restoreCmd() *cobra.Command {
 	var (
-		before, at, reason, wait string
-		revision                 uint64
-		preview, yes, glass      bool
-		stages                   staged
+		state  earlierState
+		stages staged
 	)
 	cmd := &cobra.Command{
-		Use: "restore [ID…] [--before ID | --revision N | --at TIME]", Short: "Give access back in stages, or return to an earlier state in one step",
-		Long: `With corrections, or an incident: give access back in stages. They are those of the playbook or
-the plan, else 10 %, 50 % and all callers. All stages are approved at once, as a lift is. Each opens by
-itself when the gates of the one before hold, and a breach restricts again. To follow it: andon restorations list
-
-With --before, --revision or --at:
-return to the corrections of an earlier time, in one step on all gateways. Those that were made
-since are lifted, those that were lifted come back, and changes to the others are undone. It
-needs the same approvals as a lift. Corrections that ended by themselves stay ended, models in
-custody stay there, and lists, keys and applications stay as they are now.`,
-		Example: `  andon restore c-12 --preview
-  andon restore c-12 --stages 5%,25%,100% --soak 30m --reason "the fix is deployed"
-  andon corrections revert --before c-12 --preview
-  andon corrections revert --before c-12 --reason "the fix is deployed and probed"`,
+		Use: "restore [ID…]", Short: "Lift corrections in stages while Andon watches for trouble",
+		Long: restoreHelp,
+		Example: `  andon restore i-1 --preview
+  andon restore c-12 --stages 5%,25%,100% --soak 30m --reason "the fix is deployed"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ask := map[string]any{"reason": reason, "preview": preview}
-			f := cmd.Flags()
-			given := 0
-			for _, name := range []string{"before", "revision", "at"} {
-				if f.Changed(name) {
-					given++
-				}
-			}
+			const example = "andon restore c-12 --preview"
+			reverts := countStateFlags(cmd) > 0
 			switch {
 			case len(args) == 1 && (strings.Contains(args[0], ".tar") || strings.HasSuffix(args[0], ".tgz")):
-				return term.Usagef(term.QuoteAll([]string{"backups", "restore", args[0]}), "andon restore gives access back and takes ids; %s looks like a backup", args[0])
-			case len(args) > 0 && given > 0:
-				return term.Usagef("andon restore c-12 --preview, or andon corrections revert --before c-12 --preview", "ids give access back in stages; --before, --revision and --at return to an earlier state. Give one of the two")
+				return term.Usagef(term.QuoteAll([]string{"backups", "restore", args[0]}), "%s looks like a backup, but this command takes the IDs of corrections or incidents.", args[0])
+			case len(args) > 0 && reverts:
+				return term.Usagef("To lift corrections in stages, pass only their IDs. To return to an earlier state: "+revertExample, "You cannot combine IDs with --before, --revision or --at.")
 			case len(args) > 0:
-				stages.reason, stages.wait, stages.preview, stages.yes, stages.glass = reason, wait, preview, yes, glass
 				return c.restoreInStages(cmd.Context(), args, &stages)
 			case stages.given() != "" || stages.incident != "":
-				return term.Usagef("andon restore c-12 --preview", "%s is for a restoration in stages: give the ids of the corrections", cmp.Or(stages.given(), "--incident"))
+				return term.Usagef(example, "%s applies only when you lift corrections in stages. Pass the ID of a correction or an incident.", cmp.Or(stages.given(), "--incident"))
 			case stages.announcement != api.Announcement{}:
-				return term.Usagef("andon restore c-12 --preview", "--new-version and --what-changed are for a restoration in stages: give the ids of the corrections")
-			case given > 1:
-				return term.Usagef("andon corrections revert --before c-12 --preview", "--before, --revision and --at each say which state; give one of them")
-			case before != "":
-				ask["before"] = strings.ToLower(before)
-			case f.Changed("revision"):
-				ask["revision"] = revision
-			case at != "":
-				t, err := term.Past("--at", at, c.Now())
-				if err != nil {
-					return err
-				}
-				ask["at"] = t
-			default:
-				return term.Usagef("andon restore c-12 --preview, or andon corrections revert --before c-12 --preview", "give the corrections to restore in stages, or the state to restore")
+				return term.Usagef(example, "--new-version and --what-changed apply only when you lift corrections in stages. Pass the ID of a correction or an incident.")
+			case !reverts:
+				return term.Usagef(example, "Pass the IDs of the corrections to lift in stages, or the ID of their incident.")
 			}
-			return c.restoreState(cmd.Context(), ask, wait, yes, glass)
+			return c.revertState(cmd, &state, &stages.restoreFlags)
 		},
 	}
-	f := cmd.Flags()
-	f.StringVar(&before, "before", "", "correction, or incident: the state before it, or before the first correction of it")
-	f.Uint64Var(&revision, "revision", 0, "the state that this order made")
-	f.StringVar(&at, "at", "", "the state at this time, such as 2h ago or \"today 14:00\"")
-	f.StringVar(&stages.incident, "incident", "", "whose cases the gates read; default: that of the corrections")
+	state.addFlags(cmd)
+	for _, name := range stateFlags {
+		cmd.Flags().Lookup(name).Hidden = true
+	}
+	cmd.Flags().StringVar(&stages.incident, "incident", "", "ID of the incident whose signals and evals the gates check (default: the corrections' incident)")
 	stages.add(cmd)
 	addAnnouncementFlags(cmd, &stages.announcement)
-	term.AddReason(cmd, &reason)
-	f.BoolVar(&preview, "preview", false, "show what it would do, do nothing")
-	f.BoolVar(&yes, "yes", false, "ask nothing")
-	term.AddBreakGlass(cmd, &glass)
-	term.AddWait(cmd, &wait)
+	stages.addFlags(cmd)
 	return cmd
+}
+
+const restoreHelp = `Lift corrections for a growing share of callers, so that a fix that does not work affects few of
+them. Pass the IDs of corrections, or the ID of an incident to lift all its active corrections.`
+
+const revertExample = "andon corrections revert --before c-12 --preview"
+
+// RevertCommand returns the command that returns all corrections to an earlier state.
+func RevertCommand(t *term.Command) *cobra.Command {
+	var (
+		c     = &command{t}
+		state earlierState
+		flags restoreFlags
+	)
+	cmd := &cobra.Command{
+		Use: "revert [ID]", Short: "Return all corrections to an earlier state in one step",
+		Long: `Undo every change to corrections since an earlier point, in one step on all gateways. Choose the
+point with --before, --revision or --at. An ID without a flag means --before ID.
+
+Corrections that were applied since then are lifted, those that were lifted become active again,
+and changes to the others are undone. A revert needs the same approvals as a lift.
+
+Expired corrections stay expired, and sealed or destroyed model weights stay that way. Lists, API
+keys and applications do not change.`,
+		Example: `  andon corrections revert c-12 --preview
+  andon corrections revert --before i-1 --reason "false alarm"
+  andon corrections revert --at "2h ago" --preview`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				if len(args)+countStateFlags(cmd) > 1 {
+					return term.Usagef(revertExample, "You can revert to only one point in time. Pass one ID, or one of --before, --revision and --at.")
+				}
+				state.before = args[0]
+			}
+			return c.revertState(cmd, &state, &flags)
+		},
+	}
+	state.addFlags(cmd)
+	flags.addFlags(cmd)
+	return cmd
+}
+
+// restoreFlags are the flags that a restoration and a revert share.
+type restoreFlags struct {
+	reason, wait        string
+	preview, yes, glass bool
+}
+
+func (o *restoreFlags) addFlags(cmd *cobra.Command) {
+	term.AddReason(cmd, &o.reason)
+	cmd.Flags().BoolVar(&o.preview, "preview", false, "show what would happen without changing anything")
+	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+	term.AddBreakGlass(cmd, &o.glass)
+	term.AddWait(cmd, &o.wait)
+}
+
+// earlierState holds the flags that choose the state to revert to.
+type earlierState struct {
+	before, at string
+	revision   uint64
+}
+
+var stateFlags = []string{"before", "revision", "at"}
+
+func (s *earlierState) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&s.before, "before", "", "revert to just before this correction, or before this incident's first correction")
+	f.Uint64Var(&s.revision, "revision", 0, "revert to this revision number of the policy that gateways enforce")
+	f.StringVar(&s.at, "at", "", `revert to the state at this time, such as "2h ago" or "today 14:00"`)
+}
+
+func countStateFlags(cmd *cobra.Command) (n int) {
+	for _, name := range stateFlags {
+		if cmd.Flags().Changed(name) {
+			n++
+		}
+	}
+	return n
+}
+
+// revertState checks that the flags choose exactly one state, and reverts to it.
+func (c *command) revertState(cmd *cobra.Command, s *earlierState, o *restoreFlags) error {
+	ask := map[string]any{"reason": o.reason, "preview": o.preview}
+	switch {
+	case countStateFlags(cmd) > 1:
+		return term.Usagef(revertExample, "You can revert to only one point in time. Pass one of --before, --revision and --at.")
+	case s.before != "":
+		ask["before"] = strings.ToLower(s.before)
+	case cmd.Flags().Changed("revision"):
+		ask["revision"] = s.revision
+	case s.at != "":
+		t, err := term.Past("--at", s.at, c.Now())
+		if err != nil {
+			return err
+		}
+		ask["at"] = t
+	default:
+		return term.Usagef(revertExample, "Choose the point in time to revert to with --before, --revision or --at.")
+	}
+	return c.restoreState(cmd.Context(), ask, o.wait, o.yes, o.glass)
 }
 
 // restoreState returns to the earlier state that ask names. In a terminal it first shows what that does.

@@ -151,9 +151,9 @@ func stepsOf(v *api.Restoration, without int) (s stage.Stages) {
 // staged is a request to give access back in stages.
 type staged struct {
 	stageFlags
-	incident, reason, wait string
-	preview, yes, glass    bool
-	announcement           api.Announcement
+	restoreFlags
+	incident     string
+	announcement api.Announcement
 }
 
 // restoreInStages starts a restoration of corrections, or of those of an incident.
