@@ -42,7 +42,12 @@ type Correction struct {
 	Staged        bool             `json:"way_back_required,omitempty"` // by way_back in the plan, a lift needs at_once
 	Exercise      bool             `json:"exercise,omitempty"`          // it belongs to an exercise
 	Recovered     bool             `json:"recovered,omitempty"`         // it was recovered from a gateway after a restore from a backup, and no operator has adopted or dropped it yet
+
+	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds, or held when the correction ended; missing unless the scope has exactly one list
 }
+
+// Title states the effect of the correction: "3 users of initech blocked".
+func (c Correction) Title() string { return c.DescribeEffect(c.ListSize).Title }
 
 // Revised reports whether Effect and TimeToEffect are about a later change than the one that applied the correction.
 func (c *Correction) Revised() bool {
@@ -198,7 +203,7 @@ type Change struct {
 // Verb returns what was done, for people.
 func (h Change) Verb() string { return cmp.Or(h.Did, h.Action) }
 
-var ErrInconsistent = errors.New("contradicts the entries before it")
+var ErrInconsistent = errors.New("the entry contradicts earlier entries in the audit log")
 
 // Instead says what a model's callers get while a correction refuses it.
 type Instead struct {

@@ -42,7 +42,9 @@ type Preview struct {
 	MoreSessions bool                 `json:"more_sessions,omitzero"` // they have started more than a correction can hold
 	Monitor      *order.Monitor       `json:"monitor,omitempty"`      // what the filter's detector has found as a monitor
 
-	Incomplete   bool `json:"incomplete,omitzero"`    // the records cannot show all requests that it reaches; unknown says why
+	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds; missing unless the scope has exactly one list
+
+	Incomplete   bool `json:"incomplete,omitzero"`    // the records cannot show all requests that it matches; unknown says why
 	RefusedFirst bool `json:"refused_first,omitzero"` // of a limit: recorded requests in its scope were refused before they got to it, and are left out
 
 	Others     bool                `json:"-"` // it is in force, and Already counts what other corrections refuse now
@@ -73,7 +75,7 @@ func (p *Preview) Known(n *int64) bool { return n != nil && (*n > 0 || !p.Partia
 func (p *Preview) Qualify(n *int64, text string) string {
 	switch {
 	case !p.Known(n):
-		return "not known"
+		return "unknown"
 	case p.Partial():
 		return "at least " + text
 	}

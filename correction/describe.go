@@ -55,7 +55,7 @@ func (s *Scope) Public() string {
 func (s *Scope) public(callers func(dimension string) string) string {
 	pub := *s
 	if pub.When != "" {
-		pub.When = "certain conditions hold"
+		pub.When = "certain conditions are met"
 	}
 	return pub.describe(func(b *strings.Builder, d *dimension, values []string) {
 		if d.subject() {
@@ -69,15 +69,15 @@ func (s *Scope) public(callers func(dimension string) string) string {
 // callerWords says what a dimension that names callers means for a call that was refused, and for an org
 // that the scope reaches. The words show neither values nor whether other orgs are named.
 var callerWords = map[string]struct{ call, org string }{
-	"orgs":       {"your organisation", "your organisation"},
+	"orgs":       {"your organization", "your organization"},
 	"users":      {"this end user", "selected end users"},
 	"keys":       {"this API key", "one or more of your API keys"},
-	"tiers":      {"this tier of service", "selected tiers of service"},
-	"ips":        {"this IP address", "calls from selected IP addresses"},
-	"countries":  {"calls from this country", "calls from selected countries"},
+	"tiers":      {"this service tier", "selected service tiers"},
+	"ips":        {"this IP address", "requests from selected IP addresses"},
+	"countries":  {"requests from this country", "requests from selected countries"},
 	"attributes": {"accounts such as this one", "selected kinds of accounts"},
 	"sessions":   {"this session", "selected sessions"},
-	"lists":      {"this caller (on a list of restricted callers)", "those of your callers who are on a list of restricted callers"},
+	"lists":      {"this caller (on a list of restricted callers)", "your callers that are on a list of restricted callers"},
 }
 
 // PublicScope describes the scope for a caller whom the correction has refused: "model sim-large, your
@@ -101,7 +101,7 @@ func (c *Correction) publicScope(callers func(dimension string) string) string {
 		return rest.public(callers)
 	}
 	rest = rest.Without(CallerDims) // its subjects are those whom it does not refuse
-	const others = "all callers that are not allowed by name"
+	const others = "all callers that are not on the allowlist"
 	if rest.All || !rest.HasOnly(0) {
 		return rest.Public() + ", " + others
 	}
@@ -210,5 +210,5 @@ func (s *Scope) Counted() string {
 	if len(parts) > 0 && orgs != "" {
 		return strings.Join(parts, " and ") + " in " + orgs
 	}
-	return cmp.Or(strings.Join(parts, " and "), orgs, "certain calls")
+	return cmp.Or(strings.Join(parts, " and "), orgs, "certain requests")
 }

@@ -56,7 +56,7 @@ func (c *Correction) Does() string {
 		text += " to be acknowledged by " + by.UTC().Format(time.RFC3339)
 	}
 	if len(p.Linked) > 0 {
-		text += " and accounts with the same " + strings.Join(p.Linked, " or ")
+		text += " and callers with the same " + strings.Join(p.Linked, " or ")
 	}
 	if p.Filter != nil {
 		text += " by " + p.Filter.words()
@@ -90,10 +90,10 @@ func (c *Correction) Reaches() string {
 		text += ", except " + c.Except.Spared()
 	}
 	if c.Share > 0 && c.Share < 1 {
-		text += fmt.Sprintf(", %g %% of the subjects", c.Share*100)
+		text += fmt.Sprintf(", %.6g%% of callers", c.Share*100)
 	}
 	if back := c.givenBack(); back != "" { // a stage may be for other orgs than those in scope
-		text += "; given back to " + back
+		text += "; access restored for " + back
 	}
 	return text
 }
@@ -123,11 +123,11 @@ func (c *Correction) givenBack() string {
 			who += " in scope"
 		}
 		if share != math.MaxUint64 {
-			who = fmt.Sprintf("%.4g %% of %s (by %s)", cl.Share*100, who, cmp.Or(cl.By, ByUser))
+			who = fmt.Sprintf("%.4g%% of %s (by %s)", cl.Share*100, who, cmp.Or(cl.By, ByUser))
 		}
 		all = append(all, who)
 	}
-	return strings.Join(all, ", and to ")
+	return strings.Join(all, ", and for ")
 }
 
 // leavesOut reports whether the correction names other orgs only, or excepts all calls of this one.
@@ -157,7 +157,7 @@ func (f *Filter) words() string {
 		}
 	}
 	if f.Threshold > 0 {
-		what += fmt.Sprintf(" from %v on", f.Threshold)
+		what += fmt.Sprintf(" with threshold %v", f.Threshold)
 	}
 	return what + ", " + f.Action
 }

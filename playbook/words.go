@@ -48,17 +48,9 @@ func (e *Event) Words(kind string) string {
 	return text
 }
 
-// CorrectionWords describes a correction in one line, a limit or clamp with its numbers, and
-// with its exceptions, share and mode.
+// CorrectionWords says what a step with this correction will do: "block organization acme".
 func CorrectionWords(c *correction.Correction) string {
-	what := c.Act()
-	if c.Params.Limit != nil || len(c.Params.Clamp) > 0 {
-		what = c.Does()
-	}
-	if c.Mode == correction.Shadow {
-		what += " in shadow mode"
-	}
-	return what + ": " + c.Reaches()
+	return c.DescribeEffect(correction.ListSize{}).Imperative
 }
 
 // Taker says who carries out the step when it is ready: the run itself, the clock, or people.

@@ -17,7 +17,7 @@ import (
 )
 
 // Words describes a correction: what it does, and what it applies to.
-func Words(v *correction.Correction) string { return v.Does() + ": " + v.Reaches() }
+func Words(v *correction.Correction) string { return v.Title() }
 
 // Describe describes a draft, in the same words as Words does for the correction.
 func (d *Draft) Describe() string {

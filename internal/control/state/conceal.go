@@ -86,8 +86,8 @@ func (s *State) ForAnyReader(c *correction.Correction) *correction.Correction {
 	return new(Conceal(*c))
 }
 
-// Describe is CorrectionFully of ForAnyReader.
-func (s *State) Describe(c *correction.Correction) string { return CorrectionFully(s.ForAnyReader(c)) }
+// Describe is Title of ForAnyReader.
+func (s *State) Describe(c *correction.Correction) string { return s.Title(s.ForAnyReader(c)) }
 
 // DescribeHidden describes an act for a reader from whom its subjects are hidden: "lift c-1 (block of user [hidden])".
 func (s *State) DescribeHidden(act string, subjects ...string) string {

@@ -41,6 +41,7 @@ func unless(overdue bool, due time.Time) time.Time {
 // Each fold that changes one of these items calls its method here.
 
 func (s *State) index(r *Record) {
+	s.keepListSize(r)
 	s.Unended = open.Keep(s.Unended, r, !r.EndRecorded(), func(a, b *Record) int { return a.place - b.place })
 	o := &s.Open
 	o[OpenEnd].Set(r.ID, !r.EndRecorded() && !r.ExpiresAt.IsZero(), r.ExpiresAt)

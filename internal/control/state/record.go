@@ -42,6 +42,8 @@ type Record struct {
 	EndTold    time.Time // the end that operators were told about; zero: none
 	weight     int
 	place      int // in State.List
+
+	listAtEnd *correction.ListSize // see MeasureList
 }
 
 // Lift is what the ledger notes about the lift of a correction.

@@ -46,12 +46,12 @@ func openReview(s *State, v api.Review) {
 	s.AfterActions.RequireFor(&v, s.Decision.All.Get(v.Subject))
 }
 
-// CorrectionWords describes a correction briefly: "stop L3 of sim-large".
+// CorrectionWords returns the title of a correction without the names of callers: "Model sim-large stopped".
 func CorrectionWords(c *correction.Correction) string {
-	return c.Act() + " " + entry.ScopeWords(&c.Scope)
+	return c.AnonymousTitle()
 }
 
-// CorrectionFully describes a correction in full for those who decide on it: "stop L3 of model sim-large,
+// CorrectionFully describes a correction in full for those who decide on it: "Model sim-large stopped,
 // except org globex". It names customers, so it must not be sent outside of the company.
 func CorrectionFully(c *correction.Correction) string { return entry.CorrectionFully(c) }
 

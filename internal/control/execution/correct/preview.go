@@ -27,13 +27,16 @@ func (c *Service) postPreview(cl *core.Call) error {
 		return err
 	}
 	v := *prepared.Impact
+	c.RLock()
+	v.ListSize = c.State.MeasureList(&prepared.Correction)
+	c.RUnlock()
 	if v.Named, err = c.fleet.NameModels(&asked); err != nil {
 		return err
 	}
 	v.Warnings = append(cl.PastedWarnings(), v.Warnings...)
 	if p, refused := c.preview.CheckVersion(&prepared.Correction).(*api.Problem); refused { // unless the client accepts it
 		v.Warnings = without(v.Warnings, "unknown_version")
-		v.Warnings = append(v.Warnings, api.Warning{Code: "refused_as_it_is", Field: p.Field, Detail: p.Detail + "; it would be refused; " + p.Hint})
+		v.Warnings = append(v.Warnings, api.Warning{Code: "refused_as_it_is", Field: p.Field, Detail: p.Detail + " Andon would refuse this correction. " + p.Hint})
 	}
 	v.Command = c.Try(cl.R.Context(), cl.Op, func(ctx context.Context) error {
 		if err := cmp.Or(cl.Op.May("correction.create"), noGlass); err != nil {

@@ -1,0 +1,280 @@
+package correction
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/internal/lib/words"
+)
+
+// ListSize says what the named list in a scope holds. The zero value means that this is unknown.
+type ListSize struct {
+	Dimension string `json:"dimension"`
+	Entries   int64  `json:"entries"`
+}
+
+// Wording states the effect of a correction in three grammatical forms. Each form has every condition of the scope,
+// the exceptions and the share. None says when the correction starts or ends.
+type Wording struct {
+	Title      string // "3 users of initech blocked"
+	Imperative string // "block 3 users of initech"
+	Result     string // "Blocked 3 users of initech"
+}
+
+// Title states the effect of the correction for operators: "Tool send_email disabled on sim-large". It names callers.
+func (c *Correction) Title() string { return c.DescribeEffect(ListSize{}).Title }
+
+// AnonymousTitle is Title without the names of callers, for alerts and other texts that leave Andon.
+func (c *Correction) AnonymousTitle() string {
+	return describer{Correction: c, anonymous: true}.buildWording().Title
+}
+
+// DescribeEffect states the effect of the correction. If the size of its list is known, the entries are counted.
+func (c *Correction) DescribeEffect(list ListSize) Wording {
+	return describer{Correction: c, list: list}.buildWording()
+}
+
+type describer struct {
+	*Correction
+	list      ListSize
+	anonymous bool
+}
+
+func (d describer) buildWording() Wording {
+	w, rest := d.describeAction(), d.describeConditions()
+	if d.Mode == Shadow {
+		title := "Shadow mode: would " + w.Imperative + rest
+		return Wording{title, w.Imperative + rest + " (shadow mode)", title}
+	}
+	return Wording{w.Title + rest, w.Imperative + rest, w.Result + rest}
+}
+
+func conjugateVerb(verb, past, object, rest string) Wording {
+	return Wording{words.Capital(object) + " " + past + rest, verb + " " + object + rest, words.Capital(past) + " " + object + rest}
+}
+
+// conjugateForModels puts a noun before the models in the title, so that no name is capitalized.
+func (d describer) conjugateForModels(verb, past, rest string) Wording {
+	w := conjugateVerb(verb, past, cmp.Or(d.describeModels(), "all models"), rest)
+	if len(d.Scope.Models) > 0 && len(d.Scope.Versions) == 0 {
+		w.Title = nameValues("Model", d.Scope.Models) + " " + past + rest
+	}
+	return w
+}
+
+func (d describer) describeAction() Wording {
+	p, models, callers := &d.Params, d.describeModels(), d.describeCallers()
+	on, whom := addPrefix(" on ", models), addPrefix(" for ", callers)
+	switch d.Action() {
+	case ActionStop:
+		return d.describeStop(on, whom)
+	case ActionBlock:
+		linked := addPrefix(", along with callers that have the same ", words.Either(p.Linked))
+		return conjugateVerb("block", "blocked", cmp.Or(callers, "all callers"), on+linked)
+	case ActionAllowOnly:
+		return conjugateVerb("block", "blocked", "all callers"+addPrefix(" other than ", callers), on)
+	case ActionProhibit:
+		rest := on + whom + addPrefix(", as detected by ", p.Detector)
+		if p.Action == acknowledge {
+			rest += ", unless acknowledged"
+		}
+		if !p.AcknowledgeBy.IsZero() {
+			rest += " by " + p.AcknowledgeBy.UTC().Format("2006-01-02 15:04 UTC")
+		}
+		return conjugateVerb("prohibit", "prohibited", "use case "+p.UseCase, rest)
+	case ActionDisable:
+		return conjugateVerb("disable", "disabled", describeDisabled(p.Disable), on+whom)
+	case ActionClamp:
+		var caps []string
+		for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
+			caps = append(caps, strings.ReplaceAll(name, "_", " ")+" at "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
+		}
+		first, rest, _ := strings.Cut(joinAll(caps), " at ")
+		return conjugateVerb("cap", "capped", first, " at "+rest+on+whom)
+	case ActionFilter:
+		texts := cmp.Or(map[string]string{"input": "prompts", "output": "responses"}[p.Filter.Direction], "prompts and responses")
+		return conjugateVerb("filter", "filtered", texts, on+whom+" ("+p.Filter.words()+" on a match)")
+	case ActionPin:
+		return d.conjugateForModels("pin", "pinned", " to version "+p.Pin+whom)
+	case ActionLimit:
+		rate := describeRate(p) + on + whom
+		return Wording{"Rate limit: " + rate, "set a rate limit of " + rate, "Set a rate limit of " + rate}
+	}
+	return conjugateVerb("apply", "applied", "correction of kind "+string(d.Kind), on+whom)
+}
+
+// describeStop names every level except L3, the default.
+func (d describer) describeStop(on, whom string) Wording {
+	switch level := d.Params.Level; level {
+	case "L0":
+		return conjugateVerb("stop", "stopped", "fine-tuning and new deployments", on+whom+" (L0)")
+	case "L1":
+		return conjugateVerb("stop", "stopped", "new sessions", on+whom+" (L1)")
+	case "L2":
+		whom += " (L2, " + cmp.Or(d.Params.Drain, Duration(DefaultDrain)).String() + " to drain)"
+	case "L3", "":
+	default:
+		whom += " (" + level + ")"
+	}
+	return d.conjugateForModels("stop", "stopped", whom)
+}
+
+func describeDisabled(names []string) string {
+	var parts []string
+	for _, name := range names {
+		if tool, ok := strings.CutPrefix(name, "tool:"); ok {
+			parts = append(parts, "tool "+tool)
+		} else if name == "tools" {
+			parts = append(parts, "all tools")
+		} else {
+			parts = append(parts, "feature "+name)
+		}
+	}
+	return cmp.Or(joinAll(parts), "nothing")
+}
+
+var (
+	windowNames = map[time.Duration]string{time.Second: "second", time.Minute: "minute", time.Hour: "hour", day: "day"}
+	callerNouns = map[string]string{"user": "user", "org": "organization", "key": "API key", "ip": "IP address"}
+)
+
+func describeRate(p *Params) string {
+	text := words.Metric(0, p.Metric)
+	if p.Limit != nil {
+		text = words.Number(*p.Limit) + " " + words.Metric(*p.Limit, p.Metric)
+	}
+	if p.Window > 0 {
+		text += " per " + cmp.Or(windowNames[time.Duration(p.Window)], p.Window.String())
+	}
+	if p.Per == "" || p.Per == "global" {
+		return text + " in total"
+	}
+	return text + " per " + cmp.Or(callerNouns[p.Per], p.Per)
+}
+
+func (d describer) describeModels() string {
+	return words.Join(" of ", nameValues("version", d.Scope.Versions), joinFew(d.Scope.Models))
+}
+
+// describeCallers returns a noun phrase such as "user u-7 of acme", or "" if the scope names no callers.
+func (d describer) describeCallers() string {
+	s, name := &d.Scope, nameValues
+	if !s.Has(CallerDims) {
+		return ""
+	}
+	if d.anonymous {
+		name = countValues
+	}
+	rest := s.Only(CallerDims &^ (DimSessions | DimUsers | DimKeys | DimOrgs | DimLists))
+	who := words.Join(" of ", name("agent session", s.Sessions), words.Join(" with ", name("user", s.Users), name("API key", s.Keys)))
+	lists := addPrefix(" on list ", words.Either(s.Lists))
+	if counted := d.countListed(); counted != "" {
+		who, lists = counted, ""
+	} else if d.anonymous && lists != "" {
+		lists = " on a list"
+	}
+	if lists != "" || rest.Has(AllDims) {
+		who = cmp.Or(who, "callers")
+	}
+	orgs := joinFew(s.Orgs)
+	if who == "" || d.anonymous {
+		orgs = name("organization", s.Orgs)
+	}
+	who = words.Join(" of ", who, orgs) + lists
+	switch {
+	case !rest.Has(AllDims):
+		return who
+	case d.anonymous:
+		return who + " with " + rest.Public()
+	case d.allowOnly():
+		return who + " with " + rest.join(" and ", writeSpared)
+	}
+	return who + " with " + rest.join(" and ", writeDimension)
+}
+
+// countListed returns "3 users" for a list of that size, or "" if another condition may leave some entries out.
+// An organization leaves no user out, because it only says whose user IDs they are.
+func (d describer) countListed() string {
+	others := CallerDims &^ DimLists
+	switch d.list.Dimension {
+	case "users":
+		if len(d.Scope.Orgs) == 1 {
+			others &^= DimOrgs
+		}
+	case "orgs", "keys":
+	default:
+		return ""
+	}
+	if len(d.Scope.Lists) != 1 || d.Scope.Has(others) {
+		return ""
+	}
+	return words.Number(d.list.Entries) + " " + words.Metric(d.list.Entries, callerNouns[strings.TrimSuffix(d.list.Dimension, "s")]+"s")
+}
+
+// describeConditions returns whatever else narrows or widens the correction.
+func (d describer) describeConditions() (text string) {
+	hide := func(value, instead string) string {
+		if d.anonymous && value != "" {
+			return instead
+		}
+		return value
+	}
+	if rest := d.Scope.Only(TargetDims &^ (DimModels | DimVersions)); rest.Has(AllDims) {
+		text = ", only for requests with " + rest.join(" and ", writeDimension)
+	}
+	if d.Scope.Unknown == include {
+		text += ", also if these values are unknown"
+	}
+	text += addPrefix(", only when ", hide(d.Scope.When, "a condition is met"))
+	if d.Except != nil {
+		text += ", except " + hide(d.Except.Spared(), "some requests")
+	}
+	if d.Share > 0 && d.Share < 1 {
+		text += fmt.Sprintf(", for %.6g%% of callers", d.Share*100)
+	}
+	return text + addPrefix("; ", hide(addPrefix("access restored for ", d.givenBack()), "restoration in progress"))
+}
+
+// addPrefix returns "" if text is empty.
+func addPrefix(prefix, text string) string {
+	if text == "" {
+		return ""
+	}
+	return prefix + text
+}
+
+// nameValues returns "user a" or "users a and b".
+func nameValues(noun string, values []string) string {
+	if len(values) > 1 {
+		noun += "s"
+	}
+	return addPrefix(noun+" ", joinFew(values))
+}
+
+func countValues(noun string, values []string) string {
+	if len(values) == 0 {
+		return ""
+	}
+	return words.Plural(int64(len(values)), noun)
+}
+
+// joinFew returns "a, b, c and 997 more".
+func joinFew(values []string) string {
+	if len(values) > shown+1 {
+		values = append(values[:shown:shown], words.Number(int64(len(values)-shown))+" more")
+	}
+	return joinAll(values)
+}
+
+func joinAll(values []string) string {
+	last := len(values) - 1
+	if last < 1 {
+		return strings.Join(values, "")
+	}
+	return strings.Join(values[:last], ", ") + " and " + values[last]
+}
