@@ -48,15 +48,24 @@ func Main(ctx context.Context, env Env) int {
 // root is the command andon with all commands below it.
 func root(t *term.Command) *cobra.Command {
 	c := &command{t}
-	andon := t.Root(slices.Concat(
-		restrict.Commands(t), status.Commands(t), respond.Commands(t), evals.Commands(t), notify.Commands(t), access.Commands(t), prepare.Commands(t), drills.Commands(t),
-		record.Commands(t), emergency.Commands(t), sealing.Commands(t), backup.Commands(t), outside.Commands(t), afteractions.Commands(t),
-		term.In(term.Running, c.devCmd(), c.demoCmd(), c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), c.configCmd(), c.manualCmd(), c.versionCmd()),
-	))
+	andon := c.buildTree()
 	addExamples(andon)
+	t.SetUpRoot(andon)
+	andon.SetHelpFunc(printHelp)
 	andon.Version = t.Version
 	andon.SetVersionTemplate(c.version())
 	return andon
+}
+
+// declareCommands constructs the commands of all packages. buildTree gives them their places.
+func (c *command) declareCommands() []*cobra.Command {
+	t := c.Command
+	return term.Declare(slices.Concat(
+		restrict.Commands(t), status.Commands(t), respond.Commands(t), evals.Commands(t), notify.Commands(t),
+		access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t), emergency.Commands(t),
+		sealing.Commands(t), backup.Commands(t), outside.Commands(t), afteractions.Commands(t),
+		[]*cobra.Command{c.devCmd(), c.demoCmd(), c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), c.configCmd(), c.manualCmd(), c.versionCmd()},
+	)...)
 }
 
 // command is one command of this package.

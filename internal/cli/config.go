@@ -42,17 +42,18 @@ func (c *command) configCmd() *cobra.Command {
 		},
 	}
 	s.add(show)
-	return term.Group("config", "Write, import, print and reload the configuration", c.configInitCmd(), c.configReloadCmd(), term.Group("import", "Write an andon.yaml from another gateway's configuration", c.importLiteLLMCmd()), show)
+	return term.Group("config", "Create, check and reload the configuration", c.configInitCmd(), c.configReloadCmd(), term.Group("import", "Convert another gateway's configuration to andon.yaml", c.importLiteLLMCmd()), show)
 }
 
 func (c *command) configInitCmd() *cobra.Command {
 	var file, data, gateway, variables, baseURL string
 	var providers, models []string
 	cmd := &cobra.Command{
-		Use: "init", Short: "Write an andon.yaml that starts as it is", Args: cobra.NoArgs,
-		Long: `Write an andon.yaml for the providers whose keys are in the environment, such as
-OPENAI_API_KEY. The file names the variables and holds no keys. Without any key it has the
-simulated provider. An existing file is not overwritten.
+		Use: "init", Short: "Create an andon.yaml that is ready to use", Args: cobra.NoArgs,
+		Long: `Create an andon.yaml for the providers whose API keys are in your environment, such as OPENAI_API_KEY.
+
+The file names the variables, and contains no keys. If no key is set, the file uses the simulated
+provider. An existing file is never overwritten.
 
 --provider adds a provider whose key is not set yet: ` + strings.Join(setup.Names(), ", ") + `.
 
@@ -66,7 +67,7 @@ Andon asks the server for its models, at its usual port on this machine or at --
 			}
 			found := setup.Found(providers, c.Lookup)
 			if gateway != "" && len(found)+len(servers) == 0 {
-				return term.Usagef("set OPENAI_API_KEY or the variable of another provider, or name one: --provider openai", "no provider's key is in the environment")
+				return term.Usagef("Set OPENAI_API_KEY or another provider's variable, or name a provider with --provider.", "A gateway needs a model provider, but no provider's API key is set in your environment.")
 			}
 			f := setup.New(found)
 			for _, server := range servers {
@@ -81,33 +82,33 @@ Andon asks the server for its models, at its usual port on this machine or at --
 				return c.JSON(map[string]any{"file": file, "providers": f.ProviderNames()})
 			}
 			if len(f.Upstreams) == 0 {
-				c.Printf("%s has the simulated provider, since no provider's key is in the environment (such as OPENAI_API_KEY)\n", file)
+				c.Printf("Created %s with the simulated provider, because no API key such as OPENAI_API_KEY is set.\n", file)
 			} else {
-				c.Printf("%s has %s\n", file, strings.Join(f.ProviderNames(), ", "))
+				c.Printf("Created %s with these providers: %s.\n", file, strings.Join(f.ProviderNames(), ", "))
 			}
 			for _, p := range found {
 				if c.Getenv(p.Variables[0]) == "" {
-					c.Printf("set %s before the start\n", p.Variables[0])
+					c.Printf("Set the environment variable %s before you start Andon.\n", p.Variables[0])
 				}
 			}
 			c.printMovedPort(f)
 			start := "andon serve"
 			if gateway != "" {
-				c.Printf("next: check its models, then start it with what this prints: andon gateways join-tokens create --gateway %s\n", words.Quote(gateway))
+				c.Printf("Check the models in the file. Then create a join token, which comes with the command that starts the gateway.\nnext: andon gateways join-tokens create --gateway %s\n", words.Quote(gateway))
 				return nil
 			}
-			c.Printf("next: check its models, then %s%s\n", start, named(file))
+			c.Printf("Check the models in the file, and then start Andon.\nnext: %s%s\n", start, named(file))
 			return nil
 		},
 	}
 	f := cmd.Flags()
 	f.StringVarP(&file, "file", "f", "andon.yaml", "`file` to write; - prints it")
-	f.StringVar(&gateway, "gateway", "", "write the file of a gateway that joins, with this `name`")
-	f.StringVar(&data, "data", "", "data `folder` in the file (default ./andon-data)")
-	f.StringSliceVar(&providers, "provider", nil, "`name` of a provider to add, also if its key is not set")
+	f.StringVar(&gateway, "gateway", "", "configure a separate gateway with this `name`, which joins an existing control plane")
+	f.StringVar(&data, "data", "", "data `folder` to set in the file (default ./andon-data)")
+	f.StringSliceVar(&providers, "provider", nil, "`name` of a provider to add, even if its API key is not set")
 	f.StringVar(&baseURL, "base-url", "", "`address` of the self-hosted server (default: its usual port on this machine)")
 	f.StringSliceVar(&models, "model", nil, "`name` of a model of the self-hosted server (default: all that it lists)")
-	f.StringVar(&variables, "variables-file", "", "`file` from which the service reads environment variables; a comment says so")
+	f.StringVar(&variables, "variables-file", "", "`file` from which the service reads environment variables, to mention in a comment")
 	return cmd
 }
 
@@ -117,7 +118,7 @@ func (c *command) findServers(providers []string, baseURL string, models []strin
 		kind := setup.ServerKind(name)
 		if kind == "" && !slices.Contains(setup.Names(), name) {
 			known := slices.Concat(setup.Names(), wire.Servers)
-			return nil, term.Usagef("--provider "+words.Either(known), "unknown provider %q; add it to the file by hand", name)
+			return nil, term.Usagef("--provider "+words.Either(known), "Andon has no preset for the provider %q. Choose another one, or add it to the file by hand.", name)
 		}
 		if kind == "" || slices.ContainsFunc(servers, func(s setup.Server) bool { return s.Kind == kind }) {
 			continue
@@ -130,7 +131,7 @@ func (c *command) findServers(providers []string, baseURL string, models []strin
 		servers = append(servers, server)
 	}
 	if (baseURL != "" || len(models) > 0) && len(servers) != 1 {
-		return nil, term.Usagef("--provider "+words.Either(wire.Servers), "--base-url and --model need exactly one self-hosted server")
+		return nil, term.Usagef("--provider "+words.Either(wire.Servers), "To use --base-url or --model, name exactly one self-hosted server with --provider.")
 	}
 	return servers, nil
 }
@@ -177,7 +178,7 @@ func (c *command) writeConfig(name string, f *setup.File) error {
 	}
 	err := term.WriteNew(name, []byte(f.String()))
 	if errors.Is(err, fs.ErrExist) {
-		return term.WithHint(errors.New(name+" exists already, and is not overwritten"), "-f another.yaml, or -f - to print it")
+		return term.WithHint(fmt.Errorf("the file %s already exists, and Andon does not overwrite it", name), "Choose another name with -f FILE, or print the configuration with -f -")
 	}
 	return err
 }

@@ -16,8 +16,13 @@ import (
 func (c *command) simSinkCmd() *cobra.Command {
 	var listen, secret string
 	cmd := &cobra.Command{
-		Use: "sink", Short: "Start a simulated receiver of webhooks, Slack messages and PagerDuty events", Args: cobra.NoArgs,
-		Long:    "Start a simulated webhook receiver (Standard Webhooks 1.0). It verifies signatures and lists the received requests at GET /_sink/requests;\nPOST /_sink/answer {\"status\":429,\"retry_after\":\"2\",\"delay_ms\":0,\"times\":3} makes it fail. It keeps everything in memory only.\nAt /slack it stands in for Slack, at /v2/enqueue for PagerDuty. Without --secret it also accepts notices that it cannot verify.",
+		Use: "sink", Short: "Start a simulated receiver for webhooks, Slack and PagerDuty", Args: cobra.NoArgs,
+		Long: `Start a simulated receiver for webhooks (Standard Webhooks 1.0), to test alerts and notices.
+
+The receiver verifies signatures, and lists what it received at GET /_sink/requests. It imitates Slack
+at /slack, and PagerDuty at /v2/enqueue. Without --secret, it also accepts notices that it cannot
+verify. Nothing is saved to disk. To make the receiver fail, send:
+  POST /_sink/answer {"status":429,"retry_after":"2","delay_ms":0,"times":3}`,
 		Example: "  andon serve sim sink --listen 127.0.0.1:8085",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if secret == "" {
@@ -26,8 +31,8 @@ func (c *command) simSinkCmd() *cobra.Command {
 			return c.Daemons.Sink(cmd.Context(), listen, secret, c.Stdout)
 		},
 	}
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8085", "address")
-	cmd.Flags().StringVar(&secret, "secret", "", "whsec_ and 24 to 64 bytes in base64 (ANDON_SINK_SECRET; default: a new one)")
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8085", "address to listen on")
+	cmd.Flags().StringVar(&secret, "secret", "", "signing secret: whsec_ followed by 24 to 64 bytes in base64 (ANDON_SINK_SECRET; default: a new secret)")
 	return cmd
 }
 
@@ -40,12 +45,12 @@ type settings struct {
 
 var settingFlags = []struct{ flag, path, help string }{
 	{"data", "data", "folder for all persistent data"},
-	{"control-listen", "control.listen", "address of the control API"},
-	{"gateway-listen", "gateway.listen", "address for callers"},
-	{"gateway-admin", "gateway.admin", "address for health, metrics and emergency orders"},
+	{"control-listen", "control.listen", "address on which the control plane serves its API and the console"},
+	{"gateway-listen", "gateway.listen", "address on which the gateway accepts requests"},
+	{"gateway-admin", "gateway.admin", "address of the gateway's health checks, metrics and emergency orders"},
 	{"gateway-name", "gateway.name", "name of this gateway"},
 	{"sim-listen", "sim.listen", "address of the simulated provider"},
-	{"join", "gateway.join", "join token for andon serve gateway, from andon gateways join-tokens create"},
+	{"join", "gateway.join", "join token with which a new gateway connects to the control plane"},
 }
 
 func (s *settings) add(cmd *cobra.Command) {
@@ -71,7 +76,7 @@ func (s *settings) load(c *command, cmd *cobra.Command) (*config.Config, error) 
 	for _, one := range s.set {
 		path, value, ok := strings.Cut(one, "=")
 		if !ok {
-			return nil, term.Usagef("--set gateway.lease=5s", "--set %q is not path=value", one)
+			return nil, term.Usagef("--set gateway.lease=5s", "The value of --set must have the form SETTING=VALUE, not %q.", one)
 		}
 		o.Flags[path] = value
 		delete(o.Names, path)
@@ -98,7 +103,7 @@ func (c *command) daemonCmd(use, short, example string, check func(*config.Confi
 				return err
 			}
 			if err := check(conf); err != nil {
-				return term.Usagef("every value and its source are in: andon config print", "%v", err)
+				return term.Usagef("To see every setting and where it comes from, run: andon config print", "%v", err)
 			}
 			return run(cmd.Context(), conf, c.Stdout)
 		},
@@ -108,7 +113,7 @@ func (c *command) daemonCmd(use, short, example string, check func(*config.Confi
 }
 
 func (c *command) serveCmd() *cobra.Command {
-	return c.daemonCmd("serve", "Start everything in one process: control plane, ledger, bus, gateway",
+	return c.daemonCmd("serve", "Start the control plane and a gateway, together or separately",
 		"  andon serve --config andon.yaml", (*config.Config).CheckServe, c.Daemons.Serve)
 }
 
@@ -123,14 +128,14 @@ func (c *command) gatewayCmd() *cobra.Command {
 }
 
 func (c *command) devCmd() *cobra.Command {
-	return c.daemonCmd("dev", "Start everything in one process, with a simulated provider (make run)", "",
+	return c.daemonCmd("dev", "Start a local Andon with a simulated model provider", "",
 		(*config.Config).Check, c.Daemons.Dev)
 }
 
 func (c *command) simCmd() *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
-		Use: "sim", Short: "Start only the simulated provider, with all APIs, streams, tools and errors",
+		Use: "sim", Short: "Start a simulated model provider",
 		Example: "  andon serve sim --listen 127.0.0.1:8082", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if !cmd.Flags().Changed("listen") {
@@ -141,7 +146,7 @@ func (c *command) simCmd() *cobra.Command {
 			return c.Daemons.Sim(cmd.Context(), listen, c.Stdout)
 		},
 	}
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8082", "address (ANDON_SIM_LISTEN)")
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8082", "address to listen on (ANDON_SIM_LISTEN)")
 	cmd.AddCommand(c.simIssuerCmd(), c.simWitnessCmd(), c.simSinkCmd(), c.simSMTPCmd())
 	return cmd
 }
@@ -159,7 +164,7 @@ func (c *command) versionCmd() *cobra.Command {
 	}
 }
 
-// version is what andon --version and andon --version print.
+// version is what andon --version prints.
 func (c *command) version() string {
 	return strings.TrimSpace("andon "+c.Version+" "+c.commit()) + "\n"
 }
@@ -184,26 +189,26 @@ func (c *command) commit() string {
 func (c *command) simIssuerCmd() *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
-		Use: "issuer", Short: "Start a simulated OpenID Connect issuer; anyone can log in as any user", Args: cobra.NoArgs,
+		Use: "issuer", Short: "Start a simulated OpenID Connect provider that lets anyone log in", Args: cobra.NoArgs,
 		Example: "  andon serve sim issuer --listen 127.0.0.1:8083",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.Daemons.Issuer(cmd.Context(), listen, c.Stdout)
 		},
 	}
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8083", "address")
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8083", "address to listen on")
 	return cmd
 }
 
 func (c *command) simWitnessCmd() *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
-		Use: "witness KEY...", Short: "Start a simulated external witness of ledgers (C2SP tlog-witness)", Args: cobra.MinimumNArgs(1),
-		Long:    "Start a simulated external witness (C2SP tlog-witness) for the ledgers with these public keys, or files with keys. It keeps everything in memory only.",
+		Use: "witness KEY...", Short: "Start a simulated witness server, which co-signs the audit log", Args: cobra.MinimumNArgs(1),
+		Long:    "Start a simulated witness server (C2SP tlog-witness), which co-signs audit logs to make tampering\nevident. Each KEY is the public key of an audit log, or a file that contains it. Nothing is saved to disk.",
 		Example: "  andon serve sim witness andon-data/ledger.pub --listen 127.0.0.1:8084",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.Daemons.Witness(cmd.Context(), listen, args, c.Stdout)
 		},
 	}
-	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8084", "address")
+	cmd.Flags().StringVar(&listen, "listen", "127.0.0.1:8084", "address to listen on")
 	return cmd
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"andon/internal/cli/term"
 )
 
 // examples are those of commands that need no more than one line of explanation.
@@ -102,28 +104,16 @@ andon emergency keygen -f emergency.key
 andon incidents patterns
 `
 
-// addExamples gives each command its examples.
+// addExamples gives each command that has none its examples, under each of its spellings.
 func addExamples(root *cobra.Command) {
-	for line := range strings.Lines(strings.TrimSpace(examples)) {
-		line = strings.TrimSpace(line)
-		cmd := commandAt(root, strings.Fields(line)[1:])
-		if cmd == root {
-			continue // a test finds it
-		}
-		if cmd.Example != "" {
-			cmd.Example += "\n"
-		}
-		cmd.Example += "  " + line
+	byPath := map[string]string{}
+	for line := range strings.Lines(strings.TrimLeft(examples, "\n")) {
+		_, path, _ := strings.Cut(strings.TrimSpace(line), " ")
+		byPath[term.DeclaredPath(commandAt(root, path))] += "  " + line
 	}
-}
-
-// commandAt returns the command that the leading words name. It leaves the flags alone, whereas
-// cobra's Find merges them for each command, which would slow every start of the program.
-func commandAt(cmd *cobra.Command, words []string) *cobra.Command {
-	for _, below := range cmd.Commands() {
-		if len(words) > 0 && (below.Name() == words[0] || below.HasAlias(words[0])) {
-			return commandAt(below, words[1:])
+	for _, cmd := range term.Descendants(root) {
+		if cmd.Example == "" {
+			cmd.Example = strings.TrimRight(byPath[term.DeclaredPath(cmd)], "\n")
 		}
 	}
-	return cmd
 }

@@ -36,7 +36,7 @@ and with the models that go to a public API. An existing file is not overwritten
 			if c.Output == "json" {
 				return c.JSON(map[string]any{"file": file, "providers": f.ProviderNames(), "models": len(f.Models), "variables": variables, "notes": f.Notes})
 			}
-			c.Printf("%s has %s of %s\n", file, term.Plural(int64(len(f.Models)), "model"), strings.Join(f.ProviderNames(), ", "))
+			c.Printf("Created %s with %s from these providers: %s.\n", file, term.Plural(int64(len(f.Models)), "model"), strings.Join(f.ProviderNames(), ", "))
 			for _, n := range f.Notes[1:] {
 				c.Printf("\n%s\n", term.Lines(n))
 			}
@@ -44,10 +44,10 @@ and with the models that go to a public API. An existing file is not overwritten
 			c.printMovedPort(f)
 			for _, name := range variables {
 				if c.Getenv(name) == "" {
-					c.Printf("set %s before the start\n", name)
+					c.Printf("Set the environment variable %s before you start Andon.\n", name)
 				}
 			}
-			c.Printf("next: check the models, then %s%s\n", "andon serve", named(file))
+			c.Printf("Check the models in the file, and then start Andon.\nnext: %s%s\n", "andon serve", named(file))
 			return nil
 		},
 	}

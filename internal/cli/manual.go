@@ -17,8 +17,8 @@ import (
 
 func (c *command) manualCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "manual FOLDER", Short: "Write manual pages and shell completion into a folder such as /usr/local/share", Args: cobra.ExactArgs(1),
-		Long:    "Write the manual pages, and completion for bash, zsh and fish, into the folder where man and these shells look for them.",
+		Use: "manual FOLDER", Short: "Install man pages and shell completion into a folder", Args: cobra.ExactArgs(1),
+		Long:    "Install the man pages, and completion for bash, zsh and fish, into a folder such as /usr/local/share.",
 		Example: "  andon config manual ~/.local/share",
 		RunE: func(_ *cobra.Command, args []string) error {
 			return Manual(c.Version, c.Now(), func(name string, content []byte) error {
@@ -68,7 +68,7 @@ func pages(cmd *cobra.Command, heading string, write func(name string, content [
 		return err
 	}
 	for _, sub := range cmd.Commands() {
-		if sub.IsAvailableCommand() {
+		if sub.IsAvailableCommand() || sub.Hidden { // Old spellings keep their pages.
 			if err := pages(sub, heading, write); err != nil {
 				return err
 			}
@@ -110,7 +110,7 @@ func page(cmd *cobra.Command, heading string) []byte {
 		b.WriteString(".SH EXIT STATUS\n")
 		for code, meaning := range []string{
 			term.ExitDone: "done", term.ExitFailed: "failed", term.ExitUsage: "wrong usage",
-			term.ExitRefused: "refused by the authority rules", term.ExitPending: "applied, but not yet enforced everywhere",
+			term.ExitRefused: "refused by your role or the approval rules", term.ExitPending: "applied, but not yet enforced everywhere",
 		} {
 			fmt.Fprintf(&b, ".TP\n\\fB%d\\fR\n%s\n", code, meaning)
 		}
@@ -122,11 +122,7 @@ func page(cmd *cobra.Command, heading string) []byte {
 
 // commands lists the commands below cmd in their groups.
 func commands(b *bytes.Buffer, cmd *cobra.Command) {
-	groups := cmd.Groups()
-	if len(groups) == 0 && cmd.HasAvailableSubCommands() {
-		groups = []*cobra.Group{{Title: "Commands:"}}
-	}
-	for _, g := range groups {
+	for _, g := range commandGroups(cmd) {
 		fmt.Fprintf(b, ".SH %s\n", strings.ToUpper(roff(strings.TrimSuffix(g.Title, ":"))))
 		for _, sub := range cmd.Commands() {
 			if sub.IsAvailableCommand() && sub.GroupID == g.ID {

@@ -18,27 +18,28 @@ func (c *command) configReloadCmd() *cobra.Command {
 	var data string
 	var variables []string
 	cmd := &cobra.Command{
-		Use: "reload", Short: "Apply changes of providers, models, detectors and certificates without a restart", Args: cobra.NoArgs,
-		Long: `Let the running Andon of this folder read its configuration again. New calls get the
-providers, models, detectors and certificates in it; running calls go on as they began.
-The answer names changed settings that need a restart. If anything in the file is wrong,
-nothing changes. SIGHUP does the same; then the log has the answer.
+		Use: "reload", Short: "Apply changes to the configuration without a restart", Args: cobra.NoArgs,
+		Long: `Make a running Andon read its configuration again. New requests use the changed providers, models,
+detectors and certificates, and running requests are not affected.
 
-A process does not see variables that were set after its start. --env NAME hands it the
-value that NAME has here. Set it where the process is started, too.`,
+The output lists any changed settings that need a restart. If the file has an error, nothing changes.
+You can also send SIGHUP, and read the result in the log.
+
+A running process cannot see environment variables that you set after it started. Pass them with
+--env NAME, and also set them for its next start.`,
 		Example: "  andon config reload\n  andon config reload --env ANTHROPIC_API_KEY",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			handed := map[string]string{}
 			for _, name := range variables {
 				value, set := c.Lookup(name)
 				if !set {
-					return term.Usagef("export "+name+"=…", "the variable %s is not set here", name)
+					return term.Usagef("export "+name+"=…", "Cannot pass the environment variable %s to Andon, because it is not set in this shell.", name)
 				}
 				handed[name] = value
 			}
 			dir, err := c.DataDir(data)
 			if u := (*term.UsageError)(nil); errors.As(err, &u) { // the same file, as a rule
-				return term.Usagef("", "nothing has changed:\n%s", u.Detail)
+				return term.Usagef("", "The configuration was not reloaded, because it has errors:\n%s", u.Detail)
 			}
 			if err != nil {
 				return err
@@ -69,7 +70,7 @@ value that NAME has here. Set it where the process is started, too.`,
 				}
 			}
 			if len(all) == 0 {
-				return term.WithHint(fmt.Errorf("no Andon runs with the data folder %s", dir), term.OrPackagedData("--data FOLDER names another one; a change is read at the next start in any case"))
+				return term.WithHint(fmt.Errorf("there is nothing to reload, because no running Andon uses the data folder %s", dir), term.OrPackagedData("Andon reads your changes when it starts. To reload another instance, add --data FOLDER."))
 			}
 			if c.Output == "json" {
 				return c.JSON(all)
@@ -78,7 +79,7 @@ value that NAME has here. Set it where the process is started, too.`,
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "", term.DataHelp)
-	cmd.Flags().StringSliceVar(&variables, "env", nil, "`name` of an environment variable to hand over")
+	cmd.Flags().StringSliceVar(&variables, "env", nil, "`name` of an environment variable to pass to the running process")
 	term.MustNotBeEmpty(cmd, "data")
 	return cmd
 }
@@ -90,24 +91,24 @@ func notReloaded(runs string, err error) error {
 	}
 	hint := ""
 	if refused.Unset != "" {
-		hint = "if it is set here: andon config reload --env " + refused.Unset
+		hint = "If the variable is set in this shell, run: andon config reload --env " + refused.Unset
 	}
-	return term.Usagef(hint, "nothing has changed:\n%s", refused.Why)
+	return term.Usagef(hint, "The configuration was not reloaded, because it has errors:\n%s", refused.Why)
 }
 
 func (c *command) printReloaded(runs string, r running.Reloaded) {
 	switch {
 	case len(r.Changed)+len(r.Restart) == 0:
-		c.Printf("%s: no setting has changed; certificates and authorities were read again\n", runs)
+		c.Printf("Reloaded %s. No setting has changed, but the TLS certificates were read again.\n", runs)
 	case len(r.Changed) == 0:
-		c.Printf("%s: no change is in effect yet; certificates and authorities were read again\n", runs)
+		c.Printf("Reloaded %s. The TLS certificates were read again, but none of your changes applies yet.\n", runs)
 	default:
-		c.Printf("%s: in effect for new calls: %s\n", runs, strings.Join(r.Changed, ", "))
+		c.Printf("Reloaded %s. These changes apply to new requests: %s.\n", runs, strings.Join(r.Changed, ", "))
 	}
 	if len(r.Restart) > 0 {
-		c.Printf("  changed in the file, and need a restart: %s\n", strings.Join(r.Restart, ", "))
+		c.Printf("warning: Restart Andon to apply these changes: %s.\n", strings.Join(r.Restart, ", "))
 	}
 	for _, w := range r.Warnings {
-		c.Printf("  warning: %s\n", w)
+		c.Printf("warning: %s\n", w)
 	}
 }

@@ -19,6 +19,9 @@ var shellWord = regexp.MustCompile(`(?:'[^']*'|"[^"]*"|\\'|[^\s'"])+`)
 // citation matches a text that a sentence of Andon quotes, such as the title of a signal.
 var citation = regexp.MustCompile(`(?:: |\()"(?:[^"\\]|\\.)*"`)
 
+// offline are the declared nouns whose commands never contact a control plane.
+var offline = []string{"config", "control", "demo", "dev", "emergency", "gateway", "manual", "serve", "sim", "status-page", "version"}
+
 // commandSpan has the positions of a suggested command in a line.
 type commandSpan struct {
 	start         int // of the word andon
@@ -88,9 +91,10 @@ func (c *Command) CommandsFor(who Runner, text string) string {
 	for line := range strings.Lines(text) {
 		last := 0
 		for _, at := range findCommands(line) {
-			cmd, _, err := c.root.Find([]string{line[at.verb:at.verbEnd]})
-			if err != nil || cmd == c.root || cmd.GroupID == Running || cmd.Name() == "emergency" {
-				continue // a sentence, or a command that asks no control plane
+			cmd, _ := Descend(c.root, line[at.verb:max(at.verbEnd, at.flagsEnd)])
+			isSentence := cmd == c.root && kinds[line[at.verb:at.verbEnd]] == nil
+			if isSentence || slices.Contains(offline, declaredNoun(cmd)) {
+				continue
 			}
 			b.WriteString(line[last:at.start])
 			b.WriteString(QuoteAll(flags))

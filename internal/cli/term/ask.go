@@ -26,9 +26,9 @@ func (c *Command) Need(text *string, name, says string) error {
 	case strings.TrimSpace(*text) != "":
 		return nil
 	case !strings.HasPrefix(name, "--"):
-		return Usagef("", "%s is required: %s", name, says)
+		return Usagef("", "The argument %s is required: %s.", name, says)
 	}
-	return Usagef(name+` "`+says+`"`, "%s is required", name)
+	return Usagef(name+` "`+says+`"`, "The flag %s is required.", name)
 }
 
 // Confirm asks a yes-or-no question. The default is no.

@@ -35,13 +35,13 @@ func (c *Command) Client() (*Client, error) {
 	cl, err := c.Reach()
 	if err == nil && cl.Token == "" && c.Interactive && c.Output != "json" {
 		var secrets []string
-		if secrets, err = c.Secrets("operator token for " + cl.Base + " (or Ctrl-C, and andon auth login): "); err == nil {
+		if secrets, err = c.Secrets("Operator token for " + cl.Base + " (or press Ctrl-C and run \"andon auth login\"): "); err == nil {
 			c.token = strings.TrimSpace(secrets[0])
 			cl.Token = c.token
 		}
 	}
 	if err == nil && cl.Token == "" {
-		err = Usagef(orPackagedToken("andon auth login --server "+cl.Base+", or --token TOKEN or ANDON_TOKEN"), "no operator token is given for %s", cl.Base)
+		err = Usagef(orPackagedToken("andon auth login --server "+cl.Base), "You are not logged in to %s. Log in, or give an operator token with --token or ANDON_TOKEN.", cl.Base)
 	}
 	if err != nil {
 		return nil, err
@@ -96,17 +96,17 @@ func (c *Command) Reach() (*Client, error) {
 	}
 	found, err := apiclient.New(base, token, known)
 	if err != nil {
-		return nil, Usagef("http://127.0.0.1:7070", "%s is not the address of a control plane", from)
+		return nil, Usagef("--server http://127.0.0.1:7070", "The address of the control plane, which comes from %s, is not a valid URL.", from)
 	}
 	found.From = from
-	cl := &Client{Client: *found, Authority: authority, otherAuthority: "--ca FILE, or ANDON_CA: " + whereCA}
+	cl := &Client{Client: *found, Authority: authority, otherAuthority: "Set --ca or ANDON_CA to " + whereCA + "."}
 	if authority != "" {
-		cl.otherAuthority = "the file of --ca or ANDON_CA, or that of the last login, does not have the CA of this control plane. If the CA was replaced (andon gateways ca rotate), use " + whereCA + ". If not, another server answers at this address"
+		cl.otherAuthority = "The CA file from --ca, ANDON_CA or your last login does not match this server's certificate. If the CA was rotated, use " + whereCA + ". Otherwise, another server is using this address."
 	}
-	cl.instead = "gateways keep enforcing their last order; to tighten without the control plane: andon emergency sign --help, then andon emergency send"
-	late := "to act without the control plane: andon emergency sign --help"
+	cl.instead = "Gateways keep enforcing their last policy. To add a restriction without the control plane, see: andon emergency --help"
+	late := "To stop a model without the control plane, see: andon emergency --help"
 	if c.verb() == "ledger" { // its user is not about to stop a model
-		late = "check the address, and that the control plane runs; a data folder or an export can be verified without it: andon ledger verify --help"
+		late = "Check the address, and that the control plane is running. To verify a data folder or an export offline, see: andon ledger verify --help"
 		cl.instead = late
 	}
 	cl.start = func() string { return startDev(c, base) }
@@ -123,9 +123,9 @@ func (c *Command) Reach() (*Client, error) {
 // sayLate returns the function that says that an answer is late. late is the hint if the control plane is down.
 func sayLate(c *Command, cl *Client, late string) func(answered <-chan struct{}) {
 	return func(answered <-chan struct{}) {
-		text := fmt.Sprintf("no answer yet from %s (from %s); %s\n", cl.Base, cl.From, late)
+		text := fmt.Sprintf("Still waiting for the control plane at %s (address from %s). %s\n", cl.Base, cl.From, late)
 		if cl.Healthy() {
-			text = "the control plane is up, and has not answered this command yet\n" // the cause is not known here
+			text = "The control plane is running, but has not responded to this command yet.\n" // the cause is not known here
 		}
 		select {
 		case <-answered:
@@ -137,11 +137,11 @@ func sayLate(c *Command, cl *Client, late string) func(answered <-chan struct{})
 
 // noServer returns the error of a command that has found no control plane.
 func noServer(c *Command) error {
-	hint, orPackaged := "--server with its address, or ANDON_SERVER, or run it beside ./andon-data; then: andon auth login", orPackagedToken
+	hint, orPackaged := "Give its address with --server or ANDON_SERVER, or run this command in the folder that contains andon-data. To start a local instance, run: andon dev", orPackagedToken
 	if takesData(c) {
 		orPackaged = OrPackagedData
 	}
-	return Usagef(orPackaged(hint), "no control plane is named")
+	return Usagef(orPackaged(hint), "Andon does not know which control plane to connect to.")
 }
 
 // OtherServer returns the address that --server, or else ANDON_SERVER, names, unless the Andon of the
@@ -171,15 +171,15 @@ func (cl *Client) explain(err error) error {
 	switch {
 	case answered && p.Hint != "":
 	case answered && p.Code == "unknown_route":
-		p.Hint = "the control plane runs an earlier release, which cannot do this: update it"
+		p.Hint = "The control plane runs an earlier release that lacks this feature. Upgrade the control plane first."
 	case answered && p.Status == http.StatusUnauthorized && cl.loggedIn:
 		p.Hint = "andon auth login"
 	case answered && p.Status == http.StatusUnauthorized:
-		p.Hint = "check --token or ANDON_TOKEN"
+		p.Hint = "Check the token that you gave with --token or ANDON_TOKEN."
 	case answered && p.Status == http.StatusNotFound && p.Code == "":
-		p.Hint = "is " + cl.Base + " (from " + cl.From + ") the control plane? a gateway has another address"
+		p.Hint = "Check that " + cl.Base + " (from " + cl.From + ") is the address of the control plane, and not of a gateway."
 	case answered && p.Status == http.StatusBadRequest && p.Code == "" && strings.Contains(p.Detail, "HTTPS server"): // as net/http answers plaintext
-		p.Hint = "the control plane uses TLS: change " + cl.Base + " (from " + cl.From + ") to https" + strings.TrimPrefix(cl.Base, "http")
+		p.Hint = "The control plane uses TLS. Change " + cl.Base + " (from " + cl.From + ") to https" + strings.TrimPrefix(cl.Base, "http")
 	case unknownAuthority(err):
 		return WithHint(err, cl.otherAuthority)
 	case errors.As(err, &away):
@@ -188,7 +188,7 @@ func (cl *Client) explain(err error) error {
 			hint = cmp.Or(cl.start(), hint)
 		}
 		if away.Unsure {
-			hint = "it is unknown whether this was applied: check once it answers (andon corrections). " + hint
+			hint = "Your change may or may not have been applied, so check the list of corrections when the control plane is back. " + hint
 		}
 		return WithHint(err, hint)
 	}

@@ -91,51 +91,33 @@ const (
 
 // In puts commands into a group of andon --help.
 func In(group string, cmds ...*cobra.Command) []*cobra.Command {
-	for _, cmd := range cmds {
-		cmd.GroupID = group
-	}
 	return cmds
 }
 
-// Root returns the command andon, with the global flags and with cmds as subcommands.
-func (c *Command) Root(cmds []*cobra.Command) *cobra.Command {
-	root := &cobra.Command{
-		Use:           "andon",
-		Short:         "Restrict, degrade or stop a deployed model, everywhere at once",
-		SilenceUsage:  true,
-		SilenceErrors: true,
-		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
-			if c.Output != "text" && c.Output != "json" {
-				return Usagef("use -o text or -o json", "unknown output %q", c.Output)
-			}
-			if slices.ContainsFunc(args, func(a string) bool { return strings.TrimSpace(a) == "" }) {
-				return Misusef(cmd, "an argument is empty")
-			}
-			c.started = true
-			return nil
-		},
-		Args: NoneBelow,
-	}
+// SetUpRoot adds the global flags to the command andon, and the shared behavior to all commands below it.
+func (c *Command) SetUpRoot(root *cobra.Command) {
+	root.Short = "Restrict or stop a deployed AI model, and manage the incident"
+	root.Example = rootExamples
+	root.SilenceUsage, root.SilenceErrors = true, true
 	root.CompletionOptions.HiddenDefaultCmd = true
-	root.SetHelpCommandGroupID(Running)
-	root.AddGroup(
-		&cobra.Group{ID: Corrections, Title: "Corrections:"},
-		&cobra.Group{ID: InForce, Title: "What is in force:"},
-		&cobra.Group{ID: Callers, Title: "Callers, models and gateways:"},
-		&cobra.Group{ID: Incidents, Title: "Incidents and decisions:"},
-		&cobra.Group{ID: Preparation, Title: "Preparation and people:"},
-		&cobra.Group{ID: Ledger, Title: "Ledger and emergencies:"},
-		&cobra.Group{ID: Running, Title: "Running Andon:"},
-	)
+	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
+		if c.Output != "text" && c.Output != "json" {
+			return Usagef("Use -o text or -o json.", "There is no output format %q.", c.Output)
+		}
+		if slices.ContainsFunc(args, func(a string) bool { return strings.TrimSpace(a) == "" }) {
+			return Misusef(cmd, "One of the arguments is empty. Check for a shell variable that is not set.")
+		}
+		c.started = true
+		return nil
+	}
 	f := root.PersistentFlags()
 	f.StringVar(&c.server, "server", "", "address of the control plane (ANDON_SERVER)")
 	f.StringVar(&c.token, "token", "", "operator token (ANDON_TOKEN)")
-	f.StringVar(&c.ca, "ca", "", "`file` with the CA certificate of the control plane (ANDON_CA)")
-	f.StringVar(&c.dev, "dev", "", "data `folder` of an Andon on this machine: take address and token from it; offline commands use its data")
-	f.StringVarP(&c.Output, "output", "o", "text", "text or json")
+	f.StringVar(&c.ca, "ca", "", "`file` with the control plane's CA certificate (ANDON_CA)")
+	f.StringVar(&c.dev, "dev", "", "data `folder` of a local Andon, from which to read the address and token")
+	f.StringVarP(&c.Output, "output", "o", "text", "output format: text or json")
 	_ = f.SetAnnotation("dev", restricting, []string{"true"}) // it would be another installation
 	root.SetFlagErrorFunc(c.wrongFlag)
-	root.AddCommand(cmds...)
 	nameEmpty(root)
 	explainArguments(root)
 	c.readIDs(root)
@@ -144,7 +126,6 @@ func (c *Command) Root(cmds []*cobra.Command) *cobra.Command {
 	c.addShow(root)
 	spellFlags(root, nil)
 	c.root = root
-	return root
 }
 
 // Run runs the command that the arguments name, prints its error, and returns its exit code.
@@ -153,9 +134,13 @@ func (c *Command) Run(ctx context.Context, root *cobra.Command) int {
 		c.Args = append([]string{"serve"}, c.Args...) // as other gateways are started
 	}
 	root.SetArgs(append([]string{}, c.Args...)) // not nil, for which cobra reads os.Args
+	c.enableColor()
 	root.SetIn(c.Stdin)
 	root.SetOut(c.Stdout)
 	root.SetErr(c.Stderr)
+	if name := c.verb(); slices.Contains(c.Args, "--help") && below(root, name) == nil && meant[name] != "" {
+		return c.end(unknownCommand(root, name)) // Cobra would print the general help.
+	}
 	return c.end(root.ExecuteContext(ctx))
 }
 
@@ -166,6 +151,9 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 	}
 	if name := c.verb(); !cmd.HasParent() && name != "" { // an unknown command has no flags: report the command
 		return unknownCommand(cmd, name)
+	}
+	if typed := cmd.Flags().Args(); len(typed) > 0 && len(likeCommands(cmd, typed[0])) > 0 { // The flag belongs to a mistyped subcommand.
+		return unknownCommand(cmd, typed[0])
 	}
 	if plain := flagError(err); plain != nil {
 		return plain
@@ -179,7 +167,7 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 		}
 	}
 	if strings.HasPrefix(err.Error(), "unknown shorthand flag") && strings.Contains(cmd.Use, " ") { // the command takes arguments
-		return Usagef(hint, "%v; for an argument that begins with -, give the flags first, then --, then the argument", err)
+		return Usagef(hint, "%v. If an argument begins with a dash, put it last, after --.", err)
 	}
 	return Usagef(hint, "%v", err)
 }
@@ -203,7 +191,7 @@ func Exactly(n int) cobra.PositionalArgs {
 		if len(args) == n {
 			return nil
 		}
-		return Misusef(cmd, "%s needed, %d given", Plural(int64(n), "argument"), len(args))
+		return Misusef(cmd, "This command needs %s, but you gave %d.", Plural(int64(n), "argument"), len(args))
 	}
 }
 
@@ -215,6 +203,9 @@ func explainArguments(cmd *cobra.Command) {
 			err := check(cmd, args)
 			if u := (*UsageError)(nil); err != nil && !errors.As(err, &u) && strings.HasPrefix(err.Error(), "unknown command") {
 				return NoneBelow(cmd, args)
+			}
+			if u := (*UsageError)(nil); err != nil && !errors.As(err, &u) { // Cobra writes "accepts 1 arg(s), received 2".
+				return Misusef(cmd, "This command cannot run with %s.", Plural(int64(len(args)), "argument"))
 			}
 			return err
 		}
@@ -229,10 +220,10 @@ func NoneBelow(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0:
 		return nil
-	case cmd.CommandPath() == "andon serve gateway": // it starts one
-		return Usagef("andon gateways", "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
+	case DeclaredPath(cmd) == "gateway":
+		return Usagef("andon gateways", "Unexpected argument %q. This command starts a gateway, and takes only flags.", args[0])
 	case !cmd.HasAvailableSubCommands(): // it cannot be a misspelt subcommand
-		return Misusef(cmd, "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
+		return Misusef(cmd, "Unexpected argument %q. This command takes only flags.", args[0])
 	}
 	return unknownCommand(cmd, args[0])
 }

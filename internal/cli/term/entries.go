@@ -11,15 +11,15 @@ import (
 )
 
 // ClearTextHelp is the paragraph on end users' ids in the help of exports.
-const ClearTextHelp = `End users' ids in scopes, signals, decisions and reasons are exported as they were typed or sent,
-and cannot be erased from the ledger. To keep them out of it, use pseudonyms or lists.`
+const ClearTextHelp = `The export contains the IDs of end users as they were typed or sent in scopes, signals, decisions and
+reasons. These IDs cannot be erased from the audit log. To keep them out, use pseudonyms or lists.`
 
 // SaveEntries is Command.Save for ledger entries as JSON lines. It says on stderr if they name end users.
 func SaveEntries(c *Command, name string, write func(w io.Writer) error) error {
 	var found userFinder
 	err := c.Save(name, func(w io.Writer) error { return write(io.MultiWriter(w, &found)) })
 	if err == nil && found.entries > 0 {
-		fmt.Fprintf(c.Stderr, "note: the export names end users in clear text, in at least %s; check who may receive it\n", Entries(found.entries))
+		fmt.Fprintf(c.Stderr, "warning: The export names end users in clear text, in at least %s. Check who may receive it.\n", Entries(found.entries))
 	}
 	return err
 }

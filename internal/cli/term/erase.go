@@ -33,7 +33,7 @@ func EraseSubmitted(ctx context.Context, c *Command, list, id, reason string, on
 		}
 		if err := cl.Do(ctx, http.MethodPost, "/personal/"+v.Personal[field]+"/erase", nil, api.Lift{Reason: reason}, nil); err != nil {
 			if !onlyContact && field == "contact" && v.Personal["text"] != "" {
-				fmt.Fprintf(c.Stderr, "the text of %s is not erased either: run this command again once the contact is\n", v.ID)
+				fmt.Fprintf(c.Stderr, "The text of %s has not been erased yet either. Run this command again after the contact details are erased.\n", v.ID)
 			}
 			return err
 		}
@@ -43,9 +43,9 @@ func EraseSubmitted(ctx context.Context, c *Command, list, id, reason string, on
 	case c.Output == "json":
 		return c.JSON(map[string]any{"id": v.ID, "erased": slices.Concat(v.Erased, erased)})
 	case len(erased) == 0:
-		c.Printf("%s: nothing is left to erase\n", v.ID)
+		c.Printf("%s has no personal data left to erase.\n", v.ID)
 	default:
-		c.Printf("%s: %s erased; this cannot be undone\n", v.ID, strings.Join(erased, " and "))
+		c.Printf("Permanently erased the %s of %s.\n", strings.Join(erased, " and "), v.ID)
 	}
 	return nil
 }

@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/spf13/cobra"
 
 	apiclient "andon/api/client"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -35,7 +37,7 @@ func Misusef(cmd *cobra.Command, format string, args ...any) error {
 // usageOf returns the two parts of a hint: the form of a command, and its first example.
 func usageOf(cmd *cobra.Command) (form, example string) {
 	if first, _, _ := strings.Cut(strings.TrimSpace(cmd.Example), "\n"); first != "" {
-		example = ", such as: " + first
+		example = "\nexample: " + first
 	}
 	return "usage: " + strings.TrimSuffix(cmd.UseLine(), " [flags]"), example
 }
@@ -126,7 +128,7 @@ func (c *Command) end(err error) int {
 		err = c.Waited(w)
 	}
 	if u := (*UsageError)(nil); !c.started && !isReported(err) && !errors.As(err, &u) {
-		err = Usagef("the commands are in: andon --help", "%v", err)
+		err = Usagef("andon --help", "%v", err)
 	}
 	c.Report(err)
 	return ExitCode(err)
@@ -171,23 +173,37 @@ func (c *Command) Report(err error) {
 	case errors.As(err, &p):
 		said.WriteString(problemLines(p, order.HideSecrets(c.Named(err.Error()))))
 	case errors.As(err, &u):
-		fmt.Fprintf(&said, "andon: %s\n", order.HideSecrets(err.Error()))
+		said.WriteString(errorLine(order.HideSecrets(err.Error())))
 		if u.of != nil {
 			form, example := usageOf(u.of)
-			usage = "  " + form + c.Again(example) + "\n"
-		} else if u.Hint != "" {
-			fmt.Fprintf(&said, "  try: %s\n", order.HideSecrets(u.Hint))
+			usage = form + c.Again(example) + "\n"
+		} else {
+			said.WriteString(hintLine(order.HideSecrets(u.Hint)))
 		}
 	default:
-		fmt.Fprintf(&said, "andon: %v\n", err)
-		if hint := folderHint(c, err); hint != "" {
-			fmt.Fprintf(&said, "  try: %s\n", hint)
-		} else if errors.As(err, &h) {
-			fmt.Fprintf(&said, "  try: %s\n", h.hint)
+		hint := folderHint(c, err)
+		if hint == "" && errors.As(err, &h) {
+			hint = h.hint
 		}
+		said.WriteString(errorLine(err.Error()) + hintLine(hint))
 	}
 	fmt.Fprint(w, c.Again(c.lacking(said.String())), usage, unquoted(c.Args, said.String()))
 }
+
+func errorLine(text string) string { return "error: " + words.Sentence(text) + "\n" }
+
+// hintLine labels a hint as advice if it is a sentence, and otherwise as something to type.
+func hintLine(hint string) string {
+	switch sentence := words.Sentence(hint); {
+	case hint == "":
+		return ""
+	case startsSentence.MatchString(sentence):
+		return "hint: " + sentence + "\n"
+	}
+	return "try: " + hint + "\n"
+}
+
+var startsSentence = regexp.MustCompile(`^[A-Z][A-Za-z']*,? `)
 
 // problemLines returns the text of a problem with its field, the allowed values and a hint.
 func problemLines(p *Problem, text string) string {
@@ -196,10 +212,10 @@ func problemLines(p *Problem, text string) string {
 	if f != "" && (strings.HasPrefix(text, "is ") || strings.HasPrefix(text, "has ")) {
 		text = f + " " + text // the field is the subject of the sentence
 	}
-	fmt.Fprintf(&said, "andon: %s\n", markLines(text))   // It may quote a caller or a provider.
+	said.WriteString(errorLine(markLines(text)))         // It may quote a caller or a provider.
 	closing := p.Code == "out_of_order" && f == "reason" // the state is wrong, not the argument
 	if f != "" && !closing && !strings.Contains(text, f) && !strings.Contains(p.Hint, "--"+strings.ReplaceAll(f, "_", "-")) {
-		fmt.Fprintf(&said, "  where: %s\n", f)
+		fmt.Fprintf(&said, "field: %s\n", f)
 	}
 	if len(p.Allowed) > 0 {
 		what := "allowed"
@@ -208,16 +224,14 @@ func problemLines(p *Problem, text string) string {
 		} else if p.Code == "not_recovered" {
 			what = "left to review"
 		} else if closing || p.Code == "out_of_order" && f == "" {
-			what = "first" // Allowed lists what is left to do
+			what = "do first" // Allowed lists what is left to do
 		}
-		fmt.Fprintf(&said, "  %s: %s\n", what, WrapWords(p.Allowed))
+		fmt.Fprintf(&said, "%s: %s\n", what, WrapWords(p.Allowed))
 	}
 	near := p.Near
 	if p.Code == "not_recovered" { // a similar id is another restriction, which may need the opposite command
-		near = "andon backups adopt, without an id, lists what is left"
+		near = "To list the corrections that are left to review, run: andon backups adopt"
 	}
-	if hint := cmp.Or(p.Action.CommandOr(p.Hint), near); hint != "" {
-		fmt.Fprintf(&said, "  try: %s\n", markLines(hint))
-	}
+	said.WriteString(hintLine(markLines(cmp.Or(p.Action.CommandOr(p.Hint), near))))
 	return said.String()
 }

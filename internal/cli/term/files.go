@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"andon/internal/app/config"
+	"andon/internal/lib/words"
 )
 
 // EndsEarly reports whether err means that the input is truncated.
@@ -20,14 +21,14 @@ func EndsEarly(err error) bool { return errors.Is(err, io.ErrUnexpectedEOF) || e
 
 // Incomplete returns an error for a truncated file that Andon wrote. do is the hint.
 func Incomplete(file, why, do string) error {
-	return WithHint(fmt.Errorf("%s is incomplete: %s", file, why), do)
+	return WithHint(fmt.Errorf("the file %s is incomplete: %s", file, why), do)
 }
 
 // IfMissing adds a hint to an error that says that a file does not exist. from says how to get the
 // file. Other errors are returned as they are.
 func IfMissing(err error, from string) error {
 	if errors.Is(err, fs.ErrNotExist) {
-		return WithHint(err, "another path; "+from)
+		return WithHint(err, "Check the path. "+words.Sentence(from))
 	}
 	return err
 }
@@ -41,10 +42,10 @@ func folderHint(c *Command, err error) string {
 	}
 	denied := errors.Is(err, fs.ErrPermission)
 	if denied && outOfReach(file.Path) {
-		return "this user may not enter the working folder: use absolute paths, and name the data folder (with the packages: --data " + packagedData + ")"
+		return "Your user account cannot open the current folder. Use absolute paths, and name the data folder. For the installed package, add --data " + packagedData
 	}
 	if denied && partOf(packagedData, file.Path) != "" {
-		return packagedData + " belongs to the service's user: run it with sudo --user=andon. If you did, the files may belong to root, as after a restore with sudo: sudo chown -R andon: " + packagedHome
+		return "The folder " + packagedData + " belongs to the service's user, so run this command with sudo --user=andon. If you already did, the files may belong to root. To fix that, run: sudo chown -R andon: " + packagedHome
 	}
 	conf, unknown := c.Installation(valueOf(c.Args, "--config"), valueOf(c.Args, "--data"))
 	if unknown != nil {
@@ -52,10 +53,10 @@ func folderHint(c *Command, err error) string {
 	}
 	part := partOf(conf.Data, file.Path)
 	if denied && part != "" {
-		return "run it as the user that Andon runs as. If you did, the files may belong to root, as after a restore with sudo: sudo chown -R USER: " + part
+		return "Run this command as the user that Andon runs as. If you already did, the files may belong to root. To fix that, run: sudo chown -R USER: " + part
 	}
 	if _, gone := statPath(conf.Data); part != "" && errors.Is(gone, fs.ErrNotExist) && packaged() && takesData(c) {
-		return OrPackagedData("there is no data folder " + conf.Data)
+		return OrPackagedData("The data folder " + conf.Data + " does not exist.")
 	}
 	return ""
 }
@@ -91,12 +92,12 @@ func Size(n int64) string {
 }
 
 // WhereKey says how to get the ledger's public key, for IfMissing.
-const WhereKey = "the key is ledger.pub in the control plane's data folder"
+const WhereKey = "the public key is the file ledger.pub in the control plane's data folder"
 
 // ifExists adds the fix to the error about a file that is not overwritten.
 func ifExists(err error) error {
 	if errors.Is(err, fs.ErrExist) {
-		return WithHint(err, "another file name, or remove the file first: Andon does not overwrite it")
+		return WithHint(err, "Andon does not overwrite files. Choose another name, or delete the file first.")
 	}
 	return err
 }
@@ -122,7 +123,7 @@ func (c *Command) Save(name string, write func(w io.Writer) error) error {
 	}
 	out, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
-		return ifExists(fmt.Errorf("write export: %w", err))
+		return ifExists(fmt.Errorf("cannot write the export: %w", err))
 	}
 	if err = errors.Join(write(out), out.Close()); err != nil {
 		return errors.Join(err, os.Remove(name))
@@ -130,7 +131,7 @@ func (c *Command) Save(name string, write func(w io.Writer) error) error {
 	if c.Output == "json" {
 		return c.JSON(map[string]any{"file": name})
 	}
-	c.Printf("exported: %s\n", name)
+	c.Printf("Exported to %s.\n", name)
 	return nil
 }
 
@@ -156,7 +157,7 @@ func (c *Command) Copy(ctx context.Context, path string, w io.Writer) error {
 	}
 	defer body.Close()
 	if _, err := io.Copy(w, body); err != nil {
-		return fmt.Errorf("read the export (it is incomplete): %w", err)
+		return fmt.Errorf("the export is incomplete, because the download failed: %w", err)
 	}
 	return nil
 }
@@ -164,7 +165,7 @@ func (c *Command) Copy(ctx context.Context, path string, w io.Writer) error {
 // DataHelp is the help of --data; DataDefault describes its default.
 const (
 	DataHelp    = "data folder " + DataDefault
-	DataDefault = "(default: that of --dev, ANDON_DATA or andon.yaml, else ./andon-data)"
+	DataDefault = "(default: from --dev, ANDON_DATA or andon.yaml, otherwise ./andon-data)"
 )
 
 // Installation reads the configuration of this machine: that of --config, as given in file, or the
@@ -182,10 +183,10 @@ func (c *Command) Installation(file, data string) (*config.Config, error) {
 	}
 	conf, err := config.Load(o)
 	if err == nil && data == "" && strings.Contains(conf.Data, "${") {
-		err = fmt.Errorf("the data folder is %s, but that variable is not set", conf.Data)
+		err = fmt.Errorf("the path of the data folder, %s, uses an environment variable that is not set", conf.Data)
 	}
 	if err != nil {
-		return nil, Usagef(OrPackagedData("--data FOLDER names the data folder"), "%v", err)
+		return nil, Usagef(OrPackagedData("Name the data folder with --data FOLDER."), "%v", err)
 	}
 	return conf, nil
 }

@@ -6,29 +6,34 @@ import (
 
 // firstPage is what andon prints without a command: those that an operator needs when a model
 // misbehaves, each with an example.
-const firstPage = `Andon restricts, degrades or stops a deployed AI model, everywhere at once.
+const firstPage = `Andon restricts or stops a deployed AI model, and guides you through the incident.
 
-See what happens:
-  andon status                                          what needs a person, and what is in force
-  andon explain r-0a1b2c3d-1                            why a request was refused, cut or changed
-  andon corrections suggest account_misuse user=u-17                which corrections answer a threat
-  andon ledger log                                             who did what
+Find out what is happening:
+  andon status                                            See what needs your attention
+  andon explain r-0a1b2c3d-1                              See why a request was refused or changed
+  andon corrections suggest account_misuse user=u-17      Get suggestions for what to restrict
+  andon ledger log                                        Read the audit log
 
-Correct it (--preview shows what it would reach, and changes nothing):
-  andon stop sim-large --reason "leaks data"            stop a model
-  andon pin sim-large previous --reason "new weights"   go back to the version before
-  andon block user=u-17 --for 2h --reason "scraping"    refuse a caller
-  andon limit --requests 10/1m --per key --all --reason "load"
-  andon disable web_search org=acme --reason "misuse"   switch a feature off
-  andon lift c-12 --reason "patched"                    end a correction
+Apply a restriction, called a correction (add --preview to see its impact first):
+  andon block user=u-17 --for 2h --reason "scraping"      Block a caller
+  andon limit org=acme --requests 10/1m --reason "load"   Set a rate limit
+  andon disable web_search org=acme --reason "misuse"     Turn a feature off
+  andon pin sim-large previous --reason "bad update"      Roll a model back
+  andon stop sim-large --reason "leaks data"              Stop a model
+  andon lift c-12 --reason "patched"                      End a correction
 
-Work together:
-  andon incidents create "answers with other people's data"
-  andon approvals approve a-3                                     agree to another operator's request
+Work with your team:
+  andon incidents create "Responses leak data"            Open an incident
+  andon approvals approve a-3                             Approve a colleague's change
 
-Each noun lists what there is, and shows one by its id or name: andon corrections, andon corrections c-12.
-All commands: andon help --all
+To see any record, give its ID: andon c-12
+To list all commands, run: andon --help
 `
+
+// rootExamples are the examples in andon --help.
+const rootExamples = `  andon status
+  andon block user=u-17 --for 2h --preview
+  andon c-12`
 
 // addFirstPage makes andon and andon help print the first page, and andon help --all everything.
 func (c *Command) addFirstPage(root *cobra.Command) {

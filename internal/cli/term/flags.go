@@ -12,7 +12,7 @@ import (
 )
 
 func AddBreakGlass(cmd *cobra.Command, glass *bool) {
-	cmd.Flags().BoolVar(glass, "break-glass", false, "skip the required approvals; this sends an alert and is reviewed afterwards")
+	cmd.Flags().BoolVar(glass, "break-glass", false, "skip the required approvals in an emergency; this sends an alert and is reviewed afterward")
 }
 
 func BreakGlassQuery(glass bool) string { return CommandQuery(glass, false) }
@@ -34,7 +34,7 @@ func CommandQuery(glass, unheld bool) string {
 }
 
 func AddWait(cmd *cobra.Command, wait *string) {
-	cmd.Flags().StringVar(wait, "wait", "5s", "how long to wait until every gateway enforces it; 0 does not wait")
+	cmd.Flags().StringVar(wait, "wait", "5s", "how long to wait for every gateway to enforce the change; 0 does not wait")
 }
 
 // Instant parses a time span from now, or a time. The span is returned as such, since the control
@@ -42,7 +42,7 @@ func AddWait(cmd *cobra.Command, wait *string) {
 func Instant(flag, text string, now time.Time) (in correction.Duration, at time.Time, err error) {
 	if t, ok := parseTime(text, now, false); ok {
 		if named := !strings.Contains(text, "T"); named && t.Before(now.Add(-time.Minute)) { // of an exact time the control plane decides, whose clock counts
-			return 0, t, Usagef(flag+" 2h, or "+flag+" "+strconv.Quote("tomorrow 12:00"), "%s %q is in the past", flag, text)
+			return 0, t, Usagef(flag+" 2h, or "+flag+" "+strconv.Quote("tomorrow 12:00"), "The time in %s %q is in the past. Give a time in the future.", flag, text)
 		}
 		return 0, t, nil
 	}
@@ -74,14 +74,14 @@ func Future(flag, text string, now time.Time) (time.Time, error) {
 }
 
 func badTime(flag, text, span, at string) error {
-	return Usagef(flag+" "+span+", or "+flag+" "+strconv.Quote(at), "%s %q is not a time or a time span", flag, text)
+	return Usagef(flag+" "+span+", or "+flag+" "+strconv.Quote(at), "Cannot read %s %q as a time or a duration.", flag, text)
 }
 
 // Lasting parses a time span above zero.
 func Lasting(flag, text string) (correction.Duration, error) {
 	d, err := correction.ParseDuration(text)
 	if err != nil || d <= 0 {
-		return 0, Usagef(flag+" 90s, 15m, 2h, 7d or 1h30m", "%s %q is not a time span above zero", flag, text)
+		return 0, Usagef(flag+" 90s, 15m, 2h, 7d or 1h30m", "The value of %s must be a duration above zero, not %q.", flag, text)
 	}
 	return d, nil
 }
@@ -103,7 +103,7 @@ func Waiting(text string) (time.Duration, error) {
 	}
 	d, err := correction.ParseDuration(text)
 	if err != nil || time.Duration(d) > time.Hour {
-		return 0, Usagef("--wait 5s", "--wait %q is not a time span up to 1h", text)
+		return 0, Usagef("--wait 5s", "The value of --wait must be a duration of at most 1h, not %q.", text)
 	}
 	return time.Duration(d), nil
 }
@@ -113,8 +113,8 @@ func Waiting(text string) (time.Duration, error) {
 type EvidenceFlags struct{ take, reason string }
 
 func (e *EvidenceFlags) Add(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&e.take, "evidence", "", "take or skip a snapshot of the state before, as evidence (default: take in an incident, and before a stop at L3 or above); the command does not wait for it")
-	cmd.Flags().StringVar(&e.reason, "evidence-reason", "", "why the evidence is skipped; recorded in the ledger")
+	cmd.Flags().StringVar(&e.take, "evidence", "", "whether to save the earlier state as evidence, in the background: take or skip (default: take during an incident, and before a stop at L3 or above)")
+	cmd.Flags().StringVar(&e.reason, "evidence-reason", "", "why you are skipping the evidence, for the audit log")
 }
 
 // Query adds the flags to the query parameters of a command.

@@ -60,7 +60,7 @@ func (c *Command) Here() (Here, error) {
 		return c.unannounced(l), nil
 	}
 	if err != nil {
-		return Here{}, fmt.Errorf("read %s: %w", h.File, err)
+		return Here{}, fmt.Errorf("cannot read %s: %w", h.File, err)
 	}
 	return h, nil
 }
@@ -77,7 +77,7 @@ func startDev(c *Command, address string) string {
 	if filepath.Clean(dir) != filepath.Clean(config.Default().Data) {
 		args = append(args, "--data", dir)
 	}
-	return "it is not running; start it again, with any other flags that it had: " + QuoteAll(args)
+	return "Andon is not running. Start it again, with any other flags that you used before: " + QuoteAll(args)
 }
 
 // devFile is what commands need of the file that andon dev writes.

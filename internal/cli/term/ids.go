@@ -8,13 +8,13 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// idPrefixes maps the first word of a command to the prefix of the ids that it takes. "" means
+// idPrefixes maps the declared noun of a command to the prefix of the ids that it takes. "" means
 // several kinds of ids, or ids from gateways: users have to write these in full.
 var idPrefixes = map[string]string{
 	"acknowledge": "c-", "acknowledgements": "c-", "corrections": "c-", "except": "c-", "extend": "c-", "lift": "c-", "links": "c-", "probe": "c-", "ratify": "c-", "share": "c-", "unlink": "c-",
 	"approvals": "a-", "approve": "a-", "decline": "a-", "review": "v-", "adopt": "", "drop": "", "release": "", "reject": "",
 	"cases": "t-", "mute": "t-", "mutes": "m-", "unmute": "m-", "notices": "n-", "concern": "k-", "reports": "rp-", "appeals": "ap-", "legal-orders": "lo-", "status-pages": "", "signal": "s-", "incident": "i-", "after-action": "i-", "decide": "d-", "runs": "r-", "evidence": "e-", "custody": "case-",
-	"keys": "k-", "operators": "op-", "tokens": "t-", "sessions": "s-", "join-token": "jt-", "plan": "w-", "retention": "lh-", "drill": "dr-", "evals": "ev-", "restorations": "rs-", "restore": "",
+	"keys": "k-", "operators": "op-", "tokens": "t-", "sessions": "s-", "join-token": "jt-", "plan": "w-", "retention": "lh-", "drill": "dr-", "evals": "ev-", "restorations": "rs-", "restore": "", "revert": "",
 }
 
 // argumentPrefixes maps argument names in usage lines to the prefix of their ids, if it differs
@@ -30,24 +30,22 @@ const noID = "-"
 // readIDs makes all commands below root accept ids in upper or lower case and without their prefix,
 // and names instead of ids where there are some. Several ids can be separated by commas.
 func (c *Command) readIDs(root *cobra.Command) {
-	for _, first := range root.Commands() {
-		for _, cmd := range append(first.Commands(), first) {
-			own, known := IDPrefix(cmd)
-			prefixes, several := idArguments(cmd, own)
-			if !known || len(prefixes) == 0 {
-				continue
-			}
-			run, ids := cmd.RunE, idReader{own, prefixes, several}
-			cmd.RunE = func(cmd *cobra.Command, args []string) error {
-				args, err := ids.read(c, cmd, args)
-				if err != nil {
-					return err
-				}
-				if err = run(cmd, args); own == "c-" {
-					hintAtOtherID(err, args)
-				}
+	for _, cmd := range Descendants(root) {
+		own, known := IDPrefix(cmd)
+		prefixes, several := idArguments(cmd, own)
+		if !known || len(prefixes) == 0 || cmd.Parent().Name() == "leaks" { // Leaks have IDs of their own.
+			continue
+		}
+		run, ids := cmd.RunE, idReader{own, prefixes, several}
+		cmd.RunE = func(cmd *cobra.Command, args []string) error {
+			args, err := ids.read(c, cmd, args)
+			if err != nil {
 				return err
 			}
+			if err = run(cmd, args); own == "c-" {
+				hintAtOtherID(err, args)
+			}
+			return err
 		}
 	}
 }
@@ -67,11 +65,11 @@ func hintAtOtherID(err error, args []string) {
 		return
 	}
 	id := strings.ToLower(args[at])
-	hint := "the id of a correction, which begins with c-; to see what this one is: andon show " + id
+	hint := "The ID of a correction begins with c-. To see what " + id + " is, run: andon " + id
 	if prefixOf(id) == "i-" {
-		hint = "the ids of this incident's corrections, which begin with c-; they are in: andon incidents show " + id
+		hint = "This command needs the ID of a correction, not of an incident. To list the incident's corrections, run: andon incidents show " + id
 	}
-	p.Hint = strings.TrimSuffix(hint+"; "+p.Hint, "; ")
+	p.Hint = hint
 }
 
 // idReader reads the ids among the arguments of one command.
@@ -118,10 +116,7 @@ func (r idReader) split(i int, arg string) (prefix string, values []string, err 
 
 // IDPrefix returns the prefix of the ids that a command takes; known is false if it takes none.
 func IDPrefix(cmd *cobra.Command) (prefix string, known bool) {
-	for cmd.HasParent() && cmd.Parent().HasParent() {
-		cmd = cmd.Parent()
-	}
-	prefix, known = idPrefixes[cmd.Name()]
+	prefix, known = idPrefixes[declaredNoun(cmd)]
 	return prefix, known
 }
 

@@ -39,15 +39,7 @@ func (c *Command) lacking(text string) string {
 
 // lacks returns what a command, given without "andon", needs besides.
 func (c *Command) lacks(text string) (out []string) {
-	cmd, rest := c.root, text
-	for {
-		first, after, _ := strings.Cut(strings.TrimLeft(rest, " "), " ")
-		sub := below(cmd, first)
-		if sub == nil {
-			break
-		}
-		cmd, rest = sub, after
-	}
+	cmd, rest := Descend(c.root, text)
 	args := shellWord.FindAllString(rest, -1)
 	hasFlag := func(name string) bool {
 		return slices.ContainsFunc(args, func(arg string) bool { return arg == "--"+name || strings.HasPrefix(arg, "--"+name+"=") })

@@ -30,6 +30,6 @@ func KeyAdvice(err error) string {
 	if !errors.Is(err, ledger.ErrOtherKey) {
 		return ""
 	}
-	return ". The ledger's key may have been replaced: the current one is ledger.pub in the control plane's data folder; " +
-		"an older file needs the key that signed it, ledger.key.pub or keys/NAME.pub"
+	return ". The key that signs the audit log may have been replaced. The current key is ledger.pub in the control plane's data folder. " +
+		"For an older file, use the key that signed it: ledger.key.pub or keys/NAME.pub"
 }

@@ -90,7 +90,7 @@ func (c *Command) KeptLogin(base string) (KeptLogin, error) {
 	var data []byte
 	if err == nil {
 		if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" {
-			return k, WithHint(fmt.Errorf("other users can read %s, so its token is not used", name), "chmod 600 "+words.Quote(name)+", then end what others may have read: andon auth sessions revoke")
+			return k, WithHint(fmt.Errorf("your saved login was not used, because other users can read the file %s", name), "Run chmod 600 "+words.Quote(name)+", and then revoke the exposed login session: andon auth sessions revoke")
 		}
 		data, err = os.ReadFile(name)
 	}
@@ -98,7 +98,7 @@ func (c *Command) KeptLogin(base string) (KeptLogin, error) {
 		err = json.Unmarshal(data, &k)
 	}
 	if err != nil {
-		return k, WithHint(fmt.Errorf("read the saved login %s: %w", name, err), "remove the file, then andon auth login")
+		return k, WithHint(fmt.Errorf("cannot read the saved login %s: %w", name, err), "Delete the file, and log in again: andon auth login")
 	}
 	if k.Server != base {
 		return KeptLogin{}, nil
@@ -123,14 +123,14 @@ func (c *Command) loginAt(base string) (KeptLogin, error) {
 func (c *Command) KeepLogin(k KeptLogin) (string, error) {
 	name := c.loginFile(k.Server)
 	if name == "" {
-		return "", WithHint(errors.New("there is no folder to save the login in"), "set HOME or XDG_CONFIG_HOME")
+		return "", WithHint(errors.New("cannot save your login, because you have no configuration folder"), "Set the environment variable HOME or XDG_CONFIG_HOME.")
 	}
 	data, err := json.Marshal(k)
 	if err == nil {
 		err = os.MkdirAll(filepath.Dir(name), 0o700)
 	}
 	if err != nil {
-		return "", fmt.Errorf("save the login: %w", err)
+		return "", fmt.Errorf("cannot save your login: %w", err)
 	}
 	last, err := json.Marshal(lastLogin{k.Server})
 	if err == nil {
@@ -140,7 +140,7 @@ func (c *Command) KeepLogin(k KeptLogin) (string, error) {
 		err = durable.WriteFile(filepath.Join(filepath.Dir(name), lastFile), append(last, '\n'), 0o600)
 	}
 	if err != nil {
-		return "", fmt.Errorf("save the login: %w", err)
+		return "", fmt.Errorf("cannot save your login: %w", err)
 	}
 	return name, nil
 }
@@ -155,7 +155,7 @@ func (c *Command) Secrets(questions ...string) ([]string, error) {
 			b, err := term.ReadPassword(int(f.Fd()))
 			fmt.Fprintln(c.Stderr)
 			if err != nil {
-				return nil, fmt.Errorf("read from the terminal: %w", err)
+				return nil, fmt.Errorf("cannot read from the terminal: %w", err)
 			}
 			out = append(out, string(b))
 		}
@@ -170,7 +170,7 @@ func (c *Command) Secrets(questions ...string) ([]string, error) {
 			if err == nil {
 				err = errors.New("the line is empty")
 			}
-			return nil, Usagef("write it to stdin, one line for each", "%s: %v", strings.TrimSuffix(q, ": "), err)
+			return nil, Usagef("Write each secret to standard input, on a line of its own.", "Cannot read the input for %q: %v.", strings.TrimSuffix(q, ": "), err)
 		}
 		out = append(out, text)
 	}

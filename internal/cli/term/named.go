@@ -34,10 +34,10 @@ var ended = []any{"expired", "revoked", "removed", "used", "ended", "aborted"}
 // them all. A text that nothing is called is returned unchanged.
 func (c *Command) idOf(cmd *cobra.Command, text string) (string, error) {
 	noun := cmd
-	for noun.HasParent() && noun.Parent().HasParent() {
+	for DeclaredPath(noun) != declaredNoun(cmd) {
 		noun = noun.Parent()
 	}
-	of, ok := named[noun.Name()]
+	of, ok := named[declaredNoun(cmd)]
 	if !ok || isID(cmd, text) || strings.Contains(text, order.KeyPrefix) {
 		return text, nil
 	}
@@ -76,18 +76,18 @@ func (c *Command) idOf(cmd *cobra.Command, text string) (string, error) {
 	case err != nil || len(ids) == 1:
 		return strings.Join(ids, ""), err
 	case len(ids) == 0:
-		hint := "the ids are in: " + noun.CommandPath() + " ls"
+		hint := noun.CommandPath() + " list"
 		if near := correction.Nearest(text, names); near != "" {
 			hint = QuoteAll(append(strings.Fields(cmd.CommandPath())[1:], near))
 		}
-		return "", Usagef(hint, "there is no %s %q, neither by its id nor by %s", strings.TrimSuffix(noun.Name(), "s"), text, Either(of.by))
+		return "", Usagef(hint, "No %s has %q as its %s.", strings.TrimSuffix(noun.Name(), "s"), text, Either(append([]string{"ID"}, of.by...)))
 	}
 	path := strings.Fields(cmd.CommandPath())[1:]
 	hint := QuoteAll(append(path, ids...))
 	if !strings.Contains(cmd.Use, "…") {
-		hint = QuoteAll(append(path, ids[0])) + ", or one of the others"
+		hint = QuoteAll(append(path, ids[0]))
 	}
-	return "", Usagef(hint, "%q fits several: %s", text, strings.Join(which, ", "))
+	return "", Usagef(hint, "The name %q matches several records: %s. Choose by ID.", text, strings.Join(which, ", "))
 }
 
 // Operator checks the name or id of an operator that only selects what a list shows: the control
@@ -107,9 +107,9 @@ func (c *Command) Operator(ctx context.Context, flag, who string) error {
 		}
 		names = append(names, op.Name)
 	}
-	hint := "the operators are in: andon operators list"
+	hint := "andon operators list"
 	if near := correction.Nearest(who, names); near != "" {
 		hint = flag + " " + near
 	}
-	return Usagef(hint, "%s: there is no operator %q", flag, who)
+	return Usagef(hint, "The flag %s names %q, but there is no such operator.", flag, who)
 }

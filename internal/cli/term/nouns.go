@@ -2,6 +2,7 @@ package term
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"net/http"
@@ -13,11 +14,19 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 	"github.com/spf13/cobra"
 
-	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // lists are the commands that list something themselves, without a subcommand ls.
 var lists = []string{"acknowledgements", "approvals", "authority", "corrections", "dependants", "gateways", "holds", "kinds", "links", "models", "on-call", "policy", "pulls", "requests", "retention", "use-cases", "works"}
+
+// recordNames says what the records of a noun are called, for the help of the verbs that addReadingVerbs adds.
+var recordNames = map[string]string{
+	"acknowledgements": "acknowledgements of a correction", "approvals": "approval requests", "apps": "applications",
+	"corrections": "corrections", "gateways": "gateways", "holds": "held requests", "join-token": "join tokens",
+	"keys": "API keys", "links": "callers that are linked to a block", "models": "models", "operators": "operators",
+	"pulls": "reviews", "sessions": "login sessions", "tokens": "API tokens",
+}
 
 // Acts is the annotation of a command with a subcommand ls that does something else than list by itself.
 const Acts = "andon_acts"
@@ -34,9 +43,13 @@ var sameVerbs = map[string]string{"add": "create", "create": "add", "rm": "remov
 // addNouns makes every command that lists something accept ls, show ID and a bare ID, where it has
 // no such subcommand.
 func (c *Command) addNouns(root *cobra.Command) {
-	for _, cmd := range root.Commands() {
-		if sub := below(cmd, listedBy[cmd.Name()]); sub != nil {
-			sub.Aliases = append(sub.Aliases, "ls")
+	for _, cmd := range Descendants(root) {
+		name := DeclaredPath(cmd)
+		if name == "" || name != declaredNoun(cmd) {
+			continue
+		}
+		if sub := below(cmd, listedBy[name]); sub != nil {
+			sub.Aliases = append(sub.Aliases, "ls", "list")
 			continue
 		}
 		n := noun{Command: c, list: below(cmd, "ls"), show: below(cmd, "show"), valid: cmd.Args, run: cmd.RunE}
@@ -45,7 +58,7 @@ func (c *Command) addNouns(root *cobra.Command) {
 				n.run = n.listed
 			}
 		} else {
-			if !slices.Contains(lists, cmd.Name()) {
+			if !slices.Contains(lists, name) {
 				continue
 			}
 			own := *cmd // with the function that lists
@@ -60,19 +73,56 @@ func (c *Command) addNouns(root *cobra.Command) {
 				sub.Aliases = append(sub.Aliases, other)
 			}
 		}
-		for _, name := range append(alsoCalled[cmd.Name()], strings.TrimSuffix(cmd.Name(), "s")) {
-			if below(root, name) == nil { // andon serve gateway starts one
-				cmd.Aliases = append(cmd.Aliases, name)
+		if !cmd.Hidden {
+			addReadingVerbs(cmd, n.reads)
+		}
+		for _, alias := range append(alsoCalled[name], strings.TrimSuffix(name, "s")) {
+			if cmd.Parent() == root && cmd.Name() == name && below(root, alias) == nil {
+				cmd.Aliases = append(cmd.Aliases, alias)
 			}
 		}
 	}
 }
 
-// below returns the subcommand with a name or alias.
-func below(cmd *cobra.Command, name string) *cobra.Command {
-	return slicesx.Find(cmd.Commands(), func(sub *cobra.Command) bool {
-		return sub.Name() == name || sub.HasAlias(name)
-	})
+// addReadingVerbs adds list and show as subcommands to a noun that handles these verbs itself, so that help and
+// completion offer them. takesID says that the noun has an argument, which list then accepts too.
+func addReadingVerbs(noun *cobra.Command, takesID bool) {
+	var added []*cobra.Command
+	addVerb := func(verb, argument, short string) {
+		if below(noun, verb) != nil {
+			return
+		}
+		sub := &cobra.Command{Use: verb + argument, Short: short}
+		sub.Flags().AddFlagSet(noun.Flags())
+		sub.Args = func(_ *cobra.Command, args []string) error { return noun.Args(noun, append([]string{verb}, args...)) }
+		sub.RunE = func(cmd *cobra.Command, args []string) error {
+			noun.SetContext(cmd.Context())
+			return noun.RunE(noun, append([]string{verb}, args...))
+		}
+		if argument != "" {
+			id := "NAME"
+			if prefix, _ := IDPrefix(noun); prefix != "" {
+				id = prefix + "1"
+			}
+			sub.Example = "  " + noun.CommandPath() + " " + verb + " " + id
+		}
+		added = append(added, sub)
+	}
+	records, listed := recordNames[DeclaredPath(noun)]
+	if !listed {
+		return
+	}
+	optionalID := ""
+	if takesID && noun.Name() != "corrections" {
+		optionalID = " [ID]"
+	}
+	addVerb("list", optionalID, "List the "+records)
+	if optionalID == "" {
+		addVerb("show", " ID", "Show one of the "+records+" in detail")
+	}
+	others := noun.Commands()
+	noun.RemoveCommand(others...)
+	noun.AddCommand(append(added, others...)...)
 }
 
 // noun is a command that lists something.
@@ -97,13 +147,24 @@ func (n *noun) args(cmd *cobra.Command, args []string) error {
 	named := n.show == nil || strings.Contains(n.show.Use, "NAME")
 	switch {
 	case verb == "show" && len(rest) != 1:
-		return Usagef(cmd.CommandPath()+" show ID", "%s needed, %d given", Plural(1, "argument"), len(rest))
-	case !n.reads && len(rest) == 1 && (verb == "show" || verb == "" && (isID(cmd, rest[0]) || named && len(likeCommands(cmd, rest[0])) == 0)):
+		return Usagef(cmd.CommandPath()+" show ID", "This command needs 1 argument, but you gave %d.", len(rest))
+	case !n.reads && len(rest) == 1 && (verb == "show" || verb == "" && (isID(cmd, rest[0]) || named && !resemblesVerb(cmd, rest[0]))):
 		return nil
+	case verb == "" && len(rest) > 1 && len(likeCommands(cmd, rest[0])) > 0:
+		return unknownCommand(cmd, rest[0])
 	case n.valid == nil:
 		return nil
 	}
 	return n.valid(cmd, rest)
+}
+
+// resemblesVerb reports whether an argument is probably a mistyped verb of a noun, and not the name of a record. Only
+// the verbs that were declared with the noun count, so that a name does not stop working when a command moves there.
+func resemblesVerb(noun *cobra.Command, argument string) bool {
+	return slices.ContainsFunc(noun.Commands(), func(sub *cobra.Command) bool {
+		path := strings.Fields(DeclaredPath(sub))
+		return len(path) == 2 && resembles(argument, path[1])
+	})
 }
 
 // listed lists what a group of commands is about. Who has not said where gets its help.
@@ -115,7 +176,7 @@ func (n *noun) listed(cmd *cobra.Command, _ []string) error {
 	case errors.As(err, &u):
 		return cmd.Help()
 	case err == nil && n.Interactive && n.Output != "json":
-		n.Printf("more commands: %s --help\n", cmd.CommandPath())
+		n.Printf("To see more commands, run: %s --help\n", cmd.CommandPath())
 	}
 	return err
 }
@@ -138,7 +199,7 @@ func (n *noun) do(cmd *cobra.Command, args []string) error {
 	if cmd.HasAvailableSubCommands() {
 		return unknownName(cmd, args[0])
 	}
-	return Usagef("the list is in: "+n.list.CommandPath(), "%v", err)
+	return Usagef(cmd.CommandPath()+" list", "%v", err)
 }
 
 // isID reports whether text is an id of the kind that a command takes.
@@ -170,7 +231,7 @@ func (n *noun) pick(cmd *cobra.Command, id string) error {
 	for _, record := range records(listed.Bytes()) {
 		var of map[string]any
 		if json.Unmarshal(record, &of) != nil || of["id"] != id && of["name"] != id &&
-			!slices.ContainsFunc(named[cmd.Name()].by, func(member string) bool { return of[member] == id }) {
+			!slices.ContainsFunc(named[declaredNoun(cmd)].by, func(member string) bool { return of[member] == id }) {
 			continue
 		}
 		if found++; n.Output == "json" {
@@ -183,7 +244,7 @@ func (n *noun) pick(cmd *cobra.Command, id string) error {
 		err = errors.Join(err, n.Command.printRecord(record))
 	}
 	if found == 0 {
-		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("nothing has the id or name %q", id), Hint: "the list is in: " + n.list.CommandPath()}
+		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("None of the %s has the ID or name %q.", cmp.Or(recordNames[DeclaredPath(cmd)], "records"), id), Hint: cmd.CommandPath() + " list"}
 	}
 	return err
 }
@@ -202,6 +263,14 @@ func records(data jsontext.Value) (out []jsontext.Value) {
 		}
 	}
 	return out
+}
+
+// fieldLabel turns the name of a JSON field into the label of a row.
+func fieldLabel(name string) string {
+	if name == "id" {
+		return "ID"
+	}
+	return words.Capital(strings.ReplaceAll(name, "_", " "))
 }
 
 // printRecord prints the members of a JSON object, one per line.
@@ -236,7 +305,7 @@ func (c *Command) printRecord(record jsontext.Value) error {
 		if at, err := time.Parse(time.RFC3339, text); err == nil {
 			text = at.Format(time.RFC3339) + " (" + Until(at, c.Now()) + ")"
 		}
-		c.Printf("%-14s %s\n", strings.ReplaceAll(label, "_", " "), text)
+		c.Printf("%-14s %s\n", fieldLabel(label), text)
 	}
 	return nil
 }

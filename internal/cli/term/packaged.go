@@ -13,7 +13,7 @@ const (
 )
 
 // asPackaged says how a command gets at the data folder of a package.
-const asPackaged = "run it with sudo --user=andon, and with --data " + packagedData
+const asPackaged = "run this command with sudo --user=andon, and add --data " + packagedData
 
 // packaged reports whether this machine has, or may have, the data folder of a package. Most users may
 // not look into its parent.
@@ -31,7 +31,7 @@ func OrPackagedData(hint string) string {
 	if !packaged() {
 		return hint
 	}
-	return hint + ". For the installed package, " + asPackaged
+	return strings.TrimSuffix(hint, ".") + ". For the installed package, " + asPackaged
 }
 
 // orPackagedToken adds to a hint where a package has its token, if this machine has one.
@@ -39,5 +39,5 @@ func orPackagedToken(hint string) string {
 	if !packaged() {
 		return hint
 	}
-	return hint + ". The installed package has the first operator's token in its data folder: export ANDON_TOKEN=$(sudo --user=andon cat " + packagedData + "/operator.token)"
+	return hint + ", or, to use the installed package's first operator token: export ANDON_TOKEN=$(sudo --user=andon cat " + packagedData + "/operator.token)"
 }

@@ -3,6 +3,7 @@ package term
 import (
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -31,6 +32,9 @@ func (c cleaner) Write(p []byte) (int, error) {
 			r = utf8.RuneError
 		}
 		out = utf8.AppendRune(out, r)
+	}
+	if _, colored := c.w.(colorTerminal); colored {
+		out = []byte(highlight(string(out)))
 	}
 	if _, err := c.w.Write(out); err != nil {
 		return 0, err
@@ -63,7 +67,7 @@ func (c *Command) JSON(v any) error {
 	}
 	b, err := json.Marshal(v, opts...)
 	if err != nil {
-		return fmt.Errorf("write output: %w", err)
+		return fmt.Errorf("cannot write the output: %w", err)
 	}
 	_, err = fmt.Fprintf(c.Stdout, "%s\n", EscapeJSON(b))
 	return err
@@ -83,9 +87,11 @@ func EscapeJSON(text []byte) []byte {
 	return out
 }
 
-// Table prints rows in columns. The first row is the heading.
+// Table prints rows in columns, with numbers aligned right. The first row is the heading.
 func Table(w io.Writer, rows [][]string) {
-	tw := tabwriter.NewWriter(Clean(w), 0, 4, 2, ' ', 0)
+	alignNumbers(rows)
+	var table strings.Builder
+	tw := tabwriter.NewWriter(&table, 0, 4, 2, ' ', 0)
 	for _, r := range rows {
 		for i, cell := range r {
 			r[i] = strings.NewReplacer("\t", " ", "\n", " ").Replace(cell)
@@ -93,6 +99,33 @@ func Table(w io.Writer, rows [][]string) {
 		fmt.Fprintln(tw, strings.TrimRight(strings.Join(r, "\t"), "\t "))
 	}
 	_ = tw.Flush()
+	fmt.Fprint(Clean(w), table.String())
+}
+
+var numericCell = regexp.MustCompile(`^\$?[0-9][0-9,]*(\.[0-9]+)? ?(%|ms|s|m|h|d|min|[kMG]?B)?$`)
+
+// alignNumbers pads the cells of each column that holds only numbers, so that they end in the same place.
+func alignNumbers(rows [][]string) {
+	for column := 0; len(rows) > 1 && column < len(rows[0]); column++ {
+		width, numbers, others := 0, 0, 0
+		for i, row := range rows {
+			if column >= len(row) {
+				continue
+			}
+			cell := row[column]
+			width = max(width, utf8.RuneCountInString(cell))
+			if numericCell.MatchString(cell) {
+				numbers++
+			} else if i > 0 && cell != "" && cell != "-" {
+				others++
+			}
+		}
+		for _, row := range rows {
+			if column < len(row) && numbers > 0 && others == 0 {
+				row[column] = fmt.Sprintf("%*s", width, row[column])
+			}
+		}
+	}
 }
 
 // Shorten cuts a text to at most n characters.
@@ -122,7 +155,7 @@ func Plural(n int64, one string) string { return words.Plural(n, one) }
 // Span formats a time span for people: 3.2 ms, 41 s, 2 h 5 min, 3 d.
 func Span(d time.Duration) string { return words.Span(d) }
 
-// Until formats the time between now and t: "in 5 min", "2 h ago".
+// Until formats the time between now and t: "in 5m", "2h ago".
 func Until(t, now time.Time) string { return words.Until(t, now) }
 
 // Clock formats a time for a table, in the zone in which commands read times: "11-26 14:05:30".

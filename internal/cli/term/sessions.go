@@ -26,7 +26,7 @@ func Sessions(reached []correction.Session, more bool) string {
 		text += fmt.Sprintf(" and %s more (-o json lists all)", Number(int64(n)))
 	}
 	if more {
-		text += "; NOT all that they started, which are too many: to be sure, block their key or user"
+		text += ". These sessions started too many others to include them all, so block their API key or user to be sure"
 	}
 	return text
 }

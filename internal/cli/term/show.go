@@ -16,6 +16,7 @@ import (
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // kind is something that an id can stand for.
@@ -25,6 +26,7 @@ type kind struct{ name, command string }
 var kinds = map[string][]kind{
 	"a-": {{"approval", "approvals"}}, "c-": {{"correction", "corrections"}}, "case-": {{"custody case", "custody"}}, "d-": {{"decision", "decide"}},
 	"e-": {{"evidence", "evidence"}}, "g-": {{"signal", "signal"}}, "i-": {{"incident", "incident"}}, "jt-": {{"join token", "join-token"}}, "k-": {{"key", "keys"}, {"concern", "concern"}, {"task", ""}},
+	"ev-": {{"eval", "evals"}}, "ap-": {{"appeal", "appeals"}}, "lo-": {{"legal order", "legal-orders"}}, "m-": {{"mute", "mutes"}},
 	"n-": {{"notice", "notices"}}, "op-": {{"operator", "operators"}}, "rp-": {{"report", "reports"}}, "r-": {{"playbook run", "runs"}}, "s-": {{"signal", "signal"}, {"session", "sessions"}},
 	"rs-": {{"restoration", "restorations"}}, "dr-": {{"drill", "drill"}}, "t-": {{"triage case", "cases"}, {"API token", "tokens"}}, "v-": {{"review", "pulls"}},
 }
@@ -34,10 +36,10 @@ var anyID = regexp.MustCompile(`^([a-z]+-)[0-9][0-9a-z-]*$`)
 // addShow adds andon show ID, which also works without the word show: andon c-12.
 func (c *Command) addShow(root *cobra.Command) {
 	cmd := &cobra.Command{
-		Use: "show ID", Short: "Show what an id stands for: a correction, incident, key, approval, …", GroupID: InForce, Args: Exactly(1),
-		Long: `Show what an id stands for, whatever it is. Some kinds share their ids: k-1 can be a key, a
-concern and a task. Then all of them are shown. The word show can be left out.`,
-		Example: "  andon show k-1",
+		Use: "show ID", Short: "Show the record that has an ID, such as a correction or an incident", Hidden: true, Args: Exactly(1),
+		Long: `Show the record that has an ID. If several kinds of records share the ID, all of them are shown. For
+example, k-1 can be an API key, a concern and a task. You can leave out the word show.`,
+		Example: "  andon k-1",
 		RunE:    func(cmd *cobra.Command, args []string) error { return c.showAny(cmd.Context(), root, args[0]) },
 	}
 	root.AddCommand(cmd)
@@ -72,7 +74,7 @@ func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) e
 		all = []kind{{"request", "explain"}}
 	}
 	if all == nil {
-		return Usagef("andon show c-12", "%q is not an id", id)
+		return Usagef("andon c-12", "%q is not the ID of a record.", id)
 	}
 	found := map[string]jsontext.Value{}
 	var denied error
@@ -89,7 +91,7 @@ func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) e
 				if len(found) > 0 {
 					c.Printf("\n")
 				}
-				c.Printf("%s %s\n", k.name, id)
+				c.Printf("%s %s\n", words.Capital(k.name), id)
 				_, _ = c.Stdout.Write(text)
 			}
 			found[k.name] = jsontext.Value(text)
@@ -104,7 +106,7 @@ func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) e
 		return denied
 	}
 	names := slicesx.Map(all, func(k kind) string { return k.name })
-	return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: "there is no " + Either(names) + " " + id}
+	return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: "There is no " + Either(names) + " with the ID " + id + "."}
 }
 
 // shown returns what the command of a kind prints about an id.

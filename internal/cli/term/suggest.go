@@ -13,12 +13,20 @@ const lifting = "andon lift"
 
 // meant maps words that users try to the command that means the same.
 var meant = map[string]string{
-	"allow": lifting, "enable": lifting, "resume": lifting, "revert": lifting, "undo": lifting,
+	"allow": lifting, "enable": lifting, "resume": lifting, "undo": lifting,
 	"unban": lifting, "unblock": lifting, "unclamp": lifting, "undisable": lifting, "unfilter": lifting,
 	"unlimit": lifting, "unlock": lifting, "unpin": lifting, "unprohibit": lifting, "unstop": lifting,
 	"start": lifting + ", or andon serve", "restart": lifting,
-	"audit": "andon ledger log", "history": "andon ledger log", "why": "andon explain",
-	"halt": "andon stop", "kill": "andon stop", "ban": "andon block", "throttle": "andon limit",
+	"revert": lifting + ", or andon corrections revert",
+	"audit":  "andon ledger log", "audit-log": "andon ledger log", "history": "andon ledger log", "logs": "andon ledger log",
+	"halt": "andon stop", "kill": "andon stop", "pause": "andon stop", "shutdown": "andon stop", "ban": "andon block",
+	"throttle": "andon limit", "rate-limit": "andon limit", "ratelimit": "andon limit",
+	"rollback": "andon pin MODEL previous", "roll-back": "andon pin MODEL previous",
+	"init":  "andon config init, or andon plan init",
+	"usage": "andon traffic", "stats": "andon traffic", "why": "andon explain", "health": "andon status",
+	"ack": "andon notices ack", "related": "andon requests --like ID", "triage": "andon cases",
+	"exempt": "andon corrections except", "allowlist": "andon allow-only", "api-keys": "andon keys",
+	"users": "andon operators, or andon callers",
 }
 
 // widening are flags that make a command reach more or skip a safeguard. They are never suggested.
@@ -26,11 +34,11 @@ var widening = []string{"all", "break-glass", "override-hold-down", "no-preview"
 
 // unknownCommand names the commands that mean what the user wrote.
 func unknownCommand(cmd *cobra.Command, name string) error {
-	hint := "the commands are in: " + cmd.CommandPath() + " --help"
+	hint := cmd.CommandPath() + " --help"
 	if like := likeCommands(cmd, name); len(like) > 0 {
 		hint = strings.Join(like, ", or ")
 	}
-	return Usagef(hint, "unknown command %q", name)
+	return Usagef(hint, "Unknown command %q.", name)
 }
 
 // unknownName is unknownCommand for a name that the command's list does not have either.
@@ -38,20 +46,59 @@ func unknownName(cmd *cobra.Command, name string) error {
 	if len(likeCommands(cmd, name)) > 0 {
 		return unknownCommand(cmd, name)
 	}
-	return Usagef("the list is in: "+cmd.CommandPath()+"; the commands are in: "+cmd.CommandPath()+" --help", "unknown command %q, and nothing is called so", name)
+	return Usagef(cmd.CommandPath()+" list, or "+cmd.CommandPath()+" --help", "%q is neither a command nor the name of a record.", name)
 }
 
-func likeCommands(cmd *cobra.Command, name string) (like []string) {
+// maxSuggestions is the number of commands that an error suggests at most.
+const maxSuggestions = 3
+
+// likeCommands returns the visible commands that a user may have meant by an unknown subcommand of cmd. It prefers a
+// command with exactly this name further down, then a similar subcommand, and then a similar old spelling.
+func likeCommands(cmd *cobra.Command, name string) []string {
 	if same := meant[strings.ToLower(name)]; same != "" && !cmd.HasParent() {
 		return []string{same}
 	}
-	cmd.SuggestionsMinimumDistance = mistakes(name)
-	for _, s := range cmd.SuggestionsFor(name) {
-		if strings.HasPrefix(name, "un") == strings.HasPrefix(s, "un") || s == "u"+name { // else it is the opposite
-			like = append(like, cmd.CommandPath()+" "+s)
+	var exact, similar, renamed []string
+	for _, child := range cmd.Commands() {
+		if child.Hidden {
+			continue
+		}
+		for _, sub := range append([]*cobra.Command{child}, Descendants(child)...) {
+			declared := strings.Fields(DeclaredPath(sub))
+			wasChild := len(declared) == 1 || len(declared) > 1 && sub == child
+			switch {
+			case sub.Name() == name, sub == child && sub.Name() == guessedVerbs[name]:
+				exact = append(exact, sub.CommandPath())
+			case sub == child && resembles(name, sub.Name()):
+				similar = append(similar, sub.CommandPath())
+			case wasChild && (resembles(name, declared[len(declared)-1]) || resembles(name, sub.Name())):
+				renamed = append(renamed, sub.CommandPath())
+			}
 		}
 	}
-	return like
+	if len(exact) == 0 {
+		exact = similar
+		if len(similar) == 0 || len(name) > 4 { // A short word resembles too many others.
+			exact = append(similar, renamed...)
+		}
+	}
+	return exact[:min(len(exact), maxSuggestions)]
+}
+
+// guessedVerbs maps verbs that users try below a noun to the verb that Andon has.
+var guessedVerbs = map[string]string{
+	"new": "create", "open": "create", "get": "show", "view": "show", "describe": "show", "edit": "update",
+	"delete": "revoke", "rm": "revoke", "remove": "revoke", "deny": "decline", "exempt": "except",
+}
+
+// resembles reports whether a typed word is the beginning or a misspelling of a name, and not its opposite.
+func resembles(typed, name string) bool {
+	if strings.HasPrefix(typed, "un") != strings.HasPrefix(name, "un") && name != "u"+typed {
+		return false
+	}
+	parent := &cobra.Command{SuggestionsMinimumDistance: mistakes(typed)}
+	parent.AddCommand(&cobra.Command{Use: name, Run: func(*cobra.Command, []string) {}})
+	return len(parent.SuggestionsFor(typed)) > 0
 }
 
 // mistakes returns how many letters of a name may be wrong: in a short one, two make another word.
@@ -70,7 +117,7 @@ func unquoted(args []string, said string) string {
 	for i := 2; i < len(args); i++ {
 		flag, word := args[i-2], strconv.Quote(args[i])
 		if slices.Contains([]string{"--reason", "--public-reason", "--text", "--title"}, flag) && !strings.Contains(args[i-1], " ") && args[i] != "" && args[i][0] != '-' && strings.Contains(said, word) {
-			return "  if " + word + " belongs to " + flag + ", put the whole text in quotes\n"
+			return "hint: If " + word + " belongs to " + flag + ", put the whole text in quotes.\n"
 		}
 	}
 	return ""

@@ -24,7 +24,7 @@ func (c *Command) Authorities() (*x509.CertPool, error) {
 	}
 	pool, err := credential.ReadPool(file)
 	if err != nil {
-		return nil, Usagef("--ca FILE: "+whereCA, "%v", err)
+		return nil, Usagef("Set --ca to "+whereCA+".", "%v", err)
 	}
 	return pool, nil
 }

@@ -87,19 +87,19 @@ func (v *textValue) Set(text string) error {
 	}
 	if v.Type() == "string" && v.flag.Changed && v.String() != text {
 		if v.flag.Annotations[single] != nil {
-			return Usagef("run the command once for each", "--%s takes one value, and is given twice", v.flag.Name)
+			return Usagef("Run the command once for each value.", "The flag --%s takes one value, but you gave it twice.", v.flag.Name)
 		}
-		fmt.Fprintf(v.cmd.ErrOrStderr(), "warning: --%s takes one value, and is given twice: the last counts\n", v.flag.Name)
+		fmt.Fprintf(v.cmd.ErrOrStderr(), "warning: The flag --%s takes one value, but you gave it twice. Andon uses the last value.\n", v.flag.Name)
 	}
 	if strings.TrimSpace(text) != "" || text != "" && v.Type() == "stringArray" { // a pattern may be a space
 		return v.Value.Set(text)
 	}
-	const says = "--%s is empty: is a shell variable not set?"
+	const says = "The flag --%s is empty. Check for a shell variable that is not set."
 	if v.Type() == "string" && v.flag.Annotations[restricting] == nil {
 		fmt.Fprintf(v.cmd.ErrOrStderr(), "warning: "+says+"\n", v.flag.Name)
 		return v.Value.Set(v.flag.DefValue)
 	}
-	return Usagef("--"+v.flag.Name+" VALUE, or leave it out", says, v.flag.Name)
+	return Usagef("Give --"+v.flag.Name+" a value, or leave the flag out.", says, v.flag.Name)
 }
 
 // quotedItem matches a first item in double quotes, which may follow a name and =, up to its comma.
@@ -129,11 +129,11 @@ func Values(arg, text string) ([]string, error) {
 			if err == nil {
 				all[i] = value
 			} else if strings.Contains(text, ",") {
-				return nil, Usagef(`end the value with ", and write \" for a quote and \\ for a backslash inside it`, "%q has a quoted value that cannot be read", arg)
+				return nil, Usagef(`End the value with a double quote. Inside it, write \" for a quote and \\ for a backslash.`, "Cannot read the quoted value in %q.", arg)
 			}
 		}
 		if all[i] == "" {
-			return nil, Usagef("remove the comma", "%q has an empty value: is a shell variable not set?", arg)
+			return nil, Usagef("Remove the extra comma, or check for a shell variable that is not set.", "The list %q contains an empty value.", arg)
 		}
 	}
 	return all, nil
@@ -176,13 +176,13 @@ func ReadShare(name, text string) (float64, error) {
 	share, err := strconv.ParseFloat(number, 64)
 	switch {
 	case err != nil:
-		return 0, Usagef(name+" 0.1, or "+name+" 10%", "%s %q is not a share: %s", name, text, ShareBounds)
+		return 0, Usagef(name+" 0.1, or "+name+" 10%", "Cannot read %s %q as a fraction or a percentage. It must be %s.", name, text, ShareBounds)
 	case !(share > 0 && share <= 1):
 		hint := name + " 0.1, or " + name + " 10%"
 		if !percent && share > 1 && share <= 100 {
 			hint = name + " " + number + "%"
 		}
-		return 0, Usagef(hint, "%s %s is out of bounds: %s", name, text, ShareBounds)
+		return 0, Usagef(hint, "The value in %s %s is out of range. It must be %s.", name, text, ShareBounds)
 	}
 	return share, nil
 }
@@ -201,14 +201,14 @@ func flagError(err error) error {
 	what, example := "a whole number", "3"
 	switch kind := f.Value.Type(); {
 	case kind == "bool":
-		return Usagef("--"+f.Name+" alone, or --"+f.Name+"=false", "--%s=%s is not true or false", f.Name, bad.GetValue())
+		return Usagef("--"+f.Name+" alone, or --"+f.Name+"=false", "The value of --%s must be true or false, not %q.", f.Name, bad.GetValue())
 	case strings.HasPrefix(kind, "float"):
 		what, example = "a number", "0.5"
 	case strings.HasPrefix(kind, "uint"):
-		what = "a whole number from 0 on"
+		what = "a whole number of 0 or more"
 	}
 	if errors.Is(number, strconv.ErrRange) {
-		what += " that is small enough"
+		what += " with fewer digits"
 	}
-	return Usagef(fmt.Sprintf("--%s %s", f.Name, example), "--%s %q is not %s", f.Name, bad.GetValue(), what)
+	return Usagef(fmt.Sprintf("--%s %s", f.Name, example), "The value of --%s must be %s, not %q.", f.Name, what, bad.GetValue())
 }

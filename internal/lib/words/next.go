@@ -47,7 +47,7 @@ func DrillAction(what string) *Action {
 func Gap(whom string, from, to time.Time, begun bool, now time.Time) string {
 	end := to.UTC().Format("Mon 15:04 UTC")
 	if begun {
-		return fmt.Sprintf("%s is on call NOW, until %s", whom, end)
+		return fmt.Sprintf("%s is on call from now until %s", whom, end)
 	}
 	return fmt.Sprintf("%s is on call from %s (%s) to %s", whom, from.UTC().Format("Mon 2006-01-02 15:04"), Until(from, now), end)
 }
@@ -65,27 +65,27 @@ type Restored struct {
 // whether an operator has to look at it now.
 func (r *Restored) Says() (says string, late bool) {
 	taken, backup := r.backupTime()
-	from, repeat := "restored from a backup of "+taken, "repeat what you restricted since, if not done yet; keys revoked since work again"
+	from := "Andon was restored from a backup taken at " + taken + "."
 	if !backup {
-		from, repeat = "the data folder is a copy", "if the copy is older, repeat what you restricted since; keys revoked since work again"
+		from = "Andon is running on a copy of its data folder, which may be out of date."
 	}
-	missing := "corrections and key revocations since may be missing"
+	const missing = "so later corrections and revocations of API keys may be missing"
 	switch {
 	case r.NothingNewer:
-		return from + "; no gateway holds anything newer now: " + repeat, backup
+		return from + " No gateway has newer data, so apply any later corrections again, and revoke again any API keys that you revoked since", backup
 	case r.Heard == "none" && !r.Newer:
-		return from + "; no gateway has connected yet: " + missing, true
+		return from + " No gateway has connected yet, " + missing, true
 	case r.Heard == "some" && !r.Newer:
-		return from + "; so far no gateway has sent anything newer: " + missing, true
+		return from + " No gateway has sent newer data yet, " + missing, true
 	}
-	return "the ledger was restored from a backup: " + r.How, r.Open > 0
+	return "Andon's data was restored from a backup (" + r.How + ")", r.Open > 0
 }
 
 // Awaited names the gateways that have not reported yet and may hold newer orders than a
 // restored ledger; the first five by name.
 func Awaited(names []string) string {
-	return "gateways that have not reported yet and may hold newer orders than the backup: " + Few(names, 5) +
-		" (for one that will not come back: " + Command("gateways", "delete", names[0]) + ")"
+	return "These gateways have not reconnected yet, and may enforce corrections that the backup lacks: " + Few(names, 5) +
+		". If a gateway is permanently gone, run: " + Command("gateways", "delete", names[0])
 }
 
 // RolesLost returns a sentence that a restore has cost an operator a role, and the command that
@@ -95,26 +95,26 @@ func RolesLost(name string, had, has []string) (says string, do *Action) {
 	if len(has) > 0 {
 		now = "only " + strings.Join(has, " and ")
 	}
-	return name + " has " + now + ": the change to " + strings.Join(had, " and ") + " came after the backup, and a restore grants no role",
+	return "Operator " + name + " now has " + now + ", because the change to " + strings.Join(had, " and ") + " was made after the backup that was restored",
 		SetRoles.On(name, "--role", strings.Join(had, ","))
 }
 
 // Beside returns a sentence that the backup's form of a recovered correction is in force, too,
 // and the command that ends that form.
 func Beside(id, backups string) (says string, do *Action) {
-	return backups + " is in force beside " + id + " as the backup has it, also for any calls that " + id + " leaves out; to keep only " + id, Lift.On(backups)
+	return "Correction " + backups + " is the version of " + id + " from the restored backup. Both are active, so " + backups + " may restrict requests that " + id + " does not. To keep only " + id, Lift.On(backups)
 }
 
 // Unlinked returns a sentence that a restore has undone an unlink, and the command that
 // repeats it.
 func Unlinked(id, link string) (says string, do *Action) {
-	return id + " reaches accounts by " + link + " again, which was unlinked after the backup", Unlink.On(id, link)
+	return "Correction " + id + " again blocks the callers linked by " + link + ", because the restored backup predates the deletion of that link", Unlink.On(id, link)
 }
 
 // TakenOut returns a sentence that a restore has put users back into the scope of a correction,
 // and the command that takes them out again.
 func TakenOut(id string, users []string) (says string, do *Action) {
-	return id + " reaches user " + strings.Join(users, ", ") + " again, taken out of its scope after the backup", Except.On(id, Condition("user", users...), "--from-scope")
+	return "Correction " + id + " again applies to user " + strings.Join(users, ", ") + ", because the restored backup predates their removal from its scope", Except.On(id, Condition("user", users...), "--from-scope")
 }
 
 // Acknowledged returns a sentence that a restore has undone an acknowledgement, and the
@@ -124,22 +124,22 @@ func Acknowledged(id, who string) (says string, do *Action) {
 	if key, ok := strings.CutPrefix(who, "key:"); ok {
 		do = Acknowledge.On(id, "--key", key)
 	}
-	return id + " waits for " + who + " again, who acknowledged after the backup", do
+	return "Correction " + id + " again needs an acknowledgement from " + who + ", because the restored backup predates the first one", do
 }
 
 // NoRatification says why a correction needs no ratification, once its share of traffic is measured.
 func NoRatification(share *float64, rules []string) string {
-	text := "not needed: the rules ask for none"
+	text := "not required by the approval rules"
 	if share != nil && *share == 0 { // not "0 %": records cannot show what a correction on sessions reaches
-		text += " at its measured share of traffic (it is not known to refuse or change any recorded request)"
+		text += ", because the correction is not known to refuse or change any recorded request"
 	} else if share != nil {
-		text += fmt.Sprintf(" at its measured share of traffic (at most %.3g %%)", 100**share)
+		text += fmt.Sprintf(", because the correction affects at most %.3g%% of the traffic", 100**share)
 	}
 	if len(rules) > 0 {
-		text += "; rules that apply: " + strings.Join(rules, ", ")
+		text += " (matching rules: " + strings.Join(rules, ", ") + ")"
 	}
 	return text
 }
 
 // NoApprover says for whom a request waits that no operator can approve.
-const NoApprover = "its requester, who has to withdraw it and ask again once another operator has the role"
+const NoApprover = "the requester, who must withdraw the request and ask again after another operator gets the required role"

@@ -77,7 +77,7 @@ func Span(d time.Duration) string {
 	return fmt.Sprintf("%d d %d h", int(d.Hours())/24, int(d.Hours())%24)
 }
 
-// Until formats how far t is from now: "in 5 min", "now", "3 s ago"; "-" for a zero time.
+// Until formats how far t is from now: "in 5m", "now", "3s ago"; "-" for a zero time.
 func Until(t, now time.Time) string {
 	if t.IsZero() {
 		return "-"
@@ -86,9 +86,28 @@ func Until(t, now time.Time) string {
 		return "now"
 	}
 	if t.Before(now) {
-		return Span(now.Sub(t)) + " ago"
+		return compactSpan(now.Sub(t)) + " ago"
 	}
-	return "in " + Span(t.Sub(now))
+	return "in " + compactSpan(t.Sub(now))
+}
+
+// compactSpan formats a duration of at least a second as it is written in flags: 41s, 5m, 2h5m, 3d4h.
+func compactSpan(d time.Duration) string {
+	twoUnits := func(n, perLarge int, large, small string) string {
+		if n%perLarge == 0 {
+			return fmt.Sprintf("%d%s", n/perLarge, large)
+		}
+		return fmt.Sprintf("%d%s%d%s", n/perLarge, large, n%perLarge, small)
+	}
+	switch {
+	case d < 2*time.Minute:
+		return fmt.Sprintf("%ds", int(d.Seconds()))
+	case d < 2*time.Hour:
+		return fmt.Sprintf("%dm", int(d.Minutes()))
+	case d < 48*time.Hour:
+		return twoUnits(int(d.Minutes()), 60, "h", "m")
+	}
+	return twoUnits(int(d.Hours()), 24, "d", "h")
 }
 
 // Any returns names of roles as one person: "a commander or approver", "an approver".

@@ -1,0 +1,157 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"andon/correction"
+	"andon/internal/cli/term"
+)
+
+const (
+	helpWidth         = 110
+	maxUngroupedFlags = 15
+)
+
+// commonFlags are the flags that help lists first, for each command that has more than maxUngroupedFlags. The keys
+// are the declared paths of the commands.
+var commonFlags = map[string]string{
+	"stop":       "reason preview for fallback level except incident public-reason",
+	"block":      "reason preview for list linked except incident public-reason",
+	"allow-only": "reason preview for model list fallback incident public-reason",
+	"limit":      "requests tokens per reason preview for except incident",
+	"clamp":      "reason preview for except share shadow incident public-reason",
+	"filter":     "pattern action direction detector reason preview for incident",
+	"disable":    "reason preview for except share shadow incident public-reason",
+	"pin":        "reason preview for except share shadow incident public-reason",
+	"prohibit":   "reason preview for except share shadow incident public-reason",
+}
+
+// printHelp prints the help of a command, followed by the global flags.
+func printHelp(cmd *cobra.Command, _ []string) {
+	text := helpText(cmd) + flagSection("Global flags:", visibleFlags(cmd.Root().PersistentFlags()))
+	if cmd.HasAvailableSubCommands() {
+		text += fmt.Sprintf("\nAdd --help to any command of %q to see its examples and flags.\n", cmd.CommandPath())
+	}
+	fmt.Fprint(cmd.OutOrStdout(), text)
+}
+
+// helpText returns the summary, usage, examples, subcommands, flags and details of a command, in this order. The
+// summary is the first paragraph of the long description.
+func helpText(cmd *cobra.Command) string {
+	summary, details, _ := strings.Cut(cmp.Or(strings.TrimSpace(cmd.Long), cmd.Short+"."), "\n\n")
+	usage := "  " + strings.TrimSuffix(cmd.UseLine(), " [flags]") + " [flags]"
+	if cmd.HasAvailableSubCommands() {
+		usage += "\n  " + cmd.CommandPath() + " [command]"
+	}
+	if details != "" {
+		details = strings.ReplaceAll("  "+strings.ReplaceAll(details, "\n", "\n  "), "\n  \n", "\n\n")
+	}
+	return summary + "\n" + section("Usage:", usage) + section("Examples:", examplesOf(cmd)) +
+		commandSections(cmd) + flagSections(cmd) + section("Details:", details)
+}
+
+// section returns a titled part of a help text, or nothing if the body is empty.
+func section(title, body string) string {
+	if body == "" {
+		return ""
+	}
+	return "\n" + title + "\n" + strings.TrimRight(body, "\n") + "\n"
+}
+
+// examplesOf returns the examples of a command. A noun without its own borrows them from its first subcommands.
+func examplesOf(cmd *cobra.Command) string {
+	if cmd.Example != "" || !cmd.HasAvailableSubCommands() {
+		return cmp.Or(cmd.Example, "  "+cmd.CommandPath())
+	}
+	var borrowed []string
+	for _, sub := range cmd.Commands() {
+		if first, _, _ := strings.Cut(examplesOf(sub), "\n"); len(borrowed) < 3 && !strings.HasSuffix(first, `\`) {
+			borrowed = append(borrowed, first)
+		}
+	}
+	return strings.Join(borrowed, "\n")
+}
+
+// commandGroups returns the groups in which the subcommands of cmd are listed.
+func commandGroups(cmd *cobra.Command) []*cobra.Group {
+	if len(cmd.Groups()) == 0 && cmd.HasAvailableSubCommands() {
+		return []*cobra.Group{{Title: "Commands:"}}
+	}
+	return cmd.Groups()
+}
+
+func commandSections(cmd *cobra.Command) (text string) {
+	visible := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(sub *cobra.Command) bool { return !sub.IsAvailableCommand() })
+	width := 0
+	for _, sub := range visible {
+		width = max(width, len(sub.Name()))
+	}
+	for _, group := range commandGroups(cmd) {
+		var lines strings.Builder
+		for _, sub := range visible {
+			if sub.GroupID == group.ID {
+				fmt.Fprintf(&lines, "  %-*s  %s\n", width, sub.Name(), sub.Short)
+			}
+		}
+		text += section(group.Title, lines.String())
+	}
+	return text
+}
+
+func flagSections(cmd *cobra.Command) string {
+	flags := visibleFlags(cmd.LocalFlags())
+	if !cmd.HasParent() {
+		flags = visibleFlags(cmd.LocalNonPersistentFlags())
+	}
+	names := strings.Fields(commonFlags[term.DeclaredPath(cmd)])
+	if len(names) == 0 {
+		return flagSection("Flags:", flags)
+	}
+	var common, scope, advanced []*pflag.Flag
+	for _, f := range flags {
+		switch {
+		case slices.Contains(names, f.Name):
+			common = append(common, f)
+		case isScopeFlag(f.Name):
+			scope = append(scope, f)
+		default:
+			advanced = append(advanced, f)
+		}
+	}
+	slices.SortFunc(common, func(a, b *pflag.Flag) int { return slices.Index(names, a.Name) - slices.Index(names, b.Name) })
+	return flagSection("Flags:", common) + flagSection("Scope flags:", scope) + flagSection("Advanced flags:", advanced)
+}
+
+// isScopeFlag reports whether a flag selects the requests that a command applies to.
+func isScopeFlag(name string) bool {
+	for dimension := range correction.AllDims.Each() {
+		if dimension.Flag() == name {
+			return true
+		}
+	}
+	return slices.Contains([]string{"all", term.App, "except", "unknown", "when"}, name)
+}
+
+func visibleFlags(set *pflag.FlagSet) (flags []*pflag.Flag) {
+	set.VisitAll(func(f *pflag.Flag) {
+		if !f.Hidden && f.Name != "help" {
+			flags = append(flags, f)
+		}
+	})
+	return flags
+}
+
+func flagSection(title string, flags []*pflag.Flag) string {
+	set := pflag.NewFlagSet(title, pflag.ContinueOnError)
+	set.SortFlags = false
+	for _, f := range flags {
+		set.AddFlag(f)
+	}
+	return section(title, set.FlagUsagesWrapped(helpWidth))
+}

@@ -1,0 +1,139 @@
+package cli
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+
+	"andon/internal/cli/term"
+)
+
+// visibleCommands returns the commands that help lists, each before its subcommands.
+func visibleCommands(cmd *cobra.Command) (all []*cobra.Command) {
+	for _, sub := range cmd.Commands() {
+		if sub.IsAvailableCommand() {
+			all = append(append(all, sub), visibleCommands(sub)...)
+		}
+	}
+	return all
+}
+
+// newSpellings maps the released path of each renamed command to its path today, both without "andon".
+func newSpellings() map[string]string {
+	spellings := map[string]string{}
+	for _, cmd := range visibleCommands(root(&term.Command{})) {
+		if old, path := term.DeclaredPath(cmd), strings.TrimPrefix(cmd.CommandPath(), "andon "); old != "" && old != path {
+			spellings[old] = path
+		}
+	}
+	delete(spellings, "revert") // No release had it.
+	spellings["drill"] = "plan drills run"
+	return spellings
+}
+
+func TestTree_IsSmallAndRegular(t *testing.T) {
+	t.Parallel()
+	andon := root(&term.Command{})
+	topLevel := 0
+	for _, cmd := range visibleCommands(andon) {
+		if cmd.Parent() == andon {
+			topLevel++
+		}
+		if slices.Contains([]string{"ls", "add", "open", "register", "rm", "remove"}, cmd.Name()) && cmd.Parent().Name() != "lists" {
+			t.Errorf("%s does not use a standard verb", cmd.CommandPath())
+		}
+		if commandAt(cmd.Parent(), cmd.Name()) != cmd {
+			t.Errorf("%s is shadowed by another command", cmd.CommandPath())
+		}
+	}
+	if topLevel > 44 {
+		t.Errorf("there are %d visible top-level commands, want at most 44", topLevel)
+	}
+	spellings := newSpellings()
+	for _, cmd := range andon.Commands() {
+		if cmd.Hidden && spellings[cmd.Name()] == "" && !slices.Contains([]string{"show", "version", "watch"}, cmd.Name()) {
+			t.Errorf("%s is neither in helpGroups nor in moves, so nobody can find it", cmd.CommandPath())
+		}
+	}
+}
+
+// TestTree_OldSpellingsDoTheSame runs the first example of each renamed command under both spellings.
+func TestTree_OldSpellingsDoTheSame(t *testing.T) {
+	t.Chdir(t.TempDir())
+	andon, reachedServer := root(&term.Command{}), 0
+	for old, path := range newSpellings() {
+		oldCmd, newCmd := commandAt(andon, old), commandAt(andon, path)
+		if was, is := oldCmd.LocalFlags().FlagUsages(), newCmd.LocalFlags().FlagUsages(); was != is {
+			t.Errorf("%s has the flags\n%s\nbut %s has\n%s", old, was, path, is)
+		}
+		example, _, _ := strings.Cut(examplesOf(newCmd), "\n")
+		arguments, own := strings.CutPrefix(example, "  andon "+path)
+		usesMachine := strings.HasPrefix(path, "serve") || strings.Contains(arguments, "/") || slices.Contains([]string{"login", "drill machine"}, old)
+		if !own || usesMachine || commandAt(newCmd, arguments) != newCmd {
+			continue
+		}
+		run := func(spelling string) (outcome []string) {
+			f := newFake(t)
+			defer f.Close()
+			r := f.run(t, slices.Concat(strings.Fields(spelling), shellWords(arguments), []string{"-o", "json"})...)
+			for _, request := range f.seen {
+				outcome = append(outcome, fmt.Sprint(request.line, request.query, request.body))
+			}
+			return append(outcome, fmt.Sprint(r.code, r.out))
+		}
+		was, is := run(old), run(path)
+		if !reflect.DeepEqual(was, is) {
+			t.Errorf("%s did %q, but %s did %q", old, was, path, is)
+		}
+		if len(is) > 1 {
+			reachedServer++
+		}
+	}
+	if reachedServer < 120 {
+		t.Errorf("only %d examples reached the control plane", reachedServer)
+	}
+}
+
+func TestTree_NamesThatResembleMovedCommandsStillWork(t *testing.T) {
+	t.Parallel()
+	f := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"oncall"}]}`)
+	f.run(t, "operators", "oncall").want(t, 0, "op-1")
+}
+
+func TestHelp_ListsCommonFlagsFirst(t *testing.T) {
+	t.Parallel()
+	for _, cmd := range visibleCommands(root(&term.Command{})) {
+		common := strings.Fields(commonFlags[term.DeclaredPath(cmd)])
+		if flags := visibleFlags(cmd.LocalFlags()); len(flags) > maxUngroupedFlags && (len(common) < 6 || len(common) > 9) {
+			t.Errorf("%q has %d flags; name about eight of them in commonFlags", term.DeclaredPath(cmd), len(flags))
+		}
+		for _, name := range common {
+			if f := cmd.Flags().Lookup(name); f == nil || f.Hidden {
+				t.Errorf("%s has no visible flag --%s", cmd.CommandPath(), name)
+			}
+		}
+	}
+	newFake(t).run(t, "ratify", "--help").want(t, 0, "Usage:\n  andon ratify ID")
+}
+
+func TestSuggestions_NameTheCommandWithoutRunningIt(t *testing.T) {
+	t.Parallel()
+	f := newFake(t)
+	for typed, want := range map[string]string{
+		"rollback sim-large": "andon pin MODEL previous", "rollback --help": "andon pin MODEL previous",
+		"rate-limit": "andon limit", "throttle": "andon limit", "init": "andon config init, or andon plan init",
+		"usage": "andon traffic", "ack n-1": "andon notices ack", "related": "andon requests --like ID", "audit": "andon ledger log",
+		"suggest": "andon corrections suggest", "ratfy c-1": "andon corrections confirm", "incidnets": "andon incidents",
+		"incidents new x": "andon incidents create", "points remov gw-1": "andon gateways delete", "auth logn": "andon auth login",
+		"corrections extnd c-1": "andon corrections extend", "corrections extnd c-1 --for 1h": "andon corrections extend",
+	} {
+		f.run(t, strings.Fields(typed)...).want(t, 2, "try: "+want)
+	}
+	if len(f.seen) > 0 {
+		t.Errorf("an unknown command sent %v", f.seen)
+	}
+}
