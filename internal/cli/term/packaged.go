@@ -3,6 +3,7 @@ package term
 import (
 	"errors"
 	"io/fs"
+	"strings"
 )
 
 // The paths of an installation from a package. Its commands do not find them by themselves.
