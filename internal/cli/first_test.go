@@ -20,7 +20,7 @@ func TestTheFirstPage(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	r := f.run(t)
-	r.want(t, 0, "andon stop sim-large", "andon help --all")
+	r.want(t, 0, "andon stop sim-large", "andon --help")
 	examples := 0
 	for line := range strings.Lines(r.out) {
 		example, ok := strings.CutPrefix(line, "  andon ")
@@ -54,7 +54,7 @@ func TestTheFirstPage(t *testing.T) {
 	if again := f.run(t, "help"); again.out != r.out {
 		t.Errorf("andon help prints %s", again.out)
 	}
-	f.run(t, "help", "--all").want(t, 0, "custody ", "use-cases ", "restore-backup ")
+	f.run(t, "help", "--all").want(t, 0, "Restrict:", "postmortems ", "backups ")
 	f.run(t, "help", "stop").want(t, 0, "--fallback")
 }
 
@@ -84,7 +84,7 @@ func TestASuggestionMeansTheSame(t *testing.T) {
 	t.Parallel()
 	f := newFake(t)
 	for name, want := range map[string]string{
-		"allow": "andon lift\n", "enable": "andon lift\n", "revert": "andon lift\n", "unblock": "andon lift\n", "unstop": "andon lift\n", "undo": "andon lift\n",
+		"allow": "andon lift\n", "enable": "andon lift\n", "revert": "andon lift, or andon corrections revert\n", "unblock": "andon lift\n", "unstop": "andon lift\n", "undo": "andon lift\n",
 		"history": "andon ledger log\n", "audit": "andon ledger log\n", "why": "andon explain\n", "stpo": "andon stop\n",
 	} {
 		f.run(t, name, "org=acme").want(t, 2, "try: "+want)

@@ -24,12 +24,19 @@ var commonFlags = map[string]string{
 	"stop":       "reason preview for fallback level except incident public-reason",
 	"block":      "reason preview for list linked except incident public-reason",
 	"allow-only": "reason preview for model list fallback incident public-reason",
-	"limit":      "requests tokens per reason preview for except incident",
+	"limit":      "requests total-tokens per reason preview for except incident",
 	"clamp":      "reason preview for except share shadow incident public-reason",
 	"filter":     "pattern action direction detector reason preview for incident",
 	"disable":    "reason preview for except share shadow incident public-reason",
 	"pin":        "reason preview for except share shadow incident public-reason",
 	"prohibit":   "reason preview for except share shadow incident public-reason",
+
+	"emergency sign":   "key stop block disable model reason for file",
+	"legal-orders add": "issuer basis deadline text document reference kind model",
+	"propose":          "incident apply reason for pattern fallback good-version",
+	"requests":         "since model org outcome correction like make-list limit",
+	"restore":          "reason preview stages soak samples pass what-changed follow",
+	"signal send":      "type source severity text model org user request",
 }
 
 // printHelp prints the help of a command, followed by the global flags.

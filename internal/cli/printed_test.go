@@ -24,7 +24,7 @@ import (
 func TestPrintedCommandsExist(t *testing.T) {
 	andon := root(&term.Command{})
 	count := 0
-	for _, dir := range []string{".", "../control", "../../api", "../app", "../../authority", "../../correction", "../domain/execution/custody", "../domain/monitoring/incident", "../../order", "../../plan", "../../playbook", "../domain/execution/propose", "../lib/words"} {
+	for _, dir := range []string{".", "../control", "../../api", "../app", "../../authority", "../../correction", "../domain/execution/custody", "../domain/monitoring/incident", "../../order", "../../plan", "../../playbook", "../domain/execution/propose", "../lib", "../domain/recovery", "../gateway"} {
 		err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() || !strings.HasSuffix(name, ".go") || strings.HasSuffix(name, "_test.go") {
 				return err
@@ -148,6 +148,9 @@ func printed(text string) (all [][]string) {
 	return all
 }
 
+// unknowable are the placeholders that a hint may contain, because Andon cannot know their values.
+var unknowable = []string{"TEXT", "FILE"}
+
 // placeholder returns what a person would have to fill in before running a command; "" if there is
 // nothing.
 func placeholder(words []string) string {
@@ -155,7 +158,7 @@ func placeholder(words []string) string {
 		if _, value, ok := strings.Cut(word, "="); ok {
 			word = value
 		}
-		if word != "X" && len(word) > 0 && strings.Trim(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ…|\"'[]") == "" {
+		if word != "X" && !slices.Contains(unknowable, word) && len(word) > 0 && strings.Trim(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ…|\"'[]") == "" {
 			return word + " is to be filled in first"
 		}
 	}

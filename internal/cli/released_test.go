@@ -48,7 +48,7 @@ func checkCommands(t *testing.T, list string) {
 		}
 		for _, w := range words[at:] {
 			if alias, ok := strings.CutPrefix(w, "alias:"); ok {
-				if !slices.Contains(c.Aliases, alias) {
+				if term.DeclaredPath(commandAt(c.Parent(), alias)) != term.DeclaredPath(c) {
 					t.Errorf("%s: the alias %s is gone", name, alias)
 				}
 				continue

@@ -69,7 +69,7 @@ func (c *Command) addNouns(root *cobra.Command) {
 		}
 		cmd.Args, cmd.RunE = n.args, n.do
 		for _, sub := range cmd.Commands() {
-			if other := sameVerbs[sub.Name()]; other != "" && below(cmd, other) == nil {
+			if other := sameVerbs[strings.TrimPrefix(DeclaredPath(sub), name+" ")]; other != "" && below(cmd, other) == nil {
 				sub.Aliases = append(sub.Aliases, other)
 			}
 		}
