@@ -85,6 +85,8 @@ type RestorationStage struct {
 	Advanced bool `json:"advanced,omitempty"`
 	// Expected is only in a preview: the requests that the stage can expect within its soak time; missing: unknown.
 	Expected *int64 `json:"expected,omitzero"`
+	// NoTraffic is only in a preview: the stage needs requests, and recent traffic suggests that it may get none.
+	NoTraffic bool `json:"no_traffic,omitzero"`
 }
 
 // Shown returns the state for people: "advanced" for a stage that counts as passed without its gates.

@@ -64,7 +64,7 @@ func callUnder(args ...ref.Val) ref.Val {
 	if is := Under(k, n, p); is != Unknown {
 		return types.Bool(is == Yes)
 	}
-	return types.NewErr("too few calls: with %d found, a rate below %s takes %d", k, Percent(p), Enough(k, p))
+	return types.NewErr("too few requests so far: with %d found, showing a rate below %s takes %d requests", k, Percent(p), Enough(k, p))
 }
 
 type gateKey struct {
@@ -111,7 +111,7 @@ func compile(text string, role Role) (*Gate, error) {
 	}
 	parsed, issues := env.Parse(text)
 	if issues.Err() != nil {
-		return nil, fmt.Errorf("column %d: %s", issues.Errors()[0].Location.Column()+1, issues.Errors()[0].Message)
+		return nil, fmt.Errorf("the gate expression is invalid at column %d: %s", issues.Errors()[0].Location.Column()+1, issues.Errors()[0].Message)
 	}
 	g, tree := &Gate{role: role}, parsed.NativeRep()
 	for _, e := range operands(tree.Expr(), []string{Pass: operators.LogicalAnd, Breach: operators.LogicalOr}[role]) {
@@ -125,10 +125,10 @@ func compile(text string, role Role) (*Gate, error) {
 		t.text = strings.Join(strings.Fields(strings.ReplaceAll(t.text, `"`, "'")), " ") // the only texts are keys, which have no quotes or spaces
 		checked, issues := env.Compile(t.text)
 		if issues.Err() != nil {
-			return nil, fmt.Errorf("%s: %s; rates and times need a decimal point, as in 2.0, and counts have none", t.text, issues.Errors()[0].Message)
+			return nil, fmt.Errorf("the condition %s is invalid: %s; write rates and times with a decimal point, as in 2.0, and counts without one", t.text, issues.Errors()[0].Message)
 		}
 		if !checked.OutputType().IsExactType(cel.BoolType) {
-			return nil, fmt.Errorf("%s is a number; compare it with something", t.text)
+			return nil, fmt.Errorf("the condition %s is a number, but must be true or false; compare it with a value, as in errors < 5", t.text)
 		}
 		if t.program, err = env.Program(checked, cel.EvalOptions(cel.OptPartialEval)); err != nil {
 			return nil, err
@@ -191,29 +191,29 @@ func (t *term) walk(e ast.Expr) error {
 	case ast.CallKind:
 		return t.call(e.AsCall())
 	}
-	return errors.New("only variables, numbers, true and false are allowed, as in signals['report.customer'] == 0")
+	return errors.New("a gate expression can use only variables, numbers, true and false, as in signals['report.customer'] == 0")
 }
 
 func (t *term) call(c ast.CallExpr) error {
 	name, args := c.FunctionName(), c.Args()
 	switch {
 	case name == operators.Has || name == operators.In:
-		return fmt.Errorf("%s is not allowed: it would turn missing data into an answer. Read the value itself, as in signals['report.customer'] == 0", strings.TrimPrefix(name, "@"))
+		return fmt.Errorf("a gate expression cannot use %q, because missing data could then pass the gate. Compare the value itself, as in signals['report.customer'] == 0", strings.TrimPrefix(name, "@"))
 	case name == operators.Index:
 		key, _ := args[1].AsLiteral().(types.String)
 		if key == "" || args[0].Kind() != ast.IdentKind {
-			return errors.New("a key must be a text in quotes, as in eval['faces']")
+			return errors.New("the name in brackets must be a quoted string, as in eval['faces']")
 		}
 		return t.read(args[0].AsIdent(), string(key))
 	case c.IsMemberFunction() || !slices.Contains(functions, name):
-		return fmt.Errorf("%s is not allowed; the functions are under, double and int", field.Quote(strings.Trim(name, "_")))
+		return fmt.Errorf("a gate expression cannot use %s; the available functions are under, double and int", field.Quote(strings.Trim(name, "_")))
 	case name == underName:
 		var p types.Double
 		if len(args) == 3 {
 			p, _ = args[2].AsLiteral().(types.Double)
 		}
 		if !(p >= 1e-9 && p < 1) {
-			return errors.New("under takes two counts and a rate between 0 and 1, as in under(finds, served, 0.001)")
+			return errors.New("the function under() takes two counts and a rate between 0 and 1, as in under(finds, served, 0.001)")
 		}
 		t.rates = append(t.rates, float64(p))
 	case len(args) == 2:
@@ -254,7 +254,7 @@ func checkRate(operator string, rate, bound ast.Expr) error {
 		n = float64(v)
 	}
 	if (name == ErrorRate || name == BeforeErrorRate) && (n > 1 || n == 1 && (operator == operators.Greater || operator == operators.LessEquals)) {
-		return fmt.Errorf("%s is never above 1, so this comparison would always have the same result; for %g %% write %.6g", name, n, n/100)
+		return fmt.Errorf("the rate %s is never above 1, so this comparison would always have the same result; for %g%%, write %.6g", name, n, n/100)
 	}
 	return nil
 }
@@ -265,17 +265,17 @@ func (t *term) read(name, key string) error {
 	case variables[name] == nil:
 		names := slices.Sorted(maps.Keys(variables))
 		if near := correction.Nearest(name, names); near != "" {
-			return fmt.Errorf("there is no variable %s; did you mean %s?", field.Quote(name), near)
+			return fmt.Errorf("there is no variable %s in gate expressions; did you mean %s?", field.Quote(name), near)
 		}
-		return fmt.Errorf("there is no variable %s; there are %s", field.Quote(name), strings.Join(names, ", "))
+		return fmt.Errorf("there is no variable %s in gate expressions; use one of %s", field.Quote(name), strings.Join(names, ", "))
 	case keyed && key == "":
-		return fmt.Errorf("%s needs a key, as in %s", name, Key(name, "name"))
+		return fmt.Errorf("the variable %s needs a name in brackets, as in %s", name, Key(name, "name"))
 	case !keyed && key != "":
-		return fmt.Errorf("%s has no keys", name)
+		return fmt.Errorf("the variable %s is a single value; remove the brackets after it", name)
 	case strings.ContainsFunc(key, func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`'"\`, r) }):
-		return fmt.Errorf("%s is not a name", field.Quote(key))
+		return fmt.Errorf("the name %s is invalid; use only ASCII characters, without spaces, quotes or backslashes", field.Quote(key))
 	case name == Eval && field.Label(key) != "":
-		return fmt.Errorf("no regression case can have the name %s: it %s", field.Quote(key), field.Label(key))
+		return fmt.Errorf("no eval can be named %s, because an eval's name %s", field.Quote(key), field.Label(key))
 	case keyed:
 		name = Key(name, key)
 	}

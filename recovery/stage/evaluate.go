@@ -67,7 +67,7 @@ func (t *term) evaluate(facts Facts, least bool) Reading {
 	for _, name := range t.reads {
 		f := facts[name]
 		if is = append(is, name+" = "+f.String()); f.Value == nil {
-			f.Why = cmp.Or(f.Why, name+" is not known")
+			f.Why = cmp.Or(f.Why, name+" has no data")
 		}
 		if f.Why != "" && !slices.Contains(why, f.Why) {
 			why = append(why, f.Why)
@@ -95,7 +95,7 @@ func (t *term) evaluate(facts Facts, least bool) Reading {
 	}
 	for _, divisor := range t.divisors {
 		if v, _, err := divisor.Eval(vars); err == nil && v == types.Double(0) {
-			r.Why = "division by zero"
+			r.Why = "the gate expression divides by zero"
 			return r
 		}
 	}

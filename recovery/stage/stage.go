@@ -126,8 +126,8 @@ func (s *Stages) Digest(corrections []string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// Percent formats a share: "10 %".
-func Percent(share float64) string { return strconv.FormatFloat(100*share, 'g', 6, 64) + " %" }
+// Percent formats a share: "10%".
+func Percent(share float64) string { return strconv.FormatFloat(100*share, 'g', 6, 64) + "%" }
 
 // Whom says whom a filled stage serves: "10 % of org acme on help-desk, at most 600 requests in 1m".
 func (x *Stage) Whom() string {
@@ -177,7 +177,7 @@ func OpenFor(open []Stage) string {
 
 // Terms says when a filled stage passes and when it is breached.
 func (x *Stage) Terms() string {
-	return fmt.Sprintf("passes after %s and %d calls if %s; breached if %s", x.Soak, *x.Samples, x.Pass, x.Breach)
+	return fmt.Sprintf("passes after %s and %s if %s; closes if %s", x.Soak, words.Plural(*x.Samples, "request"), x.Pass, x.Breach)
 }
 
 // Scope returns who and surfaces as one scope.

@@ -25,7 +25,7 @@ const (
 func (s *Stages) Validate(signal func(name string) string) []*correction.FieldError {
 	c := &checker{signal: signal}
 	if len(s.Steps) == 0 || len(s.Steps) > MaxSteps {
-		c.add("steps", fmt.Sprintf("has %d stages; give 1 to %d", len(s.Steps), MaxSteps))
+		c.add("steps", fmt.Sprintf("the restoration has %d stages, but must have 1 to %d", len(s.Steps), MaxSteps))
 		return c.faults
 	}
 	for i := range s.Steps {
@@ -40,16 +40,16 @@ func (s *Stages) Validate(signal func(name string) string) []*correction.FieldEr
 	for i := range filled.Steps {
 		if j := slices.IndexFunc(filled.Steps[:i], filled.Steps[i].within); j >= 0 {
 			c.add(fmt.Sprintf("steps[%d]", i), fmt.Sprintf("stage %d adds no callers to those of stage %d, so it would get no requests; "+
-				"make each stage wider than the earlier ones, or the same with another cap or gate", i+1, j+1))
+				"make each stage cover more callers than the earlier ones, or the same callers with a different cap or gate", i+1, j+1))
 		}
 	}
 	reads := filled.Reads()
 	if n := len(Keys(Signals, reads)) + len(Keys(Eval, reads)); n > maxKeys {
-		c.add("steps", fmt.Sprintf("the gates read %d types of signals and cases; at most %d", n, maxKeys))
+		c.add("steps", fmt.Sprintf("the gate expressions use %d different signal types and evals, but the limit is %d", n, maxKeys))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Every)) {
 		if !slices.Contains(reads, Key(Signals, name)) {
-			c.add("every", "no gate reads the signals "+field.Quote(name), Keys(Signals, reads)...).Value = name
+			c.add("every", "this setting has no effect, because no gate expression uses the signal type "+field.Quote(name), Keys(Signals, reads)...).Value = name
 			break
 		}
 		c.length("every."+name, s.Every[name])
@@ -79,28 +79,28 @@ func (c *checker) add(path, detail string, allowed ...string) *correction.FieldE
 
 func (c *checker) length(path string, d correction.Duration) {
 	if d != 0 && (time.Duration(d) < time.Second || time.Duration(d) > MaxSoak) {
-		c.add(path, d.String()+" is out of bounds; give 1s to "+correction.Duration(MaxSoak).String())
+		c.add(path, "the duration "+d.String()+" is out of range; use 1s to "+correction.Duration(MaxSoak).String())
 	}
 }
 
 func (c *checker) stage(path string, x *Stage) {
 	switch {
 	case x.Share == nil && x.Who == nil && x.Surfaces == nil && x.Cap == nil:
-		c.add(path+"share", "missing: say whom the stage serves; 1 is all callers")
+		c.add(path+"share", "each stage must say which callers get access back; set share to a fraction, or to 1 for all callers")
 	case x.Share != nil && !(*x.Share > 0 && *x.Share <= 1):
-		c.add(path+"share", fmt.Sprintf("%g is out of bounds: above 0, up to 1; 0.1 is 10 %%", *x.Share))
+		c.add(path+"share", fmt.Sprintf("the share %g is out of range; use a fraction above 0 and up to 1, such as 0.1 for 10%%", *x.Share))
 	}
 	if x.By != "" && !slices.Contains(Bys, x.By) {
-		c.add(path+"by", field.Quote(x.By)+" is not known", Bys...).Value = x.By
+		c.add(path+"by", "a stage cannot select callers by "+field.Quote(x.By), Bys...).Value = x.By
 	}
 	if x.Samples != nil && (*x.Samples < 0 || *x.Samples > 1e12) {
-		c.add(path+"samples", "is out of bounds; give 0 to 1000000000000")
+		c.add(path+"samples", "the number of requests that a stage needs must be from 0 to 1000000000000")
 	}
 	c.length(path+"soak", x.Soak)
 	if x.Who != nil {
 		c.like("scope", path+"who", correction.Clause{Scope: *x.Who})
 		if x.Who.Surfaces != nil && x.Surfaces != nil {
-			c.add(path+"surfaces", "is given in who as well; give it once")
+			c.add(path+"surfaces", "the stage sets both surfaces and who.surfaces; remove one of them")
 		}
 	}
 	if x.Surfaces != nil {
@@ -160,9 +160,9 @@ func (s *Stages) Short(perSecond float64) map[int]string {
 		soak, needs := time.Duration(x.Soak).Seconds(), x.Needs()
 		seen := perSecond * soak * (*x.Share - before)
 		if k := x.Cap; k != nil && k.Metric == "requests" && (k.Per == "" || k.Per == "global") && float64(k.Limit)*(1+soak/time.Duration(k.Window).Seconds()) < float64(needs) {
-			out[i] = fmt.Sprintf("stage %d needs %d calls, and its cap lets about %.0f through in %s", i+1, needs, float64(k.Limit)*max(1, soak/time.Duration(k.Window).Seconds()), x.Soak)
+			out[i] = fmt.Sprintf("stage %d needs %d requests to pass, but its rate limit (cap) allows only about %.0f in %s", i+1, needs, float64(k.Limit)*max(1, soak/time.Duration(k.Window).Seconds()), x.Soak)
 		} else if perSecond > 0 && *x.Share > before && seen < float64(needs) {
-			out[i] = fmt.Sprintf("stage %d needs %d calls, and will see about %.0f in %s", i+1, needs, seen, x.Soak)
+			out[i] = fmt.Sprintf("stage %d needs %d requests to pass, but can expect only about %.0f in %s", i+1, needs, seen, x.Soak)
 		}
 		if x.Who == nil && x.Surfaces == nil {
 			before = max(before, *x.Share)

@@ -2,12 +2,14 @@
 package afteractions
 
 import (
+	"cmp"
 	"errors"
 	"io"
 	"io/fs"
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -28,11 +30,11 @@ type command struct{ *term.Command }
 // Commands are the commands of this package, each in its group of andon --help.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	cmd := term.Group("after-action", "After-action reviews of incidents, drafted from the ledger",
+	cmd := term.Group("after-action", "Write up an incident, starting from a draft that Andon prepares",
 		c.listCmd(), c.showCmd(), c.answerCmd(), c.actionCmd(), c.patchCmd(), c.discloseCmd(), c.completeCmd(), c.exportCmd(), c.actionsCmd(), c.causesCmd())
 	cmd.Aliases = []string{"after-actions", "postmortem"}
-	cmd.Long = `After-action reviews. A review has the id of its incident, or of a correction without one. Read the
-draft with show, add what the ledger cannot know with answer, action and disclose, then complete it.`
+	cmd.Long = postmortemsHelp
+	cmd.Example = "  andon postmortems show i-1\n  andon postmortems update i-1 --origin misuse\n  andon postmortems complete i-1"
 	return term.In(term.Incidents, cmd)
 }
 
@@ -40,13 +42,13 @@ func path(id string) string { return "/after-actions/" + url.PathEscape(id) }
 
 func (c *command) listCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the reviews that are required or were begun", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List postmortems that are required or have been started", Args: cobra.NoArgs,
 		Example: "  andon postmortems list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/after-actions", "reviews", "no after-action review is required", []string{"ID", "STATE", "DUE", "OWNER", "OPEN ACTIONS", "TITLE"}, func(v *api.AfterActionRow) []string {
+			return term.List(c.Command, cmd, "/after-actions", "reviews", "No postmortems are required or in progress.", []string{"ID", "STATE", "DUE", "OWNER", "OPEN ACTIONS", "TITLE"}, func(v *api.AfterActionRow) []string {
 				state := v.State
 				if v.HasChanged {
-					state += ", CHANGED SINCE"
+					state += ", changed since completion"
 				}
 				if v.Late {
 					state = "OVERDUE"
@@ -58,20 +60,27 @@ func (c *command) listCmd() *cobra.Command {
 }
 
 func (c *command) showCmd() *cobra.Command {
-	return &cobra.Command{
-		Use: "show ID", Short: "Show a review, and what it still lacks", Args: term.Exactly(1),
-		Example: "  andon postmortems show i-1",
+	var full bool
+	cmd := &cobra.Command{
+		Use: "show ID", Short: "Show a postmortem and what is left to fill in", Args: term.Exactly(1),
+		Example: "  andon postmortems show i-1\n  andon postmortems show i-1 --full",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, path(args[0]), func(v *api.AfterAction) error {
-				c.Printf("After-action review: %s\n%s\n", document.Plain(v.Title), term.Lines(strings.Join(slicesx.Map(document.Head(v), term.Tidy), "\n")))
+				c.Printf("Postmortem: %s\n%s\n", document.Plain(v.Title), term.Lines(strings.Join(slicesx.Map(document.Head(v), term.Tidy), "\n")))
 				for _, s := range document.Sections(v) {
-					c.printSection(&s)
+					if full || !s.Detail {
+						c.printSection(&s)
+					}
 				}
-				c.Printf("\n")
+				if c.Printf("\n"); !full {
+					c.Printf("To include all corrections, approvals, notices and audit log entries: andon postmortems show %s --full\n", v.ID)
+				}
 				return c.printNext(v)
 			})
 		},
 	}
+	cmd.Flags().BoolVar(&full, "full", false, "include empty sections, and all corrections, approvals, notices and audit log entries")
+	return cmd
 }
 
 func (c *command) printSection(s *document.Section) {
@@ -89,27 +98,34 @@ func (c *command) printSection(s *document.Section) {
 
 // printNext prints the state of a review, with the commands that bring it further.
 func (c *command) printNext(v *api.AfterAction) error {
-	c.Printf("%s: %s\n", v.ID, document.StandingOf(v))
+	c.Printf("Postmortem %s: %s.\n", v.ID, document.StandingOf(v))
+	next := ""
 	for _, item := range v.Missing {
 		do := document.Command(v.ID, item)
 		if item == "plan" && v.Plan.YAML != "" && !v.Plan.Applied {
 			do = "andon postmortems patch " + v.ID + " plan"
 		}
-		c.Printf("  missing: %-25s %s\n", strings.ToLower(document.Titles[item]), do)
+		if next == "" {
+			next = do
+			c.Printf("Left to fill in\n")
+		}
+		c.Printf("  %-20s  %s\n", document.Titles[item], do)
 	}
-	if len(v.Missing) == 0 && v.State == afteraction.Draft {
-		c.Printf("next: andon postmortems complete %s\n", v.ID)
-	} else if len(v.Missing) == 0 && len(v.Changed) > 0 {
-		c.Printf("to complete it with these changes: andon postmortems complete %s\n", v.ID)
+	if slices.Contains(v.Missing, "origins") {
+		c.Printf("CAUSE is %s.\n", words.Either(afteraction.Origins.Names()))
 	}
+	if next == "" && (v.State == afteraction.Draft || len(v.Changed) > 0) {
+		next = "andon postmortems complete " + v.ID
+	}
+	c.PrintNext(next)
 	return nil
 }
 
 func (c *command) exportCmd() *cobra.Command {
 	var format, file string
 	cmd := &cobra.Command{
-		Use: "export ID", Short: "Export a review as Markdown, HTML or JSON", Args: term.Exactly(1),
-		Long:    "Export a review. Personal notes and entries with a need-to-know of their own are left out.",
+		Use: "export ID", Short: "Export a postmortem as Markdown, HTML or JSON", Args: term.Exactly(1),
+		Long:    "Export a postmortem to share or archive it. The export carries the strictest sharing label (TLP) of\nits content. It leaves out personal notes and entries with their own need-to-know restriction.",
 		Example: "  andon postmortems export i-1 -f i-1.md\n  andon postmortems export i-1 --format html > i-1.html",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if format == "" && c.Output == "json" {
@@ -124,15 +140,15 @@ func (c *command) exportCmd() *cobra.Command {
 			return c.Save(file, func(w io.Writer) error { return c.Copy(cmd.Context(), path(args[0])+"/export"+query, w) })
 		},
 	}
-	cmd.Flags().StringVar(&format, "format", "", "markdown, html, json, or patch: the change of the plan as a diff (default: by the file's name, else markdown)")
+	cmd.Flags().StringVar(&format, "format", "", "markdown, html, json, or patch for the proposed plan change as a diff (default: from the file extension, or markdown)")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this new `file` instead of standard output")
 	return cmd
 }
 
 func (c *command) patchCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "patch ID FOLDER", Short: "Write the proposed change into the plan's folder", Args: term.Exactly(2),
-		Long:    "Write the change that a review proposes into the plan's folder, as one more file. Nothing is in\nforce until you apply the plan.",
+		Use: "patch ID FOLDER", Short: "Write a postmortem's proposed plan change to your plan folder", Args: term.Exactly(2),
+		Long:    "Add a file to your plan folder with the threat, trigger or playbook that the plan lacked during the\nincident. Callers and filter patterns become variables. Nothing takes effect until you apply the plan.",
 		Example: "  andon postmortems patch i-1 plan",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var v api.AfterAction
@@ -146,15 +162,15 @@ func (c *command) patchCmd() *cobra.Command {
 			case c.Output == "json":
 				return c.JSON(map[string]any{"file": file, "changes": v.Plan.Changes, "by_hand": v.Plan.ByHand})
 			case file == "":
-				c.Printf("nothing was written. %s\n", v.Plan.Says)
+				c.Printf("No file was written. %s\n", v.Plan.Says)
 			default:
-				c.Printf("wrote %s, which adds %s\n", file, strings.Join(v.Plan.Changes, "; "))
+				c.Printf("Wrote %s, which adds %s.\n", file, strings.Join(v.Plan.Changes, "; "))
 			}
 			for _, change := range v.Plan.ByHand {
-				c.Printf("by hand: %s\n", change)
+				c.Printf("Manual change: %s\n", change)
 			}
 			if file != "" {
-				c.Printf("next: edit it, then %s\nthen: %s\n", words.Command("plan", "check", args[1]), words.Command("plan", "apply", args[1], "--reason", "after-action review of "+v.ID))
+				c.Printf("Review and edit the file, then check the plan: %s\nnext: %s\n", words.Command("plan", "check", args[1]), words.Command("plan", "apply", args[1], "--reason", "postmortem of "+v.ID))
 			}
 			return nil
 		},
@@ -165,7 +181,7 @@ func (c *command) patchCmd() *cobra.Command {
 // with which the plan cannot be loaded.
 func writePatch(folder string, p *api.PlanPatch) (string, error) {
 	if _, err := plan.Load(os.DirFS(folder)); err != nil {
-		return "", term.WithHint(errors.New(folder+" is not a valid plan: "+err.Error()), words.Command("plan", "check", folder))
+		return "", term.WithHint(errors.New("the folder "+folder+" does not contain a valid plan: "+err.Error()), words.Command("plan", "check", folder))
 	}
 	if p.YAML == "" {
 		return "", nil
@@ -173,7 +189,7 @@ func writePatch(folder string, p *api.PlanPatch) (string, error) {
 	file := filepath.Join(folder, filepath.Base(p.File))
 	out, err := os.OpenFile(file, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, fs.ErrExist) {
-		return "", term.WithHint(errors.New(file+" exists already, and was not changed"), words.Command("plan", "check", folder))
+		return "", term.WithHint(errors.New("the file "+file+" already exists, so nothing was written"), words.Command("plan", "check", folder))
 	} else if err != nil {
 		return "", err
 	}
@@ -182,7 +198,7 @@ func writePatch(folder string, p *api.PlanPatch) (string, error) {
 		_, err = plan.Load(os.DirFS(folder))
 	}
 	if err != nil {
-		err = term.WithHint(errors.New("the change does not fit this folder, so nothing was written: "+err.Error()), words.Command("plan", "diff", folder))
+		err = term.WithHint(errors.New("the proposed change could not be added to the plan in this folder, so nothing was written: "+err.Error()), words.Command("plan", "diff", folder))
 		return "", errors.Join(err, os.Remove(file))
 	}
 	return file, nil
@@ -190,10 +206,10 @@ func writePatch(folder string, p *api.PlanPatch) (string, error) {
 
 func (c *command) actionsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "actions", Short: "List the open actions of all reviews", Args: cobra.NoArgs,
+		Use: "actions", Short: "List the open action items of all postmortems", Args: cobra.NoArgs,
 		Example: "  andon postmortems actions",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/after-actions/actions", "actions", "no action is open", []string{"REVIEW", "ID", "OWNER", "DUE", "WHAT"}, func(a *api.CorrectiveAction) []string {
+			return term.List(c.Command, cmd, "/after-actions/actions", "actions", "No action items are open.", []string{"POSTMORTEM", "ID", "OWNER", "DUE", "ACTION"}, func(a *api.CorrectiveAction) []string {
 				due := term.Until(a.Due, c.Now())
 				if a.Late {
 					due += ", OVERDUE"
@@ -206,11 +222,12 @@ func (c *command) actionsCmd() *cobra.Command {
 
 func (c *command) causesCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "causes", Short: "Count the causes in the reviews of the last year", Args: cobra.NoArgs,
+		Use: "causes", Short: "Count the causes in the past year's postmortems", Args: cobra.NoArgs,
 		Example: "  andon postmortems causes",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/after-actions/causes", "causes", "no review names a cause", []string{"QUESTION", "CAUSE", "TIMES", "OPEN ACTIONS", "REVIEWS"}, func(n *api.CauseCount) []string {
-				return []string{strings.ReplaceAll(n.Question, "_", " "), n.Cause, strconv.Itoa(len(n.Reviews)), strconv.Itoa(n.OpenActions), c.Cut(strings.Join(n.Reviews, ", "), 60)}
+			return term.List(c.Command, cmd, "/after-actions/causes", "causes", "No postmortem from the past year names a cause.", []string{"TYPE", "CAUSE", "COUNT", "OPEN ACTIONS", "POSTMORTEMS"}, func(n *api.CauseCount) []string {
+				kind := cmp.Or(map[string]string{"origin": "root cause", "let_through": "contributing factor"}[n.Question], n.Question)
+				return []string{kind, n.Cause, strconv.Itoa(len(n.Reviews)), strconv.Itoa(n.OpenActions), c.Cut(strings.Join(n.Reviews, ", "), 60)}
 			})
 		},
 	}

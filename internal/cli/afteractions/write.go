@@ -20,7 +20,7 @@ func names(of afteraction.Choices) string { return strings.Join(of.Names(), ", "
 func (c *command) answerCmd() *cobra.Command {
 	var x api.AfterActionFindings
 	cmd := &cobra.Command{
-		Use: "answer ID", Short: "Add causes and findings to a review", Args: term.Exactly(1),
+		Use: "answer ID", Short: "Add causes and lessons to a postmortem", Args: term.Exactly(1),
 		Example: `  andon postmortems update i-1 --origin misuse --surprised "the key was a year old" --went-well "the trigger fired"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			for _, list := range [][]string{x.Origins, x.LetThrough} {
@@ -32,12 +32,12 @@ func (c *command) answerCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&x.Origins, "origin", nil, "where it came from, one or more `answers`: "+names(afteraction.Origins))
-	f.StringSliceVar(&x.LetThrough, "let-through", nil, "what let it through, in place of the drafted `answers`: "+names(afteraction.LetThrough))
-	f.StringVar(&x.Surprised, "surprised", "", "what surprised you")
-	f.StringVar(&x.WentWell, "went-well", "", "what went well")
-	f.StringVar(&x.Plan, "plan", "", "what changes in the plan, or why the proposed change is not made")
-	f.StringVar(&x.NoActions, "no-actions", "", "why no action is needed")
+	f.StringSliceVar(&x.Origins, "origin", nil, "root `causes` of the incident, one or more of: "+names(afteraction.Origins))
+	f.StringSliceVar(&x.LetThrough, "let-through", nil, "contributing `factors`, which replace those that Andon drafted: "+names(afteraction.LetThrough))
+	f.StringVar(&x.Surprised, "surprised", "", "what surprised you during the incident")
+	f.StringVar(&x.WentWell, "went-well", "", "what went well during the response")
+	f.StringVar(&x.Plan, "plan", "", "what you will change in the plan, or why you reject the proposed change")
+	f.StringVar(&x.NoActions, "no-actions", "", "why the postmortem needs no action items")
 	return cmd
 }
 
@@ -59,11 +59,9 @@ func (c *command) actionCmd() *cobra.Command {
 	var due, done, drop string
 	var reopen bool
 	cmd := &cobra.Command{
-		Use: "action ID TEXT|ACTION", Short: "Add an action to a review, or change one", Args: term.Exactly(2),
-		Long: `Add an action to a review, or change the one with an id such as ac-1. Without an owner and a date it
-is only an idea. Evidence is a version of the plan such as plan:3, the id of a drill, a regression case
-or a triage case, or a URL.`,
-		Example: "  andon postmortems action i-1 \"rotate keys after 90 days\" --owner ann --due 14d\n  andon postmortems action i-1 ac-1 --done plan:3",
+		Use: "action ID TEXT|ACTION", Short: "Add or update an action item of a postmortem", Args: term.Exactly(2),
+		Long:    actionHelp,
+		Example: "  andon postmortems action i-1 \"rotate API keys after 90 days\" --owner me --due 14d\n  andon postmortems action i-1 ac-1 --done plan:3",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if actionID.MatchString(args[1]) {
 				x.ID = strings.ToLower(args[1])
@@ -83,21 +81,21 @@ or a triage case, or a URL.`,
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, path(args[0])+"/actions", x, func(a *api.CorrectiveAction) error {
 				if c.Printf("%s\n", document.Action(a)); afteraction.IsIdea(a) && a.Status == afteraction.ActionOpen {
-					c.Printf("it is only an idea until it has an owner and a date: %s\n", words.Command("postmortems", "action", a.Review, a.ID, "--owner", "me", "--due", "14d"))
+					c.Printf("Andon sends no reminders until this action item has an owner and a due date.\nnext: %s\n", words.Command("postmortems", "action", a.Review, a.ID, "--owner", "me", "--due", "14d"))
 				}
 				return nil
 			})
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&x.Text, "text", "", "a new text for an existing action")
-	f.StringVar(&x.Owner, "owner", "", "the operator who does it, or me")
-	f.StringVar(&due, "due", "", "by when, such as 14d or 2027-01-31")
-	f.StringVar(&x.Evidence, "evidence", "", "where it can be followed")
-	f.StringVar(&x.Reason, "reason", "", "why its date moves back")
-	f.StringVar(&done, "done", "", "it is done, with this `evidence`")
-	f.StringVar(&drop, "drop", "", "it is not done, for this `reason`")
-	f.BoolVar(&reopen, "reopen", false, "it is open again")
+	f.StringVar(&x.Text, "text", "", "new description for an existing action item")
+	f.StringVar(&x.Owner, "owner", "", "operator who is responsible for the action item, or \"me\"")
+	f.StringVar(&due, "due", "", "due date, such as 14d or 2027-01-31")
+	f.StringVar(&x.Evidence, "evidence", "", "URL or ID where the work is tracked")
+	f.StringVar(&x.Reason, "reason", "", "reason for postponing the due date")
+	f.StringVar(&done, "done", "", "mark the action item as done, with this `evidence` (a URL, an ID or plan:N)")
+	f.StringVar(&drop, "drop", "", "drop the action item for this `reason`")
+	f.BoolVar(&reopen, "reopen", false, "reopen an action item that was done or dropped")
 	cmd.MarkFlagsMutuallyExclusive("done", "drop", "reopen")
 	return cmd
 }
@@ -107,15 +105,13 @@ func (c *command) discloseCmd() *cobra.Command {
 	var until string
 	answers := map[string]*string{}
 	cmd := &cobra.Command{
-		Use: "disclose ID public|limited|deferred|withheld", Short: "Decide what is disclosed, and to whom", Args: term.Exactly(2),
-		Long: `Record the decision on disclosure. It sends nothing. public and limited (customers, partners, peers or
-authorities) need the text, and answers to three questions about it. A public text is refused if an
-answer is yes, or if it names a caller of the incident or repeats a pattern of its filters.`,
+		Use: "disclose ID public|limited|deferred|withheld", Short: "Record whether and how you will disclose an incident", Args: term.Exactly(2),
+		Long: discloseHelp,
 		Example: "  andon postmortems disclose i-1 deferred --until 30d --reason \"other providers have not fixed it\"\n" +
 			"  andon postmortems disclose i-1 public --reason \"customers have asked\" --text \"A stolen key was blocked.\" --teaches-attack no --still-open no --identifies no",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			x.Decision, x.Hazards = args[1], map[string]bool{}
-			if err := c.Need(&x.Reason, "--reason", "why"); err != nil {
+			if err := c.Need(&x.Reason, "--reason", "why you made this decision"); err != nil {
 				return err
 			}
 			for _, h := range afteraction.Hazards {
@@ -123,7 +119,7 @@ answer is yes, or if it names a caller of the incident or repeats a pattern of i
 				if *answer == "yes" || *answer == "no" {
 					x.Hazards[h.Name] = *answer == "yes"
 				} else if *answer != "" || x.Text != "" {
-					return term.Usagef(flag+" no", "%s has to be yes or no. %s", flag, h.Says)
+					return term.Usagef("Add "+flag+" yes or "+flag+" no.", "%s must answer this question about the disclosure with yes or no: %s", flag, h.Says)
 				}
 			}
 			if x.Until, err = c.date("--until", until); err != nil {
@@ -131,16 +127,16 @@ answer is yes, or if it names a caller of the incident or repeats a pattern of i
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, path(args[0])+"/disclosure", x, func(v *api.AfterAction) error {
 				if send := document.Publish(v); send != "" {
-					c.Printf("nothing was sent; to send it: %s\n", send)
+					c.Printf("Recorded the disclosure decision. Nothing has been sent yet. To send the text: %s\n", send)
 				}
 				return c.printNext(v)
 			})
 		},
 	}
 	f := cmd.Flags()
-	term.RequireReason(f, &x.Reason, "why")
-	f.StringVar(&x.Text, "text", "", "what is disclosed")
-	f.StringVar(&until, "until", "", "when a deferred decision is made, such as 30d or 2027-01-31")
+	term.RequireReason(f, &x.Reason, "reason for the disclosure decision")
+	f.StringVar(&x.Text, "text", "", "text to disclose; required for public and limited")
+	f.StringVar(&until, "until", "", "when to revisit a deferred decision, such as 30d or 2027-01-31")
 	for _, h := range afteraction.Hazards {
 		answers[h.Name] = f.String(strings.ReplaceAll(h.Name, "_", "-"), "", "yes or no: "+h.Says)
 	}
@@ -150,12 +146,12 @@ answer is yes, or if it names a caller of the incident or repeats a pattern of i
 func (c *command) completeCmd() *cobra.Command {
 	var x api.AfterActionCompletion
 	cmd := &cobra.Command{
-		Use: "complete ID", Short: "Complete a review; its actions stay open until they are done", Args: term.Exactly(1),
+		Use: "complete ID", Short: "Mark a postmortem as complete", Long: completeHelp, Args: term.Exactly(1),
 		Example: "  andon postmortems complete i-1\n  andon postmortems complete c-7 --waive \"the stop was a test\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, path(args[0])+"/complete", x, c.printNext)
 		},
 	}
-	cmd.Flags().StringVar(&x.Waive, "waive", "", "no review is needed, for this `reason`; not for SEV-1 and SEV-2")
+	cmd.Flags().StringVar(&x.Waive, "waive", "", "skip the postmortem for this `reason`; not allowed for SEV-1 and SEV-2")
 	return cmd
 }

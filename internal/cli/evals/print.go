@@ -12,13 +12,18 @@ import (
 )
 
 func (c *command) printCase(v *api.EvaluationView) {
-	fix := cmp.Or(v.FixVersion, "the version that is served")
+	fix := cmp.Or(v.FixVersion, "the version that callers get")
 	if len(v.Keep) > 0 {
 		fix += " with " + strings.Join(v.Keep, ", ")
 	}
-	c.Printf("%s  %s, of %s\n", v.ID, v.Name, v.Incident)
-	c.Printf("  %s of %s on %s, judged by %s\n", term.Plural(int64(v.Runs), "run"), term.Plural(int64(v.Requests), "request"), cmp.Or(v.IncidentVersion, v.Model), v.Judge)
-	c.Printf("  the fix: %s\n", fix)
+	term.Row(c.Command, "Old version", cmp.Or(v.IncidentVersion, v.Model))
+	term.Row(c.Command, "Fix", fix)
+	term.Row(c.Command, "Test", term.Plural(int64(v.Runs), "run")+" of "+term.Plural(int64(v.Requests), "request"))
+	term.Row(c.Command, "Judge", v.Judge)
+}
+
+func (c *command) printRunHint(id string) {
+	c.PrintNext("andon evals run " + id + ` --reason "test the fix"`)
 }
 
 func (c *command) printAllowance(v *api.EvaluationView) {
@@ -26,9 +31,10 @@ func (c *command) printAllowance(v *api.EvaluationView) {
 	if u == nil {
 		return
 	}
-	c.Printf("%s may make %s until %s; used: %d and $%.4f\n", v.ID, evaluation.Bounds(u.Calls, u.Dollars), c.Clock(u.Until), u.UsedCalls, u.UsedDollars)
+	c.Printf("Eval %s may use %s until %s. So far it has used %s and $%.4f.\n", v.ID, evaluation.Bounds(u.Calls, u.Dollars),
+		u.Until.UTC().Format("2006-01-02 15:04 UTC"), term.Plural(int64(u.UsedCalls), "request"), u.UsedDollars)
 	if len(u.Except) > 0 {
-		c.Printf("  its calls are excepted from %s until then; to end that: andon evals stop %s\n", strings.Join(u.Except, ", "), v.ID)
+		c.Printf("Until then, the eval's requests are exempt from %s. To end the exception: andon evals stop %s\n", strings.Join(u.Except, ", "), v.ID)
 	}
 }
 
@@ -52,34 +58,43 @@ func progress(v *api.EvaluationView) string {
 func (c *command) printVerdict(v *api.EvaluationView) {
 	if len(v.Results) > 0 {
 		r := &v.Results[0]
-		c.Printf("%s: %s\n", r.State, r.Summary)
+		outcome := map[string]string{evaluation.Passed: "passed", evaluation.Failed: "failed", evaluation.Unknown: "was inconclusive"}[r.State]
+		c.Printf("Eval %s %s: %s.\n", v.ID, cmp.Or(outcome, "is "+r.State), r.Summary)
 		if r.Gateway != "" {
-			c.Printf("  %s through %s, $%.4f\n", term.Plural(int64(r.Calls), "call"), r.Gateway, r.Dollars)
+			c.Printf("The eval sent %s through gateway %s, which cost $%.4f.\n", term.Plural(int64(r.Calls), "request"), r.Gateway, r.Dollars)
 		}
 		if f := r.Fallback; f.Why != "" {
-			c.Printf("  the fallback %s is not tested: %s\n", f.Model, f.Why)
+			c.Printf("The fallback model %s was not fully tested: %s.\n", f.Model, f.Why)
 		} else if f.Runs > 0 {
-			c.Printf("  the fallback %s fails %d of %d\n", f.Model, f.Failed, f.Runs)
-		}
-		if v.Why == r.Summary {
-			c.Printf("eval['%s'] is %s\n", v.Name, v.Holds)
-			return
+			c.Printf("The fallback model %s failed %d of %d runs.\n", f.Model, f.Failed, f.Runs)
 		}
 	}
-	c.Printf("eval['%s'] is %s: %s\n", v.Name, v.Holds, v.Why)
+	switch {
+	case v.Holds == evaluation.Yes:
+	case len(v.Results) > 0 && v.Why == v.Results[0].Summary:
+		c.Printf("warning: Until eval %s passes, it blocks restorations of incident %s.\n", v.ID, v.Incident)
+	default:
+		c.Printf("warning: Eval %s does not count as passed: %s.\n", v.ID, v.Why)
+	}
 }
 
 func (c *command) printAll(v *api.EvaluationView) {
+	c.Printf("%s  %s\n", v.ID, v.Name)
+	term.Row(c.Command, "Incident", v.Incident)
 	c.printCase(v)
-	c.Printf("  its file: andon incidents fetch %s %s --to %s.yaml\n", v.Incident, v.Attachment, v.Name)
+	term.Row(c.Command, "Gate value", fmt.Sprintf("eval['%s'] is %s", v.Name, v.Holds))
+	term.Row(c.Command, "File", fmt.Sprintf("andon incidents fetch %s %s --to %s.yaml", v.Incident, v.Attachment, v.Name))
 	c.printAllowance(v)
 	c.printVerdict(v)
+	if len(v.Results) == 0 {
+		c.printRunHint(v.ID)
+	}
 	if len(v.Results) < 2 {
 		return
 	}
-	rows := [][]string{{"RUN", "WHEN", "BY", "STATE", "RESULT", "REASON"}}
+	rows := [][]string{{"RUN", "TIME", "OPERATOR", "STATE", "RESULT", "REASON"}}
 	for _, r := range v.Results {
-		rows = append(rows, []string{strconv.Itoa(r.Number), c.Clock(r.AskedAt), c.Person(r.By), r.State, r.Summary, term.Dash(r.Reason)})
+		rows = append(rows, []string{strconv.Itoa(r.Number), term.Until(r.AskedAt, c.Now()), c.Person(r.By), r.State, r.Summary, term.Dash(r.Reason)})
 	}
 	c.Printf("\n")
 	term.Table(c.Stdout, rows)

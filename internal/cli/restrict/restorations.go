@@ -16,25 +16,46 @@ import (
 	"andon/api"
 	apiclient "andon/api/client"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 	"andon/recovery/stage"
 )
 
 func restorationPath(id string) string { return "/restorations/" + url.PathEscape(id) }
 
 func (c *command) restorationsCmd() *cobra.Command {
-	cmd := &cobra.Command{Use: "restorations", Short: "Follow, pause and tighten access that returns in stages",
-		Long: "andon restore c-31 starts a restoration. Its stages open by themselves, and a breach closes them."}
-	cmd.AddCommand(c.restorationsLsCmd(), &cobra.Command{
-		Use: "show ID", Short: "Show a restoration: its stages, and what each gate knows", Args: term.Exactly(1), Example: "  andon restorations show rs-1",
+	cmd := &cobra.Command{Use: "restorations", Short: "Follow and control corrections that are being lifted in stages",
+		Long: `A restoration lifts corrections for a growing share of callers. Each stage opens when the previous
+one passes its gates, and closes again if Andon sees trouble. To start one: andon restore ID`,
+		Example: "  andon restorations list --open\n  andon restorations show rs-1 --follow"}
+	pause := c.restorationVerb("pause", "Stop a restoration from opening more stages", "wait for the night shift", false, nil)
+	pause.Long = "Stop a restoration from opening more stages until you resume it. Open stages stay open, and Andon\nstill closes them if their breach gate becomes true."
+	advance := c.restorationVerb("advance", "Open the next stage without waiting for the gates", "checked with the only customer", true, nil)
+	advance.Long = `Treat the current stage of a restoration as passed, and open the next one. After the last stage,
+this lifts the corrections. It needs the same approvals as a lift, and is refused while an eval has
+not passed or a criterion for lifting is not met.`
+	abort := c.restorationVerb("abort", "End a restoration and restrict all its callers again", "the fix does not work", false, nil)
+	cmd.AddCommand(c.restorationsLsCmd(), c.restorationsShowCmd(), pause, advance, c.overrideCmd(), abort, c.tightenCmd(), c.resumeCmd())
+	return cmd
+}
+
+func (c *command) restorationsShowCmd() *cobra.Command {
+	var follow bool
+	cmd := &cobra.Command{
+		Use: "show ID", Short: "Show the stages, gates and history of a restoration", Args: term.Exactly(1),
+		Example: "  andon restorations show rs-1\n  andon restorations show rs-1 --follow",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, restorationPath(args[0]), func(v *api.Restoration) error { c.printRestoration(v, true); return nil })
+			ctx, path := cmd.Context(), restorationPath(args[0])
+			if !follow {
+				return term.Show(c.Command, cmd, path, func(v *api.Restoration) error { c.printRestoration(ctx, v, true); return nil })
+			}
+			var v api.Restoration
+			if err := c.Call(ctx, http.MethodGet, path, nil, &v); err != nil {
+				return err
+			}
+			return c.followRestoration(ctx, &v)
 		},
-	},
-		c.restorationVerb("pause", "Open no further stage; a breach still closes the open ones", "wait for the night shift", false, nil),
-		c.restorationVerb("advance", "Open the next stage without waiting for the gates; needs approval as a lift does", "checked with the only customer", true, nil),
-		c.overrideCmd(),
-		c.restorationVerb("abort", "Close every stage and end the restoration", "the fix does not work", false, nil),
-		c.tightenCmd(), c.resumeCmd())
+	}
+	cmd.Flags().BoolVar(&follow, "follow", false, followUsage)
 	return cmd
 }
 
@@ -42,11 +63,11 @@ func (c *command) restorationsLsCmd() *cobra.Command {
 	var open bool
 	var limit int
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List restorations, the newest first", Args: cobra.NoArgs, Example: "  andon restorations list --open",
+		Use: "ls", Short: "List restorations, newest first", Args: cobra.NoArgs, Example: "  andon restorations list --open",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, fmt.Sprintf("/restorations?limit=%d&open=%t", limit, open), func(list *api.RestorationList) error {
 				if len(list.Restorations) == 0 {
-					c.Printf("no restorations\n")
+					c.Printf("No restorations found.\n")
 					return nil
 				}
 				rows := [][]string{{"ID", "STATE", "STAGE", "CORRECTIONS", "REQUESTED", "NEXT"}}
@@ -62,8 +83,8 @@ func (c *command) restorationsLsCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&open, "open", false, "only those that have not ended")
-	cmd.Flags().IntVar(&limit, "limit", 50, "how many, at most 500")
+	cmd.Flags().BoolVar(&open, "open", false, "list only restorations that have not ended")
+	cmd.Flags().IntVar(&limit, "limit", 50, "maximum number of restorations to list, up to 500")
 	return cmd
 }
 
@@ -80,7 +101,7 @@ func (c *command) restorationVerb(name, short, example string, loosens bool, bod
 					return err
 				}
 			}
-			return c.sendRestoration(cmd.Context(), restorationPath(args[0])+"/"+name+term.BreakGlassQuery(glass), ask, wait)
+			return c.sendRestoration(cmd.Context(), restorationPath(args[0])+"/"+name+term.BreakGlassQuery(glass), ask, wait, false)
 		},
 	}
 	term.AddReason(cmd, &reason)
@@ -91,14 +112,19 @@ func (c *command) restorationVerb(name, short, example string, loosens bool, bod
 }
 
 func (c *command) overrideCmd() *cobra.Command {
-	const short = "Continue despite the evals and criteria that hold it now; needs approval as a lift does"
+	const short = "Continue a restoration despite failing evals or unmet criteria"
 	const example = "the eval tests an unrelated fault"
 	cmd := c.restorationVerb("override", short, example, true, func(_ context.Context, _, reason string) (any, error) {
 		err := c.Need(&reason, "--reason", example)
 		return api.Lift{Reason: reason}, err
 	})
+	cmd.Long = `Let a restoration continue although an eval has not passed or a criterion for lifting is not met.
+An override needs the same approvals as a lift, and appears in the audit log and the postmortem.
+
+It covers only what is unmet now, and ends if the restoration is breached or tightened. It does not
+affect a gate that names the eval, such as eval['moon'].`
 	reason := cmd.Flags().Lookup("reason")
-	reason.DefValue, reason.Usage = "", "why access can return anyway (required)"
+	reason.DefValue, reason.Usage = "", "why it is safe to restore access anyway (required)"
 	_ = reason.Value.Set("") // a string flag accepts every value
 	return cmd
 }
@@ -106,20 +132,21 @@ func (c *command) overrideCmd() *cobra.Command {
 func (c *command) tightenCmd() *cobra.Command {
 	var to int
 	var cmd *cobra.Command
-	cmd = c.restorationVerb("tighten", "Restrict again at once: close the widest stage, or all after --to", "complaints are rising", false, func(_ context.Context, _, reason string) (any, error) {
+	cmd = c.restorationVerb("tighten", "Close the latest stage and restrict its callers again", "complaints are rising", false, func(_ context.Context, _, reason string) (any, error) {
 		ask := api.TightenRestoration{Reason: reason}
 		if cmd.Flags().Changed("to") {
 			ask.Step = &to
 		}
 		return ask, nil
 	})
-	cmd.Flags().IntVar(&to, "to", 0, "the widest stage that stays open; 0 closes all (default: one less than now)")
+	cmd.Long = "Close the latest stage of a restoration immediately, or every stage after --to. A stage that has not\npassed always closes. Resuming afterward needs the same approvals as a lift."
+	cmd.Flags().IntVar(&to, "to", 0, "number of the last stage to keep open, or 0 to close all (default: the previous stage)")
 	return cmd
 }
 
 func (c *command) resumeCmd() *cobra.Command {
 	var flags stageFlags
-	cmd := c.restorationVerb("resume", "Go on after a pause; after a breach, or with other stages, it needs approval again", "the fix is deployed", true, func(ctx context.Context, id, reason string) (any, error) {
+	cmd := c.restorationVerb("resume", "Continue a paused or tightened restoration", "the fix is deployed", true, func(ctx context.Context, id, reason string) (any, error) {
 		stages, err := flags.stages(func() (stage.Stages, error) {
 			var v api.Restoration
 			if err := c.Call(ctx, http.MethodGet, restorationPath(id), nil, &v); err != nil {
@@ -129,7 +156,9 @@ func (c *command) resumeCmd() *cobra.Command {
 		})
 		return api.ResumeRestoration{Reason: reason, Stages: stages}, err
 	})
-	cmd.Long = "Lets a paused or tightened restoration go on. The flags for stages apply to those that have not passed."
+	cmd.Long = `Continue a paused or tightened restoration. Flags such as --soak change the stages that have not
+passed, whose time and requests then count from zero. If the restoration was tightened or breached,
+or if you change its stages, resuming needs the same approvals as a lift.`
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error { return flags.located(run(cmd, args), c.Output) }
 	flags.add(cmd)
@@ -137,7 +166,7 @@ func (c *command) resumeCmd() *cobra.Command {
 }
 
 // sendRestoration sends a command, waits until gateways enforce its result, and prints that.
-func (c *command) sendRestoration(ctx context.Context, path string, body any, wait string) error {
+func (c *command) sendRestoration(ctx context.Context, path string, body any, wait string, follow bool) error {
 	cl, limit, err := c.Waiter(wait)
 	if err != nil {
 		return err
@@ -158,57 +187,44 @@ func (c *command) sendRestoration(ctx context.Context, path string, body any, wa
 		return &v, func() *api.Effect { return v.Effect }
 	})
 	if err != nil {
-		return term.Uncertain(fmt.Errorf("the command for %s was accepted, but it is unknown where it is enforced: %w", id, err), "")
+		return term.Uncertain(fmt.Errorf("the change to restoration %s was accepted, but Andon cannot tell which gateways enforce it: %w", id, err), "")
+	}
+	if follow && waits == nil && (len(pending) == 0 || limit == 0) {
+		return c.followRestoration(ctx, &v)
 	}
 	if c.Output == "json" {
 		err = c.JSON(&v)
-	} else if c.printRestoration(&v, false); len(pending) > 0 {
+	} else if c.printRestoration(ctx, &v, false); len(pending) > 0 {
 		c.Missing(pending, hope, limit)
 	}
 	switch {
 	case err == nil && waits != nil:
 		return term.Exits(term.ExitRefused, waits.Error())
 	case err == nil && len(pending) > 0 && limit > 0:
-		return term.Exits(term.ExitPending, "not yet enforced everywhere")
+		return term.Exits(term.ExitPending, "some gateways do not enforce the change yet")
 	}
 	return err
 }
 
 func (c *command) printStages(v *api.Restoration) {
-	rows := [][]string{{"  STAGE", "STATE", "SOAK", "CALLS", "FOR"}}
+	rows := [][]string{{"  STAGE", "CALLERS", "SOAK", "REQUESTS NEEDED", "STATE"}}
 	for i, x := range v.Steps {
-		rows = append(rows, []string{"  " + strconv.Itoa(i+1), x.Shown(), x.Soak.String(), strconv.FormatInt(x.Needs(), 10), c.Cut(x.Whom, 120)})
+		rows = append(rows, []string{"  " + strconv.Itoa(i+1), c.describeCallers(&x), x.Soak.String(), strconv.FormatInt(x.Needs(), 10), x.Shown()})
 	}
 	term.Table(c.Stdout, rows)
 }
 
-// printExpectedTraffic prints the stages of a preview, with the requests that each needs and can expect.
-func (c *command) printExpectedTraffic(v *api.Restoration) {
-	rows := [][]string{{"  STAGE", "CALLERS", "SOAK", "REQUESTS NEEDED", "EXPECTED"}}
-	for i, x := range v.Steps {
-		expected := "unknown"
-		if x.Expected != nil {
-			expected = strconv.FormatInt(*x.Expected, 10)
-		}
-		rows = append(rows, []string{"  " + strconv.Itoa(i+1), c.Cut(x.Whom, 120), x.Soak.String(), strconv.FormatInt(x.Needs(), 10), expected})
-	}
-	term.Table(c.Stdout, rows)
-	for _, t := range v.Traffic {
-		c.Printf("%s\n", t.Says)
-	}
-}
-
-// printConditions prints the evals and criteria that are unmet, and what notices will announce.
+// printConditions prints what notices will announce, and the evals and criteria that are unmet.
 func (c *command) printConditions(v *api.Restoration) {
+	for _, sentence := range v.Announce {
+		c.Printf("Notices to callers will say: %s\n", sentence)
+	}
 	for _, u := range v.Unmet {
 		if u.Overridden {
-			c.Printf("overridden: %s\n", u.Says)
+			c.Printf("warning: An override lets the restoration continue although %s.\n", u.Says)
 		} else {
-			c.Printf("HELD: %s\n", u.Says)
+			c.Printf("warning: No stage can open or pass, because %s.\n", u.Says)
 		}
-	}
-	for _, sentence := range v.Announce {
-		c.Printf("notices say: %s\n", sentence)
 	}
 }
 
@@ -233,47 +249,49 @@ func (c *command) printReadings(title string, all []stage.Reading) {
 }
 
 // printRestoration prints a restoration; in full also its gates and its history.
-func (c *command) printRestoration(v *api.Restoration, full bool) {
-	c.Printf("%s  %s  %s\n", v.ID, v.State, v.Says)
+func (c *command) printRestoration(ctx context.Context, v *api.Restoration, full bool) {
+	c.Printf("Restoration %s is %s: %s.\n", v.ID, v.State, v.Says)
 	if v.Why != "" {
-		c.Printf("%s: %s\n", strings.ReplaceAll(v.Cause, "_", " "), v.Why)
+		c.Printf("Cause (%s): %s\n", strings.ReplaceAll(v.Cause, "_", " "), v.Why)
 	}
-	c.printStages(v)
+	if c.printStages(v); full {
+		c.printGatesAndHistory(v)
+	}
+	if v.Live() {
+		c.Printf("%s.\n", words.Capital(v.Next.Says))
+		for _, need := range v.Needs {
+			if v.Step == v.Proven && need != v.Next.Says { // the gates say the rest
+				c.Printf("  %s\n", need)
+			}
+		}
+	}
 	c.printConditions(v)
-	if full {
-		if v.Live() && v.Step > v.Proven {
-			c.printReadings(fmt.Sprintf("stage %d passes if all of these hold:", v.Step), v.Gates)
-		}
-		if v.Live() && v.Step > 0 {
-			c.printReadings(fmt.Sprintf("stage %d is breached if one of these holds, and then %s:", v.Step, afterClosing(v.OnBreach)), v.Breach)
-		}
-		if v.Live() && v.Step > 1 {
-			c.Printf("counts and gates cover only the callers that stage %d adds\n", v.Step)
-		}
-		c.Printf("stages from %s, digest %.12s\n", v.Source, v.Digest)
-		for _, h := range v.History {
-			c.Printf("  %s  %s  %s\n", c.Clock(h.At), h.By, c.Cut(h.Says, 200))
-		}
-	}
 	for _, w := range v.Warnings {
 		c.Printf("warning: %s\n", w)
 	}
 	if !v.Live() {
+		c.Next(ctx, v.Incident)
 		return
 	}
-	if c.Printf("next: %s\n", v.Next.Says); v.Next.Command != "" {
-		c.Printf("  %s\n", v.Next.Command)
-	}
-	for _, need := range v.Needs {
-		if v.Step == v.Proven && need != v.Next.Says { // the gates say the rest
-			c.Printf("  %s\n", need)
-		}
-	}
-	if !full {
-		c.Printf("what the gates know: andon restorations show %s\n", v.ID)
-	}
 	if v.Step > 0 {
-		c.Printf("to restrict again: andon restorations tighten %s\n", v.ID)
+		c.Printf("To restrict access again: andon restorations tighten %s\n", v.ID)
+	}
+	c.PrintNext(cmp.Or(v.Next.Command, "andon restorations show "+v.ID+" --follow"))
+}
+
+func (c *command) printGatesAndHistory(v *api.Restoration) {
+	if v.Live() && v.Step > v.Proven {
+		c.printReadings(fmt.Sprintf("Stage %d passes when all of these conditions are met:", v.Step), v.Gates)
+	}
+	if v.Live() && v.Step > 0 {
+		c.printReadings(fmt.Sprintf("If stage %d meets any of these conditions, %s:", v.Step, afterClosing(v.OnBreach)), v.Breach)
+	}
+	if v.Live() && v.Step > 1 {
+		c.Printf("These figures cover only the callers who got access back in stage %d.\n", v.Step)
+	}
+	c.Printf("The stages come from %s (digest %.12s).\nHistory\n", v.Source, v.Digest)
+	for _, h := range v.History {
+		c.Printf("  %s  %s  %s\n", c.Clock(h.At), h.By, c.Cut(h.Says, 200))
 	}
 }
 
@@ -281,5 +299,5 @@ func afterClosing(left int) string {
 	if left == 0 {
 		return "every stage closes"
 	}
-	return fmt.Sprint("it goes back to stage ", left)
+	return fmt.Sprint("the restoration returns to stage ", left)
 }

@@ -16,6 +16,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/recovery/stage"
 )
 
 func (c *command) restoreCmds() []*cobra.Command {
@@ -31,6 +32,7 @@ func (c *command) restoreCmd() *cobra.Command {
 		Use: "restore [ID…]", Short: "Lift corrections in stages while Andon watches for trouble",
 		Long: restoreHelp,
 		Example: `  andon restore i-1 --preview
+  andon restore i-1 --reason "the fix is deployed" --follow
   andon restore c-12 --stages 5%,25%,100% --soak 30m --reason "the fix is deployed"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			const example = "andon restore c-12 --preview"
@@ -41,9 +43,11 @@ func (c *command) restoreCmd() *cobra.Command {
 			case len(args) > 0 && reverts:
 				return term.Usagef("To lift corrections in stages, pass only their IDs. To return to an earlier state: "+revertExample, "You cannot combine IDs with --before, --revision or --at.")
 			case len(args) > 0:
-				return c.restoreInStages(cmd.Context(), args, &stages)
+				return c.restoreInStages(cmd, args, &stages)
 			case stages.given() != "" || stages.incident != "":
 				return term.Usagef(example, "%s applies only when you lift corrections in stages. Pass the ID of a correction or an incident.", cmp.Or(stages.given(), "--incident"))
+			case stages.follow:
+				return term.Usagef("andon restorations show rs-1 --follow", "--follow needs the ID of a correction or an incident to restore.")
 			case stages.announcement != api.Announcement{}:
 				return term.Usagef(example, "--new-version and --what-changed apply only when you lift corrections in stages. Pass the ID of a correction or an incident.")
 			case !reverts:
@@ -57,6 +61,7 @@ func (c *command) restoreCmd() *cobra.Command {
 		cmd.Flags().Lookup(name).Hidden = true
 	}
 	cmd.Flags().StringVar(&stages.incident, "incident", "", "ID of the incident whose signals and evals the gates check (default: the corrections' incident)")
+	cmd.Flags().BoolVar(&stages.follow, "follow", false, followUsage)
 	stages.add(cmd)
 	addAnnouncementFlags(cmd, &stages.announcement)
 	stages.addFlags(cmd)
@@ -64,7 +69,28 @@ func (c *command) restoreCmd() *cobra.Command {
 }
 
 const restoreHelp = `Lift corrections for a growing share of callers, so that a fix that does not work affects few of
-them. Pass the IDs of corrections, or the ID of an incident to lift all its active corrections.`
+them. Pass the IDs of corrections, or the ID of an incident to lift all its active corrections.
+
+Each stage opens when the previous one passes, and the last one lifts the corrections for everyone.
+A restoration needs the same approvals as a lift, once for all stages. No stage opens or passes
+until the incident's evals pass and the criteria of its decisions are met.
+
+The stages (at most 12) come from your flags, the playbook or the plan, in that order. By default
+they serve 10%, 50% and 100% of callers for 5m, 10m and 15m, need 20 requests each, and use these
+gates:
+
+  --pass    ` + stage.DefaultPass + `
+  --breach  ` + stage.DefaultBreach + `
+
+Gates are CEL expressions over served, errors, cut, refused, finds (filter and detector matches),
+error_rate, p95_ms, before.error_rate, before.p95_ms, probes, signals['TYPE'] and eval['NAME'].
+under(finds, served, 0.001) tests a rate with 95% confidence. Missing data never passes a gate.
+
+--stages gives every stage the soak time, request count and gates of the first stage, and drops any
+who, surfaces and cap. Percentages apply to verified identities, so users who are named only in a
+request's "user" field get access back together with their API key.
+
+With --follow, the command exits with 1 if the restoration is aborted or stops for an operator.`
 
 const revertExample = "andon corrections revert --before c-12 --preview"
 
@@ -178,8 +204,8 @@ func (c *command) restoreState(ctx context.Context, ask map[string]any, wait str
 			return err
 		}
 		c.printRestored(&v, false)
-		if !c.Confirm("Go on?") {
-			c.Printf("nothing was done\n")
+		if !c.Confirm("Revert these corrections?") {
+			c.Printf("Canceled. Nothing has changed.\n")
 			return term.Exits(term.ExitFailed, "not confirmed")
 		}
 	}
@@ -197,11 +223,10 @@ func (c *command) restoreState(ctx context.Context, ask map[string]any, wait str
 	}
 	c.printRestored(&v, !preview)
 	if preview {
-		c.Printf("nothing was done\n")
 		return nil
 	}
 	if !v.Done {
-		c.Printf("NOT the exact state: something else changed at the same time; look: andon corrections\n")
+		c.Printf("warning: Another change happened during the revert, so the result differs from the earlier state. Check it: andon corrections\n")
 	}
 	if len(moved) == 0 {
 		return nil
@@ -219,7 +244,7 @@ func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Rest
 		return &now, func() *api.Effect { return &now.Effect }
 	})
 	if err != nil {
-		return term.Uncertain(fmt.Errorf("the restoration was accepted; it is not known where it is enforced: %w", err), undoRestore(v))
+		return term.Uncertain(fmt.Errorf("the revert was accepted, but Andon cannot tell which gateways enforce it: %w", err), undoRestore(v))
 	}
 	if err := c.JSON(struct {
 		*api.Restored
@@ -230,7 +255,7 @@ func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Rest
 		return err
 	}
 	if len(pending) > 0 && wait > 0 {
-		return term.Exits(term.ExitPending, "not yet enforced everywhere")
+		return term.Exits(term.ExitPending, "some gateways do not enforce the change yet")
 	}
 	return nil
 }
@@ -241,29 +266,31 @@ func undoRestore(v *api.Restored) string {
 
 // printRestored prints each correction that a restoration changes, or has changed.
 func (c *command) printRestored(v *api.Restored, done bool) {
-	c.Printf("back to revision %d\n", v.ToRevision)
-	lift, reinstate := "lift", "bring back"
+	lift, reinstate, change := "Lift", "Reapply", "Revert"
 	if done {
-		lift, reinstate = "lifted", "reinstated"
+		lift, reinstate, change = "Lifted", "Reapplied", "Reverted"
+		c.Printf("Reverted all corrections to policy revision %d.\n", v.ToRevision)
+	} else {
+		c.Printf("Preview: revert all corrections to policy revision %d. Nothing has changed.\n", v.ToRevision)
 	}
 	for _, x := range []struct {
 		what string
 		rows []api.RestoreLine
-	}{{lift, v.Lift}, {reinstate, v.Reinstate}, {"set back", v.Change}} {
+	}{{lift, v.Lift}, {reinstate, v.Reinstate}, {change, v.Change}} {
 		for _, r := range x.rows {
-			c.Printf("  %-10s  %s  %s\n", x.what, r.ID, r.Says)
+			c.Printf("  %-9s  %s  %s\n", x.what, r.ID, r.Says)
 		}
 	}
-	for _, w := range v.Warnings {
-		c.Printf("  warning: %s\n", w.Detail)
-	}
 	if len(v.EndedSince) > 0 {
-		c.Printf("  ended by themselves since then, and stay ended: %s\n", strings.Join(v.EndedSince, ", "))
+		c.Printf("These corrections have since ended on their own and are not reapplied: %s.\n", strings.Join(v.EndedSince, ", "))
 	}
 	for _, l := range v.Left {
-		c.Printf("  not touched: %s\n", l)
+		c.Printf("Not reverted: %s\n", l)
 	}
 	if len(v.Lift)+len(v.Reinstate)+len(v.Change) == 0 {
-		c.Printf("  no correction is different\n")
+		c.Printf("The corrections already match that revision.\n")
+	}
+	for _, w := range v.Warnings {
+		c.Printf("warning: %s\n", w.Detail)
 	}
 }

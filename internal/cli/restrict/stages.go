@@ -15,7 +15,6 @@ import (
 	"github.com/spf13/pflag"
 
 	"andon/api"
-	"andon/authority"
 	"andon/internal/cli/term"
 	"andon/internal/lib/yamlfile"
 	"andon/recovery/stage"
@@ -31,14 +30,14 @@ type stageFlags struct {
 
 func (f *stageFlags) add(cmd *cobra.Command) {
 	f.set = pflag.NewFlagSet("stages", pflag.ContinueOnError)
-	f.set.StringVar(&f.file, "file", "", "YAML or JSON with steps, watch and unwatched, as under restoration in the plan")
-	f.set.StringVar(&f.shares, "stages", "", "shares of the callers, such as 10%,50%,100%; each gets the soak, calls and gates of the first stage, and no who or cap")
-	f.set.StringVar(&f.soak, "soak", "", "watched time of every stage, such as 10m")
-	f.set.Int64Var(&f.samples, "samples", 0, "calls that every stage needs")
-	f.set.StringVar(&f.pass, "pass", "", "CEL: every stage passes only if this is true; replaces its gate")
-	f.set.StringVar(&f.breach, "breach", "", "CEL: access is restricted again as soon as this is true; replaces the gate of every stage")
-	f.set.StringSliceVar(&f.watch, "watch", nil, "detectors whose matches count as finds")
-	f.set.StringVar(&f.unwatched, "unwatched", "", "how long a stage that has not passed stays open without data; default 5m")
+	f.set.StringVar(&f.file, "file", "", "YAML or JSON file with the stages, in the format of the plan's restoration section")
+	f.set.StringVar(&f.shares, "stages", "", "percentage of the restricted callers that each stage serves, such as 10%,50%,100%")
+	f.set.StringVar(&f.soak, "soak", "", "how long Andon watches each stage before it can pass, from 1s to 30d")
+	f.set.Int64Var(&f.samples, "samples", 0, "number of requests that each stage needs before it can pass")
+	f.set.StringVar(&f.pass, "pass", "", "CEL expression that must be true for a stage to pass; replaces the pass gate of every stage")
+	f.set.StringVar(&f.breach, "breach", "", "CEL expression that restricts access again once it is true; replaces the breach gate of every stage")
+	f.set.StringSliceVar(&f.watch, "watch", nil, `detectors that check every restored request; gates read their matches as "finds"`)
+	f.set.StringVar(&f.unwatched, "unwatched", "", "how long a stage that has not passed stays open without gateway data, from 2s to 24h (default 5m)")
 	cmd.Flags().AddFlagSet(f.set)
 }
 
@@ -69,7 +68,7 @@ func (f *stageFlags) stages(base func() (stage.Stages, error)) (s stage.Stages, 
 		for text := range strings.SplitSeq(f.shares, ",") {
 			share, err := term.ReadShare("", strings.TrimSpace(text))
 			if err != nil {
-				return s, term.Usagef("--stages 10%,50%,100%", "%q is not a share: %s", text, term.ShareBounds)
+				return s, term.Usagef("Use percentages above 0% and up to 100%, as in --stages 10%,50%,100%.", "%q in --stages is not a valid percentage.", text)
 			}
 			s.Steps = append(s.Steps, stage.Stage{Share: &share, By: first.By, Soak: first.Soak, Samples: first.Samples, Pass: first.Pass, Breach: first.Breach})
 		}
@@ -133,7 +132,7 @@ func readStages(file string) (s stage.Stages, err error) {
 		faults = append(faults, &r.Faults[i])
 	}
 	if faults == nil && len(s.Steps) == 0 {
-		return s, fmt.Errorf("%s has no steps", file)
+		return s, fmt.Errorf("the file %s defines no stages; list at least one under \"steps\"", file)
 	}
 	return s, errors.Join(faults...)
 }
@@ -153,11 +152,13 @@ type staged struct {
 	stageFlags
 	restoreFlags
 	incident     string
+	follow       bool
 	announcement api.Announcement
 }
 
 // restoreInStages starts a restoration of corrections, or of those of an incident.
-func (c *command) restoreInStages(ctx context.Context, ids []string, o *staged) (err error) {
+func (c *command) restoreInStages(cmd *cobra.Command, ids []string, o *staged) (err error) {
+	ctx := cmd.Context()
 	defer func() { err = o.located(err, c.Output) }()
 	cl, err := c.Client()
 	if err != nil {
@@ -186,16 +187,16 @@ func (c *command) restoreInStages(ctx context.Context, ids []string, o *staged) 
 		} else if c.Output == "json" {
 			return c.JSON(&would)
 		}
-		if c.printWould(&would); o.preview {
-			c.Printf("nothing was done\n")
+		if c.printRestorePreview(&would); o.preview {
+			c.printRestoreHints(&would, ids, cmd.LocalFlags())
 			return nil
-		} else if !c.Confirm("Go on?") {
-			c.Printf("nothing was done\n")
+		} else if !c.Confirm("Start this restoration?") {
+			c.Printf("Canceled. Nothing has changed.\n")
 			return term.Exits(term.ExitFailed, "not confirmed")
 		}
 	}
 	ask.Preview = false
-	return c.sendRestoration(ctx, "/restorations"+term.BreakGlassQuery(o.glass), ask, o.wait)
+	return c.sendRestoration(ctx, "/restorations"+term.BreakGlassQuery(o.glass), ask, o.wait, o.follow)
 }
 
 // correctionsOf replaces the ids of incidents by those of their corrections in force.
@@ -212,7 +213,7 @@ func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []str
 			}
 			own := slices.DeleteFunc(all.Corrections, func(v api.Correction) bool { return v.Incident != id || !v.CurrentStatus.EnforcedOrSuspended() })
 			if len(own) == 0 {
-				return nil, term.WithHint(errors.New(id+" has no correction in force"), "andon corrections")
+				return nil, term.WithHint(errors.New("incident "+id+" has no active corrections to lift"), "andon corrections")
 			}
 			for _, v := range own {
 				ids = append(ids, v.ID)
@@ -220,30 +221,4 @@ func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []str
 		}
 	}
 	return ids, nil
-}
-
-// printWould prints the preview of a restoration.
-func (c *command) printWould(v *api.Restoration) {
-	c.Printf("%s would end in %s, from %s\n", strings.Join(v.Corrections, ", "), term.Plural(int64(len(v.Steps)), "stage"), v.Source)
-	c.printExpectedTraffic(v)
-	c.printConditions(v)
-	for i, x := range v.Steps {
-		if i == 0 || x.Pass != v.Steps[i-1].Pass || x.Breach != v.Steps[i-1].Breach {
-			c.Printf("from stage %d on\n  passes if:   %s\n  breached if: %s\n", i+1, x.Pass, x.Breach)
-		}
-	}
-	c.Printf("a stage that has not passed closes after %s without data or without the control plane\n", v.Unwatched)
-	for _, need := range v.Needs {
-		c.Printf("stage 1 would wait: %s\n", need)
-	}
-	for _, w := range v.Warnings {
-		c.Printf("warning: %s\n", w)
-	}
-	switch t := v.Command; {
-	case t == nil:
-	case t.Problem != nil:
-		c.Printf("it would be REFUSED: %s\n", t.Problem.Detail)
-	case t.Outcome == "waits":
-		c.Printf("%s (%s) would have to approve it first\n", term.Plural(int64(t.Approvals), "other"), term.Either(authority.SetOf(t.Approvers...).Names()))
-	}
 }

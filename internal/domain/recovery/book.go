@@ -67,18 +67,18 @@ func (b *Book) Fold(m incident.Meta, e *Event) (next *Record, apply func(), err 
 	}
 	if e.Type == TypeBaseline {
 		if len(e.Corrections) != 1 || e.Before == nil {
-			return nil, nil, errors.New("a baseline needs one correction and its values")
+			return nil, nil, errors.New("a baseline entry in the audit log must name one correction and the error rate and latency before it")
 		}
 		return nil, func() { b.before[e.Corrections[0]] = e.Before }, nil
 	}
 	was := b.byID[e.ID]
 	for _, id := range e.Corrections {
 		if other := b.Of(id); was == nil && other != nil && other.Live() {
-			return nil, nil, fmt.Errorf("%s is being restored by %s", id, other.ID)
+			return nil, nil, fmt.Errorf("correction %s is already being lifted by restoration %s", id, other.ID)
 		}
 	}
 	if next, err = was.After(m, e); err != nil {
-		return nil, nil, fmt.Errorf("%s of %s: %w", e.Type, e.ID, err)
+		return nil, nil, fmt.Errorf("cannot apply event %s to restoration %s: %w", e.Type, e.ID, err)
 	}
 	return next, func() {
 		if b.byID[e.ID] = next; was == nil {
@@ -98,11 +98,11 @@ func (r *Record) After(m incident.Meta, e *Event) (*Record, error) {
 	var n Record
 	switch {
 	case (r == nil) != (e.Type == TypeRequested):
-		return nil, errors.New("a restoration is requested once, and first")
+		return nil, errors.New("a restoration's history must begin with exactly one request to start it")
 	case r == nil:
 		n = Record{ID: e.ID, Corrections: e.Corrections, Incident: e.Incident, Seed: e.Seed, Before: e.Before, State: Waiting}
 	case !r.Live():
-		return nil, errors.New("it has ended")
+		return nil, errors.New("the restoration has already ended")
 	default:
 		n = *r
 	}
@@ -116,7 +116,7 @@ func (r *Record) After(m incident.Meta, e *Event) (*Record, error) {
 	return &n, nil
 }
 
-var errState = errors.New("it is not possible in this state")
+var errState = errors.New("the restoration's current state does not allow this change")
 
 // take changes a copy of a record.
 func (r *Record) take(m incident.Meta, e *Event) error {
@@ -218,11 +218,11 @@ func (c *Count) acceptLoss(m incident.Meta) {
 
 func (r *Record) setStages(e *Event) error {
 	if e.Stages == nil || len(e.Stages.Steps) <= r.Proven {
-		return errors.New("no stage is left")
+		return errors.New("the restoration must have at least one stage that has not passed yet")
 	}
 	for _, x := range e.Stages.Steps {
 		if x.Share == nil || x.Samples == nil {
-			return errors.New("a stage lacks its defaults")
+			return errors.New("a stored restoration stage is missing its share of callers or its required number of requests")
 		}
 	}
 	r.Stages, r.Digest, r.Source = *e.Stages, e.Digest, cmp.Or(e.Source, r.Source)

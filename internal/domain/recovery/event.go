@@ -92,54 +92,54 @@ func (e *Event) Incidents() []string {
 
 // Says describes the entry.
 func (e *Event) Says() string {
-	step, all := fmt.Sprintf("stage %d of %s", e.Step, e.ID), strings.Join(e.Corrections, ", ")
-	left := "every stage is closed"
+	step, all := fmt.Sprintf("stage %d of restoration %s", e.Step, e.ID), strings.Join(e.Corrections, ", ")
+	left := "all stages were closed"
 	if e.To > 0 {
-		left = fmt.Sprintf("back to stage %d", e.To)
+		left = fmt.Sprintf("access went back to stage %d", e.To)
 	}
 	passed := " passed"
 	if e.Cause == ByOperator {
-		passed = " was advanced without its gates"
+		passed = " was advanced by an operator without passing its gates"
 	}
 	var text string
 	switch e.Type {
 	case TypeRequested:
-		text = "restoration " + e.ID + " of " + all + " requested"
+		text = "restoration " + e.ID + " of " + all + " was requested"
 	case TypeAgreed:
-		text = fmt.Sprintf("the stages of %s were agreed to (digest %.12s)", e.ID, e.Digest)
+		text = fmt.Sprintf("the stages of restoration %s were approved (digest %.12s)", e.ID, e.Digest)
 	case TypeOpened:
 		text = step + " opened for " + e.Whom
 	case TypePassed:
 		text = step + passed
 	case TypePaused:
-		text = e.ID + " paused"
+		text = "restoration " + e.ID + " was paused"
 	case TypeResumed:
-		text = e.ID + " resumed"
+		text = "restoration " + e.ID + " was resumed"
 	case TypeClosed:
-		if text = step + " closed until there is data"; e.Cause == CountsMissing {
-			text = step + " closed until an operator resumes it"
+		if text = step + " was closed until gateways report again"; e.Cause == CountsMissing {
+			text = step + " was closed until an operator resumes the restoration"
 		}
 	case TypeBreached:
-		text = step + " was breached, " + left
+		text = step + " breached its limits, so " + left
 	case TypeTightened:
-		text = e.ID + " tightened, " + left
+		text = "restoration " + e.ID + " was tightened, so " + left
 	case TypeAborted:
-		text = e.ID + " aborted, every stage of " + all + " is closed"
+		text = "restoration " + e.ID + " of " + all + " was aborted, so all stages were closed"
 	case TypeDone:
-		if text = e.ID + " is done"; e.Cause != Overtaken {
-			text += ", its last stage" + passed
+		if text = "restoration " + e.ID + " finished"; e.Cause != Overtaken {
+			text += " after its last stage" + passed
 		}
 	case TypeSoaked:
 		text = step + " has been watched for " + e.Soaked.String()
 	case TypeOverridden:
-		text = "an override lets " + e.ID + " continue although " + ListUnmet(e.Unmet)
+		text = "an override lets restoration " + e.ID + " continue although " + ListUnmet(e.Unmet)
 	case TypeBaseline:
-		text = "the error rate and latency before " + all + " were recorded"
+		text = "the error rate and latency from before correction " + all + " were recorded as a baseline"
 	}
 	switch {
 	case e.Reason == "":
 	case e.Type == TypeAgreed, e.Type == TypeOverridden, e.Cause == ByOperator && (e.Type == TypePassed || e.Type == TypeDone): // an approver may have written the entry
-		text += "; the reason of the request: " + e.Reason
+		text += "; reason given: " + e.Reason
 	default:
 		text += ": " + e.Reason
 	}

@@ -30,7 +30,7 @@ func (u Unmet) IsCertain() bool { return u.Failing || !u.IsEval() }
 func (u Unmet) String() string {
 	switch {
 	case !u.IsEval():
-		return fmt.Sprintf("criterion %d of %s is not met", u.Criterion, u.ID)
+		return fmt.Sprintf("criterion %d of decision %s is not met", u.Criterion, u.ID)
 	case u.Failing:
 		return "eval " + u.ID + " is failing"
 	}
@@ -41,7 +41,7 @@ func (u Unmet) String() string {
 func (u Unmet) Gate() stage.Reading {
 	gate := stage.Reading{Text: "eval " + u.ID + " passes", Is: string(stage.Unknown), Holds: stage.Unknown, Why: u.String()}
 	if !u.IsEval() {
-		gate.Text = fmt.Sprintf("criterion %d of %s is met", u.Criterion, u.ID)
+		gate.Text = fmt.Sprintf("criterion %d of decision %s is met", u.Criterion, u.ID)
 	}
 	if u.IsCertain() {
 		gate.Is, gate.Holds = string(stage.No), stage.No

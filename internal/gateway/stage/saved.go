@@ -49,7 +49,7 @@ func (s *Set) KeepCounts(path, boot string) {
 	var earlier countsFile
 	if err := durable.ReadJSON(path, &earlier); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		earlier = nil
-		s.log.Error("cannot read the saved counts of restorations; restorations with an open stage may pause", "file", path, "error", err)
+		s.log.Error("cannot read the saved request counts of restorations; a restoration in progress may pause until an operator resumes it", "file", path, "error", err)
 	}
 	written := false
 	s.keepCounts(boot, earlier, func(file countsFile) error {
@@ -123,7 +123,7 @@ func (s *Set) save(counts map[string]order.StageCounts, always bool) bool {
 	if err == nil {
 		k.adverse = adverse
 	} else if !k.failed {
-		s.log.Error("cannot save the counts of restorations; after a restart, restorations with an open stage may pause", "error", err)
+		s.log.Error("cannot save the request counts of restorations; if this gateway restarts, a restoration in progress may pause", "error", err)
 	}
 	k.failed = err != nil
 	return true

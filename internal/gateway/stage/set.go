@@ -74,7 +74,7 @@ func Open(path string, log *slog.Logger) *Set {
 	err := durable.ReadJSON(path, &s.stored)
 	if s.lost = err != nil && !errors.Is(err, fs.ErrNotExist); s.lost {
 		s.stored = stored{}
-		log.Error("cannot read which stages of restorations are closed; unproven ones stay closed until the next order", "file", path, "error", err)
+		log.Error("cannot read the saved state of restoration stages; callers in stages that have not passed stay restricted until the next policy update", "file", path, "error", err)
 	}
 	return s
 }
@@ -185,7 +185,7 @@ func (s *Set) Expire(now Time, leased bool) (changed bool) {
 			continue
 		}
 		if left := int64(st.patience); now.Mono-st.since.Mono >= left || !leased && now.Wall-st.since.Wall >= left {
-			s.log.Warn("closed an unproven stage of a restoration: the control plane has not answered", "stage", name, "unwatched", st.patience, "revision", s.revision)
+			s.log.Warn("restricted the callers of a restoration stage again, because the stage has not passed and the control plane is not responding", "stage", name, "unwatched", st.patience, "revision", s.revision)
 			changed = changed || st.open
 			st.open, st.closed = false, s.revision
 		}
@@ -202,7 +202,7 @@ func (s *Set) Confirmed(revision uint64, sent Time) (changed bool) {
 			continue
 		}
 		if st.closed != 0 {
-			s.log.Info("opened a stage of a restoration again", "stage", name, "revision", revision)
+			s.log.Info("reopened a restoration stage, so its callers have access again", "stage", name, "revision", revision)
 		}
 		if sent.Mono >= st.since.Mono {
 			st.since = sent
@@ -218,7 +218,7 @@ func (s *Set) Confirmed(revision uint64, sent Time) (changed bool) {
 func (s *Set) Close(names []string) (changed bool) {
 	for _, name := range names {
 		if st := s.stages[name]; st != nil && st.patience > 0 && st.closed == 0 {
-			s.log.Warn("closed an unproven stage of a restoration: the control plane lacks counts, or cannot write to its ledger", "stage", name, "revision", s.revision)
+			s.log.Warn("restricted the callers of a restoration stage again, because the control plane is missing request counts or cannot write to the audit log", "stage", name, "revision", s.revision)
 			changed = changed || st.open
 			st.open, st.closed = false, s.revision
 		}
@@ -259,7 +259,7 @@ func (s *Set) Store() {
 	if err == nil {
 		s.stored, s.lost = next, false
 	} else if !s.failed {
-		s.log.Error("cannot store which stages of restorations are closed", "file", s.path, "error", err)
+		s.log.Error("cannot save the state of restoration stages to disk", "file", s.path, "error", err)
 	}
 	s.failed = err != nil
 }

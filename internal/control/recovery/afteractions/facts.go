@@ -58,7 +58,7 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 			f.Beside = append(f.Beside, x)
 			continue
 		case export && (e.Restricted || e.Personal):
-			x.Type, x.Text, x.Erased = "", "an entry that exports leave out", false
+			x.Type, x.Text, x.Erased = "", "this entry is personal or need-to-know, so it is left out of exports", false
 		default:
 			if f.TLP = stricter(f.TLP, e.TLP); g.verdicts[e.Seq] != "" {
 				x.Text, x.StartsWithVerb = g.verdicts[e.Seq], true
@@ -273,7 +273,7 @@ func (g *gatherer) addCase(k *incident.Case) {
 		}
 	}
 	g.entries = append(g.entries, k.Entries...)
-	g.Waits = append(g.Waits, draft.Wait{From: k.OpenedAt, Until: k.LookedAt, For: "the on-call, to look at " + k.ID})
+	g.Waits = append(g.Waits, draft.Wait{From: k.OpenedAt, Until: k.LookedAt, For: "the on-call operator to look at case " + k.ID})
 }
 
 // addAlone adds a correction or a use of break-glass that belongs to no incident.
@@ -308,7 +308,7 @@ func (g *gatherer) addCorrections() {
 		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
 		c.Returned, c.Scope = nil, g.s.AppliedTo(r) // a review describes what was applied; stages came later
 		if name, ok := strings.CutPrefix(c.By, incident.TriggerSource); ok {
-			c.By = "The trigger " + name
+			c.By = "Trigger " + name
 		}
 		c.Entries = slicesx.Map(r.History, func(h api.Change) uint64 { return h.Entry })
 		if r.Ratification != nil && r.Status(g.Now).Ended() {
@@ -357,7 +357,7 @@ func (g *gatherer) addNotices() {
 				one.Totals = new(*n.Totals)
 			}
 			if g.Notices = append(g.Notices, one); n.Needs > 0 && n.WithdrawnBy == "" {
-				g.Waits = append(g.Waits, draft.Wait{From: n.WrittenAt, Until: n.ReleasedAt, For: "an operator, to release notice " + n.ID})
+				g.Waits = append(g.Waits, draft.Wait{From: n.WrittenAt, Until: n.ReleasedAt, For: "an operator to approve notice " + n.ID})
 			}
 		}
 	}
@@ -373,7 +373,7 @@ func (g *gatherer) addWaits() {
 				who = g.s.NameOf(d.Made.By)
 			}
 			if about, g.Threats = append(about, d.ID), append(g.Threats, d.Threat); d.Made != nil || d.State == incident.DecisionOpen {
-				g.Waits = append(g.Waits, draft.Wait{From: d.OpenedAt, Until: d.MadeAt, For: who + ", to decide " + d.ID,
+				g.Waits = append(g.Waits, draft.Wait{From: d.OpenedAt, Until: d.MadeAt, For: who + " to make decision " + d.ID,
 					Dropped: d.Made != nil && d.Made.Auto && (d.Made.Option != d.Default || d.MadeAt.Before(d.Deadline))})
 			}
 		}
@@ -394,7 +394,7 @@ func (g *gatherer) addWaits() {
 		if n := len(p.Answers); n > 0 && !slices.Contains([]string{state.ActOpen, state.ActWithdrawn, "lapsed"}, p.State) { // that answer has ended it
 			who = g.s.NameOf(p.Answers[n-1].By)
 		}
-		g.Waits = append(g.Waits, draft.Wait{From: p.At, Until: p.Ended, For: who + ", to answer the request for approval " + p.ID, Approval: p.ID, Late: p.Overdue})
+		g.Waits = append(g.Waits, draft.Wait{From: p.At, Until: p.Ended, For: who + " to respond to approval request " + p.ID, Approval: p.ID, Late: p.Overdue})
 		if p.Do == evaluation.Act {
 			g.Exceptions = append(g.Exceptions, g.exception(p))
 		} else if g.incident == nil {
@@ -406,7 +406,7 @@ func (g *gatherer) addWaits() {
 // exception describes a request to let an evaluation pass corrections, which is on no timeline.
 func (g *gatherer) exception(p *state.PendingAct) api.Sentence {
 	asked, _ := api.Read[evaluation.Asked](p.What) // Andon has written it
-	text := g.s.NameOf(p.By) + " asked for an exception from " + strings.Join(asked.Except, " and ") + " for the evaluation of " + p.Subject + " (" + p.ID + ")"
+	text := g.s.NameOf(p.By) + " asked for an exception from " + strings.Join(asked.Except, " and ") + " to run eval " + p.Subject + " (" + p.ID + ")"
 	for _, a := range p.Answers {
 		verb := "declined"
 		if a.Yes {
@@ -414,7 +414,7 @@ func (g *gatherer) exception(p *state.PendingAct) api.Sentence {
 		}
 		text += "; " + g.s.NameOf(a.By) + " " + verb + " it"
 	}
-	return api.Sentence{At: p.At, Text: text + ". State of the request: " + p.State + ".", Entries: []uint64{p.Entry}}
+	return api.Sentence{At: p.At, Text: text + ". Status of the approval request: " + p.State + ".", Entries: []uint64{p.Entry}}
 }
 
 // addVerdicts adds whether the hard stops and the uses of break-glass that are about some ids were justified.
@@ -459,7 +459,7 @@ func (g *gatherer) addEarlier(threats []string) {
 				Actions: slices.DeleteFunc(actions(g.s, in.ID, g.Now), func(a api.CorrectiveAction) bool { return afteraction.IsIdea(&a) })}
 			g.Earlier = append(g.Earlier, e)
 			if in.NeedToKnow() { // a review is passed on
-				g.Earlier[len(g.Earlier)-1].Title, g.Earlier[len(g.Earlier)-1].Actions = "need to know", nil
+				g.Earlier[len(g.Earlier)-1].Title, g.Earlier[len(g.Earlier)-1].Actions = "title hidden, need-to-know", nil
 			}
 		}
 	}

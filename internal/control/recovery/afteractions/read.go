@@ -97,7 +97,7 @@ func (c *Service) getExport(cl *core.Call) error {
 		return cl.Raw("application/json", append(data, '\n'), err)
 	case "patch":
 		if v.Plan.YAML == "" {
-			return api.NewProblem("not_found", "the review proposes no file for the plan. "+v.Plan.Says)
+			return api.NewProblem("not_found", "There is no patch to export, because the postmortem proposes no new file for the plan. "+v.Plan.Says)
 		}
 		return cl.Raw("text/x-diff; charset=utf-8", document.Diff(&v.Plan), nil)
 	}

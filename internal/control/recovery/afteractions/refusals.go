@@ -59,7 +59,7 @@ func (c *Service) Refused(op *state.Operator, command string, why *api.Problem) 
 func (c *Service) recordRefusals(ctx context.Context) {
 	core.Every(ctx, refusalPace, func(ctx context.Context) {
 		if err := c.WriteRefusals(ctx); err != nil && ctx.Err() == nil {
-			c.Log.Warn("refused commands could not be written to the ledger; this will be retried", "error", err)
+			c.Log.Warn("cannot record refused operator commands in the audit log; retrying", "error", err)
 		}
 	})
 }

@@ -35,34 +35,34 @@ func New(c *core.Core, casework *casework.Service) *Service {
 
 // Module returns the package's routes and its job.
 func (c *Service) Module() core.Module {
-	const at, read, id = "/api/v1/after-actions", "after_action.read", "of the incident; without one, of the correction or the use of break-glass"
+	const at, read, id = "/api/v1/after-actions", "after_action.read", "ID of the incident or, if there is none, of the correction or the use of break-glass"
 	return core.Module{
 		Routes: []core.Route{
 			core.Get(at, read, c.getReviews).
-				Doc("listAfterActions", "List the after-action reviews that are required or were begun: open ones by their date, then the others, newest first").
-				Flag("waiting", "true: only those that an operator should work on now").Number("limit", "at most so many, default 100", 1, maxListed).Gives(200, api.AfterActionList{}),
+				Doc("listAfterActions", "List required or started postmortems: open ones by due date, then the rest, newest first").
+				Flag("waiting", "if true, list only postmortems that need attention now").Number("limit", "maximum number of results (default 100)", 1, maxListed).Gives(200, api.AfterActionList{}),
 			core.Get(at+"/actions", read, c.getActions).
-				Doc("listCorrectiveActions", "List the open actions of all reviews, the earliest date first").
-				Flag("late", "true: only those that are overdue").Gives(200, api.CorrectiveActionList{}),
+				Doc("listCorrectiveActions", "List the open action items of all postmortems, earliest due date first").
+				Flag("late", "if true, list only overdue action items").Gives(200, api.CorrectiveActionList{}),
 			core.Get(at+"/causes", read, c.getCauses).
-				Doc("countCauses", "Count the causes and threats in the reviews of the last year").Gives(200, api.CauseList{}),
+				Doc("countCauses", "Count the causes and threats in the past year's postmortems").Gives(200, api.CauseList{}),
 			core.Get(at+"/{id}", read, c.getReview).
-				Doc("getAfterAction", "Get an after-action review, drafted from the ledger", "Every incident and every correction has one, whether or not it is required.").
+				Doc("getAfterAction", "Get a postmortem, drafted from the audit log", "Every incident and every correction has a postmortem draft, even if none is required.").
 				In("id", id).Gives(200, api.AfterAction{}),
 			core.Get(at+"/{id}/export", read, c.getExport).
-				Doc("exportAfterAction", "Export an after-action review, or its change of the plan", "Personal notes and entries with a need-to-know of their own are left out.").
-				In("id", id).Query("format", "default markdown; patch is a unified diff for the plan's folder", "markdown", "html", "json", "patch").
-				Gives(200, openapi.Raw{Type: "text/markdown"}, "The file, in the format's media type"),
+				Doc("exportAfterAction", "Export a postmortem or its proposed plan change", "The export leaves out personal notes and entries with their own need-to-know restriction.").
+				In("id", id).Query("format", "export format (default markdown); patch is a unified diff for the plan folder", "markdown", "html", "json", "patch").
+				Gives(200, openapi.Raw{Type: "text/markdown"}, "The exported file, with the media type of the chosen format"),
 			core.PostBody(at+"/{id}/findings", "after_action.answer", c.postFindings).
-				Doc("answerAfterAction", "Add causes and findings to a review").In("id", id).Gives(200, api.AfterAction{}),
+				Doc("answerAfterAction", "Add causes and lessons to a postmortem").In("id", id).Gives(200, api.AfterAction{}),
 			core.PostBody(at+"/{id}/actions", "after_action.action", c.postAction).
-				Doc("setCorrectiveAction", "Add an action to a review, or change one", "Without an owner or a date it is an idea, of which no operator is reminded.").
+				Doc("setCorrectiveAction", "Add or update an action item of a postmortem", "An action item without an owner or a due date is listed as an idea, and causes no reminders.").
 				In("id", id).Gives(200, api.CorrectiveAction{}),
 			core.PostBody(at+"/{id}/disclosure", "after_action.disclose", c.postDisclosure).
-				Doc("decideDisclosure", "Decide what is disclosed, and to whom", "It sends nothing. A public text is refused if it names a caller of the incident or repeats a pattern of its filters.").
+				Doc("decideDisclosure", "Record whether and how an incident will be disclosed", "Recording the decision sends nothing. A public text is refused if it names a caller involved in the incident, or repeats a pattern from the incident's filters.").
 				In("id", id).Gives(200, api.AfterAction{}),
 			core.PostBody(at+"/{id}/complete", "after_action.complete", c.postComplete).
-				Doc("completeAfterAction", "Complete a review, or waive it", "Its actions and its disclosure can still be changed. Later entries are listed in changed_since until it is completed again.").In("id", id).Gives(200, api.AfterAction{}),
+				Doc("completeAfterAction", "Complete or waive a postmortem", "You can still change action items and the disclosure decision afterward. Later audit log entries appear in changed_since until you complete the postmortem again.").In("id", id).Gives(200, api.AfterAction{}),
 		},
 		Jobs: []core.Job{{Name: "refused commands", Run: c.recordRefusals}},
 	}

@@ -64,8 +64,8 @@ func (x subject) seenBy(s *state.State, r incident.Reader) bool {
 func seen(s *state.State, op *state.Operator, id string) (subject, error) {
 	x, ok := subjectOf(s, id)
 	if !ok || !x.seenBy(s, s.ReaderOf(op)) {
-		p := api.NewProblem("not_found", "there is no after-action review "+field.Quote(id))
-		p.Hint = "give the id of an incident, or of a correction without one: andon postmortems list"
+		p := api.NewProblem("not_found", "There is no postmortem with the ID "+field.Quote(id)+".")
+		p.Hint = "Use the ID of an incident, or of a correction that has no incident. To list postmortems: andon postmortems list"
 		return x, p
 	}
 	return x, nil

@@ -53,7 +53,7 @@ func (c *Service) postFindings(cl *core.Call, b api.AfterActionFindings) error {
 	}
 	return c.writeAndShow(cl, func(s *state.State, x subject, now time.Time) (afteraction.Event, error) {
 		if x.row(s, now).State == afteraction.Complete {
-			return nil, api.NewProblem("out_of_order", "the review of "+x.id+" is complete; only its actions and its disclosure can still be changed")
+			return nil, api.NewProblem("out_of_order", "The postmortem of "+x.id+" is complete, so you can change only its action items and its disclosure decision.")
 		}
 		return &afteraction.Answered{Ref: afteraction.Ref{Review: x.id}, AfterActionFindings: b}, nil
 	})
@@ -67,10 +67,10 @@ func (c *Service) postAction(cl *core.Call, b api.ActionChange) error {
 		if r := s.AfterActions.Get(x.id); b.ID == "" {
 			e.ID = r.NextAction()
 		} else if r.Action(b.ID) == nil {
-			return nil, api.NewProblem("not_found", "the after-action review of "+x.id+" has no action "+field.Quote(b.ID))
+			return nil, api.NewProblem("not_found", "The postmortem of "+x.id+" has no action item "+field.Quote(b.ID)+".")
 		}
 		if !b.Due.IsZero() && (!b.Due.After(now) || b.Due.Sub(now) > 2*year) {
-			return nil, api.BadField("due", "has to be within the next two years")
+			return nil, api.BadField("due", "The due date must be in the future, and at most two years away.")
 		}
 		if err := checkOwner(s, x, cl.Op, &e.Owner); err != nil {
 			return nil, err
@@ -97,7 +97,7 @@ func checkOwner(s *state.State, x subject, caller *state.Operator, who *string) 
 	}
 	op, err := operators.Person(s, "owner", who)
 	if err == nil && (op.May("after_action.action") != nil || !x.seenBy(s, s.ReaderOf(op))) {
-		return api.BadField("owner", op.Name+" cannot read this review; an owner needs to see the incident, and one of these roles", permit.Actions["after_action.action"].Names()...)
+		return api.BadField("owner", op.Name+" cannot own this action item. Choose an operator who can see the incident and has one of the allowed roles.", permit.Actions["after_action.action"].Names()...)
 	}
 	return err
 }
@@ -115,7 +115,7 @@ func checkEvidence(s *state.State, op *state.Operator, evidence string) error {
 	case regression != nil && (regression.Incident == "" || b.Sees(reader, b.Incident(regression.Incident))):
 	case err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" && u.User == nil && !strings.Contains(evidence, " "):
 	default:
-		return api.BadField("evidence", field.Quote(evidence)+" cannot be opened; give a version of the plan such as plan:3, the id of a drill, a regression case or a triage case, or an http(s) URL without a password")
+		return api.BadField("evidence", field.Quote(evidence)+" is not valid evidence for an action item. Use a plan version such as plan:3, the ID of an existing drill, eval or case, or an HTTP(S) URL without a password.")
 	}
 	return nil
 }
@@ -132,8 +132,8 @@ func (c *Service) postDisclosure(cl *core.Call, b api.DisclosureDecision) error 
 	return c.writeAndShow(cl, func(s *state.State, x subject, _ time.Time) (afteraction.Event, error) {
 		if b.Decision == afteraction.Public && len(b.Text) <= afteraction.MaxText {
 			if found := x.hazards(s, b.Text, f.NoContact); len(found) > 0 {
-				p := api.BadField("text", "cannot be public: "+strings.Join(found[:min(len(found), 5)], "; "))
-				p.Hint = "leave that out, or limit its audience"
+				p := api.BadField("text", "The disclosure text cannot be made public, because "+strings.Join(found[:min(len(found), 5)], " and ")+".")
+				p.Hint = "Remove those details from the text, or choose limited disclosure."
 				return nil, p
 			}
 		}
@@ -182,20 +182,20 @@ func (c *Service) postComplete(cl *core.Call, b api.AfterActionCompletion) error
 		case state == afteraction.Complete && (len(v.Changed) == 0 || e.Waive != ""), state == afteraction.Waived:
 			return nil, nil
 		case x.id != v.ID:
-			return nil, api.NewProblem("changed_since", v.ID+" has become part of "+x.id+"; nothing was changed")
+			return nil, api.NewProblem("changed_since", "The postmortem was not completed, because "+v.ID+" has just become part of incident "+x.id+". Complete that incident's postmortem instead.")
 		case state == afteraction.Pending:
-			p := api.NewProblem("out_of_order", x.id+" is not contained yet, so its review cannot be completed")
+			p := api.NewProblem("out_of_order", "You cannot complete the postmortem until "+x.id+" is contained.")
 			if x.incident != nil {
-				p.Hint = "once it is: andon incidents status " + x.id + " contained"
+				p.Hint = "Once the harm has stopped, update the incident: andon incidents status " + x.id + " contained"
 			}
 			return nil, p
 		case e.Waive != "" && !afteraction.Waivable(x.reasons(s)):
-			return nil, api.BadField("waive", "is not possible for an incident of SEV-1 or SEV-2")
+			return nil, api.BadField("waive", "You cannot waive the postmortem of a SEV-1 or SEV-2 incident. Fill it in and complete it instead.")
 		case e.Waive == "" && len(v.Missing) > 0:
 			titles := slicesx.Map(v.Missing, func(item string) string { return strings.ToLower(document.Titles[item]) })
-			p := api.NewProblem("out_of_order", "the review of "+x.id+" lacks: "+strings.Join(titles, "; "))
+			p := api.NewProblem("out_of_order", "You cannot complete the postmortem of "+x.id+" until you fill in these sections: "+strings.Join(titles, ", ")+".")
 			if slices.Contains(v.Missing, "plan") {
-				p.Detail += ". " + document.PlanLeft(&v.Plan)
+				p.Detail += " " + document.PlanLeft(&v.Plan)
 			}
 			p.Hint = document.Command(x.id, v.Missing[0])
 			return nil, p

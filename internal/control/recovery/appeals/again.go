@@ -45,18 +45,18 @@ func (c *Service) RestrictedAgain(ctx context.Context, op *state.Operator, cor *
 		r = &state.Record{Correction: *cor}
 	}
 	for _, a := range appeals {
-		who := &appellant{a.Call(), k, c.State, "appeal " + a.ID + " was overturned", c.EarliestNow()}
+		who := &appellant{a.Call(), k, c.State, "appeal " + a.ID + " was successful", c.EarliestNow()}
 		switch {
 		case !who.isIn(r) || who.sparedBy(r.Except):
 		case len(out) == maxWarned:
 			more++
 		default:
 			out = append(out, api.Warning{Code: "appeal_overturned", Field: "scope",
-				Detail: "this restricts the caller of appeal " + a.ID + " again, although that appeal was overturned" + who.wayOut(r, id != "")})
+				Detail: "This correction restricts a caller who won appeal " + a.ID + " against an earlier restriction" + who.wayOut(r, id != "")})
 		}
 	}
 	if more > 0 {
-		out = append(out, api.Warning{Code: "appeal_overturned", Field: "scope", Detail: fmt.Sprintf("the same holds for %d more: andon callers appeals list --status overturned", more)})
+		out = append(out, api.Warning{Code: "appeal_overturned", Field: "scope", Detail: fmt.Sprintf("This correction also restricts the callers of other successful appeals (%d more). To list them: andon callers appeals list --status overturned", more)})
 	}
 	return out
 }
@@ -103,13 +103,13 @@ func (a *appellant) wayOut(r *state.Record, applied bool) (text string) {
 	some, enough := a.removals(r, r.Scope.Lists)
 	switch {
 	case !enough && !applied:
-		return "; leave the caller out, unless there is a new reason"
+		return ". Leave the caller out, unless you have a new reason."
 	case !enough:
 		x := a.change(r)
-		return "; unless there is a new reason, " + x.Says + ": " + x.Action.Command()
+		return ". Unless you have a new reason, " + x.Says + ": " + x.Action.Command()
 	}
 	for _, x := range some {
-		text += "; to take the caller off " + x.List + ": " + x.Action.Command()
+		text += "; to remove the caller from the list " + x.List + ": " + x.Action.Command()
 	}
 	return text
 }

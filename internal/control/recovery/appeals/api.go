@@ -14,7 +14,7 @@ import (
 )
 
 func notFound(id string) error {
-	return api.NewProblem("not_found", "there is no appeal "+field.Quote(id))
+	return api.NewProblem("not_found", "There is no appeal with the ID "+field.Quote(id)+".")
 }
 
 func view(s *state.State, a *appeal.Appeal, now time.Time, k known) api.Appeal {
@@ -42,7 +42,7 @@ func (c *Service) list(op *state.Operator, q core.Query) (api.AppealList, error)
 	k := c.known()
 	limit, after := q.Number("limit", 50), s.Appeals.Get(q.Get("after"))
 	if after == nil && q.Get("after") != "" {
-		return list, core.BadQuery("after", field.Quote(q.Get("after"))+" is not an id of this list")
+		return list, core.BadQuery("after", field.Quote(q.Get("after"))+" is not the ID of an appeal. Use the \"after\" value from the previous page of results.")
 	}
 	status, about, unremedied := q.Get("status"), q.Get("correction"), q.Get("remedies") == "true"
 	all := slices.Backward(s.Appeals.All())

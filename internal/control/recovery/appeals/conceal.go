@@ -20,7 +20,7 @@ func conceal(s *state.State, op *state.Operator, a *appeal.Appeal, v api.Appeal)
 		if id := remedy.Correction; hidden || s.HiddenFrom(op, id) {
 			show := words.ShowCorrection.On(id)
 			v.Remedies[i] = api.AppealRemedy{Correction: id, Do: "other", Action: show, Command: show.Command(),
-				Says: "the remedy for " + id + " is need-to-know: ask the operator who applied it"}
+				Says: "ask the operator who applied correction " + id + " to restore this caller's access, because the details are need-to-know"}
 		}
 	}
 	if !hidden {

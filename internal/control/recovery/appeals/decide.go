@@ -24,7 +24,7 @@ func (c *Service) postDecision(cl *core.Call, x api.AppealDecision) error {
 		return err
 	}
 	if x.Outcome != appeal.Upheld && x.Outcome != appeal.Overturned {
-		return api.BadField("outcome", "must say whether the restriction was right", appeal.Upheld, appeal.Overturned)
+		return api.BadField("outcome", "The outcome of an appeal must be \"upheld\" (the restriction was right) or \"overturned\" (it was wrong).", appeal.Upheld, appeal.Overturned)
 	}
 	if err := api.ReasonGiven(x.Reason); err != nil {
 		return err
@@ -46,12 +46,12 @@ func (c *Service) postDecision(cl *core.Call, x api.AppealDecision) error {
 		b := appeal.Decided{ID: id, Outcome: x.Outcome, Reason: x.Reason, Answer: strings.TrimSpace(x.Answer), Corrections: a.Corrections()}
 		switch {
 		case x.Correction != "" && s.Corrections[x.Correction] == nil:
-			return nil, api.BadField("correction", "there is no correction "+field.Quote(x.Correction))
+			return nil, api.BadField("correction", "There is no correction with the ID "+field.Quote(x.Correction)+".")
 		case x.Correction != "":
 			b.Corrections = []string{x.Correction}
 		case len(b.Corrections) == 0 && x.Outcome == appeal.Overturned:
-			p := api.BadField("correction", "is needed: no correction is known to have affected the request of "+id+", so name the one that was wrong")
-			p.Hint = "list them with: andon corrections --all"
+			p := api.BadField("correction", "Andon cannot tell which correction affected the request in appeal "+id+". Name the correction that you are overturning.")
+			p.Hint = "andon corrections --all"
 			return nil, p
 		}
 		b.Origins = origins(s, b.Corrections)

@@ -30,7 +30,7 @@ func (c *Service) Submit(ctx context.Context, sent *appeal.Submission, reference
 		case s.Appeals.Find(reference) != nil:
 			return nil, nil
 		case s.Appeals.Waiting() >= maxWaiting:
-			return nil, fmt.Errorf("%d appeals wait for a decision: andon callers appeals list --status waiting", maxWaiting)
+			return nil, fmt.Errorf("cannot accept more appeals while %d are waiting for a decision; to list them: andon callers appeals list --status waiting", maxWaiting)
 		}
 		if _, err := s.Appeals.FoldReceived(ledger.Entry{}, body); err != nil {
 			return nil, err

@@ -68,7 +68,7 @@ func (c *Service) lookUp(ctx context.Context, a *appeal.Appeal) {
 		return []core.Draft{{Kind: appeal.TypeLookedUp, Body: b}}, nil
 	})
 	if err != nil && ctx.Err() == nil {
-		c.Log.Warn("the request of an appeal was not recorded; it is looked up again", "appeal", a.ID, "error", err)
+		c.Log.Warn("cannot record which request an appeal refers to; retrying", "appeal", a.ID, "error", err)
 	}
 }
 

@@ -41,7 +41,7 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 	if a.Status() != appeal.Overturned || a.Call() == nil {
 		return nil
 	}
-	who := &appellant{a.Call(), k, s, "appeal " + a.ID + " was overturned", now}
+	who := &appellant{a.Call(), k, s, "appeal " + a.ID + " was successful", now}
 	add := func(r *state.Record, note string) {
 		if !r.Status(now).Active() || who.sparedBy(r.Except) {
 			return
@@ -55,7 +55,7 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 		}
 		for _, x := range some {
 			if x.Correction, x.Says = r.ID, x.Says+note; r.LegalOrder != "" {
-				x.Says += "; it carries out a legal order, which has to allow that: " + r.LegalOrder
+				x.Says += "; first check that this is allowed by legal order " + r.LegalOrder
 			}
 			x.Command = x.Action.Command()
 			asked := api.NewExcept{FromScope: x.FromScope}
@@ -71,7 +71,7 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 	}
 	for _, r := range blocksBeside(s, a, now) {
 		if who.isIn(r) && !upheld(s, a.Call(), r) {
-			add(r, "; the appeal was not about "+r.ID+", so check first that it is wrong, too")
+			add(r, "; the appeal was not about correction "+r.ID+", so first check that this correction is also wrong")
 		}
 	}
 	return out
@@ -128,13 +128,13 @@ func (a *appellant) leftScope(r *state.Record) bool {
 func (a *appellant) unlinks(r *state.Record) (out []api.AppealRemedy) {
 	k := a.s.Keys[a.Key]
 	if k == nil && len(r.Links) > 0 { // the attributes that a proxy has sent are not recorded
-		return []api.AppealRemedy{{Do: "other", Action: words.ListLinks.On(r.ID), Says: r.ID + " can still reach user " + a.User + " by a link: remove those of this user"}}
+		return []api.AppealRemedy{{Do: "other", Action: words.ListLinks.On(r.ID), Says: "delete the links of user " + a.User + " from correction " + r.ID + ", which can still restrict that user as a linked account"}}
 	} else if k == nil {
 		return nil
 	}
 	for _, link := range preview.LinkValues(&r.Correction, k.Org, k.Attributes) {
 		if slices.Contains(r.Links, link) {
-			out = append(out, api.AppealRemedy{Do: "other", Action: a.action(words.Unlink, r.ID, link), Says: "remove the link " + link + " of " + r.ID})
+			out = append(out, api.AppealRemedy{Do: "other", Action: a.action(words.Unlink, r.ID, link), Says: "remove the link " + link + " from correction " + r.ID})
 		}
 	}
 	return out
@@ -169,9 +169,9 @@ func (a *appellant) removals(r *state.Record, lists []string) (out []api.AppealR
 			return nil, false
 		case l.Names() == 1: // an exception would also spare the callers of the other lists
 			out = append(out, api.AppealRemedy{Do: "other", Action: words.ShowCorrection.On(r.ID),
-				Says: value + " is the only entry of the list " + name + ", which cannot be empty: apply " + r.ID + " again without that list, then lift it"})
+				Says: "reapply correction " + r.ID + " without the list " + name + " and lift the original, because " + value + " is the only entry and a list cannot be empty"})
 		default:
-			says := "remove " + strings.TrimSuffix(l.Dimension, "s") + " " + value + " from the list " + name + " of " + r.ID
+			says := "remove " + strings.TrimSuffix(l.Dimension, "s") + " " + value + " from the list " + name + " used by correction " + r.ID
 			if others := namedlist.OtherOrgs(a.s, name, a.Org); others != "" {
 				says += " (" + others + ")"
 			}
@@ -189,22 +189,22 @@ func (a *appellant) change(r *state.Record) api.AppealRemedy {
 	case except == nil, r.Level() >= 4, effect.ExceptsAll(&r.Correction, except), a.alone(r):
 		return api.AppealRemedy{Do: "lift", Says: "lift " + r.ID + " (" + preview.SaysAlone(a.s, r, a.now) + ")", Action: a.action(words.Lift, r.ID)}
 	case len(r.Scope.Users) > 0 && a.s.RestrictedIncidents(r.ID) != nil: // The remedies below would name one of them.
-		return api.AppealRemedy{Do: "other", Action: words.ShowCorrection.On(r.ID), Says: "the users of " + r.ID + " are need-to-know: ask the operator who applied it"}
+		return api.AppealRemedy{Do: "other", Action: words.ShowCorrection.On(r.ID), Says: "ask the operator who applied correction " + r.ID + " to remove this user, because its list of users is need-to-know"}
 	case except.Users != nil && a.claimed() && len(a.among(r.Scope.Users)) > 0 && r.Action() != correction.ActionAllowOnly && len(a.among(r.Scope.Users)) < len(r.Scope.Users):
 		users := a.among(r.Scope.Users)
-		return api.AppealRemedy{Do: "except", Except: &correction.Scope{Users: users}, FromScope: true, Says: "take user " + users[0] + " out of " + r.ID,
+		return api.AppealRemedy{Do: "except", Except: &correction.Scope{Users: users}, FromScope: true, Says: "remove user " + users[0] + " from correction " + r.ID,
 			Action: a.action(words.Except, r.ID, words.Condition("user", a.User), "--from-scope")}
 	case except.Users != nil && a.claimed():
 		return api.AppealRemedy{Do: "other", Action: words.ShowCorrection.On(r.ID),
-			Says: "no exception spares user " + a.User + ", whom the key does not confirm: apply " + r.ID + " again without this user, then lift it"}
+			Says: "reapply correction " + r.ID + " without user " + a.User + " and lift the original, because you cannot exempt a user whose identity the API key does not verify"}
 	case slices.ContainsFunc(except.Users, correction.IsPseudonym):
 		return api.AppealRemedy{Do: "other", Action: a.action(words.Unmask, a.User),
-			Says: "spare user " + a.User + " in " + r.ID + " by name, since a pseudonym spares no one"}
+			Says: "exempt user " + a.User + " from correction " + r.ID + " by their real user ID, because exceptions do not work with pseudonyms"}
 	}
-	x := api.AppealRemedy{Do: "except", Except: except, Says: "spare " + except.Spared() + " in " + r.ID,
+	x := api.AppealRemedy{Do: "except", Except: except, Says: "exempt " + except.Spared() + " from correction " + r.ID,
 		Action: a.action(words.Except, r.ID, slices.Concat(pairs("org", except.Orgs), pairs("key", except.Keys), pairs("user", except.Users))...)}
 	if except.Users != nil {
-		x.Says += "; that works only if a trusted proxy confirms the user"
+		x.Says += "; the exception works only if a trusted proxy verifies the user's identity"
 	}
 	return x
 }

@@ -42,9 +42,9 @@ func (c *Service) readCase(op *state.Operator, x *api.NewEvaluation) (f *casefil
 			}
 		}
 		source, err = casefile.FromDataset(cmp.Or(x.File, "dataset"), source, x.Dataset)
-		name, x.Source = "the case made from "+name, string(source)
+		name, x.Source = "the eval converted from "+name, string(source)
 	} else if !reflect.ValueOf(x.Dataset).IsZero() {
-		return nil, api.BadField("dataset", "these options are for JSON Lines and CSV; a case in YAML has its own fields for them")
+		return nil, api.BadField("dataset", "Dataset options apply only to JSON Lines and CSV files. For a YAML eval, set these values in the file instead.")
 	}
 	if err == nil {
 		f, err = casefile.Read(api.Short(name), source)
@@ -65,7 +65,7 @@ func (c *Service) onlyModelOf(op *state.Operator, incidentID string) (string, er
 		return "", err
 	}
 	if len(in.Subject.Models) != 1 {
-		return "", api.BadField("dataset.model", in.ID+" is not about exactly one model, so name the model to test with --model")
+		return "", api.BadField("dataset.model", "Incident "+in.ID+" does not name exactly one model. Choose the model to test with --model.")
 	}
 	return in.Subject.Models[0], nil
 }
@@ -73,16 +73,16 @@ func (c *Service) onlyModelOf(op *state.Operator, incidentID string) (string, er
 // postCase stores a case file. As for any attachment, the file is durable before its entry is written.
 func (c *Service) postCase(cl *core.Call, x api.NewEvaluation) error {
 	if c.casework.Files == nil {
-		return api.NewProblem("unavailable", "no folder for attachments is configured")
+		return api.NewProblem("unavailable", "The eval cannot be stored, because the control plane has no folder configured for attachments.")
 	}
 	if x.Incident == "" {
-		return api.BadField("incident", "missing: a regression case is stored with an incident")
+		return api.BadField("incident", "An eval must belong to an incident. Provide the incident's ID.")
 	}
 	f, err := c.readCase(cl.Op, &x)
 	if err != nil {
 		return err
 	}
-	file := incident.Attached{Name: f.Name + ".yaml", Media: "text/plain", Size: int64(len(x.Source)), SHA256: blob.Digest([]byte(x.Source)), Text: "a regression case"}
+	file := incident.Attached{Name: f.Name + ".yaml", Media: "text/plain", Size: int64(len(x.Source)), SHA256: blob.Digest([]byte(x.Source)), Text: "eval file"}
 	var id string
 	decide := func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 		id, drafts, err = c.draftCase(s, cl.Op, x.Incident, f, file, now)
@@ -97,7 +97,7 @@ func (c *Service) postCase(cl *core.Call, x api.NewEvaluation) error {
 	c.casework.Filing.Lock()
 	defer c.casework.Filing.Unlock()
 	if _, err := c.casework.Files.Put([]byte(x.Source)); errors.Is(err, blob.ErrFull) || errors.Is(err, syscall.ENOSPC) {
-		return api.NewProblem("incident_full", "no space is left for attachments; nothing was changed")
+		return api.NewProblem("incident_full", "The eval was not created, because the storage for incident attachments is full. Free some space and try again.")
 	} else if err != nil {
 		return err
 	}
@@ -129,26 +129,26 @@ func (c *Service) draftCase(s *state.State, op *state.Operator, incidentID strin
 		switch cases++; {
 		case k.Name != f.Name:
 		case !correct.SeesEval(s, op, k):
-			return "", nil, refused("the name "+f.Name+" is taken", "give the case another name")
+			return "", nil, refused("An eval named "+f.Name+" already exists in this incident.", "Give the new eval a different name.")
 		case correct.EvalFile(s, k).SHA256 == file.SHA256 && retired(s, k) == "":
 			return k.ID, nil, nil
 		case k.Decided:
-			return "", nil, refused(k.ID+" is called "+f.Name+" and has passed or failed, so gates may rely on it", "give the changed case another name")
+			return "", nil, refused("Eval "+k.ID+" ("+f.Name+") cannot be replaced, because it already has a result that restorations may rely on.", "Give the changed eval a different name.")
 		case k.Open() != nil:
-			return "", nil, refused(k.ID+" is called "+f.Name+" and is running", "wait for it, or end it: andon evals stop "+k.ID)
+			return "", nil, refused("Eval "+k.ID+" ("+f.Name+") cannot be replaced while it is running.", "Wait for the run to finish, or stop it: andon evals stop "+k.ID)
 		default:
 			b.Replaces = k.ID
 		}
 	}
 	if cases >= maxCases && b.Replaces == "" {
-		return "", nil, api.NewProblem("incident_full", fmt.Sprintf("%s has %d regression cases, which is the most", in.ID, cases))
+		return "", nil, api.NewProblem("incident_full", fmt.Sprintf("Incident %s already has %d evals, which is the limit.", in.ID, cases))
 	}
 	if err := c.checkNames(s, f); err != nil {
 		return "", nil, api.BadField("source", err.Error())
 	}
 	m, err := c.served(f.Model)
 	if err != nil && (f.IncidentVersion == "" || f.Fix.Version != "") {
-		return "", nil, refused("the version that is served is not known: "+err.Error(), "try again when the gateways agree: andon points")
+		return "", nil, refused("The eval was not created, because Andon cannot tell which model version callers get: "+err.Error()+".", "Try again when all gateways serve the same version. To check: andon gateways")
 	}
 	b.Served, b.IncidentVersion = m.Current, cmp.Or(f.IncidentVersion, m.Current)
 	drafts, err := casework.Draft(s, op, &incident.On[incident.Attached]{Incident: in.ID, Step: file}, now)
@@ -165,14 +165,14 @@ func (c *Service) checkNames(s *state.State, f *casefile.File) error {
 		models = append(models, p.Models...)
 	}
 	if slices.Sort(models); !slices.Contains(models, f.Model) {
-		faults = append(faults, f.Fault("model", "no connected gateway serves a model of this name", slices.Compact(models)...))
+		faults = append(faults, f.Fault("model", "no connected gateway serves a model with this name", slices.Compact(models)...))
 	}
 	if d := f.Judge.Detector; d != "" && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return slices.Contains(p.Detectors, d) }) {
 		faults = append(faults, f.Fault("judge.detector", "no connected gateway has this detector in its configuration"))
 	}
 	for i, id := range f.Fix.Keep {
 		if r := s.Corrections[id]; r == nil || r.Kind != correction.Capability && r.Kind != correction.Use {
-			faults = append(faults, f.Fault(fmt.Sprintf("fix.keep[%d]", i), "is not the id of a filter, a clamp, a pin, a disabled feature or a prohibited use"))
+			faults = append(faults, f.Fault(fmt.Sprintf("fix.keep[%d]", i), "must be the ID of a correction that filters content, clamps a parameter, pins a version, disables a feature or prohibits a use"))
 		}
 	}
 	return errors.Join(faults...)

@@ -22,26 +22,26 @@ import (
 // readFile reads the file of a case that the digest names. The caller holds no lock.
 func (c *Service) readFile(digest string) (*casefile.File, error) {
 	if c.casework.Files == nil {
-		return nil, errors.New("no folder for attachments is configured")
+		return nil, errors.New("the control plane has no folder for attachments, where eval files are stored")
 	}
 	data, err := c.casework.Files.Get(digest)
 	if err != nil {
-		c.Log.Error("the file of a regression case cannot be read", "sha256", digest, "error", err)
-		return nil, errors.New("its file is missing or damaged; add it again, or restore the attachment with SHA-256 " + digest + " from a backup")
+		c.Log.Error("cannot read the stored file of an eval", "sha256", digest, "error", err)
+		return nil, errors.New("the eval file is missing or damaged; create the eval again, or restore the attachment with SHA-256 " + digest + " from a backup")
 	}
 	f, err := casefile.Read("", data)
 	if err != nil {
-		return nil, errors.New("this release cannot read its file")
+		return nil, errors.New("this release of Andon cannot read the stored eval file; create the eval again under a new name")
 	}
 	return f, nil
 }
 
 func mayRun(s *state.State, k *evaluation.Case) error {
 	if why := retired(s, k); why != "" {
-		return api.NewProblem("not_found", why)
+		return api.NewProblem("not_found", "The run cannot start, because "+why+".")
 	}
 	if k.Open() != nil {
-		return refused(k.ID+" is running", "follow it: andon evals show "+k.ID)
+		return refused("Eval "+k.ID+" is already running.", "andon evals show "+k.ID)
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (c *Service) postRun(cl *core.Call, x api.RunEvaluation) error {
 	}
 	f, err := c.readFile(digest)
 	if err != nil {
-		return api.NewProblem("attachment_lost", k.ID+": "+err.Error())
+		return api.NewProblem("attachment_lost", "Eval "+k.ID+" cannot run, because "+err.Error()+".")
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		w, err := c.want(s, cl.Op, k, f, x)
@@ -98,7 +98,7 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	}
 	p, err := c.prepare(k, f)
 	if err != nil {
-		return core.Wanted{}, refused(k.ID+" cannot run: "+err.Error(), "see what the gateways serve: andon models")
+		return core.Wanted{}, refused("Eval "+k.ID+" cannot run, because "+err.Error()+".", "To see which models and versions the gateways serve: andon models")
 	}
 	except, now := c.inTheWay(k, p.survey, p.calls, p.gateway), c.Cfg.Now()
 	asked := &evaluation.Asked{ID: k.ID, Reason: x.Reason}
@@ -120,9 +120,9 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 		return w, err
 	}
 	if strings.TrimSpace(x.Reason) == "" {
-		return w, api.BadField("reason", "is needed, since the run needs an exception from "+strings.Join(named, " and "))
+		return w, api.BadField("reason", "A reason is required, because the eval's requests must be exempted from "+strings.Join(named, " and ")+".")
 	}
-	w.Says = "spare " + order.EvalOrg + " in " + strings.Join(named, " and ") + " for regression case " + k.ID + " (" + k.Name + ", file " + k.Attachment + " of " + k.Incident + "): " +
+	w.Says = "exempt the test requests of " + order.EvalOrg + " from " + strings.Join(named, " and ") + " to run eval " + k.ID + " (" + k.Name + ", file " + k.Attachment + " of " + k.Incident + "): " +
 		evaluation.Bounds(bounds.Calls, bounds.Dollars) + " within " + bounds.For.String()
 	if w.Alone = bounds.CommanderAlone && !own && c.commandsAlone(s, op, k, except, w.Questions); w.Alone {
 		asked.Alone = s.Book().Root(k.Incident).ID
@@ -148,7 +148,7 @@ func exceptable(s *state.State, ids []string) error {
 			return err
 		}
 		if r := s.Corrections[id]; r.Level() >= 4 {
-			return refused(id+" is a stop "+r.Params.Level+", which allows no exceptions", "replace it by a stop L3 first: andon stop --help")
+			return refused("The eval cannot run, because correction "+id+" is a stop at level "+r.Params.Level+", which allows no exceptions.", "Replace the correction with a stop at level L3 first: andon stop --help")
 		}
 	}
 	return nil

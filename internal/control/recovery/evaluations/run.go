@@ -38,7 +38,7 @@ func (c *Service) prepare(k *evaluation.Case, f *casefile.File) (p prepared, err
 	}
 	var ok bool
 	if p.calls, ok = f.Calls(p.model.Wire); !ok {
-		return p, errors.New("no request can be made from a prompt for this model; give path and body")
+		return p, errors.New("this model's API does not take a plain prompt; give each request in the eval file a path and a body instead")
 	}
 	return p, nil
 }
@@ -73,7 +73,7 @@ func (c *Service) run(ctx context.Context, k *evaluation.Case, a *active) evalua
 	}
 	route, err := c.probes.Route(ctx, gateway)
 	if err != nil {
-		return unknown(errors.New(gateway + ": " + err.Error()))
+		return unknown(errors.New("cannot send requests through gateway " + gateway + ": " + err.Error()))
 	}
 	job.Send = func(ctx context.Context, x call.Call) (*http.Response, error) {
 		c.RLock()
@@ -118,7 +118,7 @@ func (c *Service) finish(ctx context.Context, b evaluation.Finished) error {
 	got, err := c.casework.Inbox.Receive(ctx, core.System, signals, func(*state.State, time.Time, []casework.Received) ([]core.Draft, error) { return drafts, nil })
 	for _, r := range got {
 		if r.Err != nil {
-			c.Alarm("a regression case has failed, and its signal was refused", "case", b.ID, "error", r.Err)
+			c.Alarm("an eval failed, but the signal that reports the failure was rejected", "case", b.ID, "error", r.Err)
 		}
 	}
 	return err
@@ -137,7 +137,7 @@ func (c *Service) signalsOf(b evaluation.Finished) (all []casework.Incoming) {
 	}
 	add := func(model string) {
 		all = append(all, casework.Incoming{SignalSpec: incident.SignalSpec{Type: signaltype.EvaluationFailed, Source: "evaluation:" + k.Name, Severity: incident.Sev3,
-			Title: "regression case " + k.Name + " of " + k.Incident + " fails", Text: b.Summary(), Subject: incident.Subject{Models: []string{model}},
+			Title: "Eval " + k.Name + " of incident " + k.Incident + " failed", Text: b.Summary(), Subject: incident.Subject{Models: []string{model}},
 			Data: core.Body(signalData{k.Name, false}), Marking: marking, Exercise: s.InExercise(k.Incident)}})
 	}
 	if b.State == evaluation.Failed {

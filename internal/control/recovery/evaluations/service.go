@@ -44,22 +44,22 @@ func New(c *core.Core, fleet *fleet.Service, probes *probes.Service, casework *c
 
 // Module returns the package's routes, its action and its job.
 func (c *Service) Module() core.Module {
-	const id = "of the case, or its name"
+	const id = "ID or name of the eval"
 	return core.Module{
 		Routes: []core.Route{
 			core.PostBody("/api/v1/evaluations", "evaluation.add", c.postCase).
-				Doc("addEvaluation", "Add a regression case to an incident", "Its file becomes an attachment of the incident. It replaces a case of the same name that has neither passed nor failed.").
-				Gives(200, api.EvaluationView{}, "The incident has this case already").Gives(201, api.EvaluationView{}),
+				Doc("addEvaluation", "Create an eval for an incident", "The eval file becomes an attachment of the incident. It replaces an eval with the same name, unless that eval has already passed or failed.").
+				Gives(200, api.EvaluationView{}, "The incident already has this eval").Gives(201, api.EvaluationView{}),
 			core.Get("/api/v1/evaluations", "evaluation.read", c.getCases).
-				Doc("listEvaluations", "List regression cases, newest first").Query("incident", "only of this incident").
-				Query("after", "continue after this id, which is next in the previous answer").Number("limit", "page size; default 50", 1, 500).Gives(200, api.EvaluationList{}),
+				Doc("listEvaluations", "List evals, newest first").Query("incident", "list only the evals of this incident").
+				Query("after", "the \"next\" value from the previous page").Number("limit", "page size; default 50", 1, 500).Gives(200, api.EvaluationList{}),
 			core.Get("/api/v1/evaluations/{id}", "evaluation.read", c.getCase).
-				Doc("getEvaluation", "Get a regression case with its results, and the counts of a run that is under way").In("id", id).Gives(200, api.EvaluationView{}),
+				Doc("getEvaluation", "Get an eval with its results and the progress of its current run").In("id", id).Gives(200, api.EvaluationView{}),
 			core.PostBody("/api/v1/evaluations/{id}/run", "evaluation.run", c.postRun).
-				Doc("runEvaluation", "Run a regression case at the provider", "If corrections are in the way, this asks for an exception from them. Get the case until its first result is neither queued nor running.").
-				In("id", id).Flag("break_glass", "true: without approvals; it sends an alert and is reviewed").MayWait().Gives(200, api.EvaluationView{}, "The run is queued"),
+				Doc("runEvaluation", "Run an eval against the model provider", "If corrections restrict the eval's requests, this requests an exception from them. Poll the eval until its latest result is no longer queued or running.").
+				In("id", id).Flag("break_glass", "if true, skip the required approvals (break-glass); this sends an alert and is reviewed afterward").MayWait().Gives(200, api.EvaluationView{}, "The run is queued"),
 			core.Post("/api/v1/evaluations/{id}/stop", "evaluation.stop", c.postStop).For("evaluation.run").
-				Doc("stopEvaluation", "End the run and the exception of a regression case", "It no longer runs by itself until an operator runs it.").
+				Doc("stopEvaluation", "Stop an eval and end its exception from corrections", "The eval does not run automatically again until an operator runs it.").
 				In("id", id).Reason(false).Gives(200, api.EvaluationView{}),
 		},
 		Actions: map[string]core.Action{evaluation.Act: core.TypedAction(c.doRun)},

@@ -26,7 +26,7 @@ func (c *Service) served(model string) (m order.ModelNames, err error) {
 		i := slices.IndexFunc(p.Names(), func(n order.ModelNames) bool { return n.Name == model })
 		if i < 0 {
 			if slices.Contains(p.Models, model) {
-				return order.ModelNames{}, errors.New("the gateway " + p.Gateway + " has not reported its version of " + model)
+				return order.ModelNames{}, errors.New("gateway " + p.Gateway + " has not reported its version of " + model)
 			}
 			continue
 		}
@@ -143,9 +143,9 @@ func (c *Service) gatewayFor(k *evaluation.Case, w *survey, detector string) (*f
 	}{
 		{" serves " + cmp.Or(fix, k.Model), func(p *fleet.Point) bool { return has(p, k.Model, fix) }},
 		{" that serves the fix also serves " + k.IncidentVersion, func(p *fleet.Point) bool { return !w.setup.OldServed || has(p, k.Model, k.IncidentVersion) }},
-		{" that serves these versions runs a release with evaluations", func(p *fleet.Point) bool { return slices.Contains(p.Features, order.FeatureEvaluations) }},
-		{" that could run it has the detector " + detector, func(p *fleet.Point) bool { return detector == "" || slices.Contains(p.Detectors, detector) }},
-		{" that could run it enforces fix.keep yet", func(p *fleet.Point) bool { return p.Revision >= least }},
+		{" that serves these model versions is new enough to run evals", func(p *fleet.Point) bool { return slices.Contains(p.Features, order.FeatureEvaluations) }},
+		{" that could run the eval has the detector " + detector, func(p *fleet.Point) bool { return detector == "" || slices.Contains(p.Detectors, detector) }},
+		{" that could run the eval enforces the corrections in fix.keep yet", func(p *fleet.Point) bool { return p.Revision >= least }},
 	} {
 		if able = slices.DeleteFunc(able, func(p *fleet.Point) bool { return !need.met(p) }); len(able) == 0 {
 			return nil, errors.New("no connected gateway" + need.what)

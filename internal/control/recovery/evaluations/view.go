@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -23,9 +24,9 @@ func within(s *state.State, k *evaluation.Case, incidentID string) bool {
 func retired(s *state.State, k *evaluation.Case) string {
 	switch {
 	case k.ReplacedBy != "":
-		return k.ID + " was replaced by " + k.ReplacedBy
+		return "eval " + k.ID + " was replaced by " + k.ReplacedBy
 	case !correct.EvalFile(s, k).RemovedAt.IsZero():
-		return "the file of " + k.ID + " was removed"
+		return "the file of eval " + k.ID + " was removed from its incident"
 	}
 	return ""
 }
@@ -41,13 +42,13 @@ func find(s *state.State, name string, counts func(*evaluation.Case) bool) (*eva
 			continue
 		}
 		if found != nil {
-			return nil, api.BadField("id", "several regression cases are called "+name+"; give an id, such as "+found.ID+" or "+k.ID)
+			return nil, api.BadField("id", "Several evals are named "+name+". Use an ID instead, such as "+found.ID+" or "+k.ID+".")
 		}
 		found = k
 	}
 	if found == nil {
-		p := api.NewProblem("not_found", "there is no regression case "+strconv.Quote(api.Short(name)))
-		p.Hint = "list them: andon evals list"
+		p := api.NewProblem("not_found", "There is no eval with the ID or name "+strconv.Quote(api.Short(name))+".")
+		p.Hint = "andon evals list"
 		return nil, p
 	}
 	return found, nil
@@ -63,7 +64,7 @@ func (c *Service) Gate(incidentID, name string, lifts []string) (holds, why stri
 	s := c.State
 	k, err := find(s, name, func(k *evaluation.Case) bool { return k.ID == name || within(s, k, incidentID) })
 	if err != nil {
-		return evaluation.Unknown, api.AsProblem(err).Detail
+		return evaluation.Unknown, strings.TrimSuffix(api.AsProblem(err).Detail, ".")
 	}
 	return c.GateOf(k, lifts)
 }

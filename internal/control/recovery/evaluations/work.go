@@ -21,9 +21,9 @@ const (
 
 // Why a run ends early.
 var (
-	errStopped     = errors.New("an operator has stopped it")
-	errInterrupted = errors.New("the control plane stopped while it ran")
-	errLate        = errors.New("the time of its allowance is over; run it again")
+	errStopped     = errors.New("an operator stopped the eval")
+	errInterrupted = errors.New("the control plane stopped while the eval was running")
+	errLate        = errors.New("the eval reached its time limit; run it again")
 )
 
 // active is a run of this process.
@@ -60,7 +60,7 @@ func (c *Service) work(ctx context.Context) {
 		}
 		wait = pace
 		if err := errors.Join(c.rerun(ctx, changes), c.dispatch(ctx)); err != nil && ctx.Err() == nil {
-			c.Log.Warn("a step of an evaluation could not be written to the ledger; this will be retried", "error", err)
+			c.Log.Warn("cannot write an eval's progress to the audit log; retrying", "error", err)
 			wait = rest
 		}
 	}
@@ -164,7 +164,7 @@ func (c *Service) start(job context.Context, k *evaluation.Case) {
 	forget := context.AfterFunc(job, func() { cancel(errInterrupted) })
 	a := &active{number: k.Open().Number, cancel: cancel, done: make(chan struct{})}
 	c.active[k.ID] = a
-	c.Background("an evaluation", func() {
+	c.Background("running an eval", func() {
 		defer func() {
 			forget()
 			cancel(nil)
@@ -176,7 +176,7 @@ func (c *Service) start(job context.Context, k *evaluation.Case) {
 		b := c.run(ctx, k, a)
 		b.Ref = k.Ref()
 		if err := c.finish(context.Background(), b); err != nil {
-			c.Log.Warn("the result of an evaluation was not written to the ledger", "case", k.ID, "error", err)
+			c.Log.Warn("cannot write an eval's result to the audit log", "case", k.ID, "error", err)
 			return
 		}
 		c.wakeUp()

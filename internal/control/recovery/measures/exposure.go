@@ -22,7 +22,7 @@ const (
 	maxInexact = 10              // reasons in an entry
 )
 
-var errNoRecord = errors.New("no gateway with a record of requests has answered")
+var errNoRecord = errors.New("no gateway that records requests has responded")
 
 // due is an exposure that has to be measured.
 type due struct {
@@ -49,7 +49,7 @@ func (c *Service) measureExposures(ctx context.Context) {
 		c.RUnlock()
 		for i := range all {
 			if err := c.record(ctx, &all[i]); err != nil {
-				c.Log.Debug("the exposure of an incident is not measured yet", "incident", all[i].Incident, "error", err)
+				c.Log.Debug("cannot yet count the requests that were served before an incident's first correction took effect", "incident", all[i].Incident, "error", err)
 				retry = time.Now().Add(retryAfter)
 			}
 		}
@@ -73,7 +73,7 @@ func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
 			d := due{Exposure: measure.Exposure{Incident: in.ID, Correction: r.ID, From: from, Until: until}, ordered: r.Ordered}
 			var exact bool
 			if d.asks, exact = questions(unsplit(s, s.Corrections[r.ID])); !exact {
-				d.Inexact = []string{"at most: the scope of " + r.ID + " is narrower than gateways can count"}
+				d.Inexact = []string{"this is an upper bound, because gateways cannot count only the requests that correction " + r.ID + " applies to"}
 			}
 			all = append(all, d)
 		}
@@ -152,7 +152,7 @@ func (c *Service) record(ctx context.Context, d *due) error {
 			err = errNoRecord
 		}
 		for _, m := range v.Missing {
-			d.note("without " + m.Gateway + ": " + m.Why)
+			d.note("the count excludes gateway " + m.Gateway + ": " + m.Why)
 		}
 		if v.Lost {
 			d.note("a gateway could not record all requests")

@@ -44,11 +44,11 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	descSeconds      = describe("andon_response_seconds", "Time of each step of a response: detect, triage, decide, effect, verify, restore.", "step")
-	descExposure     = describe("andon_response_exposure_requests", "Requests served between the first signal of an incident and the effect of its first restriction.")
-	descSamples      = describe("andon_response_samples", "Samples of a step or of exposure that are over their threshold, pending, overdue or unknown.", "step", "state")
-	descThreshold    = prometheus.NewDesc("andon_response_threshold", "Threshold of a step in seconds, of exposure in requests, and of wrong restrictions as a share.", []string{"step"}, nil)
-	descRestrictions = describe("andon_response_restrictions", "Restrictions by what they turned out to be: right, wrong or not_judged.", "verdict")
+	descSeconds      = describe("andon_response_seconds", "Duration of each step of incident response: detect, triage, decide, effect, verify and restore.", "step")
+	descExposure     = describe("andon_response_exposure_requests", "Requests served after an incident's first signal and before its first correction took effect.")
+	descSamples      = describe("andon_response_samples", "Number of incident response measurements that are over their threshold, pending, overdue or unknown.", "step", "state")
+	descThreshold    = prometheus.NewDesc("andon_response_threshold", "Target for each incident response metric: seconds for a step, requests for exposure, and a fraction for wrong corrections.", []string{"step"}, nil)
+	descRestrictions = describe("andon_response_restrictions", "Number of corrections by how they were later judged: right, wrong or not_judged.", "verdict")
 )
 
 // Describe lists the metrics.

@@ -32,8 +32,8 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/metrics", "incident.read", c.getMetrics).
-				Doc("getResponseMetrics", "Get the times to detect, triage, decide, take effect, verify and restore, exposure, and wrong restrictions").
-				Query("since", "only what began at or after this time, such as 2026-11-20T12:00:00Z; default: everything").Gives(200, api.Metrics{}),
+				Doc("getResponseMetrics", "Get incident response times, the requests served before containment, and the share of wrong corrections").
+				Query("since", "include only records that began at or after this time, such as 2026-11-20T12:00:00Z (default: all)").Gives(200, api.Metrics{}),
 		},
 		Jobs: []core.Job{{Name: "measuring exposure", Run: c.measureExposures}},
 	}
@@ -44,7 +44,7 @@ func (c *Service) getMetrics(cl *core.Call) error {
 	if text := cl.Query().Get("since"); text != "" {
 		var err error
 		if since, err = time.Parse(time.RFC3339, text); err != nil {
-			return core.BadQuery("since", strconv.Quote(api.Short(text))+" is not a time, such as 2026-11-20T12:00:00Z")
+			return core.BadQuery("since", strconv.Quote(api.Short(text))+" is not a valid time. Use a format such as 2026-11-20T12:00:00Z.")
 		}
 	}
 	c.RLock()

@@ -41,13 +41,13 @@ func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb 
 	what := strings.Join(says, " and ")
 	switch next := r.Step() + 1; {
 	case a.Override != nil:
-		w.Says = fmt.Sprintf("override: let %s restore %s although %s", r.ID, few(r.Corrections), recovery.ListUnmet(a.Override))
+		w.Says = fmt.Sprintf("let restoration %s lift %s although %s", r.ID, few(r.Corrections), recovery.ListUnmet(a.Override))
 	case a.Stages != nil:
 		w.Says = fmt.Sprintf("%s %s in %s from %s (%s, digest %.12s)", verb, what, words.Plural(int64(len(a.Stages.Steps)-r.Proven), "stage"), cmp.Or(a.Source, r.Source), r.ID, a.Stages.Digest(r.Corrections))
 	case next > len(r.Stages.Steps):
-		w.Says = fmt.Sprintf("end %s without the gates of its last stage, and lift %s", r.ID, what)
+		w.Says = fmt.Sprintf("skip the checks of the last stage of restoration %s, and lift %s", r.ID, what)
 	default:
-		w.Says = fmt.Sprintf("open stage %d of %s for %s without waiting for the gates: %s", next, r.ID, r.Stages.Steps[next-1].Whom(), what)
+		w.Says = fmt.Sprintf("open stage %d of restoration %s for %s without waiting for its checks to pass, which loosens %s", next, r.ID, r.Stages.Steps[next-1].Whom(), what)
 	}
 	if r.State == recovery.Tightened {
 		last := r.Last(recovery.TypeBreached, recovery.TypeTightened)
@@ -76,7 +76,7 @@ func (c *Service) doAgreed(s *state.State, _ *state.Operator, a agreement, now t
 	if r == nil && a.New != nil {
 		r, err = requested(a.New)
 	} else if r == nil || !r.Live() || r.Version != a.Version || c.overtaken(s, r) != nil {
-		err = api.NewProblem("changed_since", a.ID+" has changed since this was requested")
+		err = api.NewProblem("changed_since", "Restoration "+a.ID+" has changed since approval was requested. Check its current state, and request the change again.")
 	}
 	if err != nil {
 		return nil, err
@@ -117,11 +117,12 @@ func (c *Service) advance(s *state.State, r *recovery.Record, a *agreement, now 
 		return c.drafts(s, r, r.Passing(found.Gates, recovery.ByOperator, in.Versions, a.Reason), now)
 	}
 	if in.Other != "" {
-		return nil, refused(in.Other+" has a stage for the same model that has not passed, and a breach must have one cause", "wait for it, or close that stage: andon restorations show "+in.Other)
+		return nil, refused("The next stage cannot open while restoration "+in.Other+" is testing a stage on the same model, because Andon could not tell which of them caused a problem.",
+			"Wait for that stage to pass, or close it: andon restorations show "+in.Other)
 	}
 	var events []*recovery.Event
 	if r.State == recovery.Paused {
 		events = append(events, r.Event(recovery.TypeResumed, "", ""))
 	}
-	return c.drafts(s, r, append(events, r.Opening(r.Proven+1, in.Versions, "without waiting; the reason of the request: "+a.Reason)), now)
+	return c.drafts(s, r, append(events, r.Opening(r.Proven+1, in.Versions, "an operator skipped the wait, with this reason: "+a.Reason)), now)
 }

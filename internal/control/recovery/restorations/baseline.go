@@ -83,7 +83,7 @@ func (c *Service) keepBaselines(ctx context.Context) {
 			if _, err := c.Execute(ctx, core.System, func(*state.State, time.Time) ([]core.Draft, error) {
 				return []core.Draft{{Kind: recovery.TypeBaseline, Body: &recovery.Event{Type: recovery.TypeBaseline, Corrections: []string{id}, Before: b}}}, nil
 			}); err != nil && ctx.Err() == nil {
-				c.Log.Warn("the error rate and latency before a correction could not be written to the ledger", "correction", id, "error", err)
+				c.Log.Warn("cannot save the error rate and latency from before a correction to the audit log; a restoration may have no baseline to compare with", "correction", id, "error", err)
 			}
 		}
 	}

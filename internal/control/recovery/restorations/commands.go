@@ -21,9 +21,9 @@ func find(s *state.State, id string) (*recovery.Record, error) {
 	if r := s.Restorations.Get(id); r != nil {
 		return r, nil
 	}
-	p := api.NewProblem("not_found", "there is no restoration "+strconv.Quote(api.Short(id)))
+	p := api.NewProblem("not_found", "There is no restoration with the ID "+strconv.Quote(api.Short(id))+".")
 	if p.Hint = "andon restorations list"; s.Restorations.Of(id) != nil {
-		p.Hint = "the restoration of " + id + " is " + s.Restorations.Of(id).ID
+		p.Hint = "The ID " + id + " belongs to a correction. To see its restoration: andon restorations show " + s.Restorations.Of(id).ID
 	}
 	return nil, p
 }
@@ -35,13 +35,13 @@ func (c *Service) live(s *state.State, id string) (*recovery.Record, error) {
 	case err != nil || r.Live():
 		return r, err
 	case r.State == recovery.Done:
-		return nil, refused(id+" is done, and its corrections have ended", "to restrict again, see what would come back: "+undo(s, r))
+		return nil, refused("Restoration "+id+" cannot be changed, because it is done and its corrections have ended.", "To restrict access again, preview a revert: "+undo(s, r))
 	}
-	hint := "its corrections have ended"
+	hint := "The restoration's corrections have ended, so there is nothing left to lift."
 	if command := again(s, r, c.EarliestNow()); command != "" {
-		hint = "to start again: " + command
+		hint = "To start a new restoration: " + command
 	}
-	return nil, refused(id+" was aborted", hint)
+	return nil, refused("Restoration "+id+" cannot be changed, because it was aborted.", hint)
 }
 
 // change runs a command that needs no approval, and answers. decide returns nil if there is nothing to do.
@@ -81,9 +81,9 @@ func (c *Service) answer(cl *core.Call, id string, status int, err error) error 
 // notAgreed is the error of a command that needs a restoration whose stages are agreed to.
 func notAgreed(r *recovery.Record) error {
 	if r.State == recovery.Tightened {
-		return refused(r.ID+" is tightened, and opens no stage until it is resumed", "andon restorations show "+r.ID)
+		return refused("Restoration "+r.ID+" was tightened to restrict access again. Resume it before you make this change.", "andon restorations show "+r.ID)
 	}
-	return refused(r.ID+" has not been approved yet", "andon restorations show "+r.ID)
+	return refused("Restoration "+r.ID+" must be approved before you can make this change.", "andon restorations show "+r.ID)
 }
 
 func (c *Service) postPause(cl *core.Call, x api.Lift) error {
@@ -102,7 +102,7 @@ func (c *Service) postTighten(cl *core.Call, x api.TightenRestoration) error {
 	return c.change(cl, x.Reason, func(s *state.State, r *recovery.Record) (*recovery.Event, error) {
 		to := max(0, r.Step()-1)
 		if x.Step != nil && *x.Step < 0 {
-			return nil, api.BadField("step", "is negative; 0 closes every stage")
+			return nil, api.BadField("step", "The stage number cannot be negative. Use 0 to close every stage.")
 		} else if x.Step != nil {
 			to = min(*x.Step, r.Proven) // a breach may have closed more in the meantime
 		}
@@ -138,7 +138,7 @@ func (c *Service) postResume(cl *core.Call, x api.ResumeRestoration) error {
 			return c.unpause(s, cl.Op, r, x.Reason)
 		})
 	}
-	return c.agree(cl, x.Reason, "go on restoring", func(s *state.State, r *recovery.Record) (*agreement, error) {
+	return c.agree(cl, x.Reason, "resume restoring", func(s *state.State, r *recovery.Record) (*agreement, error) {
 		if !others {
 			return &agreement{Stages: &r.Stages}, nil
 		}
@@ -146,7 +146,7 @@ func (c *Service) postResume(cl *core.Call, x api.ResumeRestoration) error {
 		if err := validate(stages, misspelt(s)); err != nil {
 			return nil, err
 		}
-		return &agreement{Stages: new(stages.Filled()), Source: "the request"}, nil
+		return &agreement{Stages: new(stages.Filled()), Source: "the operator's request"}, nil
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"math"
+	"strconv"
 	"time"
 
 	"andon/api"
@@ -12,12 +13,16 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/recovery/stage"
 )
 
 // maxCounts limits how often one forecast makes each gateway go through its records.
 const maxCounts = 128
+
+// fewKeys is the largest number of API keys that can explain why a stage gets no traffic.
+const fewKeys = 50
 
 // seedFor returns the seed that draws the callers of a restoration. A preview gets the seed of the restoration that
 // follows it, so that both are about the same callers.
@@ -29,6 +34,7 @@ func (c *Service) seedFor(id string) string {
 type forecast struct {
 	api.AffectedTraffic
 	warning string // "" if the stage can expect the requests that it needs
+	idle    string // the warning without its subject, if the stage may get no traffic at all
 }
 
 // stageSample is what the gateways' records show about one stage.
@@ -87,7 +93,7 @@ func forecastStage(steps []stage.Stage, i int, s stageSample) forecast {
 		estimate = min(estimate, float64(k.Limit)*max(1, soak/time.Duration(k.Window).Seconds()))
 	}
 	expected := int64(math.Round(estimate))
-	says := fmt.Sprintf("Stage %d can expect about %s in %s, and needs %d.", i+1, words.Plural(expected, "request"), x.Soak, x.Needs())
+	says := fmt.Sprintf("Stage %d of the restoration can expect about %s in %s, and needs %d to pass.", i+1, words.Plural(expected, "request"), x.Soak, x.Needs())
 	f := forecast{AffectedTraffic: api.AffectedTraffic{Stage: i + 1, Requests: &expected, Says: says}}
 
 	// Records have only pseudonyms of users, so a draw by user has the right size but other members.
@@ -98,16 +104,23 @@ func forecastStage(steps []stage.Stage, i int, s stageSample) forecast {
 	drawsUsers := x.By == correction.ByUser && s.users > 0 && added < 1
 	mayDrawNobody := drawsUsers && math.Pow(1-added, float64(max(s.users, s.keys, s.orgs))) >= 0.1
 	switch {
+	case s.requests == 0 && !drawsUsers && s.keys > 0 && s.keys <= fewKeys && x.Scope().All:
+		f.idle = "would get no traffic, because the corrections affect only " + words.Plural(s.keys, "API key") + "."
 	case s.requests == 0 && !drawsUsers:
-		f.warning = fmt.Sprintf("Stage %d would get no traffic, because no recent request came from the callers that it adds.", i+1)
+		f.idle = "would get no traffic, because the callers who would get access back sent no recent requests."
 		if s.keys > 0 {
-			f.warning += " The corrections affect " + words.Plural(s.keys, "API key") + "."
+			f.idle += " The corrections affect " + words.Plural(s.keys, "API key") + "."
 		}
 	case s.requests == 0, mayDrawNobody:
-		f.warning = fmt.Sprintf("Stage %d may get no traffic, because recent requests came from only %s and %s.",
-			i+1, words.Plural(s.users, "user"), words.Plural(s.keys, "API key"))
+		f.idle = fmt.Sprintf("may get no traffic, because the corrections affect only %s and %s.", words.Plural(s.users, "user"), words.Plural(s.keys, "API key"))
+		if s.users > s.keys {
+			f.idle += ` Users named only in a request's "user" field get access back together with their API key.`
+		}
 	case expected < x.Needs():
 		f.warning = says
+	}
+	if f.idle != "" {
+		f.warning = fmt.Sprintf("Stage %d %s", i+1, f.idle)
 	}
 	return f
 }
@@ -115,9 +128,17 @@ func forecastStage(steps []stage.Stage, i int, s stageSample) forecast {
 // addForecast adds the expected traffic to the preview of a restoration. The caller holds no lock.
 func (c *Service) addForecast(ctx context.Context, v *api.Restoration, r *recovery.Record) {
 	v.Traffic = c.correct.AffectedTraffic(ctx, r.Corrections)
-	for i, f := range c.forecastStages(ctx, r, r.Stages.Steps) {
-		if v.Steps[i].Expected = f.Requests; f.warning != "" {
-			v.Warnings = append(v.Warnings, f.warning)
+	all, idle := c.forecastStages(ctx, r, r.Stages.Steps), map[string][]string{}
+	for _, f := range all {
+		idle[f.idle] = append(idle[f.idle], strconv.Itoa(f.Stage))
+	}
+	for i, f := range all {
+		v.Steps[i].Expected, v.Steps[i].NoTraffic = f.Requests, f.idle != "" && v.Steps[i].Needs() > 0
+		if same := idle[f.idle]; f.idle != "" && len(same) > 1 {
+			f.warning = "Stages " + recovery.JoinNames(same) + " " + f.idle
+		}
+		if f.warning != "" {
+			v.Warnings = slicesx.AppendUnique(v.Warnings, f.warning)
 		}
 	}
 }

@@ -40,8 +40,8 @@ func (c *Service) refuseWhileHeld(s *state.State, r *recovery.Record) error {
 	if len(holds) == 0 {
 		return nil
 	}
-	return refused(r.ID+" is held, because "+recovery.ListUnmet(holds),
-		"it continues once that is resolved; to continue anyway: "+overrideCommand(r))
+	return refused("Restoration "+r.ID+" is blocked, because "+recovery.ListUnmet(holds)+".",
+		"The restoration continues once its evals pass and its criteria are met. To continue anyway: "+overrideCommand(r))
 }
 
 func overrideCommand(r *recovery.Record) string {
@@ -59,7 +59,7 @@ func (c *Service) postOverride(cl *core.Call, x api.Lift) error {
 		defer c.RUnlock()
 		holds := c.findHolds(s, r)
 		if len(holds) == 0 {
-			return nil, refused("no eval or criterion holds "+r.ID+", so there is nothing to override",
+			return nil, refused("No eval or criterion is blocking restoration "+r.ID+", so there is nothing to override.",
 				words.ShowRestoration.On(r.ID).Command())
 		}
 		return &agreement{Override: holds}, nil

@@ -41,9 +41,9 @@ func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 		g := watch.Gateway{Name: p.Gateway, Boot: p.Boot(), Seen: p.Seen, Stages: p.Stages}
 		switch p.State(in.Now, s.Revision) {
 		case fleet.PointStale:
-			g.Trouble = "has no lease; if it is gone for good: andon gateways delete " + p.Gateway
+			g.Trouble = "is disconnected (if it is permanently gone: andon gateways delete " + p.Gateway + ")"
 		case fleet.PointRefused:
-			g.Trouble = "does not follow orders: " + cmp.Or(p.Trouble(in.Now), "see andon gateways")
+			g.Trouble = "does not accept the current policy (" + cmp.Or(p.Trouble(in.Now), "for details: andon gateways") + ")"
 		}
 		in.Gateways = append(in.Gateways, g)
 	}

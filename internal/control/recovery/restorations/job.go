@@ -34,12 +34,12 @@ func (c *Service) run(ctx context.Context) {
 		var unwatched []string
 		for _, r := range all {
 			followed := false
-			c.Guard.Do("a look at a restoration", func() { // a failure must not keep the breach of another from acting
+			c.Guard.Do("checking a restoration", func() { // a failure must not keep the breach of another from acting
 				c.countSignals(r)
 				err := c.follow(ctx, r.ID)
 				if followed = err == nil || ctx.Err() != nil; !followed {
 					wait = rest
-					c.Alarm("a step of a restoration could not be written to the ledger; this is retried. Gateways close a stage that has not passed, and those that have passed stay open", "restoration", r.ID, "error", err)
+					c.Alarm("cannot write a restoration's progress to the audit log; retrying. Meanwhile, gateways close the stage under test and keep passed stages open", "restoration", r.ID, "error", err)
 				}
 			})
 			if r.Open && (!followed || c.Unwritten.Load() || c.closing(r.ID)) { // what the disk has refused may have been a tightening
@@ -82,7 +82,7 @@ func (c *Service) follow(ctx context.Context, id string) error {
 			return c.drafts(s, r, []*recovery.Event{e}, now)
 		}
 		if len(r.History) == 1 && asked(s, id) == "" {
-			return c.drafts(s, r, []*recovery.Event{r.Event(recovery.TypeAborted, recovery.Declined, "it was not approved")}, now)
+			return c.drafts(s, r, []*recovery.Event{r.Event(recovery.TypeAborted, recovery.Declined, "the restoration was not approved")}, now)
 		}
 		in, found := c.look(s, r)
 		c.mu.Lock()
@@ -104,17 +104,17 @@ func (c *Service) follow(ctx context.Context, id string) error {
 func (c *Service) overtaken(s *state.State, r *recovery.Record) *recovery.Event {
 	left := inForce(s, r, c.EarliestNow())
 	if len(left) == 0 {
-		return r.Event(recovery.TypeDone, recovery.Overtaken, "its corrections were lifted or have expired")
+		return r.Event(recovery.TypeDone, recovery.Overtaken, "the restoration's corrections were already lifted or have expired")
 	}
 	if s.Restorations.Outdated(r) {
-		return r.Tightening(0, recovery.Backup, "the ledger was restored from a backup, and may lack a breach")
+		return r.Tightening(0, recovery.Backup, "the audit log was restored from a backup, so a failed stage may be missing from it")
 	}
 	for _, k := range left {
 		if s.InCustody(k.ID, "restored") != nil {
-			return r.Event(recovery.TypeAborted, recovery.Overtaken, k.ID+" is part of a custody case now")
+			return r.Event(recovery.TypeAborted, recovery.Overtaken, "correction "+k.ID+" now belongs to a custody record for sealing or destroying the model's weights")
 		}
 		if !r.Holds(&k.Correction) {
-			return r.Event(recovery.TypeAborted, recovery.Overtaken, k.ID+" was set back to an earlier state")
+			return r.Event(recovery.TypeAborted, recovery.Overtaken, "correction "+k.ID+" was reverted to an earlier state")
 		}
 	}
 	return nil
@@ -128,7 +128,7 @@ func (c *Service) drafts(s *state.State, r *recovery.Record, events []*recovery.
 			e.Processes = watch.Running(c.input(s, r))
 		}
 		if r, err = r.After(incident.Meta{Seq: s.Size + uint64(len(out)), At: now}, e); err != nil {
-			return nil, fmt.Errorf("%s of %s: %w", e.Type, e.ID, err)
+			return nil, fmt.Errorf("cannot apply event %s to restoration %s: %w", e.Type, e.ID, err)
 		}
 		out = append(out, core.Draft{Kind: e.Type, Body: e})
 	}
@@ -160,9 +160,9 @@ func (c *Service) expiryWarnings(s *state.State, r *recovery.Record) (out []stri
 	at := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 	for _, k := range inForce(s, r, now) {
 		if until, moves := next[k.ID]; moves {
-			out = append(out, "this extends "+k.ID+" from "+at(k.ExpiresAt)+" to about "+at(until)+", so that it does not end before the last stage")
+			out = append(out, "This restoration extends correction "+k.ID+" from "+at(k.ExpiresAt)+" to about "+at(until)+", so that the correction does not expire before the last stage.")
 		} else if slices.ContainsFunc(k.History, func(h api.Change) bool { return h.Reason == extendedFor(r) }) && !k.ExpiresAt.IsZero() {
-			out = append(out, r.ID+" has extended "+k.ID+", so that it does not end before the last stage; it now expires at "+at(k.ExpiresAt))
+			out = append(out, "Restoration "+r.ID+" extended correction "+k.ID+" to "+at(k.ExpiresAt)+", so that the correction does not expire before the last stage.")
 		}
 	}
 	return out

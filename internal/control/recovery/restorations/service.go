@@ -56,39 +56,39 @@ func New(c *core.Core, fleet *fleet.Service, correct *correct.Service, signals *
 func (c *Service) Module() core.Module {
 	const (
 		one   = "/api/v1/restorations/{id}"
-		id    = "of the restoration"
-		glass = "true: use break-glass, without the required approvals. It raises an alarm, is reviewed, and needs a step-up"
-		waits = "It needs approval first, which is in approval"
+		id    = "ID of the restoration"
+		glass = "if true, skip the required approvals (break-glass); this needs step-up authentication, sends an alert and is reviewed afterward"
+		waits = "The change is waiting for approval; the \"approval\" field has the request"
 	)
 	return core.Module{
 		Routes: []core.Route{
 			core.PostBody("/api/v1/restorations", "restoration.start", c.postStart).
-				Doc("startRestoration", "Give access back in stages", "All stages are approved at once, by the rules for a lift. Then they open by themselves, and the corrections are lifted after the last.").
-				Flag("break_glass", glass).Gives(201, api.Restoration{}).Gives(200, api.Restoration{}, "With preview: what it would be").Gives(202, api.Restoration{}, waits),
+				Doc("startRestoration", "Start lifting corrections in stages", "A restoration needs the same approvals as a lift, once for all stages. The stages then open automatically, and the corrections are lifted after the last one passes.").
+				Flag("break_glass", glass).Gives(201, api.Restoration{}).Gives(200, api.Restoration{}, "A preview of the restoration; nothing has changed").Gives(202, api.Restoration{}, waits),
 			core.Get("/api/v1/restorations", "restoration.read", c.getAll).
-				Doc("listRestorations", "List restorations, newest first").Flag("open", "true: only those that have not ended").
-				Query("after", "continue after this id, which is next in the previous answer").Number("limit", "page size; default 50", 1, 500).Gives(200, api.RestorationList{}),
+				Doc("listRestorations", "List restorations, newest first").Flag("open", "if true, list only restorations that have not ended").
+				Query("after", "the \"next\" value from the previous page").Number("limit", "page size; default 50", 1, 500).Gives(200, api.RestorationList{}),
 			core.Get(one, "restoration.read", c.getOne).
-				Doc("getRestoration", "Get a restoration, with what each gate knows now").In("id", id).Gives(200, api.Restoration{}),
+				Doc("getRestoration", "Get a restoration and the current state of its gates").In("id", id).Gives(200, api.Restoration{}),
 			core.PostBody(one+"/pause", "restoration.pause", c.postPause).
-				Doc("pauseRestoration", "Open no further stage", "The open stages stay open, and a breach still closes them.").In("id", id).Gives(200, api.Restoration{}),
+				Doc("pauseRestoration", "Stop a restoration from opening more stages", "Open stages stay open, and Andon still closes them if their breach condition becomes true.").In("id", id).Gives(200, api.Restoration{}),
 			core.PostBody(one+"/resume", "restoration.resume", c.postResume).
-				Doc("resumeRestoration", "Let a paused or tightened restoration go on", "After a tightening, and with other stages, it needs approval as at the start.").
+				Doc("resumeRestoration", "Resume a paused or tightened restoration", "Resuming needs new approval if the restoration was tightened, or if you change its stages.").
 				In("id", id).Flag("break_glass", glass).Gives(200, api.Restoration{}).Gives(202, api.Restoration{}, waits),
 			core.PostBody(one+"/advance", "restoration.advance", c.postAdvance).
-				Doc("advanceRestoration", "Open the next stage without waiting for the gates", "It needs approval as at the start. After the last stage it lifts the corrections.").
+				Doc("advanceRestoration", "Open the next stage without waiting for the gates", "Advancing needs the same approvals as a lift. Advancing past the last stage lifts the corrections.").
 				In("id", id).Flag("break_glass", glass).Gives(200, api.Restoration{}).Gives(202, api.Restoration{}, waits),
 			core.PostBody(one+"/override", "restoration.override", c.postOverride).
-				Doc("overrideRestoration", "Continue despite the evals and criteria that hold a restoration now", "It needs approval as at the start, and does not cover anything that becomes unmet later.").
+				Doc("overrideRestoration", "Continue a restoration despite failing evals or unmet criteria", "An override needs the same approvals as a lift. It does not cover evals or criteria that fail later.").
 				In("id", id).Flag("break_glass", glass).Gives(200, api.Restoration{}).Gives(202, api.Restoration{}, waits),
 			core.PostBody(one+"/tighten", "restoration.tighten", c.postTighten).
-				Doc("tightenRestoration", "Close the widest stage, or several", "It needs no approval, and ends the running calls of their callers as the corrections would.").
+				Doc("tightenRestoration", "Close the latest stages of a restoration and restrict their callers again", "Tightening needs no approval. Running requests from the affected callers end as they would under the original corrections.").
 				In("id", id).Gives(200, api.Restoration{}),
 			core.PostBody(one+"/abort", "restoration.abort", c.postAbort).
 				Doc("abortRestoration", "Close every stage and end the restoration").In("id", id).Gives(200, api.Restoration{}),
 			core.Post("/api/v1/signals/beats/{type}", "signal.beat", c.postBeat).For("signal.send").
-				Doc("sendBeat", "Say that the source of a type of signal works, and has nothing to report", "Gates of restorations take a count of zero as known only if they have heard from its source. Only operators whom the plan names under signal_senders can send a beat.").
-				In("type", "of the signals").Gives(204, nil, "It is noted until the control plane restarts"),
+				Doc("sendBeat", "Send a heartbeat for a signal source that has nothing to report", "A restoration trusts a count of zero signals only if their source has reported recently. Only operators listed under signal_senders in the plan can send heartbeats.").
+				In("type", "signal type, such as report.customer").Gives(204, nil, "The heartbeat is recorded until the control plane restarts"),
 		},
 		Actions: map[string]core.Action{core.DoesRestoration: core.TypedAction(c.doAgreed)},
 		Jobs:    []core.Job{{Name: "restorations", Run: c.run}, {Name: "baselines of restorations", Run: c.keepBaselines}},

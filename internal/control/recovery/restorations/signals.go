@@ -100,9 +100,9 @@ func (c *Service) countSignals(r *recovery.Record) {
 			result.lacks[kind] = cmp.Or(k.broken, "the signals are still being counted")
 		case t.From != signaltype.Gateway:
 		case now.Sub(complete) > signalsLate:
-			result.lacks[kind] = "not every gateway has delivered its signals"
+			result.lacks[kind] = "some gateways have not delivered their latest signals"
 		case slices.ContainsFunc(gaps, func(g signallog.Gap) bool { return (g.Type == "" || g.Type == kind) && (g.Lost > 0 || g.Unnamed == 0) }):
-			result.lacks[kind] = "signals were lost within the last soak time: andon signals sources"
+			result.lacks[kind] = "some signals were lost while the stage was being watched (for details: andon signals sources)"
 		}
 	}
 	c.mu.Lock()
@@ -154,7 +154,7 @@ func (k *counter) readLog(last uint64, since time.Time, models []string) (behind
 	for range mostBatches {
 		records, err := k.log.Next()
 		if err != nil {
-			k.broken = "a part of the signal log cannot be read"
+			k.broken = "part of the signal log cannot be read, so the count of signals may be too low"
 			continue
 		}
 		for i := range records {
@@ -187,11 +187,11 @@ func (c *Service) signalFact(s *state.State, r *recovery.Record, kind string) st
 		heard := c.lastHeard(s, k, kind)
 		switch every := allowedSilence(r, kind); {
 		case heard.IsZero() && core.Planned(s).SendersOf(kind) == nil:
-			f.Why = "no signal " + kind + " has come, and the plan names no operator who can send its beats (signal_senders)"
+			f.Why = "no signal of type " + kind + " has arrived, and signal_senders in the plan names nobody who can send heartbeats for that type"
 		case heard.IsZero():
-			f.Why = "the source of " + kind + " has sent neither a signal nor a beat"
+			f.Why = "the source of " + kind + " signals has not sent a signal or a heartbeat yet"
 		case now.Sub(heard) > every:
-			f.Why = "the source of " + kind + " was last heard " + words.Until(heard, now)
+			f.Why = "the source of " + kind + " signals last reported " + words.Until(heard, now)
 		}
 	}
 	if f.Why == "" {
@@ -225,8 +225,8 @@ func (c *Service) postBeat(cl *core.Call) error {
 	named := core.Planned(c.State).SendersOf(kind)
 	c.RUnlock()
 	if !slices.Contains(named, cl.Op.Name) {
-		p := api.NewProblem("forbidden", "the plan does not name "+cl.Op.Name+" as a sender of "+kind+", so this beat does not count")
-		p.Hint = "name the operator of its source in the plan: signal_senders: {" + kind + ": [NAME]}"
+		p := api.NewProblem("forbidden", "The heartbeat was rejected, because the plan does not list "+cl.Op.Name+" as a sender of "+kind+" signals.")
+		p.Hint = "Add the sending operator to the plan, as in signal_senders: {" + kind + ": [NAME]}."
 		return p
 	}
 	c.mu.Lock()

@@ -116,7 +116,7 @@ func misspelt(s *state.State) func(string) string {
 		if _, known := p.SignalType(name); known || near == "" || slices.ContainsFunc(s.Book().Signals(), func(x *incident.Signal) bool { return x.Type == name }) {
 			return ""
 		}
-		return fmt.Sprintf("there is no type of signal %q; did you mean %s?", api.Short(name), near)
+		return fmt.Sprintf("Signal type %q is unknown. Did you mean %s?", api.Short(name), near)
 	}
 }
 
@@ -126,7 +126,7 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 	if err != nil {
 		return nil, err
 	}
-	e := &recovery.Event{Type: recovery.TypeRequested, ID: s.Restorations.NextID(), Reason: x.Reason, Source: "the request"}
+	e := &recovery.Event{Type: recovery.TypeRequested, ID: s.Restorations.NextID(), Reason: x.Reason, Source: "the operator's request"}
 	e.Seed = c.seedFor(e.ID)
 	e.Corrections = slicesx.Map(records, func(r *state.Record) string { return r.ID })
 	if of := s.IncidentsWith(e.Corrections...); x.Incident != "" {
@@ -144,7 +144,7 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 			return nil, err
 		}
 		if stages, e.Source = overlaid(*set, &x.Stages), source; x.Watch != nil || x.Unwatched != 0 || x.Every != nil {
-			e.Source += ", changed by the request"
+			e.Source += ", with changes from the operator's request"
 		}
 	}
 	if err := validate(stages, misspelt(s)); err != nil {
@@ -170,7 +170,7 @@ func overlaid(s stage.Stages, given *stage.Stages) *stage.Stages {
 // be restored in stages.
 func (c *Service) restorable(s *state.State, ids []string) (out []*state.Record, err error) {
 	if len(ids) == 0 || len(ids) > recovery.MaxCorrections {
-		return nil, api.BadField("corrections", fmt.Sprintf("give the ids of 1 to %d corrections in force", recovery.MaxCorrections))
+		return nil, api.BadField("corrections", fmt.Sprintf("A restoration needs the IDs of 1 to %d active corrections.", recovery.MaxCorrections))
 	}
 	now := c.EarliestNow()
 	for _, id := range ids {
@@ -180,10 +180,10 @@ func (c *Service) restorable(s *state.State, ids []string) (out []*state.Record,
 		}
 		for _, r := range append([]*state.Record{named}, correct.MadeWith(s, named, now)...) {
 			if other := s.Restorations.Of(r.ID); other != nil && other.Live() {
-				return nil, refused(r.ID+" is being restored by "+other.ID, "andon restorations show "+other.ID)
+				return nil, refused("Restoration "+other.ID+" is already lifting correction "+r.ID+".", "andon restorations show "+other.ID)
 			}
 			if r.Mode == correction.Shadow || r.Status(now).Scheduled() {
-				return nil, refused(r.ID+" restricts no caller now, so there is nothing to give back", "to end it: andon lift "+r.ID)
+				return nil, refused("Correction "+r.ID+" is in shadow mode or has not started, so it restricts nobody and needs no stages.", "andon lift "+r.ID)
 			}
 			if err := s.InCustody(r.ID, "restored"); err != nil {
 				return nil, err
@@ -208,7 +208,7 @@ func wayBack(s *state.State, records []*state.Record) (set *stage.Stages, source
 		run := s.Playbook.Runs[id]
 		if own := run.Playbook.Restoration; own != nil && slices.ContainsFunc(records, func(r *state.Record) bool { return slices.Contains(run.Corrections(), r.ID) }) {
 			if by = append(by, run.Playbook.Name); set != nil && set.Digest(nil) != own.Digest(nil) {
-				return nil, "", api.BadField("steps", "the playbooks "+strings.Join(by, " and ")+" have different stages; restore their corrections one after the other, or give the stages")
+				return nil, "", api.BadField("steps", "Playbooks "+strings.Join(by, " and ")+" define different restoration stages. Restore their corrections separately, or supply your own stages with --file.")
 			}
 			set = own
 		}
@@ -218,7 +218,7 @@ func wayBack(s *state.State, records []*state.Record) (set *stage.Stages, source
 	}
 	for _, r := range records {
 		if r.Plan != nil && r.Plan.Restoration != nil {
-			return r.Plan.Restoration, "the plan under which " + r.ID + " was applied", nil
+			return r.Plan.Restoration, "the plan that was active when " + r.ID + " was applied", nil
 		}
 	}
 	if p := core.Planned(s); p != nil && p.Restoration != nil {

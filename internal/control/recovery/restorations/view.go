@@ -102,7 +102,7 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) er
 	c.RUnlock()
 	c.addForecast(cl.R.Context(), v, r)
 	v.ID, v.Command, v.RequestedBy, v.RequestedAt = "", trial, cl.Op.Name, c.Cfg.Now().UTC()
-	v.Says, v.Next = "nothing was changed", api.RestorationNext{Step: 1, Says: "stage 1 would open for " + v.Steps[0].Whom}
+	v.Says, v.Next = "this is a preview, and nothing has changed", api.RestorationNext{Step: 1, Says: "stage 1 would open for " + v.Steps[0].Whom}
 	c.RLock()
 	v = shownTo(c.State, cl.Op, r, v)
 	c.RUnlock()
@@ -167,24 +167,28 @@ func says(s *state.State, r *recovery.Record, now time.Time) string {
 		if len(ids) == 0 {
 			return
 		}
-		what := strings.Join(ids, ", ")
+		what := recovery.JoinNames(ids)
 		if models := modelsOf(s, ids); len(models) > 0 {
 			what += " (" + strings.Join(models, ", ") + ")"
 		}
-		parts = append(parts, what+": "+text)
+		verb := " is "
+		if len(ids) > 1 {
+			verb = " are "
+		}
+		parts = append(parts, what+verb+text)
 	}
 	left, ended := standing(s, r, now)
 	switch {
 	case r.State == recovery.Done:
-		add(left, "in force again")
+		add(left, "active again")
 	case !r.Live() && slices.ContainsFunc(left, func(id string) bool { return len(s.Corrections[id].Returned) > 0 }):
-		add(left, "in force, but a later restoration has opened a stage")
+		add(left, "active, but a later restoration has given some callers access")
 	case r.Step() == 0:
-		add(left, "in force for all callers in scope")
+		add(left, "active for all callers in scope")
 	default:
-		add(left, fmt.Sprintf("stage %d of %d, access is back for %s", r.Step(), len(r.Stages.Steps), stage.OpenFor(r.Stages.Steps[:r.Step()])))
+		add(left, fmt.Sprintf("lifted for %s (stage %d of %d)", stage.OpenFor(r.Stages.Steps[:r.Step()]), r.Step(), len(r.Stages.Steps)))
 	}
-	add(ended, "no longer in force")
+	add(ended, "no longer active")
 	return strings.Join(parts, "; ")
 }
 
@@ -193,17 +197,17 @@ func (c *Service) view(s *state.State, op *state.Operator, r *recovery.Record) *
 	v := describe(s, op, r, c.EarliestNow())
 	switch r.State {
 	case recovery.Done:
-		v.Next.Says = "nothing: it is done"
+		v.Next.Says = "the restoration is done"
 		return v
 	case recovery.Aborted:
-		v.Next.Says = "nothing: it was aborted"
+		v.Next.Says = "the restoration was aborted"
 		if command := again(s, r, c.EarliestNow()); command != "" {
 			v.Next.Says += ". To start again: " + command
 		}
 		return v
 	}
 	if v.StillRefusing = c.otherRefusals(s, r); len(v.StillRefusing) > 0 && r.Step() > 0 {
-		v.Says += "; some or all of these calls may still be refused by " + few(v.StillRefusing)
+		v.Says += "; the restored callers may still be refused by " + few(v.StillRefusing)
 	}
 	in, found := c.look(s, r)
 	if n := &found.Counts; r.Step() > 0 {
@@ -239,29 +243,29 @@ func next(s *state.State, r *recovery.Record, found *watch.Finding, in *watch.In
 	act, others := approvable(s, r)
 	replaces := ""
 	if others != nil { // they also replace a stage that is open
-		replaces = fmt.Sprintf("stage %d opens for %s once %s is approved, whose stages replace those that have not passed", r.Proven+1, others.Steps[r.Proven].Whom(), act)
+		replaces = fmt.Sprintf("stage %d opens for %s once approval request %s is approved, which replaces the stages that have not passed", r.Proven+1, others.Steps[r.Proven].Whom(), act)
 	}
 	switch {
 	case others != nil && (!r.Agreed || r.Held()):
 		n.Step, n.Says, n.Command = r.Proven+1, replaces, "andon approvals approve "+act
 	case act != "" && (!r.Agreed || r.Held()):
-		n.Says, n.Command = then+" once "+act+" is approved", "andon approvals approve "+act
+		n.Says, n.Command = then+" once approval request "+act+" is approved", "andon approvals approve "+act
 	case r.State == recovery.Tightened || r.Held():
-		n.Says, n.Command = "no stage opens until an operator resumes it", "andon restorations resume "+r.ID
+		n.Says, n.Command = "no stage opens until an operator resumes the restoration", "andon restorations resume "+r.ID
 	case len(in.Unmet) > 0:
-		n.Says, n.Command = "it is held until its evals and criteria are met, or overridden", overrideCommand(r)
+		n.Says, n.Command = "the restoration is blocked until its evals pass and its criteria for lifting are met, or an operator overrides them", overrideCommand(r)
 	case r.Cause == recovery.Inconclusive:
-		n.Says, n.Command = then+" if the missing data comes, or if an operator advances it", "andon restorations advance "+r.ID
+		n.Says, n.Command = then+" when the missing data arrives, or when an operator advances the restoration", "andon restorations advance "+r.ID
 	case !r.Open:
-		n.Says = then + " as soon as nothing is missing"
+		n.Says = then + " as soon as nothing blocks the restoration"
 	case found.Soaked < time.Duration(r.Stage().Soak):
 		n.At = now.Add(time.Duration(r.Stage().Soak) - found.Soaked).Round(time.Second)
-		n.Says = then + " in " + words.Span(max(time.Second, (time.Duration(r.Stage().Soak)-found.Soaked).Round(time.Second))) + " at the earliest, if all gates hold"
+		n.Says = then + " in " + words.Span(max(time.Second, (time.Duration(r.Stage().Soak)-found.Soaked).Round(time.Second))) + " at the earliest, if all gates pass"
 	default:
-		n.Says = then + " as soon as all gates hold"
+		n.Says = then + " as soon as all gates pass"
 	}
 	if act != "" && r.Agreed && !r.Held() { // it goes on without that approval
-		n.Says, n.Command = n.Says+"; "+cmp.Or(replaces, act+" waits for approval"), "andon approvals approve "+act
+		n.Says, n.Command = n.Says+"; "+cmp.Or(replaces, act+" is waiting for approval"), "andon approvals approve "+act
 	}
 	return n
 }
@@ -297,10 +301,10 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 		for i, id := range ids {
 			ids[i] += " (" + s.Describe(&s.Corrections[id].Correction) + ")"
 		}
-		out = append(out, "this restoration does not end "+few(ids)+": those callers stay refused or on a fallback, and the gates get no served calls from them")
+		out = append(out, "This restoration does not lift "+few(ids)+". The affected callers stay refused or on a fallback model, so their requests cannot help a stage pass.")
 	}
 	if !slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return *x.Share == 1 && x.Scope().All }) {
-		out = append(out, "no stage is for all callers: once the last one has passed, any others get access at once, and no gate watches them")
+		out = append(out, "No stage covers all callers. When the last stage passes, the remaining callers get access all at once, with no further checks.")
 	}
 	out = append(out, c.expiryWarnings(s, r)...)
 	var old []string
@@ -317,17 +321,17 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 		}
 	}
 	if len(old) > 0 {
-		out = append(out, few(old)+": too old for stages, and restricting all callers in scope until the corrections are lifted")
+		out = append(out, "Some gateways are too old to restore access in stages ("+few(old)+"). They keep restricting all affected callers until the corrections are lifted.")
 	}
 	for _, name := range r.Stages.Watch {
 		if len(lacking[name]) > 0 {
-			out = append(out, few(lacking[name])+": no detector "+name+", so finds will be unknown")
+			out = append(out, "Detector "+name+" is not configured on "+few(lacking[name])+", so gates that count its matches (finds) cannot pass.")
 		}
 	}
 	short := r.Stages.Short(0)
 	for i := r.Proven; i < len(r.Stages.Steps); i++ {
 		if short[i] != "" {
-			out = append(out, short[i])
+			out = append(out, words.Capital(short[i])+".")
 		}
 	}
 	return out

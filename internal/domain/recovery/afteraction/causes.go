@@ -27,8 +27,8 @@ func (cs Choices) Says(name string) string {
 
 // Origins answer "where did it come from?". Only a person can.
 var Origins = Choices{
-	{"provider_change", "a change by the provider"}, {"own_change", "a change of ours"}, {"misuse", "misuse"}, {"planted_text", "planted text"},
-	{"always_there", "a fault that was always there"}, {"capacity", "lack of capacity"}, {"slip", "an operator's slip"},
+	{"provider_change", "a change by the provider"}, {"own_change", "a change that we made"}, {"misuse", "misuse"}, {"planted_text", "prompt injection or other planted text"},
+	{"always_there", "a flaw that had always been there"}, {"capacity", "lack of capacity"}, {"slip", "an operator's mistake"},
 }
 
 // The answers to "what let it through?", besides Ineffective and TooWide.
@@ -46,10 +46,10 @@ const (
 
 // LetThrough answer "what let it through?". They are drafted from the ledger.
 var LetThrough = Choices{
-	{NoSignal, "there was no signal"}, {Unread, "a signal was not read"}, {NoTrigger, "no trigger fired"}, {NoPlaybook, "no playbook was used"},
-	{Ineffective, "a correction was ineffective"}, {TooWide, "a correction was too wide"}, {NobodyReached, "a contact was not reached"},
-	{SlowApproval, "an approval was slow"}, {FallbackFailed, "the fallback failed"}, {RestoredEarly, "access was restored too early"},
-	{NoCause, "nothing: the response worked as planned"},
+	{NoSignal, "no signal reported the problem"}, {Unread, "a signal was not read in time"}, {NoTrigger, "no trigger fired"}, {NoPlaybook, "no playbook was used"},
+	{Ineffective, "a correction was ineffective"}, {TooWide, "a correction was too broad"}, {NobodyReached, "a contact could not be reached"},
+	{SlowApproval, "an approval was slow"}, {FallbackFailed, "the fallback model failed"}, {RestoredEarly, "access was restored too early"},
+	{NoCause, "none, because the response worked as planned"},
 }
 
 // The decisions on disclosure.
@@ -62,13 +62,13 @@ const (
 
 // Disclosures are the decisions on disclosure.
 var Disclosures = Choices{
-	{Public, "disclose it to the public"}, {Limited, "disclose it only to customers, partners, peers or authorities"},
-	{Deferred, "decide later"}, {Withheld, "do not disclose it"},
+	{Public, "disclose the incident publicly"}, {Limited, "disclose the incident only to customers, partners, peers or authorities"},
+	{Deferred, "decide later"}, {Withheld, "do not disclose the incident"},
 }
 
 // Hazards are the questions about a text that is to be disclosed.
 var Hazards = Choices{
 	{"teaches_attack", "Does the text teach a reader how to repeat the attack, or how to evade its detection?"},
-	{"still_open", "Can the weakness still be used, here or at another provider?"},
+	{"still_open", "Can the weakness still be exploited, here or at another provider?"},
 	{"identifies", "Does the text identify a person or a customer?"},
 }

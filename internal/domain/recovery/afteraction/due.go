@@ -25,12 +25,12 @@ const (
 func Why(r api.AfterActionReason) string {
 	return map[string]string{
 		Severity:    r.Subject + " is SEV-1 or SEV-2",
-		Stop:        r.Subject + " is a stop of L3 or higher",
-		BreakGlass:  "break-glass was used (" + r.Subject + ")",
+		Stop:        r.Subject + " is a hard stop (level L3 or higher)",
+		BreakGlass:  "break-glass was used to skip approvals (" + r.Subject + ")",
 		Ineffective: "probes found " + r.Subject + " ineffective",
-		TooWide:     "probes found " + r.Subject + " too wide",
-		Breach:      "a gate was breached while " + r.Subject + " was being lifted in stages",
-		Appeal:      "an appeal against " + r.Subject + " was overturned",
+		TooWide:     "probes found " + r.Subject + " too broad",
+		Breach:      "a stage breached its limits while " + r.Subject + " was being lifted",
+		Appeal:      "an appeal against " + r.Subject + " was successful",
 	}[r.Kind]
 }
 
@@ -47,7 +47,7 @@ func Whys(all []api.AfterActionReason) (out []string) {
 		if slices.Sort(subjects); len(subjects) < 2 {
 			out = append(out, Why(r))
 		} else if slices.IndexFunc(all, same) == i {
-			out = append(out, "a gate was breached while "+strings.Join(subjects, " and ")+" were being lifted in stages")
+			out = append(out, "a stage breached its limits while "+strings.Join(subjects, " and ")+" were being lifted")
 		}
 	}
 	return out

@@ -84,10 +84,10 @@ func wrong(name, why string) error {
 func among(name string, given []string, all Choices) error {
 	for i, x := range given {
 		if !slices.Contains(all.Names(), x) {
-			return api.BadField(name, field.Quote(x)+" is not one of the answers", all.Names()...).WithNear(x)
+			return api.BadField(name, field.Quote(x)+" is not a valid choice for this part of the postmortem.", all.Names()...).WithNear(x)
 		}
 		if slices.Contains(given[:i], x) {
-			return api.BadField(name, field.Quote(x)+" is given twice")
+			return api.BadField(name, field.Quote(x)+" is listed twice. List each choice only once.")
 		}
 	}
 	return nil
@@ -103,7 +103,7 @@ type Answered struct {
 func (*Answered) Type() string { return "after_action.answered" }
 
 // Says describes the event.
-func (x *Answered) Says() string { return "added findings to the after-action review of " + x.Review }
+func (x *Answered) Says() string { return "added findings to the postmortem of " + x.Review }
 
 func (x *Answered) fold(b *Book, _ ledger.Entry) (func(), error) {
 	if err := cmp.Or(among("origins", x.Origins, Origins), among("let_through", x.LetThrough, LetThrough),
@@ -113,9 +113,9 @@ func (x *Answered) fold(b *Book, _ ledger.Entry) (func(), error) {
 	}
 	switch {
 	case len(x.Origins)+len(x.LetThrough) == 0 && x.Surprised+x.WentWell+x.Plan+x.NoActions == "":
-		return nil, api.BadField("origins", "missing: give origins, let_through, surprised, went_well, plan or no_actions")
+		return nil, api.BadField("origins", "The postmortem update is empty. Provide at least one of origins, let_through, surprised, went_well, plan and no_actions.")
 	case len(x.LetThrough) > 1 && slices.Contains(x.LetThrough, NoCause):
-		return nil, api.BadField("let_through", "has none together with a cause")
+		return nil, api.BadField("let_through", "You cannot combine \"none\" with other contributing factors.")
 	}
 	return func() {
 		f := &b.keep(x.Review).Findings
@@ -148,7 +148,7 @@ func (x *ActionSet) Says() string {
 	if !x.Due.IsZero() {
 		parts = append(parts, "due "+x.Due.UTC().Format(time.DateOnly))
 	}
-	return "set action " + x.ID + " of the after-action review of " + x.Review + ": " + strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
+	return "set action item " + x.ID + " in the postmortem of " + x.Review + ": " + strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), ", ")
 }
 
 func (x *ActionSet) fold(b *Book, _ ledger.Entry) (func(), error) {
@@ -160,9 +160,9 @@ func (x *ActionSet) fold(b *Book, _ ledger.Entry) (func(), error) {
 	switch {
 	case was != nil:
 	case x.ID != r.NextAction():
-		return nil, api.NewProblem("not_found", "the after-action review of "+x.Review+" has no action "+field.Quote(x.ID))
+		return nil, api.NewProblem("not_found", "The postmortem of "+x.Review+" has no action item "+field.Quote(x.ID)+".")
 	case len(r.Actions) >= MaxActions:
-		return nil, api.NewProblem("incident_full", fmt.Sprintf("a review has at most %d actions and ideas", MaxActions))
+		return nil, api.NewProblem("incident_full", fmt.Sprintf("A postmortem can have at most %d action items. Update an existing item instead.", MaxActions))
 	default:
 		was = &api.CorrectiveAction{ID: x.ID, Review: x.Review, Status: ActionOpen}
 	}
@@ -172,17 +172,17 @@ func (x *ActionSet) fold(b *Book, _ ledger.Entry) (func(), error) {
 	statuses := []string{ActionOpen, ActionDone, ActionDropped}
 	switch {
 	case a.Text == "":
-		return nil, api.BadField("text", "missing: say what is to be done")
+		return nil, api.BadField("text", "An action item needs a description of the work.")
 	case !slices.Contains(statuses, a.Status):
-		return nil, api.BadField("status", field.Quote(a.Status)+" is not a status", statuses...).WithNear(a.Status)
+		return nil, api.BadField("status", field.Quote(a.Status)+" is not a valid status for an action item.", statuses...).WithNear(a.Status)
 	case a.Status == ActionDone && IsIdea(&a):
-		return nil, api.BadField("owner", "missing: an idea needs an owner and a date before it can be done")
+		return nil, api.BadField("owner", "An action item needs an owner and a due date before you can mark it as done.")
 	case a.Status == ActionDone && a.Evidence == "":
-		return nil, api.BadField("evidence", "missing: an action is done once there is something to open, such as plan:3, a drill, a case or a URL")
+		return nil, api.BadField("evidence", "To mark an action item as done, provide evidence such as a URL, a plan version (plan:3), or the ID of a drill, eval or case.")
 	case a.Status == ActionDropped && a.Reason == "":
-		return nil, api.BadField("reason", "missing: say why it is dropped")
+		return nil, api.BadField("reason", "A reason is required to drop an action item.")
 	case !was.Due.IsZero() && a.Due.After(was.Due) && a.Reason == "":
-		return nil, api.BadField("reason", "missing: say why its date moves back")
+		return nil, api.BadField("reason", "A reason is required to postpone an action item.")
 	}
 	return func() {
 		r := b.keep(x.Review)
@@ -205,7 +205,7 @@ func (*Decided) Type() string { return "after_action.disclosure" }
 
 // Says describes the event.
 func (x *Decided) Says() string {
-	return "decided on the disclosure of " + x.Review + ", " + x.Decision + ": " + x.Reason
+	return "set the disclosure of " + x.Review + " to " + x.Decision + ": " + x.Reason
 }
 
 func (x *Decided) fold(b *Book, e ledger.Entry) (func(), error) {
@@ -216,20 +216,20 @@ func (x *Decided) fold(b *Book, e ledger.Entry) (func(), error) {
 	discloses := x.Decision == Public || x.Decision == Limited
 	switch {
 	case x.Reason == "":
-		return nil, api.BadField("reason", "missing: say why")
+		return nil, api.BadField("reason", "A reason is required for the disclosure decision.")
 	case discloses && x.Text == "":
-		return nil, api.BadField("text", "missing: give the text that is disclosed, so that it can be checked")
+		return nil, api.BadField("text", "Public and limited disclosures need the text that you plan to share, so that it can be checked.")
 	case x.Decision == Deferred && !x.Until.After(e.At):
-		return nil, api.BadField("until", "has to be a time in the future, at which it is decided again")
+		return nil, api.BadField("until", "To defer the disclosure decision, provide a future date on which to revisit it.")
 	case x.Decision != Deferred && !x.Until.IsZero():
-		return nil, api.BadField("until", "is only for a decision that is deferred")
+		return nil, api.BadField("until", "The \"until\" date applies only when you defer the disclosure decision. Remove it, or choose \"deferred\".")
 	}
 	for _, h := range Hazards {
 		switch yes, answered := x.Hazards[h.Name]; {
 		case discloses && !answered:
-			return nil, api.BadField("hazards."+h.Name, "missing: answer yes or no. "+h.Says)
+			return nil, api.BadField("hazards."+h.Name, "Answer this question with yes or no before you disclose the incident: "+h.Says)
 		case yes && x.Decision == Public:
-			return nil, api.BadField("hazards."+h.Name, "is yes, so the text cannot be public: change it, limit its audience, or defer the decision")
+			return nil, api.BadField("hazards."+h.Name, "The text cannot be made public, because you answered yes to this question: "+h.Says+" Change the text, limit its audience, or defer the decision.")
 		}
 	}
 	return func() {
@@ -254,9 +254,9 @@ func (*Completed) Type() string { return "after_action.completed" }
 // Says describes the event.
 func (x *Completed) Says() string {
 	if x.Waive != "" {
-		return "waived the after-action review of " + x.Review + ": " + x.Waive
+		return "waived the postmortem of " + x.Review + ": " + x.Waive
 	}
-	return "completed the after-action review of " + x.Review
+	return "completed the postmortem of " + x.Review
 }
 
 func (x *Completed) fold(b *Book, e ledger.Entry) (func(), error) {
@@ -282,7 +282,7 @@ func (*Refused) Type() string { return "after_action.refusals" }
 
 // Says describes the event.
 func (x *Refused) Says() string {
-	return words.Plural(int64(len(x.Commands)), "refused command") + " recorded for after-action reviews"
+	return words.Plural(int64(len(x.Commands)), "refused command") + " recorded for use in postmortems"
 }
 
 // Reviews returns nothing: a draft picks the commands by time and operator.

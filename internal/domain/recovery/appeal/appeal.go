@@ -44,13 +44,13 @@ func IsRequestID(text string) bool { return requestID.MatchString(text) }
 // Check tidies white space, and returns the first fault, or nil.
 func (s *Submission) Check() *report.Fault {
 	if s.Request = strings.ToLower(strings.TrimSpace(s.Request)); !IsRequestID(s.Request) {
-		return &report.Fault{Field: "request", Detail: "Give the request ID of the refusal. It is in the header andon-request-id, and looks like r-5f2a91c0-1k."}
+		return &report.Fault{Field: "request", Detail: "Enter the ID of the request that was refused. You can find it in the andon-request-id response header. It looks like r-5f2a91c0-1k."}
 	}
 	r := s.asReport()
 	fault := r.Check()
 	s.Text, s.Contact = r.Text, r.Contact
 	if fault != nil && s.Text == "" {
-		fault.Detail = "Say why the restriction should not apply to you."
+		fault.Detail = "Explain why the restriction should not apply to you."
 	}
 	return fault
 }

@@ -49,11 +49,11 @@ type LookedUp struct {
 func (b LookedUp) Text() string {
 	switch {
 	case b.Call == nil:
-		return "appeal " + b.ID + " names a request that no gateway remembers"
+		return "appeal " + b.ID + " refers to a request that no gateway has a record of"
 	case len(b.Corrections) == 0:
-		return "appeal " + b.ID + " names a request that no correction affected"
+		return "appeal " + b.ID + " refers to a request that no correction affected"
 	}
-	return "appeal " + b.ID + " is about " + strings.Join(b.Corrections, ", ")
+	return "appeal " + b.ID + " disputes " + strings.Join(b.Corrections, ", ")
 }
 
 // Decided is the body of TypeDecided. A later one replaces an earlier one.
@@ -72,7 +72,7 @@ func (b Decided) Text() string {
 	if len(b.Corrections) > 0 {
 		what = strings.Join(b.Corrections, ", ")
 	}
-	return fmt.Sprintf("appeal %s: %s %s for this caller: %s", b.ID, what, b.Outcome, b.Reason)
+	return fmt.Sprintf("appeal %s was decided, with %s %s for this caller: %s", b.ID, what, b.Outcome, b.Reason)
 }
 
 // Appeal is an appeal without its personal values.
@@ -146,7 +146,7 @@ type Book struct {
 // FoldReceived adds an appeal.
 func (k *Book) FoldReceived(e ledger.Entry, b Received) (apply func(), err error) {
 	if b.ID == "" || b.Reference == "" || k.byID[b.ID] != nil {
-		return nil, fmt.Errorf("appeal %q has no id or reference, or exists already", b.ID)
+		return nil, fmt.Errorf("cannot record appeal %q, because it already exists or has no ID or reference", b.ID)
 	}
 	return func() {
 		if k.byID == nil {
@@ -162,7 +162,7 @@ func (k *Book) FoldReceived(e ledger.Entry, b Received) (apply func(), err error
 func (k *Book) FoldLookedUp(_ ledger.Entry, b LookedUp) (apply func(), err error) {
 	a := k.byID[b.ID]
 	if a == nil || a.Found != nil {
-		return nil, fmt.Errorf("appeal %q does not exist, or was looked up already", b.ID)
+		return nil, fmt.Errorf("cannot record the request of appeal %q, because the appeal does not exist or already has one", b.ID)
 	}
 	return func() { a.Found = &b }, nil
 }
@@ -171,7 +171,7 @@ func (k *Book) FoldLookedUp(_ ledger.Entry, b LookedUp) (apply func(), err error
 func (k *Book) FoldDecided(e ledger.Entry, b Decided) (apply func(), err error) {
 	a := k.byID[b.ID]
 	if a == nil || b.Outcome != Upheld && b.Outcome != Overturned {
-		return nil, fmt.Errorf("appeal %q does not exist, or %q is no outcome", b.ID, b.Outcome)
+		return nil, fmt.Errorf("cannot record the decision, because appeal %q does not exist or %q is not a valid outcome", b.ID, b.Outcome)
 	}
 	return func() {
 		if a.Decision == nil {

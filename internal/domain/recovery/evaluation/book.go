@@ -112,7 +112,7 @@ func inconsistent(format string, args ...any) error {
 func (k *Book) Add(e ledger.Entry, b Added) (apply func(), err error) {
 	before := k.byID[b.Replaces]
 	if b.ID != k.NextID() || b.Runs < 1 || b.Requests < 1 || b.Replaces != "" && (before == nil || before.Decided || before.Open() != nil) {
-		return nil, inconsistent("the regression case %q cannot be added", b.ID)
+		return nil, inconsistent("cannot add eval %q, because its ID is out of sequence, it is empty, or it replaces an eval that cannot be replaced", b.ID)
 	}
 	return func() {
 		if k.byID == nil {
@@ -130,7 +130,7 @@ func (k *Book) Add(e ledger.Entry, b Added) (apply func(), err error) {
 func (k *Book) Request(e ledger.Entry, b Requested) (apply func(), err error) {
 	c := k.byID[b.ID]
 	if c == nil || c.Open() != nil || c.ReplacedBy != "" || b.Allowance == nil && c.budget == nil {
-		return nil, inconsistent("the regression case %q cannot be run", b.ID)
+		return nil, inconsistent("cannot run eval %q, because it does not exist, is already running, was replaced or has no budget", b.ID)
 	}
 	return func() {
 		if a := b.Allowance; a != nil {
@@ -142,7 +142,7 @@ func (k *Book) Request(e ledger.Entry, b Requested) (apply func(), err error) {
 				k.alone[a.Alone] = c.budget
 			}
 		}
-		r := &api.EvaluationResult{Number: 1, State: Queued, Summary: "waits for its turn", By: e.Actor, Reason: b.Reason, Automatic: b.Automatic, AskedAt: e.At.UTC()}
+		r := &api.EvaluationResult{Number: 1, State: Queued, Summary: "the run has not started yet", By: e.Actor, Reason: b.Reason, Automatic: b.Automatic, AskedAt: e.At.UTC()}
 		if last := c.Last(); last != nil {
 			r.Number = last.Number + 1
 		}
@@ -154,7 +154,7 @@ func (k *Book) Request(e ledger.Entry, b Requested) (apply func(), err error) {
 func (k *Book) Start(_ ledger.Entry, b Started) (apply func(), err error) {
 	c := k.byID[b.ID]
 	if c == nil || c.Open() == nil || c.Open().State != Queued {
-		return nil, inconsistent("the regression case %q is not queued", b.ID)
+		return nil, inconsistent("cannot start eval %q, because it is not queued", b.ID)
 	}
 	return func() {
 		r := c.Open()
@@ -166,7 +166,7 @@ func (k *Book) Start(_ ledger.Entry, b Started) (apply func(), err error) {
 func (k *Book) Finish(e ledger.Entry, b Finished) (apply func(), err error) {
 	c := k.byID[b.ID]
 	if c == nil || c.Open() == nil || b.State != Unknown && (c.Open().State != Running || b.State != Passed && b.State != Failed) {
-		return nil, inconsistent("the regression case %q cannot end as %q", b.ID, b.State)
+		return nil, inconsistent("cannot finish eval %q with the result %q, because it is not running or the result is invalid", b.ID, b.State)
 	}
 	return func() {
 		r := c.Open()
@@ -187,7 +187,7 @@ func (k *Book) Finish(e ledger.Entry, b Finished) (apply func(), err error) {
 func (k *Book) Stop(_ ledger.Entry, b Stopped) (apply func(), err error) {
 	c := k.byID[b.ID]
 	if c == nil {
-		return nil, inconsistent("there is no regression case %q", b.ID)
+		return nil, inconsistent("cannot stop eval %q, because it does not exist", b.ID)
 	}
 	return func() { c.except, c.budget = nil, nil }, nil
 }

@@ -46,9 +46,9 @@ func (b Added) Incidents() []string { return b.Ref().Incidents() }
 
 // Text describes the entry.
 func (b Added) Text() string {
-	text := fmt.Sprintf("regression case %s (%s) added for %s", b.ID, b.Name, cmp.Or(b.IncidentVersion, b.Model))
+	text := fmt.Sprintf("eval %s (%s) was created for %s", b.ID, b.Name, cmp.Or(b.IncidentVersion, b.Model))
 	if b.Replaces != "" {
-		text += ", in place of " + b.Replaces
+		text += ", replacing " + b.Replaces
 	}
 	return text
 }
@@ -64,14 +64,14 @@ type Requested struct {
 
 // Text describes the entry.
 func (b Requested) Text() string {
-	text := "run of regression case " + b.ID + " requested"
+	text := "a run of eval " + b.ID + " was requested"
 	if a := b.Allowance; a != nil {
 		text += ", for " + Bounds(a.Calls, a.Dollars) + " until " + a.Until.UTC().Format(time.RFC3339)
 		if len(a.Except) > 0 {
 			text += ", with an exception for " + order.EvalOrg + " from " + strings.Join(a.Except, ", ")
 		}
 		if a.Alone != "" {
-			text += " by the commander alone"
+			text += ", authorized by the incident lead alone"
 		}
 	}
 	if b.Reason != "" {
@@ -82,7 +82,7 @@ func (b Requested) Text() string {
 
 // Bounds words the bounds of an allowance. dollars may be 0.
 func Bounds(calls int, dollars float64) string {
-	text := "at most " + words.Plural(int64(calls), "call")
+	text := "at most " + words.Plural(int64(calls), "request")
 	if dollars > 0 {
 		text += fmt.Sprintf(" and $%g", dollars)
 	}
@@ -97,7 +97,9 @@ type Started struct {
 }
 
 // Text describes the entry.
-func (b Started) Text() string { return "regression case " + b.ID + " runs through " + b.Gateway }
+func (b Started) Text() string {
+	return "eval " + b.ID + " started running through gateway " + b.Gateway
+}
 
 // Finished ends a run, which may not have started.
 type Finished struct {
@@ -118,25 +120,26 @@ func (b Finished) Summary() string {
 
 // Text describes the entry.
 func (b Finished) Text() string {
-	return "regression case " + b.ID + " " + b.State + ": " + b.Summary()
+	outcome := b.State
+	if outcome == Unknown {
+		outcome = "was inconclusive"
+	}
+	return "eval " + b.ID + " " + outcome + ": " + b.Summary()
 }
 
 // Counts words the runs that were judged; "" if there are none.
 func Counts(k *api.EvaluationCounts) string {
 	var parts []string
 	if k.Old.Runs > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %d on the old version%s", k.Old.Failed, k.Old.Runs, named(k.Old.Version)))
+		parts = append(parts, fmt.Sprintf("the old version%s failed %d of %d runs", named(k.Old.Version), k.Old.Failed, k.Old.Runs))
 	}
 	if k.Fix.Runs > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %d on the new one%s", k.Fix.Failed, k.Fix.Runs, named(k.Fix.Version)))
+		parts = append(parts, fmt.Sprintf("the fix%s failed %d of %d runs", named(k.Fix.Version), k.Fix.Failed, k.Fix.Runs))
 	}
 	if k.Fallback.Failed > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %d on the fallback%s", k.Fallback.Failed, k.Fallback.Runs, named(k.Fallback.Model)))
+		parts = append(parts, fmt.Sprintf("the fallback%s failed %d of %d runs", named(k.Fallback.Model), k.Fallback.Failed, k.Fallback.Runs))
 	}
-	if parts == nil {
-		return ""
-	}
-	return "fails " + strings.Join(parts, " and ")
+	return strings.Join(parts, ", and ")
 }
 
 func named(name string) string {
@@ -154,7 +157,7 @@ type Stopped struct {
 
 // Text describes the entry.
 func (b Stopped) Text() string {
-	return strings.TrimSuffix("runs of regression case "+b.ID+" stopped, and its exception ended: "+b.Reason, ": ")
+	return strings.TrimSuffix("eval "+b.ID+" was stopped, and is no longer exempt from corrections: "+b.Reason, ": ")
 }
 
 // Act is the name of the action that queues a run, in requests for approval.

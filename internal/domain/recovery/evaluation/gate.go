@@ -48,19 +48,19 @@ func (c *Case) Gate(now api.EvaluationSetup, lifts []string) (holds, why string)
 	r := c.ended()
 	switch {
 	case r == nil && c.Open() != nil:
-		return Unknown, "its first run has not ended"
+		return Unknown, "the eval's first run has not finished"
 	case r == nil:
-		return Unknown, "it has not run: andon evals run " + c.ID
+		return Unknown, "the eval has not run yet (to run it: andon evals run " + c.ID + ")"
 	case r.Gateway != "" && r.Setup != now:
-		return Unknown, "its last result is out of date: " + Change(r.Setup, now)
+		return Unknown, "the eval's last result is out of date, because " + Change(r.Setup, now)
 	case r.State != Passed:
 		return Unknown, r.Summary
 	case r.Fix.Version != now.Version:
-		return Unknown, "it passes on " + r.Fix.Version + ", but callers get " + now.Version
+		return Unknown, "the eval passed on version " + r.Fix.Version + ", but callers get " + now.Version
 	}
 	for _, id := range c.Keep {
 		if slices.Contains(lifts, id) {
-			return Unknown, "it was tested with " + id + " in force, which would end"
+			return Unknown, "the eval passed with correction " + id + " as part of the fix, and that correction would be lifted"
 		}
 	}
 	return Yes, r.Summary
@@ -74,16 +74,16 @@ func Change(was, is api.EvaluationSetup) string {
 			parts = append(parts, what+" changed from "+cmp.Or(a, "none")+" to "+cmp.Or(b, "none"))
 		}
 	}
-	differs("the version", was.Version, is.Version)
+	differs("the model version", was.Version, is.Version)
 	differs("the filters", was.Filters, is.Filters)
-	differs("the fallback", cmp.Or(was.FallbackVersion, was.Fallback), cmp.Or(is.FallbackVersion, is.Fallback))
+	differs("the fallback model", cmp.Or(was.FallbackVersion, was.Fallback), cmp.Or(is.FallbackVersion, is.Fallback))
 	switch {
 	case was.OldServed && !is.OldServed:
 		parts = append(parts, "the old version is no longer served")
 	case !was.OldServed && is.OldServed:
 		parts = append(parts, "the old version is served again")
 	}
-	return cmp.Or(strings.Join(parts, ", and "), "the fallback changed")
+	return cmp.Or(strings.Join(parts, ", and "), "the fallback model changed")
 }
 
 // automaticPerHour bounds the ledger entries that a setup causes if it changes back and forth.
@@ -131,6 +131,6 @@ func (c *Case) LeastCalls() int { return (c.Runs + Needed(c.Runs, c.Runs)) * c.R
 // all that was left of its bounds.
 func (c *Case) Interrupted(why string) Finished {
 	u := c.spends
-	return Finished{Ref: c.Ref(), State: Unknown, Why: why + "; the rest of its allowance counts as used",
+	return Finished{Ref: c.Ref(), State: Unknown, Why: why + "; the eval's remaining request and cost budget counts as spent",
 		EvaluationCounts: api.EvaluationCounts{Calls: max(0, u.Calls-u.UsedCalls), Dollars: max(0, u.Dollars-u.UsedDollars)}}
 }

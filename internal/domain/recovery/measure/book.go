@@ -39,7 +39,7 @@ type Exposure struct {
 
 // Text describes the entry.
 func (x Exposure) Text() string {
-	text := fmt.Sprintf("%s: %s served between the first signal and the effect of %s", x.Incident, words.Plural(x.Requests, "request"), x.Correction)
+	text := fmt.Sprintf("incident %s had %s served after its first signal and before correction %s took effect", x.Incident, words.Plural(x.Requests, "request"), x.Correction)
 	if len(x.Inexact) > 0 {
 		text += " (" + strings.Join(x.Inexact, "; ") + ")"
 	}

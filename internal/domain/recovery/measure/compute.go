@@ -65,14 +65,14 @@ func newSet(t Thresholds, now time.Time) *set {
 		return &samples{d: api.Distribution{Name: name, Unit: "seconds", Per: per, Says: says, Threshold: threshold.Seconds()}, bounds: bounds, now: now}
 	}
 	return &set{now: now, wrong: api.WrongRestrictions{Threshold: float64(t.WrongPercent) / 100},
-		detect:  times("detect", "incident", t.Detect, byPeople, "from the start of the harm, or else the first signal, until its case was assessed or the incident opened"),
-		triage:  times("triage", "case", t.Triage, byPeople, "from the opening of a case until an operator assessed or closed it, or acted in its incident"),
-		decide:  times("decide", "incident", t.Decide, byPeople, "from the detection until the command for the first restriction"),
-		effect:  times("effect", "restriction", t.Effect, byGateways, "from the command until the last gateway with a lease enforced it"),
-		verify:  times("verify", "restriction", t.Verify, byGateways, "from the command until all gateways had confirmed it, or until it first affected a request; no probe checks it"),
-		restore: times("restore", "incident", t.Restore, byPeople, "from the start of the first restriction until the last one ended"),
+		detect:  times("detect", "incident", t.Detect, byPeople, "time from the start of the harm (or the first signal) until the case was assessed or the incident was opened"),
+		triage:  times("triage", "case", t.Triage, byPeople, "time from opening a case until an operator assessed it, closed it or acted on its incident"),
+		decide:  times("decide", "incident", t.Decide, byPeople, "time from detecting an incident until its first correction was applied"),
+		effect:  times("effect", "restriction", t.Effect, byGateways, "time from applying a correction until every connected gateway enforced it"),
+		verify:  times("verify", "restriction", t.Verify, byGateways, "time from applying a correction until all gateways confirmed it or it first affected a request; probes are not counted"),
+		restore: times("restore", "incident", t.Restore, byPeople, "time from the start of an incident's first correction until its last one ended"),
 		exposure: &samples{bounds: inRequests, d: api.Distribution{Name: "exposure", Unit: "requests", Per: "incident", Threshold: float64(t.Exposure),
-			Says: "requests in the scope of the first restriction that were served between the first signal and its effect"}},
+			Says: "requests that an incident's first correction would have covered, served after the first signal and before the correction took effect"}},
 	}
 }
 
@@ -83,7 +83,7 @@ func (s *set) addIncident(in *Incident) {
 		detect.Note = in.doubts("started_at", in.Started)
 		s.detect.period(detect, in.Started, in.Detected)
 	case !in.FirstSignal.IsZero():
-		since := "since the first signal"
+		since := "measured from the first signal"
 		if in.Fired {
 			since = SinceFiring
 		}
@@ -108,7 +108,7 @@ func (s *set) addIncident(in *Incident) {
 func (in *Incident) doubts(name string, from time.Time) string {
 	var notes []string
 	if from.After(in.Detected) {
-		notes = append(notes, name+" is later than the detection")
+		notes = append(notes, name+" is later than the time when the incident was detected")
 	}
 	for _, name := range []string{name, "detected_at"} {
 		if in.Estimated[name] {
@@ -145,15 +145,15 @@ func (s *set) addEffect(r *Restriction) {
 		return
 	}
 	if r.Effect.AtMost {
-		of.Note = "at most: the control plane restarted"
+		of.Note = "an upper bound, because the control plane restarted during the measurement"
 	}
 	confirmed := r.Ordered.Add(r.Effect.Took)
 	s.effect.period(of, r.Ordered, confirmed)
 	switch at, byHit := r.Verified(); {
 	case byHit:
-		s.verify.period(api.MetricSample{ID: r.ID, Note: "first affected request"}, r.Ordered, at)
+		s.verify.period(api.MetricSample{ID: r.ID, Note: "measured to the first affected request"}, r.Ordered, at)
 	case !at.IsZero():
-		of.Note = cmp.Or(of.Note, "all gateways confirmed")
+		of.Note = cmp.Or(of.Note, "measured until all gateways confirmed")
 		s.verify.period(of, r.Ordered, at)
 	default:
 		s.verify.d.Unknown++

@@ -22,7 +22,7 @@ type Case struct {
 }
 
 // SinceFiring is the note on a figure that counts from a firing.
-const SinceFiring = "counted from the signal that reached the trigger; there may be earlier ones"
+const SinceFiring = "measured from the signal that fired the trigger, although there may have been earlier signals"
 
 // Incident is an incident, with those that were merged into it.
 type Incident struct {

@@ -25,9 +25,9 @@ const (
 
 // whyLost explains, after a gateway's name, why counts of one of its processes may be missing.
 var whyLost = map[recovery.ProcessEnd]string{
-	recovery.Crashed:   " stopped before it had saved all its counts",
-	recovery.Restarted: " restarted without its counts",
-	recovery.Removed:   " was removed before it reported its last counts",
+	recovery.Crashed:   " stopped before saving all its request counts",
+	recovery.Restarted: " restarted without its saved request counts",
+	recovery.Removed:   " was removed before reporting its final request counts",
 	recovery.Untracked: " may have restarted while the control plane was down",
 }
 
@@ -167,12 +167,12 @@ func describeLosses(losses []string) string {
 	if len(losses) == 0 {
 		return ""
 	}
-	return "counts may be missing: " + strings.Join(words.FewItems(slicesx.SortUnique(slices.Clone(losses)), 3), ", ")
+	return "some requests and errors may not have been counted: " + strings.Join(words.FewItems(slicesx.SortUnique(slices.Clone(losses)), 3), ", ")
 }
 
 // askToResume returns the reason of a pause for missing counts. The restoration's next step has the command.
 func askToResume(losses []string) string {
-	return describeLosses(losses) + ". Resume it to begin a new soak time"
+	return describeLosses(losses) + ". Resume the restoration to watch the stage again for its full soak time"
 }
 
 // subtract takes the counts of an earlier time off n. No count falls below zero.
@@ -245,7 +245,7 @@ func (w *Watch) pausing(r *recovery.Record, f *Finding) *recovery.Event {
 func closing(r *recovery.Record, f *Finding, reason string) *recovery.Event {
 	cause, losses := recovery.NoData, slices.Clone(f.losses)
 	for _, name := range f.counting {
-		losses = append(losses, name+" had not reported its last counts")
+		losses = append(losses, name+" had not reported its final request counts")
 	}
 	if len(losses) > 0 {
 		cause, reason = recovery.CountsMissing, reason+"; "+askToResume(losses)
@@ -270,9 +270,9 @@ func opening(r *recovery.Record, in *Input) *recovery.Event {
 // reported, the versions have only become known, so the counts go on.
 func renewing(r *recovery.Record, in *Input, f *Finding) *recovery.Event {
 	if r.Count.Versions != "" || in.Newer != "" || len(r.Last(recovery.TypeOpened).Processes) > 0 {
-		return r.Opening(r.Step(), in.Versions, "its count starts again, since "+f.renew)
+		return r.Opening(r.Step(), in.Versions, "the stage's request counts start over, because "+f.renew)
 	}
-	e := r.Opening(r.Step(), in.Versions, "its soak time starts again, since "+f.renew)
+	e := r.Opening(r.Step(), in.Versions, "the stage's timer starts over, because "+f.renew)
 	e.Ended, e.Since = &f.Counts, r.Count.Began()
 	return e
 }

@@ -60,7 +60,7 @@ func resumed(r *recovery.Record) []*recovery.Event {
 	if r.State != recovery.Paused || r.Cause != recovery.NoData {
 		return nil
 	}
-	return []*recovery.Event{r.Event(recovery.TypeResumed, "", "every gateway reports again")}
+	return []*recovery.Event{r.Event(recovery.TypeResumed, "", "every gateway is reporting again")}
 }
 
 func (w *Watch) whileOpen(r *recovery.Record, in *Input, f *Finding) []*recovery.Event {
@@ -77,7 +77,7 @@ func (w *Watch) whileOpen(r *recovery.Record, in *Input, f *Finding) []*recovery
 	case f.blind >= unwatched:
 		return w.close(r, in, f, blind)
 	case f.closed != "" && blind == "":
-		return w.close(r, in, f, f.closed+" was without the control plane for "+r.Stages.Unwatched.String())
+		return w.close(r, in, f, "gateway "+f.closed+" could not reach the control plane for "+r.Stages.Unwatched.String())
 	case confirmed:
 		return r.Passing(f.Gates, "", in.Versions, "")
 	case len(f.losses) > 0 && f.missing == "":
@@ -94,7 +94,7 @@ func (w *Watch) whileOpen(r *recovery.Record, in *Input, f *Finding) []*recovery
 		return one(renewing(r, in, f))
 	case f.Soaked >= r.Count.Resumed+Patience*soak && (r.State == recovery.Running || r.Cause == recovery.Inconclusive && passes == stage.No):
 		open := slices.DeleteFunc(slices.Clone(f.Gates), func(g stage.Reading) bool { return g.Holds == stage.Yes })
-		e := r.Event(recovery.TypePaused, recovery.Inconclusive, "not passed after three soak times: "+list(open))
+		e := r.Event(recovery.TypePaused, recovery.Inconclusive, "the stage has not passed after three times its soak time: "+list(open))
 		if e.Gates = f.Gates; passes == stage.No {
 			e.Cause = recovery.Failing
 		}

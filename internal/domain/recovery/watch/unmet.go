@@ -15,7 +15,7 @@ func dueForUnmet(r *recovery.Record, in *Input) *recovery.Event {
 	case r.State == recovery.Running && r.Agreed && slices.ContainsFunc(in.Unmet, recovery.Unmet.IsCertain):
 		return r.Event(recovery.TypePaused, recovery.ByUnmet, recovery.ListUnmet(in.Unmet))
 	case r.State == recovery.Paused && r.Cause == recovery.ByUnmet && len(in.Unmet) == 0:
-		return r.Event(recovery.TypeResumed, "", "its evals and criteria are met or overridden")
+		return r.Event(recovery.TypeResumed, "", "no eval or criterion is blocking the restoration anymore")
 	}
 	return nil
 }

@@ -114,9 +114,9 @@ func (w *Watch) Look(r *recovery.Record, in *Input) *Finding {
 	w.addUp(r, f)
 	w.measure(in.Now, f)
 	if r.Open && in.Versions != r.Count.Versions && f.missing == "" {
-		f.renew = "the versions that are served have changed to " + in.Versions
+		f.renew = "the served model versions changed to " + in.Versions
 	} else if r.Open && in.Newer != "" {
-		f.renew = in.Newer + " was applied for the same callers"
+		f.renew = "correction " + in.Newer + " was applied to the same callers"
 	}
 	f.Breach = f.judge(r, in, x.Breach, stage.Breach)
 	for i := range f.Breach {
@@ -136,14 +136,14 @@ func (w *Watch) Look(r *recovery.Record, in *Input) *Finding {
 // Waits returns what keeps the next stage from opening, apart from operators.
 func Waits(r *recovery.Record, in *Input) (out []string) {
 	if in.Other != "" {
-		out = append(out, in.Other+" has a stage for the same model that has not passed")
+		out = append(out, "restoration "+in.Other+" is still testing a stage on the same model")
 	}
 	for _, g := range in.Gateways {
 		switch closed := r.Last(recovery.TypeClosed); {
 		case g.Trouble != "":
-			out = append(out, g.Name+" "+g.Trouble)
+			out = append(out, "gateway "+g.Name+" "+g.Trouble)
 		case g.Seen.IsZero(), closed != nil && closed.Entry == r.Count.Entry && !g.Seen.After(closed.At):
-			out = append(out, g.Name+" has not reported yet")
+			out = append(out, "gateway "+g.Name+" has not reported yet")
 		}
 	}
 	for _, u := range in.Unmet {
@@ -155,16 +155,16 @@ func Waits(r *recovery.Record, in *Input) (out []string) {
 	if g, err := stage.Compile(r.Stages.Steps[r.Proven].Pass, stage.Pass); err == nil {
 		for _, name := range stage.Keys(stage.Eval, g.Reads()) {
 			if is := in.Facts[stage.Key(stage.Eval, name)]; is.Value != true {
-				out = append(out, strings.TrimSuffix("the case "+name+" has not passed: "+is.Why, ": "))
+				out = append(out, strings.TrimSuffix("eval "+name+" has not passed: "+is.Why, ": "))
 			}
 		}
 	}
 	return out
 }
 
-const noGateway = "no gateway that knows stages is connected"
+const noGateway = "no connected gateway supports restoring access in stages"
 
-func uncheckedWords(n int64) string { return "a detector did not run for " + words.Plural(n, "call") }
+func uncheckedWords(n int64) string { return "a detector did not check " + words.Plural(n, "request") }
 
 // measure adds the time since the last look to the watched time, if both looks had all data.
 func (w *Watch) measure(now time.Time, f *Finding) {
@@ -195,7 +195,7 @@ func (f *Finding) judge(r *recovery.Record, in *Input, gate string, role stage.R
 	for i, recent := range read(&f.recent) {
 		if role == stage.Pass && all[i].Holds == stage.Yes && recent.Holds != stage.Yes ||
 			role == stage.Breach && all[i].Holds != stage.Yes && recent.Holds == stage.Yes {
-			recent.Is += " since counts went missing"
+			recent.Is += " since a gateway lost some of its request counts"
 			all[i] = recent
 		}
 	}
@@ -216,16 +216,16 @@ func (f *Finding) facts(r *recovery.Record, n *order.StageCounts, others stage.F
 	case n.Unchecked > 0:
 		facts[stage.Finds] = stage.Fact{Least: n.Finds, Why: uncheckedWords(n.Unchecked)}
 	case len(r.Stages.Watch) > 0 && n.Checked < min(n.Served, x.Needs()):
-		facts[stage.Finds] = stage.Fact{Least: n.Finds, Why: fmt.Sprintf("detectors have checked %d of %d calls so far", n.Checked, n.Served)}
+		facts[stage.Finds] = stage.Fact{Least: n.Finds, Why: fmt.Sprintf("detectors have checked %d of %d requests so far", n.Checked, n.Served)}
 	}
 	why := f.missing
 	if calls, least := n.Served+n.Errors, max(1, *x.Samples); why == "" && calls < least {
-		why = fmt.Sprintf("%d of %s so far", calls, words.Plural(least, "call"))
+		why = fmt.Sprintf("%d of %s so far", calls, words.Plural(least, "request"))
 	}
 	rate, ok := n.ErrorRate()
 	facts[stage.ErrorRate] = known(rate, ok && why == "", why)
 	if ms, ok := n.Latency.Quantile(0.95); why == "" {
-		facts[stage.P95] = known(ms, ok, "no call was served")
+		facts[stage.P95] = known(ms, ok, "no request has been served yet")
 	} else {
 		facts[stage.P95] = stage.Fact{Why: why}
 	}
@@ -233,7 +233,7 @@ func (f *Finding) facts(r *recovery.Record, n *order.StageCounts, others stage.F
 	if r.Before != nil {
 		before = *r.Before
 	}
-	const unrecorded = "gateways have no record of the hour before the incident"
+	const unrecorded = "gateways recorded no requests in the hour before the incident, so there is no baseline"
 	facts[stage.BeforeErrorRate], facts[stage.BeforeP95] = known(before.ErrorRate, before.Calls > 0, unrecorded), known(before.P95, before.P95 > 0, unrecorded)
 	return facts
 }
@@ -248,21 +248,21 @@ func known(value float64, ok bool, why string) stage.Fact {
 // conditions returns those that every stage has.
 func (f *Finding) conditions(r *recovery.Record, gateways int) []stage.Reading {
 	x := r.Stage()
-	reports := stage.Reading{Text: "every gateway reports", Is: words.Plural(int64(gateways), "gateway"), Holds: stage.Yes}
+	reports := stage.Reading{Text: "every gateway is reporting", Is: words.Plural(int64(gateways), "gateway"), Holds: stage.Yes}
 	if why := slices.DeleteFunc([]string{f.missing, cmp.Or(r.Count.Missing, describeLosses(f.losses)), f.unread, f.renew}, func(s string) bool { return s == "" }); len(why) > 0 {
 		reports.Is, reports.Holds, reports.Why = string(stage.Unknown), stage.Unknown, strings.Join(why, "; ")
 	}
 	soak := stage.Reading{Text: "watched for " + x.Soak.String(), Is: words.Span(f.Soaked), Holds: stage.TruthOf(f.Soaked >= time.Duration(x.Soak))}
 	if r.Count.Repeated != 0 && soak.Holds != stage.Yes {
-		soak.Why = soak.Is + " since it started again, because counts may be missing"
+		soak.Why = soak.Is + " since the timer restarted, because a gateway may have lost request counts"
 	}
 	if *x.Samples == 0 {
 		return []stage.Reading{reports, soak}
 	}
 	calls := f.recent.Served + f.recent.Errors
-	samples := stage.Reading{Text: "at least " + words.Plural(*x.Samples, "call"), Is: words.Plural(calls, "call"), Samples: calls, Holds: stage.Yes}
+	samples := stage.Reading{Text: "at least " + words.Plural(*x.Samples, "request"), Is: words.Plural(calls, "request"), Samples: calls, Holds: stage.Yes}
 	if calls < *x.Samples {
-		samples.Holds, samples.Why = stage.Unknown, fmt.Sprintf("%d of %s so far", calls, words.Plural(*x.Samples, "call"))
+		samples.Holds, samples.Why = stage.Unknown, fmt.Sprintf("%d of %s so far", calls, words.Plural(*x.Samples, "request"))
 	}
 	return []stage.Reading{reports, soak, samples}
 }

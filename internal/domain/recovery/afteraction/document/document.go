@@ -8,10 +8,12 @@ package document
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"andon/api"
+	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -23,23 +25,25 @@ type Section struct {
 	Title string
 	Lines []api.Sentence
 	Code  string // a file, after the lines
+
+	Detail bool // the section is empty or part of the full record, so a short view can leave it out
 }
 
 // Titles has the title of each item that an operator can be asked for.
 var Titles = map[string]string{
-	"origins": "Where it came from", "let_through": "What let it through", "surprised": "What surprised us", "went_well": "What went well",
-	"actions": "Actions", "plan": "What changes in the plan", "disclosure": "Disclosure",
+	"origins": "Root cause", "let_through": "Contributing factors", "surprised": "What surprised us", "went_well": "What went well",
+	"actions": "Action items", "plan": "Plan changes", "disclosure": "Disclosure",
 }
 
-// Command returns a command that answers an item of Titles, with example values.
+// Command returns a command that answers an item of Titles, with placeholders in capitals.
 func Command(id, item string) string {
 	return words.Command(append([]string{"postmortems"}, map[string][]string{
-		"origins":     {"answer", id, "--origin", "misuse"},
-		"let_through": {"answer", id, "--let-through", "none"},
-		"surprised":   {"answer", id, "--surprised", "what we did not expect"},
-		"went_well":   {"answer", id, "--went-well", "what worked"},
-		"actions":     {"action", id, "what is to be done", "--owner", "me", "--due", "14d"},
-		"plan":        {"answer", id, "--plan", "what changes, or why nothing does"},
+		"origins":     {"update", id, "--origin", "CAUSE"},
+		"let_through": {"update", id, "--let-through", "none"},
+		"surprised":   {"update", id, "--surprised", "TEXT"},
+		"went_well":   {"update", id, "--went-well", "TEXT"},
+		"actions":     {"action", id, "TEXT", "--owner", "me", "--due", "14d"},
+		"plan":        {"update", id, "--plan", "TEXT"},
 		"disclosure":  {"disclose", id, "withheld", "--reason", "TEXT"},
 	}[item]...)...)
 }
@@ -68,20 +72,20 @@ func Standing(v *api.AfterActionRow) string {
 	case v.State == afteraction.Complete:
 		return "completed by " + v.CompletedBy + " on " + v.CompletedAt.UTC().Format(time.DateOnly)
 	case v.State == afteraction.Pending && len(v.Reasons) > 0:
-		return "draft, due five working days after containment"
+		return "draft, due five business days after the incident is contained"
 	case v.Late:
 		return "draft, OVERDUE since " + day
 	case !v.Due.IsZero():
 		return "draft, due " + day
 	}
-	return "draft, not required"
+	return "optional draft"
 }
 
 // StandingOf is Standing, and says who has changed a review since it was completed.
 func StandingOf(v *api.AfterAction) string {
 	text := Standing(&v.AfterActionRow)
 	if len(v.Changed) > 0 {
-		text += ", CHANGED SINCE" + labelled(" by ", strings.Join(v.ChangedBy, ", "))
+		text += ", changed since completion" + labelled(" by ", strings.Join(v.ChangedBy, ", "))
 	}
 	return text
 }
@@ -95,11 +99,11 @@ func Head(v *api.AfterAction) []string {
 	if v.Exercise {
 		first = "EXERCISE, " + first
 	}
-	lines := []string{Plain("TLP:" + string(v.TLP) + ". " + v.ID + ": " + first + ".")}
+	lines := []string{Plain(v.ID + ": " + first + ". Sharing label: TLP:" + string(v.TLP) + ".")}
 	if why := afteraction.Whys(v.Reasons); len(why) > 0 {
-		lines = append(lines, "Required because "+strings.Join(why, "; ")+".")
+		lines = append(lines, "This postmortem is required because "+recovery.JoinNames(why)+".")
 	}
-	return append(lines, strings.TrimSpace(Filled(v)+" Times are UTC; #N is ledger entry N."))
+	return append(lines, strings.TrimSpace(Filled(v)+" Times are in UTC, and #N refers to audit log entry N."))
 }
 
 // Filled says how much of a draft the ledger has filled; "" once the review is done, where it would read as unfinished.
@@ -107,8 +111,11 @@ func Filled(v *api.AfterAction) string {
 	if v.State == afteraction.Complete || v.State == afteraction.Waived {
 		return ""
 	}
-	return fmt.Sprintf("%d of its %d items are filled from the ledger.", v.FromLedger, len(v.Items))
+	return fmt.Sprintf("Andon filled in %d of %d items from the audit log.", v.FromLedger, len(v.Items))
 }
+
+// recordSections names the sections that list the full record of the incident.
+var recordSections = []string{"restrictions", "decisions", "told", "restoration", "people", "timeline"}
 
 // Sections returns the parts of a review, in the order of reading.
 func Sections(v *api.AfterAction) (out []Section) {
@@ -116,50 +123,78 @@ func Sections(v *api.AfterAction) (out []Section) {
 		if len(lines) == 0 && none == "" {
 			return
 		}
+		s := Section{Name: name, Title: cmp.Or(title, Titles[name]), Detail: len(lines) == 0 || slices.Contains(recordSections, name)}
 		if len(lines) == 0 {
 			lines = texts(none)
 		}
-		s := Section{Name: name, Title: cmp.Or(title, Titles[name])}
 		for _, l := range lines {
 			l.Text = Plain(l.Text)
 			s.Lines = append(s.Lines, l)
 		}
 		out = append(out, s)
 	}
-	const missing = "Not answered yet."
+	const missing = "Not filled in yet."
 	if len(v.Changed) > 0 {
-		add("changed", "Changed since it was completed", "", append(texts("These entries came after "+v.CompletedBy+
-			" completed the review. Texts and figures below include them, and may differ from what "+v.CompletedBy+" saw. The answers, the causes and the change of the plan are as completed."), v.Changed...))
+		add("changed", "Changes since completion", "", append(texts("These audit log entries were added after "+v.CompletedBy+
+			" completed the postmortem. The text and figures below include them, so they may differ from what "+v.CompletedBy+" saw. The answers, causes and plan changes have not changed."), v.Changed...))
 	}
-	threat := "No threat of the plan was named for it, or found from its first signal."
-	if len(v.Threats) > 0 {
-		threat = "It matched the threat " + strings.Join(v.Threats, " and the threat ") + "."
-	}
-	add("summary", "What happened", "", append(v.Summary[:len(v.Summary):len(v.Summary)], texts(threat)...))
-	add("durations", "How long it took", "", durations(v))
-	add("delays", "What delayed us", "The timeline has no gap.", delays(v.Delays))
-	add("unanswered", "Unanswered messages", "None.", v.Unanswered)
+	add("overview", "Summary", "", summarize(v))
+	add("summary", "Key events", "", v.Summary)
+	add("durations", "Response times", "", durations(v))
+	add("delays", "Longest delays", "The timeline shows no delays.", delays(v.Delays))
+	add("unanswered", "Undelivered or unacknowledged notices", "None.", v.Unanswered)
 	add("refused", "Refused commands", "None.", v.Refused)
 	add("origins", "", missing, chosen(v.Findings.Origins, afteraction.Origins))
-	add("let_through", "", "The ledger shows no cause. "+missing, letThrough(v))
+	add("let_through", "", "The audit log shows no contributing factors. "+missing, letThrough(v))
 	add("surprised", "", missing, texts(strings.Split(v.Findings.Surprised, "\n")...))
 	add("went_well", "", missing, texts(strings.Split(v.Findings.WentWell, "\n")...))
-	add("actions", "", missing, append(actions("", v.Actions), texts(labelled("No action is needed: ", v.Findings.NoActions))...))
-	add("ideas", "Ideas, without an owner or a date", "", actions("", v.Ideas))
+	add("actions", "", missing, append(actions("", v.Actions), texts(labelled("No action items are needed: ", v.Findings.NoActions))...))
+	add("ideas", "Ideas without an owner or due date", "", actions("", v.Ideas))
 	add("plan", "", missing, planLines(v))
 	out[len(out)-1].Code = v.Plan.YAML
-	add("recurrence", "Has it happened before", "Not within a year: no incident had the same threat, or the same two causes on one model.", recurrences(v.Recurs))
+	add("recurrence", "Similar incidents", "No incident in the past year had the same threat, or the same root cause and contributing factor on the same model.", recurrences(v.Recurs))
 	add("disclosure", "", "Not decided yet.", disclosure(v))
-	add("restrictions", "What was restricted", "Nothing.", v.Restrictions)
+	add("restrictions", "Corrections", "None.", v.Restrictions)
 	add("decisions", "Decisions and approvals", "", v.Decisions)
-	add("told", "Who was told", "No notice was sent.", v.Told)
-	add("restoration", "Evaluation and restoration", "", v.Restoration)
-	add("people", "Who took part", "", v.People)
-	add("timeline", "Timeline", "", v.Timeline)
+	add("told", "Notices sent", "No notices were sent.", v.Told)
+	add("restoration", "Evals and restorations", "", v.Restoration)
+	add("people", "Participants", "", v.People)
+	add("timeline", "Audit log", "", v.Timeline)
 	if last := &out[len(out)-1]; v.Truncated {
-		last.Lines = append(last.Lines, texts("There are more entries, which this review does not cover: andon incidents timeline "+v.ID)...)
+		last.Lines = append(last.Lines, texts("The incident has more audit log entries than a postmortem can include. To see them: andon incidents timeline "+v.ID)...)
 	}
 	return out
+}
+
+// summarize returns the opening of a postmortem: what was affected, for how long, and why.
+func summarize(v *api.AfterAction) []api.Sentence {
+	first := "This " + words.Join(" ", string(v.Severity), "incident")
+	if len(v.Models) > 0 {
+		first += " affected " + recovery.JoinNames(v.Models) + " and"
+	}
+	all := []string{first + " led to " + words.Plural(int64(len(v.Restrictions)), "correction") + "."}
+	for _, d := range v.Durations {
+		if d.Seconds == nil {
+			continue
+		}
+		took := Seconds(*d.Seconds)
+		if d.Status == "estimated" {
+			took = "about " + took
+		}
+		switch d.Name {
+		case "decide":
+			all = append(all, "The first correction was applied "+took+" after the incident was detected.")
+		case "restore":
+			all = append(all, "The last correction ended "+took+" after restrictions began.")
+		}
+	}
+	if causes := slicesx.Map(v.Findings.Origins, afteraction.Origins.Says); len(causes) > 0 {
+		all = append(all, "The root cause was "+recovery.JoinNames(causes)+".")
+	}
+	if len(v.Threats) == 0 {
+		return texts(append(all, "The incident matched none of the threats in the response plan.")...)
+	}
+	return texts(append(all, "The incident matched the threat "+strings.Join(v.Threats, " and the threat ")+" in the response plan.")...)
 }
 
 // texts returns a line for each text that is not empty.
@@ -202,18 +237,18 @@ func durations(v *api.AfterAction) (lines []api.Sentence) {
 	}
 	value := ""
 	if n := v.Exposure.Requests; n != nil {
-		value = words.Plural(*n, "request") + " served in the scope of the first restriction, between the first signal and its effect"
+		value = words.Plural(*n, "request") + " served after the first signal that the first correction would have covered"
 	}
 	exposure := figure("exposure", value, v.Exposure.Status, v.Exposure.Note)
 	if n := v.Exposure.Cut; n > 0 {
-		exposure += " Not counted: " + words.Plural(int64(n), "running request") + " that the restriction cut."
+		exposure += " This does not include " + words.Plural(int64(n), "running request") + " that the correction ended."
 	}
 	return append(lines, texts(exposure)...)
 }
 
 func delays(all []api.Delay) (lines []api.Sentence) {
 	for _, d := range all {
-		lines = append(lines, api.Sentence{At: d.From, Text: Seconds(d.Seconds) + ", waiting for " + d.WaitedFor + ".", Entries: d.Entries})
+		lines = append(lines, api.Sentence{At: d.From, Text: Seconds(d.Seconds) + " spent waiting for " + d.WaitedFor + ".", Entries: d.Entries})
 	}
 	return lines
 }
@@ -238,9 +273,9 @@ func letThrough(v *api.AfterAction) []api.Sentence {
 
 // Action describes an action or an idea in one line.
 func Action(a *api.CorrectiveAction) string {
-	facts := []string{cmp.Or(a.Owner, "no owner"), "no date", a.Status}
+	facts := []string{cmp.Or(a.Owner, "no owner"), "no due date", a.Status}
 	if !a.Due.IsZero() {
-		facts[1] = "by " + a.Due.UTC().Format(time.DateOnly)
+		facts[1] = "due " + a.Due.UTC().Format(time.DateOnly)
 	}
 	if a.Late {
 		facts[2] = "OVERDUE"
@@ -260,22 +295,22 @@ func PlanLeft(p *api.PlanPatch) string {
 	if len(p.ByHand) == 0 || p.YAML != "" && !p.Applied {
 		return p.Says
 	}
-	return "Say in your answer what became of this: " + strings.Join(p.ByHand, " ")
+	return "Record what you did about these manual plan changes: " + strings.Join(p.ByHand, " ")
 }
 
 func planLines(v *api.AfterAction) []api.Sentence {
 	p := &v.Plan
 	all := []string{p.Says}
 	if p.Applied && len(p.ByHand) > 0 {
-		all[0] = "The plan in force has " + p.File + ". That file does not include the changes below that have to be made by hand."
+		all[0] = "The active plan includes " + p.File + ". You still need to make the manual changes below."
 	} else if p.Applied {
-		all[0] = "The plan in force has the proposed change."
+		all[0] = "The active plan includes the proposed change."
 	}
 	for _, c := range p.Changes {
-		all = append(all, "It adds "+c+".")
+		all = append(all, "The proposed file adds "+c+".")
 	}
 	for _, problem := range p.Problems {
-		all = append(all, "Correct this first: "+problem)
+		all = append(all, "Fix this problem before you apply the file: "+problem)
 	}
 	all = append(all, p.ByHand...)
 	if answer := strings.TrimSpace(v.Findings.Plan); answer != "" { // it may reject the proposal
@@ -293,7 +328,7 @@ func recurrences(all []api.Recurrence) (lines []api.Sentence) {
 	for _, r := range all {
 		text := r.ID + " (" + r.Title + ") had " + r.Same + "."
 		if len(r.Actions) == 0 {
-			text += " It led to no action."
+			text += " That incident led to no action items."
 		}
 		lines = append(append(lines, api.Sentence{At: r.At, Text: text}), actions(r.ID+" led to ", r.Actions)...)
 	}
@@ -307,7 +342,7 @@ func disclosure(v *api.AfterAction) []api.Sentence {
 	}
 	lines := []api.Sentence{{At: d.At, Text: d.By + " decided: " + afteraction.Disclosures.Says(d.Decision) + ". Reason: " + d.Reason}}
 	if !d.Until.IsZero() {
-		lines = append(lines, texts("It is decided again by "+d.Until.UTC().Format(time.DateOnly)+".")...)
+		lines = append(lines, texts("The disclosure decision must be revisited by "+d.Until.UTC().Format(time.DateOnly)+".")...)
 	}
 	lines = append(lines, texts(labelled("Text: ", d.Text))...)
 	for _, h := range afteraction.Hazards {

@@ -30,7 +30,7 @@ func escape(text string) string {
 // Markdown returns a review in CommonMark.
 func Markdown(v *api.AfterAction) []byte {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "# After-action review: %s\n", escape(v.Title))
+	fmt.Fprintf(&b, "# Postmortem: %s\n", escape(v.Title))
 	for _, line := range Head(v) {
 		fmt.Fprintf(&b, "\n%s\n", escape(line))
 	}
@@ -64,7 +64,7 @@ var page = template.Must(template.New("review").Funcs(template.FuncMap{"time": T
 <meta charset="utf-8">
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <meta http-equiv="Content-Security-Policy" content="` + Policy + `">
-<title>After-action review: {{.Title}}</title>
+<title>Postmortem: {{.Title}}</title>
 <style>
 body { font: 11pt/1.45 system-ui, sans-serif; color: #111; max-width: 48rem; margin: 2rem auto; padding: 0 1rem; overflow-wrap: anywhere; }
 h1 { font-size: 1.5rem; } h2 { font-size: 1.1rem; margin: 1.4em 0 .3em; border-bottom: 1px solid #bbb; break-after: avoid; }
@@ -72,7 +72,7 @@ p { margin: .25em 0; break-inside: avoid; } time, small { color: #555; font-size
 pre { font-size: .85em; white-space: pre-wrap; border-left: 3px solid #bbb; padding-left: .8em; }
 @page { margin: 18mm; } @media print { body { margin: 0; max-width: none; } }
 </style>
-<h1>After-action review: <bdi>{{.Title}}</bdi></h1>
+<h1>Postmortem: <bdi>{{.Title}}</bdi></h1>
 {{range .Head}}<p>{{.}}</p>
 {{end}}{{range .Sections}}<h2>{{.Title}}</h2>
 {{range .Lines}}<p>{{if not .At.IsZero}}<time>{{time .At}}</time> {{end}}<bdi>{{.Text}}</bdi>{{with .Entries}} <small>{{refs .}}</small>{{end}}</p>

@@ -22,15 +22,15 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 	}
 	in := &f.Measured
 	if unread := in.Detected.Sub(in.FirstSignal); len(f.Signals) == 0 {
-		add(afteraction.NoSignal, "an operator noticed it")
+		add(afteraction.NoSignal, "an operator noticed the problem")
 	} else if unread > f.Limits.Triage {
-		add(afteraction.Unread, "the detection came "+afteraction.Span(unread)+" after the first signal")
+		add(afteraction.Unread, "the incident was detected "+afteraction.Span(unread)+" after the first signal")
 	}
 	if len(f.Signals) > 0 && len(f.Triggers) == 0 {
-		add(afteraction.NoTrigger, "an operator had to act on "+f.Signals[0].Type)
+		add(afteraction.NoTrigger, "an operator had to respond manually to a signal of type "+f.Signals[0].Type)
 	}
 	if len(f.Playbooks) == 0 {
-		add(afteraction.NoPlaybook, "the ledger has no run for it")
+		add(afteraction.NoPlaybook, "the audit log shows no playbook run for this incident")
 	}
 	for _, r := range f.Row.Reasons {
 		if cause := map[string]string{afteraction.Ineffective: afteraction.Ineffective, afteraction.TooWide: afteraction.TooWide,
@@ -48,14 +48,14 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 			w.Until = f.Now
 		}
 		if took := w.Until.Sub(w.From); w.Approval != "" && (w.Late || took > f.Limits.Decide) {
-			add(afteraction.SlowApproval, w.Approval+" waited for "+afteraction.Span(took))
+			add(afteraction.SlowApproval, "approval request "+w.Approval+" waited for "+afteraction.Span(took))
 		}
 	}
 	for _, s := range f.Signals {
 		for i := range f.Corrections {
 			c, r := &f.Corrections[i], in.Restrictions[i]
 			if during := !s.At.Before(r.From) && (r.Until.IsZero() || s.At.Before(r.Until)); during && s.Type == signaltype.UpstreamFailing && shared(s.Models, c.Instead) != "" {
-				add(afteraction.FallbackFailed, shared(s.Models, c.Instead)+" failed while it was the fallback under "+c.ID)
+				add(afteraction.FallbackFailed, shared(s.Models, c.Instead)+" failed while it was the fallback for correction "+c.ID)
 			}
 		}
 	}

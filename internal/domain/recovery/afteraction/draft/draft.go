@@ -58,7 +58,7 @@ func (f *Facts) changedSince(completed uint64) (out []api.Sentence, by []string)
 	}
 	out = (&Facts{Timeline: later}).sentences(func(*Entry) bool { return true })
 	if f.Truncated && f.Last > completed {
-		out = append(out, api.Sentence{Text: "There are more entries than a review reads: andon incidents timeline " + f.Row.ID, Entries: []uint64{f.Last}})
+		out = append(out, api.Sentence{Text: "The incident has more audit log entries than a postmortem can include. To see them: andon incidents timeline " + f.Row.ID, Entries: []uint64{f.Last}})
 	}
 	return out, by
 }
@@ -145,7 +145,7 @@ func (f *Facts) recurrences(v *api.AfterAction) (out []api.Recurrence) {
 		if threat := shared(v.Threats, e.Threats); threat != "" {
 			e.Same = "the same threat, " + threat
 		} else if own := PatchName(e.ID); slices.Contains(v.Threats, own) { // it was not in the plan then
-			e.Same = "a review that proposed the threat " + own + ", which this incident matched"
+			e.Same = "a postmortem that proposed the threat " + own + ", which this incident matched"
 		} else if model != "" && origin != "" && cause != "" {
 			e.Same = "the same causes on " + model + ": " + afteraction.Origins.Says(origin) + ", and " + afteraction.LetThrough.Says(cause)
 		} else {

@@ -44,25 +44,25 @@ func (f *Facts) together(all []open) api.Sentence {
 		}
 		ids[kind] = append(ids[kind], id)
 	}
-	const unanswered = "not answered by all"
+	const unanswered = "not acknowledged by every recipient"
 	for _, x := range all {
 		s.Entries = append(s.Entries, x.Entries...)
 		id := x.ID
 		if x.Kind == notice.Last {
-			id += " (a last message)"
+			id += " (a final update)"
 		}
 		switch {
 		case x.WithdrawnBy != "":
-			add("withdrawn and never released", id)
+			add("withdrawn before approval", id)
 		case x.Waits():
-			add("not released yet", id)
+			add("still waiting for approval", id)
 		default:
 			if f.silence(x.Notice) != "" {
 				add(unanswered, id)
 				silent = append(silent, f.Silent[x.ID]...)
 			}
 			if len(undelivered(x.Notice)) > 0 {
-				add("not known to have reached all", id)
+				add("delivery not confirmed for every recipient", id)
 			}
 		}
 	}
@@ -74,7 +74,7 @@ func (f *Facts) together(all []open) api.Sentence {
 	for _, kind := range kinds {
 		s.Text += " " + words.Capital(kind) + ": " + strings.Join(ids[kind], ", ") + "."
 		if kind == unanswered && len(silent) > 0 {
-			s.Text += " Answers are missing from " + strings.Join(silent, ", ") + "."
+			s.Text += " No acknowledgment came from " + strings.Join(silent, ", ") + "."
 		}
 	}
 	return s

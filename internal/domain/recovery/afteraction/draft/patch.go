@@ -48,31 +48,31 @@ type patcher struct {
 
 func (f *Facts) patch(threats []string) api.PlanPatch {
 	if f.Plan == nil {
-		return api.PlanPatch{Says: "There is no plan in force. Write one: andon plan init plan"}
+		return api.PlanPatch{Says: "No response plan is active, so Andon cannot propose changes. To create one: andon plan init plan"}
 	}
 	p := &patcher{Facts: f, name: PatchName(f.Row.ID), threats: threats}
 	p.base = without(f.Plan, p.name)
 	p.write()
 	for _, n := range f.Notices {
 		if n.Totals != nil && n.Totals.Failed > 0 {
-			p.out.ByHand = append(p.out.ByHand, "Correct the addresses of the contacts that notice "+n.ID+" did not reach: andon notices show "+n.ID)
+			p.out.ByHand = append(p.out.ByHand, "Fix the addresses of the contacts that notice "+n.ID+" did not reach: andon notices show "+n.ID)
 			break
 		}
 	}
 	switch {
 	case p.yaml.Len() > 0:
-		p.out.File, p.out.YAML = p.name+".yaml", "# Proposed by the after-action review of "+f.Row.ID+".\n"+p.yaml.String()
-		p.out.Says = "Add " + p.out.File + " to the plan's folder, review it, and apply the plan."
+		p.out.File, p.out.YAML = p.name+".yaml", "# Proposed by the postmortem of "+f.Row.ID+".\n"+p.yaml.String()
+		p.out.Says = "Add " + p.out.File + " to your plan folder, review it, and apply the plan."
 		p.out.Applied, p.out.Problems = applied(f.Plan, p.out.YAML), p.check()
 		if p.out.Applied && len(p.out.ByHand) > 0 {
-			p.out.Says = "The plan in force has " + p.out.File + ", but not the changes that have to be made by hand."
+			p.out.Says = "The active plan includes " + p.out.File + ", but you still need to make the manual changes."
 		} else if p.out.Applied {
-			p.out.Says = "The plan in force has the proposed change."
+			p.out.Says = "The active plan includes the proposed change."
 		}
 	case len(p.out.ByHand) > 0:
-		p.out.Says = "The plan needs no new entry."
+		p.out.Says = "The plan needs no new entries, only manual changes to existing ones."
 	default:
-		p.out.Says = "The ledger shows nothing that the plan lacked."
+		p.out.Says = "The audit log shows no gaps in the response plan."
 	}
 	return p.out
 }
@@ -103,7 +103,7 @@ func (p *patcher) write() {
 	watchers := p.watchers(owner)
 	newTrigger := signal != "" && len(p.Triggers) == 0 && watchers != "" && !p.counted(signal, source)
 	if signal != "" && len(p.Triggers) == 0 && !newTrigger {
-		p.out.ByHand = append(p.out.ByHand, "No trigger fired on "+signal+". See whether one needs a lower count, or a team with a roster: andon plan triggers test")
+		p.out.ByHand = append(p.out.ByHand, "No trigger opened an incident for signals of type "+signal+". Check whether a trigger needs a lower threshold, or a team with an on-call roster: andon plan triggers test")
 	}
 	rung := p.rung(newThreat)
 	if _, declared := p.base.SignalType(signal); signal != "" && !declared && (newTrigger || newThreat) {
@@ -126,7 +126,7 @@ func (p *patcher) write() {
 		if rung != nil {
 			p.line("    playbook: %s", p.name)
 		}
-		if p.adds("a trigger for " + signal + ", which applies nothing by itself"); !newThreat && !slices.Contains(p.base.Threat(p.threats[0]).Triggers, p.name) {
+		if p.adds("a trigger for " + signal + ", which opens an incident but applies no corrections"); !newThreat && !slices.Contains(p.base.Threat(p.threats[0]).Triggers, p.name) {
 			p.out.ByHand = append(p.out.ByHand, "Add "+p.name+" to the triggers of the threat "+p.threats[0]+".")
 		}
 	}
@@ -203,7 +203,7 @@ func (p *patcher) threat(signal, source, owner string, triggered bool) {
 	review := p.Now.AddDate(0, 6, 0)
 	review = review.AddDate(0, 0, 1-review.Day()) // the file does not change from day to day
 	p.line("    playbooks: [%s]\n    detect_within: %s\n    owner: %s\n    review_by: %s", p.name, within, flow(owner), review.Format(time.DateOnly))
-	p.adds("a threat, since none of the plan was named or found for the incident")
+	p.adds("a new threat, because the incident matched none in the plan")
 }
 
 // rung returns the correction for a new playbook: the last that an operator applied, that was not found
@@ -252,7 +252,7 @@ func (p *patcher) general(used *Correction) (c correction.Correction, vars []pla
 	}
 	lacks := func(is bool, what string) {
 		if is {
-			p.out.ByHand = append(p.out.ByHand, "The playbook "+p.name+" differs from "+used.ID+": it lacks "+what+". Add that if it applies again.")
+			p.out.ByHand = append(p.out.ByHand, "The proposed playbook "+p.name+" copies correction "+used.ID+" without "+what+". Add what is missing if future incidents will need it.")
 		}
 	}
 	from, s := &used.Correction, &used.Scope
@@ -281,11 +281,11 @@ func (p *patcher) general(used *Correction) (c correction.Correction, vars []pla
 	if f := from.Params.Filter; f != nil {
 		c.Params.Filter = new(*f)
 		c.Params.Filter.Patterns, c.Params.Filter.Regexps = variable("pattern", slices.Concat(f.Patterns, f.Regexps)), nil
-		lacks(len(f.Regexps) > 0, "regular expressions; its variable is a literal text")
+		lacks(len(f.Regexps) > 0, "the regular expressions (its pattern variable matches literal text)")
 	}
-	lacks(len(s.Versions) > 0, "the versions")
+	lacks(len(s.Versions) > 0, "the model versions")
 	lacks(s.When != "", "the condition")
-	lacks(!from.Params.AcknowledgeBy.IsZero(), "the deadline for acknowledging")
+	lacks(!from.Params.AcknowledgeBy.IsZero(), "the acknowledgment deadline")
 	lacks(used.excepts(), "the exceptions")
 	return c, vars
 }
@@ -331,11 +331,11 @@ func (p *patcher) playbook(from *Correction, owner string, newThreat bool) {
 	}
 	p.line("    exit:\n      - the cause is known and removed")
 	if from.ID == "" {
-		p.adds("a playbook with a rate limit, since no correction of the incident can serve as one")
+		p.adds("a playbook with a rate limit, because none of the incident's corrections can be reused")
 	} else if len(p.Corrections) > 1 {
-		p.adds("a playbook with " + from.ID + ", since it is the last correction of the incident that can serve as one (if another one contained the incident, put that in the file)")
+		p.adds("a playbook that repeats " + from.ID + ", the incident's last reusable correction (edit the file if a different correction contained the incident)")
 	} else {
-		p.adds("a playbook with the correction that was used, " + from.ID)
+		p.adds("a playbook that repeats correction " + from.ID)
 	}
 }
 

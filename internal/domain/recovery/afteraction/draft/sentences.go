@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/measure"
@@ -47,13 +48,13 @@ func (e *Entry) sentence() string {
 	switch g := e.Graded; {
 	case g == nil:
 	case g.Assumed:
-		text += " " + string(g.To) + " was assumed."
+		text += " The severity was assumed to be " + string(g.To) + "."
 	case g.From == "":
-		text += " It was " + string(g.To) + "."
+		text += " The severity was " + string(g.To) + "."
 	case g.From == g.To:
-		text += " It stayed " + string(g.To) + "."
+		text += " The severity stayed at " + string(g.To) + "."
 	default:
-		text += " It went from " + string(g.From) + " to " + string(g.To) + "."
+		text += " The severity changed from " + string(g.From) + " to " + string(g.To) + "."
 	}
 	return text
 }
@@ -68,14 +69,14 @@ func (f *Facts) sentences(keep func(*Entry) bool) (out []api.Sentence) {
 		}
 		s, first := api.Sentence{At: e.When(), Text: e.sentence(), Entries: []uint64{e.Seq}}, i
 		if i+1 < len(f.Timeline) && carries(e, &f.Timeline[i+1]) {
-			s.Text, s.Entries = s.Text+" With that, "+e.Approval+" was carried out.", append(s.Entries, f.Timeline[i+1].Seq)
+			s.Text, s.Entries = s.Text+" That was the last approval needed, so request "+e.Approval+" took effect.", append(s.Entries, f.Timeline[i+1].Seq)
 			i, first = i+1, i+1
 		}
 		for isSignal(e) && i+1 < len(f.Timeline) && isSignal(&f.Timeline[i+1]) {
 			i++
 		}
 		if i > first {
-			s.Text += " Then " + words.Plural(int64(i-first), "more entry") + " about signals."
+			s.Text += " This was followed by " + words.Plural(int64(i-first), "more entry") + " about signals."
 			s.Entries = append(s.Entries, f.Timeline[i].Seq)
 		}
 		out = append(out, s)
@@ -94,12 +95,12 @@ func (f *Facts) decisions() []api.Sentence {
 	for i := range f.Corrections {
 		if c := &f.Corrections[i]; c.Unratified > 0 {
 			out = append(out, api.Sentence{At: f.Measured.Restrictions[i].Until, Entries: c.Entries[len(c.Entries)-1:],
-				Text: c.ID + " ended unratified: it lacked " + words.Plural(int64(c.Unratified), "ratification") + "."})
+				Text: "Correction " + c.ID + " ended while it still needed " + words.Plural(int64(c.Unratified), "confirmation") + " from other operators."})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b api.Sentence) int { return a.At.Compare(b.At) })
 	for _, v := range f.Unreviewed {
-		out = append(out, api.Sentence{Text: "No operator has said yet whether " + Reviewed(&v) + " was justified (" + v.ID + ")."})
+		out = append(out, api.Sentence{Text: "No operator has reviewed yet whether " + Reviewed(&v) + " was justified (" + v.ID + ")."})
 	}
 	return out
 }
@@ -137,7 +138,7 @@ func (f *Facts) summary() (out []api.Sentence) {
 		s := f.Signals[0]
 		text := "The first signal, of type " + s.Type + ", came from " + s.Source + "."
 		if at := f.Measured.FirstSignal; !at.IsZero() && !at.Equal(s.At) {
-			text += " Durations and the exposure count from first_signal_at, which is " + at.UTC().Format(time.DateTime) + "."
+			text += " Response times and exposure are measured from the incident's first_signal_at, which is " + at.UTC().Format(time.DateTime) + "."
 		}
 		out = append(out, api.Sentence{At: s.At, Text: text, Entries: []uint64{s.Entry}})
 	}
@@ -151,7 +152,7 @@ func (f *Facts) summary() (out []api.Sentence) {
 	all := f.restrictions()
 	out = append(out, all[:min(len(all), maxNamed)]...)
 	if more := len(all) - maxNamed; more > 0 {
-		out = append(out, api.Sentence{At: all[maxNamed].At, Text: "Not listed here: " + words.Plural(int64(more), "more restriction") + "."})
+		out = append(out, api.Sentence{At: all[maxNamed].At, Text: "The Corrections section lists " + words.Plural(int64(more), "more correction") + "."})
 	}
 	for i := range f.Timeline {
 		switch e := &f.Timeline[i]; e.Type {
@@ -176,7 +177,11 @@ func (f *Facts) summary() (out []api.Sentence) {
 func (f *Facts) people() (out []api.Sentence) {
 	named := map[string]bool{"": true}
 	for _, r := range f.Roles {
-		text := r.Operator + " was " + string(r.Role)
+		role := string(r.Role)
+		if r.Role == incident.Commander {
+			role = "incident lead"
+		}
+		text := r.Operator + " was " + role
 		if !r.Until.IsZero() {
 			text += " for " + afteraction.Span(r.Until.Sub(r.From))
 		}
@@ -195,13 +200,13 @@ func (f *Facts) restrictions() (out []api.Sentence) {
 		c, r := &f.Corrections[i], f.Measured.Restrictions[i]
 		text := fmt.Sprintf("%s applied %s: %s", c.By, c.ID, f.restriction(&c.Correction, c.Instead))
 		if c.Verdict != "" && c.Verdict != verdict.Unknown {
-			text += " Probes found it " + verdict.Words(c.Verdict) + "."
+			text += " Probes found the correction " + verdict.Words(c.Verdict) + "."
 		}
 		text += " " + f.lasted(r)
 		entries := slices.Compact([]uint64{c.Entries[0], c.Entries[len(c.Entries)-1]})
 		for j := range c.Dependants {
 			d := &c.Dependants[j]
-			text += fmt.Sprintf(" %s was applied with it, for a dependent system: %s %s", d.ID, f.restriction(&d.Correction, nil), f.lasted(d.Times))
+			text += fmt.Sprintf(" Correction %s was applied at the same time for a dependent system: %s %s", d.ID, f.restriction(&d.Correction, nil), f.lasted(d.Times))
 			entries = append(entries, d.Entry)
 		}
 		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: entries})
@@ -219,10 +224,10 @@ func (f *Facts) restriction(last *correction.Correction, planned []string) strin
 	says := func(c *correction.Correction) string { return c.Does() + " of " + c.Reaches() + "." }
 	text := says(c) + callersGot(c, planned)
 	if cut := f.cutBy(c.ID); cut > 0 {
-		text += " Its taking effect cut " + words.Plural(int64(cut), "running request") + "."
+		text += " The correction ended " + words.Plural(int64(cut), "running request") + "."
 	}
 	if says(last) != says(c) {
-		text += " It was changed later, and in the end was: " + says(last)
+		text += " The correction was later changed to: " + says(last)
 	}
 	return text
 }
@@ -234,22 +239,22 @@ func callersGot(c *correction.Correction, planned []string) (text string) {
 	planned = slices.DeleteFunc(planned, func(model string) bool { return model == "" })
 	switch {
 	case c.Mode == correction.Shadow:
-		return " It was in shadow mode, so callers noticed nothing."
+		return " The correction ran in shadow mode, so it did not affect callers."
 	case c.Fallback != "" && c.Fallback != correction.NoFallback:
-		text = " It was set to give callers the fallback " + c.Fallback + ", or a refusal where that could not answer."
+		text = " Requests were to go to the fallback model " + c.Fallback + ", or be refused if it was unavailable."
 	case c.Kind == correction.Stop && c.Fallback == "" && c.Level() > 0:
-		text = " It was set to give callers the model's own fallback"
+		text = " Requests were to go to the model's default fallback"
 		if len(planned) > 0 {
 			text += " (in the plan: " + strings.Join(planned, ", ") + ")"
 		}
-		text += ", or a refusal where none could answer."
+		text += ", or be refused if none was available."
 	case c.Kind == correction.Stop && c.Level() > 0, c.Kind == correction.Access:
-		text = " It was set to refuse callers, with no fallback."
+		text = " Matching requests were to be refused, with no fallback model."
 	}
 	if c.PublicReason != "" {
-		text += ` Its public reason was "` + c.PublicReason + `".`
+		text += ` The reason given to callers was "` + c.PublicReason + `".`
 	} else if text != "" {
-		text += " It had no public reason."
+		text += " No public reason was set."
 	}
 	return text
 }
@@ -269,13 +274,13 @@ func (f *Facts) cutBy(ids ...string) (cut int) {
 func (f *Facts) lasted(r *measure.Restriction) string {
 	switch {
 	case !r.Until.IsZero() && r.Until.Before(r.From):
-		return "It ended before it began."
+		return "The correction ended before its scheduled start."
 	case !r.Until.IsZero():
-		return "It ended after " + afteraction.Span(r.Until.Sub(r.From)) + "."
+		return "The correction lasted " + afteraction.Span(r.Until.Sub(r.From)) + "."
 	case r.From.After(f.Now):
-		return "It has not begun."
+		return "The correction has not started yet."
 	}
-	return "It is still in force."
+	return "The correction is still active."
 }
 
 // told lists the released notices. One "went to" its recipients only if the ledger shows that all were reached.
@@ -284,7 +289,7 @@ func (f *Facts) told() (out []api.Sentence) {
 		if n := &f.Notices[i]; n.Released() {
 			text := fmt.Sprintf("Notice %s (%s) went to %s", n.ID, n.Kind, n.Whom())
 			if lacks := undelivered(n); len(lacks) > 0 {
-				text = fmt.Sprintf("Notice %s (%s) was released for %s, but %s", n.ID, n.Kind, n.Whom(), strings.Join(lacks, ", and "))
+				text = fmt.Sprintf("Notice %s (%s) was approved for %s, but %s", n.ID, n.Kind, n.Whom(), strings.Join(lacks, ", and "))
 			}
 			out = append(out, api.Sentence{At: n.ReleasedAt, Text: text + ".", Entries: []uint64{n.Order}})
 		}
@@ -301,13 +306,13 @@ func undelivered(n *notice.Notice) (lacks []string) {
 		lacks = append(lacks, "its delivery is not confirmed yet (andon notices show "+n.ID+")")
 	}
 	if t != nil && t.Failed > 0 {
-		lacks = append(lacks, fmt.Sprintf("%d could not be reached", t.Failed))
+		lacks = append(lacks, words.Plural(int64(t.Failed), "contact")+" could not be reached")
 	}
 	if t != nil && t.Held > 0 {
 		lacks = append(lacks, "it was not sent to "+words.Plural(int64(t.Held), "contact"))
 	}
 	if n.Exercise && n.Public {
-		lacks = append(lacks, "an exercise is not published")
+		lacks = append(lacks, "it was not published, because the incident was an exercise")
 	}
 	return lacks
 }
@@ -326,12 +331,14 @@ func (f *Facts) silence(n *notice.Notice) string {
 	if silent <= 0 {
 		return ""
 	}
-	text := fmt.Sprintf("%d of %s did not answer", silent, words.Plural(int64(n.Count), "contact"))
+	text := fmt.Sprintf("%d of %s did not acknowledge", silent, words.Plural(int64(n.Count), "contact"))
 	if n.Kind == notice.Last {
-		text += " this last message"
+		text += " this final update"
+	} else {
+		text += " it"
 	}
 	if len(names) > maxNamed {
-		text += " (" + strings.Join(names[:maxNamed], ", ") + "; all are in: andon notices show " + n.ID + ")"
+		text += " (" + strings.Join(names[:maxNamed], ", ") + "; for the full list: andon notices show " + n.ID + ")"
 	} else if len(names) > 0 {
 		text += " (" + strings.Join(names, ", ") + ")"
 	}
@@ -377,9 +384,9 @@ func (f *Facts) missed() (out []api.Sentence) {
 	}
 	for _, key := range slices.Sorted(maps.Keys(alike)) {
 		ids := strings.Fields(key)
-		text := fmt.Sprintf("Notice %s did not reach %s: it was never released, and Andon withdrew it when it was out of date.", key, words.Few(alike[key], maxNamed))
+		text := fmt.Sprintf("Notice %s did not reach %s, because nobody approved the draft before it became outdated and Andon withdrew it.", key, words.Few(alike[key], maxNamed))
 		if len(ids) > 1 {
-			text = fmt.Sprintf("None of %d held notices (%s) reached %s: they were never released, and Andon withdrew each when it was out of date.", len(ids), words.Few(ids, maxNamed), words.Few(alike[key], maxNamed))
+			text = fmt.Sprintf("None of %d draft notices (%s) reached %s, because nobody approved them before they became outdated and Andon withdrew them.", len(ids), words.Few(ids, maxNamed), words.Few(alike[key], maxNamed))
 		}
 		out = append(out, api.Sentence{At: written[ids[0]], Text: text})
 	}
@@ -400,9 +407,9 @@ func (f *Facts) unanswered() []api.Sentence {
 		switch {
 		case f.withdrew(n):
 		case n.WithdrawnBy != "":
-			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was never released: it was withdrawn."}})
+			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " was withdrawn before it was approved."}})
 		case n.Waits():
-			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " still waits for its release."}})
+			out = append(out, open{n, api.Sentence{At: n.WrittenAt, Text: "Notice " + n.ID + " to " + n.Whom() + " is still waiting for approval."}})
 		default:
 			lacks := undelivered(n)
 			if text := f.silence(n); text != "" {
@@ -424,7 +431,7 @@ func (f *Facts) untold() []api.Sentence {
 	if len(orgs) == 0 {
 		return nil
 	}
-	return []api.Sentence{{Text: "No notice was addressed to " + words.Plural(int64(len(orgs)), "affected org") + " without a contact in the plan: " + words.Few(orgs, maxNamed) + "."}}
+	return []api.Sentence{{Text: "No notice was addressed to " + words.Plural(int64(len(orgs)), "affected organization") + " without a contact in the plan: " + words.Few(orgs, maxNamed) + "."}}
 }
 
 // refused lists the refused commands of the operators who took part, until the response ended.
@@ -443,11 +450,11 @@ func (f *Facts) refused() (out []api.Sentence) {
 		if took[r.By] && (end.IsZero() || !r.At.After(end)) {
 			why := strings.ReplaceAll(r.Code, "_", " ")
 			if r.Code == "not_independent" { // also the code for an approver without the role
-				why = "it needs another person or another role"
+				why = "it needed a different operator or role"
 			} else if r.Code == "out_of_order" { // too early or too late
-				why = "the state at that time did not allow it"
+				why = "it came too early or too late"
 			}
-			s := api.Sentence{At: r.At, Text: "The command " + r.Command + " of " + r.By + " was refused: " + why + "."}
+			s := api.Sentence{At: r.At, Text: "The command " + r.Command + " from " + r.By + " was refused: " + why + "."}
 			if len(r.Others) > 0 {
 				s.Text += " It may have been meant for another incident that was open then: " + words.Either(r.Others) + "."
 			}

@@ -71,17 +71,17 @@ func (f *Facts) firstSignal() moment {
 func (f *Facts) durations() (out []api.Lasted) {
 	in := &f.Measured
 	signal, detected := f.firstSignal(), f.entered("detected_at", in.Detected, "there is no incident")
-	ordered, began := moment{note: "nothing was restricted"}, moment{note: "nothing was restricted"}
-	effect, restored := moment{note: "not all gateways have confirmed it"}, moment{note: "a restriction is still in force"}
-	probed, told := moment{note: "no probe has found it effective"}, moment{note: "no notice was released after it"}
-	verified, how := moment{note: "not all gateways have confirmed it, and no affected request was counted"}, "until all gateways reported that they enforce it"
+	ordered, began := moment{note: "no correction was applied"}, moment{note: "no correction was applied"}
+	effect, restored := moment{note: "some gateways have not confirmed the correction"}, moment{note: "a correction is still active"}
+	probed, told := moment{note: "no probe has verified the correction"}, moment{note: "no notice was sent after the correction"}
+	verified, how := moment{note: "some gateways have not confirmed the correction, and it is not known to have affected a request"}, "until all gateways confirmed it"
 	if len(in.Restrictions) > 0 {
 		r := in.Restrictions[0]
 		if ordered = (moment{at: r.Ordered}); r.Effect != nil {
 			if effect = (moment{at: r.Ordered.Add(r.Effect.Took)}); r.Effect.AtMost {
-				effect.note = "at most: the control plane restarted"
+				effect.note = "an upper bound, because the control plane restarted during the measurement"
 			} else if !r.Effect.Confirmed {
-				effect.note = "a gateway lost its lease instead of confirming"
+				effect.note = "a gateway disconnected before it confirmed the correction"
 			}
 		}
 		if i := slices.IndexFunc(f.Timeline, func(e Entry) bool { return e.Verdict == verdict.Effective && slices.Contains(e.Corrections, r.ID) }); i >= 0 {
@@ -104,41 +104,41 @@ func (f *Facts) durations() (out []api.Lasted) {
 			told, whom = moment{at: n.ReleasedAt}, n.ID+", to "+n.Whom()
 		}
 	}
-	start, since := signal, "from the first signal"
+	start, since := signal, "total time, from the first signal"
 	if start.at.IsZero() && !detected.at.IsZero() {
-		start, since = moment{detected.at, "there was no signal"}, "from the detection"
+		start, since = moment{detected.at, "there was no signal"}, "total time, from detection"
 	}
-	whole := between("whole", since+" until the incident was resolved or closed", start, f.entered("resolved_at", f.Ended, "it has not ended"))
-	switch toLast := since + " to the end of the last restriction"; {
+	whole := between("whole", since+" until the incident was resolved or closed", start, f.entered("resolved_at", f.Ended, "the incident has not ended"))
+	switch toLast := since + " to the end of the last correction"; {
 	case !began.at.IsZero() && restored.at.IsZero():
 		whole = noting(whole, restored.note)
 	case restored.at.IsZero() || restored.at.Before(f.Ended):
 	case f.Ended.IsZero():
-		whole = between("whole", toLast, start, moment{restored.at, "it is not marked as resolved"})
+		whole = between("whole", toLast, start, moment{restored.at, "the incident is not marked as resolved"})
 	default:
 		if whole = between("whole", toLast, start, restored); restored.at.After(f.Ended) {
 			whole = noting(whole, "the incident was resolved or closed "+afteraction.Span(restored.at.Sub(f.Ended))+" earlier")
 		}
 	}
-	detect := between("detect", "to detect, from the first signal to the detection", signal, detected)
+	detect := between("detect", "time to detect, from the first signal to detection", signal, detected)
 	if !in.Started.IsZero() { // as in the metrics
 		started := f.entered("started_at", in.Started, "")
-		out = append(out, between(toSignal, "from the start of the incident to the first signal", started, signal))
-		detect = between("detect", "to detect, from the start of the incident to the detection", started, detected)
+		out = append(out, between(toSignal, "time from the start of the incident to the first signal", started, signal))
+		detect = between("detect", "time to detect, from the start of the incident to detection", started, detected)
 		if in.Started.After(in.Detected) {
-			detect = noting(detect, "started_at is later than the detection")
+			detect = noting(detect, "started_at is later than the time when the incident was detected")
 		}
 	}
-	verify := between("verify", "to verify, from the first restriction "+how, ordered, verified)
+	verify := between("verify", "time to verify, from the first correction "+how, ordered, verified)
 	if verified.at.Before(effect.at) {
-		verify = noting(verify, "shorter than the time to take effect, which lasts until the last gateway has confirmed it")
+		verify = noting(verify, "a request was affected before the last gateway confirmed the correction")
 	}
-	return append(out, detect, between("decide", "to decide, from the detection to the first restriction", detected, ordered),
-		between("effect", "to take effect, from the first restriction until the gateways enforced it", ordered, effect),
+	return append(out, detect, between("decide", "time to decide, from detection to the first correction", detected, ordered),
+		between("effect", "time to take effect, from the first correction until gateways enforced it", ordered, effect),
 		verify,
-		between("probe", "from the first restriction until probes found it effective", ordered, probed),
-		noting(between("tell", "from the first restriction to the release of the first notice", ordered, told), whom),
-		noting(between("restore", "restricted, from the start of the first restriction to the end of the last", began, restored), f.within(began.at)...), whole)
+		between("probe", "time from the first correction until probes verified it", ordered, probed),
+		noting(between("tell", "time from the first correction to the first notice", ordered, told), whom),
+		noting(between("restore", "time restricted, from the start of the first correction to the end of the last", began, restored), f.within(began.at)...), whole)
 }
 
 // responseEnd returns when the response ended; zero if it goes on. It goes on after the status resolved
@@ -168,12 +168,12 @@ func noting(d api.Lasted, notes ...string) api.Lasted {
 // within says which parts of the time from the first restriction to the end of the last were not fully restricted.
 func (f *Facts) within(began time.Time) (notes []string) {
 	if e := f.first(recovery.TypeOpened); e != nil {
-		notes = append(notes, "including the restoration in stages, which began after "+afteraction.Span(e.At.Sub(began)))
+		notes = append(notes, "including the staged restoration, which began after "+afteraction.Span(e.At.Sub(began)))
 	}
 	until := began
 	for _, r := range slices.SortedFunc(slices.Values(f.Measured.Restrictions), func(a, b *measure.Restriction) int { return a.From.Compare(b.From) }) {
 		if r.From.After(until) && r.Until.After(r.From) {
-			return append(notes, "including time between two restrictions")
+			return append(notes, "including a gap between two corrections")
 		}
 		until = timex.Later(until, r.Until)
 	}
@@ -185,9 +185,9 @@ func (f *Facts) exposure() api.Exposed {
 	r, _, _ := in.Exposed()
 	switch {
 	case r == nil:
-		return api.Exposed{Status: unknown, Note: "no restriction took effect after a signal"}
+		return api.Exposed{Status: unknown, Note: "no correction took effect after a signal"}
 	case !in.Measured():
-		return api.Exposed{Status: unknown, Note: "the gateways have not counted it"}
+		return api.Exposed{Status: unknown, Note: "the gateways have not counted the affected requests"}
 	}
 	notes := slices.Clone(in.Exposure.Inexact)
 	if note := f.firstSignal().note; note != "" {
@@ -256,11 +256,11 @@ func (f *Facts) running(at *Entry) string {
 	var all []string
 	for _, id := range slices.Sorted(maps.Keys(open)) {
 		if open[id] {
-			all = append(all, fmt.Sprintf("stage %d of %s, which was running", stage[id], id))
+			all = append(all, fmt.Sprintf("stage %d of restoration %s to finish", stage[id], id))
 		}
 	}
 	if evaluations > 0 {
-		all = append(all, "an evaluation, which was running")
+		all = append(all, "an eval to finish")
 	}
 	return strings.Join(all, "; and for ")
 }
@@ -293,25 +293,25 @@ func (f *Facts) waitedFor(before, after *Entry) string {
 			open = append(open, w.For)
 		}
 	}
-	text := "something that the ledger does not show; the next step was automatic"
+	text := "an automatic step; the audit log shows no cause"
 	switch running := f.running(before); {
 	case len(ended) > 0:
 		return strings.Join(ended, "; and for ")
 	case len(tightened) > 0 && (after.Type == recovery.TypeTightened || after.Type == recovery.TypeAborted):
-		text = "an operator, to decide what becomes of " + strings.Join(tightened, " and ")
+		text = "an operator to decide what to do with restoration " + strings.Join(tightened, " and ")
 	case len(tightened) > 0:
-		text = "an operator, to resume " + strings.Join(tightened, " and ")
+		text = "an operator to resume restoration " + strings.Join(tightened, " and ")
 	case running != "" && after.By != "":
 		text = running + "; " + after.By + " took the next step"
 	case running != "":
 		text = running
 	case after.By != "":
-		text = "something that the ledger does not show; " + after.By + " took the next step"
+		text = "the next step, which " + after.By + " took; the audit log shows no cause"
 	case isRestoration(before) && isRestoration(after):
-		text = "an evaluation or a stage of the restoration"
+		text = "an eval or a restoration stage"
 	}
 	if len(open) > 0 {
-		text += " (also awaited then: " + strings.Join(open, "; ") + ")"
+		text += " (also waiting for " + strings.Join(open, "; ") + ")"
 	}
 	return text
 }

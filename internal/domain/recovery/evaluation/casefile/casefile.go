@@ -39,7 +39,7 @@ const (
 var Example string
 
 // Hint is the next step for someone whose file cannot be read.
-const Hint = "andon evals example prints a case in YAML, and andon evals create --help describes JSON Lines and CSV"
+const Hint = "For the YAML, JSON Lines and CSV formats of an eval: andon evals create --help"
 
 // File is a regression case.
 type File struct {
@@ -111,7 +111,7 @@ func (j *Judge) AsFilter() *correction.Filter {
 // Read reads and checks a case file. name is what errors call it.
 func Read(name string, data []byte) (*File, error) {
 	if len(data) > MaxSize {
-		return nil, fmt.Errorf("%s has %d bytes; at most %d", name, len(data), MaxSize)
+		return nil, fmt.Errorf("the eval file %s is too large (%d bytes, and the limit is %d)", name, len(data), MaxSize)
 	}
 	r := &yamlfile.Reader{Tag: "json", MaxWords: MaxSize, Places: map[string]yamlfile.Place{}}
 	f := &File{name: name, Runs: defaultRuns, MaxTokens: usualTokens}
@@ -149,14 +149,14 @@ var likeID = regexp.MustCompile(`^ev-[0-9]+$`)
 
 func between(n, most int64, what string) string {
 	if n < 1 || n > most {
-		return fmt.Sprintf("has %d %s; give 1 to %d", n, what, most)
+		return fmt.Sprintf("has %d %s, but must have 1 to %d", n, what, most)
 	}
 	return ""
 }
 
 func (f *File) check(wrong wrong) {
 	if f.Name == "" || field.Label(f.Name) != "" || likeID.MatchString(f.Name) {
-		wrong("name", "give up to 64 lower-case letters, digits, - and _, beginning with a letter and unlike an id; gates call the case by it")
+		wrong("name", "an eval's name must start with a letter, have at most 64 lowercase letters, digits, - and _, and not look like an ID such as ev-1")
 	}
 	if f.Model == "" {
 		wrong("model", "missing")
@@ -180,7 +180,7 @@ func (f *File) check(wrong wrong) {
 
 func (f *File) checkRequest(at string, r Request, wrong wrong) {
 	if (r.Prompt == "") == (r.Path == "") || (r.Path == "") != (r.Body == "") {
-		wrong(at, "give either prompt, or path and body")
+		wrong(at, "each request needs either a prompt, or both a path and a body")
 		return
 	}
 	if r.Prompt != "" {
@@ -188,15 +188,15 @@ func (f *File) checkRequest(at string, r Request, wrong wrong) {
 	}
 	switch q, ok := sample.Read(r.Path, r.Body); {
 	case !sample.Answers(r.Path) || strings.ContainsAny(r.Path, "?# "):
-		wrong(at+".path", "is no route that generates an answer; give one such as /v1/chat/completions, without a query")
+		wrong(at+".path", "the path must be an API route that generates a response, such as /v1/chat/completions, with no query string")
 	case !ok:
-		wrong(at+".body", "is no valid request for this path; give the JSON as text, after |")
+		wrong(at+".body", "the body is not a valid request for this path; write the JSON as a YAML text block, after \"body: |\"")
 	case q.Model != f.Model:
-		wrong(at+".body", "asks for the model "+yamlfile.Quote(q.Model)+"; write "+f.Model+", and each version is put in its place")
+		wrong(at+".body", "the request names the model "+yamlfile.Quote(q.Model)+"; use the eval's model, "+f.Model+", which Andon replaces with each version that it tests")
 	case q.Features&correction.Streaming != 0:
-		wrong(at+".body", "asks for a stream; the judge needs the whole answer")
+		wrong(at+".body", "an eval's requests cannot use streaming, because the whole response is judged at once; turn streaming off")
 	case q.OutputTokens < 1 || q.OutputTokens > maxTokens || q.Choices > maxRuns:
-		wrong(at+".body", fmt.Sprintf("needs a limit of 1 to %d output tokens, so that its cost is bounded", maxTokens))
+		wrong(at+".body", fmt.Sprintf("the request must set a limit of 1 to %d output tokens, so that the eval's cost is capped", maxTokens))
 	}
 }
 
@@ -209,9 +209,9 @@ func (f *File) checkJudge(wrong wrong) {
 	}
 	switch {
 	case given != 1:
-		wrong("judge", "give one of filter, detector and cel")
+		wrong("judge", "an eval's judge needs exactly one of filter, detector and cel")
 	case j.Threshold != 0 && j.Detector == "":
-		wrong("judge.threshold", "belongs to a detector")
+		wrong("judge.threshold", "a threshold applies only to a detector; set judge.detector, or remove the threshold")
 	case j.CEL != "":
 		var err error
 		if f.program, err = compile(j.CEL); err != nil {

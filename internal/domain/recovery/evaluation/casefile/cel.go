@@ -28,10 +28,10 @@ func compile(text string) (cel.Program, error) {
 	ast, issues := env.Compile(text)
 	if issues.Err() != nil {
 		e := issues.Errors()[0]
-		return nil, fmt.Errorf("at character %d: %s; the variables are %s", e.Location.Column()+1, e.Message, variables)
+		return nil, fmt.Errorf("the CEL expression is invalid at character %d: %s; the available variables are %s", e.Location.Column()+1, e.Message, variables)
 	}
 	if ast.OutputType() != cel.BoolType {
-		return nil, errors.New("gives a " + ast.OutputType().String() + "; it has to be true for an answer that fails, and else false")
+		return nil, errors.New("the CEL expression returns a " + ast.OutputType().String() + ", but must return true for a bad response and false otherwise")
 	}
 	return env.Program(ast, cel.CostLimit(celCost))
 }
@@ -41,7 +41,7 @@ func compile(text string) (cel.Program, error) {
 func (f *File) Fails(request int, s sample.Said) (bool, error) {
 	out, _, err := f.program.Eval(map[string]any{"answer": s.Text, "tools": s.Tools, "arguments": s.Arguments, "refused": s.Refused, "request": request})
 	if err != nil {
-		return false, errors.New("the judge's expression gave an error or took too long")
+		return false, errors.New("the CEL expression that judges responses failed or timed out; check judge.cel in the eval file")
 	}
 	return out.Value() == true, nil
 }

@@ -83,7 +83,7 @@ func FromDataset(name string, data []byte, o api.EvaluationDataset) ([]byte, err
 // readRows returns the rows in a range such as "21-40", or all rows if the range is "".
 func readRows(name string, data []byte, only string) ([]row, error) {
 	if len(data) > MaxSize {
-		return nil, fmt.Errorf("the file has %d bytes; at most %d", len(data), MaxSize)
+		return nil, fmt.Errorf("the dataset is too large (%d bytes, and the limit is %d); split it into smaller files", len(data), MaxSize)
 	}
 	read := readJSONRows
 	if isTable(name) {
@@ -103,10 +103,10 @@ func readRows(name string, data []byte, only string) ([]row, error) {
 		rows = rows[first-1 : last]
 	}
 	if len(rows) == 0 {
-		return nil, errors.New("the file has no rows")
+		return nil, errors.New("the dataset has no rows; add at least one prompt")
 	} else if len(rows) > maxRequests {
-		return nil, fmt.Errorf("there are %d rows, but an eval has at most %d, because each run sends them all. "+
-			"Add them in parts, such as: --rows 1-%[2]d --name part-1", len(rows), maxRequests)
+		return nil, fmt.Errorf("the dataset has %d rows, but an eval can have at most %d, because each run sends them all. "+
+			"Split it into several evals, for example with --rows 1-%[2]d --name part-1", len(rows), maxRequests)
 	}
 	return rows, nil
 }
@@ -116,7 +116,7 @@ func readTableRows(data []byte) (rows []row, err error) {
 	if err != nil {
 		return nil, err
 	} else if table == nil {
-		return nil, errors.New("line 1: the header must have a column for the prompt: " + strings.Join(promptNames, ", "))
+		return nil, errors.New("line 1: the header must have a column for the prompt, with one of these names: " + strings.Join(promptNames, ", "))
 	}
 	header := table[0].Cells
 	for _, r := range table[1:] {

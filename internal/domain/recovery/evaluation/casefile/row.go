@@ -71,21 +71,21 @@ func convertRow(r row, o api.EvaluationDataset) (request string, conditions []st
 	}
 	for _, same := range [][]column{prompts, expected} {
 		if len(same) > 1 {
-			return "", nil, fmt.Errorf("%q and %q mean the same. Leave one out with --ignore", same[0].name, same[1].name)
+			return "", nil, fmt.Errorf("the dataset fields %q and %q mean the same thing. Leave one out with --ignore", same[0].name, same[1].name)
 		}
 	}
 	isPrompt := func(c column) bool { return isPromptName(c.name) && !slices.Contains(o.Ignore, c.name) }
 	switch empty := slices.IndexFunc(r.fields, isPrompt); {
 	case len(prompts) == 0 && empty >= 0:
-		return "", nil, fmt.Errorf("%q is empty. Fill it in, or remove the row", r.fields[empty].name)
+		return "", nil, fmt.Errorf("the prompt field %q is empty. Fill it in, or remove the row", r.fields[empty].name)
 	case len(prompts) == 0:
-		return "", nil, errors.New("the row has no prompt in one of these fields: " + strings.Join(promptNames, ", "))
+		return "", nil, errors.New("the row has no prompt. Put it in one of these fields: " + strings.Join(promptNames, ", "))
 	case len(unknown) > 0:
-		return "", nil, fmt.Errorf("%.200q may be an expectation or a part of the prompt. Rename it to a known field, "+
+		return "", nil, fmt.Errorf("the unknown dataset field %.200q may hold an expected result or part of the prompt. Rename it to a known field, "+
 			"or leave it out with: --ignore %.200[1]q", strings.Join(unknown, ","))
 	case len(checks) == 0 && o.FailIf == "":
-		return "", nil, errors.New("the row expects nothing, so it could never fail. Add a field such as expected, " +
-			"or say which responses fail, such as: --fail-if '!refused'")
+		return "", nil, errors.New("the row has no expected result, so it could never fail. Add a field named expected, " +
+			"or define which responses fail, for example with --fail-if '!refused'")
 	}
 	for _, c := range checks {
 		condition, err := c.toCEL()
@@ -120,7 +120,7 @@ func requestOf(prompt column, system, model string) (string, error) {
 	if !isChat && prompt.value.Kind() == '"' && plainName(prompt.name) != "messages" {
 		messages = []message{{Role: "user", Content: prompt.value}}
 	} else if !isChat {
-		return "", fmt.Errorf("%s must be a text, or a list of messages with role and content", prompt.name)
+		return "", fmt.Errorf("the field %s must be a string, or a list of messages with role and content", prompt.name)
 	}
 	for _, m := range messages {
 		known := slices.Contains([]string{"system", "developer", "user", "assistant", "tool"}, m.Role)
@@ -129,7 +129,7 @@ func requestOf(prompt column, system, model string) (string, error) {
 		}
 	}
 	if messages[len(messages)-1].Role == "assistant" {
-		return "", errors.New("the last message is the assistant's. If it is the expected response, move it to the field expected")
+		return "", errors.New("the prompt ends with an assistant message. If that is the expected response, move it to a field named expected")
 	}
 	if system != "" {
 		content, _ := json.Marshal(system) // It was read from JSON.
@@ -178,8 +178,8 @@ var patterns = map[string]string{
 func (c check) toCEL() (string, error) {
 	kind, negated := strings.CutPrefix(c.Type, "not-")
 	if patterns[kind] == "" {
-		return "", fmt.Errorf("the check %.40q is not supported. Andon knows equals, starts-with, regex, contains, icontains, "+
-			"contains-any and contains-all, each also with not- in front", c.Type)
+		return "", fmt.Errorf("the check %.40q is not supported. Use equals, starts-with, regex, contains, icontains, "+
+			"contains-any or contains-all, optionally prefixed with not-", c.Type)
 	}
 	all := strings.HasSuffix(kind, "-all")
 	values, isList := []string{textOf(c.Value)}, all || strings.HasSuffix(kind, "-any")
@@ -193,11 +193,11 @@ func (c check) toCEL() (string, error) {
 	}
 	isBlank := func(v string) bool { return strings.TrimSpace(v) == "" }
 	if len(values) == 0 || c.Value.Kind() == '{' || slices.ContainsFunc(values, isBlank) {
-		return "", fmt.Errorf("the expected value for %s must be one text that is not empty", c.Type)
+		return "", fmt.Errorf("the expected value for the check %s must be a single nonempty string", c.Type)
 	}
 	for i, v := range values {
 		if !c.literal && (strings.Contains(v, "{{") || strings.HasPrefix(v, "file://")) {
-			return "", fmt.Errorf("%.40q is a template or a file, which Andon does not resolve. Write the value itself", v)
+			return "", fmt.Errorf("the expected value %.40q refers to a template or a file, which Andon does not load. Write the value itself", v)
 		}
 		if kind == "equals" {
 			v = strings.TrimSpace(v)

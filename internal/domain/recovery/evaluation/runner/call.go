@@ -81,15 +81,15 @@ func (v *version) send(ctx context.Context, c call.Call) (answer, error) {
 	c.Evaluation = &v.as
 	resp, err := v.Send(ctx, c)
 	if err != nil {
-		return answer{}, errors.New("the gateway did not answer: " + call.Cause(err))
+		return answer{}, errors.New("the gateway did not respond to the eval's request: " + call.Cause(err))
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	switch {
 	case err != nil:
-		return answer{}, errors.New("the answer broke off: " + call.Cause(err))
+		return answer{}, errors.New("the response to the eval's request was cut off: " + call.Cause(err))
 	case len(body) > maxAnswer:
-		return answer{}, errors.New("the answer has 1 MiB or more; lower its limit of tokens")
+		return answer{}, errors.New("the response is too large to judge (1 MiB or more); lower the output token limit in the eval file")
 	}
 	return answer{resp.StatusCode, resp.Header, body}, nil
 }
@@ -98,11 +98,11 @@ func (v *version) send(ctx context.Context, c call.Call) (answer, error) {
 func (v *version) ask(ctx context.Context, path string, question, into any) error {
 	body, err := json.Marshal(question)
 	if err != nil {
-		return errors.New("the answer is not valid JSON")
+		return errors.New("the model's response is not valid JSON")
 	}
 	a, err := v.send(ctx, call.Call{Path: path, Body: string(body)})
 	if err == nil && (a.status != http.StatusOK || json.Unmarshal(a.body, into) != nil) {
-		err = fmt.Errorf("the gateway answers %s with status %d", path, a.status)
+		err = fmt.Errorf("the gateway responded to %s with status %d", path, a.status)
 	}
 	return err
 }
@@ -117,9 +117,9 @@ func (v *version) judge(ctx context.Context, request int, a answer) (failed bool
 	said := sample.ReadAnswer(path, a.body)
 	switch {
 	case a.status != http.StatusOK && !said.Refused:
-		return false, fmt.Errorf("calls end with status %d, such as %.64s", a.status, a.header.Get("Andon-Request-Id"))
+		return false, fmt.Errorf("the eval's requests fail with status %d (for example, request %.64s)", a.status, a.header.Get("Andon-Request-Id"))
 	case said.Text == "" && said.Tools == nil && !said.Refused:
-		return false, errors.New("answers have no text and call no tool; a model that reasons may need a larger max_tokens")
+		return false, errors.New("the responses contain no text or tool calls; a reasoning model may need a larger max_tokens in the eval file")
 	}
 	f := v.File.Judge.AsFilter()
 	if f == nil {
@@ -146,13 +146,13 @@ func (v *version) corrected(a answer) (blocked bool, err error) {
 	for _, id := range acted {
 		switch filter, kept := v.Keep[id]; {
 		case !kept || !v.fix:
-			return false, restricted{fmt.Errorf("%.64s refuses or changes the call; run the case again to ask for an exception, or name it in fix.keep if it stays in force", id)}
+			return false, restricted{fmt.Errorf("correction %.64s refuses or changes the eval's requests; run the eval again to request an exception, or list the correction in fix.keep if it is part of the fix", id)}
 		case filter && !slices.Contains(found, id+call.Matched):
-			return false, errors.New("the filter " + id + " could not check the call")
+			return false, errors.New("the filter " + id + " could not check the eval's request")
 		}
 	}
 	if other && len(acted) == 0 || !other && cmp.Or(a.header.Get("Andon-Model-Version"), v.as.Version) != v.as.Version {
-		return false, restricted{errors.New("a pin or a fallback lets another version answer; run the case again to ask for an exception")}
+		return false, restricted{errors.New("a version pin or a fallback sent the eval's request to a different model version; run the eval again to request an exception")}
 	}
 	return len(acted) > 0 && a.status/100 == 4, nil
 }

@@ -69,27 +69,27 @@ func (j *Job) Run(ctx context.Context) evaluation.Finished {
 
 func (t *trial) decide(ctx context.Context) (state, why string) {
 	k := &t.EvaluationCounts
-	gone := "the old version " + k.Old.Version + " is not served, so a person has to decide"
+	gone := "the old version " + k.Old.Version + " is not served, so the eval cannot reproduce the incident and an operator must judge the fix"
 	if !k.Reused {
 		if !t.OldServed {
 			return evaluation.Unknown, gone
 		}
 		if t.count(ctx, &k.Old, t.File.Runs, false); k.Old.Why != "" {
-			return evaluation.Unknown, "old version: " + k.Old.Why
+			return evaluation.Unknown, "the old version could not be tested, because " + k.Old.Why
 		}
 	}
 	if k.Old.Failed == 0 {
-		return evaluation.Unknown, "the case does not reproduce the incident; change its requests, its judge or its runs"
+		return evaluation.Unknown, "the eval does not reproduce the incident, because the old version never failed; change its requests or its judge, or increase runs"
 	}
 	k.Needed = evaluation.Needed(k.Old.Failed, k.Old.Runs)
 	if k.Fix.Version == k.Old.Version && len(t.Keep) == 0 { // more runs could only pass by chance
-		return evaluation.Failed, "there is no fix: the same version is served"
+		return evaluation.Failed, "there is no fix to test, because callers still get the version that caused the incident"
 	}
 	switch t.count(ctx, &k.Fix, k.Needed, true); {
 	case k.Fix.Failed > 0:
 		return evaluation.Failed, ""
 	case k.Fix.Why != "":
-		return evaluation.Unknown, "new version: " + k.Fix.Why
+		return evaluation.Unknown, "the new version could not be tested, because " + k.Fix.Why
 	case !t.OldServed:
 		return evaluation.Unknown, gone
 	}
@@ -116,7 +116,7 @@ func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, runs int, fi
 		return err
 	}
 	if t.Priced && !v.price.Known {
-		return errors.New(n.Model + " has no price in the gateway's configuration, so the bound in dollars cannot be kept; set one, or run with --dollars 0")
+		return errors.New(n.Model + " has no price in the gateway's configuration, so the eval's cost limit cannot be enforced; set a price, or run with --dollars 0")
 	}
 	for errs := 0; n.Runs < runs && !(fix && n.Failed > 0); {
 		size, err := t.affordable(v, runs-n.Runs)
@@ -158,7 +158,7 @@ func (t *trial) repeat(ctx context.Context, n *api.EvaluationCount, runs int, fi
 func (t *trial) affordable(v *version, missing int) (int, error) {
 	k := &t.EvaluationCounts
 	if need, left := missing*len(t.Job.Calls), t.MostCalls-k.Calls; need > left {
-		return 0, fmt.Errorf("it needs %d more calls, and the bound leaves %d; run it with a larger --calls", need, max(left, 0))
+		return 0, fmt.Errorf("the eval needs %d more requests, but its limit leaves only %d; run it with a larger --calls", need, max(left, 0))
 	}
 	worst := 0.0
 	for _, r := range t.Job.Calls {
@@ -169,5 +169,5 @@ func (t *trial) affordable(v *version, missing int) (int, error) {
 			return size, nil
 		}
 	}
-	return 0, fmt.Errorf("one more run may cost $%.4f, and the bound leaves $%.4f; run it with a larger --dollars", worst, max(t.MostDollars-k.Dollars, 0))
+	return 0, fmt.Errorf("one more run may cost $%.4f, but the eval's budget has only $%.4f left; run it with a larger --dollars", worst, max(t.MostDollars-k.Dollars, 0))
 }

@@ -1,0 +1,44 @@
+package evals
+
+const createHelp = `Save the prompts that made a model misbehave, with a judge that recognizes a bad response. The file
+(at most 1 MiB) becomes an attachment of the incident, with the same access and retention rules.
+For a file to start from: andon evals example
+
+A YAML eval file has these fields:
+
+  name              Unique within the incident. Reusing a name replaces that eval, unless it has
+                    already passed or failed.
+  model             The model's name in the gateway configuration.
+  incident_version  The version that misbehaved (default: the version that callers get now).
+  fix.version       The version to test (default: the version that callers get).
+  fix.keep          IDs of corrections that are part of the fix: filters, clamps, pins, disabled
+                    features and prohibited uses.
+  requests          1 to 20 requests. Each is a prompt, or a path and a body that limits output
+                    tokens and does not stream.
+  max_tokens        The output limit for a prompt (default 1024).
+  runs              How often to try the old version (default 20, at most 1,000).
+  judge             What fails a response: a filter (patterns, regexps, exact), a detector with a
+                    threshold, or a cel expression over answer, tools, arguments, refused and
+                    request.
+
+You can also pass a dataset from another eval tool, as JSON Lines or as a .csv or .tsv file with a
+header. The flags apply only to datasets. An eval holds at most 20 rows, so split a longer file with
+--rows and --name. Each row needs a prompt (input, prompt, question or messages) and an expected
+result (ideal, target, expected, answer, or promptfoo's assert or __expected), unless you pass
+--fail-if. Without --match, a response must equal the expected text. Unknown columns are an error
+unless you list them in --ignore.`
+
+const runHelp = `Test a fix by sending an eval's requests through a gateway, as the organization andon-eval. These
+are real requests, and your provider charges for them.
+
+The eval passes only if the old version fails and the fix does not. If the old version fails k of n
+runs, the fix must pass 3n/k runs without a failure. The fallback model is tested too, but does not
+affect the result. Four errors or empty responses on one version make the result inconclusive.
+
+If a correction restricts the eval's requests, the run needs an exception, with the usual approvals.
+The exception covers only this eval, within --calls, --for and --dollars. A stop at L4 or above
+allows no exceptions.
+
+Afterward, the eval runs again automatically when the model's version, filters or fallback change,
+at most ten times an hour. The command exits with 0 if the eval passes, 1 if it does not, and 3 if
+it needs approval. The run continues if you interrupt the command.`

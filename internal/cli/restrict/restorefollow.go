@@ -1,0 +1,72 @@
+package restrict
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"time"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/timex"
+)
+
+const (
+	followUsage    = "print progress until the restoration ends or needs an operator"
+	followInterval = 500 * time.Millisecond
+)
+
+// followRestoration prints the progress of a restoration until it ends or needs an operator. It returns an error
+// unless the restoration is done.
+func (c *command) followRestoration(ctx context.Context, v *api.Restoration) error {
+	id, printed := v.ID, ""
+	if c.Output != "json" && continuesAlone(v) {
+		c.Printf("Restoration %s is lifting %s in %s. It continues if you press Ctrl-C.\n", id, recovery.JoinNames(v.Corrections), term.Plural(int64(len(v.Steps)), "stage"))
+		for _, w := range v.Warnings {
+			c.Printf("warning: %s\n", w)
+		}
+		c.Printf("undo: andon restorations abort %s\n", id)
+	}
+	for continuesAlone(v) {
+		if now := describeProgress(v); now != printed && now != "" && c.Output != "json" {
+			printed = now
+			c.Printf("%s\n", now)
+		}
+		err := timex.Sleep(ctx, followInterval)
+		if v = new(api.Restoration); err == nil {
+			err = c.Call(ctx, http.MethodGet, restorationPath(id), nil, v)
+		}
+		if err != nil {
+			return term.WithHint(fmt.Errorf("stopped following restoration %s, which continues without this command: %w", id, err), "andon restorations show "+id+" --follow")
+		}
+	}
+	if c.Output != "json" {
+		c.printRestoration(ctx, v, false)
+	} else if err := c.JSON(v); err != nil {
+		return err
+	}
+	if v.State != recovery.Done {
+		return term.Exits(term.ExitFailed, "the restoration has not finished")
+	}
+	return nil
+}
+
+// continuesAlone reports whether a restoration can make progress without an operator.
+func continuesAlone(v *api.Restoration) bool {
+	return v.Live() && (v.Next.Command == "" || v.Cause == recovery.Inconclusive)
+}
+
+// describeProgress returns a line that changes only when the restoration's stage or state does.
+func describeProgress(v *api.Restoration) string {
+	switch {
+	case v.State == recovery.Paused:
+		return fmt.Sprintf("Restoration %s is paused until more data arrives: %s.", v.ID, v.Why)
+	case v.Step > v.Proven:
+		x := &v.Steps[v.Step-1]
+		return fmt.Sprintf("Stage %d of %d is open for %s. It can pass after %s and %s.", v.Step, len(v.Steps), x.Whom, x.Soak, term.Plural(x.Needs(), "request"))
+	case len(v.Needs) > 0:
+		return fmt.Sprintf("Stage %d cannot open yet, because %s.", v.Step+1, recovery.JoinNames(v.Needs))
+	}
+	return ""
+}

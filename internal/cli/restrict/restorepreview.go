@@ -1,0 +1,162 @@
+package restrict
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"andon/api"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/cli/term"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/words"
+	"andon/recovery/stage"
+)
+
+// printRestorePreview prints what a restoration would do.
+func (c *command) printRestorePreview(v *api.Restoration) {
+	c.Printf("Preview: lift %s in %s. Nothing has changed.\n", recovery.JoinNames(v.Corrections), term.Plural(int64(len(v.Steps)), "stage"))
+	rows := [][]string{{"  STAGE", "CALLERS", "SOAK", "REQUESTS NEEDED", "EXPECTED"}}
+	for i, x := range v.Steps {
+		expected := "unknown"
+		if x.Expected != nil {
+			expected = strconv.FormatInt(*x.Expected, 10)
+		}
+		rows = append(rows, []string{"  " + strconv.Itoa(i+1), c.describeCallers(&x), x.Soak.String(), strconv.FormatInt(x.Needs(), 10), expected})
+	}
+	term.Table(c.Stdout, rows)
+	c.printGates(v)
+	c.Printf("Until it passes, a stage also closes after %s without gateway data or the control plane.\n", v.Unwatched)
+	c.Printf("The stages come from %s.\n", v.Source)
+	for _, t := range v.Traffic {
+		c.Printf("%s\n", t.Says)
+	}
+	c.printConditions(v)
+	for _, need := range v.Needs {
+		c.Printf("warning: Stage 1 would not open yet, because %s.\n", need)
+	}
+	for _, w := range v.Warnings {
+		c.Printf("warning: %s\n", w)
+	}
+	switch t := v.Command; {
+	case t == nil:
+	case t.Problem != nil:
+		c.Printf("warning: Andon would refuse this restoration. %s\n", t.Problem.Detail)
+	case t.Outcome == "waits":
+		c.Printf("This restoration would need approval from %s (%s).\n", term.Plural(int64(t.Approvals), "other operator"), term.Either(authority.SetOf(t.Approvers...).Names()))
+	}
+}
+
+// describeCallers returns the callers of a stage for a table.
+func (c *command) describeCallers(x *api.RestorationStage) string {
+	if isPlainShare(x) {
+		return stage.Percent(*x.Share)
+	}
+	return c.Cut(x.Whom, 120)
+}
+
+// isPlainShare reports whether a percentage says everything about whom a stage serves.
+func isPlainShare(x *api.RestorationStage) bool { return x.Scope().All && x.Cap == nil }
+
+// printGates prints the default gates in words, and other gates as their expressions.
+func (c *command) printGates(v *api.Restoration) {
+	matches := "filter"
+	if len(v.Watch) > 0 {
+		matches = "filter or detector"
+	}
+	for i, x := range v.Steps {
+		subject := "A stage"
+		if i > 0 {
+			if x.Pass == v.Steps[i-1].Pass && x.Breach == v.Steps[i-1].Breach {
+				continue
+			}
+			subject = fmt.Sprintf("From stage %d on, a stage", i+1)
+		}
+		if x.Pass == stage.DefaultPass {
+			c.Printf("%s passes if probes succeed, errors stay below 5%% and no %s matches.\n", subject, matches)
+		} else {
+			c.Printf("%s passes if this is true: %s\n", subject, x.Pass)
+		}
+		if x.Breach == stage.DefaultBreach {
+			c.Printf("%s closes after 5 %s matches, or after 5 errors with an error rate above 20%%.\n", subject, matches)
+		} else {
+			c.Printf("%s closes as soon as this is true: %s\n", subject, x.Breach)
+		}
+	}
+}
+
+// printRestoreHints ends a preview with the command that keeps the corrections, and the command that restores them.
+func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pflag.FlagSet) {
+	if v.Incident != "" {
+		keep := []string{"incidents", "close", v.Incident, "resolved"}
+		for _, id := range v.Corrections {
+			keep = append(keep, "--owner", id+"="+v.RequestedBy)
+		}
+		c.Printf("To keep %s active and close the incident instead: %s\n", recovery.JoinNames(v.Corrections), words.Command(keep...))
+	}
+	if next := suggestEvalCommand(v); next != "" || v.Command != nil && v.Command.Problem != nil {
+		c.PrintNext(next)
+		return
+	}
+	args, omit := append([]string{"restore"}, ids...), []string{"preview", "follow"}
+	if shares, soak := mergeIdleStages(v.Steps); shares != nil {
+		c.Printf("A stage without traffic cannot pass, so the next command uses %s of %s instead of %d, with the same gates.\n",
+			term.Plural(int64(len(shares)), "stage"), soak, len(v.Steps))
+		args, omit = append(args, "--stages", strings.Join(shares, ","), "--soak", soak.String()), append(omit, "stages", "soak")
+	} else if slices.ContainsFunc(v.Steps, func(x api.RestorationStage) bool { return x.NoTraffic }) {
+		c.Printf("A stage stays open until it gets the requests that it needs. To use other stages, add --stages or --file.\n")
+	}
+	if args = append(args, repeatFlags(flags, omit)...); !flags.Changed("reason") {
+		args = append(args, "--reason", "TEXT")
+	}
+	c.PrintNext(words.Command(append(args, "--follow")...))
+}
+
+// mergeIdleStages returns the shares that remain if each stage without traffic is merged into a neighbor, and the
+// longest soak time. It returns nil if there is nothing to merge, or if --stages would lose a scope, cap or gate.
+func mergeIdleStages(steps []api.RestorationStage) (shares []string, soak correction.Duration) {
+	first, last := &steps[0], &steps[len(steps)-1]
+	for _, x := range steps {
+		if !isPlainShare(&x) || x.By != first.By || x.Pass != first.Pass || x.Breach != first.Breach || *x.Samples != *first.Samples {
+			return nil, 0
+		}
+		if soak = max(soak, x.Soak); !x.NoTraffic {
+			shares = append(shares, stage.Percent(*x.Share))
+		}
+	}
+	shares = append(shares[:max(0, len(shares)-1)], stage.Percent(*last.Share))
+	if len(shares) == len(steps) {
+		return nil, 0
+	}
+	return shares, soak
+}
+
+// repeatFlags returns the flags that were given as arguments for another command line, except those in omit.
+func repeatFlags(flags *pflag.FlagSet, omit []string) (args []string) {
+	flags.VisitAll(func(f *pflag.Flag) {
+		switch list, isList := f.Value.(pflag.SliceValue); {
+		case !f.Changed || slices.Contains(omit, f.Name):
+		case isList:
+			args = append(args, "--"+f.Name, strings.Join(list.GetSlice(), ","))
+		case f.Value.Type() != "bool":
+			args = append(args, "--"+f.Name, f.Value.String())
+		case f.Value.String() == "true":
+			args = append(args, "--"+f.Name)
+		}
+	})
+	return args
+}
+
+// suggestEvalCommand returns the command that shows the first eval that blocks a restoration, or "" if none does.
+func suggestEvalCommand(v *api.Restoration) string {
+	for _, u := range v.Unmet {
+		if u.Kind == "eval" && !u.Overridden {
+			return words.Command("evals", "show", u.ID)
+		}
+	}
+	return ""
+}
