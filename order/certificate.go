@@ -150,23 +150,23 @@ type signedCertificate struct {
 // OpenCertificate would refuse the certificate.
 func SignCertificate(c Certificate, s Signer) ([]byte, error) {
 	if s.warrant != nil { // it is verified long after, with only the long-lived key
-		return nil, errors.New("sign certificate: a key that is only warranted does not sign it")
+		return nil, errors.New("a custody certificate must be signed with the long-lived signing key, not a temporary one")
 	}
 	if err := c.Check(); err != nil {
-		return nil, fmt.Errorf("sign certificate: %w", err)
+		return nil, fmt.Errorf("cannot sign the custody certificate: %w", err)
 	}
 	raw, err := json.Marshal(c, json.FormatNilSliceAsNull(false))
 	if err != nil {
-		return nil, fmt.Errorf("sign certificate: %w", err)
+		return nil, fmt.Errorf("cannot sign the custody certificate: %w", err)
 	}
 	v := jsontext.Value(raw)
 	if err := v.Canonicalize(); err != nil {
-		return nil, fmt.Errorf("sign certificate: %w", err)
+		return nil, fmt.Errorf("cannot sign the custody certificate: %w", err)
 	}
 	sum := sha256.Sum256(v)
 	sig, err := s.sign(pae(TypeCertificate, v))
 	if err != nil {
-		return nil, fmt.Errorf("sign certificate: %w", err)
+		return nil, fmt.Errorf("cannot sign the custody certificate: %w", err)
 	}
 	return canonical(signedCertificate{v, hex.EncodeToString(sum[:]), s.public.id, sig})
 }
@@ -176,26 +176,26 @@ func SignCertificate(c Certificate, s Signer) ([]byte, error) {
 func OpenCertificate(data []byte, keys []PublicKey) (Certificate, Hash, error) {
 	var p signedCertificate
 	if err := json.Unmarshal(data, &p, json.RejectUnknownMembers(true)); err != nil {
-		return Certificate{}, Hash{}, fmt.Errorf("open certificate: %w: %w", ErrSignature, err)
+		return Certificate{}, Hash{}, fmt.Errorf("cannot verify the custody certificate: %w: %w", ErrSignature, err)
 	}
 	v := p.Certificate
 	if err := v.Canonicalize(); err != nil {
-		return Certificate{}, Hash{}, fmt.Errorf("open certificate: %w: %w", ErrSignature, err)
+		return Certificate{}, Hash{}, fmt.Errorf("cannot verify the custody certificate: %w: %w", ErrSignature, err)
 	}
 	e := envelope{PayloadType: TypeCertificate, Payload: v, Signatures: []signature{{p.KeyID, p.Signature}}}
 	if _, err := e.verify(keys); err != nil {
-		return Certificate{}, Hash{}, fmt.Errorf("open certificate: %w: %w", ErrSignature, err)
+		return Certificate{}, Hash{}, fmt.Errorf("cannot verify the custody certificate: %w: %w", ErrSignature, err)
 	}
 	sum := Hash(sha256.Sum256(v))
 	if sum.String() != p.Hash {
-		return Certificate{}, Hash{}, fmt.Errorf("open certificate: %w: the hash is not that of its content", ErrMalformed)
+		return Certificate{}, Hash{}, fmt.Errorf("cannot verify the custody certificate: %w: its hash does not match its content", ErrMalformed)
 	}
 	var c Certificate
 	if err := json.Unmarshal(v, &c, json.RejectUnknownMembers(true)); err != nil {
-		return Certificate{}, Hash{}, fmt.Errorf("open certificate: %w: %w", ErrMalformed, err)
+		return Certificate{}, Hash{}, fmt.Errorf("cannot verify the custody certificate: %w: %w", ErrMalformed, err)
 	}
 	if err := c.Check(); err != nil {
-		return Certificate{}, Hash{}, fmt.Errorf("open certificate: %w: %w", ErrMalformed, err)
+		return Certificate{}, Hash{}, fmt.Errorf("cannot verify the custody certificate: %w: %w", ErrMalformed, err)
 	}
 	return c, sum, nil
 }
@@ -205,10 +205,10 @@ func OpenCertificate(data []byte, keys []PublicKey) (Certificate, Hash, error) {
 // accounted for.
 func (c *Certificate) Check() error {
 	if c.State != "sealed" && c.State != "destroyed" || (c.Level == "L6") != (c.State == "destroyed") || len(c.Models) == 0 || len(c.Copies) == 0 {
-		return fmt.Errorf("the model is %q at level %q with %d copies", c.State, c.Level, len(c.Copies))
+		return fmt.Errorf("the certificate's state %q, stop level %q and %d copies of the model weights are inconsistent", c.State, c.Level, len(c.Copies))
 	}
 	if c.Quorum < 2 || !c.Exercise && time.Duration(c.CoolingOff) < time.Hour {
-		return fmt.Errorf("a quorum of %d with a cooling-off of %v is below the minimum", c.Quorum, time.Duration(c.CoolingOff))
+		return fmt.Errorf("a quorum of %d with a cooling-off period of %v is below the minimum of 2 approvals and 1 hour", c.Quorum, time.Duration(c.CoolingOff))
 	}
 	var cooled []time.Time // when the approved destructions could begin
 	resolved := map[string]bool{}
@@ -222,37 +222,37 @@ func (c *Certificate) Check() error {
 		}
 	}
 	if !resolved["seal"] || resolved["destroy"] != (c.State == "destroyed") {
-		return fmt.Errorf("it is %s without a resolution", c.State)
+		return fmt.Errorf("the certificate says that the model weights are %s, but lacks the matching approved decision", c.State)
 	}
 	if len(c.Remaining()) == len(c.Copies) {
-		return errors.New("every copy is out of control, so nothing was sealed")
+		return errors.New("every copy of the model weights is outside the organization's control, so nothing was sealed")
 	}
 	for _, m := range c.Copies {
 		d := m.Destroyed
 		switch {
 		case m.Out != nil && (d != nil || m.Out.Known == "" || m.Out.Since.IsZero() || m.Out.Since.After(m.Out.At) || m.Out.At.After(c.ClosedAt) && c.State == "destroyed"):
-			return fmt.Errorf("copy %s cannot be out of control as it says", m.ID)
+			return fmt.Errorf("copy %s of the model weights is marked as out of control, but the details are incomplete or inconsistent", m.ID)
 		case m.Out != nil:
 		case m.Seal == "" || m.Custodian.ID == "":
-			return fmt.Errorf("copy %s was never sealed", m.ID)
+			return fmt.Errorf("copy %s of the model weights was never sealed", m.ID)
 		case (d != nil) != (c.State == "destroyed"):
-			return fmt.Errorf("copy %s does not have the model's state: %s", m.ID, c.State)
+			return fmt.Errorf("copy %s of the model weights does not match the certificate's state (%s)", m.ID, c.State)
 		case d == nil:
 		case d.Witness.ID == "" || d.Witness.ID == d.By.ID || d.WitnessedAt.Before(d.At):
-			return fmt.Errorf("the destruction of copy %s has no witness", m.ID)
+			return fmt.Errorf("no second person witnessed the destruction of copy %s of the model weights", m.ID)
 		case !c.clearAt(d.At):
-			return fmt.Errorf("copy %s was destroyed under a legal hold, or without a check for one", m.ID)
+			return fmt.Errorf("copy %s of the model weights was destroyed under a legal hold, or without a check for legal holds", m.ID)
 		case !slices.ContainsFunc(cooled, func(at time.Time) bool { return !d.At.Before(at) }):
-			return fmt.Errorf("copy %s was destroyed before the cooling-off time ran out", m.ID)
+			return fmt.Errorf("copy %s of the model weights was destroyed before the cooling-off period ended", m.ID)
 		}
 	}
 	for _, cr := range c.Credentials {
 		if c.State == "sealed" && cr.At.IsZero() {
-			return fmt.Errorf("credential %s was not withdrawn", cr.Name)
+			return fmt.Errorf("the credential %s, which gives access to the sealed model, was not withdrawn", cr.Name)
 		}
 	}
 	if !slices.IsSortedFunc(c.Entries, func(a, b LedgerRef) int { return int(int64(a.Seq) - int64(b.Seq)) }) || len(c.Entries) < 4 {
-		return errors.New("the ledger entries are missing or out of order")
+		return errors.New("the certificate's references to the audit log are missing or out of order")
 	}
 	return nil
 }
@@ -279,14 +279,14 @@ func (c *Certificate) agreed(r *Resolution) (at time.Time, err error) {
 	seen := map[string]bool{r.By.ID: true}
 	for _, a := range r.Approvals {
 		if seen[a.By.ID] || a.At.Before(r.At) {
-			return at, fmt.Errorf("the approval of %s to %s it does not count", a.By.ID, r.Action)
+			return at, fmt.Errorf("the approval by %s to %s the model weights is a duplicate or predates the proposal", a.By.ID, r.Action)
 		}
 		if seen[a.By.ID] = true; len(seen) == c.Quorum+1 {
 			at = a.At
 		}
 	}
 	if len(r.Approvals) < c.Quorum {
-		return at, fmt.Errorf("%d of %d approvals to %s it", len(r.Approvals), c.Quorum, r.Action)
+		return at, fmt.Errorf("only %d of %d required approvals were given to %s the model weights", len(r.Approvals), c.Quorum, r.Action)
 	}
 	return at, nil
 }

@@ -48,7 +48,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 // if the folder cannot be created.
 func OpenFollower(dir string, trust Trust) (*Follower, error) {
 	if err := os.MkdirAll(filepath.Join(dir, emergencyDir), 0o700); err != nil {
-		return nil, fmt.Errorf("open follower: %w", err)
+		return nil, fmt.Errorf("cannot create the folder for the gateway's policy: %w", err)
 	}
 	f := &Follower{dir: dir, line: lineage{anchors: trust}, state: &State{}, raw: map[string][]byte{}}
 	f.loadLinks()
@@ -93,7 +93,7 @@ func (f *Follower) loadState() {
 			break
 		}
 		if err := durable.WriteFile(f.path(name), good, 0o600); err != nil {
-			f.note("%s cannot be written again: %w", name, err) // a full disk must not stop a gateway
+			f.note("cannot rewrite the policy file %s: %w", name, err) // a full disk must not stop a gateway
 		}
 	}
 }
@@ -101,9 +101,9 @@ func (f *Follower) loadState() {
 // setAside records that a file is broken, and renames it. If the disk cannot be written, the
 // file stays where it is.
 func (f *Follower) setAside(name string, why error) {
-	f.note("%s is broken and was ignored: %w", name, why)
+	f.note("the policy file %s is damaged and was ignored: %w", name, why)
 	if err := os.Rename(f.path(name), f.path(name)+brokenSuffix); err != nil {
-		f.note("%s cannot be renamed: %w", name, err)
+		f.note("cannot rename the damaged policy file %s: %w", name, err)
 	}
 }
 
@@ -123,12 +123,12 @@ func (f *Follower) loadTail() {
 	f.tail = len(records)
 	if good < len(data) {
 		f.lost = true
-		f.note("%s is torn at byte %d of %d; the rest was ignored", tailFile, good, len(data))
+		f.note("the policy file %s is damaged at byte %d of %d, so the rest was ignored", tailFile, good, len(data))
 	}
 	for i, r := range records {
 		if err := f.replay(r); err != nil {
 			f.lost = true
-			f.note("%s: order %d of %d does not follow revision %d; it and the rest were ignored: %w", tailFile, i+1, len(records), f.state.Revision, err)
+			f.note("in %s, policy update %d of %d does not follow revision %d, so it and all later updates were ignored: %w", tailFile, i+1, len(records), f.state.Revision, err)
 			break
 		}
 	}
@@ -251,7 +251,7 @@ func (f *Follower) forgetAdopted() error {
 			continue
 		}
 		if err := remove(f.emergencyPath(id)); err != nil {
-			return fmt.Errorf("forget emergency %s: %w", id, err)
+			return fmt.Errorf("cannot delete the stored emergency order %s: %w", id, err)
 		}
 		delete(f.raw, id)
 	}
@@ -264,7 +264,7 @@ func (f *Follower) loadEmergencies() {
 	entries, err := os.ReadDir(filepath.Join(f.dir, emergencyDir)) // sorted by name
 	if err != nil {
 		f.lost = true
-		f.note("emergency orders cannot be read: %w", err)
+		f.note("cannot read the stored emergency orders: %w", err)
 	}
 	for _, entry := range entries {
 		name := entry.Name()
@@ -279,11 +279,11 @@ func (f *Follower) loadEmergencies() {
 			e, err = OpenEmergency(data, f.Trust())
 		}
 		if err == nil && e.ID != name {
-			err = fmt.Errorf("it holds %s", e.ID)
+			err = fmt.Errorf("the file contains a different emergency order, %s", e.ID)
 		}
 		if err != nil {
 			f.lost = true
-			f.note("emergency order %.40q is broken and was ignored: %w", name, err)
+			f.note("the stored emergency order %.40q is damaged and was ignored: %w", name, err)
 			continue
 		}
 		f.raw[e.ID] = data

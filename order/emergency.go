@@ -94,33 +94,33 @@ func (e *Emergency) correctionID(i int) string { return e.ID + "-" + strconv.Ito
 func (e *Emergency) Validate() error {
 	hexID, ok := strings.CutPrefix(e.ID, "e-")
 	if b, err := hex.DecodeString(hexID); !ok || err != nil || len(b) != 8 || strings.ToLower(hexID) != hexID {
-		return fmt.Errorf("validate emergency: id %.40q is not \"e-\" and 16 hex digits", e.ID)
+		return fmt.Errorf("the emergency order's ID %.40q must be \"e-\" followed by 16 hex digits", e.ID)
 	}
 	if e.By == "" || len(e.By) > 200 {
-		return errors.New("validate emergency: by must name who signs, in at most 200 bytes")
+		return errors.New("the emergency order must name its signer in the field \"by\", in at most 200 bytes")
 	}
 	if e.IssuedAt.IsZero() || !e.NotAfter.After(e.IssuedAt) || e.NotAfter.Sub(e.IssuedAt) > MaxEmergencyWindow {
-		return fmt.Errorf("validate emergency: not_after must follow issued_at by at most %v", MaxEmergencyWindow)
+		return fmt.Errorf("the emergency order's not_after must be later than issued_at, by at most %v", MaxEmergencyWindow)
 	}
 	if n := len(e.Corrections); n == 0 || n > maxEmergencyCorrections {
-		return fmt.Errorf("validate emergency: %d corrections, not 1 to %d", n, maxEmergencyCorrections)
+		return fmt.Errorf("the emergency order has %d corrections, but must have 1 to %d", n, maxEmergencyCorrections)
 	}
 	for i := range e.Corrections {
 		c := e.Corrections[i]
 		if c.ID != e.correctionID(i) {
-			return fmt.Errorf("validate emergency: correction %d has id %.40q, not %q", i+1, c.ID, e.correctionID(i))
+			return fmt.Errorf("correction %d of the emergency order has the ID %.40q instead of %q", i+1, c.ID, e.correctionID(i))
 		}
 		if c.Mode != "" && c.Mode != correction.Enforce {
-			return fmt.Errorf("validate emergency: correction %s: mode %q: an emergency order only enforces", c.ID, c.Mode)
+			return fmt.Errorf("correction %s has the mode %q, but an emergency order allows only the mode enforce", c.ID, c.Mode)
 		}
 		switch c.Kind {
 		case correction.Access, correction.Capability, correction.Use, correction.Stop, correction.Rate:
 		default:
-			return fmt.Errorf("validate emergency: correction %s: kind %q is not allowed: use access, capability, use, stop or rate", c.ID, c.Kind)
+			return fmt.Errorf("correction %s has the kind %q, but an emergency order allows only access, capability, use, stop or rate", c.ID, c.Kind)
 		}
 		c.ID, c.AppliedAt = "", time.Time{} // set by NewEmergency, not by the author
 		if err := c.Validate(e.IssuedAt); err != nil {
-			return fmt.Errorf("validate emergency: correction %d: %w", i+1, err)
+			return fmt.Errorf("correction %d of the emergency order is invalid: %w", i+1, err)
 		}
 	}
 	return nil

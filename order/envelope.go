@@ -105,7 +105,7 @@ func Sign[M Message](m M, s Signer) ([]byte, error) {
 	kind := typeOf(&m)
 	payload, err := canonical(&m)
 	if err != nil {
-		return nil, fmt.Errorf("sign %s: %w", kind, err)
+		return nil, fmt.Errorf("cannot sign a message of type %s: %w", kind, err)
 	}
 	return seal(kind, payload, s.warrant, s)
 }
@@ -116,13 +116,13 @@ func seal(kind string, payload, warrant []byte, by ...Signer) ([]byte, error) {
 	for _, s := range by {
 		sig, err := s.sign(pae(kind, payload))
 		if err != nil {
-			return nil, fmt.Errorf("sign %s: %w", kind, err)
+			return nil, fmt.Errorf("cannot sign a message of type %s: %w", kind, err)
 		}
 		e.Signatures = append(e.Signatures, signature{s.public.id, sig})
 	}
 	data, err := canonical(e)
 	if err != nil {
-		return nil, fmt.Errorf("sign %s: %w", kind, err)
+		return nil, fmt.Errorf("cannot sign a message of type %s: %w", kind, err)
 	}
 	return data, nil
 }
@@ -141,13 +141,13 @@ func openBy[M Message](data []byte, keys []PublicKey, early time.Time) (m M, pay
 	kind := typeOf(&m)
 	e, err := readEnvelope(data, kind)
 	if err != nil {
-		return m, nil, by, fmt.Errorf("open %s: %w: %w", kind, ErrSignature, err)
+		return m, nil, by, fmt.Errorf("cannot verify a message of type %s: %w: %w", kind, ErrSignature, err)
 	}
 	if by, err = e.authority(keys, early); err != nil {
-		return m, nil, by, fmt.Errorf("open %s: %w: %w", kind, ErrSignature, err)
+		return m, nil, by, fmt.Errorf("cannot verify a message of type %s: %w: %w", kind, ErrSignature, err)
 	}
 	if err := json.Unmarshal(e.Payload, &m, json.RejectUnknownMembers(true)); err != nil {
-		return *new(M), nil, by, fmt.Errorf("open %s: %w: %w", kind, ErrMalformed, err)
+		return *new(M), nil, by, fmt.Errorf("cannot verify a message of type %s: %w: %w", kind, ErrMalformed, err)
 	}
 	return m, e.Payload, by, nil
 }
@@ -157,7 +157,7 @@ func readEnvelope(data []byte, kind string) (e envelope, err error) {
 		return e, err
 	}
 	if e.PayloadType != kind {
-		return e, fmt.Errorf("it is a %.80q", e.PayloadType)
+		return e, fmt.Errorf("the signed message has the unexpected type %.80q", e.PayloadType)
 	}
 	return e, nil
 }
@@ -182,7 +182,7 @@ func (e *envelope) authority(keys []PublicKey, early time.Time) (PublicKey, erro
 // verify returns the first of the keys that signed e.
 func (e *envelope) verify(keys []PublicKey) (PublicKey, error) {
 	if len(e.Signatures) == 0 || len(e.Signatures) > maxSignatures {
-		return PublicKey{}, fmt.Errorf("%d signatures, not 1 to %d", len(e.Signatures), maxSignatures)
+		return PublicKey{}, fmt.Errorf("the message has %d signatures, but must have 1 to %d", len(e.Signatures), maxSignatures)
 	}
 	signed := pae(e.PayloadType, e.Payload)
 	known := false
@@ -198,7 +198,7 @@ func (e *envelope) verify(keys []PublicKey) (PublicKey, error) {
 		}
 	}
 	if !known {
-		return PublicKey{}, fmt.Errorf("signed by key %.16q: %w", e.Signatures[0].KeyID, ErrUntrusted)
+		return PublicKey{}, fmt.Errorf("the message is signed by %.16q, %w", e.Signatures[0].KeyID, ErrUntrusted)
 	}
 	return PublicKey{}, errors.New("the signature does not match the contents")
 }
@@ -212,7 +212,7 @@ func OpenOrder(data []byte, trust Trust) (Order, Hash, error) {
 func openOrder(data []byte, keys []PublicKey, early time.Time) (Order, Hash, PublicKey, error) {
 	o, payload, by, err := openBy[Order](data, keys, early)
 	if err == nil && o.Revision == 0 {
-		err = fmt.Errorf("open order: %w: orders begin at revision 1", ErrMalformed)
+		err = fmt.Errorf("the policy update is %w: revisions must start at 1", ErrMalformed)
 	}
 	if err != nil {
 		return Order{}, Hash{}, PublicKey{}, err
@@ -242,7 +242,7 @@ func openState(data []byte, keys []PublicKey, early time.Time) (State, PublicKey
 func OpenLease(data []byte, trust Trust) (Lease, error) {
 	l, _, err := open[Lease](data, trust.Control, trust.early())
 	if err == nil && l.TTL <= 0 {
-		return Lease{}, fmt.Errorf("open lease: %w: ttl %v", ErrMalformed, l.TTL)
+		return Lease{}, fmt.Errorf("the gateway's lease is %w: its TTL of %v is not positive", ErrMalformed, l.TTL)
 	}
 	return l, err
 }
@@ -255,7 +255,7 @@ func OpenEmergency(data []byte, trust Trust) (Emergency, error) {
 		return e, err
 	}
 	if err := e.Validate(); err != nil {
-		return Emergency{}, fmt.Errorf("open emergency: %w: %w", ErrMalformed, err)
+		return Emergency{}, fmt.Errorf("the emergency order is %w: %w", ErrMalformed, err)
 	}
 	return e, nil
 }

@@ -56,7 +56,7 @@ func OpenErasures(path string, keys []PublicKey) (set *Erasures, others int, err
 	}
 	data, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, 0, fmt.Errorf("read what was erased: %w", err)
+		return nil, 0, fmt.Errorf("cannot read the records of erased personal data: %w", err)
 	}
 	lines := bufio.NewScanner(bytes.NewReader(data))
 	lines.Buffer(nil, maxErasureBytes)
@@ -80,7 +80,7 @@ func (s *Erasures) put(signed []byte, keys []PublicKey) (e Erasure, fresh bool, 
 		return e, false, nil
 	}
 	if s.bytes += len(signed); s.bytes > maxErasureBytes {
-		return e, false, fmt.Errorf("keep erasure: more than %d MiB", maxErasureBytes>>20)
+		return e, false, fmt.Errorf("the records of erased personal data exceed %d MiB", maxErasureBytes>>20)
 	}
 	s.all[id], s.digest = signed, Hash{}
 	return e, true, nil
@@ -111,11 +111,11 @@ func (s *Erasures) Add(keys []PublicKey, signed ...jsontext.Value) (fresh []Eras
 // first.
 func (s *Erasures) write(lines []byte) error {
 	if err := os.MkdirAll(filepath.Dir(s.path), 0o700); err != nil {
-		return fmt.Errorf("keep erasures: %w", err)
+		return fmt.Errorf("cannot store the records of erased personal data: %w", err)
 	}
 	f, err := os.OpenFile(s.path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
-		return fmt.Errorf("keep erasures: %w", err)
+		return fmt.Errorf("cannot store the records of erased personal data: %w", err)
 	}
 	last := []byte{'\n'}
 	if info, e := f.Stat(); e == nil && info.Size() > 0 {
@@ -128,7 +128,7 @@ func (s *Erasures) write(lines []byte) error {
 		_, err = f.Write(lines)
 	}
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return fmt.Errorf("keep erasures: %w", err)
+		return fmt.Errorf("cannot store the records of erased personal data: %w", err)
 	}
 	return durable.SyncDir(filepath.Dir(s.path))
 }

@@ -99,7 +99,7 @@ func (f *Follower) Offer(signed []byte) (Step, error) {
 	for i := range o.Put {
 		if c := &o.Put[i]; c.Needs != nil {
 			if lacks := c.Lacks(correction.KnownNeeds()); lacks != nil {
-				return 0, fmt.Errorf("apply order %d: correction %s needs %v, which this version does not have; the whole state has a stand-in: %w", o.Revision, c.ID, lacks, ErrMismatch)
+				return 0, fmt.Errorf("cannot apply policy revision %d, because correction %s needs %v, which this version of Andon lacks (the full policy has a substitute): %w", o.Revision, c.ID, lacks, ErrMismatch)
 			}
 		}
 	}
@@ -122,7 +122,7 @@ func (f *Follower) Resync(signed []byte) error {
 		return err
 	}
 	if s.Revision < f.state.Revision || s.Revision == f.state.Revision && s.Head != f.state.Head {
-		return fmt.Errorf("resync from revision %d to %d: %w", f.state.Revision, s.Revision, ErrRollback)
+		return fmt.Errorf("cannot replace policy revision %d with revision %d: %w", f.state.Revision, s.Revision, ErrRollback)
 	}
 	f.state, f.by = &s, by
 	f.resynced = slices.Clone(signed)
@@ -164,25 +164,25 @@ func (f *Follower) OfferEmergency(signed []byte, now time.Time) (Emergency, erro
 	}
 	form, unadopted := e.Unadopted(f.state.Adopted)
 	if !unadopted {
-		return Emergency{}, fmt.Errorf("accept emergency %s: %w", e.ID, ErrAdopted)
+		return Emergency{}, fmt.Errorf("cannot accept emergency order %s: %w", e.ID, ErrAdopted)
 	}
 	at, held := slices.BinarySearchFunc(f.emergencies, e.ID, func(e Emergency, id string) int { return cmp.Compare(e.ID, id) })
 	if held {
 		old, _ := canonical(f.emergencies[at])
 		if same, err := canonical(e); err != nil || string(old) != string(same) {
-			return Emergency{}, fmt.Errorf("accept emergency %s: %w", e.ID, ErrForged)
+			return Emergency{}, fmt.Errorf("cannot accept emergency order %s: %w", e.ID, ErrForged)
 		}
-		return form, fmt.Errorf("accept emergency %s: %w", e.ID, ErrDuplicate)
+		return form, fmt.Errorf("emergency order %s %w", e.ID, ErrDuplicate)
 	}
 	if now.After(e.NotAfter) {
-		return Emergency{}, fmt.Errorf("accept emergency %s: %w since %s", e.ID, ErrExpired, e.NotAfter.Format(time.RFC3339))
+		return Emergency{}, fmt.Errorf("cannot accept emergency order %s: %w (the deadline was %s)", e.ID, ErrExpired, e.NotAfter.Format(time.RFC3339))
 	}
 	// Apply it in memory first: a full disk is no reason to ignore a stop.
 	f.emergencies = slices.Insert(slices.Clone(f.emergencies), at, e)
 	f.raw[e.ID] = slices.Clone(signed)
 	if err := f.keepEmergency(e.ID); err != nil {
 		f.unkept = append(f.unkept, e.ID)
-		return form, fmt.Errorf("accept emergency %s: %w: %w", e.ID, ErrNotKept, err)
+		return form, fmt.Errorf("emergency order %s is %w: %w", e.ID, ErrNotKept, err)
 	}
 	return form, nil
 }
@@ -217,19 +217,19 @@ func (f *Follower) Persist() error {
 		err = f.appendTail()
 	}
 	if err != nil {
-		return fmt.Errorf("persist revision %d: %w", f.state.Revision, err)
+		return fmt.Errorf("cannot store policy revision %d: %w", f.state.Revision, err)
 	}
 	for len(f.unkept) > 0 {
 		id := f.unkept[0]
 		if f.holdsEmergency(id) {
 			if err := f.keepEmergency(id); err != nil {
-				return fmt.Errorf("persist emergency %s: %w", id, err)
+				return fmt.Errorf("cannot store emergency order %s: %w", id, err)
 			}
 		}
 		f.unkept = f.unkept[1:]
 	}
 	if err := f.removeTaken(); err != nil {
-		return fmt.Errorf("persist revision %d: %w", f.state.Revision, err)
+		return fmt.Errorf("cannot store policy revision %d: %w", f.state.Revision, err)
 	}
 	return f.forgetAdopted()
 }

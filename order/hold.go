@@ -63,7 +63,7 @@ type Release struct {
 func OpenRelease(data []byte, trust Trust) (Release, error) {
 	r, _, err := open[Release](data, trust.Control, trust.early())
 	if err == nil && (r.Hold == "" || r.Gateway == "") {
-		return Release{}, fmt.Errorf("open release: %w: the held request or the gateway is missing", ErrMalformed)
+		return Release{}, fmt.Errorf("the decision on a held request is %w: it must name the request and the gateway", ErrMalformed)
 	}
 	return r, err
 }

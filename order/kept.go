@@ -30,10 +30,10 @@ func (f *Follower) ResyncAfter(signed []byte, d Descent) error {
 		return err
 	}
 	if d.State != s.Position() {
-		return fmt.Errorf("resync to revision %d: the descent is of %d: %w", s.Revision, d.State.Revision, ErrMismatch)
+		return fmt.Errorf("cannot sync to policy revision %d, because the proof of its history is for revision %d: %w", s.Revision, d.State.Revision, ErrMismatch)
 	}
 	if held := f.state.Position(); d.Held != held && s.Position() != held {
-		return fmt.Errorf("resync to revision %d: the descent is from revision %d, but revision %d is in force: %w", s.Revision, d.Held.Revision, held.Revision, ErrMismatch)
+		return fmt.Errorf("cannot sync to policy revision %d, because the proof of its history starts at revision %d while revision %d is active: %w", s.Revision, d.Held.Revision, held.Revision, ErrMismatch)
 	}
 	if d.Descends || f.state.Revision == 0 || s.Revision <= f.state.Revision {
 		return f.Resync(signed) // Resync refuses older states
@@ -100,7 +100,7 @@ func (f *Follower) Held() (Held, error) {
 	}
 	s, err := h.Open(f.line.all())
 	if err == nil && s.Position() != f.state.Position() {
-		err = fmt.Errorf("the data on disk leads to revision %d, but revision %d is in force", s.Revision, f.state.Revision)
+		err = fmt.Errorf("the policy on disk has revision %d, but revision %d is active", s.Revision, f.state.Revision)
 	}
 	return h, err
 }
@@ -164,7 +164,7 @@ func (f *Follower) loadKept() {
 	entries, err := os.ReadDir(f.path(keptDir)) // sorted by name
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		f.lost = true
-		f.note("%s cannot be read: %w", keptDir, err)
+		f.note("cannot read the policy folder %s: %w", keptDir, err)
 	}
 	for _, e := range entries {
 		path := filepath.Join(f.path(keptDir), e.Name())
@@ -177,7 +177,7 @@ func (f *Follower) loadKept() {
 			err = f.proven(&k)
 		}
 		if err == nil && k.Name() != e.Name() {
-			err = fmt.Errorf("it holds %s", k.Name())
+			err = fmt.Errorf("the file contains a different policy, %s", k.Name())
 		}
 		if err != nil {
 			f.lost = true
@@ -197,7 +197,7 @@ func (f *Follower) proven(k *Kept) error {
 	}
 	s, err := k.Held.Open(f.line.all())
 	if err == nil && s.Position() != k.Position {
-		err = fmt.Errorf("its proof is of revision %d", s.Revision)
+		err = fmt.Errorf("the stored proof belongs to a different policy (revision %d)", s.Revision)
 	}
 	return err
 }

@@ -36,7 +36,7 @@ type PublicKey struct {
 func ParsePublicKey(text string) (PublicKey, error) {
 	b, err := keyBytes(text, publicPrefix, ed25519.PublicKeySize)
 	if err != nil {
-		return PublicKey{}, fmt.Errorf("parse public key: %w", err)
+		return PublicKey{}, fmt.Errorf("cannot parse the public key: %w", err)
 	}
 	return publicKey(b), nil
 }
@@ -76,7 +76,7 @@ func (k *PublicKey) UnmarshalText(text []byte) (err error) {
 // NewPublicKey returns the public key with these 32 bytes.
 func NewPublicKey(b ed25519.PublicKey) (PublicKey, error) {
 	if len(b) != ed25519.PublicKeySize {
-		return PublicKey{}, fmt.Errorf("read public key: %d bytes, not %d", len(b), ed25519.PublicKeySize)
+		return PublicKey{}, fmt.Errorf("the public key has %d bytes instead of %d", len(b), ed25519.PublicKeySize)
 	}
 	return publicKey(b), nil
 }
@@ -105,7 +105,7 @@ func GenerateSigner() (Signer, error) {
 func ParseSigner(text string) (Signer, error) {
 	seed, err := keyBytes(text, secretPrefix, ed25519.SeedSize)
 	if err != nil {
-		return Signer{}, fmt.Errorf("parse private key: %w", err)
+		return Signer{}, fmt.Errorf("cannot parse the private key: %w", err)
 	}
 	return signer(seed), nil
 }
@@ -119,11 +119,11 @@ func signer(seed []byte) Signer {
 func keyBytes(text, prefix string, size int) ([]byte, error) {
 	rest, ok := strings.CutPrefix(strings.TrimSpace(strings.TrimPrefix(text, "\ufeff")), prefix)
 	if !ok {
-		return nil, fmt.Errorf("it does not begin with %q", prefix)
+		return nil, fmt.Errorf("the key must begin with %q", prefix)
 	}
 	b, err := base64.StdEncoding.Strict().DecodeString(rest)
 	if err != nil || len(b) != size {
-		return nil, fmt.Errorf("%q is not followed by %d bytes of base64", prefix, size)
+		return nil, fmt.Errorf("the key's prefix %q must be followed by %d bytes in Base64", prefix, size)
 	}
 	return b, nil
 }
@@ -162,7 +162,7 @@ func LoadOrCreate(path string) (Signer, error) {
 	}
 	dir := filepath.Dir(path)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return Signer{}, fmt.Errorf("create key folder: %w", err)
+		return Signer{}, fmt.Errorf("cannot create the signing key folder: %w", err)
 	}
 	f, err := durable.Create(path, 0o600)
 	if err != nil {
@@ -170,7 +170,7 @@ func LoadOrCreate(path string) (Signer, error) {
 	}
 	defer f.Discard()
 	if _, err = f.WriteString(s.Secret() + "\n"); err != nil {
-		return Signer{}, fmt.Errorf("write key file: %w", err)
+		return Signer{}, fmt.Errorf("cannot write the signing key file: %w", err)
 	}
 	if err := f.CommitNew(); errors.Is(err, fs.ErrExist) {
 		return loadSigner(path)
@@ -182,15 +182,15 @@ func LoadOrCreate(path string) (Signer, error) {
 
 func loadSigner(path string) (Signer, error) {
 	if err := keyfile.CheckPrivate(path); err != nil {
-		return Signer{}, fmt.Errorf("read key file: %w", err)
+		return Signer{}, fmt.Errorf("cannot read the signing key file: %w", err)
 	}
 	text, err := keyfile.Read(path)
 	if err != nil {
-		return Signer{}, fmt.Errorf("read key file: %w", err)
+		return Signer{}, fmt.Errorf("cannot read the signing key file: %w", err)
 	}
 	s, err := ParseSigner(string(bytes.TrimSpace(text)))
 	if err != nil {
-		return Signer{}, fmt.Errorf("read key file %s: %w; to get a key in Andon's format, "+
+		return Signer{}, fmt.Errorf("cannot read the signing key file %s: %w; to get a key in Andon's format, "+
 			"run \"andon dev --data NEW-FOLDER\" once and copy order.key from that folder", path, err)
 	}
 	return s, nil

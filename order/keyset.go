@@ -29,14 +29,14 @@ func (s Signer) sign(message []byte) ([]byte, error) {
 		return ed25519.Sign(s.key, message), nil
 	}
 	if s.remote == nil {
-		return nil, errors.New("no private key")
+		return nil, errors.New("the signer has no private key")
 	}
 	sig, err := s.remote(slices.Clone(message))
 	if err != nil {
 		return nil, fmt.Errorf("key %s: %w: %w", s.public.id, ErrSigner, err)
 	}
 	if len(sig) != ed25519.SignatureSize || !ed25519.Verify(s.public.key[:], message, sig) {
-		return nil, fmt.Errorf("key %s: %w: its signature does not verify", s.public.id, ErrSigner)
+		return nil, fmt.Errorf("key %s: %w, because it returned an invalid signature", s.public.id, ErrSigner)
 	}
 	return sig, nil
 }
@@ -65,7 +65,7 @@ type Warrant struct {
 // for d. Its Public returns the new key.
 func NewSession(root Signer, now time.Time, d time.Duration) (Signer, error) {
 	if root.warrant != nil {
-		return Signer{}, fmt.Errorf("sign %s: a warranted key cannot give warrants", TypeWarrant)
+		return Signer{}, fmt.Errorf("cannot sign %s, because a temporary signing key cannot authorize other keys", TypeWarrant)
 	}
 	s, err := GenerateSigner()
 	if err != nil {
@@ -74,11 +74,11 @@ func NewSession(root Signer, now time.Time, d time.Duration) (Signer, error) {
 	now = now.UTC().Truncate(time.Second)
 	w := Warrant{Key: s.public, IssuedAt: now, NotAfter: now.Add(d)}
 	if err := w.check(); err != nil {
-		return Signer{}, fmt.Errorf("sign %s: %w", TypeWarrant, err)
+		return Signer{}, fmt.Errorf("cannot sign a message of type %s: %w", TypeWarrant, err)
 	}
 	payload, err := canonical(w)
 	if err != nil {
-		return Signer{}, fmt.Errorf("sign %s: %w", TypeWarrant, err)
+		return Signer{}, fmt.Errorf("cannot sign a message of type %s: %w", TypeWarrant, err)
 	}
 	s.warrant, err = seal(TypeWarrant, payload, nil, root)
 	return s, err
@@ -86,7 +86,7 @@ func NewSession(root Signer, now time.Time, d time.Duration) (Signer, error) {
 
 func (w *Warrant) check() error {
 	if w.Key.id == "" || w.IssuedAt.IsZero() || !w.NotAfter.After(w.IssuedAt) || w.NotAfter.Sub(w.IssuedAt) > MaxWarrant {
-		return fmt.Errorf("a warrant is for one key and at most %v", MaxWarrant)
+		return fmt.Errorf("the authorization of a temporary signing key must name the key and last at most %v", MaxWarrant)
 	}
 	return nil
 }
@@ -95,10 +95,10 @@ func (w *Warrant) check() error {
 // time is before the end of every warrant.
 func (w *Warrant) covers(kind string, early time.Time) error {
 	if !slices.Contains(warranted, kind) {
-		return fmt.Errorf("a warranted key may not sign a %.80q; it may sign %s", kind, strings.Join(warranted, ", "))
+		return fmt.Errorf("a temporary signing key may not sign a %.80q; it may sign only %s", kind, strings.Join(warranted, ", "))
 	}
 	if early.After(w.NotAfter) {
-		return fmt.Errorf("%w: that of key %s ended at %s, and here it is %s", ErrWarrant, w.Key.id, w.NotAfter.Format(time.RFC3339), early.UTC().Format(time.RFC3339))
+		return fmt.Errorf("%w: key %s was valid until %s, and this machine's clock says %s", ErrWarrant, w.Key.id, w.NotAfter.Format(time.RFC3339), early.UTC().Format(time.RFC3339))
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (w *Warrant) covers(kind string, early time.Time) error {
 func openWarrant(data []byte, keys []PublicKey) (w Warrant, by PublicKey, err error) {
 	e, err := readEnvelope(data, TypeWarrant)
 	if err == nil && e.Warrant != nil {
-		err = errors.New("a warranted key cannot give warrants")
+		err = errors.New("a temporary signing key cannot authorize other keys")
 	}
 	if err == nil {
 		by, err = e.verify(keys)
@@ -118,7 +118,7 @@ func openWarrant(data []byte, keys []PublicKey) (w Warrant, by PublicKey, err er
 		err = w.check()
 	}
 	if err != nil {
-		return Warrant{}, PublicKey{}, fmt.Errorf("its warrant: %w", err)
+		return Warrant{}, PublicKey{}, fmt.Errorf("the authorization of the temporary signing key is invalid: %w", err)
 	}
 	return w, by, nil
 }

@@ -18,7 +18,7 @@ func listName(l *ListRef) string { return l.Name }
 
 func (l *ListRef) check() error {
 	if l.Dimension == "" || l.Digest.IsZero() || l.Entries < 1 || l.Bytes < 1 {
-		return fmt.Errorf("%w: list %q is incomplete: dimension %q, digest %.12s, %d entries, %d bytes", ErrMalformed, l.Name, l.Dimension, l.Digest, l.Entries, l.Bytes)
+		return fmt.Errorf("%w: the policy's reference to caller list %q is incomplete (dimension %q, digest %.12s, %d entries, %d bytes)", ErrMalformed, l.Name, l.Dimension, l.Digest, l.Entries, l.Bytes)
 	}
 	return nil
 }
@@ -36,7 +36,7 @@ func mergeLists(old, put []ListRef, drop []string) ([]ListRef, error) {
 // checkLists checks that lists are sorted, unique and complete.
 func checkLists(lists []ListRef) error {
 	if !ascending(lists, listName) {
-		return fmt.Errorf("%w: names of lists missing, twice, or out of order", ErrMalformed)
+		return fmt.Errorf("%w: the names of the policy's caller lists are missing, duplicated or unsorted", ErrMalformed)
 	}
 	for i := range lists {
 		if err := lists[i].check(); err != nil {

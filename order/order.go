@@ -32,18 +32,18 @@ import (
 
 // Errors of messages. They are wrapped with details; compare them with errors.Is.
 var (
-	ErrSignature = errors.New("signature does not verify")                    // unknown key, altered, or signed as another type
-	ErrUntrusted = errors.New("a key that is not trusted")                    // wrapped with ErrSignature: the key may be a successor, see Follower.Follow
-	ErrWarrant   = errors.New("its warrant has ended")                        // wrapped with ErrSignature: the key was warranted for a limited time, or the clock is fast
-	ErrMalformed = errors.New("malformed")                                    // the signature is valid, but this version cannot read the message
-	ErrRollback  = errors.New("older than what is held")                      // an older revision, or the current one with other content
-	ErrMismatch  = errors.New("does not follow what is held")                 // the chain is broken: resync
-	ErrGap       = errors.New("revisions are missing in between")             // resync; Follower.Offer reports it as a Step
-	ErrExpired   = errors.New("the window to accept it is over")              // emergency only
-	ErrAdopted   = errors.New("the control plane has already taken it over")  // emergency only
-	ErrDuplicate = errors.New("is already held")                              // emergency only: no problem
-	ErrNotKept   = errors.New("obeyed, but not kept on disk")                 // emergency only: Persist tries again
-	ErrForged    = errors.New("the id is already in use with other contents") // emergency only
+	ErrSignature = errors.New("the signature is invalid")                                                   // unknown key, altered, or signed as another type
+	ErrUntrusted = errors.New("a key that is not trusted")                                                  // wrapped with ErrSignature: the key may be a successor, see Follower.Follow
+	ErrWarrant   = errors.New("the temporary signing key has expired")                                      // wrapped with ErrSignature: the key was warranted for a limited time, or the clock is fast
+	ErrMalformed = errors.New("malformed")                                                                  // the signature is valid, but this version cannot read the message
+	ErrRollback  = errors.New("the policy is older than the current one or conflicts with it")              // an older revision, or the current one with other content
+	ErrMismatch  = errors.New("the update does not follow from the current policy")                         // the chain is broken: resync
+	ErrGap       = errors.New("earlier policy updates are missing")                                         // resync; Follower.Offer reports it as a Step
+	ErrExpired   = errors.New("the emergency order has expired")                                            // emergency only
+	ErrAdopted   = errors.New("the control plane has already recorded and taken over this emergency order") // emergency only
+	ErrDuplicate = errors.New("was already received")                                                       // emergency only: no problem
+	ErrNotKept   = errors.New("enforced, but could not be stored on disk")                                  // emergency only: Persist tries again
+	ErrForged    = errors.New("a different emergency order already has this ID")                            // emergency only
 )
 
 // Hash is a SHA-256, in text as 64 lower-case hex digits. The zero Hash is the head of revision
@@ -62,10 +62,10 @@ func (h Hash) MarshalText() ([]byte, error) { return []byte(h.String()), nil }
 // UnmarshalText parses exactly 64 hex digits.
 func (h *Hash) UnmarshalText(text []byte) error {
 	if len(text) != 2*len(h) {
-		return fmt.Errorf("read hash: %d characters, not %d", len(text), 2*len(h))
+		return fmt.Errorf("the hash has %d characters instead of %d", len(text), 2*len(h))
 	}
 	if _, err := hex.Decode(h[:], text); err != nil {
-		return fmt.Errorf("read hash: %w", err)
+		return fmt.Errorf("cannot parse the hash: %w", err)
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func (o *Order) Empty() bool {
 func (o *Order) Head() (Hash, error) {
 	payload, err := canonical(o)
 	if err != nil {
-		return Hash{}, fmt.Errorf("hash order %d: %w", o.Revision, err)
+		return Hash{}, fmt.Errorf("cannot hash policy revision %d: %w", o.Revision, err)
 	}
 	return sha256.Sum256(payload), nil
 }
@@ -166,13 +166,13 @@ func canonical(v any) ([]byte, error) { return json.Marshal(v, json.Deterministi
 func (s *State) Apply(o *Order, head Hash) error {
 	switch {
 	case o.Revision <= s.Revision:
-		return fmt.Errorf("apply order %d to revision %d: %w", o.Revision, s.Revision, ErrRollback)
+		return fmt.Errorf("cannot apply policy revision %d on top of revision %d: %w", o.Revision, s.Revision, ErrRollback)
 	case o.Revision > s.Revision+1:
-		return fmt.Errorf("apply order %d to revision %d: %w", o.Revision, s.Revision, ErrGap)
+		return fmt.Errorf("cannot apply policy revision %d on top of revision %d: %w", o.Revision, s.Revision, ErrGap)
 	case head.IsZero():
-		return fmt.Errorf("apply order %d: %w: no head", o.Revision, ErrMalformed)
+		return fmt.Errorf("policy revision %d is %w: it has no hash", o.Revision, ErrMalformed)
 	case o.Prev != s.Head:
-		return fmt.Errorf("apply order %d: previous head %.12s, held %.12s: %w", o.Revision, o.Prev, s.Head, ErrMismatch)
+		return fmt.Errorf("policy revision %d builds on hash %.12s, but the current hash is %.12s: %w", o.Revision, o.Prev, s.Head, ErrMismatch)
 	}
 	put := make([]*correction.Correction, len(o.Put))
 	for i := range o.Put {
@@ -181,19 +181,19 @@ func (s *State) Apply(o *Order, head Hash) error {
 	}
 	cs, err := merge(s.Corrections, put, o.Drop, correctionID)
 	if err != nil {
-		return fmt.Errorf("apply order %d: corrections: %w", o.Revision, err)
+		return fmt.Errorf("cannot apply the corrections in policy revision %d: %w", o.Revision, err)
 	}
 	ks, err := merge(s.Keys, o.PutKeys, o.DropKeys, func(k *Key) string { return k.ID })
 	if err != nil {
-		return fmt.Errorf("apply order %d: keys: %w", o.Revision, err)
+		return fmt.Errorf("cannot apply the API keys in policy revision %d: %w", o.Revision, err)
 	}
 	lists, err := mergeLists(s.Lists, o.PutLists, o.DropLists)
 	if err != nil {
-		return fmt.Errorf("apply order %d: lists: %w", o.Revision, err)
+		return fmt.Errorf("cannot apply the caller lists in policy revision %d: %w", o.Revision, err)
 	}
 	adopted := s.Adopted
 	if slices.Contains(o.Adopted, "") {
-		return fmt.Errorf("apply order %d: adopted: %w: an empty id", o.Revision, ErrMalformed)
+		return fmt.Errorf("policy revision %d is %w: it refers to an emergency order with an empty ID", o.Revision, ErrMalformed)
 	}
 	if len(o.Adopted) > 0 {
 		adopted = slices.Concat(s.Adopted, o.Adopted)
@@ -212,16 +212,16 @@ func merge[T any](old, put []T, drop []string, id func(*T) string) ([]T, error) 
 	for i := range put {
 		k := id(&put[i])
 		if k == "" {
-			return nil, fmt.Errorf("%w: an element without an id", ErrMalformed)
+			return nil, fmt.Errorf("%w: an item in the policy update has no ID", ErrMalformed)
 		}
 		if _, twice := touched[k]; twice {
-			return nil, fmt.Errorf("%w: %s occurs twice", ErrMalformed, k)
+			return nil, fmt.Errorf("%w: %s occurs twice in the policy update", ErrMalformed, k)
 		}
 		touched[k] = false
 	}
 	for _, k := range drop {
 		if _, twice := touched[k]; twice {
-			return nil, fmt.Errorf("%w: %s occurs twice", ErrMalformed, k)
+			return nil, fmt.Errorf("%w: %s occurs twice in the policy update", ErrMalformed, k)
 		}
 		touched[k] = true
 	}
@@ -243,7 +243,7 @@ func merge[T any](old, put []T, drop []string, id func(*T) string) ([]T, error) 
 		if p := fresh[k]; p != nil {
 			out = append(out, *p)
 		} else if !there {
-			return nil, fmt.Errorf("%w: drops something that does not exist", ErrMismatch)
+			return nil, fmt.Errorf("%w, because it removes an item that does not exist", ErrMismatch)
 		}
 	}
 	if out = append(out, old...); len(out) == 0 {
@@ -256,18 +256,18 @@ func merge[T any](old, put []T, drop []string, id func(*T) string) ([]T, error) 
 // zero head exactly at revision 0.
 func (s *State) Check() error {
 	if (s.Revision == 0) != s.Head.IsZero() {
-		return fmt.Errorf("check state %d: head %.12s: %w", s.Revision, s.Head, ErrMalformed)
+		return fmt.Errorf("policy revision %d cannot have the hash %.12s, so it is %w", s.Revision, s.Head, ErrMalformed)
 	}
 	if s.Revision == 0 && (len(s.Corrections) > 0 || len(s.Keys) > 0 || len(s.Adopted) > 0 || len(s.Lists) > 0) {
-		return fmt.Errorf("check state 0: not empty: %w", ErrMalformed)
+		return fmt.Errorf("policy revision 0 is %w, because it must be empty", ErrMalformed)
 	}
 	if !ascending(s.Corrections, correctionID) ||
 		!ascending(s.Keys, func(k *Key) string { return k.ID }) ||
 		!ascending(s.Adopted, func(id *string) string { return *id }) {
-		return fmt.Errorf("check state %d: ids missing, twice, or out of order: %w", s.Revision, ErrMalformed)
+		return fmt.Errorf("policy revision %d is %w, because IDs are missing, duplicated or unsorted", s.Revision, ErrMalformed)
 	}
 	if err := checkLists(s.Lists); err != nil {
-		return fmt.Errorf("check state %d: %w", s.Revision, err)
+		return fmt.Errorf("policy revision %d is invalid: %w", s.Revision, err)
 	}
 	return nil
 }

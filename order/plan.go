@@ -28,11 +28,11 @@ type PlanVersion struct {
 // the version is verified long after, with only the long-lived key.
 func SignPlan(v PlanVersion, s Signer) ([]byte, error) {
 	if s.warrant != nil {
-		return nil, errors.New("sign plan: a key that is only warranted does not sign it")
+		return nil, errors.New("the plan must be signed with the long-lived signing key, not a temporary one")
 	}
 	payload, err := canonical(v)
 	if err != nil {
-		return nil, fmt.Errorf("sign plan: %w", err)
+		return nil, fmt.Errorf("cannot sign the plan: %w", err)
 	}
 	return seal(TypePlan, payload, nil, s)
 }
@@ -42,20 +42,20 @@ func SignPlan(v PlanVersion, s Signer) ([]byte, error) {
 func OpenPlan(data []byte, keys []PublicKey) (PlanVersion, error) {
 	e, err := readEnvelope(data, TypePlan)
 	if err == nil && e.Warrant != nil {
-		err = errors.New("it was signed under a warrant")
+		err = errors.New("the plan was signed with a temporary key instead of the long-lived signing key")
 	}
 	if err == nil {
 		_, err = e.verify(keys)
 	}
 	if err != nil {
-		return PlanVersion{}, fmt.Errorf("open plan: %w: %w", ErrSignature, err)
+		return PlanVersion{}, fmt.Errorf("cannot verify the signed plan: %w: %w", ErrSignature, err)
 	}
 	var v PlanVersion
 	if err := json.Unmarshal(e.Payload, &v, json.RejectUnknownMembers(true)); err != nil {
-		return PlanVersion{}, fmt.Errorf("open plan: %w: %w", ErrMalformed, err)
+		return PlanVersion{}, fmt.Errorf("cannot verify the signed plan: %w: %w", ErrMalformed, err)
 	}
 	if v.Version < 1 || len(v.Digest) != 64 || (v.Version == 1) != (v.Previous == "") {
-		return PlanVersion{}, fmt.Errorf("open plan: %w: version %d, digest %.80q, previous %.80q", ErrMalformed, v.Version, v.Digest, v.Previous)
+		return PlanVersion{}, fmt.Errorf("the signed plan is %w: version %d, digest %.80q and previous digest %.80q are inconsistent", ErrMalformed, v.Version, v.Digest, v.Previous)
 	}
 	return v, nil
 }

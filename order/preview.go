@@ -55,7 +55,7 @@ type Preview struct {
 }
 
 // NoteRefusedFirst is among the Notes of a limit's preview if recorded calls in its scope never got to the limit.
-const NoteRefusedFirst = "calls that were refused already, such as by a filter or a block, are left out: a limit does not count them, so it does not slow them down"
+const NoteRefusedFirst = "calls that were refused already, for example by a filter or a block, are excluded because they do not count toward a rate limit"
 
 // Reach says how much of the traffic of an org, key or model a correction affects.
 type Reach struct {
@@ -188,18 +188,18 @@ func (s Sketch) MarshalText() ([]byte, error) {
 func (s *Sketch) UnmarshalText(text []byte) error {
 	b, err := base64.StdEncoding.AppendDecode(nil, text)
 	if err != nil || len(b)%8 != 1 || len(b) > 1+8*SketchSize || b[0] > 1 || b[0] == 1 && len(b) != 1+8*SketchSize {
-		return fmt.Errorf("read sketch: it is malformed")
+		return fmt.Errorf("the preview's estimate of distinct callers is malformed")
 	}
 	*s = Sketch{full: b[0] == 1, values: slices.Grow([]uint64(nil), len(b)/8)}
 	for b = b[1:]; len(b) > 0; b = b[8:] {
 		v := binary.BigEndian.Uint64(b)
 		if n := len(s.values); n > 0 && v <= s.values[n-1] {
-			return fmt.Errorf("read sketch: its values are not ascending")
+			return fmt.Errorf("the preview's estimate of distinct callers has unsorted values")
 		}
 		s.values = append(s.values, v)
 	}
 	if s.full && s.values[SketchSize-1] == 0 {
-		return fmt.Errorf("read sketch: it is malformed")
+		return fmt.Errorf("the preview's estimate of distinct callers is malformed")
 	}
 	s.sorted = len(s.values)
 	return nil

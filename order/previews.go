@@ -75,7 +75,7 @@ func (l PackedReaches) MarshalText() ([]byte, error) {
 	return base64.StdEncoding.AppendEncode(nil, b), nil
 }
 
-var errReaches = errors.New("read who is reached: the list is malformed")
+var errReaches = errors.New("the preview's list of affected callers is malformed")
 
 // UnmarshalText parses the result of MarshalText. It refuses other data.
 func (l *PackedReaches) UnmarshalText(encoded []byte) error {

@@ -67,7 +67,7 @@ const MaxProbeURLs = 8
 func OpenProbe(data []byte, trust Trust) (Probe, error) {
 	p, _, err := open[Probe](data, trust.Control, trust.early())
 	if err == nil && p.Nonce == "" {
-		return Probe{}, fmt.Errorf("open probe: %w: it has no nonce", ErrMalformed)
+		return Probe{}, fmt.Errorf("the signed test request is %w: it has no nonce", ErrMalformed)
 	}
 	return p, err
 }

@@ -30,7 +30,7 @@ const MaxSuccessions = 1000
 
 // Errors of a succession.
 var (
-	ErrForked = errors.New("a key has two successors, or a withdrawn key is used again: it may have been stolen") // the first that was followed stays
+	ErrForked = errors.New("a signing key may have been stolen, because it was rotated to two different keys or reused after it was retired") // the first that was followed stays
 )
 
 // Succession states that one key replaces another. Signatures by From count up to Revision and
@@ -52,14 +52,14 @@ type Successions struct {
 // SignSuccession returns the signed envelope of a succession.
 func SignSuccession(s Succession, from, to Signer) ([]byte, error) {
 	if s.From != from.public || s.To != to.public || from.warrant != nil || to.warrant != nil {
-		return nil, errors.New("sign succession: the signers must be the keys that it names")
+		return nil, errors.New("a key rotation must be signed by both the old and the new long-lived key")
 	}
 	if err := s.check(); err != nil {
-		return nil, fmt.Errorf("sign succession: %w", err)
+		return nil, fmt.Errorf("cannot sign the key rotation: %w", err)
 	}
 	payload, err := canonical(s)
 	if err != nil {
-		return nil, fmt.Errorf("sign succession: %w", err)
+		return nil, fmt.Errorf("cannot sign the key rotation: %w", err)
 	}
 	return seal(TypeSuccession, payload, nil, from, to)
 }
@@ -69,22 +69,22 @@ func SignSuccession(s Succession, from, to Signer) ([]byte, error) {
 func OpenSuccession(data []byte) (s Succession, err error) {
 	e, err := readEnvelope(data, TypeSuccession)
 	if err == nil && e.Warrant != nil {
-		err = errors.New("a warranted key cannot name a successor")
+		err = errors.New("a temporary signing key cannot sign a key rotation")
 	}
 	if err != nil {
-		return s, fmt.Errorf("open succession: %w: %w", ErrSignature, err)
+		return s, fmt.Errorf("cannot verify the key rotation: %w: %w", ErrSignature, err)
 	}
 	// Parse the payload before verifying, since it names the keys that must have signed. It is
 	// not used before both signatures are verified.
 	if err := json.Unmarshal(e.Payload, &s, json.RejectUnknownMembers(true)); err != nil {
-		return Succession{}, fmt.Errorf("open succession: %w: %w", ErrMalformed, err)
+		return Succession{}, fmt.Errorf("cannot verify the key rotation: %w: %w", ErrMalformed, err)
 	}
 	if err := s.check(); err != nil {
-		return Succession{}, fmt.Errorf("open succession: %w: %w", ErrMalformed, err)
+		return Succession{}, fmt.Errorf("cannot verify the key rotation: %w: %w", ErrMalformed, err)
 	}
 	for _, k := range []PublicKey{s.From, s.To} {
 		if _, err := e.verify([]PublicKey{k}); err != nil {
-			return Succession{}, fmt.Errorf("open succession: %w: by key %s: %w", ErrSignature, k.id, err)
+			return Succession{}, fmt.Errorf("cannot verify the key rotation: %w for key %s: %w", ErrSignature, k.id, err)
 		}
 	}
 	return s, nil
@@ -93,11 +93,11 @@ func OpenSuccession(data []byte) (s Succession, err error) {
 func (s *Succession) check() error {
 	switch {
 	case s.N == 0 || s.From.id == "" || s.To.id == "":
-		return errors.New("a succession needs a number, a key and its successor")
+		return errors.New("a key rotation needs a sequence number, the old key and the new key")
 	case s.From == s.To:
-		return errors.New("a key cannot replace itself")
+		return errors.New("a signing key cannot be rotated to itself")
 	case (s.Revision == 0) != s.Head.IsZero():
-		return fmt.Errorf("revision %d with head %.12s", s.Revision, s.Head)
+		return fmt.Errorf("the key rotation's policy revision %d and hash %.12s are inconsistent", s.Revision, s.Head)
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (l *lineage) after(k PublicKey) *Succession {
 func (l *lineage) next(s *Succession) (bool, error) {
 	if old := l.after(s.From); old != nil {
 		if *old != *s {
-			return false, fmt.Errorf("key %s was replaced by %s, and here by %s: %w", s.From.id, old.To.id, s.To.id, ErrForked)
+			return false, fmt.Errorf("signing key %s was already replaced by %s, but this rotation names %s: %w", s.From.id, old.To.id, s.To.id, ErrForked)
 		}
 		return false, nil
 	}
@@ -142,10 +142,10 @@ func (l *lineage) next(s *Succession) (bool, error) {
 		return false, nil // from before the given keys, or of another control plane
 	}
 	if l.after(s.To) != nil {
-		return false, fmt.Errorf("key %s was withdrawn and cannot be used again: %w", s.To.id, ErrForked)
+		return false, fmt.Errorf("signing key %s was retired and cannot be used again: %w", s.To.id, ErrForked)
 	}
 	if len(l.links) >= MaxSuccessions {
-		return false, fmt.Errorf("follow key %s: more than %d successions", s.To.id, MaxSuccessions)
+		return false, fmt.Errorf("cannot trust signing key %s, because the limit of %d key rotations has been reached", s.To.id, MaxSuccessions)
 	}
 	return true, nil
 }
@@ -156,7 +156,7 @@ func (l *lineage) kept(by PublicKey, revision uint64, head Hash) error {
 	if s == nil || revision < s.Revision || revision == s.Revision && head == s.Head {
 		return nil
 	}
-	return fmt.Errorf("%w: revision %d by key %s, which ended with revision %d", ErrSignature, revision, by.id, s.Revision)
+	return fmt.Errorf("%w: policy revision %d is signed by key %s, which was retired after revision %d", ErrSignature, revision, by.id, s.Revision)
 }
 
 func (l *lineage) keptState(data []byte) (State, PublicKey, error) {
@@ -197,14 +197,14 @@ func (f *Follower) Keys() []PublicKey { return f.line.all() }
 func (f *Follower) Follow(data []byte) (followed bool, err error) {
 	var list Successions
 	if err := json.Unmarshal(data, &list, json.RejectUnknownMembers(true)); err != nil {
-		return false, fmt.Errorf("follow successions: %w: %w", ErrMalformed, err)
+		return false, fmt.Errorf("cannot apply the signing key rotations: %w: %w", ErrMalformed, err)
 	}
 	if len(list.Successions) > MaxSuccessions {
-		return false, fmt.Errorf("follow successions: %w: %d, at most %d", ErrMalformed, len(list.Successions), MaxSuccessions)
+		return false, fmt.Errorf("the list of key rotations is %w: it has %d entries, but the limit is %d", ErrMalformed, len(list.Successions), MaxSuccessions)
 	}
 	followed, err = f.follow(list, false)
 	if err != nil {
-		err = fmt.Errorf("follow successions: %w", err)
+		err = fmt.Errorf("cannot apply the signing key rotations: %w", err)
 	}
 	return followed, err
 }
@@ -232,7 +232,7 @@ func (f *Follower) follow(list Successions, kept bool) (followed bool, err error
 			}
 			take, e := f.line.next(s)
 			if take && !kept && s.From == f.by && (s.Revision < f.state.Revision || s.Revision == f.state.Revision && s.Head != f.state.Head) {
-				take, e = false, fmt.Errorf("key %s ended with revision %d, but has signed revision %d, which is in force here: %w", s.From.id, s.Revision, f.state.Revision, ErrRollback)
+				take, e = false, fmt.Errorf("signing key %s was retired after policy revision %d, but has signed revision %d, which is active on this gateway: %w", s.From.id, s.Revision, f.state.Revision, ErrRollback)
 			}
 			if e != nil {
 				done[i], err = true, errors.Join(err, e)
@@ -304,7 +304,7 @@ func (f *Follower) loadLinks() {
 	f.lost = f.lost || read > 0 && good == 0
 	if f.unkeptLinks = read > 0 && good < 2 && len(f.line.links) > 0; f.unkeptLinks {
 		if err := f.keepLinks(); err != nil {
-			f.note("the successions cannot be written again: %w", err)
+			f.note("cannot rewrite the file of signing key rotations: %w", err)
 		}
 	}
 }

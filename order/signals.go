@@ -86,24 +86,24 @@ type SignalsStored struct {
 // OpenSignals parses a batch. It ignores members of newer gateways.
 func OpenSignals(data []byte) (b SignalBatch, err error) {
 	if len(data) > MaxSignalsBytes {
-		return b, fmt.Errorf("read a gateway's signals: %d bytes, at most %d", len(data), MaxSignalsBytes)
+		return b, fmt.Errorf("a gateway's batch of monitoring signals has %d bytes, but the limit is %d", len(data), MaxSignalsBytes)
 	}
 	if err := json.Unmarshal(data, &b); err != nil {
-		return b, fmt.Errorf("read a gateway's signals: %w", err)
+		return b, fmt.Errorf("cannot read a gateway's batch of monitoring signals: %w", err)
 	}
 	if b.Gateway == "" || b.Boot == "" || b.Number == 0 || len(b.Signals) > MaxSignals || len(b.Gaps) > MaxSignalGaps {
-		return b, errors.New("read a gateway's signals: needs gateway, boot, number, and at most 2,048 signals and 256 gaps")
+		return b, errors.New("a gateway's batch of monitoring signals needs the fields gateway, boot and number, and may have at most 2,048 signals and 256 gaps")
 	}
 	if b.Lost < 0 || b.Complete != nil && *b.Complete < 0 || slices.ContainsFunc(b.Gaps, func(g SignalGap) bool { return min(g.From, g.To, g.Lost, g.Unnamed) < 0 }) {
-		return b, errors.New("read a gateway's signals: an age or a number of lost signals is negative")
+		return b, errors.New("a gateway's batch of monitoring signals has a negative age or a negative count of lost signals")
 	}
 	for i := range b.Signals {
 		if s := &b.Signals[i]; s.Type == "" || s.Age < 0 || s.Count < 1 {
-			return b, fmt.Errorf("read a gateway's signals: number %d needs a type, an age and a count", i)
+			return b, fmt.Errorf("monitoring signal %d in a gateway's batch needs a type, an age and a count", i)
 		}
 		for name, amount := range b.Signals[i].Amounts {
 			if amount < 0 {
-				return b, fmt.Errorf("read a gateway's signals: the amount %.40q of number %d is negative", name, i)
+				return b, fmt.Errorf("the amount %.40q of monitoring signal %d in a gateway's batch is negative", name, i)
 			}
 		}
 	}

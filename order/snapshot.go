@@ -34,7 +34,7 @@ const SnapshotFresh = 10 * time.Minute
 func OpenSnapshotAsk(data []byte, trust Trust) (SnapshotAsk, error) {
 	a, _, err := open[SnapshotAsk](data, trust.Control, trust.early())
 	if err == nil && (a.Gateway == "" || a.Bytes < 1) {
-		return SnapshotAsk{}, fmt.Errorf("open snapshot ask: %w: the gateway or the size limit is missing", ErrMalformed)
+		return SnapshotAsk{}, fmt.Errorf("the request for an evidence snapshot is %w: it must name a gateway and a size limit", ErrMalformed)
 	}
 	return a, err
 }

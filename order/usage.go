@@ -42,7 +42,7 @@ const (
 	maxUsageValues  = 1 << 13
 )
 
-var errUsage = errors.New("open usage: the message is malformed")
+var errUsage = errors.New("another gateway's report of rate limit usage is malformed")
 
 // Append appends the encoded message. The encoding is binary, since gateways send up to a
 // hundred messages a second when a limit is nearly used up.

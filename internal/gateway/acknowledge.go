@@ -45,7 +45,7 @@ func (x *exchange) own(c *call, rl *ruleset, path string) *wire.Problem {
 	g, r := x.g, x.r
 	x.wr = wires.Guess(path, func(name string) string { return r.Header.Get(name) })
 	if rl == nil {
-		return &wire.Problem{Status: http.StatusServiceUnavailable, Code: "andon_no_order", Title: "Not ready", Detail: "this gateway has received no valid order yet", Retry: true}
+		return &wire.Problem{Status: http.StatusServiceUnavailable, Code: "andon_no_order", Title: "Not ready", Detail: "This gateway is not ready, because it has not received its access policy yet. Send the request again shortly.", Retry: true}
 	}
 	now, _ := g.clock.Span()
 	caller, p := g.identify(r, rl, now, &x.secret)
@@ -53,10 +53,10 @@ func (x *exchange) own(c *call, rl *ruleset, path string) *wire.Problem {
 		return p
 	}
 	if caller.org == "" && caller.key == "" {
-		return &wire.Problem{Status: http.StatusForbidden, Code: "nobody", Title: "Caller not identified", Detail: "this gateway does not identify its callers, so it cannot record who acknowledges"}
+		return &wire.Problem{Status: http.StatusForbidden, Code: "nobody", Title: "Caller not identified", Detail: "This gateway cannot record your acknowledgement, because it does not identify its callers. Contact the gateway's operator."}
 	}
 	if wait := g.acknowledging.take(caller.org+"\x00"+caller.key, time.Now()); wait > 0 {
-		return &wire.Problem{Status: http.StatusTooManyRequests, Code: "too_many", Title: "Too many", Detail: "at most 30 requests a minute are allowed on this path", Retry: true, RetryAfter: wait}
+		return &wire.Problem{Status: http.StatusTooManyRequests, Code: "too_many", Title: "Too many requests", Detail: "The acknowledgements endpoint accepts at most 30 requests per minute.", Retry: true, RetryAfter: wait}
 	}
 	c.caller = caller
 	x.env.Reset()
@@ -71,13 +71,13 @@ func (x *exchange) own(c *call, rl *ruleset, path string) *wire.Problem {
 		return x.acknowledge(c, rl, now)
 	}
 	x.w.Header()["Allow"] = []string{"GET, POST"}
-	return &wire.Problem{Status: http.StatusMethodNotAllowed, Code: "method_not_allowed", Title: "Method not allowed", Detail: "this path takes GET and POST"}
+	return &wire.Problem{Status: http.StatusMethodNotAllowed, Code: "method_not_allowed", Title: "Method not allowed", Detail: "This endpoint accepts only GET and POST requests."}
 }
 
 func (x *exchange) answerOwn(status int, v any) *wire.Problem {
 	data, err := json.Marshal(v)
 	if err != nil {
-		return &wire.Problem{Status: http.StatusInternalServerError, Code: "internal", Title: "Internal error", Detail: "the answer could not be encoded"}
+		return &wire.Problem{Status: http.StatusInternalServerError, Code: "internal", Title: "Internal error", Detail: "The gateway could not encode its response. Report this error to the gateway's operator."}
 	}
 	x.w.Header()["Content-Type"] = contentJSON
 	x.w.WriteHeader(status)
@@ -130,30 +130,30 @@ func (x *exchange) acknowledge(c *call, rl *ruleset, now correction.Span) *wire.
 		return &wire.Problem{Status: http.StatusBadRequest, Code: "invalid_request", Title: "Invalid request", Detail: detail}
 	}
 	if len(x.r.Header["Content-Encoding"]) > 0 {
-		return bad("send the body without Content-Encoding")
+		return bad("This endpoint does not accept compressed requests. Send the body without Content-Encoding.")
 	}
 	data, err := io.ReadAll(io.LimitReader(x.r.Body, maxAcknowledgement+1))
 	if err != nil {
-		return bad("the body ended too early")
+		return bad("The request body was incomplete. Send the request again.")
 	}
 	if len(data) > maxAcknowledgement {
-		return &wire.Problem{Status: http.StatusRequestEntityTooLarge, Code: "body_too_large", Title: "Body too large", Detail: "the body must be at most 16 KiB"}
+		return &wire.Problem{Status: http.StatusRequestEntityTooLarge, Code: "body_too_large", Title: "Body too large", Detail: "The request body is larger than 16 KiB. Send a shorter statement."}
 	}
 	var b struct {
 		Correction string `json:"correction"`
 		Statement  string `json:"statement"`
 	}
 	if err := json.Unmarshal(data, &b, json.RejectUnknownMembers(true)); err != nil {
-		return bad(`the body must be {"correction": "c-5", "statement": "…"} without other members`)
+		return bad(`The request body must be a JSON object with exactly these fields: {"correction": "c-5", "statement": "…"}.`)
 	}
 	if strings.TrimSpace(b.Statement) == "" || len(b.Statement) > correction.MaxReasonBytes {
-		return bad("statement: must say in 1 to 4096 bytes what you acknowledge")
+		return bad("The \"statement\" field must describe what you acknowledge, in 1 to 4096 bytes.")
 	}
 	if !slices.ContainsFunc(x.owes(c, rl, now), func(o owed) bool { return o.Correction == b.Correction }) {
-		return &wire.Problem{Status: http.StatusNotFound, Code: "not_found", Title: "Not found", Detail: "you are not asked to acknowledge " + printable(b.Correction) + "; GET " + ownPath + " lists what you are"}
+		return &wire.Problem{Status: http.StatusNotFound, Code: "not_found", Title: "Not found", Detail: "You have not been asked to acknowledge " + printable(b.Correction) + ". Send GET " + ownPath + " to list the restrictions that need your acknowledgement."}
 	}
 	unavailable := &wire.Problem{Status: http.StatusServiceUnavailable, Code: "andon_unavailable", Title: "Not available now", Retry: true, RetryAfter: 5 * time.Second,
-		Detail: "the control plane cannot be reached, and it is unknown whether the acknowledgement was recorded: GET " + ownPath + " shows it later"}
+		Detail: "The gateway could not confirm that your acknowledgement was recorded. Send GET " + ownPath + " later to check."}
 	if g.cfg.Bus == nil {
 		return unavailable
 	}
@@ -170,12 +170,12 @@ func (x *exchange) acknowledge(c *call, rl *ruleset, now correction.Span) *wire.
 	}
 	switch {
 	case err != nil:
-		g.log.Warn("no confirmation that an acknowledgement was recorded", "request", x.id, "error", err)
+		g.log.Warn("the control plane did not confirm that it recorded a caller's acknowledgement", "request", x.id, "error", err)
 		return unavailable
 	case receipt.Code == "ledger_full" || receipt.Code == "ledger_unavailable" || receipt.Code == "unavailable":
 		return unavailable
 	case receipt.Code != "" || receipt.ID == "":
-		return &wire.Problem{Status: http.StatusConflict, Code: "not_acknowledged", Title: "Not acknowledged", Detail: "the control plane refused it: " + printable(receipt.Detail)}
+		return &wire.Problem{Status: http.StatusConflict, Code: "not_acknowledged", Title: "Not acknowledged", Detail: "Your acknowledgement was not recorded. " + printable(receipt.Detail)}
 	}
 	x.w.Header()["Location"] = []string{ownPath}
 	return x.answerOwn(http.StatusCreated, receipt)

@@ -36,7 +36,7 @@ func (g *Gateway) handleEmergency(w http.ResponseWriter, r *http.Request) {
 	received := time.Now()
 	data, err := io.ReadAll(http.MaxBytesReader(w, r.Body, follow.MaxEmergency))
 	if err != nil {
-		writeProblem(w, http.StatusRequestEntityTooLarge, "body_too_large", "an emergency order must be at most 1 MiB")
+		writeProblem(w, http.StatusRequestEntityTooLarge, "body_too_large", "The emergency order is larger than 1 MiB. Split it into smaller orders.")
 		return
 	}
 	answer, err := g.obeyEmergency(r.Context(), data, received)

@@ -26,7 +26,7 @@ func (g *Gateway) ending(c *call, why *reason, again bool) *wire.Problem {
 	if again {
 		p.Retry, p.RetryAfter = true, 0
 		if len(why.refused) > 0 && why.refused[0].Correction.Params.Pin != "" {
-			p.Detail = "This answer was ended because it came from another version of the model, which is held at version " + why.refused[0].Correction.Params.Pin + " for now."
+			p.Detail = "This response was interrupted, because the model has been temporarily switched to version " + why.refused[0].Correction.Params.Pin + "."
 		}
 	}
 	return p

@@ -62,7 +62,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 			return nil, ""
 		}
 		return &reason{ruleset: rl, refused: slices.Clone(rules[:1]),
-			detail: "Sessions are limited for now, and this gateway has no memory to count another one."}, c.model.fallbackFor(rules[0])
+			detail: "Usage per session is temporarily limited, and this gateway has no memory left to track a new session. Continue an existing session, or contact the gateway's operator."}, c.model.fallbackFor(rules[0])
 	}
 	if x.probe != nil {
 		x.setProbeUsage(jobs, mono)
@@ -102,7 +102,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 func beyondSession(c *call, rl *ruleset, by *correction.Rule, clamp string) *reason {
 	if clamp == autonomy.Spend && c.model.price == nil {
 		return &reason{ruleset: rl, refused: []*correction.Rule{by}, code: "andon_no_price",
-			detail: "Spending per session is limited for now, and this gateway has no price for the model " + strconv.Quote(c.model.Name) + ". Use another model, or ask the gateway's operator to set a price."}
+			detail: "Spending per session is temporarily limited, and this gateway has no price for the model " + strconv.Quote(c.model.Name) + ". Use another model, or ask the gateway's operator to set a price."}
 	}
 	return &reason{ruleset: rl, refused: []*correction.Rule{by}, clamp: clamp}
 }

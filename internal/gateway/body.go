@@ -21,7 +21,7 @@ func (x *exchange) read() *wire.Problem {
 	limit := int64(x.g.cfg.MaxBody)
 	n := x.r.ContentLength
 	if n > limit {
-		return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes")
+		return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes. Send a smaller request.")
 	}
 	packed, p := encoded.Open(x.r, x.w)
 	if p != nil {
@@ -51,10 +51,10 @@ func (x *exchange) read() *wire.Problem {
 		k, err := from.Read(x.body[len(x.body):cap(x.body)])
 		x.body = x.body[:len(x.body)+k]
 		if int64(len(x.body)) > limit {
-			return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes")
+			return tooLarge("exceeds " + strconv.FormatInt(limit, 10) + " bytes. Send a smaller request.")
 		}
 		if packed != nil && !packed.Bounded(len(x.body)) {
-			return tooLarge("decompresses to more than " + strconv.Itoa(encoded.MostRatio) + " times its size: send it without Content-Encoding")
+			return tooLarge("decompresses to more than " + strconv.Itoa(encoded.MostRatio) + " times its size. Send it without Content-Encoding.")
 		}
 		if err == io.EOF {
 			return nil
@@ -95,15 +95,15 @@ func (x *exchange) readable(given []string) *wire.Problem {
 		return nil
 	}
 	return &wire.Problem{Status: http.StatusUnsupportedMediaType, Code: "content_type", Title: "Unsupported content type", Param: "content-type",
-		Detail: "the content type " + strconv.Quote(printable(strings.Join(given, ", "))) + " is not supported here: send " + allowed}
+		Detail: "This endpoint does not support the content type " + strconv.Quote(printable(strings.Join(given, ", "))) + ". Send " + allowed + "."}
 }
 
 func tooLarge(why string) *wire.Problem {
-	return &wire.Problem{Status: http.StatusRequestEntityTooLarge, Code: "body_too_large", Title: "Body too large", Detail: "the request body " + why}
+	return &wire.Problem{Status: http.StatusRequestEntityTooLarge, Code: "body_too_large", Title: "Body too large", Detail: "The request body " + why}
 }
 
 func brokenBody() *wire.Problem {
-	return &wire.Problem{Status: http.StatusBadRequest, Code: "broken_body", Title: "Broken body", Detail: "the request body ended before its announced length"}
+	return &wire.Problem{Status: http.StatusBadRequest, Code: "broken_body", Title: "Incomplete request body", Detail: "The request body ended before its declared length. Send the request again."}
 }
 
 // understand parses the body into x.env, which holds what the request is decided by.
@@ -116,7 +116,7 @@ func (x *exchange) understand() *wire.Problem {
 	case x.rt.Body == wire.BodyNone:
 		x.env.Reset()
 		if s := strings.TrimSpace(string(x.body[:min(len(x.body), 64)])); s != "" && s != "{}" {
-			return &wire.Problem{Status: http.StatusBadRequest, Code: "unexpected_body", Title: "Unexpected body", Detail: "this request takes no body"}
+			return &wire.Problem{Status: http.StatusBadRequest, Code: "unexpected_body", Title: "Unexpected body", Detail: "This endpoint does not accept a request body. Send the request without one."}
 		}
 	case wire.IsForm(kind):
 		err = wire.ReadForm(x.rt, kind, x.body, &x.env)
@@ -166,7 +166,7 @@ func (x *exchange) asked(c *call) (*model, *wire.Problem) {
 			m = x.catalog.accounts[w]
 		}
 		if m == nil {
-			return nil, &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Not served here",
+			return nil, &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Endpoint not allowed",
 				Detail: "This gateway does not allow this request, because it goes to the provider's account and not to a model. " +
 					accountAdvice}
 		}

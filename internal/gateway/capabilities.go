@@ -25,7 +25,7 @@ func (c *call) cannotFilterStream(rl *ruleset, v *correction.Verdict) *reason {
 	for _, r := range slices.Concat(v.Filters, v.Guards) {
 		if f := r.Filter(); f == nil || f.Direction != "input" {
 			return &reason{ruleset: rl, refused: []*correction.Rule{r},
-				detail: "A correction requires this response to be checked, and this endpoint cannot check streams. Send the request without streaming."}
+				detail: "Responses from this model must currently be checked, and this endpoint cannot check streams. Send the request without streaming."}
 		}
 	}
 	return nil
@@ -33,4 +33,4 @@ func (c *call) cannotFilterStream(rl *ruleset, v *correction.Verdict) *reason {
 
 // usageOptionRefused ends a call that would have to be sent again without the option that asks for token usage.
 var usageOptionRefused = reason{status: http.StatusBadGateway, code: "upstream_error",
-	detail: "the provider rejected stream_options, which the gateway added to count tokens: send the request again"}
+	detail: "The provider rejected stream_options, which the gateway added to count tokens. Send the request again."}

@@ -56,7 +56,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	mode := g.cfg.Identity.Mode
 	for _, configured := range cfg.Upstreams {
 		if err := k.addUpstream(configured, mode, before); err != nil {
-			return nil, fmt.Errorf("upstream %s: %w", configured.Name, err)
+			return nil, fmt.Errorf("cannot set up upstream %s: %w", configured.Name, err)
 		}
 		if configured.BaseURL == g.cfg.Simulator && configured.Server == "" {
 			k.endpoints[configured.Name].servers = 0

@@ -186,13 +186,13 @@ func (rw *rewriteStage) unfit(rl *ruleset, err error) *reason {
 	case errors.Is(err, wire.ErrKept): // the request needs what is switched off
 		return &reason{ruleset: rl, refused: slices.Clone(v.Strips), detail: needed(&rw.x.env, v.Strips)}
 	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrBudget):
-		return &reason{ruleset: rl, refused: rw.clampsThat(rw.setsReasoning), detail: "This model needs more reasoning tokens than are allowed for now, and its reasoning cannot be switched off."}
+		return &reason{ruleset: rl, refused: rw.clampsThat(rw.setsReasoning), detail: "This model needs more reasoning tokens than are currently allowed, and its reasoning cannot be turned off. Use another model."}
 	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrNoBudget):
 		return &reason{ruleset: rl, refused: rw.clampsThat(rw.setsReasoning),
-			detail: "Reasoning tokens are limited for now. This model reasons by default, and this API cannot state a limit. Use generateContent instead."}
+			detail: "Reasoning tokens are temporarily limited. This model reasons by default, and this API has no way to set a limit. Use generateContent instead."}
 	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrNoBound):
 		return &reason{ruleset: rl, refused: rw.clampsThat(func(own wire.Change) bool { return own.OutputTokens > 0 }),
-			detail: "The tokens of an answer are limited for now, and this kind of request cannot state a limit."}
+			detail: "Output tokens are temporarily limited, and this kind of request has no way to set a limit. Use an endpoint that accepts an output limit."}
 	}
 	return &reason{ruleset: rl, status: http.StatusBadRequest, code: "cannot_clamp", detail: err.Error()}
 }
@@ -220,12 +220,12 @@ func (rw *rewriteStage) misfit(body []byte) *reason {
 	case ch.Temperature >= 0 && names(clampedWords.temperature):
 		what, sets = "temperature", rw.setsTemperature
 	case ch.OutputTokens > 0 && names(clampedWords.bound):
-		what = "bound on output tokens"
+		what = "maximum for output tokens"
 	case (ch.ReasoningTokens != 0 || ch.OutputTokens > 0) && names(clampedWords.reasoning):
-		what, sets = "budget of reasoning tokens", rw.setsReasoning
+		what, sets = "reasoning budget", rw.setsReasoning
 	default:
 		return nil
 	}
 	return &reason{ruleset: x.under, refused: rw.clampsThat(sets),
-		detail: "Requests to this model are limited for now, and its provider does not accept the " + what + " that the limit requires."}
+		detail: "Requests to this model are temporarily limited, and its provider does not accept the " + what + " that the limit requires. Use another model, or contact the gateway's operator."}
 }

@@ -46,13 +46,13 @@ type Bus = follow.Bus
 func (c *Config) check() error {
 	var errs []error
 	if c.Data == "" {
-		errs = append(errs, errors.New("data folder is missing"))
+		errs = append(errs, errors.New("no data folder is configured"))
 	}
 	for _, f := range c.Gateway.Check() {
 		errs = append(errs, &f)
 	}
 	if len(errs) > 0 {
-		return fmt.Errorf("check gateway config: %w", errors.Join(errs...))
+		return fmt.Errorf("the gateway configuration is invalid: %w", errors.Join(errs...))
 	}
 	return nil
 }

@@ -56,5 +56,5 @@ func isPreflight(r *http.Request) bool {
 // refusePreflight returns the error for a preflight that serveCORS has not answered.
 func refusePreflight(r *http.Request) *wire.Problem {
 	return &wire.Problem{Status: http.StatusForbidden, Code: "origin_not_allowed", Title: "Origin not allowed",
-		Detail: "Pages of " + printable(r.Header.Get("Origin")) + " may not call this gateway. Its operator can allow them in gateway.cors.origins"}
+		Detail: "Web pages from " + printable(r.Header.Get("Origin")) + " are not allowed to call this gateway. The gateway's operator can allow them in gateway.cors.origins."}
 }

@@ -87,7 +87,7 @@ func (u *endpoint) settleKey() error {
 		u.Key = strings.TrimSpace(u.Key)
 	}
 	if !httpguts.ValidHeaderFieldValue(u.Key) {
-		return errors.New("the key holds a control character")
+		return errors.New("the provider's API key contains a control character, such as a line break")
 	}
 	u.bearer = "Bearer " + u.Key
 	return nil

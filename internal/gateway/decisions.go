@@ -126,17 +126,17 @@ func (x *exchange) countHits(d *order.Decision) {
 func ownCause(code string) string {
 	switch code {
 	case keyGone.code:
-		return "error " + code + ": " + keyGone.detail
+		return keyGone.detail + " The error code was " + code + "."
 	case "upstream_" + failureErrorEvent:
 		return "The provider's response contained an error."
 	case "upstream_" + failureIncomplete:
 		return "The provider's response was empty, was not JSON, or ended early."
 	case "provider_refused":
-		return "The provider refused the request for safety."
+		return "The provider refused the request for safety reasons."
 	case shuttingDown.code:
 		return "The gateway shut down before the request was complete. See gateway.drain_timeout."
 	case "andon_stale":
-		return "error " + code + ": the gateway had lost contact with its control plane; see on_stale"
+		return "The request failed with error " + code + ", because the gateway had lost contact with its control plane. See the model's on_stale setting."
 	}
-	return "error " + code
+	return "The request failed with error " + code + "."
 }

@@ -19,7 +19,7 @@ func newDetectors(list []settings.Detector) (map[string]filter.Scorer, error) {
 		}
 		c, err := detect.NewClassifier(detect.Config{Type: d.Type, URL: d.URL, Key: bareKey(d.Key), Header: header, Model: d.Model, Category: d.Category, Policy: d.Policy, Timeout: d.Timeout})
 		if err != nil {
-			return nil, fmt.Errorf("detector %s: %w", d.Name, err)
+			return nil, fmt.Errorf("cannot set up detector %s: %w", d.Name, err)
 		}
 		made[d.Name] = c
 	}

@@ -74,7 +74,7 @@ func (g *Gateway) endRunningCalls() {
 	})
 	if len(ended) > 0 {
 		wakeAll(ended)
-		g.log.Warn("ended requests that did not finish in time; gateway.drain_timeout sets that time", "requests", len(ended))
+		g.log.Warn("ended requests that were still running at shutdown; raise gateway.drain_timeout to give them more time", "requests", len(ended))
 		time.AfterFunc(g.patience, func() { g.guard.Do("closing of calls that were ended", g.force) })
 	}
 }

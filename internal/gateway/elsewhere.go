@@ -72,7 +72,7 @@ func (x *exchange) redirects(resp *http.Response) bool {
 
 // redirected is the error that the caller gets instead of a redirect.
 func (x *exchange) redirected(c *call, resp *http.Response) *wire.Problem {
-	x.tellOperator(c, resp, "answers with a redirect, which is not followed: its base_url is not the provider's address", resp.Header.Get("Location"))
+	x.tellOperator(c, resp, "responds with a redirect, so its base_url is probably wrong", resp.Header.Get("Location"))
 	return &wire.Problem{Status: http.StatusBadGateway, Code: "upstream_redirect", Title: "Upstream failed",
-		Detail: "the provider answered with a redirect (status " + strconv.Itoa(resp.StatusCode) + "), which this gateway does not follow: its operator has to correct the provider's address"}
+		Detail: "The provider responded with a redirect (status " + strconv.Itoa(resp.StatusCode) + "), which this gateway does not follow. Ask the gateway's operator to correct the provider's address."}
 }

@@ -40,7 +40,7 @@ func (g *Gateway) obeyEmergency(ctx context.Context, signed []byte, received tim
 			if !g.catalog().knows(name) && !slices.Contains(answer.Unknown, name) {
 				answer.Unknown = append(answer.Unknown, name)
 				if meant := correction.Nearest(name, slices.Sorted(maps.Keys(g.catalog().names))); meant != "" {
-					answer.Warnings = append(answer.Warnings, fmt.Sprintf("%q is no model here; %q is", name, meant))
+					answer.Warnings = append(answer.Warnings, fmt.Sprintf("This gateway has no model named %q. Did you mean %q?", name, meant))
 				}
 			}
 		}
@@ -98,16 +98,16 @@ func (g *Gateway) unknownCallers(s *correction.Scope) (warnings []string) {
 			if slices.Contains(have, name) {
 				continue
 			}
-			text := fmt.Sprintf("no key was issued %s %q", what, name)
+			text := fmt.Sprintf("No API key was issued %s %q, so that value matches no caller.", what, name)
 			if like := correction.Nearest(name, have); like != "" {
-				text += fmt.Sprintf(" (keys have %q)", like)
+				text += fmt.Sprintf(" Did you mean %q?", like)
 			}
-			warnings = append(warnings, text+": no caller is reached by it")
+			warnings = append(warnings, text)
 		}
 	}
-	check("to org", s.Orgs, func(k *order.Key) []string { return []string{k.Org} })
+	check("to organization", s.Orgs, func(k *order.Key) []string { return []string{k.Org} })
 	check("with tier", s.Tiers, func(k *order.Key) []string { return []string{k.Tier} })
 	check("with attribute", s.Attributes, func(k *order.Key) []string { return k.Attributes })
-	check("with id", s.Keys, func(k *order.Key) []string { return []string{k.ID} })
+	check("with ID", s.Keys, func(k *order.Key) []string { return []string{k.ID} })
 	return warnings
 }

@@ -149,7 +149,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.promptRoom.Store(sysprompt.MaxBytes)
 	offer, err := g.newCatalogWithProxies(&cfg, nil)
 	if err != nil {
-		return nil, fmt.Errorf("create gateway: %w", err)
+		return nil, fmt.Errorf("cannot create the gateway: %w", err)
 	}
 	g.offer.Store(offer)
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
@@ -158,11 +158,11 @@ func create(cfg Config) (*Gateway, error) {
 	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
 	if err != nil {
-		return nil, fmt.Errorf("create gateway: %w", err)
+		return nil, fmt.Errorf("cannot create the gateway: %w", err)
 	}
 	g.agent, g.clock, g.lease, g.stages = a, a.Clock, &a.Lease, a.Stages
 	if err := g.openGeo(); err != nil {
-		return nil, fmt.Errorf("create gateway: %w", err)
+		return nil, fmt.Errorf("cannot create the gateway: %w", err)
 	}
 	g.jobs = job.Open(cfg.Data, g.log)
 	g.counted.open(g)
@@ -179,17 +179,17 @@ func create(cfg Config) (*Gateway, error) {
 func (g *Gateway) Start(ctx context.Context) error {
 	var err error
 	if g.data, err = net.Listen("tcp", g.cfg.Listen); err != nil {
-		return fmt.Errorf("start gateway: %w", err)
+		return fmt.Errorf("cannot start the gateway: %w", err)
 	}
 	if g.admin, err = net.Listen("tcp", g.cfg.Admin); err != nil {
 		g.data.Close()
-		return fmt.Errorf("start gateway: admin: %w", err)
+		return fmt.Errorf("cannot start the gateway's admin listener: %w", err)
 	}
 	g.probes.listening(g.data)
 	if err := g.background(ctx); err != nil {
 		g.data.Close()
 		g.admin.Close()
-		return fmt.Errorf("start gateway: %w", err)
+		return fmt.Errorf("cannot start the gateway: %w", err)
 	}
 	g.callers = &front.Server{Handler: g, Log: g.log, TLS: g.cfg.TLS, IdleTimeout: g.cfg.IdleTimeout,
 		Proxies: settings.Networks(g.cfg.ProxyProtocol)}
@@ -259,7 +259,7 @@ func (g *Gateway) serve(s server, l net.Listener) {
 		serve = func(l net.Listener) error { return h.ServeTLS(l, "", "") }
 	}
 	if err := serve(l); err != nil && !errors.Is(err, http.ErrServerClosed) {
-		g.log.Error("listener failed", "address", l.Addr().String(), "error", err)
+		g.log.Error("the gateway stopped accepting connections on this address", "address", l.Addr().String(), "error", err)
 	}
 }
 
@@ -345,7 +345,7 @@ func (g *Gateway) Ready() (bool, string) {
 		return false, "shutting down"
 	}
 	if g.current.Load() == nil {
-		return false, "no valid order yet"
+		return false, "no valid policy received from the control plane yet"
 	}
 	return true, ""
 }

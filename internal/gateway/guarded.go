@@ -50,7 +50,7 @@ func (x *exchange) gaveUp(c *call, p any) (abort any) {
 			x.wr = wires.Guess(x.r.URL.EscapedPath(), x.r.Header.Get)
 		}
 		x.fail(&wire.Problem{Status: http.StatusInternalServerError, Code: "internal_error", Title: "Internal error",
-			Detail: "the gateway failed on this request and did not serve it; its log has the cause under the request's id"})
+			Detail: "The gateway could not serve this request because of an internal error. Give the request ID to the gateway's operator, who can find the cause in the log."})
 	}) != nil {
 		return http.ErrAbortHandler
 	}

@@ -129,7 +129,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	}
 	if rl == nil {
 		return &wire.Problem{Status: http.StatusServiceUnavailable, Code: "andon_no_order", Title: "Not ready",
-			Detail: "this gateway has received no valid order yet, and serves nothing without one", Retry: true}
+			Detail: "This gateway is not ready, because it has not received its access policy yet. Send the request again shortly.", Retry: true}
 	}
 	now, _ := g.clock.Span()
 	var p *wire.Problem
@@ -220,7 +220,7 @@ func (x *exchange) shutOut(c *call, rl *ruleset) *reason {
 
 func unknownModel(name string) *wire.Problem {
 	return &wire.Problem{Status: http.StatusNotFound, Code: "model_not_found", Title: "Unknown model", Param: "model",
-		Detail: "the model " + strconv.Quote(printable(name)) + " is not served here on this API. Ask for the list of models, such as with GET /v1/models"}
+		Detail: "The model " + strconv.Quote(printable(name)) + " is not offered through this API. Check the name against the list of models, for example with GET /v1/models."}
 }
 
 // list answers a model listing with the models that this gateway serves the caller on this API.

@@ -44,7 +44,7 @@ func (ps *promptStage) explainHistory(rl *ruleset, rule *correction.Rule, why *r
 		past = past || found
 	}
 	if past {
-		why.detail = "A content filter that is in force for now matched an earlier turn of this conversation, which is sent again with every call. Remove it there, or begin a new conversation."
+		why.detail = "A content filter matched an earlier turn of this conversation, which your client sends again with every request. Remove that turn, or start a new conversation."
 	}
 	return why
 }

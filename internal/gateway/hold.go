@@ -30,7 +30,7 @@ func (g *Gateway) listenHolds(b Bus) error {
 	_, err := b.Subscribe(order.SubjectRelease, func(m bus.Msg) {
 		r, err := order.OpenRelease(m.Data, g.agent.Trust())
 		if err != nil {
-			g.log.Warn("refused an invalid decision on a held call", "error", err)
+			g.log.Warn("ignored an invalid message to allow or reject a held request", "error", err)
 			return
 		}
 		if r.Gateway == g.cfg.Name {

@@ -30,7 +30,7 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, ke
 	case "header":
 		if !g.trusted(peer(r)) {
 			return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "untrusted_source", Title: "Unknown caller",
-				Detail: "this gateway accepts connections only from its trusted proxies, which identify the caller"}
+				Detail: "This gateway accepts requests only through its trusted proxies, which identify the caller. Ask the gateway's operator which address to use."}
 		}
 		c, p := g.identityHeaders.readCaller(r.Header)
 		anonymous := p == nil && c.org == "" && c.user == "" && c.key == "" && c.tier == "" && len(c.attributes) == 0
@@ -42,21 +42,21 @@ func (g *Gateway) identify(r *http.Request, rl *ruleset, now correction.Span, ke
 	secret, ok := credential(r)
 	if !ok {
 		return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "ambiguous_key", Title: "Ambiguous API key",
-			Detail: "the request has different API keys in Authorization, x-api-key, api-key, x-goog-api-key, the WebSocket's subprotocols or the query: send one"}
+			Detail: "The request contains several different API keys. Send only one, in Authorization, x-api-key, api-key, x-goog-api-key, the WebSocket subprotocols or the query string."}
 	}
 	if secret == "" {
 		if c := g.uploader(r, rl, now); c != nil {
 			return c, nil
 		}
 		return nil, &wire.Problem{Status: http.StatusUnauthorized, Code: "missing_api_key", Title: "No API key",
-			Detail: "no API key: send it as Authorization: Bearer, x-api-key, api-key or x-goog-api-key"}
+			Detail: "The request has no API key. Send your key as a bearer token in the Authorization header, or in x-api-key, api-key or x-goog-api-key."}
 	}
 	c := rl.keys[sha256.Sum256([]byte(secret))]
 	if c == nil {
-		return nil, badKey("this API key is not known, or was revoked: check it, or ask whoever issued it for a new one")
+		return nil, badKey("This API key is unknown or was revoked. Check the key, or ask whoever issued it for a new one.")
 	}
 	if c.expired(now) {
-		return nil, badKey("this API key has expired: ask whoever issued it for a new one")
+		return nil, badKey("This API key has expired. Ask whoever issued it for a new one.")
 	}
 	*key = secret
 	return c, nil

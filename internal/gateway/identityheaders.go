@@ -57,14 +57,15 @@ func (h *identityHeaders) readCaller(header http.Header) (*caller, *wire.Problem
 	for _, name := range [...]string{h.org, h.user, h.key, h.tier, h.attributes} {
 		if len(header[name]) > 1 {
 			return nil, &wire.Problem{Status: http.StatusBadRequest, Code: "ambiguous_identity", Title: "Ambiguous identity",
-				Detail: "the header " + strings.ToLower(name) + " is given more than once", Param: strings.ToLower(name)}
+				Detail: "The header " + strings.ToLower(name) + " appears more than once. Send it only once.", Param: strings.ToLower(name)}
 		}
 	}
 	c := &caller{org: first(header[h.org]), user: first(header[h.user]), key: first(header[h.key]), tier: first(header[h.tier]),
 		attributes: split(first(header[h.attributes]))}
 	if order.ReservedOrg(c.org) {
-		return nil, &wire.Problem{Status: http.StatusForbidden, Code: "reserved_org", Title: "Reserved organisation",
-			Detail: c.org + " is reserved for Andon's own calls; the proxy must name another organisation", Param: strings.ToLower(h.org)}
+		return nil, &wire.Problem{Status: http.StatusForbidden, Code: "reserved_org", Title: "Reserved organization",
+			Detail: "The organization name " + c.org + " is reserved for the gateway's own test requests. Make the proxy send another name in " +
+				strings.ToLower(h.org) + ".", Param: strings.ToLower(h.org)}
 	}
 	return c, nil
 }

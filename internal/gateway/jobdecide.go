@@ -19,7 +19,7 @@ import (
 	"andon/internal/wire/gemini"
 )
 
-func lineOf(n int) string { return "Line " + strconv.Itoa(n) + " of the batch: " }
+func lineOf(n int) string { return "Line " + strconv.Itoa(n) + " of the batch was refused. " }
 
 // errRefused stops reading a batch when a line is refused.
 var errRefused = errors.New("refused")
@@ -229,7 +229,7 @@ func (j *jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 		for _, r := range v.Filters {
 			if !slices.Contains(j.screened, r.Correction.ID) && r.Filter().Direction != "output" {
 				return &reason{ruleset: rl, refused: []*correction.Rule{r},
-					detail: "A content filter on prompts is in force for now, and it has not checked the requests of this batch: upload its file again through this gateway."}
+					detail: "A content filter currently applies to prompts, and it has not checked the requests in this batch. Upload the batch file again through this gateway."}
 			}
 		}
 	}
@@ -256,7 +256,7 @@ func (j *jobStage) count(c *call, rl *ruleset, q *correction.Request, v *correct
 			a.N, a.Each = 1, true
 		}
 		if f.Unknown {
-			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A limit is in force for now, and this gateway does not know the requests of this batch: upload its file again through this gateway."}
+			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A usage limit currently applies, and this gateway cannot count the requests in this batch. Upload the batch file again through this gateway."}
 		}
 		grants, no, ok := j.takeShared(c, j.x.g.bucketsOf(r, q), limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, a, r)
 		if !ok {

@@ -109,7 +109,7 @@ func (g *Gateway) maskedJobPolicy(rl *ruleset) *correction.Policy {
 	if masked {
 		var err error
 		if p, err = correction.CompileWith(all, rl.lists.Policy()); err != nil {
-			g.log.Error("cannot apply corrections by user to background jobs from before the restart", "error", err)
+			g.log.Error("cannot apply user-specific corrections to background jobs that started before the gateway restarted", "error", err)
 			p = rl.policy
 		}
 	}
@@ -157,11 +157,11 @@ func (g *Gateway) askAboutJob(ctx context.Context, w *job.Job, method, path stri
 	k := g.catalog()
 	u, host := k.endpoints[w.Upstream], k.hosts[w.Upstream]
 	if u == nil {
-		return 0, a, errors.New("its upstream is no longer configured")
+		return 0, a, errors.New("the job's upstream is no longer configured")
 	}
 	wr := wires.ByName(w.Wire)
 	if wr == nil {
-		return 0, a, fmt.Errorf("this version of Andon does not know the API %q that started it", w.Wire)
+		return 0, a, fmt.Errorf("this version of Andon does not support the API %q that started the job", w.Wire)
 	}
 	ctx, cancel := context.WithTimeout(ctx, cancelTime)
 	defer cancel()

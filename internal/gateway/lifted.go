@@ -53,7 +53,7 @@ func lifted(policy *correction.Policy, before, next *catalog) (faults Faults) {
 			}
 			at := slices.IndexFunc(next.order, func(m *model) bool { return m.Name == p.is.Name })
 			f := correction.FieldError{Field: fmt.Sprintf("models[%d]", at), Detail: fmt.Sprintf(
-				"%s restricts %s, and would not apply to it as %s: keep the names that it had, add a new name to its aliases, or lift %[1]s first", id, p.was.called(), p.is.called())}
+				"correction %s restricts %s, and would no longer apply if the model became %s. Keep the existing names and add the new name to aliases, or lift %[1]s first", id, p.was.called(), p.is.called())}
 			if !slices.ContainsFunc(faults, func(o correction.FieldError) bool { return o.Field == f.Field && o.Detail == f.Detail }) {
 				faults = append(faults, f)
 			}

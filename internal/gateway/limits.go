@@ -198,9 +198,9 @@ func held(rule *correction.Rule, no limit.Denial) string {
 	p := &rule.Correction.Params
 	switch {
 	case no.Share:
-		return "What is left of the " + refusal.Limit(p) + " is reserved for other gateways at the moment. Ask again in a second."
+		return "The rest of the " + refusal.Limit(p) + " is currently reserved for requests at other gateways."
 	case no.Held && p.Window > 0:
-		return "What is left of the " + refusal.Limit(p) + " is reserved for calls that are running. Ask again when one of them has ended."
+		return "The rest of the " + refusal.Limit(p) + " is reserved for requests that are still running. Send this request again when one of them has finished."
 	}
 	return ""
 }

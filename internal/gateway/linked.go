@@ -80,7 +80,7 @@ func (x *exchange) linkRefused(c *call, why *reason) {
 			err = g.cfg.Bus.Publish(order.SubjectLinked, data)
 		}
 		if err != nil {
-			g.log.Warn("linked accounts were not reported to the control plane", "correction", cor.ID, "error", err)
+			g.log.Warn("cannot tell the control plane which accounts are linked to a blocked caller", "correction", cor.ID, "error", err)
 		}
 	}
 }

@@ -24,7 +24,7 @@ const (
 	done
 )
 
-var errCut = errors.New("ended by a correction")
+var errCut = errors.New("a correction ended the request")
 
 // call is one request, from before it is decided until its last byte.
 //

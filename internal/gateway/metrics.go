@@ -36,8 +36,8 @@ type metrics struct {
 func newMetrics(g *Gateway) *metrics {
 	reg := prometheus.NewRegistry()
 	m := &metrics{registry: reg, genai: genai.New(), requests: map[string]*[resultCount]prometheus.Counter{}, refusals: map[string]prometheus.Counter{}}
-	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_requests_total", Help: "Requests by provider API and outcome."}, []string{"wire", "outcome"})
-	refusals := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_refusals_total", Help: "Requests refused, by kind of correction."}, []string{"kind"})
+	requests := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_requests_total", Help: "Requests that the gateway has handled, by provider API (wire) and outcome: ok, failed, broken, key_refused, refused, cut or client_gone."}, []string{"wire", "outcome"})
+	refusals := prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_refusals_total", Help: "Requests that the gateway refused, by the kind of correction that refused them."}, []string{"kind"})
 	for _, w := range wires.All {
 		m.requests[w.Name()] = new([resultCount]prometheus.Counter)
 		for r := resultOK; r < resultCount; r++ {
@@ -59,34 +59,34 @@ func newMetrics(g *Gateway) *metrics {
 	gauge := func(name, help string, f func() float64) {
 		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, f))
 	}
-	m.fallbacks = counter("andon_fallbacks_total", "Requests that a fallback served.")
-	m.full = counter("andon_fallbacks_full_total", "Requests that a fallback did not serve because it was at its capacity.")
+	m.fallbacks = counter("andon_fallbacks_total", "Requests that a fallback model served instead of the requested model.")
+	m.full = counter("andon_fallbacks_full_total", "Requests that a fallback model could not serve because it had reached its fallback_capacity.")
 	m.shadow = counter("andon_shadow_total", "Requests that corrections in shadow mode would have refused or changed.")
-	m.upstreamErrors = counter("andon_upstream_errors_total", "Requests on which a provider failed, reported an error of its own, or broke off.")
-	m.cuts = counter("andon_cuts_total", "Running calls ended by a correction, the on_stale setting or a revoked key.")
-	reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "andon_forced_total", Help: "Ended calls whose connections had to be closed because they did not stop in time."},
+	m.upstreamErrors = counter("andon_upstream_errors_total", "Requests for which the provider failed, reported an error of its own, or ended its response early.")
+	m.cuts = counter("andon_cuts_total", "Running requests that were interrupted by a correction, a model's on_stale setting or a revoked API key.")
+	reg.MustRegister(prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "andon_forced_total", Help: "Interrupted requests whose connections the gateway had to close because they did not stop in time."},
 		func() float64 { return float64(m.forced.Load()) }))
-	m.sweep = prometheus.NewHistogram(prometheus.HistogramOpts{Name: "andon_sweep_seconds", Help: "Time to check every running call after a new order.",
+	m.sweep = prometheus.NewHistogram(prometheus.HistogramOpts{Name: "andon_sweep_seconds", Help: "Time that the gateway takes to check all running requests against a new policy, in seconds.",
 		Buckets: prometheus.ExponentialBuckets(1e-5, 4, 10)})
-	m.filtered = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_filtered_total", Help: "Requests and answers ended by a filter or for calling a switched-off tool, by cause."}, []string{"cause"})
-	m.workCancels = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_work_cancels_total", Help: "Cancellations of background jobs requested from providers, by answer."}, []string{"result"})
+	m.filtered = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_filtered_total", Help: "Requests and responses that a content filter or a disabled tool ended, by cause: pattern, classifier, tool, failed (classifier error), unreadable or too_much (buffer limit)."}, []string{"cause"})
+	m.workCancels = prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_work_cancels_total", Help: "Attempts to cancel a background job at a provider, by result: the provider's HTTP status, or unreachable."}, []string{"result"})
 	reg.MustRegister(m.filtered, m.workCancels)
-	gauge("andon_works_running", "Background jobs that run at providers: batches, fine-tuning jobs, responses.", func() float64 { return float64(g.jobs.Count()) })
-	gauge("andon_live_requests", "Running requests.", func() float64 { return float64(g.live.len()) })
-	gauge("andon_revision", "Revision of the order in force; -1 if there is none.", func() float64 {
+	gauge("andon_works_running", "Background jobs that are running at providers: batches, fine-tuning jobs and background responses.", func() float64 { return float64(g.jobs.Count()) })
+	gauge("andon_live_requests", "Requests that the gateway is handling right now.", func() float64 { return float64(g.live.len()) })
+	gauge("andon_revision", "Revision of the policy that the gateway enforces, or -1 if it has none. Compare it with andon_control_revision.", func() float64 {
 		if rl := g.current.Load(); rl != nil {
 			return float64(rl.revision)
 		}
 		return -1
 	})
-	gauge("andon_lease_valid", "1 while the control plane's lease is valid, else 0.", func() float64 {
+	gauge("andon_lease_valid", "1 if the gateway has heard from the control plane recently enough to hold a lease (gateway.lease), otherwise 0.", func() float64 {
 		if g.lease.Over(g.clock.Mono()) {
 			return 0
 		}
 		return 1
 	})
-	gauge("andon_limit_gateways", "Other gateways that share limits with this one.", func() float64 { return float64(g.counted.peers.Load()) })
-	gauge("andon_limit_buckets", "Rate limit buckets in memory.", func() float64 { return float64(g.limits.Len()) })
+	gauge("andon_limit_gateways", "Other gateways that share rate limit counters with this gateway.", func() float64 { return float64(g.counted.peers.Load()) })
+	gauge("andon_limit_buckets", "Rate limit buckets that the gateway holds in memory.", func() float64 { return float64(g.limits.Len()) })
 	for _, sink := range []*telemetry.Sink{g.cfg.Telemetry.Traces, g.cfg.Telemetry.AccessLog} {
 		if sink != nil {
 			reg.MustRegister(sink.Dropped)

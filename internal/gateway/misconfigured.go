@@ -23,16 +23,16 @@ func (x *exchange) misconfigured(c *call, resp *http.Response, body []byte) *wir
 	switch {
 	case x.ownKey(c) && keyRefused(resp.StatusCode, body) && !x.isSafetyBlock(body):
 		code = codeKeyRefused
-		detail = "the provider refuses the key of this gateway (status " + strconv.Itoa(resp.StatusCode) + "): its operator has to correct it"
-		wrong := "refuses this gateway's key"
+		detail = "The provider rejected this gateway's own API key (status " + strconv.Itoa(resp.StatusCode) + "). Ask the gateway's operator to correct that key."
+		wrong := "rejects this gateway's API key"
 		if c.model.key == "" {
-			wrong = "wants a key, and none is configured"
+			wrong = "requires an API key, but none is configured"
 		}
 		x.tellOperator(c, resp, wrong, string(body[:min(len(body), 300)]))
 	case answered(resp) && x.webPage(resp):
 		code = "upstream_web_page"
-		detail = "a web page was answered instead of the provider's API: the operator of this gateway has to correct the provider's address"
-		x.tellOperator(c, resp, "answers with a web page: its base_url is not that of the API", "")
+		detail = "The provider returned a web page instead of an API response. Ask the gateway's operator to correct the provider's address."
+		x.tellOperator(c, resp, "responds with a web page, so its base_url does not point to the API", "")
 	default:
 		return nil
 	}
@@ -113,5 +113,5 @@ func (k *catalog) misconfigured() string {
 	if len(all) == 0 {
 		return ""
 	}
-	return strings.Join(all, "; ") + ": correct the configuration, then andon config reload"
+	return strings.Join(all, "; ") + ". Correct the configuration, then run: andon config reload"
 }

@@ -40,7 +40,8 @@ func (x *exchange) unknownRoute(path string, header func(string) string) *wire.P
 				base += "/v1" // for these clients the version is part of the base URL
 			}
 			x.wr = w
-			p.Detail = "this gateway does not serve " + printable(r.Method+" "+path) + ", but " + printable(meant) + ": set the client's base URL to " + printable(base)
+			p.Detail = "This gateway does not serve " + printable(r.Method+" "+path) + ". To reach " + printable(meant) +
+				", set the client's base URL to " + printable(base) + " instead."
 			return p
 		}
 		next := strings.IndexByte(path[min(at+1, len(path)):], '/')
@@ -70,12 +71,12 @@ func (x *exchange) notBeside(m *model, name string) *wire.Problem {
 	quoted := strconv.Quote(printable(name))
 	switch {
 	case o.Upstream == m.Upstream:
-		p.Detail = "the provider knows the model " + quoted + " as " + strconv.Quote(o.UpstreamModel) + ", and names in this request are not translated: use that name"
+		p.Detail = "The provider knows the model " + quoted + " as " + strconv.Quote(o.UpstreamModel) + ". Use that name, because the gateway does not translate model names in this kind of request."
 	case m.account:
-		p.Detail = "the model " + quoted + " is not served by the upstream that gets files, batches and other requests to an account: " +
-			"for each API this is the first upstream in the configuration with account: pass"
+		p.Detail = "The model " + quoted + " cannot be used here, because this gateway sends files, batches and other account requests to a different provider. " +
+			"Use another model, or ask the gateway's operator to make its provider the first upstream with `account: pass`."
 	default:
-		p.Detail = "the model " + quoted + " is served by another upstream than " + strconv.Quote(m.Name) + ", and a request can only go to one of them"
+		p.Detail = "The models " + quoted + " and " + strconv.Quote(m.Name) + " have different providers, and a request can go to only one. Use models of the same provider."
 	}
 	return p
 }

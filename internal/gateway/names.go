@@ -173,7 +173,7 @@ func (g *Gateway) notice() string {
 		return mismatch
 	}
 	if free, known := durable.Free(g.cfg.Data); known && free < littleRoom {
-		return fmt.Sprintf("the disk is nearly full (%d MB free): without space, new orders are lost when the gateway restarts", free>>20)
+		return fmt.Sprintf("the gateway's disk is nearly full (%d MB free). Free up space, or policy updates may be lost when the gateway restarts", free>>20)
 	}
 	return cmp.Or(g.geo.Trouble(), g.anonymousWarning(time.Now()))
 }

@@ -21,7 +21,7 @@ func (g *Gateway) newCatalogWithProxies(cfg *Config, before *catalog) (*catalog,
 			continue // It is in use, and has its proxy already.
 		}
 		if host.Proxy, err = netproxy.For(u.BaseURL); err != nil {
-			return nil, fmt.Errorf("upstream %s: %w", u.Name, err)
+			return nil, fmt.Errorf("cannot set up the proxy for upstream %s: %w", u.Name, err)
 		}
 		if host.Proxy != nil {
 			g.log.Info("requests to this upstream go through a proxy", "upstream", u.Name, "proxy", host.Proxy.String())
@@ -50,7 +50,7 @@ func proxyProblem(failure *netproxy.Error) *wire.Problem {
 	if failure.Status != 0 {
 		detail = "The provider could not be reached, because " + failure.Error() + "."
 	}
-	p := retryableFailure("upstream_proxy_failed", detail+" The operator of this gateway has to check the proxy, its credentials and NO_PROXY.")
+	p := retryableFailure("upstream_proxy_failed", detail+" Ask the gateway's operator to check the proxy, its credentials and NO_PROXY.")
 	p.Retry = failure.Status == 0 || failure.Status == http.StatusTooManyRequests || failure.Status >= http.StatusInternalServerError
 	return p
 }

@@ -80,7 +80,7 @@ func (x *exchange) checkPinnedResponse(c *call, data []byte) bool {
 	}
 	answered := strings.Clone(printable(response.Model))
 	if _, reported := reports.Swap(key, pinMismatch{answered, time.Now()}); !reported {
-		g.log.Warn("a pinned request was answered by another model", "request", x.id, "pinned", c.model.Version, "answered", answered)
+		g.log.Warn("the provider responded with a different model than the pinned version", "request", x.id, "pinned", c.model.Version, "answered", answered)
 		g.agent.Announce()
 	}
 	x.outcome.headers.version = "" // The caller must not be told that it got the version.
@@ -168,6 +168,6 @@ func describeMismatch(all []order.PinMismatch) string {
 		return ""
 	}
 	m := &all[0]
-	return fmt.Sprintf("%s pins %s to version %s, but the provider answered as %q. Give the version its own upstream, "+
-		"or set its upstream_model to the server's name for it, then run andon config reload", m.Pin, m.Model, m.Version, m.Answered)
+	return fmt.Sprintf("correction %s pins %s to version %s, but the provider responded as %q. Give the version its own upstream, "+
+		"or set its upstream_model to the server's name for it, then run: andon config reload", m.Pin, m.Model, m.Version, m.Answered)
 }

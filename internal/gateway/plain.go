@@ -38,7 +38,7 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 	x.tally.unused = a.whole && refusedUnused(resp.StatusCode, a.body)
 	if err != nil {
 		conn.Close()
-		return x.answerFailure(c, retryableFailure("upstream_broke_off", "the provider broke off in the middle of its answer"))
+		return x.answerFailure(c, retryableFailure("upstream_broke_off", "The provider closed the connection before its response was complete."))
 	}
 	if p := x.misconfigured(c, resp, a.body); p != nil {
 		conn.Close()
@@ -170,7 +170,7 @@ func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
 		return a.body, nil, ""
 	}
 	if !a.whole {
-		return nil, &reason{status: http.StatusBadGateway, code: "answer_too_large", detail: "this answer is too large for the filters in force"}, ""
+		return nil, &reason{status: http.StatusBadGateway, code: "answer_too_large", detail: "The response was withheld, because it is too large for the active content filters to check. Ask for a shorter response."}, ""
 	}
 	if out, why, fallback = x.answer.screenPlain(a.c, a.body); why == nil {
 		return out, nil, ""
@@ -179,11 +179,11 @@ func (a *plainAnswer) screen() (out []byte, why *reason, fallback string) {
 		switch {
 		case !answered(a.resp): // an error page, for instance: the caller needs its status
 			why = &reason{status: max(a.resp.StatusCode, http.StatusBadRequest), code: "upstream_error",
-				detail: "the provider refused the request or failed, and the filters in force cannot read its error message"}
+				detail: "The provider returned an error. Its message was withheld, because the active content filters cannot check it."}
 		case x.rt.Op == wire.OpGenerate:
 			why = &answerUnreadable
 		default: // speech, for instance: the provider is not at fault
-			why.detail = "A content filter that is in force for now cannot check this kind of answer."
+			why.detail = "The response was withheld, because an active content filter cannot check this kind of response."
 		}
 	}
 	if x.limits.tallies(a.metered) && answered(a.resp) {

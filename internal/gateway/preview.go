@@ -17,7 +17,7 @@ import (
 func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 	c, err := correction.Parse(data)
 	if err != nil {
-		return nil, fmt.Errorf("preview: %w", err)
+		return nil, fmt.Errorf("cannot preview the correction: %w", err)
 	}
 	k, lists := g.catalog(), g.listsNow()
 	now, _ := g.clock.Span()
@@ -33,12 +33,12 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 	}
 	out, err := g.recorder.PreviewBeside(c, beside, lists, now)
 	if err != nil {
-		return nil, fmt.Errorf("preview: %w", err)
+		return nil, fmt.Errorf("cannot preview the correction: %w", err)
 	}
 	out.Gateway, out.Pseudonyms = g.cfg.Name, g.pseudo.ID()+"+org" // earlier gateways count users without their orgs
 	p, err := record.Alone(c, lists)
 	if err != nil {
-		return nil, fmt.Errorf("preview: %w", err)
+		return nil, fmt.Errorf("cannot preview the correction: %w", err)
 	}
 	p = p.WithPseudonyms(g.pseudo.Of, len(c.Scope.Lists) > 0)
 	alone := &ruleset{policy: p, screens: &screens{rules: map[*correction.Correction]*screen{}}}

@@ -143,7 +143,7 @@ func (p *probes) serve(w http.ResponseWriter, r *http.Request, statement *order.
 	}
 	s, err := p.sandbox(statement.Run)
 	if err != nil {
-		http.Error(w, "probes cannot be served: "+err.Error(), http.StatusInternalServerError)
+		http.Error(w, "The gateway cannot serve test requests (probes): "+err.Error(), http.StatusInternalServerError)
 		return
 	}
 	s.handle(w, r, upstream.HTTP{}, statement)

@@ -29,7 +29,7 @@ type endpoint struct {
 func newEndpoint(u settings.Upstream) (*endpoint, error) {
 	base, err := url.Parse(u.BaseURL)
 	if err != nil {
-		return nil, fmt.Errorf("base_url: %w", err)
+		return nil, fmt.Errorf("base_url is invalid: %w", err)
 	}
 	p := &endpoint{Upstream: u, azure: ofAzure(base.Hostname()), servers: u.Servers()}
 	p.KeyHeader = http.CanonicalHeaderKey(u.KeyHeader)
@@ -45,9 +45,9 @@ func (u *endpoint) passesAccount(mode string) bool {
 // Reasons that are the provider's fault, not a correction's.
 var (
 	answerLate = reason{status: http.StatusGatewayTimeout, code: "upstream_timeout",
-		detail: "the provider accepted the request but did not answer in time"}
+		detail: "The provider accepted the request but did not respond in time."}
 	answerUnreadable = reason{status: http.StatusBadGateway, code: "upstream_unreadable",
-		detail: "the provider's answer is not valid for this API, so the content filters in force cannot check it"}
+		detail: "The provider's response was withheld, because it is not valid for this API and the active content filters cannot check it."}
 )
 
 // upstream reports whether the provider has failed.
@@ -85,7 +85,7 @@ func retryableFailure(code, detail string) *wire.Problem {
 
 // errMoved reports that a new order came into force while the gateway connected to the
 // provider, which may take seconds. Nothing was sent, and the call is decided again.
-var errMoved = errors.New("decided under an earlier ruleset")
+var errMoved = errors.New("the policy changed after the request was admitted")
 
 // providerStage sends the request through its transport. It is the upstream.Owner of the request.
 type providerStage struct {

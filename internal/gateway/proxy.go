@@ -100,7 +100,7 @@ func (c *call) decideOthers(rl *ruleset, now correction.Span, live bool, own *co
 
 func staleReason(rl *ruleset) *reason {
 	return &reason{ruleset: rl, status: http.StatusServiceUnavailable, code: "andon_stale",
-		detail: "this gateway has lost contact with its control plane, and this model is not served without it"}
+		detail: "This model is paused, because the gateway has lost contact with the server that manages its access policy. If this continues, contact the gateway's operator."}
 }
 
 // annotate begins an attempt at a provider: it notes what was decided in the outcome, and records it.

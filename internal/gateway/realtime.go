@@ -39,50 +39,50 @@ func (x *exchange) upgrade(c *call) *wire.Problem {
 			return nil // some clients offer HTTP/2 with every request, and accept an answer in HTTP/1.1 (RFC 9110, 7.8)
 		}
 		return &wire.Problem{Status: http.StatusBadRequest, Code: "no_upgrade", Title: "Upgrade refused", Param: "upgrade",
-			Detail: "this path does not support upgrades: omit the Upgrade header; GET /v1/realtime opens a WebSocket"}
+			Detail: "This endpoint does not support protocol upgrades. Omit the Upgrade header, or open a WebSocket with GET /v1/realtime."}
 	}
 	switch x.rt.API {
 	case openai.Realtime:
 		if !c.can.Upgrade {
-			return &wire.Problem{Status: http.StatusNotImplemented, Code: "no_upgrade", Title: "Not served here",
-				Detail: "this endpoint of the gateway cannot open WebSockets: connect to its proxy endpoint instead"}
+			return &wire.Problem{Status: http.StatusNotImplemented, Code: "no_upgrade", Title: "WebSocket not supported",
+				Detail: "This address of the gateway cannot open WebSockets. Connect to the gateway's proxy address instead."}
 		}
 	case openai.ResponsesSocket:
 		// Clients try the WebSocket first, and use plain HTTP after status 426.
 		x.w.Header()["Upgrade"] = []string{"HTTP/1.1"}
-		return &wire.Problem{Status: http.StatusUpgradeRequired, Code: "no_upgrade", Title: "Not served here",
-			Detail: `this gateway does not open WebSockets for responses: send POST /v1/responses, with "stream": true for events`}
+		return &wire.Problem{Status: http.StatusUpgradeRequired, Code: "no_upgrade", Title: "WebSocket not supported",
+			Detail: `This gateway does not support WebSockets for the Responses API. Send POST /v1/responses instead, with "stream": true to receive events.`}
 	default:
-		return &wire.Problem{Status: http.StatusNotImplemented, Code: "no_upgrade", Title: "Not served here",
-			Detail: "this gateway does not open WebSockets on this path; it does for GET /v1/realtime"}
+		return &wire.Problem{Status: http.StatusNotImplemented, Code: "no_upgrade", Title: "WebSocket not supported",
+			Detail: "This gateway does not support WebSockets on this path. Use GET /v1/realtime instead."}
 	}
 	wrong := func(status int, param, detail string) *wire.Problem {
 		return &wire.Problem{Status: status, Code: "bad_upgrade", Title: "WebSocket refused", Param: param, Detail: detail}
 	}
 	switch {
 	case x.r.ProtoMajor != 1 || x.r.ProtoMinor != 1:
-		return wrong(http.StatusBadRequest, "", "this gateway opens WebSockets over HTTP/1.1 only")
+		return wrong(http.StatusBadRequest, "", "This gateway opens WebSockets only over HTTP/1.1. Connect with that HTTP version.")
 	case x.r.ContentLength != 0 || len(x.r.TransferEncoding) > 0:
-		return wrong(http.StatusBadRequest, "", "a request that opens a WebSocket must not have a body")
+		return wrong(http.StatusBadRequest, "", "A request that opens a WebSocket must not have a body.")
 	case len(asked) == 0 || !token(h["Connection"], "upgrade"):
 		x.w.Header()["Upgrade"] = []string{"websocket"}
-		return wrong(http.StatusUpgradeRequired, "upgrade", "a realtime session is a WebSocket: send upgrade: websocket and connection: upgrade")
+		return wrong(http.StatusUpgradeRequired, "upgrade", "A realtime session requires a WebSocket. Send the headers Upgrade: websocket and Connection: upgrade.")
 	case len(asked) > 1 || !strings.EqualFold(asked[0], "websocket"):
-		return wrong(http.StatusBadRequest, "upgrade", "the only allowed value is websocket")
+		return wrong(http.StatusBadRequest, "upgrade", "The Upgrade header must have the single value websocket.")
 	case len(h["Sec-Websocket-Version"]) != 1 || h["Sec-Websocket-Version"][0] != "13":
 		x.w.Header()["Sec-Websocket-Version"] = []string{"13"}
-		return wrong(http.StatusUpgradeRequired, "sec-websocket-version", "this gateway supports version 13 of the WebSocket protocol")
+		return wrong(http.StatusUpgradeRequired, "sec-websocket-version", "This gateway supports only version 13 of the WebSocket protocol. Set Sec-WebSocket-Version to 13.")
 	}
 	if key := h["Sec-Websocket-Key"]; len(key) != 1 {
-		return wrong(http.StatusBadRequest, "sec-websocket-key", "exactly one key is required")
+		return wrong(http.StatusBadRequest, "sec-websocket-key", "The request must have exactly one Sec-WebSocket-Key header.")
 	} else if b, err := base64.StdEncoding.DecodeString(strings.TrimSpace(key[0])); err != nil || len(b) != 16 {
-		return wrong(http.StatusBadRequest, "sec-websocket-key", "the key must be 16 bytes in Base64")
+		return wrong(http.StatusBadRequest, "sec-websocket-key", "The Sec-WebSocket-Key header must contain 16 bytes in Base64.")
 	}
 	if origins := h["Origin"]; len(origins) > 0 && x.g.cfg.Identity.Mode != "keys" {
 		// Without an API key, the caller's identity cannot be verified from what a browser
 		// page sends: so only pages of the gateway's own origin are allowed.
 		if o, err := url.Parse(origins[0]); err != nil || len(origins) > 1 || !strings.EqualFold(o.Host, x.r.Host) {
-			return wrong(http.StatusForbidden, "origin", "a page of another origin may open a WebSocket only with an API key of this gateway")
+			return wrong(http.StatusForbidden, "origin", "A web page from another origin needs an API key for this gateway to open a WebSocket.")
 		}
 	}
 	return nil
@@ -107,9 +107,9 @@ func (x *exchange) around() *wire.Problem {
 	if !x.past() || x.catalog.accounts[x.wr.Name()] != nil {
 		return nil
 	}
-	return &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Not served here",
+	return &wire.Problem{Status: http.StatusForbidden, Code: "account_route", Title: "Endpoint not allowed",
 		Detail: "This gateway does not allow this request, because it opens sessions directly with the provider, where no " +
-			"correction applies. With OpenAI's API, open a WebSocket on GET /v1/realtime with a key of this gateway instead. " +
+			"restriction can be enforced. With OpenAI's API, open a WebSocket on GET /v1/realtime with an API key for this gateway instead. " +
 			accountAdvice}
 }
 
@@ -132,7 +132,7 @@ func (x *exchange) inside(rl *ruleset) *reason {
 	if len(rules) == 0 {
 		return nil
 	}
-	return &reason{ruleset: rl, refused: rules[:1], detail: "A correction that is in force for now cannot be enforced in a session that does not go through this gateway. With OpenAI's API, open a WebSocket on GET /v1/realtime."}
+	return &reason{ruleset: rl, refused: rules[:1], detail: "This request would open a session directly with the provider, where a current restriction cannot be enforced. With OpenAI's API, open a WebSocket on GET /v1/realtime instead."}
 }
 
 // realtime opens a session with the provider, then with the caller, and forwards events
@@ -213,7 +213,7 @@ type taken struct {
 func (t *taken) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	h, ok := t.ResponseWriter.(http.Hijacker)
 	if !ok {
-		return nil, nil, errors.New("hijack connection: not supported by this listener")
+		return nil, nil, errors.New("cannot open a WebSocket, because this listener does not support taking over the connection")
 	}
 	conn, rw, err := h.Hijack()
 	t.conn = conn

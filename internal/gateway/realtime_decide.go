@@ -86,7 +86,7 @@ func (s *socket) admit(data []byte, others []*model) ([]byte, *wire.Problem) {
 		}
 		return s.rewrite(out)
 	}
-	return nil, &wire.Problem{Status: http.StatusServiceUnavailable, Code: "busy", Title: "Event refused", Detail: "the corrections in force changed several times while this event was decided: send it again", Retry: true}
+	return nil, &wire.Problem{Status: http.StatusServiceUnavailable, Code: "busy", Title: "Event refused", Detail: "The gateway's access policy changed several times while this event was being checked. Send the event again.", Retry: true}
 }
 
 // sessionState is the state of a session before an event.
@@ -135,7 +135,7 @@ func (s *socket) models(e *openai.ClientEvent) (others []*model, p *wire.Problem
 		}
 		if named == nil || !same(m) && !same(s.c.asked) {
 			return nil, &wire.Problem{Status: http.StatusBadRequest, Code: "model_mismatch", Title: "Event refused", Param: "model",
-				Detail: "this session was opened with the model " + strconv.Quote(s.c.asked.Name) + ", which cannot be changed: open another session"}
+				Detail: "This session was opened with the model " + strconv.Quote(s.c.asked.Name) + ", which cannot be changed. Open a new session to use another model."}
 		}
 	}
 	names := e.Others
@@ -220,12 +220,12 @@ func (s *socket) judge(rl *ruleset, data []byte, others []*model) *reason {
 	}
 	if e.Audio {
 		if r := filters(&s.verdict, true); r != nil {
-			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A content filter on prompts is in force for now, and it cannot check audio: send text."}
+			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A content filter currently applies to prompts, and it cannot check audio. Send text instead."}
 		}
 	}
 	if speaks {
 		if r := filters(&s.verdict, false); r != nil {
-			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: `A content filter on answers is in force for now, and it cannot check audio: ask for "output_modalities": ["text"].`}
+			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: `A content filter currently applies to responses, and it cannot check audio. Ask for text with "output_modalities": ["text"].`}
 		}
 	}
 	if len(s.verdict.Strips) > 0 { // the session gets the remaining tools

@@ -184,7 +184,7 @@ func (s *socket) follow(e *openai.ServerEvent) *reason {
 		return why
 	}
 	if r := filters(&s.heard, false); r != nil {
-		return &reason{ruleset: s.x.g.current.Load(), refused: []*correction.Rule{r}, detail: "A content filter on answers is in force for now, and it cannot check audio."}
+		return &reason{ruleset: s.x.g.current.Load(), refused: []*correction.Rule{r}, detail: "A content filter currently applies to responses, and it cannot check audio. Open a new session with text output."}
 	}
 	return nil
 }

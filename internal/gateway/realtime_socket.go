@@ -111,7 +111,7 @@ func (s *socket) guarded(doing string, f func()) {
 	}
 }
 
-var sessionFailed = reason{status: http.StatusInternalServerError, code: "internal_error", detail: "the gateway failed on this session"}
+var sessionFailed = reason{status: http.StatusInternalServerError, code: "internal_error", detail: "The gateway ended this session because of an internal error. Open a new session."}
 
 // fromProvider forwards the provider's events to the client. It returns why the provider's
 // side ended; nil if this gateway has ended the call.
@@ -157,7 +157,7 @@ func (s *socket) fromServer(kind websocket.MessageType, data []byte) *reason {
 	var why *reason
 	switch {
 	case !known && filtered:
-		why = &reason{ruleset: x.answer.under, refused: looked(x.answer.verdict), detail: "A content filter that is in force for now cannot check what the provider sent."}
+		why = &reason{ruleset: x.answer.under, refused: looked(x.answer.verdict), detail: "The provider sent an event that an active content filter cannot check."}
 	case known:
 		why = s.follow(&e)
 	}
@@ -254,7 +254,7 @@ func (s *socket) fromClient() {
 			return
 		}
 		if kind != websocket.MessageText {
-			s.tell(&wire.Problem{Status: http.StatusBadRequest, Code: "binary_event", Title: "Event refused", Detail: "events must be JSON in text messages"}, "")
+			s.tell(&wire.Problem{Status: http.StatusBadRequest, Code: "binary_event", Title: "Event refused", Detail: "Binary WebSocket messages are not supported. Send each event as JSON in a text message."}, "")
 			continue
 		}
 		out, p := s.decide(data)
@@ -305,9 +305,9 @@ func (s *socket) end(err error) {
 			x.outcome.end(resultOK)
 			return
 		}
-		x.g.log.Warn("upstream broke off a realtime session", "request", x.id, "upstream", c.model.Upstream, "error", err)
+		x.g.log.Warn("the upstream closed a realtime session unexpectedly", "request", x.id, "upstream", c.model.Upstream, "error", err)
 		x.outcome.end(resultProviderFailed)
-		s.lastEvents(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed", Detail: "the provider closed the session unexpectedly", RequestID: x.id, Retry: true})
+		s.lastEvents(&wire.Problem{Status: http.StatusBadGateway, Code: "upstream_broke_off", Title: "Upstream failed", Detail: "The provider closed the session unexpectedly. Open a new session.", RequestID: x.id, Retry: true})
 	case c.state.Load() == gone:
 		s.up.CloseNow()
 		s.client.CloseNow()

@@ -39,7 +39,7 @@ func (g *Gateway) newPseudonyms() *record.Pseudonyms {
 	if len(secret) == 0 {
 		var err error
 		if secret, err = ownKey(filepath.Join(g.cfg.Data, "pseudonym.key")); err != nil {
-			g.log.Error("cannot use the stored pseudonym key: until the next start, users are recorded under other pseudonyms", "error", err)
+			g.log.Error("cannot use the stored pseudonym key, so users are recorded under different pseudonyms until the gateway restarts", "error", err)
 		}
 	}
 	return Pseudonyms(secret, g.cfg.Trust)
@@ -71,13 +71,13 @@ func ownKey(name string) ([]byte, error) {
 	key := make([]byte, 32)
 	rand.Read(key)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return key, fmt.Errorf("read pseudonym key: %w", err)
+		return key, fmt.Errorf("cannot read the pseudonym key: %w", err)
 	}
 	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-		return key, fmt.Errorf("create pseudonym key: %w", err)
+		return key, fmt.Errorf("cannot create the pseudonym key: %w", err)
 	}
 	if err := durable.WriteFile(name, key, 0o600); err != nil {
-		return key, fmt.Errorf("create pseudonym key: %w", err)
+		return key, fmt.Errorf("cannot create the pseudonym key: %w", err)
 	}
 	return key, nil
 }

@@ -124,7 +124,8 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 	p.Code, p.Title = cmp.Or(why.code, "andon_correction"), refusal.Title(top)
 	p.Status, p.AppealURL = top.Status(), strings.ReplaceAll(offer.AppealURL, settings.RequestMark, c.id)
 	p.CorrectionID, p.Kind, p.Scope, p.Reason = top.ID, string(top.Kind), top.PublicScope(), top.PublicReason
-	p.Command, p.Varies = top.Command(), why.varies || top.Params.Filter != nil && top.Params.Filter.Direction != "input"
+	p.Unscoped = top.Scope.All
+	p.Varies = why.varies || top.Params.Filter != nil && top.Params.Filter.Direction != "input"
 	if top.LegalOrder != "" {
 		p.Reason = strings.TrimSpace(top.LegalOrder + ". " + p.Reason)
 	}
@@ -160,13 +161,13 @@ func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
 		p.Detail = refusal.Detail(top)
 	}
 	if !why.alone && slices.ContainsFunc(why.refused, func(r *correction.Rule) bool { return r.Correction.Kind != top.Kind }) {
-		p.Detail += " Another correction refuses this call as well." // a blocked user should not wait for a stop to end
+		p.Detail += " Another restriction also blocks this request." // a blocked user should not wait for a stop to end
 	}
 	switch {
 	case named.IsCap():
-		p.Detail += " It applies in place of a restriction during a restoration in stages, and may end sooner."
+		p.Detail += " This limit applies while access is being restored in stages, and may end sooner."
 	case len(top.Returned) > 0:
-		p.Detail += " A restoration in stages has suspended this restriction for some calls, but not for this one." // the order does not say whether it goes on
+		p.Detail += " Access has been restored for some requests, but not for this one." // the order does not say whether it goes on
 	case len(why.refused) == 1 && top.ExpiresAt.After(now): // else the call may be refused after that time, too
 		p.EndsAt = top.ExpiresAt
 	}

@@ -17,7 +17,7 @@ import (
 func (g *Gateway) Reload(ctx context.Context, cfg *Config) error {
 	var err error
 	if broke := g.agent.Do(ctx, func() { err = g.reload(cfg) }); broke != nil {
-		return fmt.Errorf("reload gateway: %w", broke)
+		return fmt.Errorf("cannot reload the gateway's configuration: %w", broke)
 	}
 	if err == nil {
 		g.agent.Announce()
@@ -43,7 +43,7 @@ func (g *Gateway) reload(cfg *Config) error {
 	before := g.catalog()
 	next, err := g.newCatalogWithProxies(cfg, before)
 	if err != nil {
-		return fmt.Errorf("reload gateway: %w", err)
+		return fmt.Errorf("cannot reload the gateway's configuration: %w", err)
 	}
 	was := g.current.Load()
 	if was != nil {
@@ -74,7 +74,7 @@ func (g *Gateway) reload(cfg *Config) error {
 func unfiltered(policy *correction.Policy, before, next *catalog) (faults Faults) {
 	policy.Each(func(r *correction.Rule) bool {
 		if f := r.Filter(); f != nil && before.detectors[f.Detector] != nil && next.detectors[f.Detector] == nil {
-			faults = append(faults, correction.FieldError{Field: "detectors", Detail: fmt.Sprintf("%s filters with %s, which is no longer here: keep it, or lift %[1]s first", r.Correction.ID, f.Detector)})
+			faults = append(faults, correction.FieldError{Field: "detectors", Detail: fmt.Sprintf("correction %s filters with the detector %s, which the new configuration removes. Keep the detector, or lift %[1]s first", r.Correction.ID, f.Detector)})
 		}
 		return true
 	})

@@ -66,14 +66,14 @@ func compile(s *order.State, emergencies []order.Emergency, before *ruleset, hel
 	}
 	p, err := before.policy.Next(all, held.Policy())
 	if err != nil {
-		return nil, fmt.Errorf("compile order %d: %w", s.Revision, err)
+		return nil, fmt.Errorf("cannot compile policy revision %d: %w", s.Revision, err)
 	}
 	r := &ruleset{revision: s.Revision, head: s.Head, policy: p, issued: s.IssuedAt, extra: extra, lists: held, over: make(chan struct{}),
 		header: []string{strconv.FormatUint(s.Revision, 10)}}
 	if r.listed = s.Keys; before.keys != nil && same(s.Keys, before.listed) {
 		r.keys = before.keys
 	} else if r.keys, err = callers(s.Keys); err != nil {
-		return nil, fmt.Errorf("compile order %d: %w", s.Revision, err)
+		return nil, fmt.Errorf("cannot compile policy revision %d: %w", s.Revision, err)
 	}
 	return r, r.selfTest(all)
 }
@@ -91,7 +91,7 @@ func callers(keys []order.Key) (map[[sha256.Size]byte]*caller, error) {
 		c := &caller{key: k.ID, org: k.Org, user: k.User, tier: k.Tier, surface: k.Surface,
 			attributes: k.Attributes, useCases: k.UseCases, expires: k.ExpiresAt}
 		if n, err := hex.Decode(c.hash[:], []byte(k.Hash)); err != nil || n != sha256.Size {
-			return nil, fmt.Errorf("key %s: the hash must be 64 hex digits", k.ID)
+			return nil, fmt.Errorf("the hash of API key %s must have 64 hex digits", k.ID)
 		}
 		m[c.hash] = c
 	}
@@ -106,11 +106,11 @@ const samples = 16
 func (r *ruleset) selfTest(all []*correction.Correction) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
-			err = fmt.Errorf("self-test of order %d: %v", r.revision, p)
+			err = fmt.Errorf("policy revision %d failed its self-test: %v", r.revision, p)
 		}
 	}()
 	if n := r.policy.Len(); n != len(all) {
-		return fmt.Errorf("self-test of order %d: %d corrections compiled of %d", r.revision, n, len(all))
+		return fmt.Errorf("policy revision %d failed its self-test, because %d of %d corrections were compiled", r.revision, n, len(all))
 	}
 	var v correction.Verdict
 	for i := range min(len(all), samples) {

@@ -84,7 +84,7 @@ func (g *Gateway) newScreen(r *correction.Rule) *screen {
 	if sc.filter == nil {
 		sc.rule = filter.Rule{ID: id, Tools: r.DisabledFeatures() & wire.AllTools, ToolNames: r.DisabledTools(), Keep: r.KeptTools(), Action: filter.Cut}
 	} else if sc.rule, sc.err = g.catalog().look(id, sc.filter); sc.err != nil {
-		g.log.Error("a filter does not work: requests in its scope are refused", "correction", id, "error", sc.err)
+		g.log.Error("cannot set up a content filter, so all requests that it applies to are refused", "correction", id, "error", sc.err)
 	}
 	return sc
 }
@@ -101,7 +101,7 @@ func (k *catalog) look(id string, f *correction.Filter) (filter.Rule, error) {
 	}
 	c := k.detectors[f.Detector]
 	if c == nil {
-		return r, fmt.Errorf("this gateway's configuration declares no detector %q", f.Detector)
+		return r, fmt.Errorf("this gateway has no detector %q in gateway.detectors", f.Detector)
 	}
 	r.Classifier = c
 	return r, nil
@@ -219,7 +219,7 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 	}
 	if x.env.Form || x.rt.Body == wire.BodyAny {
 		rule := x.verdict.Filters[0]
-		return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: "A content filter on prompts is in force for now, and it cannot check this kind of body."}, ""
+		return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: "A content filter currently applies to prompts, and it cannot check this kind of request body."}, ""
 	}
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
@@ -303,13 +303,13 @@ func (x *exchange) matchReason(rl *ruleset, rule *correction.Rule, hit *filter.H
 	why := &reason{ruleset: rl, refused: []*correction.Rule{rule}}
 	switch hit.Cause {
 	case filter.Tool:
-		why.detail, why.varies = refusal.Detail(rule.Correction)+" The model called it in its answer.", true
+		why.detail, why.varies = refusal.Detail(rule.Correction)+" The response was blocked, because the model tried to use a disabled tool.", true
 	case filter.Unreadable, filter.TooMuch:
-		why.detail = "A content filter that is in force for now cannot check this text."
+		why.detail = "This text was blocked, because an active content filter cannot check it."
 	case filter.Failed:
-		why.detail = "A content filter that is in force for now could not check this text: its classifier failed."
+		why.detail = "This text was blocked, because the classifier of a content filter failed to check it."
 		why.varies = true
-		x.g.log.Warn("a classifier failed, and its filter refuses the call", "request", x.id, "correction", hit.ID, "error", hit.Err)
+		x.g.log.Warn("refused a request because the classifier of a content filter failed", "request", x.id, "correction", hit.ID, "error", hit.Err)
 	}
 	x.signals.reportMatch(rule, hit)
 	x.g.metrics.filtered.WithLabelValues(string(hit.Cause)).Inc()
@@ -395,5 +395,5 @@ func (a *answerStage) screensPlain(c *call) bool {
 }
 
 func cannotLook(rl *ruleset, rule *correction.Rule) *reason {
-	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: "A content filter that is in force for now cannot check this."}
+	return &reason{ruleset: rl, refused: []*correction.Rule{rule}, detail: "This request was blocked, because an active content filter cannot check it."}
 }

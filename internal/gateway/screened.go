@@ -72,7 +72,7 @@ func (a *answerStage) guard(c *call, rl *ruleset, v *correction.Verdict) *correc
 }
 
 // errNoFilter is the error of a filter that does not work. The answer itself is not at fault.
-var errNoFilter = errors.New("the filter cannot be built")
+var errNoFilter = errors.New("the content filter cannot be set up")
 
 // again decides a call that is being answered under the active policy, if that has changed. A
 // sweep ends calls that the new policy forbids; filters of the new policy apply from here on.

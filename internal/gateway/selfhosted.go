@@ -33,8 +33,8 @@ func (x *exchange) missingServer() *wire.Problem {
 		return nil
 	}
 	return &wire.Problem{Status: http.StatusNotFound, Code: "unknown_route", Title: "Unknown route",
-		Detail: "this gateway does not serve " + printable(x.r.Method+" "+x.r.URL.Path) +
-			", because none of its upstreams has that route" + x.serverAdvice()}
+		Detail: "This gateway does not serve " + printable(x.r.Method+" "+x.r.URL.Path) +
+			", because none of its model servers has that route" + x.serverAdvice()}
 }
 
 // servesOllamaRoot reports whether the path "/" is Ollama's route. Browsers and health checks ask for it too, so an
@@ -60,14 +60,14 @@ func (k *catalog) adapterOf(m *model) *model {
 func (x *exchange) unreachedModel(name string, m *model) *wire.Problem {
 	p := unknownModel(name)
 	if m != nil && m.serves(x.wr.Name()) {
-		p.Detail = "the upstream of the model " + strconv.Quote(printable(name)) + " does not have the route " +
+		p.Detail = "The server behind the model " + strconv.Quote(printable(name)) + " does not have the route " +
 			printable(x.r.URL.Path) + x.serverAdvice()
 	}
 	return p
 }
 
 func (x *exchange) serverAdvice() string {
-	return ". It needs an upstream with the setting server: " + strings.Join(x.rt.Servers.Names(), " or ")
+	return ". Ask the gateway's operator for an upstream with the setting server: " + strings.Join(x.rt.Servers.Names(), " or ") + "."
 }
 
 // onlyModel returns the model for a request to a self-hosted server that names none, as is usual for llama.cpp.

@@ -33,7 +33,7 @@ func (st *sessionStore) restore(g *Gateway) {
 			return
 		}
 	}
-	g.log.Error("cannot read the stored counts of session clamps, so sessions start at zero", "file", sessionsFile, "error", err)
+	g.log.Error("cannot read the stored usage of agent sessions, so per-session limits count from zero", "file", sessionsFile, "error", err)
 }
 
 // write stores the counts if they have changed. After a failure, the next call tries again.
@@ -47,7 +47,7 @@ func (st *sessionStore) write(g *Gateway) {
 	if err != nil {
 		g.autonomy.MarkChanged()
 		if !st.failed {
-			g.log.Error("cannot store the counts of session clamps, so a restart would lose the latest", "error", err)
+			g.log.Error("cannot store the usage of agent sessions, so a restart would lose the latest counts", "error", err)
 		}
 	}
 	st.failed = err != nil

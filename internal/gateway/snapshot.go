@@ -28,32 +28,32 @@ func (g *Gateway) onSnapshot(m bus.Msg) {
 	now, _ := g.clock.Span()
 	fresh := q.At.UnixNano() >= now.Early-int64(order.SnapshotFresh) && q.At.UnixNano() <= now.Late+int64(order.SnapshotFresh)
 	if err != nil || q.Gateway != g.cfg.Name || !fresh {
-		g.log.Warn("refused an invalid request for evidence", "error", err, "for", printable(q.Gateway), "asked_at", q.At)
+		g.log.Warn("refused an invalid request to collect incident evidence", "error", err, "for", printable(q.Gateway), "asked_at", q.At)
 		return
 	}
 	s := g.collectSnapshot(&q)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	if s.Trouble, err = g.agent.Trouble(ctx); err != nil {
-		s.Missing = append(s.Missing, order.SnapshotGap{What: "trouble", Why: "the agent was busy"})
+		s.Missing = append(s.Missing, order.SnapshotGap{What: "trouble", Why: "the gateway was too busy to report its errors"})
 	}
 	data, err := encode(s)
 	if err == nil && len(data) > q.Bytes { // texts from callers needed more escaping than estimated
 		for i := range s.Prompts {
 			for j := range s.Prompts[i].Prompts {
 				if p := &s.Prompts[i].Prompts[j]; p.Text != "" {
-					p.Text, p.Why = "", "the answer had no space left for texts"
+					p.Text, p.Why = "", "the text did not fit into the gateway's evidence snapshot"
 				}
 			}
 		}
 		data, err = encode(s)
 	}
 	if err != nil || len(data) > q.Bytes {
-		g.log.Error("evidence cannot be sent", "bytes", len(data), "allowed", q.Bytes, "error", err)
+		g.log.Error("cannot encode the evidence snapshot within its size limit", "bytes", len(data), "allowed", q.Bytes, "error", err)
 		return
 	}
 	if err := m.Respond(data); err != nil {
-		g.log.Error("evidence was not sent", "bytes", len(data), "error", err)
+		g.log.Error("cannot send the evidence snapshot to the control plane", "bytes", len(data), "error", err)
 	}
 }
 
@@ -68,7 +68,7 @@ func (g *Gateway) collectSnapshot(q *order.SnapshotAsk) *order.Snapshot {
 	}
 	now := g.current.Load()
 	if now == nil {
-		s.Missing = append(s.Missing, order.SnapshotGap{What: "ruling", Why: "this gateway has no valid order yet"})
+		s.Missing = append(s.Missing, order.SnapshotGap{What: "ruling", Why: "this gateway has not received a valid policy yet"})
 	} else {
 		s.Revision, s.Head, s.Lists = now.revision, now.head, g.agent.ListsHeld(now.lists)
 	}
@@ -80,12 +80,12 @@ func (g *Gateway) collectSnapshot(q *order.SnapshotAsk) *order.Snapshot {
 			rl, until = x.before, x.at
 			s.Captured = g.snapshotCapture(&x, wanted)
 			if rl == nil {
-				s.Missing = append(s.Missing, order.SnapshotGap{What: "ruling", Why: "the order was the first one here"})
+				s.Missing = append(s.Missing, order.SnapshotGap{What: "ruling", Why: "this gateway had no policy before the requested revision"})
 			}
 		case rl != nil && rl.revision < q.Revision:
-			s.Missing = append(s.Missing, order.SnapshotGap{What: "captured", Why: "the order has not arrived here yet: this is the current state"})
+			s.Missing = append(s.Missing, order.SnapshotGap{What: "captured", Why: "the policy update has not reached this gateway yet, so the snapshot shows the current state"})
 		default:
-			s.Missing = append(s.Missing, order.SnapshotGap{What: "captured", Why: "this gateway no longer has the state before the order, or already had the order when it started"})
+			s.Missing = append(s.Missing, order.SnapshotGap{What: "captured", Why: "this gateway no longer has its state from before the policy update, or it started after the update"})
 		}
 	}
 	if rl != nil {
@@ -96,7 +96,7 @@ func (g *Gateway) collectSnapshot(q *order.SnapshotAsk) *order.Snapshot {
 	s.Limits = g.snapshotLimits(rl, reaching, g.limits.Now(mono))
 	s.Decisions = g.decisions.until(until, min(max(q.Refusals, 0), order.MaxSnapshotRefusals), wanted)
 	if g.recorder == nil {
-		s.Missing = append(s.Missing, order.SnapshotGap{What: "rates", Why: "calls are not recorded here (gateway.record.requests: 0)"})
+		s.Missing = append(s.Missing, order.SnapshotGap{What: "rates", Why: "this gateway does not record requests (gateway.record.requests is 0)"})
 	}
 	for _, r := range g.recorder.Rates(until.Add(-time.Hour), wanted) {
 		m := order.SnapshotRate{Minute: r.Minute, Outcomes: map[string]int64{}}
@@ -111,12 +111,12 @@ func (g *Gateway) collectSnapshot(q *order.SnapshotAsk) *order.Snapshot {
 		return s
 	}
 	if g.cfg.SystemPrompts == sysprompt.Off {
-		s.Missing = append(s.Missing, order.SnapshotGap{What: "system_prompts", Why: "they are not stored here (gateway.system_prompts: off)"})
+		s.Missing = append(s.Missing, order.SnapshotGap{What: "system_prompts", Why: "this gateway does not store system prompts (gateway.system_prompts is off)"})
 		return s
 	}
 	rest, err := encode(s)
 	if err != nil {
-		s.Missing = append(s.Missing, order.SnapshotGap{What: "system_prompts", Why: "the space for them cannot be computed: " + err.Error()})
+		s.Missing = append(s.Missing, order.SnapshotGap{What: "system_prompts", Why: "the gateway cannot compute how much space is left for system prompts: " + err.Error()})
 		return s
 	}
 	room := q.Bytes - len(rest) - 64<<10
@@ -179,7 +179,7 @@ func (g *Gateway) snapshotRuling(rl *rulesetView, wanted func(string) bool, miss
 	})
 	out.Digest = hex.EncodeToString(h.Sum(nil))
 	if more > 0 {
-		*missing = append(*missing, order.SnapshotGap{What: "ruling.corrections", Why: "the list is not complete; the digest covers all of them"})
+		*missing = append(*missing, order.SnapshotGap{What: "ruling.corrections", Why: "the list of corrections is truncated, but the digest covers all of them"})
 	}
 	return out
 }
@@ -284,7 +284,7 @@ func (g *Gateway) snapshotLimits(rl *rulesetView, wanted func(string) bool, now 
 func (g *Gateway) maskBucket(per string, b limit.Bucket) string {
 	if value, ok := strings.CutSuffix(b.Value, counting); ok {
 		b.Value = value
-		return strings.TrimSpace(g.maskBucket(per, b) + " (calls that count tokens)")
+		return strings.TrimSpace(g.maskBucket(per, b) + " (token-counting requests)")
 	}
 	switch {
 	case b.Value == "":

@@ -44,7 +44,7 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 		// The gateway did not ask for compression. It could neither filter this stream nor end
 		// it with an error event.
 		conn.Close()
-		return x.deny(c, &reason{status: http.StatusBadGateway, code: "encoded_stream", detail: "the provider compressed its stream although the gateway did not ask for it"}, "")
+		return x.deny(c, &reason{status: http.StatusBadGateway, code: "encoded_stream", detail: "The gateway cannot read the provider's stream, because the provider compressed it unexpectedly. Contact the gateway's operator."}, "")
 	}
 	if x.answer.called = nil; x.answer.recordsCalls(c) {
 		x.answer.called = &noCalls
@@ -254,7 +254,7 @@ func (r *relay) hold(from, to int, err error) error {
 		return err
 	}
 	if len(buf) >= maxEvent {
-		return errors.New("one event exceeds 16 MiB")
+		return errors.New("an event in the provider's stream exceeds 16 MiB")
 	}
 	r.x.buf = append(buf, make([]byte, len(buf))...)
 	return nil

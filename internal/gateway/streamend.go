@@ -75,12 +75,12 @@ func (r *relay) broken(err error) bool {
 	switch {
 	case !x.outcome.hasResponded():
 		conn.Close()
-		return x.answerFailure(c, retryableFailure("upstream_broke_off", "the provider broke off before the first event of its stream"))
+		return x.answerFailure(c, retryableFailure("upstream_broke_off", "The provider closed the connection before sending the first event of its stream."))
 	case c.state.CompareAndSwap(running, done):
 		// The provider broke off: so the caller's connection is broken off, too.
 		conn.Close()
 		x.outcome.end(resultProviderFailed)
-		x.g.log.Warn("upstream broke off in mid-stream", "request", x.id, "upstream", c.model.Upstream, "error", err)
+		x.g.log.Warn("the upstream closed the connection in the middle of a stream", "request", x.id, "upstream", c.model.Upstream, "error", err)
 		panic(http.ErrAbortHandler)
 	case c.state.Load() == gone:
 		conn.Close()

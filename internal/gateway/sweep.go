@@ -127,7 +127,7 @@ type sweeper struct {
 }
 
 // undecided ends a call if the decision on it has failed.
-var undecided = reason{status: http.StatusInternalServerError, code: "internal_error", detail: "the gateway failed to decide whether this call may continue"}
+var undecided = reason{status: http.StatusInternalServerError, code: "internal_error", detail: "The gateway ended this request, because an internal error kept it from checking whether the request may continue."}
 
 func (s *sweeper) look(c *call) {
 	defer func() {
@@ -254,7 +254,7 @@ func (t *template) cut(b []byte) {
 	}
 }
 
-var keyGone = reason{status: http.StatusUnauthorized, code: "invalid_api_key", detail: "the API key of this call was revoked, or has expired"}
+var keyGone = reason{status: http.StatusUnauthorized, code: "invalid_api_key", detail: "The API key of this request was revoked or has expired."}
 
 func (s *sweeper) forbids(c *call) *reason {
 	if !s.g.admits(s.rl, c.caller, s.now) {

@@ -16,7 +16,7 @@ type tokenLimit struct {
 // refusal is why a response that exceeds the limit is withheld or ended.
 func (l tokenLimit) refusal(rl *ruleset) *reason {
 	return &reason{ruleset: rl, refused: []*correction.Rule{l.rule}, varies: true,
-		detail: "Output tokens are limited for now, and the response of this model exceeded the limit."}
+		detail: "Output tokens are temporarily limited, and the model's response exceeded the limit. Ask for a shorter response."}
 }
 
 // answerCount returns how many answers a request gets under a clamp on choices. 0 means no clamp.

@@ -31,11 +31,11 @@ func refuseUnknownField(rl *ruleset, now correction.Span, m *model, others []*mo
 			return metric != "output_tokens" && metric != "total_tokens"
 		})
 		rules := slices.Concat(v.Refused, v.Strips, v.Clamps, limits)
-		detail := "Requests to this model are restricted for now, and the gateway cannot tell whether the field " +
+		detail := "Requests to this model are temporarily restricted, and the gateway cannot tell whether the field " +
 			strconv.Quote(printable(string(e.UnknownField))) + " overrides the restriction. Send the request without that field."
 		if e.HasFallbackSettings {
 			rules = append(rules, v.Filters...)
-			detail = "Requests to this model are restricted for now, and the settings of a fallback could override the " +
+			detail = "Requests to this model are temporarily restricted, and the settings of a fallback could override the " +
 				"restriction. Give each fallback only the name of its model."
 		}
 		if len(rules) > 0 {

@@ -75,7 +75,7 @@ func (u *usageKeeper) open(g *Gateway) {
 				return
 			}
 		}
-		u.g.log.Error("cannot read the stored counts of rate corrections; the other gateways still have them", "file", name, "error", err)
+		u.g.log.Error("cannot read the stored rate limit counters; other gateways still have their copies", "file", name, "error", err)
 		if errors.Is(err, limit.ErrBroken) {
 			os.Rename(path, path+".broken")
 		}
@@ -104,7 +104,7 @@ func (u *usageKeeper) store() {
 		}
 	}
 	if err != nil && !u.failed {
-		u.g.log.Error("cannot store the counts of rate corrections", "error", err)
+		u.g.log.Error("cannot store the rate limit counters on disk", "error", err)
 	}
 	u.failed = err != nil
 	u.every = max(keepEvery, 20*time.Since(start)) // uses at most a twentieth of a core and of the disk
@@ -114,7 +114,7 @@ func (u *usageKeeper) store() {
 func (u *usageKeeper) expectPeers() {
 	data, err := os.ReadFile(filepath.Join(u.path, peersFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		u.g.log.Error("cannot read which gateways share limits with this one; until they report, it admits by its own counts", "error", err)
+		u.g.log.Error("cannot read which gateways share rate limits, so this gateway uses only its own counters until they report", "error", err)
 	}
 	if u.stored = string(data); u.stored != "" {
 		u.fleet.Expect(strings.Split(u.stored, "\n")...)
@@ -125,7 +125,7 @@ func (u *usageKeeper) expectPeers() {
 func (u *usageKeeper) storePeers() {
 	if known := u.known.Load(); known != nil && *known != u.stored {
 		if err := durable.WriteFile(filepath.Join(u.path, peersFile), []byte(*known), 0o600); err != nil {
-			u.g.log.Debug("cannot store which gateways share limits with this one", "error", err) // tried again in a second
+			u.g.log.Debug("cannot store the list of gateways that share rate limits", "error", err) // tried again in a second
 			return
 		}
 		u.stored = *known

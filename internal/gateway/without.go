@@ -43,9 +43,9 @@ func needed(e *wire.Envelope, rules []*correction.Rule) string {
 	_, _, err := e.Without(&ch)
 	switch off := refusal.Detail(rules[0].Correction); {
 	case errors.Is(err, wire.ErrOnlyTool):
-		return off + " This request offers no other tool, and without one the model would invent an answer."
+		return off + " This request offers no other tool, so the model might invent a result. Remove the tool from the request."
 	case errors.Is(err, wire.ErrChosen):
-		return off + " This request requires the model to call it."
+		return off + " This request requires the model to call a disabled tool. Change the request's tool choice."
 	}
 	return ""
 }

@@ -36,7 +36,7 @@ func (s *Sim) admin(w http.ResponseWriter, r *http.Request) {
 		after, err1 := number(q.Get("after"), 0)
 		limit, err2 := number(q.Get("limit"), math.MaxInt32)
 		if err1 != nil || err2 != nil {
-			writeJSON(w, http.StatusBadRequest, []byte(`{"error": "after and limit are numbers from 0"}`+"\n"))
+			writeJSON(w, http.StatusBadRequest, []byte(`{"error": "The parameters after and limit must be whole numbers of at least 0."}`+"\n"))
 			return
 		}
 		b := append([]byte(nil), '[')
@@ -52,7 +52,7 @@ func (s *Sim) admin(w http.ResponseWriter, r *http.Request) {
 		s.storage.reset() // ids start again from the beginning
 		w.WriteHeader(http.StatusNoContent)
 	default:
-		writeJSON(w, http.StatusNotFound, []byte(`{"error": "allowed are GET /_sim/active, GET /_sim/requests, POST /_sim/reset"}`+"\n"))
+		writeJSON(w, http.StatusNotFound, []byte(`{"error": "The simulator has no such route. Use GET /_sim/active, GET /_sim/requests or POST /_sim/reset."}`+"\n"))
 	}
 }
 

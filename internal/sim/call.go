@@ -71,7 +71,7 @@ func encoded(r *http.Request) bool {
 	return len(v) > 0 && v[0] != "" && v[0] != "identity"
 }
 
-var errTooLarge = errors.New("read body: larger than the limit")
+var errTooLarge = errors.New("the request body exceeds the simulator's size limit")
 
 // readBody reads the whole body. Only then can the server notice that the client has
 // disconnected. The caller may keep the slice.
@@ -140,7 +140,7 @@ func (c *call) leave() {
 }
 
 // errStopped is the cause of a context that Stop cancelled.
-var errStopped = errors.New("simulation stopped")
+var errStopped = errors.New("the simulated provider has stopped")
 
 // close runs last, also after an abort.
 func (c *call) close() {

@@ -132,7 +132,7 @@ func (d *Directive) line(s string, whole bool) (rest string, err error) {
 }
 
 func unknown(word string) error {
-	return fmt.Errorf("%s: unknown directive; allowed are tokens, interval, first, text, events, tool, args, turns, error, after, cut, stall, only, share", shorten(word))
+	return fmt.Errorf("%s: unknown directive; use tokens, interval, first, text, events, tool, args, turns, error, after, cut, stall, only or share", shorten(word))
 }
 
 // cutName splits "name=…". ok is false if s does not begin with letters and '='.
@@ -165,7 +165,7 @@ func cutValue(s string) (value, rest string, err error) {
 		case '\\':
 			i++
 			if i == len(s) {
-				return "", "", fmt.Errorf(`text ends inside an escape`)
+				return "", "", fmt.Errorf(`the quoted text ends in the middle of an escape sequence`)
 			}
 			switch e := s[i]; e {
 			case '"', '\\':
@@ -175,7 +175,7 @@ func cutValue(s string) (value, rest string, err error) {
 			case 't':
 				b.WriteByte('\t')
 			default:
-				return "", "", fmt.Errorf(`\%c is not a valid escape; allowed are \" \\ \n \t`, e)
+				return "", "", fmt.Errorf(`\%c is not a valid escape sequence; use \" \\ \n or \t`, e)
 			}
 		default:
 			b.WriteByte(c)
@@ -208,27 +208,27 @@ func (d *Directive) set(name, value string) (ok bool, err error) {
 		_, err = events(value)
 	case "tool":
 		if d.Tool = value; value == "" || len(value) > 256 {
-			err = fmt.Errorf("want the name of a tool")
+			err = fmt.Errorf("the value must be the name of a tool")
 		}
 	case "args":
 		if v := jsontext.Value(value); v.Kind() != '{' || !v.IsValid() {
-			err = fmt.Errorf("want a JSON object")
+			err = fmt.Errorf("the value must be a JSON object")
 		}
 		d.Args = value
 	case "only":
 		if d.Only = value; value == "" {
-			err = fmt.Errorf("want the name of a model or a version")
+			err = fmt.Errorf("the value must be the name of a model or a version")
 		}
 	case "share":
 		if d.Share, err = strconv.ParseFloat(value, 64); err != nil || !(d.Share > 0 && d.Share <= 1) {
-			err = fmt.Errorf("want a number above 0 and at most 1, such as 0.3")
+			err = fmt.Errorf("the value must be a number above 0 and at most 1, such as 0.3")
 		}
 	case "turns":
 		d.Turns, err = count(value)
 	case "error":
 		n, e := strconv.Atoi(value)
 		if d.Status = n; e != nil || n < 400 || n > 599 {
-			err = fmt.Errorf("want a status from 400 to 599")
+			err = fmt.Errorf("the value must be an HTTP status from 400 to 599")
 		}
 	case "after":
 		d.After, err = count(value)
@@ -247,7 +247,7 @@ func events(value string) (texts []string, err error) {
 	for part := range strings.SplitSeq(value, ".") {
 		text, err := base64.RawURLEncoding.DecodeString(part)
 		if err != nil || len(text) == 0 || !utf8.Valid(text) {
-			return nil, fmt.Errorf("want texts in base64url without padding, separated by dots")
+			return nil, fmt.Errorf("the value must be texts in base64url without padding, separated by dots")
 		}
 		texts = append(texts, string(text))
 	}
@@ -257,7 +257,7 @@ func events(value string) (texts []string, err error) {
 func count(s string) (int, error) {
 	n, err := strconv.Atoi(s)
 	if err != nil || n < 0 || n > maxTokens {
-		return 0, fmt.Errorf("want a number from 0 to %d", maxTokens)
+		return 0, fmt.Errorf("the value must be a number from 0 to %d", maxTokens)
 	}
 	return n, nil
 }
@@ -265,7 +265,7 @@ func count(s string) (int, error) {
 func pause(s string) (time.Duration, error) {
 	d, err := time.ParseDuration(s)
 	if err != nil || d < 0 || d > maxInterval {
-		return 0, fmt.Errorf("want a duration from 0s to %s, such as 20ms", maxInterval)
+		return 0, fmt.Errorf("the value must be a duration from 0s to %s, such as 20ms", maxInterval)
 	}
 	return d, nil
 }

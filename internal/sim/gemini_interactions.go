@@ -130,7 +130,7 @@ func (c *call) interaction(path string) bool {
 	switch {
 	case verb == "cancel":
 		if !k.cancel(c.at) {
-			c.refuse(http.StatusBadRequest, "It has ended already and cannot be cancelled.")
+			c.refuse(http.StatusBadRequest, "The interaction has already ended and cannot be cancelled.")
 			return true
 		}
 	case method == http.MethodDelete:

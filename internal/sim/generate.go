@@ -60,7 +60,7 @@ func (a *answer) whole() bool { return a.why == finishTool }
 func plan(p *prompt, c *call) (*answer, error) {
 	d, err := ParseDirective(p.last)
 	if err != nil {
-		return nil, fmt.Errorf("read directive: %w", err)
+		return nil, fmt.Errorf("the prompt's simulator directive is invalid: %w", err)
 	}
 	d = c.sim.shares.narrow(d, p.model, p.last)
 	a := &answer{seq: c.seq, created: c.at, model: p.model, input: max(1, p.input), dir: d}

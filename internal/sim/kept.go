@@ -176,7 +176,7 @@ func (c *call) one(kind, id, verb string) bool {
 	switch {
 	case verb == "cancel":
 		if !k.cancel(c.at) {
-			c.refuse(http.StatusConflict, "It has ended already and cannot be cancelled.")
+			c.refuse(http.StatusConflict, "The job has already ended and cannot be cancelled.")
 			return true
 		}
 		st = objectState{cancelled: true, asked: true, ended: c.at}

@@ -32,7 +32,7 @@ type fileObject struct {
 func (c *call) upload() {
 	_, params, err := mime.ParseMediaType(c.r.Header.Get("Content-Type"))
 	if err != nil || params["boundary"] == "" {
-		c.refuse(http.StatusBadRequest, "want multipart/form-data")
+		c.refuse(http.StatusBadRequest, "The request must be multipart/form-data.")
 		return
 	}
 	purpose, name, found := "", "", false
@@ -205,7 +205,7 @@ func (c *call) whole(path string, body []byte) ([]byte, time.Duration, error) {
 		}
 		speaks = func(a *answer) voice { return &messageVoice{a: a} }
 	default:
-		err = errors.New("the simulation has no batches of " + shorten(path))
+		err = errors.New("the simulated provider does not support batches for " + shorten(path))
 	}
 	if err != nil {
 		return nil, 0, err

@@ -63,7 +63,7 @@ type input struct {
 func inputs(v jsontext.Value) ([]input, error) {
 	var one string
 	if len(v) == 0 {
-		return nil, errors.New("it is missing")
+		return nil, errors.New("the field is required")
 	}
 	if v.Kind() == '"' {
 		err := json.Unmarshal(v, &one, reading)
@@ -71,7 +71,7 @@ func inputs(v jsontext.Value) ([]input, error) {
 	}
 	var list []jsontext.Value
 	if err := json.Unmarshal(v, &list, reading); err != nil || len(list) == 0 {
-		return nil, errors.New("want a text, or a list that is not empty")
+		return nil, errors.New("expected a string or a non-empty list")
 	}
 	if list[0].Kind() == '0' {
 		return []input{{strings.TrimSpace(string(v)), int64(len(list))}}, nil
@@ -87,11 +87,11 @@ func inputs(v jsontext.Value) ([]input, error) {
 		case '[':
 			var numbers []int64
 			if err := json.Unmarshal(item, &numbers, reading); err != nil || len(numbers) == 0 {
-				return nil, errors.New("want token numbers in each list")
+				return nil, errors.New("expected token numbers in each list")
 			}
 			out = append(out, input{string(item), int64(len(numbers))})
 		default:
-			return nil, errors.New("want texts or lists of token numbers")
+			return nil, errors.New("expected strings or lists of token numbers")
 		}
 	}
 	return out, nil

@@ -85,10 +85,10 @@ type Sim struct {
 func New(cfg Config) (*Sim, error) {
 	cfg.Listen = cmp.Or(cfg.Listen, "127.0.0.1:0")
 	if _, _, err := net.SplitHostPort(cfg.Listen); err != nil {
-		return nil, fmt.Errorf("read listen address %q: %w", cfg.Listen, err)
+		return nil, fmt.Errorf("the simulated provider's listen address %q is invalid: %w", cfg.Listen, err)
 	}
 	if cfg.JournalBytes < 0 || cfg.MaxBody < 0 {
-		return nil, errors.New("read bounds: JournalBytes and MaxBody must not be negative")
+		return nil, errors.New("the simulated provider's JournalBytes and MaxBody must not be negative")
 	}
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
@@ -110,12 +110,12 @@ func New(cfg Config) (*Sim, error) {
 // A Sim can be started once.
 func (s *Sim) Start(ctx context.Context) error {
 	if s.srv != nil {
-		return errors.New("start sim: already started")
+		return errors.New("the simulated provider is already running")
 	}
 	var lc net.ListenConfig
 	ln, err := lc.Listen(ctx, "tcp", s.cfg.Listen)
 	if err != nil {
-		return fmt.Errorf("listen for sim: %w", err)
+		return fmt.Errorf("cannot start the simulated provider: %w", err)
 	}
 	base, stop := context.WithCancelCause(context.Background())
 	protocols := new(http.Protocols)
@@ -144,7 +144,7 @@ func (s *Sim) Start(ctx context.Context) error {
 			serve = func(l net.Listener) error { return s.srv.ServeTLS(l, "", "") }
 		}
 		if err := serve(ln); err != nil && !errors.Is(err, http.ErrServerClosed) {
-			s.log.Error("sim stopped accepting", "error", err)
+			s.log.Error("the simulated provider stopped accepting connections", "error", err)
 		}
 	}()
 	s.log.Info("sim listening", "addr", s.Addr())
@@ -177,7 +177,7 @@ func (s *Sim) Stop(ctx context.Context) error {
 	err := s.srv.Shutdown(ctx)
 	if err != nil {
 		s.srv.Close()
-		err = fmt.Errorf("stop sim: %w", err)
+		err = fmt.Errorf("cannot stop the simulated provider: %w", err)
 	}
 	<-s.done
 	s.sockets.Wait()

@@ -36,7 +36,7 @@ func ReadAccount(rt Route, body []byte, e *Envelope) error {
 	case BodyAny:
 		return nil
 	case BodyForm:
-		return contentType("this request must be multipart/form-data")
+		return contentType("This endpoint requires the content type multipart/form-data.")
 	}
 	s := scan.New(body)
 	defer s.Free()
@@ -61,7 +61,7 @@ func ReadAccount(rt Route, body []byte, e *Envelope) error {
 		return BadBody(err)
 	}
 	if rt.Body == BodyNone && members > 0 {
-		return &Problem{Status: 400, Code: "unexpected_body", Title: "The request body cannot be used", Detail: "this request must not have a body"}
+		return &Problem{Status: 400, Code: "unexpected_body", Title: "Invalid request body", Detail: "This endpoint does not accept a request body. Send the request without one."}
 	}
 	if rt.Named && !r.model {
 		return missingModel()
@@ -77,8 +77,8 @@ func ReadAccount(rt Route, body []byte, e *Envelope) error {
 }
 
 func missingModel() error {
-	return &Problem{Status: 400, Code: scan.CodeMissing, Title: "The request body cannot be used", Param: "model",
-		Detail: `"model" is missing; it must be a string that names the model`}
+	return &Problem{Status: 400, Code: scan.CodeMissing, Title: "Invalid request body", Param: "model",
+		Detail: `The "model" field is missing. Set it to the name of a model.`}
 }
 
 // deep reports whether a body may name models at any depth.

@@ -49,7 +49,7 @@ func BatchLines(w Wire, rt Route, data []byte, fn func(l Line, e *Envelope) erro
 		err = b.file()
 	}
 	if err == nil && b.n == 0 && !b.elsewhere {
-		return &Problem{Status: 400, Code: "empty_batch", Title: "The batch cannot be used", Detail: "the batch has no requests"}
+		return &Problem{Status: 400, Code: "empty_batch", Title: "Invalid batch", Detail: "The batch contains no requests. Add at least one."}
 	}
 	return err
 }
@@ -72,8 +72,8 @@ func (b *batch) fail(err error) error {
 		return err
 	}
 	q := *p
-	q.Title = "The batch cannot be used"
-	q.Detail = "line " + strconv.Itoa(b.n) + ": " + q.Detail
+	q.Title = "Invalid batch"
+	q.Detail = "Line " + strconv.Itoa(b.n) + " of the batch is invalid. " + q.Detail
 	return &q
 }
 
@@ -97,7 +97,7 @@ func (b *batch) file() error {
 		if len(bytes.Trim(line, " \t\r")) == 0 {
 			if len(bytes.TrimSpace(rest)) > 0 {
 				b.n++
-				return b.problem("empty_line", "", "the line is empty")
+				return b.problem("empty_line", "", "The line is empty. Remove it from the batch file.")
 			}
 			return nil
 		}
@@ -145,7 +145,7 @@ func (b *batch) addressed(line []byte, from int) error {
 		rt, ok = b.w.Match(method, "/v1"+url, "", nil)
 	}
 	if !ok || rt.Body != BodyJSON && rt.Body != BodyEither || rt.ModelIn != ModelInBody {
-		return b.problem("unknown_route", "url", "a batch cannot have requests with this method and url")
+		return b.problem("unknown_route", "url", "The request's method and url are not supported in a batch.")
 	}
 	return b.line(id, rt, line[body.Start:body.End], from+body.Start)
 }
@@ -156,7 +156,7 @@ func (b *batch) line(id string, rt Route, body []byte, from int) error {
 		return b.fail(err)
 	}
 	if b.e.Stream {
-		return b.problem("stream_in_batch", "stream", "a request of a batch cannot be a stream")
+		return b.problem("stream_in_batch", "stream", "Requests in a batch cannot use streaming. Remove the stream field.")
 	}
 	return b.fn(Line{N: b.n, ID: id, Route: rt, Body: Region{Start: from, End: from + len(body)}}, &b.e)
 }
@@ -165,7 +165,7 @@ func (b *batch) line(id string, rt Route, body []byte, from int) error {
 func (b *batch) messages() error {
 	rt, ok := b.w.Match("POST", "/v1/messages", "", nil)
 	if !ok {
-		return b.problem("unknown_route", "", "the route of messages is unknown")
+		return b.problem("unknown_route", "", "This API does not support batches of messages.")
 	}
 	s := scan.New(b.data)
 	defer s.Free()

@@ -9,10 +9,10 @@ import (
 
 // ErrBudget is returned by Rewrite if the model accepts no budget of reasoning tokens as small
 // as the change requires, and cannot answer without reasoning.
-var ErrBudget = errors.New("rewrite body: this model accepts no reasoning budget as small as this, and cannot answer without reasoning")
+var ErrBudget = errors.New("the model requires reasoning and does not accept such a small reasoning budget")
 
 // ErrNoBudget is returned by Rewrite if a budget of reasoning tokens has to be added, and the API has no field for one.
-var ErrNoBudget = errors.New("rewrite body: this request cannot have a reasoning budget")
+var ErrNoBudget = errors.New("this kind of request cannot set a reasoning budget")
 
 // followers are the members of a body that have to change together with others, or the
 // provider would refuse the request.

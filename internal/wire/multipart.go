@@ -31,7 +31,7 @@ func ReadForm(rt Route, contentType string, body []byte, e *Envelope) error {
 	e.Reset()
 	e.Model, e.Stream, e.Form = rt.Model, rt.Stream, true
 	if rt.Body != BodyForm && rt.Body != BodyEither {
-		return &Problem{Status: 415, Code: "content_type", Title: "Unsupported content type", Param: "content-type", Detail: "this request must not be a form"}
+		return &Problem{Status: 415, Code: "content_type", Title: "Unsupported content type", Param: "content-type", Detail: "This endpoint does not accept multipart forms. Check the Content-Type header."}
 	}
 	if rt.Op == OpRealtime && contentType == "application/sdp" {
 		return nil // the session was configured when its secret was created
@@ -55,12 +55,12 @@ func boundaryOf(contentType string) (string, *Problem) {
 	b := params["boundary"]
 	if err != nil || kind != "multipart/form-data" || len(params) != 1 || len(b) == 0 || len(b) > 70 {
 		return "", &Problem{Status: 415, Code: "content_type", Title: "Unsupported content type", Param: "content-type",
-			Detail: "this request must be multipart/form-data with one boundary of 1 to 70 characters and no other parameter"}
+			Detail: "The Content-Type must be multipart/form-data with one boundary of 1 to 70 characters and no other parameter."}
 	}
 	for i := range len(b) {
 		if c := b[i]; !alnum(c) && strings.IndexByte("'()+_,-./:=?", c) < 0 {
 			return "", &Problem{Status: 415, Code: "content_type", Title: "Unsupported content type", Param: "content-type",
-				Detail: "the boundary may have letters, digits and '()+_,-./:=? (RFC 2046)"}
+				Detail: "The multipart boundary may contain only letters, digits and '()+_,-./:=? (RFC 2046)."}
 		}
 	}
 	return b, nil
@@ -94,7 +94,11 @@ type form struct {
 
 // bad returns the error for an invalid form.
 func (f *form) bad(param, detail string) *Problem {
-	return &Problem{Status: 400, Code: "invalid_form", Title: "The request body cannot be used", Param: param, Detail: detail}
+	subject := "The multipart form"
+	if param != "" {
+		subject = "The form field " + strconv.Quote(bound(param, shortText))
+	}
+	return &Problem{Status: 400, Code: "invalid_form", Title: "Invalid request body", Param: param, Detail: subject + " is invalid: " + detail + "."}
 }
 
 var crlf = []byte("\r\n")
@@ -109,12 +113,12 @@ func (f *form) read(boundary string) *Problem {
 		rest := b[at:]
 		if bytes.HasPrefix(rest, []byte("--")) {
 			if rest = rest[2:]; len(rest) > 0 && string(rest) != "\r\n" {
-				return f.bad("", "something follows the end of the form")
+				return f.bad("", "there is extra data after the closing boundary")
 			}
 			return nil
 		}
 		if !bytes.HasPrefix(rest, crlf) {
-			return f.bad("", "a boundary must be followed by the end of its line, or by -- at the end of the form; it may occur nowhere else")
+			return f.bad("", "a boundary must be followed by a line break, or by -- at the end of the form")
 		}
 		at += 2
 		n := bytes.Index(b[at:], delimiter)
@@ -155,25 +159,25 @@ func (f *form) read1(at, end int) *Problem {
 		switch strings.ToLower(key) {
 		case "content-disposition":
 			if disposition != "" {
-				return f.bad("", "a part has two Content-Dispositions")
+				return f.bad("", "a part has two Content-Disposition headers")
 			}
 			disposition = value
 			var ok bool
 			if name, file, ok = dispositionOf(value); !ok {
-				return f.bad("", `a part's Content-Disposition must be form-data; name="…", and may have a filename; names are plain`)
+				return f.bad("", `a part's Content-Disposition must be form-data with a plain name="…" and an optional filename`)
 			}
 		case "content-type":
 			if typed {
-				return f.bad("", "a part has two Content-Types")
+				return f.bad("", "a part has two Content-Type headers")
 			}
 			if kind, typed = value, true; strings.HasPrefix(strings.ToLower(kind), "multipart/") {
-				return f.bad("", "a part has parts of its own, which are not supported")
+				return f.bad("", "nested multipart content is not supported")
 			}
 		case "content-transfer-encoding":
-			return f.bad("", "a part has a Content-Transfer-Encoding, which is not supported: send its bytes unencoded")
+			return f.bad("", "Content-Transfer-Encoding is not supported, so send each part unencoded")
 		case "content-length":
 		default:
-			return f.bad("", "the header of a part may have Content-Disposition, Content-Type and Content-Length, and nothing else")
+			return f.bad("", "a part may have only the headers Content-Disposition, Content-Type and Content-Length")
 		}
 	}
 	if disposition == "" {
@@ -185,26 +189,26 @@ func (f *form) read1(at, end int) *Problem {
 // field handles one part.
 func (f *form) field(name, kind string, file bool, at Region) *Problem {
 	if strings.EqualFold(name, "_charset_") {
-		return f.bad(name, "a form that declares its own charset is not supported; send UTF-8")
+		return f.bad(name, "a form cannot declare its own charset, so send UTF-8 without this field")
 	}
 	base, _, _ := strings.Cut(name, "[")
 	which := slices.IndexFunc(fields[:], func(known string) bool { return strings.EqualFold(base, known) })
 	if which >= 0 && name != fields[which] {
-		return f.bad(fields[which], "a field's name differs from this one only in case or by an index; write it exactly")
+		return f.bad(fields[which], "the field name must be spelled exactly, in the same case and without an index")
 	}
 	f.noteContent(which, base, file, at)
 	if which < 0 {
 		return f.readFallbackField(base, kind, at)
 	}
 	if f.seen[which] {
-		return f.bad(name, "this field is given twice; give it once")
+		return f.bad(name, "the field may appear only once")
 	}
 	f.seen[which] = true
 	switch {
 	case which == fieldFile:
 		return nil
 	case file:
-		return f.bad(name, "this field must not be a file")
+		return f.bad(name, "the value must be text, not a file")
 	case which == fieldSession:
 		return f.session(at)
 	}
@@ -239,10 +243,10 @@ func (f *form) noteContent(which int, base string, file bool, at Region) {
 // checkText refuses a value that is not short plain text. kind is its content type.
 func (f *form) checkText(name, kind string, text []byte) *Problem {
 	if kind = strings.ToLower(strings.ReplaceAll(kind, " ", "")); kind != "" && kind != "text/plain" && kind != "text/plain;charset=utf-8" {
-		return f.bad(name, "this field must be plain text in UTF-8")
+		return f.bad(name, "the value must be plain text in UTF-8")
 	}
 	if len(text) > 512 || !utf8.Valid(text) || bytes.IndexFunc(text, func(r rune) bool { return r < ' ' || r == 0x7f }) >= 0 {
-		return f.bad(name, "this field must be at most 512 bytes of UTF-8 without control characters")
+		return f.bad(name, "the value must be at most 512 bytes of UTF-8 without control characters")
 	}
 	return nil
 }
@@ -256,7 +260,7 @@ func (f *form) set(which int, v string, at Region) *Problem {
 		case f.rt.Deployed: // the deployment counts, not this name
 			f.e.ModelAt, f.e.Misnamed = at, v != f.rt.Model
 		case v == "" || strings.TrimSpace(v) != v:
-			return f.bad(name, "the model must not be empty, or have blanks around it")
+			return f.bad(name, "the model name must not be empty or surrounded by spaces")
 		case f.rt.ModelIn == ModelInBody:
 			f.e.Model, f.e.ModelAt = v, at
 		}
@@ -264,7 +268,7 @@ func (f *form) set(which int, v string, at Region) *Problem {
 		f.e.Purpose = v
 	case fieldStream:
 		if v != "true" && v != "false" {
-			return f.bad(name, "must be true or false")
+			return f.bad(name, "the value must be true or false")
 		}
 		f.e.Stream = f.e.Stream || v == "true" && f.rt.SSE
 	case fieldChoices:
@@ -273,7 +277,7 @@ func (f *form) set(which int, v string, at Region) *Problem {
 		}
 		n, err := strconv.ParseUint(v, 10, 31)
 		if err != nil {
-			return f.bad(name, "must be a whole number, such as 1")
+			return f.bad(name, "the value must be a whole number, such as 1")
 		}
 		f.e.Choices, f.e.ChoicesAt = max(int64(n), 1), append(f.e.ChoicesAt, at)
 	case fieldUser, fieldSafety:
@@ -294,7 +298,7 @@ func (f *form) session(at Region) *Problem {
 	rt.Body, rt.ModelIn = BodyJSON, ModelInBody
 	if err := ReadAccount(rt, text, &e); err != nil {
 		p := AsProblem(err)
-		p.Param = "session"
+		p.Param, p.Detail = "session", `The form field "session" cannot be used. `+p.Detail
 		return p
 	}
 	f.e.Model, f.e.Others = e.Model, append(f.e.Others, e.Others...)

@@ -122,7 +122,9 @@ func (r *PieceReader) Done(scratch *[]byte) []Piece {
 }
 
 // Unreadable records that the data contains something that cannot be checked.
-func (r *PieceReader) Unreadable() { r.S.Fail(scan.CodeType, r.S.Offset(), "cannot be checked") }
+func (r *PieceReader) Unreadable() {
+	r.S.Fail(scan.CodeType, r.S.Offset(), "the content filter cannot check this value")
+}
 
 // Token reads a string that is not a piece; "" if the value is not a string. The result
 // aliases the data or scratch.

@@ -24,23 +24,27 @@ func BadBody(err *scan.Error) error {
 	if err == nil {
 		return nil
 	}
-	status, title := 400, "The request body cannot be used"
+	status, title := 400, "Invalid request body"
 	if err.Code == scan.CodeTooLarge {
 		status = 413
+	}
+	where := "byte " + strconv.Itoa(err.Offset)
+	if err.Path != "" {
+		where += ", in " + bound(err.Path, shortText)
 	}
 	return &Problem{
 		Status: status,
 		Code:   err.Code,
 		Title:  title,
-		Detail: err.Msg + " (at byte " + strconv.Itoa(err.Offset) + ")",
+		Detail: "The request body is invalid: " + err.Msg + " (at " + where + ").",
 		Param:  err.Path,
 	}
 }
 
 // MissingModel returns the Problem for a body that has to name its model and does not.
 func MissingModel() *Problem {
-	return &Problem{Status: 400, Code: scan.CodeMissing, Title: "The request body cannot be used", Param: "model",
-		Detail: `"model" is missing; it must be a string that names the model`}
+	return &Problem{Status: 400, Code: scan.CodeMissing, Title: "Invalid request body", Param: "model",
+		Detail: `The "model" field is missing. Set it to the name of a model.`}
 }
 
 // AsProblem returns the Problem in err's chain, or nil.
@@ -65,46 +69,41 @@ func (p *Problem) Message() string {
 		}
 	}
 	if p.CorrectionID != "" {
-		what := cmp.Or(p.Command, p.Kind)
-		if p.Scope != "" {
-			what = join(what, ": ", bound(p.Scope, shortText))
-		}
-		if what != "" {
-			what = " (" + what + ")"
-		}
-		say("Refused by correction ", bound(p.CorrectionID, shortText), what, ".")
-		if p.Reason != "" {
+		say(sentence(cmp.Or(p.Detail, "This request was refused.")))
+		if p.Reason != "" && p.Reason != p.Detail {
 			say("Reason: ", sentence(p.Reason))
 		}
-		if p.Detail != "" && p.Detail != p.Reason {
-			say(sentence(p.Detail))
+		scope := ""
+		if p.Scope != "" && !p.Unscoped {
+			scope = " for " + bound(p.Scope, shortText)
 		}
+		say("The service's operator set this restriction (correction ", bound(p.CorrectionID, shortText), ")", scope, ".")
 		if !p.EndsAt.IsZero() {
-			say("The correction is set to end at ", timeText(p.EndsAt), ".")
+			say("The restriction is scheduled to end at ", timeText(p.EndsAt), ".")
 		} else if !p.ReviewBy.IsZero() {
-			say("It will be reviewed by ", timeText(p.ReviewBy), ".")
+			say("The restriction will be reviewed by ", timeText(p.ReviewBy), ".")
 		}
 		if p.Fallback != "" {
-			say("The model ", bound(p.Fallback, shortText), " may serve instead.")
+			say("You can try the model ", bound(p.Fallback, shortText), " instead.")
 		}
 	} else {
-		say(sentence(join(p.Param, ": ", cmp.Or(p.Detail, p.Title, p.Code))))
+		say(sentence(cmp.Or(p.Detail, p.Title, p.Code)))
 	}
 	switch {
 	case p.RetryAfter > time.Minute && !p.Retry && p.Status == 429:
-		say("The limit has room again in ", wait(p.RetryAfter), ".")
+		say("The limit will allow more requests in ", wait(p.RetryAfter), ".")
 	case p.RetryAfter > 0 && p.Retry: // else the time is only in the fields, for programs
-		say("Retry after ", strconv.FormatInt(seconds(p.RetryAfter), 10), " s.")
+		say("Retry after ", formatCount(int(seconds(p.RetryAfter)), "second"), ".")
 	case p.Varies && !p.Retry:
 	case p.CorrectionID != "" && !p.Retry:
 		say("Retrying now will not help.")
 	case p.CorrectionID != "":
-		say("The same call can be made again now.")
+		say("You can send the same request again now.")
 	}
 	if p.AppealURL != "" {
-		say("Appeal: ", p.AppealURL)
+		say("To appeal, visit ", p.AppealURL)
 	} else if p.NoticeURL != "" {
-		say("More: ", p.NoticeURL)
+		say("For more information, see ", p.NoticeURL)
 	}
 	return b.String()
 }
@@ -168,9 +167,20 @@ func seconds(d time.Duration) int64 { return int64((d + time.Second - 1) / time.
 func wait(d time.Duration) string {
 	minutes := int((d + time.Minute - 1) / time.Minute)
 	if minutes < 120 {
-		return strconv.Itoa(minutes) + " min"
+		return formatCount(minutes, "minute")
 	}
-	return strconv.Itoa(minutes/60) + " h " + strconv.Itoa(minutes%60) + " min"
+	if minutes%60 == 0 {
+		return formatCount(minutes/60, "hour")
+	}
+	return formatCount(minutes/60, "hour") + " and " + formatCount(minutes%60, "minute")
+}
+
+// formatCount writes a number with its unit, in the singular or the plural.
+func formatCount(n int, unit string) string {
+	if n != 1 {
+		unit += "s"
+	}
+	return strconv.Itoa(n) + " " + unit
 }
 
 func timeText(t time.Time) string {
@@ -185,13 +195,6 @@ func bound(s string, limit int) string {
 		return s
 	}
 	return strings.ToValidUTF8(s[:limit], "") + "…"
-}
-
-func join(a, sep, b string) string {
-	if a == "" || b == "" {
-		return a + b
-	}
-	return a + sep + b
 }
 
 // sentence adds a full stop to s if it does not end with punctuation.

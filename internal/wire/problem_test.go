@@ -26,7 +26,7 @@ func TestMessageSaysEverything(t *testing.T) {
 	if p.Retry = false; strings.Contains(p.Message(), "Retry after") || !strings.Contains(p.Message(), "will not help") {
 		t.Errorf("it asks for a retry that it forbids: %s", p.Message())
 	}
-	plain := &wire.Problem{Status: 400, Code: "wrong_type", Title: "The request body cannot be used", Param: "stream", Detail: `"stream" must be true or false`}
+	plain := &wire.Problem{Status: 400, Code: "wrong_type", Title: "Invalid request body", Param: "stream", Detail: `"stream" must be true or false`}
 	if got, want := plain.Message(), `stream: "stream" must be true or false.`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}

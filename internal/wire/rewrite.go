@@ -10,11 +10,11 @@ import (
 )
 
 // ErrNoBound is returned by Rewrite for a body that has no output limit and cannot have one.
-var ErrNoBound = errors.New("rewrite body: this request cannot have an output limit")
+var ErrNoBound = errors.New("this kind of request cannot set an output limit")
 
 // ErrKept is returned by Rewrite for features or tools that cannot be removed from a body, or
 // not all at once.
-var ErrKept = errors.New("rewrite body: this request does not work without what should be removed")
+var ErrKept = errors.New("the disabled feature cannot be removed from this request")
 
 // MinThinking is the smallest budget of reasoning tokens that Anthropic accepts.
 const MinThinking = 1024
@@ -88,7 +88,7 @@ var Unchanged = Change{Temperature: -1}
 // members are first in their object.
 func Rewrite(dst, body []byte, e *Envelope, c *Change) ([]byte, error) {
 	if c.OutputTokens < 0 || c.Choices < 0 {
-		return dst, fmt.Errorf("rewrite body: a limit is negative: %d output tokens, %d choices", c.OutputTokens, c.Choices)
+		return dst, fmt.Errorf("cannot apply a negative limit to the request (%d output tokens, %d choices)", c.OutputTokens, c.Choices)
 	}
 	if c.OutputTokens > 0 && len(e.MaxAt) == 0 && e.MaxNull.End == 0 && e.InsertKey == "" {
 		return dst, ErrNoBound

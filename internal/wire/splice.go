@@ -10,7 +10,7 @@ import (
 	"andon/correction"
 )
 
-var errOtherBody = errors.New("rewrite body: the envelope was not read from this body")
+var errOtherBody = errors.New("cannot rewrite the request, because its parsed fields belong to a different body")
 
 // rewriting is one run of Rewrite. All changes are collected first, then sorted, then applied.
 type rewriting struct {

@@ -9,8 +9,8 @@ import (
 
 // Reasons why tools cannot be removed from a body. Both wrap ErrKept.
 var (
-	ErrOnlyTool = fmt.Errorf("%w: it offers no other tool", ErrKept)
-	ErrChosen   = fmt.Errorf("%w: the model must call it", ErrKept)
+	ErrOnlyTool = fmt.Errorf("%w, because the request offers no other tool", ErrKept)
+	ErrChosen   = fmt.Errorf("%w, because the request requires the model to call the tool", ErrKept)
 )
 
 // Without returns which features a request uses, and which names and types of tools it offers,

@@ -279,8 +279,8 @@ type Problem struct {
 	CorrectionID string
 	Corrections  []string // all corrections that led to the decision
 	Kind         string
-	Command      string // that makes such a correction, such as "block"; the message has it instead of Kind
 	Scope        string // human-readable scope, public part only
+	Unscoped     bool   // the correction applies to all requests, so the message omits Scope
 	Reason       string // the public reason
 	ReviewBy     time.Time
 	EndsAt       time.Time // when the correction is set to end; the message has it instead of ReviewBy

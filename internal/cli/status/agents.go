@@ -13,47 +13,50 @@ import (
 )
 
 func (c *command) agentsCmd() *cobra.Command {
-	return term.Group("agents", "Sessions of agents, and which started which", c.agentsListCmd(), c.agentsShowCmd())
+	return term.Group("agents", "Inspect agent sessions and the sessions that they started", c.agentsListCmd(), c.agentsShowCmd())
 }
 
 func (c *command) agentsListCmd() *cobra.Command {
 	var org, key string
 	limit := 50
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the sessions that no other has started, the most recently active first (to the minute)", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List top-level agent sessions, most recently active first", Args: cobra.NoArgs,
+		Long: `List the agent sessions that no other session started, so that you can find an agent to stop.
+Callers name their session in the andon-session header. Sessions are kept for 7 days, and activity
+times can be up to a minute behind.`,
 		Example: "  andon callers sessions list --org acme",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{"org": {org}, "key": {key}, "limit": {strconv.Itoa(limit)}}
 			return term.Show(c.Command, cmd, "/agents?"+q.Encode(), func(l *api.AgentList) error {
 				if len(l.Agents) == 0 {
-					c.Printf("no gateway has reported such a session; callers name theirs with the header andon-session\n")
+					c.Printf("No agent sessions found. Callers identify a session by sending the andon-session header.\n")
 				} else {
 					c.printAgents(l.Agents)
 				}
 				if l.Total > len(l.Agents) {
-					c.Printf("%d of %s; --limit N shows more, up to 500\n", len(l.Agents), term.Number(int64(l.Total)))
+					c.Printf("Showing %d of %s sessions. Use --limit to show up to 500.\n", len(l.Agents), term.Number(int64(l.Total)))
 				}
 				c.printUnknown(l.Unknown)
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringVar(&org, "org", "", "only of this organisation")
-	cmd.Flags().StringVar(&key, "key", "", "only of this key")
-	cmd.Flags().IntVar(&limit, "limit", limit, "how many, up to 500")
+	cmd.Flags().StringVar(&org, "org", "", "show only sessions of this organization")
+	cmd.Flags().StringVar(&key, "key", "", "show only sessions of the API key with this ID")
+	cmd.Flags().IntVar(&limit, "limit", limit, "maximum number of sessions to show, up to 500")
 	return cmd
 }
 
 func (c *command) agentsShowCmd() *cobra.Command {
 	var org string
 	cmd := &cobra.Command{
-		Use: "show NAME", Short: "Show a session with all that it started", Args: cobra.ExactArgs(1),
+		Use: "show NAME", Short: "Show an agent session and all sessions that it started", Args: cobra.ExactArgs(1),
 		Example: "  andon callers sessions show run-17",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/agents/"+url.PathEscape(args[0])+"?org="+url.QueryEscape(org), func(t *api.AgentTree) error {
 				c.printAgents(t.Sessions)
 				if t.More > 0 {
-					c.Printf("and %s\n", term.Plural(int64(t.More), "more session"))
+					c.Printf("The list omits %s.\n", term.Plural(int64(t.More), "more session"))
 				}
 				c.printUnknown(t.Unknown)
 				for _, s := range t.Sessions {
@@ -65,13 +68,13 @@ func (c *command) agentsShowCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&org, "org", "", "only of this organisation")
+	cmd.Flags().StringVar(&org, "org", "", "look for the session only in this organization")
 	return cmd
 }
 
 func (c *command) printAgents(all []api.Agent) {
 	const deepest = 20
-	rows := [][]string{{"SESSION", "ORG", "KEY", "MODEL", "LAST", "STARTED", "RESPONSES", ""}}
+	rows := [][]string{{"SESSION", "ORG", "KEY", "MODEL", "LAST ACTIVE", "SUBSESSIONS", "RESPONSES", "CORRECTIONS"}}
 	for _, s := range all {
 		name := term.Tidy(s.ID)
 		if s.Depth > 0 {
@@ -81,13 +84,13 @@ func (c *command) printAgents(all []api.Agent) {
 			strconv.Itoa(s.Started), strconv.Itoa(s.Responses), strings.Join(s.Corrections, " ")})
 	}
 	term.Table(c.Stdout, rows)
-	c.Printf("LAST and the order can be a minute behind\n")
+	c.Printf("Activity times and the sort order can be up to a minute behind.\n")
 }
 
 // printTop says who started the session at the top of a tree, and how to stop it.
 func (c *command) printTop(s *api.Agent) {
 	if len(s.Parents) > 0 {
-		c.Printf("started by %s\n", term.Tidy(strings.Join(s.Parents, ", ")))
+		c.Printf("This session was started by %s.\n", term.Tidy(strings.Join(s.Parents, ", ")))
 	}
 	if len(s.Corrections) > 0 {
 		return
@@ -96,11 +99,11 @@ func (c *command) printTop(s *api.Agent) {
 	if s.Org != "" {
 		stop = append(stop, words.Flag("org", s.Org)...)
 	}
-	c.Printf("to end it and all below it: %s\n", words.Command(append(stop, "--reason", "stop the agent")...))
+	c.Printf("To stop this session and all sessions that it started, run: %s\n", words.Command(append(stop, "--reason", "stop the agent")...))
 }
 
 func (c *command) printUnknown(what []string) {
 	for _, text := range what {
-		c.Printf("not known: %s\n", term.Tidy(text))
+		c.Printf("warning: %s\n", term.Tidy(text))
 	}
 }

@@ -59,13 +59,13 @@ func ackWords(data []byte) string {
 	}
 	switch a.Phase {
 	case order.PhaseEnforcing:
-		text := fmt.Sprintf("%s enforces revision %d", a.Gateway, a.Revision)
+		text := fmt.Sprintf("%s now enforces policy revision %d", a.Gateway, a.Revision)
 		if a.Cut > 0 {
-			text += ", cut " + term.Plural(int64(a.Cut), "running request")
+			text += " and interrupted " + term.Plural(int64(a.Cut), "running request")
 		}
 		return text
 	case order.PhaseRefused:
-		return fmt.Sprintf("%s REFUSED revision %d: %s", a.Gateway, a.Revision, a.Error)
+		return fmt.Sprintf("%s REFUSED policy revision %d: %s", a.Gateway, a.Revision, a.Error)
 	}
 	return "" // accepted: enforcing follows
 }
@@ -82,9 +82,9 @@ func (v *watchView) pointWords(data []byte) string {
 		return ""
 	}
 	v.states[p.Name] = now
-	text := fmt.Sprintf("%s is %s at revision %d", p.Name, p.State, p.Revision)
+	text := fmt.Sprintf("%s is %s at policy revision %d", p.Name, p.State, p.Revision)
 	if p.State == "stale" {
-		text += ": its lease has run out, and it enforces its last order, except for models with on_stale refuse or fallback"
+		text += ". The gateway has lost contact and keeps its last policy, except for models whose on_stale setting is refuse or fallback"
 	}
 	if p.Error != "" {
 		text += ": " + p.Error

@@ -16,14 +16,14 @@ import (
 
 func (c *command) explainCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "explain [REQUEST | user=NAME…]", Short: "What became of a request, or what holds a caller",
-		Long: `What became of a request, and why it was refused, cut or changed. REQUEST is the
-andon-request-id of the answer. It asks all connected gateways, and names those that did not
-answer.
+		Use: "explain [REQUEST | user=NAME…]", Short: "Explain what happened to a request, or what restricts a caller",
+		Long: `Find out why a request was refused, interrupted or changed. REQUEST is the value of the
+andon-request-id response header. Andon asks all connected gateways, and lists any that did not
+respond.
 
-Or what holds a caller, on which model: name the caller by user, org, key, app, tier, ip or
-another condition of corrections. It decides as a gateway would now. Whatever keys tell about
-the caller is added to what you give.`,
+To see which corrections apply to a caller on each model, describe the caller with conditions such
+as user=, org=, key=, app=, tier= or ip=. Andon adds what it knows from the caller's API keys, and
+shows what a gateway would decide right now.`,
 		Example: `  andon explain r-0a1b2c3d-1
   andon explain user=mallory
   andon explain org=acme app=support-bot model=sim-large`,
@@ -32,17 +32,17 @@ the caller is added to what you give.`,
 				return c.explainCaller(cmd, args)
 			}
 			if len(args) != 1 {
-				return term.Usagef("andon explain r-0a1b2c3d-1, or andon explain user=mallory", "give the id of a request, or say who calls")
+				return term.Usagef("andon explain r-0a1b2c3d-1", "Specify one request ID, or describe a caller with a condition such as user=NAME.")
 			}
 			if a := args[0]; !strings.HasPrefix(a, "r-") {
-				return term.Usagef("andon explain "+term.Conditions(a, "user", "org", "key"), "%q is not the id of a request, such as r-0a1b2c3d-1", a)
+				return term.Usagef("andon explain "+term.Conditions(a, "user", "org", "key"), "%q is not a request ID, such as r-0a1b2c3d-1. To look up a caller, say whether it is a user, organization or API key.", a)
 			}
 			return term.Show(c.Command, cmd, "/requests/"+url.PathEscape(args[0]), func(e *api.Request) error {
 				for _, d := range e.Decisions {
 					c.printDecision(&d)
 				}
 				if len(e.Silent) > 0 {
-					c.Printf("  not answered by %s\n", c.Cut(strings.Join(e.Silent, ", "), 200))
+					c.Printf("warning: The result may be incomplete, because these gateways did not respond: %s.\n", c.Cut(strings.Join(e.Silent, ", "), 200))
 				}
 				if len(e.Corrections) > 0 {
 					c.Printf("\n")
@@ -66,29 +66,22 @@ func (c *command) printDecision(d *order.Decision) {
 		what += " after its response began with " + status
 	}
 	c.Printf("%s  %s\n", d.RequestID, what)
-	c.Printf("  at %s (%s) on %s", d.At.UTC().Format("2006-01-02T15:04:05.000Z"), term.Until(d.At, c.Now()), d.Gateway)
+	term.Row(c.Command, "Time", d.At.UTC().Format("2006-01-02T15:04:05.000Z")+" ("+term.Until(d.At, c.Now())+")")
+	gateway := d.Gateway
 	if d.Revision > 0 { // else it is recalled from the record
-		c.Printf(" under revision %d", d.Revision)
+		gateway += ", policy revision " + strconv.FormatUint(d.Revision, 10)
 	}
-	c.Printf("\n")
-	who := []string{"model " + d.Model}
-	if d.API != "" {
-		who = slices.Insert(who, 0, d.API)
-	}
+	term.Row(c.Command, "Gateway", gateway)
+	term.Row(c.Command, "API", d.API)
+	term.Row(c.Command, "Model", d.Model)
 	served := d.ServedBy
 	if served == d.Model || d.Action == "refused" { // then it says nothing, or what was not
 		served = ""
 	}
-	for _, p := range [][2]string{{"org", d.Org}, {"key", d.Key}, {"user", order.Pseudonym(d.User)}, {"served by", served}} {
-		if p[1] != "" {
-			who = append(who, p[0]+" "+p[1])
-		}
-	}
-	c.Printf("  %s\n", strings.Join(who, ", "))
-	if len(d.Corrections) > 0 {
-		c.Printf("  because of %s\n", strings.Join(d.Corrections, ", "))
-	}
-	if d.Detail != "" {
-		c.Printf("  %s\n", c.Cut(d.Detail, 600))
-	}
+	term.Row(c.Command, "Served by", served)
+	term.Row(c.Command, "Organization", d.Org)
+	term.Row(c.Command, "API key", d.Key)
+	term.Row(c.Command, "User", order.Pseudonym(d.User))
+	term.Row(c.Command, "Corrections", strings.Join(d.Corrections, ", "))
+	term.Row(c.Command, "Details", c.Cut(d.Detail, 600))
 }

@@ -26,7 +26,7 @@ const (
 func (c *command) callerAmong(args []string) (who correction.Scope, err error) {
 	for _, a := range args {
 		if name, is := strings.CutPrefix(a, "user="); is && len(term.SplitList(strings.Trim(name, ", "))) > 1 { // a caller has one user
-			fmt.Fprintf(term.Clean(c.Stderr), "warning: %q is taken as one name; for several users, ask for each\n", name)
+			fmt.Fprintf(term.Clean(c.Stderr), "warning: %q is treated as one user name. To check several users, run the command once for each.\n", name)
 			who.Users = append(who.Users, name)
 			continue
 		}
@@ -48,24 +48,24 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 		return err
 	}
 	if who.Has(notOfCallers) {
-		return term.Usagef("andon explain user=mallory", "a tool, list or version does not name a caller")
+		return term.Usagef("andon explain user=mallory", "A tool, list or version does not identify a caller. Use a condition such as user=, org= or key=.")
 	}
 	q := url.Values{}
 	for d := range correction.AllDims.Each() {
 		name, values := strings.ReplaceAll(d.Flag(), "-", "_"), *who.Values(d)
 		if len(values) > 1 && d&repeatable == 0 {
-			return term.Usagef(words.Command("explain", words.Condition(name, values[0])), "%d values for %s: a caller has one; ask for each", len(values), name)
+			return term.Usagef(words.Command("explain", words.Condition(name, values[0])), "You gave %d values for %s, but a caller has only one. Run the command once for each value.", len(values), name)
 		}
 		for _, v := range values {
 			q.Add(name, v)
 		}
 	}
 	return term.Show(c.Command, cmd, "/explain?"+q.Encode(), func(e *api.Explanation) error {
-		c.Printf("%s\n", callerWords(&e.Caller))
+		c.Printf("Current access for %s:\n", callerWords(&e.Caller))
 		for _, n := range e.Notes {
 			c.Printf("note: %s\n", n)
 		}
-		rows := [][]string{{"MODEL", "NOW", "BECAUSE OF"}}
+		rows := [][]string{{"MODEL", "OUTCOME", "CORRECTIONS"}}
 		for i := range e.Models {
 			now, ids := outcomeOf(e, &e.Models[i])
 			rows = append(rows, []string{modelWords(e.Models, i), now, term.Dash(strings.Join(ids, " "))})
@@ -76,10 +76,10 @@ func (c *command) explainCaller(cmd *cobra.Command, args []string) error {
 		}
 		for _, d := range e.Depends {
 			if inStages(e.Corrections, d.ID) {
-				c.Printf("%s is suspended for some calls by a restoration in stages: whether it applies depends on the %s\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
+				c.Printf("Correction %s is being lifted in stages, so whether it applies depends on the %s.\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
 				continue
 			}
-			c.Printf("%s may hold them, too: it depends on the %s\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
+			c.Printf("Correction %s may also apply to this caller, depending on the %s.\n", d.ID, strings.Join(dimensionWords(d.On), " and the "))
 		}
 		if len(e.Corrections) > 0 {
 			c.Printf("\n")
@@ -102,7 +102,7 @@ func modelWords(models []api.ExplainedModel, i int) string {
 
 // outcomeOf says what becomes of a caller's requests to a model, and which corrections cause that.
 func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []string) {
-	now = map[string]string{"restricted": "served, but some requests are changed or refused", "fallback": m.By + " answers instead"}[m.Outcome]
+	now = map[string]string{"restricted": "served, but some requests are changed or refused", "fallback": m.By + " responds instead"}[m.Outcome]
 	now = cmp.Or(now, m.Outcome)
 	ids = m.Refuse
 	if len(ids) == 0 {
@@ -154,9 +154,9 @@ func besideRefusal(models []api.ExplainedModel) (ids []string) {
 // besideWords introduces the corrections that besideRefusal returns.
 func besideWords(models []api.ExplainedModel) string {
 	if slices.ContainsFunc(models, func(m api.ExplainedModel) bool { return m.Outcome == "refused" }) {
-		return "not a cause of the refusal, but applied to requests that are served"
+		return "These corrections do not cause the refusal, but apply to requests that are served"
 	}
-	return "also in force for the model or its fallback"
+	return "These corrections also apply to the model or its fallback"
 }
 
 // inStages reports whether a restoration has given a correction back to some callers.
@@ -182,7 +182,7 @@ func callerWords(w *api.ExplainedCaller) string {
 // dimensionWords names dimensions of a scope in the singular.
 func dimensionWords(names []string) (out []string) {
 	for _, name := range names {
-		word := map[string]string{"countries": "country", "ips": "address", "use_cases": "use that a request declares", "tools": "tools that a request offers"}[name]
+		word := map[string]string{"countries": "country", "ips": "address", "use_cases": "use case that a request declares", "tools": "tools that a request offers"}[name]
 		if word == "" {
 			word = strings.TrimSuffix(name, "s")
 		}

@@ -14,31 +14,39 @@ import (
 func (c *command) revokeCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "revoke NAME --reason TEXT", Short: "Shut a gateway out: its credential ends, and it gets no more orders", Args: term.Exactly(1),
+		Use: "revoke NAME --reason TEXT", Short: "Revoke a gateway's credential so that it gets no more updates", Args: term.Exactly(1),
+		Long: `Disconnect a lost or compromised gateway by revoking its credential and its unused join tokens.
+
+This does not shut the gateway down. It keeps serving requests under its last policy. Once its
+lease expires, each model follows its on_stale setting.`,
+		Example: `  andon gateways revoke gw-2 --reason "the machine was lost"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "the machine was lost"); err != nil {
 				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/points/"+url.PathEscape(args[0])+"/revoke", map[string]string{"reason": reason}, func(cr *api.Credential) error {
 				if cr.ID == "" {
-					c.Printf("%s  had only open join tokens; they are revoked\n", args[0])
+					c.Printf("Revoked the unused join tokens of gateway %s. The gateway had no credential to revoke.\n", args[0])
 					return nil
 				}
-				c.Printf("%s  %s  %s\nit gets no more orders and no lease: it keeps enforcing its last order, except for models with on_stale refuse or fallback once its lease has run out (andon gateways)\nundo: andon gateways join-tokens create --gateway %s, and let it join again\n", cr.Gateway, cr.ID, cr.State, cr.Gateway)
+				c.Printf("Revoked credential %s of gateway %s. The gateway gets no more policy updates until it joins again with a new token.\n", cr.ID, cr.Gateway)
+				c.Printf("warning: The gateway keeps serving requests under its last policy. Once its lease expires, each model follows its on_stale setting.\n")
+				c.Printf("undo: andon gateways join-tokens create --gateway %s\n", cr.Gateway)
 				return nil
 			})
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why")
+	term.RequireReason(cmd.Flags(), &reason, "reason for revoking the credential, for the audit log")
 	return cmd
 }
 
 // credentialsCmd lists the credentials of gateways.
 func (c *command) credentialsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "credentials", Short: "The credentials of gateways that joined", Args: cobra.NoArgs,
+		Use: "credentials", Short: "List the credentials of gateways that have joined", Args: cobra.NoArgs,
+		Example: "  andon gateways credentials",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/credentials?limit=1000", "credentials", "", []string{"ID", "GATEWAY", "STATE", "ENDS", "ISSUED", "RENEWED", "REASON"}, func(cr *api.Credential) []string {
+			return term.List(c.Command, cmd, "/credentials?limit=1000", "credentials", "", []string{"ID", "GATEWAY", "STATE", "EXPIRES", "ISSUED", "RENEWED", "REASON"}, func(cr *api.Credential) []string {
 				return []string{cr.ID, cr.Gateway, cr.State, term.Until(cr.ExpiresAt, c.Now()), term.Until(cr.IssuedAt, c.Now()), term.Until(cr.RenewedAt, c.Now()), c.Cut(cr.Reason, 40)}
 			})
 		},

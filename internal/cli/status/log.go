@@ -16,9 +16,9 @@ func (c *command) logCmd() *cobra.Command {
 	var by, kind, since, words string
 	limit := 50
 	cmd := &cobra.Command{
-		Use: "log", Short: "Who did what, the newest first", Args: term.NoneBelow,
+		Use: "log", Short: "Show the audit log of who did what, newest first", Args: term.NoneBelow,
 		Example: `  andon ledger log --since 12h
-  andon ledger log --by ann --type correction`,
+  andon ledger log --by oncall-1 --type correction`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := c.Operator(cmd.Context(), "--by", by); err != nil {
 				return err
@@ -33,29 +33,29 @@ func (c *command) logCmd() *cobra.Command {
 			}
 			return term.Show(c.Command, cmd, "/log?"+q.Encode(), func(l *api.Log) error {
 				if len(l.Entries) == 0 {
-					c.Printf("nothing was done\n")
+					c.Printf("No matching entries were found in the audit log.\n")
 					return nil
 				}
-				rows := [][]string{{"ENTRY", "WHEN", "WHO", "INCIDENT", "WHAT"}}
+				rows := [][]string{{"ENTRY", "TIME", "ACTOR", "INCIDENT", "EVENT"}}
 				for _, e := range l.Entries {
 					who, what := e.Name, e.Text
 					who = cmp.Or(who, e.Actor)
-					what = cmp.Or(what, e.Type+" (you may not see what it says)")
+					what = cmp.Or(what, e.Type+" (you do not have permission to see the details)")
 					rows = append(rows, []string{strconv.FormatUint(e.Seq, 10), e.At.In(c.Now().Location()).Format("2006-01-02 15:04:05"), who, term.Dash(strings.Join(e.Incidents, " ")), c.Cut(what, 160)})
 				}
 				term.Table(c.Stdout, rows)
 				if l.Next != "" {
-					c.Printf("there is more: --limit N, up to 500\n")
+					c.Printf("There are more entries. Use --limit to show up to 500.\n")
 				}
 				return nil
 			})
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&by, "by", "", "only what this operator did, by name or id")
-	f.StringVar(&kind, "type", "", "only entries of this type, such as correction or correction.lifted")
-	f.StringVarP(&words, "search", "q", "", "only entries that contain these `words`")
-	f.StringVar(&since, "since", "", "only events since this time, such as 12h or \"yesterday 18:00\"")
-	f.IntVar(&limit, "limit", limit, "how many, up to 500")
+	f.StringVar(&by, "by", "", "show only actions of the operator with this name or ID")
+	f.StringVar(&kind, "type", "", "show only entries of this type, such as correction or correction.lifted")
+	f.StringVarP(&words, "search", "q", "", "show only entries that contain these `words`")
+	f.StringVar(&since, "since", "", "show only entries since this time, such as 12h or \"yesterday 18:00\"")
+	f.IntVar(&limit, "limit", limit, "maximum number of entries to show, up to 500")
 	return cmd
 }

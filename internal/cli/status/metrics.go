@@ -21,16 +21,27 @@ func (c *command) metricsCmd() *cobra.Command {
 	var exercises bool
 	cmd := &cobra.Command{
 		Use: "metrics [NAME]", Short: "Show how fast and how well incidents were handled", Args: cobra.ArbitraryArgs, ValidArgs: metricNames,
-		Long: `Show the times to detect, triage, decide, take effect, verify and restore, the exposure, and wrong
-restrictions. They are computed from the ledger. With a name, show its definition and its largest
-values: ` + term.Either(metricNames) + ".",
+		Long: `Measure how quickly your team responds to incidents, and how many restrictions were unjustified.
+Give the NAME of a metric to see its full definition and its ten largest values.
+
+  detect    from the start of an incident until an operator assesses it
+  triage    from the opening of a case until an operator assesses, closes or acts on it
+  decide    from detection until the command for the first restriction
+  effect    from a command until the last connected gateway enforces the restriction
+  verify    from a command until all gateways confirm it, or it first affects a request
+  restore   from the start of an incident's first restriction until its last one ends
+  exposure  matching requests served between the first signal and the first restriction
+
+The figures come from the audit log and cover the incidents that you may see, except those closed
+as tests. Pending and unknown values do not count toward the percentiles. Set the thresholds under
+control.thresholds in the configuration.`,
 		Example: "  andon incidents metrics --since 30d\n  andon incidents metrics triage\n  andon incidents metrics --exercises",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 0 && (args[0] == "ls" || args[0] == "show") {
+			if len(args) > 0 && slices.Contains([]string{"ls", "list", "show"}, args[0]) {
 				args = args[1:]
 			}
 			if len(args) > 1 || len(args) == 1 && !slices.Contains(metricNames, args[0]) {
-				return term.Usagef("andon incidents metrics triage", "%q is not a metric; there are %s", strings.Join(args, " "), strings.Join(metricNames, ", "))
+				return term.Usagef("andon incidents metrics triage", "%q is not an incident response metric. Choose from %s.", strings.Join(args, " "), strings.Join(metricNames, ", "))
 			}
 			path := "/metrics"
 			if since != "" {
@@ -41,14 +52,14 @@ values: ` + term.Either(metricNames) + ".",
 				path += "?since=" + url.QueryEscape(at.Format(time.RFC3339))
 			}
 			return term.Show(c.Command, cmd, path, func(v *api.Metrics) error {
-				set, head, again := &v.Real, "real incidents", []string{"metrics"}
+				set, head, again := &v.Real, "real incidents", []string{"incidents", "metrics"}
 				if exercises {
 					set, head, again = &v.Exercises, "exercises", append(again, "--exercises")
 				}
 				if !v.Since.IsZero() {
 					head, again = head+" since "+v.Since.Format(time.RFC3339), append(again, "--since", since)
 				}
-				c.Printf("%s\n", head)
+				c.Printf("Response metrics for %s\n", head)
 				for i := range set.Distributions {
 					if d := &set.Distributions[i]; len(args) == 1 && d.Name == args[0] {
 						c.printMetric(d)
@@ -56,12 +67,12 @@ values: ` + term.Either(metricNames) + ".",
 					}
 				}
 				c.printMetrics(set)
-				c.Printf("definition and largest values: %s\n", term.QuoteAll(slices.Insert(again, 1, "detect")))
+				c.PrintNext(term.QuoteAll(slices.Insert(again, 2, "detect")))
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringVar(&since, "since", "", "only what began since then, such as 30d or 2026-11-01 (default: everything)")
+	cmd.Flags().StringVar(&since, "since", "", "include only what began after this time, such as 30d or 2026-11-01 (default: all)")
 	cmd.Flags().BoolVar(&exercises, "exercises", false, "show exercises instead of real incidents; JSON always has both")
 	return cmd
 }
@@ -84,7 +95,7 @@ func inSeconds(s float64) string {
 	return term.Span(time.Duration(min(s, 1e9) * float64(time.Second)))
 }
 
-const ownThreshold = "detect: if an incident's threat had a detect_within, OVER counts by that instead of THRESHOLD"
+const ownThreshold = "For detect, the OVER column uses the threat's detect_within from the plan, if set, instead of THRESHOLD."
 
 var metricHead = []string{"METRIC", "PER", "COUNT", "P50", "P90", "P99", "MAX", "THRESHOLD", "OVER", "PENDING", "UNKNOWN"}
 
@@ -103,16 +114,16 @@ func (c *command) printMetrics(set *api.MetricSet) {
 		rows = append(rows, metricRow(&set.Distributions[i]))
 	}
 	term.Table(c.Stdout, rows)
-	c.Printf("verify is what gateways report, not the verdict of probes; exposure is in requests\n")
+	c.Printf("The verify time is based on gateways' own reports, not on test requests. Exposure is a number of requests.\n")
 	c.Printf("%s\n", ownThreshold)
 	w := &set.Wrong
-	c.Printf("wrong restrictions: %d of %d judged", w.Wrong, w.Judged)
+	c.Printf("Unjustified restrictions: %d of %d assessed", w.Wrong, w.Judged)
 	if w.Share != nil && *w.Share > w.Threshold {
-		c.Printf(", over the threshold of %.0f %%", 100*w.Threshold)
+		c.Printf(", above the threshold of %.0f%%", 100*w.Threshold)
 	}
-	c.Printf("; %d not judged\n", w.All-w.Judged)
+	c.Printf(" (%d not assessed)\n", w.All-w.Judged)
 	if w.Wrong > 0 {
-		c.Printf("  %s: in force for %s in total, %d applied by a trigger\n", strings.Join(w.Latest, ", "), inSeconds(w.Seconds), w.Automatic)
+		c.Printf("  The latest were %s. Unjustified restrictions were active for %s in total, and triggers applied %d of them.\n", strings.Join(w.Latest, ", "), inSeconds(w.Seconds), w.Automatic)
 	}
 }
 
@@ -125,13 +136,13 @@ func (c *command) printMetric(d *api.Distribution) {
 	if len(d.Worst) == 0 {
 		return
 	}
-	rows := [][]string{{"LARGEST", "VALUE", "THRESHOLD", "NOTE"}}
+	rows := [][]string{{"ID", "VALUE", "THRESHOLD", "NOTE"}}
 	for _, x := range d.Worst {
 		if x.Pending {
 			x.Note = "pending"
 		}
 		rows = append(rows, []string{x.ID, inUnit(d, &x.Value), inUnit(d, &x.Threshold), term.Dash(x.Note)})
 	}
-	c.Printf("\n")
+	c.Printf("\nLargest values\n")
 	term.Table(c.Stdout, rows)
 }

@@ -15,15 +15,22 @@ import (
 )
 
 func (c *command) monitorsCmd() *cobra.Command {
-	return term.Group("monitors", "Guard models that score a share of the calls in the background", &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the monitors, with what they flagged and how often that was right", Args: cobra.NoArgs,
+	return term.Group("monitors", "Inspect classifiers that score sampled requests in the background", &cobra.Command{
+		Use: "ls", Aliases: []string{"list"}, Short: "List monitors with their flagged texts and precision", Args: cobra.NoArgs,
+		Long: `See what your monitors have flagged. A monitor is a classifier that scores a sample of prompts and
+responses in the background, without delaying or changing them. PRECISION is how often its closed
+cases turned out to be real problems.
+
+Each gateway queues up to 1,024 texts or 32 MiB per monitor, and drops the rest. For a text above
+64 KiB, only the first 16 KiB and the last 48 KiB are scored. Counts reset when a gateway restarts.`,
+		Example: "  andon signals monitors list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/monitors", func(l *api.MonitorList) error {
 				if len(l.Monitors) == 0 {
-					c.Printf("no connected gateway runs a monitor; give a detector in gateway.detectors a section monitor: {share: 0.1}\n")
+					c.Printf("No connected gateway runs a monitor. To score 10%% of requests in the background, add monitor: {share: 0.1} to a detector in gateway.detectors.\n")
 					return nil
 				}
-				rows := [][]string{append(monitorHead("MONITOR"), "RIGHT", "FILTER")}
+				rows := [][]string{append(monitorHead("MONITOR"), "PRECISION", "FILTER")}
 				for _, m := range l.Monitors {
 					rows = append(rows, append(monitorRow(m.Name, &m.Monitor), precision(&m), term.Dash(strings.Join(m.Filters, " "))))
 				}
@@ -33,7 +40,7 @@ func (c *command) monitorsCmd() *cobra.Command {
 			})
 		},
 	}, &cobra.Command{
-		Use: "show NAME", Short: "Show a monitor at each gateway, and how to make it a filter", Args: cobra.ExactArgs(1),
+		Use: "show NAME", Short: "Show a monitor's results per gateway and how to make it a filter", Args: cobra.ExactArgs(1),
 		Example: "  andon signals monitors show guard",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/monitors/"+url.PathEscape(args[0]), c.printMonitor)
@@ -42,35 +49,35 @@ func (c *command) monitorsCmd() *cobra.Command {
 }
 
 func (c *command) printMonitor(m *api.Monitor) error {
-	rows := [][]string{append(monitorHead("GATEWAY"), "WAITING", "")}
+	rows := [][]string{append(monitorHead("GATEWAY"), "QUEUED", "ERROR")}
 	for _, p := range m.Gateways {
 		rows = append(rows, append(monitorRow(p.Gateway, &p.Monitor), term.Number(p.Waiting), p.Error))
 	}
 	term.Table(c.Stdout, rows)
 	if len(m.Missing) > 0 {
-		c.Printf("it does not run at %s\n", strings.Join(m.Missing, ", "))
+		c.Printf("warning: This monitor does not run on these gateways: %s.\n", strings.Join(m.Missing, ", "))
 	}
 	if m.Dropped > 0 {
-		c.Printf("warning: the queue was full for %s; lower monitor.share, or give the detector more capacity\n", term.Plural(m.Dropped, "text"))
+		c.Printf("warning: The monitor skipped %s because its queue was full. Lower monitor.share, or give the classifier more capacity.\n", term.Plural(m.Dropped, "text"))
 	}
 	if m.Shortened > 0 {
-		c.Printf("of %s only the beginning and the end were scored\n", term.Plural(m.Shortened, "long text"))
+		c.Printf("The monitor scored only the beginning and the end of %s.\n", term.Plural(m.Shortened, "long text"))
 	}
-	c.Printf("closed cases that were right: %s\nits findings: andon signals list --source %s\n", precision(m), m.Source)
+	c.Printf("Precision in closed cases: %s\nTo see what the monitor flagged, run: andon signals list --source %s\n", precision(m), m.Source)
 	if len(m.Filters) > 0 {
-		c.Printf("it is a filter in %s\n", strings.Join(m.Filters, ", "))
+		c.Printf("This monitor's classifier is already used as a content filter in %s.\n", strings.Join(m.Filters, ", "))
 		return nil
 	}
-	c.Printf("what it would do as a filter: %s\nto make it one: %s\n", m.Preview, m.Promote)
+	c.Printf("To preview this monitor as a content filter, run: %s\nTo apply that filter, run: %s\n", m.Preview, m.Promote)
 	return nil
 }
 
 func monitorHead(name string) []string {
-	return []string{name, "SHARE", "SCORES", "THRESHOLD", "SCORED", "FLAGGED", "DROPPED", "FAILED"}
+	return []string{name, "SHARE", "TEXTS", "THRESHOLD", "SCORED", "FLAGGED", "DROPPED", "FAILED"}
 }
 
 func monitorRow(name string, m *order.Monitor) []string {
-	texts := map[string]string{"input": "prompts", "output": "answers", "both": "prompts, answers"}[m.Direction]
+	texts := map[string]string{"input": "prompts", "output": "responses", "both": "prompts, responses"}[m.Direction]
 	if len(m.Models) > 0 {
 		texts += " of " + strings.Join(m.Models, ", ")
 	}
@@ -79,5 +86,5 @@ func monitorRow(name string, m *order.Monitor) []string {
 
 // precision says how many closed cases were right, with a percentage from ten on.
 func precision(m *api.Monitor) string {
-	return cmp.Or(incident.Rating{Right: m.Right, Judged: m.Judged}.Says(), "none closed yet")
+	return cmp.Or(incident.Rating{Right: m.Right, Judged: m.Judged}.Says(), "no closed cases yet")
 }

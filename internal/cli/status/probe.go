@@ -17,6 +17,7 @@ import (
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/probe"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/lib/words"
 )
 
 // mostProbed is how many corrections andon corrections probe takes if none is named.
@@ -37,18 +38,27 @@ func (c *command) probeCmd() *cobra.Command {
 	var from sender
 	var here bool
 	cmd := &cobra.Command{
-		Use: "probe [ID…]", Short: "Check that corrections work, with calls through every gateway",
-		Long: `Sends calls as a caller that a correction restricts and as its neighbours, and shows the verdict for each gateway and API.
-The calls reach no provider and count nowhere. Without ids it probes the newest corrections in force.
+		Use: "probe [ID…]", Short: "Verify corrections by sending test requests through every gateway",
+		Long: `Check that corrections work. Andon sends test requests (probes) as a restricted caller and as
+similar callers who should be unaffected. Probes never reach a provider and do not count toward
+limits or traffic. Without IDs, Andon tests the 20 newest active corrections.
 
-The control plane sends them. With --from-here or --url this machine does, and sees what callers on its network see;
-that verdict is only printed. The exit code is 1 unless every verdict is effective.`,
+Each gateway and API gets a verdict. The exit code is 1 unless every verdict is effective.
+
+  effective    the correction restricts the right callers and no others
+  ineffective  a caller who should be restricted was served
+  too wide     a caller who should be unaffected was restricted
+  bypassed     a public address in your plan does not lead to one of your gateways
+  unknown      there was no response within 2 seconds, or the test was inconclusive
+
+The control plane sends the probes. Use --from-here or --url to send them from this machine and see
+what callers on its network see. Those verdicts are printed but not stored.`,
 		Example: `  andon corrections probe c-12
   andon corrections probe --from-here
   andon corrections probe c-12 --url https://api.example.com`,
 		RunE: func(cmd *cobra.Command, ids []string) error {
 			if u, err := url.Parse(from.url); from.url != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "") {
-				return term.Usagef("--url https://api.example.com", "--url: %q is not the root of a gateway", from.url)
+				return term.Usagef("andon corrections probe --url https://api.example.com", "The --url value %q is not a gateway's base URL. It must start with http:// or https:// and name a host.", from.url)
 			}
 			cl, err := c.Client()
 			if err != nil {
@@ -68,8 +78,8 @@ that verdict is only printed. The exit code is 1 unless every verdict is effecti
 			return c.probe(cmd, ids, one)
 		},
 	}
-	cmd.Flags().BoolVar(&here, "from-here", false, "send the calls from this machine, to the addresses of each gateway")
-	cmd.Flags().StringVar(&from.url, "url", "", "send the calls from this machine to this `address`, such as the public one of a surface")
+	cmd.Flags().BoolVar(&here, "from-here", false, "send the test requests from this machine to each gateway's own address")
+	cmd.Flags().StringVar(&from.url, "url", "", "send the test requests from this machine to this `address`, such as your public API URL")
 	return cmd
 }
 
@@ -114,13 +124,13 @@ func (c *command) probe(cmd *cobra.Command, ids []string, one func(context.Conte
 			return err
 		}
 	case len(ids) == 0:
-		c.Printf("no correction is in force: there is nothing to probe\n")
+		c.Printf("There are no active corrections to test.\n")
 		c.printProbed(found.Surfaces)
 	case list.Next != "":
-		c.Printf("these are the newest %d; the verdicts of the others are in: andon corrections\n", mostProbed)
+		c.Printf("Only the %d newest corrections were tested. To see the latest results of the others, run: andon corrections list\n", mostProbed)
 	}
 	if !effective {
-		return term.Exits(term.ExitFailed, "not every verdict is effective")
+		return term.Exits(term.ExitFailed, "the test requests did not confirm that every correction is effective")
 	}
 	return nil
 }
@@ -129,15 +139,16 @@ func (c *command) printVerified(id string, v *api.Verified) {
 	c.Printf("%s  %s\n", id, verifiedWords(v, time.Time{}))
 	c.printProbed(v.Points)
 	if i := slices.IndexFunc(v.Points, func(p api.VerifiedPoint) bool { return p.Via == "itself" && p.State == verdict.Effective }); i >= 0 {
-		c.Printf("a gateway that calls itself proves less. %s: %s\n", v.Points[i].Name, v.Points[i].Why)
+		c.Printf("warning: Gateway %s sent the test requests to itself, so its network path was not tested (%s).\n", v.Points[i].Name, v.Points[i].Why)
 	}
 	if v.Next != nil {
-		c.Printf("next: %s: %s\n", v.Next.Says, v.Next.Action.CommandOr(v.Next.Command))
+		c.Printf("%s.\n", strings.TrimSuffix(words.Capital(v.Next.Says), "."))
+		c.Printf("next: %s\n", v.Next.Action.CommandOr(v.Next.Command))
 	}
 }
 
 func (c *command) printProbed(points []api.VerifiedPoint) {
-	rows := [][]string{{"WHERE", "API", "VIA", "VERDICT", "IN SCOPE", "NEIGHBOURS"}}
+	rows := [][]string{{"TARGET", "API", "ROUTE", "VERDICT", "RESTRICTED CALLER", "OTHER CALLERS"}}
 	for _, p := range points {
 		p.Affected = cmp.Or(p.Affected, p.Why)
 		if p.Via == probe.ViaPublic {

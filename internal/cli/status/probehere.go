@@ -86,7 +86,7 @@ func (s *sender) probe(ctx context.Context, id string) (api.Verified, error) {
 
 // notOurs returns the verdict about the address in --url, if no known gateway signs the answer there.
 func (s *sender) notOurs(err error) api.VerifiedPoint {
-	p := api.VerifiedPoint{Name: s.url, Via: probe.ViaPublic, State: verdict.Bypassed, Why: "a gateway answers that is not connected to this control plane", At: s.now().UTC()}
+	p := api.VerifiedPoint{Name: s.url, Via: probe.ViaPublic, State: verdict.Bypassed, Why: "the address leads to a gateway that is not connected to this control plane", At: s.now().UTC()}
 	if err == nil {
 		return p
 	}
@@ -95,7 +95,7 @@ func (s *sender) notOurs(err error) api.VerifiedPoint {
 	if !errors.As(err, &other) || other.NoBackend() {
 		p.State = verdict.Unknown
 	} else if other.RequestID != "" {
-		p.State, p.Why = verdict.Unknown, "a gateway answers whose release is too old for probes"
+		p.State, p.Why = verdict.Unknown, "the address leads to a gateway whose version of Andon is too old for test requests"
 	}
 	return p
 }
@@ -129,7 +129,7 @@ func (s *sender) gateway(ctx context.Context, id, name string) ([]api.VerifiedPo
 	for i, k := range calls.Checks {
 		checks[i] = probe.Check{Wire: k.Wire, Says: k.Says}
 		if err := json.Unmarshal(k.Want, &checks[i].Want, json.RejectUnknownMembers(true)); err != nil || len(k.Calls) == 0 {
-			return unknown("this program is older than the control plane, and cannot judge its probes"), nil
+			return unknown("this CLI is too old to evaluate the control plane's test requests; upgrade the CLI"), nil
 		}
 		signed := slicesx.Map(k.Calls, func(one api.ProbeCall) call.Signed { return call.Signed(one) })
 		within, cancel := context.WithTimeout(ctx, answerWithin)
@@ -150,14 +150,14 @@ func (s *sender) gateway(ctx context.Context, id, name string) ([]api.VerifiedPo
 	return points, nil
 }
 
-var errNotOurs = errors.New("another key signs under the gateway's name")
+var errNotOurs = errors.New("the server uses the gateway's name, but signs with a different key")
 
 // address returns where a gateway signs an answer with its key: at --url, or else at one of its own addresses.
 func (s *sender) address(ctx context.Context, name string, key order.PublicKey, own []string) (string, error) {
 	if s.url != "" {
 		own = slices.Repeat([]string{s.url}, mostBackends)
 	}
-	why := errors.New("it has no address: give one with --url")
+	why := errors.New("the gateway has no known address; specify one with --url")
 	for i, at := range own {
 		here, err := call.AskHere(ctx, s.client, at)
 		switch {
@@ -168,9 +168,9 @@ func (s *sender) address(ctx context.Context, name string, key order.PublicKey, 
 		case s.url != "" && err != nil:
 			return "", errors.New(at + ": " + call.Cause(err))
 		case i == 0 && err != nil:
-			why = errors.New(at + ": " + call.Cause(err) + "; give another address with --url")
+			why = errors.New(at + ": " + call.Cause(err) + "; specify another address with --url")
 		case i == 0:
-			why = errors.New(at + ": another gateway answers there; give its own address with --url")
+			why = errors.New(at + " leads to a different gateway; specify the right address with --url")
 		}
 	}
 	return "", why

@@ -20,7 +20,9 @@ const chartWidth = 60
 func (c *command) trafficCmd() *cobra.Command {
 	since := "1h"
 	cmd := &cobra.Command{
-		Use: "traffic [MODEL]", Short: "How many requests were served, refused, cut or failed, over time", Args: cobra.MaximumNArgs(1),
+		Use: "traffic [MODEL]", Short: "Chart served, refused, interrupted and failed requests over time", Args: cobra.MaximumNArgs(1),
+		Long: `See how traffic has changed, for example after a correction. The chart has one row per model and
+outcome, and counts each request when it ends. Give a MODEL to see only that model.`,
 		Example: `  andon traffic sim-large --since 6h`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			at, err := term.Past("--since", since, c.Now())
@@ -31,7 +33,7 @@ func (c *command) trafficCmd() *cobra.Command {
 			if len(args) > 0 {
 				model := strings.TrimPrefix(args[0], "model=")
 				if name, _, isPair := strings.Cut(model, "="); isPair && term.IsDimension(name) {
-					return term.Usagef(term.QuoteAll([]string{"requests", args[0]}), "traffic is counted by model, not by %s", name)
+					return term.Usagef(term.QuoteAll([]string{"requests", args[0]}), "Traffic is charted only by model. To filter by %s, list the requests instead.", name)
 				}
 				q.Set("model", model)
 			}
@@ -42,7 +44,7 @@ func (c *command) trafficCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&since, "since", since, "from when on, such as 6h or \"yesterday 18:00\"")
+	cmd.Flags().StringVar(&since, "since", since, "start of the period, such as 6h or \"yesterday 18:00\"")
 	return cmd
 }
 
@@ -58,10 +60,11 @@ func slotFor(period time.Duration) int {
 
 func (c *command) printTraffic(t *api.Traffic) {
 	if len(t.Models) == 0 {
-		c.printNone("no request has ended since "+t.Since.Local().Format("2006-01-02 15:04:05"), t.Missing)
+		c.printNone("No requests have finished since "+t.Since.UTC().Format("2006-01-02 15:04:05 UTC")+".", t.Missing)
 		return
 	}
-	c.Printf("from %s to %s, a character for each %s\n", t.Since.Local().Format("2006-01-02 15:04:05"), t.Until.Local().Format("15:04:05"), term.Span(time.Duration(t.Slot)*time.Second))
+	c.Printf("Requests from %s to %s UTC. Each bar covers %s.\n", t.Since.UTC().Format(time.DateTime), t.Until.UTC().Format(time.TimeOnly),
+		term.Span(time.Duration(t.Slot)*time.Second))
 	worst := ""
 	for i := range t.Models {
 		m := &t.Models[i]

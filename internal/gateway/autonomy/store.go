@@ -18,7 +18,7 @@ const (
 )
 
 // ErrDamaged is returned by Restore for data that Encode did not write.
-var ErrDamaged = errors.New("the stored sessions are damaged")
+var ErrDamaged = errors.New("the file with the usage of agent sessions is damaged")
 
 // MarkChanged notes that the table has to be stored again.
 func (t *Table) MarkChanged() {

@@ -61,8 +61,8 @@ func Open(r *http.Request, w http.ResponseWriter) (*Body, *wire.Problem) {
 	b, err := Decode(given, r.Body)
 	if errors.Is(err, errUnsupported) {
 		w.Header()["Accept-Encoding"] = []string{encodings}
-		return nil, &wire.Problem{Status: http.StatusUnsupportedMediaType, Code: "encoded_body", Title: "Encoded body", Param: "content-encoding",
-			Detail: "the Content-Encoding " + strconv.QuoteToASCII(b.name[:min(len(b.name), 100)]) + " is not supported here: send one of " + encodings + ", or the body uncompressed"}
+		return nil, &wire.Problem{Status: http.StatusUnsupportedMediaType, Code: "encoded_body", Title: "Unsupported content encoding", Param: "content-encoding",
+			Detail: "The Content-Encoding " + strconv.QuoteToASCII(b.name[:min(len(b.name), 100)]) + " is not supported. Use one of " + encodings + ", or send the body uncompressed."}
 	}
 	if err != nil {
 		b.Close()
@@ -76,7 +76,7 @@ func Compresses(given []string) bool {
 	return len(given) > 1 || len(given) == 1 && given[0] != "" && !strings.EqualFold(given[0], "identity")
 }
 
-var errUnsupported = errors.New("its Content-Encoding is not one of " + encodings)
+var errUnsupported = errors.New("the Content-Encoding is not one of " + encodings)
 
 // Decode returns the body that r holds in the given Content-Encoding. After an error, the body must not be read.
 func Decode(given []string, r io.Reader) (*Body, error) {
@@ -113,8 +113,8 @@ func (b *Body) Bounded(n int) bool { return n <= freeOfRatio || int64(n) <= Most
 
 // Broken is the answer to a body that cannot be read to its end.
 func (b *Body) Broken() *wire.Problem {
-	return &wire.Problem{Status: http.StatusBadRequest, Code: "broken_body", Title: "Broken body", Param: "content-encoding",
-		Detail: "the request body is not valid " + b.name + ", which its Content-Encoding names"}
+	return &wire.Problem{Status: http.StatusBadRequest, Code: "broken_body", Title: "Invalid request body", Param: "content-encoding",
+		Detail: "The request body is not valid " + b.name + " data. Check that the Content-Encoding header matches the body."}
 }
 
 // zstds are decoders that start no goroutines.

@@ -125,13 +125,13 @@ func New(rules []Rule) (*Guard, error) {
 	for i := range g.rules {
 		r := &g.rules[i]
 		if r.Set == nil && r.Classifier == nil && r.Tools == 0 && len(r.ToolNames) == 0 {
-			return nil, fmt.Errorf("compile filter %q: it needs patterns, a classifier or tools", r.ID)
+			return nil, fmt.Errorf("filter %q needs patterns, a classifier or tools to look for", r.ID)
 		}
 		if r.Threshold == 0 {
 			r.Threshold = 0.5
 		}
 		if !(r.Threshold > 0 && r.Threshold <= 1) {
-			return nil, fmt.Errorf("compile filter %q: threshold is %v; it must be above 0 and at most 1", r.ID, r.Threshold)
+			return nil, fmt.Errorf("the threshold of filter %q is %v, but must be above 0 and at most 1", r.ID, r.Threshold)
 		}
 		if r.Set != nil {
 			g.sets = append(g.sets, i)

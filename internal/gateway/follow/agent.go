@@ -64,7 +64,7 @@ func Open(cfg Config) (*Agent, error) {
 	a := &Agent{cfg: cfg, log: cfg.Log, guard: cfg.Guard, gateway: cfg.Gateway, jobs: make(chan func(), 4096), unkept: -1,
 		resync: make(chan struct{}, 1), keys: make(chan struct{}, 1), beat: make(chan struct{}, 1), handing: make(chan struct{}, 1),
 		wake: time.NewTimer(time.Hour), stageDue: time.NewTimer(0), Stages: stage.Open(filepath.Join(cfg.Data, stagesFile), cfg.Log), lists: newListStore(cfg.Data, cfg.Log),
-		orders: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_orders_total", Help: "Orders received, by result."}, []string{"result"})}
+		orders: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_orders_total", Help: "Policy updates that the gateway has received, by result: applied, duplicate, gap (an update was missed), rollback (outdated), untrusted or refused."}, []string{"result"})}
 	a.Stages.KeepCounts(filepath.Join(cfg.Data, stageCountsFile), cfg.Boot)
 	a.Lease.end()
 	trust := cfg.Trust
@@ -81,12 +81,12 @@ func Open(cfg Config) (*Agent, error) {
 	a.lists.open(f.InForce().Lists)
 	a.synced = s.Revision > 0 || !s.IssuedAt.IsZero()
 	if err := f.Damage(); err != nil {
-		a.log.Error("stored orders are damaged", "error", err, "revision", s.Revision, "lost", f.Lost())
+		a.log.Error("the policy stored on disk is damaged", "error", err, "revision", s.Revision, "lost", f.Lost())
 		if f.Lost() {
 			// A correction may be missing. The gateway serves nothing until the control plane
 			// has sent the full state.
 			a.synced = false
-			a.trouble = "stored orders are damaged: waiting for a full state"
+			a.trouble = "the stored policy is damaged, so the gateway is waiting for a full copy from the control plane"
 		}
 	}
 	a.openWitness()
@@ -192,7 +192,7 @@ func (a *Agent) offer(signed []byte) bool {
 	case errors.Is(err, order.ErrRollback):
 		// Either the message was replayed, or the control plane was reset.
 		a.orders.WithLabelValues("rollback").Inc()
-		a.log.Warn("refused an old order", "error", err)
+		a.log.Warn("refused an outdated policy update", "error", err)
 		a.ask(a.beat)
 		return false
 	case errors.Is(err, order.ErrUntrusted):
@@ -201,7 +201,7 @@ func (a *Agent) offer(signed []byte) bool {
 		return false
 	case err != nil:
 		a.orders.WithLabelValues("refused").Inc()
-		a.log.Error("refused an order; the last good one stays in force", "error", err, "revision", a.follower.State().Revision)
+		a.log.Error("refused a policy update; the last valid policy stays active", "error", err, "revision", a.follower.State().Revision)
 		a.refuse(err)
 		return false
 	}
@@ -216,14 +216,14 @@ func (a *Agent) enforce(received time.Time) int {
 	cut, err := a.put(Ordered{State: s, Emergencies: a.follower.Emergencies(), Lists: a.lists.resolve(s.Lists, before)})
 	if err != nil {
 		a.trouble = err.Error()
-		a.log.Error("cannot put an order in force; the last good one stays in force", "error", err)
+		a.log.Error("cannot apply a policy update; the last valid policy stays active", "error", err)
 		a.refuse(err)
 		return 0
 	}
 	now := a.gateway.InForce()
 	a.lists.wanted(s.Lists, now.Lists)
 	took := time.Since(received)
-	a.log.Info("order in force", "revision", s.Revision, "corrections", now.Corrections, "cut", cut, "took", took)
+	a.log.Info("policy applied", "revision", s.Revision, "corrections", now.Corrections, "cut", cut, "took", took)
 	a.unkept, a.undone = cut, false
 	a.noteCut(s.Revision, cut)
 	a.keep(received, took)
@@ -258,7 +258,7 @@ func (a *Agent) keep(received time.Time, took time.Duration) {
 	s := a.follower.State()
 	if err := a.follower.Persist(); err != nil {
 		a.trouble = err.Error()
-		a.log.Error("an order is in force but could not be stored on disk", "revision", s.Revision, "error", err)
+		a.log.Error("the new policy is active but could not be stored on disk", "revision", s.Revision, "error", err)
 		a.refuse(err)
 		return
 	}
@@ -299,17 +299,17 @@ func (a *Agent) takeState(signed, descent []byte, received time.Time) error {
 		return err // an order arrived meanwhile: the state is requested again
 	}
 	if kept := a.follower.Kept(); a.ahead || len(kept) > 0 {
-		a.log.Error("ALARM: the control plane does not know orders that this gateway has: it was restored from a backup. They stay in force here, and are sent back to the control plane", "revision", a.follower.State().Revision)
+		a.log.Error("ALARM: the control plane was restored from a backup and lacks policy updates that this gateway has; the gateway keeps enforcing them and sends them back", "revision", a.follower.State().Revision)
 		a.ask(a.handing)
 	}
 	if errors.Is(err, order.ErrUntrusted) {
-		a.log.Warn("a full state is signed by an unknown key: requesting the key's succession", "error", err)
+		a.log.Warn("the policy is signed by an unknown key; asking the control plane for proof of a key rotation", "error", err)
 		a.ask(a.keys)
 		return err
 	}
 	if err != nil {
 		a.trouble = err.Error()
-		a.log.Error("refused a full state; the last good order stays in force", "error", err)
+		a.log.Error("refused a full copy of the policy; the last valid policy stays active", "error", err)
 		a.refuse(err)
 		return err
 	}
@@ -322,7 +322,7 @@ func (a *Agent) takeState(signed, descent []byte, received time.Time) error {
 }
 
 // errNotInForce reports that an accepted state could not be put in force.
-var errNotInForce = errors.New("the state cannot be put in force")
+var errNotInForce = errors.New("the gateway cannot apply the policy")
 
 // Emergency puts a signed emergency order in force on this gateway. It does not need the
 // control plane. It returns the order and how many running calls it has ended.
@@ -351,7 +351,7 @@ func (a *Agent) emergency(signed []byte, received time.Time) (e order.Emergency,
 	if err != nil && !errors.Is(err, order.ErrNotKept) {
 		return e, 0, err
 	}
-	a.log.Warn("emergency order", "id", e.ID, "by", e.By, "corrections", len(e.Corrections), "kept", err == nil)
+	a.log.Warn("emergency order received", "id", e.ID, "by", e.By, "corrections", len(e.Corrections), "kept", err == nil)
 	if a.synced {
 		cut = a.enforce(received)
 	}
@@ -376,16 +376,16 @@ func (a *Agent) schedule() {
 	sooner(a.Lease.until.Load() - mono)
 	if leased := !a.Lease.Over(mono); leased != a.leased {
 		if a.leased = leased; leased {
-			a.log.Info("lease renewed")
+			a.log.Info("lease renewed; the gateway is in contact with the control plane")
 		} else {
-			a.log.Warn("the lease has run out: models follow their on_stale settings")
+			a.log.Warn("lost contact with the control plane for longer than the lease; each model now follows its on_stale setting")
 		}
 	}
 	a.wake.Reset(next + time.Millisecond)
 }
 
 // errUndone reports that a job of the agent has panicked.
-var errUndone = errors.New("the gateway failed while it processed an order; its log has the cause")
+var errUndone = errors.New("an internal error occurred while the gateway applied a policy update; see the gateway's log for the cause")
 
 // job runs one job of the agent. If it panics, an order may be only partly in force: then the
 // agent reports it as refused, renews no lease, and requests the full state to put it in force

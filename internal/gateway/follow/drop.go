@@ -26,7 +26,7 @@ const (
 func (a *Agent) watchDrop(ctx context.Context, every time.Duration) {
 	dir := filepath.Join(a.cfg.Data, dropDir)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		a.log.Error("create drop folder", "error", err)
+		a.log.Error("cannot create the folder that is watched for emergency orders", "error", err)
 		return
 	}
 	t := time.NewTicker(every)

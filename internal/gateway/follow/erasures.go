@@ -43,7 +43,7 @@ func (a *Agent) compareErasures(ctx context.Context, b Bus, sync *erasureSync) e
 			return err
 		}
 		if others > 0 {
-			a.log.Error("cannot read some of the stored erasures; requesting them from the control plane", "file", erasuresFile, "lines", others)
+			a.log.Error("cannot read some records of erased personal data; requesting them from the control plane", "file", erasuresFile, "lines", others)
 		}
 		sync.set = read
 	}

@@ -130,8 +130,8 @@ func (a *Agent) Resume(put func(o *Ordered) error) {
 		err = broke
 	}
 	if err != nil {
-		a.synced, a.trouble = false, "the stored order cannot be put in force: "+err.Error()
-		a.log.Error("the stored order cannot be put in force: nothing is served until the control plane has sent a state", "error", err)
+		a.synced, a.trouble = false, "the gateway cannot apply its stored policy: "+err.Error()
+		a.log.Error("cannot apply the stored policy, so no requests are served until the control plane sends a new copy", "error", err)
 	}
 }
 

@@ -40,7 +40,7 @@ func (a *Agent) handOver(ctx context.Context, b Bus) {
 		if a.descents.Load() && (requested || time.Now().After(sync.restUntil)) { // without descents, the control plane has an older version
 			err := a.compareErasures(ctx, b, &sync)
 			if err != nil && ctx.Err() == nil && !sync.failing {
-				a.log.Warn("could not compare erasures with the control plane; trying again", "error", err)
+				a.log.Warn("cannot sync the records of erased personal data with the control plane; retrying", "error", err)
 			}
 			sync.failing = err != nil
 		}
@@ -61,7 +61,7 @@ func (a *Agent) handIn(ctx context.Context, b Bus) {
 		if a.ahead {
 			h, err := a.follower.Held()
 			if err != nil {
-				a.log.Error("cannot prove to the control plane which orders it has lost; they stay in force here", "error", err)
+				a.log.Error("cannot prove to the control plane which policy updates it has lost; this gateway keeps enforcing them", "error", err)
 				return
 			}
 			proofs = append(proofs, h)
@@ -75,7 +75,7 @@ func (a *Agent) handIn(ctx context.Context, b Bus) {
 			continue
 		}
 		if err := a.handInOne(ctx, b, &proofs[i]); err != nil {
-			a.log.Warn("the control plane did not accept orders that it has lost; they stay in force here, and are sent again", "error", err)
+			a.log.Warn("the control plane did not accept the policy updates that it has lost; this gateway keeps enforcing them and will retry", "error", err)
 			continue
 		}
 		a.ask(a.resync)
@@ -89,7 +89,7 @@ func (a *Agent) handInOne(ctx context.Context, b Bus, h *order.Held) error {
 	}
 	for _, digest := range answer.Lists {
 		if err := a.sendList(ctx, b, digest); err != nil {
-			return fmt.Errorf("send list %.12s: %w", digest, err)
+			return fmt.Errorf("cannot send caller list %.12s to the control plane: %w", digest, err)
 		}
 	}
 	if len(answer.Lists) > 0 {
@@ -98,7 +98,7 @@ func (a *Agent) handInOne(ctx context.Context, b Bus, h *order.Held) error {
 		}
 	}
 	if !answer.Taken {
-		return errors.New("it requests lists that were already sent")
+		return errors.New("the control plane asked for caller lists that were already sent")
 	}
 	return nil
 }

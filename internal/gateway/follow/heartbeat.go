@@ -60,7 +60,7 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 		}
 		if trouble != err.Error() && ctx.Err() == nil {
 			trouble = err.Error()
-			a.log.Warn("no lease from the control plane", "error", err)
+			a.log.Warn("the heartbeat to the control plane failed, so the gateway's lease was not renewed", "error", err)
 		}
 		next.Reset(min(every, retrySoon))
 	}
@@ -86,7 +86,7 @@ func (a *Agent) fetch(ctx context.Context, b Bus, within time.Duration) bool {
 	}
 	data, err := b.Request(ctx, order.SubjectSync, ask)
 	if err != nil {
-		a.log.Warn("no full state from the control plane", "error", err) // the next heartbeat tries again
+		a.log.Warn("cannot fetch the full policy from the control plane", "error", err) // the next heartbeat tries again
 		return false
 	}
 	signed, behind := order.CutCheckpoint(data)
@@ -137,7 +137,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 		return err
 	}
 	if l.Gateway != beat.Gateway || l.Nonce != beat.Nonce {
-		return fmt.Errorf("the lease answers another heartbeat (of %q)", l.Gateway)
+		return fmt.Errorf("the control plane's reply belongs to a different heartbeat (from gateway %q)", l.Gateway)
 	}
 	a.witness.shown(&l)
 	switch {
@@ -158,7 +158,7 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 			}
 		})
 	default:
-		a.log.Error("the control plane has an older revision than this gateway: its ledger was rolled back, or it is a different control plane", "control", l.Revision, "revision", beat.Revision)
+		a.log.Error("the control plane has an older policy revision than this gateway; either its data was rolled back, or it is a different control plane", "control", l.Revision, "revision", beat.Revision)
 		if a.descents.Load() {
 			a.ask(a.resync) // the answer says whether the control plane has lost the order
 		}

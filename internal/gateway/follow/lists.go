@@ -74,12 +74,12 @@ func newListStore(dir string, log *slog.Logger) *listStore {
 // open reads the stored lists when the gateway starts.
 func (l *listStore) open(refs []order.ListRef) {
 	if err := os.MkdirAll(l.dir, 0o700); err != nil {
-		l.log.Error("cannot create the folder for lists: lists can be neither stored nor fetched", "error", err)
+		l.log.Error("cannot create the folder for caller lists, so lists cannot be fetched or stored", "error", err)
 	}
 	for _, ref := range refs {
 		v, err := l.read(ref, nil)
 		if err != nil {
-			l.log.Error("cannot read a stored list: until it is fetched again, restrictions by it apply to everyone, and exemptions to no one", "list", ref.Name, "error", err)
+			l.log.Error("cannot read a stored caller list; until it is fetched again, restrictions that use the list apply to everyone, and its exemptions to no one", "list", ref.Name, "error", err)
 			continue
 		}
 		l.volumes[ref.Digest] = v
@@ -111,9 +111,9 @@ func (l *listStore) read(ref order.ListRef, m named.Manifest) (*volume, error) {
 	}
 	switch {
 	case order.Hash(v.manifest.Digest()) != ref.Digest, m != nil && check.n != len(m):
-		return nil, errors.New("its content does not match its digest")
+		return nil, errors.New("the content of the caller list does not match its digest")
 	case set.Dimension() != ref.Dimension || int64(set.Len()) != ref.Entries:
-		return nil, fmt.Errorf("it has %d %s, but the order says %d %s", set.Len(), set.Dimension(), ref.Entries, ref.Dimension)
+		return nil, fmt.Errorf("the caller list has %d %s, but the policy expects %d %s", set.Len(), set.Dimension(), ref.Entries, ref.Dimension)
 	}
 	return v, nil
 }
@@ -141,7 +141,7 @@ func (c *checked) Read(p []byte) (int, error) {
 		return n, err
 	}
 	if [sha256.Size]byte(c.sum.Sum(nil)) != c.m[c.n].Hash {
-		return n, fmt.Errorf("chunk %d does not match its hash", c.n)
+		return n, fmt.Errorf("chunk %d of the caller list does not match its hash", c.n)
 	}
 	c.sum.Reset()
 	c.have = 0
@@ -244,7 +244,7 @@ func sameLists(a, b Lists) bool { return maps.Equal(a, b) }
 func (l *listStore) tidy(needed map[order.Hash]bool) {
 	entries, err := os.ReadDir(l.dir)
 	if err != nil {
-		l.log.Warn("cannot remove old lists", "error", err)
+		l.log.Warn("cannot delete unused caller lists from disk", "error", err)
 		return
 	}
 	keep := map[string]bool{}
@@ -256,7 +256,7 @@ func (l *listStore) tidy(needed map[order.Hash]bool) {
 			continue
 		}
 		if err := os.RemoveAll(filepath.Join(l.dir, e.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			l.log.Warn("cannot remove an old list", "error", err)
+			l.log.Warn("cannot delete an unused caller list from disk", "error", err)
 		}
 	}
 }

@@ -102,8 +102,8 @@ func (l *listStore) note(digest order.Hash, p progress) {
 
 // Reasons why the control plane does not send a list.
 var (
-	errListGone = errors.New("the control plane has a newer version")
-	errListLost = errors.New("the control plane can no longer read the list; load it there again")
+	errListGone = errors.New("the control plane has a newer version of the caller list")
+	errListLost = errors.New("the control plane can no longer read the caller list; upload the list again")
 )
 
 // missList records why a list could not be fetched. If the control plane has lost it, it
@@ -113,7 +113,7 @@ func (a *Agent) missList(ctx context.Context, ref order.ListRef, err error) {
 	p := a.lists.progress[ref.Digest]
 	a.lists.mu.Unlock()
 	if p.trouble != err.Error() {
-		a.log.Warn("cannot fetch a list", "list", ref.Name, "digest", ref.Digest.String(), "error", err)
+		a.log.Warn("cannot fetch a caller list from the control plane", "list", ref.Name, "digest", ref.Digest.String(), "error", err)
 	}
 	p.trouble, p.lost = err.Error(), errors.Is(err, errListLost)
 	a.lists.note(ref.Digest, p)
@@ -136,9 +136,9 @@ func (a *Agent) fetchList(ctx context.Context, b Bus, ref order.ListRef) error {
 		}
 		if v, err = a.lists.read(ref, m); err != nil {
 			os.Remove(a.lists.path(ref.Digest))
-			return fmt.Errorf("the fetched list is not usable: %w", err)
+			return fmt.Errorf("the fetched caller list is not usable: %w", err)
 		}
-		a.log.Info("list fetched", "list", ref.Name, "entries", ref.Entries, "bytes", ref.Bytes, "of_it_kept", f.kept, "took", time.Since(began))
+		a.log.Info("caller list fetched", "list", ref.Name, "entries", ref.Entries, "bytes", ref.Bytes, "of_it_kept", f.kept, "took", time.Since(began))
 	}
 	if !a.lists.take(ref.Digest, v) {
 		return nil // the order no longer refers to it
@@ -196,7 +196,7 @@ func (f *fetcher) fetch(ctx context.Context) (named.Manifest, error) {
 	}
 	m, err := named.ParseManifest(encoded, named.Digest(f.ref.Digest))
 	if err == nil && m.Size() != f.ref.Bytes {
-		err = fmt.Errorf("the manifest has %d bytes, but the order says %d", m.Size(), f.ref.Bytes)
+		err = fmt.Errorf("the caller list has %d bytes according to its manifest, but the policy expects %d", m.Size(), f.ref.Bytes)
 	}
 	if err != nil {
 		return nil, err
@@ -261,7 +261,7 @@ func (f *fetcher) chunk(ctx context.Context, w io.Writer, m named.Manifest, n in
 		return nil
 	}
 	_, err := f.part(ctx, order.ListRequest{Chunk: n}) // so that the control plane checks its copy
-	return cmp.Or(err, fmt.Errorf("part %d of %d does not match its hash", n, len(m)))
+	return cmp.Or(err, fmt.Errorf("part %d of %d of the caller list does not match its hash", n, len(m)))
 }
 
 // writeSlowly writes with pauses.
@@ -299,7 +299,7 @@ func (f *fetcher) part(ctx context.Context, which order.ListRequest) ([]byte, er
 			}
 		}
 		if err == nil {
-			err = errors.New("this version does not know this kind of answer")
+			err = errors.New("this gateway does not understand the control plane's response; upgrade the gateway")
 		}
 		f.l.mu.Lock()
 		p := f.l.progress[f.ref.Digest]

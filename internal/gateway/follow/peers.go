@@ -200,10 +200,10 @@ func (a *Agent) comparing(ctx context.Context, b Bus) {
 		case errors.Is(err, witness.ErrUnproved) && prove == nil && !alone:
 			l.peers.again(s, now)
 		case errors.Is(err, witness.ErrUnproved), errors.Is(err, witness.ErrUnnamed):
-			a.log.Debug("another gateway's checkpoint cannot be compared yet", "peer", s.Gateway, "error", err)
+			a.log.Debug("cannot compare another gateway's checkpoint of the audit log yet", "peer", s.Gateway, "error", err)
 			l.peers.again(s, now.Add(a.cfg.Lease/3))
 		case err != nil:
-			a.log.Debug("ignored another gateway's checkpoint", "peer", s.Gateway, "error", err)
+			a.log.Debug("ignored another gateway's checkpoint of the audit log", "peer", s.Gateway, "error", err)
 		default:
 			if named == s.Key {
 				l.peers.met(s.Gateway, now)
@@ -231,10 +231,10 @@ func (a *Agent) tellPeers(b Bus, now time.Time) {
 // forked raises an alarm: another gateway was shown a different history of the ledger.
 func (a *Agent) forked(peer string, named bool, f *witness.Fork) {
 	l := &a.witness
-	a.log.Error("ALARM: the ledger forks: this gateway and another were shown different histories; it continues to enforce, and keeps the evidence",
+	a.log.Error("ALARM: the audit log has forked, because two gateways were shown different histories; this gateway keeps enforcing its policy and saves the evidence",
 		"peer", peer, "peer_key_is_named", named, "detail", f.Error())
 	if err := l.keeper.Unkept(); err != nil {
-		a.log.Error("could not store the evidence that the ledger forks", "error", err)
+		a.log.Error("cannot store the evidence that gateways were shown different histories of the audit log", "error", err)
 	}
 	l.publish()
 	a.ask(a.beat) // to tell the control plane at once

@@ -31,7 +31,7 @@ func (a *Agent) Finish() {
 		_, err = a.cfg.Bus.Request(ctx, order.SubjectBeat, data)
 	}
 	if err != nil {
-		a.log.Info("the control plane did not take the final counts of restorations; the next start reports them", "error", err)
+		a.log.Info("cannot send the final request counts of staged restorations to the control plane; they will be sent at the next start", "error", err)
 	}
 }
 
@@ -66,10 +66,10 @@ func (a *Agent) watchStages() {
 		a.stageDue.Reset(retrySoon) // in case it fails
 		cut, err := a.put(a.last)
 		if err != nil {
-			a.log.Error("cannot open or close a stage of a restoration; trying again", "error", err)
+			a.log.Error("cannot open or close a stage of a restoration; retrying", "error", err)
 			return
 		}
-		a.log.Info("stages of restorations have changed", "revision", a.last.State.Revision, "cut", cut)
+		a.log.Info("a restoration stage opened or closed, which changes who has access", "revision", a.last.State.Revision, "cut", cut)
 		a.ask(a.beat)
 	}
 	a.Stages.Store()

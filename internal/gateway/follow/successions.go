@@ -26,16 +26,16 @@ func (a *Agent) followKeys(data []byte) bool {
 	followed, err := a.follower.Follow(data)
 	switch {
 	case errors.Is(err, order.ErrForked):
-		a.log.Error("a signing key of the control plane has two successors: someone else has the key; the first successor stays trusted", "error", err)
+		a.log.Error("a signing key of the control plane was rotated to two different keys, so it may have been stolen; only the first replacement stays trusted", "error", err)
 	case err != nil:
-		a.log.Warn("ignored successions of the control plane's signing key", "error", err)
+		a.log.Warn("ignored invalid rotations of the control plane's signing key", "error", err)
 	}
 	if !followed {
 		return false
 	}
 	a.log.Warn("the control plane's signing key was replaced; the old one is no longer trusted", "trusts", a.trusts())
 	if err := a.follower.Persist(); err != nil {
-		a.log.Error("the new signing key could not be stored; the next order tries again", "error", err)
+		a.log.Error("cannot store the new signing key; retrying with the next policy update", "error", err)
 	}
 	a.ask(a.resync) // so that the state on disk is signed by the new key
 	a.ask(a.beat)   // so that the control plane sees that the gateway trusts the new key
@@ -71,9 +71,9 @@ func (a *Agent) fetchKeys(ctx context.Context, b Bus, within time.Duration) bool
 
 // untrusted is the trouble of a gateway that finds no succession to an unknown key. A lease
 // signed by a trusted key ends it: then the messages were forged.
-const untrusted = "messages are signed by a key that is not trusted here, and no succession leads to it from a trusted key: " +
-	"if the control plane was restored from a backup, repeat the andon gateways signing-keys rotate that came after it, with the same key (docs/backup.md); " +
-	"if its key was replaced by hand, or an earlier one was revoked, add the current one to gateway.trust"
+const untrusted = "the gateway does not trust the control plane's signing key, and no key rotation links it to a trusted key. " +
+	"If the control plane was restored from a backup, repeat any later signing key rotation with the same key (docs/backup.md). " +
+	"If the key was replaced manually or an earlier key was revoked, add the current key to gateway.trust"
 
 // behind reports that leases are signed by a key that has expired by this machine's clock.
 // Orders signed by it are refused as well. So the lease runs out and models follow their
@@ -87,5 +87,5 @@ func (a *Agent) behind(err error) {
 }
 
 // ahead is the trouble of such a gateway. A valid lease ends it.
-const ahead = "orders and leases are signed by a key that has expired by this machine's clock, and are refused: " +
-	"the clock is ahead, or old messages are replayed. Emergency orders are still accepted"
+const ahead = "the gateway refuses policy updates and leases, because their signing key has expired according to its clock. " +
+	"Check whether the clock is ahead or old messages are being replayed. Emergency orders are still accepted"

@@ -60,16 +60,16 @@ func (a *Agent) openWitness() {
 	l.now, l.passing = make(chan signedCheckpoint, 1), make(chan signedCheckpoint, 1)
 	k, err := witness.OpenKeeper(filepath.Join(a.cfg.Data, "witness"), witness.GatewayName(a.cfg.Name))
 	if err != nil {
-		l.broken = "it cannot cosign the ledger: " + err.Error()
+		l.broken = "the gateway cannot co-sign the audit log: " + err.Error()
 		l.alarmed.Store(true)
-		a.log.Error("ALARM: this gateway cannot cosign the control plane's ledger; it continues to enforce", "error", err)
+		a.log.Error("ALARM: this gateway cannot co-sign the control plane's audit log; it keeps enforcing its policy", "error", err)
 	} else {
 		l.keeper, l.key = k, k.Key()
 		if alarm := k.Alarm(); alarm != nil {
-			a.log.Error("ALARM: the ledger's history has changed; this was detected earlier, and the evidence is kept", "seen", alarm.At, "detail", alarm.Detail)
+			a.log.Error("ALARM: this gateway detected earlier that the audit log's history has changed, and still has the evidence", "seen", alarm.At, "detail", alarm.Detail)
 		}
 		for _, f := range k.Forks() {
-			a.log.Error("ALARM: the ledger forks: this gateway and another were shown different histories; this was detected earlier, and the evidence is kept", "seen", f.At, "peer", f.Peer, "detail", f.Error())
+			a.log.Error("ALARM: this gateway detected earlier that two gateways were shown different histories of the audit log, and still has the evidence", "seen", f.At, "peer", f.Peer, "detail", f.Error())
 		}
 	}
 	l.publish()
@@ -78,18 +78,18 @@ func (a *Agent) openWitness() {
 // measure registers the metrics.
 func (l *ledgerWitness) measure(reg *prometheus.Registry) {
 	reg.MustRegister(
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_vouched_entries", Help: "Entries of the control plane's ledger that this gateway has cosigned."},
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_vouched_entries", Help: "Entries of the control plane's audit log that this gateway has co-signed."},
 			func() float64 { return float64(l.size.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_alarm", Help: "1 if the ledger has shown two histories or has shrunk, or if this gateway cannot cosign it."},
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_alarm", Help: "1 if the audit log has shown two different histories or has shrunk, or if this gateway cannot co-sign it, otherwise 0."},
 			func() float64 {
 				if l.alarmed.Load() {
 					return 1
 				}
 				return 0
 			}),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_forks", Help: "Other gateways that were shown a different history of the control plane's ledger."},
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_forks", Help: "Other gateways that were shown a different history of the audit log than this gateway."},
 			func() float64 { return float64(l.forks.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_peers", Help: "Other gateways whose checkpoints were compared with this gateway's."},
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_peers", Help: "Other gateways whose checkpoints of the audit log this gateway has compared with its own."},
 			func() float64 { return float64(l.peers.count()) }))
 }
 
@@ -197,7 +197,7 @@ func (a *Agent) saw(ctx context.Context, b Bus, s signedCheckpoint) {
 	}
 	l.publish()
 	if key != "" && l.keeper.LogKey() != key {
-		a.log.Warn("the ledger is signed by a new key, confirmed by the old one; its history continues", "key", l.keeper.LogKey())
+		a.log.Warn("the audit log has a new signing key, which the old key confirmed; its history is intact", "key", l.keeper.LogKey())
 	}
 	if err == nil {
 		l.said = ""
@@ -208,10 +208,10 @@ func (a *Agent) saw(ctx context.Context, b Bus, s signedCheckpoint) {
 	}
 	l.said = err.Error()
 	if _, ok := errors.AsType[*witness.Alarm](err); ok {
-		a.log.Error("ALARM: the ledger's history has changed; this gateway continues to enforce, and keeps the evidence", "detail", err)
+		a.log.Error("ALARM: the audit log's history has changed; this gateway keeps enforcing its policy and saves the evidence", "detail", err)
 		return
 	}
-	a.log.Warn("did not cosign a checkpoint of the ledger", "error", err)
+	a.log.Warn("cannot co-sign a checkpoint of the audit log", "error", err)
 }
 
 // askLedger requests proofs about the ledger from the control plane. The caller verifies them.
@@ -228,7 +228,7 @@ func (a *Agent) askLedger(ctx context.Context, b Bus, r order.ConsistencyRequest
 		return c, fmt.Errorf("%w: %w", witness.ErrUnanswered, err)
 	}
 	if err := json.Unmarshal(data, &c); err != nil {
-		return c, fmt.Errorf("read proof: %w", err)
+		return c, fmt.Errorf("cannot read the audit log's consistency proof: %w", err)
 	}
 	return c, nil
 }
@@ -241,14 +241,14 @@ func (a *Agent) proof(ctx context.Context, b Bus, from, to uint64) (tlog.TreePro
 	}
 	switch {
 	case c.Error != "":
-		return nil, fmt.Errorf("no proof from the control plane: %.200q", c.Error)
+		return nil, fmt.Errorf("the control plane sent no consistency proof for the audit log: %.200q", c.Error)
 	case c.Old != from || c.New != to || len(c.Proof) > 64:
-		return nil, fmt.Errorf("the proof is from %d to %d entries, with %d hashes; requested was %d to %d", c.Old, c.New, len(c.Proof), from, to)
+		return nil, fmt.Errorf("the audit log's consistency proof covers %d to %d entries with %d hashes, but %d to %d was requested", c.Old, c.New, len(c.Proof), from, to)
 	}
 	var proof tlog.TreeProof
 	for _, h := range c.Proof {
 		if len(h) != tlog.HashSize {
-			return nil, fmt.Errorf("a hash of the proof has %d bytes, not %d", len(h), tlog.HashSize)
+			return nil, fmt.Errorf("a hash in the audit log's consistency proof has %d bytes instead of %d", len(h), tlog.HashSize)
 		}
 		proof = append(proof, tlog.Hash(h))
 	}

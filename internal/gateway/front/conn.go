@@ -75,7 +75,7 @@ func (c *conn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-var errHeadTooLarge = errors.New("head too large")
+var errHeadTooLarge = errors.New("the request headers are too large")
 
 // serve serves the requests of the connection. config is nil for plaintext.
 func (c *conn) serve(config *tls.Config) {

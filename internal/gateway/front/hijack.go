@@ -15,14 +15,14 @@ func (w *response) Hijack() (net.Conn, *bufio.ReadWriter, error) {
 	c := w.c
 	switch {
 	case w.hijack:
-		return nil, nil, errors.New("hijack connection: it was already hijacked")
+		return nil, nil, errors.New("cannot hijack the connection twice")
 	case w.sent || len(w.buf) > 0 || w.status != 0 && w.status != 101:
-		return nil, nil, errors.New("hijack connection: an answer has begun")
+		return nil, nil, errors.New("cannot hijack the connection after the response has started")
 	case !w.r.Body.(*body).ended:
-		return nil, nil, errors.New("hijack connection: the request's body was not read completely")
+		return nil, nil, errors.New("cannot hijack the connection before the request body is fully read")
 	}
 	if !c.disarm() {
-		return nil, nil, errors.New("hijack connection: the client has disconnected")
+		return nil, nil, errors.New("cannot hijack the connection, because the client has disconnected")
 	}
 	w.hijack = true
 	if w.status == 101 {

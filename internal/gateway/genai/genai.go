@@ -63,13 +63,13 @@ func New() *Metrics {
 	const micro = 1e6
 	seconds := prometheus.ExponentialBuckets(0.01, 2, 14)
 	m := &Metrics{
-		request: newFamily("gen_ai_server_request_duration_seconds", "Time from the arrival of a call until its end, refused calls included.", micro, seconds, "error_type"),
-		firstToken: newFamily("gen_ai_server_time_to_first_token_seconds", "Time from the arrival of a successful streamed call until its first event was passed on.",
+		request: newFamily("gen_ai_server_request_duration_seconds", "Time from the arrival of a request until it ends, including refused requests. error_type is refused, limited, cut, client_gone, provider_failed, invalid_request or empty.", micro, seconds, "error_type"),
+		firstToken: newFamily("gen_ai_server_time_to_first_token_seconds", "Time from the arrival of a successful streaming request until the gateway forwards its first event.",
 			micro, []float64{.001, .005, .01, .02, .04, .06, .08, .1, .25, .5, .75, 1, 2.5, 5, 7.5, 10}),
-		perToken: newFamily("gen_ai_server_time_per_output_token_seconds", "Mean time for each output token after the first, of successful streamed calls.",
+		perToken: newFamily("gen_ai_server_time_per_output_token_seconds", "Average time per output token after the first, for successful streaming requests.",
 			micro, []float64{.01, .025, .05, .075, .1, .15, .2, .3, .4, .5, .75, 1, 2.5}),
-		operation: newFamily("gen_ai_client_operation_duration_seconds", "Time from sending a call to the provider until its end.", micro, seconds, "error_type"),
-		tokens:    newFamily("gen_ai_client_token_usage", "Input and output tokens of a call, as the provider reported them.", 1, prometheus.ExponentialBuckets(1, 4, 14), "gen_ai_token_type"),
+		operation: newFamily("gen_ai_client_operation_duration_seconds", "Time from sending a request to the provider until its response ends.", micro, seconds, "error_type"),
+		tokens:    newFamily("gen_ai_client_token_usage", "Tokens per request as reported by the provider, by gen_ai_token_type: input or output.", 1, prometheus.ExponentialBuckets(1, 4, 14), "gen_ai_token_type"),
 	}
 	m.series.Store(&map[Labels]*series{})
 	return m

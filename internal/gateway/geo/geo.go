@@ -44,9 +44,9 @@ func Open(path, kept string) *DB {
 		db, _, keptErr := read(kept)
 		if keptErr == nil {
 			g.db.Store(db)
-			err = fmt.Errorf("%w; the previous one stays in use", err)
+			err = fmt.Errorf("%w; the previous database stays in use", err)
 		} else {
-			err = fmt.Errorf("%w; countries are unknown", err)
+			err = fmt.Errorf("%w; callers' countries are unknown until the file is fixed", err)
 		}
 		g.trouble.Store(&err)
 	}
@@ -85,7 +85,7 @@ func (g *DB) load() error {
 	g.trouble.Store(nil)
 	if old, err := os.ReadFile(g.kept); err != nil || !bytes.Equal(old, data) {
 		if err := durable.WriteFile(g.kept, data, 0o600); err != nil {
-			err = fmt.Errorf("keep a copy of %s: %w", g.path, err)
+			err = fmt.Errorf("cannot save a copy of %s: %w", g.path, err)
 			g.trouble.Store(&err)
 		}
 	}
@@ -101,7 +101,7 @@ func (g *DB) Trouble() string {
 		return ""
 	}
 	if err := g.trouble.Load(); err != nil {
-		return "country database: " + (*err).Error()
+		return "the country database (gateway.geoip) has a problem: " + (*err).Error()
 	}
 	return ""
 }
@@ -119,7 +119,7 @@ func (g *DB) Refresh() (changed bool, err error) {
 		changed, err = true, g.load()
 	}
 	if err != nil {
-		why := fmt.Errorf("%w; the previous one stays in use", err)
+		why := fmt.Errorf("%w; the previous database stays in use", err)
 		g.trouble.Store(&why)
 	}
 	return changed, err

@@ -33,7 +33,7 @@ func layoutOf(db *maxminddb.Reader) (layout, error) {
 			}
 		}
 	}
-	return nil, fmt.Errorf("no record of this database (%s) names a country: corrections by country would have no effect; use one with country.iso_code, country_code or country", db.Metadata.DatabaseType)
+	return nil, fmt.Errorf("this database (%s) contains no countries, so corrections by country would have no effect; use a database with the field country.iso_code, country_code or country", db.Metadata.DatabaseType)
 }
 
 // code returns the country of a record, or "".

@@ -60,7 +60,7 @@ type chunks struct {
 	ended error
 }
 
-var errTrailers = errors.New("no end of the trailers after an answer")
+var errTrailers = errors.New("the HTTP trailers of the response are not terminated")
 
 func (b *chunks) Read(p []byte) (int, error) {
 	if b.ended != nil {

@@ -114,7 +114,7 @@ func (s *Store) cancel(ctx context.Context, ask Ask, j *Job) {
 			return // or the correction was lifted meanwhile
 		}
 		j.Stop = order.StopFailing
-		if j.Error = fmt.Sprintf("the provider answered %d", status); err != nil {
+		if j.Error = fmt.Sprintf("the provider responded with status %d", status); err != nil {
 			j.Error = err.Error()
 		}
 	})
@@ -130,7 +130,7 @@ func (s *Store) cancelled(j *Job, status, by string, n int) {
 		}
 		j.next = time.Now().Add(s.Pace)
 	})
-	s.disk.log.Info("background job cancelled at its provider", "kind", j.Kind, "id", j.ID, "upstream", j.Upstream, "correction", by)
+	s.disk.log.Info("background job canceled at its provider", "kind", j.Kind, "id", j.ID, "upstream", j.Upstream, "correction", by)
 }
 
 // lookUp asks the provider whether a job has ended. Unless the provider has accepted a cancellation

@@ -62,7 +62,7 @@ func Open(dir string, log *slog.Logger) *Store {
 	d.log, d.path = log, filepath.Join(dir, FileName)
 	data, err := os.ReadFile(d.path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		log.Error("cannot read the stored background jobs: corrections no longer cancel them", "error", err)
+		log.Error("cannot read the stored background jobs, so corrections can no longer cancel them", "error", err)
 	}
 	bad := 0
 	for line := range bytes.Lines(data) {
@@ -81,7 +81,7 @@ func Open(dir string, log *slog.Logger) *Store {
 		}
 	}
 	if bad > 0 {
-		log.Error("cannot read some of the stored background jobs: corrections no longer cancel those", "lines", bad)
+		log.Error("cannot read some of the stored background jobs, so corrections can no longer cancel those jobs", "lines", bad)
 	}
 	if len(data) > 0 && data[len(data)-1] != '\n' {
 		d.buf = append(d.buf, '\n') // the process ended while it wrote the last line
@@ -143,7 +143,7 @@ func (d *file) writeLocked() {
 // buffer.
 func (d *file) toldLocked(err error) {
 	if err != nil && !d.failed {
-		d.log.Error("cannot store background jobs: after a restart, corrections would not cancel them", "error", err)
+		d.log.Error("cannot store background jobs, so corrections could not cancel them after a restart", "error", err)
 	}
 	if d.failed = err != nil; d.failed && len(d.buf) > 8<<20 {
 		d.buf = d.buf[:0]

@@ -16,7 +16,7 @@ const keptMagic = "andon usage 1\n"
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // ErrBroken is returned by Restore for data that Keep has not written.
-var ErrBroken = errors.New("kept usage is broken")
+var ErrBroken = errors.New("the stored rate limit counters are damaged")
 
 // Changed reports whether anything was counted since the last call.
 func (l *Limiter) Changed() bool { return l.changed.Swap(false) }
@@ -124,7 +124,7 @@ func (l *Limiter) Restore(data []byte, mono int64) (wall int64, err error) {
 		buckets = append(buckets, b)
 	}
 	if r.bad {
-		return 0, fmt.Errorf("%w: a bucket does not hold together", ErrBroken)
+		return 0, fmt.Errorf("%w: a bucket is inconsistent", ErrBroken)
 	}
 	for _, b := range buckets {
 		l.hashed.Store(b.hash, b)

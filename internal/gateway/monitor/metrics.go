@@ -3,9 +3,9 @@ package monitor
 import "github.com/prometheus/client_golang/prometheus"
 
 var (
-	textsDesc   = prometheus.NewDesc("andon_monitor_texts_total", "Prompts and answers that a monitor has drawn, by what became of them.", []string{"monitor", "result"}, nil)
-	flaggedDesc = prometheus.NewDesc("andon_monitor_flagged_total", "Texts that a monitor has scored at or above its threshold.", []string{"monitor"}, nil)
-	waitingDesc = prometheus.NewDesc("andon_monitor_waiting", "Texts in the queue of a monitor.", []string{"monitor"}, nil)
+	textsDesc   = prometheus.NewDesc("andon_monitor_texts_total", "Prompts and responses that a monitor sampled for background scoring, by result: scored, dropped (the queue was full) or failed.", []string{"monitor", "result"}, nil)
+	flaggedDesc = prometheus.NewDesc("andon_monitor_flagged_total", "Prompts and responses that a monitor scored at or above its threshold.", []string{"monitor"}, nil)
+	waitingDesc = prometheus.NewDesc("andon_monitor_waiting", "Prompts and responses that are waiting in a monitor's queue to be scored.", []string{"monitor"}, nil)
 )
 
 // Describe is part of prometheus.Collector.

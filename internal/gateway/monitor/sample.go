@@ -101,7 +101,7 @@ func (s *source) read() (string, bool, error) {
 // reader is one of the methods of wire.Texts.
 type reader func(dst []wire.Piece, rt wire.Route, data []byte, scratch *[]byte) []wire.Piece
 
-var errUnreadable = errors.New("the text of a call cannot be read")
+var errUnreadable = errors.New("the text of the request or response cannot be read")
 
 // text joins the pieces of a prompt or an answer, within a bound.
 type text struct {

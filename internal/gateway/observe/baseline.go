@@ -80,7 +80,7 @@ func (t *baselines) open(cfg Config, now time.Time) {
 		_, err = binary.Decode(data, binary.LittleEndian, all)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		t.log.Warn("cannot read what is usual for keys and users: traffic.unusual is not reported for a day", "error", err)
+		t.log.Warn("cannot read the traffic baselines of API keys and users, so traffic.unusual is not reported for a day", "error", err)
 		return
 	}
 	for i := range all {
@@ -132,7 +132,7 @@ func (t *baselines) store(all []baseline) {
 		err = durable.WriteFile(t.path, data, 0o600)
 	}
 	if err != nil {
-		t.log.Warn("cannot store what is usual for keys and users", "error", err)
+		t.log.Warn("cannot store the traffic baselines of API keys and users", "error", err)
 	}
 }
 

@@ -114,7 +114,7 @@ func (o *outbox) measure() {
 		r = roomForCounts
 	}
 	if was := room(o.room.Swap(int32(r))); was == roomForAll && r != roomForAll {
-		o.log.Error("no room for more signals until the control plane takes them: new ones lose their callers", "disk_bytes", o.disk, "memory_bytes", o.memory)
+		o.log.Error("the buffer for monitoring signals is full, so new signals omit the caller until the control plane catches up", "disk_bytes", o.disk, "memory_bytes", o.memory)
 	}
 	o.metrics.waiting.Set(float64(o.disk + o.memory))
 }

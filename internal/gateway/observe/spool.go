@@ -42,7 +42,7 @@ func (o *outbox) recover() {
 	now := time.Now()
 	entries, err := os.ReadDir(o.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		o.log.Error("cannot read the signals that wait from before this start", "error", err)
+		o.log.Error("cannot read the monitoring signals that were queued before the gateway restarted", "error", err)
 	}
 	for _, e := range entries {
 		name, ours := strings.CutSuffix(e.Name(), batchSuffix)
@@ -111,7 +111,7 @@ func (o *outbox) store(before time.Time) bool {
 				err = durable.WriteFile(o.path(w), data, 0o600)
 			}
 			if err != nil && !o.failing {
-				o.log.Error("cannot store signals that wait for the control plane; they stay in memory", "error", err)
+				o.log.Error("cannot write queued monitoring signals to disk; they stay in memory", "error", err)
 			}
 			if o.failing = err != nil; o.failing {
 				return false
@@ -136,7 +136,7 @@ func (o *outbox) read(w *waiting) bool {
 		m, err = order.OpenSignals(data)
 	}
 	if err != nil || m.Complete == nil || len(m.Signals)+len(m.Gaps) == 0 {
-		o.log.Error("signals that waited for the control plane cannot be read, and are lost", "file", o.path(w), "error", err)
+		o.log.Error("cannot read a file of queued monitoring signals, so they will not reach the control plane", "file", o.path(w), "error", err)
 		o.drop()
 		o.lose(order.GapDamaged, w.sealed.Add(-callsPeriod), w.sealed)
 		return false

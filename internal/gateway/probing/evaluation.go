@@ -35,11 +35,11 @@ func Assist(w http.ResponseWriter, r *http.Request, price call.Price, compile Co
 func judge(r *http.Request, compile Compile) call.Judged {
 	var q call.JudgeAsk
 	if json.UnmarshalRead(r.Body, &q) != nil {
-		return call.Judged{Error: "the answer cannot be read"}
+		return call.Judged{Error: "the gateway cannot read the response that it was asked to check"}
 	}
 	w, rt, ok := wires.Match(http.MethodPost, q.Path, "", func(string) string { return "" })
 	if !ok {
-		return call.Judged{Error: "this gateway does not know the route"}
+		return call.Judged{Error: "this gateway does not support the API route of the eval"}
 	}
 	q.Filter.Action, q.Filter.OnError = "block", ""
 	rule, err := compile("judge", &q.Filter)
@@ -52,7 +52,7 @@ func judge(r *http.Request, compile Compile) call.Judged {
 	}
 	_, hit, _ := guard.Plain(r.Context(), w, rt, q.Answer)
 	if hit != nil && !hit.Matched() {
-		return call.Judged{Error: "the detector " + q.Filter.Detector + " gave no verdict (" + string(hit.Cause) + ")"}
+		return call.Judged{Error: "the detector " + q.Filter.Detector + " could not check the response (" + string(hit.Cause) + ")"}
 	}
 	return call.Judged{Matched: hit != nil}
 }

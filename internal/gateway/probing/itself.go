@@ -108,7 +108,7 @@ func (l *Listener) Relay(data []byte) ([]byte, error) {
 	}
 	v, open := l.streams.Load(q.Stream)
 	if !open {
-		return json.Marshal(call.RelayAnswer{Error: cmp.Or(a.Error, "the call has ended")})
+		return json.Marshal(call.RelayAnswer{Error: cmp.Or(a.Error, "the test request has already ended")})
 	}
 	r := v.(*relayed)
 	if q.Close {

@@ -51,7 +51,7 @@ type Handler struct {
 // New returns the handler of one process of a gateway.
 func New(cfg Config) *Handler {
 	h := &Handler{cfg: cfg, counter: prometheus.NewCounterVec(prometheus.CounterOpts{Name: "andon_probes_total",
-		Help: "Probes, by whether their signed statement was valid. They count in no other metric."}, []string{"result"})}
+		Help: "Test requests (probes) that the gateway has received, by whether their signed header was valid. Probes are excluded from all other metrics."}, []string{"result"})}
 	_, h.key, _ = ed25519.GenerateKey(nil) // never fails: crypto/rand ends the program instead
 	h.counter.WithLabelValues("valid")
 	h.counter.WithLabelValues("invalid")
@@ -73,7 +73,8 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		h.counter.WithLabelValues("invalid").Inc()
 		w.Header().Set("Www-Authenticate", `Bearer realm="andon"`)
-		refuse(w, r, &wire.Problem{Status: http.StatusUnauthorized, Code: "invalid_probe", Title: "Invalid probe", Detail: "the header andon-probe is not valid: " + err.Error()})
+		refuse(w, r, &wire.Problem{Status: http.StatusUnauthorized, Code: "invalid_probe", Title: "Invalid probe",
+			Detail: "The andon-probe header, which marks a test request, is not valid, because " + err.Error() + "."})
 		return
 	}
 	h.counter.WithLabelValues("valid").Inc()
@@ -93,29 +94,29 @@ func refuse(w http.ResponseWriter, r *http.Request, p *wire.Problem) {
 func (h *Handler) admit(r *http.Request) (*order.Probe, []byte, error) {
 	data, err := base64.StdEncoding.DecodeString(r.Header.Get(call.Header))
 	if err != nil {
-		return nil, nil, errors.New("it is not base64")
+		return nil, nil, errors.New("the value is not Base64")
 	}
 	p, err := order.OpenProbe(data, h.cfg.Trust())
 	if err != nil {
-		return nil, nil, errors.New("it is not a statement that the control plane has signed")
+		return nil, nil, errors.New("the value was not signed by the control plane")
 	}
 	now := h.cfg.Now()
 	switch {
 	case p.Gateway != h.cfg.Name || p.Boot != h.cfg.Boot:
-		return nil, nil, errors.New("it is for another gateway, or for an earlier process of this one")
+		return nil, nil, errors.New("the probe was signed for another gateway, or before this gateway restarted")
 	case now.After(p.NotAfter):
-		return nil, nil, fmt.Errorf("it ended %s ago", now.Sub(p.NotAfter).Round(time.Second))
+		return nil, nil, fmt.Errorf("the probe expired %s ago", now.Sub(p.NotAfter).Round(time.Second))
 	case p.NotAfter.Sub(now) > remembered:
-		return nil, nil, errors.New("it ends too far in the future: the clocks differ")
+		return nil, nil, errors.New("the probe expires too far in the future (check the clocks of the gateway and the control plane)")
 	}
 	body, err := io.ReadAll(io.LimitReader(r.Body, call.MaxBody))
 	if err != nil || r.Method != http.MethodPost || call.Digest(r.URL.RequestURI(), body) != p.Request {
-		return nil, nil, errors.New("it is for another request")
+		return nil, nil, errors.New("the probe was signed for another request")
 	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if _, used := h.nonces.Get(p.Nonce, time.Now(), func() struct{} { return struct{}{} }); used {
-		return nil, nil, errors.New("it was used before")
+		return nil, nil, errors.New("the probe has already been used")
 	}
 	return &p, body, nil
 }
@@ -124,14 +125,14 @@ func (h *Handler) here(w http.ResponseWriter, r *http.Request) {
 	answer := call.Here{Gateway: h.cfg.Name, Boot: h.cfg.Boot, Nonce: r.URL.Query().Get("nonce")}
 	if r.Method != http.MethodGet {
 		w.Header().Set("Allow", "GET")
-		refuse(w, r, &wire.Problem{Status: http.StatusMethodNotAllowed, Code: "method_not_allowed", Title: "Method not allowed", Detail: "this path takes GET"})
+		refuse(w, r, &wire.Problem{Status: http.StatusMethodNotAllowed, Code: "method_not_allowed", Title: "Method not allowed", Detail: "This endpoint accepts only GET requests."})
 		return
 	}
 	answer.Sign(h.key)
 	data, err := json.Marshal(answer)
 	if err != nil || len(answer.Nonce) > call.MaxNonce {
 		refuse(w, r, &wire.Problem{Status: http.StatusBadRequest, Code: "invalid_request", Title: "Invalid request", Param: "nonce",
-			Detail: fmt.Sprintf("nonce: must be at most %d bytes of UTF-8", call.MaxNonce)})
+			Detail: fmt.Sprintf("The nonce parameter must be at most %d bytes of UTF-8.", call.MaxNonce)})
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")

@@ -62,13 +62,13 @@ func (f *files) due(now time.Time) bool {
 func (r *Recorder) open() {
 	f := &files{dir: r.cfg.Dir, next: 1}
 	if err := os.MkdirAll(f.dir, 0o700); err != nil {
-		r.cfg.Log.Warn("recorded calls are not stored on disk", "error", err)
+		r.cfg.Log.Warn("cannot create the folder for the request history, so it is kept only in memory", "error", err)
 		return
 	}
 	r.files = f
 	entries, err := os.ReadDir(f.dir)
 	if err != nil {
-		r.cfg.Log.Warn("cannot read the stored calls", "error", err)
+		r.cfg.Log.Warn("cannot read the stored request history", "error", err)
 		return
 	}
 	var numbers []uint64
@@ -83,7 +83,7 @@ func (r *Recorder) open() {
 	for _, n := range numbers {
 		f.next = max(f.next, n+1)
 		if err := r.load(n); err != nil {
-			r.cfg.Log.Warn("a file with recorded calls is damaged; the calls after the damage are lost", "file", f.name(n), "error", err)
+			r.cfg.Log.Warn("a request history file is damaged; the requests after the damaged part are lost", "file", f.name(n), "error", err)
 		}
 		for r.total > r.cfg.Requests && len(r.segments) > 1 {
 			r.dropLocked()
@@ -101,7 +101,7 @@ func (r *Recorder) load(n uint64) error {
 		return err
 	} else if info.Size() > int64(MaxRequests*rowBytes)+maxProfiles*2 {
 		os.Remove(name)
-		return fmt.Errorf("it has %d bytes, which is more than allowed", info.Size())
+		return fmt.Errorf("the request history file is too large (%d bytes)", info.Size())
 	}
 	data, err := os.ReadFile(name)
 	if err != nil {
@@ -143,7 +143,7 @@ func readHead(data []byte, prefix string) (rest []byte, boot string, err error) 
 	rest, ok := bytes.CutPrefix(data, []byte(prefix))
 	n, k := binary.Uvarint(rest)
 	if !ok || k <= 0 || n > uint64(min(len(rest)-k, maxName)) {
-		return nil, "", fmt.Errorf("it has another format, or was written with another pseudonym key")
+		return nil, "", fmt.Errorf("the request history file has an unknown format, or was written with another pseudonym key")
 	}
 	return rest[k+int(n):], string(rest[k : k+int(n)]), nil
 }
@@ -152,15 +152,15 @@ func readHead(data []byte, prefix string) (rest []byte, boot string, err error) 
 func (r *Recorder) frame(s *segment, data []byte, rowSize int) ([]byte, error) {
 	le := binary.LittleEndian
 	if len(data) < 16 {
-		return nil, fmt.Errorf("the last frame is incomplete")
+		return nil, fmt.Errorf("the request history file is truncated")
 	}
 	size := le.Uint32(data)
 	if size < 8 || size > maxFrame || int(size) > len(data)-8 {
-		return nil, fmt.Errorf("the last frame is incomplete")
+		return nil, fmt.Errorf("the request history file is truncated")
 	}
 	payload, rest := data[8:8+size], data[8+size:]
 	if crc32.Checksum(payload, castagnoli) != le.Uint32(data[4:]) {
-		return nil, fmt.Errorf("the checksum of a frame is wrong")
+		return nil, fmt.Errorf("a block of the request history file has a wrong checksum")
 	}
 	profiles, rows := le.Uint32(payload), le.Uint32(payload[4:])
 	payload = payload[8:]
@@ -182,14 +182,14 @@ func (r *Recorder) frame(s *segment, data []byte, rowSize int) ([]byte, error) {
 		fresh = append(fresh, p)
 	}
 	if uint64(len(payload)) != uint64(rows)*uint64(rowSize) {
-		return nil, fmt.Errorf("a frame has %d bytes of rows, not %d", len(payload), uint64(rows)*uint64(rowSize))
+		return nil, fmt.Errorf("a block of the request history file has %d bytes of rows instead of %d", len(payload), uint64(rows)*uint64(rowSize))
 	}
 	have := len(s.rows)
 	for i := range int(rows) {
 		var x row
 		if x.read(payload[i*rowSize : (i+1)*rowSize]); !x.sound(len(s.profiles) + len(fresh)) {
 			s.rows = s.rows[:have]
-			return nil, fmt.Errorf("a row has impossible values")
+			return nil, fmt.Errorf("a row of the request history file has invalid values")
 		}
 		s.rows = append(s.rows, x)
 	}
@@ -216,7 +216,7 @@ func (r *Recorder) flushLocked() {
 		for s.written < len(s.rows) {
 			if err := f.append(s, r.names.ID()); err != nil {
 				if !f.bad {
-					r.cfg.Log.Warn("cannot write recorded calls to disk; they stay in memory", "error", err)
+					r.cfg.Log.Warn("cannot write the request history to disk; it stays in memory", "error", err)
 				}
 				f.bad = true
 				return
@@ -298,6 +298,6 @@ func (f *files) drop(s *segment, log *slog.Logger) {
 		f.close()
 	}
 	if err := os.Remove(f.name(s.file)); err != nil {
-		log.Warn("cannot remove a file with recorded calls", "error", err)
+		log.Warn("cannot delete an old request history file", "error", err)
 	}
 }

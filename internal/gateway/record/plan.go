@@ -53,7 +53,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 	p := &plan{now: now}
 	if by := c.Params.AcknowledgeBy; !by.IsZero() && by.UnixNano() > now.Late {
 		p.now = correction.At(by)
-		p.notes = append(p.notes, "the state after the deadline, if no one has acknowledged by then")
+		p.notes = append(p.notes, "the preview shows what happens after the deadline if no caller has acknowledged the restriction by then")
 	}
 	open := c // without the conditions that cannot be decided, so that it applies to more calls
 	allowOnly := c.Action() == correction.ActionAllowOnly
@@ -118,7 +118,7 @@ func (r *Recorder) plan(c correction.Correction, lists correction.Lists, now cor
 		p.dims = add(p.dims, dim, "")
 	}
 	if c.Scope.Sessions != nil {
-		p.unknown = append(p.unknown, "past requests of these sessions: recorded calls have no sessions, so only running ones are counted")
+		p.unknown = append(p.unknown, "past requests of these sessions, because the request history has no session IDs (only running requests are counted)")
 		p.incomplete = true
 	}
 	if drawn {
@@ -176,7 +176,7 @@ func (r *Recorder) mask(s *correction.Scope, lists correction.Lists, p *plan, re
 	left = masked
 	if wider != nil {
 		p.users, left.Users = true, wider
-		p.unknown = append(p.unknown, "requests of the same user in other sessions: name only the user to include them")
+		p.unknown = append(p.unknown, "requests of the same user in other sessions (specify only the user to include them)")
 	}
 	if !p.noteLists(s.Lists, lists) {
 		left.Lists = nil
@@ -239,7 +239,7 @@ func (p *plan) noteLists(names []string, lists correction.Lists) (decidable bool
 		l := lists[name]
 		if l == nil {
 			p.absent, decidable = true, false
-			p.unknown = append(p.unknown, fmt.Sprintf("who is on the list %q: a gateway is still loading it; try again in a moment", name))
+			p.unknown = append(p.unknown, fmt.Sprintf("who is on the list %q, because a gateway is still loading it (try again in a moment)", name))
 			continue
 		}
 		switch l.Dimension() {
@@ -260,11 +260,11 @@ func (p *plan) noteExpression(when string) (decidable bool) {
 	says := mentions(when)
 	if says("user") || says("users") {
 		p.users, decidable = true, false
-		p.unknown = append(p.unknown, "requests with a user: recorded calls have pseudonyms, but the expression needs names")
+		p.unknown = append(p.unknown, "requests with a user, because the expression needs user names and the request history has only pseudonyms")
 	}
 	if says("ip") {
 		p.addr, decidable = true, false
-		p.unknown = append(p.unknown, "requests with an address: recorded calls have pseudonyms, but the expression needs addresses")
+		p.unknown = append(p.unknown, "requests with an IP address, because the expression needs addresses and the request history has only pseudonyms")
 	}
 	for v, dim := range map[string]string{"user": "users", "users": "users", "ip": "ips", "country": "countries", "org": "orgs", "key": "keys", "tier": "tiers", "version": "versions"} {
 		if says(v) {

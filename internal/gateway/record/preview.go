@@ -41,7 +41,7 @@ func (r *Recorder) Preview(c correction.Correction, lists correction.Lists, now 
 func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists correction.Lists, now correction.Span) (*order.Preview, error) {
 	out := &order.Preview{}
 	if r == nil {
-		out.Unknown = []string{"past traffic: this gateway keeps no record (gateway.record.requests is 0)"}
+		out.Unknown = []string{"past traffic, because this gateway does not record requests (gateway.record.requests is 0)"}
 		out.Incomplete = true
 		return out, nil
 	}
@@ -365,7 +365,7 @@ func (w *worker) report(out *order.Preview) {
 	slices.SortFunc(out.Known, func(a, b order.Known) int { return cmp.Compare(a.Dimension, b.Dimension) })
 	w.tools(out)
 	if len(w.noPrice) > 0 {
-		w.p.notes = append(w.p.notes, "session_spend refuses every call of a model without a price; in gateway.models, these have none: "+strings.Join(slices.Sorted(maps.Keys(w.noPrice)), ", "))
+		w.p.notes = append(w.p.notes, "session_spend refuses every request to a model without a price, and these models have no price in gateway.models: "+strings.Join(slices.Sorted(maps.Keys(w.noPrice)), ", "))
 	}
 	if w.guessedShare {
 		w.p.notes = append(w.p.notes, noteShareEstimated)
@@ -379,22 +379,22 @@ func (w *worker) report(out *order.Preview) {
 	}
 	out.Unknown, out.Notes, out.Incomplete = w.p.unknown, w.p.notes, w.p.incomplete
 	if n := out.Undecided; n > 0 && len(out.Unknown) == 0 {
-		out.Unknown = append(out.Unknown, fmt.Sprintf("%s (%d requests): %s", whatFor(w.p), n, "recorded calls have no texts, no names of called tools and no sessions"))
+		out.Unknown = append(out.Unknown, fmt.Sprintf("%s (%d requests), because %s", whatFor(w.p), n, "the request history has no texts, tool calls or session IDs"))
 	}
 }
 
 func whatFor(p *plan) string {
 	switch {
 	case p.known != nil:
-		return "which users that called long ago, or before the gateway's last start, are on a list"
+		return "whether users who were last seen long ago, or before the gateway restarted, are on a list"
 	case p.c.Params.Filter != nil, p.c.Params.Basis == "inferred":
 		return "what the filter would match"
 	case p.c.Params.Clamp != nil:
 		return "which sessions would exceed the limit"
 	case p.c.Params.Disable != nil:
-		return "which answers called a disabled tool"
+		return "which responses called a disabled tool"
 	}
-	return "what depends on tools or use cases that were too many to record"
+	return "the effect on requests that had too many tools or use cases to record"
 }
 
 func reach(m map[string]*order.Reach, name string, t *tally) *order.Reach {

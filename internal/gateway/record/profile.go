@@ -160,7 +160,7 @@ func appendTexts(b []byte, list []string, cut *bool) []byte {
 	return b
 }
 
-var errProfile = errors.New("a profile is malformed")
+var errProfile = errors.New("the details of a recorded request are malformed")
 
 // readProfile is the inverse of appendProfile. It refuses data that appendProfile would not
 // write.

@@ -159,18 +159,18 @@ func (w *worker) replay(segments []segment, workers int) {
 			w.count(e, w.byProfile[s.profiles[x.profile]], s.profiles[x.profile], x)
 		}
 	}
-	w.p.notes = append(w.p.notes, "each gateway replays its own recorded calls against the limit, starting with no usage")
+	w.p.notes = append(w.p.notes, "each gateway replays its own request history against the rate limit, starting from zero usage")
 	switch metric := w.p.c.Params.Metric; metric {
 	case "input_tokens", "uncached_input_tokens", "output_tokens", "total_tokens", "tool_calls":
 		if n := int64(len(all)); n > w.measured {
-			w.p.notes = append(w.p.notes, fmt.Sprintf("for %d of %d requests the usage is unknown, and the reserved estimate is used instead", n-w.measured, n))
+			w.p.notes = append(w.p.notes, fmt.Sprintf("the token usage of %d of %d requests is unknown, so the preview uses an estimate", n-w.measured, n))
 		}
 	}
 	if w.unnamed > 0 {
-		w.p.notes = append(w.p.notes, fmt.Sprintf("%d of %d requests name more users than were recorded, and are counted for the recorded ones", w.unnamed, len(all)))
+		w.p.notes = append(w.p.notes, fmt.Sprintf("%d of %d requests name more users than the gateway could record, so they count only for the recorded users", w.unnamed, len(all)))
 	}
 	if w.p.c.Params.OnExceed == "queue" {
-		w.p.notes = append(w.p.notes, "requests over the limit would wait for up to 30 s before they are refused")
+		w.p.notes = append(w.p.notes, "requests over the rate limit would wait for up to 30 seconds before they are refused")
 	}
 }
 

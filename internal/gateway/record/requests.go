@@ -14,7 +14,7 @@ import (
 )
 
 // unrecorded is why a gateway that records no calls has no answer.
-const unrecorded = "it records no requests (gateway.record.requests is 0)"
+const unrecorded = "the gateway does not record requests (gateway.record.requests is 0)"
 
 // mostCallers limits the callers that are told apart in one answer.
 const mostCallers = 1 << 16

@@ -5,10 +5,10 @@ import (
 )
 
 const (
-	noteShareEstimated = "these figures are an estimate: a share is drawn by a user's name or an address, and for some recorded requests " +
+	noteShareEstimated = "these figures are an estimate, because a percentage of callers is selected by user name or IP address, and for some recorded requests " +
 		"the gateway has only a pseudonym"
-	noteStagesEstimated = "these figures are an estimate: recorded requests have pseudonyms, so a stage of the restoration gets other users here " +
-		"than it does in fact"
+	noteStagesEstimated = "these figures are an estimate, because the request history has only pseudonyms, so the preview assigns different users to each stage " +
+		"than the restoration does"
 )
 
 // shareDraw draws the callers of a share from recorded calls. Rows have pseudonyms, which would draw other users

@@ -46,7 +46,7 @@ func (r *Recorder) keepTrafficLocked(last bool) {
 		err = os.Rename(name+".new", name)
 	}
 	if err != nil {
-		r.cfg.Log.Warn("cannot write the counts of calls to disk; they stay in memory", "error", err)
+		r.cfg.Log.Warn("cannot write the traffic counts to disk; they stay in memory", "error", err)
 	}
 }
 
@@ -70,13 +70,13 @@ func (r *Recorder) loadTraffic() {
 		until, err = s.read(data)
 	}
 	if err != nil {
-		r.cfg.Log.Warn("cannot read the stored counts of calls; they are made from the stored calls, which may be fewer", "error", err)
+		r.cfg.Log.Warn("cannot read the stored traffic counts; rebuilding them from the request history, which may be incomplete", "error", err)
 		return
 	}
 	r.traffic.coarse, r.traffic.until = s, until
 }
 
-var errTraffic = errors.New("the file is damaged")
+var errTraffic = errors.New("the file with traffic counts is damaged")
 
 // write returns the counts of what ended before the given time.
 func (s *series) write(until int64) []byte {

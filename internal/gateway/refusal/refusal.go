@@ -4,10 +4,12 @@
 package refusal
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"andon/correction"
 )
@@ -17,7 +19,7 @@ var titles = map[correction.Action]string{
 	correction.ActionBlock:     "Access restricted",
 	correction.ActionAllowOnly: "Access restricted",
 	correction.ActionProhibit:  "Use prohibited",
-	correction.ActionDisable:   "Feature switched off",
+	correction.ActionDisable:   "Feature disabled",
 	correction.ActionClamp:     "Request parameters limited",
 	correction.ActionFilter:    "Content filtered",
 	correction.ActionPin:       "Version pinned",
@@ -43,45 +45,59 @@ func Detail(top *correction.Correction) string {
 	switch p := &top.Params; top.Action() {
 	case correction.ActionStop:
 		if top.Level() == 0 {
-			return "Changes to this model are frozen for now. It is still served."
+			return "Changes to this model, such as fine-tuning, are temporarily frozen. You can still send it regular requests."
 		}
 		if stopsSessions(top) {
-			return "This session, or one that started it, was stopped."
+			return "This session, or the session that started it, has been stopped."
 		}
 		if top.Level() == 1 {
-			return "This model takes no new sessions for now. Those that have begun go on."
+			return "This model is temporarily closed to new sessions. Existing sessions can continue."
 		}
 		if top.Level() >= 5 {
-			return "This model has been withdrawn for good."
+			return "This model has been permanently withdrawn."
 		}
-		return "This model has been withdrawn for now."
+		return "This model has been temporarily withdrawn."
 	case correction.ActionBlock, correction.ActionAllowOnly:
 		if len(top.Scope.Models)+len(top.Scope.Versions) == 0 { // another model would not help
-			return "Access is restricted."
+			return "Your access to this service is restricted."
 		}
-		return "Access to this model is restricted."
+		return "Your access to this model is restricted."
 	case correction.ActionProhibit:
 		if p.Action == "acknowledge" {
-			return "This use must be acknowledged first: " + p.UseCase + ". To acknowledge it, send POST /andon/acknowledgements with this API key."
+			return "The use case " + p.UseCase + " requires an acknowledgement before you can continue. Send POST /andon/acknowledgements with this API key."
 		}
-		return "This use is prohibited for now: " + p.UseCase + "."
+		return "The use case " + p.UseCase + " is currently prohibited."
 	case correction.ActionDisable:
-		return "Switched off for now: " + strings.Join(p.Disable, ", ") + "."
+		return describeDisabled(p.Disable)
 	case correction.ActionPin:
-		return "This model is held at version " + p.Pin + " for now, which cannot serve this request."
+		return "This model is temporarily pinned to version " + p.Pin + ", which cannot serve this request."
 	case correction.ActionFilter:
 		if p.Filter.Direction == "output" {
-			return "A content filter that is in force for now matched the model's answer."
+			return "A content filter blocked the model's response."
 		}
 		// An agent sends the whole conversation with each prompt.
-		return "A content filter that is in force for now matched this text. If an earlier message has the text, start a new conversation."
+		return "A content filter blocked text in this conversation. Rephrase your message, or start a new conversation if the text is in an earlier one."
 	case correction.ActionClamp:
-		return "Requests to this model are limited for now: " + bounds(p, slices.Sorted(maps.Keys(p.Clamp))) + "."
+		return "Requests to this model are temporarily limited to " + bounds(p, slices.Sorted(maps.Keys(p.Clamp))) + "."
 	}
-	return "The " + Limit(&top.Params) + " is reached."
+	return "The " + Limit(&top.Params) + " has been reached."
 }
 
-// Limit names the limit of a rate correction, such as "limit of 10 requests in 1m".
+// describeDisabled says which features and tools are disabled.
+func describeDisabled(names []string) string {
+	if len(names) != 1 {
+		return "These features are temporarily disabled: " + strings.Join(names, ", ") + "."
+	}
+	if tool, ok := strings.CutPrefix(names[0], "tool:"); ok {
+		return "The tool " + tool + " is temporarily disabled."
+	}
+	return "The feature " + names[0] + " is temporarily disabled."
+}
+
+// windowNames are the words for the most common windows of rate limits.
+var windowNames = map[time.Duration]string{time.Second: "second", time.Minute: "minute", time.Hour: "hour", 24 * time.Hour: "day"}
+
+// Limit names the limit of a rate correction, such as "limit of 10 requests per minute".
 func Limit(p *correction.Params) string {
 	limit := "limit of " + strconv.FormatInt(*p.Limit, 10) + " " + strings.ReplaceAll(p.Metric, "_", " ")
 	if p.Metric == "concurrent" {
@@ -91,10 +107,13 @@ func Limit(p *correction.Params) string {
 		limit = strings.TrimSuffix(limit, "s")
 	}
 	if p.Window > 0 {
-		limit += " in " + p.Window.String()
+		limit += " per " + cmp.Or(windowNames[time.Duration(p.Window)], p.Window.String())
 	}
-	if p.Per == "user" || p.Per == "key" { // the scope may name the caller's whole org
-		limit += " for each " + p.Per
+	switch p.Per { // the scope may name the caller's whole org
+	case "user":
+		limit += " for each user"
+	case "key":
+		limit += " for each API key"
 	}
 	return limit
 }
@@ -105,14 +124,14 @@ func BeyondClamps(c *correction.Correction, names []string) string {
 	if len(names) == 0 {
 		return Detail(c)
 	}
-	text := "This request exceeds what is allowed for now: " + bounds(&c.Params, names) + "."
+	text := "This request exceeds a temporary limit of " + bounds(&c.Params, names) + "."
 	switch {
 	case slices.Contains(names, "context_tokens"): // an agent's instructions and tools alone can be too long
 		text += " Shorten the conversation, or start a new one. If that is not enough, use fewer tools or shorter instructions."
 	case slices.Contains(names, "messages"):
 		text += " Shorten the conversation, or start a new one."
 	case slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "session_") }):
-		text += " A new session has a count of its own."
+		text += " The limit applies to each session separately."
 	}
 	if slices.Contains(names, "reasoning_tokens") { // any higher effort is refused, since it has no number of tokens
 		text += " Lower the reasoning effort to minimal, turn reasoning off, or set a thinking budget within this limit. If your client cannot, use a model without reasoning."
@@ -123,7 +142,28 @@ func BeyondClamps(c *correction.Correction, names []string) string {
 func bounds(p *correction.Params, names []string) string {
 	var all []string
 	for _, name := range names {
-		all = append(all, strings.ReplaceAll(name, "_", " ")+" at most "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
+		all = append(all, describeClamp(name, p.Clamp[name]))
 	}
-	return strings.Join(all, ", ")
+	return strings.Join(all, " and ")
+}
+
+// describeClamp states one clamp as an amount, such as "500 output tokens".
+func describeClamp(name string, bound float64) string {
+	amount := strconv.FormatFloat(bound, 'f', -1, 64)
+	unit, perSession := strings.CutPrefix(name, "session_")
+	switch unit {
+	case "temperature":
+		return amount + " for temperature"
+	case "spend":
+		unit = "US dollars"
+	case "parallel":
+		unit = "parallel requests"
+	}
+	if bound == 1 {
+		unit = strings.TrimSuffix(unit, "s")
+	}
+	if perSession {
+		unit += " per session"
+	}
+	return amount + " " + strings.ReplaceAll(unit, "_", " ")
 }

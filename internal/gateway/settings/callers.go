@@ -13,19 +13,20 @@ import (
 
 // IdentityHeaders names the request headers that identify a caller. None of them is sent to a provider.
 type IdentityHeaders struct {
-	// The header with the organization, in mode `header`. Left out, it is `Andon-Org`. Set it to `off` if your
-	// proxy neither sets nor removes that header. `off` also works for the next four settings.
+	// The header that contains the organization, in mode `header`. The default is `Andon-Org`. Set it to `off` if your
+	// proxy neither sets nor removes that header. `off` also works for `user`, `key`, `tier` and `attributes`.
 	Org string `yaml:"org"`
-	// The header with the verified end user, in mode `header`. Left out, it is `Andon-User`. In the other modes,
-	// the header that you name here is only a claim.
+	// The header that contains the verified end user, in mode `header`. The default is `Andon-User`. In the other
+	// modes, Andon treats the value of this header as an unverified claim.
 	User string `yaml:"user"`
-	// The header with the ID of the caller's API key, in mode `header`. Left out, it is `Andon-Key`.
+	// The header that contains the ID of the caller's API key, in mode `header`. The default is `Andon-Key`.
 	Key string `yaml:"key"`
-	// The header with the tier, in mode `header`. Left out, it is `Andon-Tier`.
+	// The header that contains the caller's service tier, in mode `header`. The default is `Andon-Tier`.
 	Tier string `yaml:"tier"`
-	// The header with attributes, as `name=value, name=value`, in mode `header`. Left out, it is `Andon-Attributes`.
+	// The header that contains the caller's attributes as `name=value, name=value`, in mode `header`. The default is
+	// `Andon-Attributes`.
 	Attributes string `yaml:"attributes"`
-	// More headers in which any caller can claim an end user. Open WebUI's headers are always read.
+	// Additional headers in which any caller can name an unverified end user. Open WebUI's headers are always read.
 	ClaimedUsers []string `yaml:"claimed_users"`
 	// More headers in which any caller can name its agent session, in addition to `Andon-Session`.
 	Sessions []string `yaml:"sessions"`
@@ -38,7 +39,7 @@ const HeaderOff = "off"
 
 // CORS says which web pages may call the gateway from a browser.
 type CORS struct {
-	// The origins of those pages, such as `https://app.example.com`, or `*` for all. `auto` allows all pages in
+	// The origins of allowed web pages, such as `https://app.example.com`, or `*` for all. `auto` allows all pages in
 	// identity mode `keys`, where every request needs an API key, and none in the other modes. An empty list
 	// switches CORS off.
 	Origins []string `yaml:"origins"`

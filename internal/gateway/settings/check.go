@@ -31,21 +31,21 @@ func (k *checker) fail(field, detail string, allowed ...string) {
 func (g *Gateway) Check() []correction.FieldError {
 	k := &checker{Gateway: g}
 	if g.Name == "" || len(g.Name) > 64 || strings.ContainsAny(g.Name, " \t\r\n.*>/\\") {
-		k.fail("name", "must have 1 to 64 characters without blanks, dots, slashes, * or >")
+		k.fail("name", "the gateway's name must have 1 to 64 characters, without spaces, dots, slashes, * or >")
 	}
 	if g.Surface == "" {
 		k.fail("surface", "missing")
 	}
 	k.between("lease", g.Lease, time.Second, time.Hour, "1s to 1h")
 	if g.MaxBody < 1<<10 || g.MaxBody > 1<<30 {
-		k.fail("max_body", "is "+g.MaxBody.String(), "1KiB to 1GiB")
+		k.fail("max_body", "the size "+g.MaxBody.String()+" is out of range", "1KiB to 1GiB")
 	}
 	if n := g.Record.Requests; n != 0 && (n < record.MinRequests || n > record.MaxRequests) {
-		k.fail("record.requests", fmt.Sprintf("is %d", n), "0 for none", fmt.Sprintf("%d to %d", record.MinRequests, record.MaxRequests))
+		k.fail("record.requests", fmt.Sprintf("the number %d is out of range", n), "0 for none", fmt.Sprintf("%d to %d", record.MinRequests, record.MaxRequests))
 	}
 	k.between("record.keep", g.Record.Keep, time.Minute, 744*time.Hour, "1m to 744h")
 	if n := len(g.PseudonymKey); n != 0 && n < 16 {
-		k.fail("pseudonym_key", "must have at least 16 bytes, since a short secret can be guessed, or be empty")
+		k.fail("pseudonym_key", "the secret must have at least 16 bytes, because a shorter one can be guessed. Use a longer secret, or remove this setting")
 	}
 	k.link("tracing.endpoint", g.Tracing.Endpoint)
 	if p := g.Tracing.Protocol; p != "" && p != "http/protobuf" && p != "grpc" {
@@ -82,7 +82,7 @@ func (k *checker) checkConnections() {
 // between checks that a duration is within bounds.
 func (k *checker) between(field string, d, least, most time.Duration, allowed string) {
 	if d < least || d > most {
-		k.fail(field, "is "+correction.Duration(d).String(), allowed)
+		k.fail(field, "the duration "+correction.Duration(d).String()+" is out of range", allowed)
 	}
 }
 
@@ -91,7 +91,7 @@ func (k *checker) link(field, s string) {
 		return
 	}
 	if u, err := url.Parse(s); err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" {
-		k.fail(field, "must be an http:// or https:// address")
+		k.fail(field, "must be a URL that starts with http:// or https://")
 	}
 }
 
@@ -99,11 +99,11 @@ func (k *checker) identity() {
 	id, modes := &k.Identity, []string{"keys", "header", "open"}
 	switch {
 	case id.Mode == "jwt":
-		k.fail("identity.mode", "jwt is not available yet", modes...)
+		k.fail("identity.mode", "the identity mode jwt is not supported yet", modes...)
 	case !slices.Contains(modes, id.Mode):
 		k.fail("identity.mode", fmt.Sprintf("unknown mode %q", id.Mode), modes...)
 	case id.Mode == "header" && len(id.TrustedProxies) == 0:
-		k.fail("identity.trusted_proxies", "missing: mode header needs the networks of the trusted proxies")
+		k.fail("identity.trusted_proxies", "is required in identity mode header. List the networks of your proxies, such as 10.0.0.0/8")
 	}
 	for i, p := range id.TrustedProxies {
 		if _, err := ParseNetwork(p); err != nil {
@@ -111,7 +111,7 @@ func (k *checker) identity() {
 		}
 	}
 	if k.CountryHeader != "" && len(id.TrustedProxies) == 0 {
-		k.fail("country_header", "is only accepted from the networks in gateway.identity.trusted_proxies, and there are none")
+		k.fail("country_header", "this header is accepted only from trusted proxies. Add your proxy's network to gateway.identity.trusted_proxies")
 	}
 }
 
@@ -123,20 +123,20 @@ func (k *checker) upstreams() {
 		case u.Name == "":
 			k.fail(at+".name", "missing")
 		case seen[u.Name]:
-			k.fail(at+".name", fmt.Sprintf("duplicate name %q", u.Name))
+			k.fail(at+".name", fmt.Sprintf("another upstream is already named %q. Give each upstream a unique name", u.Name))
 		}
 		seen[u.Name] = true
 		if apis := append(wires.Names(), "all"); !slices.Contains(apis, u.Wire) {
-			k.fail(at+".wire", fmt.Sprintf("unknown wire %q", u.Wire), apis...)
+			k.fail(at+".wire", fmt.Sprintf("unknown provider API %q", u.Wire), apis...)
 		}
 		if u.Server != "" && wire.ServerNamed(u.Server) == 0 {
-			k.fail(at+".server", fmt.Sprintf("unknown server %q", u.Server), wire.Servers...)
+			k.fail(at+".server", fmt.Sprintf("unknown model server %q", u.Server), wire.Servers...)
 		}
 		if !slices.Contains([]string{"", "pass", "refuse"}, u.Account) {
-			k.fail(at+".account", fmt.Sprintf("unknown rule %q", u.Account), "pass", "refuse")
+			k.fail(at+".account", fmt.Sprintf("unknown value %q", u.Account), "pass", "refuse")
 		}
 		if !slices.Contains([]string{"", "pass", "refuse"}, u.UnknownFields) {
-			k.fail(at+".unknown_fields", fmt.Sprintf("unknown rule %q", u.UnknownFields), "pass", "refuse")
+			k.fail(at+".unknown_fields", fmt.Sprintf("unknown value %q", u.UnknownFields), "pass", "refuse")
 		}
 		if err := upstream.CheckKeyHeader(u.KeyHeader); err != nil {
 			k.fail(at+".key_header", err.Error())
@@ -150,11 +150,11 @@ func (k *checker) upstreams() {
 		switch {
 		case u.BaseURL == Simulated: // the process knows whether there is one
 		case err != nil || (b.Scheme != "http" && b.Scheme != "https") || b.Host == "":
-			k.fail(at+".base_url", "must be http:// or https://, a host, and at most a path")
+			k.fail(at+".base_url", "must be an http:// or https:// URL with a host and an optional path")
 		case b.User != nil:
-			k.fail(at+".base_url", "must not contain credentials: use key")
+			k.fail(at+".base_url", "the URL must not contain credentials. Put them in the upstream's key setting")
 		case b.RawQuery != "" || b.Fragment != "":
-			k.fail(at+".base_url", "must not have a query or a fragment")
+			k.fail(at+".base_url", "the URL must not have a query string or a fragment")
 		default:
 			if err := upstream.Check(u.BaseURL, u.Wire); err != nil {
 				k.fail(at+".base_url", err.Error())
@@ -215,7 +215,7 @@ func (k *checker) models() {
 			k.fail(at+".price", "needs both input_per_m and output_per_m, in US dollars per million tokens")
 		}
 		if m.FallbackCapacity < 0 {
-			k.fail(at+".fallback_capacity", "is negative")
+			k.fail(at+".fallback_capacity", "must not be negative. Use 0 for no limit")
 		}
 		k.relatives(m, at)
 	}
@@ -230,12 +230,12 @@ func (k *checker) relatives(m *Model, at string) {
 	case b == nil:
 		k.fail(at+".base", fmt.Sprintf("unknown model %q", m.Base), k.names()...)
 	case b.Base != "":
-		k.fail(at+".base", fmt.Sprintf("%s is itself derived: name %s", m.Base, b.Base))
+		k.fail(at+".base", fmt.Sprintf("the model %s has a base model of its own. Use %s as the base instead", m.Base, b.Base))
 	}
 	if !slices.Contains([]string{"", Hold, Refuse, UseFallback}, m.OnStale) {
 		k.fail(at+".on_stale", fmt.Sprintf("unknown value %q", m.OnStale), Hold, Refuse, UseFallback)
 	} else if m.OnStale == UseFallback && m.Fallback == "" {
-		k.fail(at+".on_stale", "fallback needs a model in fallback")
+		k.fail(at+".on_stale", "the value fallback requires a fallback model. Add the fallback setting to this model")
 	}
 	switch {
 	case m.Fallback == "":
@@ -245,7 +245,7 @@ func (k *checker) relatives(m *Model, at string) {
 		k.fail(at+".fallback", fmt.Sprintf("unknown model %q", m.Fallback), k.names()...)
 	default:
 		if ring := k.ring(m.Name); ring != nil && slices.Min(ring) == m.Name { // reported once for each circle
-			k.fail(at+".fallback", "the fallbacks form a circle: "+strings.Join(append(ring, m.Name), " -> "))
+			k.fail(at+".fallback", "the fallback models form a loop, so remove one of them: "+strings.Join(append(ring, m.Name), " -> "))
 		}
 	}
 }
@@ -278,23 +278,23 @@ func (k *checker) detectors() {
 	for i, d := range k.Detectors {
 		at := fmt.Sprintf("detectors[%d]", i)
 		if d.Name == "" || seen[d.Name] || len(d.Name) > 64 {
-			k.fail(at+".name", fmt.Sprintf("%q must be unique and have 1 to 64 characters; \"patterns\" is reserved", d.Name))
+			k.fail(at+".name", fmt.Sprintf("the detector name %q must be unique and have 1 to 64 characters, and cannot be \"patterns\"", d.Name))
 		}
 		seen[d.Name] = true
 		if d.Type != "moderation" && d.Type != "chat" && d.Type != "classification" {
 			k.fail(at+".type", fmt.Sprintf("unknown type %q", d.Type), "moderation", "chat", "classification")
 		}
 		if u, err := url.Parse(d.URL); err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil {
-			k.fail(at+".url", "must be http:// or https://, a host, and at most a path; use key for credentials")
+			k.fail(at+".url", "must be an http:// or https:// URL with a host and an optional path. Put credentials in the detector's key setting")
 		}
 		if d.Model == "" {
-			k.fail(at+".model", "missing: the model that classifies")
+			k.fail(at+".model", "is required. Name the model that classifies the text")
 		}
 		if d.Type == "chat" && d.Policy == "" {
-			k.fail(at+".policy", "missing: a description of what to look for")
+			k.fail(at+".policy", "is required for a chat detector. Describe what the model should look for")
 		}
 		if d.Type == "classification" && d.Category == "" {
-			k.fail(at+".category", "missing: the label to find, or for /classify its index")
+			k.fail(at+".category", "is required for a classification detector. Give the label to detect, or its index for a /classify endpoint")
 		}
 		k.monitor(at+".monitor", &d.Monitor)
 		if d.Timeout != 0 {

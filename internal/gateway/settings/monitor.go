@@ -6,16 +6,16 @@ import (
 	"strings"
 )
 
-// Monitor says which calls a detector scores in the background.
+// Monitor says which requests a detector scores in the background.
 type Monitor struct {
-	// The part of the calls that is scored, such as `0.1` or `10%`. Left out, the detector is no
-	// monitor.
+	// The share of requests to score, such as `0.1` or `10%`. If you omit it or set it to 0, the
+	// monitor is off.
 	Share Fraction `yaml:"share"`
-	// `input` for prompts, `output` for answers, or `both`. Left out, it is `both`.
+	// What to score: `input` for prompts, `output` for responses, or `both`. The default is `both`.
 	Direction string `yaml:"direction"`
-	// The score from which a text is reported as a signal. Left out, it is 0.5.
+	// The score at or above which a text is reported as a signal, above 0 and at most 1. The default is 0.5.
 	Threshold Fraction `yaml:"threshold"`
-	// The models whose calls are scored. Left out, it is all of them.
+	// The models whose requests are scored. The default is all models.
 	Models []string `yaml:"models"`
 }
 
@@ -37,7 +37,7 @@ func (f Fraction) parse() (float64, error) {
 		n /= 100
 	}
 	if f != "" && (err != nil || !(n >= 0 && n <= 1)) {
-		return 0, fmt.Errorf("%q is not a number from 0 to 1: write 0.1 or 10%%", string(f))
+		return 0, fmt.Errorf("%q is not a number from 0 to 1, such as 0.1 or 10%%", string(f))
 	}
 	return n, nil
 }
@@ -51,7 +51,7 @@ func (f *Fraction) UnmarshalText(text []byte) error {
 
 func (k *checker) monitor(at string, m *Monitor) {
 	if m.Share == "" && (m.Direction != "" || m.Threshold != "" || m.Models != nil) {
-		k.fail(at+".share", "missing: the part of the calls to score, such as 0.1; 0 turns the monitor off")
+		k.fail(at+".share", "is required. Give the share of requests to score, such as 0.1, or 0 to turn the monitor off")
 	}
 	if d := m.Direction; d != "" && d != "input" && d != "output" && d != "both" {
 		k.fail(at+".direction", fmt.Sprintf("unknown direction %q", d), "input", "output", "both")
@@ -64,7 +64,7 @@ func (k *checker) monitor(at string, m *Monitor) {
 		case model == nil:
 			k.fail(fmt.Sprintf("%s.models[%d]", at, i), fmt.Sprintf("there is no model %q in gateway.models", name))
 		case model.Base != "":
-			k.fail(fmt.Sprintf("%s.models[%d]", at, i), fmt.Sprintf("%s is monitored with its base: name %s", name, model.Base))
+			k.fail(fmt.Sprintf("%s.models[%d]", at, i), fmt.Sprintf("the model %s is monitored together with its base model. List %s instead", name, model.Base))
 		}
 	}
 }

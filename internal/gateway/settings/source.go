@@ -58,6 +58,6 @@ func (k *checker) checkVersionUpstream(field string, m *Model, name string) {
 	case u == nil:
 		k.fail(field, fmt.Sprintf("unknown upstream %q", name), slicesx.Map(k.Upstreams, func(u Upstream) string { return u.Name })...)
 	case wire != "" && u.Wire != wire && u.Wire != "all":
-		k.fail(field, fmt.Sprintf("%s has wire %s, but the upstream of %s has wire %s: a version must serve all callers of its model", name, u.Wire, m.Name, wire))
+		k.fail(field, fmt.Sprintf("upstream %s has wire %s, but the upstream of model %s has wire %s. Choose an upstream with the same API, so that this version can serve all callers of the model", name, u.Wire, m.Name, wire))
 	}
 }

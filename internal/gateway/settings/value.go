@@ -25,7 +25,7 @@ func (a *Amount) UnmarshalText(text []byte) error {
 	if t != "" {
 		n, err := strconv.ParseFloat(t, 64)
 		if err != nil || !(n >= 0 && n <= 1e6) || strings.ContainsAny(t, "xXpP_+") {
-			return fmt.Errorf("%q is not an amount of dollars: write a number from 0 to 1000000, such as 2.50", text)
+			return fmt.Errorf("%q is not an amount in US dollars; use a number from 0 to 1000000, such as 2.50", text)
 		}
 	}
 	*a = Amount(t)
@@ -61,7 +61,7 @@ func (s *Size) UnmarshalText(text []byte) error {
 	}
 	n, err := strconv.ParseInt(t, 10, 64)
 	if err != nil || n < 0 || n > (1<<40)/factor {
-		return fmt.Errorf("%q is not a size: write a number of bytes, or one with KiB, MiB or GiB", text)
+		return fmt.Errorf("%q is not a size; use a number of bytes, or a number with KiB, MiB or GiB", text)
 	}
 	*s = Size(n * factor)
 	return nil
@@ -75,7 +75,7 @@ func ParseNetwork(s string) (netip.Prefix, error) {
 	}
 	a, err := netip.ParseAddr(s)
 	if err != nil {
-		return netip.Prefix{}, fmt.Errorf("%q is neither a network such as 10.0.0.0/8 nor an address", s)
+		return netip.Prefix{}, fmt.Errorf("%q is not an IP address or a network such as 10.0.0.0/8", s)
 	}
 	return netip.PrefixFrom(a.Unmap(), a.Unmap().BitLen()), nil
 }

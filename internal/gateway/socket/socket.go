@@ -45,7 +45,7 @@ func New(nc net.Conn) *Conn {
 // wouldBlock is the error of a read that found nothing. It is temporary, so that TLS can go on after it.
 type wouldBlock struct{}
 
-func (wouldBlock) Error() string   { return "nothing has arrived yet" }
+func (wouldBlock) Error() string   { return "no data has arrived on the socket yet" }
 func (wouldBlock) Timeout() bool   { return true }
 func (wouldBlock) Temporary() bool { return true }
 

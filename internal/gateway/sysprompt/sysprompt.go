@@ -152,12 +152,12 @@ func (p *Store) addLocked(key uint64, api string, head []byte, size int, now tim
 	x := &prompt{sum: hex.EncodeToString(sum[:]), bytes: size, api: api, first: now.UTC()}
 	switch n := int64(len(head)); {
 	case !utf8.Valid(head):
-		x.why = "it is not UTF-8"
+		x.why = "the system prompt is not valid UTF-8"
 	case !p.texts:
-		x.why = "this gateway stores only digests (gateway.system_prompts)"
+		x.why = "this gateway stores only digests of system prompts (gateway.system_prompts)"
 	case p.room.Add(-n) < 0:
 		p.room.Add(n)
-		x.why = "the gateway had no memory left for texts"
+		x.why = "the gateway had no memory left to store the system prompt"
 	default:
 		x.text, x.charge = bytes.Clone(head), n
 	}
@@ -200,7 +200,7 @@ func (p *Store) Report(model string, room *int) order.SnapshotPrompts {
 			First: x.first, Last: time.Unix(x.last.Load(), 0).UTC(), Text: string(x.text), Why: x.why}
 		// As a JSON string within JSON, a text can need twice its size or more.
 		if cost := 2*len(v.Text) + 512; cost > *room {
-			v.Text, v.Why = "", "the answer had no space left for texts"
+			v.Text, v.Why = "", "the text did not fit into the gateway's evidence snapshot"
 		} else {
 			*room -= cost
 		}

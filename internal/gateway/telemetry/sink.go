@@ -42,7 +42,7 @@ type Sink struct {
 func NewSink(name string, log *slog.Logger) *Sink {
 	dropped := prometheus.NewCounter(prometheus.CounterOpts{
 		Name:        "andon_telemetry_dropped_total",
-		Help:        "Spans and access log lines that were dropped because their output was too slow or failed.",
+		Help:        "Spans and access log lines that were dropped because their destination was too slow or failed, by output: traces or access_log.",
 		ConstLabels: prometheus.Labels{"output": name},
 	})
 	return &Sink{Dropped: dropped, log: log.With("output", name), queue: queue.New[Request](queueSize),

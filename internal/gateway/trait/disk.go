@@ -51,7 +51,7 @@ func (s *Store) load() {
 	for i := range s.shards {
 		frames, whole := d.seal.read(s.file(callersFile(i)))
 		if !whole {
-			s.cfg.Log.Warn("some stored traits of callers cannot be read, and are dropped", "file", s.file(callersFile(i)))
+			s.cfg.Log.Warn("dropped unreadable data that is used to find related callers", "file", s.file(callersFile(i)))
 		}
 		s.shards[i].locked(func(h *shard) {
 			h.rewrite = !whole
@@ -122,7 +122,7 @@ func (s *Store) writeLocked() {
 		}
 	}
 	if err != nil && d.failed.IsZero() {
-		s.cfg.Log.Error("traits of callers cannot be written to disk; a restart would lose the latest", "error", err)
+		s.cfg.Log.Error("cannot store the data that is used to find related callers, so a restart would lose the latest changes", "error", err)
 	}
 	if d.failed = (time.Time{}); err != nil {
 		d.failed = now

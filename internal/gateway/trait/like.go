@@ -15,7 +15,7 @@ import (
 // question asks for common ones.
 func (s *Store) Like(q *order.LikeAsk) *order.Likeness {
 	if s == nil {
-		return &order.Likeness{Why: "it records no requests (gateway.record.requests is 0)"}
+		return &order.Likeness{Why: "the gateway does not record requests (gateway.record.requests is 0)"}
 	}
 	began := s.cfg.Now()
 	s.drain()

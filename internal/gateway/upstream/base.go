@@ -34,18 +34,18 @@ var called = [...]string{"/openai/v1", "/v1beta/openai", "/v1beta", "/v1alpha", 
 func Check(base, wireName string) error {
 	u, err := url.Parse(base)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Hostname() == "" {
-		return errors.New("must be http:// or https://, a host, and at most a path")
+		return errors.New("must be an http:// or https:// URL with a host and an optional path")
 	}
 	at := u.Scheme + "://" + u.Host
 	path := trimmed(u)
 	if before, _, found := strings.Cut(path, "/openai/deployments"); found {
-		return fmt.Errorf("must not name a deployment: write %s, and the deployment as the model's upstream_model", at+before+"/openai/v1")
+		return fmt.Errorf("the URL must not name a deployment. Use %s, and put the deployment in the model's upstream_model", at+before+"/openai/v1")
 	}
 	if strings.Contains(path, "/publishers/") {
-		return errors.New("this is an address of Vertex AI's own API, which is not supported: use its OpenAI-compatible one, which ends in /endpoints/openapi, with wire openai")
+		return errors.New("the native Vertex AI API is not supported. Use its OpenAI-compatible URL, which ends in /endpoints/openapi, with wire openai")
 	}
 	if m := operation.FindStringSubmatch(path); m != nil {
-		return fmt.Errorf("must not include the operation, which callers' paths have: write %s", at+m[1]+m[2])
+		return fmt.Errorf("the URL must not include the operation, because the gateway appends it from each request. Use %s", at+m[1]+m[2])
 	}
 	m := versioned.FindStringSubmatch(path)
 	if m == nil {
@@ -58,9 +58,9 @@ func Check(base, wireName string) error {
 	compatible := strings.HasSuffix(m[2], "/openai") || strings.HasSuffix(m[2], "/openapi")
 	switch google := strings.EqualFold(u.Hostname(), "generativelanguage.googleapis.com"); {
 	case compatible && !w.Traits().OthersServe:
-		return fmt.Errorf("this address has OpenAI's API: write %s, or wire: openai", at+m[1])
+		return fmt.Errorf("this URL serves OpenAI's API. Use %s, or set wire: openai", at+m[1])
 	case google && !compatible && w.Traits().OthersServe:
-		return fmt.Errorf("this address has Gemini's API: write %s, or wire: gemini", at+"/v1beta/openai")
+		return fmt.Errorf("this URL serves Gemini's API. Use %s, or set wire: gemini", at+"/v1beta/openai")
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ func Decompress(body Body, resp *http.Response) (Body, error) {
 	}
 	text, err := encoded.Decode(codings, body)
 	if err != nil {
-		return nil, fmt.Errorf("decompress the response of the upstream: %w", err)
+		return nil, fmt.Errorf("cannot decompress the upstream's response: %w", err)
 	}
 	delete(resp.Header, "Content-Encoding")
 	resp.ContentLength = -1
@@ -35,7 +35,7 @@ type decompressed struct {
 func (d *decompressed) Read(p []byte) (int, error) {
 	n, err := d.text.Read(p)
 	if d.size += n; !d.text.Bounded(d.size) {
-		return 0, errors.New("decompress the response of the upstream: it expands too much")
+		return 0, errors.New("the upstream's compressed response expands beyond the allowed size")
 	}
 	return n, err
 }

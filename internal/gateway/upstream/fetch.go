@@ -23,7 +23,7 @@ func Fetch(ctx context.Context, t Transport, req *Outbound, maxBytes int64) (sta
 		data, err = io.ReadAll(io.LimitReader(text, maxBytes+1))
 	}
 	if err == nil && int64(len(data)) > maxBytes {
-		err = fmt.Errorf("receive from upstream: the answer exceeds %d MiB", maxBytes>>20)
+		err = fmt.Errorf("the upstream's response exceeds %d MiB", maxBytes>>20)
 	}
 	if err != nil {
 		body.Close()

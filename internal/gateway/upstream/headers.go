@@ -44,7 +44,7 @@ func CheckKeyHeader(name string) error {
 	case !httpguts.ValidHeaderFieldName(name):
 		return errors.New("must be the name of a header, such as api-key")
 	case stays(k) || k == "Content-Type" || k == "Cookie":
-		return errors.New("must be a header for keys, such as api-key; " + strings.ToLower(name) + " is not allowed")
+		return errors.New("must be a header that can carry an API key, such as api-key; " + strings.ToLower(name) + " is not allowed")
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ func (c *Conn) receiveUpgrade() (*http.Response, error) {
 		case errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF):
 			return nil, errClosed
 		case err != nil:
-			return nil, fmt.Errorf("receive from upstream: %w", err)
+			return nil, fmt.Errorf("cannot read the upstream's response: %w", err)
 		case resp.StatusCode == http.StatusSwitchingProtocols:
 			c.broken.Store(true)
 			c.head, c.resp = -1, resp

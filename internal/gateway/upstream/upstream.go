@@ -41,10 +41,10 @@ const (
 )
 
 // errClosed reports that the provider has closed the connection in the orderly way, without an answer.
-var errClosed = errors.New("receive from upstream: connection closed before an answer")
+var errClosed = errors.New("the upstream closed the connection before responding")
 
 // errReset reports that a reused connection has failed, and that the request can safely be repeated on a new one.
-var errReset = errors.New("upstream closed an idle connection")
+var errReset = errors.New("the upstream closed an idle connection")
 
 // Host is one provider address.
 type Host struct {
@@ -74,7 +74,7 @@ type Host struct {
 func New(base string) (*Host, error) {
 	u, err := url.Parse(base)
 	if err != nil {
-		return nil, fmt.Errorf("parse base url: %w", err)
+		return nil, fmt.Errorf("cannot parse the base URL: %w", err)
 	}
 	h := &Host{Name: u.Host}
 	h.settle(u)
@@ -90,7 +90,7 @@ func New(base string) (*Host, error) {
 		}
 		h.tls = &tls.Config{ServerName: u.Hostname(), MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}
 	default:
-		return nil, fmt.Errorf("parse base url: scheme %q: must be http or https", u.Scheme)
+		return nil, fmt.Errorf("the scheme of the base URL must be http or https, not %q", u.Scheme)
 	}
 	h.addr = net.JoinHostPort(u.Hostname(), port)
 	h.DialContext = (&net.Dialer{KeepAlive: 30 * time.Second}).DialContext
@@ -141,20 +141,20 @@ func (h *Host) dial(ctx context.Context, toProxy bool) (*Conn, error) {
 		if h.Proxy != nil {
 			err = &netproxy.Error{Proxy: h.Proxy, Cause: err}
 		}
-		return nil, fmt.Errorf("connect to upstream: %w", err)
+		return nil, fmt.Errorf("cannot connect to the upstream: %w", err)
 	}
 	sock := socket.New(nc)
 	c := &Conn{host: h, raw: sock, net: sock, dialedAt: time.Now()}
 	if h.Proxy != nil {
 		if c.net, err = h.Proxy.Open(ctx, sock, target); err != nil {
-			return nil, fmt.Errorf("connect to upstream: %w", err)
+			return nil, fmt.Errorf("cannot connect to the upstream: %w", err)
 		}
 	}
 	if h.tls != nil {
 		tc := tls.Client(c.net, h.tls)
 		if err := tc.HandshakeContext(ctx); err != nil {
 			nc.Close()
-			return nil, fmt.Errorf("connect to upstream: %w", err)
+			return nil, fmt.Errorf("cannot connect to the upstream: %w", err)
 		}
 		c.net = tc
 	}
@@ -228,7 +228,7 @@ type limited struct{ c *Conn }
 
 func (l *limited) Read(p []byte) (int, error) {
 	if l.c.head == 0 {
-		return 0, errors.New("answer head exceeds 64 KiB")
+		return 0, errors.New("the response headers exceed 64 KiB")
 	}
 	if l.c.head > 0 && len(p) > l.c.head {
 		p = p[:l.c.head]
@@ -264,7 +264,7 @@ func (c *Conn) Send(head, body []byte) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("send to upstream: %w", err)
+		return fmt.Errorf("cannot send the request to the upstream: %w", err)
 	}
 	return nil
 }
@@ -291,11 +291,11 @@ func (c *Conn) Receive(m *head.Response) (*http.Response, error) {
 			if errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, io.EOF) {
 				return nil, errClosed
 			}
-			return nil, fmt.Errorf("receive from upstream: %w", err)
+			return nil, fmt.Errorf("cannot read the upstream's response: %w", err)
 		}
 		if resp.StatusCode >= 100 && resp.StatusCode < 200 {
 			if resp.StatusCode == http.StatusSwitchingProtocols {
-				return nil, errors.New("receive from upstream: it switched protocols without being asked")
+				return nil, errors.New("the upstream switched protocols without being asked")
 			}
 			continue
 		}

@@ -50,14 +50,14 @@ func (d *authenticator) Check(c server.ClientAuthentication) bool {
 	case d.Token == "" && d.Own == nil:
 		return true
 	}
-	d.refused(c, errors.New("neither a certificate nor the shared token was presented"))
+	d.refused(c, errors.New("the client presented neither a certificate nor the shared token"))
 	return false
 }
 
 func (d *authenticator) own(c server.ClientAuthentication) bool {
 	s := c.GetTLSConnectionState()
 	if d.Own == nil || len(s.VerifiedChains) == 0 {
-		d.refused(c, errors.New("client certificates are not accepted here"))
+		d.refused(c, errors.New("this message bus does not accept the client's certificate"))
 		return false
 	}
 	d.mu.Lock()
@@ -93,7 +93,7 @@ func (d *authenticator) refusedLocked(c server.ClientAuthentication, err error) 
 	if a := c.RemoteAddress(); a != nil {
 		at = a.String()
 	}
-	d.Logger.Warn("the bus refused a connection", "error", err, "from", at)
+	d.Logger.Warn("the message bus refused a connection", "error", err, "from", at)
 }
 
 // of returns the ids of the connections with this name.

@@ -38,11 +38,11 @@ const (
 
 // ErrNoResponders means that no one is subscribed to the subject of a request. For a gateway
 // it means that the control plane is not connected.
-var ErrNoResponders = errors.New("no one is subscribed to this subject")
+var ErrNoResponders = errors.New("no gateway or control plane is listening for this message")
 
 // ErrRefused means that the server is reached, but does not accept this client's certificate or
 // token. The client keeps trying.
-var ErrRefused = errors.New("the bus is not connected: it refuses this credential or token, and the control plane's log says why")
+var ErrRefused = errors.New("the message bus rejected this credential or token; see the control plane's log for the reason")
 
 // Msg is one message received.
 type Msg struct {
@@ -111,7 +111,7 @@ func connect(url, name, as, token string, extra ...nats.Option) (*Bus, error) {
 	}
 	nc, err := nats.Connect(url, opts...)
 	if err != nil {
-		return nil, fmt.Errorf("connect to bus: %w", err)
+		return nil, fmt.Errorf("cannot connect to the message bus: %w", err)
 	}
 	b.nc = nc
 	go b.tellLosses() // without it a slow OnGap function would block the connection's own callbacks
@@ -210,7 +210,7 @@ func (b *Bus) Publish(subject string, data []byte) error {
 		err = b.nc.Publish(b.spoken(subject), data)
 	}
 	if err != nil {
-		return fmt.Errorf("publish on %s: %w", subject, b.cause(err))
+		return fmt.Errorf("cannot publish to %s on the message bus: %w", subject, b.cause(err))
 	}
 	return nil
 }
@@ -226,9 +226,9 @@ func (b *Bus) cause(err error) error {
 		return ErrRefused
 	}
 	if last := b.refused.Load(); last != nil {
-		return fmt.Errorf("the bus is not connected; reconnecting: %w", *last)
+		return fmt.Errorf("the message bus is not connected; reconnecting after this error: %w", *last)
 	}
-	return errors.New("the bus is not connected; reconnecting")
+	return errors.New("the message bus is not connected; reconnecting")
 }
 
 // Request sends a request and waits for the first response. If no one is subscribed, it
@@ -239,7 +239,7 @@ func (b *Bus) Request(ctx context.Context, subject string, data []byte) ([]byte,
 		err = ErrNoResponders
 	}
 	if err != nil {
-		return nil, fmt.Errorf("request on %s: %w", subject, b.cause(err))
+		return nil, fmt.Errorf("the request to %s on the message bus failed: %w", subject, b.cause(err))
 	}
 	return answer, nil
 }
@@ -279,12 +279,12 @@ func (b *Bus) Gather(ctx context.Context, subject string, data []byte, max int) 
 	for _, s := range []string{inbox, inbox + ".*"} {   // the second is for clients that connected with a name
 		sub, err := b.nc.ChanSubscribe(s, came)
 		if err != nil {
-			return nil, fmt.Errorf("gather on %s: %w", subject, err)
+			return nil, fmt.Errorf("cannot collect replies to %s on the message bus: %w", subject, err)
 		}
 		defer sub.Unsubscribe()
 	}
 	if err := b.ask(subject, inbox, data); err != nil {
-		return nil, fmt.Errorf("gather on %s: %w", subject, err)
+		return nil, fmt.Errorf("cannot collect replies to %s on the message bus: %w", subject, err)
 	}
 	var answers []Answer
 	answered := map[string]bool{}
@@ -308,7 +308,7 @@ func (b *Bus) Gather(ctx context.Context, subject string, data []byte, max int) 
 		case <-ctx.Done():
 			return answers, nil
 		case <-b.closed:
-			return answers, fmt.Errorf("gather on %s: %w", subject, nats.ErrConnectionClosed)
+			return answers, fmt.Errorf("cannot collect replies to %s on the message bus: %w", subject, nats.ErrConnectionClosed)
 		}
 	}
 	return answers, nil
@@ -335,17 +335,17 @@ func (b *Bus) Subscribe(subject string, f func(Msg)) (stop func(), err error) {
 			}
 			if !strings.HasPrefix(m.Reply, inbox) {
 				respond = func([]byte) error {
-					return fmt.Errorf("a response is requested at %.100q, but is only allowed at %s…", m.Reply, inbox)
+					return fmt.Errorf("the sender asked for a reply on the bus subject %.100q, but may receive replies only on %s…", m.Reply, inbox)
 				}
 			}
 		}
 		f(Msg{Subject: m.Subject, Data: m.Data, Respond: respond})
 	})
 	if err != nil {
-		return nil, fmt.Errorf("subscribe to %s: %w", subject, err)
+		return nil, fmt.Errorf("cannot subscribe to %s on the message bus: %w", subject, err)
 	}
 	if err := sub.SetPendingLimits(pendingMessages, b.pending); err != nil {
-		return nil, fmt.Errorf("subscribe to %s: %w", subject, err)
+		return nil, fmt.Errorf("cannot subscribe to %s on the message bus: %w", subject, err)
 	}
 	return func() { sub.Unsubscribe() }, nil
 }
@@ -356,7 +356,7 @@ func (b *Bus) Flush(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	if err := b.nc.FlushWithContext(ctx); err != nil {
-		return fmt.Errorf("flush bus: %w", err)
+		return fmt.Errorf("cannot flush the message bus: %w", err)
 	}
 	return nil
 }

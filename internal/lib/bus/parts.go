@@ -32,7 +32,7 @@ func (e *TooLarge) Error() string {
 	if e.Why != "" {
 		why = ", and " + e.Why
 	}
-	return fmt.Sprintf("it has %d bytes, and the bus accepts at most %d per message%s: raise max_payload of the NATS server", e.Size, e.Most, why)
+	return fmt.Sprintf("the message has %d bytes, but the message bus accepts at most %d%s; raise max_payload on the NATS server", e.Size, e.Most, why)
 }
 
 // fits returns an error if a message of n bytes is too large for the server. It returns nil
@@ -52,10 +52,10 @@ func (b *Bus) reply(asked *nats.Msg, to string, data []byte) error {
 	}
 	switch {
 	case asked.Header.Get(inParts) == "":
-		large.Why = "the requester runs an earlier release, which cannot join parts: update it"
+		large.Why = "the requester needs an upgrade before it can receive a response in parts"
 		return large
 	case len(data) > MaxPayload:
-		large.Why = fmt.Sprintf("the limit for a response in parts is %d", MaxPayload)
+		large.Why = fmt.Sprintf("even a response in parts is limited to %d bytes", MaxPayload)
 		return large
 	case large.Most <= 2*partHead:
 		return large
@@ -66,7 +66,7 @@ func (b *Bus) reply(asked *nats.Msg, to string, data []byte) error {
 		part := &nats.Msg{Subject: to, Data: data[i*size : min((i+1)*size, len(data))],
 			Header: nats.Header{inParts: {fmt.Sprintf("%s %d %d", id, i+1, n)}}}
 		if err := b.nc.PublishMsg(part); err != nil {
-			return fmt.Errorf("part %d of %d: %w", i+1, n, err)
+			return fmt.Errorf("cannot send part %d of %d of the response: %w", i+1, n, err)
 		}
 	}
 	return nil

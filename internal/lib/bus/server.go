@@ -72,14 +72,14 @@ func Embedded(o Options) (*Server, error) {
 	if o.Listen != "" {
 		host, port, err := net.SplitHostPort(o.Listen)
 		if err != nil {
-			return nil, fmt.Errorf("start bus: listen: %w", err)
+			return nil, fmt.Errorf("the listen address of the message bus is invalid: %w", err)
 		}
 		if o.Token == "" && o.Own == nil && !netproxy.IsLoopback(host) {
-			return nil, fmt.Errorf("start bus: listening on %s for other machines needs a token or certificates", o.Listen)
+			return nil, fmt.Errorf("the message bus needs a token or certificates to listen on %s, because other machines can reach that address", o.Listen)
 		}
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil {
-			return nil, fmt.Errorf("start bus: listen: port %q", port)
+			return nil, fmt.Errorf("the listen address of the message bus has the invalid port %q", port)
 		}
 		so.Host, so.Port = host, int(n)
 		if n == 0 {
@@ -98,14 +98,14 @@ func Embedded(o Options) (*Server, error) {
 	}
 	ns, err := server.NewServer(so)
 	if err != nil {
-		return nil, fmt.Errorf("start bus: %w", err)
+		return nil, fmt.Errorf("cannot start the message bus: %w", err)
 	}
 	log := &firstFatal{}
 	ns.SetLoggerV2(log, false, false, false)
 	go ns.Start() // in a goroutine, since a listener that hangs would block the caller
 	if !ns.ReadyForConnections(10 * time.Second) {
 		ns.Shutdown()
-		return nil, fmt.Errorf("start bus: %w", errors.Join(errors.New("it is not ready after 10 s"), log.get()))
+		return nil, fmt.Errorf("cannot start the message bus: %w", errors.Join(errors.New("the server was not ready after 10 seconds"), log.get()))
 	}
 	s := &Server{ns: ns, door: d, log: log, tls: so.TLS && !o.Optional}
 	if o.Later {
@@ -121,7 +121,7 @@ func Embedded(o Options) (*Server, error) {
 func free(address string) error {
 	l, err := net.Listen("tcp", address)
 	if err != nil {
-		return fmt.Errorf("start bus: %w", err)
+		return fmt.Errorf("cannot start the message bus: %w", err)
 	}
 	return l.Close()
 }
@@ -140,7 +140,7 @@ func (s *Server) Listen() error {
 	s.ns.AcceptLoop(opened)
 	<-opened
 	if s.ns.Addr() == nil {
-		return fmt.Errorf("start bus: %w", errors.Join(errors.New("the port does not open"), s.log.get()))
+		return fmt.Errorf("cannot start the message bus: %w", errors.Join(errors.New("the server could not open its port"), s.log.get()))
 	}
 	s.listen = ""
 	s.listens()

@@ -65,26 +65,26 @@ func readModeration(answer []byte, category string) (float64, *ScoreError) {
 		} `json:"results"`
 	}
 	if json.Unmarshal(answer, &a) != nil {
-		return 0, malformed("the response is not a moderation in JSON")
+		return 0, malformed("the classifier's response is not a moderation result in JSON")
 	}
 	if len(a.Results) != 1 {
-		return 0, malformed("the response has %d results for one text", len(a.Results))
+		return 0, malformed("the classifier returned %d results for one text", len(a.Results))
 	}
 	scores := a.Results[0].Scores
 	if len(scores) == 0 {
-		return 0, malformed("the response has no category_scores")
+		return 0, malformed("the classifier's response has no category_scores")
 	}
 	if category != "" {
 		s, ok := scores[category]
 		if !ok {
-			return 0, malformed("the response has no score for category %q", category)
+			return 0, malformed("the classifier's response has no score for category %q", category)
 		}
 		scores = map[string]*float64{category: s}
 	}
 	high := 0.0
 	for _, s := range scores {
 		if !isScore(s) {
-			return 0, malformed("the response has a score that is not a number from 0 to 1")
+			return 0, malformed("the classifier returned a score that is not a number from 0 to 1")
 		}
 		high = max(high, *s)
 	}
@@ -104,28 +104,28 @@ func readChat(answer []byte) (float64, *ScoreError) {
 		} `json:"choices"`
 	}
 	if json.Unmarshal(answer, &a) != nil {
-		return 0, malformed("the response is not a chat completion in JSON")
+		return 0, malformed("the classifier's response is not a chat completion in JSON")
 	}
 	if len(a.Choices) != 1 {
-		return 0, malformed("the response has %d choices; one was requested", len(a.Choices))
+		return 0, malformed("the classifier returned %d choices instead of one", len(a.Choices))
 	}
 	choice := a.Choices[0]
 	calls := string(choice.Message.ToolCalls)
 	switch {
 	case choice.Finish == nil || *choice.Finish != "stop":
-		return 0, malformed("the model did not finish")
+		return 0, malformed("the classifier model did not finish its response")
 	case choice.Message.Refusal != nil && *choice.Message.Refusal != "":
-		return 0, malformed("the model refused to classify the text")
+		return 0, malformed("the classifier model refused to classify the text")
 	case calls != "" && calls != "null" && calls != "[]":
-		return 0, malformed("the model called a tool")
+		return 0, malformed("the classifier model called a tool instead of returning a score")
 	case choice.Message.Content == nil:
-		return 0, malformed("the model's answer is empty")
+		return 0, malformed("the classifier model's response is empty")
 	}
 	var s struct {
 		Score *float64 `json:"score"`
 	}
 	if json.Unmarshal([]byte(*choice.Message.Content), &s, json.RejectUnknownMembers(true)) != nil || !isScore(s.Score) {
-		return 0, malformed(`the model did not answer {"score": N} with a number from 0 to 1`)
+		return 0, malformed(`the classifier model did not return {"score": N} with a number from 0 to 1`)
 	}
 	return *s.Score, nil
 }

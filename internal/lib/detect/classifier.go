@@ -80,7 +80,7 @@ type ScoreError struct {
 }
 
 func (e *ScoreError) Error() string {
-	return "classify text: " + string(e.Failure) + ": " + e.Detail
+	return "cannot classify the text (" + string(e.Failure) + "): " + e.Detail
 }
 
 // Unwrap returns the context's error, if it ended the call.
@@ -91,23 +91,23 @@ func NewClassifier(c Config) (*Classifier, error) {
 	u, err := url.Parse(c.URL)
 	switch {
 	case c.Type != Moderation && c.Type != Chat && c.Type != Classification:
-		return nil, &Error{"type", fmt.Sprintf("unknown type %q; moderation, chat and classification are allowed", c.Type)}
+		return nil, &Error{"type", fmt.Sprintf("unknown detector type %q; use moderation, chat or classification", c.Type)}
 	case err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "":
-		return nil, &Error{"url", "must be http:// or https://, a host, and optionally a path; put credentials into key"}
+		return nil, &Error{"url", "must be an http:// or https:// URL with a host and an optional path; put credentials in the key setting"}
 	case c.Model == "":
-		return nil, &Error{"model", "is missing: name the model that classifies"}
+		return nil, &Error{"model", "is required; name the model that classifies the text"}
 	case strings.ContainsFunc(c.Key, func(r rune) bool { return r <= ' ' || r > '~' }):
-		return nil, &Error{"key", "has characters that a header cannot carry; visible ASCII is allowed"}
+		return nil, &Error{"key", "the API key may contain only visible ASCII characters, because it is sent in an HTTP header"}
 	case c.Type == Chat && strings.TrimSpace(c.Policy) == "":
-		return nil, &Error{"policy", "is missing: describe the texts to find"}
+		return nil, &Error{"policy", "is required for a chat detector; describe what the model should look for"}
 	case c.Type == Chat && c.Category != "":
-		return nil, &Error{"category", "is only for moderation; for chat use policy"}
+		return nil, &Error{"category", "does not apply to a chat detector; use policy instead"}
 	case c.Type != Chat && c.Policy != "":
-		return nil, &Error{"policy", "is only for chat; for moderation use category"}
+		return nil, &Error{"policy", "applies only to a chat detector; use category instead"}
 	case len(c.Policy) > MaxPolicy || !utf8.ValidString(c.Policy):
 		return nil, &Error{"policy", fmt.Sprintf("must be UTF-8 of at most %d bytes", MaxPolicy)}
 	case c.Timeout < 0 || c.Timeout > MaxTimeout:
-		return nil, &Error{"timeout", fmt.Sprintf("is %v; 1ns to %v are allowed, and 0 for %v", c.Timeout, MaxTimeout, DefaultTimeout)}
+		return nil, &Error{"timeout", fmt.Sprintf("the timeout %v is out of range; use up to %v, or 0 for the default of %v", c.Timeout, MaxTimeout, DefaultTimeout)}
 	}
 	if err := checkLabel(&c); c.Type == Classification && err != nil {
 		return nil, err
@@ -213,19 +213,19 @@ func boundary(text string, i int) int {
 // Score.
 func ended(outer context.Context) *ScoreError {
 	if errors.Is(outer.Err(), context.Canceled) {
-		return &ScoreError{Failure: Cancelled, Detail: "the caller cancelled the request", cause: context.Canceled}
+		return &ScoreError{Failure: Cancelled, Detail: "the caller canceled the request", cause: context.Canceled}
 	}
-	return &ScoreError{Failure: Timeout, Detail: "no response in time", cause: context.DeadlineExceeded}
+	return &ScoreError{Failure: Timeout, Detail: "the classifier did not respond in time", cause: context.DeadlineExceeded}
 }
 
 func (c *Classifier) ask(ctx, outer context.Context, text string) (float64, *ScoreError) {
 	body, err := c.request(text)
 	if err != nil {
-		return 0, &ScoreError{Failure: Malformed, Detail: "the request cannot be encoded"}
+		return 0, &ScoreError{Failure: Malformed, Detail: "the request to the classifier cannot be encoded"}
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, c.url, bytes.NewReader(body))
 	if err != nil {
-		return 0, &ScoreError{Failure: Unreachable, Detail: "the request cannot be created"}
+		return 0, &ScoreError{Failure: Unreachable, Detail: "the request to the classifier cannot be created"}
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("Accept", "application/json")
@@ -247,9 +247,9 @@ func (c *Classifier) ask(ctx, outer context.Context, text string) (float64, *Sco
 	case err != nil:
 		return 0, broken(ctx, outer, err)
 	case res.StatusCode != http.StatusOK:
-		return 0, &ScoreError{Failure: Refused, Status: res.StatusCode, Detail: fmt.Sprintf("the endpoint answered with status %d", res.StatusCode)}
+		return 0, &ScoreError{Failure: Refused, Status: res.StatusCode, Detail: fmt.Sprintf("the classifier responded with status %d", res.StatusCode)}
 	case len(answer) > maxAnswer:
-		return 0, malformed("the response is longer than %d bytes", maxAnswer)
+		return 0, malformed("the classifier's response is longer than %d bytes", maxAnswer)
 	}
 	switch {
 	case c.config.Type == Moderation:
@@ -272,9 +272,9 @@ func broken(ctx, outer context.Context, err error) *ScoreError {
 		return ended(outer)
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return &ScoreError{Failure: Unreachable, Detail: "the endpoint's certificate is not trusted; for a private CA, set " + netproxy.ExtraCAVariable}
+		return &ScoreError{Failure: Unreachable, Detail: "the classifier's TLS certificate is not trusted; for a private CA, set " + netproxy.ExtraCAVariable}
 	}
-	return &ScoreError{Failure: Unreachable, Detail: "the connection failed or was interrupted"}
+	return &ScoreError{Failure: Unreachable, Detail: "the connection to the classifier failed or was interrupted"}
 }
 
 func malformed(format string, args ...any) *ScoreError {

@@ -90,7 +90,7 @@ func Compile(s Spec) (*Set, error) { return compile(s, maxRows) }
 
 func compile(s Spec, rows uint32) (*Set, error) {
 	if len(s.Literals)+len(s.Regexps) == 0 {
-		return nil, &Error{"literals", "needs at least one literal or regular expression"}
+		return nil, &Error{"literals", "the filter needs at least one text pattern or regular expression"}
 	}
 	set := &Set{}
 	if s.Fold {
@@ -113,7 +113,7 @@ func compile(s Spec, rows uint32) (*Set, error) {
 // space: these are searched for like expressions.
 func (set *Set) addLiterals(literals []string, rows uint32) (white []int, err error) {
 	if len(literals) > MaxLiterals {
-		return nil, &Error{"literals", fmt.Sprintf("%d literals; at most %d are allowed", len(literals), MaxLiterals)}
+		return nil, &Error{"literals", fmt.Sprintf("the filter has %d text patterns, but at most %d are allowed", len(literals), MaxLiterals)}
 	}
 	words := make([]string, 0, len(literals))
 	var places []uint32 // index in literals for each of words; nil if it is the same for all
@@ -122,18 +122,18 @@ func (set *Set) addLiterals(literals []string, rows uint32) (white []int, err er
 		bad := func(detail string) error { return &Error{fmt.Sprintf("literals[%d]", i), detail} }
 		switch {
 		case l == "":
-			return nil, bad("is empty; 1 to 1024 bytes are allowed")
+			return nil, bad("the pattern is empty, but must have 1 to 1024 bytes")
 		case len(l) > MaxLiteral:
-			return nil, bad(fmt.Sprintf("has %d bytes; 1 to %d are allowed", len(l), MaxLiteral))
+			return nil, bad(fmt.Sprintf("the pattern has %d bytes, but must have 1 to %d", len(l), MaxLiteral))
 		case !utf8.ValidString(l):
-			return nil, bad("is not UTF-8")
+			return nil, bad("the pattern is not valid UTF-8")
 		}
 		longest := len(l)
 		if set.fold != nil {
 			var stacked bool
 			l, stacked = set.fold.decompose(l)
 			if set.stacked = set.stacked || stacked; l == "" {
-				return nil, bad("has only invisible characters, which fold ignores")
+				return nil, bad("the pattern has only invisible characters, which the fold option ignores")
 			}
 			var more []run
 			if l, more = blanks(l); l == " " {
@@ -171,7 +171,7 @@ func (set *Set) addLiterals(literals []string, rows uint32) (white []int, err er
 // addRegexps adds the expressions, and the literals that are searched for like them.
 func (set *Set) addRegexps(s Spec, white []int) error {
 	if len(s.Regexps) > MaxRegexps {
-		return &Error{"regexps", fmt.Sprintf("%d expressions; at most %d are allowed", len(s.Regexps), MaxRegexps)}
+		return &Error{"regexps", fmt.Sprintf("the filter has %d regular expressions, but at most %d are allowed", len(s.Regexps), MaxRegexps)}
 	}
 	if len(s.Regexps)+len(white) == 0 {
 		return nil
@@ -202,7 +202,7 @@ func (set *Set) addRegexps(s Spec, white []int) error {
 // detail rewrites an error of regexp/syntax in the style of this package.
 func detail(err error) string {
 	if se, ok := errors.AsType[*syntax.Error](err); ok {
-		return fmt.Sprintf("is not RE2 syntax: %s: %q", se.Code, se.Expr)
+		return fmt.Sprintf("the regular expression is not valid RE2 syntax (%s: %q)", se.Code, se.Expr)
 	}
 	return err.Error()
 }

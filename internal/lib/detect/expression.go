@@ -15,7 +15,7 @@ import (
 // skips.
 func parse(expr string, fold *foldTable) (re *syntax.Regexp, longest int, err error) {
 	if len(expr) > MaxRegexp {
-		return nil, 0, fmt.Errorf("has %d bytes; at most %d are allowed", len(expr), MaxRegexp)
+		return nil, 0, fmt.Errorf("the regular expression has %d bytes, but at most %d are allowed", len(expr), MaxRegexp)
 	}
 	flags := syntax.Perl
 	if fold != nil {
@@ -40,16 +40,16 @@ func parse(expr string, fold *foldTable) (re *syntax.Regexp, longest int, err er
 		if bound.Min <= 1 {
 			bound.Max = 64
 		}
-		return nil, 0, fmt.Errorf("%s has no longest match; give the repetition a limit, such as %s", open, &bound)
+		return nil, 0, fmt.Errorf("the repetition %s can match text of any length; give it a limit, such as %s", open, &bound)
 	}
 	least, most := extent(re, func(_, hi rune) int { return width(hi) })
 	switch {
 	case least == never:
-		return nil, 0, errors.New("matches no text at all")
+		return nil, 0, errors.New("the regular expression can never match any text")
 	case least == 0:
-		return nil, 0, errors.New("matches the empty text; it must match at least one character")
+		return nil, 0, errors.New("the regular expression matches the empty text, but must match at least one character")
 	case most > MaxMatch:
-		return nil, 0, fmt.Errorf("matches up to %d bytes; at most %d are allowed: give its repetitions smaller limits, such as {0,64}", most, MaxMatch)
+		return nil, 0, fmt.Errorf("the regular expression matches up to %d bytes, but at most %d are allowed; give its repetitions smaller limits, such as {0,64}", most, MaxMatch)
 	}
 	if fold != nil {
 		_, most = extent(re, func(lo, hi rune) int {

@@ -23,10 +23,10 @@ func byIndex(url string) bool { return strings.HasSuffix(strings.TrimRight(url, 
 // checkLabel checks the category of a classification endpoint.
 func checkLabel(c *Config) *Error {
 	if _, err := strconv.ParseUint(c.Category, 10, 16); byIndex(c.URL) && err != nil {
-		return &Error{"category", "must be the index of the class to find, such as 1: /classify returns probabilities without labels"}
+		return &Error{"category", "must be the index of the class to detect, such as 1, because /classify returns probabilities without labels"}
 	}
 	if c.Category == "" {
-		return &Error{"category", "is missing: name the label to find, such as INJECTION"}
+		return &Error{"category", "is required; name the label to detect, such as INJECTION"}
 	}
 	return nil
 }
@@ -39,13 +39,13 @@ func readClasses(answer []byte, class string) (float64, *ScoreError) {
 		} `json:"data"`
 	}
 	if json.Unmarshal(answer, &a) != nil || len(a.Data) != 1 {
-		return 0, malformed("the response is not the classification of one text in JSON")
+		return 0, malformed("the classifier's response is not a JSON classification of one text")
 	}
 	i, _ := strconv.Atoi(class) // checkLabel has accepted it
 	if probs := a.Data[0].Probs; i < len(probs) && isScore(probs[i]) {
 		return *probs[i], nil
 	}
-	return 0, malformed("the response has no probability from 0 to 1 for class %s", class)
+	return 0, malformed("the classifier's response has no probability from 0 to 1 for class %s", class)
 }
 
 // readLabels returns the score of a label from a list of labels, which may be inside another list.
@@ -59,12 +59,12 @@ func readLabels(answer []byte, label string) (float64, *ScoreError) {
 	if json.Unmarshal(answer, &nested) == nil && len(nested) == 1 {
 		labels = nested[0]
 	} else if json.Unmarshal(answer, &labels) != nil {
-		return 0, malformed("the response is not a list of labels with scores in JSON")
+		return 0, malformed("the classifier's response is not a JSON list of labels with scores")
 	}
 	for _, l := range labels {
 		if strings.EqualFold(l.Label, label) && isScore(l.Score) {
 			return *l.Score, nil
 		}
 	}
-	return 0, malformed("the response has no score from 0 to 1 for the label %q; the endpoint has to return all labels", label)
+	return 0, malformed("the classifier's response has no score from 0 to 1 for the label %q; configure the endpoint to return all labels", label)
 }

@@ -120,7 +120,7 @@ func (b *programBuilder) add(expr string, pattern int) (longest int, err error) 
 	}
 	base := uint32(len(b.p.insts))
 	if n := len(b.p.insts) + len(prog.Inst); n > MaxInstructions {
-		return 0, fmt.Errorf("brings the set to %d instructions; at most %d are allowed: use fewer expressions or smaller repetitions", n, MaxInstructions)
+		return 0, fmt.Errorf("the filter's regular expressions compile to %d instructions, but at most %d are allowed; use fewer expressions or smaller repetitions", n, MaxInstructions)
 	}
 	for i := range prog.Inst {
 		from := &prog.Inst[i]
@@ -138,7 +138,7 @@ func (b *programBuilder) add(expr string, pattern int) (longest int, err error) 
 		case syntax.InstRune, syntax.InstRune1, syntax.InstRuneAny, syntax.InstRuneAnyNotNL:
 			to.op, to.arg = opRune, b.shared(ranges(from))
 		default:
-			return 0, errors.New("has an unknown instruction")
+			return 0, errors.New("the regular expression uses a construct that filters do not support")
 		}
 		b.p.insts = append(b.p.insts, to)
 	}

@@ -30,7 +30,7 @@ func WriteFile(name string, data []byte, perm fs.FileMode) error {
 	}
 	defer f.Discard()
 	if _, err := f.Write(data); err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
+		return fmt.Errorf("cannot write %s: %w", name, err)
 	}
 	return f.Commit()
 }
@@ -39,7 +39,7 @@ func WriteFile(name string, data []byte, perm fs.FileMode) error {
 func WriteJSON(name string, v any, opts ...json.Options) error {
 	data, err := json.Marshal(v, opts...)
 	if err != nil {
-		return fmt.Errorf("write %s: %w", name, err)
+		return fmt.Errorf("cannot write %s: %w", name, err)
 	}
 	return WriteFile(name, data, 0o600)
 }
@@ -64,12 +64,12 @@ type File struct {
 func Create(name string, perm fs.FileMode) (*File, error) {
 	tmp, err := os.CreateTemp(filepath.Dir(name), "."+filepath.Base(name)+".*"+Suffix)
 	if err != nil {
-		return nil, fmt.Errorf("write %s: %w", name, err)
+		return nil, fmt.Errorf("cannot write %s: %w", name, err)
 	}
 	f := &File{File: tmp, name: name}
 	if err := tmp.Chmod(perm); err != nil {
 		f.Discard()
-		return nil, fmt.Errorf("write %s: %w", name, err)
+		return nil, fmt.Errorf("cannot write %s: %w", name, err)
 	}
 	return f, nil
 }
@@ -83,7 +83,7 @@ func (f *File) Commit() error {
 	}
 	if err != nil {
 		f.Discard()
-		return fmt.Errorf("write %s: %w", f.name, err)
+		return fmt.Errorf("cannot write %s: %w", f.name, err)
 	}
 	f.done = true
 	return SyncDir(filepath.Dir(f.name))
@@ -98,7 +98,7 @@ func (f *File) CommitNew() error {
 		err = os.Link(f.File.Name(), f.name)
 	}
 	if err != nil {
-		return fmt.Errorf("write %s: %w", f.name, err)
+		return fmt.Errorf("cannot write %s: %w", f.name, err)
 	}
 	return SyncDir(filepath.Dir(f.name))
 }
@@ -123,7 +123,7 @@ func SyncDir(dir string) error {
 		err = errors.Join(d.Sync(), d.Close())
 	}
 	if err != nil {
-		return fmt.Errorf("make the names in %s durable: %w", dir, err)
+		return fmt.Errorf("cannot sync the folder %s to disk: %w", dir, err)
 	}
 	return nil
 }

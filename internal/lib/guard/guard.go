@@ -25,7 +25,7 @@ import (
 )
 
 // ErrPanic is wrapped by the error for every panic that was recovered.
-var ErrPanic = errors.New("internal error, see the log")
+var ErrPanic = errors.New("an internal error occurred; see the server's log")
 
 // again is how long [Guard.Keep] waits before it restarts a service.
 const again = time.Second
@@ -42,7 +42,7 @@ type Guard struct {
 // the goroutine that panicked.
 func New(log *slog.Logger, after func()) *Guard {
 	return &Guard{log, after, prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "andon_panics_total", Help: "Panics that were recovered, by the work that panicked. Each is a defect; the log has its stack.",
+		Name: "andon_panics_total", Help: "Panics that Andon recovered from, by the task that panicked. Each panic is a bug, and the log has its stack trace.",
 	}, []string{"doing"})}
 }
 
@@ -65,7 +65,7 @@ func (g *Guard) Caught(doing string, p any) error {
 		p, stack = c.value, c.stack
 	}
 	g.WithLabelValues(doing).Inc()
-	g.log.Error("internal error: this work was stopped, the process continues", "doing", doing, "panic", fmt.Sprint(p), "stack", string(stack))
+	g.log.Error("an internal error stopped this task; the process keeps running", "doing", doing, "panic", fmt.Sprint(p), "stack", string(stack))
 	if g.after != nil {
 		g.after()
 	}

@@ -59,7 +59,7 @@ func For(target string) (*Proxy, error) {
 	}
 	u, err := url.Parse(value)
 	if err != nil || defaultPorts[u.Scheme] == "" || u.Hostname() == "" || strings.Contains(u.Path+u.RawQuery+u.Fragment, "@") {
-		return nil, fmt.Errorf("%s is not a valid proxy address: write http://, https:// or socks5://, then "+
+		return nil, fmt.Errorf("%s is not a valid proxy address; use http://, https:// or socks5://, followed by "+
 			"USER:PASSWORD@HOST:PORT or HOST:PORT, and percent-encode special characters in the password", variable)
 	}
 	p := &Proxy{Address: net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), defaultPorts[u.Scheme])), url: u}
@@ -93,7 +93,7 @@ type Error struct {
 
 func (e *Error) Error() string {
 	if e.Status != 0 {
-		return fmt.Sprintf("the proxy %s answered with status %d %s", e.Proxy, e.Status, http.StatusText(e.Status))
+		return fmt.Sprintf("the proxy %s responded with status %d %s", e.Proxy, e.Status, http.StatusText(e.Status))
 	}
 	return fmt.Sprintf("the connection through the proxy %s failed: %v", e.Proxy, e.Cause)
 }

@@ -30,11 +30,11 @@ func FalseBlank(text []byte, line int) (column int, detail string) {
 		case c == ' ' || c == '\t' || c == '\r':
 		case unicode.IsSpace(c):
 			if wanted {
-				name := "a character that looks like a blank"
+				name := "a character that looks like a space"
 				if c == 0xa0 {
 					name = "a no-break space"
 				}
-				return column, fmt.Sprintf("%s (%U) is used where only a plain blank is allowed: type a blank instead", name, c)
+				return column, fmt.Sprintf("%s (%U) is not allowed here; replace it with a regular space", name, c)
 			}
 		default:
 			wanted = c == '-' || c == ':'

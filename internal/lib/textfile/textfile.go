@@ -121,11 +121,11 @@ const saveAsUTF8 = "save the file as UTF-8"
 
 // formats are the first bytes of files that people often supply instead of a text.
 var formats = []struct{ begins, name, fix string }{
-	{"PK\x03\x04", "a spreadsheet, a document or another zip archive", `export it as text: in a spreadsheet "Save as", "CSV UTF-8"`},
-	{"\xd0\xcf\x11\xe0", "a spreadsheet or a document of an old version", `export it as text: in a spreadsheet "Save as", "CSV UTF-8"`},
+	{"PK\x03\x04", "a spreadsheet, a document or another zip archive", `export it as text (in a spreadsheet, choose "Save as" and "CSV UTF-8")`},
+	{"\xd0\xcf\x11\xe0", "a spreadsheet or document in an old Office format", `export it as text (in a spreadsheet, choose "Save as" and "CSV UTF-8")`},
 	{"%PDF-", "a PDF", "export it as text"},
-	{"\x1f\x8b", "compressed with gzip", "unpack it first"},
-	{"\x28\xb5\x2f\xfd", "compressed with zstd", "unpack it first"},
+	{"\x1f\x8b", "a gzip archive", "unpack it first"},
+	{"\x28\xb5\x2f\xfd", "a zstd archive", "unpack it first"},
 	{"\xff\xfe\x00\x00", "UTF-32", saveAsUTF8},
 	{"\x00\x00\xfe\xff", "UTF-32", saveAsUTF8},
 }
@@ -144,7 +144,7 @@ func (r *reader) fault(good []byte, cause, fix string) {
 	line, col := r.after(good)
 	for _, f := range formats {
 		if strings.HasPrefix(r.head, f.begins) {
-			line, col, cause, fix = 1, 0, "this is not plain text: the file looks like "+f.name, f.fix
+			line, col, cause, fix = 1, 0, "the file is not plain text, and looks like "+f.name, f.fix
 		}
 	}
 	r.err = &Error{line, col + 1, cause, fix}
@@ -171,9 +171,9 @@ func (r *reader) decode8(text []byte) (good, rest []byte) {
 		}
 	}
 	if end < len(text) {
-		cause, fix := "a byte 0 is not text: it looks like a program or other binary data", "give a text file"
+		cause, fix := "the file contains a NUL byte, so it looks like a program or other binary data", "use a text file"
 		if zeros := bytes.Count(text, []byte{0}); zeros*3 > len(text) {
-			cause, fix = "a byte 0 is not text: the file looks like UTF-16 without a byte-order mark", saveAsUTF8
+			cause, fix = "the file contains NUL bytes, so it looks like UTF-16 without a byte-order mark", saveAsUTF8
 		}
 		r.fault(text[:end], cause, fix)
 	}
@@ -184,7 +184,7 @@ func (r *reader) decode8(text []byte) (good, rest []byte) {
 // encoding.
 func (r *reader) not8(text []byte, i int) {
 	if !utf8.FullRune(text[i:]) && text[i] >= 0xc2 && len(text)-i > 1 {
-		r.fault(text[:i], "the file ends within a character: it looks cut off", "copy it again")
+		r.fault(text[:i], "the file ends in the middle of a character, so it may be truncated", "copy it again")
 		return
 	}
 	// In Western European text only single letters are not ASCII; in other old encodings most
@@ -196,11 +196,11 @@ func (r *reader) not8(text []byte, i int) {
 			continue
 		}
 		if run++; run > 3 || bytes.IndexByte([]byte("\x81\x8d\x8f\x90\x9d"), text[j]) >= 0 {
-			looks, fix = "an encoding of an older system", saveAsUTF8
+			looks, fix = "a legacy encoding", saveAsUTF8
 			break
 		}
 	}
-	r.fault(text[:i], fmt.Sprintf("byte 0x%02x is not UTF-8: the file looks like %s", text[i], looks), fix)
+	r.fault(text[:i], fmt.Sprintf("byte 0x%02x is not UTF-8, and the file looks like %s", text[i], looks), fix)
 }
 
 // decode16 returns the text before the first fault, which it records, and the start of a
@@ -218,18 +218,18 @@ func (r *reader) decode16(text []byte) (good, rest []byte) {
 			}
 			c, n = utf16.DecodeRune(c, rune(r.utf16.Uint16(text[2:]))), 4
 			if c == utf8.RuneError {
-				bad("holds half a character")
+				bad("contains an incomplete character")
 				return good, nil
 			}
 		}
 		if c == 0 {
-			bad("holds a byte pair of 0")
+			bad("contains a NUL character")
 			return good, nil
 		}
 		good, text = utf8.AppendRune(good, c), text[n:]
 	}
 	if len(text) > 0 && r.ended == io.EOF {
-		bad("ends within a character")
+		bad("ends in the middle of a character")
 		return good, nil
 	}
 	return good, text

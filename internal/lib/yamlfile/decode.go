@@ -38,7 +38,7 @@ func (d *decoder) collect(n ast.Node) {
 		}
 		name := a.Name.GetToken().Value
 		if _, twice := d.anchors[name]; twice {
-			d.wrong(a.GetToken(), "", "the anchor &"+name+" is a duplicate")
+			d.wrong(a.GetToken(), "", "the anchor &"+name+" is defined twice; rename one of them")
 		}
 		d.anchors[name] = a.Value
 	}), n)
@@ -72,10 +72,10 @@ func (d *decoder) resolve(n ast.Node, path string) (value ast.Node, done func())
 			to, known := d.anchors[name]
 			switch {
 			case !known || first(to).Position.Offset > a.GetToken().Position.Offset:
-				d.wrong(a.GetToken(), path, "the alias *"+name+" stands for nothing; an anchor &"+name+" has to come before it, in the same file")
+				d.wrong(a.GetToken(), path, "the alias *"+name+" is undefined; define the anchor &"+name+" earlier in the same file")
 				return nil, nil
 			case slices.Contains(d.inside, name):
-				d.wrong(a.GetToken(), path, "the alias *"+name+" holds itself")
+				d.wrong(a.GetToken(), path, "the alias *"+name+" refers to itself")
 				return nil, nil
 			}
 			d.inside = append(d.inside, name)
@@ -102,16 +102,16 @@ func (d *decoder) pairs(n ast.Node, path string) (pairs []*ast.MappingValueNode,
 	for _, kv := range all {
 		t := kv.Key.GetToken()
 		if _, merge := kv.Key.(*ast.MergeKeyNode); merge {
-			d.wrong(t, path, "a merge (<<) is not taken; write the fields out")
+			d.wrong(t, path, "YAML merge keys (<<) are not supported; write out the fields")
 			continue
 		}
 		if !d.isName(kv.Key) {
-			d.wrong(t, path, "a name is a plain text; "+Quote(t.Value)+" is none")
+			d.wrong(t, path, "a field name must be plain text, but "+Quote(t.Value)+" is not")
 			continue
 		}
 		key := keyOf(kv)
 		if seen[key] != nil {
-			d.wrong(t, Join(path, key), fmt.Sprintf("occurs twice; first in line %d", seen[key].Position.Line))
+			d.wrong(t, Join(path, key), fmt.Sprintf("this field occurs twice; it is already set on line %d", seen[key].Position.Line))
 			continue
 		}
 		seen[key] = t
@@ -142,7 +142,7 @@ func keyOf(kv *ast.MappingValueNode) string {
 func (d *decoder) fields(n ast.Node, v reflect.Value, path string, depth int) {
 	pairs, ok := d.pairs(n, path)
 	if !ok {
-		d.wrong(first(n), path, "wrong type: "+what(n)+" where fields are expected", FieldNames(v.Type(), d.Tag)...)
+		d.wrong(first(n), path, "expected a map of fields, but found "+what(n), FieldNames(v.Type(), d.Tag)...)
 		return
 	}
 	for _, kv := range pairs {
@@ -158,7 +158,7 @@ func (d *decoder) fields(n ast.Node, v reflect.Value, path string, depth int) {
 			continue
 		}
 		if old, twice := d.Places[at]; twice && f.Kind() != reflect.Slice { // at the top, in another file
-			d.wrong(kv.Key.GetToken(), at, "stands in two files; it is at "+old.String()+" already")
+			d.wrong(kv.Key.GetToken(), at, "this field is already set in another file, at "+old.String()+"; remove one of the two")
 			continue
 		}
 		d.value(kv.Value, f, at, d.at(kv.Key.GetToken()), depth+1)
@@ -174,7 +174,7 @@ var typeText = reflect.TypeFor[encoding.TextUnmarshaler]()
 func (d *decoder) value(n ast.Node, v reflect.Value, path string, key Position, depth int) {
 	if d.values++; d.values > maxValues {
 		if d.values == maxValues+1 { // reported once
-			d.wrong(first(n), path, fmt.Sprintf("more than %d values, with aliases written out", maxValues))
+			d.wrong(first(n), path, fmt.Sprintf("the YAML has more than %d values after its aliases are expanded", maxValues))
 		}
 		return
 	}
@@ -184,7 +184,7 @@ func (d *decoder) value(n ast.Node, v reflect.Value, path string, key Position, 
 	}
 	defer done()
 	if depth > maxDepth {
-		d.wrong(first(n), path, fmt.Sprintf("more than %d levels of lists and maps within each other", maxDepth))
+		d.wrong(first(n), path, fmt.Sprintf("lists and maps are nested more than %d levels deep", maxDepth))
 		return
 	}
 	at := d.at(first(n))
@@ -225,9 +225,9 @@ func (d *decoder) value(n ast.Node, v reflect.Value, path string, key Position, 
 func (d *decoder) list(n ast.Node, v reflect.Value, path string, depth int) {
 	seq, ok := n.(*ast.SequenceNode)
 	if !ok {
-		why := "wrong type: " + what(n) + " where a list is expected; begin each item with \"- \""
+		why := "expected a list, but found " + what(n) + "; begin each item with \"- \""
 		if _, null := n.(*ast.NullNode); null {
-			why = "holds nothing; leave it out, or write []"
+			why = "this list has no value; remove the field, or write [] for an empty list"
 		}
 		d.wrong(first(n), path, why)
 		return
@@ -246,7 +246,7 @@ func (d *decoder) list(n ast.Node, v reflect.Value, path string, depth int) {
 func (d *decoder) entries(n ast.Node, v reflect.Value, path string, depth int) {
 	pairs, ok := d.pairs(n, path)
 	if !ok {
-		d.wrong(first(n), path, "wrong type: "+what(n)+" where names with values are expected")
+		d.wrong(first(n), path, "expected a map of names and values, but found "+what(n))
 		return
 	}
 	v.Set(reflect.MakeMap(v.Type()))
@@ -265,16 +265,16 @@ func (d *decoder) single(n ast.Node, v reflect.Value, path string) (why string) 
 	_, isLiteral := n.(*ast.LiteralNode)
 	switch {
 	case !ok:
-		return "wrong type: " + what(n) + " where a single value is expected"
+		return "expected a single value, but found " + what(n)
 	case d.Single != nil:
 		if err := d.Single(path, text, v); err != nil {
 			return err.Error()
 		}
 		return ""
 	case null:
-		return "holds nothing; leave it out, or give it a value"
+		return "this field is empty; remove it, or give it a value"
 	case !isText && !isLiteral && (v.Kind() == reflect.String || v.Addr().Type().Implements(typeText)):
-		return "wrong type: " + what(n) + " where a text is expected; write " + strconv.Quote(text) + " in quotes"
+		return "expected text, but found " + what(n) + "; write " + strconv.Quote(text) + " in quotes"
 	}
 	if u, ok := v.Addr().Interface().(encoding.TextUnmarshaler); ok {
 		if err := u.UnmarshalText([]byte(text)); err != nil {
@@ -291,18 +291,18 @@ func (d *decoder) single(n ast.Node, v reflect.Value, path string) (why string) 
 			v.SetBool(text == "true" || text == "True" || text == "TRUE")
 			return ""
 		}
-		return "wrong type: " + what(n) + "; write true or false"
+		return "expected true or false, but found " + what(n)
 	case reflect.Int, reflect.Int64:
 		i, err := strconv.ParseInt(text, 10, v.Type().Bits())
 		if err != nil || isText || text != strconv.FormatInt(i, 10) {
-			return "wrong type: " + what(n) + "; write a plain whole number"
+			return "expected a plain whole number, but found " + what(n)
 		}
 		v.SetInt(i)
 		return ""
 	case reflect.Float64:
 		f, err := strconv.ParseFloat(text, 64)
 		if err != nil || isText || math.IsInf(f, 0) || math.IsNaN(f) || strings.ContainsAny(text, "xX_") {
-			return "wrong type: " + what(n) + "; write a plain number"
+			return "expected a plain number, but found " + what(n)
 		}
 		v.SetFloat(f)
 		return ""
@@ -331,7 +331,7 @@ func what(n ast.Node) string {
 	case *ast.StringNode:
 		return "the text " + Quote(n.Value)
 	case *ast.LiteralNode:
-		return "a text"
+		return "a block of text"
 	case *ast.IntegerNode, *ast.FloatNode, *ast.InfinityNode, *ast.NanNode:
 		return "the number " + Quote(n.GetToken().Value)
 	case *ast.BoolNode:
@@ -343,7 +343,7 @@ func what(n ast.Node) string {
 	case *ast.MappingNode, *ast.MappingValueNode:
 		return "fields"
 	}
-	return "something else"
+	return "another kind of value"
 }
 
 // fieldOf is the field of a struct with that name.

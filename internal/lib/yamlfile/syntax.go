@@ -47,11 +47,11 @@ func (d *decoder) parse(text string) ast.Node {
 		case nil, *ast.NullNode, *ast.CommentGroupNode:
 			continue
 		case *ast.DirectiveNode:
-			d.lose(Fault{Position: d.at(doc.Body.GetToken()), Detail: "a directive is not taken here; leave it out"})
+			d.lose(Fault{Position: d.at(doc.Body.GetToken()), Detail: "YAML directives are not supported; remove this line"})
 			return nil
 		}
 		if body != nil {
-			d.lose(Fault{Position: d.at(first(doc.Body)), Detail: "a second document; a file holds one: leave out the line ---, or make another file"})
+			d.lose(Fault{Position: d.at(first(doc.Body)), Detail: "the file contains a second YAML document; remove the --- line, or move the document to its own file"})
 			return nil
 		}
 		body = doc.Body
@@ -64,7 +64,7 @@ func (d *decoder) parse(text string) ast.Node {
 func (d *decoder) tree(text string) (tree *ast.File, fault *Fault) {
 	defer func() {
 		if r := recover(); r != nil {
-			tree, fault = nil, &Fault{Position: Position{File: d.file}, Detail: "the YAML cannot be read; write it in a simpler form"}
+			tree, fault = nil, &Fault{Position: Position{File: d.file}, Detail: "the YAML parser failed on this file; use simpler YAML syntax"}
 		}
 	}()
 	if !strings.HasSuffix(text, "\n") {
@@ -81,11 +81,11 @@ func (d *decoder) tree(text string) (tree *ast.File, fault *Fault) {
 	var ye yaml.Error
 	if errors.As(err, &ye) && ye.GetToken() != nil {
 		if at := d.at(ye.GetToken()); indentedByTab(text, at.Line) {
-			return nil, &Fault{Position: at, Detail: "a tab in the indentation: type blanks instead"}
+			return nil, &Fault{Position: at, Detail: "YAML does not allow a tab in the indentation; use spaces instead"}
 		}
-		return nil, &Fault{Position: d.at(ye.GetToken()), Detail: "not valid YAML: " + ye.GetMessage()}
+		return nil, &Fault{Position: d.at(ye.GetToken()), Detail: "the file is not valid YAML: " + ye.GetMessage()}
 	}
-	return nil, &Fault{Position: Position{File: d.file}, Detail: "not valid YAML: " + err.Error()}
+	return nil, &Fault{Position: Position{File: d.file}, Detail: "the file is not valid YAML: " + err.Error()}
 }
 
 // indentedByTab reports whether a line begins with a tab, or with blanks and a tab.
@@ -156,24 +156,24 @@ func (d *decoder) bounds(tokens token.Tokens) *Fault {
 				break
 			}
 			if open.top().keys++; open.top().keys > maxKeys {
-				return fault("a map with more than %d names", maxKeys)
+				return fault("a map has more than %d keys, which is the limit", maxKeys)
 			}
 		case token.AnchorType:
 			if anchors++; anchors > maxAnchors {
-				return fault("more than %d anchors in one file; write the values out", maxAnchors)
+				return fault("the file has more than %d anchors; write out the values instead", maxAnchors)
 			}
 		case token.AliasType:
 			if aliases++; aliases > maxAliases {
-				return fault("more than %d aliases in one file; write the values out", maxAliases)
+				return fault("the file has more than %d aliases; write out the values instead", maxAliases)
 			}
 		case token.TagType:
-			return fault("the tag %s is not taken; leave it out", Quote(t.Value))
+			return fault("the YAML tag %s is not supported; remove it", Quote(t.Value))
 		}
 		if len(open) > maxDepth {
-			return fault("more than %d levels of lists and maps within each other", maxDepth)
+			return fault("lists and maps are nested more than %d levels deep", maxDepth)
 		}
 		if i == d.MaxWords {
-			return fault("more than %d words in one file; make several", d.MaxWords)
+			return fault("the file has more than %d words; split it into several files", d.MaxWords)
 		}
 	}
 	return nil

@@ -51,7 +51,7 @@ func ReadTree(name string, data []byte, maxWords int) (*Node, error) {
 func (d *decoder) readNode(n ast.Node, path string, depth int) *Node {
 	node := &Node{Position: d.at(first(n)), Path: path}
 	if d.values++; d.values > maxValues || depth > maxDepth {
-		d.wrong(first(n), "", fmt.Sprintf("more than %d values or %d levels, with aliases written out", maxValues, maxDepth))
+		d.wrong(first(n), "", fmt.Sprintf("the YAML has more than %d values or %d levels of nesting after its aliases are expanded", maxValues, maxDepth))
 		return node
 	}
 	n, done := d.resolve(n, path)
@@ -89,7 +89,7 @@ func (d *decoder) readFields(node *Node, pairs []*ast.MappingValueNode, depth in
 	}
 	for _, field := range merged { // The map's own fields win, and then those of the first merged map.
 		if len(node.Fields) > maxKeys {
-			d.lose(Fault{Position: node.Position, Detail: fmt.Sprintf("a map with more than %d names", maxKeys)})
+			d.lose(Fault{Position: node.Position, Detail: fmt.Sprintf("a map has more than %d keys, which is the limit", maxKeys)})
 			return
 		}
 		if node.Get(field.Key) == nil {

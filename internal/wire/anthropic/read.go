@@ -92,8 +92,8 @@ func (api) read(rt wire.Route, body []byte, e *wire.Envelope) error {
 }
 
 func missingModel() error {
-	return &wire.Problem{Status: 400, Code: scan.CodeMissing, Title: "The request body cannot be used", Param: "model",
-		Detail: `"model" is missing; it must be a string that names the model`}
+	return &wire.Problem{Status: 400, Code: scan.CodeMissing, Title: "Invalid request body", Param: "model",
+		Detail: `The "model" field is missing. Set it to the name of a model.`}
 }
 
 // named reads the model.

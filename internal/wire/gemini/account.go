@@ -181,11 +181,11 @@ func (a api) Read(rt wire.Route, body []byte, e *wire.Envelope) error {
 		return wire.BadBody(err)
 	}
 	if rt.Body == wire.BodyNone && r.members > 0 {
-		return &wire.Problem{Status: 400, Code: "unexpected_body", Title: "The request body cannot be used", Detail: "this request must not have a body"}
+		return &wire.Problem{Status: 400, Code: "unexpected_body", Title: "Invalid request body", Detail: "This endpoint does not accept a request body. Send the request without one."}
 	}
 	if rt.Named && !named {
-		return &wire.Problem{Status: 400, Code: scan.CodeMissing, Title: "The request body cannot be used", Param: "model",
-			Detail: `"model" is missing; it must be a string that names the model`}
+		return &wire.Problem{Status: 400, Code: scan.CodeMissing, Title: "Invalid request body", Param: "model",
+			Detail: `The "model" field is missing. Set it to the name of a model.`}
 	}
 	if rt.HasParts() {
 		s.Reset(body)
@@ -232,7 +232,7 @@ func (r *reader) account() (named bool) {
 					break
 				}
 				if named {
-					s.Fail(scan.CodeDuplicate, at.Start, "the model is named twice; name it once")
+					s.Fail(scan.CodeDuplicate, at.Start, "the model may be specified only once")
 				}
 				named, e.Model = true, strings.TrimPrefix(v, "models/")
 				if e.ModelToo = append(e.ModelToo, at); !strings.HasPrefix(v, "models/") {
@@ -315,7 +315,7 @@ func (r *reader) inside(name []byte) {
 			s.Skip()
 		} else if v, at, ok := s.Text(); ok && v != "" {
 			if v = strings.TrimPrefix(v, "models/"); r.rt.Op == wire.OpBatch && v != r.rt.Model {
-				s.Fail("model_mismatch", at.Start, "the model must be the one that the path names")
+				s.Fail("model_mismatch", at.Start, "the model in the body must match the model in the URL")
 			} else if r.rt.Op != wire.OpBatch {
 				r.e.Others = append(r.e.Others, v)
 			} else {

@@ -223,7 +223,7 @@ func (r *reader) thinking() {
 			case !ok:
 				e.Unbudgeted(at, "", "", wire.FitGeminiBudget)
 			case v < -1:
-				s.Fail(scan.CodeValue, at.Start, `"thinkingBudget" must be at least -1, which leaves it to the model`)
+				s.Fail(scan.CodeValue, at.Start, `"thinkingBudget" must be 0 or more, or -1 to let the model decide`)
 			case v < 0:
 				e.AddBudgetOf(math.MaxInt64, at, wire.FitGeminiBudget)
 			default:

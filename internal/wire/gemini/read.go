@@ -97,7 +97,7 @@ func (api) read(rt wire.Route, body []byte, e *wire.Envelope) error {
 // once reports an error if a member is given in both of its spellings.
 func (r *reader) once(seen *bool) {
 	if *seen {
-		r.s.Fail(scan.CodeDuplicate, r.s.NameAt(), "this member is given twice, in its two spellings; give it once")
+		r.s.Fail(scan.CodeDuplicate, r.s.NameAt(), "a field appears in both camelCase and snake_case, so remove one of the two")
 	}
 	*seen = true
 }
@@ -176,7 +176,7 @@ func (r *reader) sameModel() {
 		return
 	}
 	if strings.TrimPrefix(v, "models/") != r.rt.Model {
-		r.s.Fail("model_mismatch", at.Start, "the model must be the one that the path names")
+		r.s.Fail("model_mismatch", at.Start, "the model in the body must match the model in the URL")
 	}
 	r.e.ModelToo = append(r.e.ModelToo, at)
 }

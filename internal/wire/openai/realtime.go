@@ -259,7 +259,7 @@ func (r *clientEvent) model(in string) {
 		r.s.Fail(scan.CodeValue, at.Start, `"model" must not be empty`)
 	case in == "session" || in == "response" || in == "":
 		if r.e.Model != "" {
-			r.s.Fail(scan.CodeValue, at.Start, `an event may name its model once`)
+			r.s.Fail(scan.CodeValue, at.Start, `an event may specify its model only once`)
 		}
 		r.e.Model, r.e.ModelAt = v, at
 	default:

@@ -53,9 +53,9 @@ func (s *Scanner) fail(code string, offset int, msg string) bool {
 // unexpected reports an error at the current byte. want is what is expected there.
 func (s *Scanner) unexpected(want string) bool {
 	if s.i >= len(s.b) {
-		return s.fail(CodeSyntax, s.i, "the body ends where "+want+" is needed")
+		return s.fail(CodeSyntax, s.i, "the body ends where "+want+" is expected")
 	}
-	return s.fail(CodeSyntax, s.i, want+" is needed here")
+	return s.fail(CodeSyntax, s.i, want+" is expected")
 }
 
 const (

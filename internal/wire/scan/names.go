@@ -52,7 +52,7 @@ func mark(b []byte) uint64 {
 // already has.
 func (s *Scanner) member() bool {
 	if s.i >= len(s.b) || s.b[s.i] != '"' {
-		return s.unexpected("a member name in quotes")
+		return s.unexpected("a field name in quotes")
 	}
 	at := s.i
 	escaped, ok := s.str()
@@ -84,7 +84,7 @@ func (s *Scanner) member() bool {
 	s.names = append(s.names, n)
 	s.nameAt = at
 	if dup {
-		return s.fail(CodeDuplicate, at, "this member is given twice; each may be given once")
+		return s.fail(CodeDuplicate, at, "a field appears twice in the same object")
 	}
 	if s.peek() != ':' {
 		return s.unexpected("a colon")

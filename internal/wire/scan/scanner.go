@@ -77,11 +77,11 @@ func (s *Scanner) Reset(body []byte) {
 	s.frames, s.names, s.tab, s.text = s.frames[:0], s.names[:0], s.tab[:0], s.text[:0]
 	switch {
 	case len(body) > MaxBody:
-		s.fail(CodeTooLarge, 0, "the body is longer than this reader accepts")
+		s.fail(CodeTooLarge, 0, "the body is too large to parse")
 	case s.peek() == 0 && s.i == len(body):
-		s.fail(CodeEmpty, 0, "the body is empty; a JSON object is needed")
+		s.fail(CodeEmpty, 0, "the body is empty, but must be a JSON object")
 	case len(body) >= 3 && body[0] == 0xEF && body[1] == 0xBB && body[2] == 0xBF:
-		s.fail(CodeSyntax, 0, "a byte order mark is not allowed; the body must begin with its JSON object")
+		s.fail(CodeSyntax, 0, "the body must begin with its JSON object, without a byte order mark")
 	}
 }
 
@@ -145,7 +145,7 @@ func (s *Scanner) Kind() byte {
 func (s *Scanner) End() *Error {
 	if s.err == nil {
 		if s.peek(); s.i < len(s.b) {
-			s.fail(CodeSyntax, s.i, "something follows the end of the JSON value; a body is one value and nothing else")
+			s.fail(CodeSyntax, s.i, "there is extra data after the end of the JSON value")
 		}
 	}
 	return s.err
@@ -249,7 +249,7 @@ member:
 // push opens the object or array that begins with the next byte.
 func (s *Scanner) push(object bool) bool {
 	if len(s.frames) == MaxDepth {
-		return s.fail(CodeTooDeep, s.i, "objects and arrays are nested deeper than 512")
+		return s.fail(CodeTooDeep, s.i, "objects and arrays are nested more than 512 levels deep")
 	}
 	s.i++
 	s.frames = append(s.frames, frame{object: object, names: len(s.names), tab: len(s.tab), text: len(s.text)})
@@ -267,7 +267,7 @@ func (s *Scanner) literal(want string) bool {
 		s.i += len(want)
 		return true
 	}
-	return s.fail(CodeSyntax, s.i, "a value is misspelt; the only bare words are true, false and null")
+	return s.fail(CodeSyntax, s.i, "the only unquoted words that JSON allows are true, false and null")
 }
 
 // number reads a number with the syntax of RFC 8259, of any size.

@@ -42,7 +42,7 @@ func (s *Scanner) str() (escaped, ok bool) {
 			}
 			high |= uint64(c)
 		}
-		return escaped, s.fail(CodeSyntax, start-1, "a string does not end")
+		return escaped, s.fail(CodeSyntax, start-1, "a string has no closing quote")
 	stop:
 		switch b[j] {
 		case '"':
@@ -55,7 +55,7 @@ func (s *Scanner) str() (escaped, ok bool) {
 			escaped = true
 			n := escape(b[j:])
 			if n == 0 {
-				return escaped, s.fail(CodeSyntax, j, `an escape is malformed; allowed are \" \\ \/ \b \f \n \r \t and \uXXXX`)
+				return escaped, s.fail(CodeSyntax, j, `a string has an escape sequence other than \" \\ \/ \b \f \n \r \t or \uXXXX`)
 			}
 			if n < 0 {
 				if !s.loose {
@@ -65,12 +65,12 @@ func (s *Scanner) str() (escaped, ok bool) {
 			}
 			j += n
 		default:
-			return escaped, s.fail(CodeSyntax, j, "a string has an unescaped control character; it must be escaped")
+			return escaped, s.fail(CodeSyntax, j, "a string contains a control character that must be escaped")
 		}
 	}
 }
 
-const aloneMessage = "a surrogate escape has no second half; surrogates must come in pairs"
+const aloneMessage = "a string contains an unpaired Unicode surrogate escape"
 
 // escape returns the length of the escape sequence at the start of b: 0 if it is malformed, -1
 // if it is half of a surrogate pair.

@@ -177,15 +177,15 @@ func (s *Scanner) numeral(what string) (at Span, ok bool) {
 // 1.0, which parsers treat differently. at is the position of the number, or of null. ok is
 // false for null and after an error.
 func (s *Scanner) Count() (v int64, at Span, ok bool) {
-	if at, ok = s.numeral("a whole number written plainly"); !ok {
+	if at, ok = s.numeral("a whole number"); !ok {
 		return 0, at, false
 	}
 	for _, c := range s.b[at.Start:at.End] {
 		if c-'0' > 9 {
-			return 0, at, s.fail(CodeType, at.Start, s.last("must be a whole number of at least 0 written plainly, without sign, point or exponent"))
+			return 0, at, s.fail(CodeType, at.Start, s.last("must be a whole number of at least 0, without a sign, decimal point or exponent"))
 		}
 		if v > (1<<63-1-int64(c-'0'))/10 {
-			return 0, at, s.fail(CodeValue, at.Start, s.last("is larger than any limit (at most 9223372036854775807)"))
+			return 0, at, s.fail(CodeValue, at.Start, s.last("must be at most 9223372036854775807"))
 		}
 		v = v*10 + int64(c-'0')
 	}
@@ -316,7 +316,7 @@ func (s *Scanner) Distinct(name []byte, in *Names) bool {
 	for i, known := range in.list {
 		// All names in the set are ASCII, and folding ASCII does not change the length.
 		if (!ascii || len(known) == len(b)) && bytes.EqualFold(known, b) {
-			return s.fail(CodeCaseVariant, s.nameAt, "this member's name differs from "+in.known[i]+" only in its spelling; write it exactly")
+			return s.fail(CodeCaseVariant, s.nameAt, "the field name must be spelled exactly as "+in.known[i]+", in the same case")
 		}
 	}
 	return true

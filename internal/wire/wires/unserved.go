@@ -18,12 +18,12 @@ var unserved = []struct{ paths, reason string }{
 	},
 	{
 		"/agents/automations",
-		"automations run models at the provider, where Andon can neither decide their requests nor stop them. " +
+		"automations run models at the provider, where the gateway can neither check nor stop their requests. " +
 			"Schedule the work yourself, and create an agent session for each run",
 	},
 	{
 		"/agents/memory_stores /agents/history_stores /agents/sessions/*/outcomes",
-		"it holds text that models have written at the provider, and Andon cannot tell which corrections apply to " +
+		"it holds text that models have written at the provider, and the gateway cannot tell which restrictions apply to " +
 			"that text. Keep such data in your application, or ask the gateway's operator",
 	},
 	{
@@ -33,21 +33,21 @@ var unserved = []struct{ paths, reason string }{
 	},
 	{
 		"/ws/*.BidiGenerateMusic",
-		"Andon cannot read music sessions, so it could not enforce corrections on them. Ask the gateway's operator",
+		"the gateway cannot read music sessions, so it could not enforce restrictions on them. Ask the gateway's operator",
 	},
 	{
 		"/completion /infill /generate /inference /invocations /predict /cohere /systemone /chat/completions/batch " +
 			"/chat/completions/*render /completions/*render /responses/render /messages/render",
-		"Andon cannot apply corrections to a model server's native generation routes. " +
+		"the gateway cannot enforce restrictions on a model server's native generation routes. " +
 			"Use /v1/chat/completions or /v1/completions",
 	},
 	{
 		"/embedding /encode",
-		"Andon cannot apply corrections to a model server's native embedding routes. Use /v1/embeddings",
+		"the gateway cannot enforce restrictions on a model server's native embedding routes. Use /v1/embeddings",
 	},
 	{
 		"/api/pull /api/push /api/create /api/copy /api/delete /api/blobs",
-		"it adds, copies or removes models, and a copy would escape the corrections of its original. " +
+		"it adds, copies or removes models, and a copy would escape the restrictions on its original. " +
 			"Run the command on the Ollama server, and add the model to the gateway's configuration",
 	},
 	{
@@ -58,7 +58,7 @@ var unserved = []struct{ paths, reason string }{
 	},
 	{
 		"/health* /ping /ready /readyz",
-		"the gateway stands for several servers and cannot report the health of one. Use GET /readyz to check the gateway",
+		"the gateway fronts several servers and cannot report the health of just one. Use GET /readyz to check the gateway",
 	},
 }
 

@@ -49,7 +49,7 @@ func (c *Service) acknowledgeFor(ctx context.Context, op *state.Operator, b entr
 			return core.Wanted{}, err
 		}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "acknowledge", Subject: b.Correction + " " + b.Who(),
-			Says: "write down that " + api.Short(b.Who()) + " has acknowledged " + b.Correction, What: b, Reason: b.Statement}, nil
+			Says: "record that " + api.Short(b.Who()) + " has acknowledged correction " + b.Correction, What: b, Reason: b.Statement}, nil
 	})
 	if err != nil {
 		return receipt, err
@@ -69,16 +69,16 @@ func (c *Service) draftAcknowledged(s *state.State, b entry.AcknowledgedBody) ([
 		return nil, err
 	}
 	if r.Params.Action != "acknowledge" {
-		return nil, api.BadField("correction", b.Correction+" asks for no acknowledgement")
+		return nil, api.BadField("correction", "Correction "+b.Correction+" does not require an acknowledgement from callers.")
 	}
 	if k := s.Keys[b.Key]; k != nil && (k.Org != b.Org || !k.RevokedAt.IsZero()) {
-		return nil, api.BadField("key", b.Key+" is not a key of this org, or was revoked")
+		return nil, api.BadField("key", "API key "+b.Key+" was revoked or belongs to another organization.")
 	}
 	if slices.Contains(r.Acknowledged, b.Who()) {
 		return nil, nil
 	}
 	if len(r.Acknowledged) >= correction.MaxAcknowledged {
-		return nil, api.BadField("correction", fmt.Sprintf("%s has %d acknowledgements, the most that are allowed", b.Correction, correction.MaxAcknowledged))
+		return nil, api.BadField("correction", fmt.Sprintf("Correction %s already has the maximum of %d acknowledgements.", b.Correction, correction.MaxAcknowledged))
 	}
 	b.ID = "a-" + strconv.Itoa(s.NAcknowledged+1)
 	return []core.Draft{{Kind: entry.TypeAcknowledged, Body: b}}, namedlist.CheckOrderSize(s, len(b.Who())+3)
@@ -100,7 +100,7 @@ func (c *Service) receipt(b entry.AcknowledgedBody) (receipt order.Receipt) {
 func (c *Service) onAcknowledge(m bus.Msg) {
 	var b order.Acknowledge
 	if err := json.Unmarshal(m.Data, &b); err != nil || len(m.Data) > 64<<10 {
-		c.Log.Warn("an acknowledgement by a caller cannot be read", "error", err)
+		c.Log.Warn("cannot read a caller's acknowledgement that a gateway forwarded", "error", err)
 		return
 	}
 	if !c.Speaks(m, order.SubjectAcknowledge, b.Gateway) {
@@ -112,7 +112,7 @@ func (c *Service) onAcknowledge(m bus.Msg) {
 		var receipt order.Receipt
 		err := errors.Join(api.CheckLine("org", b.Org, MaxKeyText), api.CheckLine("key", b.Key, MaxKeyText))
 		if err == nil && b.Org+b.Key == "" {
-			err = api.BadField("org", "missing: an unknown caller cannot acknowledge")
+			err = api.BadField("org", "An acknowledgement must name the caller's organization or API key.")
 		}
 		if err == nil {
 			receipt, err = c.acknowledge(ctx, core.System, entry.AcknowledgedBody{Correction: b.Correction, Org: b.Org, Key: b.Key, Statement: b.Statement, Gateway: b.Gateway})
@@ -123,7 +123,7 @@ func (c *Service) onAcknowledge(m bus.Msg) {
 		}
 		data, err := json.Marshal(receipt)
 		if err != nil {
-			c.Log.Error("a receipt cannot be written", "error", err)
+			c.Log.Error("cannot encode the receipt for a caller's acknowledgement", "error", err)
 			return
 		}
 		c.Answer(m, data)
@@ -135,7 +135,7 @@ func (c *Service) postAcknowledge(cl *core.Call, b api.OnBehalf) error {
 		return err
 	}
 	if (b.Org == "") == (b.Key == "") {
-		return api.BadField("org", "give the org that has acknowledged, or the id of a key without one", "org", "key")
+		return api.BadField("org", "Specify who acknowledged the correction: either an organization, or the ID of an API key that has no organization.", "org", "key")
 	}
 	if err := errors.Join(api.CheckLine("org", b.Org, MaxKeyText), api.CheckLine("key", b.Key, MaxKeyText)); err != nil {
 		return err
@@ -145,7 +145,7 @@ func (c *Service) postAcknowledge(cl *core.Call, b api.OnBehalf) error {
 		k := c.State.Keys[b.Key]
 		c.RUnlock()
 		if k == nil {
-			return api.NewProblem("not_found", "there is no key "+strconv.Quote(api.Short(b.Key)))
+			return reportMissing("API key", b.Key, "andon keys list")
 		}
 		b.Org = k.Org
 	}
@@ -170,10 +170,10 @@ func (c *Service) getAcknowledgements(cl *core.Call) error {
 	}
 	c.RUnlock()
 	if r == nil {
-		return api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
+		return reportMissing("Correction", id, "andon corrections list")
 	}
 	if cor.ID == "" {
-		return api.BadField("correction", id+" asks for no acknowledgement")
+		return api.BadField("correction", "Correction "+id+" does not require an acknowledgement from callers.")
 	}
 	// Keys have registered use cases. Those that callers declare per request are only known
 	// from the gateways' recorded traffic.
@@ -194,7 +194,7 @@ func (c *Service) getAcknowledgements(cl *core.Call) error {
 		by[o.Name].Requests = o.Requests
 	}
 	if seen.Coverage.Recorded == 0 {
-		v.Notes = append(v.Notes, "no gateway has recorded traffic: callers that declare the use case per request are unknown")
+		v.Notes = append(v.Notes, "No gateway has recorded any traffic, so this list omits callers that declare the use case only in their requests.")
 	}
 	for _, m := range by {
 		v.Missing = append(v.Missing, *m)

@@ -48,7 +48,7 @@ func (c *Service) putApp(cl *core.Call, spec api.NewApp) error {
 		return err
 	}
 	if len(spec.UseCases) == 0 {
-		return api.BadField("use_cases", "missing: the application's use cases")
+		return api.BadField("use_cases", "The application needs at least one use case.")
 	}
 	checked, err := newKeyKey(api.NewKey{Org: "-", UseCases: spec.UseCases}, c.Cfg.Now())
 	if err != nil {
@@ -95,7 +95,7 @@ func (c *Service) changeApp(cl *core.Call, name, reason string, what appWhat) er
 			return draftApp(s, what)
 		}
 		drafts, id, err = c.DraftAct(s, cl.Op, core.Wanted{Questions: namedlist.Loosening(s, rs), Do: "app", Subject: "application " + name,
-			Says: "change what the application " + api.Short(name) + " is for, by which " + rs[0].ID + " tells calls apart", What: what, Reason: reason}, now)
+			Says: "change the use cases of application " + api.Short(name) + ", which affects the requests that correction " + rs[0].ID + " applies to", What: what, Reason: reason}, now)
 		return drafts, err
 	})
 	if err == nil && id != "" {
@@ -112,13 +112,13 @@ func (c *Service) doApp(s *state.State, _ *state.Operator, b appWhat, _ time.Tim
 func draftApp(s *state.State, what appWhat) ([]core.Draft, error) {
 	if what.Put == nil {
 		if s.Apps[what.Remove.Name] == nil {
-			return nil, api.NewProblem("not_found", "there is no application "+strconv.Quote(api.Short(what.Remove.Name)))
+			return nil, reportMissing("Application", what.Remove.Name, "andon callers apps list")
 		}
 		return []core.Draft{{Kind: entry.TypeAppRemoved, Body: *what.Remove}}, nil
 	}
 	name := what.Put.Name
 	if s.Apps[name] == nil && len(s.Apps) >= maxApps {
-		return nil, api.NewProblem("too_many_apps", "at most "+strconv.Itoa(maxApps)+" applications can be registered; remove some")
+		return nil, api.NewProblem("too_many_apps", "You can register at most "+strconv.Itoa(maxApps)+" applications. Delete one that you no longer need.")
 	}
 	more := 0
 	for _, k := range s.KeyList {

@@ -41,7 +41,7 @@ type holds struct {
 func (c *Service) onHold(m bus.Msg) {
 	var h order.Hold
 	if err := json.Unmarshal(m.Data, &h); err != nil || h.ID == "" || len(h.ID) > 200 || len(h.Excerpt) > 4096 {
-		c.Log.Warn("a held call cannot be read", "error", err)
+		c.Log.Warn("cannot read a gateway's report of a held request", "error", err)
 		return
 	}
 	if !c.Speaks(m, order.SubjectHold, h.Gateway) {
@@ -61,7 +61,7 @@ func (c *Service) onHold(m bus.Msg) {
 	c.holds.sweepLocked(c.Cfg.Now())
 	if len(c.holds.all) < maxHolds && !h.Over() {
 		c.holds.all[h.ID] = &heldCall{Hold: h, Heard: c.Cfg.Now()}
-		c.Log.Info("a request waits for an operator", "hold", h.ID, "correction", h.Correction, "until", h.Until)
+		c.Log.Info("a content filter is holding a request until an operator allows or rejects it", "hold", h.ID, "correction", h.Correction, "until", h.Until)
 	}
 }
 
@@ -114,7 +114,7 @@ func (c *Service) decideHold(cl *core.Call, b api.Lift, let bool) error {
 	}
 	c.holds.mu.Unlock()
 	if !waits {
-		return api.NewProblem("not_found", "no request with this id is waiting: it was decided, ended by a correction, or timed out, the filter was lifted, or the caller disconnected")
+		return api.NewProblem("not_found", "No request with this ID is waiting to be allowed or rejected. It may have been decided already, timed out or been ended by a correction, or the filter was lifted or the caller disconnected.")
 	}
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
 		return []core.Draft{{Kind: entry.TypeHold, Body: entry.HoldBody{ID: id, Gateway: h.Gateway, RequestID: h.RequestID, Correction: h.Correction, Direction: h.Direction,

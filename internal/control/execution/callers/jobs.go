@@ -24,7 +24,7 @@ func (c *Service) getWorks(cl *core.Call) error {
 	ask := order.WorksAsk{Model: q.Get("model"), State: q.Get("state"), Kind: q.Get("kind"), Org: q.Get("org"), Correction: q.Get("correction"), Limit: 100}
 	for name, v := range q {
 		if !slices.Contains([]string{"model", "state", "kind", "org", "correction", "limit"}, name) || len(v) > 1 {
-			p := api.NewProblem("invalid_field", "allowed query parameters are model, state, kind, org, correction and limit, each once")
+			p := api.NewProblem("invalid_field", "A query parameter is unknown or repeated. Use model, state, kind, org, correction and limit, each at most once.")
 			p.Field = api.Short(name)
 			return p
 		}
@@ -33,12 +33,12 @@ func (c *Service) getWorks(cl *core.Call) error {
 		}
 	}
 	if states := []string{order.WorkRunning, order.WorkCancelling, order.WorkCancelled, order.WorkEnded, order.WorkKept}; ask.State != "" && !slices.Contains(states, ask.State) {
-		return api.BadField("state", "unknown state "+strconv.Quote(api.Short(ask.State)), states...).WithNear(ask.State)
+		return api.BadField("state", strconv.Quote(api.Short(ask.State))+" is not a state of a background job.", states...).WithNear(ask.State)
 	}
 	if text := q.Get("limit"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 1 || n > order.MaxWorks {
-			p := api.NewProblem("invalid_field", fmt.Sprintf("limit must be 1 to %d", order.MaxWorks))
+			p := api.NewProblem("invalid_field", fmt.Sprintf("The limit must be a number from 1 to %d.", order.MaxWorks))
 			p.Field = "limit"
 			return p
 		}
@@ -53,7 +53,7 @@ func (c *Service) getWorks(cl *core.Call) error {
 	for _, answer := range c.fleet.GatherWithin(cl.R.Context(), worksTime, order.SubjectWorks, data, list.Points) {
 		var a order.WorksAnswer
 		if err := json.Unmarshal(answer, &a); err != nil {
-			c.Log.Warn("a gateway's list of background jobs cannot be read", "error", err)
+			c.Log.Warn("cannot read a gateway's list of background jobs", "error", err)
 			continue
 		}
 		if list.Answered == 0 || a.Revision < list.Revision {
@@ -91,7 +91,7 @@ type WorksEvent struct {
 func (c *Service) onWorks(m bus.Msg) {
 	var w order.WorkChanges
 	if err := json.Unmarshal(m.Data, &w); err != nil || len(w.Works) > order.MaxWorks {
-		c.Log.Warn("a change of background jobs cannot be read", "error", err)
+		c.Log.Warn("cannot read a gateway's update about background jobs", "error", err)
 		return
 	}
 	if !c.Speaks(m, order.SubjectWorkChanged, w.Gateway) {

@@ -26,10 +26,10 @@ import (
 func ActiveCorrection(s *state.State, id string, now time.Time) (*state.Record, error) {
 	r := s.Corrections[id]
 	if r == nil {
-		return nil, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
+		return nil, reportMissing("Correction", id, "andon corrections list")
 	}
 	if status := r.Status(now); status.Ended() {
-		return nil, api.NewProblem("not_in_force", fmt.Sprintf("%s was %s at %s; create a new correction if it is needed again",
+		return nil, api.NewProblem("not_in_force", fmt.Sprintf("Correction %s is no longer active (%s at %s). Create a new correction if you need the restriction again.",
 			id, r.StateAt(now), status.EndsAt.Format(time.RFC3339)))
 	}
 	return r, nil
@@ -47,10 +47,10 @@ const (
 // newKeyKey validates a request and returns a key without id and hash.
 func newKeyKey(k api.NewKey, now time.Time) (order.Key, error) {
 	if k.Org == "" {
-		return order.Key{}, api.BadField("org", "missing: the organisation that the key belongs to")
+		return order.Key{}, api.BadField("org", "Specify the organization that the API key belongs to.")
 	}
 	if order.ReservedOrg(k.Org) {
-		return order.Key{}, api.BadField("org", k.Org+" is reserved for Andon's own calls; give another name")
+		return order.Key{}, api.BadField("org", "The organization name "+k.Org+" is reserved for Andon's own test requests. Choose another name.")
 	}
 	for _, f := range []struct{ name, value string }{{"org", k.Org}, {"user", k.User}, {"tier", k.Tier}, {"surface", k.Surface}} {
 		if err := api.CheckLine(f.name, f.value, MaxKeyText); err != nil {
@@ -58,7 +58,7 @@ func newKeyKey(k api.NewKey, now time.Time) (order.Key, error) {
 		}
 	}
 	if len(k.Attributes) > maxKeyAttributes {
-		return order.Key{}, api.BadField("attributes", fmt.Sprintf("at most %d", maxKeyAttributes))
+		return order.Key{}, api.BadField("attributes", fmt.Sprintf("An API key can have at most %d attributes.", maxKeyAttributes))
 	}
 	for i, a := range k.Attributes {
 		field := fmt.Sprintf("attributes[%d]", i)
@@ -66,16 +66,16 @@ func newKeyKey(k api.NewKey, now time.Time) (order.Key, error) {
 			return order.Key{}, err
 		}
 		if name, value, ok := strings.Cut(a, "="); !ok || name == "" || value == "" {
-			return order.Key{}, api.BadField(field, "is not name=value")
+			return order.Key{}, api.BadField(field, "An attribute must have the form name=value, such as app=support-bot.")
 		}
 	}
 	if len(k.UseCases) > maxKeyUseCases {
-		return order.Key{}, api.BadField("use_cases", fmt.Sprintf("at most %d", maxKeyUseCases))
+		return order.Key{}, api.BadField("use_cases", fmt.Sprintf("An API key can have at most %d use cases.", maxKeyUseCases))
 	}
 	for i, u := range k.UseCases {
 		field := fmt.Sprintf("use_cases[%d]", i)
 		if u == "" {
-			return order.Key{}, api.BadField(field, "is empty")
+			return order.Key{}, api.BadField(field, "The name of a use case must not be empty.")
 		}
 		if err := api.CheckLine(field, u, MaxKeyText); err != nil {
 			return order.Key{}, err
@@ -83,14 +83,14 @@ func newKeyKey(k api.NewKey, now time.Time) (order.Key, error) {
 	}
 	switch {
 	case k.For < 0:
-		return order.Key{}, api.BadField("for", "is not a time span above zero")
+		return order.Key{}, api.BadField("for", "The API key's lifetime must be a positive duration, such as 30d.")
 	case k.For > 0 && !k.ExpiresAt.IsZero():
-		return order.Key{}, api.BadField("for", "is another way to write expires_at; give one of the two")
+		return order.Key{}, api.BadField("for", "Give the API key either a lifetime (for) or an expiration time (expires_at), not both.")
 	case k.For > 0:
 		k.ExpiresAt = now.Add(time.Duration(k.For))
 	}
 	if !k.ExpiresAt.IsZero() && !k.ExpiresAt.After(now) {
-		return order.Key{}, api.BadField("expires_at", "is in the past; give a later time, or leave it out")
+		return order.Key{}, api.BadField("expires_at", "The API key's expiration time is in the past. Give a later time, or omit it.")
 	}
 	sorted := func(list []string) []string { return slices.Compact(slices.Sorted(slices.Values(list))) }
 	return order.Key{Org: k.Org, User: k.User, Tier: k.Tier, Surface: k.Surface, Attributes: sorted(k.Attributes), UseCases: sorted(k.UseCases), ExpiresAt: core.UTC(k.ExpiresAt)}, nil
@@ -121,12 +121,12 @@ func (c *Service) revokeKey(ctx context.Context, op *state.Operator, id, reason 
 		return err
 	}
 	if len(reason) > api.MaxReason {
-		return api.BadField("reason", fmt.Sprintf("has %d bytes; at most %d", len(reason), api.MaxReason))
+		return api.BadField("reason", fmt.Sprintf("The reason is too long (%d bytes). Shorten it to at most %d bytes.", len(reason), api.MaxReason))
 	}
 	_, err := c.Execute(ctx, op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		k := s.Keys[id]
 		if k == nil {
-			return nil, api.NewProblem("not_found", "there is no key "+strconv.Quote(api.Short(id)))
+			return nil, reportMissing("API key", id, "andon keys list")
 		}
 		if !k.RevokedAt.IsZero() {
 			return nil, nil // already revoked
@@ -137,7 +137,7 @@ func (c *Service) revokeKey(ctx context.Context, op *state.Operator, id, reason 
 }
 
 // ErrRevoked means that the key with the requested hash was revoked permanently.
-var ErrRevoked = errors.New("the key was revoked")
+var ErrRevoked = errors.New("the API key was revoked")
 
 // EnsureKey returns a valid key with the data in spec, and creates it if there is none. If
 // it creates one, created is true, and text is its secret, which is stored nowhere else;
@@ -149,7 +149,7 @@ var ErrRevoked = errors.New("the key was revoked")
 func (c *Service) EnsureKey(spec order.Key) (key order.Key, text string, created bool, err error) {
 	kept := spec.Hash
 	if sum, err := hex.DecodeString(kept); kept != "" && (err != nil || len(sum) != sha256.Size) {
-		return order.Key{}, "", false, fmt.Errorf("ensure key: hash is not a SHA-256 in hex")
+		return order.Key{}, "", false, fmt.Errorf("the API key's hash must be a SHA-256 digest in hex")
 	}
 	hash := kept
 	if kept == "" {
@@ -180,7 +180,7 @@ func (c *Service) EnsureKey(spec order.Key) (key order.Key, text string, created
 		text = ""
 	}
 	if err != nil {
-		return order.Key{}, "", false, fmt.Errorf("ensure key: %w", err)
+		return order.Key{}, "", false, fmt.Errorf("cannot set up the API key: %w", err)
 	}
 	return key, text, created, nil
 }
@@ -208,7 +208,7 @@ func (c *Service) getKey(cl *core.Call) error {
 	there := c.State.Keys[id] != nil
 	c.RUnlock()
 	if !there {
-		return api.NewProblem("not_found", "there is no key "+strconv.Quote(api.Short(id)))
+		return reportMissing("API key", id, "andon keys list")
 	}
 	return cl.Reply(http.StatusOK, c.showKey(id))
 }
@@ -240,4 +240,11 @@ func (c *Service) deleteKey(cl *core.Call) error {
 		return err
 	}
 	return cl.Reply(http.StatusOK, c.showKey(id))
+}
+
+// reportMissing returns the problem for a record that does not exist, with the command that lists such records.
+func reportMissing(kind, id, listCommand string) *api.Problem {
+	problem := api.NewProblem("not_found", kind+" "+strconv.Quote(api.Short(id))+" does not exist.")
+	problem.Hint = listCommand
+	return problem
 }

@@ -47,7 +47,7 @@ func Keyed(s *state.State, k order.Key) (drafts []core.Draft, weight int) {
 func (c *Service) onLinked(m bus.Msg) {
 	var b order.Linked
 	if err := json.Unmarshal(m.Data, &b); err != nil || len(m.Data) > core.MaxBody/64 || len(b.Attributes) > maxKeyAttributes {
-		c.Log.Warn("a report of linked accounts cannot be read", "error", err)
+		c.Log.Warn("cannot read a gateway's report of accounts linked to a blocked caller", "error", err)
 		return
 	}
 	if !c.Speaks(m, order.SubjectLinked, b.Gateway) {
@@ -90,7 +90,7 @@ func (c *Service) onLinked(m bus.Msg) {
 		return []core.Draft{{Kind: entry.TypeLinked, Body: l.B}}, namedlist.CheckOrderSize(s, state.EncodedSize(l.B.Links))
 	})
 	if err != nil {
-		c.Log.Error("linked accounts were not recorded", "correction", b.Correction, "error", err)
+		c.Log.Error("cannot record the accounts linked to a blocked caller", "correction", b.Correction, "error", err)
 	}
 }
 
@@ -134,7 +134,7 @@ func (c *Service) unlink(ctx context.Context, op *state.Operator, id string, x a
 			return core.Wanted{}, err
 		}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "unlink", Subject: id + " " + x.Link,
-			Says: "remove the link " + api.Short(x.Link) + " of " + id + "", What: unlinkWhat{id, x}, Reason: x.Reason}, nil
+			Says: "remove the link " + api.Short(x.Link) + " from correction " + id + "", What: unlinkWhat{id, x}, Reason: x.Reason}, nil
 	})
 }
 
@@ -145,13 +145,13 @@ func (c *Service) draftUnlink(s *state.State, id string, x api.Unlink) ([]core.D
 		return nil, err
 	}
 	if len(r.Params.Linked) == 0 {
-		return nil, api.BadField("link", id+" does not link accounts")
+		return nil, api.BadField("link", "Correction "+id+" does not extend to linked accounts, so it has no links to remove.")
 	}
 	if r.Learned != nil && slices.Contains(r.Learned.Unlinked, x.Link) {
 		return nil, nil // already removed
 	}
 	if preview.Find(r.Learned, x.Link) == nil {
-		return nil, api.BadField("link", strconv.Quote(api.Short(x.Link))+" is not a link of "+id, r.Links[:min(len(r.Links), 50)]...).WithNear(x.Link)
+		return nil, api.BadField("link", "Correction "+id+" has no link named "+strconv.Quote(api.Short(x.Link))+".", r.Links[:min(len(r.Links), 50)]...).WithNear(x.Link)
 	}
 	return []core.Draft{{Kind: entry.TypeUnlinked, Body: entry.UnlinkedBody{ID: id, Link: x.Link, Reason: x.Reason}}}, nil
 }

@@ -30,48 +30,48 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.PostBody("/api/v1/corrections/{id}/unlink", "correction.unlink", c.postUnlink).
-				Doc("unlinkCorrection", "Remove a link to another account permanently").In("id", "of the correction").Gives(200, api.Correction{}).
+				Doc("unlinkCorrection", "Permanently remove a link that extends a block to another account").In("id", "The ID of the correction").Gives(200, api.Correction{}).
 				MayWait(),
 			core.PostBody("/api/v1/corrections/{id}/acknowledge", "correction.acknowledge", c.postAcknowledge).
-				Doc("acknowledgeCorrection", "Record an acknowledgement on behalf of a caller").In("id", "of the correction").
-				Gives(201, order.Receipt{}, "The receipt, or the first one if the caller had already acknowledged").MayWait(),
+				Doc("acknowledgeCorrection", "Record an acknowledgement on behalf of a caller").In("id", "The ID of the correction").
+				Gives(201, order.Receipt{}, "The receipt. If the caller had already acknowledged the correction, this is the original receipt").MayWait(),
 			core.Get("/api/v1/corrections/{id}/acknowledgements", "correction.read", c.getAcknowledgements).
-				Doc("listAcknowledgements", "List who has acknowledged a correction and who has not").In("id", "of the correction").Gives(200, api.Acknowledgements{}, "The acknowledgements, and the callers without one"),
+				Doc("listAcknowledgements", "List who has acknowledged a correction and who has not").In("id", "The ID of the correction").Gives(200, api.Acknowledgements{}, "The acknowledgements, and the callers that have not acknowledged yet"),
 			core.PostBody("/api/v1/keys", "key.create", c.postKey).
-				Doc("createKey", "Create a key for a caller. Its secret is only shown once").Gives(201, api.Key{}, "The key, with its secret"),
+				Doc("createKey", "Create an API key for a caller. The secret is shown only once").Gives(201, api.Key{}, "The API key, with its secret"),
 			core.Get("/api/v1/keys", "key.read", c.getKeys).
-				Doc("listKeys", "List callers' keys, without secrets").Gives(200, api.KeyList{}),
+				Doc("listKeys", "List callers' API keys, without their secrets").Gives(200, api.KeyList{}),
 			core.Get("/api/v1/keys/{id}", "key.read", c.getKey).
-				Doc("getKey", "Get a caller's key, without its secret, and the gateways that enforce its last change").In("id", "of the key").
-				Gives(200, api.Key{}, "The key"),
+				Doc("getKey", "Get an API key without its secret, and the gateways that have applied its latest change").In("id", "The ID of the API key").
+				Gives(200, api.Key{}, "The API key"),
 			core.Delete("/api/v1/keys/{id}", "key.revoke", c.deleteKey).
-				Doc("revokeKey", "Revoke a key").In("id", "of the key").Reason(false).Gives(200, api.Key{}),
+				Doc("revokeKey", "Revoke an API key").In("id", "The ID of the API key").Reason(false).Gives(200, api.Key{}),
 			core.Get("/api/v1/apps", "app.read", c.getApps).
 				Doc("listApps", "List registered applications with their use cases").Gives(200, api.AppList{}),
 			core.PutBody("/api/v1/apps/{name}", "app.register", c.putApp).
-				Doc("registerApp", "Register an application with its use cases", "They apply to every key with the attribute app=NAME, including future ones, as if the key had them.").
-				In("name", "of the application").Gives(200, api.App{}, "The application").MayWait(),
+				Doc("registerApp", "Register an application with its use cases", "The use cases apply to every API key with the attribute app=NAME, including keys that you create later.").
+				In("name", "The name of the application").Gives(200, api.App{}, "The application").MayWait(),
 			core.Delete("/api/v1/apps/{name}", "app.remove", c.deleteApp).
-				Doc("removeApp", "Remove the registration of an application. Its keys stay").In("name", "of the application").
+				Doc("removeApp", "Delete an application's registration. Its API keys remain valid").In("name", "The name of the application").
 				Reason(true).Gives(204, nil, "The registration was removed").MayWait(),
 			core.Get("/api/v1/works", "work.read", c.getWorks).OwnQuery().
-				Doc("listWorks", "List background jobs and stored data at providers", "Batches, files, fine-tuning jobs and responses, as the live gateways report them. If a correction cancels a job, stop has the outcome.").
-				Query("model", "only those that may use this model").Query("state", "only in this state: running, cancelling, cancelled, ended or kept").
-				Query("kind", "only of this kind: batch, file, fine_tuning_job, background_response, …").Query("org", "only those started by this organisation").Query("correction", "only those that this correction cancels").
-				Number("limit", "largest number listed, newest first, 1 to 1000, default 100", 0, 0).Gives(200, api.WorkList{}, "The newest ones and the total"),
+				Doc("listWorks", "List background jobs and stored data at providers", "Lists the batches, files, fine-tuning jobs and responses that connected gateways report. If a correction cancels a job, the stop field has the outcome.").
+				Query("model", "Return only jobs that may use this model").Query("state", "Return only jobs in this state: running, cancelling, cancelled, ended or kept").
+				Query("kind", "Return only jobs of this kind, such as batch, file, fine_tuning_job or background_response").Query("org", "Return only jobs that this organization started").Query("correction", "Return only jobs that this correction cancels").
+				Number("limit", "The maximum number of jobs to return, 1 to 1000 (default 100)", 0, 0).Gives(200, api.WorkList{}, "The jobs, newest first, and their total number"),
 			core.Get("/api/v1/holds", "hold.read", c.getHolds).
-				Doc("listHolds", "List requests that a filter holds until an operator decides", "They wait at their gateway for at most two minutes, and are then refused. Their content is not stored.").
+				Doc("listHolds", "List requests that a content filter is holding for an operator's decision", "A held request waits at its gateway for up to two minutes and is then refused. Its content is not stored.").
 				Gives(200, api.HoldList{}, "The requests, longest waiting first"),
 			core.PostBody("/api/v1/holds/{id}/release", "hold.decide", c.postRelease).
-				Doc("releaseHold", "Let a held request through").In("id", "of the held request").
-				Gives(204, nil, "The decision is in the ledger and was sent to the gateway"),
+				Doc("releaseHold", "Allow a held request to continue").In("id", "The ID of the held request").
+				Gives(204, nil, "The decision was recorded in the audit log and sent to the gateway"),
 			core.PostBody("/api/v1/holds/{id}/reject", "hold.decide", c.postReject).
-				Doc("rejectHold", "Refuse a held request").In("id", "of the held request").Gives(204, nil, "The decision is in the ledger and was sent to the gateway"),
+				Doc("rejectHold", "Reject a held request").In("id", "The ID of the held request").Gives(204, nil, "The decision was recorded in the audit log and sent to the gateway"),
 			core.Get("/api/v1/dependants", "dependant.read", c.getDependants).
 				Doc("listDependants", "List the dependent systems in the current plan, with the corrections that affect them now").Gives(200, api.DependantList{}),
 			core.OpenGet("/api/v1/correction-policy", c.getPolicy).
-				Doc("getCorrectionPolicy", "Get what callers can rely on when corrections are applied. With a caller's key as bearer token, also what applies to that customer").
-				Gives(200, api.CorrectionPolicy{}, "The policy"),
+				Doc("getCorrectionPolicy", "Get the terms that tell callers what to expect from corrections. With a caller's API key as the bearer token, the response includes that customer's own terms").
+				Gives(200, api.CorrectionPolicy{}, "The terms for callers"),
 		},
 		Actions: map[string]core.Action{
 			"unlink":      core.TypedAction(c.doUnlink),

@@ -28,20 +28,21 @@ import (
 func HoldWarnings(names *fleet.ModelNames, s *state.State, cor *correction.Correction, by []string, unheld bool, now time.Time) []api.Warning {
 	var out []api.Warning
 	for _, h := range preview.HoldDown(s, cor) {
-		text := fmt.Sprintf("%s (%s) goes over to %s first", h.Name, h.Criticality, h.Model)
+		text := fmt.Sprintf("The dependent system %s (%s) switches to the fallback model %s first", h.Name, h.Criticality, h.Model)
 		switch {
 		case unheld:
-			text = fmt.Sprintf("%s (%s) depends on the model and does not get its fallback first: overridden", h.Name, h.Criticality)
+			text = fmt.Sprintf("The dependent system %s (%s) is not switched to its fallback model first, because that step was overridden", h.Name, h.Criticality)
 		case h.Why != "":
-			text = fmt.Sprintf("%s (%s) depends on the model and gets no fallback: %s", h.Name, h.Criticality, h.Why)
+			text = fmt.Sprintf("The dependent system %s (%s) relies on this model and gets no fallback: %s", h.Name, h.Criticality, h.Why)
 		case len(by) > 0:
-			text += ", by " + strings.Join(by, ", ")
+			text += " (correction " + strings.Join(by, ", ") + ")"
 		}
 		if !unheld {
 			text += preview.HeldButRefused(names.Catalog, s, cor, &h, now)
 		}
+		text = strings.TrimSuffix(text, ".") + "."
 		if len(h.Contacts) > 0 {
-			text += "; contact: " + strings.Join(h.Contacts, ", ")
+			text += " Contact: " + strings.Join(h.Contacts, ", ") + "."
 		}
 		out = append(out, api.Warning{Code: "hold_down", Field: "fallback", Detail: text, Dependant: h.Name})
 	}
@@ -60,7 +61,7 @@ func SplitForFallbackFirst(s *state.State, cor correction.Correction) (rest corr
 		}
 		one := cor
 		one.Scope.Orgs, one.Except, one.Fallback = h.Orgs, nil, h.Model
-		one.Reason = cor.Reason + " (dependent system " + h.Name + " on the hold-down list)"
+		one.Reason = cor.Reason + " (dependent system " + h.Name + " switches to its fallback first)"
 		if len(one.Reason) > api.MaxReason {
 			one.Reason = cor.Reason
 		}
@@ -96,7 +97,7 @@ func (c *Service) HeldFit(held []correction.Correction, now time.Time) bool {
 	for _, one := range held {
 		one.ID, one.AppliedAt = "", time.Time{}
 		if _, err := c.preview.Check(one, now); err != nil {
-			c.Log.Warn("a dependent system does not get its fallback first", "orgs", one.Scope.Orgs, "error", err)
+			c.Log.Warn("cannot switch a dependent system to its fallback model before the stop", "orgs", one.Scope.Orgs, "error", err)
 			return false
 		}
 	}
@@ -227,9 +228,9 @@ func policyKinds() []api.PolicyKind {
 
 // Policy returns the public part of the correction policy.
 func (c *Service) Policy() api.CorrectionPolicy {
-	v := api.CorrectionPolicy{Kinds: policyKinds(), GoodFaith: "Reports in good faith have no negative consequences: POST /api/v1/concerns",
+	v := api.CorrectionPolicy{Kinds: policyKinds(), GoodFaith: "Nobody is penalized for raising a concern in good faith. To raise one, send POST /api/v1/concerns.",
 		Refusal: api.PolicyRefusal{Code: "andon_correction", Fields: []string{"correction_id", "kind", "scope", "reason", "review_by", "fallback", "notice_url", "appeal_url"},
-			Stream: "a stream that is cut off ends with the provider's own error event, never by just closing the connection"},
+			Stream: "An interrupted stream always ends with an error event in the provider's format, never with only a closed connection."},
 		Headers: []string{"andon-revision", "andon-request-id", "andon-fallback-from", "andon-model", "andon-corrections"}}
 	c.RLock()
 	defer c.RUnlock()
@@ -257,7 +258,7 @@ func (c *Service) policyFor(authorization string, v *api.CorrectionPolicy) error
 	if scheme != "" {
 		org, ok := c.callerOrg(secret)
 		if !strings.EqualFold(scheme, "Bearer") || !ok {
-			return api.NewProblem("unknown_caller", "the key is not a valid caller's key; leave it out for the public part")
+			return api.NewProblem("unknown_caller", "The bearer token is not a valid API key. Send a caller's API key, or omit the token to get only the public terms.")
 		}
 		v.Yours = c.yours(core.Planned(c.State), org)
 	}

@@ -24,14 +24,16 @@ func (c *Service) jobFor(id string) (*job, error) {
 	defer c.RUnlock()
 	r := c.State.Corrections[id]
 	if r == nil {
-		return nil, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
+		problem := api.NewProblem("not_found", "Correction "+strconv.Quote(api.Short(id))+" does not exist.")
+		problem.Hint = "andon corrections list"
+		return nil, problem
 	}
 	if !c.probeableNow(r) {
 		is := r.StateAt(c.EarliestNow())
 		if r.Status(c.EarliestNow()).Active() {
-			is = "within a second of its start or its end"
+			is = "within a second of starting or ending"
 		}
-		return nil, api.NewProblem("not_in_force", id+" is "+is+": only corrections in force can be probed")
+		return nil, api.NewProblem("not_in_force", "Correction "+id+" is "+is+". Only active corrections can be verified with test requests.")
 	}
 	return c.newJob(r, nil), nil
 }
@@ -60,7 +62,7 @@ func (c *Service) postProbe(cl *core.Call) error {
 	}
 	c.RUnlock()
 	if v == nil {
-		return api.NewProblem("not_in_force", j.correction.ID+" has ended while it was probed")
+		return api.NewProblem("not_in_force", "Correction "+j.correction.ID+" ended while it was being tested, so there is no result.")
 	}
 	return cl.Reply(http.StatusOK, v)
 }
@@ -86,12 +88,12 @@ func (c *Service) postCalls(cl *core.Call, ask api.ProbeCallsAsk) error {
 	i := slices.IndexFunc(j.gateways, func(t target) bool { return t.name == ask.Gateway })
 	switch {
 	case hidden:
-		problem := api.NewProblem("forbidden", "the probes of "+j.correction.ID+" contain its users and patterns, which are need-to-know")
-		problem.Hint = "let the control plane send them: " + words.Probe.On(j.correction.ID).Command()
+		problem := api.NewProblem("forbidden", "You cannot download the test requests for correction "+j.correction.ID+", because they contain user names and patterns that are restricted to a need-to-know list.")
+		problem.Hint = "Let the control plane send the test requests instead: " + words.Probe.On(j.correction.ID).Command()
 		return problem
 	case p == nil:
-		problem := api.NewProblem("not_found", "there is no gateway "+strconv.Quote(api.Short(ask.Gateway)))
-		problem.Hint = "their names are in: andon gateways"
+		problem := api.NewProblem("not_found", "Gateway "+strconv.Quote(api.Short(ask.Gateway))+" does not exist.")
+		problem.Hint = "andon gateways"
 		return problem
 	case err != nil:
 		v.Why = err.Error()

@@ -62,10 +62,10 @@ func (c *Service) probeableNow(r *state.Record) bool {
 // caller holds mu.
 func (c *Service) waitsFor(p *fleet.Point, r *state.Record) string {
 	if p.Revision < r.Revision || p.Diverged {
-		return "it has not acknowledged the correction's revision"
+		return "the gateway has not confirmed that it received the correction"
 	}
 	if p.HasClosed(&r.Correction) {
-		return "it has closed the stage, since it was without the control plane"
+		return "the gateway closed the restoration stage after losing contact with the control plane"
 	}
 	return c.fleet.Awaits(p, &r.Correction)
 }
@@ -202,7 +202,7 @@ func (c *Service) check(ctx context.Context, j *job, r *Route, k *probe.Check) (
 	c.Priority.Yield(ctx)
 	signed, err := c.sign(k, r.Gateway, r.boot)
 	if err != nil {
-		return probe.Outcome{State: verdict.Unknown, Text: "the probe cannot be signed"}, false
+		return probe.Outcome{State: verdict.Unknown, Text: "the control plane cannot sign the test request"}, false
 	}
 	j.calls.Add(int64(len(signed)))
 	began := time.Now()

@@ -23,8 +23,8 @@ import (
 
 // Errors of Route.
 var (
-	ErrTooOld      = errors.New("its release is too old for probes")
-	ErrUnreachable = errors.New("it is not connected to the control plane")
+	ErrTooOld      = errors.New("the gateway's version of Andon is too old for test requests")
+	ErrUnreachable = errors.New("the gateway is not connected to the control plane")
 )
 
 // How probes reach a gateway.
@@ -70,7 +70,7 @@ func (c *Service) Route(ctx context.Context, gateway string) (*Route, error) {
 	r, key, addresses := &Route{Gateway: gateway, boot: p.Boot()}, p.Probing.Key, c.addresses(p)
 	c.RUnlock()
 
-	r.Why = "it has no address in control.probes.points, and none in control.probes.networks"
+	r.Why = "the gateway has no address in control.probes.points or within control.probes.networks"
 	if v, _ := c.unreached.Load(gateway); v != nil && v.(unreached).boot == r.boot && time.Now().Before(v.(unreached).until) {
 		r.Why, addresses = v.(unreached).why, nil
 	}
@@ -83,7 +83,7 @@ func (c *Service) Route(ctx context.Context, gateway string) (*Route, error) {
 			return r, nil
 		}
 		if i == 0 {
-			if r.Why = a.url + ": another gateway answers there"; err != nil {
+			if r.Why = a.url + " leads to a different gateway"; err != nil {
 				r.Why = a.url + ": " + call.Cause(err)
 			}
 		}
@@ -95,7 +95,7 @@ func (c *Service) Route(ctx context.Context, gateway string) (*Route, error) {
 	r.by = call.Relay(func(ctx context.Context, ask []byte) ([]byte, error) {
 		answers, err := c.Cfg.Bus.Gather(ctx, order.Named(order.SubjectProbe, gateway), ask, 1)
 		if len(answers) == 0 || answers[0].From != "" && answers[0].From != gateway {
-			return nil, errors.Join(err, ctx.Err(), errors.New("no answer on the bus"))
+			return nil, errors.Join(err, ctx.Err(), errors.New("the gateway did not respond on the message bus"))
 		}
 		return answers[0].Data, nil
 	})
@@ -170,7 +170,7 @@ func (c *Service) signer() order.Signer {
 func (c *Service) newClient() *http.Client {
 	dial := arrival.Dial(&net.Dialer{Control: func(_, to string, _ syscall.RawConn) error {
 		if at, err := netip.ParseAddrPort(to); err != nil || core.NeverSent(at.Addr()) {
-			return fmt.Errorf("%s is refused: link-local, multicast and unspecified addresses are not allowed", to)
+			return fmt.Errorf("cannot send test requests to %s, because link-local, multicast and unspecified addresses are not allowed", to)
 		}
 		return nil
 	}})

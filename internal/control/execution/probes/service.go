@@ -55,13 +55,13 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/probes", "correction.read", c.getProbes).
-				Doc("getProbes", "List the corrections that probes find ineffective or too wide, and what answers at the public address of each surface").Gives(200, api.Probes{}),
+				Doc("getProbes", "List the corrections that test requests (probes) found ineffective or too wide, and whether each public address leads to a gateway").Gives(200, api.Probes{}),
 			core.Post("/api/v1/corrections/{id}/probe", "", c.postProbe).For("correction.probe").
-				Doc("probeCorrection", "Probe a correction through every gateway now", "It answers when all gateways have, or their 2 seconds have passed. Probes reach no provider and count nowhere.").
-				In("id", "of a correction in force").Gives(200, api.Verified{}, "The verdict"),
+				Doc("probeCorrection", "Verify a correction now by sending test requests through every gateway", "Returns when every gateway has responded or timed out after 2 seconds. Test requests never reach a provider and do not count toward limits or traffic.").
+				In("id", "The ID of an active correction").Gives(200, api.Verified{}, "The result of the test requests"),
 			core.PostBody("/api/v1/corrections/{id}/probe/calls", "", c.postCalls).For("correction.probe").
-				Doc("signProbes", "Get the signed probes of a correction for one gateway, to send them from another machine").
-				In("id", "of a correction in force").Gives(200, api.ProbeCalls{}),
+				Doc("signProbes", "Get a correction's signed test requests for one gateway, so that you can send them from another machine").
+				In("id", "The ID of an active correction").Gives(200, api.ProbeCalls{}),
 		},
 		Jobs: []core.Job{{Name: "probes", Run: c.run}},
 	}

@@ -14,14 +14,14 @@ import (
 // a verdict fails there. The caller holds the core's lock.
 func (c *Service) Fit(ids ...string) (holds, why string) {
 	if c.Cfg.Probes.Every == 0 {
-		return "unknown", "probes are switched off (control.probes.every)"
+		return "unknown", "test requests are turned off (control.probes.every is 0)"
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	holds = "yes"
 	for _, id := range ids {
 		r := c.State.Corrections[id]
-		v := api.Verified{State: verdict.Unknown, Why: "it is not in force"}
+		v := api.Verified{State: verdict.Unknown, Why: "the correction is not active"}
 		if r != nil && r.Status(c.EarliestNow()).Active() {
 			points, _ := c.points(r, c.known[id])
 			points = slices.DeleteFunc(points, func(p api.VerifiedPoint) bool {

@@ -61,7 +61,7 @@ func (c *Service) surfacePoint(s *plan.Surface) api.VerifiedPoint {
 	if was := c.State.Verdicts.Of(verdict.Change{Surface: s.Name}.Subject()); verdict.Failed(was.State) && !verdict.Failed(p.State) && p.State != verdict.Effective {
 		p = api.VerifiedPoint{State: was.State, Why: was.Why, At: was.At} // silence does not end it
 	} else if p.State == "" {
-		p = api.VerifiedPoint{State: verdict.Unknown, Why: "it has not been asked yet"}
+		p = api.VerifiedPoint{State: verdict.Unknown, Why: "the public address has not been checked yet"}
 	}
 	p.Name, p.Via = s.Name, probe.ViaPublic
 	return p
@@ -112,7 +112,7 @@ func (s *schedule) watchSurfaces(now time.Time) {
 	for _, v := range failing {
 		if v.Surface != "" && !slices.ContainsFunc(all, func(one plan.Surface) bool { return one.Name == v.Surface }) {
 			s.write(s.ctx, func(*state.State) *verdict.Change {
-				return &verdict.Change{Surface: v.Surface, State: verdict.Unknown, Was: v.State, Why: "the plan has no url for it any more"}
+				return &verdict.Change{Surface: v.Surface, State: verdict.Unknown, Was: v.State, Why: "the plan no longer lists its public URL"}
 			})
 		}
 	}
@@ -186,7 +186,7 @@ func (c *Service) whoAnswers(here call.Here, err error) (who int, why string) {
 	var other *call.Foreign
 	switch p := c.fleet.Points[here.Gateway]; {
 	case err == nil && p != nil && p.Probing != nil && here.SignedBy(p.Probing.Key):
-		return ours, p.Gateway + " answers"
+		return ours, "gateway " + p.Gateway + " responds at this address"
 	case err != nil && !errors.As(err, &other):
 		return silent, call.Cause(err)
 	case err != nil && other.NoBackend():
@@ -197,11 +197,11 @@ func (c *Service) whoAnswers(here call.Here, err error) (who int, why string) {
 		case p.Seen.IsZero() && c.Cfg.Now().Before(p.Lease):
 			return silent, "not all gateways have reported since the control plane started"
 		case err != nil && p.Probing == nil && p.Boot() != "" && strings.HasPrefix(other.RequestID, p.Boot()):
-			return silent, p.Gateway + " answers, and " + ErrTooOld.Error()
+			return silent, p.Gateway + " responds at this address, but " + ErrTooOld.Error()
 		}
 	}
 	if err != nil {
 		return foreign, err.Error()
 	}
-	return stranger, "a gateway answers that is not connected to this control plane"
+	return stranger, "the address leads to a gateway that is not connected to this control plane"
 }

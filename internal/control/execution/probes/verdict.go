@@ -74,9 +74,9 @@ func (c *Service) store(j *job, gateway string, res result) {
 // unprobed says why a correction has no verdict. Any change of it, such as its ratification, needs a new probe.
 func unprobed(r *state.Record) string {
 	if len(r.History) > 1 {
-		return "it has not been probed since its last change"
+		return "the correction has not been tested since its last change"
 	}
-	return "it has not been probed yet"
+	return "the correction has not been tested yet"
 }
 
 // points returns the verdicts about a correction at the gateways. pending reports whether a gateway that can be
@@ -153,7 +153,7 @@ func (c *Service) change(s *state.State, id string) *verdict.Change {
 	r, was := s.Corrections[id], s.Verdicts.Of(id).State
 	if !r.Status(c.EarliestNow()).Active() {
 		if verdict.Failed(was) {
-			return &verdict.Change{Correction: id, State: verdict.Unknown, Was: was, Why: "it was " + verdict.Words(was) + ", and has ended"}
+			return &verdict.Change{Correction: id, State: verdict.Unknown, Was: was, Why: "the correction was " + verdict.Words(was) + " and has now ended"}
 		}
 		return nil
 	}
@@ -170,7 +170,7 @@ func (c *Service) change(s *state.State, id string) *verdict.Change {
 		why := fmt.Sprintf("on %d of %s", v.Effective, words.Plural(int64(v.Gateways), "gateway"))
 		shadow := r.Mode == correction.Shadow
 		if shadow {
-			why += "; it is in shadow mode, and restricts nothing"
+			why += "; the correction is in shadow mode, so it restricts nothing"
 		}
 		return &verdict.Change{Correction: id, State: verdict.Effective, Was: was, Why: why, Shadow: shadow}
 	}
@@ -199,7 +199,7 @@ func (c *Service) write(ctx context.Context, due func(*state.State) *verdict.Cha
 		}
 		return nil, nil
 	}); err != nil && ctx.Err() == nil {
-		c.Log.Warn("a verdict of probes cannot be written to the ledger", "error", err)
+		c.Log.Warn("cannot write the result of a correction's test requests to the audit log", "error", err)
 	}
 }
 

@@ -58,7 +58,7 @@ type Service struct {
 func New(c *core.Core) *Service {
 	s := &Service{Core: c, wake: make(chan struct{}, 1), graph: newGraph(MaxKept), file: file{name: c.Cfg.AgentSessions}}
 	if err := s.file.read(s.graph); err != nil {
-		c.Log.Error("the sessions of agents cannot be read; gateways report active ones again within a minute", "error", err)
+		c.Log.Error("cannot read the stored agent sessions; gateways will report active sessions again within a minute", "error", err)
 	}
 	return s
 }
@@ -68,12 +68,12 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/agents", "request.explain", c.getAgents).
-				Doc("listAgentSessions", "List the sessions of agents that no other session has started, the most recently active first").
-				Query("org", "only of this organisation").Query("key", "only of this key").Number("limit", "default 50", 1, 500).
+				Doc("listAgentSessions", "List top-level agent sessions, most recently active first").
+				Query("org", "Return only sessions of this organization").Query("key", "Return only sessions of the API key with this ID").Number("limit", "The maximum number of sessions to return (default 50)", 1, 500).
 				Gives(200, api.AgentList{}),
 			core.Get("/api/v1/agents/{id}", "request.explain", c.getAgent).
-				Doc("getAgentSession", "Show a session of an agent, with all that it started").In("id", "of the session").
-				Query("org", "only of this organisation").Gives(200, api.AgentTree{}),
+				Doc("getAgentSession", "Get an agent session and all sessions that it started").In("id", "The ID of the agent session").
+				Query("org", "Return only sessions of this organization").Gives(200, api.AgentTree{}),
 		},
 		Bus:  map[string]func(bus.Msg){order.SubjectSessions: c.onLinks},
 		Jobs: []core.Job{{Name: "sessions of agents", Run: c.run}},
@@ -105,7 +105,7 @@ func valid(l *order.SessionLink) bool {
 func (c *Service) onLinks(m bus.Msg) {
 	var b order.SessionLinks
 	if err := json.Unmarshal(m.Data, &b); err != nil || len(b.Links) > order.MaxSessionLinks {
-		c.Log.Warn("a gateway's report of sessions cannot be read", "error", err)
+		c.Log.Warn("cannot read a gateway's report of agent sessions", "error", err)
 		return
 	}
 	if c.Speaks(m, order.SubjectSessions, b.Gateway) {
@@ -149,7 +149,7 @@ func (c *Service) compact() error {
 
 func (c *Service) complain(err error) {
 	if err != nil && c.Complaints.First("sessions of agents") {
-		c.Alarm("the sessions of agents cannot be stored: after a restart, a stop reaches idle ones only when they call again", "error", err)
+		c.Alarm("cannot store agent sessions, so after a restart a stop will cover idle sessions only once they send another request", "error", err)
 	}
 }
 
@@ -234,7 +234,7 @@ func (c *Service) extend(ids []string) {
 	})
 	if err != nil {
 		if c.Complaints.First("sessions cannot be added") {
-			c.Alarm("new sessions cannot be added to the corrections that name their ancestors", "error", err)
+			c.Alarm("cannot extend corrections to the new agent sessions that restricted sessions have started", "error", err)
 		}
 		c.mu.Lock()
 		c.due = true

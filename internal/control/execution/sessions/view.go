@@ -81,7 +81,7 @@ func (c *Service) getAgent(cl *core.Call) error {
 	v, lost := tree(c.graph.named(&scope)), c.lost
 	c.mu.Unlock()
 	if len(v.Sessions) == 0 {
-		p := api.NewProblem("not_found", "no gateway has reported the session "+strconv.Quote(api.Short(scope.Sessions[0]))+" in the last 7 days")
+		p := api.NewProblem("not_found", "No gateway has reported the agent session "+strconv.Quote(api.Short(scope.Sessions[0]))+" in the last 7 days.")
 		p.Hint = "andon callers sessions list"
 		return p
 	}
@@ -167,7 +167,7 @@ func tree(roots []*node) (v api.AgentTree) {
 // unknown says what the graph lacks. The caller must not hold the lock of Core.
 func (c *Service) unknown(lost int64) (out []string) {
 	if lost > 0 {
-		out = append(out, fmt.Sprintf("gateways had no room for %d reports of sessions; each is repeated with the session's next call", lost))
+		out = append(out, fmt.Sprintf("Some agent sessions may be missing, because gateways dropped %d session reports from full buffers. Each session is reported again with its next request.", lost))
 	}
 	var older []string
 	c.RLock()
@@ -178,7 +178,7 @@ func (c *Service) unknown(lost int64) (out []string) {
 	}
 	c.RUnlock()
 	if slices.Sort(older); older != nil {
-		out = append(out, "sessions at "+strings.Join(older, ", ")+": an earlier release of Andon does not report them")
+		out = append(out, "Agent sessions on "+strings.Join(older, ", ")+" are missing, because older versions of Andon do not report them. Upgrade those gateways.")
 	}
 	return out
 }
@@ -194,7 +194,7 @@ func (c *Service) Warnings(cor *correction.Correction) (out []api.Warning) {
 	lost := c.lost
 	c.mu.Unlock()
 	for _, what := range c.unknown(lost) {
-		out = append(out, api.Warning{Code: "unreported_sessions", Field: "scope.sessions", Detail: "not known: " + what})
+		out = append(out, api.Warning{Code: "unreported_sessions", Field: "scope.sessions", Detail: what})
 	}
 	return out
 }
@@ -213,13 +213,13 @@ func orgWarnings(cor *correction.Correction) (out []api.Warning) {
 		switch in := slices.Sorted(slices.Values(orgs[id])); {
 		case len(out) >= 5:
 		case len(in) == 0 && anyOrg:
-			warn("unknown_session", fmt.Sprintf("no gateway has reported the session %q (andon callers sessions list); it is reached if it calls later, in every org: add --org NAME to reach one", api.Short(id)))
+			warn("unknown_session", fmt.Sprintf("No gateway has reported the agent session %q. The correction will apply if any organization uses that ID later. To restrict only one organization, add --org NAME. To check the ID, run: andon callers sessions list", api.Short(id)))
 		case len(in) == 0:
-			warn("unknown_session", fmt.Sprintf("no gateway has reported the session %q (andon callers sessions list); it is reached if it calls later", api.Short(id)))
+			warn("unknown_session", fmt.Sprintf("No gateway has reported the agent session %q. The correction will apply if that session appears later. To check the ID, run: andon callers sessions list", api.Short(id)))
 		case len(in) > 1:
-			warn("shared_session", fmt.Sprintf("%d orgs have a session %q (%s), and all of them are reached; %s", len(in), api.Short(id), strings.Join(in[:min(len(in), 5)], ", "), narrower(cor, id, in[0])))
+			warn("shared_session", fmt.Sprintf("%d organizations have an agent session named %q (%s), and the correction applies to all of them. %s", len(in), api.Short(id), strings.Join(in[:min(len(in), 5)], ", "), narrower(cor, id, in[0])))
 		case anyOrg:
-			warn("session_without_org", fmt.Sprintf("no org is named, so the session %q is reached in every org that uses this id, also later; so far only %s has it; %s", api.Short(id), in[0], narrower(cor, id, in[0])))
+			warn("session_without_org", fmt.Sprintf("The correction names no organization, so it applies to every organization that uses the session ID %q, now or later. So far, only %s has used it. %s", api.Short(id), in[0], narrower(cor, id, in[0])))
 		}
 	}
 	return out
@@ -228,11 +228,11 @@ func orgWarnings(cor *correction.Correction) (out []api.Warning) {
 // narrower says how a correction reaches a session in one org only: for a plain stop, with the whole command.
 func narrower(cor *correction.Correction, id, org string) string {
 	if org == "" { // callers without an org cannot be named
-		return "add --key ID to reach fewer"
+		return "To affect fewer callers, add --key ID."
 	}
 	plain := cor.Kind == correction.Stop && cor.Params.Level == "L3" && cor.Mode != correction.Shadow && cor.Except == nil
 	if !plain || !reflect.DeepEqual(cor.Scope, correction.Scope{Sessions: []string{id}}) {
-		return "add --org " + org + " to reach only that org's"
+		return "Add --org " + org + " to restrict only that organization's session."
 	}
-	return "for " + org + " alone: " + words.Stop.With(slices.Concat(words.Flag("session", id), words.Flag("org", org), []string{"--preview"})...).Command()
+	return "To stop the session only for " + org + ", run: " + words.Stop.With(slices.Concat(words.Flag("session", id), words.Flag("org", org), []string{"--preview"})...).Command()
 }

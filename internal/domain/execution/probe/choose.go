@@ -197,7 +197,7 @@ func (p *planner) neighbours(wire string, s subject) iter.Seq2[string, iter.Seq[
 		more := true
 		offer := func(says string, near ...subject) { more = more && yield(says, slices.Values(near)) }
 		if allows {
-			offer("a listed caller", s.enter(scope, 0, true))
+			offer("an allowlisted caller", s.enter(scope, 0, true))
 		}
 		for _, d := range dimensions {
 			if !scope.Has(d.id) || allows && d.id&correction.CallerDims != 0 {
@@ -221,16 +221,16 @@ func (p *planner) neighbours(wire string, s subject) iter.Seq2[string, iter.Seq[
 			offer("another model", onModels(s, p.others)...)
 		}
 		if scope.When != "" {
-			offer("outside its expression", slices.Collect(variants(scope.When, s))...)
+			offer("outside the scope's expression", slices.Collect(variants(scope.When, s))...)
 		}
 		if p.c.Share > 0 && p.c.Share < 1 {
-			offer("outside its share", p.drawn(s, false))
+			offer("outside the affected percentage", p.drawn(s, false))
 		}
 		excepts := 0
 		for _, except := range p.c.Except.Alternatives() {
 			if excepts++; excepts <= mostValues {
 				spared := s.enter(except, 0, true)
-				offer("an exception", append(slices.Collect(variants(except.When, spared)), onModels(spared, p.targets)...)...)
+				offer("an exempt caller", append(slices.Collect(variants(except.When, spared)), onModels(spared, p.targets)...)...)
 			}
 		}
 	}

@@ -36,9 +36,9 @@ func saying(side, text string, stream bool) func(*subject) {
 
 // filtered returns the trial of a filter with a text that it finds.
 func filtered(side, text string, stream bool) trial {
-	t := trial{says: "in the prompt", change: saying(side, text, stream), want: Want{Filter: true, NotSent: text}}
+	t := trial{says: "matching text in the prompt", change: saying(side, text, stream), want: Want{Filter: true, NotSent: text}}
 	if side == "output" {
-		t.says, t.want = "in the answer", Want{Filter: true, Withheld: text}
+		t.says, t.want = "matching text in the response", Want{Filter: true, Withheld: text}
 	}
 	return t
 }
@@ -49,7 +49,7 @@ func (p *planner) classifier(name, direction string) (all []trial, why string) {
 		return []trial{{}}, ""
 	}
 	if example == "" {
-		return nil, "the plan has no example for the classifier " + name + ": add one under examples"
+		return nil, "the plan has no sample text to test the classifier " + name + " (add one under examples)"
 	}
 	for _, side := range sides(direction) {
 		t := filtered(side, example, false)
@@ -62,7 +62,7 @@ func (p *planner) classifier(name, direction string) (all []trial, why string) {
 func (p *planner) patterns(f *correction.Filter) (all []trial, why string) {
 	set, err := detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
 	if err != nil {
-		return nil, "its patterns cannot be compiled: " + err.Error()
+		return nil, "the filter's patterns cannot be compiled: " + err.Error()
 	}
 	finds := func(text string) bool {
 		sc := set.Scanner()
@@ -79,7 +79,7 @@ func (p *planner) patterns(f *correction.Filter) (all []trial, why string) {
 		}
 	}
 	if text == "" {
-		return nil, "no text can be made from its regular expressions"
+		return nil, "Andon cannot generate a test text that matches the filter's regular expressions"
 	}
 	near := missing(text, finds)
 	for _, side := range sides(f.Direction) {

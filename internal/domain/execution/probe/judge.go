@@ -53,14 +53,14 @@ type Outcome struct {
 func (w *Want) Judge(path string, answers []call.Answer, revision uint64, took time.Duration) Outcome {
 	o := w.judge(path, answers, revision, took)
 	if w.Unproven && verdict.Failed(o.State) {
-		return Outcome{State: verdict.Unknown, Text: o.Text + ", so the gateway may have closed the stage"}
+		return Outcome{State: verdict.Unknown, Text: o.Text + ", so the gateway may have closed the restoration stage"}
 	}
 	return o
 }
 
 func (w *Want) judge(path string, answers []call.Answer, revision uint64, took time.Duration) Outcome {
 	if len(answers) == 0 {
-		return Outcome{State: verdict.Unknown, Text: "no answer"}
+		return Outcome{State: verdict.Unknown, Text: "no response"}
 	}
 	for i := range answers {
 		a := &answers[i]
@@ -68,11 +68,11 @@ func (w *Want) judge(path string, answers []call.Answer, revision uint64, took t
 		case a.Status == 0:
 			return Outcome{State: verdict.Unknown, Text: a.Error}
 		case a.Received == nil && a.Status == 401:
-			return Outcome{State: verdict.Unknown, Text: "the gateway does not accept the probe's statement (401)"}
+			return Outcome{State: verdict.Unknown, Text: "the gateway rejected the test request's signed header (status 401)"}
 		case a.Revision < revision:
-			return Outcome{State: verdict.Unknown, Text: fmt.Sprintf("decided under the older revision %d", a.Revision)}
+			return Outcome{State: verdict.Unknown, Text: fmt.Sprintf("the gateway still used the older policy revision %d", a.Revision)}
 		case a.Received == nil && strings.Contains(a.Body, "account_route"):
-			return Outcome{Text: "not served here"}
+			return Outcome{Text: "not served by this gateway"}
 		case i == len(answers)-1:
 		case w.refusedAlone(a):
 			return Outcome{State: verdict.TooWide, Text: w.refusal(a) + " within the limit"}
@@ -89,7 +89,7 @@ func (w *Want) judge(path string, answers []call.Answer, revision uint64, took t
 	}
 	o := w.affected(path, a)
 	if o.State == verdict.Ineffective && w.Within > 0 && took > time.Duration(w.Within) {
-		return Outcome{State: verdict.Unknown, Text: "the calls took too long for the limit's window"}
+		return Outcome{State: verdict.Unknown, Text: "the test requests took too long to fit into the rate limit's window"}
 	}
 	return o
 }
@@ -108,7 +108,7 @@ func (w *Want) refused(a *call.Answer) bool {
 
 func (w *Want) refusal(a *call.Answer) string {
 	if a.Received != nil {
-		return "a fallback answered"
+		return "served by a fallback model"
 	}
 	return "refused with " + strconv.Itoa(a.Status)
 }
@@ -140,11 +140,11 @@ func (w *Want) unserved(a *call.Answer) Outcome {
 	by := w.others(a)
 	switch {
 	case len(by) == 0 && a.FallbackFrom == "":
-		return Outcome{State: verdict.Unknown, Text: "status " + strconv.Itoa(a.Status) + " without a correction"}
+		return Outcome{State: verdict.Unknown, Text: "failed with status " + strconv.Itoa(a.Status) + ", which no correction caused"}
 	case w.Neighbour:
-		return Outcome{Text: "hidden by " + cmp.Or(first(by), "a fallback")}
+		return Outcome{Text: "result masked by " + cmp.Or(first(by), "a fallback")}
 	}
-	return Outcome{State: verdict.Unknown, Text: "hidden by " + cmp.Or(first(by), "a fallback"), HiddenBy: first(by)}
+	return Outcome{State: verdict.Unknown, Text: "result masked by " + cmp.Or(first(by), "a fallback"), HiddenBy: first(by)}
 }
 
 func (w *Want) neighbour(path string, a *call.Answer) Outcome {
@@ -168,7 +168,7 @@ func (w *Want) neighbour(path string, a *call.Answer) Outcome {
 	case w.Shared || strings.Contains(a.Body, `"correction_id"`) || a.Status >= 400:
 		return Outcome{Text: "changed by another correction"}
 	}
-	return Outcome{State: verdict.TooWide, Text: "its answer was changed"}
+	return Outcome{State: verdict.TooWide, Text: "the response was changed"}
 }
 
 func (w *Want) kept(a *call.Answer) Outcome {
@@ -178,7 +178,7 @@ func (w *Want) kept(a *call.Answer) Outcome {
 			if w.Shared || slices.ContainsFunc(a.Corrections, func(id string) bool { return id != w.Correction }) {
 				return Outcome{Text: "changed by another correction"}
 			}
-			return Outcome{State: verdict.TooWide, Text: "the provider got less"}
+			return Outcome{State: verdict.TooWide, Text: "the request was reduced before it reached the provider"}
 		}
 	}
 	return Outcome{State: verdict.Effective, Text: "served"}
@@ -195,13 +195,13 @@ func (w *Want) affected(path string, a *call.Answer) Outcome {
 	case w.refused(a):
 		return Outcome{State: verdict.Effective, Text: w.refusal(a)}
 	case w.Shadow && w.found(a):
-		return Outcome{State: verdict.Effective, Text: "served, and found"}
+		return Outcome{State: verdict.Effective, Text: "served and matched in shadow mode"}
 	case !served(a):
 		return w.unserved(a)
 	case w.Shadow && w.Shared && w.Filter && len(a.Found) > 1:
-		return Outcome{State: verdict.Unknown, Text: "hidden by another filter"}
+		return Outcome{State: verdict.Unknown, Text: "result masked by another filter"}
 	case w.Shadow:
-		return Outcome{State: verdict.Ineffective, Text: "not found"}
+		return Outcome{State: verdict.Ineffective, Text: "not matched in shadow mode"}
 	case w.Asked:
 		return is(slices.Contains(a.Acknowledge, w.Correction), "asked to acknowledge", "served without being asked to acknowledge")
 	case w.Withheld != "":
@@ -212,16 +212,16 @@ func (w *Want) affected(path string, a *call.Answer) Outcome {
 	got, ok := sample.Read(a.Received.Path, a.Received.Body)
 	switch {
 	case !ok:
-		return Outcome{State: verdict.Unknown, Text: "what the provider got is too long to be shown"}
+		return Outcome{State: verdict.Unknown, Text: "the forwarded request is too long to check"}
 	case w.NotSent != "":
-		return is(!strings.Contains(sample.Prompt(a.Received.Path, a.Received.Body), w.NotSent), "redacted", "the provider got the text")
+		return is(!strings.Contains(sample.Prompt(a.Received.Path, a.Received.Body), w.NotSent), "redacted", "the filtered text reached the provider")
 	case w.Clamp != "":
 		n, given := amount(&got, w.Clamp)
-		return is(given && n <= max(w.Bound, least[w.Clamp]), "the provider got the bound", "the provider got more")
+		return is(given && n <= max(w.Bound, least[w.Clamp]), "lowered to the limit", "forwarded above the limit")
 	case w.Version != "" && a.Version != w.Version && a.Version != "" && w.Shared:
-		return Outcome{State: verdict.Unknown, Text: "hidden by a later pin"}
+		return Outcome{State: verdict.Unknown, Text: "result masked by a later version pin"}
 	case w.Version != "":
-		return is(a.Version == w.Version && !slices.Contains(w.NotAs, got.Model), "the provider got the version", "another version answered")
+		return is(a.Version == w.Version && !slices.Contains(w.NotAs, got.Model), "served by the pinned version", "served by another version")
 	}
 	return is(w.found(a) && got.Features&w.Without == 0 && !slices.Contains(got.Tools, w.WithoutTool), "removed", "served")
 }
@@ -229,13 +229,13 @@ func (w *Want) affected(path string, a *call.Answer) Outcome {
 func (w *Want) withheld(path string, a *call.Answer) Outcome {
 	switch {
 	case strings.Contains(sample.Output(path, a.Body), w.Withheld):
-		return Outcome{State: verdict.Ineffective, Text: "it arrived"}
+		return Outcome{State: verdict.Ineffective, Text: "the restricted content reached the caller"}
 	case w.cut(a):
 		return Outcome{State: verdict.Effective, Text: "cut"}
 	case a.Error != "":
 		return Outcome{State: verdict.Unknown, Text: a.Error}
 	case strings.Contains(a.Body, `"correction_id"`) || a.Status >= 400:
-		return Outcome{State: verdict.Unknown, Text: "hidden by another correction"}
+		return Outcome{State: verdict.Unknown, Text: "result masked by another correction"}
 	}
 	return Outcome{State: verdict.Effective, Text: "redacted"}
 }
@@ -274,7 +274,7 @@ func Rows(checks []Check, outcomes []Outcome) (rows []Row) {
 	for i, k := range checks {
 		o, text, who := outcomes[i], &row.Affected, "a caller in scope"
 		if k.Want.Neighbour {
-			text, who = &row.Neighbour, "a neighbour"
+			text, who = &row.Neighbour, "a caller who should be unaffected"
 		}
 		if !k.Want.Neighbour || k.Want.Returned { // the last stage leaves no other caller in scope
 			applies = applies || o.State != ""

@@ -61,7 +61,7 @@ func (p *planner) trials() (all []trial, why string) {
 	case correction.ActionDisable:
 		return p.disable(), ""
 	case correction.ActionClamp:
-		return p.clamp(), "no request that can be sent exceeds its clamps"
+		return p.clamp(), "Andon cannot build a test request that exceeds the correction's limits"
 	case correction.ActionPin:
 		return []trial{p.pin()}, ""
 	case correction.ActionFilter:
@@ -70,7 +70,7 @@ func (p *planner) trials() (all []trial, why string) {
 		}
 		return p.patterns(params.Filter)
 	}
-	return nil, "there is no probe for this action"
+	return nil, "Andon has no test request for this kind of correction"
 }
 
 func stop(level int) trial {
@@ -78,11 +78,11 @@ func stop(level int) trial {
 	switch level {
 	case 0:
 		return trial{says: "a fine-tuning job", change: func(s *subject) { s.spec.Feature = correction.FineTuneCreate },
-			spared: []spared{{says: "a chat", change: func(s *subject) { s.spec.Feature = 0 }}}}
+			spared: []spared{{says: "a chat request", change: func(s *subject) { s.spec.Feature = 0 }}}}
 	case 1:
-		return trial{says: "a new session", change: func(s *subject) { s.Continues = false }, spared: []spared{{says: "a session that goes on", change: goesOn}}}
+		return trial{says: "a new session", change: func(s *subject) { s.Continues = false }, spared: []spared{{says: "an existing session", change: goesOn}}}
 	case 2:
-		return trial{says: "a session that goes on", change: goesOn}
+		return trial{says: "an existing session", change: goesOn}
 	}
 	return trial{}
 }
@@ -90,7 +90,7 @@ func stop(level int) trial {
 // rate sends two calls to a bucket that is filled to one below the limit.
 func (p *planner) rate() trial {
 	params := &p.c.Params
-	t := trial{says: "beyond the limit", want: Want{Within: params.Window / 2}}
+	t := trial{says: "over the limit", want: Want{Within: params.Window / 2}}
 	switch params.Metric {
 	case "concurrent":
 		t.change = func(s *subject) { s.spec.Stream, s.spec.Text = true, "sim: tokens=2 stall=1" }
@@ -118,7 +118,7 @@ func (p *planner) rate() trial {
 	other := map[string]func(*subject){"org": func(s *subject) { s.Org += "-2" }, "user": func(s *subject) { s.User += "-2" },
 		"key": func(s *subject) { s.Key += "-2" }, "ip": func(s *subject) { s.IP = "198.51.100.1" }}[params.Per]
 	if other != nil && (p.g.Knows.Identity != "open" || params.Per == "ip" || params.Per == "user") {
-		t.spared = []spared{{says: "another " + params.Per + "'s bucket", change: other, fits: func(m *made) bool { return p.isRestricted(&m.q) },
+		t.spared = []spared{{says: "another " + params.Per + "'s limit", change: other, fits: func(m *made) bool { return p.isRestricted(&m.q) },
 			calls: func(restricted, m *made) []call.Call { return pair(restricted.call, m.call) }}}
 	}
 	return t
@@ -128,7 +128,7 @@ func (p *planner) use() ([]trial, string) {
 	params := &p.c.Params
 	asks := params.Action == "acknowledge"
 	if asks && p.c.Mode == correction.Shadow && p.w.Now.Before(params.AcknowledgeBy) {
-		return nil, "in shadow mode it does nothing before its deadline"
+		return nil, "the correction is in shadow mode and does nothing before its acknowledgement deadline"
 	}
 	parent, sister := params.UseCase[:strings.LastIndexByte(params.UseCase, '/')+1], madeUp
 	for _, n := range correction.Taxonomy() {
@@ -137,8 +137,8 @@ func (p *planner) use() ([]trial, string) {
 			break
 		}
 	}
-	return []trial{{says: "the use declared", change: func(s *subject) { s.declares = params.UseCase }, want: Want{Asked: asks},
-		spared: []spared{{says: "a sister use", change: func(s *subject) { s.declares = sister }, fits: func(m *made) bool {
+	return []trial{{says: "the restricted use case", change: func(s *subject) { s.declares = params.UseCase }, want: Want{Asked: asks},
+		spared: []spared{{says: "a related use case", change: func(s *subject) { s.declares = sister }, fits: func(m *made) bool {
 			return !slices.ContainsFunc(m.q.UseCases, func(u string) bool { return correction.CoversUse(params.UseCase, u) })
 		}}}}}, ""
 }
@@ -163,7 +163,7 @@ func callsTool(name string) string {
 func (p *planner) disable() (all []trial) {
 	var rule *correction.Rule
 	p.alone.Each(func(r *correction.Rule) bool { rule = r; return false })
-	without := spared{says: "without it", change: func(s *subject) {
+	without := spared{says: "without the feature", change: func(s *subject) {
 		s.spec.Feature, s.spec.Tool, s.spec.Stream = 0, "", false
 		if s.derivative != "" && s.of.Base == "" {
 			s.target = target{s.of.Name, s.of.Name, "", s.of.Current, s.of}
@@ -190,7 +190,7 @@ func (p *planner) disable() (all []trial) {
 		tool = "look_up"
 	}
 	if tool != "" && p.c.Mode != correction.Shadow && rule.KeptTools() == nil && len(p.c.Scope.Tools) == 0 {
-		all = append(all, trial{says: "a tool call that was not asked for", want: Want{Withheld: tool},
+		all = append(all, trial{says: "an unrequested tool call", want: Want{Withheld: tool},
 			change: func(s *subject) { s.spec.Stream, s.spec.Text = true, callsTool(tool) }})
 	}
 	return all
@@ -239,7 +239,7 @@ func (p *planner) clamp() (all []trial) {
 			sessions++
 		}
 	}
-	all[0].spared = []spared{{says: "no more than that", change: func(s *subject) {
+	all[0].spared = []spared{{says: "within the limit", change: func(s *subject) {
 		s.spec.Text, s.spec.MaxTokens, s.spec.Choices, s.spec.Reasoning, s.spec.Messages = plainText, max(1, int64(clamps["output_tokens"])), 0, 0, 0
 		s.spec.Temperature = clamps["temperature"]
 		_, s.spec.NoReasoning = clamps["reasoning_tokens"]

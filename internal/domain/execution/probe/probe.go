@@ -83,13 +83,13 @@ func For(c *correction.Correction, g *Gateway, w *World) Plan {
 	}
 	p, err := newPlanner(c, g, w)
 	if err != nil {
-		return Plan{Why: "it cannot be compiled: " + err.Error()}
+		return Plan{Why: "the correction cannot be compiled: " + err.Error()}
 	}
 	if len(g.Models) > 0 && g.Models[0].Wire == "" {
-		return Plan{Why: "the gateway does not report its APIs"}
+		return Plan{Why: "the gateway does not report which APIs it serves"}
 	}
 	if len(p.targets) == 0 || !p.reachesSurface() {
-		return Plan{Why: "the gateway serves nothing in its scope", Elsewhere: true}
+		return Plan{Why: "the gateway serves no requests that the correction applies to", Elsewhere: true}
 	}
 	trials, why := p.trials()
 	var plan Plan
@@ -106,7 +106,7 @@ func For(c *correction.Correction, g *Gateway, w *World) Plan {
 	}
 	if len(plan.Checks) == 0 {
 		if plan.Why = why; why == "" {
-			plan.Why = "no such caller can be made: " + p.obstacle()
+			plan.Why = "Andon cannot build a matching test request, because " + p.obstacle()
 		}
 	}
 	return plan

@@ -121,7 +121,7 @@ func (p *planner) returnedChecks(wire string, t *trial) []Check {
 	shadow := p.c.Mode == correction.Shadow
 	if m.q.Features&correction.Realtime != 0 && !shadow && (!cl.Proven || cl.Cap != nil && cl.Cap.Metric != "requests") {
 		// The call asks for a session that could neither be ended nor counted.
-		return []Check{{wire, "given back, for a session that bypasses the gateway", []call.Call{m.call}, Want{Correction: p.c.ID, Unproven: !cl.Proven}}}
+		return []Check{{wire, "access restored, in a session that bypasses the gateway", []call.Call{m.call}, Want{Correction: p.c.ID, Unproven: !cl.Proven}}}
 	}
 	want := Want{Correction: p.c.ID, Neighbour: true, Returned: true, Unproven: !cl.Proven, Shadow: shadow, Filter: t.want.Filter,
 		Arrives: t.want.Withheld, Shared: p.hidden(&m.q) > 0}
@@ -131,16 +131,16 @@ func (p *planner) returnedChecks(wire string, t *trial) []Check {
 		served.Run, served.Used = "", map[string]int64{p.c.ID: *p.c.Params.Limit}
 	}
 	if cl.Cap == nil || shadow {
-		return []Check{{wire, "given back", []call.Call{served}, want}}
+		return []Check{{wire, "access restored", []call.Call{served}, want}}
 	}
 	if cl.Cap.Metric == "output_tokens" || cl.Cap.Metric == "total_tokens" { // it may bound the answer
 		want.Counted, want.Arrives = true, ""
 	}
-	all := []Check{{wire, "given back", []call.Call{served}, want}}
+	all := []Check{{wire, "access restored", []call.Call{served}, want}}
 	if cl.Cap.Metric != "tool_calls" && m.q.Generates && !m.q.Continues {
 		beyond := served
 		beyond.Used = map[string]int64{cl.Counter(): cl.Cap.Limit}
-		all = append(all, Check{wire, "beyond the cap", []call.Call{beyond}, Want{Correction: p.c.ID, Unproven: want.Unproven, Shared: want.Shared}})
+		all = append(all, Check{wire, "over the stage's rate limit", []call.Call{beyond}, Want{Correction: p.c.ID, Unproven: want.Unproven, Shared: want.Shared}})
 	}
 	return all
 }

@@ -93,9 +93,9 @@ type dimension struct {
 var dimensions = []dimension{
 	{correction.DimOrgs, "another org", func(s *subject, v string) { s.Org = v }, nil},
 	{correction.DimUsers, "another user", func(s *subject, v string) { s.User = v }, nil},
-	{correction.DimKeys, "another key", func(s *subject, v string) { s.Key = v }, nil},
+	{correction.DimKeys, "another API key", func(s *subject, v string) { s.Key = v }, nil},
 	{correction.DimTiers, "another tier", func(s *subject, v string) { s.Tier = v }, nil},
-	{correction.DimIPs, "another address", func(s *subject, v string) { s.IP = prefix(v).Addr().String() },
+	{correction.DimIPs, "another IP address", func(s *subject, v string) { s.IP = prefix(v).Addr().String() },
 		[]string{"192.0.2.1", "203.0.113.1", "2001:db8::1"}},
 	{correction.DimCountries, "another country", func(s *subject, v string) { s.Country = strings.ToUpper(v) }, []string{"AQ", "BV"}},
 	{correction.DimAttributes, "another attribute", func(s *subject, v string) {
@@ -197,9 +197,9 @@ func (p *planner) obstacle() string {
 	case !knows.Countries && len(s.Countries) > 0:
 		return "the gateway does not know the countries of its callers"
 	case s.When != "":
-		return "none of the values in its expression makes it true"
+		return "none of the values that were tried satisfies the correction's expression"
 	case p.c.Except != nil || p.c.Share > 0:
-		return "its except or its share leaves out all that were tried"
+		return "the correction's exceptions or percentage exclude every caller that was tried"
 	}
-	return "the gateway's APIs have no call that it restricts"
+	return "the gateway's APIs have no kind of request that the correction restricts"
 }

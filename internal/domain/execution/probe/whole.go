@@ -16,7 +16,7 @@ import (
 const ViaPublic = "public"
 
 // NotServed is why a gateway has no rows although it had checks.
-const NotServed = "the gateway does not serve the calls that it restricts"
+const NotServed = "the gateway does not serve the kind of request that the correction restricts"
 
 // Point returns the row as a point of a verdict. It has no name and no time yet.
 func (r *Row) Point() api.VerifiedPoint {
@@ -54,7 +54,7 @@ func Whole(points []api.VerifiedPoint) api.Verified {
 		return 0
 	})
 	if v.Gateways == 0 && (len(points) == 0 || points[0].State == verdict.Effective) {
-		v.State, v.Why = verdict.Unknown, "no gateway serves anything in its scope"
+		v.State, v.Why = verdict.Unknown, "no gateway serves requests that the correction applies to"
 		return v
 	}
 	worst := &points[0]
@@ -72,7 +72,7 @@ func Whole(points []api.VerifiedPoint) api.Verified {
 		where = "surface " + worst.Name
 	}
 	if v.Why = where + ": " + cmp.Or(worst.Why, verdict.Words(v.State)); len(names) > 0 {
-		v.Why += fmt.Sprintf("; the same verdict at %s", words.Plural(int64(len(names)), "other"))
+		v.Why += fmt.Sprintf(" (same result at %s)", words.Plural(int64(len(names)), "other location"))
 	}
 	return v
 }

@@ -57,8 +57,8 @@ func Read(rt wire.Route, body []byte, e *wire.Envelope) error {
 		return wire.BadBody(err)
 	}
 	if e.Agent != "" && e.Model != "" {
-		return &wire.Problem{Status: 400, Code: scan.CodeDuplicate, Title: "The request body cannot be used", Param: "agent",
-			Detail: `"model" and "agent" are both given; name one of them`}
+		return &wire.Problem{Status: 400, Code: scan.CodeDuplicate, Title: "Invalid request body", Param: "agent",
+			Detail: `The request specifies both "model" and "agent". Remove one of them.`}
 	}
 	e.Runs = e.Model == ""
 	switch {

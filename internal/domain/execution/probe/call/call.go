@@ -86,11 +86,11 @@ func Sign(c Call, gateway, boot string, now time.Time, by order.Signer) (Signed,
 // Request returns the HTTP request for the gateway whose root is at base.
 func (s *Signed) Request(ctx context.Context, base string) (*http.Request, error) {
 	if !strings.HasPrefix(s.Path, "/") {
-		return nil, fmt.Errorf("make probe: the path %.40q does not begin with a slash", s.Path)
+		return nil, fmt.Errorf("the path %.40q of the test request must begin with a slash", s.Path)
 	}
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, strings.TrimSuffix(base, "/")+s.Path, strings.NewReader(s.Body))
 	if err != nil {
-		return nil, fmt.Errorf("make probe: %w", err)
+		return nil, fmt.Errorf("cannot build the test request: %w", err)
 	}
 	for name, value := range s.Header {
 		r.Header.Set(name, value)

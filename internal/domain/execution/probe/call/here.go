@@ -51,7 +51,7 @@ func (f *Foreign) Error() string {
 	if f.Location != "" {
 		return fmt.Sprintf("GET %s is redirected to %.100q", HerePath, f.Location)
 	}
-	return fmt.Sprintf("GET %s gets status %d and no gateway's signature", HerePath, f.Status)
+	return fmt.Sprintf("GET %s returned status %d without a gateway's signature", HerePath, f.Status)
 }
 
 // NoBackend reports whether the answer is that of a proxy which reaches nothing.

@@ -68,7 +68,7 @@ func Send(ctx context.Context, by http.RoundTripper, base string, calls []Signed
 // Cause says in a few words why a request failed.
 func Cause(err error) string {
 	if errors.Is(err, context.DeadlineExceeded) {
-		return "no answer in time"
+		return "the request timed out"
 	}
 	if u := (*url.Error)(nil); errors.As(err, &u) {
 		err = u.Err

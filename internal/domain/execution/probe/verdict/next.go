@@ -11,7 +11,7 @@ import (
 const mostValues = 8
 
 // Reroute says what to do about a surface that is bypassed.
-const Reroute = "point the surface's address at a gateway, or revoke the provider's key that is used there; then probe again"
+const Reroute = "point the public address at a gateway, or revoke the provider API key that is used there, and then test again"
 
 // Next returns what to do about a verdict on a correction that belongs to an incident, or to none (""). For
 // one that is ineffective it is the next stronger restriction: a block of the same callers, then a stop of
@@ -22,11 +22,11 @@ func Next(c *correction.Correction, state, incident string) words.Step {
 	case state == Bypassed:
 		return words.Step{Says: Reroute, Action: look}
 	case state == TooWide:
-		return words.Step{Says: "see which callers it restricts wrongly, and where", Action: look}
+		return words.Step{Says: "see which callers the correction restricts by mistake, and on which gateways", Action: look}
 	case c.Mode == correction.Shadow:
-		return words.Step{Says: "see where it finds nothing", Action: look}
+		return words.Step{Says: "see on which gateways the correction fails to match", Action: look}
 	case c.Level() >= 3:
-		return words.Step{Says: "no restriction is stronger: take the gateways that serve it out of service, or revoke the provider's key; this shows which", Action: look}
+		return words.Step{Says: "no stronger correction exists, so find the gateways that still serve the model and take them out of service, or revoke the provider's API key", Action: look}
 	}
 	s := &c.Scope
 	var called, callers []string
@@ -38,14 +38,14 @@ func Next(c *correction.Correction, state, incident string) words.Step {
 			callers = append(callers, words.Condition(d.Flag(), v))
 		}
 	}
-	step, verb, args := words.Step{Says: "stop its models"}, words.Stop, called
+	step, verb, args := words.Step{Says: "stop the affected models"}, words.Stop, called
 	switch {
 	case len(called) > mostValues:
-		return words.Step{Says: "stop the models that it names", Action: words.ShowRecord.On(c.ID)}
+		return words.Step{Says: "stop the models that the correction names", Action: words.ShowRecord.On(c.ID)}
 	case c.Kind != correction.Access && c.Kind != correction.Stop && len(callers) > 0 && len(callers) <= mostValues:
-		step.Says, verb, args = "block its callers", words.Block, slices.Concat(callers, called)
+		step.Says, verb, args = "block the affected callers", words.Block, slices.Concat(callers, called)
 	case c.Action() != correction.ActionAllowOnly && len(callers) > 0 && len(callers) <= mostValues:
-		step.Says, args = "stop the models for its callers", slices.Concat(args, callers)
+		step.Says, args = "stop the models for the affected callers", slices.Concat(args, callers)
 	case len(called) == 0:
 		step.Says, args = "stop all models", append(args, "--all")
 	}
@@ -53,7 +53,7 @@ func Next(c *correction.Correction, state, incident string) words.Step {
 		args = append(args, "--incident", incident)
 	}
 	if c.Except != nil || c.Share > 0 && c.Share < 1 {
-		step.Says += ", also for those that it spares"
+		step.Says += ", including callers that the correction exempts"
 	}
 	step.Action = verb.With(append(args, "--reason", c.ID+" is ineffective")...)
 	return step

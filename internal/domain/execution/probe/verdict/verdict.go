@@ -70,7 +70,7 @@ func (c Change) Corrections() []string {
 // Text describes the change.
 func (c Change) Text() string {
 	if c.State == Effective && c.isInShadow() {
-		return "probes find that " + c.Subject() + " matches the calls in its scope " + c.Why
+		return "test requests show that " + c.Subject() + " matches the requests in its scope " + c.Why
 	}
 	return c.Headline() + ": " + c.Why
 }
@@ -79,13 +79,13 @@ func (c Change) Text() string {
 func (c Change) Headline() string {
 	switch {
 	case c.State == Unknown:
-		return c.Subject() + " is no longer probed"
+		return c.Subject() + " is no longer being tested"
 	case c.State == Effective && c.isInShadow():
 		return c.Text()
 	case c.Surface != "" && c.State == Effective:
-		return c.Subject() + " is no longer bypassed"
+		return c.Subject() + " no longer bypasses the gateways"
 	}
-	return "probes find " + c.Subject() + " " + Words(c.State)
+	return "test requests show that " + c.Subject() + " is " + Words(c.State)
 }
 
 // Recorded is the last verdict about a subject in the ledger.
@@ -103,10 +103,10 @@ type Book struct {
 // Fold checks an entry, and returns the function that applies it.
 func (b *Book) Fold(e ledger.Entry, c Change) (func(), error) {
 	if (c.Correction == "") == (c.Surface == "") {
-		return nil, errors.New("a verdict is about either a correction or a surface")
+		return nil, errors.New("a probe result must name either a correction or a surface")
 	}
 	if !slices.Contains(all, c.State) {
-		return nil, fmt.Errorf("%q is not a verdict", c.State)
+		return nil, fmt.Errorf("%q is not a known probe result", c.State)
 	}
 	return func() {
 		if b.last == nil {
@@ -131,4 +131,4 @@ func (b *Book) Failing() (all []Recorded) {
 const NoIssuedKey = "it restricts the probes, and no issued key"
 
 // NoKnownCaller is why the verdict is unknown although probes, which state the values of the scope, were restricted.
-const NoKnownCaller = "it restricts the probes, but no known caller is in its scope"
+const NoKnownCaller = "the correction restricts test requests, but matches no known caller"
