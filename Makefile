@@ -13,10 +13,10 @@ UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook reco
 	$(addprefix andon/internal/,app cli console control domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
 	$(addprefix github.com/,antlr4-go go-jose goccy google/go-cmp nats-io oschwald prometheus santhosh-tekuri) \
 	cel.dev go.yaml.in google.golang.org go
-test test-slow test-sdks test-real golden lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
+test test-slow test-sdks test-real golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-real test-long test-packages golden shots suites agents lint check bench soak fuzz
+.PHONY: help run demo build install dist test test-slow test-sdks test-real test-long test-packages golden docs screenshots shots suites agents lint check bench soak fuzz
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -24,7 +24,7 @@ help: ## list the targets
 run: build ## control plane, gateway, ledger, bus and a simulated provider in one process
 	@exec ./bin/andon dev
 
-demo: build ## one incident from the first signal to the review, in under a minute
+demo: build ## one incident from the first signal to the postmortem, in under a minute
 	@exec ./bin/andon demo
 
 build: ## build bin/andon
@@ -73,6 +73,9 @@ GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTe
 
 golden: ## rewrite the golden files, which hold the wording that tests expect; review the result with git diff
 	@GO="$(GO)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(GOLDEN_PACKAGES)" sh .ci/test.sh -short -timeout 12m -update
+
+docs: ## rewrite the generated pages in docs/reference
+	@$(GO) test -vet=off -count=1 -run '^TestReference_' ./internal/app ./internal/app/config ./internal/cli ./plan -update
 
 test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
 	@GO="$(GO)" sh .ci/test-packages.sh
