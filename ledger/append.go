@@ -19,7 +19,7 @@ func (l *keeper) Append(ctx context.Context, at uint64, es ...Entry) (uint64, er
 			personal, err = e.sealed()
 		}
 		if err != nil {
-			return 0, fmt.Errorf("append entry %d of %d: %w", i+1, len(es), err)
+			return 0, fmt.Errorf("cannot append entry %d of %d to the audit log: %w", i+1, len(es), err)
 		}
 		b.Leaves = append(b.Leaves, leaf)
 		b.Personal = append(b.Personal, personal...)
@@ -28,21 +28,21 @@ func (l *keeper) Append(ctx context.Context, at uint64, es ...Entry) (uint64, er
 		}
 	}
 	if l.closed.Load() {
-		return 0, fmt.Errorf("append: %w", ErrClosed)
+		return 0, fmt.Errorf("cannot append to the audit log: %w", ErrClosed)
 	}
 	select {
 	case <-l.turn:
 		defer func() { l.turn <- struct{}{} }()
 	case <-ctx.Done():
-		return 0, fmt.Errorf("append: wait for other writers: %w", ctx.Err())
+		return 0, fmt.Errorf("cannot append to the audit log while waiting for other writers: %w", ctx.Err())
 	}
 	switch {
 	case l.closed.Load():
-		return 0, fmt.Errorf("append: %w", ErrClosed)
+		return 0, fmt.Errorf("cannot append to the audit log: %w", ErrClosed)
 	case l.broken != nil:
-		return l.edge.size, fmt.Errorf("append: %w", l.broken)
+		return l.edge.size, fmt.Errorf("cannot append to the audit log: %w", l.broken)
 	case at != l.edge.size:
-		return l.edge.size, fmt.Errorf("append at %d: the log has %d entries: %w", at, l.edge.size, ErrConflict)
+		return l.edge.size, fmt.Errorf("cannot append at position %d, because the audit log has %d entries: %w", at, l.edge.size, ErrConflict)
 	case len(es) == 0:
 		return at, nil
 	}
@@ -52,13 +52,13 @@ func (l *keeper) Append(ctx context.Context, at uint64, es ...Entry) (uint64, er
 	}
 	h, err := l.sign(&next)
 	if err != nil {
-		return at, fmt.Errorf("append: %w", err)
+		return at, fmt.Errorf("cannot append to the audit log: %w", err)
 	}
 	b.Size, b.Checkpoint, b.FirstHash = next.size, h.signed, storedCount(at)
 	// From here on ctx is ignored: if a commit is interrupted, its outcome is unknown.
 	ctx = context.WithoutCancel(ctx)
 	if err := l.store.Append(ctx, &b); err != nil {
-		return at, fmt.Errorf("append: %w", l.settle(ctx, at, err))
+		return at, fmt.Errorf("cannot append to the audit log: %w", l.settle(ctx, at, err))
 	}
 	l.edge = next
 	l.head.Store(h)

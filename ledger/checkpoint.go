@@ -24,8 +24,8 @@ type Checkpoint struct {
 // Errors of OpenCheckpoint that Verify distinguishes.
 var (
 	// ErrOtherKey is wrapped by errors about a checkpoint that another key than the given one has signed.
-	ErrOtherKey  = errors.New("not signed by the trusted key")
-	errSignature = errors.New("signature does not verify")
+	ErrOtherKey  = errors.New("the audit log is not signed by the trusted key")
+	errSignature = errors.New("the signature does not verify")
 )
 
 // text returns the note's text: origin, size and root, each on a line.
@@ -38,7 +38,7 @@ func (c Checkpoint) text() string {
 func (c Checkpoint) sign(s note.Signer, along ...note.Signer) ([]byte, error) {
 	msg, err := note.Sign(&note.Note{Text: c.text()}, s)
 	if err != nil {
-		return nil, fmt.Errorf("sign checkpoint: %w", err)
+		return nil, fmt.Errorf("cannot sign the audit log's checkpoint: %w", err)
 	}
 	for _, a := range along {
 		if more, err := note.Sign(&note.Note{Text: c.text()}, a); err == nil {
@@ -61,7 +61,7 @@ func (c Checkpoint) signedBy(s note.Signer, signed []byte) error {
 	}
 	rest, ok := bytes.CutPrefix(signed, []byte(c.text()+"\n"))
 	if line := again[len(c.text())+1:]; !ok || !bytes.HasPrefix(rest, line) && !bytes.Contains(rest, append([]byte("\n"), line...)) {
-		return fmt.Errorf("checkpoint of size %d: %w", c.Size, errSignature)
+		return fmt.Errorf("the audit log's checkpoint for %d entries is invalid: %w", c.Size, errSignature)
 	}
 	return nil
 }
@@ -76,18 +76,18 @@ func OpenCheckpoint(signed []byte, v note.Verifier) (Checkpoint, error) {
 		var invalid *note.InvalidSignatureError
 		switch {
 		case errors.As(err, &unknown):
-			return Checkpoint{}, fmt.Errorf("open checkpoint: signed by %s, trusted is %s: %w",
+			return Checkpoint{}, fmt.Errorf("the checkpoint is signed by %s, but the trusted key is %s: %w",
 				signers(unknown.Note), keyID(v.Name(), v.KeyHash()), ErrOtherKey)
 		case errors.As(err, &invalid):
-			return Checkpoint{}, fmt.Errorf("open checkpoint: %w", errSignature)
+			return Checkpoint{}, fmt.Errorf("cannot verify the audit log's signed checkpoint: %w", errSignature)
 		}
-		return Checkpoint{}, fmt.Errorf("open checkpoint: %w", err)
+		return Checkpoint{}, fmt.Errorf("cannot verify the audit log's signed checkpoint: %w", err)
 	}
 	// The base64 of a signature has spare bits that package note ignores. Refuse them, so that
 	// each signature has exactly one encoding.
 	for _, s := range n.Sigs {
 		if _, err := base64.StdEncoding.Strict().DecodeString(s.Base64); err != nil {
-			return Checkpoint{}, fmt.Errorf("open checkpoint: malformed signature: %w", errSignature)
+			return Checkpoint{}, fmt.Errorf("the audit log's checkpoint has a malformed signature: %w", errSignature)
 		}
 	}
 	c, err := parseCheckpoint(n.Text)
@@ -95,7 +95,7 @@ func OpenCheckpoint(signed []byte, v note.Verifier) (Checkpoint, error) {
 		return Checkpoint{}, err
 	}
 	if c.Origin != v.Name() {
-		return Checkpoint{}, fmt.Errorf("open checkpoint: it is of log %q, not of %q", c.Origin, v.Name())
+		return Checkpoint{}, fmt.Errorf("the signed checkpoint belongs to audit log %q, not to %q", c.Origin, v.Name())
 	}
 	return c, nil
 }
@@ -104,15 +104,15 @@ func OpenCheckpoint(signed []byte, v note.Verifier) (Checkpoint, error) {
 func parseCheckpoint(text string) (Checkpoint, error) {
 	f := strings.Split(text, "\n")
 	if len(f) != 4 || f[0] == "" || f[3] != "" {
-		return Checkpoint{}, errors.New("parse checkpoint: not origin, size and root on three lines")
+		return Checkpoint{}, errors.New("an audit log checkpoint must have three lines, with the log's name, size and root hash")
 	}
 	size, err := parseDecimal(f[1])
 	if err != nil {
-		return Checkpoint{}, fmt.Errorf("parse checkpoint: size: %w", err)
+		return Checkpoint{}, fmt.Errorf("the audit log's checkpoint has an invalid size: %w", err)
 	}
 	root, err := parseHash(f[2])
 	if err != nil {
-		return Checkpoint{}, fmt.Errorf("parse checkpoint: root: %w", err)
+		return Checkpoint{}, fmt.Errorf("the audit log's checkpoint has an invalid root hash: %w", err)
 	}
 	return Checkpoint{Origin: f[0], Size: size, Root: root}, nil
 }
@@ -123,7 +123,7 @@ func unverified(signed []byte) (Checkpoint, []note.Signature, error) {
 	_, err := note.Open(signed, nil)
 	var u *note.UnverifiedNoteError
 	if !errors.As(err, &u) {
-		return Checkpoint{}, nil, fmt.Errorf("parse checkpoint: %w", err)
+		return Checkpoint{}, nil, fmt.Errorf("cannot parse the audit log's signed checkpoint: %w", err)
 	}
 	c, err := parseCheckpoint(u.Note.Text)
 	return c, u.Note.UnverifiedSigs, err
@@ -133,7 +133,7 @@ func unverified(signed []byte) (Checkpoint, []note.Signature, error) {
 func parseDecimal(s string) (uint64, error) {
 	n, err := strconv.ParseInt(s, 10, 63)
 	if err != nil || n < 0 || s != strconv.FormatInt(n, 10) {
-		return 0, fmt.Errorf("%q is not a decimal without leading zeros", s)
+		return 0, fmt.Errorf("%q is not a decimal number without leading zeros", s)
 	}
 	return uint64(n), nil
 }
@@ -142,7 +142,7 @@ func parseDecimal(s string) (uint64, error) {
 func parseHash(s string) (tlog.Hash, error) {
 	b, err := base64.StdEncoding.Strict().DecodeString(s)
 	if err != nil || len(b) != tlog.HashSize || len(s) != base64.StdEncoding.EncodedLen(tlog.HashSize) {
-		return tlog.Hash{}, fmt.Errorf("%q is not the base64 of a SHA-256 hash", s)
+		return tlog.Hash{}, fmt.Errorf("%q is not a base64-encoded SHA-256 hash", s)
 	}
 	return tlog.Hash(b), nil
 }

@@ -14,11 +14,11 @@ import (
 func Copy(ctx context.Context, path, to string) error {
 	path, err := realPath(path)
 	if err != nil {
-		return fmt.Errorf("copy ledger: %w", err)
+		return fmt.Errorf("cannot copy the audit log: %w", err)
 	}
 	f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) // SQLite would create it with the umask's mode
 	if err != nil {
-		return fmt.Errorf("copy ledger: %w", err)
+		return fmt.Errorf("cannot copy the audit log: %w", err)
 	}
 	err = f.Close()
 	if err == nil {
@@ -26,7 +26,7 @@ func Copy(ctx context.Context, path, to string) error {
 	}
 	if err != nil {
 		os.Remove(to)
-		return fmt.Errorf("copy ledger %s: %w", path, describe(err))
+		return fmt.Errorf("cannot copy the audit log %s: %w", path, describe(err))
 	}
 	return nil
 }

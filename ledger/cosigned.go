@@ -24,7 +24,7 @@ const (
 func signatureLines(signed []byte) (text string, lines []string, err error) {
 	i := bytes.LastIndex(signed, []byte("\n\n"))
 	if i < 0 || len(signed) > maxNoteBytes || !bytes.HasSuffix(signed, []byte("\n")) {
-		return "", nil, errors.New("it is not text, an empty line and signatures")
+		return "", nil, errors.New("an audit log checkpoint must consist of text, an empty line and signatures")
 	}
 	for line := range strings.Lines(string(signed[i+2:])) {
 		lines = append(lines, line)
@@ -45,7 +45,7 @@ func signerOf(line string) string {
 // Cosigned keeps a checkpoint with the signatures of others. See Log.Cosigned.
 func (l *keeper) Cosigned(ctx context.Context, signed []byte) error {
 	if err := l.exclusive(ctx, func(ctx context.Context) error { return l.keepCosigned(ctx, signed) }); err != nil {
-		return fmt.Errorf("keep cosigned checkpoint: %w", err)
+		return fmt.Errorf("cannot store a cosigned checkpoint of the audit log: %w", err)
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (l *keeper) keepCosigned(ctx context.Context, signed []byte) error {
 		return err
 	}
 	if root != cp.Root {
-		return fmt.Errorf("it is of another history: %w", ErrInvalid)
+		return fmt.Errorf("the signed checkpoint belongs to a conflicting version of the audit log: %w", ErrInvalid)
 	}
 	var had []byte
 	if kept, err := l.store.Cosigned(ctx, cp.Size, cp.Size+1); err != nil {
@@ -84,7 +84,7 @@ func (l *keeper) keepCosigned(ctx context.Context, signed []byte) error {
 	}
 	both := []byte(text + "\n" + strings.Join(all, ""))
 	if _, err := note.Open(both, note.VerifierList()); !isUnverified(err) {
-		return fmt.Errorf("a signature line is malformed: %w: %w", err, ErrInvalid)
+		return fmt.Errorf("the audit log's checkpoint has a malformed signature line: %w: %w", err, ErrInvalid)
 	}
 	if bytes.Equal(both, had) {
 		return nil
@@ -100,11 +100,11 @@ func isUnverified(err error) bool {
 // Cosignatures returns the checkpoints that Cosigned keeps. See Log.Cosignatures.
 func (l *keeper) Cosignatures(ctx context.Context) ([][]byte, error) {
 	if l.closed.Load() {
-		return nil, fmt.Errorf("read cosigned checkpoints: %w", ErrClosed)
+		return nil, fmt.Errorf("cannot read the audit log's cosigned checkpoints: %w", ErrClosed)
 	}
 	out, err := l.store.Cosigned(ctx, 0, math.MaxUint64)
 	if err != nil {
-		return nil, fmt.Errorf("read cosigned checkpoints: %w", err)
+		return nil, fmt.Errorf("cannot read the audit log's cosigned checkpoints: %w", err)
 	}
 	return out, nil
 }

@@ -30,8 +30,8 @@ func (s *scan) diagnose() (*Fault, error) {
 	case first != nil && (uint64(first.Entry) <= bad || end-bad > 1):
 		return first, nil
 	case end-bad > 1:
-		return fault(FaultAltered, -1, "one of the entries %d to %d, or more of them, is not what was signed, and their stored hashes were altered as well; "+
-			"a checkpoint kept elsewhere narrows it down", bad, end-1), nil
+		return fault(FaultAltered, -1, "at least one of the audit log entries %d to %d was changed after signing, along with its stored hash; "+
+			"to narrow the range, verify with a checkpoint saved on another machine", bad, end-1), nil
 	case end-bad == 1:
 		return s.describeEntry(bad)
 	}
@@ -104,7 +104,7 @@ func (s *scan) describeEntry(seq uint64) (*Fault, error) {
 	_, err := s.leaf(seq)
 	switch {
 	case damaged(err):
-		return fault(FaultDatabase, n, "it cannot be read: %v", err), nil
+		return fault(FaultDatabase, n, "the audit log entry cannot be read: %v", err), nil
 	case errors.Is(err, sql.ErrNoRows):
 		var next sql.NullInt64
 		err := s.tx.QueryRowContext(s.ctx, "SELECT min(seq) FROM entry WHERE seq > ?", n).Scan(&next)
@@ -112,13 +112,13 @@ func (s *scan) describeEntry(seq uint64) (*Fault, error) {
 			return nil, err
 		}
 		if err == nil && !next.Valid {
-			return fault(FaultTruncated, n, "the checkpoint covers %d entries and the last %d are missing", s.report.Size, s.report.Size-seq), nil
+			return fault(FaultTruncated, n, "the audit log was signed with %d entries, but the last %d are missing", s.report.Size, s.report.Size-seq), nil
 		}
-		return fault(FaultMissing, n, "it was removed, but later ones exist"), nil
+		return fault(FaultMissing, n, "the entry was removed from the middle of the audit log"), nil
 	case err != nil:
 		return nil, err
 	}
-	return fault(FaultAltered, n, "it is not the entry that was signed"), nil
+	return fault(FaultAltered, n, "the audit log entry was changed after it was signed"), nil
 }
 
 // storedFault returns a fault for the first stored hash that differs from the entries. The
@@ -130,13 +130,13 @@ func (s *scan) storedFault(d *diagnosis) *Fault {
 		}
 		level, n := tlog.SplitStoredHashIndex(int64(i))
 		first, last := n<<level, (n+1)<<level-1
-		what := "is altered"
+		what := "was altered"
 		if !d.stored.have[i] {
 			what = "is missing or cannot be read"
 		}
-		return fault(FaultHash, first, "stored hash %d, of entries %d to %d, %s; the entries are as signed", i, first, last, what)
+		return fault(FaultHash, first, "stored hash %d, which covers audit log entries %d to %d, %s; the entries themselves are intact", i, first, last, what)
 	}
-	return fault(FaultDatabase, -1, "the database reads differently from one time to the next")
+	return fault(FaultDatabase, -1, "the audit log database returned different data on two reads; check the disk")
 }
 
 // forest holds the known hashes of all perfect subtrees, by stored-hash index.

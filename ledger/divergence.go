@@ -7,7 +7,7 @@ import (
 )
 
 // errOtherRoot is the cause of the fault of an export whose entries do not match its last checkpoint.
-var errOtherRoot = errors.New("the entries do not give the signed root: at least one is not what was signed")
+var errOtherRoot = errors.New("the audit log's entries do not match its signed root hash, so at least one was changed")
 
 // divergence finds where the entries of an export stop matching the cosigned checkpoints between
 // them. Only the last checkpoint tells the cause: if the entries match that one, a holder of the key
@@ -47,7 +47,7 @@ func (d *divergence) explain(err error, keys *keyHistory, v note.Verifier, size 
 			to = d.to
 		}
 		if from < to {
-			return fault(FaultAltered, -1, "%s; the first is among the entries %d to %d", errOtherRoot, from, to-1)
+			return fault(FaultAltered, -1, "%s; the first change is among the entries %d to %d", errOtherRoot, from, to-1)
 		}
 	}
 	if d.fault != nil && (err == nil || f != nil) {

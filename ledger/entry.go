@@ -89,18 +89,18 @@ func appendString(b []byte, s string) []byte {
 func (e Entry) check() ([]byte, error) {
 	switch {
 	case e.Type == "":
-		return nil, fmt.Errorf("encode entry: type is empty: %w", ErrInvalid)
+		return nil, fmt.Errorf("the audit log entry has no type: %w", ErrInvalid)
 	case !utf8.ValidString(e.Type) || !utf8.ValidString(e.Actor):
-		return nil, fmt.Errorf("encode entry: type or actor is not UTF-8: %w", ErrInvalid)
+		return nil, fmt.Errorf("the audit log entry's type or actor is not valid UTF-8: %w", ErrInvalid)
 	case len(e.Type) > MaxType:
-		return nil, fmt.Errorf("encode entry: type has %d bytes, at most %d: %w", len(e.Type), MaxType, ErrTooLarge)
+		return nil, fmt.Errorf("the audit log entry's type has %d bytes, but the limit is %d: %w", len(e.Type), MaxType, ErrTooLarge)
 	case len(e.Actor) > MaxActor:
-		return nil, fmt.Errorf("encode entry: actor has %d bytes, at most %d: %w", len(e.Actor), MaxActor, ErrTooLarge)
+		return nil, fmt.Errorf("the audit log entry's actor has %d bytes, but the limit is %d: %w", len(e.Actor), MaxActor, ErrTooLarge)
 	case e.At.IsZero():
-		return nil, fmt.Errorf("encode entry: time is zero: %w", ErrInvalid)
+		return nil, fmt.Errorf("the audit log entry has no timestamp: %w", ErrInvalid)
 	}
 	if y := e.At.UTC().Year(); y < 1 || y > 9999 {
-		return nil, fmt.Errorf("encode entry: year %d has no RFC 3339 form: %w", y, ErrInvalid)
+		return nil, fmt.Errorf("the audit log entry's year %d cannot be written in RFC 3339 format: %w", y, ErrInvalid)
 	}
 	if _, err := e.names(); err != nil {
 		return nil, err
@@ -110,14 +110,14 @@ func (e Entry) check() ([]byte, error) {
 	}
 	// Limit the size before parsing; white space may account for the difference.
 	if len(e.Body) > 2*MaxBody {
-		return nil, fmt.Errorf("encode entry: body has %d bytes, at most %d: %w", len(e.Body), MaxBody, ErrTooLarge)
+		return nil, fmt.Errorf("the audit log entry's body has %d bytes, but the limit is %d: %w", len(e.Body), MaxBody, ErrTooLarge)
 	}
 	body, err := canonical(e.Body)
 	if err != nil {
-		return nil, fmt.Errorf("encode entry: body: %w: %w", err, ErrInvalid)
+		return nil, fmt.Errorf("cannot encode the audit log entry's body: %w: %w", err, ErrInvalid)
 	}
 	if len(body) > MaxBody {
-		return nil, fmt.Errorf("encode entry: body has %d bytes, at most %d: %w", len(body), MaxBody, ErrTooLarge)
+		return nil, fmt.Errorf("the audit log entry's body has %d bytes, but the limit is %d: %w", len(body), MaxBody, ErrTooLarge)
 	}
 	return body, nil
 }
@@ -156,7 +156,7 @@ func parse(data []byte) (e Entry, apart *digest, err error) {
 func parseAny(data []byte) (e Entry, apart *digest, err error) {
 	var r record
 	if err := json.Unmarshal(data, &r, json.RejectUnknownMembers(true)); err != nil {
-		return Entry{}, nil, fmt.Errorf("parse entry: %w", err)
+		return Entry{}, nil, fmt.Errorf("cannot parse the audit log entry: %w", err)
 	}
 	e = Entry{Seq: r.Seq, At: r.At, Type: r.Type, Actor: r.Actor, Body: r.Body}
 	if len(r.Personal) > 0 {
@@ -169,7 +169,7 @@ func parseAny(data []byte) (e Entry, apart *digest, err error) {
 	if r.Body == nil {
 		apart = &digest{size: r.BodySize}
 		if n, err := hex.Decode(apart.sum[:], []byte(r.BodySHA256)); err != nil || n != sha256.Size || len(r.BodySHA256) != 2*sha256.Size {
-			return Entry{}, nil, errors.New("parse entry: neither body nor a valid body_sha256")
+			return Entry{}, nil, errors.New("the audit log entry has neither a body nor a valid body_sha256")
 		}
 		if _, err = e.check(); err == nil {
 			again = e.digestLeaf(apart.sum, apart.size)
@@ -178,10 +178,10 @@ func parseAny(data []byte) (e Entry, apart *digest, err error) {
 		again, err = e.Encode()
 	}
 	if err != nil {
-		return Entry{}, nil, fmt.Errorf("parse entry: %w", err)
+		return Entry{}, nil, fmt.Errorf("cannot parse the audit log entry: %w", err)
 	}
 	if !bytes.Equal(again, data) {
-		return Entry{}, nil, errors.New("parse entry: not in canonical form")
+		return Entry{}, nil, errors.New("the audit log entry was reformatted and is not in canonical form")
 	}
 	return e, apart, nil
 }
@@ -193,7 +193,7 @@ func Decode(data []byte) (Entry, error) {
 		return Entry{}, err
 	}
 	if apart != nil {
-		return Entry{}, errors.New("parse entry: the body is kept apart; this is the leaf, not the entry")
+		return Entry{}, errors.New("the audit log entry is incomplete, because it has only the hash of its body, which is stored separately")
 	}
 	return e, nil
 }
@@ -209,10 +209,10 @@ func (d *digest) String() string { return hex.EncodeToString(d.sum[:]) }
 // check returns an error if body is not the one that the leaf commits to.
 func (d *digest) check(body []byte) error {
 	if len(body) != d.size {
-		return fmt.Errorf("body %s has %d bytes, the entry says %d", d, len(body), d.size)
+		return fmt.Errorf("the stored body %s has %d bytes, but its audit log entry specifies %d", d, len(body), d.size)
 	}
 	if sum := sha256.Sum256(body); sum != d.sum {
-		return fmt.Errorf("body does not have the digest %s that the entry names", d)
+		return fmt.Errorf("the stored body does not match the hash %s in its audit log entry", d)
 	}
 	return nil
 }

@@ -53,25 +53,25 @@ type ExportOptions struct {
 func Export(ctx context.Context, path string, w io.Writer, o ExportOptions) error {
 	s, err := openScan(ctx, path)
 	if err != nil {
-		return fmt.Errorf("export ledger: %w", describe(err))
+		return fmt.Errorf("cannot export the audit log: %w", describe(err))
 	}
 	defer s.close()
 	signed, size, err := readCheckpoint(ctx, s.tx)
 	if err != nil {
-		return fmt.Errorf("export ledger: read checkpoint: %w", describe(err))
+		return fmt.Errorf("cannot export the audit log, because its signed checkpoint cannot be read: %w", describe(err))
 	}
 	notes, err := s.cosigned()
 	if err != nil {
-		return fmt.Errorf("export ledger: read cosigned checkpoints: %w", describe(err))
+		return fmt.Errorf("cannot export the audit log, because its cosigned checkpoints cannot be read: %w", describe(err))
 	}
 	out := newExporter(w, notes)
 	err = s.leaves(ctx, 0, size, func(seq uint64, leaf []byte) error {
 		if seq != out.next {
-			return fmt.Errorf("entry %d is missing; verify the ledger", out.next)
+			return fmt.Errorf("entry %d is missing from the audit log; to find the damage, run: andon ledger verify", out.next)
 		}
 		e, err := s.entry(ctx, seq, leaf)
 		if err != nil {
-			return fmt.Errorf("entry %d: %w", seq, err)
+			return fmt.Errorf("cannot read audit log entry %d: %w", seq, err)
 		}
 		return out.entry(&e, func() error {
 			if !o.Personal {
@@ -81,7 +81,7 @@ func Export(ctx context.Context, path string, w io.Writer, o ExportOptions) erro
 		})
 	})
 	if err != nil {
-		return fmt.Errorf("export ledger: %w", describe(err))
+		return fmt.Errorf("cannot export the audit log: %w", describe(err))
 	}
 	return out.end(signed, size)
 }
@@ -90,19 +90,19 @@ func Export(ctx context.Context, path string, w io.Writer, o ExportOptions) erro
 func ExportLog(ctx context.Context, l Log, w io.Writer) error {
 	signed, err := l.Checkpoint(ctx)
 	if err != nil {
-		return fmt.Errorf("export ledger: %w", err)
+		return fmt.Errorf("cannot export the audit log: %w", err)
 	}
 	cp, _, err := unverified(signed)
 	if err != nil {
-		return fmt.Errorf("export ledger: %w", err)
+		return fmt.Errorf("cannot export the audit log: %w", err)
 	}
 	notes, err := l.Cosignatures(ctx)
 	if err != nil {
-		return fmt.Errorf("export ledger: %w", err)
+		return fmt.Errorf("cannot export the audit log: %w", err)
 	}
 	out := newExporter(w, notes)
 	if err := l.Read(ctx, 0, cp.Size, func(e Entry) error { return out.entry(&e, func() error { return nil }) }); err != nil {
-		return fmt.Errorf("export ledger: %w", err)
+		return fmt.Errorf("cannot export the audit log: %w", err)
 	}
 	return out.end(signed, cp.Size)
 }
@@ -133,7 +133,7 @@ func (x *exporter) line(line []byte) error {
 func (x *exporter) entry(e *Entry, values func() error) error {
 	line, err := e.Encode()
 	if err != nil {
-		return fmt.Errorf("entry %d: %w", e.Seq, err)
+		return fmt.Errorf("cannot encode audit log entry %d: %w", e.Seq, err)
 	}
 	x.next++
 	if err = x.line(line); err == nil {
@@ -148,10 +148,10 @@ func (x *exporter) entry(e *Entry, values func() error) error {
 // end writes the checkpoint, which has to cover all entries.
 func (x *exporter) end(signed []byte, size uint64) error {
 	if x.next != size {
-		return fmt.Errorf("export ledger: entry %d is missing; verify the ledger", x.next)
+		return fmt.Errorf("cannot export the audit log: entry %d is missing; to find the damage, run: andon ledger verify", x.next)
 	}
 	if err := errors.Join(x.line(quotedNote(checkpointHead, signed)), x.b.Flush()); err != nil {
-		return fmt.Errorf("export ledger: %w", err)
+		return fmt.Errorf("cannot export the audit log: %w", err)
 	}
 	return nil
 }
@@ -166,21 +166,21 @@ func VerifyExport(ctx context.Context, r io.Reader, v note.Verifier, o VerifyOpt
 	if o.Trusted != nil {
 		cp, _, err := unverified(o.Trusted) // its signatures are checked when all keys are known
 		if err == nil && cp.Origin != v.Name() {
-			err = fmt.Errorf("it is of log %q, not of %q", cp.Origin, v.Name())
+			err = fmt.Errorf("the checkpoint belongs to audit log %q, not to %q", cp.Origin, v.Name())
 		}
 		if err != nil {
-			return report, fmt.Errorf("verify export: trusted checkpoint: %w", err)
+			return report, fmt.Errorf("cannot compare the audit log export with the checkpoint that you supplied: %w", err)
 		}
-		trusted = &watch{cp, "the trusted checkpoint"}
+		trusted = &watch{cp, "the checkpoint that you supplied"}
 	}
 	if err := o.check(); err != nil {
-		return report, fmt.Errorf("verify export: %w", err)
+		return report, fmt.Errorf("cannot verify the audit log export: %w", err)
 	}
 	err := verifyExport(ctx, r, v, &o, trusted, &report)
 	if err == nil || errors.As(err, &report.Fault) {
 		return report, err
 	}
-	return report, fmt.Errorf("verify export: %w", err)
+	return report, fmt.Errorf("cannot verify the audit log export: %w", err)
 }
 
 // exportScan is the state of one call of VerifyExport: what the lines so far have shown.
@@ -221,7 +221,7 @@ func verifyExport(ctx context.Context, r io.Reader, v note.Verifier, o *VerifyOp
 	}
 	report.Personal, report.Erased = x.personal.held, len(x.personal.erased)
 	if n := len(x.personal.named) - len(x.personal.erased) - x.personal.held; n > 0 {
-		report.Notes = append(report.Notes, fmt.Sprintf("personal values that this export has only as commitments: %d", n))
+		report.Notes = append(report.Notes, fmt.Sprintf("items of personal data that this export contains only as hashes: %d", n))
 	}
 	return o.cosignedSize(report, x.cosigned, x.keys.named)
 }
@@ -235,9 +235,9 @@ func (x *exportScan) readToCheckpoint(ctx context.Context, in *bufio.Reader) ([]
 		line, err := readLine(in)
 		switch {
 		case errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF):
-			return nil, fault(FaultTruncated, int64(x.tree.size), "the file ends before its checkpoint")
+			return nil, fault(FaultTruncated, int64(x.tree.size), "the export is incomplete, because it ends before its signed checkpoint")
 		case errors.Is(err, bufio.ErrTooLong):
-			return nil, fault(FaultAltered, int64(x.tree.size), "the line is longer than any entry")
+			return nil, fault(FaultAltered, int64(x.tree.size), "the line is too long to be an audit log entry")
 		case err != nil:
 			return nil, err
 		case bytes.HasPrefix(line, []byte(checkpointHead)):
@@ -275,7 +275,7 @@ func (x *exportScan) takeCosigned(line []byte) error {
 		return nil
 	}
 	if len(x.cosigned) > 0 && x.signedAt == x.tree.size {
-		return fault(FaultCheckpoint, -1, "after %d entries there is a second cosigned checkpoint", x.tree.size)
+		return fault(FaultCheckpoint, -1, "the export has a second cosigned checkpoint after %d entries, where only one is allowed", x.tree.size)
 	}
 	x.cosigned, x.signedAt = append(x.cosigned, signed), x.tree.size
 	return nil
@@ -309,20 +309,20 @@ func (x *exportScan) takeEntry(ctx context.Context, line []byte) error {
 func exportedCosigned(line []byte, origin string, e *edge) ([]byte, error) {
 	signed, ok := noteIn(line, cosignedHead)
 	if !ok {
-		return nil, fault(FaultCheckpoint, -1, "the line of the cosigned checkpoint after %d entries is malformed", e.size)
+		return nil, fault(FaultCheckpoint, -1, "the export has a malformed cosigned checkpoint after %d entries", e.size)
 	}
 	cp, _, err := unverified(signed) // its signatures are checked when all keys are known
 	if err == nil && cp.Origin != origin {
-		err = fmt.Errorf("it is of log %q, not of %q", cp.Origin, origin)
+		err = fmt.Errorf("the checkpoint belongs to audit log %q, not to %q", cp.Origin, origin)
 	}
 	if err != nil {
-		return nil, fault(FaultCheckpoint, -1, "the cosigned checkpoint after %d entries: %w", e.size, err)
+		return nil, fault(FaultCheckpoint, -1, "the export has an invalid cosigned checkpoint after %d entries: %w", e.size, err)
 	}
 	if cp.Size != e.size {
-		return nil, fault(FaultCheckpoint, -1, "after %d entries there is a cosigned checkpoint of size %d", e.size, cp.Size)
+		return nil, fault(FaultCheckpoint, -1, "the export has %d entries before a cosigned checkpoint that covers %d", e.size, cp.Size)
 	}
 	if cp.Root != e.root() {
-		return nil, fault(FaultRolledBack, -1, "the cosigned checkpoint of size %d attests another history: at least one of the first %d entries is not what it was", cp.Size, cp.Size)
+		return nil, fault(FaultRolledBack, -1, "the cosigned checkpoint of size %d is for a different version of the audit log, so at least one of the first %d entries was changed", cp.Size, cp.Size)
 	}
 	return signed, nil
 }
@@ -333,10 +333,10 @@ func exportedLeaf(line []byte, n uint64) (entry Entry, leaf []byte, err error) {
 		return entry, nil, fault(FaultAltered, int64(n), "%v", err)
 	}
 	if entry.Seq > n {
-		return entry, nil, fault(FaultMoved, int64(n), "its line was deleted from the file, or moved further down; entry %d is in its place", entry.Seq)
+		return entry, nil, fault(FaultMoved, int64(n), "the entry's line was deleted from the export or moved further down, and entry %d is at its position", entry.Seq)
 	}
 	if entry.Seq < n {
-		return entry, nil, fault(FaultMoved, int64(n), "in its place is a second entry %d", entry.Seq)
+		return entry, nil, fault(FaultMoved, int64(n), "the export repeats entry %d at this position", entry.Seq)
 	}
 	if leaf, _, err = entry.Leaf(); err != nil {
 		return entry, nil, fault(FaultAltered, int64(n), "%v", err)
@@ -349,7 +349,7 @@ func exportedLeaf(line []byte, n uint64) (entry Entry, leaf []byte, err error) {
 func finishExport(in *bufio.Reader, line []byte, keys lineage, o *VerifyOptions, cosigned [][]byte, e *edge, report *Report) error {
 	signed, ok := noteIn(line, checkpointHead)
 	if !ok {
-		return fault(FaultCheckpoint, -1, "the line of the checkpoint is malformed")
+		return fault(FaultCheckpoint, -1, "the export's final line, with its signed checkpoint, is malformed")
 	}
 	cp, err := keys.head(signed)
 	if err != nil {
@@ -359,24 +359,24 @@ func finishExport(in *bufio.Reader, line []byte, keys lineage, o *VerifyOptions,
 	report.Key, report.Notes = keys.id(), keys.notes
 	if o.Trusted != nil {
 		if _, err := keys.open(o.Trusted); err != nil {
-			return fmt.Errorf("trusted checkpoint: %w", err)
+			return fmt.Errorf("cannot use the checkpoint that you supplied: %w", err)
 		}
 	}
 	switch _, err := in.ReadByte(); {
 	case err == nil:
-		return fault(FaultUnsigned, -1, "there is data after the checkpoint")
+		return fault(FaultUnsigned, -1, "the export has unsigned data after its final checkpoint")
 	case !errors.Is(err, io.EOF):
 		return err
 	case e.size < cp.Size:
-		return fault(FaultTruncated, int64(e.size), "the checkpoint covers %d entries and the file has %d", cp.Size, e.size)
+		return fault(FaultTruncated, int64(e.size), "the export's signature covers %d entries, but the file has only %d", cp.Size, e.size)
 	case e.size > cp.Size:
-		return fault(FaultUnsigned, int64(cp.Size), "the checkpoint covers %d entries and the file has %d", cp.Size, e.size)
+		return fault(FaultUnsigned, int64(cp.Size), "the export's signature covers only %d entries, but the file has %d", cp.Size, e.size)
 	case e.root() != cp.Root:
 		return fault(FaultAltered, -1, "%w", errOtherRoot)
 	}
 	for _, kept := range cosigned {
 		if _, err := keys.kept(kept); err != nil {
-			return fault(FaultCheckpoint, -1, "a cosigned checkpoint: %w", err)
+			return fault(FaultCheckpoint, -1, "the export has an invalid cosigned checkpoint: %w", err)
 		}
 	}
 	return nil

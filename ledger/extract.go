@@ -48,7 +48,7 @@ func Extract(ctx context.Context, l Log, about string, entries []uint64, w io.Wr
 		}
 	}
 	if err = errors.Join(err, b.Flush()); err != nil {
-		return fmt.Errorf("extract entries: %w", err)
+		return fmt.Errorf("cannot export the selected audit log entries: %w", err)
 	}
 	return nil
 }
@@ -74,45 +74,45 @@ func VerifyExtract(ctx context.Context, r io.Reader, v note.Verifier) (Extracted
 	in, out := bufio.NewReaderSize(r, 1<<16), Extracted{}
 	line, err := readLine(in)
 	if err != nil {
-		return out, fault(FaultTruncated, -1, "the file ends in its first line")
+		return out, fault(FaultTruncated, -1, "the export is truncated in its first line")
 	}
 	about, ok := noteIn(line, extractHead)
 	if !bytes.HasPrefix(line, []byte(extractHead)) || !ok {
-		return out, fault(FaultAltered, -1, "the first line does not say what the extract is about")
+		return out, fault(FaultAltered, -1, "the export's first line is not a valid header that names its subject")
 	}
 	out.About = string(about)
 	for last := int64(-1); ; out.Entries++ {
 		if err := ctx.Err(); err != nil {
-			return out, fmt.Errorf("verify extract: %w", err)
+			return out, fmt.Errorf("cannot verify the exported audit log entries: %w", err)
 		}
 		entry, err := readLine(in)
 		if errors.Is(err, io.EOF) && out.Entries == 0 {
-			return out, fault(FaultTruncated, -1, "the file ends after its first line: it has no entry, and nothing that is signed")
+			return out, fault(FaultTruncated, -1, "the export ends after its header, so it has no entry to verify")
 		}
 		if errors.Is(err, io.EOF) {
 			return out, nil
 		}
 		if err != nil {
-			return out, fault(FaultTruncated, -1, "after %d entries: %v", out.Entries, err)
+			return out, fault(FaultTruncated, -1, "the export cannot be read after %d entries: %v", out.Entries, err)
 		}
 		if bytes.HasPrefix(entry, []byte(proofHead)) {
-			return out, fault(FaultMissing, -1, "after %d entries there is a proof without its entry", out.Entries)
+			return out, fault(FaultMissing, -1, "after %d entries, the export has a proof without its entry", out.Entries)
 		}
 		e, err := Decode(entry)
 		if err != nil {
-			return out, fault(FaultAltered, last, "the entry after this one: %v", err)
+			return out, fault(FaultAltered, last, "the next entry in the export is invalid: %v", err)
 		}
 		if int64(e.Seq) <= last {
-			return out, fault(FaultMoved, int64(e.Seq), "it follows entry %d", last)
+			return out, fault(FaultMoved, int64(e.Seq), "the entry is out of order, because it follows entry %d in the export", last)
 		}
 		last = int64(e.Seq)
 		line, err := readLine(in)
 		if err != nil {
-			return out, fault(FaultTruncated, last, "its proof is missing")
+			return out, fault(FaultTruncated, last, "the entry's proof is missing from the export")
 		}
 		proof, ok := noteIn(line, proofHead)
 		if !bytes.HasPrefix(line, []byte(proofHead)) || !ok {
-			return out, fault(FaultAltered, last, "its proof is malformed")
+			return out, fault(FaultAltered, last, "the entry's proof in the export is malformed")
 		}
 		if err := VerifyProof(entry, proof, v); errors.Is(err, ErrOtherKey) {
 			return out, fault(FaultKey, last, "%w", err)

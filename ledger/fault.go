@@ -43,9 +43,9 @@ func (f *Fault) Unwrap() error { return f.cause }
 // Error returns the entry, the kind and the detail.
 func (f *Fault) Error() string {
 	if f.Entry < 0 {
-		return fmt.Sprintf("ledger: %s: %s", f.Kind, f.Detail)
+		return fmt.Sprintf("the audit log failed verification (%s): %s", f.Kind, f.Detail)
 	}
-	return fmt.Sprintf("ledger entry %d: %s: %s", f.Entry, f.Kind, f.Detail)
+	return fmt.Sprintf("audit log entry %d failed verification (%s): %s", f.Entry, f.Kind, f.Detail)
 }
 
 func fault(k FaultKind, entry int64, format string, args ...any) *Fault {
@@ -108,7 +108,7 @@ type watch struct {
 // check compares the roots if the tree has the size of the checkpoint.
 func (w *watch) check(e *edge) *Fault {
 	if e.size == w.Size && e.root() != w.Root {
-		return fault(FaultRolledBack, -1, "%s attests another history: at least one of the first %d entries is not what it was", w.name, w.Size)
+		return fault(FaultRolledBack, -1, "%s is for a different version of the audit log, so at least one of the first %d entries was changed", w.name, w.Size)
 	}
 	return nil
 }
@@ -116,7 +116,7 @@ func (w *watch) check(e *edge) *Fault {
 // beyond returns a fault if the ledger ends before the checkpoint's size.
 func (w *watch) beyond(size uint64) *Fault {
 	if w.Size > size {
-		return fault(FaultRolledBack, int64(size), "%s attests %d entries, the ledger ends after %d, with a genuine but older checkpoint", w.name, w.Size, size)
+		return fault(FaultRolledBack, int64(size), "%s covers %d entries, but the audit log ends after %d, so the log is an older copy", w.name, w.Size, size)
 	}
 	return nil
 }

@@ -16,12 +16,12 @@ func (o *VerifyOptions) check() error {
 	for _, w := range o.Witnesses {
 		id := keyID(w.Name(), w.KeyHash())
 		if seen[id] {
-			return fmt.Errorf("witness %s is given twice, and counts once", id)
+			return fmt.Errorf("the key of witness server %s is given twice; remove the duplicate", id)
 		}
 		seen[id] = true
 	}
 	if o.Quorum < 0 || o.Quorum > len(o.Witnesses) {
-		return fmt.Errorf("a quorum of %d of %d witnesses: give 1 to %d, and their keys", o.Quorum, len(o.Witnesses), len(o.Witnesses))
+		return fmt.Errorf("cannot require a quorum of %d signatures from %d witness servers; require 1 to %d, or supply more keys", o.Quorum, len(o.Witnesses), len(o.Witnesses))
 	}
 	return nil
 }
@@ -43,7 +43,7 @@ func (s *scan) history() ([][]byte, error) {
 	for _, signed := range notes {
 		cp, err := s.keys.kept(signed)
 		if err != nil {
-			return nil, fault(FaultCheckpoint, -1, "a stored cosigned checkpoint: %w", err)
+			return nil, fault(FaultCheckpoint, -1, "the audit log has an invalid cosigned checkpoint: %w", err)
 		}
 		s.watches = append(s.watches, watch{cp, fmt.Sprintf("the cosigned checkpoint of size %d", cp.Size)})
 	}
@@ -64,7 +64,7 @@ func (o *VerifyOptions) cosignedSize(r *Report, cosigned [][]byte, named []note.
 	}
 	slices.Sort(strangers)
 	for _, who := range slices.Compact(strangers) {
-		r.Notes = append(r.Notes, fmt.Sprintf("cosignatures of %s were not checked: neither the ledger nor the caller names a key", who))
+		r.Notes = append(r.Notes, fmt.Sprintf("the signatures of witness server %s were not checked, because its public key is not in the audit log and you did not supply it", who))
 	}
 	if len(o.Witnesses) == 0 {
 		return nil
@@ -77,14 +77,14 @@ func (o *VerifyOptions) cosignedSize(r *Report, cosigned [][]byte, named []note.
 	for _, signed := range cosigned {
 		n, err := note.Open(bytes.Clone(signed), note.VerifierList(o.Witnesses...))
 		if invalid, ok := errors.AsType[*note.InvalidSignatureError](err); ok {
-			return fault(FaultWitness, -1, "the cosignature of %s on a checkpoint does not verify", keyID(invalid.Name, invalid.Hash))
+			return fault(FaultWitness, -1, "the signature of witness server %s on the audit log does not verify", keyID(invalid.Name, invalid.Hash))
 		}
 		if err != nil {
 			continue // none of the witnesses has signed it
 		}
 		cp, err := parseCheckpoint(n.Text)
 		if err != nil {
-			return fault(FaultCheckpoint, -1, "a cosigned checkpoint: %w", err)
+			return fault(FaultCheckpoint, -1, "the audit log has an invalid cosigned checkpoint: %w", err)
 		}
 		most = max(most, len(n.Sigs))
 		if len(n.Sigs) >= quorum && (cp.Size > r.Cosigned || r.CosignedBy == nil) {
@@ -96,10 +96,10 @@ func (o *VerifyOptions) cosignedSize(r *Report, cosigned [][]byte, named []note.
 		}
 	}
 	if r.CosignedBy == nil {
-		return fault(FaultWitness, -1, "no checkpoint carries the cosignatures of %d of the %d witnesses given; the most is %d", quorum, len(o.Witnesses), most)
+		return fault(FaultWitness, -1, "the audit log must be cosigned by %d of the %d witness servers that you named, but at most %d signed the same checkpoint", quorum, len(o.Witnesses), most)
 	}
 	if r.Cosigned < r.Size {
-		r.Notes = append(r.Notes, fmt.Sprintf("the witnesses have cosigned the first %d entries; the last %d have only the ledger's own signature", r.Cosigned, r.Size-r.Cosigned))
+		r.Notes = append(r.Notes, fmt.Sprintf("witness servers have cosigned the first %d audit log entries, and the last %d have only the control plane's signature", r.Cosigned, r.Size-r.Cosigned))
 	}
 	return nil
 }

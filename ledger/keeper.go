@@ -36,7 +36,7 @@ type head struct {
 func newKeeper(signer note.Signer, along []note.Signer) (*keeper, error) {
 	for _, a := range along {
 		if a.Name() != signer.Name() || a.KeyHash() == signer.KeyHash() {
-			return nil, fmt.Errorf("former key %s: not another key of log %q", keyID(a.Name(), a.KeyHash()), signer.Name())
+			return nil, fmt.Errorf("the former signing key %s must belong to audit log %q and differ from its current key", keyID(a.Name(), a.KeyHash()), signer.Name())
 		}
 	}
 	return &keeper{signer: signer, along: along, turn: make(chan struct{}, 1)}, nil
@@ -67,7 +67,7 @@ func (l *keeper) loadEmpty(ctx context.Context) error {
 		return err
 	}
 	if leaves != 0 || hashes != 0 {
-		return errors.New("there are entries but no checkpoint; verify the ledger")
+		return errors.New("the audit log has entries but no signed checkpoint; to find the damage, run: andon ledger verify")
 	}
 	h, err := l.sign(&edge{})
 	if err != nil {
@@ -86,20 +86,20 @@ func (l *keeper) loadHead(ctx context.Context, signed []byte, size uint64) error
 		return err
 	}
 	if cp.Size != size {
-		return errors.New("the checkpoint row is damaged; verify the ledger")
+		return errors.New("the audit log's signed checkpoint is damaged in the database; to find the damage, run: andon ledger verify")
 	}
 	leaves, hashes, err := l.store.Count(ctx)
 	if err != nil {
 		return err
 	}
 	if leaves != size || hashes != storedCount(size) {
-		return fmt.Errorf("it holds %d entries and the checkpoint covers %d; verify the ledger", leaves, size)
+		return fmt.Errorf("the audit log has %d entries, but its signature covers %d; to find the damage, run: andon ledger verify", leaves, size)
 	}
 	if l.edge, err = loadEdge(size, l.reader(ctx)); err != nil {
 		return err
 	}
 	if l.edge.root() != cp.Root {
-		return errors.New("the stored hashes do not lead to the signed root; verify the ledger")
+		return errors.New("the audit log's stored hashes do not match its signed root hash; to find the damage, run: andon ledger verify")
 	}
 	l.head.Store(&head{cp, signed})
 	return nil
@@ -110,7 +110,7 @@ func (l *keeper) loadHead(ctx context.Context, signed []byte, size uint64) error
 func (l *keeper) ours(signed []byte) (Checkpoint, error) {
 	cp, sigs, err := unverified(signed)
 	if err != nil {
-		return Checkpoint{}, fmt.Errorf("%w; verify the ledger", err)
+		return Checkpoint{}, fmt.Errorf("%w; to find the damage, run: andon ledger verify", err)
 	}
 	for _, own := range append([]note.Signer{l.signer}, l.along...) {
 		for _, s := range sigs {
@@ -120,10 +120,10 @@ func (l *keeper) ours(signed []byte) (Checkpoint, error) {
 		}
 	}
 	if len(sigs) > 0 {
-		return Checkpoint{}, fmt.Errorf("it was signed by %s, and the key given is %s: %w",
+		return Checkpoint{}, fmt.Errorf("the log was signed by %s, but the configured key is %s: %w",
 			keyID(sigs[0].Name, sigs[0].Hash), keyID(l.signer.Name(), l.signer.KeyHash()), ErrOtherKey)
 	}
-	return Checkpoint{}, errors.New("its checkpoint has no signature; verify the ledger")
+	return Checkpoint{}, errors.New("the audit log's checkpoint has no signature; to find the damage, run: andon ledger verify")
 }
 
 func (l *keeper) sign(e *edge) (*head, error) {
@@ -149,7 +149,7 @@ func (l *keeper) exclusive(ctx context.Context, fn func(context.Context) error) 
 	case <-l.turn:
 		defer func() { l.turn <- struct{}{} }()
 	case <-ctx.Done():
-		return fmt.Errorf("wait for other writers: %w", ctx.Err())
+		return fmt.Errorf("stopped waiting for other writers of the audit log: %w", ctx.Err())
 	}
 	switch {
 	case l.closed.Load():
@@ -167,7 +167,7 @@ func (l *keeper) Close() error {
 		l.closed.Store(true)
 		<-l.turn
 		if err := l.store.Close(); err != nil {
-			l.err = fmt.Errorf("close ledger: %w", err)
+			l.err = fmt.Errorf("cannot close the audit log: %w", err)
 		}
 		l.turn <- struct{}{} // wakes waiting callers, which then see that it is closed
 	})

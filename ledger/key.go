@@ -25,7 +25,7 @@ func NewSigner(name string) (skey, vkey string, err error) {
 		_, err = note.NewVerifier(vkey) // refuses names that GenerateKey accepts
 	}
 	if err != nil {
-		return "", "", fmt.Errorf("make key for log %q: %w", name, err)
+		return "", "", fmt.Errorf("cannot generate a signing key for audit log %q: %w", name, err)
 	}
 	return skey, vkey, nil
 }
@@ -42,26 +42,26 @@ func LoadOrCreateSigner(path, name string) (s note.Signer, vkey string, err erro
 			return nil, "", err
 		}
 		if err = writeNew(path, []byte(skey+"\n"), 0o600); err != nil {
-			return nil, "", fmt.Errorf("create key: %w", err)
+			return nil, "", fmt.Errorf("cannot save the audit log's new signing key: %w", err)
 		}
 		data, err = keyfile.Read(path) // another process may have been first
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("read key: %w", err)
+		return nil, "", fmt.Errorf("cannot read the audit log's signing key: %w", err)
 	}
 	if err := keyfile.CheckPrivate(path); err != nil {
-		return nil, "", fmt.Errorf("read key: %w", err)
+		return nil, "", fmt.Errorf("cannot read the audit log's signing key: %w", err)
 	}
 	skey := strings.TrimSpace(string(data))
 	if s, err = note.NewSigner(skey); err == nil {
 		vkey, err = publicKey(skey)
 	}
 	if err != nil {
-		return nil, "", fmt.Errorf("read key: %s is not a ledger key, which begins with PRIVATE+KEY+ (%w); to get one, "+
+		return nil, "", fmt.Errorf("%s is not an audit log signing key, which starts with PRIVATE+KEY+ (%w); to get one, "+
 			"run \"andon dev --data NEW-FOLDER --set control.origin=%s\" once and copy ledger.key from that folder", path, err, name)
 	}
 	if s.Name() != name {
-		return nil, "", fmt.Errorf("read key: %s is of log %q, not of %q", path, s.Name(), name)
+		return nil, "", fmt.Errorf("the signing key %s belongs to audit log %q, not to %q", path, s.Name(), name)
 	}
 	return s, vkey, publish(path+".pub", vkey)
 }
@@ -74,12 +74,12 @@ func publish(path, vkey string) error {
 	case errors.Is(err, os.ErrNotExist):
 		err := writeNew(path, []byte(vkey+"\n"), 0o644)
 		if err != nil && !errors.Is(err, syscall.EROFS) && !errors.Is(err, os.ErrPermission) {
-			return fmt.Errorf("publish key: %w", err)
+			return fmt.Errorf("cannot write the audit log's public key file: %w", err)
 		}
 	case err != nil:
-		return fmt.Errorf("publish key: %w", err)
+		return fmt.Errorf("cannot write the audit log's public key file: %w", err)
 	case strings.TrimSpace(string(have)) != vkey:
-		return fmt.Errorf("publish key: %s is not the public key of the private key beside it", path)
+		return fmt.Errorf("the public key file %s does not match the private key next to it", path)
 	}
 	return nil
 }
@@ -88,11 +88,11 @@ func publish(path, vkey string) error {
 func ReadVerifier(path string) (note.Verifier, error) {
 	data, err := keyfile.Read(path)
 	if err != nil {
-		return nil, fmt.Errorf("read public key: %w", err)
+		return nil, fmt.Errorf("cannot read the audit log's public key: %w", err)
 	}
 	v, err := note.NewVerifier(strings.TrimSpace(string(data)))
 	if err != nil {
-		return nil, fmt.Errorf("read public key: %s is not the public key of a ledger (%w): give ledger.pub from the control plane's data folder; the keys of witnesses belong to --witness", path, err)
+		return nil, fmt.Errorf("%s is not the public key of an audit log (%w); use ledger.pub from the control plane's data folder, and pass the keys of cosigning servers with --witness", path, err)
 	}
 	return v, nil
 }
@@ -101,11 +101,11 @@ func ReadVerifier(path string) (note.Verifier, error) {
 func publicKey(skey string) (string, error) {
 	f := strings.SplitN(skey, "+", 5) // PRIVATE, KEY, name, hash, key; base64 may hold a plus
 	if len(f) != 5 {
-		return "", errors.New("malformed key")
+		return "", errors.New("the audit log's signing key is malformed")
 	}
 	key, err := base64.StdEncoding.DecodeString(f[4])
 	if err != nil || len(key) != 1+ed25519.SeedSize {
-		return "", errors.New("malformed key")
+		return "", errors.New("the audit log's signing key is malformed")
 	}
 	return note.NewEd25519VerifierKey(f[2], ed25519.NewKeyFromSeed(key[1:]).Public().(ed25519.PublicKey))
 }

@@ -114,35 +114,35 @@ type Log interface {
 var (
 	// ErrConflict: the log does not have the size that the caller expected; nothing was
 	// appended. Read the new entries, decide again and append again.
-	ErrConflict = errors.New("another writer appended in between; nothing was appended")
+	ErrConflict = errors.New("another writer changed the audit log first, so nothing was appended")
 
 	// ErrFull: the disk is full or refused the write; nothing was appended. Retry when there is
 	// space.
-	ErrFull = errors.New("no space or write refused by the disk; nothing was appended")
+	ErrFull = errors.New("the disk is full or refused the write, so nothing was appended to the audit log")
 
 	// ErrUnsure: the disk failed while making an entry durable. Whether it is durable is
 	// unknown until the ledger is opened again. The log refuses to append until then.
-	ErrUnsure = errors.New("disk failed during commit; open the ledger again to learn what is durable")
+	ErrUnsure = errors.New("the disk failed during a commit; reopen the audit log to find out whether the entries were saved")
 
 	// ErrTooLarge: an entry exceeds one of the limits; nothing was appended.
-	ErrTooLarge = errors.New("entry too large; nothing was appended")
+	ErrTooLarge = errors.New("the entry is too large, so nothing was appended to the audit log")
 
 	// ErrInvalid: an entry is not valid; nothing was appended.
-	ErrInvalid = errors.New("invalid entry; nothing was appended")
+	ErrInvalid = errors.New("the entry is invalid, so nothing was appended to the audit log")
 
 	// ErrNotFound: the log has no such entry, tile or body.
-	ErrNotFound = errors.New("not found in the ledger")
+	ErrNotFound = errors.New("the item was not found in the audit log")
 
 	// ErrErased: the personal value was erased.
 	ErrErased = errors.New("erased")
 
 	// ErrInUse: another process, or another Log in this one, owns the ledger.
-	ErrInUse = errors.New("ledger is in use")
+	ErrInUse = errors.New("the audit log is in use")
 
 	// ErrRolledBack: the database has fewer or other entries than the checkpoint file beside it
 	// attests.
-	ErrRolledBack = errors.New("ledger was rolled back")
+	ErrRolledBack = errors.New("the audit log was rolled back to an older copy")
 
 	// ErrClosed: the Log was closed.
-	ErrClosed = errors.New("ledger is closed")
+	ErrClosed = errors.New("the audit log is closed")
 )

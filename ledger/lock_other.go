@@ -10,7 +10,7 @@ import (
 // lock refuses: without a lock that ends with its process, two writers could sign different
 // histories.
 func lock(path string) (func() error, error) {
-	return nil, fmt.Errorf("lock ledger: %s: no advisory file locks on this system: %w", path, errors.ErrUnsupported)
+	return nil, fmt.Errorf("cannot lock the audit log %s, because this system has no advisory file locks: %w", path, errors.ErrUnsupported)
 }
 
 // Free returns nil, since no ledger can be opened on this system.

@@ -17,7 +17,7 @@ import (
 func lock(path string) (release func() error, err error) {
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("lock ledger: %w", err)
+		return nil, fmt.Errorf("cannot lock the audit log: %w", err)
 	}
 	for {
 		err = syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB)
@@ -28,11 +28,11 @@ func lock(path string) (release func() error, err error) {
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		owner, _ := io.ReadAll(io.LimitReader(f, 64))
 		f.Close()
-		return nil, fmt.Errorf("lock ledger: %s is held by process %s: %w", path, strings.TrimSpace(string(owner)), ErrInUse)
+		return nil, fmt.Errorf("the lock file %s is held by process %s: %w", path, strings.TrimSpace(string(owner)), ErrInUse)
 	}
 	if err != nil {
 		f.Close()
-		return nil, fmt.Errorf("lock ledger: %s: %w", path, err)
+		return nil, fmt.Errorf("cannot lock the audit log with %s: %w", path, err)
 	}
 	// The process id is only for the error message above, so ignore a failure to write it, such
 	// as a full disk.

@@ -81,16 +81,16 @@ func (c commitment) check(sealed []byte) error {
 	got := commitmentTo(sealed)
 	switch {
 	case len(sealed) < saltSize:
-		return fmt.Errorf("the value of commitment %s has %d bytes, fewer than its salt", c, len(sealed))
+		return fmt.Errorf("the personal data with hash %s is damaged, because its %d bytes are shorter than its salt", c, len(sealed))
 	case subtle.ConstantTimeCompare(got[:], c[:]) != 1:
-		return fmt.Errorf("the value kept for commitment %s is not the one committed to", c)
+		return fmt.Errorf("the stored personal data does not match the hash %s in the audit log", c)
 	}
 	return nil
 }
 
 func parseCommitment(s string) (c commitment, err error) {
 	if n, err := hex.Decode(c[:], []byte(s)); err != nil || n != len(c) || len(s) != hexSumSize || c.String() != s {
-		return c, fmt.Errorf("%.80q is not a commitment, which has 64 lower-case hex digits", s)
+		return c, fmt.Errorf("%.80q is not a hash of personal data (a commitment), which has 64 lowercase hex digits", s)
 	}
 	return c, nil
 }
@@ -98,7 +98,7 @@ func parseCommitment(s string) (c commitment, err error) {
 // names returns the sorted commitments of e, or an error if they are invalid.
 func (e Entry) names() ([]string, error) {
 	if len(e.Personal) > MaxPersonals {
-		return nil, fmt.Errorf("encode entry: %d personal values, at most %d: %w", len(e.Personal), MaxPersonals, ErrTooLarge)
+		return nil, fmt.Errorf("the audit log entry has %d items of personal data, but the limit is %d: %w", len(e.Personal), MaxPersonals, ErrTooLarge)
 	}
 	if len(e.Personal) == 0 {
 		return nil, nil
@@ -106,7 +106,7 @@ func (e Entry) names() ([]string, error) {
 	names := slices.Sorted(maps.Keys(e.Personal))
 	for _, n := range names {
 		if _, err := parseCommitment(n); err != nil {
-			return nil, fmt.Errorf("encode entry: %w: %w", err, ErrInvalid)
+			return nil, fmt.Errorf("cannot encode the audit log entry: %w: %w", err, ErrInvalid)
 		}
 	}
 	return names, nil
@@ -122,14 +122,14 @@ func (e Entry) sealed() ([]Personal, error) {
 	for _, n := range names {
 		value := e.Personal[n]
 		if len(value) > saltSize+MaxPersonal {
-			return nil, fmt.Errorf("the value of commitment %s has %d bytes, at most %d: %w", n, len(value)-saltSize, MaxPersonal, ErrTooLarge)
+			return nil, fmt.Errorf("the personal data with hash %s has %d bytes, but the limit is %d: %w", n, len(value)-saltSize, MaxPersonal, ErrTooLarge)
 		}
 		name, _ := parseCommitment(n)
 		if err := name.check(value); err != nil {
 			return nil, fmt.Errorf("%w: %w", err, ErrInvalid)
 		}
 		if !bytes.Contains(e.Body, []byte(n)) {
-			return nil, fmt.Errorf("the body does not name commitment %s, so its value could not be found: %w", n, ErrInvalid)
+			return nil, fmt.Errorf("the entry's body must contain the hash %s, or its personal data could not be found later: %w", n, ErrInvalid)
 		}
 		out = append(out, Personal{name, e.Seq, value})
 	}
@@ -148,18 +148,18 @@ func erasedBy(e *Entry) []string {
 // Personal returns a personal value. See Log.Personal.
 func (l *keeper) Personal(ctx context.Context, name string) ([]byte, error) {
 	if l.closed.Load() {
-		return nil, fmt.Errorf("read personal value: %w", ErrClosed)
+		return nil, fmt.Errorf("cannot read the stored personal data: %w", ErrClosed)
 	}
 	c, err := parseCommitment(name)
 	if err != nil {
-		return nil, fmt.Errorf("read personal value: %w: %w", err, ErrNotFound)
+		return nil, fmt.Errorf("cannot read the stored personal data: %w: %w", err, ErrNotFound)
 	}
 	sealed, err := l.store.Personal(ctx, c)
 	if err != nil {
-		return nil, fmt.Errorf("read personal value %s: %w", c, err)
+		return nil, fmt.Errorf("cannot read the stored personal data %s: %w", c, err)
 	}
 	if err := c.check(sealed); err != nil {
-		return nil, fmt.Errorf("read personal value: %w; verify the ledger", err)
+		return nil, fmt.Errorf("cannot read the stored personal data: %w; to find the damage, run: andon ledger verify", err)
 	}
 	return sealed[saltSize:], nil
 }
@@ -173,7 +173,7 @@ func (l *keeper) Erase(ctx context.Context, commitments ...string) error {
 	for i, n := range commitments {
 		c, err := parseCommitment(n)
 		if err != nil {
-			return fmt.Errorf("erase personal values: %w: %w", err, ErrInvalid)
+			return fmt.Errorf("cannot erase the personal data: %w: %w", err, ErrInvalid)
 		}
 		names[i] = c
 	}
@@ -184,15 +184,15 @@ func (l *keeper) Erase(ctx context.Context, commitments ...string) error {
 		var done bool
 		err := l.exclusive(ctx, func(ctx context.Context) (err error) { done, err = l.store.Erase(ctx, names); return err })
 		if err != nil {
-			return fmt.Errorf("erase personal values: %w", err)
+			return fmt.Errorf("cannot erase the personal data: %w", err)
 		}
 		if done {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("erase personal values: the values are gone from the database, but another process reads an older state of it, which keeps them in the write-ahead log; "+
-				"end that and erase again: %w", ctx.Err())
+			return fmt.Errorf("the personal data was erased from the database, but stays in the write-ahead log while another process reads an older state; "+
+				"stop that process and erase the data again: %w", ctx.Err())
 		case <-time.After(erasePause):
 		}
 	}

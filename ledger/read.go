@@ -10,18 +10,18 @@ import (
 // or damaged, the error names it. A Read that is running when the Log is closed may fail.
 func (l *keeper) Read(ctx context.Context, from, to uint64, fn func(Entry) error) error {
 	if l.closed.Load() {
-		return fmt.Errorf("read ledger: %w", ErrClosed)
+		return fmt.Errorf("cannot read the audit log: %w", ErrClosed)
 	}
 	to = min(to, l.Size())
 	r, next := l.reader(ctx), from
 	err := r.leaves(ctx, from, to, func(seq uint64, leaf []byte) error {
 		if seq != next {
-			return fmt.Errorf("read ledger: entry %d is missing; verify the ledger", next)
+			return fmt.Errorf("entry %d is missing from the audit log; to find the damage, run: andon ledger verify", next)
 		}
 		next++
 		e, err := r.entry(ctx, seq, leaf)
 		if err != nil {
-			return fmt.Errorf("read ledger: entry %d: %w", seq, err)
+			return fmt.Errorf("cannot read audit log entry %d: %w", seq, err)
 		}
 		return fn(e)
 	})
@@ -29,7 +29,7 @@ func (l *keeper) Read(ctx context.Context, from, to uint64, fn func(Entry) error
 		return err
 	}
 	if next < to {
-		return fmt.Errorf("read ledger: entry %d is missing; verify the ledger", next)
+		return fmt.Errorf("entry %d is missing from the audit log; to find the damage, run: andon ledger verify", next)
 	}
 	return nil
 }
@@ -42,7 +42,7 @@ func (l *keeper) Checkpoint(context.Context) ([]byte, error) {
 // Proof returns a tlog-proof of entry n. See Log.Proof.
 func (l *keeper) Proof(ctx context.Context, n uint64) ([]byte, error) {
 	if l.closed.Load() {
-		return nil, fmt.Errorf("prove entry %d: %w", n, ErrClosed)
+		return nil, fmt.Errorf("cannot create a proof for audit log entry %d: %w", n, ErrClosed)
 	}
 	h := l.head.Load()
 	return prove(h.Checkpoint, h.signed, n, l.reader(ctx))
@@ -51,7 +51,7 @@ func (l *keeper) Proof(ctx context.Context, n uint64) ([]byte, error) {
 // Tile returns a resource of tlog-tiles. See Log.Tile.
 func (l *keeper) Tile(ctx context.Context, path string) ([]byte, error) {
 	if l.closed.Load() {
-		return nil, fmt.Errorf("read %q: %w", path, ErrClosed)
+		return nil, fmt.Errorf("cannot read %q from the audit log: %w", path, ErrClosed)
 	}
 	if path == "checkpoint" {
 		return l.Checkpoint(ctx)

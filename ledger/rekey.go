@@ -43,19 +43,19 @@ func (s remoteSigner) verifier() note.Verifier { return s.Verifier }
 func RemoteSigner(name string, public ed25519.PublicKey, sign func(message []byte) ([]byte, error)) (note.Signer, string, error) {
 	vkey, err := note.NewEd25519VerifierKey(name, public)
 	if err != nil {
-		return nil, "", fmt.Errorf("make signer of log %q: %w", name, err)
+		return nil, "", fmt.Errorf("cannot set up the signing key of audit log %q: %w", name, err)
 	}
 	v, err := note.NewVerifier(vkey)
 	if err != nil {
-		return nil, "", fmt.Errorf("make signer of log %q: %w", name, err)
+		return nil, "", fmt.Errorf("cannot set up the signing key of audit log %q: %w", name, err)
 	}
 	return remoteSigner{v, func(msg []byte) ([]byte, error) {
 		sig, err := sign(msg)
 		if err == nil && !v.Verify(msg, sig) {
-			err = errors.New("the remote key returned a signature that does not verify")
+			err = errors.New("the external signing key returned a signature that does not verify")
 		}
 		if err != nil {
-			return nil, fmt.Errorf("key %s: %w", keyID(name, v.KeyHash()), err)
+			return nil, fmt.Errorf("cannot sign the audit log with key %s: %w", keyID(name, v.KeyHash()), err)
 		}
 		return sig, nil
 	}}, vkey, nil
@@ -68,13 +68,13 @@ func Rekey(from, to note.Signer, fromKey, toKey string) (RekeyedBody, error) {
 	b := RekeyedBody{From: fromKey, To: toKey}
 	before, err := note.NewVerifier(fromKey)
 	if err != nil {
-		return RekeyedBody{}, fmt.Errorf("rekey ledger: %w", err)
+		return RekeyedBody{}, fmt.Errorf("cannot rotate the audit log's signing key: %w", err)
 	}
 	if b.Statement, err = note.Sign(&note.Note{Text: b.text()}, from, to); err != nil {
-		return RekeyedBody{}, fmt.Errorf("rekey ledger: %w", err)
+		return RekeyedBody{}, fmt.Errorf("cannot rotate the audit log's signing key: %w", err)
 	}
 	if _, err := b.Successor(before); err != nil {
-		return RekeyedBody{}, fmt.Errorf("rekey ledger from %s to %s: %w", keyID(from.Name(), from.KeyHash()), keyID(to.Name(), to.KeyHash()), err)
+		return RekeyedBody{}, fmt.Errorf("cannot rotate the audit log's signing key from %s to %s: %w", keyID(from.Name(), from.KeyHash()), keyID(to.Name(), to.KeyHash()), err)
 	}
 	return b, nil
 }
@@ -87,7 +87,7 @@ func (b *RekeyedBody) text() string { return rekeying + "\n" + b.From + "\n" + b
 func (b *RekeyedBody) Successor(v note.Verifier) (note.Verifier, error) {
 	next, err := note.NewVerifier(b.To)
 	if err != nil {
-		return nil, fmt.Errorf("follow ledger key: %w", err)
+		return nil, fmt.Errorf("cannot parse a key in the audit log's key rotation: %w", err)
 	}
 	return next, b.stated(v, next)
 }
@@ -97,7 +97,7 @@ func (b *RekeyedBody) Successor(v note.Verifier) (note.Verifier, error) {
 func (b *RekeyedBody) formerVerifier(v note.Verifier) (note.Verifier, error) {
 	before, err := note.NewVerifier(b.From)
 	if err != nil {
-		return nil, fmt.Errorf("follow ledger key: %w", err)
+		return nil, fmt.Errorf("cannot parse a key in the audit log's key rotation: %w", err)
 	}
 	return before, b.stated(before, v)
 }
@@ -109,11 +109,11 @@ func (b *RekeyedBody) stated(from, to note.Verifier) error {
 	n, err := note.Open(b.Statement, note.VerifierList(from, to))
 	switch {
 	case err != nil:
-		return fmt.Errorf("follow ledger key %s: %w", id, err)
+		return fmt.Errorf("cannot verify the rotation of audit log key %s: %w", id, err)
 	case len(n.Sigs) != 2 || to.Name() != from.Name() || to.KeyHash() == from.KeyHash():
-		return fmt.Errorf("follow ledger key %s: not signed by it and by its successor", id)
+		return fmt.Errorf("the rotation of audit log key %s is not signed by both the old and the new key", id)
 	case n.Text != b.text():
-		return fmt.Errorf("follow ledger key %s: the signed statement does not match the entry", id)
+		return fmt.Errorf("the signed statement that rotates audit log key %s does not match its entry", id)
 	}
 	return nil
 }
@@ -140,10 +140,10 @@ func (h *keyHistory) take(e *Entry) error {
 	}
 	var b RekeyedBody
 	if err := json.Unmarshal(e.Body, &b, json.RejectUnknownMembers(true)); err != nil {
-		return fault(FaultKey, int64(e.Seq), "it does not say which key signs from now on: %v", err)
+		return fault(FaultKey, int64(e.Seq), "the key rotation entry does not name the audit log's new signing key: %v", err)
 	}
 	if len(h.at) >= maxRekeyings {
-		return fault(FaultKey, int64(e.Seq), "the ledger's key was replaced more than %d times", maxRekeyings)
+		return fault(FaultKey, int64(e.Seq), "the audit log's signing key was rotated more than the limit of %d times", maxRekeyings)
 	}
 	h.at, h.bodies = append(h.at, e.Seq), append(h.bodies, b)
 	return nil
@@ -165,7 +165,7 @@ func (h *keyHistory) from(v note.Verifier) lineage {
 		b := &h.bodies[i]
 		if next, err := b.Successor(l.last); err == nil {
 			l.last, l.all = next, append(l.all, next)
-			l.notes = append(l.notes, fmt.Sprintf("entry %d replaced the ledger's key, signed by both keys; since then it is signed by %s", h.at[i], b.To))
+			l.notes = append(l.notes, fmt.Sprintf("entry %d rotated the audit log's signing key with the signatures of both keys, and the log has since been signed by %s", h.at[i], b.To))
 		}
 	}
 	first := v
@@ -213,7 +213,7 @@ func (l *lineage) own(signed []byte) error {
 	seen := map[string]bool{}
 	for _, s := range n.UnverifiedSigs {
 		if _, err := base64.StdEncoding.Strict().DecodeString(s.Base64); err != nil || seen[keyID(s.Name, s.Hash)] {
-			return fmt.Errorf("the signature of %s is malformed, or there twice: %w", s.Name, errSignature)
+			return fmt.Errorf("the audit log's signature by %s is malformed or duplicated: %w", s.Name, errSignature)
 		}
 		seen[keyID(s.Name, s.Hash)] = true
 		if s.Name != l.last.Name() {
@@ -221,7 +221,7 @@ func (l *lineage) own(signed []byte) error {
 		}
 		i := slices.IndexFunc(l.all, func(v note.Verifier) bool { return v.KeyHash() == s.Hash })
 		if i < 0 {
-			return fmt.Errorf("it is signed by %s, too, which no entry makes a key of the ledger: %w", keyID(s.Name, s.Hash), errSignature)
+			return fmt.Errorf("the checkpoint is also signed by %s, which is not one of the audit log's keys: %w", keyID(s.Name, s.Hash), errSignature)
 		}
 		if _, err := OpenCheckpoint(signed, l.all[i]); err != nil {
 			return err
@@ -241,7 +241,7 @@ func (l *lineage) head(signed []byte) (Checkpoint, error) {
 		return cp, fault(FaultCheckpoint, -1, "%v", err)
 	}
 	if err := l.own(signed); err != nil {
-		return cp, fault(FaultCheckpoint, -1, "the checkpoint: %w", err)
+		return cp, fault(FaultCheckpoint, -1, "the audit log's signed checkpoint is invalid: %w", err)
 	}
 	return cp, nil
 }

@@ -79,9 +79,9 @@ func schemaVersion(ctx context.Context, q querier) (int, error) {
 	case app == 0 && version == 0 && objects == 0:
 		return 0, nil
 	case app != applicationID:
-		return 0, fmt.Errorf("this database is not a ledger (application id %#x)", app)
+		return 0, fmt.Errorf("this database is not an Andon audit log (its SQLite application ID is %#x)", app)
 	case version < 1 || version > len(migrations):
-		return 0, fmt.Errorf("schema version %d is not known here, at most %d: use the version of andon that wrote it", version, len(migrations))
+		return 0, fmt.Errorf("the audit log has schema version %d, but this release supports up to %d; use the version of Andon that wrote it", version, len(migrations))
 	}
 	return version, nil
 }

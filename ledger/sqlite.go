@@ -39,7 +39,7 @@ type SQLite struct {
 func OpenSQLite(path string, signer note.Signer, along ...note.Signer) (*SQLite, error) {
 	l, err := openSQLite(path, signer, along...)
 	if err != nil {
-		return nil, fmt.Errorf("open ledger %s: %w", path, err)
+		return nil, fmt.Errorf("cannot open the audit log %s: %w", path, err)
 	}
 	return l, nil
 }
@@ -98,13 +98,13 @@ func (l *SQLite) checkFile(ctx context.Context) error {
 	cp, err := l.ours(signed)
 	if err != nil {
 		if errors.Is(err, ErrOtherKey) {
-			return fmt.Errorf("%s belongs to another log; give each ledger a folder of its own: %w", file, err)
+			return fmt.Errorf("the file %s belongs to another audit log; give each log its own folder: %w", file, err)
 		}
 		return nil
 	}
 	now := l.Size()
 	if cp.Size > now {
-		return fmt.Errorf("%s attests %d entries and the database holds %d; if an older copy was restored on purpose, move that file away: %w",
+		return fmt.Errorf("the file %s shows that the log had %d entries, but the database has %d; if you restored an older copy on purpose, move that file away: %w",
 			file, cp.Size, now, ErrRolledBack)
 	}
 	then, err := loadEdge(cp.Size, l.reader(ctx))
@@ -112,7 +112,7 @@ func (l *SQLite) checkFile(ctx context.Context) error {
 		return err
 	}
 	if then.root() != cp.Root {
-		return fmt.Errorf("%s attests another history of the first %d entries; verify the ledger: %w", file, cp.Size, ErrRolledBack)
+		return fmt.Errorf("the file %s was signed for a different version of the first %d entries (%w); to find the damage, run: andon ledger verify", file, cp.Size, ErrRolledBack)
 	}
 	return nil
 }

@@ -148,7 +148,7 @@ func one(res sql.Result, otherwise error) error {
 	return err
 }
 
-var errBehind = fmt.Errorf("another program changed the database; verify the ledger: %w", ErrConflict)
+var errBehind = fmt.Errorf("another program changed the database (%w); to find the damage, run: andon ledger verify", ErrConflict)
 
 func (s *sqliteStore) commit(ctx context.Context, b *Batch) error {
 	tx, err := s.writer.BeginTx(ctx, nil)
@@ -184,7 +184,7 @@ func (s *sqliteStore) commit(ctx context.Context, b *Batch) error {
 		if n, err := res.RowsAffected(); err != nil {
 			return err
 		} else if n != 1 {
-			return fmt.Errorf("commitment %x is in the log already; each can belong to only one entry: %w", p.Name, ErrInvalid)
+			return fmt.Errorf("the personal data with hash %x already belongs to another entry: %w", p.Name, ErrInvalid)
 		}
 	}
 	hash := tx.StmtContext(ctx, s.insert.hash)

@@ -106,7 +106,7 @@ func OpenStore(s Store, signer note.Signer, along ...note.Signer) (Log, error) {
 		err = l.load(context.Background(), s)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open ledger: %w", errors.Join(err, s.Close()))
+		return nil, fmt.Errorf("cannot open the audit log: %w", errors.Join(err, s.Close()))
 	}
 	return l, nil
 }
@@ -188,7 +188,7 @@ func (r reader) entry(ctx context.Context, seq uint64, leaf []byte) (Entry, erro
 		return Entry{}, err
 	}
 	if e.Seq != seq {
-		return Entry{}, fmt.Errorf("the entry says it is entry %d", e.Seq)
+		return Entry{}, fmt.Errorf("the audit log entry at this position is numbered %d", e.Seq)
 	}
 	if apart != nil {
 		if e.Body, err = r.body(ctx, apart.sum); err != nil {
@@ -205,7 +205,7 @@ func (r reader) entry(ctx context.Context, seq uint64, leaf []byte) (Entry, erro
 func (r reader) body(ctx context.Context, sum [sha256.Size]byte) ([]byte, error) {
 	data, err := r.Body(ctx, sum)
 	if err != nil {
-		return nil, fmt.Errorf("read body %x: %w", sum, err)
+		return nil, fmt.Errorf("cannot read the body %x of an audit log entry: %w", sum, err)
 	}
 	return data, nil
 }

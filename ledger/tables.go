@@ -64,7 +64,7 @@ func (t tables) Hashes(ctx context.Context, indexes []int64) ([]tlog.Hash, error
 		}
 		for i, idx := range indexes {
 			if !have[idx-lo] {
-				return nil, fmt.Errorf("stored hash %d is missing or damaged; verify the ledger", idx)
+				return nil, fmt.Errorf("stored hash %d of the audit log is missing or damaged; to find the damage, run: andon ledger verify", idx)
 			}
 			out[i] = all[idx-lo]
 		}
@@ -74,10 +74,10 @@ func (t tables) Hashes(ctx context.Context, indexes []int64) ([]tlog.Hash, error
 		var b []byte
 		err := t.q.QueryRowContext(ctx, "SELECT hash FROM hash WHERE idx = ?", idx).Scan(&b)
 		if errors.Is(err, sql.ErrNoRows) || err == nil && len(b) != tlog.HashSize {
-			return nil, fmt.Errorf("stored hash %d is missing or damaged; verify the ledger", idx)
+			return nil, fmt.Errorf("stored hash %d of the audit log is missing or damaged; to find the damage, run: andon ledger verify", idx)
 		}
 		if err != nil {
-			return nil, fmt.Errorf("read stored hash %d: %w", idx, describe(err))
+			return nil, fmt.Errorf("cannot read stored hash %d of the audit log: %w", idx, describe(err))
 		}
 		out[i] = tlog.Hash(b)
 	}
@@ -88,21 +88,21 @@ func (t tables) Hashes(ctx context.Context, indexes []int64) ([]tlog.Hash, error
 func (t tables) hashRange(ctx context.Context, lo, hi int64, fn func(idx int64, h tlog.Hash)) error {
 	rows, err := t.q.QueryContext(ctx, "SELECT idx, hash FROM hash WHERE idx >= ? AND idx < ? ORDER BY idx", lo, hi)
 	if err != nil {
-		return fmt.Errorf("read stored hashes: %w", describe(err))
+		return fmt.Errorf("cannot read the audit log's stored hashes: %w", describe(err))
 	}
 	defer rows.Close()
 	var b sql.RawBytes
 	for rows.Next() {
 		var idx int64
 		if err := rows.Scan(&idx, &b); err != nil {
-			return fmt.Errorf("read stored hashes: %w", describe(err))
+			return fmt.Errorf("cannot read the audit log's stored hashes: %w", describe(err))
 		}
 		if len(b) == tlog.HashSize {
 			fn(idx, tlog.Hash(b))
 		}
 	}
 	if err := rows.Err(); err != nil {
-		return fmt.Errorf("read stored hashes: %w", describe(err))
+		return fmt.Errorf("cannot read the audit log's stored hashes: %w", describe(err))
 	}
 	return nil
 }

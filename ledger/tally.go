@@ -25,7 +25,7 @@ func (t *tally) take(e *Entry) error {
 			return err
 		}
 		if by, twice := t.named[c]; twice && by != e.Seq {
-			return fault(FaultPersonal, int64(e.Seq), "it has commitment %s, which entry %d has already", c, by)
+			return fault(FaultPersonal, int64(e.Seq), "the entry refers to the personal data with hash %s, which already belongs to entry %d", c, by)
 		}
 		t.named[c] = e.Seq
 	}
@@ -66,20 +66,20 @@ func (s *scan) personal() error {
 				return err
 			}
 			if len(name) != len(commitment{}) {
-				return fault(FaultPersonal, -1, "a value is stored under a name of %d bytes, which is not a commitment", len(name))
+				return fault(FaultPersonal, -1, "personal data is stored under a name of %d bytes, which is not a valid hash", len(name))
 			}
 			c := commitment(name)
 			by, ok := s.tally.named[c]
 			_, gone := s.tally.erased[c]
 			switch {
 			case !ok:
-				return fault(FaultPersonal, -1, "a value is stored for commitment %s, which no entry has", c)
+				return fault(FaultPersonal, -1, "personal data is stored under the hash %s, which no audit log entry refers to", c)
 			case int64(by) != seq:
-				keep(fault(FaultPersonal, int64(by), "the value of commitment %s is stored for entry %d", c, seq))
+				keep(fault(FaultPersonal, int64(by), "the entry's personal data with hash %s is stored for entry %d instead", c, seq))
 			case erased && !gone:
-				keep(fault(FaultPersonal, int64(by), "the value of commitment %s was removed, and no entry of type %s says so", c, TypeErased))
+				keep(fault(FaultPersonal, int64(by), "the personal data with hash %s was removed, but no %s entry records its erasure", c, TypeErased))
 			case erased && len(bytes.Trim(sealed, "\x00")) > 0:
-				keep(fault(FaultPersonal, int64(by), "the value of commitment %s is marked as erased and is still there", c))
+				keep(fault(FaultPersonal, int64(by), "the personal data with hash %s is marked as erased, but is still stored", c))
 			case !erased && gone:
 				late++
 			case !erased:
@@ -96,7 +96,7 @@ func (s *scan) personal() error {
 	}
 	for c, by := range s.tally.named {
 		if _, gone := s.tally.erased[c]; !seen[c] && !gone {
-			keep(fault(FaultPersonal, int64(by), "the value of commitment %s is missing, and no entry of type %s says why", c, TypeErased))
+			keep(fault(FaultPersonal, int64(by), "the personal data with hash %s is missing, but no %s entry records its erasure", c, TypeErased))
 		}
 	}
 	if first != nil {
@@ -104,7 +104,7 @@ func (s *scan) personal() error {
 	}
 	s.report.Personal, s.report.Erased = s.tally.held, len(s.tally.erased)
 	if late > 0 {
-		s.report.Notes = append(s.report.Notes, fmt.Sprintf("%d personal values are still there although an entry says that they were erased: the control plane erases them when it starts", late))
+		s.report.Notes = append(s.report.Notes, fmt.Sprintf("%d items of personal data are recorded as erased but are still stored; the control plane will erase them when it starts", late))
 	}
 	return nil
 }
@@ -150,7 +150,7 @@ func (s *scan) values(e *Entry, write func([]byte) error) error {
 // whose values may still follow, in order. It returns those that remain.
 func exportedValue(line []byte, seq int64, last []string) ([]string, error) {
 	if seq < 0 {
-		return nil, fault(FaultPersonal, -1, "a personal value comes before the first entry")
+		return nil, fault(FaultPersonal, -1, "the export has personal data before its first entry")
 	}
 	rest := bytes.TrimPrefix(line, []byte(valueHead))
 	name, rest, ok := bytes.Cut(rest, []byte(valueMiddle))
@@ -158,11 +158,11 @@ func exportedValue(line []byte, seq int64, last []string) ([]string, error) {
 	sealed, err := base64.StdEncoding.Strict().AppendDecode(nil, text)
 	c, notOne := parseCommitment(string(name))
 	if !ok || !whole || err != nil || notOne != nil || !bytes.Equal(appendValue(nil, c, sealed), line) {
-		return nil, fault(FaultPersonal, seq, "the line of a personal value after it is malformed")
+		return nil, fault(FaultPersonal, seq, "the line of personal data after this entry is malformed")
 	}
 	i := slices.Index(last, c.String())
 	if i < 0 {
-		return nil, fault(FaultPersonal, seq, "the value of commitment %s follows it, but the entry does not have it, or it is out of order or there twice", c)
+		return nil, fault(FaultPersonal, seq, "the personal data with hash %s follows this entry, but is duplicated, out of order or not part of the entry", c)
 	}
 	if err := c.check(sealed); err != nil {
 		return nil, fault(FaultPersonal, seq, "%v", err)

@@ -19,7 +19,7 @@ func tile(ctx context.Context, path string, size uint64, r reader) ([]byte, erro
 	if sum, ok := strings.CutPrefix(path, "body/"); ok {
 		b, err := hex.DecodeString(sum)
 		if err != nil || len(b) != tlog.HashSize || hex.EncodeToString(b) != sum {
-			return nil, fmt.Errorf("read %q: %w", path, ErrNotFound)
+			return nil, fmt.Errorf("cannot read %q from the audit log: %w", path, ErrNotFound)
 		}
 		return r.body(ctx, [tlog.HashSize]byte(b))
 	}
@@ -35,12 +35,12 @@ func tile(ctx context.Context, path string, size uint64, r reader) ([]byte, erro
 	from := uint64(t.N) << tileHeight
 	to := from + uint64(t.W)
 	if t.N >= 1<<(63-tileHeight) || to > have {
-		return nil, fmt.Errorf("read %q: the log has %d entries: %w", path, size, ErrNotFound)
+		return nil, fmt.Errorf("cannot read %q, because the audit log has only %d entries: %w", path, size, ErrNotFound)
 	}
 	if t.L >= 0 {
 		b, err := tlog.ReadTileData(t, r)
 		if err != nil {
-			return nil, fmt.Errorf("read %q: %w", path, err)
+			return nil, fmt.Errorf("cannot read %q from the audit log: %w", path, err)
 		}
 		return b, nil
 	}
@@ -48,7 +48,7 @@ func tile(ctx context.Context, path string, size uint64, r reader) ([]byte, erro
 	n := from
 	err = r.leaves(ctx, from, to, func(seq uint64, leaf []byte) error {
 		if seq != n {
-			return fmt.Errorf("entry %d is missing; verify the ledger", n)
+			return fmt.Errorf("entry %d is missing from the audit log; to find the damage, run: andon ledger verify", n)
 		}
 		n++
 		b = binary.BigEndian.AppendUint16(b, uint16(len(leaf)))
@@ -56,10 +56,10 @@ func tile(ctx context.Context, path string, size uint64, r reader) ([]byte, erro
 		return nil
 	})
 	if err == nil && n != to {
-		err = fmt.Errorf("entry %d is missing; verify the ledger", n)
+		err = fmt.Errorf("entry %d is missing from the audit log; to find the damage, run: andon ledger verify", n)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %q: %w", path, err)
+		return nil, fmt.Errorf("cannot read %q from the audit log: %w", path, err)
 	}
 	return b, nil
 }
@@ -77,5 +77,5 @@ func parseTilePath(path string) (tlog.Tile, error) {
 			return t, nil
 		}
 	}
-	return tlog.Tile{}, fmt.Errorf("read %q: not a path of tlog-tiles: %w", path, ErrNotFound)
+	return tlog.Tile{}, fmt.Errorf("%q is not a valid path in the C2SP tlog-tiles format: %w", path, ErrNotFound)
 }

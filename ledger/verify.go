@@ -27,10 +27,10 @@ import (
 // error means that the ledger could not be verified.
 func Verify(ctx context.Context, path string, v note.Verifier, o VerifyOptions) (Report, error) {
 	if err := o.check(); err != nil {
-		return Report{}, fmt.Errorf("verify ledger: %w", err)
+		return Report{}, fmt.Errorf("cannot verify the audit log: %w", err)
 	}
 	if _, err := os.Stat(path); err != nil {
-		return Report{}, fmt.Errorf("verify ledger: %w", err)
+		return Report{}, fmt.Errorf("cannot verify the audit log: %w", err)
 	}
 	// Read the file before the database, so that the database already has what the file
 	// attests.
@@ -49,7 +49,7 @@ func Verify(ctx context.Context, path string, v note.Verifier, o VerifyOptions) 
 	var f *Fault
 	if err != nil && !errors.As(err, &f) {
 		if !unreadable(err) {
-			return r, fmt.Errorf("verify ledger: %w", err)
+			return r, fmt.Errorf("cannot verify the audit log: %w", err)
 		}
 		f = fault(FaultDatabase, -1, "%v", err)
 	}
@@ -117,7 +117,7 @@ func beginScan(ctx context.Context, name string) (_ *scan, err error) {
 	s.reader = reader{s.tables, ctx}
 	version, err := schemaVersion(ctx, s.tx) // the first read determines the snapshot
 	if err == nil && version == 0 {
-		err = fault(FaultDatabase, -1, "the database is empty")
+		err = fault(FaultDatabase, -1, "the audit log database is empty")
 	}
 	return s, err
 }
@@ -136,19 +136,19 @@ func (s *scan) run(v note.Verifier, filed []byte, fileErr error) error {
 	if s.o.Trusted != nil {
 		cp, err := s.keys.open(s.o.Trusted)
 		if err != nil {
-			return fmt.Errorf("trusted checkpoint: %w", err)
+			return fmt.Errorf("cannot use the checkpoint that you supplied: %w", err)
 		}
-		s.watches = append(s.watches, watch{cp, "the trusted checkpoint"})
+		s.watches = append(s.watches, watch{cp, "the checkpoint that you supplied"})
 	}
 	var late *Fault // fault of the checkpoint file; a bad entry is reported first
 	switch cp, err := s.keys.open(filed); {
 	case fileErr != nil || len(filed) == 0:
 		s.report.Notes = append(s.report.Notes,
-			"there is no checkpoint file beside the database: an older copy of the whole database would pass unless a checkpoint kept elsewhere is given")
+			"there is no checkpoint file next to the database, so an older copy of the audit log would also pass; to detect that, supply a checkpoint saved on another machine")
 	case err != nil:
-		late = fault(FaultCheckpoint, -1, "the checkpoint file beside the database: %w", err)
+		late = fault(FaultCheckpoint, -1, "the checkpoint file next to the audit log database is invalid: %w", err)
 	default:
-		s.watches = append(s.watches, watch{cp, "the checkpoint file beside the database"})
+		s.watches = append(s.watches, watch{cp, "the checkpoint file next to the database"})
 	}
 	cosigned, err := s.history()
 	if err != nil {
@@ -183,7 +183,7 @@ func (s *scan) run(v note.Verifier, filed []byte, fileErr error) error {
 func (s *scan) checkpoint(v note.Verifier) error {
 	signed, size, err := readCheckpoint(s.ctx, s.tx)
 	if errors.Is(err, sql.ErrNoRows) {
-		return fault(FaultCheckpoint, -1, "the database has no checkpoint")
+		return fault(FaultCheckpoint, -1, "the audit log database has no signed checkpoint")
 	}
 	if err != nil {
 		return err
@@ -196,7 +196,7 @@ func (s *scan) checkpoint(v note.Verifier) error {
 		return err
 	}
 	if cp.Size != size {
-		return fault(FaultCheckpoint, -1, "the checkpoint's row says size %d, the signed text %d", size, cp.Size)
+		return fault(FaultCheckpoint, -1, "the database records the audit log's size as %d, but the signed size is %d", size, cp.Size)
 	}
 	s.report = Report{Origin: cp.Origin, Size: cp.Size, Root: cp.Root, Checkpoint: signed, Key: s.keys.id(), Notes: s.keys.notes}
 	return nil
@@ -289,7 +289,7 @@ func (s *scan) walk() (odd bool, err error) {
 	return false, nil
 }
 
-var errOdd = errors.New("something is odd")
+var errOdd = errors.New("the audit log is inconsistent")
 
 // compare checks the stored hashes from index lo on against the recomputed ones.
 func (s *scan) compare(lo int64, want []tlog.Hash) error {
@@ -314,16 +314,16 @@ func (s *scan) inspect(seq uint64, leaf []byte) error {
 	case err != nil:
 		return fault(FaultAltered, n, "%v", err)
 	case e.Seq != seq:
-		return fault(FaultMoved, n, "in its place is an entry that says it is entry %d", e.Seq)
+		return fault(FaultMoved, n, "the audit log has entry %d at this position, so entries were moved", e.Seq)
 	case apart == nil && len(leaf) > MaxLeaf:
-		return fault(FaultAltered, n, "the leaf has %d bytes, over %d", len(leaf), MaxLeaf)
+		return fault(FaultAltered, n, "the stored audit log entry has %d bytes, but the limit is %d", len(leaf), MaxLeaf)
 	case apart == nil:
 		return s.tally.take(&e)
 	}
 	s.bodies[*apart] = true
 	body, err := s.body(s.ctx, apart.sum)
 	if errors.Is(err, ErrNotFound) {
-		return fault(FaultBody, n, "its body %s is missing", apart)
+		return fault(FaultBody, n, "the entry's body %s is missing from the database", apart)
 	}
 	if err == nil {
 		err = apart.check(body)
@@ -345,8 +345,8 @@ func (s *scan) leftovers() error {
 		kind  FaultKind
 		what  string
 	}{
-		{"SELECT min(seq) FROM entry WHERE seq < 0 OR seq >= ?", int64(size), FaultUnsigned, "there is an entry %d, and the checkpoint covers only those from 0 up to its size"},
-		{"SELECT min(idx) FROM hash WHERE idx < 0 OR idx >= ?", storedCount(size), FaultHash, "there is a stored hash %d of no entry"},
+		{"SELECT min(seq) FROM entry WHERE seq < 0 OR seq >= ?", int64(size), FaultUnsigned, "the database contains entry %d, which the audit log's signature does not cover"},
+		{"SELECT min(idx) FROM hash WHERE idx < 0 OR idx >= ?", storedCount(size), FaultHash, "the database contains hash %d, which belongs to no audit log entry"},
 	} {
 		var first sql.NullInt64
 		if err := s.tx.QueryRowContext(s.ctx, q.query, q.arg).Scan(&first); err != nil {
@@ -365,7 +365,7 @@ func (s *scan) leftovers() error {
 		return err
 	}
 	if bodies != len(s.bodies) {
-		return fault(FaultBody, -1, "%d bodies are kept, entries name %d", bodies, len(s.bodies))
+		return fault(FaultBody, -1, "the database stores %d entry bodies, but the audit log's entries refer to %d", bodies, len(s.bodies))
 	}
 	if err := s.personal(); err != nil {
 		return err
@@ -375,7 +375,7 @@ func (s *scan) leftovers() error {
 		return err
 	}
 	if verdict != "ok" {
-		return fault(FaultDatabase, -1, "every entry is as signed, but SQLite finds: %s", verdict)
+		return fault(FaultDatabase, -1, "every audit log entry is intact, but SQLite reports damage to the database: %s", verdict)
 	}
 	return nil
 }

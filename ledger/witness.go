@@ -49,18 +49,18 @@ func countersigned(signed []byte, origin string, known []note.Verifier) (unknown
 	var none *note.UnverifiedNoteError
 	switch {
 	case errors.As(err, &invalid):
-		return nil, fault(FaultWitness, -1, "the cosignature of %s on a checkpoint does not verify", keyID(invalid.Name, invalid.Hash))
+		return nil, fault(FaultWitness, -1, "the signature of witness server %s on the audit log does not verify", keyID(invalid.Name, invalid.Hash))
 	case errors.As(err, &none):
 		n = none.Note
 	case err != nil:
-		return nil, fault(FaultCheckpoint, -1, "a checkpoint: %w", err)
+		return nil, fault(FaultCheckpoint, -1, "the audit log has an invalid signed checkpoint: %w", err)
 	}
 	for _, s := range n.UnverifiedSigs {
 		if s.Name == origin {
 			continue // the log's own
 		}
 		if slices.ContainsFunc(known, func(v note.Verifier) bool { return v.Name() == s.Name || v.KeyHash() == s.Hash }) {
-			return nil, fault(FaultWitness, -1, "a checkpoint has a cosignature in the name of %s that none of the keys of that name made", keyID(s.Name, s.Hash))
+			return nil, fault(FaultWitness, -1, "the audit log has a signature in the name of witness server %s that none of that server's keys made", keyID(s.Name, s.Hash))
 		}
 		unknown = append(unknown, keyID(s.Name, s.Hash))
 	}

@@ -72,7 +72,7 @@ func newCosigner(text string) (note.Verifier, error) {
 		c.post, err = mldsa.NewPublicKey(mldsa.MLDSA44(), key[1:])
 	}
 	if err != nil || c.key == nil && c.post == nil || hex.EncodeToString(sum[:4]) != hash {
-		return nil, fmt.Errorf("witness key %.80q is not <name>+<hash>+<Ed25519 key of type 4, or ML-DSA-44 key of type 6>", text)
+		return nil, fmt.Errorf("the -witness key %.80q must have the form <name>+<hash>+<Ed25519 key of type 4, or ML-DSA-44 key of type 6>", text)
 	}
 	return c, nil
 }
@@ -161,25 +161,25 @@ func (v *verifier) root() tlog.Hash {
 func (v *verifier) checkpoint(line []byte, name string) error {
 	var text map[string]string
 	if json.Unmarshal(line, &text) != nil || len(text) != 1 {
-		return bad("entry %d: the checkpoint in its place is malformed", v.size)
+		return bad("entry %d: the export has a malformed signed checkpoint at this position", v.size)
 	}
 	signed := text[name]
 	if string(line) != `{"`+name+`":"`+strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(signed)+`"}` {
-		return bad("entry %d: the line of the checkpoint in its place is not in canonical form", v.size)
+		return bad("entry %d: the checkpoint line at this position was reformatted and is not in canonical form", v.size)
 	}
 	said, _, _ := strings.Cut(signed, "\n\n")
 	f := strings.Split(said, "\n")
 	if len(f) != 3 || f[0] != v.log.Name() {
-		return bad("the checkpoint after %d entries does not have the name %s, a size and a root", v.size, v.log.Name())
+		return bad("the signed checkpoint after %d entries must contain the audit log's name %s, a size and a root hash", v.size, v.log.Name())
 	}
 	if f[1] != strconv.FormatInt(v.size, 10) {
-		return bad("entry %d: the checkpoint covers %.20s entries but comes after %d", v.size, f[1], v.size)
+		return bad("entry %d: the signed checkpoint covers %.20s entries, but the export has %d before it", v.size, f[1], v.size)
 	}
 	if f[2] != v.root().String() {
-		return bad("the checkpoint of size %d does not match the entries: at least one of the first %d was changed after signing", v.size, v.size)
+		return bad("the signed checkpoint of size %d does not match the entries, so at least one of the first %d was changed after signing", v.size, v.size)
 	}
 	if n := len(v.notes); n > 0 && name == "cosigned" && v.notes[n-1].size == v.size {
-		return bad("entry %d: there is a second cosigned checkpoint in its place", v.size)
+		return bad("entry %d: the export has a second cosigned checkpoint at this position, where only one is allowed", v.size)
 	}
 	v.notes = append(v.notes, signedNote{v.size, []byte(signed)})
 	return nil
@@ -207,7 +207,7 @@ func (v *verifier) signatures() error {
 		}
 	}
 	if v.quorum > 0 && v.cosigned < 0 {
-		return bad("no checkpoint has cosignatures of %d of the witnesses", v.quorum)
+		return bad("no checkpoint of the audit log is cosigned by at least %d of the -witness keys", v.quorum)
 	}
 	return nil
 }
@@ -219,11 +219,11 @@ func (v *verifier) checkpointSignatures(c signedNote, known []note.Verifier, las
 	var wrong *note.InvalidSignatureError
 	switch {
 	case errors.As(err, &wrong):
-		return bad("the checkpoint after %d entries: the signature of %s does not verify", c.size, wrong.Name)
+		return bad("the checkpoint after %d audit log entries has a signature of %s that does not verify", c.size, wrong.Name)
 	case errors.As(err, &unknown):
 		n = unknown.Note
 	case err != nil:
-		return bad("the checkpoint after %d entries: %v", c.size, err)
+		return bad("the checkpoint after %d audit log entries cannot be read: %v", c.size, err)
 	}
 	own, cosigned := false, 0
 	for _, s := range n.Sigs {
@@ -233,11 +233,11 @@ func (v *verifier) checkpointSignatures(c signedNote, known []note.Verifier, las
 		}
 	}
 	if !own {
-		return bad("the checkpoint after %d entries is not signed by the key of %s", c.size, v.log.Name())
+		return bad("the checkpoint after %d entries is not signed by the key of audit log %s; check that -key is the right public key", c.size, v.log.Name())
 	}
 	for _, s := range n.UnverifiedSigs {
 		if slices.ContainsFunc(known, func(k note.Verifier) bool { return k.Name() == s.Name || k.KeyHash() == s.Hash }) {
-			return bad("the checkpoint after %d entries: the signature with the name %s is by key %08x, which is not one of its keys", c.size, s.Name, s.Hash)
+			return bad("the checkpoint after %d audit log entries has a signature in the name of %s, but key %08x does not belong to that signer", c.size, s.Name, s.Hash)
 		}
 		v.unknown = append(v.unknown, fmt.Sprintf("%s+%08x on the first %d entries", s.Name, s.Hash, c.size))
 	}
@@ -254,11 +254,11 @@ func (v *verifier) checkpointSignatures(c signedNote, known []note.Verifier, las
 func canonicalSignatures(c signedNote, n *note.Note) error {
 	all := slices.Concat(n.Sigs, n.UnverifiedSigs)
 	if strings.Count(string(c.text[len(n.Text):]), "\n") != 1+len(all) {
-		return bad("the checkpoint after %d entries: a signature appears twice", c.size)
+		return bad("the checkpoint after %d audit log entries contains the same signature twice", c.size)
 	}
 	for _, s := range all {
 		if _, err := base64.StdEncoding.Strict().DecodeString(s.Base64); err != nil {
-			return bad("the checkpoint after %d entries: the signature of %s is not in canonical form", c.size, s.Name)
+			return bad("the checkpoint after %d audit log entries has a signature of %s that is not in canonical base64", c.size, s.Name)
 		}
 	}
 	return nil
@@ -283,10 +283,10 @@ func (v *verifier) entry(line []byte) error {
 	}
 	var compact bytes.Buffer
 	if json.Unmarshal(line, &e) != nil || e.Body == nil || json.Compact(&compact, e.Body) != nil {
-		return bad("entry %d: the line is not an entry", v.size)
+		return bad("entry %d: the line is not a valid audit log entry", v.size)
 	}
 	if e.Seq != v.size {
-		return bad("entry %d: there is an entry with the number %d in its place", v.size, e.Seq)
+		return bad("entry %d: the export has entry %d at this position, so lines were removed, repeated or reordered", v.size, e.Seq)
 	}
 	v.last = string(e.At)
 	head, tail := fmt.Sprintf(`{"actor":%s,"at":%s,"`, e.Actor, e.At), fmt.Sprintf(`,"seq":%d,"type":%s}`, e.Seq, e.Type)
@@ -295,7 +295,7 @@ func (v *verifier) entry(line []byte) error {
 	}
 	// An entry has exactly one valid form: these members, in this order, without spaces.
 	if string(line) != head+`body":`+compact.String()+tail {
-		return bad("entry %d: the line is not in canonical form", v.size)
+		return bad("entry %d: the line was reformatted after the export and is not in canonical form", v.size)
 	}
 	if len(line) > maxLeaf {
 		line = fmt.Appendf(nil, `%sbody_sha256":"%x","body_size":%d%s`, head, sha256.Sum256(e.Body), len(e.Body), tail)
@@ -321,7 +321,7 @@ func (v *verifier) entry(line []byte) error {
 func (v *verifier) rekey(body []byte) error {
 	var s succession
 	if err := json.Unmarshal(body, &s); err != nil {
-		return bad("entry %d: the new key of the ledger cannot be read", v.size-1)
+		return bad("entry %d: the record of the audit log's new signing key cannot be read", v.size-1)
 	}
 	v.leads = append(v.leads, s)
 	if next, err := note.NewVerifier(s.To); err == nil && s.signedBy(v.log, next) {
@@ -346,22 +346,22 @@ func (v *verifier) value(line []byte) error {
 	err := json.Unmarshal(line, &p)
 	sealed, err2 := base64.StdEncoding.Strict().DecodeString(p.Sealed)
 	if err != nil || err2 != nil || string(line) != `{"commitment":"`+p.Commitment+`","sealed":"`+p.Sealed+`"}` {
-		return bad("entry %d: the line of a personal value after it is malformed", v.size-1)
+		return bad("entry %d: the line of personal data after this entry is malformed", v.size-1)
 	}
 	for len(v.names) > 0 && v.names[0] != p.Commitment {
 		v.names = v.names[1:]
 	}
 	if len(v.names) == 0 {
-		return bad("entry %d: it is followed by a personal value that does not belong to it", v.size-1)
+		return bad("entry %d: the personal data after this entry does not belong to it", v.size-1)
 	}
 	v.names, v.personal = v.names[1:], v.personal+1
 	if sum := sha256.Sum256([]byte("andon personal value v1\x00" + string(sealed))); hex.EncodeToString(sum[:]) != p.Commitment {
-		return bad("entry %d: the value for commitment %s does not match it", v.size-1, p.Commitment)
+		return bad("entry %d: the personal data does not match the signed hash %s", v.size-1, p.Commitment)
 	}
 	return nil
 }
 
-var errCut = bad("the file ends within a line")
+var errCut = bad("the export is truncated in the middle of a line")
 
 // wholeLines is a bufio.SplitFunc that splits only at line feeds. A last line without one is an
 // error, since the file was cut off.
@@ -385,16 +385,16 @@ func (v *verifier) read(r io.Reader) error {
 		var err error
 		switch {
 		case v.size == 0 && bytes.HasPrefix(line, []byte(`{"extract":`)):
-			err = errors.New("this is the export of an incident, not of a whole ledger; it was not checked: use andon ledger verify --export FILE --public-key FILE")
+			err = errors.New("the file was not checked, because it is the export of an incident and not of the whole audit log; use: andon ledger verify --export FILE --public-key FILE")
 		case v.size == 0 && bytes.HasPrefix(line, []byte("c2sp.org/tlog-proof@")):
-			err = errors.New("this is the proof of one entry, not an export; it was not checked: use a verifier of the C2SP format tlog-proof")
+			err = errors.New("the file was not checked, because it is the proof of one entry and not an audit log export; use a C2SP tlog-proof verifier")
 		case bytes.HasPrefix(line, []byte(`{"commitment":`)):
 			err = v.value(line)
 		case bytes.HasPrefix(line, []byte(`{"cosigned":`)):
 			v.names, err = nil, v.checkpoint(line, "cosigned")
 		case bytes.HasPrefix(line, []byte(`{"checkpoint":`)):
 			if err = v.checkpoint(line, "checkpoint"); err == nil && in.Scan() {
-				err = bad("there is data after the checkpoint")
+				err = bad("the export has unsigned data after its final checkpoint")
 			}
 			if err = errors.Join(err, in.Err()); err == nil {
 				err = v.signatures()
@@ -410,7 +410,7 @@ func (v *verifier) read(r io.Reader) error {
 	if err := in.Err(); err != nil && !errors.Is(err, bufio.ErrTooLong) && !errors.Is(err, errCut) {
 		return err
 	}
-	return bad("entry %d: the file ends before its checkpoint, or holds a line longer than any entry", v.size)
+	return bad("entry %d: the export ends before its signed checkpoint, or has a line that is too long to be an entry", v.size)
 }
 
 func main() { os.Exit(run(os.Args[1:], os.Stdin, os.Stdout, os.Stderr)) }
@@ -419,9 +419,9 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	v := verifier{cosigned: -1}
 	f := flag.NewFlagSet("andon-verify", flag.ContinueOnError)
 	f.SetOutput(stderr)
-	keyFile := f.String("key", "", "`file` of the ledger's public key (required)")
-	f.IntVar(&v.quorum, "quorum", 1, "how many of the witnesses must have cosigned one checkpoint")
-	f.Func("witness", "`key` of a witness, or a file of keys; may be repeated", func(text string) error {
+	keyFile := f.String("key", "", "`file` with the audit log's public key (required)")
+	f.IntVar(&v.quorum, "quorum", 1, "number of -witness servers that must have cosigned the same state of the audit log")
+	f.Func("witness", "public `key` of a server that cosigns the audit log, or a file of such keys (repeatable)", func(text string) error {
 		if data, err := os.ReadFile(text); err == nil {
 			text = strings.TrimPrefix(string(data), "\ufeff")
 		}
@@ -431,7 +431,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 				return err
 			}
 			if is(v.witnesses, c.Name(), c.KeyHash()) {
-				return fmt.Errorf("witness %s is given twice", c.Name())
+				return fmt.Errorf("the -witness key of %s is given twice; remove the duplicate", c.Name())
 			}
 			v.witnesses = append(v.witnesses, c)
 		}
@@ -442,7 +442,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 		return 2
 	}
 	if f.NArg() != 1 || *keyFile == "" || v.quorum < 1 || v.quorum > max(1, len(v.witnesses)) {
-		return fail(errors.New("give -key FILE, one export (- for stdin), and a -quorum from 1 to the number of -witness keys"))
+		return fail(errors.New("pass -key FILE and one audit log export (- for stdin); -quorum must be from 1 to the number of -witness keys"))
 	}
 	if len(v.witnesses) == 0 {
 		v.quorum = 0
@@ -450,7 +450,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	key, err := os.ReadFile(*keyFile)
 	if err == nil {
 		if v.log, err = note.NewVerifier(strings.TrimSpace(strings.TrimPrefix(string(key), "\ufeff"))); err != nil {
-			err = fmt.Errorf("%s is not the public key of a ledger (%w): give ledger.pub as -key, and the keys of witnesses as -witness", *keyFile, err)
+			err = fmt.Errorf("%s is not the public key of an audit log (%w); pass ledger.pub with -key, and the keys of cosigning servers with -witness", *keyFile, err)
 		}
 	}
 	v.keys = []note.Verifier{v.log}
@@ -467,16 +467,16 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	} else if err != nil {
 		return fail(err)
 	}
-	fmt.Fprintf(stdout, "sound: %d entries, signed by %s\nroot %s\npersonal values included, each matching its commitment: %d\n", v.size, v.log.Name(), v.root(), v.personal)
-	fmt.Fprintf(stdout, "nothing is missing up to the last entry, of %s; the ledger may have later ones\n", strings.Trim(v.last, `"`))
+	fmt.Fprintf(stdout, "sound: Verified the audit log, which has %d entries and is signed by %s.\nRoot hash: %s\nItems of personal data that match their signed hashes: %d\n", v.size, v.log.Name(), v.root(), v.personal)
+	fmt.Fprintf(stdout, "The export is complete up to its last entry, written at %s. The audit log may have newer entries.\n", strings.Trim(v.last, `"`))
 	if len(v.rekeyed) > 0 {
-		fmt.Fprintf(stdout, "its current key is not the one given but %08x, named in entry %d\n", v.log.KeyHash(), v.rekeyed[len(v.rekeyed)-1])
+		fmt.Fprintf(stdout, "The signing key that you passed was replaced with key %08x in audit log entry %d.\n", v.log.KeyHash(), v.rekeyed[len(v.rekeyed)-1])
 	}
 	if v.quorum > 0 {
-		fmt.Fprintf(stdout, "at least %d of %d witnesses have cosigned the first %d entries\n", v.quorum, len(v.witnesses), v.cosigned)
+		fmt.Fprintf(stdout, "At least %d of %d witness servers have cosigned the first %d entries of the audit log.\n", v.quorum, len(v.witnesses), v.cosigned)
 	}
 	for _, who := range v.unknown {
-		fmt.Fprintln(stdout, "NOT CHECKED, signed by a key that neither the ledger nor -witness names:", who)
+		fmt.Fprintln(stdout, "NOT CHECKED: This signature uses a key that is neither in the audit log nor in -witness:", who)
 	}
 	return 0
 }

@@ -37,7 +37,7 @@ func (l *line) addDetails(s *state.State, e ledger.Entry) {
 		_ = json.Unmarshal(e.Body, &settled)
 		for _, id := range slices.Sorted(maps.Keys(settled.Totals)) {
 			t := settled.Totals[id]
-			l.Text += fmt.Sprintf("; %s: %d reached, %d failed", id, t.Sent+t.Answered, t.Failed)
+			l.Text += fmt.Sprintf("; notice %s: %d delivered, %d failed", id, t.Sent+t.Answered, t.Failed)
 			if n := s.Notices.Get(id); n != nil {
 				l.Incidents = distinct(l.Incidents, []string{n.Incident})
 			}
@@ -63,7 +63,7 @@ func (h *History) explainContainments() {
 	for i := range h.lines {
 		l := &h.lines[i]
 		if l.Type == entry.TypeCreated && len(l.about.Corrections) > 0 && runs[l.about.Corrections[0]] != "" {
-			l.Text += " (that end is provisional: it stays in force until " + runs[l.about.Corrections[0]] + " is decided)"
+			l.Text += " (this expiry is provisional, because the correction stays active until playbook run " + runs[l.about.Corrections[0]] + " is decided)"
 		}
 	}
 }

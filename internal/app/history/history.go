@@ -55,7 +55,7 @@ func Read(ctx context.Context, file io.ReadSeeker, v note.Verifier, o ledger.Ver
 		return nil, err
 	}
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return nil, fmt.Errorf("read the export a second time: %w", err)
+		return nil, fmt.Errorf("cannot rewind the audit log export to read it again; use a regular file: %w", err)
 	}
 	h := &History{state: state.New()}
 	o.Each = h.add
@@ -104,7 +104,7 @@ func (h *History) add(e ledger.Entry) error {
 	h.Last = e.At
 	s := h.state
 	if _, err := s.Fold(e); err != nil {
-		return fmt.Errorf("the export is sound, but this release cannot read entry %d (%s), which a later one may have written: %w", e.Seq, e.Type, err)
+		return fmt.Errorf("the export passed verification, but this release of Andon cannot read entry %d (%s); try a newer release: %w", e.Seq, e.Type, err)
 	}
 	about, err := state.About(e)
 	if err != nil {

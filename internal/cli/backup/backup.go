@@ -18,7 +18,7 @@ import (
 // owned explains a permission error: the data folder belongs to the user that Andon runs as.
 func (c *command) owned(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
-		c.Report(term.WithHint(err, "run it as the user that Andon runs as"))
+		c.Report(term.WithHint(err, "Run this command as the system user that runs Andon."))
 		return term.Exits(term.ExitRefused, "refused")
 	}
 	return err
@@ -29,9 +29,13 @@ func (c *command) backupCmd() *cobra.Command {
 	var replace bool
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Back up the whole installation to one file, while Andon runs", Args: term.Exactly(1),
-		Long: `Back up the whole data folder to one file: a consistent copy of the ledger, keys, the certificate authority, lists, evidence,
-incident attachments, people, and the folders of gateways on this machine. The command then reads the file again and verifies
-it. The file contains private keys and only you can read it: protect it like a private key.`,
+		Long: `Back up the data folder to one tar file, and verify that file. The backup has a consistent copy of
+the audit log, signing keys, the certificate authority, lists, evidence, attachments, operator
+accounts, and the data of gateways on this machine. It does not include andon.yaml, other files
+outside the data folder, or keys in an SSH agent or hardware token.
+
+FILE must be outside the data folder. It contains private keys, so it gets mode 0600. Back up at
+least daily, and immediately after you rotate a signing key or the certificate authority.`,
 		Example: `  andon backups create /backups/andon-$(date +%F).tar`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conf, err := c.Installation(file, data)
@@ -41,7 +45,7 @@ it. The file contains private keys and only you can read it: protect it like a p
 			b := &backupWriter{dir: conf.Data, progress: c.sign("backup")}
 			m, err := b.write(cmd.Context(), args[0], replace)
 			if errors.Is(err, fs.ErrExist) {
-				return term.WithHint(fmt.Errorf("%s already exists", args[0]), "--replace overwrites it")
+				return term.WithHint(fmt.Errorf("the backup file %s already exists", args[0]), "Choose another file name, or add --replace to overwrite the file.")
 			}
 			if err != nil {
 				return c.owned(err)
@@ -49,8 +53,8 @@ it. The file contains private keys and only you can read it: protect it like a p
 			if c.Output == "json" {
 				return c.JSON(m)
 			}
-			c.Printf("%s: %s of %s, %s, verified\n", args[0], term.Plural(int64(m.Files), "file"), conf.Data, term.Size(m.Bytes))
-			c.Printf("it contains private keys: keep it where only you can read it\n")
+			c.Printf("Created and verified the backup %s, with %s from %s (%s).\n", args[0], term.Plural(int64(m.Files), "file"), conf.Data, term.Size(m.Bytes))
+			c.Printf("warning: The backup contains private keys. Store it where only you can read it.\n")
 			return nil
 		},
 	}
@@ -67,13 +71,16 @@ func (c *command) restoreBackupCmd() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
 		Use: "restore-backup FILE", Short: "Restore a backup into an empty data folder", Args: term.Exactly(1),
-		Long: `Verify a file from andon backups create and restore it into the data folder, which must be empty or missing. Then start Andon as usual.
-Gateways keep enforcing orders that are newer than the backup and send them to the control plane. andon status lists these
-recovered corrections; keep each with andon backups adopt or end it with andon backups drop.
+		Long: `Verify a backup and restore it into the data folder, which must be empty or missing. Stop the
+control plane and move the old data folder away first. Afterward, start Andon as usual.
 
-Gateways on this machine keep their last orders in the data folder. To save orders newer than the backup, restore-backup copies
-the folders of these gateways from the old data folder: the one that --gateways names, or else the folders next to the new one
-whose names begin with its name (andon-data.old, …), and folders in them. For each gateway it uses the newest orders.`,
+Gateways keep enforcing corrections that are newer than the backup, and send them to the control
+plane. "andon status" lists these recovered corrections. Keep each with "andon backups adopt", or
+lift it with "andon backups drop". Notices stay paused until you run "andon notices resume".
+
+Gateways on this machine store their policy in the data folder, so this command copies each one's
+newest policy from the old folder. It searches the neighboring folders whose names start with the
+data folder's name, such as andon-data.old, and their subfolders. To look elsewhere, use --gateways.`,
 		Example: `  andon backups restore /backups/andon-2030-01-31.tar --data andon-data
   andon backups restore /backups/andon-2030-01-31.tar --gateways /mnt/old-disk/andon-data`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -94,10 +101,10 @@ whose names begin with its name (andon-data.old, …), and folders in them. For 
 			}
 			erasures := conf.ErasuresFile()
 			if _, err := os.Stat(erasures); err != nil && !yes && len(old.taken) == 0 { // gateways keep a list of erasures, too
-				c.Printf("data that was erased after %s may come back, since the list of erasures, %s, is missing.\nGateways keep this list, too, and send it when they connect. If you have no gateways on other machines, erase the data again yourself.\n",
+				c.Printf("warning: Restoring this backup may bring back data that was erased after %s, because the erasure record %s is missing.\nGateways on other machines send their copy of that record when they connect. If you have none, erase the data again yourself.\n",
 					m.TakenAt.UTC().Format(time.RFC3339), erasures)
-				if !c.Interactive || !c.Confirm("Go on?") {
-					return errors.New("nothing was restored; --yes skips the question")
+				if !c.Interactive || !c.Confirm("Restore the backup anyway?") {
+					return errors.New("the backup was not restored, because you did not confirm; add --yes to restore it without confirmation")
 				}
 			}
 			if err := unpack(cmd.Context(), args[0], conf.Data, m, &old, c.Now(), c.sign("restore")); err != nil {
@@ -111,35 +118,35 @@ whose names begin with its name (andon-data.old, …), and folders in them. For 
 				return c.JSON(m)
 			}
 			at := m.TakenAt.UTC().Format(time.RFC3339)
-			c.Printf("%s: restored as of %s\n", conf.Data, at)
+			c.Printf("Restored the data folder %s from the backup taken at %s.\n", conf.Data, at)
 			if len(old.taken) > 0 {
-				c.Printf("restored the newest orders of %s\n", old.sources())
+				c.Printf("Copied the newest gateway policies: %s.\n", old.sources())
 			}
 			if len(old.passed) > 0 {
-				c.Printf("orders in %s are older and were not used\n", strings.Join(old.passed, ", "))
+				c.Printf("Skipped the gateway policies in %s, because newer ones were found.\n", strings.Join(old.passed, ", "))
 			}
 			if len(old.others) > 0 {
-				c.Printf("%s belongs to another installation and was skipped; to use its orders, name it with --gateways\n", strings.Join(old.others, ", "))
+				c.Printf("Skipped the data of another Andon installation in %s. To use its gateway policies anyway, pass the folder with --gateways.\n", strings.Join(old.others, ", "))
 			}
 			if len(old.taken) == 0 {
-				c.Printf("no gateway folder on this machine is newer than the backup. Corrections made after %s are missing, and keys revoked after it work again, unless gateways on other machines have these orders.\n", at)
+				c.Printf("warning: No gateway data on this machine is newer than the backup. Corrections made after %s are missing, and API keys revoked since then work again, unless gateways on other machines have those changes.\n", at)
 				which := "If you still have the old data folder"
 				if searched := earlier(conf.Data); gateways == "" && len(searched) > 0 {
-					which = "Already searched: " + strings.Join(searched, ", ") + ". If the old data folder is another one"
+					which = "Andon searched " + strings.Join(searched, ", ") + ". If the old data folder is somewhere else"
 				}
-				c.Printf("%s, and a gateway ran with it, empty %s and run this again with --gateways OLD-FOLDER.\n", which, conf.Data)
+				c.Printf("%s and a gateway used it, empty %s and restore the backup again with --gateways OLD-FOLDER.\n", which, conf.Data)
 			}
 			if os.Geteuid() == 0 {
-				c.Printf("the files belong to root; if Andon runs as another user: chown -R USER: %s\n", conf.Data)
+				c.Printf("warning: The restored files belong to root. If Andon runs as another user, change their owner: chown -R USER: %s\n", conf.Data)
 			}
-			c.Printf("next: start Andon, then review the corrections that gateways recovered: andon status\n")
+			c.Printf("Start Andon, and then review the corrections that it recovers from gateways.\nnext: andon status\n")
 			return nil
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&file, "config", "", "configuration `file` that names the data folder (default: ./andon.yaml if it exists, ANDON_CONFIG)")
 	f.StringVar(&data, "data", "", term.DataHelp)
-	f.StringVar(&gateways, "gateways", "", "old data `folder` with newer orders of gateways (default: all folders next to DATA whose names begin with its name)")
+	f.StringVar(&gateways, "gateways", "", "old data `folder` with gateway policies newer than the backup (default: neighboring folders, such as andon-data.old)")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	term.MustNotBeEmpty(cmd, "config", "data", "gateways")
 	return cmd
@@ -160,7 +167,7 @@ func emptyFolder(dir string) error {
 	if err := stopped(dir); err != nil {
 		return err
 	}
-	return term.WithHint(fmt.Errorf("%s is not empty: a backup is restored into an empty folder only", dir), "move it away first: mv "+filepath.Clean(dir)+" "+movedAside(dir))
+	return term.WithHint(fmt.Errorf("cannot restore the backup, because the data folder %s is not empty", dir), "Move the folder away first: mv "+filepath.Clean(dir)+" "+movedAside(dir))
 }
 
 // sign returns a function that prints progress to stderr: first after two seconds, then every two

@@ -147,7 +147,7 @@ func newestGateways(data, named string, m *backupInfo) (old oldGateways, err err
 	for _, dir := range dirs {
 		gateways, err := gatewaysIn(dir, since)
 		if err != nil {
-			return old, fmt.Errorf("read the folders of gateways: %w", err)
+			return old, fmt.Errorf("cannot read the gateway data in the old data folder: %w", err)
 		}
 		if len(gateways) == 0 {
 			continue
@@ -164,7 +164,7 @@ func newestGateways(data, named string, m *backupInfo) (old oldGateways, err err
 		}
 	}
 	if named != "" && len(found) == 0 {
-		return old, term.Usagef("--gateways names the old data folder, which has a subfolder gateway", "%s has no folders of gateways", named)
+		return old, term.Usagef("Set --gateways to the old data folder, which has a subfolder named gateway.", "The --gateways folder %s contains no gateway data.", named)
 	}
 	for _, g := range newest {
 		old.taken = append(old.taken, g)
@@ -227,7 +227,7 @@ func (o *oldGateways) take(data string) error {
 			return unpackFile(filepath.Join(to, rel), info.Mode().Perm(), f)
 		})
 		if err != nil {
-			return fmt.Errorf("take the folder of gateway %s from %s: %w", g.name, g.data, err)
+			return fmt.Errorf("cannot copy the data of gateway %s from %s: %w", g.name, g.data, err)
 		}
 	}
 	o.taken = kept
@@ -251,7 +251,7 @@ func movedAside(data string) string {
 // stopped returns an error if a control plane is using the data folder.
 func stopped(data string) error {
 	if err := ledger.Free(config.LayoutOf(data).Ledger()); errors.Is(err, ledger.ErrInUse) {
-		return fmt.Errorf("%s is in use: stop Andon first", data)
+		return fmt.Errorf("the data folder %s is in use; stop Andon before you restore a backup", data)
 	}
 	return nil
 }

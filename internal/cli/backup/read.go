@@ -31,12 +31,12 @@ func readBackupHead(file string) (m backupInfo, err error) {
 	begins := make([]byte, 512)
 	n, _ := io.ReadFull(f, begins)
 	if _, err := f.Seek(0, io.SeekStart); err != nil {
-		return m, fmt.Errorf("read %s: %w", file, err)
+		return m, fmt.Errorf("cannot read the backup %s: %w", file, err)
 	}
 	t := tar.NewReader(f)
 	h, err := t.Next()
 	if err == nil && h.Name != backupHead {
-		err = fmt.Errorf("it begins with %.80q", h.Name)
+		err = fmt.Errorf("the archive starts with %.80q instead of andon-backup.json", h.Name)
 	}
 	var data []byte
 	if err == nil {
@@ -50,17 +50,17 @@ func readBackupHead(file string) (m backupInfo, err error) {
 	}
 	switch {
 	case n == 0:
-		return m, term.Incomplete(file, "it is empty", "copy it again from its source, or take another backup")
+		return m, term.Incomplete(file, "the file is empty", "Copy the backup again from its source, or create a new backup.")
 	case bytes.HasPrefix(begins, []byte("\x1f\x8b")):
-		return m, fmt.Errorf("%s is compressed with gzip, and a backup is a plain tar file: unpack it first, with gunzip", file)
+		return m, fmt.Errorf("the backup %s is compressed with gzip; decompress it with gunzip first", file)
 	case errors.Is(err, errCutShort), term.EndsEarly(err) && bytes.Contains(begins[:n], []byte(backupHead)):
-		return m, term.Incomplete(file, "it is cut off", "copy it again from its source, or take another backup")
+		return m, term.Incomplete(file, "the file is truncated", "Copy the backup again from its source, or create a new backup.")
 	case term.EndsEarly(err), errors.Is(err, tar.ErrHeader):
-		return m, fmt.Errorf("%s is not a backup from andon backups create", file)
+		return m, fmt.Errorf("the file %s is not a backup; use a tar file that \"andon backups create\" wrote", file)
 	case err != nil:
-		return m, fmt.Errorf("%s is not a backup from andon backups create: %w", file, err)
+		return m, fmt.Errorf("the file %s is not a backup that \"andon backups create\" wrote: %w", file, err)
 	case m.Format != 1:
-		return m, fmt.Errorf("%s has the unknown format %d: use the version of Andon that wrote it, or a newer one", file, m.Format)
+		return m, fmt.Errorf("the backup %s has the unknown format %d; restore it with the version of Andon that wrote it, or a newer one", file, m.Format)
 	}
 	return m, nil
 }
@@ -75,7 +75,7 @@ func firstKeys(t *tar.Reader) (map[string][]byte, error) {
 			return nil, errCutShort
 		}
 		if err != nil {
-			return nil, fmt.Errorf("it is damaged: %w", err)
+			return nil, fmt.Errorf("the backup archive is damaged: %w", err)
 		}
 		name := strings.TrimPrefix(h.Name, backupData)
 		if name != l.OrderKey() && name != l.LedgerKey() && h.Name != backupSums {
@@ -109,7 +109,7 @@ func unpack(ctx context.Context, file, dir string, m backupInfo, old *oldGateway
 		return unpackFile(name, fs.FileMode(h.Mode).Perm(), r)
 	})
 	if err != nil {
-		return fmt.Errorf("restore %s: %w", file, err)
+		return fmt.Errorf("cannot restore the backup %s: %w", file, err)
 	}
 	if err := old.take(tmp); err != nil {
 		return err

@@ -16,7 +16,7 @@ import (
 // existing folder outside of the data folder.
 func backupTarget(data, file string) error {
 	if info, err := os.Stat(file); err == nil && info.IsDir() {
-		return term.Usagef(words.Command("backups", "create", filepath.Join(file, "andon.tar")), "%s is a folder: name a file in it", file)
+		return term.Usagef(words.Command("backups", "create", filepath.Join(file, "andon.tar")), "%s is a folder. Add a file name for the backup.", file)
 	}
 	dir := filepath.Dir(file)
 	real, err := filepath.EvalSymlinks(dir)
@@ -24,7 +24,7 @@ func backupTarget(data, file string) error {
 		real, err = filepath.Abs(real)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		return term.WithHint(fmt.Errorf("the folder %s does not exist", dir), "mkdir -p "+dir)
+		return term.WithHint(fmt.Errorf("cannot write the backup, because the folder %s does not exist", dir), "Create the folder first: mkdir -p "+dir)
 	}
 	if err != nil {
 		return unwritable(dir, err)
@@ -35,7 +35,7 @@ func backupTarget(data, file string) error {
 	}
 	for ; ; real = filepath.Dir(real) {
 		if info, err := os.Stat(real); err == nil && os.SameFile(info, own) {
-			return term.Usagef("use a file outside of it, preferably on another disk", "%s is in the data folder %s, which is being backed up", file, data)
+			return term.Usagef("Choose a file outside the data folder, preferably on another disk.", "The backup cannot be written to %s, because that is in the data folder %s, which is being backed up.", file, data)
 		}
 		if real == filepath.Dir(real) {
 			return nil
@@ -47,7 +47,7 @@ func backupTarget(data, file string) error {
 // does not suggest to run the command as the user that Andon runs as.
 func unwritable(dir string, err error) error {
 	if errors.Is(err, fs.ErrPermission) {
-		return term.WithHint(fmt.Errorf("no permission to write into %s", dir), "name a file in a folder that the user of this command can write to, outside of the data folder")
+		return term.WithHint(fmt.Errorf("you do not have permission to write the backup to %s", dir), "Choose a folder that you can write to, outside the data folder.")
 	}
 	return err
 }
@@ -55,7 +55,7 @@ func unwritable(dir string, err error) error {
 // noLedger returns the error for a folder without a ledger. It suggests a data folder directly in
 // it: the first by name, so that data comes before data.old.
 func noLedger(dir, file string, err error) error {
-	err = fmt.Errorf("%s has no ledger: --data names the data folder of the control plane: %w", dir, err)
+	err = fmt.Errorf("cannot back up %s, because it contains no audit log; set --data to the control plane's data folder: %w", dir, err)
 	entries, _ := os.ReadDir(dir) // without them there is no suggestion
 	for _, e := range entries {
 		below := filepath.Join(dir, e.Name())

@@ -77,7 +77,7 @@ type backupWriter struct {
 func (b *backupWriter) write(ctx context.Context, file string, replace bool) (m backupInfo, err error) {
 	l := config.LayoutOf(b.dir)
 	if _, err := os.Stat(l.Ledger()); errors.Is(err, fs.ErrPermission) {
-		return m, fmt.Errorf("read the data folder: %w", err)
+		return m, fmt.Errorf("cannot read the data folder: %w", err)
 	} else if err != nil {
 		return m, noLedger(b.dir, file, err)
 	}
@@ -105,10 +105,10 @@ func (b *backupWriter) write(ctx context.Context, file string, replace bool) (m 
 		err = b.finish()
 	}
 	if err = errors.Join(err, tmp.Sync(), tmp.Close()); err != nil {
-		return m, fmt.Errorf("write backup: %w", err)
+		return m, fmt.Errorf("cannot write the backup: %w", err)
 	}
 	if err := walkBackup(ctx, tmp.Name(), b.progress, func(*tar.Header, io.Reader) error { return nil }); err != nil {
-		return m, fmt.Errorf("verify backup: %w", err)
+		return m, fmt.Errorf("the new backup failed verification and was discarded: %w", err)
 	}
 	if err := os.Rename(tmp.Name(), file); err != nil {
 		return m, unwritable(filepath.Dir(file), err)
@@ -144,7 +144,7 @@ func (b *backupWriter) fill(ctx context.Context, l config.Layout, scratch string
 			return nil
 		}
 		if try == backupTries {
-			return fmt.Errorf("%s was deleted during the backup, %d times in a row: try again when lists change less often", missing[0], try)
+			return fmt.Errorf("files such as %s were deleted during %d backup attempts in a row; try again when caller lists change less often", missing[0], try)
 		}
 	}
 }
@@ -236,7 +236,7 @@ func (b *backupWriter) put(name string, mode fs.FileMode, size int64, r io.Reade
 	sum := sha256.New()
 	n, err := io.Copy(io.MultiWriter(b.out, sum, meter{b, name}), r)
 	if err == nil && n != size {
-		err = fmt.Errorf("%s was truncated while it was read: try again", name)
+		err = fmt.Errorf("the file %s was truncated during the backup; try again", name)
 	}
 	b.sums[name] = hex.EncodeToString(sum.Sum(nil))
 	return err
@@ -266,7 +266,7 @@ func (b *backupWriter) finish() error {
 }
 
 // errCutShort is returned for a truncated backup.
-var errCutShort = errors.New("it is incomplete: it is cut off")
+var errCutShort = errors.New("the backup file is incomplete; copy it again, or use another backup")
 
 // walkBackup reads a backup and calls f for each file of the data folder. At the end it verifies
 // the checksums of all files.
@@ -286,7 +286,7 @@ func walkBackup(ctx context.Context, file string, progress func(int64, string), 
 			return errCutShort
 		}
 		if err != nil {
-			return fmt.Errorf("it is not a backup, or it is damaged: %w", err)
+			return fmt.Errorf("the file is damaged or is not a backup: %w", err)
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -296,7 +296,7 @@ func walkBackup(ctx context.Context, file string, progress func(int64, string), 
 		}
 		rest, inData := strings.CutPrefix(h.Name, backupData)
 		if h.Typeflag != tar.TypeReg || h.Name != backupHead && (!inData || !filepath.IsLocal(filepath.FromSlash(rest)) || path.Clean(rest) != rest) {
-			return fmt.Errorf("unexpected file %.80q in the backup", h.Name)
+			return fmt.Errorf("the backup contains the unexpected file %.80q; use another backup", h.Name)
 		}
 		sum := sha256.New()
 		r := &summed{io.TeeReader(t, sum), sum}
@@ -336,12 +336,12 @@ func compareSums(r io.Reader, got map[string]string) error {
 	for line := range strings.Lines(string(text)) {
 		sum, name, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "  ")
 		if got[name] != sum {
-			return fmt.Errorf("the checksum of %s is wrong: the backup is damaged", name)
+			return fmt.Errorf("the backup is damaged, because %s does not match its checksum; use another backup", name)
 		}
 		n++
 	}
 	if n != len(got) {
-		return fmt.Errorf("it has %d files but checksums of %d: the backup is damaged", len(got), n)
+		return fmt.Errorf("the backup is damaged, because it has %d files but %d checksums; use another backup", len(got), n)
 	}
 	return nil
 }

@@ -24,7 +24,13 @@ import (
 func (c *command) emergencySendCmd() *cobra.Command {
 	var to []string
 	cmd := &cobra.Command{
-		Use: "send ORDER --to http://GATEWAY_ADMIN[,…]", Short: "Send a signed order directly to gateways",
+		Use: "send ORDER --to http://GATEWAY_ADMIN[,…]", Short: "Send a signed emergency order directly to gateways",
+		Long: `Apply an emergency order without the control plane. ORDER is a file from "andon emergency sign", or
+- for stdin. Gateways keep enforcing the order after a restart. You can lift it once the control
+plane is back and has recorded it in the audit log. A lifted order cannot be used again.
+
+If you cannot reach a gateway's admin address, copy the file to gateway/NAME/drop/stop.json in its
+data folder. Within two seconds, the gateway renames it to stop.json.obeyed or stop.json.refused.`,
 		Example: "  andon emergency send order.json --to http://10.0.0.5:8081,http://10.0.0.6:8081",
 		Args:    term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -41,14 +47,14 @@ func (c *command) emergencySendCmd() *cobra.Command {
 					return err
 				}
 				if d.Admin == "" {
-					return term.Usagef("--to http://127.0.0.1:8081", "--to is required: the gateways")
+					return term.Usagef("For example, add --to http://127.0.0.1:8081.", "--to is required. Pass the admin address of each gateway that should enforce the emergency order.")
 				}
 				to = []string{d.Admin}
 			}
 			return c.emergencySend(cmd.Context(), data, to)
 		},
 	}
-	cmd.Flags().StringSliceVar(&to, "to", nil, "addresses of the gateways' admin listeners")
+	cmd.Flags().StringSliceVar(&to, "to", nil, "admin addresses of the gateways, separated by commas")
 	return cmd
 }
 
@@ -60,10 +66,10 @@ func isEmergency(name string, data []byte) error {
 	}
 	err := json.Unmarshal(data, &envelope)
 	if term.EndsEarly(err) {
-		return term.Usagef("copy it again, or sign it again: andon emergency sign --help", "%s is incomplete: it is cut off", name)
+		return term.Usagef("Copy the file again, or sign a new emergency order: andon emergency sign --help", "The emergency order file %s is incomplete.", name)
 	}
 	if err != nil || envelope.Type != order.TypeEmergency {
-		return term.Usagef("to sign one: andon emergency sign --help", "%s is not a signed emergency order", name)
+		return term.Usagef("To learn how to sign an emergency order, run: andon emergency sign --help", "The file %s is not a signed emergency order.", name)
 	}
 	return nil
 }
@@ -113,13 +119,13 @@ func (c *command) emergencySend(ctx context.Context, data []byte, to []string) e
 			return err
 		}
 	} else if i := slices.IndexFunc(results, func(r sendResult) bool { return len(r.Corrections) > 0 }); i >= 0 {
-		c.Printf("to undo it, once it is in the ledger: andon lift %s\n", strings.Join(results[i].Corrections, " "))
+		c.Printf("You can lift the emergency order after the control plane has recorded it.\nundo: andon lift %s\n", strings.Join(results[i].Corrections, " "))
 	}
 	if err := c.reportNotAccepted(results); err != nil {
 		return err
 	}
 	if names := unknownToAll(results); len(names) > 0 {
-		return term.Exits(term.ExitFailed, "no gateway serves a model named "+term.Either(names)+", so the order has no effect for that name. For any other name it is in force")
+		return term.Exits(term.ExitFailed, "no gateway serves a model named "+term.Either(names)+", so the emergency order has no effect on that name; any other models in the order are restricted")
 	}
 	return nil
 }
@@ -138,22 +144,22 @@ func unknownToAll(results []sendResult) (names []string) {
 func (c *command) printSendResult(r *sendResult) {
 	switch {
 	case r.Error != "" && r.status == 0:
-		c.Printf("%s  NOT REACHED  %s\n", r.Gateway, r.Error)
+		c.Printf("Could not reach the gateway at %s: %s\n", r.Gateway, r.Error)
 	case r.Error != "":
-		c.Printf("%s  refused  %s\n", r.Gateway, r.Error)
+		c.Printf("The gateway at %s refused the emergency order: %s\n", r.Gateway, r.Error)
 	default:
-		c.Printf("%s  enforcing  %s  cut %d  after %s\n", r.Gateway, r.ID, r.Cut, term.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
+		c.Printf("The gateway at %s is enforcing emergency order %s. It ended %s and responded in %s.\n", r.Gateway, r.ID, term.Plural(r.Cut, "running request"), term.Span(time.Duration(r.TookMS*float64(time.Millisecond))))
 		if len(r.Unknown) > 0 {
-			c.Printf("  NO EFFECT for the name %s: this gateway has no model, version or alias of that name\n", strings.Join(r.Unknown, ", "))
+			c.Printf("  warning: The emergency order has NO EFFECT on %s, because this gateway has no such model, version or alias. Check the spelling.\n", strings.Join(r.Unknown, ", "))
 		}
 		for _, i := range r.Instead {
-			c.Printf("  callers of %s get %s instead%s; an order signed with --fallback none refuses them\n", i.Model, i.By, term.UnlessRefused)
+			c.Printf("  Requests for %s go to the fallback model %s%s. To refuse them instead, sign an emergency order with --fallback none.\n", i.Model, i.By, term.UnlessRefused)
 		}
 		for _, w := range r.Warnings {
 			c.Printf("  warning: %s\n", w)
 		}
 		if !r.Kept {
-			c.Printf("  NOT saved on its disk: it is lost at a restart; send it again\n")
+			c.Printf("  warning: The gateway could not save the emergency order to disk, and will lose it at a restart. Send the order again.\n")
 		}
 	}
 }
@@ -177,20 +183,20 @@ func (c *command) reportNotAccepted(results []sendResult) error {
 		return nil
 	}
 	if c.Output != "json" {
-		next := "send it again, or copy it there as DATA/gateway/NAME/drop/stop.json"
+		next := "Send the order again, or copy the file to gateway/NAME/drop/stop.json in each gateway's data folder."
 		switch failed {
 		case adopted:
-			next = "the order is already in the ledger and is managed there: andon status. To apply it again after a lift, sign a new order"
+			next = "The control plane has already recorded this order, so it cannot be used again. Sign a new order, or check whether this one is still active: andon status"
 		case untrusted:
-			next = "sign it with a key that is in their gateway.emergency_trust"
+			next = "Sign the order with a key that is listed in the gateways' gateway.emergency_trust setting."
 		}
-		c.Printf("%d of %d gateways did NOT accept the order; %s\n", failed, len(results), next)
+		c.Printf("%d of %d gateways did NOT accept the emergency order. %s\n", failed, len(results), next)
 	}
 	code := term.ExitFailed
 	if untrusted == failed {
 		code = term.ExitRefused // they do not trust the key
 	}
-	return term.Exits(code, fmt.Sprintf("%d of %d gateways did not accept the order", failed, len(results)))
+	return term.Exits(code, fmt.Sprintf("%d of %d gateways did not accept the emergency order", failed, len(results)))
 }
 
 func post(ctx context.Context, h *http.Client, data []byte, addr string) sendResult {
@@ -227,7 +233,7 @@ func post(ctx context.Context, h *http.Client, data []byte, addr string) sendRes
 		r.Gateway, r.TookMS = at, took
 	}
 	if err != nil {
-		r.Error = "the answer could not be read: " + err.Error()
+		r.Error = "cannot read the gateway's response: " + err.Error()
 	}
 	return r
 }
@@ -245,7 +251,7 @@ func readInput(name string, stdin io.Reader) ([]byte, error) {
 		data, err = textfile.Decode(data)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read order: %w", err)
+		return nil, fmt.Errorf("cannot read the input file for the emergency order: %w", err)
 	}
 	return data, nil
 }

@@ -19,7 +19,7 @@ import (
 )
 
 func (c *command) emergencyCmd() *cobra.Command {
-	return term.Group("emergency", "Send signed orders directly to gateways, without the control plane",
+	return term.Group("emergency", "Restrict traffic at the gateways when the control plane is down",
 		c.emergencyKeygenCmd(), c.emergencySignCmd(), c.emergencySendCmd())
 }
 
@@ -27,12 +27,15 @@ func (c *command) emergencyKeygenCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
 		Use: "keygen -f FILE", Short: "Create a key that signs emergency orders", Args: cobra.NoArgs,
+		Long: `Create the signing key that lets you restrict traffic while the control plane is down. Store it
+where on-call staff can reach it without Andon. Add the public key to gateway.emergency_trust on the
+control plane and on every gateway. Gateways that use a join token get it from the control plane.`,
 		RunE: func(*cobra.Command, []string) error {
 			if file == "" {
-				return term.Usagef("-f emergency.key", "-f is required: the file for the private key")
+				return term.Usagef("andon emergency keygen -f emergency.key", "-f is required. Name the file in which to save the new private key.")
 			}
 			if _, err := os.Lstat(file); err == nil {
-				return fmt.Errorf("%s exists already; a key is never overwritten", file)
+				return fmt.Errorf("the file %s already exists, and Andon never overwrites a key; choose another file name", file)
 			}
 			s, err := order.LoadOrCreate(file)
 			if err != nil {
@@ -41,9 +44,9 @@ func (c *command) emergencyKeygenCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(map[string]string{"file": file, "id": s.Public().ID(), "public": s.Public().String()})
 			}
-			c.Printf("private key: %s (do not keep it on the machines that it can stop)\n", file)
-			c.Printf("public key:  %s\n", s.Public())
-			c.Printf("in andon.yaml:\n  gateway:\n    emergency_trust: [%q]\n", s.Public().String())
+			c.Printf("Saved the private key to %s. Do not keep it on the machines that it can stop.\n", file)
+			c.Printf("Public key: %s\n", s.Public())
+			c.Printf("To trust the key, add this to andon.yaml on every gateway and on the control plane:\n  gateway:\n    emergency_trust: [%q]\n", s.Public().String())
 			return nil
 		},
 	}
@@ -65,10 +68,14 @@ func (c *command) emergencySignCmd() *cobra.Command {
 	var e emergencyFlags
 	cmd := &cobra.Command{
 		Use:   "sign --key FILE --stop L3 --model NAME --reason TEXT -f ORDER",
-		Short: "Write a signed emergency order; needs only the key",
-		Long: `Write a signed emergency order. This needs only the key: no control plane and no
-network. An emergency order can only tighten. Gateways accept it for the time of --valid.
-Its correction stays in force for the time of --for, or until it is lifted.`,
+		Short: "Sign an emergency order that restricts traffic, while offline",
+		Long: `Sign an emergency order, which is a file that makes gateways apply a correction without the control
+plane. You need only the signing key. An emergency order can add a restriction, but cannot lift one.
+
+Choose one action: --stop, --block, --disable, --kind with --params, or --correction. Name API keys
+with --key-id. The scope cannot contain pseudonyms or agent sessions. Deliver the file with
+"andon emergency send" before --valid runs out. The correction then stays active until --for runs
+out or you lift it.`,
 		Example: `  andon emergency sign --key emergency.key --stop L3 --model sim-large --reason "out of control" -f order.json
   andon emergency sign --key emergency.key --kind access --params '{"mode":"block"}' --org acme --reason "stolen key" -f order.json`,
 		Args: cobra.NoArgs,
@@ -76,30 +83,30 @@ Its correction stays in force for the time of --for, or until it is lifted.`,
 	}
 	e.scope.Add(cmd, "key-id") // --key is the key that signs
 	f := cmd.Flags()
-	f.StringVar(&e.key, "key", "", "file of the private key (required)")
-	f.StringVar(&e.by, "by", "", "who signs; recorded in the ledger (default: the id of the key)")
-	f.StringVar(&e.valid, "valid", "1h", "how long gateways accept the order, at most 30d")
-	f.StringVarP(&e.file, "file", "f", "", "where to write the order (default: stdout)")
-	f.StringVar(&e.stop, "stop", "", "level, L1 to L4")
-	f.StringVar(&e.drain, "drain", "", "with --stop L2: how long running requests may continue")
-	f.BoolVar(&e.block, "block", false, "block what the scope names")
-	f.StringSliceVar(&e.disable, "disable", nil, "features to switch off: tools, streaming")
-	f.StringVar(&e.kind, "kind", "", "kind of correction, with --params")
-	f.StringVar(&e.params, "params", "", "parameters of --kind, as JSON")
-	f.StringVar(&e.from, "correction", "", "file with a complete correction as JSON, - for stdin")
+	f.StringVar(&e.key, "key", "", "file with the private signing key (required)")
+	f.StringVar(&e.by, "by", "", "signer's name for the audit log (default: the ID of the signing key)")
+	f.StringVar(&e.valid, "valid", "1h", "how long gateways accept the signed file, at most 30d")
+	f.StringVarP(&e.file, "file", "f", "", "file to write the emergency order to (default: stdout)")
+	f.StringVar(&e.stop, "stop", "", "stop the model at this level, from L1 to L4")
+	f.StringVar(&e.drain, "drain", "", "how long running requests may continue after --stop L2")
+	f.BoolVar(&e.block, "block", false, "block the callers that the scope flags select")
+	f.StringSliceVar(&e.disable, "disable", nil, "features to disable, such as tools or streaming")
+	f.StringVar(&e.kind, "kind", "", "kind of correction to apply, such as access; use with --params")
+	f.StringVar(&e.params, "params", "", "parameters for the --kind correction, as a JSON object")
+	f.StringVar(&e.from, "correction", "", "JSON file with a complete correction, or - for stdin")
 	_ = cobra.MarkFlagFilename(f, "correction", "json") // it cannot fail: the flag exists
-	term.RequireReason(f, &e.reason, "why")
-	f.StringVar(&e.public, "public-reason", "", "why; shown to callers")
-	f.StringVar(&e.incident, "incident", "", "incident that it belongs to")
-	f.StringVar(&e.fallback, "fallback", "", "model to serve instead, or none")
-	f.StringVar(&e.lasts, "for", "", "how long the correction stays in force (default: until lifted)")
+	term.RequireReason(f, &e.reason, "reason for the emergency order, recorded in the audit log")
+	f.StringVar(&e.public, "public-reason", "", "explanation that affected callers see")
+	f.StringVar(&e.incident, "incident", "", "ID of the incident that the emergency order belongs to")
+	f.StringVar(&e.fallback, "fallback", "", "model that serves the requests instead, or none to refuse them")
+	f.StringVar(&e.lasts, "for", "", "how long the correction stays active (default: until lifted)")
 	term.MustNotBeEmpty(cmd, "for")
 	return cmd
 }
 
 func (c *command) emergencySign(e *emergencyFlags) error {
 	if e.key == "" {
-		return term.Usagef("--key emergency.key", "--key is required: the key that signs")
+		return term.Usagef("For example, add --key emergency.key.", "--key is required. Pass the file with the private key that signs emergency orders.")
 	}
 	one, err := c.emergencyCorrection(e)
 	if err != nil {
@@ -107,10 +114,10 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 	}
 	window, err := correction.ParseDuration(e.valid)
 	if err != nil {
-		return term.Usagef("--valid 1h", "--valid: %v", err)
+		return term.Usagef("Use a duration such as --valid 1h.", "--valid is not a valid duration: %v", err)
 	}
 	if _, err := os.Stat(e.key); err != nil { // LoadOrCreate would create a key that no gateway trusts
-		return fmt.Errorf("read key file: %w", err)
+		return fmt.Errorf("cannot read the emergency signing key: %w", err)
 	}
 	signer, err := order.LoadOrCreate(e.key)
 	if err != nil {
@@ -124,16 +131,16 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 		return term.Usagef("", "%v", err)
 	}
 	if one.NamesPseudonym() || one.Scope.Sessions != nil {
-		return term.Usagef("", "an emergency order cannot name a pseudonym or a session, since gateways of every release have to read it: give a user's name, a key or an org")
+		return term.Usagef("", "An emergency order cannot target a pseudonym or an agent session, because older gateways cannot read those. Use a user name, an API key ID or an organization instead.")
 	}
 	if one.ReachedMore { // Validate allows it, since the control plane overwrites it
-		return term.Usagef("", "reached_more is set by the control plane; leave it out")
+		return term.Usagef("", "Remove the field reached_more from the correction, because only the control plane can set it.")
 	}
 	// The control plane cannot adapt this order for older gateways, and a gateway refuses an order
 	// that it cannot read. So it is written in a form that every release can read.
 	for f, text := range one.Texts() {
 		if *text != "" && !f.InOrders {
-			fmt.Fprintf(c.Stderr, "warning: orders do not carry the %s, so the ledger will not have it; to keep it, write it into the reason\n", f.Label)
+			fmt.Fprintf(c.Stderr, "warning: Emergency orders cannot include the %s, so it will be missing from the audit log. To keep it, add it to the reason.\n", f.Label)
 		}
 	}
 	meant := one.Does() + ": " + one.Reaches()
@@ -158,20 +165,20 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 		return err
 	}
 	if err := os.WriteFile(e.file, append(signed, '\n'), 0o644); err != nil {
-		return fmt.Errorf("write order: %w", err)
+		return fmt.Errorf("cannot write the emergency order file: %w", err)
 	}
 	if c.Output == "json" {
 		return c.JSON(map[string]any{"id": em.ID, "file": e.file, "key": signer.Public().ID(), "not_after": em.NotAfter})
 	}
-	c.Printf("%s  %s\n", em.ID, meant)
+	c.Printf("Signed emergency order %s (%s). It has no effect until you send it.\n", em.ID, meant)
 	if beyond != nil {
-		c.Printf("warning: so that gateways of every release can read it, the order %s\n", strings.Join(beyond, ", and "))
+		c.Printf("warning: To stay compatible with older gateways, the emergency order %s.\n", strings.Join(beyond, ", and "))
 	}
 	if one.Kind == correction.Stop && one.Fallback == "" {
-		c.Printf("if a gateway has a fallback for the model, callers get the fallback; --fallback none refuses them\n")
+		c.Printf("If the stopped model has a fallback, gateways send its requests there. To refuse them instead, sign with --fallback none.\n")
 	}
-	c.Printf("signed by %s, accepted until %s\n", signer.Public().ID(), em.NotAfter.Format(time.RFC3339))
-	c.Printf("next, with --to and the admin addresses of gateways that do not run in this folder: %s\n", term.QuoteAll([]string{"emergency", "send", e.file}))
+	c.Printf("Gateways that trust signing key %s accept the emergency order until %s.\n", signer.Public().ID(), em.NotAfter.Format(time.RFC3339))
+	c.Printf("For gateways that do not run from this folder, add --to with their admin addresses.\nnext: %s\n", term.QuoteAll([]string{"emergency", "send", e.file}))
 	return nil
 }
 
@@ -210,7 +217,7 @@ func (c *command) emergencyCorrection(e *emergencyFlags) (correction.Correction,
 	kind := correction.Kind(e.kind)
 	if e.params != "" {
 		if err := json.Unmarshal([]byte(e.params), &p); err != nil {
-			return one, term.Usagef(`--params '{"level":"L3"}'`, "--params is not a JSON object: %v", err)
+			return one, term.Usagef(`For example, use --params '{"level":"L3"}'.`, "--params must be a JSON object: %v", err)
 		}
 	}
 	ways := 0
@@ -233,14 +240,14 @@ func (c *command) emergencyCorrection(e *emergencyFlags) (correction.Correction,
 		p["disable"] = e.disable
 	}
 	if ways != 1 {
-		return one, term.Usagef("--stop L3, --block, --disable tools, --kind K --params JSON or --correction FILE", "give exactly one of these, not %d", ways)
+		return one, term.Usagef("Use one of --stop L3, --block, --disable tools, --kind KIND --params JSON or --correction FILE.", "An emergency order needs exactly one action, but you specified %d.", ways)
 	}
 	scope, except, err := e.scope.Scopes()
 	if err != nil {
 		return one, err
 	}
 	if strings.TrimSpace(e.reason) == "" {
-		return one, term.Usagef(`--reason "what happened"`, "--reason is required")
+		return one, term.Usagef(`Add --reason "what happened".`, "--reason is required, so that the audit log can explain the emergency order.")
 	}
 	d := term.Draft{Params: p, NewCorrection: api.NewCorrection{Kind: kind, Scope: scope, Except: except, Reason: e.reason, PublicReason: e.public, Incident: e.incident, Fallback: e.fallback}}
 	if e.lasts != "" {
@@ -252,7 +259,7 @@ func (c *command) emergencyCorrection(e *emergencyFlags) (correction.Correction,
 	}
 	data, err := json.Marshal(d)
 	if err != nil {
-		return one, fmt.Errorf("write correction: %w", err)
+		return one, fmt.Errorf("cannot encode the correction as JSON: %w", err)
 	}
 	return parseCorrection(data)
 }
@@ -265,7 +272,7 @@ func parseCorrection(data []byte) (correction.Correction, error) {
 		return one, fieldProblem(err)
 	}
 	if order.HideSecrets(string(data)) != string(data) { // the order would contain the secret, and only the control plane knows the key's id
-		return one, term.Usagef("--key-id k-1; the ids are in: andon keys list", "the order would contain the secret of a caller's key; give the id of the key")
+		return one, term.Usagef("To find the ID for --key-id, run: andon keys list", "The emergency order would expose the secret of an API key. Use the key's ID, such as k-1, instead.")
 	}
 	one.Params.Filter = one.Params.Filter.SingleBlanks()
 	return one, nil

@@ -22,11 +22,11 @@ func (c *command) exchangeCmds() []*cobra.Command {
 			}
 			defer body.Close()
 			if _, err := io.Copy(c.Stdout, body); err != nil {
-				return fmt.Errorf("read the history (the output is incomplete): %w", err)
+				return fmt.Errorf("cannot read the rest of the correction history, so the output is incomplete; run the command again: %w", err)
 			}
 			return nil
 		},
 	}
-	cmd.Flags().Uint64Var(&from, "from", 0, "number of the first ledger entry")
+	cmd.Flags().Uint64Var(&from, "from", 0, "number of the audit log entry at which the export starts")
 	return []*cobra.Command{cmd}
 }

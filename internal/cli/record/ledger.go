@@ -21,24 +21,26 @@ import (
 )
 
 func (c *command) ledgerCmd() *cobra.Command {
-	return term.Group("ledger", "Verify, export and prove the ledger", c.ledgerVerifyCmd(), c.ledgerReadCmd(), c.ledgerProveCmd(), c.ledgerExportCmd(), c.ledgerWitnessesCmd(), c.ledgerCheckpointCmd(), c.ledgerEraseCmd())
+	return term.Group("ledger", "Read, verify and export the audit log", c.ledgerVerifyCmd(), c.ledgerReadCmd(), c.ledgerProveCmd(), c.ledgerExportCmd(), c.ledgerWitnessesCmd(), c.ledgerCheckpointCmd(), c.ledgerEraseCmd())
 }
 
 func (c *command) ledgerVerifyCmd() *cobra.Command {
 	var data, file, key string
 	var a assurance
 	cmd := &cobra.Command{
-		Use: "verify [EXPORT]", Short: "Verify the whole ledger; reports the first bad entry", Args: cobra.MaximumNArgs(1),
-		Long: `Verify the whole ledger; the first bad entry is reported. On the control plane's machine it
-reads the data folder. With --server, or where there is none, it reads the ledger from the
-control plane and checks it here; give the public key that you keep with --public-key.
+		Use: "verify [EXPORT]", Short: "Check that the audit log has not been altered", Args: cobra.MaximumNArgs(1),
+		Long: `Check that no entry of the audit log was changed or removed, and report the first bad entry.
+On the control plane's machine, this reads the data folder, even while Andon runs. With --server,
+or without a data folder, it downloads the log and checks it locally. In that case, pass your own
+copy of the public key with --public-key. Copy exported files byte for byte, or they will fail.
 
-The ledger alone cannot show that it was replaced by an older copy, or rewritten by
-someone who has its key. To detect this, give --checkpoint with a checkpoint that was kept
-on another machine: witness/checkpoint in a gateway's data folder, or the output of "andon
-ledger checkpoint". Or give the keys of gateways and external witnesses with --witness: at
-least --quorum of them must have cosigned. "andon ledger witnesses" lists the keys; keep
-the list on another machine.`,
+Signatures alone cannot reveal that someone restored an older copy of the log, or rewrote the log
+with its signing key. To detect that, compare the log with something that you stored elsewhere:
+
+  --checkpoint  A signed summary of the log at an earlier time. Use the saved output of
+                "andon ledger checkpoint", or gateway/NAME/witness/checkpoint from a gateway.
+  --witness     The public keys of the gateways and external servers that cosign the log, from
+                "andon ledger witnesses --keys". At least --quorum of them must have cosigned.`,
 		Example: `  andon ledger verify --data andon-data --checkpoint checkpoint.txt
   andon ledger verify --witness gw-1.key --witness gw-2.key --quorum 2
   andon ledger verify --export record.jsonl --public-key ledger.pub
@@ -46,12 +48,12 @@ the list on another machine.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				if a.export != "" {
-					return term.Usagef("andon ledger verify record.jsonl --public-key ledger.pub", "give one export, with or without --export")
+					return term.Usagef("andon ledger verify record.jsonl --public-key ledger.pub", "You can verify only one export at a time. Pass the file as an argument or with --export, but not both.")
 				}
 				a.export = args[0]
 			}
 			if a.export != "" && (file != "" || data != "") {
-				return term.Usagef("andon ledger verify --export record.jsonl --public-key ledger.pub", "--export cannot be used with --ledger or --data")
+				return term.Usagef("andon ledger verify --export record.jsonl --public-key ledger.pub", "You cannot combine --export with --ledger or --data, because each of them selects the audit log to verify.")
 			}
 			if a.export == "" && file == "" && c.elsewhere(data) {
 				return c.verifyThere(cmd.Context(), key, &a)
@@ -63,7 +65,7 @@ the list on another machine.`,
 				}
 				l := config.LayoutOf(dir)
 				if _, err := os.Stat(term.FirstKey(l)); err != nil && a.export != "" {
-					return term.Usagef(words.Command("ledger", "verify", "--export", a.export, "--public-key", "ledger.pub"), "--public-key is missing: give the file ledger.pub of the control plane's data folder")
+					return term.Usagef(words.Command("ledger", "verify", "--export", a.export, "--public-key", "ledger.pub"), "--public-key is required to verify an export. Use a copy of ledger.pub from the control plane's data folder.")
 				}
 				if key == "" {
 					key, a.extractKey = term.FirstKey(l), term.CurrentKey(l)
@@ -75,12 +77,12 @@ the list on another machine.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&data, "data", "", term.DataHelp)
-	f.StringVar(&file, "ledger", "", "ledger file, if it is not in the data folder")
-	f.StringVar(&key, "public-key", "", "`file` of the public key (default: that of the data folder)")
+	f.StringVar(&file, "ledger", "", "path of the audit log database, if it is not in the data folder")
+	f.StringVar(&key, "public-key", "", "`file` with the audit log's public key (default: the key in the data folder)")
 	a.addFlags(cmd)
-	f.StringVar(&a.checkpoint, "trusted", "", "the same as --checkpoint")
+	f.StringVar(&a.checkpoint, "trusted", "", "alias of --checkpoint")
 	f.Lookup("trusted").Hidden = true
-	f.StringVar(&a.export, "export", "", "verify this `file` from andon ledger export instead of a ledger")
+	f.StringVar(&a.export, "export", "", "exported audit log `file` to verify instead of the database")
 	term.MustNotRepeat(cmd, "data", "ledger", "public-key", "trusted", "export")
 	term.MustNotBeEmpty(cmd, "public-key", "trusted", "export")
 	return cmd
@@ -94,7 +96,7 @@ func (c *command) ledgerVerify(ctx context.Context, file, key string, a *assuran
 	if a.export != "" {
 		in, err := os.Open(a.export)
 		if err != nil {
-			return term.IfMissing(fmt.Errorf("read export: %w", err), whereExport)
+			return term.IfMissing(fmt.Errorf("cannot read the audit log export: %w", err), whereExport)
 		}
 		defer in.Close()
 		return c.verifyExport(ctx, in, v, a)
@@ -146,24 +148,24 @@ func (c *command) verified(r *ledger.Report, bad *ledger.Fault) error {
 	if bad != nil {
 		if c.Output != "json" {
 			if bad.Entry >= 0 {
-				c.Printf("NOT SOUND: first bad entry %d\n", bad.Entry)
+				c.Printf("NOT SOUND: The audit log failed verification. The first bad entry is %d.\n", bad.Entry)
 			} else {
-				c.Printf("NOT SOUND\n")
+				c.Printf("NOT SOUND: The audit log failed verification.\n")
 			}
 			c.Printf("  %s: %s\n", bad.Kind, bad.Detail)
 		}
 		return term.Exits(term.ExitFailed, bad.Error())
 	}
 	if c.Output != "json" {
-		c.Printf("sound: %s, signed by %s\nroot %s\n", term.Entries(r.Size), r.Key, r.Root)
+		c.Printf("sound: Verified the audit log, which has %s and is signed by %s.\nRoot hash: %s\n", term.Entries(r.Size), r.Key, r.Root)
 		if r.Personal+r.Erased > 0 {
-			c.Printf("personal values: %d match their commitments, %d were erased\n", r.Personal, r.Erased)
+			c.Printf("Personal data: %d stored values match their hashes in the audit log, and %d were erased.\n", r.Personal, r.Erased)
 		}
 		if len(r.CosignedBy) > 0 {
-			c.Printf("%s cosigned by %s\n", term.Entries(r.Cosigned), strings.Join(r.CosignedBy, ", "))
+			c.Printf("These witness servers cosigned the first %s of the audit log: %s.\n", term.Entries(r.Cosigned), strings.Join(r.CosignedBy, ", "))
 		}
 		for _, n := range r.Notes {
-			c.Printf("note: %s\n", n)
+			c.Printf("note: %s.\n", words.Capital(n))
 		}
 	}
 	return nil
@@ -172,14 +174,15 @@ func (c *command) verified(r *ledger.Report, bad *ledger.Fault) error {
 func (c *command) ledgerProveCmd() *cobra.Command {
 	var data, file string
 	cmd := &cobra.Command{
-		Use: "prove N -f OUT", Short: "Write the proof that entry N is in the ledger (C2SP tlog-proof)",
-		Long: `Write the proof that entry N is in the ledger (C2SP tlog-proof). It comes from the
-control plane, or, with --data, from the ledger of a control plane that is not running.`,
+		Use: "prove N -f OUT", Short: "Write a cryptographic proof that an entry is in the audit log",
+		Long: `Write a proof that entry N is in the audit log, so that a third party can check the entry without
+seeing the rest of the log. The proof has the C2SP tlog-proof format and comes from the control
+plane. If the control plane is not running, use --data to read its data folder instead.`,
 		Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			n, err := strconv.ParseUint(args[0], 10, 64)
 			if err != nil {
-				return term.Usagef("andon ledger prove 12 -f 12.tlog-proof", "%q is not the number of an entry", args[0])
+				return term.Usagef("andon ledger prove 12 -f 12.tlog-proof", "%q is not an audit log entry number. Use a whole number, such as 12.", args[0])
 			}
 			proof, err := c.ledgerProof(cmd.Context(), n, data)
 			if err != nil {
@@ -190,17 +193,17 @@ control plane, or, with --data, from the ledger of a control plane that is not r
 				return err
 			}
 			if err := os.WriteFile(file, proof, 0o644); err != nil {
-				return fmt.Errorf("write proof: %w", err)
+				return fmt.Errorf("cannot write the proof file: %w", err)
 			}
 			if c.Output == "json" {
 				return c.JSON(map[string]any{"entry": n, "file": file})
 			}
-			c.Printf("entry %d: %s\n", n, file)
+			c.Printf("Wrote the proof for audit log entry %d to %s.\n", n, file)
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&data, "data", "", "read this data folder offline")
-	cmd.Flags().StringVarP(&file, "file", "f", "", "where to write it (default: stdout)")
+	cmd.Flags().StringVar(&data, "data", "", "data folder to read if the control plane is not running")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "file to write the proof to (default: stdout)")
 	return cmd
 }
 
@@ -228,7 +231,7 @@ func currentSigner(l config.Layout) (note.Signer, error) {
 			return signer, err
 		}
 	}
-	return nil, errors.New("the ledger's current key is not a file in the data folder; without --data the running control plane provides the proof")
+	return nil, errors.New("cannot create the proof offline, because the audit log's signing key is not in the data folder; omit --data to ask the running control plane")
 }
 
 func offlineProof(ctx context.Context, n uint64, l config.Layout) ([]byte, error) {
@@ -237,11 +240,11 @@ func offlineProof(ctx context.Context, n uint64, l config.Layout) ([]byte, error
 		return nil, err
 	}
 	if _, err := os.Stat(l.Ledger()); err != nil { // opening would create an empty ledger
-		return nil, fmt.Errorf("open ledger: %w", err)
+		return nil, fmt.Errorf("cannot open the audit log: %w", err)
 	}
 	log, err := ledger.OpenSQLite(l.Ledger(), signer)
 	if errors.Is(err, ledger.ErrInUse) {
-		return nil, fmt.Errorf("%w; without --data the running control plane provides the proof", err)
+		return nil, fmt.Errorf("%w; omit --data to get the proof from the running control plane", err)
 	}
 	if err != nil {
 		return nil, err
@@ -254,22 +257,22 @@ func (c *command) ledgerExportCmd() *cobra.Command {
 	var data, file string
 	var personal bool
 	cmd := &cobra.Command{
-		Use: "export", Short: "Export the ledger as JSON lines, with its checkpoint at the end", Args: cobra.NoArgs,
-		Long: `Export the ledger as JSON lines, with its checkpoint at the end. The separate program
-andon-verify verifies such a file with only the public key. With --server, or without a data
-folder, the export comes from the control plane. "andon incidents export" has one incident, and
-"andon ledger read" prints an export in words.
+		Use: "export", Short: "Export the audit log as a verifiable JSON Lines file", Args: cobra.NoArgs,
+		Example: "  andon ledger export -f ledger.jsonl",
+		Long: `Export the audit log as JSON Lines, followed by a checkpoint that signs all entries. An auditor
+can check the file with the standalone program andon-verify and the public key, or print it with
+"andon ledger read". With --server, or without a data folder, the export comes from the control
+plane. To export a single incident, use "andon incidents export".
 
-Personal values (personal notes, typed notices, the texts and contacts of appeals, reports and concerns, the wording
-of legal orders, and the addresses of a plan's contacts) are stored beside the entries. They are
-exported only with --with-personal, on the control plane's machine; Andon cannot erase them from
-exported files.
+Personal data is left out unless you add --with-personal on the control plane's machine. This covers
+personal notes, text typed into notices, the text and contacts of appeals, reports and concerns, the
+wording of legal orders, and the plan's contact addresses. Andon cannot erase exported data.
 
 ` + term.ClearTextHelp,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if c.elsewhere(data) {
 				if personal {
-					return term.Usagef("--data FOLDER, on the control plane's machine", "--with-personal needs the data folder; the control plane does not send personal values")
+					return term.Usagef("Run this command on the control plane's machine, with --data FOLDER.", "--with-personal needs access to the data folder, because the control plane does not export personal data over the network.")
 				}
 				return term.SaveEntries(c.Command, file, func(w io.Writer) error { return c.Copy(cmd.Context(), "/ledger/export", w) })
 			}
@@ -284,7 +287,7 @@ exported files.
 		},
 	}
 	cmd.Flags().StringVar(&data, "data", "", term.DataHelp)
-	cmd.Flags().StringVarP(&file, "file", "f", "", "new file to write (default: stdout)")
-	cmd.Flags().BoolVar(&personal, "with-personal", false, "include personal values that are not erased")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "file to create for the export (default: stdout)")
+	cmd.Flags().BoolVar(&personal, "with-personal", false, "include personal data that has not been erased")
 	return cmd
 }

@@ -22,23 +22,27 @@ import (
 const readExample = "andon ledger read ledger.jsonl --public-key ledger.pub"
 
 // whereExport says how to get an export, for term.IfMissing.
-const whereExport = "to write an export: andon ledger export -f ledger.jsonl"
+const whereExport = "To export the audit log, run: andon ledger export -f ledger.jsonl"
 
 func (c *command) ledgerReadCmd() *cobra.Command {
 	var key, about string
 	var a assurance
 	cmd := &cobra.Command{
-		Use: "read FILE --public-key FILE", Short: "Verify an export offline, and print who did what and why", Args: term.Exactly(1),
-		Long: `Verify an export, and print its entries in words, the oldest first. It needs no control plane.
-Nothing is printed of a file that is not sound. --checkpoint, --witness and --quorum are those of
-"andon ledger verify": they detect an export that is too old or was rewritten.
+		Use: "read FILE --public-key FILE", Short: "Verify an audit log export offline and print its entries", Args: term.Exactly(1),
+		Long: `Find out who did what, and why, from an export of the audit log. This command needs no control
+plane. It prints the entries oldest first, and prints none if the file fails verification. To detect
+an outdated or rewritten export, use --checkpoint or --witness, as in "andon ledger verify".
 
---about follows a decision, correction, approval or incident back to its reasons: the signals,
-the opening of the incident, the decision, who asked and who approved, and the changes of its lists.`,
+--about takes the ID of a decision, correction, approval request, playbook run, incident, case,
+signal, review, appeal or API key. It shows the entries that explain that record: the signals, who
+decided and why, who approved, and what changed.
+
+The export of a single incident is printed as raw entries with operator IDs. It does not support
+--about, --checkpoint or --witness.`,
 		Example: "  " + readExample + "\n  " + readExample + " --about d-1\n  " + readExample + " --checkpoint checkpoint.txt",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if key == "" {
-				return term.Usagef(readExample, "--public-key is missing: give the file ledger.pub of the control plane's data folder")
+				return term.Usagef(readExample, "--public-key is required to verify an export. Use a copy of ledger.pub from the control plane's data folder.")
 			}
 			a.export = args[0]
 			h, err := c.readExport(cmd.Context(), key, &a)
@@ -49,24 +53,24 @@ the opening of the incident, the decision, who asked and who approved, and the c
 				return c.printHistory(h.All(), h, &a)
 			}
 			if h.Extract {
-				return term.Usagef("leave out --about", "%s has only one incident; --about needs the file of andon ledger export", args[0])
+				return term.Usagef("Omit --about, or export the whole audit log: andon ledger export -f ledger.jsonl", "--about needs an export of the whole audit log, but %s contains only one incident.", args[0])
 			}
 			entries := h.About(about)
 			if len(entries) == 0 {
 				entries = h.About(strings.ToLower(about))
 			}
 			if run, _, isStep := strings.Cut(strings.ToLower(about), "."); len(entries) == 0 && isStep && strings.HasPrefix(run, "r-") && len(h.About(run)) > 0 {
-				return fmt.Errorf("there is no entry about %q in %s: the steps of a playbook run are recorded with the run; give --about %s", about, args[0], run)
+				return fmt.Errorf("there is no entry about %q in %s, because playbook steps are recorded under their run; use --about %s instead", about, args[0], run)
 			}
 			if len(entries) == 0 {
-				return fmt.Errorf("there is no entry about %q in %s, which ends at %s; give the id of a decision, correction, approval, run, incident, case, signal, review, appeal or key",
+				return fmt.Errorf("there is no entry about %q in the export %s, which ends at %s; use the ID of a decision, correction, approval request, playbook run, incident, case, signal, review, appeal or API key",
 					about, args[0], h.Last.UTC().Format(time.RFC3339))
 			}
 			return c.printHistory(entries, h, &a)
 		},
 	}
-	cmd.Flags().StringVar(&key, "public-key", "", "`file` of the ledger's public key (required)")
-	cmd.Flags().StringVar(&about, "about", "", "only the entries about this `id`, such as d-1 or c-12, and those that explain them")
+	cmd.Flags().StringVar(&key, "public-key", "", "`file` with the audit log's public key (required)")
+	cmd.Flags().StringVar(&about, "about", "", "show only the entries that explain the record with this `ID`, such as d-1 or c-12")
 	a.addFlags(cmd)
 	term.MustNotRepeat(cmd, "public-key", "about")
 	return cmd
@@ -84,7 +88,7 @@ func (c *command) readExport(ctx context.Context, key string, a *assurance) (*hi
 	}
 	in, err := os.Open(a.export)
 	if err != nil {
-		return nil, term.IfMissing(fmt.Errorf("read export: %w", err), whereExport)
+		return nil, term.IfMissing(fmt.Errorf("cannot read the audit log export: %w", err), whereExport)
 	}
 	defer in.Close()
 	h, err := history.Read(ctx, in, v, o)
@@ -103,16 +107,16 @@ func (c *command) printHistory(entries []api.LogEntry, h *history.History, a *as
 	if c.Output == "json" {
 		return c.JSON(api.Log{Entries: entries})
 	}
-	rows := [][]string{{"ENTRY", "WHEN (UTC)", "WHO", "INCIDENT", "WHAT"}}
+	rows := [][]string{{"ENTRY", "TIME (UTC)", "ACTOR", "INCIDENT", "EVENT"}}
 	for _, e := range entries {
 		rows = append(rows, []string{strconv.FormatUint(e.Seq, 10), e.At.Format(time.DateTime), cmp.Or(e.Name, e.Actor), term.Dash(strings.Join(e.Incidents, " ")), e.Text})
 	}
 	term.Table(c.Stdout, rows)
-	c.Printf("sound: each of these entries is as it was signed\n")
+	c.Printf("sound: None of these audit log entries has changed since it was signed.\n")
 	if h.Extract {
-		c.Printf("note: only the whole ledger has the names of operators, and shows whether an entry was left out\n")
+		c.Printf("note: This export covers one incident. To see operator names and check for omitted entries, export the whole audit log.\n")
 	} else {
-		c.Printf("note: %s\n", endsAt(h.Last, a.checkpoint != ""))
+		c.Printf("note: %s.\n", endsAt(h.Last, a.checkpoint != ""))
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func (c *command) elsewhere(data string) bool {
 		return false
 	}
 	if _, err = os.Stat(config.LayoutOf(dir).Ledger()); err == nil && other != "" {
-		fmt.Fprintf(c.Stderr, "note: this reads the ledger in %s; for that of ANDON_SERVER, add --server %s\n", dir, other)
+		fmt.Fprintf(c.Stderr, "note: This command reads the local audit log in %s. To read the log at ANDON_SERVER instead, add --server %s\n", dir, other)
 	}
 	return errors.Is(err, fs.ErrNotExist)
 }
@@ -62,7 +62,7 @@ func (c *command) verifyThere(ctx context.Context, key string, a *assurance) err
 	if err := c.verifyExport(ctx, in, v, a); err != nil || key != "" || c.Output == "json" {
 		return err
 	}
-	c.Printf("note: the public key came from the control plane, too; with --public-key FILE the ledger is checked with one that you kept\n")
+	c.Printf("note: The public key came from the same server as the audit log. For an independent check, pass your own copy with --public-key FILE.\n")
 	return nil
 }
 
@@ -73,7 +73,7 @@ func (c *command) keyFromThere(ctx context.Context) (note.Verifier, error) {
 	}
 	v, err := note.NewVerifier(l.Key)
 	if err != nil {
-		return nil, fmt.Errorf("read the ledger's public key: %w", err)
+		return nil, fmt.Errorf("cannot parse the audit log's public key that the control plane sent: %w", err)
 	}
 	return v, nil
 }
@@ -89,13 +89,13 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 	}
 	in := bufio.NewReader(r)
 	if head, _ := in.Peek(2); string(head) == "\x1f\x8b" && c.Output != "json" {
-		defer c.Printf("  %s is compressed with gzip: decompress it with gunzip, and give the result\n", cmp.Or(a.export, "the answer"))
+		defer c.Printf("  %s is compressed with gzip. Decompress it with gunzip, and verify the result.\n", cmp.Or(a.export, "The download"))
 	} else if how := converted(in); how != "" && c.Output != "json" {
-		defer c.Printf("  %s has %s, which no export has: an editor, a shell or a transfer has converted it. Use the file as it was written, byte for byte\n", a.export, how)
+		defer c.Printf("  %s has %s, so an editor, a shell or a file transfer changed it after the export. Verify an exact copy of the original file.\n", a.export, how)
 	}
 	if head, _ := in.Peek(len(proofHead)); string(head) == proofHead {
-		return term.Usagef("a verifier of the C2SP format tlog-proof, or write a file that this command reads: andon ledger export -f ledger.jsonl",
-			"%s is the proof of one entry, not an export; it was not checked", a.export)
+		return term.Usagef("Check the proof with a C2SP tlog-proof verifier, or export the audit log: andon ledger export -f ledger.jsonl",
+			"%s was not verified, because it is a proof for a single entry and not an audit log export.", a.export)
 	}
 	if ledger.IsExtract(in) {
 		if err := a.refuseForExtract(); err != nil {
@@ -126,18 +126,18 @@ func (c *command) verifyExport(ctx context.Context, r io.Reader, v note.Verifier
 	}
 	err = c.verified(&report, bad)
 	if bad != nil && bad.Kind == ledger.FaultTruncated && c.Output != "json" {
-		c.Printf("  %s is incomplete: copy it again, or export it again: andon ledger export -f NEW-FILE\n", cmp.Or(a.export, "the answer"))
+		c.Printf("  %s is incomplete. Copy it again, or create a new export: andon ledger export -f NEW-FILE\n", cmp.Or(a.export, "The download"))
 	}
 	return err
 }
 
 // endsAt says what an export whose last entry is of that time does not prove.
 func endsAt(last time.Time, withCheckpoint bool) string {
-	text := "nothing is missing up to the last entry, of " + last.UTC().Format(time.RFC3339) + ". The ledger may have later ones: "
+	text := "The export is complete up to its last entry, written at " + last.UTC().Format(time.RFC3339) + ". The audit log may have newer entries"
 	if withCheckpoint {
-		return text + "the checkpoint rules that out only until the time when it was taken"
+		return text + ", but only from after the --checkpoint file was saved"
 	}
-	return text + "only a recent checkpoint from another source shows that (--checkpoint)"
+	return text + ". To check for those, pass a recent signed summary of the log from another source with --checkpoint"
 }
 
 // converted says what shows that a file was saved again as text; "" if nothing does.
@@ -147,7 +147,7 @@ func converted(in *bufio.Reader) string {
 	case bytes.HasPrefix(head, []byte("\xef\xbb\xbf")), bytes.HasPrefix(head, []byte("\xff\xfe")), bytes.HasPrefix(head, []byte("\xfe\xff")):
 		return "a byte-order mark"
 	case bytes.Contains(head, []byte("}\r\n")):
-		return "CRLF line ends"
+		return "CRLF line endings"
 	}
 	return ""
 }
@@ -177,9 +177,9 @@ func (c *command) verifyExtract(ctx context.Context, r io.Reader, v note.Verifie
 		return term.Exits(term.ExitFailed, bad.Error())
 	}
 	if c.Output != "json" {
-		c.Printf("sound: %s, each in the ledger of %s, signed by %s\n", term.Entries(uint64(x.Entries)), term.Entries(x.Size), v.Name())
-		c.Printf("note: the first line says that they are about %q; it is not signed, and was not checked\n", x.About)
-		c.Printf("note: only the whole ledger shows whether an entry was left out\n")
+		c.Printf("sound: Verified %s from an audit log that has %s and is signed by %s.\n", term.Entries(uint64(x.Entries)), term.Entries(x.Size), v.Name())
+		c.Printf("note: The file's header says that the entries are about %q. The header is not signed, so that claim was not checked.\n", x.About)
+		c.Printf("note: This export covers one incident. To check for omitted entries, export the whole audit log.\n")
 	}
 	return nil
 }

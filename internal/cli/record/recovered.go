@@ -22,19 +22,19 @@ import (
 func whatOf(r *api.Recovered, now time.Time) string {
 	text := r.Says
 	if !r.StartsAt.IsZero() {
-		text += "; it begins " + term.Until(r.StartsAt, now)
+		text += "; starts " + term.Until(r.StartsAt, now)
 	}
 	if r.Ended {
-		text += "; it had ended after the backup"
+		text += "; had ended after the backup was taken"
 	}
 	return text
 }
 
 func (c *command) recoveredCmds() []*cobra.Command {
 	return []*cobra.Command{
-		c.recoveredCmd("adopt", "Keep a correction that was recovered after a restore; without an id: list them",
+		c.recoveredCmd("adopt", "Keep changes recovered from gateways after restoring a backup",
 			`  andon backups adopt c-7 --reason "still needed"`),
-		c.recoveredCmd("drop", "End a correction that was recovered after a restore, as andon lift does",
+		c.recoveredCmd("drop", "Undo changes recovered from gateways after restoring a backup",
 			`  andon backups drop c-7 --reason "was lifted after the backup"`),
 	}
 }
@@ -44,6 +44,16 @@ func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
 	var glass bool
 	cmd := &cobra.Command{
 		Use: verb + " [ID…]", Short: short, Example: example,
+		Long: short + `.
+
+After you restore a backup, gateways send the control plane the changes that the backup lacks. These
+changes stay active, and you decide whether to keep (adopt) or undo (drop) each one. Without an ID,
+this command lists them. An ID names a correction (c-7), a revoked API key (k-3), a caller list
+(list:NAME) or an application (app:NAME).
+
+Adopting needs the same role and approvals as the original change, and dropping needs those of a
+lift. Dropping lifts a correction, makes a revoked API key work again, or returns a list to the
+version in the backup. An application cannot be dropped.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return term.Show(c.Command, cmd, "/recovered", c.printRecovered)
@@ -70,7 +80,7 @@ func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
 				}
 				done = append(done, r)
 				if c.Output != "json" {
-					c.Printf("%s  %s  %s\n", r.ID, map[string]string{"adopt": "adopted", "drop": "dropped"}[verb], r.Says)
+					c.Printf("%s the recovered change %s (%s).\n", map[string]string{"adopt": "Kept", "drop": "Dropped"}[verb], r.ID, r.Says)
 					c.printBeside(&r)
 				}
 			}
@@ -93,7 +103,7 @@ func (c *command) recoveredCmd(verb, short, example string) *cobra.Command {
 
 // awaitDropped waits until the gateways have what was dropped, and the content of its lists.
 func (c *command) awaitDropped(ctx context.Context, cl *term.Client, done []api.Recovered, sent time.Time, wait time.Duration) error {
-	if _, err := c.Everywhere(ctx, cl, "the drop", sent, wait); err != nil {
+	if _, err := c.Everywhere(ctx, cl, "the change", sent, wait); err != nil {
 		return err
 	}
 	t := *c.Command
@@ -115,11 +125,11 @@ var nextSteps = []struct {
 	says, verb string
 	fits       func(*api.Recovered) bool
 }{
-	{"to keep what was added or changed after the backup", "adopt", func(r *api.Recovered) bool { return !r.Ended && r.StandIn == "" }},
-	{"to end again what had ended after the backup", "drop", func(r *api.Recovered) bool { return r.Ended }},
-	{"instead, to undo what was added or changed", "drop", func(r *api.Recovered) bool { return !r.Ended && !r.AdoptOnly && r.Kind != "revoked key" }},
-	{"instead, to let the revoked keys work again", "drop", func(r *api.Recovered) bool { return r.Kind == "revoked key" }},
-	{"instead, to keep in force what had ended", "adopt", func(r *api.Recovered) bool { return r.Ended }},
+	{"To keep the changes made after the backup", "adopt", func(r *api.Recovered) bool { return !r.Ended && r.StandIn == "" }},
+	{"To end the corrections that had already ended after the backup", "drop", func(r *api.Recovered) bool { return r.Ended }},
+	{"To undo the changes made after the backup instead", "drop", func(r *api.Recovered) bool { return !r.Ended && !r.AdoptOnly && r.Kind != "revoked key" }},
+	{"To make the revoked API keys work again instead", "drop", func(r *api.Recovered) bool { return r.Kind == "revoked key" }},
+	{"To keep the corrections that had ended active instead", "adopt", func(r *api.Recovered) bool { return r.Ended }},
 }
 
 func (c *command) printRecovered(l *api.RecoveredList) error {
@@ -138,31 +148,31 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 		}
 	}
 	if len(l.Recovered)+len(l.Kept)+len(l.Undone) == 0 {
-		c.Printf("no recovered corrections are left to review\n")
+		c.Printf("No changes recovered after a backup restore are left to review.\n")
 		return nil
 	}
-	rows := [][]string{{"ID", "WHAT", "FROM", "RECOVERED"}}
+	rows := [][]string{{"ID", "CHANGE", "GATEWAY", "RECOVERED"}}
 	for _, r := range l.Recovered {
 		rows = append(rows, []string{r.ID, whatOf(r, c.Now()), r.Gateway, term.Until(r.At, c.Now())})
 	}
 	if len(l.Recovered) > 0 {
 		term.Table(c.Stdout, rows)
-		c.Printf("each is in force, unless a start time is shown\n")
+		c.Printf("Each of these recovered changes is active now, unless it shows a start time.\n")
 	}
 	for _, next := range nextSteps {
-		args := []string{next.verb}
+		args := []string{"backups", next.verb}
 		for _, r := range l.Recovered {
 			if next.fits(r) && (next.verb != "drop" || r.Approval == "") {
 				args = append(args, r.ID)
 			}
 		}
-		if len(args) > 1 {
+		if len(args) > 2 {
 			c.Printf("%s: %s\n", next.says, term.QuoteAll(args))
 		}
 	}
 	for _, r := range l.Recovered {
 		if r.Approval != "" {
-			c.Printf("a request to end %s waits for approval: andon approvals show %s\n", r.ID, r.Approval)
+			c.Printf("A request to undo the recovered change %s is waiting for approval: andon approvals show %s\n", r.ID, r.Approval)
 		}
 		if r.StandIn != "" {
 			c.Printf("%s: %s\n", r.StandIn, term.QuoteAll([]string{"backups", "drop", r.ID}))
@@ -184,7 +194,7 @@ func (c *command) printRecovered(l *api.RecoveredList) error {
 		}
 	}
 	for _, k := range l.Kept {
-		c.Printf("gateway %s enforces %s, which the ledger does not have yet\n", k.Gateway, strings.Join(k.Corrections, ", "))
+		c.Printf("Gateway %s enforces corrections that the restored control plane has not recovered yet: %s.\n", k.Gateway, strings.Join(k.Corrections, ", "))
 	}
 	return nil
 }

@@ -21,11 +21,15 @@ func (c *command) retentionCmds() []*cobra.Command {
 	var class, state string
 	var limit int
 	cmd := &cobra.Command{
-		Use: "retention", Short: "Show what will be erased when, legal holds, and recent erasures", Args: term.NoneBelow,
-		Long: `Show what the plan's retention rules will erase and when, legal holds, and recent erasures.
-If a new plan keeps data for a shorter time than the plan before, it takes effect seven days
-later. Until then this list shows what it will erase, in the state "notice". Data that an open
-incident, decision, run, review, approval request or legal hold needs is not erased.`,
+		Use: "retention", Short: "Show upcoming data erasures, legal holds and recent erasures", Args: term.NoneBelow,
+		Long: `Show which records the plan's retention rules will erase and when, along with legal holds and recent
+erasures. Andon erases at most 100 records at a time, ten minutes apart. Records have these states:
+
+  due     The retention period is over, and the record will be erased soon.
+  notice  A new plan shortened the period. Erasure starts seven days after that plan was applied.
+  held    A legal hold, or an open incident, decision, playbook run, review, approval request or
+          custody record, still needs the record.
+  kept    The retention period is not over.`,
 		Example: `  andon ledger retention --state held
   andon ledger retention hold i-7 --reason "claim of globex" --reference "A 12/26"
   andon ledger retention release lh-1 --reason "settled"
@@ -39,8 +43,8 @@ incident, decision, run, review, approval request or legal hold needs is not era
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&class, "class", "", "only of this class: requests, incidents, evidence, prompts, concerns or accounts")
-	f.StringVar(&state, "state", "", "only in this state: due, notice, held or kept")
+	f.StringVar(&class, "class", "", "show only this class of records: requests, incidents, evidence, prompts, concerns or accounts")
+	f.StringVar(&state, "state", "", "show only records in this state: due, notice, held or kept")
 	f.IntVar(&limit, "limit", 100, "maximum number of results, 1 to 500")
 	cmd.AddCommand(c.retentionHoldCmd(), c.retentionReleaseCmd(), c.retentionClockCmd(), c.retentionEraseCmd())
 	return []*cobra.Command{cmd}
@@ -49,12 +53,12 @@ incident, decision, run, review, approval request or legal hold needs is not era
 func (c *command) printRetention(v *api.Retention) {
 	now := v.Clock.Now
 	if v.PlanVersion == 0 {
-		c.Printf("no plan is in force: nothing is erased automatically\n")
+		c.Printf("No plan is active, so there are no retention rules to erase records automatically.\n")
 	}
 	if v.Clock.State != "sound" {
-		c.Printf("NOTHING IS ERASED: %s\n", v.Clock.Why)
+		c.Printf("warning: %s\n", v.Clock.Why)
 	}
-	rows := [][]string{{"CLASS", "KEPT FOR", "DUE", "NOTICE", "HELD", "KEPT", "ERASED", "NEXT", "BASIS"}}
+	rows := [][]string{{"CLASS", "RETENTION", "DUE", "NOTICE", "HELD", "KEPT", "ERASED", "NEXT", "BASIS"}}
 	for _, k := range v.Classes {
 		keep, basis := "no rule", c.Cut(k.Basis, 40)
 		if k.Keep > 0 {
@@ -70,7 +74,7 @@ func (c *command) printRetention(v *api.Retention) {
 	}
 	term.Table(c.Stdout, rows)
 	if len(v.Items) > 0 {
-		rows = [][]string{{"THING", "WHAT", "STATE", "SINCE", "ERASED", "HELD BY"}}
+		rows = [][]string{{"RECORD", "CONTENT", "STATE", "SINCE", "ERASURE", "HOLD REASON"}}
 		for _, x := range v.Items {
 			rows = append(rows, []string{x.Item, c.Cut(x.What, 30), x.State, x.Since.UTC().Format("2006-01-02"), term.Until(x.Due, now), x.Why})
 		}
@@ -78,7 +82,7 @@ func (c *command) printRetention(v *api.Retention) {
 		term.Table(c.Stdout, rows)
 	}
 	if v.More > 0 {
-		c.Printf("and %d more (--class, --state, --limit)\n", v.More)
+		c.Printf("%d more records are not shown. Raise --limit, or filter with --class or --state.\n", v.More)
 	}
 	for _, h := range v.Holds {
 		if h.ReleasedAt.IsZero() || h.Until.After(now) {
@@ -87,21 +91,21 @@ func (c *command) printRetention(v *api.Retention) {
 	}
 	for i, x := range v.Erased {
 		if i == shownErased {
-			c.Printf("and %d more erasures\n", len(v.Erased)-i)
+			c.Printf("%d more erasures are not shown. Use -o json to see them.\n", len(v.Erased)-i)
 			break
 		}
-		c.Printf("erased under retention %s (kept %s, plan version %d) on %s by entry %d: %s\n", x.Class, x.Keep, x.Version, x.At.UTC().Format(time.RFC3339), x.Entry, c.Cut(strings.Join(x.Items, " "), 60))
+		c.Printf("The retention rule for %s (keep for %s, plan version %d) erased these records at %s (audit log entry %d): %s\n", x.Class, x.Keep, x.Version, x.At.UTC().Format(time.RFC3339), x.Entry, c.Cut(strings.Join(x.Items, " "), 60))
 	}
 }
 
 // holdWords describes a legal hold in one line.
 func (c *command) holdWords(h *api.RecordHold) string {
-	out := fmt.Sprintf("legal hold %s of %s since %s, by %s: %s", h.ID, h.Of, h.At.UTC().Format("2006-01-02"), c.Person(h.By), h.Reason)
+	out := fmt.Sprintf("Legal hold %s has protected %s from erasure since %s. It was placed by %s: %s", h.ID, h.Of, h.At.UTC().Format("2006-01-02"), c.Person(h.By), h.Reason)
 	if h.Reference != "" {
 		out += " (" + h.Reference + ")"
 	}
 	if !h.ReleasedAt.IsZero() {
-		out += "; released, it ends " + term.Until(h.Until, c.Now())
+		out += ". The hold was released, and its protection ends " + term.Until(h.Until, c.Now())
 	}
 	return out
 }
@@ -109,16 +113,16 @@ func (c *command) holdWords(h *api.RecordHold) string {
 func (c *command) retentionHoldCmd() *cobra.Command {
 	var body api.NewRecordHold
 	cmd := &cobra.Command{
-		Use: "hold WHAT", Short: "Place a legal hold: what it covers is not erased automatically", Args: term.Exactly(1),
-		Long:    "Place a legal hold on an incident (i-7), an evidence (e-3), a concern (k-2), a class of records (evidence) or everything. It takes effect at once.",
+		Use: "hold WHAT", Short: "Place a legal hold to protect records from automatic erasure", Args: term.Exactly(1),
+		Long:    "Place a legal hold, so that retention rules do not erase records that you need for a legal matter.\nWHAT is an incident (i-7), an evidence snapshot (e-3), a concern (k-2), a class of records (such as\nevidence), or the word everything. The hold takes effect immediately.",
 		Example: `  andon ledger retention hold i-7 --reason "claim of globex" --reference "A 12/26"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Of = args[0]
-			return c.actHold(cmd, "/retention/holds", body, "release it: andon ledger retention release %s\n")
+			return c.actHold(cmd, "/retention/holds", body, "undo: andon ledger retention release %s\n")
 		},
 	}
 	term.AddReason(cmd, &body.Reason)
-	cmd.Flags().StringVar(&body.Reference, "reference", "", "reference of the legal matter")
+	cmd.Flags().StringVar(&body.Reference, "reference", "", "file or docket number of the legal matter")
 	return cmd
 }
 
@@ -133,41 +137,42 @@ func (c *command) actHold(cmd *cobra.Command, path string, body any, next string
 func (c *command) retentionReleaseCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "release HOLD --reason TEXT", Short: "Release a legal hold; the authority rules for loosening apply", Args: term.Exactly(1),
-		Long: "Release a legal hold. The data that it covered is kept for another day. After that, data past its retention time is erased; this\ncannot be undone.",
+		Use: "release HOLD --reason TEXT", Short: "Release a legal hold, so that retention rules apply again", Args: term.Exactly(1),
+		Long: "Release a legal hold. This needs the same approvals as lifting a correction. Andon keeps the records\nfor one more day, and then permanently erases those whose retention period is over.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "the matter is closed"); err != nil {
 				return err
 			}
-			return c.actHold(cmd, "/retention/holds/"+url.PathEscape(args[0])+"/release", map[string]string{"reason": reason}, "to undo it, place another hold within a day (%s has ended)\n")
+			return c.actHold(cmd, "/retention/holds/"+url.PathEscape(args[0])+"/release", map[string]string{"reason": reason}, "To keep the records that %s protected, place a new legal hold within a day.\n")
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why")
+	term.RequireReason(cmd.Flags(), &reason, "reason for releasing the legal hold")
 	return cmd
 }
 
 func (c *command) retentionClockCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "clock TIME --reason TEXT", Short: "Confirm the time, after the ledger's time jumped by more than a day", Args: term.Exactly(1),
-		Long: `Confirm the time. If the time in the ledger jumps by more than a day, nothing is erased until you
-confirm it, since a wrong clock could erase everything. Read the time from another clock than that
-of the control plane, and give it in RFC 3339. It must be within an hour of the control plane's.`,
+		Use: "clock TIME --reason TEXT", Short: "Confirm the current time to resume erasure after a clock jump", Args: term.Exactly(1),
+		Long: `Confirm the current time, so that automatic erasure resumes. Andon pauses erasure when the audit
+log's time jumps by more than a day, because a wrong clock could make every record look expired.
+Read TIME from a clock on another machine, and write it in RFC 3339 format. It must be within an
+hour of the control plane's clock.`,
 		Example: `  andon ledger retention clock 2026-11-26T09:30:00Z --reason "the control plane was off for a week"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			now, err := time.Parse(time.RFC3339, args[0])
 			if err != nil {
-				return term.Usagef("andon ledger retention clock 2026-11-26T09:30:00Z", "%q is not a time in RFC 3339", args[0])
+				return term.Usagef("andon ledger retention clock 2026-11-26T09:30:00Z", "%q is not a valid time. Use RFC 3339 format, such as 2026-11-26T09:30:00Z.", args[0])
 			}
 			if err := c.Need(&reason, "--reason", "the control plane was off"); err != nil {
 				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/retention/clock", map[string]any{"now": now, "reason": reason}, func(*struct{}) error {
-				c.Printf("the time is confirmed; data that is due will be erased in the next run: andon ledger retention --state due\n")
+				c.Printf("Confirmed the time. Andon will resume erasing records whose retention period is over.\nnext: andon ledger retention --state due\n")
 				return nil
 			})
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why the time jumped")
+	term.RequireReason(cmd.Flags(), &reason, "explanation of why the clock jumped")
 	return cmd
 }

@@ -33,9 +33,9 @@ type assurance struct {
 
 func (a *assurance) addFlags(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&a.checkpoint, "checkpoint", "", "`file` with a checkpoint from another machine; the ledger must be consistent with it")
-	f.StringArrayVar(&a.witnesses, "witness", nil, "`key` of a witness, or a file with one key per line; repeatable")
-	f.IntVar(&a.quorum, "quorum", 0, "number of witnesses that must have cosigned the same checkpoint (default 1)")
+	f.StringVar(&a.checkpoint, "checkpoint", "", "`file` with an earlier signed summary of the audit log, which the log must still match")
+	f.StringArrayVar(&a.witnesses, "witness", nil, "public `key` of a server that cosigns the audit log, or a file with one key per line (repeatable)")
+	f.IntVar(&a.quorum, "quorum", 0, "number of --witness servers that must have cosigned the same state of the log (default 1)")
 	term.MustNotRepeat(cmd, "checkpoint")
 	term.MustNotBeEmpty(cmd, "checkpoint")
 }
@@ -46,24 +46,24 @@ func (a *assurance) refuseForExtract() error {
 	if a.checkpoint == "" && len(a.witnesses) == 0 {
 		return nil
 	}
-	return term.Usagef("leave out --checkpoint and --witness", "%s is a part of a ledger, which cannot be compared with a checkpoint", a.export)
+	return term.Usagef("Omit --checkpoint and --witness.", "--checkpoint and --witness need an export of the whole audit log, but %s contains only part of it.", a.export)
 }
 
 func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 	if a.checkpoint != "" {
 		if o.Trusted, err = os.ReadFile(a.checkpoint); err != nil {
-			return o, term.IfMissing(fmt.Errorf("read checkpoint: %w", err), "it is the saved output of: andon ledger checkpoint")
+			return o, term.IfMissing(fmt.Errorf("cannot read the --checkpoint file: %w", err), "To get a checkpoint, save the output of: andon ledger checkpoint")
 		}
 		// Without keys, a well-formed note is only unverified. Its signatures are checked with the ledger.
 		if _, err := note.Open(o.Trusted, nil); !errors.As(err, new(*note.UnverifiedNoteError)) {
-			return o, fmt.Errorf("--checkpoint: %s is empty or not a signed checkpoint, so nothing was checked; give the unchanged output of: andon ledger checkpoint", a.checkpoint)
+			return o, fmt.Errorf("nothing was verified, because the --checkpoint file %s is empty or is not a signed audit log checkpoint; use the unchanged output of: andon ledger checkpoint", a.checkpoint)
 		}
 	}
 	if a.quorum != 0 && len(a.witnesses) == 0 {
-		return o, term.Usagef("--quorum 2 --witness gw-1.key --witness gw-2.key", "a quorum needs the keys of witnesses")
+		return o, term.Usagef("Add one key for each server, as in --quorum 2 --witness gw-1.key --witness gw-2.key.", "--quorum requires --witness, with the public keys of the servers that cosign the audit log.")
 	}
 	if a.quorum < 0 {
-		return o, term.Usagef("--quorum 2", "--quorum must be at least 1, not %d", a.quorum)
+		return o, term.Usagef("To require signatures from two servers, use --quorum 2.", "--quorum must be at least 1, but you passed %d.", a.quorum)
 	}
 	o.Quorum = a.quorum
 	for _, text := range a.witnesses {
@@ -72,10 +72,10 @@ func (a *assurance) options() (o ledger.VerifyOptions, err error) {
 		if err == nil {
 			keys = strings.Fields(string(data))
 		} else if !errors.Is(err, fs.ErrNotExist) || !strings.Contains(text, "+") {
-			return o, fmt.Errorf("read witness keys: %w", err)
+			return o, fmt.Errorf("cannot read the --witness key file: %w", err)
 		}
 		if len(keys) == 0 {
-			return o, fmt.Errorf("read witness keys: %s has none", text)
+			return o, fmt.Errorf("the --witness file %s contains no keys; fill it with the output of: andon ledger witnesses --keys", text)
 		}
 		for _, k := range keys {
 			v, err := witness.NewVerifier(k)
@@ -102,9 +102,9 @@ func (c *command) progress() (step func(done, total uint64), end func()) {
 			return
 		}
 		last = now
-		text := fmt.Sprintf("%d entries", done)
+		text := fmt.Sprintf("Checked %d audit log entries", done)
 		if total > 0 {
-			text = fmt.Sprintf("%d of %d entries, %d %%", done, total, done*100/total)
+			text = fmt.Sprintf("Checked %d of %d audit log entries (%d%%)", done, total, done*100/total)
 		}
 		if !c.Interactive {
 			fmt.Fprintln(c.Stderr, text)
@@ -123,7 +123,11 @@ func (c *command) progress() (step func(done, total uint64), end func()) {
 func (c *command) ledgerWitnessesCmd() *cobra.Command {
 	var keys bool
 	cmd := &cobra.Command{
-		Use: "witnesses", Short: "List the witnesses and which size of the ledger each has cosigned", Args: cobra.NoArgs,
+		Use: "witnesses", Short: "List the servers that cosign the audit log to detect tampering", Args: cobra.NoArgs,
+		Long: `List the audit log's witnesses and how many entries each has cosigned. A witness is a server that
+signs the log only after checking that no earlier entry has changed. Every gateway is a witness, and
+you can add external C2SP tlog-witness servers in the setting control.witnesses. If a witness has
+seen a conflicting version of the log, this command explains what to do.`,
 		Example: "  andon ledger witnesses --keys > witnesses.keys",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/ledger/witnesses", func(l *api.Witnesses) error {
@@ -139,15 +143,15 @@ func (c *command) ledgerWitnessesCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&keys, "keys", false, "print only their public keys, for andon ledger verify --witness")
+	cmd.Flags().BoolVar(&keys, "keys", false, "print only the public keys, for use with andon ledger verify --witness")
 	return cmd
 }
 
 func (c *command) printWitnesses(l *api.Witnesses) error {
 	forked := c.printForks(l.Forks)
-	c.Printf("the ledger has %s\n", term.Entries(l.Size))
+	c.Printf("The audit log has %s.\n", term.Entries(l.Size))
 	if len(l.Witnesses) == 0 {
-		c.Printf("no witness has cosigned it yet: gateways do once they have a lease; configure external witnesses in control.witnesses\n")
+		c.Printf("No server has cosigned the audit log yet. Gateways do so after they connect, and you can add external servers in the setting control.witnesses.\n")
 		return forked
 	}
 	rows := [][]string{{"WITNESS", "KIND", "ENTRIES", "BEHIND", "COSIGNED", "LAST SEEN"}}
@@ -161,7 +165,7 @@ func (c *command) printWitnesses(l *api.Witnesses) error {
 	term.Table(c.Stdout, rows)
 	for _, k := range l.Cosigned {
 		if len(k.By) > 1 {
-			c.Printf("largest size that several witnesses cosigned: %s, by %d\n", term.Entries(k.Size), len(k.By))
+			c.Printf("The first %s of the audit log were cosigned by %d servers.\n", term.Entries(k.Size), len(k.By))
 			break
 		}
 	}
@@ -173,9 +177,9 @@ func (c *command) printWitnesses(l *api.Witnesses) error {
 		}
 	}
 	if alarms > 0 {
-		c.Printf("compare the ledger with a checkpoint from another machine: andon ledger verify --help (--checkpoint). Gateways keep enforcing\n")
-		c.Printf("if you restored a backup, and that explains it: stop each of these gateways, remove checkpoint, ledger.pub, alarm.json and forks.json from gateway/NAME/witness in its data folder, and start it. Then run this command again\n")
-		return term.Exits(term.ExitFailed, "a witness has seen a ledger that is inconsistent with this one")
+		c.Printf("Gateways keep enforcing corrections. To check the audit log for tampering, compare it with a --checkpoint file saved on another machine: andon ledger verify --help\n")
+		c.Printf("These alerts are expected if you restored a backup. To clear them, stop each listed gateway, delete checkpoint, ledger.pub, alarm.json and forks.json from gateway/NAME/witness in its data folder, and start it. Then run this command again.\n")
+		return term.Exits(term.ExitFailed, "a server that cosigns the audit log has seen a conflicting version of the log")
 	}
 	return forked
 }
@@ -186,21 +190,21 @@ func (c *command) printForks(forks []api.LedgerFork) (err error) {
 	for _, f := range forks {
 		head := "ALARM " + f.Says
 		if len(f.SaidBy) == 0 {
-			head = "recorded earlier, and no longer reported by any gateway: " + f.Says
+			head = "Earlier audit log conflict that no gateway reports anymore: " + f.Says
 		} else {
-			err = term.Exits(term.ExitFailed, "the ledger shows two histories")
+			err = term.Exits(term.ExitFailed, "gateways have seen two conflicting versions of the audit log")
 		}
 		c.Printf("%s\n  %s\n", head, f.Detail)
 		if f.Proven {
-			c.Printf("  this is proven: the ledger's key signed both checkpoints\n")
+			c.Printf("  The conflict is proven, because the audit log's key signed both versions.\n")
 		} else {
-			c.Printf("  the ledger's key signed both checkpoints, but this ledger matches only one of them\n")
+			c.Printf("  The audit log's key signed both versions, but the current log matches only one of them.\n")
 		}
 		if f.Entry != nil {
-			c.Printf("  entry %d, %s\n", *f.Entry, term.Until(f.At, c.Now()))
+			c.Printf("  The conflict was recorded in audit log entry %d, %s.\n", *f.Entry, term.Until(f.At, c.Now()))
 		}
 		for _, s := range f.Sides {
-			c.Printf("  %s cosigned, with %s:\n    %s\n", s.Gateway, s.Key, term.Lines(strings.ReplaceAll(strings.TrimSpace(s.Note), "\n", "\n    ")))
+			c.Printf("  Gateway %s cosigned this version with key %s:\n    %s\n", s.Gateway, s.Key, term.Lines(strings.ReplaceAll(strings.TrimSpace(s.Note), "\n", "\n    ")))
 		}
 		if len(f.SaidBy) > 0 {
 			c.printForkAdvice(&f)
@@ -213,21 +217,24 @@ func (c *command) printForks(forks []api.LedgerFork) (err error) {
 // printForkAdvice says how to end the alarm of a fork that gateways report now.
 func (c *command) printForkAdvice(f *api.LedgerFork) {
 	if f.RestoredAt.IsZero() {
-		c.Printf("  find and stop the other copy of the control plane. Gateways keep enforcing. Once this is solved,\n")
+		c.Printf("  A second control plane may be using the same signing key. Find it and stop it. Gateways keep enforcing corrections.\n")
 	} else {
-		c.Printf("  the restore from a backup (%s) can explain it: one of the notes was cosigned before. Make sure that the old\n", f.RestoredAt.UTC().Format("2006-01-02 15:04 UTC"))
-		c.Printf("  control plane no longer runs. Gateways keep enforcing. Once no gateway has an alarm of its own below,\n")
+		c.Printf("  The backup restore at %s may explain the conflict, because one version was cosigned before it.\n", f.RestoredAt.UTC().Format("2006-01-02 15:04 UTC"))
+		c.Printf("  Make sure that the old control plane is stopped, and clear any gateway alerts below. Gateways keep enforcing corrections.\n")
 	}
-	c.Printf("  stop %s, remove gateway/NAME/witness/forks.json from the data folder there, and start again\n", strings.Join(f.SaidBy, " and "))
+	c.Printf("  Then, to clear this alert on %s, stop each gateway, delete gateway/NAME/witness/forks.json from its data folder, and start it.\n", strings.Join(f.SaidBy, " and "))
 	if f.Entry == nil {
-		c.Printf("  keep a copy of that file: the ledger does not have these notes yet\n")
+		c.Printf("  Save a copy of forks.json first, because the audit log does not contain this evidence yet.\n")
 	}
 }
 
 func (c *command) ledgerCheckpointCmd() *cobra.Command {
 	var least int
 	cmd := &cobra.Command{
-		Use: "checkpoint", Short: "Print the signed checkpoint; keep it on another machine (C2SP tlog-checkpoint)", Args: cobra.NoArgs,
+		Use: "checkpoint", Short: "Print a signed summary of the audit log, to detect later tampering", Args: cobra.NoArgs,
+		Long: `Print a checkpoint: the audit log's size and root hash, signed, in the C2SP tlog-checkpoint format.
+Store it on another machine. Later, "andon ledger verify --checkpoint FILE" can use it to detect
+that the log was rewritten or replaced with an older copy.`,
 		Example: "  andon ledger checkpoint --cosigned 2 > checkpoint.txt",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := "/ledger/checkpoint"
@@ -245,31 +252,33 @@ func (c *command) ledgerCheckpointCmd() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().IntVar(&least, "cosigned", 0, "print the newest checkpoint that at least this many witnesses cosigned")
+	cmd.Flags().IntVar(&least, "cosigned", 0, "print the newest checkpoint that at least this many gateways or external servers cosigned")
 	return cmd
 }
 
 func (c *command) ledgerEraseCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "erase COMMITMENT --reason TEXT", Short: "Erase a personal value permanently; the ledger stays valid", Args: term.Exactly(1),
-		Long: `Erase a personal value permanently. Names, addresses and notes about people are stored
-separately from the ledger entries, which refer to them by a commitment of 64 hex digits.
-The value is overwritten and the entry does not change. A new entry records who erased it
-and why. This cannot be undone. Backups, and exports with personal values, still have it.`,
+		Use: "erase COMMITMENT --reason TEXT", Short: "Permanently erase one item of personal data from the audit log", Args: term.Exactly(1),
+		Long: `Permanently erase one item of personal data, such as a contact address or a personal note. Andon
+stores such data outside the audit log's entries. An entry contains only a COMMITMENT, which is a
+hash of the data with 64 hex digits, so the log still verifies after the data is overwritten.
+
+A new entry records who erased the data and why. Existing backups, and exports that were made with
+--with-personal, still contain the data.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&reason, "--reason", "asked for by the person"); err != nil {
+			if err := c.Need(&reason, "--reason", "the person requested erasure"); err != nil {
 				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/personal/"+url.PathEscape(args[0])+"/erase", map[string]string{"reason": reason}, func(v *api.Erasure) error {
-				c.Printf("erased by entry %d; this cannot be undone\n", v.Entry)
+				c.Printf("Permanently erased the personal data. Audit log entry %d records the erasure.\n", v.Entry)
 				if !v.Gone {
-					c.Printf("it stays on the disk until a running read of an older ledger state ends\n")
+					c.Printf("warning: The erased data stays on disk until another process finishes reading the audit log database.\n")
 				}
 				return nil
 			})
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why")
+	term.RequireReason(cmd.Flags(), &reason, "reason for erasing the data")
 	return cmd
 }

@@ -32,32 +32,32 @@ func (c *command) custodyCertificateCmd() *cobra.Command {
 				return err
 			}
 			if err := term.WriteNew(file, data); err != nil {
-				return fmt.Errorf("write the certificate: %w", err)
+				return fmt.Errorf("cannot write the certificate file: %w", err)
 			}
 			if c.Output == "json" {
 				return c.JSON(map[string]string{"file": file})
 			}
-			c.Printf("%s\nto check it on any machine: andon corrections custody verify --help\n", file)
+			c.Printf("Wrote the signed certificate to %s.\nTo learn how to verify it on any machine, run: andon corrections custody verify --help\n", file)
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&file, "file", "f", "", "new file to write (default: stdout)")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "file to create for the certificate (default: stdout)")
 	return cmd
 }
 
 func (c *command) custodyVerifyCmd() *cobra.Command {
 	var key, data string
 	cmd := &cobra.Command{
-		Use: "verify FILE --key andon-ed25519:…", Short: "Check the signature and the content of a certificate offline",
-		Long: `Check a certificate offline. --key is the public key that signs orders; get it from a source
-that you trust, not from the person who gave you the certificate. On the machine of the control
-plane, the key in its data folder is used. To prove a ledger entry that the certificate names,
-use "andon ledger prove".`,
+		Use: "verify FILE --key andon-ed25519:…", Short: "Verify a certificate of sealed or destroyed weights offline",
+		Long: `Verify the signature and content of a certificate that a model's weights were sealed or destroyed.
+--key is the public key with which the control plane signs policies. Get it from a source that you
+trust, not from whoever gave you the certificate. On the control plane's machine, the default is the
+key in the data folder. To prove an audit log entry in the certificate, use "andon ledger prove".`,
 		Args: term.Exactly(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			signed, err := os.ReadFile(args[0])
 			if err != nil {
-				return term.IfMissing(fmt.Errorf("read the certificate: %w", err), "to write one: andon corrections custody certificate --help")
+				return term.IfMissing(fmt.Errorf("cannot read the certificate file: %w", err), "To learn how to create a certificate, run: andon corrections custody certificate --help")
 			}
 			trusted, err := c.orderKey(key, data)
 			if err != nil {
@@ -65,7 +65,7 @@ use "andon ledger prove".`,
 			}
 			cert, hash, err := order.OpenCertificate(bytes.TrimSpace(signed), []order.PublicKey{trusted})
 			if term.EndsEarly(err) {
-				err = fmt.Errorf("%s is incomplete: it is cut off; copy it again, or write it again: andon corrections custody certificate", args[0])
+				err = fmt.Errorf("the certificate %s is incomplete; copy it again, or create it again: andon corrections custody certificate", args[0])
 			}
 			if err != nil {
 				if c.Output == "json" {
@@ -73,7 +73,7 @@ use "andon ledger prove".`,
 						return err
 					}
 				} else {
-					c.Printf("NOT VALID\n  %s\n", err)
+					c.Printf("NOT VALID: The certificate failed verification.\n  %s\n", err)
 				}
 				return term.Exits(term.ExitFailed, err.Error())
 			}
@@ -84,8 +84,8 @@ use "andon ledger prove".`,
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&key, "key", "", "public key that signs orders")
-	cmd.Flags().StringVar(&data, "data", "", "data folder of the control plane, to read the key from "+term.DataDefault)
+	cmd.Flags().StringVar(&key, "key", "", "public key of the control plane that signed the certificate")
+	cmd.Flags().StringVar(&data, "data", "", "control plane data folder from which to read the key "+term.DataDefault)
 	return cmd
 }
 
@@ -94,7 +94,7 @@ func (c *command) orderKey(text, data string) (order.PublicKey, error) {
 	if text != "" {
 		k, err := order.ParsePublicKey(text)
 		if err != nil {
-			return k, term.Usagef("--key andon-ed25519:…", "--key: %v", err)
+			return k, term.Usagef("Use a public key that starts with \"andon-ed25519:\".", "--key is not a valid public key: %v", err)
 		}
 		return k, nil
 	}
@@ -104,7 +104,7 @@ func (c *command) orderKey(text, data string) (order.PublicKey, error) {
 	}
 	name := config.LayoutOf(dir).OrderKey()
 	if _, err := os.Stat(name); err != nil {
-		return order.PublicKey{}, term.Usagef("--key andon-ed25519:… (orders_key of GET /api/v1/ledger)", "--key is required: the key that signed the certificate")
+		return order.PublicKey{}, term.Usagef("The key starts with andon-ed25519: and is in the field orders_key of GET /api/v1/ledger.", "--key is required. Pass the public key of the control plane that signed the certificate.")
 	}
 	s, err := order.LoadOrCreate(name)
 	return s.Public(), err
@@ -117,15 +117,16 @@ func (c *command) printCertificate(cert *order.Certificate, hash order.Hash, key
 	}
 	remain := slicesx.Map(cert.Remaining(), func(m order.CustodyCopy) string { return m.ID })
 	if len(remain) > 0 {
-		what += ", EXCEPT what is out of control: " + strings.Join(remain, ", ")
+		what += ", EXCEPT for these copies outside the organization's control: " + strings.Join(remain, ", ")
 	}
-	c.Printf("valid: signed by key %s\n%s  %s: %s\n", key.ID(), cert.Case, strings.Join(cert.Models, " "), what)
-	c.Printf("%s; %s\n", cert.Reason, cert.LegalBasis)
+	c.Printf("The certificate is valid and signed by key %s.\nCustody record %s shows that the weights of %s were %s.\n", key.ID(), cert.Case, strings.Join(cert.Models, " "), what)
+	term.Row(c.Command, "Reason", cert.Reason)
+	term.Row(c.Command, "Legal basis", cert.LegalBasis)
 	for _, r := range cert.Resolutions {
 		names := slicesx.Map(r.Approvals, func(a order.Statement) string { return personText(a.By) })
-		c.Printf("%s: proposed by %s %s, approved by %s\n", r.Action, personText(r.By), r.At.Format(time.RFC3339), strings.Join(names, ", "))
+		c.Printf("The proposal to %s the weights was made by %s at %s and approved by %s.\n", r.Action, personText(r.By), r.At.Format(time.RFC3339), strings.Join(names, ", "))
 	}
-	rows := [][]string{{"COPY", "KIND", "DIGEST", "LOCATION", "CUSTODIAN", "DESTROYED", "BY", "WITNESS"}}
+	rows := [][]string{{"COPY", "KIND", "DIGEST", "LOCATION", "CUSTODIAN", "DESTROYED", "OPERATOR", "WITNESS"}}
 	for _, m := range cert.Copies {
 		at, by, witness := "-", "-", "-"
 		if d := m.Destroyed; d != nil {
@@ -135,10 +136,10 @@ func (c *command) printCertificate(cert *order.Certificate, hash order.Hash, key
 	}
 	term.Table(c.Stdout, rows)
 	for _, m := range cert.Remaining() {
-		c.Printf("%s (%s at %s, held by %s) is out of control since %s: %s\n", m.ID, m.Kind, m.Location, m.Holder, m.Out.Since.Format(time.DateOnly), m.Out.Known)
+		c.Printf("Model copy %s (%s at %s, held by %s) has been outside the organization's control since %s: %s\n", m.ID, m.Kind, m.Location, m.Holder, m.Out.Since.Format(time.DateOnly), m.Out.Known)
 	}
 	if n := len(cert.Entries); n > 0 {
-		c.Printf("%s of the ledger, %d to %d\nhash %s\n", term.Entries(uint64(n)), cert.Entries[0].Seq, cert.Entries[n-1].Seq, hash)
+		c.Printf("The certificate cites %s of the audit log, from entry %d to entry %d.\nCertificate hash: %s\n", term.Entries(uint64(n)), cert.Entries[0].Seq, cert.Entries[n-1].Seq, hash)
 	}
 }
 

@@ -19,21 +19,30 @@ import (
 )
 
 func (c *command) custodyCmd() *cobra.Command {
-	cmd := term.Group("custody", "Seal or destroy a model (L5, L6), with a quorum of approvals", c.custodyOpenCmd(), c.custodyListCmd(), c.custodyShowCmd())
-	cmd.Long = `Seal or destroy a model. One operator opens a case, which stops the model at once (L4).
-To seal the model (L5):
-  copy, inventory       list every copy, and declare that the list is complete
-  transfer, accept      put each copy under seal; both the giver and the receiver sign
-  out-of-control        mark copies that cannot be sealed: published, leaked, not returned
-  credential            withdraw the credentials for calling and downloading the model
-  approve CASE seal     by a quorum of operators, without the one who proposed it
-  seal
-To destroy the model (L6), once it is sealed:
-  propose CASE destroy, legal-hold, approve CASE destroy, then the cooling-off time
-  destroy, witness      each copy, with another person as the witness
-  close, certificate
-"andon corrections custody show CASE" lists what is missing for the next step. A step out of order is refused.
-To record a leaked copy without stopping the model, use "andon corrections custody leaks create".`
+	cmd := term.Group("custody", "Lock away (seal) or destroy a model's weights, with approvals", c.custodyOpenCmd(), c.custodyListCmd(), c.custodyShowCmd())
+	cmd.Long = `Take a model out of use by locking away (sealing, L5) or destroying (L6) every copy of its weights.
+A custody record tracks the copies and the approvals. Andon refuses steps that are out of order, and
+"andon corrections custody show CASE" lists what the next step needs.
+
+To seal the weights:
+  create                Open the custody record, which stops the model immediately (L4).
+  copy, inventory       Record every copy, and declare that the list is complete.
+  transfer, accept      Hand each copy to a second operator, who confirms that it arrived.
+  out-of-control        Mark copies that were published, leaked or not returned.
+  credential            Record that the credentials for the model were revoked.
+  approve CASE seal     Get approval from at least two operators other than the proposer.
+  seal                  Record that the weights are sealed.
+
+To destroy sealed weights:
+  propose CASE destroy  Propose the destruction.
+  legal-hold            Record that there is no legal duty to keep the model.
+  approve CASE destroy  Get approval again, and wait for the cooling-off period to end.
+  destroy, witness      Record each destroyed copy, and have a second operator confirm it.
+  close, certificate    Close the record, and get a signed certificate.
+
+Run "andon auth step-up" before you seal, destroy or close. If the list of copies changes, you must
+repeat the inventory and the approvals. To record a leaked copy without stopping the model, use
+"andon corrections custody leaks create".`
 	for i := range custodyVerbs {
 		cmd.AddCommand(c.custodyStepCmd(&custodyVerbs[i]))
 	}
@@ -49,7 +58,7 @@ type custodyFlag struct {
 	read              func(string) (any, error) // nil: the text is sent unchanged
 }
 
-var custodyReason = custodyFlag{name: "reason", field: "reason", help: "why", required: true}
+var custodyReason = custodyFlag{name: "reason", field: "reason", help: "reason for this step", required: true}
 
 func readSince(s string) (any, error) { return parseSince(s) }
 
@@ -73,39 +82,39 @@ type custodyVerb struct {
 }
 
 var custodyVerbs = []custodyVerb{
-	{use: "copy CASE --kind weights --location … --holder … --digest sha256:…", short: "List a copy of the model", path: "copies",
+	{use: "copy CASE --kind weights --location … --holder … --digest sha256:…", short: "Add a copy of the model's weights to the inventory", path: "copies",
 		example: `  andon corrections custody copy case-1 --kind backup --location "tape 7" --holder acme --digest sha256:…`,
-		flags: []custodyFlag{{name: "kind", field: "kind", help: "weights, checkpoint, replica, backup or partner", required: true}, {name: "location", field: "location", help: "where it is", required: true},
-			{name: "holder", field: "holder", help: "who holds it", required: true},
-			{name: "since", field: "since", help: "for a copy that is out of control: since when, as a day or a time", read: readSince},
-			{name: "known", field: "known", help: "for a copy that is out of control: how that is known"},
-			{name: "digest", field: "digest", help: "SHA-256 of its content, sha256:…", required: true, unless: "since"}}},
-	{use: "inventory CASE --none partner,… --statement TEXT", short: "Declare that every copy is listed", path: "inventory",
-		flags: []custodyFlag{{name: "statement", field: "statement", help: "your declaration", required: true}},
-		lists: []custodyFlag{{name: "none", field: "none", help: "kinds of copies that do not exist"}}},
-	{use: "transfer CASE COPY --to OPERATOR --holder … --location … --seal …", short: "Hand a copy over to another operator, under seal", example: `  andon corrections custody transfer case-1 m-1 --to lead-1 --holder vault --location "safe 3" --seal 17`, path: "transfers", args: []string{"copy"},
-		flags: []custodyFlag{{name: "to", field: "to", help: "the operator who takes it: name or id", required: true}, {name: "holder", field: "holder", help: "who holds it from then on", required: true},
-			{name: "location", field: "location", help: "where it is from then on", required: true}, {name: "seal", field: "seal", help: "what seals it: number of a seal, id of a key", required: true}}},
-	{use: "out-of-control CASE COPY --since DAY --known TEXT", short: "Record that a copy was published, leaked, or is with a holder who does not respond", path: "copies/%s/out-of-control", args: []string{""},
+		flags: []custodyFlag{{name: "kind", field: "kind", help: "kind of copy: weights, checkpoint, replica, backup or partner", required: true}, {name: "location", field: "location", help: "where the copy is stored", required: true},
+			{name: "holder", field: "holder", help: "team or organization that has the copy", required: true},
+			{name: "since", field: "since", help: "date or time when you lost control of the copy, if you did", read: readSince},
+			{name: "known", field: "known", help: "how you learned that you lost control of the copy"},
+			{name: "digest", field: "digest", help: "SHA-256 hash of the copy, as sha256:HEX", required: true, unless: "since"}}},
+	{use: "inventory CASE --none partner,… --statement TEXT", short: "Declare that the inventory lists every copy of the model", path: "inventory",
+		flags: []custodyFlag{{name: "statement", field: "statement", help: "your statement that no other copies exist", required: true}},
+		lists: []custodyFlag{{name: "none", field: "none", help: "kinds of copies that do not exist for this model, such as replica,partner"}}},
+	{use: "transfer CASE COPY --to OPERATOR --holder … --location … --seal …", short: "Hand a copy of the model to another operator for safekeeping", example: `  andon corrections custody transfer case-1 m-1 --to lead-1 --holder vault --location "safe 3" --seal 17`, path: "transfers", args: []string{"copy"},
+		flags: []custodyFlag{{name: "to", field: "to", help: "name or ID of the operator who receives the copy", required: true}, {name: "holder", field: "holder", help: "team or organization that will keep the copy", required: true},
+			{name: "location", field: "location", help: "where the copy will be stored", required: true}, {name: "seal", field: "seal", help: "number of the physical seal, or ID of the key, that secures the copy", required: true}}},
+	{use: "out-of-control CASE COPY --since DAY --known TEXT", short: "Record that a copy of the model was published, leaked or not returned", path: "copies/%s/out-of-control", args: []string{""},
 		example: `  andon corrections custody out-of-control case-1 m-3 --since 2026-11-20 --known "posted on a forum; the digest fits"`,
-		flags:   []custodyFlag{{name: "since", field: "since", help: "since when, as precisely as it is known: a day or a time", required: true, read: readSince}, {name: "known", field: "known", help: "how it is known", required: true}}},
-	{use: "accept CASE TRANSFER --digest sha256:…", short: "Confirm that you received a copy", path: "transfers/%s/accept", args: []string{""},
-		flags: []custodyFlag{{name: "digest", field: "digest", help: "SHA-256 of what you received", required: true}}},
-	{use: "credential CASE NAME [--withdrawn --evidence TEXT]", short: "List a credential of the model, or record that it was withdrawn", path: "credentials", args: []string{"name"},
-		flags: []custodyFlag{{name: "evidence", field: "evidence", help: "what shows it"}}, bools: []custodyFlag{{name: "withdrawn", field: "withdrawn", help: "record that it was withdrawn"}}},
-	{use: "propose CASE seal|unseal|destroy --reason TEXT", short: "Propose an action that needs a quorum; replaces an earlier proposal", path: "propose", args: []string{"action"}, flags: []custodyFlag{custodyReason}},
-	{use: "approve CASE seal|unseal|destroy --reason TEXT", short: "Approve the proposal of another operator", path: "approve", args: []string{"action"}, flags: []custodyFlag{custodyReason}},
-	{use: "withdraw CASE --reason TEXT", short: "Withdraw a proposal; this closes an open case and lifts its stop", path: "withdraw", liftsStop: true, flags: []custodyFlag{custodyReason}},
-	{use: "seal CASE --reason TEXT", short: "Seal the model (L5)", path: "seal", flags: []custodyFlag{custodyReason}},
-	{use: "unseal CASE --reason TEXT", short: "Release a sealed model, after a quorum has approved", path: "unseal", liftsStop: true, flags: []custodyFlag{custodyReason}},
+		flags:   []custodyFlag{{name: "since", field: "since", help: "date or time when you lost control of the copy", required: true, read: readSince}, {name: "known", field: "known", help: "how you learned that you lost control of the copy", required: true}}},
+	{use: "accept CASE TRANSFER --digest sha256:…", short: "Confirm that you received a copy of the model", path: "transfers/%s/accept", args: []string{""},
+		flags: []custodyFlag{{name: "digest", field: "digest", help: "SHA-256 hash of the copy that you received, as sha256:HEX", required: true}}},
+	{use: "credential CASE NAME [--withdrawn --evidence TEXT]", short: "Record a credential for the model, or that it was revoked", path: "credentials", args: []string{"name"},
+		flags: []custodyFlag{{name: "evidence", field: "evidence", help: "ticket or document that proves the revocation"}}, bools: []custodyFlag{{name: "withdrawn", field: "withdrawn", help: "record that the credential was revoked"}}},
+	{use: "propose CASE seal|unseal|destroy --reason TEXT", short: "Propose to seal, unseal or destroy weights, replacing any proposal", path: "propose", args: []string{"action"}, flags: []custodyFlag{custodyReason}},
+	{use: "approve CASE seal|unseal|destroy --reason TEXT", short: "Approve a proposal to seal, unseal or destroy a model's weights", path: "approve", args: []string{"action"}, flags: []custodyFlag{custodyReason}},
+	{use: "withdraw CASE --reason TEXT", short: "Withdraw a proposal, and lift the stop if the model is not sealed", path: "withdraw", liftsStop: true, flags: []custodyFlag{custodyReason}},
+	{use: "seal CASE --reason TEXT", short: "Record that every copy of the model is locked away (L5)", path: "seal", flags: []custodyFlag{custodyReason}},
+	{use: "unseal CASE --reason TEXT", short: "Return a sealed model to service after approval", path: "unseal", liftsStop: true, flags: []custodyFlag{custodyReason}},
 	{use: "legal-hold CASE --clear|--held --checked-by NAME --reference TEXT", short: "Record whether there is a legal duty to keep the model", path: "legal-hold",
-		flags: []custodyFlag{{name: "checked-by", field: "checked_by", help: "name of the person who checked", required: true}, {name: "reference", field: "reference", help: "document or ticket that shows it", required: true}},
-		bools: []custodyFlag{{name: "clear", field: "clear", help: "there is no duty to keep it"}, {name: "held", field: "held", help: "it has to be kept"}}},
-	{use: "destroy CASE COPY --method TEXT", short: "Record that a copy was destroyed", path: "copies/%s/destroy", args: []string{""},
-		flags: []custodyFlag{{name: "method", field: "method", help: "how it was destroyed", required: true}, {name: "evidence", field: "evidence", help: "what shows it"}}},
-	{use: "witness CASE COPY --statement TEXT", short: "Confirm, as a witness, that another person destroyed a copy", path: "copies/%s/witness", args: []string{""},
-		flags: []custodyFlag{{name: "statement", field: "statement", help: "what you saw", required: true}}},
-	{use: "close CASE --reason TEXT", short: "Close the case: every copy is destroyed (L6)", path: "destroyed", flags: []custodyFlag{custodyReason}},
+		flags: []custodyFlag{{name: "checked-by", field: "checked_by", help: "person or team that checked for a legal hold", required: true}, {name: "reference", field: "reference", help: "document or ticket with the result of the check", required: true}},
+		bools: []custodyFlag{{name: "clear", field: "clear", help: "record that there is no legal duty to keep the model"}, {name: "held", field: "held", help: "record that the model must be kept, which blocks its destruction"}}},
+	{use: "destroy CASE COPY --method TEXT", short: "Record that you destroyed a copy of the model", path: "copies/%s/destroy", args: []string{""},
+		flags: []custodyFlag{{name: "method", field: "method", help: "how the copy was destroyed", required: true}, {name: "evidence", field: "evidence", help: "log or document that proves the destruction"}}},
+	{use: "witness CASE COPY --statement TEXT", short: "Confirm that you saw another operator destroy a copy of the model", path: "copies/%s/witness", args: []string{""},
+		flags: []custodyFlag{{name: "statement", field: "statement", help: "what you saw of the destruction", required: true}}},
+	{use: "close CASE --reason TEXT", short: "Close the custody record after every copy is destroyed (L6)", path: "destroyed", flags: []custodyFlag{custodyReason}},
 }
 
 func (c *command) custodyStepCmd(v *custodyVerb) *cobra.Command {
@@ -115,7 +124,7 @@ func (c *command) custodyStepCmd(v *custodyVerb) *cobra.Command {
 		Use: v.use, Short: v.short, Example: v.example,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1+len(v.args) {
-				return term.Misusef(cmd, "%s needed, %d given", term.Plural(int64(1+len(v.args)), "argument"), len(args))
+				return term.Misusef(cmd, "This command takes %s, but you passed %d.", term.Plural(int64(1+len(v.args)), "argument"), len(args))
 			}
 			path, body := v.request(args[1:])
 			if err := s.putTexts(c.Command, body); err != nil {
@@ -206,7 +215,7 @@ func (s *custodyStep) putOthers(body map[string]any) error {
 	}
 	held, clear := body["held"] != nil, body["clear"] != nil
 	if held == clear {
-		return term.Usagef("--clear, or --held", "give --clear or --held")
+		return term.Usagef("Use --held if there is a legal duty to keep the model, or --clear if there is none.", "Pass exactly one of --clear and --held to record the result of the legal hold check.")
 	}
 	delete(body, "held")
 	body["clear"] = clear
@@ -218,7 +227,10 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 	var quorum int
 	var exercise, yes bool
 	cmd := &cobra.Command{
-		Use: "open MODEL… --level L5|L6 --reason TEXT --legal-basis TEXT", Short: "Open a case; the model is stopped at once (L4)",
+		Use: "open MODEL… --level L5|L6 --reason TEXT --legal-basis TEXT", Short: "Stop a model now, and start sealing or destroying its weights",
+		Long: `Open a custody record, which tracks the sealing (L5) or destruction (L6) of up to 100 models.
+This stops the models immediately (L4), and "andon lift" cannot lift that stop. To return them to
+service, withdraw the record, or unseal them with approval if they are already sealed.`,
 		Example: `  andon corrections custody create sim-large --level L5 --reason "weights were stolen" --legal-basis "board decision 12"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			var models []string
@@ -230,7 +242,7 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 				models = append(models, named...)
 			}
 			if len(models) == 0 {
-				return term.Misusef(cmd, "give at least one model")
+				return term.Misusef(cmd, "Name at least one model whose weights you want to seal or destroy.")
 			}
 			if err := cmp.Or(c.Need(&reason, "--reason", "what happened"), c.Need(&basis, "--legal-basis", "board decision 12")); err != nil {
 				return err
@@ -243,7 +255,7 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 			}
 			if cooling != "" {
 				if _, err := correction.ParseDuration(cooling); err != nil {
-					return term.Usagef("--cooling-off 72h", "--cooling-off: %v", err)
+					return term.Usagef("Use a duration such as --cooling-off 72h.", "--cooling-off is not a valid duration: %v", err)
 				}
 			}
 			if cmd.Flags().Changed("quorum") {
@@ -256,9 +268,9 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if c.Interactive && !yes && !exercise && c.Output != "json" && !c.Confirm("this stops "+strings.Join(models, ", ")+" everywhere, at once. Go on?") {
-				c.Printf("nothing was done\n")
-				return term.Exits(term.ExitFailed, "not confirmed")
+			if c.Interactive && !yes && !exercise && c.Output != "json" && !c.Confirm("This immediately stops "+strings.Join(models, ", ")+" for all callers. Continue?") {
+				c.Printf("Canceled. The model was not stopped.\n")
+				return term.Exits(term.ExitFailed, "you did not confirm the stop")
 			}
 			sent := time.Now()
 			var raw jsontext.Value
@@ -267,7 +279,7 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 			}
 			var k custody.CaseView
 			if err := json.Unmarshal(raw, &k); err != nil {
-				return fmt.Errorf("read the case: %w", err)
+				return fmt.Errorf("cannot parse the custody record in the control plane's response: %w", err)
 			}
 			if c.Output == "json" {
 				return errors.Join(c.JSON(raw), c.AwaitCorrections(cmd.Context(), cl, []string{k.Correction}, sent, until))
@@ -281,14 +293,14 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&level, "level", "L5", "L5 to seal the model, L6 to destroy it")
-	term.RequireReason(f, &reason, "why; shown to operators and recorded in the ledger")
-	f.StringVar(&basis, "legal-basis", "", "legal basis: a decision, an order (required)")
-	f.StringVar(&public, "public-reason", "", "why; shown to callers")
-	f.StringVar(&fallback, "fallback", "", "model to serve instead, or none")
-	f.IntVar(&quorum, "quorum", 2, "number of operators who have to approve, without the proposer; at least 2")
-	f.StringVar(&cooling, "cooling-off", "", "time between the approval and the first destruction (default 72h; at least 1h)")
-	f.BoolVar(&exercise, "exercise", false, "practise the steps; no call is refused")
+	f.StringVar(&level, "level", "L5", "L5 to lock away (seal) the model's weights, or L6 to destroy them")
+	term.RequireReason(f, &reason, "reason for taking the model out of use, recorded in the audit log")
+	f.StringVar(&basis, "legal-basis", "", "decision or legal order that authorizes this action (required)")
+	f.StringVar(&public, "public-reason", "", "explanation that affected callers see")
+	f.StringVar(&fallback, "fallback", "", "model that serves the requests instead, or none to refuse them")
+	f.IntVar(&quorum, "quorum", 2, "number of operators who must approve besides the proposer, from 2 to 20")
+	f.StringVar(&cooling, "cooling-off", "", "waiting time between approval and destruction, from 1h to 90d (default 72h)")
+	f.BoolVar(&exercise, "exercise", false, "practice the steps without refusing any requests")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	term.AddWait(cmd, &wait)
 	return cmd
@@ -296,9 +308,10 @@ func (c *command) custodyOpenCmd() *cobra.Command {
 
 func (c *command) custodyListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List all cases", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List the custody records for sealing or destroying weights", Args: cobra.NoArgs,
+		Example: "  andon corrections custody list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/custody", "cases", "", []string{"ID", "STATE", "LEVEL", "MODELS", "CORRECTION", "OPENED", "BY"}, func(k *custody.CaseView) []string {
+			return term.List(c.Command, cmd, "/custody", "cases", "", []string{"ID", "STATE", "LEVEL", "MODELS", "CORRECTION", "OPENED", "OPERATOR"}, func(k *custody.CaseView) []string {
 				return []string{k.ID, k.State, k.Level, strings.Join(k.Models, " "), k.Correction, term.Until(k.OpenedAt, c.Now()), c.Person(k.OpenedBy)}
 			})
 		},
@@ -307,7 +320,7 @@ func (c *command) custodyListCmd() *cobra.Command {
 
 func (c *command) custodyShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show CASE", Short: "Show a case, and what is missing for its next step", Args: term.Exactly(1),
+		Use: "show CASE", Short: "Show a custody record and what its next step needs", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/custody/"+url.PathEscape(args[0]), c.printCase)
 		},
@@ -318,9 +331,12 @@ func (c *command) custodyShowCmd() *cobra.Command {
 func (c *command) printCase(k *custody.CaseView) error {
 	exercise := ""
 	if k.Exercise {
-		exercise = "  (exercise: no call is refused)"
+		exercise = " This is an exercise, so no requests are refused."
 	}
-	c.Printf("%s  %s  %s  %s  by %s%s\n%s; %s\n", k.ID, k.State, k.Level, strings.Join(k.Models, " "), k.Correction, exercise, k.Reason, k.LegalBasis)
+	c.Printf("Custody record %s for the weights of %s has the status %s (%s).%s\n", k.ID, strings.Join(k.Models, ", "), k.State, k.Level, exercise)
+	term.Row(c.Command, "Correction", k.Correction)
+	term.Row(c.Command, "Reason", k.Reason)
+	term.Row(c.Command, "Legal basis", k.LegalBasis)
 	if len(k.Copies) > 0 {
 		rows := [][]string{{"COPY", "KIND", "STATUS", "LOCATION", "HOLDER", "SEAL", "CUSTODIAN", "DESTROYED", "WITNESS"}}
 		for _, m := range k.Copies {
@@ -334,15 +350,15 @@ func (c *command) printCase(k *custody.CaseView) error {
 	}
 	for _, t := range k.Transfers {
 		if t.AcceptedAt.IsZero() {
-			c.Printf("offered: %s of %s from %s to %s\n", t.ID, t.Copy, c.Person(t.From), c.Person(t.To))
+			c.Printf("Transfer %s of model copy %s from %s to %s has not been accepted.\n", t.ID, t.Copy, c.Person(t.From), c.Person(t.To))
 		}
 	}
 	for _, cr := range k.Credentials {
-		state := "not withdrawn"
+		state := "has not been revoked yet"
 		if !cr.WithdrawnAt.IsZero() {
-			state = "withdrawn"
+			state = "was revoked"
 		}
-		c.Printf("credential %s: %s\n", cr.Name, state)
+		c.Printf("The model's credential %q %s.\n", cr.Name, state)
 	}
 	if m := k.Motion; m != nil {
 		yes := []string{}
@@ -355,20 +371,20 @@ func (c *command) printCase(k *custody.CaseView) error {
 				yes = append(yes, name)
 			}
 		}
-		c.Printf("proposed: %s, by %s; %d of %d approvals: %s\n", m.Action, c.Person(m.By), len(yes), max(k.Quorum, m.Quorum), term.Dash(strings.Join(yes, ", ")))
+		c.Printf("The proposal to %s the weights, made by %s, has %d of %d approvals: %s\n", m.Action, c.Person(m.By), len(yes), max(k.Quorum, m.Quorum), term.Dash(strings.Join(yes, ", ")))
 		if !m.Until.IsZero() && k.CoolsUntil.IsZero() {
-			c.Printf("approvals are due by %s (%s)\n", m.Until.UTC().Format(time.RFC3339), term.Until(m.Until, c.Now()))
+			c.Printf("Approvals for the proposal are due by %s (%s).\n", m.Until.UTC().Format(time.RFC3339), term.Until(m.Until, c.Now()))
 		}
 		if !k.CoolsUntil.IsZero() {
-			c.Printf("cooling off until %s (%s)\n", k.CoolsUntil.UTC().Format(time.RFC3339), term.Until(k.CoolsUntil, c.Now()))
+			c.Printf("The cooling-off period before the weights can be destroyed ends at %s (%s).\n", k.CoolsUntil.UTC().Format(time.RFC3339), term.Until(k.CoolsUntil, c.Now()))
 		}
 	}
 	for _, m := range k.Remain {
-		c.Printf("REMAINS: %s\n", m)
+		c.Printf("warning: %s\n", m)
 	}
 	for i, m := range k.Missing {
 		if i == 0 {
-			c.Printf("missing before the next step:\n")
+			c.Printf("Before you can take the next step:\n")
 		}
 		c.Printf("  %s\n", m)
 	}

@@ -15,7 +15,7 @@ import (
 
 func (c *command) leaksCmd() *cobra.Command {
 	list := func(cmd *cobra.Command, _ []string) error {
-		head := []string{"ID", "MODEL", "STATUS", "SINCE", "LOCATION", "HOLDER", "KNOWN FROM"}
+		head := []string{"ID", "MODEL", "STATUS", "SINCE", "LOCATION", "HOLDER", "SOURCE"}
 		return term.List(c.Command, cmd, "/leaks", "leaks", "", head, func(l *custody.Leak) []string {
 			status := "not correctable"
 			if l.Withdrawn != "" {
@@ -24,8 +24,9 @@ func (c *command) leaksCmd() *cobra.Command {
 			return []string{l.ID, l.Model, status, l.Since.Format(time.DateOnly), c.Cut(l.Location, 30), c.Cut(l.Holder, 20), c.Cut(l.Known, 40)}
 		})
 	}
-	cmd := &cobra.Command{Use: "leaks", Short: "Copies of models that are out of control; recording one does not stop the model", Args: term.NoneBelow, RunE: list}
-	cmd.AddCommand(&cobra.Command{Use: "list", Aliases: []string{"ls"}, Short: "List the copies that are out of control", Args: cobra.NoArgs, RunE: list},
+	const example = "  andon corrections custody leaks list"
+	cmd := &cobra.Command{Use: "leaks", Short: "Track leaked copies of a model without stopping the model", Example: example, Args: term.NoneBelow, RunE: list}
+	cmd.AddCommand(&cobra.Command{Use: "list", Aliases: []string{"ls"}, Short: "List the model copies that are outside your control", Example: example, Args: cobra.NoArgs, RunE: list},
 		c.leakCreateCmd(), c.leakWithdrawCmd())
 	return cmd
 }
@@ -35,10 +36,13 @@ func (c *command) leakCreateCmd() *cobra.Command {
 	var since string
 	cmd := &cobra.Command{
 		Use: "create MODEL --location TEXT --since DAY --known TEXT", Args: term.Exactly(1),
-		Short:   "Record a copy that was published, leaked or not given back",
+		Short: "Record a model copy that was published, leaked or not returned",
+		Long: `Record a copy of a model that is outside your control. This does not stop the model. Andon cannot
+restrict such a copy, so it warns you about the copy whenever a new correction names the model.
+Custody records for the model list the copy automatically.`,
 		Example: `  andon corrections custody leaks create sim-large --location "a public forum" --since 2026-11-20 --known "report rp-4"`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
-			if err := cmp.Or(c.Need(&spec.Location, "--location", "where it is"), c.Need(&since, "--since", "2026-11-20"), c.Need(&spec.Known, "--known", "how it is known")); err != nil {
+			if err := cmp.Or(c.Need(&spec.Location, "--location", "where the copy is"), c.Need(&since, "--since", "2026-11-20"), c.Need(&spec.Known, "--known", "how you learned about the leak")); err != nil {
 				return err
 			}
 			if spec.Since, err = parseSince(since); err != nil {
@@ -46,36 +50,36 @@ func (c *command) leakCreateCmd() *cobra.Command {
 			}
 			spec.Model = args[0]
 			return term.Send(c.Command, cmd, http.MethodPost, "/leaks", spec, func(l *custody.Leak) error {
-				c.Printf("Recorded a copy of %s as out of control (%s). This did not stop the model.\n%s.\n", l.Model, l.ID, custody.NotCorrectable)
+				c.Printf("Recorded that a copy of %s is outside your control (%s). This did not stop the model.\n%s.\n", l.Model, l.ID, custody.NotCorrectable)
 				return nil
 			})
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&spec.Location, "location", "", "where the copy is, as far as known (required)")
-	f.StringVar(&since, "since", "", "since when it is out of control, as far as known: a day or a time (required)")
-	f.StringVar(&spec.Known, "known", "", "how you know about it (required)")
-	f.StringVar(&spec.Kind, "kind", "", "weights (default), checkpoint, replica, backup or partner")
-	f.StringVar(&spec.Holder, "holder", "", "who has it, if known")
-	f.StringVar(&spec.Digest, "digest", "", "SHA-256 of its content, if known: sha256:…")
+	f.StringVar(&spec.Location, "location", "", "where the copy is, as far as you know (required)")
+	f.StringVar(&since, "since", "", "date or time when you lost control of the copy, as far as you know (required)")
+	f.StringVar(&spec.Known, "known", "", "how you learned about the leak (required)")
+	f.StringVar(&spec.Kind, "kind", "", "kind of copy: weights (default), checkpoint, replica, backup or partner")
+	f.StringVar(&spec.Holder, "holder", "", "who has the copy, if known")
+	f.StringVar(&spec.Digest, "digest", "", "SHA-256 hash of the copy as sha256:HEX, if known")
 	return cmd
 }
 
 func (c *command) leakWithdrawCmd() *cobra.Command {
 	var body api.Lift
 	cmd := &cobra.Command{
-		Use: "withdraw ID --reason TEXT", Short: "Withdraw the record of a leak, because it was wrong or the copy is back", Args: term.Exactly(1),
+		Use: "withdraw ID --reason TEXT", Short: "Withdraw a leak record that was wrong or no longer applies", Args: term.Exactly(1),
 		Example: `  andon corrections custody leaks withdraw leak-1 --reason "the file was another model"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&body.Reason, "--reason", "why the record no longer holds"); err != nil {
+			if err := c.Need(&body.Reason, "--reason", "the copy was returned"); err != nil {
 				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/leaks/"+url.PathEscape(args[0])+"/withdraw", body, func(l *custody.Leak) error {
-				c.Printf("Withdrew %s. A custody case that lists the copy still does.\n", l.ID)
+				c.Printf("Withdrew leak record %s. The copy stays in the inventory of any custody record that lists it.\n", l.ID)
 				return nil
 			})
 		},
 	}
-	term.RequireReason(cmd.Flags(), &body.Reason, "why; recorded in the ledger")
+	term.RequireReason(cmd.Flags(), &body.Reason, "reason for withdrawing the leak record")
 	return cmd
 }

@@ -36,7 +36,7 @@ var (
 	ErrGone     = errors.New("the file was removed from the store")
 	ErrDamaged  = errors.New("the file in the store is damaged")
 	ErrTooLarge = errors.New("the file is too large for the store")
-	ErrFull     = errors.New("the store is full")
+	ErrFull     = errors.New("the file store is full")
 )
 
 // Bounds limit a store, in bytes.
@@ -63,10 +63,10 @@ const (
 // crash has left.
 func Open(dir string, b Bounds) (*Store, error) {
 	if b.One <= 0 {
-		return nil, errors.New("open blob store: Bounds.One, the largest size of a file, is not set")
+		return nil, errors.New("cannot open the file store, because the maximum file size (Bounds.One) is not set")
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("open blob store: %w", err)
+		return nil, fmt.Errorf("cannot open the file store: %w", err)
 	}
 	s := &Store{dir: dir, bounds: b}
 	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
@@ -88,7 +88,7 @@ func Open(dir string, b Bounds) (*Store, error) {
 		return err
 	})
 	if err != nil {
-		return nil, fmt.Errorf("open blob store: %w", err)
+		return nil, fmt.Errorf("cannot open the file store: %w", err)
 	}
 	return s, nil
 }
@@ -103,7 +103,7 @@ func Digest(content []byte) string {
 // text becomes part of a path.
 func (s *Store) path(digest string) (string, error) {
 	if len(digest) != 2*sha256.Size || strings.Trim(digest, "0123456789abcdef") != "" {
-		return "", fmt.Errorf("%q is not a SHA-256 in lower-case hex: %w", digest[:min(len(digest), 64)], ErrNotFound)
+		return "", fmt.Errorf("%q is not a SHA-256 hash in lowercase hex: %w", digest[:min(len(digest), 64)], ErrNotFound)
 	}
 	return filepath.Join(s.dir, digest[:2], digest), nil
 }
@@ -112,7 +112,7 @@ func (s *Store) path(digest string) (string, error) {
 // and changes nothing.
 func (s *Store) Put(content []byte) (digest string, err error) {
 	if int64(len(content)) > s.bounds.One {
-		return "", fmt.Errorf("keep file: %d bytes, at most %d: %w", len(content), s.bounds.One, ErrTooLarge)
+		return "", fmt.Errorf("cannot store a file of %d bytes, because the limit is %d: %w", len(content), s.bounds.One, ErrTooLarge)
 	}
 	digest = Digest(content)
 	name, err := s.path(digest)
@@ -128,17 +128,17 @@ func (s *Store) Put(content []byte) (digest string, err error) {
 	case err == nil: // damaged: replace it with the right content
 		s.used -= int64(len(old))
 	case !errors.Is(err, fs.ErrNotExist):
-		return "", fmt.Errorf("keep file: %w", err)
+		return "", fmt.Errorf("cannot store the file: %w", err)
 	}
 	if s.bounds.All > 0 && s.used+int64(len(content)) > s.bounds.All {
-		return "", fmt.Errorf("keep file: %d bytes are used of %d: %w", s.used, s.bounds.All, ErrFull)
+		return "", fmt.Errorf("cannot store the file, because %d of %d bytes are already used: %w", s.used, s.bounds.All, ErrFull)
 	}
 	if err := s.write(name, content); err != nil {
-		return "", fmt.Errorf("keep file: %w", err)
+		return "", fmt.Errorf("cannot store the file: %w", err)
 	}
 	s.used += int64(len(content))
 	if err := os.Remove(name + tombstone); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("keep file: %w", err)
+		return "", fmt.Errorf("cannot store the file: %w", err)
 	}
 	return digest, nil
 }
@@ -159,32 +159,32 @@ func (s *Store) write(name string, content []byte) error {
 func (s *Store) Get(digest string) ([]byte, error) {
 	name, err := s.path(digest)
 	if err != nil {
-		return nil, fmt.Errorf("read file: %w", err)
+		return nil, fmt.Errorf("cannot read the stored file: %w", err)
 	}
 	f, err := os.Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		if _, err := os.Stat(name + tombstone); err == nil {
-			return nil, fmt.Errorf("read file %s: %w", digest, ErrGone)
+			return nil, fmt.Errorf("cannot read the stored file %s: %w", digest, ErrGone)
 		}
-		return nil, fmt.Errorf("read file %s: %w", digest, ErrNotFound)
+		return nil, fmt.Errorf("cannot read the stored file %s: %w", digest, ErrNotFound)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read file: %w", err)
+		return nil, fmt.Errorf("cannot read the stored file: %w", err)
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
-		return nil, fmt.Errorf("read file: %w", err)
+		return nil, fmt.Errorf("cannot read the stored file: %w", err)
 	}
 	if !info.Mode().IsRegular() || info.Size() > s.bounds.One {
-		return nil, fmt.Errorf("read file %s: %w", digest, ErrDamaged)
+		return nil, fmt.Errorf("cannot read the stored file %s: %w", digest, ErrDamaged)
 	}
 	content := make([]byte, info.Size())
 	if _, err := f.ReadAt(content, 0); err != nil && len(content) > 0 {
-		return nil, fmt.Errorf("read file %s: %w", digest, err)
+		return nil, fmt.Errorf("cannot read the stored file %s: %w", digest, err)
 	}
 	if Digest(content) != digest {
-		return nil, fmt.Errorf("read file %s: %w", digest, ErrDamaged)
+		return nil, fmt.Errorf("cannot read the stored file %s: %w", digest, ErrDamaged)
 	}
 	return content, nil
 }
@@ -193,14 +193,14 @@ func (s *Store) Get(digest string) ([]byte, error) {
 func (s *Store) Stat(digest string) (size int64, err error) {
 	name, err := s.path(digest)
 	if err != nil {
-		return 0, fmt.Errorf("look for file: %w", err)
+		return 0, fmt.Errorf("cannot look up the stored file: %w", err)
 	}
 	info, err := os.Stat(name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return 0, fmt.Errorf("look for file %s: %w", digest, ErrNotFound)
+		return 0, fmt.Errorf("cannot look up the stored file %s: %w", digest, ErrNotFound)
 	}
 	if err != nil {
-		return 0, fmt.Errorf("look for file: %w", err)
+		return 0, fmt.Errorf("cannot look up the stored file: %w", err)
 	}
 	return info.Size(), nil
 }
@@ -210,7 +210,7 @@ func (s *Store) Stat(digest string) (size int64, err error) {
 func (s *Store) Delete(digest string, now time.Time) error {
 	name, err := s.path(digest)
 	if err != nil {
-		return fmt.Errorf("remove file: %w", err)
+		return fmt.Errorf("cannot delete the stored file: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -219,22 +219,22 @@ func (s *Store) Delete(digest string, now time.Time) error {
 		if _, err := os.Stat(name + tombstone); err == nil {
 			return nil
 		}
-		return fmt.Errorf("remove file %s: %w", digest, ErrNotFound)
+		return fmt.Errorf("cannot delete the stored file %s: %w", digest, ErrNotFound)
 	}
 	if err != nil {
-		return fmt.Errorf("remove file: %w", err)
+		return fmt.Errorf("cannot delete the stored file: %w", err)
 	}
 	// The tombstone comes first: after a crash in between the file is still there, and Get
 	// finds it. The other way round the file would look as if it had never existed.
 	if err := s.write(name+tombstone, []byte(now.UTC().Format(time.RFC3339)+"\n")); err != nil {
-		return fmt.Errorf("remove file: %w", err)
+		return fmt.Errorf("cannot delete the stored file: %w", err)
 	}
 	if err := os.Remove(name); err != nil {
-		return fmt.Errorf("remove file: %w", err)
+		return fmt.Errorf("cannot delete the stored file: %w", err)
 	}
 	s.used -= info.Size()
 	if err := durable.SyncDir(filepath.Dir(name)); err != nil {
-		return fmt.Errorf("remove file: %w", err)
+		return fmt.Errorf("cannot delete the stored file: %w", err)
 	}
 	return nil
 }
@@ -266,7 +266,7 @@ func (s *Store) Sweep(before time.Time, named func(digest string) bool) (removed
 		return durable.SyncDir(filepath.Dir(name))
 	})
 	if err != nil {
-		return removed, fmt.Errorf("sweep files: %w", err)
+		return removed, fmt.Errorf("cannot delete orphaned files from the store: %w", err)
 	}
 	return removed, nil
 }

@@ -41,7 +41,7 @@ func CheckPrivate(path string) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("%s has mode %04o, so other users can read it or change it. Replace the secret if they may have "+
+	return fmt.Errorf("the secret file %s has mode %04o, so other users can read it or change it. Replace the secret if they may have "+
 		"read it, and run: chmod 600 %s", path, mode, path)
 }
 
@@ -50,8 +50,8 @@ var warned sync.Map
 
 func warnOnce(path string, mode os.FileMode) {
 	if _, again := warned.LoadOrStore(path, true); !again {
-		cmp.Or(Log.Load(), slog.Default()).Warn("a file with a secret was open to its group. Andon sets mode 0600 if it can. "+
-			"Replace the secret if other members of the group may have read it.", "file", path, "mode", fmt.Sprintf("%04o", mode))
+		cmp.Or(Log.Load(), slog.Default()).Warn("a file with a secret was open to its group, so Andon tries to set mode 0600; "+
+			"replace the secret if other members of the group may have read it", "file", path, "mode", fmt.Sprintf("%04o", mode))
 	}
 }
 

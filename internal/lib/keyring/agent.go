@@ -18,14 +18,14 @@ const fingerprint = "SHA256:"
 func (c Config) openAgent(source string) (*Key, error) {
 	want := strings.TrimPrefix(source, "agent:")
 	if want != "" && (!strings.HasPrefix(want, fingerprint) || len(want) > 100 || strings.ContainsAny(want, " \t\r\n")) {
-		return nil, fmt.Errorf("%w: agent: must be followed by the fingerprint of a key, SHA256:…, as ssh-add -l prints it", ErrSource)
+		return nil, fmt.Errorf("%w: write agent:SHA256:…, with the key's fingerprint as ssh-add -l prints it", ErrSource)
 	}
 	socket := c.Agent
 	if socket == "" {
 		socket = os.Getenv("SSH_AUTH_SOCK")
 	}
 	if socket == "" {
-		return nil, fmt.Errorf("%w: no agent: its socket is neither configured nor in SSH_AUTH_SOCK", ErrAway)
+		return nil, fmt.Errorf("%w: no SSH agent is configured; set control.key_agent or SSH_AUTH_SOCK", ErrAway)
 	}
 	key, err := findAgentKey(socket, want, c.Timeout)
 	if err != nil {
@@ -33,7 +33,7 @@ func (c Config) openAgent(source string) (*Key, error) {
 	}
 	public, ok := key.(ssh.CryptoPublicKey).CryptoPublicKey().(ed25519.PublicKey)
 	if !ok || len(public) != ed25519.PublicKeySize {
-		return nil, fmt.Errorf("agent key %s: %w", want, ErrKind)
+		return nil, fmt.Errorf("cannot use the key %s from the SSH agent: %w", want, ErrKind)
 	}
 	return &Key{Source: source, Public: public, sign: func(message []byte) ([]byte, error) {
 		var sig *ssh.Signature
@@ -45,7 +45,7 @@ func (c Config) openAgent(source string) (*Key, error) {
 			return nil, err
 		}
 		if sig.Format != ssh.KeyAlgoED25519 {
-			return nil, fmt.Errorf("%w: the agent signed as %.40q", ErrKind, sig.Format)
+			return nil, fmt.Errorf("%w: the SSH agent returned a signature of type %.40q", ErrKind, sig.Format)
 		}
 		return sig.Blob, nil
 	}}, nil
@@ -70,7 +70,7 @@ func findAgentKey(socket, want string, timeout time.Duration) (ssh.PublicKey, er
 		print := ssh.FingerprintSHA256(public)
 		if print == want {
 			if public.Type() != ssh.KeyAlgoED25519 {
-				return nil, fmt.Errorf("agent key %s: %w: it is %s; only ssh-ed25519 keys can sign orders", want, ErrKind, public.Type())
+				return nil, fmt.Errorf("cannot use the key %s from the SSH agent: %w (its type is %s); use an ssh-ed25519 key", want, ErrKind, public.Type())
 			}
 			return public, nil
 		}
@@ -79,12 +79,12 @@ func findAgentKey(socket, want string, timeout time.Duration) (ssh.PublicKey, er
 		}
 	}
 	if len(there) == 0 {
-		return nil, fmt.Errorf("%w: the agent holds no Ed25519 key; it may be locked or have restarted: add the key with ssh-add", ErrAway)
+		return nil, fmt.Errorf("%w: the SSH agent has no Ed25519 key, and may be locked or have restarted; add the key with ssh-add", ErrAway)
 	}
 	if want == "" {
-		return nil, fmt.Errorf("%w: name the key of the agent: agent:%s", ErrSource, strings.Join(there, " or agent:"))
+		return nil, fmt.Errorf("%w: choose a key from the SSH agent, as in agent:%s", ErrSource, strings.Join(there, " or agent:"))
 	}
-	return nil, fmt.Errorf("%w: the agent does not hold %s; its Ed25519 keys are %s", ErrAway, want, strings.Join(there, ", "))
+	return nil, fmt.Errorf("%w: the SSH agent does not have the key %s; add it with ssh-add, or use one of %s", ErrAway, want, strings.Join(there, ", "))
 }
 
 // askAgent opens a new connection for each request, so that a restarted agent is found and one
@@ -93,18 +93,18 @@ func askAgent(socket string, timeout time.Duration, ask func(agent.ExtendedAgent
 	start := time.Now()
 	conn, err := net.DialTimeout("unix", socket, timeout)
 	if err != nil {
-		return fmt.Errorf("%w: agent: %w", ErrAway, err)
+		return fmt.Errorf("%w: cannot connect to the SSH agent: %w", ErrAway, err)
 	}
 	defer conn.Close()
 	if err := conn.SetDeadline(start.Add(timeout)); err != nil {
-		return fmt.Errorf("%w: agent: %w", ErrAway, err)
+		return fmt.Errorf("%w: cannot set a timeout for the SSH agent: %w", ErrAway, err)
 	}
 	err = ask(agent.NewClient(conn))
 	if errors.Is(err, os.ErrDeadlineExceeded) || err != nil && time.Since(start) >= timeout {
-		return fmt.Errorf("%w: %w: the agent at %s has not answered for %v; it may be waiting for a confirmation", ErrAway, ErrTimeout, socket, timeout)
+		return fmt.Errorf("%w: %w: the SSH agent at %s has not responded for %v, and may be waiting for a confirmation", ErrAway, ErrTimeout, socket, timeout)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: agent: %w", ErrAway, err)
+		return fmt.Errorf("%w: the request to the SSH agent failed: %w", ErrAway, err)
 	}
 	return nil
 }

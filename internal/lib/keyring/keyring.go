@@ -30,13 +30,13 @@ import (
 
 // Errors to compare with errors.Is.
 var (
-	ErrSource  = errors.New("not a valid source of a signing key") // it cannot be parsed, or names something that is not allowed
-	ErrAway    = errors.New("the signing key is unavailable")      // the agent or token is missing, locked, or does not hold the key; retry later
-	ErrTimeout = errors.New("no answer in time")                   // always together with ErrAway
-	ErrKind    = errors.New("not an Ed25519 key")                  // the key exists, and is of another kind
-	ErrTwice   = errors.New("more than one key matches")           // the source has to be more specific
-	ErrPIN     = errors.New("the token refused the PIN")           // missing, wrong or locked PIN
-	ErrOther   = errors.New("the key has changed")                 // another key has the same name
+	ErrSource  = errors.New("the signing key's location is invalid")          // it cannot be parsed, or names something that is not allowed
+	ErrAway    = errors.New("the signing key is unavailable")                 // the agent or token is missing, locked, or does not hold the key; retry later
+	ErrTimeout = errors.New("the request timed out")                          // always together with ErrAway
+	ErrKind    = errors.New("the signing key is not an Ed25519 key")          // the key exists, and is of another kind
+	ErrTwice   = errors.New("more than one signing key matches")              // the source has to be more specific
+	ErrPIN     = errors.New("cannot log in to the hardware token with a PIN") // missing, wrong or locked PIN
+	ErrOther   = errors.New("the signing key has changed")                    // another key has the same name
 )
 
 // Timeout is the default limit for each request to an agent or a token.
@@ -80,13 +80,13 @@ func (c Config) Open(source string) (*Key, error) {
 	case strings.HasPrefix(source, "pkcs11:"):
 		k, err = c.openToken(source)
 	default:
-		err = fmt.Errorf("%w: it must begin with one of %s", ErrSource, strings.Join(Schemes, ", "))
+		err = fmt.Errorf("%w: the location must start with one of %s", ErrSource, strings.Join(Schemes, ", "))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open signing key: %w", err)
+		return nil, fmt.Errorf("cannot open the signing key: %w", err)
 	}
 	if _, err := k.Sign([]byte("andon: does this key sign? " + rand.Text())); err != nil {
-		return nil, fmt.Errorf("open signing key %s: %w", k.Source, errors.Join(err, k.Close()))
+		return nil, fmt.Errorf("cannot open the signing key %s: %w", k.Source, errors.Join(err, k.Close()))
 	}
 	return k, nil
 }
@@ -98,7 +98,7 @@ func (k *Key) Sign(message []byte) ([]byte, error) {
 		err = fmt.Errorf("%w: the signature does not match the public key", ErrOther)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("sign with %s: %w", k.Source, err)
+		return nil, fmt.Errorf("cannot sign with the key %s: %w", k.Source, err)
 	}
 	return sig, nil
 }
@@ -114,25 +114,25 @@ func (k *Key) Close() error {
 // readPIN reads the PIN from a file, which other users must not be able to read.
 func readPIN(path string) (string, error) {
 	if path == "" {
-		return "", fmt.Errorf("%w: the token needs a PIN: configure the file that holds it", ErrPIN)
+		return "", fmt.Errorf("%w: set control.pkcs11_pin to the file that contains the PIN", ErrPIN)
 	}
 	fi, err := os.Stat(path)
 	if err != nil {
-		return "", fmt.Errorf("%w: read PIN: %w", ErrPIN, err)
+		return "", fmt.Errorf("%w: cannot read the PIN file: %w", ErrPIN, err)
 	}
 	if !fi.Mode().IsRegular() {
-		return "", fmt.Errorf("%w: %s must be a regular file", ErrPIN, path)
+		return "", fmt.Errorf("%w: the PIN file %s must be a regular file", ErrPIN, path)
 	}
 	if err := keyfile.CheckPrivate(path); err != nil {
 		return "", fmt.Errorf("%w: %w", ErrPIN, err)
 	}
 	data, err := keyfile.Read(path)
 	if err != nil {
-		return "", fmt.Errorf("%w: read PIN: %w", ErrPIN, err)
+		return "", fmt.Errorf("%w: cannot read the PIN file: %w", ErrPIN, err)
 	}
 	pin := strings.TrimRight(string(data), "\r\n")
 	if pin == "" || len(pin) > 255 || strings.ContainsRune(pin, 0) {
-		return "", fmt.Errorf("%w: %s does not hold a PIN of 1 to 255 bytes", ErrPIN, path)
+		return "", fmt.Errorf("%w: the file %s must contain a PIN of 1 to 255 bytes", ErrPIN, path)
 	}
 	return pin, nil
 }

@@ -69,7 +69,7 @@ func openModule(path string) (*module, error) {
 	}
 	lib, err := purego.Dlopen(path, purego.RTLD_NOW|purego.RTLD_LOCAL)
 	if err != nil {
-		return nil, fmt.Errorf("%w: load PKCS#11 module: %w", ErrAway, err)
+		return nil, fmt.Errorf("%w: cannot load the PKCS#11 module: %w", ErrAway, err)
 	}
 	get, err := purego.Dlsym(lib, "C_GetFunctionList")
 	if err != nil {
@@ -127,7 +127,7 @@ func (m *module) slots() ([]uint64, error) {
 			return nil, nil
 		}
 		if n > 4096 {
-			return nil, fmt.Errorf("%w: the module reports %d slots", ErrAway, n)
+			return nil, fmt.Errorf("%w: the PKCS#11 module reports %d slots, but the limit is 4096", ErrAway, n)
 		}
 		ids := make([]uint64, n)
 		switch r := call(m.fn[fnGetSlotList], 1, uintptr(unsafe.Pointer(&ids[0])), uintptr(unsafe.Pointer(&n))); r {
@@ -138,7 +138,7 @@ func (m *module) slots() ([]uint64, error) {
 			return nil, r.in("C_GetSlotList")
 		}
 	}
-	return nil, fmt.Errorf("%w: the list of slots keeps changing", ErrAway)
+	return nil, fmt.Errorf("%w: the PKCS#11 module's list of slots keeps changing; try again", ErrAway)
 }
 
 // tokenInfo reads CK_TOKEN_INFO.

@@ -11,7 +11,7 @@ import (
 type module struct{ mu sync.RWMutex }
 
 func openModule(string) (*module, error) {
-	return nil, fmt.Errorf("%w: this build cannot load PKCS#11 modules: that needs 64-bit Linux or macOS, and a build without the tag static", ErrSource)
+	return nil, fmt.Errorf("%w: this build of Andon cannot load PKCS#11 modules; use a 64-bit Linux or macOS build without the tag static", ErrSource)
 }
 
 func (*module) slots() ([]uint64, error)                         { return nil, ErrSource }

@@ -186,7 +186,7 @@ func (t *token) ask(bound time.Duration, f func() ([]byte, error)) ([]byte, erro
 	case <-end.C:
 		t.mu.Lock()
 		defer t.mu.Unlock()
-		return nil, fmt.Errorf("%w: %w: the token has been busy since %s", ErrAway, ErrTimeout, t.since.UTC().Format(time.RFC3339))
+		return nil, fmt.Errorf("%w: %w: the hardware token has been busy since %s", ErrAway, ErrTimeout, t.since.UTC().Format(time.RFC3339))
 	}
 	t.mu.Lock()
 	t.since = time.Now()
@@ -205,7 +205,7 @@ func (t *token) ask(bound time.Duration, f func() ([]byte, error)) ([]byte, erro
 	case a := <-done:
 		return a.data, a.err
 	case <-end.C:
-		return nil, fmt.Errorf("%w: %w: the token has not answered for %v", ErrAway, ErrTimeout, bound)
+		return nil, fmt.Errorf("%w: %w: the hardware token has not responded for %v", ErrAway, ErrTimeout, bound)
 	}
 }
 
@@ -253,7 +253,7 @@ func (t *token) reopen() (err error) {
 }
 
 // errNoToken means that the module does not list the token.
-var errNoToken = fmt.Errorf("%w: no such token", ErrAway)
+var errNoToken = fmt.Errorf("%w: the hardware token was not found", ErrAway)
 
 // find opens a session and finds the key. The caller holds m.mu, so that the module does not
 // restart meanwhile.
@@ -281,7 +281,7 @@ func (t *token) find() (err error) {
 		return err
 	}
 	if t.public != nil && !public.Equal(t.public) {
-		return fmt.Errorf("%w: %s in token %q was replaced", ErrOther, t.uri.name(), info.label)
+		return fmt.Errorf("%w: %s in hardware token %q was replaced", ErrOther, t.uri.name(), info.label)
 	}
 	t.public = public
 	return nil
@@ -311,11 +311,11 @@ func (t *token) slot() (slot uint64, info tokenInfo, err error) {
 	}
 	switch {
 	case fits == 0 && len(there) == 0:
-		return 0, info, fmt.Errorf("%w: there are no tokens", errNoToken)
+		return 0, info, fmt.Errorf("%w; the PKCS#11 module reports no tokens", errNoToken)
 	case fits == 0:
-		return 0, info, fmt.Errorf("%w; there are %s", errNoToken, strings.Join(there, ", "))
+		return 0, info, fmt.Errorf("%w; the available tokens are %s", errNoToken, strings.Join(there, ", "))
 	case fits > 1:
-		return 0, info, fmt.Errorf("%w: %d tokens; add serial=…", ErrTwice, fits)
+		return 0, info, fmt.Errorf("%w: %d hardware tokens match; add serial=… to the PKCS#11 URI", ErrTwice, fits)
 	}
 	return slot, info, nil
 }
@@ -323,7 +323,7 @@ func (t *token) slot() (slot uint64, info tokenInfo, err error) {
 func (t *token) login(info tokenInfo) error {
 	pin, err := readPIN(t.uri.pin)
 	if err != nil {
-		return fmt.Errorf("token %q: %w", info.label, err)
+		return fmt.Errorf("cannot use hardware token %q: %w", info.label, err)
 	}
 	sum, id := sha256.Sum256([]byte(pin)), t.uri.module+" "+info.serial
 	refusedPINs.Lock()
@@ -331,17 +331,17 @@ func (t *token) login(info tokenInfo) error {
 	refusedPINs.Unlock()
 	switch {
 	case refused:
-		return fmt.Errorf("%w: token %q has refused the PIN in %s, and it is not tried again until the file contains another one", ErrPIN, info.label, t.uri.pin)
+		return fmt.Errorf("%w: token %q refused the PIN in %s; correct the file, because Andon will not retry the same PIN", ErrPIN, info.label, t.uri.pin)
 	case info.flags&ckfPINLocked != 0:
-		return fmt.Errorf("%w: token %q is locked: its security officer can set a new PIN", ErrPIN, info.label)
+		return fmt.Errorf("%w: token %q is locked; ask its security officer to set a new PIN", ErrPIN, info.label)
 	case info.flags&ckfPINFinalTry != 0:
-		return fmt.Errorf("%w: token %q has one try left before it locks itself; log in by hand first, to see that the PIN is right", ErrPIN, info.label)
+		return fmt.Errorf("%w: token %q has one try left before it locks; log in manually first to check the PIN", ErrPIN, info.label)
 	}
 	if err = t.m.login(t.session, pin); errors.Is(err, ErrPIN) {
 		refusedPINs.Lock()
 		refusedPINs.m[id] = sum
 		refusedPINs.Unlock()
-		return fmt.Errorf("token %q: the PIN in %s: %w", info.label, t.uri.pin, err)
+		return fmt.Errorf("hardware token %q did not accept the PIN in %s: %w", info.label, t.uri.pin, err)
 	}
 	return err
 }
@@ -357,7 +357,7 @@ func (t *token) findKey() (ed25519.PublicKey, error) {
 		return nil, err
 	}
 	if !ok || !bytes.Equal(kind, number(ckkEdwards)) {
-		return nil, fmt.Errorf("%s: %w: the token has a key of another type; create one with CKM_EC_EDWARDS_KEY_PAIR_GEN", t.uri.name(), ErrKind)
+		return nil, fmt.Errorf("cannot use %s: %w; create a key in the hardware token with CKM_EC_EDWARDS_KEY_PAIR_GEN", t.uri.name(), ErrKind)
 	}
 	id := t.uri.id
 	if own, ok, err := t.m.attribute(t.session, private, ckaID); err != nil {
@@ -375,7 +375,7 @@ func (t *token) findKey() (ed25519.PublicKey, error) {
 	}
 	key := rawPoint(point)
 	if !ok || key == nil {
-		return nil, fmt.Errorf("%s: %w: its public key is not 32 bytes", t.uri.name(), ErrKind)
+		return nil, fmt.Errorf("cannot use %s: %w, because its public key does not have 32 bytes", t.uri.name(), ErrKind)
 	}
 	t.key = private
 	return key, nil
@@ -399,9 +399,9 @@ func (t *token) one(class uint64, id string) (uint64, error) {
 	case err != nil:
 		return 0, err
 	case len(found) == 0:
-		return 0, fmt.Errorf("%w: the token holds no %s %s", ErrAway, half, t.uri.name())
+		return 0, fmt.Errorf("%w: the hardware token has no %s %s", ErrAway, half, t.uri.name())
 	case len(found) > 1:
-		return 0, fmt.Errorf("%w: the token holds several %s keys that match %s: add id=…", ErrTwice, half, t.uri.name())
+		return 0, fmt.Errorf("%w: the hardware token has several %s keys that match %s; add id=… to the PKCS#11 URI", ErrTwice, half, t.uri.name())
 	}
 	return found[0], nil
 }

@@ -25,11 +25,11 @@ var (
 
 func parseTokenURI(text string) (u tokenURI, err error) {
 	wrong := func(format string, args ...any) (tokenURI, error) {
-		return tokenURI{}, fmt.Errorf("%w: pkcs11 URI: %s", ErrSource, fmt.Sprintf(format, args...))
+		return tokenURI{}, fmt.Errorf("%w: %s", ErrSource, fmt.Sprintf(format, args...))
 	}
 	rest, ok := strings.CutPrefix(text, "pkcs11:")
 	if !ok || len(text) > maxURI {
-		return wrong("it does not begin with pkcs11:, or is longer than %d bytes", maxURI)
+		return wrong("a PKCS#11 URI must start with pkcs11: and have at most %d bytes", maxURI)
 	}
 	path, query, _ := strings.Cut(rest, "?")
 	said := map[string]string{}
@@ -44,36 +44,36 @@ func parseTokenURI(text string) (u tokenURI, err error) {
 			name, value, ok := strings.Cut(attribute, "=")
 			switch {
 			case name == "pin-value":
-				return wrong("pin-value would put the PIN into the ledger: use pin-source=file:PATH")
+				return wrong("pin-value in the PKCS#11 URI would expose the PIN in the audit log; use pin-source=file:PATH")
 			case !ok || !slices.Contains(part.allowed, name):
-				return wrong("%.40q is not one of %s", name, strings.Join(part.allowed, ", "))
+				return wrong("the PKCS#11 URI attribute %.40q is not one of %s", name, strings.Join(part.allowed, ", "))
 			}
 			if _, twice := said[name]; twice {
-				return wrong("%s is a duplicate", name)
+				return wrong("the PKCS#11 URI has a duplicate attribute %s", name)
 			}
 			plain, err := url.PathUnescape(value)
 			if err != nil || value == "" {
-				return wrong("%s: not a percent-encoded text", name)
+				return wrong("the PKCS#11 URI attribute %s must have a percent-encoded value", name)
 			}
 			if name != "id" && strings.ContainsFunc(plain, func(r rune) bool { return r < ' ' || r == 0x7f }) {
-				return wrong("%s: it contains a control character", name)
+				return wrong("the PKCS#11 URI attribute %s contains a control character", name)
 			}
 			said[name] = plain
 		}
 	}
 	if t := said["type"]; t != "" && t != "private" {
-		return wrong("type is %.40q; a signing key is private", t)
+		return wrong("the PKCS#11 URI has the type %.40q, but a signing key needs type=private", t)
 	}
 	if said["object"] == "" && said["id"] == "" {
-		return wrong("it names no key: object=LABEL, or id=%%01%%02")
+		return wrong("the PKCS#11 URI names no key; add object=LABEL or id=%%01%%02")
 	}
 	if said["token"] == "" && said["serial"] == "" {
-		return wrong("it names no token: token=LABEL, or serial=…")
+		return wrong("the PKCS#11 URI names no token; add token=LABEL or serial=…")
 	}
 	if p := said["pin-source"]; p != "" {
 		file, ok := strings.CutPrefix(p, "file:")
 		if file = strings.TrimPrefix(file, "//"); !ok || !strings.HasPrefix(file, "/") {
-			return wrong("pin-source is not file:/PATH")
+			return wrong("pin-source in the PKCS#11 URI must have the form file:/PATH")
 		}
 		said["pin-source"] = file
 	}
@@ -88,7 +88,7 @@ func (u *tokenURI) name() string {
 		out += fmt.Sprintf(" %q", u.object)
 	}
 	if u.id != "" {
-		out += fmt.Sprintf(" with id %x", u.id)
+		out += fmt.Sprintf(" with ID %x", u.id)
 	}
 	return out
 }
@@ -101,13 +101,13 @@ func (u *tokenURI) within(c *Config) error {
 		said             *string
 	}{{"module-path", c.Module, &u.module}, {"pin-source", c.PIN, &u.pin}} {
 		if *p.said != "" && *p.said != p.configured {
-			allowed := cmp.Or(p.configured, "nothing: none is configured")
-			return fmt.Errorf("%w: %s is not what the configuration of this machine allows (%s)", ErrSource, p.name, allowed)
+			allowed := cmp.Or(p.configured, "none is configured")
+			return fmt.Errorf("%w: %s in the PKCS#11 URI must match this machine's configuration (%s)", ErrSource, p.name, allowed)
 		}
 		*p.said = p.configured
 	}
 	if u.module == "" {
-		return fmt.Errorf("%w: no PKCS#11 module is configured on this machine", ErrSource)
+		return fmt.Errorf("%w: no PKCS#11 module is configured on this machine; set control.pkcs11", ErrSource)
 	}
 	return nil
 }

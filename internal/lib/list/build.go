@@ -22,17 +22,17 @@ func (e *LineError) Error() string { return fmt.Sprintf("line %d: %s", e.Line, e
 
 // ErrEmpty means that a list would have no entry. If such a list replaced another, it would
 // lift the restriction of everyone on it by accident.
-var ErrEmpty = errors.New("the list has no entry")
+var ErrEmpty = errors.New("the list has no entries")
 
 // ErrLong means that a list would have more than [MaxEntries].
-var ErrLong = fmt.Errorf("the list has more than %d entries", MaxEntries)
+var ErrLong = fmt.Errorf("the list exceeds the limit of %d entries; split it into several lists", MaxEntries)
 
 const bufferBytes = 64 << 10
 
 func newSet(dimension string) (*Set, error) {
 	d := slices.Index(dimensions, dimension)
 	if d < 1 {
-		return nil, fmt.Errorf("a list cannot hold %.40q; allowed are %q", dimension, dimensions[1:])
+		return nil, fmt.Errorf("a list cannot contain entries of the kind %.40q; use one of %q", dimension, dimensions[1:])
 	}
 	s := &Set{header: header{dimension: uint8(d)}}
 	var key [16]byte

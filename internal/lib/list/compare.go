@@ -10,7 +10,7 @@ import (
 // compared: one was loaded with the other as Options.Like, or changed from it.
 func (s *Set) Comparable(o *Set) bool { return s.key == o.key && s.dimension == o.dimension }
 
-var errKeys = errors.New("the two lists have different keys")
+var errKeys = errors.New("cannot compare two lists whose entries were hashed with different keys")
 
 // walk calls f with each hash of two comparable sets, in ascending order.
 func (s *Set) walk(o *Set, f func(h uint64, inS, inO bool)) {

@@ -62,18 +62,18 @@ func (m Manifest) Size() (n int64) {
 // ParseManifest parses a manifest, and returns an error if it does not have this digest.
 func ParseManifest(data []byte, want Digest) (Manifest, error) {
 	if sha256.Sum256(data) != want {
-		return nil, errors.New("read manifest: it does not match its digest")
+		return nil, errors.New("the caller list's manifest does not match its checksum")
 	}
 	const each = sha256.Size + 4
 	if len(data)%each != 0 {
-		return nil, fmt.Errorf("read manifest: %d bytes are not a whole number of chunks", len(data))
+		return nil, fmt.Errorf("the caller list's manifest is damaged, because its %d bytes do not describe a whole number of chunks", len(data))
 	}
 	m := make(Manifest, len(data)/each)
 	for i := range m {
 		c := data[i*each:]
 		copy(m[i].Hash[:], c)
 		if m[i].Size = int(binary.BigEndian.Uint32(c[sha256.Size:])); m[i].Size > MaxChunkBytes {
-			return nil, fmt.Errorf("read manifest: chunk %d has %d bytes; at most %d", i, m[i].Size, MaxChunkBytes)
+			return nil, fmt.Errorf("chunk %d in the caller list's manifest has %d bytes, but the limit is %d", i, m[i].Size, MaxChunkBytes)
 		}
 	}
 	return m, nil
@@ -141,7 +141,7 @@ func (h *header) encode(entries int) []byte {
 }
 
 // ErrMalformed means that data is not a valid encoded set, or is incomplete.
-var ErrMalformed = errors.New("malformed list")
+var ErrMalformed = errors.New("the stored caller list is malformed")
 
 // Decode reads a set that [Set.WriteTo] has written, up to the end of r. It returns an error
 // for anything that WriteTo cannot have written. To check that it is the expected version,
@@ -149,10 +149,10 @@ var ErrMalformed = errors.New("malformed list")
 func Decode(r io.Reader) (*Set, error) {
 	head := make([]byte, headerBytes)
 	if _, err := io.ReadFull(r, head); err != nil {
-		return nil, broken(err, "its header is incomplete")
+		return nil, broken(err, "the file's header is incomplete")
 	}
 	if !bytes.HasPrefix(head, []byte(magic)) {
-		return nil, fmt.Errorf("%w: it does not begin with %q", ErrMalformed, magic)
+		return nil, fmt.Errorf("%w: the file does not start with %q", ErrMalformed, magic)
 	}
 	s := &Set{header: header{dimension: head[len(magic)]}}
 	word := func(i int) uint64 { return binary.BigEndian.Uint64(head[len(magic)+1+8*i:]) }
@@ -160,11 +160,11 @@ func Decode(r io.Reader) (*Set, error) {
 	s.key, s.v4, s.v6 = [2]uint64{word(0), word(1)}, word(3), [3]uint64{word(4), word(5), word(6)}
 	switch {
 	case s.dimension == 0 || int(s.dimension) >= len(dimensions):
-		return nil, fmt.Errorf("%w: unknown dimension %d", ErrMalformed, s.dimension)
+		return nil, fmt.Errorf("%w: the header has the unknown entry kind %d", ErrMalformed, s.dimension)
 	case n == 0 || n > MaxEntries:
-		return nil, fmt.Errorf("%w: %d entries", ErrMalformed, n)
+		return nil, fmt.Errorf("%w: the header has an invalid count of %d entries", ErrMalformed, n)
 	case s.v4 >= 1<<33 || s.v6[2] > 1, (s.dimension == ips) != (s.v4|s.v6[0]|s.v6[1]|s.v6[2] != 0):
-		return nil, fmt.Errorf("%w: invalid prefix lengths", ErrMalformed)
+		return nil, fmt.Errorf("%w: the header has invalid IP prefix lengths", ErrMalformed)
 	}
 	at, err := s.read(r, int(n))
 	if err != nil {
@@ -190,7 +190,7 @@ func (s *Set) read(r io.Reader, n int) (at int, err error) {
 	for len(s.hashes) < n {
 		part := buf[:min(len(buf), (n-len(s.hashes))*8)]
 		if _, err := io.ReadFull(r, part); err != nil {
-			return 0, broken(err, "it is incomplete")
+			return 0, broken(err, "the file is incomplete")
 		}
 		if len(s.hashes)+len(part)/8 > cap(s.hashes) {
 			s.hashes = append(make([]uint64, 0, n), s.hashes...)
@@ -201,7 +201,7 @@ func (s *Set) read(r io.Reader, n int) (at int, err error) {
 		for ; len(part) > 0; part = part[8:] {
 			h := binary.BigEndian.Uint64(part)
 			if k := len(s.hashes); k > 0 && s.hashes[k-1] >= h {
-				return 0, fmt.Errorf("%w: its hashes are out of order", ErrMalformed)
+				return 0, fmt.Errorf("%w: the hashes of the entries are out of order", ErrMalformed)
 			}
 			s.hashes = append(s.hashes, h)
 		}
@@ -211,9 +211,9 @@ func (s *Set) read(r io.Reader, n int) (at int, err error) {
 	}
 	switch k, err := io.ReadFull(r, buf[:1]); {
 	case k > 0:
-		return 0, fmt.Errorf("%w: there is data after its end", ErrMalformed)
+		return 0, fmt.Errorf("%w: the file has data after the last entry", ErrMalformed)
 	case err != io.EOF:
-		return 0, fmt.Errorf("read list: %w", err)
+		return 0, fmt.Errorf("cannot read the stored caller list: %w", err)
 	}
 	return at, nil
 }
@@ -223,5 +223,5 @@ func broken(err error, what string) error {
 	if err == io.EOF || err == io.ErrUnexpectedEOF {
 		return fmt.Errorf("%w: %s", ErrMalformed, what)
 	}
-	return fmt.Errorf("read list: %w", err)
+	return fmt.Errorf("cannot read the stored caller list: %w", err)
 }

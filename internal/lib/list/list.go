@@ -125,7 +125,7 @@ func (s *Set) find(h uint64) bool {
 
 // errChance means that the hashes are not evenly distributed. That cannot happen to hashes
 // with a random key, so the data is not a valid list.
-var errChance = errors.New("the hashes are not evenly distributed")
+var errChance = errors.New("the hashes of the list's entries are not evenly distributed")
 
 // index builds the directory starts. There must be at least one hash, in ascending order.
 func (s *Set) index() error {
@@ -181,7 +181,7 @@ func (s *Set) hash(entry string) (uint64, error) {
 		return s.sumPrefix(p), nil
 	case "attributes":
 		if name, value, _ := strings.Cut(entry, "="); name == "" || value == "" {
-			return 0, fmt.Errorf("%.40q is not of the form name=value", entry)
+			return 0, fmt.Errorf("the attribute %.40q must have the form name=value", entry)
 		}
 	}
 	return sum(s.key, entry), nil
@@ -193,15 +193,15 @@ func CheckEntry(entry string) error { return checkText(entry) }
 func checkText(entry string) error {
 	switch {
 	case entry == "":
-		return errors.New("it is empty")
+		return errors.New("the list entry is empty")
 	case len(entry) > MaxEntryBytes:
-		return fmt.Errorf("it has %d bytes; at most %d", len(entry), MaxEntryBytes)
+		return fmt.Errorf("the list entry has %d bytes, but the limit is %d", len(entry), MaxEntryBytes)
 	case isPrintable(entry): // the fast path, for nearly all entries
 		return nil
 	case !utf8.ValidString(entry):
-		return errors.New("it is not valid UTF-8; a list is plain text with one entry a line")
+		return errors.New("the list entry is not valid UTF-8; use a plain text file with one entry per line")
 	case strings.ContainsFunc(entry, unicode.IsControl):
-		return fmt.Errorf("%.40q contains a control character; a list is plain text with one entry a line", entry)
+		return fmt.Errorf("the list entry %.40q contains a control character; use a plain text file with one entry per line", entry)
 	}
 	return nil
 }

@@ -133,7 +133,7 @@ func Load(dimension string, r io.Reader, o Options) (*Set, *Report, error) {
 		return nil, nil, err
 	}
 	if len(s.hashes) == 0 && x.Comments > 0 {
-		return nil, nil, fmt.Errorf("%w: all %d lines begin with #, which makes them comments", ErrEmpty, x.Comments)
+		return nil, nil, fmt.Errorf("%w (all %d lines start with #, which makes them comments)", ErrEmpty, x.Comments)
 	}
 	if x.Heading == "" && x.Above == 0 && !o.Lines && o.Column != AllColumns {
 		x.Heading = unknownHeading(dimension, x.leading)
@@ -249,7 +249,7 @@ func readError(err error, line int) error {
 	if bad, ok := errors.AsType[*textfile.Error](err); ok {
 		return &LineError{Line: bad.Line, Detail: bad.Cause + "; " + bad.Fix}
 	}
-	return fmt.Errorf("read list, line %d: %w", line, err)
+	return fmt.Errorf("cannot read line %d of the list: %w", line, err)
 }
 
 // foreign returns an error for other kinds of files, such as the error page of a server, which
@@ -262,7 +262,7 @@ func foreign(sample []byte, strict bool) error {
 	}{{"<!doctype html", "a web page", true}, {"<html", "a web page", true}, {"<?xml", "an XML document", true}, {"<", "a web page or another document", false},
 		{"{", "a JSON object", false}} {
 		if strings.HasPrefix(head, f.begins) && (f.always || strict) {
-			return &LineError{Line: 1, Detail: "this looks like " + f.name + ", not like a list; nothing was changed"}
+			return &LineError{Line: 1, Detail: "the file looks like " + f.name + ", so nothing was changed; use a file with one list entry per line"}
 		}
 	}
 	return nil
@@ -274,7 +274,7 @@ func (x *reading) lines(in *bufio.Reader, tabular func(string) bool) error {
 	for n := 0; ; {
 		text, err := wholeLines(in)
 		if errors.Is(err, bufio.ErrBufferFull) {
-			return &LineError{Line: n + 1, Detail: fmt.Sprintf("it is longer than %d bytes", bufferBytes)}
+			return &LineError{Line: n + 1, Detail: fmt.Sprintf("the line is longer than the limit of %d bytes; put each list entry on its own line", bufferBytes)}
 		}
 		if err != nil && err != io.EOF {
 			return readError(err, n+1)
@@ -320,7 +320,7 @@ func (x *reading) takeLine(n int, entry string, tabular func(string) bool) error
 		x.Tabular = cmp.Or(x.Tabular, n)
 	}
 	if x.Strict && entry[0] == '"' && strings.Count(entry, `"`)%2 == 1 && x.set.Dimension() != "attributes" {
-		return &LineError{Line: n, Detail: fmt.Sprintf("%.60q begins with a quotation mark that is not closed", entry)}
+		return &LineError{Line: n, Detail: fmt.Sprintf("the list entry %.60q starts with a quotation mark that is not closed; close or remove it", entry)}
 	}
 	if err := x.take(entry); err != nil {
 		return lineError(n, err)
@@ -342,9 +342,9 @@ func (x *reading) withoutComment(line string) string {
 // tabularError refuses a line that looks like a row of a table, in a text that is read as lines.
 func (x *reading) tabularError(entry string) error {
 	if quotedValue(entry) {
-		return &LineError{Line: x.line, Detail: fmt.Sprintf("%.60q is in quotation marks, like a value of a CSV file, but the lines before it are not; name the column, so that it is read without them", entry[1:len(entry)-1]), Table: true, Quoted: true}
+		return &LineError{Line: x.line, Detail: fmt.Sprintf("%.60q is in quotation marks like a CSV value, but earlier lines are not; choose a column to read the file as CSV", entry[1:len(entry)-1]), Table: true, Quoted: true}
 	}
-	return &LineError{Line: x.line, Detail: fmt.Sprintf("%.60q looks like a row of a table, but the lines before it do not; name the column that holds the %s, or say that each line is one entry", entry, x.set.Dimension()), Table: true}
+	return &LineError{Line: x.line, Detail: fmt.Sprintf("%.60q looks like a table row, but earlier lines do not; choose the column that contains the %s, or load each line as one entry", entry, x.set.Dimension()), Table: true}
 }
 
 // quotedValue reports whether a line is one value of a CSV file in quotation marks.

@@ -18,11 +18,11 @@ func (t *table) sound(row []string, in *csv.Reader, text []byte) error {
 		again := t.reader(bytes.NewReader(text))
 		again.LazyQuotes = false
 		if _, err := again.Read(); err != nil {
-			return &LineError{Line: line, Detail: fmt.Sprintf("a quotation mark is not closed, so that %d lines would be one row: remove it, or write it twice", bytes.Count(text, []byte("\n")))}
+			return &LineError{Line: line, Detail: fmt.Sprintf("a quotation mark is not closed, which would merge %d lines into one row; remove the mark, or double it to escape it", bytes.Count(text, []byte("\n")))}
 		}
 	}
 	if t.width > 0 && len(row) > t.width && strings.TrimSpace(strings.Join(row[t.width:], "")) != "" {
-		return &LineError{Line: line, Detail: fmt.Sprintf("%.60q has %d values, and the header has %d: give each entry a row of its own, and put a value that contains %q between quotation marks", strings.Join(row, string(t.comma)), len(row), t.width, string(t.comma))}
+		return &LineError{Line: line, Detail: fmt.Sprintf("the row %.60q has %d values, but the header has %d; put each entry in its own row, and quote any value that contains %q", strings.Join(row, string(t.comma)), len(row), t.width, string(t.comma))}
 	}
 	return nil
 }

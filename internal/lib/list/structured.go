@@ -31,7 +31,7 @@ type itemReader struct {
 
 func (r *itemReader) Read(p []byte) (int, error) {
 	if len(r.kept) > bufferBytes {
-		return 0, fmt.Errorf("an item is longer than %d bytes", bufferBytes)
+		return 0, fmt.Errorf("an item in the JSON array is longer than the limit of %d bytes", bufferBytes)
 	}
 	return r.source.Read(p[:min(len(p), 4<<10)])
 }
@@ -50,7 +50,7 @@ func (r *itemReader) checkEnd(offset int64) error {
 	}
 	if rest := bytes.TrimSpace(r.kept); len(rest) > 0 && string(rest) != fence {
 		line = r.lineAt(offset + int64(bytes.Index(r.kept, rest)))
-		return &LineError{Line: line, Detail: "more text follows the JSON array: give a file with one array"}
+		return &LineError{Line: line, Detail: "more text follows the JSON array; use a file that contains only one array"}
 	}
 	return nil
 }
@@ -77,7 +77,7 @@ func (x *reading) readJSON(in *bufio.Reader, above []byte) error {
 		return text.checkEnd(decoder.InputOffset())
 	}
 	if bad, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
-		return &LineError{Line: text.lineAt(bad.ByteOffset), Detail: fmt.Sprintf("the file begins like a JSON array, but is not valid JSON: %v", bad.Err)}
+		return &LineError{Line: text.lineAt(bad.ByteOffset), Detail: fmt.Sprintf("the file starts like a JSON array, but is not valid JSON: %v", bad.Err)}
 	}
 	return readError(err, text.line)
 }
@@ -109,7 +109,7 @@ func (x *reading) takeItem(item jsontext.Value) error {
 		}
 		return x.take(strings.TrimSpace(string(entry)))
 	}
-	return fmt.Errorf("%.60q is not a string or a number, so it cannot be an entry", item)
+	return fmt.Errorf("the JSON value %.60q is not a string or a number, so it cannot be a list entry", item)
 }
 
 // chooseMember selects the member of objects that has the entries, by the names in the first object.
@@ -121,7 +121,7 @@ func (x *reading) chooseMember(names []string) (err error) {
 		at = -1
 	}
 	if at < 0 || err != nil {
-		return fmt.Errorf("the JSON objects have the members %.40q: name the one with the %s as the column (--column)", names[:min(len(names), looked)], x.set.Dimension())
+		return fmt.Errorf("the JSON objects have the fields %.40q; use --column to choose the field that contains the %s", names[:min(len(names), looked)], x.set.Dimension())
 	}
 	x.Report.Column = names[at]
 	return nil
@@ -163,7 +163,7 @@ func (x *reading) takeBullet(line string) error {
 		if line = x.set.cutComment(line); isDocumentMark(line) || x.First == "" && listKey.MatchString(line) {
 			return nil
 		}
-		return fmt.Errorf("%.60q is not an item of the list above it: give a file with one list, in which every line begins with %q", line, x.Bullet)
+		return fmt.Errorf("%.60q is not an item of the list above it; use a file with a single list, in which every line starts with %q", line, x.Bullet)
 	}
 	value = strings.TrimSpace(value)
 	if quoted := yamlQuoted.FindStringSubmatch(value); quoted != nil {
@@ -172,12 +172,12 @@ func (x *reading) takeBullet(line string) error {
 		}
 		entry, err := strconv.Unquote(quoted[1])
 		if err != nil {
-			return fmt.Errorf("%.60q has an escape sequence that cannot be read: write the character itself", value)
+			return fmt.Errorf("the list entry %.60q has an invalid escape sequence; write the character itself instead", value)
 		}
 		return x.take(entry)
 	}
 	if value = x.withoutComment(value); strings.Contains(value, ": ") || strings.ContainsAny(value[:1], `"'[{#`) {
-		return fmt.Errorf("%.60q is not a single value: give each item one entry, and put it in quotation marks if it has such characters", value)
+		return fmt.Errorf("the list item %.60q is not a single value; write one entry per item, and quote entries that contain special characters", value)
 	}
 	return x.take(value)
 }

@@ -56,7 +56,7 @@ func Grouped(text string) bool { return strings.Contains(text, ",") && grouped.M
 func (x *reading) checkCell(cell string) error {
 	switch {
 	case strings.ContainsAny(cell, "\r\n\t"):
-		return &LineError{Line: x.line, Detail: fmt.Sprintf("the cell %.60q has a line break or a tab: give each entry a row of its own", cell)}
+		return &LineError{Line: x.line, Detail: fmt.Sprintf("the cell %.60q contains a line break or a tab; put each list entry in its own row", cell)}
 	case Grouped(cell):
 		x.Grouped.add(x.line)
 	case strings.ContainsAny(cell, ",;") && x.set.Dimension() != "attributes" && !decimal.MatchString(cell):

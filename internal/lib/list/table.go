@@ -117,7 +117,7 @@ func unclear(dimension string, header []string, column int, below [][]string) st
 	})
 	for i, cell := range header {
 		if i != column && competes(dimension, plainName(header[column]), plainName(cell), blanks) {
-			return fmt.Sprintf("the entries may be in the column %.40q or %.40q", header[column], cell)
+			return fmt.Sprintf("the list entries could be in either column %.40q or %.40q", header[column], cell)
 		}
 	}
 	if len(header) < 2 || len(below) < 2 {
@@ -133,7 +133,7 @@ func unclear(dimension string, header []string, column int, below [][]string) st
 			return ""
 		}
 	}
-	return fmt.Sprintf("the column %.40q seems to contain row numbers", header[column])
+	return fmt.Sprintf("the column %.40q seems to contain row numbers instead of caller IDs", header[column])
 }
 
 // cellAt returns a value of a row, or "" if the row is too short.
@@ -182,7 +182,7 @@ func (x *reading) layout(sample []byte) (*table, error) {
 		row := rows[i]
 		t.skip, t.column, t.width, t.name = base+i+1, c, len(row), strings.TrimSpace(row[c])
 		if x.Unclear = unclear(dimension, row, c, rows[i+1:]); x.Unclear != "" && x.Strict {
-			return nil, &LineError{Line: t.skip, Detail: x.Unclear + ": give the column, by name or number", Table: true}
+			return nil, &LineError{Line: t.skip, Detail: x.Unclear + "; choose the column by name or number", Table: true}
 		}
 		return t, nil
 	}
@@ -194,7 +194,7 @@ func (x *reading) layout(sample []byte) (*table, error) {
 	c, other := onlyColumn(rows)
 	if other >= 0 {
 		row := rows[other]
-		return nil, &LineError{Line: base + other + 1, Detail: fmt.Sprintf("%.60q is a row with %d values, and no header says which of them are the %s: give the column, by name or number, %q for all of them, or say that each line is one entry",
+		return nil, &LineError{Line: base + other + 1, Detail: fmt.Sprintf("the row %.60q has %d values, and no header shows which column contains the %s; choose a column by name or number, use %q for every column, or load each line as one entry",
 			strings.Join(row, string(t.comma)), len(row), dimension, AllColumns), Table: true}
 	}
 	t.column, t.name = c, strconv.Itoa(c+1)
@@ -312,7 +312,7 @@ func (t *table) choose(dimension, column string, rows [][]string, base int) erro
 		widest = max(widest, len(row))
 	}
 	if notNumber != nil || number < 1 || number > widest {
-		return &LineError{Line: 1, Detail: fmt.Sprintf("there is no column %.40q in %.100q; give a name from the header, or a number from 1 to %d", column, rows[heads[0]], widest)}
+		return &LineError{Line: 1, Detail: fmt.Sprintf("there is no column %.40q in the row %.100q; use a name from the header, or a number from 1 to %d", column, rows[heads[0]], widest)}
 	}
 	t.column = number - 1
 	first := rows[heads[0]]
@@ -335,7 +335,7 @@ func named(header []string, name string) (int, error) {
 			return i, nil
 		case plainName(cell) != plainName(name) || plainName(name) == "":
 		case found >= 0:
-			return -1, fmt.Errorf("several columns are called %.40q: give the number of one", name)
+			return -1, fmt.Errorf("several columns are named %.40q; choose the column by its number instead", name)
 		default:
 			found = i
 		}

@@ -30,7 +30,7 @@ type Refusal struct {
 
 // Error returns the witness's name and the reason.
 func (r *Refusal) Error() string {
-	return fmt.Sprintf("witness %s: %s (HTTP %d)", r.Witness, r.Detail, r.Status)
+	return fmt.Sprintf("witness server %s did not cosign the audit log: %s (HTTP %d)", r.Witness, r.Detail, r.Status)
 }
 
 // Client submits checkpoints to one outside witness (C2SP tlog-witness).
@@ -46,7 +46,7 @@ type Client struct {
 func NewClient(address, key string) (*Client, error) {
 	u, err := url.Parse(address)
 	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "" {
-		return nil, fmt.Errorf("witness url %.200q: it must be http:// or https://, a host and a path", address)
+		return nil, fmt.Errorf("the witness server URL %.200q must consist of only http:// or https://, a host and a path", address)
 	}
 	v, err := NewVerifier(key)
 	if err != nil {
@@ -81,7 +81,7 @@ func (c *Client) Submit(ctx context.Context, signed []byte, prove Prove) (line s
 		if c.size > cp.Size {
 			size := c.size
 			c.size = 0 // ask for the size again next time
-			return "", &Refusal{c.Name(), http.StatusConflict, fmt.Sprintf("it has cosigned %d entries and the ledger has %d: the ledger was rolled back, or this checkpoint is an old one", size, cp.Size), true}
+			return "", &Refusal{c.Name(), http.StatusConflict, fmt.Sprintf("the server has cosigned %d entries but was sent only %d, so the audit log was rolled back or the request is outdated", size, cp.Size), true}
 		}
 		body, err := c.request(signed, c.size, cp.Size, prove)
 		if err != nil {
@@ -89,49 +89,49 @@ func (c *Client) Submit(ctx context.Context, signed []byte, prove Prove) (line s
 		}
 		status, kind, answer, err := c.post(ctx, body)
 		if err != nil {
-			return "", fmt.Errorf("witness %s: %w", c.Name(), err)
+			return "", fmt.Errorf("cannot ask witness server %s to cosign the audit log: %w", c.Name(), err)
 		}
 		switch {
 		case status == http.StatusOK:
 			line, _, err := c.verifier.Line(append(bytes.Clone(signed), answer...))
 			if err != nil {
-				return "", fmt.Errorf("witness %s: it answered without a cosignature that verifies: %w", c.Name(), err)
+				return "", fmt.Errorf("witness server %s responded without a valid signature for the audit log: %w", c.Name(), err)
 			}
 			c.size = cp.Size
 			return line, nil
 		case status == http.StatusConflict && kind == "text/x.tlog.size":
 			n, err := strconv.ParseInt(strings.TrimSuffix(string(answer), "\n"), 10, 63)
 			if err != nil || n < 0 || strconv.FormatInt(n, 10)+"\n" != string(answer) {
-				return "", fmt.Errorf("witness %s: it answered 409 with %.40q, which is not a size and a line break", c.Name(), answer)
+				return "", fmt.Errorf("witness server %s returned status 409 with %.40q instead of the audit log size that it last signed", c.Name(), answer)
 			}
 			if uint64(n) == c.size {
-				return "", fmt.Errorf("witness %s: it answered 409 with the size %d, at which the proof began", c.Name(), n)
+				return "", fmt.Errorf("witness server %s returned status 409 for audit log size %d, although the request already used that size", c.Name(), n)
 			}
 			c.size = uint64(n)
 		default:
 			return "", c.refused(status)
 		}
 	}
-	return "", fmt.Errorf("witness %s: it named another size %d times in a row", c.Name(), maxTries)
+	return "", fmt.Errorf("witness server %s did not cosign the audit log, because it reported a different log size %d times in a row", c.Name(), maxTries)
 }
 
 func (c *Client) refused(status int) error {
 	r := &Refusal{Witness: c.Name(), Status: status}
 	switch status {
 	case http.StatusConflict:
-		r.Detail, r.Split = "it has cosigned another history of the same size", true
+		r.Detail, r.Split = "the server has signed a different version of the audit log with the same number of entries", true
 	case http.StatusUnprocessableEntity:
-		r.Detail, r.Split = "the proof does not match the checkpoint that it has: it has seen another history", true
+		r.Detail, r.Split = "the server has signed a different version of the audit log, which the current log does not continue", true
 	case http.StatusNotFound:
-		r.Detail = "it does not know this ledger; its owner has to add the origin"
+		r.Detail = "the server does not know this audit log; ask its owner to add the log's name (origin)"
 	case http.StatusForbidden:
-		r.Detail = "it does not trust the key that signed the checkpoint; its owner has to add it"
+		r.Detail = "the server does not trust the audit log's signing key; ask its owner to add the key"
 	case http.StatusBadRequest:
-		r.Detail = "it could not parse the request"
+		r.Detail = "the server could not parse the request"
 	case http.StatusTooManyRequests:
-		r.Detail = "it asks for fewer requests"
+		r.Detail = "the server's rate limit was exceeded"
 	default:
-		r.Detail = "it did not cosign"
+		r.Detail = "the server returned an unexpected status"
 	}
 	return r
 }
@@ -145,7 +145,7 @@ func (c *Client) request(signed []byte, from, to uint64, prove Prove) ([]byte, e
 			return nil, err
 		}
 		if len(proof) > maxProof {
-			return nil, fmt.Errorf("a proof of %d hashes, at most %d", len(proof), maxProof)
+			return nil, fmt.Errorf("the audit log's consistency proof has %d hashes, but the limit is %d", len(proof), maxProof)
 		}
 		for _, h := range proof {
 			body = append(base64.StdEncoding.AppendEncode(body, h[:]), '\n')
@@ -171,10 +171,10 @@ func (c *Client) post(ctx context.Context, body []byte) (status int, kind string
 	defer resp.Body.Close()
 	answer, err = io.ReadAll(io.LimitReader(resp.Body, maxAnswer+1))
 	if err != nil {
-		return 0, "", nil, fmt.Errorf("read answer: %w", err)
+		return 0, "", nil, fmt.Errorf("cannot read the server's response: %w", err)
 	}
 	if len(answer) > maxAnswer {
-		return 0, "", nil, fmt.Errorf("the answer is longer than %d bytes", maxAnswer)
+		return 0, "", nil, fmt.Errorf("the server's response is longer than the limit of %d bytes", maxAnswer)
 	}
 	return resp.StatusCode, resp.Header.Get("Content-Type"), answer, nil
 }

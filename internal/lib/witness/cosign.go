@@ -44,10 +44,10 @@ type Cosigner struct {
 func NewCosigner(name string) (*Cosigner, error) {
 	pub, key, err := ed25519.GenerateKey(rand.Reader)
 	if err != nil {
-		return nil, fmt.Errorf("make cosigner: %w", err)
+		return nil, fmt.Errorf("cannot create a key for cosigning the audit log: %w", err)
 	}
 	if _, err := NewVerifier(verifierText(name, pub)); err != nil {
-		return nil, fmt.Errorf("make cosigner: %w", err)
+		return nil, fmt.Errorf("cannot create a key for cosigning the audit log: %w", err)
 	}
 	return &Cosigner{name, key}, nil
 }
@@ -63,18 +63,18 @@ func LoadOrCreateCosigner(path, name string) (*Cosigner, error) {
 		}
 		text := fmt.Sprintf("PRIVATE+KEY+%s+%08x+%s\n", name, c.KeyHash(), base64.StdEncoding.EncodeToString(append([]byte{algCosignature}, c.key.Seed()...)))
 		if err := durable.WriteFile(path, []byte(text), 0o600); err != nil {
-			return nil, fmt.Errorf("keep cosigner's key: %w", err)
+			return nil, fmt.Errorf("cannot save the gateway's key for cosigning the audit log: %w", err)
 		}
 		return c, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read cosigner's key: %w", err)
+		return nil, fmt.Errorf("cannot read the gateway's key for cosigning the audit log: %w", err)
 	}
 	if err := keyfile.CheckPrivate(path); err != nil {
-		return nil, fmt.Errorf("read cosigner's key: %w", err)
+		return nil, fmt.Errorf("cannot read the gateway's key for cosigning the audit log: %w", err)
 	}
 	f := strings.SplitN(strings.TrimSpace(string(data)), "+", 5)
-	bad := fmt.Errorf("read cosigner's key: %s does not hold PRIVATE+KEY+<name>+<hash>+<key>", path)
+	bad := fmt.Errorf("the file %s does not contain a key for cosigning the audit log, in the form PRIVATE+KEY+<name>+<hash>+<key>", path)
 	if len(f) != 5 || f[0] != "PRIVATE" || f[1] != "KEY" {
 		return nil, bad
 	}
@@ -87,7 +87,7 @@ func LoadOrCreateCosigner(path, name string) (*Cosigner, error) {
 		return nil, bad
 	}
 	if c.name != name {
-		return nil, fmt.Errorf("read cosigner's key: %s is of %q, not of %q; a gateway that is renamed needs a key of its own: remove the file", path, c.name, name)
+		return nil, fmt.Errorf("the cosigning key %s belongs to gateway %q, not to %q; if you renamed the gateway, remove the file to get a new key", path, c.name, name)
 	}
 	return c, nil
 }
@@ -127,7 +127,7 @@ func cosignedTree(witness, text string, stamp uint64) ([]byte, error) {
 		return nil, err
 	}
 	if len(witness) > math.MaxUint8 || len(c.Origin) > math.MaxUint8 {
-		return nil, errors.New("a name is longer than 255 bytes")
+		return nil, errors.New("the name of the audit log or its cosigner is longer than the limit of 255 bytes")
 	}
 	b := append([]byte("subtree/v1\n\x00"), byte(len(witness)))
 	b = binary.BigEndian.AppendUint64(append(b, witness...), stamp)
@@ -159,30 +159,30 @@ type Verifier struct {
 func NewVerifier(text string) (*Verifier, error) {
 	f := strings.SplitN(text, "+", 3)
 	if len(f) != 3 {
-		return nil, fmt.Errorf("read witness key %.80q: it is not <name>+<hash>+<key>", text)
+		return nil, fmt.Errorf("the witness server key %.80q must have the form <name>+<hash>+<key>", text)
 	}
 	key, err := base64.StdEncoding.Strict().DecodeString(f[2])
 	switch hash, e := hex.DecodeString(f[1]); {
 	case err != nil || len(key) == 0 || e != nil || len(hash) != 4 || f[1] != strings.ToLower(f[1]):
-		return nil, fmt.Errorf("read witness key %.80q: it is not <name>+<hash>+<key>", text)
+		return nil, fmt.Errorf("the witness server key %.80q must have the form <name>+<hash>+<key>", text)
 	case key[0] == 1:
-		return nil, fmt.Errorf("read witness key %.80q: it is a log's key (type 1); a witness has one of type %d or %d", text, algCosignature, algPostQuantum)
+		return nil, fmt.Errorf("the key %.80q is an audit log's own key (type 1); use the key of a witness server that cosigns the log (type %d or %d)", text, algCosignature, algPostQuantum)
 	case key[0] != algCosignature && key[0] != algPostQuantum:
-		return nil, fmt.Errorf("read witness key %.80q: type %d is not known here; type %d is Ed25519 and type %d ML-DSA-44", text, key[0], algCosignature, algPostQuantum)
+		return nil, fmt.Errorf("the witness server key %.80q has the unsupported type %d; use type %d (Ed25519) or type %d (ML-DSA-44)", text, key[0], algCosignature, algPostQuantum)
 	case f[0] == "" || strings.ContainsFunc(f[0], func(r rune) bool { return r <= ' ' || r == 0xfffd || r == '+' }):
-		return nil, fmt.Errorf("read witness key %.80q: the name is empty or has blanks in it", text)
+		return nil, fmt.Errorf("the name in the witness server key %.80q must not be empty or contain spaces", text)
 	case keyHash(f[0], key[0], key[1:]) != binary.BigEndian.Uint32(hash):
-		return nil, fmt.Errorf("read witness key %.80q: the hash does not match name and key", text)
+		return nil, fmt.Errorf("the hash in the witness server key %.80q does not match the rest of the key; copy the key again", text)
 	}
 	v := &Verifier{name: f[0], hash: keyHash(f[0], key[0], key[1:]), text: text}
 	if key[0] == algPostQuantum {
 		if v.post, err = mldsa.NewPublicKey(mldsa.MLDSA44(), key[1:]); err != nil {
-			return nil, fmt.Errorf("read witness key %.80q: %w", text, err)
+			return nil, fmt.Errorf("cannot parse the witness server key %.80q: %w", text, err)
 		}
 		return v, nil
 	}
 	if v.key = key[1:]; len(v.key) != ed25519.PublicKeySize {
-		return nil, fmt.Errorf("read witness key %.80q: the key has %d bytes, not %d", text, len(v.key), ed25519.PublicKeySize)
+		return nil, fmt.Errorf("the witness server key %.80q has %d bytes instead of %d; copy the key again", text, len(v.key), ed25519.PublicKeySize)
 	}
 	return v, nil
 }
@@ -216,15 +216,15 @@ func (v *Verifier) Verify(msg, sig []byte) bool {
 // the time in it.
 func (v *Verifier) Line(signed []byte) (line string, at time.Time, err error) {
 	if len(signed) > MaxNote {
-		return "", time.Time{}, fmt.Errorf("read cosignature: %d bytes, at most %d", len(signed), MaxNote)
+		return "", time.Time{}, fmt.Errorf("the cosigned audit log checkpoint has %d bytes, but the limit is %d", len(signed), MaxNote)
 	}
 	n, err := note.Open(signed, note.VerifierList(v))
 	if err != nil {
-		return "", time.Time{}, fmt.Errorf("read cosignature of %s: %w", v.name, err)
+		return "", time.Time{}, fmt.Errorf("cannot verify the signature of witness server %s on the audit log: %w", v.name, err)
 	}
 	raw, err := base64.StdEncoding.Strict().DecodeString(n.Sigs[0].Base64)
 	if err != nil {
-		return "", time.Time{}, fmt.Errorf("read cosignature of %s: %w", v.name, err)
+		return "", time.Time{}, fmt.Errorf("cannot decode the signature of witness server %s on the audit log: %w", v.name, err)
 	}
 	return "— " + v.name + " " + n.Sigs[0].Base64 + "\n", time.Unix(int64(binary.BigEndian.Uint64(raw[4:])), 0).UTC(), nil
 }

@@ -59,8 +59,8 @@ type doubt struct {
 
 // Errors of Keeper.Hear that are not evidence of a fork.
 var (
-	ErrUnnamed    = errors.New("the key does not belong to a known witness")
-	ErrUnanswered = errors.New("no answer") // wrapped by a Prove that got no answer, which says nothing about the log
+	ErrUnnamed    = errors.New("the key does not belong to a known cosigner of the audit log")
+	ErrUnanswered = errors.New("the request for an audit log proof got no response") // wrapped by a Prove that got no answer, which says nothing about the log
 )
 
 // Said returns what this witness tells the others. Its Note is "" before the first checkpoint.
@@ -85,7 +85,7 @@ func (k *Keeper) Hear(s Said, named string, prove Prove, now time.Time) (*Fork, 
 		return nil, err
 	}
 	if !reaches(k.known(), s.LogKey, s.Led) {
-		return nil, fmt.Errorf("%s has cosigned a ledger with key %s, to which no signed statement leads from this ledger's key", s.Name, s.LogKey)
+		return nil, fmt.Errorf("gateway %s has cosigned an audit log with key %s, which no signed key rotation links to this log's key", s.Name, s.LogKey)
 	}
 	had := slices.IndexFunc(k.forks, func(f Fork) bool { return f.Peer == s.Name })
 	if had < 0 && len(k.forks) >= maxForks {
@@ -107,7 +107,7 @@ func (k *Keeper) Hear(s Said, named string, prove Prove, now time.Time) (*Fork, 
 	case had >= 0, k.note == "", c.Size == 0, k.held.Size == 0, k.sound[c]:
 		return nil, nil
 	case named != s.Key:
-		return nil, fmt.Errorf("%s cosigns with %s: %w", s.Name, s.Key, ErrUnnamed)
+		return nil, fmt.Errorf("gateway %s cosigns with key %s: %w", s.Name, s.Key, ErrUnnamed)
 	case prove == nil, k.alarm != nil: // of a log that does not go with what is held here, it proves nothing
 		return nil, ErrUnproved
 	}
@@ -142,7 +142,7 @@ func (k *Keeper) Hear(s Said, named string, prove Prove, now time.Time) (*Fork, 
 	}
 	d.proofs = k.proofs
 	if k.doubts[s.Name] = d; d.weight < enough {
-		return nil, fmt.Errorf("%s has cosigned %d entries, and this witness %d: %w: %w", s.Name, c.Size, k.held.Size, ErrUnproved, err)
+		return nil, fmt.Errorf("gateway %s has cosigned %d audit log entries, and this gateway has cosigned %d: %w: %w", s.Name, c.Size, k.held.Size, ErrUnproved, err)
 	}
 	return k.fork(s, k.note, text, now), nil
 }
@@ -195,9 +195,9 @@ func (f *Fork) Error() string {
 	case err != nil:
 		return err.Error()
 	case a == b:
-		return fmt.Sprintf("both histories have %d entries, and the ledger's key has signed both", a)
+		return fmt.Sprintf("both versions of the audit log have %d entries, and the log's key signed both", a)
 	}
-	return fmt.Sprintf("of %d and %d entries, both signed by the ledger's key, and there is no proof that the longer one continues the shorter one", a, b)
+	return fmt.Sprintf("the audit log's key signed versions with %d and %d entries, and there is no proof that the longer version continues the shorter one", a, b)
 }
 
 // Check verifies evidence from a witness with the key own, and returns the two checkpoints.
@@ -213,14 +213,14 @@ func (f *Fork) Check(own string, known []string) (mine, theirs Checkpoint, err e
 		s  Said
 	}{{&mine, Said{ov.Name(), own, f.LogKey, f.Own, f.Led}}, {&theirs, Said{f.Peer, f.PeerKey, f.PeerLogKey, f.Theirs, f.Led}}} {
 		if !reaches(known, x.s.LogKey, x.s.Led) {
-			return mine, theirs, fmt.Errorf("the note of %s is signed by %s, which is not a key of this ledger", x.s.Name, x.s.LogKey)
+			return mine, theirs, fmt.Errorf("the checkpoint from gateway %s is signed by %s, which is not a key of this audit log", x.s.Name, x.s.LogKey)
 		}
 		if *x.to, _, err = x.s.open(); err != nil {
 			return mine, theirs, err
 		}
 	}
 	if mine == theirs || mine.Origin != theirs.Origin {
-		return mine, theirs, errors.New("these are not two histories of one ledger")
+		return mine, theirs, errors.New("the two checkpoints do not show conflicting versions of the same audit log")
 	}
 	return mine, theirs, nil
 }
@@ -232,11 +232,11 @@ func (s *Said) open() (c Checkpoint, text string, err error) {
 		return c, "", err
 	}
 	if v.Name() != s.Name {
-		return c, "", fmt.Errorf("the key is of %q, not of %q", v.Name(), s.Name)
+		return c, "", fmt.Errorf("the cosigning key belongs to gateway %q, not to %q", v.Name(), s.Name)
 	}
 	log, err := note.NewVerifier(s.LogKey)
 	if err != nil {
-		return c, "", fmt.Errorf("read the ledger's key: %w", err)
+		return c, "", fmt.Errorf("cannot parse the audit log's public key: %w", err)
 	}
 	if c, err = Open([]byte(s.Note), log); err != nil {
 		return c, "", err
@@ -305,7 +305,7 @@ func signedBy(signed string, keys []string) (string, error) {
 			return key, nil
 		}
 	}
-	return "", errors.New("none of the known keys has signed it")
+	return "", errors.New("the audit log's checkpoint is not signed by any known key")
 }
 
 // maxLed limits the statements that are kept: only the last ones.

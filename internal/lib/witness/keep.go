@@ -40,7 +40,7 @@ const maxUnproved = 3
 
 // ErrUnproved means that a checkpoint was not accepted because there is no valid proof yet that
 // it continues the last one. It can be offered again.
-var ErrUnproved = errors.New("not proved to continue the last checkpoint")
+var ErrUnproved = errors.New("there is no proof that the audit log continues the version that was last cosigned")
 
 // Alarm is evidence that a log shows two histories, or was rolled back.
 type Alarm struct {
@@ -90,15 +90,15 @@ type Follow func(key string) (statements [][]byte, err error)
 // read: a witness that does not know what it has cosigned is useless.
 func OpenKeeper(dir, name string) (*Keeper, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("open witness: %w", err)
+		return nil, fmt.Errorf("cannot set up cosigning of the audit log: %w", err)
 	}
 	k := &Keeper{dir: dir}
 	var err error
 	if k.cosigner, err = LoadOrCreateCosigner(k.path(keyFile), name); err != nil {
-		return nil, fmt.Errorf("open witness: %w", err)
+		return nil, fmt.Errorf("cannot set up cosigning of the audit log: %w", err)
 	}
 	if err := k.load(); err != nil {
-		return nil, fmt.Errorf("open witness: %w; it is unknown what it has cosigned: compare with the control plane's ledger, then remove %s", err, dir)
+		return nil, fmt.Errorf("cannot read which version of the audit log this gateway last cosigned (%w); compare its files with the control plane's audit log, and then remove %s", err, dir)
 	}
 	return k, nil
 }
@@ -171,23 +171,23 @@ func (k *Keeper) Alarm() *Alarm { return k.alarm }
 func (k *Keeper) Take(signed []byte, logKey string, fresh bool, prove Prove, follow Follow, now time.Time) (taken bool, err error) {
 	log, err := note.NewVerifier(logKey)
 	if err != nil {
-		return false, fmt.Errorf("take checkpoint: the ledger's key: %w", err)
+		return false, fmt.Errorf("cannot cosign the audit log, because its public key is invalid: %w", err)
 	}
 	c, err := Open(signed, log)
 	if err != nil {
-		return false, fmt.Errorf("take checkpoint: %w", err)
+		return false, fmt.Errorf("cannot cosign the audit log: %w", err)
 	}
 	var led [][]byte
 	if k.note != "" && k.logKey != logKey {
 		statements, err := follow(k.logKey)
 		if err != nil {
-			return false, fmt.Errorf("take checkpoint of size %d, signed by %s: %w: %w", c.Size, logKey, ErrUnproved, err)
+			return false, fmt.Errorf("cannot cosign the audit log at %d entries, signed by %s: %w: %w", c.Size, logKey, ErrUnproved, err)
 		}
 		if err := leads(k.logKey, logKey, statements); err != nil {
 			if k.unproved++; k.unproved < maxUnproved {
-				return false, fmt.Errorf("take checkpoint of size %d: %w: %w", c.Size, ErrUnproved, err)
+				return false, fmt.Errorf("cannot cosign the audit log at %d entries: %w: %w", c.Size, ErrUnproved, err)
 			}
-			return false, k.raise(signed, logKey, now, fmt.Sprintf("the ledger is signed by another key: %v", err))
+			return false, k.raise(signed, logKey, now, fmt.Sprintf("the audit log is now signed by another key: %v", err))
 		}
 		led = statements
 	}
@@ -197,24 +197,24 @@ func (k *Keeper) Take(signed []byte, logKey string, fresh bool, prove Prove, fol
 	case c == k.held && k.logKey == logKey:
 		return false, nil
 	case c.Origin != k.held.Origin:
-		return false, k.raise(signed, logKey, now, fmt.Sprintf("the control plane shows log %q; the last checkpoint is of log %q", c.Origin, k.held.Origin))
+		return false, k.raise(signed, logKey, now, fmt.Sprintf("the control plane presents audit log %q, but this gateway last cosigned audit log %q", c.Origin, k.held.Origin))
 	case c.Size < k.held.Size && !fresh:
 		return false, nil // an older message that arrived late
 	case c.Size < k.held.Size:
-		return false, k.raise(signed, logKey, now, fmt.Sprintf("the ledger was rolled back: it had %d entries, and now %d", k.held.Size, c.Size))
+		return false, k.raise(signed, logKey, now, fmt.Sprintf("the audit log was rolled back from %d entries to %d", k.held.Size, c.Size))
 	case c.Size == k.held.Size && c.Root != k.held.Root:
-		return false, k.raise(signed, logKey, now, fmt.Sprintf("the ledger shows two histories of %d entries", c.Size))
+		return false, k.raise(signed, logKey, now, fmt.Sprintf("the audit log has two conflicting versions with %d entries each", c.Size))
 	case c.Size > k.held.Size && k.held.Size > 0:
 		if proof, err = prove(k.held.Size, c.Size); err != nil {
-			return false, fmt.Errorf("take checkpoint of size %d: %w: %w", c.Size, ErrUnproved, err)
+			return false, fmt.Errorf("cannot cosign the audit log at %d entries: %w: %w", c.Size, ErrUnproved, err)
 		}
 	}
 	if k.note != "" {
 		if err := Consistent(k.held, c, proof); err != nil {
 			if k.unproved++; k.unproved < maxUnproved {
-				return false, fmt.Errorf("take checkpoint of size %d: %w: %w", c.Size, ErrUnproved, err)
+				return false, fmt.Errorf("cannot cosign the audit log at %d entries: %w: %w", c.Size, ErrUnproved, err)
 			}
-			return false, k.raise(signed, logKey, now, fmt.Sprintf("the ledger shows two histories: %v", err))
+			return false, k.raise(signed, logKey, now, fmt.Sprintf("the audit log has two conflicting versions: %v", err))
 		}
 	}
 	if len(proof) > 0 {
@@ -222,7 +222,7 @@ func (k *Keeper) Take(signed []byte, logKey string, fresh bool, prove Prove, fol
 	}
 	if led != nil { // write them before the key that they lead to
 		if err := k.follows(led, logKey); err != nil {
-			return false, fmt.Errorf("keep what leads to the ledger's key: %w", err)
+			return false, fmt.Errorf("cannot save the history of the audit log's key rotations: %w", err)
 		}
 	}
 	return true, k.keep(c, signed, logKey, now)
@@ -258,7 +258,7 @@ func leads(from, to string, statements [][]byte) error {
 			return nil
 		}
 	}
-	return fmt.Errorf("no signed statement leads from key %s to key %s", from, to)
+	return fmt.Errorf("no signed key rotation leads from audit log key %s to key %s", from, to)
 }
 
 // keep cosigns c and writes it to disk.
@@ -275,12 +275,12 @@ func (k *Keeper) keep(c Checkpoint, signed []byte, logKey string, now time.Time)
 	both := text + "\n— " + n.Sigs[0].Name + " " + n.Sigs[0].Base64 + "\n" + k.cosigner.Cosign(text, now)
 	if k.logKey != logKey {
 		if err := durable.WriteFile(k.path(ledgerKeyFile), []byte(logKey+"\n"), 0o600); err != nil {
-			return fmt.Errorf("keep the ledger's key: %w", err)
+			return fmt.Errorf("cannot save the audit log's public key: %w", err)
 		}
 		k.logKey = logKey
 	}
 	if err := durable.WriteFile(k.path(checkpointFile), []byte(both), 0o600); err != nil {
-		return fmt.Errorf("keep checkpoint of size %d: %w", c.Size, err)
+		return fmt.Errorf("cannot save the audit log's signed checkpoint for %d entries: %w", c.Size, err)
 	}
 	k.held, k.note, k.unproved = c, both, 0
 	k.recent = append(slices.DeleteFunc(k.recent, func(r cosignedNote) bool { return r.Size == c.Size }), cosignedNote{c, both})
@@ -295,7 +295,7 @@ func (k *Keeper) raise(shown []byte, logKey string, now time.Time, detail string
 		k.alarm = a
 		err := durable.WriteJSON(k.path(alarmFile), a)
 		if err != nil {
-			return fmt.Errorf("%w (the evidence could not be kept: %w)", a, err)
+			return fmt.Errorf("%w (the evidence could not be saved to disk: %w)", a, err)
 		}
 	}
 	return a

@@ -45,15 +45,15 @@ func (c Checkpoint) Text() string {
 func Parse(text string) (Checkpoint, error) {
 	f := strings.Split(text, "\n")
 	if len(f) != 4 || f[0] == "" || f[3] != "" {
-		return Checkpoint{}, errors.New("read checkpoint: its text is not origin, size and root on three lines")
+		return Checkpoint{}, errors.New("an audit log checkpoint must have three lines, with the log's name, size and root hash")
 	}
 	n, err := strconv.ParseInt(f[1], 10, 63)
 	if err != nil || n < 0 || strconv.FormatInt(n, 10) != f[1] {
-		return Checkpoint{}, fmt.Errorf("read checkpoint: size %.40q is not a decimal without leading zeros", f[1])
+		return Checkpoint{}, fmt.Errorf("the size %.40q in the audit log's checkpoint is not a decimal number without leading zeros", f[1])
 	}
 	root, err := base64.StdEncoding.Strict().DecodeString(f[2])
 	if err != nil || len(root) != tlog.HashSize {
-		return Checkpoint{}, fmt.Errorf("read checkpoint: root %.80q is not the base64 of a SHA-256 hash", f[2])
+		return Checkpoint{}, fmt.Errorf("the root hash %.80q in the audit log's checkpoint is not a base64-encoded SHA-256 hash", f[2])
 	}
 	return Checkpoint{f[0], uint64(n), tlog.Hash(root)}, nil
 }
@@ -61,19 +61,19 @@ func Parse(text string) (Checkpoint, error) {
 // Open parses a checkpoint and verifies the log's signature. It ignores other signatures.
 func Open(signed []byte, log note.Verifier) (Checkpoint, error) {
 	if len(signed) > MaxNote {
-		return Checkpoint{}, fmt.Errorf("read checkpoint: %d bytes, at most %d", len(signed), MaxNote)
+		return Checkpoint{}, fmt.Errorf("the audit log's checkpoint has %d bytes, but the limit is %d", len(signed), MaxNote)
 	}
 	n, err := note.Open(signed, note.VerifierList(log))
 	if err != nil {
-		return Checkpoint{}, fmt.Errorf("read checkpoint: %w", err)
+		return Checkpoint{}, fmt.Errorf("cannot verify the audit log's signed checkpoint: %w", err)
 	}
 	// Accept only one encoding of a signature: package note ignores the spare bits of base64.
 	if _, err := base64.StdEncoding.Strict().DecodeString(n.Sigs[0].Base64); err != nil {
-		return Checkpoint{}, fmt.Errorf("read checkpoint: signature: %w", err)
+		return Checkpoint{}, fmt.Errorf("the audit log's checkpoint has a malformed signature: %w", err)
 	}
 	c, err := Parse(n.Text)
 	if err == nil && c.Origin != log.Name() {
-		err = fmt.Errorf("read checkpoint: it is of log %.80q, and signed by %q", c.Origin, log.Name())
+		err = fmt.Errorf("the checkpoint belongs to audit log %.80q, but is signed by %q", c.Origin, log.Name())
 	}
 	return c, err
 }
@@ -83,18 +83,18 @@ func Open(signed []byte, log note.Verifier) (Checkpoint, error) {
 func Consistent(a, b Checkpoint, proof tlog.TreeProof) error {
 	switch {
 	case a.Origin != b.Origin:
-		return fmt.Errorf("log %q is not log %q", b.Origin, a.Origin)
+		return fmt.Errorf("the audit log is named %q instead of %q", b.Origin, a.Origin)
 	case b.Size < a.Size:
-		return fmt.Errorf("it went back from %d entries to %d", a.Size, b.Size)
+		return fmt.Errorf("the audit log shrank from %d entries to %d", a.Size, b.Size)
 	case b.Size == a.Size && b.Root != a.Root:
-		return fmt.Errorf("two histories of %d entries", a.Size)
+		return fmt.Errorf("the audit log has two conflicting versions with %d entries each", a.Size)
 	case b.Size == a.Size || a.Size == 0:
 		return nil
 	case len(proof) > 64:
-		return fmt.Errorf("a proof of %d hashes, at most 64", len(proof))
+		return fmt.Errorf("the audit log's consistency proof has %d hashes, but the limit is 64", len(proof))
 	}
 	if err := tlog.CheckTree(proof, int64(b.Size), b.Root, int64(a.Size), a.Root); err != nil {
-		return fmt.Errorf("the proof does not show that %d entries continue the first %d: %w", b.Size, a.Size, err)
+		return fmt.Errorf("the proof does not show that the audit log with %d entries still starts with the same %d entries: %w", b.Size, a.Size, err)
 	}
 	return nil
 }
@@ -103,12 +103,12 @@ func Consistent(a, b Checkpoint, proof tlog.TreeProof) error {
 func Split(signed []byte) (text string, lines []string, err error) {
 	i := strings.LastIndex(string(signed), "\n\n")
 	if i < 0 || len(signed) > MaxNote || signed[len(signed)-1] != '\n' {
-		return "", nil, errors.New("read checkpoint: it is not text, an empty line and signatures")
+		return "", nil, errors.New("an audit log checkpoint must consist of text, an empty line and signatures")
 	}
 	text = string(signed[:i+1])
 	for line := range strings.Lines(string(signed[i+2:])) {
 		if !strings.HasPrefix(line, "— ") {
-			return "", nil, fmt.Errorf("read checkpoint: %.80q is not a signature line", line)
+			return "", nil, fmt.Errorf("the line %.80q in the audit log's checkpoint is not a signature", line)
 		}
 		lines = append(lines, line)
 	}

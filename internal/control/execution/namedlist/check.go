@@ -89,7 +89,7 @@ func (e *entryCheck) entry(entry string) (string, error) {
 // notReserved refuses an org that Andon keeps for its own calls.
 func notReserved(dimension, entry string) error {
 	if entry = strings.TrimSpace(entry); dimension == "orgs" && order.ReservedOrg(entry) {
-		return fmt.Errorf("%s is reserved for Andon's own calls; leave it out", entry)
+		return fmt.Errorf("the organization %s is reserved for Andon's own requests; remove it from the list", entry)
 	}
 	return nil
 }
@@ -101,16 +101,16 @@ func (e *entryCheck) warnings() (out []api.Warning) {
 		e.c.RLock()
 		have := KeysHave(e.c.State, e.first, e.of)
 		e.c.RUnlock()
-		out = append(out, api.Warning{Code: "unknown_caller", Field: "body", Detail: fmt.Sprintf("entries that no key has: %d, such as %q%s; they can only match callers that a trusted proxy names", e.unknown, api.Short(e.first), have)})
+		out = append(out, api.Warning{Code: "unknown_caller", Field: "body", Detail: fmt.Sprintf("Some list entries match no API key (%d in total), such as %q%s. They can match only callers that a trusted proxy identifies, so check their spelling.", e.unknown, api.Short(e.first), have)})
 	}
 	if e.shortened > 0 {
-		out = append(out, api.Warning{Code: "shortened_number", Field: "body", Detail: fmt.Sprintf("numbers that a spreadsheet has shortened: %d, such as %q; their last digits are lost, so they match no caller. Save the column as text", e.shortened, api.Short(e.number))})
+		out = append(out, api.Warning{Code: "shortened_number", Field: "body", Detail: fmt.Sprintf("Some list entries are numbers that a spreadsheet has shortened (%d in total), such as %q. They match no caller, because their last digits are lost. Save the column as text, and load the file again.", e.shortened, api.Short(e.number))})
 	}
 	if e.wrapped > 0 {
-		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`ids to which a spreadsheet seems to have added ="…", ' or .0: %d, such as %s; they were taken as they are, so they do not match the plain id. Save the column as text`, e.wrapped, api.Short(e.wrap))})
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`A spreadsheet seems to have added ="…", ' or .0 to some list entries (%d in total), such as %s. They were loaded as written, so they do not match the plain ID. Save the column as text, and load the file again.`, e.wrapped, api.Short(e.wrap))})
 	}
 	if e.strays > 0 {
-		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`entries that look like errors of a spreadsheet: %d, such as "%s"; they were taken like any other. An error may stand for a caller who is missing: correct the sheet, and load it again`, e.strays, strings.Join(e.stray, `", "`))})
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf(`Some list entries look like spreadsheet errors (%d in total), such as "%s". They were loaded as written, so a caller may be missing from the list. Fix the spreadsheet, and load it again.`, e.strays, strings.Join(e.stray, `", "`))})
 	}
 	return out
 }
@@ -138,7 +138,7 @@ func syntax(l *state.ListRecord, entry string) string {
 		return ""
 	}
 	if named.Grouped(entry) {
-		return "write one id without thousands separators (" + strings.ReplaceAll(entry, ",", "") + "), or several with blanks between them"
+		return "write a single ID without thousands separators (" + strings.ReplaceAll(entry, ",", "") + "), or separate several IDs with spaces"
 	}
 	name, plain, scoped := strings.Cut(entry, "=")
 	if scoped = scoped && (name == l.Dimension || name+"s" == l.Dimension); !scoped {
@@ -147,14 +147,14 @@ func syntax(l *state.ListRecord, entry string) string {
 	if !scoped && !strings.Contains(entry, ",") || plain == "" {
 		return ""
 	}
-	return "give each entry as an argument of its own, without commas and without " + strings.TrimSuffix(l.Dimension, "s") + "=: " + api.Short(strings.ReplaceAll(plain, ",", " "))
+	return "pass each entry as a separate argument, without commas or " + strings.TrimSuffix(l.Dimension, "s") + "= (" + api.Short(strings.ReplaceAll(plain, ",", " ")) + ")"
 }
 
 // syntaxWarnings warns about the first such entry of those that were added.
 func syntaxWarnings(l *state.ListRecord, entries []string) []api.Warning {
 	for i, e := range entries {
 		if fix := syntax(l, e); fix != "" {
-			return []api.Warning{{Code: "unknown_value", Field: fmt.Sprintf("entries[%d]", i), Detail: fmt.Sprintf("%q was taken as one entry; if that is a mistake, remove it, and %s", api.Short(e), fix)}}
+			return []api.Warning{{Code: "unknown_value", Field: fmt.Sprintf("entries[%d]", i), Detail: fmt.Sprintf("%q was added to the list as one entry. If that is a mistake, remove the entry and %s.", api.Short(e), fix)}}
 		}
 	}
 	return nil
@@ -171,7 +171,7 @@ func ShortenedWarnings(cor *correction.Correction) (out []api.Warning) {
 		for name, values := range map[string][]string{"users": s.Users, "orgs": s.Orgs, "keys": s.Keys} {
 			for i, v := range values {
 				if isShortened(v) {
-					out = append(out, api.Warning{Code: "shortened_number", Field: fmt.Sprintf("%s.%s[%d]", field, name, i), Detail: fmt.Sprintf("%q is a number that a spreadsheet has shortened: its last digits are lost, so it matches no caller", api.Short(v))})
+					out = append(out, api.Warning{Code: "shortened_number", Field: fmt.Sprintf("%s.%s[%d]", field, name, i), Detail: fmt.Sprintf("%q matches no caller, because it is a number that a spreadsheet has shortened. Use the full ID with all its digits.", api.Short(v))})
 				}
 			}
 		}

@@ -24,7 +24,7 @@ func (c *Service) Free(name string) error {
 	c.RLock()
 	defer c.RUnlock()
 	if c.State.Lists[name] != nil {
-		return api.BadField("name", "a list "+name+" exists already; choose another name")
+		return api.BadField("name", "A list named "+name+" already exists. Choose another name.")
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/platform/audit"
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -31,7 +32,7 @@ type ListWhat struct {
 func grewTo(s *state.State, name, action string, names []string) error {
 	for _, r := range ListLoosens(s, name, action) {
 		if len(names) > 0 && !slices.Contains(names, r.ID) {
-			return api.NewProblem("changed_since", r.ID+" also uses the list since this was requested; nothing was changed, send it again")
+			return api.NewProblem("changed_since", "The list was not changed, because correction "+r.ID+" started using it after the change was requested. Request the change again.")
 		}
 	}
 	return nil
@@ -40,10 +41,10 @@ func grewTo(s *state.State, name, action string, names []string) error {
 func (c *Service) doList(s *state.State, op *state.Operator, b ListWhat, _ time.Time) ([]core.Draft, error) {
 	old := s.Lists[b.Put.List.Name]
 	if old == nil || old.Digest != b.Was {
-		return nil, api.NewProblem("changed_since", "the list has changed since then; nothing was changed by this")
+		return nil, api.NewProblem("changed_since", "The change was not applied, because the list has changed since it was requested. Check the list, and request the change again.")
 	}
 	if c.Store.Lost(b.Put.List.Digest) != nil {
-		return nil, api.NewProblem("changed_since", "the new content of the list is missing; load it again")
+		return nil, api.NewProblem("changed_since", "The change was not applied, because the list's new content is missing from the control plane. Load the list again.")
 	}
 	if err := grewTo(s, b.Put.List.Name, listChange(&b.Put), b.Names); err != nil {
 		return nil, err
@@ -102,7 +103,7 @@ func (c *Service) editList(cl *core.Call, x api.ListEdit, action string) error {
 		return err
 	}
 	if n := len(x.Entries); n == 0 || n > maxListChanges {
-		return api.BadField("entries", fmt.Sprintf("has %d entries; must have 1 to %d. To change more, load the whole list", n, maxListChanges))
+		return api.BadField("entries", fmt.Sprintf("You sent %d list entries, but one request can change 1 to %d. To change more, load the whole list from a file.", n, maxListChanges))
 	}
 	if err := audit.KnownEntries(x.Entries); err != nil {
 		return err
@@ -165,12 +166,12 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 		b.ByHand = hexHashes(hashes)
 	}
 	if x.StayOff && (action != "removed" || b.ByHand == nil || !l.Clears(len(b.ByHand))) {
-		return 0, nil, api.BadField("stay_off", fmt.Sprintf("is only allowed for removed entries, at most %d at a time and 10000 per list", maxByHand))
+		return 0, nil, api.BadField("stay_off", fmt.Sprintf("You can keep entries off a list permanently only when you remove them, with at most %d per request and 10,000 per list.", maxByHand))
 	}
 	next, n, err := change(entries...)
 	switch {
 	case errors.Is(err, named.ErrEmpty):
-		return 0, nil, api.BadField("entries", "would remove the last entry; lift the corrections that use the list, then remove the whole list")
+		return 0, nil, api.BadField("entries", "You cannot remove the last entry of a list. Lift the corrections that use the list, and then delete the whole list.")
 	case err != nil:
 		return 0, nil, entryProblem(err)
 	}
@@ -198,7 +199,7 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 func additions(l *state.ListRecord, set *named.Set, entries []string) (fresh []string, n int64, err error) {
 	for _, e := range entries {
 		if err := notReserved(l.Dimension, e); err != nil {
-			return nil, 0, api.BadField("entries", err.Error())
+			return nil, 0, api.BadField("entries", describeInputError(err))
 		}
 	}
 	given, listed, err := set.Count(entries...)
@@ -217,14 +218,14 @@ func entryProblem(err error) error {
 	if line, ok := errors.AsType[*named.LineError](err); ok {
 		return api.BadField(fmt.Sprintf("entries[%d]", line.Line-1), line.Detail)
 	}
-	return api.BadField("entries", err.Error())
+	return api.BadField("entries", describeInputError(err))
 }
 
 // postListHas tells for single entries whether they are on a list. They are sent in the
 // body, so that they are in no log of URLs.
 func (c *Service) postListHas(cl *core.Call, x api.ListAsk) error {
 	if n := len(x.Entries); n == 0 || n > maxByHand {
-		return api.BadField("entries", fmt.Sprintf("has %d entries; must have 1 to %d", n, maxByHand))
+		return api.BadField("entries", fmt.Sprintf("You sent %d list entries, but one request can look up 1 to %d.", n, maxByHand))
 	}
 	if err := audit.KnownEntries(x.Entries); err != nil {
 		return err
@@ -264,7 +265,7 @@ func (c *Service) deleteList(cl *core.Call) error {
 			return nil, NoList(name)
 		}
 		if ids := naming(s)[name]; len(ids) > 0 {
-			return nil, api.NewProblem("list_in_use", fmt.Sprintf("%d corrections use %s (%s); lift them first", len(ids), name, someNames(ids)))
+			return nil, api.NewProblem("list_in_use", fmt.Sprintf("The list %s cannot be deleted, because it is used by %s. Lift %s first.", name, words.Plural(int64(len(ids)), "correction"), someNames(ids)))
 		}
 		return []core.Draft{{Kind: entry.TypeListRemoved, Body: entry.ListRemovedBody{Name: name, Reason: reason}}}, nil
 	})

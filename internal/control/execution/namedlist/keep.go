@@ -21,7 +21,7 @@ import (
 func keepAddedByHand(old *state.ListRecord, was, loaded *named.Set) (set *named.Set, kept int64, err error) {
 	set, hashes, err := loaded.Keeping(was, slices.Collect(maps.Keys(old.AddedByHand)))
 	if err != nil {
-		return nil, 0, api.BadField("body", err.Error())
+		return nil, 0, api.BadField("body", describeInputError(err))
 	}
 	return set, int64(slicesx.Count(hashes, func(h uint64) bool { return old.AddedByHand[h] == h })), nil
 }
@@ -29,7 +29,7 @@ func keepAddedByHand(old *state.ListRecord, was, loaded *named.Set) (set *named.
 // keptWarning tells the operator that the list has more entries than the file.
 func keptWarning(name string, kept int64) api.Warning {
 	return api.Warning{Code: "list_kept", Field: "body", Detail: fmt.Sprintf(
-		"the list keeps %s added by hand that the file lacks. To remove such entries, use %s, or load the file with --drop-added (API: drop_added=true)",
+		"The list keeps %s that operators added manually and that the file lacks. To remove such entries, load the file with --drop-added (API: drop_added=true), or run: %s",
 		entryCount(kept), words.Command("callers", "lists", "remove", name, "ENTRY"))}
 }
 
@@ -38,7 +38,7 @@ func keptWarning(name string, kept int64) api.Warning {
 func recordSpellings(l *state.ListRecord, set *named.Set, b *entry.ListBody, entries []string) []api.Warning {
 	if b.ByHand == nil || len(l.AddedByHand)+len(b.ByHand) > state.MaxAddedByHand {
 		return []api.Warning{{Code: "list_not_kept", Field: "entries",
-			Detail: "too many entries were added by hand, so the next load of a file removes these unless the file has them. Add them to the file"}}
+			Detail: "The list has too many manually added entries to track, so the next file that you load will remove these entries. Add them to that file to keep them."}}
 	}
 	b.Spellings = map[string]string{}
 	for _, e := range entries {

@@ -19,6 +19,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	named "andon/internal/lib/list"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -29,7 +30,7 @@ const maxWeight = 44 << 20
 // CheckOrderSize returns an error if the full state may not grow by that many bytes.
 func CheckOrderSize(s *state.State, more int) error {
 	if s.Weight+more > maxWeight {
-		return api.NewProblem("order_too_large", "everything in force would no longer fit into one order (44 MiB); lift what is no longer needed, or make this smaller")
+		return api.NewProblem("order_too_large", "This change would make the policy that is sent to gateways larger than its limit of 44 MiB. Lift corrections that you no longer need, or make this change smaller.")
 	}
 	return nil
 }
@@ -67,13 +68,13 @@ func (u *upload) Read(p []byte) (int, error) {
 // the memory. It does not wait, but returns an error.
 func (c *Service) takeTurn() (release func(), err error) {
 	if c.Store.Dir == "" {
-		return nil, api.NewProblem("unavailable", "this control plane has no folder for lists")
+		return nil, api.NewProblem("unavailable", "Caller lists are unavailable, because the control plane has no folder for lists. Ask an administrator to check its data folder.")
 	}
 	select {
 	case c.Store.Turn <- struct{}{}:
 		return func() { <-c.Store.Turn }, nil
 	default:
-		return nil, api.NewProblem("unavailable", "another list is being changed; nothing was changed, try again")
+		return nil, api.NewProblem("unavailable", "The list was not changed, because another list update is in progress. Try again in a moment.")
 	}
 }
 
@@ -82,7 +83,7 @@ func checkListName(name string) error {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || r == '-' || r == '_' || r == '.'
 	}
 	if name == "" || len(name) > maxListName || name[0] == '.' || strings.ContainsFunc(name, func(r rune) bool { return !plain(r) }) {
-		return api.BadField("name", fmt.Sprintf("%q is not a valid name for a list: use 1 to %d letters, digits, -, _ and ., and no . at the beginning", api.Short(name), maxListName))
+		return api.BadField("name", fmt.Sprintf("%q is not a valid list name. Use 1 to %d letters, digits, hyphens, underscores or periods, and do not start with a period.", api.Short(name), maxListName))
 	}
 	return nil
 }
@@ -95,11 +96,11 @@ func plainText(h http.Header) error {
 		return p
 	}
 	if h.Get("Content-Encoding") != "" {
-		return bad("Content-Encoding", "send the text uncompressed")
+		return bad("Content-Encoding", "Compressed list uploads are not supported. Send the list uncompressed.")
 	}
 	switch kind, _, _ := mime.ParseMediaType(h.Get("Content-Type")); kind {
 	case "application/json", "multipart/form-data":
-		return bad("Content-Type", "a list is plain text with one entry a line, not "+kind)
+		return bad("Content-Type", "A list cannot be uploaded as "+kind+". Send it as text/plain, with one entry per line.")
 	}
 	return nil
 }
@@ -111,23 +112,23 @@ func (c *Service) listDimension(name, asked string) (string, error) {
 	c.RUnlock()
 	switch {
 	case asked != "" && !slices.Contains(named.Dimensions(), asked):
-		p := api.BadField("dimension", fmt.Sprintf("%q is not a dimension of lists", api.Short(asked)), named.Dimensions()...).WithNear(asked)
+		p := api.BadField("dimension", fmt.Sprintf("%q is not a kind of entry (dimension) that a list can contain.", api.Short(asked)), named.Dimensions()...).WithNear(asked)
 		for _, d := range named.Dimensions() {
 			if strings.EqualFold(d, asked) || strings.EqualFold(d, asked+"s") {
-				p.Hint = "dimension=" + d + " (andon callers lists load --dimension " + d + ")"
+				p.Hint = "Use --dimension " + d + " (API: dimension=" + d + ")."
 			}
 		}
 		return "", p
 	case old != nil && (asked == "" || asked == old.Dimension):
 		return old.Dimension, nil
 	case old != nil:
-		return "", api.BadField("dimension", fmt.Sprintf("%s is a list of %s; remove it first, or use another name", name, old.Dimension), old.Dimension)
+		return "", api.BadField("dimension", fmt.Sprintf("The list %s contains %s, and its kind of entry cannot be changed. Delete the list first, or use another name.", name, old.Dimension), old.Dimension)
 	case asked == "":
-		p := api.BadField("dimension", "missing: a new list needs a dimension", named.Dimensions()...)
-		p.Hint = "dimension=users (--dimension users)"
+		p := api.BadField("dimension", "A new list needs a dimension, which says what kind of entries it contains.", named.Dimensions()...)
+		p.Hint = "For a list of end users, add --dimension users (API: dimension=users)."
 		return "", p
 	case n >= maxLists:
-		return "", api.BadField("name", fmt.Sprintf("there are already %d lists; remove one first", n))
+		return "", api.BadField("name", fmt.Sprintf("There are already %d lists, which is the limit. Delete a list first.", n))
 	}
 	return asked, nil
 }
@@ -137,25 +138,25 @@ func uploadProblem(err error) error {
 	var line *named.LineError
 	var large *http.MaxBytesError
 	if errors.As(err, &line) && line.Table {
-		p := api.BadField("body", err.Error())
-		p.Hint = "add --column NAME if there is a header; otherwise --column 1, --column all or --lines (API: column=NAME or format=lines)"
+		p := api.BadField("body", describeInputError(err))
+		p.Hint = "If the file has a header, add --column NAME. Otherwise, add --column 1, --column all or --lines (API: column=NAME or format=lines)."
 		if line.Quoted {
-			p.Hint = "if the first line is a header, add --column NAME with its text; otherwise --column 1 (API: column)"
+			p.Hint = "If the file's first line is a header, add --column NAME with its text. Otherwise, add --column 1 (API: column)."
 		}
 		return p
 	}
 	if errors.Is(err, named.ErrEmpty) {
-		p := api.BadField("body", err.Error()+"; nothing was changed")
-		p.Hint = "one entry per line; to remove a whole list: andon callers lists delete --help"
+		p := api.BadField("body", "Nothing was changed, because "+err.Error()+".")
+		p.Hint = "Put one entry on each line of the file. To delete a whole list, see: andon callers lists delete --help"
 		return p
 	}
 	switch {
 	case errors.As(err, &line), errors.Is(err, named.ErrLong):
-		return api.BadField("body", err.Error())
+		return api.BadField("body", describeInputError(err))
 	case errors.As(err, &large):
-		return api.NewProblem("body_too_large", fmt.Sprintf("a list may have at most %d GiB of text", core.MaxListText>>30))
+		return api.NewProblem("body_too_large", fmt.Sprintf("The list file is larger than the limit of %d GiB. Split it into several lists.", core.MaxListText>>30))
 	}
-	return api.BadField("body", "the upload ended too early or paused for too long; nothing was changed")
+	return api.BadField("body", "The list was not changed, because the upload was interrupted or timed out. Upload the file again.")
 }
 
 // ClearStore deletes versions of lists that are no longer used. While the outcome of a
@@ -169,7 +170,7 @@ func (c *Service) ClearStore() {
 		return
 	}
 	if err := c.Store.clear(refs); err != nil {
-		c.Log.Warn("old versions of lists could not be deleted", "error", err)
+		c.Log.Warn("cannot delete old versions of caller lists from disk", "error", err)
 	}
 }
 
@@ -182,15 +183,15 @@ func (c *Service) OpenStore() error {
 	c.openNames()
 	for _, l := range refs {
 		if err := c.Store.Lost(l.Digest); err != nil {
-			c.Alarm("the content of a list is lost; load the list again", "digest", l.Digest.String(), "error", fmt.Errorf("list %s: %w", l.Name, err))
+			c.Alarm("the stored content of a caller list is missing or unreadable; load the list again", "digest", l.Digest.String(), "error", fmt.Errorf("cannot read the list %s: %w", l.Name, err))
 		}
 	}
 	return nil
 }
 
 func NoList(name string) error {
-	p := api.NewProblem("not_found", "there is no list "+strconv.Quote(api.Short(name)))
-	p.Hint = "the lists are in: andon callers lists list; to make one: andon callers lists load --help"
+	p := api.NewProblem("not_found", "There is no list named "+strconv.Quote(api.Short(name))+".")
+	p.Hint = "Check the name, or load the list from a file first. To see the existing lists, run: andon callers lists list"
 	return p
 }
 
@@ -198,12 +199,12 @@ func NoList(name string) error {
 func (c *Service) onList(m bus.Msg) {
 	var q order.ListRequest
 	if err := json.Unmarshal(m.Data, &q); err != nil {
-		c.Log.Warn("a request for a list cannot be read", "error", err)
+		c.Log.Warn("cannot parse a gateway's request for a caller list", "error", err)
 		return
 	}
 	data, err := c.Store.answer(q)
 	if err != nil {
-		c.Alarm("the content of a list is damaged; load the list again", "digest", q.Digest.String(), "error", err)
+		c.Alarm("the stored content of a caller list is damaged; load the list again", "digest", q.Digest.String(), "error", err)
 	}
 	c.Answer(m, data)
 }
@@ -218,7 +219,7 @@ func KeysHave(s *state.State, value string, of func(*state.KeyRecord) []string) 
 	for _, k := range s.Keys {
 		for _, v := range of(k) {
 			if strings.EqualFold(v, value) {
-				return fmt.Sprintf(" (keys have %q)", api.Short(v))
+				return fmt.Sprintf(" (existing API keys have %q)", api.Short(v))
 			}
 			if other, _, _ := strings.Cut(v, "="); v == "" || attribute && !strings.EqualFold(other, name) {
 				continue
@@ -239,5 +240,8 @@ func KeysHave(s *state.State, value string, of func(*state.KeyRecord) []string) 
 	for i := range all {
 		all[i] = strconv.Quote(api.Short(all[i]))
 	}
-	return " (keys have " + strings.Join(all, ", ") + more + ")"
+	return " (existing API keys have " + strings.Join(all, ", ") + more + ")"
 }
+
+// describeInputError turns an error about the entries of a list into a sentence.
+func describeInputError(err error) string { return words.Capital(err.Error()) + "." }

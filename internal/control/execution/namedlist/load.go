@@ -47,7 +47,7 @@ func (c *Service) putList(cl *core.Call) error {
 		return err
 	}
 	if f := q.Get("format"); f != "" && f != "auto" && f != "lines" {
-		return core.BadQuery("format", "unknown format "+api.Short(f), listFormats...)
+		return core.BadQuery("format", strconv.Quote(api.Short(f))+" is not a supported list format.", listFormats...)
 	}
 	reason, err := cl.ListReason(q)
 	if err != nil {
@@ -178,7 +178,7 @@ func textRead(name string, l *api.ListLoad) []api.ActChange {
 		from = "column " + l.Column
 	}
 	return []api.ActChange{{What: api.ChangeChanges, Subject: "list " + name,
-		Then: fmt.Sprintf("is loaded from a file (%s: first %s, last %s); entries that are not taken from it are removed", from, api.Short(l.First), api.Short(l.Last))}}
+		Then: fmt.Sprintf("is loaded from a file (%s, from %s to %s), and entries that are not in the file are removed", from, api.Short(l.First), api.Short(l.Last))}}
 }
 
 // partly adds to the error of a load what it has done before. A refusal of the rest has no other
@@ -191,11 +191,11 @@ func partly(done string, warnings []api.Warning, err error) error {
 	case errors.As(err, &w):
 		return &core.PendingError{ID: w.ID, Done: done}
 	}
-	for _, x := range warnings {
-		done += " (warning: " + x.Detail + ")"
-	}
 	p := *api.AsProblem(err)
-	p.Detail = done + ", and the rest was not done: " + p.Detail
+	p.Detail = "The list was only partly updated: " + done + ". " + p.Detail
+	for _, x := range warnings {
+		p.Detail += " Warning: " + x.Detail
+	}
 	return &p
 }
 
@@ -221,8 +221,8 @@ func (c *Service) confirmShrink(old *state.ListRecord, removed int64, confirmed 
 	if len(naming) == 0 || confirmed || removed == 0 || 2*removed < old.Names() {
 		return nil
 	}
-	p := api.NewProblem("list_shrinks", fmt.Sprintf("%s has %d entries, and the new text lacks %d of them. The list is used by %s. Nothing was changed", old.Name, old.Names(), removed, someNames(naming)))
-	p.Field, p.Hint = "confirm", "check that it is the right file; then send it again with --yes (API: confirm=true)"
+	p := api.NewProblem("list_shrinks", fmt.Sprintf("The list %s has %d entries, and this file would remove %d of them. Nothing was changed, because corrections use the list (%s).", old.Name, old.Names(), removed, someNames(naming)))
+	p.Field, p.Hint = "confirm", "Check that you chose the right file, and then load it again with --yes (API: confirm=true)."
 	return p
 }
 
@@ -258,7 +258,7 @@ func (c *Service) loadFirst(cl *core.Call, old *state.ListRecord, set, was *name
 				b.Added = 0
 			}
 		} else if !errors.Is(err, named.ErrEmpty) {
-			return b, "", api.BadField("body", err.Error())
+			return b, "", api.BadField("body", describeInputError(err))
 		}
 	}
 	return b, done, nil
@@ -287,42 +287,42 @@ func someLines(r named.Rows) string {
 // rowWarnings describes rows and columns that may not have been read as they were meant.
 func rowWarnings(r *named.Report) (out []api.Warning) {
 	if r.Tabular > 0 {
-		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("line %d looks like a row of a table, and was used as one entry; choose a column with column, or use format=auto to refuse such texts", r.Tabular)})
+		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("Line %d looks like a table row, but was loaded as one list entry. Choose a column with --column (API: column), or use format=auto to reject such files.", r.Tabular)})
 	}
 	if r.Heading != "" && r.Entries == 1 {
-		out = append(out, api.Warning{Code: "list_header", Field: "body", Detail: fmt.Sprintf("the only entry, %q, looks like a header. If it is one, the file names no caller: export it again with its rows, and load that", api.Short(r.Heading))})
+		out = append(out, api.Warning{Code: "list_header", Field: "body", Detail: fmt.Sprintf("The list's only entry, %q, looks like a column header, so the file may contain no callers. Export the file again with its rows, and load that.", api.Short(r.Heading))})
 	} else if r.Heading != "" {
-		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("the first row was taken as an entry, too: %q. If it is the header, delete that row, or give the column by its name: column=%s (--column %[2]s)", api.Short(r.Heading), strconv.Quote(api.Short(r.Heading)))})
+		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("The file's first row, %q, was loaded as a list entry. If it is a header, delete the row, or add --column %s (API: column=%[2]s).", api.Short(r.Heading), strconv.Quote(api.Short(r.Heading)))})
 	}
 	if r.Unclear != "" {
-		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: r.Unclear + "; choose one with column"})
+		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: words.Capital(r.Unclear) + ". Choose the right column with --column (API: column)."})
 	}
 	if r.Repeated > 0 {
-		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("the column %q has the same value in most rows (%d), so it may be the wrong one; choose another with column (--column)", api.Short(r.Column), r.Repeated)})
+		out = append(out, api.Warning{Code: "list_header", Field: "column", Detail: fmt.Sprintf("The list may have been loaded from the wrong column, because %q has the same value in most rows (%d). Choose another with --column (API: column).", api.Short(r.Column), r.Repeated)})
 	}
 	if r.Orgs != "" {
-		out = append(out, api.Warning{Code: "other_orgs", Field: "body", Detail: fmt.Sprintf("the column %q has several orgs and was not read: an entry matches the user of that name in every org. If orgs can have users of the same name, make a list for each org, and name the org in its block", api.Short(r.Orgs))})
+		out = append(out, api.Warning{Code: "other_orgs", Field: "body", Detail: fmt.Sprintf("The column %q names several organizations but was ignored, so each list entry matches that user name in every organization. If organizations can share user names, create one list for each, and name the organization when you block the list.", api.Short(r.Orgs))})
 	}
 	if r.Comments > 0 {
-		out = append(out, api.Warning{Code: "list_comments", Field: "body", Detail: fmt.Sprintf("lines that begin with # were ignored as comments: %d; format=lines (--lines) uses them as entries", r.Comments)})
+		out = append(out, api.Warning{Code: "list_comments", Field: "body", Detail: fmt.Sprintf("Lines that start with # were skipped as comments (%d in total). To load them as list entries, add --lines (API: format=lines).", r.Comments)})
 	}
 	if r.Joined.Count > 0 {
-		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("not read as rows, since they are inside a value in quotation marks: %s. If they are rows, their entries are missing: remove the quotation marks around them, and load the file again", someLines(r.Joined))})
+		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("List entries may be missing, because a quoted value continues through %s. If those are separate rows, remove the quotation marks, and load the file again.", someLines(r.Joined))})
 	}
 	if r.Quoted.Count > 0 {
-		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("entries that were taken with their quotation marks, so they do not match the plain id: %s. For a CSV file, use column=1 (--column 1) instead of format=lines (--lines)", someLines(r.Quoted))})
+		out = append(out, api.Warning{Code: "list_table", Field: "body", Detail: fmt.Sprintf("The list entries on %s were loaded with their quotation marks, so they do not match the plain ID. For a CSV file, use --column 1 instead of --lines (API: column=1).", someLines(r.Quoted))})
 	}
 	if r.Several.Count > 0 {
-		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("cells that seem to have several ids, such as %q: %s. Each was taken as one entry, which is right if it is one id. If it has several, it matches none of them: give each id a row of its own, and load the file again", api.Short(r.SeveralFirst), someLines(r.Several))})
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("Cells such as %q on %s seem to contain several IDs. Each cell was loaded as one list entry, which matches none of the separate IDs. If that is wrong, put each ID in its own row, and load the file again.", api.Short(r.SeveralFirst), someLines(r.Several))})
 	}
 	if r.Grouped.Count > 0 {
-		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("numbers that seem to have thousands separators: %s. They were taken with their commas, so they do not match the plain id. Save the column without separators, one id a row, and load the file again", someLines(r.Grouped))})
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("The numbers on %s seem to have thousands separators. They were loaded with their commas, so they do not match the plain ID. Save the column without separators, with one ID per row, and load the file again.", someLines(r.Grouped))})
 	}
 	if r.Totals.Count > 0 {
-		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("taken as entries, although they look like totals or a repeated header: %s. If they name no caller, delete them, and load the file again", someLines(r.Totals))})
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("The list entries on %s look like totals or a repeated header. If they are not callers, delete them, and load the file again.", someLines(r.Totals))})
 	}
 	if r.Empty.Count > 0 {
-		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("skipped, since the column %q is empty there: %s", api.Short(r.Column), someLines(r.Empty))})
+		out = append(out, api.Warning{Code: "spreadsheet_row", Field: "body", Detail: fmt.Sprintf("The column %q is empty on %s, so no list entry was loaded from there.", api.Short(r.Column), someLines(r.Empty))})
 	}
 	return out
 }
@@ -331,17 +331,17 @@ func rowWarnings(r *named.Report) (out []api.Warning) {
 func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.Report) (out []api.Warning) {
 	out = append(rowWarnings(r), markupWarnings(r)...)
 	if r.StayOff.Count > 0 {
-		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("left out, since they were removed permanently: %s. Add them by hand if they belong on the list", someLines(r.StayOff))})
+		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("The entries on %s were skipped, because an operator removed them from the list permanently. Add them manually if they belong on the list.", someLines(r.StayOff))})
 	}
 	if old != nil && o.Like == nil && slices.Contains(slices.Collect(maps.Values(old.ClearedHashes())), true) {
-		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: "the former content cannot be read, so entries that were removed permanently may be back on the list: remove them again"})
+		out = append(out, api.Warning{Code: "list_back", Field: "body", Detail: "Entries that were removed permanently may be back on the list, because its previous content cannot be read. Check for them, and remove them again."})
 	}
 	if r.BackCount == 0 || old == nil {
 		return out
 	}
-	said := "are back on the list; keep_removed=true (--keep-removed) leaves such entries out"
+	said := "They are back on the list. To leave such entries out, add --keep-removed (API: keep_removed=true)."
 	if o.Keep {
-		said = "are left out: this load removes any of them that is on the list now"
+		said = "They were left out, and this load removes any of them that are on the list now."
 	}
 	var names []string
 	for _, e := range r.Back[:min(len(r.Back), 5)] {
@@ -360,7 +360,7 @@ func (c *Service) loadWarnings(old *state.ListRecord, o named.Options, r *named.
 	if n := r.BackCount - len(names); n > 0 {
 		names = append(names, fmt.Sprintf("%d more", n))
 	}
-	return append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("removed by hand earlier, and in the file: %s. They %s", strings.Join(names, ", "), said)})
+	return append(out, api.Warning{Code: "list_back", Field: "body", Detail: fmt.Sprintf("The file contains entries that an operator removed from the list earlier: %s. %s", strings.Join(names, ", "), said)})
 }
 
 // unwaited returns a context whose command does not wait for gateways. Callers that hold
@@ -377,8 +377,8 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, has pse
 	old := c.State.Lists[name]
 	c.RUnlock()
 	if b.List, err = c.Store.Put(set); err != nil {
-		c.Log.Error("a list could not be stored; nothing was changed", "list", name, "error", err)
-		return false, api.NewProblem("unavailable", "the list cannot be written to the disk; nothing was changed. See the control plane's log")
+		c.Log.Error("cannot write a caller list to disk, so the list was not changed", "list", name, "error", err)
+		return false, api.NewProblem("unavailable", "The list was not changed, because the control plane cannot write it to disk. Check the control plane's log for the cause.")
 	}
 	c.Store.remember(b.List.Digest, has)
 	b.List.Name, b.List.Pseudonyms = name, has.possible()
@@ -393,7 +393,7 @@ func (c *Service) changeList(cl *core.Call, name string, set *named.Set, has pse
 		now := s.Lists[name]
 		created = now == nil
 		if now != old { // only possible if another process writes to the ledger
-			return nil, api.NewProblem("unavailable", "the list has changed since then; nothing was changed by this")
+			return nil, api.NewProblem("unavailable", "Your change was not applied, because the list has changed in the meantime. Check the list, and try again.")
 		}
 		if rs := ListLoosens(s, name, listChange(&b)); len(rs) > 0 {
 			what := ListWhat{Was: old.Digest, Put: b}
@@ -428,7 +428,7 @@ func listSays(b *entry.ListBody, old *state.ListRecord) string {
 	case b.Action == "removed":
 		return fmt.Sprintf("remove %s from the list %s", entryCount(removed), b.List.Name)
 	case !b.Compared:
-		return fmt.Sprintf("replace the list %s: %d entries before, whose content is lost, %d after", b.List.Name, old.Names(), b.Names)
+		return fmt.Sprintf("replace the unreadable list %s, which had %d entries, with %d entries", b.List.Name, old.Names(), b.Names)
 	}
 	return fmt.Sprintf("load the list %s from a file: +%d −%d", b.List.Name, added, removed)
 }

@@ -107,7 +107,7 @@ func members(set *named.Set, l *state.ListRecord, entries []string, names map[st
 		m := &out[i]
 		var err error
 		if m.Listed, err = set.Lists(e); err != nil {
-			return nil, api.BadField(fmt.Sprintf("entries[%d]", i), err.Error())
+			return nil, api.BadField(fmt.Sprintf("entries[%d]", i), describeInputError(err))
 		}
 		m.forms = append([]string{e}, names[e]...)
 		for _, name := range names[e] {
@@ -149,7 +149,7 @@ func WaitingRemoval(s *state.State, list string, m *Member) string {
 }
 
 func unreadable(list string) error {
-	return api.NewProblem("unavailable", "the content of "+list+" cannot be read; load it again")
+	return api.NewProblem("unavailable", "The stored content of the list "+list+" cannot be read. Load the list again from its file.")
 }
 
 // surnameFirst matches a name such as "Doe, Jane", which is one entry.
@@ -159,13 +159,13 @@ var surnameFirst = regexp.MustCompile(`^[\pL\pM .'’-]+, [\pL\pM .'’-]+$`)
 func doubt(l *state.ListRecord, entry string, m Member) string {
 	switch fix := syntax(l, entry); {
 	case !m.Listed && !m.Spelled && fix != "" && (l.Dimension != "users" || !surnameFirst.MatchString(entry)):
-		return "it was taken as one entry; " + fix
+		return "The value was read as one entry. If that is a mistake, " + fix + "."
 	case m.Spelled:
-		return "the list has the user in another spelling, which still counts; to take it off: " + words.RemoveFromList.On(l.Name, words.Operands([]string{entry})...).Command()
+		return "The list contains this user in another spelling, which still matches. To remove the user, run: " + words.RemoveFromList.On(l.Name, words.Operands([]string{entry})...).Command()
 	case m.Unnamed:
-		return "no gateway has given the name behind this pseudonym, so the list may have the user by name"
+		return "The list may contain this user by name. Andon cannot check, because no gateway has reported the name behind this pseudonym."
 	case !m.Listed && l.Pseudonyms && !correction.IsPseudonym(entry):
-		return "the list may have the user by pseudonym; to see it: " + words.Command("requests", words.Bare("user", entry))
+		return "The list may contain this user's pseudonym instead of the name. To find the pseudonym, run: " + words.Command("requests", words.Bare("user", entry))
 	}
 	return ""
 }
@@ -205,7 +205,7 @@ func (c *Service) otherListsWarnings(l *state.ListRecord, entries []string, name
 		found, _ := members(set, other, entries, names)
 		for i := range found {
 			if found[i].Listed {
-				out = append(out, api.Warning{Code: "still_refused", Field: "entries", Detail: fmt.Sprintf("%s is also on the list %s, which is restricted by %s", entries[i], other.Name, someNames(by))})
+				out = append(out, api.Warning{Code: "still_refused", Field: "entries", Detail: fmt.Sprintf("%s is also on the list %s, and is still restricted by %s.", entries[i], other.Name, someNames(by))})
 			}
 		}
 	}
@@ -237,7 +237,7 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 				unsure = append(unsure, e)
 			}
 		} else if _, n, _ := set.Count(e); found && n == 0 {
-			found, why = false, "a network on the list contains it, and stays"
+			found, why = false, "The address is part of a network range that stays on the list."
 		}
 		if seen[same] {
 			continue
@@ -245,17 +245,17 @@ func (c *Service) removal(ctx context.Context, l *state.ListRecord, set *named.S
 		if seen[same] = true; found {
 			r.found = append(r.found, api.Short(e))
 		} else if absent++; absent <= maxNamed {
-			detail := fmt.Sprintf("%s was not removed, since %s has no such entry", api.Short(e), l.Name)
+			detail := fmt.Sprintf("%s was not removed, because the list %s has no such entry.", api.Short(e), l.Name)
 			if why != "" {
-				detail += "; " + why
+				detail += " " + why
 			} else if like := set.Similar(e); len(like) > 0 && len(like) <= maxSimilar {
-				detail += "; similar on the list: " + strings.Join(like, ", ")
+				detail += " The list has these similar entries: " + strings.Join(like, ", ") + "."
 			}
 			r.warnings = append(r.warnings, api.Warning{Code: "unknown_value", Field: fmt.Sprintf("entries[%d]", i), Detail: detail})
 		}
 	}
 	if absent > maxNamed {
-		r.warnings = append(r.warnings, api.Warning{Code: "unknown_value", Field: "entries", Detail: fmt.Sprintf("%s lacks %d more of the entries", l.Name, absent-maxNamed)})
+		r.warnings = append(r.warnings, api.Warning{Code: "unknown_value", Field: "entries", Detail: fmt.Sprintf("The list %s does not contain %d more of the entries that you asked to remove.", l.Name, absent-maxNamed)})
 	}
 	if len(unsure) > 0 {
 		r.warnings = append(r.warnings, stillListed(l, unsure, len(x.Entries)))
@@ -290,15 +290,15 @@ func (m *Member) addPseudonyms(set *named.Set, of func(name string) string, stay
 func stillListed(l *state.ListRecord, entries []string, given int) api.Warning {
 	e := api.Short(entries[0])
 	again := words.RemoveFromList.On(l.Name, words.Operands(entries[:1])...).Command()
-	why, fix := "no gateway has given the name behind "+e, "remove the name, or after the user's next call: "+again
+	why, fix := "No gateway has reported the name behind the pseudonym "+e, "Remove the name too, or run this after the user's next request: "+again
 	switch {
 	case !correction.IsPseudonym(entries[0]):
-		why, fix = "this control plane cannot compute the pseudonym of "+e, "remove the one that this shows: "+words.Command("requests", words.Bare("user", entries[0]))
+		why, fix = "The control plane cannot compute the pseudonym of user "+e, "Remove the pseudonym too. To find it, run: "+words.Command("requests", words.Bare("user", entries[0]))
 	case given > MaxAsked:
-		why, fix = "the name behind "+e+" was not looked up", fmt.Sprintf("remove at most %d entries at a time: %s", MaxAsked, again)
+		why, fix = "The name behind the pseudonym "+e+" was not looked up", fmt.Sprintf("Remove at most %d entries at a time: %s", MaxAsked, again)
 	}
 	if len(entries) > 1 {
 		why += fmt.Sprintf(" (and %d more)", len(entries)-1)
 	}
-	return api.Warning{Code: "still_listed", Field: "entries", Detail: fmt.Sprintf("%s. If %s has the user both by name and by pseudonym, the user stays on it; then %s", why, l.Name, fix)}
+	return api.Warning{Code: "still_listed", Field: "entries", Detail: fmt.Sprintf("%s. If the list %s has the user both by name and by pseudonym, the user stays on it. %s", why, l.Name, fix)}
 }

@@ -48,7 +48,7 @@ func (c *Service) keepNames(id string, n changedNames) {
 	c.names.by[id] = n
 	err := durable.WriteJSON(c.namesFile(id), n)
 	if err != nil {
-		c.Log.Warn("after a restart, approvers will not see which entries of a list change", "approval", id, "error", err)
+		c.Log.Warn("cannot save the details of a pending list change, so approvers will not see the affected entries after a restart", "approval", id, "error", err)
 	}
 }
 

@@ -22,7 +22,7 @@ func (c *Service) MatchNoKey(lists []string) string {
 	if len(lists) == 0 || slices.ContainsFunc(lists, c.mayMatchKey) {
 		return ""
 	}
-	return "no API key has any entry of the list " + strings.Join(lists, " or ") + ": it matches only callers that a trusted proxy names"
+	return "no API key matches an entry of the list " + strings.Join(lists, " or ") + ", so the list applies only to callers that a trusted proxy identifies"
 }
 
 // mayMatchKey is also true if Andon cannot tell, as for a list of users or an installation without keys.

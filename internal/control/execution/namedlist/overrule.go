@@ -83,14 +83,14 @@ func (c *Service) overrule(cl *core.Call, old *state.ListRecord, undoes func(*Li
 	}
 	_, err = c.Execute(unwaited(cl.R.Context()), cl.Op.ID, func(s *state.State, _ time.Time) (drafts []core.Draft, err error) {
 		if s.Lists[old.Name] != old { // approved in the meantime
-			return nil, api.NewProblem("unavailable", "the list has just changed; nothing was changed by this, send it again")
+			return nil, api.NewProblem("unavailable", "Your change was not applied, because the list has just changed. Try again.")
 		}
 		warnings = nil
-		why := fmt.Sprintf("it would undo a later command of %s for the list %s", OperatorName(s, cl.Op.ID), old.Name)
+		why := fmt.Sprintf("approving the request would undo a later change by %s to the list %s", OperatorName(s, cl.Op.ID), old.Name)
 		for _, id := range ids {
 			if p := s.Authority.Acts[id]; p.State == state.ActOpen {
 				drafts = append(drafts, core.Draft{Kind: entry.TypeFailed, Body: entry.EndedBody{ID: id, Why: why}})
-				warnings = append(warnings, api.Warning{Code: "replaced", Detail: fmt.Sprintf("the request %s of %s has ended, since its approval would undo this: %s", id, OperatorName(s, p.By), p.Says)})
+				warnings = append(warnings, api.Warning{Code: "replaced", Detail: fmt.Sprintf("Approval request %s by %s was closed, because it would undo your change to the list. The request was to %s.", id, OperatorName(s, p.By), p.Says)})
 			}
 		}
 		return drafts, nil

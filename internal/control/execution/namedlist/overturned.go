@@ -94,7 +94,7 @@ func overturnedWarnings(list string, all []Overturned) (out []api.Warning) {
 		out = append(out, api.Warning{Code: "appeal_overturned", Detail: o.Says()})
 	}
 	if more := len(all) - maxNamed; more > 0 {
-		out = append(out, api.Warning{Code: "appeal_overturned", Detail: fmt.Sprintf("%s gets the callers of %d more overturned appeals: andon callers appeals list --status overturned", list, more)})
+		out = append(out, api.Warning{Code: "appeal_overturned", Detail: fmt.Sprintf("This change adds to the list %s the callers of %d more successful appeals. To see them, run: andon callers appeals list --status overturned", list, more)})
 	}
 	return out
 }
@@ -103,10 +103,10 @@ func overturnedWarnings(list string, all []Overturned) (out []api.Warning) {
 func (o Overturned) Says() string {
 	remove := words.RemoveEntries(o.List, []string{o.Entry}, "appeal "+o.Appeal+" was overturned")
 	if o.Org != "" { // the entry may have been meant for another org's user of the same name
-		return fmt.Sprintf("this puts %s on %s, which matches a user of org %s whose appeal %s was overturned; if the list is for that org, take the name off, which does so for every org: %s",
+		return fmt.Sprintf("This change puts %s on the list %s. That name matches a user in organization %s whose appeal %s succeeded. If the list applies to that organization, remove the name, which removes it for every organization: %s",
 			o.Entry, o.List, o.Org, o.Appeal, remove)
 	}
-	return fmt.Sprintf("this puts %s on %s, although that caller's appeal %s was overturned; to take the caller off: %s", o.Entry, o.List, o.Appeal, remove)
+	return fmt.Sprintf("This change puts %s on the list %s, although that caller's appeal %s against a restriction succeeded. To remove the caller, run: %s", o.Entry, o.List, o.Appeal, remove)
 }
 
 // appealOf returns the latest overturned appeal of the caller whom an entry of a list stands for;
@@ -148,7 +148,7 @@ func OtherOrgs(s *state.State, list, org string) string {
 	if ids == nil {
 		return ""
 	}
-	return "this also ends " + someNames(ids) + " for users of the same name in orgs other than " + org
+	return "this also ends " + someNames(ids) + " for users with the same name in organizations other than " + org
 }
 
 // otherOrgsWarnings warns if entries to remove are users with an overturned appeal, and their
@@ -162,7 +162,7 @@ func (c *Service) otherOrgsWarnings(l *state.ListRecord, entries []string) (out 
 			continue
 		}
 		if others := OtherOrgs(c.State, l.Name, a.Call().Org); others != "" && len(out) < maxNamed {
-			out = append(out, api.Warning{Code: "other_orgs", Field: "entries", Detail: fmt.Sprintf("appeal %s is about %s in one org, but a list has no orgs: %s", a.ID, e, others)})
+			out = append(out, api.Warning{Code: "other_orgs", Field: "entries", Detail: fmt.Sprintf("Appeal %s concerns user %s in one organization. Lists do not distinguish organizations, so %s.", a.ID, e, others)})
 		}
 	}
 	return out
@@ -175,15 +175,15 @@ func (c *Service) whoIs(list, entry string) string {
 	defer c.RUnlock()
 	text := ""
 	if a := c.appealOf(c.State.Lists[list], entry); a != nil {
-		if text = "; the caller of the overturned appeal " + a.ID; a.Call().Org != "" {
-			text += ", org " + a.Call().Org
+		if text = "; this caller won appeal " + a.ID; a.Call().Org != "" {
+			text += ", organization " + a.Call().Org
 		}
 		if a.Call().Key != "" {
-			text += ", key " + a.Call().Key
+			text += ", API key " + a.Call().Key
 		}
 	}
 	if correction.IsPseudonym(entry) {
-		text += "; the calls of this pseudonym: " + words.Command("requests", entry)
+		text += "; to see this user's requests: " + words.Command("requests", entry)
 	}
 	return text
 }

@@ -105,5 +105,5 @@ func (c *Service) PseudonymListWarnings(users []string, skip func(list, id strin
 		return nil
 	}
 	slices.Sort(lists)
-	return []api.Warning{{Code: "still_listed", Detail: "a list in force may still have the user by pseudonym (" + someNames(lists) + "); to find out: " + explain}}
+	return []api.Warning{{Code: "still_listed", Detail: "The user may still be restricted, because an active list may contain the user's pseudonym (" + someNames(lists) + "). To check, run: " + explain}}
 }

@@ -65,7 +65,7 @@ func (s *store) open(lists []order.ListRef) error {
 		return nil
 	}
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
-		return fmt.Errorf("open lists: %w", err)
+		return fmt.Errorf("cannot create the folder for caller lists: %w", err)
 	}
 	for _, l := range lists {
 		s.volumes[l.Digest] = s.load(l)
@@ -86,7 +86,7 @@ func (s *store) load(l order.ListRef) *content {
 	v := newContent(m)
 	info, err := os.Stat(s.Path(l.Digest))
 	if err == nil && info.Size() != m.Size() {
-		err = fmt.Errorf("%d bytes, not %d", info.Size(), m.Size())
+		err = fmt.Errorf("the list file has %d bytes instead of the expected %d", info.Size(), m.Size())
 	}
 	v.lost = err
 	return v
@@ -120,7 +120,7 @@ func (s *store) clear(lists []order.ListRef) error {
 	s.mu.Unlock()
 	entries, err := os.ReadDir(s.Dir)
 	if err != nil {
-		return fmt.Errorf("clear lists: %w", err)
+		return fmt.Errorf("cannot delete unused list files: %w", err)
 	}
 	var errs []error
 	for _, e := range entries {
@@ -136,7 +136,7 @@ func (s *store) Put(set *named.Set) (order.ListRef, error) {
 	v := newContent(set.Manifest())
 	digest := order.Hash(v.manifest.Digest())
 	if s.Dir == "" {
-		return order.ListRef{}, errors.New("store list: no folder for lists is configured")
+		return order.ListRef{}, errors.New("cannot store the list, because no folder for lists is configured")
 	}
 	err := s.write(digest.String(), func(w io.Writer) error {
 		_, err := set.WriteTo(w)
@@ -149,7 +149,7 @@ func (s *store) Put(set *named.Set) (order.ListRef, error) {
 		})
 	}
 	if err != nil {
-		return order.ListRef{}, fmt.Errorf("store list: %w", err)
+		return order.ListRef{}, fmt.Errorf("cannot store the list: %w", err)
 	}
 	s.mu.Lock()
 	s.volumes[digest] = v
@@ -211,7 +211,7 @@ func (s *store) answer(q order.ListRequest) (data []byte, err error) {
 		f.Close()
 	}
 	if err == nil && size == c.Size && sha256.Sum256(data[1:]) != c.Hash { // a gateway that gets wrong pieces asks for the whole
-		err = fmt.Errorf("chunk %d is damaged", q.Chunk)
+		err = fmt.Errorf("chunk %d of the list file is damaged", q.Chunk)
 	}
 	if err == nil {
 		return data, nil
@@ -237,7 +237,7 @@ func (s *store) set(digest order.Hash) (*named.Set, error) {
 	defer f.Close()
 	set, err := named.Decode(f)
 	if err == nil && order.Hash(set.Manifest().Digest()) != digest {
-		err = errors.New("its content does not match its digest")
+		err = errors.New("the list file does not match its checksum")
 	}
 	if err != nil {
 		return nil, err

@@ -52,7 +52,7 @@ func (c *Service) viewList(l *state.ListRecord, naming []string, now time.Time) 
 	v := api.List{Name: l.Name, Dimension: l.Dimension, Entries: l.Names(), Bytes: l.Bytes, Digest: l.Digest, Revision: l.Revision,
 		Since: l.Since, By: l.By, Action: l.Body.Action, Reason: l.Body.Reason, Source: l.Body.Source, Entry: l.Entry, Corrections: naming, Points: []api.ListPoint{}}
 	if err := c.Store.Lost(l.Digest); err != nil {
-		v.Lost = "its content cannot be read; load it again"
+		v.Lost = "The stored content of this list cannot be read. Load the list again from its file."
 	}
 	for _, p := range c.fleet.Points {
 		v.Points = append(v.Points, viewPoint(p, l, now))

@@ -108,7 +108,7 @@ func (c *Service) Prepare(id string) error {
 	}
 	w := ListWhat{Was: old.Digest, Put: b.Put, Names: b.Names}
 	if w.Put.List, err = c.Store.Put(set); err != nil {
-		return api.NewProblem("unavailable", "the list cannot be written to the disk; nothing was changed. See the control plane's log")
+		return api.NewProblem("unavailable", "The list was not changed, because the control plane cannot write it to disk. Check the control plane's log for the cause.")
 	}
 	// The content has entries of both versions. Gateways look for pseudonyms only in lists that are marked.
 	has := pseudonyms{}
@@ -133,14 +133,14 @@ func (c *Service) Prepare(id string) error {
 func (c *Service) listNow(s *state.State, p *state.PendingAct, _ time.Time) (jsontext.Value, string) {
 	b, err := api.Read[ListWhat](p.What)
 	if err != nil {
-		return nil, "it cannot be read: " + err.Error()
+		return nil, "the requested list change cannot be read: " + err.Error()
 	}
 	old := s.Lists[b.Put.List.Name]
 	switch {
 	case old == nil:
-		return nil, "the list " + b.Put.List.Name + " was removed"
+		return nil, "the list " + b.Put.List.Name + " was deleted"
 	case old.Digest == b.Put.List.Digest && (b.Was != old.Digest || old.Pseudonyms == b.Put.List.Pseudonyms):
-		return nil, "it is done already"
+		return nil, "the list already has the requested change"
 	}
 	if w, ok := c.prepared.get(p.ID); ok && w.Was == old.Digest {
 		return jsontext.Value(core.Body(w)), ""

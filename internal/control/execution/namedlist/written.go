@@ -16,16 +16,16 @@ func markupWarnings(r *named.Report) (out []api.Warning) {
 	add := func(code, format string, args ...any) {
 		out = append(out, api.Warning{Code: code, Field: "body", Detail: fmt.Sprintf(format, args...)})
 	}
-	const whole = "use --lines (API: format=lines), which takes every line whole"
+	const whole = "add --lines (API: format=lines) to load every line as written."
 	if r.Bullet != "" {
-		add("list_markup", "the file was read as a YAML or Markdown list, without the %q before each entry. If the names begin with it, %s", r.Bullet, whole)
+		add("list_markup", "The file was read as a YAML or Markdown list, so the %q before each entry was dropped. If that text is part of the names, %s", r.Bullet, whole)
 	}
 	if r.Inline.Count > 0 {
-		add("list_comments", "a comment after the entry was ignored in %s, such as in %q. If it is part of the name, %s", someLines(r.Inline), api.Short(r.InlineFirst), whole)
+		add("list_comments", "A comment after the list entry was ignored on %s, as in %q. If that text is part of the name, %s", someLines(r.Inline), api.Short(r.InlineFirst), whole)
 	}
 	if r.Markup.Count > 0 {
-		add("list_markup", "entries such as %q seem to have a bullet, quotes, brackets or a comment around the name: %s. They were loaded as written, "+
-			"so they do not match the plain name. If that is wrong, remove the extra text and load the file again", api.Short(r.MarkupFirst), someLines(r.Markup))
+		add("list_markup", "List entries such as %q on %s seem to have a bullet, quotes, brackets or a comment around the name. They were loaded as written, "+
+			"so they do not match the plain name. If that is wrong, remove the extra text, and load the file again.", api.Short(r.MarkupFirst), someLines(r.Markup))
 	}
 	return out
 }
@@ -61,6 +61,6 @@ func (p *privateEntries) warnings() []api.Warning {
 	if more := p.count - len(p.first); more > 0 {
 		names += fmt.Sprintf(" and %d more", more)
 	}
-	return []api.Warning{{Code: "private_network", Field: "body", Detail: "the list includes private or loopback addresses: " + names +
-		". If a gateway is behind a proxy or a load balancer, every caller can have such an address. Remove these entries unless you mean them"}}
+	return []api.Warning{{Code: "private_network", Field: "body", Detail: "The list includes private or loopback addresses: " + names +
+		". If a gateway is behind a proxy or a load balancer, these entries may match every caller. Remove them unless you intend that."}}
 }

@@ -56,12 +56,17 @@ func showRelationships(s *state.State, m *custody.Motion) {
 	}
 }
 
+// reportMissingRecord returns the error for an unknown custody record.
+func reportMissingRecord(id string) error {
+	return api.NewProblem("not_found", "There is no custody record "+strconv.Quote(api.Short(id))+". To list the records for sealing or destroying weights, run: andon corrections custody list")
+}
+
 func (c *Service) ShowCase(id string) (custody.CaseView, error) {
 	c.RLock()
 	defer c.RUnlock()
 	k := c.State.Cases[id]
 	if k == nil {
-		return custody.CaseView{}, api.NewProblem("not_found", "there is no custody case "+strconv.Quote(api.Short(id)))
+		return custody.CaseView{}, reportMissingRecord(id)
 	}
 	return c.viewCase(k), nil
 }
@@ -100,7 +105,7 @@ func (c *Service) postCase(cl *core.Call, spec custody.CaseSpec) error {
 			k := s.Cases[other]
 			for _, m := range spec.Models {
 				if slices.Contains(k.Models, m) {
-					return nil, api.NewProblem("in_custody", m+" is already in custody, by case "+k.ID)
+					return nil, api.NewProblem("in_custody", "Model "+m+" already has a custody record for sealing or destroying its weights. To continue with that record, run: andon corrections custody show "+k.ID)
 				}
 			}
 		}
@@ -179,7 +184,7 @@ func (c *Service) CustodyStep(ctx context.Context, op *state.Operator, id, targe
 		if k := s.Cases[id]; kind == custody.TypeWithdrawn && k != nil && k.State == custody.CaseOpen { // its stop is lifted as well
 			r := s.Corrections[k.Correction]
 			w := core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "withdraw", Subject: id,
-				Says: "withdraw custody case " + id + " and lift " + r.ID + " (" + preview.SaysAlone(s, r, now) + ")", What: b, Reason: "withdraw custody case " + id}
+				Says: "withdraw custody record " + id + " and lift " + r.ID + " (" + preview.SaysAlone(s, r, now) + ")", What: b, Reason: "withdraw custody record " + id}
 			if given, ok := step.(*custody.WithdrawStep); ok {
 				w.Reason = given.Reason
 			}
@@ -201,7 +206,7 @@ func (c *Service) doWithdraw(s *state.State, op *state.Operator, b custody.Body,
 		return nil, err
 	}
 	if k := s.Cases[b.Case]; k != nil && k.State != custody.CaseOpen {
-		return nil, custody.OutOfOrder("case "+b.Case+" cannot be withdrawn", "it is "+k.State)
+		return nil, custody.OutOfOrder("Custody record "+b.Case+" can no longer be withdrawn.", "Its status has changed from open to "+k.State+".")
 	}
 	return c.draftCustody(s, op, custody.TypeWithdrawn, b, step, now)
 }
@@ -210,10 +215,10 @@ func (c *Service) doWithdraw(s *state.State, op *state.Operator, b custody.Body,
 func (c *Service) draftCustody(s *state.State, op *state.Operator, kind string, b custody.Body, step custody.StepBody, now time.Time) ([]core.Draft, error) {
 	old := s.Cases[b.Case]
 	if old == nil {
-		return nil, api.NewProblem("not_found", "there is no custody case "+strconv.Quote(api.Short(b.Case)))
+		return nil, reportMissingRecord(b.Case)
 	}
 	if !s.Operators[op.ID].Active() {
-		return nil, api.NewProblem("not_independent", "you are no longer an operator")
+		return nil, api.NewProblem("not_independent", "Your operator account was removed. Ask another operator to take this step.")
 	}
 	if err := CustodyAuthority(s, op, old, kind, step); err != nil {
 		return nil, err
@@ -227,11 +232,11 @@ func (c *Service) draftCustody(s *state.State, op *state.Operator, kind string, 
 	}
 	if kind == custody.TypeDestroying { // a clock that jumped ahead does not end the cooling-off period
 		if lacks := old.LacksDestruction(s, c.EarliestNow()); len(lacks) > 0 {
-			return nil, custody.OutOfOrder("copy "+api.Short(b.Target)+" cannot be destroyed yet", lacks...)
+			return nil, custody.OutOfOrder("Model copy "+api.Short(b.Target)+" cannot be destroyed yet.", lacks...)
 		}
 	}
 	drafts := []core.Draft{{Kind: kind, Body: b}}
-	change := entry.ChangedBody{ID: k.Correction, Reason: "custody case " + b.Case}
+	change := entry.ChangedBody{ID: k.Correction, Reason: "custody record " + b.Case}
 	switch {
 	case k.State == old.State:
 	case k.State == custody.CaseDestroyed && k.Exercise: // the end of an exercise lifts its stop
@@ -288,12 +293,12 @@ func CustodyAuthority(s *state.State, op *state.Operator, k *custody.Case, kind 
 		switch why := whyNot(op); why {
 		case "":
 		case authority.NoRole:
-			p := api.NewProblem("not_authorised", fmt.Sprintf("to approve it needs the role %s (rule %s); you have %s", words.Either(others.Roles.Names()), strings.Join(a.Rules, ", "), op.Roles))
+			p := api.NewProblem("not_authorised", fmt.Sprintf("Approving this proposal requires the role %s (rule %s), but you have %s. Ask an operator with the required role.", words.Either(others.Roles.Names()), strings.Join(a.Rules, ", "), op.Roles))
 			p.Allowed = others.Roles.Names()
 			return p
 		default:
-			p := api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot approve it", others.Words(why)))
-			p.Hint = "the operator who proposed it can propose it again (andon corrections custody propose); then all approvals are given again"
+			p := api.NewProblem("not_independent", fmt.Sprintf("An operator who %s cannot approve this proposal.", others.Words(why)))
+			p.Hint = "Ask the proposer to start over, which resets all approvals: andon corrections custody propose"
 			return p
 		}
 	case custody.TypeSealed, custody.TypeUnsealed, custody.TypeDestroying:
@@ -310,7 +315,7 @@ func CustodyAuthority(s *state.State, op *state.Operator, k *custody.Case, kind 
 			still.Give(s.Operators[x.By].Person())
 		}
 		if !still.Met() {
-			return custody.OutOfOrder("the required approvals are no longer complete", fmt.Sprintf("%d of %d approvals by operators who have the role %s (rule %s)", len(still.Given), still.Need, words.Either(still.Roles.Names()), strings.Join(a.Rules, ", ")))
+			return custody.OutOfOrder("The proposal no longer has enough approvals.", fmt.Sprintf("Only %d of %d approvals are from operators who have the role %s (rule %s). Ask another operator with that role to approve.", len(still.Given), still.Need, words.Either(still.Roles.Names()), strings.Join(a.Rules, ", ")))
 		}
 	}
 	return nil
@@ -328,11 +333,11 @@ func (c *Service) getCertificate(cl *core.Call) error {
 	c.RUnlock()
 	switch {
 	case k == nil:
-		return api.NewProblem("not_found", "there is no custody case "+strconv.Quote(api.Short(cl.R.PathValue("id"))))
+		return reportMissingRecord(cl.R.PathValue("id"))
 	case k.State != custody.CaseSealed && k.State != custody.CaseDestroyed:
-		return custody.OutOfOrder("there is nothing to certify", "case "+k.ID+" is "+k.State+"; only a sealed or destroyed model has a certificate")
+		return custody.OutOfOrder("A certificate is available only after a model's weights are sealed or destroyed.", "Custody record "+k.ID+" has the status "+k.State+".")
 	case k.State == custody.CaseSealed && (k.Begun() || k.Inventory == nil || len(k.LacksCopies()) > 0):
-		return custody.OutOfOrder("the seal cannot be certified now", append(k.LacksCopies(), "its destruction has begun, or a copy was found that is not under seal")...)
+		return custody.OutOfOrder("Andon cannot certify that the model's weights are sealed.", append(k.LacksCopies(), "Either their destruction has begun, or the inventory of copies changed after they were sealed.")...)
 	}
 	cert.Ledger = c.Cfg.LedgerKey
 	root, err := c.trust.RootSigner()
@@ -405,7 +410,7 @@ func Certificate(s *state.State, k *custody.Case) order.Certificate {
 func (c *Service) custodyClock(s *state.State, early time.Time) []core.Draft {
 	for _, id := range s.Open[state.OpenCase].Due(early) {
 		if m := s.Cases[id].Motion; m.Late(s, early) && c.Complaints.First(fmt.Sprint("custody ", id, m.Action, m.At)) {
-			c.Alarm("an irreversible step was not approved in time; it can still be approved", "case", id, "action", m.Action)
+			c.Alarm("a proposal to seal, unseal or destroy a model's weights missed its approval deadline; operators can still approve it", "case", id, "action", m.Action)
 		}
 	}
 	return nil

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -27,13 +28,13 @@ func (c *Service) postEvidence(cl *core.Call) error {
 		return err
 	}
 	if c.Evidence.Store == nil {
-		return api.NewProblem("unavailable", "no folder for evidence is configured")
+		return api.NewProblem("unavailable", "Andon cannot take an evidence snapshot, because the control plane has no folder for evidence. Ask an administrator to check its data folder.")
 	}
 	if err := api.ReasonGiven(ask.Reason); err != nil {
 		return err
 	}
 	if len(ask.Models) > maxEvidenceModels {
-		return api.BadField("models", fmt.Sprintf("has %d names; at most %d, or none for all", len(ask.Models), maxEvidenceModels))
+		return api.BadField("models", fmt.Sprintf("You named %d models, but an evidence snapshot accepts at most %d. Name none to include all models.", len(ask.Models), maxEvidenceModels))
 	}
 	models, err := c.modelsServed(ask.Models)
 	if err != nil {
@@ -46,7 +47,7 @@ func (c *Service) postEvidence(cl *core.Call) error {
 		}
 		in, err := correct.Seen(s, cl.Op, ask.Incident)
 		if err != nil {
-			return api.BadField("incident", "there is no incident "+strconv.Quote(api.Short(ask.Incident)))
+			return api.BadField("incident", "There is no incident "+strconv.Quote(api.Short(ask.Incident))+". To list incidents, run: andon incidents list")
 		}
 		b.Incident = s.Book().Root(in.ID).ID
 		return nil
@@ -116,7 +117,7 @@ func modelsOf(s *state.State, in *incident.Incident) []string {
 func EvidenceFor(s *state.State, op *state.Operator, id string) (*state.Evidence, error) {
 	x := s.Evidence.Find(id)
 	if x == nil || !seesEvidence(s, op, x) {
-		return nil, api.NewProblem("not_found", "there is no evidence "+strconv.Quote(api.Short(id)))
+		return nil, api.NewProblem("not_found", "There is no evidence snapshot "+strconv.Quote(api.Short(id))+". To list snapshots, run: andon incidents evidence list")
 	}
 	return x, nil
 }
@@ -198,13 +199,13 @@ func (c *Service) sealedEvidence(cl *core.Call) (api.EvidenceView, error) {
 	case err != nil:
 		return v, err
 	case v.State == state.EvidenceIsDue:
-		p := api.NewProblem("evidence_missing", v.ID+" is being taken; this takes some seconds")
+		p := api.NewProblem("evidence_missing", "Evidence snapshot "+v.ID+" is still being taken. Try again in a few seconds.")
 		p.Retry = true
 		return v, p
 	case v.State == state.EvidenceIsMissed:
-		return v, api.NewProblem("evidence_missing", v.ID+" was "+v.Reason)
+		return v, api.NewProblem("evidence_missing", "Evidence snapshot "+v.ID+" was "+strings.TrimSuffix(v.Reason, ".")+".")
 	case v.State == state.EvidenceIsSkipped:
-		return v, api.NewProblem("evidence_missing", v.ID+" was skipped by "+v.By+" at "+v.At.Format(time.RFC3339)+": "+v.Reason)
+		return v, api.NewProblem("evidence_missing", fmt.Sprintf("Evidence snapshot %s has no content, because it was skipped by %s at %s (%s).", v.ID, v.By, v.At.Format(time.RFC3339), v.Reason))
 	}
 	return v, nil
 }
@@ -217,15 +218,15 @@ func (c *Service) getEvidenceContent(cl *core.Call) error {
 		return err
 	}
 	if v.Erased != nil {
-		return api.NewProblem("evidence_erased", v.ID+" was "+v.Erased.Words()+"; its ledger entry and proof remain")
+		return api.NewProblem("evidence_erased", "Evidence snapshot "+v.ID+" was "+v.Erased.Words()+". Only its audit log entry and proof remain.")
 	}
 	if c.Evidence.Store == nil {
-		return api.NewProblem("unavailable", "no folder for evidence is configured")
+		return api.NewProblem("unavailable", "Andon cannot read evidence snapshots, because the control plane has no folder for evidence. Ask an administrator to check its data folder.")
 	}
 	data, err := c.Evidence.Store.Get(v.SHA256)
 	if errors.Is(err, blob.ErrNotFound) || errors.Is(err, blob.ErrGone) || errors.Is(err, blob.ErrDamaged) {
-		c.Alarm("evidence is missing or damaged on the disk", "evidence", v.ID, "sha256", v.SHA256, "error", err)
-		return api.NewProblem("evidence_lost", "the file of "+v.ID+" is missing or damaged; restore the file with SHA-256 "+v.SHA256+" from a backup")
+		c.Alarm("the file of an evidence snapshot is missing or damaged; restore it from a backup", "evidence", v.ID, "sha256", v.SHA256, "error", err)
+		return api.NewProblem("evidence_lost", "The file of evidence snapshot "+v.ID+" is missing or damaged. Restore the file with the SHA-256 hash "+v.SHA256+" from a backup.")
 	}
 	if err != nil {
 		return err

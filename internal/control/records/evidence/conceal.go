@@ -19,14 +19,14 @@ func (c *Service) checkNeedToKnow(op *state.Operator, id string, document []byte
 		} `json:"corrections"`
 	}
 	if err := json.Unmarshal(document, &doc); err != nil {
-		return fmt.Errorf("read the evidence %s: %w", id, err)
+		return fmt.Errorf("cannot parse evidence snapshot %s: %w", id, err)
 	}
 	c.RLock()
 	defer c.RUnlock()
 	for _, x := range doc.Corrections {
 		if cor := x.Correction; c.State.HiddenFrom(op, cor.ID) && cor.Reason != state.Conceal(cor).Reason {
-			p := api.NewProblem("forbidden", id+" contains the details of "+cor.ID+", which became need-to-know after it was sealed")
-			p.Hint = "ask an auditor or an administrator to get it"
+			p := api.NewProblem("forbidden", "You cannot read evidence snapshot "+id+", because it contains details of correction "+cor.ID+", which has since been marked need-to-know.")
+			p.Hint = "Ask an auditor or an administrator to download the snapshot."
 			return p
 		}
 	}

@@ -112,14 +112,14 @@ type docPoint struct {
 func (d *Doc) encode() ([]byte, error) {
 	data, err := json.Marshal(d, json.Deterministic(true), json.FormatNilSliceAsNull(false), json.FormatNilMapAsNull(false))
 	if err != nil {
-		return nil, fmt.Errorf("encode evidence: %w", err)
+		return nil, fmt.Errorf("cannot encode the evidence snapshot: %w", err)
 	}
 	v := jsontext.Value(data)
 	if err := v.Canonicalize(jsontext.CanonicalizeRawInts(false)); err != nil {
-		return nil, fmt.Errorf("encode evidence: %w", err)
+		return nil, fmt.Errorf("cannot encode the evidence snapshot: %w", err)
 	}
 	if len(v) > maxEvidence {
-		return nil, fmt.Errorf("encode evidence: %d bytes; at most %d", len(v), maxEvidence)
+		return nil, fmt.Errorf("the evidence snapshot has %d bytes, but the limit is %d", len(v), maxEvidence)
 	}
 	return v, nil
 }
@@ -136,12 +136,12 @@ func (c *Service) askPoints(ctx context.Context, b *entry.EvidenceBody, prompts 
 		if now.Before(p.Lease) {
 			live = append(live, name)
 		} else {
-			gaps = append(gaps, api.EvidenceGap{Point: name, What: "everything", Why: "not connected: its lease has run out"})
+			gaps = append(gaps, api.EvidenceGap{Point: name, What: "everything", Why: "the gateway is not connected to the control plane"})
 		}
 	}
 	c.RUnlock()
 	if len(live) == 0 {
-		return nil, SortGaps(append(gaps, api.EvidenceGap{Point: "", What: "points", Why: "no gateway is live"}))
+		return nil, SortGaps(append(gaps, api.EvidenceGap{Point: "", What: "points", Why: "no gateway is connected to the control plane"}))
 	}
 	slices.Sort(live)
 	most := min(max(maxPointsBytes/len(live), minPointEvidence), maxPointEvidence)
@@ -157,7 +157,7 @@ func (c *Service) askPoints(ctx context.Context, b *entry.EvidenceBody, prompts 
 			mu.Lock()
 			defer mu.Unlock()
 			if why == "" && size > left {
-				why = "the document has reached its largest size"
+				why = "the evidence snapshot reached its size limit"
 			}
 			if why != "" {
 				gaps = append(gaps, api.EvidenceGap{Point: name, What: "everything", Why: why})
@@ -185,33 +185,33 @@ func SortGaps(gaps []api.EvidenceGap) []api.EvidenceGap {
 // askPoint asks one gateway. why is what is wrong with its answer; "" if nothing is.
 func (c *Service) askPoint(ctx context.Context, name string, b *entry.EvidenceBody, most int, prompts bool) (s *order.Snapshot, size int, why string) {
 	if c.Cfg.Bus == nil {
-		return nil, 0, "there is no bus"
+		return nil, 0, "the control plane has no message bus to reach gateways"
 	}
 	ask := order.SnapshotAsk{Gateway: name, At: c.Cfg.Now().UTC(), Models: b.Models, Revision: b.Before, Bytes: most, Refusals: evidenceRefusals, Prompts: prompts}
 	signed, err := order.Sign(ask, c.Signer())
 	if err != nil {
-		c.Log.Error("evidence cannot be asked for", "gateway", name, "error", err)
-		return nil, 0, "the request could not be signed"
+		c.Log.Error("cannot sign the request that asks a gateway for an evidence snapshot", "gateway", name, "error", err)
+		return nil, 0, "the control plane could not sign its request to the gateway"
 	}
 	ctx, cancel := context.WithTimeout(ctx, Time)
 	defer cancel()
 	got, err := c.Cfg.Bus.Gather(ctx, order.Named(order.SubjectSnapshot, name), signed, 1)
 	switch {
 	case err != nil:
-		return nil, 0, "the bus could not be used"
+		return nil, 0, "the request to the gateway could not be sent over the message bus"
 	case len(got) == 0:
-		return nil, 0, "it did not answer within " + Time.String() + ", or its version does not support this"
+		return nil, 0, "the gateway did not respond within " + Time.String() + ", or is too old to support evidence snapshots"
 	case !c.TrustsSender(got[0].From, name):
-		return nil, 0, "another sender answered in its name"
+		return nil, 0, "the response came from a sender other than the gateway"
 	case len(got[0].Data) > most:
-		return nil, 0, fmt.Sprintf("its answer has %d bytes; at most %d were asked for", len(got[0].Data), most)
+		return nil, 0, fmt.Sprintf("the gateway's response has %d bytes, but the limit is %d", len(got[0].Data), most)
 	}
 	s = &order.Snapshot{}
 	if err := json.Unmarshal(got[0].Data, s); err != nil {
-		return nil, 0, "its answer cannot be read"
+		return nil, 0, "the gateway's response could not be parsed"
 	}
 	if s.Gateway != name {
-		return nil, 0, "it answered in another name: " + api.Short(s.Gateway)
+		return nil, 0, "the gateway responded with a different name: " + api.Short(s.Gateway)
 	}
 	return s, len(got[0].Data), ""
 }
@@ -226,7 +226,7 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 	}
 	checkpoint, err := c.Cfg.Log.Checkpoint(ctx)
 	if err != nil {
-		d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "ledger.checkpoint", Why: "the ledger returned an error"})
+		d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "ledger.checkpoint", Why: "the audit log could not be read"})
 	}
 	d.Ledger.Checkpoint = string(checkpoint)
 	known := c.fleet.Models()
@@ -273,11 +273,11 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 	d.open(s, b)
 	for _, m := range b.Models {
 		if _, ok := known[m]; !ok {
-			d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "models", Why: strconv.Quote(api.Short(m)) + " is not a model that is served here"})
+			d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "models", Why: strconv.Quote(api.Short(m)) + " is not a model that the gateways serve"})
 		}
 	}
 	if !b.Ends.IsZero() && !d.TakenAt.Before(b.Ends) {
-		d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "before_end", Why: "it was taken after " + alteration(b) + " had ended"})
+		d.Missing = append(d.Missing, api.EvidenceGap{Point: "", What: "before_end", Why: "the snapshot was taken after " + alteration(b) + " had ended"})
 	}
 	SortGaps(d.Missing)
 	return d
@@ -348,8 +348,8 @@ func (d *Doc) takeTexts(s *order.Snapshot) {
 			if digest := hex.EncodeToString(sum[:]); digest == p.SHA256 {
 				d.Texts[digest] = p.Text
 			} else {
-				d.Missing = append(d.Missing, api.EvidenceGap{Point: s.Gateway, What: "system_prompts", Why: "a text does not match its digest and was left out"})
-				p.Why = "it did not match its digest"
+				d.Missing = append(d.Missing, api.EvidenceGap{Point: s.Gateway, What: "system_prompts", Why: "a system prompt was left out, because it does not match its hash"})
+				p.Why = "the prompt did not match its hash"
 			}
 			p.Text = ""
 		}

@@ -118,14 +118,14 @@ func (ch *changes) addDraft(d core.Draft) {
 	case entry.ChangedBody:
 		switch d.Kind {
 		case entry.TypeLifted:
-			ch.act = "the lift of "
+			ch.act = "lifting "
 			ch.addExisting(x.ID)
 		case custody.TypeRaised, entry.TypeShared, entry.TypeExcepted:
-			ch.act = "the change of "
+			ch.act = "changing "
 			ch.addExisting(x.ID)
 		}
 	case entry.RestoredBody:
-		ch.act = "the restore that affects "
+		ch.act = "the revert that affects "
 		ch.addExisting(x.Lift...)
 		ch.addNew(x.Reinstate...)
 		ch.add(x.Change...)
@@ -252,9 +252,9 @@ func (c *Service) TakeNext(ctx context.Context, x *state.Evidence) bool {
 	}
 	why := whyNotTaken(err)
 	c.Evidence.failed(x.ID, why)
-	c.Log.Error("evidence that is due could not be taken; this will be retried", "evidence", x.ID, "error", err)
+	c.Log.Error("cannot take a scheduled evidence snapshot; will retry", "evidence", x.ID, "error", err)
 	if _, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) { return holdStep(s, x, why), nil }); err != nil {
-		c.Log.Warn("could not record that a step waits for its evidence", "run", x.Run, "error", err)
+		c.Log.Warn("cannot record that a playbook step is waiting for its evidence snapshot", "run", x.Run, "error", err)
 	}
 	return false
 }
@@ -263,7 +263,7 @@ func (c *Service) TakeNext(ctx context.Context, x *state.Evidence) bool {
 // evidenceLag is over.
 func (c *Service) takeDue(ctx context.Context, x *state.Evidence) error {
 	if c.Evidence.Store == nil {
-		return api.NewProblem("unavailable", "no folder for evidence is configured")
+		return api.NewProblem("unavailable", "The control plane has no folder for evidence snapshots. Ask an administrator to check its data folder.")
 	}
 	for end := time.Now().Add(evidenceLag); time.Now().Before(end) && !c.enforcedBy(x.Before); {
 		if err := timex.Sleep(ctx, evidencePoll); err != nil {
@@ -292,7 +292,7 @@ func (c *Service) takeDue(ctx context.Context, x *state.Evidence) error {
 // asItStands is the value of first for which no correction is left out.
 const asItStands = ^uint64(0)
 
-var errEvidenceThere = errors.New("it is no longer due")
+var errEvidenceThere = errors.New("the evidence snapshot is no longer pending")
 
 // enforcedBy reports whether every live gateway enforces a revision.
 func (c *Service) enforcedBy(revision uint64) bool {
@@ -318,8 +318,8 @@ func (c *Service) seal(ctx context.Context, actor string, b *entry.EvidenceBody,
 	}
 	digest, err := c.Evidence.Store.Put(data)
 	if errors.Is(err, blob.ErrFull) || errors.Is(err, syscall.ENOSPC) {
-		c.Log.Error("evidence could not be stored", "evidence", b.ID, "error", err)
-		return nil, api.NewProblem("evidence_full", "no space is left for evidence; nothing was recorded")
+		c.Log.Error("cannot store an evidence snapshot, because there is no space left", "evidence", b.ID, "error", err)
+		return nil, api.NewProblem("evidence_full", "The evidence snapshot was not saved, because the control plane has no space left for it. Free some space, and try again.")
 	}
 	if err != nil {
 		return nil, err

@@ -61,13 +61,13 @@ func (c *Service) stepEvidence(s *state.State) []core.Draft {
 			st, step := r.Step(name)
 			switch x := s.Evidence.Steps[state.StepID{Run: id, Step: name}]; {
 			case x == nil && c.Evidence.Store == nil:
-				e := playbook.Event{Run: id, Step: name, Code: "unavailable", Auto: true, Note: "no folder for evidence is configured"}
+				e := playbook.Event{Run: id, Step: name, Code: "unavailable", Auto: true, Note: "the control plane has no folder for evidence snapshots"}
 				if st.Held != e.Note {
 					out = append(out, core.Draft{Kind: playbook.StepHeld, Body: e})
 				}
 			case x == nil:
 				out = append(out, core.Draft{Kind: entry.TypeEvidenceDue, Body: entry.EvidenceBody{ID: s.Evidence.Nth(fresh), Incident: r.Incident, Models: stepModels(s, r, step),
-					Run: id, Step: name, Reason: fmt.Sprintf("step %q of %s, playbook %s", name, id, r.Playbook.Name)}})
+					Run: id, Step: name, Reason: fmt.Sprintf("step %q in run %s of playbook %s", name, id, r.Playbook.Name)}})
 				fresh++
 			case x.State == state.EvidenceIsSealed:
 				out = append(out, core.Draft{Kind: playbook.StepDone, Body: x.Settles(x.Asked, x.Answered, len(x.Missing))})
@@ -170,7 +170,7 @@ func (c *Service) endEvidence(s *state.State, fresh int, early time.Time) []core
 	for i, b := range order {
 		what := alteration(b) + " expired at " + b.Ends.Format(time.RFC3339)
 		if out[i].Kind == entry.TypeEvidenceMissed {
-			b.Reason = "not taken before " + what + ": the control plane was not running or could not write to its ledger"
+			b.Reason = "not taken before " + what + ", because the control plane was not running or could not write to its audit log"
 		} else {
 			b.Reason = "before " + alteration(b) + " expires at " + b.Ends.Format(time.RFC3339)
 		}
@@ -229,19 +229,19 @@ func (k *evidenceKeeper) why(id string) string {
 	if why := k.trouble[id]; why != "" {
 		return why
 	}
-	return "there was not enough time"
+	return "there was not enough time to take the snapshot"
 }
 
 // whyNotTaken describes an error for operators.
 func whyNotTaken(err error) string {
 	var p *api.Problem
 	var path *fs.PathError
-	why := "the control plane could not store it; its log says why"
+	why := "the control plane could not store the evidence snapshot; see its log for the cause"
 	switch {
 	case errors.As(err, &p):
 		why = p.Detail
 	case errors.As(err, &path):
-		why = "the disk refused it: " + path.Err.Error()
+		why = "the evidence snapshot could not be written to disk: " + path.Err.Error()
 	}
 	return strings.ToValidUTF8(correct.Curtailed(why, ""), "")
 }

@@ -27,20 +27,20 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Post("/api/v1/evidence", "evidence.take", c.postEvidence).
-				Doc("takeEvidence", "Take a snapshot of the current state, and seal it in the ledger").Takes(api.NewEvidence{}).
-				Gives(201, api.EvidenceView{}, "The evidence"),
+				Doc("takeEvidence", "Take an evidence snapshot of the current state, and record its hash in the audit log").Takes(api.NewEvidence{}).
+				Gives(201, api.EvidenceView{}, "The evidence snapshot"),
 			core.Get("/api/v1/evidence", "evidence.read", c.getEvidences).
-				Doc("listEvidence", "List evidence, oldest first").Query("incident", "only of this incident").
-				Query("state", "only in this state", evidenceStates...).Query("after", "continue after this id").Number("limit", "page size, default 100", 1, 500).
+				Doc("listEvidence", "List evidence snapshots, oldest first").Query("incident", "return only snapshots of this incident").
+				Query("state", "return only snapshots in this state", evidenceStates...).Query("after", "start the page after this snapshot ID").Number("limit", "page size, default 100", 1, 500).
 				Gives(200, api.EvidenceList{}),
 			core.Get("/api/v1/evidence/{id}", "evidence.read", c.getEvidence).
-				Doc("getEvidence", "Get an evidence without its document").Gives(200, api.EvidenceView{}, "The evidence"),
+				Doc("getEvidence", "Get the details of an evidence snapshot, without its content").Gives(200, api.EvidenceView{}, "The evidence snapshot"),
 			core.Get("/api/v1/evidence/{id}/content", "evidence.read", c.getEvidenceContent).
-				Doc("getEvidenceContent", "Get the document of an evidence, byte for byte as it was sealed. It may contain texts of callers").
-				Gives(200, map[string]any{}, "Canonical JSON (RFC 8785); its SHA-256 is in the ledger"),
+				Doc("getEvidenceContent", "Download an evidence snapshot exactly as it was recorded. It may contain text from callers").
+				Gives(200, map[string]any{}, "Canonical JSON (RFC 8785) whose SHA-256 hash is in the audit log"),
 			core.Get("/api/v1/evidence/{id}/proof", "evidence.read", c.getEvidenceProof).
-				Doc("getEvidenceProof", "Get the ledger entry that sealed an evidence, with its proof, to verify it independently").
-				Gives(200, api.EvidenceProof{}, "The entry and its proof"),
+				Doc("getEvidenceProof", "Get the audit log entry and proof with which you can verify an evidence snapshot offline").
+				Gives(200, api.EvidenceProof{}, "The audit log entry and its proof"),
 		},
 		Clock: c.evidenceClock,
 		Jobs:  []core.Job{{Name: "evidence", Run: c.keepEvidence}},

@@ -21,8 +21,8 @@ func (c *Service) SweepEvidence() {
 	}
 	n, err := c.Evidence.Store.Sweep(time.Now().Add(-strayAge), func(digest string) bool { return named[digest] })
 	if err != nil {
-		c.Log.Warn("files of evidence that no entry names could not be removed; the next start tries again", "removed", n, "error", err)
+		c.Log.Warn("cannot delete orphaned evidence files; will retry at the next start", "removed", n, "error", err)
 	} else if n > 0 {
-		c.Log.Info("removed files of evidence that no entry names: a crash had left them", "files", n)
+		c.Log.Info("deleted orphaned evidence files that a crash left behind", "files", n)
 	}
 }

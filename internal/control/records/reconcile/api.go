@@ -138,8 +138,8 @@ func (c *Service) postDrop(cl *core.Call, b api.Lift) error {
 	case state.RecoveredList:
 		err = c.putBack(cl.R.Context(), cl.Op, i, b.Reason, glass)
 	case state.RecoveredApp:
-		p := api.BadField("id", i.ID+" cannot be dropped: "+i.Says)
-		p.Hint = "change it with andon callers apps create or andon callers apps delete, or keep it: " + words.Command("backups", "adopt", i.ID)
+		p := api.BadField("id", "The change "+i.ID+" ("+i.Says+") was recovered after a backup restore, but changes to applications cannot be dropped.")
+		p.Hint = "Register the application again or delete it. To keep the change instead, run: " + words.Command("backups", "adopt", i.ID)
 		err = p
 	}
 	if err != nil {
@@ -156,7 +156,7 @@ func (c *Service) reinstate(ctx context.Context, op *state.Operator, i *api.Reco
 	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
 		block := correction.Correction{Kind: correction.Access, Scope: correction.Scope{Keys: []string{i.ID}}}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &block, nil), Do: "reinstate", Subject: i.ID,
-			Says: "make the revoked key " + i.ID + " valid again", What: entry.ReinstatedBody{ID: i.ID, Reason: reason}, Reason: reason, Glass: glass}, nil
+			Says: "make the revoked API key " + i.ID + " valid again", What: entry.ReinstatedBody{ID: i.ID, Reason: reason}, Reason: reason, Glass: glass}, nil
 	})
 }
 
@@ -173,8 +173,8 @@ func (c *Service) putBack(ctx context.Context, op *state.Operator, i *api.Recove
 		return err
 	}
 	if i.Was.Digest.IsZero() {
-		p := api.NewProblem("list_in_use", "the backup had no "+i.ID+", so there is no earlier version to restore")
-		p.Hint = "drop the corrections that use it, then: andon callers lists delete " + i.Name
+		p := api.NewProblem("list_in_use", "The list "+i.Name+" was created after the backup, so there is no earlier version to return to.")
+		p.Hint = "Drop the corrections that use the list, and then delete it: andon callers lists delete " + i.Name
 		return p
 	}
 	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
@@ -183,8 +183,8 @@ func (c *Service) putBack(ctx context.Context, op *state.Operator, i *api.Recove
 			return core.Wanted{}, namedlist.NoList(i.Name)
 		}
 		if l.Body.Action != "recovered" {
-			p := api.NewProblem("list_changed", "the list "+i.Name+" was changed after it was recovered; restoring the backup's version would undo that change, too")
-			p.Hint = "remove its entries (andon callers lists remove --help) or load it again, then: andon backups adopt " + i.ID
+			p := api.NewProblem("list_changed", "The list "+i.Name+" cannot be returned to its version in the backup, because that would also undo an edit made after the restore.")
+			p.Hint = "Remove the unwanted entries or load the list again, and then keep the result: andon backups adopt " + i.ID
 			return core.Wanted{}, p
 		}
 		what := namedlist.ListWhat{Was: l.Digest, Put: entry.ListBody{List: i.Was, Action: "loaded", Reason: reason}}

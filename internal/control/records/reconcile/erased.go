@@ -21,7 +21,7 @@ import (
 // older.
 func (c *Service) OpenErasures(ctx context.Context) {
 	trouble := func(err error) {
-		c.Alarm("erasures are not recorded outside of the data folder: restoring an older backup would bring erased data back. Set control.erasures to a writable file", "file", c.Cfg.Erasures, "error", err)
+		c.Alarm("cannot record erasures outside the data folder, so restoring an older backup would bring erased data back; set control.erasures to a writable file", "file", c.Cfg.Erasures, "error", err)
 	}
 	set, others, err := order.OpenErasures(c.Cfg.Erasures, c.orderKeys())
 	if err != nil { // start anyway: gateways store erasures as well
@@ -29,14 +29,14 @@ func (c *Service) OpenErasures(ctx context.Context) {
 		set, _, _ = order.OpenErasures("", nil)
 	}
 	if others > 0 {
-		c.Log.Warn("ignored lines that were signed by keys which this ledger does not know", "file", c.Cfg.Erasures, "lines", others)
+		c.Log.Warn("ignored lines in the record of erased data, because they are signed by unknown keys", "file", c.Cfg.Erasures, "lines", others)
 	}
 	c.retention.Erasures = set
 	if err == nil && c.Cfg.Erasures != "" { // an empty file shows that nothing was erased; andon backups restore asks if it is missing
 		if f, err := os.OpenFile(c.Cfg.Erasures, os.O_WRONLY|os.O_CREATE, 0o600); err == nil {
 			f.Close()
 		} else {
-			c.Log.Info("the file that records erasures outside of the data folder does not exist and cannot be created", "file", c.Cfg.Erasures, "error", err)
+			c.Log.Info("cannot create the file that keeps data erased after a backup restore; set control.erasures to a writable file", "file", c.Cfg.Erasures, "error", err)
 		}
 	}
 	c.takeRevocations(ctx, set.All())
@@ -73,7 +73,7 @@ func (c *Service) NoteErasures(entries []ledger.Entry) {
 		}
 	}
 	if err := c.keepErasures(list...); err != nil {
-		c.Alarm("an erasure could not be stored outside of the data folder: restoring an older backup would bring the erased data back. The next start tries again", "file", c.Cfg.Erasures, "error", err)
+		c.Alarm("cannot record an erasure outside the data folder, so restoring an older backup would bring the data back; will retry at the next start", "file", c.Cfg.Erasures, "error", err)
 	}
 }
 
@@ -92,13 +92,13 @@ func (c *Service) eraseAgain(ctx context.Context, list []order.Erasure) {
 		return drafts, nil
 	})
 	if err != nil {
-		c.Alarm("data that was erased after the backup was taken could not be erased again; the next start tries again", "error", err)
+		c.Alarm("the restored backup contains data that was later erased, and erasing it again failed; will retry at the next start", "error", err)
 		return
 	}
 	if len(entries) == 0 {
 		return
 	}
-	c.Log.Warn("the ledger is older than some erasures: their data was erased again", "entries", len(entries))
+	c.Log.Warn("erased data again that a restored backup had brought back", "entries", len(entries))
 	if len(gone) > 0 {
 		c.retention.EraseNow(ctx, gone...)
 	}
@@ -160,7 +160,7 @@ func (c *Service) lacksErasure(ctx context.Context, s *state.State, e *order.Era
 // this ledger lacks.
 func (c *Service) CompareErasures(ctx context.Context, q *order.ErasedSet) (*order.ErasedSet, error) {
 	if c.retention.Erasures == nil {
-		return nil, errors.New("erasures are not stored here")
+		return nil, errors.New("this control plane keeps no record of erasures outside its data folder")
 	}
 	c.comparing.Lock() // no gateway is told that the sets are equal before the ledger has what was added
 	defer c.comparing.Unlock()

@@ -136,13 +136,13 @@ func (c *Service) SayMissing(said string) string {
 	}
 	switch {
 	case how == HeardNone:
-		log.Warn("the ledger comes from a backup, and no gateway has connected yet: corrections and key revocations since the backup may be missing")
+		log.Warn("a backup was restored and no gateway has connected yet, so corrections and API key revocations made after the backup may be missing")
 	case how == HeardSome && newer:
-		log.Warn("the ledger comes from a backup, and some gateways have not reported yet what they hold; they may have newer entries")
+		log.Warn("a backup was restored and some gateways have not reported yet; they may have corrections that are newer than the backup")
 	case how == HeardSome:
-		log.Warn("the ledger comes from a backup, and so far no gateway has sent anything newer: corrections and key revocations since the backup may be missing")
+		log.Warn("a backup was restored and no gateway has sent anything newer so far, so corrections and API key revocations made after the backup may be missing")
 	case !newer:
-		log.Warn("the ledger comes from a backup, and no gateway holds anything newer now: repeat what you restricted since, if not done yet; keys revoked since work again")
+		log.Warn("a backup was restored and no gateway has anything newer, so API keys revoked after the backup work again; repeat any later corrections and revocations")
 	}
 	return how
 }

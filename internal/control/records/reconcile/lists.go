@@ -53,7 +53,7 @@ func (c *Service) takeListPart(p *order.HeldList) error {
 	defer h.mu.Unlock()
 	size, wanted := h.wanted[p.Digest]
 	if !wanted || p.Offset < 0 || p.Offset+int64(len(p.Data)) > size {
-		return fmt.Errorf("%d bytes at %d of list %.12s were not requested", len(p.Data), p.Offset, p.Digest)
+		return fmt.Errorf("the gateway sent %d bytes at offset %d of caller list %.12s that were not requested", len(p.Data), p.Offset, p.Digest)
 	}
 	if p.Last && p.Offset == 0 && len(p.Data) == 0 {
 		h.lost[p.Digest] = true
@@ -61,14 +61,14 @@ func (c *Service) takeListPart(p *order.HeldList) error {
 	}
 	f, err := os.OpenFile(c.namedlist.Store.Path(p.Digest)+heldSuffix, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
-		return fmt.Errorf("store list: %w", err)
+		return fmt.Errorf("cannot store a caller list recovered from a gateway: %w", err)
 	}
 	_, err = f.WriteAt(p.Data, p.Offset)
 	if err == nil {
 		err = f.Truncate(p.Offset + int64(len(p.Data)))
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
-		return fmt.Errorf("store list: %w", err)
+		return fmt.Errorf("cannot store a caller list recovered from a gateway: %w", err)
 	}
 	return nil
 }
@@ -91,7 +91,7 @@ func (c *Service) storeRecoveredLists(ctx context.Context, refs []order.ListRef)
 		}
 		if err := c.storeRecoveredList(l); err != nil && !errors.Is(err, fs.ErrNotExist) { // otherwise it is lost, which raises an alarm
 			release()
-			return nil, fmt.Errorf("store list %s: %w", l.Name, err)
+			return nil, fmt.Errorf("cannot store the caller list %s recovered from a gateway: %w", l.Name, err)
 		}
 	}
 	return release, nil
@@ -110,7 +110,7 @@ func (c *Service) storeRecoveredList(l order.ListRef) error {
 		return err
 	}
 	if order.Hash(set.Manifest().Digest()) != l.Digest {
-		return errors.New("the gateway's copy does not match its digest")
+		return errors.New("the gateway's copy of the list does not match its checksum")
 	}
 	_, err = c.namedlist.Store.Put(set)
 	return err

@@ -85,7 +85,7 @@ func (c *Service) OpenRevocations(ctx context.Context) {
 	}
 	c.repeatRevocations(ctx, c.lackedRevocations(ctx, c.storedRevocations()))
 	if _, err := c.Execute(ctx, core.System, endShortLived); err != nil {
-		c.Alarm("sessions and join tokens from before the backup could not be ended", "error", err)
+		c.Alarm("cannot end the login sessions and gateway join tokens that the restored backup contains; revoke them manually", "error", err)
 	}
 }
 
@@ -112,7 +112,7 @@ func (c *Service) revocationOf(e ledger.Entry) (r revocation, ok bool) {
 		return r, false
 	}
 	if err := json.Unmarshal(e.Body, &r); err != nil {
-		c.Log.Error("an entry cannot be read for the file of revocations", "entry", e.Seq, "error", err)
+		c.Log.Error("cannot parse an audit log entry, so it is missing from the file that keeps access revoked after a backup restore", "entry", e.Seq, "error", err)
 		return r, false
 	}
 	r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, isRepeated(e)
@@ -189,7 +189,7 @@ func (c *Service) describeAccess(v *api.RecoveredList) {
 func (r *revocation) words(name string) string {
 	switch r.Type {
 	case custody.TypeOpRemoved:
-		return name + " is removed"
+		return "operator " + name + " is removed"
 	case entry.TypeRoles:
 		return name + " was left with " + cmp.Or(strings.Join(r.Roles, " and "), "no role")
 	case entry.TypePasswordGone:
@@ -197,7 +197,7 @@ func (r *revocation) words(name string) string {
 	case entry.TypeCredRevoked:
 		return "the credential " + r.ID + " of gateway " + r.Gateway + " is revoked"
 	}
-	return "token " + name + " is revoked"
+	return "API token " + name + " is revoked"
 }
 
 // lackedRevocations returns the last revocation of each type and subject, if the ledger has the subject and lacks it;
@@ -269,7 +269,7 @@ func (r revocation) repeat(s *state.State, now time.Time) ([]core.Draft, error) 
 // endShortLived drafts the end of all sessions and open join tokens: which of them have ended or
 // were used since the backup is not recorded.
 func endShortLived(s *state.State, now time.Time) (drafts []core.Draft, _ error) {
-	const reason = "the ledger was restored from a backup"
+	const reason = "Andon was restored from a backup"
 	for _, id := range slices.Sorted(maps.Keys(s.People.ByID)) {
 		if s.People.ByID[id].Kind == entry.KindSession {
 			drafts = append(drafts, core.Draft{Kind: entry.TypeSessionEnded, Body: entry.SessionEndedBody{ID: id, Why: "revoked", Reason: reason}})

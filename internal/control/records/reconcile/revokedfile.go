@@ -65,7 +65,7 @@ func (c *Service) keepRevocations(list ...revocation) {
 		return
 	}
 	if f.unwritten = nil; f.failure.Swap(nil) != nil {
-		c.Log.Info("the file of revocations is complete again", "file", c.Cfg.Revocations)
+		c.Log.Info("the file that keeps access revoked after a backup restore is up to date again", "file", c.Cfg.Revocations)
 	}
 }
 
@@ -90,6 +90,6 @@ func (c *Service) revocationsFailed(err error) {
 		why = path.Error()
 	}
 	if c.revocations.failure.Swap(&why) == nil {
-		c.Log.Warn("ended access is not recorded outside of the data folder: restoring an older backup would give it back. Set control.erasures to a file in a writable folder", "file", c.Cfg.Revocations, "error", why)
+		c.Log.Warn("cannot record revoked access outside the data folder, so restoring an older backup would grant it again; set control.erasures to a file in a writable folder", "file", c.Cfg.Revocations, "error", why)
 	}
 }

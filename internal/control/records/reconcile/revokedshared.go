@@ -31,7 +31,7 @@ func (c *Service) shareRevocations(list ...revocation) {
 		}
 	}
 	if err := c.keepErasures(records...); err != nil {
-		c.Log.Warn("ended access could not be added to the file of erasures; the next start tries again", "file", c.Cfg.Erasures, "error", err)
+		c.Log.Warn("cannot add revoked access to the file that is shared with gateways for backup restores; will retry at the next start", "file", c.Cfg.Erasures, "error", err)
 	}
 }
 
@@ -74,7 +74,7 @@ func (c *Service) repeatRevocations(ctx context.Context, list []revocation) {
 			restoredAt := c.State.Restored.Reserved
 			c.RUnlock()
 			c.keepRevocations(revocation{Type: noteFailed, At: restoredAt, Seq: 1, ID: r.ID})
-			c.Alarm("access that was ended after the backup was taken works again: end it yourself", "id", r.ID, "entry", r.Type, "error", err)
+			c.Alarm("access that was revoked after the backup works again since the restore; revoke it manually", "id", r.ID, "entry", r.Type, "error", err)
 			continue
 		}
 		if len(entries) == 0 {
@@ -88,6 +88,6 @@ func (c *Service) repeatRevocations(ctx context.Context, list []revocation) {
 				j.Disconnect(r.Gateway)
 			}
 		}
-		c.Log.Warn("a change of access after the backup is repeated, as far as it takes access away", "id", r.ID, "entry", entries[0].Type)
+		c.Log.Warn("revoked access again that a restored backup had brought back", "id", r.ID, "entry", entries[0].Type)
 	}
 }

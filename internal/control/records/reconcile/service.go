@@ -45,14 +45,14 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/recovered", "recovered.read", c.getRecovered).
-				Doc("listRecovered", "List what was recovered from gateways after a restore from a backup, and has to be adopted or dropped", "All of it is in force, except corrections with a later starts_at. Kept lists what gateways enforce and the ledger does not have yet: it is recovered within seconds, or the control plane's log has the reason.").
-				Gives(200, api.RecoveredList{}, "The recovered items"),
+				Doc("listRecovered", "List the changes recovered from gateways after a backup restore, to keep (adopt) or undo (drop)", "Every change is active, except corrections whose starts_at is in the future. The field kept lists corrections that gateways enforce but the control plane has not recovered yet. If recovery takes more than a few seconds, check the control plane's log.").
+				Gives(200, api.RecoveredList{}, "The recovered changes"),
 			core.PostBody("/api/v1/recovered/{id}/adopt", "recovered.adopt", c.postAdopt).
-				Doc("adoptRecovered", "Adopt a recovered item. This needs the same approvals as creating it").In("id", "of the item: c-7, k-3, list:NAME or app:NAME").
-				Gives(200, api.Recovered{}, "The adopted item"),
+				Doc("adoptRecovered", "Keep a change recovered after a backup restore. This needs the same approvals as making the change").In("id", "ID of the change, such as c-7, k-3, list:NAME or app:NAME").
+				Gives(200, api.Recovered{}, "The change that was kept"),
 			core.PostBody("/api/v1/recovered/{id}/drop", "recovered.drop", c.postDrop).
-				Doc("dropRecovered", "Drop a recovered item. This needs the same approvals as a lift", "A correction is lifted, a revoked key becomes valid again, and a list gets its content from the backup.").
-				In("id", "of the item: c-7, k-3 or list:NAME").Flag("break_glass", "true: use break-glass, without the required approvals. It raises an alarm, is reviewed, and needs a step-up").Gives(200, api.Recovered{}, "The dropped item").MayWait(),
+				Doc("dropRecovered", "Undo a change recovered after a backup restore. This needs the same approvals as lifting a correction", "This lifts a correction, makes a revoked API key valid again, or returns a list to its version in the backup.").
+				In("id", "ID of the change, such as c-7, k-3 or list:NAME").Flag("break_glass", "if true, skip the required approvals in an emergency. This requires step-up authentication, sends an alert and is reviewed afterward").Gives(200, api.Recovered{}, "The change that was undone").MayWait(),
 		},
 		Actions: map[string]core.Action{"reinstate": core.TypedAction(c.doReinstate)},
 		Bus: map[string]func(bus.Msg){

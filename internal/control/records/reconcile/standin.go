@@ -87,13 +87,13 @@ func otherForm(s *state.State, i *api.Recovered) (backups, standIn string) {
 		own := s.Corrections[backups].WithListed(s.ListsPseudonyms)
 		form, beyond := correction.StandIn(own, ignored)
 		if beyond != nil && (own.Scope.Sessions != nil || reflect.DeepEqual(form.Scope, c.Scope)) {
-			return "", i.ID + " is the stricter form of " + backups + " that a gateway of the first release got, and also reaches other callers. If " +
-				backups + " was changed after the backup, check that it has that change; then drop this form, which leaves " + backups + " in force"
+			return "", "Correction " + i.ID + " is a stricter substitute for " + backups + " that was recovered from an older gateway, and it also affects other callers. Check that " +
+				backups + " has any changes made after the backup. Then drop the substitute, which leaves " + backups + " active"
 		}
 	}
 	if strings.HasSuffix(c.Scope.When, "(users.size() > 0)") {
-		return "", i.ID + " looks like the stricter form that a gateway of the first release gets of a correction for pseudonyms: it also reaches other end users. " +
-			"Make that correction again for the users that it was meant for; then drop this form"
+		return "", "Correction " + i.ID + " looks like a stricter substitute from an older gateway that cannot match pseudonyms, so it also affects other end users. " +
+			"Create the correction again for the intended users, and then drop the substitute"
 	}
 	return backups, ""
 }

@@ -34,7 +34,7 @@ func (c *Service) ReserveIDs(why string) error {
 func (c *Service) onForgotten(m bus.Msg) {
 	var q order.ForgottenRequest
 	if err := json.Unmarshal(m.Data, &q); err != nil {
-		c.Log.Warn("a gateway's state cannot be read", "error", err)
+		c.Log.Warn("cannot parse the state that a gateway sent for recovery after a backup restore", "error", err)
 		return
 	}
 	if !c.Speaks(m, order.SubjectForgotten, q.Gateway) {
@@ -57,7 +57,7 @@ func (c *Service) onForgotten(m bus.Msg) {
 	if err != nil {
 		a.Error = err.Error()
 		if c.Complaints.First("forgotten " + err.Error()) {
-			c.Alarm("a gateway's state that the ledger has lost could not be recovered; it stays in force at that gateway", "gateway", api.Short(q.Gateway), "error", err)
+			c.Alarm("cannot recover a gateway's corrections that the control plane has lost; they stay active on that gateway", "gateway", api.Short(q.Gateway), "error", err)
 		}
 	}
 	if data, err := json.Marshal(a); err == nil {
@@ -115,7 +115,7 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 		}
 		var drafts []core.Draft
 		if !s.Restored.Reserved.After(held.IssuedAt) || spent(s, &b) {
-			drafts = append(drafts, core.Draft{Kind: entry.TypeReserved, Body: entry.ReservedBody{Reason: fmt.Sprintf("gateway %s holds revision %d, which this ledger has lost", gateway, held.Revision)}})
+			drafts = append(drafts, core.Draft{Kind: entry.TypeReserved, Body: entry.ReservedBody{Reason: fmt.Sprintf("gateway %s has policy revision %d, which is missing from this audit log", gateway, held.Revision)}})
 		}
 		return append(drafts, core.Draft{Kind: entry.TypeRecovered, Body: b}), nil
 	})
@@ -123,7 +123,7 @@ func (c *Service) recoverFrom(ctx context.Context, gateway string, proof *order.
 		return order.ForgottenAnswer{}, err
 	}
 	if taken {
-		c.Alarm("this ledger was restored from a backup: recovered the latest orders from a gateway. Review them: andon status",
+		c.Alarm("a backup was restored, and newer changes were recovered from a gateway; to review them, run: andon status",
 			"gateway", gateway, "revision", held.Revision, "corrections", len(b.Corrections), "lists", len(b.Lists), "apps", len(b.Apps), "keys", len(b.Keys), "revoked_keys", len(b.Revoked))
 	}
 	return order.ForgottenAnswer{Taken: true}, nil

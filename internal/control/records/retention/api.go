@@ -66,12 +66,12 @@ func seesErasure(s *state.State, op *state.Operator, x *api.RetentionErasure) bo
 
 // retentionSays describes what belongs to each class.
 var retentionSays = map[string]string{
-	"requests":  "gateways keep them, pseudonymised and limited, for gateway.record.keep; the control plane keeps the signal log by this rule, else for 30 days; legal holds cover neither",
-	"incidents": "files, personal notes, public reports and appeals, from when their incident or case is closed or the appeal is decided; the ledger entries stay",
-	"evidence":  "documents, from when they were sealed and their incident is closed",
-	"prompts":   "texts of system prompts in evidence; without a rule they are kept as long as the evidence",
-	"concerns":  "texts, names and contacts, from when the concern is closed",
-	"accounts":  "addresses of contacts in plans that are not in force; names of operators stay in the ledger",
+	"requests":  "Gateways keep pseudonymized request records for the time set in gateway.record.keep. The control plane keeps its log of signals for this rule's period, or for 30 days without a rule. Legal holds cover neither.",
+	"incidents": "This class covers files, personal notes, public reports and appeals. The retention period starts when the incident or case is closed, or the appeal is decided. Audit log entries are not erased.",
+	"evidence":  "This class covers evidence snapshots. The retention period starts once a snapshot is recorded and its incident is closed.",
+	"prompts":   "This class covers system prompts in evidence snapshots. Without a retention rule, they are kept as long as the snapshot.",
+	"concerns":  "This class covers the text, names and contact details in staff concerns. The retention period starts when the concern is closed.",
+	"accounts":  "This class covers contact addresses in plans that are no longer active. Operator names stay in the audit log.",
 }
 
 // state returns an item's state.

@@ -166,7 +166,7 @@ func retainedAddresses(s *state.State, yield func(*Retained) bool) bool {
 		if last := s.Plan.Last(); len(values) == 0 || last != nil && last.Sealed == o.Commitment {
 			continue
 		}
-		x := Retained{Class: "accounts", item: "addresses-" + strconv.FormatUint(o.Seq, 10), what: "addresses of contacts in a plan that is not in force", since: o.At, values: values}
+		x := Retained{Class: "accounts", item: "addresses-" + strconv.FormatUint(o.Seq, 10), what: "contact addresses in an old plan", since: o.At, values: values}
 		for i := len(s.Plan.Versions) - 2; i >= 0; i-- {
 			if s.Plan.Versions[i].Sealed == o.Commitment {
 				x.since = s.Plan.Versions[i+1].AppliedAt
@@ -228,7 +228,7 @@ func needsAt(s *state.State, at time.Time) *needs {
 		}
 		why := "legal hold " + h.ID
 		if !h.ReleasedAt.IsZero() {
-			why = "legal hold " + h.ID + " was released and applies until " + h.Until.Format(time.RFC3339)
+			why = "legal hold " + h.ID + " was released, but still applies until " + h.Until.Format(time.RFC3339)
 		}
 		switch {
 		case h.Of == everything:
@@ -243,7 +243,7 @@ func needsAt(s *state.State, at time.Time) *needs {
 		put("decision "+id+" is open", s.Decision.All.Get(id).Incident)
 	}
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		put("run "+id+" is open", s.Playbook.Runs[id].Incident)
+		put("playbook run "+id+" is open", s.Playbook.Runs[id].Incident)
 	}
 	for _, id := range s.Open[state.OpenReview].IDs() {
 		subject := s.Authority.Reviews[id].Subject
@@ -251,7 +251,7 @@ func needsAt(s *state.State, at time.Time) *needs {
 	}
 	for _, id := range s.Open[state.OpenApproval].IDs() {
 		p := s.Authority.Acts[id]
-		why := p.ID + " waits for approval"
+		why := "approval request " + p.ID + " is pending"
 		put(why, p.Subject)
 		if d := s.Decision.All.Get(p.Subject); d != nil {
 			put(why, d.Incident)
@@ -266,10 +266,10 @@ func needsAt(s *state.State, at time.Time) *needs {
 	for _, id := range s.Open[state.OpenCase].IDs() {
 		k := s.Cases[id]
 		if last := len(k.LegalHolds) - 1; last >= 0 && !k.LegalHolds[last].Clear {
-			n.models = append(n.models, modelNeed{k.Models, id + " found a legal hold on " + strings.Join(k.Models, ", ")})
+			n.models = append(n.models, modelNeed{k.Models, "custody record " + id + " notes a legal hold on " + strings.Join(k.Models, ", ")})
 		}
 		if k.State == custody.CaseOpen {
-			put("custody "+id+" is open", k.Correction)
+			put("custody record "+id+" is open", k.Correction)
 		}
 	}
 	return n

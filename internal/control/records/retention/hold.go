@@ -31,12 +31,12 @@ const (
 func (c *Service) holdable(s *state.State, op *state.Operator, of string) (in string, err error) {
 	kinds := slices.DeleteFunc(append([]string{everything}, plan.RetentionClasses...), func(class string) bool { return class == "requests" })
 	none := func() error {
-		return api.BadField("of", strconv.Quote(api.Short(of))+" cannot have a legal hold; give one of these, or the id of an incident (i-7), an evidence (e-3) or a concern (k-2)", kinds...).WithNear(of)
+		return api.BadField("of", strconv.Quote(api.Short(of))+" cannot be placed under a legal hold. Use a class of records, the word everything, or the ID of an incident (i-7), an evidence snapshot (e-3) or a concern (k-2).", kinds...).WithNear(of)
 	}
 	kind, _, _ := strings.Cut(of, "-")
 	switch {
 	case of == "requests":
-		return "", api.BadField("of", "requests are stored by gateways, which do not support legal holds: increase gateway.record.keep there, or take evidence", kinds...)
+		return "", api.BadField("of", "Legal holds cannot cover requests, because gateways store them. To keep requests longer, increase gateway.record.keep on the gateways, or take an evidence snapshot.", kinds...)
 	case slices.Contains(kinds, of):
 		return "", nil
 	case kind == "i":
@@ -85,9 +85,9 @@ func (c *Service) postRetentionHold(cl *core.Call) error {
 		}
 		switch {
 		case own >= maxOwnHolds: // one operator cannot use them all up
-			return nil, api.NewProblem("too_many_holds", fmt.Sprintf("%d legal holds that you placed are in force; release some first, place a hold on a class, or ask another operator to place one on %s", own, everything))
+			return nil, api.NewProblem("too_many_holds", fmt.Sprintf("You already have %d active legal holds, which is the limit per operator. Release some, place a hold on a whole class of records, or ask another operator to place a hold on %s.", own, everything))
 		case n >= MaxRetentionHolds:
-			return nil, api.NewProblem("too_many_holds", fmt.Sprintf("%d legal holds are in force; place a hold on a class, or on %s, instead", n, everything))
+			return nil, api.NewProblem("too_many_holds", fmt.Sprintf("There are already %d active legal holds, which is the limit. Place a hold on a whole class of records, or on %s, instead.", n, everything))
 		}
 		id = "lh-" + strconv.Itoa(s.Retention.Numbers.Number(len(s.Retention.Holds)+1))
 		return []core.Draft{{Kind: entry.TypeRetentionHeld, Body: entry.HeldBody{ID: id, Of: b.Of, Incident: in, Reason: b.Reason, Reference: b.Reference}}}, nil
@@ -112,7 +112,7 @@ type releaseWhat struct {
 }
 
 func noHold(id string) error {
-	return api.NewProblem("not_found", "there is no legal hold "+strconv.Quote(api.Short(id)))
+	return api.NewProblem("not_found", "There is no legal hold "+strconv.Quote(api.Short(id))+". To list legal holds, run: andon ledger retention")
 }
 
 func (c *Service) doRelease(s *state.State, op *state.Operator, b releaseWhat, _ time.Time) ([]core.Draft, error) {
@@ -145,7 +145,7 @@ func (c *Service) postRetentionRelease(cl *core.Call) error {
 		if h == nil || !casework.SeesHold(s, cl.Op, h) {
 			return core.Wanted{}, noHold(id)
 		}
-		return core.Wanted{Question: authority.Question{Act: authority.Loosen}, Do: "release", Subject: id, Says: "release legal hold " + id + " of " + h.Of,
+		return core.Wanted{Question: authority.Question{Act: authority.Loosen}, Do: "release", Subject: id, Says: "release legal hold " + id + " on " + h.Of,
 			What: releaseWhat{id, b.Reason}, Reason: b.Reason}, nil
 	})
 	if err != nil {
@@ -157,12 +157,12 @@ func (c *Service) postRetentionRelease(cl *core.Call) error {
 // clockTrouble returns why erasures wait until an operator has checked the clock; "" if
 // they do not. Either the ledger's time has jumped, or the clock is far ahead of it.
 func clockTrouble(s *state.State, early time.Time) string {
-	const confirm = "; nothing is erased until an operator confirms the time (andon ledger retention clock)"
+	const confirm = ". Automatic erasure of old records is paused until an operator confirms the time: andon ledger retention clock"
 	switch d := s.Retention.Doubt; {
 	case !d.From.IsZero():
-		return fmt.Sprintf("the ledger's time jumped from %s to %s", d.From.Format(time.RFC3339), d.To.Format(time.RFC3339)) + confirm
+		return fmt.Sprintf("The audit log's time jumped from %s to %s", d.From.Format(time.RFC3339), d.To.Format(time.RFC3339)) + confirm
 	case !s.Last.IsZero() && early.Sub(s.Last) > state.MaxClockGap:
-		return fmt.Sprintf("the clock says %s, and the last ledger entry is of %s", early.Format(time.RFC3339), s.Last.UTC().Format(time.RFC3339)) + confirm
+		return fmt.Sprintf("The control plane's clock shows %s, more than a day after the last audit log entry at %s", early.Format(time.RFC3339), s.Last.UTC().Format(time.RFC3339)) + confirm
 	}
 	return ""
 }
@@ -181,13 +181,13 @@ func (c *Service) postRetentionClock(cl *core.Call) error {
 		return err
 	}
 	if b.Now.IsZero() {
-		return api.BadField("now", "missing: the time by another clock (RFC 3339)")
+		return api.BadField("now", "The current time is required. Read it from a clock on another machine, and send it in RFC 3339 format.")
 	}
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		clock := c.Cfg.Now().UTC().Round(0)
-		for name, t := range map[string]time.Time{"control plane's clock": clock, "ledger": now} {
+		for name, t := range map[string]time.Time{"control plane's clock": clock, "audit log": now} {
 			if d := t.Sub(b.Now); d > clockSlack || d < -clockSlack {
-				return nil, api.BadField("now", fmt.Sprintf("is %s, but the %s is at %s, more than %s apart. Correct the clock first; nothing was confirmed", b.Now.UTC().Format(time.RFC3339), name, t.Format(time.RFC3339), "1h"))
+				return nil, api.BadField("now", fmt.Sprintf("The time was not confirmed, because you entered %s but the %s is at %s, which is more than %s away. Check your value, or correct the server's clock first.", b.Now.UTC().Format(time.RFC3339), name, t.Format(time.RFC3339), "1h"))
 			}
 		}
 		if clockTrouble(s, c.EarliestNow()) == "" {

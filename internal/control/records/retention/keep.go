@@ -44,7 +44,7 @@ func (c *Service) keepRetention(ctx context.Context) {
 		k.next = now.Add(Pace)
 		var err error
 		if broke := c.Guard.Do("retention", func() { err = c.Retain(ctx, &k) }); broke == nil && err != nil && ctx.Err() == nil {
-			c.Log.Error("retention failed; this will be retried", "error", err)
+			c.Log.Error("cannot erase records whose retention period is over; will retry", "error", err)
 		}
 	})
 }
@@ -115,7 +115,7 @@ func (c *Service) readyPrompts(ctx context.Context, k *Keeper) (ready map[string
 			without, err = withoutPrompts(data)
 		}
 		if err != nil { // other erasures continue
-			c.Log.Error("evidence whose prompts are to be erased is missing or damaged on the disk; they are kept, and the next start tries again", "evidence", x.item, "error", err)
+			c.Log.Error("cannot erase expired system prompts, because their evidence file is missing or damaged; will retry at the next start", "evidence", x.item, "error", err)
 			k.Lost[x.item] = true
 			continue
 		}
@@ -125,7 +125,7 @@ func (c *Service) readyPrompts(ctx context.Context, k *Keeper) (ready map[string
 		}
 		one := bareDoc{was: x.digest, size: int64(len(without))}
 		if one.sha256, err = c.evidence.Evidence.Store.Put(without); err != nil {
-			c.Log.Error("prompts in evidence are not erased yet, since the document without them cannot be written; the next pass tries again", "evidence", x.item, "error", err)
+			c.Log.Error("cannot erase expired system prompts, because the evidence file cannot be rewritten without them; will retry", "evidence", x.item, "error", err)
 			break
 		}
 		ready[x.item] = one
@@ -147,20 +147,20 @@ func withoutPrompts(data []byte) ([]byte, error) {
 		err = json.Unmarshal(doc["missing"], &missing)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read evidence: %w", err)
+		return nil, fmt.Errorf("cannot parse the evidence snapshot: %w", err)
 	}
 	if len(texts) == 0 {
 		return nil, nil
 	}
 	doc["system_prompt_texts"] = jsontext.Value("{}")
-	doc["missing"] = core.Body(evidence.SortGaps(append(missing, api.EvidenceGap{Point: "", What: "system_prompt_texts", Why: casework.Count(len(texts), "text") + " erased under retention"})))
+	doc["missing"] = core.Body(evidence.SortGaps(append(missing, api.EvidenceGap{Point: "", What: "system_prompt_texts", Why: casework.Count(len(texts), "text") + " erased by a retention rule"})))
 	out, err := json.Marshal(doc, json.Deterministic(true))
 	if err != nil {
-		return nil, fmt.Errorf("encode evidence: %w", err)
+		return nil, fmt.Errorf("cannot encode the evidence snapshot: %w", err)
 	}
 	v := jsontext.Value(out)
 	if err := v.Canonicalize(jsontext.CanonicalizeRawInts(false)); err != nil {
-		return nil, fmt.Errorf("encode evidence: %w", err)
+		return nil, fmt.Errorf("cannot encode the evidence snapshot: %w", err)
 	}
 	return v, nil
 }
@@ -200,10 +200,10 @@ func (c *Service) eraseDue(ctx context.Context, ready map[string]bareDoc, bare [
 		c.EraseNow(ctx, some...)
 	}
 	if len(due) > 0 {
-		c.Log.Info("records were erased under retention", "items", len(due), "personal_values", len(values))
+		c.Log.Info("erased records whose retention period is over", "items", len(due), "personal_values", len(values))
 	}
 	if len(due) == state.MaxErased {
-		c.Log.Warn("more data is due than one pass erases", "next_pass_in", Pace)
+		c.Log.Warn("reached the limit of expired records to erase at once; the next pass will continue", "next_pass_in", Pace)
 	}
 	return nil
 }
@@ -230,7 +230,7 @@ func Erasures(s *state.State, due []*Retained, ready map[string]bareDoc, now tim
 		if x.Class == "prompts" {
 			b := ready[x.item]
 			out = append(out, core.Draft{Kind: entry.TypeEvidenceRedacted, Body: entry.RedactedBody{ID: x.item, Incident: x.incident, SHA256: b.sha256, Size: b.size, Was: b.was,
-				Reason: fmt.Sprintf("system prompts erased under retention prompts (kept %s, plan version %d): %s", keep, r.Version, r.Basis),
+				Reason: fmt.Sprintf("system prompts erased by the retention rule for prompts (keep for %s, plan version %d): %s", keep, r.Version, r.Basis),
 				Keep:   keep, Basis: r.Basis, Version: r.Version, Since: x.since.UTC(), Age: x.age(now)}})
 			continue
 		}
@@ -264,7 +264,7 @@ func (c *Service) dropDocument(digest string) {
 		return
 	}
 	if err := c.evidence.Evidence.Store.Delete(digest, c.Cfg.Now()); err != nil && !errors.Is(err, blob.ErrNotFound) {
-		c.Log.Error("an erased document could not be deleted from disk; the next start tries again", "sha256", digest, "error", err)
+		c.Log.Error("cannot delete an expired evidence file from disk; will retry at the next start", "sha256", digest, "error", err)
 	}
 }
 

@@ -28,22 +28,22 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/retention", "retention.read", c.getRetention).
-				Doc("getRetention", "List what will be erased when, what is kept longer and why, and what was erased recently", "This is also the dry run of the plan's retention rules. It lists items without their content, and only those that you may see. Without state, items that have no date are left out.").
-				Query("class", "only of this class", "requests", "incidents", "evidence", "prompts", "concerns", "accounts").
-				Query("state", "only in this state", "due", "notice", "held", "kept").Number("limit", "largest number of items, default 100", 1, 500).
-				Gives(200, api.Retention{}, "The current state"),
+				Doc("getRetention", "List upcoming erasures, records that are kept longer, and recent erasures", "Use this as a dry run of the plan's retention rules. It lists the records that you may see, without their content. Records with no erasure date appear only if you filter by state.").
+				Query("class", "return only records of this class", "requests", "incidents", "evidence", "prompts", "concerns", "accounts").
+				Query("state", "return only records in this state", "due", "notice", "held", "kept").Number("limit", "maximum number of records, 100 by default", 1, 500).
+				Gives(200, api.Retention{}, "The retention schedule"),
 			core.Post("/api/v1/retention/holds", "retention.hold", c.postRetentionHold).
-				Doc("placeLegalHold", "Place a legal hold. What it covers is not erased while the hold is in force").Takes(api.NewRecordHold{}).
+				Doc("placeLegalHold", "Place a legal hold, which protects records from automatic erasure while it is active").Takes(api.NewRecordHold{}).
 				Gives(201, api.RecordHold{}, "The legal hold"),
 			core.Post("/api/v1/retention/holds/{id}/release", "retention.release", c.postRetentionRelease).
-				Doc("releaseLegalHold", "Release a legal hold. This may need approvals, by the rules for loosening", "What it covered is kept for another 24 hours.").
+				Doc("releaseLegalHold", "Release a legal hold. This needs the same approvals as lifting a correction", "The records that the hold protected are kept for another 24 hours.").
 				Takes(api.Lift{}).Gives(200, api.RecordHold{}, "The released hold").MayWait(),
 			core.Post("/api/v1/retention/clock", "retention.clock", c.postRetentionClock).
-				Doc("confirmClock", "Confirm the time after the ledger's time has jumped by more than a day", "Until then nothing is erased. The given time must be within an hour of the control plane's clock and of the ledger's time.").
+				Doc("confirmClock", "Confirm the current time after the audit log's time has jumped by more than a day", "Automatic erasure is paused until you confirm. The time must be within an hour of both the control plane's clock and the audit log's time.").
 				Takes(api.NewClockConfirmation{}).Gives(200, api.RetentionClock{}, "The state of the clock"),
 			core.Post("/api/v1/personal/{commitment}/erase", "personal.erase", c.postErase).
-				Doc("erasePersonal", "Erase a personal value permanently, without changing the ledger", "Personal values are stored outside of the ledger's Merkle tree and identified by commitments. An entry records who erased the value and why; then it is overwritten in the database and its write-ahead log. Earlier exports and backups still contain it.").
-				In("commitment", "64 lower-case hex digits, from an entry").Takes(api.Lift{}).Gives(200, api.Erasure{}, "The value is erased"),
+				Doc("erasePersonal", "Permanently erase one item of personal data. The audit log still verifies", "Personal data is stored outside the audit log's entries, which contain only its hash (the commitment). Andon records who erased the data and why, and then overwrites it in the database and the write-ahead log. Earlier exports and backups still contain the data.").
+				In("commitment", "hash of the personal data from an audit log entry, as 64 lowercase hex digits").Takes(api.Lift{}).Gives(200, api.Erasure{}, "The data was erased"),
 		},
 		Actions: map[string]core.Action{"erase": core.TypedAction(c.doErase), "release": core.TypedAction(c.doRelease)},
 		Jobs:    []core.Job{{Name: "retention", Run: c.keepRetention}, {Name: "erasures", Run: c.finishInterrupted}},

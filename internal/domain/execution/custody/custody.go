@@ -291,14 +291,15 @@ func (m *Motion) Agreed(s directory) time.Time {
 // lacksQuorum says what is missing for the approval of an action, or "".
 func (k *Case) lacksQuorum(s directory, action string) string {
 	if k.Motion == nil || k.Motion.Action != action {
-		return fmt.Sprintf("propose to %s it first (andon corrections custody propose %s %s)", action, k.ID, action)
+		return fmt.Sprintf("An operator must first propose to %s the model's weights (andon corrections custody propose %s %s).", action, k.ID, action)
 	}
 	if n := len(k.Motion.Counted(s)); n < k.Motion.Quorum {
-		lacks := fmt.Sprintf("%d of %d approvals to %s it, by operators other than %s who proposed it (andon corrections custody approve %s %s)", n, k.Motion.Quorum, action, s.NameOf(k.Motion.By), k.ID, action)
+		deadline := ""
 		if !k.Motion.Until.IsZero() {
-			lacks += ", until " + k.Motion.Until.UTC().Format(time.RFC3339)
+			deadline = " by " + k.Motion.Until.UTC().Format(time.RFC3339)
 		}
-		return lacks
+		return fmt.Sprintf("The proposal to %s the model's weights has %d of %d approvals. Operators other than %s, who proposed it, must approve%s (andon corrections custody approve %s %[1]s).",
+			action, n, k.Motion.Quorum, s.NameOf(k.Motion.By), deadline, k.ID)
 	}
 	return ""
 }
@@ -307,19 +308,19 @@ func (k *Case) lacksQuorum(s directory, action string) string {
 func (k *Case) LacksCopies() (out []string) {
 	switch {
 	case len(k.Copies) == 0:
-		out = append(out, "no copy is listed (andon corrections custody copy "+k.ID+")")
+		out = append(out, "The inventory lists no copies of the model yet. Add each copy (andon corrections custody copy "+k.ID+").")
 	case !slices.ContainsFunc(k.Copies, func(c Copy) bool { return c.Out == nil }):
-		out = append(out, "all listed copies are out of control, so there is none to seal; the model stays stopped (to list others: andon corrections custody copy "+k.ID+")")
+		out = append(out, "All listed copies of the model are outside your control, so none can be sealed, and the model stays stopped. Add any copies that you still have (andon corrections custody copy "+k.ID+").")
 	}
 	switch {
 	case k.Inventory == nil && len(k.Copies) == 0:
-		out = append(out, "the inventory has not been declared complete")
+		out = append(out, "The inventory of model copies has not been declared complete.")
 	case k.Inventory == nil:
-		out = append(out, "the inventory has not been declared complete (andon corrections custody inventory "+k.ID+")")
+		out = append(out, "The inventory of model copies has not been declared complete (andon corrections custody inventory "+k.ID+").")
 	}
 	for _, c := range k.Copies {
 		if c.Status == copyListed {
-			out = append(out, fmt.Sprintf("copy %s (%s at %s) is not sealed (andon corrections custody transfer %s %[1]s)", c.ID, c.Kind, api.Short(c.Location), k.ID))
+			out = append(out, fmt.Sprintf("Model copy %s (%s at %s) is not sealed. Hand it to another operator for safekeeping (andon corrections custody transfer %s %[1]s).", c.ID, c.Kind, api.Short(c.Location), k.ID))
 		}
 	}
 	return out
@@ -330,7 +331,7 @@ func (k *Case) lacksSeal(s directory) []string {
 	out := k.LacksCopies()
 	for _, c := range k.Credentials {
 		if c.WithdrawnAt.IsZero() {
-			out = append(out, fmt.Sprintf("credential %s is not withdrawn (%s)", api.Short(c.Name), words.Command("corrections", "custody", "credential", k.ID, c.Name, "--withdrawn")))
+			out = append(out, fmt.Sprintf("The model's credential %q is not recorded as revoked. Revoke it, and then record that (%s).", api.Short(c.Name), words.Command("corrections", "custody", "credential", k.ID, c.Name, "--withdrawn")))
 		}
 	}
 	if lacks := k.lacksQuorum(s, ActionSeal); lacks != "" {
@@ -351,7 +352,7 @@ func (k *Case) LacksDestruction(s directory, now time.Time) []string {
 	if k.Motion != nil && k.Motion.Action == ActionDestroy {
 		if at := k.Motion.Agreed(s); !at.IsZero() {
 			if until := at.Add(time.Duration(k.CoolingOff)); now.Before(until) {
-				out = append(out, "the cooling-off time runs until "+until.UTC().Format(time.RFC3339))
+				out = append(out, "The cooling-off period before the weights can be destroyed runs until "+until.UTC().Format(time.RFC3339)+".")
 			}
 		}
 	}
@@ -364,9 +365,9 @@ func (k *Case) undestroyed() (out []string) {
 		switch c.Status {
 		case copyDestroyed, copyOut:
 		case copyDestroying:
-			out = append(out, "the destruction of copy "+c.ID+" has no witness (another operator: andon corrections custody witness "+k.ID+" "+c.ID+")")
+			out = append(out, "A second operator must confirm that they saw model copy "+c.ID+" destroyed (andon corrections custody witness "+k.ID+" "+c.ID+").")
 		default:
-			out = append(out, "copy "+c.ID+" is not destroyed (andon corrections custody destroy "+k.ID+" "+c.ID+")")
+			out = append(out, "Model copy "+c.ID+" is not destroyed yet. Destroy it, and then record that (andon corrections custody destroy "+k.ID+" "+c.ID+").")
 		}
 	}
 	return out
@@ -381,9 +382,9 @@ func (k *Case) Begun() bool {
 func (k *Case) lacksHold() string {
 	switch n := len(k.LegalHolds); {
 	case n == 0 || k.Motion != nil && k.LegalHolds[n-1].At.Before(k.Motion.At):
-		return "no legal-hold check since the destruction was proposed (andon corrections custody legal-hold " + k.ID + " --clear, or with --held)"
+		return "Nobody has checked for a legal hold on the model since its destruction was proposed. Record the result with --clear or --held (andon corrections custody legal-hold " + k.ID + " --clear)."
 	case !k.LegalHolds[n-1].Clear:
-		return "a legal hold is in place (" + api.Short(k.LegalHolds[n-1].Reference) + ")"
+		return "The model must be kept, because a legal hold is in place (" + api.Short(k.LegalHolds[n-1].Reference) + ")."
 	}
 	return ""
 }
@@ -421,7 +422,8 @@ func (k *Case) Note(e ledger.Entry) error {
 	return nil
 }
 
-// OutOfOrder returns the error for a step that is not possible yet, with what is missing.
+// OutOfOrder returns the error for a step that is not possible yet. what and lacks are complete
+// sentences that say what failed and what is missing.
 func OutOfOrder(what string, lacks ...string) error {
-	return api.NewProblem("out_of_order", what+": "+strings.Join(lacks, "; "))
+	return api.NewProblem("out_of_order", what+" "+strings.Join(lacks, " "))
 }

@@ -15,11 +15,11 @@ type LegalHoldStep struct {
 }
 
 func (b *LegalHoldStep) Apply(x *Step) error {
-	if err := x.during("legal holds cannot be checked", CaseOpen, CaseSealed); err != nil {
+	if err := x.during("You cannot record a legal hold check for the model.", CaseOpen, CaseSealed); err != nil {
 		return err
 	}
 	if b.Clear == nil {
-		return api.BadField("clear", "missing: true if the model does not have to be kept, else false")
+		return api.BadField("clear", "The result of the legal hold check is required. Set clear to false if the model must be kept, and to true otherwise.")
 	}
 	if err := lines("checked_by", b.CheckedBy, "reference", b.Reference); err != nil {
 		return err
@@ -29,7 +29,11 @@ func (b *LegalHoldStep) Apply(x *Step) error {
 }
 
 func noCopy(id string) error {
-	return api.NewProblem("not_found", "the case has no copy "+strconv.Quote(api.Short(id)))
+	return api.NewProblem("not_found", describeMissingCopy(id))
+}
+
+func describeMissingCopy(id string) string {
+	return "The custody record has no model copy " + strconv.Quote(api.Short(id)) + ". Use an ID from its inventory, such as m-1."
 }
 
 // DestroyStep records that a copy was destroyed. It only counts with a witness.
@@ -39,7 +43,7 @@ type DestroyStep struct {
 }
 
 func (b *DestroyStep) Apply(x *Step) error {
-	if err := x.during("nothing can be destroyed", CaseSealed); err != nil {
+	if err := x.during("You cannot destroy a copy of the model.", CaseSealed); err != nil {
 		return err
 	}
 	c := x.K.copy(x.Target)
@@ -53,10 +57,10 @@ func (b *DestroyStep) Apply(x *Step) error {
 		return err
 	}
 	if lacks := x.K.LacksDestruction(x.S, x.At); len(lacks) > 0 {
-		return OutOfOrder("copy "+c.ID+" cannot be destroyed yet", lacks...)
+		return OutOfOrder("Model copy "+c.ID+" cannot be destroyed yet.", lacks...)
 	}
 	if c.Status != CopySealed {
-		return OutOfOrder("copy "+c.ID+" cannot be destroyed", "it is "+strings.ReplaceAll(c.Status, "_", " "))
+		return OutOfOrder("Model copy "+c.ID+" cannot be destroyed.", "Its status is "+strings.ReplaceAll(c.Status, "_", " ")+", but must be sealed.")
 	}
 	if m := x.K.Motion; !m.Begun {
 		m.Begun, m.Approvals = true, m.Counted(x.S)
@@ -71,7 +75,7 @@ type WitnessStep struct {
 }
 
 func (b *WitnessStep) Apply(x *Step) error {
-	if err := x.during("nothing can be witnessed", CaseSealed); err != nil {
+	if err := x.during("You cannot confirm the destruction of a model copy.", CaseSealed); err != nil {
 		return err
 	}
 	c := x.K.copy(x.Target)
@@ -83,9 +87,9 @@ func (b *WitnessStep) Apply(x *Step) error {
 	}
 	switch {
 	case c.Status != copyDestroying:
-		return OutOfOrder("there is nothing to witness", "copy "+c.ID+" is "+c.Status)
+		return OutOfOrder("Model copy "+c.ID+" has no destruction that is waiting for a witness to confirm it.", "Its status is "+strings.ReplaceAll(c.Status, "_", " ")+".")
 	case c.Destroyed.By == x.Actor:
-		return api.NewProblem("not_independent", "you destroyed it yourself; another operator has to be the witness")
+		return api.NewProblem("not_independent", "You destroyed this copy of the model yourself, so another operator must confirm the destruction.")
 	}
 	d := *c.Destroyed
 	d.Witness, d.Witnessed, d.Statement = x.Actor, x.At, b.Statement
@@ -102,15 +106,15 @@ func (b *FinishStep) Apply(x *Step) error {
 	if err := api.ReasonGiven(b.Reason); err != nil {
 		return err
 	}
-	if err := x.during("the destruction cannot be completed", CaseSealed); err != nil {
+	if err := x.during("The model cannot be marked as destroyed.", CaseSealed); err != nil {
 		return err
 	}
 	lacks := x.K.undestroyed()
 	if len(x.K.Copies) == 0 || !x.K.Begun() {
-		lacks = append(lacks, "no copy was destroyed")
+		lacks = append(lacks, "No copy of the model has been destroyed.")
 	}
 	if len(lacks) > 0 {
-		return OutOfOrder("the destruction cannot be completed yet", lacks...)
+		return OutOfOrder("The model cannot be marked as destroyed yet.", lacks...)
 	}
 	x.retire() // with everyone who approved it while copies were destroyed
 	x.K.Level = "L6"

@@ -23,7 +23,7 @@ const (
 )
 
 // NotCorrectable is what operators are told about every leak.
-const NotCorrectable = "Andon cannot correct this copy, because its requests do not pass through your gateways"
+const NotCorrectable = "Andon cannot restrict this copy of the model, because its requests do not pass through your gateways"
 
 // LeakSpec describes a copy of a model that was published, leaked or not given back.
 type LeakSpec struct {
@@ -90,7 +90,7 @@ func (b *Leaks) Get(id string) *Leak {
 // Record is the fold of TypeLeakRecorded.
 func (b *Leaks) Record(e ledger.Entry, body LeakRecorded) (apply func(), err error) {
 	if body.ID == "" || b.Get(body.ID) != nil {
-		return nil, fmt.Errorf("%q is not the id of a new leak: %w", body.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("the leak record ID %q is empty or already in use: %w", body.ID, api.ErrInconsistent)
 	}
 	return func() { b.All = append(b.All, Leak{LeakRecorded: body, RecordedBy: e.Actor, RecordedAt: e.At.UTC()}) }, nil
 }
@@ -99,10 +99,10 @@ func (b *Leaks) Record(e ledger.Entry, body LeakRecorded) (apply func(), err err
 func (b *Leaks) Withdraw(_ ledger.Entry, body LeakWithdrawn) (apply func(), err error) {
 	l := b.Get(body.ID)
 	if l == nil {
-		return nil, api.NewProblem("not_found", "there is no leak "+strconv.Quote(api.Short(body.ID))+"; to list them: andon corrections custody leaks")
+		return nil, api.NewProblem("not_found", "There is no leak record "+strconv.Quote(api.Short(body.ID))+". To list leaked model copies, run: andon corrections custody leaks")
 	}
 	if l.Withdrawn != "" {
-		return nil, OutOfOrder(l.ID+" cannot be withdrawn", "it was withdrawn already")
+		return nil, OutOfOrder("Leak record "+l.ID+" was already withdrawn.", "You do not need to do anything.")
 	}
 	return func() { l.Withdrawn = body.Reason }, api.ReasonGiven(body.Reason)
 }
@@ -115,7 +115,7 @@ func (b *Leaks) Of(models []string) []Leak {
 // Warnings tells an operator who restricts these models which copies the correction does not apply to.
 func (b *Leaks) Warnings(models []string) []api.Warning {
 	return slicesx.Map(b.Of(models), func(l Leak) api.Warning {
-		return api.Warning{Code: "copy_out_of_control", Detail: fmt.Sprintf("a copy of %s has been out of control since %s (%s). %s",
+		return api.Warning{Code: "copy_out_of_control", Detail: fmt.Sprintf("A copy of %s has been outside your control since %s (%s). %s.",
 			l.Model, l.Since.Format(time.DateOnly), l.ID, NotCorrectable)}
 	})
 }

@@ -26,7 +26,7 @@ type OutStep struct {
 }
 
 func (b *OutStep) Apply(x *Step) error {
-	if err := x.during("a copy cannot be marked", CaseOpen, CaseSealed); err != nil {
+	if err := x.during("You cannot mark a model copy as outside your control.", CaseOpen, CaseSealed); err != nil {
 		return err
 	}
 	c := x.K.copy(x.Target)
@@ -34,7 +34,7 @@ func (b *OutStep) Apply(x *Step) error {
 		return noCopy(x.Target)
 	}
 	if c.Status == copyDestroying || c.Status == copyDestroyed {
-		return OutOfOrder("copy "+c.ID+" cannot be marked", "it was destroyed; list the copy that is out of control separately")
+		return OutOfOrder("Model copy "+c.ID+" was destroyed, so it cannot be marked as outside your control.", "Add the leaked copy to the inventory separately.")
 	}
 	if err := checkOut(b.Since, b.Known, x.At); err != nil {
 		return err
@@ -46,7 +46,7 @@ func (b *OutStep) Apply(x *Step) error {
 
 func checkOut(since time.Time, known string, now time.Time) error {
 	if since.IsZero() || since.After(now) {
-		return api.BadField("since", "missing, or in the future: give the day since which it is out of control, as far as known")
+		return api.BadField("since", "The date when you lost control of the model copy is missing or in the future. Use your best estimate of that date.")
 	}
 	return line("known", known)
 }
@@ -55,7 +55,7 @@ func checkOut(since time.Time, known string, now time.Time) error {
 func (k *Case) Remain() (out []string) {
 	for _, c := range k.Copies {
 		if c.Out != nil {
-			out = append(out, fmt.Sprintf("copy %s (%s at %s, held by %s) is out of control since %s: %s", c.ID, c.Kind, api.Short(c.Location), api.Short(c.Holder), c.Out.Since.Format(time.DateOnly), c.Out.Known))
+			out = append(out, fmt.Sprintf("Model copy %s (%s at %s, held by %s) has been outside your control since %s: %s", c.ID, c.Kind, api.Short(c.Location), api.Short(c.Holder), c.Out.Since.Format(time.DateOnly), c.Out.Known))
 		}
 	}
 	return out

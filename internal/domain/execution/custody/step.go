@@ -50,7 +50,7 @@ func ReadStep(kind string, raw jsontext.Value) (StepBody, error) {
 // line checks a required text of one line.
 func line(field, text string) error {
 	if strings.TrimSpace(text) == "" {
-		return api.BadField(field, "is needed")
+		return api.BadField(field, "The field "+field+" is required and cannot be blank.")
 	}
 	return api.CheckLine(field, text, maxCustodyText)
 }
@@ -67,7 +67,7 @@ func lines(pairs ...string) error {
 // during refuses a step unless the case is in one of the states.
 func (x *Step) during(what string, states ...string) error {
 	if !slices.Contains(states, x.K.State) {
-		return OutOfOrder(what, fmt.Sprintf("case %s is %s; it must be %s", x.K.ID, x.K.State, strings.Join(states, " or ")))
+		return OutOfOrder(what, fmt.Sprintf("Custody record %s has the status %s, but this step requires the status %s.", x.K.ID, x.K.State, strings.Join(states, " or ")))
 	}
 	return nil
 }
@@ -106,7 +106,7 @@ func (b *CopyStep) isOutOfControl() bool { return !b.Since.IsZero() || b.Known !
 // check validates the step at the time now.
 func (b *CopyStep) check(now time.Time) error {
 	if !slices.Contains(CopyKinds, b.Kind) {
-		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind of copy", CopyKinds...).WithNear(b.Kind)
+		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a known kind of model copy.", CopyKinds...).WithNear(b.Kind)
 	}
 	if err := lines("location", b.Location, "holder", b.Holder); err != nil {
 		return err
@@ -117,20 +117,20 @@ func (b *CopyStep) check(now time.Time) error {
 		}
 	}
 	if b.Digest == "" {
-		return api.BadField("digest", "is needed, unless the copy is out of control: then give since and known (--since, --known)")
+		return api.BadField("digest", "The SHA-256 digest of the model copy is required. If the copy is outside your control, use --since and --known instead (API: since, known).")
 	}
 	return checkDigest(b.Digest)
 }
 
 func (b *CopyStep) Apply(x *Step) error {
-	if err := x.during("a copy cannot be listed", CaseOpen, CaseSealed); err != nil {
+	if err := x.during("You cannot add a model copy to the inventory.", CaseOpen, CaseSealed); err != nil {
 		return err
 	}
 	if err := b.check(x.At); err != nil {
 		return err
 	}
 	if len(x.K.Copies) >= maxCopies {
-		return api.BadField("kind", fmt.Sprintf("the case has %d copies, which is the most", maxCopies))
+		return api.BadField("kind", fmt.Sprintf("The inventory already lists %d model copies, which is the maximum.", maxCopies))
 	}
 	x.K.Copies = append(x.K.Copies, Copy{ID: fmt.Sprintf("m-%d", len(x.K.Copies)+1), Kind: b.Kind, Location: b.Location, Holder: b.Holder, Digest: b.Digest, Status: copyListed})
 	if c := &x.K.Copies[len(x.K.Copies)-1]; b.isOutOfControl() {
@@ -144,7 +144,7 @@ func (b *CopyStep) Apply(x *Step) error {
 func checkDigest(digest string) error {
 	sum, ok := strings.CutPrefix(digest, "sha256:")
 	if b, err := hex.DecodeString(sum); !ok || err != nil || len(b) != 32 || sum != strings.ToLower(sum) {
-		return api.BadField("digest", "is not sha256: and 64 lower-case hex digits")
+		return api.BadField("digest", "The digest must be sha256: followed by 64 lowercase hex digits.")
 	}
 	return nil
 }
@@ -156,7 +156,7 @@ type InventoryStep struct {
 }
 
 func (b *InventoryStep) Apply(x *Step) error {
-	if err := x.during("the inventory cannot be declared", CaseOpen, CaseSealed); err != nil {
+	if err := x.during("You cannot declare the inventory of model copies complete.", CaseOpen, CaseSealed); err != nil {
 		return err
 	}
 	if err := ReasonField("statement", b.Statement); err != nil {
@@ -164,19 +164,19 @@ func (b *InventoryStep) Apply(x *Step) error {
 	}
 	for i, kind := range b.None {
 		if !slices.Contains(CopyKinds, kind) {
-			return api.BadField(fmt.Sprintf("none[%d]", i), strconv.Quote(api.Short(kind))+" is not a kind of copy", CopyKinds...).WithNear(kind)
+			return api.BadField(fmt.Sprintf("none[%d]", i), strconv.Quote(api.Short(kind))+" is not a known kind of model copy.", CopyKinds...).WithNear(kind)
 		}
 	}
 	if len(x.K.Copies) == 0 {
-		return OutOfOrder("the inventory is not complete", "no copy is listed")
+		return OutOfOrder("The inventory is not complete, because it lists no copies of the model.", "Add each copy first.")
 	}
 	for _, kind := range CopyKinds {
 		listed := slices.ContainsFunc(x.K.Copies, func(c Copy) bool { return c.Kind == kind })
 		switch none := slices.Contains(b.None, kind); {
 		case listed && none:
-			return api.BadField("none", "a copy of kind "+kind+" is listed")
+			return api.BadField("none", "The inventory lists a model copy of kind "+kind+", so you cannot declare that none exists. Remove that kind from --none.")
 		case !listed && !none:
-			return OutOfOrder("the inventory is not complete", "no copy of kind "+kind+" is listed; list them, or name the kind in none")
+			return OutOfOrder("The inventory of model copies is not complete.", "No copy of kind "+kind+" is listed. Add those copies, or name the kind in --none if there are none.")
 		}
 	}
 	x.K.None = append([]string{}, b.None...)
@@ -194,25 +194,25 @@ type TransferStep struct {
 }
 
 func (b *TransferStep) Apply(x *Step) error {
-	if err := x.during("custody cannot be handed over", CaseOpen, CaseSealed); err != nil {
+	if err := x.during("You cannot transfer a copy of the model.", CaseOpen, CaseSealed); err != nil {
 		return err
 	}
 	c := x.K.copy(b.Copy)
 	if c == nil {
-		return api.BadField("copy", "the case has no copy "+strconv.Quote(api.Short(b.Copy)))
+		return api.BadField("copy", describeMissingCopy(b.Copy))
 	}
 	if err := lines("holder", b.Holder, "location", b.Location, "seal", b.Seal); err != nil {
 		return err
 	}
 	switch {
 	case c.Status == copyDestroying || c.Status == copyDestroyed:
-		return OutOfOrder("custody cannot be handed over", "copy "+c.ID+" was destroyed")
+		return OutOfOrder("You cannot start this transfer.", "Model copy "+c.ID+" was already destroyed.")
 	case !x.S.Active(b.To):
-		return api.BadField("to", "there is no operator "+strconv.Quote(api.Short(b.To))+"; they are in: andon operators list")
+		return api.BadField("to", "There is no operator "+strconv.Quote(api.Short(b.To))+". To see who can receive the model copy, run: andon operators list")
 	case b.To == x.Actor:
-		return api.BadField("to", "you cannot hand it over to yourself: two operators sign")
+		return api.BadField("to", "You cannot transfer a model copy to yourself, because two people must sign for it. Choose another operator.")
 	case c.Out == nil && c.Custodian != "" && c.Custodian != x.Actor && x.S.Active(c.Custodian):
-		return api.NewProblem("not_independent", fmt.Sprintf("copy %s is in the custody of %s; only they can hand it over", c.ID, x.S.NameOf(c.Custodian)))
+		return api.NewProblem("not_independent", fmt.Sprintf("Model copy %s is in the custody of %s. Ask that operator to transfer it.", c.ID, x.S.NameOf(c.Custodian)))
 	}
 	x.K.Transfers = append(x.K.Transfers, Transfer{ID: fmt.Sprintf("t-%d", len(x.K.Transfers)+1), Copy: c.ID, From: x.Actor, To: b.To,
 		Holder: b.Holder, Location: b.Location, Seal: b.Seal, OfferedAt: x.At})
@@ -225,24 +225,24 @@ type AcceptStep struct {
 }
 
 func (b *AcceptStep) Apply(x *Step) error {
-	if err := x.during("custody cannot be accepted", CaseOpen, CaseSealed); err != nil {
+	if err := x.during("You cannot accept a copy of the model.", CaseOpen, CaseSealed); err != nil {
 		return err
 	}
 	i := slices.IndexFunc(x.K.Transfers, func(t Transfer) bool { return t.ID == x.Target })
 	if i < 0 {
-		return api.NewProblem("not_found", "the case has no transfer "+strconv.Quote(api.Short(x.Target)))
+		return api.NewProblem("not_found", "The custody record has no transfer "+strconv.Quote(api.Short(x.Target))+". To see pending transfers, run: andon corrections custody show "+x.K.ID)
 	}
 	t := &x.K.Transfers[i]
 	c := x.K.copy(t.Copy)
 	switch {
 	case !t.AcceptedAt.IsZero():
-		return OutOfOrder("custody cannot be accepted", "transfer "+t.ID+" was accepted already")
+		return OutOfOrder("You cannot accept the model copy again.", "Transfer "+t.ID+" was already accepted.")
 	case t.To != x.Actor:
-		return api.NewProblem("not_independent", fmt.Sprintf("transfer %s is to %s; only they can accept it", t.ID, x.S.NameOf(t.To)))
+		return api.NewProblem("not_independent", fmt.Sprintf("Transfer %s hands the model copy to %s, so only that operator can accept it.", t.ID, x.S.NameOf(t.To)))
 	case slices.ContainsFunc(x.K.Transfers[i+1:], func(later Transfer) bool { return later.Copy == t.Copy }):
-		return OutOfOrder("custody cannot be accepted", "a later transfer of copy "+t.Copy+" replaces it")
+		return OutOfOrder("You cannot accept this transfer.", "A later transfer of model copy "+t.Copy+" has replaced it.")
 	case c.Status == copyDestroying || c.Status == copyDestroyed:
-		return OutOfOrder("custody cannot be accepted", "copy "+c.ID+" was destroyed")
+		return OutOfOrder("You cannot accept this transfer.", "Model copy "+c.ID+" was already destroyed.")
 	}
 	if err := checkDigest(b.Digest); err != nil {
 		return err
@@ -251,7 +251,7 @@ func (b *AcceptStep) Apply(x *Step) error {
 		c.Digest = b.Digest
 	}
 	if b.Digest != c.Digest {
-		return api.BadField("digest", "is not that of copy "+c.ID+", which is "+c.Digest+": this is not the listed copy")
+		return api.BadField("digest", "The digest does not match model copy "+c.ID+", whose recorded digest is "+c.Digest+". Check that you received the right copy.")
 	}
 	t.AcceptedAt = x.At
 	if c.Out != nil { // it was found: the operators who approved had counted it as remaining
@@ -270,7 +270,7 @@ type CredentialStep struct {
 }
 
 func (b *CredentialStep) Apply(x *Step) error {
-	if err := x.during("credentials cannot be listed", CaseOpen, CaseSealed); err != nil {
+	if err := x.during("You cannot record a credential for the model.", CaseOpen, CaseSealed); err != nil {
 		return err
 	}
 	if err := line("name", b.Name); err != nil {
@@ -308,12 +308,12 @@ func (b *ProposeStep) Apply(x *Step) error {
 	if b.Action == ActionSeal {
 		state = CaseOpen
 	}
-	if err := x.during("it cannot be proposed to "+b.Action+" it", state); err != nil {
+	if err := x.during("You cannot propose to "+b.Action+" the model's weights.", state); err != nil {
 		return err
 	}
 	if b.Action == ActionDestroy {
 		if lacks := x.K.LacksCopies(); len(lacks) > 0 {
-			return OutOfOrder("its destruction cannot be proposed", lacks...)
+			return OutOfOrder("You cannot propose to destroy the model's weights yet.", lacks...)
 		}
 	}
 	x.retire()
@@ -323,7 +323,7 @@ func (b *ProposeStep) Apply(x *Step) error {
 
 func actionGiven(action string) error {
 	if !slices.Contains(custodyActions, action) {
-		return api.BadField("action", strconv.Quote(api.Short(action))+" is not an action that needs a quorum", custodyActions...).WithNear(action)
+		return api.BadField("action", strconv.Quote(api.Short(action))+" is not an action that you can propose or approve for a model's weights.", custodyActions...).WithNear(action)
 	}
 	return nil
 }
@@ -344,17 +344,17 @@ func (b *ApproveStep) Apply(x *Step) error {
 	m := x.K.Motion
 	switch {
 	case !x.K.Live() || m == nil || m.Action != b.Action:
-		return OutOfOrder("there is nothing to approve", fmt.Sprintf("it is not proposed to %s case %s (it is %s)", b.Action, x.K.ID, x.K.State))
+		return OutOfOrder("There is nothing to approve.", fmt.Sprintf("No proposal to %s the model's weights is pending in custody record %s, which has the status %s.", b.Action, x.K.ID, x.K.State))
 	case m.Then == authority.Lapse && m.Late(x.S, x.At):
-		return OutOfOrder("it is too late to approve", fmt.Sprintf("%d operators had to agree until %s; propose it again (andon corrections custody propose %s %s)", m.Quorum, m.Until.UTC().Format(time.RFC3339), x.K.ID, b.Action))
+		return OutOfOrder("It is too late to approve this proposal.", fmt.Sprintf("It needed %d approvals by %s. To propose it again, run: andon corrections custody propose %s %s", m.Quorum, m.Until.UTC().Format(time.RFC3339), x.K.ID, b.Action))
 	}
 	_, c := m.consent(x.S)
 	switch why := c.WhyNot(authority.Person{ID: x.Actor, Active: x.S.Active(x.Actor)}); why {
 	case "":
 	case authority.Twice:
-		return api.NewProblem("not_independent", "you have approved it already; each operator counts once")
+		return api.NewProblem("not_independent", "You have already approved this proposal, and each operator counts only once.")
 	default:
-		return api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot approve it; other operators have to approve", c.Words(why)))
+		return api.NewProblem("not_independent", fmt.Sprintf("An operator who %s cannot approve this proposal. Ask another operator.", c.Words(why)))
 	}
 	if b.Action == ActionDestroy {
 		lacks := x.K.LacksCopies()
@@ -362,7 +362,7 @@ func (b *ApproveStep) Apply(x *Step) error {
 			lacks = append(lacks, hold)
 		}
 		if len(lacks) > 0 {
-			return OutOfOrder("its destruction cannot be approved", lacks...)
+			return OutOfOrder("You cannot approve the destruction of the model's weights yet.", lacks...)
 		}
 	}
 	m.Approvals = append(m.Approvals, Approval{By: x.Actor, At: x.At, Reason: b.Reason, Counts: true})
@@ -378,11 +378,11 @@ func (b *WithdrawStep) Apply(x *Step) error {
 	if err := api.ReasonGiven(b.Reason); err != nil {
 		return err
 	}
-	if err := x.during("nothing can be withdrawn", CaseOpen, CaseSealed); err != nil {
+	if err := x.during("There is no proposal to withdraw.", CaseOpen, CaseSealed); err != nil {
 		return err
 	}
 	if x.K.State == CaseSealed && x.K.Motion == nil {
-		return OutOfOrder("nothing can be withdrawn", "nothing is proposed; unsealing needs a quorum (andon corrections custody propose "+x.K.ID+" unseal)")
+		return OutOfOrder("There is no proposal to withdraw.", "To return the sealed model to service, ask for approval: andon corrections custody propose "+x.K.ID+" unseal")
 	}
 	x.retire()
 	if x.K.Motion = nil; x.K.State == CaseOpen {
@@ -410,11 +410,11 @@ func (b *SealStep) Apply(x *Step) error {
 	if err := api.ReasonGiven(b.Reason); err != nil {
 		return err
 	}
-	if err := x.during("it cannot be sealed", CaseOpen); err != nil {
+	if err := x.during("The model's weights cannot be sealed.", CaseOpen); err != nil {
 		return err
 	}
 	if lacks := x.K.lacksSeal(x.S); len(lacks) > 0 {
-		return OutOfOrder("case "+x.K.ID+" cannot be sealed yet", lacks...)
+		return OutOfOrder("The weights in custody record "+x.K.ID+" cannot be sealed yet.", lacks...)
 	}
 	x.closeProposal(CaseSealed)
 	return nil
@@ -429,11 +429,11 @@ func (b *UnsealStep) Apply(x *Step) error {
 	if err := api.ReasonGiven(b.Reason); err != nil {
 		return err
 	}
-	if err := x.during("it cannot be unsealed", CaseSealed); err != nil {
+	if err := x.during("The model's weights cannot be unsealed.", CaseSealed); err != nil {
 		return err
 	}
 	if lacks := x.K.lacksQuorum(x.S, ActionUnseal); lacks != "" {
-		return OutOfOrder("case "+x.K.ID+" cannot be unsealed yet", lacks)
+		return OutOfOrder("The weights in custody record "+x.K.ID+" cannot be unsealed yet.", lacks)
 	}
 	x.closeProposal(caseUnsealed)
 	return nil
