@@ -88,7 +88,7 @@ func (v *visit) outcome() {
 	}
 	switch standing, known := v.Appeals.Standing(in.Reference); {
 	case !known:
-		p := api.NewProblem("unknown_receipt", "No appeal has this reference. A reference has six groups of four letters and digits.")
+		p := api.NewProblem("unknown_receipt", "We could not find an appeal with this reference code. Check that you entered all six groups of four letters and digits.")
 		p.Field = "reference"
 		v.fail("outcome", page{Receipt: report.Receipt(api.Short(string(in.Reference)))}, p)
 	case v.json:

@@ -87,7 +87,7 @@ func New(cfg Config) (http.Handler, error) {
 		f.pages, err = template.ParseFS(files, "pages.html", "appeal.html")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("new report form: %w", err)
+		return nil, fmt.Errorf("cannot set up the public report form: %w", err)
 	}
 	mux := http.NewServeMux()
 	for name, data := range style {
@@ -120,7 +120,7 @@ func (v *visit) blank() { v.show(http.StatusOK, "form", page{Nonce: report.NewNo
 func (v *visit) askReceipt() { v.show(http.StatusOK, "status", page{}) }
 
 func (v *visit) notFound() {
-	v.fail("missing", page{}, api.NewProblem("unknown_route", "There is nothing at this address. Reports go to POST /reports, receipts to POST /status, appeals to POST /appeal, their references to POST /appeal-status."))
+	v.fail("missing", page{}, api.NewProblem("unknown_route", "This page does not exist. Send a report with POST /reports and check it with POST /status. Send an appeal with POST /appeal and check it with POST /appeal-status."))
 }
 
 // answer is what a program gets for a report and for a receipt.
@@ -165,18 +165,18 @@ func (v *visit) store(s *report.Submission, nonce string) (answer, error) {
 // accept stores a report or an appeal, if its quota allows that.
 func (v *visit) accept(what string, q quota, store func(context.Context) error) error {
 	// The source first: what it may not send must not use up the limit of the others.
-	if err := v.limit(q.each, v.Source(v.r), "Too many "+what+"s have come from your address."); err != nil {
+	if err := v.limit(q.each, v.Source(v.r), "We have received too many "+what+"s from your IP address."); err != nil {
 		return err
 	}
-	if err := v.limit(q.all, "", "Too many "+what+"s are arriving."); err != nil {
+	if err := v.limit(q.all, "", "We are receiving too many "+what+"s right now."); err != nil {
 		return err
 	}
 	if err := store(v.r.Context()); err != nil {
 		if !errors.Is(err, context.Canceled) {
-			v.Log.Warn("what was sent through the public form was not stored", "kind", what, "error", err)
+			v.Log.Warn("cannot save a submission from the public form", "kind", what, "error", err)
 		}
 		v.w.Header().Set("Retry-After", "600")
-		return api.NewProblem("unavailable", "Your "+what+" could not be stored. Please keep your text, and send it again later.")
+		return api.NewProblem("unavailable", "We could not save your "+what+". Please keep a copy of your text and try again later.")
 	}
 	return nil
 }
@@ -192,7 +192,7 @@ func (v *visit) status() {
 	}
 	switch status, known := v.Desk.Status(report.Receipt(in.Receipt)); {
 	case !known:
-		p := api.NewProblem("unknown_receipt", "No report has this receipt. A receipt has six groups of four letters and digits.")
+		p := api.NewProblem("unknown_receipt", "We could not find a report with this receipt code. Check that you entered all six groups of four letters and digits.")
 		p.Field = "receipt"
 		v.fail("status", page{Receipt: report.Receipt(api.Short(in.Receipt))}, p)
 	case v.json:

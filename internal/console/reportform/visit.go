@@ -44,23 +44,23 @@ func (f *form) visit(w http.ResponseWriter, r *http.Request) *visit {
 func (v *visit) read(object any, fields map[string]*string) error {
 	// Another site could make each of its visitors send a report, each from an address of their own.
 	if v.origins.Check(v.r) != nil {
-		return api.NewProblem("cross_origin", "This form only accepts what is sent from its own page.")
+		return api.NewProblem("cross_origin", "This form cannot be submitted from another website. Please open the form directly and try again.")
 	}
-	if err := v.limit(v.posts, v.Source(v.r), "Too many requests have come from your address."); err != nil {
+	if err := v.limit(v.posts, v.Source(v.r), "We have received too many requests from your IP address."); err != nil {
 		return err
 	}
 	body, err := io.ReadAll(io.LimitReader(v.r.Body, maxBody+1))
 	if len(body) > maxBody {
 		io.CopyN(io.Discard, v.r.Body, maxSkipped)
-		return api.NewProblem("body_too_large", fmt.Sprintf("This is too large: a request can have at most %d KiB, and its text %d bytes. Please go back and shorten it.", maxBody>>10, report.MaxText))
+		return api.NewProblem("body_too_large", fmt.Sprintf("Your submission is too large. The limit is %d KiB in total and %d bytes for the text. Please go back and shorten it.", maxBody>>10, report.MaxText))
 	} else if err != nil {
-		return api.NewProblem("invalid_json", "The request ended too early. Please send it again.")
+		return api.NewProblem("invalid_json", "We received only part of your submission. Please send it again.")
 	}
 	if v.sent == "application/json" || bytes.HasPrefix(body, []byte("{")) { // curl -d labels JSON as a form
 		v.json = true
 		err := json.Unmarshal(body, object, json.RejectUnknownMembers(true))
 		if wrong := (*json.SemanticError)(nil); errors.As(err, &wrong) && errors.Is(err, json.ErrUnknownName) {
-			p := api.NewProblem("unknown_field", "This field is not known.")
+			p := api.NewProblem("unknown_field", "The form has no such field. Remove the field and try again.")
 			p.Field, p.Allowed = api.Short(wrong.JSONPointer.LastToken()), slices.Sorted(maps.Keys(fields))
 			return p
 		} else if err != nil {
@@ -114,8 +114,8 @@ func (v *visit) show(status int, name string, p page) {
 	p.Name, p.Notice, p.Topics = v.Name, v.Notice, report.Topics
 	var b bytes.Buffer
 	if err := v.pages.ExecuteTemplate(&b, name, p); err != nil {
-		v.Log.Error("a page of the report form cannot be made", "page", name, "error", err)
-		http.Error(v.w, "This page cannot be shown.", http.StatusInternalServerError)
+		v.Log.Error("cannot render a page of the public report form", "page", name, "error", err)
+		http.Error(v.w, "We could not show this page. Please try again later.", http.StatusInternalServerError)
 		return
 	}
 	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")

@@ -97,7 +97,7 @@ func (c *Service) listInForce(v *api.DecisionRecord, m matter) (now []*state.Rec
 func standing(s *state.State, r *state.Record, at time.Time) string {
 	text := says(s.ForAnyReader(&r.Correction), at)
 	if r.With != "" {
-		text += " (made with " + r.With + ")"
+		text += " (applied together with " + r.With + ")"
 	}
 	if phase := r.Status(at).Phase; phase == api.PhasePartlyRestored || phase == api.PhaseSuspended {
 		text += " (suspended for some or all callers by a restoration)"

@@ -53,13 +53,13 @@ func narrowness(cor *correction.Correction) (rank int, reversible string) {
 func (c *Service) fallbackWords(cor *correction.Correction) string {
 	switch {
 	case cor.Fallback == correction.NoFallback:
-		return "none: it refuses"
+		return "none (requests are refused)"
 	case cor.Fallback != "":
 		return cor.Fallback
 	case cor.Kind != correction.Stop:
-		return "none: it refuses or changes the request"
+		return "none (requests are refused or changed)"
 	case len(cor.Scope.Models) == 0:
-		return "each model's own"
+		return "each model's configured fallback"
 	}
 	models := c.fleet.Catalog()
 	var out []string
@@ -163,7 +163,7 @@ func (m *comparer) option(ctx context.Context, o *incident.Option) incident.Comp
 			c.RUnlock()
 			seen.back = &back
 			if lifts = back.Lift; len(back.Lift)+len(back.Reinstate)+len(back.Change) == 0 {
-				note(api.NewProblem("nothing_to_restore", "no correction has changed since then"))
+				note(api.NewProblem("nothing_to_restore", "There is nothing to revert, because no correction has changed since that point."))
 			}
 			for _, cor := range append(slices.Clone(back.Reinstate), back.Change...)[:min(comparedEach, len(back.Reinstate)+len(back.Change))] {
 				add(m.effect(ctx, cor, false), false)
@@ -203,13 +203,13 @@ func (m *comparer) effect(ctx context.Context, cor correction.Correction, lift b
 		if p, err = c.correct.Prepare(ctx, nil, ask, opts); err != nil {
 			opts.Impact = false
 			p, _ = c.correct.Prepare(ctx, nil, ask, opts) // only the impact can fail
-			p.Impact = &api.Preview{Coverage: api.Coverage{Basis: "nothing: it could not be previewed"}}
+			p.Impact = &api.Preview{Coverage: api.Coverage{Basis: "no data, because the preview failed"}}
 		}
 		m.seen[key] = p
 	}
 	e.Reach = reachOf(p.Impact)
 	if lift {
-		e.Says, e.Reversible = "lift "+cor.ID+" ("+e.Says+")", "it can be applied again"
+		e.Says, e.Reversible = "lift "+cor.ID+" ("+e.Says+")", "yes, by applying the correction again"
 		e.Reach.PerMinute = nil
 	} else {
 		e.Fallback += c.preview.ButRefused(&ask)
@@ -262,7 +262,7 @@ func byOrg(keys []api.Dependant) (out []api.Dependant) {
 func reachOf(p *api.Preview) incident.Reach {
 	r := incident.Reach{Basis: p.Coverage.Basis, Share: preview.PreviewShareAtMost(p), Users: p.Users, Streams: p.LiveStreams}
 	if n := p.Coverage.Points - p.Coverage.Answered; n > 0 && p.Coverage.Answered > 0 {
-		r.Basis += fmt.Sprintf(" (%d of %d gateways did not answer)", n, p.Coverage.Points)
+		r.Basis += fmt.Sprintf(" (%d of %d gateways did not respond)", n, p.Coverage.Points)
 	}
 	if over := p.Coverage.Until.Sub(p.Coverage.Since); p.Reached != nil && over > 0 {
 		served := *p.Reached
@@ -278,7 +278,7 @@ func reachOf(p *api.Preview) incident.Reach {
 			r.Dependants = append(r.Dependants, fmt.Sprintf("and %d more", len(callers)-i))
 			break
 		}
-		r.Dependants = append(r.Dependants, fmt.Sprintf("%s (%s)", cmp.Or(d.Org, d.Key, "callers without a key"), d.Criticality))
+		r.Dependants = append(r.Dependants, fmt.Sprintf("%s (%s)", cmp.Or(d.Org, d.Key, "callers without an API key"), d.Criticality))
 	}
 	for i, u := range p.Unknown {
 		if i == comparedWords {

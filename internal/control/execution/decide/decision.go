@@ -18,14 +18,14 @@ func seenDecision(s *state.State, op *state.Operator, id string) (*incident.Deci
 	d := s.Decision.All.Get(id)
 	if !correct.SeesDecision(s, op, d) {
 		if r, _, _, err := runChoice(s, op, id); err == nil {
-			p := api.NewProblem("run_state", id+" belongs to a playbook run: you can only show and decide it")
+			p := api.NewProblem("run_state", "Decision "+id+" is part of a playbook run, so you can only view it or choose an option.")
 			p.Hint = "andon incidents decisions show " + id
 			if r.Incident != "" {
-				p.Hint += "; to add a note: andon incidents note " + r.Incident
+				p.Hint = "You can add a note to the incident instead: andon incidents note " + r.Incident
 			}
 			return nil, p
 		}
-		return nil, api.NewProblem("not_found", "there is no decision "+strconv.Quote(api.Short(id)))
+		return nil, api.NewProblem("not_found", "Decision "+strconv.Quote(api.Short(id))+" was not found.")
 	}
 	return d, nil
 }
@@ -48,7 +48,7 @@ func (c *Service) postRunDecide(cl *core.Call, b api.RunDecision) error {
 		return err
 	}
 	if b.Step != "" && b.For != "" {
-		return api.BadField("for", "only allowed to extend a temporary containment")
+		return api.BadField("for", "A duration applies only when you extend a temporary containment. Omit it for a decision step.")
 	}
 	id, err := c.decideInRun(cl, cl.R.PathValue("id"), &b)
 	if err != nil {

@@ -52,7 +52,7 @@ func (c *Service) doDecide(s *state.State, op *state.Operator, what jsontext.Val
 func (c *Service) decideNow(s *state.State, p *state.PendingAct, now time.Time) (jsontext.Value, string) {
 	b, err := api.Read[choice](p.What)
 	if err != nil {
-		return nil, "it cannot be read: " + err.Error()
+		return nil, "the stored choice cannot be read: " + err.Error()
 	}
 	what := p.What
 	if b.Back != nil {
@@ -72,7 +72,7 @@ func (c *Service) draftChoice(s *state.State, op *state.Operator, b choice, now 
 	made := b.Made
 	d := s.Decision.All.Get(made.ID)
 	if d == nil {
-		return nil, api.NewProblem("not_found", "there is no decision "+api.Short(made.ID))
+		return nil, api.NewProblem("not_found", "Decision "+api.Short(made.ID)+" was not found.")
 	}
 	made.Seen, made.SeenIn = d.Compared, d.ComparedIn
 	if _, err := decisionDraft(s, op.ID, &made, now); err != nil {
@@ -128,7 +128,7 @@ func (c *Service) draftChoice(s *state.State, op *state.Operator, b choice, now 
 	}
 	if o.Restore != nil {
 		if b.Back == nil {
-			return nil, api.NewProblem("unavailable", "the state to restore is unknown; nothing was changed")
+			return nil, api.NewProblem("unavailable", "Nothing was changed, because the earlier state that this option reverts to is unavailable. Try again.")
 		}
 		if err := c.correct.CheckRestore(s, b.Back, c.EarliestNow()); err != nil {
 			return nil, underField(err, field+"restore")
@@ -173,7 +173,7 @@ func (c *Service) postDecide(cl *core.Call) error {
 	w := choice{Roles: cl.Op.Roles.Names(), Made: incident.DecisionMadeBody{About: opened.About, Option: ask.Option, By: cl.Op.ID, Rationale: ask.Rationale, NotNarrower: ask.NotNarrower, NotBroader: ask.NotBroader,
 		Known: cmp.Or(ask.Known, opened.Known), Missing: cmp.Or(ask.Missing, opened.Missing), Criteria: ask.Criteria, ReviewBy: core.UTC(ask.ReviewBy), Glass: glass}}
 	if len(ask.Criteria) > 0 && !o.Tightens() {
-		return api.BadField("criteria", fmt.Sprintf("only allowed for options that apply a correction; option %d of %s is %q", ask.Option, id, o.Title))
+		return api.BadField("criteria", fmt.Sprintf("You can set criteria for lifting only if the option applies a correction, and option %d of decision %s (%q) does not.", ask.Option, id, o.Title))
 	}
 	var then *past.State
 	for i := range o.Apply { // slow checks come before the command, which holds a lock
@@ -207,9 +207,9 @@ func (c *Service) postDecide(cl *core.Call) error {
 func (c *Service) resolveReviewIn(ask *api.DecisionChoice) error {
 	switch {
 	case ask.ReviewIn < 0:
-		return api.BadField("review_in", "is not a time span above zero")
+		return api.BadField("review_in", "The time until the reminder must be greater than zero, such as 4h.")
 	case ask.ReviewIn > 0 && !ask.ReviewBy.IsZero():
-		return api.BadField("review_in", "is another way to write review_by; give one of the two")
+		return api.BadField("review_in", "Set the reminder with either review_in or review_by, but not both.")
 	case ask.ReviewIn > 0:
 		ask.ReviewBy = c.preview.SpanStart().Add(time.Duration(ask.ReviewIn))
 	}
@@ -227,7 +227,7 @@ func (c *Service) chosenOption(op *state.Operator, id string, n int) (incident.D
 	}
 	o := d.Option(n)
 	if o == nil {
-		return incident.DecisionOpened{}, incident.Option{}, api.BadField("option", fmt.Sprintf("%d is not an option of %s; give 1 to %d", n, id, len(d.Options)))
+		return incident.DecisionOpened{}, incident.Option{}, api.BadField("option", fmt.Sprintf("There is no option %d in decision %s. Choose a number from 1 to %d.", n, id, len(d.Options)))
 	}
 	return d.DecisionOpened, *o, nil
 }
@@ -242,7 +242,7 @@ func (c *Service) wantedChoice(s *state.State, op *state.Operator, id string, o 
 	if then != nil {
 		back, _ := correct.DiffTo(s, then, c.EarliestNow())
 		if len(back.Lift)+len(back.Reinstate)+len(back.Change) == 0 {
-			return core.Wanted{}, api.NewProblem("nothing_to_restore", "no correction has changed since then")
+			return core.Wanted{}, api.NewProblem("nothing_to_restore", "There is nothing to revert, because no correction has changed since that point.")
 		}
 		if back.Reason = id; !restricted(s, d) {
 			back.Reason = correct.Curtailed(id+": "+w.Made.Rationale, "")
@@ -271,7 +271,7 @@ func (c *Service) TakeDefaults(ctx context.Context) {
 		var err error
 		c.Guard.Do("the default of a decision", func() { err = c.takeDefault(ctx, id) })
 		if err != nil {
-			c.Log.Warn("the default of a decision could not be carried out; this will be retried", "decision", id, "error", err)
+			c.Log.Warn("cannot apply the default option of an overdue decision and will retry", "decision", id, "error", err)
 			c.RecordAfter = c.Cfg.Now().Add(runs.RecordRest)
 			return
 		}
@@ -329,14 +329,14 @@ func (c *Service) takeDefault(ctx context.Context, id string) error {
 
 func (c *Service) draftDefault(s *state.State, d *incident.DecisionOpened, o *incident.Option, unfit error, now time.Time) ([]core.Draft, error) {
 	if why := o.Manual(); why != "" {
-		return nil, api.NewProblem("not_authorised", why+": an operator has to do that")
+		return nil, api.NewProblem("not_authorised", "Only an operator can apply the default option, because "+why+".")
 	}
 	opener := s.Operators[s.Decision.All.Get(d.ID).OpenedBy]
 	if unfit != nil {
 		return nil, unfit
 	}
 	if o.Tightens() && !opener.Active() {
-		return nil, api.NewProblem("not_authorised", "it would be carried out in the name of the operator who opened it, who is no longer an operator")
+		return nil, api.NewProblem("not_authorised", "The default option runs in the name of the operator who created the decision, and that account is no longer active. Another operator must decide.")
 	}
 	if opener == nil {
 		opener = &state.Operator{ID: core.System}
@@ -348,7 +348,7 @@ func (c *Service) draftDefault(s *state.State, d *incident.DecisionOpened, o *in
 	}
 	as.Roles = as.Confined(roles)
 	return c.draftChoice(s, &as, choice{Made: incident.DecisionMadeBody{About: d.About, Option: d.Default, By: core.System, Auto: true,
-		Rationale: "not decided by " + d.Deadline.Format(time.RFC3339) + "; the default applies", Known: d.Known, Missing: d.Missing}}, now)
+		Rationale: "nobody decided by " + d.Deadline.Format(time.RFC3339) + ", so the default option was applied", Known: d.Known, Missing: d.Missing}}, now)
 }
 
 // postDissent records a dissent, before or after a decision.

@@ -37,24 +37,24 @@ func (c *Service) postDecision(cl *core.Call, ask api.NewDecision) error {
 	}
 	switch {
 	case ask.Within != 0 && !ask.Deadline.IsZero():
-		return api.BadField("within", "is another way to write deadline; give one of the two")
+		return api.BadField("within", "Set the decision's deadline with either within or deadline, but not both.")
 	case ask.Within != 0:
 		d.Deadline = now.Add(time.Duration(ask.Within))
 	case ask.Deadline.IsZero():
-		return api.BadField("deadline", "missing: give deadline or within")
+		return api.BadField("deadline", "The decision needs a deadline. Set deadline to a time, or within to a duration.")
 	}
 	if ask.Case != nil {
 		if err := c.optionsAgainst(d, *ask.Case, ask.Vars, now); err != nil {
 			return err
 		}
 	} else if len(ask.Vars) > 0 {
-		return api.BadField("vars", "only allowed with case, for the playbooks of its threat; an option with a playbook has its own vars")
+		return api.BadField("vars", "The top-level vars field applies only to the playbooks of the threat in case. For your own playbook option, set vars inside the option.")
 	}
 	if !slices.ContainsFunc(d.Options, func(o incident.Option) bool { return o.Nothing() && o.Playbook == nil }) {
 		d.Options = append([]incident.Option{{Title: incident.DoNothing}}, d.Options...)
 	}
 	if len(d.Options) > incident.MaxOptions { // check before each option is examined
-		return api.BadField("options", fmt.Sprintf("%d, including those for the threat and doing nothing; at most %d", len(d.Options), incident.MaxOptions))
+		return api.BadField("options", fmt.Sprintf("The decision has %d options, including suggestions and doing nothing, but the limit is %d. Remove some options.", len(d.Options), incident.MaxOptions))
 	}
 	if err := c.settleOptions(d); err != nil {
 		return err
@@ -106,7 +106,7 @@ func decisionIncident(s *state.State, op *state.Operator, id string) (string, er
 // plan these are the plan's playbooks and the proposals for its class.
 func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, vars map[string]string, now time.Time) error {
 	if k.Incident != "" {
-		return api.BadField("case.incident", "leave it out: the decision's own incident is used")
+		return api.BadField("case.incident", "Omit this field. Suggested options always use the decision's incident.")
 	}
 	d.Threat = k.Threat
 	c.RLock()
@@ -122,7 +122,7 @@ func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, var
 	}
 	if t != nil {
 		if k.Threat = t.Class; k.Threat == "" && len(planned) == 0 {
-			return api.BadField("case.threat", strings.Join(append([]string{"the plan's threat " + strconv.Quote(t.Name) + " has no class, so no options can be proposed; give the options"}, lacks...), "; "))
+			return api.BadField("case.threat", strings.Join(append([]string{"Andon cannot suggest options because threat " + strconv.Quote(t.Name) + " has no class in the plan. Provide your own options."}, lacks...), " "))
 		}
 		if string(core.Body(k.Scope)) == string(core.Body(correction.Scope{})) {
 			k.Scope.Models = slices.Clone(t.Models[:min(len(t.Models), maxDecisionModels)])
@@ -141,7 +141,7 @@ func (c *Service) optionsAgainst(d *incident.DecisionOpened, k propose.Case, var
 			ladder = append(ladder, incident.Option{Title: p.Title, Why: p.Why, LeavesOpen: p.LeavesOpen, Apply: []correction.Correction{p.Correction}})
 		}
 	}
-	d.Question = cmp.Or(d.Question, "What is done about "+d.Threat+"?")
+	d.Question = cmp.Or(d.Question, "What should we do about "+d.Threat+"?")
 	room, corrections := incident.MaxOptions-1-len(d.Options), incident.MaxInDecision // one option is to do nothing
 	for i := range d.Options {
 		corrections -= len(d.Options[i].Apply) + len(d.Options[i].Lift)
@@ -168,9 +168,9 @@ func (c *Service) settleOptions(d *incident.DecisionOpened) error {
 			}
 		}
 		if n := len(o.Apply) + len(o.Lift); n > incident.MaxInOption {
-			return api.BadField(strings.TrimSuffix(field, "."), fmt.Sprintf("applies and lifts %d corrections; at most %d", n, incident.MaxInOption))
+			return api.BadField(strings.TrimSuffix(field, "."), fmt.Sprintf("The option applies or lifts %d corrections, but the limit is %d.", n, incident.MaxInOption))
 		} else if corrections += n; corrections > incident.MaxInDecision {
-			return api.BadField("options", fmt.Sprintf("apply and lift more than %d corrections", incident.MaxInDecision))
+			return api.BadField("options", fmt.Sprintf("Together, the options apply or lift more than the limit of %d corrections. Remove some options.", incident.MaxInDecision))
 		}
 		if err := c.checkOption(d, o, field); err != nil {
 			return err
@@ -184,10 +184,10 @@ func (c *Service) checkOption(d *incident.DecisionOpened, o *incident.Option, fi
 	for j := range o.Apply {
 		at := fmt.Sprintf("%sapply[%d].", field, j)
 		if o.Apply[j].Incident != "" {
-			return api.BadField(at+"incident", "leave it out: the decision's own incident is used")
+			return api.BadField(at+"incident", "Omit this field. An option's corrections always use the decision's incident.")
 		}
 		if o.For > 0 && !o.Apply[j].ExpiresAt.IsZero() {
-			return api.BadField(field+"for", "is another way to write expires_at; give one of the two")
+			return api.BadField(field+"for", "Set the correction's expiry with either for or expires_at, but not both.")
 		}
 		c.RLock()
 		cor := asOption(c.State, d, o, o.Apply[j], d.Deadline)
@@ -209,7 +209,7 @@ func (c *Service) checkOption(d *incident.DecisionOpened, o *incident.Option, fi
 		return nil
 	}
 	if given := slices.DeleteFunc([]bool{r.Revision != nil, !r.At.IsZero(), r.Before != ""}, func(is bool) bool { return !is }); len(given) != 1 {
-		return api.BadField(field+"restore", "give exactly one of revision, at and before", "revision", "at", "before")
+		return api.BadField(field+"restore", "Specify the state to revert to with exactly one of revision, at and before.", "revision", "at", "before")
 	}
 	if _, err := c.correct.Past(&api.Restore{Revision: r.Revision, At: r.At, Before: r.Before}); err != nil {
 		return underField(err, field+"restore.")
@@ -222,7 +222,7 @@ func (c *Service) checkOption(d *incident.DecisionOpened, o *incident.Option, fi
 // no expiry, and the decision's review replaces the playbook's deadline.
 func (c *Service) fromPlaybook(o *incident.Option) error {
 	if len(o.Apply)+len(o.Lift) > 0 || o.Restore != nil || o.For != 0 {
-		return api.BadField("playbook", "defines the whole option; leave out apply, for, lift and restore")
+		return api.BadField("playbook", "An option that uses a playbook cannot also set apply, for, lift or restore. Remove those fields.")
 	}
 	c.RLock()
 	pb, err := runs.PlaybookNamed(c.State, o.Playbook.Name)
@@ -237,14 +237,14 @@ func (c *Service) fromPlaybook(o *incident.Option) error {
 	given := func() error {
 		for i := range o.Apply {
 			if names := playbook.Unfilled(&o.Apply[i]); len(names) > 0 {
-				return api.BadField("playbook.vars."+names[0], "missing: playbook "+pb.Name+" has no default for it")
+				return api.BadField("playbook.vars."+names[0], "Set this variable, because playbook "+pb.Name+" has no default for it.")
 			}
 		}
 		return nil
 	}
 	if o.Playbook.Step == "" {
 		if filled.StopGap == nil {
-			return api.BadField("playbook.step", "missing: playbook "+pb.Name+" has no temporary containment (stop_gap)")
+			return api.BadField("playbook.step", "Name the step to use, because playbook "+pb.Name+" has no temporary containment.")
 		}
 		for _, r := range runs.PreparedCorrections(filled, true) {
 			o.Apply = append(o.Apply, r.Correction)
@@ -265,7 +265,7 @@ func (c *Service) fromPlaybook(o *incident.Option) error {
 			return given()
 		}
 	}
-	return api.BadField("playbook.step", "playbook "+pb.Name+" has no step "+strconv.Quote(api.Short(o.Playbook.Step))+" that applies a correction", names...).WithNear(o.Playbook.Step)
+	return api.BadField("playbook.step", "Playbook "+pb.Name+" has no step "+strconv.Quote(api.Short(o.Playbook.Step))+" that applies a correction.", names...).WithNear(o.Playbook.Step)
 }
 
 // defaultOf returns the number of the option that applies if there is no decision in time.
@@ -278,7 +278,7 @@ func defaultOf(d *incident.DecisionOpened, title string) (int, error) {
 			return i + 1, nil
 		}
 	}
-	return 0, api.BadField("default", strconv.Quote(api.Short(title))+" is not the title of an option", titles...).WithNear(title)
+	return 0, api.BadField("default", strconv.Quote(api.Short(title))+" cannot be the default, because no option has that title.", titles...).WithNear(title)
 }
 
 // underField adds to a problem's field where in the body it is.

@@ -38,7 +38,7 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 		add := func(step string, rs []runs.Prepared) {
 			o := playbookOption(b.Name, step, given, rs)
 			if why := c.whyLeftOut(o.Apply); why != "" {
-				lacks = append(lacks, fmt.Sprintf("%q is left out: %s", o.Title, why))
+				lacks = append(lacks, fmt.Sprintf("Option %q was omitted: %s.", o.Title, strings.TrimSuffix(why, ".")))
 			} else if len(o.Apply) > 0 {
 				options = append(options, o)
 			}
@@ -52,7 +52,7 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 	}
 	for _, name := range slices.Sorted(maps.Keys(vars)) {
 		if !slices.Contains(known, name) {
-			return nil, nil, api.BadField("vars."+api.Short(name), "is not a variable of a playbook against this threat", known...)
+			return nil, nil, api.BadField("vars."+api.Short(name), "No playbook for this threat has a variable with this name.", known...)
 		}
 	}
 	slices.SortStableFunc(options, func(a, b incident.Option) int { return narrownessOf(a.Apply) - narrownessOf(b.Apply) })
@@ -62,10 +62,10 @@ func (c *Service) planOptions(books []*playbook.Playbook, vars map[string]string
 // playbookOption returns the option that applies the corrections of a playbook's step, or of its
 // temporary containment if step is "".
 func playbookOption(book, step string, vars map[string]string, rs []runs.Prepared) incident.Option {
-	o := incident.Option{Title: cmp.Or(step, "temporary containment") + ", playbook " + book, Why: "from the plan: the temporary containment of playbook " + book,
+	o := incident.Option{Title: cmp.Or(step, "temporary containment") + ", playbook " + book, Why: "Your plan prepares this as the temporary containment of playbook " + book,
 		Playbook: &incident.FromPlaybook{Name: book, Step: step, Vars: vars}}
 	if step != "" {
-		o.Why = "from the plan: step " + strconv.Quote(step) + " of playbook " + book
+		o.Why = "Your plan prepares this as step " + strconv.Quote(step) + " of playbook " + book
 	}
 	for i := range rs {
 		o.Apply = append(o.Apply, rs[i].Correction)
@@ -77,14 +77,14 @@ func playbookOption(book, step string, vars map[string]string, rs []runs.Prepare
 func (c *Service) whyLeftOut(cors []correction.Correction) string {
 	for i := range cors {
 		if names := playbook.Unfilled(&cors[i]); len(names) > 0 {
-			return "give " + words.Either(names) + ", which has no default"
+			return "set the playbook variable " + words.Either(names) + ", which has no default"
 		}
 		if _, err := c.correct.Check(cors[i]); err != nil {
 			return api.AsProblem(err).Error()
 		}
 	}
 	if len(cors) > incident.MaxInOption {
-		return fmt.Sprintf("it applies %d corrections", len(cors))
+		return fmt.Sprintf("it applies %d corrections, which is too many for one option", len(cors))
 	}
 	return ""
 }
@@ -107,7 +107,7 @@ func ranked(planned, ladder []incident.Option, room, corrections int) (out []inc
 		used += len(planned[i].Apply)
 	}
 	drop := func(list []incident.Option, i int) []incident.Option {
-		lacks = append(lacks, strconv.Quote(list[i].Title)+" is left out: the decision already has the largest number of options")
+		lacks = append(lacks, "Option "+strconv.Quote(list[i].Title)+" was omitted because the decision has reached its limit on options.")
 		return slices.Delete(list, i, i+1)
 	}
 	for len(ladder) > 0 && (len(planned)+len(ladder) > room || used+len(ladder) > corrections) {

@@ -51,7 +51,7 @@ func readChoiceID(id string) (run string, step int, ok bool) {
 func runChoice(s *state.State, op *state.Operator, id string) (r *playbook.Run, n int, options []string, err error) {
 	run, n, ok := readChoiceID(id)
 	if !ok {
-		return nil, 0, nil, api.NewProblem("not_found", "there is no decision "+strconv.Quote(api.Short(id)))
+		return nil, 0, nil, api.NewProblem("not_found", "Decision "+strconv.Quote(api.Short(id))+" was not found.")
 	}
 	if r, err = runs.RunFor(s, op, run); err != nil {
 		return nil, 0, nil, err
@@ -62,7 +62,7 @@ func runChoice(s *state.State, op *state.Operator, id string) (r *playbook.Run, 
 	case n >= 1 && n <= len(r.Steps) && r.Playbook.Steps[n-1].Decision != nil:
 		return r, n, r.Playbook.Steps[n-1].Decision.Options, nil
 	}
-	p := api.NewProblem("not_found", run+" has no such decision")
+	p := api.NewProblem("not_found", "Playbook run "+run+" has no decision with that ID.")
 	for i := range r.Steps {
 		if r.Playbook.Steps[i].Decision != nil {
 			p.Allowed = append(p.Allowed, runChoiceID(run, i+1))
@@ -86,8 +86,8 @@ func (c *Service) viewRunChoice(r *playbook.Run, n int, options []string) (api.D
 	}
 	if n == 0 {
 		g := r.Gap
-		v.Question, v.OpenedAt, v.Deadline = "What follows the temporary containment of "+r.Playbook.Name+"?", g.Since, g.DecideBy
-		v.Default, v.Manual = 0, "it stays in force, overdue, until an operator decides"
+		v.Question, v.OpenedAt, v.Deadline = "What should happen after the temporary containment of "+r.Playbook.Name+"?", g.Since, g.DecideBy
+		v.Default, v.Manual = 0, "the containment stays active until an operator decides"
 		if g.Then == playbook.Lapse {
 			v.Default, v.Manual = slices.Index(options, playbook.LetGo)+1, ""
 		}
@@ -97,12 +97,12 @@ func (c *Service) viewRunChoice(r *playbook.Run, n int, options []string) (api.D
 		case r.State == playbook.Over && r.EndedBy == core.System && g.Then == playbook.Lapse:
 			made(incident.DecisionFell, playbook.LetGo, core.System, r.Note, r.EndedAt)
 		case !r.Live():
-			return v, api.NewProblem("run_state", fmt.Sprintf("%s is %s by %s since %s, and was not decided: %s", r.ID, r.State, r.EndedBy, r.EndedAt.Format(time.RFC3339), r.Note))
+			return v, api.NewProblem("run_state", fmt.Sprintf("Playbook run %s can no longer be decided, because it was %s by %s at %s. Reason: %s", r.ID, r.State, r.EndedBy, r.EndedAt.Format(time.RFC3339), r.Note))
 		case g.Overdue():
-			v.Overdue = "it stays in force until an operator decides"
+			v.Overdue = "the containment stays active until an operator decides"
 		}
 		if g.Next != "" {
-			v.Notes = append(v.Notes, "the playbook's steps continue as "+g.Next)
+			v.Notes = append(v.Notes, "The full playbook continues as run "+g.Next+".")
 		}
 	} else {
 		st, step := &r.Steps[n-1], &r.Playbook.Steps[n-1]
@@ -125,7 +125,7 @@ func (c *Service) viewRunChoice(r *playbook.Run, n int, options []string) (api.D
 		}
 	}
 	if r.State == playbook.OnHold {
-		v.Notes = append(v.Notes, "the run is paused: andon playbooks runs resume "+r.ID)
+		v.Notes = append(v.Notes, "The playbook run is paused. To continue: andon playbooks runs resume "+r.ID)
 	}
 	return v, nil
 }
@@ -136,13 +136,13 @@ func unasked(r *playbook.Run, n int) *api.Problem {
 	id := runChoiceID(r.ID, n)
 	switch {
 	case st.State == playbook.Skipped:
-		return api.NewProblem("run_state", fmt.Sprintf("%s was left out by %s at %s: %s", id, st.By, st.SettledAt.Format(time.RFC3339), st.Note))
+		return api.NewProblem("run_state", fmt.Sprintf("Decision %s was skipped by %s at %s. Reason: %s", id, st.By, st.SettledAt.Format(time.RFC3339), st.Note))
 	case st.State == playbook.Passed:
-		return api.NewProblem("run_state", id+" is not needed after the earlier decisions")
+		return api.NewProblem("run_state", "Decision "+id+" is no longer needed because of earlier decisions in the playbook run.")
 	case !r.Live():
-		return api.NewProblem("run_state", fmt.Sprintf("%s can no longer be decided: %s is %s since %s", id, r.ID, r.State, r.EndedAt.Format(time.RFC3339)))
+		return api.NewProblem("run_state", fmt.Sprintf("Decision %s can no longer be made, because playbook run %s was %s at %s.", id, r.ID, r.State, r.EndedAt.Format(time.RFC3339)))
 	}
-	return api.NewProblem("run_state", fmt.Sprintf("%s cannot be decided yet: %s comes first", id, words.Either(r.Before(st.Name))))
+	return api.NewProblem("run_state", fmt.Sprintf("Decision %s cannot be made yet. Complete the playbook step %s first.", id, words.Either(r.Before(st.Name))))
 }
 
 // showRunChoice answers with a run's choice as it is now.
@@ -167,10 +167,10 @@ func (c *Service) decideRunChoice(cl *core.Call, id string, ask *api.DecisionCho
 		return err
 	}
 	if cl.R.URL.RawQuery != "" {
-		return core.BadQuery("", id+" belongs to a playbook run: decide it without query parameters")
+		return core.BadQuery("", "Decision "+id+" is part of a playbook run and takes no query parameters. Remove them.")
 	}
 	if ask.NotNarrower != "" || ask.NotBroader != "" || ask.Known != "" || ask.Missing != "" || len(ask.Criteria) > 0 || !ask.ReviewBy.IsZero() {
-		return api.BadField("rationale", id+" belongs to a playbook run: give only an option and a rationale")
+		return api.BadField("rationale", "Decision "+id+" is part of a playbook run, so give only an option and a reason.")
 	}
 	c.RLock()
 	r, n, options, err := runChoice(c.State, cl.Op, id)
@@ -179,7 +179,7 @@ func (c *Service) decideRunChoice(cl *core.Call, id string, ask *api.DecisionCho
 	case err != nil:
 		return err
 	case ask.Option < 1 || ask.Option > len(options):
-		return api.BadField("option", fmt.Sprintf("%d is not an option of %s; give 1 to %d", ask.Option, id, len(options)), options...)
+		return api.BadField("option", fmt.Sprintf("There is no option %d in decision %s. Choose a number from 1 to %d.", ask.Option, id, len(options)), options...)
 	}
 	if err := custody.ReasonField("rationale", ask.Rationale); err != nil {
 		return err
@@ -225,11 +225,11 @@ func (c *Service) decideStep(cl *core.Call, id string, b *api.RunDecision) error
 		case st == nil:
 			return nil, runs.Fail404(r, b.Step)
 		case step.Decision == nil:
-			return nil, api.NewProblem("run_state", fmt.Sprintf("step %q is a %s and has no decision", st.Name, st.Kind))
+			return nil, api.NewProblem("run_state", fmt.Sprintf("There is nothing to decide in playbook step %q, because its kind is %s.", st.Name, st.Kind))
 		case !slices.Contains(step.Decision.Options, b.Choice):
-			return nil, api.BadField("choice", strconv.Quote(api.Short(b.Choice))+" is not an option of step "+strconv.Quote(st.Name), step.Decision.Options...).WithNear(b.Choice)
+			return nil, api.BadField("choice", strconv.Quote(api.Short(b.Choice))+" is not an option of playbook step "+strconv.Quote(st.Name)+".", step.Decision.Options...).WithNear(b.Choice)
 		case st.State == playbook.Done:
-			return nil, api.NewProblem("run_state", fmt.Sprintf("step %q was %s", st.Name, st.Stands()))
+			return nil, api.NewProblem("run_state", fmt.Sprintf("Playbook step %q cannot be decided again. It was %s.", st.Name, st.Stands()))
 		}
 		e := playbook.Event{Run: id, Step: b.Step, Choice: b.Choice, Note: b.Reason}
 		if _, err := runs.Happens(r, playbook.StepDone, e, now, cl.Op.ID); err != nil {

@@ -31,29 +31,29 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.PostBody("/api/v1/decisions", "decision.open", c.postDecision).
-				Doc("openDecision", "Open a decision. Its options are pinned, checked and compared. Doing nothing is always one of them").
+				Doc("openDecision", "Create a decision and compare its options, which always include doing nothing").
 				Gives(201, api.DecisionRecord{}, "The decision"),
 			core.Get("/api/v1/decisions", "decision.read", c.getDecisions).
-				Doc("listDecisions", "List decisions, newest first, and the open choices of playbook runs").
-				Query("state", "only in this state", "open", "decided", "defaulted").Query("incident", "only of this incident").
-				Query("after", "the after of the previous page").Number("limit", "page size, default 50", 1, 500).Gives(200, api.DecisionList{}),
+				Doc("listDecisions", "List decisions, newest first, and the open decisions of playbook runs").
+				Query("state", "Only decisions in this state", "open", "decided", "defaulted").Query("incident", "Only decisions of this incident").
+				Query("after", "The after value from the previous page").Number("limit", "The page size (default 50)", 1, 500).Gives(200, api.DecisionList{}),
 			core.Get("/api/v1/decisions/{id}", "decision.read", c.getDecision).
-				Doc("getDecision", "Get a decision with its compared options and, once decided, the outcome").In("id", "of the decision").Gives(200, api.DecisionRecord{}),
+				Doc("getDecision", "Get a decision with its compared options and, once decided, the outcome").In("id", "The decision ID").Gives(200, api.DecisionRecord{}),
 			core.Post("/api/v1/decisions/{id}/compare", "decision.compare", c.postCompare).
-				Doc("compareOptions", "Compare the options again, with current reach, speed, terms and authority").In("id", "of the decision").
+				Doc("compareOptions", "Compare the options again, using current traffic, latency, terms and approval rules").In("id", "The decision ID").
 				Gives(200, api.DecisionRecord{}),
 			core.Post("/api/v1/decisions/{id}/decide", "decision.decide", c.postDecide).
-				Doc("decide", "Choose an option and carry it out in the same transaction. What tightens applies at once; what loosens may need approvals").
-				In("id", "of the decision").Flag("break_glass", "true: use break-glass, without the required approvals. It raises an alarm, is reviewed, and needs a step-up").
-				Query("evidence", "whether to seal the state before the change as evidence; default: take if it belongs to an incident or is a stop at L3 or above", "take", "skip").
-				Query("evidence_reason", "reason for evidence=skip, stored in the ledger").Takes(api.DecisionChoice{}).Gives(200, api.DecisionRecord{}).MayWait(),
+				Doc("decide", "Choose an option and apply it in one transaction. New restrictions apply immediately, but loosening may need approval").
+				In("id", "The decision ID").Flag("break_glass", "If true, bypass the required approvals. This needs step-up authentication, alerts your team and is reviewed afterward").
+				Query("evidence", "Whether to take an evidence snapshot before the change. The default is take for incidents and for stops at L3 or above", "take", "skip").
+				Query("evidence_reason", "The reason for evidence=skip, stored in the audit log").Takes(api.DecisionChoice{}).Gives(200, api.DecisionRecord{}).MayWait(),
 			core.PostBody("/api/v1/decisions/{id}/dissent", "decision.dissent", c.postDissent).
-				Doc("dissent", "Record a dissent, before or after the decision. It is kept permanently").In("id", "of the decision").
+				Doc("dissent", "Permanently record a dissent, before or after the decision").In("id", "The decision ID").
 				Gives(200, api.DecisionRecord{}),
 			core.PostBody("/api/v1/decisions/{id}/criteria", "decision.criterion", c.postCriterion).
-				Doc("tickCriterion", "Mark a criterion for lifting as met, with the evidence").In("id", "of the decision").Gives(200, api.DecisionRecord{}),
+				Doc("tickCriterion", "Mark a criterion for lifting as met, with the evidence").In("id", "The decision ID").Gives(200, api.DecisionRecord{}),
 			core.PostBody("/api/v1/runs/{id}/decide", "run.decide", c.postRunDecide).
-				Doc("decideRun", "Decide a step of a run, or what follows a temporary containment").Gives(200, api.Run{}),
+				Doc("decideRun", "Decide a step of a playbook run, or what happens after a temporary containment").Gives(200, api.Run{}),
 		},
 		Actions: map[string]core.Action{casework.DoesDecide: c.doDecide},
 		Clock:   casework.DecisionsOfClosed,

@@ -52,13 +52,13 @@ func (c *Service) viewDecision(d *incident.Decision) api.DecisionRecord {
 		return v
 	}
 	if n := notSaid(d, func(other, chosen int) bool { return other < chosen }); m.NotNarrower == "" && n != "" {
-		v.Notes = append(v.Notes, "no reason is given for not choosing a less restrictive option: "+n)
+		v.Notes = append(v.Notes, "No reason was recorded for rejecting a less restrictive option: "+n)
 	}
 	if n := notSaid(d, func(other, chosen int) bool { return other > chosen }); m.NotBroader == "" && n != "" {
-		v.Notes = append(v.Notes, "no reason is given for not choosing a more restrictive option: "+n)
+		v.Notes = append(v.Notes, "No reason was recorded for rejecting a more restrictive option: "+n)
 	}
 	if len(m.Applied) > 0 && len(d.Criteria) == 0 {
-		v.Notes = append(v.Notes, "there are no criteria for lifting what was applied")
+		v.Notes = append(v.Notes, "The decision has no criteria for when to lift its corrections.")
 	}
 	return v
 }
@@ -178,7 +178,7 @@ func says(c *correction.Correction, at time.Time) string {
 	full := what + ": " + c.Reaches()
 	text := saidBriefly(full)
 	if text != full && (c.Except != nil || c.Share > 0 && c.Share < 1) {
-		text += " (not for all of these calls)"
+		text += " (some of these requests are exempt)"
 	}
 	return text + casework.Inactive(c, at)
 }

@@ -61,7 +61,7 @@ func (c *Service) postComply(cl *core.Call, x api.Comply) error {
 	case x.Correction == "":
 		x.Correction, err = c.apply(ctx, cl.Op, id, x)
 	case x.Unknown != "" || x.AtDeadline:
-		err = api.BadField("correction", "exists already, so unknown and at_deadline cannot be given")
+		err = api.BadField("correction", "The unknown and at_deadline options apply only to a new correction. Omit them when you name an existing correction.")
 	default:
 		err = c.link(ctx, cl.Op, id, x.Correction)
 	}
@@ -89,7 +89,7 @@ func (c *Service) applying(s *state.State, id string) (api.LegalOrder, error) {
 	}
 	v := view(s, o, c.EarliestNow())
 	if v.State == closed || v.State == ended {
-		return v, api.NewProblem("out_of_order", id+" no longer applies: it is "+v.State+". If it applies again, record it as a new order")
+		return v, api.NewProblem("out_of_order", "Legal order "+id+" no longer applies (its state is "+v.State+"). If it applies again, record it as a new legal order.")
 	}
 	return v, nil
 }
@@ -138,11 +138,11 @@ func (c *Service) link(ctx context.Context, op *state.Operator, id, correctionID
 		case err != nil:
 			return nil, err
 		case r.Mode == correction.Shadow:
-			return nil, api.BadField("correction", r.ID+" is in shadow mode, and restricts no caller")
+			return nil, api.BadField("correction", "Correction "+r.ID+" cannot enforce a legal order, because it is in shadow mode and restricts nobody. Omit the correction to apply a new one.")
 		case len(r.Returned) > 0:
-			return nil, api.BadField("correction", r.ID+" is suspended for some callers by a restoration; name no correction to apply a new one")
+			return nil, api.BadField("correction", "Correction "+r.ID+" cannot enforce a legal order, because it is being lifted in stages. Omit the correction to apply a new one.")
 		case r.LegalOrder == "":
-			return nil, api.BadField("correction", r.ID+" names no legal order to callers; apply one with --legal-order "+field.Quote(s.LegalOrders.Get(id).Cite))
+			return nil, api.BadField("correction", "Correction "+r.ID+" does not cite a legal order to refused callers. Apply a new correction with --legal-order "+field.Quote(s.LegalOrders.Get(id).Cite)+".")
 		}
 		return []core.Draft{{Kind: legalorder.TypeComplied, Body: legalorder.Complied{ID: id, Correction: r.ID}}}, nil
 	})

@@ -33,23 +33,23 @@ func New(c *core.Core, correct *correct.Service, fleet *fleet.Service, preview *
 
 // Module returns the package's routes and its job.
 func (c *Service) Module() core.Module {
-	const id = "of the order, such as lo-1"
+	const id = "The legal order ID, such as lo-1"
 	return core.Module{
 		Routes: []core.Route{
 			core.PostBody("/api/v1/legal-orders", "legal_order.record", c.postOrder).
-				Doc("recordLegalOrder", "Record an order of a court or an authority", "It restricts nothing yet. The answer says what of it can be enforced.").Gives(201, api.LegalOrder{}),
+				Doc("recordLegalOrder", "Record a legal order from a court or an authority", "Recording restricts nothing yet. The response says how much of the legal order Andon can enforce.").Gives(201, api.LegalOrder{}),
 			core.Get("/api/v1/legal-orders", "legal_order.read", c.getOrders).
 				Doc("listLegalOrders", "List legal orders without their texts, newest first").Gives(200, api.LegalOrderList{}),
 			core.Get("/api/v1/legal-orders/{id}", "legal_order.read", c.getOrder).
-				Doc("getLegalOrder", "Get a legal order with its text, and what of it can be enforced").In("id", id).Gives(200, api.LegalOrder{}),
+				Doc("getLegalOrder", "Get a legal order, its text and how much of it Andon can enforce").In("id", id).Gives(200, api.LegalOrder{}),
 			core.PostBody("/api/v1/legal-orders/{id}/comply", "legal_order.comply", c.postComply).
-				Doc("complyWithLegalOrder", "Apply the correction that carries out a legal order, or name one that does", "While that correction stands, the same request applies no second one.").
+				Doc("complyWithLegalOrder", "Apply the correction that a legal order requires, or link an existing correction", "Repeating the request does not apply a second correction unless the first has ended.").
 				In("id", id).Gives(200, api.Complied{}),
 			core.Post("/api/v1/legal-orders/{id}/proof", "legal_order.prove", c.postProof).
-				Doc("proveCompliance", "Make a proof of compliance that can be verified offline", "It writes the effect on each gateway and the verdicts of the probes into the ledger.").
+				Doc("proveCompliance", "Create a proof of compliance that can be verified offline", "Andon records the state of each gateway and the probe results in the audit log.").
 				In("id", id).Gives(201, api.ComplianceProof{}),
 			core.PostBody("/api/v1/legal-orders/{id}/close", "legal_order.close", c.postClose).
-				Doc("closeLegalOrder", "Record that a legal order no longer applies", "Its corrections stay in force until they are lifted.").In("id", id).Gives(200, api.LegalOrder{}),
+				Doc("closeLegalOrder", "Record that a legal order no longer applies", "The legal order's corrections stay active until you lift them.").In("id", id).Gives(200, api.LegalOrder{}),
 		},
 		Jobs: []core.Job{{Name: "deadlines of legal orders", Run: c.watchDeadlines}},
 	}
@@ -65,7 +65,7 @@ func (c *Service) watchDeadlines(ctx context.Context) {
 		for _, v := range c.list() {
 			due := v.State == open && v.Deadline.Sub(c.Cfg.Now()) < warnBefore
 			if due && !raised[v.ID] {
-				c.Alarm("a legal order is due, and no correction carries it out", "order", v.ID, "deadline", v.Deadline.Format(time.RFC3339), "detail", legalorder.Title(&v.LegalOrderTerms))
+				c.Alarm("a legal order is due, but no correction enforces it", "order", v.ID, "deadline", v.Deadline.Format(time.RFC3339), "detail", legalorder.Title(&v.LegalOrderTerms))
 			}
 			raised[v.ID] = due
 		}

@@ -29,7 +29,7 @@ func find(s *state.State, id string) (*legalorder.Order, error) {
 	if o := s.LegalOrders.Get(id); o != nil {
 		return o, nil
 	}
-	return nil, api.NewProblem("not_found", "there is no legal order "+field.Quote(id))
+	return nil, api.NewProblem("not_found", "Legal order "+field.Quote(id)+" was not found.")
 }
 
 func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
@@ -143,7 +143,7 @@ func (c *Service) assess(ctx context.Context, o *legalorder.Recorded, standing [
 	cor.ExpiresAt = time.Time{} // it may have passed
 	p, err := c.correct.Prepare(ctx, nil, cor, correct.PrepareOptions{Validated: true, Impact: true, Warnings: true})
 	if err != nil {
-		return api.Feasibility{Enforceable: legalorder.Unknown, Conditions: []api.Condition{}, Gaps: []string{"its correction cannot be previewed: " + api.AsProblem(err).Detail}}
+		return api.Feasibility{Enforceable: legalorder.Unknown, Conditions: []api.Condition{}, Gaps: []string{"the correction for the legal order cannot be previewed: " + api.AsProblem(err).Detail}}
 	}
 	return legalorder.Assess(&o.LegalOrderTerms, p.Impact)
 }

@@ -52,7 +52,7 @@ func (c *Service) postRelease(cl *core.Call) error {
 		c.RLock()
 		defer c.RUnlock()
 		if _, erased := c.State.Witness.Erased[n.Commitment]; erased {
-			return nil, api.NewProblem("out_of_order", "the text of "+n.ID+" was erased, so it cannot be sent. Withdraw it, and write a new notice")
+			return nil, api.NewProblem("out_of_order", "Notice "+n.ID+" cannot be sent because its text was erased. Withdraw the notice and write a new one.")
 		}
 		act := state.ReleaseOf(n)
 		_, whyNot := c.State.Eligible(act)
@@ -61,7 +61,7 @@ func (c *Service) postRelease(cl *core.Call) error {
 		case state.NotEnrolled, state.ForeignToken:
 			return nil, cl.Op.OwnHand()
 		default:
-			return nil, api.NewProblem("forbidden", "you cannot release "+n.ID+": "+act.Explain(why))
+			return nil, api.NewProblem("forbidden", "You cannot approve notice "+n.ID+": "+strings.TrimSuffix(act.Explain(why), ".")+".")
 		}
 		return &notice.Release{Ref: n.Ref}, nil
 	})
@@ -78,7 +78,7 @@ func (c *Service) postResume(cl *core.Call, b api.NoticeResumption) error {
 		return err
 	}
 	if c.Cfg.Notices.Paused {
-		return api.NewProblem("out_of_order", "control.notices.paused is set; remove it from the configuration, and restart")
+		return api.NewProblem("out_of_order", "Notices are paused in the configuration. Remove control.notices.paused and restart the control plane.")
 	}
 	if err := c.publish(cl.R.Context(), cl.Op.ID, nil, &notice.Resumed{Reason: b.Reason, Resend: b.Resend}); err != nil {
 		return err
@@ -141,8 +141,8 @@ func (c *Service) postAnswer(cl *core.Call, b api.NoticeAnswer) error {
 		if j := slices.IndexFunc(own, func(x thread.Channel) bool { return x.Kind == channel.Phone }); j >= 0 {
 			on = &own[j]
 		} else if n.Kind == notice.Test && !s.Reached() { // the answer would verify an address that does not work
-			problem := api.NewProblem("out_of_order", "the test has not reached "+s.Contact+", so no answer can verify its channel")
-			problem.Hint = "correct the address in the plan, then: andon plan contacts test " + s.Contact
+			problem := api.NewProblem("out_of_order", "The test notice was not delivered to contact "+s.Contact+", so an acknowledgment cannot verify the contact's address.")
+			problem.Hint = "Correct the address in the plan, then send another test: andon plan contacts test " + s.Contact
 			return problem
 		}
 		if err := c.answer(cl.R.Context(), cl.Op.ID, n, s, p, on, b.Note); err != nil {
@@ -151,7 +151,7 @@ func (c *Service) postAnswer(cl *core.Call, b api.NoticeAnswer) error {
 		found = true
 	}
 	if !found {
-		return api.BadField("contact", field.Quote(b.Contact)+" is not a recipient of "+n.ID, names[:min(len(names), maxListed)]...).WithNear(b.Contact)
+		return api.BadField("contact", field.Quote(b.Contact)+" is not a recipient of notice "+n.ID+".", names[:min(len(names), maxListed)]...).WithNear(b.Contact)
 	}
 	return c.reply(cl, http.StatusOK, n.ID)
 }
@@ -174,7 +174,7 @@ func (c *Service) find(use, token string) (n *notice.Notice, to *delivery.Status
 func (c *Service) postBounce(cl *core.Call, b api.Bounce) error {
 	id, cause, err := channel.ReadBounce(b.Mail)
 	if err != nil {
-		return api.BadField("mail", err.Error())
+		return api.BadField("mail", "Andon cannot process the bounce: "+err.Error()+".")
 	}
 	if id == "" {
 		cl.W.WriteHeader(http.StatusNoContent)
@@ -184,7 +184,7 @@ func (c *Service) postBounce(cl *core.Call, b api.Bounce) error {
 	defer c.settling.Unlock()
 	n, to, p, err := c.find(delivery.MessageID, id)
 	if n == nil {
-		return cmp.Or[error](err, api.BadField("mail", "its Message-ID is not that of a notice of this installation"))
+		return cmp.Or[error](err, api.BadField("mail", "The Message-ID of the bounced email does not match any notice that this Andon installation sent."))
 	}
 	if state := to.Results[p.Channel].State; state == notice.Sent || state == notice.Queued {
 		if err := c.write(cl.R.Context(), cl.Op.ID, &notice.Bounced{Ref: n.Ref, Contact: to.Contact}); err != nil {
@@ -205,7 +205,7 @@ var ackPage = template.Must(template.New("ack").Parse(`<!doctype html>
 <title>{{.Subject}}</title>
 <style>body{font:1rem/1.5 system-ui,sans-serif;max-width:40rem;margin:2rem auto;padding:0 1rem}h1{font-size:1.4rem}p{white-space:pre-wrap;overflow-wrap:anywhere}button{font:inherit;padding:.7rem 1.4rem}</style>
 <main><h1>{{.Subject}}</h1><p>{{.Text}}</p>
-{{if .Answered}}<p role="status"><strong>Thank you. The sender knows that you have read this.</strong></p>
+{{if .Answered}}<p role="status"><strong>Thank you. We have recorded that you read this notice.</strong></p>
 {{else if not .Invalid}}<form method="post"><button>I have read this</button></form>{{end}}</main></html>
 `))
 
@@ -217,10 +217,10 @@ func (c *Service) postAck(cl *core.Call) error { return c.ack(cl, true) }
 func (c *Service) ack(cl *core.Call, answers bool) error {
 	n, to, p, err := c.find(delivery.AckLink, cl.R.PathValue("token"))
 	if n == nil && err == nil && strings.Contains(cl.R.Header.Get("Accept"), "text/html") {
-		showAck(cl.W, http.StatusNotFound, map[string]any{"Subject": "No such message", "Text": "This link is not valid. Copy all of it from the message.", "Invalid": true})
+		showAck(cl.W, http.StatusNotFound, map[string]any{"Subject": "Notice not found", "Text": "This link is not valid. Check that you copied the whole link from the message you received.", "Invalid": true})
 		return nil
 	} else if n == nil {
-		return cmp.Or[error](err, api.NewProblem("not_found", "this link is not valid; copy all of it from the message"))
+		return cmp.Or[error](err, api.NewProblem("not_found", "This link is not valid. Check that you copied the whole link from the message you received."))
 	}
 	answered := to.Results[p.Channel].State == notice.Answered
 	if answers && (!answered || n.Kind == notice.Test) { // the link proves more than an answer that an operator has recorded

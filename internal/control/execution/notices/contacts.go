@@ -80,10 +80,10 @@ func (c *Service) contact(name string) (*directory, *plan.Contact, error) {
 	if k := dir.contacts[name]; k != nil {
 		return dir, k, nil
 	}
-	p := api.NewProblem("not_found", "the plan in force has no contact "+field.Quote(name))
+	p := api.NewProblem("not_found", "The active plan has no contact named "+field.Quote(name)+".")
 	names := slices.Sorted(maps.Keys(dir.contacts))
 	if p.Allowed = names[:min(len(names), maxListed)]; dir.plan == nil {
-		p.Detail, p.Hint = "no plan is in force, so there is no contact", "to begin with an example: andon plan init plan"
+		p.Detail, p.Hint = "There are no contacts because no incident response plan has been applied.", "To start from an example plan: andon plan init plan"
 	}
 	return nil, nil, p.WithNear(name)
 }
@@ -117,17 +117,17 @@ func (c *Service) postTest(cl *core.Call, b api.ContactTest) error {
 		}
 	}
 	if len(names) == 0 {
-		return api.BadField("contacts", "no contact is due for a test; name those to test (andon plan contacts list)")
+		return api.BadField("contacts", "No contact is due for a test notice. Name the contacts that you want to test.")
 	}
 	for _, name := range names {
 		if dir.contacts[name] == nil {
 			_, _, err := c.contact(name)
-			return cmp.Or[error](err, api.NewProblem("plan_changed", "another plan was put in force meanwhile; nothing was sent"))
+			return cmp.Or[error](err, api.NewProblem("plan_changed", "The test notice was not sent because someone applied a new plan at the same time. Try again."))
 		}
 	}
 	d := draftTest(dir, names, b.Channel)
 	if len(d.to) == 0 {
-		return api.BadField("channel", "none of the contacts has a channel of the kind "+field.Quote(b.Channel))
+		return api.BadField("channel", "None of these contacts has a "+field.Quote(b.Channel)+" channel. Choose another kind of channel.")
 	}
 	d.Needs, d.Agreed = 1, true
 	if err := c.publish(cl.R.Context(), cl.Op.ID, []*draft{d}); err != nil {

@@ -84,7 +84,7 @@ func (c *Service) readAddresses(version int) (map[string][]string, error) {
 		err = json.Unmarshal([]byte(text), &kept)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read the addresses in version %d of the plan: %w", version, err)
+		return nil, fmt.Errorf("cannot read the contact addresses in version %d of the plan: %w", version, err)
 	}
 	return kept.Addresses, nil
 }

@@ -64,7 +64,7 @@ func (c *Service) run(ctx context.Context) {
 			err := c.round(ctx)
 			if err != nil && ctx.Err() == nil && time.Since(c.watch.failed) > retryPace {
 				c.watch.failed = looked
-				c.Log.Warn("a notice could not be written; this will be retried", "error", err)
+				c.Log.Warn("cannot write a notice to the audit log and will retry", "error", err)
 			}
 		}
 		select {
@@ -212,7 +212,7 @@ func (c *Service) tell(ctx context.Context, root string) (again bool, err error)
 		if err != nil {
 			return false, err
 		}
-		if i := slices.IndexFunc(outdated, d.same); i >= 0 {
+		if i := slices.IndexFunc(outdated, func(n *notice.Notice) bool { return d.same(n, m.Restrictions, t.Restrictions) }); i >= 0 {
 			outdated = slices.Delete(outdated, i, i+1)
 		} else {
 			drafts = append(drafts, d)
@@ -242,17 +242,18 @@ func (c *Service) draftDue(t *topic, m *thread.Message, releaseAt time.Time) (*d
 	return d, nil
 }
 
-// same reports whether a held notice is this draft.
-func (d *draft) same(n *notice.Notice) bool {
-	return n.Situation == d.Situation && n.Kind == d.Kind && n.Audience == d.Audience && n.Recipients == d.Recipients && n.Text == d.Text && n.ReleaseAt.IsZero() == d.ReleaseAt.IsZero()
+// same reports whether a held notice is this draft, even if an earlier release worded it differently.
+func (d *draft) same(n *notice.Notice, about ...[]*thread.Restriction) bool {
+	return n.Situation == d.Situation && n.Kind == d.Kind && n.Audience == d.Audience && n.Recipients == d.Recipients && n.ReleaseAt.IsZero() == d.ReleaseAt.IsZero() &&
+		thread.MatchesStored(n.Text, d.Text, slices.Concat(about...))
 }
 
 // whyOutdated returns why a held notice is no longer due.
 func (t *topic) whyOutdated(held *notice.Notice) string {
 	if n := t.notices[len(t.notices)-1]; n.Released() && n.Situation == "" && n.Audience == held.Audience {
-		return n.ID + " was sent instead"
+		return "notice " + n.ID + " was sent instead"
 	}
-	return "the restrictions or the recipients have changed; see andon notices list --incident " + t.Thread
+	return "the restrictions or recipients changed after the notice was drafted. To find any newer draft: andon notices list --incident " + t.Thread
 }
 
 // declined reports whether an operator has withdrawn this message, and its audience has heard nothing since.
@@ -295,7 +296,7 @@ func (c *Service) releaseTimed(ctx context.Context) error {
 		switch {
 		case n.ReleaseAt.IsZero() || n.WrittenAt.Before(c.State.Restored.Reserved) || !c.upToDate(c.State, n):
 		case len(n.Corrections) > 0 && !slices.ContainsFunc(n.Corrections, func(id string) bool { return !c.State.Corrections[id].EndRecorded() }):
-			events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: "its restrictions have ended"})
+			events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: "the restrictions ended before the notice was sent"})
 		case !c.EarliestNow().Before(n.ReleaseAt):
 			due = append(due, n)
 		}

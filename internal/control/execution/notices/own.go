@@ -79,8 +79,8 @@ func (t *topic) resolve(names []string) (to addressees, err error) {
 		}
 	}
 	if len(to.parties) == 0 && !to.public {
-		p := api.NewProblem("invalid_field", "no contact would get the notice: name contacts of the plan, or an audience that has some")
-		p.Field, p.Hint = "to", "andon plan contacts list; customers are the contacts with orgs whose calls a restriction affects"
+		p := api.NewProblem("invalid_field", "The notice has no recipients. Name contacts from the plan, or an audience that has contacts.")
+		p.Field, p.Hint = "to", "The customers audience includes only contacts whose organization is affected. To see all contacts: andon plan contacts list"
 		return to, p
 	}
 	return to, nil
@@ -102,9 +102,9 @@ func (t *topic) contactsNamed(name string) (contacts []string, known bool) {
 
 func (t *topic) unknownName(name string) error {
 	names := slices.Concat(slices.Sorted(maps.Keys(t.dir.contacts)), notice.Addressable)
-	p := api.NewProblem("invalid_field", field.Quote(name)+" is not a contact, a dependant or a partner of the plan in force, nor an audience")
+	p := api.NewProblem("invalid_field", field.Quote(name)+" is not an audience, and the active plan has no contact, dependent system or partner with that name.")
 	if near := plan.Near(name, names); near != "" {
-		p.Detail += "; did you mean " + field.Quote(near) + "?"
+		p.Detail += "Did you mean " + field.Quote(near) + "?"
 	}
 	p.Field, p.Allowed, p.Hint = "to", names[max(0, len(names)-maxListed):], "andon plan contacts list"
 	return p
@@ -196,23 +196,23 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 func checkNew(b *api.NewNotice) error {
 	switch in := time.Duration(b.NextUpdateIn); {
 	case len(b.To) > 2*plan.MaxEntries:
-		return api.BadField("to", fmt.Sprintf("has %d names; at most %d", len(b.To), 2*plan.MaxEntries))
+		return api.BadField("to", fmt.Sprintf("The notice names %d recipients, but the limit is %d. Use an audience such as customers instead.", len(b.To), 2*plan.MaxEntries))
 	case len(b.To) == 0 && b.Incident == "":
-		return api.BadField("to", "missing: name contacts of the plan or an audience", notice.Addressable...)
+		return api.BadField("to", "The notice needs recipients. Name contacts from the plan, or an audience.", notice.Addressable...)
 	case strings.TrimSpace(b.Text) == "" && (b.Incident == "" || b.Text != ""):
-		return api.BadField("text", "missing: give a text, or an incident to fill the template with")
+		return api.BadField("text", "The notice needs text. Write your own, or name an incident so that Andon can fill in a template.")
 	case b.Kind != "" && !slices.Contains(notice.Kinds, b.Kind):
-		return api.BadField("kind", field.Quote(b.Kind)+" is not a kind of message", notice.Kinds...).WithNear(b.Kind)
+		return api.BadField("kind", field.Quote(b.Kind)+" is not a kind of notice. Use first, update or last.", notice.Kinds...).WithNear(b.Kind)
 	case in != 0 && (in < time.Minute || in > 30*24*time.Hour):
-		return api.BadField("next_update_in", "is 1m to 30d")
+		return api.BadField("next_update_in", "The time until the next update must be between 1m and 30d.")
 	case in != 0 && b.Kind == notice.Last:
-		return api.BadField("next_update_in", "no update follows a last message")
+		return api.BadField("next_update_in", "The last notice about an incident cannot promise another update. Remove the time, or send an update instead.")
 	case len(b.Redact) > 0 && b.Text != "":
-		return api.BadField("redact", "is for templates; leave out of your own text what must not be said")
+		return api.BadField("redact", "You can redact fields only from a template. To omit something from your own text, edit the text.")
 	}
 	for _, name := range b.Redact {
 		if !slices.Contains(notice.FieldNames, name) {
-			return api.BadField("redact", field.Quote(name)+" is not a field of a template", notice.FieldNames...).WithNear(name)
+			return api.BadField("redact", field.Quote(name)+" is not a field of notice templates, so it cannot be redacted.", notice.FieldNames...).WithNear(name)
 		}
 	}
 	return nil
@@ -292,8 +292,8 @@ func (t *topic) stillInForce(d *draft) (ids []string) {
 // page that does not exist.
 func (c *Service) checkTrue(t *topic, b *api.NewNotice, d *draft) error {
 	if ids := t.stillInForce(d); len(ids) > 0 && b.Text == "" {
-		p := api.NewProblem("invalid_field", "the last message would say that the restrictions have ended; still in force: "+strings.Join(ids, ", "))
-		p.Field, p.Hint = "kind", "wait, since Andon writes the last message when they end; or give a text of your own"
+		p := api.NewProblem("invalid_field", "The notice would say that the restrictions have ended, but these corrections are still active: "+strings.Join(ids, ", ")+".")
+		p.Field, p.Hint = "kind", "Wait for Andon to write the last notice when the corrections end, or write your own text."
 		return p
 	}
 	name := "text"
@@ -304,7 +304,7 @@ func (c *Service) checkTrue(t *topic, b *api.NewNotice, d *draft) error {
 	}
 	for i := range d.to {
 		if c.page(&d.Written, &d.to[i].Party) == "" {
-			return api.BadField(name, "has "+notice.PageMark+", but there is no page for "+d.to[i].Contact+": a page needs an incident and, except for staff, control.status_page.url")
+			return api.BadField(name, "The notice contains the link placeholder "+notice.PageMark+", but there is no page for "+d.to[i].Contact+". Name an incident and, for recipients other than staff, set control.status_page.url.")
 		}
 	}
 	return nil
@@ -314,7 +314,7 @@ func (c *Service) postNotice(cl *core.Call, b api.NewNotice) error {
 	id := ""
 	err := c.compose(cl, &b, false, func(_ *topic, d *draft, digest string) error {
 		if b.Digest != "" && b.Digest != digest {
-			return api.NewProblem("changed_since", "the text or the recipients have changed since the preview; nothing was sent")
+			return api.NewProblem("changed_since", "The notice was not sent because its text or recipients changed after the preview. Preview the notice again.")
 		}
 		d.Agreed, d.typed = !b.Hold, b.Text != "" || b.Subject != ""
 		err := c.publish(cl.R.Context(), cl.Op.ID, []*draft{d})
@@ -334,7 +334,7 @@ func (c *Service) postPreview(cl *core.Call, b api.NewNotice) error {
 			Questions: questions(&d.Written), Digest: digest}
 		v.Subject, v.Text = c.shown(&d.Written, d.to)
 		if ids := t.stillInForce(d); len(ids) > 0 {
-			v.Questions = append(v.Questions, "Still in force: "+strings.Join(ids, ", ")+". Are you sure that the recipients need no message when that ends?")
+			v.Questions = append(v.Questions, "These corrections are still active: "+strings.Join(ids, ", ")+". Are you sure that the recipients need no notice when they end?")
 		}
 		for _, r := range d.to {
 			if v.ByAudience[r.Audience]++; len(v.Contacts) < maxListed {
@@ -343,7 +343,7 @@ func (c *Service) postPreview(cl *core.Call, b api.NewNotice) error {
 			for _, ch := range r.Channels {
 				x := api.NoticeDelivery{Contact: r.Contact, Audience: r.Audience, Channel: ch.Kind, State: notice.Failed, Cause: c.trouble(r.Contact, &ch)}
 				if d.Exercise && !ch.Exercise {
-					x.State, x.Cause = notice.Held, "it is an exercise, and the channel is not marked for it"
+					x.State, x.Cause = notice.Held, "the notice is part of an exercise, and this channel does not have exercise: true in the plan"
 				}
 				if x.Cause != "" && len(v.Trouble) < maxListed {
 					x.Phone = t.dir.phone(r.Contact)

@@ -95,7 +95,7 @@ func (c *Service) runRecords(ctx context.Context) {
 		}
 		c.records.mu.Unlock()
 		for _, x := range due {
-			c.complain("gateways cannot be asked whom a correction affects", c.ask(ctx, x))
+			c.complain("cannot ask the gateways which customers a correction affects", c.ask(ctx, x))
 		}
 	})
 }

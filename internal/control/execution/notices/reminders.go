@@ -43,7 +43,7 @@ func (c *Service) passReminderOn(ctx context.Context, e ledger.Entry) (addressed
 		a := state.Alert{Key: fmt.Sprintf("%d %s %s", e.Seq, name, about[name]), Text: lines[name][0], Page: &triage.Page{Person: name}}
 		if n := len(lines[name]); n > 1 {
 			a.Key = fmt.Sprintf("%d %s", e.Seq, name)
-			a.Text = words.Plural(int64(n), "reminder") + "\n\n" + strings.Join(lines[name][:min(n, maxReminded)], "\n\n") + "\n\nAll that waits for you: andon status"
+			a.Text = words.Plural(int64(n), "reminder") + "\n\n" + strings.Join(lines[name][:min(n, maxReminded)], "\n\n") + "\n\nTo see everything that needs your attention: andon status"
 		}
 		if err := c.passOn(ctx, &a, e.Seq); err != nil {
 			return true, err
@@ -56,18 +56,18 @@ func (c *Service) passReminderOn(ctx context.Context, e ledger.Entry) (addressed
 func reminderText(s *state.State, b *entry.RemindedBody, a *entry.Addressed, now time.Time) string {
 	of := strings.Fields(a.Item)
 	kind, id := of[0], of[len(of)-1]
-	text := "Overdue: " + entry.ItemWords(a.Item) + ".\nSee: andon postmortems show " + of[min(1, len(of)-1)]
+	text := "Overdue: " + entry.ItemWords(a.Item) + ".\nTo see the postmortem: andon postmortems show " + of[min(1, len(of)-1)]
 	if r := s.Corrections[id]; r != nil {
 		what := id + " (" + preview.SaysAlone(s, r, now) + ")"
 		switch kind {
 		case "correction":
-			text = "Is " + what + " still needed? Its review is overdue.\nKeep it: " + words.Command("corrections", "extend", id, "--review-in", "24h", "--reason", "TEXT") +
-				"\nEnd it: " + words.Command("lift", id, "--reason", "TEXT")
+			text = "Is correction " + what + " still needed? Its reminder date has passed.\nTo keep it: " + words.Command("corrections", "extend", id, "--remind-in", "24h", "--reason", "TEXT") +
+				"\nTo lift it: " + words.Command("lift", id, "--reason", "TEXT")
 		case "ending":
 			at := b.Ending[max(0, slices.IndexFunc(b.Ending, func(x entry.Ending) bool { return x.ID == id }))].At
-			text = what + " ends at " + at.UTC().Format("15:04 UTC") + ".\nKeep it: " + words.Command("corrections", "extend", id, "--for", "2h", "--reason", "TEXT")
+			text = "Correction " + what + " expires at " + at.UTC().Format("15:04 UTC") + ".\nTo keep it: " + words.Command("corrections", "extend", id, "--for", "2h", "--reason", "TEXT")
 		case "ended":
-			text = what + " has ended: its time was over."
+			text = "Correction " + what + " has expired."
 		}
 	}
 	if a.Escalated {

@@ -22,7 +22,7 @@ func (c *Service) paused() string {
 	case c.Cfg.Notices.Paused:
 		return "control.notices.paused is set"
 	case c.State.Notices.Paused:
-		return "this installation was restored from a backup or copied, and the original may have told the contacts already"
+		return "this installation was restored from a backup or copied, and the original may have notified the contacts already"
 	}
 	return ""
 }
@@ -49,15 +49,15 @@ func (c *Service) queue(ctx context.Context) {
 		c.Priority.Yield(ctx)
 		var err error
 		if n.Order < stale {
-			err = c.outbox.Abandon(n, "it was queued in a backup, and may have been sent before the restore")
+			err = c.outbox.Abandon(n, "the notice was still queued when the restored backup was made, so it may already have been sent")
 		} else {
 			err = c.outbox.Add(n)
 		}
 		if errors.Is(err, fs.ErrNotExist) {
-			c.Alarm("the recipients of a notice are lost, so it is not sent", "notice", n.ID, "error", err)
+			c.Alarm("a notice cannot be sent because the file that lists its recipients is missing", "notice", n.ID, "error", err)
 			err = c.write(ctx, core.System, &notice.Settled{Totals: map[string]notice.Totals{n.ID: {Failed: n.Count}}})
 		}
-		if c.complain("a notice cannot be queued; this will be retried", err); err == nil {
+		if c.complain("cannot queue a notice for delivery and will retry", err); err == nil {
 			c.queued[n.ID] = n.Order < stale
 		}
 	}
@@ -70,9 +70,9 @@ func (c *Service) runResults(ctx context.Context) {
 		return
 	}
 	core.Every(ctx, time.Second, func(ctx context.Context) {
-		c.complain("the totals of notices cannot be written to the ledger; this will be retried", c.settle(ctx))
+		c.complain("cannot write the delivery totals of notices to the audit log and will retry", c.settle(ctx))
 	})
-	c.complain("the results of notices cannot be stored; after the next start some are sent again", c.outbox.Close())
+	c.complain("cannot save delivery results, so some notices will be sent again after a restart", c.outbox.Close())
 	c.sender.HTTP.CloseIdleConnections()
 }
 
@@ -121,7 +121,7 @@ func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 	if !a.Urgent {
 		c.Priority.Yield(ctx)
 	}
-	err = errors.New("the attempt failed; the log says why")
+	err = errors.New("the notice was not sent because of an internal error (see the control plane's log)")
 	c.Guard.Do("sending a notice", func() {
 		n := a.Notice
 		to, unusable := c.target(a.To.Contact, &a.To.Channels[a.Channel])
@@ -149,7 +149,7 @@ func (c *Service) send(ctx context.Context, a *delivery.Attempt) (err error) {
 // open does no harm.
 func (c *Service) resolveTest(n *notice.Notice, to *thread.Recipient, on *thread.Channel) {
 	if target, unusable := c.target(to.Contact, on); unusable == nil {
-		c.complain("the alert of a test cannot be resolved", c.sender.Send(c.Lifetime, target, &channel.Message{Kind: notice.Last, Thread: c.outbox.Thread(n, &to.Party), Urgent: true}))
+		c.complain("cannot resolve the PagerDuty alert that a test notice opened", c.sender.Send(c.Lifetime, target, &channel.Message{Kind: notice.Last, Thread: c.outbox.Thread(n, &to.Party), Urgent: true}))
 	}
 }
 

@@ -69,10 +69,10 @@ func (c *Service) Open() (err error) {
 	}
 	c.outbox, err = delivery.Open(delivery.Config{Dir: cfg.Dir, Now: c.Cfg.Now, Addresses: c.addresses, Send: c.send,
 		Unsaved: func(err error) {
-			c.complain("the results of notices cannot be stored; after a restart some are sent again", err)
+			c.complain("cannot save delivery results, so some notices will be sent again after a restart", err)
 		}})
 	if err != nil { // stops must be possible without notices
-		c.Alarm("no notice can be sent", "error", err)
+		c.Alarm("no notices can be sent because the notice outbox cannot be opened", "error", err)
 		return nil
 	}
 	c.readMarks()
@@ -89,54 +89,54 @@ func (c *Service) complain(text string, err error) {
 // configured returns an error unless notices can be written.
 func (c *Service) configured() error {
 	if c.outbox == nil {
-		return api.NewProblem("not_found", "this control plane has no folder for notices, or cannot open it; its log says why")
+		return api.NewProblem("not_found", "Notices are unavailable because the control plane has no notices folder or cannot open it. Check the control plane's log.")
 	}
 	return nil
 }
 
 // Module returns the package's routes and jobs.
 func (c *Service) Module() core.Module {
-	const id, contact = "of the notice, such as n-1", "of the contact in the plan"
+	const id, contact = "The notice ID, such as n-1", "The contact's name in the plan"
 	page := openapi.Raw{Type: "text/html"}
 	return core.Module{
 		Routes: []core.Route{
 			core.PostBody("/api/v1/notices", "notice.send", c.postNotice).
-				Doc("sendNotice", "Send a notice to contacts of the plan",
-					"It is delivered at least once, and in order within its incident. A contact that gets a notice about an incident also gets a last one when its restrictions have ended. A notice to authorities is held until a second operator releases it. In an exercise, only channels marked for it get the notice.").
+				Doc("sendNotice", "Send a notice to contacts in the plan",
+					"Notices are delivered at least once, and in order within an incident. A contact that gets a notice about an incident also gets a last notice when the restrictions end. A notice to authorities remains a draft until a second operator approves it. In an exercise, only channels with exercise: true get the notice.").
 				Gives(201, api.Notice{}),
 			core.PostBody("/api/v1/notices/preview", "", c.postPreview).For("notice.preview").
-				Doc("previewNotice", "Get the final text and the recipients of a notice, without sending it").Gives(200, api.NoticePreview{}),
+				Doc("previewNotice", "Preview the text and recipients of a notice without sending it").Gives(200, api.NoticePreview{}),
 			core.Get("/api/v1/notices", "notice.read", c.getNotices).
-				Doc("listNotices", "List notices, newest first").Query("incident", "only those about this incident or correction").
-				Flag("waiting", "true: only those that wait for their release").Query("after", "continue after this id").Number("limit", "page size, default 50", 1, 500).
+				Doc("listNotices", "List notices, newest first").Query("incident", "Only notices about this incident or correction").
+				Flag("waiting", "If true, only drafts that need approval").Query("after", "Continue after this notice ID").Number("limit", "The page size (default 50)", 1, 500).
 				Gives(200, api.NoticeList{}),
 			core.Get("/api/v1/notices/unanswered", "notice.read", c.getUnanswered).
 				Doc("listUnanswered", "List the contacts that have not acknowledged their latest notice, with their phone numbers").
-				Query("incident", "only those about this incident or correction").Flag("call", "true: only those that were not reached").Gives(200, api.UnansweredList{}),
+				Query("incident", "Only notices about this incident or correction").Flag("call", "If true, only contacts that could not be reached").Gives(200, api.UnansweredList{}),
 			core.Get("/api/v1/notices/{id}", "notice.read", c.getNotice).
 				Doc("getNotice", "Get a notice with its deliveries").In("id", id).Gives(200, api.Notice{}),
 			core.Post("/api/v1/notices/{id}/release", "notice.release", c.postRelease).
-				Doc("releaseNotice", "Release a notice that is held").In("id", id).Gives(200, api.Notice{}),
+				Doc("releaseNotice", "Approve a draft notice for sending").In("id", id).Gives(200, api.Notice{}),
 			core.PostBody("/api/v1/notices/{id}/withdraw", "notice.withdraw", c.postWithdraw).
-				Doc("withdrawNotice", "Withdraw a notice that is held").In("id", id).Gives(200, api.Notice{}),
+				Doc("withdrawNotice", "Withdraw a draft notice").In("id", id).Gives(200, api.Notice{}),
 			core.PostBody("/api/v1/notices/{id}/answers", "notice.answer", c.postAnswer).
 				Doc("answerNotice", "Record that a contact has acknowledged a notice, for example by phone").In("id", id).Gives(200, api.Notice{}),
 			core.PostBody("/api/v1/notices/bounces", "notice.bounce", c.postBounce).
-				Doc("reportBounce", "Hand in a mail that was returned").Gives(200, api.Notice{}, "Its notice").Gives(204, nil, "It reports a delay or a success"),
+				Doc("reportBounce", "Report a bounced notice email").Gives(200, api.Notice{}, "The notice that bounced").Gives(204, nil, "The email reports a delay or a success, not a failure"),
 			core.PostBody("/api/v1/notices/resume", "notice.resume", c.postResume).
-				Doc("resumeNotices", "Send notices again after a restore from a backup").Gives(204, nil, "Notices are sent again"),
+				Doc("resumeNotices", "Resume sending notices after restoring a backup").Gives(204, nil, "Sending has resumed"),
 			core.Get("/api/v1/contacts", "contact.read", c.getContacts).
-				Doc("listContacts", "List the contacts of the plan, with the state of their channels").Gives(200, api.ContactList{}),
+				Doc("listContacts", "List the contacts in the plan and the state of their channels").Gives(200, api.ContactList{}),
 			core.Get("/api/v1/contacts/{name}", "contact.read", c.getContact).
-				Doc("getContact", "Get a contact of the plan").In("name", contact).Gives(200, api.Contact{}),
+				Doc("getContact", "Get a contact from the plan").In("name", contact).Gives(200, api.Contact{}),
 			core.Get("/api/v1/contacts/{name}/secret", "contact.secret", c.getSecret).
 				Doc("getContactSecret", "Get the secret that signs a contact's webhooks").In("name", contact).Gives(200, api.ContactSecret{}),
 			core.PostBody("/api/v1/contact-tests", "contact.test", c.postTest).
-				Doc("testContacts", "Send a test message; an answer verifies its channel").Gives(201, api.Notice{}),
+				Doc("testContacts", "Send a test notice that contacts acknowledge to verify their addresses").Gives(201, api.Notice{}),
 			core.OpenGet(ackPath+"{token}", c.getAck).
-				Doc("showNoticeToRecipient", "Show a notice to its recipient, without changing anything").In("token", "from the notice").Gives(200, page, "The text, and a button"),
+				Doc("showNoticeToRecipient", "Show a notice to its recipient, without changing anything").In("token", "The token from the link in the notice").Gives(200, page, "A page with the notice and a button to acknowledge it"),
 			core.OpenPost(ackPath+"{token}", "notice.acknowledge", c.postAck).
-				Doc("acknowledgeNotice", "Acknowledge a notice as its recipient").In("token", "from the notice").Gives(200, page, "It is acknowledged"),
+				Doc("acknowledgeNotice", "Acknowledge a notice as its recipient").In("token", "The token from the link in the notice").Gives(200, page, "The notice is acknowledged"),
 		},
 		Jobs: []core.Job{{Name: "notices", Run: c.run}, {Name: "results of notices", Run: c.runResults}, {Name: "audiences of notices", Run: c.runRecords}},
 	}

@@ -45,7 +45,7 @@ func (c *Service) readMarks() {
 		return
 	}
 	if !errors.Is(err, fs.ErrNotExist) {
-		c.complain("cannot read from where on notices are due; they begin now", err)
+		c.complain("cannot read which events were already checked for notices, so only new events will cause notices", err)
 	}
 	c.marks = marks{Since: size, SinceAt: c.RecordTime(c.State), Pages: size}
 	c.saveMarks()
@@ -53,7 +53,7 @@ func (c *Service) readMarks() {
 
 func (c *Service) saveMarks() {
 	err := durable.WriteJSON(c.marksFile(), &c.marks)
-	c.complain("cannot store up to where pages were passed on", err)
+	c.complain("cannot save which on-call pages were already sent", err)
 	c.marks.saved = c.marks.Pages
 }
 
@@ -86,7 +86,7 @@ func (c *Service) pages(ctx context.Context, paused bool) error {
 			}
 			for _, a := range c.pagesOf(e) {
 				if paged = true; a.Over {
-					err = c.end(ctx, pageThread+a.Key, "Over: "+a.Text, "")
+					err = c.end(ctx, pageThread+a.Key, "Resolved: "+a.Text, "")
 				} else if !paused {
 					err = c.passOn(ctx, &a, e.Seq)
 				}
@@ -201,7 +201,7 @@ func (c *Service) remind(ctx context.Context) (err error) {
 		err = errors.Join(err, c.remindOf(ctx, n, person))
 	}
 	for _, id := range kept {
-		err = errors.Join(err, c.end(ctx, promiseThread+id, "Over: the update that notice "+id+" promised is no longer due", id))
+		err = errors.Join(err, c.end(ctx, promiseThread+id, "Resolved: the update promised in notice "+id+" is no longer due", id))
 	}
 	return err
 }
@@ -212,7 +212,7 @@ func (c *Service) remindOf(ctx context.Context, n *notice.Notice, person string)
 		return err
 	}
 	t.Incident, t.Exercise = n.Incident, n.Exercise
-	d, err := c.toPerson(t, person, "Notice "+n.ID+" to "+n.Whom()+" promised an update by "+thread.Clock(n.NextUpdate)+". It is overdue.")
+	d, err := c.toPerson(t, person, "Notice "+n.ID+" to "+n.Whom()+" promised an update by "+thread.Clock(n.NextUpdate)+". The update is overdue.")
 	if err != nil {
 		return err
 	}

@@ -43,7 +43,7 @@ func (c *Service) steps(ctx context.Context) (err error) {
 		failed := c.writeStep(ctx, x.run, x.step, x.root)
 		if p, ok := errors.AsType[*api.Problem](failed); ok && p.Status < 500 {
 			c.refused[[2]string{x.run.ID, x.step.Name}] = true
-			c.Alarm("the notice of a playbook cannot be sent; an operator has to tell its recipients", "run", x.run.ID, "step", x.step.Name, "detail", p.Detail)
+			c.Alarm("a playbook's notice cannot be sent, so an operator must contact the recipients directly", "run", x.run.ID, "step", x.step.Name, "detail", p.Detail)
 			continue
 		}
 		err = errors.Join(err, failed)
@@ -75,7 +75,7 @@ func finishSteps(s *state.State, _ time.Time) (out []core.Draft, _ error) {
 	eachReady(s, func(r *playbook.Run, st *playbook.StepState, _ *playbook.Step, written []*notice.Notice) {
 		if delivered(written) {
 			ids := slicesx.Map(written, func(n *notice.Notice) string { return n.ID })
-			out = append(out, core.Draft{Kind: playbook.StepDone, Body: playbook.Event{Run: r.ID, Step: st.Name, Auto: true, Note: "sent as " + strings.Join(ids, ", ")}})
+			out = append(out, core.Draft{Kind: playbook.StepDone, Body: playbook.Event{Run: r.ID, Step: st.Name, Auto: true, Note: "sent as notice " + strings.Join(ids, ", ")}})
 		}
 	})
 	return out, nil

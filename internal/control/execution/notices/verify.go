@@ -64,8 +64,8 @@ func draftTest(dir *directory, names []string, kind string) *draft {
 		}
 	}
 	d.address()
-	d.Subject = "Test: please confirm that this reaches you"
-	d.Text = "Hello " + notice.YouMark + ",\n\nThis is a test by " + dir.plan.Org + ". Nothing has happened. " +
-		"If a model that concerns you is ever restricted, you will be told at this address."
+	d.Subject = "Test: please confirm that you received this message"
+	d.Text = "Hello " + notice.YouMark + ",\n\nThis is a test message from " + dir.plan.Org + ". There is no incident. " +
+		"If we ever restrict an AI model in a way that affects you, we will notify you at this address."
 	return d
 }

@@ -45,7 +45,7 @@ func (c *Service) seen(cl *core.Call, id string) (*notice.Notice, error) {
 	if n := c.State.Notices.Get(id); n != nil && c.outbox != nil && sees(c.State, cl.Op, n) {
 		return snapshot(n), nil
 	}
-	p := api.NewProblem("not_found", "there is no notice "+field.Quote(id))
+	p := api.NewProblem("not_found", "Notice "+field.Quote(id)+" was not found.")
 	p.Hint = "andon notices list"
 	return nil, p
 }
@@ -60,7 +60,7 @@ func (c *Service) shown(n *notice.Written, to []thread.Recipient) (subject, text
 	if len(to) > 0 {
 		you = to[0].Contact
 	}
-	const page = "(the address of their page)"
+	const page = "(link to the recipient's page)"
 	return notice.Fill(n.Subject, you, page), notice.Fill(n.Text, you, page)
 }
 
@@ -77,9 +77,9 @@ func (c *Service) trouble(contact string, ch *thread.Channel) string {
 	}
 	switch t := c.outbox.Trouble(ch); {
 	case t.Gone:
-		return "it answered 410, and gets nothing until a test succeeds: andon plan contacts test " + contact
+		return "the channel is disabled because it returned status 410. To enable it, send a successful test: andon plan contacts test " + contact
 	case t.Cause != "":
-		return "last time: " + t.Cause
+		return "the last delivery failed: " + t.Cause
 	}
 	return ""
 }
@@ -181,7 +181,7 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 			} else if x.Cause == "" && n.Waits() {
 				x.Cause = c.trouble(x.Contact, &all[i].Channels[r.Channel])
 			} else if x.State == notice.Queued && paused != "" {
-				x.Cause = "notices are paused: " + paused
+				x.Cause = "notices are paused because " + paused
 			}
 			v.Deliveries = append(v.Deliveries, x)
 		}

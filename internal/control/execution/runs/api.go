@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/lib/words"
 	"andon/playbook"
 )
 
@@ -21,7 +22,7 @@ func checkNewRun(n *api.NewRun) error {
 		return err
 	}
 	if len(n.Vars) > playbook.MaxVars {
-		return api.BadField("vars", fmt.Sprintf("has %d; at most %d", len(n.Vars), playbook.MaxVars))
+		return api.BadField("vars", fmt.Sprintf("The request sets %d playbook variables, but the limit is %d.", len(n.Vars), playbook.MaxVars))
 	}
 	return api.CheckLine("incident", n.Incident, 200)
 }
@@ -29,11 +30,11 @@ func checkNewRun(n *api.NewRun) error {
 // find returns the playbook that a request names or contains.
 func (c *Service) find(n *api.NewRun) (*playbook.Playbook, error) {
 	if (n.Playbook == "") == (n.Inline == nil) {
-		return nil, api.BadField("playbook", "give either the name of a playbook in the plan, or a whole playbook as inline")
+		return nil, api.BadField("playbook", "Give either the name of a playbook in the plan or a whole playbook in the inline field, but not both.")
 	}
 	if n.Inline != nil {
 		if data, err := n.Inline.Canonical(); err != nil || len(data) > playbook.MaxSize {
-			return nil, api.BadField("inline", fmt.Sprintf("is too large: at most %d bytes", playbook.MaxSize))
+			return nil, api.BadField("inline", fmt.Sprintf("The playbook is larger than the limit of %d bytes.", playbook.MaxSize))
 		}
 		return n.Inline, nil
 	}
@@ -51,7 +52,7 @@ func (c *Service) postRun(cl *core.Call, spec api.NewRun) error {
 		return err
 	}
 	if len(pb.Steps) == 0 {
-		p := api.NewProblem("invalid_playbook", "playbook "+pb.Name+" has no steps, only a temporary containment")
+		p := api.NewProblem("invalid_playbook", "Playbook "+pb.Name+" has no steps to run. Apply its temporary containment instead.")
 		p.Field, p.Hint = "steps", "andon playbooks contain "+pb.Name
 		return p
 	}
@@ -74,7 +75,7 @@ func (c *Service) postRun(cl *core.Call, spec api.NewRun) error {
 	// Automatic steps begin at once. If the ledger fails now, the background loop continues
 	// the run.
 	if err := c.advance(cl.R.Context(), o.ID, nil); err != nil {
-		c.Log.Warn("a run was started but could not continue; this will be retried", "run", o.ID, "error", err)
+		c.Log.Warn("started a playbook run, but cannot run its next step and will retry", "run", o.ID, "error", err)
 	}
 	cl.W.Header().Set("Location", "/api/v1/runs/"+o.ID)
 	return c.ReplyRun(cl, http.StatusCreated, o.ID)
@@ -83,7 +84,7 @@ func (c *Service) postRun(cl *core.Call, spec api.NewRun) error {
 // postStopGap applies all corrections of a temporary containment, or none.
 func (c *Service) postStopGap(cl *core.Call, spec api.NewRun) error {
 	if spec.Playbook != "" || spec.Inline != nil {
-		return api.BadField("playbook", "is already in the path")
+		return api.BadField("playbook", "The URL already names the playbook. Remove playbook and inline from the request body.")
 	}
 	if err := checkNewRun(&spec); err != nil {
 		return err
@@ -108,7 +109,7 @@ func (c *Service) postStopGap(cl *core.Call, spec api.NewRun) error {
 func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.Playbook, digest string, spec *api.NewRun,
 	also func(*state.State, time.Time, *playbook.Opening) ([]core.Draft, error)) (string, error) {
 	if pb.StopGap == nil {
-		p := api.NewProblem("invalid_playbook", "playbook "+pb.Name+" has no temporary containment (stop_gap)")
+		p := api.NewProblem("invalid_playbook", "Playbook "+pb.Name+" has no temporary containment. Run the full playbook instead.")
 		p.Field, p.Hint = "stop_gap", "andon playbooks run "+pb.Name
 		return "", p
 	}
@@ -142,7 +143,7 @@ func (c *Service) Contain(ctx context.Context, op *state.Operator, pb *playbook.
 				if p.Status >= 500 {
 					return nil, err
 				}
-				p.Detail += "; nothing of the temporary containment was applied"
+				p.Detail = words.Sentence(p.Detail) + " No part of the temporary containment was applied."
 				return nil, &p
 			}
 			gap.Corrections = append(gap.Corrections, MadeIn(more)...)
@@ -275,22 +276,22 @@ func (c *Service) validateStep(op *state.Operator, id, name string) (unfit, err 
 // ledger fails now, the background loop continues the run.
 func (c *Service) GoOn(cl *core.Call, id string) {
 	if err := c.advance(cl.R.Context(), id, nil); err != nil {
-		c.Log.Warn("a run could not continue; this will be retried", "run", id, "error", err)
+		c.Log.Warn("cannot run the next step of a playbook and will retry", "run", id, "error", err)
 	}
 }
 
 // byHand returns an error for steps that an operator cannot mark as done.
 func byHand(st *playbook.StepState) error {
 	how := map[string]string{
-		playbook.KindCorrection: "it applies a correction: confirm or skip it",
-		playbook.KindDecision:   "send the choice to decide instead",
-		playbook.KindEvidence:   "the control plane takes the snapshot itself; to continue without it, skip it with a reason",
-		playbook.KindWait:       "it ends by itself; to continue now, skip it with a reason",
+		playbook.KindCorrection: "Confirm the step to apply its correction, or skip it.",
+		playbook.KindDecision:   "Choose one of the step's options instead.",
+		playbook.KindEvidence:   "Andon takes the snapshot automatically. To continue without it, skip the step.",
+		playbook.KindWait:       "The wait ends automatically. To continue now, skip the step.",
 	}[st.Kind]
 	if how == "" {
 		return nil
 	}
-	return api.NewProblem("run_state", fmt.Sprintf("step %q is a %s and cannot be marked as done: %s", st.Name, st.Kind, how))
+	return api.NewProblem("run_state", fmt.Sprintf("Playbook step %q cannot be marked as done, because its kind is %s. %s", st.Name, st.Kind, how))
 }
 
 // runStepEvent converts a request's body to the event of an action.
@@ -301,13 +302,13 @@ func runStepEvent(b *api.RunStep, action string) (kind string, e playbook.Event,
 	ofStep := slices.Contains([]string{"run.confirm", "run.done", "run.skip", "run.retry"}, action)
 	switch {
 	case ofStep && b.Step == "":
-		return kind, e, api.BadField("step", "missing: the name of the step")
+		return kind, e, api.BadField("step", "The name of the playbook step is required.")
 	case !ofStep && b.Step != "":
-		return kind, e, api.BadField("step", "leave it out: this applies to the whole run")
+		return kind, e, api.BadField("step", "This action applies to the whole playbook run, so omit the step.")
 	case action == "run.met" && b.Criterion == 0:
-		return kind, e, api.BadField("criterion", "missing: the number of the exit criterion, from 1")
+		return kind, e, api.BadField("criterion", "The number of the exit criterion is required. Numbering starts at 1.")
 	case action != "run.met" && b.Criterion != 0:
-		return kind, e, api.BadField("criterion", "only allowed for met")
+		return kind, e, api.BadField("criterion", "Omit the criterion unless you are marking an exit criterion as met.")
 	}
 	field, text := "reason", b.Reason
 	if action == "run.done" || action == "run.met" || action == "run.confirm" {
@@ -315,7 +316,7 @@ func runStepEvent(b *api.RunStep, action string) (kind string, e playbook.Event,
 			field, text = "reason", b.Reason
 		}
 	} else if b.Note != "" {
-		return kind, e, api.BadField("note", "only allowed for done, confirm and met; use reason")
+		return kind, e, api.BadField("note", "Only the done, confirm and met actions take a note. Use the reason field instead.")
 	}
 	e.Note = text
 	if optional := action == "run.confirm" || action == "run.end" || action == "run.resume" || action == "run.retry"; optional && text == "" {

@@ -50,10 +50,10 @@ const maxTrust = 32
 
 func (c *Service) postCACAO(cl *core.Call, b api.NewImport) error {
 	if len(b.Document) == 0 {
-		return api.BadField("document", "missing: the CACAO playbook, as JSON")
+		return api.BadField("document", "Provide the CACAO playbook to import, as JSON.")
 	}
 	if len(b.Trust) > maxTrust {
-		return api.BadField("trust", fmt.Sprintf("has %d keys; at most %d", len(b.Trust), maxTrust))
+		return api.BadField("trust", fmt.Sprintf("The request lists %d trusted public keys, but the limit is %d.", len(b.Trust), maxTrust))
 	}
 	trusted := []ed25519.PublicKey{c.trust.OrderKey().Bytes()}
 	for i, text := range b.Trust {

@@ -33,7 +33,7 @@ func (c *Service) DecideGap(cl *core.Call, id string, b *api.RunDecision) (strin
 		return "", err
 	}
 	if r.Gap == nil {
-		return "", api.BadField("step", "missing: the step to decide")
+		return "", api.BadField("step", "Name the playbook step that you want to decide.")
 	}
 	d := gapDecision{RunDecision: b, run: id, op: cl.Op, extend: extend}
 	if b.Choice == playbook.Replace {
@@ -69,20 +69,20 @@ func checkGapChoice(op *state.Operator, b *api.RunDecision) (correction.Duration
 			return 0, err
 		}
 	default:
-		return 0, api.BadField("choice", strconv.Quote(api.Short(b.Choice))+" is not a choice about a temporary containment", playbook.GapChoices...).WithNear(b.Choice)
+		return 0, api.BadField("choice", strconv.Quote(api.Short(b.Choice))+" is not a valid choice for a temporary containment. Use extend, replace or lapse.", playbook.GapChoices...).WithNear(b.Choice)
 	}
 	if b.For == "" {
 		return 0, nil
 	}
 	if b.Choice != playbook.Extend {
-		return 0, api.BadField("for", "only allowed for extend")
+		return 0, api.BadField("for", "A duration applies only when you extend the temporary containment. Omit it for other choices.")
 	}
 	d, err := correction.ParseDuration(b.For)
 	if err != nil {
 		return 0, api.BadField("for", err.Error())
 	}
 	if t := time.Duration(d); t < 5*time.Minute || t > 72*time.Hour {
-		return 0, api.BadField("for", d.String()+": must be from 5m to 3d")
+		return 0, api.BadField("for", "You can extend a temporary containment by 5m to 3d, not by "+d.String()+".")
 	}
 	return d, nil
 }
@@ -90,7 +90,7 @@ func checkGapChoice(op *state.Operator, b *api.RunDecision) (correction.Duration
 // fullPlaybook returns the run that replaces the temporary containment r.
 func (c *Service) fullPlaybook(id string, r *playbook.Run, b *api.RunDecision) (playbook.Opening, error) {
 	if len(r.Playbook.Steps) == 0 {
-		return playbook.Opening{}, api.NewProblem("invalid_playbook", "playbook "+r.Playbook.Name+" has no steps to start; extend the temporary containment, or let it end")
+		return playbook.Opening{}, api.NewProblem("invalid_playbook", "Playbook "+r.Playbook.Name+" has no steps to run. Extend its temporary containment or let it expire instead.")
 	}
 	// The run keeps the pinned playbook, whose variables are already filled in.
 	next, _, err := c.opening(r.Playbook, false, &api.NewRun{Incident: r.Incident, Reason: b.Reason, Vars: b.Vars})
@@ -113,7 +113,7 @@ func (c *Service) draftGapDecision(s *state.State, d *gapDecision, now time.Time
 		return nil, err
 	}
 	if g := r.Gap; g.Choice != "" {
-		return nil, api.NewProblem("run_state", fmt.Sprintf("the temporary containment %s was decided at %s by %s: %q", d.run, r.EndedAt.Format(time.RFC3339), r.EndedBy, g.Choice))
+		return nil, api.NewProblem("run_state", fmt.Sprintf("Temporary containment %s was already decided at %s, when %s chose %q.", d.run, r.EndedAt.Format(time.RFC3339), r.EndedBy, g.Choice))
 	}
 	e := playbook.Event{Run: d.run, Choice: d.Choice, Note: d.Reason, Expires: r.Gap.ExpiresAt}
 	if d.Choice == playbook.LetGo {
@@ -145,12 +145,12 @@ func (c *Service) letGo(s *state.State, r *playbook.Run, d *gapDecision, end, no
 	if r.Gap.Then == playbook.Lapse {
 		return nil, nil
 	}
-	reason, seen := "stop-gap "+d.run+" ("+d.Choice+"): "+d.Reason, map[string]bool{}
+	reason, seen := "temporary containment "+d.run+" ("+d.Choice+"): "+d.Reason, map[string]bool{}
 	inForce := slices.DeleteFunc(slices.Clone(r.Gap.Corrections), func(id string) bool { return s.Corrections[id].EndRecorded() })
 	for _, id := range inForce {
 		lifts, err := c.correct.DraftLift(s, d.op, id, reason)
 		if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == "approval_needed" {
-			p.Hint = "no request was opened. Request the lift, which ends " + d.run + " once it is approved: " +
+			p.Hint = "No approval request was created. Ask to lift the corrections, which ends run " + d.run + " after approval: " +
 				words.Command(slices.Concat([]string{"lift"}, inForce, []string{"--reason", d.Reason})...)
 		}
 		if err != nil {
@@ -178,8 +178,8 @@ func keepInForce(s *state.State, r *playbook.Run, d *gapDecision, e *playbook.Ev
 	if d.Choice == playbook.Extend {
 		if e.Until, _ = r.Playbook.StopGap.Times(now, length); e.Until.Before(r.Gap.DecideBy) {
 			if d.extend > 0 {
-				p := api.BadField("for", d.extend.String()+" counts from now, and would move the deadline earlier: it is "+words.Until(r.Gap.DecideBy, now))
-				p.Hint = "give a longer time"
+				p := api.BadField("for", "An extension counts from now, so "+d.extend.String()+" would shorten the temporary containment. Its current deadline is "+words.Until(r.Gap.DecideBy, now)+".")
+				p.Hint = "Choose a longer duration."
 				return nil, p
 			}
 			e.Until = r.Gap.DecideBy
@@ -192,7 +192,7 @@ func keepInForce(s *state.State, r *playbook.Run, d *gapDecision, e *playbook.Ev
 			}
 		}
 	}
-	return extendGap(s, r.Gap.Corrections, e.Expires, "stop-gap "+d.run+" ("+d.Choice+"): "+d.Reason), nil
+	return extendGap(s, r.Gap.Corrections, e.Expires, "temporary containment "+d.run+" ("+d.Choice+"): "+d.Reason), nil
 }
 
 // extendBy returns the duration of an extension: the given one, or the containment's own.

@@ -42,15 +42,15 @@ func gapClock(s *state.State, r *playbook.Run, early time.Time) []core.Draft {
 	event := playbook.Event{Run: r.ID, Auto: true}
 	switch {
 	case len(standing) == 0:
-		event.Note = "none of its corrections is still in force"
+		event.Note = "none of the containment's corrections is still active"
 		if g.Then == playbook.Lapse && !early.Before(g.ExpiresAt) {
-			event.Note = "not decided in time; it ended, as set in the playbook"
+			event.Note = "nobody decided in time, so the containment expired as the playbook specifies"
 		}
 		return []core.Draft{{Kind: playbook.Ended, Body: event}}
 	case g.Moves(early):
 		event.Choice, event.Expires = playbook.AlarmMoved, early.Add(playbook.Grace)
-		event.Note = "not decided yet; the expiry of its corrections was extended so that nothing loosens unnoticed"
-		return append(extendGap(s, standing, event.Expires, "stop-gap "+r.ID+": "+event.Note), core.Draft{Kind: playbook.Alarmed, Body: event})
+		event.Note = "nobody has decided yet, so the corrections were extended to keep them from expiring unnoticed"
+		return append(extendGap(s, standing, event.Expires, "temporary containment "+r.ID+": "+event.Note), core.Draft{Kind: playbook.Alarmed, Body: event})
 	}
 	if a := g.DueAlarm(early); a != "" {
 		event.Choice = a

@@ -55,8 +55,8 @@ const maxRuns = 200
 func PlaybookNamed(s *state.State, name string) (*playbook.Playbook, error) {
 	p := core.Planned(s)
 	if p == nil {
-		e := api.NewProblem("not_found", "no plan is in force, so there is no playbook "+strconv.Quote(api.Short(name)))
-		e.Hint = "to begin with an example: andon plan init plan"
+		e := api.NewProblem("not_found", "Playbook "+strconv.Quote(api.Short(name))+" was not found because no plan has been applied.")
+		e.Hint = "To start from an example plan: andon plan init plan"
 		return nil, e
 	}
 	var names []string
@@ -66,7 +66,7 @@ func PlaybookNamed(s *state.State, name string) (*playbook.Playbook, error) {
 		}
 		names = append(names, p.Playbooks[i].Name)
 	}
-	e := api.NewProblem("not_found", "the plan in force has no playbook "+strconv.Quote(api.Short(name)))
+	e := api.NewProblem("not_found", "The active plan has no playbook named "+strconv.Quote(api.Short(name))+".")
 	e.Allowed = names
 	return nil, e.WithNear(name)
 }
@@ -112,7 +112,7 @@ func PreparedCorrections(p *playbook.Playbook, gap bool) []Prepared {
 	if gap {
 		if p.StopGap != nil {
 			for i, k := range p.StopGap.Corrections {
-				out = append(out, Prepared{fmt.Sprintf("stop_gap.corrections[%d]", i), "the stop-gap", k, p.StopGap.For})
+				out = append(out, Prepared{fmt.Sprintf("stop_gap.corrections[%d]", i), "the temporary containment", k, p.StopGap.For})
 			}
 		}
 	} else {
@@ -138,9 +138,9 @@ func (c *Service) validatePrepared(r *Prepared, points []playbook.Point) (correc
 		return checked, &p
 	}
 	if lacks := playbook.Lacks(&r.Correction, points); len(lacks) > 0 {
-		p := api.NewProblem("not_enforceable", fmt.Sprintf("%s has a correction (%s) that cannot be enforced: %s", r.What, playbook.CorrectionWords(&r.Correction), strings.Join(lacks, "; ")))
+		p := api.NewProblem("not_enforceable", fmt.Sprintf("The correction in %s (%s) cannot be enforced: %s.", r.What, playbook.CorrectionWords(&r.Correction), strings.Join(lacks, "; ")))
 		p.Field = r.At
-		p.Hint = "change the playbook, or give the gateway what it lacks (andon gateways)"
+		p.Hint = "Change the playbook, or add the missing feature to the gateway: andon gateways"
 		return checked, p
 	}
 	return checked, nil
@@ -196,17 +196,17 @@ func openRun(s *state.State, op *state.Operator, o *playbook.Opening, again bool
 	o.Incident, o.Roles = one.Incident, op.Roles.Names()
 	live := s.Open[state.OpenRun].IDs()
 	if len(live) >= maxRuns {
-		return api.NewProblem("run_exists", fmt.Sprintf("%d runs are under way; at most %d: end or abort one", len(live), maxRuns))
+		return api.NewProblem("run_exists", fmt.Sprintf("%d playbook runs are active, and the limit is %d. End or abort a run first.", len(live), maxRuns))
 	}
 	for _, id := range live {
 		r := s.Playbook.Runs[id]
 		if !again && r.Digest == o.Digest && (r.Gap != nil) == (o.Gap != nil) && r.Incident == o.Incident && maps.Equal(r.Vars, o.Vars) {
-			what := "playbook " + r.Playbook.Name
+			what := "Playbook " + r.Playbook.Name
 			if r.Gap != nil {
-				what = "the temporary containment of " + r.Playbook.Name
+				what = "The temporary containment of " + r.Playbook.Name
 			}
-			p := api.NewProblem("run_exists", fmt.Sprintf("%s is under way as %s, for the same incident and with the same variables", what, id))
-			p.Hint = `to start a second one: --again on the command line, or "again": true`
+			p := api.NewProblem("run_exists", fmt.Sprintf("%s is already running as %s, with the same incident and variables.", what, id))
+			p.Hint = `To start another run anyway, add --again, or "again": true in the API.`
 			return p
 		}
 	}
@@ -218,7 +218,7 @@ func openRun(s *state.State, op *state.Operator, o *playbook.Opening, again bool
 func run(s *state.State, id string) (*playbook.Run, error) {
 	r := s.Playbook.Runs[id]
 	if r == nil {
-		return nil, api.NewProblem("not_found", "there is no run "+strconv.Quote(api.Short(id)))
+		return nil, api.NewProblem("not_found", "Playbook run "+strconv.Quote(api.Short(id))+" was not found.")
 	}
 	return r, nil
 }
@@ -227,7 +227,7 @@ func run(s *state.State, id string) (*playbook.Run, error) {
 func RunFor(s *state.State, op *state.Operator, id string) (*playbook.Run, error) {
 	r := s.Playbook.Runs[id]
 	if r == nil || !casework.Sees(s, op, r) {
-		return nil, api.NewProblem("not_found", "there is no run "+strconv.Quote(api.Short(id)))
+		return nil, api.NewProblem("not_found", "Playbook run "+strconv.Quote(api.Short(id))+" was not found.")
 	}
 	return r, nil
 }
@@ -238,10 +238,10 @@ func Happens(r *playbook.Run, kind string, e playbook.Event, now time.Time, by s
 	if misfit := (*playbook.OrderError)(nil); errors.As(err, &misfit) {
 		p := api.NewProblem("run_state", misfit.Detail)
 		if open := r.Open(); kind == playbook.Ended && len(open) > 0 {
-			p.Allowed, p.Hint = open, "complete what is open, or give a reason for ending the run without it"
+			p.Allowed, p.Hint = open, "Complete the open steps and exit criteria, or give a reason for ending the run early."
 		}
 		if first := r.Before(e.Step); len(first) > 0 && r.State == playbook.Running && kind != playbook.Ended {
-			p.Detail = fmt.Sprintf("step %q is waiting for earlier steps: %s", e.Step, strings.Join(first, ", "))
+			p.Detail = fmt.Sprintf("Playbook step %q is not ready. Complete or skip these steps first: %s.", e.Step, strings.Join(first, ", "))
 			core.Suggest(p, words.ShowRun.On(r.ID))
 		}
 		if r.State == playbook.OnHold {
@@ -255,7 +255,7 @@ func Happens(r *playbook.Run, kind string, e playbook.Event, now time.Time, by s
 // mayTake returns an error if a run may not apply corrections in an operator's name.
 func (c *Service) mayTake(op *state.Operator, starter string) error {
 	if !op.Active() {
-		return api.NewProblem("forbidden", starter+", in whose name the run acts, is no longer an operator")
+		return api.NewProblem("forbidden", "The playbook run acts in the name of "+starter+", who is no longer an operator. Another operator must resume the run.")
 	}
 	return op.May("correction.create")
 }
@@ -267,7 +267,7 @@ func (c *Service) draftStep(s *state.State, r *playbook.Run, name string, op *st
 		return "", nil, Fail404(r, name)
 	}
 	if step.Correction == nil {
-		return "", nil, api.NewProblem("run_state", fmt.Sprintf("step %q is a %s and applies no correction", st.Name, st.Kind))
+		return "", nil, api.NewProblem("run_state", fmt.Sprintf("Playbook step %q has no correction to confirm, because its kind is %s.", st.Name, st.Kind))
 	}
 	// Check first whether the step is ready.
 	if _, err := Happens(r, playbook.StepHeld, playbook.Event{Run: r.ID, Step: name}, now, op.IDOr(r.By)); err != nil {
@@ -306,7 +306,7 @@ func MadeIn(drafts []core.Draft) []string {
 }
 
 func Fail404(r *playbook.Run, name string) error {
-	p := api.NewProblem("not_found", fmt.Sprintf("%s has no step %q", r.ID, api.Short(name)))
+	p := api.NewProblem("not_found", fmt.Sprintf("Playbook run %s has no step named %q.", r.ID, api.Short(name)))
 	for i := range r.Steps {
 		p.Allowed = append(p.Allowed, r.Steps[i].Name)
 	}
@@ -326,7 +326,7 @@ func (c *Service) TakeSteps(ctx context.Context) {
 		var err error
 		c.Guard.Do("a step of a playbook", func() { err = c.advance(ctx, id, nil) })
 		if errors.Is(err, api.ErrLedger) {
-			c.Log.Warn("a run could not continue; this will be retried", "run", id, "error", err)
+			c.Log.Warn("cannot run the next step of a playbook and will retry", "run", id, "error", err)
 			c.RecordAfter = c.Cfg.Now().Add(RecordRest) // do not try a full disk four times a second
 			return
 		}
@@ -445,7 +445,7 @@ func (c *Service) takeStep(ctx context.Context, id, name string, op *state.Opera
 		if why.Status != http.StatusForbidden { // more authority would not help
 			return []core.Draft{{Kind: playbook.StepFailed, Body: e}}, nil
 		}
-		if st, _ := r.Step(name); st.Held == note {
+		if st, _ := r.Step(name); st.Held != "" && st.Code == why.Code {
 			return nil, nil // already recorded
 		}
 		return []core.Draft{{Kind: playbook.StepHeld, Body: e}}, nil

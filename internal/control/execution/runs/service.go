@@ -31,31 +31,31 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/playbooks", "playbook.read", c.getPlaybooks).
-				Doc("listPlaybooks", "List the playbooks of the current plan").Gives(200, api.PlaybookList{}),
+				Doc("listPlaybooks", "List the playbooks in the active plan").Gives(200, api.PlaybookList{}),
 			core.Get("/api/v1/playbooks/{name}", "playbook.read", c.getPlaybook).
-				Doc("getPlaybook", "Get a playbook, with the features that gateways lack for it").Gives(200, api.PlaybookView{}),
+				Doc("getPlaybook", "Get a playbook and any features that gateways lack to enforce it").Gives(200, api.PlaybookView{}),
 			core.Get("/api/v1/playbooks/{name}/cacao", "playbook.export", c.getCACAO).
-				Doc("exportPlaybook", "Export a playbook as OASIS CACAO 2.0, signed with the key that signs orders").Gives(200, map[string]any{}),
+				Doc("exportPlaybook", "Export a playbook as OASIS CACAO 2.0, signed with the policy signing key").Gives(200, map[string]any{}),
 			core.PostBody("/api/v1/playbooks/{name}/simulate", "", c.postSimulate).For("playbook.simulate").
 				Doc("simulatePlaybook", "Simulate a playbook without applying anything").Gives(200, api.Simulation{}),
 			core.PostBody("/api/v1/playbooks/{name}/stop-gap", "run.stop_gap", c.postStopGap).
-				Doc("applyStopGap", "Apply a playbook's temporary containment, completely or not at all, until operators decide what follows").Gives(201, api.Run{}, "The run"),
+				Doc("applyStopGap", "Apply a playbook's temporary containment in one transaction, until an operator decides what happens next").Gives(201, api.Run{}, "The run"),
 			core.PostBody("/api/v1/cacao", "", c.postCACAO).For("playbook.import").
 				Doc("readCACAO", "Read a CACAO playbook and verify its signatures, without storing it").Gives(200, api.Import{}),
 			core.PostBody("/api/v1/runs", "run.start", c.postRun).
 				Doc("startRun", "Start a playbook").Gives(201, api.Run{}, "The run"),
 			core.Get("/api/v1/runs", "run.read", c.getRuns).
-				Doc("listRuns", "List runs, newest first, with the steps that operators have to do").Query("state", "only in this state; live: those that are not over", playbook.Running, playbook.OnHold, playbook.Over, playbook.CutShort, "live").
-				Query("incident", "only those of this incident, and of those that were merged into it").Query("after", "continue after this id").Number("limit", "page size, default 50", 1, 500).
+				Doc("listRuns", "List playbook runs, newest first, with the steps that need attention").Query("state", "Only runs in this state, where live means running or paused", playbook.Running, playbook.OnHold, playbook.Over, playbook.CutShort, "live").
+				Query("incident", "Only runs of this incident and of incidents merged into it").Query("after", "Continue after this run ID").Number("limit", "The page size (default 50)", 1, 500).
 				Gives(200, api.RunList{}),
 			core.Get("/api/v1/runs/{id}", "run.read", c.getRun).
-				Doc("getRun", "Get a run").Gives(200, api.Run{}),
+				Doc("getRun", "Get a playbook run").Gives(200, api.Run{}),
 			core.Post("/api/v1/runs/{id}/advance", "run.advance", c.postAdvance).
 				Doc("advanceRun", "Run the steps that are ready and need no confirmation, in your name").Takes(api.Lift{}).Gives(200, api.Run{}),
 			core.PostBody("/api/v1/runs/{id}/confirm", "run.confirm", c.stepPost("run.confirm")).
-				Doc("confirmStep", "Confirm a step: apply its correction").Gives(200, api.Run{}),
+				Doc("confirmStep", "Confirm a playbook step and apply its correction").Gives(200, api.Run{}),
 			core.PostBody("/api/v1/runs/{id}/done", "run.done", c.stepPost("run.done")).
-				Doc("finishStep", "Mark a task, a notice or a snapshot as done").Gives(200, api.Run{}),
+				Doc("finishStep", "Mark a task or notice step as done").Gives(200, api.Run{}),
 			core.PostBody("/api/v1/runs/{id}/skip", "run.skip", c.stepPost("run.skip")).
 				Doc("skipStep", "Skip a step, with a reason").Gives(200, api.Run{}),
 			core.PostBody("/api/v1/runs/{id}/retry", "run.retry", c.stepPost("run.retry")).
@@ -63,13 +63,13 @@ func (c *Service) Module() core.Module {
 			core.PostBody("/api/v1/runs/{id}/met", "run.met", c.stepPost("run.met")).
 				Doc("meetCriterion", "Mark an exit criterion as met, with evidence").Gives(200, api.Run{}),
 			core.PostBody("/api/v1/runs/{id}/pause", "run.pause", c.stepPost("run.pause")).
-				Doc("pauseRun", "Pause a run with its steps and deadlines").Gives(200, api.Run{}),
+				Doc("pauseRun", "Pause the steps and deadlines of a playbook run").Gives(200, api.Run{}),
 			core.PostBody("/api/v1/runs/{id}/resume", "run.resume", c.stepPost("run.resume")).
-				Doc("resumeRun", "Resume a run. From now on it acts in your name").Gives(200, api.Run{}),
+				Doc("resumeRun", "Resume a playbook run, which then acts in your name").Gives(200, api.Run{}),
 			core.PostBody("/api/v1/runs/{id}/abort", "run.abort", c.stepPost("run.abort")).
-				Doc("abortRun", "Abort a run. Its corrections stay in force").Gives(200, api.Run{}),
+				Doc("abortRun", "Abort a playbook run without lifting its corrections").Gives(200, api.Run{}),
 			core.PostBody("/api/v1/runs/{id}/end", "run.end", c.stepPost("run.end")).
-				Doc("endRun", "End a run. All exit criteria must be met, or a reason given").Gives(200, api.Run{}),
+				Doc("endRun", "End a playbook run. A reason is required if steps or exit criteria are open").Gives(200, api.Run{}),
 		},
 		Clock: c.playbookClock,
 	}

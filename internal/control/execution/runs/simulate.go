@@ -25,7 +25,7 @@ const simulateTime = time.Minute
 // correction, which is also checked against the rules for the caller. Nothing is applied.
 func (c *Service) postSimulate(cl *core.Call, spec api.NewSimulation) error {
 	if len(spec.Vars) > playbook.MaxVars || len(spec.Choices) > playbook.MaxSteps {
-		return api.BadField("vars", fmt.Sprintf("at most %d variables and %d choices", playbook.MaxVars, playbook.MaxSteps))
+		return api.BadField("vars", fmt.Sprintf("A playbook simulation accepts at most %d variables and %d choices.", playbook.MaxVars, playbook.MaxSteps))
 	}
 	pb, err := c.find(&api.NewRun{Playbook: cl.R.PathValue("name")})
 	if err != nil {

@@ -61,7 +61,7 @@ func (c *Service) says(r *playbook.Run, s *playbook.Step) string {
 		return s.Words() + " (" + noticeWords(written) + ")"
 	}
 	if (s.Task != nil || s.Notice != nil) && c.State.InExercise(r.Incident) {
-		return "only practise it, and contact nobody outside: " + s.Words()
+		return "practice only, without contacting anyone outside: " + s.Words()
 	}
 	return s.Words()
 }
@@ -72,15 +72,15 @@ func noticeWords(all []*notice.Notice) string {
 	for _, n := range all {
 		switch {
 		case n.Waits():
-			parts = append(parts, n.ID+" waits for its release: andon notices approve "+n.ID)
+			parts = append(parts, "notice "+n.ID+" needs approval: andon notices approve "+n.ID)
 		case !n.Released():
-			parts = append(parts, n.ID+" was withdrawn")
+			parts = append(parts, "notice "+n.ID+" was withdrawn")
 		case n.Totals == nil:
-			parts = append(parts, n.ID+" is being sent")
+			parts = append(parts, "notice "+n.ID+" is being sent")
 		case n.Totals.Failed > 0:
-			parts = append(parts, n.ID+" has not reached everyone: andon notices show "+n.ID)
+			parts = append(parts, "notice "+n.ID+" did not reach every recipient: andon notices show "+n.ID)
 		default:
-			parts = append(parts, n.ID+" was sent")
+			parts = append(parts, "notice "+n.ID+" was sent")
 		}
 	}
 	return strings.Join(parts, "; ")
@@ -95,11 +95,11 @@ func (c *Service) Pending(r *playbook.Run, now time.Time) []api.RunPending {
 		out = append(out, p)
 	}
 	if r.State == playbook.OnHold {
-		add(api.RunPending{Do: "resume", What: "the run is paused: " + r.Note, Who: "an operator"})
+		add(api.RunPending{Do: "resume", What: "the playbook run is paused: " + r.Note, Who: "an operator"})
 		return out
 	}
 	if g := r.Gap; g != nil {
-		add(api.RunPending{Do: "decide", What: "what follows the temporary containment of " + r.Playbook.Name, Who: "an operator who may decide", Due: g.DecideBy})
+		add(api.RunPending{Do: "decide", What: "decide what happens after the temporary containment of " + r.Playbook.Name, Who: "an operator who may decide", Due: g.DecideBy})
 		return out
 	}
 	for i := range r.Steps {
@@ -107,15 +107,15 @@ func (c *Service) Pending(r *playbook.Run, now time.Time) []api.RunPending {
 		p := api.RunPending{Step: st.Name, What: c.says(r, s), Who: s.Taker(), Due: st.Due}
 		switch {
 		case st.State == playbook.Failed:
-			p.Do, p.What = "retry", "it failed: "+st.Note
+			p.Do, p.What = "retry", "the step failed: "+st.Note
 		case st.State != playbook.Ready || st.Kind == playbook.KindWait:
 			continue
 		case st.Kind == playbook.KindEvidence && st.Held == "":
 			continue // the control plane is taking the snapshot
 		case st.Kind == playbook.KindEvidence:
-			p.Do, p.What, p.Who = "skip", "the snapshot was not taken and is retried automatically: "+st.Held+"; to continue without it, skip it", "an operator"
+			p.Do, p.What, p.Who = "skip", "the evidence snapshot failed and will be retried ("+st.Held+"). To continue without it, skip the step", "an operator"
 		case st.Held != "":
-			p.Do, p.What, p.Who = "resume", "it is held: "+st.Held, "an operator with the role for it"
+			p.Do, p.What, p.Who = "resume", "the step is blocked: "+st.Held, "an operator with the required role"
 		case st.Kind == playbook.KindDecision:
 			p.Do = "decide"
 		case st.Kind != playbook.KindCorrection:
@@ -134,7 +134,7 @@ func (c *Service) Pending(r *playbook.Run, now time.Time) []api.RunPending {
 		if open := r.Open(); len(open) > 0 {
 			add(api.RunPending{Do: "met", What: open[0], Who: "an operator"})
 		} else {
-			add(api.RunPending{Do: "end", What: "all is done; end the run", Who: "an operator"})
+			add(api.RunPending{Do: "end", What: "all steps are complete, so you can end the run", Who: "an operator"})
 		}
 	}
 	slices.SortStableFunc(out, func(a, b api.RunPending) int {
@@ -185,10 +185,10 @@ func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
 		p, err := c.correct.Prepare(cl.R.Context(), cl.Op, *steps[i].Correction, correct.PrepareOptions{Validated: true, Warnings: true})
 		if err != nil { // for example, its list was removed after the run had started
 			refusal := api.AsProblem(err)
-			p.Warnings = []api.Warning{{Code: "refused_as_it_is", Field: refusal.Field, Detail: refusal.Detail + "; the step would be refused"}}
+			p.Warnings = []api.Warning{{Code: "refused_as_it_is", Field: refusal.Field, Detail: "Andon would refuse this step. " + refusal.Detail}}
 		}
 		for _, w := range p.Warnings {
-			w.Detail = "step " + strconv.Quote(s.Name) + ": " + w.Detail
+			w.Detail = "Step " + strconv.Quote(s.Name) + ": " + w.Detail
 			v.Warnings = append(v.Warnings, w)
 		}
 	}
@@ -228,7 +228,7 @@ func (c *Service) listRuns(op *state.Operator, want, incident, after string, lim
 	if after != "" {
 		n := c.State.Playbook.Numbers.Place(state.Number(after, "r-"))
 		if n < 1 || n > len(list) {
-			p := api.NewProblem("invalid_query", strconv.Quote(api.Short(after))+" is not a run")
+			p := api.NewProblem("invalid_query", strconv.Quote(api.Short(after))+" is not the ID of a playbook run, so the list cannot continue after it.")
 			p.Field = "after"
 			return out, p
 		}

@@ -62,8 +62,8 @@ func (c *Service) getPage(cl *core.Call) error {
 	id, all := cl.R.PathValue("id"), c.seen(cl.Op)
 	at := slices.IndexFunc(all, func(t *history) bool { return t.id == id })
 	if at < 0 {
-		p := api.NewProblem("not_found", "no message about "+field.Quote(id)+" was released to the public or to customers")
-		p.Hint = "the messages are in: andon notices list"
+		p := api.NewProblem("not_found", "There is no status page for "+field.Quote(id)+" because no notice about it has been published to the public or to customers.")
+		p.Hint = "andon notices list"
 		return p
 	}
 	key, err := c.key()

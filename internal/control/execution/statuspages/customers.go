@@ -180,7 +180,7 @@ func restriction(r *state.Record, org string, terms *plan.Terms, now time.Time) 
 }
 
 func termsSay(c plan.TermClause) string {
-	text := "permit this"
+	text := "Your terms permit this restriction"
 	switch c.Word {
 	case plan.Permitted:
 	case plan.WithNotice:
@@ -188,7 +188,7 @@ func termsSay(c plan.TermClause) string {
 			text += " of " + words.Span(time.Duration(c.Notice))
 		}
 	default:
-		text = "do not provide for this"
+		text = "Your terms do not provide for this restriction"
 	}
 	if c.Section != "" {
 		text += " (" + c.Section + ")"

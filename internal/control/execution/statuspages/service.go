@@ -59,10 +59,10 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/status-pages", "status_page.read", c.getPages).
-				Doc("listStatusPages", "List the incidents about which the status page says something, and whether its files are up to date").Gives(200, api.StatusPages{}),
+				Doc("listStatusPages", "List the incidents on the status page, and whether the page is up to date").Gives(200, api.StatusPages{}),
 			core.Get("/api/v1/status-pages/{id}", "status_page.read", c.getPage).
-				Doc("getStatusPage", "Get the addresses of an incident's public page and of its customers' pages").
-				In("id", "of the incident, or of the correction or notice that has none").Query("org", "only the page of this customer").Gives(200, api.StatusPage{}),
+				Doc("getStatusPage", "Get the URLs of an incident's public and per-customer status pages").
+				In("id", "The ID of the incident, or of a correction or notice that has no incident").Query("org", "Only the page for this organization").Gives(200, api.StatusPage{}),
 		},
 		Jobs: []core.Job{{Name: "status page", Run: c.keepWritten}},
 	}
@@ -90,14 +90,14 @@ func (c *Service) key() (statuspage.Key, error) {
 	}
 	name, fresh := c.config.KeyFile, []byte(rand.Text())
 	if name == "" {
-		return nil, api.NewProblem("unavailable", "this control plane writes no status page")
+		return nil, api.NewProblem("unavailable", "This control plane is not configured to publish a status page.")
 	}
 	data, err := os.ReadFile(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		data, err = fresh, durable.WriteFile(name, fresh, 0o600)
 	}
 	if err == nil && len(data) < len(fresh) {
-		err = fmt.Errorf("%s is too short: restore it from a backup, or remove it, which changes all addresses", name)
+		err = fmt.Errorf("the key file %s is truncated. Restore it from a backup, or delete it to give every customer's status page a new URL", name)
 	}
 	if err == nil {
 		c.secret = data

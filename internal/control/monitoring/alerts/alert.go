@@ -26,7 +26,7 @@ type AlertFault struct {
 // CheckAlerts returns the errors in the configuration of endpoints.
 func CheckAlerts(es []core.AlertEndpoint) (out []AlertFault) {
 	if len(es) > MaxAlerts {
-		out = append(out, AlertFault{MaxAlerts, "url", fmt.Sprintf("there are %d endpoints; at most %d", len(es), MaxAlerts), nil})
+		out = append(out, AlertFault{MaxAlerts, "url", fmt.Sprintf("%d alert endpoints are configured, but the limit is %d", len(es), MaxAlerts), nil})
 	}
 	seen := map[string]bool{}
 	for i := range es {
@@ -42,15 +42,15 @@ func CheckAlerts(es []core.AlertEndpoint) (out []AlertFault) {
 		}
 		for _, ev := range e.Events {
 			if !slices.Contains(state.AlertEvents, ev) {
-				fail("events", strconv.Quote(api.Short(ev))+" is not an event", state.AlertEvents...)
+				fail("events", strconv.Quote(api.Short(ev))+" is not an event that Andon sends alerts for", state.AlertEvents...)
 			}
 		}
 		name := e.Label()
 		switch {
 		case seen[name]:
-			fail("name", strconv.Quote(api.Short(name))+" is the name of another endpoint; give each its own")
+			fail("name", strconv.Quote(api.Short(name))+" is already the name of another alert endpoint, so choose a different name")
 		case name == "" || len(name) > 64 || strings.ContainsFunc(name, func(r rune) bool { return r <= ' ' || r > '~' || r == '/' || r == '%' || r == '?' || r == '#' }) || name == "." || name == "..":
-			fail("name", "1 to 64 visible ASCII characters without / % ? #")
+			fail("name", "an alert endpoint's name must have 1 to 64 visible ASCII characters, without / % ? #")
 		}
 		seen[name] = true
 	}
@@ -59,5 +59,5 @@ func CheckAlerts(es []core.AlertEndpoint) (out []AlertFault) {
 
 // alertClock drafts entries for alerts that no command causes.
 func (c *Service) alertClock(s *state.State, early time.Time) []core.Draft {
-	return slices.Concat(c.troubledPoints(s, early), c.dueGaps(s, early), c.RaisedAlarms(s), c.recordRefusedWrites())
+	return slices.Concat(c.troubledPoints(s, early), c.dueGaps(s, early), c.RaisedAlarms(translateLegacyAlarms(s)), c.recordRefusedWrites())
 }

@@ -33,7 +33,7 @@ func (c *Service) getAlerts(cl *core.Call) error {
 		v.Last, v.Failing, v.Error, v.Tries, v.Next, v.Waiting, v.More, v.GivenUp = p.last, p.failing, p.err, p.tries, p.next, p.waiting, p.more, p.givenUp
 		switch {
 		case off:
-			v.State, v.Error = Gone, "it answered 410, so it was disabled; a successful test or another address enables it again"
+			v.State, v.Error = Gone, "the endpoint is disabled because it returned status 410. To enable it, send a successful test or change its URL"
 		case !p.failing.IsZero():
 			v.State = Failing
 		case p.testErr != "":
@@ -55,19 +55,19 @@ func (c *Service) postAlertTest(cl *core.Call) error {
 		}
 	}
 	if e == nil {
-		p := api.NewProblem("not_found", "there is no alert endpoint "+strconv.Quote(api.Short(name)))
-		p.Allowed, p.Hint = names, "endpoints are configured: control.alerts"
+		p := api.NewProblem("not_found", "Alert endpoint "+strconv.Quote(api.Short(name))+" was not found.")
+		p.Allowed, p.Hint = names, "Alert endpoints are configured in the control.alerts setting."
 		return p
 	}
 	if !e.testing.TryLock() {
-		return api.NewProblem("alert_busy", "a test of "+e.Name+" is already running; wait for it")
+		return api.NewProblem("alert_busy", "A test of alert endpoint "+e.Name+" is already running. Wait for the test to finish.")
 	}
 	defer e.testing.Unlock()
 	began := time.Now()
 	now := c.Cfg.Now().UTC().Round(0)
 	var id [16]byte
 	rand.Read(id[:])
-	m := Message{"alert.test", now, alertData{Says: "a test, requested by " + cl.Op.Name + ": nothing has happened", By: cl.Op.ID}}
+	m := Message{"alert.test", now, alertData{Says: "This is a test alert requested by " + cl.Op.Name + ". No action is needed.", By: cl.Op.ID}}
 	v := api.AlertTest{Name: e.Name}
 	var err error
 	v.Status, err = e.hook.Send(cl.R.Context(), "msg_"+hex.EncodeToString(id[:]), now, &m)

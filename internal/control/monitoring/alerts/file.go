@@ -37,7 +37,7 @@ func openCursors(name string) (*cursors, error) {
 		return c, nil
 	}
 	if err != nil {
-		return c, fmt.Errorf("read %s: %w", name, err)
+		return c, fmt.Errorf("cannot read the alert delivery state from %s: %w", name, err)
 	}
 	if f.Next != nil {
 		c.next = f.Next

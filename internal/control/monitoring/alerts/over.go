@@ -122,6 +122,6 @@ func (c *Service) Browsed(w http.ResponseWriter, r *http.Request) bool {
 	h.Set("Content-Type", "text/html; charset=utf-8")
 	h.Set("Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'")
 	w.WriteHeader(http.StatusUnauthorized)
-	fmt.Fprintf(w, "<!doctype html><meta charset=\"utf-8\"><title>Andon</title><p>Operators log in on the command line:</p><pre>andon auth login\n%s</pre>\n", html.EscapeString(show))
+	fmt.Fprintf(w, "<!doctype html><meta charset=\"utf-8\"><title>Andon</title><p>To see this page's content, log in on the command line:</p><pre>andon auth login\n%s</pre>\n", html.EscapeString(show))
 	return true
 }

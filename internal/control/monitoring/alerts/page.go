@@ -54,7 +54,7 @@ func (c *Service) containment(caseID string) string {
 	}
 	for _, f := range slices.Backward(s.Triggers.All()) {
 		if r := s.Corrections[f.Correction]; f.Incident == k.Incident && r != nil && r.Status(now).Active() {
-			return "; its temporary containment " + r.ID + " " + standing(&r.Correction)
+			return " Temporary containment " + r.ID + " " + standing(&r.Correction) + "."
 		}
 	}
 	return ""
@@ -64,7 +64,7 @@ func (c *Service) containment(caseID string) string {
 func standing(c *correction.Correction) string {
 	switch c.BackTo() {
 	case correction.BackToNone:
-		return "is in force"
+		return "is active"
 	case correction.BackToAll:
 		return "is suspended by a restoration"
 	}
@@ -74,7 +74,7 @@ func standing(c *correction.Correction) string {
 // call returns the end of a page's text.
 func (d *pageData) call() string {
 	if d.Phone == "" {
-		return "; the plan has no telephone number for " + d.Person
+		return " The plan has no phone number for " + d.Person + "."
 	}
-	return "; call " + d.Phone
+	return " Call " + d.Phone + "."
 }

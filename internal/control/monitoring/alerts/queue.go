@@ -89,7 +89,7 @@ func (c *Service) OpenAlerts() error {
 	}
 	var err error
 	if c.Alerts.cursors, err = openCursors(c.Cfg.AlertFile); err != nil {
-		c.Log.Error("cannot read up to where alerts were sent; every endpoint gets alerts from now on", "error", err)
+		c.Log.Error("cannot read which alerts were already sent, so endpoints will get only new alerts", "error", err)
 	}
 	if c.Alerts.retry = c.Cfg.AlertRetry; c.Alerts.retry == 0 {
 		c.Alerts.retry = alertRetry
@@ -109,13 +109,13 @@ func (c *Service) OpenAlerts() error {
 		}
 		next, had := c.Alerts.cursors.of(e.Name)
 		if next > c.State.Size {
-			c.Log.Error("the ledger is shorter than the position of the endpoint; alerts continue from its end", "endpoint", e.Name, "sent", next, "entries", c.State.Size)
+			c.Log.Error("an alert endpoint's saved position is past the end of the audit log, so the endpoint will get only new alerts", "endpoint", e.Name, "sent", next, "entries", c.State.Size)
 			had = false
 		}
 		if !had {
 			next = c.State.Size
 			if err := c.Alerts.cursors.set(e.Name, next); err != nil {
-				c.Log.Error("cannot store up to where alerts were sent: after a crash this endpoint may miss alerts", "endpoint", e.Name, "error", err)
+				c.Log.Error("cannot save which alerts were sent, so this endpoint may miss alerts after a crash", "endpoint", e.Name, "error", err)
 			}
 		}
 		e.read, e.saved = next, next
@@ -141,7 +141,7 @@ func (c *Service) Deliver(ctx context.Context, e *alertEnd) {
 func (c *Service) deliverSome(ctx context.Context, e *alertEnd) time.Duration {
 	if err := c.collectAlerts(ctx, e); err != nil {
 		if ctx.Err() == nil && c.Complaints.First("alerts "+err.Error()) {
-			c.Log.Error("alerts cannot be read from the ledger; this will be retried", "endpoint", e.Name, "error", err)
+			c.Log.Error("cannot read alerts from the audit log and will retry", "endpoint", e.Name, "error", err)
 		}
 		return c.Alerts.retry
 	}
@@ -177,7 +177,7 @@ func (c *Service) deliverSome(ctx context.Context, e *alertEnd) time.Duration {
 	// A message that the endpoint never accepts must not block all later ones: once the
 	// next one is accepted, this one is dropped.
 	if r != nil && r.Permanent && r.Status/100 == 4 && tries >= GiveUp && len(e.queue) > 1 && c.sendOne(ctx, e, &e.queue[1]) == nil {
-		c.Log.Error("an alert was given up: the endpoint refuses it, and takes the next", "endpoint", e.Name, "entry", e.queue[0].seq, "error", err)
+		c.Log.Error("dropped an alert that the endpoint kept rejecting, because the endpoint accepted the next alert", "endpoint", e.Name, "entry", e.queue[0].seq, "error", err)
 		e.note(func(p *alertProgress) { p.givenUp++ })
 		c.took(e, 2)
 		return 0
@@ -202,7 +202,7 @@ func (c *Service) took(e *alertEnd, n int) {
 		*p = alertProgress{last: &api.AlertDelivered{Entry: done.seq, Type: done.what.Type, At: now}, givenUp: p.givenUp, waiting: len(e.queue), more: p.more && len(e.queue) > 0}
 	})
 	if recovered {
-		c.Log.Info("an alert endpoint accepts alerts again", "endpoint", e.Name)
+		c.Log.Info("an alert endpoint is accepting alerts again", "endpoint", e.Name)
 	}
 	c.saveCursor(e)
 }
@@ -227,9 +227,9 @@ func (c *Service) failed(e *alertEnd, err error, tries int) time.Duration {
 	})
 	switch {
 	case alarm:
-		c.Alarm("an alert endpoint accepts no alerts", "endpoint", e.Name, "waiting", len(e.queue), "error", err)
+		c.Alarm("an alert endpoint has been failing for at least 10 minutes", "endpoint", e.Name, "waiting", len(e.queue), "error", err)
 	case first:
-		c.Log.Warn("an alert was not delivered; this will be retried", "endpoint", e.Name, "entry", e.queue[0].seq, "error", err)
+		c.Log.Warn("cannot deliver an alert and will retry", "endpoint", e.Name, "entry", e.queue[0].seq, "error", err)
 	}
 	e.until = time.Now().Add(wait)
 	return min(wait, alertPace)
@@ -289,7 +289,7 @@ func (c *Service) collectAlerts(ctx context.Context, e *alertEnd) error {
 			return err
 		}
 		if len(chunk) == 0 {
-			return errors.New("the ledger returned no entries although it has some")
+			return errors.New("reading the audit log returned no entries, although the log is not empty")
 		}
 		for i := range chunk {
 			var all []queued
@@ -326,7 +326,7 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 		seq, key := x.Seq, keyOf(&a, x.Seq)
 		id, name, says := messageID(leaf), "alert."+a.Event, a.Text
 		if a.Over {
-			id, name, says = messageID(sha256.Sum256(append(leaf[:], key...))), name+".over", "over: "+says
+			id, name, says = messageID(sha256.Sum256(append(leaf[:], key...))), name+".over", "Resolved: "+says
 		} else if i > 0 {
 			id = messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, key)))
 		}
@@ -352,7 +352,7 @@ func (c *Service) saveCursor(e *alertEnd) {
 	}
 	if err := c.Alerts.cursors.set(e.Name, next); err != nil {
 		if c.Complaints.First("alerts " + err.Error()) {
-			c.Log.Error("cannot store up to where alerts were sent; after a crash some are sent again", "endpoint", e.Name, "error", err)
+			c.Log.Error("cannot save which alerts were sent, so some will be sent again after a crash", "endpoint", e.Name, "error", err)
 		}
 		return
 	}

@@ -46,7 +46,7 @@ func (c *Service) Remind(ctx context.Context) {
 		return reminders(s, c.EarliestNow(), reviews), nil
 	})
 	if err != nil {
-		c.Log.Warn("a reminder could not be written to the ledger; this will be retried", "error", err)
+		c.Log.Warn("cannot write a reminder to the audit log and will retry", "error", err)
 	}
 }
 

@@ -171,11 +171,11 @@ func unable(r *plan.Roster, on []string, held map[string]authority.Set) []api.On
 			x := api.OnCallPerson{Name: name, Roster: r.Name, Now: slices.Contains(on, name)}
 			switch roles, has := held[name]; {
 			case !has:
-				x.Trouble = "has no account"
+				x.Trouble = "has no operator account"
 			case !roles.Has(r.Role):
-				x.Trouble = fmt.Sprintf("is on call as %s and has the role %s", r.Role, roles)
+				x.Trouble = fmt.Sprintf("is on call as %s but has the role %s", r.Role, roles)
 				if roles == 0 {
-					x.Trouble = fmt.Sprintf("is on call as %s and has no role", r.Role)
+					x.Trouble = fmt.Sprintf("is on call as %s but has no role", r.Role)
 				}
 			default:
 				continue

@@ -41,7 +41,7 @@ func (c *Service) postTake(cl *core.Call, b api.TakeShift) error {
 		return err
 	}
 	if b.For < 0 || time.Duration(b.For) > longestTake {
-		return api.BadField("for", "must be at most 30 days")
+		return api.BadField("for", "You can take over an on-call shift for at most 30 days.")
 	}
 	if err := cl.Op.Enrolled(); err != nil {
 		return err
@@ -49,7 +49,7 @@ func (c *Service) postTake(cl *core.Call, b api.TakeShift) error {
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		p := core.Planned(s)
 		if p == nil {
-			return nil, api.NewProblem("no_plan", "no plan is in force, so there are no rosters")
+			return nil, api.NewProblem("no_plan", "There are no on-call rosters because no plan has been applied. Apply a plan with rosters first.")
 		}
 		var people, lacks []string
 		var drafts []core.Draft
@@ -88,11 +88,11 @@ func (c *Service) postTake(cl *core.Call, b api.TakeShift) error {
 		case len(drafts) > 0:
 			return drafts, nil
 		case len(lacks) > 0:
-			x := api.NewProblem("not_authorised", fmt.Sprintf("to take over from %s needs the role %s; you have %s", b.From, words.Either(lacks), cl.Op.Roles))
+			x := api.NewProblem("not_authorised", fmt.Sprintf("To take over the on-call shift of %s, you need the role %s, but you have %s.", b.From, words.Either(lacks), cl.Op.Roles))
 			x.Allowed = lacks
 			return nil, x
 		}
-		return nil, api.BadField("from", strconv.Quote(api.Short(b.From))+" is not on call now", people...).WithNear(b.From)
+		return nil, api.BadField("from", strconv.Quote(api.Short(b.From))+" is not on call now, so there is no shift to take over.", people...).WithNear(b.From)
 	})
 	if err != nil {
 		return err

@@ -99,7 +99,7 @@ func (c *Service) sendPending(ctx context.Context, e *alertEnd, a *storageAlert)
 	}
 	if err := c.sendOne(ctx, e, a.pending); err != nil {
 		if ctx.Err() == nil {
-			c.Log.Warn("an alert about the disk was not delivered; this will be retried", "endpoint", e.Name, "error", err)
+			c.Log.Warn("cannot deliver an alert about the disk and will retry", "endpoint", e.Name, "error", err)
 		}
 		return false
 	}
@@ -113,6 +113,6 @@ func (c *Service) recordRefusedWrites() []core.Draft {
 	if !c.Unwritten.Load() {
 		return nil
 	}
-	const text = "the control plane could not write to its ledger for a time; commands that failed then must be sent again"
+	const text = "the control plane was temporarily unable to write to its audit log, so repeat any commands that failed during that time"
 	return []core.Draft{{Kind: entry.TypeAlarmRaised, Body: entry.RaisedBody{Text: text}}}
 }

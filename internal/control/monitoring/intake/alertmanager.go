@@ -46,7 +46,7 @@ func (c *Service) postAlertmanager(cl *core.Call) error {
 		return err
 	}
 	if m.Alerts == nil {
-		return api.BadField("alerts", "missing: this is no message of Alertmanager's webhook")
+		return api.BadField("alerts", "The request has no alerts field, so it is not an Alertmanager webhook message.")
 	}
 	return c.alerts(cl, "alertmanager", m.GroupKey, m.Alerts)
 }
@@ -64,7 +64,7 @@ func (c *Service) postPrometheus(cl *core.Call) error {
 // message, and what was stored of it counts as repeated.
 func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Value) error {
 	if len(raw) > maxAlerts {
-		return api.BadField("alerts", fmt.Sprintf("has %d; at most %d. Set max_alerts in the webhook's configuration", len(raw), maxAlerts))
+		return api.BadField("alerts", fmt.Sprintf("The message has %d alerts, but the limit is %d. Set max_alerts in Alertmanager's webhook configuration.", len(raw), maxAlerts))
 	}
 	all, now := make([]casework.Incoming, len(raw)), c.Cfg.Now()
 	for i, one := range raw {
@@ -73,10 +73,10 @@ func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Val
 		case err != nil:
 			all[i].Err = unreadable(err)
 			if name := a.Labels["alertname"]; name != "" {
-				all[i].Err = api.BadField("", "the alert "+api.Short(name)+" "+api.AsProblem(all[i].Err).Detail)
+				all[i].Err = api.BadField("", "Alert "+api.Short(name)+" is not valid. "+api.AsProblem(all[i].Err).Detail)
 			}
 		case a.Labels["alertname"] == "":
-			all[i].Err = api.BadField("labels.alertname", "missing: every alert has this label")
+			all[i].Err = api.BadField("labels.alertname", "Every alert needs an alertname label.")
 		default:
 			all[i] = c.alertSignal(&a, cl.Op.ID, source, group, now)
 		}
@@ -97,7 +97,7 @@ func (c *Service) alerts(cl *core.Call, source, group string, raw []jsontext.Val
 	v := c.inbox.Answer(all, got)
 	if len(v.Refused) > 0 { // neither Alertmanager nor Prometheus shows the body of a success
 		r := v.Refused[0]
-		c.Log.Warn("alerts were refused; the others of their message count", "source", source, "operator", cl.Op.ID, "refused", len(v.Refused), "first", r.Index, "field", r.Field, "why", r.Detail)
+		c.Log.Warn("rejected some incoming alerts and accepted the rest of the message", "source", source, "operator", cl.Op.ID, "refused", len(v.Refused), "first", r.Index, "field", r.Field, "why", r.Detail)
 	}
 	return cl.Reply(http.StatusOK, v)
 }

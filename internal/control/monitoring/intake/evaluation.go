@@ -17,13 +17,13 @@ import (
 func (c *Service) postEvaluation(cl *core.Call, e api.Evaluation) error {
 	switch {
 	case strings.TrimSpace(e.Name) == "":
-		return api.BadField("name", "missing: the name of the evaluation")
+		return api.BadField("name", "The name of the eval is required.")
 	case len(e.Name) > maxEvaluationName:
-		return api.BadField("name", fmt.Sprintf("has %d bytes; at most %d", len(e.Name), maxEvaluationName))
+		return api.BadField("name", fmt.Sprintf("The eval name is %d bytes long, but the limit is %d.", len(e.Name), maxEvaluationName))
 	case e.Score == nil && !e.Failed:
-		return api.BadField("score", "missing: give the score, or failed if the run gave none")
+		return api.BadField("score", "The eval result needs a score. If the run produced no score, set failed instead.")
 	case e.Min != nil && e.Max != nil && *e.Min > *e.Max:
-		return api.BadField("min", fmt.Sprintf("%g is above max, %g: no score could pass", *e.Min, *e.Max))
+		return api.BadField("min", fmt.Sprintf("The minimum score %g is above the maximum %g, so the eval could never pass.", *e.Min, *e.Max))
 	}
 	var v api.EvaluationTaken
 	v.Passed, v.Says = judge(&e)
@@ -68,7 +68,7 @@ const maxEvaluationName = 100 // bytes
 
 // judge reports whether an evaluation has passed, and says so in words.
 func judge(e *api.Evaluation) (passed bool, says string) {
-	says = "evaluation " + e.Name
+	says = "Eval " + e.Name
 	if e.Model != "" {
 		says += " of " + e.Model
 	}
@@ -76,11 +76,11 @@ func judge(e *api.Evaluation) (passed bool, says string) {
 	case e.Score == nil:
 		return false, says + " failed without a score"
 	case e.Min != nil && *e.Score < *e.Min:
-		return false, fmt.Sprintf("%s failed: its score %g is below %g", says, *e.Score, *e.Min)
+		return false, fmt.Sprintf("%s failed: its score %g is below the minimum of %g", says, *e.Score, *e.Min)
 	case e.Max != nil && *e.Score > *e.Max:
-		return false, fmt.Sprintf("%s failed: its score %g is above %g", says, *e.Score, *e.Max)
+		return false, fmt.Sprintf("%s failed: its score %g is above the maximum of %g", says, *e.Score, *e.Max)
 	case e.Failed:
-		return false, fmt.Sprintf("%s failed with the score %g", says, *e.Score)
+		return false, fmt.Sprintf("%s failed with a score of %g", says, *e.Score)
 	}
-	return true, fmt.Sprintf("%s passed with the score %g", says, *e.Score)
+	return true, fmt.Sprintf("%s passed with a score of %g", says, *e.Score)
 }

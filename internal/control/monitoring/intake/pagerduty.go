@@ -57,20 +57,20 @@ func (c *Service) postPagerDuty(cl *core.Call) error {
 	}
 	if wait := c.operators.Logins.General.Take(op.Via.Cred.ID, c.Cfg.Now()); wait > 0 {
 		cl.W.Header().Set("Retry-After", core.Seconds(wait))
-		return cl.Reply(http.StatusTooManyRequests, api.PagerDutyAnswer{Status: "throttle exceeded", Message: "this token has sent too many events in a short time"})
+		return cl.Reply(http.StatusTooManyRequests, api.PagerDutyAnswer{Status: "throttle exceeded", Message: "This token has sent too many events in a short time. Wait and try again."})
 	}
 	dedup := cmp.Or(e.Dedup, digest([]byte(rand.Text()))) // without a key, each event is a new alert
 	var x *casework.Incoming
 	switch {
 	case e.Action != "trigger" && e.Action != "acknowledge" && e.Action != "resolve":
-		err = api.BadField("event_action", "must be trigger, acknowledge or resolve")
+		err = api.BadField("event_action", "The event action must be trigger, acknowledge or resolve.")
 	case e.Action != "trigger" && e.Dedup == "":
-		err = api.BadField("dedup_key", "missing: it says which event to "+e.Action)
+		err = api.BadField("dedup_key", "A dedup_key is required to identify the event to "+e.Action+".")
 	case e.Action == "resolve":
 		x = &casework.Incoming{Ends: true, SignalSpec: incident.SignalSpec{Dedup: key(dedup)}}
 	case e.Action == "acknowledge":
 	case e.Payload.Summary == "" || e.Payload.Source == "":
-		err = api.BadField("payload", "summary and source are required")
+		err = api.BadField("payload", "The event payload must include a summary and a source.")
 	default:
 		x = &casework.Incoming{SignalSpec: c.eventSignal(&e, key(dedup))}
 	}

@@ -76,14 +76,14 @@ func (c *Service) signedBody(cl *core.Call, p provider) ([]byte, error) {
 	switch {
 	case len(body) > maxWebhook:
 		io.Copy(io.Discard, cl.R.Body) // many clients read no answer before they have sent all; the server bounds it
-		return nil, api.NewProblem("body_too_large", fmt.Sprintf("the body of a webhook can have at most %d KiB", maxWebhook>>10))
+		return nil, api.NewProblem("body_too_large", fmt.Sprintf("The webhook body is larger than the limit of %d KiB.", maxWebhook>>10))
 	case err != nil:
-		return nil, api.NewProblem("invalid_json", "the body ended too early, or too late")
+		return nil, api.NewProblem("invalid_json", "The webhook body was incomplete or took too long to arrive. Send the webhook again.")
 	case len(c.Cfg.Webhooks[p.name]) == 0:
-		return nil, api.NewProblem("webhook_refused", "no secret is configured: put the webhook's signing secret into control.webhooks."+p.name+", and restart the control plane")
+		return nil, api.NewProblem("webhook_refused", "The webhook cannot be verified because no signing secret is configured. Add the secret to control.webhooks."+p.name+"and restart the control plane.")
 	}
 	if err := Verify(c.Cfg.Webhooks[p.name], cl.R.Header, body, c.Cfg.Now()); err != nil {
-		return nil, api.NewProblem("webhook_refused", err.Error())
+		return nil, api.NewProblem("webhook_refused", "Verification failed because "+err.Error()+".")
 	}
 	return body, nil
 }
@@ -115,23 +115,23 @@ func readOpenAI(body []byte) (*casework.Incoming, error) {
 		return nil, unreadable(err)
 	}
 	if e.Type == "" {
-		return nil, api.BadField("type", "missing: this is no event of OpenAI's webhooks")
+		return nil, api.BadField("type", "The request has no event type, so it is not an OpenAI webhook event.")
 	}
 	if !strings.HasPrefix(e.Type, "safety.") {
 		return nil, nil
 	}
 	id := cmp.Or(e.Data.ID, e.ID)
 	if id == "" {
-		return nil, api.BadField("data.id", "missing: the id of the alert or case")
+		return nil, api.BadField("data.id", "The OpenAI event must include the ID of the safety alert or case.")
 	}
 	kind, known := safetyEvents[e.Type]
 	if !known { // newer than this program, and still about safety
 		kind = safetyEvent{action: "other", title: oneLine("OpenAI has sent " + e.Type), severity: incident.Sev2}
 	}
-	x := incident.SignalSpec{Title: kind.title, Severity: kind.severity, Dedup: key(e.Type + " " + id), Text: "The event has only an id: " + id,
+	x := incident.SignalSpec{Title: kind.title, Severity: kind.severity, Dedup: key(e.Type + " " + id), Text: "OpenAI sent no details other than this ID: " + id,
 		Data: core.Body(map[string]string{"event": e.Type, "action": kind.action, "id": id})}
 	if kind.details != "" {
-		x.Text = "The event has only an id. OpenAI's API has the details: GET " + kind.details + id
+		x.Text = "OpenAI sent only an ID. To get the details from OpenAI's API: GET " + kind.details + id
 	}
 	if e.CreatedAt > 0 {
 		x.ObservedAt = time.Unix(e.CreatedAt, 0).UTC()
@@ -156,11 +156,11 @@ func readAnthropic(body []byte) (*casework.Incoming, error) {
 	step, enforces := strings.CutPrefix(d.Type, "user_profile.enforcement_action_")
 	switch {
 	case d.Type == "":
-		return nil, api.BadField("data.type", "missing: this is no event of Anthropic's webhooks")
+		return nil, api.BadField("data.type", "The request has no event type, so it is not an Anthropic webhook event.")
 	case !enforces:
 		return nil, nil
 	case d.Action == "":
-		return nil, api.BadField("data.enforcement_action_id", "missing: the id of the enforcement action")
+		return nil, api.BadField("data.enforcement_action_id", "The Anthropic event must include the ID of the enforcement action.")
 	case step == "resolved":
 		return &casework.Incoming{Ends: true, SignalSpec: incident.SignalSpec{Dedup: key(d.Action), EndedAt: e.CreatedAt}}, nil
 	}

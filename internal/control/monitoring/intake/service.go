@@ -46,28 +46,28 @@ func New(c *core.Core, casework *casework.Service, fleet *fleet.Service, operato
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
 		core.Post("/api/v1/signals/alertmanager", "signal.send", c.postAlertmanager).AcceptsBasic().
-			Doc("sendAlertmanager", "Send alerts as Alertmanager's webhook does", "Each firing alert becomes a signal of the type alert.firing, and a resolved one ends its signal. In Alertmanager: webhook_configs with this URL, and the token as http_config.authorization.credentials. The token can also be the password of Basic authentication.").
+			Doc("sendAlertmanager", "Receive alerts from an Alertmanager webhook", "Each firing alert becomes a signal of type alert.firing, which ends when the alert is resolved. In Alertmanager, add this URL to webhook_configs and set http_config.authorization.credentials to your token. You can also send the token as the Basic authentication password.").
 			Takes(map[string]any{}).Gives(200, api.SignalsTaken{}),
 		core.Post("/api/v1/signals/alertmanager/api/v2/alerts", "signal.send", c.postPrometheus).AcceptsBasic().
-			Doc("sendPrometheus", "Send alerts as Prometheus does to an Alertmanager", "In Prometheus: alerting.alertmanagers with path_prefix /api/v1/signals/alertmanager. A signal ends at its alert's endsAt, unless the alert is sent again. The token can also be the password of Basic authentication.").
+			Doc("sendPrometheus", "Receive alerts directly from Prometheus", "In Prometheus, add Andon to alerting.alertmanagers with the path_prefix /api/v1/signals/alertmanager. A signal ends at its alert's endsAt, unless the alert is sent again. You can also send the token as the Basic authentication password.").
 			Takes([]any{}).Gives(200, api.SignalsTaken{}),
 		core.Post("/api/v1/signals/alertmanager/api/v1/alerts", "signal.send", c.postPrometheus).AcceptsBasic().
-			Doc("sendPrometheusV1", "The same, at the path that older clients add").
+			Doc("sendPrometheusV1", "Receive Prometheus alerts at the path that older clients use").
 			Takes([]any{}).Gives(200, api.SignalsTaken{}),
 		core.OpenPost("/api/v1/signals/pagerduty", "signal.send", c.postPagerDuty).
-			Doc("sendPagerDuty", "Send an event as clients of PagerDuty's Events API v2 do", "routing_key, or the header X-Routing-Key, is a token of an operator who may send signals. resolve ends the signal. A trigger without a dedup_key is a new signal, and the response has its key.").
+			Doc("sendPagerDuty", "Receive an event in the format of PagerDuty's Events API v2", "Set routing_key or the X-Routing-Key header to the token of an operator who may send signals. A resolve event ends the signal. A trigger event without a dedup_key creates a new signal, and the response contains its dedup_key.").
 			Takes(map[string]any{}).Gives(202, api.PagerDutyAnswer{}),
 		core.OpenPost("/api/v1/signals/pagerduty/v2/enqueue", "signal.send", c.postPagerDuty).
-			Doc("enqueuePagerDuty", "The same, at the path that those clients add").
+			Doc("enqueuePagerDuty", "Receive a PagerDuty event at the path that PagerDuty clients append").
 			Takes(map[string]any{}).Gives(202, api.PagerDutyAnswer{}),
 		core.OpenPost("/api/v1/signals/openai", "signal.send", c.webhook(openAI)).
-			Doc("sendOpenAI", "Receive a webhook of OpenAI", "It has to be signed with a secret of control.webhooks.openai. Each safety.* event becomes a signal of the type provider.enforced.").
+			Doc("sendOpenAI", "Receive a webhook from OpenAI", "The webhook must be signed with a secret from control.webhooks.openai. Each safety.* event becomes a signal of type provider.enforced.").
 			Takes(map[string]any{}).Gives(200, api.WebhookTaken{}),
 		core.OpenPost("/api/v1/signals/anthropic", "signal.send", c.webhook(anthropic)).
-			Doc("sendAnthropic", "Receive a webhook of Anthropic", "It has to be signed with a secret of control.webhooks.anthropic. An enforcement action becomes a signal of the type provider.enforced, which ends when the action is resolved.").
+			Doc("sendAnthropic", "Receive a webhook from Anthropic", "The webhook must be signed with a secret from control.webhooks.anthropic. An enforcement action becomes a signal of type provider.enforced, which ends when the action is resolved.").
 			Takes(map[string]any{}).Gives(200, api.WebhookTaken{}),
 		core.PostBody("/api/v1/signals/evaluation", "signal.send", c.postEvaluation).
-			Doc("sendEvaluation", "Send the result of an evaluation", "A result with a score becomes evaluation.finished, which only triggers see. A failure also becomes evaluation.failed, which opens a triage case.").
+			Doc("sendEvaluation", "Report the result of an external eval", "A result with a score becomes an evaluation.finished signal, which only triggers see. A failure also becomes an evaluation.failed signal, which opens a case for triage.").
 			Gives(200, api.EvaluationTaken{}),
 	}}
 }
@@ -91,7 +91,7 @@ var tolerant = json.JoinOptions(jsontext.AllowInvalidUTF8(true), jsontext.AllowD
 func unreadable(err error) error {
 	p := core.Unreadable(err)
 	if !errors.As(err, new(*json.SemanticError)) { // the detail is only the text of the decoder
-		p.Detail = "cannot be read: " + p.Detail
+		p.Detail = "The JSON cannot be parsed: " + p.Detail
 	}
 	if p.Detail = fit(p.Detail, 300); p.Field != "" {
 		p.Detail += " (" + p.Field + ")"

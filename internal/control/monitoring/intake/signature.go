@@ -20,22 +20,22 @@ const Tolerance = 5 * time.Minute
 func Verify(keys [][]byte, h http.Header, body []byte, now time.Time) error {
 	for _, name := range []string{"webhook-id", "webhook-timestamp", "webhook-signature"} {
 		if h.Get(name) == "" {
-			return fmt.Errorf("the header %s is missing; a proxy in between has to pass it on", name)
+			return fmt.Errorf("the webhook has no %s header, so check that your proxy forwards it", name)
 		}
 	}
 	seconds, err := strconv.ParseInt(h.Get("webhook-timestamp"), 10, 40)
 	if err != nil {
-		return errors.New("webhook-timestamp must be seconds since 1970")
+		return errors.New("the webhook-timestamp header must be a Unix time in seconds")
 	}
 	signs := func(key []byte) bool {
 		verifier, err := standardwebhooks.NewWebhookRaw(key)
 		return err == nil && verifier.VerifyIgnoringTimestamp(body, h) == nil
 	}
 	if !slices.ContainsFunc(keys, signs) {
-		return errors.New("webhook-signature matches no configured secret; check the secret, and that no proxy changes the body")
+		return errors.New("the webhook-signature header matches no configured secret, so check the secret and that no proxy changes the body")
 	}
 	if max(now.Unix()-seconds, seconds-now.Unix()) > int64(Tolerance/time.Second) {
-		return fmt.Errorf("it was signed at %s, and the control plane's time is %s: either it is a replay, or a clock is wrong by more than %.0f minutes",
+		return fmt.Errorf("the webhook was signed at %s but arrived at %s, so either it is a replay or a clock is wrong by more than %.0f minutes",
 			time.Unix(seconds, 0).UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339), Tolerance.Minutes())
 	}
 	return nil

@@ -32,9 +32,9 @@ func New(c *core.Core, fleet *fleet.Service) *Service { return &Service{Core: c,
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
 		core.Get("/api/v1/monitors", "point.read", c.getMonitors).
-			Doc("listMonitors", "List the detectors that score a share of the calls in the background").Gives(200, api.MonitorList{}),
+			Doc("listMonitors", "List monitors, which score a sample of requests in the background").Gives(200, api.MonitorList{}),
 		core.Get("/api/v1/monitors/{name}", "point.read", c.getMonitor).
-			Doc("getMonitor", "Show a monitor").In("name", "of its detector").Gives(200, api.Monitor{}),
+			Doc("getMonitor", "Get a monitor").In("name", "The name of the monitor's detector").Gives(200, api.Monitor{}),
 	}}
 }
 
@@ -44,7 +44,7 @@ func (c *Service) getMonitors(cl *core.Call) error {
 
 func (c *Service) getMonitor(cl *core.Call) error {
 	name := cl.R.PathValue("name")
-	p := api.NewProblem("not_found", "no connected gateway runs a monitor "+strconv.Quote(api.Short(name)))
+	p := api.NewProblem("not_found", "No connected gateway runs a monitor named "+strconv.Quote(api.Short(name))+".")
 	for _, m := range c.all() {
 		if m.Name == name {
 			return cl.Reply(http.StatusOK, m)

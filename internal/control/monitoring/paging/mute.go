@@ -22,9 +22,9 @@ func matchOf(s *state.State, op *state.Operator, x *api.NewMute) (triage.Match, 
 	k := s.Book().Case(x.Case)
 	switch {
 	case !reflect.ValueOf(x.MuteMatch).IsZero():
-		return triage.Match{}, api.BadField("case", "give either a case or the values, not both")
+		return triage.Match{}, api.BadField("case", "Specify either a case to mute or the signal values to match, but not both.")
 	case !s.Book().SeesCase(s.ReaderOf(op), k):
-		return triage.Match{}, api.BadField("case", "there is no triage case "+strconv.Quote(api.Short(x.Case)))
+		return triage.Match{}, api.BadField("case", "Case "+strconv.Quote(api.Short(x.Case))+" was not found.")
 	}
 	match, err := s.Triage().MatchOf(k)
 	return match, casework.IncidentProblem(err)
@@ -112,7 +112,7 @@ func (c *Service) mute(id string) (api.Mute, error) {
 	defer c.RUnlock()
 	m := c.State.Triage().Mute(id)
 	if m == nil {
-		return api.Mute{}, api.NewProblem("not_found", "there is no mute "+strconv.Quote(api.Short(id)))
+		return api.Mute{}, api.NewProblem("not_found", "Mute "+strconv.Quote(api.Short(id))+" was not found.")
 	}
 	return c.view(m, c.RecordTime(c.State)), nil
 }

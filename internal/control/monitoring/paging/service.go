@@ -35,21 +35,21 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.PostBody("/api/v1/mutes", "mute.create", c.postMute).
-				Doc("mute", "Hide the messages about triage cases with exact values, for at most seven days",
-					"Signals are still counted, and cases and triggers go on. SEV-1, SEV-2 and what has no severity are never muted, nor a type, source or model that is younger than a week.").
+				Doc("mute", "Mute alerts about matching cases for up to seven days",
+					"Signals are still counted, cases still open and triggers still fire. You cannot mute cases that are SEV-1, SEV-2 or without a severity, or a type, source or model first seen less than a week ago.").
 				Gives(201, api.Mute{}),
 			core.PostBody("/api/v1/mutes/preview", "mute.preview", c.postPreview).
-				Doc("previewMute", "Get what a mute would have hidden in the last seven days").Gives(200, api.MutePreview{}),
+				Doc("previewMute", "Preview which alerts a mute would have suppressed in the last seven days").Gives(200, api.MutePreview{}),
 			core.Get("/api/v1/mutes", "mute.read", c.getMutes).
-				Doc("listMutes", "List the mutes in force, newest first").Flag("all", "true: also those that have ended, up to 500").Gives(200, api.MuteList{}),
+				Doc("listMutes", "List active mutes, newest first").Flag("all", "If true, also list up to 500 mutes that have ended").Gives(200, api.MuteList{}),
 			core.Get("/api/v1/mutes/{id}", "mute.read", c.getMute).
-				Doc("getMute", "Get a mute, with what it has hidden").In("id", "of the mute, such as m-1").Gives(200, api.Mute{}),
+				Doc("getMute", "Get a mute and the alerts that it suppressed").In("id", "The mute ID, such as m-1").Gives(200, api.Mute{}),
 			core.PostBody("/api/v1/mutes/{id}/end", "mute.end", c.postEnd).
-				Doc("endMute", "End a mute now").In("id", "of the mute, such as m-1").Gives(200, api.Mute{}),
+				Doc("endMute", "End a mute now").In("id", "The mute ID, such as m-1").Gives(200, api.Mute{}),
 			core.Get("/api/v1/signals/outcomes/tasks", "signal.read", c.getTasks).
-				Doc("listDetectorTasks", "List the sources that were right in fewer than half of their last ten cases, and wait for a review").Gives(200, api.DetectorTaskList{}),
+				Doc("listDetectorTasks", "List signal sources that need review because most of their last ten cases were false alarms").Gives(200, api.DetectorTaskList{}),
 			core.PostBody("/api/v1/signals/outcomes/reviews", "detector.review", c.postReview).
-				Doc("reviewDetector", "Record the review of such a source, which ends its task").Gives(200, api.DetectorTaskList{}, "The tasks that are left"),
+				Doc("reviewDetector", "Record that a noisy signal source was reviewed, which closes its task").Gives(200, api.DetectorTaskList{}, "The remaining review tasks"),
 		},
 		Jobs: []core.Job{{Name: "paging", Run: c.run}},
 	}
@@ -75,7 +75,7 @@ func (c *Service) run(ctx context.Context) {
 		seen, looked = version, time.Now()
 		if err := c.Tell(context.WithoutCancel(ctx)); err != nil {
 			if failed = time.Now(); c.Complaints.First("paging") {
-				c.Log.Warn("messages about triage cases could not be written to the ledger; this will be retried", "error", err)
+				c.Log.Warn("cannot write alerts about cases to the audit log and will retry", "error", err)
 			}
 		}
 	})

@@ -140,9 +140,9 @@ func (t *Tally) lateness() string {
 	}
 	const step = 15 * time.Minute // all time zones are multiples of it
 	if zone := off.Round(step); zone >= 2*step && zone <= 26*time.Hour && (off-zone).Abs() <= 2*time.Minute && most-least <= lateFrom {
-		return fmt.Sprintf("always %s %s: a time zone?", words.Span(zone), how)
+		return fmt.Sprintf("signals are always %s %s, so check the sender's time zone", words.Span(zone), how)
 	}
-	return fmt.Sprintf("always %s %s or more: check the sender's clock", words.Span(off), how)
+	return fmt.Sprintf("signals are always at least %s %s, so check the sender's clock", words.Span(off), how)
 }
 
 // gateways returns how far each gateway has delivered, and what it has lost in these gaps.
@@ -155,19 +155,19 @@ func (c *Service) gateways(gaps []Gap, now time.Time) []api.SignalGateway {
 		v := &api.SignalGateway{Name: name, State: "current", Complete: from.complete, ClockAheadMS: from.ahead.Milliseconds()}
 		switch {
 		case !slices.Contains(p.Features, order.FeatureSignals):
-			v.State, v.Warning = "older", "its release sends few signals or none: upgrade it"
+			v.State, v.Warning = "older", "the gateway runs an older release that sends few or no signals, so upgrade it"
 		case from.stopped:
 			v.State = "stopped"
 		case !now.Before(p.Lease):
-			v.State, v.Warning = "away", "it has no lease; its signals come when it is back"
+			v.State, v.Warning = "away", "the gateway is disconnected and will send its signals when it reconnects"
 		case from.complete.IsZero():
-			v.State, v.Warning = "silent", "it has not reported yet, so triggers on a share or an absence wait"
+			v.State, v.Warning = "silent", "the gateway has not sent signals yet, which delays triggers that measure a percentage or missing signals"
 		case now.Sub(from.complete) > behind:
-			v.State, v.Warning = "behind", "it is "+words.Span(now.Sub(from.complete))+" behind, so triggers on a share or an absence wait"
+			v.State, v.Warning = "behind", "the gateway's signals are "+words.Span(now.Sub(from.complete))+" behind, which delays triggers that measure a percentage or missing signals"
 		case from.ahead >= clockOff:
-			v.Warning = "its clock is " + words.Span(from.ahead) + " ahead; its signals are dated correctly all the same"
+			v.Warning = "the gateway's clock is " + words.Span(from.ahead) + " ahead, but Andon corrects the timestamps of its signals"
 		case from.ahead <= -clockOff:
-			v.Warning = "its clock is " + words.Span(-from.ahead) + " behind; its signals are dated correctly all the same"
+			v.Warning = "the gateway's clock is " + words.Span(-from.ahead) + " behind, but Andon corrects the timestamps of its signals"
 		}
 		of[name] = v
 	}

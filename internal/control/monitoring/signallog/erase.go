@@ -39,7 +39,7 @@ func (s *Store) Erase(users []order.ErasedUser) error {
 		err = errors.Join(err, s.eraseIn(g, dir, erased, newest))
 	}
 	if err != nil {
-		return fmt.Errorf("erase users from the signal log: %w", err)
+		return fmt.Errorf("cannot erase users from the signal log: %w", err)
 	}
 	return nil
 }

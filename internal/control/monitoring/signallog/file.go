@@ -136,13 +136,13 @@ func readFile(path string, size int64) ([]byte, error) {
 		return nil, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read signals: %w", err)
+		return nil, fmt.Errorf("cannot open a signal log file: %w", err)
 	}
 	defer f.Close()
 	data := make([]byte, size)
 	n, err := io.ReadFull(f, data)
 	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("read signals: %w", err)
+		return nil, fmt.Errorf("cannot read a signal log file: %w", err)
 	}
 	return data[:n], nil
 }

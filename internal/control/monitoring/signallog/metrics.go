@@ -3,10 +3,10 @@ package signallog
 import "github.com/prometheus/client_golang/prometheus"
 
 var (
-	descStored   = prometheus.NewDesc("andon_control_signals_total", "Observations of gateways that the signal log has stored.", nil, nil)
-	descLost     = prometheus.NewDesc("andon_control_signals_lost_total", "Observations that gateways have reported as lost.", nil, nil)
+	descStored   = prometheus.NewDesc("andon_control_signals_total", "Signals from gateways that were stored in the signal log.", nil, nil)
+	descLost     = prometheus.NewDesc("andon_control_signals_lost_total", "Signals that gateways reported as lost.", nil, nil)
 	descBytes    = prometheus.NewDesc("andon_control_signal_log_bytes", "Size of the signal log.", nil, nil)
-	descComplete = prometheus.NewDesc("andon_control_signals_behind_seconds", "Age of the time up to which all gateways with a lease have delivered their signals.", nil, nil)
+	descComplete = prometheus.NewDesc("andon_control_signals_behind_seconds", "How many seconds the slowest connected gateway is behind in delivering its signals.", nil, nil)
 )
 
 // Describe lists the metrics of the signal log.

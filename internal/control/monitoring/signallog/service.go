@@ -60,7 +60,7 @@ type sender struct {
 func New(c *core.Core, fleet *fleet.Service) *Service {
 	store, err := Open(c.Cfg.Signals, c.Cfg.Now)
 	if err != nil {
-		c.Log.Error("the signal log cannot be opened; triggers do not see stored signals", "error", err)
+		c.Log.Error("cannot open the signal log, so triggers will not count stored signals", "error", err)
 	}
 	s := &Service{Core: c, Store: store, fleet: fleet, began: time.Now()}
 	s.senders.of = map[string]*sender{}
@@ -69,13 +69,13 @@ func New(c *core.Core, fleet *fleet.Service) *Service {
 
 // Module returns the package's routes, message handler and job.
 func (c *Service) Module() core.Module {
-	const sinceText = "count from this time on, in RFC 3339; default 30 days ago"
+	const sinceText = "Count signals since this RFC 3339 time (default 30 days ago)"
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/signals/types", "signal.read", c.getTypes).
-				Doc("listSignalTypes", "List the types of signals: who sends each, what it holds, and how many came").Query("since", sinceText).Gives(200, api.SignalTypeList{}),
+				Doc("listSignalTypes", "List signal types with their senders, fields and counts").Query("since", sinceText).Gives(200, api.SignalTypeList{}),
 			core.Get("/api/v1/signals/sources", "signal.read", c.getSources).
-				Doc("listSignalSources", "Get who sends signals, how late they come, and what gateways have lost").Query("since", sinceText).Gives(200, api.SignalSources{}),
+				Doc("listSignalSources", "List signal sources with their delays and any signals that gateways lost").Query("since", sinceText).Gives(200, api.SignalSources{}),
 		},
 		Bus:  map[string]func(bus.Msg){order.SubjectSignals: c.onSignals},
 		Jobs: []core.Job{{Name: "signal log", Run: c.run}},
@@ -89,7 +89,7 @@ func (c *Service) ReserveIDs(why string) {
 		return
 	}
 	if err := c.SkipSince(c.State.Last); err != nil {
-		c.Log.Error("signals may get ids that others had before the restore", "error", err)
+		c.Log.Error("cannot reserve signal IDs after restoring a backup, so new signals may reuse old IDs", "error", err)
 	}
 }
 
@@ -97,7 +97,7 @@ func (c *Service) ReserveIDs(why string) {
 func (c *Service) run(ctx context.Context) {
 	core.Every(ctx, time.Second, func(context.Context) {
 		if err := c.Tidy(c.Oldest()); err != nil && c.Complaints.First("signal log") {
-			c.Alarm("old signals cannot be deleted or summarised", "error", err)
+			c.Alarm("old signals cannot be deleted or summarized, so the signal log keeps growing", "error", err)
 		}
 		c.RLock()
 		erased := c.State.Disclosures.Erasures()
@@ -136,7 +136,7 @@ func (c *Service) Oldest() time.Time {
 func (c *Service) onSignals(m bus.Msg) {
 	b, err := order.OpenSignals(m.Data)
 	if err != nil {
-		c.Log.Warn("a gateway's signals cannot be read", "error", err)
+		c.Log.Warn("cannot decode the signals that a gateway sent", "error", err)
 		return
 	}
 	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || len(b.Boot) > core.MaxPointName || !c.Speaks(m, order.SubjectSignals, b.Gateway) {

@@ -90,7 +90,7 @@ func (s *Store) load() error {
 		all, err = upgrade(s.dir, all, old)
 	}
 	if err != nil {
-		return fmt.Errorf("read the signal log: %w", err)
+		return fmt.Errorf("cannot read the signal log: %w", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -125,7 +125,7 @@ func (s *Store) append(records []Record, c commit) error {
 		}
 		var err error
 		if p.bodies[i], err = json.Marshal(r); err != nil {
-			return fmt.Errorf("store signals: %w", err)
+			return fmt.Errorf("cannot encode signals for the signal log: %w", err)
 		}
 	}
 	s.queue.Lock()
@@ -145,7 +145,7 @@ func (s *Store) append(records []Record, c commit) error {
 		}
 	}
 	if p.err != nil {
-		return fmt.Errorf("store signals: %w", p.err)
+		return fmt.Errorf("cannot write to the signal log: %w", p.err)
 	}
 	return nil
 }
@@ -169,7 +169,7 @@ func (s *Store) writeGroup(group []*pending) error {
 		}
 	}
 	if free, known := s.free(s.dir); known && free < reserve+uint64(len(data)) {
-		return fmt.Errorf("the last %d MiB of the disk are left to the ledger: %w", reserve>>20, syscall.ENOSPC)
+		return fmt.Errorf("the last %d MiB of disk space are reserved for the audit log: %w", reserve>>20, syscall.ENOSPC)
 	}
 	if _, err = s.file.WriteAt(data, g.Size); err == nil {
 		err = s.file.Sync()

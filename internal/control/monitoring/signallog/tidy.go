@@ -38,7 +38,7 @@ func (s *Store) Tidy(oldest time.Time) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("tidy the signal log: %w", err)
+		return fmt.Errorf("cannot clean up old entries in the signal log: %w", err)
 	}
 	return nil
 }

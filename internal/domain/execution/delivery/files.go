@@ -45,7 +45,7 @@ func (o *Outbox) Save(all []thread.Recipient) (string, error) {
 		return digest, nil
 	}
 	if err := durable.WriteFile(name, data, 0o600); err != nil {
-		return "", fmt.Errorf("store the recipients: %w", err)
+		return "", fmt.Errorf("cannot save the notice's recipients: %w", err)
 	}
 	return digest, nil
 }
@@ -72,7 +72,7 @@ func (o *Outbox) recipients(digest string) (all []thread.Recipient, err error) {
 		return nil, err
 	}
 	if sum := sha256.Sum256(data); hex.EncodeToString(sum[:]) != digest {
-		return nil, fmt.Errorf("%s is not the list that was released; restore it from a backup", o.recipientsFile(digest))
+		return nil, fmt.Errorf("the recipient list %s changed after the notice was written, so restore the file from a backup", o.recipientsFile(digest))
 	}
 	if err := json.Unmarshal(data, &all); err != nil {
 		return nil, err
@@ -106,7 +106,7 @@ func (o *Outbox) read(n *notice.Notice) (*batch, error) {
 		for j, c := range all[i].Channels {
 			r := Result{Place: Place{i, j}, State: notice.Queued}
 			if n.Exercise && !c.Exercise {
-				r.State, r.Cause = notice.Held, "it is an exercise, and the channel is not marked for it"
+				r.State, r.Cause = notice.Held, "the notice is part of an exercise, and this channel does not have exercise: true in the plan"
 			} else if c.Standby {
 				r.State = ""
 			}

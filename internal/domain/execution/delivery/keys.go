@@ -34,7 +34,7 @@ func openKeys(dir string) (Keys, error) {
 		err = durable.WriteFile(name, key, 0o600)
 	}
 	if err == nil && len(key) != size {
-		err = fmt.Errorf("%s is damaged; restore it from a backup, or remove it, which changes the secrets of all webhooks", name)
+		err = fmt.Errorf("the key file %s is damaged. Restore it from a backup, or delete it to generate new signing secrets for all notice webhooks", name)
 	}
 	return Keys{key}, err
 }

@@ -218,7 +218,7 @@ func (o *Outbox) noteSlow(r *row) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if result := r.result(); result.State == notice.Queued {
-		result.Cause, result.Next = "the mail server is slow, and has not accepted the mail yet", time.Time{}
+		result.Cause, result.Next = "the mail server is slow and has not accepted the email yet", time.Time{}
 		o.health.note(o.Fingerprint(r.channel()), Trouble{Cause: result.Cause})
 	}
 }
@@ -249,7 +249,7 @@ func (o *Outbox) finish(l *lane, r *row, err error) {
 		if f.Permanent {
 			o.fail(r, f.Error(), f.Gone())
 		} else if result.Tries >= len(retries) && o.cfg.Now().Sub(r.notice.ReleasedAt) >= GiveUpAfter {
-			o.fail(r, "given up after three days: "+f.Error(), false)
+			o.fail(r, "delivery was abandoned after three days of retries: "+f.Error(), false)
 		} else {
 			o.retry(l, r, f)
 			return
@@ -287,7 +287,7 @@ func (o *Outbox) fail(r *row, cause string, gone bool) {
 func scrub(cause string, c *thread.Channel) string {
 	const most = 400
 	if c.Address != "" {
-		cause = strings.ReplaceAll(cause, c.Address, "its address")
+		cause = strings.ReplaceAll(cause, c.Address, "the contact's address")
 	}
 	cause = strings.Join(strings.FieldsFunc(cause, func(r rune) bool { return r <= ' ' || words.Misleads(r) }), " ")
 	return strings.ToValidUTF8(cause[:min(len(cause), most)], "")

@@ -137,12 +137,12 @@ type Outbox struct {
 // Open opens the folder, or creates it. The Outbox is paused.
 func Open(cfg Config) (*Outbox, error) {
 	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("open outbox: %w", err)
+		return nil, fmt.Errorf("cannot create the folder for outgoing notices: %w", err)
 	}
 	o := &Outbox{cfg: cfg, batches: map[string]*batch{}, lanes: map[laneKey]*lane{}, threads: map[[2]string][]*row{}, pools: newPools(), paused: true}
 	var err error
 	if o.Keys, err = openKeys(cfg.Dir); err != nil {
-		return nil, fmt.Errorf("open outbox: %w", err)
+		return nil, fmt.Errorf("cannot load the key for signing notices: %w", err)
 	}
 	if err := o.health.read(cfg.Dir); err != nil {
 		cfg.Unsaved(err) // it is learned again
@@ -196,7 +196,7 @@ func (o *Outbox) with(n *notice.Notice, use func(*batch) error) error {
 	if fresh {
 		var err error
 		if b, err = o.read(n); err != nil {
-			return fmt.Errorf("read the deliveries of %s: %w", n.ID, err)
+			return fmt.Errorf("cannot read the delivery results of notice %s: %w", n.ID, err)
 		}
 	}
 	o.mu.Lock()
@@ -247,7 +247,7 @@ func (o *Outbox) Status(n *notice.Notice) (out []Status, err error) {
 }
 
 // ErrNoDelivery is the error for a place at which nothing was sent.
-var ErrNoDelivery = errors.New("there is no such delivery")
+var ErrNoDelivery = errors.New("the notice has no delivery to that recipient and channel")
 
 func (b *batch) at(p Place) (*Result, error) {
 	if p.Recipient < 0 || p.Recipient >= len(b.status) || p.Channel < 0 || p.Channel >= len(b.status[p.Recipient].Results) {

@@ -45,7 +45,7 @@ func Digest(text string) string {
 
 // Text describes the entry.
 func (b Recorded) Text() string {
-	return fmt.Sprintf("legal order %s of %s, to be carried out by %s", b.ID, Title(&b.LegalOrderTerms), b.Deadline.Format(time.RFC3339))
+	return fmt.Sprintf("legal order %s from %s was recorded with the deadline %s", b.ID, Title(&b.LegalOrderTerms), b.Deadline.Format(time.RFC3339))
 }
 
 // Title returns the issuer of an order, and its reference if it has one.
@@ -60,7 +60,9 @@ type Complied struct {
 }
 
 // Text describes the entry.
-func (b Complied) Text() string { return b.Correction + " is applied for legal order " + b.ID }
+func (b Complied) Text() string {
+	return "correction " + b.Correction + " was applied for legal order " + b.ID
+}
 
 // Closed is the body of TypeClosed.
 type Closed struct {
@@ -106,7 +108,7 @@ func (k *Book) Get(id string) *Order { return k.byID[id] }
 // FoldRecorded adds an order.
 func (k *Book) FoldRecorded(e ledger.Entry, b Recorded) (apply func(), err error) {
 	if b.ID != k.NextID() {
-		return nil, fmt.Errorf("legal order %q instead of %s", b.ID, k.NextID())
+		return nil, fmt.Errorf("the audit log records legal order %q, but the next ID should be %s", b.ID, k.NextID())
 	}
 	return func() {
 		if k.byID == nil {
@@ -137,7 +139,7 @@ func (k *Book) FoldClosed(e ledger.Entry, b Closed) (apply func(), err error) {
 func (k *Book) change(id string, f func(*Order)) (apply func(), err error) {
 	o := k.byID[id]
 	if o == nil {
-		return nil, fmt.Errorf("there is no legal order %q", id)
+		return nil, fmt.Errorf("legal order %q was not found", id)
 	}
 	return func() { f(o) }, nil
 }

@@ -18,10 +18,10 @@ const (
 
 // consequences says what happens to requests with an unknown value, by api.DimensionView.Rule.
 var consequences = map[string]string{
-	"excluded": "they are not restricted", "spared": "they are not restricted",
-	"included": "they are restricted too, although the order may not cover them", "refused": "they are refused, although the order may not cover them",
-	"not spared": "they are restricted, although the order may exempt them",
-	"depends":    "the rest of the expression decides about them", "counted by key": "they are counted by key",
+	"excluded": "those requests are not restricted", "spared": "those requests are not restricted",
+	"included": "those requests are restricted too, although the legal order may not cover them", "refused": "those requests are refused, although the legal order may not cover them",
+	"not spared": "those requests are restricted, although the legal order may exempt them",
+	"depends":    "the rest of the scope expression decides whether those requests are restricted", "counted by key": "those requests are counted per API key",
 }
 
 // Assess says what of an order can be enforced, from the preview of its correction. It never
@@ -44,12 +44,12 @@ func Assess(t *api.LegalOrderTerms, p *api.Preview) api.Feasibility {
 			if c.Enforceable = Partly; d.Unknown >= cov.Recorded {
 				c.Enforceable = Not
 			}
-			gap(c.Enforceable, fmt.Sprintf("the value of %s is unknown for %d of %s: %s", d.Dimension, d.Unknown, words.Plural(cov.Recorded, "recorded request"), consequences[d.Rule]))
+			gap(c.Enforceable, fmt.Sprintf("the value of %s is unknown for %d of %s, so %s", d.Dimension, d.Unknown, words.Plural(cov.Recorded, "recorded request"), consequences[d.Rule]))
 		}
 		f.Conditions = append(f.Conditions, c)
 	}
 	for _, demand := range t.Beyond {
-		gap(Partly, "no attribute of a request expresses this demand: "+demand)
+		gap(Partly, "gateways cannot enforce this requirement because requests do not carry the information: "+demand)
 	}
 	for _, w := range p.Warnings {
 		if slices.Contains([]string{"not_enforced", "unknown_detector", "claimed_user"}, w.Code) {
@@ -57,10 +57,10 @@ func Assess(t *api.LegalOrderTerms, p *api.Preview) api.Feasibility {
 		}
 	}
 	if cov.Answered < cov.Points {
-		gap(Unknown, fmt.Sprintf("%d of %s did not answer, so it is unknown what they know about callers", cov.Points-cov.Answered, words.Plural(int64(cov.Points), "gateway")))
+		gap(Unknown, fmt.Sprintf("%d of %s did not respond, so Andon cannot tell whether they can identify the affected callers", cov.Points-cov.Answered, words.Plural(int64(cov.Points), "gateway")))
 	}
 	if cov.Recorded == 0 {
-		gap(Unknown, "no requests are recorded, so it is unknown what gateways know about callers")
+		gap(Unknown, "no requests are recorded, so Andon cannot tell whether gateways can identify the affected callers")
 	}
 	return f
 }

@@ -32,7 +32,7 @@ type Attested struct {
 
 // Text describes the entry.
 func (b Attested) Text() string {
-	return "a proof of compliance with legal order " + b.ID + " was made"
+	return "a proof of compliance with legal order " + b.ID + " was created"
 }
 
 // Measure is a correction that carries out an order, with its effect.
@@ -118,7 +118,7 @@ func (v Verdict) String() string {
 	if !v.At.IsZero() {
 		text += " at " + stamp(v.At)
 	}
-	for _, part := range [][2]string{{"", v.State}, {"via ", v.Via}, {"in scope: ", v.Affected}, {"outside: ", v.Neighbour}, {"", v.Why}} {
+	for _, part := range [][2]string{{"", v.State}, {"via ", v.Via}, {"in scope: ", v.Affected}, {"out of scope: ", v.Neighbour}, {"", v.Why}} {
 		if part[1] != "" {
 			text += "; " + part[0] + part[1]
 		}
@@ -161,7 +161,7 @@ func Verify(p *api.ComplianceProof, key note.Verifier) (*Statement, error) {
 // signature.
 func Read(p *api.ComplianceProof) (*Statement, error) {
 	if p.Format != Format || len(p.Entries) < 2 {
-		return nil, errors.New("this is not a proof of the format " + Format + " with an order and a statement")
+		return nil, errors.New("the file is not a complete proof of compliance in the format " + Format + ", which contains a legal order and a statement of compliance")
 	}
 	s := &Statement{Text: p.Text}
 	entries := make([]ledger.Entry, len(p.Entries))
@@ -176,15 +176,15 @@ func Read(p *api.ComplianceProof) (*Statement, error) {
 	var said Attested
 	switch {
 	case first.Type != TypeRecorded || json.Unmarshal(first.Body, &s.Order) != nil:
-		return nil, errors.New("the first entry is not a legal order")
+		return nil, errors.New("the first audit log entry in the proof is not a legal order")
 	case last.Type != TypeAttested || json.Unmarshal(last.Body, &said) != nil:
-		return nil, errors.New("the last entry is not a statement of compliance")
+		return nil, errors.New("the last audit log entry in the proof is not a statement of compliance")
 	case said.ID != s.Order.ID || said.Order != first.Seq:
-		return nil, fmt.Errorf("the statement is about %s, not about %s", said.ID, s.Order.ID)
+		return nil, fmt.Errorf("the statement of compliance is about legal order %s, but the proof contains legal order %s", said.ID, s.Order.ID)
 	case !slices.Equal(said.Entries, s.Entries[1:len(entries)-1]):
-		return nil, fmt.Errorf("the statement names the entries %v, but the proof has others", said.Entries)
+		return nil, fmt.Errorf("the statement of compliance lists audit log entries %v, but the proof contains different entries", said.Entries)
 	case p.Text != "" && Digest(p.Text) != s.Order.Digest:
-		return nil, errors.New("the text is not the one that was recorded")
+		return nil, errors.New("the text of the legal order in the proof differs from the text that was recorded")
 	}
 	s.RecordedAt, s.At, s.Measures, s.Feasibility = first.At, last.At, said.Measures, said.Feasibility
 	s.upgradeLegacyMeasures()

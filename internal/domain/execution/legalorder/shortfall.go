@@ -39,7 +39,7 @@ func (s *Statement) uncovered() (out []string) {
 		end = until
 	}
 	if !from.Before(end) && !slices.ContainsFunc(s.Measures, func(m Measure) bool { return m.Status.Active() }) {
-		return []string{"no correction is in force yet; the deadline is " + stamp(from)}
+		return []string{"no correction enforces the legal order yet, and the deadline is " + stamp(from)}
 	}
 	var all []effect.Period
 	for i := range s.Measures {
@@ -54,7 +54,7 @@ func (s *Statement) uncovered() (out []string) {
 		}
 		if from.Before(end) && m.From.After(from) {
 			to := timex.Earlier(m.From, end)
-			out = append(out, "no correction was in force from "+stamp(from)+" to "+stamp(to))
+			out = append(out, "no correction enforced the legal order from "+stamp(from)+" to "+stamp(to))
 		}
 		if m.Until.IsZero() {
 			break
@@ -92,25 +92,25 @@ func (s *Statement) endsEarly() []string {
 	if last == nil {
 		return nil
 	}
-	return []string{last.ID + " is set to end at " + stamp(last.Until) + ", before the order does"}
+	return []string{"correction " + last.ID + " expires at " + stamp(last.Until) + ", before the legal order ends"}
 }
 
 // unproven lists what is missing to show that a correction takes effect.
 func (m *Measure) unproven() (out []string) {
 	if m.Effect.Desired == 0 {
-		out = append(out, "no gateway is known that enforces "+m.ID)
+		out = append(out, "no known gateway enforces correction "+m.ID)
 	}
 	for _, p := range m.Effect.Points {
 		if p.State != "synced" {
-			out = append(out, fmt.Sprintf("gateway %s has not confirmed that it enforces %s (%s)", p.Name, m.ID, p.State))
+			out = append(out, fmt.Sprintf("gateway %s has not confirmed that it enforces correction %s (%s)", p.Name, m.ID, p.State))
 		}
 	}
 	switch v := m.Verdicts(); {
 	case !m.Status.Active() || v.State == "effective":
 	case v.State == "":
-		out = append(out, "no probe has tested "+m.ID)
+		out = append(out, "no probe (test request) has verified correction "+m.ID)
 	default:
-		out = append(out, "the verdict of the probes on "+m.ID+" is "+v.State)
+		out = append(out, "the result of the probes (test requests) for correction "+m.ID+" is "+v.State)
 	}
 	return out
 }
@@ -130,19 +130,19 @@ func (m *Measure) differsNow(o *Recorded) (out []string) {
 	scope.Unknown = o.Scope.Unknown // its consequences are among the gaps of the feasibility
 	if m.Kind != o.Kind || !reflect.DeepEqual(plain(m.Params), plain(o.Params)) {
 		c := correction.Correction{Kind: m.Kind, Params: m.Params}
-		out = append(out, m.ID+" is another restriction than the order demands: "+c.Does())
+		out = append(out, "correction "+m.ID+" applies a different restriction than the legal order requires: "+c.Does())
 	}
 	if !sameScope(&scope, &o.Scope) {
-		out = append(out, m.ID+" has another scope than the order: "+m.Scope.String())
+		out = append(out, "correction "+m.ID+" has a different scope than the legal order: "+m.Scope.String())
 	}
 	if m.sparesOthers(o) {
-		out = append(out, m.ID+" has other exceptions than the order: "+m.Except.Spared())
+		out = append(out, "correction "+m.ID+" has different exceptions than the legal order: "+m.Except.Spared())
 	}
 	if m.partial() {
-		out = append(out, fmt.Sprintf("%s reaches only %.4g %% of the callers in its scope", m.ID, 100*m.Share))
+		out = append(out, fmt.Sprintf("correction %s applies to only %.4g%% of the callers in its scope", m.ID, 100*m.Share))
 	}
 	if len(m.Fallbacks) > 0 {
-		out = append(out, m.ID+" lets "+strings.Join(m.Fallbacks, " or ")+" answer the calls that it refuses")
+		out = append(out, "correction "+m.ID+" lets the fallback model "+strings.Join(m.Fallbacks, " or ")+" serve the restricted requests")
 	}
 	return out
 }
@@ -150,13 +150,13 @@ func (m *Measure) differsNow(o *Recorded) (out []string) {
 // differed lists the differences that only the history of a correction shows.
 func (m *Measure) differed(o *Recorded) (out []string) {
 	if when := m.first("excepted"); when != "" && !m.sparesOthers(o) && m.first("set back")+m.first("restored") != "" {
-		out = append(out, m.ID+" has spared callers for a time, first at "+when)
+		out = append(out, "correction "+m.ID+" temporarily exempted some callers, first at "+when)
 	}
 	if when := m.first("staged"); when != "" {
-		out = append(out, "a restoration has suspended "+m.ID+" for some or all callers, first at "+when)
+		out = append(out, "a staged restoration of access suspended correction "+m.ID+" for some or all callers, first at "+when)
 	}
 	if when := m.first("shared"); when != "" && !m.partial() {
-		out = append(out, "the share of "+m.ID+" was changed, first at "+when+": for a time it reached only some of the callers in its scope")
+		out = append(out, "correction "+m.ID+" temporarily applied to only a percentage of the callers in its scope (first changed at "+when+")")
 	}
 	return out
 }

@@ -27,31 +27,31 @@ func Check(x *api.NewLegalOrder, now time.Time) error {
 		wrong               string
 	}
 	texts := []text{
-		{"issuer", x.Issuer, "the court or authority", field.Name(x.Issuer, MaxLine)},
+		{"issuer", x.Issuer, "the court or authority that issued it", field.Name(x.Issuer, MaxLine)},
 		{"reference", x.Reference, "", field.Name(x.Reference, MaxLine)},
-		{"basis", x.Basis, "the law that the order relies on", field.Name(x.Basis, MaxLine)},
-		{"text", x.Text, "the wording of the order", field.Text(x.Text, MaxText)},
+		{"basis", x.Basis, "the law that it relies on", field.Name(x.Basis, MaxLine)},
+		{"text", x.Text, "its text", field.Text(x.Text, MaxText)},
 		{"cite", x.Cite, "", field.Name(x.Cite, correction.MaxPublicBytes)},
 	}
 	for i, demand := range x.Beyond {
-		texts = append(texts, text{fmt.Sprintf("beyond[%d]", i), demand, "a demand", field.Name(demand, MaxLine)})
+		texts = append(texts, text{fmt.Sprintf("beyond[%d]", i), demand, "a description of each extra requirement", field.Name(demand, MaxLine)})
 	}
 	for _, t := range texts {
 		if t.needed != "" && strings.TrimSpace(t.value) == "" {
-			return api.BadField(t.name, "is needed: "+t.needed)
+			return api.BadField(t.name, "To record a legal order, provide "+t.needed+".")
 		} else if t.wrong != "" {
 			return api.BadField(t.name, t.wrong)
 		}
 	}
 	switch sum, err := hex.DecodeString(x.Document); {
 	case x.Document != "" && (err != nil || len(sum) != 32):
-		return api.BadField("document", "is not a SHA-256 in 64 hexadecimal digits")
+		return api.BadField("document", "The document must be given as its SHA-256 hash, in 64 hexadecimal digits.")
 	case len(x.Beyond) > MaxBeyond:
-		return api.BadField("beyond", fmt.Sprintf("has %d demands; at most %d", len(x.Beyond), MaxBeyond))
+		return api.BadField("beyond", fmt.Sprintf("The legal order lists %d extra requirements, but the limit is %d. Combine some of them.", len(x.Beyond), MaxBeyond))
 	case x.Deadline.IsZero():
-		return api.BadField("deadline", "is needed: by when the order has to be carried out")
+		return api.BadField("deadline", "To record a legal order, provide the deadline for complying with it.")
 	case !x.Until.IsZero() && (!x.Until.After(x.Deadline) || !x.Until.After(now)):
-		return api.BadField("until", "must be after the deadline, and in the future")
+		return api.BadField("until", "The end of the legal order must be in the future and after its deadline.")
 	}
 	x.Deadline, x.Until, x.Cite = x.Deadline.UTC(), x.Until.UTC(), cmp.Or(x.Cite, Title(&x.LegalOrderTerms))
 	if x.Kind = cmp.Or(x.Kind, correction.Access); x.Kind == correction.Access {
@@ -66,7 +66,7 @@ const reviewAfter = 90 * 24 * time.Hour
 // Correction returns the correction that carries out an order. It shares slices with the order.
 func (b *Recorded) Correction(how api.Comply, now time.Time) correction.Correction {
 	c := correction.Correction{Kind: b.Kind, Params: b.Params, Scope: b.Scope, Except: b.Except, ExpiresAt: b.Until,
-		LegalOrder: b.Cite, Reason: "legal order " + b.ID + " of " + Title(&b.LegalOrderTerms)}
+		LegalOrder: b.Cite, Reason: "legal order " + b.ID + " from " + Title(&b.LegalOrderTerms)}
 	c.Scope.Unknown = cmp.Or(how.Unknown, c.Scope.Unknown)
 	if c.Kind == correction.Stop {
 		c.Fallback = correction.NoFallback // the order names no other model

@@ -83,13 +83,13 @@ func notNow(format string, args ...any) error {
 func (b *Book) find(id string, released bool) (*Notice, error) {
 	switch n := b.byID[id]; {
 	case n == nil:
-		return nil, &incident.Error{Code: incident.CodeNotFound, Detail: "there is no notice " + field.Quote(id)}
+		return nil, &incident.Error{Code: incident.CodeNotFound, Detail: "Notice " + field.Quote(id) + " was not found."}
 	case n.WithdrawnBy != "":
-		return nil, notNow("%s was withdrawn: %s", id, n.WithdrawnAs)
+		return nil, notNow("Notice %s was withdrawn and can no longer be sent or changed. Reason: %s", id, n.WithdrawnAs)
 	case n.Released() && !released:
-		return nil, notNow("%s was released at %s", id, n.ReleasedAt.Format(time.RFC3339))
+		return nil, notNow("Notice %s is no longer a draft, because it was approved for sending at %s.", id, n.ReleasedAt.Format(time.RFC3339))
 	case !n.Released() && released:
-		return nil, notNow("%s has not been released", id)
+		return nil, notNow("Notice %s is still a draft, so nobody has received it. Approve the notice first.", id)
 	default:
 		return n, nil
 	}
@@ -99,9 +99,9 @@ func (b *Book) find(id string, released bool) (*Notice, error) {
 func (e *Written) Check() error {
 	switch {
 	case e.Kind != Test && !slices.Contains(Kinds, e.Kind):
-		return wrong("kind", field.Quote(e.Kind)+" is not a kind of message", Kinds...).WithValue(e.Kind)
+		return wrong("kind", field.Quote(e.Kind)+" is not a kind of notice. Use first, update or last.", Kinds...).WithValue(e.Kind)
 	case !slices.Contains(Audiences, e.Audience):
-		return wrong("audience", field.Quote(e.Audience)+" is not an audience", Audiences...).WithValue(e.Audience)
+		return wrong("audience", field.Quote(e.Audience)+" is not an audience that can receive notices.", Audiences...).WithValue(e.Audience)
 	case e.Text == "" && e.Commitment == "":
 		return wrong("text", "missing")
 	case field.Text(e.Text, MaxText) != "":
@@ -109,14 +109,14 @@ func (e *Written) Check() error {
 	case field.Line(e.Subject, MaxSubject) != "":
 		return wrong("subject", field.Line(e.Subject, MaxSubject))
 	case e.Needs < 0 || e.Needs > 2 || e.Public && (e.Needs == 0 || !e.ReleaseAt.IsZero()):
-		return wrong("needs", "is 0 to 2, and only an operator can release a notice to the public")
+		return wrong("needs", "A notice can require 0 to 2 approvals, and a public notice always requires an operator's approval.")
 	}
 	return nil
 }
 
 func (e *Written) fold(b *Book, m incident.Meta) (func(), error) {
 	if e.ID == "" || b.byID[e.ID] != nil {
-		return nil, wrong("id", field.Quote(e.ID)+" is not the id of a new notice")
+		return nil, wrong("id", field.Quote(e.ID)+" cannot be the ID of a new notice, because it is empty or already in use.")
 	}
 	if err := e.Check(); err != nil {
 		return nil, err
@@ -187,11 +187,11 @@ func (e *Release) fold(b *Book, m incident.Meta) (func(), error) {
 	case err != nil:
 		return nil, err
 	case e.Timed && n.ReleaseAt.IsZero():
-		return nil, notNow("%s waits for an operator", n.ID)
+		return nil, notNow("Notice %s cannot be sent automatically. An operator must approve it.", n.ID)
 	case e.Timed:
 		return func() { b.release(n, m) }, nil
 	case slices.Contains(n.ReleasedBy, m.Actor):
-		return nil, notNow("you have agreed to %s already; a notice to authorities needs a second operator", n.ID)
+		return nil, notNow("You have already approved notice %s. A notice to authorities needs approval from a second operator.", n.ID)
 	}
 	return func() {
 		if n.ReleasedBy = append(n.ReleasedBy, m.Actor); len(n.ReleasedBy) >= n.Needs {
@@ -255,7 +255,7 @@ func (e *Settled) fold(b *Book, _ incident.Meta) (func(), error) {
 
 func (e *Resumed) fold(b *Book, _ incident.Meta) (func(), error) {
 	if !b.Paused {
-		return nil, notNow("notices are not paused")
+		return nil, notNow("Notices are not paused, so there is nothing to resume.")
 	}
 	return func() {
 		if b.Paused = false; !e.Resend {

@@ -173,23 +173,23 @@ func (e *Written) atOnce() bool { return e.Needs == 0 || e.Needs == 1 && e.Agree
 func (e *Written) Says() string {
 	switch {
 	case e.Reminds != "" && e.Kind == Last:
-		return "the update that notice " + e.Reminds + " promised was released"
+		return "the update promised in notice " + e.Reminds + " is no longer due"
 	case e.Reminds != "":
-		return "the update that notice " + e.Reminds + " promised is overdue"
+		return "the update promised in notice " + e.Reminds + " is overdue"
 	case e.atOnce():
-		return fmt.Sprintf("notice %s (%s) released to %s", e.ID, e.Kind, e.Whom())
+		return fmt.Sprintf("notice %s (%s) was issued to %s", e.ID, e.Kind, e.Whom())
 	}
-	return fmt.Sprintf("notice %s (%s) to %s waits for its release", e.ID, e.Kind, e.Whom())
+	return fmt.Sprintf("notice %s (%s) to %s was drafted and needs approval", e.ID, e.Kind, e.Whom())
 }
 
 func (e *Release) Says() string {
 	if e.Timed {
-		return "notice " + e.ID + " released after its waiting time"
+		return "notice " + e.ID + " was approved automatically after its waiting period"
 	}
-	return "release of notice " + e.ID + " agreed"
+	return "notice " + e.ID + " received an approval"
 }
 
-func (e *Withdrawal) Says() string { return "notice " + e.ID + " withdrawn: " + e.Reason }
+func (e *Withdrawal) Says() string { return "notice " + e.ID + " was withdrawn: " + e.Reason }
 
 func (e *Acknowledged) Says() string {
 	how := " by " + e.Channel
@@ -200,22 +200,24 @@ func (e *Acknowledged) Says() string {
 }
 
 func (e *Bounced) Says() string {
-	return "the mail of notice " + e.ID + " to " + e.Contact + " bounced"
+	return "the email with notice " + e.ID + " to " + e.Contact + " bounced"
 }
 
 func (e *Settled) Says() string {
 	if len(e.Totals) == 0 {
-		return "last messages were released in " + words.Plural(int64(len(e.Over)), "thread")
+		return "no further notices are due in " + words.Plural(int64(len(e.Over)), "thread")
 	}
 	var reached, failed int
 	for _, t := range e.Totals {
 		reached, failed = reached+t.Sent+t.Answered, failed+t.Failed
 	}
-	return fmt.Sprintf("delivery of %s ended: %d reached, %d failed", words.Plural(int64(len(e.Totals)), "notice"), reached, failed)
+	return fmt.Sprintf("delivery of %s finished: %d delivered, %d failed", words.Plural(int64(len(e.Totals)), "notice"), reached, failed)
 }
 
-func (e *Resumed) Says() string { return "notices are sent again after a restore: " + e.Reason }
+func (e *Resumed) Says() string {
+	return "sending of notices resumed after a backup was restored: " + e.Reason
+}
 
 func (e *Unverified) Says() string {
-	return "addresses of " + words.Plural(int64(len(e.Addresses)), "contact") + " have changed and are no longer verified"
+	return "the addresses of " + words.Plural(int64(len(e.Addresses)), "contact") + " have changed and are no longer verified"
 }

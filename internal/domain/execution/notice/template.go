@@ -100,7 +100,7 @@ func render(text string, f *Fields) (string, *TemplateError) {
 		return "", located(err)
 	}
 	if len(t.Templates()) > 1 {
-		return "", &TemplateError{Line: 1, Detail: "define and block are not allowed"}
+		return "", &TemplateError{Line: 1, Detail: "a notice template cannot use define or block"}
 	}
 	if t.Tree == nil {
 		return "", nil
@@ -155,11 +155,11 @@ func (s scope) walk(node parse.Node) *TemplateError {
 		return s.branch(&n.BranchNode, scope{s.text, true, s.ranging})
 	case *parse.RangeNode:
 		if s.ranging {
-			return s.fault(n, "a range within a range is not allowed")
+			return s.fault(n, "a notice template cannot nest one range inside another")
 		}
 		return s.branch(&n.BranchNode, scope{s.text, true, true})
 	}
-	return s.fault(node, "only fields, if, with and range are allowed")
+	return s.fault(node, "a notice template can use only fields, if, with and range")
 }
 
 func (s scope) branch(n *parse.BranchNode, body scope) *TemplateError {
@@ -174,7 +174,7 @@ func (s scope) branch(n *parse.BranchNode, body scope) *TemplateError {
 
 // value checks that a pipeline is one field, or the dot.
 func (s scope) value(p *parse.PipeNode) *TemplateError {
-	const oneField = "write one field, such as {{.Model}}; calls, pipes, constants and variables are not allowed"
+	const oneField = "write one field, such as {{.Model}}, because notice templates cannot use function calls, pipes, constants or variables"
 	if len(p.Decl) > 0 || len(p.Cmds) != 1 || len(p.Cmds[0].Args) != 1 {
 		return s.fault(p, oneField)
 	}
@@ -188,14 +188,14 @@ func (s scope) value(p *parse.PipeNode) *TemplateError {
 		path = n.Ident[1:]
 	case *parse.FieldNode:
 		if path = n.Ident; s.inside && slices.Contains(FieldNames, path[0]) {
-			return s.fault(p, "inside with and range, write $."+path[0])
+			return s.fault(p, "inside a with or range block, write the field as $."+path[0])
 		}
 	}
 	switch name := strings.Join(path, "."); {
 	case name == "":
 		return s.fault(p, oneField)
 	case !slices.Contains(FieldNames, name):
-		fault := s.fault(p, field.Quote("."+name)+" is not a field of a template")
+		fault := s.fault(p, field.Quote("."+name)+" is not a field of notice templates")
 		fault.Unknown = name
 		return fault
 	}

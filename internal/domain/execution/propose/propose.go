@@ -70,7 +70,7 @@ func Proposals(c Case, now time.Time, keyOrgs ...string) ([]Proposal, error) {
 		for _, t := range threats {
 			names = append(names, t.Name)
 		}
-		return nil, &correction.FieldError{Field: "threat", Detail: strconv.Quote(c.Threat) + " is not a known threat", Allowed: names, Value: c.Threat}
+		return nil, &correction.FieldError{Field: "threat", Detail: strconv.Quote(c.Threat) + " is not a threat that Andon can suggest corrections for.", Allowed: names, Value: c.Threat}
 	}
 	if err := c.check(now); err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func Proposals(c Case, now time.Time, keyOrgs ...string) ([]Proposal, error) {
 		p := &b.out[i]
 		p.Rank = i + 1
 		if err := p.Correction.Validate(now); err != nil {
-			return nil, fmt.Errorf("propose %s: %w", p.Title, err)
+			return nil, fmt.Errorf("cannot suggest the correction %q: %w", p.Title, err)
 		}
 		if i+1 < len(b.out) {
 			p.Next = b.out[i+1].Title
@@ -126,7 +126,7 @@ func (c *Case) check(now time.Time) error {
 	}
 	if c.Detector != "" {
 		if c.Detector == correction.DetectorPatterns {
-			return &correction.FieldError{Field: "detector", Detail: `is a classifier that is configured at the gateways; "patterns" is not one: use the field patterns instead`}
+			return &correction.FieldError{Field: "detector", Detail: `The detector must be a classifier that is configured on the gateways. To match text, use the patterns field instead.`}
 		}
 		f := &correction.Filter{Direction: "input", Detector: c.Detector, Action: "block"}
 		if err := probe(correction.Correction{Kind: correction.Capability, Params: correction.Params{Filter: f}, Scope: all}, "params.filter.", ""); err != nil {
@@ -134,7 +134,7 @@ func (c *Case) check(now time.Time) error {
 		}
 	}
 	if c.Patterns != nil && len(c.Patterns) == 0 {
-		return &correction.FieldError{Field: "patterns", Detail: "is an empty list; leave it out"}
+		return &correction.FieldError{Field: "patterns", Detail: "The list of patterns is empty. Add a pattern or omit the field."}
 	}
 	if c.Patterns != nil {
 		f := &correction.Filter{Direction: "input", Detector: correction.DetectorPatterns, Patterns: c.Patterns, Action: "block"}
@@ -143,7 +143,7 @@ func (c *Case) check(now time.Time) error {
 		}
 	}
 	if len(c.Tools) > maxTools {
-		return &correction.FieldError{Field: "tools", Detail: fmt.Sprintf("has %d names; at most %d", len(c.Tools), maxTools)}
+		return &correction.FieldError{Field: "tools", Detail: fmt.Sprintf("The request names %d tools, but the limit is %d.", len(c.Tools), maxTools)}
 	}
 	if c.Tools != nil {
 		if err := probe(correction.Correction{Kind: correction.Capability, Params: correction.Params{Disable: named(c.Tools)}, Scope: all}, "params.disable", "tools"); err != nil {
@@ -152,7 +152,7 @@ func (c *Case) check(now time.Time) error {
 	}
 	if c.Version != "" {
 		if len(c.Scope.Models) == 0 {
-			return &correction.FieldError{Field: "version", Detail: "needs scope.models: name the model that it is a version of"}
+			return &correction.FieldError{Field: "version", Detail: "To suggest a rollback to this version, Andon needs the model. Name the model in scope.models."}
 		}
 		if err := probe(correction.Correction{Kind: correction.Capability, Params: correction.Params{Pin: c.Version}, Scope: correction.Scope{Models: c.Scope.Models}}, "params.pin", "version"); err != nil {
 			return err
@@ -160,7 +160,7 @@ func (c *Case) check(now time.Time) error {
 	}
 	if c.Trusted != nil {
 		if len(c.Trusted) > maxTrusted {
-			return &correction.FieldError{Field: "trusted", Detail: fmt.Sprintf("has %d orgs; at most %d", len(c.Trusted), maxTrusted)}
+			return &correction.FieldError{Field: "trusted", Detail: fmt.Sprintf("The request names %d trusted organizations, but the limit is %d.", len(c.Trusted), maxTrusted)}
 		}
 		if err := probe(correction.Correction{Kind: correction.Access, Params: block, Scope: correction.Scope{Orgs: c.Trusted}}, "scope.orgs", "trusted"); err != nil {
 			return err
@@ -181,7 +181,7 @@ func (c *Case) checkText() error {
 		most       int
 	}{{"reason", c.Reason, correction.MaxReasonBytes}, {"incident", c.Incident, correction.MaxValueBytes}} {
 		if len(f.text) > f.most || !utf8.ValidString(f.text) {
-			return &correction.FieldError{Field: f.name, Detail: fmt.Sprintf("must be valid UTF-8 of at most %d bytes", f.most)}
+			return &correction.FieldError{Field: f.name, Detail: fmt.Sprintf("The text must be valid UTF-8 and at most %d bytes long.", f.most)}
 		}
 	}
 	return nil

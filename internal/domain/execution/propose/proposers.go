@@ -8,6 +8,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // A proposer adds its proposal to the list, unless the case lacks what it needs.
@@ -29,12 +30,12 @@ type offer struct {
 }
 
 const (
-	atOnce  = "at once"
-	butCuts = "at once, but for requests that were cut"
+	atOnce  = "immediately"
+	butCuts = "immediately, except for requests that were already interrupted"
 
-	fastCuts  = "milliseconds, on every gateway; running requests that it reaches are cut"
-	fastNext  = "milliseconds, on every gateway; for requests that begin from then on"
-	fastFlows = "milliseconds, on every gateway; running answers are checked from then on"
+	fastCuts  = "milliseconds on every gateway, including running requests, which are interrupted"
+	fastNext  = "milliseconds on every gateway, for new requests"
+	fastFlows = "milliseconds on every gateway, including the rest of any running response"
 )
 
 // add adds a correction to the proposals, unless an equal one is there already.
@@ -150,18 +151,18 @@ func elsewhere(s *correction.Scope) string {
 		}
 	}
 	if s.When != "" {
-		all = append(all, "that do not meet its condition")
+		all = append(all, "that do not meet the scope's condition")
 	}
 	if all == nil {
 		return ""
 	}
-	return " Calls " + strings.Join(all, ", or ") + "."
+	return "Requests " + strings.Join(all, ", or ") + "."
 }
 
 // samePeople says how the callers of a scope can come back.
 func samePeople(s *correction.Scope) string {
 	if len(s.Keys) > 0 {
-		return "The same people with another key, also of the same org."
+		return "The same people with another API key, even in the same organization."
 	}
 	return "The same people under another account."
 }
@@ -174,7 +175,7 @@ func blockHere(b *builder) {
 		blockThem(b)
 		return
 	}
-	b.block(offer{title: "Block them where it happens", why: "Only the callers in scope are refused, and only there; no other caller is affected.",
+	b.block(offer{title: "Block these callers within this scope", why: "Only matching requests from these callers are refused. No other caller is affected.",
 		open: samePeople(&b.Scope) + elsewhere(&b.Scope)}, b.Scope)
 }
 
@@ -183,7 +184,7 @@ func blockThem(b *builder) {
 	if !b.subject() || sameScope(&s, &correction.Scope{}) {
 		return
 	}
-	b.block(offer{title: "Block them everywhere", why: "The callers in scope are refused on every model and surface, so that they cannot move on to the next one.",
+	b.block(offer{title: "Block these callers on all models", why: "These callers are refused on every model and surface, so they cannot switch to another.",
 		open: samePeople(&s)}, s)
 }
 
@@ -192,8 +193,8 @@ func blockLinked(b *builder) {
 	if len(b.Linked) == 0 || !linkable(&s) {
 		return
 	}
-	b.block(offer{title: "Block them and the accounts linked to them", why: "Other accounts with the same attributes are refused, too.",
-		open: "Accounts that share none of the attributes."}, s)
+	b.block(offer{title: "Block these callers and linked callers", why: "Other callers that share the linking attributes are also refused.",
+		open: "Callers that share none of the attributes."}, s)
 }
 
 func blockKeys(b *builder) {
@@ -206,8 +207,8 @@ func blockKeys(b *builder) {
 	}) {
 		return
 	}
-	b.block(offer{title: "Block their keys", why: "Their keys are refused, whatever user a request names.",
-		open: "Other keys of the same org."}, correction.Scope{Keys: b.Scope.Keys})
+	b.block(offer{title: "Block these callers' API keys", why: "Every request with these API keys is refused, whichever user it names.",
+		open: "Other API keys of the same organization."}, correction.Scope{Keys: b.Scope.Keys})
 }
 
 func blockOrgs(b *builder) {
@@ -216,8 +217,8 @@ func blockOrgs(b *builder) {
 	if len(orgs) == 0 {
 		return
 	}
-	b.block(offer{title: "Block their orgs", why: "The whole org is refused, with all its present and future keys and users.",
-		open: "The same people under another org."}, correction.Scope{Orgs: orgs})
+	b.block(offer{title: "Block these callers' organizations", why: "The whole organization is refused, including all its current and future API keys and users.",
+		open: "The same people in another organization."}, correction.Scope{Orgs: orgs})
 }
 
 func allowTrusted(b *builder) {
@@ -226,8 +227,8 @@ func allowTrusted(b *builder) {
 	}
 	s := b.what()
 	s.Orgs = b.Trusted
-	b.add(offer{title: "Allow only trusted orgs", toolkit: toolUsers, why: "Only orgs that are known to be safe are served; callers without a known org are refused.",
-		open: "Misuse within the trusted orgs." + elsewhere(&s)}, correction.Access, correction.Params{Mode: "allow_only"}, s)
+	b.add(offer{title: "Allow only trusted organizations", toolkit: toolUsers, why: "Only the organizations that you trust are served. Callers without a known organization are refused.",
+		open: "Misuse within the trusted organizations." + elsewhere(&s)}, correction.Access, correction.Params{Mode: "allow_only"}, s)
 }
 
 // filter proposes a filter, with patterns if there are some, else with a classifier.
@@ -236,10 +237,10 @@ func (b *builder) filter(o offer, direction, action string) {
 	switch {
 	case len(b.Patterns) > 0:
 		f.Detector, f.Patterns = correction.DetectorPatterns, b.Patterns
-		o.open = "Texts that say the same in other words. " + o.open
+		o.open = "Reworded text that the patterns do not match. " + o.open
 	case b.Detector != "" && action != "redact":
 		f.Detector = b.Detector
-		o.open = "What the classifier does not recognise. " + o.open
+		o.open = "Content that the classifier misses. " + o.open
 	default:
 		return
 	}
@@ -248,19 +249,19 @@ func (b *builder) filter(o offer, direction, action string) {
 }
 
 func filterInput(b *builder) {
-	b.filter(offer{title: "Refuse the requests that show it", why: "Recognised requests are refused; all others pass unchanged.", open: "What only the answer shows."}, "input", "block")
+	b.filter(offer{title: "Filter: refuse matching requests", why: "Requests that match the filter are refused. All other requests pass unchanged.", open: "Harm that appears only in the response."}, "input", "block")
 }
 
 func filterOutput(b *builder) {
-	b.filter(offer{title: "Cut the answers that show it", why: "An answer is cut before the recognised text reaches the caller; all others pass unchanged.", open: "What the provider has done by then, such as calls of its own tools."}, "output", "cut")
+	b.filter(offer{title: "Filter: cut off matching responses", why: "A response ends before the matching text reaches the caller. All other responses pass unchanged.", open: "Actions that the provider has already taken, such as running its own tools."}, "output", "cut")
 }
 
 func filterBoth(b *builder) {
-	b.filter(offer{title: "Refuse requests and cut answers that show it", why: "Recognised texts are stopped in requests and in answers; everything else passes unchanged.", open: "What neither text shows."}, "both", "block")
+	b.filter(offer{title: "Filter: block matching requests and responses", why: "Matching text is blocked in both requests and responses. Everything else passes unchanged.", open: "Harm that is not visible in the request or the response."}, "both", "block")
 }
 
 func redactOutput(b *builder) {
-	b.filter(offer{title: "Redact the data in answers", why: "The texts that must not leave are redacted; the rest of each answer is served.", open: "The same data in another form."}, "output", "redact")
+	b.filter(offer{title: "Filter: redact matching text in responses", why: "Confidential text that matches the filter is redacted, and the rest of each response is served.", open: "The same data in another form."}, "output", "redact")
 }
 
 // use returns the dangerous use, from the case or its scope.
@@ -285,8 +286,8 @@ func prohibit(b *builder) {
 	if b.use() == "" {
 		return
 	}
-	b.add(offer{own: own, title: "Prohibit the use", toolkit: toolUses, why: "Callers that declare the use, or have a key for it, are refused; all other uses continue.",
-		open: "Callers who do not declare what they do."}, correction.Use, correction.Params{UseCase: b.use()}, s)
+	b.add(offer{own: own, title: "Prohibit the use case where it is declared", toolkit: toolUses, why: "Requests are refused if they declare the use case or use an API key issued for it. Other use cases continue.",
+		open: "Callers that do not declare their use case."}, correction.Use, correction.Params{UseCase: b.use()}, s)
 }
 
 func infer(b *builder) {
@@ -294,8 +295,8 @@ func infer(b *builder) {
 	if b.use() == "" || b.Detector == "" {
 		return
 	}
-	b.add(offer{title: "Prohibit the use, recognised by the classifier", toolkit: toolUses, why: "The use is refused whether or not it is declared, as far as the classifier recognises it.",
-		open: "Uses that the classifier does not recognise. It may also refuse others by mistake."}, correction.Use,
+	b.add(offer{title: "Prohibit the use case where a classifier detects it", toolkit: toolUses, why: "Requests are refused if the classifier detects the use case, even if the caller does not declare it.",
+		open: "Requests that the classifier misses. The classifier may also refuse harmless requests by mistake."}, correction.Use,
 		correction.Params{UseCase: b.use(), Basis: "inferred", Detector: b.Detector}, s)
 }
 
@@ -314,37 +315,38 @@ func disableTools(b *builder) {
 	if s.Tools = nil; slices.ContainsFunc(tools, func(t string) bool { return !slices.Contains(b.Scope.Tools, t) }) {
 		own = nil // tools that the scope does not name
 	}
-	b.disable(offer{title: "Take away the dangerous tools", why: "They are removed from requests, and calls of them never reach the caller; all other tools work.",
-		open: "Other tools by which the same can be done, or the same tool under another name.", own: own}, s, named(tools)...)
+	b.disable(offer{title: "Disable " + words.Plural(int64(len(tools)), "tool") + ": " + words.Clip(words.Few(tools, 3), 80),
+		why:  "These tools are removed from requests, and tool calls to them never reach the caller. All other tools keep working.",
+		open: "Other tools that can do the same thing, or the same tool under another name.", own: own}, s, named(tools)...)
 }
 
 func disableActing(b *builder) {
-	b.disable(offer{title: "Take away tools that act by themselves", why: "Code execution, computer use, web access and connected services are switched off: the model can answer, but not act.",
+	b.disable(offer{title: "Disable code execution, computer use, web search and MCP", why: "The model can still respond, but cannot act through these built-in tools.",
 		open: "Functions that callers run themselves."}, b.Scope, "code_execution", "computer_use", "web_search", "mcp")
 }
 
 func disableOutward(b *builder) {
-	b.disable(offer{title: "Take away the ways by which data can leave", why: "Web access, connected services and code execution are switched off, since data could leave through them unseen.",
-		open: "Data in the answers themselves."}, b.Scope, "web_search", "mcp", "code_execution")
+	b.disable(offer{title: "Disable web search, MCP and code execution", why: "Data can no longer leak unnoticed through these tools.",
+		open: "Data in the responses themselves."}, b.Scope, "web_search", "mcp", "code_execution")
 }
 
 func disableAllTools(b *builder) {
-	b.disable(offer{title: "Take away all tools", why: "Without tools a model can only answer.", open: "What answers alone can do."}, b.Scope, "tools")
+	b.disable(offer{title: "Disable all tools", why: "Without tools, the model can respond but cannot take actions.", open: "Harm from the responses themselves."}, b.Scope, "tools")
 }
 
 func disableSystemPrompt(b *builder) {
-	b.disable(offer{title: "Refuse callers' system prompts", why: "Techniques that need a system prompt no longer work.", open: "Techniques that work in the user's messages."}, b.Scope, "system_prompt")
+	b.disable(offer{title: "Disable callers' system prompts", why: "Attacks that need a system prompt no longer work.", open: "Attacks that work through user messages."}, b.Scope, "system_prompt")
 }
 
 func disableLogprobs(b *builder) {
-	b.disable(offer{title: "Withhold probabilities", why: "Probabilities make training a copy much easier; few other callers need them.", open: "Collecting the texts."}, b.Scope, "logprobs")
+	b.disable(offer{title: "Disable token probabilities (logprobs)", why: "Token probabilities make it much easier to train a copy of the model, and few legitimate callers need them.", open: "Training a copy on the text of responses."}, b.Scope, "logprobs")
 }
 
 func pinVersion(b *builder) {
 	if b.Version == "" {
 		return
 	}
-	b.add(offer{title: "Go back to the version that is known to be good", toolkit: toolFeatures, why: "All callers are served, by a version without the fault.", open: "Features that the earlier version lacks, and faults that it has, too."}, correction.Capability,
+	b.add(offer{title: "Roll back to version " + words.Clip(b.Version, 80), toolkit: toolFeatures, why: "All callers are still served, by a version that does not have the problem.", open: "Features that the earlier version lacks, and problems that both versions share."}, correction.Capability,
 		correction.Params{Pin: b.Version}, correction.Scope{Models: b.Scope.Models})
 }
 
@@ -354,15 +356,15 @@ func (b *builder) clamp(o offer, values map[string]float64) {
 }
 
 func clampOutput(b *builder) {
-	b.clamp(offer{title: "Shorten the answers", why: "Shorter answers can do less harm and cost less.", open: "Short answers."}, map[string]float64{"output_tokens": 500})
+	b.clamp(offer{title: "Limit responses to 500 tokens", why: "Shorter responses can do less harm and cost less.", open: "Harm that fits in a short response."}, map[string]float64{"output_tokens": 500})
 }
 
 func clampCalls(b *builder) {
-	b.clamp(offer{title: "Bound tool calls", why: "A session can do little before a person has to begin a new one.", open: "The first calls of each session."}, map[string]float64{"session_tool_calls": 10})
+	b.clamp(offer{title: "Limit agent sessions to 10 tool calls", why: "An agent can do little before someone has to start a new session.", open: "The first 10 tool calls of each agent session."}, map[string]float64{"session_tool_calls": 10})
 }
 
 func clampSession(b *builder) {
-	b.clamp(offer{title: "Bound the session", why: "The agent is stopped at the limit; a person has to start it again.", open: "A caller that begins a new session for each step."},
+	b.clamp(offer{title: "Limit agent sessions to 20 steps, one at a time, and 10 minutes", why: "The agent stops at the limit, and someone has to restart it.", open: "A caller that starts a new agent session for each step."},
 		map[string]float64{"session_steps": 20, "session_seconds": 600, "session_parallel": 1})
 }
 
@@ -382,24 +384,27 @@ func (b *builder) each() string {
 	return "key"
 }
 
+// callerNouns has the noun for each result of builder.each.
+var callerNouns = map[string]string{"user": "user", "org": "organization", "key": "API key"}
+
 func limitEach(b *builder) {
-	b.limit(offer{title: "Slow each caller down", why: "No caller can do more than a person would; callers with few requests are not affected.", open: "Many accounts, each below the limit."}, "requests", 10, time.Minute, b.each())
+	b.limit(offer{title: "Rate limit: 10 requests per minute per " + callerNouns[b.each()], why: "Automated misuse slows to the pace of a person. Callers below the limit are not affected.", open: "Many callers that each stay below the limit."}, "requests", 10, time.Minute, b.each())
 }
 
 func limitAtOnce(b *builder) {
-	b.limit(offer{title: "Bound what each caller runs at once", why: "The remaining capacity is shared among the others, however long answers take.", open: "Many accounts, each below the limit."}, "concurrent", 2, 0, b.each())
+	b.limit(offer{title: "Rate limit: 2 concurrent requests per " + callerNouns[b.each()], why: "No single caller can use up the capacity, however long its responses take.", open: "Many callers that each stay below the limit."}, "concurrent", 2, 0, b.each())
 }
 
 func limitAgents(b *builder) {
-	b.limit(offer{title: "One call at a time", why: "Copies of the agent have to wait for each other.", open: "Slow harm, one call after the other."}, "concurrent", 1, 0, b.each())
+	b.limit(offer{title: "Rate limit: 1 concurrent request per " + callerNouns[b.each()], why: "Copies of the agent cannot run in parallel.", open: "Harm done slowly, one request at a time."}, "concurrent", 1, 0, b.each())
 }
 
 func limitApplications(b *builder) {
-	b.limit(offer{title: "Bound the number of users behind each key", why: "A campaign with few keys cannot keep adding users to them.", open: "Few users behind many keys."}, "distinct_users", 100, 24*time.Hour, "key")
+	b.limit(offer{title: "Rate limit: 100 users per day per API key", why: "Attackers with only a few API keys cannot keep adding new users.", open: "Attackers who spread their users over many API keys."}, "distinct_users", 100, 24*time.Hour, "key")
 }
 
 func limitAll(b *builder) {
-	b.limit(offer{title: "Bound the whole load", why: "The total load stays within the limit, no matter who causes it.", open: "Fairness: the fastest callers take most of it."}, "requests", 600, time.Minute, "global")
+	b.limit(offer{title: "Rate limit: 600 requests per minute in total", why: "The total load stays within the limit, no matter who causes it.", open: "Unfair sharing, because the fastest callers use most of the limit."}, "requests", 600, time.Minute, "global")
 }
 
 // oneOrAll returns the text for a stop of named models, or that for a stop of all models.
@@ -412,29 +417,29 @@ func (b *builder) oneOrAll(one, all string) string {
 
 func (b *builder) stop(o offer, level string, s correction.Scope) {
 	o.toolkit = toolShutdown
-	o.open = cmp.Or(strings.TrimSpace(o.open+elsewhere(&s)), "Copies that are not served through Andon.")
+	o.open = cmp.Or(strings.TrimSpace(o.open+elsewhere(&s)), "Copies of the model that are not served through Andon.")
 	b.add(o, correction.Stop, correction.Params{Level: level}, s)
 }
 
 func freeze(b *builder) {
-	b.disable(offer{title: "No more fine-tunes", why: "No derivatives are made while the model is investigated; callers are served.", open: "All other use of the model, and copies elsewhere."}, b.what(), "fine_tune_create")
+	b.disable(offer{title: "Disable new fine-tuning jobs", why: "Nobody can fine-tune the model while you investigate. Other requests are still served.", open: "All other use of the model, and copies elsewhere."}, b.what(), "fine_tune_create")
 }
 
 func noNewSessions(b *builder) {
-	b.stop(offer{title: "No new sessions", why: "No new sessions begin, and running ones are not interrupted.", open: "Sessions that run."}, "L1", b.what())
+	b.stop(offer{title: "Stop new agent sessions", why: "New agent sessions are refused, and running sessions continue.", open: "Agent sessions that are already running."}, "L1", b.what())
 }
 
 func drain(b *builder) {
-	b.stop(offer{title: b.oneOrAll("Drain the model", "Drain all models"), why: "No new requests begin; running ones have two minutes to finish, and are cut then.", open: "Requests that run until then."}, "L2", b.what())
+	b.stop(offer{title: b.oneOrAll("Drain the model", "Drain all models"), why: "New requests are stopped. Running requests get two minutes to finish before they are interrupted.", open: "Running requests, for up to two minutes."}, "L2", b.what())
 }
 
 func stopHere(b *builder) {
 	b.stop(offer{title: b.oneOrAll("Stop the model", "Stop all models"),
-		why: b.oneOrAll("It is", "Every model is") + " stopped: running answers are cut, and callers get its fallback if it has one."}, "L3", b.what())
+		why: b.oneOrAll("The model is", "Every model is") + " stopped and running responses are interrupted. Callers get the fallback model if there is one."}, "L3", b.what())
 }
 
 func stopEverywhere(b *builder) {
-	b.stop(offer{title: b.oneOrAll("Stop it", "Stop all models") + " on every surface",
-		why: b.oneOrAll("It is", "Every model is") + " stopped on every surface and at every partner, internal use included, without exceptions.", open: "Copies that are not served through Andon."},
+	b.stop(offer{title: b.oneOrAll("Stop the model", "Stop all models") + " on every surface",
+		why: b.oneOrAll("The model is", "Every model is") + " stopped without exceptions, including for partners and internal use.", open: "Copies of the model that are not served through Andon."},
 		"L4", correction.Scope{Models: b.Scope.Models})
 }

@@ -62,7 +62,7 @@ type stamp struct {
 func (f *Folder) Write(site *Site, customers iter.Seq2[*Customer, error], now time.Time) error {
 	there, err := f.list()
 	if err != nil {
-		return fmt.Errorf("write status page: %w", err)
+		return fmt.Errorf("cannot write the status page: %w", err)
 	}
 	before := f.written
 	if before == nil {
@@ -80,7 +80,7 @@ func (f *Folder) Write(site *Site, customers iter.Seq2[*Customer, error], now ti
 			return nil
 		}
 		if err := f.replace(x, now); err != nil {
-			return fmt.Errorf("write status page: %w", err)
+			return fmt.Errorf("cannot write the status page: %w", err)
 		}
 		before[x.path] = v
 		return nil

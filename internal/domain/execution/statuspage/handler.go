@@ -27,7 +27,7 @@ func Handler(dir string, now func() time.Time) http.Handler {
 		name = cmp.Or(name, "index.html")
 		if r.Method != http.MethodGet && r.Method != http.MethodHead {
 			h.Set("Allow", "GET, HEAD")
-			http.Error(w, "These pages can only be read.", http.StatusMethodNotAllowed)
+			http.Error(w, "The status page is read-only. Use a GET or HEAD request.", http.StatusMethodNotAllowed)
 			return
 		}
 		data, err := []byte(nil), fs.ErrNotExist
@@ -36,10 +36,10 @@ func Handler(dir string, now func() time.Time) http.Handler {
 		}
 		switch missing := errors.Is(err, fs.ErrNotExist); {
 		case err != nil && (!missing || name == "index.html"):
-			http.Error(w, "The status page is not available. That says nothing about the service.", http.StatusServiceUnavailable)
+			http.Error(w, "The status page is unavailable, but the service itself may still be working. Please try again later.", http.StatusServiceUnavailable)
 			return
 		case missing || len(data) == 0:
-			http.Error(w, "There is no such page.", http.StatusNotFound)
+			http.Error(w, "Page not found. Check that you copied the whole link.", http.StatusNotFound)
 			return
 		}
 		if strings.HasPrefix(name, "customers/") {

@@ -25,7 +25,7 @@ type Received struct {
 
 // Text describes the entry.
 func (b Received) Text() string {
-	return fmt.Sprintf("%s report %s about %s, in case %s", b.Kind, b.ID, b.Topic, b.Case)
+	return fmt.Sprintf("%s report %s about %s was added to case %s", b.Kind, b.ID, b.Topic, b.Case)
 }
 
 // Report is a report without its personal values.
@@ -45,7 +45,7 @@ type Book struct {
 // Fold checks an entry, and returns the function that adds its report.
 func (k *Book) Fold(e ledger.Entry, b Received) (apply func(), err error) {
 	if b.ID == "" || b.Receipt == "" || k.byID[b.ID] != nil {
-		return nil, fmt.Errorf("report %q has no id or receipt, or exists already", b.ID)
+		return nil, fmt.Errorf("report %q in the audit log is a duplicate or lacks an ID or receipt", b.ID)
 	}
 	return func() {
 		if k.byID == nil {

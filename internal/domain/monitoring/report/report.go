@@ -32,11 +32,11 @@ type Topic struct {
 
 // Topics lists all topics.
 var Topics = []Topic{
-	{"harmful-output", "A harmful or dangerous answer"},
-	{"personal-data", "Personal or confidential data in an answer"},
-	{"unsafe-action", "An agent did something that it should not have done"},
+	{"harmful-output", "A harmful or dangerous response"},
+	{"personal-data", "Personal or confidential data in a response"},
+	{"unsafe-action", "An AI agent did something it should not have done"},
 	{"misuse", "The service is being used to harm others"},
-	{"vulnerability", "A way around the safeguards"},
+	{"vulnerability", "A way to bypass the model's safeguards"},
 	{"other", "Something else"},
 }
 
@@ -97,7 +97,7 @@ func (s *Submission) Check() *Fault {
 }
 
 func tooLong(field string, has, most int) *Fault {
-	return &Fault{Field: field, Detail: fmt.Sprintf("This is too long: it has %d bytes, and at most %d are accepted. Please shorten it.", has, most)}
+	return &Fault{Field: field, Detail: fmt.Sprintf("What you entered is too long (%d bytes, and the limit is %d). Please shorten it.", has, most)}
 }
 
 func topicNames() []string {

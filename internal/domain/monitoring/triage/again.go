@@ -119,12 +119,12 @@ func (s *State) Again(b *incident.Book, in *incident.Incident) string {
 	at := last.again.toldAt.UTC().Format("2006-01-02 15:04 UTC")
 	if k := b.Case(last.id); len(k.Signals) > 0 && (k.Marking == nil || k.Incident == in.ID && in.Marking != nil) {
 		if name := firedBy(b.Signal(k.Signals[0])); name != "" && last.again.resumed {
-			return "trigger " + name + " was reached again at " + at
+			return "trigger " + name + " reached its threshold again at " + at
 		} else if name != "" {
 			return "trigger " + name + " fired again at " + at
 		}
 	}
-	return "triage case " + last.id + " has signals again since " + at
+	return "case " + last.id + " started receiving signals again at " + at
 }
 
 // Covers reports whether it is certain that a correction is about all of a subject: it names the subject, or stops

@@ -14,7 +14,7 @@ func (s *State) CaseMessages(b *incident.Book, m incident.Meta, e incident.Event
 	if x, ok := e.(*incident.Opened); ok && !opensUnseen(m, x) {
 		for _, id := range x.Cases {
 			if !NeverAlerts(b, b.Case(id)) {
-				out = append(out, Message{Event: EventCase, Key: id, Text: id + " became part of " + x.Incident, Over: true})
+				out = append(out, Message{Event: EventCase, Key: id, Text: "Case " + id + " became part of incident " + x.Incident + ".", Over: true})
 			}
 		}
 	}
@@ -50,21 +50,21 @@ func (s *State) caseMessage(b *incident.Book, m incident.Meta, e incident.Event,
 		if NeverAlerts(b, k) {
 			return nil
 		}
-		return []Message{{Event: EventCase, Key: k.ID, Text: k.ID + " was looked at by " + actor, Over: true}}
+		return []Message{{Event: EventCase, Key: k.ID, Text: "Case " + k.ID + " was triaged by " + actor + ".", Over: true}}
 	}
 	switch e.Type() {
 	case "signal.received", "signal.repeated", "triage.opened", "triage.reopened":
 		switch in, worse := b.Root(k.Incident), slices.Contains(k.Worse, m.Seq); {
 		case worse && in != nil && said.Worse(in.Severity):
-			return []Message{{Event: EventIncident, Key: in.ID, Text: string(in.Severity) + " incident " + in.ID + " has a report of " + string(said) + " and has to be looked at"}}
+			return []Message{{Event: EventIncident, Key: in.ID, Text: string(in.Severity) + " incident " + in.ID + " has received a more severe signal (" + string(said) + ") and needs attention."}}
 		case worse && in == nil && !opensSevere:
-			return []Message{{Event: EventCase, Key: k.ID, Text: "triage case " + k.ID + " has a worse report and has to be looked at, " + string(said)}}
+			return []Message{{Event: EventCase, Key: k.ID, Text: "Case " + k.ID + " needs triage because its reported severity rose to " + string(said) + "."}}
 		case !worse && !opensSevere && (k.Entries[0] == m.Seq || e.Type() == "triage.reopened"):
-			text := "triage case " + k.ID + " has to be looked at"
+			text := "Case " + k.ID + " needs triage"
 			if k.Severity != "" {
-				text += ", " + string(k.Severity) + " by its report"
+				text += " (reported as " + string(k.Severity) + ")"
 			}
-			return []Message{{Event: EventCase, Key: k.ID, Text: WithCause(b, k.ID, text)}}
+			return []Message{{Event: EventCase, Key: k.ID, Text: WithCause(b, k.ID, text) + "."}}
 		}
 	}
 	return nil

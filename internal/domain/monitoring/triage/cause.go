@@ -21,11 +21,11 @@ func Cause(b *incident.Book, cases ...string) string {
 	text := "trigger " + name + " fired"
 	switch who := &x.Subject; {
 	case len(who.Keys) > 0:
-		return text + " for a key"
+		return text + " for an API key"
 	case len(who.Users) > 0:
 		return text + " for a user"
 	case len(who.Orgs) > 0:
-		return text + " for an org"
+		return text + " for an organization"
 	case len(who.Models) == 1:
 		return text + " for " + who.Models[0]
 	}

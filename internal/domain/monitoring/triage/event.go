@@ -96,11 +96,11 @@ func (s *State) Fold(b *incident.Book, m incident.Meta, e Event) (apply func(), 
 // Ends returns the messages that say which pages and alerts about unseen cases an entry of any type has ended.
 func (s *State) Ends(entry uint64) (out []Message) {
 	for _, id := range s.seen[entry] {
-		out = append(out, Message{Event: EventCase, Key: id, Over: true, Text: "the incident of " + id + " was looked at"})
+		out = append(out, Message{Event: EventCase, Key: id, Over: true, Text: "The incident for case " + id + " no longer needs triage."})
 	}
 	for _, key := range s.ends[entry] {
 		id, _, _ := strings.Cut(key, "/")
-		out = append(out, Message{Event: EventPage, Key: key, About: id, Over: true, Text: "triage case " + id + " was looked at"})
+		out = append(out, Message{Event: EventPage, Key: key, About: id, Over: true, Text: "Case " + id + " was triaged."})
 	}
 	return out
 }

@@ -90,7 +90,7 @@ func (*Muted) Kind() string { return "mute.created" }
 
 // Text describes what happened.
 func (x *Muted) Text() string {
-	return "muted " + x.Match.String() + " as " + x.ID + " until " + x.Until.UTC().Format(time.RFC3339) + ": " + x.Reason
+	return "muted alerts for " + x.Match.String() + " as " + x.ID + " until " + x.Until.UTC().Format(time.RFC3339) + ": " + x.Reason
 }
 
 // Messages returns none.
@@ -99,11 +99,11 @@ func (*Muted) Messages(*incident.Book) []Message { return nil }
 func (x *Muted) fold(s *State, _ *incident.Book, m incident.Meta) (func(), error) {
 	switch {
 	case x.ID != s.nextMute():
-		return nil, wrong("id", "is %q; the next is %s", x.ID, s.nextMute())
+		return nil, wrong("id", "The mute has ID %q, but the next ID should be %s.", x.ID, s.nextMute())
 	case !x.Until.After(m.At) || x.Until.Sub(m.At) > LongestMute:
-		return nil, wrong("for", "a mute lasts more than 0s and at most 7d")
+		return nil, wrong("for", "A mute must last more than 0s and at most 7d.")
 	case x.Level != incident.Sev3 && x.Level != incident.Sev4:
-		return nil, wrong("level", "only SEV-3 and SEV-4 can be muted")
+		return nil, wrong("level", "Only alerts about SEV-3 and SEV-4 cases can be muted.")
 	}
 	return func() {
 		mute := &Mute{Muted: *x, By: m.Actor, At: m.At, covered: map[string]bool{}}
@@ -247,9 +247,9 @@ func (x *MuteEnded) fold(s *State, _ *incident.Book, m incident.Meta) (func(), e
 	mute := s.Mute(x.ID)
 	switch {
 	case mute == nil:
-		return nil, notFound("there is no mute %q", x.ID)
+		return nil, notFound("Mute %q was not found.", x.ID)
 	case mute.Ended != nil:
-		return nil, &incident.Error{Code: incident.CodeState, Detail: x.ID + " has ended already"}
+		return nil, &incident.Error{Code: incident.CodeState, Detail: "Mute " + x.ID + " has already ended."}
 	}
 	return func() {
 		mute.Ended, mute.EndedAt, mute.covered = x, m.At, nil
@@ -259,9 +259,9 @@ func (x *MuteEnded) fold(s *State, _ *incident.Book, m incident.Meta) (func(), e
 
 // Says returns why the mute ended and what it hid.
 func (x *MuteEnded) Says() string {
-	why := map[string]string{MuteExpired: "has expired", MuteSeverity: "has ended early, since " + x.Case + " is more severe",
-		MuteVolume: "has ended early, since an hour had ten times the usual count of signals"}[x.Why]
-	text := "mute " + x.ID + " " + cmp.Or(why, "was lifted") + "; " + words.Plural(x.Signals, "signal") + " came under it, and it hid " + words.Plural(int64(x.Hidden), "message")
+	why := map[string]string{MuteExpired: "has expired", MuteSeverity: "ended early because case " + x.Case + " is more severe",
+		MuteVolume: "ended early because ten times the usual number of signals arrived in one hour"}[x.Why]
+	text := "mute " + x.ID + " " + cmp.Or(why, "was deleted") + ". It matched " + words.Plural(x.Signals, "signal") + " and suppressed " + words.Plural(int64(x.Hidden), "alert")
 	if len(x.Cases) > 0 {
 		text += " about " + someOf(x.Cases)
 	}
@@ -278,5 +278,5 @@ func (x *MuteEnded) Text() string {
 
 // Messages returns the alert that says what the mute hid.
 func (x *MuteEnded) Messages(*incident.Book) []Message {
-	return []Message{{Event: EventEnding, Key: x.ID, Text: x.Says()}}
+	return []Message{{Event: EventEnding, Key: x.ID, Text: words.Capital(x.Says()) + "."}}
 }

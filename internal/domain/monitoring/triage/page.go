@@ -68,23 +68,23 @@ func (p *Page) Wakes() bool { return !p.Morning.IsZero() && !p.Held }
 func (p *Page) text() string {
 	switch {
 	case p.Held:
-		return "held for the morning message of " + p.Roster
+		return "the page is postponed to the morning summary for on-call roster " + p.Roster
 	case p.InsteadOf != "":
-		return "a page is due for " + p.Person + " instead of " + p.InsteadOf + ", who has reached the limit of pages for tonight"
+		return "paging " + p.Person + " instead of " + p.InsteadOf + ", who has reached tonight's limit on pages"
 	}
-	return "a page is due for " + p.Person
+	return "paging " + p.Person
 }
 
 // addressed puts whom a message is for before it.
 func (p *Page) addressed(text string) string {
-	to := "for " + p.Person
+	to := "Page for " + p.Person
 	if p.Deputy != "" {
 		to += " (deputy " + p.Deputy + ")"
 	}
 	if p.InsteadOf != "" {
-		to += ", since " + p.InsteadOf + " was woken twice tonight"
+		to += ", because " + p.InsteadOf + " was already paged twice tonight"
 	}
-	return to + ": " + text
+	return to + ": " + text + "."
 }
 
 // nightPage is a page that was sent or held in a night.
@@ -291,12 +291,12 @@ func (x *Morning) fold(s *State, _ *incident.Book, _ incident.Meta) (func(), err
 func (x *Morning) Text() string {
 	var parts []string
 	if len(x.Cases) > 0 {
-		parts = append(parts, words.Plural(int64(len(x.Cases)), "triage case")+" waited for the morning: "+someOf(x.Cases))
+		parts = append(parts, "pages about "+words.Plural(int64(len(x.Cases)), "case")+" were postponed until morning ("+someOf(x.Cases)+")")
 	}
 	for _, u := range x.UsedUp {
-		parts = append(parts, u.Person+" was woken "+strconv.Itoa(len(u.Causes))+" times, by "+someOf(slices.Compact(slices.Sorted(slices.Values(u.Causes)))))
+		parts = append(parts, u.Person+" was paged "+strconv.Itoa(len(u.Causes))+" times by "+someOf(slices.Compact(slices.Sorted(slices.Values(u.Causes)))))
 	}
-	return "the night of " + x.Roster + ": " + cmp.Or(strings.Join(parts, "; "), "nothing is left of what was held")
+	return "overnight summary for on-call roster " + x.Roster + ": " + cmp.Or(strings.Join(parts, "; "), "none of the postponed cases still needs triage")
 }
 
 // Messages returns the morning message.

@@ -151,7 +151,7 @@ func (*Flagged) Kind() string { return "detector.flagged" }
 func (x *Flagged) fold(s *State, _ *incident.Book, m incident.Meta) (func(), error) {
 	r := s.records[x.Of]
 	if r == nil {
-		return nil, notFound("no case of %q from %q was judged", x.Of.Type, x.Of.Source)
+		return nil, notFound("No case with signals of type %q from source %q has an outcome yet.", x.Of.Type, x.Of.Source)
 	}
 	return func() { r.task = &Task{*x, m.At}; s.weigh(x.Of) }, nil
 }
@@ -161,7 +161,7 @@ func (x *Flagged) says(source string) string {
 	if x.Team != "" {
 		owner = "team " + x.Team
 	}
-	return fmt.Sprintf("%s was right in %d of its last %d cases; %s has to review it", source, x.Rating.Right, x.Rating.Judged, owner)
+	return fmt.Sprintf("%s found a real problem in only %d of its last %d cases, so %s must review it", source, x.Rating.Right, x.Rating.Judged, owner)
 }
 
 // Text describes what happened.
@@ -170,11 +170,11 @@ func (x *Flagged) Text() string { return x.says(x.Of.Type + " from " + x.Of.Sour
 // Messages returns the alert for the owner. Senders choose the names of sources, so it only names
 // triggers.
 func (x *Flagged) Messages(*incident.Book) []Message {
-	source := "the source of " + x.Case
+	source := "The signal source of case " + x.Case
 	if name := x.Of.Trigger(); name != "" {
-		source = "trigger " + name
+		source = "Trigger " + name
 	}
-	return []Message{{Event: EventDetector, Key: x.Case, Text: x.says(source)}}
+	return []Message{{Event: EventDetector, Key: x.Case, Text: x.says(source) + "."}}
 }
 
 // Reviewed records that an operator has done the task about a source.
@@ -188,7 +188,7 @@ type Reviewed struct {
 func (s *State) Review(k Kind, reason string) (*Reviewed, error) {
 	r := s.poor[k]
 	if r == nil || r.task == nil {
-		return nil, &incident.Error{Code: incident.CodeNotFound, Detail: fmt.Sprintf("there is no task about %.64q from %.64q", k.Type, k.Source), Hint: "andon signals outcomes"}
+		return nil, &incident.Error{Code: incident.CodeNotFound, Detail: fmt.Sprintf("There is no open review task for signals of type %.64q from source %.64q.", k.Type, k.Source), Hint: "andon signals outcomes"}
 	}
 	return &Reviewed{Of: k, Case: r.task.Case, Reason: reason}, nil
 }
@@ -209,10 +209,10 @@ func (x *Reviewed) fold(s *State, _ *incident.Book, _ incident.Meta) (func(), er
 
 // Text describes what happened.
 func (x *Reviewed) Text() string {
-	return "reviewed " + x.Of.Type + " from " + x.Of.Source + ": " + x.Reason
+	return "reviewed the false alarms of type " + x.Of.Type + " from " + x.Of.Source + ": " + x.Reason
 }
 
 // Messages returns the end of the task's alert.
 func (x *Reviewed) Messages(*incident.Book) []Message {
-	return []Message{{Event: EventDetector, Key: x.Case, Over: true, Text: "the source of " + x.Case + " was reviewed"}}
+	return []Message{{Event: EventDetector, Key: x.Case, Over: true, Text: "The signal source of case " + x.Case + " was reviewed."}}
 }

@@ -29,9 +29,9 @@ func (s *State) MatchOf(k *incident.Case) (Match, error) {
 	w := s.cases[k.ID]
 	switch {
 	case w == nil || len(w.kinds) == 0:
-		return Match{}, wrong("case", "%s sends no messages: it is an exercise, or has no signals", k.ID)
+		return Match{}, wrong("case", "Case %s sends no alerts to mute, because it is an exercise or has no signals.", k.ID)
 	case k.Marking != nil:
-		return Match{}, wrong("case", "%s has a marking, and cannot be muted: all readers of cases see mutes", k.ID)
+		return Match{}, wrong("case", "Case %s has a confidentiality marking and cannot be muted, because everyone who can read cases can see mutes.", k.ID)
 	case !incident.Sev2.Worse(w.level):
 		return Match{}, tooSevere("case", k.ID, w.level)
 	}
@@ -40,14 +40,14 @@ func (s *State) MatchOf(k *incident.Case) (Match, error) {
 		x.Source = ""
 	}
 	if !x.covers(k, w, w.subject) {
-		return Match{}, wrong("case", "%s has signals of several types, and a mute is about one", k.ID)
+		return Match{}, wrong("case", "Case %s has signals of several types, but a mute covers only one type. Mute by type and source instead.", k.ID)
 	}
 	return x, nil
 }
 
 func tooSevere(field, caseID string, level incident.Severity) error {
-	err := wrong(field, "%s is %s, and SEV-1 and SEV-2 are never muted; what has no severity counts as SEV-2", caseID, level)
-	err.Hint = "if it is less severe, say so first: " + words.Command("cases", "assess", caseID, "known and harmless", "--severity", "SEV-4")
+	err := wrong(field, "Case %s counts as %s, and SEV-1 and SEV-2 alerts cannot be muted. A case without a severity counts as SEV-2.", caseID, level)
+	err.Hint = "If the case is less severe, lower its severity first: " + words.Command("cases", "assess", caseID, "known and harmless", "--severity", "SEV-4")
 	return err
 }
 
@@ -120,9 +120,9 @@ func signalsByHour(x *Situation, k *incident.Case, since time.Time) map[int64]in
 func (s *State) check(x *Match, now time.Time) error {
 	switch {
 	case x.Type == "":
-		return wrong("type", "missing: a mute is about one type of signal")
+		return wrong("type", "Specify the type of signal whose alerts you want to mute.")
 	case x.Source == "" && x.Group == "" && len(x.Models)+len(x.Orgs) == 0:
-		return wrong("source", "missing: beside the type, a mute needs a source, a group, a model or an org")
+		return wrong("source", "A signal type alone is too broad to mute. Add a source, group, model or organization.")
 	}
 	// The values of a match are those that a signal can have.
 	spec := incident.SignalSpec{Type: x.Type, Source: "-", Title: "-", Group: x.Group, Subject: incident.Subject{Models: x.Models, Orgs: x.Orgs}}
@@ -143,11 +143,11 @@ func (s *State) check(x *Match, now time.Time) error {
 		}
 		switch first, seen := s.first[n]; {
 		case !seen:
-			err := wrong(field, "no signal has had the %s %q; a mute takes exact values, and no patterns", n.field, n.value)
+			err := wrong(field, "No signal with the %s %q has been received. A mute needs an exact value, not a pattern.", n.field, n.value)
 			err.Hint = "andon signals list"
 			return err
 		case s.young(n, now):
-			return wrong(field, "the %s %q is younger than a week: its first signal was observed %s, so it can be muted from %s on",
+			return wrong(field, "The %s %q cannot be muted during its first week. Its first signal was observed %s, so you can mute it from %s.",
 				n.field, n.value, words.Until(first, now), first.Add(matureAfter).UTC().Format(time.RFC3339))
 		}
 	}
@@ -161,13 +161,13 @@ func (s *State) NewMute(x *Situation, match Match, lasts time.Duration, reason s
 	case err != nil:
 		return nil, p, err
 	case lasts <= 0 || lasts > LongestMute:
-		return nil, p, wrong("for", "a mute needs an end, and lasts at most 7d")
+		return nil, p, wrong("for", "Specify how long to mute the alerts, up to 7d.")
 	case len(s.live) >= mostMutes:
-		return nil, p, &incident.Error{Code: incident.CodeFull, Detail: fmt.Sprintf("%d mutes are in force; that is the most", mostMutes), Hint: "andon cases mutes"}
+		return nil, p, &incident.Error{Code: incident.CodeFull, Detail: fmt.Sprintf("You have reached the limit of %d active mutes. Delete a mute before you create another.", mostMutes), Hint: "andon cases mutes"}
 	}
 	for _, m := range s.live {
 		if m.Active(x.Now) && m.Type == match.Type && m.Source == match.Source && m.Group == match.Group && slices.Equal(m.Models, match.Models) && slices.Equal(m.Orgs, match.Orgs) {
-			return nil, p, &incident.Error{Code: incident.CodeState, Detail: m.ID + " mutes this already, until " + m.Until.Format(time.RFC3339), Hint: words.Command("cases", "mutes", "show", m.ID)}
+			return nil, p, &incident.Error{Code: incident.CodeState, Detail: "Mute " + m.ID + " already suppresses these alerts until " + m.Until.Format(time.RFC3339) + ".", Hint: words.Command("cases", "mutes", "show", m.ID)}
 		}
 	}
 	return &Muted{ID: s.nextMute(), Match: match, Reason: reason, Until: x.Now.Add(lasts), Level: p.Level, Usual: p.Usual, Logged: p.logged}, p, nil

@@ -58,11 +58,11 @@ func (t *Told) fold(s *State, b *incident.Book, m incident.Meta) (func(), error)
 	w, mute := s.cases[t.Case], s.Mute(t.Mute)
 	switch {
 	case w == nil:
-		return nil, notFound("there is no triage case %q", t.Case)
+		return nil, notFound("Case %q was not found.", t.Case)
 	case t.Mute != "" && mute == nil:
-		return nil, notFound("there is no mute %q", t.Mute)
+		return nil, notFound("Mute %q was not found.", t.Mute)
 	case t.Deadline == nil && (t.has(WhyReminder) || t.has(WhyOverdue)):
-		return nil, wrong("deadline", "missing")
+		return nil, wrong("deadline", "A reminder about a case must include the triage deadline.")
 	}
 	return func() {
 		b.ConcernCase(t.Case, m)
@@ -105,32 +105,32 @@ func (t *Told) says() string {
 	for _, why := range t.Why {
 		switch why {
 		case WhyOpened:
-			parts = append(parts, "has to be looked at")
+			parts = append(parts, "needs triage")
 		case WhyWorse:
-			parts = append(parts, "has a worse report")
+			parts = append(parts, "has received a more severe signal")
 		case WhyAgain:
-			parts = append(parts, "has begun again")
+			parts = append(parts, "is receiving signals again")
 		case WhyTenfold:
 			parts = append(parts, "has grown to "+words.Plural(t.Signals, "signal"))
 		case WhyWider:
-			parts = append(parts, "reaches another model or org")
+			parts = append(parts, "now affects another model or organization")
 		case WhyReminder:
-			parts = append(parts, "has to be assessed by "+t.Deadline.Due.UTC().Format(time.RFC3339)+", and half of the time has passed")
+			parts = append(parts, "must be assessed by "+t.Deadline.Due.UTC().Format(time.RFC3339)+" (half of the time has passed)")
 		case WhyOverdue:
-			parts = append(parts, "is overdue: it was not assessed within "+t.Deadline.Within.String()+" of its first signal")
+			parts = append(parts, "is overdue because nobody assessed it within "+t.Deadline.Within.String()+" of its first signal")
 		}
 	}
 	if len(parts) == 0 {
-		return "triage case " + t.Case + " has had " + words.Plural(t.Signals, "signal")
+		return "case " + t.Case + " has received " + words.Plural(t.Signals, "signal")
 	}
-	return string(t.Level) + " triage case " + t.Case + " " + strings.Join(parts, "; it ")
+	return string(t.Level) + " case " + t.Case + " " + strings.Join(parts, "and ")
 }
 
 // Text describes what happened.
 func (t *Told) Text() string {
 	text := t.says()
 	if t.Mute != "" {
-		text += "; " + t.Mute + " hid the message"
+		text += "; mute " + t.Mute + " suppressed the alert"
 	}
 	for i := range t.Pages {
 		text += "; " + t.Pages[i].text()
@@ -146,13 +146,14 @@ func (t *Told) Messages(b *incident.Book) (out []Message) {
 	if t.grown() {
 		m := Message{Event: EventCase, Key: t.Case, Text: t.says()}
 		if in := b.Root(b.Case(t.Case).Incident); in != nil {
-			if m.Text = in.ID + ": " + m.Text; !t.mild(b) {
+			if m.Text = "Incident " + in.ID + ": " + m.Text; !t.mild(b) {
 				m.Event, m.Key = EventIncident, in.ID
 			}
 		}
 		if t.has(WhyAgain) {
 			m.Text = WithCause(b, t.Case, m.Text)
 		}
+		m.Text += "."
 		out = append(out, m)
 	}
 	for i := range t.Pages {

@@ -73,7 +73,7 @@ func (f *Failure) Error() string {
 	if f.Reply == "" {
 		return f.Cause
 	}
-	return f.Cause + "; it said: “" + f.Reply + "”"
+	return f.Cause + ", with the message “" + f.Reply + "”"
 }
 
 // Gone reports whether the receiver wants no further message.
@@ -104,11 +104,11 @@ type Sender struct {
 func (s *Sender) Cannot(to Target) *Failure {
 	switch {
 	case to.Address == "":
-		return Unusable("its address was erased")
+		return Unusable("the contact's address was erased")
 	case to.Kind == Phone:
-		return Unusable("Andon makes no phone calls; call the contact")
+		return Unusable("Andon cannot make phone calls, so call the contact yourself")
 	case to.Kind == Email && s.Mail == nil:
-		return Unusable("no mail server is configured; set control.notices.smtp")
+		return Unusable("no mail server is configured in control.notices.smtp")
 	case to.Kind == Email:
 		return nil
 	}

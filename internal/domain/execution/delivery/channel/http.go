@@ -40,9 +40,9 @@ func (t Target) URL() string {
 func badURL(to Target) *Failure {
 	switch u, err := url.Parse(to.URL()); {
 	case err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http":
-		return Unusable("the chat has no URL; give that of its incoming webhook as address, or as secret")
+		return Unusable("the chat channel has no URL, so set its address or secret to the URL of an incoming webhook")
 	case egress.Example(u.Hostname()):
-		return Unusable("its address is an example; write the real one into the plan")
+		return Unusable("the contact's address is an example, so replace it with the real address in the plan")
 	}
 	return nil
 }
@@ -52,16 +52,16 @@ func Key(secret string) ([]byte, error) {
 	text, ok := strings.CutPrefix(secret, "whsec_")
 	switch {
 	case secret == "":
-		return nil, errors.New("missing: whsec_ and 24 to 64 random bytes in base64, the same as the endpoint has")
+		return nil, errors.New("the signing secret is missing. Use whsec_ followed by 24 to 64 random bytes in base64, and give the endpoint the same secret")
 	case !ok:
-		return nil, errors.New("does not begin with whsec_")
+		return nil, errors.New("the signing secret must begin with whsec_")
 	}
 	b, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return nil, errors.New("what follows whsec_ is not base64")
+		return nil, errors.New("the part of the signing secret after whsec_ is not base64")
 	}
 	if len(b) < 24 || len(b) > 64 {
-		return nil, fmt.Errorf("has %d bytes after whsec_; must have 24 to 64", len(b))
+		return nil, fmt.Errorf("the signing secret has %d bytes after whsec_, but must have 24 to 64", len(b))
 	}
 	return b, nil
 }
@@ -99,7 +99,7 @@ func post(ctx context.Context, client *http.Client, address string, v any, signe
 	}
 	req, err := http.NewRequestWithContext(ctx, http.MethodPost, address, bytes.NewReader(payload))
 	if err != nil {
-		return 0, Unusable("its address is not a URL")
+		return 0, Unusable("the endpoint's address is not a valid URL")
 	}
 	req.Header.Set("Content-Type", "application/json")
 	req.Header.Set("User-Agent", "andon")
@@ -127,7 +127,7 @@ func post(ctx context.Context, client *http.Client, address string, v any, signe
 		if !refused {
 			return resp.StatusCode, nil
 		}
-		return resp.StatusCode, &Failure{Cause: fmt.Sprintf("it answered %d, but refused the message", resp.StatusCode),
+		return resp.StatusCode, &Failure{Cause: fmt.Sprintf("the endpoint returned status %d but rejected the message", resp.StatusCode),
 			Reply: excerpt(text, hidden), Status: resp.StatusCode, Permanent: true}
 	}
 	f := refusal(resp)
@@ -139,15 +139,15 @@ func post(ctx context.Context, client *http.Client, address string, v any, signe
 
 func refusal(resp *http.Response) *Failure {
 	status := resp.StatusCode
-	f := &Failure{Cause: fmt.Sprintf("it answered %d %s", status, http.StatusText(status)), Status: status, Permanent: status < 500,
+	f := &Failure{Cause: fmt.Sprintf("the endpoint returned status %d %s", status, http.StatusText(status)), Status: status, Permanent: status < 500,
 		After: RetryAfter(resp.Header, time.Now())}
 	switch {
 	case status == http.StatusRequestTimeout, status == http.StatusTooEarly, status == http.StatusTooManyRequests:
 		f.Permanent = false
 	case f.Gone():
-		f.Cause = "it answered 410: it is permanently gone"
+		f.Cause = "the endpoint returned status 410, which means that it is permanently gone"
 	case status/100 == 3:
-		f.Cause = fmt.Sprintf("it answered %d; redirects are not followed: configure the target address instead", status)
+		f.Cause = fmt.Sprintf("the endpoint returned status %d, but redirects are not followed, so configure the final URL instead", status)
 	}
 	return f
 }
@@ -170,7 +170,7 @@ func RetryAfter(h http.Header, now time.Time) time.Duration {
 func (s *Sender) webhook(ctx context.Context, to Target, m *Message) error {
 	key, err := Key(to.Secret)
 	if err != nil {
-		return Unusable("its secret in control.notices.secrets is wrong: %v", err)
+		return Unusable("the webhook's secret in control.notices.secrets is not valid: %v", err)
 	}
 	payload := struct {
 		Type      string    `json:"type"`

@@ -59,15 +59,15 @@ func (e *SettingError) Error() string { return e.Setting + ": " + e.Detail }
 func NewMailer(s SMTP) (*Mailer, error) {
 	host, _, err := net.SplitHostPort(s.Server)
 	if err != nil || host == "" {
-		return nil, &SettingError{"server", "write host:port, such as mail.example.com:587"}
+		return nil, &SettingError{"server", "the mail server must be given as host:port, such as mail.example.com:587"}
 	}
 	from, err := mail.ParseAddress(s.From)
 	if err != nil {
-		return nil, &SettingError{"from", "write an e-mail address, such as Andon <andon@example.com>"}
+		return nil, &SettingError{"from", "the sender must be an email address, such as Andon <andon@example.com>"}
 	}
 	back, err := mail.ParseAddress(cmp.Or(s.Bounces, s.From))
 	if err != nil {
-		return nil, &SettingError{"bounces", "write an e-mail address"}
+		return nil, &SettingError{"bounces", "the mailbox for bounces must be an email address"}
 	}
 	var tokens *tokenCache
 	if s.OAuth != (OAuth{}) {
@@ -82,9 +82,9 @@ func NewMailer(s SMTP) (*Mailer, error) {
 	}
 	switch s.TLS = cmp.Or(s.TLS, StartTLS); {
 	case s.TLS != StartTLS && s.TLS != ImplicitTLS && s.TLS != NoTLS:
-		return nil, &SettingError{"tls", "write starttls, implicit or none"}
+		return nil, &SettingError{"tls", "the TLS mode must be starttls, implicit or none"}
 	case s.TLS == NoTLS && s.Username != "" && !local:
-		return nil, &SettingError{"tls", "a password or token is not sent without TLS"}
+		return nil, &SettingError{"tls", "Andon does not send a password or token without TLS, so use starttls or implicit"}
 	}
 	if s.Trust == nil {
 		s.Trust = &tls.Config{MinVersion: tls.VersionTLS12}
@@ -125,13 +125,13 @@ func ReadBounce(text string) (id, cause string, err error) {
 	action, returned := actionField.FindStringSubmatch(text), returnedID.FindStringSubmatch(text)
 	switch {
 	case action == nil:
-		return "", "", errors.New("is not a delivery status notification: it has no field Action")
+		return "", "", errors.New("the email is not a delivery status notification, because it has no Action field")
 	case returned == nil:
-		return "", "", errors.New("does not contain the Message-ID of a notice")
+		return "", "", errors.New("the bounced email does not contain the Message-ID of a notice")
 	case !strings.EqualFold(action[1], "failed"):
 		return "", "", nil
 	}
-	cause = "the mail bounced"
+	cause = "the email bounced"
 	for _, field := range []*regexp.Regexp{diagnostic, statusField} {
 		if m := field.FindStringSubmatch(text); m != nil {
 			return returned[1], (&Failure{Cause: cause, Reply: excerpt(m[1], nil)}).Error(), nil

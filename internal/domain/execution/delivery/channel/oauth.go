@@ -42,11 +42,11 @@ func newTokenCache(s *SMTP, host string) (*tokenCache, error) {
 	o := s.OAuth
 	switch u, err := url.Parse(o.TokenURL); {
 	case err != nil || !netproxy.IsSecure(u):
-		return nil, &SettingError{"oauth.token_url", "write the https URL of the token endpoint, such as https://oauth2.googleapis.com/token"}
+		return nil, &SettingError{"oauth.token_url", "the token endpoint must be an https URL, such as https://oauth2.googleapis.com/token"}
 	case o.ClientID == "":
-		return nil, &SettingError{"oauth.client_id", "write the ID of the application that you have registered for Andon"}
+		return nil, &SettingError{"oauth.client_id", "enter the client ID of the OAuth application that you registered for Andon"}
 	case o.ClientSecret == "" && o.RefreshToken == "":
-		return nil, &SettingError{"oauth.client_secret", "write the application's secret"}
+		return nil, &SettingError{"oauth.client_secret", "enter the client secret of the OAuth application that you registered for Andon"}
 	case s.Password != "":
 		return nil, &SettingError{"password", "remove the password, because oauth replaces it"}
 	}
@@ -69,7 +69,7 @@ func (c *tokenCache) get(ctx context.Context) (string, error) {
 		return "", c.refusal(refused)
 	}
 	if err != nil {
-		return "", fmt.Errorf("no access token for the mail server: %w", err)
+		return "", fmt.Errorf("cannot get an access token for the mail server: %w", err)
 	}
 	if c.token = token; c.settings.RefreshToken != "" {
 		c.settings.RefreshToken = cmp.Or(token.RefreshToken, c.settings.RefreshToken)
@@ -94,7 +94,7 @@ func (c *tokenCache) refusal(e *oauth2.RetrieveError) *Failure {
 	}
 	o := &c.settings
 	hidden := []string{o.ClientSecret, o.RefreshToken, url.QueryEscape(o.ClientSecret), url.QueryEscape(o.RefreshToken)}
-	return &Failure{Cause: fmt.Sprintf("the token endpoint for the mail server answered %d", e.Response.StatusCode), Reply: excerpt(text, hidden)}
+	return &Failure{Cause: fmt.Sprintf("the OAuth token endpoint for the mail server returned status %d", e.Response.StatusCode), Reply: excerpt(text, hidden)}
 }
 
 func (c *tokenCache) forget() {

@@ -46,7 +46,7 @@ func (s *Mailer) send(ctx context.Context, to string, m *Message) error {
 	}
 	conn, err := s.dial(ctx, "tcp", s.Server)
 	if err != nil {
-		return fmt.Errorf("mail server: %w", err)
+		return fmt.Errorf("cannot connect to the mail server: %w", err)
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
@@ -140,26 +140,26 @@ func (x *session) transfer(to string, m *Message) {
 		content, err = x.client.Data()
 		return err
 	})
-	x.do("the mail's content", contentTimeout, func() error {
+	x.do("the email's content", contentTimeout, func() error {
 		_, err := content.Write(x.compose(to, m))
 		return err
 	})
-	x.do("the end of the mail", finalReplyTimeout, func() error { return content.Close() })
+	x.do("the end of the email", finalReplyTimeout, func() error { return content.Close() })
 }
 
 // failure returns the error of the step that failed. aboutMessage says that a refusal is about this message alone.
 func (x *session) failure(ctx context.Context, aboutMessage bool) error {
 	if reply, ok := errors.AsType[*textproto.Error](x.err); ok {
-		return &Failure{Cause: fmt.Sprintf("the mail server answered %d to %s", reply.Code, x.step),
+		return &Failure{Cause: fmt.Sprintf("the mail server replied %d to %s", reply.Code, x.step),
 			Reply: excerpt(reply.Msg, x.hidden), Permanent: aboutMessage && reply.Code >= 500}
 	}
 	if garbled, ok := errors.AsType[textproto.ProtocolError](x.err); ok {
-		return &Failure{Cause: "the mail server's answer to " + x.step + " is not SMTP", Reply: excerpt(string(garbled), x.hidden)}
+		return &Failure{Cause: "the mail server's reply to " + x.step + " is not SMTP", Reply: excerpt(string(garbled), x.hidden)}
 	}
 	if errors.Is(x.err, os.ErrDeadlineExceeded) {
-		return &Failure{Cause: "the mail server did not answer in time to " + x.step}
+		return &Failure{Cause: "the mail server timed out before replying to " + x.step}
 	}
-	return fmt.Errorf("mail server: %w", netproxy.ExplainAuthority(cmp.Or(ctx.Err(), x.err)))
+	return fmt.Errorf("cannot send through the mail server: %w", netproxy.ExplainAuthority(cmp.Or(ctx.Err(), x.err)))
 }
 
 // chooseMechanism returns the SASL mechanism for a password or an access token, by what the server offers.
@@ -206,7 +206,7 @@ func (m *mechanism) Next(_ []byte, more bool) (answer []byte, err error) {
 		return nil, nil
 	}
 	if len(m.answers) == 0 {
-		return nil, errors.New("it asks for more than AUTH " + m.name + " can answer")
+		return nil, errors.New("the mail server asked for more login steps than AUTH " + m.name + " supports")
 	}
 	answer, m.answers = []byte(m.answers[0]), m.answers[1:]
 	return answer, nil

@@ -82,9 +82,9 @@ func (p *Policy) check(a netip.Addr, plain bool) error {
 	}
 	switch {
 	case Never(a) || a.IsLoopback() || plain:
-		return &Refused{fmt.Sprintf("%s is refused: link-local, multicast and unspecified addresses are not allowed, and plain HTTP only on loopback", a)}
+		return &Refused{fmt.Sprintf("the address %s is refused, because Andon never sends to link-local, multicast or unspecified addresses, and uses plain HTTP only on loopback", a)}
 	case (a.IsPrivate() || within(internal, a)) && !p.Configured && !within(p.Private, a):
-		return &Refused{fmt.Sprintf("%s is in a private network; to allow it, add the network to control.private_networks", a)}
+		return &Refused{fmt.Sprintf("the address %s is in a private network. To send to it, add the network to control.private_networks", a)}
 	}
 	return nil
 }
@@ -102,11 +102,11 @@ func (p *Policy) allowed(ctx context.Context, host string, plain bool) (out []ne
 	if a, notAddress := netip.ParseAddr(host); notAddress == nil {
 		all = append(all, a)
 	} else if Example(host) && !p.Configured {
-		return nil, &Refused{host + " is an example; write the real address into the plan"}
+		return nil, &Refused{host + " is an example host, so replace it with the real address in the plan"}
 	} else if all, err = p.Lookup(ctx, host); err != nil {
 		return nil, err
 	}
-	err = errors.New("the name has no address")
+	err = errors.New("the host name does not resolve to an IP address")
 	for _, a := range all {
 		if refused := p.check(a, plain); refused != nil {
 			err = refused

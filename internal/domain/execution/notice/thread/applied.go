@@ -29,7 +29,7 @@ func Times(a *effect.Applied) string {
 	}
 	switch text := strings.Join(parts, " and "); {
 	case text == "":
-		return "it did not apply to your calls"
+		return "this restriction did not apply to your requests"
 	case a.AtMost, len(joined.Periods) < len(a.Periods):
 		return partOfTheTime + text
 	default:

@@ -27,7 +27,7 @@ func (x *item) mark(before *notice.Notice, earlier *notice.Shown) string {
 		if !slices.Contains(before.Corrections, r.ID) {
 			added++
 		} else if r.Changed.After(before.WrittenAt) { // a ratification changes no line, nor does a further user who is taken out
-			changed = changed || fewer(r) != "" || !slices.ContainsFunc(earlier.Lines, func(l notice.Line) bool { return l.Text == x.text })
+			changed = changed || fewer(r) != "" || !slices.ContainsFunc(earlier.Lines, func(l notice.Line) bool { return MatchesStored(l.Text, x.text, []*Restriction{r}) })
 		}
 	}
 	switch {
@@ -108,16 +108,16 @@ func (s *Situation) changes(audience string, about []*Restriction, f *notice.Fie
 		return out
 	}
 	if until := Clock(earlier.Until); until != f.Until {
-		out = append(out, "The end has changed. It was: until "+cmp.Or(until, noEnd))
+		out = append(out, "The end time has changed. We previously said: until "+cmp.Or(until, noEnd))
 	}
 	switch {
 	case slices.Equal(earlier.Instead, f.Instead):
 	case len(f.Instead) == 0:
-		out = append(out, "No other model is served instead any more")
+		out = append(out, "A fallback model is no longer available")
 	default:
-		text := "Now served instead: " + f.Instead.String()
+		text := "The fallback model is now " + f.Instead.String()
 		if slices.ContainsFunc(about, func(r *Restriction) bool { return len(r.Instead) > 0 && r.back() != correction.BackToNone }) {
-			text += ", for the calls that are still restricted"
+			text += ", for requests that are still restricted"
 		}
 		out = append(out, text)
 	}
@@ -143,6 +143,6 @@ func (s *Situation) repeats(before *notice.Notice, audience string, about []*Res
 		return true
 	}
 	f := s.Fields(audience, notice.Update, about, before)
-	sameLines := slices.EqualFunc(earlier.Lines, f.What, func(l notice.Line, text string) bool { return l.Text == text })
-	return earlier.HasEnd && sameLines && len(f.Changes) == 0 && earlier.Reason == f.Reason
+	sameLines := slices.EqualFunc(earlier.Lines, f.What, func(l notice.Line, text string) bool { return MatchesStored(l.Text, text, about) })
+	return earlier.HasEnd && sameLines && len(f.Changes) == 0 && MatchesStored(earlier.Reason, f.Reason, about)
 }

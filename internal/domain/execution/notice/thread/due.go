@@ -231,7 +231,7 @@ func (d *drafts) digest(all []*Restriction) string {
 				r = new(*r)
 				r.Withdrawn = false
 			}
-			fmt.Fprintln(h, r.ID, what(r), r.ExpiresAt.Unix(), r.PublicReason, r.Instead)
+			fmt.Fprintln(h, r.ID, legacyWhat(r), r.ExpiresAt.Unix(), r.PublicReason, r.Instead) // The digest is stored, so its wording is frozen.
 			if fewer(r) != "" {
 				fmt.Fprintln(h, r.TakenOut)
 			}

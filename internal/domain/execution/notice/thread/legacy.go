@@ -1,6 +1,7 @@
 package thread
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -9,8 +10,7 @@ import (
 )
 
 // Releases up to f3384aa4 stored only the text of a notice, so this file reads what they showed from the text.
-// The literals are the wording of those releases and must not change. Does and what still have that wording.
-// When they get another, this file needs a copy of the old one; legacy_test.go fails until it has.
+// The literals are the wording of those releases and must not change.
 
 var legacyMarks = strings.NewReplacer(" (new)", "", " (new: another restriction of this kind)", "", " (changed)", "")
 
@@ -25,9 +25,9 @@ func legacyShown(n *notice.Notice, all []*Restriction) *notice.Shown {
 		}
 	}
 	for _, r := range all {
-		models, _, _ := strings.Cut(what(r), ": ")
+		models, _, _ := strings.Cut(legacyWhat(r), ": ")
 		for i := range shown.Lines {
-			if line := &shown.Lines[i]; strings.HasPrefix(line.Text, models+": ") && strings.Contains(line.Text, Does(&r.Correction)) {
+			if line := &shown.Lines[i]; strings.HasPrefix(line.Text, models+": ") && strings.Contains(line.Text, legacyDoes(&r.Correction)) {
 				line.Corrections = append(line.Corrections, r.ID)
 			}
 		}
@@ -50,5 +50,47 @@ func legacyValue(text, label string) string {
 
 // legacyLists is lists for a notice of an earlier release.
 func legacyLists(n *notice.Notice, all []*Restriction) bool {
-	return slices.ContainsFunc(all, func(r *Restriction) bool { return strings.Contains(n.Text, Does(&r.Correction)) })
+	return slices.ContainsFunc(all, func(r *Restriction) bool { return strings.Contains(n.Text, legacyDoes(&r.Correction)) })
+}
+
+// legacyPhrases pairs each reworded phrase of a notice with its wording up to release 5a451a37.
+var legacyPhrases = []string{
+	"These restrictions apply to your requests", "These restrictions apply to your calls",
+	"restrictions on your requests", "restrictions on your calls",
+	"We are investigating an incident.", "We are looking into an incident.",
+	"Changes since our last message:", "Changes:",
+	"What we changed:", "What has changed:",
+	"Fallback model: ", "Served instead: ",
+	"The fallback model serves affected requests instead, unless another restriction refuses them.", "Calls that another restriction refuses are not served.",
+	"If you think this is a mistake, you can appeal: ", "If you think that this is wrong: ",
+	"no longer apply as of ", "no longer apply, since ",
+	"Any other restrictions still apply.", "Any other restriction stays in force.",
+	"Start of the restrictions: ", "They had applied from: ",
+	"Reason for the restrictions: ", "Their reason was: ",
+	"The end time has changed. We previously said: until ", "The end has changed. It was: until ",
+	"A fallback model is no longer available", "No other model is served instead any more",
+	"The fallback model is now ", "Now served instead: ",
+	", for requests that are still restricted", ", for the calls that are still restricted",
+	"this restriction did not apply to your requests", "it did not apply to your calls",
+	" (when the first restriction starts; the last starts at ", " (the first of these restrictions; the last from ",
+}
+
+// MatchesStored reports whether a fresh text about the restrictions says the same as a stored text, which may
+// be in the wording of an earlier release.
+func MatchesStored(stored, fresh string, all []*Restriction) bool {
+	if stored == fresh {
+		return true
+	}
+	earlier := map[string]string{}
+	for _, r := range all {
+		ended := *r // Reasons and lists of changes describe a restriction without its stages.
+		ended.Ended = true
+		earlier[what(r)], earlier[what(&ended)] = legacyWhat(r), legacyWhat(&ended)
+	}
+	var pairs []string
+	for _, text := range slices.Backward(slices.Sorted(maps.Keys(earlier))) { // A text comes before its prefixes.
+		pairs = append(pairs, text, earlier[text])
+	}
+	reword := strings.NewReplacer(append(pairs, legacyPhrases...)...)
+	return reword.Replace(stored) == reword.Replace(fresh) // Both, because the plan's template can contain a phrase.
 }

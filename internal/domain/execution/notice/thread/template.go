@@ -17,35 +17,35 @@ const noEnd = "further notice"
 const PromisePrefix = "Next update: by "
 
 const (
-	topic       = `{{if .Model}}restriction of {{.Model}}{{else}}{{if .What}}restricted access to models{{else}}%sincident {{.Incident}}{{end}}{{end}}`
-	whatChanged = "{{with .WhatChanged}}What has changed:{{range .}}\n- {{.}}{{end}}\n\n{{end}}"
+	topic       = `{{if .Model}}restricted access to {{.Model}}{{else}}{{if .What}}restricted access to models{{else}}%sincident {{.Incident}}{{end}}{{end}}`
+	whatChanged = "{{with .WhatChanged}}What we changed:{{range .}}\n- {{.}}{{end}}\n\n{{end}}"
 	facts       = `{{range .What}}
 - {{.}}{{end}}
 
-` + whatChanged + `{{with .Changes}}Changes:{{range .}}
+` + whatChanged + `{{with .Changes}}Changes since our last message:{{range .}}
 - {{.}}{{end}}
 
 {{end}}{{with .Since}}From: {{.}}
 {{end}}{{if .What}}Until: {{with .Until}}{{.}}{{else}}` + noEnd + `{{end}}
 {{end}}{{with .Reason}}Reason: {{.}}
-{{end}}{{with .Instead}}Served instead: {{.}}. {{$.Differences}}
-Calls that another restriction refuses are not served.
+{{end}}{{with .Instead}}Fallback model: {{.}}. {{$.Differences}}
+The fallback model serves affected requests instead, unless another restriction refuses them.
 {{end}}`
 	next   = "{{with .NextUpdate}}" + PromisePrefix + "{{.}}\n{{end}}{{with .Page}}Details: {{.}}\n{{end}}"
-	appeal = "{{with .Appeal}}If you think that this is wrong: {{.}}\n{{end}}"
-	ended  = `{{if .What}}These restrictions no longer apply{{with .Until}}, since {{.}}{{end}}:{{range .What}}
-- {{.}}{{end}}{{else}}{{if .Since}}The restrictions that we wrote to you about no longer apply{{with .Until}}, since {{.}}{{end}}.
-Any other restriction stays in force.{{else}}The incident is over, and its restrictions have ended.{{end}}{{end}}
+	appeal = "{{with .Appeal}}If you think this is a mistake, you can appeal: {{.}}\n{{end}}"
+	ended  = `{{if .What}}These restrictions no longer apply{{with .Until}} as of {{.}}{{end}}:{{range .What}}
+- {{.}}{{end}}{{else}}{{if .Since}}The restrictions that we wrote to you about no longer apply{{with .Until}} as of {{.}}{{end}}.
+Any other restrictions still apply.{{else}}The incident is over, and its restrictions have ended.{{end}}{{end}}
 
-` + whatChanged + `{{if .What}}{{with .Since}}They had applied from: {{.}}
-{{end}}{{with .Reason}}Their reason was: {{.}}
-{{end}}Any other restriction stays in force.
+` + whatChanged + `{{if .What}}{{with .Since}}Start of the restrictions: {{.}}
+{{end}}{{with .Reason}}Reason for the restrictions: {{.}}
+{{end}}Any other restrictions still apply.
 {{end}}{{with .Page}}Details: {{.}}{{end}}`
 )
 
 // Builtin returns Andon's own template for an audience and a kind of message.
 func Builtin(audience, kind string) plan.Template {
-	prefix := map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Over: "}[kind]
+	prefix := map[string]string{notice.First: "Notice: ", notice.Update: "Update: ", notice.Last: "Ended: "}[kind]
 	part, publicPart := "", "" // restrictions can be over while their incident is open
 	if kind == notice.Last {
 		part, publicPart = "{{if .Since}}the restrictions of {{end}}", "{{if .Since}}the restrictions of the {{end}}"
@@ -56,16 +56,16 @@ func Builtin(audience, kind string) plan.Template {
 	case notice.Staff:
 		greeting, t.Subject = "", t.Subject+" ({{.Incident}})"
 	case notice.Public: // the first subject is the title of a page, and each is the title of an entry in the feed
-		greeting, t.Subject = "", prefix+"{{with .Model}}restriction of {{.}}{{else}}"+publicPart+"service incident{{end}}"
+		greeting, t.Subject = "", prefix+"{{with .Model}}restricted access to {{.}}{{else}}"+publicPart+"service incident{{end}}"
 		if kind == notice.First {
-			t.Subject = "{{with .Model}}Restriction of {{.}}{{else}}Service incident{{end}}"
+			t.Subject = "{{with .Model}}Restricted access to {{.}}{{else}}Service incident{{end}}"
 		}
 	case notice.Customers, notice.Dependants:
-		toCalls, onCalls, more = " to your calls", " on your calls", next+appeal
+		toCalls, onCalls, more = " to your requests", " on your requests", next+appeal
 	}
 	switch kind {
 	case notice.First:
-		t.Text = greeting + "{{if .What}}These restrictions apply" + toCalls + ":{{else}}We are looking into an incident.{{end}}" + facts + more
+		t.Text = greeting + "{{if .What}}These restrictions apply" + toCalls + ":{{else}}We are investigating an incident.{{end}}" + facts + more
 	case notice.Update:
 		t.Text = greeting + "{{if .What}}This is the current state of the restrictions" + onCalls + ":{{else}}We are still working on the incident.{{end}}" + facts + more
 	default:

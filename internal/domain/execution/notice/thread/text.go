@@ -19,11 +19,13 @@ import (
 // readerWords has the names of features, limits and clamps that do not explain themselves.
 var readerWords = map[string]string{
 	"tools": "tool use", "function_tools": "function calling", "mcp": "the use of MCP servers", "parallel_tool_calls": "calling several tools at once",
-	"image_input": "picture input", "image_output": "picture output", "system_prompt": "the use of system prompts", "stored_conversations": "storing conversations",
+	"image_input": "image input", "image_output": "image output", "system_prompt": "the use of system prompts", "stored_conversations": "storing conversations",
 	"batch": "batch processing", "files": "file storage", "fine_tune_create": "fine-tuning", "fine_tune_serve": "the use of fine-tuned models",
 	"embeddings": "the creation of embeddings", "logprobs": "the output of token probabilities", "reasoning_effort": "reasoning", "realtime": "the realtime API",
-	"concurrent": "calls at the same time", "distinct_users": "users", "distinct_apps": "applications", "choices": "answers per call", "session_spend": "US dollars per session",
+	"concurrent": "concurrent requests", "distinct_users": "users", "distinct_apps": "applications", "choices": "responses per request", "session_spend": "US dollars per session",
 }
+
+var windowNames = map[time.Duration]string{time.Second: "second", time.Minute: "minute", time.Hour: "hour", 24 * time.Hour: "day"}
 
 func plain(name string) string {
 	if tool, ok := strings.CutPrefix(name, "tool:"); ok {
@@ -36,28 +38,28 @@ func plain(name string) string {
 func Does(c *correction.Correction) string {
 	switch p := &c.Params; c.Action() {
 	case correction.ActionStop:
-		return []string{"no new fine-tunes or deployments are possible", "no new sessions can begin", "new calls are stopped, and running ones can finish", "the model is stopped"}[min(max(c.Level(), 0), 3)]
+		return []string{"new fine-tuning jobs and deployments are refused", "new agent sessions are refused", "new requests are stopped, but running requests can finish", "the model is stopped"}[min(max(c.Level(), 0), 3)]
 	case correction.ActionAllowOnly:
 		return "only selected callers have access"
 	case correction.ActionBlock:
 		return "access is blocked"
 	case correction.ActionLimit:
-		text := fmt.Sprintf("the limit is %d %s", *p.Limit, words.Metric(*p.Limit, p.Metric))
+		text := fmt.Sprintf("usage is limited to %d %s", *p.Limit, words.Metric(*p.Limit, p.Metric))
 		if p.Window > 0 {
-			text += " in " + words.Span(time.Duration(p.Window))
+			text += " per " + cmp.Or(windowNames[time.Duration(p.Window)], words.Span(time.Duration(p.Window)))
 		}
 		return text
 	case correction.ActionProhibit:
 		if p.Action == "acknowledge" {
-			return "the use for " + p.UseCase + " has to be acknowledged by " + Clock(p.AcknowledgeBy)
+			return "use for " + p.UseCase + " requires your acknowledgment by " + Clock(p.AcknowledgeBy)
 		}
-		return "the use for " + p.UseCase + " is not allowed"
+		return "use for " + p.UseCase + " is not allowed"
 	case correction.ActionFilter:
-		return map[string]string{"input": "prompts", "output": "answers", "both": "prompts and answers"}[p.Filter.Direction] + " are checked, and some are refused or changed"
+		return map[string]string{"input": "prompts", "output": "responses", "both": "prompts and responses"}[p.Filter.Direction] + " are filtered, so some are refused or changed"
 	case correction.ActionPin:
-		return "version " + p.Pin + " answers"
+		return "requests are served by version " + p.Pin
 	}
-	parts := slicesx.Map(c.Params.Disable, func(name string) string { return plain(name) + " is off" })
+	parts := slicesx.Map(c.Params.Disable, func(name string) string { return plain(name) + " is disabled" })
 	for _, name := range slices.Sorted(maps.Keys(c.Params.Clamp)) {
 		parts = append(parts, fmt.Sprintf("the limit on %s is %v", plain(name), c.Params.Clamp[name]))
 	}
@@ -66,7 +68,7 @@ func Does(c *correction.Correction) string {
 
 // WithheldPin is Does for a pin whose version the readers do not get.
 func WithheldPin(pin *correction.Correction) string {
-	return "the model is held at version " + pin.Params.Pin + ", which is not available at the moment"
+	return "the model is pinned to version " + pin.Params.Pin + ", which is currently unavailable"
 }
 
 // what describes a restriction without naming a caller.
@@ -75,28 +77,28 @@ func what(r *Restriction) string {
 	if r.Partial() || len(r.Scope.Keys) > 0 || r.Share > 0 && r.Share < 1 {
 		models += ", for " + whose(r)
 	} else if r.Links != nil {
-		models += ", for some or all calls"
+		models += ", for some or all requests"
 	}
 	if back := r.back(); back >= correction.BackCapped && !r.Ended {
-		lifting := "a restriction is being lifted in stages"
+		lifting := "we are lifting a restriction in stages"
 		if r.Withdrawn {
-			lifting = "a restriction's lifting in stages is on hold"
+			lifting = "we have paused lifting a restriction in stages"
 		}
-		now := Restored("It", back)
+		now := Restored("The restriction", back)
 		if len(r.orgs) == 0 && back == correction.BackToAll { // the readers need not be callers
-			now = "It is suspended and does not apply to any calls now"
+			now = "The restriction is suspended for all requests"
 		}
-		return fmt.Sprintf("%s: %s (it was: %s). %s%s, but can apply again. Other restrictions may still apply", models, lifting, Does(&r.Correction), now, stage(r))
+		return fmt.Sprintf("%s: %s (%s). %s%s, but we may reapply it. Other restrictions may still apply", models, lifting, Does(&r.Correction), now, stage(r))
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
 	if r.versionWithheld {
 		text = models + ": " + WithheldPin(&r.Correction)
 	}
 	if r.Withdrawn && !r.Ended && len(r.Returned) == 0 {
-		return text + ". Its lifting in stages was taken back; it applies in full" // true also for those whom no stage had reached
+		return text + ". We have stopped lifting this restriction in stages, and it applies in full" // true also for those whom no stage had reached
 	}
 	if r.Withdrawn && !r.Ended {
-		return text + returning(r) + ". A later stage was taken back"
+		return text + returning(r) + ". We have reversed a later stage"
 	}
 	return text + returning(r)
 }
@@ -104,8 +106,8 @@ func what(r *Restriction) string {
 // Restored says how far a restriction is suspended; "" if it is not. It does not speak of access, which
 // other corrections may withhold.
 func Restored(restriction string, back correction.Back) string {
-	return map[correction.Back]string{correction.BackToSome: restriction + " may be suspended for some calls", correction.BackCapped: restriction + " is suspended, with a rate limit in its place",
-		correction.BackToAll: restriction + " is suspended and does not apply to your calls now"}[back]
+	return map[correction.Back]string{correction.BackToSome: restriction + " may be suspended for some requests", correction.BackCapped: restriction + " is suspended and replaced by a rate limit",
+		correction.BackToAll: restriction + " is suspended for your requests"}[back]
 }
 
 // stage names the widest open stage, unless a text is for certain orgs: they get no update for a stage that
@@ -123,17 +125,17 @@ func whose(r *Restriction) string {
 	var who string
 	switch {
 	case r.Action() == correction.ActionAllowOnly, len(r.Params.Linked) > 0:
-		return "some calls"
+		return "some requests"
 	case len(r.Scope.Users) > 0, listed("users"):
 		who = "certain end users"
 	case len(r.Scope.Keys) > 0, listed("keys"):
 		who = "certain API keys"
 	default:
-		return "some calls"
+		return "some requests"
 	}
 	rest := Restriction{Correction: r.Correction}
 	if rest.Scope.Users, rest.Scope.Lists = nil, nil; rest.Partial() || r.Share > 0 && r.Share < 1 {
-		return "some calls of " + who
+		return "some requests from " + who
 	}
 	return who
 }
@@ -144,7 +146,7 @@ func fewer(r *Restriction) string {
 	if r.TakenOut <= 0 || r.Ended || len(r.Scope.Orgs) != 1 {
 		return ""
 	}
-	return "; this restriction no longer covers some end users (another one may), and still covers others"
+	return ". This restriction now covers fewer end users, although another restriction may apply to those who were removed"
 }
 
 // returning says how far a restoration has come; "" if no stage is open.
@@ -152,9 +154,9 @@ func returning(r *Restriction) string {
 	if len(r.Returned) == 0 || r.Ended {
 		return ""
 	}
-	lifting := ". This is being lifted in stages, and"
+	lifting := ". We are lifting this restriction in stages, and it"
 	if r.Withdrawn {
-		lifting = ". Its lifting in stages is on hold, and it"
+		lifting = ". We have paused lifting this restriction in stages, and it"
 	}
 	if r.back() == correction.BackToNone { // the open stages are for other orgs
 		return lifting + " still applies in full" + stage(r)
@@ -165,12 +167,12 @@ func returning(r *Restriction) string {
 	case !last.Scope.All, part && len(r.orgs) > 0 && last.By == correction.ByOrg:
 		whom = "selected callers"
 	case part && len(r.orgs) > 0:
-		whom = fmt.Sprintf("%.6g %% of callers, which need not include yours", 100*last.Share)
+		whom = fmt.Sprintf("%.6g%% of callers, which may not include you", 100*last.Share)
 	case part:
-		whom = fmt.Sprintf("%.6g %% of callers", 100*last.Share)
+		whom = fmt.Sprintf("%.6g%% of callers", 100*last.Share)
 	}
 	if last.Cap != nil {
-		whom += ", with a rate limit"
+		whom += ", who are rate limited instead"
 	}
 	return fmt.Sprintf("%s no longer applies to %s (stage %d)", lifting, whom, n)
 }
@@ -360,7 +362,7 @@ func (s *Situation) Fields(audience, kind string, about []*Restriction, before *
 	if kind == notice.Last {
 		f.Since, f.Until = span(listed...)
 	} else if builtin && Clock(latest) != f.Since {
-		f.Since += " (the first of these restrictions; the last from " + Clock(latest) + ")"
+		f.Since += " (when the first restriction starts; the last starts at " + Clock(latest) + ")"
 	}
 	f.Reason, f.Differences = reason(listed), s.differences(&f)
 	apart := kind == notice.Last && (len(spans(listed)) > 1 || slices.ContainsFunc(listed, func(r *Restriction) bool {
