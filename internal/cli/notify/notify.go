@@ -22,11 +22,12 @@ type command struct{ *term.Command }
 // Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	notices := term.Group("notices", "Messages to staff, dependants, customers and others, and who has answered",
+	notices := term.Group("notices", "Notify staff, customers and others about an incident",
 		c.listCmd(), c.showCmd(), c.sendCmd(), c.releaseCmd(), c.withdrawCmd(), c.unansweredCmd(), c.ackCmd(), c.bounceCmd(), c.resumeCmd())
-	notices.Long = `Andon tells staff and dependants at once when a model is stopped or an incident restricts it, and
-drafts the message to the affected customers. Everyone who got a first message gets a last one.
-The plan has the contacts and the templates.`
+	notices.Long = `A notice is a message about an incident. When you stop a model or restrict it during an incident,
+Andon immediately notifies staff and the owners of dependent systems. It also drafts a notice to
+affected customers for you to approve. Everyone who was notified gets a last notice when the
+restrictions end. Contacts and templates come from your plan.`
 	return append(term.In(term.Incidents, notices), term.In(term.Preparation, c.contactsCmd())...)
 }
 
@@ -39,25 +40,25 @@ func (c *command) listCmd() *cobra.Command {
 		Use: "ls", Aliases: []string{"list"}, Short: "List notices, newest first", Args: cobra.NoArgs, Example: "  andon notices list --incident i-7",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{"incident": {about}, "waiting": {fmt.Sprint(waiting)}}
-			return term.List(c.Command, cmd, "/notices?"+q.Encode(), "notices", "there is no notice that you may see; notices go to the contacts of the active plan: andon plan contacts list", []string{"ID", "STATE", "ABOUT", "KIND", "AUDIENCE", "CONTACTS", "WRITTEN", "SUBJECT"},
+			return term.List(c.Command, cmd, "/notices?"+q.Encode(), "notices", "No notices found. Andon sends notices to the contacts in your plan: andon plan contacts list", []string{"ID", "STATE", "INCIDENT", "KIND", "AUDIENCE", "CONTACTS", "CREATED", "SUBJECT"},
 				func(n *api.Notice) []string {
-					return []string{n.ID, n.State, term.Dash(cmp.Or(n.Incident, n.Thread)), n.Kind, n.Audience, term.Dash(totals(n)), term.Until(n.WrittenAt, c.Now()), c.Cut(n.Subject, 50)}
+					return []string{n.ID, describeNoticeState(n), term.Dash(cmp.Or(n.Incident, n.Thread)), n.Kind, n.Audience, term.Dash(totals(n)), term.Until(n.WrittenAt, c.Now()), c.Cut(n.Subject, 50)}
 				})
 		},
 	}
-	cmd.Flags().StringVar(&about, "incident", "", "only those about this incident or correction")
-	cmd.Flags().BoolVar(&waiting, "waiting", false, "only those that wait for their release")
+	cmd.Flags().StringVar(&about, "incident", "", "show only notices about the incident or correction with this ID")
+	cmd.Flags().BoolVar(&waiting, "waiting", false, "show only drafts that need approval")
 	return cmd
 }
 
 func (c *command) showCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show a notice with its text and its deliveries", Args: term.Exactly(1), Example: "  andon notices show n-3",
+		Use: "show ID", Short: "Show a notice's text and delivery status", Args: term.Exactly(1), Example: "  andon notices show n-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, path(args[0], ""), func(n *api.Notice) error {
 				err := c.printWithText(n)
 				if n.Personal != "" {
-					c.Printf("to erase its text: %s\n", term.QuoteAll([]string{"ledger", "erase", n.Personal}))
+					c.Printf("To erase the notice's text: %s\n", term.QuoteAll([]string{"ledger", "erase", n.Personal}))
 				}
 				return err
 			})
@@ -70,11 +71,17 @@ func (c *command) sendCmd() *cobra.Command {
 	var next string
 	var preview, yes bool
 	cmd := &cobra.Command{
-		Use: "send", Short: "Send a notice: your own text, or the template of its audience", Args: cobra.NoArgs,
-		Long: `Send a notice to contacts, dependants or partners of the plan, or to an audience: ` + strings.Join(notice.Addressable, ", ") + `.
-Without --to it goes to the staff, dependants, customers and named contacts that were told of the
-incident. Without --text the plan's template is filled in. In a terminal you see the final text and
-the recipients first. A notice to authorities needs a second operator.`,
+		Use: "send", Short: "Send a notice with your own text or from a template", Args: cobra.NoArgs,
+		Long: `Send a notice to contacts, dependent systems or partners in your plan, or to a whole audience:
+` + strings.Join(notice.Addressable, ", ") + `.
+
+Without --to, the notice goes to the staff, dependent systems, customers and named contacts that were
+already notified of the incident. Without --text, Andon fills in the audience's template. In a
+terminal, you see the text and recipients before anything is sent. A notice to authorities needs a
+second operator's approval.
+
+The subject can have up to 200 bytes and the text up to 16 KiB. Andon replaces {you} and {page} with
+each recipient's name and a link to the details. Temporary failures are retried for three days.`,
 		Example: `  andon notices send --to customers --incident i-7 --preview
   andon notices send --to globex-desk --incident i-7 --text "We have found the cause." --next-update 1h`,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -91,7 +98,7 @@ the recipients first. A notice to authorities needs a second operator.`,
 			}
 			if preview {
 				return term.Send(c.Command, cmd, http.MethodPost, "/notices/preview", b, func(p *api.NoticePreview) error {
-					c.Printf("%s%s\n", term.Lines(previewText(p)), term.Lines(strings.Join(append(p.Questions, "nothing was sent"), "\n")))
+					c.Printf("%s%s\n", term.Lines(previewText(p)), term.Lines(strings.Join(append(p.Questions, "This is a preview. Nothing was sent."), "\n")))
 					return nil
 				})
 			}
@@ -105,15 +112,15 @@ the recipients first. A notice to authorities needs a second operator.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&b.To, "to", nil, "`names` of contacts, dependants, partners or audiences")
-	f.StringVar(&b.Incident, "incident", "", "the incident or correction that it is about")
-	f.StringVar(&b.Text, "text", "", "your own text; - reads it from standard input")
-	f.StringVar(&b.Subject, "subject", "", "your own subject (default: that of the template, or the first line of --text)")
-	f.StringVar(&b.Kind, "kind", "", "first, update or last (default: by what the recipients were told)")
-	f.StringVar(&next, "next-update", "", "promise another message within this `time`; you are reminded of it")
-	f.StringSliceVar(&b.Redact, "redact", nil, "`fields` of the template to leave out, such as Reason")
-	f.BoolVar(&b.Hold, "hold", false, "write it, and leave its release for later")
-	f.BoolVar(&preview, "preview", false, "show the text and the recipients, and send nothing")
+	f.StringSliceVar(&b.To, "to", nil, "`names` of contacts, dependent systems, partners or audiences")
+	f.StringVar(&b.Incident, "incident", "", "ID of the incident or correction that the notice is about")
+	f.StringVar(&b.Text, "text", "", "text of the notice, or - for standard input")
+	f.StringVar(&b.Subject, "subject", "", "subject line (default: the template's subject, or the first line of --text)")
+	f.StringVar(&b.Kind, "kind", "", "kind of notice: first, update or last (default: based on earlier notices)")
+	f.StringVar(&next, "next-update", "", "promise an update within this `time`, 1m to 30d; Andon reminds you when it is due")
+	f.StringSliceVar(&b.Redact, "redact", nil, "template `fields` to omit, such as Reason")
+	f.BoolVar(&b.Hold, "hold", false, "save the notice as a draft to approve later")
+	f.BoolVar(&preview, "preview", false, "show the text and recipients without sending the notice")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
 }
@@ -125,7 +132,7 @@ func (c *command) stdin(most int64) (string, error) {
 	return strings.ToValidUTF8(string(data), "\uFFFD"), err
 }
 
-var errNotSent = errors.New("nothing was sent")
+var errNotSent = errors.New("the notice was not sent because you did not confirm")
 
 // confirmNew shows the preview, and returns its digest if the operator agrees.
 func (c *command) confirmNew(cmd *cobra.Command, b *api.NewNotice) (string, error) {
@@ -139,12 +146,12 @@ func (c *command) confirmNew(cmd *cobra.Command, b *api.NewNotice) (string, erro
 	return p.Digest, nil
 }
 
-func question(before []string) string { return strings.Join(append(before, "Send it?"), " ") }
+func question(before []string) string { return strings.Join(append(before, "Send this notice?"), " ") }
 
 func (c *command) releaseCmd() *cobra.Command {
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "release ID", Short: "Release a notice that is held", Args: term.Exactly(1), Example: "  andon notices approve n-3",
+		Use: "release ID", Short: "Approve a draft notice for sending", Args: term.Exactly(1), Example: "  andon notices approve n-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			shown := false
 			if c.asks(yes) {
@@ -166,9 +173,9 @@ func (c *command) releaseCmd() *cobra.Command {
 func (c *command) withdrawCmd() *cobra.Command {
 	var b api.NoticeWithdrawal
 	cmd := &cobra.Command{
-		Use: "withdraw ID", Short: "Withdraw a notice that is held", Args: term.Exactly(1), Example: `  andon notices withdraw n-3 --reason "we tell them by phone"`,
+		Use: "withdraw ID", Short: "Withdraw a draft notice so that it is never sent", Args: term.Exactly(1), Example: `  andon notices withdraw n-3 --reason "we tell them by phone"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&b.Reason, "--reason", "why it is not sent"); err != nil {
+			if err := c.Need(&b.Reason, "--reason", "why the notice should not be sent"); err != nil {
 				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, path(args[0], "/withdraw"), b, c.printNotice)
@@ -181,39 +188,39 @@ func (c *command) withdrawCmd() *cobra.Command {
 func (c *command) unansweredCmd() *cobra.Command {
 	var about string
 	cmd := &cobra.Command{
-		Use: "unanswered", Short: "List who has not acknowledged their latest notice, with the phone number", Args: cobra.NoArgs, Example: "  andon notices unanswered --incident i-7",
+		Use: "unanswered", Short: "List contacts who have not acknowledged their latest notice", Args: cobra.NoArgs, Example: "  andon notices unanswered --incident i-7",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/notices/unanswered?incident="+url.QueryEscape(about), c.printUnanswered)
 		},
 	}
-	cmd.Flags().StringVar(&about, "incident", "", "only those about this incident or correction")
+	cmd.Flags().StringVar(&about, "incident", "", "show only notices about the incident or correction with this ID")
 	return cmd
 }
 
 func (c *command) ackCmd() *cobra.Command {
 	var b api.NoticeAnswer
 	cmd := &cobra.Command{
-		Use: "ack ID CONTACT", Short: "Record that a contact has acknowledged a notice, for example by phone", Args: term.Exactly(2),
+		Use: "ack ID CONTACT", Short: "Record that a contact acknowledged a notice, such as by phone", Args: term.Exactly(2),
 		Example: `  andon notices ack n-3 globex-desk --note "told by phone"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.Contact = args[1]
 			return term.Send(c.Command, cmd, http.MethodPost, path(args[0], "/answers"), b, c.printNotice)
 		},
 	}
-	cmd.Flags().StringVar(&b.Note, "note", "", "how, or with whom you spoke")
+	cmd.Flags().StringVar(&b.Note, "note", "", "how the contact acknowledged the notice, or who you spoke with")
 	return cmd
 }
 
 func (c *command) bounceCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "bounce", Short: "Hand in a returned mail from standard input", Args: cobra.NoArgs, Example: "  andon notices bounce < returned.eml",
-		Long: "Read a delivery status notification from standard input. Its delivery fails, and the contact's next channel is\nused. Let your mail server pipe the mailbox of control.notices.smtp.bounces into this command.",
+		Use: "bounce", Short: "Report a bounced notice email from standard input", Args: cobra.NoArgs, Example: "  andon notices bounce < returned.eml",
+		Long: "Tell Andon that a notice email bounced, so that it marks the delivery as failed and tries the\ncontact's next channel. The command reads a delivery status notification from standard input.\nConfigure your mail server to pipe the control.notices.smtp.bounces mailbox into this command.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			mail, err := c.stdin(1 << 20)
 			if err != nil {
 				return err
 			}
-			return c.Done(cmd, http.MethodPost, "/notices/bounces", api.Bounce{Mail: mail}, map[string]bool{"read": true}, "the report was read")
+			return c.Done(cmd, http.MethodPost, "/notices/bounces", api.Bounce{Mail: mail}, map[string]bool{"read": true}, "Processed the delivery status notification.")
 		},
 	}
 }
@@ -221,16 +228,16 @@ func (c *command) bounceCmd() *cobra.Command {
 func (c *command) resumeCmd() *cobra.Command {
 	var b api.NoticeResumption
 	cmd := &cobra.Command{
-		Use: "resume", Short: "Send notices again after a restore from a backup", Args: cobra.NoArgs, Example: `  andon notices resume --reason "this is the only installation"`,
-		Long: "A data folder that was restored or copied sends no notices, so that a copy never writes to real customers. Resume\nonly the installation that serves them. What was queued in the backup fails, since it may have been sent.",
+		Use: "resume", Short: "Resume sending notices after restoring a backup", Args: cobra.NoArgs, Example: `  andon notices resume --reason "this is the only installation"`,
+		Long: "Resume notices after you restore or copy a data folder. Andon pauses them so that a copy never\nwrites to real customers, so run this command only on your live installation. Notices that were\nqueued in the backup may already have been sent, and are marked as failed unless you add --resend.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := c.Need(&b.Reason, "--reason", "why this installation may write to the contacts"); err != nil {
+			if err := c.Need(&b.Reason, "--reason", "why this installation should send notices"); err != nil {
 				return err
 			}
-			return c.Done(cmd, http.MethodPost, "/notices/resume", b, map[string]bool{"paused": false}, "notices are sent again")
+			return c.Done(cmd, http.MethodPost, "/notices/resume", b, map[string]bool{"paused": false}, "Resumed sending notices.")
 		},
 	}
 	term.RequireReason(cmd.Flags(), &b.Reason, "why")
-	cmd.Flags().BoolVar(&b.Resend, "resend", false, "also send what was queued in the backup")
+	cmd.Flags().BoolVar(&b.Resend, "resend", false, "also send the notices that were queued in the backup")
 	return cmd
 }

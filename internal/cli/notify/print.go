@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/words"
 )
 
 // maxRows is how many deliveries a notice shows as text.
@@ -36,7 +37,7 @@ func totals(n *api.Notice) string {
 	t := n.Totals
 	for i, count := range []int{t.Held, t.Queued, t.Sent, t.Answered, t.Failed} {
 		if count > 0 {
-			parts = append(parts, term.Number(int64(count))+" "+[]string{notice.Held, notice.Queued, notice.Sent, notice.Answered, notice.Failed}[i])
+			parts = append(parts, term.Number(int64(count))+" "+describeState([]string{notice.Held, notice.Queued, notice.Sent, notice.Answered, notice.Failed}[i]))
 		}
 	}
 	return strings.Join(parts, ", ")
@@ -46,16 +47,16 @@ func untold(u *api.UntoldOrgs) string {
 	if u == nil {
 		return ""
 	}
-	return fmt.Sprintf("warning: no contact for %s, whose affected calls are %s of traffic: %s\n", term.Plural(int64(u.Count), "affected org"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")))
+	return fmt.Sprintf("warning: Andon cannot notify %s (%s of traffic), because the plan has no contact for: %s.\n", term.Plural(int64(u.Count), "affected organization"), term.Percent(u.Share), term.Tidy(strings.Join(u.Names, ", ")))
 }
 
 // troubles returns a warning for each delivery with a cause.
 func troubles(all []api.NoticeDelivery) (text string) {
 	for _, d := range all {
 		if d.Cause != "" && strings.Count(text, "\n") < maxRows {
-			text += fmt.Sprintf("warning: %s, %s: %s", d.Contact, d.Channel, term.Tidy(d.Cause))
+			text += fmt.Sprintf("warning: The notice may not reach %s by %s: %s", d.Contact, d.Channel, term.Tidy(d.Cause))
 			if d.Phone != "" {
-				text += "; phone " + d.Phone
+				text += ". Call " + d.Phone
 			}
 			text += "\n"
 		}
@@ -64,7 +65,7 @@ func troubles(all []api.NoticeDelivery) (text string) {
 }
 
 func previewText(p *api.NoticePreview) string {
-	head := quoted(p.Subject, p.Text) + "\n" + p.Kind + " message "
+	head := quoted(p.Subject, p.Text) + "\n" + words.Capital(p.Kind) + " notice "
 	text := head + audience(p.Recipients, p.Audience, p.Public)
 	if len(p.ByAudience) > 1 || p.Public && p.Recipients > 0 {
 		var counts []string
@@ -82,7 +83,7 @@ func previewText(p *api.NoticePreview) string {
 		text += fmt.Sprintf(" and %d more", more)
 	}
 	if text += "\n" + untold(p.Untold) + troubles(p.Trouble); p.Needs > 1 {
-		text += "a second operator has to release it\n"
+		text += "A second operator must approve this notice before it is sent.\n"
 	}
 	return text
 }
@@ -101,12 +102,12 @@ func (c *command) printWithText(n *api.Notice) error {
 }
 
 func (c *command) printNotice(n *api.Notice) error {
-	c.Printf("%s  %s  %s message %s", n.ID, strings.ToUpper(n.State), n.Kind, audience(n.Recipients, n.Audience, n.Public))
+	c.Printf("%s  %s  %s notice %s", n.ID, strings.ToUpper(describeNoticeState(n)), n.Kind, audience(n.Recipients, n.Audience, n.Public))
 	if n.Incident != "" {
 		c.Printf(" about %s", n.Incident)
 	}
 	if len(n.ReleasedBy) > 0 {
-		c.Printf(", by %s", strings.Join(n.ReleasedBy, " and "))
+		c.Printf(", approved by %s", strings.Join(n.ReleasedBy, " and "))
 	}
 	c.Printf("\n%s", term.Lines(untold(n.Untold)))
 	if len(n.Deliveries) > 0 {
@@ -115,30 +116,30 @@ func (c *command) printNotice(n *api.Notice) error {
 			if d.State == notice.Answered && d.Cause != "" { // an operator recorded it; the channel is not known
 				d.Channel = "-"
 			}
-			rows = append(rows, []string{d.Contact, d.Channel, d.State, term.Until(d.At, c.Now()), term.Dash(d.Phone), c.note(&d)})
+			rows = append(rows, []string{d.Contact, d.Channel, describeState(d.State), term.Until(d.At, c.Now()), term.Dash(d.Phone), c.note(&d)})
 		}
 		term.Table(c.Stdout, rows)
 	}
 	if len(n.Deliveries) > maxRows {
-		c.Printf("in all: %s; every delivery: andon notices show %s -o json\n", totals(n), n.ID)
+		c.Printf("Total: %s. To list every delivery: andon notices show %s -o json\n", totals(n), n.ID)
 	}
 	if n.Exercise {
-		c.Printf("it is an exercise: only channels with exercise: true get it, and never the status page\n")
+		c.Printf("This notice is part of an exercise. It goes only to channels with exercise: true, and never to the status page.\n")
 	}
 	switch {
 	case n.Withdrawn != "":
-		c.Printf("withdrawn: %s\n", n.Withdrawn)
+		c.Printf("This notice was withdrawn: %s\n", n.Withdrawn)
 	case n.Needs > 0 && len(n.ReleasedBy) > 0:
-		c.Printf("a second operator has to release it: andon notices approve %s\n", n.ID)
+		c.Printf("A second operator must approve this notice before it is sent.\nnext: andon notices approve %s\n", n.ID)
 	case n.Needs > 0 && !n.ReleaseAt.IsZero():
-		c.Printf("it is released %s; to send it now: andon notices approve %s\n", term.Until(n.ReleaseAt, c.Now()), n.ID)
+		c.Printf("This notice will be sent automatically %s. Approve it to send it now.\nnext: andon notices approve %s\n", term.Until(n.ReleaseAt, c.Now()), n.ID)
 	case n.Needs > 0:
-		c.Printf("to send it: andon notices approve %s\n", n.ID)
+		c.Printf("This notice will not be sent until you approve it.\nnext: andon notices approve %s\n", n.ID)
 	case n.State == notice.Queued:
-		c.Printf("to follow it: andon notices show %s\n", n.ID)
+		c.Printf("next: andon notices show %s\n", n.ID)
 	}
 	if !n.NextUpdate.IsZero() {
-		c.Printf("it promises an update by %s; to send one: andon notices send --help\n", c.Clock(n.NextUpdate))
+		c.Printf("This notice promises an update by %s. To send the update: andon notices send --help\n", c.Clock(n.NextUpdate))
 	}
 	return nil
 }
@@ -152,23 +153,42 @@ func (c *command) note(d *api.NoticeDelivery) string {
 
 func (c *command) printUnanswered(l *api.UnansweredList) error {
 	if l.Paused != "" {
-		c.Printf("no notice is sent: %s\n", l.Paused)
+		c.Printf("warning: Notices are paused because %s.\n", l.Paused)
 	}
 	if len(l.Contacts) == 0 {
-		c.Printf("no notice waits for an answer; earlier and last messages may lack one: andon notices list\n")
+		c.Printf("No current notice is waiting for acknowledgment. To check older and closing notices: andon notices list\n")
 		return nil
 	}
-	rows := [][]string{{"CONTACT", "PHONE", "NOTICE", "RELEASED", "STATE", "NOTE"}}
+	rows := [][]string{{"CONTACT", "PHONE", "NOTICE", "APPROVED", "STATE", "NOTE"}}
 	for _, x := range l.Contacts {
-		state := x.State
+		state := describeState(x.State)
 		if x.Call {
-			state += ", CALL"
+			state += ", PLEASE CALL"
 		}
 		rows = append(rows, []string{x.Contact, term.Dash(x.Phone), x.Notice, term.Until(x.Since, c.Now()), state, c.note(&x.NoticeDelivery)})
 	}
 	if term.Table(c.Stdout, rows); l.More > 0 {
-		c.Printf("and %d more\n", l.More)
+		c.Printf("%d more contacts are not shown.\n", l.More)
 	}
-	c.Printf("after a call: andon notices ack %s %s\n", l.Contacts[0].Notice, l.Contacts[0].Contact)
+	c.Printf("After you reach a contact by phone, record the acknowledgment.\nnext: andon notices ack %s %s\n", l.Contacts[0].Notice, l.Contacts[0].Contact)
 	return nil
+}
+
+// describeState returns the word that readers see for the state of a delivery.
+func describeState(state string) string {
+	switch state {
+	case notice.Held:
+		return "not sent"
+	case notice.Answered:
+		return "acknowledged"
+	}
+	return state
+}
+
+// describeNoticeState returns the word that readers see for the state of a notice.
+func describeNoticeState(n *api.Notice) string {
+	if n.State == notice.Held && n.Needs > 0 {
+		return "draft"
+	}
+	return describeState(n.State)
 }

@@ -13,15 +13,16 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/recovery/appeal"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
 func (c *command) appealsCmd() *cobra.Command {
-	cmd := term.Group("appeals", "Appeals of restricted callers", c.appealListCmd(), c.appealShowCmd(),
-		c.decideCmd("uphold", appeal.Upheld, "Decide that the restriction was right", `--reason "the key is still being misused"`),
-		c.decideCmd("overturn", appeal.Overturned, "Decide that the restriction was wrong, and get the exception that removes it", `--reason "a nightly job, not misuse" --answer "We are sorry."`),
+	cmd := term.Group("appeals", "Review appeals from restricted callers", c.appealListCmd(), c.appealShowCmd(),
+		c.decideCmd("uphold", appeal.Upheld, "Reject an appeal and uphold the restriction", `--reason "the key is still being misused"`),
+		c.decideCmd("overturn", appeal.Overturned, "Accept an appeal and show how to exempt the caller", `--reason "a nightly job, not misuse" --answer "We are sorry."`),
 		c.outcomesCmd(), c.appealEraseCmd())
-	cmd.Long = "Appeals that restricted callers have sent from the appeal_url of a refusal. A decision changes no\ncorrection, and a later one replaces it."
+	cmd.Long = "A restricted caller can appeal through the appeal_url in the error response. Deciding an appeal\ndoes not change any correction, so after you overturn a restriction, run the command that Andon\nprints. You can change your decision later. Up to 2,000 appeals can await a decision."
 	return cmd
 }
 
@@ -36,16 +37,16 @@ func (c *command) appealListCmd() *cobra.Command {
 					q.Set(name, value)
 				}
 			}
-			return term.List(c.Command, cmd, "/appeals?"+q.Encode(), "appeals", "no appeals", []string{"ID", "RECEIVED", "STATUS", "ABOUT", "CALLER"}, func(v *api.Appeal) []string {
+			return term.List(c.Command, cmd, "/appeals?"+q.Encode(), "appeals", "No appeals found.", []string{"ID", "RECEIVED", "STATUS", "SUBJECT", "CALLER"}, func(v *api.Appeal) []string {
 				return []string{v.ID, term.Until(v.ReceivedAt, c.Now()), appealStatus(v), cmp.Or(strings.Join(v.Corrections, ", "), "request "+outcome(v)), term.Dash(caller(v.Call))}
 			})
 		},
 	}
 	f := cmd.Flags()
-	f.String("status", "", "only in this status: waiting, upheld or overturned")
-	f.String("correction", "", "only about this correction")
-	f.String("after", "", "continue after this appeal")
-	f.String("limit", "", "at most this many (default 50)")
+	f.String("status", "", "show only appeals with this status: waiting, upheld or overturned")
+	f.String("correction", "", "show only appeals against the correction with this ID")
+	f.String("after", "", "continue the list after this appeal ID")
+	f.String("limit", "", "maximum number of appeals to list (default 50)")
 	return cmd
 }
 
@@ -73,15 +74,15 @@ func outcome(v *api.Appeal) string {
 func (c *command) cause(cmd *cobra.Command, call *api.AppealedCall) string {
 	var r api.Request
 	if c.Fetch(cmd, "/requests/"+url.PathEscape(call.Request), &r) != nil || len(r.Decisions) == 0 {
-		return "not known now; ask its gateway with andon explain " + call.Request
+		return "Unknown. To ask the gateway that handled the request: andon explain " + call.Request
 	}
 	switch d := &r.Decisions[0]; {
 	case d.Detail != "":
 		return c.Cut(d.Detail, 600)
 	case d.Action == order.OutcomeFailed:
-		return "the provider failed, or broke off"
+		return "The model provider failed or ended the response early."
 	}
-	return "not recorded"
+	return "Not recorded"
 }
 
 // caller names who made a request.
@@ -100,7 +101,7 @@ func caller(call *api.AppealedCall) string {
 
 func (c *command) appealShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show an appeal, and what happened to its request", Args: term.Exactly(1),
+		Use: "show ID", Short: "Show an appeal and what happened to the caller's request", Args: term.Exactly(1),
 		Example: "  andon callers appeals show ap-482019375561",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/appeals/"+url.PathEscape(args[0]), func(v *api.Appeal) error {
@@ -112,54 +113,54 @@ func (c *command) appealShowCmd() *cobra.Command {
 }
 
 var lookups = map[string]string{
-	appeal.Pending: "its gateway has not answered yet", appeal.Unknown: "no gateway remembers it", appeal.Served: "no correction affected it",
+	appeal.Pending: "The gateway that handled the request has not responded yet.", appeal.Unknown: "No gateway has a record of the request.", appeal.Served: "No correction affected the request.",
 }
 
 func (c *command) printAppeal(cmd *cobra.Command, v *api.Appeal) {
 	c.Printf("%s  %s  received %s (%s)\n", v.ID, v.Status, v.ReceivedAt.Format(time.RFC3339), term.Until(v.ReceivedAt, c.Now()))
 	if call := v.Call; call != nil {
-		c.row("request", call.Request+" to "+call.Model+": "+term.Action(call.Action)+" "+term.Until(call.At, c.Now()))
-		c.row("its caller", cmp.Or(caller(call), "not identified")+" (the appellant may be another person)")
+		c.row("Request", call.Request+" to "+call.Model+": "+term.Action(call.Action)+" "+term.Until(call.At, c.Now()))
+		c.row("Caller", cmp.Or(caller(call), "not identified")+" (someone else may have sent the appeal)")
 	} else {
-		c.row("request", v.Request)
+		c.row("Request", v.Request)
 	}
-	c.row("look-up", lookups[v.Lookup])
+	c.row("Lookup", lookups[v.Lookup])
 	if appeal.NotServed(v) {
-		c.row("cause", c.cause(cmd, v.Call))
+		c.row("Cause", c.cause(cmd, v.Call))
 		if v.Call.Key != "" && v.Call.Action != order.OutcomeFailed {
-			c.row("its key", "if "+v.Call.Key+" was revoked or has expired, the caller needs a new one: andon keys create --help")
+			c.row("API key", "If API key "+v.Call.Key+" was revoked or has expired, the caller needs a new one: andon keys create --help")
 		}
 	}
-	c.row("about", strings.Join(v.Corrections, ", "))
+	c.row("Corrections", strings.Join(v.Corrections, ", "))
 	if d := v.Decision; d != nil {
-		c.row("decided", "by "+c.Person(d.By)+" "+term.Until(d.At, c.Now())+": "+d.Reason)
-		c.row("answer", term.Tidy(d.Answer))
+		c.row("Decision", "by "+c.Person(d.By)+" "+term.Until(d.At, c.Now())+": "+d.Reason)
+		c.row("Reply", term.Tidy(d.Answer))
 	}
-	c.row("erased", strings.Join(v.Erased, ", "))
+	c.row("Erased", strings.Join(v.Erased, ", "))
 	if v.Text != "" || v.Contact != "" {
-		c.Printf("the appellant wrote (not verified):\n")
+		c.Printf("Text of the appeal (unverified):\n")
 	}
 	if v.Contact != "" {
-		c.quote("contact: " + v.Contact)
+		c.quote("Contact: " + v.Contact)
 	}
 	if v.Text != "" {
 		c.quote(v.Text)
 	}
 	if c.printRemedies(v); v.Status == appeal.Waiting {
 		if len(v.Corrections) > 0 {
-			c.Printf("the restriction: andon corrections %s\nif it was wrong: andon callers appeals overturn %s\n", v.Corrections[0], v.ID)
+			c.Printf("To see the restriction: andon corrections %s\nTo accept the appeal: andon callers appeals overturn %s\n", v.Corrections[0], v.ID)
 		}
-		c.Printf("if it was right: andon callers appeals uphold %s\n", v.ID)
+		c.Printf("To reject the appeal: andon callers appeals uphold %s\n", v.ID)
 	}
 }
 
 func (c *command) printRemedies(v *api.Appeal) {
 	for _, r := range v.Remedies {
 		if r.Approval != "" {
-			c.Printf("the caller is still restricted; %s\n  this waits for approval: andon approvals show %s\n", r.Says, r.Approval)
+			c.Printf("The caller is still restricted (%s).\n  The change needs approval: andon approvals show %s\n", r.Says, r.Approval)
 			continue
 		}
-		c.Printf("the caller is still restricted; %s:\n  %s\n", r.Says, r.Command)
+		c.Printf("The caller is still restricted. %s:\n  %s\n", words.Capital(r.Says), r.Command)
 	}
 }
 
@@ -169,32 +170,32 @@ func (c *command) decideCmd(verb, outcome, short, example string) *cobra.Command
 		Use: verb + " ID --reason TEXT", Short: short, Args: term.Exactly(1),
 		Example: "  andon callers appeals " + verb + " ap-482019375561 " + example,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&x.Reason, "--reason", "what you found"); err != nil {
+			if err := c.Need(&x.Reason, "--reason", "what your review found"); err != nil {
 				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/appeals/"+url.PathEscape(args[0])+"/decide", x, func(v *api.Appeal) error {
 				c.Printf("%s  %s  %s\n", v.ID, v.Status, strings.Join(v.Corrections, ", "))
 				for _, o := range v.Origins {
-					c.row("counts for", o.Kind+" "+o.Name)
+					c.row("Origin", o.Kind+" "+o.Name)
 				}
 				if c.printRemedies(v); outcome == appeal.Overturned && v.Call == nil {
-					c.Printf("no exception is proposed, since the caller of the request is not known: andon corrections except --help\n")
+					c.Printf("Andon cannot suggest an exception because the caller is unknown. To exempt the caller yourself: andon corrections except --help\n")
 				}
 				return nil
 			})
 		},
 	}
 	f := cmd.Flags()
-	term.RequireReason(f, &x.Reason, "why, for operators and the ledger")
-	f.StringVar(&x.Answer, "answer", "", "what the appellant reads; name no caller in it")
-	f.StringVar(&x.Correction, "correction", "", "the correction that it is about (default: all that affected the request)")
+	term.RequireReason(f, &x.Reason, "internal reason for your decision, for the audit log")
+	f.StringVar(&x.Answer, "answer", "", "reply shown to the person who appealed; do not name any caller in it")
+	f.StringVar(&x.Correction, "correction", "", "ID of the appealed correction (default: all that affected the request)")
 	return cmd
 }
 
 func (c *command) outcomesCmd() *cobra.Command {
 	var since string
 	cmd := &cobra.Command{
-		Use: "outcomes", Aliases: []string{"stats"}, Short: "Count wrong restrictions for each detector and trigger", Args: cobra.NoArgs,
+		Use: "outcomes", Aliases: []string{"stats"}, Short: "Count overturned restrictions for each detector and trigger", Args: cobra.NoArgs,
 		Example: "  andon callers appeals outcomes --since 30d",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := "/appeals/outcomes"
@@ -206,7 +207,7 @@ func (c *command) outcomesCmd() *cobra.Command {
 				path += "?since=" + url.QueryEscape(at.Format(time.RFC3339))
 			}
 			return term.Show(c.Command, cmd, path, func(v *api.AppealOutcomes) error {
-				c.Printf("%d overturned, %d upheld, %d waiting\n", v.Overturned, v.Upheld, v.Waiting)
+				c.Printf("Appeals: %d overturned, %d upheld, %d waiting.\n", v.Overturned, v.Upheld, v.Waiting)
 				rows := [][]string{{"KIND", "NAME", "OVERTURNED", "UPHELD"}}
 				for _, o := range v.Origins {
 					rows = append(rows, []string{o.Kind, o.Name, strconv.Itoa(o.Overturned), strconv.Itoa(o.Upheld)})
@@ -218,18 +219,18 @@ func (c *command) outcomesCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&since, "since", "", "only those decided since then, such as 30d (default: all)")
+	cmd.Flags().StringVar(&since, "since", "", "count only appeals decided since this time, such as 30d (default: all)")
 	return cmd
 }
 
 func (c *command) appealEraseCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "erase ID --reason TEXT", Short: "Erase the text and the contact of an appeal permanently", Args: term.Exactly(1),
-		Long:    "Erase the text and the contact of an appeal, each as andon ledger erase does. Its outcome stays.\nThis cannot be undone.",
+		Use: "erase ID --reason TEXT", Short: "Permanently erase an appeal's text and contact details", Args: term.Exactly(1),
+		Long:    "Erase the personal data in an appeal, which is its text and contact details. The outcome is kept.\nAs with \"andon ledger erase\", you cannot undo this.",
 		Example: `  andon callers appeals erase ap-482019375561 --reason "asked for by the appellant"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&reason, "--reason", "asked for by the appellant"); err != nil {
+			if err := c.Need(&reason, "--reason", "why you are erasing the appeal"); err != nil {
 				return err
 			}
 			return term.EraseSubmitted(cmd.Context(), c.Command, "/appeals", args[0], reason, false)

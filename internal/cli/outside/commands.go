@@ -29,7 +29,7 @@ func Commands(t *term.Command) []*cobra.Command {
 // row prints a labelled value, unless it is empty.
 func (c *command) row(label, value string) {
 	if value != "" {
-		c.Printf("  %-12s %s\n", label, value)
+		c.Printf("  %-14s %s\n", label, value)
 	}
 }
 

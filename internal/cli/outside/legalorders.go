@@ -19,9 +19,9 @@ import (
 )
 
 func (c *command) legalOrdersCmd() *cobra.Command {
-	cmd := term.Group("legal-orders", "Orders of courts and authorities, and proofs of compliance",
+	cmd := term.Group("legal-orders", "Comply with legal orders and prove that you did",
 		c.orderAddCmd(), c.orderListCmd(), c.orderShowCmd(), c.complyCmd(), c.proveCmd(), c.verifyCmd(), c.orderCloseCmd())
-	cmd.Long = "Orders of courts and authorities. Record one with add, see what of it can be enforced with show,\ncarry it out with comply, and make the file for its issuer with prove."
+	cmd.Long = "Track legal orders from courts and authorities. Record a legal order with \"create\", check how much\nof it Andon can enforce with \"show\", apply it with \"comply\", and export a proof of compliance for\nthe issuer with \"prove\"."
 	return cmd
 }
 
@@ -29,6 +29,9 @@ func orderPath(id string) string { return "/legal-orders/" + url.PathEscape(id) 
 
 func stateOf(v *api.LegalOrder) string {
 	state := strings.ReplaceAll(v.State, "_", " ")
+	if v.State == "in_force" {
+		state = "active"
+	}
 	if v.Late {
 		state += ", late"
 	}
@@ -46,15 +49,15 @@ func differs(v *api.LegalOrder) bool {
 // printDifferences prints where the corrections of an order differ from it.
 func (c *command) printDifferences(v *api.LegalOrder) {
 	if differs(v) {
-		c.Printf("%s is NOT carried out as it demands:\n", v.ID)
+		c.Printf("The corrections do NOT match what legal order %s requires:\n", v.ID)
 	} else if len(v.Differences) > 0 {
-		c.Printf("a proof lists these differences from %s:\n", v.ID)
+		c.Printf("A proof of compliance will list these differences from legal order %s:\n", v.ID)
 	}
 	for _, d := range v.Differences {
 		c.Printf("! %s\n", d)
 	}
 	if differs(v) {
-		c.Printf("apply the correction that it describes: andon corrections legal-orders comply %s\n", v.ID)
+		c.Printf("To apply the correction that the legal order requires: andon corrections legal-orders comply %s\n", v.ID)
 	}
 }
 
@@ -64,7 +67,7 @@ func (c *command) orderListCmd() *cobra.Command {
 		Example: "  andon corrections legal-orders list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var notes []string
-			err := term.List(c.Command, cmd, "/legal-orders", "orders", "no legal orders", []string{"ID", "STATE", "DEADLINE", "CORRECTIONS", "OF"}, func(v *api.LegalOrder) []string {
+			err := term.List(c.Command, cmd, "/legal-orders", "orders", "No legal orders found.", []string{"ID", "STATE", "DEADLINE", "CORRECTIONS", "ISSUER"}, func(v *api.LegalOrder) []string {
 				if differs(v) {
 					for _, d := range v.Differences {
 						notes = append(notes, v.ID+": "+d)
@@ -82,7 +85,7 @@ func (c *command) orderListCmd() *cobra.Command {
 
 func (c *command) orderShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show a legal order, and what of it can be enforced", Args: term.Exactly(1),
+		Use: "show ID", Short: "Show a legal order and how much of it Andon can enforce", Args: term.Exactly(1),
 		Example: "  andon corrections legal-orders show lo-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, orderPath(args[0]), func(v *api.LegalOrder) error {
@@ -102,21 +105,21 @@ func (c *command) when(t time.Time) string {
 }
 
 func (c *command) printTerms(t *api.LegalOrderTerms) {
-	c.row("legal basis", t.Basis)
-	c.row("demands", term.Words(&correction.Correction{Kind: t.Kind, Params: t.Params, Scope: t.Scope, Except: t.Except}))
-	c.row("deadline", c.when(t.Deadline))
-	c.row("until", c.when(t.Until))
+	c.row("Legal basis", t.Basis)
+	c.row("Requirement", term.Words(&correction.Correction{Kind: t.Kind, Params: t.Params, Scope: t.Scope, Except: t.Except}))
+	c.row("Deadline", c.when(t.Deadline))
+	c.row("End", c.when(t.Until))
 	if t.Document != "" {
-		c.row("document", "SHA-256 "+t.Document)
+		c.row("Document", "SHA-256 "+t.Document)
 	}
 }
 
 func (c *command) printOrder(v *api.LegalOrder, withText bool) {
 	c.Printf("%s  %s  %s\n", v.ID, stateOf(v), legalorder.Title(&v.LegalOrderTerms))
 	c.printTerms(&v.LegalOrderTerms)
-	c.row("callers read", v.Cite)
-	c.row("corrections", strings.Join(v.Corrections, ", "))
-	c.row("closed", v.Closing)
+	c.row("Citation", v.Cite)
+	c.row("Corrections", strings.Join(v.Corrections, ", "))
+	c.row("Closed", v.Closing)
 	if withText {
 		c.quote(cmp.Or(v.Text, "(the text was erased)"))
 	}
@@ -127,23 +130,23 @@ func (c *command) printOrder(v *api.LegalOrder, withText bool) {
 	c.printDifferences(v)
 	switch {
 	case v.State == "open":
-		c.Printf("carry it out: andon corrections legal-orders comply %s\n", v.ID)
+		c.Printf("next: andon corrections legal-orders comply %s\n", v.ID)
 		if f != nil && v.Scope.Unknown != "include" && excludes(f) {
-			c.Printf("or, also for requests with unknown values: andon corrections legal-orders comply %s --unknown include\n", v.ID)
+			c.Printf("To also restrict requests whose values are unknown: andon corrections legal-orders comply %s --unknown include\n", v.ID)
 		}
 	case v.State == "in_force":
-		c.Printf("prove it: andon corrections legal-orders prove %s -f %[1]s-proof.json\n", v.ID)
+		c.Printf("next: andon corrections legal-orders prove %s -f %[1]s-proof.json\n", v.ID)
 	case v.State != "scheduled" && len(v.Standing) > 0:
-		c.Printf("callers are still restricted: %s\n", words.Command("lift", strings.Join(v.Standing, ","), "--reason", v.ID+" no longer applies"))
+		c.Printf("The legal order no longer applies, but callers are still restricted.\nnext: %s\n", words.Command("lift", strings.Join(v.Standing, ","), "--reason", v.ID+" no longer applies"))
 	}
 }
 
 func (c *command) printFeasibility(f *api.Feasibility) {
-	verdict := map[string]string{legalorder.Fully: "it can be enforced fully", legalorder.Partly: "it can be enforced only in part", legalorder.Not: "it CANNOT be enforced"}[f.Enforceable]
-	c.Printf("%s; it covers %d of %s\n", cmp.Or(verdict, "it is unknown whether it can be enforced"), f.Reached, term.Plural(f.Recorded, "recorded request"))
+	verdict := map[string]string{legalorder.Fully: "Andon can fully enforce this legal order", legalorder.Partly: "Andon can enforce only part of this legal order", legalorder.Not: "Andon CANNOT enforce this legal order"}[f.Enforceable]
+	c.Printf("%s. It matches %d of %s.\n", cmp.Or(verdict, "Andon cannot tell whether this legal order is enforceable"), f.Reached, term.Plural(f.Recorded, "recorded request"))
 	for _, x := range f.Conditions {
 		if x.Enforceable == legalorder.Fully {
-			c.Printf("  the value of %s is known for all of them\n", x.Dimension)
+			c.Printf("  the value of %s is known for every recorded request\n", x.Dimension)
 		}
 	}
 	for _, gap := range f.Gaps {
@@ -163,9 +166,12 @@ func (c *command) complyCmd() *cobra.Command {
 	var wait string
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "comply ID", Short: "Apply the correction that carries out a legal order", Args: term.Exactly(1),
-		Long: `Apply the correction that carries out a legal order. Its refusals have status 451, and name the
-order. With --correction, add a correction that exists already; where it differs from the order is listed.`,
+		Use: "comply ID", Short: "Apply the correction that a legal order requires", Args: term.Exactly(1),
+		Long: `Comply with a legal order by applying the correction that it requires. Refused requests get status
+451 and a message that cites the legal order.
+
+To use an existing correction instead, add --correction. Andon lists any differences between that
+correction and the legal order.`,
 		Example: "  andon corrections legal-orders comply lo-1\n  andon corrections legal-orders comply lo-1 --unknown include --at-deadline",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cl, limit, err := c.Waiter(wait)
@@ -178,8 +184,8 @@ order. With --correction, add a correction that exists already; where it differs
 					return err
 				}
 				if c.printOrder(&v, false); !c.Confirm("Restrict these callers?") {
-					c.Printf("nothing was done\n")
-					return term.Exits(term.ExitFailed, "not confirmed")
+					c.Printf("No correction was applied.\n")
+					return term.Exits(term.ExitFailed, "you did not confirm the correction")
 				}
 			}
 			sent := time.Now()
@@ -187,11 +193,11 @@ order. With --correction, add a correction that exists already; where it differs
 			if err := cl.Do(cmd.Context(), http.MethodPost, orderPath(args[0])+"/comply", nil, x, &done); err != nil {
 				return err
 			}
-			id, does := done.Order.ID, "carries out"
+			id, does := done.Order.ID, "enforces"
 			if done.Order.Differs || slices.Contains(done.Order.Differing, done.Correction) {
 				does = "is applied for"
 			}
-			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("%s %s of %s", does, id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: "andon lift " + done.Correction, Warn: done.Warnings})
+			err = c.Settle(cmd.Context(), cl, done.Correction, sent, limit, term.Outcome{What: fmt.Sprintf("%s legal order %s from %s", does, id, legalorder.Title(&done.Order.LegalOrderTerms)), Undo: "andon lift " + done.Correction, Warn: done.Warnings})
 			if c.Output != "json" {
 				if done.Says != "" {
 					c.Printf("%s: %s\n", done.Correction, done.Says)
@@ -200,15 +206,15 @@ order. With --correction, add a correction that exists already; where it differs
 					c.printFeasibility(f)
 				}
 				c.printDifferences(&done.Order)
-				c.Printf("prove it: andon corrections legal-orders prove %s -f %[1]s-proof.json\n", id)
+				c.Printf("next: andon corrections legal-orders prove %s -f %[1]s-proof.json\n", id)
 			}
 			return err
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&x.Correction, "correction", "", "a correction with --legal-order that exists already")
-	f.StringVar(&x.Unknown, "unknown", "", "requests of which a value is unknown: exclude or include (default: as recorded)")
-	f.BoolVar(&x.AtDeadline, "at-deadline", false, "begin at the deadline, not at once")
+	f.StringVar(&x.Correction, "correction", "", "ID of an existing correction that was applied with --legal-order")
+	f.StringVar(&x.Unknown, "unknown", "", "how to treat requests with an unknown value, such as country: exclude or include (default: as recorded)")
+	f.BoolVar(&x.AtDeadline, "at-deadline", false, "start the restriction at the legal order's deadline instead of now")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	term.AddWait(cmd, &wait)
 	return cmd
@@ -217,10 +223,10 @@ order. With --correction, add a correction that exists already; where it differs
 func (c *command) orderCloseCmd() *cobra.Command {
 	var x api.Lift
 	cmd := &cobra.Command{
-		Use: "close ID --reason TEXT", Short: "Record that a legal order no longer applies; its corrections stay", Args: term.Exactly(1),
+		Use: "close ID --reason TEXT", Short: "Close a legal order without lifting its corrections", Args: term.Exactly(1),
 		Example: `  andon corrections legal-orders close lo-1 --reason "set aside on appeal"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&x.Reason, "--reason", "why it no longer applies"); err != nil {
+			if err := c.Need(&x.Reason, "--reason", "why the legal order no longer applies"); err != nil {
 				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, orderPath(args[0])+"/close", x, func(v *api.LegalOrder) error {

@@ -29,9 +29,12 @@ type orderFlags struct {
 func (c *command) orderAddCmd() *cobra.Command {
 	var o orderFlags
 	cmd := &cobra.Command{
-		Use: "add --issuer NAME --basis LAW --deadline TIME --text TEXT", Short: "Record a legal order; it restricts nothing yet", Args: cobra.NoArgs,
-		Long: `Record a legal order, and see what of it can be enforced. The flags for the scope are those of
-andon block. Without --kind, the order demands that the callers in its scope are blocked.`,
+		Use: "add --issuer NAME --basis LAW --deadline TIME --text TEXT", Short: "Record a legal order without restricting anything yet", Args: cobra.NoArgs,
+		Long: `Record a legal order and see how much of it Andon can enforce. Describe the affected requests with
+the same scope flags as for "andon block". Without --kind, the required restriction is a block.
+
+The text can have up to 256 KiB, and you can erase it later. Refused callers see the issuer and the
+reference, so set --cite if the legal order must not be disclosed.`,
 		Example: `  andon corrections legal-orders create --issuer "Example Authority" --reference 2026/114 --basis "Example Act, section 12" \
     --deadline 48h --model sim-large --country IT --text "The model is not to be offered in Italy."`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -46,18 +49,18 @@ andon block. Without --kind, the order demands that the callers in its scope are
 	}
 	o.scope.Add(cmd, "key")
 	f := cmd.Flags()
-	f.StringVar(&o.Issuer, "issuer", "", "the court or authority (required)")
-	f.StringVar(&o.Reference, "reference", "", "its file number")
-	f.StringVar(&o.Basis, "basis", "", "the law that it relies on (required)")
-	f.StringVar(&o.Text, "text", "", "its wording (required, or --text-file)")
-	f.StringVar(&o.textFile, "text-file", "", "`file` with its wording, as plain text")
-	f.StringVar(&o.document, "document", "", "`file` of the original, such as a PDF; only its SHA-256 is recorded")
-	f.StringVar(&o.deadline, "deadline", "", "by when it has to be carried out, such as 48h or 2027-01-15T12:00:00Z (required)")
-	f.StringVar(&o.until, "until", "", "when it ends (default: when it is closed)")
-	f.StringVar(&o.Cite, "cite", "", "how refusals name it to callers (default: issuer and reference)")
-	f.StringArrayVar(&o.Beyond, "beyond", nil, "a demand that no scope can express, such as a user's age; repeatable")
-	f.StringVar(&o.kind, "kind", "", "kind of the restriction, as in andon corrections kinds (default: access)")
-	f.StringVar(&o.params, "params", "", `its parameters in JSON, such as {"level":"L3"}`)
+	f.StringVar(&o.Issuer, "issuer", "", "court or authority that issued the legal order (required)")
+	f.StringVar(&o.Reference, "reference", "", "the issuer's case or file number")
+	f.StringVar(&o.Basis, "basis", "", "law that the legal order relies on (required)")
+	f.StringVar(&o.Text, "text", "", "text of the legal order (required unless you use --text-file)")
+	f.StringVar(&o.textFile, "text-file", "", "plain text `file` with the text of the legal order")
+	f.StringVar(&o.document, "document", "", "`file` with the original document, such as a PDF; only its SHA-256 is recorded")
+	f.StringVar(&o.deadline, "deadline", "", "deadline for complying, such as 48h or 2027-01-15T12:00:00Z (required)")
+	f.StringVar(&o.until, "until", "", "time when the legal order ends (default: when you close it)")
+	f.StringVar(&o.Cite, "cite", "", "citation that refused callers see (default: issuer and reference)")
+	f.StringArrayVar(&o.Beyond, "beyond", nil, "requirement that gateways cannot check, such as a user's age; repeatable up to 20 times")
+	f.StringVar(&o.kind, "kind", "", "kind of correction required, as listed by andon corrections kinds (default: access)")
+	f.StringVar(&o.params, "params", "", `parameters of the correction as JSON, such as {"level":"L3"}`)
 	return cmd
 }
 
@@ -65,21 +68,21 @@ andon block. Without --kind, the order demands that the callers in its scope are
 func (c *command) completeOrder(o *orderFlags) (err error) {
 	if o.textFile != "" {
 		if o.Text != "" {
-			return term.Usagef("one of the two", "--text and --text-file both give the wording")
+			return term.Usagef("Remove one of the two flags.", "Give the text of the legal order with either --text or --text-file, but not both.")
 		}
 		data, err := os.ReadFile(o.textFile)
 		if err != nil {
-			return fmt.Errorf("read --text-file: %w", err)
+			return fmt.Errorf("cannot read the file given with --text-file: %w", err)
 		}
 		if data, err = textfile.Decode(data); err != nil {
-			return term.Usagef("--document "+o.textFile+" records a file that is not plain text", "--text-file: %v", err)
+			return term.Usagef("Use --document "+o.textFile+" to record a file that is not plain text.", "The file given with --text-file is not plain text: %v.", err)
 		}
 		o.Text = string(data)
 	}
 	for _, need := range []struct {
 		value      *string
 		flag, says string
-	}{{&o.Issuer, "--issuer", "the court or authority"}, {&o.Basis, "--basis", "the law that it relies on"}, {&o.deadline, "--deadline", "48h"}, {&o.Text, "--text", "its wording"}} {
+	}{{&o.Issuer, "--issuer", "the court or authority"}, {&o.Basis, "--basis", "the law that the legal order relies on"}, {&o.deadline, "--deadline", "the time to comply, such as 48h"}, {&o.Text, "--text", "the text of the legal order"}} {
 		if err := c.Need(need.value, need.flag, need.says); err != nil {
 			return err
 		}
@@ -97,7 +100,7 @@ func (c *command) completeOrder(o *orderFlags) (err error) {
 	}
 	if o.Kind = correction.Kind(o.kind); o.params != "" {
 		if err := json.Unmarshal([]byte(o.params), &o.Params, json.RejectUnknownMembers(true)); err != nil {
-			return term.Usagef("the parameters of each kind are in: andon corrections kinds", "--params: %v", err)
+			return term.Usagef("To see the parameters of each kind of correction: andon corrections kinds", "The JSON in --params is not valid: %v.", err)
 		}
 	}
 	if o.document != "" {
@@ -109,12 +112,12 @@ func (c *command) completeOrder(o *orderFlags) (err error) {
 func digestOf(name string) (string, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return "", fmt.Errorf("read --document: %w", err)
+		return "", fmt.Errorf("cannot open the file given with --document: %w", err)
 	}
 	defer f.Close()
 	sum := sha256.New()
 	if _, err := io.Copy(sum, f); err != nil {
-		return "", fmt.Errorf("read --document: %w", err)
+		return "", fmt.Errorf("cannot read the file given with --document: %w", err)
 	}
 	return hex.EncodeToString(sum.Sum(nil)), nil
 }

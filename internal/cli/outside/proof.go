@@ -22,10 +22,10 @@ import (
 func (c *command) proveCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "prove ID -f FILE", Short: "Write the proof of compliance for the issuer of a legal order", Args: term.Exactly(1),
-		Long: `Write the proof of compliance for the issuer of a legal order: the order, its corrections, their
-effect on each gateway, the verdicts of the probes, and the proofs that all this is in the ledger.
-The ledger records each proof that is made.`,
+		Use: "prove ID -f FILE", Short: "Export a proof that you complied with a legal order", Args: term.Exactly(1),
+		Long: `Export a proof of compliance that the issuer of a legal order can verify offline. The file contains
+the legal order, its corrections, their state on each gateway and the results of probes (test
+requests), along with proof that all of this is in the audit log. Each export is also logged.`,
 		Example: "  andon corrections legal-orders prove lo-1 -f lo-1-proof.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			cl, err := c.Client()
@@ -47,21 +47,22 @@ The ledger records each proof that is made.`,
 				return err
 			}
 			c.printStatement(s)
-			c.Printf("the recipient needs the ledger's public key, ledger.pub in the data folder; see: andon corrections legal-orders verify --help\n")
+			c.Printf("Also give the recipient the audit log's public key, which is ledger.pub in the data folder.\nTo see how they verify the proof: andon corrections legal-orders verify --help\n")
 			return nil
 		},
 	}
-	cmd.Flags().StringVarP(&file, "file", "f", "", "where to write it (default: stdout)")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "file to write the proof to (default: stdout)")
 	return cmd
 }
 
 func (c *command) verifyCmd() *cobra.Command {
 	var key string
 	cmd := &cobra.Command{
-		Use: "verify FILE --public-key FILE", Short: "Verify a proof of compliance offline, and show what it says", Args: term.Exactly(1),
-		Long: `Verify a proof of compliance, and show what it says. It needs no control plane and no network,
-only the ledger's public key from a source that you trust. The exit code is 0 if the proof is
-authentic, also if it shows shortfalls.`,
+		Use: "verify FILE --public-key FILE", Short: "Verify a proof of compliance offline and show its contents", Args: term.Exactly(1),
+		Long: `Check that a proof of compliance is authentic, and show its contents. You need only the audit log's
+public key, from a source that you trust. No control plane or network is required.
+
+The exit code is 0 if the proof is authentic, even if it shows that compliance was incomplete.`,
 		Example: "  andon corrections legal-orders verify lo-1-proof.json --public-key ledger.pub",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := c.Need(&key, "--public-key", "ledger.pub"); err != nil {
@@ -73,7 +74,7 @@ authentic, also if it shows shortfalls.`,
 			}
 			data, err := os.ReadFile(args[0])
 			if err != nil {
-				return term.IfMissing(fmt.Errorf("read proof: %w", err), "to write a proof: andon corrections legal-orders prove --help")
+				return term.IfMissing(fmt.Errorf("cannot read the proof of compliance: %w", err), "To export a proof: andon corrections legal-orders prove --help")
 			}
 			var s *legalorder.Statement
 			p, err := api.Read[api.ComplianceProof](data)
@@ -90,16 +91,16 @@ authentic, also if it shows shortfalls.`,
 					return err
 				}
 			case err == nil:
-				c.Printf("sound: %s, each in the ledger that %s has signed\n", term.Entries(uint64(len(s.Entries))), verifier.Name())
+				c.Printf("sound: Verified that the proof's %s are in the audit log signed by %s.\n", term.Entries(uint64(len(s.Entries))), verifier.Name())
 				c.printStatement(s)
 				return nil
 			default:
-				c.Printf("NOT SOUND: %v\n", err)
+				c.Printf("NOT SOUND: The proof failed verification: %v\n", err)
 			}
 			return term.Exits(term.ExitFailed, err.Error())
 		},
 	}
-	cmd.Flags().StringVar(&key, "public-key", "", "`file` of the ledger's public key (required)")
+	cmd.Flags().StringVar(&key, "public-key", "", "`file` with the audit log's public key (required)")
 	return cmd
 }
 
@@ -107,34 +108,34 @@ func (c *command) printStatement(s *legalorder.Statement) {
 	stamp := func(t time.Time) string { return t.UTC().Format(time.RFC3339) }
 	c.Printf("%s  %s, recorded at %s\n", s.Order.ID, legalorder.Title(&s.Order.LegalOrderTerms), stamp(s.RecordedAt))
 	if c.printTerms(&s.Order.LegalOrderTerms); s.Text == "" {
-		c.row("text", "not in the proof; SHA-256 "+s.Order.Digest)
+		c.row("Text", "Not included in the proof. Its SHA-256 is "+s.Order.Digest)
 	} else {
 		c.quote(s.Text)
 	}
-	c.Printf("as of %s:\n", stamp(s.At))
+	c.Printf("Corrections as of %s:\n", stamp(s.At))
 	for i := range s.Measures {
 		m := &s.Measures[i]
 		c.Printf("%s  %s  %s\n", m.ID, m.State, term.Words(&correction.Correction{Kind: m.Kind, Params: m.Params, Scope: m.Scope, Except: m.Except}))
-		c.row("history", strings.Join(m.Changes, "; "))
+		c.row("History", strings.Join(m.Changes, "; "))
 		if m.Status.Ended() {
 			continue
 		}
-		c.row("affected", term.Plural(m.Calls, "request"))
+		c.row("Affected", term.Plural(m.Calls, "request"))
 		for _, p := range m.Effect.Points {
-			text := fmt.Sprintf("%s: %s, revision %d", p.Name, p.State, p.Revision)
+			text := fmt.Sprintf("%s: %s, policy revision %d", p.Name, p.State, p.Revision)
 			if !p.EnforcingAt.IsZero() {
 				text += ", confirmed at " + stamp(p.EnforcingAt)
 			}
-			c.row("gateway", text)
+			c.row("Gateway", text)
 		}
 		v := m.Verdicts()
-		c.row("probes", v.State)
+		c.row("Probes", v.State)
 		for _, p := range v.Points {
 			c.row("", p.String())
 		}
 	}
 	if len(s.Shortfalls) == 0 {
-		c.Printf("no shortfalls: carried out in time, on every gateway, and confirmed by probes\n")
+		c.Printf("No shortfalls. The legal order was enforced on time on every gateway, and test requests confirmed it.\n")
 	}
 	for _, text := range s.Shortfalls {
 		c.Printf("! %s\n", text)

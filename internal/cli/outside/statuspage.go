@@ -27,13 +27,15 @@ import (
 func (c *command) statusPageCmd() *cobra.Command {
 	var listen, dir, data, file, cert, key string
 	cmd := &cobra.Command{
-		Use: "status-page", Short: "Serve the files of the status page, as a process of its own", Args: cobra.NoArgs,
-		Long: `Serve the files that the control plane writes for the status page. This process needs no token
-and no control plane, and only reads that folder. What is published is in: andon notices pages`,
+		Use: "status-page", Short: "Serve the public status page as a separate process", Args: cobra.NoArgs,
+		Long: `Serve the status page from the folder that the control plane writes it to. This process only reads
+that folder, so it needs no token and keeps working while the control plane is down.
+
+To see what is published, run "andon notices pages".`,
 		Example: "  andon serve status-page\n  andon serve status-page --dir /srv/status --listen 0.0.0.0:8443 --cert status.crt --key status.key",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if (cert == "") != (key == "") {
-				return term.Usagef("--cert status.crt --key status.key", "--cert and --key belong together")
+				return term.Usagef("Use both flags, as in --cert status.crt --key status.key.", "Serving HTTPS requires both --cert and --key.")
 			}
 			if dir == "" {
 				conf, err := c.Installation(file, data)
@@ -47,11 +49,11 @@ and no control plane, and only reads that folder. What is published is in: andon
 	}
 	f := cmd.Flags()
 	f.StringVar(&listen, "listen", config.StatusPageListen, "address")
-	f.StringVar(&dir, "dir", "", "`folder` of the files (default: as configured for the control plane on this machine)")
+	f.StringVar(&dir, "dir", "", "`folder` with the status page files (default: the local control plane's folder)")
 	f.StringVar(&data, "data", "", term.DataHelp)
 	f.StringVar(&file, "config", "", "configuration `file` (default: ./andon.yaml if it exists, ANDON_CONFIG)")
-	f.StringVar(&cert, "cert", "", "`file` of the certificate for HTTPS (default: plain HTTP, for use behind a proxy)")
-	f.StringVar(&key, "key", "", "`file` of its private key")
+	f.StringVar(&cert, "cert", "", "TLS certificate `file` (default: plain HTTP, for use behind a proxy)")
+	f.StringVar(&key, "key", "", "TLS private key `file`")
 	return cmd
 }
 
@@ -59,33 +61,33 @@ and no control plane, and only reads that folder. What is published is in: andon
 func (c *command) serve(ctx context.Context, dir, listen, cert, key string) error {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", listen)
 	if err != nil {
-		return term.WithHint(fmt.Errorf("serve status page: %w", err), "--listen names another address")
+		return term.WithHint(fmt.Errorf("cannot serve the status page: %w", err), "Choose another address with --listen.")
 	}
 	defer l.Close()
 	scheme := "http"
 	if cert != "" {
 		pair, err := credential.ReadKeyPair(cert, key)
 		if err != nil {
-			return fmt.Errorf("read --cert and --key: %w", err)
+			return fmt.Errorf("cannot load the TLS certificate and private key from --cert and --key: %w", err)
 		}
 		scheme, l = "https", tls.NewListener(l, &tls.Config{Certificates: []tls.Certificate{pair}, MinVersion: tls.VersionTLS12})
 	}
 	if _, err := os.Stat(filepath.Join(dir, "index.html")); err != nil {
-		fmt.Fprintf(term.Clean(c.Stderr), "warning: %v; a control plane writes the page when it starts\n", err)
+		fmt.Fprintf(term.Clean(c.Stderr), "warning: There is no status page to serve yet (%v). The control plane writes the page when it starts.\n", err)
 	}
-	c.Printf("status page  %s://%s/  from %s\n", scheme, l.Addr(), dir)
+	c.Printf("Serving the status page at %s://%s/ from %s.\n", scheme, l.Addr(), dir)
 	server := &http.Server{Handler: statuspage.Handler(dir, c.Now), MaxHeaderBytes: 16 << 10, ErrorLog: slog.NewLogLogger(slog.DiscardHandler, slog.LevelWarn),
 		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 10 * time.Second}
 	defer context.AfterFunc(ctx, func() { server.Close() })()
 	if err := server.Serve(l); !errors.Is(err, http.ErrServerClosed) {
-		return fmt.Errorf("serve status page: %w", err)
+		return fmt.Errorf("cannot serve the status page: %w", err)
 	}
 	return nil
 }
 
 func (c *command) statusPagesCmd() *cobra.Command {
-	cmd := term.Group("status-pages", "What the status page publishes, and the addresses of customers' pages", c.pageListCmd(), c.pageShowCmd())
-	cmd.Long = "What the status page publishes. It has only messages that were released: see andon notices.\nandon serve status-page serves it."
+	cmd := term.Group("status-pages", "List the public and per-customer status pages", c.pageListCmd(), c.pageShowCmd())
+	cmd.Long = "See which incidents are on the status page, and get the private link for each affected customer.\nThe pages show only approved notices. To serve them, run \"andon serve status-page\"."
 	return cmd
 }
 
@@ -98,11 +100,11 @@ func pageState(p *api.StatusPage) string {
 
 func (c *command) pageListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the incidents that have a page, newest first", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List the incidents that have a status page, newest first", Args: cobra.NoArgs,
 		Example: "  andon notices pages list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/status-pages", func(v *api.StatusPages) error {
-				c.Printf("%s, written %s\n", cmp.Or(v.URL, "no address in control.status_page.url"), cmp.Or(c.when(v.WrittenAt), "never"))
+				c.Printf("Status page: %s (last written: %s)\n", cmp.Or(v.URL, "control.status_page.url is not set"), cmp.Or(c.when(v.WrittenAt), "never"))
 				if v.Trouble != "" {
 					c.Printf("! %s\n", v.Trouble)
 				}
@@ -112,7 +114,7 @@ func (c *command) pageListCmd() *cobra.Command {
 					rows = append(rows, []string{p.Incident, pageState(p), term.Until(p.UpdatedAt, c.Now()), strconv.Itoa(p.Customers), term.Dash(p.URL)})
 				}
 				if len(rows) == 1 {
-					c.Printf("nothing was released to the public or to customers\n")
+					c.Printf("No notices have been published to the public or to customers.\n")
 				} else {
 					term.Table(c.Stdout, rows)
 				}
@@ -125,7 +127,7 @@ func (c *command) pageListCmd() *cobra.Command {
 func (c *command) pageShowCmd() *cobra.Command {
 	var org string
 	cmd := &cobra.Command{
-		Use: "show ID", Short: "Show the addresses of an incident's pages", Args: term.Exactly(1),
+		Use: "show ID", Short: "Show the URLs of an incident's status pages", Args: term.Exactly(1),
 		Example: "  andon notices pages show i-7 --org acme",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := "/status-pages/" + url.PathEscape(args[0])
@@ -134,9 +136,9 @@ func (c *command) pageShowCmd() *cobra.Command {
 			}
 			return term.Show(c.Command, cmd, path, func(p *api.StatusPage) error {
 				c.Printf("%s  %s  updated %s\n", p.Incident, pageState(p), c.when(p.UpdatedAt))
-				c.row("next update", c.when(p.NextUpdate))
-				c.row("public", cmp.Or(p.URL, "nothing was released to the public"))
-				c.Printf("%s with a page; give each address only to its customer\n", term.Plural(int64(p.Customers), "customer"))
+				c.row("Next update", c.when(p.NextUpdate))
+				c.row("Public page", cmp.Or(p.URL, "None, because no public notice was approved"))
+				c.Printf("Private pages exist for %s. Share each link only with that customer.\n", term.Plural(int64(p.Customers), "customer"))
 				for _, link := range p.Links {
 					c.row(link.Org, link.URL)
 				}
@@ -144,6 +146,6 @@ func (c *command) pageShowCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&org, "org", "", "only the page of this customer")
+	cmd.Flags().StringVar(&org, "org", "", "show only the page for this organization")
 	return cmd
 }

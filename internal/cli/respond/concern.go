@@ -15,15 +15,15 @@ import (
 )
 
 // reportInGoodFaith is the assurance that a reporter reads before and after raising a concern.
-const reportInGoodFaith = "A report in good faith is never punished."
+const reportInGoodFaith = "Nobody is punished for raising a concern in good faith."
 
 // maxConcernText is the most that is read of a text, in bytes; the control plane accepts 16 KiB.
 const maxConcernText = 64 << 10
 
 func (c *command) concernCmds() []*cobra.Command {
-	cmd := term.Group("concern", "Report that something is wrong, anonymously if you wish",
+	cmd := term.Group("concern", "Raise a concern as a staff member, anonymously if you wish",
 		c.concernRaiseCmd(), c.concernStatusCmd(), c.concernReplyCmd(), c.concernListCmd(), c.concernShowCmd(), c.concernMoveCmd())
-	cmd.Long = "Anyone who sees that something is wrong can report it here. Without --named the report is anonymous: no token is sent, and\nneither name nor address is stored. Keep the receipt: you need it to see the outcome.\n\n" + reportInGoodFaith
+	cmd.Long = "Any staff member who sees a problem can raise a concern. Unless you add --named, the concern is\nanonymous: no token is sent, and neither your name nor your IP address is stored. Keep the receipt,\nbecause you need it to see the outcome.\n\n" + reportInGoodFaith
 	return []*cobra.Command{cmd}
 }
 
@@ -34,7 +34,7 @@ func (c *command) longText(text string) (string, error) {
 	}
 	data, err := io.ReadAll(io.LimitReader(c.Stdin, maxConcernText))
 	if err != nil {
-		return "", fmt.Errorf("read text: %w", err)
+		return "", fmt.Errorf("cannot read the text from standard input: %w", err)
 	}
 	return string(data), nil
 }
@@ -43,12 +43,12 @@ func (c *command) concernRaiseCmd() *cobra.Command {
 	var topic, text, about, contact string
 	var named bool
 	cmd := &cobra.Command{
-		Use: "raise --topic TOPIC --text TEXT", Short: "Raise a concern; the receipt is shown once", Args: term.NoneBelow,
+		Use: "raise --topic TOPIC --text TEXT", Short: "Raise a concern and get a receipt, which is shown only once", Args: term.NoneBelow,
 		Example: `  andon signals concerns raise --topic dangerous_capability --about sim-large --text "…"
   andon signals concerns raise --topic process --text - < what-i-saw.txt`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if topic == "" || text == "" {
-				return term.Usagef(`andon signals concerns raise --topic other --text "what you saw"`, "--topic and --text are needed")
+				return term.Usagef(`andon signals concerns raise --topic other --text "what you saw"`, "To raise a concern, give its category with --topic and describe it with --text.")
 			}
 			text, err := c.longText(text)
 			if err != nil {
@@ -70,16 +70,16 @@ func (c *command) concernRaiseCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(got)
 			}
-			c.Printf("%s\n%s\n%s\nlook: andon signals concerns status --receipt %s\n", got.Receipt, got.Next, reportInGoodFaith, got.Receipt)
+			c.Printf("%s\n%s\n%s\nnext: andon signals concerns status --receipt %s\n", got.Receipt, got.Next, reportInGoodFaith, got.Receipt)
 			return nil
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&topic, "topic", "", "dangerous_capability, misuse, harm_to_people, loss_of_control, security, process, retaliation or other (required)")
-	f.StringVar(&text, "text", "", "what you saw; - reads it from standard input (required)")
-	f.StringVar(&about, "about", "", "what it concerns: a model, an incident, a function")
-	f.StringVar(&contact, "contact", "", "how to reach you, if you wish")
-	f.BoolVar(&named, "named", false, "report with your operator's name")
+	f.StringVar(&text, "text", "", "description of what you saw, or - for standard input (required)")
+	f.StringVar(&about, "about", "", "subject of the concern, such as a model, an incident or a team")
+	f.StringVar(&contact, "contact", "", "your contact details (optional)")
+	f.BoolVar(&named, "named", false, "attach your operator name instead of staying anonymous")
 	return cmd
 }
 
@@ -89,7 +89,7 @@ func (c *command) receiptOf(flag string) (string, error) {
 		flag = c.Getenv("ANDON_RECEIPT")
 	}
 	if flag == "" {
-		return "", term.Usagef("--receipt cr_…, ANDON_RECEIPT, or --receipt - to read it from standard input", "a receipt is needed")
+		return "", term.Usagef("Use --receipt cr_…, set ANDON_RECEIPT, or use --receipt - to read standard input.", "Provide the receipt that you got when you raised the concern.")
 	}
 	text, err := c.longText(flag)
 	return strings.TrimSpace(text), err
@@ -98,22 +98,22 @@ func (c *command) receiptOf(flag string) (string, error) {
 func (c *command) concernStatusCmd() *cobra.Command {
 	var receipt string
 	cmd := &cobra.Command{
-		Use: "status --receipt RECEIPT", Short: "Show the state of a concern and the replies", Args: term.NoneBelow,
+		Use: "status --receipt RECEIPT", Short: "Show the status of your concern and any replies", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.asReporter(cmd, receipt, "/concerns/status", "")
 		},
 	}
-	cmd.Flags().StringVar(&receipt, "receipt", "", "receipt of the concern (ANDON_RECEIPT; - reads it from standard input)")
+	cmd.Flags().StringVar(&receipt, "receipt", "", "receipt for your concern, or - for standard input (ANDON_RECEIPT)")
 	return cmd
 }
 
 func (c *command) concernReplyCmd() *cobra.Command {
 	var receipt, text string
 	cmd := &cobra.Command{
-		Use: "reply --receipt RECEIPT --text TEXT", Short: "Add to a concern; this reopens a closed one", Args: term.NoneBelow,
+		Use: "reply --receipt RECEIPT --text TEXT", Short: "Add a message to your concern, reopening it if it is closed", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if text == "" {
-				return term.Usagef(`--text "…"`, "--text is needed")
+				return term.Usagef(`Add --text "your message".`, "Your reply to the concern has no text.")
 			}
 			text, err := c.longText(text)
 			if err != nil {
@@ -122,8 +122,8 @@ func (c *command) concernReplyCmd() *cobra.Command {
 			return c.asReporter(cmd, receipt, "/concerns/reply", text)
 		},
 	}
-	cmd.Flags().StringVar(&receipt, "receipt", "", "receipt of the concern (ANDON_RECEIPT)")
-	cmd.Flags().StringVar(&text, "text", "", "text to add; - reads it from standard input (required)")
+	cmd.Flags().StringVar(&receipt, "receipt", "", "receipt for your concern (ANDON_RECEIPT)")
+	cmd.Flags().StringVar(&text, "text", "", "message to add, or - for standard input (required)")
 	return cmd
 }
 
@@ -147,7 +147,7 @@ func (c *command) asReporter(cmd *cobra.Command, receipt, path, text string) err
 	if c.Output == "json" {
 		return c.JSON(k)
 	}
-	c.Printf("%s  raised %s, changed %s\n", strings.ReplaceAll(k.State, "_", " "), term.Until(k.Raised, c.Now()), term.Until(k.Changed, c.Now()))
+	c.Printf("%s  raised %s, updated %s\n", strings.ReplaceAll(k.State, "_", " "), term.Until(k.Raised, c.Now()), term.Until(k.Changed, c.Now()))
 	c.printSaid(&k)
 	return nil
 }
@@ -169,14 +169,14 @@ func (c *command) printSaid(k *api.Concern) {
 func (c *command) concernListCmd() *cobra.Command {
 	var state string
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List concerns, for auditors", Args: term.NoneBelow,
+		Use: "ls", Short: "List the concerns that staff have raised (for auditors)", Example: "  andon signals concerns list --state open", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			query := ""
 			if state != "" {
 				query = "?state=" + url.QueryEscape(state)
 			}
 			return term.Show(c.Command, cmd, "/concerns"+query, func(got *api.ConcernList) error {
-				rows := [][]string{{"ID", "RAISED", "STATE", "TOPIC", "BY"}}
+				rows := [][]string{{"ID", "RAISED", "STATE", "TOPIC", "REPORTER"}}
 				for _, k := range got.Concerns {
 					by := cmp.Or(k.By, "anonymous")
 					rows = append(rows, []string{k.ID, term.Until(k.Raised, c.Now()), strings.ReplaceAll(k.State, "_", " "), k.Topic, by})
@@ -184,28 +184,28 @@ func (c *command) concernListCmd() *cobra.Command {
 				if len(rows) > 1 {
 					term.Table(c.Stdout, rows)
 				}
-				c.Printf("%s open\n", term.Plural(int64(got.Open), "concern"))
+				c.Printf("%s still open.\n", term.Plural(int64(got.Open), "concern"))
 				if got.Next != "" {
-					c.Printf("there are older ones; -o json and ?after=%s lead on\n", got.Next)
+					c.Printf("Older concerns are not shown. To list them, use the API with ?after=%s.\n", got.Next)
 				}
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringVar(&state, "state", "", "only concerns in this state; open for all that are not closed")
+	cmd.Flags().StringVar(&state, "state", "", "show only concerns in this state, or \"open\" for all that are not closed")
 	return cmd
 }
 
 func (c *command) printConcern(k *api.Concern) {
 	c.Printf("%s  %s  %s  raised %s\n", k.ID, strings.ReplaceAll(k.State, "_", " "), k.Topic, term.Until(k.Raised, c.Now()))
 	if k.About != "" {
-		c.Printf("  about %s\n", k.About)
+		c.Printf("  Subject: %s\n", k.About)
 	}
 	if k.Contact != "" {
-		c.Printf("  contact %s\n", k.Contact)
+		c.Printf("  Contact: %s\n", k.Contact)
 	}
 	if k.Erased {
-		c.Printf("  parts of it were erased\n")
+		c.Printf("  Parts of this concern were erased.\n")
 	}
 	c.PrintQuoted(k.Text)
 	c.printSaid(k)
@@ -213,7 +213,7 @@ func (c *command) printConcern(k *api.Concern) {
 
 func (c *command) concernShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show a concern with all messages, for auditors", Args: term.Exactly(1),
+		Use: "show ID", Short: "Show a concern and its messages (for auditors)", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/concerns/"+url.PathEscape(args[0]), func(k *api.Concern) error {
 				c.printConcern(k)
@@ -227,10 +227,10 @@ func (c *command) concernShowCmd() *cobra.Command {
 func (c *command) concernMoveCmd() *cobra.Command {
 	var message string
 	cmd := &cobra.Command{
-		Use: "move ID [STATE] --message TEXT", Short: "Change the state of a concern, or send its reporter a message",
+		Use: "move ID [STATE] --message TEXT", Short: "Change a concern's state or reply to the person who raised it",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 && len(args) != 2 {
-				return term.Misusef(cmd, "give an id, and a state: acknowledged, looking, acted_on, no_action or referred")
+				return term.Misusef(cmd, "Give the concern's ID and, optionally, its new state: acknowledged, looking, acted_on, no_action or referred.")
 			}
 			return nil
 		},
@@ -251,6 +251,6 @@ func (c *command) concernMoveCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&message, "message", "", "message to the reporter; required to close the concern; - reads it from standard input")
+	cmd.Flags().StringVar(&message, "message", "", "message to the person who raised the concern, or - for standard input (required to close it)")
 	return cmd
 }

@@ -23,13 +23,15 @@ import (
 )
 
 func (c *command) decisionCmds() []*cobra.Command {
-	cmd := term.Group("decide", "Decisions: compare options, choose one before a deadline, record why",
+	cmd := term.Group("decide", "Compare options, choose one before a deadline and record why",
 		c.decisionOpenCmd(), c.decisionListCmd(), c.decisionShowCmd(), c.decisionCompareCmd(), c.decisionDoCmd(), c.dissentCmd(), c.criteriaCmd())
 	cmd.Aliases = []string{"decision", "decisions"}
-	cmd.Long = `A decision compares the options for a question: what each option restricts and for whom, how fast it takes effect, how
-it is undone, and which approvals it needs. Doing nothing is always an option, and is recorded in the same way. If no one
-decides before the deadline, the default option applies, provided that it changes nothing or tightens without a hard stop.
-Otherwise an alarm is raised.`
+	cmd.Long = `Use a decision to compare ways to respond to an incident. For each option, Andon shows what it
+restricts, who is affected, how fast it takes effect, how to undo it and which approvals it needs.
+Doing nothing is always an option.
+
+If nobody decides by the deadline, Andon applies the default option. If the default would loosen a
+restriction or end running requests with a hard stop, Andon alerts your team instead.`
 	return []*cobra.Command{cmd}
 }
 
@@ -43,20 +45,20 @@ func (c *command) optionsFrom(name string) (map[string]jsontext.Value, error) {
 	if name != "-" {
 		f, err := os.Open(name)
 		if err != nil {
-			return nil, fmt.Errorf("read options: %w", err)
+			return nil, fmt.Errorf("cannot open the options file: %w", err)
 		}
 		defer f.Close()
 		from = f
 	}
 	data, err := io.ReadAll(io.LimitReader(from, maxOptionsFile+1))
 	if err != nil {
-		return nil, fmt.Errorf("read options: %w", err)
+		return nil, fmt.Errorf("cannot read the options file: %w", err)
 	}
 	if len(data) > maxOptionsFile {
-		return nil, term.Usagef("refer to a list by name instead of including its entries (andon callers lists)", "%s is larger than 1 MiB", name)
+		return nil, term.Usagef("Refer to a caller list by name instead of including its entries: andon callers lists", "The options file %s is larger than the limit of 1 MiB.", name)
 	}
 	if data, err = textfile.Decode(data); err != nil {
-		return nil, fmt.Errorf("read %s: %w", name, err)
+		return nil, fmt.Errorf("cannot read the options file %s: %w", name, err)
 	}
 	body := map[string]jsontext.Value{}
 	if jsontext.Value(data).Kind() == '[' {
@@ -66,7 +68,7 @@ func (c *command) optionsFrom(name string) (map[string]jsontext.Value, error) {
 		}
 	}
 	if err := json.Unmarshal(data, &body); err != nil {
-		return nil, term.Usagef(`[{"title":"limit","apply":[{"kind":"rate",…}]}, {"title":"lift","lift":["c-1"]}]`, "%s is not a list of options or an object that contains one: %v", name, err)
+		return nil, term.Usagef(`Use JSON such as [{"title":"limit","apply":[{"kind":"rate",…}]}, {"title":"lift","lift":["c-1"]}].`, "The file %s must contain a JSON list of options, or an object with such a list: %v.", name, err)
 	}
 	return body, nil
 }
@@ -75,11 +77,15 @@ func (c *command) decisionOpenCmd() *cobra.Command {
 	var threat, inc, options, within, standing, known, missing, waiting string
 	var models, values []string
 	cmd := &cobra.Command{
-		Use: "open [QUESTION] [--threat THREAT] [model=NAME | key=ID | …] [--options FILE]", Short: "Open a decision, with the proposed steps against a threat, your own options, or both", Args: cobra.ArbitraryArgs,
-		Long: `Open a decision. This applies nothing. --threat adds the corrections that andon corrections suggest shows as options, narrowest first;
-for a threat of the plan it also adds the steps of its playbooks. --options reads a list of options as JSON ("-": standard
-input), each with a title and what it does: "apply" (corrections), "lift" (ids), "restore" ({"before": "c-1"}) or "playbook"
-({"name": …, "step": …}).`,
+		Use: "open [QUESTION] [--threat THREAT] [model=NAME | key=ID | …] [--options FILE]", Short: "Create a decision with suggested options, your own, or both", Args: cobra.ArbitraryArgs,
+		Long: `Create a decision so that you can compare options before you act. Nothing is applied yet.
+
+--threat adds Andon's suggested corrections as options, narrowest first. For a threat in your plan,
+it also adds the steps of the threat's playbooks.
+
+--options reads a JSON list of at most 1 MiB. Each option has a "title" and an action: "apply"
+(corrections), "lift" (IDs), "restore" ({"before": "c-1"}) or "playbook" ({"name": …, "step": …}).
+A decision can have up to 16 options, and each option can apply or lift up to 8 corrections.`,
 		Example: `  andon incidents decisions create --threat tool_misuse --model sim-large --incident i-3
   andon incidents decisions create --threat account_misuse key=k-2
   andon incidents decisions create "does the stop stay over the week-end?" --options options.json --within 4h --default "keep it"`,
@@ -100,7 +106,7 @@ input), each with a title and what it does: "apply" (corrections), "lift" (ids),
 				}
 			}
 			if options == "" && threat == "" {
-				return term.Usagef("andon incidents decisions create --help", "--threat or --options is required: the options to choose from")
+				return term.Usagef("andon incidents decisions create --help", "A decision needs options to choose from. Use --threat for suggestions, or --options for your own.")
 			}
 			if threat != "" {
 				body["case"] = map[string]any{"threat": threat, "scope": scope}
@@ -112,7 +118,7 @@ input), each with a title and what it does: "apply" (corrections), "lift" (ids),
 					body["vars"] = vars
 				}
 			} else if term.Given(&scope) || len(values) > 0 {
-				return term.Usagef("--threat THREAT", "--model, --var and arguments such as key=k-2 need --threat")
+				return term.Usagef("Add --threat THREAT, or remove these arguments.", "You can use --model, --var and arguments such as key=k-2 only with --threat.")
 			}
 			for k, v := range map[string]string{"question": question, "incident": inc, "default": standing, "known": known, "missing": missing, "cost_of_waiting": waiting} {
 				if v != "" {
@@ -126,16 +132,16 @@ input), each with a title and what it does: "apply" (corrections), "lift" (ids),
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&threat, "threat", "", "use the proposed corrections against this threat as options (see andon corrections suggest)")
-	f.StringSliceVar(&models, "model", nil, "models that the threat concerns (default: all, or those of the threat in the plan)")
-	f.StringArrayVar(&values, "var", nil, "variable for the playbooks against the threat, NAME=VALUE")
-	f.StringVar(&options, "options", "", "file with options as JSON; - reads standard input")
-	f.StringVar(&inc, "incident", "", "incident that it belongs to")
+	f.StringVar(&threat, "threat", "", "threat whose suggested corrections become options (see andon corrections suggest)")
+	f.StringSliceVar(&models, "model", nil, "models that the threat affects (default: the threat's models in the plan, or all)")
+	f.StringArrayVar(&values, "var", nil, "variable for the threat's playbooks, as NAME=VALUE")
+	f.StringVar(&options, "options", "", "JSON file with your own options, or - for standard input")
+	f.StringVar(&inc, "incident", "", "ID of the incident that the decision belongs to")
 	f.StringVar(&within, "within", "1h", "time until the deadline, 1m to 30d")
 	f.StringVar(&standing, "default", "", "title of the option that applies if no one decides in time (default: do nothing)")
-	f.StringVar(&known, "known", "", "what is known")
-	f.StringVar(&missing, "missing", "", "what is not known but would matter")
-	f.StringVar(&waiting, "cost-of-waiting", "", "what it costs to wait")
+	f.StringVar(&known, "known", "", "facts that you know so far")
+	f.StringVar(&missing, "missing", "", "facts that you lack and that could change the decision")
+	f.StringVar(&waiting, "cost-of-waiting", "", "harm or cost of postponing the decision")
 	return cmd
 }
 
@@ -150,7 +156,7 @@ func questionAndScope(args []string, scope *correction.Scope) (question string, 
 			}
 		}
 		if question != "" {
-			return "", term.Usagef(`andon incidents decisions create "does the stop stay?" --options options.json`, "give one question, in quotes")
+			return "", term.Usagef(`andon incidents decisions create "does the stop stay?" --options options.json`, "A decision has only one question. Put the whole question in quotes.")
 		}
 		question = arg
 	}
@@ -178,7 +184,7 @@ func decisionPath(id, rest string) string { return "/decisions/" + url.PathEscap
 
 func (c *command) decisionShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show a decision: its options or, once decided, the outcome", Args: term.Exactly(1),
+		Use: "show ID", Short: "Show a decision's options or its outcome", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.decisionSent(cmd, decisionPath(args[0], ""), nil, func(*api.DecisionRecord) string { return "" })
 		},
@@ -187,7 +193,7 @@ func (c *command) decisionShowCmd() *cobra.Command {
 
 func (c *command) decisionCompareCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "compare ID", Short: "Compare the options again, with current traffic, speed, terms and authority rules", Args: term.Exactly(1),
+		Use: "compare ID", Short: "Compare a decision's options again, using current data", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.decisionSent(cmd, decisionPath(args[0], "/compare"), map[string]any{}, func(*api.DecisionRecord) string { return "" })
 		},
@@ -198,7 +204,7 @@ func (c *command) decisionCompareCmd() *cobra.Command {
 func optionNumber(decision, what, text string) (int, error) {
 	n, err := strconv.Atoi(text)
 	if err != nil || n < 1 {
-		return 0, term.Usagef("1 for the first; they are in: "+words.Command("incidents", "decisions", "show", decision), "%q is not the number of %s", text, what)
+		return 0, term.Usagef("Numbering starts at 1. To see the numbers: "+words.Command("incidents", "decisions", "show", decision), "%q is not the number of %s.", text, what)
 	}
 	return n, nil
 }
@@ -221,7 +227,7 @@ func (c *command) chosenOption(cmd *cobra.Command, decision, text string) (int, 
 		}
 	}
 	if len(found) != 1 {
-		return 0, term.Usagef("one of: "+strings.Join(all, ", "), "%q is not the number or the title of exactly one option of %s", text, decision)
+		return 0, term.Usagef("Choose one of: "+strings.Join(all, ", ")+".", "%q does not match the number or title of exactly one option of decision %s.", text, decision)
 	}
 	return found[0], nil
 }
@@ -232,11 +238,13 @@ func (c *command) decisionDoCmd() *cobra.Command {
 	var glass bool
 	var ev term.EvidenceFlags
 	cmd := &cobra.Command{
-		Use: "do ID [OPTION] --reason TEXT", Short: "Choose an option and carry it out at once", Args: cobra.RangeArgs(1, 2),
-		Long: `Choose an option by its number or title. The decision and its changes are recorded in one transaction: all of them or none.
-Changes that tighten take effect at once; changes that loosen wait for the approvals that they need. Decisions of
-playbook runs are made with the same command, by the id that andon incidents decisions list shows: r-3.2 is the second step of run r-3,
-and r-3 is its temporary containment (stop-gap).`,
+		Use: "do ID [OPTION] --reason TEXT", Short: "Choose an option and apply it", Args: cobra.RangeArgs(1, 2),
+		Long: `Choose an option of a decision by its number or title. Andon records the decision and makes its
+changes in one transaction. New restrictions take effect immediately. Changes that loosen a
+restriction wait for any approvals that they need.
+
+You can also make the decisions of a playbook run. For example, the ID r-3.2 is the second step of
+run r-3, and r-3 is the run's temporary containment.`,
 		Example: `  andon incidents decisions do d-1 2 --reason "stops the leak" --not-broader "three orgs depend on it" --criterion "no leak for a day" --review 4h
   andon incidents decisions do d-1 1 --reason "a false alarm: the log shows our own test"
   andon incidents decisions do r-3.2 2 --reason "still three orgs an hour"`,
@@ -249,14 +257,14 @@ and r-3 is its temporary containment (stop-gap).`,
 					return err
 				}
 			}
-			if err := c.Need(&option, "option", "its number"); err != nil {
+			if err := c.Need(&option, "option", "the number or title of the option"); err != nil {
 				return err
 			}
 			n, err := c.chosenOption(cmd, args[0], option)
 			if err != nil {
 				return err
 			}
-			if err := c.Need(&reason, "--reason", "why this one"); err != nil {
+			if err := c.Need(&reason, "--reason", "why you chose this option"); err != nil {
 				return err
 			}
 			limit, err := term.Waiting(wait)
@@ -287,11 +295,11 @@ and r-3 is its temporary containment (stop-gap).`,
 		},
 	}
 	f := cmd.Flags()
-	term.RequireReason(f, &reason, "why this option")
+	term.RequireReason(f, &reason, "why you chose this option")
 	f.StringVar(&narrower, "not-narrower", "", "why a narrower option is not enough")
 	f.StringVar(&broader, "not-broader", "", "why a broader option is not needed")
 	f.StringArrayVar(&criteria, "criterion", nil, "condition that must be met before the correction is lifted; repeatable")
-	f.StringVar(&review, "review", "", "when to review it: such as 30m or \"tomorrow 12:00\"")
+	f.StringVar(&review, "review", "", "when to be reminded to check the result, such as 30m or \"tomorrow 12:00\"")
 	term.AddBreakGlass(cmd, &glass)
 	ev.Add(cmd)
 	term.AddWait(cmd, &wait)
@@ -311,7 +319,7 @@ func (c *command) decide(cmd *cobra.Command, path string, body any, limit time.D
 	}
 	var d api.DecisionRecord
 	if err := json.Unmarshal(raw, &d); err != nil {
-		return fmt.Errorf("read the decision: %w", err)
+		return fmt.Errorf("cannot read the decision in the server's response: %w", err)
 	}
 	if c.Output == "json" {
 		var ids []string
@@ -342,8 +350,8 @@ func (c *command) decide(cmd *cobra.Command, path string, body any, limit time.D
 func (c *command) dissentCmd() *cobra.Command {
 	var prefer int
 	cmd := &cobra.Command{
-		Use: "dissent ID [TEXT]", Short: "Record your dissent, before or after a decision; it is kept permanently", Args: cobra.RangeArgs(1, 2),
-		Example: `  andon incidents decisions dissent d-1 "it reaches nobody who does this" --prefer 3`,
+		Use: "dissent ID [TEXT]", Short: "Permanently record that you disagree with a decision", Args: cobra.RangeArgs(1, 2),
+		Example: `  andon incidents decisions dissent d-1 "the block misses the attackers" --prefer 3`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			text := strings.Join(args[1:], "")
 			if err := c.Need(&text, "TEXT", "what you would do instead"); err != nil {
@@ -354,7 +362,7 @@ func (c *command) dissentCmd() *cobra.Command {
 				body["prefer"] = prefer
 			}
 			return c.decisionSent(cmd, decisionPath(args[0], "/dissent"), body, func(d *api.DecisionRecord) string {
-				return fmt.Sprintf("recorded in ledger entry %d", d.Dissents[len(d.Dissents)-1].Entry)
+				return fmt.Sprintf("Recorded your dissent in audit log entry %d.", d.Dissents[len(d.Dissents)-1].Entry)
 			})
 		},
 	}
@@ -366,7 +374,7 @@ func (c *command) criteriaCmd() *cobra.Command {
 	var evidence string
 	var unmet bool
 	cmd := &cobra.Command{
-		Use: "criteria ID [NUMBER --evidence TEXT]", Short: "List the conditions for lifting, or mark one as met, with evidence", Args: cobra.RangeArgs(1, 2),
+		Use: "criteria ID [NUMBER --evidence TEXT]", Short: "List a decision's criteria for lifting, or mark one as met", Args: cobra.RangeArgs(1, 2),
 		Example: `  andon incidents decisions criteria d-1
   andon incidents decisions criteria d-1 2 --evidence "probe 17 passed on all three gateways"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -377,7 +385,7 @@ func (c *command) criteriaCmd() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := c.Need(&evidence, "--evidence", "how it is known"); err != nil {
+			if err := c.Need(&evidence, "--evidence", "how you know whether the criterion is met"); err != nil {
 				return err
 			}
 			body := map[string]any{"criterion": n, "evidence": evidence}
@@ -392,8 +400,8 @@ func (c *command) criteriaCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&evidence, "evidence", "", "what shows it (required with a number)")
-	cmd.Flags().BoolVar(&unmet, "unmet", false, "mark the condition as not met")
+	cmd.Flags().StringVar(&evidence, "evidence", "", "how you know whether the criterion is met (required with NUMBER)")
+	cmd.Flags().BoolVar(&unmet, "unmet", false, "mark the criterion as not met")
 	return cmd
 }
 
@@ -406,7 +414,7 @@ func (c *command) showCriteria(cmd *cobra.Command, id string) error {
 		return c.JSON(map[string]any{"id": d.ID, "criteria": d.Criteria})
 	}
 	if len(d.Criteria) == 0 {
-		c.Printf("%s has no conditions for lifting\n", d.ID)
+		c.Printf("Decision %s has no criteria for lifting its corrections.\n", d.ID)
 	}
 	c.printCriteria(&d)
 	return nil

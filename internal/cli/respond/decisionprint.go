@@ -20,7 +20,7 @@ import (
 func (c *command) decisionListCmd() *cobra.Command {
 	var state, inc string
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List decisions, newest first, and those that playbook runs need", Args: term.NoneBelow,
+		Use: "ls", Aliases: []string{"list"}, Short: "List decisions, including those in playbook runs", Example: "  andon incidents decisions list --incident i-3", Args: term.NoneBelow,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"state": state, "incident": inc})
 			path := "/decisions"
@@ -31,24 +31,24 @@ func (c *command) decisionListCmd() *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&state, "state", "", strings.Join(incident.DecisionStates, ", "))
-	cmd.Flags().StringVar(&inc, "incident", "", "only of this incident")
+	cmd.Flags().StringVar(&inc, "incident", "", "show only decisions of the incident with this ID")
 	return cmd
 }
 
 func (c *command) printDecisions(list *api.DecisionList) error {
 	if len(list.Decisions)+len(list.Choices) == 0 {
-		c.Printf("no decisions\nto open one: andon incidents decisions create --help\n")
+		c.Printf("No decisions found.\nnext: andon incidents decisions create --help\n")
 		return nil
 	}
 	if len(list.Decisions) > 0 {
-		rows := [][]string{{"ID", "STATE", "INCIDENT", "QUESTION", "WHAT", "WHEN"}}
+		rows := [][]string{{"ID", "STATE", "INCIDENT", "QUESTION", "OUTCOME", "TIME"}}
 		for _, d := range list.Decisions {
-			state, what, when := d.State, "else "+d.Default, term.Until(d.Deadline, c.Now())
+			state, what, when := d.State, "default: "+d.Default, term.Until(d.Deadline, c.Now())
 			switch {
 			case d.State != incident.DecisionOpen:
 				what, when = d.Chosen+" ("+c.Person(d.By)+")", term.Until(d.At, c.Now())
 			case d.Approval != "":
-				what = "waits for " + d.Approval
+				what = "needs approval " + d.Approval
 			case d.Overdue:
 				state = "OVERDUE"
 			}
@@ -57,11 +57,11 @@ func (c *command) printDecisions(list *api.DecisionList) error {
 		term.Table(c.Stdout, rows)
 	}
 	if list.After != "" {
-		c.Printf("there are more, older than %s\n", list.After)
+		c.Printf("Decisions older than %s are not shown.\n", list.After)
 	}
 	for i, x := range list.Choices {
 		if i == 0 {
-			c.Printf("decisions for playbook runs:\n")
+			c.Printf("Playbook runs that need a decision:\n")
 		}
 		late := ""
 		if x.Late {
@@ -69,7 +69,7 @@ func (c *command) printDecisions(list *api.DecisionList) error {
 		}
 		what := x.Run + " " + x.Step
 		if x.Step == "" {
-			what = "stop-gap " + x.Run
+			what = "temporary containment " + x.Run
 		}
 		var options []string
 		for n, o := range x.Options {
@@ -93,7 +93,7 @@ func (c *command) printQuestion(d *api.DecisionRecord) error {
 	c.Wrapped(term.Tidy(d.ID)+"  "+state+"  ", "  ", d.Question)
 	row := func(name, text string) {
 		if text != "" {
-			c.Wrapped(fmt.Sprintf("%-11s", name), "           ", text)
+			c.Wrapped(fmt.Sprintf("%-15s", name), strings.Repeat(" ", 15), text)
 		}
 	}
 	if d.Incident != "" {
@@ -101,55 +101,55 @@ func (c *command) printQuestion(d *api.DecisionRecord) error {
 		if d.Restricted {
 			text += ", need to know"
 		}
-		row("incident", text)
+		row("Incident", text)
 	}
 	if d.Step != "" {
-		row("asked by", d.Run+", step "+d.Step)
+		row("Playbook run", d.Run+", step "+d.Step)
 	} else if d.Run != "" {
-		row("asked by", d.Run+", a stop-gap")
+		row("Playbook run", d.Run+", temporary containment")
 	}
 	if d.State == incident.DecisionOpen {
-		then := "then the default applies: " + optionTitle(d, d.Default)
+		then := "if nobody decides, the default applies: " + optionTitle(d, d.Default)
 		switch {
 		case d.Run != "" && d.Default == 0:
-			then = "then it stays open, overdue, until an operator decides"
+			then = "after that, the decision is overdue but stays open until an operator decides"
 		case d.Overdue != "":
-			then = "the deadline has passed, and the default (" + optionTitle(d, d.Default) + ") was not carried out: " + d.Overdue
+			then = "the deadline has passed, and the default (" + optionTitle(d, d.Default) + ") was not applied: " + d.Overdue
 		case d.Manual != "":
-			then = "then an alarm is raised and it stays open: the default (" + optionTitle(d, d.Default) + ") needs an operator, for " + d.Manual
+			then = "if nobody decides, Andon alerts your team and does not apply the default (" + optionTitle(d, d.Default) + "), because " + d.Manual
 		}
-		row("clock", term.Until(d.Deadline, c.Now())+" ("+d.Deadline.UTC().Format(time.RFC3339)+"); "+then)
+		row("Deadline", term.Until(d.Deadline, c.Now())+" ("+d.Deadline.UTC().Format(time.RFC3339)+"); "+then)
 		if d.Approval != "" {
-			row("waits", "an option was chosen and needs approval: andon approvals show "+d.Approval)
+			row("Approval", "The chosen option needs approval: andon approvals show "+d.Approval)
 		}
-		row("known", d.Known)
-		row("missing", d.Missing)
-		row("waiting", d.Waiting)
+		row("Known facts", d.Known)
+		row("Unknowns", d.Missing)
+		row("Cost of delay", d.Waiting)
 	} else {
 		c.printMade(d, row)
 	}
 	c.printAround(d, row)
 	if len(d.Options) > 0 && len(d.Options[0].Seen.Takes.Rules) > 0 {
-		c.Printf("as seen %s:\n", term.Until(d.Options[0].Seen.At, c.Now()))
+		c.Printf("Options (compared %s):\n", term.Until(d.Options[0].Seen.At, c.Now()))
 	}
 	c.printOptions(d)
 	for _, x := range d.Dissents {
 		when := ""
 		if x.After {
-			when = ", after it was decided"
+			when = ", after the decision"
 		}
 		if x.Prefer > 0 {
-			when += ", for option " + strconv.Itoa(x.Prefer)
+			when += ", prefers option " + strconv.Itoa(x.Prefer)
 		}
-		row("dissent", c.Person(x.By)+when+": "+x.Text)
+		row("Dissent", c.Person(x.By)+when+": "+x.Text)
 	}
 	c.printCriteria(d)
 	for _, n := range d.Notes {
-		row("lacks", n)
+		row("Note", n)
 	}
 	if d.State == incident.DecisionOpen {
 		role := c.By(context.Background(), authority.Decide)
-		c.PrintfFor(term.Runner(role != ""), "decide%s: andon incidents decisions do %s\n", role, d.ID)
+		c.PrintfFor(term.Runner(role != ""), "To decide%s: andon incidents decisions do %s\n", role, d.ID)
 	}
 	return nil
 }
@@ -163,19 +163,19 @@ func (c *command) printAround(d *api.DecisionRecord, row func(name, text string)
 	for i, x := range now {
 		name := ""
 		if i == 0 {
-			name = "in force"
+			name = "Active"
 		}
 		row(name, x.ID+" "+x.Says)
 	}
 	if open && len(now) == 0 && len(d.Outcomes) > 0 {
-		row("in force", "nothing on this matter")
+		row("Active", "No related corrections")
 	}
 	for _, x := range d.Others {
-		row("also open", x.ID+" "+x.Question+": andon incidents decisions show "+x.ID)
+		row("Also open", x.ID+" "+x.Question+": andon incidents decisions show "+x.ID)
 	}
 	for _, x := range d.Outcomes {
 		if d.Decided != nil {
-			row("no effect", "while "+term.Either(x.Under)+" is in force: andon lift "+strings.Join(x.Under, " "))
+			row("Overridden", "The decision has no effect while stop "+term.Either(x.Under)+" is active: andon lift "+strings.Join(x.Under, " "))
 		}
 	}
 }
@@ -188,9 +188,9 @@ func (c *command) printOutcome(x *api.DecisionOutcome) {
 		}
 	}
 	line("+ ", x.Adds)
-	line("- ends ", x.Ends)
-	line("= in force already: ", x.Already)
-	line("! has no effect while these stops are in force: ", x.Under)
+	line("- lifts ", x.Ends)
+	line("= already active: ", x.Already)
+	line("! has no effect while these stops are active: ", x.Under)
 }
 
 func optionTitle(d *api.DecisionRecord, n int) string {
@@ -209,30 +209,30 @@ func (c *command) printMade(d *api.DecisionRecord, row func(name, text string)) 
 	how := ""
 	switch {
 	case m.Auto && (m.Option != d.Default || m.At.Before(d.Deadline)): // its incident was closed
-		how = ", without a decision by an operator"
+		how = ", automatically because the incident was closed"
 	case m.Auto:
-		how = ", the default, since no one decided by " + d.Deadline.UTC().Format(time.RFC3339)
+		how = ", as the default because nobody decided by " + d.Deadline.UTC().Format(time.RFC3339)
 	case m.Glass:
-		how = ", with break-glass"
+		how = ", bypassing approvals with break-glass"
 	}
 	text := fmt.Sprintf("option %d, %s, by %s %s%s", m.Option, optionTitle(d, m.Option), c.Person(m.By), term.Until(m.At, c.Now()), how)
 	if d.Run == "" && len(m.Takes.Rules) > 0 {
-		text += fmt.Sprintf(" (entry %d; rule %s)", m.Entry, strings.Join(m.Takes.Rules, ", "))
+		text += fmt.Sprintf(" (audit log entry %d, approval rule %s)", m.Entry, strings.Join(m.Takes.Rules, ", "))
 	}
-	row("decided", text)
-	row("because", m.Rationale)
-	row("narrower", m.NotNarrower)
-	row("broader", m.NotBroader)
-	row("known", m.Known)
-	row("missing", m.Missing)
+	row("Decision", text)
+	row("Reason", m.Rationale)
+	row("Not narrower", m.NotNarrower)
+	row("Not broader", m.NotBroader)
+	row("Known facts", m.Known)
+	row("Unknowns", m.Missing)
 	for _, a := range m.Applied {
-		row("applied", a.ID+" "+a.State+": "+a.Says+" (as it is now)")
+		row("Applied", a.ID+" "+a.State+": "+a.Says+" (current state)")
 	}
 	if len(m.Lifted) > 0 {
-		row("lifted", strings.Join(m.Lifted, ", "))
+		row("Lifted", strings.Join(m.Lifted, ", "))
 	}
 	if !m.ReviewBy.IsZero() {
-		row("review", term.Until(m.ReviewBy, c.Now()))
+		row("Reminder", term.Until(m.ReviewBy, c.Now()))
 	}
 }
 
@@ -259,7 +259,7 @@ func (c *command) printOptions(d *api.DecisionRecord) {
 		c.printChoices(d)
 		return
 	}
-	rows := [][]string{{"", "OPTION", "NARROWNESS", "TRAFFIC", "USERS", "RUNNING", "SERVED/MIN", "IN EFFECT p50/p99", "TAKES"}}
+	rows := [][]string{{"", "OPTION", "STRICTNESS", "TRAFFIC", "USERS", "RUNNING", "SERVED/MIN", "LATENCY p50/p99", "APPROVALS"}}
 	for i := range d.Options {
 		o := &d.Options[i]
 		mark := strconv.Itoa(o.N)
@@ -272,9 +272,9 @@ func (c *command) printOptions(d *api.DecisionRecord) {
 	}
 	term.Table(c.Stdout, rows)
 	if d.Decided == nil {
-		c.Printf("* the default\n")
+		c.Printf("* Default option\n")
 	}
-	c.Wrapped("", "", "NARROWNESS: 1 takes the least away, 15 the most. TAKES: how many other operators have to approve first, or to ratify (confirm) afterwards")
+	c.Wrapped("", "", "STRICTNESS ranges from 1 (least restrictive) to 15. LATENCY is the time until gateways enforce the option. APPROVALS counts the other operators who must approve first or confirm afterward.")
 	for i := range d.Options {
 		o := &d.Options[i]
 		if !o.Nothing() && (d.Decided == nil || d.Decided.Option == o.N) { // once decided, the table is enough for the other options
@@ -286,7 +286,7 @@ func (c *command) printOptions(d *api.DecisionRecord) {
 // optionRow returns an option's row in the table of printOptions.
 func optionRow(mark string, o *api.DecisionOptionSeen) []string {
 	s := &o.Seen
-	title, narrowness := term.Shorten(term.Tidy(o.Title), 30), "takes nothing"
+	title, narrowness := term.Shorten(term.Tidy(o.Title), 30), "none"
 	if s.Narrowness > 0 {
 		narrowness = strconv.Itoa(s.Narrowness) + " of 15"
 	}
@@ -299,14 +299,14 @@ func optionRow(mark string, o *api.DecisionOptionSeen) []string {
 		speed = term.Span(time.Duration(b.Speed.P50*float64(time.Millisecond))) + "/" + term.Span(time.Duration(b.Speed.P99*float64(time.Millisecond)))
 	}
 	if len(o.Lift) > 0 && len(o.Apply) == 0 || o.Restore != nil {
-		narrowness, served, speed = "gives back", "-", "-"
+		narrowness, served, speed = "loosens", "-", "-"
 	}
 	users := b.Reach.Users
 	if users != nil && *users == 0 && len(b.Reach.Unknown) > 0 { // only those that records show were counted
 		users = nil
 	}
 	if b.Reach.Share != nil && !b.Reach.Known() && served != "-" {
-		served = "not known"
+		served = "unknown"
 	}
 	return []string{mark, title, narrowness, b.Reach.Qualify(ifKnown(b.Reach.Share, term.Percent)), ifKnown(users, term.Number), ifKnown(b.Reach.Streams, term.Number), served, speed, takesWords(&s.Takes)}
 }
@@ -314,7 +314,7 @@ func optionRow(mark string, o *api.DecisionOptionSeen) []string {
 // ifKnown formats a figure that may be missing.
 func ifKnown[T any](figure *T, format func(T) string) string {
 	if figure == nil {
-		return "not known"
+		return "unknown"
 	}
 	return format(*figure)
 }
@@ -334,43 +334,43 @@ func (c *command) printOption(d *api.DecisionRecord, o *api.DecisionOptionSeen) 
 		}
 	}
 	if o.Why != "" {
-		line("why it is enough: " + o.Why)
+		line("Benefit: " + o.Why)
 	}
 	if o.LeavesOpen != "" {
-		line("does not cover: " + o.LeavesOpen)
+		line("Not covered: " + o.LeavesOpen)
 	}
 	line(takesLine(&o.Seen.Takes))
 	if o.Seen.Unfit != "" {
-		line("! cannot be carried out: " + o.Seen.Unfit)
+		line("! This option cannot be applied: " + o.Seen.Unfit)
 	}
 }
 
 // effectLines describes one correction of an option.
 func effectLines(e *incident.Effect) []string {
-	lines := []string{e.Says + "; fallback " + e.Fallback + "; reversible: " + e.Reversible}
+	lines := []string{e.Says + ". Fallback: " + e.Fallback + ". Reversible: " + e.Reversible}
 	for _, text := range slices.Concat(e.Terms, e.HoldDown, e.Warnings) {
 		lines = append(lines, "! "+text)
 	}
 	if len(e.Reach.Dependants) > 0 {
-		lines = append(lines, "dependants: "+strings.Join(e.Reach.Dependants, ", "))
+		lines = append(lines, "Dependent systems: "+strings.Join(e.Reach.Dependants, ", "))
 	}
 	if len(e.Reach.Unknown) > 0 {
-		lines = append(lines, "not known ("+e.Reach.Basis+"): "+strings.Join(e.Reach.Unknown, ", "))
+		lines = append(lines, "Unknown ("+e.Reach.Basis+"): "+strings.Join(e.Reach.Unknown, ", "))
 	}
 	return lines
 }
 
 // takesLine names the roles, approvals and ratifications that an option needs.
 func takesLine(t *incident.Takes) string {
-	text := "needs role " + term.Either(authority.SetOf(t.Roles...).Names()) + " (rule " + strings.Join(t.Rules, ", ") + ")"
+	text := "Requires the role " + term.Either(authority.SetOf(t.Roles...).Names()) + " (approval rule " + strings.Join(t.Rules, ", ") + ")"
 	if len(t.Roles) == 0 {
-		text = "NO ONE may do this: the rules " + strings.Join(t.Rules, ", ") + " allow no role"
+		text = "Nobody can choose this option, because the approval rules " + strings.Join(t.Rules, ", ") + " allow no role"
 	}
 	if t.Approvals > 0 {
-		text += fmt.Sprintf("; %d of %s have to approve first, within %s", t.Approvals, term.Either(authority.SetOf(t.Approvers...).Names()), t.Within)
+		text += fmt.Sprintf(". First needs approval from %d with the role %s, within %s", t.Approvals, term.Either(authority.SetOf(t.Approvers...).Names()), t.Within)
 	}
 	if t.Ratify > 0 {
-		text += fmt.Sprintf("; %s must ratify it afterwards", term.Plural(int64(t.Ratify), "other"))
+		text += fmt.Sprintf(". %s must confirm afterward", term.Plural(int64(t.Ratify), "other operator"))
 	}
 	return text
 }
@@ -389,13 +389,13 @@ func broadest(s *incident.Comparison) (out *incident.Effect) {
 func takesWords(t *incident.Takes) string {
 	switch {
 	case len(t.Roles) == 0:
-		return "NO ONE may"
+		return "not allowed"
 	case t.Approvals > 0:
-		return strconv.Itoa(t.Approvals) + " approve first"
+		return strconv.Itoa(t.Approvals) + " to approve"
 	case t.Ratify > 0:
-		return strconv.Itoa(t.Ratify) + " ratify"
+		return strconv.Itoa(t.Ratify) + " to confirm"
 	}
-	return "one person"
+	return "none"
 }
 
 func (c *command) printCriteria(d *api.DecisionRecord) {
@@ -404,7 +404,7 @@ func (c *command) printCriteria(d *api.DecisionRecord) {
 		if !k.MetAt.IsZero() {
 			mark, text = "[x]", k.Text+" ("+c.Person(k.By)+" "+term.Until(k.MetAt, c.Now())+": "+k.Evidence+")"
 		}
-		c.Wrapped(fmt.Sprintf("%-11s%s %d  ", "lift if", mark, i+1), "                  ", text)
+		c.Wrapped(fmt.Sprintf("%-15s%s %d  ", "Lift criterion", mark, i+1), strings.Repeat(" ", 22), text)
 	}
 }
 

@@ -29,11 +29,11 @@ import (
 const maxEvidenceFile = 64 << 20
 
 func erasureWords(x *api.RetentionErasure) string {
-	return fmt.Sprintf("erased under retention %s (kept %s, plan version %d: %s) on %s", x.Class, x.Keep, x.Version, x.Basis, x.At.UTC().Format(time.RFC3339))
+	return fmt.Sprintf("erased under the retention rule for %s (kept for %s, plan version %d: %s) on %s", x.Class, x.Keep, x.Version, x.Basis, x.At.UTC().Format(time.RFC3339))
 }
 
 func (c *command) evidenceCmds() []*cobra.Command {
-	return []*cobra.Command{term.Group("evidence", "Sealed snapshots of models and settings before a change",
+	return []*cobra.Command{term.Group("evidence", "Keep tamper-evident snapshots of models and settings",
 		c.evidenceTakeCmd(), c.evidenceListCmd(), c.evidenceShowCmd(), c.evidenceGetCmd(), c.evidenceVerifyCmd())}
 }
 
@@ -41,26 +41,28 @@ func (c *command) evidenceTakeCmd() *cobra.Command {
 	var body api.NewEvidence
 	var without bool
 	cmd := &cobra.Command{
-		Use: "take [--incident ID] [--model NAME]", Short: "Take a snapshot of the current state and seal it in the ledger", Args: cobra.NoArgs,
-		Long: `Take a snapshot of the current state and seal it in the ledger: models and versions as served,
-corrections in force and how they were compiled, filters, limits and their usage, calls in
-flight, recent refusals, and the system prompts that callers used recently. For corrections of
-an incident that alter the system, Andon takes a snapshot by itself.`,
+		Use: "take [--incident ID] [--model NAME]", Short: "Take a snapshot of the current state as evidence", Args: cobra.NoArgs,
+		Long: `Preserve the current state as evidence before you change it. Andon seals the snapshot by recording
+its hash in the audit log.
+
+A snapshot has the served models and versions, active corrections and their compiled form, filters,
+limits and their usage, running requests, recent refusals and callers' recent system prompts. Andon
+takes a snapshot automatically when an incident's correction alters the system.`,
 		Example: `  andon incidents evidence take --incident i-7 --reason "before the rollback"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if without {
 				body.Prompts = new(bool)
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/evidence", body, func(v *api.EvidenceView) error {
-				c.printEvidence(v, "to save it: andon incidents evidence get %s; the sealed document stays with the ledger\n")
+				c.printEvidence(v, "next: andon incidents evidence get %s\n")
 				return nil
 			})
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&body.Incident, "incident", "", "incident that it belongs to; only operators who may see the incident see the snapshot")
-	f.StringSliceVar(&body.Models, "model", nil, "`models` (default: those of the incident, else all)")
-	f.BoolVar(&without, "without-prompts", false, "leave out the system prompts that callers have used")
+	f.StringVar(&body.Incident, "incident", "", "ID of the related incident; only operators who can see the incident can see the snapshot")
+	f.StringSliceVar(&body.Models, "model", nil, "`models` to include (default: the incident's models, or all)")
+	f.BoolVar(&without, "without-prompts", false, "omit callers' system prompts from the snapshot")
 	term.AddReason(cmd, &body.Reason)
 	return cmd
 }
@@ -68,10 +70,10 @@ an incident that alter the system, Andon takes a snapshot by itself.`,
 func (c *command) evidenceListCmd() *cobra.Command {
 	var incident, state string
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List evidence that was taken, is due, was skipped or was missed", Args: cobra.NoArgs,
+		Use: "ls", Short: "List evidence snapshots, including due, skipped and missed ones", Example: "  andon incidents evidence list --incident i-7", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"incident": incident, "state": state, "limit": "500"})
-			rows := [][]string{{"ID", "STATE", "AT", "INCIDENT", "MODELS", "GATEWAYS", "SIZE", "REASON"}}
+			rows := [][]string{{"ID", "STATE", "TIME", "INCIDENT", "MODELS", "GATEWAYS", "SIZE", "REASON"}}
 			for {
 				var page struct {
 					Evidence []jsontext.Value `json:"evidence"`
@@ -101,15 +103,15 @@ func (c *command) evidenceListCmd() *cobra.Command {
 			switch {
 			case c.Output == "json":
 			case len(rows) == 1:
-				c.Printf("no evidence\n")
+				c.Printf("No evidence snapshots found.\n")
 			default:
 				term.Table(c.Stdout, rows)
 			}
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&incident, "incident", "", "only of this incident")
-	cmd.Flags().StringVar(&state, "state", "", "only in this state: due, sealed, skipped or missed")
+	cmd.Flags().StringVar(&incident, "incident", "", "show only snapshots of the incident with this ID")
+	cmd.Flags().StringVar(&state, "state", "", "show only snapshots in this state: due, sealed, skipped or missed")
 	return cmd
 }
 
@@ -131,7 +133,7 @@ func (c *command) evidenceRow(v *api.EvidenceView) []string {
 
 func (c *command) evidenceShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show one snapshot: what was sealed, and what is missing", Args: term.Exactly(1),
+		Use: "show ID", Short: "Show what an evidence snapshot contains and what is missing", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/evidence/"+url.PathEscape(args[0]), func(v *api.EvidenceView) error {
 				c.printEvidence(v, "")
@@ -150,30 +152,30 @@ func (c *command) printEvidence(v *api.EvidenceView, next string) {
 	if v.Incident != "" {
 		of += ", incident " + v.Incident
 	}
-	c.Printf("%s  %s  %s\n  of %s, by %s\n  %s\n", v.ID, v.State, v.At.UTC().Format(time.RFC3339), of, c.Person(v.By), v.Reason)
+	c.Printf("%s  %s  %s\n  Snapshot of %s, requested by %s\n  Reason: %s\n", v.ID, v.State, v.At.UTC().Format(time.RFC3339), of, c.Person(v.By), v.Reason)
 	if v.Before > 0 {
-		c.Printf("  state before revision %d (%s)\n", v.Before, strings.Join(v.Corrections, ", "))
+		c.Printf("  Shows the state before policy revision %d (%s).\n", v.Before, strings.Join(v.Corrections, ", "))
 	}
 	if !v.Ends.IsZero() {
-		c.Printf("  before the scheduled end of %s at %s\n", strings.Join(v.Corrections, ", "), v.Ends.UTC().Format(time.RFC3339))
+		c.Printf("  Shows the state before the scheduled end of %s at %s.\n", strings.Join(v.Corrections, ", "), v.Ends.UTC().Format(time.RFC3339))
 	}
 	if v.State != "sealed" {
 		return
 	}
-	c.Printf("  %d bytes, SHA-256 %s, entry %d\n  %d of %d gateways answered\n", v.Size, v.SHA256, v.Entry, v.Answered, v.Asked)
+	c.Printf("  %d bytes, SHA-256 %s, audit log entry %d\n  %d of %d gateways responded.\n", v.Size, v.SHA256, v.Entry, v.Answered, v.Asked)
 	for _, m := range v.Missing {
 		point := cmp.Or(m.Point, "control")
-		c.Printf("  missing: %s: %s: %s\n", point, m.What, m.Why)
+		c.Printf("  Missing from %s: %s (%s)\n", point, m.What, m.Why)
 	}
 	if v.Redacted != nil {
-		c.Printf("  system prompts %s\n", erasureWords(v.Redacted))
+		c.Printf("  The system prompts were %s.\n", erasureWords(v.Redacted))
 	}
 	if v.Erased != nil {
 		c.Printf("  %s\n", erasureWords(v.Erased))
 		return
 	}
 	if v.Stored != "intact" {
-		c.Printf("  THE DOCUMENT IS MISSING OR CHANGED on the disk: restore it from a backup\n")
+		c.Printf("warning: The snapshot file on the control plane is missing or was changed. Restore the file from a backup.\n")
 	}
 	if next != "" {
 		c.Printf(next, v.ID)
@@ -183,8 +185,8 @@ func (c *command) printEvidence(v *api.EvidenceView, next string) {
 func (c *command) evidenceGetCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "get ID [-f FILE]", Short: "Save a document and its proof to new files", Args: term.Exactly(1),
-		Long: "Save a document and, as FILE.proof, the ledger entry that sealed it with its proof. The document can contain the\nsystem prompts of callers, so only you can read the saved files.",
+		Use: "get ID [-f FILE]", Short: "Download an evidence snapshot and its proof", Args: term.Exactly(1),
+		Long: "Download a snapshot as FILE, and the proof that the audit log recorded it as FILE.proof. The\nsnapshot can contain callers' system prompts, so the files are readable only by you. Existing files\nare never overwritten.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if file == "" {
 				file = args[0] + ".json"
@@ -205,25 +207,25 @@ func (c *command) evidenceGetCmd() *cobra.Command {
 			defer resp.Body.Close()
 			data, err := readDocument(resp.Body)
 			if err != nil {
-				return fmt.Errorf("get evidence: %w", err)
+				return fmt.Errorf("cannot download the evidence snapshot: %w", err)
 			}
 			if err := checkEvidence(data, proof, nil); err != nil {
-				return fmt.Errorf("get evidence: nothing was saved: %w", err)
+				return fmt.Errorf("the downloaded snapshot was not saved because it does not match its proof: %w", err)
 			}
 			for _, f := range []struct {
 				name string
 				data []byte
 			}{{file, data}, {file + ".proof", proof}} {
 				if err := writePrivateNew(f.name, f.data); errors.Is(err, fs.ErrExist) {
-					return term.Usagef("-f ANOTHER", "%s already exists and is not overwritten", f.name)
+					return term.Usagef("Choose another file name with -f.", "The snapshot cannot be saved because the file %s already exists.", f.name)
 				} else if err != nil {
-					return fmt.Errorf("get evidence: %w", err)
+					return fmt.Errorf("cannot save the evidence snapshot: %w", err)
 				}
 			}
 			if c.Output == "json" {
 				return c.JSON(map[string]any{"file": file, "proof": file + ".proof", "size": len(data)})
 			}
-			c.Printf("%s  %d bytes\n%s.proof\nto check them on any machine: andon incidents evidence verify --help\n", file, len(data), file)
+			c.Printf("Saved the snapshot as %s (%d bytes) and its proof as %s.proof.\nTo verify the files on any machine: andon incidents evidence verify --help\n", file, len(data), file)
 			return nil
 		},
 	}
@@ -243,7 +245,7 @@ func writePrivateNew(name string, data []byte) error {
 func readDocument(r io.Reader) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, maxEvidenceFile+1))
 	if err == nil && len(data) > maxEvidenceFile {
-		err = fmt.Errorf("it is larger than %d bytes", maxEvidenceFile)
+		err = fmt.Errorf("the file is larger than the limit of %d bytes", maxEvidenceFile)
 	}
 	return data, err
 }
@@ -251,9 +253,10 @@ func readDocument(r io.Reader) ([]byte, error) {
 func (c *command) evidenceVerifyCmd() *cobra.Command {
 	var proof, key, data string
 	cmd := &cobra.Command{
-		Use: "verify FILE [--proof FILE.proof] [--public-key FILE]", Short: "Check a document against the ledger, offline", Args: term.Exactly(1),
-		Long: `Check offline that a document is the one that was sealed: its SHA-256 matches the ledger entry,
-and the entry is in the ledger that the key signed.`,
+		Use: "verify FILE [--proof FILE.proof] [--public-key FILE]", Short: "Verify offline that an evidence snapshot is unchanged", Args: term.Exactly(1),
+		Long: `Verify that a downloaded snapshot has not changed since it was taken. The command works offline. It
+checks that the file's SHA-256 matches the audit log entry in the proof, and that the entry belongs
+to the audit log that was signed with the given key.`,
 		Example: `  andon incidents evidence verify e-1.json --public-key ledger.pub`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if proof == "" {
@@ -271,7 +274,7 @@ and the entry is in the ledger that the key signed.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&proof, "proof", "", "`file` with the proof, from andon incidents evidence get (default: FILE.proof)")
-	f.StringVar(&key, "public-key", "", "`file` of the ledger's public key (default: that of the data folder)")
+	f.StringVar(&key, "public-key", "", "`file` with the audit log's public key (default: the key in the data folder)")
 	f.StringVar(&data, "data", "", term.DataHelp)
 	return cmd
 }
@@ -287,18 +290,18 @@ func (c *command) evidenceVerify(file, proof, key string) error {
 	}
 	content, err := read(file)
 	if err != nil {
-		return term.IfMissing(fmt.Errorf("verify evidence: %w", err), "to write the document and its proof: andon incidents evidence get --help")
+		return term.IfMissing(fmt.Errorf("cannot verify the evidence snapshot: %w", err), "Download the snapshot and its proof first: andon incidents evidence get --help")
 	}
 	p, err := read(proof)
 	if err != nil {
-		return term.IfMissing(fmt.Errorf("verify evidence: %w", err), "to write the document and its proof: andon incidents evidence get --help")
+		return term.IfMissing(fmt.Errorf("cannot verify the evidence snapshot: %w", err), "Download the snapshot and its proof first: andon incidents evidence get --help")
 	}
 	v, err := ledger.ReadVerifier(key)
 	if err != nil {
 		return term.IfMissing(err, term.WhereKey)
 	}
 	if err := json.Unmarshal(p, new(jsontext.Value)); term.EndsEarly(err) {
-		return term.Incomplete(proof, "it is cut off", "write the document and its proof again: andon incidents evidence get --help")
+		return term.Incomplete(proof, "the file is truncated", "Download the snapshot and its proof again: andon incidents evidence get --help")
 	}
 	var sealed sealedText
 	if err := checkEvidence(content, p, &sealed); err != nil {
@@ -310,7 +313,7 @@ func (c *command) evidenceVerify(file, proof, key string) error {
 	if c.Output == "json" {
 		return c.JSON(map[string]any{"sound": true, "id": sealed.ID, "sha256": sealed.SHA256, "entry": sealed.seq, "signed_by": v.Name()})
 	}
-	c.Printf("sound: %s is evidence %s, sealed by entry %d of the ledger signed by %s\nSHA-256 %s\n", file, sealed.ID, sealed.seq, v.Name(), sealed.SHA256)
+	c.Printf("sound: Verified that %s is evidence snapshot %s, recorded in entry %d of the audit log signed by %s.\nSHA-256 %s\n", file, sealed.ID, sealed.seq, v.Name(), sealed.SHA256)
 	return nil
 }
 
@@ -320,9 +323,9 @@ func (c *command) unsound(file string, err error) error {
 			return jerr
 		}
 	} else {
-		c.Printf("NOT SOUND: %s: %s\n", file, err)
+		c.Printf("NOT SOUND: %s failed verification: %s\n", file, err)
 	}
-	return term.Exits(term.ExitFailed, "verify evidence: "+err.Error())
+	return term.Exits(term.ExitFailed, "the evidence snapshot failed verification: "+err.Error())
 }
 
 // sealedText is the body of the ledger entry that sealed a document, with the entry and its proof.
@@ -339,7 +342,7 @@ type sealedText struct {
 func checkEvidence(content, beside []byte, out *sealedText) error {
 	var p api.EvidenceProof
 	if err := json.Unmarshal(beside, &p); err != nil || p.Entry == "" {
-		return errors.New("the proof cannot be read: it is not one of andon incidents evidence get")
+		return errors.New("the proof file is damaged or was not written by andon incidents evidence get")
 	}
 	var e struct {
 		Seq  uint64     `json:"seq"`
@@ -347,14 +350,14 @@ func checkEvidence(content, beside []byte, out *sealedText) error {
 		Body sealedText `json:"body"`
 	}
 	if err := json.Unmarshal([]byte(p.Entry), &e); err != nil || e.Type != "evidence.sealed" && e.Type != "evidence.redacted" {
-		return errors.New("the entry in the proof file does not seal evidence")
+		return errors.New("the audit log entry in the proof file is not about an evidence snapshot")
 	}
 	sum := sha256.Sum256(content)
 	if digest := hex.EncodeToString(sum[:]); digest != e.Body.SHA256 || int64(len(content)) != e.Body.Size {
 		if int64(len(content)) < e.Body.Size {
-			return fmt.Errorf("the document is incomplete or was changed: it has %d bytes, and entry %d sealed %d; get it again: andon incidents evidence get %s -f NEW-FILE", len(content), e.Seq, e.Body.Size, e.Body.ID)
+			return fmt.Errorf("the snapshot is incomplete or was changed, because it has %d bytes but audit log entry %d records %d. Download it again: andon incidents evidence get %s -f NEW-FILE", len(content), e.Seq, e.Body.Size, e.Body.ID)
 		}
-		return fmt.Errorf("the document has %d bytes and SHA-256 %s; entry %d sealed %d bytes with %s", len(content), digest, e.Seq, e.Body.Size, e.Body.SHA256)
+		return fmt.Errorf("the snapshot has %d bytes and SHA-256 %s, but audit log entry %d records %d bytes and SHA-256 %s", len(content), digest, e.Seq, e.Body.Size, e.Body.SHA256)
 	}
 	if out != nil {
 		*out = e.Body

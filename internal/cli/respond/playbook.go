@@ -19,7 +19,7 @@ import (
 )
 
 func (c *command) playbookCmds() []*cobra.Command {
-	books := term.Group("playbook", "Playbooks of the plan: run them, apply their temporary containment, simulate them", c.playbookListCmd(), c.playbookShowCmd(), c.playbookRunCmd(),
+	books := term.Group("playbook", "Run or simulate the prepared response to a threat", c.playbookListCmd(), c.playbookShowCmd(), c.playbookRunCmd(),
 		c.playbookGapCmd(), c.playbookSimulateCmd(), c.playbookImportCmd(), c.playbookExportCmd())
 	return []*cobra.Command{books, c.runsCmd()}
 }
@@ -34,10 +34,10 @@ type asked struct {
 
 func (a *asked) add(cmd *cobra.Command) {
 	f := cmd.Flags()
-	term.RequireReason(f, &a.reason, "why; recorded in the ledger")
-	f.StringVar(&a.incident, "incident", "", "incident that it belongs to")
-	f.StringArrayVar(&a.vars, "var", nil, "variable of the playbook, NAME=VALUE; separate the values of a list by commas")
-	f.BoolVar(&a.again, "again", false, "start it even if the same playbook is already running")
+	term.RequireReason(f, &a.reason, "what happened, for the audit log")
+	f.StringVar(&a.incident, "incident", "", "ID of the incident that the run belongs to")
+	f.StringArrayVar(&a.vars, "var", nil, "playbook variable as NAME=VALUE, with commas between the values of a list")
+	f.BoolVar(&a.again, "again", false, "start another run even if the same playbook is already running")
 	term.AddWait(cmd, &a.wait)
 }
 
@@ -65,13 +65,13 @@ func pairs(flag string, list []string) (map[string]string, error) {
 	for _, text := range list {
 		k, v, ok := strings.Cut(text, "=")
 		if !ok || k == "" {
-			return nil, term.Usagef("--"+flag+" NAME=VALUE", "--%s %s is not NAME=VALUE", flag, text)
+			return nil, term.Usagef("Use --"+flag+" NAME=VALUE.", "The argument --%s %s is not in the form NAME=VALUE.", flag, text)
 		}
 		if out == nil {
 			out = map[string]string{}
 		}
 		if _, twice := out[k]; twice {
-			return nil, term.Usagef("--"+flag+" NAME=VALUE", "--%s gives %s twice", flag, k)
+			return nil, term.Usagef("Set each name only once.", "The --%s flag sets %s twice.", flag, k)
 		}
 		out[k] = v
 	}
@@ -80,14 +80,14 @@ func pairs(flag string, list []string) (map[string]string, error) {
 
 func (c *command) playbookListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the playbooks of the plan in force", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List the playbooks in the active plan", Example: "  andon playbooks list", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/playbooks", func(list *api.PlaybookList) error {
 				if len(list.Playbooks) == 0 {
-					c.Printf("the plan in force has no playbooks, or there is no plan: andon plan init plan, then andon plan apply plan --reason \"first plan\"\n")
+					c.Printf("No playbooks found. Playbooks come from your incident response plan.\nTo start from an example plan: andon plan init plan\n")
 					return nil
 				}
-				rows := [][]string{{"NAME", "STEPS", "CORRECTIONS", "STOP-GAP", "DECLARED TEST", "RUNS", "FOR"}}
+				rows := [][]string{{"NAME", "STEPS", "CORRECTIONS", "CONTAINMENT", "DECLARED TEST", "RUNS", "PURPOSE"}}
 				for _, p := range list.Playbooks {
 					rows = append(rows, []string{p.Name, strconv.Itoa(p.Steps), strconv.Itoa(p.Corrections), term.Dash(p.StopGap), term.Dash(p.TestedAt), term.Dash(strings.Join(p.Runs, " ")), c.Cut(p.Description, 44)})
 				}
@@ -100,7 +100,7 @@ func (c *command) playbookListCmd() *cobra.Command {
 
 func (c *command) playbookShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show NAME", Short: "Show a playbook: temporary containment, steps, and exit criteria", Args: term.Exactly(1),
+		Use: "show NAME", Short: "Show a playbook's temporary containment, steps and exit criteria", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/playbooks/"+url.PathEscape(args[0]), func(p *api.PlaybookView) error {
 				c.printPlaybook(&p.Playbook)
@@ -112,13 +112,13 @@ func (c *command) playbookShowCmd() *cobra.Command {
 					c.Printf("%s: %s: %s\n", word, f.Field, f.Detail)
 				}
 				if len(p.Runs) > 0 {
-					c.Printf("running: %s\n", strings.Join(p.Runs, ", "))
+					c.Printf("Active runs: %s\n", strings.Join(p.Runs, ", "))
 				}
 				if p.StopGap != nil {
-					c.Printf("to apply its containment: %s\n", term.QuoteAll(append([]string{"playbooks", "contain", p.Name}, needs(&p.Playbook)...)))
+					c.Printf("To apply the containment: %s\n", term.QuoteAll(append([]string{"playbooks", "contain", p.Name}, needs(&p.Playbook)...)))
 				}
 				if len(p.Steps) > 0 {
-					c.Printf("to run it:                %s\n", term.QuoteAll(append([]string{"playbooks", "run", p.Name}, needs(&p.Playbook)...)))
+					c.Printf("To run the playbook:      %s\n", term.QuoteAll(append([]string{"playbooks", "run", p.Name}, needs(&p.Playbook)...)))
 				}
 				return nil
 			})
@@ -140,26 +140,26 @@ func needs(p *playbook.Playbook) []string {
 func (c *command) printPlaybook(p *playbook.Playbook) {
 	c.Printf("%s  %s\n", p.Name, p.Description)
 	if p.TestedAt != "" {
-		c.Printf("declared as tested on %s\n", p.TestedAt)
+		c.Printf("According to the plan, this playbook was tested on %s.\n", p.TestedAt)
 	}
 	for _, v := range p.Vars {
-		c.Printf("variable %s  %s", v.Name, v.Description)
+		c.Printf("Variable %s  %s", v.Name, v.Description)
 		if v.Default != "" {
 			c.Printf(" (default %s)", v.Default)
 		}
 		c.Printf("\n")
 	}
 	if g := p.StopGap; g != nil {
-		then := "if no one decides, it stays in force, overdue"
+		then := "stays active if nobody decides what to do next"
 		if g.Then == playbook.Lapse {
-			then = "if no one decides, it ends"
+			then = "expires if nobody decides what to do next"
 		}
-		c.Printf("temporary containment, for %s; %s\n", g.For, then)
+		c.Printf("Temporary containment for %s (%s):\n", g.For, then)
 		for i := range g.Corrections {
 			c.Printf("  %s\n", term.Words(&g.Corrections[i]))
 		}
 	}
-	rows := [][]string{{"STEP", "WHAT", "AFTER", "WHO"}}
+	rows := [][]string{{"STEP", "ACTION", "PREREQUISITES", "OWNER"}}
 	for i := range p.Steps {
 		s := &p.Steps[i]
 		after := strings.Join(p.After(i), ", ")
@@ -172,7 +172,7 @@ func (c *command) printPlaybook(p *playbook.Playbook) {
 		term.Table(c.Stdout, rows)
 	}
 	for i, e := range p.Exit {
-		c.Printf("exit criterion %d  %s\n", i+1, e)
+		c.Printf("Exit criterion %d  %s\n", i+1, e)
 	}
 }
 
@@ -180,10 +180,12 @@ func (c *command) playbookRunCmd() *cobra.Command {
 	var a asked
 	var file string
 	cmd := &cobra.Command{
-		Use: "run NAME --reason TEXT", Short: "Run a playbook: applies at once what needs no confirmation",
-		Long: `Run a playbook of the plan in force. The run keeps the current text of the playbook, even
-if the plan changes later. Corrections that need no confirmation are applied at once, in
-your name and with your authority. All other steps wait for an operator or for their time.`,
+		Use: "run NAME --reason TEXT", Short: "Run a playbook",
+		Long: `Start the prepared response to a threat. Corrections that need no confirmation are applied
+immediately, in your name and with your permissions. Other steps wait for an operator or a timer.
+
+The run keeps its own copy of the playbook, so later changes to the plan do not affect it. A playbook
+given with --file can have up to 100 steps and 1 MiB.`,
 		Example: `  andon playbooks run jailbreak --reason "phrase seen in three orgs" --incident i-7
   andon playbooks run --file mine.yaml --reason "nothing in the plan fits"`,
 		Args: cobra.MaximumNArgs(1),
@@ -193,7 +195,7 @@ your name and with your authority. All other steps wait for an operator or for t
 				return err
 			}
 			if (len(args) == 1) == (file != "") {
-				return term.Misusef(cmd, "give the name of a playbook, or a file (not both)")
+				return term.Misusef(cmd, "Give either the name of a playbook or --file, but not both.")
 			}
 			if file != "" {
 				if body["inline"], err = readPlaybook(file); err != nil {
@@ -206,7 +208,7 @@ your name and with your authority. All other steps wait for an operator or for t
 		},
 	}
 	a.add(cmd)
-	cmd.Flags().StringVar(&file, "file", "", "file with a playbook that is not in the plan, as YAML or JSON")
+	cmd.Flags().StringVar(&file, "file", "", "YAML or JSON file with a playbook that is not in the plan")
 	return cmd
 }
 
@@ -217,11 +219,11 @@ func readPlaybook(file string) (jsontext.Value, error) {
 		return nil, err
 	}
 	if info.Size() > playbook.MaxSize {
-		return nil, term.Usagef("use a smaller file", "%s has %d bytes; at most %d", file, info.Size(), playbook.MaxSize)
+		return nil, term.Usagef("Use a smaller file.", "The playbook file %s has %d bytes, but the limit is %d.", file, info.Size(), playbook.MaxSize)
 	}
 	data, err := os.ReadFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", file, err)
+		return nil, fmt.Errorf("cannot read the playbook file %s: %w", file, err)
 	}
 	p, err := plan.LoadPlaybook(file, data)
 	if err != nil {
@@ -234,15 +236,16 @@ func readPlaybook(file string) (jsontext.Value, error) {
 func (c *command) playbookGapCmd() *cobra.Command {
 	var a asked
 	cmd := &cobra.Command{
-		Use: "stop-gap NAME --reason TEXT", Short: "Apply the temporary containment of a playbook at once, for a limited time",
-		Long: `Apply all corrections of a playbook's temporary containment (stop-gap) in one transaction:
-all of them or none. This gives you time to decide. Before the playbook's deadline, use
-andon playbooks runs decide to keep it longer (extend), start the full playbook (replace) or let it
-end (lapse). Alarms are raised when half of the time and when 15 minutes are left.
+		Use: "stop-gap NAME --reason TEXT", Short: "Apply a playbook's temporary containment to buy time",
+		Long: `Buy time by applying a playbook's temporary containment, which is a set of short-lived corrections.
+Either all of them are applied, or none.
 
-If no one decides, it stays in force, overdue, and is extended by a day at a time. It ends
-by itself at the deadline if the playbook has "then: lapse", and a day after the deadline
-if the control plane is down.`,
+Before the playbook's deadline, use "andon playbooks runs decide" to keep the containment (extend),
+start the full playbook (replace) or let the containment expire (lapse). Andon alerts your team
+halfway to the deadline and 15 minutes before it.
+
+If nobody decides, Andon extends the containment one day at a time. It expires at the deadline only
+if the playbook has "then: lapse", or a day later if the control plane is down.`,
 		Example: `  andon playbooks contain jailbreak --reason "phrase seen in three orgs"`,
 		Args:    term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -261,11 +264,12 @@ func (c *command) playbookImportCmd() *cobra.Command {
 	var trust []string
 	var out string
 	cmd := &cobra.Command{
-		Use: "import FILE", Short: "Convert a CACAO 2.0 playbook to YAML for the plan; applies nothing",
-		Long: `Read an OASIS CACAO 2.0 playbook, verify its signatures, and write it as YAML for the
-plan. This runs nothing and puts nothing in force; to use the playbook, add it to the plan
-and apply the plan. Corrections are imported where possible, and need confirmation before
-they are applied. Every other command becomes a task for a person, with its text shown.`,
+		Use: "import FILE", Short: "Convert a CACAO 2.0 playbook to YAML for your plan",
+		Long: `Convert an OASIS CACAO 2.0 playbook to YAML, and verify its signatures. Nothing is run or applied.
+To use the playbook, add the YAML to your plan and apply the plan.
+
+Andon imports corrections where it can, as steps that need confirmation. Every other command becomes
+a manual task that shows the command's text.`,
 		Example: "  andon playbooks import isolate.json --trust andon-ed25519:… --out plan/isolate.yaml",
 		Args:    term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -274,7 +278,7 @@ they are applied. Every other command becomes a task for a person, with its text
 				return err
 			}
 			if !jsontext.Value(doc).IsValid() {
-				return term.Usagef("use a file with one JSON document", "%s is not JSON, or has a duplicate name", args[0])
+				return term.Usagef("Use a file that contains one CACAO playbook as JSON.", "The file %s is not valid JSON, or repeats a field name.", args[0])
 			}
 			body := map[string]any{"document": jsontext.Value(doc)}
 			if len(trust) > 0 {
@@ -283,7 +287,7 @@ they are applied. Every other command becomes a task for a person, with its text
 			return term.Send(c.Command, cmd, http.MethodPost, "/cacao", body, func(v *imported) error { return c.printImport(v, out) })
 		},
 	}
-	cmd.Flags().StringArrayVar(&trust, "trust", nil, "public key whose signatures are trusted, besides the control plane's own")
+	cmd.Flags().StringArrayVar(&trust, "trust", nil, "public key to trust for signatures, in addition to the control plane's own")
 	cmd.Flags().StringVar(&out, "out", "", "file to write (default: stdout)")
 	return cmd
 }
@@ -294,14 +298,14 @@ func readBounded(file string, most int64) ([]byte, error) {
 		return nil, err
 	}
 	if info.Size() > most {
-		return nil, term.Usagef("use a smaller file", "%s has %d bytes; at most %d", file, info.Size(), most)
+		return nil, term.Usagef("Use a smaller file.", "The file %s has %d bytes, but the limit is %d.", file, info.Size(), most)
 	}
 	data, err := os.ReadFile(file)
 	if err == nil {
 		data, err = textfile.Decode(data)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", file, err)
+		return nil, fmt.Errorf("cannot read the file %s: %w", file, err)
 	}
 	return data, nil
 }
@@ -315,18 +319,18 @@ type imported struct {
 func (c *command) printImport(v *imported, out string) error {
 	text, err := playbookYAML(v.Playbook)
 	if err != nil {
-		return fmt.Errorf("write the playbook: %w", err)
+		return fmt.Errorf("cannot convert the playbook to YAML: %w", err)
 	}
 	w := term.Clean(c.Stderr)
 	if len(v.Signatures) == 0 {
-		fmt.Fprintf(w, "it has no signature: check where it comes from\n")
+		fmt.Fprintf(w, "warning: The playbook is not signed. Check where it came from before you use it.\n")
 	}
 	for _, s := range v.Signatures {
-		word := "an unknown key; if you trust it, add --trust"
+		word := "an unknown key (to trust the key, add --trust)"
 		if s.Trusted {
 			word = "a trusted key"
 		}
-		fmt.Fprintf(w, "signed by %q at %s, with %s: %s\n", term.Shorten(s.By, 80), s.At, word, s.Key)
+		fmt.Fprintf(w, "The playbook was signed by %q at %s with %s: %s\n", term.Shorten(s.By, 80), s.At, word, s.Key)
 	}
 	for _, n := range v.Notes {
 		fmt.Fprintf(w, "note: %s\n", n)
@@ -340,27 +344,27 @@ func (c *command) printImport(v *imported, out string) error {
 	}
 	f, err := os.OpenFile(out, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if err != nil {
-		return fmt.Errorf("write the playbook: %w", err)
+		return fmt.Errorf("cannot create the playbook file: %w", err)
 	}
 	_, err = f.Write(text)
 	if cerr := f.Close(); err == nil {
 		err = cerr
 	}
 	if err != nil {
-		return fmt.Errorf("write the playbook: %w", err)
+		return fmt.Errorf("cannot write the playbook file: %w", err)
 	}
-	c.Printf("written to %s; to use it, add it to the plan: andon plan diff, then andon plan apply\n", out)
+	c.Printf("Saved the playbook as %s. To use it, add the file to your plan and apply the plan.\n", out)
 	return nil
 }
 
 func (c *command) playbookExportCmd() *cobra.Command {
 	var asCACAO bool
 	cmd := &cobra.Command{
-		Use: "export NAME --cacao", Short: "Write a playbook as OASIS CACAO 2.0, signed with the key that signs orders", Args: term.Exactly(1),
+		Use: "export NAME --cacao", Short: "Export a playbook as signed OASIS CACAO 2.0", Args: term.Exactly(1),
 		Example: "  andon playbooks export jailbreak --cacao > jailbreak.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !asCACAO {
-				return term.Usagef("--cacao", "--cacao is required: the only format so far")
+				return term.Usagef("Add --cacao.", "Specify the export format. OASIS CACAO 2.0 is the only supported format.")
 			}
 			cl, err := c.Client()
 			if err != nil {
@@ -379,7 +383,7 @@ func (c *command) playbookExportCmd() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().BoolVar(&asCACAO, "cacao", false, "as OASIS CACAO 2.0")
+	cmd.Flags().BoolVar(&asCACAO, "cacao", false, "export as OASIS CACAO 2.0, signed with the policy signing key (required)")
 	return cmd
 }
 
@@ -387,11 +391,12 @@ func (c *command) playbookSimulateCmd() *cobra.Command {
 	var at, incident string
 	var vars, choose []string
 	cmd := &cobra.Command{
-		Use: "simulate NAME", Short: "Simulate a playbook; applies nothing",
-		Long: `Simulate a playbook. For each step it shows what would be applied, whom it would affect,
-who is needed, and the earliest and latest time at which it could be done. It also shows
-the steps that would be refused, with the current state and your authority. Decisions take
-their default unless --choose sets them.`,
+		Use: "simulate NAME", Short: "Simulate a playbook without applying anything",
+		Long: `See what a playbook would do before you run it. For each step, the simulation shows what would be
+applied, who would be affected, who must act, and the earliest and latest finish time. It also lists
+steps that Andon would refuse, given the current state and your permissions.
+
+Decision steps use their default option unless you set --choose.`,
 		Example: `  andon playbooks simulate jailbreak --var orgs=acme --choose "widen=no" --at 2026-11-29T03:00:00Z`,
 		Args:    term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -422,9 +427,9 @@ their default unless --choose sets them.`,
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&at, "at", "", "start time (default: now)")
-	f.StringVar(&incident, "incident", "", "incident that it would belong to")
-	f.StringArrayVar(&vars, "var", nil, "variable of the playbook, NAME=VALUE")
+	f.StringVar(&at, "at", "", "simulated start time (default: now)")
+	f.StringVar(&incident, "incident", "", "ID of the incident that the run would belong to")
+	f.StringArrayVar(&vars, "var", nil, "playbook variable, as NAME=VALUE")
 	f.StringArrayVar(&choose, "choose", nil, "option to choose in a decision step, STEP=OPTION")
 	return cmd
 }

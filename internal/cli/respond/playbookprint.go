@@ -46,19 +46,19 @@ func (c *command) printRun(r *api.Run) error {
 		if !e.MetAt.IsZero() {
 			mark, by = "[x]", "  "+term.Until(e.MetAt, now)+": "+e.Evidence
 		}
-		c.Printf("%s exit criterion %d  %s%s\n", mark, e.N, e.Text, c.Cut(by, 60))
+		c.Printf("%s Exit criterion %d  %s%s\n", mark, e.N, e.Text, c.Cut(by, 60))
 	}
 	for _, k := range r.Corrections {
 		if left := term.ToRatify(k.Ratification, k.ID, now); left != "" && k.Ratification.Approvals > 0 && slices.Contains(inForce, k.ID) {
-			c.Printf("%s is %s\n", k.ID, left)
+			c.Printf("Correction %s is %s\n", k.ID, left)
 		}
 	}
 	c.printPending(r.Pending, r)
 	if r.State == "running" {
-		c.Printf("to stop its steps: %s (what is in force stays; andon lift ends it)\n", term.QuoteAll([]string{"playbooks", "runs", "pause", r.ID}))
+		c.Printf("To pause the run without lifting its corrections: %s\n", term.QuoteAll([]string{"playbooks", "runs", "pause", r.ID}))
 	}
 	if (r.State == "aborted" || r.State == "ended") && len(inForce) > 0 {
-		c.Printf("still in force: %s; to end one: andon lift %s\n", strings.Join(inForce, ", "), inForce[0])
+		c.Printf("These corrections from the run are still active: %s. To lift the first: andon lift %s\n", strings.Join(inForce, ", "), inForce[0])
 	}
 	return nil
 }
@@ -84,7 +84,7 @@ func (c *command) printRunHead(r *api.Run, now time.Time) {
 		c.Printf("%s: %s\n", r.State, r.Note)
 	}
 	if r.Changed {
-		c.Printf("the plan has changed or removed this playbook since; this run continues with the old text\n")
+		c.Printf("The playbook was changed or removed after this run started. The run still uses the original steps.\n")
 	}
 }
 
@@ -95,7 +95,7 @@ func (c *command) stepProgress(s *api.RunStepState, correctionState string, now 
 	case "done":
 		where = "by " + c.Person(s.By)
 		if s.Auto {
-			where = "by itself"
+			where = "automatic"
 		}
 		if s.Choice != "" {
 			where = s.Choice + ", " + where
@@ -123,14 +123,14 @@ func (c *command) stepProgress(s *api.RunStepState, correctionState string, now 
 
 // readyProgress is stepProgress for a step whose turn it is.
 func readyProgress(s *api.RunStepState, now time.Time) (mark, where string) {
-	mark, where = "[>]", "waits for "+s.Who
+	mark, where = "[>]", "waiting for "+s.Who
 	switch {
 	case s.Kind == "evidence" && s.Held != "":
-		mark, where = "[!]", "not taken: "+s.Held
+		mark, where = "[!]", "snapshot failed: "+s.Held
 	case s.Kind == "evidence":
-		where = "is being taken"
+		where = "taking a snapshot"
 	case s.Held != "":
-		mark, where = "[!]", "held: "+s.Held
+		mark, where = "[!]", "blocked: "+s.Held
 	}
 	if !s.Due.IsZero() {
 		where += ", " + term.Until(s.Due, now)
@@ -146,9 +146,9 @@ func (c *command) printRunCorrections(r *api.Run, now time.Time) {
 	for _, k := range r.Corrections {
 		ends := ""
 		if runInForce(k) && !k.ExpiresAt.IsZero() {
-			ends = "  ends " + term.Until(k.ExpiresAt, now)
+			ends = "  expires " + term.Until(k.ExpiresAt, now)
 			if g := r.StopGap; g != nil && g.Choice == "" && g.Then != "lapse" && k.ExpiresAt.Equal(g.ExpiresAt) {
-				ends = "\n    stays until it is decided; only if the control plane is down, it ends " + term.Until(k.ExpiresAt, now) + " (refusals name this end, notices say \"until further notice\")"
+				ends = "\n    The correction stays active until an operator decides. If the control plane is down, it expires " + term.Until(k.ExpiresAt, now) + ".\n    Refused callers see that expiry time, but notices say \"until further notice\"."
 			}
 		}
 		c.Printf("  %s%s\n", strings.TrimSpace(k.ID+"  "+k.State+"  "+k.Says), term.Lines(ends))
@@ -166,17 +166,17 @@ func (c *command) printDecision(r *api.Run, now time.Time) {
 	g := r.StopGap
 	switch due := term.Until(g.DecideBy, now); {
 	case g.Choice != "":
-		c.Printf("decided: %s\n", g.Choice)
+		c.Printf("Decision: %s\n", g.Choice)
 	case over: // nothing is left to decide
 	case g.Overdue:
-		c.Printf("OVERDUE: a decision was due %s; it stays in force until an operator decides\n", due)
+		c.Printf("OVERDUE: A decision was due %s. The temporary containment stays active until an operator decides.\n", due)
 	case g.Then == "lapse":
-		c.Printf("decision due %s; if no one decides, it ends %s\n", due, term.Until(g.ExpiresAt, now))
+		c.Printf("A decision is due %s. If nobody decides, the temporary containment expires %s.\n", due, term.Until(g.ExpiresAt, now))
 	default:
-		c.Printf("decision due %s; if no one decides, it stays in force and an alarm is raised\n", due)
+		c.Printf("A decision is due %s. If nobody decides, the temporary containment stays active and Andon alerts your team.\n", due)
 	}
 	if g.Next != "" {
-		c.Printf("replaced by %s\n", g.Next)
+		c.Printf("Playbook run %s replaced this temporary containment.\n", g.Next)
 	}
 }
 
@@ -193,10 +193,10 @@ func (c *command) printPending(list []api.RunPending, r *api.Run) {
 		if !p.Due.IsZero() {
 			when = " (" + term.Until(p.Due, c.Now()) + ")"
 			if p.Late {
-				when = " (late: " + term.Until(p.Due, c.Now()) + ")"
+				when = " (overdue, was due " + term.Until(p.Due, c.Now()) + ")"
 			}
 		}
-		c.Printf("next%s: %s\n      %s\n", when, c.Titled(p.What, 100, p.Exercise && r == nil), words.RunStep(p.Do, p.Run, p.Step, choices...))
+		c.Printf("To do%s: %s\n      %s\n", when, c.Titled(p.What, 100, p.Exercise && r == nil), words.RunStep(p.Do, p.Run, p.Step, choices...))
 	}
 }
 
@@ -236,19 +236,19 @@ func (c *command) printSimulation(v *api.Simulation) error {
 			return "not measured"
 		}
 		leftOut = cmp.Or(leftOut, e.Preview.LeftOut())
-		out := e.Preview.Qualify(e.Preview.Requests, fmt.Sprintf("%.1f %% of traffic", 100**e.Preview.ShareOfTraffic))
+		out := e.Preview.Qualify(e.Preview.Requests, fmt.Sprintf("%.1f%% of traffic", 100**e.Preview.ShareOfTraffic))
 		if n := e.Preview.LiveStreams; n != nil && *n > 0 {
 			out += ", " + term.Plural(*n, "stream")
 		}
 		return out
 	}
 	if g := v.StopGap; g != nil {
-		c.Printf("temporary containment, for %s:\n", g.For)
+		c.Printf("Temporary containment for %s:\n", g.For)
 		for i, w := range g.What {
 			c.Printf("  %s  (%s)\n", c.Cut(w, 70), reach(&g.Corrections[i]))
 		}
 	}
-	rows := [][]string{{"", "STEP", "WHAT", "AT +", "WHO", "REACH"}}
+	rows := [][]string{{"", "STEP", "ACTION", "ELAPSED", "OWNER", "IMPACT"}}
 	for i := range v.Steps {
 		s := &v.Steps[i]
 		mark, at := " ", term.Span(s.Earliest.Sub(v.Start))
@@ -262,16 +262,16 @@ func (c *command) printSimulation(v *api.Simulation) error {
 	}
 	if len(v.Steps) > 0 {
 		term.Table(c.Stdout, rows)
-		c.Printf("done after %s if everyone acts at once, after %s if all time limits are used up; * marks the critical path\n", term.Span(v.Earliest.Sub(v.Start)), term.Span(v.Latest.Sub(v.Start)))
+		c.Printf("The playbook takes %s if everyone acts immediately, or %s if every step uses its full time limit.\n* marks the critical path.\n", term.Span(v.Earliest.Sub(v.Start)), term.Span(v.Latest.Sub(v.Start)))
 	}
 	if leftOut != "" {
 		c.Printf("%s\n", leftOut)
 	}
 	c.printSimulatedWarnings(v)
 	for _, r := range v.Refused {
-		c.Printf("would be refused: %s\n", r)
+		c.Printf("Andon would refuse: %s\n", r)
 	}
-	c.Printf("nothing was applied\n")
+	c.Printf("This was a simulation. Nothing has changed.\n")
 	return nil
 }
 

@@ -15,7 +15,7 @@ import (
 )
 
 func (c *command) runsCmd() *cobra.Command {
-	cmd := term.Group("runs", "Playbook runs: what they wait for, and the next step", c.runsListCmd(), c.runsShowCmd())
+	cmd := term.Group("runs", "Track playbook runs and complete their steps", c.runsListCmd(), c.runsShowCmd())
 	for i := range runVerbs {
 		cmd.AddCommand(c.runVerbCmd(&runVerbs[i]))
 	}
@@ -34,16 +34,16 @@ type runVerb struct {
 }
 
 var runVerbs = []runVerb{
-	{name: "advance", applies: true, short: "Run the steps that are ready and need no confirmation, in your name", flag: "reason", help: "why"},
-	{name: "confirm", applies: true, short: "Confirm and apply a correction that waits for confirmation", step: true, flag: "note", help: "why it is right"},
-	{name: "done", applies: true, short: "Mark a task or a notice as done", step: true, flag: "note", help: "what was done", required: true},
-	{name: "skip", applies: true, short: "Skip a step", step: true, flag: "reason", help: "why", required: true},
-	{name: "retry", applies: true, short: "Retry a failed step", step: true, flag: "reason", help: "what has changed"},
-	{name: "met", short: "Mark an exit criterion as met", criterion: true, flag: "note", help: "what shows it", required: true},
-	{name: "pause", short: "Pause the steps and deadlines of a run; its corrections stay in force", flag: "reason", help: "why", required: true},
-	{name: "resume", applies: true, short: "Resume a paused run, from now on in your name", flag: "reason", help: "why"},
-	{name: "abort", short: "Abort a run; its corrections stay in force", flag: "reason", help: "why", required: true},
-	{name: "end", short: "End a run; needs a reason if steps or exit criteria are open", flag: "reason", help: "why it ends with open steps or criteria"},
+	{name: "advance", applies: true, short: "Run the ready steps that need no confirmation, in your name", flag: "reason", help: "why you are advancing the run"},
+	{name: "confirm", applies: true, short: "Confirm a playbook step and apply its correction", step: true, flag: "note", help: "why the correction is needed"},
+	{name: "done", applies: true, short: "Mark a task or a notice as done", step: true, flag: "note", help: "what you did to complete the step", required: true},
+	{name: "skip", applies: true, short: "Skip a step of a playbook run", step: true, flag: "reason", help: "why you are skipping the step", required: true},
+	{name: "retry", applies: true, short: "Retry a failed step", step: true, flag: "reason", help: "what has changed since the step failed"},
+	{name: "met", short: "Mark an exit criterion as met", criterion: true, flag: "note", help: "evidence that the criterion is met", required: true},
+	{name: "pause", short: "Pause a run's steps and deadlines, but keep its corrections", flag: "reason", help: "why you are pausing the run", required: true},
+	{name: "resume", applies: true, short: "Resume a paused run, which then acts in your name", flag: "reason", help: "why you are resuming the run"},
+	{name: "abort", short: "Abort a playbook run, but keep its corrections", flag: "reason", help: "why you are aborting the run", required: true},
+	{name: "end", short: "Mark a playbook run as finished", flag: "reason", help: "why you are ending the run early (required if steps or exit criteria are open)"},
 }
 
 func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
@@ -66,7 +66,7 @@ func (c *command) runVerbCmd(v *runVerb) *cobra.Command {
 		if v.criterion {
 			n, err := strconv.Atoi(args[1])
 			if err != nil || n < 1 {
-				return term.Usagef("andon playbooks runs met "+args[0]+" 1", "%s is not the number of a criterion; they are in: andon playbooks runs show %s", args[1], args[0])
+				return term.Usagef("andon playbooks runs met "+args[0]+" 1", "%s is not the number of an exit criterion of playbook run %s. Numbering starts at 1.", args[1], args[0])
 			}
 			body["criterion"] = n
 		}
@@ -98,16 +98,20 @@ func (c *command) runsDecideCmd() *cobra.Command {
 	var reason, extend, wait string
 	var values []string
 	cmd := &cobra.Command{
-		Use: "decide RUN [STEP] CHOICE --reason TEXT", Short: "Decide in a run, or what follows a temporary containment: extend, replace or lapse",
+		Use: "decide RUN [STEP] CHOICE --reason TEXT", Short: "Make a decision that a playbook run is waiting for",
 		Example: `  andon playbooks runs decide r-3 widen no --reason "still three orgs an hour"
   andon playbooks runs decide r-2 extend --for 2h --reason "the fix is being tested"`,
-		Long: `Choose an option in a decision of a run. You can omit STEP if only one decision is open. For a
-temporary containment (stop-gap), choose what follows: extend (keep it longer), replace (start
-the full playbook) or lapse (let it end at its deadline; at once if that has passed). After
-replace, the containment stays for its time once more, and a day longer unless it is set to lapse.`,
+		Long: `Choose an option in a decision step of a playbook run. You can omit STEP if only one is open.
+
+For a temporary containment, choose what happens next:
+
+  extend   Keep the containment longer.
+  replace  Start the full playbook. The containment stays for its original duration again, plus
+           one day unless the playbook has "then: lapse".
+  lapse    Let the containment expire at its deadline, or now if the deadline has passed.`,
 		Args: cobra.RangeArgs(2, 3),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&reason, "--reason", "why this one"); err != nil {
+			if err := c.Need(&reason, "--reason", "why you chose this option"); err != nil {
 				return err
 			}
 			body := map[string]any{"choice": args[len(args)-1], "reason": reason}
@@ -129,9 +133,9 @@ replace, the containment stays for its time once more, and a day longer unless i
 			return c.postRunAndWait(cmd, "/runs/"+url.PathEscape(args[0])+"/decide", body, wait)
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why; recorded in the ledger")
+	term.RequireReason(cmd.Flags(), &reason, "why you chose this option, for the audit log")
 	term.AddWait(cmd, &wait)
-	cmd.Flags().StringVar(&extend, "for", "", "with extend: how long to keep it, from now")
+	cmd.Flags().StringVar(&extend, "for", "", "with extend: how long to keep the containment from now, 5m to 3d")
 	cmd.Flags().StringArrayVar(&values, "var", nil, "with replace: variable that only the playbook's steps need, NAME=VALUE")
 	return cmd
 }
@@ -154,11 +158,11 @@ func (c *command) openDecision(cmd *cobra.Command, run string) (string, error) {
 	}
 	switch len(steps) {
 	case 0:
-		return "", term.Usagef("andon playbooks runs show "+r.ID, "%s needs no decision now", r.ID)
+		return "", term.Usagef("andon playbooks runs show "+r.ID, "Playbook run %s is not waiting for a decision.", r.ID)
 	case 1:
 		return steps[0], nil
 	}
-	return "", term.Usagef(strings.Join(commands, ", or "), "%s needs %d decisions: %s; give the step", r.ID, len(steps), strings.Join(steps, ", "))
+	return "", term.Usagef(strings.Join(commands, ", or "), "Playbook run %s is waiting for %d decisions (%s). Name the step that you want to decide.", r.ID, len(steps), strings.Join(steps, ", "))
 }
 
 // postRunAndWait sends a command about a run, prints the resulting run, and waits until every gateway enforces
@@ -177,30 +181,30 @@ func (c *command) postRunAndWait(cmd *cobra.Command, path string, body any, wait
 func (c *command) runsListCmd() *cobra.Command {
 	var state, incident string
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List runs, newest first, and what operators have to do", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List playbook runs and the steps that need attention", Example: "  andon playbooks runs list --state live", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"state": state, "incident": incident})
 			return term.Show(c.Command, cmd, strings.TrimSuffix("/runs?"+q.Encode(), "?"), func(list *api.RunList) error {
 				if len(list.Runs) == 0 {
-					c.Printf("no runs; the playbooks are in: andon playbooks list\n")
+					c.Printf("No playbook runs found.\nnext: andon playbooks list\n")
 					return nil
 				}
-				rows := [][]string{{"RUN", "PLAYBOOK", "STATE", "STEPS", "CRITERIA", "IN FORCE", "BEGUN", "BY", "INCIDENT"}}
+				rows := [][]string{{"RUN", "PLAYBOOK", "STATE", "STEPS", "CRITERIA", "CORRECTIONS", "STARTED", "OPERATOR", "INCIDENT"}}
 				for i := range list.Runs {
 					r := &list.Runs[i]
 					rows = append(rows, c.runRow(r))
 				}
 				term.Table(c.Stdout, rows)
 				if list.Next != "" {
-					c.Printf("older ones: after %s\n", list.Next)
+					c.Printf("Runs older than %s are not shown.\n", list.Next)
 				}
 				c.printPending(list.Pending, nil)
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringVar(&state, "state", "", "only in this state: live, running, paused, ended or aborted")
-	cmd.Flags().StringVar(&incident, "incident", "", "only those of this incident")
+	cmd.Flags().StringVar(&state, "state", "", "show only runs in this state: running, paused, live (either of those), ended or aborted")
+	cmd.Flags().StringVar(&incident, "incident", "", "show only runs of the incident with this ID")
 	return cmd
 }
 
@@ -223,14 +227,14 @@ func (c *command) runRow(r *api.Run) []string {
 	}
 	name := r.Playbook
 	if r.StopGap != nil {
-		name += " (stop-gap)"
+		name += " (containment)"
 	}
 	return []string{r.ID, c.Titled(name, 34, r.Exercise), r.State, fmt.Sprintf("%d/%d", settled, len(r.Steps)), fmt.Sprintf("%d/%d", met, len(r.Exit)), strconv.Itoa(force), term.Until(r.StartedAt, c.Now()), c.Person(r.By), term.Dash(r.Incident)}
 }
 
 func (c *command) runsShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show RUN", Short: "Show a run: its steps, what it waits for, deadlines, and the next command", Args: term.Exactly(1),
+		Use: "show RUN", Short: "Show a playbook run's steps, deadlines and next action", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/runs/"+url.PathEscape(args[0]), c.printRun)
 		},

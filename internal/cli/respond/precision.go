@@ -17,17 +17,19 @@ import (
 
 func (c *command) signalOutcomesCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "outcomes", Aliases: []string{"precision"}, Short: "Show how often each source and trigger was right", Args: cobra.NoArgs,
-		Long: `Show how often each source and trigger was right, by how its cases were closed. Right are
-true_positive, near_miss, and what became a real incident; in vain are false_positive and benign.
-Nothing else counts. If fewer than half of the last ten were right, the owner gets a task.`,
+		Use: "outcomes", Aliases: []string{"precision"}, Short: "Show how often each source and trigger found a real problem", Example: "  andon signals outcomes", Args: cobra.NoArgs,
+		Long: `Find noisy signal sources and triggers, based on how their cases were closed.
+
+A case counts as a real problem if it became a real incident or was closed as true_positive or
+near_miss. It counts as a false alarm if it was closed as false_positive or benign. Other outcomes
+are ignored. If fewer than half of a source's last ten cases were real, its owner gets a review task.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/signals/outcomes", func(v *api.SignalOutcomes) error {
 				if len(v.Outcomes) == 0 {
-					c.Printf("no source has had a case\n")
+					c.Printf("No signal source has opened a case yet.\n")
 					return nil
 				}
-				rows := [][]string{{"SOURCE", "TYPE", "SIGNALS", "REPEATS", "CASES", "OPEN", "PROMOTED", "RIGHT", "CLOSED"}}
+				rows := [][]string{{"SOURCE", "TYPE", "SIGNALS", "REPEATS", "CASES", "OPEN", "PROMOTED", "PRECISION", "CLOSED"}}
 				for _, o := range v.Outcomes {
 					var closed []string
 					for _, k := range slices.Sorted(maps.Keys(o.Closed)) {
@@ -42,7 +44,7 @@ Nothing else counts. If fewer than half of the last ten were right, the owner ge
 					if t.Team != "" {
 						owner = " for team " + t.Team
 					}
-					c.Printf("\ntask%s: %s from %s was right in %d of its last %d cases\nonce it is fixed: %s\n", owner, t.Type, t.Source, t.Right, t.Judged,
+					c.Printf("\nReview task%s: %s signals from %s found a real problem in only %d of the last %d cases.\nAfter you fix the source: %s\n", owner, t.Type, t.Source, t.Right, t.Judged,
 						term.QuoteAll([]string{"signals", "reviewed", "--source", t.Source, "--type", t.Type, "--reason", "fixed"}))
 				}
 				return nil
@@ -54,20 +56,20 @@ Nothing else counts. If fewer than half of the last ten were right, the owner ge
 func (c *command) signalReviewedCmd() *cobra.Command {
 	var body api.DetectorReview
 	cmd := &cobra.Command{
-		Use: "reviewed --source SOURCE --type TYPE", Short: "Record the review of a source that was mostly wrong, which ends its task", Args: cobra.NoArgs,
+		Use: "reviewed --source SOURCE --type TYPE", Short: "Record that you reviewed a noisy signal source", Args: cobra.NoArgs,
 		Example: `  andon signals reviewed --source monitor --type drift --reason "threshold raised to 0.9"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := cmp.Or(c.Need(&body.Source, "--source", "source of the signals"), c.Need(&body.Type, "--type", "type of the signals"), c.Need(&body.Reason, "--reason", "what was changed")); err != nil {
+			if err := cmp.Or(c.Need(&body.Source, "--source", "source of the signals"), c.Need(&body.Type, "--type", "type of the signals"), c.Need(&body.Reason, "--reason", "what you changed")); err != nil {
 				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/signals/outcomes/reviews", body, func(*api.DetectorTaskList) error {
-				c.Printf("reviewed %s from %s; its next ten cases decide about another task\n", body.Type, body.Source)
+				c.Printf("Recorded your review of %s signals from %s. Andon will rate the source again after ten more cases.\n", body.Type, body.Source)
 				return nil
 			})
 		},
 	}
 	cmd.Flags().StringVar(&body.Source, "source", "", "source of the signals (required)")
 	cmd.Flags().StringVar(&body.Type, "type", "", "type of the signals (required)")
-	term.RequireReason(cmd.Flags(), &body.Reason, "what was changed, or why nothing was")
+	term.RequireReason(cmd.Flags(), &body.Reason, "what you changed, or why no change was needed")
 	return cmd
 }

@@ -29,7 +29,7 @@ func (c *command) sinceFlag(cmd *cobra.Command, help string) func() (string, err
 
 // countedSince returns a command that shows the answer of a route that counts signals since a time.
 func countedSince[T any](c *command, cmd *cobra.Command, path string, show func(*T) error) *cobra.Command {
-	since := c.sinceFlag(cmd, "count signals from this `time` on, such as 2h or yesterday (default: 30d)")
+	since := c.sinceFlag(cmd, "count signals since this `time`, such as 2h or yesterday (default: 30d)")
 	cmd.Args = cobra.NoArgs
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		from, err := since()
@@ -45,17 +45,17 @@ func countedSince[T any](c *command, cmd *cobra.Command, path string, show func(
 }
 
 func (c *command) signalTypesCmd() *cobra.Command {
-	return countedSince(c, &cobra.Command{Use: "types", Short: "List the types of signals: who sends each, what it holds, and how many came"}, "/signals/types", func(v *api.SignalTypeList) error {
+	return countedSince(c, &cobra.Command{Use: "types", Short: "List signal types with their senders, fields and counts", Example: "  andon signals types --since 7d"}, "/signals/types", func(v *api.SignalTypeList) error {
 		for _, t := range v.Types {
 			seen := "none received"
 			if t.Count > 0 {
 				seen = fmt.Sprintf("%d received, last %s", t.Count, term.Until(t.LastAt, c.Now()))
 			}
 			c.Printf("%-21s %s\n", t.Name, seen)
-			says := cmp.Or(t.Says, "declared by the plan")
+			says := cmp.Or(t.Says, "Declared in the plan.")
 			if t.Known == "unknown" {
-				if says = "not built in, and not declared under signals in the plan"; t.Nearest != "" {
-					says += "; did you mean " + t.Nearest + "?"
+				if says = "This type is neither built in nor declared under signals in the plan."; t.Nearest != "" {
+					says += " Did you mean " + t.Nearest + "?"
 				}
 			}
 			for _, part := range [][2]string{{"from", t.Sender}, {"fields", strings.Join(t.Fields, ", ")}, {"amounts", strings.Join(t.Amounts, ", ")}, {"triggers", strings.Join(t.Triggers, ", ")}} {
@@ -70,10 +70,10 @@ func (c *command) signalTypesCmd() *cobra.Command {
 }
 
 func (c *command) signalSourcesCmd() *cobra.Command {
-	return countedSince(c, &cobra.Command{Use: "sources", Short: "Show who sends signals, how late they come, and what gateways have lost"}, "/signals/sources", func(v *api.SignalSources) error {
+	return countedSince(c, &cobra.Command{Use: "sources", Short: "List signal sources with their delays and lost signals", Example: "  andon signals sources --since 2h"}, "/signals/sources", func(v *api.SignalSources) error {
 		number := func(n int64) string { return strconv.FormatInt(n, 10) }
 		var warnings []string
-		rows := [][]string{{"SOURCE", "TYPE", "COUNT", "LAST", "LATE"}}
+		rows := [][]string{{"SOURCE", "TYPE", "COUNT", "LAST SEEN", "DELAY"}}
 		for _, s := range v.Sources {
 			rows = append(rows, []string{c.Cut(s.Source, 24), c.Cut(s.Type, 24), number(s.Count), term.Until(s.LastAt, c.Now()), lateness(&s)})
 			if s.Warning != "" {
@@ -81,11 +81,11 @@ func (c *command) signalSourcesCmd() *cobra.Command {
 			}
 		}
 		if len(v.Sources) == 0 {
-			c.Printf("no signals since %s\n", c.Clock(v.Since))
+			c.Printf("No signals have been received since %s.\n", c.Clock(v.Since))
 		} else {
 			term.Table(c.Stdout, rows)
 		}
-		rows = [][]string{{"GATEWAY", "STATE", "COMPLETE UP TO", "LOST", "UNNAMED"}}
+		rows = [][]string{{"GATEWAY", "STATE", "COMPLETE UP TO", "LOST", "UNATTRIBUTED"}}
 		for _, g := range v.Gateways {
 			rows = append(rows, []string{g.Name, g.State, term.Until(g.Complete, c.Now()), number(g.Lost), number(g.Unnamed)})
 			if g.Warning != "" {
@@ -96,9 +96,9 @@ func (c *command) signalSourcesCmd() *cobra.Command {
 			c.Printf("\n")
 			term.Table(c.Stdout, rows)
 		}
-		c.Printf("\nthe signal log begins at %s\n", c.Clock(v.LogSince))
+		c.Printf("\nThe signal log has data since %s.\n", c.Clock(v.LogSince))
 		for _, g := range v.Gaps {
-			c.Printf("gap: %s, %s from %s: %s\n", cmp.Or(g.Gateway, "signal log"), words.Span(g.To.Sub(g.From)), c.Clock(g.From), missing(&g))
+			c.Printf("Data from %s is incomplete for %s starting at %s: %s.\n", cmp.Or(g.Gateway, "signal log"), words.Span(g.To.Sub(g.From)), c.Clock(g.From), missing(&g))
 		}
 		for _, text := range warnings {
 			c.Printf("warning: %s\n", text)
@@ -126,7 +126,7 @@ func missing(g *api.SignalGap) string {
 		parts = append(parts, fmt.Sprintf("%d %s lost", g.Lost, kind))
 	}
 	if g.Unnamed > 0 {
-		parts = append(parts, fmt.Sprintf("%d %s counted without their callers", g.Unnamed, kind))
+		parts = append(parts, fmt.Sprintf("%d %s counted without caller IDs", g.Unnamed, kind))
 	}
 	return cmp.Or(strings.Join(parts, ", "), kind+" may be missing") + " (" + g.Cause + ")"
 }
