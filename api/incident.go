@@ -193,6 +193,7 @@ type IncidentRow struct {
 	NearMiss    *incident.NearMiss `json:"near_miss,omitempty"`
 	MergedInto  string             `json:"merged_into,omitempty"`
 	Again       string             `json:"again,omitempty"`        // what has begun again since the status was last set, in words: a trigger has fired anew, or signals came after a pause
+	Restorable  []string           `json:"restorable,omitempty"`   // the corrections of a contained incident that can be lifted in stages
 	NextStep    string             `json:"next_step,omitempty"`    // what to do next and who can do it, in one line that ends with the command
 	Step        *Step              `json:"step,omitempty"`         // next_step as data
 	NextCommand string             `json:"next_command,omitempty"` // the command alone, if you can run it

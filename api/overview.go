@@ -49,6 +49,10 @@ type WaitingItem struct {
 	For     string    `json:"for,omitempty"`  // whom it waits for, if you cannot do it: people, or a role
 	Call    []Channel `json:"call,omitempty"` // how to reach them, if the plan says it; at most one for each person
 
+	Title    string    `json:"title,omitempty"`    // of a case or an incident: says without the ID and the severity
+	Severity string    `json:"severity,omitempty"` // of a case or an incident
+	Since    time.Time `json:"since,omitzero"`     // when the case or the incident was opened
+
 	Action   *Action `json:"action,omitempty"`    // do as data
 	OrAction *Action `json:"or_action,omitempty"` // or as data
 	Step     *Step   `json:"step,omitempty"`      // the next step of an incident

@@ -46,13 +46,14 @@ type Likeness struct {
 	Like     string          `json:"like,omitempty"`
 	By       []string        `json:"by"`
 	Since    time.Time       `json:"since"`
-	Subjects int64           `json:"subjects"` // callers that the question was about
-	Others   int64           `json:"others"`   // related callers apart from them
-	Known    int64           `json:"known"`    // at least this many callers were compared
-	Callers  []RelatedCaller `json:"callers"`  // the callers of the answer, with what they share
-	Traits   []Shared        `json:"traits"`   // those of the subjects, the rarest first
-	Gateways []GatewaySpan   `json:"gateways"` // those that answered
-	Notes    []string        `json:"notes"`    // what the search could not see
+	Subjects int64           `json:"subjects"`       // callers that the question was about
+	Others   int64           `json:"others"`         // related callers apart from them
+	Known    int64           `json:"known"`          // at least this many callers were compared
+	Callers  []RelatedCaller `json:"callers"`        // the callers of the answer, with what they share
+	Traits   []Shared        `json:"traits"`         // those of the subjects, the rarest first
+	Gateways []GatewaySpan   `json:"gateways"`       // those that answered
+	Notes    []string        `json:"notes"`          // what the search could not see
+	Step     *Step           `json:"step,omitempty"` // what to do next, after a search from a case or an incident
 }
 
 // GatewaySpan says since when a gateway knows its callers.
@@ -78,7 +79,8 @@ type LikeLists struct {
 	Callers    int64           `json:"callers"`              // that they reach
 	Orgs       []string        `json:"orgs,omitempty"`       // of these, if each has one and they are at most 20: name them in a block, since two organisations can have a user of the same name
 	Notes      []string        `json:"notes"`
-	Missing    []MissingRecord `json:"missing"` // gateways whose callers are missing
+	Missing    []MissingRecord `json:"missing"`            // gateways whose callers are missing
+	Incident   string          `json:"incident,omitempty"` // the open incident that a block of these lists belongs to
 }
 
 // LikeList is one of LikeLists.
@@ -117,9 +119,9 @@ type UserErasure struct {
 func (s Shared) Words() string {
 	switch {
 	case s.Kind == order.TraitPrompt && s.Places > 0:
-		return "prompt (" + strconv.Itoa(s.Places) + " of 32 places)"
+		return "similar prompt (" + strconv.Itoa(s.Places) + " of 32 fingerprint parts match)"
 	case s.Kind == order.TraitPrompt:
-		return "a similar prompt"
+		return "similar prompt"
 	}
 	return s.Kind + ": " + s.Value
 }

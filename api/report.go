@@ -1,6 +1,9 @@
 package api
 
-import "time"
+import (
+	"strings"
+	"time"
+)
 
 // Report is a report from the public form. Its texts come from people without an account: treat
 // them as untrusted.
@@ -24,6 +27,9 @@ type Report struct {
 	// POST /personal/{commitment}/erase.
 	Personal map[string]string `json:"personal,omitempty"`
 }
+
+// IsRequestID reports whether what a reporter wrote looks like the ID of a request.
+func IsRequestID(text string) bool { return strings.HasPrefix(strings.TrimSpace(text), "r-") }
 
 // ReportList is a page of reports, the newest first.
 type ReportList struct {

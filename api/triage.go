@@ -21,9 +21,9 @@ type CaseKey struct {
 func (k *CaseKey) String() string {
 	switch {
 	case k == nil:
-		return "opened by hand"
+		return "created manually"
 	case k.Overflow != "":
-		return "all further keys of " + k.Overflow
+		return "all remaining groups of " + k.Overflow
 	case k.Group != "":
 		return "group " + k.Group
 	case len(k.Models) > 0:

@@ -29,7 +29,19 @@ func nextOf(i api.IncidentRow) (n nextStep) {
 	button := func(says, path string) { n.Buttons = append(n.Buttons, nextButton{says, path}) }
 	var does string // what the action does, unless the step says so
 	switch a.Verb {
-	case words.Stop, words.Block, words.ListModels:
+	case words.FindRelated:
+		button("Find related callers", "/related?like="+url.QueryEscape(i.ID))
+		button("Restrict…", stopFor(i))
+	case words.CreateEval:
+		button("Add an eval…", "#add-evaluation")
+	case words.RunEval:
+		does = "run eval " + a.ID
+		button("Run "+a.ID+"…", "#run-"+id)
+	case words.ShowEval:
+		button("View evals", "#evaluations")
+	case words.ShowPostmortem:
+		button("Open the postmortem", "/incidents/"+id+"/review")
+	case words.Stop, words.Block, words.ListModels, words.Suggest:
 		if button("Restrict…", stopFor(i)); i.Step.Repairs != "" { // a probe proposes one certain correction
 			n.Command = a.Command()
 		}
@@ -43,6 +55,9 @@ func nextOf(i api.IncidentRow) (n nextStep) {
 		does = "answer " + a.ID
 		button("Answer "+a.ID+"…", "/approvals/"+id)
 	case words.Restore:
+		if len(i.Restorable) > 0 { // the button is added below
+			break
+		}
 		does = "restore " + a.ID + " in stages"
 		button("Restore "+a.ID+" in stages…", "/corrections/"+id+"/restore")
 	case words.Lift:
@@ -71,6 +86,9 @@ func nextOf(i api.IncidentRow) (n nextStep) {
 		button("Open "+a.ID, "/incidents/"+id)
 	default:
 		n.Command = a.Command()
+	}
+	if len(i.Restorable) > 0 {
+		button("Restore "+i.Restorable[0]+" in stages…", "/corrections/"+url.PathEscape(i.Restorable[0])+"/restore")
 	}
 	n.Says = words.Join(": ", i.Step.Who, words.Join("; ", i.Step.Again, i.Step.Says), does)
 	if i.Step.Who != "" {

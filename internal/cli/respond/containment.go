@@ -21,11 +21,16 @@ func (c *command) printContainment(ctx context.Context, incidentID string) {
 	}
 	for _, x := range v.Corrections {
 		if x.Status.Active() {
-			c.Printf("in force for %s: %s %s\n", v.ID, x.ID, x.Says)
+			c.Printf("Incident %s has the active correction %s: %s\n", v.ID, x.ID, x.Says)
 		}
 	}
-	for i, block := range blockCommands(&v) {
-		c.Printf("%s: %s\n", []string{"or block", "and"}[min(i, 1)], block)
+	c.printBlockHints(&v)
+}
+
+// printBlockHints offers to block the callers whom an incident's corrections only limit.
+func (c *command) printBlockHints(v *api.Incident) {
+	for i, block := range blockCommands(v) {
+		c.Printf("hint: %s: %s\n", []string{"To block the callers completely", "To block the remaining callers"}[min(i, 1)], block)
 	}
 }
 

@@ -15,24 +15,29 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 )
 
 func (c *command) incidentCmds() []*cobra.Command {
-	inc := term.Group("incident", "Manage incidents: open, lead, contain, investigate, close", c.incidentOpenCmd(), c.incidentListCmd(), c.incidentShowCmd(), c.incidentTimelineCmd(),
+	inc := term.Group("incident", "Track an incident from the first signal until it is closed", c.incidentOpenCmd(), c.incidentListCmd(), c.incidentShowCmd(), c.incidentTimelineCmd(),
 		c.incidentSplitCmd(), c.incidentAttachCmd(), c.incidentFetchCmd(), c.incidentDetachCmd(), c.incidentCloseCmd(), c.incidentPatternsCmd(), c.incidentExportCmd())
 	inc.Aliases = []string{"incidents"}
-	inc.Long = `Manage incidents: open, lead, contain, investigate, close.
+	inc.Long = `Track a problem that you are responding to. Each command prints the next step.
+
   open → investigating → contained → recovering → resolved → closed
-Each command prints the next step. Statuses can be left out, but from contained on, a
-correction of the incident (--incident ID) has to be or have been in force, or a decision
-recorded. The severity follows from the harm, and cannot be lower than the recorded
-facts require. An incident that is restricted to need to know does not exist for others.`
+
+You can skip statuses. Before an incident can be contained, it needs a recorded decision or a
+correction that is or was active. Pass --incident ID with each correction to link the two.
+
+The severity cannot be lower than the recorded harm requires. An incident with a need-to-know list
+is hidden from everyone except those on the list, its role holders, auditors and administrators.`
+	inc.Example = "  andon incidents create --case t-1\n  andon incidents show i-1"
 	for i := range incidentVerbs {
 		inc.AddCommand(c.recordCmd("incident", "/incidents/", &incidentVerbs[i]))
 	}
-	sig := term.Group("signal", "Signals: report observations, and list them", c.signalSendCmd(), c.signalEvaluationCmd(), c.signalListCmd(), c.signalShowCmd(), c.signalTypesCmd(), c.signalSourcesCmd(), c.signalOutcomesCmd(), c.signalReviewedCmd())
+	sig := term.Group("signal", "Send and list observations that something may be wrong", c.signalSendCmd(), c.signalEvaluationCmd(), c.signalListCmd(), c.signalShowCmd(), c.signalTypesCmd(), c.signalSourcesCmd(), c.signalOutcomesCmd(), c.signalReviewedCmd())
 	sig.Aliases = []string{"signals"}
-	cases := term.Group("cases", "Triage cases: assess signals before they become an incident", c.caseListCmd(), c.caseShowCmd(), c.caseOpenCmd())
+	cases := term.Group("cases", "Triage groups of similar signals", c.caseListCmd(), c.caseShowCmd(), c.caseOpenCmd())
 	cases.Aliases = []string{"triage"} // as the console calls them
 	cases.Aliases = []string{"case"}
 	for i := range caseVerbs {
@@ -50,84 +55,92 @@ func severityText(v *api.Incident) string {
 }
 
 // printIncident prints a summary of an incident, with its playbook runs that have not ended.
-func (c *command) printIncident(v *api.Incident, runs []api.Run) error {
-	head := v.ID + "  " + strings.ToUpper(string(v.Status)) + "  " + severityText(v) + "  " + v.Title
-	if v.Kind == "exercise" {
-		head += "  (EXERCISE: nothing is refused)"
-	}
-	c.Printf("%s\n", head)
-	p := incidentPage{c.Command, v, c.Now()}
-	p.clock()
-	p.inForce()
-	p.runs(runs)
+func (c *command) printIncident(v *api.Incident, runs []api.Run, all bool) {
+	c.Printf("%s  %s\n", v.ID, v.Title)
+	p := incidentPage{c.Command, v, c.Now(), all, new([][2]string)}
+	p.addStatus()
 	p.leaders()
-	p.row("next", v.Step.LineOr(v.NextStep))
-	for i, block := range blockCommands(v) {
-		p.row([]string{"or block", "and"}[min(i, 1)], block)
-	}
+	p.addCorrections()
+	p.runs(runs)
 	p.facts()
 	p.work()
 	p.times()
-	for _, w := range v.Warnings {
-		p.row("check", w)
+	if all {
+		p.row("Timeline", term.Plural(int64(v.Entries), "entry")+": andon incidents timeline "+v.ID)
 	}
-	p.row("timeline", strconv.Itoa(v.Entries)+" in all: andon incidents timeline "+v.ID)
-	return nil
+	width := 0
+	for _, r := range *p.rows {
+		width = max(width, len(r[0]))
+	}
+	for _, r := range *p.rows {
+		c.Printf("%-*s  %s\n", width, r[0], r[1])
+	}
+	for _, w := range v.Warnings {
+		c.Printf("warning: %s\n", w)
+	}
+	c.printBlockHints(v)
+	c.PrintStep(v.Step, v.NextStep)
 }
 
-// incidentPage prints the rows of an incident's summary.
+// incidentPage collects the rows of an incident's summary.
 type incidentPage struct {
 	*term.Command
-	v   *api.Incident
-	now time.Time
+	v    *api.Incident
+	now  time.Time
+	all  bool // include what Andon recorded by itself
+	rows *[][2]string
 }
 
-func (p incidentPage) row(name, value string) { term.Row(p.Command, name, value) }
+func (p incidentPage) row(name, value string) {
+	if value != "" {
+		*p.rows = append(*p.rows, [2]string{name, value})
+	}
+}
 
-func (p incidentPage) clock() {
+func (p incidentPage) addStatus() {
 	v := p.v
-	since, what := v.OpenedAt, "since it was opened"
+	since, what := v.OpenedAt, "created"
 	if !v.FirstSignal.IsZero() && v.FirstSignal.Before(since) {
-		since, what = v.FirstSignal, "since the first signal"
+		since, what = v.FirstSignal, "first signal"
 		if v.Fired {
-			what = "since its trigger was reached, which counted earlier signals"
+			what = "trigger threshold reached"
 		}
 	}
-	if end := v.ClosedAt; end.IsZero() {
-		p.row("clock", term.Span(p.now.Sub(since))+" "+what+" ("+since.Format(time.RFC3339)+")")
-	} else {
-		p.row("clock", term.Span(end.Sub(since))+" "+what+"; closed "+term.Until(end, p.now)+" as "+v.Closing)
+	status := words.Capital(string(v.Status))
+	if !v.ClosedAt.IsZero() {
+		status += " " + term.Until(v.ClosedAt, p.now) + " as " + v.Closing
+	}
+	p.row("Status", status+", "+severityText(v)+", "+what+" "+term.Until(since, p.now))
+	if v.Kind == incident.Exercise {
+		p.row("Type", "EXERCISE (no requests are refused)")
 	}
 }
 
-func (p incidentPage) inForce() {
-	name := "in force" // only on the first row
-	if p.v.Status == incident.StatusClosed {
-		name = "in force now"
-	}
+func (p incidentPage) addCorrections() {
+	name := "Corrections" // only on the first row
 	for _, x := range p.v.Corrections {
 		if x.Status.Ended() {
 			continue
 		}
-		s := x.ID + " " + x.Says
-		if x.Verified != "" {
-			s += " (probes: " + term.Verdict(x.Verified) + ")"
-		}
-		if x.Warning != "" {
-			s += ", but " + x.Warning
+		s := x.ID + "  " + x.Says
+		if x.Verified == "effective" {
+			s += "  verified"
+		} else if x.Verified != "" {
+			s += "  probes: " + term.Verdict(x.Verified)
 		}
 		if x.Owner != "" {
-			s += " (owner " + p.Person(x.Owner) + ")"
+			s += "  (owner: " + p.Person(x.Owner) + ")"
 		}
 		p.row(name, s)
+		p.row("", x.Warning)
 		name = ""
 	}
 	if name != "" {
-		p.row(name, "none of this incident")
+		p.row(name, "None active")
 	}
 }
 
-// runs prints the runs with the steps that are still ahead: a lift does not end a run.
+// runs adds the runs with the steps that are still ahead: a lift does not end a run.
 func (p incidentPage) runs(live []api.Run) {
 	for _, r := range live {
 		var ahead []string
@@ -138,23 +151,24 @@ func (p incidentPage) runs(live []api.Run) {
 		}
 		text := r.ID + " " + r.Playbook + " is " + r.State
 		if len(ahead) > 0 {
-			text += "; still ahead: " + p.Cut(strings.Join(ahead, ", "), 80)
+			text += " (remaining steps: " + p.Cut(strings.Join(ahead, ", "), 80) + ")"
 		}
-		p.row("run", text+": andon playbooks runs show "+r.ID)
+		p.row("Playbook run", text+": andon playbooks runs show "+r.ID)
 		if r.StopGap == nil {
-			p.row("", "if it is no longer needed: "+term.QuoteAll([]string{"playbooks", "runs", "abort", r.ID, "--reason", "no longer needed"}))
+			p.row("", "If you no longer need this run: "+term.QuoteAll([]string{"playbooks", "runs", "abort", r.ID, "--reason", "no longer needed"}))
 		}
 	}
 }
 
 func (p incidentPage) leaders() {
-	lead := cmp.Or(p.Person(p.v.Lead), "no one")
+	var team []string
 	for _, r := range p.v.Roles {
-		if r.Until.IsZero() && r.Role != "commander" {
-			lead += ", " + p.Person(r.Operator) + " " + string(r.Role)
+		if r.Until.IsZero() && r.Role != incident.Commander {
+			team = append(team, p.Person(r.Operator)+" ("+string(r.Role)+")")
 		}
 	}
-	p.row("led by", lead)
+	p.row("Lead", cmp.Or(p.Person(p.v.Lead), "None"))
+	p.row("Team", strings.Join(team, ", "))
 }
 
 // facts prints the harm, the subject, who may see the incident, and the records that belong to it.
@@ -164,26 +178,28 @@ func (p incidentPage) facts() {
 	for _, f := range v.Harm {
 		harm = append(harm, strings.ReplaceAll(string(f.Harm)+" "+f.Status, "_", " "))
 	}
-	p.row("harm", strings.Join(harm, ", "))
-	p.row("about", strings.Join(v.Subject.All(), ", "))
-	marking := "TLP:" + string(v.TLP)
+	p.row("Harm", strings.Join(harm, ", "))
+	if p.all {
+		p.row("Subject", strings.Join(v.Subject.All(), ", "))
+		p.row("Cases", strings.Join(v.Cases, ", "))
+	}
 	if v.Restricted {
-		marking += ", need to know"
+		p.row("Visibility", "TLP:"+string(v.TLP)+", need to know")
+	} else if p.all || v.TLP != "AMBER" {
+		p.row("Visibility", "TLP:"+string(v.TLP))
 	}
-	p.row("marking", marking)
 	if v.NearMiss != nil {
-		p.row("near miss", v.NearMiss.Pattern+"; stopped by "+v.NearMiss.Barrier)
+		p.row("Near miss", v.NearMiss.Pattern+" (harm prevented by "+v.NearMiss.Barrier+")")
 	}
-	p.row("cases", strings.Join(v.Cases, ", "))
-	p.row("merged in", strings.Join(v.Merged, ", "))
-	p.row("split off", strings.Join(v.Splits, ", "))
-	p.row("part of", v.SplitFrom)
+	p.row("Merged from", strings.Join(v.Merged, ", "))
+	p.row("Split into", strings.Join(v.Splits, ", "))
+	p.row("Split from", v.SplitFrom)
 }
 
 // work prints what responders have added: hypotheses, tasks and files.
 func (p incidentPage) work() {
 	for _, h := range p.v.Hypotheses {
-		p.row("hypothesis", fmt.Sprintf("%s %s, %s (%.2f): %s; %d for, %d against", h.ID, h.Status, h.Words, h.Confidence, h.Text, len(h.For), len(h.Against)))
+		p.row("Hypothesis", fmt.Sprintf("%s %s, %s (%.2f): %s (evidence: %d for, %d against)", h.ID, h.Status, h.Words, h.Confidence, h.Text, len(h.For), len(h.Against)))
 	}
 	for _, t := range p.v.Tasks {
 		s := t.ID + " " + t.Status + ": " + t.Text
@@ -193,28 +209,28 @@ func (p incidentPage) work() {
 		if !t.Due.IsZero() && t.Status == "open" {
 			s += ", due " + term.Until(t.Due, p.now)
 		}
-		p.row("task", s)
+		p.row("Task", s)
 	}
 	for _, a := range p.v.Attachments {
 		s := a.ID + " " + a.Name + ", " + a.Media + ", " + strconv.FormatInt(a.Size, 10) + " bytes"
 		if !a.RemovedAt.IsZero() {
 			s += ", removed"
 		}
-		p.row("file", s)
+		p.row("Attachment", s)
 	}
 }
 
 // times prints the latest value of each recorded time.
 func (p incidentPage) times() {
 	for _, t := range p.v.Times {
-		if len(t.History) == 0 {
+		if len(t.History) == 0 || !p.all && t.Last().Auto {
 			continue
 		}
 		text := "unknown"
 		if latest := t.History[len(t.History)-1]; !latest.Value.IsZero() {
 			text = timeText(latest)
 		}
-		p.row(strings.TrimSuffix(t.Name, "_at"), text)
+		p.row(words.Capital(strings.ReplaceAll(strings.TrimSuffix(t.Name, "_at"), "_", " ")), text)
 	}
 }
 
@@ -241,10 +257,12 @@ func (c *command) incidentOpenCmd() *cobra.Command {
 	var subject incident.Subject
 	var mark markFlags
 	cmd := &cobra.Command{
-		Use: "open [TITLE]", Short: "Open an incident, directly or from triage cases", Args: cobra.MaximumNArgs(1),
-		Example: `  andon incidents create "wrong doses in answers" --model sim-large --harm serious_health:suspected
-  andon incidents create "drill in November" --exercise
-  andon incidents create "odd answers" --case t-3`,
+		Use: "open [TITLE]", Short: "Create an incident, directly or from a case", Args: cobra.MaximumNArgs(1),
+		Long: `Create an incident to coordinate the response to a problem. With --case, the incident takes its
+title, severity and subject from the case. Without any severity or harm, Andon assumes SEV-2.`,
+		Example: `  andon incidents create --case t-3
+  andon incidents create "Wrong doses" --model sim-large --harm serious_health:suspected
+  andon incidents create "November drill" --exercise`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			facts, err := harmFlag(harm)
 			if err != nil {
@@ -273,18 +291,26 @@ func (c *command) incidentOpenCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&severity, "severity", "", "SEV-1 (worst) to SEV-4; if unsure, use the worse one")
-	f.StringArrayVar(&harm, "harm", nil, "fact of harm, `HARM[:suspected|known]`: "+strings.Join(harmNames(), ", "))
-	f.StringVar(&text, "text", "", "what is known")
-	f.StringSliceVar(&cases, "case", nil, "triage `cases` that led to it")
-	f.StringSliceVar(&corrections, "correction", nil, "`corrections` that were made before, and belong to it")
-	f.StringVar(&commander, "commander", "", "operator who leads (default: you)")
-	f.BoolVar(&finding, "finding", false, "it is a finding, without harm so far")
-	f.BoolVar(&exercise, "exercise", false, "it is an exercise; this cannot be changed later")
-	f.StringSliceVar(&subject.Models, "model", nil, "`models` that it is about")
-	f.StringSliceVar(&subject.Orgs, "org", nil, "`organisations` that it is about")
+	f.StringVar(&severity, "severity", "", "severity from SEV-1 (worst) to SEV-4; if unsure, choose the more severe level")
+	f.StringArrayVar(&harm, "harm", nil, "harm that the incident caused, as `HARM[:suspected|known]`: "+strings.Join(harmNames(), ", "))
+	f.StringVar(&text, "text", "", "description of what you know so far")
+	f.StringSliceVar(&cases, "case", nil, "IDs of the `cases` that led to the incident")
+	f.StringSliceVar(&corrections, "correction", nil, "IDs of existing `corrections` to add to the incident")
+	f.StringVar(&commander, "lead", "", "`operator` who leads the incident (default: you)")
+	addCommanderAlias(cmd)
+	f.BoolVar(&finding, "finding", false, "record a finding that has not caused harm yet")
+	f.BoolVar(&exercise, "exercise", false, "mark the incident as an exercise; this cannot be changed later")
+	f.StringSliceVar(&subject.Models, "model", nil, "affected `models`")
+	f.StringSliceVar(&subject.Orgs, "org", nil, "`organizations` involved")
+	f.StringSliceVar(&subject.Users, "user", nil, "`users` involved, by name or pseudonym")
+	f.StringSliceVar(&subject.Keys, "key", nil, "`IDs` of the API keys involved")
 	mark.add(cmd)
 	return cmd
+}
+
+// addCommanderAlias keeps --commander as a hidden spelling of --lead.
+func addCommanderAlias(cmd *cobra.Command) {
+	cmd.Flags().VarPF(cmd.Flags().Lookup("lead").Value, "commander", "", "same as --lead").Hidden = true
 }
 
 // titleOf returns the title of an incident: the one that was given, or that of its triage case.
@@ -322,10 +348,10 @@ func (c *command) printFound(found []api.IncidentFound, cut []string, searched i
 		c.Printf("  %s, entry %d, %s, %s: %s\n", f.Incident, f.Seq, term.Until(f.At, c.Now()), f.Type, c.Cut(f.Text, 120))
 	}
 	if len(cut) > 0 {
-		c.Printf("only the newest entries were searched of %s\n", c.Cut(strings.Join(cut, ", "), 200))
+		c.Printf("warning: These incidents have long timelines, so only their newest entries were searched: %s.\n", c.Cut(strings.Join(cut, ", "), 200))
 	}
 	if after != "" {
-		c.Printf("%d entries searched, back to %s; for older ones: --after %s\n", searched, after, after)
+		c.Printf("Searched %d timeline entries, back to incident %s. To search older incidents, add --after %s.\n", searched, after, after)
 	}
 }
 
@@ -333,7 +359,8 @@ func (c *command) incidentListCmd() *cobra.Command {
 	var status, severity, model, words, after, limit string
 	var all, exercises, texts bool
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List open incidents, newest first", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List open incidents, newest first",
+		Example: "  andon incidents list --severity 1\n  andon incidents list --all --search dose --texts", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := url.Values{}
 			if !all && status == "" {
@@ -344,7 +371,7 @@ func (c *command) incidentListCmd() *cobra.Command {
 			}
 			if texts {
 				if words == "" {
-					return term.Usagef(`andon incidents list --texts --search "wrong dose"`, "--texts needs --search")
+					return term.Usagef(`andon incidents list --texts --search "wrong dose"`, "--texts searches timelines, so it needs search words. Pass them with --search.")
 				}
 				q.Set("in", "texts")
 			}
@@ -370,11 +397,11 @@ func (c *command) incidentListCmd() *cobra.Command {
 			case c.Output == "json":
 				return c.JSON(list.Incidents)
 			}
-			rows := [][]string{{"ID", "STATUS", "SEVERITY", "TITLE", "LED BY", "IN FORCE", "OPENED"}}
+			rows := [][]string{{"ID", "STATUS", "SEVERITY", "TITLE", "LEAD", "CORRECTIONS", "OPENED"}}
 			for _, raw := range list.Incidents {
 				var v api.Incident
 				if err := term.Unmarshal(raw, &v); err != nil {
-					return fmt.Errorf("read an incident: %w", err)
+					return fmt.Errorf("cannot decode an incident in the control plane's response: %w", err)
 				}
 				rows = append(rows, []string{v.ID, string(v.Status), severityText(&v), c.Titled(v.Title, 48, v.Kind == incident.Exercise), term.Dash(c.Person(v.Lead)), strconv.Itoa(v.InForce), term.Until(v.OpenedAt, c.Now())})
 			}
@@ -384,7 +411,7 @@ func (c *command) incidentListCmd() *cobra.Command {
 				return nil
 			}
 			if list.After != "" {
-				c.Printf("%d of %d; more: --after %s\n", len(list.Incidents), list.Total, list.After)
+				c.Printf("Showing %d of %d incidents. For the next page, add --after %s.\n", len(list.Incidents), list.Total, list.After)
 			}
 			return nil
 		},
@@ -392,25 +419,30 @@ func (c *command) incidentListCmd() *cobra.Command {
 	f := cmd.Flags()
 	f.BoolVar(&all, "all", false, "include closed incidents")
 	f.BoolVar(&exercises, "exercises", false, "include exercises")
-	f.StringVar(&status, "status", "", "only in this status")
-	f.StringVar(&severity, "severity", "", "only of this severity")
-	f.StringVar(&model, "model", "", "only about this model")
+	f.StringVar(&status, "status", "", "show only incidents with this status, such as contained")
+	f.StringVar(&severity, "severity", "", "show only incidents with this severity, such as SEV-1")
+	f.StringVar(&model, "model", "", "show only incidents that affect this model")
 	f.BoolVar(&texts, "texts", false, "with --search: also search notes, hypotheses, evidence and the rest of the timeline")
 	f.StringVarP(&words, "search", "q", "", "`words` to find in the title or the subject")
-	f.StringVar(&after, "after", "", "last `id` of the previous page")
+	f.StringVar(&after, "after", "", "show the page after this incident `ID`")
 	f.StringVar(&limit, "limit", "", "maximum number of results")
 	return cmd
 }
 
 func (c *command) incidentShowCmd() *cobra.Command {
-	return &cobra.Command{
-		Use: "show ID", Short: "Show an incident: status, corrections in force, commander, next step", Args: term.Exactly(1),
+	var all bool
+	cmd := &cobra.Command{
+		Use: "show ID", Short: "Show an incident's status, lead, corrections and next step", Args: term.Exactly(1),
+		Example: "  andon incidents show i-1\n  andon incidents show i-1 --all",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/incidents/"+url.PathEscape(args[0]), func(v *api.Incident) error {
 				var live api.RunList
 				_ = c.Fetch(cmd, "/runs?state=live&incident="+url.QueryEscape(v.ID), &live) // not every reader may see runs
-				return c.printIncident(v, live.Runs)
+				c.printIncident(v, live.Runs, all)
+				return nil
 			})
 		},
 	}
+	cmd.Flags().BoolVar(&all, "all", false, "also show the subject, cases, visibility and automatically recorded times")
+	return cmd
 }

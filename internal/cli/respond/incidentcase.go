@@ -28,7 +28,7 @@ func (c *command) signalSendCmd() *cobra.Command {
 	var severity, observed, data string
 	var mark markFlags
 	cmd := &cobra.Command{
-		Use: "send TITLE --type TYPE --source SOURCE", Short: "Report an observation; it is added to a triage case", Args: term.Exactly(1),
+		Use: "send TITLE --type TYPE --source SOURCE", Short: "Send an observation to be triaged as part of a case", Args: term.Exactly(1),
 		Example: `  andon signals send "refusals fell by half" --type drift --source monitor --model sim-large --dedup drift-17
   andon signals send "provider's alert" --type safety.alert --source provider --data alert.json`,
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
@@ -49,36 +49,36 @@ func (c *command) signalSendCmd() *cobra.Command {
 			return term.Send(c.Command, cmd, http.MethodPost, "/signals", body, func(v *api.SignalTaken) error {
 				again := ""
 				if v.Repeated {
-					again = fmt.Sprintf("  (known signal, now received %d times)", v.Count)
+					again = fmt.Sprintf(" (duplicate, received %d times so far)", v.Count)
 				}
-				c.Printf("signal %s  case %s  %s%s\n", v.ID, term.Dash(v.Case), v.Title, again)
+				c.Printf("Recorded signal %s in case %s: %s%s\n", v.ID, term.Dash(v.Case), v.Title, again)
 				for _, w := range v.Warnings {
 					c.Printf("warning: %s\n", w.Detail)
 				}
-				c.PrintNext(v.Step.LineOr(v.NextStep))
 				if v.Case != "" {
 					c.Printf("undo: andon cases close %s false_positive\n", v.Case)
 				}
+				c.PrintStep(v.Step, v.NextStep)
 				return nil
 			})
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&body.Type, "type", "", "kind of observation, as threats and triggers of the plan name it (required)")
-	f.StringVar(&body.Source, "source", "", "who or what observed it (required)")
-	f.StringVar(&body.Text, "text", "", "more words")
+	f.StringVar(&body.Type, "type", "", "type of signal, as used by the plan's threats and triggers (required)")
+	f.StringVar(&body.Source, "source", "", "person or system that made the observation (required)")
+	f.StringVar(&body.Text, "text", "", "longer description of the observation")
 	f.StringVar(&severity, "severity", "", "suggested severity, SEV-1 to SEV-4")
 	f.StringVar(&body.Dedup, "dedup", "", "deduplication `key`: signals with the same key are counted as one")
-	f.StringVar(&observed, "observed", "", "when it was observed, such as 20m ago or \"yesterday 18:00\" (default: now)")
-	f.StringVar(&data, "data", "", "`file` with a JSON object, - for standard input")
-	f.StringSliceVar(&body.Subject.Models, "model", nil, "`models` that it is about")
-	f.StringSliceVar(&body.Subject.Orgs, "org", nil, "`organisations` that it is about")
-	f.StringSliceVar(&body.Subject.Users, "user", nil, "`users` that it is about")
-	f.StringSliceVar(&body.Subject.Keys, "key", nil, "`ids` of callers' keys that it is about")
-	f.StringVar(&body.Group, "group", "", "signals of one `group` form one case (default: those with the same type, source and models)")
-	f.Int64Var(&body.Count, "count", 0, "how many alike observations it stands for (default 1)")
-	f.StringVar(&body.Request, "request", "", "`id` of the request that it is about")
-	f.BoolVar(&body.Exercise, "exercise", false, "it is part of an exercise")
+	f.StringVar(&observed, "observed", "", "time of the observation, such as \"20m ago\" or \"yesterday 18:00\" (default: now)")
+	f.StringVar(&data, "data", "", "`file` with extra data as a JSON object, or - for standard input")
+	f.StringSliceVar(&body.Subject.Models, "model", nil, "affected `models`")
+	f.StringSliceVar(&body.Subject.Orgs, "org", nil, "`organizations` involved")
+	f.StringSliceVar(&body.Subject.Users, "user", nil, "`users` involved")
+	f.StringSliceVar(&body.Subject.Keys, "key", nil, "`IDs` of the API keys involved")
+	f.StringVar(&body.Group, "group", "", "`name` that groups signals into one case (default: group by type, source and models)")
+	f.Int64Var(&body.Count, "count", 0, "number of similar observations that this signal represents (default 1)")
+	f.StringVar(&body.Request, "request", "", "`ID` of the request that showed the problem")
+	f.BoolVar(&body.Exercise, "exercise", false, "mark the signal as part of an exercise")
 	mark.add(cmd)
 	return cmd
 }
@@ -90,7 +90,7 @@ func (c *command) dataFile(name string) (jsontext.Value, error) {
 	if name != "-" {
 		f, err := os.Open(name)
 		if err != nil {
-			return nil, fmt.Errorf("read data: %w", err)
+			return nil, fmt.Errorf("cannot open the --data file: %w", err)
 		}
 		defer f.Close()
 		from = f
@@ -101,30 +101,32 @@ func (c *command) dataFile(name string) (jsontext.Value, error) {
 	}
 	switch {
 	case err != nil:
-		return nil, fmt.Errorf("read data: %w", err)
+		return nil, fmt.Errorf("cannot read the --data file: %w", err)
 	case len(data) > incident.MaxData:
-		return nil, term.Usagef("", "%s is larger than %d bytes", name, incident.MaxData)
+		return nil, term.Usagef("", "The data file %s exceeds the limit of %d bytes. Send only the relevant part.", name, incident.MaxData)
 	}
 	if err := textfile.CheckJSON(data); err != nil {
-		return nil, term.Usagef("", "%s is not a JSON object: %v", name, err)
+		return nil, term.Usagef("", "The data file %s is not a valid JSON object: %v.", name, err)
 	}
 	if jsontext.Value(data).Kind() != '{' {
-		return nil, term.Usagef(`put the value into an object, such as {"items": …}`, "%s is not a JSON object", name)
+		return nil, term.Usagef(`Wrap the value in an object, such as {"items": …}.`, "The data file %s is not a JSON object.", name)
 	}
 	return data, nil
 }
 
 func (c *command) signalListCmd() *cobra.Command {
 	q := map[string]*string{}
-	cmd := &cobra.Command{Use: "ls", Aliases: []string{"list"}, Short: "List signals, newest first; traffic.calls only if --type names it", Args: cobra.NoArgs}
-	since := c.sinceFlag(cmd, "only those received after this `time`, such as 2h or yesterday")
+	cmd := &cobra.Command{Use: "ls", Aliases: []string{"list"}, Short: "List signals, newest first",
+		Example: "  andon signals list --model sim-large --since 2h", Args: cobra.NoArgs,
+		Long: "List signals, newest first. Signals of the type traffic.calls appear only if you ask for them\nwith --type."}
+	since := c.sinceFlag(cmd, "show only signals received after this `time`, such as 2h or yesterday")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		from, err := since()
 		if err != nil {
 			return err
 		}
 		q["since"] = &from
-		return term.List(c.Command, cmd, "/signals?"+encoded(q), "signals", "", []string{"ID", "CASE", "TYPE", "SOURCE", "TITLE", "ABOUT", "HINT", "TIMES", "LAST"}, func(v *api.Signal) []string {
+		return term.List(c.Command, cmd, "/signals?"+encoded(q), "signals", "", []string{"ID", "CASE", "TYPE", "SOURCE", "TITLE", "SUBJECT", "SEVERITY", "COUNT", "LAST SEEN"}, func(v *api.Signal) []string {
 			last := term.Until(v.LastAt, c.Now())
 			if c.hasEnded(v) {
 				last = "ended " + term.Until(v.EndedAt, c.Now())
@@ -143,9 +145,9 @@ func (c *command) hasEnded(v *api.Signal) bool {
 
 // filters adds flags whose values go unchanged into the query.
 func filters(cmd *cobra.Command, q map[string]*string, names ...string) {
-	help := map[string]string{"after": "last `id` of the previous page", "limit": "maximum number of results", "status": "only in this status; open is new or triaged", "owner": "only of this operator"}
+	help := map[string]string{"after": "show the page after this `ID`", "limit": "maximum number of results", "status": "filter by status; open means new or triaged", "owner": "filter by the assigned operator"}
 	for _, n := range names {
-		text := cmp.Or(help[n], "only of this "+n)
+		text := cmp.Or(help[n], "filter by "+n)
 		q[n] = cmd.Flags().String(n, "", text)
 	}
 }
@@ -165,24 +167,24 @@ func (c *command) signalShowCmd() *cobra.Command {
 		Use: "show ID", Short: "Show a signal, with its text and data", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/signals/"+url.PathEscape(args[0]), func(v *api.Signal) error {
-				c.Printf("%s  %s  %s  from %s\n  | %s\nobserved %s, %s, last %s; sent by %s; case %s; TLP:%s\n", v.ID, v.Type, term.Dash(v.Severity), v.Source, v.Title,
-					v.ObservedAt.Format(time.RFC3339), term.Plural(int64(v.Count), "time"), term.Until(v.LastAt, c.Now()), c.Person(v.By), term.Dash(v.Case), v.TLP)
-				if end := v.EndedAt.Format(time.RFC3339); c.hasEnded(v) {
-					c.Printf("ended %s (%s)\n", term.Until(v.EndedAt, c.Now()), end)
+				row := func(name, value string) { term.Row(c.Command, name, value) }
+				c.Printf("%s  %s  %s  from %s\n  | %s\n", v.ID, v.Type, term.Dash(v.Severity), v.Source, v.Title)
+				row("Observed", v.ObservedAt.UTC().Format(time.RFC3339))
+				row("Received", term.Plural(int64(v.Count), "time")+", most recently "+term.Until(v.LastAt, c.Now()))
+				row("Sender", c.Person(v.By))
+				row("Case", v.Case)
+				row("Visibility", "TLP:"+string(v.TLP))
+				if end := term.Until(v.EndedAt, c.Now()) + " (" + v.EndedAt.UTC().Format(time.RFC3339) + ")"; c.hasEnded(v) {
+					row("Ended", end)
 				} else if !v.EndedAt.IsZero() {
-					c.Printf("ends %s (%s) unless it is sent again\n", term.Until(v.EndedAt, c.Now()), end)
+					row("Ends", end+", unless the signal is sent again")
 				}
-				if parts := about(v); parts != nil {
-					c.Printf("about %s\n", strings.Join(parts, "; "))
-				}
+				row("Subject", strings.Join(about(v), "; "))
 				if v.Score != nil {
-					c.Printf("score %g\n", *v.Score)
+					row("Score", fmt.Sprint(*v.Score))
 				}
 				for _, name := range slices.Sorted(maps.Keys(v.Amounts)) {
-					c.Printf("%s %s\n", name, strconv.FormatFloat(v.Amounts[name], 'f', -1, 64))
-				}
-				if v.Request != "" {
-					c.Printf("the call: %s\n", words.Command(append([]string{"explain"}, words.Operands([]string{v.Request})...)...))
+					row("Amount", name+" "+strconv.FormatFloat(v.Amounts[name], 'f', -1, 64))
 				}
 				if v.Text != "" {
 					c.PrintQuoted(v.Text)
@@ -190,6 +192,9 @@ func (c *command) signalShowCmd() *cobra.Command {
 				if len(v.Data) > 0 && v.Gateway == "" { // else the title has it
 					_ = v.Data.Indent()
 					c.PrintQuoted(string(v.Data))
+				}
+				if v.Request != "" {
+					c.PrintNext(words.Command(append([]string{"explain"}, words.Operands([]string{v.Request})...)...))
 				}
 				return nil
 			})
@@ -201,7 +206,8 @@ func (c *command) caseListCmd() *cobra.Command {
 	q := map[string]*string{}
 	var urgent, overdue, all bool
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List triage cases, newest first; only open ones unless --all, --status or --overdue is given", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List open cases, newest first",
+		Example: "  andon cases list --urgent", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if *q["status"] == "" && !overdue && !all {
 				*q["status"] = "open"
@@ -215,7 +221,7 @@ func (c *command) caseListCmd() *cobra.Command {
 			if err := c.Operator(cmd.Context(), "--owner", *q["owner"]); err != nil {
 				return err
 			}
-			head := []string{"ID", "STATUS", "HINT", "TITLE", "KEY", "SIGNALS", "DEADLINE", "RIGHT", "OWNER", "BECAME", "OPENED"}
+			head := []string{"ID", "STATUS", "SEVERITY", "TITLE", "GROUP", "SIGNALS", "DEADLINE", "PRECISION", "OWNER", "OUTCOME", "OPENED"}
 			return term.List(c.Command, cmd, "/cases?"+encoded(q), "cases", "", head, func(v *api.TriageCase) []string {
 				status, right := v.Status, ""
 				if v.Mute != "" {
@@ -231,8 +237,8 @@ func (c *command) caseListCmd() *cobra.Command {
 	}
 	filters(cmd, q, "status", "owner", "after", "limit")
 	cmd.Flags().BoolVar(&all, "all", false, "include cases that were closed or became an incident")
-	cmd.Flags().BoolVar(&urgent, "urgent", false, "first what waits for an operator, by severity and deadline")
-	cmd.Flags().BoolVar(&overdue, "overdue", false, "only those that were not looked at within detect_within")
+	cmd.Flags().BoolVar(&urgent, "urgent", false, "list cases that need attention first, by severity and deadline")
+	cmd.Flags().BoolVar(&overdue, "overdue", false, "show only cases, open or not, that missed the plan's triage deadline (detect_within)")
 	return cmd
 }
 
@@ -253,12 +259,16 @@ func (c *command) deadline(v *api.TriageCase) string {
 
 func (c *command) caseShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show a triage case, with its signals", Args: term.Exactly(1),
+		Use: "show ID", Short: "Show a case with its signals and the text of its public reports", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/cases/"+url.PathEscape(args[0]), func(v *api.TriageCase) error {
-				err := c.printTriage(v)
+				c.printTriage(v)
+				if c.printCaseReports(cmd, v) && v.Status == incident.CaseNew {
+					v.Step = &api.Step{Action: words.FindRelated.With("--like", v.ID)}
+				}
 				c.printContainment(cmd.Context(), v.Incident)
-				return err
+				c.caseNext(v)
+				return nil
 			})
 		},
 	}
@@ -268,79 +278,79 @@ func (c *command) caseShowCmd() *cobra.Command {
 const printedSignals = 10
 
 func (c *command) printCaseFacts(v *api.TriageCase) {
-	row := func(name, value string) { c.Printf("%-9s %s\n", name, value) }
+	row := func(name, value string) { term.Row(c.Command, name, value) }
+	row("Status", words.Join(", ", words.Capital(v.Status), string(v.Severity)))
+	row("Incident", v.Incident)
 	if v.Key != nil {
-		row("grouping", v.Key.String())
+		row("Grouping", v.Key.String())
 	}
 	if v.Follows != "" {
-		row("follows", v.Follows)
+		row("Previous case", v.Follows)
 	}
 	if !v.FirstAt.IsZero() {
 		text := term.Number(int64(v.Count))
 		if v.Repeats > 0 {
 			text += ", repeated " + term.Plural(int64(v.Repeats), "time")
 		}
-		if text += "; the first " + term.Until(v.FirstAt, c.Now()) + ", the last " + term.Until(v.LastAt, c.Now()); v.Quiet {
-			text += "; quiet"
+		if text += ", first seen " + term.Until(v.FirstAt, c.Now()) + ", last seen " + term.Until(v.LastAt, c.Now()); v.Quiet {
+			text += " (now quiet)"
 		}
-		row("signals", text)
+		row("Signals", text)
 	}
 	if d := v.Detection; d != nil {
-		took := "it has waited "
+		took := "waiting for "
 		if !v.LookedAt.IsZero() {
-			took = "it took "
+			took = "triaged after "
 		}
-		row("deadline", c.deadline(v)+": "+d.Within.String()+" from the first signal, for the threat "+d.Threat+"; "+took+term.Span(time.Duration(d.TookMS)*time.Millisecond))
+		row("Deadline", fmt.Sprintf("%s (%s%s; the plan allows %s for threat %s)", c.deadline(v), took, term.Span(time.Duration(d.TookMS)*time.Millisecond), d.Within, d.Threat))
 	}
 	if p := v.Precision; p != nil && p.Judged > 0 {
-		row("source", p.Source+" was right in "+p.Says())
+		row("Precision", "Source "+p.Source+" reported a real problem in "+p.Says()+" cases")
 	}
 	if v.Mute != "" {
-		row("muted", "andon cases mutes show "+v.Mute)
+		row("Mute", "andon cases mutes show "+v.Mute)
 	}
 }
 
 // printTriage prints a triage case.
-func (c *command) printTriage(v *api.TriageCase) error {
+func (c *command) printTriage(v *api.TriageCase) {
 	exercise := ""
 	if v.Exercise {
 		exercise = "  (exercise)"
 	}
-	c.Printf("%s  %s  %s  %s%s\n", v.ID, strings.ToUpper(v.Status), term.Dash(v.Severity), v.Title, exercise)
+	c.Printf("%s  %s%s\n", v.ID, v.Title, exercise)
 	c.printCaseFacts(v)
 	counted := 0
 	for _, s := range v.Signals[:min(len(v.Signals), printedSignals)] {
-		c.Printf("  %s  %s  %s from %s, %s, last %s\n", s.ID, s.Title, s.Type, s.Source, term.Plural(int64(s.Count), "time"), term.Until(s.LastAt, c.Now()))
+		c.Printf("  %s  %s  %s from %s, %s, last seen %s\n", s.ID, s.Title, s.Type, s.Source, term.Plural(int64(s.Count), "time"), term.Until(s.LastAt, c.Now()))
 		counted += s.Count
 	}
 	all := counted >= v.Count+v.Repeats
 	if !all {
-		c.Printf("  … more: andon signals list --case %s\n", v.ID)
+		c.Printf("  To list all signals in this case: andon signals list --case %s\n", v.ID)
 	}
 	for _, e := range v.Entries {
 		if all || !strings.HasPrefix(e.Type, "signal.") {
 			c.Printf("%s  %-10s %s\n", c.Clock(e.At), c.Cut(c.Person(e.Actor), 10), c.Named(e.Text))
 		}
 	}
-	c.caseNext(v)
-	return nil
 }
 
 func (c *command) caseNext(v *api.TriageCase) {
-	c.PrintNext(v.Step.LineOr(v.NextStep))
 	if v.Status == "new" || v.Status == "triaged" {
-		c.Printf("if it is no incident: andon cases close %s false_positive\n", v.ID)
+		c.Printf("hint: If this is a false alarm, close the case: andon cases close %s false_positive\n", v.ID)
 	}
+	c.PrintStep(v.Step, v.NextStep)
 }
 
 // caseAct sends a command about a triage case and prints the result briefly.
 func (c *command) caseAct(cmd *cobra.Command, path string, body any, undo func(id string) string) error {
 	return term.Send(c.Command, cmd, http.MethodPost, path, body, func(v *api.TriageCase) error {
-		c.Printf("case %s  %s  %s  %s\n", v.ID, v.Status, term.Dash(v.Severity), v.Title)
-		c.caseNext(v)
+		c.Printf("Case %s is %s%s: %s\n", v.ID, v.Status, term.Because(string(v.Severity)), v.Title)
 		if u := undo(v.ID); u != "" {
 			c.Printf("undo: %s\n", u)
 		}
+		c.caseNext(v)
 		return nil
 	})
 }
@@ -350,7 +360,7 @@ func (c *command) caseOpenCmd() *cobra.Command {
 	var severity string
 	var mark markFlags
 	cmd := &cobra.Command{
-		Use: "open TITLE", Short: "Open a triage case by hand", Args: term.Exactly(1),
+		Use: "open TITLE", Short: "Create a case manually", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			body.Title, body.Severity = args[0], incident.Severity(severityFlag(severity))
 			if body.Marking, err = mark.marking(); err != nil {
@@ -360,11 +370,11 @@ func (c *command) caseOpenCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&body.Signals, "signal", nil, "`signals` that belong to it")
-	f.StringVar(&severity, "severity", "", "SEV-1 to SEV-4")
-	f.StringVar(&body.Owner, "owner", "", "operator who investigates it")
-	f.StringVar(&body.Text, "text", "", "what is known")
-	f.BoolVar(&body.Exercise, "exercise", false, "it is part of an exercise")
+	f.StringSliceVar(&body.Signals, "signal", nil, "IDs of the `signals` to move into the case")
+	f.StringVar(&severity, "severity", "", "severity from SEV-1 (worst) to SEV-4")
+	f.StringVar(&body.Owner, "owner", "", "operator who investigates the case")
+	f.StringVar(&body.Text, "text", "", "description of what you know so far")
+	f.BoolVar(&body.Exercise, "exercise", false, "mark the case as part of an exercise")
 	mark.add(cmd)
 	return cmd
 }

@@ -28,7 +28,7 @@ func (c *command) incidentTimelineCmd() *cobra.Command {
 	var all bool
 	var after string
 	cmd := &cobra.Command{
-		Use: "timeline ID", Short: "Show the timeline from the ledger; the last 50 entries unless --all", Args: term.Exactly(1),
+		Use: "timeline ID", Short: "Show the last 50 events of an incident", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			q := url.Values{"limit": {"50"}, "before": {strconv.FormatUint(1<<63, 10)}}
 			if all || after != "" {
@@ -48,7 +48,7 @@ func (c *command) incidentTimelineCmd() *cobra.Command {
 					return err
 				}
 				if page.Before != nil && c.Output != "json" {
-					c.Printf("… earlier entries: --all\n")
+					c.Printf("Showing only the latest entries. To see the whole timeline, add --all.\n")
 				}
 				for _, raw := range page.Entries {
 					if c.Output == "json" {
@@ -72,7 +72,7 @@ func (c *command) incidentTimelineCmd() *cobra.Command {
 		},
 	}
 	cmd.Flags().BoolVar(&all, "all", false, "show all entries")
-	cmd.Flags().StringVar(&after, "after", "", "entries after this `number`")
+	cmd.Flags().StringVar(&after, "after", "", "show only entries after this entry `number`")
 	return cmd
 }
 
@@ -85,7 +85,7 @@ func (c *command) printTimeline(ctx context.Context, entries []api.TimelineEntry
 			e.Text = "(erased)"
 		}
 		if !e.HappenedAt.IsZero() {
-			e.Text += "  (written " + c.Clock(e.At)[:11] + ")"
+			e.Text += "  (recorded " + c.Clock(e.At)[:11] + ")"
 		}
 		if e.Type == "incident.note" && !e.Erased {
 			e.Text = "note: " + e.Text
@@ -94,7 +94,7 @@ func (c *command) printTimeline(ctx context.Context, entries []api.TimelineEntry
 		if e.Commitment != "" && !e.Erased {
 			if erase == "" {
 				role := c.By(ctx, authority.Unmask)
-				erase, eraser = "\n"+strings.Repeat(" ", 35)+"to erase it"+role+": andon ledger erase ", term.Runner(role != "")
+				erase, eraser = "\n"+strings.Repeat(" ", 35)+"To erase this personal data"+role+": andon ledger erase ", term.Runner(role != "")
 			}
 			howToErase = erase + e.Commitment
 		}
@@ -116,14 +116,14 @@ func (c *command) incidentSplitCmd() *cobra.Command {
 	var entries []string
 	var severity string
 	cmd := &cobra.Command{
-		Use: "split ID TITLE --reason TEXT", Short: "Move a part of an incident into a new one", Args: term.Exactly(2),
+		Use: "split ID TITLE --reason TEXT", Short: "Move part of an incident into a new incident", Args: term.Exactly(2),
 		Example: `  andon incidents split i-7 "the other caller" --entry 812,815 --correction c-9 --reason "two causes"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Title, body.Severity = args[1], incident.Severity(severityFlag(severity))
 			for _, e := range entries {
 				n, err := strconv.ParseUint(e, 10, 64)
 				if err != nil {
-					return term.Usagef("--entry 812", "--entry %s is not the number of an entry", e)
+					return term.Usagef("Use a number from the incident's timeline, such as --entry 812.", "--entry %s is not a timeline entry number.", e)
 				}
 				body.Entries = append(body.Entries, n)
 			}
@@ -134,10 +134,10 @@ func (c *command) incidentSplitCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringSliceVar(&entries, "entry", nil, "`numbers` of entries to show on the new timeline, too")
-	f.StringSliceVar(&body.Corrections, "correction", nil, "`corrections` that belong to the new incident")
-	f.StringVar(&severity, "severity", "", "SEV-1 to SEV-4")
-	term.RequireReason(f, &body.Reason, "why")
+	f.StringSliceVar(&entries, "entry", nil, "`numbers` of the timeline entries to copy to the new incident")
+	f.StringSliceVar(&body.Corrections, "correction", nil, "IDs of the `corrections` to move to the new incident")
+	f.StringVar(&severity, "severity", "", "severity of the new incident, from SEV-1 (worst) to SEV-4")
+	term.RequireReason(f, &body.Reason, "reason for the split, for the audit log")
 	return cmd
 }
 
@@ -145,14 +145,24 @@ func (c *command) incidentCloseCmd() *cobra.Command {
 	var body incident.Closed
 	var owners []string
 	cmd := &cobra.Command{
-		Use: "close ID REASON", Short: "Close an incident and abort its runs, with a reason: " + strings.Join(incident.Closings, ", "), Args: term.Exactly(2),
+		Use: "close ID REASON", Short: "Close an incident and end its playbook runs", Args: term.Exactly(2),
+		Long: `Close an incident. First finish or drop its tasks, and lift each active correction or give it an
+owner. Closing aborts the incident's playbook runs and settles its open decisions with "do nothing".
+A playbook's temporary containment stays active. REASON is one of these:
+
+  resolved                      requires the status resolved
+  no_action                     requires a recorded decision
+  near_miss                     requires a recorded near miss, and no harm of SEV-3 or worse
+  duplicate                     requires --of
+  false_positive, benign, test  require that no harm of SEV-3 or worse is recorded
+  exercise_ended                is for exercises`,
 		Example: "  andon incidents close i-7 resolved --text \"model replaced\" --owner c-5=lead-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			body.Reason = args[1]
 			for _, o := range owners {
 				cor, who, ok := strings.Cut(o, "=")
 				if !ok {
-					return term.Usagef("--owner c-5=lead-1", "--owner %s does not name an operator", o)
+					return term.Usagef("Write the correction and its owner, such as --owner c-5=lead-1.", "--owner %s does not name an operator.", o)
 				}
 				if body.Owners == nil {
 					body.Owners = map[string]string{}
@@ -166,7 +176,7 @@ func (c *command) incidentCloseCmd() *cobra.Command {
 			return term.Send(c.Command, cmd, http.MethodPost, "/incidents/"+url.PathEscape(args[0])+"/close", body, func(v *api.Incident) error {
 				for _, r := range live.Runs {
 					if r.StopGap == nil && v.Status == incident.StatusClosed { // a temporary containment still has to be decided
-						c.Printf("warning: closing it aborted the run %s of %s; left open: %s\n", r.ID, r.Playbook, term.Dash(strings.Join(r.Open, "; ")))
+						c.Printf("warning: Closing the incident aborted run %s of playbook %s. Unfinished: %s.\n", r.ID, r.Playbook, term.Dash(strings.Join(r.Open, "; ")))
 					}
 				}
 				return c.printIncidentAct(v, func(v *api.Incident) string { return "andon incidents reopen " + v.ID })
@@ -174,9 +184,9 @@ func (c *command) incidentCloseCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&body.Text, "text", "", "explanation")
-	f.StringVar(&body.Of, "of", "", "the other `incident`, for a duplicate")
-	f.StringSliceVar(&owners, "owner", nil, "`c-5=lead-1`: operator responsible for a correction that stays in force")
+	f.StringVar(&body.Text, "text", "", "closing note for the timeline")
+	f.StringVar(&body.Of, "of", "", "ID of the `incident` that this one duplicates")
+	f.StringSliceVar(&owners, "owner", nil, "operator responsible for a correction that stays active, such as `c-5=lead-1`")
 	return cmd
 }
 
@@ -184,7 +194,8 @@ func (c *command) incidentAttachCmd() *cobra.Command {
 	var kind, text, name string
 	var mark markFlags
 	cmd := &cobra.Command{
-		Use: "attach ID FILE", Short: "Attach a file; its media type is detected from its content", Args: term.Exactly(2),
+		Use: "attach ID FILE", Short: "Attach a file to an incident", Args: term.Exactly(2),
+		Long:    "Attach a file of up to 25 MiB to an incident, which can hold 1 GiB in total. Andon detects the media\ntype from the content, and refuses programs, scripts and web pages.",
 		Example: "  andon incidents attach i-7 answers.json\n  andon incidents attach i-7 capture.bin --type application/octet-stream",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			m, err := mark.marking()
@@ -193,17 +204,17 @@ func (c *command) incidentAttachCmd() *cobra.Command {
 			}
 			f, err := os.Open(args[1])
 			if err != nil {
-				return fmt.Errorf("attach: %w", err)
+				return fmt.Errorf("cannot open the file to attach: %w", err)
 			}
 			defer f.Close()
 			info, err := f.Stat()
 			switch {
 			case err != nil:
-				return fmt.Errorf("attach: %w", err)
+				return fmt.Errorf("cannot read the file to attach: %w", err)
 			case !info.Mode().IsRegular():
-				return term.Misusef(cmd, "%s is not a regular file", args[1])
+				return term.Misusef(cmd, "Cannot attach %s, because it is not a regular file.", args[1])
 			case info.Size() > incident.MaxAttachment:
-				return term.Usagef("note where it is kept, and its SHA-256", "%s has %d bytes; at most %d", args[1], info.Size(), incident.MaxAttachment)
+				return term.Usagef("Store the file elsewhere, and add a note with its location and SHA-256 hash.", "Cannot attach %s, because it has %d bytes and the limit is %d.", args[1], info.Size(), incident.MaxAttachment)
 			}
 			if name == "" {
 				name = filepath.Base(args[1])
@@ -245,8 +256,8 @@ func (c *command) incidentAttachCmd() *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&kind, "type", "", "expected media type (default: detected from the content)")
-	f.StringVar(&name, "name", "", "name of the attachment (default: that of the file)")
-	f.StringVar(&text, "text", "", "what it shows")
+	f.StringVar(&name, "name", "", "name of the attachment (default: the file's name)")
+	f.StringVar(&text, "text", "", "description of the file")
 	mark.add(cmd)
 	return cmd
 }
@@ -254,10 +265,10 @@ func (c *command) incidentAttachCmd() *cobra.Command {
 func (c *command) incidentFetchCmd() *cobra.Command {
 	var to string
 	cmd := &cobra.Command{
-		Use: "fetch ID ATTACHMENT --to FILE", Short: "Save an attachment of an incident", Args: term.Exactly(2),
+		Use: "fetch ID ATTACHMENT --to FILE", Short: "Download an incident's attachment", Args: term.Exactly(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if to == "" {
-				return term.Usagef("--to FILE", "--to is required: the file to write")
+				return term.Usagef("Add --to FILE.", "The file to save the attachment to is missing.")
 			}
 			cl, err := c.Client()
 			if err != nil {
@@ -270,29 +281,29 @@ func (c *command) incidentFetchCmd() *cobra.Command {
 			defer resp.Body.Close()
 			f, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600) // it may be malicious: never overwrite a file, never make it executable
 			if errors.Is(err, fs.ErrExist) {
-				return term.Usagef("--to ANOTHER", "%s already exists and is not overwritten", to)
+				return term.Usagef("Pass a different file name to --to.", "The attachment was not saved, because the file %s already exists.", to)
 			}
 			if err != nil {
-				return fmt.Errorf("fetch: %w", err)
+				return fmt.Errorf("cannot create a file for the attachment: %w", err)
 			}
 			n, err := io.Copy(f, io.LimitReader(resp.Body, incident.MaxAttachment+1))
 			if err = errors.Join(err, f.Close()); err != nil {
-				return fmt.Errorf("fetch: %w", errors.Join(err, os.Remove(to)))
+				return fmt.Errorf("cannot download the attachment: %w", errors.Join(err, os.Remove(to)))
 			}
-			c.Printf("%s  %d bytes  %s  sha256 %s\nit may be malicious: open it only in an isolated environment\n", to, n, resp.Header.Get("Content-Type"), resp.Header.Get("Andon-Sha256"))
+			c.Printf("Saved %s (%d bytes, %s, SHA-256 %s).\nwarning: Attachments can be malicious. Open this file only in an isolated environment.\n", to, n, resp.Header.Get("Content-Type"), resp.Header.Get("Andon-Sha256"))
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&to, "to", "", "new `file` to write")
+	cmd.Flags().StringVar(&to, "to", "", "`file` to save the attachment to; it must not exist yet")
 	return cmd
 }
 
 func (c *command) incidentExportCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "export ID", Short: "Export the ledger entries of an incident, each with its proof", Args: term.Exactly(1),
-		Long: `Export the ledger entries of an incident as JSON lines, each with the proof that it is in the
-ledger. Files and the texts of personal notes are left out. To check the export on any machine:
+		Use: "export ID", Short: "Export an incident's audit log entries with their proofs", Args: term.Exactly(1),
+		Long: `Export an incident's entries as JSON Lines, each with a proof that it is in the audit log. The export
+omits attachments and the text of personal notes. To verify the export on any machine:
   andon ledger verify --export FILE --public-key ledger.pub
 
 ` + term.ClearTextHelp,
@@ -310,15 +321,16 @@ ledger. Files and the texts of personal notes are left out. To check the export 
 func (c *command) incidentDetachCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "detach ID ATTACHMENT --reason TEXT", Short: "Delete an attachment permanently; the ledger keeps that it existed", Args: term.Exactly(2),
+		Use: "detach ID ATTACHMENT --reason TEXT", Short: "Permanently delete an attachment", Args: term.Exactly(2),
+		Long: "Delete an attachment from an incident. You cannot undo this. The audit log still shows that the\nattachment existed.",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&reason, "--reason", "it is of another case"); err != nil {
+			if err := c.Need(&reason, "--reason", "attached to the wrong incident"); err != nil {
 				return err
 			}
-			return c.incidentAct(cmd, http.MethodDelete, "/incidents/"+url.PathEscape(args[0])+"/attachments/"+url.PathEscape(args[1])+"?reason="+url.QueryEscape(reason), nil, func(*api.Incident) string { return "attach the file again, if you still have it" })
+			return c.incidentAct(cmd, http.MethodDelete, "/incidents/"+url.PathEscape(args[0])+"/attachments/"+url.PathEscape(args[1])+"?reason="+url.QueryEscape(reason), nil, func(*api.Incident) string { return "" })
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why")
+	term.RequireReason(cmd.Flags(), &reason, "reason for deleting the attachment, for the audit log")
 	return cmd
 }
 
@@ -326,7 +338,7 @@ func (c *command) incidentPatternsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "patterns", Short: "List near misses by pattern", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/near-misses", "patterns", "", []string{"PATTERN", "TIMES", "STOPPED BY", "INCIDENTS"}, func(p *incident.Pattern) []string {
+			return term.List(c.Command, cmd, "/near-misses", "patterns", "", []string{"PATTERN", "COUNT", "SAFEGUARDS", "INCIDENTS"}, func(p *incident.Pattern) []string {
 				return []string{c.Cut(p.Pattern, 40), strconv.Itoa(p.Count), c.Cut(strings.Join(p.Barriers, "; "), 30), c.Cut(strings.Join(p.Incidents, " "), 24)}
 			})
 		},

@@ -38,57 +38,69 @@ type recordFlag struct {
 }
 
 var (
-	textFlag   = recordFlag{name: "text", field: "text", help: "explanation"}
-	reasonFlag = recordFlag{name: "reason", field: "reason", help: "why"}
+	textFlag   = recordFlag{name: "text", field: "text", help: "explanation for the timeline"}
+	reasonFlag = recordFlag{name: "reason", field: "reason", help: "reason for the change, for the audit log"}
 )
 
 var incidentVerbs = []recordVerb{
-	{use: "note ID [TEXT]", short: "Add a note", args: []string{"text"}, path: "notes", example: `  andon incidents note i-7 "the caller uses two keys" --ref c-5
+	{use: "note ID [TEXT]", short: "Add a note to an incident's timeline", args: []string{"text"}, path: "notes", example: `  andon incidents note i-7 "the caller uses two keys" --ref c-5
   andon incidents note i-7 "the provider called" --at "yesterday 18:40"
   andon incidents note i-7 "the reporter is …" --personal`,
-		flags: []recordFlag{{name: "at", field: "happened_at", help: "when it happened, such as 20m ago or 14:05 (default: now); the timeline shows it there"}, {name: "ref", field: "refs", help: "source: c-5, a-1, a URL", many: true}, {name: "personal", field: "personal", help: "it has personal data: store it separately, so that it can be erased", yes: true}}},
-	{use: "status ID STATUS", short: "Change the status: investigating, contained, recovering, resolved", args: []string{"to"}, path: "status", flags: []recordFlag{reasonFlag},
+		flags: []recordFlag{{name: "at", field: "happened_at", help: "time of the event on the timeline, such as \"20m ago\" or 14:05 (default: now)"}, {name: "ref", field: "refs", help: "ID or URL that the note refers to, such as c-5", many: true}, {name: "personal", field: "personal", help: "store the note separately as personal data, so that it can be erased", yes: true}}},
+	{use: "status ID STATUS", short: "Change an incident's status", args: []string{"to"}, path: "status", flags: []recordFlag{reasonFlag},
+		long: "Set an incident's status to investigating, contained, recovering or resolved. You can skip a status,\nbut going back requires --reason. Resolving an incident does not lift its corrections.",
 		undo: func(id string, next []incident.Status, _ []string) string {
 			if !slices.Contains(next, incident.StatusInvestigating) {
 				return ""
 			}
 			return "andon incidents status " + id + " investigating"
 		}},
-	{use: "severity ID [SEVERITY]", short: "Add facts of harm, or set the severity", args: []string{"?severity"}, path: "severity", example: "  andon incidents severity i-7 --harm rights:suspected\n  andon incidents severity i-7 2",
-		flags: []recordFlag{{name: "harm", field: "harm", help: "fact, `HARM[:known|suspected|ruled_out]`: " + strings.Join(harmNames(), ", "), many: true}, {name: "reason", field: "reason", help: "why; required to lower the severity", needed: true}}},
-	{use: "role ID ROLE OPERATOR", short: "Assign a role, or hand over command", args: []string{"role", "operator"}, path: "roles", example: "  andon incidents role i-7 commander lead-1 --text \"two keys blocked; see h-1\"",
-		flags: []recordFlag{{name: "end", field: "end", help: "end the role", yes: true}, {name: "text", field: "text", help: "handover notes"}}},
-	{use: "hypothesis ID [TEXT]", short: "Add a hypothesis, or change one (--change h-1)", args: []string{"?text"}, path: "hypotheses",
-		flags: []recordFlag{{name: "change", field: "id", help: "`hypothesis` to change"}, {name: "confidence", field: "confidence", help: "0 to 1", read: readNumber}, {name: "status", field: "status", help: "open, confirmed, refuted or set_aside"},
-			{name: "for", field: "for", help: "evidence for it", many: true, read: readEvidence}, {name: "against", field: "against", help: "evidence against it", many: true, read: readEvidence}, reasonFlag}},
-	{use: "time ID NAME [VALUE]", short: "Record when something happened, as precisely as it is known", long: "Record when something happened. NAME is one of\n  " + term.WrapWords(incident.TimeNames) + "\nWrite VALUE as precisely as it is known: 2026, 2026-11, 2026-11-26, 2026-11-26T14Z, 2026-11-26T14:05Z,\nor as in other commands: 14:05, \"yesterday 18:40\", \"20m ago\".", args: []string{"name", "?value"}, path: "times",
+	{use: "severity ID [SEVERITY]", short: "Set an incident's severity, or record the harm that it caused", args: []string{"?severity"}, path: "severity", example: "  andon incidents severity i-7 --harm rights:suspected\n  andon incidents severity i-7 2",
+		long: `Set an incident's severity, or record harm. Known or suspected harm sets a minimum severity:
+
+  SEV-1  death, serious_health, critical_infrastructure, catastrophic_risk, loss_of_control
+  SEV-2  rights, serious_property, serious_environment, weight_exfiltration, deceptive_subversion
+  SEV-3  limited_harm
+  SEV-4  near_miss, hazard
+
+Lowering the severity requires a reason, and does not reduce the approvals that a lift needs.`,
+		flags: []recordFlag{{name: "harm", field: "harm", help: "harm to record, as `HARM[:known|suspected|ruled_out]`: " + strings.Join(harmNames(), ", "), many: true}, {name: "reason", field: "reason", help: "reason for the change; required to lower the severity", needed: true}}},
+	{use: "role ID ROLE OPERATOR", short: "Assign a role in an incident, or hand over the lead", args: []string{"role", "operator"}, path: "roles", example: "  andon incidents role i-7 lead oncall-2 --text \"two API keys blocked; see h-1\"",
+		long:  "Record who does what in an incident. ROLE is lead, deputy, scribe, liaison, investigator,\ncommunications or legal. An open incident has exactly one lead. These roles grant no permissions.",
+		flags: []recordFlag{{name: "end", field: "end", help: "remove the operator from the role", yes: true}, {name: "text", field: "text", help: "handover notes"}}},
+	{use: "hypothesis ID [TEXT]", short: "Add or update a possible cause of an incident", args: []string{"?text"}, path: "hypotheses",
+		flags: []recordFlag{{name: "change", field: "id", help: "ID of the `hypothesis` to update, such as h-1"}, {name: "confidence", field: "confidence", help: "probability that the hypothesis is true, from 0 to 1", read: readNumber}, {name: "status", field: "status", help: "new status: open, confirmed, refuted or set_aside"},
+			{name: "for", field: "for", help: "evidence that supports the hypothesis, as \"TEXT\" or \"ID: TEXT\"", many: true, read: readEvidence}, {name: "against", field: "against", help: "evidence against the hypothesis, as \"TEXT\" or \"ID: TEXT\"", many: true, read: readEvidence}, reasonFlag}},
+	{use: "time ID NAME [VALUE]", short: "Record when an incident started, ended or reached a milestone", long: "Record a milestone of an incident, such as the time that starts a reporting deadline. NAME is one of\n  " + term.WrapWords(incident.TimeNames) + "\nWrite VALUE as precisely as you know it: 2026, 2026-11, 2026-11-26, 2026-11-26T14Z or\n2026-11-26T14:05Z. You can also write 14:05, \"yesterday 18:40\" or \"20m ago\".", args: []string{"name", "?value"}, path: "times",
 		example: "  andon incidents time i-7 started_at \"yesterday 18:40\" --reason \"first wrong answer in the logs\"\n  andon incidents time i-7 ended_at --status unknown --reason \"logs were lost\"",
-		flags:   []recordFlag{{name: "status", field: "status", help: "known, estimated or unknown"}, {name: "precision", field: "precision", help: "year to second (default: as VALUE is written)"}, reasonFlag}},
-	{use: "task ID [TEXT]", short: "Add a task, or change one (--change k-1 --status done)", args: []string{"?text"}, path: "tasks",
-		flags: []recordFlag{{name: "change", field: "id", help: "`task` to change"}, {name: "owner", field: "owner", help: "operator, by name or id, or a team of the plan"}, {name: "due", field: "due", help: "when, such as 2h or \"tomorrow 12:00\""},
-			{name: "status", field: "status", help: "open, done or dropped"}, reasonFlag}},
-	{use: "describe ID", short: "Correct the title, or add corrections that were made before", path: "describe", example: "  andon incidents update i-7 --correction c-5",
-		flags: []recordFlag{{name: "title", field: "title", help: "one line"}, {name: "correction", field: "corrections", help: "`corrections` that belong to it from now on", many: true}}},
-	{use: "near-miss ID PATTERN", short: "Record that it caused no harm, and what prevented it", args: []string{"pattern"}, path: "near-miss", flags: []recordFlag{{name: "barrier", field: "barrier", help: "what prevented the harm"}, textFlag}},
-	{use: "mark ID TLP", short: "Restrict who may see it: TLP label, and who needs to know", args: []string{"tlp"}, path: "marking", example: "  andon incidents mark i-7 RED --operator lead-1,ann",
-		flags: []recordFlag{{name: "operator", field: "operators", help: "`operators` who need to know, by name or id", many: true}, {name: "team", field: "teams", help: "teams that need to know", many: true}, {name: "role", field: "roles", help: "roles that need to know", many: true},
-			{name: "entry", field: "entry", help: "mark only this `entry` of the timeline", read: readEntry}, {name: "reason", field: "reason", help: "why; required to make it visible to more people", needed: true}}},
-	{use: "merge ID INTO", short: "Merge an incident into another; both keep their history", args: []string{"into"}, path: "merge", flags: []recordFlag{reasonFlag, {name: "confirm", field: "confirm", help: "merge even if some people can then no longer see it", yes: true}},
-		undo: func(id string, _ []incident.Status, a []string) string {
-			return "andon incidents reopen " + id + "; " + a[0] + " keeps its severity"
+		flags:   []recordFlag{{name: "status", field: "status", help: "certainty of the time: known, estimated or unknown"}, {name: "precision", field: "precision", help: "precision of the time, from year to second (default: as VALUE is written)"}, reasonFlag}},
+	{use: "task ID [TEXT]", short: "Add or update a task in an incident", args: []string{"?text"}, path: "tasks",
+		flags: []recordFlag{{name: "change", field: "id", help: "ID of the `task` to update, such as k-1"}, {name: "owner", field: "owner", help: "operator (name or ID) or team from the plan that owns the task"}, {name: "due", field: "due", help: "due time, such as 2h or \"tomorrow 12:00\""},
+			{name: "status", field: "status", help: "new status: open, done or dropped"}, reasonFlag}},
+	{use: "describe ID", short: "Change an incident's title, or add existing corrections to it", path: "describe", example: "  andon incidents update i-7 --correction c-5",
+		flags: []recordFlag{{name: "title", field: "title", help: "new title, in one line"}, {name: "correction", field: "corrections", help: "IDs of existing `corrections` to add to the incident", many: true}}},
+	{use: "near-miss ID PATTERN", short: "Record that an incident caused no harm, and what prevented it", args: []string{"pattern"}, path: "near-miss", flags: []recordFlag{{name: "barrier", field: "barrier", help: "safeguard that prevented the harm"}, textFlag}},
+	{use: "mark ID TLP", short: "Limit who can see an incident", args: []string{"tlp"}, path: "marking", example: "  andon incidents mark i-7 RED --operator lead-1,lead-2",
+		long: "Set how widely an incident may be shared, with a Traffic Light Protocol (TLP) label: RED,\nAMBER+STRICT, AMBER, GREEN or CLEAR. To hide the incident, also list who needs to know; RED requires\nsuch a list. The incident's role holders, auditors and administrators can always see it.",
+		flags: []recordFlag{{name: "operator", field: "operators", help: "`operators` who need to know, by name or ID", many: true}, {name: "team", field: "teams", help: "teams that need to know", many: true}, {name: "role", field: "roles", help: "roles that need to know", many: true},
+			{name: "entry", field: "entry", help: "mark only this `entry` of the timeline", read: readEntry}, {name: "reason", field: "reason", help: "reason for the change; required to make the incident visible to more people", needed: true}}},
+	{use: "merge ID INTO", short: "Merge an incident into another, keeping both timelines", args: []string{"into"}, path: "merge", flags: []recordFlag{reasonFlag, {name: "confirm", field: "confirm", help: "merge even if some operators lose access to the incident", yes: true}},
+		long: "Merge two incidents that have the same cause. To separate them again, reopen the first incident.\nThe second incident then keeps the severity that the merge gave it.",
+		undo: func(id string, _ []incident.Status, _ []string) string {
+			return "andon incidents reopen " + id
 		}},
-	{use: "reopen ID", short: "Reopen a closed incident, or separate a merged one again", path: "reopen", flags: []recordFlag{reasonFlag, {name: "commander", field: "commander", help: "operator who leads, by name or id (default: you)"}}},
+	{use: "reopen ID", short: "Reopen a closed incident, or undo a merge", path: "reopen", flags: []recordFlag{reasonFlag, {name: "lead", field: "commander", help: "`operator` who leads the incident, by name or ID (default: you)"}}},
 }
 
 var caseVerbs = []recordVerb{
-	{use: "take ID SIGNAL…", short: "Add signals to the case", args: []string{"signals…"}, path: "signals"},
-	{use: "assess ID [TEXT]", short: "Record your assessment; the case is then triaged", args: []string{"text"}, path: "assess",
-		flags: []recordFlag{{name: "severity", field: "severity", help: "SEV-1 to SEV-4", read: readSeverity}, {name: "owner", field: "owner", help: "operator, by name or id"}}},
-	{use: "close ID REASON", short: "Close the case, with a reason: " + strings.Join(incident.CaseClosings, ", "), args: []string{"reason"}, path: "close",
-		flags: []recordFlag{textFlag, {name: "of", field: "of", help: "the `case` that it duplicates"}},
+	{use: "take ID SIGNAL…", short: "Move signals into a case", args: []string{"signals…"}, path: "signals"},
+	{use: "assess ID [TEXT]", short: "Record your assessment and mark a case as triaged", args: []string{"text"}, path: "assess",
+		flags: []recordFlag{{name: "severity", field: "severity", help: "severity from SEV-1 (worst) to SEV-4", read: readSeverity}, {name: "owner", field: "owner", help: "operator who investigates the case, by name or ID"}}},
+	{use: "close ID REASON", short: "Close a case that needs no incident", long: "Close a case that needs no incident. REASON is one of\n  " + term.WrapWords(incident.CaseClosings), args: []string{"reason"}, path: "close",
+		flags: []recordFlag{textFlag, {name: "of", field: "of", help: "ID of the `case` that this one duplicates"}},
 		undo:  func(id string, _ []incident.Status, _ []string) string { return "andon cases reopen " + id }},
 	{use: "reopen ID", short: "Reopen a closed case", path: "reopen", flags: []recordFlag{reasonFlag}},
-	{use: "join ID INCIDENT", short: "Add the case to an incident", args: []string{"incident"}, path: "join", flags: []recordFlag{reasonFlag}},
+	{use: "join ID INCIDENT", short: "Add a case to an existing incident", args: []string{"incident"}, path: "join", flags: []recordFlag{reasonFlag}},
 }
 
 func readNumber(s string) (any, error) {
@@ -102,7 +114,7 @@ func readNumber(s string) (any, error) {
 func readEntry(s string) (any, error) {
 	n, err := strconv.ParseUint(s, 10, 64)
 	if err != nil {
-		return nil, fmt.Errorf("%q is not the number of an entry", s)
+		return nil, fmt.Errorf("%q is not a timeline entry number", s)
 	}
 	return n, nil
 }
@@ -142,14 +154,14 @@ func harmFlag(values []string) ([]incident.Fact, error) {
 		written, status, _ := strings.Cut(v, ":")
 		harm := strings.ReplaceAll(strings.ToLower(written), "-", "_")
 		if incident.HarmOf[incident.Harm(harm)] == "" {
-			hint := "the kinds of harm are in: andon incidents severity --help"
+			hint := "To see the severity of each kind of harm: andon incidents severity --help"
 			if meant := cmp.Or(harmWords[harm], correction.Nearest(harm, harmNames())); meant != "" {
 				hint = "--harm " + meant
 				if status != "" {
 					hint += ":" + status
 				}
 			}
-			return nil, term.Usagef(hint, "unknown harm %s; use one of %s", written, strings.Join(harmNames(), ", "))
+			return nil, term.Usagef(hint, "%q is not a known kind of harm. Use one of these: %s.", written, strings.Join(harmNames(), ", "))
 		}
 		out = append(out, incident.Fact{Harm: incident.Harm(harm), Status: status})
 	}
@@ -172,6 +184,8 @@ func (c *command) recordCmd(name, below string, v *recordVerb) *cobra.Command {
 		switch f.name {
 		case "owner", "due", "operator", "team", "role": // an empty value removes it
 			term.EmptyMeans(cmd, f.name)
+		case "lead":
+			addCommanderAlias(cmd)
 		}
 	}
 	return cmd
@@ -229,7 +243,7 @@ func (r *recordCall) body(cmd *cobra.Command, args []string) (map[string]any, er
 		return nil, err
 	}
 	for i, f := range r.verb.flags {
-		if !cmd.Flags().Changed(f.name) {
+		if !cmd.Flags().Changed(f.name) && (f.name != "lead" || !cmd.Flags().Changed("commander")) {
 			continue
 		}
 		value := r.values[i]
@@ -280,7 +294,7 @@ func (c *command) readTime(args []string, body map[string]any) error {
 	}
 	at, err := term.Past("VALUE", text, c.Now())
 	if err != nil {
-		return term.Usagef(term.QuoteAll([]string{"incidents", "time", args[0], name, "yesterday 18:40"})+", or 2026-11-26, or 2026-11-26T14:05Z", "%q is not a time", text)
+		return term.Usagef(term.QuoteAll([]string{"incidents", "time", args[0], name, "yesterday 18:40"}), "%q is not a valid time. Use a form such as 2026-11-26, 2026-11-26T14:05Z or \"20m ago\".", text)
 	}
 	switch local := at.In(c.Now().Location()); {
 	case local.Format("15:04:05") == "00:00:00": // only a day was given
@@ -306,7 +320,7 @@ func (v *recordVerb) arguments(cmd *cobra.Command, args []string) (map[string]an
 		}
 	}
 	if len(args) < least || len(args) > most {
-		return nil, term.Misusef(cmd, "%s needed, %d given", term.Plural(int64(least), "argument"), len(args))
+		return nil, term.Misusef(cmd, "This command needs %s, but you passed %d.", term.Plural(int64(least), "argument"), len(args))
 	}
 	body := map[string]any{}
 	for i, field := range v.args {
@@ -319,6 +333,8 @@ func (v *recordVerb) arguments(cmd *cobra.Command, args []string) (map[string]an
 			body[strings.TrimSuffix(field, "…")] = args[i+1:]
 		case field == "severity":
 			body[field] = severityFlag(args[i+1])
+		case field == "role" && args[i+1] == "lead":
+			body[field] = incident.Commander
 		case field == "tlp":
 			body[field] = strings.TrimPrefix(strings.ToUpper(args[i+1]), "TLP:")
 		default:
@@ -354,7 +370,7 @@ func (f *recordFlag) put(body map[string]any, text string, list []string, yes bo
 			}
 			x, err := read(s)
 			if err != nil {
-				return term.Usagef("", "--%s: %v", f.name, err)
+				return term.Usagef("", "The value of --%s is invalid: %v.", f.name, err)
 			}
 			out = append(out, x)
 		}
@@ -362,7 +378,7 @@ func (f *recordFlag) put(body map[string]any, text string, list []string, yes bo
 	default:
 		x, err := read(text)
 		if err != nil {
-			return term.Usagef("", "--%s: %v", f.name, err)
+			return term.Usagef("", "The value of --%s is invalid: %v.", f.name, err)
 		}
 		body[f.field] = x
 	}
@@ -396,8 +412,8 @@ type markFlags struct {
 
 func (m *markFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&m.tlp, "tlp", "", "RED, AMBER+STRICT, AMBER (default), GREEN or CLEAR")
-	f.StringSliceVar(&m.operators, "need-operator", nil, "`ids` of operators who need to know; for all others the incident does not exist")
+	f.StringVar(&m.tlp, "tlp", "", "Traffic Light Protocol label for sharing: RED, AMBER+STRICT, AMBER (default), GREEN or CLEAR")
+	f.StringSliceVar(&m.operators, "need-operator", nil, "`IDs` of the operators who need to know; the record is hidden from others")
 	f.StringSliceVar(&m.teams, "need-team", nil, "`teams` that need to know")
 	f.StringSliceVar(&m.roles, "need-role", nil, "`roles` that need to know")
 }
@@ -408,7 +424,7 @@ func (m *markFlags) marking() (*incident.Marking, error) {
 	}
 	out := &incident.Marking{TLP: incident.TLP(strings.TrimPrefix(strings.ToUpper(m.tlp), "TLP:"))}
 	if out.TLP != "" && !slices.Contains(incident.TLPs, out.TLP) {
-		return nil, term.Usagef("--tlp AMBER", "unknown TLP label %s; use RED, AMBER+STRICT, AMBER, GREEN or CLEAR", m.tlp)
+		return nil, term.Usagef("--tlp AMBER", "%q is not a Traffic Light Protocol label. Use RED, AMBER+STRICT, AMBER, GREEN or CLEAR.", m.tlp)
 	}
 	if len(m.operators)+len(m.teams)+len(m.roles) > 0 {
 		out.Need = &incident.Need{Operators: m.operators, Teams: m.teams, Roles: m.roles}
@@ -432,18 +448,18 @@ func (c *command) printIncidentAct(v *api.Incident, undo func(*api.Incident) str
 	if v.Lead != "" {
 		lead = ", led by " + c.Person(v.Lead)
 	}
-	c.Printf("%s  %s  %s  %s%s\n", v.ID, v.Status, severityText(v), c.Titled(v.Title, 2*incident.MaxTitle, v.Kind == incident.Exercise), lead)
+	c.Printf("Incident %s is %s (%s%s): %s\n", v.ID, v.Status, severityText(v), lead, c.Titled(v.Title, 2*incident.MaxTitle, v.Kind == incident.Exercise))
 	for _, w := range v.Warnings {
-		c.Printf("check: %s\n", w)
+		c.Printf("warning: %s\n", w)
 	}
-	c.PrintNext(v.Step.LineOr(v.NextStep))
 	if v.ReviewCompletedBy != "" {
-		c.Printf("check: %s has completed its review, which lists later changes: andon postmortems show %s\n", v.ReviewCompletedBy, v.ID)
-	} else if (v.Status == incident.StatusContained || v.Status == incident.StatusClosed && v.Closing == incident.CloseResolved) && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {
-		c.Printf("its review is drafted: andon postmortems show %s\n", v.ID)
+		c.Printf("warning: %s has already completed this incident's postmortem. To see what has changed since: andon postmortems show %s\n", v.ReviewCompletedBy, v.ID)
+	} else if v.Status == incident.StatusContained && v.Kind != incident.Exercise && v.Severity.Worse(incident.Sev3) {
+		c.Printf("hint: A draft of the postmortem is ready: andon postmortems show %s\n", v.ID)
 	}
 	if u := undo(v); u != "" {
 		c.Printf("undo: %s\n", u)
 	}
+	c.PrintStep(v.Step, v.NextStep)
 	return nil
 }

@@ -2,6 +2,7 @@ package respond
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -9,11 +10,12 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 func (c *command) reportsCmd() *cobra.Command {
-	cmd := term.Group("reports", "Reports of users and researchers, from the public form", c.reportListCmd(), c.reportShowCmd(), c.reportEraseCmd())
-	cmd.Long = "Reports that users and researchers have sent through the public form (control.reports.listen).\nEach is part of a triage case, and its reporter's status follows that case."
+	cmd := term.Group("reports", "Read reports that users and researchers sent through the public form", c.reportListCmd(), c.reportShowCmd(), c.reportEraseCmd())
+	cmd.Long = "Read the reports that users and researchers sent through the public form, which is served at\ncontrol.reports.listen. Each report belongs to a case, and the reporter sees a status that follows\nthat case."
 	return cmd
 }
 
@@ -23,55 +25,85 @@ func (c *command) reportListCmd() *cobra.Command {
 		Use: "ls", Aliases: []string{"list"}, Short: "List reports, newest first", Args: cobra.NoArgs,
 		Example: "  andon signals reports list --status received",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/reports?"+encoded(q), "reports", "no reports", []string{"ID", "RECEIVED", "STATUS", "KIND", "TOPIC", "MODEL", "CASE"}, func(v *api.Report) []string {
+			return term.List(c.Command, cmd, "/reports?"+encoded(q), "reports", "No reports found.", []string{"ID", "RECEIVED", "STATUS", "KIND", "TOPIC", "MODEL", "CASE"}, func(v *api.Report) []string {
 				return []string{v.ID, term.Until(v.ReceivedAt, c.Now()), v.Status, v.Kind, v.Topic, term.Dash(v.Model), v.Case}
 			})
 		},
 	}
 	filters(cmd, q, "case", "after", "limit")
-	q["status"] = cmd.Flags().String("status", "", "only in this status: received, in_review or closed")
+	q["status"] = cmd.Flags().String("status", "", "show only reports with this status: received, in_review or closed")
 	return cmd
 }
 
 func (c *command) reportShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show a report with its text and contact", Args: term.Exactly(1),
+		Use: "show ID", Short: "Show a report with its text and the reporter's contact details", Args: term.Exactly(1),
 		Example: "  andon signals reports show rp-482019375561",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/reports/"+url.PathEscape(args[0]), func(v *api.Report) error {
-				c.Printf("%s  %s  %s report about %s\nreceived %s (%s); case %s\n", v.ID, v.Status, v.Kind, v.Topic, v.ReceivedAt.Format(time.RFC3339), term.Until(v.ReceivedAt, c.Now()), v.Case)
-				// Each line of the reporter is marked, so that none can pass for a line of Andon.
-				var lines []string
-				for _, f := range [][2]string{{"model", v.ModelNamed}, {"request", v.Request}, {"contact", v.Contact}} {
-					if f[1] != "" {
-						lines = append(lines, f[0]+": "+f[1])
-					}
-				}
-				if v.Text != "" {
-					lines = append(lines, strings.Split(v.Text, "\n")...)
-				}
-				if len(lines) > 0 {
-					c.Printf("the reporter wrote (not verified):\n")
-				}
-				for _, line := range lines {
-					c.Printf("  | %s\n", term.Tidy(line))
-				}
-				if len(v.Erased) > 0 {
-					c.Printf("erased: %s\n", strings.Join(v.Erased, ", "))
-				}
-				c.Printf("its case: andon cases show %s\n", v.Case)
+				c.Printf("%s  %s report about %s\n", v.ID, words.Capital(v.Kind), v.Topic)
+				term.Row(c.Command, "Status", v.Status)
+				term.Row(c.Command, "Received", v.ReceivedAt.UTC().Format(time.RFC3339)+" ("+term.Until(v.ReceivedAt, c.Now())+")")
+				term.Row(c.Command, "Case", v.Case)
+				c.printReportText(v)
+				c.PrintNext(words.ShowCase.On(v.Case).Command())
 				return nil
 			})
 		},
 	}
 }
 
+// printReportText prints what a reporter wrote. Each line is marked, so that none can pass for a line of Andon.
+func (c *command) printReportText(v *api.Report) {
+	var lines []string
+	for _, f := range [][2]string{{"Model", v.ModelNamed}, {"Request", v.Request}, {"Contact", v.Contact}} {
+		if f[1] != "" {
+			lines = append(lines, f[0]+": "+f[1])
+		}
+	}
+	if v.Text != "" {
+		lines = append(lines, strings.Split(v.Text, "\n")...)
+	}
+	if len(lines) > 0 {
+		c.Printf("Report %s says (not verified):\n", v.ID)
+	}
+	for _, line := range lines {
+		c.Printf("  | %s\n", term.Tidy(line))
+	}
+	if len(v.Erased) > 0 {
+		c.Printf("Report %s has had its %s erased.\n", v.ID, strings.Join(v.Erased, " and "))
+	}
+}
+
+// printCaseReports prints the newest public reports of a case that the operator may read, without contact details.
+// It reports whether one of them names a request.
+func (c *command) printCaseReports(cmd *cobra.Command, k *api.TriageCase) (namesRequest bool) {
+	var list api.ReportList
+	fromForm := func(s api.Signal) bool { return strings.HasPrefix(s.Type, "report.") }
+	if !slices.ContainsFunc(k.Signals, fromForm) || c.Fetch(cmd, "/reports?limit=3&case="+url.QueryEscape(k.ID), &list) != nil {
+		return false
+	}
+	for _, v := range list.Reports {
+		if err := c.Fetch(cmd, "/reports/"+url.PathEscape(v.ID), &v); err != nil {
+			c.Printf("warning: Cannot read report %s: %v\n", v.ID, err)
+			continue
+		}
+		v.Contact = ""
+		c.printReportText(&v)
+		namesRequest = namesRequest || api.IsRequestID(v.Request)
+	}
+	if list.Total > len(list.Reports) {
+		c.Printf("hint: To list all %d reports in this case: andon signals reports list --case %s\n", list.Total, k.ID)
+	}
+	return namesRequest
+}
+
 func (c *command) reportEraseCmd() *cobra.Command {
 	var reason string
 	var onlyContact bool
 	cmd := &cobra.Command{
-		Use: "erase ID --reason TEXT", Short: "Erase the text and the contact of a report permanently", Args: term.Exactly(1),
-		Long:    "Erase the text and the contact of a report, each as andon ledger erase does. Its topic, case and\nstatus stay. This cannot be undone.",
+		Use: "erase ID --reason TEXT", Short: "Permanently erase a report's text and contact details", Args: term.Exactly(1),
+		Long:    "Erase the text and contact details of a report, for example when the reporter asks you to. The\nreport's topic, case and status are kept. You cannot undo this.",
 		Example: `  andon signals reports erase rp-482019375561 --reason "asked for by the reporter"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "asked for by the reporter"); err != nil {
@@ -80,7 +112,7 @@ func (c *command) reportEraseCmd() *cobra.Command {
 			return term.EraseSubmitted(cmd.Context(), c.Command, "/reports", args[0], reason, onlyContact)
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why")
-	cmd.Flags().BoolVar(&onlyContact, "only-contact", false, "keep the text")
+	term.RequireReason(cmd.Flags(), &reason, "reason for erasing the report, for the audit log")
+	cmd.Flags().BoolVar(&onlyContact, "only-contact", false, "erase only the contact details, and keep the text")
 	return cmd
 }

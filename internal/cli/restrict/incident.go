@@ -31,7 +31,7 @@ func (c *command) offerIncident(ctx context.Context, cl *term.Client, v *api.Cor
 	}
 	for i := range open.Incidents {
 		if in := &open.Incidents[i]; shared(in.Subject.Keys, scope.Keys) || shared(slicesx.Map(in.Subject.Users, correction.FoldUser), slicesx.Map(scope.Users, correction.FoldUser)) {
-			c.Printf("if this is for %s (%q): %s\n", in.ID, c.Cut(in.Title, 60), term.QuoteAll([]string{"incidents", "update", in.ID, "--correction", v.ID}))
+			c.Printf("hint: If this correction is for incident %s (%q), add it to the incident: %s\n", in.ID, c.Cut(in.Title, 60), term.QuoteAll([]string{"incidents", "update", in.ID, "--correction", v.ID}))
 			return
 		}
 	}

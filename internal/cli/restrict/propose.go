@@ -40,11 +40,12 @@ func (c *command) proposeCmd() *cobra.Command {
 	var apply int
 	var o options // of these, a proposal takes the fallback, the public reason, how long it lasts and the wait
 	cmd := &cobra.Command{
-		Use: "propose [THREAT] [org=NAME | user=NAME | …]", Short: "What answers a threat: the narrowest corrections that suffice, in order",
-		Long: `Show which corrections answer a threat, the narrowest that suffices first, each with what it
-would do and the command that applies it. Nothing is applied. Without THREAT it lists the
-built-in threats and those of your plan. The more you say of what is known (callers, models, tools, uses, texts that give it
-away), the narrower the first proposal is.`,
+		Use: "propose [THREAT] [org=NAME | user=NAME | …]", Short: "Suggest corrections that mitigate a threat, narrowest first",
+		Long: `Compare the corrections that mitigate a threat, narrowest first. Each suggestion shows its impact and
+the command that applies it. Nothing changes unless you pass --apply.
+
+The more you tell Andon (callers, models, tools, use cases or text patterns), the narrower the first
+suggestion is. Without THREAT, the command lists the built-in threats and those in your plan.`,
 		Example: `  andon corrections suggest
   andon corrections suggest account_misuse user=u-17 model=sim-large
   andon corrections suggest data_exfiltration --pattern "internal only" --all
@@ -60,7 +61,7 @@ away), the narrower the first proposal is.`,
 			}
 			s.Threat = threatName(args[0])
 			if strings.Contains(args[0], "=") {
-				return term.Usagef("the threats are in: andon corrections suggest", "give the threat first")
+				return term.Usagef("To list the threats: andon corrections suggest", "The first argument must be the name of a threat, such as account_misuse.")
 			}
 			if err := s.scope(&scope, args[1:]); err != nil {
 				return cmp.Or(unknownThreat(cmd.Context(), cl, s.Threat), err)
@@ -69,7 +70,7 @@ away), the narrower the first proposal is.`,
 				return c.applyProposal(cmd.Context(), cl, &s, apply, &o)
 			}
 			if o.texts.Fallback != "" || o.lasting != "" || o.texts.PublicReason != "" {
-				return term.Usagef("add --apply with the number of a proposal, or leave them out", "--fallback, --for and --public-reason need --apply")
+				return term.Usagef("Add --apply with the number of a suggestion, or remove these flags.", "--fallback, --for and --public-reason work only when you apply a suggestion.")
 			}
 			if blind {
 				s.Preview = new(bool)
@@ -80,18 +81,18 @@ away), the narrower the first proposal is.`,
 	scope.Add(cmd, "key")
 	f := cmd.Flags()
 	_ = f.MarkHidden("except") // it is refused, with a hint
-	f.StringVar(&s.Detector, "detector", "", "a configured classifier that recognises it")
-	f.StringArrayVar(&s.Patterns, "pattern", nil, "a text by which it is recognised")
-	f.StringVar(&s.Version, "good-version", "", "an earlier version that is known to be good")
-	f.StringSliceVar(&s.Trusted, "trusted", nil, "orgs that may go on")
-	f.StringSliceVar(&s.Linked, "linked", nil, "org, or attributes, by which accounts of one subject are known")
-	f.StringVar(&s.Reason, "reason", "", "why; recorded with the corrections")
-	f.StringVar(&s.Incident, "incident", "", "incident it belongs to")
-	f.BoolVar(&blind, "no-preview", false, "do not ask what each would do")
-	f.IntVar(&apply, "apply", 0, "apply the proposal of this `number` (needs --reason)")
+	f.StringVar(&s.Detector, "detector", "", "name of a configured classifier that detects the threat")
+	f.StringArrayVar(&s.Patterns, "pattern", nil, "text that identifies the harmful requests or responses")
+	f.StringVar(&s.Version, "good-version", "", "earlier model version that is safe to roll back to")
+	f.StringSliceVar(&s.Trusted, "trusted", nil, "organizations that should keep their access")
+	f.StringSliceVar(&s.Linked, "linked", nil, "how to recognize other accounts of the same caller: org, or names of attributes")
+	f.StringVar(&s.Reason, "reason", "", "reason for the correction, for the audit log")
+	f.StringVar(&s.Incident, "incident", "", "ID of the incident that the correction belongs to")
+	f.BoolVar(&blind, "no-preview", false, "do not estimate the impact of each suggestion")
+	f.IntVar(&apply, "apply", 0, "apply the suggestion with this `number` (needs --reason)")
 	f.StringVar(&o.texts.Fallback, "fallback", "", "with --apply: model to serve instead, or none")
-	f.StringVar(&o.lasting, "for", "", "with --apply: how long, such as 2h or 7d (default: until lifted)")
-	f.StringVar(&o.texts.PublicReason, "public-reason", "", "with --apply: why, for callers")
+	f.StringVar(&o.lasting, "for", "", "with --apply: duration of the correction, such as 2h or 7d (default: until lifted)")
+	f.StringVar(&o.texts.PublicReason, "public-reason", "", "with --apply: explanation that callers see")
 	term.MustNotBeEmpty(cmd, "fallback", "for")
 	term.AddWait(cmd, &o.wait)
 	return cmd
@@ -132,7 +133,7 @@ func (s *situation) scope(flags *ScopeFlags, args []string) error {
 		return err
 	}
 	if except != nil {
-		return term.Usagef("leave it out, and add it to the command that is proposed", "a proposal has no --except")
+		return term.Usagef("Remove --except here, and add it to the suggested command that you choose.", "You cannot use --except when you ask for suggestions.")
 	}
 	return nil
 }
@@ -148,7 +149,7 @@ func unknownThreat(ctx context.Context, cl *term.Client, name string) error {
 			return nil
 		}
 	}
-	return term.Usagef("the threats are in: andon corrections suggest", "%q is not a known threat", name)
+	return term.Usagef("To list the threats: andon corrections suggest", "%q is not a known threat.", name)
 }
 
 func (c *command) threats(ctx context.Context, cl *term.Client) error {
@@ -166,7 +167,7 @@ func (c *command) threats(ctx context.Context, cl *term.Client) error {
 		}
 		sh.line("%s  %s", sh.bold(t.Name), term.Tidy(t.Title))
 		sh.line("  %s", term.Tidy(t.Definition))
-		sh.line("  %s", sh.dim("it helps to know "+term.Tidy(t.Helps)))
+		sh.line("  %s", sh.dim("Useful details: "+term.Tidy(t.Helps)))
 	}
 	return sh.flush()
 }
@@ -194,7 +195,7 @@ func (c *command) propose(ctx context.Context, cl *term.Client, s *situation) er
 	sh := c.sheet()
 	sh.line("%s  %s", sh.bold(l.Threat.Title), term.Tidy(l.Threat.Definition))
 	if len(l.Proposals) > 0 && l.Proposals[0].Preview != nil {
-		sh.coverage(&l.Proposals[0].Preview.Coverage, c.Now())
+		sh.coverage(&l.Proposals[0].Preview.Coverage)
 	}
 	for i := range l.Proposals {
 		sh.proposal(&l.Proposals[i])
@@ -203,7 +204,12 @@ func (c *command) propose(ctx context.Context, cl *term.Client, s *situation) er
 	for _, name := range l.Playbooks {
 		sh.line("The plan has a playbook for this threat: %s", words.Command("playbooks", "show", name))
 	}
-	sh.line("nothing was applied")
+	sh.line("Nothing has changed.")
+	if len(l.Proposals) > 0 && l.Proposals[0].Correction.Kind != correction.Stop && !l.Proposals[0].Wider {
+		sh.line("next: %s", l.Proposals[0].Command)
+	} else {
+		sh.line("hint: For narrower suggestions, name the callers, or add --pattern, --tool or --good-version.")
+	}
 	return sh.flush()
 }
 
@@ -212,7 +218,7 @@ func (s *sheet) proposal(p *proposal) {
 	s.line("")
 	wider := ""
 	if p.Wider {
-		wider = "  " + s.warn("reaches further than was asked for")
+		wider = "  " + s.warn("affects more than the scope you gave")
 	}
 	s.line("%s  %s%s", s.bold(strconv.Itoa(p.Rank)+"  "+p.Title), s.dim(term.Tidy(p.Toolkit)), wider)
 	if v := p.Preview; v != nil {
@@ -222,8 +228,9 @@ func (s *sheet) proposal(p *proposal) {
 		}
 	}
 	s.line("   %s", term.Tidy(p.Why))
-	s.line("   leaves open: %s", term.Tidy(p.LeavesOpen))
-	s.line("   takes effect in %s; lifting gives back all %s", term.Tidy(p.Speed), term.Tidy(p.Reversible))
+	s.line("   Remaining risk: %s", term.Tidy(p.LeavesOpen))
+	s.line("   Time to take effect: %s", term.Tidy(p.Speed))
+	s.line("   Lifting restores everything %s", term.Tidy(p.Reversible))
 	s.line("   %s", s.bold(p.Command))
 }
 
@@ -233,26 +240,26 @@ func (s *sheet) would(v *api.Preview) string {
 	if v.Known(v.Requests) && v.ShareOfTraffic != nil {
 		parts = append(parts, v.Qualify(v.Requests, term.Number(*v.Requests))+" of "+term.Number(v.Coverage.Recorded)+" recorded requests ("+term.Percent(*v.ShareOfTraffic)+") "+s.bar(*v.ShareOfTraffic))
 	} else {
-		parts = append(parts, "requests: not known")
+		parts = append(parts, "number of affected requests unknown")
 	}
 	if v.Undecided != nil && *v.Undecided > 0 {
-		parts = append(parts, term.Number(*v.Undecided)+" more cannot be told")
+		parts = append(parts, term.Number(*v.Undecided)+" more may be affected")
 	}
 	for _, n := range []struct {
 		n   *int64
 		one string
-	}{{v.Users, "user"}, {v.Orgs, "org"}, {v.Keys, "key"}} {
+	}{{v.Users, "user"}, {v.Orgs, "organization"}, {v.Keys, "API key"}} {
 		if v.Known(n.n) {
 			parts = append(parts, v.Qualify(n.n, term.Plural(*n.n, n.one)))
 		}
 	}
 	if v.LiveStreams != nil {
-		parts = append(parts, term.Number(*v.LiveStreams)+" running would be cut")
+		parts = append(parts, term.Plural(*v.LiveStreams, "running request")+" would be ended")
 	}
 	if why := v.LeftOut(); why != "" {
 		parts = append(parts, why)
 	}
-	return strings.Join(parts, ", ")
+	return "Impact: " + strings.Join(parts, ", ")
 }
 
 // applyProposal posts one of the proposals.
@@ -270,7 +277,7 @@ func (c *command) applyProposal(ctx context.Context, cl *term.Client, s *situati
 		return err
 	}
 	if rank < 1 || rank > len(l.Proposals) {
-		return term.Usagef("--apply 1 to "+strconv.Itoa(len(l.Proposals)), "there is no proposal %d", rank)
+		return term.Usagef("Pass --apply with a number from 1 to "+strconv.Itoa(len(l.Proposals))+".", "There is no suggestion number %d.", rank)
 	}
 	p := &l.Proposals[rank-1]
 	params, err := asParams(&p.Correction.Params)
@@ -285,7 +292,7 @@ func (c *command) applyProposal(ctx context.Context, cl *term.Client, s *situati
 		}
 	}
 	if c.asks(d, false) && !c.agreed(ctx, cl, d) {
-		c.Printf("nothing was done\n")
+		c.Printf("Canceled. Nothing has changed.\n")
 		return term.Exits(term.ExitFailed, "not confirmed")
 	}
 	return c.apply(ctx, cl, d, "", for_, "")

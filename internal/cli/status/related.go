@@ -30,22 +30,22 @@ type likeFlags struct {
 
 func (l *likeFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
-	f.StringVar(&l.Like.Like, "like", "", "list the callers that have something in common with this request, signal, case, incident, correction, key or pseudonym")
-	f.StringVar(&l.textFile, "text-file", "", "list the callers that have sent a prompt like the text in this file, or - for standard input; needs --incident")
-	f.StringSliceVar(&l.By, "by", nil, "with --like: what to compare, of "+strings.Join(order.TraitKinds, ", ")+" (default: all)")
-	f.BoolVar(&l.Common, "common", false, "with --like: also list callers who share only what many have")
-	f.StringVar(&l.Incident, "incident", "", "the open incident for which prompts are searched")
-	f.StringVar(&l.list, "make-list", "", "make a named list of all callers that are found; it restricts none of them by itself")
-	f.StringVar(&l.reason, "reason", "", "why the list is made")
+	f.StringVar(&l.Like.Like, "like", "", "find callers related to this request, signal, case, incident, correction, API key or pseudonym")
+	f.StringVar(&l.textFile, "text-file", "", "find callers who sent a prompt similar to this file (- for standard input); needs --incident")
+	f.StringSliceVar(&l.By, "by", nil, "with --like: traits to compare, from "+strings.Join(order.TraitKinds, ", ")+" (default: all)")
+	f.BoolVar(&l.Common, "common", false, "with --like: include callers who share only widespread traits")
+	f.StringVar(&l.Incident, "incident", "", "ID of the open incident that the search belongs to")
+	f.StringVar(&l.list, "make-list", "", "save the callers found as a list with this `name`; the list alone restricts nobody")
+	f.StringVar(&l.reason, "reason", "", "reason for creating the list, for the audit log")
 }
 
 // asked reports whether the command searches for related callers, and refuses flags that do not
 // fit.
 func (l *likeFlags) asked(cmd *cobra.Command, args []string) (bool, error) {
 	like := l.Like.Like != "" || l.textFile != ""
-	wrong, why := []string{"by", "common", "incident", "make-list", "reason"}, "needs --like or --text-file"
+	wrong, why := []string{"by", "common", "incident", "make-list", "reason"}, "applies only to a search for related callers. Add --like or --text-file."
 	if like {
-		wrong, why = []string{"model", "answered", "outcome", "correction", "trace", "oldest"}, "is for requests, and a search for related callers lists callers"
+		wrong, why = []string{"model", "answered", "outcome", "correction", "trace", "oldest"}, "filters requests, so you cannot use it in a search for related callers (--like or --text-file)."
 	}
 	for _, name := range wrong {
 		if cmd.Flags().Changed(name) {
@@ -53,7 +53,7 @@ func (l *likeFlags) asked(cmd *cobra.Command, args []string) (bool, error) {
 		}
 	}
 	if like && (len(args) > 0 || l.Like.Like != "" && l.textFile != "") {
-		return like, term.Usagef("", "give only one of WHO, --like and --text-file")
+		return like, term.Usagef("", "A search can start from only one thing. Pass a caller or request as the argument, or --like, or --text-file.")
 	}
 	return like, nil
 }
@@ -95,8 +95,7 @@ func (c *command) searchLike(cmd *cobra.Command, l *likeFlags, since string) (er
 		return err
 	}
 	return term.Send(c.Command, cmd, http.MethodPost, "/requests/like/list", api.NewLikeList{Like: l.Like, Name: l.list, Reason: l.reason}, func(v *api.LikeLists) error {
-		c.printLists(v, l)
-		return c.awaitLists(cmd.Context(), v.Lists)
+		return c.printLists(cmd.Context(), v, l)
 	})
 }
 
@@ -114,14 +113,14 @@ func (c *command) awaitLists(ctx context.Context, lists []api.LikeList) error {
 	for len(lists) > 0 {
 		var now api.List
 		if err := cl.Do(ctx, http.MethodGet, "/lists/"+url.PathEscape(lists[0].Name), nil, nil, &now); err != nil {
-			return fmt.Errorf("the list was made, but its state could not be read: %w", err)
+			return fmt.Errorf("the list was created, but checking whether the gateways have loaded it failed: %w", err)
 		}
 		i := slices.IndexFunc(now.Points, func(p api.ListPoint) bool { return p.State != "held" && !p.Stale })
 		switch {
 		case i < 0:
 			lists = lists[1:]
 		case time.Now().After(deadline):
-			c.Printf("note: %s has not loaded %s yet; until it has, a preview leaves out its requests\n", now.Points[i].Name, now.Name)
+			c.Printf("warning: Gateway %s has not loaded list %s yet. Until it does, previews omit that gateway's requests.\n", now.Points[i].Name, now.Name)
 			return nil
 		default:
 			time.Sleep(20 * time.Millisecond)
@@ -135,7 +134,7 @@ func (c *command) readText(name string) (string, error) {
 	if name != "-" {
 		f, err := os.Open(name)
 		if err != nil {
-			return "", fmt.Errorf("read text: %w", err)
+			return "", fmt.Errorf("cannot open the file given with --text-file: %w", err)
 		}
 		defer f.Close()
 		from = f
@@ -143,11 +142,11 @@ func (c *command) readText(name string) (string, error) {
 	data, err := io.ReadAll(io.LimitReader(textfile.NewReader(from), order.MaxLikeText+1))
 	switch {
 	case err != nil:
-		return "", fmt.Errorf("read text: %s: %w", name, err)
+		return "", fmt.Errorf("cannot read the prompt file %s: %w", name, err)
 	case len(data) == 0:
-		return "", term.Usagef("", "%s is empty", name)
+		return "", term.Usagef("", "The file %s is empty. Put the prompt to search for in it.", name)
 	case len(data) > order.MaxLikeText:
-		return "", term.Usagef("", "%s has more than %d bytes; give the part that matters", name, order.MaxLikeText)
+		return "", term.Usagef("", "The file %s exceeds the limit of %d bytes. Keep only the relevant part of the prompt.", name, order.MaxLikeText)
 	}
 	return string(data), nil
 }
@@ -157,22 +156,22 @@ const shownTraits = 12
 
 func (c *command) printRelated(v *api.RequestList) {
 	like := v.Like
-	c.Printf("%s like %s since %s, among at least %s\n", term.Plural(like.Others, "other caller"), cmp.Or(like.Like, "the text"), c.Clock(like.Since), term.Plural(like.Known, "caller"))
+	c.Printf("Found %s related to %s since %s, among at least %s.\n", term.Plural(like.Others, "other caller"), cmp.Or(like.Like, "the text"), c.Clock(like.Since), term.Plural(like.Known, "caller"))
 	if len(like.Traits) > 0 {
-		rows := [][]string{{"CALLERS", "LINKS", "TRAIT"}}
+		rows := [][]string{{"CALLERS", "DISTINCTIVE", "TRAIT"}}
 		for _, t := range like.Traits[:min(len(like.Traits), shownTraits)] {
 			rows = append(rows, []string{holders(&t), map[bool]string{true: "yes", false: "no"}[t.Links], c.Cut(t.Words(), 90)})
 		}
 		c.Printf("\n")
 		term.Table(c.Stdout, rows)
 		if more := len(like.Traits) - shownTraits; more > 0 {
-			c.Printf("and %s; all are in: -o json\n", term.Plural(int64(more), "other trait"))
+			c.Printf("To see %s, add -o json.\n", term.Plural(int64(more), "other trait"))
 		}
 	}
 	if len(v.Callers) == 0 {
 		return
 	}
-	rows := [][]string{{"USER", "ORG", "KEY", "FIRST", "LAST", "REQUESTS", "NOT SERVED", "IN FORCE", "SHARES"}}
+	rows := [][]string{{"USER", "ORG", "KEY", "FIRST SEEN", "LAST SEEN", "REQUESTS", "NOT SERVED", "CORRECTIONS", "SHARED TRAITS"}}
 	for i := range like.Callers {
 		r := &like.Callers[i]
 		rows = append(rows, []string{term.Dash(r.User), c.Cut(term.Dash(r.Org), 30), term.Dash(r.Key), c.Clock(r.First), c.Clock(r.Last),
@@ -181,7 +180,7 @@ func (c *command) printRelated(v *api.RequestList) {
 	c.Printf("\n")
 	term.Table(c.Stdout, rows)
 	if more := v.CallerCount - int64(len(v.Callers)); more > 0 {
-		c.Printf("and %s; --limit N shows up to 500, and a list takes all\n", term.Plural(more, "other caller"))
+		c.Printf("The table omits %s. Use --limit to show up to 500, or --make-list to save them all.\n", term.Plural(more, "other caller"))
 	}
 }
 
@@ -195,7 +194,7 @@ func holders(t *api.Shared) string {
 // shares says why a caller is listed.
 func shares(r *api.RelatedCaller) string {
 	if r.Subject {
-		return "(the subject)"
+		return "(start of the search)"
 	}
 	var parts []string
 	for _, t := range r.Shares {
@@ -214,46 +213,53 @@ func (c *command) printAfterRelated(v *api.RequestList, l *likeFlags, since stri
 	c.Printf("\n")
 	for i, g := range v.Like.Gateways {
 		if i == mostMissing {
-			c.Printf("and %s; all are in: -o json\n", term.Plural(int64(len(v.Like.Gateways)-i), "other gateway"))
+			c.Printf("To see %s, add -o json.\n", term.Plural(int64(len(v.Like.Gateways)-i), "other gateway"))
 			break
 		}
 		prompts := ""
 		if !g.PromptsSince.IsZero() {
-			prompts = ", and prompts since " + c.Clock(g.PromptsSince)
+			prompts = ", and of prompts since " + c.Clock(g.PromptsSince)
 		}
-		c.Printf("%s knows callers since %s%s\n", g.Gateway, c.Clock(g.Since), prompts)
+		c.Printf("Gateway %s has records of callers since %s%s.\n", g.Gateway, c.Clock(g.Since), prompts)
 	}
 	c.printNotes(v.Like.Notes, v.Missing, v.Lost)
 	if slices.ContainsFunc(v.Like.Traits, func(t api.Shared) bool { return !t.Links && t.Callers > v.Like.Subjects }) {
-		c.Printf("to include callers who share only what does not link: %s\n", l.command(since, "--common"))
+		c.Printf("hint: To include callers who share only widespread traits: %s\n", l.command(since, "--common"))
 	}
-	if v.Like.Others > 0 && l.textFile != "-" {
+	step := v.Like.Step
+	if step != nil && step.Action.Is(words.FindRelated) && (len(l.By) > 0 || l.Common || since+l.Org+l.Incident != "") {
+		step = nil // the list has to come from the same search, with its flags
+	}
+	if step != nil {
+		c.PrintStep(step, "")
+	} else if v.Like.Others > 0 && l.textFile != "-" {
 		c.PrintNext(l.command(since, "--make-list", "like-"+unfitForName.ReplaceAllString(l.about(), ""), "--reason", "related to "+l.about()))
 	} else if v.Like.Others > 0 {
-		c.Printf("to make a list of them, add --make-list and --reason\n")
+		c.Printf("hint: To save these callers as a list, add --make-list and --reason.\n")
 	}
 }
 
 func (c *command) printNotes(notes []string, missing []api.MissingRecord, lost int64) {
 	for _, note := range notes {
-		c.Printf("! %s\n", note)
+		c.Printf("warning: %s\n", note)
 	}
 	c.printMissing(missing, lost)
 }
 
-func (c *command) printLists(v *api.LikeLists, l *likeFlags) {
+func (c *command) printLists(ctx context.Context, v *api.LikeLists, l *likeFlags) error {
 	block := []string{"block"}
 	for _, list := range v.Lists {
-		c.Printf("made the list %s: %s of %s; it restricts none of them yet\n", list.Name, term.Plural(list.Entries, "entry"), list.Dimension)
+		c.Printf("Created list %s with %s. Nobody is restricted yet.\n", list.Name, term.Plural(list.Entries, map[string]string{"users": "user", "keys": "API key"}[list.Dimension]))
 		block = append(block, "--list", list.Name)
 	}
 	for _, org := range v.Orgs {
 		block = append(block, words.Condition("org", org))
 	}
 	c.printNotes(v.Notes, v.Missing, 0)
-	c.PrintNext(term.QuoteAll(append(slices.Clip(block), "--preview")))
-	if l.Incident != "" {
-		block = append(block, "--incident", l.Incident)
+	if id := cmp.Or(v.Incident, l.Incident); id != "" {
+		block = append(block, "--incident", id)
 	}
-	c.Printf("then: %s\n", term.QuoteAll(append(block, "--reason", l.reason)))
+	err := c.awaitLists(ctx, v.Lists)
+	c.PrintNext(term.QuoteAll(append(block, "--reason", l.reason, "--preview")))
+	return err
 }

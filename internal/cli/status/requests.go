@@ -21,15 +21,15 @@ func (c *command) requestsCmd() *cobra.Command {
 	var like likeFlags
 	limit := 50
 	cmd := &cobra.Command{
-		Use: "requests [WHO]", Short: "Requests that have ended, the newest first, and who made them",
-		Long: `Requests that have ended, the newest first, as the gateways have recorded them: without
-prompts and answers, and with pseudonyms instead of users. WHO is a key, a user's
-pseudonym or name, or the id of one request. A look-up by name is recorded in the ledger.
-As in corrections, key=k-17, user=u-17, org=acme and model=sim-large can be written, too.
+		Use: "requests [WHO]", Short: "List recent requests, or find related callers",
+		Long: `List finished requests, newest first. Gateways record no prompts or responses, and replace user names
+with pseudonyms. WHO is an API key ID, a user's name or pseudonym, or a request ID. You can also
+write key=k-17, user=u-17, org=acme or model=sim-large. A lookup by name is recorded in the audit log.
 
-With --like, it lists the callers that have something in common with a request, a signal
-or an incident: a filter's match, passages of a prompt, tools, the network, an attribute
-of the account, or a use. --make-list turns them into a named list, which one block reaches.`,
+With --like, list the callers who share a trait with a request, signal, case or incident: a filter
+match, parts of a prompt, tools, a network, an account attribute or a use case. For a public report,
+the search starts from the request that the reporter named. Add --make-list to save the callers as a
+list that you can block with one command.`,
 		Example: `  andon requests k-17 --outcome not_served
   andon requests --correction c-1 --callers
   andon requests --like i-7 --by prompt,network --since 24h
@@ -54,7 +54,7 @@ of the account, or a use. --make-list turns them into a named list, which one bl
 				"limit":      strconv.Itoa(limit),
 			})
 			if answered && model == "" {
-				return term.Usagef("--model sim-small --answered", "--answered needs --model")
+				return term.Usagef("Name the model, such as --model sim-small --answered.", "--answered selects requests by the model that served them, so it needs --model.")
 			} else if answered {
 				q.Set("answered", "true")
 			}
@@ -81,27 +81,29 @@ of the account, or a use. --make-list turns them into a named list, which one bl
 					c.printRequests(l)
 				}
 				if model != "" && !answered && len(l.Requests) == 0 {
-					c.Printf("--model means the model that was called; add --answered for calls that it answered as a fallback\n")
+					c.Printf("hint: --model matches the model that callers asked for. To find requests that it served as a fallback, add --answered.\n")
 				}
 				if len(l.Requests) == 0 && len(args) == 1 && len(args[0]) == 32 && strings.Trim(args[0], "0123456789abcdef") == "" {
-					c.Printf("If that is a trace ID, run: %s\n", term.QuoteAll([]string{"requests", "--trace", args[0]}))
+					c.Printf("hint: If you meant a trace ID, run: %s\n", term.QuoteAll([]string{"requests", "--trace", args[0]}))
 				}
-				c.printMissing(l.Missing, l.Lost)
+				if callers || len(l.Requests) == 0 { // otherwise printRequests has done it
+					c.printMissing(l.Missing, l.Lost)
+				}
 				return nil
 			})
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&model, "model", "", "only those that called this model")
-	f.BoolVar(&answered, "answered", false, "with --model: go by the model that answered, also as a fallback or through a fine-tune")
-	f.StringVar(&org, "org", "", "only of this organisation")
-	f.StringVar(&outcome, "outcome", "", "only "+term.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
-	f.StringVar(&correction, "correction", "", "only those that this correction affected, or would have in shadow mode")
-	f.StringVar(&trace, "trace", "", "only those with this trace ID, or of this traceparent")
-	f.StringVar(&since, "since", "", "only those that ended since this time, such as 2h or \"yesterday 18:00\" (with --like, default: 7d)")
-	f.BoolVar(&oldest, "oldest", false, "the oldest first")
-	f.BoolVar(&callers, "callers", false, "list who made them")
-	f.IntVar(&limit, "limit", limit, "how many, up to 500")
+	f.StringVar(&model, "model", "", "show only requests for this model")
+	f.BoolVar(&answered, "answered", false, "with --model: match the model that served the request, including fallbacks and fine-tunes")
+	f.StringVar(&org, "org", "", "show only requests from this organization")
+	f.StringVar(&outcome, "outcome", "", "show only requests with this outcome: "+term.Either(slices.Concat(order.Outcomes, []string{"not_served"}))+" (refused, cut or failed)")
+	f.StringVar(&correction, "correction", "", "show only requests that this correction affected, or would have in shadow mode")
+	f.StringVar(&trace, "trace", "", "show only requests with this trace ID or traceparent header")
+	f.StringVar(&since, "since", "", "start of the period, such as 2h or \"yesterday 18:00\" (default with --like: 7d)")
+	f.BoolVar(&oldest, "oldest", false, "list the oldest requests first")
+	f.BoolVar(&callers, "callers", false, "list the callers instead of their requests")
+	f.IntVar(&limit, "limit", limit, "maximum number of results, up to 500")
 	like.add(cmd)
 	return cmd
 }
@@ -118,15 +120,15 @@ func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
 		name = strings.TrimSuffix(strings.ToLower(name), "s")
 		values, err := term.Values(arg, value)
 		if err != nil || len(values) != 1 {
-			return nil, term.Usagef(name+"=VALUE", "%q has to name one value", arg)
+			return nil, term.Usagef(name+"=VALUE", "The filter %q must have exactly one value.", arg)
 		}
 		switch value = values[0]; {
 		case name == "key" || name == "user":
 			who = append(who, value)
 		case name != "org" && name != "model":
-			return nil, term.Usagef("key=ID, user=NAME, org=NAME or model=NAME", "requests cannot be looked up by %q", arg)
+			return nil, term.Usagef("Use key=ID, user=NAME, org=NAME or model=NAME.", "Cannot look up requests by %q.", arg)
 		case cmd.Flags().Changed(name):
-			return nil, term.Usagef("", "the %s is given twice", name)
+			return nil, term.Usagef("", "You passed the %s filter twice. Remove one of them.", name)
 		default:
 			if err := cmd.Flags().Set(name, value); err != nil {
 				return nil, err
@@ -134,17 +136,17 @@ func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
 		}
 	}
 	if len(who) > 1 {
-		return nil, term.Usagef("andon requests k-17", "one key, user or request at most")
+		return nil, term.Usagef("andon requests k-17", "You can look up only one API key, user or request at a time.")
 	}
 	return who, nil
 }
 
 func (c *command) printRequests(l *api.RequestList) {
 	if len(l.Requests) == 0 {
-		c.printNone("no such request is recorded", l.Missing)
+		c.printNone("No recorded requests match.", l.Missing)
 		return
 	}
-	rows := [][]string{{"WHEN", "OUTCOME", "MODEL", "ORG", "KEY", "USER", "WHY", "REQUEST"}}
+	rows := [][]string{{"TIME", "OUTCOME", "MODEL", "ORG", "KEY", "USER", "CAUSE", "REQUEST"}}
 	for i := range l.Requests {
 		r := &l.Requests[i]
 		rows = append(rows, []string{r.At.Local().Format("2006-01-02 15:04:05"), ended(r), c.Cut(r.Model, 40), c.Cut(term.Dash(r.Org), 40), term.Dash(r.Key), term.Dash(r.User), term.Dash(why(r)), r.ID})
@@ -157,12 +159,13 @@ func (c *command) printRequests(l *api.RequestList) {
 	}
 	term.Table(c.Stdout, rows)
 	if l.Next != "" {
-		c.Printf("%d of %s; --limit N shows more, up to 500\n", len(l.Requests), term.Number(l.Total))
+		c.Printf("Showing %d of %s requests. Use --limit to show up to 500.\n", len(l.Requests), term.Number(l.Total))
 	}
 	affected := slices.IndexFunc(l.Requests, func(r order.RecordedRequest) bool { return len(r.Corrections) > 0 })
-	c.PrintNext(term.QuoteAll([]string{"explain", l.Requests[max(affected, 0)].ID}))
-	c.Printf("who else: %s\n", term.QuoteAll([]string{"requests", "--like", l.Requests[max(affected, 0)].ID}))
+	c.printMissing(l.Missing, l.Lost)
+	c.Printf("hint: To find related callers: %s\n", term.QuoteAll([]string{"requests", "--like", l.Requests[max(affected, 0)].ID}))
 	c.blockBusiest(l)
+	c.PrintNext(term.QuoteAll([]string{"explain", l.Requests[max(affected, 0)].ID}))
 }
 
 // ended says how a request ended, with its HTTP status.
@@ -188,16 +191,16 @@ func why(r *order.RecordedRequest) string {
 
 func (c *command) printCallers(l *api.RequestList) {
 	if len(l.Callers) == 0 {
-		c.printNone("no such request is recorded", l.Missing)
+		c.printNone("No recorded requests match.", l.Missing)
 		return
 	}
-	rows := [][]string{{"REQUESTS", "NOT SERVED", "LAST", "ORG", "KEY", "USER"}}
+	rows := [][]string{{"REQUESTS", "NOT SERVED", "LAST SEEN", "ORG", "KEY", "USER"}}
 	for _, r := range l.Callers {
 		rows = append(rows, []string{term.Number(r.Requests), term.Number(r.NotServed), term.Until(r.Last, c.Now()), c.Cut(term.Dash(r.Org), 40), term.Dash(r.Key), term.Dash(r.User)})
 	}
 	term.Table(c.Stdout, rows)
 	if more := l.CallerCount - int64(len(l.Callers)); more > 0 {
-		c.Printf("and %s\n", term.Plural(more, "other caller"))
+		c.Printf("The table omits %s.\n", term.Plural(more, "other caller"))
 	}
 	c.blockBusiest(l)
 }
@@ -215,13 +218,13 @@ func (c *command) blockBusiest(l *api.RequestList) {
 			args = append(args, words.Condition("org", who.Org))
 		}
 	}
-	c.Printf("what blocking its busiest caller would do: %s\n", term.QuoteAll(append(args, "--preview")))
+	c.Printf("hint: To preview blocking the caller with the most requests: %s\n", term.QuoteAll(append(args, "--preview")))
 }
 
 // printNone says that an answer is empty. It says none only if no gateway's requests are missing.
 func (c *command) printNone(none string, missing []api.MissingRecord) {
 	if len(missing) > 0 {
-		none = "nothing to show, but the records are incomplete, so there may have been requests"
+		none = "No requests were found, but some gateways' records are missing, so there may have been requests."
 	}
 	c.Printf("%s\n", none)
 }
@@ -233,16 +236,16 @@ const mostMissing = 10
 func (c *command) printMissing(missing []api.MissingRecord, lost int64) {
 	for i, m := range missing {
 		if i == mostMissing {
-			c.Printf("! and without requests of %s; all are in: -o json\n", term.Plural(int64(len(missing)-i), "other gateway"))
+			c.Printf("warning: Requests from %s are also missing. To list the gateways, add -o json.\n", term.Plural(int64(len(missing)-i), "other gateway"))
 			break
 		}
 		what := "all requests"
 		if !m.Until.IsZero() {
-			what = "those before " + m.Until.Local().Format("2006-01-02 15:04:05")
+			what = "requests before " + m.Until.Local().Format("2006-01-02 15:04:05")
 		}
-		c.Printf("! without %s of %s: %s\n", what, m.Gateway, m.Why)
+		c.Printf("warning: The results omit %s from gateway %s (%s).\n", what, m.Gateway, m.Why)
 	}
 	if lost > 0 {
-		c.Printf("! gateways could not record %s\n", term.Plural(lost, "request"))
+		c.Printf("warning: The results may be incomplete, because gateways could not record %s.\n", term.Plural(lost, "request"))
 	}
 }

@@ -47,13 +47,24 @@ func (c *command) overview(ctx context.Context, cl *term.Client) (*overview, err
 }
 
 func (c *command) statusCmd() *cobra.Command {
-	return &cobra.Command{
-		Use: "status", Short: "What needs a person, whether gateways enforce the newest order, and the corrections in force", Args: cobra.NoArgs,
-		Long: "First what needs a person, each with the command for it (* you can do it, ! it is overdue or wrong), and who is on call.\nThen the gateways: which order they should enforce, and which one they do. Then the corrections in force.",
+	var watch bool
+	var from string
+	cmd := &cobra.Command{
+		Use: "status", Short: "Show what needs attention and which corrections are active", Args: cobra.NoArgs,
+		Long: `Show what needs attention, who is on call, which corrections are active, and whether all gateways
+are up to date. A "!" marks items that are overdue or failing. If you cannot handle an item yourself,
+it names who can. Gateways are listed individually only if one of them has a problem.`,
+		Example: "  andon status\n  andon status --watch",
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if from != "" && !watch {
+				return term.Usagef(term.QuoteAll([]string{"status", "--watch", "--from", from}), "--from resumes a stream of events, so it needs --watch.")
+			}
 			cl, err := c.Client()
 			if err != nil {
 				return err
+			}
+			if watch {
+				return c.watch(cmd.Context(), cl, from)
 			}
 			o, err := c.status(cmd.Context(), cl)
 			if err != nil {
@@ -62,38 +73,46 @@ func (c *command) statusCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(o)
 			}
-			c.printLook(&o.outlook)
+			next := chooseNext(o.Waiting)
+			c.printLook(&o.outlook, next.Action.CommandOr(next.Do))
 			c.printOverview(c.Stdout, &o.overview)
+			c.PrintStep(next.Step, next.Action.CommandOr(next.Do))
 			return nil
 		},
 	}
+	cmd.Flags().BoolVar(&watch, "watch", false, "follow events live until you press Ctrl-C")
+	cmd.Flags().StringVar(&from, "from", "", "with --watch: resume after the event with this `ID`")
+	return cmd
 }
 
 func (c *command) printOverview(w io.Writer, o *overview) {
 	cw := term.Clean(w)
-	behind := slicesx.Count(o.Points, func(p api.Point) bool { return p.State != "synced" })
-	fmt.Fprintf(cw, "revision %d, ", o.Revision)
-	switch {
-	case len(o.Points) == 0:
-		fmt.Fprintf(cw, "no gateway is connected\n")
-	case behind == 0 && len(o.Points) == 1:
-		fmt.Fprintf(cw, "in force on the only gateway\n")
-	case behind == 0:
-		fmt.Fprintf(cw, "in force on all of %s\n", term.Plural(int64(len(o.Points)), "gateway"))
-	default:
-		fmt.Fprintf(cw, "NOT in force on %d of %s\n", behind, term.Plural(int64(len(o.Points)), "gateway"))
-	}
-	if len(o.Points) > 0 {
-		fmt.Fprintln(cw)
+	if slices.ContainsFunc(o.Points, hasProblem) {
 		c.printPoints(w, o.Points, o.Revision)
 		notAdopted(cw, o.Points)
+		fmt.Fprintln(cw)
 	}
-	fmt.Fprintln(cw)
 	if len(o.Corrections) == 0 {
-		fmt.Fprintln(cw, noneInForce(o.Points))
-		return
+		fmt.Fprint(cw, noneInForce(o.Points)+" ")
+	} else {
+		c.printCorrections(w, o.Corrections)
+		fmt.Fprintln(cw)
 	}
-	c.printCorrections(w, o.Corrections)
+	switch synced := slicesx.Count(o.Points, func(p api.Point) bool { return p.State == "synced" }); {
+	case len(o.Points) == 0:
+		fmt.Fprintln(cw, "No gateway is connected.")
+	case synced < len(o.Points):
+		fmt.Fprintf(cw, "The latest policy is NOT enforced on %d of %d gateways.\n", len(o.Points)-synced, len(o.Points))
+	case synced == 1:
+		fmt.Fprintln(cw, "1 of 1 gateways is up to date.")
+	default:
+		fmt.Fprintf(cw, "%d of %d gateways are up to date.\n", synced, synced)
+	}
+}
+
+// hasProblem reports whether the table of gateways says something about this one that an operator should see.
+func hasProblem(p api.Point) bool {
+	return p.State != "synced" || p.Error != "" || len(p.StandIns)+len(p.Emergencies) > 0 || term.Older(p)
 }
 
 // noneInForce says that the control plane has no corrections in force. A gateway may all the
@@ -106,18 +125,18 @@ func noneInForce(ps []api.Point) string {
 		}
 	}
 	if len(names) == 0 {
-		return "no corrections in force"
+		return "No active corrections."
 	}
-	return "no corrections in force here, but " + strings.Join(names, ", ") + " may enforce some that this control plane does not know (andon status)"
+	return "The control plane has no active corrections, but these gateways may enforce corrections that it has no record of: " + strings.Join(names, ", ") + "."
 }
 
 func (c *command) printPoints(w io.Writer, ps []api.Point, desired uint64) {
 	now := c.Now()
-	rows := [][]string{{"GATEWAY", "STATE", "DESIRED", "OBSERVED", "LEASE", "LIVE", "CREDENTIAL", "VERSION", "NOTE"}}
+	rows := [][]string{{"GATEWAY", "STATE", "LATEST", "ENFORCED", "LEASE", "REQUESTS", "CREDENTIAL", "VERSION", "NOTE"}}
 	for _, p := range ps {
 		note := p.Error
 		if note == "" && len(p.StandIns) > 0 {
-			note = "enforces " + strings.Join(p.StandIns, ", ") + " in another form, which may be stricter: it runs an earlier release, update it"
+			note = "This gateway runs an older release, so it enforces a possibly stricter substitute for " + strings.Join(p.StandIns, ", ") + ". Upgrade the gateway."
 		}
 		version := c.Cut(term.Dash(p.Version), 40)
 		if term.Older(p) { // builds from source all have the same version
@@ -141,8 +160,8 @@ func notAdopted(w io.Writer, ps []api.Point) {
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(held)) {
-		fmt.Fprintf(w, "\nEMERGENCY ORDER %s is obeyed by %s, and is not in the ledger: it cannot be lifted yet\n", id, strings.Join(held[id], ", "))
-		fmt.Fprintf(w, "  if this stays, add the public key that signed it to gateway.emergency_trust of the control plane too, and restart it\n")
+		fmt.Fprintf(w, "\nwarning: Emergency order %s is enforced by %s, but you cannot lift it until the control plane has recorded it.\n", id, strings.Join(held[id], ", "))
+		fmt.Fprintf(w, "hint: If this persists, add the public key that signed the emergency order to the control plane's gateway.emergency_trust setting, and restart the control plane.\n")
 	}
 }
 
@@ -166,7 +185,7 @@ func hits(v *api.Correction, now time.Time) string {
 
 func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 	now := c.Now()
-	rows := [][]string{{"ID", "STATE", "DOES", "REACHES", "ENFORCED", "PROBES", "HITS", "BY", "ENDS", "REASON"}}
+	rows := [][]string{{"ID", "STATE", "ACTION", "SCOPE", "ENFORCED", "PROBES", "HITS", "OPERATOR", "ENDS", "REASON"}}
 	for _, v := range vs {
 		ends := "when lifted"
 		if !v.DecideBy.IsZero() {
@@ -182,7 +201,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		case !v.LiftedAt.IsZero():
 			ends = term.Until(v.LiftedAt, now)
 		case v.CurrentStatus.Scheduled():
-			ends = "begins " + term.Until(v.StartsAt, now) + ", ends " + ends
+			ends = "starts " + term.Until(v.StartsAt, now) + ", ends " + ends
 		}
 		state := v.State
 		if v.Recovered {
@@ -196,14 +215,15 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 	term.Table(w, rows)
 	for _, v := range vs {
 		for _, text := range v.Unspared() {
-			fmt.Fprintf(term.Clean(w), "warning: %s: %s\n", v.ID, term.Tidy(text))
+			fmt.Fprintf(term.Clean(w), "warning: Correction %s: %s\n", v.ID, term.Tidy(text))
 		}
 	}
 }
 
 func (c *command) pointsCmd() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "gateways", Short: "The gateways: state, revision, lease", Args: term.NoneBelow,
+		Use: "gateways", Short: "List and manage the gateways that enforce corrections", Args: term.NoneBelow,
+		Long: "List the gateways and check that they are up to date. LATEST is the newest revision of the policy,\nand ENFORCED is the revision that the gateway enforces. REQUESTS counts its running requests.",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/points", func(ps *api.PointList) error {
 				c.printPoints(c.Stdout, ps.Points, ps.Revision)
@@ -213,9 +233,9 @@ func (c *command) pointsCmd() *cobra.Command {
 		},
 	}
 	cmd.AddCommand(&cobra.Command{
-		Use: "remove NAME", Short: "Take a gateway off the list that will not come back", Args: term.Exactly(1),
+		Use: "remove NAME", Short: "Delete a gateway that is permanently shut down", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.Done(cmd, http.MethodDelete, "/points/"+url.PathEscape(args[0]), nil, map[string]any{"name": args[0], "removed": true}, args[0]+"  removed")
+			return c.Done(cmd, http.MethodDelete, "/points/"+url.PathEscape(args[0]), nil, map[string]any{"name": args[0], "removed": true}, "Deleted gateway "+args[0]+".")
 		},
 	}, c.revokeCmd(), c.credentialsCmd())
 	return cmd
@@ -225,10 +245,10 @@ func (c *command) correctionsCmd() *cobra.Command {
 	var all bool
 	var words, kind string
 	cmd := &cobra.Command{
-		Use: "corrections [ID]", Short: "The corrections in force, or one of them in full",
+		Use: "corrections [ID]", Short: "List, inspect and change corrections",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) > 1 {
-				return term.Usagef("andon corrections c-12", "one id at most")
+				return term.Usagef("andon corrections show c-12", "You can show only one correction at a time. Pass a single ID.")
 			}
 			cl, err := c.Client()
 			if err != nil {
@@ -251,7 +271,7 @@ func (c *command) correctionsCmd() *cobra.Command {
 				return c.JSON(shown)
 			}
 			if len(shown) == 0 && words+kind != "" {
-				c.Printf("none like that\n")
+				c.Printf("No corrections match your search.\n")
 				return nil
 			}
 			if len(shown) == 0 {
@@ -265,9 +285,9 @@ func (c *command) correctionsCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&all, "all", false, "lifted and expired ones too")
-	f.StringVarP(&words, "search", "q", "", "only those that contain these `words`")
-	f.StringVar(&kind, "kind", "", "only of this kind: stop, access, use, capability or rate")
+	f.BoolVar(&all, "all", false, "include lifted and expired corrections")
+	f.StringVarP(&words, "search", "q", "", "show only corrections that contain these `words`")
+	f.StringVar(&kind, "kind", "", "show only corrections of this kind: stop, access, use, capability or rate")
 	return cmd
 }
 

@@ -1,10 +1,12 @@
 package status
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,7 +44,7 @@ type status struct {
 }
 
 // olderControl is said by status where the control plane does not say what waits.
-const olderControl = "what waits for people and who is on call: the control plane runs an earlier release; update it. Until then: andon approvals, andon incidents list, andon operators on-call"
+const olderControl = "the items that need attention, because the control plane runs an older release. Upgrade it. Until then, use: andon approvals, andon incidents list, andon operators on-call"
 
 // status asks for the overview. A control plane of an earlier release has none: it is
 // asked for its gateways and for what is in force.
@@ -65,60 +67,89 @@ func (c *command) status(ctx context.Context, cl *term.Client) (*status, error) 
 	return &status{overview: *o, outlook: outlook{Waiting: []api.WaitingItem{}, OnCall: []string{}, Unread: []string{olderControl}}}, nil
 }
 
+// chooseNext returns the most urgent item that the reader can act on, with the command to suggest for it. The result
+// is empty if there is no such item.
+func chooseNext(all []api.WaitingItem) api.WaitingItem {
+	all = summed(all)
+	i := slices.IndexFunc(all, func(t api.WaitingItem) bool {
+		return (t.Yours || t.For == "") && t.Kind != "mute" && t.Action.CommandOr(t.Do) != ""
+	})
+	if i < 0 {
+		return api.WaitingItem{}
+	}
+	t := all[i]
+	if t.OrAction.CommandOr(t.Or) != "" { // do not favor one of two opposite decisions
+		return api.WaitingItem{Do: allOf[t.Kind]}
+	}
+	if t.Step != nil && t.Step.Action.Command() != t.Action.Command() {
+		t.Step = nil
+	}
+	return t
+}
+
+// printItem prints an item that needs attention. It leaves out the command next, which ends the output.
+func (c *command) printItem(t *api.WaitingItem, next string) {
+	mark, line := "  ", c.Cut(t.Says, 250)
+	if t.Late {
+		mark = "! "
+	}
+	if t.Title != "" {
+		line = words.Join("  ", t.ID, t.Severity, c.Cut(t.Title, 150), term.Until(t.Since, c.Now()))
+	}
+	more := whom(t)
+	switch {
+	case t.Due.IsZero():
+	case t.Kind == "hold":
+		more += ", will be refused " + term.Until(t.Due, c.Now())
+	default:
+		more += ", due " + term.Until(t.Due, c.Now())
+	}
+	if commands := words.Join(", or ", t.Action.CommandOr(t.Do), t.OrAction.CommandOr(t.Or)); commands != next && commands != "" {
+		more += ": " + commands
+	}
+	if more != "" {
+		line = strings.TrimRight(line, ".")
+	}
+	c.Printf("%s%s%s\n", mark, line, more)
+}
+
 // printLook prints it, and nothing where there is nothing.
-func (c *command) printLook(o *outlook) {
-	count, printed := map[string]int{}, false
+func (c *command) printLook(o *outlook, next string) {
+	count, printed := map[string]int{}, len(o.Waiting) > 0
+	if printed {
+		c.Printf("Needs your attention\n")
+	}
 	for _, t := range o.Waiting {
 		count[t.Kind]++
 	}
 	shown := map[string]int{}
 	for _, t := range summed(o.Waiting) {
-		if shown[t.Kind]++; shown[t.Kind] > shownTodos {
-			if shown[t.Kind] == shownTodos+1 {
-				c.Printf("  and %d more (%s)\n", count[t.Kind]-shownTodos, allOf[t.Kind])
-			}
-			continue
+		if shown[t.Kind]++; shown[t.Kind] <= shownTodos {
+			c.printItem(&t, next)
+		} else if shown[t.Kind] == shownTodos+1 {
+			c.Printf("  %s\n", words.Join(": ", fmt.Sprintf("… and %d more of this kind", count[t.Kind]-shownTodos), allOf[t.Kind]))
 		}
-		mark := "  "
-		switch {
-		case t.Late:
-			mark = "! "
-		case t.Yours:
-			mark = "* "
-		}
-		line := mark + c.Cut(t.Says, 150)
-		line += whom(&t)
-		switch {
-		case t.Due.IsZero():
-		case t.Kind == "hold":
-			line += ", refused " + term.Until(t.Due, c.Now())
-		default:
-			line += ", due " + term.Until(t.Due, c.Now())
-		}
-		commands := words.Join(", or ", t.Action.CommandOr(t.Do), t.OrAction.CommandOr(t.Or))
-		c.Printf("%s\n", words.Join(": ", line, commands))
-		printed = true
 	}
 	for _, r := range o.Restorations {
 		if r.State == "running" || r.State == "waiting" { // the others are among what waits
-			c.Printf("  %s is %s, %s; next: %s\n", r.ID, r.State, c.Cut(r.Says, 150), c.Cut(r.Next.Says, 150))
+			c.Printf("Restoration %s is %s: %s\n  %s\n", r.ID, r.State, c.Cut(r.Says, 150), c.Cut(r.Next.Says, 150))
 			printed = true
 		}
 	}
 	if len(o.OnCall) > 0 {
-		c.Printf("  on call: %s\n", strings.Join(o.OnCall, "; "))
+		c.Printf("On call: %s\n", strings.Join(o.OnCall, "; "))
 		printed = true
 	}
 	if len(o.Drills) > 0 && o.Drills[0].Last != nil { // the halt drill
-		c.Printf("  halt drill: %s\n", c.Cut(o.Drills[0].Text(), 150))
+		c.Printf("Halt drill: %s\n", c.Cut(o.Drills[0].Text(), 150))
 		printed = true
 	}
 	if len(o.Hidden) > 0 {
-		c.Printf("  not shown, since your role may not read them: %s\n", strings.Join(o.Hidden, ", "))
+		c.Printf("Your role does not allow you to see: %s.\n", strings.Join(slicesx.Map(o.Hidden, func(part string) string { return cmp.Or(partNames[part], part) }), ", "))
 		printed = true
 	}
 	for _, u := range o.Unread {
-		c.Printf("! could not read %s\n", c.Cut(u, 200))
+		c.Printf("warning: Could not read %s\n", c.Cut(u, 250))
 		printed = true
 	}
 	if printed {
@@ -126,12 +157,16 @@ func (c *command) printLook(o *outlook) {
 	}
 }
 
+// partNames has the glossary's terms for the parts of the overview that the API names differently.
+var partNames = map[string]string{"held calls": "held requests", "what was recovered": "recovered corrections", "custody cases": "custody records",
+	"runs": "playbook runs", "after-action reviews": "postmortems", "who you are": "your account"}
+
 // whom says whom an item waits for, unless its text does, and how to reach them.
 func whom(t *api.WaitingItem) (text string) {
 	if t.For != "" && t.Kind == "on-call" { // "for" would read as on call for them
 		text = "; " + t.For + " can fix this"
 	} else if t.For != "" && !t.SaysWho {
-		text = ", for " + t.For
+		text = ", waiting for " + t.For
 	}
 	reach := slicesx.Map(t.Call, func(ch api.Channel) string { return ch.Contact + " " + ch.Address })
 	if reach != nil {
@@ -161,9 +196,9 @@ func summed(all []api.WaitingItem) (out []api.WaitingItem) {
 			late++
 		}
 	}
-	sum.Says = fmt.Sprintf("%d earlier stops and uses of break-glass are to be reviewed", len(reviews))
+	sum.Says = fmt.Sprintf("%d hard stops or uses of break-glass need a review of whether they were justified", len(reviews))
 	if late > 0 {
-		sum.Says += fmt.Sprintf(", %d of them overdue", late)
+		sum.Says += fmt.Sprintf(" (%d overdue)", late)
 	}
 	return append(out, sum)
 }
@@ -171,7 +206,7 @@ func summed(all []api.WaitingItem) (out []api.WaitingItem) {
 // allOf is the command that lists all of a kind.
 var allOf = map[string]string{
 	"probe": "andon corrections", "restored": "andon backups adopt", "hold": "andon approvals held", "custody": "andon corrections custody list", "triage": "andon cases", "concern": "andon signals concerns list",
-	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incidents list", "ratification": "andon corrections", "review": "andon approvals reviews", "run": "andon playbooks runs", "decision": "andon decisions",
+	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incidents list", "ratification": "andon corrections", "review": "andon approvals reviews", "run": "andon playbooks runs", "decision": "andon incidents decisions list",
 	"incident": "andon incidents list", "gateway": "andon gateways", "on-call": "andon operators on-call", "plan": "andon plan show", "alerts": "andon config alerts list", "authority": "andon gateways ca show",
 	"after-action": "andon postmortems list", "restoration": "andon restorations list", "drill": "andon plan drills list", "appeal": "andon callers appeals list", "legal-order": "andon corrections legal-orders list", "notice": "andon notices list", "mute": "andon cases mutes", "detector": "andon signals outcomes",
 }

@@ -16,7 +16,8 @@ import (
 func (c *command) watchCmd() *cobra.Command {
 	var from string
 	cmd := &cobra.Command{
-		Use: "watch", Short: "What happens, as it happens; Ctrl-C ends it", Args: cobra.NoArgs,
+		Use: "watch", Short: "Follow events live until you press Ctrl-C",
+		Example: "  andon status --watch", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cl, err := c.Client()
 			if err != nil {
@@ -25,7 +26,7 @@ func (c *command) watchCmd() *cobra.Command {
 			return c.watch(cmd.Context(), cl, from)
 		},
 	}
-	cmd.Flags().StringVar(&from, "from", "", "id of the last event already seen")
+	cmd.Flags().StringVar(&from, "from", "", "resume after the event with this `ID`")
 	return cmd
 }
 
@@ -38,7 +39,7 @@ func (c *command) watch(ctx context.Context, cl *term.Client, last string) error
 		go v.refresh(ctx)
 	}
 	return cl.Events(ctx, last, func(e apiclient.Event) error { return v.show(ctx, e) }, func(err error) {
-		fmt.Fprintf(term.Clean(c.Stderr), "andon: connection lost, trying again: %v\n", err)
+		fmt.Fprintf(term.Clean(c.Stderr), "warning: Lost the connection to the control plane (%v). Reconnecting.\n", err)
 	})
 }
 

@@ -21,7 +21,7 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 	if m.me.ID == "" {
 		return nil, nil
 	}
-	ends := map[string]string{"failed": "can no longer be done", "declined": "was declined", "lapsed": "was not approved in time"}
+	ends := map[string]string{"failed": "can no longer be carried out", "declined": "was declined", "lapsed": "expired before it was approved"}
 	var ended []api.PendingAct
 	for end := range ends { // most are carried out, and need no view
 		var got api.ApprovalList
@@ -46,9 +46,9 @@ func (m *maker) answered() (out []api.WaitingItem, err error) {
 		}) {
 			continue
 		}
-		whose := "your request " + a.ID
+		whose := "Your approval request " + a.ID
 		if !own {
-			whose = a.ID + ", which you approved,"
+			whose = "Approval request " + a.ID + ", which you approved,"
 		}
 		says := ends[a.State]
 		if a.Why != "" && a.State != "lapsed" {
@@ -71,7 +71,7 @@ func (m *maker) lapsed() (out []api.WaitingItem, err error) {
 			continue
 		}
 		t := api.WaitingItem{Kind: "lapsed", ID: v.ID, Late: true, Action: words.ShowCorrection.On(v.ID), Route: "GET /api/v1/corrections/" + v.ID,
-			Says: v.ID + " of " + m.nameOf(v.CreatedBy) + " has ended " + words.Until(v.LiftedAt, m.now) + ", since it was not ratified in time: " + state.CorrectionFully(&v.Correction)}
+			Says: "Correction " + v.ID + " by " + m.nameOf(v.CreatedBy) + " ended " + words.Until(v.LiftedAt, m.now) + ", because nobody confirmed it in time: " + state.CorrectionFully(&v.Correction)}
 		if t.Yours = m.me.ID != "" && v.CreatedBy == m.me.ID; v.Ratification != nil {
 			t.Yours = t.Yours || m.has(authority.SetOf(v.Ratification.Approvers...))
 		}
@@ -89,7 +89,7 @@ func (m *maker) tasks() (out []api.WaitingItem, err error) {
 		if !own && !t.Late {
 			continue
 		}
-		x := api.WaitingItem{Kind: "task", ID: t.ID, Due: t.Due, Late: t.Late, Yours: own, Says: "task " + t.ID + " of " + t.Incident + ": " + t.Text, Details: "for " + cmp.Or(t.Owner, "nobody yet"),
+		x := api.WaitingItem{Kind: "task", ID: t.ID, Due: t.Due, Late: t.Late, Yours: own, Says: "Task " + t.ID + " of incident " + t.Incident + ": " + t.Text, Details: "Assigned to " + cmp.Or(t.Owner, "nobody yet"),
 			Action: words.CompleteTask.On(t.Incident, "--change", t.ID, "--status", incident.TaskDone), Route: "GET /api/v1/incidents/" + t.Incident}
 		if t.Owner != "" {
 			m.assign(&x, m.nameOf(t.Owner), "incident.task")

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/internal/control/monitoring/reports"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/words"
 )
@@ -19,19 +20,19 @@ func (m *maker) holds() (out []api.WaitingItem, err error) {
 	var got api.HoldList
 	err = m.read("/holds", &got)
 	for _, h := range got.Holds {
-		what := "a request to "
+		what := "A request to "
 		if h.Direction == "output" {
-			what = "an answer of "
+			what = "A response from "
 		}
 		what += h.Model
 		if h.Org != "" {
-			what += " for org " + h.Org
+			what += " for organization " + h.Org
 		}
 		route := "POST /api/v1/holds/" + h.ID
-		t := api.WaitingItem{Kind: "hold", ID: h.ID, Due: h.Until, Yours: m.acts(), Summary: what + " is held by " + h.Correction,
+		t := api.WaitingItem{Kind: "hold", ID: h.ID, Due: h.Until, Yours: m.acts(), Summary: what + " is held for review by correction " + h.Correction,
 			Action: words.AllowHeld.On(h.ID), OrAction: words.RejectHeld.On(h.ID), Route: route + "/release", OrRoute: route + "/reject"}
-		t.Says = t.Summary + " (its text: andon approvals held)"
-		then := "If released, it continues; if rejected or not decided in time, it is refused"
+		t.Says = t.Summary + " (to read it: andon approvals held)"
+		then := "If you allow the held request, it continues. If you reject it or nobody decides in time, it is refused"
 		setEffect(&t, what+" is held", ". ", words.Join(" ", then, m.inFull("", h.Correction)))
 		out = append(out, t)
 	}
@@ -47,17 +48,17 @@ func (m *maker) custody() (out []api.WaitingItem, err error) {
 		for j, t := range k.Transfers {
 			later := slices.ContainsFunc(k.Transfers[j+1:], func(x custody.Transfer) bool { return x.Copy == t.Copy })
 			if t.AcceptedAt.IsZero() && t.To == m.me.ID && !later && k.Live() {
-				out = append(out, api.WaitingItem{Kind: "custody", ID: k.ID, Yours: true, Says: fmt.Sprintf("%s: you have to accept copy %s", k.ID, t.Copy),
+				out = append(out, api.WaitingItem{Kind: "custody", ID: k.ID, Yours: true, Says: fmt.Sprintf("Custody record %s needs you to accept the handover of copy %s of the model weights", k.ID, t.Copy),
 					Action: words.AcceptCopy.On(k.ID, t.ID), Route: "POST /api/v1/custody/" + k.ID + "/transfers/" + t.ID + "/accept"})
 			}
 		}
 		if !k.Live() || len(k.Missing) == 0 {
 			continue
 		}
-		head := fmt.Sprintf("%s (%s, %s) is incomplete", k.ID, strings.Join(k.Models, " "), k.State)
+		head := fmt.Sprintf("Custody record %s for the weights of %s (%s) is incomplete", k.ID, strings.Join(k.Models, " "), k.State)
 		t := api.WaitingItem{Kind: "custody", ID: k.ID, Says: head + ": " + k.Missing[0], Action: words.ShowCustody.On(k.ID), Route: "GET /api/v1/custody/" + k.ID}
 		if n := len(k.Missing); n > 1 {
-			t.Says = fmt.Sprintf("%s: %d more needed before its next step", head, n)
+			t.Says = fmt.Sprintf("%s, with %d requirements to meet before its next step", head, n)
 			t.Details = head + ": " + strings.Join(k.Missing, "; ")
 		}
 		out = append(out, t)
@@ -89,16 +90,20 @@ func (m *maker) cases() (out []api.WaitingItem, err error) {
 	}
 	for _, k := range seen.Cases {
 		if k.Worse {
-			out = append(out, api.WaitingItem{Kind: "triage", ID: k.ID, Late: true, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: k.ID + " has a worse report since it was assessed: " + strconv.Quote(k.Title),
+			out = append(out, api.WaitingItem{Kind: "triage", ID: k.ID, Late: true, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: "Case " + k.ID + " has received a more severe signal since it was assessed: " + strconv.Quote(k.Title),
 				Action: words.ShowCase.On(k.ID), Route: "POST /api/v1/cases/" + k.ID + "/assess"})
 		}
 	}
 	for _, k := range got.Cases {
-		t := api.WaitingItem{Kind: "triage", ID: k.ID, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: words.Join(" ", k.ID, string(k.Severity), "is new") + ": " + strconv.Quote(k.Title),
+		t := api.WaitingItem{Kind: "triage", ID: k.ID, Yours: m.me.ID != "" && k.Owner == m.me.ID || k.Owner == "" && m.acts(), Says: words.Join(" ", "New", string(k.Severity), "case", k.ID) + ": " + strconv.Quote(k.Title),
 			Action: words.ShowCase.On(k.ID), Route: "POST /api/v1/cases/" + k.ID + "/assess"}
+		t.Title, t.Severity, t.Since = "New case: "+strconv.Quote(k.Title), string(k.Severity), k.OpenedAt
+		if reports.IsFormTitle(k.Title) { // no outsider has worded it, so it needs no quotes
+			t.Title = "New " + strings.ToLower(k.Title)
+		}
 		if d := k.Detection; d != nil && k.LookedAt.IsZero() {
 			t.Due, t.Late = d.Due, d.Breached
-			setEffect(&t, t.Says, "; ", "the plan wants the threat "+d.Threat+" assessed within "+d.Within.String()+" of its first signal")
+			setEffect(&t, t.Says, ". ", "The plan requires you to assess threat "+d.Threat+" within "+d.Within.String()+" of its first signal")
 		}
 		out = append(out, t)
 	}
@@ -110,7 +115,7 @@ func (m *maker) concerns() (out []api.WaitingItem, err error) {
 	var got api.ConcernList
 	err = m.read("/concerns?state=received", &got)
 	for _, k := range got.Concerns {
-		out = append(out, api.WaitingItem{Kind: "concern", ID: k.ID, Yours: true, Says: k.ID + " is a concern without an answer: " + strings.ReplaceAll(k.Topic, "_", " "),
+		out = append(out, api.WaitingItem{Kind: "concern", ID: k.ID, Yours: true, Says: "Staff concern " + k.ID + " about " + strings.ReplaceAll(k.Topic, "_", " ") + " needs a reply",
 			Action: words.ShowConcern.On(k.ID), Route: "POST /api/v1/concerns/" + k.ID})
 	}
 	return out, err
@@ -122,17 +127,17 @@ const restoredShown = 7 * 24 * time.Hour
 
 // accessSince says what has become of the changes of access since a backup.
 func accessSince(l *api.RecoveredList) string {
-	says := "operators, roles and tokens that were added since the backup are lost"
+	says := "Operators, roles and tokens that were added after the restored backup are lost"
 	if n := len(l.AccessEnded); n > 10 {
-		says += fmt.Sprintf("; %d changes that took access away were repeated: andon ledger log", n)
+		says += fmt.Sprintf(". Andon reapplied %d revocations of access, which the audit log lists", n)
 	} else if n > 0 {
-		says += ". Ended again, as before the restore: " + strings.Join(l.AccessEnded, ", ")
+		says += ". Andon revoked this access again: " + strings.Join(l.AccessEnded, ", ")
 	}
 	if len(l.AccessLeft) > 0 {
-		says = strings.Join(l.AccessLeft, ", ") + " had lost access since the backup and HAS IT AGAIN: add another administrator, then take it away; " + says
+		says = "Restoring the backup GAVE REVOKED ACCESS BACK to " + strings.Join(l.AccessLeft, ", ") + ". Add another administrator, then revoke that access again. " + says
 	}
 	if !l.AccessKnown {
-		says += "; the file of revocations does not cover all the time since: take access away again from operators, API tokens and gateways that lost it since"
+		says += ". The revocations file is incomplete, so repeat any revocation of an operator, API token or gateway since the backup"
 	}
 	return says
 }
@@ -141,9 +146,9 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 	var l api.RecoveredList
 	err = m.read("/recovered", &l)
 	if l.RevocationsError != "" {
-		says := "the file of revocations cannot be written, so a restore would give ended access back: repair its disk, or set control.erasures to a writable file"
+		says := "Andon cannot write its revocations file, so restoring a backup would bring revoked access back. Repair the disk, or set control.erasures to a writable file"
 		t := api.WaitingItem{Kind: "control", Late: true, Says: says}
-		setEffect(&t, says, ". ", "Andon keeps trying; the error is: "+l.RevocationsError)
+		setEffect(&t, says, ". ", "Andon keeps retrying. The last error was: "+l.RevocationsError)
 		out = append(out, t)
 	}
 	if !l.RestoredAt.IsZero() && (m.now.Before(l.RestoredAt.Add(restoredShown)) || len(l.Recovered) > 0) {
@@ -160,28 +165,28 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		}
 	}
 	for _, k := range l.Kept {
-		out = append(out, api.WaitingItem{Kind: "restored", Late: true, Says: fmt.Sprintf("gateway %s keeps %s in force, which the ledger does not have yet; if this stays, the control plane's log says why", k.Gateway, strings.Join(k.Corrections, ", "))})
+		out = append(out, api.WaitingItem{Kind: "restored", Late: true, Says: fmt.Sprintf("Gateway %s enforces corrections that the control plane has not recovered yet (%s). If this persists, check the control plane's log", k.Gateway, strings.Join(k.Corrections, ", "))})
 	}
 	for _, r := range l.Recovered {
-		now := "is in force"
+		now := "is active"
 		if !r.StartsAt.IsZero() {
-			now = "begins " + words.Until(r.StartsAt, m.now)
+			now = "starts " + words.Until(r.StartsAt, m.now)
 		}
-		t := api.WaitingItem{Kind: "restored", ID: r.ID, Yours: m.may("recovered.adopt"), Says: r.ID + " was recovered from gateway " + r.Gateway + " and " + now + ": " + r.Says,
+		t := api.WaitingItem{Kind: "restored", ID: r.ID, Yours: m.may("recovered.adopt"), Says: "Correction " + r.ID + " was recovered from gateway " + r.Gateway + " after a backup was restored, and " + now + ": " + r.Says,
 			Action: words.Adopt.On(r.ID), Route: "POST /api/v1/recovered/" + r.ID + "/adopt"}
 		if !r.AdoptOnly {
 			t.OrAction = words.Drop.On(r.ID)
 			t.OrRoute = "POST /api/v1/recovered/" + r.ID + "/drop"
 		}
 		if r.Ended {
-			t.Says = r.ID + " had ended after the backup, as gateway " + r.Gateway + " knows, and " + now + " again: " + r.Says
+			t.Says = "Correction " + r.ID + " " + now + " again because a backup was restored, although gateway " + r.Gateway + " reports that it had ended: " + r.Says
 		}
 		if r.StandIn != "" {
 			t.Says += ". " + r.StandIn
 			t.Yours, t.Action, t.Route, t.OrAction, t.OrRoute = m.may("recovered.drop"), t.OrAction, t.OrRoute, nil, ""
 		}
 		if r.Approval != "" {
-			t.Says += "; a request to end it waits for approval as " + r.Approval
+			t.Says += ". Ending the correction is waiting for approval request " + r.Approval
 			t.OrAction, t.OrRoute = words.ShowApproval.On(r.Approval), "GET /api/v1/approvals/"+r.Approval
 		}
 		out = append(out, t)

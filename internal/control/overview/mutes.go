@@ -15,9 +15,9 @@ func (m *maker) mutes() (out []api.WaitingItem, err error) {
 	var got api.MuteList
 	err = m.read("/mutes", &got)
 	for _, x := range got.Mutes {
-		says := x.ID + " mutes " + x.Says + ", ends " + words.Until(x.ExpiresAt, m.now)
+		says := "Mute " + x.ID + " silences alerts for " + x.Says + " and ends " + words.Until(x.ExpiresAt, m.now)
 		t := api.WaitingItem{Kind: "mute", ID: x.ID, Says: says, Action: words.ShowMute.On(x.ID), Route: "GET /api/v1/mutes/" + x.ID}
-		setEffect(&t, says, "; ", "it has hidden "+words.Plural(int64(x.Messages), "message")+"; reason: "+x.Reason)
+		setEffect(&t, says, ". ", "The mute has suppressed "+words.Plural(int64(x.Messages), "alert")+". Reason: "+x.Reason)
 		out = append(out, t)
 	}
 	return out, err
@@ -28,7 +28,7 @@ func (m *maker) detectors() (out []api.WaitingItem, err error) {
 	var got api.DetectorTaskList
 	err = m.read("/signals/outcomes/tasks", &got)
 	for _, x := range got.Tasks {
-		t := api.WaitingItem{Kind: "detector", Says: fmt.Sprintf("%s from %s was right in %d of its last %d cases, and has to be reviewed", x.Type, x.Source, x.Right, x.Judged),
+		t := api.WaitingItem{Kind: "detector", Says: fmt.Sprintf("Signals of type %s from %s showed a real problem in only %d of the last %d cases, so the source needs a review", x.Type, x.Source, x.Right, x.Judged),
 			Yours: x.Team == "" && m.acts(), Action: words.ListOutcomes.With(), Route: "POST /api/v1/signals/outcomes/reviews"}
 		if p := m.current.Plan; x.Team != "" {
 			t.For = "team " + x.Team

@@ -15,7 +15,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 	var open api.UnansweredList
 	err = cmp.Or(m.read("/notices?waiting=true", &held), m.read("/notices/unanswered?call=true", &open))
 	if held.Paused != "" && m.current.Plan != nil && len(m.current.Plan.Contacts) > 0 {
-		out = append(out, api.WaitingItem{Kind: "notice", Late: true, Yours: m.acts(), Says: "no notice is sent: " + held.Paused,
+		out = append(out, api.WaitingItem{Kind: "notice", Late: true, Yours: m.acts(), Says: "Sending notices is paused: " + held.Paused,
 			Action: words.ResumeNotices.With("--reason", "this is the only installation"), Route: "POST /api/v1/notices/resume"})
 	}
 	for _, n := range held.Notices {
@@ -24,24 +24,24 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 			whom = "the status page"
 		}
 		out = append(out, api.WaitingItem{Kind: "notice", ID: n.ID, Due: n.ReleaseAt, Yours: m.me.ID != "" && n.YourWord == "",
-			Says: n.ID + " to " + whom + " waits for its release: " + n.Subject, Action: words.ApproveNotice.On(n.ID), Route: "POST /api/v1/notices/" + n.ID + "/release"})
+			Says: "Draft notice " + n.ID + " to " + whom + " needs approval: " + n.Subject, Action: words.ApproveNotice.On(n.ID), Route: "POST /api/v1/notices/" + n.ID + "/release"})
 	}
 	const apart = 5
 	for _, x := range open.Contacts[:min(len(open.Contacts), apart)] {
-		t := api.WaitingItem{Kind: "notice", ID: x.Notice, Late: true, Yours: m.acts(), Says: x.Notice + " has not reached " + x.Contact + "; the plan has no phone number",
+		t := api.WaitingItem{Kind: "notice", ID: x.Notice, Late: true, Yours: m.acts(), Says: "Notice " + x.Notice + " has not reached " + x.Contact + ", and the plan has no phone number for them",
 			Action: words.AcknowledgeNotice.On(x.Notice, x.Contact), Route: "POST /api/v1/notices/" + x.Notice + "/answers"}
 		if x.Phone != "" {
-			t.Says = x.Notice + " has not reached " + x.Contact + "; call " + x.Phone
+			t.Says = "Notice " + x.Notice + " has not reached " + x.Contact + ", so call " + x.Phone
 		}
-		setEffect(&t, t.Says, ". ", x.Channel+": "+cmp.Or(x.Cause, "it is still queued"))
+		setEffect(&t, t.Says, ". ", x.Channel+": "+cmp.Or(x.Cause, "the notice is still queued"))
 		out = append(out, t)
 	}
 	if more := len(open.Contacts) + open.More - apart; more > 0 {
-		out = append(out, api.WaitingItem{Kind: "notice", Late: true, Yours: m.acts(), Says: fmt.Sprintf("notices have not reached %d more contacts", more),
+		out = append(out, api.WaitingItem{Kind: "notice", Late: true, Yours: m.acts(), Says: fmt.Sprintf("Notices have not reached %d more contacts", more),
 			Action: words.ListUnanswered.With(), Route: "GET /api/v1/notices/unanswered"})
 	}
 	for _, n := range open.Overdue {
-		out = append(out, api.WaitingItem{Kind: "notice", ID: n.ID, Due: n.NextUpdate, Late: true, Yours: m.acts(), Says: n.ID + " promised an update, which is overdue: " + n.Subject,
+		out = append(out, api.WaitingItem{Kind: "notice", ID: n.ID, Due: n.NextUpdate, Late: true, Yours: m.acts(), Says: "Notice " + n.ID + " promised an update that is now overdue: " + n.Subject,
 			Action: words.ShowNotice.On(n.ID), Route: "POST /api/v1/notices"})
 	}
 	return out, err

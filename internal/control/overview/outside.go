@@ -26,17 +26,17 @@ func (m *maker) legalOrders() (out []api.WaitingItem, err error) {
 	for i := range got.Orders {
 		o := &got.Orders[i]
 		t := api.WaitingItem{Kind: "legal-order", ID: o.ID, Yours: m.acts(), Late: o.Late, Route: "GET /api/v1/legal-orders/" + o.ID}
-		switch name := "legal order " + o.ID + " of " + legalorder.Title(&o.LegalOrderTerms); {
+		switch name := "Legal order " + o.ID + " from " + legalorder.Title(&o.LegalOrderTerms); {
 		case o.State == "open" || o.Late:
-			t.Says, t.Due, t.Action = name+" is not carried out", o.Deadline, words.ShowLegalOrder.On(o.ID)
+			t.Says, t.Due, t.Action = name+" has not been carried out", o.Deadline, words.ShowLegalOrder.On(o.ID)
 		case o.Differs && (o.State == "in_force" || o.State == "scheduled"):
-			t.Says, t.Due, t.Action = name+" is not carried out as it demands", o.Deadline, words.ShowLegalOrder.On(o.ID)
+			t.Says, t.Due, t.Action = name+" demands something different from the corrections that were applied", o.Deadline, words.ShowLegalOrder.On(o.ID)
 			if t.Late = m.now.After(o.Deadline); len(o.Differences) > 0 {
 				t.Says += ": " + o.Differences[0]
 				setEffect(&t, t.Says, "; ", strings.Join(o.Differences[1:], "; "))
 			}
 		case (o.State == "closed" || o.State == "ended") && len(o.Standing) > 0:
-			t.Says = name + " no longer applies, but " + strings.Join(o.Standing, ", ") + " still restricts callers"
+			t.Says = name + " no no longer applies, but callers are still restricted by lers are still restricted by " + strings.Join(o.Standing, ", ")
 			t.Action = words.Lift.On(strings.Join(o.Standing, ","), "--reason", o.ID+" no longer applies")
 		default:
 			continue
@@ -54,9 +54,9 @@ func (m *maker) appeals() ([]api.WaitingItem, error) {
 	}
 	a := &got.Appeals[0]
 	t := api.WaitingItem{Kind: "appeal", ID: a.ID, Yours: m.acts(), Action: words.ShowAppeal.On(a.ID), Route: "POST /api/v1/appeals/" + a.ID + "/decide",
-		Says: "appeal " + a.ID + " waits for a decision, received " + words.Until(a.ReceivedAt, m.now)}
+		Says: "Appeal " + a.ID + " from a restricted caller needs a decision, received " + words.Until(a.ReceivedAt, m.now)}
 	if got.Total > 1 {
-		t.Says = words.Plural(int64(got.Total), "appeal") + " wait for a decision, the oldest received " + words.Until(a.ReceivedAt, m.now)
+		t.Says = words.Plural(int64(got.Total), "appeal") + " from restricted callers need a decision, the oldest received " + words.Until(a.ReceivedAt, m.now)
 		t.Action = words.ListAppeals.With("--status", "waiting")
 	}
 	return []api.WaitingItem{t}, nil
@@ -71,7 +71,7 @@ func (m *maker) remedies() (out []api.WaitingItem, err error) {
 		for _, r := range a.Remedies {
 			if !said[r.Says] && r.Approval == "" { // one that waits is among the approvals
 				said[r.Says] = true
-				out = append(out, api.WaitingItem{Kind: "appeal", ID: a.ID, Yours: m.acts(), Says: "appeal " + a.ID + " was overturned: " + r.Says,
+				out = append(out, api.WaitingItem{Kind: "appeal", ID: a.ID, Yours: m.acts(), Says: "Appeal " + a.ID + " succeeded, but the caller is still restricted: " + r.Says,
 					Action: r.Action, Route: remedyRoute(&r)})
 			}
 		}

@@ -223,18 +223,23 @@ func compareUrgency(a, b api.IncidentRow) int {
 }
 
 func (m *maker) incidentItem(i *api.IncidentRow) api.WaitingItem {
-	head := words.Join(", ", i.ID+" "+string(i.Severity)+" "+strings.ReplaceAll(string(i.Status), "_", " "), i.Again)
+	status := words.Join(", ", string(i.Status), i.Again, words.Plural(int64(i.InForce), "active correction"))
+	if i.Lead == "" {
+		status += ", no incident lead"
+	}
+	about := strconv.Quote(i.Title) + " (" + status + ")"
 	t := api.WaitingItem{Kind: "incident", ID: i.ID, Action: words.ShowIncident.On(i.ID), Route: "GET /api/v1/incidents/" + i.ID,
-		Says: head + ": " + strconv.Quote(i.Title) + " (" + words.Plural(int64(i.InForce), "correction") + " in force)", Late: i.Again != ""}
-	if t.Yours = m.me.ID != "" && i.Lead == m.me.ID; i.Lead == "" {
-		t.Says += ", without a commander"
+		Says: string(i.Severity) + " incident " + i.ID + ": " + about, Late: i.Again != "", Yours: m.me.ID != "" && i.Lead == m.me.ID,
+		Title: "Incident: " + about, Severity: string(i.Severity), Since: i.OpenedAt}
+	if i.Kind == incident.Exercise {
+		t.Title = "EXERCISE: " + about
 	}
 	var action *api.Action // that the reader can take
 	if i.Step != nil {
 		step := *i.Step
 		step.Again = "" // Says has it
 		t.Step, t.Effect = &step, t.Says+"; next: "+step.Line()
-		if step.Who == "" {
+		if step.Who == "" && !step.Action.Is(words.FindRelated) { // only the incident's own view checks that a report names a request
 			action = step.Action
 		}
 	}

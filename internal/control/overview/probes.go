@@ -14,7 +14,7 @@ func (m *maker) probes() (out []api.WaitingItem, err error) {
 	for _, f := range got.Findings {
 		about := verdict.Change{Correction: f.Correction, Surface: f.Surface}
 		t := api.WaitingItem{Kind: "probe", ID: cmp.Or(f.Correction, f.Surface), Late: true, Says: about.Subject() + " is " + verdict.Words(f.State) + ": " + f.Next.Says,
-			Details: "Probes found: " + f.Why, Action: f.Next.Action, Route: "GET /api/v1/probes"}
+			Details: "Test requests (probes) found: " + f.Why, Action: f.Next.Action, Route: "GET /api/v1/probes"}
 		if f.Correction != "" {
 			t.Route = "GET /api/v1/corrections/" + f.Correction
 		}

@@ -20,14 +20,14 @@ func (m *maker) restorations() (out []api.WaitingItem, err error) {
 	for _, r := range got.Restorations {
 		if r.State != recovery.Paused && r.State != recovery.Tightened {
 			if hold := slicesx.FindPointer(r.Unmet, func(u *api.Unmet) bool { return !u.Overridden }); hold != nil {
-				out = append(out, api.WaitingItem{Kind: "restoration", ID: r.ID, Says: r.ID + " is held: " + hold.Says,
+				out = append(out, api.WaitingItem{Kind: "restoration", ID: r.ID, Says: "Restoration " + r.ID + " cannot advance: " + hold.Says,
 					Details: r.Says, Action: words.ShowRestoration.On(r.ID), Route: "GET /api/v1/restorations/" + r.ID})
 			}
 			continue
 		}
-		says := r.ID + " is " + r.State
+		says := "Restoration " + r.ID + " is " + r.State
 		if r.Cause == recovery.ByBreach {
-			says += " after a breach"
+			says += " because its traffic crossed a safety limit"
 		}
 		out = append(out, api.WaitingItem{Kind: "restoration", ID: r.ID, Late: r.Cause != recovery.ByOperator, Says: says + ": " + cmp.Or(r.Why, r.Cause),
 			Details: r.Says + "; " + r.Next.Says, Action: words.ShowRestoration.On(r.ID), Route: "GET /api/v1/restorations/" + r.ID})

@@ -38,11 +38,11 @@ func New(c *core.Core, below []core.Route) *Service {
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
 		core.Get("/api/v1/overview", "point.read", c.getOverview).
-			Doc("getOverview", "Get an overview: corrections in force, what waits for people and how to resolve it, open incidents, the gateways, and who is on call",
-				"It only contains what you may read through the individual routes.").
+			Doc("getOverview", "Get the active corrections, items that need attention, open incidents, gateways and on-call operators",
+				"The response contains only what you may read through the individual routes.").
 			Flag("brief", "true: count the gateways that enforce each correction, without listing them. With limit or counts, gateways are listed without features, and each model only for the first that serves it").
-			Number("limit", "list only so many corrections, the newest, and so many waiting items of each kind", 1, correctionsMost).
-			Flag("counts", "true: only the gateways, without their features, and the numbers of corrections in force and of open incidents, without exercises").Gives(200, api.Overview{}, "The overview"),
+			Number("limit", "maximum number of corrections (the newest), and of waiting items of each kind", 1, correctionsMost).
+			Flag("counts", "true: return only the gateways (without features) and the numbers of active corrections and open incidents (without exercises)").Gives(200, api.Overview{}, "The overview"),
 	}}
 }
 
@@ -120,13 +120,13 @@ func (c *Service) read(cl *core.Call, address string, into any) error {
 	if rt == nil {
 		of, id := path.Split(u.Path)
 		if rt = c.below[of+"{id}"]; rt == nil {
-			return api.NewProblem("unknown_route", "there is nothing at "+u.Path)
+			return api.NewProblem("unknown_route", "The API has no route "+u.Path+".")
 		}
 		r.SetPathValue("id", id)
 	}
 	err = cl.Ask(rt, r, into)
 	if err != nil && api.AsProblem(err).Status >= http.StatusInternalServerError {
-		c.Log.Error("a part of the overview could not be read", "path", u.Path, "error", err)
+		c.Log.Error("cannot read part of the status overview", "path", u.Path, "error", err)
 	}
 	return err
 }

@@ -29,7 +29,7 @@ func (m *maker) forks() (out []api.WaitingItem, err error) {
 		m.forked = append(m.forked, f.SaidBy...)
 		says := f.Says
 		if !f.RestoredAt.IsZero() {
-			says += ", which the restore from a backup can explain"
+			says += " (restoring the backup may have caused this)"
 		}
 		if len(f.SaidBy) > 0 && !slices.ContainsFunc(out, func(t api.WaitingItem) bool { return t.Says == says }) {
 			out = append(out, api.WaitingItem{Kind: "ledger", Late: true, Says: says, Details: f.Detail, Action: words.ListWitnesses.With(), Route: "GET /api/v1/ledger/witnesses"})
@@ -50,18 +50,18 @@ func (m *maker) approvals() (out []api.WaitingItem, err error) {
 	for _, a := range got.Approvals {
 		t := api.WaitingItem{Kind: "approval", ID: a.ID, Due: a.Until, Late: a.Overdue || m.now.After(a.Until), Yours: a.YourWord == "" && m.me.ID != ""}
 		m.describe(&t, a.Says, a.Subject)
-		t.Says, t.Action, t.Route = fmt.Sprintf("%s needs other approvals (%d of %d): %s", a.ID, a.Counted, a.Takes.Approvals, a.Says), words.ShowApproval.On(a.ID), "GET /api/v1/approvals/"+a.ID
+		t.Says, t.Action, t.Route = fmt.Sprintf("Approval request %s has %d of %d approvals: %s", a.ID, a.Counted, a.Takes.Approvals, a.Says), words.ShowApproval.On(a.ID), "GET /api/v1/approvals/"+a.ID
 		if t.Yours {
 			if !a.Final() { // that one needs a reason
 				t.Action = words.Approve.On(a.ID)
 			}
-			t.Says, t.Route = a.ID+" needs your approval: "+a.Says, "POST /api/v1/approvals/"+a.ID+"/approve"
+			t.Says, t.Route = "Request "+a.ID+" needs your approval: "+a.Says, "POST /api/v1/approvals/"+a.ID+"/approve"
 			t.OrRoute = "POST /api/v1/approvals/" + a.ID + "/decline"
 		}
 		if m.waitsFor(&t, a.CanAnswer, 0); len(a.CanAnswer) == 0 && !t.Yours {
 			t.For = words.NoApprover
 			if len(a.ToEnrol) > 0 {
-				t.For = words.Either(a.ToEnrol[:min(len(a.ToEnrol), mostNamed)]) + ", who has to enrol first"
+				t.For = words.Either(a.ToEnrol[:min(len(a.ToEnrol), mostNamed)]) + ", who must enroll first"
 			}
 		}
 		out = append(out, inExercise(t, a.Exercise))
@@ -85,14 +85,14 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 			continue
 		}
 		t := api.WaitingItem{Kind: "ratification", ID: v.ID, Action: words.Ratify.On(v.ID), Route: "POST /api/v1/corrections/" + v.ID + "/ratify"}
-		stays := "stays in force until it is lifted"
+		stays := "stays active until it is lifted"
 		if !v.ExpiresAt.IsZero() {
 			stays = "ends " + v.ExpiresAt.UTC().Format("2006-01-02 15:04 UTC")
 		}
 		switch r := v.Ratification; {
 		case r != nil && r.State != "ratified":
 			t.Due, t.Late = r.Until, r.State == "overdue" || m.now.After(r.Until)
-			t.Says = fmt.Sprintf("%s is to be ratified by %d more (%s)", v.ID, r.Approvals-len(r.By), words.Either(authority.SetOf(r.Approvers...).Names()))
+			t.Says = fmt.Sprintf("Correction %s needs %s (%s)", v.ID, words.Plural(int64(r.Approvals-len(r.By)), "more confirmation"), words.Either(authority.SetOf(r.Approvers...).Names()))
 			t.Yours = m.me.ID != "" && r.YourWord == ""
 			if len(r.CanAnswer) > 0 {
 				m.waitsFor(&t, r.CanAnswer, 0)
@@ -101,20 +101,20 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 			}
 			t.SaysWho = t.For == words.Any(authority.SetOf(r.Approvers...).Names())
 			if r.Then == authority.Lapse {
-				stays = "ends unless it is ratified"
+				stays = "ends unless it is confirmed"
 			}
 			if !v.ReviewBy.IsZero() && m.now.After(v.ReviewBy) { // ratifying counts as a review
 				t.Due, t.Late = v.ReviewBy, true
-				t.Says += ", and its review is overdue"
+				t.Says += ", and is overdue for a check of whether it is still needed"
 				if !t.Yours && v.CreatedBy == m.me.ID { // its author cannot ratify it, but can decide that it is still needed
 					t.Yours, t.For, t.SaysWho, t.Call = true, "", false, nil
-					t.Action, t.Route = words.Extend.On(v.ID, "--review-in", "24h", "--reason", "still needed"), "POST /api/v1/corrections/"+v.ID+"/extend"
+					t.Action, t.Route = words.Extend.On(v.ID, "--remind-in", "24h", "--reason", "still needed"), "POST /api/v1/corrections/"+v.ID+"/extend"
 				}
 			}
 		case !v.ReviewBy.IsZero() && m.now.After(v.ReviewBy):
 			t.Due, t.Late, t.Yours = v.ReviewBy, true, m.may("correction.ratify")
 			m.waitsFor(&t, nil, permit.Actions["correction.ratify"])
-			t.Says = v.ID + " is to be reviewed: is it still needed?"
+			t.Says = "Reminder: check whether correction " + v.ID + " is still needed"
 			t.OrRoute = "POST /api/v1/corrections/" + v.ID + "/lift"
 		default:
 			continue
@@ -134,7 +134,7 @@ func (m *maker) reviews() (out []api.WaitingItem, err error) {
 			continue
 		}
 		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.YourWord == "",
-			Says: v.ID + " is to be reviewed by another operator (was it justified?): " + v.Says, Action: words.ListReviews.With(), Route: "GET /api/v1/reviews"}
+			Says: "Review " + v.ID + " needs a second operator to judge whether this was justified: " + v.Says, Action: words.ListReviews.With(), Route: "GET /api/v1/reviews"}
 		m.describe(&t, v.Says, v.Subject)
 		if !t.Yours {
 			t.For, t.SaysWho = "another operator", true
@@ -150,9 +150,9 @@ func (m *maker) runs() (out []api.WaitingItem, err error) {
 	var got api.RunList
 	err = m.read("/runs?state=live&limit=1", &got)
 	for _, p := range got.Pending {
-		says := p.Run + " " + p.Step + ": " + p.What
+		says := "Playbook run " + p.Run + ", step " + p.Step + ": " + p.What
 		if p.Step == "" {
-			says = p.Run + ": " + p.What
+			says = "Playbook run " + p.Run + ": " + p.What
 		}
 		t := api.WaitingItem{Kind: "run", ID: p.Run, Due: p.Due, Late: p.Late || !p.Due.IsZero() && m.now.After(p.Due), Says: says + " (" + p.Who + ")",
 			Action: words.RunAction(p.Do, p.Run, p.Step), Route: "POST /api/v1/runs/" + p.Run + "/" + p.Do}
@@ -175,11 +175,11 @@ func (m *maker) decisions() (out []api.WaitingItem, err error) {
 		if d.State != "open" {
 			continue
 		}
-		t := api.WaitingItem{Kind: "decision", ID: d.ID, Due: d.Deadline, Late: d.Overdue || !d.Deadline.IsZero() && m.now.After(d.Deadline), Says: d.ID + " needs a decision: " + d.Question, Yours: takes.May(m.roles()),
+		t := api.WaitingItem{Kind: "decision", ID: d.ID, Due: d.Deadline, Late: d.Overdue || !d.Deadline.IsZero() && m.now.After(d.Deadline), Says: "Decision " + d.ID + " is open: " + d.Question, Yours: takes.May(m.roles()),
 			Action: words.ShowDecision.On(d.ID), Route: "POST /api/v1/decisions/" + d.ID + "/decide"}
 		m.waitsFor(&t, nil, authority.SetOf(takes.Roles...))
 		if d.Default != "" {
-			setEffect(&t, d.Question, "; ", "default if there is no decision in time: "+d.Default)
+			setEffect(&t, d.Question, "; ", "default if nobody decides in time: "+d.Default)
 		}
 		out = append(out, inExercise(t, d.Exercise))
 	}
@@ -202,7 +202,7 @@ func (m *maker) onCall() (out []api.WaitingItem, err error) {
 	for _, p := range got.People {
 		if p.Now {
 			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "on-call", ID: p.Name, Action: words.ListOperators.With(), Route: "GET /api/v1/operators",
-				Says: "on call now for " + p.Roster + ": " + p.Name + " " + p.Trouble}))
+				Says: p.Name + " is on call for " + p.Roster + ", but " + p.Trouble}))
 		}
 	}
 	return out, err
@@ -214,10 +214,10 @@ func (m *maker) plan() (out []api.WaitingItem, err error) {
 		return nil, nil
 	}
 	if day := got.Plan.ReviewBy; !day.IsZero() && m.now.After(day.AddDate(0, 0, 1)) {
-		out = append(out, api.WaitingItem{Kind: "plan", Late: true, Says: fmt.Sprintf("version %d of the plan was to be reviewed by %s", got.Version, day.Format(time.DateOnly)), Action: words.CheckPlan.With(), Route: "POST /api/v1/plan"})
+		out = append(out, api.WaitingItem{Kind: "plan", Late: true, Says: fmt.Sprintf("Version %d of the incident response plan was due for review on %s", got.Version, day.Format(time.DateOnly)), Action: words.CheckPlan.With(), Route: "POST /api/v1/plan"})
 	}
 	if changes := got.ReviewDue; len(changes) > 0 {
-		says := "the plan's review is due, because " + changes[0].Text
+		says := "The incident response plan needs a review, because " + changes[0].Text
 		if len(changes) > 1 {
 			says += ", and " + words.Plural(int64(len(changes)-1), "other model") + " changed"
 		}
@@ -233,9 +233,9 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 		t := api.WaitingItem{Kind: "alerts", ID: e.Name, Late: true, Action: words.TestAlert.On(e.Name), Route: "POST /api/v1/alerts/" + e.Name + "/test"}
 		switch e.State {
 		case "failing":
-			t.Says = fmt.Sprintf("alerts do not reach %s since %s: %s", e.Name, words.Until(e.Failing, m.now), e.Error)
+			t.Says = fmt.Sprintf("Alerts to endpoint %s started failing %s: %s", e.Name, words.Until(e.Failing, m.now), e.Error)
 		case "disabled":
-			t.Says = "alerts to " + e.Name + " are disabled: it answered 410"
+			t.Says = "Alerts to endpoint " + e.Name + " are disabled, because it responded with status 410 (Gone)"
 		default:
 			continue
 		}
@@ -244,7 +244,7 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 	if err == nil && !slices.ContainsFunc(got.Alerts, func(e api.AlertEndpoint) bool { return slices.Contains(e.Events, state.AlertPage) }) {
 		if people := m.withoutContact(); len(people) > 0 {
 			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "alerts", Action: words.ListAlerts.With("--help"), Route: "GET /api/v1/alerts",
-				Says: "pages may not reach " + strings.Join(people, ", ") + " (on call): add an endpoint with the event page to control.alerts, or to the plan a contact of that name that Andon can send to"}))
+				Says: "Andon may be unable to page " + strings.Join(people, ", ") + " (on call). Add a contact with that name to the plan, or add an endpoint for \"page\" events to control.alerts"}))
 		}
 	}
 	return out, err
@@ -283,31 +283,31 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 		t := api.WaitingItem{Kind: "gateway", ID: p.Name, Action: words.ListGateways.With(), Route: "GET /api/v1/points"}
 		switch {
 		case p.RefusesKey:
-			t.Says, t.Late = p.Name+": "+p.Error, true
+			t.Says, t.Late = "Gateway "+p.Name+" reports an error: "+p.Error, true
 			t.Action, t.Route = words.ListSigningKeys.With(), "GET /api/v1/signing-keys"
 		case p.Foreign && restored:
-			t.Says, t.Late = p.Name+" enforces corrections that the restored ledger does not have, and may miss new ones. If it runs an earlier release, it cannot hand them in and can lose them: update it now", true
-			setEffect(&t, t.Says, ". ", "The gateway says: "+p.Error)
+			t.Says, t.Late = "Gateway "+p.Name+" enforces corrections that the restored backup lacks, and may miss new ones. If the gateway runs an older release, upgrade it now so that those corrections are not lost", true
+			setEffect(&t, t.Says, ". ", "The gateway reports: "+p.Error)
 		case p.Foreign:
-			t.Says, t.Late = p.Name+" enforces corrections that this control plane does not know; if this does not change, the control plane's data folder is new or an old copy, and you can restore them from a backup", true
+			t.Says, t.Late = "Gateway "+p.Name+" enforces corrections that this control plane has no record of. If this persists, the control plane's data folder is new or outdated, so restore a backup", true
 			t.Action = words.RestoreBackup.With("--help")
-			setEffect(&t, t.Says, ". ", "The gateway says: "+p.Error)
+			setEffect(&t, t.Says, ". ", "The gateway reports: "+p.Error)
 		case p.Error != "" && m.listedFork(&p):
 			continue
 		case p.Error != "":
-			t.Says, t.Late = p.Name+" is in trouble: "+p.Error, true
+			t.Says, t.Late = "Gateway "+p.Name+" reports an error: "+p.Error, true
 			if p.Error == p.SplitView {
 				t.Action, t.Route = words.ListWitnesses.With(), "GET /api/v1/ledger/witnesses"
 				if restored {
-					t.Says = p.Name + " has an alarm that the restore from a backup can explain, if it had cosigned later entries: " + p.Error
+					t.Says = "Gateway " + p.Name + " reports an audit log mismatch, which is expected if it co-signed entries newer than the restored backup: " + p.Error
 				}
 			}
 		case p.State == "refused":
-			t.Says, t.Late = p.Name+" does not follow orders", true
+			t.Says, t.Late = "Gateway "+p.Name+" rejects the control plane's policy, so it does not enforce new corrections", true
 		case p.Credential == "revoked":
-			t.Says = p.Name + " has a credential that was revoked"
+			t.Says = "The credential of gateway " + p.Name + " was revoked"
 		case !p.CredentialExpires.IsZero() && p.CredentialExpires.Sub(m.now) < credentialSoon:
-			t.Says, t.Due = p.Name+": its credential ends soon; a running gateway renews it", p.CredentialExpires
+			t.Says, t.Due = "The credential of gateway "+p.Name+" expires soon. Check that the gateway is running, so that it can renew the credential", p.CredentialExpires
 		default:
 			continue
 		}
@@ -336,18 +336,18 @@ func (m *maker) authorities() (out []api.WaitingItem, err error) {
 	case current == nil:
 	case next != nil:
 		t := api.WaitingItem{Kind: "authority", ID: current.Fingerprint, Due: current.WithdrawAfter, Late: !current.WithdrawAfter.IsZero() && m.now.After(current.WithdrawAfter),
-			Says: "another certificate authority takes the place of " + current.Fingerprint[:min(16, len(current.Fingerprint))] + ": files for --ca must contain both", Action: words.ShowCA.With("-f", "ca.crt"), Route: "GET /api/v1/ca"}
+			Says: "Certificate authority (CA) " + current.Fingerprint[:min(16, len(current.Fingerprint))] + " is being replaced, so files passed to --ca must contain both the old and the new certificate", Action: words.ShowCA.With("-f", "ca.crt"), Route: "GET /api/v1/ca"}
 		if n := len(current.Gateways) + len(current.Tokens); n > 0 {
-			t.Says += fmt.Sprintf("; %d still depend on the old one", n)
+			t.Says += fmt.Sprintf(". Gateways and tokens that still depend on the old CA: %d", n)
 		}
 		out = append(out, t)
 	case !current.EndsAt.IsZero() && current.EndsAt.Sub(m.now) < authoritySoon:
 		out = append(out, api.WaitingItem{Kind: "authority", ID: current.Fingerprint, Due: current.EndsAt, Late: current.EndsAt.Sub(m.now) < certificateSoon,
-			Says: "the installation's certificate authority expires soon", Action: words.RotateCA.With(), Route: "POST /api/v1/ca/rotate"})
+			Says: "Andon's certificate authority expires soon and needs to be rotated", Action: words.RotateCA.With(), Route: "POST /api/v1/ca/rotate"})
 	}
 	for _, l := range got.Listeners {
 		if left := l.EndsAt.Sub(m.now); left < certificateSoon {
-			out = append(out, api.WaitingItem{Kind: "authority", ID: l.Listener, Due: l.EndsAt, Late: left < 7*24*time.Hour, Says: "the certificate of " + l.Listener + " expires soon: replace its files", Action: words.ShowCA.With(), Route: "GET /api/v1/ca"})
+			out = append(out, api.WaitingItem{Kind: "authority", ID: l.Listener, Due: l.EndsAt, Late: left < 7*24*time.Hour, Says: "The TLS certificate of " + l.Listener + " expires soon, so replace its certificate and key files", Action: words.ShowCA.With(), Route: "GET /api/v1/ca"})
 		}
 	}
 	return out, nil

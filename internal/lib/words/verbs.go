@@ -25,6 +25,7 @@ var (
 	RemoveFromList  = newVerb("list.remove", "callers", "lists", "remove")
 	Restore         = newVerb("restoration.start", "restore")
 	ShowRestoration = newVerb("restoration.show", "restorations", "show")
+	Suggest         = newVerb("correction.suggest", "corrections", "suggest")
 )
 
 // Approvals, reviews and held requests.
@@ -52,6 +53,10 @@ var (
 	ShowConcern    = newVerb("concern.show", "signals", "concerns", "show")
 	ListOutcomes   = newVerb("signal.list_outcomes", "signals", "outcomes")
 	ShowPostmortem = newVerb("postmortem.show", "postmortems", "show")
+	FindRelated    = newVerb("caller.find_related", "requests")
+	CreateEval     = newVerb("eval.create", "evals", "create")
+	RunEval        = newVerb("eval.run", "evals", "run")
+	ShowEval       = newVerb("eval.show", "evals", "show")
 )
 
 // Playbooks and drills.

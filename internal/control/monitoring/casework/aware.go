@@ -27,7 +27,7 @@ func awareBy(s *state.State, id string, kind incident.Kind, aware time.Time, cor
 		return nil
 	}
 	e := &incident.On[incident.TimeChange]{Incident: id, Step: incident.TimeChange{Name: "aware_at", Value: aware.UTC().Format(time.RFC3339), Status: "estimated",
-		Inferred: true, Reason: "an operator applied " + by + " then; correct it if it was known earlier"}}
+		Inferred: true, Reason: "an operator applied " + by + " at this time; update the time if you knew of the incident earlier"}}
 	return []core.Draft{{Kind: e.Type(), Body: e}}
 }
 

@@ -24,7 +24,6 @@ func (c *Service) showTriage(cl *core.Call, status int, id string) error {
 	if err == nil {
 		v = c.queueFor(cl.Op).view(k, true)
 		v.Step, v.Threat = nextOf(c.State, cl.Op, k, c.EarliestNow()), threatOf(c.State, k)
-		v.NextStep = v.Step.Line()
 		for _, seq := range k.Entries[max(0, len(k.Entries)-shownCaseEntries):] {
 			want = append(want, seek{seq: seq})
 		}
@@ -33,6 +32,8 @@ func (c *Service) showTriage(cl *core.Call, status int, id string) error {
 	if err != nil {
 		return err
 	}
+	v.Step = c.skipEmptySearch(cl, v.Incident, v.Step)
+	v.NextStep = v.Step.Line()
 	if v.Entries, err = c.readTimeline(cl.R.Context(), want, ""); err != nil {
 		return err
 	}
@@ -47,7 +48,7 @@ func (c *Service) getTriage(cl *core.Call) error {
 func seenSignals(s *state.State, op *state.Operator, ids []string) error {
 	for i, id := range ids {
 		if _, err := seenSignal(s, op, id); err != nil {
-			return api.BadField("signals["+strconv.Itoa(i)+"]", "there is no signal "+strconv.Quote(api.Short(id)))
+			return api.BadField("signals["+strconv.Itoa(i)+"]", incident.DescribeMissing("signal", id))
 		}
 	}
 	return nil
@@ -69,7 +70,7 @@ func (c *Service) postTriage(cl *core.Call, x incident.CaseSpec) error {
 			}
 		}
 		if x.Marking != nil && !x.Marking.Allows(s.ReaderOf(cl.Op)) {
-			return nil, api.BadField("marking.need_to_know", "excludes you; add yourself")
+			return nil, api.BadField("marking.need_to_know", "You are not on the need-to-know list, so you could not see the new case. Add yourself to the list.")
 		}
 		id = s.Book().NextCase()
 		return Draft(s, cl.Op, &incident.CaseOpened{Case: id, CaseSpec: x}, now)
@@ -125,7 +126,7 @@ func (c *Service) postTriageClose(cl *core.Call) error {
 	return caseStep(c, cl, func(s *state.State, id string, x api.TriageClosing) (incident.Event, error) {
 		if x.Of != "" {
 			if _, err := seenCase(s, cl.Op, x.Of); err != nil {
-				return nil, api.BadField("of", "there is no triage case "+strconv.Quote(api.Short(x.Of)))
+				return nil, api.BadField("of", incident.DescribeMissing("case", x.Of))
 			}
 		}
 		return &incident.CaseClosed{Case: id, Reason: x.Reason, Text: x.Text, Of: x.Of}, nil
@@ -142,7 +143,7 @@ func (c *Service) postTriageReopen(cl *core.Call) error {
 func (c *Service) postTriageJoin(cl *core.Call) error {
 	return caseStep(c, cl, func(s *state.State, id string, x api.TriageJoining) (incident.Event, error) {
 		if _, err := correct.Seen(s, cl.Op, x.Incident); err != nil {
-			return nil, api.BadField("incident", "there is no incident "+strconv.Quote(api.Short(x.Incident)))
+			return nil, api.BadField("incident", incident.DescribeMissing("incident", x.Incident))
 		}
 		in := s.Book().Root(x.Incident)
 		return &incident.CaseJoined{Case: id, Incident: in.ID, Reason: x.Reason}, nil

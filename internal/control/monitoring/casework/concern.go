@@ -37,10 +37,10 @@ var (
 // concernText checks a text that may have several lines.
 func concernText(field, text string, most int, needed bool) error {
 	if needed && strings.TrimSpace(text) == "" {
-		return api.BadField(field, "missing: say what you saw")
+		return api.BadField(field, "The text of your concern is empty. Describe what you saw.")
 	}
 	if len(text) > most {
-		return api.BadField(field, fmt.Sprintf("has %d bytes; at most %d", len(text), most))
+		return api.BadField(field, fmt.Sprintf("The text has %d bytes, but the limit is %d. Shorten it.", len(text), most))
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (c *Service) postConcern(cl *core.Call) error {
 		return err
 	}
 	if !slices.Contains(concernTopics, b.Topic) {
-		return api.BadField("topic", strconv.Quote(api.Short(b.Topic))+" is not a topic", concernTopics...).WithNear(b.Topic)
+		return api.BadField("topic", strconv.Quote(api.Short(b.Topic))+" is not a valid topic for a concern.", concernTopics...).WithNear(b.Topic)
 	}
 	for _, f := range []struct {
 		name, text string
@@ -92,7 +92,7 @@ func (c *Service) postConcern(cl *core.Call) error {
 	body := entry.ConcernBody{Topic: b.Topic, Receipt: blob.Digest([]byte(receipt)), Text: sealed(values, b.Text), About: sealed(values, b.About), Contact: sealed(values, b.Contact), By: sealed(values, name)}
 	_, err = c.Execute(cl.R.Context(), concern.Anonymous, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if s.Concern.Open >= maxOpenConcerns {
-			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("%d concerns are open; report it in person", s.Concern.Open))
+			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("Your concern was not saved, because the limit of %d open concerns has been reached. Report it in person instead.", s.Concern.Open))
 		}
 		body.ID = "k-" + strconv.Itoa(s.Concern.Numbers.Number(len(s.Concern.List)+1))
 		return []core.Draft{{Kind: entry.TypeConcern, Body: core.Private{Body: body, Values: values}}}, nil
@@ -100,14 +100,14 @@ func (c *Service) postConcern(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	return cl.Reply(http.StatusCreated, api.ConcernReceipt{Receipt: receipt, State: concern.States[0], Next: "keep the receipt: you need it to see the answer and to add information", GoodFaith: authority.GoodFaith})
+	return cl.Reply(http.StatusCreated, api.ConcernReceipt{Receipt: receipt, State: concern.States[0], Next: "Keep this receipt. You need it to read replies to your concern and to add information.", GoodFaith: authority.GoodFaith})
 }
 
 // ofReceipt returns the concern of a receipt.
 func ofReceipt(s *state.State, receipt string) (*concern.Concern, error) {
 	k := s.Concern.ByReceipt[blob.Digest([]byte(receipt))]
 	if k == nil {
-		return nil, api.NewProblem("unknown_receipt", "no concern has this receipt; receipts begin with "+receiptPrefix+" and are shown only once")
+		return nil, api.NewProblem("unknown_receipt", "No concern matches this receipt. Use the receipt that you got when you raised the concern, which starts with "+receiptPrefix+".")
 	}
 	return k, nil
 }
@@ -120,7 +120,7 @@ func (c *Service) postConcernStatus(cl *core.Call) error {
 		return err
 	}
 	if b.Text != "" {
-		return api.BadField("text", "only allowed in a reply", "receipt")
+		return api.BadField("text", "A status check cannot include text. To add a message to your concern, send a reply instead.", "receipt")
 	}
 	v, err := c.reporterView(cl, b.Receipt)
 	if err != nil {
@@ -186,7 +186,7 @@ func (c *Service) postConcernReply(cl *core.Call) error {
 			return nil, err
 		}
 		if len(k.Messages) >= maxMessages {
-			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("it already has %d messages; raise another concern", maxMessages))
+			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("This concern has reached the limit of %d messages. Raise a new concern to continue.", maxMessages))
 		}
 		m := entry.ConcernMessageBody{ID: k.ID, Text: text}
 		if concern.Closed(k.State) {
@@ -232,7 +232,7 @@ func (d *concernLimiter) admit(source string, now time.Time) error {
 	sum := sha256.Sum256(append(d.key[:], source...))
 	who := [8]byte(sum[:8])
 	if d.from[who] >= DoorEach || d.all >= doorAll {
-		return api.NewProblem("too_many_concerns", "too many concerns; try again in 10 minutes")
+		return api.NewProblem("too_many_concerns", "Andon has received too many requests about concerns. Try again in 10 minutes.")
 	}
 	d.from[who]++
 	d.all++

@@ -26,7 +26,7 @@ func (c *Service) mayHandleConcerns(op *state.Operator, action string) error {
 	defer c.RUnlock()
 	for _, o := range c.State.Operators {
 		if o.Active() && o.Roles.Has(authority.Auditor) {
-			p := api.NewProblem("forbidden", action+" needs the role auditor; an administrator reads concerns only where there is no auditor")
+			p := api.NewProblem("forbidden", "You need the auditor role to handle staff concerns ("+action+"). Administrators can handle them only if there is no auditor.")
 			p.Allowed = []string{string(authority.Auditor)}
 			return p
 		}
@@ -80,7 +80,7 @@ func (c *Service) replyConcern(cl *core.Call, id string) error {
 	k := c.State.Concern.Concerns[id]
 	if k == nil {
 		c.RUnlock()
-		return api.NewProblem("not_found", "there is no concern "+strconv.Quote(api.Short(id)))
+		return api.NewProblem("not_found", "There is no concern "+strconv.Quote(api.Short(id))+". Check the ID.")
 	}
 	copied := *k
 	c.RUnlock()
@@ -124,11 +124,11 @@ func (c *Service) postConcernMove(cl *core.Call) error {
 	}
 	switch {
 	case b.State == "" && strings.TrimSpace(b.Message) == "":
-		return api.BadField("state", "give a state or a message", concern.States[1:]...)
+		return api.BadField("state", "To update a concern, give a new state, a message to its reporter, or both.", concern.States[1:]...)
 	case b.State != "" && slices.Index(concern.States, b.State) < 1:
-		return api.BadField("state", strconv.Quote(api.Short(b.State))+" is not a possible new state", concern.States[1:]...).WithNear(b.State)
+		return api.BadField("state", strconv.Quote(api.Short(b.State))+" is not a state that you can move a concern to.", concern.States[1:]...).WithNear(b.State)
 	case concern.Closed(b.State) && strings.TrimSpace(b.Message) == "":
-		return api.BadField("message", "missing: tell the reporter why it is closed")
+		return api.BadField("message", "To close a concern, add a message that tells the reporter why.")
 	}
 	if err := concernText("message", b.Message, MaxConcern, false); err != nil {
 		return err
@@ -143,16 +143,16 @@ func (c *Service) postConcernMove(cl *core.Call) error {
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		k := s.Concern.Concerns[id]
 		if k == nil {
-			return nil, api.NewProblem("not_found", "there is no concern "+strconv.Quote(api.Short(id)))
+			return nil, api.NewProblem("not_found", "There is no concern "+strconv.Quote(api.Short(id))+". Check the ID.")
 		}
 		if by == cl.Op.ID {
-			return nil, api.NewProblem("not_independent", "you raised it; another operator has to handle it")
+			return nil, api.NewProblem("not_independent", "You cannot handle a concern that you raised yourself. Ask another operator.")
 		}
 		if len(k.Messages) >= 2*maxMessages {
-			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("it already has %d messages", len(k.Messages)))
+			return nil, api.NewProblem("too_many_concerns", fmt.Sprintf("This concern cannot be updated, because it has reached the limit of %d messages.", len(k.Messages)))
 		}
 		if i, j := slices.Index(concern.States, k.State), slices.Index(concern.States, b.State); j > 0 && j < i && !concern.Closed(k.State) {
-			return nil, api.BadField("state", fmt.Sprintf("it is %s and cannot go back to %s", k.State, b.State), concern.States[i:]...)
+			return nil, api.BadField("state", fmt.Sprintf("The concern is already in the state %s, and cannot go back to %s.", k.State, b.State), concern.States[i:]...)
 		}
 		return []core.Draft{{Kind: entry.TypeConcernStatus, Body: core.Private{Body: entry.ConcernMessageBody{ID: id, Text: text, State: b.State}, Values: values}}}, nil
 	})

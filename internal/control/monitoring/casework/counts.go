@@ -39,9 +39,9 @@ func (c *Inbox) append(all []triage.Logged) ([]signallog.Record, error) {
 	}
 	if err := c.store.Append(records); err != nil {
 		if c.Complaints.First("signals cannot be stored") {
-			c.Alarm("signals cannot be stored in the signal log; their senders are told", "error", err)
+			c.Alarm("cannot write to the signal log, so incoming signals are rejected with an error", "error", err)
 		}
-		return nil, api.NewProblem("unavailable", "the signal log cannot be written, as when the disk is full; send the signal again later")
+		return nil, api.NewProblem("unavailable", "The signal was not saved, because Andon cannot write to its signal log. Check the control plane's disk space, then send the signal again.")
 	}
 	for i := range all {
 		all[i].Number, all[i].At = records[i].N, records[i].At
@@ -73,7 +73,7 @@ func (c *Inbox) replay(after uint64, take func(triage.Logged)) {
 		return nil
 	})
 	if err != nil {
-		c.Alarm("the signal log cannot be read, so the counts of triage cases may be too low", "error", err)
+		c.Alarm("cannot read the signal log, so cases may show too few signals", "error", err)
 	}
 }
 
@@ -85,7 +85,7 @@ func (c *Inbox) readCounts() {
 	if c.Cfg.Signals != "" {
 		err := durable.ReadJSON(c.countsPath(), &from)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			c.Log.Warn("the counts of triage cases cannot be read; they are computed from the signal log", "file", c.countsPath(), "error", err)
+			c.Log.Warn("cannot read the saved signal counts of cases, so they are recomputed from the signal log", "file", c.countsPath(), "error", err)
 			from = triage.Checkpoint{}
 		}
 	}
@@ -137,7 +137,7 @@ func (c *Inbox) saveCounts() bool {
 		err = durable.WriteJSON(c.countsPath(), checkpoint, json.Deterministic(true))
 	}
 	if err != nil && c.Complaints.First("counts of cases") {
-		c.Log.Warn("the counts of triage cases cannot be stored; a start computes them from the signal log", "error", err)
+		c.Log.Warn("cannot save the signal counts of cases, so the next start will recompute them from the signal log", "error", err)
 	}
 	return err == nil
 }

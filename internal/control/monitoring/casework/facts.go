@@ -13,6 +13,7 @@ import (
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
@@ -41,7 +42,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 					found.At = h.Since
 				}
 				step := verdict.Next(&r.Correction, found.State, in.ID)
-				step.Says, step.Repairs = r.ID+" is "+verdict.Words(found.State)+"; "+step.Says, r.ID
+				step.Says, step.Repairs = "correction "+r.ID+" is "+verdict.Words(found.State)+". "+words.Capital(step.Says), r.ID
 				f.Failing = append(f.Failing, incident.Failing{Since: found.At, Step: step})
 			}
 		}
@@ -57,8 +58,31 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	if in.Status != incident.StatusClosed {
 		f.Apart, f.Playbook = func() *incident.Apart { return apart(s, in, now) }, proposed(s, of)
 		f.Scopes = s.Book().Scopes(in)
+		for _, x := range s.Book().Family(in.ID) {
+			for _, id := range x.Cases {
+				addCaseFacts(&f, s, s.Book().Case(id))
+			}
+		}
 	}
+	if in.Status == incident.StatusContained {
+		addEvalFacts(&f, s, of)
+	}
+	f.PostmortemDone = s.AfterActions.Get(in.ID).Completion != nil
 	return f
+}
+
+// addEvalFacts adds whether these incidents have evals, and the first eval that has not passed.
+func addEvalFacts(f *incident.Facts, s *state.State, incidents map[string]bool) {
+	for _, eval := range s.Evaluations.All() {
+		if !incidents[eval.Incident] || eval.ReplacedBy != "" {
+			continue
+		}
+		f.HasEval = true
+		if last := eval.Last(); last == nil || last.State != evaluation.Passed {
+			f.PendingEval = &incident.PendingEval{ID: eval.ID, Running: eval.Open() != nil, Failed: last != nil && last.State == evaluation.Failed}
+			return
+		}
+	}
 }
 
 // missesCallers says why a correction may restrict nobody; "" if it may match a caller. Probes record such a
@@ -94,10 +118,10 @@ func heldOf(s *state.State, in *incident.Incident, r *state.Record, owner string
 // it is in shadow mode or has not begun. It returns "" if neither is the case.
 func Inactive(c *correction.Correction, at time.Time) (text string) {
 	if c.Mode == correction.Shadow {
-		text = " (shadow mode: only counts)"
+		text = " (shadow mode: only counts requests)"
 	}
 	if c.StartsAt.After(at) {
-		text += " (not before " + c.StartsAt.UTC().Format(time.RFC3339) + ")"
+		text += " (starts at " + c.StartsAt.UTC().Format(time.RFC3339) + ")"
 	}
 	return text
 }
@@ -105,10 +129,11 @@ func Inactive(c *correction.Correction, at time.Time) (text string) {
 // waitingFor names a request for approval in the line of a next step, which has no room for a long title.
 func waitingFor(p *state.PendingAct) string {
 	const most = 100
+	text := "approval request " + p.ID + " is pending"
 	if len(p.Says) > most {
-		return p.ID + " waits for approval"
+		return text
 	}
-	return p.Says
+	return text + " (" + p.Says + ")"
 }
 
 // proposed returns the action that applies the playbook of the last trigger that fired for one of

@@ -39,7 +39,7 @@ func (c *Service) OpenFiles() (err error) {
 func (c *Service) postAttachment(cl *core.Call) error {
 	q := cl.Query()
 	if c.Files == nil {
-		return api.NewProblem("unavailable", "no folder for attachments is configured")
+		return api.NewProblem("unavailable", "Cannot store the attachment, because the control plane has no folder configured for attachments.")
 	}
 	x := incident.Attached{Name: q.Get("name"), Text: q.Get("text"), Marking: markingOf(q)}
 	id := cl.R.PathValue("id")
@@ -52,7 +52,7 @@ func (c *Service) postAttachment(cl *core.Call) error {
 	}
 	content, err := incident.ReadAttachment(cl.R.Body)
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
-		return api.BadField("content", "has more than "+strconv.Itoa(incident.MaxAttachment)+" bytes")
+		return api.BadField("content", "The attachment exceeds the limit of "+strconv.Itoa(incident.MaxAttachment)+" bytes. Compress or split the file.")
 	}
 	if err != nil {
 		return IncidentProblem(err)
@@ -84,8 +84,8 @@ func (c *Service) postAttachment(cl *core.Call) error {
 	defer c.Filing.Unlock()
 	if _, err := c.Files.Put(content); err != nil {
 		if errors.Is(err, blob.ErrFull) || errors.Is(err, syscall.ENOSPC) {
-			c.Log.Error("an attachment could not be stored", "incident", id, "error", err)
-			return api.NewProblem("incident_full", "no space is left for attachments; nothing was changed")
+			c.Log.Error("cannot store an incident's attachment", "incident", id, "error", err)
+			return api.NewProblem("incident_full", "The file was not attached, because the storage for attachments is full. Free some space on the control plane, then try again.")
 		}
 		return err
 	}
@@ -118,7 +118,7 @@ func seenAttachment(s *state.State, op *state.Operator, id, attachment string) (
 	}
 	a := in.Attachment(attachment)
 	if a == nil || !in.Reads(s.ReaderOf(op), a.Entry) {
-		return nil, nil, api.NewProblem("not_found", id+" has no attachment "+strconv.Quote(api.Short(attachment)))
+		return nil, nil, api.NewProblem("not_found", "Incident "+id+" has no attachment "+strconv.Quote(api.Short(attachment))+". Check the ID.")
 	}
 	return in, a, nil
 }
@@ -137,16 +137,16 @@ func (c *Service) getAttachment(cl *core.Call) error {
 	case err != nil:
 		return err
 	case v.Under != "":
-		return api.NewProblem("attachment_gone", v.ID+" was "+v.Under)
+		return api.NewProblem("attachment_gone", "Attachment "+v.ID+" is no longer available, because it was "+v.Under+".")
 	case !v.RemovedAt.IsZero():
-		return api.NewProblem("attachment_gone", v.ID+" was removed at "+v.RemovedAt.Format(time.RFC3339)+" by "+v.RemovedBy+"; the timeline says why")
+		return api.NewProblem("attachment_gone", "Attachment "+v.ID+" was deleted at "+v.RemovedAt.Format(time.RFC3339)+" by "+v.RemovedBy+". The incident's timeline shows the reason.")
 	case c.Files == nil:
-		return api.NewProblem("unavailable", "no folder for attachments is configured")
+		return api.NewProblem("unavailable", "Cannot read the attachment, because the control plane has no folder configured for attachments.")
 	}
 	content, err := c.Files.Get(v.SHA256)
 	if errors.Is(err, blob.ErrNotFound) || errors.Is(err, blob.ErrGone) || errors.Is(err, blob.ErrDamaged) {
-		c.Log.Error("an attachment cannot be read", "incident", cl.R.PathValue("id"), "attachment", v.ID, "error", err)
-		return api.NewProblem("attachment_lost", "the file of "+v.ID+" is missing or damaged; restore the file with SHA-256 "+v.SHA256+" from a backup, or attach it again")
+		c.Log.Error("cannot read an incident's attachment", "incident", cl.R.PathValue("id"), "attachment", v.ID, "error", err)
+		return api.NewProblem("attachment_lost", "The stored file of attachment "+v.ID+" is missing or damaged. Restore the file with SHA-256 "+v.SHA256+" from a backup, or attach it again.")
 	}
 	if err != nil {
 		return err
@@ -170,7 +170,7 @@ func (c *Service) getAttachment(cl *core.Call) error {
 // deleteAttachment deletes a file permanently. The ledger keeps that it existed and why it
 // was deleted.
 func (c *Service) deleteAttachment(cl *core.Call) error {
-	if err := cl.StepUp("remove an attachment"); err != nil {
+	if err := cl.StepUp("delete an attachment"); err != nil {
 		return err
 	}
 	q := cl.Query()
@@ -213,7 +213,7 @@ func (c *Service) DropFile(digest string) {
 		return
 	}
 	if err := c.Files.Delete(digest, c.Cfg.Now()); err != nil && !errors.Is(err, blob.ErrNotFound) {
-		c.Log.Error("a removed file could not be deleted from the disk; the next start tries again", "sha256", digest, "error", err)
+		c.Log.Error("cannot remove a deleted file from the disk, and will retry at the next start", "sha256", digest, "error", err)
 	}
 }
 

@@ -202,12 +202,12 @@ func (c *Inbox) prepare(x *Incoming, now time.Time) error {
 	case x.Err != nil:
 		return x.Err
 	case x.Ends && x.Dedup == "":
-		return api.BadField("dedup_key", "missing: it says which signal has ended")
+		return api.BadField("dedup_key", "To mark a signal as ended, pass the deduplication key that it was sent with.")
 	case x.Ends:
 		x.ObservedAt = time.Time{}
 		return nil
 	case !x.ObservedAt.IsZero() && x.ObservedAt.Unix() < 0:
-		return api.BadField("observed_at", "is before 1970; check the sender's clock, or leave observed_at out")
+		return api.BadField("observed_at", "The signal's observation time is before 1970. Check the sender's clock, or omit observed_at.")
 	}
 	if n := len(x.Subject.Models); n > 0 && n <= maxNames {
 		c.fleet.SubjectMeant(&x.Subject)

@@ -34,6 +34,7 @@ func (c *Service) showIncident(cl *core.Call, status int, id string, warnings ..
 	if err != nil {
 		return err
 	}
+	setStep(&v.IncidentRow, c.skipEmptySearch(cl, id, v.Step))
 	v.Warnings = append(warnings, v.Warnings...)
 	return cl.Reply(status, v)
 }
@@ -104,11 +105,11 @@ func doneAlready(in *incident.Incident, e incident.Event) []string {
 	switch x := e.(type) {
 	case *incident.On[incident.StatusChange]:
 		if x.Step.To != in.Status {
-			return []string{in.ID + " is " + string(in.Status) + " already; to go back takes a reason"}
+			return []string{"Incident " + in.ID + " is already " + string(in.Status) + ". To return to an earlier status, give a reason."}
 		}
 	case *incident.On[incident.Closed]:
 		if x.Step.Text != "" {
-			return []string{in.ID + " was closed already, so this text is not recorded; to add it: " + words.Command("incidents", "note", in.ID, "TEXT")}
+			return []string{"Incident " + in.ID + " was already closed, so your text was not saved. To add it as a note: " + words.Command("incidents", "note", in.ID, "TEXT")}
 		}
 	}
 	return nil
@@ -171,7 +172,7 @@ func checkMarking(s *state.State, op *state.Operator, in *incident.Incident, x *
 	after := *in
 	after.Marking = x.Marking
 	if x.Entry == nil && !s.Book().Sees(s.ReaderOf(op), &after) {
-		return api.BadField("marking.need_to_know", "excludes you; add yourself, or let an operator who is on the list do it")
+		return api.BadField("marking.need_to_know", "You are not on the new need-to-know list, so you would lose access to the incident. Add yourself, or ask an operator on the list to make the change.")
 	}
 	return nil
 }
@@ -205,7 +206,7 @@ func checkClose(s *state.State, op *state.Operator, _ *incident.Incident, x *inc
 	}
 	if x.Of != "" {
 		if _, err := correct.Seen(s, op, x.Of); err != nil {
-			return api.BadField("of", "there is no incident "+strconv.Quote(api.Short(x.Of)))
+			return api.BadField("of", incident.DescribeMissing("incident", x.Of))
 		}
 	}
 	return nil
@@ -225,11 +226,11 @@ func checkCorrections(s *state.State, incidentID string, kind incident.Kind, ids
 		at, r := "corrections["+strconv.Itoa(i)+"]", s.Corrections[id]
 		switch {
 		case r == nil:
-			return api.BadField(at, "there is no correction "+strconv.Quote(api.Short(id)))
+			return api.BadField(at, incident.DescribeMissing("correction", id))
 		case s.Book().IncidentOf(id) != "" && s.Book().IncidentOf(id) != incidentID:
-			return api.BadField(at, id+" belongs to an incident already")
+			return api.BadField(at, "Correction "+id+" already belongs to another incident. Leave it out, or merge the two incidents.")
 		case r.Mode != correction.Shadow && kind == incident.Exercise:
-			return api.BadField(at, id+" is in force, and an exercise only has corrections in shadow mode")
+			return api.BadField(at, "Correction "+id+" restricts real traffic, so it cannot be part of an exercise. Use a correction in shadow mode, which only counts requests.")
 		}
 		*ids = slicesx.AppendUnique(*ids, r.Held...)
 	}
@@ -252,7 +253,7 @@ func checkOpen(s *state.State, op *state.Operator, splitFrom string, x *incident
 	}
 	for i, id := range x.Cases {
 		if _, err := seenCase(s, op, id); err != nil {
-			return api.BadField("cases["+strconv.Itoa(i)+"]", "there is no triage case "+strconv.Quote(api.Short(id)))
+			return api.BadField("cases["+strconv.Itoa(i)+"]", incident.DescribeMissing("case", id))
 		}
 	}
 	return checkNeed(s, x.Marking)
@@ -273,13 +274,13 @@ func (c *Service) postIncident(cl *core.Call, spec incident.OpenSpec) error {
 		}
 		if in, same := s.Book().OpenedFrom(&spec); in != nil && s.Book().Sees(s.ReaderOf(cl.Op), in) {
 			taken := slices.DeleteFunc(slices.Clone(spec.Cases), func(id string) bool { return s.Book().Case(id).Incident == "" })
-			already := fmt.Sprintf("%s is %s already, opened by %s", strings.Join(taken, ", "), in.ID, s.NameOf(in.OpenedBy))
+			already := fmt.Sprintf("Case %s is already part of incident %s, which %s created.", strings.Join(taken, ", "), in.ID, s.NameOf(in.OpenedBy))
 			if same {
-				id, warnings = in.ID, []string{already + ": no second incident was opened"}
+				id, warnings = in.ID, []string{already + " No second incident was created."}
 				return nil, nil
 			}
-			p := api.NewProblem("out_of_order", already+"; nothing was changed")
-			p.Field, p.Hint = "cases", "add what you know to it: andon incidents show "+in.ID
+			p := api.NewProblem("out_of_order", already+" Nothing was changed.")
+			p.Field, p.Hint = "cases", "Continue in the existing incident: andon incidents show "+in.ID
 			return nil, p
 		}
 		id = s.Book().NextIncident()
@@ -315,7 +316,7 @@ func (c *Service) getIncidents(cl *core.Call) error {
 	words := strings.Fields(strings.ToLower(q.Get("q")))
 	texts := q.Get("in") == "texts"
 	if texts && len(words) == 0 {
-		return core.BadQuery("q", "missing: the words to search for")
+		return core.BadQuery("q", "A search of timelines needs search words. Pass them in the q parameter.")
 	}
 	byModel, byOrg, byLead, org := q.Has("model"), q.Has("org"), q.Has("commander"), q.Get("org")
 	fits := func(in *incident.Incident) bool {
@@ -424,12 +425,12 @@ func (c *Service) postNote(cl *core.Call, x api.NewNote) error {
 func (c *Service) postMerge(cl *core.Call, x api.IncidentMerge) error {
 	return c.incidentStep(cl, func(s *state.State, in *incident.Incident) (incident.Event, error) {
 		if _, err := correct.Seen(s, cl.Op, x.Into); err != nil {
-			return nil, api.BadField("into", "there is no incident "+strconv.Quote(api.Short(x.Into)))
+			return nil, api.BadField("into", incident.DescribeMissing("incident", x.Into))
 		}
 		if lose := losesAccess(s, in, s.Book().Incident(x.Into)); len(lose) > 0 && !x.Confirm {
-			p := api.NewProblem("loses_sight", fmt.Sprintf("fewer operators can see %s than %s: %s could no longer read what happens in the merged incident", x.Into, in.ID, strings.Join(lose, ", ")))
+			p := api.NewProblem("loses_sight", fmt.Sprintf("The incidents were not merged, because fewer operators can see %s than %s. These operators would lose access: %s.", x.Into, in.ID, strings.Join(lose, ", ")))
 			p.Field, p.Allowed = "confirm", lose
-			p.Hint = "name them in the need-to-know list of " + x.Into + " first, or tell them; then merge with --confirm"
+			p.Hint = "Add those operators to the need-to-know list of incident " + x.Into + ", or pass --confirm to merge anyway."
 			return nil, p
 		}
 		return &incident.Merged{Incident: in.ID, Into: x.Into, Reason: x.Reason}, nil
@@ -472,7 +473,7 @@ func (c *Service) postSplit(cl *core.Call, x incident.SplitSpec) error {
 		r := s.ReaderOf(cl.Op)
 		for i, seq := range x.Entries {
 			if !s.Book().Tells(r, from, seq) {
-				return nil, api.BadField("entries["+strconv.Itoa(i)+"]", "entry "+strconv.FormatUint(seq, 10)+" is not on the timeline of "+from.ID)
+				return nil, api.BadField("entries["+strconv.Itoa(i)+"]", fmt.Sprintf("Entry %d is not on the timeline of incident %s. Check the entry number.", seq, from.ID))
 			}
 		}
 		id = s.Book().NextIncident()

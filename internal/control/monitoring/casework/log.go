@@ -59,7 +59,7 @@ func (c *Service) getLog(cl *core.Call) error {
 	if q.Has("since") {
 		var err error
 		if want.since, err = time.Parse(time.RFC3339, q.Get("since")); err != nil {
-			return core.BadQuery("since", strconv.Quote(api.Short(q.Get("since")))+" is not a time, such as 2026-11-20T12:00:00Z")
+			return core.BadQuery("since", strconv.Quote(api.Short(q.Get("since")))+" is not a valid time. Use RFC 3339, such as 2026-11-20T12:00:00Z.")
 		}
 	}
 	size := c.Cfg.Log.Size()

@@ -42,9 +42,9 @@ func (c *Inbox) postSignals(cl *core.Call, x newSignals) error {
 	case x.Signals == nil:
 		return c.postSignal(cl, x.SignalSpec)
 	case !reflect.ValueOf(x.SignalSpec).IsZero():
-		return api.BadField("signals", "give either one signal or several, not both")
+		return api.BadField("signals", "The request has both the fields of a single signal and a list of signals. Send one or the other.")
 	case len(x.Signals) == 0 || len(x.Signals) > maxSignals:
-		return api.BadField("signals", fmt.Sprintf("has %d; from 1 to %d", len(x.Signals), maxSignals))
+		return api.BadField("signals", fmt.Sprintf("The request has %d signals. Send between 1 and %d at a time.", len(x.Signals), maxSignals))
 	}
 	done, err := c.bulk.take(cl.R.Context())
 	if err != nil {
@@ -129,11 +129,11 @@ func (c *Inbox) Answer(all []Incoming, got []Received) api.SignalsTaken {
 	v.LateMS, v.EarlyMS = late.Milliseconds(), early.Milliseconds()
 	if early >= warnEarly {
 		v.Warnings = append(v.Warnings, api.Warning{Code: "clock", Field: "observed_at",
-			Detail: "is " + words.Span(early) + " ahead of the control plane's clock, and counts as now; check the sender's clock and time zone"})
+			Detail: "The signal's timestamp is " + words.Span(early) + " ahead of the control plane's clock, so Andon used the current time. Check the sender's clock and time zone."})
 	}
 	if late >= warnLate {
 		v.Warnings = append(v.Warnings, api.Warning{Code: "clock", Field: "observed_at",
-			Detail: "the signal came " + words.Span(late) + " late; if it was sent at once, check the sender's clock and time zone"})
+			Detail: "The signal arrived " + words.Span(late) + " after it was observed. If it was sent immediately, check the sender's clock and time zone."})
 	}
 	return v
 }
@@ -158,17 +158,17 @@ func expectedTypes(p *plan.Plan) []string {
 // unknownType is the warning about a type that is neither built in nor expected. The signal counts all
 // the same, since monitors may know more than the plan.
 func unknownType(kind string, expected []string) api.Warning {
-	text := "the type " + strconv.Quote(api.Short(kind)) + " is not known"
+	text := "The signal was accepted, but its type " + strconv.Quote(api.Short(kind)) + " is unknown"
 	if len(expected) > 0 {
-		text = "no threat or trigger of the plan expects signals of the unknown type " + strconv.Quote(api.Short(kind))
+		text = "The signal was accepted, but no threat or trigger in the plan uses its type " + strconv.Quote(api.Short(kind))
 	}
 	switch near := signaltype.Nearest(kind, expected...); {
 	case near != "":
-		text += "; did you mean " + strconv.Quote(near) + "?"
+		text += ". Did you mean " + strconv.Quote(near) + "?"
 	case len(expected) > 0:
-		text += "; it expects " + strings.Join(words.FewItems(expected, 20), ", ")
+		text += ". The plan uses these types: " + strings.Join(words.FewItems(expected, 20), ", ") + "."
 	default:
-		text += "; known types: andon signals types"
+		text += ". To list the known types: andon signals types"
 	}
-	return api.Warning{Code: "unknown_type", Field: "type", Detail: text + " (the signal counts all the same)"}
+	return api.Warning{Code: "unknown_type", Field: "type", Detail: text}
 }

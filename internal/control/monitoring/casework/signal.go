@@ -51,7 +51,7 @@ func (c *Service) readSignalQuery(query core.Query) (q signalQuery, err error) {
 		if n, logged := signallog.ParseID(id); logged {
 			q.belowLogged = n
 		} else if q.belowLedger = incident.Number(id); q.belowLedger == 0 {
-			return q, core.BadQuery("after", strconv.Quote(api.Short(id))+" is not an id of this list")
+			return q, core.BadQuery("after", strconv.Quote(api.Short(id))+" is not a valid page cursor. Use the \"after\" value from the previous page.")
 		}
 	}
 	var last *signallog.Record
@@ -123,7 +123,7 @@ func (c *Service) getLogged(cl *core.Call, id string) error {
 		return err
 	}
 	if r == nil || !c.seesLogged(cl.Op)(r) {
-		return api.NewProblem("not_found", "there is no signal "+strconv.Quote(id)+"; the signal log begins at "+c.Inbox.store.Since().Format(time.RFC3339))
+		return api.NewProblem("not_found", "There is no signal "+strconv.Quote(id)+". The signal log only goes back to "+c.Inbox.store.Since().Format(time.RFC3339)+".")
 	}
 	return cl.Reply(http.StatusOK, viewLogged(r, true))
 }

@@ -114,7 +114,7 @@ func (c *Service) getTimeline(cl *core.Call) error {
 	q := cl.Query()
 	limit, after, before := q.Number("limit", 100), q.Seq("after"), q.Seq("before")
 	if after != nil && before != nil {
-		return core.BadQuery("before", "give only one of after and before")
+		return core.BadQuery("before", "You cannot page through a timeline in both directions at once. Pass either \"after\" or \"before\".")
 	}
 	id := cl.R.PathValue("id")
 	c.RLock()

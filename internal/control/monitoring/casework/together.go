@@ -27,13 +27,13 @@ func readUpTo(cl *core.Call) (uint64, error) {
 	}
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		return 0, core.BadQuery("read", strconv.Quote(api.Short(text))+" is not a version of an incident")
+		return 0, core.BadQuery("read", strconv.Quote(api.Short(text))+" is not a valid incident version. Use the number in the incident's \"version\" field.")
 	}
 	return n, nil
 }
 
 func conflict(s *state.State, f *incident.FieldChange) error {
-	p := api.NewProblem("field_changed", s.NameOf(f.By)+" changed this ("+f.Field+") at "+f.At.UTC().Format("15:04:05 UTC")+"; nothing was changed")
-	p.Hint = "read the incident again, then send your change with its version"
+	p := api.NewProblem("field_changed", "Your change was not saved, because "+s.NameOf(f.By)+" changed the incident's "+f.Field+" at "+f.At.UTC().Format("15:04:05 UTC")+", after you loaded it.")
+	p.Hint = "Reload the incident, then send your change with the new version number."
 	return p
 }

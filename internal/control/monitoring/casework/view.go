@@ -32,12 +32,19 @@ func rowOf(s *state.State, op *state.Operator, in *incident.Incident, early time
 		}
 	}
 	if root := s.Book().Root(in.ID); s.Book().Sees(s.ReaderOf(op), root) {
-		v.Again, v.Step = f.Again, stepFor(s, op, f.Next(s.Book(), in))
-		if v.NextStep = v.Step.Line(); v.Step != nil && v.Step.Who == "" {
-			v.NextCommand = v.Step.Action.Command()
-		}
+		next := f.Next(s.Book(), in)
+		v.Again, v.Restorable = f.Again, next.Restorable
+		setStep(&v, stepFor(s, op, next))
 	}
 	return v
+}
+
+// setStep sets an incident's next step in all its forms.
+func setStep(v *api.IncidentRow, step *api.Step) {
+	v.Step, v.NextStep, v.NextCommand = step, step.Line(), ""
+	if step != nil && step.Who == "" {
+		v.NextCommand = step.Action.Command()
+	}
 }
 
 // viewIncident returns an incident for a reader who may see it. Incidents merged into it
@@ -89,7 +96,7 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 	if in.Status == incident.StatusContained {
 		f := factsOf(s, in, early)
 		if why := f.Misses(); why != "" && b.Sees(r, b.Root(in.ID)) {
-			v.Warnings = append(v.Warnings, "the status is contained, but "+why)
+			v.Warnings = append(v.Warnings, "The incident is marked as contained, but "+why+".")
 		}
 	}
 	if in.Status == incident.StatusResolved {
@@ -97,11 +104,11 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 	}
 	if (in.Status == incident.StatusResolved || in.Status == incident.StatusClosed) && in.MergedInto == "" {
 		for _, u := range correct.IncidentUnmet(s, in) {
-			v.Warnings = append(v.Warnings, "the incident is "+string(in.Status)+", but "+correct.ViewUnmet(s, op, u).Says)
+			v.Warnings = append(v.Warnings, "The incident is "+string(in.Status)+", but "+correct.ViewUnmet(s, op, u).Says+".")
 		}
 	}
 	if in.Status == incident.StatusClosed && in.MergedInto == "" && v.Again != "" {
-		v.Warnings = append(v.Warnings, v.Again+", after the status was last set; if it is not over: andon incidents reopen "+in.ID+` --reason "it has begun again"`)
+		v.Warnings = append(v.Warnings, "After the incident's status was last set, "+v.Again+". If the problem continues, reopen the incident: andon incidents reopen "+in.ID+` --reason "the problem has returned"`)
 	}
 	v.Version, v.Viewers = in.Entries[len(in.Entries)-1], c.Hub.Viewers(in.ID)
 	if in.Status != incident.StatusClosed {
@@ -125,7 +132,7 @@ func stillInForce(all []api.IncidentCorrection) []string {
 	if len(ids) > named {
 		ids = append(ids[:named], "and more")
 	}
-	return []string{"the status resolved lifts nothing; still in force: " + strings.Join(ids, ", ")}
+	return []string{"Resolving an incident does not lift its corrections. These are still active: " + strings.Join(ids, ", ") + "."}
 }
 
 // addContents adds to the view of an incident what the reader may see in f: that incident itself, or
@@ -151,7 +158,7 @@ func (c *Service) addContents(v *api.Incident, r incident.Reader, f *incident.In
 	for _, l := range f.Corrections {
 		x := api.IncidentCorrection{ID: l.ID, Owner: l.Owner, Incident: from}
 		if rec := s.Corrections[l.ID]; rec != nil {
-			x.Kind, x.Says, x.State = string(rec.Kind), state.CorrectionFully(&rec.Correction)+Inactive(&rec.Correction, early), rec.StateAt(early)
+			x.Kind, x.Says, x.State = string(rec.Kind), s.Title(&rec.Correction)+Inactive(&rec.Correction, early), rec.StateAt(early)
 			x.Status, x.Verified = rec.Status(early), s.Verdicts.Of(l.ID).State
 			if x.Status.Active() {
 				found := c.fleet.Probes.Verified(rec, "", 0) // the ledger has no entry when it becomes unknown

@@ -2,7 +2,6 @@ package casework
 
 import (
 	"slices"
-	"strconv"
 
 	"andon/api"
 	"andon/internal/control/core"
@@ -15,7 +14,7 @@ import (
 func seenCase(s *state.State, op *state.Operator, id string) (*incident.Case, error) {
 	k := s.Book().Case(id)
 	if !s.Book().SeesCase(s.ReaderOf(op), k) {
-		return nil, api.NewProblem("not_found", "there is no triage case "+strconv.Quote(api.Short(id)))
+		return nil, api.NewProblem("not_found", incident.DescribeMissing("case", id))
 	}
 	return k, nil
 }
@@ -23,7 +22,7 @@ func seenCase(s *state.State, op *state.Operator, id string) (*incident.Case, er
 func seenSignal(s *state.State, op *state.Operator, id string) (*incident.Signal, error) {
 	x := s.Book().Signal(id)
 	if !s.Book().SeesSignal(s.ReaderOf(op), x) {
-		return nil, api.NewProblem("not_found", "there is no signal "+strconv.Quote(api.Short(id)))
+		return nil, api.NewProblem("not_found", incident.DescribeMissing("signal", id))
 	}
 	return x, nil
 }

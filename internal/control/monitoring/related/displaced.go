@@ -46,7 +46,7 @@ func (c *Service) watch(ctx context.Context) {
 		for _, id := range c.dueBlocks(blocks) {
 			c.Priority.Yield(ctx)
 			if err := c.findDisplaced(ctx, id, blocks[id]); err != nil && ctx.Err() == nil && c.Complaints.First("displaced callers of "+id) {
-				c.Log.Warn("cannot search for callers who came back after a block", "correction", id, "error", err)
+				c.Log.Warn("cannot search for blocked callers who returned under a new identity", "correction", id, "error", err)
 			}
 			if time.Since(began) > watchEvery/watchRest {
 				break
@@ -95,7 +95,7 @@ func (c *Service) findDisplaced(ctx context.Context, id string, b *watched) erro
 			return nil
 		})
 		if err != nil {
-			return fmt.Errorf("read the signals: %w", err)
+			return fmt.Errorf("cannot read earlier signals about callers who evade a block: %w", err)
 		}
 		b.told = told
 	}
@@ -120,7 +120,7 @@ func (c *Service) findDisplaced(ctx context.Context, id string, b *watched) erro
 			Subject: incident.Subject{Orgs: some(m.Org), Keys: some(m.Key), Users: some(m.User)}}
 	}
 	if err := c.signals.Append(records); err != nil {
-		return fmt.Errorf("write the signals: %w", err)
+		return fmt.Errorf("cannot store signals about callers who evade a block: %w", err)
 	}
 	for _, m := range found {
 		b.told[m.CallerRef] = true

@@ -38,13 +38,13 @@ func (c *Service) check(op *state.Operator, x *api.Like) (q question, err error)
 	q = question{like: x.Like, text: x.Text, org: x.Org, incident: x.Incident, by: x.By, named: len(x.By) > 0, common: x.Common, within: answerTime}
 	switch {
 	case (x.Like == "") == (x.Text == ""):
-		return q, api.BadField("like", "give either like or text; like is "+likeWhat)
+		return q, api.BadField("like", `A search for related callers needs either "like" or "text", but not both. Set "like" to `+likeWhat+".")
 	case len(x.Text) > order.MaxLikeText:
-		return q, api.BadField("text", fmt.Sprintf("has %d bytes; at most %d: send the part that matters", len(x.Text), order.MaxLikeText))
+		return q, api.BadField("text", fmt.Sprintf("The search text has %d bytes, but the limit is %d. Send only the relevant part of the prompt.", len(x.Text), order.MaxLikeText))
 	case x.Text != "" && x.Incident == "":
-		return q, api.BadField("incident", "is missing: a search by text can confirm what callers wrote, so it needs an open incident, such as i-7")
+		return q, api.BadField("incident", "A search by prompt text can reveal what callers wrote, so it must belong to an incident. Pass the ID of an open incident, such as i-7.")
 	case x.Limit < 0 || x.Limit > mostShown:
-		return q, api.BadField("limit", fmt.Sprintf("is %d; must be 1 to %d", x.Limit, mostShown))
+		return q, api.BadField("limit", fmt.Sprintf("Cannot list %d callers. Choose a limit from 1 to %d.", x.Limit, mostShown))
 	}
 	if err := api.CheckLine("like", x.Like, 200); err != nil {
 		return q, err
@@ -55,7 +55,7 @@ func (c *Service) check(op *state.Operator, x *api.Like) (q question, err error)
 	}
 	for _, kind := range x.By {
 		if !slices.Contains(kinds, kind) {
-			return q, api.BadField("by", strconv.Quote(api.Short(kind))+" cannot be compared here", kinds...).WithNear(kind)
+			return q, api.BadField("by", "This search cannot compare callers by "+strconv.Quote(api.Short(kind))+".", kinds...).WithNear(kind)
 		}
 	}
 	if !q.named {
@@ -84,7 +84,7 @@ func sinceOf(text string, now time.Time) (time.Time, error) {
 		at, err = time.Parse(time.RFC3339, text)
 	}
 	if err != nil || at.After(now) {
-		return at, api.BadField("since", strconv.Quote(api.Short(text))+" is neither a past time, such as 2026-11-20T12:00:00Z, nor a duration, such as 24h")
+		return at, api.BadField("since", strconv.Quote(api.Short(text))+" is not a valid start for the search. Use a past time such as 2026-11-20T12:00:00Z, or a duration such as 24h.")
 	}
 	return at.UTC().Round(0), nil
 }
@@ -94,9 +94,9 @@ func openIncident(s *state.State, op *state.Operator, id string) error {
 	switch in := s.Book().Incident(id); {
 	case id == "":
 	case in == nil || !s.Book().Sees(s.ReaderOf(op), in):
-		return api.BadField("incident", "there is no incident "+strconv.Quote(api.Short(id)))
+		return api.BadField("incident", incident.DescribeMissing("incident", id))
 	case s.Book().Root(id).Status == incident.StatusClosed:
-		return api.BadField("incident", id+" is closed; give an open one")
+		return api.BadField("incident", "Incident "+id+" is closed. Reopen it, or pass the ID of an open incident.")
 	}
 	return nil
 }
@@ -124,23 +124,23 @@ func (c *Service) search(cl *core.Call, q question) (*search, []*match, error) {
 		return nil, nil, err
 	}
 	if more {
-		w.note("of the callers that %s has affected, those with the most calls were compared", q.like)
+		w.note("Correction %s affected too many callers to compare them all, so the search used those with the most requests.", q.like)
 	}
 	if about.partial {
-		says := q.like + " is not in force, so its callers are only those whose calls it has affected in this time; to list them: " + words.Command("requests", "--correction", q.like, "--callers")
+		says := "Correction " + q.like + " is not active, so the search can start only from callers whose requests it affected in this period. To list them: " + words.Command("requests", "--correction", q.like, "--callers")
 		if w.about.found == 0 {
-			return nil, nil, api.NewProblem("not_found", "no gateway knows a caller to search from: "+says)
+			return nil, nil, api.NewProblem("not_found", "The gateways found no caller to start the search from. "+says)
 		}
 		w.note("%s", says)
 	}
 	if w.about.found == 0 && len(about.asks) > 0 {
 		if len(about.traits) == 0 && len(w.missing) == 0 && strings.HasPrefix(q.like, "r-") {
-			return nil, nil, api.NewProblem("not_found", "no gateway has a record of request "+api.Short(q.like)+". Gateways record a request when it ends, and keep only the latest; search from its signal or its user instead")
+			return nil, nil, api.NewProblem("not_found", "No gateway has a record of request "+api.Short(q.like)+". Gateways record a request when it ends, and keep only recent requests. Search by the ID of its signal or its user instead.")
 		}
-		w.note("no gateway that answered knows a caller of %s in this time", q.like)
+		w.note("The gateways that responded have no record of the callers behind %s in this period.", q.like)
 	}
 	if !q.named && !q.compares(order.TraitPrompt) {
-		w.note("prompts were not compared: your roles do not allow %s", searchPrompts)
+		w.note("Prompts were not compared, because your roles do not have the %s permission.", searchPrompts)
 	}
 	if w.comparesPrompts() {
 		err = c.recordSearch(cl, disclosure.Searched{Like: q.like, Incident: q.incident, Found: w.prompt.Callers})
@@ -205,7 +205,7 @@ func (c *Service) postLike(cl *core.Call, x api.Like) error {
 	for _, m := range found {
 		v.Total += m.Requests
 	}
-	v.Corrections = c.fleet.ViewIDs(cl.Op, ids)
+	v.Corrections, v.Like.Step = c.fleet.ViewIDs(cl.Op, ids), c.chooseStep(cl.Op, q.like, found)
 	return cl.Reply(http.StatusOK, v)
 }
 
@@ -231,9 +231,9 @@ func (w *search) likeness(found []*match) *api.Likeness {
 // getRequests lists recorded requests or, with like, related callers.
 func (c *Service) getRequests(cl *core.Call) error {
 	q := cl.Query()
-	wrong, why := []string{"by", "common", "incident"}, "needs like"
+	wrong, why := []string{"by", "common", "incident"}, "This parameter applies only to a search for related callers. Add the like parameter, or remove this one."
 	if q.Get("like") != "" {
-		wrong, why = []string{"model", "who", "outcome", "correction", "trace_id", "order", "after"}, "cannot be combined with like, which lists callers and not requests"
+		wrong, why = []string{"model", "who", "outcome", "correction", "trace_id", "order", "after"}, "This parameter filters requests, but the like parameter lists related callers. Remove one of the two."
 	}
 	for _, name := range wrong {
 		if q.Get(name) != "" {

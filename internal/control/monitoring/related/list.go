@@ -1,6 +1,7 @@
 package related
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -32,7 +33,7 @@ func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
 	if err != nil {
 		return err
 	}
-	v := api.LikeLists{Missing: w.missingByName()}
+	v := api.LikeLists{Missing: w.missingByName(), Incident: cmp.Or(q.incident, c.findIncident(cl.Op, q.like))}
 	users, keys, orgs := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	for _, m := range found {
 		switch {
@@ -48,13 +49,13 @@ func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
 	if len(orgs) <= mostOrgs && !orgs[""] {
 		v.Orgs = slices.Sorted(maps.Keys(orgs))
 		if len(orgs) > 1 && len(users) > 0 {
-			w.note("a block of %s for these %d orgs reaches a listed name in each of them, also where it is another user's; to avoid that, make a list for each org with --org", x.Name, len(orgs))
+			w.note("List %s spans %d organizations, so blocking it also blocks unrelated users who have the same name in another of them. To avoid that, create one list per organization with --org.", x.Name, len(orgs))
 		}
 	} else if len(users) > 0 {
-		w.note("a block of %s also reaches users of the same name in other organisations", x.Name)
+		w.note("Blocking list %s also blocks users who have the same name in other organizations.", x.Name)
 	}
 	if left := int64(len(found)) - v.Callers; left > 0 {
-		w.note("%d of the callers are on no list: they have neither a user nor a key", left)
+		w.note("The list omits %d of the related callers, because they have neither a user ID nor an API key.", left)
 	}
 	var lists []namedlist.Content
 	if len(users) > 0 {
@@ -66,12 +67,12 @@ func (c *Service) postList(cl *core.Call, x api.NewLikeList) error {
 		if len(users) > 0 {
 			name += "-keys"
 		}
-		w.note("%s has the keys of callers without a user: a block of it also reaches all users of these keys", name)
+		w.note("List %s contains the API keys of callers who sent no user ID. Blocking the list blocks every user of those keys.", name)
 		lists = append(lists, namedlist.Content{Name: name, Dimension: "keys", Entries: slices.Collect(maps.Keys(keys))})
 		v.Lists = append(v.Lists, api.LikeList{Name: name, Dimension: "keys", Entries: int64(len(keys))})
 	}
 	if len(lists) == 0 {
-		return api.NewProblem("not_found", fmt.Sprintf("none of the %d callers that the search finds has a user or a key, so no list was made", len(found)))
+		return c.addNextStep(api.NewProblem("not_found", fmt.Sprintf("No list was created, because the search found no caller with a user ID or an API key (callers found: %d).", len(found))), cl.Op, q.like)
 	}
 	overturned, err := c.lists.Create(cl, x.Reason, lists...)
 	if err != nil {

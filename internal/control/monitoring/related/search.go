@@ -146,10 +146,10 @@ func (w *search) describe() (map[uint64]*match, error) {
 			}
 			w.prompts = append(w.prompts, a.Prompts...)
 			if a.More {
-				w.note("%s is about more than %d callers: the traits of the latest were compared", w.like, order.MaxLikeSubjects)
+				w.note("%s involves more than %d callers, so the search started from only the most recent of them.", w.like, order.MaxLikeSubjects)
 			}
 			if a.AppText {
-				w.note("text that many earlier calls with the same key had is taken for the application's own, and was not compared")
+				w.note("The search ignored prompt text that appears in many requests with the same API key, because it is probably the application's template.")
 			}
 			return a.Gateway, ""
 		})
@@ -169,11 +169,11 @@ func (w *search) describe() (map[uint64]*match, error) {
 		return cmp.Or(cmp.Compare(have[b.Trait], have[a.Trait]), strings.Compare(a.Kind, b.Kind), strings.Compare(a.Value, b.Value))
 	})
 	if len(w.traits) > order.MaxLikeTraits {
-		w.note("of %d traits, the %d were compared that most of the subjects have", len(w.traits), order.MaxLikeTraits)
+		w.note("The callers that the search started from have %d traits, so only the %d most frequent were compared.", len(w.traits), order.MaxLikeTraits)
 		w.traits = w.traits[:order.MaxLikeTraits]
 	}
 	if len(subjects) > 0 && w.compares(order.TraitPrompt) && len(w.prompts) == 0 {
-		w.note("no prompt of %s has a fingerprint: it had fewer than 20 letters, was skipped under load, or is no longer kept", w.like)
+		w.note("Prompts were not compared, because no prompt of %s has a stored fingerprint. The prompts had fewer than 20 letters, were skipped under load, or are too old.", w.like)
 	}
 	return subjects, nil
 }
@@ -212,7 +212,7 @@ func (w *search) compare() error {
 			}
 		}
 		if len(w.callers) > mostCallers {
-			return api.BadField("by", fmt.Sprintf("finds more than %d callers; compare fewer kinds of traits, or a shorter time", mostCallers))
+			return api.BadField("by", fmt.Sprintf("The search matches more than %d callers. Compare fewer traits, or search a shorter period.", mostCallers))
 		}
 		if q.After = end; end == ^uint64(0) {
 			w.judge(holders)
@@ -227,7 +227,7 @@ const mostCallers = 2_000_000
 // count takes from a gateway's first page what is the same on all of them.
 func (w *search) count(a *order.Likeness, holders []int) error {
 	if a.TooShort {
-		return api.BadField("text", "has fewer than 20 letters, which are too few to recognise it")
+		return api.BadField("text", "The search text is too short to match prompts reliably. Use at least 20 letters.")
 	}
 	for at, n := range a.Counts {
 		if w.traits[at].Callers = max(w.traits[at].Callers, n); n > 0 {
@@ -239,13 +239,13 @@ func (w *search) count(a *order.Likeness, holders []int) error {
 	if w.comparesPrompts() {
 		span.Unmarked = a.Unmarked
 		if a.PromptsSince.IsZero() {
-			w.note("%s keeps no fingerprints of prompts (gateway.record.no_fingerprints)", a.Gateway)
+			w.note("Gateway %s cannot compare prompts, because gateway.record.no_fingerprints turns off its prompt fingerprints.", a.Gateway)
 		} else if a.Unmarked > 0 {
-			w.note("%s has skipped the prompts of %d calls since its start, under load or for their size", a.Gateway, a.Unmarked)
+			w.note("The search may miss callers, because gateway %s skipped %d prompts since it started, due to load or their size.", a.Gateway, a.Unmarked)
 		}
 	}
 	if a.OtherKeys {
-		w.note("the key for fingerprints changes every week, and only prompts under the key of %s were compared; a search by text compares all", w.like)
+		w.note("Only prompts from the same week as %s were compared, because the key for prompt fingerprints changes weekly. To compare all prompts, search by text.", w.like)
 	}
 	w.gateways = append(w.gateways, span)
 	return nil

@@ -50,20 +50,20 @@ func (c *Service) Module() core.Module {
 			traffic.RequestsRoute(c.getRequests).
 				Query("like", "instead of requests, list the callers that have something in common with "+likeWhat+". It takes by, common, incident, org, limit (default 100) and since (default 7d; also a duration)").
 				Query("by", "with like: the kinds of traits to compare, separated by commas: filter, prompt, tools, network, account, use; default: all").
-				Flag("common", "with like, true: also list callers who share only what many have").
-				Query("incident", "with like: the open incident for which prompts are searched"),
+				Flag("common", "with like, true: include callers who share only widespread traits").
+				Query("incident", "with like: ID of the open incident that the search belongs to"),
 			core.PostBody("/api/v1/requests/like", "", c.postLike).For("request.explain").
-				Doc("findRelatedCallers", "List the callers that have something in common with a request, a signal, an incident or a text", "A search that compares prompts is recorded in the ledger, without the text.").
-				Gives(200, api.RequestList{}, "The callers, the closest first; it has no requests"),
+				Doc("findRelatedCallers", "List the callers that have something in common with a request, a signal, an incident or a text", "A search that compares prompts is recorded in the audit log, without the text.").
+				Gives(200, api.RequestList{}, "The related callers, most similar first, without their requests"),
 			core.PostBody("/api/v1/requests/like/list", "list.put", c.postList).
-				Doc("listRelatedCallers", "Make a named list of all related callers", "Users are listed by pseudonym. The list restricts no caller until a correction names it.").
+				Doc("listRelatedCallers", "Save all related callers as a named list", "Users are listed by pseudonym. The list restricts no caller until a correction names it.").
 				Gives(201, api.LikeLists{}, "The new lists"),
 			core.PostBody("/api/v1/users/unmask", "user.unmask", c.postUnmask).
-				Doc("unmaskUser", "Get the name behind a pseudonym, under the rules for the act unmask", "If others have to approve, send the request again once they have. The ledger records the pseudonym and the reason, not the name. You can see the name for 24 hours.").
+				Doc("unmaskUser", "Reveal the user name behind a pseudonym, subject to the approval rules for unmask", "If approval is required, send the request again after it is given. The audit log records the pseudonym and the reason, but not the name. You can see the name for 24 hours.").
 				Gives(200, api.Unmasking{}, "The name").MayWait(),
 			core.PostBody("/api/v1/users/erase", "user.erase", c.postErase).
-				Doc("eraseUser", "Erase the name, traits and fingerprints of an end user on all gateways, under the rules for the act unmask").
-				Gives(200, api.UserErasure{}, "Gateways erase them within seconds, or when they are back").MayWait(),
+				Doc("eraseUser", "Erase an end user's name, traits and prompt fingerprints on all gateways, subject to the approval rules for unmask").
+				Gives(200, api.UserErasure{}, "Gateways erase the data within seconds, or when they reconnect").MayWait(),
 		},
 		Actions: map[string]core.Action{"unmask": entry[disclosure.Unmasked](disclosure.TypeUnmasked), "erase_user": entry[disclosure.Erased](disclosure.TypeErased)},
 		Bus:     map[string]func(bus.Msg){order.SubjectTraitTerms: c.onTerms},

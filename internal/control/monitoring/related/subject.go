@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -27,10 +28,10 @@ type subject struct {
 	found     int  // callers that gateways know
 }
 
-const likeWhat = "a request (r-…), a signal (g-… or s-…), a case (t-…), an incident (i-…), a correction (c-…), a key (k-…) or a user's pseudonym (~…)"
+const likeWhat = "a request (r-…), a signal (g-… or s-…), a case (t-…), an incident (i-…), a correction (c-…), an API key (k-…) or a user's pseudonym (~…)"
 
 func unknown(what, id string) error {
-	return api.NewProblem("not_found", "there is no "+what+" "+strconv.Quote(api.Short(id)))
+	return api.NewProblem("not_found", incident.DescribeMissing(what, id))
 }
 
 // resolve returns what an id stands for, as far as an operator may see it.
@@ -66,23 +67,41 @@ func (c *Service) resolve(ctx context.Context, op *state.Operator, id string) (s
 		}
 		n.add(&r.Subject, r.Source, r.Request)
 	case kind == "s", kind == "t", kind == "i":
-		more, err := c.inLedger(op, id, &n)
-		for _, f := range more {
-			if err == nil {
-				err = c.inLog(ctx, op, f, &n)
-			}
-		}
-		if err != nil {
+		if err := c.addRecord(ctx, op, id, &n); err != nil {
 			return subject{}, err
 		}
 	default:
-		return subject{}, api.BadField("like", strconv.Quote(api.Short(id))+" is not "+likeWhat)
+		return subject{}, api.BadField("like", "Cannot search for callers related to "+strconv.Quote(api.Short(id))+". Pass the ID of "+likeWhat+".")
 	}
 	about := n.subject(kind == "t" || kind == "i")
 	if len(about.asks)+len(about.traits) == 0 {
-		return about, api.BadField("like", id+" names no request, user, key, organisation or filter, so there is nothing to compare")
+		return about, c.addNextStep(api.BadField("like", "Cannot search for related callers, because "+id+" names no request, user, API key, organization or filter to compare them with."), op, id)
 	}
 	return about, nil
+}
+
+// addRecord adds whom a signal, a case or an incident names, including the requests in its public reports.
+func (c *Service) addRecord(ctx context.Context, op *state.Operator, id string, n *named) error {
+	more, err := c.inLedger(op, id, n)
+	if err != nil {
+		return err
+	}
+	requests, err := casework.ReadReportedRequests(ctx, c.Core, op, id)
+	if err != nil {
+		return err
+	}
+	for _, request := range requests {
+		put(&n.requests, request)
+	}
+	for _, f := range more {
+		if len(requests) > 0 && f.Case == "" { // a reported request is a better lead than all filter matches on its model
+			continue
+		}
+		if err := c.inLog(ctx, op, f, n); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // ofCorrection returns the calls that a filter has matched, or the callers that another correction

@@ -72,7 +72,7 @@ func (c *Service) onTerms(m bus.Msg) {
 	now := c.Cfg.Now()
 	secret, err := c.key.current(c.Cfg.MarkKey, now)
 	if err != nil {
-		c.Log.Error("cannot use the stored key for fingerprints of prompts: a search from a request will not find prompts from before a restart", "file", c.Cfg.MarkKey, "error", err)
+		c.Log.Error("cannot use the stored key for prompt fingerprints, so searches for related callers will miss prompts from before a restart", "file", c.Cfg.MarkKey, "error", err)
 	}
 	c.RLock()
 	t := order.TraitTerms{MarkKey: secret, Keep: int64(keep(c.State, c.RecordTime(c.State)) / time.Second), Erased: c.State.Disclosures.Erasures()}

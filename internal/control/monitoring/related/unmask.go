@@ -27,7 +27,7 @@ func (c *Service) pseudonymOf(user string) (pseudonym string, byName bool, err e
 	folded := correction.FoldUser(user)
 	switch {
 	case folded == "":
-		return "", false, api.BadField("user", "is missing: give a pseudonym, such as ~3f9a0c1d5e7b2468, or a name")
+		return "", false, api.BadField("user", "The user is missing. Pass a user name, or a pseudonym such as ~3f9a0c1d5e7b2468.")
 	case correction.IsPseudonym(folded):
 		return folded, false, nil
 	case correction.IsPseudonym("~" + folded): // gateways read it so, too
@@ -38,7 +38,7 @@ func (c *Service) pseudonymOf(user string) (pseudonym string, byName bool, err e
 	if p := c.fleet.Pseudonyms(); p != nil {
 		return p.Of(folded), true, nil
 	}
-	return "", true, api.BadField("user", "is a name, and this control plane does not have the gateways' key for pseudonyms; give the pseudonym")
+	return "", true, api.BadField("user", "This control plane cannot look up users by name, because it lacks the key that gateways use to create pseudonyms. Pass the user's pseudonym instead.")
 }
 
 // postUnmask returns the name of a pseudonym, or the pseudonym of a name, once the rules allow it.
@@ -68,9 +68,9 @@ func (c *Service) postUnmask(cl *core.Call, x api.NewUnmasking) error {
 	case byName: // whether such a user has called is not told before the rules allow it
 		v.Name = cmp.Or(v.Name, x.User)
 	case v.Name == "" && len(missing) > 0:
-		return api.NewProblem("not_answered", fmt.Sprintf("the gateways that answered do not know the name of %s. %s may know it, but %s", user, missing[0].Gateway, missing[0].Why))
+		return api.NewProblem("not_answered", fmt.Sprintf("None of the gateways that responded knows the name of user %s. Gateway %s may know it, but could not be asked (%s).", user, missing[0].Gateway, missing[0].Why))
 	case v.Name == "":
-		return api.NewProblem("not_found", "no gateway knows the name of "+user+". Beyond a restart, a gateway keeps only the names of users whom a filter, a correction or the provider has objected to. A block needs no name: "+
+		return api.NewProblem("not_found", "No gateway knows the name of user "+user+". After a restart, a gateway keeps only the names of users who were flagged by a filter, a correction or the provider. You can still block the user by pseudonym: "+
 			words.Command("block", words.Condition("user", user), "--preview"))
 	}
 	if !granted {
@@ -145,8 +145,8 @@ func (c *Service) recordLookUp(cl *core.Call, who string, v *api.RequestList) er
 			return nil, nil
 		}
 		if len(earlier) >= disclosure.FreeLookUps && !s.Disclosures.MaySee(cl.Op.ID, user, now) {
-			p := api.NewProblem("limit_reached", fmt.Sprintf("you have looked up %d users by name within an hour; each further one has to be unmasked first", len(earlier)))
-			p.Field, p.Hint = "who", "with a reason: "+words.Unmask.With(words.Operands([]string{who})...).Command()
+			p := api.NewProblem("limit_reached", fmt.Sprintf("You have reached the limit of %d lookups by user name per hour. To look up another user, first request access to that user's identity.", len(earlier)))
+			p.Field, p.Hint = "who", "Request access, giving a reason: "+words.Unmask.With(words.Operands([]string{who})...).Command()
 			return nil, p
 		}
 		return []core.Draft{{Kind: disclosure.TypeLookedUp, Body: disclosure.LookedUp{User: user}}}, nil

@@ -31,7 +31,7 @@ func (c *Service) list(op *state.Operator, q core.Query) (api.ReportList, error)
 	s, list := c.State, api.ReportList{Reports: []api.Report{}}
 	reader, limit, after := s.ReaderOf(op), q.Number("limit", 50), s.Reports.Get(q.Get("after"))
 	if after == nil && q.Get("after") != "" {
-		return list, core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not an id of this list")
+		return list, core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not a valid page cursor. Use the \"after\" value from the previous page.")
 	}
 	status, inCase := q.Get("status"), q.Get("case")
 	for _, r := range slices.Backward(s.Reports.All()) {
@@ -59,7 +59,7 @@ func (c *Service) getReport(cl *core.Call) error {
 	r := s.Reports.Get(id)
 	if r == nil || !s.Book().SeesCase(s.ReaderOf(cl.Op), CaseOf(s, r)) {
 		c.RUnlock()
-		p := api.NewProblem("not_found", "there is no report "+strconv.Quote(api.Short(id)))
+		p := api.NewProblem("not_found", "There is no report "+strconv.Quote(api.Short(id))+".")
 		p.Hint = "andon signals reports list"
 		return p
 	}

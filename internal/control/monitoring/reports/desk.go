@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,13 +14,14 @@ import (
 	"andon/internal/control/state/concern"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/report"
+	"andon/internal/lib/words"
 	"andon/ledger"
 )
 
 // maxWaiting bounds the reports in cases that no operator has looked at.
 const maxWaiting = 2_000
 
-var errStored = errors.New("the report is stored already")
+var errStored = errors.New("the report has already been stored")
 
 // Submit stores a checked submission with its signal. To submit a receipt again changes nothing.
 func (c *Service) Submit(ctx context.Context, sent *report.Submission, receipt report.Receipt) error {
@@ -36,7 +38,7 @@ func (c *Service) Submit(ctx context.Context, sent *report.Submission, receipt r
 		case s.Reports.Find(receipt) != nil:
 			return nil, errStored
 		case s.Reports.Count(func(id string) bool { return statusOf(s, s.Book().Case(id)) == report.StatusReceived }) >= maxWaiting:
-			return nil, fmt.Errorf("%d reports wait for triage; assess or close their cases: andon signals reports list --status received", maxWaiting)
+			return nil, fmt.Errorf("cannot accept more public reports, because %d are awaiting triage. Assess or close their cases: andon signals reports list --status received", maxWaiting)
 		}
 		body.Signal, body.Case = got[0].ID, got[0].Case
 		if _, err := s.Reports.Fold(ledger.Entry{}, body); err != nil {
@@ -64,13 +66,24 @@ func (c *Service) knownModel(name string) string {
 // reporters can open only a bounded number of cases.
 func signalOf(r *report.Received) incident.SignalSpec {
 	x := incident.SignalSpec{Type: "report." + r.Kind, Source: "report form", Severity: incident.Sev3, Dedup: r.ID,
-		Title: r.Kind + " report: " + strings.ReplaceAll(r.Topic, "-", " "), Group: strings.TrimSpace(r.Kind + " reports: " + r.Topic + " " + r.Model),
-		Text: "The reporter's text is stored apart, so that it can be erased. Read it with: andon signals reports show " + r.ID,
+		Title: formatTitle(r.Kind, r.Topic), Group: strings.TrimSpace(r.Kind + " reports: " + r.Topic + " " + r.Model),
+		Text: "The reporter's text is stored separately so that it can be erased. To read it: andon signals reports show " + r.ID,
 		Data: core.Body(map[string]string{"report": r.ID, "topic": r.Topic})}
 	if r.Model != "" {
 		x.Subject.Models = []string{r.Model}
 	}
 	return x
+}
+
+func formatTitle(kind, topic string) string {
+	return words.Capital(kind) + " report: " + strings.ReplaceAll(topic, "-", " ")
+}
+
+// IsFormTitle reports whether a title is one of those that Andon gives to reports.
+func IsFormTitle(title string) bool {
+	return slices.ContainsFunc(report.Topics, func(t report.Topic) bool {
+		return title == formatTitle("public", t.Name) || title == formatTitle("researcher", t.Name)
+	})
 }
 
 // Status returns the status of the report of a receipt; false if there is none.

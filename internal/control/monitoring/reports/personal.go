@@ -15,7 +15,7 @@ import (
 // Room returns an error if the ledger's disk is too full for what the public sends.
 func Room(c *core.Core) error {
 	if free, known := c.FreeSpace(); known && free < core.LowDiskSpace {
-		return fmt.Errorf("only %d MB of the disk are free", free>>20)
+		return fmt.Errorf("cannot accept public submissions, because only %d MB of disk space is free", free>>20)
 	}
 	return nil
 }

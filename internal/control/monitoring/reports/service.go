@@ -30,10 +30,10 @@ func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
 		core.Get("/api/v1/reports", "signal.read", c.getReports).
 			Doc("listReports", "List reports from the public form without their texts, newest first").
-			Query("status", "only in this status", string(report.StatusReceived), string(report.StatusInReview), string(report.StatusClosed)).
-			Query("case", "only of this triage case").Query("after", "the after of the previous page").
+			Query("status", "only reports with this status", string(report.StatusReceived), string(report.StatusInReview), string(report.StatusClosed)).
+			Query("case", "only reports in this case").Query("after", "page cursor: the after value from the previous page").
 			Number("limit", "page size, default 50", 1, 500).Gives(200, api.ReportList{}),
 		core.Get("/api/v1/reports/{id}", "signal.read", c.getReport).
-			Doc("getReport", "Get a report with its text and contact").In("id", "of the report, such as rp-482019375561").Gives(200, api.Report{}),
+			Doc("getReport", "Get a report with its text and contact").In("id", "ID of the report, such as rp-482019375561").Gives(200, api.Report{}),
 	}}
 }

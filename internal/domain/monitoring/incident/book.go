@@ -105,7 +105,7 @@ func reader[E Event](raw jsontext.Value) (Event, error) {
 		return nil, err
 	}
 	if any(e) == nil || string(raw) == "null" {
-		return nil, fmt.Errorf("the body is empty")
+		return nil, fmt.Errorf("the audit log entry for an incident has an empty body")
 	}
 	return e, nil
 }
@@ -187,7 +187,7 @@ func (o *On[S]) take(b *Book, m Meta) (func(), error) {
 		return nil, mergedAlready(in)
 	}
 	if in.Status == StatusClosed && !afterClosing[o.Step.kind()] {
-		return nil, &Error{Code: CodeState, Detail: o.Incident + " is closed", Hint: "reopen it first"}
+		return nil, refuseClosed("", o.Incident)
 	}
 	apply, err := o.Step.step(b, in, m)
 	if err != nil {
@@ -199,8 +199,8 @@ func (o *On[S]) take(b *Book, m Meta) (func(), error) {
 // mergedAlready returns the error for a change of a merged incident. It does not name the other
 // incident, which the reader may not be allowed to see.
 func mergedAlready(in *Incident) error {
-	return &Error{Code: CodeState, Detail: in.ID + " was merged into another incident; make changes there",
-		Hint: "it is named, if you may see it, by: andon incidents show " + in.ID + "; to undo the merge: andon incidents reopen " + in.ID}
+	return &Error{Code: CodeState, Detail: "Incident " + in.ID + " was merged into another incident. Make your change there, or reopen " + in.ID + " to undo the merge.",
+		Hint: "To find the other incident: andon incidents show " + in.ID}
 }
 
 // afterClosing lists the steps that are allowed for a closed incident.

@@ -84,7 +84,7 @@ func (o *Option) Manual() string {
 	}
 	for i := range o.Apply {
 		if c := &o.Apply[i]; c.Kind == correction.Stop && c.Level() > 2 && c.Mode != correction.Shadow {
-			return "it is a stop " + c.Params.Level
+			return "it is a hard stop at " + c.Params.Level
 		}
 	}
 	return ""
@@ -116,7 +116,7 @@ func (r Reach) Known() bool { return r.Share != nil && (*r.Share > 0 || len(r.Un
 func (r Reach) Qualify(text string) string {
 	switch {
 	case !r.Known():
-		return "not known"
+		return "unknown"
 	case len(r.Unknown) > 0:
 		return "at most " + text
 	}
@@ -249,9 +249,9 @@ func (b *Decisions) Check(e DecisionEvent, m Meta) error {
 func checkOptions(options []Option) error {
 	switch n := len(options); {
 	case n < 2:
-		return wrong("options", fmt.Sprintf("has %d; a decision needs at least two, one of them to do nothing", n))
+		return wrong("options", fmt.Sprintf("A decision needs at least two options, including one to do nothing, but this decision has %d.", n))
 	case n > MaxOptions:
-		return wrong("options", fmt.Sprintf("has %d; at most %d", n, MaxOptions))
+		return wrong("options", fmt.Sprintf("The decision has %d options, but the limit is %d.", n, MaxOptions))
 	}
 	nothing, all := false, 0
 	titles := map[string]bool{}
@@ -262,7 +262,7 @@ func checkOptions(options []Option) error {
 			return err
 		}
 		if titles[o.Title] {
-			return wrong(field+".title", quote(o.Title)+" is a duplicate")
+			return wrong(field+".title", quote(o.Title)+" is the title of two options. Give each option its own title.")
 		}
 		titles[o.Title] = true
 		for _, t := range []struct{ name, text string }{{".why", o.Why}, {".leaves_open", o.LeavesOpen}} {
@@ -274,13 +274,13 @@ func checkOptions(options []Option) error {
 		}
 		n := len(o.Apply) + len(o.Lift)
 		if all += n; n > MaxInOption || all > MaxInDecision {
-			return wrong(field, fmt.Sprintf("applies and lifts %d corrections, %d with the previous options; at most %d in one option and %d in all", n, all, MaxInOption, MaxInDecision))
+			return wrong(field, fmt.Sprintf("This option applies or lifts %d corrections, which brings the decision's total to %d. The limits are %d per option and %d per decision.", n, all, MaxInOption, MaxInDecision))
 		}
 		if o.Restore != nil && n > 0 {
-			return wrong(field+".restore", "cannot be combined with apply and lift; open another decision for these")
+			return wrong(field+".restore", "An option cannot combine \"restore\" with \"apply\" or \"lift\". Create a separate decision for those changes.")
 		}
 		if o.For < 0 || o.For > 0 && !o.Tightens() {
-			return wrong(field+".for", "needs corrections in apply, since it is how long they stay in force")
+			return wrong(field+".for", "\"for\" sets how long an option's corrections stay active, so it must be positive and the option needs corrections in \"apply\".")
 		}
 		if err := lines(field+".lift", o.Lift, MaxInOption, MaxName); err != nil {
 			return err
@@ -288,7 +288,7 @@ func checkOptions(options []Option) error {
 		nothing = nothing || o.Nothing()
 	}
 	if !nothing {
-		return wrong("options", "do nothing is missing")
+		return wrong("options", "Every decision needs an option to do nothing. Add an option that changes no corrections.")
 	}
 	return nil
 }

@@ -48,7 +48,7 @@ func decisionReader[E DecisionEvent](raw jsontext.Value) (DecisionEvent, error) 
 		return nil, err
 	}
 	if string(raw) == "null" {
-		return nil, fmt.Errorf("the body is empty")
+		return nil, fmt.Errorf("the audit log entry for a decision has an empty body")
 	}
 	return e, nil
 }
@@ -87,7 +87,7 @@ func (a *About) on(b *Decisions) (*Decision, error) {
 		return nil, notFound("decision", a.ID)
 	}
 	if d.Incident != a.Incident {
-		return nil, wrong("incident", a.ID+" is in another incident")
+		return nil, wrong("incident", "Decision "+a.ID+" belongs to a different incident.")
 	}
 	return d, nil
 }
@@ -96,8 +96,8 @@ func (a *About) on(b *Decisions) (*Decision, error) {
 func (a *About) undecided(b *Decisions) (*Decision, error) {
 	d, err := a.on(b)
 	if err == nil && d.State != DecisionOpen {
-		e := &Error{Code: CodeState, Detail: fmt.Sprintf("%s was %s by %s at %s: option %d, %s", d.ID, d.State, d.Made.By, d.MadeAt.Format(time.RFC3339), d.Made.Option, d.Option(d.Made.Option).Title)}
-		e.Hint = "to decide again, open another one; to record your dissent: andon incidents decisions dissent " + d.ID
+		e := &Error{Code: CodeState, Detail: fmt.Sprintf("Decision %s is no longer open. It was %s by %s at %s, with option %d (%s).", d.ID, d.State, d.Made.By, d.MadeAt.Format(time.RFC3339), d.Made.Option, d.Option(d.Made.Option).Title)}
+		e.Hint = "To decide again, create a new decision. To record that you disagree: andon incidents decisions dissent " + d.ID
 		return nil, e
 	}
 	return d, err
@@ -123,16 +123,16 @@ func (*DecisionOpened) Type() string { return TypeDecisionOpened }
 
 func (e *DecisionOpened) take(b *Decisions, m Meta) (func(), error) {
 	if e.ID != b.NextID() {
-		return nil, wrong("id", quote(e.ID)+" is not the next one: "+b.NextID())
+		return nil, wrong("id", "The new decision has the ID "+quote(e.ID)+", but the next ID in sequence is "+b.NextID()+".")
 	}
 	if b.open >= MaxOpen {
-		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("%d decisions are open; decide some first", b.open), Hint: "andon incidents decisions list"}
+		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("Cannot create another decision, because %d are already open. Settle some of them first.", b.open), Hint: "andon incidents decisions list"}
 	}
 	if err := e.Check(m.At); err != nil {
 		return nil, err
 	}
 	if len(e.Seen) != len(e.Options) {
-		return nil, wrong("compared", "must have one value for each option")
+		return nil, wrong("compared", "The decision needs exactly one impact estimate for each option.")
 	}
 	return func() {
 		d := &Decision{DecisionOpened: *e, OpenedAt: m.At, OpenedBy: m.Actor, Entry: m.Seq, State: DecisionOpen, Compared: e.Seen, ComparedIn: m.Seq}
@@ -168,13 +168,13 @@ func (e *DecisionOpened) Check(now time.Time) error {
 		return err
 	}
 	if data, err := json.Marshal(e.Options); err != nil || len(data) > MaxOptionsBytes {
-		return wrong("options", fmt.Sprintf("have %d bytes; at most %d: use a named list for long scopes", len(data), MaxOptionsBytes))
+		return wrong("options", fmt.Sprintf("The decision's options have %d bytes, but the limit is %d. Put long sets of callers into a named list.", len(data), MaxOptionsBytes))
 	}
 	if e.Default < 1 || e.Default > len(e.Options) {
-		return wrong("default", fmt.Sprintf("%d is not an option; give 1 to %d", e.Default, len(e.Options)))
+		return wrong("default", fmt.Sprintf("The decision has no option %d to use as its default. Choose a number from 1 to %d.", e.Default, len(e.Options)))
 	}
 	if in := e.Deadline.Sub(now); in < MinDeadline || in > MaxDeadline {
-		return wrong("deadline", fmt.Sprintf("is %s from now; give 1 minute to 30 days", in.Round(time.Second)))
+		return wrong("deadline", fmt.Sprintf("The decision's deadline is %s from now. Choose a deadline between 1 minute and 30 days from now.", in.Round(time.Second)))
 	}
 	return nil
 }
@@ -194,7 +194,7 @@ func (e *DecisionCompared) take(b *Decisions, m Meta) (func(), error) {
 		return nil, err
 	}
 	if len(e.Seen) != len(d.Options) {
-		return nil, wrong("compared", "must have one value for each option")
+		return nil, wrong("compared", "The decision needs exactly one impact estimate for each option.")
 	}
 	return func() { d.Compared, d.ComparedIn = e.Seen, m.Seq }, nil
 }
@@ -230,7 +230,7 @@ func (e *DecisionMadeBody) take(b *Decisions, m Meta) (func(), error) {
 		return nil, err
 	}
 	if d.Option(e.Option) == nil {
-		return nil, wrong("option", fmt.Sprintf("%d is not an option of %s; give 1 to %d", e.Option, d.ID, len(d.Options)))
+		return nil, wrong("option", fmt.Sprintf("There is no option %d in decision %s. Choose a number from 1 to %d.", e.Option, d.ID, len(d.Options)))
 	}
 	if err := e.Check(m.At); err != nil {
 		return nil, err
@@ -239,11 +239,11 @@ func (e *DecisionMadeBody) take(b *Decisions, m Meta) (func(), error) {
 		return nil, wrong("by", "missing")
 	}
 	if len(e.Seen) != len(d.Options) || e.SeenIn != d.ComparedIn {
-		return nil, wrong("compared", "is not the latest comparison")
+		return nil, wrong("compared", "The impact estimates of the decision's options have changed. Review the decision again before you choose.")
 	}
 	for i, id := range e.Applied {
 		if b.of[id] != nil || slices.Contains(e.Applied[:i], id) {
-			return nil, wrong("applied", quote(id)+" belongs to another decision already")
+			return nil, wrong("applied", "Correction "+quote(id)+" already belongs to another decision.")
 		}
 	}
 	return func() {
@@ -281,7 +281,7 @@ func (e *DecisionMadeBody) Check(now time.Time) error {
 		return err
 	}
 	if !e.ReviewBy.IsZero() && (!e.ReviewBy.After(now) || e.ReviewBy.After(now.AddDate(1, 0, 0))) {
-		return wrong("review_by", e.ReviewBy.Format(time.RFC3339)+" is not within the next year")
+		return wrong("review_by", e.ReviewBy.Format(time.RFC3339)+" is not a valid reminder date. Choose a time within the next year.")
 	}
 	return nil
 }
@@ -299,7 +299,7 @@ func (*DecisionOverdue) Type() string { return TypeDecisionOverdue }
 func (e *DecisionOverdue) take(b *Decisions, m Meta) (func(), error) {
 	d, err := e.undecided(b)
 	if err == nil && (d.Overdue != "" || m.At.Before(d.Deadline)) {
-		err = &Error{Code: CodeState, Detail: d.ID + " is not overdue, or is marked as overdue already"}
+		err = &Error{Code: CodeState, Detail: "Decision " + d.ID + " cannot be marked as overdue, because its deadline has not passed or it is already marked."}
 	}
 	if err == nil && e.Why == "" {
 		err = wrong("why", "missing")
@@ -326,10 +326,10 @@ func (e *Dissented) take(b *Decisions, m Meta) (func(), error) {
 		return nil, err
 	}
 	if e.Prefer != 0 && d.Option(e.Prefer) == nil {
-		return nil, wrong("prefer", fmt.Sprintf("%d is not an option of %s; give 1 to %d", e.Prefer, d.ID, len(d.Options)))
+		return nil, wrong("prefer", fmt.Sprintf("There is no option %d in decision %s. Choose a number from 1 to %d.", e.Prefer, d.ID, len(d.Options)))
 	}
 	if len(d.Dissents) >= MaxDissents {
-		return nil, &Error{Code: CodeFull, Detail: d.ID + " holds " + strconv.Itoa(MaxDissents) + " dissents, which is the most", Hint: "say it in the incident: andon incidents note"}
+		return nil, &Error{Code: CodeFull, Detail: "Decision " + d.ID + " has reached the limit of " + strconv.Itoa(MaxDissents) + " dissents.", Hint: "Record your disagreement in a note on the incident instead."}
 	}
 	return func() {
 		d.Dissents = append(d.Dissents, Dissent{m.At, m.Actor, e.Text, e.Prefer, d.State != DecisionOpen, m.Seq})
@@ -356,18 +356,18 @@ func (e *CriterionTicked) take(b *Decisions, m Meta) (func(), error) {
 		return nil, err
 	}
 	if len(d.Criteria) == 0 {
-		return nil, &Error{Code: CodeState, Detail: d.ID + " has no criteria for lifting; they are set as it is decided"}
+		return nil, &Error{Code: CodeState, Detail: "Decision " + d.ID + " has no criteria for lifting its corrections. Criteria can be set only when the decision is made."}
 	}
 	if e.Criterion < 1 || e.Criterion > len(d.Criteria) {
-		return nil, wrong("criterion", fmt.Sprintf("%d is not a criterion of %s; give 1 to %d", e.Criterion, d.ID, len(d.Criteria)))
+		return nil, wrong("criterion", fmt.Sprintf("There is no criterion %d in decision %s. Choose a number from 1 to %d.", e.Criterion, d.ID, len(d.Criteria)))
 	}
 	k := &d.Criteria[e.Criterion-1]
 	if e.Unmet == k.MetAt.IsZero() {
-		was := "is met already, by " + k.By
+		was := "was already marked as met by " + k.By
 		if e.Unmet {
-			was = "is not met"
+			was = "is already marked as not met"
 		}
-		return nil, &Error{Code: CodeState, Detail: fmt.Sprintf("criterion %d of %s %s", e.Criterion, d.ID, was)}
+		return nil, &Error{Code: CodeState, Detail: fmt.Sprintf("Criterion %d of decision %s %s.", e.Criterion, d.ID, was)}
 	}
 	return func() {
 		k.MetAt, k.By, k.Evidence = m.At, m.Actor, e.Evidence

@@ -14,31 +14,31 @@ func option(d *Decision, n int) string {
 }
 
 func (e *DecisionOpened) Tell(*Decision) Told {
-	return Told{Refs: []string{e.ID}, Text: fmt.Sprintf("%s to be decided by %s: %s (%d options; default %s)",
+	return Told{Refs: []string{e.ID}, Text: fmt.Sprintf("opened decision %s, due by %s: %s (%d options; default %s)",
 		e.ID, e.Deadline.UTC().Format(time.RFC3339), e.Question, len(e.Options), e.Options[e.Default-1].Title)}
 }
 
 func (e *DecisionCompared) Tell(*Decision) Told {
-	return Told{Refs: []string{e.ID}, Text: e.ID + ": its options were compared again"}
+	return Told{Refs: []string{e.ID}, Text: "updated the impact estimates for the options of decision " + e.ID}
 }
 
 func (e *DecisionMadeBody) Tell(d *Decision) Told {
 	t := Told{Refs: append(append([]string{e.ID}, e.Applied...), e.Lifted...)}
-	t.Text = e.ID + " decided by " + e.By + ": " + option(d, e.Option) + ": " + e.Rationale
+	t.Text = "decision " + e.ID + " made by " + e.By + " (" + option(d, e.Option) + "): " + e.Rationale
 	if e.Auto {
-		t.Text = e.ID + " ended without a decision by an operator: " + option(d, e.Option) + ": " + e.Rationale
+		t.Text = "decision " + e.ID + " was settled automatically (" + option(d, e.Option) + "): " + e.Rationale
 	}
 	return t
 }
 
 func (e *DecisionOverdue) Tell(*Decision) Told {
-	return Told{Refs: []string{e.ID}, Text: e.ID + " is overdue, and its default is not carried out: " + e.Why}
+	return Told{Refs: []string{e.ID}, Text: "decision " + e.ID + " is overdue, and its default option was not applied: " + e.Why}
 }
 
 func (e *Dissented) Tell(d *Decision) Told {
-	text := "dissent on " + e.ID
+	text := "disagreed with decision " + e.ID
 	if e.Prefer != 0 {
-		text += " (for " + option(d, e.Prefer) + ")"
+		text += " (preferring " + option(d, e.Prefer) + ")"
 	}
 	return Told{Refs: []string{e.ID}, Text: text + ": " + e.Text}
 }
@@ -46,11 +46,11 @@ func (e *Dissented) Tell(d *Decision) Told {
 func (e *CriterionTicked) Tell(d *Decision) Told {
 	what := "met"
 	if e.Unmet {
-		what = "not met any more"
+		what = "no longer met"
 	}
 	text := fmt.Sprint(e.Criterion)
 	if d != nil && e.Criterion <= len(d.Criteria) {
 		text = quote(d.Criteria[e.Criterion-1].Text)
 	}
-	return Told{Refs: []string{e.ID}, Text: e.ID + ": criterion " + text + " " + what + ": " + e.Evidence}
+	return Told{Refs: []string{e.ID}, Text: "criterion " + text + " of decision " + e.ID + " is " + what + ": " + e.Evidence}
 }

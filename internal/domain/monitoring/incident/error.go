@@ -42,7 +42,17 @@ func wrong(field, detail string, allowed ...string) *Error {
 }
 
 func notFound(what, id string) *Error {
-	return &Error{Code: CodeNotFound, Detail: "there is no " + what + " " + quote(id)}
+	return &Error{Code: CodeNotFound, Detail: DescribeMissing(what, id)}
+}
+
+// DescribeMissing returns the message for an ID that names no record of a kind, or none that the reader may see.
+func DescribeMissing(kind, id string) string {
+	return "There is no " + kind + " " + quote(id) + ". Check the ID."
+}
+
+// refuseClosed returns the error for a change to a closed incident.
+func refuseClosed(field, id string) *Error {
+	return &Error{Code: CodeState, Field: field, Detail: "Incident " + id + " is closed, so it cannot be changed.", Hint: "Reopen the incident first: andon incidents reopen " + id}
 }
 
 func quote(s string) string {
@@ -60,7 +70,7 @@ const (
 // line checks a required text of one line.
 func line(field, s string, limit int) error {
 	if s == "" {
-		return wrong(field, "missing")
+		return wrong(field, "This field is required.")
 	}
 	return optional(field, s, limit)
 }
@@ -76,7 +86,7 @@ func optional(name, s string, limit int) error {
 // text checks a required text of several lines.
 func text(name, s string, limit int) error {
 	if strings.TrimSpace(s) == "" {
-		return wrong(name, "missing: it is written into the ledger")
+		return wrong(name, "This field is required, because it is recorded in the audit log.")
 	}
 	if detail := field.Size(s, limit); detail != "" {
 		return wrong(name, detail)
@@ -87,7 +97,7 @@ func text(name, s string, limit int) error {
 // lines checks a list of texts, each of one line.
 func lines(field string, list []string, most, limit int) error {
 	if len(list) > most {
-		return wrong(field, fmt.Sprintf("has %d values; at most %d", len(list), most))
+		return wrong(field, fmt.Sprintf("The list has %d values, but the limit is %d.", len(list), most))
 	}
 	seen := map[string]bool{}
 	for i, s := range list {
@@ -96,7 +106,7 @@ func lines(field string, list []string, most, limit int) error {
 			return err
 		}
 		if seen[s] {
-			return wrong(at, quote(s)+" is a duplicate")
+			return wrong(at, quote(s)+" is listed twice. Remove the duplicate.")
 		}
 		seen[s] = true
 	}
@@ -113,7 +123,7 @@ func oneOf[S ~string](field string, s S, allowed []S) error {
 		names[i] = string(a)
 	}
 	if s == "" {
-		return wrong(field, "missing", names...)
+		return wrong(field, "This field is required.", names...)
 	}
-	return wrong(field, quote(string(s))+" is not known", names...).WithValue(string(s))
+	return wrong(field, quote(string(s))+" is not a valid value.", names...).WithValue(string(s))
 }

@@ -179,7 +179,7 @@ func (x *OpenSpec) check() error {
 		return err
 	}
 	if floor := FloorOf(x.Harm); x.Severity != "" && floor.Worse(x.Severity) {
-		return wrong("severity", fmt.Sprintf("%s is below the severity of the facts of harm, which is %s", x.Severity, floor), slicesx.Strings(Severities[:slices.Index(Severities, floor)+1])...)
+		return wrong("severity", fmt.Sprintf("The severity cannot be %s, because the recorded harm requires at least %s.", x.Severity, floor), slicesx.Strings(Severities[:slices.Index(Severities, floor)+1])...)
 	}
 	if x.Text != "" {
 		if err := text("text", x.Text, MaxText); err != nil {
@@ -213,13 +213,13 @@ func (x *Opened) take(b *Book, m Meta) (func(), error) {
 	for i, id := range x.Cases {
 		k := b.cases[id]
 		if k == nil {
-			return nil, notFound("triage case", id)
+			return nil, notFound("case", id)
 		}
 		if !k.open() {
-			return nil, &Error{Code: CodeState, Field: fmt.Sprintf("cases[%d]", i), Detail: id + " is " + k.Status + "; only an open case becomes an incident"}
+			return nil, &Error{Code: CodeState, Field: fmt.Sprintf("cases[%d]", i), Detail: "Case " + id + " is already " + k.Status + ". You can create an incident only from an open case."}
 		}
 		if k.Exercise != (in.Kind == Exercise) {
-			return nil, wrong("kind", fmt.Sprintf("exercises and real incidents cannot be mixed: case %s is %s", id, realOrNot(k.Exercise)), string(kindOf(k.Exercise)))
+			return nil, wrong("kind", fmt.Sprintf("Exercises and real incidents cannot be mixed. Case %s is %s, so its incident must be the same.", id, realOrNot(k.Exercise)), string(kindOf(k.Exercise)))
 		}
 		cases = append(cases, k)
 	}
@@ -305,7 +305,7 @@ func (b *Book) add(in *Incident, m Meta) {
 // next checks the id of something new.
 func (b *Book) next(field, got, want string) error {
 	if got != want {
-		return wrong(field, quote(got)+" is not the id that comes next", want)
+		return wrong(field, quote(got)+" is not the next ID in sequence for a new record.", want)
 	}
 	return nil
 }
@@ -335,7 +335,7 @@ func (Described) kind() string { return "incident.described" }
 
 func (x Described) step(b *Book, in *Incident, m Meta) (func(), error) {
 	if x.Title == "" && x.Subject == nil && len(x.Corrections) == 0 {
-		return nil, wrong("title", "missing: give a title, a subject or corrections")
+		return nil, wrong("title", "There is nothing to update in the incident. Pass a title, a subject or corrections to add.")
 	}
 	if err := lines("corrections", x.Corrections, maxCorrections, MaxName); err != nil {
 		return nil, err
@@ -386,7 +386,7 @@ func (x NearMiss) step(_ *Book, in *Incident, _ Meta) (func(), error) {
 		}
 	}
 	if floor := FloorOf(in.Harm); floor.Worse(Sev4) {
-		return nil, &Error{Code: CodeState, Detail: in.ID + " has facts of harm of " + string(floor) + "; a near miss has done none", Hint: "rule the facts out first, with a reason"}
+		return nil, &Error{Code: CodeState, Detail: "Incident " + in.ID + " cannot be a near miss, because it has recorded harm of " + string(floor) + ".", Hint: ruleOutHint}
 	}
 	x.Pattern = strings.ToLower(x.Pattern)
 	return func() { in.NearMiss = &NearMiss{Barrier: x.Barrier, Pattern: x.Pattern} }, nil
@@ -404,7 +404,7 @@ func (Marked) kind() string { return "incident.marked" }
 
 func (x Marked) step(_ *Book, in *Incident, _ Meta) (func(), error) {
 	if x.Marking == nil {
-		return nil, wrong("marking", "missing: give tlp, or need_to_know, or both")
+		return nil, wrong("marking", "To change who can see the incident, pass a sharing label (tlp), a need-to-know list (need_to_know), or both.")
 	}
 	if err := x.Marking.check("marking"); err != nil {
 		return nil, err
@@ -412,7 +412,7 @@ func (x Marked) step(_ *Book, in *Incident, _ Meta) (func(), error) {
 	old := in.Marking
 	if x.Entry != nil {
 		if _, ok := slices.BinarySearch(in.Entries, *x.Entry); !ok {
-			return nil, &Error{Code: CodeNotFound, Field: "entry", Detail: fmt.Sprintf("entry %d is not on the timeline of %s", *x.Entry, in.ID)}
+			return nil, &Error{Code: CodeNotFound, Field: "entry", Detail: fmt.Sprintf("Entry %d is not on the timeline of incident %s. Check the entry number.", *x.Entry, in.ID)}
 		}
 		old = in.marked[*x.Entry].Marking
 	}

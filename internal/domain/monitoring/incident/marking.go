@@ -73,12 +73,12 @@ func (m *Marking) check(field string) error {
 	n := m.Need
 	if n == nil {
 		if m.TLP == "RED" {
-			return wrong(field+".need_to_know", "TLP:RED requires need_to_know: name the operators who need to know")
+			return wrong(field+".need_to_know", "The label TLP:RED limits a record to named people. List the operators who need to know.")
 		}
 		return nil
 	}
 	if len(n.Operators)+len(n.Teams)+len(n.Roles) == 0 {
-		return wrong(field+".need_to_know", "is empty; leave it out, or name operators, teams or roles")
+		return wrong(field+".need_to_know", "The need-to-know list is empty. Add operators, teams or roles, or omit the list.")
 	}
 	for _, l := range []struct {
 		name   string

@@ -106,20 +106,20 @@ func Sniff(content []byte) (media, running string) {
 func Media(claimed string, content []byte) (string, error) {
 	is, running := Sniff(content)
 	if running != "" {
-		return "", wrong("content", "is "+running+", which cannot be stored under any name; put it into an encrypted archive elsewhere and note its SHA-256", MediaTypes()...)
+		return "", wrong("content", "The file cannot be attached, because it is "+running+", which could be unsafe to open. Store it elsewhere in an encrypted archive, and add a note with its SHA-256 hash.", MediaTypes()...)
 	}
 	if claimed == "" {
 		return is, nil
 	}
 	name, _, err := mime.ParseMediaType(claimed)
 	if err != nil {
-		return "", wrong("content_type", quote(claimed)+" is not a media type", MediaTypes()...).WithValue(claimed)
+		return "", wrong("content_type", quote(claimed)+" is not a valid media type.", MediaTypes()...).WithValue(claimed)
 	}
 	switch {
 	case name == Opaque:
 		return Opaque, nil // the sender declares no format
 	case !Keeps(name):
-		return "", wrong("content_type", quote(name)+" is not accepted; the content is "+is, MediaTypes()...).WithValue(name)
+		return "", wrong("content_type", "Attachments cannot have the media type "+quote(name)+". This file's content looks like "+is+".", MediaTypes()...).WithValue(name)
 	case name == is:
 		return is, nil
 	case slices.Contains(textual, name):
@@ -129,7 +129,7 @@ func Media(claimed string, content []byte) (string, error) {
 			return name, nil
 		}
 	}
-	return "", wrong("content_type", fmt.Sprintf("is %s, but the content is %s", name, is), is)
+	return "", wrong("content_type", fmt.Sprintf("The attachment was declared as %s, but its content is %s. Correct the media type, or omit it.", name, is), is)
 }
 
 // plain reports whether content is text: UTF-8 without control characters other than line
@@ -219,10 +219,10 @@ func ReadAttachment(r io.Reader) ([]byte, error) {
 		return nil, err
 	}
 	if len(data) > MaxAttachment {
-		return nil, wrong("content", fmt.Sprintf("has more than %d bytes", MaxAttachment))
+		return nil, wrong("content", fmt.Sprintf("The attachment exceeds the limit of %d bytes. Compress or split the file.", MaxAttachment))
 	}
 	if len(data) == 0 {
-		return nil, wrong("content", "is empty")
+		return nil, wrong("content", "The file cannot be attached, because it is empty.")
 	}
 	return data, nil
 }

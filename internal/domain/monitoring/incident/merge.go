@@ -25,10 +25,10 @@ func (x *Merged) take(b *Book, m Meta) (func(), error) {
 		return nil, notFound("incident", x.Incident)
 	}
 	if into == nil {
-		return nil, &Error{Code: CodeNotFound, Field: "into", Detail: "there is no incident " + quote(x.Into)}
+		return nil, &Error{Code: CodeNotFound, Field: "into", Detail: DescribeMissing("incident", x.Into)}
 	}
 	if from == into {
-		return nil, wrong("into", "is the incident itself")
+		return nil, wrong("into", "You cannot merge an incident into itself. Pass two different incidents.")
 	}
 	for _, in := range []*Incident{from, into} {
 		if in.MergedInto != "" {
@@ -36,16 +36,16 @@ func (x *Merged) take(b *Book, m Meta) (func(), error) {
 		}
 	}
 	if into.Status == StatusClosed {
-		return nil, &Error{Code: CodeState, Field: "into", Detail: into.ID + " is closed", Hint: "reopen it first, or merge the other way"}
+		return nil, refuseClosed("into", into.ID)
 	}
 	if from.Kind != into.Kind {
-		return nil, wrong("into", fmt.Sprintf("exercises and real incidents cannot be mixed: %s is of kind %s, %s of kind %s", from.ID, from.Kind, into.ID, into.Kind))
+		return nil, wrong("into", fmt.Sprintf("Exercises and real incidents cannot be mixed. %s is an %s, but %s is an %s.", from.ID, from.Kind, into.ID, into.Kind))
 	}
 	if !into.Marking.narrower(from.Marking) {
-		return nil, &Error{Code: CodeState, Field: "into", Detail: from.ID + " has a stricter marking than " + into.ID, Hint: "give " + into.ID + " the stricter marking first, or merge the other way"}
+		return nil, &Error{Code: CodeState, Field: "into", Detail: "Incident " + from.ID + " is more confidential than " + into.ID + ", so merging would expose it.", Hint: "Limit who can see " + into.ID + " first, or merge in the other direction."}
 	}
 	if n := len(b.family(from)) + len(b.family(into)); n > maxMerged {
-		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("that would merge %d incidents into one; at most %d", n, maxMerged)}
+		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("This merge would combine %d incidents, but the limit is %d.", n, maxMerged)}
 	}
 	if err := text("reason", x.Reason, MaxReason); err != nil {
 		return nil, err
@@ -123,31 +123,31 @@ func (x *Split) take(b *Book, m Meta) (func(), error) {
 		return nil, err
 	}
 	if from.Status == StatusClosed && from.MergedInto == "" {
-		return nil, &Error{Code: CodeState, Detail: from.ID + " is closed", Hint: "reopen it first"}
+		return nil, refuseClosed("", from.ID)
 	}
 	if x.Kind != "" && x.Kind != from.Kind {
-		return nil, wrong("kind", "a part of an incident has the same kind", string(from.Kind))
+		return nil, wrong("kind", "You cannot split an exercise from a real incident, or a real incident from an exercise.", string(from.Kind))
 	}
 	if len(x.Cases) > 0 {
-		return nil, wrong("cases", "an incident that is split off has no triage cases")
+		return nil, wrong("cases", "Cases stay with the original incident when you split it. Omit the cases.")
 	}
 	if x.Marking != nil && !x.Marking.narrower(from.Marking) {
-		return nil, wrong("marking", "has a looser marking than "+from.ID+"; change it afterwards, with a reason")
+		return nil, wrong("marking", "The new incident cannot be visible to more people than incident "+from.ID+". Split it first, then change who can see it.")
 	}
 	if err := text("reason", x.Reason, MaxReason); err != nil {
 		return nil, err
 	}
 	if len(x.Entries) > maxSplitEntries {
-		return nil, wrong("entries", fmt.Sprintf("has %d values; at most %d", len(x.Entries), maxSplitEntries))
+		return nil, wrong("entries", fmt.Sprintf("The split lists %d timeline entries, but the limit is %d.", len(x.Entries), maxSplitEntries))
 	}
 	for i, seq := range x.Entries {
 		if _, ok := slices.BinarySearch(from.Entries, seq); !ok {
-			return nil, wrong(fmt.Sprintf("entries[%d]", i), fmt.Sprintf("entry %d is not on the timeline of %s", seq, from.ID))
+			return nil, wrong(fmt.Sprintf("entries[%d]", i), fmt.Sprintf("Entry %d is not on the timeline of incident %s. Check the entry number.", seq, from.ID))
 		}
 	}
 	for i, id := range x.Corrections {
 		if !slices.ContainsFunc(from.Corrections, func(c LinkedCorrection) bool { return c.ID == id }) {
-			return nil, wrong(fmt.Sprintf("corrections[%d]", i), quote(id)+" is not a correction of "+from.ID)
+			return nil, wrong(fmt.Sprintf("corrections[%d]", i), "Correction "+quote(id)+" does not belong to incident "+from.ID+", so the split cannot move it.")
 		}
 	}
 	in := x.make(x.Incident, m)

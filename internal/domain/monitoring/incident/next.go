@@ -22,6 +22,13 @@ type Facts struct {
 	Again       string        // what has begun again since the status was last set: "trigger T fired again at …"; "": nothing
 	Playbook    *words.Action // applies the playbook proposed by a trigger; nil: none
 	Scopes      []Subject     // see Book.Scopes; nil: the incident's subject is the only one
+
+	Threat         string // the built-in threat that its signals indicate; "": unknown
+	Reported       bool   // one of its cases has a public report
+	RelatedList    string // an unused name for a list of related callers; "": there is no request to search from
+	HasEval        bool
+	PendingEval    *PendingEval // nil: all its evals have passed
+	PostmortemDone bool         // completed or waived
 }
 
 // Apart is a recent stop or block that belongs to no incident, and restricts what an incident is
@@ -102,6 +109,7 @@ type NextStep struct {
 	words.Step
 	Permission string   // that the action takes
 	Lifts      []string // corrections that it lifts
+	Restorable []string // corrections of a contained incident that can be lifted in stages
 }
 
 func newStep(permission, says string, action *words.Action) NextStep {
@@ -124,12 +132,12 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 	case returning != nil:
 		n, _ = f.wayBack(in)
 		if !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands && c.Restoration == "" }) {
-			n.Says = "no new containment is in force, and " + n.Says
+			n.Says = "no new correction is active, and " + n.Says
 		}
 	case !slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands }):
 		n = f.contain(in)
 	case in.Status.Contained():
-		n = newStep("incident.status", "", words.SetStatus.On(in.ID, string(StatusInvestigating), "--reason", "it has begun again"))
+		n = newStep("incident.status", "", words.SetStatus.On(in.ID, string(StatusInvestigating), "--reason", "the problem has returned"))
 	}
 	n.Again = f.Again
 	return n
@@ -148,29 +156,29 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		return newStep("approval.give", w.Says, words.Approve.On(w.ID))
 	case in.Status == StatusClosed:
 		if lift.Action != nil {
-			lift.Says, lift.TerminalSays = "in force again, although "+in.ID+" is closed", ""
+			lift.Says, lift.TerminalSays = "a correction is active again, although incident "+in.ID+" is closed", ""
 		} else if f.Containment != "" {
-			return newStep("run.read", "closing does not end the temporary containment "+f.Containment+"; it still has to be decided",
+			return newStep("run.read", "closing the incident did not end the temporary containment of playbook run "+f.Containment+", so decide whether to keep it",
 				words.ShowRun.On(f.Containment))
+		} else if in.Kind == Real && in.Closing == CloseResolved && !f.PostmortemDone {
+			return newStep("after_action.read", "a draft of the postmortem is ready for you to complete", words.ShowPostmortem.On(in.ID))
 		}
 		return lift
 	case uncontained:
 		return f.containOrLink(in)
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
-		return newStep("key.read", f.Misses()+"; to contain it, look up the caller among the API keys, and restrict that caller", words.ListKeys.With())
+		return newStep("key.read", f.Misses()+", so look up the caller's API key and restrict that key", words.ListKeys.With())
 	case rank[in.Status] < rank[StatusContained] && lift.Action != nil:
 		return in.move(StatusContained)
 	case in.Assumed:
-		n := newStep("incident.severity", "confirm the severity, or say what harm there is", words.SetSeverity.On(in.ID, string(in.Severity)))
+		n := newStep("incident.severity", "the severity is only assumed, so confirm it or record the harm", words.SetSeverity.On(in.ID, string(in.Severity)))
 		n.TerminalSays = n.Says + " with --harm"
 		return n
-	case in.Status == StatusContained && lift.Action != nil && in.Kind == Real && (returning == nil || returning.Running):
-		n := in.move(StatusRecovering)
-		if n.Says = "when the cause is fixed"; returning != nil {
-			n.Says = lift.Says
-		} else if says := f.restored(in); says != "" {
-			n.Says = says
-		}
+	case in.Status == StatusContained && lift.Action != nil && in.Kind == Real && returning == nil:
+		return f.verifyAndRestore(in, lift)
+	case in.Status == StatusContained && in.Kind == Real && returning != nil && returning.Running:
+		n := in.move(StatusResolved)
+		n.Says = "wait until restoration " + returning.Restoration + " has finished its stages, then resolve the incident"
 		return n
 	case lift.Action != nil && in.Kind == Real:
 		return lift
@@ -180,7 +188,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 	for _, x := range b.family(in) {
 		for _, t := range x.Tasks {
 			if t.Status == TaskOpen {
-				return newStep("incident.task", "when it is done ("+strings.Join(strings.Fields(t.Text), " ")+")",
+				return newStep("incident.task", "finish task "+t.ID+" ("+strings.Join(strings.Fields(t.Text), " ")+") before you close the incident",
 					words.CompleteTask.On(x.ID, "--change", t.ID, "--status", TaskDone))
 			}
 		}
@@ -204,9 +212,9 @@ func (f *Facts) restored(in *Incident) string {
 		return ""
 	}
 	for _, by := range slices.Sorted(maps.Keys(lifted)) {
-		parts = append(parts, by+" has lifted "+strings.Join(lifted[by], ", "))
+		parts = append(parts, "restoration "+by+" has lifted "+strings.Join(lifted[by], ", "))
 	}
-	return strings.Join(parts, "; ") + "; still in force: " + strings.Join(standing, ", ")
+	return strings.Join(parts, " and ") + " (still active: " + strings.Join(standing, ", ") + ")"
 }
 
 // NextOf returns the next step of a triage case. One that became part of an incident continues
@@ -224,7 +232,7 @@ func (b *Book) NextOf(k *Case, facts func(*Incident) Facts) NextStep {
 	if k.Exercise {
 		args = append(args, "--exercise")
 	}
-	return newStep("incident.open", "", words.OpenIncident.With(words.Operands([]string{b.Headline(k)}, args...)...))
+	return newStep("incident.open", "", words.OpenIncident.With(args...))
 }
 
 func (in *Incident) move(to Status) NextStep {
@@ -239,7 +247,7 @@ func (f *Facts) Misses() string {
 		return ""
 	}
 	c := f.Corrections[first]
-	return c.ID + " may restrict nobody (" + c.Misses + ")"
+	return "correction " + c.ID + " may not match any caller (" + c.Misses + ")"
 }
 
 // containOrLink returns the step for an incident that nothing contains: to link a correction that may
@@ -253,9 +261,9 @@ func (f *Facts) containOrLink(in *Incident) NextStep {
 		return f.contain(in)
 	}
 	link := words.AddCorrection.On(in.ID, "--correction", a.ID)
-	n := newStep("incident.describe", "if "+a.ID+" ("+a.Says+") was for this", link)
+	n := newStep("incident.describe", "if correction "+a.ID+" ("+a.Says+") was applied for this incident, link the two", link)
 	if a.Ended { // nothing is restricted now, so this comes first
-		first, second := "if it goes on, contain it", "; if "+a.ID+" ("+a.Says+"), which has ended, was for this"
+		first, second := "if the problem continues, contain it", ". If correction "+a.ID+" ("+a.Says+"), which has ended, was applied for this incident, link the two"
 		n.Says, n.TerminalSays = first+second, first+" ("+f.contain(in).Action.Command()+")"+second
 	}
 	return n
@@ -264,14 +272,14 @@ func (f *Facts) containOrLink(in *Incident) NextStep {
 // contain returns the step that contains an incident.
 func (f *Facts) contain(in *Incident) NextStep {
 	if len(f.Decisions) > 0 {
-		return newStep("decision.read", "decide what to do", words.ShowDecision.On(f.Decisions[0]))
+		return newStep("decision.read", "choose how to respond in decision "+f.Decisions[0], words.ShowDecision.On(f.Decisions[0]))
 	}
-	n := newStep("correction.create", "contain it", nil)
+	n := newStep("correction.create", "contain the incident", nil)
 	if p := f.Playbook; p != nil && in.Kind == Real {
 		args := slices.Concat(p.Args, []string{"--incident", in.ID, "--reason", in.suggestedReason()})
 		return newStep("run.start", n.Says, p.Verb.On(p.ID, args...))
 	}
-	verb, args := words.Block, []string{}
+	verb, args, others := words.Block, []string{}, ""
 	about := in.Subject
 	if len(f.Scopes) > 0 {
 		var open []string
@@ -282,19 +290,28 @@ func (f *Facts) contain(in *Incident) NextStep {
 			}
 		}
 		if len(open) > 0 {
-			n.Says += " (restrict separately " + strings.Join(open, ", and ") + ")"
+			others = " (you must separately restrict " + strings.Join(open, ", and ") + ")"
 		}
 	}
+	n.Says += others
+	mayStop := in.Severity == Sev1 || in.Kind == Exercise // an exercise only applies corrections in shadow mode
+	hasCallers := about.BlockArgs() != nil
 	switch {
-	case about.BlockArgs() != nil:
+	case !mayStop && !hasCallers && f.RelatedList != "":
+		return ListRelated(in, f.RelatedList)
+	case !mayStop && (f.Reported || !hasCallers && (len(about.Models) > 0 || len(about.Orgs) == 0)):
+		n = f.SuggestCorrections(in, about)
+		n.Says += others
+		return n
+	case hasCallers:
 		args = append(args, about.BlockArgs()...)
 	case len(about.Models) > 0:
 		verb, args = words.Stop, slicesx.Map(about.Models, func(model string) string { return words.Bare("model", model) })
 	case len(about.Orgs) > 0:
 		args = with(args, "org", about.Orgs)
 	default:
-		n = newStep("model.read", "contain it", words.ListModels.With())
-		n.TerminalSays = n.Says + ": stop one of these models, with --incident " + in.ID
+		n = newStep("model.read", "contain the incident", words.ListModels.With())
+		n.TerminalSays = n.Says + " by finding the affected model and stopping it with --incident " + in.ID
 		return n
 	}
 	if in.Kind == Exercise {
@@ -340,10 +357,10 @@ func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 			continue
 		}
 		if c.Restoration != "" {
-			n = newStep("restoration.read", c.Restoration+" opens no further stage at present",
+			n = newStep("restoration.read", "restoration "+c.Restoration+" is not advancing to its next stage",
 				words.ShowRestoration.On(c.Restoration))
 			if c.Running {
-				n.Says = c.Restoration + " is giving access back in stages"
+				n.Says = "restoration " + c.Restoration + " is still restoring access in stages"
 			}
 			return n, &f.Corrections[i]
 		}
@@ -358,7 +375,7 @@ func (f *Facts) wayBack(in *Incident) (n NextStep, returning *Held) {
 	}
 	idle := func(c Held) bool { return c.Since.IsZero() && slices.Contains(n.Lifts, c.ID) } // it restricts nobody, so it has no stages
 	if len(n.Lifts) > 0 && !staged && in.Status == StatusRecovering && !slices.ContainsFunc(f.Corrections, idle) {
-		inStages, atOnce := "give access back in stages", ", or at once"
+		inStages, atOnce := "restore access in stages", ", or all at once"
 		preview := words.Restore.With(append(slices.Clone(n.Lifts), "--preview")...)
 		n.Says, n.TerminalSays = inStages+atOnce, inStages+" ("+preview.Command()+")"+atOnce
 	}

@@ -32,7 +32,7 @@ func (x Note) step(_ *Book, in *Incident, m Meta) (func(), error) {
 			return nil, err
 		}
 	} else if x.Text != "" || !x.Personal {
-		return nil, wrong("commitment", "only a text with personal data has a commitment, and then text is left out")
+		return nil, wrong("commitment", "A note can have a commitment (a hash that replaces its text) only if it is marked as personal and has no text.")
 	}
 	if err := optional("commitment", x.Commitment, MaxName); err != nil {
 		return nil, err
@@ -49,7 +49,7 @@ func (x Note) step(_ *Book, in *Incident, m Meta) (func(), error) {
 // now refuses a note about the future.
 func (x Note) now(_ *Book, _ *Incident, m Meta, _ func(*Incident) Facts) error {
 	if x.HappenedAt.After(m.At.Add(maxAhead)) {
-		return wrong("happened_at", fmt.Sprintf("%s is in the future; it is %s", x.HappenedAt.UTC().Format(time.RFC3339), m.At.UTC().Format(time.RFC3339)))
+		return wrong("happened_at", fmt.Sprintf("The note's time %s is in the future. Use a time before %s.", x.HappenedAt.UTC().Format(time.RFC3339), m.At.UTC().Format(time.RFC3339)))
 	}
 	return nil
 }
@@ -128,7 +128,7 @@ func (x HypothesisChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	changed := false
 	if x.Confidence != nil {
 		if !(*x.Confidence >= 0 && *x.Confidence <= 1) {
-			return nil, wrong("confidence", fmt.Sprintf("%v is out of bounds; give 0 to 1", *x.Confidence))
+			return nil, wrong("confidence", fmt.Sprintf("A hypothesis cannot have a confidence of %v. Use a number from 0 to 1.", *x.Confidence))
 		}
 		changed, h.Confidence = h.Confidence != *x.Confidence, *x.Confidence
 	}
@@ -165,13 +165,13 @@ func (x HypothesisChange) target(in *Incident, m Meta) (Hypothesis, int, error) 
 	if x.ID != "" {
 		at := slices.IndexFunc(in.Hypotheses, func(h Hypothesis) bool { return h.ID == x.ID })
 		if at < 0 {
-			return Hypothesis{}, 0, &Error{Code: CodeNotFound, Field: "id", Detail: in.ID + " has no hypothesis " + quote(x.ID)}
+			return Hypothesis{}, 0, &Error{Code: CodeNotFound, Field: "id", Detail: "Incident " + in.ID + " has no hypothesis " + quote(x.ID) + ". Check the ID."}
 		}
 		return in.Hypotheses[at], at, nil
 	}
 	at := len(in.Hypotheses)
 	if at >= maxHypotheses {
-		return Hypothesis{}, 0, &Error{Code: CodeFull, Detail: fmt.Sprintf("%s has %d hypotheses; that is the most", in.ID, maxHypotheses)}
+		return Hypothesis{}, 0, &Error{Code: CodeFull, Detail: fmt.Sprintf("Incident %s has reached the limit of %d hypotheses. Update an existing hypothesis instead.", in.ID, maxHypotheses)}
 	}
 	return Hypothesis{ID: fmt.Sprintf("h-%d", at+1), Confidence: .5, Status: "open", By: m.Actor, At: m.At}, at, nil
 }
@@ -181,7 +181,7 @@ func withEvidence(id, side string, list, more []Evidence, m Meta) ([]Evidence, e
 	for i, e := range more {
 		f := fmt.Sprintf("%s[%d].", side, i)
 		if e.By != "" || !e.At.IsZero() {
-			return nil, wrong(f+"by", "is set by the control plane, as is at; leave them out")
+			return nil, wrong(f+"by", "Andon records who added evidence and when. Omit the fields \"by\" and \"at\".")
 		}
 		if err := line(f+"text", e.Text, maxClaim); err != nil {
 			return nil, err
@@ -193,7 +193,7 @@ func withEvidence(id, side string, list, more []Evidence, m Meta) ([]Evidence, e
 		list = append(slices.Clip(list), e)
 	}
 	if len(list) > maxEvidence {
-		return nil, &Error{Code: CodeFull, Field: side, Detail: fmt.Sprintf("%s has %d pieces of evidence; that is the most", id, maxEvidence)}
+		return nil, &Error{Code: CodeFull, Field: side, Detail: fmt.Sprintf("Hypothesis %s has reached the limit of %d pieces of evidence. Add a note instead.", id, maxEvidence)}
 	}
 	return list, nil
 }
@@ -234,11 +234,11 @@ func (x TaskChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	t, at := Task{ID: fmt.Sprintf("k-%d", len(in.Tasks)+1), Status: TaskOpen, By: m.Actor, At: m.At}, len(in.Tasks)
 	if x.ID != "" {
 		if at = slices.IndexFunc(in.Tasks, func(t Task) bool { return t.ID == x.ID }); at < 0 {
-			return nil, &Error{Code: CodeNotFound, Field: "id", Detail: in.ID + " has no task " + quote(x.ID)}
+			return nil, &Error{Code: CodeNotFound, Field: "id", Detail: "Incident " + in.ID + " has no task " + quote(x.ID) + ". Check the ID."}
 		}
 		t = in.Tasks[at]
 	} else if at >= maxTasks {
-		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("%s has %d tasks; that is the most", in.ID, maxTasks)}
+		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("Incident %s has reached the limit of %d tasks. Update an existing task instead.", in.ID, maxTasks)}
 	}
 	if x.Text != "" || x.ID == "" {
 		if err := line("text", x.Text, maxClaim); err != nil {
@@ -318,7 +318,7 @@ func (x Attached) step(_ *Book, in *Incident, m Meta) (func(), error) {
 		return nil, err
 	}
 	if strings.ContainsAny(x.Name, `/\`) || strings.HasPrefix(x.Name, ".") {
-		return nil, wrong("name", quote(x.Name)+" is a path or hidden; give a file's plain name")
+		return nil, wrong("name", quote(x.Name)+" is not a valid attachment name. Use a file name without slashes or a leading dot.")
 	}
 	if err := optional("text", x.Text, MaxReason); err != nil {
 		return nil, err
@@ -327,16 +327,16 @@ func (x Attached) step(_ *Book, in *Incident, m Meta) (func(), error) {
 		return nil, err
 	}
 	if strings.Trim(x.SHA256, "0123456789abcdef") != "" || len(x.SHA256) != 64 {
-		return nil, wrong("sha256", "is no SHA-256 in lower-case hex")
+		return nil, wrong("sha256", "The attachment's SHA-256 hash must be 64 lower-case hexadecimal digits.")
 	}
 	if !Keeps(x.Media) {
-		return nil, wrong("media_type", quote(x.Media)+" is not accepted", MediaTypes()...).WithValue(x.Media)
+		return nil, wrong("media_type", quote(x.Media)+" is not an accepted media type for attachments.", MediaTypes()...).WithValue(x.Media)
 	}
 	if x.Size < 1 || x.Size > MaxAttachment {
-		return nil, wrong("size", fmt.Sprintf("the file has %d bytes; give 1 to %d", x.Size, MaxAttachment))
+		return nil, wrong("size", fmt.Sprintf("The file has %d bytes, but an attachment must have between 1 and %d.", x.Size, MaxAttachment))
 	}
 	if in.stored+x.Size > MaxAttached || len(in.Attachments) >= maxAttachments {
-		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("%s has %d files of %d bytes; at most %d files and %d bytes", in.ID, len(in.Attachments), in.stored, maxAttachments, MaxAttached)}
+		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("Incident %s has no room for this attachment. It has %d files totaling %d bytes, and the limits are %d files and %d bytes.", in.ID, len(in.Attachments), in.stored, maxAttachments, MaxAttached)}
 	}
 	return func() {
 		in.Attachments = append(in.Attachments, Attachment{ID: fmt.Sprintf("a-%d", len(in.Attachments)+1), Name: x.Name, Media: x.Media, Size: x.Size, SHA256: x.SHA256,
@@ -357,10 +357,10 @@ func (Detached) kind() string { return "incident.detached" }
 func (x Detached) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	a := in.Attachment(x.Attachment)
 	if a == nil {
-		return nil, &Error{Code: CodeNotFound, Detail: in.ID + " has no attachment " + quote(x.Attachment)}
+		return nil, &Error{Code: CodeNotFound, Detail: "Incident " + in.ID + " has no attachment " + quote(x.Attachment) + ". Check the ID."}
 	}
 	if !a.RemovedAt.IsZero() {
-		return nil, &Error{Code: CodeState, Detail: x.Attachment + " is removed already"}
+		return nil, &Error{Code: CodeState, Detail: "Attachment " + x.Attachment + " has already been deleted."}
 	}
 	if err := text("reason", x.Reason, MaxReason); err != nil {
 		return nil, err

@@ -66,7 +66,7 @@ func (r Rating) Says() string {
 	case r.Judged < 10:
 		return fmt.Sprintf("%d of %d", r.Right, r.Judged)
 	}
-	return fmt.Sprintf("%d of %d (%.0f %%)", r.Right, r.Judged, 100*float64(r.Right)/float64(r.Judged))
+	return fmt.Sprintf("%d of %d (%.0f%%)", r.Right, r.Judged, 100*float64(r.Right)/float64(r.Judged))
 }
 
 // Outcome says how often a source was right. Exercises are not counted.

@@ -57,17 +57,17 @@ func (x RoleChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	if x.End {
 		switch {
 		case held < 0:
-			return nil, &Error{Code: CodeState, Field: "operator", Detail: fmt.Sprintf("%s is not %s of %s now", quote(x.Operator), x.Role, in.ID), Allowed: in.holders(x.Role), Value: x.Operator}
+			return nil, &Error{Code: CodeState, Field: "operator", Detail: fmt.Sprintf("Operator %s does not have the role %s in incident %s, so there is no role to end.", quote(x.Operator), x.Role.describe(), in.ID), Allowed: in.holders(x.Role), Value: x.Operator}
 		case x.Role == Commander:
-			return nil, &Error{Code: CodeState, Field: "role", Detail: in.ID + " would have no commander", Hint: "hand over: name the next commander"}
+			return nil, &Error{Code: CodeState, Field: "role", Detail: "Incident " + in.ID + " must have a lead until it is closed.", Hint: "Hand over to another operator instead: andon incidents role " + in.ID + " lead OPERATOR"}
 		}
 		return func() { in.Roles[held].Until, in.Roles[held].EndedBy = m.At, m.Actor }, nil
 	}
 	if held >= 0 {
-		return nil, &Error{Code: CodeState, Field: "operator", Detail: fmt.Sprintf("%s is %s of %s already", x.Operator, x.Role, in.ID)}
+		return nil, &Error{Code: CodeState, Field: "operator", Detail: fmt.Sprintf("Operator %s already has the role %s in incident %s.", x.Operator, x.Role.describe(), in.ID)}
 	}
 	if len(in.Roles) >= maxRoles {
-		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("%s has had %d roles; that is the most", in.ID, maxRoles)}
+		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("Incident %s has reached the limit of %d role assignments.", in.ID, maxRoles)}
 	}
 	return func() {
 		if x.Role == Commander {
@@ -99,4 +99,15 @@ func (in *Incident) Lead() string {
 		}
 	}
 	return ""
+}
+
+// describe returns the name of a role in messages.
+func (r Role) describe() string {
+	switch r {
+	case Commander:
+		return "lead"
+	case "communications", "legal":
+		return string(r) + " contact"
+	}
+	return string(r)
 }

@@ -77,7 +77,7 @@ type Fact struct {
 
 func checkFacts(field string, facts []Fact) error {
 	if len(facts) > len(HarmOf) {
-		return wrong(field, fmt.Sprintf("has %d facts; there are %d kinds of harm", len(facts), len(HarmOf)))
+		return wrong(field, fmt.Sprintf("The list has %d entries, but there are only %d kinds of harm. List each kind once.", len(facts), len(HarmOf)))
 	}
 	seen := map[Harm]bool{}
 	for i, f := range facts {
@@ -86,7 +86,7 @@ func checkFacts(field string, facts []Fact) error {
 			return err
 		}
 		if seen[f.Harm] {
-			return wrong(at+"harm", string(f.Harm)+" is a duplicate")
+			return wrong(at+"harm", "The harm "+string(f.Harm)+" is listed twice. Remove the duplicate.")
 		}
 		seen[f.Harm] = true
 		if f.Status != "" {
@@ -140,7 +140,7 @@ func (SeverityChange) kind() string { return "incident.severity" }
 
 func (x SeverityChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 	if x.Severity == "" && len(x.Harm) == 0 {
-		return nil, wrong("severity", "missing: give a severity, or facts of harm, or both", slicesx.Strings(Severities)...)
+		return nil, wrong("severity", "To change the incident's severity, pass a severity, the harm that it caused, or both.", slicesx.Strings(Severities)...)
 	}
 	if x.Severity != "" {
 		if err := oneOf("severity", x.Severity, Severities); err != nil {
@@ -158,8 +158,8 @@ func (x SeverityChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 		}
 	}
 	if floor.Worse(next) {
-		return nil, &Error{Code: CodeField, Field: "severity", Detail: fmt.Sprintf("%s is below the severity of the facts of harm, which is %s", next, floor),
-			Allowed: slicesx.Strings(Severities[:slices.Index(Severities, floor)+1]), Hint: "if a fact no longer holds, rule it out first, with a reason"}
+		return nil, &Error{Code: CodeField, Field: "severity", Detail: fmt.Sprintf("The severity cannot be %s, because the recorded harm requires at least %s.", next, floor),
+			Allowed: slicesx.Strings(Severities[:slices.Index(Severities, floor)+1]), Hint: ruleOutHint}
 	}
 	ruledOut := slices.ContainsFunc(x.Harm, func(f Fact) bool { return f.Status == FactRuledOut })
 	if in.Severity.Worse(next) && !in.Assumed || ruledOut || x.Reason != "" {
@@ -187,3 +187,6 @@ type Graded struct {
 func (x SeverityChange) done(_ *Book, in *Incident) bool {
 	return len(x.Harm) == 0 && x.Reason == "" && x.Severity == in.Severity && !in.Assumed
 }
+
+// ruleOutHint says how to proceed when recorded harm prevents a change.
+const ruleOutHint = "If the harm did not occur, first record it as ruled_out, with a reason. To see how: andon incidents severity --help"

@@ -78,8 +78,8 @@ func (x *SignalSpec) Check(now time.Time) error {
 		return err
 	}
 	if x.ObservedAt.After(now.Add(maxAhead)) {
-		err := wrong("observed_at", fmt.Sprintf("%s is in the future; it is %s, and a signal may be at most an hour ahead", x.ObservedAt.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339)))
-		err.Hint = "check the sender's clock and time zone, or leave observed_at out"
+		err := wrong("observed_at", fmt.Sprintf("The signal's time %s is more than an hour ahead of the current time, %s.", x.ObservedAt.UTC().Format(time.RFC3339), now.UTC().Format(time.RFC3339)))
+		err.Hint = "Check the sender's clock and time zone, or omit observed_at."
 		return err
 	}
 	if err := cmp.Or(optional("dedup_key", x.Dedup, MaxName), optional("group", x.Group, MaxName), optional("request", x.Request, MaxName), x.checkNumbers()); err != nil {
@@ -88,15 +88,15 @@ func (x *SignalSpec) Check(now time.Time) error {
 	switch {
 	case x.EndedAt.IsZero():
 	case x.EndedAt.Before(x.ObservedAt):
-		return wrong("ended_at", fmt.Sprintf("%s is before observed_at, %s", x.EndedAt.UTC().Format(time.RFC3339), x.ObservedAt.UTC().Format(time.RFC3339)))
+		return wrong("ended_at", fmt.Sprintf("The signal cannot end at %s, because that is before it was observed (%s).", x.EndedAt.UTC().Format(time.RFC3339), x.ObservedAt.UTC().Format(time.RFC3339)))
 	case x.EndedAt.UTC().Year() < 1 || x.EndedAt.UTC().Year() > 9999:
-		return wrong("ended_at", "is not between the years 1 and 9999")
+		return wrong("ended_at", "The signal's end time must be between the years 1 and 9999.")
 	}
 	switch {
 	case len(x.Data) > MaxData:
-		return wrong("data", fmt.Sprintf("has %d bytes; at most %d", len(x.Data), MaxData))
+		return wrong("data", fmt.Sprintf("The signal's data has %d bytes, but the limit is %d.", len(x.Data), MaxData))
 	case len(x.Data) > 0 && x.Data.Kind() != '{':
-		return wrong("data", "is no JSON object")
+		return wrong("data", "The signal's data must be a JSON object.")
 	}
 	return x.Marking.check("marking")
 }
@@ -104,18 +104,18 @@ func (x *SignalSpec) Check(now time.Time) error {
 func (x *SignalSpec) checkNumbers() error {
 	switch {
 	case x.Count < 0 || x.Count > MaxCount:
-		return wrong("count", fmt.Sprintf("is %d; from 1 to %d", x.Count, MaxCount))
+		return wrong("count", fmt.Sprintf("The signal's count is %d, but it must be between 1 and %d.", x.Count, MaxCount))
 	case x.Score != nil && (math.IsNaN(*x.Score) || math.IsInf(*x.Score, 0)):
-		return wrong("score", "is not a finite number")
+		return wrong("score", "The signal's score must be a finite number.")
 	case len(x.Amounts) > maxAmounts:
-		return wrong("amounts", fmt.Sprintf("has %d values; at most %d", len(x.Amounts), maxAmounts))
+		return wrong("amounts", fmt.Sprintf("The signal has %d amounts, but the limit is %d.", len(x.Amounts), maxAmounts))
 	}
 	for name, n := range x.Amounts {
 		if line("amounts", name, 64) != nil {
-			return wrong("amounts", quote(name)+" is not a name of 1 to 64 bytes")
+			return wrong("amounts", quote(name)+" is not a valid name for a signal's amount. Use one line of 1 to 64 bytes.")
 		}
 		if !(n >= 0 && n <= maxAmount) {
-			return wrong("amounts."+name, fmt.Sprintf("is %g; from 0 to %g", n, maxAmount))
+			return wrong("amounts."+name, fmt.Sprintf("The amount is %g, but it must be between 0 and %g.", n, maxAmount))
 		}
 	}
 	return nil
@@ -336,7 +336,7 @@ func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
 			return nil, err
 		}
 	} else if !b.takesIn(k) || k.Exercise != x.Exercise {
-		return nil, &Error{Code: CodeState, Field: "case", Detail: k.ID + " does not accept this signal"}
+		return nil, &Error{Code: CodeState, Field: "case", Detail: "The signal cannot join case " + k.ID + ", because the case no longer accepts signals or only one of the two is an exercise."}
 	}
 	s := x.Header(m)
 	return func() {

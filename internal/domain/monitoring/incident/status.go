@@ -71,10 +71,10 @@ func (x StatusChange) step(b *Book, in *Incident, m Meta) (func(), error) {
 		return nil, err
 	}
 	if x.To == StatusClosed || x.To == StatusReopened {
-		return nil, &Error{Code: CodeState, Field: "to", Detail: fmt.Sprintf("%s is not a change of status: closing and reopening need a reason", x.To), Hint: "close it, or reopen it"}
+		return nil, &Error{Code: CodeState, Field: "to", Detail: fmt.Sprintf("You cannot set an incident's status to %s directly.", x.To), Hint: "Use the close or reopen command, which records a reason."}
 	}
 	if !slices.Contains(Next[in.Status], x.To) {
-		return nil, &Error{Code: CodeState, Field: "to", Detail: fmt.Sprintf("%s is %s; it cannot change to %s", in.ID, in.Status, x.To), Allowed: slicesx.Strings(Next[in.Status])}
+		return nil, &Error{Code: CodeState, Field: "to", Detail: fmt.Sprintf("Incident %s is %s, and cannot change to %s.", in.ID, in.Status, x.To), Allowed: slicesx.Strings(Next[in.Status])}
 	}
 	if rank[x.To] < rank[in.Status] || x.Reason != "" {
 		if err := text("reason", x.Reason, MaxReason); err != nil {
@@ -107,11 +107,11 @@ func contains(from, to Status) bool {
 // incident. An exercise needs nothing in force.
 func (x StatusChange) now(b *Book, in *Incident, m Meta, facts func(*Incident) Facts) error {
 	if x.ContainedAt.After(m.At) {
-		return wrong("contained_at", "is in the future")
+		return wrong("contained_at", "The time when the incident was contained cannot be in the future.")
 	}
 	if f := facts(in); contains(in.Status, x.To) && in.Kind == Real && !f.contained(b, in) {
 		next := f.Next(b, in)
-		return &Error{Code: CodeState, Field: "to", Detail: in.ID + " is not contained: no correction of it has been in force, and no decision is recorded", Hint: next.Line()}
+		return &Error{Code: CodeState, Field: "to", Detail: "Incident " + in.ID + " is not contained yet. First apply a correction for it, or record a decision.", Hint: next.Action.Command()}
 	}
 	return nil
 }
@@ -214,20 +214,20 @@ func (x Closed) now(b *Book, in *Incident, _ Meta, facts func(*Incident) Facts) 
 	f := facts(in)
 	for c := range x.Owners {
 		if !f.stands(c) {
-			return wrong("owners", quote(c)+" is not a correction of "+in.ID+" that is in force")
+			return wrong("owners", quote(c)+" is not an active correction of incident "+in.ID+", so it needs no owner.")
 		}
 	}
 	if missing := b.Open(in, x.Owners, f); len(missing) > 0 {
 		var hints []string
 		if len(b.Open(in, nil, Facts{})) > 0 {
-			hints = append(hints, "finish or drop the tasks")
+			hints = append(hints, "Finish or drop the incident's open tasks.")
 		}
 		if i := slices.IndexFunc(f.Corrections, func(c Held) bool {
 			return c.Stands && c.With == "" && c.Owner == "" && x.Owners[c.ID] == "" && in.Kind != Exercise
 		}); i >= 0 {
-			hints = append(hints, "lift the corrections, or name an owner for each that stays: --owner "+f.Corrections[i].ID+"=NAME")
+			hints = append(hints, "Lift the incident's corrections, or give each one that stays active an owner, such as --owner "+f.Corrections[i].ID+"=NAME.")
 		}
-		return &Error{Code: CodeState, Detail: in.ID + " cannot be closed yet", Allowed: missing, Hint: strings.Join(hints, "; ")}
+		return &Error{Code: CodeState, Detail: "Incident " + in.ID + " cannot be closed yet, because it has open tasks or active corrections.", Allowed: missing, Hint: strings.Join(hints, " ")}
 	}
 	return nil
 }
@@ -236,48 +236,48 @@ func (x Closed) now(b *Book, in *Incident, _ Meta, facts func(*Incident) Facts) 
 func (x *Closed) fits(b *Book, in *Incident) error {
 	if (x.Reason == CloseExercise) != (in.Kind == Exercise) {
 		if in.Kind == Exercise {
-			return wrong("reason", in.ID+" is an exercise", CloseExercise)
+			return wrong("reason", "Incident "+in.ID+" is an exercise, so close it as exercise_ended.", CloseExercise)
 		}
-		return wrong("reason", in.ID+" is real", Closings[:len(Closings)-1]...)
+		return wrong("reason", "Incident "+in.ID+" is not an exercise, so choose another reason to close it.", Closings[:len(Closings)-1]...)
 	}
 	if (x.Reason == CloseDuplicate) != (x.Of != "") {
-		return wrong("of", "the reason duplicate names the other incident in of, and no other reason does")
+		return wrong("of", "To close an incident as a duplicate, name the original incident in \"of\". For any other reason, omit \"of\".")
 	}
 	floor := FloorOf(in.Harm)
 	switch x.Reason {
 	case CloseResolved:
 		if in.Status != StatusResolved {
-			hint := "the next step is in: andon incidents show " + in.ID
+			hint := "To see the incident's next step: andon incidents show " + in.ID
 			if in.Status == StatusRecovering {
 				hint = "andon incidents status " + in.ID + " resolved"
 			}
-			return &Error{Code: CodeState, Field: "reason", Detail: fmt.Sprintf("%s is %s, not resolved", in.ID, in.Status), Allowed: []string{"set its status to resolved"}, Hint: hint}
+			return &Error{Code: CodeState, Field: "reason", Detail: fmt.Sprintf("Incident %s cannot be closed as resolved, because its status is still %s.", in.ID, in.Status), Allowed: []string{"set its status to resolved"}, Hint: hint}
 		}
 	case CloseNoAction:
 		if in.Decisions == 0 {
-			return &Error{Code: CodeState, Field: "reason", Detail: "closing without action requires a decision, and none is recorded", Hint: "record the decision first"}
+			return &Error{Code: CodeState, Field: "reason", Detail: "To close an incident as no_action, you need a recorded decision, and this incident has none.", Hint: "Record the decision first. To see how: andon incidents decisions create --help"}
 		}
 	case CloseNearMiss:
 		if in.NearMiss == nil {
-			return &Error{Code: CodeState, Field: "reason", Detail: "what stopped it is not recorded", Hint: "record the near miss first: its barrier and its pattern"}
+			return &Error{Code: CodeState, Field: "reason", Detail: "To close an incident as a near miss, first record what prevented the harm.", Hint: "andon incidents near-miss " + in.ID + " PATTERN --barrier TEXT"}
 		}
 	case CloseDuplicate:
 		o := b.incidents[x.Of]
 		if o == nil {
-			return &Error{Code: CodeNotFound, Field: "of", Detail: "there is no incident " + quote(x.Of)}
+			return &Error{Code: CodeNotFound, Field: "of", Detail: DescribeMissing("incident", x.Of)}
 		}
 		if o.Kind != in.Kind {
-			return wrong("of", "exercises and real incidents cannot be mixed")
+			return wrong("of", "An exercise and a real incident cannot be duplicates of each other.")
 		}
 		for o = b.root(o); o != nil; o = b.incidents[o.DuplicateOf] {
 			if o == in {
-				return wrong("of", quote(x.Of)+" refers back to "+in.ID)
+				return wrong("of", "Incident "+in.ID+" cannot be a duplicate of "+quote(x.Of)+", because that would make it a duplicate of itself.")
 			}
 		}
 		return nil
 	}
 	if x.Reason != CloseResolved && x.Reason != CloseNoAction && x.Reason != CloseExercise && floor.Worse(Sev4) {
-		return &Error{Code: CodeState, Field: "reason", Detail: fmt.Sprintf("%s has facts of harm of %s, so it was not %s", in.ID, floor, x.Reason), Hint: "rule the facts out first, with a reason"}
+		return &Error{Code: CodeState, Field: "reason", Detail: fmt.Sprintf("Incident %s has recorded harm of %s, so it cannot be closed as %s.", in.ID, floor, x.Reason), Hint: ruleOutHint}
 	}
 	return nil
 }
@@ -321,7 +321,7 @@ func (Reopened) kind() string { return "incident.reopened" }
 
 func (x Reopened) step(b *Book, in *Incident, m Meta) (func(), error) {
 	if in.Status != StatusClosed {
-		return nil, &Error{Code: CodeState, Detail: fmt.Sprintf("%s is %s, not closed", in.ID, in.Status), Allowed: slicesx.Strings(Next[in.Status])}
+		return nil, &Error{Code: CodeState, Detail: fmt.Sprintf("Incident %s cannot be reopened, because it is %s, not closed.", in.ID, in.Status), Allowed: slicesx.Strings(Next[in.Status])}
 	}
 	if err := text("reason", x.Reason, MaxReason); err != nil {
 		return nil, err

@@ -59,9 +59,9 @@ func (e *SignalReceived) Tell() Told {
 
 func (e *SignalRepeated) Tell() Told {
 	if e.Title == "" {
-		return told("signal "+e.Signal+" came again", "")
+		return told("signal "+e.Signal+" was received again", "")
 	}
-	return told("signal "+e.Signal+" came again: "+cite(e.Title), cite(e.Text))
+	return told("signal "+e.Signal+" was received again: "+cite(e.Title), cite(e.Text))
 }
 
 func (e *SignalEnded) Tell() Told { return told("signal "+e.Signal+" has ended", "") }
@@ -71,22 +71,24 @@ func (e *CaseOpened) Tell() Told {
 }
 
 func (e *CaseGrouped) Tell() Told {
-	return told("took "+strings.Join(e.Signals, ", ")+" into "+e.Case, "")
+	return told("moved "+strings.Join(e.Signals, ", ")+" into case "+e.Case, "")
 }
 
 func (e *CaseAssessed) Tell() Told {
-	s := "assessed " + e.Case
+	s := "assessed case " + e.Case
 	if e.Severity != "" {
 		s += " as " + string(e.Severity)
 	}
 	return told(s, e.Text)
 }
 
-func (e *CaseClosed) Tell() Told { return told("closed "+e.Case+" as "+e.Reason+of(e.Of), e.Text) }
+func (e *CaseClosed) Tell() Told { return told("closed case "+e.Case+" as "+e.Reason+of(e.Of), e.Text) }
 
-func (e *CaseReopened) Tell() Told { return told("reopened "+e.Case, e.Reason) }
+func (e *CaseReopened) Tell() Told { return told("reopened case "+e.Case, e.Reason) }
 
-func (e *CaseJoined) Tell() Told { return told("made "+e.Case+" part of "+e.Incident, e.Reason) }
+func (e *CaseJoined) Tell() Told {
+	return told("added case "+e.Case+" to incident "+e.Incident, e.Reason)
+}
 
 func (e *Opened) Tell() Told {
 	from := ""
@@ -96,13 +98,13 @@ func (e *Opened) Tell() Told {
 	if e.Kind == Exercise {
 		from += " as an exercise"
 	}
-	return told("opened "+e.Incident+from+": "+cite(e.Title)+factsTold(e.Harm), e.Text)
+	return told("opened incident "+e.Incident+from+": "+cite(e.Title)+factsTold(e.Harm), e.Text)
 }
 
-func (e *Merged) Tell() Told { return told("merged "+e.Incident+" into "+e.Into, e.Reason) }
+func (e *Merged) Tell() Told { return told("merged incident "+e.Incident+" into "+e.Into, e.Reason) }
 
 func (e *Split) Tell() Told {
-	return told("split "+e.Incident+" off "+e.From+": "+e.Title, e.Reason)
+	return told("split incident "+e.Incident+" from "+e.From+": "+e.Title, e.Reason)
 }
 
 // Tell describes what was done to the incident.
@@ -116,7 +118,7 @@ func (x Note) tell() Told {
 	return t
 }
 
-func (x StatusChange) tell() Told { return told("status "+string(x.To), x.Reason) }
+func (x StatusChange) tell() Told { return told("changed the status to "+string(x.To), x.Reason) }
 
 func (x SeverityChange) tell() Told {
 	s := "severity"
@@ -128,9 +130,9 @@ func (x SeverityChange) tell() Told {
 
 func (x RoleChange) tell() Told {
 	if x.End {
-		return told(x.Operator+" is no longer "+string(x.Role), x.Text)
+		return told(x.Operator+" is no longer the incident's "+x.Role.describe(), x.Text)
 	}
-	return told(x.Operator+" is "+string(x.Role), x.Text)
+	return told(x.Operator+" is now the incident's "+x.Role.describe(), x.Text)
 }
 
 func (x TimeChange) tell() Told {
@@ -152,7 +154,7 @@ func (x TaskChange) tell() Told {
 		s += " " + x.Status
 	}
 	if x.Owner != "" {
-		s += ", for " + x.Owner
+		s += ", assigned to " + x.Owner
 	}
 	return told(told(s, x.Text).Text, x.Reason)
 }
@@ -161,10 +163,10 @@ func (x Attached) tell() Told {
 	return told(fmt.Sprintf("attached %s (%s, %d bytes, sha256 %s)", x.Name, x.Media, x.Size, x.SHA256), x.Text)
 }
 
-func (x Detached) tell() Told { return told("removed the file "+x.Attachment, x.Reason) }
+func (x Detached) tell() Told { return told("deleted attachment "+x.Attachment, x.Reason) }
 
 func (x Marked) tell() Told {
-	s := "marking TLP:" + string(x.Marking.Label())
+	s := "set the visibility to TLP:" + string(x.Marking.Label())
 	if x.Entry != nil {
 		s = fmt.Sprintf("entry %d: %s", *x.Entry, s)
 	}
@@ -175,18 +177,18 @@ func (x Marked) tell() Told {
 }
 
 func (x Described) tell() Told {
-	text := "description changed"
+	text := "updated the incident's description"
 	if len(x.Corrections) > 0 {
-		text = "took in " + strings.Join(x.Corrections, ", ")
+		text = "added " + strings.Join(x.Corrections, ", ") + " to the incident"
 	}
 	return told(text, x.Title)
 }
 
 func (x NearMiss) tell() Told {
-	return told("near miss: "+x.Pattern+"; stopped by "+x.Barrier, x.Text)
+	return told("recorded a near miss: "+x.Pattern+"; harm prevented by "+x.Barrier, x.Text)
 }
 
-func (x Closed) tell() Told { return told("closed as "+x.Reason+of(x.Of), x.Text) }
+func (x Closed) tell() Told { return told("closed the incident as "+x.Reason+of(x.Of), x.Text) }
 
 func (x Reopened) tell() Told { return told("reopened", x.Reason) }
 

@@ -90,7 +90,7 @@ func ParseTime(s string) (t time.Time, precision string, err error) {
 	for _, p := range precisions {
 		examples = append(examples, p.example)
 	}
-	return time.Time{}, "", wrong("value", quote(s)+" is not a time; write it as one of these, with a zone if it has hours", examples...)
+	return time.Time{}, "", wrong("value", quote(s)+" is not a valid time. Use one of the allowed formats, and include a time zone if you give the hour.", examples...)
 }
 
 // begin cuts a time to a precision, in UTC.
@@ -144,7 +144,7 @@ func (x TimeChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 		return nil, err
 	}
 	if (set.Status == "unknown") != (x.Value == "") {
-		return nil, wrong("value", "a known or estimated time needs a value, and an unknown one has none")
+		return nil, wrong("value", "Give a value for a known or estimated time, and no value for a time whose status is unknown.")
 	}
 	if x.Value != "" {
 		t, precision, err := ParseTime(x.Value)
@@ -160,16 +160,16 @@ func (x TimeChange) step(_ *Book, in *Incident, m Meta) (func(), error) {
 				for _, p := range precisions[:level(precision)+1] {
 					allowed = append(allowed, p.name)
 				}
-				return nil, wrong("precision", quote(x.Precision)+" is unknown, or finer than the value", allowed...).WithValue(x.Precision)
+				return nil, wrong("precision", quote(x.Precision)+" is not a valid precision for this time. The precision cannot be finer than the value that you gave.", allowed...).WithValue(x.Precision)
 			}
 			precision = x.Precision
 		}
 		set.Value, set.Precision = begin(t, precision), precision
 	} else if x.Precision != "" {
-		return nil, wrong("precision", "an unknown time has none")
+		return nil, wrong("precision", "A time whose status is unknown cannot have a precision. Omit the precision.")
 	}
 	if i := slices.IndexFunc(in.Times, func(t TimeHeld) bool { return t.Name == x.Name }); i >= 0 && len(in.Times[i].History) >= maxTimeHistory {
-		return nil, &Error{Code: CodeFull, Field: "name", Detail: fmt.Sprintf("%s was set %d times; that is the most", x.Name, maxTimeHistory)}
+		return nil, &Error{Code: CodeFull, Field: "name", Detail: fmt.Sprintf("The incident's %s time has reached the limit of %d changes.", x.Name, maxTimeHistory)}
 	}
 	return func() { in.setTime(x.Name, set) }, nil
 }
@@ -182,14 +182,14 @@ func (x TimeChange) now(_ *Book, _ *Incident, m Meta, _ func(*Incident) Facts) e
 	if t = begin(t, precision); x.Value == "" || err != nil || !t.After(m.At.Add(maxAhead)) {
 		return nil
 	}
-	hint := "mark it as estimated if it is expected then"
+	hint := "If this is the time that you expect, set its status to estimated."
 	switch {
 	case x.Name != "ended_at" && x.Name != "contained_at" && x.Name != "resolved_at":
 		hint = ""
 	case x.Status == "estimated":
 		return nil
 	}
-	return &Error{Code: CodeField, Field: "value", Detail: fmt.Sprintf("%s is in the future for %s; it is %s", t.Format(time.RFC3339), x.Name, m.At.UTC().Format(time.RFC3339)), Hint: hint}
+	return &Error{Code: CodeField, Field: "value", Detail: fmt.Sprintf("The time %s is in the future, so it cannot be the incident's %s. The current time is %s.", t.Format(time.RFC3339), x.Name, m.At.UTC().Format(time.RFC3339)), Hint: hint}
 }
 
 func (in *Incident) setTime(name string, set TimeSet) {
@@ -224,7 +224,7 @@ func (in *Incident) firstSignal(b *Book, m Meta) {
 	}
 	last, ok := in.Time("first_signal_at")
 	if !first.IsZero() && (!ok || begin(first, "second").Before(last.Value)) {
-		in.auto("first_signal_at", first, "known", "the first signal of its cases was observed then", m)
+		in.auto("first_signal_at", first, "known", "when the first signal of the incident's cases was observed", m)
 	}
 }
 
@@ -250,12 +250,12 @@ func (in *Incident) TimeWarnings(now time.Time) []string {
 		a, okA := in.Time(pair[0])
 		z, okZ := in.Time(pair[1])
 		if okA && okZ && !a.Value.IsZero() && !z.Value.IsZero() && !a.Value.Before(z.over()) {
-			out = append(out, show(pair[1], z)+" is before "+show(pair[0], a))
+			out = append(out, "The incident's "+show(pair[1], z)+" is before "+show(pair[0], a)+". Check both times.")
 		}
 	}
 	for _, t := range in.Times {
 		if v := t.Last(); v.Value.After(now) {
-			out = append(out, show(t.Name, v)+" is in the future")
+			out = append(out, "The incident's "+show(t.Name, v)+" is in the future.")
 		}
 	}
 	return out

@@ -184,24 +184,24 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 		return nil, err
 	}
 	if len(k.Signals)+len(ids) > MaxCaseSignals {
-		return nil, &Error{Code: CodeFull, Field: "signals", Detail: fmt.Sprintf("%s would have %d signals; at most %d", k.ID, len(k.Signals)+len(ids), MaxCaseSignals)}
+		return nil, &Error{Code: CodeFull, Field: "signals", Detail: fmt.Sprintf("Case %s would have %d signals, but the limit is %d. Move fewer signals.", k.ID, len(k.Signals)+len(ids), MaxCaseSignals)}
 	}
 	for i, id := range ids {
 		at, s := fmt.Sprintf("signals[%d]", i), b.signals[id]
 		if s == nil {
-			return nil, &Error{Code: CodeNotFound, Field: at, Detail: "there is no signal " + quote(id)}
+			return nil, &Error{Code: CodeNotFound, Field: at, Detail: DescribeMissing("signal", id)}
 		}
 		if s.Exercise != k.Exercise {
-			return nil, wrong(at, fmt.Sprintf("exercises and real incidents cannot be mixed: %s is %s", id, realOrNot(s.Exercise)))
+			return nil, wrong(at, fmt.Sprintf("Exercises and real incidents cannot be mixed. Signal %s is %s, but the case is not.", id, realOrNot(s.Exercise)))
 		}
 		if s.Case == k.ID {
-			return nil, wrong(at, id+" is in "+k.ID+" already")
+			return nil, wrong(at, "Signal "+id+" is already in case "+k.ID+".")
 		}
 		if old := b.cases[s.Case]; !old.open() {
-			return nil, &Error{Code: CodeState, Field: at, Detail: id + " belongs to " + old.ID + ", which is " + old.Status}
+			return nil, &Error{Code: CodeState, Field: at, Detail: "Signal " + id + " belongs to case " + old.ID + ", which is " + old.Status + ". You can move signals only out of open cases."}
 		}
 		if !k.Marking.narrower(s.Marking) {
-			return nil, wrong(at, id+" has a stricter marking than the case")
+			return nil, wrong(at, "Signal "+id+" is more confidential than the case, so moving it there would expose it. Use a case with the same visibility.")
 		}
 	}
 	return func(m Meta) {
@@ -221,14 +221,14 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 func (b *Book) openCase(id string) (*Case, error) {
 	k := b.cases[id]
 	if k == nil {
-		return nil, notFound("triage case", id)
+		return nil, notFound("case", id)
 	}
 	if !k.open() {
-		err := &Error{Code: CodeState, Detail: id + " is " + k.Status}
+		err := &Error{Code: CodeState, Detail: "Case " + id + " cannot be changed, because it is already " + k.Status + "."}
 		if k.Status == CaseDone {
-			err.Hint = "reopen it first"
+			err.Hint = "Reopen the case first: andon cases reopen " + id
 		} else {
-			err.Hint = "continue in " + k.Incident
+			err.Hint = "Continue in the case's incident: andon incidents show " + k.Incident
 		}
 		return nil, err
 	}
@@ -250,7 +250,7 @@ func (x *CaseGrouped) take(b *Book, m Meta) (func(), error) {
 		return nil, err
 	}
 	if len(x.Signals) == 0 {
-		return nil, wrong("signals", "missing: say which signals belong to the case")
+		return nil, wrong("signals", "Pass the ID of at least one signal to move into the case.")
 	}
 	move, err := b.moves(k, x.Signals)
 	if err != nil {
@@ -317,7 +317,7 @@ func (x *CaseClosed) take(b *Book, m Meta) (func(), error) {
 		return nil, err
 	}
 	if (x.Reason == "exercise_ended") && !k.Exercise {
-		return nil, wrong("reason", k.ID+" is real", CaseClosings[:len(CaseClosings)-1]...)
+		return nil, wrong("reason", "Case "+k.ID+" is not an exercise, so choose another reason to close it.", CaseClosings[:len(CaseClosings)-1]...)
 	}
 	if x.Text != "" {
 		if err := text("text", x.Text, MaxText); err != nil {
@@ -325,19 +325,19 @@ func (x *CaseClosed) take(b *Book, m Meta) (func(), error) {
 		}
 	}
 	if (x.Reason == "duplicate") != (x.Of != "") {
-		return nil, wrong("of", "the reason duplicate names the other case in of, and no other reason does")
+		return nil, wrong("of", "To close a case as a duplicate, name the original case in \"of\". For any other reason, omit \"of\".")
 	}
 	if x.Of != "" {
 		o := b.cases[x.Of]
 		if o == nil {
-			return nil, &Error{Code: CodeNotFound, Field: "of", Detail: "there is no triage case " + quote(x.Of)}
+			return nil, &Error{Code: CodeNotFound, Field: "of", Detail: DescribeMissing("case", x.Of)}
 		}
 		if o.Exercise != k.Exercise {
-			return nil, wrong("of", "exercises and real incidents cannot be mixed")
+			return nil, wrong("of", "An exercise and a real case cannot be duplicates of each other.")
 		}
 		for ; o != nil; o = b.cases[o.Of] {
 			if o == k {
-				return nil, wrong("of", quote(x.Of)+" refers back to "+k.ID)
+				return nil, wrong("of", "Case "+k.ID+" cannot be a duplicate of "+quote(x.Of)+", because that would make it a duplicate of itself.")
 			}
 		}
 	}
@@ -360,10 +360,10 @@ func (*CaseReopened) Type() string { return "triage.reopened" }
 func (x *CaseReopened) take(b *Book, m Meta) (func(), error) {
 	k := b.cases[x.Case]
 	if k == nil {
-		return nil, notFound("triage case", x.Case)
+		return nil, notFound("case", x.Case)
 	}
 	if k.Status != CaseDone {
-		return nil, &Error{Code: CodeState, Detail: k.ID + " is " + k.Status + ", not closed"}
+		return nil, &Error{Code: CodeState, Detail: "Case " + k.ID + " cannot be reopened, because it is " + k.Status + ", not closed."}
 	}
 	if err := text("reason", x.Reason, MaxReason); err != nil {
 		return nil, err
@@ -391,16 +391,16 @@ func (x *CaseJoined) take(b *Book, m Meta) (func(), error) {
 	}
 	in := b.incidents[x.Incident]
 	if in == nil {
-		return nil, &Error{Code: CodeNotFound, Field: "incident", Detail: "there is no incident " + quote(x.Incident)}
+		return nil, &Error{Code: CodeNotFound, Field: "incident", Detail: DescribeMissing("incident", x.Incident)}
 	}
 	if in.Status == StatusClosed {
-		return nil, &Error{Code: CodeState, Field: "incident", Detail: in.ID + " is closed", Hint: "reopen it, or open another incident"}
+		return nil, refuseClosed("incident", in.ID)
 	}
 	if k.Exercise != (in.Kind == Exercise) {
-		return nil, wrong("incident", fmt.Sprintf("exercises and real incidents cannot be mixed: case %s is %s", k.ID, realOrNot(k.Exercise)))
+		return nil, wrong("incident", fmt.Sprintf("Exercises and real incidents cannot be mixed. Case %s is %s, but the incident is not.", k.ID, realOrNot(k.Exercise)))
 	}
 	if len(in.Cases) >= maxCasesOfOne {
-		return nil, &Error{Code: CodeFull, Field: "incident", Detail: fmt.Sprintf("%s has %d cases; that is the most", in.ID, maxCasesOfOne)}
+		return nil, &Error{Code: CodeFull, Field: "incident", Detail: fmt.Sprintf("Incident %s has reached the limit of %d cases. Create another incident for this case.", in.ID, maxCasesOfOne)}
 	}
 	if x.Reason != "" {
 		if err := text("reason", x.Reason, MaxReason); err != nil {

@@ -1,0 +1,69 @@
+package incident
+
+import (
+	"cmp"
+	"slices"
+
+	"andon/internal/lib/words"
+)
+
+// PendingEval is an eval of an incident whose latest run has not passed.
+type PendingEval struct {
+	ID      string
+	Running bool
+	Failed  bool
+}
+
+// ListRelated returns the step that saves the callers who are related to an incident as a named list.
+func ListRelated(in *Incident, list string) NextStep {
+	return newStep("list.put", "save the related callers as a list, so that you can block only them",
+		words.FindRelated.With("--like", in.ID, "--make-list", list, "--reason", "related to "+in.ID))
+}
+
+// SuggestCorrections returns the step that compares the corrections for a subject, narrowest first.
+func (f *Facts) SuggestCorrections(in *Incident, about Subject) NextStep {
+	scope := about.Conditions()
+	if len(scope) == 0 {
+		scope = []string{"--all"}
+	}
+	args := slices.Concat([]string{cmp.Or(f.Threat, "unknown")}, scope, []string{"--incident", in.ID})
+	return newStep("correction.preview", "choose the narrowest correction that contains the incident", words.Suggest.With(args...))
+}
+
+// verifyAndRestore returns the step for a contained incident: to test the fix, and then to restore access. lift is
+// the step that ends its corrections.
+func (f *Facts) verifyAndRestore(in *Incident, lift NextStep) NextStep {
+	var active []string
+	all := true // restoring the incident would lift exactly these
+	for _, c := range f.Corrections {
+		if slices.Contains(lift.Lifts, c.ID) && !c.Since.IsZero() {
+			active = append(active, c.ID)
+		} else if c.Stands && !f.stands(c.With) {
+			all = false
+		}
+	}
+	if len(active) == 0 { // they restrict nobody, so they have no stages
+		return lift
+	}
+	n := newStep("restoration.start", "preview how access would be restored in stages", words.Restore.On(in.ID, "--preview"))
+	if !all {
+		n.Action = words.Restore.On(active[0], slices.Concat(active[1:], []string{"--preview"})...)
+	}
+	switch eval, restored := f.PendingEval, f.restored(in); {
+	case restored != "":
+		n.Says, n.Lifts = restored, active
+	case !f.HasEval:
+		n = newStep("evaluation.add", "when you have a fix, test it with an eval: a file of prompts that showed the problem", words.CreateEval.On(in.ID, "FILE"))
+	case eval == nil:
+		n.Lifts = active
+	case eval.Running:
+		n = newStep("evaluation.read", "eval "+eval.ID+" is still testing the fix", words.ShowEval.On(eval.ID))
+	default:
+		n = newStep("evaluation.run", "", words.RunEval.On(eval.ID, "--reason", "test the fix"))
+		if eval.Failed {
+			n.Says = "eval " + eval.ID + " failed, so run it again after you have changed the fix"
+		}
+	}
+	n.Restorable = active
+	return n
+}
