@@ -25,7 +25,7 @@ import (
 func New(cfg core.Config) (*Control, error) {
 	c, err := assemble(cfg)
 	if err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	c.modules = c.allModules()
 	for _, m := range c.modules {
@@ -54,53 +54,53 @@ func New(cfg core.Config) (*Control, error) {
 	}
 	c.Guard = guard.New(c.Log, func() { go c.releaseReadLock() })
 	if err := c.readAll(context.Background()); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}, c.measures.Collector()); err != nil { // first, since the following calls may raise alarms
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if err := c.trust.OpenSigner(); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	c.trust.TrustCAs()
 	c.recall()
 	c.State.Triage().Restore(c.casework.Inbox.Counts)
 	c.signals.ReserveIDs(cfg.Restored)
 	if err := c.reconcile.ReserveIDs(cfg.Restored); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if err := c.trust.RecordRekeying(); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	c.reconcile.OpenRevocations(context.Background())
 	if err := c.casework.OpenFiles(); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	c.casework.DropFiles()
 	if err := c.evidence.OpenEvidence(); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	c.retention.DropDocuments()
 	c.evidence.SweepEvidence()
 	if err := c.namedlist.OpenStore(); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if err := c.operators.OpenLogins(operators.KnownActions(core.Table(c.modules))); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if err := c.audit.OpenWitnesses(); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if err := c.alerts.OpenAlerts(); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if err := c.notices.Open(); err != nil {
-		return nil, fmt.Errorf("new control plane: %w", err)
+		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	c.reconcile.OpenErasures(context.Background())
 	if c.Cfg.Pages != nil {
 		if c.pages, err = c.Cfg.Pages(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { c.handler.ServeHTTP(w, r) })); err != nil {
-			return nil, fmt.Errorf("new control plane: %w", err)
+			return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 		}
 	}
 	c.handler = c.routes()
@@ -111,7 +111,7 @@ func New(cfg core.Config) (*Control, error) {
 func (c *Control) readAll(ctx context.Context) error {
 	return c.Cfg.Log.Read(ctx, c.State.Size, c.Cfg.Log.Size(), func(e ledger.Entry) error {
 		if _, err := c.State.Fold(e); err != nil {
-			return fmt.Errorf("read ledger entry %d (%s): %w", e.Seq, e.Type, err)
+			return fmt.Errorf("cannot read audit log entry %d (%s): %w", e.Seq, e.Type, err)
 		}
 		c.reconcile.ReplayRevocation(e)
 		return nil
@@ -142,13 +142,13 @@ func (c *Control) recall() {
 func (c *Control) Start(ctx context.Context) error {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", c.Cfg.Listen)
 	if err != nil {
-		return fmt.Errorf("start control plane: %w", err)
+		return fmt.Errorf("cannot start the control plane: %w", err)
 	}
 	c.Listener = l
 	if err := c.join(ctx); err != nil {
 		l.Close()
 		c.leave()
-		return fmt.Errorf("start control plane: %w", err)
+		return fmt.Errorf("cannot start the control plane: %w", err)
 	}
 	c.reconcile.Listening.Store(time.Now().UnixNano())
 	c.server = &http.Server{
@@ -167,7 +167,7 @@ func (c *Control) Start(ctx context.Context) error {
 			serve = func(l net.Listener) error { return c.server.ServeTLS(l, "", "") }
 		}
 		if err := serve(l); !errors.Is(err, http.ErrServerClosed) {
-			c.Log.Error("control API ended", "error", err)
+			c.Log.Error("the control API stopped unexpectedly", "error", err)
 		}
 	})
 	c.Service("background work", c.recordInBackground) // records effects, and takes expired corrections out of the order
@@ -200,7 +200,7 @@ func (c *Control) Synced(point string) (synced, hope bool, why string) {
 	defer c.RUnlock()
 	p, now := c.fleet.Points[point], c.Cfg.Now()
 	if p == nil || p.Seen.IsZero() {
-		return false, true, "the control plane does not know it"
+		return false, true, "the gateway has not connected to the control plane"
 	}
 	state := p.State(now, c.State.Revision)
 	why = fmt.Sprintf("%s, revision %d of %d", state, p.Revision, c.State.Revision)
@@ -224,7 +224,7 @@ func (c *Control) Stop(ctx context.Context) error {
 	var err error
 	if c.server != nil {
 		if err = c.server.Shutdown(ctx); err != nil {
-			err = errors.Join(fmt.Errorf("stop control plane: %w", err), c.server.Close())
+			err = errors.Join(fmt.Errorf("cannot stop the control plane cleanly: %w", err), c.server.Close())
 		}
 	}
 	c.leave()
@@ -232,7 +232,7 @@ func (c *Control) Stop(ctx context.Context) error {
 	c.Command.Lock() // wait for the running command
 	defer c.Command.Unlock()
 	if kerr := c.operators.Logins.Close(c.Cfg.Now()); kerr != nil {
-		c.Log.Warn("the last use of sessions could not be stored; they end earlier", "error", kerr)
+		c.Log.Warn("cannot save when login sessions were last used, so they may expire early", "error", kerr)
 	}
 	return errors.Join(err, c.signals.Close())
 }

@@ -52,7 +52,7 @@ func (c *Control) getEvents(cl *core.Call) error {
 	if last := cl.R.Header.Get("Last-Event-ID"); last != "" {
 		n, err := strconv.ParseUint(last, 10, 64)
 		if err != nil || n >= size {
-			p := api.NewProblem("invalid_header", fmt.Sprintf("Last-Event-ID %q is not the number of an entry; the ledger has %d", api.Short(last), size))
+			p := api.NewProblem("invalid_header", fmt.Sprintf("Last-Event-ID %q is not an entry number in the audit log, which has %d entries. Reconnect without this header.", api.Short(last), size))
 			p.Field = "Last-Event-ID"
 			return p
 		}
@@ -87,7 +87,7 @@ func (c *Control) catchUpWatcher(ctx context.Context, op *state.Operator, s *str
 	}
 	return c.Cfg.Log.Read(ctx, from, to, func(e ledger.Entry) error {
 		if c.Lifetime.Err() != nil {
-			return errors.New("the control plane is stopping")
+			return errors.New("the control plane is shutting down")
 		}
 		c.RLock()
 		m := core.EntryMessage(c.State, e)

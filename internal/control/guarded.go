@@ -28,7 +28,7 @@ func (c *Control) releaseReadLock() {
 		case <-time.After(100 * time.Millisecond):
 		}
 	}
-	c.Log.Warn("an internal error left the state locked; the lock was released")
+	c.Log.Warn("released a lock on the control plane's state that an internal error had left behind")
 	c.RUnlock()
 }
 

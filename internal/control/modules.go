@@ -87,7 +87,7 @@ func (c *Control) join(ctx context.Context) error {
 	}
 	b.OnReconnect(func() { c.Guard.Do("reconnection to the bus", c.fleet.Repeat) })
 	b.OnGap(func(cause error) {
-		c.Log.Warn("messages from gateways may be lost; the next heartbeats have the same data", "error", cause)
+		c.Log.Warn("messages from gateways may have been lost; their next heartbeats will repeat the data", "error", cause)
 	})
 	c.fleet.Repeat()
 	return nil
@@ -115,16 +115,16 @@ func (c *Control) controlModule() core.Module {
 		Routes: []core.Route{
 			core.Get("/api/v1/events", "event.read", c.getEvents).
 				Doc("watchEvents", "Stream events as server-sent events").
-				Flag("beats", "true: an event named beat every two seconds, so that you notice at once when the stream is interrupted").
-				Query("viewing", "id of an incident that you have open: its other viewers learn it until the stream ends, and you get an event named viewers when one comes or goes").
-				With(openapi.Param{Name: "Last-Event-ID", In: "header", Text: "continue after this ledger entry"}).
-				Gives(200, openapi.Raw{Type: "text/event-stream", Data: api.LedgerEvent{}, Text: "Server-sent events. The data of each event with an id is a LedgerEvent in JSON"}, "Ledger entries with their number as id, and ack and point events without id"),
+				Flag("beats", "if true, sends a beat event every two seconds, so that you can detect an interrupted stream").
+				Query("viewing", "ID of the incident that you are viewing. Other viewers see you until the stream ends, and you get a viewers event when someone joins or leaves").
+				With(openapi.Param{Name: "Last-Event-ID", In: "header", Text: "number of the audit log entry after which to resume"}).
+				Gives(200, openapi.Raw{Type: "text/event-stream", Data: api.LedgerEvent{}, Text: "Server-sent events. The data of each event with an id is a LedgerEvent in JSON"}, "Audit log entries, with the entry number as the event ID, and gateway updates (ack and point), which have no ID"),
 			core.OpenGet("/api/v1/openapi.json", c.getOpenAPI).
-				Doc("getOpenAPI", "Get this document").Gives(200, map[string]any{}, "OpenAPI 3.1"),
+				Doc("getOpenAPI", "Get this OpenAPI document").Gives(200, map[string]any{}, "OpenAPI 3.1"),
 			core.OpenGet("/healthz", c.getHealth).
-				Doc("getHealth", "Check whether the control plane accepts commands").Gives(200, api.Health{}, "It does"),
+				Doc("getHealth", "Check whether the control plane accepts commands").Gives(200, api.Health{}, "The control plane accepts commands"),
 			core.OpenGet("/metrics", c.getMetrics).
-				Doc("getMetrics", "Get metrics for Prometheus").Gives(200, openapi.Raw{Type: "text/plain"}, "Prometheus exposition"),
+				Doc("getMetrics", "Get metrics for Prometheus").Gives(200, openapi.Raw{Type: "text/plain"}, "Metrics in the Prometheus text format"),
 		},
 	}
 }

@@ -10,15 +10,15 @@ import (
 type observer struct{ c *Control }
 
 var (
-	descRevision = prometheus.NewDesc("andon_control_revision", "Revision of the order in force.", nil, nil)
-	descEntries  = prometheus.NewDesc("andon_control_ledger_entries", "Entries in the ledger.", nil, nil)
-	descActive   = prometheus.NewDesc("andon_control_corrections", "Corrections, by state.", []string{"state"}, nil)
-	descPoints   = prometheus.NewDesc("andon_control_points", "Gateways, by state.", []string{"state"}, nil)
-	descWatchers = prometheus.NewDesc("andon_control_watchers", "Open event streams.", nil, nil)
-	descWritable = prometheus.NewDesc("andon_control_writable", "1 while the control plane can record commands, else 0.", nil, nil)
-	descFree     = prometheus.NewDesc("andon_control_disk_free_bytes", "Free space on the ledger's disk.", nil, nil)
-	descAlerts   = prometheus.NewDesc("andon_control_alert_endpoints_failing", "Alert endpoints that are failing or disabled.", nil, nil)
-	descNotices  = prometheus.NewDesc("andon_control_notice_channels_failing", "Channels of contacts on which a notice waits after a failed attempt.", nil, nil)
+	descRevision = prometheus.NewDesc("andon_control_revision", "Revision number of the active policy.", nil, nil)
+	descEntries  = prometheus.NewDesc("andon_control_ledger_entries", "Number of entries in the audit log.", nil, nil)
+	descActive   = prometheus.NewDesc("andon_control_corrections", "Number of corrections, by state.", []string{"state"}, nil)
+	descPoints   = prometheus.NewDesc("andon_control_points", "Number of gateways, by state.", []string{"state"}, nil)
+	descWatchers = prometheus.NewDesc("andon_control_watchers", "Number of open event streams.", nil, nil)
+	descWritable = prometheus.NewDesc("andon_control_writable", "Whether the control plane can record commands (1) or not (0).", nil, nil)
+	descFree     = prometheus.NewDesc("andon_control_disk_free_bytes", "Free space on the disk that stores the audit log.", nil, nil)
+	descAlerts   = prometheus.NewDesc("andon_control_alert_endpoints_failing", "Number of alert endpoints that are failing or disabled.", nil, nil)
+	descNotices  = prometheus.NewDesc("andon_control_notice_channels_failing", "Number of contact channels with a notice that is waiting for a retry.", nil, nil)
 )
 
 // Describe lists the metrics.

@@ -28,8 +28,8 @@ func describe(all []core.Module) []byte {
 		"openapi": "3.1.0",
 		"info": map[string]any{
 			"title": "Andon control API", "version": "1", "license": map[string]any{"name": "Apache-2.0", "identifier": "Apache-2.0"},
-			"description": "Restrict, degrade, fall back or stop a deployed model on every gateway, with evidence. A command that was answered with success is durable in the ledger. " +
-				"Errors are RFC 9457 with a stable code; an unknown field is refused and named; a body may have 8 MiB, that of a named list 2 GiB.",
+			"description": "Restrict, replace or stop a deployed model on every gateway, and keep the evidence. A successful response means that the command is stored in the audit log. " +
+				"Errors follow RFC 9457 and have a stable code. Unknown fields are rejected. A request body can be up to 8 MiB, or 2 GiB for a named list.",
 		},
 		"security": []any{map[string]any{"operator": []any{}}},
 		"paths":    paths,

@@ -39,7 +39,7 @@ func (c *Control) routes() http.Handler {
 			c.pages.ServeHTTP(w, r)
 			return
 		}
-		c.fail(w, r, api.NewProblem("unknown_route", "there is nothing at this path; GET /api/v1/openapi.json lists all routes"))
+		c.fail(w, r, api.NewProblem("unknown_route", "There is no API endpoint at this path. GET /api/v1/openapi.json lists all endpoints."))
 	})
 	return c.guarded(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
@@ -48,7 +48,7 @@ func (c *Control) routes() http.Handler {
 		// The mux would redirect a path that is not clean, but a command must not be sent
 		// twice or to another address.
 		if p := r.URL.Path; p != path.Clean(p) || r.Method == http.MethodConnect {
-			c.fail(w, r, api.NewProblem("unknown_route", "the path is not clean: remove double slashes, . and .."))
+			c.fail(w, r, api.NewProblem("unknown_route", "The URL path is not valid. Remove double or trailing slashes and any \".\" or \"..\" segments."))
 			return
 		}
 		mux.ServeHTTP(w, r)
@@ -71,7 +71,7 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 		}
 		slices.Sort(allow)
 		w.Header().Set("Allow", strings.Join(allow, ", "))
-		p := api.NewProblem("method_not_allowed", "this route does not accept "+api.Short(r.Method))
+		p := api.NewProblem("method_not_allowed", "This endpoint does not accept the method "+api.Short(r.Method)+". Use a method from the Allow header.")
 		p.Allowed = allow
 		c.fail(w, r, p)
 		return

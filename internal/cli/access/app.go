@@ -23,21 +23,22 @@ type registeredApp struct {
 }
 
 func (c *command) appsCmd() *cobra.Command {
-	return term.Group("apps", "Applications and their declared use cases", c.appsRegisterCmd(), c.appsListCmd(), c.appsRemoveCmd())
+	return term.Group("apps", "Manage applications and their declared use cases", c.appsRegisterCmd(), c.appsListCmd(), c.appsRemoveCmd())
 }
 
 func (c *command) appsRegisterCmd() *cobra.Command {
 	var uses []string
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: "register NAME --use-case NODE", Short: "Declare the use cases of an application, for every key with the attribute app=NAME",
+		Use: "register NAME --use-case NODE", Short: "Register an application and declare its use cases",
+		Long:    "Declare what an application is used for, so that prohibiting a use case also restricts the\napplication. The use cases apply to every API key with the attribute app=NAME.",
 		Example: `  andon callers apps create reader --use-case medical --reason "as agreed with acme"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return term.Misusef(cmd, "give exactly one application")
+				return term.Misusef(cmd, "Name exactly one application.")
 			}
 			if len(uses) == 0 {
-				return term.Usagef("--use-case medical", "--use-case is required: what the application is used for")
+				return term.Usagef("--use-case medical", "--use-case is required. Say what the application is used for.")
 			}
 			cl, limit, err := c.Waiter(wait)
 			if err != nil {
@@ -49,7 +50,7 @@ func (c *command) appsRegisterCmd() *cobra.Command {
 				return err
 			}
 			if c.Output != "json" {
-				c.Printf("%s  %s  %s\n", a.Name, strings.Join(a.UseCases, " "), term.Plural(int64(a.Keys), "key"))
+				c.Printf("Registered application %s for %s. This applies to %s.\n", a.Name, strings.Join(a.UseCases, ", "), term.Plural(int64(a.Keys), "API key"))
 				c.unknownUses(a.UseCases)
 			}
 			a.Pending, err = c.Everywhere(cmd.Context(), cl, a.Name, sent, limit)
@@ -60,7 +61,7 @@ func (c *command) appsRegisterCmd() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringSliceVar(&uses, "use-case", nil, "use cases of the application (required); andon callers use-cases lists them")
+	cmd.Flags().StringSliceVar(&uses, "use-case", nil, "what the application is used for, such as medical (required)")
 	term.AddReason(cmd, &reason)
 	term.AddWait(cmd, &wait)
 	return cmd
@@ -69,6 +70,7 @@ func (c *command) appsRegisterCmd() *cobra.Command {
 func (c *command) appsListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Aliases: []string{"ls"}, Short: "List the registered applications", Args: cobra.NoArgs,
+		Example: "  andon callers apps list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.List(c.Command, cmd, "/apps", "apps", "", []string{"NAME", "USE CASES", "KEYS", "REGISTERED BY"}, func(a *registeredApp) []string {
 				return []string{a.Name, strings.Join(a.UseCases, " "), strconv.Itoa(a.Keys), c.Person(a.RegisteredBy)}
@@ -80,10 +82,10 @@ func (c *command) appsListCmd() *cobra.Command {
 func (c *command) appsRemoveCmd() *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: "remove NAME", Short: "Remove the registration of an application; its keys stay valid",
+		Use: "remove NAME", Short: "Delete an application's registration, but keep its API keys",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return term.Usagef("the names are in: andon callers apps list", "give exactly one application")
+				return term.Usagef("andon callers apps list", "Name exactly one application to delete.")
 			}
 			cl, limit, err := c.Waiter(wait)
 			if err != nil {
@@ -94,7 +96,7 @@ func (c *command) appsRemoveCmd() *cobra.Command {
 				return err
 			}
 			if c.Output != "json" {
-				c.Printf("%s removed\n", args[0])
+				c.Printf("Deleted application %s. Its API keys stay valid.\n", args[0])
 			}
 			pending, err := c.Everywhere(cmd.Context(), cl, "the removal of "+args[0], sent, limit)
 			if c.Output == "json" {
@@ -116,7 +118,7 @@ func (c *command) appsRemoveCmd() *cobra.Command {
 func (c *command) unknownUses(uses []string) {
 	for _, u := range uses {
 		if !correction.KnownUse(u) {
-			c.Printf("warning: %q is not in the taxonomy: only a prohibition of this name, or of a parent of it, applies to it (andon callers use-cases)\n", u)
+			c.Printf("warning: %q is not a built-in use case, so a prohibition applies only if it uses this exact name or a parent of it. To see the built-in names: andon callers use-cases\n", u)
 		}
 	}
 }

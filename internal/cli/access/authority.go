@@ -14,6 +14,7 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 func (c *command) authorityCmds() []*cobra.Command {
@@ -32,14 +33,14 @@ func (c *command) answerCmd(use, short, verb string) *cobra.Command {
 			if p := (*term.Problem)(nil); reason != "" || !errors.As(err, &p) || p.Where() != "reason" {
 				return err
 			}
-			if err := c.Need(&reason, "--reason", "what you looked at"); err != nil {
+			if err := c.Need(&reason, "--reason", "what you checked"); err != nil {
 				return err
 			}
 			return send()
 		},
 	}
 	if verb == "approve" {
-		cmd.Flags().StringVar(&reason, "reason", "", "what you looked at (required for what cannot be undone)")
+		cmd.Flags().StringVar(&reason, "reason", "", "what you checked before approving (required for irreversible changes)")
 		cmd.Flags().StringVar(&wait, "wait", "10s", "how long to wait until every gateway enforces the change; 0 does not wait")
 	} else {
 		term.AddReason(cmd, &reason)
@@ -48,34 +49,40 @@ func (c *command) answerCmd(use, short, verb string) *cobra.Command {
 }
 
 func (c *command) approveCmd() *cobra.Command {
-	return c.answerCmd("approve", "Approve a request of another operator", "approve")
+	cmd := c.answerCmd("approve", "Approve another operator's request", "approve")
+	cmd.Long = `Approve a change that another operator requested. The last required approval applies the change.
+
+Your approval counts only if you have enrolled, and already had the required role when the request
+was made. You cannot approve your own request.`
+	return cmd
 }
 
 func (c *command) declineCmd() *cobra.Command {
-	return c.answerCmd("decline", "Decline a request of another operator", "decline")
+	return c.answerCmd("decline", "Decline another operator's request", "decline")
 }
 
 func (c *command) approvalsCmd() *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
-		Use: "approvals", Short: "List the requests that need approval", Args: term.NoneBelow,
+		Use: "approvals", Short: "List and decide on changes that need approval", Args: term.NoneBelow,
+		Example: "  andon approvals\n  andon approvals --all",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := "/approvals?state=open"
 			if all {
 				path = "/approvals"
 			}
-			return term.List(c.Command, cmd, path, "approvals", "no request needs approval", []string{"ID", "STATE", "AGREED", "UNTIL", "BY", "WHAT"}, func(a *term.Act) []string {
+			return term.List(c.Command, cmd, path, "approvals", "No requests need approval.", []string{"ID", "STATE", "APPROVALS", "DUE", "REQUESTER", "CHANGE"}, func(a *term.Act) []string {
 				until := ""
 				if a.State == "open" {
 					until = term.Until(a.Until, c.Now())
 				}
-				return []string{a.ID, a.State, fmt.Sprintf("%d of %d", a.Counted, a.Takes.Approvals), term.Dash(until), c.Person(a.AskedBy), c.Titled(a.Says, 60, a.Exercise)}
+				return []string{a.ID, words.DescribeApprovalState(a.State), fmt.Sprintf("%d of %d", a.Counted, a.Takes.Approvals), term.Dash(until), c.Person(a.AskedBy), c.Titled(a.Says, 60, a.Exercise)}
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "include requests that were answered")
+	cmd.Flags().BoolVar(&all, "all", false, "include approval requests that are no longer open")
 	show := &cobra.Command{
-		Use: "show ID", Short: "Show one request", Args: term.Exactly(1),
+		Use: "show ID", Short: "Show an approval request and what it would change", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/approvals/"+url.PathEscape(args[0]), func(a *term.Act) error {
 				c.PrintAct(a)
@@ -83,7 +90,7 @@ func (c *command) approvalsCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.AddCommand(show, c.answerCmd("withdraw", "Withdraw your own request", "withdraw"))
+	cmd.AddCommand(show, c.answerCmd("withdraw", "Withdraw your own approval request", "withdraw"))
 	return cmd
 }
 
@@ -92,32 +99,32 @@ func (c *command) ratifyCmd() *cobra.Command {
 	var preview bool
 	cmd := &cobra.Command{
 		Use: "ratify ID", Short: "Confirm a correction that another operator applied", Args: term.Exactly(1),
-		Long: "Record that you reviewed a correction and support it. Its next review is then a day from now. If another\noperator applied it, this also counts towards the ratifications that the authority rules require.\n\n" + authority.GoodFaith,
+		Long: "Record that you checked an active correction and agree with it. If another operator applied the\ncorrection, this counts toward the confirmations that the approval rules require. The next reminder\nto check whether the correction is still needed moves to one day from now.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if preview {
 				return c.previewRatify(cmd, args[0])
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/corrections/"+url.PathEscape(args[0])+"/ratify", map[string]string{"reason": reason}, func(v *api.Correction) error {
-				c.Printf("%s  %s  %s\n", v.ID, v.State, term.Words(&v.Correction))
+				c.Printf("Confirmed correction %s (%s): %s.\n", v.ID, v.State, term.Words(&v.Correction))
 				if with := cmp.Or(v.With, strings.Join(v.Held, ", ")); with != "" {
-					c.Printf("this also counts for %s, made with it\n", with)
+					c.Printf("Your confirmation also covers %s, applied by the same command.\n", with)
 				}
 				if left := term.ToRatify(v.Ratification, v.ID, c.Now()); left != "" && v.Ratification.Approvals > 0 {
 					c.Printf("%s\n", left)
 				} else if v.Ratification != nil && len(v.Ratification.By) > 0 {
-					c.Printf("ratified by %s\n", strings.Join(c.People(v.Ratification.By), ", "))
+					c.Printf("The correction is now confirmed by %s.\n", strings.Join(c.People(v.Ratification.By), ", "))
 				} else {
-					c.Printf("the rules asked for no ratification; yours is in its history\n")
+					c.Printf("The approval rules required no confirmation, but yours is recorded in the correction's history.\n")
 				}
 				if !v.ReviewBy.IsZero() {
-					c.Printf("next review of whether it is still needed: %s\n", term.Until(v.ReviewBy, c.Now()))
+					c.Printf("The next reminder to check whether the correction is still needed is %s.\n", term.Until(v.ReviewBy, c.Now()))
 				}
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "what you looked at")
-	cmd.Flags().BoolVar(&preview, "preview", false, "show what happens if nobody ratifies it, change nothing")
+	cmd.Flags().StringVar(&reason, "reason", "", "what you checked before confirming")
+	cmd.Flags().BoolVar(&preview, "preview", false, "show what happens if nobody confirms the correction, without changing anything")
 	return cmd
 }
 
@@ -125,13 +132,13 @@ func (c *command) ratifyCmd() *cobra.Command {
 func (c *command) previewRatify(cmd *cobra.Command, id string) error {
 	return term.Send(c.Command, cmd, http.MethodPost, "/corrections/"+url.PathEscape(id)+"/preview", map[string]string{"do": "ratify"}, func(v *api.ChangePreview) error {
 		if p := v.Command.Problem; p != nil {
-			c.Printf("you cannot ratify %s: %s\n", v.ID, p.Detail)
+			c.Printf("You cannot confirm correction %s. %s\n", v.ID, p.Detail)
 		}
 		if len(v.Changes) == 0 {
-			c.Printf("%s stays in force, whether it is ratified or not\n", v.ID)
+			c.Printf("Correction %s stays active whether or not anyone confirms it.\n", v.ID)
 			return nil
 		}
-		c.Printf("ratified, %s stays in force; if nobody ratifies it in time:\n", v.ID)
+		c.Printf("Correction %s stays active if it is confirmed in time. Otherwise, these changes happen:\n", v.ID)
 		c.PrintChanges(v.Changes)
 		return nil
 	})
@@ -139,18 +146,19 @@ func (c *command) previewRatify(cmd *cobra.Command, id string) error {
 
 func (c *command) reviewsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "pulls", Aliases: []string{"reviews"}, Short: "List hard stops and uses of break-glass, with their reviews (same as: reviews)", Args: term.NoneBelow,
-		Long: "List every hard stop, and every command that used break-glass to skip its approvals. Another\noperator judges once whether each was justified. Whether a correction is still needed is another\nquestion, with a date of its own: see andon corrections extend.\n\nandon approvals reviews is another name for this command.\n\n" + authority.GoodFaith,
+		Use: "pulls", Aliases: []string{"reviews"}, Short: "List the reviews of hard stops and uses of break-glass", Args: term.NoneBelow,
+		Example: "  andon approvals reviews",
+		Long:    "List every hard stop (a stop that ends running requests) and every command that skipped its approvals\nwith --break-glass. Another operator reviews each one once, to record whether it was justified.\n\nA review does not decide whether a correction is still needed. Corrections have reminders for that.\n\n" + authority.GoodFaith,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/reviews", func(got *api.ReviewList) error {
-				rows := [][]string{{"ID", "WHEN", "BY", "WHAT", "REASON", "JUSTIFIED?"}}
+				rows := [][]string{{"ID", "TIME", "OPERATOR", "ACTION", "REASON", "VERDICT"}}
 				for _, v := range got.Reviews {
 					state := "due " + term.Until(v.Due, c.Now())
 					switch {
 					case v.Finding != "":
 						state = strings.ReplaceAll(v.Finding, "_", " ") + ", " + c.Person(v.ReviewedBy)
 					case v.NoReviewer:
-						state = "no other operator can review it"
+						state = "no eligible reviewer"
 					case v.Overdue:
 						state = "OVERDUE"
 					}
@@ -163,10 +171,10 @@ func (c *command) reviewsCmd() *cobra.Command {
 				if len(rows) > 1 {
 					term.Table(c.Stdout, rows)
 				} else if got.Lost == "" {
-					c.Printf("no hard stop and no break-glass was used\n")
+					c.Printf("There is nothing to review. Nobody has applied a hard stop or skipped approvals with break-glass.\n")
 				}
 				for _, r := range got.Recovered {
-					c.Printf("%s is a hard stop without a review, recovered from a gateway %s: %s\n", r.Correction, term.Until(r.At, c.Now()), r.Says)
+					c.Printf("Hard stop %s has no review, because it was recovered from a gateway %s: %s\n", r.Correction, term.Until(r.At, c.Now()), r.Says)
 				}
 				if got.Lost != "" {
 					c.Printf("%s\n", got.Lost)
@@ -181,43 +189,44 @@ func (c *command) reviewsCmd() *cobra.Command {
 func (c *command) reviewCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "review ID justified|not-justified", Short: "Conclude the review of a hard stop, or of a use of break-glass", Args: term.Exactly(2),
+		Use: "review ID justified|not-justified", Short: "Record whether a hard stop or a use of break-glass was justified", Args: term.Exactly(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			finding := strings.ReplaceAll(args[1], "-", "_")
 			if finding != "justified" && finding != "not_justified" {
-				return term.Usagef("andon approvals reviews complete "+args[0]+" justified", "unknown finding %q; use justified or not-justified", args[1])
+				return term.Usagef("andon approvals reviews complete "+args[0]+" justified", "%q is not a valid verdict. Use justified or not-justified.", args[1])
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/reviews/"+url.PathEscape(args[0]), map[string]string{"finding": finding, "statement": reason}, func(v *api.Review) error {
-				c.Printf("%s  %s  %s\n%s\n", v.ID, strings.ReplaceAll(v.Finding, "_", " "), v.Says, authority.GoodFaith)
+				c.Printf("Completed review %s. The action was %s: %s.\n%s\n", v.ID, strings.ReplaceAll(v.Finding, "_", " "), v.Says, authority.GoodFaith)
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "what the review found")
+	cmd.Flags().StringVar(&reason, "reason", "", "explanation of your verdict")
 	return cmd
 }
 
 func (c *command) authorityCmd() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "authority", Short: "Show the authority rules: which role may do what", Args: term.NoneBelow,
+		Use: "authority", Short: "Show which roles and approvals each action needs", Args: term.NoneBelow,
+		Example: "  andon approvals rules",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/authority", func(got *api.Authority) error {
 				if !got.Planned {
-					c.Printf("no plan is in force; these rules are built in:\n")
+					c.Printf("No plan is active, so these built-in approval rules apply:\n")
 				}
-				rows := [][]string{{"ACTS", "WHERE", "WHO", "OTHERS", "WITHIN", "RULE"}}
+				rows := [][]string{{"ACTIONS", "CONDITIONS", "ROLES", "APPROVALS", "DEADLINE", "RULE"}}
 				for _, r := range got.Rules {
 					rows = append(rows, c.ruleRow(&r))
 				}
 				if len(got.Rules) == 0 {
-					c.Printf("the plan has no rules of its own; these are built in:\n")
+					c.Printf("The plan has no approval rules, so these built-in rules apply:\n")
 					for _, r := range authority.BuiltInRulesOfPlan() {
 						rows = append(rows, c.ruleRow(&r))
 					}
 				}
 				term.Table(c.Stdout, rows)
 				for _, l := range got.Limits {
-					c.Printf("limit %s: %d by one person in %s without ratification by another\n", l.Name, l.Count, l.Per)
+					c.Printf("Limit %s caps each operator's unconfirmed corrections at %d within %s.\n", l.Name, l.Count, l.Per)
 				}
 				c.undoAlone(got.UndoAlone)
 				c.Printf("%s\n", got.GoodFaith)
@@ -232,7 +241,7 @@ func (c *command) authorityCmd() *cobra.Command {
 // undoAlone says for how long the plan lets people undo what they have applied themselves.
 func (c *command) undoAlone(d correction.Duration) {
 	if d != 0 {
-		c.Printf("the operator who applied a correction can lift it alone for %s, unless it is ratified or something depends on it\n", d)
+		c.Printf("An operator can lift their own correction without approval for %s, unless it was confirmed or something depends on it.\n", d)
 	}
 }
 
@@ -243,13 +252,13 @@ func (c *command) ruleRow(r *authority.Rule) []string {
 	}
 	where = append(where, r.Kinds...)
 	if r.ShareOver > 0 {
-		where = append(where, fmt.Sprintf("over %g %% of traffic", 100*r.ShareOver))
+		where = append(where, fmt.Sprintf("over %g%% of traffic", 100*r.ShareOver))
 	}
 	for _, s := range r.Severities {
 		where = append(where, fmt.Sprintf("SEV-%d", s))
 	}
 	if r.TermsForbid {
-		where = append(where, "against terms")
+		where = append(where, "against customer terms")
 	}
 	others, within := "-", "-"
 	if r.Approvals > 0 {
@@ -274,7 +283,8 @@ func (c *command) authorityAskCmd() *cobra.Command {
 	var share float64
 	var severity int
 	cmd := &cobra.Command{
-		Use: "ask ACT", Short: "Show which approvals an act needs, and who may do it", Args: term.Exactly(1),
+		Use: "ask ACT", Short: "Check who can perform an action and which approvals it needs", Args: term.Exactly(1),
+		Long:    "Check the approval rules for an action without performing it. ACT is one of:\n\n  " + strings.Join(authority.ActNames(), ", "),
 		Example: "  andon approvals rules ask loosen --kind stop --level L3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			ask := map[string]any{"act": args[0]}
@@ -288,25 +298,31 @@ func (c *command) authorityAskCmd() *cobra.Command {
 				ask["kind"] = string(correction.Stop)
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/authority/ask", ask, func(got *api.AuthorityAnswer) error {
-				you := "you may not"
+				you := "You are not allowed to perform it."
 				if got.You {
-					you = "you may"
+					you = "You are allowed to perform it."
 				}
-				c.Printf("%s: %s (%s); %s\n", args[0], term.Either(authority.SetOf(got.Takes.Roles...).Names()), strings.Join(got.People, ", "), you)
+				c.Printf("The action %s requires the role %s (held by %s). %s\n", args[0], term.Either(authority.SetOf(got.Takes.Roles...).Names()), cmp.Or(strings.Join(got.People, ", "), "nobody"), you)
 				if got.Why != "" {
-					c.Printf("you would be refused now: %s\n", got.Why)
+					c.Printf("Right now, your command would be refused: %s\n", got.Why)
 				}
+				approvers := fmt.Sprintf("%s (%s: %s) within %s", term.Plural(int64(got.Takes.Approvals), "other operator"),
+					term.Either(authority.SetOf(got.Takes.Approvers...).Names()), cmp.Or(strings.Join(got.Others, ", "), "nobody"), got.Takes.Within)
 				switch {
 				case got.Takes.Approvals == 0:
-					c.Printf("no approval is needed\n")
+					c.Printf("No approval is needed.\n")
 				case args[0] == string(authority.Tighten):
-					c.Printf("takes effect at once; ratifications needed from others: %d, within %s, else it %ss (%s: %s)\n", got.Takes.Approvals, got.Takes.Within, got.Takes.Then, term.Either(authority.SetOf(got.Takes.Approvers...).Names()), strings.Join(got.Others, ", "))
+					otherwise := "stays active and an alert is sent"
+					if got.Takes.Then == authority.Lapse {
+						otherwise = "is lifted automatically"
+					}
+					c.Printf("The correction takes effect immediately, and needs confirmation from %s. Otherwise, it %s.\n", approvers, otherwise)
 				default:
-					c.Printf("approvals needed first: %d, within %s (%s: %s)\n", got.Takes.Approvals, got.Takes.Within, term.Either(authority.SetOf(got.Takes.Approvers...).Names()), strings.Join(got.Others, ", "))
+					c.Printf("The change first needs approval from %s.\n", approvers)
 				}
-				c.Printf("rule %s\n", strings.Join(got.Takes.Rules, ", "))
+				c.Printf("Approval rule: %s\n", strings.Join(got.Takes.Rules, ", "))
 				if args[0] == string(authority.Decide) {
-					c.Printf("not covered: a playbook's question (andon playbooks runs decide), which any responder, commander, approver or administrator can answer alone\n")
+					c.Printf("These rules do not cover questions in a playbook run. Any responder, commander, approver or administrator can answer those without approval.\n")
 				}
 				c.undoAlone(got.UndoAlone)
 				return nil
@@ -314,9 +330,9 @@ func (c *command) authorityAskCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&kind, "kind", "", "kind of the correction")
-	f.StringVar(&level, "level", "", "level of the stop")
-	f.Var(&term.ShareValue{To: &share, Flag: "share", None: true}, "share", "share of traffic that it affects, such as 0.1 or 10%")
+	f.StringVar(&kind, "kind", "", "kind of correction, such as stop or block")
+	f.StringVar(&level, "level", "", "stop level, such as L3")
+	f.Var(&term.ShareValue{To: &share, Flag: "share", None: true}, "share", "share of traffic that the correction affects, such as 0.1 or 10%")
 	f.IntVar(&severity, "severity", 0, "severity of the incident, 1 to 4")
 	return cmd
 }

@@ -18,19 +18,20 @@ import (
 )
 
 func (c *command) caCmds() []*cobra.Command {
-	cmd := term.Group("ca", "The installation's own certificate authority", c.caShowCmd(), c.caRotateCmd(), c.caWithdrawCmd())
-	cmd.Long = `The installation's own certificate authority (CA). Gateways, the control plane and
-its clients authenticate each other with its certificates. During a rotation both
-CAs are trusted. Gateways that joined switch by themselves; update the files that
---ca names with andon gateways ca show -f ca.crt. A gateway that was offline for the whole
-rotation has to join again.`
+	cmd := term.Group("ca", "Manage Andon's certificate authority", c.caShowCmd(), c.caRotateCmd(), c.caWithdrawCmd())
+	cmd.Long = `Manage the certificate authority (CA) whose certificates let gateways, the control plane and its
+clients authenticate each other.
+
+During a rotation, both the old and the new CA are trusted. Gateways that joined with a token switch
+automatically, but a gateway that is offline for the whole rotation must join again. Update the
+files that you pass to --ca yourself: andon gateways ca show -f ca.crt`
 	return []*cobra.Command{cmd}
 }
 
 func (c *command) caShowCmd() *cobra.Command {
 	var file string
 	cmd := &cobra.Command{
-		Use: "show", Short: "List the CAs, when they expire, and who depends on them", Args: cobra.NoArgs,
+		Use: "show", Short: "Show the certificate authorities and the gateways that use them", Args: cobra.NoArgs,
 		Example: "  andon gateways ca show -f ca.crt      # update the file that --ca names",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := c.authority(cmd.Context(), http.MethodGet, "/ca", nil)
@@ -38,13 +39,13 @@ func (c *command) caShowCmd() *cobra.Command {
 				return err
 			}
 			if _, err := credential.ReadCertificates([]byte(list.Believed)); err != nil {
-				return fmt.Errorf("read authorities: %w", err)
+				return fmt.Errorf("the control plane sent invalid CA certificates: %w", err)
 			}
 			if err := durable.WriteFile(file, []byte(list.Believed), 0o644); err != nil {
 				return err
 			}
 			if c.Output != "json" {
-				c.Printf("%s has the certificates that are trusted now\n", file)
+				c.Printf("Wrote the trusted CA certificates to %s.\n", file)
 			}
 			return nil
 		},
@@ -56,29 +57,31 @@ func (c *command) caShowCmd() *cobra.Command {
 func (c *command) caRotateCmd() *cobra.Command {
 	var issues, withdraw, reason string
 	cmd := &cobra.Command{
-		Use: "rotate", Short: "Replace the CA by a new one", Args: cobra.NoArgs,
-		Long: `Replace the CA by a new one. The control plane creates it in its data folder and
-announces it: from then on both are trusted. After --issues-in, gateways get their
-certificates from the new CA. After --withdraw-in, and once nothing depends on the
-old CA any more, the old CA is withdrawn and its key is deleted.`,
+		Use: "rotate", Short: "Replace the certificate authority with a new one", Args: cobra.NoArgs,
+		Long: `Replace the certificate authority (CA) without disconnecting gateways. The control plane creates the
+new CA in its data folder, and both CAs are trusted from then on.
+
+After --issues-in, gateways get their certificates from the new CA. After --withdraw-in, the old CA
+is withdrawn and its key is deleted, as soon as no gateway or join token uses it.`,
 		Example: `  andon gateways ca rotate --reason "yearly"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			list, err := c.authority(cmd.Context(), http.MethodPost, "/ca/rotate", map[string]string{"issues_in": issues, "withdraw_in": withdraw, "reason": reason})
 			if err != nil || c.Output == "json" {
 				return err
 			}
-			c.Printf("next: update the files of --ca and gateway.ca: andon gateways ca show -f ca.crt\n")
+			c.Printf("Started the rotation. Update the CA files that you use for --ca and gateway.ca.\n")
 			for _, a := range list.Authorities {
 				if a.State == "announced" {
 					c.Printf("undo: andon gateways ca withdraw %s\n", short16(a.Fingerprint))
 				}
 			}
+			c.Printf("next: andon gateways ca show -f ca.crt\n")
 			return nil
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&issues, "issues-in", "1d", "time until gateways get certificates from the new CA: 0s to 30d")
-	f.StringVar(&withdraw, "withdraw-in", "30d", "time until the old CA is withdrawn, if nothing depends on it; 0s: only by andon gateways ca withdraw")
+	f.StringVar(&withdraw, "withdraw-in", "30d", "time until the old CA is withdrawn if unused, up to 365d; 0s to withdraw it manually")
 	term.AddReason(cmd, &reason)
 	return cmd
 }
@@ -87,21 +90,23 @@ func (c *command) caWithdrawCmd() *cobra.Command {
 	var reason string
 	var cutOff bool
 	cmd := &cobra.Command{
-		Use: "withdraw FINGERPRINT --reason TEXT", Short: "Stop trusting one of two CAs; cannot be undone", Args: term.Exactly(1),
-		Long: `Stop trusting one of two CAs. This cannot be undone. Withdrawing the old CA completes
-the rotation; withdrawing the new one cancels it. If gateways or tokens still depend on
-the CA, the command lists them; with --cut-off it cuts them off, and they have to join
-again.`,
+		Use: "withdraw FINGERPRINT --reason TEXT", Short: "Permanently stop trusting the old or new certificate authority", Args: term.Exactly(1),
+		Long: `End a rotation by withdrawing one of the two certificate authorities (CAs). Withdrawing the old CA
+completes the rotation, and withdrawing the new CA cancels it. You cannot undo this. Give at least
+the first 8 characters of the fingerprint.
+
+If gateways or join tokens still use the CA, the command fails and lists them. With --cut-off, they
+lose access instead, and the gateways must join again.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&reason, "--reason", "all have gone over"); err != nil {
+			if err := c.Need(&reason, "--reason", "all gateways use the new CA"); err != nil {
 				return err
 			}
 			_, err := c.authority(cmd.Context(), http.MethodPost, "/ca/"+url.PathEscape(args[0])+"/withdraw", map[string]any{"cut_off": cutOff, "reason": reason})
 			return err
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why")
-	cmd.Flags().BoolVar(&cutOff, "cut-off", false, "withdraw it even if gateways still depend on it")
+	term.RequireReason(cmd.Flags(), &reason, "reason for withdrawing the CA")
+	cmd.Flags().BoolVar(&cutOff, "cut-off", false, "withdraw the CA even if gateways still use it")
 	return cmd
 }
 
@@ -114,9 +119,9 @@ func (c *command) authority(ctx context.Context, method, path string, body any) 
 	if c.Output == "json" {
 		return &list, c.JSON(list)
 	}
-	rows := [][]string{{"AUTHORITY", "STATE", "ENDS", "SINCE", "BY", "REASON"}}
+	rows := [][]string{{"AUTHORITY", "STATE", "EXPIRES", "SINCE", "OPERATOR", "REASON"}}
 	for _, a := range list.Authorities {
-		ends, since := "-", "the start"
+		ends, since := "-", "setup"
 		if !a.EndsAt.IsZero() {
 			ends = a.EndsAt.Format(time.DateOnly)
 		}
@@ -128,17 +133,17 @@ func (c *command) authority(ctx context.Context, method, path string, body any) 
 	term.Table(c.Stdout, rows)
 	for _, a := range list.Authorities {
 		if a.State == "announced" {
-			c.Printf("certificates come from %s %s\n", short16(a.Fingerprint), term.Until(a.IssuesFrom, c.Now()))
+			c.Printf("Certificate authority %s takes over issuing gateway certificates (start: %s).\n", short16(a.Fingerprint), term.Until(a.IssuesFrom, c.Now()))
 		}
 		if !a.WithdrawAfter.IsZero() {
-			c.Printf("%s is withdrawn %s, if nothing depends on it by then\n", short16(a.Fingerprint), term.Until(a.WithdrawAfter, c.Now()))
+			c.Printf("Certificate authority %s is due to be withdrawn %s, once nothing uses it.\n", short16(a.Fingerprint), term.Until(a.WithdrawAfter, c.Now()))
 		}
 		if on := append(a.Gateways, a.Tokens...); len(on) > 0 {
-			c.Printf("depend on %s: %s\n", short16(a.Fingerprint), words.Few(on, 20))
+			c.Printf("Certificate authority %s is used by %s.\n", short16(a.Fingerprint), words.Few(on, 20))
 		}
 	}
 	for _, l := range list.Listeners {
-		c.Printf("the certificate of %s ends %s\n", l.Listener, l.EndsAt.Format(time.DateOnly))
+		c.Printf("The TLS certificate of %s expires on %s.\n", l.Listener, l.EndsAt.Format(time.DateOnly))
 	}
 	return &list, nil
 }

@@ -42,11 +42,11 @@ func (c *command) sendAnswer(ctx context.Context, id, verb, reason, wait string)
 	case err != nil:
 		return err
 	case unknown != nil:
-		return term.Uncertain(fmt.Errorf("%s was carried out, but it is unknown where it is enforced: %w", id, unknown), "")
+		return term.Uncertain(fmt.Errorf("approval request %s was applied, but Andon cannot tell which gateways enforce the change: %w", id, unknown), "")
 	case a.State == "failed":
-		return term.Exits(term.ExitFailed, "approved, but it can no longer be carried out")
+		return term.Exits(term.ExitFailed, "the request was approved, but its change can no longer be applied")
 	case a.Effect != nil && len(pending) > 0 && limit > 0:
-		return term.Exits(term.ExitPending, "not yet enforced everywhere")
+		return term.Exits(term.ExitPending, "the change is not yet enforced on every gateway")
 	}
 	return nil
 }

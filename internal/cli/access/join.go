@@ -12,19 +12,24 @@ import (
 )
 
 func (c *command) joinCmds() []*cobra.Command {
-	return []*cobra.Command{term.Group("join-token", "One-time tokens with which gateways join", c.joinAddCmd(), c.joinListCmd(), c.joinRevokeCmd())}
+	return []*cobra.Command{term.Group("join-token", "Manage the one-time tokens that connect new gateways", c.joinAddCmd(), c.joinListCmd(), c.joinRevokeCmd())}
 }
 
 func (c *command) joinAddCmd() *cobra.Command {
 	var gateway, control, expires string
 	var hosts []string
 	cmd := &cobra.Command{
-		Use: "add --gateway NAME", Short: "Create a one-time join token for a gateway; it is shown once",
+		Use: "add --gateway NAME", Short: "Create a one-time token that lets a gateway join",
+		Long: `Create a token that connects a new gateway to the control plane. The token is shown once and works
+once. It contains the control plane's URL and certificate fingerprint.
+
+A gateway name has 1 to 64 letters, digits, - and _. If a gateway with this name has already joined,
+using the token revokes its old credential.`,
 		Example: "  andon gateways join-tokens create --gateway gw-2 --expires 1h --host gw2.example.com\n  andon serve gateway --join TOKEN",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if gateway == "" {
-				return term.Usagef("--gateway gw-2", "--gateway is required: the gateway that may join")
+				return term.Usagef("--gateway gw-2", "--gateway is required. Name the gateway that will use the join token.")
 			}
 			ask := map[string]any{"gateway": gateway, "for": expires}
 			if control != "" {
@@ -34,14 +39,14 @@ func (c *command) joinAddCmd() *cobra.Command {
 				ask["hosts"] = hosts
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/join-tokens", ask, func(t *api.JoinToken) error {
-				c.Printf("%s  for %s, expires %s; control plane %s\n%s\nthe token is not shown again; anyone who has it can join as this gateway: keep it secret\n", t.ID, t.Gateway, term.Until(t.ExpiresAt, c.Now()), t.Control, t.Token)
+				c.Printf("Created join token %s for gateway %s. It expires %s and connects to %s.\n%s\nThe token is not shown again. Keep it secret, because anyone who has it can join as this gateway.\n", t.ID, t.Gateway, term.Until(t.ExpiresAt, c.Now()), t.Control, t.Token)
 				if t.Replaces != "" {
-					c.Printf("%s already has a credential (%s), which ends when this token is used\n", t.Gateway, t.Replaces)
+					c.Printf("Gateway %s already has a credential (%s), which is revoked when this token is used.\n", t.Gateway, t.Replaces)
 				}
 				if onlyLocal(t.Control) {
-					c.Printf("warning: this token works only on the control plane's machine. For another machine, create one with --control https://HOST:PORT, or set control.url\n")
+					c.Printf("warning: This token works only on the control plane's machine. For another machine, create a token with --control https://HOST:PORT, or set control.url.\n")
 				}
-				c.Printf("next, on the machine of %s: andon serve gateway --join %s\nundo: andon gateways join-tokens revoke %s\n", t.Gateway, t.Token, t.ID)
+				c.Printf("Run the next command on the machine of gateway %s.\nundo: andon gateways join-tokens revoke %s\nnext: andon serve gateway --join %s\n", t.Gateway, t.ID, t.Token)
 				return nil
 			})
 		},
@@ -50,7 +55,7 @@ func (c *command) joinAddCmd() *cobra.Command {
 	f.StringVar(&gateway, "gateway", "", "`name` of the gateway (required)")
 	f.StringVar(&expires, "expires", "1h", "how long the token is valid: 1m to 7d")
 	f.StringVar(&control, "control", "", "https://host:port at which the gateway reaches the control plane (default: control.url, or the address that you use)")
-	f.StringSliceVar(&hosts, "host", nil, "host names and addresses for the certificate that the gateway shows to callers")
+	f.StringSliceVar(&hosts, "host", nil, "host names and IP addresses for the gateway's TLS certificate")
 	return cmd
 }
 
@@ -67,8 +72,9 @@ func onlyLocal(address string) bool {
 func (c *command) joinListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List the join tokens, without their secrets", Args: cobra.NoArgs,
+		Example: "  andon gateways join-tokens list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/join-tokens", "tokens", "", []string{"ID", "GATEWAY", "STATE", "ENDS", "MADE", "BY", "CREDENTIAL"}, func(t *api.JoinToken) []string {
+			return term.List(c.Command, cmd, "/join-tokens", "tokens", "", []string{"ID", "GATEWAY", "STATE", "EXPIRES", "CREATED", "CREATOR", "CREDENTIAL"}, func(t *api.JoinToken) []string {
 				return []string{t.ID, t.Gateway, t.State, term.Until(t.ExpiresAt, c.Now()), term.Until(t.CreatedAt, c.Now()), c.Person(t.CreatedBy), t.Used}
 			})
 		},
@@ -81,7 +87,7 @@ func (c *command) joinRevokeCmd() *cobra.Command {
 		Use: "revoke ID", Short: "Revoke an unused join token", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodDelete, "/join-tokens/"+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, func(t *api.JoinToken) error {
-				c.Printf("%s  for %s  %s\n", t.ID, t.Gateway, t.State)
+				c.Printf("Join token %s for gateway %s is %s.\n", t.ID, t.Gateway, t.State)
 				return nil
 			})
 		},

@@ -16,7 +16,7 @@ import (
 )
 
 func (c *command) keysCmd() *cobra.Command {
-	return term.Group("keys", "Callers' keys", c.keysCreateCmd(), c.keysListCmd(), c.keysRevokeCmd())
+	return term.Group("keys", "Manage the API keys that callers use", c.keysCreateCmd(), c.keysListCmd(), c.keysRevokeCmd())
 }
 
 func (c *command) keysCreateCmd() *cobra.Command {
@@ -24,11 +24,12 @@ func (c *command) keysCreateCmd() *cobra.Command {
 	var lasts, wait string
 	var apps []string
 	cmd := &cobra.Command{
-		Use: "create --org ORG", Short: "Create an API key for a caller; its secret is shown once", Args: cobra.NoArgs,
+		Use: "create --org ORG", Short: "Create an API key for a caller", Args: cobra.NoArgs,
+		Long:    "Create an API key that a caller sends to the gateways. The secret is shown only once. Corrections\ncan match the key by its ID, organization, user, tier, surface, attributes or use cases.",
 		Example: "  andon keys create --org acme --tier free --attribute region=eu",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if k.Org == "" {
-				return term.Usagef("--org acme", "--org is required: the organisation that uses the key")
+				return term.Usagef("--org acme", "--org is required. Name the organization that will use the API key.")
 			}
 			k.Attributes = append(k.Attributes, term.Apps(apps)...)
 			if lasts != "" {
@@ -53,7 +54,7 @@ func (c *command) keysCreateCmd() *cobra.Command {
 			if c.Output == "json" {
 				return errors.Join(c.JSON(made), err)
 			}
-			c.Printf("key %s  %s\n%s\nthe secret is not shown again\n", made.ID, holder(&made), made.Secret)
+			c.Printf("Created API key %s for %s.\n%s\nCopy the secret now. It is not shown again.\n", made.ID, holder(&made), made.Secret)
 			c.unknownUses(k.UseCases)
 			if len(pending) > 0 {
 				c.Missing(pending, hope, limit)
@@ -63,14 +64,14 @@ func (c *command) keysCreateCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&k.Org, "org", "", "organisation (required)")
-	f.StringVar(&k.User, "user", "", "end user, if the key belongs to one")
-	f.StringVar(&k.Tier, "tier", "", "tier")
-	f.StringVar(&k.Surface, "surface", "", "surface, if it differs from the gateway's")
-	f.StringSliceVar(&k.Attributes, "attribute", nil, "verified attributes, name=value")
-	f.StringSliceVar(&apps, term.App, nil, "applications that it belongs to: short for --attribute app=NAME")
-	f.StringSliceVar(&k.UseCases, "use-case", nil, "declared use cases")
-	f.StringVar(&lasts, "for", "", "how long it is valid (default: until revoked)")
+	f.StringVar(&k.Org, "org", "", "organization that uses the key (required)")
+	f.StringVar(&k.User, "user", "", "end user, if the key belongs to a single user")
+	f.StringVar(&k.Tier, "tier", "", "customer tier, such as free or enterprise")
+	f.StringVar(&k.Surface, "surface", "", "product surface, such as api or chat (default: the gateway's surface)")
+	f.StringSliceVar(&k.Attributes, "attribute", nil, "verified attributes of the caller, as name=value")
+	f.StringSliceVar(&apps, term.App, nil, "applications that use the key; short for --attribute app=NAME")
+	f.StringSliceVar(&k.UseCases, "use-case", nil, "what the key is used for, such as medical")
+	f.StringVar(&lasts, "for", "", "how long the key is valid, such as 90d (default: until revoked)")
 	f.StringVar(&wait, "wait", "5s", "how long to wait until every gateway has the key; 0 does not wait")
 	term.MustNotBeEmpty(cmd, "user", "tier", "surface", "for")
 	return cmd
@@ -89,10 +90,11 @@ func holder(k *api.Key) string {
 
 func (c *command) keysListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List the keys, without their secrets", Args: cobra.NoArgs,
+		Use: "list", Aliases: []string{"ls"}, Short: "List API keys, without their secrets", Args: cobra.NoArgs,
+		Example: "  andon keys list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/keys", "keys", "", []string{"ID", "ORG", "USER", "TIER", "ATTRIBUTES", "ENDS", "SURFACE"}, func(k *api.Key) []string {
-				ends := "when revoked"
+			return term.List(c.Command, cmd, "/keys", "keys", "", []string{"ID", "ORG", "USER", "TIER", "ATTRIBUTES", "EXPIRES", "SURFACE"}, func(k *api.Key) []string {
+				ends := "never"
 				switch {
 				case !k.RevokedAt.IsZero():
 					ends = "revoked"
@@ -108,14 +110,16 @@ func (c *command) keysListCmd() *cobra.Command {
 func (c *command) keysRevokeCmd() *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: "revoke ID…", Short: "Revoke keys: their running requests are cancelled, new ones are refused",
-		Long: `Revoke keys: their running requests are cancelled, new ones are refused. A key can also be named by its
-user or organisation, if that has only one, or by its secret, such as one found in a public place.`,
+		Use: "revoke ID…", Short: "Revoke API keys and end their running requests",
+		Long: `Revoke API keys. Gateways end the keys' running requests and refuse new ones.
+
+Name a key by its ID or by its secret, for example if you found the secret in a public place. You
+can also name a user or organization that has only one key.`,
 		Example: `  andon keys revoke k-4 --reason "found on a public site"
-  andon keys revoke mallory --reason "left the company"`,
+  andon keys revoke initech --reason "the contract has ended"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return term.Usagef("the ids are in: andon keys list", "give the id of a key")
+				return term.Usagef("andon keys list", "Give the ID of the API key to revoke.")
 			}
 			cl, limit, err := c.Waiter(wait)
 			if err != nil {
@@ -139,7 +143,7 @@ user or organisation, if that has only one, or by its secret, such as one found 
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why; recorded in the ledger")
+	cmd.Flags().StringVar(&reason, "reason", "", "reason for revoking the keys, recorded in the audit log")
 	term.AddWait(cmd, &wait)
 	return cmd
 }
@@ -151,7 +155,7 @@ func (c *command) keyGone(ctx context.Context, cl *term.Client, k *api.Key, sent
 		return err
 	}
 	if len(pending) > 0 && wait > 0 {
-		err = term.Exits(term.ExitPending, "not yet refused everywhere")
+		err = term.Exits(term.ExitPending, "some gateways do not refuse the revoked API key yet")
 	}
 	if c.Output == "json" {
 		return errors.Join(c.JSON(struct {
@@ -160,12 +164,12 @@ func (c *command) keyGone(ctx context.Context, cl *term.Client, k *api.Key, sent
 			Pending []string `json:"pending,omitempty"`
 		}{k, true, pending}), err)
 	}
-	c.Printf("key %s  revoked\n", k.ID)
+	c.Printf("Revoked API key %s.\n", k.ID)
 	if len(pending) > 0 {
 		c.Points(k.Effect)
 		c.Missing(pending, hope, wait)
 	} else {
-		c.Printf("every connected gateway refuses it\n")
+		c.Printf("Every connected gateway now refuses the key.\n")
 	}
 	return err
 }
@@ -178,7 +182,7 @@ func (c *command) keyed(ctx context.Context, cl *term.Client, k *api.Key, deadli
 		return &now, func() *api.Effect { return now.Effect }
 	})
 	if err != nil {
-		return nil, false, term.Uncertain(fmt.Errorf("%s was accepted, but it is unknown whether every gateway has it: %w", k.ID, err), "")
+		return nil, false, term.Uncertain(fmt.Errorf("the change to API key %s was saved, but Andon cannot tell whether every gateway has it: %w", k.ID, err), "")
 	}
 	k.Effect = now.Effect
 	return pending, hope, nil

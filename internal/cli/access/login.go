@@ -30,15 +30,17 @@ func (c *command) loginCmd() *cobra.Command {
 	var name string
 	var browser, web bool
 	cmd := &cobra.Command{
-		Use: "login [NAME]", Short: "Log in with single sign-on (OIDC), or with your name and a password", Args: cobra.MaximumNArgs(1),
-		Long: `Log in. Without a name you log in at the control plane's OpenID Connect issuer: with a
-code, in a browser on any machine, if the issuer supports that; else, or with --browser,
-in a browser on this machine. With a name you are asked for the password, which is not
-shown; without a terminal it is read from stdin.
+		Use: "login [NAME]", Short: "Log in with single sign-on or a password", Args: cobra.MaximumNArgs(1),
+		Long: `Log in to the control plane, so that later commands need no token.
 
-The session is saved for this server address and this user only, with the certificate of
---ca. Later commands use it, and this server unless another one is named. andon auth logout ends
-it; andon auth sessions list lists your other sessions.`,
+With a NAME, Andon asks for your password, or reads it from stdin if there is no terminal. After five
+wrong passwords from one address, you must wait between attempts, for up to 15 minutes.
+
+Without a NAME, you use single sign-on (OpenID Connect) and enter a code in a browser on any machine.
+With --browser, or if your identity provider does not support codes, you use this machine's browser.
+
+The login session, the server and the --ca certificate are saved in files that only you can read.
+By default, a session expires after 12 hours, or after one hour without use (control.sessions).`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if web {
 				return c.webLogin(cmd.Context())
@@ -57,9 +59,9 @@ it; andon auth sessions list lists your other sessions.`,
 			return c.loggedIn(cl, s)
 		},
 	}
-	cmd.Flags().StringVar(&name, "name", "", "the local account's name")
-	cmd.Flags().BoolVar(&browser, "browser", false, "use a browser on this machine")
-	cmd.Flags().BoolVar(&web, "web", false, "print a link that logs a browser in to the web console as you")
+	cmd.Flags().StringVar(&name, "name", "", "name of your local account; same as NAME")
+	cmd.Flags().BoolVar(&browser, "browser", false, "use this machine's browser for single sign-on")
+	cmd.Flags().BoolVar(&web, "web", false, "print a one-time link that logs you in to the web console")
 	return cmd
 }
 
@@ -77,7 +79,7 @@ func (c *command) webLogin(ctx context.Context) error {
 	if c.Output == "json" {
 		return c.JSON(l)
 	}
-	c.Printf("%s\nit logs in the first browser that opens it, as you, and ends %s\n", l.Path, term.Until(l.ExpiresAt, c.Now()))
+	c.Printf("%s\nThis link logs in the first browser that opens it as you. It expires %s.\n", l.Path, term.Until(l.ExpiresAt, c.Now()))
 	return nil
 }
 
@@ -101,7 +103,7 @@ func (c *command) loggedIn(cl *term.Client, s api.Session) error {
 		s.Token, s.Device = "", ""
 		return c.JSON(s)
 	}
-	c.Printf("logged in as %s (%s): %s\nends %s, or %s if it is not used; saved in %s\nundo: andon auth logout\n",
+	c.Printf("Logged in as %s (%s) with the role %s.\nThe login session expires %s, or %s if you do not use it. It is saved in %s.\nundo: andon auth logout\n",
 		s.Name, s.Operator, term.Dash(strings.Join(s.Roles, ", ")), term.Until(s.ExpiresAt, c.Now()), term.Until(s.IdleUntil, c.Now()), file)
 	return nil
 }
@@ -110,7 +112,7 @@ func (c *command) loggedIn(cl *term.Client, s api.Session) error {
 func (c *command) logIn(ctx context.Context, cl *term.Client, name string, browser, fresh bool) (api.Session, error) {
 	cl.Token = "" // a log-in sends no credential
 	if name != "" {
-		secret, err := c.Secrets("password of " + name + ": ")
+		secret, err := c.Secrets("Password for " + name + ": ")
 		if err != nil {
 			return api.Session{}, err
 		}
@@ -124,9 +126,9 @@ func (c *command) logIn(ctx context.Context, cl *term.Client, name string, brows
 	}
 	switch {
 	case !i.Enabled:
-		return api.Session{}, term.Usagef("with your name: andon auth login --help", "%s has no issuer", cl.Base)
+		return api.Session{}, term.Usagef("Log in with your account name instead: andon auth login NAME", "Single sign-on is not configured on %s.", cl.Base)
 	case !i.Reachable:
-		return api.Session{}, term.WithHint(fmt.Errorf("the issuer %s cannot be reached by the control plane", i.Issuer), "use a local account, or its token: andon auth login --help")
+		return api.Session{}, term.WithHint(fmt.Errorf("the control plane cannot reach the identity provider %s", i.Issuer), "Use a token, or log in with a local account: andon auth login NAME")
 	}
 	waiting, cancel := context.WithTimeout(ctx, loginFor)
 	defer cancel()
@@ -145,9 +147,9 @@ func (c *command) byDevice(ctx context.Context, cl *term.Client, fresh bool) (ap
 	if fresh {
 		fmt.Fprintln(c.Stderr, "Use a private browser window, so that the identity provider asks you to authenticate again.")
 	}
-	fmt.Fprintf(term.Clean(c.Stderr), "open %s and enter %s\n", d.URL, d.UserCode)
+	fmt.Fprintf(term.Clean(c.Stderr), "To log in, open %s and enter %s\n", d.URL, d.UserCode)
 	if d.Complete != "" {
-		fmt.Fprintf(term.Clean(c.Stderr), "or open %s and check that it shows the same code\n", d.Complete)
+		fmt.Fprintf(term.Clean(c.Stderr), "You can also open %s and check that it shows the same code.\n", d.Complete)
 	}
 	poll := *cl
 	poll.Late = nil // waiting is expected here
@@ -167,7 +169,7 @@ func (c *command) byDevice(ctx context.Context, cl *term.Client, fresh bool) (ap
 func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (api.Session, error) {
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
-		return api.Session{}, fmt.Errorf("wait for the browser: %w", err)
+		return api.Session{}, fmt.Errorf("cannot open a local port for the browser login: %w", err)
 	}
 	verifier, state := rand.Text()+rand.Text(), rand.Text()
 	sum := sha256.Sum256([]byte(verifier))
@@ -184,7 +186,7 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 		}
 		w.Header().Set("Content-Type", "text/plain; charset=utf-8")
 		w.Header().Set("Connection", "close")
-		_, _ = io.WriteString(w, "done; go back to the terminal\n")
+		_, _ = io.WriteString(w, "You can close this window and return to the terminal.\n")
 		select {
 		case came <- got:
 		default: // it was answered already
@@ -203,14 +205,14 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 		}
 		<-served
 	}()
-	fmt.Fprintf(term.Clean(c.Stderr), "open in a browser on this machine:\n%s/api/v1/oidc/login?%s\n", cl.Base, q.Encode())
+	fmt.Fprintf(term.Clean(c.Stderr), "To log in, open this link in a browser on this machine:\n%s/api/v1/oidc/login?%s\n", cl.Base, q.Encode())
 	select {
 	case <-ctx.Done():
-		return api.Session{}, errors.New("the log-in was not completed in time; run andon auth login again")
+		return api.Session{}, errors.New("the login timed out; start it again: andon auth login")
 	case got := <-came:
 		if code := got.Get("error"); code != "" {
 			return api.Session{}, &term.Problem{Status: http.StatusUnauthorized, Code: term.Shorten(code, 64), Detail: term.Shorten(got.Get("detail"), 300),
-				Hint: cmp.Or(term.Shorten(got.Get("hint"), 300), "run andon auth login again")}
+				Hint: cmp.Or(term.Shorten(got.Get("hint"), 300), "andon auth login")}
 		}
 		var s api.Session
 		return s, cl.Do(ctx, http.MethodPost, "/session", nil, map[string]string{"grant": got.Get("grant"), "verifier": verifier}, &s)
@@ -219,7 +221,8 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 
 func (c *command) logoutCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "logout", Short: "End the session that andon auth login began", Args: cobra.NoArgs,
+		Use: "logout", Short: "Log out of the control plane", Args: cobra.NoArgs,
+		Example: "  andon auth logout",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cl, err := c.Reach()
 			if err != nil {
@@ -230,7 +233,7 @@ func (c *command) logoutCmd() *cobra.Command {
 				return err
 			}
 			if kept.Token == "" {
-				return term.Usagef("your sessions are in: andon auth sessions list", "no saved session for %s", cl.Base)
+				return term.Usagef("To see your login sessions on other machines: andon auth sessions list", "You are not logged in to %s on this machine.", cl.Base)
 			}
 			cl.Token = kept.Token
 			err = cl.Do(cmd.Context(), http.MethodDelete, "/session", nil, nil, nil)
@@ -244,7 +247,7 @@ func (c *command) logoutCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(map[string]string{"server": cl.Base, "state": "logged_out"})
 			}
-			c.Printf("logged out of %s\n", cl.Base)
+			c.Printf("Logged out of %s.\n", cl.Base)
 			return nil
 		},
 	}
@@ -253,7 +256,15 @@ func (c *command) logoutCmd() *cobra.Command {
 func (c *command) stepUpCmd() *cobra.Command {
 	var browser, device bool
 	cmd := &cobra.Command{
-		Use: "step-up", Short: "Authenticate again, for commands that cannot be undone; valid for five minutes", Args: cobra.NoArgs,
+		Use: "step-up", Short: "Verify your identity before a sensitive action", Args: cobra.NoArgs,
+		Example: "  andon auth step-up",
+		Long: `Verify your identity with your password or single sign-on. The verification lasts five minutes.
+
+You always need it to seal or destroy a model, erase personal data, or withdraw a certificate
+authority. If your account has only a token, set a password first.
+
+Other sensitive actions, such as using break-glass, changing signing keys or creating join tokens,
+need it if you have a password or use single sign-on, or if control.step_up is set to always.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cl, err := c.Client()
 			if err != nil {
@@ -274,9 +285,9 @@ func (c *command) stepUpCmd() *cobra.Command {
 				return c.loggedIn(cl, s)
 			}
 			if len(me.Factors) == 0 {
-				return term.Usagef("andon operators passwd", "%s has no password; a token alone is not enough to step up", me.Name)
+				return term.Usagef("andon operators passwd", "Operator %s has no password, and a token alone cannot verify your identity. Set a password first.", me.Name)
 			}
-			secret, err := c.Secrets("password of " + me.Name + ": ")
+			secret, err := c.Secrets("Password for " + me.Name + ": ")
 			if err != nil {
 				return err
 			}
@@ -287,7 +298,7 @@ func (c *command) stepUpCmd() *cobra.Command {
 			if c.Output == "json" {
 				return c.JSON(v)
 			}
-			c.Printf("%s stepped up; it ends %s\n", me.Name, term.Until(v.Until, c.Now()))
+			c.Printf("Verified your identity as %s. The verification expires %s.\n", me.Name, term.Until(v.Until, c.Now()))
 			return nil
 		},
 	}
@@ -308,7 +319,7 @@ func (c *command) stepUpAtIssuer(ctx context.Context, cl *term.Client, browser, 
 	p, refused := errors.AsType[*term.Problem](err)
 	if refused && !browser && !chosen && !remote && (p.Field == "auth_time" || p.Code == "oidc_unavailable") {
 		fmt.Fprintln(c.Stderr, "The identity provider did not authenticate you again with a code. If this machine has no browser, "+
-			"press Ctrl-C, run andon auth step-up --device, and open its link in a private window.")
+			"press Ctrl-C and open the link from this command in a private window: andon auth step-up --device")
 		return c.logIn(ctx, cl, "", true, true)
 	}
 	return s, err

@@ -14,14 +14,18 @@ import (
 )
 
 func (c *command) operatorsCmd() *cobra.Command {
-	return term.Group("operators", "Operators: the people who may use Andon, and their roles", c.operatorsAddCmd(), c.operatorsListCmd(), c.operatorsRolesCmd(), c.operatorsEnrolCmd(), c.operatorsPasswdCmd(), c.operatorsRemoveCmd())
+	return term.Group("operators", "Manage the people who use Andon, and their roles", c.operatorsAddCmd(), c.operatorsListCmd(), c.operatorsRolesCmd(), c.operatorsEnrolCmd(), c.operatorsPasswdCmd(), c.operatorsRemoveCmd())
 }
 
 func (c *command) operatorsAddCmd() *cobra.Command {
 	var roles []string
 	cmd := &cobra.Command{
-		Use: "add NAME --role ROLE", Short: "Add an operator; the token to enrol with is shown once", Args: term.Exactly(1),
-		Example: "  andon operators create anna --role responder,approver",
+		Use: "add NAME --role ROLE", Short: "Create an operator account", Args: term.Exactly(1),
+		Long: `Create an account for a person who uses Andon. The initial token is shown only once. The new operator
+must enroll, which replaces that token, before their approvals count.
+
+If the role needs approval, the account starts as a viewer and Andon requests the role change.`,
+		Example: "  andon operators create oncall-1 --role responder,approver",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(roles) == 0 && c.Interactive {
 				role := ""
@@ -31,7 +35,7 @@ func (c *command) operatorsAddCmd() *cobra.Command {
 				roles = strings.Split(role, ",")
 			}
 			if len(roles) == 0 {
-				return term.Usagef("--role responder; there are "+allRoles, "no role is given")
+				return term.Usagef("--role responder", "--role is required. Choose from %s.", allRoles)
 			}
 			add := func(roles []string) error { return c.addOperator(cmd, args[0], roles) }
 			err := add(roles)
@@ -44,15 +48,15 @@ func (c *command) operatorsAddCmd() *cobra.Command {
 			return c.giveRoles(cmd, args[0], roles, term.NoReason)
 		},
 	}
-	cmd.Flags().StringSliceVar(&roles, "role", nil, "what the operator may do: "+allRoles+" (required)")
+	cmd.Flags().StringSliceVar(&roles, "role", nil, "roles of the operator: "+allRoles+" (required)")
 	return cmd
 }
 
 func (c *command) addOperator(cmd *cobra.Command, name string, roles []string) error {
 	return term.Send(c.Command, cmd, http.MethodPost, "/operators", map[string]any{"name": name, "roles": roles}, func(op *api.NamedOperator) error {
-		c.Printf("%s  %s  %s\n%s\nthe token is not shown again; send it to the operator as a secret. Since you have seen it, the operator must replace it:\n", op.ID, op.Name, op.Role, op.Token)
-		c.PrintfFor(term.Others, "next, by %s: ANDON_TOKEN=%s andon operators enroll\n", op.Name, op.Token)
-		c.Printf("until then approvals by %s do not count\nundo: andon operators delete %s\n", op.Name, op.ID)
+		c.Printf("Created operator %s (%s) with the role %s.\n%s\nThe token is not shown again. Send it to the operator privately.\n", op.Name, op.ID, op.Role, op.Token)
+		c.Printf("Because you have seen the token, approvals by %s count only after they replace it with the next command.\nundo: andon operators delete %s\n", op.Name, op.ID)
+		c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s andon operators enroll\n", op.Token)
 		return nil
 	})
 }
@@ -60,18 +64,17 @@ func (c *command) addOperator(cmd *cobra.Command, name string, roles []string) e
 // operatorsEnrolCmd replaces the first token of an operator, which an administrator has seen.
 func (c *command) operatorsEnrolCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "enrol", Short: "Replace your first token by one that only you know", Args: cobra.NoArgs,
-		Long: `Replace your first token by one that only you know. The administrator who added you has
-seen the first token, so your approvals, ratifications and decisions do not count until
-you enrol. Enrolling ends the first token, and any password, session and API token that
-the account has by then. If the command reports that you have already enrolled and you
-have not, another person has used your token: tell an administrator.`,
+		Use: "enrol", Short: "Replace your initial token with one that only you know", Args: cobra.NoArgs,
+		Long: `Replace your initial token with one that only you know. The administrator who created your account
+has seen that token, so your approvals, confirmations and decisions do not count until you enroll.
+
+Enrolling also revokes the account's password, login sessions and API tokens. If Andon says that you
+have already enrolled and you have not, someone else used your token. Tell an administrator.`,
 		Example: "  ANDON_TOKEN=op_… andon operators enroll",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, "/enrol", nil, func(op *api.NamedOperator) error {
-				c.Printf("%s  %s  %s\n%s\nthis is your token; it is not shown again, and only you have seen it\n", op.ID, op.Name, op.Role, op.Token)
-				c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s andon operators passwd", op.Token) // with this token, not that of a data folder
-				c.Printf(", then %s\n", term.QuoteAll([]string{"auth", "login", op.Name}))
+				c.Printf("Enrolled operator %s (%s) with the role %s.\n%s\nThis is your new token. It is not shown again. Next, set a password so that you can log in.\n", op.Name, op.ID, op.Role, op.Token)
+				c.PrintfFor(term.Others, "next: ANDON_TOKEN=%s andon operators passwd\n", op.Token) // with this token, not that of a data folder
 				return nil
 			})
 		},
@@ -81,14 +84,15 @@ have not, another person has used your token: tell an administrator.`,
 func (c *command) operatorsListCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "ls", Aliases: []string{"list"}, Short: "List the operators", Args: cobra.NoArgs,
+		Example: "  andon operators list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/operators", "operators", "", []string{"ID", "NAME", "ROLE", "FROM", "PROVES BY", "MADE", "BY", "STATE"}, func(op *api.NamedOperator) []string {
+			return term.List(c.Command, cmd, "/operators", "operators", "", []string{"ID", "NAME", "ROLE", "SOURCE", "LOGIN", "CREATED", "CREATOR", "STATE"}, func(op *api.NamedOperator) []string {
 				state := "active"
 				if !op.Enrolled {
 					state = "not enrolled"
 				}
 				if !op.RemovedAt.IsZero() {
-					state = "removed " + term.Until(op.RemovedAt, c.Now())
+					state = "deleted " + term.Until(op.RemovedAt, c.Now())
 				}
 				return []string{op.ID, c.Cut(op.Name, 24), op.Role, op.Source, term.Dash(strings.Join(op.Factors, ", ")), term.Until(op.CreatedAt, c.Now()), c.Person(op.CreatedBy), state}
 			})
@@ -99,10 +103,11 @@ func (c *command) operatorsListCmd() *cobra.Command {
 func (c *command) operatorsRemoveCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "rm ID", Short: "Remove an operator, with token, sessions and unused approvals", Args: term.Exactly(1),
+		Use: "rm ID", Short: "Delete an operator and revoke their access", Args: term.Exactly(1),
+		Long: "Delete an operator. Their tokens and login sessions stop working, and their approvals of open\nrequests no longer count. You cannot delete the last administrator with a local account.",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodDelete, "/operators/"+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, func(op *api.NamedOperator) error {
-				c.Printf("%s  %s  removed\n", op.ID, op.Name)
+				c.Printf("Deleted operator %s (%s).\n", op.Name, op.ID)
 				return nil
 			})
 		},
@@ -117,16 +122,16 @@ func (c *command) operatorsRolesCmd() *cobra.Command {
 	var roles []string
 	var reason string
 	cmd := &cobra.Command{
-		Use: "roles ID --role ROLE", Short: "Change the roles of an operator, from now on", Args: term.Exactly(1),
-		Example: `  andon operators roles lead-1 --role responder,approver --reason "on the rota from today"`,
+		Use: "roles ID --role ROLE", Short: "Replace the roles of an operator", Args: term.Exactly(1),
+		Example: `  andon operators roles lead-1 --role responder,approver --reason "joined the on-call rotation"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(roles) == 0 {
-				return term.Usagef("--role responder; there are "+allRoles, "no role is given")
+				return term.Usagef("--role responder", "--role is required. Choose from %s.", allRoles)
 			}
 			return c.giveRoles(cmd, args[0], roles, reason)
 		},
 	}
-	cmd.Flags().StringSliceVar(&roles, "role", nil, allRoles+" (required)")
+	cmd.Flags().StringSliceVar(&roles, "role", nil, "new roles of the operator: "+allRoles+" (required)")
 	term.AddReason(cmd, &reason)
 	return cmd
 }
@@ -135,7 +140,7 @@ func (c *command) giveRoles(cmd *cobra.Command, who string, roles []string, reas
 	var before api.OperatorList
 	_ = c.Call(cmd.Context(), http.MethodGet, "/operators", nil, &before) // without it, no undo is printed
 	return term.Send(c.Command, cmd, http.MethodPost, "/operators/"+url.PathEscape(who)+"/roles", map[string]any{"roles": roles, "reason": reason}, func(op *api.NamedOperator) error {
-		c.Printf("%s  %s  %s\n", op.ID, op.Name, op.Role)
+		c.Printf("Operator %s (%s) now has the role %s.\n", op.Name, op.ID, op.Role)
 		for _, was := range before.Operators {
 			if was.ID == op.ID && len(was.Roles) > 0 && was.Role != op.Role {
 				c.Printf("undo: andon operators roles %s --role %s\n", op.ID, strings.Join(was.Roles, ","))
@@ -148,13 +153,15 @@ func (c *command) giveRoles(cmd *cobra.Command, who string, roles []string, reas
 func (c *command) operatorsPasswdCmd() *cobra.Command {
 	var remove, reason string
 	cmd := &cobra.Command{
-		Use: "passwd", Short: "Set your own password; asks for it, or reads it from stdin", Args: cobra.NoArgs,
-		Long: `Set your own password. The command asks for it and does not show it. Without a terminal
-it reads stdin: the new password on the first line, and the current one, if there is
-one, on the second. Other sessions of the account end.
+		Use: "passwd", Short: "Set your password", Args: cobra.NoArgs,
+		Long: `Set the password that you use to log in and to verify your identity. It must have at least 15
+characters. Your other login sessions end.
 
-With --remove an administrator removes the lost password of an operator; the operator's
-own token stays valid.`,
+Without a terminal, Andon reads the new password from the first line of stdin, and your current
+password, if you have one, from the second line.
+
+An administrator can use --remove if an operator has lost their password. The operator's personal
+token stays valid.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cl, err := c.Client()
 			if err != nil {
@@ -178,7 +185,7 @@ func (c *command) removePassword(ctx context.Context, cl *term.Client, id, reaso
 	if c.Output == "json" {
 		return c.JSON(map[string]string{"id": id, "state": "no_password"})
 	}
-	c.Printf("%s has no password now; its sessions ended\n", id)
+	c.Printf("Removed the password of operator %s and ended their login sessions.\n", id)
 	return nil
 }
 
@@ -199,34 +206,34 @@ func (c *command) setPassword(ctx context.Context, cl *term.Client) error {
 	var set api.Password
 	if err := cl.Do(ctx, http.MethodPut, "/password", nil, body, &set); err != nil {
 		if p := (*term.Problem)(nil); errors.As(err, &p) && p.Code == "login_failed" && !c.Interactive {
-			p.Hint = "nothing was changed; write the new password on the first line of stdin, and the current one on the second"
+			p.Hint = "Nothing was changed. Put the new password on the first line of stdin, and the current password on the second."
 		}
 		return err
 	}
 	if c.Output == "json" {
 		return c.JSON(set)
 	}
-	c.Printf("the password of %s (%s) is set\nnext: %s\n", me.Name, set.ID, term.QuoteAll([]string{"auth", "login", me.Name}))
+	c.Printf("Set the password of %s (%s).\nnext: %s\n", me.Name, set.ID, term.QuoteAll([]string{"auth", "login", me.Name}))
 	return nil
 }
 
 // readPasswords returns the new password, followed by the current one if that is needed or given.
 func (c *command) readPasswords(me *api.Operator) ([]string, error) {
-	ask := []string{"new password: "}
+	ask := []string{"New password: "}
 	if len(me.Factors) > 0 && me.SteppedUpTill.IsZero() {
-		ask = append(ask, "current password: ")
+		ask = append(ask, "Current password: ")
 	}
 	secrets, err := c.Secrets(ask...)
 	if err != nil {
 		return nil, err
 	}
 	if c.Interactive {
-		again, err := c.Secrets("new password again: ")
+		again, err := c.Secrets("Repeat the new password: ")
 		if err != nil {
 			return nil, err
 		}
 		if again[0] != secrets[0] {
-			return nil, term.Usagef("", "the passwords differ; nothing was changed")
+			return nil, term.Usagef("", "The passwords do not match, so nothing was changed. Try again.")
 		}
 		return secrets, nil
 	}

@@ -14,34 +14,35 @@ import (
 
 func (c *command) peopleCmds() []*cobra.Command {
 	return []*cobra.Command{c.loginCmd(), c.logoutCmd(), c.stepUpCmd(), c.whoamiCmd(),
-		term.Group("sessions", "Log-in sessions", c.sessionsListCmd(), c.sessionsRevokeCmd()),
-		term.Group("tokens", "API tokens for machines", c.tokensAddCmd(), c.tokensListCmd(), c.tokensRevokeCmd())}
+		term.Group("sessions", "Manage login sessions", c.sessionsListCmd(), c.sessionsRevokeCmd()),
+		term.Group("tokens", "Manage the API tokens that programs use to control Andon", c.tokensAddCmd(), c.tokensListCmd(), c.tokensRevokeCmd())}
 }
 
 func (c *command) whoamiCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "whoami", Short: "Show your account, its role, and when your credential expires", Args: cobra.NoArgs,
+		Use: "whoami", Short: "Show your account, your roles and when your login expires", Args: cobra.NoArgs,
+		Example: "  andon auth whoami",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/whoami", func(me *api.Operator) error {
-				how := map[string]string{"operator_token": "with the operator's own token", "api_token": "with API token " + me.Credential, "session": "with session " + me.Credential + ", started with " + me.Method}[me.Kind]
-				c.Printf("%s  %s  %s\n%s\n", me.ID, me.Name, me.Role, how)
+				how := map[string]string{"operator_token": "your personal operator token", "api_token": "API token " + me.Credential, "session": "login session " + me.Credential + " (" + me.Method + ")"}[me.Kind]
+				c.Printf("You are %s (%s), with the role %s.\nYou are using %s.\n", me.Name, me.ID, me.Role, how)
 				if !me.ExpiresAt.IsZero() {
-					c.Printf("ends %s", term.Until(me.ExpiresAt, c.Now()))
+					c.Printf("Your access expires %s", term.Until(me.ExpiresAt, c.Now()))
 					if !me.IdleUntil.IsZero() {
-						c.Printf(", or %s if it is not used", term.Until(me.IdleUntil, c.Now()))
+						c.Printf(", or %s if you do not use it", term.Until(me.IdleUntil, c.Now()))
 					}
-					c.Printf("\n")
+					c.Printf(".\n")
 				}
 				if len(me.Scopes) > 0 {
-					c.Printf("scopes: %s\n", strings.Join(me.Scopes, ", "))
+					c.Printf("The token is limited to these scopes: %s\n", strings.Join(me.Scopes, ", "))
 				}
 				switch {
 				case !me.SteppedUpTill.IsZero():
-					c.Printf("stepped up; it ends %s\n", term.Until(me.SteppedUpTill, c.Now()))
+					c.Printf("Your identity is verified for sensitive actions. The verification expires %s.\n", term.Until(me.SteppedUpTill, c.Now()))
 				case len(me.Factors) > 0:
-					c.Printf("not stepped up; commands that cannot be undone need it: andon auth step-up\n")
+					c.Printf("Before a sensitive action, you must verify your identity: andon auth step-up\n")
 				default:
-					c.Printf("the account has no password, so it cannot step up; set one: andon operators passwd\n")
+					c.Printf("Your account has no password, which you need for irreversible actions. To set one: andon operators passwd\n")
 				}
 				return nil
 			})
@@ -52,15 +53,16 @@ func (c *command) whoamiCmd() *cobra.Command {
 func (c *command) sessionsListCmd() *cobra.Command {
 	var owner string
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List your sessions; administrators can list those of others", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List login sessions", Args: cobra.NoArgs,
+		Example: "  andon auth sessions list --operator all",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := c.Operator(cmd.Context(), "--operator", owner); err != nil {
 				return err
 			}
-			return term.List(c.Command, cmd, "/sessions"+ownerQuery(owner), "sessions", "", []string{"ID", "WHO", "BY", "BEGUN", "USED", "ENDS", ""}, func(s *api.Session) []string {
+			return term.List(c.Command, cmd, "/sessions"+ownerQuery(owner), "sessions", "", []string{"ID", "OPERATOR", "METHOD", "STARTED", "LAST USE", "EXPIRES", ""}, func(s *api.Session) []string {
 				this := ""
 				if s.Current {
-					this = "this one"
+					this = "current"
 				}
 				used := s.LastUsedAt // rounded to the minute, so it can be before OpenedAt
 				if used.Before(s.OpenedAt) {
@@ -70,7 +72,7 @@ func (c *command) sessionsListCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&owner, "operator", "", "an operator's name or id, or all (administrators)")
+	cmd.Flags().StringVar(&owner, "operator", "", "name or ID of the operator whose sessions to list, or all (administrators only)")
 	return cmd
 }
 
@@ -82,11 +84,11 @@ func ownerQuery(owner string) string {
 }
 
 func (c *command) sessionsRevokeCmd() *cobra.Command {
-	return c.endCmd("session", "/sessions/", "End one of your sessions at once; administrators can end any session")
+	return c.endCmd("login session", "/sessions/", "End one of your login sessions, or anyone's as an administrator")
 }
 
 func (c *command) tokensRevokeCmd() *cobra.Command {
-	return c.endCmd("token", "/tokens/", "Revoke an API token at once")
+	return c.endCmd("API token", "/tokens/", "Revoke an API token immediately")
 }
 
 func (c *command) endCmd(what, path, short string) *cobra.Command {
@@ -94,10 +96,10 @@ func (c *command) endCmd(what, path, short string) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "revoke ID", Aliases: []string{"rm"}, Short: short, Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return c.Done(cmd, http.MethodDelete, path+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, map[string]string{"id": args[0], "state": "revoked"}, what+" "+args[0]+" is revoked; this cannot be undone: create a new one if needed")
+			return c.Done(cmd, http.MethodDelete, path+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, map[string]string{"id": args[0], "state": "revoked"}, "Revoked "+what+" "+args[0]+". This cannot be undone.")
 		},
 	}
-	cmd.Flags().StringVar(&reason, "reason", "", "why; recorded in the ledger")
+	cmd.Flags().StringVar(&reason, "reason", "", "reason for the revocation, recorded in the audit log")
 	return cmd
 }
 
@@ -105,48 +107,54 @@ func (c *command) tokensAddCmd() *cobra.Command {
 	var roles, scopes []string
 	var owner, expires string
 	cmd := &cobra.Command{
-		Use: "add NAME --roles ROLE --scopes ACTION --expires 30d", Short: "Create an API token for a machine; it is shown once", Args: term.Exactly(1),
+		Use: "add NAME --roles ROLE --scopes ACTION --expires 30d", Short: "Create an API token for a program", Args: term.Exactly(1),
+		Long: `Create a token that lets a program use Andon's control API. The token is shown only once.
+
+A token has at most the roles of its owner, and can perform only the actions in --scopes. A scope
+such as correction.* covers every action with that prefix. A token cannot create tokens or
+operators, change roles or set passwords. Operators who use single sign-on cannot own tokens.`,
 		Example: `  andon auth tokens create pager --roles responder --scopes correction.create,correction.read --expires 30d`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(roles) == 0:
-				return term.Usagef("--roles responder; at most those of the operator", "--roles is required")
+				return term.Usagef("--roles responder", "--roles is required. An API token can have any of its owner's roles.")
 			case len(scopes) == 0:
-				return term.Usagef("--scopes correction.create, or all actions of a group: --scopes 'correction.*'", "--scopes is required: what the token may do")
+				return term.Usagef("--scopes correction.create", "--scopes is required. List the actions that the API token may perform, or a group of actions such as 'correction.*'.")
 			case expires == "":
-				return term.Usagef("--expires 30d; at most 366d", "--expires is required: a token must expire")
+				return term.Usagef("--expires 30d", "--expires is required, because an API token must expire within 366 days.")
 			}
 			body := map[string]any{"name": args[0], "roles": roles, "scopes": scopes, "expires_in": expires}
 			if owner != "" {
 				body["operator"] = owner
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/tokens", body, func(t *api.Token) error {
-				c.Printf("token %s  %s  %s  ends %s\n%s\nthe token is not shown again\nundo: andon auth tokens revoke %s\n", t.ID, t.Name, strings.Join(t.Scopes, ", "), term.Until(t.ExpiresAt, c.Now()), t.Token, t.ID)
+				c.Printf("Created API token %s (%s) for %s. It expires %s.\n%s\nCopy the token now. It is not shown again.\nundo: andon auth tokens revoke %s\n", t.ID, t.Name, strings.Join(t.Scopes, ", "), term.Until(t.ExpiresAt, c.Now()), t.Token, t.ID)
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringSliceVar(&roles, "roles", nil, "roles of the token; only roles that its operator has (required)")
-	cmd.Flags().StringSliceVar(&scopes, "scopes", nil, "actions that it may perform: correction.create, correction.* (required)")
-	cmd.Flags().StringVar(&expires, "expires", "", "how long it is valid, 1m to 366d (required)")
-	cmd.Flags().StringVar(&owner, "operator", "", "operator that it belongs to, by `name` or id (administrators); default you")
+	cmd.Flags().StringSliceVar(&roles, "roles", nil, "roles of the token, which its owner must also have (required)")
+	cmd.Flags().StringSliceVar(&scopes, "scopes", nil, "actions that the token may perform, such as correction.create or correction.* (required)")
+	cmd.Flags().StringVar(&expires, "expires", "", "how long the token is valid, from 1m to 366d (required)")
+	cmd.Flags().StringVar(&owner, "operator", "", "`name` or ID of the token's owner (administrators only; default: you)")
 	return cmd
 }
 
 func (c *command) tokensListCmd() *cobra.Command {
 	var owner string
 	cmd := &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List your API tokens; administrators can list those of others", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List API tokens, without their secrets", Args: cobra.NoArgs,
+		Example: "  andon auth tokens list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := c.Operator(cmd.Context(), "--operator", owner); err != nil {
 				return err
 			}
-			return term.List(c.Command, cmd, "/tokens"+ownerQuery(owner), "tokens", "", []string{"ID", "NAME", "OF", "ROLES", "SCOPES", "USED", "ENDS", "STATE"}, func(t *api.Token) []string {
+			return term.List(c.Command, cmd, "/tokens"+ownerQuery(owner), "tokens", "", []string{"ID", "NAME", "OWNER", "ROLES", "SCOPES", "LAST USE", "EXPIRES", "STATE"}, func(t *api.Token) []string {
 				return []string{t.ID, c.Cut(t.Name, 20), c.Person(t.Operator), c.Cut(strings.Join(t.Roles, ","), 20), c.Cut(strings.Join(t.Scopes, ","), 30), c.used(t.LastUsedAt), term.Until(t.ExpiresAt, c.Now()), t.State}
 			})
 		},
 	}
-	cmd.Flags().StringVar(&owner, "operator", "", "an operator's name or id, or all (administrators)")
+	cmd.Flags().StringVar(&owner, "operator", "", "name or ID of the operator whose tokens to list, or all (administrators only)")
 	return cmd
 }
 

@@ -16,21 +16,22 @@ import (
 )
 
 func (c *command) signingCmds() []*cobra.Command {
-	cmd := term.Group("signing-keys", "The keys that sign orders", c.signingListCmd(), c.signingRotateCmd(), c.signingRevokeCmd())
-	cmd.Long = `The keys that sign orders. One key signs at a time. In a rotation the old and the new
-key both sign the change; gateways that receive it refuse the old key from then on, and
-a gateway that was offline follows the changes from the key that it knows. Emergency
-keys are separate.
+	cmd := term.Group("signing-keys", "Manage the keys that sign the policy for gateways", c.signingListCmd(), c.signingRotateCmd(), c.signingRevokeCmd())
+	cmd.Long = `Manage the signing keys that let gateways verify that a policy comes from your control plane. One key
+signs at a time. Emergency orders use separate keys.
 
-A key is stored in a file of the control plane, in an agent (ssh-agent protocol) or in a
-PKCS#11 token. A key in an agent or a token is used twice a day: it signs a session key
-of the control plane that is valid for 24 hours, so no stop waits for the agent or token.`
+In a rotation, the old and new keys both sign the change. Gateways then refuse the old key, and an
+offline gateway catches up when it reconnects.
+
+A key can be in a file, an ssh-agent or a PKCS#11 token. An agent or token is used only twice a day,
+to sign a temporary key that is valid for 24 hours, so a stop never has to wait for it.`
 	return []*cobra.Command{cmd}
 }
 
 func (c *command) signingListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "List the keys, and which gateways trust the current one", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "List the signing keys and the gateways that trust the current key", Args: cobra.NoArgs,
+		Example: "  andon gateways signing-keys list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return c.signing(cmd, http.MethodGet, "/signing-keys", nil)
 		},
@@ -40,12 +41,13 @@ func (c *command) signingListCmd() *cobra.Command {
 func (c *command) signingRotateCmd() *cobra.Command {
 	var to, reason string
 	cmd := &cobra.Command{
-		Use: "rotate --to SOURCE", Short: "Sign orders with a new key", Args: cobra.NoArgs,
-		Long: `Sign orders with a new key. SOURCE is where the control plane finds it:
+		Use: "rotate --to SOURCE", Short: "Replace the policy signing key", Args: cobra.NoArgs,
+		Long: `Replace the key that signs the policy for gateways. SOURCE is the new key's location on the control
+plane's machine:
 
-  file:NAME                         a file of its data folder, created if it is missing
-  agent:SHA256:FINGERPRINT          an Ed25519 key of its agent (ssh-add -l prints it)
-  pkcs11:token=LABEL;object=LABEL   an Ed25519 key of a token (RFC 7512); andon.yaml names the
+  file:NAME                         a file in the data folder, created if it is missing
+  agent:SHA256:FINGERPRINT          an Ed25519 key in the ssh-agent (see ssh-add -l)
+  pkcs11:token=LABEL;object=LABEL   an Ed25519 key on a token (RFC 7512); andon.yaml names the
                                     module and the file with the PIN
 
 The control plane tests the new key before it writes anything. Gateways need no change.
@@ -54,7 +56,7 @@ A key that was replaced cannot be used again.`,
   andon gateways signing-keys rotate --to "pkcs11:token=andon;object=orders" --reason "into the HSM"`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if to == "" {
-				return term.Usagef("--to file:2027", "--to is required: where the new key is")
+				return term.Usagef("--to file:2027", "--to is required. Give the location of the new signing key.")
 			}
 			if err := c.rotate(cmd, to, reason); err != nil {
 				return err
@@ -62,7 +64,7 @@ A key that was replaced cannot be used again.`,
 			return c.signing(cmd, http.MethodGet, "/signing-keys", nil)
 		},
 	}
-	cmd.Flags().StringVar(&to, "to", "", "where the new key is (required)")
+	cmd.Flags().StringVar(&to, "to", "", "location of the new signing key, such as file:2027 (required)")
 	term.AddReason(cmd, &reason)
 	return cmd
 }
@@ -70,11 +72,12 @@ A key that was replaced cannot be used again.`,
 func (c *command) signingRevokeCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "revoke ID --reason TEXT", Short: "Report that a replaced key was stolen", Args: term.Exactly(1),
-		Long: `Report that a replaced key was stolen. Gateways that know a newer key already refuse it.
-A gateway that trusts only the stolen key cannot tell the real successor from a forged
-one: it gets no more key changes, keeps its last order, and needs the current key set by
-hand in gateway.trust. To revoke the key that signs now, rotate to a new one first.`,
+		Use: "revoke ID --reason TEXT", Short: "Revoke a former signing key that may be compromised", Args: term.Exactly(1),
+		Long: `Revoke a former signing key that may have been stolen. To revoke the current key, rotate it first.
+
+Gateways that know a newer key already refuse the old one. A gateway that trusts only the revoked key
+cannot tell a real rotation from a forged one, so it keeps its last policy until you set the current
+key in its gateway.trust.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := c.Need(&reason, "--reason", "found on a laptop"); err != nil {
 				return err
@@ -82,16 +85,16 @@ hand in gateway.trust. To revoke the key that signs now, rotate to a new one fir
 			return c.signing(cmd, http.MethodPost, "/signing-keys/"+url.PathEscape(args[0])+"/revoke", map[string]string{"reason": reason})
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why")
+	term.RequireReason(cmd.Flags(), &reason, "reason for revoking the signing key")
 	return cmd
 }
 
 // signing sends a command about signing keys and prints the resulting list.
 func (c *command) signing(cmd *cobra.Command, method, path string, body any) error {
 	return term.Send(c.Command, cmd, method, path, body, func(list *api.SigningKeyList) error {
-		rows := [][]string{{"KEY", "STATE", "SINCE", "BY", "WHERE"}}
+		rows := [][]string{{"KEY", "STATE", "SINCE", "OPERATOR", "LOCATION"}}
 		for _, k := range list.Keys {
-			since := "the start"
+			since := "setup"
 			if !k.Since.IsZero() {
 				since = term.Until(k.Since, c.Now())
 			}
@@ -101,13 +104,13 @@ func (c *command) signing(cmd *cobra.Command, method, path string, body any) err
 		term.Table(c.Stdout, rows)
 		for _, k := range list.Keys {
 			if k.State == "current" {
-				c.Printf("gateways trust: %s\n", k.Public)
+				c.Printf("Public key for gateway.trust: %s\n", k.Public)
 			}
 			if !k.SessionUntil.IsZero() {
-				c.Printf("%s is in an agent or a token; the session key that it signed is valid until %s\n", k.ID, k.SessionUntil.Format(time.RFC3339))
+				c.Printf("Signing key %s is in an ssh-agent or hardware token. The temporary key that signs on its behalf is valid until %s.\n", k.ID, k.SessionUntil.Format(time.RFC3339))
 			}
 			if k.Trouble != "" {
-				c.Printf("%s: %s\n", k.ID, k.Trouble)
+				c.Printf("warning: Signing key %s is unavailable: %s\n", k.ID, k.Trouble)
 			}
 		}
 		c.Printf("%s\n", following(list))
@@ -141,16 +144,16 @@ func (c *command) rotate(cmd *cobra.Command, to, reason string) error {
 		}
 	}
 	if c.Output != "json" {
-		c.Printf("a new key signs orders; the old one cannot be used again: to undo this, rotate to another new key\n")
+		c.Printf("Rotated the policy signing key. The old key cannot be used again.\n")
 	}
 	return nil
 }
 
 // following describes how many gateways trust the current key, and names those that do not.
 func following(l *api.SigningKeyList) string {
-	text := fmt.Sprintf("%d of %d gateways trust the current key", len(l.Following), len(l.Following)+len(l.Behind))
+	text := fmt.Sprintf("The current signing key is trusted by %d of %d gateways.", len(l.Following), len(l.Following)+len(l.Behind))
 	if len(l.Behind) > 0 {
-		text += "; not yet: " + words.Few(l.Behind, 10)
+		text += " Still waiting for " + words.Few(l.Behind, 10) + "."
 	}
 	return text
 }

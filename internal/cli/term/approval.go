@@ -28,29 +28,30 @@ func ToRatify(r *api.Ratification, id string, now time.Time) string {
 	if r == nil || r.State == "ratified" {
 		return ""
 	}
-	text := fmt.Sprintf("to be ratified by %d more (%s), due %s", r.Approvals-len(r.By), Either(authority.SetOf(r.Approvers...).Names()), Until(r.Until, now))
+	text := fmt.Sprintf("Correction %s needs confirmation from %s (%s), due %s.", id, Plural(int64(r.Approvals-len(r.By)), "more operator"), Either(authority.SetOf(r.Approvers...).Names()), Until(r.Until, now))
 	switch {
 	case r.State == "overdue":
-		text += ", OVERDUE"
+		text += " The confirmation is OVERDUE."
 	case r.Then == authority.Lapse:
-		text += "; else it lapses"
+		text += " Otherwise, it is lifted automatically."
 	}
 	if r.Provisional {
-		text = "provisional, until its share of traffic is measured (andon corrections " + id + "); " + text
+		text += " This may change once Andon has measured how much traffic is affected."
 	}
-	return text + ": andon corrections confirm " + id
+	return text + " To confirm: andon corrections confirm " + id
 }
 
 // PrintAct prints an approval request, with the commands to answer it.
 func (c *Command) PrintAct(a *Act) {
-	c.Printf("%s  %s  %s\n", a.ID, a.State, a.Says)
-	c.Printf("  asked by %s %s: %s\n", c.Person(a.AskedBy), Until(a.AskedAt, c.Now()), a.Reason)
+	state := words.DescribeApprovalState(a.State)
+	c.Printf("Approval request %s (%s): %s\n", a.ID, state, a.Says)
+	c.Printf("  Requested by %s %s: %s\n", c.Person(a.AskedBy), Until(a.AskedAt, c.Now()), a.Reason)
 	if c.PrintChanges(a.Changes); len(a.Changes) > shownChanges {
-		c.Printf("    and %d more: andon approvals show %s -o json\n", len(a.Changes)-shownChanges, a.ID)
+		c.Printf("    To see the remaining changes (%d): andon approvals show %s -o json\n", len(a.Changes)-shownChanges, a.ID)
 	}
 	for _, t := range a.Traffic {
 		if !slices.ContainsFunc(a.Warnings, func(w api.Warning) bool { return w.Detail == t.Says }) {
-			c.Printf("  traffic: %s\n", t.Says)
+			c.Printf("  Traffic: %s\n", t.Says)
 		}
 	}
 	c.PrintChanges(a.Results)
@@ -58,18 +59,18 @@ func (c *Command) PrintAct(a *Act) {
 		c.Printf("  warning: %s\n", w.Detail)
 	}
 	if e := a.Evidence; e != nil && e.Take == "skip" {
-		c.Printf("  WITHOUT EVIDENCE of the state before it, by %s: %s\n", c.Person(a.AskedBy), e.Reason)
+		c.Printf("  warning: No evidence snapshot is saved before this change, because %s chose to skip it: %s\n", c.Person(a.AskedBy), e.Reason)
 	} else if e != nil {
-		c.Printf("  evidence of the state before it is taken\n")
+		c.Printf("  Andon saves an evidence snapshot of the state before this change.\n")
 	}
 	for _, x := range a.Answers {
-		word := "agreed"
+		word := "Approved"
 		if !x.Yes {
-			word = "declined"
+			word = "Declined"
 		}
 		note := ""
 		if !x.Counts {
-			note = " (does not count any more)"
+			note = " (no longer counts)"
 		}
 		if x.Note != "" {
 			note += " (" + api.NoteInWords(x.Note) + ")"
@@ -77,45 +78,44 @@ func (c *Command) PrintAct(a *Act) {
 		if x.Reason != "" {
 			note = ": " + x.Reason + note
 		}
-		c.Printf("  %s %s %s%s\n", c.Person(x.By), word, Until(x.At, c.Now()), note)
+		c.Printf("  %s by %s %s%s\n", word, c.Person(x.By), Until(x.At, c.Now()), note)
 	}
 	if a.State != "open" {
-		why := ""
+		why := "."
 		if a.Why != "" {
 			why = ": " + a.Why
 		}
-		c.Printf("  %s %s%s\n", a.State, Until(a.EndedAt, c.Now()), why)
+		c.Printf("  The request was closed as %s %s%s\n", state, Until(a.EndedAt, c.Now()), why)
 		c.printExecuted(a)
 		return
 	}
-	c.Printf("  %d of %d approvals; %s, %s (rule %s)\n", a.Counted, a.Takes.Approvals, Either(authority.SetOf(a.Takes.Approvers...).Names()), Until(a.Until, c.Now()), strings.Join(a.Takes.Rules, ", "))
+	c.Printf("  The request has %d of %d approvals from the role %s, due %s (approval rule: %s).\n", a.Counted, a.Takes.Approvals, Either(authority.SetOf(a.Takes.Approvers...).Names()), Until(a.Until, c.Now()), strings.Join(a.Takes.Rules, ", "))
 	switch {
 	case len(a.CanAnswer) > 0:
-		c.Printf("  can approve: %s\n", strings.Join(a.CanAnswer, ", "))
+		c.Printf("  Eligible approvers: %s\n", strings.Join(a.CanAnswer, ", "))
 	case len(a.ToEnrol) > 0:
-		c.Printf("  NO ONE can approve yet\n")
+		c.Printf("  No operator can approve this request yet.\n")
 	default:
-		c.Printf("  NO ONE can approve\n")
+		c.Printf("  No operator can approve this request.\n")
 	}
 	if len(a.ToEnrol) > 0 {
-		c.PrintfFor(Others, "  can approve after enrolling: %s (each runs: andon operators enroll)\n", strings.Join(a.ToEnrol, ", "))
+		c.PrintfFor(Others, "  These operators can approve after they enroll: %s. Each must run: andon operators enroll\n", strings.Join(a.ToEnrol, ", "))
 	}
 	if a.LacksApprovers() {
-		c.Printf("  too few operators can approve it: only those count who had the role when it was asked for\n")
-		c.Printf("  once enough have it (andon operators create --help), %s has to withdraw it (andon approvals withdraw %s) and send the command again", c.Person(a.AskedBy), a.ID)
+		c.Printf("  There are too few approvers, because only operators who had the role at the time of the request count.\n")
 		if api.TakesBreakGlass(a.Act, a.Do) {
-			c.Printf("; or at once with --break-glass, if it cannot wait")
+			c.Printf("  If the change cannot wait, repeat the command with --break-glass to skip approval.\n")
 		}
-		c.Printf("\n")
+		c.Printf("  Once enough operators have the role, %s must withdraw this request and repeat the command: andon approvals withdraw %s\n", c.Person(a.AskedBy), a.ID)
 		if len(a.CanAnswer)+len(a.ToEnrol) == 0 {
 			return
 		}
 	}
 	if a.YourWord != "" {
-		c.PrintfFor(Others, "  %s\nto approve, they run: andon approvals approve %s\n", a.YourWord, a.ID)
+		c.PrintfFor(Others, "  %s\nAsk an eligible approver to run: andon approvals approve %s\n", a.YourWord, a.ID)
 		return
 	}
-	c.Printf("to approve: andon approvals approve %s\n", a.ID)
+	c.Printf("To approve: andon approvals approve %s\n", a.ID)
 }
 
 // shownChanges is how many changes of a command are printed.
@@ -137,13 +137,13 @@ func (c *Command) PrintChanges(changes []api.ActChange) {
 		}
 		c.Printf("    %s\n", c.Cut(line, 300))
 		for _, s := range ch.Still {
-			c.Printf("      still in force: %s\n", s)
+			c.Printf("      Still active: %s\n", s)
 		}
 		for _, u := range ch.Unmet {
-			c.Printf("      NOT MET: %s\n", u)
+			c.Printf("      Condition NOT met: %s\n", u)
 		}
 		if ch.Loosens != "" {
-			c.Printf("      LOOSENS: %s\n", ch.Loosens)
+			c.Printf("      Less strict than before: %s\n", ch.Loosens)
 		}
 	}
 }
@@ -168,11 +168,12 @@ func (c *Command) Waited(w *apiclient.Waiting) error {
 		}
 		a.Changes = slices.DeleteFunc(slices.Clone(a.Changes), func(ch api.ActChange) bool { return ch.Subject == api.SubjectWarning })
 		if w.Done != "" {
-			c.Printf("%s; the rest is ", w.Done)
+			c.Printf("%s. The rest of the change needs approval.\n", words.Capital(w.Done))
+		} else {
+			c.Printf("This change needs approval, so it has not been applied yet.\n")
 		}
-		c.Printf("not done yet: this needs approval\n")
 		c.PrintAct(&a)
-		c.Printf("to withdraw it: andon approvals withdraw %s\n", a.ID)
+		c.Printf("undo: andon approvals withdraw %s\n", a.ID)
 		c.Next(context.Background(), a.Incidents...)
 	}
 	return Exits(ExitRefused, w.Error())
@@ -184,16 +185,16 @@ func (c *Command) printExecuted(a *Act) {
 		return
 	}
 	if len(a.Corrections) > 0 {
-		c.Printf("  revision %d: %s\n", a.Revision, strings.Join(a.Corrections, ", "))
+		c.Printf("  Policy revision %d changed %s.\n", a.Revision, strings.Join(a.Corrections, ", "))
 	} else {
-		c.Printf("  revision %d\n", a.Revision) // of a list, for example
+		c.Printf("  The change is in policy revision %d.\n", a.Revision) // of a list, for example
 	}
 	c.Points(a.Effect)
 	switch pending, _ := Pending(a.Effect); {
 	case a.Effect == nil:
 	case len(pending) > 0:
-		c.Printf("  not yet everywhere: %s\n", strings.Join(pending, ", "))
+		c.Printf("  These gateways do not enforce the change yet: %s\n", strings.Join(pending, ", "))
 	case a.TimeToEffect != nil:
-		c.Printf("  enforced everywhere after %s\n", Span(time.Duration(*a.TimeToEffect*float64(time.Millisecond))))
+		c.Printf("  Enforced on every connected gateway in %s.\n", Span(time.Duration(*a.TimeToEffect*float64(time.Millisecond))))
 	}
 }

@@ -98,8 +98,8 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 }
 
 const (
-	askOthers    = "ask an operator who has it"
-	orBreakGlass = "; if none can be reached and it cannot wait: --break-glass, which sends an alert and is reviewed"
+	askOthers    = "Ask an operator who has the required role."
+	orBreakGlass = " If nobody is available and this cannot wait, add --break-glass, which alerts your team and is reviewed afterward."
 )
 
 // Suggest makes an action the hint of a problem.
@@ -116,33 +116,28 @@ func Require(s *state.State, op *state.Operator, qs ...authority.Question) (auth
 		has = s.Operators[op.ID].Roles
 	}
 	names := authority.SetOf(a.Roles...).Names()
-	p := api.NewProblem("not_authorised", fmt.Sprintf("to %s needs the role %s (rule %s); you have %s", actWords(q), words.Either(names), strings.Join(a.Rules, ", "), has))
+	p := api.NewProblem("not_authorised", fmt.Sprintf("To %s, you need the role %s (approval rule: %s). Your roles: %s.", actWords(q), words.Either(names), strings.Join(a.Rules, ", "), has))
 	p.Allowed, p.Hint = names, askOthers
 	if breakGlassAllows(q.Act) {
 		p.Hint += orBreakGlass
 	}
 	if len(names) == 0 {
-		p.Detail = fmt.Sprintf("no operator may %s: the rules %s together leave no role", actWords(q), strings.Join(a.Rules, ", "))
+		p.Detail = fmt.Sprintf("No operator is allowed to %s, because the approval rules %s have no role in common. Change these rules in the plan.", actWords(q), strings.Join(a.Rules, ", "))
 	}
 	return a, p
 }
 
 var actsInWords = map[authority.Act]string{
-	authority.Irreversible: "do what cannot be undone", authority.ApplyPlan: "put a plan in force or waive a finding", authority.Decide: "decide",
-	authority.Unmask: "see or erase personal data", authority.Staff: "give an operator a role", authority.Rekey: "change keys",
+	authority.Tighten: "apply or tighten a correction", authority.Loosen: "lift or loosen a correction", authority.Decide: "make an incident decision",
+	authority.Irreversible: "seal or destroy a model", authority.ApplyPlan: "apply a plan or waive a readiness finding",
+	authority.Unmask: "view or erase personal data", authority.Staff: "give an operator a role", authority.Rekey: "change signing keys or certificate authorities",
 }
 
 // actWords returns a question as part of a sentence.
 func actWords(q authority.Question) string {
 	what := cmp.Or(actsInWords[q.Act], string(q.Act))
 	if q.Kind != "" {
-		what += " by " + q.Kind
-		if q.Act == authority.Loosen {
-			what = "loosen a correction of kind " + q.Kind
-		}
-		if q.Level != "" {
-			what += " " + q.Level
-		}
+		what += " (" + words.Join(" ", q.Kind, q.Level) + ")"
 	}
 	return what
 }
@@ -192,8 +187,8 @@ func WithinLimits(s *state.State, op *state.Operator, cor *correction.Correction
 			}
 		}
 		if n >= l.Count {
-			p := api.NewProblem("limit_reached", fmt.Sprintf("%d such corrections that you have made within %s are in force, and no other operator has ratified them (limit %s)", n, l.Per, l.Name))
-			p.Hint = "another operator can apply it, or ratify yours (andon corrections confirm " + one + "); if none can be reached: --break-glass, which sends an alert and is reviewed"
+			p := api.NewProblem("limit_reached", fmt.Sprintf("You have reached the plan's limit on corrections by one operator. You applied %d of this kind within %s that no other operator has confirmed (limit: %s).", n, l.Per, l.Name))
+			p.Hint = "If this cannot wait, add --break-glass, which alerts your team and is reviewed afterward. Otherwise, ask another operator to apply this correction or to confirm one of yours: andon corrections confirm " + one
 			return p
 		}
 	}
@@ -251,7 +246,7 @@ type PendingError struct {
 	Warnings []api.Warning
 }
 
-func (w *PendingError) Error() string { return "others have to agree: " + w.ID }
+func (w *PendingError) Error() string { return "the command is waiting for approval request " + w.ID }
 
 // Act runs a command that may need approvals. If it does, the error is a *PendingError.
 func (c *Core) Act(ctx context.Context, op *state.Operator, want func(s *state.State) (Wanted, error)) error {
@@ -326,17 +321,17 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 			if s.HiddenFrom(op, p.SubjectIDs()...) {
 				says = s.DescribeHidden(p.Do, p.SubjectIDs()...)
 			}
-			x := api.NewProblem("approval_open", fmt.Sprintf("%s already waits for approval as %s, requested by %s; no second request is made until that one has ended; to ask for something else, %s can run andon approvals withdraw %[2]s",
+			x := api.NewProblem("approval_open", fmt.Sprintf("Approval request %[2]s by %[3]s (%[1]s) is still open, and only one request for the same change can be open at a time. To request something else, %[4]s must withdraw it first: andon approvals withdraw %[2]s",
 				says, p.ID, asker, who))
 			Suggest(x, words.ShowApproval.On(p.ID))
 			return nil, "", x
 		}
 	}
 	if own >= MaxOwnActs {
-		return nil, "", api.NewProblem("approval_open", fmt.Sprintf("%d of your requests wait for approval; withdraw some first", own))
+		return nil, "", api.NewProblem("approval_open", fmt.Sprintf("You already have %d open approval requests, which is the limit. Withdraw some of them first.", own))
 	}
 	if open >= maxOpenActs {
-		return nil, "", api.NewProblem("approval_open", fmt.Sprintf("%d requests wait for approval; answer some first", open))
+		return nil, "", api.NewProblem("approval_open", fmt.Sprintf("There are already %d open approval requests, which is the limit. Approve or decline some of them first.", open))
 	}
 	id = "a-" + strconv.Itoa(s.Authority.ActNumbers.Number(len(s.Authority.ActList)+1))
 	b := entry.AskedBody{ID: id, Act: w.Question.Act, Do: w.Do, Subject: w.Subject, Subjects: w.Subjects, Says: w.Says, What: what, Reason: w.Reason,
@@ -352,7 +347,7 @@ func (c *Core) DraftAct(s *state.State, op *state.Operator, w Wanted, now time.T
 func (cl *Call) BreakGlass() (bool, error) {
 	glass, err := cl.Flag("break_glass", "true")
 	if err == nil && glass {
-		err = cl.StepUp("break the glass")
+		err = cl.StepUp("use break-glass to skip approvals")
 	}
 	return glass, err
 }
@@ -365,7 +360,7 @@ func (cl *Call) Flag(name, yes string) (bool, error) {
 	case yes:
 		return true, nil
 	default:
-		p := api.NewProblem("invalid_query", strconv.Quote(api.Short(v))+": must be "+yes)
+		p := api.NewProblem("invalid_query", fmt.Sprintf("The value %q is not valid for %s. Set the parameter to %s, or omit it.", api.Short(v), name, yes))
 		p.Field, p.Allowed = name, []string{yes}
 		return false, p
 	}

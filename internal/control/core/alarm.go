@@ -27,7 +27,7 @@ type raised struct {
 // Alarm reports a fault that a person has to look at: in the log, in the metrics, and by an
 // entry that sends alerts. args are pairs of a name and a value, as for slog. Alarms that
 // differ only in "error" or "detail" count as the same alarm. It may be called while any
-// lock but its own is held.
+// lock but its own is held. The text identifies the alarm, so add a reworded text to entry.RewordAlarm.
 func (c *Core) Alarm(text string, args ...any) {
 	c.Sound(text, args...)
 	detail := ""
@@ -64,7 +64,7 @@ func (c *Core) RaisedAlarms(s *state.State) (out []Draft) {
 	c.raised.mu.Lock()
 	defer c.raised.mu.Unlock()
 	for b, at := range c.raised.at {
-		if said := s.Alert.Raised[b.Text]; said.IsZero() || !at.Before(said.Add(state.AlarmAgain)) {
+		if said := s.Alert.Raised[entry.RewordAlarm(b.Text)]; said.IsZero() || !at.Before(said.Add(state.AlarmAgain)) {
 			b.Detail = c.raised.of[b.Text]
 			out = append(out, Draft{entry.TypeAlarmRaised, b})
 		} else {
@@ -84,7 +84,7 @@ const (
 )
 
 const (
-	ActWithdrawCA = "withdraw an authority" // needs a step-up from everyone, see Irreversible
+	ActWithdrawCA = "withdraw a certificate authority" // needs a step-up from everyone, see Irreversible
 )
 
 // Issuer returns the CA that issues a gateway's certificate. knows reports whether the

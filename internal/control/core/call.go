@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -59,7 +60,18 @@ func (cl *Call) ListReason(q url.Values) (string, error) {
 
 // Irreversible lists the actions that need a step-up from everyone, whatever
 // control.step_up is set to, and also from accounts that have no second factor yet.
-var Irreversible = map[string]bool{custody.TypeSealed: true, custody.TypeDestroying: true, custody.TypeDestroyed: true, "personal.erase": true, ActWithdrawCA: true}
+//
+// A key is the action of a route, or a constant that the handler passes to StepUp if its route shares
+// an action with others. So rewording a message cannot change who needs a step-up.
+var Irreversible = map[string]bool{
+	"personal.erase": true, "user.erase": true,
+	custody.TypeSealed: true, custody.TypeDestroying: true, custody.TypeDestroyed: true, ActWithdrawCA: true,
+}
+
+// custodyStepWords describes the steps that are passed to StepUp by their entry type.
+var custodyStepWords = map[string]string{
+	custody.TypeSealed: "seal a model", custody.TypeDestroying: "destroy a copy of a model", custody.TypeDestroyed: "record the destruction of a model",
+}
 
 // StepUp returns an error unless the caller has confirmed who they are within the last five
 // minutes, by more than a token. It is called before actions that cannot be undone.
@@ -68,26 +80,26 @@ var Irreversible = map[string]bool{custody.TypeSealed: true, custody.TypeDestroy
 // used at all, only accounts with a second factor have to confirm, unless control.step_up
 // is "always". Irreversible actions need it in any case: set a password first.
 func (cl *Call) StepUp(what string) error {
-	via := cl.Op.Via
+	via, action := cl.Op.Via, cmp.Or(custodyStepWords[what], what)
 	if via == nil { // no login, so nothing is proved
-		return api.NewProblem("step_up_needed", what+" cannot be undone, so you have to confirm who you are first")
+		return api.NewProblem("step_up_needed", "To "+action+", you must log in and verify your identity first.")
 	}
 	if via.Fresh() {
 		return nil
 	}
-	if !Irreversible[what] && !cl.Op.Factor() && !via.Always {
+	if !Irreversible[cl.action] && !Irreversible[what] && !cl.Op.Factor() && !via.Always {
 		return nil
 	}
-	p := api.NewProblem("step_up_needed", what+": this needs a confirmation of who you are within the last "+strconv.Itoa(int(state.StepUpFor/time.Minute))+" minutes; a token alone is not enough")
+	p := api.NewProblem("step_up_needed", "To "+action+", you must have verified your identity within the last "+strconv.Itoa(int(state.StepUpFor/time.Minute))+" minutes. A token alone is not enough.")
 	switch {
 	case via.Cred.Kind == entry.KindAPI:
-		p.Hint = "an API token cannot do this: andon auth login, then the same command"
+		p.Hint = "An API token cannot verify your identity. Log in, and then repeat the command: andon auth login"
 	case cl.Op.Subject != "":
-		p.Hint = "andon auth step-up; you log in again at the issuer"
+		p.Hint = "Log in again with your identity provider: andon auth step-up"
 	case cl.Op.Verifier != "":
-		p.Hint = "andon auth step-up; it asks for your password (POST /api/v1/step-up)"
+		p.Hint = "Enter your password again, with POST /api/v1/step-up or with this command: andon auth step-up"
 	default:
-		p.Hint = "set a password first: andon operators passwd; then andon auth step-up"
+		p.Hint = "You need a password to verify your identity. Set one, and then repeat the command: andon operators passwd"
 	}
 	// RFC 9470: tells clients which authentication is missing.
 	cl.W.Header().Set("WWW-Authenticate", `Bearer realm="andon", error="insufficient_user_authentication", error_description="confirm who you are", max_age=`+strconv.Itoa(int(state.StepUpFor/time.Second)))
@@ -108,7 +120,7 @@ func Seconds(d time.Duration) string { return strconv.Itoa(max(1, int(math.Ceil(
 func (cl *Call) Reason() (string, error) {
 	reason := cl.R.URL.Query().Get("reason")
 	if len(reason) > api.MaxReason {
-		return "", api.BadField("reason", "has "+strconv.Itoa(len(reason))+" bytes; at most "+strconv.Itoa(api.MaxReason))
+		return "", api.BadField("reason", "The reason is too long ("+strconv.Itoa(len(reason))+" bytes). Shorten it to at most "+strconv.Itoa(api.MaxReason)+" bytes.")
 	}
 	return reason, nil
 }
@@ -117,7 +129,7 @@ func (cl *Call) Reason() (string, error) {
 // sets its operator's password, would outlive its own expiry.
 func (cl *Call) NotByToken(what string) error {
 	if cl.Op.Via != nil && cl.Op.Via.Cred.Kind == entry.KindAPI {
-		return api.NewProblem("forbidden", "an API token cannot "+what+": use a session or the operator's own token")
+		return api.NewProblem("forbidden", "An API token cannot "+what+". Log in, or use your personal operator token.")
 	}
 	return nil
 }
@@ -125,7 +137,7 @@ func (cl *Call) NotByToken(what string) error {
 // Raw answers with data from the ledger, byte for byte.
 func (cl *Call) Raw(kind string, data []byte, err error) error {
 	if errors.Is(err, ledger.ErrNotFound) {
-		return api.NewProblem("not_found", "the ledger does not have this, or does not have it yet")
+		return api.NewProblem("not_found", "The requested part of the audit log does not exist yet. Check the log's size with GET /api/v1/ledger.")
 	}
 	if err != nil {
 		return err
@@ -144,7 +156,7 @@ const WriteTimeout = 10 * time.Second
 func (c *Core) Stream(cl *Call, kind string, write func(w io.Writer) error) error {
 	cl.W.Header().Set("Content-Type", kind)
 	if err := write(stream{cl.W, http.NewResponseController(cl.W)}); err != nil {
-		c.Log.Warn("a long answer ended early", "operator", cl.Op.ID, "route", cl.R.URL.Path, "error", err)
+		c.Log.Warn("a streamed API response ended early", "operator", cl.Op.ID, "route", cl.R.URL.Path, "error", err)
 		panic(http.ErrAbortHandler)
 	}
 	return nil
@@ -190,7 +202,7 @@ func instants(data []byte, now time.Time) ([]byte, error) {
 		}
 		var d correction.Duration
 		if err := json.Unmarshal(text, &d); err != nil || d <= 0 {
-			return nil, api.BadField(s.name, "is not a time span above zero, such as 90s, 15m, 2h or 7d")
+			return nil, api.BadField(s.name, "The value must be a positive duration, such as 90s, 15m, 2h or 7d.")
 		}
 		field := s.field
 		if s.in == &params {
@@ -200,7 +212,7 @@ func instants(data []byte, now time.Time) ([]byte, error) {
 			field = "params." + field
 		}
 		if (*s.in)[s.field] != nil {
-			return nil, api.BadField(s.name, "is another way to write "+field+"; give one of the two")
+			return nil, api.BadField(s.name, "The fields "+s.name+" and "+field+" set the same time. Use only one of them.")
 		}
 		from := now
 		if s.name == "for" {
@@ -208,7 +220,7 @@ func instants(data []byte, now time.Time) ([]byte, error) {
 		}
 		at, err := json.Marshal(from.Add(time.Duration(d)).UTC())
 		if err != nil {
-			return nil, api.BadField(s.name, "is too long")
+			return nil, api.BadField(s.name, "The duration ends too far in the future. Use a shorter duration.")
 		}
 		if *s.in == nil {
 			*s.in = map[string]jsontext.Value{}

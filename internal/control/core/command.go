@@ -67,12 +67,12 @@ func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.St
 	c.Command.Lock()
 	defer c.Command.Unlock()
 	if c.Lifetime.Err() != nil {
-		return nil, api.NewProblem("unavailable", "the control plane is stopping; nothing was changed")
+		return nil, api.NewProblem("unavailable", "The control plane is shutting down, so nothing was changed. Try again after it restarts.")
 	}
 	heard := false // whether gateways were asked what a restored ledger lacks
 	for try := 0; ; try++ {
 		if c.Broken != nil {
-			return nil, api.NewProblem("unavailable", "the control plane failed to apply a ledger entry and accepts no more commands until it is restarted; its log says why")
+			return nil, api.NewProblem("unavailable", "The control plane accepts no commands, because it failed to apply an audit log entry. Check its server log for the cause, and restart it.")
 		}
 		// The state has no other writer now, so it can be read without mu.
 		now := c.Cfg.Now().UTC().Round(0)
@@ -119,7 +119,7 @@ func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.St
 				return nil, err
 			}
 		default:
-			c.Log.Error("ledger refused a command; nothing was changed", "type", drafts[0].Kind, "actor", actor, "error", err)
+			c.Log.Error("cannot write a command to the audit log, so nothing was changed", "type", drafts[0].Kind, "actor", actor, "error", err)
 			return nil, fmt.Errorf("%w: %w", api.ErrLedger, err)
 		}
 	}
@@ -134,18 +134,18 @@ func (c *Core) take(entries []ledger.Entry) error {
 		o, err := c.State.Fold(e)
 		if err != nil {
 			// The entry is durable but cannot be applied: a bug. Accept no more commands.
-			c.Broken = fmt.Errorf("fold entry %d (%s): %w", e.Seq, e.Type, err)
-			c.Sound("the control plane failed to apply a ledger entry and accepts no more commands until it is restarted; gateways get no lease", "error", c.Broken)
+			c.Broken = fmt.Errorf("cannot apply audit log entry %d (%s): %w", e.Seq, e.Type, err)
+			c.Sound("the control plane failed to apply an audit log entry; until you restart it, it accepts no commands and gateways treat it as unreachable", "error", c.Broken)
 			return c.Broken
 		}
 		// The entry is applied. A failure in what follows must not keep the next one from
 		// being applied.
-		c.Guard.Do("publishing an order", func() {
+		c.Guard.Do("publishing the policy", func() {
 			if o != nil {
 				c.Hooks.Issue(o, durable)
 			}
 		})
-		c.Guard.Do("what follows an entry", func() {
+		c.Guard.Do("processing a new audit log entry", func() {
 			c.Hooks.Follow(e)
 			if c.Hub.Count() > 0 {
 				c.Hub.Send(EntryMessage(c.State, e))
@@ -166,9 +166,9 @@ func (c *Core) CatchUp(ctx context.Context) error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("%w: read appended entries: %w", api.ErrLedger, err)
+		return fmt.Errorf("%w: cannot read the entries that another process added: %w", api.ErrLedger, err)
 	}
-	c.Log.Warn("another process appended to the ledger", "entries", len(entries))
+	c.Log.Warn("another process added entries to the audit log", "entries", len(entries))
 	return c.take(entries)
 }
 

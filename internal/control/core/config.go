@@ -50,16 +50,16 @@ func (e *AlertEndpoint) Address() (*url.URL, error) {
 	u, err := url.Parse(e.URL)
 	switch {
 	case err != nil || u.Host == "" || u.Hostname() == "" || u.Scheme != "http" && u.Scheme != "https":
-		return nil, errors.New("must be https://, a host and a path; or http:// on a loopback address")
+		return nil, errors.New("must be an https:// URL, or an http:// URL on a loopback address")
 	case u.User != nil:
-		return nil, errors.New("must not contain credentials: requests are signed with secret")
+		return nil, errors.New("must not contain a user name or password; set secret to have requests signed instead")
 	case u.Fragment != "":
-		return nil, errors.New("a fragment has no meaning here")
+		return nil, errors.New("must not contain a #fragment")
 	case u.Scheme == "http" && !netproxy.IsLoopback(u.Hostname()):
-		return nil, errors.New("http:// is only allowed on a loopback address; use https://")
+		return nil, errors.New("must use https://, because http:// is allowed only on a loopback address")
 	}
 	if a, err := netip.ParseAddr(u.Hostname()); err == nil && NeverSent(a) {
-		return nil, fmt.Errorf("%s is refused: link-local, multicast and unspecified addresses are not allowed", a)
+		return nil, fmt.Errorf("must not point to %s, because Andon does not send to link-local, multicast or unspecified addresses", a)
 	}
 	return u, nil
 }

@@ -43,7 +43,7 @@ func (c *Core) Addressed(ctx context.Context, op *state.Operator, p *plan.Plan, 
 	}
 	var kept PlanAddresses
 	if err := json.Unmarshal([]byte(text), &kept, json.RejectUnknownMembers(true)); err != nil {
-		return nil, "", "", fmt.Errorf("read the plan's addresses: %w", err)
+		return nil, "", "", fmt.Errorf("cannot read the contact addresses of the plan: %w", err)
 	}
 	return p.WithAddresses(kept.Addresses), kept.Files, AddressesShown, nil
 }
@@ -59,7 +59,7 @@ func (c *Core) Contacts(ctx context.Context, op *state.Operator) Contacts {
 	}
 	full, _, _, err := c.Addressed(ctx, op, p, last.Sealed)
 	if err != nil {
-		c.Log.Warn("the addresses of the plan's contacts cannot be read", "error", err)
+		c.Log.Warn("cannot read the contact addresses of the plan", "error", err)
 		return nil
 	}
 	return full.Contacts

@@ -19,7 +19,7 @@ var endedCodes = []string{"not_found", "not_in_force", "changed_since", "plan_ch
 func (c *Core) StillDoes(s *state.State, p *state.PendingAct, now time.Time) (what jsontext.Value, gone string) {
 	proposer := s.Operators[p.By]
 	if !proposer.Active() {
-		return nil, "its requester is no longer an operator"
+		return nil, "the requester is no longer an operator"
 	}
 	if f := c.Current[p.Do]; f != nil {
 		return f(s, p, now)
@@ -33,7 +33,7 @@ func (c *Core) StillDoes(s *state.State, p *state.PendingAct, now time.Time) (wh
 func NothingLeft(drafts []Draft, err error) string {
 	switch {
 	case err == nil && len(drafts) == 0:
-		return "it is done already"
+		return "the requested change has already been made"
 	case err != nil && slices.Contains(endedCodes, api.AsProblem(err).Code):
 		return api.AsProblem(err).Detail
 	}

@@ -35,14 +35,14 @@ func (c *Core) FreeSpace() (bytes uint64, known bool) {
 
 // Storage returns the current state of the storage, without writing to it. The caller must not hold mu.
 func (c *Core) Storage() Storage {
-	const meanwhile = " Gateways keep their last policy, and emergency orders work."
+	const meanwhile = " Gateways keep their last policy, and emergency orders still work."
 	c.RLock()
 	broken := c.Broken
 	c.RUnlock()
 	var s Storage
 	switch s.Free, s.FreeKnown = c.FreeSpace(); {
 	case broken != nil:
-		s.Problem = "The control plane failed to apply a ledger entry, and accepts no commands until it is restarted. Its log says why." + meanwhile
+		s.Problem = "The control plane accepts no commands, because it failed to apply an audit log entry. Check its server log for the cause, and restart it." + meanwhile
 	case s.FreeKnown && s.Free == 0:
 		s.Problem = "The disk of the control plane is full, so it accepts no commands. Free some disk space." + meanwhile
 	case c.Unwritten.Load():
@@ -50,7 +50,7 @@ func (c *Core) Storage() Storage {
 			"Free some disk space or repair the disk, and then send the command again." + meanwhile
 	case s.FreeKnown && s.Free < LowDiskSpace:
 		s.Writable = true
-		s.Problem = fmt.Sprintf("The disk of the control plane is nearly full: %d MB are free. Once it is full, no command is accepted.", s.Free>>20)
+		s.Problem = fmt.Sprintf("The disk of the control plane is nearly full (%d MB free). Free some disk space, because no commands are accepted once it is full.", s.Free>>20)
 	default:
 		s.Writable = true
 	}

@@ -20,9 +20,9 @@ func (c *Core) Answer(m bus.Msg, data []byte) {
 	var large *bus.TooLarge
 	switch {
 	case errors.As(err, &large):
-		c.Alarm("a gateway does not get an answer, which is larger than the bus takes", "subject", m.Subject, "error", err)
+		c.Alarm("cannot send a reply to a gateway, because the reply exceeds the size limit of the message bus", "subject", m.Subject, "error", err)
 	case err != nil && c.Complaints.First(m.Subject+" "+err.Error()):
-		c.Log.Error("an answer to a gateway was not sent", "subject", m.Subject, "error", err)
+		c.Log.Error("cannot send a reply to a gateway", "subject", m.Subject, "error", err)
 	}
 }
 
@@ -109,7 +109,7 @@ func (c *Core) TrustsSender(from, gateway string) bool {
 		who = "gateway " + strconv.Quote(api.Short(from))
 	}
 	if text := who + " as " + api.Short(gateway); c.Complaints.First(text) {
-		c.Alarm("ignored a message in another gateway's name, or with a revoked credential", "who", who, "as", api.Short(gateway), "credential", how)
+		c.Alarm("the control plane ignored a message whose sender used another gateway's name or a revoked credential", "who", who, "as", api.Short(gateway), "credential", how)
 	} else {
 		c.Metrics.alarms.Inc()
 	}
@@ -180,7 +180,7 @@ func (l *Queues) run(who string, at *queue) {
 func (c *Core) PerGateway(subject string, f func(bus.Msg)) func(bus.Msg) {
 	l := &Queues{F: f, Full: func(who string) {
 		if text := subject + " of " + api.Short(who) + " is flooded"; c.Complaints.First(text) {
-			c.Alarm("a gateway sends more messages than can be handled; the excess is dropped, and other gateways are not delayed", "gateway", api.Short(who), "subject", subject)
+			c.Alarm("a gateway is sending more messages than the control plane can handle, so the excess is dropped; other gateways are not affected", "gateway", api.Short(who), "subject", subject)
 		} else {
 			c.Metrics.alarms.Inc()
 		}

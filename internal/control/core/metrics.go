@@ -21,22 +21,22 @@ func NewMetrics(also prometheus.Registerer, more ...prometheus.Collector) (*metr
 	m := &metrics{
 		Registry: prometheus.NewRegistry(),
 		Commands: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "andon_control_commands_total", Help: "Commands, by type and result (done, or the code of the problem).",
+			Name: "andon_control_commands_total", Help: "Number of commands, by type and result (done, or the error code).",
 		}, []string{"type", "result"}),
 		Seconds: prometheus.NewHistogramVec(prometheus.HistogramOpts{
-			Name: "andon_control_command_seconds", Help: "Time from a command's arrival to its answer, which comes once it is durable.",
+			Name: "andon_control_command_seconds", Help: "Latency of commands, including the write to disk.",
 			Buckets: []float64{.0005, .001, .002, .005, .01, .02, .05, .1, .5, 1, 5},
 		}, []string{"type"}),
 		Effect: prometheus.NewHistogram(prometheus.HistogramOpts{
-			Name: "andon_control_time_to_effect_seconds", Help: "Time from a durable command until the last live gateway enforced it.",
+			Name: "andon_control_time_to_effect_seconds", Help: "Time from storing a command until every connected gateway enforced it.",
 			Buckets: []float64{.001, .002, .005, .01, .02, .05, .1, .2, .5, 1, 5, 15, 60},
 		}),
 		alarms: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "andon_control_alarms_total", Help: "Alarms: each needs a person's attention. The log has its text, after ALARM.",
+			Name: "andon_control_alarms_total", Help: "Number of faults that need attention. Search the server log for ALARM to see the details.",
 		}),
 	}
 	m.Logins = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "andon_control_logins_total", Help: "Log-ins by password or identity provider, by result (done, failed).",
+		Name: "andon_control_logins_total", Help: "Number of logins by password or single sign-on, by result (done or failed).",
 	}, []string{"result"})
 	err := m.register(m.Registry, more)
 	if also != nil {

@@ -15,7 +15,7 @@ import (
 // command.
 func New(cfg Config) (*Core, error) {
 	if cfg.Log == nil {
-		return nil, errors.New("a ledger is missing")
+		return nil, errors.New("no audit log is configured")
 	}
 	cfg.Listen = cmp.Or(cfg.Listen, "127.0.0.1:7070")
 	if cfg.Lease <= 0 {

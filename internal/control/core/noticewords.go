@@ -20,7 +20,7 @@ func (c *Core) ReadNoticeWords(ctx context.Context, n *notice.Written) (erased b
 		words, err = api.Read[notice.Words]([]byte(value))
 	}
 	if err != nil {
-		return false, fmt.Errorf("read the text of notice %s: %w", n.ID, err)
+		return false, fmt.Errorf("cannot read the text of notice %s: %w", n.ID, err)
 	}
 	n.Subject, n.Text = words.Subject, words.Text
 	return erased, nil

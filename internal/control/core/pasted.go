@@ -53,7 +53,7 @@ func (cl *Call) PlainAddress(rt *Route) {
 // PastedWarnings warns about each secret that was given instead of a key's id.
 func (cl *Call) PastedWarnings() (out []api.Warning) {
 	for _, id := range cl.pasted {
-		out = append(out, api.Warning{Code: "secret_given", Field: "", Detail: fmt.Sprintf("the secret of key %s was given; its id was used instead. The secret is not stored here, but may be in a shell's history (andon keys revoke %s ends the key)", id, id)})
+		out = append(out, api.Warning{Code: "secret_given", Field: "", Detail: fmt.Sprintf("You entered the secret of API key %s, so Andon used the key's ID instead. Andon did not store the secret, but it may be in your shell history. To revoke the key: andon keys revoke %s", id, id)})
 	}
 	return out
 }
@@ -66,9 +66,9 @@ func (cl *Call) ListEntry(dimension, entry string) (string, error) {
 	case plain == entry:
 		return entry, nil
 	case dimension != "keys":
-		return "", errors.New("it holds the secret of a key, and the list is of " + dimension)
+		return "", errors.New("the entry contains the secret of an API key, but this is a list of " + dimension)
 	case strings.Contains(plain, order.HiddenSecret):
-		return "", errors.New("it looks like the secret of a key, but no key has it; give the id (andon keys list)")
+		return "", errors.New("the entry looks like an API key secret, but matches no key; use the key's ID instead: andon keys list")
 	}
 	return plain, nil
 }

@@ -40,15 +40,15 @@ func (rt *Route) checkQuery(r *http.Request) error {
 	}
 	q, err := url.ParseQuery(r.URL.RawQuery)
 	if err != nil {
-		return BadQuery("", "the query cannot be read: "+err.Error())
+		return BadQuery("", "The query string is not valid: "+err.Error()+".")
 	}
 	for name, values := range q {
 		p := known[name]
 		if p == nil {
-			return BadQuery(api.Short(name), "unknown parameter "+strconv.Quote(api.Short(name)), slices.Sorted(maps.Keys(known))...).WithNear(name)
+			return BadQuery(api.Short(name), "This endpoint has no query parameter "+strconv.Quote(api.Short(name))+".", slices.Sorted(maps.Keys(known))...).WithNear(name)
 		}
 		if len(values) != 1 && !p.Many {
-			return BadQuery(name, name+" is given more than once")
+			return BadQuery(name, "The query parameter "+name+" appears more than once. Send it only once.")
 		}
 		for _, v := range values {
 			if r.Method != http.MethodGet {
@@ -68,15 +68,15 @@ func checkValue(p *openapi.Param, v string) error {
 		return nil
 	case p.OneOf != nil:
 		if !slices.Contains(p.OneOf, v) {
-			return BadQuery(p.Name, strconv.Quote(api.Short(v))+" is not known", p.OneOf...).WithNear(v)
+			return BadQuery(p.Name, strconv.Quote(api.Short(v))+" is not one of the allowed values.", p.OneOf...).WithNear(v)
 		}
 	case p.Type == "integer" && p.Max > 0:
 		if n, err := strconv.Atoi(v); err != nil || n < p.Min || n > p.Max {
-			return BadQuery(p.Name, fmt.Sprintf("%s: must be a number from %d to %d", strconv.Quote(api.Short(v)), p.Min, p.Max))
+			return BadQuery(p.Name, fmt.Sprintf("%s is not valid. Use a number from %d to %d.", strconv.Quote(api.Short(v)), p.Min, p.Max))
 		}
 	case p.Type == "integer":
 		if _, err := strconv.ParseUint(v, 10, 64); err != nil {
-			return BadQuery(p.Name, strconv.Quote(api.Short(v))+" is not a number from 0")
+			return BadQuery(p.Name, strconv.Quote(api.Short(v))+" is not valid. Use a whole number that is 0 or greater.")
 		}
 	case p.Max == 0:
 		return api.CheckLine(p.Name, v, 512)
@@ -103,7 +103,7 @@ func (q Query) Time(name string) (time.Time, error) {
 	}
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return at, BadQuery(name, strconv.Quote(api.Short(text))+" is not a time, such as 2026-11-20T12:00:00Z")
+		return at, BadQuery(name, strconv.Quote(api.Short(text))+" is not a valid time. Use a format such as 2026-11-20T12:00:00Z.")
 	}
 	return at.UTC(), nil
 }
@@ -122,7 +122,7 @@ func (q Query) After(prefix string) (int, error) {
 	text := q.Get("after")
 	n := state.Number(text, prefix)
 	if text != "" && n < 1 {
-		return 0, BadQuery("after", strconv.Quote(api.Short(text))+" is not an id of this list, such as "+prefix+"7")
+		return 0, BadQuery("after", strconv.Quote(api.Short(text))+" is not an ID in this list. Use the last ID of the previous page, such as "+prefix+"7.")
 	}
 	return n, nil
 }
@@ -137,7 +137,7 @@ func (q Query) Page(total int, id func(int) string) (Page, error) {
 	if q.Get("after") != "" {
 		n := incident.Number(q.Get("after"))
 		if n == 0 {
-			return p, BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not an id of this list")
+			return p, BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not an ID in this list. Use the last ID of the previous page.")
 		}
 		p.Below = sort.Search(total, func(i int) bool { return incident.Number(id(i)) >= n })
 	}

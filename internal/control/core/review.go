@@ -27,10 +27,10 @@ func breakGlassAllows(act authority.Act) bool {
 // never works for irreversible acts, or for those that concern accounts and personal data.
 func BreakGlass(s *state.State, op *state.Operator, w *Wanted, a authority.Answer, now time.Time) ([]Draft, error) {
 	if !breakGlassAllows(w.Question.Act) {
-		return nil, api.NewProblem("not_authorised", fmt.Sprintf("break-glass does not work to %s: it needs the approval of %s", actWords(w.Question), words.Plural(int64(max(1, a.Approvals)), "other")))
+		return nil, api.NewProblem("not_authorised", fmt.Sprintf("You cannot skip approvals with break-glass to %s. Repeat the command without break-glass to request approval from %s.", actWords(w.Question), words.Plural(int64(max(1, a.Approvals)), "other operator")))
 	}
 	if !op.Roles.Meets(permit.Actors | authority.SetOf(authority.Administrator)) {
-		p := api.NewProblem("not_authorised", "break-glass needs the role responder, commander or administrator; you have "+op.Roles.String())
+		p := api.NewProblem("not_authorised", "To skip approvals with break-glass, you need the role responder, commander or administrator. Your roles: "+op.Roles.String()+".")
 		p.Allowed = (permit.Actors | authority.SetOf(authority.Administrator)).Names()
 		return nil, p
 	}
@@ -41,7 +41,7 @@ func BreakGlass(s *state.State, op *state.Operator, w *Wanted, a authority.Answe
 		}
 	}
 	if n >= MaxGlass {
-		return nil, api.NewProblem("limit_reached", fmt.Sprintf("you used break-glass %d times within a day, and none of them has been reviewed", n))
+		return nil, api.NewProblem("limit_reached", fmt.Sprintf("You have skipped approvals with break-glass %d times within a day, which is the limit. Ask another operator to review those uses first.", n))
 	}
 	return []Draft{{entry.TypeGlass, entry.BreakGlassBody{Act: w.Question.Act, Do: w.Do, Subject: w.Subject, Subjects: w.Subjects,
 		Says: w.Says, Reason: w.Reason, Takes: a}}}, nil

@@ -70,7 +70,7 @@ func (rt Route) Query(name, text string, values ...string) Route {
 
 // Reason adds the parameter for the reason of an act, which is stored in the ledger.
 func (rt Route) Reason(required bool) Route {
-	return rt.With(openapi.Param{Name: "reason", In: "query", Text: "reason, stored in the ledger", Max: api.MaxReason, Required: required})
+	return rt.With(openapi.Param{Name: "reason", In: "query", Text: "reason for the change, recorded in the audit log", Max: api.MaxReason, Required: required})
 }
 
 // Flag adds a parameter that is true or left out.
@@ -98,6 +98,7 @@ type Call struct {
 
 	KeyOf  func(secret string) string // id of the key with a secret, or ""; nil: secrets are not looked for
 	pasted []string                   // keys whose secrets the request contained
+	action string                     // of the route that serves the request; see Irreversible
 }
 
 // Anyone is the action of routes that every operator may use.
@@ -134,6 +135,7 @@ func (rt Route) AcceptsBasic() Route {
 
 // Serve answers a request if the caller's roles allow it.
 func (rt *Route) Serve(cl *Call) error {
+	cl.action = rt.Action
 	if !rt.Open && rt.Action != Anyone {
 		if err := cl.Op.May(rt.Action); err != nil {
 			if rt.explain != nil {
@@ -235,10 +237,10 @@ func (cl *Call) Body() ([]byte, error) {
 		if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 			return nil, err
 		}
-		return nil, api.NewProblem("invalid_json", "the body ended too early, or too late")
+		return nil, api.NewProblem("invalid_json", "The request body was incomplete or timed out. Send the request again.")
 	}
 	if len(bytes.TrimSpace(data)) == 0 {
-		return nil, api.NewProblem("invalid_json", "the body is empty; send a JSON object")
+		return nil, api.NewProblem("invalid_json", "The request body is empty. Send a JSON object.")
 	}
 	if bytes.Contains(data, []byte(order.KeyPrefix)) {
 		data = []byte(cl.plain(string(data)))
@@ -288,7 +290,7 @@ func (cl *Call) Idempotency(request string) (*entry.Idempotency, error) {
 	}
 	key := values[0]
 	if len(values) > 1 || key == "" || len(key) > 255 || strings.ContainsFunc(key, func(r rune) bool { return r < ' ' || r > '~' }) {
-		p := api.NewProblem("invalid_header", "Idempotency-Key must be given once, as 1 to 255 visible ASCII characters")
+		p := api.NewProblem("invalid_header", "The Idempotency-Key header must appear once and contain 1 to 255 printable ASCII characters.")
 		p.Field = "Idempotency-Key"
 		return nil, p
 	}

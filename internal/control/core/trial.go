@@ -89,7 +89,7 @@ func (cl *Call) BreakGlassFor() (glass bool, refused, err error) {
 	if glass, err = cl.Flag("break_glass", "true"); err != nil || !glass {
 		return false, nil, err
 	}
-	refused = cl.StepUp("break the glass")
+	refused = cl.StepUp("use break-glass to skip approvals")
 	cl.W.Header().Del("WWW-Authenticate") // the preview itself needs no step-up
 	return true, refused, nil
 }

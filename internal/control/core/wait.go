@@ -45,11 +45,11 @@ func (cl *Call) WaitOption(rt *Route) error {
 	var wait time.Duration
 	switch values := q["wait"]; {
 	case len(values) > 1:
-		return BadQuery("wait", "is given more than once")
+		return BadQuery("wait", "The query parameter wait appears more than once. Send it only once.")
 	case len(values) == 1:
 		var ok bool
 		if wait, ok = parseWait(values[0]); !ok || wait > MaxCommandWait {
-			return BadQuery("wait", strconv.Quote(api.Short(values[0]))+" is not a time span up to "+correction.Duration(MaxCommandWait).String()+", such as 5s")
+			return BadQuery("wait", strconv.Quote(api.Short(values[0]))+" is not valid. Use a duration of at most "+correction.Duration(MaxCommandWait).String()+", such as 5s.")
 		}
 		address := *cl.R.URL
 		q.Del("wait")
@@ -103,10 +103,10 @@ func (c *Core) RevisionNow() uint64 {
 func DescribeWait(paths map[string]any) {
 	wait := []any{
 		map[string]any{"name": "wait", "in": "query", "required": false, "schema": map[string]any{"type": "string", "examples": []any{"5s"}},
-			"description": "how long to wait, up to 30s, until every live gateway enforces this, lists included. Without it the answer comes once the command is durable, " +
-				"and a call that is sent at once may still be decided as before. The answer's effect shows the state"},
+			"description": "How long to wait, up to 30s, for every connected gateway to enforce the change and load its lists. By default, the response is sent as soon as the command is stored, " +
+				"so gateways may briefly keep using the previous policy. The effect field of the response shows their progress"},
 		map[string]any{"name": "Prefer", "in": "header", "required": false, "schema": map[string]any{"type": "string", "examples": []any{"wait=5"}},
-			"description": "wait=SECONDS means the same (RFC 7240); Preference-Applied in the answer has the time"},
+			"description": "wait=SECONDS is an alternative to the wait parameter (RFC 7240). The Preference-Applied response header gives the time that was used"},
 	}
 	for path, methods := range paths {
 		for method, op := range methods.(map[string]any) {

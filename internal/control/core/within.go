@@ -20,7 +20,7 @@ func (a *within) WriteHeader(int)             {}
 func (a *within) take(v any) error {
 	to, from := reflect.ValueOf(a.into).Elem(), reflect.Indirect(reflect.ValueOf(v))
 	if !from.IsValid() || from.Type() != to.Type() {
-		return fmt.Errorf("the answer is %T, not %s", v, to.Type())
+		return fmt.Errorf("an internal API request returned the type %T instead of %s", v, to.Type())
 	}
 	to.Set(from)
 	return nil

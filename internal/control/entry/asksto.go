@@ -19,45 +19,47 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		all := slicesx.Map(b.Subjects, func(id string) string { return correction(id) })
 		return "lift " + Few(all)
 	case "except":
-		return "spare some callers in " + correction(b.Subject)
+		return "exempt some callers from " + correction(b.Subject)
 	case "evaluate":
-		return "except the calls of regression case " + b.Subject + " from corrections"
+		return "exempt the test requests of eval " + b.Subject + " from corrections"
 	case "share":
-		return "change the share of calls that " + correction(b.Subject) + " applies to"
+		return "change the percentage of callers that " + correction(b.Subject) + " applies to"
 	case "unlink":
-		return "remove a link of " + correction(about)
+		return "exclude some linked callers from " + correction(about)
 	case "acknowledge":
-		return "write down that a caller has acknowledged " + correction(about)
+		return "record that a caller has acknowledged " + correction(about)
 	case "list":
-		return "change a list"
+		return "change a list of callers"
 	case "app":
-		return "change what an application is for"
+		return "change the declared use cases of an application"
 	case "roles":
 		return "change the roles of " + operator(b.Subject)
 	case "plan":
-		return "put another version of the plan in force"
+		return "apply a new version of the plan"
 	case "waive":
-		return "waive a finding about the plan"
+		return "waive a readiness finding about the plan"
 	case "restore":
-		return "restore the corrections of an earlier time"
+		return "revert all corrections to an earlier state"
 	case "reinstate":
-		return "make the revoked key " + b.Subject + " valid again"
+		return "make the revoked API key " + b.Subject + " valid again"
 	case "release":
 		return "release legal hold " + b.Subject
 	case "erase":
 		return "erase personal data"
 	case "erase_user":
-		return "erase the name and traits of a user"
+		return "erase the name and identifying details of a user"
 	case "unmask":
-		return "see the name of a user"
+		return "reveal the name behind a user's pseudonym"
 	case "create":
 		return "apply " + correction(b.Subject)
-	case "decide", "restoration":
-		return b.Do + " " + cmp.Or(strings.Join(b.Subjects, ", "), b.Subject)
+	case "decide":
+		return "make decision " + cmp.Or(strings.Join(b.Subjects, ", "), b.Subject)
+	case "restoration":
+		return "restore access in stages for " + cmp.Or(strings.Join(b.Subjects, ", "), b.Subject)
 	case "withdraw":
-		return "withdraw custody case " + b.Subject + " and lift its stop"
+		return "withdraw custody record " + b.Subject + " and lift its stop"
 	case "rekey":
-		return "change the key that signs orders"
+		return "rotate the policy signing key"
 	case "ca-announce":
 		return "replace the certificate authority of the gateways"
 	case "ca-withdraw":

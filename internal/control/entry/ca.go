@@ -65,7 +65,7 @@ func (b *CAEnding) Key() string {
 
 // Text describes the entry.
 func (b CAOverdue) Text() string {
-	return "the certificate authority " + ShortPrint(b.Authority) + " was to be withdrawn, and " + FewNames(append(b.Gateways, b.Tokens...)) + " still depend on it (andon gateways ca show)"
+	return "The old certificate authority " + ShortPrint(b.Authority) + " is due to be withdrawn, but is still used by " + FewNames(append(b.Gateways, b.Tokens...)) + ". For details: andon gateways ca show"
 }
 
 // Text describes the entry.
@@ -73,11 +73,11 @@ func (b CAEnding) Text() string {
 	on := b.Ends.Format(time.DateOnly)
 	switch b.About {
 	case "authority":
-		return "the installation's certificate authority expires on " + on + ": andon gateways ca rotate"
+		return "Andon's certificate authority expires on " + on + ". Replace it before then: andon gateways ca rotate"
 	case "credential":
-		return "the certificate of gateway " + b.Name + " expires on " + on + ", and the gateway does not renew it; without it, it gets no orders and no lease"
+		return "The certificate of gateway " + b.Name + " expires on " + on + ", and the gateway is not renewing it. Check its connection, because it gets no policy updates after that date."
 	}
-	return "the certificate of " + b.Name + " expires on " + on + ": replace its files"
+	return "The TLS certificate of " + b.Name + " expires on " + on + ". Replace the certificate and key files before then."
 }
 
 // MaxCANames is how many gateways and tokens an error or an alarm names.

@@ -78,9 +78,9 @@ func (b RemindedBody) Text() string {
 		}
 	}
 	ending := slicesx.Map(b.Ending, func(x Ending) string { return x.ID + " at " + x.At.UTC().Format("15:04 UTC") })
-	add("ends soon: ", ending)
-	add("ended: ", b.Ended)
-	add("to be ratified: ", b.Ratify)
+	add("corrections that expire soon: ", ending)
+	add("corrections that have ended: ", b.Ended)
+	add("corrections that need confirmation: ", b.Ratify)
 	add("overdue: ", slicesx.Map(b.Overdue, ItemWords))
 	add("still overdue: ", slicesx.Map(b.Still, ItemWords))
 	return strings.Join(parts, "; ") + b.Whom(func(id string) string { return id }, slices.Concat(b.Overdue, b.Still)...)
@@ -92,11 +92,11 @@ func ItemWords(item string) string {
 	case len(of) == 3 && of[0] == "task":
 		return "task " + of[2] + " of incident " + of[1]
 	case len(of) == 3 && of[0] == afteraction.ItemAction:
-		return "action " + of[2] + " of the after-action review of " + of[1]
+		return "action item " + of[2] + " in the postmortem of incident " + of[1]
 	case len(of) == 2 && of[0] == afteraction.ItemReview:
-		return "the after-action review of " + of[1]
+		return "the postmortem of incident " + of[1]
 	case len(of) == 2 && of[0] == afteraction.ItemDisclosure:
-		return "the decision on the disclosure of " + of[1]
+		return "the decision on whether to disclose incident " + of[1]
 	}
 	return item
 }

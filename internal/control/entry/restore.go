@@ -38,7 +38,7 @@ func (b *RestoredBody) Differences() string {
 	add("lifted", b.Lift)
 	add("reinstated", (&RestoredBody{Reinstate: b.Reinstate}).Corrections())
 	add("changed", (&RestoredBody{Change: b.Change}).Corrections())
-	return cmp.Or(strings.Join(parts, "; "), "no difference")
+	return cmp.Or(strings.Join(parts, "; "), "nothing changed")
 }
 
 // Corrections returns the ids of the corrections that it changes.

@@ -47,7 +47,7 @@ func (a RecoveredApp) Says(was []string) string {
 	if len(was) > 0 {
 		had = strings.Join(was, ", ")
 	}
-	return "application " + a.Name + " " + is + "; the backup had " + had
+	return "application " + a.Name + " " + is + ", but the backup had " + had
 }
 
 // ReservedBody gives the reason why new ids continue at the next multiple of 100,000.

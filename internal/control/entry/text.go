@@ -22,15 +22,15 @@ func (b MeasuredBody) Text() string {
 			on = append(on, p.Name)
 		}
 	}
-	text := fmt.Sprintf("revision %d in force on %s", b.Revision, cmp.Or(strings.Join(on, ", "), "no gateway"))
+	text := fmt.Sprintf("policy revision %d was enforced on %s", b.Revision, cmp.Or(strings.Join(on, ", "), "no gateway"))
 	if b.TimeToEffect != nil {
 		text += " after " + words.Span(time.Duration(*b.TimeToEffect*float64(time.Millisecond)))
 	}
 	if cut > 0 {
-		text += ", cut " + words.Plural(int64(cut), "running request")
+		text += ", which ended " + words.Plural(int64(cut), "running request")
 	}
 	if len(not) > 0 {
-		text += "; NOT on " + strings.Join(not, ", ") + ", whose lease has run out"
+		text += "; it was NOT enforced on " + strings.Join(not, ", ") + ", which lost contact with the control plane"
 	}
 	return text
 }
@@ -38,20 +38,20 @@ func (b MeasuredBody) Text() string {
 // Excepted describes an exception, or that users have left the scope.
 func (b ChangedBody) Excepted() string {
 	if len(b.UsersOut) > 0 {
-		return b.ID + ": " + b.TakenOut()
+		return "correction " + b.ID + " was narrowed, with " + b.TakenOut()
 	}
 	only := ""
 	for _, s := range b.Spares.Alternatives() {
 		if len(s.Users) > 0 {
-			only = " (only if a key or a trusted proxy confirms the user)"
+			only = " (only if an API key or a trusted proxy verifies the user)"
 		}
 	}
-	return b.ID + " spares " + b.Spares.Spared() + only + because(b.Reason)
+	return "correction " + b.ID + " now exempts " + b.Spares.Spared() + only + because(b.Reason)
 }
 
 // TakenOut says which users have left the scope, and why.
 func (b ChangedBody) TakenOut() string {
-	return (&correction.Scope{Users: b.UsersOut}).String() + " taken out of the scope" + because(b.Reason)
+	return (&correction.Scope{Users: b.UsersOut}).String() + " removed from the scope" + because(b.Reason)
 }
 
 func because(reason string) string {
@@ -64,14 +64,14 @@ func because(reason string) string {
 // Extended describes an extension.
 func (b ChangedBody) Extended() string {
 	if why, ok := b.Shortening(); ok && !b.ExpiresAt.IsZero() {
-		return b.ID + " now ends at " + b.ExpiresAt.UTC().Format(time.RFC3339) + ": " + why
+		return "correction " + b.ID + " was shortened to expire at " + b.ExpiresAt.UTC().Format(time.RFC3339) + ": " + why
 	}
-	text := b.ID + " extended"
+	text := "correction " + b.ID + " was extended"
 	if !b.ExpiresAt.IsZero() {
 		text += " until " + b.ExpiresAt.UTC().Format(time.RFC3339)
 	}
 	if !b.ReviewBy.IsZero() {
-		text += ", next review by " + b.ReviewBy.UTC().Format(time.RFC3339)
+		text += ", with the next reminder at " + b.ReviewBy.UTC().Format(time.RFC3339)
 	}
 	if b.Reason != "" {
 		text += ": " + b.Reason
@@ -86,44 +86,47 @@ func (b RosterGapBody) Text() string {
 
 // Text describes why the endpoint is disabled.
 func (b AlertOffBody) Text() string {
-	return "the alert endpoint " + b.Name + " takes no more alerts: " + b.Says
+	return "alert endpoint " + b.Name + " was disabled and receives no more alerts: " + b.Says
 }
 
 // Text describes the problem.
 func (b GatewayBody) Text() string {
-	who := words.Few(b.Gateways, 3)
+	who := "gateway " + words.Few(b.Gateways, 3)
+	if len(b.Gateways) > 1 {
+		who = "each of the gateways " + words.Few(b.Gateways, 3)
+	}
 	switch b.About {
 	case TroubleAhead:
-		return who + ": ahead of this control plane; the ledger was rolled back, or it follows another one"
+		return who + " has a newer policy than the control plane, so either the audit log was rolled back or the gateway follows another control plane"
 	case TroubleDuplicate:
-		return who + ": two processes use this name, and only one of them is seen"
+		return who + " shares its name with a second process, so the control plane can track only one of the two"
 	}
-	return strings.TrimSuffix(who+": an order was refused: "+b.Detail, ": ")
+	return who + " rejected a policy update" + because(b.Detail)
 }
 
 // Text describes what the gateway has seen.
 func (b AlarmedBody) Text() string {
-	return b.Gateway + " has seen a ledger that contradicts this one: " + b.Detail
+	return "gateway " + b.Gateway + " has seen a version of the audit log that contradicts the control plane's: " + b.Detail
 }
 
 // Text describes the missed ratification.
 func (b OverdueBody) Text() string {
-	return b.ID + " was not ratified in time; it stays in force"
+	return "correction " + b.ID + " was not confirmed by another operator in time, but stays active"
 }
 
 // Text describes the sessions that were added.
 func (b ReachedBody) Text() string {
-	return words.Plural(int64(len(b.Sessions)), "more session") + map[bool]string{true: "; others are beyond its bounds"}[b.More]
+	return words.Plural(int64(len(b.Sessions)), "more agent session") + map[bool]string{true: " (further sessions exceed the tracking limit)"}[b.More]
 }
 
 // Text describes the new correction.
 func (b CreatedBody) Text() string {
 	c := b.Correction
-	how, later := " in force", c.StartsAt.After(c.AppliedAt)
+	how, later := "is active", c.StartsAt.After(c.AppliedAt)
 	if c.Mode == correction.Shadow {
-		how, c.Mode = " in shadow", "" // mentioned only once
+		how, c.Mode = "is in shadow mode (not enforced)", "" // mentioned only once
 	} else if later {
-		how = " scheduled"
+		how = "is scheduled"
 	}
 	if later {
 		how += " from " + c.StartsAt.UTC().Format(time.RFC3339)
@@ -135,7 +138,7 @@ func (b CreatedBody) Text() string {
 	if !c.ExpiresAt.IsZero() {
 		how += " until " + c.ExpiresAt.UTC().Format(time.RFC3339)
 	}
-	text := c.ID + how + ": " + what + ": " + c.Reason
+	text := "correction " + c.ID + how + ": " + what + "; reason: " + c.Reason
 	if c.Ticket != "" {
 		text += " (" + c.Ticket + ")"
 	}
@@ -151,24 +154,24 @@ func Listed(cs []correction.Correction) string {
 	return strings.Join(out, ", ")
 }
 
-// OthersOf says whose approval is needed: "2 others (commander)".
+// OthersOf says whose approval is needed: "2 other operators (commander)".
 func OthersOf(n int, roles []authority.Role) string {
-	return words.Plural(int64(n), "other") + " (" + words.Either(authority.SetOf(roles...).Names()) + ")"
+	return words.Plural(int64(n), "other operator") + " (" + words.Either(authority.SetOf(roles...).Names()) + ")"
 }
 
 // Text describes the request, and how many approvals it needs.
 func (b AskedBody) Text() string {
-	return b.ID + " needs the approval of " + OthersOf(b.Takes.Approvals, b.Takes.Approvers) + ": " + b.Says + because(b.Reason)
+	return "approval request " + b.ID + " asks " + OthersOf(b.Takes.Approvals, b.Takes.Approvers) + " to approve “" + b.Says + "”" + because(b.Reason)
 }
 
 // Text describes the act, and the approvals and rules that it skipped.
 func (b BreakGlassBody) Text() string {
-	text := "break-glass used"
+	text := "break-glass was used for “" + b.Says + "”"
 	if b.Takes.Approvals > 0 {
 		text += ", skipping the approval of " + OthersOf(b.Takes.Approvals, b.Takes.Approvers)
 	}
 	if len(b.Takes.Rules) > 0 {
-		text += ", despite rule " + strings.Join(b.Takes.Rules, ", ")
+		text += ", overriding the rule " + strings.Join(b.Takes.Rules, ", ")
 	}
-	return text + ": " + b.Says + because(b.Reason)
+	return text + because(b.Reason)
 }

@@ -12,9 +12,9 @@ import (
 func (b *ForkedBody) Says() string {
 	peer := b.Peer
 	if b.Unnamed {
-		peer = "a gateway that calls itself " + peer
+		peer = "an unverified gateway named " + peer
 	}
-	return "the ledger shows two histories: " + b.Gateway + " and " + peer + " were shown different histories"
+	return "the audit log may have been tampered with, because gateway " + b.Gateway + " and " + peer + " were shown different versions of it"
 }
 
 // Two gateways that were shown different histories of the ledger detect it themselves, and

@@ -39,7 +39,7 @@ func (s *State) replaceToken(id, token string, e ledger.Entry, change func(*Oper
 		err = api.ErrInconsistent
 	}
 	if err != nil {
-		return nil, fmt.Errorf("new token of operator %q: %w", id, err)
+		return nil, fmt.Errorf("the new token of operator %q is not valid: %w", id, err)
 	}
 	_, why, _ := strings.Cut(e.Type, ".")
 	return func() {
@@ -62,12 +62,12 @@ func (op *Operator) Enrolled() error {
 	if !op.First {
 		return nil
 	}
-	seen := op.By + ", who made the account,"
+	seen := op.By + ", who created the account,"
 	if !op.readmitted.IsZero() {
-		seen = "the holder of the control plane's data folder"
+		seen = "someone with access to the control plane's data folder"
 	}
-	p := api.NewProblem("not_enrolled", op.Name+" has not enrolled yet, and "+seen+" has seen its token, so it does not count as another person")
-	p.Hint = "andon operators enroll: it replaces the token by one that no other operator has seen"
+	p := api.NewProblem("not_enrolled", "Operator "+op.Name+" cannot take part in approvals yet, because "+seen+" has seen the account's token.")
+	p.Hint = "Enroll to replace the token with one that only you know: andon operators enroll"
 	return p
 }
 
@@ -114,7 +114,7 @@ func (s *State) RelationshipsWith(op *Operator, asked string, at time.Time, othe
 	}
 	if op != nil {
 		if note := s.grantedBy(s.Operators[asked], at, op.ID); note != "" {
-			said = append(said, "let "+s.NameOf(asked)+" in: "+note)
+			said = append(said, "who gave "+s.NameOf(asked)+" access: "+note)
 		}
 	}
 	return strings.Join(said, ", ")
@@ -146,43 +146,45 @@ func grows(had, roles authority.Set) bool {
 // peopleEvents are about operators and their credentials.
 var peopleEvents = []declared{
 	Event[entry.OperatorBody]{Type: entry.TypeOperator, Fold: foldOperator, Text: func(b entry.OperatorBody) string {
-		return "operator " + b.ID + " (" + b.Name + ") created as " + strings.Join(b.Names(), ", ")
+		return "operator " + b.ID + " (" + b.Name + ") was created as " + strings.Join(b.Names(), ", ")
 	}},
-	Event[entry.OperatorBody]{Type: entry.TypeToken, Fold: foldOperator, Text: func(b entry.OperatorBody) string { return "operator " + b.ID + " has another token" }},
+	Event[entry.OperatorBody]{Type: entry.TypeToken, Fold: foldOperator, Text: func(b entry.OperatorBody) string { return "operator " + b.ID + " received a new token" }},
 	Event[entry.RemovedOperatorBody]{Type: custody.TypeOpRemoved, Fold: foldOpRemoved, Tell: func(s *State, b entry.RemovedOperatorBody) incident.Told {
-		return incident.Told{Text: "operator " + b.ID + " (" + AccountName(s, b.ID) + ") removed" + because(b.Reason), Refs: []string{b.ID}}
+		return incident.Told{Text: "operator " + b.ID + " (" + AccountName(s, b.ID) + ") was deleted" + because(b.Reason), Refs: []string{b.ID}}
 	}},
 	Event[entry.RolesBody]{Type: entry.TypeRoles, Fold: foldRoles, Text: func(b entry.RolesBody) string {
-		return "operator " + b.ID + " has the roles " + cmp.Or(strings.Join(b.Roles, ", "), "none") + because(b.Reason)
+		return "operator " + b.ID + " now has the roles " + cmp.Or(strings.Join(b.Roles, ", "), "none") + because(b.Reason)
 	}},
 	Event[entry.RenamedBody]{Type: entry.TypeRenamed, Fold: foldRenamed, Text: func(b entry.RenamedBody) string {
-		return "operator " + b.ID + " is now called " + b.Name
+		return "operator " + b.ID + " was renamed to " + b.Name
 	}},
-	Event[entry.PasswordBody]{Type: entry.TypePassword, Fold: foldPassword, Text: func(b entry.PasswordBody) string { return "operator " + b.ID + " has set a password" }},
+	Event[entry.PasswordBody]{Type: entry.TypePassword, Fold: foldPassword, Text: func(b entry.PasswordBody) string { return "operator " + b.ID + " set a password" }},
 	Event[entry.RemovedOperatorBody]{Type: entry.TypePasswordGone, Fold: foldPasswordGone, Text: func(b entry.RemovedOperatorBody) string {
-		return "password of operator " + b.ID + " removed" + because(b.Reason)
+		return "the password of operator " + b.ID + " was removed" + because(b.Reason)
 	}},
 	Event[entry.ProvedBody]{Type: entry.TypeProved, Fold: foldProved, Text: func(b entry.ProvedBody) string {
-		return "operator " + b.ID + " confirmed their identity by " + b.Method
+		return "operator " + b.ID + " verified their identity by " + b.Method
 	}},
-	Event[entry.EnrolledBody]{Type: entry.TypeEnrolled, Fold: foldEnrolled, Text: func(b entry.EnrolledBody) string { return "operator " + b.ID + " enrolled" }},
+	Event[entry.EnrolledBody]{Type: entry.TypeEnrolled, Fold: foldEnrolled, Text: func(b entry.EnrolledBody) string {
+		return "operator " + b.ID + " enrolled and replaced their initial token"
+	}},
 	Event[entry.ReadmittedBody]{Type: entry.TypeReadmitted, Fold: foldReadmitted,
 		Text: func(b entry.ReadmittedBody) string {
 			return "operator " + b.ID + " was given new credentials through the control plane's data folder"
 		},
 		Alert: func(s *State, _ ledger.Entry, b entry.ReadmittedBody) []Alert {
-			return []Alert{{Event: AlertAlarm, Text: s.NameOf(b.ID) + " was given new credentials through the control plane's data folder", Correction: b.ID, Alarm: true}}
+			return []Alert{{Event: AlertAlarm, Text: "The credentials of operator " + s.NameOf(b.ID) + " were reset by someone with access to the control plane's data folder. Check that this was intended.", Correction: b.ID, Alarm: true}}
 		}},
 	Event[entry.APITokenBody]{Type: entry.TypeAPIToken, Fold: foldAPIToken,
 		About: func(b entry.APITokenBody) Subject { return Subject{Credential: b.ID} },
 		Text: func(b entry.APITokenBody) string {
-			return "API token " + b.ID + " (" + b.Name + ") created for operator " + b.Operator + until(b.ExpiresAt)
+			return "API token " + b.ID + " (" + b.Name + ") was created for operator " + b.Operator + until(b.ExpiresAt)
 		}},
 	Event[entry.APIRevokedBody]{Type: entry.TypeAPIRevoked, Fold: foldAPIRevoked,
 		About: func(b entry.APIRevokedBody) Subject { return Subject{Credential: b.ID} },
-		Text:  func(b entry.APIRevokedBody) string { return "API token " + b.ID + " revoked" + because(b.Reason) },
+		Text:  func(b entry.APIRevokedBody) string { return "API token " + b.ID + " was revoked" + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.APIRevokedBody) []Alert {
-			return s.revoked(e, "the token "+b.ID)
+			return s.revoked(e, "API token "+b.ID)
 		}},
 	Event[entry.SessionBody]{Type: entry.TypeSession, Fold: foldSession,
 		About: func(b entry.SessionBody) Subject { return Subject{Credential: b.ID} },
@@ -190,14 +192,14 @@ var peopleEvents = []declared{
 	Event[entry.SessionEndedBody]{Type: entry.TypeSessionEnded, Fold: foldSessionEnded,
 		About: func(b entry.SessionEndedBody) Subject { return Subject{Credential: b.ID} },
 		Text: func(b entry.SessionEndedBody) string {
-			return "session " + b.ID + " ended (" + strings.ReplaceAll(b.Why, "_", " ") + ")" + because(b.Reason)
+			return "login session " + b.ID + " ended (" + strings.ReplaceAll(b.Why, "_", " ") + ")" + because(b.Reason)
 		}},
 }
 
 func foldOperator(s *State, e ledger.Entry, b entry.OperatorBody, _ *order.Order) (func(), error) {
 	old := s.Operators[b.ID]
 	if (old != nil) != (e.Type == entry.TypeToken) {
-		return nil, fmt.Errorf("operator %q: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("operator %q is created twice or does not exist: %w", b.ID, api.ErrInconsistent)
 	}
 	op := &Operator{ID: b.ID, Name: b.Name, Created: e.At.UTC(), By: e.Actor}
 	var err error
@@ -206,17 +208,17 @@ func foldOperator(s *State, e ledger.Entry, b entry.OperatorBody, _ *order.Order
 		op.Proved = time.Time{} // the old token's step-up does not count for the new one
 	} else {
 		if op.Roles, err = authority.ParseRoles(b.Names()...); err != nil {
-			return nil, fmt.Errorf("operator %q: %w", b.ID, err)
+			return nil, fmt.Errorf("the roles of operator %q are not valid: %w", b.ID, err)
 		}
 		op.Tenures = op.Tenures.Begin(op.Roles, e.At.UTC())
 		op.Subject, op.First = b.Subject, b.Enrol
 	}
 	if b.Subject == "" || old != nil {
 		if op.Token, err = tokenHash(b.Token); err != nil {
-			return nil, fmt.Errorf("operator %q: %w", b.ID, err)
+			return nil, fmt.Errorf("the token of operator %q is not valid: %w", b.ID, err)
 		}
 	} else if b.Token != "" || s.People.Subjects[b.Subject] != "" {
-		return nil, fmt.Errorf("operator %q: subject: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("single sign-on operator %q has a token or a duplicate identity: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		if old != nil {
@@ -244,7 +246,7 @@ func (p *peopleState) make() {
 
 func tokenHash(text string) (out [sha256.Size]byte, err error) {
 	if n, err := hex.Decode(out[:], []byte(text[:min(len(text), 2*len(out))])); err != nil || n != len(out) || len(text) != 2*len(out) {
-		return out, fmt.Errorf("token hash: %w", api.ErrInconsistent)
+		return out, fmt.Errorf("the token hash is not a SHA-256 hash: %w", api.ErrInconsistent)
 	}
 	return out, nil
 }
@@ -275,7 +277,7 @@ func foldRoles(s *State, e ledger.Entry, b entry.RolesBody, _ *order.Order) (fun
 	var err error
 	if len(b.Roles) > 0 {
 		if roles, err = authority.ParseRoles(b.Roles...); err != nil {
-			return nil, fmt.Errorf("operator %q: %w", b.ID, err)
+			return nil, fmt.Errorf("the roles of operator %q are not valid: %w", b.ID, err)
 		}
 	}
 	return func() {
@@ -289,7 +291,7 @@ func foldRoles(s *State, e ledger.Entry, b entry.RolesBody, _ *order.Order) (fun
 func foldRenamed(s *State, _ ledger.Entry, b entry.RenamedBody, _ *order.Order) (func(), error) {
 	old := s.Operators[b.ID]
 	if !old.Active() || old.Own() || b.Name == "" {
-		return nil, fmt.Errorf("new name of operator %q: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("cannot rename operator %q: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		op := *old // Requests may read the old name without the lock.
@@ -301,7 +303,7 @@ func foldRenamed(s *State, _ ledger.Entry, b entry.RenamedBody, _ *order.Order) 
 func foldPassword(s *State, e ledger.Entry, b entry.PasswordBody, _ *order.Order) (func(), error) {
 	op := s.Operators[b.ID]
 	if !op.Active() || !op.Own() || b.Verifier == "" || len(b.Verifier) > entry.MaxVerifierLength {
-		return nil, fmt.Errorf("password of operator %q: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("cannot set the password of operator %q: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() { op.Verifier, op.PasswordAt = b.Verifier, e.At.UTC() }, nil
 }
@@ -309,7 +311,7 @@ func foldPassword(s *State, e ledger.Entry, b entry.PasswordBody, _ *order.Order
 func foldPasswordGone(s *State, e ledger.Entry, b entry.RemovedOperatorBody, _ *order.Order) (func(), error) {
 	op := s.Operators[b.ID]
 	if !op.Active() || op.Verifier == "" {
-		return nil, fmt.Errorf("password of operator %q: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("operator %q has no password to remove: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() { op.Verifier, op.PasswordAt, op.Proved = "", time.Time{}, time.Time{} }, nil
 }
@@ -317,7 +319,7 @@ func foldPasswordGone(s *State, e ledger.Entry, b entry.RemovedOperatorBody, _ *
 func foldProved(s *State, e ledger.Entry, b entry.ProvedBody, _ *order.Order) (func(), error) {
 	op, k := s.Operators[b.ID], s.People.ByID[b.Credential]
 	if !op.Active() || b.Credential != b.ID && (k == nil || k.Kind != entry.KindSession || k.Owner != b.ID) {
-		return nil, fmt.Errorf("proof of operator %q by %q: %w", b.ID, b.Credential, api.ErrInconsistent)
+		return nil, fmt.Errorf("operator %q cannot verify their identity with credential %q: %w", b.ID, b.Credential, api.ErrInconsistent)
 	}
 	return func() {
 		if k == nil {
@@ -332,13 +334,13 @@ func foldAPIToken(s *State, e ledger.Entry, b entry.APITokenBody, _ *order.Order
 	k := &Credential{ID: b.ID, Kind: entry.KindAPI, Owner: b.Operator, Name: b.Name, Scopes: people.Scopes(b.Scopes), Made: e.At.UTC(), By: e.Actor, Expires: b.ExpiresAt.UTC()}
 	var err error
 	if k.Roles, err = authority.ParseRoles(b.Roles...); err != nil {
-		return nil, fmt.Errorf("token %q: %w", b.ID, err)
+		return nil, fmt.Errorf("the roles of API token %q are not valid: %w", b.ID, err)
 	}
 	if op := s.Operators[b.Operator]; op != nil {
 		k.Lent = k.Roles &^ op.Roles // always empty in ledgers of earlier releases
 	}
 	if len(b.Scopes) == 0 || b.ExpiresAt.IsZero() {
-		return nil, fmt.Errorf("token %q has no scopes or no expiry: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("API token %q has no scopes or no expiry: %w", b.ID, api.ErrInconsistent)
 	}
 	return s.foldCredential(k, b.Token, func() {
 		s.People.TokenList = append(s.People.TokenList, k.ID)
@@ -348,7 +350,7 @@ func foldAPIToken(s *State, e ledger.Entry, b entry.APITokenBody, _ *order.Order
 
 func foldSession(s *State, e ledger.Entry, b entry.SessionBody, _ *order.Order) (func(), error) {
 	if b.ExpiresAt.IsZero() {
-		return nil, fmt.Errorf("session %q has no expiry: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("login session %q has no expiry: %w", b.ID, api.ErrInconsistent)
 	}
 	k := &Credential{ID: b.ID, Kind: entry.KindSession, Owner: b.Operator, Roles: authority.All, Method: b.Method, Made: e.At.UTC(), Expires: b.ExpiresAt.UTC(), Proved: b.ProvedAt.UTC()}
 	return s.foldCredential(k, b.Token, func() { s.People.NSessions = max(s.People.NSessions, Number(k.ID, "s-")) })
@@ -360,7 +362,7 @@ func (s *State) foldCredential(k *Credential, hash string, then func()) (func(),
 		return nil, fmt.Errorf("%s %q: %w", k.Kind, k.ID, err)
 	}
 	if k.ID == "" || s.People.ByID[k.ID] != nil || s.People.Creds[k.Hash] != nil || s.Tokens[k.Hash] != nil || !s.Operators[k.Owner].Active() {
-		return nil, fmt.Errorf("%s %q of operator %q: %w", k.Kind, k.ID, k.Owner, api.ErrInconsistent)
+		return nil, fmt.Errorf("%s credential %q is a duplicate, or its operator %q is not active: %w", k.Kind, k.ID, k.Owner, api.ErrInconsistent)
 	}
 	return func() {
 		s.People.make()
@@ -372,7 +374,7 @@ func (s *State) foldCredential(k *Credential, hash string, then func()) (func(),
 func foldAPIRevoked(s *State, e ledger.Entry, b entry.APIRevokedBody, _ *order.Order) (func(), error) {
 	k := s.People.ByID[b.ID]
 	if k == nil || k.Kind != entry.KindAPI || !k.Ended.IsZero() {
-		return nil, fmt.Errorf("token %q is not in force: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("API token %q is not active: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() { s.People.end(k, e.At.UTC(), "revoked") }, nil
 }
@@ -380,7 +382,7 @@ func foldAPIRevoked(s *State, e ledger.Entry, b entry.APIRevokedBody, _ *order.O
 func foldSessionEnded(s *State, e ledger.Entry, b entry.SessionEndedBody, _ *order.Order) (func(), error) {
 	k := s.People.ByID[b.ID]
 	if k == nil || k.Kind != entry.KindSession {
-		return nil, fmt.Errorf("session %q is not open: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("login session %q is not open: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() { s.People.end(k, e.At.UTC(), b.Why) }, nil
 }

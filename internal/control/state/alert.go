@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
 )
@@ -19,14 +20,14 @@ const (
 
 func foldAlarmRaised(s *State, e ledger.Entry, b entry.RaisedBody, _ *order.Order) (func(), error) {
 	if b.Text == "" {
-		return nil, fmt.Errorf("an alarm without text: %w", api.ErrInconsistent)
+		return nil, fmt.Errorf("an alert entry has no text: %w", api.ErrInconsistent)
 	}
 	return func() {
 		if s.Alert.Raised == nil {
 			s.Alert.Raised = map[string]time.Time{}
 		}
 		maps.DeleteFunc(s.Alert.Raised, func(_ string, at time.Time) bool { return !e.At.Before(at.Add(AlarmAgain)) })
-		s.Alert.Raised[b.Text] = e.At.UTC()
+		s.Alert.Raised[entry.RewordAlarm(b.Text)] = e.At.UTC()
 	}, nil
 }
 
@@ -42,11 +43,11 @@ type alertState struct {
 var alertEvents = []declared{
 	Event[entry.GatewayBody]{Type: entry.TypeGatewayAlarmed, Fold: foldGatewayAlarmed, Text: entry.GatewayBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
-			return []Alert{{Event: AlertGateway, Text: entry.GatewayBody{About: b.About, Gateways: b.Gateways}.Text(), Key: b.About}}
+			return []Alert{{Event: AlertGateway, Text: makeSentence(entry.GatewayBody{About: b.About, Gateways: b.Gateways}.Text()), Key: b.About}}
 		}},
 	Event[entry.GatewayBody]{Type: entry.TypeGatewaySettled, Fold: foldGatewaySettled,
 		Text: func(b entry.GatewayBody) string {
-			return strings.Join(b.Gateways, ", ") + ": no longer in trouble (" + b.About + ")"
+			return "a gateway problem (" + troubleWords[b.About] + ") was resolved on " + strings.Join(b.Gateways, ", ")
 		},
 		Alert: func(s *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
 			for _, of := range s.Alert.Troubles { // the trouble continues at other gateways
@@ -55,15 +56,15 @@ var alertEvents = []declared{
 				}
 			}
 			return []Alert{{Event: AlertGateway, Key: b.About, Over: true,
-				Text: "no gateway has this problem any more (" + b.About + "), " + strings.Join(b.Gateways[:min(3, len(b.Gateways))], ", ") + " the last"}}
+				Text: "A gateway problem (" + troubleWords[b.About] + ") is now resolved everywhere, most recently on " + strings.Join(b.Gateways[:min(3, len(b.Gateways))], ", ") + "."}}
 		}},
 	Event[entry.RaisedBody]{Type: entry.TypeAlarmRaised, Fold: foldAlarmRaised, Text: raisedText,
 		Alert: func(_ *State, _ ledger.Entry, b entry.RaisedBody) []Alert {
-			return []Alert{{Event: AlertAlarm, Text: b.Text}}
+			return []Alert{{Event: AlertAlarm, Text: makeSentence(b.Text)}}
 		}},
 	Event[entry.RosterGapBody]{Type: entry.TypeRosterGap, Fold: foldRosterGap, Text: entry.RosterGapBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.RosterGapBody) []Alert {
-			return []Alert{{Event: AlertRosterGap, Text: b.Text(), Alarm: true}}
+			return []Alert{{Event: AlertRosterGap, Text: "The on-call schedule has a gap: " + b.Text() + ".", Alarm: true}}
 		}},
 	Event[entry.ShiftTakenBody]{Type: entry.TypeShiftTaken, Fold: foldShiftTaken,
 		Text: func(b entry.ShiftTakenBody) string {
@@ -71,10 +72,18 @@ var alertEvents = []declared{
 		}},
 	Event[entry.AlertOffBody]{Type: entry.TypeAlertOff, Fold: foldAlertOff, Text: entry.AlertOffBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.AlertOffBody) []Alert {
-			return []Alert{{Event: AlertEndpoint, Text: b.Text(), Alarm: true}}
+			return []Alert{{Event: AlertEndpoint, Text: makeSentence(b.Text()), Alarm: true}}
 		}},
-	Event[entry.AlertOnBody]{Type: entry.TypeAlertOn, Fold: foldAlertOn, Text: func(b entry.AlertOnBody) string { return "the alert endpoint " + b.Name + " takes alerts again" }},
+	Event[entry.AlertOnBody]{Type: entry.TypeAlertOn, Fold: foldAlertOn, Text: func(b entry.AlertOnBody) string { return "alert endpoint " + b.Name + " was enabled again" }},
 }
+
+// troubleWords describes the values of entry.GatewayBody.About.
+var troubleWords = map[string]string{
+	entry.TroubleRefused: "rejected policy update", entry.TroubleAhead: "newer policy than the control plane", entry.TroubleDuplicate: "duplicate gateway name",
+}
+
+// makeSentence turns a line of the audit log into the text of an alert. The line must not start with a name or an ID.
+func makeSentence(line string) string { return words.Capital(strings.TrimSuffix(line, ".")) + "." }
 
 func raisedText(b entry.RaisedBody) string { return b.Text + because(b.Detail) }
 
@@ -93,7 +102,7 @@ func foldAlertOn(s *State, e ledger.Entry, b entry.AlertOnBody, _ *order.Order) 
 
 func foldGatewayAlarmed(s *State, e ledger.Entry, b entry.GatewayBody, _ *order.Order) (func(), error) {
 	if b.About == "" || len(b.Gateways) == 0 {
-		return nil, fmt.Errorf("an alarm without a subject or without gateways: %w", api.ErrInconsistent)
+		return nil, fmt.Errorf("a gateway alert names no problem or no gateway: %w", api.ErrInconsistent)
 	}
 	return func() {
 		if s.Alert.Troubles == nil {
@@ -125,7 +134,7 @@ const (
 
 func foldRosterGap(s *State, e ledger.Entry, b entry.RosterGapBody, _ *order.Order) (func(), error) {
 	if b.Duty == "" || !b.From.Before(b.To) {
-		return nil, fmt.Errorf("a gap without a duty or length: %w", api.ErrInconsistent)
+		return nil, fmt.Errorf("a gap in the on-call schedule has no duty or no duration: %w", api.ErrInconsistent)
 	}
 	return func() {
 		if s.Alert.gaps == nil {
@@ -139,7 +148,7 @@ func foldRosterGap(s *State, e ledger.Entry, b entry.RosterGapBody, _ *order.Ord
 
 func foldShiftTaken(s *State, e ledger.Entry, b entry.ShiftTakenBody, _ *order.Order) (func(), error) {
 	if b.Roster == "" || b.From == "" || b.By == "" || !b.Until.After(e.At) {
-		return nil, fmt.Errorf("a shift without a roster, people or an end: %w", api.ErrInconsistent)
+		return nil, fmt.Errorf("an on-call shift has no roster, operator or end time: %w", api.ErrInconsistent)
 	}
 	return func() {
 		s.Alert.Taken = append(slices.DeleteFunc(s.Alert.Taken, func(o entry.ShiftTakenBody) bool { return !o.Until.After(e.At) }), b)

@@ -43,7 +43,7 @@ func (p *PendingAct) Concerns(id string) bool {
 
 func foldAsked(s *State, e ledger.Entry, b entry.AskedBody, _ *order.Order) (func(), error) {
 	if b.ID == "" || s.Authority.Acts[b.ID] != nil {
-		return nil, fmt.Errorf("pending act %q already exists: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("approval request %q already exists: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		if s.Authority.Acts == nil {
@@ -58,7 +58,7 @@ func foldAsked(s *State, e ledger.Entry, b entry.AskedBody, _ *order.Order) (fun
 func foldAnswered(s *State, e ledger.Entry, b entry.AnsweredBody, _ *order.Order) (func(), error) {
 	p := s.Authority.Acts[b.ID]
 	if p == nil || p.State != ActOpen {
-		return nil, fmt.Errorf("pending act %q is not open: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("approval request %q is not open: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		defer s.Open.act(p)
@@ -76,7 +76,7 @@ func foldAnswered(s *State, e ledger.Entry, b entry.AnsweredBody, _ *order.Order
 func foldEnded(s *State, e ledger.Entry, b entry.EndedBody, _ *order.Order) (func(), error) {
 	p := s.Authority.Acts[b.ID]
 	if p == nil || p.State != ActOpen {
-		return nil, fmt.Errorf("pending act %q is not open: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("approval request %q is not open: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		defer s.Open.act(p)
@@ -120,7 +120,7 @@ func agreedByRelated(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
 	if len(who) == 0 {
 		return nil
 	}
-	return []Alert{{Event: AlertAlarm, Text: p.ID + " was approved by " + strings.Join(who, ", ") + "; requested by " + s.NameOf(p.By)}}
+	return []Alert{{Event: AlertAlarm, Text: "Approval request " + p.ID + " by " + s.NameOf(p.By) + " was approved by " + strings.Join(who, ", ") + ". Check that these accounts belong to different people."}}
 }
 
 // tally says which of the approvals of a request an entry is: " (1 of 2)".

@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/api"
@@ -32,20 +33,20 @@ var authorityEvents = []declared{
 		Mentions: func(b entry.OverdueBody) mention.Refs { return mentionCorrections(b.ID) },
 		Text:     entry.OverdueBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.OverdueBody) []Alert {
-			return []Alert{{Event: AlertOverdue, Text: b.Text(), Correction: b.ID, Alarm: true}}
+			return []Alert{{Event: AlertOverdue, Text: makeSentence(b.Text()), Correction: b.ID, Alarm: true}}
 		}},
 	Event[entry.AskedBody]{Type: entry.TypeAsked, Fold: foldAsked,
 		Mentions: func(b entry.AskedBody) mention.Refs { return mention.Refs{Opens: b.ID, Subjects: b.SubjectIDs()} },
 		About:    func(b entry.AskedBody) Subject { return Subject{Approval: b.ID} }, Alert: alertAsked,
 		Text: entry.AskedBody.Text},
 	answer(entry.TypeGiven, "approved"), answer(entry.TypeDeclined, "declined"), answer(entry.TypeRetracted, "withdrawn"),
-	outcome(entry.TypeCarried, "approved and done", agreedByRelated), outcome(entry.TypeFailed, "can no longer be done", nil),
-	outcome(entry.TypeLapsed, "not approved in time", func(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
+	outcome(entry.TypeCarried, "was approved and applied", agreedByRelated), outcome(entry.TypeFailed, "can no longer be applied", nil),
+	outcome(entry.TypeLapsed, "was not approved in time", func(s *State, _ ledger.Entry, b entry.EndedBody) []Alert {
 		p := s.Authority.Acts[b.ID]
 		if p == nil {
 			return nil
 		}
-		return []Alert{{Event: AlertOverdue, Text: b.ID + " was not approved in time: " + s.NameOf(p.By) + " asks to " + s.AsksTo(&p.AskedBody), About: b.ID, Alarm: true}}
+		return []Alert{{Event: AlertOverdue, Text: "Approval request " + b.ID + ", in which " + s.NameOf(p.By) + " asked to " + s.AsksTo(&p.AskedBody) + ", was not approved in time.", About: b.ID, Alarm: true}}
 	}),
 	Event[entry.BreakGlassBody]{Type: entry.TypeGlass, Fold: foldBreakGlass,
 		Mentions: func(b entry.BreakGlassBody) mention.Refs {
@@ -53,16 +54,18 @@ var authorityEvents = []declared{
 		},
 		Text: entry.BreakGlassBody.Text,
 		Alert: func(s *State, e ledger.Entry, b entry.BreakGlassBody) []Alert {
-			return []Alert{{Event: AlertGlass, Text: s.NameOf(e.Actor) + " used break-glass: " + s.AsksTo(b.Asked()), Detail: b.Says, Alarm: true}}
+			return []Alert{{Event: AlertGlass, Text: "Operator " + s.NameOf(e.Actor) + " used break-glass to bypass the approval rules and " + s.AsksTo(b.Asked()) + ".", Detail: b.Says, Alarm: true}}
 		}},
 	Event[entry.ReviewedBody]{Type: entry.TypeReviewed, Fold: foldReviewed,
 		Mentions: func(b entry.ReviewedBody) mention.Refs { return mention.Refs{Review: b.ID} },
 		Text: func(b entry.ReviewedBody) string {
-			return "review " + b.ID + " concluded as " + b.Finding + because(b.Statement)
+			return "review " + b.ID + " found that the action was " + strings.ReplaceAll(b.Finding, "_", " ") + because(b.Statement)
 		}},
 	Event[entry.ReviewDueBody]{Type: entry.TypeReviewDue, Fold: foldReviewDue,
 		Mentions: func(b entry.ReviewDueBody) mention.Refs { return mention.Refs{Review: b.ID} },
-		Text:     func(b entry.ReviewDueBody) string { return "the review " + b.ID + " is overdue" },
+		Text: func(b entry.ReviewDueBody) string {
+			return "review " + b.ID + " of a hard stop or a use of break-glass is overdue"
+		},
 		Alert: func(s *State, _ ledger.Entry, b entry.ReviewDueBody) []Alert {
 			v := s.Authority.Reviews[b.ID]
 			if v == nil || !HasReviewer(s, v) {
@@ -72,7 +75,7 @@ var authorityEvents = []declared{
 			if v.Of != "pull" {
 				what = s.NameOf(v.By) + " used break-glass"
 			}
-			return []Alert{{Event: AlertOverdue, Text: "the review " + b.ID + " is overdue: " + what, About: b.ID, Alarm: true}}
+			return []Alert{{Event: AlertOverdue, Text: "Review " + b.ID + " is overdue. Another operator must decide whether this action was justified: " + what + ".", About: b.ID, Alarm: true}}
 		}},
 }
 
@@ -82,15 +85,15 @@ func answer(kind, how string) declared {
 		About:    func(b entry.AnsweredBody) Subject { return Subject{Approval: b.ID} },
 		TextAt: func(s *State, e ledger.Entry, b entry.AnsweredBody) string {
 			if kind == entry.TypeGiven {
-				return b.ID + " " + how + tally(s, b.ID, e) + because(b.Reason)
+				return "approval request " + b.ID + " was " + how + tally(s, b.ID, e) + because(b.Reason)
 			}
-			return b.ID + " " + how + because(b.Reason)
+			return "approval request " + b.ID + " was " + how + because(b.Reason)
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.AnsweredBody) []Alert {
 			if kind == entry.TypeGiven {
 				return nil
 			}
-			return []Alert{{Event: AlertApproval, Text: b.ID + " was " + how + " by " + s.NameOf(e.Actor), Key: b.ID, Over: true}}
+			return []Alert{{Event: AlertApproval, Text: "Approval request " + b.ID + " was " + how + " by " + s.NameOf(e.Actor) + ".", Key: b.ID, Over: true}}
 		}}
 }
 
@@ -98,13 +101,13 @@ func outcome(kind, how string, alert func(*State, ledger.Entry, entry.EndedBody)
 	return Event[entry.EndedBody]{Type: kind, Fold: foldEnded,
 		Mentions: func(b entry.EndedBody) mention.Refs { return mention.Refs{Continues: b.ID} },
 		About:    func(b entry.EndedBody) Subject { return Subject{Approval: b.ID} },
-		Text:     func(b entry.EndedBody) string { return b.ID + " " + how + because(b.Why) },
+		Text:     func(b entry.EndedBody) string { return "approval request " + b.ID + " " + how + because(b.Why) },
 		Alert: func(s *State, e ledger.Entry, b entry.EndedBody) (out []Alert) {
 			if alert != nil {
 				out = alert(s, e, b)
 			}
 			if !b.Overdue {
-				out = append(out, Alert{Event: AlertApproval, Text: b.ID + " " + how, Key: b.ID, Over: true})
+				out = append(out, Alert{Event: AlertApproval, Text: "Approval request " + b.ID + " " + how + ".", Key: b.ID, Over: true})
 			}
 			return out
 		}}
@@ -151,7 +154,7 @@ func (r *Record) SeenByOthers() bool {
 func foldRuled(s *State, e ledger.Entry, b entry.RuledBody, _ *order.Order) (func(), error) {
 	r := s.Corrections[b.ID]
 	if r == nil || r.Ratification == nil {
-		return nil, fmt.Errorf("correction %q needs no ratification: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("correction %q needs no confirmation: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		r.Ratification.Ratification = b.Ratification
@@ -162,7 +165,7 @@ func foldRuled(s *State, e ledger.Entry, b entry.RuledBody, _ *order.Order) (fun
 func foldOverdue(s *State, e ledger.Entry, b entry.OverdueBody, _ *order.Order) (func(), error) {
 	r := s.Corrections[b.ID]
 	if r == nil || !r.Ratification.Pending() {
-		return nil, fmt.Errorf("correction %q needs no ratification: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("correction %q needs no confirmation: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		r.Ratification.Overdue = true

@@ -11,37 +11,37 @@ func gateways(s *State) *certs.Gateways       { return &s.Join }
 
 var joinEvents = []declared{
 	Event[entry.JoinBody]{Type: entry.TypeJoinToken, Fold: into(gateways, (*certs.Gateways).AddToken), Text: func(b entry.JoinBody) string {
-		return "join token " + b.ID + " created for gateway " + b.Gateway + until(b.ExpiresAt)
+		return "join token " + b.ID + " was created for gateway " + b.Gateway + until(b.ExpiresAt)
 	}},
-	Event[entry.RevokedBody]{Type: entry.TypeJoinRevoked, Fold: into(gateways, (*certs.Gateways).RevokeToken), Text: func(b entry.RevokedBody) string { return "join token " + b.ID + " revoked" + because(b.Reason) }},
+	Event[entry.RevokedBody]{Type: entry.TypeJoinRevoked, Fold: into(gateways, (*certs.Gateways).RevokeToken), Text: func(b entry.RevokedBody) string { return "join token " + b.ID + " was revoked" + because(b.Reason) }},
 	Event[entry.IssuedBody]{Type: entry.TypeCredIssued, Fold: into(gateways, (*certs.Gateways).Issue), Text: func(b entry.IssuedBody) string {
-		return "gateway " + b.Gateway + " joined with " + b.Token + " and has the credential " + b.ID
+		return "gateway " + b.Gateway + " joined with token " + b.Token + " and received credential " + b.ID
 	}},
 	Event[entry.IssuedBody]{Type: entry.TypeCredRenewed, Fold: into(gateways, (*certs.Gateways).Renew), Text: func(b entry.IssuedBody) string {
-		return "credential " + b.ID + " of gateway " + b.Gateway + " renewed" + until(b.ExpiresAt)
+		return "credential " + b.ID + " of gateway " + b.Gateway + " was renewed" + until(b.ExpiresAt)
 	}},
 	Event[entry.CredRevokedBody]{Type: entry.TypeCredRevoked, Fold: into(gateways, (*certs.Gateways).Revoke),
 		Text: func(b entry.CredRevokedBody) string {
-			return "credential " + b.ID + " of gateway " + b.Gateway + " revoked" + because(b.Reason)
+			return "credential " + b.ID + " of gateway " + b.Gateway + " was revoked" + because(b.Reason)
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.CredRevokedBody) []Alert {
-			return s.revoked(e, "the credential "+b.ID+" of "+b.Gateway)
+			return s.revoked(e, "credential "+b.ID+" of gateway "+b.Gateway)
 		}},
 }
 
 var caEvents = []declared{
 	Event[entry.CAAnnounced]{Type: entry.TypeCAAnnounced, Fold: into(authorities, (*certs.Authorities).Announce), Text: func(b entry.CAAnnounced) string {
-		return "certificate authority " + entry.ShortPrint(b.Authority) + " is to take the place of " + entry.ShortPrint(b.Former) + because(b.Reason)
+		return "certificate authority " + entry.ShortPrint(b.Authority) + " was created to replace " + entry.ShortPrint(b.Former) + because(b.Reason)
 	}},
 	Event[entry.CAWithdrawn]{Type: entry.TypeCAWithdrawn, Fold: into(authorities, (*certs.Authorities).Withdraw),
 		Text: func(b entry.CAWithdrawn) string {
-			return "certificate authority " + entry.ShortPrint(b.Authority) + " withdrawn" + because(b.Reason)
+			return "certificate authority " + entry.ShortPrint(b.Authority) + " was withdrawn" + because(b.Reason)
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.CAWithdrawn) []Alert {
-			return s.revoked(e, "the certificate authority "+entry.ShortPrint(b.Authority))
+			return s.revoked(e, "certificate authority "+entry.ShortPrint(b.Authority))
 		}},
 	Event[entry.CAMoved]{Type: entry.TypeCAMoved, Fold: into(gateways, (*certs.Gateways).Move), Text: func(b entry.CAMoved) string {
-		return "gateway " + b.Gateway + " has a certificate of the authority " + entry.ShortPrint(b.Authority)
+		return "gateway " + b.Gateway + " switched to certificate authority " + entry.ShortPrint(b.Authority)
 	}},
 	Event[entry.CAOverdue]{Type: entry.TypeCAOverdue, Fold: into(authorities, (*certs.Authorities).MarkOverdue), Text: entry.CAOverdue.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.CAOverdue) []Alert {

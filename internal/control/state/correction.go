@@ -40,7 +40,7 @@ func foldExcepted(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order)
 	next := r.Correction
 	next.Scope.Users, next.Needs = correction.UsersWithout(r.Scope.Users, b.UsersOut), b.Needs
 	if len(next.Scope.Users) == 0 { // it would reach every user
-		return nil, fmt.Errorf("correction %q would name no user: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("correction %q would have no users left in its scope: %w", b.ID, api.ErrInconsistent)
 	}
 	o.Put = []correction.Correction{next.Ordered()}
 	return func() { s.replace(r, next, e, "excepted", b.TakenOut()) }, nil
@@ -141,7 +141,7 @@ func (s *State) learn(b *entry.MeasuredBody, at time.Time) {
 func (s *State) foldReplaced(e ledger.Entry, o *order.Order, by string, ids []string) (func(), error) {
 	for _, id := range ids {
 		if r := s.Corrections[id]; r == nil || r.EndRecorded() {
-			return nil, fmt.Errorf("correction %q is not in force: %w", id, api.ErrInconsistent)
+			return nil, fmt.Errorf("correction %q is not active: %w", id, api.ErrInconsistent)
 		}
 	}
 	o.Drop = append(o.Drop, ids...)

@@ -30,17 +30,17 @@ var correctionEvents = []declared{
 			if b.With != "" { // a command sends one alert
 				return nil
 			}
-			out := hardStops(s.DoneBy(e)+" used a hard stop: ", b.Correction)
+			out := hardStops("A hard stop was applied by "+s.DoneBy(e)+": ", b.Correction)
 			if u := b.Ratification; len(out) > 0 && u != nil {
-				out[0].Text += "; to be ratified by " + entry.OthersOf(u.Approvals, u.Approvers) + until(u.Until)
+				out[0].Text += " The stop needs confirmation from " + entry.OthersOf(u.Approvals, u.Approvers) + formatDeadline(u.Until) + "."
 			}
 			return out
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeLifted, Fold: foldChanged, About: aboutChanged,
-		Text: func(b entry.ChangedBody) string { return b.ID + " lifted" + because(b.Reason) },
+		Text: func(b entry.ChangedBody) string { return "correction " + b.ID + " was lifted" + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) {
 			if b.With == "" && e.Actor == System && b.IsUnratified() { // by the control plane itself, which loosens
-				out = append(out, Alert{Event: AlertOverdue, Text: b.ID + " lapsed: " + b.Reason, Correction: b.ID, Key: b.ID + " lapsed"})
+				out = append(out, Alert{Event: AlertOverdue, Text: "Correction " + b.ID + " was lifted automatically, because it was " + b.Reason + ".", Correction: b.ID, Key: b.ID + " lapsed"})
 			}
 			return append(out, s.over(b.ID, "was lifted by "+s.DoneBy(e))...)
 		}},
@@ -56,57 +56,59 @@ var correctionEvents = []declared{
 			return nil
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeRatified, Fold: foldChanged, About: aboutChanged,
-		Text:  func(b entry.ChangedBody) string { return b.ID + " ratified" + because(b.Reason) },
+		Text:  func(b entry.ChangedBody) string { return "correction " + b.ID + " was confirmed" + because(b.Reason) },
 		Alert: alertRatified},
 	Event[entry.ChangedBody]{Type: entry.TypeExpired, Fold: foldChanged, About: aboutChanged,
-		Text:  func(b entry.ChangedBody) string { return b.ID + " ended: its time was over" },
-		Alert: func(s *State, _ ledger.Entry, b entry.ChangedBody) []Alert { return s.over(b.ID, "ended by its clock") }},
+		Text:  func(b entry.ChangedBody) string { return "correction " + b.ID + " expired" },
+		Alert: func(s *State, _ ledger.Entry, b entry.ChangedBody) []Alert { return s.over(b.ID, "has expired") }},
 	Event[entry.ChangedBody]{Type: custody.TypeRaised, Fold: foldChanged, About: aboutChanged,
-		Text: func(b entry.ChangedBody) string { return b.ID + " raised to " + b.Level + because(b.Reason) },
+		Text: func(b entry.ChangedBody) string {
+			return "stop " + b.ID + " was raised to level " + b.Level + because(b.Reason)
+		},
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) []Alert {
-			return []Alert{{Event: AlertPull, Text: s.DoneBy(e) + " raised " + b.ID + " to " + b.Level, Correction: b.ID}}
+			return []Alert{{Event: AlertPull, Text: "Stop " + b.ID + " was raised to level " + b.Level + " by " + s.DoneBy(e) + ".", Correction: b.ID}}
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeShared, Fold: foldChanged, About: aboutChanged,
 		Text: func(b entry.ChangedBody) string {
-			return fmt.Sprintf("%s now applies to %g %% of the callers", b.ID, b.Share*100) + because(b.Reason)
+			return fmt.Sprintf("correction %s now applies to %g%% of callers", b.ID, b.Share*100) + because(b.Reason)
 		}},
 	Event[entry.ChangedBody]{Type: entry.TypeExcepted, Fold: foldExcepted, About: aboutChanged, Text: entry.ChangedBody.Excepted},
 	Event[entry.LinkedBody]{Type: entry.TypeLinked, Fold: foldLinked,
 		About: func(b entry.LinkedBody) Subject { return Subject{Corrections: []string{b.ID}} },
 		Text: func(b entry.LinkedBody) string {
-			return b.ID + ": " + words.Plural(int64(len(b.Links)), "link") + " to other accounts found"
+			return "correction " + b.ID + " found " + words.Plural(int64(len(b.Links)), "link") + " from its callers to other callers"
 		}},
 	reachedEvent,
 	Event[entry.UnlinkedBody]{Type: entry.TypeUnlinked, Fold: foldUnlinked,
 		About: func(b entry.UnlinkedBody) Subject { return Subject{Corrections: []string{b.ID}} },
 		Text: func(b entry.UnlinkedBody) string {
-			return b.ID + " does not apply to accounts linked by " + b.Link + " any more" + because(b.Reason)
+			return "correction " + b.ID + " no longer applies to callers linked by " + b.Link + because(b.Reason)
 		}},
 	Event[entry.AcknowledgedBody]{Type: entry.TypeAcknowledged, Fold: foldAcknowledged,
 		Mentions: func(b entry.AcknowledgedBody) mention.Refs { return mentionCorrections(b.Correction) },
 		Text: func(b entry.AcknowledgedBody) string {
-			return b.ID + ": " + b.Who() + " acknowledged " + b.Correction + because(b.Statement)
+			return b.Who() + " acknowledged correction " + b.Correction + " (" + b.ID + ")" + because(b.Statement)
 		}},
 	Event[entry.AdoptedBody]{Type: entry.TypeAdopted, Fold: foldAdopted,
 		Mentions: func(b entry.AdoptedBody) mention.Refs { return mentionCorrections(idsOf(b.Corrections)...) },
 		About:    func(b entry.AdoptedBody) Subject { return Subject{Inside: incidentsOf(b.Corrections...)} },
 		Text: func(b entry.AdoptedBody) string {
-			return "emergency order " + b.ID + " by " + b.By + " adopted: " + entry.Listed(b.Corrections)
+			return "emergency order " + b.ID + " by " + b.By + " was imported into the control plane: " + entry.Listed(b.Corrections)
 		},
 		Alert: func(_ *State, _ ledger.Entry, b entry.AdoptedBody) []Alert {
-			return hardStops("an emergency order by "+b.By+" was adopted, with a hard stop: ", b.Corrections...)
+			return hardStops("The control plane imported an emergency order by "+b.By+" that includes a hard stop: ", b.Corrections...)
 		}},
 	Event[entry.RestoredBody]{Type: entry.TypeRestored, Fold: foldRestored,
 		About: func(b entry.RestoredBody) Subject {
 			return Subject{Inside: incidentsOf(slices.Concat(b.Reinstate, b.Change)...), Corrections: b.Corrections()}
 		},
 		Text: func(b entry.RestoredBody) string {
-			return fmt.Sprintf("the corrections of revision %d are in force again (%s)", b.Revision, b.Differences()) + because(b.Reason)
+			return fmt.Sprintf("all corrections were reverted to policy revision %d (%s)", b.Revision, b.Differences()) + because(b.Reason)
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.RestoredBody) []Alert {
-			out := hardStops(s.DoneBy(e)+" used a hard stop by restoring an earlier state: ", b.Reinstate...)
+			out := hardStops("A hard stop is active again, because "+s.DoneBy(e)+" reverted corrections to an earlier state: ", b.Reinstate...)
 			for _, id := range b.Lift {
-				out = append(out, s.over(id, "was lifted by "+s.DoneBy(e)+", who restored an earlier state")...)
+				out = append(out, s.over(id, "was lifted by "+s.DoneBy(e)+", who reverted corrections to an earlier state")...)
 			}
 			return out
 		}},
@@ -115,34 +117,38 @@ var correctionEvents = []declared{
 	Event[entry.HoldBody]{Type: entry.TypeHold,
 		Mentions: func(b entry.HoldBody) mention.Refs { return mentionCorrections(b.Correction) },
 		Text: func(b entry.HoldBody) string {
-			return "request " + b.RequestID + ", which " + b.Correction + " had held at " + b.Gateway + ", was " + map[bool]string{true: "let through", false: "refused"}[b.Let] + because(b.Reason)
+			return "request " + b.RequestID + ", which correction " + b.Correction + " held on gateway " + b.Gateway + ", was " + map[bool]string{true: "allowed", false: "rejected"}[b.Let] + because(b.Reason)
 		}},
 }
 
 // keyEvents are about callers' keys and applications.
 var keyEvents = []declared{
 	Event[entry.KeyBody]{Type: entry.TypeKey, Fold: foldKey, Tell: func(_ *State, b entry.KeyBody) incident.Told {
-		return incident.Told{Text: "key " + b.Key.ID + " created for " + b.Key.Org, Refs: []string{b.Key.ID}}
+		return incident.Told{Text: "API key " + b.Key.ID + " was created for " + b.Key.Org, Refs: []string{b.Key.ID}}
 	}},
 	Event[entry.RevokedBody]{Type: entry.TypeRevoked, Fold: foldRevoked,
-		Text: func(b entry.RevokedBody) string { return "key " + b.ID + " revoked" + because(b.Reason) },
+		Text: func(b entry.RevokedBody) string { return "API key " + b.ID + " was revoked" + because(b.Reason) },
 		Alert: func(s *State, e ledger.Entry, b entry.RevokedBody) []Alert {
-			return s.revoked(e, "the key "+b.ID)
+			return s.revoked(e, "API key "+b.ID)
 		}},
 	Event[entry.ReinstatedBody]{Type: entry.TypeReinstated, Fold: foldReinstated,
-		Text: func(b entry.ReinstatedBody) string { return "key " + b.ID + " counts again" + because(b.Reason) }},
+		Text: func(b entry.ReinstatedBody) string {
+			return "the revoked API key " + b.ID + " is valid again" + because(b.Reason)
+		}},
 	Event[entry.AppBody]{Type: entry.TypeApp,
 		Fold: func(s *State, e ledger.Entry, b entry.AppBody, o *order.Order) (func(), error) {
 			return s.foldApp(e, o, b.Name, &AppRecord{b, e.At.UTC(), e.Actor})
 		},
 		Text: func(b entry.AppBody) string {
-			return "application " + b.Name + " registered for " + strings.Join(b.UseCases, ", ") + because(b.Reason)
+			return "application " + b.Name + " was registered for " + strings.Join(b.UseCases, ", ") + because(b.Reason)
 		}},
 	Event[entry.RemovedAppBody]{Type: entry.TypeAppRemoved,
 		Fold: func(s *State, e ledger.Entry, b entry.RemovedAppBody, o *order.Order) (func(), error) {
 			return s.foldApp(e, o, b.Name, nil)
 		},
-		Text: func(b entry.RemovedAppBody) string { return "application " + b.Name + " removed" + because(b.Reason) }},
+		Text: func(b entry.RemovedAppBody) string {
+			return "application " + b.Name + " was deleted" + because(b.Reason)
+		}},
 }
 
 // pointEvents are about gateways.
@@ -152,7 +158,7 @@ var pointEvents = []declared{
 		return "gateway " + b.Name + " runs version " + cmp.Or(b.Version, "unknown") + " and serves " + cmp.Or(strings.Join(b.Models, ", "), "no model")
 	}},
 	Event[entry.RemovedBody]{Type: entry.TypeRemoved, Fold: foldPointRemoved, Text: func(b entry.RemovedBody) string {
-		return "gateway " + b.Name + " taken off the list" + because(b.Reason)
+		return "gateway " + b.Name + " was deleted from the list of gateways" + because(b.Reason)
 	}},
 }
 
@@ -167,11 +173,11 @@ func hardStops(how string, cs ...correction.Correction) []Alert {
 	if len(hard) == 0 {
 		return nil
 	}
-	text := how + CorrectionWords(&hard[0]) + ", " + hard[0].ID
+	text := how + CorrectionWords(&hard[0]) + " (" + hard[0].ID + ")"
 	if n := len(hard) - 1; n > 0 {
 		text += fmt.Sprintf(" and %d more", n)
 	}
-	return []Alert{{Event: AlertPull, Text: text, Correction: hard[0].ID}}
+	return []Alert{{Event: AlertPull, Text: text + ".", Correction: hard[0].ID}}
 }
 
 // over ends the alerts about a correction that is no longer in force.
@@ -181,14 +187,14 @@ func (s *State) over(id, how string) (out []Alert) {
 		return nil
 	}
 	if HardStop(&r.Correction) {
-		out = append(out, Alert{Event: AlertPull, Text: CorrectionWords(&r.Correction) + ", " + id + ", " + how, Correction: id, Over: true})
+		out = append(out, Alert{Event: AlertPull, Text: "Correction " + id + " (" + CorrectionWords(&r.Correction) + ") " + how + ".", Correction: id, Over: true})
 	}
 	return append(out, s.settled(r, how, false)...)
 }
 
 // revoked returns the alert about a revocation.
 func (s *State) revoked(e ledger.Entry, what string) []Alert {
-	return []Alert{{Event: AlertRevoked, Text: s.DoneBy(e) + " revoked " + what}}
+	return []Alert{{Event: AlertRevoked, Text: makeSentence(what + " was revoked by " + s.DoneBy(e))}}
 }
 
 // alertRatified alerts if the operator who ratifies had created the account of the correction's
@@ -199,10 +205,10 @@ func alertRatified(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) 
 		return nil
 	}
 	if note := s.RelationshipsWith(s.Operators[e.Actor], r.CreatedBy, e.At); note != "" && b.With == "" {
-		out = append(out, Alert{Event: AlertAlarm, Text: b.ID + " was ratified by " + s.NameOf(e.Actor) + " (" + api.NoteInWords(note) + ")", Correction: b.ID})
+		out = append(out, Alert{Event: AlertAlarm, Text: "Correction " + b.ID + " was confirmed by " + s.NameOf(e.Actor) + " (" + api.NoteInWords(note) + "). Check that this is not the same person who applied it.", Correction: b.ID})
 	}
 	if b.With == "" {
-		out = append(out, s.settled(r, "was ratified by "+s.NameOf(e.Actor), true)...)
+		out = append(out, s.settled(r, "was confirmed by "+s.NameOf(e.Actor), true)...)
 	}
 	return out
 }

@@ -29,13 +29,13 @@ func (s *State) InCustody(id, what string) error {
 	k := s.custodyOf(id)
 	if k == nil {
 		if r := s.Corrections[id]; r != nil && r.Level() >= 6 && r.Mode != correction.Shadow { // one in shadow mode, for exercises, can be lifted
-			return api.NewProblem("in_custody", id+" is about a model that was destroyed, which cannot be undone")
+			return api.NewProblem("in_custody", "Correction "+id+" is permanent, because the weights of its model were destroyed.")
 		}
 		return nil
 	}
-	p := api.NewProblem("in_custody", fmt.Sprintf("%s belongs to custody case %s, so it cannot be %s by itself", id, k.ID, what))
-	if p.Hint = "to give the model back: andon corrections custody withdraw " + k.ID; k.State == custody.CaseSealed {
-		p.Hint = fmt.Sprintf("to give the model back: andon corrections custody propose %s unseal, then a quorum of at least %d, then andon corrections custody unseal %s", k.ID, k.Quorum, k.ID)
+	p := api.NewProblem("in_custody", fmt.Sprintf("Correction %s is part of custody record %s, which tracks the sealing or destruction of a model's weights, so it cannot be %s separately.", id, k.ID, what))
+	if p.Hint = "To return the model to service, withdraw the custody record: andon corrections custody withdraw " + k.ID; k.State == custody.CaseSealed {
+		p.Hint = fmt.Sprintf("To return the model to service, propose unsealing it, get approval from at least %d operators, and then unseal it. Start with: andon corrections custody propose %s unseal", k.Quorum, k.ID)
 	}
 	return p
 }
@@ -46,21 +46,21 @@ var custodyEvents = func() []declared {
 			return mention.Refs{Opens: b.ID, Corrections: []string{b.Correction}}
 		},
 		Text: func(b custody.OpenedBody) string {
-			return "custody case " + b.ID + " opened for " + strings.Join(b.Models, ", ") + ", up to " + b.Level + because(b.Reason)
+			return "custody record " + b.ID + " was opened for the weights of " + strings.Join(b.Models, ", ") + ", up to stop level " + b.Level + because(b.Reason)
 		}}}
 	leaks := func(s *State) *custody.Leaks { return &s.Leaks }
 	out = append(out,
 		Event[custody.LeakRecorded]{Type: custody.TypeLeakRecorded, Fold: into(leaks, (*custody.Leaks).Record), Text: func(b custody.LeakRecorded) string {
-			return "a copy of " + b.Model + " is out of control and cannot be corrected (" + b.ID + "): " + b.Known
+			return "a copy of " + b.Model + " is outside your control, so corrections cannot restrict it (" + b.ID + "): " + b.Known
 		}},
 		Event[custody.LeakWithdrawn]{Type: custody.TypeLeakWithdrawn, Fold: into(leaks, (*custody.Leaks).Withdraw), Text: func(b custody.LeakWithdrawn) string {
-			return "the record of " + b.ID + " was withdrawn" + because(b.Reason)
+			return "the record of the uncontrolled model copy " + b.ID + " was withdrawn" + because(b.Reason)
 		}})
 	for kind := range custody.Steps {
 		out = append(out, Event[custody.Body]{Type: kind, Fold: foldCustody,
 			Mentions: func(b custody.Body) mention.Refs { return mention.Refs{Continues: b.Case} },
 			Tell: func(_ *State, b custody.Body) incident.Told {
-				t := incident.Told{Text: "custody case " + b.Case, Refs: []string{b.Case}}
+				t := incident.Told{Text: "custody record " + b.Case, Refs: []string{b.Case}}
 				if step, err := custody.ReadStep(kind, b.Step); err == nil {
 					t.Text += ": " + step.Words(b.Target)
 				}
@@ -76,7 +76,7 @@ var custodyEvents = func() []declared {
 // foldOpened adds a new case.
 func foldOpened(s *State, e ledger.Entry, b custody.OpenedBody, _ *order.Order) (func(), error) {
 	if b.ID == "" || s.Cases[b.ID] != nil {
-		return nil, fmt.Errorf("case %q already exists: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("custody record %q already exists: %w", b.ID, api.ErrInconsistent)
 	}
 	k := &custody.Case{ID: b.ID, CaseSpec: b.CaseSpec, State: custody.CaseOpen, Correction: b.Correction, OpenedAt: e.At.UTC(), OpenedBy: e.Actor,
 		Copies: []custody.Copy{}, None: []string{}, Transfers: []custody.Transfer{}, Credentials: []custody.Credential{}, LegalHolds: []custody.LegalHold{}, Carried: []custody.Motion{}}
@@ -97,7 +97,7 @@ func foldOpened(s *State, e ledger.Entry, b custody.OpenedBody, _ *order.Order) 
 func foldCustody(s *State, e ledger.Entry, b custody.Body, _ *order.Order) (func(), error) {
 	old := s.Cases[b.Case]
 	if old == nil {
-		return nil, fmt.Errorf("there is no case %q: %w", b.Case, api.ErrInconsistent)
+		return nil, fmt.Errorf("custody record %q does not exist: %w", b.Case, api.ErrInconsistent)
 	}
 	step, err := custody.ReadStep(e.Type, b.Step)
 	if err != nil {
@@ -105,7 +105,7 @@ func foldCustody(s *State, e ledger.Entry, b custody.Body, _ *order.Order) (func
 	}
 	k := old.Clone()
 	if err := step.Apply(&custody.Step{S: s, K: k, Actor: e.Actor, At: e.At.UTC(), Target: b.Target, Takes: b.Takes}); err != nil {
-		return nil, fmt.Errorf("case %s: %w", b.Case, err)
+		return nil, fmt.Errorf("cannot update custody record %s: %w", b.Case, err)
 	}
 	if err := k.Note(e); err != nil {
 		return nil, err

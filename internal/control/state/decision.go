@@ -38,7 +38,7 @@ var decisionEvents = func() (out []declared) {
 		if t == incident.TypeDecisionOverdue {
 			d.Alert = func(_ *State, _ ledger.Entry, b incident.DecisionEvent) []Alert {
 				id, _ := b.Of()
-				return []Alert{{Event: AlertOverdue, Text: id + " was not decided in time, and its default is not carried out", About: id, Detail: b.(*incident.DecisionOverdue).Why, Alarm: true}}
+				return []Alert{{Event: AlertOverdue, Text: "Decision " + id + " is overdue, and its default option was not applied. An operator needs to decide.", About: id, Detail: b.(*incident.DecisionOverdue).Why, Alarm: true}}
 			}
 		}
 		out = append(out, d)
@@ -52,12 +52,12 @@ func foldDecision(s *State, e ledger.Entry, b incident.DecisionEvent, _ *order.O
 	if made {
 		for _, id := range m.Applied {
 			if s.Corrections[id] == nil {
-				return nil, fmt.Errorf("decision %q: there is no correction %q: %w", m.ID, id, api.ErrInconsistent)
+				return nil, fmt.Errorf("decision %q refers to correction %q, which does not exist: %w", m.ID, id, api.ErrInconsistent)
 			}
 		}
 		for _, id := range m.Lifted {
 			if r := s.Corrections[id]; r == nil || !r.EndRecorded() {
-				return nil, fmt.Errorf("decision %q: correction %q was not lifted: %w", m.ID, id, api.ErrInconsistent)
+				return nil, fmt.Errorf("decision %q lists correction %q as lifted, but it was not: %w", m.ID, id, api.ErrInconsistent)
 			}
 		}
 	}

@@ -93,23 +93,23 @@ func (act Signoff) Explain(why authority.Refusal) string {
 	case "":
 		return ""
 	case authority.NoRole:
-		return "that needs the role " + words.Either(act.Roles.Names()) + ", and you are logged in without it"
+		return "you need the role " + words.Either(act.Roles.Names()) + ", which your current login does not have"
 	case authority.Asked:
-		return "you asked for it, so another operator has to"
+		return "you made the request yourself, so another operator must sign off"
 	case authority.Twice:
-		return "you have already approved it"
+		return "you have already given your approval"
 	case authority.CameLater:
-		return "you became an operator after it was asked for"
+		return "your account was created after the request was made"
 	case authority.RoleIsLate:
-		return "you were given the role after it was asked for"
+		return "you received the required role after the request was made"
 	case authority.NotActive:
 		return "you are no longer an operator"
 	case NotEnrolled:
-		return "you have not enrolled yet"
+		return "you have not enrolled yet to replace your initial token"
 	case ForeignToken:
-		return "another operator created the token that you use"
+		return "you are using an API token that another operator created"
 	}
-	return "your roles or your token do not have the permission " + act.Action
+	return "your role or API token lacks the permission " + act.Action
 }
 
 // Signoff returns the approval of a request that needs takes. It lacks Visible, which depends on

@@ -193,7 +193,7 @@ func (s *State) Tell(e ledger.Entry) incident.Told {
 	}
 	told := d.tell(s, e)
 	if p := s.carriedOut(e.Seq); p != nil {
-		told.Text += " (asked for by " + p.By + " in " + p.ID + ")"
+		told.Text += " (requested by " + p.By + " in approval request " + p.ID + ")"
 	}
 	told.Text = operatorID.ReplaceAllStringFunc(told.Text, func(id string) string {
 		if strings.Contains(told.Text, id+" ("+AccountName(s, id)+")") { // it says both
@@ -220,6 +220,14 @@ func because(reason string) string {
 		return ""
 	}
 	return ": " + reason
+}
+
+// formatDeadline returns " by TIME", or "" if there is no deadline.
+func formatDeadline(t time.Time) string {
+	if t.IsZero() {
+		return ""
+	}
+	return " by " + t.UTC().Format(time.RFC3339)
 }
 
 func until(t time.Time) string {

@@ -40,15 +40,17 @@ type Evidence struct {
 var evidenceEvents = []declared{
 	evidenceEvent(entry.TypeEvidenceDue, EvidenceIsDue, func(b entry.EvidenceBody) string {
 		if b.Before == 0 {
-			return "evidence " + b.ID + " is due: " + b.Reason
+			return "evidence snapshot " + b.ID + " was requested: " + b.Reason
 		}
-		return fmt.Sprintf("evidence %s is due: what stood before revision %d", b.ID, b.Before)
+		return fmt.Sprintf("evidence snapshot %s was requested, to record the state before policy revision %d", b.ID, b.Before)
 	}),
-	evidenceEvent(entry.TypeEvidenceMissed, EvidenceIsMissed, func(b entry.EvidenceBody) string { return "evidence MISSED (" + b.ID + "): " + b.Reason }),
+	evidenceEvent(entry.TypeEvidenceMissed, EvidenceIsMissed, func(b entry.EvidenceBody) string {
+		return "evidence snapshot " + b.ID + " could NOT be collected: " + b.Reason
+	}),
 	evidenceEvent(entry.TypeEvidenceSkipped, EvidenceIsSkipped, func(b entry.EvidenceBody) string {
-		text := "evidence SKIPPED (" + b.ID + "), the system was altered without: " + b.Reason
+		text := "evidence snapshot " + b.ID + " was SKIPPED, and the change was made without it: " + b.Reason
 		if b.Run != "" {
-			text = "evidence SKIPPED (" + b.ID + "), " + b.Run + " goes on without: " + b.Reason
+			text = "evidence snapshot " + b.ID + " was SKIPPED, and playbook run " + b.Run + " continues without it: " + b.Reason
 		}
 		if b.By != "" {
 			text += " (chosen by " + b.By + ")"
@@ -58,9 +60,9 @@ var evidenceEvents = []declared{
 	Event[entry.EvidenceSealedBody]{Type: entry.TypeEvidenceSealed, Fold: foldEvidenceSealed,
 		About: func(b entry.EvidenceSealedBody) Subject { return aboutEvidence(b.EvidenceBody) },
 		Tell: func(_ *State, b entry.EvidenceSealedBody) incident.Told {
-			text := fmt.Sprintf("evidence %s sealed: %d bytes, SHA-256 %s, %d of %d gateways answered", b.ID, b.Size, b.SHA256, b.Answered, b.Asked)
+			text := fmt.Sprintf("evidence snapshot %s was saved (%d bytes, SHA-256 %s) with data from %d of %d gateways", b.ID, b.Size, b.SHA256, b.Answered, b.Asked)
 			if n := len(b.Missing); n > 0 {
-				text += fmt.Sprintf("; %d missing", n)
+				text += fmt.Sprintf("; missing items: %d", n)
 			}
 			return tellEvidence(b.EvidenceBody, text+": "+b.Reason)
 		}},
@@ -140,7 +142,7 @@ func foldEvidence(as string) foldFunc[entry.EvidenceBody] {
 	return func(s *State, e ledger.Entry, b entry.EvidenceBody, _ *order.Order) (func(), error) {
 		x := s.Evidence.Find(b.ID)
 		if x == nil && b.ID != s.Evidence.Next() || x != nil && (as == EvidenceIsDue || x.State != EvidenceIsDue) {
-			return nil, fmt.Errorf("evidence %q instead of %s: %w", b.ID, s.Evidence.Next(), api.ErrInconsistent)
+			return nil, fmt.Errorf("the evidence snapshot has the ID %q, but %s was expected: %w", b.ID, s.Evidence.Next(), api.ErrInconsistent)
 		}
 		return func() {
 			if x == nil {
@@ -159,7 +161,7 @@ func foldEvidenceSealed(s *State, e ledger.Entry, b entry.EvidenceSealedBody, _ 
 	}
 	x := s.Evidence.Find(b.ID)
 	if x == nil && b.ID != s.Evidence.Next() || x != nil && x.State != EvidenceIsDue {
-		return nil, fmt.Errorf("evidence %q is neither due nor the next: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("evidence snapshot %q was not requested and does not have the next ID: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		if x == nil {
@@ -177,9 +179,9 @@ type StepID struct{ Run, Step string }
 
 // Settles returns the event by which a sealed evidence completes its step of a run.
 func (x *Evidence) Settles(asked, answered, missing int) playbook.Event {
-	e := playbook.Event{Run: x.Run, Step: x.Step, Evidence: x.ID, Auto: true, Note: fmt.Sprintf("%d of %d gateways answered", answered, asked)}
+	e := playbook.Event{Run: x.Run, Step: x.Step, Evidence: x.ID, Auto: true, Note: fmt.Sprintf("%d of %d gateways responded", answered, asked)}
 	if missing > 0 {
-		e.Note += fmt.Sprintf("; %d missing: andon incidents evidence show %s", missing, x.ID)
+		e.Note += fmt.Sprintf(", but the evidence is incomplete (%d missing): andon incidents evidence show %s", missing, x.ID)
 	}
 	return e
 }

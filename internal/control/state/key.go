@@ -21,7 +21,7 @@ type KeyRecord struct {
 
 func foldKey(s *State, e ledger.Entry, b entry.KeyBody, o *order.Order) (func(), error) {
 	if b.Key.ID == "" || s.Keys[b.Key.ID] != nil || s.KeyHashes[b.Key.Hash] {
-		return nil, fmt.Errorf("key %q already exists: %w", b.Key.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("API key %q already exists: %w", b.Key.ID, api.ErrInconsistent)
 	}
 	o.PutKeys = []order.Key{s.KeyForOrder(b.Key)}
 	return func() {
@@ -37,7 +37,7 @@ func foldKey(s *State, e ledger.Entry, b entry.KeyBody, o *order.Order) (func(),
 func foldRevoked(s *State, e ledger.Entry, b entry.RevokedBody, o *order.Order) (func(), error) {
 	k := s.Keys[b.ID]
 	if k == nil || !k.RevokedAt.IsZero() {
-		return nil, fmt.Errorf("key %q is not in force: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("API key %q is not active: %w", b.ID, api.ErrInconsistent)
 	}
 	o.DropKeys = []string{b.ID}
 	return func() {

@@ -33,12 +33,12 @@ func (r *Record) LinkList() []api.Link {
 }
 
 func foldLinked(s *State, e ledger.Entry, b entry.LinkedBody, o *order.Order) (func(), error) {
-	action, reason := "linked", fmt.Sprintf("%d links learned", len(b.Links))
+	action, reason := "linked", fmt.Sprintf("found %d links to other callers", len(b.Links))
 	switch len(b.Links) {
 	case 0:
 		action = "" // only links that are not followed
 	case 1:
-		reason = "1 link learned"
+		reason = "found 1 link to other callers"
 	}
 	return s.relink(e, o, b.ID, action, reason, func(l *Links) {
 		for _, w := range b.Links {
@@ -61,7 +61,7 @@ func foldUnlinked(s *State, e ledger.Entry, b entry.UnlinkedBody, o *order.Order
 func (s *State) relink(e ledger.Entry, o *order.Order, id, action, reason string, apply func(*Links)) (func(), error) {
 	r := s.Corrections[id]
 	if r == nil || r.EndRecorded() {
-		return nil, fmt.Errorf("correction %q is not in force: %w", id, api.ErrInconsistent)
+		return nil, fmt.Errorf("correction %q is not active: %w", id, api.ErrInconsistent)
 	}
 	l := r.Learned.clone()
 	apply(l)

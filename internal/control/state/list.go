@@ -91,15 +91,15 @@ var listEvents = []declared{
 	Event[entry.ListBody]{Type: entry.TypeListPut, Fold: foldList,
 		Mentions: func(b entry.ListBody) mention.Refs { return mention.Refs{Lists: []string{b.List.Name}} },
 		Tell: func(_ *State, b entry.ListBody) incident.Told {
-			did := " " + b.Action
+			did := " was " + b.Action
 			if b.Action != "loaded" {
-				did = ", " + words.Plural(b.Changed, "entry") + did
+				did = " had " + words.Plural(b.Changed, "entry") + " " + b.Action
 			}
-			return incident.Told{Text: fmt.Sprintf("list %s%s: now %s of %s", b.List.Name, did, words.Plural(cmp.Or(b.Names, int64(b.List.Entries)), "entry"), b.List.Dimension) + because(b.Reason)}
+			return incident.Told{Text: fmt.Sprintf("list %s%s and now has %s (%s)", b.List.Name, did, words.Plural(cmp.Or(b.Names, int64(b.List.Entries)), "entry"), b.List.Dimension) + because(b.Reason)}
 		}},
 	Event[entry.ListRemovedBody]{Type: entry.TypeListRemoved, Fold: foldListRemoved,
 		Mentions: func(b entry.ListRemovedBody) mention.Refs { return mention.Refs{Lists: []string{b.Name}} },
-		Text:     func(b entry.ListRemovedBody) string { return "list " + b.Name + " removed" + because(b.Reason) }},
+		Text:     func(b entry.ListRemovedBody) string { return "list " + b.Name + " was deleted" + because(b.Reason) }},
 }
 
 func foldList(s *State, e ledger.Entry, b entry.ListBody, o *order.Order) (func(), error) {
@@ -108,7 +108,7 @@ func foldList(s *State, e ledger.Entry, b entry.ListBody, o *order.Order) (func(
 	case b.List.Name == "" || b.List.Dimension == "" || b.List.Digest.IsZero() || b.List.Entries < 1 || b.List.Bytes < 1:
 		return nil, fmt.Errorf("list %q is incomplete: %w", b.List.Name, api.ErrInconsistent)
 	case old != nil && old.Dimension != b.List.Dimension:
-		return nil, fmt.Errorf("list %q is of %s: %w", b.List.Name, old.Dimension, api.ErrInconsistent)
+		return nil, fmt.Errorf("list %q contains %s and cannot change its type: %w", b.List.Name, old.Dimension, api.ErrInconsistent)
 	}
 	o.PutLists = []order.ListRef{b.List}
 	return func() {

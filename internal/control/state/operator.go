@@ -29,11 +29,11 @@ func (op *Operator) May(action string) error {
 	if op != nil && op.Roles.Meets(allowed) {
 		return op.Via.asks(action)
 	}
-	who := "sign in first"
+	who := "Log in first."
 	if op != nil {
-		who = "you have " + op.Roles.String()
+		who = "Your roles: " + op.Roles.String() + ". Ask an administrator if you need access."
 	}
-	p := api.NewProblem("forbidden", fmt.Sprintf("%s needs the role %s; %s", action, words.Either(allowed.Names()), who))
+	p := api.NewProblem("forbidden", fmt.Sprintf("The action %s requires the role %s. %s", action, words.Either(allowed.Names()), who))
 	p.Allowed = allowed.Names()
 	return p
 }

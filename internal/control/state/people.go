@@ -93,7 +93,7 @@ func (v *Caller) asks(action string) error {
 		return nil
 	}
 	if v.Cred.Kind == entry.KindAPI && !v.Cred.Scopes.Allow(action) {
-		p := api.NewProblem("forbidden", action+" is outside the scopes of the token "+v.Cred.Name+" ("+v.Cred.ID+")")
+		p := api.NewProblem("forbidden", "The action "+action+" is outside the scopes of API token "+v.Cred.Name+" ("+v.Cred.ID+"). Use a token that has this scope.")
 		p.Allowed = v.Cred.Scopes
 		return p
 	}
@@ -123,7 +123,7 @@ func (op *Operator) OwnHand() error {
 	if !op.usesForeignToken() {
 		return nil
 	}
-	p := api.NewProblem("not_independent", "the token "+op.Via.Cred.ID+" was made by "+op.Via.Cred.By+", so an approval with it does not count as "+op.Name+"'s")
-	p.Hint = "andon auth login, or use a token that you created yourself"
+	p := api.NewProblem("not_independent", "API token "+op.Via.Cred.ID+" cannot approve on behalf of "+op.Name+", because another operator ("+op.Via.Cred.By+") created it.")
+	p.Hint = "Use a token that you created yourself, or log in: andon auth login"
 	return p
 }

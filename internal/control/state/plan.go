@@ -60,18 +60,18 @@ func (p *planState) Last() *api.PlanVersionRef {
 // planEvents are about the plan and waivers of its rules.
 var planEvents = []declared{
 	Event[entry.PlanBody]{Type: entry.TypePlan, Fold: foldPlan, Text: func(b entry.PlanBody) string {
-		return fmt.Sprintf("plan version %d applied", b.Version) + because(b.Reason)
+		return fmt.Sprintf("plan version %d was applied", b.Version) + because(b.Reason)
 	}},
-	Event[entry.PlanAddressesBody]{Type: entry.TypePlanAddresses, Text: func(entry.PlanAddressesBody) string { return "the addresses of a plan's contacts were taken in" }},
+	Event[entry.PlanAddressesBody]{Type: entry.TypePlanAddresses, Text: func(entry.PlanAddressesBody) string { return "the contact addresses of a plan were stored" }},
 	Event[entry.WaivedBody]{Type: entry.TypeWaived, Fold: foldWaived, Text: func(b entry.WaivedBody) string {
-		return "rule " + b.Rule + " waived for " + b.Subject + until(b.Until) + " (" + b.ID + ")" + because(b.Reason)
+		return "readiness rule " + b.Rule + " was waived for " + b.Subject + until(b.Until) + " (" + b.ID + ")" + because(b.Reason)
 	}},
-	Event[entry.UnwaivedBody]{Type: entry.TypeUnwaived, Fold: foldUnwaived, Text: func(b entry.UnwaivedBody) string { return "waiver " + b.ID + " withdrawn" + because(b.Reason) }},
+	Event[entry.UnwaivedBody]{Type: entry.TypeUnwaived, Fold: foldUnwaived, Text: func(b entry.UnwaivedBody) string { return "waiver " + b.ID + " was withdrawn" + because(b.Reason) }},
 }
 
 func foldPlan(s *State, e ledger.Entry, b entry.PlanBody, _ *order.Order) (func(), error) {
 	if s.Operators[b.By] == nil {
-		return nil, fmt.Errorf("version %d of the plan was asked for by %q, who is no operator: %w", b.Version, b.By, api.ErrInconsistent)
+		return nil, fmt.Errorf("version %d of the plan was submitted by %q, who is not an operator: %w", b.Version, b.By, api.ErrInconsistent)
 	}
 	previous := ""
 	if last := s.Plan.Last(); last != nil {

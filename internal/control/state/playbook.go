@@ -56,12 +56,12 @@ func tellRun(kind string, b playbook.Event) incident.Told {
 
 func foldRunStarted(s *State, e ledger.Entry, b playbook.Opening, _ *order.Order) (func(), error) {
 	if s.Playbook.Runs[b.ID] != nil {
-		return nil, fmt.Errorf("run %q already exists: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("playbook run %q already exists: %w", b.ID, api.ErrInconsistent)
 	}
 	if b.Gap != nil {
 		for _, id := range b.Gap.Corrections {
 			if s.Corrections[id] == nil {
-				return nil, fmt.Errorf("run %q: there is no correction %q: %w", b.ID, id, api.ErrInconsistent)
+				return nil, fmt.Errorf("playbook run %q refers to correction %q, which does not exist: %w", b.ID, id, api.ErrInconsistent)
 			}
 		}
 	}
@@ -83,15 +83,15 @@ func foldRunStarted(s *State, e ledger.Entry, b playbook.Opening, _ *order.Order
 func foldRunEvent(s *State, e ledger.Entry, b playbook.Event, _ *order.Order) (func(), error) {
 	r := s.Playbook.Runs[b.Run]
 	if r == nil {
-		return nil, fmt.Errorf("there is no run %q: %w", b.Run, api.ErrInconsistent)
+		return nil, fmt.Errorf("there is no playbook run %q: %w", b.Run, api.ErrInconsistent)
 	}
 	for _, id := range append(slices.Clone(b.Others), b.Correction) {
 		if id != "" && s.Corrections[id] == nil {
-			return nil, fmt.Errorf("run %q: there is no correction %q: %w", b.Run, id, api.ErrInconsistent)
+			return nil, fmt.Errorf("playbook run %q refers to correction %q, which does not exist: %w", b.Run, id, api.ErrInconsistent)
 		}
 	}
 	if x := s.Evidence.Find(b.Evidence); b.Evidence != "" && (x == nil || x.State != EvidenceIsSealed || x.Run != b.Run || x.Step != b.Step) {
-		return nil, fmt.Errorf("run %q: evidence %q was not sealed for its step: %w", b.Run, b.Evidence, api.ErrInconsistent)
+		return nil, fmt.Errorf("playbook run %q refers to evidence %q, which was not saved for this step: %w", b.Run, b.Evidence, api.ErrInconsistent)
 	}
 	next, err := r.Next(e.Type, b, e.At.UTC(), e.Actor)
 	if err != nil {

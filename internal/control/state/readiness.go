@@ -29,10 +29,10 @@ type Waiver struct {
 
 func foldWaived(s *State, e ledger.Entry, b entry.WaivedBody, _ *order.Order) (func(), error) {
 	if want := s.Readiness.NextID(); b.ID != want {
-		return nil, fmt.Errorf("waiver %q instead of %s: %w", b.ID, want, api.ErrInconsistent)
+		return nil, fmt.Errorf("the waiver has the ID %q, but %s was expected: %w", b.ID, want, api.ErrInconsistent)
 	}
 	if !b.Until.After(e.At) || b.Until.Sub(e.At) > plan.MaxWaiver {
-		return nil, fmt.Errorf("waiver %s until %s: %w", b.ID, b.Until.Format(time.RFC3339), api.ErrInconsistent)
+		return nil, fmt.Errorf("waiver %s has the expiry %s, which is out of range: %w", b.ID, b.Until.Format(time.RFC3339), api.ErrInconsistent)
 	}
 	return func() { s.Readiness.Waivers = append(s.Readiness.Waivers, &Waiver{WaivedBody: b, At: e.At.UTC()}) }, nil
 }

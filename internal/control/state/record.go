@@ -91,7 +91,7 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 
 func foldAdopted(s *State, e ledger.Entry, b entry.AdoptedBody, o *order.Order) (func(), error) {
 	if b.ID == "" || s.Adopted[b.ID] {
-		return nil, fmt.Errorf("emergency %q was already adopted: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("emergency order %q was already imported: %w", b.ID, api.ErrInconsistent)
 	}
 	o.Adopted = []string{b.ID}
 	if b.ContentID != "" && b.ContentID != b.ID {
@@ -143,7 +143,7 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) (func(), error) {
 	r := s.Corrections[b.ID]
 	if r == nil || r.EndRecorded() {
-		return nil, fmt.Errorf("correction %q is not in force: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("correction %q is not active: %w", b.ID, api.ErrInconsistent)
 	}
 	_, action, _ := strings.Cut(e.Type, ".")
 	next, gone := r.Correction, ""

@@ -38,7 +38,7 @@ var reminderEvents = []declared{
 func foldReminded(s *State, e ledger.Entry, b entry.RemindedBody, _ *order.Order) (func(), error) {
 	for _, item := range slices.Concat(b.Overdue, b.Still) {
 		if len(strings.Fields(item)) < 2 {
-			return nil, fmt.Errorf("a reminder of %q: %w", item, api.ErrInconsistent)
+			return nil, fmt.Errorf("a reminder refers to the invalid item %q: %w", item, api.ErrInconsistent)
 		}
 	}
 	return func() {
@@ -79,35 +79,35 @@ func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert)
 	}
 	words := func(id string) string {
 		if r := s.Corrections[id]; r != nil {
-			return ": " + CorrectionWords(&r.Correction)
+			return " (" + CorrectionWords(&r.Correction) + ")"
 		}
 		return ""
 	}
 	const apart = 3
 	if len(b.Ending)+len(b.Ended) > apart {
-		add(AlertEnding, entry.RemindedBody{Ending: b.Ending, Ended: b.Ended}.Text(), "", "")
+		add(AlertEnding, makeSentence(entry.RemindedBody{Ending: b.Ending, Ended: b.Ended}.Text()), "", "")
 	} else {
 		for _, x := range b.Ending {
-			add(AlertEnding, x.ID+" ends at "+x.At.UTC().Format("15:04 UTC")+words(x.ID), x.ID, "")
+			add(AlertEnding, "Correction "+x.ID+words(x.ID)+" expires at "+x.At.UTC().Format("15:04 UTC")+". Extend it if it is still needed.", x.ID, "")
 		}
 		for _, id := range b.Ended {
-			add(AlertEnding, id+" has ended"+words(id), id, id+" ended")
+			add(AlertEnding, "Correction "+id+words(id)+" has ended.", id, id+" ended")
 		}
 	}
 	for _, id := range b.Ratify {
 		if r := s.Corrections[id]; r != nil && r.Ratification != nil {
-			add(AlertApproval, id+" is to be ratified by "+entry.OthersOf(r.Ratification.Approvals, r.Ratification.Approvers)+until(r.Ratification.Until)+words(id), id, "")
+			add(AlertApproval, "Correction "+id+words(id)+" needs confirmation from "+entry.OthersOf(r.Ratification.Approvals, r.Ratification.Approvers)+formatDeadline(r.Ratification.Until)+".", id, "")
 		}
 	}
 	for _, item := range b.Overdue {
 		if id, ok := strings.CutPrefix(item, "correction "); ok {
-			add(AlertOverdue, "the review of "+id+" is overdue: is it still needed?"+b.Whom(s.NameOf, item), id, "")
+			add(AlertOverdue, "Correction "+id+" is past its reminder date"+b.Whom(s.NameOf, item)+". Extend it if it is still needed, or lift it.", id, "")
 		} else {
-			add(AlertOverdue, entry.ItemWords(item)+" is overdue"+b.Whom(s.NameOf, item), "", item)
+			add(AlertOverdue, makeSentence(entry.ItemWords(item)+" is overdue"+b.Whom(s.NameOf, item)), "", item)
 		}
 	}
 	if len(b.Still) > 0 {
-		add(AlertOverdue, entry.RemindedBody{Still: b.Still}.Text()+b.Whom(s.NameOf, b.Still...), "", fmt.Sprintf("entry %d", e.Seq))
+		add(AlertOverdue, "These items are "+entry.RemindedBody{Still: b.Still}.Text()+b.Whom(s.NameOf, b.Still...)+".", "", fmt.Sprintf("entry %d", e.Seq))
 	}
 	return out
 }
@@ -116,7 +116,7 @@ func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert)
 // at it or it has ended. ratified says that it was ratified.
 func (s *State) settled(r *Record, how string, ratified bool) (out []Alert) {
 	over := func(event string) {
-		out = append(out, Alert{Event: event, Text: r.ID + " " + how, Correction: r.ID, Over: true})
+		out = append(out, Alert{Event: event, Text: "Correction " + r.ID + " " + how + ".", Correction: r.ID, Over: true})
 	}
 	if !r.EndTold.IsZero() && (r.EndRecorded() || !r.EndTold.Equal(r.ExpiresAt)) {
 		over(AlertEnding)

@@ -30,7 +30,7 @@ func foldRestored(s *State, e ledger.Entry, b entry.RestoredBody, o *order.Order
 	}
 	for _, id := range b.Lift {
 		if r := s.Corrections[id]; r == nil || r.EndRecorded() {
-			return nil, fmt.Errorf("correction %q is not in force: %w", id, api.ErrInconsistent)
+			return nil, fmt.Errorf("correction %q is not active: %w", id, api.ErrInconsistent)
 		}
 	}
 	o.Drop = b.Lift

@@ -51,15 +51,17 @@ var backupEvents = []declared{
 		},
 		About: func(b entry.RecoveredBody) Subject { return Subject{Inside: incidentsOf(b.Corrections...)} },
 		Text: func(b entry.RecoveredBody) string {
-			return fmt.Sprintf("gateway %s held revision %d, which the ledger had lost: %s, %s, %s and %s recovered", b.Gateway, b.Revision,
+			return fmt.Sprintf("gateway %s had policy revision %d, which was missing from the audit log, so %s, %s, %s and %s were recovered from it", b.Gateway, b.Revision,
 				words.Plural(int64(len(b.Corrections)), "correction"), words.Plural(int64(len(b.Lists)), "list"), words.Plural(int64(len(b.Keys)), "key"), words.Plural(int64(len(b.Revoked)), "revoked key"))
 		}},
 	Event[entry.ReservedBody]{Type: entry.TypeReserved, Fold: foldReserved, Text: func(b entry.ReservedBody) string {
-		return "ids continue at the next full hundred thousand" + because(b.Reason)
+		return "new IDs skip ahead to the next multiple of 100,000, so that no ID is used twice" + because(b.Reason)
 	}},
 	Event[entry.KeptOnBody]{Type: entry.TypeKeptOn, Fold: foldKeptOn,
 		Mentions: func(b entry.KeptOnBody) mention.Refs { return mention.Refs{Subjects: []string{b.ID}} },
-		Text:     func(b entry.KeptOnBody) string { return b.ID + ", which was recovered, is adopted" + because(b.Reason) }},
+		Text: func(b entry.KeptOnBody) string {
+			return b.ID + ", which was recovered from a gateway after a backup was restored, will be kept" + because(b.Reason)
+		}},
 }
 
 // see remembers entries that erase something.
@@ -96,26 +98,26 @@ func (r *restoredState) Since(kind, id string, changed time.Time) time.Time {
 func foldRecovered(s *State, e ledger.Entry, b entry.RecoveredBody, o *order.Order) (func(), error) {
 	at := order.Position{Revision: b.Revision, Head: b.Head}
 	if b.Revision == 0 || b.Head.IsZero() || s.Restored.Has(at) {
-		return nil, fmt.Errorf("revision %d of another history was recovered before: %w", b.Revision, api.ErrInconsistent)
+		return nil, fmt.Errorf("the recovered policy revision %d is invalid or was already recovered: %w", b.Revision, api.ErrInconsistent)
 	}
 	o.Revision = b.Revision // the next revision is above both this and the ledger's
 	o.Adopted = append([]string{at.Name()}, b.Emergencies...)
 	for _, c := range b.Corrections {
 		if c.ID == "" {
-			return nil, fmt.Errorf("a correction without an id: %w", api.ErrInconsistent)
+			return nil, fmt.Errorf("a recovered correction has no ID: %w", api.ErrInconsistent)
 		}
 		o.Put = append(o.Put, c.Ordered())
 	}
 	after, setApps := s.foldRecoveredApps(e, &b, o)
 	for _, k := range b.Keys {
 		if k.ID == "" || s.Keys[k.ID] != nil || s.KeyHashes[k.Hash] {
-			return nil, fmt.Errorf("key %q already exists: %w", k.ID, api.ErrInconsistent)
+			return nil, fmt.Errorf("API key %q already exists: %w", k.ID, api.ErrInconsistent)
 		}
 		o.PutKeys = append(o.PutKeys, after.KeyForOrder(k))
 	}
 	for _, id := range b.Revoked {
 		if k := s.Keys[id]; k == nil || !k.RevokedAt.IsZero() {
-			return nil, fmt.Errorf("key %q is not in force: %w", id, api.ErrInconsistent)
+			return nil, fmt.Errorf("API key %q is not active: %w", id, api.ErrInconsistent)
 		}
 	}
 	o.PutLists, o.DropKeys = b.Lists, b.Revoked
@@ -143,7 +145,7 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 	}
 	r.Taken[order.Position{Revision: b.Revision, Head: b.Head}] = b.IssuedAt
 	r.Newer = true
-	reason := fmt.Sprintf("gateway %s held it at revision %d, and the ledger had lost it", b.Gateway, b.Revision)
+	reason := fmt.Sprintf("recovered from gateway %s (policy revision %d), because it was missing from the audit log", b.Gateway, b.Revision)
 	found := func(i api.Recovered) {
 		i.Gateway, i.Revision, i.At = b.Gateway, b.Revision, e.At.UTC()
 		r.AsOf[i.Kind+" "+cmp.Or(i.Name, i.ID)] = b.IssuedAt
@@ -177,7 +179,7 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 		old, was := s.Lists[l.Name], order.ListRef{}
 		says := fmt.Sprintf("list %s (%s)", l.Name, words.Plural(int64(l.Entries), "entry"))
 		if old != nil {
-			was, says = old.ListRef, fmt.Sprintf("list %s, changed since the backup: %s now, %d then", l.Name, words.Plural(int64(l.Entries), "entry"), old.Entries)
+			was, says = old.ListRef, fmt.Sprintf("list %s, which changed after the backup (%s now, %d in the backup)", l.Name, words.Plural(int64(l.Entries), "entry"), old.Entries)
 			s.Weight -= EncodedSize(old.ListRef)
 		}
 		s.Lists[l.Name] = &ListRecord{ListRef: l, Body: entry.ListBody{List: l, Action: "recovered", Reason: reason}, Since: e.At.UTC(), By: e.Actor, Entry: e.Seq, Revision: s.Revision}
@@ -196,7 +198,7 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 		k := s.Keys[id]
 		k.RevokedAt, k.Revision = e.At.UTC(), s.Revision
 		s.Weight -= EncodedSize(s.KeyForOrder(k.Key))
-		found(api.Recovered{Kind: RecoveredRevocation, ID: id, Says: "key " + id + " of " + k.Org + " is revoked"})
+		found(api.Recovered{Kind: RecoveredRevocation, ID: id, Says: "API key " + id + " of " + k.Org + " is revoked"})
 	}
 	for _, id := range b.Emergencies {
 		s.Adopted[id] = true
@@ -229,7 +231,7 @@ func (s *State) Unseen() (out []*api.Recovered) {
 
 func foldKeptOn(s *State, e ledger.Entry, b entry.KeptOnBody, _ *order.Order) (func(), error) {
 	if !slices.ContainsFunc(s.Restored.Open, func(i *api.Recovered) bool { return i.ID == b.ID }) {
-		return nil, fmt.Errorf("%q was not recovered: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("%q is not among the items recovered from gateways: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		if r := s.Corrections[b.ID]; r != nil { // the operator now counts as its author
@@ -282,7 +284,7 @@ func (s *State) Recovered(id string) (*api.Recovered, error) {
 	if i := slices.IndexFunc(items, func(i *api.Recovered) bool { return i.ID == id }); i >= 0 {
 		return items[i], nil
 	}
-	p := api.NewProblem("not_recovered", strconv.Quote(api.Short(id))+" was not recovered after a restore, or was already adopted or dropped")
+	p := api.NewProblem("not_recovered", strconv.Quote(api.Short(id))+" is not a recovered item that needs a decision. Either it was not recovered from a gateway after a backup was restored, or someone has already kept or dropped it.")
 	for _, i := range items[:min(len(items), 20)] {
 		p.Allowed = append(p.Allowed, i.ID)
 	}

@@ -52,7 +52,7 @@ type clockDoubt struct{ From, To time.Time }
 var retentionEvents = []declared{
 	Event[entry.ErasureBody]{Type: entry.TypeRetentionErased, Fold: foldErasure, About: func(b entry.ErasureBody) Subject { return Subject{Incidents: []string{b.Incident}} },
 		Tell: func(_ *State, b entry.ErasureBody) incident.Told {
-			t := incident.Told{Text: fmt.Sprintf("%s erased under retention %s (kept %s, plan version %d): %s", words.Plural(int64(len(b.Items)), "thing"), b.Class, b.Keep, b.Version, b.Basis)}
+			t := incident.Told{Text: fmt.Sprintf("the retention rule for %s erased %s after %s (plan version %d): %s", b.Class, words.Plural(int64(len(b.Items)), "record"), b.Keep, b.Version, b.Basis)}
 			for i := range b.Items {
 				t.Refs = append(t.Refs, b.Items[i].Item)
 			}
@@ -60,16 +60,24 @@ var retentionEvents = []declared{
 		}},
 	Event[entry.RedactedBody]{Type: entry.TypeEvidenceRedacted, Fold: foldRedacted, About: func(b entry.RedactedBody) Subject { return Subject{Incidents: []string{b.Incident}} },
 		Text: func(b entry.RedactedBody) string { return b.ID + ": " + b.Reason }},
-	Event[entry.BareBody]{Type: entry.TypeRetentionBare, Fold: foldBare, Text: func(b entry.BareBody) string { return "no texts of prompts in " + strings.Join(b.Evidence, ", ") }},
-	Event[Nothing]{Type: entry.TypeRetentionNoticed, Fold: foldNoticed, Text: func(Nothing) string { return "notice given: the plan's retention is carried out from now on" }},
-	Event[Nothing]{Type: entry.TypeRetentionSeen, Text: func(Nothing) string { return "the time was recorded for retention" }},
+	Event[entry.BareBody]{Type: entry.TypeRetentionBare, Fold: foldBare, Text: func(b entry.BareBody) string {
+		return "there were no prompt texts to erase in evidence " + strings.Join(b.Evidence, ", ")
+	}},
+	Event[Nothing]{Type: entry.TypeRetentionNoticed, Fold: foldNoticed, Text: func(Nothing) string {
+		return "Andon announced that it now erases records when the plan's retention periods end"
+	}},
+	Event[Nothing]{Type: entry.TypeRetentionSeen, Text: func(Nothing) string {
+		return "the current time was recorded, so that a clock jump cannot erase records early"
+	}},
 	Event[entry.ConfirmedBody]{Type: entry.TypeRetentionConfirmed, Fold: foldConfirmed, Text: func(b entry.ConfirmedBody) string {
-		return "the control plane's clock was confirmed" + because(b.Reason)
+		return "the control plane's clock was confirmed as correct for erasing expired records" + because(b.Reason)
 	}},
 	Event[entry.HeldBody]{Type: entry.TypeRetentionHeld, Fold: foldHeld, About: func(b entry.HeldBody) Subject { return Subject{Hold: b.ID, Incidents: []string{b.Incident}} },
-		Text: func(b entry.HeldBody) string { return "legal hold " + b.ID + " of " + b.Of + ": " + b.Reason }},
+		Text: func(b entry.HeldBody) string {
+			return "legal hold " + b.ID + " was placed on " + b.Of + ": " + b.Reason
+		}},
 	Event[entry.ReleasedBody]{Type: entry.TypeRetentionReleased, Fold: foldReleased, About: func(b entry.ReleasedBody) Subject { return Subject{Hold: b.ID, Incidents: []string{b.Incident}} },
-		Text: func(b entry.ReleasedBody) string { return "legal hold " + b.ID + " released: " + b.Reason }},
+		Text: func(b entry.ReleasedBody) string { return "legal hold " + b.ID + " was released: " + b.Reason }},
 }
 
 // Nothing is the body of entries without data.
@@ -143,13 +151,13 @@ func foldNoticed(s *State, e ledger.Entry, _ Nothing, _ *order.Order) (func(), e
 
 func foldErasure(s *State, e ledger.Entry, b entry.ErasureBody, _ *order.Order) (func(), error) {
 	if !slices.Contains(plan.RetentionClasses, b.Class) || len(b.Items) == 0 || len(b.Items) > MaxErased {
-		return nil, fmt.Errorf("%d things of class %q are erased: %w", len(b.Items), api.Short(b.Class), api.ErrInconsistent)
+		return nil, fmt.Errorf("an erasure has an invalid number of records (%d) or an unknown retention class (%q): %w", len(b.Items), api.Short(b.Class), api.ErrInconsistent)
 	}
 	x := &api.RetentionErasure{Class: b.Class, Keep: b.Keep, Basis: b.Basis, Version: b.Version, At: e.At.UTC(), Entry: e.Seq, Incident: b.Incident}
 	said := map[string]bool{}
 	for i := range b.Items {
 		if it := &b.Items[i]; said[it.Item] || !s.Erasable(b.Class, it) {
-			return nil, fmt.Errorf("%s %q is not there, or is erased already: %w", b.Class, api.Short(it.Item), api.ErrInconsistent)
+			return nil, fmt.Errorf("the %s record %q does not exist or was already erased: %w", b.Class, api.Short(it.Item), api.ErrInconsistent)
 		}
 		said[b.Items[i].Item] = true
 		x.Items = append(x.Items, b.Items[i].Item)
@@ -228,7 +236,7 @@ func foldRedacted(s *State, e ledger.Entry, b entry.RedactedBody, _ *order.Order
 // again.
 func foldBare(s *State, e ledger.Entry, b entry.BareBody, _ *order.Order) (func(), error) {
 	if len(b.Evidence) == 0 || len(b.Evidence) > MaxErased || slices.ContainsFunc(b.Evidence, func(id string) bool { return s.Evidence.Find(id) == nil }) {
-		return nil, fmt.Errorf("%d evidence items without prompts: %w", len(b.Evidence), api.ErrInconsistent)
+		return nil, fmt.Errorf("a list of %d evidence snapshots without prompts is not valid: %w", len(b.Evidence), api.ErrInconsistent)
 	}
 	return func() {
 		if s.Retention.Bare == nil {

@@ -25,7 +25,7 @@ func (r *retentionState) Hold(id string) *api.RecordHold {
 
 func foldHeld(s *State, e ledger.Entry, b entry.HeldBody, _ *order.Order) (func(), error) {
 	if b.ID != "lh-"+strconv.Itoa(s.Retention.Numbers.Number(len(s.Retention.Holds)+1)) || b.Of == "" {
-		return nil, fmt.Errorf("legal hold %q does not have the next id: %w", api.Short(b.ID), api.ErrInconsistent)
+		return nil, fmt.Errorf("legal hold %q does not have the next ID: %w", api.Short(b.ID), api.ErrInconsistent)
 	}
 	return func() {
 		s.Retention.Holds = append(s.Retention.Holds, &api.RecordHold{ID: b.ID, Of: b.Of, Incident: b.Incident, Reason: b.Reason, Reference: b.Reference, By: e.Actor, At: e.At.UTC(), Entry: e.Seq})
@@ -35,7 +35,7 @@ func foldHeld(s *State, e ledger.Entry, b entry.HeldBody, _ *order.Order) (func(
 func foldReleased(s *State, e ledger.Entry, b entry.ReleasedBody, _ *order.Order) (func(), error) {
 	h := s.Retention.Hold(b.ID)
 	if h == nil || !h.ReleasedAt.IsZero() {
-		return nil, fmt.Errorf("legal hold %q is not in force: %w", api.Short(b.ID), api.ErrInconsistent)
+		return nil, fmt.Errorf("legal hold %q is not active: %w", api.Short(b.ID), api.ErrInconsistent)
 	}
 	return func() {
 		at := e.At.UTC()

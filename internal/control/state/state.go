@@ -97,7 +97,7 @@ func New() *State {
 // foldEntry is Fold without its recovery from panics.
 func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 	if e.Seq != s.Size {
-		return nil, fmt.Errorf("entry %d instead of %d: %w", e.Seq, s.Size, api.ErrInconsistent)
+		return nil, fmt.Errorf("found audit log entry %d where entry %d was expected: %w", e.Seq, s.Size, api.ErrInconsistent)
 	}
 	o := &order.Order{}
 	apply, about, err := s.prepare(e, o)
@@ -136,7 +136,7 @@ func (s *State) Prepare(e ledger.Entry, o *order.Order) (apply func(), err error
 func (s *State) prepare(e ledger.Entry, o *order.Order) (apply func(), about Subject, err error) {
 	d := events[e.Type]
 	if d == nil {
-		return nil, about, errors.New("unknown entry type: the ledger was written by a newer version of Andon; use that version or a later one")
+		return nil, about, errors.New("the entry type is unknown, because a newer version of Andon wrote this audit log; upgrade to that version or a later one")
 	}
 	return d.fold(s, e, o)
 }

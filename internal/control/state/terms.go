@@ -42,7 +42,7 @@ func (s *State) KeyForOrder(k order.Key) order.Key {
 // foldApp replaces an application's registration; nil removes it.
 func (s *State) foldApp(e ledger.Entry, o *order.Order, name string, next *AppRecord) (func(), error) {
 	if name == "" || next == nil && s.Apps[name] == nil {
-		return nil, fmt.Errorf("application %q: %w", name, api.ErrInconsistent)
+		return nil, fmt.Errorf("application %q is not registered: %w", name, api.ErrInconsistent)
 	}
 	before, weight := s.Apps[name], 0
 	var reached []*KeyRecord

@@ -34,7 +34,7 @@ var triggerEvents = []declared{
 			} else if incident.Sev2.Worse(in.Severity) {
 				event = AlertCase
 			}
-			return []Alert{{Event: event, About: in.ID, Text: string(in.Severity) + " incident " + in.ID + " has grown tenfold"}}
+			return []Alert{{Event: event, About: in.ID, Text: string(in.Severity) + " incident " + in.ID + " has grown tenfold, according to its trigger. Check whether its severity and corrections still fit."}}
 		}},
 }
 
@@ -44,7 +44,7 @@ func (s *State) alertContained(name, id string, c trigger.Containment) []Alert {
 	if c.Run == "" || in.Kind == incident.Exercise {
 		return nil
 	}
-	text := string(in.Severity) + " incident " + in.ID + ": trigger " + name + " has put its temporary containment in force as " + c.Correction
+	text := "Trigger " + name + " automatically applied the temporary correction " + c.Correction + " to contain " + string(in.Severity) + " incident " + in.ID + "."
 	if incident.Sev2.Worse(in.Severity) {
 		return []Alert{{Event: AlertCase, About: in.ID, Text: text}}
 	}

@@ -36,14 +36,15 @@ func incidentAlerts(s *State, e ledger.Entry, in *incident.Incident) []Alert {
 		} else if models := in.Subject.Models; in.Marking == nil && len(models) > 0 {
 			text += " about " + strings.Join(models[:min(len(models), 3)], ", ")
 		}
+		text += map[string]string{"incident.opened": " was opened", "incident.severity": " was set to this severity", "incident.reopened": " was reopened", "incident.split": " was split"}[e.Type]
 		if e.Actor != System {
-			text += ", by " + s.DoneBy(e)
+			text += " by " + s.DoneBy(e)
 		}
-		return []Alert{{Event: AlertIncident, Key: in.ID, Text: text}}
+		return []Alert{{Event: AlertIncident, Key: in.ID, Text: text + "."}}
 	case e.Type == "incident.severity":
-		return []Alert{{Event: AlertIncident, Key: in.ID, Text: in.ID + " is " + string(in.Severity) + " now", Over: true}}
+		return []Alert{{Event: AlertIncident, Key: in.ID, Text: "Incident " + in.ID + " is now " + string(in.Severity) + ".", Over: true}}
 	case over && (e.Type == "incident.closed" || e.Type == "incident.merged"):
-		return []Alert{{Event: AlertIncident, Key: in.ID, Text: in.ID + " was closed or merged by " + s.DoneBy(e), Over: true}}
+		return []Alert{{Event: AlertIncident, Key: in.ID, Text: "Incident " + in.ID + " was closed or merged by " + s.DoneBy(e) + ".", Over: true}}
 	}
 	return nil
 }
@@ -56,12 +57,13 @@ func alertDecision(s *State, _ ledger.Entry, b incident.DecisionEvent) []Alert {
 		return nil
 	}
 	if made, ok := b.(*incident.DecisionMadeBody); ok {
-		return []Alert{{Event: AlertDecision, Text: id + " was decided by " + s.NameOf(made.By), Key: id, Over: true}}
+		return []Alert{{Event: AlertDecision, Text: "Decision " + id + " was made by " + s.NameOf(made.By) + ".", Key: id, Over: true}}
 	}
-	text := id + " has to be decided" + until(d.Deadline)
+	text := "Decision " + id
 	if d.Incident != "" {
-		text += ", for " + d.Incident
+		text += " for incident " + d.Incident
 	}
+	text += " must be made" + formatDeadline(d.Deadline) + "."
 	return []Alert{{Event: AlertDecision, Text: text, Key: id}}
 }
 
@@ -75,5 +77,5 @@ func alertAsked(s *State, e ledger.Entry, b entry.AskedBody) []Alert {
 	if d := s.Decision.All.Get(b.Subject); d != nil && s.exercises(d.Incident) {
 		return nil
 	}
-	return []Alert{{Event: AlertApproval, Key: b.ID, Text: b.ID + " needs the approval of " + entry.OthersOf(b.Takes.Approvals, b.Takes.Approvers) + until(b.Until) + ": " + s.NameOf(e.Actor) + " asks to " + s.AsksTo(&b)}}
+	return []Alert{{Event: AlertApproval, Key: b.ID, Text: "Operator " + s.NameOf(e.Actor) + " asks to " + s.AsksTo(&b) + ". Request " + b.ID + " needs approval from " + entry.OthersOf(b.Takes.Approvals, b.Takes.Approvers) + formatDeadline(b.Until) + "."}}
 }

@@ -36,18 +36,18 @@ type AlarmRecord struct {
 
 var witnessEvents = []declared{
 	Event[ledger.Erased]{Type: ledger.TypeErased, Fold: foldErased, Text: func(b ledger.Erased) string {
-		return words.Plural(int64(len(b.Commitments)), "personal value") + " erased" + because(b.Reason)
+		return "personal data was erased (" + words.Plural(int64(len(b.Commitments)), "value") + ")" + because(b.Reason)
 	}},
 	Event[entry.KnownBody]{Type: entry.TypeWitnessKnown, Fold: foldKnown, Text: func(b entry.KnownBody) string {
-		return "witness " + cmp.Or(b.Gateway, b.Outside) + " cosigns with the key " + b.Key
+		return "witness " + cmp.Or(b.Gateway, b.Outside) + " co-signs the audit log with the key " + b.Key
 	}},
 	Event[entry.AlarmedBody]{Type: entry.TypeWitnessAlarmed, Fold: foldAlarmed, Text: entry.AlarmedBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.AlarmedBody) []Alert {
-			return []Alert{{Event: AlertSplitView, Text: b.Text()}}
+			return []Alert{{Event: AlertSplitView, Text: makeSentence(b.Text())}}
 		}},
 	Event[entry.ForkedBody]{Type: entry.TypeWitnessForked, Fold: foldForked, Text: func(b entry.ForkedBody) string { return b.Says() },
 		Alert: func(_ *State, _ ledger.Entry, b entry.ForkedBody) []Alert {
-			return []Alert{{Event: AlertSplitView, Text: b.Says() + " (" + b.Evidence().Error() + ")"}}
+			return []Alert{{Event: AlertSplitView, Text: makeSentence(b.Says() + " (" + b.Evidence().Error() + ")")}}
 		}},
 }
 
@@ -56,11 +56,11 @@ const MaxErasures = 1000
 
 func foldErased(s *State, e ledger.Entry, b ledger.Erased, _ *order.Order) (func(), error) {
 	if len(b.Commitments) == 0 || len(b.Commitments) > MaxErasures {
-		return nil, fmt.Errorf("%d commitments, not 1 to %d: %w", len(b.Commitments), MaxErasures, api.ErrInconsistent)
+		return nil, fmt.Errorf("an erasure lists %d personal values, but must list 1 to %d: %w", len(b.Commitments), MaxErasures, api.ErrInconsistent)
 	}
 	for _, n := range b.Commitments {
 		if raw, err := hex.DecodeString(n); err != nil || len(raw) != sha256.Size || hex.EncodeToString(raw) != n {
-			return nil, fmt.Errorf("%.80q is not a commitment: %w", n, api.ErrInconsistent)
+			return nil, fmt.Errorf("%.80q is not the hash of a personal value: %w", n, api.ErrInconsistent)
 		}
 	}
 	return func() {
@@ -75,7 +75,7 @@ func foldErased(s *State, e ledger.Entry, b ledger.Erased, _ *order.Order) (func
 
 func foldForked(s *State, e ledger.Entry, b entry.ForkedBody, _ *order.Order) (func(), error) {
 	if b.Gateway == "" || b.Peer == "" || b.Own == "" || b.Theirs == "" {
-		return nil, fmt.Errorf("a fork without two gateways and notes: %w", api.ErrInconsistent)
+		return nil, fmt.Errorf("a report of conflicting audit logs lacks a gateway or a signed checkpoint: %w", api.ErrInconsistent)
 	}
 	return func() {
 		s.Witness.Forks = append(s.Witness.Forks[max(0, len(s.Witness.Forks)+1-keptForks):], ForkRecord{b, e.Seq, e.At.UTC()})
@@ -91,7 +91,7 @@ type ForkRecord struct {
 
 func foldKnown(s *State, e ledger.Entry, b entry.KnownBody, _ *order.Order) (func(), error) {
 	if (b.Gateway == "") == (b.Outside == "") || b.Key == "" {
-		return nil, fmt.Errorf("a witness without name or key: %w", api.ErrInconsistent)
+		return nil, fmt.Errorf("a co-signer of the audit log has no name or no key: %w", api.ErrInconsistent)
 	}
 	return func() {
 		if b.Outside != "" {

@@ -36,7 +36,7 @@ const (
 const argonVersion = "v=19" // 0x13, the only version that package argon2 implements
 
 // errHash means that a text is not a hash as Hash writes it.
-var errHash = errors.New(`not an argon2id hash in PHC form: "$argon2id$v=19$m=65536,t=3,p=4$salt$hash"`)
+var errHash = errors.New(`the password hash is not an argon2id hash in PHC format, such as "$argon2id$v=19$m=65536,t=3,p=4$salt$hash"`)
 
 var b64 = base64.RawStdEncoding.Strict()
 
@@ -98,7 +98,7 @@ func decodeHash(hash string) (p Params, salt, tag []byte, err error) {
 		}
 	}
 	if n[0] < 8 || n[0] > uint64(mostParams.Memory) || n[1] < 1 || n[1] > uint64(mostParams.Passes) || n[2] < 1 || n[2] > uint64(mostParams.Lanes) || n[0] < 8*n[2] {
-		return p, nil, nil, fmt.Errorf("argon2id with m=%d,t=%d,p=%d: out of bounds; at most m=%d,t=%d,p=%d, and m at least 8 a lane", n[0], n[1], n[2], mostParams.Memory, mostParams.Passes, mostParams.Lanes)
+		return p, nil, nil, fmt.Errorf("the argon2id parameters m=%d,t=%d,p=%d are out of bounds; the limits are m=%d,t=%d,p=%d, and m must be at least 8 times p", n[0], n[1], n[2], mostParams.Memory, mostParams.Passes, mostParams.Lanes)
 	}
 	p = Params{uint32(n[0]), uint32(n[1]), uint8(n[2])}
 	if salt, err = b64.DecodeString(parts[4]); err != nil || len(salt) < 8 || len(salt) > 64 {

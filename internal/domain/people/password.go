@@ -23,15 +23,15 @@ func CheckPassword(password, name string) error {
 	n := utf8.RuneCountInString(p)
 	switch {
 	case !utf8.ValidString(password):
-		return fmt.Errorf("is not UTF-8")
+		return fmt.Errorf("the password is not valid UTF-8 text")
 	case len(password) > MaxPasswordBytes:
-		return fmt.Errorf("has %d bytes; at most %d", len(password), MaxPasswordBytes)
+		return fmt.Errorf("the password is too long (%d bytes); use at most %d bytes", len(password), MaxPasswordBytes)
 	case n < MinPassword:
-		return fmt.Errorf("has %d characters; at least %d, such as four or five words", n, MinPassword)
+		return fmt.Errorf("the password is too short (%d characters); use at least %d, such as four or five words", n, MinPassword)
 	case strings.ContainsFunc(p, unicode.IsControl):
-		return fmt.Errorf("contains a control character; use one line of text")
+		return fmt.Errorf("the password contains a control character; use a single line of text")
 	case distinct(p) < 6 || repeats([]rune(p)):
-		return fmt.Errorf("repeats the same characters; four or five words are easier to keep and harder to guess")
+		return fmt.Errorf("the password repeats the same characters; use four or five words, which are easier to remember and harder to guess")
 	}
 	rest := strings.ToLower(p)
 	for _, known := range []string{strings.ToLower(name), "password", "administrator", "andon", "1234567890", "qwertyuiop"} {
@@ -40,7 +40,7 @@ func CheckPassword(password, name string) error {
 		}
 	}
 	if utf8.RuneCountInString(rest) < 8 {
-		return fmt.Errorf("is made of the account's name and words that attackers try first")
+		return fmt.Errorf("the password consists mostly of the account's name or commonly guessed words; choose unrelated words")
 	}
 	return nil
 }

@@ -21,14 +21,14 @@ const (
 // ParseScopes validates scopes. Each one has to match at least one of the known actions.
 func ParseScopes(names []string, actions []string) (Scopes, error) {
 	if len(names) == 0 || len(names) > MaxScopes {
-		return nil, fmt.Errorf("%d scopes; give 1 to %d, such as correction.create or correction.*", len(names), MaxScopes)
+		return nil, fmt.Errorf("the API token has %d scopes, but needs 1 to %d, such as correction.* or correction.create", len(names), MaxScopes)
 	}
 	for _, n := range names {
 		if len(n) > maxScopeLen || !slices.ContainsFunc(actions, Scopes{n}.Allow) {
 			if len(n) > maxScopeLen {
 				n = n[:maxScopeLen]
 			}
-			return nil, fmt.Errorf("%q matches no action; name one, or use a prefix: correction.*", n)
+			return nil, fmt.Errorf("the token scope %q matches no action; use an action such as correction.create, or a prefix such as correction.* for a group", n)
 		}
 	}
 	out := slices.Clone(names)

@@ -124,10 +124,10 @@ func (a *Authorities) seed() ([]byte, error) {
 		return a.Current().seed()
 	}
 	if err == nil && len(seed) != 32 {
-		err = fmt.Errorf("%s.seed has %d bytes, not 32", a.file, len(seed))
+		err = fmt.Errorf("the file %s.seed is damaged: it has %d bytes instead of 32", a.file, len(seed))
 	}
 	if err != nil {
-		return nil, fmt.Errorf("derive secret: %w", err)
+		return nil, fmt.Errorf("cannot derive a secret from the certificate authority: %w", err)
 	}
 	return seed, nil
 }
@@ -140,7 +140,7 @@ func (a *Authorities) Prepare() (*CA, error) {
 	s := a.set.Load()
 	switch {
 	case s.both:
-		return nil, errors.New("prepare certificate authority: one is already announced")
+		return nil, errors.New("cannot create another certificate authority while a rotation is in progress")
 	case s.next != nil && a.now().Before(s.next.cert.NotBefore.Add(skew+freshFor)):
 		return s.next, nil
 	}
@@ -159,7 +159,7 @@ func (a *Authorities) Prepare() (*CA, error) {
 	}
 	file := a.file + ".next"
 	if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("prepare certificate authority: %w", err)
+		return nil, fmt.Errorf("cannot prepare the certificate authority: %w", err)
 	}
 	next, err := loadOrCreate(file, a.name, a.now)
 	if err != nil {
@@ -180,7 +180,7 @@ func (a *Authorities) Trust(current, next string) error {
 	var errs []error
 	if current != "" && Fingerprint(s.current.cert) != current {
 		if s.next == nil || Fingerprint(s.next.cert) != current {
-			errs = append(errs, fmt.Errorf("the ledger names %s as the current certificate authority, but %s holds %s", current, a.file, Fingerprint(s.current.cert)))
+			errs = append(errs, fmt.Errorf("the audit log names %s as the current certificate authority, but %s contains %s", current, a.file, Fingerprint(s.current.cert)))
 		} else {
 			if err := a.promote(); err != nil { // it is current in memory; the next call of Prepare or the next start retries the rename
 				errs = append(errs, err)
@@ -191,11 +191,11 @@ func (a *Authorities) Trust(current, next string) error {
 	switch {
 	case next == "" && was.both && s.next != nil: // the rotation was cancelled
 		if err := os.Remove(a.file + ".next"); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			errs = append(errs, fmt.Errorf("remove certificate authority: %w", err))
+			errs = append(errs, fmt.Errorf("cannot remove the certificate authority: %w", err))
 		}
 		s.next = nil
 	case next != "" && (s.next == nil || Fingerprint(s.next.cert) != next):
-		errs = append(errs, fmt.Errorf("the ledger names %s as the next certificate authority, but its key is not in %s.next", next, a.file))
+		errs = append(errs, fmt.Errorf("the audit log names %s as the next certificate authority, but its key is not in %s.next", next, a.file))
 	default:
 		s.both = next != ""
 	}
@@ -216,7 +216,7 @@ func (a *Authorities) promote() error {
 		err = durable.SyncDir(filepath.Dir(a.file))
 	}
 	if a.owed = err != nil; a.owed {
-		return fmt.Errorf("put certificate authority in place: %w", err)
+		return fmt.Errorf("cannot activate the new certificate authority: %w", err)
 	}
 	return nil
 }
@@ -227,11 +227,11 @@ func (a *Authorities) promote() error {
 func (a *Authorities) Holder(cert *x509.Certificate) (id Identity, authority string, err error) {
 	chains, err := cert.Verify(x509.VerifyOptions{Roots: a.Pool(), CurrentTime: a.now(), KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}})
 	if err != nil {
-		return Identity{}, "", fmt.Errorf("verify certificate: %w", clocked(err))
+		return Identity{}, "", fmt.Errorf("cannot verify the certificate: %w", clocked(err))
 	}
 	id, err = Of(cert)
 	if err == nil && (id.Role != RoleGateway || id.ID == "") {
-		err = errors.New("the certificate is not that of a gateway")
+		err = errors.New("the certificate does not belong to a gateway")
 	}
 	return id, Fingerprint(chains[0][len(chains[0])-1]), err
 }

@@ -75,7 +75,7 @@ func publish(file string, certs []byte) error {
 // ended returns an error with the remedy if the authority has expired.
 func (ca *CA) ended(file string) error {
 	if ca.now().After(ca.cert.NotAfter) {
-		return fmt.Errorf("read certificate authority %s: it expired on %s; move the file away, and let every gateway join again", file, ca.cert.NotAfter.Format(time.DateOnly))
+		return fmt.Errorf("the certificate authority in %s expired on %s; move the file away to get a new authority, and then join every gateway again", file, ca.cert.NotAfter.Format(time.DateOnly))
 	}
 	return nil
 }
@@ -83,7 +83,7 @@ func (ca *CA) ended(file string) error {
 func createCA(file, name string, now func() time.Time) error {
 	key, err := NewKey()
 	if err != nil {
-		return fmt.Errorf("create certificate authority: %w", err)
+		return fmt.Errorf("cannot create the certificate authority: %w", err)
 	}
 	at := now()
 	t := &x509.Certificate{
@@ -93,22 +93,22 @@ func createCA(file, name string, now func() time.Time) error {
 	}
 	der, err := x509.CreateCertificate(rand.Reader, t, t, key.Public(), key)
 	if err != nil {
-		return fmt.Errorf("create certificate authority: %w", err)
+		return fmt.Errorf("cannot create the certificate authority: %w", err)
 	}
 	text, err := encodeKey(key)
 	if err != nil {
-		return fmt.Errorf("create certificate authority: %w", err)
+		return fmt.Errorf("cannot create the certificate authority: %w", err)
 	}
 	f, err := durable.Create(file, 0o600)
 	if err != nil {
-		return fmt.Errorf("create certificate authority: %w", err)
+		return fmt.Errorf("cannot create the certificate authority: %w", err)
 	}
 	defer f.Discard()
 	if _, err = f.Write(append(text, certPEM(der)...)); err == nil {
 		err = f.CommitNew()
 	}
 	if err != nil && !errors.Is(err, fs.ErrExist) { // else another process has just created it
-		return fmt.Errorf("create certificate authority: %w", err)
+		return fmt.Errorf("cannot create the certificate authority: %w", err)
 	}
 	return nil
 }
@@ -116,14 +116,14 @@ func createCA(file, name string, now func() time.Time) error {
 func loadCA(file string, now func() time.Time) (*CA, error) {
 	data, err := readPrivate(file)
 	if err != nil {
-		return nil, fmt.Errorf("read certificate authority: %w", err)
+		return nil, fmt.Errorf("cannot read the certificate authority: %w", err)
 	}
 	key, certs, err := decode(data)
 	if err == nil && (key == nil || len(certs) != 1 || !certs[0].IsCA || !key.PublicKey.Equal(certs[0].PublicKey)) {
-		err = errors.New("it must contain one private key and its certificate")
+		err = errors.New("the file must contain one private key and its CA certificate")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read certificate authority %s: %w", file, err)
+		return nil, fmt.Errorf("cannot read the certificate authority %s: %w", file, err)
 	}
 	return &CA{cert: certs[0], key: key, now: now}, nil
 }
@@ -145,11 +145,11 @@ func (ca *CA) Pool() *x509.CertPool {
 func (ca *CA) seed() ([]byte, error) {
 	raw, err := ca.key.Bytes()
 	if err != nil {
-		return nil, fmt.Errorf("derive secret: %w", err)
+		return nil, fmt.Errorf("cannot derive a secret from the certificate authority: %w", err)
 	}
 	seed, err := hkdf.Extract(sha256.New, raw, nil)
 	if err != nil {
-		return nil, fmt.Errorf("derive secret: %w", err)
+		return nil, fmt.Errorf("cannot derive a secret from the certificate authority: %w", err)
 	}
 	return seed, nil
 }
@@ -157,7 +157,7 @@ func (ca *CA) seed() ([]byte, error) {
 func derive(seed []byte, purpose string) (string, error) {
 	out, err := hkdf.Expand(sha256.New, seed, "andon "+purpose, 32)
 	if err != nil {
-		return "", fmt.Errorf("derive secret: %w", err)
+		return "", fmt.Errorf("cannot derive a secret from the certificate authority: %w", err)
 	}
 	return hex.EncodeToString(out), nil
 }
@@ -186,10 +186,10 @@ func (ca *CA) Issue(id Identity, public crypto.PublicKey, hosts []string) (chain
 	}
 	der, err := x509.CreateCertificate(rand.Reader, t, ca.cert, public, ca.key)
 	if err != nil {
-		return nil, nil, fmt.Errorf("issue certificate for %s %s: %w", id.Role, id.Name, err)
+		return nil, nil, fmt.Errorf("cannot issue the certificate for %s %s: %w", id.Role, id.Name, err)
 	}
 	if leaf, err = x509.ParseCertificate(der); err != nil {
-		return nil, nil, fmt.Errorf("issue certificate for %s %s: %w", id.Role, id.Name, err)
+		return nil, nil, fmt.Errorf("cannot issue the certificate for %s %s: %w", id.Role, id.Name, err)
 	}
 	return append(certPEM(der), ca.PEM()...), leaf, nil
 }
@@ -199,15 +199,15 @@ func (ca *CA) Issue(id Identity, public crypto.PublicKey, hosts []string) (chain
 func ReadRequest(text string) (*x509.CertificateRequest, error) {
 	block, rest := pem.Decode([]byte(text))
 	if block == nil || block.Type != "CERTIFICATE REQUEST" || len(bytes.TrimSpace(rest)) > 0 {
-		return nil, errors.New("it is not a single certificate request in PEM")
+		return nil, errors.New("the text must be a single certificate signing request in PEM format")
 	}
 	r, err := x509.ParseCertificateRequest(block.Bytes)
 	if err != nil {
-		return nil, errors.New("the certificate request cannot be read")
+		return nil, errors.New("the certificate signing request cannot be parsed")
 	}
 	key, ok := r.PublicKey.(*ecdsa.PublicKey)
 	if !ok || key.Curve != elliptic.P256() {
-		return nil, errors.New("the key is not an ECDSA key on P-256")
+		return nil, errors.New("the certificate signing request must use an ECDSA P-256 key")
 	}
 	if err := r.CheckSignature(); err != nil {
 		return nil, errors.New("the certificate request is not signed by its own key")
@@ -219,7 +219,7 @@ func ReadRequest(text string) (*x509.CertificateRequest, error) {
 func NewRequest(key *ecdsa.PrivateKey) (string, error) {
 	der, err := x509.CreateCertificateRequest(rand.Reader, &x509.CertificateRequest{}, key)
 	if err != nil {
-		return "", fmt.Errorf("make certificate request: %w", err)
+		return "", fmt.Errorf("cannot create the certificate request: %w", err)
 	}
 	return string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})), nil
 }

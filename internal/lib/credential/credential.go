@@ -52,7 +52,7 @@ func (i Identity) uri() *url.URL {
 }
 
 // ErrIdentity means that a certificate does not name a valid holder.
-var ErrIdentity = errors.New("the certificate names neither the control plane nor a gateway")
+var ErrIdentity = errors.New("the certificate belongs to neither the control plane nor a gateway")
 
 // Of returns the holder that a certificate names. The caller has to verify the certificate
 // itself.
@@ -150,7 +150,7 @@ func ClientOf(believed func() Trusted, own func() (*tls.Certificate, error), see
 // verify returns the verified chain, the leaf first.
 func (b Trusted) verify(presented []*x509.Certificate, host string) ([]*x509.Certificate, error) {
 	if len(presented) == 0 {
-		return nil, errors.New("verify control plane: it presents no certificate")
+		return nil, errors.New("cannot verify the control plane, because the server presented no certificate")
 	}
 	ours, others := b.CA, b.Others
 	if b.Pin != "" {
@@ -163,7 +163,7 @@ func (b Trusted) verify(presented []*x509.Certificate, host string) ([]*x509.Cer
 			}
 		}
 		if !found {
-			return nil, errors.New("verify control plane: none of its certificates has the fingerprint in the join token; another control plane answers at this address, or the connection is intercepted")
+			return nil, errors.New("cannot verify the control plane, because none of its certificates matches the fingerprint in the join token; either another control plane is at this address, or the connection is being intercepted")
 		}
 		others = ours
 	}
@@ -183,26 +183,26 @@ func (b Trusted) verify(presented []*x509.Certificate, host string) ([]*x509.Cer
 			case wrong == nil && id.Role == RoleControl:
 				return chains[0], nil
 			case wrong == nil: // a gateway's, whatever hosts it names
-				return nil, fmt.Errorf("verify control plane: the certificate is that of gateway %s", id.Name)
+				return nil, fmt.Errorf("cannot verify the control plane, because the server presented the certificate of gateway %s", id.Name)
 			}
-			err = errors.New("the certificate does not say that it is the control plane's")
+			err = errors.New("the certificate does not identify the server as the control plane")
 		}
 		first = err
 	}
 	if others == nil && b.CA != nil && b.Pin == "" {
-		return nil, fmt.Errorf("verify control plane: %w", replaced(first, leaf))
+		return nil, fmt.Errorf("cannot verify the control plane: %w", replaced(first, leaf))
 	}
 	opts.Roots, opts.DNSName = others, host
 	chains, err := leaf.Verify(opts)
 	if err != nil {
-		return nil, fmt.Errorf("verify control plane: %w", replaced(errors.Join(first, err), leaf))
+		return nil, fmt.Errorf("cannot verify the control plane: %w", replaced(errors.Join(first, err), leaf))
 	}
 	return chains[0], nil
 }
 
 // ErrAuthority means that the control plane's certificate comes from an authority of Andon
 // that is not trusted here: another installation's, or a newer one of this installation.
-var ErrAuthority = errors.New("its certificate was issued by an Andon certificate authority that is not trusted here; the installation's own may have been replaced (andon gateways ca show)")
+var ErrAuthority = errors.New("the server's certificate comes from an Andon certificate authority that this machine does not trust; check whether the authority was replaced: andon gateways ca show")
 
 // replaced adds the usual cause to an error about an unknown authority or an expired
 // certificate.

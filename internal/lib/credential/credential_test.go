@@ -136,10 +136,10 @@ func TestWhoPassesForTheControlPlane(t *testing.T) {
 		{"its role", source(ca, control), Trusted{CA: ca.Pool()}, ""},
 		{"pinned", source(ca, control), Trusted{Pin: Fingerprint(ca.Certificate())}, ""},
 		{"another authority", source(other, control, "127.0.0.1"), Trusted{CA: ca.Pool()}, "unknown authority"},
-		{"another authority, pinned", source(other, control, "127.0.0.1"), Trusted{Pin: Fingerprint(ca.Certificate())}, "none of its certificates has the fingerprint"},
-		{"a gateway", source(ca, Identity{RoleGateway, "gw-1", "cr-1"}, "127.0.0.1"), Trusted{CA: ca.Pool(), Others: ca.Pool()}, "that of gateway gw-1"},
-		{"a gateway's listener", source(ca, Identity{RoleGateway, "gw-1", ""}, "127.0.0.1"), Trusted{CA: ca.Pool(), Others: ca.Pool()}, "that of gateway gw-1"},
-		{"a gateway, pinned", source(ca, Identity{RoleGateway, "gw-1", "cr-1"}, "127.0.0.1"), Trusted{Pin: Fingerprint(ca.Certificate())}, "that of gateway gw-1"},
+		{"another authority, pinned", source(other, control, "127.0.0.1"), Trusted{Pin: Fingerprint(ca.Certificate())}, "none of its certificates matches the fingerprint"},
+		{"a gateway", source(ca, Identity{RoleGateway, "gw-1", "cr-1"}, "127.0.0.1"), Trusted{CA: ca.Pool(), Others: ca.Pool()}, "certificate of gateway gw-1"},
+		{"a gateway's listener", source(ca, Identity{RoleGateway, "gw-1", ""}, "127.0.0.1"), Trusted{CA: ca.Pool(), Others: ca.Pool()}, "certificate of gateway gw-1"},
+		{"a gateway, pinned", source(ca, Identity{RoleGateway, "gw-1", "cr-1"}, "127.0.0.1"), Trusted{Pin: Fingerprint(ca.Certificate())}, "certificate of gateway gw-1"},
 		{"nobody is believed but the system's", source(ca, control, "127.0.0.1"), Trusted{}, "unknown authority"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
@@ -313,7 +313,7 @@ func TestFilesAreReadAgain(t *testing.T) {
 		t.Errorf("%d alarms: %q", len(alarms), alarms)
 	}
 	for _, a := range alarms {
-		if !strings.HasPrefix(a, "the previous one stays in use: ") {
+		if !strings.HasPrefix(a, "the previous version stays in use: ") {
 			t.Error(a)
 		}
 	}

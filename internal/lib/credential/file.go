@@ -39,17 +39,17 @@ func decode(data []byte) (key *ecdsa.PrivateKey, certs []*x509.Certificate, err 
 			k, err := x509.ParsePKCS8PrivateKey(block.Bytes)
 			e, ok := k.(*ecdsa.PrivateKey)
 			if err != nil || !ok || key != nil {
-				return nil, nil, errors.New("its private key is not a single ECDSA key")
+				return nil, nil, errors.New("the PEM data must contain only one private key, of type ECDSA")
 			}
 			key = e
 		case "CERTIFICATE":
 			c, err := x509.ParseCertificate(block.Bytes)
 			if err != nil {
-				return nil, nil, errors.New("a certificate in it cannot be read")
+				return nil, nil, errors.New("a certificate in the PEM data cannot be parsed")
 			}
 			certs = append(certs, c)
 		default:
-			return nil, nil, fmt.Errorf("it holds a %q", block.Type)
+			return nil, nil, fmt.Errorf("the PEM data contains an unexpected %q block", block.Type)
 		}
 	}
 }
@@ -61,9 +61,9 @@ func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
 	case err != nil:
 		return nil, err
 	case key != nil:
-		return nil, errors.New("it holds a private key, which does not belong there")
+		return nil, errors.New("the PEM data contains a private key, but must contain only certificates")
 	case len(certs) == 0:
-		return nil, errors.New("it holds no certificate in PEM")
+		return nil, errors.New("no certificate in PEM format was found")
 	}
 	return certs, nil
 }
@@ -72,11 +72,11 @@ func ReadCertificates(data []byte) ([]*x509.Certificate, error) {
 func ReadPool(file string) (*x509.CertPool, error) {
 	data, err := readFile(file)
 	if err != nil {
-		return nil, fmt.Errorf("read certificates: %w", err)
+		return nil, fmt.Errorf("cannot read the certificates: %w", err)
 	}
 	pool, err := PoolOf(data)
 	if err != nil {
-		return nil, fmt.Errorf("read certificates %s: %w", file, err)
+		return nil, fmt.Errorf("cannot read the certificates in %s: %w", file, err)
 	}
 	return pool, nil
 }
@@ -98,11 +98,11 @@ func PoolOf(data []byte) (*x509.CertPool, error) {
 func PinOf(file string) (string, error) {
 	data, err := readFile(file)
 	if err != nil {
-		return "", fmt.Errorf("read certificates: %w", err)
+		return "", fmt.Errorf("cannot read the certificates: %w", err)
 	}
 	certs, err := ReadCertificates(data)
 	if err != nil {
-		return "", fmt.Errorf("read certificates %s: %w", file, err)
+		return "", fmt.Errorf("cannot read the certificates in %s: %w", file, err)
 	}
 	return Fingerprint(certs[len(certs)-1]), nil
 }

@@ -73,27 +73,27 @@ func OpenKey(dir string) (*ecdsa.PrivateKey, error) {
 	data, err := readPrivate(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
-			return nil, fmt.Errorf("make folder of the gateway: %w", err)
+			return nil, fmt.Errorf("cannot create the gateway's data folder: %w", err)
 		}
 		key, err := NewKey()
 		if err != nil {
-			return nil, fmt.Errorf("make key: %w", err)
+			return nil, fmt.Errorf("cannot create the gateway's private key: %w", err)
 		}
 		text, err := encodeKey(key)
 		if err != nil {
-			return nil, fmt.Errorf("make key: %w", err)
+			return nil, fmt.Errorf("cannot create the gateway's private key: %w", err)
 		}
 		return key, durable.WriteFile(name, text, 0o600)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read key: %w", err)
+		return nil, fmt.Errorf("cannot read the gateway's private key: %w", err)
 	}
 	key, _, err := decode(data)
 	if err == nil && key == nil {
-		err = errors.New("it holds no private key")
+		err = errors.New("the file contains no private key")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read key %s: %w", name, err)
+		return nil, fmt.Errorf("cannot read the gateway's private key %s: %w", name, err)
 	}
 	return key, nil
 }
@@ -104,18 +104,18 @@ func OpenJoined(dir string) (*Joined, error) {
 	name := filepath.Join(dir, joinedFile)
 	data, err := readPrivate(name)
 	if err != nil {
-		return nil, fmt.Errorf("read credential: %w", err)
+		return nil, fmt.Errorf("cannot read the gateway's credential: %w", err)
 	}
 	var k kept
 	if err := json.Unmarshal(data, &k); err != nil {
-		return nil, fmt.Errorf("read credential %s: it is damaged; move it away and join again with a new token", name)
+		return nil, fmt.Errorf("the gateway's credential file %s is damaged; move it away and join again with a new token", name)
 	}
 	j := &Joined{dir: dir, kept: k}
 	if j.key, err = OpenKey(dir); err == nil {
 		err = j.take()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read credential %s: %w; move it away and join again with a new token", name, err)
+		return nil, fmt.Errorf("cannot read the gateway's credential %s: %w; move it away and join again with a new token", name, err)
 	}
 	return j, nil
 }
@@ -128,7 +128,7 @@ func Keep(dir string, g Grant, key *ecdsa.PrivateKey, token Token, chain []*x509
 		j.kept.JoinChain = string(certPEM(chain[n-1].Raw))
 	}
 	if err := j.take(); err != nil {
-		return nil, fmt.Errorf("store credential: %w", err)
+		return nil, fmt.Errorf("cannot store the gateway's credential: %w", err)
 	}
 	return j, j.write()
 }
@@ -137,22 +137,22 @@ func Keep(dir string, g Grant, key *ecdsa.PrivateKey, token Token, chain []*x509
 func (j *Joined) take() error {
 	certs, err := ReadCertificates([]byte(j.kept.Certificate))
 	if err != nil {
-		return fmt.Errorf("certificate: %w", err)
+		return fmt.Errorf("the gateway's certificate is not valid: %w", err)
 	}
 	cas, err := ReadCertificates([]byte(j.kept.CA))
 	if err != nil {
-		return fmt.Errorf("ca: %w", err)
+		return fmt.Errorf("the CA certificate is not valid: %w", err)
 	}
 	all := cas[:1]
 	if j.kept.Authorities != "" {
 		if all, err = ReadCertificates([]byte(j.kept.Authorities)); err != nil {
-			return fmt.Errorf("authorities: %w", err)
+			return fmt.Errorf("the list of trusted certificate authorities is not valid: %w", err)
 		}
 	}
 	t := &taken{believed: Trusted{CA: x509.NewCertPool()}, known: map[string]bool{}, issuer: Fingerprint(cas[0])}
 	for _, c := range all {
 		if !c.IsCA {
-			return errors.New("authorities: one of the certificates is not an authority's")
+			return errors.New("the list of trusted certificate authorities contains a certificate that is not a CA")
 		}
 		t.believed.CA.AddCert(c)
 		t.known[Fingerprint(c)] = true
@@ -163,7 +163,7 @@ func (j *Joined) take() error {
 	if j.kept.JoinChain != "" {
 		vouch, err := ReadCertificates([]byte(j.kept.JoinChain))
 		if err != nil {
-			return fmt.Errorf("vouched: %w", err)
+			return fmt.Errorf("the saved certificate of the control plane is not valid: %w", err)
 		}
 		if t.known[Fingerprint(vouch[0])] || t.issuer == Fingerprint(vouch[0]) {
 			j.kept.JoinChain = "" // an authority is trusted only as long as the control plane lists it
@@ -176,12 +176,12 @@ func (j *Joined) take() error {
 	case err != nil:
 		return err
 	case id != Identity{RoleGateway, j.kept.Gateway, j.kept.Credential}:
-		return fmt.Errorf("the certificate is of %s %s (%s), not of gateway %s (%s)", id.Role, id.Name, id.ID, j.kept.Gateway, j.kept.Credential)
+		return fmt.Errorf("the certificate belongs to %s %s (%s) instead of gateway %s (%s)", id.Role, id.Name, id.ID, j.kept.Gateway, j.kept.Credential)
 	case !j.key.PublicKey.Equal(certs[0].PublicKey):
-		return errors.New("the certificate is for another key")
+		return errors.New("the certificate is for another key than the gateway's private key")
 	}
 	if err := certs[0].CheckSignatureFrom(cas[0]); err != nil {
-		return errors.New("the certificate was not issued by the authority in ca")
+		return errors.New("the gateway's certificate was not issued by the certificate authority that came with it")
 	}
 	t.own = &tls.Certificate{Certificate: [][]byte{certs[0].Raw, cas[0].Raw}, PrivateKey: j.key, Leaf: certs[0]}
 	j.latest.Store(t)
@@ -191,7 +191,7 @@ func (j *Joined) take() error {
 func (j *Joined) write() error {
 	data, err := json.Marshal(j.kept, jsontext.WithIndent("  "))
 	if err != nil {
-		return fmt.Errorf("write credential: %w", err)
+		return fmt.Errorf("cannot write the gateway's credential: %w", err)
 	}
 	return durable.WriteFile(filepath.Join(j.dir, joinedFile), append(data, '\n'), 0o600)
 }
@@ -235,15 +235,15 @@ func (j *Joined) Learn(authorities string) error {
 func (j *Joined) Renewed(g Grant) error {
 	before := j.kept
 	if g.Gateway != before.Gateway || g.Credential != before.Credential {
-		return errors.New("store credential: it belongs to another gateway or credential")
+		return errors.New("cannot save the renewed certificate, because it belongs to another gateway or credential")
 	}
 	if g.CA != before.CA {
 		cas, err := ReadCertificates([]byte(g.CA))
 		if err != nil {
-			return fmt.Errorf("store credential: ca: %w", err)
+			return fmt.Errorf("cannot save the renewed certificate, because its CA certificate is not valid: %w", err)
 		}
 		if !j.latest.Load().known[Fingerprint(cas[0])] {
-			return errors.New("store credential: it was issued by an authority that is not trusted here")
+			return errors.New("cannot save the renewed certificate, because its certificate authority is not trusted by this gateway")
 		}
 	}
 	if g.Authorities == "" && before.Authorities != "" {
@@ -258,7 +258,7 @@ func (j *Joined) change(g Grant) error {
 	j.kept.Grant = g
 	if err := j.take(); err != nil {
 		j.kept = before
-		return fmt.Errorf("store credential: %w", err)
+		return fmt.Errorf("cannot store the gateway's credential: %w", err)
 	}
 	return j.write()
 }

@@ -126,7 +126,7 @@ func (w *watched[T]) refresh() {
 	if err != nil {
 		if w.said != err.Error() { // once, not for every handshake
 			w.said = err.Error()
-			w.alarm(fmt.Errorf("the previous one stays in use: %w", err))
+			w.alarm(fmt.Errorf("cannot reload a changed TLS file, so the previous version stays in use: %w", err))
 		}
 		return
 	}
@@ -154,16 +154,16 @@ func ReadKeyPair(certFile, keyFile string) (tls.Certificate, error) {
 func LoadFiles(cert, key string, alarm func(error)) (*Files, error) {
 	read := func() (*tls.Certificate, error) {
 		if _, err := readPrivate(key); err != nil {
-			return nil, fmt.Errorf("read key of certificate: %w", err)
+			return nil, fmt.Errorf("cannot read the private key of the TLS certificate: %w", err)
 		}
 		c, err := ReadKeyPair(cert, key)
 		if err != nil {
-			return nil, fmt.Errorf("read certificate %s with its key %s: %w", cert, key, err)
+			return nil, fmt.Errorf("cannot read the certificate %s with its key %s: %w", cert, key, err)
 		}
 		if now := time.Now(); now.After(c.Leaf.NotAfter) {
-			return nil, fmt.Errorf("read certificate %s: it expired on %s", cert, c.Leaf.NotAfter.Format(time.DateTime))
+			return nil, fmt.Errorf("the TLS certificate %s expired on %s; replace it", cert, c.Leaf.NotAfter.Format(time.DateTime))
 		} else if c.Leaf.NotAfter.Sub(now) < 7*24*time.Hour {
-			alarm(fmt.Errorf("certificate %s expires on %s", cert, c.Leaf.NotAfter.Format(time.DateTime)))
+			alarm(fmt.Errorf("the TLS certificate %s expires on %s; replace it before then", cert, c.Leaf.NotAfter.Format(time.DateTime)))
 		}
 		return &c, nil
 	}
@@ -236,7 +236,7 @@ func (s *Issued) Certificate() (*tls.Certificate, error) {
 	}
 	key, err := NewKey()
 	if err != nil {
-		return nil, fmt.Errorf("issue certificate: %w", err)
+		return nil, fmt.Errorf("cannot issue the certificate: %w", err)
 	}
 	_, leaf, err := ca.Issue(s.id, key.Public(), s.hosts)
 	if err != nil {

@@ -39,20 +39,20 @@ func ParseToken(text string) (Token, error) {
 	var t Token
 	rest, ok := strings.CutPrefix(strings.TrimSpace(text), tokenPrefix)
 	if !ok || len(text) > maxToken {
-		return t, fmt.Errorf("read join token: it must begin with %s, as andon gateways join-tokens create prints it", tokenPrefix)
+		return t, fmt.Errorf("the join token must begin with %s; copy it exactly as it was printed when it was created", tokenPrefix)
 	}
 	data, err := base64.RawURLEncoding.Strict().DecodeString(rest)
 	if err == nil {
 		err = json.Unmarshal(data, &t, json.RejectUnknownMembers(true))
 	}
 	if err != nil {
-		return Token{}, errors.New("read join token: it is incomplete; copy all of it")
+		return Token{}, errors.New("the join token is incomplete; copy the whole token")
 	}
 	u, err := url.Parse(t.Control)
 	pin, pinErr := hex.DecodeString(t.Pin)
 	if err != nil || u.Scheme != "https" || u.Host == "" || u.User != nil || u.Path != "" || u.RawQuery != "" || u.Fragment != "" ||
 		pinErr != nil || len(pin) != sha256.Size || !NameValid(t.Gateway) || len(t.Secret) != base64.RawURLEncoding.EncodedLen(32) {
-		return Token{}, errors.New("read join token: it is not valid; ask for a new one")
+		return Token{}, errors.New("the join token is not valid; ask an administrator for a new token")
 	}
 	return t, nil
 }
@@ -61,7 +61,7 @@ func ParseToken(text string) (Token, error) {
 func (t Token) Text() (string, error) {
 	data, err := json.Marshal(t)
 	if err != nil {
-		return "", fmt.Errorf("write join token: %w", err)
+		return "", fmt.Errorf("cannot encode the join token: %w", err)
 	}
 	return tokenPrefix + base64.RawURLEncoding.EncodeToString(data), nil
 }

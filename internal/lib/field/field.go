@@ -17,9 +17,9 @@ import (
 func Size(s string, limit int) string {
 	switch {
 	case len(s) > limit:
-		return fmt.Sprintf("has %d bytes; at most %d", len(s), limit)
+		return fmt.Sprintf("is too long (%d bytes, and the limit is %d)", len(s), limit)
 	case !utf8.ValidString(s):
-		return "is not valid UTF-8"
+		return "is not valid UTF-8 text"
 	}
 	return ""
 }
@@ -28,7 +28,7 @@ func Size(s string, limit int) string {
 func Text(s string, limit int) string {
 	wrong := Size(s, limit)
 	if wrong == "" && strings.ContainsFunc(s, func(r rune) bool { return r != '\n' && r != '\t' && r != '\r' && unicode.IsControl(r) }) {
-		return "has control characters"
+		return "must not contain control characters"
 	}
 	return wrong
 }
@@ -37,7 +37,7 @@ func Text(s string, limit int) string {
 func Line(s string, limit int) string {
 	wrong := Size(s, limit)
 	if wrong == "" && strings.ContainsFunc(s, unicode.IsControl) {
-		return "must be one line without control characters"
+		return "must be a single line without control characters"
 	}
 	return wrong
 }
@@ -46,7 +46,7 @@ func Line(s string, limit int) string {
 func Name(s string, limit int) string {
 	wrong := Line(s, limit)
 	if wrong == "" && s != strings.TrimSpace(s) {
-		return "begins or ends with a blank"
+		return "must not start or end with a space"
 	}
 	return wrong
 }

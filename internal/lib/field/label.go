@@ -9,5 +9,5 @@ func Label(s string) string {
 	if s == "" || label.MatchString(s) {
 		return ""
 	}
-	return "has to be up to 64 lower-case letters, digits, - and _, and begin with a letter"
+	return "must start with a letter and contain only lowercase letters, digits, - and _ (at most 64 characters)"
 }

@@ -51,7 +51,7 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 	v.CanAnswer, v.ToEnrol = operators.Names()
 	if to != nil {
 		if why := whyNot(to); why != "" {
-			v.YourWord = "you cannot answer: " + whyNotYou(act, why)
+			v.YourWord = "You cannot approve or decline this request, because " + whyNotYou(act, why) + "."
 		}
 	}
 	return v
@@ -94,7 +94,7 @@ func (c *Service) showAct(id string, to *state.Operator) (api.PendingAct, error)
 	defer c.Unlock()
 	p := c.State.Authority.Acts[id]
 	if p == nil || !casework.SeesAct(c.State, to, p) {
-		return api.PendingAct{}, api.NewProblem("not_found", "there is no request for approval "+strconv.Quote(api.Short(id)))
+		return api.PendingAct{}, noAct(id)
 	}
 	v := actView(c.State, p, to)
 	c.outcome(p, &v)
@@ -207,14 +207,14 @@ func (c *Service) getAuthority(cl *core.Call) error {
 // postAsk returns what an act would need by the rules. It changes nothing.
 func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
 	if !slices.Contains(authority.Acts, b.Act) {
-		return api.BadField("act", strconv.Quote(api.Short(string(b.Act)))+" is not an act", authority.ActNames()...).WithNear(string(b.Act))
+		return api.BadField("act", strconv.Quote(api.Short(string(b.Act)))+" is not an action that approval rules cover.", authority.ActNames()...).WithNear(string(b.Act))
 	}
 	kinds := []string{string(correction.Access), string(correction.Rate), string(correction.Capability), string(correction.Use), string(correction.Stop)}
 	if b.Kind != "" && !slices.Contains(kinds, b.Kind) {
-		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind of correction", kinds...).WithNear(b.Kind)
+		return api.BadField("kind", strconv.Quote(api.Short(b.Kind))+" is not a kind of correction.", kinds...).WithNear(b.Kind)
 	}
 	if b.Severity < 0 || b.Severity > 4 {
-		return api.BadField("severity", strconv.Itoa(b.Severity)+" is not a severity", "1", "2", "3", "4")
+		return api.BadField("severity", strconv.Itoa(b.Severity)+" is not a valid severity. Use 1 (most severe) to 4.", "1", "2", "3", "4")
 	}
 	out := api.AuthorityAnswer{People: []string{}}
 	c.RLock()

@@ -14,6 +14,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/lib/words"
 )
 
 // outcome adds the effect of an approved command that made an order. The caller holds mu
@@ -53,7 +54,7 @@ func agreed(s *state.State, p *state.PendingAct, takes authority.Answer) *author
 }
 
 func noAct(id string) error {
-	return api.NewProblem("not_found", "there is no request for approval "+strconv.Quote(api.Short(id)))
+	return api.NewProblem("not_found", "There is no approval request "+strconv.Quote(api.Short(id))+".")
 }
 
 // openAct returns a request for approval that can still be answered.
@@ -63,12 +64,12 @@ func openAct(s *state.State, id string, early time.Time) (*state.PendingAct, err
 		return nil, noAct(id)
 	}
 	if p.State != state.ActOpen {
-		closed := api.NewProblem("approval_closed", fmt.Sprintf("%s is no longer open: %s at %s", p.ID, p.State, p.Ended.Format(time.RFC3339)))
+		closed := api.NewProblem("approval_closed", fmt.Sprintf("Approval request %s is no longer open (%s at %s).", p.ID, words.DescribeApprovalState(p.State), p.Ended.Format(time.RFC3339)))
 		closed.Hint = "andon approvals show " + p.ID
 		return nil, closed
 	}
 	if !early.Before(p.Until) && p.Takes.Then != authority.Stay {
-		return nil, api.NewProblem("approval_closed", fmt.Sprintf("%s was open until %s; send the command again", p.ID, p.Until.Format(time.RFC3339)))
+		return nil, api.NewProblem("approval_closed", fmt.Sprintf("Approval request %s expired at %s. Run the original command again to make a new request.", p.ID, p.Until.Format(time.RFC3339)))
 	}
 	return p, nil
 }
@@ -91,12 +92,12 @@ func answerable(s *state.State, op *state.Operator, action, id string, early tim
 		return p, nil
 	}
 	if i := slices.IndexFunc(p.Answers, func(a api.Answer) bool { return a.By == op.ID }); i >= 0 {
-		return nil, api.NewProblem("approval_twice", fmt.Sprintf("you answered %s at %s; each operator counts once", p.ID, p.Answers[i].At.Format(time.RFC3339)))
+		return nil, api.NewProblem("approval_twice", fmt.Sprintf("You already responded to approval request %s at %s. Each operator counts only once.", p.ID, p.Answers[i].At.Format(time.RFC3339)))
 	}
 	if err := op.OwnHand(); err != nil {
 		return nil, err
 	}
-	return nil, api.NewProblem("not_independent", "you cannot answer "+p.ID+": "+whyNotYou(act, why))
+	return nil, api.NewProblem("not_independent", "You cannot approve or decline request "+p.ID+", because "+whyNotYou(act, why)+".")
 }
 
 // approve adds an approval. If it is the last one needed, the command is carried out in the
@@ -119,9 +120,9 @@ func (c *Service) approve(ctx context.Context, op *state.Operator, id, reason st
 		proposer := s.Operators[p.By]
 		switch {
 		case !proposer.Active():
-			return append(drafts, core.Draft{Kind: entry.TypeFailed, Body: entry.EndedBody{ID: p.ID, Why: "its requester is no longer an operator"}}), nil
+			return append(drafts, core.Draft{Kind: entry.TypeFailed, Body: entry.EndedBody{ID: p.ID, Why: "the requester is no longer an operator"}}), nil
 		case !takes.May(proposer.Roles):
-			return append(drafts, core.Draft{Kind: entry.TypeFailed, Body: entry.EndedBody{ID: p.ID, Why: "its requester no longer has the required role"}}), nil
+			return append(drafts, core.Draft{Kind: entry.TypeFailed, Body: entry.EndedBody{ID: p.ID, Why: "the requester no longer has the required role"}}), nil
 		}
 		done, gone, err := c.draft(s, p, now)
 		if err != nil && api.AsProblem(err).Retry {
@@ -155,7 +156,7 @@ func (c *Service) decline(ctx context.Context, op *state.Operator, id, reason st
 // whyNotYou tells an operator why their answer to a request would not count.
 func whyNotYou(act state.Signoff, why authority.Refusal) string {
 	if why == authority.CameLater || why == authority.RoleIsLate {
-		return act.Explain(why) + "; you could answer a new request"
+		return act.Explain(why) + ". The requester can withdraw it and ask again, so that your approval counts"
 	}
 	return act.Explain(why)
 }
@@ -170,7 +171,7 @@ func (c *Service) withdrawAct(ctx context.Context, op *state.Operator, id, reaso
 			return nil, noAct(id)
 		}
 		if p.By != op.ID {
-			return nil, api.NewProblem("not_independent", fmt.Sprintf("only %[2]s can withdraw %[1]s; you can decline it", p.ID, s.NameOf(p.By)))
+			return nil, api.NewProblem("not_independent", fmt.Sprintf("Only the requester, %[2]s, can withdraw approval request %[1]s. You can decline it instead.", p.ID, s.NameOf(p.By)))
 		}
 		return []core.Draft{{Kind: entry.TypeRetracted, Body: entry.AnsweredBody{ID: p.ID, Reason: reason}}}, nil
 	})
@@ -181,7 +182,7 @@ func (c *Service) withdrawAct(ctx context.Context, op *state.Operator, id, reaso
 func lapsedActs(s *state.State, early time.Time) []core.Draft {
 	var out []core.Draft
 	for _, id := range s.Open[state.OpenApproval].Due(early) {
-		b := entry.EndedBody{ID: id, Why: "not approved in time"}
+		b := entry.EndedBody{ID: id, Why: "the deadline for approval passed"}
 		if s.Authority.Acts[id].Takes.Then == authority.Stay {
 			b = entry.EndedBody{ID: id, Overdue: true}
 		}

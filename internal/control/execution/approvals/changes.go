@@ -52,7 +52,7 @@ func (c *Service) addResults(ctx context.Context, op *state.Operator, v *api.Pen
 		return err
 	})
 	if err != nil { // the command was carried out all the same
-		v.Results = []api.ActChange{{What: api.ChangeNone, Then: "what is in force now is not known: " + api.AsProblem(err).Detail}}
+		v.Results = []api.ActChange{{What: api.ChangeNone, Then: "The change was applied, but its result cannot be shown. " + api.AsProblem(err).Detail}}
 	}
 }
 

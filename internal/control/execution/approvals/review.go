@@ -56,7 +56,7 @@ func (c *Service) getReviews(cl *core.Call) error {
 		}
 	}
 	if at := c.State.Restored.Reserved; !at.IsZero() {
-		out.Lost = "the ledger was restored from a backup or a copy (noticed on " + at.Format(time.DateOnly) + "): reviews, findings and uses of break-glass between that and the restore are lost, and so are hard stops that no gateway held any more"
+		out.Lost = "This list may be incomplete, because the audit log was restored from a backup or copy (detected on " + at.Format(time.DateOnly) + "). Reviews and uses of break-glass after that backup are lost, as are hard stops that were no longer active on any gateway."
 		out.Recovered = recoveredStops(c.State)
 	}
 	c.RUnlock()
@@ -70,7 +70,7 @@ func narrowed(s *state.State, v *api.Review, now time.Time) string {
 		return ""
 	}
 	if is := preview.WithDependants(s, r, now); is.Except != nil || is.Share > 0 && is.Share < 1 {
-		return " (after all changes: " + is.Reaches() + ")"
+		return " (current scope: " + is.Reaches() + ")"
 	}
 	return ""
 }
@@ -96,19 +96,19 @@ const maxShown = 500
 // postReview concludes a review. Operators cannot review their own actions.
 func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
 	if !slices.Contains(findings, b.Finding) {
-		return api.BadField("finding", strconv.Quote(api.Short(b.Finding))+" is not a finding", findings...).WithNear(b.Finding)
+		return api.BadField("finding", strconv.Quote(api.Short(b.Finding))+" is not a valid verdict for a review.", findings...).WithNear(b.Finding)
 	}
 	if len(b.Statement) > api.MaxReason {
-		return api.BadField("statement", fmt.Sprintf("has %d bytes; at most %d", len(b.Statement), api.MaxReason))
+		return api.BadField("statement", fmt.Sprintf("The statement is too long (%d bytes). Shorten it to at most %d bytes.", len(b.Statement), api.MaxReason))
 	}
 	id := cl.R.PathValue("id")
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		v := s.Authority.Reviews[id]
 		switch {
 		case v == nil:
-			return nil, api.NewProblem("not_found", "there is no review "+strconv.Quote(api.Short(id)))
+			return nil, api.NewProblem("not_found", "There is no review "+strconv.Quote(api.Short(id))+".")
 		case v.Finding != "":
-			return nil, api.NewProblem("approval_closed", fmt.Sprintf("%s was concluded by %s: %s", v.ID, v.ReviewedBy, v.Finding))
+			return nil, api.NewProblem("approval_closed", fmt.Sprintf("Review %s was already completed by %s, with the verdict %s.", v.ID, v.ReviewedBy, v.Finding))
 		}
 		act := s.ReviewOf(v)
 		_, whyNot := s.Eligible(act)
@@ -118,11 +118,11 @@ func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
 			return nil, cl.Op.OwnHand()
 		case authority.Asked:
 			if !state.HasReviewer(s, v) {
-				return nil, api.NewProblem("not_independent", "you cannot review your own action, and no other operator can; "+v.ID+" stays without a review")
+				return nil, api.NewProblem("not_independent", "You cannot review your own action. No other operator is eligible either, so review "+v.ID+" stays open.")
 			}
-			return nil, api.NewProblem("not_independent", "you cannot review your own action; another operator has to")
+			return nil, api.NewProblem("not_independent", "You cannot review your own action. Ask another operator to review it.")
 		default:
-			return nil, api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot review it; an operator who already had an account then has to", act.Words(why)))
+			return nil, api.NewProblem("not_independent", fmt.Sprintf("An operator who %s cannot complete this review. Ask an operator who already had an account when the action was taken.", act.Words(why)))
 		}
 		return []core.Draft{{Kind: entry.TypeReviewed, Body: entry.ReviewedBody{ID: id, Finding: b.Finding, Statement: b.Statement}}}, nil
 	})

@@ -22,7 +22,7 @@ func (c *Service) AuthorityClock(s *state.State, early time.Time) []core.Draft {
 			continue
 		}
 		if fleet.Lapses(s, r) && !r.Status(early).Expired() && s.InCustody(r.ID, "lifted") == nil {
-			reason := fmt.Sprintf("not ratified in time: %d of %d, by rule %s", len(r.Ratification.By), r.Ratification.Approvals, strings.Join(r.Ratification.Rules, ", "))
+			reason := fmt.Sprintf("not confirmed in time (%d of %d confirmations required by rule %s)", len(r.Ratification.By), r.Ratification.Approvals, strings.Join(r.Ratification.Rules, ", "))
 			out = append(out, correct.DraftLapsed(s, r, reason, early)...)
 			continue
 		}

@@ -69,7 +69,7 @@ func (c *Service) Forks(gateway, key string, told []order.Fork) {
 		b := entry.ForkedBody{Gateway: gateway, Key: key, Fork: told[i]}
 		if err := c.examineFork(&b); err != nil {
 			if c.Complaints.First("fork " + gateway + " " + err.Error()) {
-				c.Log.Warn("a gateway's report of a fork is not valid evidence", "gateway", gateway, "error", err)
+				c.Log.Warn("ignored a gateway's report of conflicting audit logs, because its evidence is not valid", "gateway", gateway, "error", err)
 			}
 			continue
 		}
@@ -99,19 +99,19 @@ func (c *Service) examineFork(b *entry.ForkedBody) error {
 	f := &b.Fork
 	for _, text := range append([]string{b.Key, f.Peer, f.PeerKey, f.Own, f.Theirs, f.LogKey, f.PeerLogKey}, f.Led[:min(len(f.Led), maxForkLed)]...) {
 		if len(text) > MaxForkText || len(f.Led) > maxForkLed {
-			return fmt.Errorf("it is too large: at most %d bytes per text and %d statements are allowed", MaxForkText, maxForkLed)
+			return fmt.Errorf("the report exceeds the limit of %d bytes per text or %d statements", MaxForkText, maxForkLed)
 		}
 	}
 	var ok bool
 	if b.Peer, ok = witness.Gateway(f.Peer); !ok || b.Peer == b.Gateway || api.CheckLine("peer", b.Peer, core.MaxPointName) != nil {
-		return fmt.Errorf("%.80q is not another gateway", f.Peer)
+		return fmt.Errorf("the report names %.80q, which is not another gateway", f.Peer)
 	}
 	v, err := witness.NewVerifier(b.Key)
 	if err != nil {
 		return err
 	}
 	if v.Name() != witness.GatewayName(b.Gateway) {
-		return fmt.Errorf("the key belongs to %q", v.Name())
+		return fmt.Errorf("the key that signed the report belongs to %q", v.Name())
 	}
 	c.RLock()
 	known := ledgerKeys(c.State, c.Cfg.LedgerKey)
@@ -127,11 +127,11 @@ func (c *Service) examineFork(b *entry.ForkedBody) error {
 	x, y := c.contradicts(mine), c.contradicts(theirs)
 	switch {
 	case b.Unnamed:
-		return fmt.Errorf("the ledger does not name the key of %s", b.Peer)
+		return fmt.Errorf("the audit log has no record of the key of gateway %s", b.Peer)
 	case x == "" && y == "":
-		return fmt.Errorf("both its %d entries and those of %s, %d, belong to this ledger's history", mine.Size, b.Peer, theirs.Size)
+		return fmt.Errorf("there is no conflict, because the reporting gateway's version (%d entries) and that of %s (%d entries) both match this audit log", mine.Size, b.Peer, theirs.Size)
 	case x != "" && y != "":
-		return fmt.Errorf("neither its %d entries nor the %d of %s belong to this ledger's history", mine.Size, theirs.Size, b.Peer)
+		return fmt.Errorf("neither the reporting gateway's %d entries nor the %d entries of %s match this audit log", mine.Size, theirs.Size, b.Peer)
 	}
 	return nil
 }

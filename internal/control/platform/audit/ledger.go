@@ -38,8 +38,8 @@ func (c *Service) KeyOf(secret string) string {
 
 // unknownSecret returns the error for a secret in the place of a key's id.
 func unknownSecret(field string) *api.Problem {
-	p := api.BadField(field, "looks like the secret of a key, but no key has it; give the key's id")
-	p.Hint = "the ids are in: andon keys list"
+	p := api.BadField(field, "The value looks like an API key secret, but matches no key. Use the key's ID instead.")
+	p.Hint = "andon keys list"
 	return p
 }
 
@@ -96,7 +96,7 @@ func (c *Service) getEntry(cl *core.Call) error {
 	text, proof := strings.CutSuffix(cl.R.PathValue("n"), ".tlog-proof")
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil || strconv.FormatUint(n, 10) != text {
-		return api.NewProblem("not_found", "entries are numbered from 0: /api/v1/ledger/entries/7, or 7.tlog-proof")
+		return api.NewProblem("not_found", "The audit log entry number is not valid. Entries are numbered from 0, as in /api/v1/ledger/entries/7, or 7.tlog-proof for the proof.")
 	}
 	if proof {
 		data, err := c.Cfg.Log.Proof(cl.R.Context(), n)
@@ -106,7 +106,7 @@ func (c *Service) getEntry(cl *core.Call) error {
 		return err
 	}
 	if n >= c.Cfg.Log.Size() {
-		return api.NewProblem("not_found", "the ledger has "+strconv.FormatUint(c.Cfg.Log.Size(), 10)+" entries")
+		return api.NewProblem("not_found", "This entry does not exist. The audit log has "+strconv.FormatUint(c.Cfg.Log.Size(), 10)+" entries, numbered from 0.")
 	}
 	var data []byte
 	err = c.Cfg.Log.Read(cl.R.Context(), n, n+1, func(e ledger.Entry) (err error) {

@@ -30,7 +30,7 @@ func (c *Service) OpenWitnesses() error {
 			c.Seen.outside = map[string]*witnessReport{}
 		}
 		if c.Seen.outside[cl.Name()] != nil {
-			return errors.New("witness " + cl.Name() + " is configured twice")
+			return errors.New("the witness server " + cl.Name() + " is configured twice; remove one of the entries")
 		}
 		c.Seen.outside[cl.Name()] = &witnessReport{said: order.Witness{Key: w.Key}}
 		c.Outside = append(c.Outside, cl)
@@ -87,12 +87,12 @@ func (c *Service) SubmitOne(ctx context.Context, cl *witness.Client, signed []by
 	}
 	switch {
 	case err == nil && before != "":
-		c.Log.Info("an outside witness cosigns again", "witness", cl.Name(), "size", cp.Size)
+		c.Log.Info("an external witness server is co-signing the audit log again", "witness", cl.Name(), "size", cp.Size)
 	case err == nil || err.Error() == before:
 	case split:
-		c.Alarm("an outside witness has seen a ledger that contradicts this one", "witness", cl.Name(), "detail", err)
+		c.Alarm("an external witness server that co-signs the audit log has seen a conflicting version, so the log may have been rolled back or altered", "witness", cl.Name(), "detail", err)
 	default:
-		c.Log.Warn("an outside witness did not cosign; it is asked again", "witness", cl.Name(), "error", err)
+		c.Log.Warn("an external witness server did not co-sign the audit log; retrying", "witness", cl.Name(), "error", err)
 	}
 	return err
 }

@@ -67,9 +67,12 @@ func (s *witnessReport) alarm() string {
 
 // alarmDraft drafts an entry for a gateway's alarm, unless the ledger has it or the gateway has had
 // too many. An alarm is new if its text or its checkpoint is, or if it had ended after its entry.
+// If you reword an alarm, add it to entry.RewordAlarm, so that an upgrade does not send it again.
 func (s *witnessReport) alarmDraft(gateway string, had []state.AlarmRecord, now time.Time) []core.Draft {
 	b := entry.AlarmedBody{Gateway: gateway, Detail: s.alarm(), Shown: s.said.Shown}
-	known := func(r state.AlarmRecord) bool { return r.AlarmedBody == b && !r.At.Before(s.quiet) }
+	known := func(r state.AlarmRecord) bool {
+		return r.Shown == b.Shown && entry.RewordAlarm(r.Detail) == entry.RewordAlarm(b.Detail) && !r.At.Before(s.quiet)
+	}
 	if b.Detail == "" || slices.ContainsFunc(had, known) || len(had) >= state.KeptAlarms && now.Sub(had[0].At) < recordPeriod {
 		return nil
 	}
@@ -83,7 +86,7 @@ func (c *Service) NoteWitness(gateway string, w order.Witness) {
 		return
 	}
 	if len(w.Key) > MaxWitnessKey || len(w.Note) > MaxWitnessNote || len(w.Shown) > MaxWitnessNote {
-		c.Log.Warn("ignored a gateway's witness report that is out of bounds", "gateway", gateway)
+		c.Log.Warn("ignored a gateway's report about the audit log, because the report is too large", "gateway", gateway)
 		return
 	}
 	w.Alarm = strings.ToValidUTF8(w.Alarm[:min(len(w.Alarm), maxWitnessAlarm)], "")
@@ -112,14 +115,14 @@ func (c *Service) NoteWitness(gateway string, w order.Witness) {
 		var err error
 		cosigned, keep, err = c.examine(gateway, s)
 		if err != nil && c.Complaints.First(gateway+" "+err.Error()) {
-			c.Log.Warn("ignored a gateway's cosignature", "gateway", gateway, "error", err)
+			c.Log.Warn("ignored a gateway's invalid co-signature of the audit log", "gateway", gateway, "error", err)
 		}
 	}
 	if last != nil && last.said.Key == w.Key && s.split == "" && !s.at.IsZero() && s.size < last.size {
-		s.split = fmt.Sprintf("it cosigned %d entries before, and now %d: its disk was restored, or old messages of it are being replayed", last.size, s.size)
+		s.split = fmt.Sprintf("the gateway co-signed %d entries before, and now %d: its disk was restored, or old messages of it are being replayed", last.size, s.size)
 	}
 	if text := s.alarm(); text != "" && (last == nil || last.alarm() != text || last.said.Shown != w.Shown) {
-		c.Sound("a gateway has seen a ledger that contradicts this one", "gateway", gateway, "detail", text)
+		c.Sound("a gateway has seen a version of the audit log that contradicts the control plane's", "gateway", gateway, "detail", text)
 	}
 	c.Seen.Mu.Lock()
 	if c.Seen.seen == nil {
@@ -140,7 +143,7 @@ func (c *Service) examine(gateway string, s *witnessReport) (cp witness.Checkpoi
 		return cp, "", err
 	}
 	if v.Name() != witness.GatewayName(gateway) {
-		return cp, "", fmt.Errorf("the key belongs to %q, not to %q", v.Name(), witness.GatewayName(gateway))
+		return cp, "", fmt.Errorf("the co-signing key belongs to %q instead of %q", v.Name(), witness.GatewayName(gateway))
 	}
 	line, at, err := v.Line([]byte(s.said.Note))
 	if err != nil {
@@ -174,16 +177,16 @@ func nameOf(line string) string {
 // it is not.
 func (c *Service) contradicts(cp witness.Checkpoint) string {
 	if origin, _, _ := strings.Cut(c.Cfg.LedgerKey, "+"); origin != "" && cp.Origin != origin {
-		return fmt.Sprintf("it has seen log %.80q, and this is log %q", cp.Origin, origin)
+		return fmt.Sprintf("the gateway has seen log %.80q, and this is log %q", cp.Origin, origin)
 	}
 	root, err := c.Cfg.Log.Root(context.Background(), cp.Size)
 	switch {
 	case errors.Is(err, ledger.ErrNotFound):
-		return fmt.Sprintf("it has seen %d entries, and this ledger has %d: it was rolled back", cp.Size, c.Cfg.Log.Size())
+		return fmt.Sprintf("the gateway has seen %d entries, and this ledger has %d: it was rolled back", cp.Size, c.Cfg.Log.Size())
 	case err != nil:
-		c.Log.Warn("a cosigned checkpoint cannot be compared with the ledger", "error", err)
+		c.Log.Warn("cannot compare a co-signed checkpoint with the audit log", "error", err)
 	case root != cp.Root:
-		return fmt.Sprintf("it has seen another history of %d entries", cp.Size)
+		return fmt.Sprintf("the gateway has seen another history of %d entries", cp.Size)
 	}
 	return ""
 }
@@ -227,13 +230,13 @@ func (c *Service) KeepSeen(ctx context.Context) {
 	r, pending := c.Seen.takeReports()
 	if err := c.recordReports(ctx, r); err != nil {
 		if c.Complaints.First("witness " + err.Error()) {
-			c.Log.Warn("witness reports were not recorded; will try again", "error", err)
+			c.Log.Warn("cannot record the reports of the audit log's co-signers; retrying", "error", err)
 		}
 		return // witnesses continue to cosign, so nothing is missed
 	}
 	for _, size := range slices.Sorted(maps.Keys(pending)) {
 		if err := c.Cfg.Log.Cosigned(ctx, []byte(pending[size])); err != nil && c.Complaints.First(err.Error()) {
-			c.Log.Warn("a cosigned checkpoint could not be stored", "size", size, "error", err)
+			c.Log.Warn("cannot save a co-signed checkpoint of the audit log", "size", size, "error", err)
 		}
 	}
 }
@@ -273,7 +276,7 @@ func (c *Service) recordReports(ctx context.Context, r reports) error {
 	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		drafts, rekeyed := r.drafts(s, now)
 		for _, name := range rekeyed {
-			c.Sound("a gateway cosigns with another key than before: its stored data was lost, or another process uses its name", "gateway", name)
+			c.Sound("a gateway is co-signing the audit log with a new key, so either it lost its data or another process is using its name", "gateway", name)
 		}
 		return drafts, nil
 	})
@@ -384,10 +387,10 @@ func (c *Service) consistency(q order.ConsistencyRequest) []byte {
 	proof, err := c.Cfg.Log.Consistency(ctx, q.Old, q.New)
 	switch {
 	case errors.Is(err, ledger.ErrNotFound):
-		a.Error = fmt.Sprintf("the ledger has %d entries", c.Cfg.Log.Size())
+		a.Error = fmt.Sprintf("the audit log has only %d entries", c.Cfg.Log.Size())
 	case err != nil:
-		c.Log.Error("a consistency proof could not be created; verify the ledger", "error", err)
-		a.Error = "the proof could not be created; the control plane's log says why"
+		c.Log.Error("cannot create a consistency proof for the audit log; check the log with andon ledger verify", "error", err)
+		a.Error = "the control plane cannot create a consistency proof for the audit log; its server log has the cause"
 	}
 	a.Proof = slicesx.Map(proof, func(h tlog.Hash) []byte { return h[:] })
 	data, encodeErr := json.Marshal(a)

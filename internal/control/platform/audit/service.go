@@ -34,26 +34,26 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/ledger/witnesses", "witness.read", c.getWitnesses).
-				Doc("listWitnesses", "List the witnesses of the ledger, with the size that each has cosigned and when").Gives(200, api.Witnesses{}, "Gateways and external witnesses"),
+				Doc("listWitnesses", "List the witnesses that co-sign the audit log, with how many entries each has signed and when").Gives(200, api.Witnesses{}, "Gateways and external witnesses"),
 			core.Get("/api/v1/ledger/checkpoint", "ledger.read", c.getCheckpoint).
-				Doc("getCheckpoint", "Get the signed checkpoint of the ledger, with its cosignatures").
+				Doc("getCheckpoint", "Get the signed checkpoint of the audit log, with its co-signatures").
 				Number("cosigned", "return the newest checkpoint with at least this many cosignatures", 0, 64).
 				Gives(200, openapi.Raw{Type: "text/plain"}, "C2SP tlog-checkpoint"),
 			core.Get("/api/v1/ledger/tile/{path...}", "ledger.read", c.getTile).
-				Doc("getTile", "Get a tile of the Merkle tree").In("path", "L/N, L/N.p/W or entries/N; may contain slashes").
+				Doc("getTile", "Get a tile of the audit log's Merkle tree").In("path", "L/N, L/N.p/W or entries/N; may contain slashes").
 				Gives(200, openapi.Raw{Type: "application/octet-stream"}, "C2SP tlog-tiles"),
 			core.Get("/api/v1/ledger/entries/{n}", "ledger.read", c.getEntry).
-				Doc("getEntry", "Get a ledger entry, or with .tlog-proof its proof").In("n", "number from 0, or number.tlog-proof").
+				Doc("getEntry", "Get an audit log entry, or its inclusion proof").In("n", "entry number, starting at 0; add .tlog-proof to get the proof").
 				Gives(200, openapi.Raw{Type: "text/plain"}, "The entry as it is hashed, or a C2SP tlog-proof").
 				Gives(200, api.Entry{}, "The entry as it is hashed, or a C2SP tlog-proof"),
 			core.Post("/api/v1/ledger/verification", "", c.postVerification).For("ledger.read").
-				Doc("verifyLedger", "Have the control plane verify its own ledger, in the background", "It checks what `andon ledger verify` checks on its machine. Nothing is started while a verification runs. A fault raises an alarm.").
+				Doc("verifyLedger", "Start verifying the audit log in the background", "The control plane runs the same checks as `andon ledger verify`, and sends an alert if one fails. If a verification is already running, no new one starts.").
 				Gives(200, api.LedgerVerification{}),
 			core.Get("/api/v1/ledger/verification", "ledger.read", c.getVerification).
-				Doc("getLedgerVerification", "Get the result of the last verification, and the progress of a running one").Gives(200, api.LedgerVerification{}),
+				Doc("getLedgerVerification", "Get the result of the last audit log verification, and the progress of the current one").Gives(200, api.LedgerVerification{}),
 			core.Get("/api/v1/ledger/export", "ledger.read_entries", c.getExport).
-				Doc("exportLedger", "Export the whole ledger, with its checkpoint at the end, in the form for andon ledger verify (--export) and for andon-verify. Personal values are left out").
-				Gives(200, openapi.Raw{Type: "application/x-ndjson"}, "Entries, one a line"),
+				Doc("exportLedger", "Export the audit log and its checkpoint, without personal data, for offline verification with andon-verify").
+				Gives(200, openapi.Raw{Type: "application/x-ndjson"}, "One audit log entry per line"),
 		},
 		Bus: map[string]func(bus.Msg){
 			order.SubjectConsistency: c.onConsistency,

@@ -74,11 +74,11 @@ func (c *Service) verifyWhenAsked(ctx context.Context) {
 
 // verify checks the ledger once. A fault is an alarm.
 func (c *Service) verify(ctx context.Context) {
-	found := &api.LedgerVerdict{At: c.Cfg.Now().UTC().Round(0), Detail: "the check failed; the control plane's log says why"}
+	found := &api.LedgerVerdict{At: c.Cfg.Now().UTC().Round(0), Detail: "the audit log could not be checked; see the control plane's server log for the cause"}
 	defer c.verification.end(found) // after a panic, too
 	key, err := note.NewVerifier(c.Cfg.LedgerKey)
 	if err != nil || c.Cfg.LedgerFile == "" {
-		found.Detail = "the control plane does not know the ledger's file and public key"
+		found.Detail = "the audit log could not be checked, because the control plane does not know its file or public key"
 		return
 	}
 	report, err := ledger.Verify(ctx, c.Cfg.LedgerFile, key, ledger.VerifyOptions{Progress: c.verification.progress})
@@ -89,7 +89,7 @@ func (c *Service) verify(ctx context.Context) {
 		if found.Fault, found.Detail = string(fault.Kind), fault.Detail; fault.Entry >= 0 {
 			found.FirstBad = &fault.Entry
 		}
-		c.Alarm("the ledger is not sound: keep a copy of the data folder, and run andon ledger verify", "error", err)
+		c.Alarm("the audit log failed its integrity check; keep a copy of the data folder, and run `andon ledger verify` for details", "error", err)
 	case err != nil:
 		found.Detail = err.Error()
 	}

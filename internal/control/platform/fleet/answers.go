@@ -22,7 +22,7 @@ func Decoded[T any](log *slog.Logger, subject string, answers [][]byte) []*T {
 					r.Reserve(answers[i])
 				}
 				if err := json.Unmarshal(answers[i], out[i]); err != nil {
-					log.Warn("a gateway's answer cannot be read", "subject", subject, "error", err)
+					log.Warn("cannot parse a gateway's reply", "subject", subject, "error", err)
 					out[i] = nil
 				}
 			}

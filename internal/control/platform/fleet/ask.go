@@ -43,7 +43,7 @@ func (c *Service) GatherWithin(ctx context.Context, within time.Duration, subjec
 	defer cancel()
 	answers, err := c.Cfg.Bus.Gather(ctx, subject, data, max)
 	if err != nil {
-		c.Log.Warn("gateways cannot be asked", "subject", subject, "error", err)
+		c.Log.Warn("cannot send a query to the gateways", "subject", subject, "error", err)
 	}
 	out := make([][]byte, 0, len(answers))
 	for _, a := range answers {
@@ -64,7 +64,7 @@ func claimedBy(answer []byte) (name string, err error) {
 	}
 	d := jsontext.NewDecoder(bytes.NewBuffer(answer))
 	if t, err := d.ReadToken(); err != nil || t.Kind() != '{' {
-		return "", cmp.Or(err, errors.New("the answer is not an object"))
+		return "", cmp.Or(err, errors.New("the gateway's reply is not a JSON object"))
 	}
 	for d.PeekKind() != '}' {
 		member, err := d.ReadToken()
@@ -144,14 +144,14 @@ func (c *Service) Explain(ctx context.Context, id string) (v api.Request, err er
 	switch {
 	case len(v.Decisions) > 0:
 	case owner != "" && !answered[owner]:
-		return v, api.NewProblem("not_answered", fmt.Sprintf("request %s went to %s, which has not answered within %s, so its outcome is unknown. Try again.", api.Short(id), api.Short(owner), explainTime))
+		return v, api.NewProblem("not_answered", fmt.Sprintf("The outcome of request %s is unknown, because gateway %s, which handled it, did not respond within %s. Try again.", api.Short(id), api.Short(owner), explainTime))
 	case owner == "" && len(v.Silent) > 0:
-		return v, api.NewProblem("not_answered", fmt.Sprintf("%d of %d live gateways have not answered within %s (%s), so the outcome of request %s is unknown. Try again.",
+		return v, api.NewProblem("not_answered", fmt.Sprintf("%d of %d connected gateways did not respond within %s (%s), so the outcome of request %s is unknown. Try again.",
 			len(v.Silent), len(live), explainTime, strings.Join(words.FewItems(v.Silent, 10), ", "), api.Short(id)))
 	case owner != "":
-		return v, api.NewProblem("not_found", fmt.Sprintf("request %s went to %s, which does not remember it: a gateway remembers only its latest requests.", api.Short(id), api.Short(owner)))
+		return v, api.NewProblem("not_found", fmt.Sprintf("Request %s was handled by gateway %s, which no longer has a record of it. Gateways keep only their most recent requests.", api.Short(id), api.Short(owner)))
 	default:
-		return v, api.NewProblem("not_found", fmt.Sprintf("no live gateway (of %d) remembers request %s. They remember only their latest requests. The id is in the answer's header andon-request-id.", len(live), api.Short(id)))
+		return v, api.NewProblem("not_found", fmt.Sprintf("No connected gateway (%d checked) has a record of request %s. Gateways keep only their most recent requests. Check the ID against the andon-request-id response header.", len(live), api.Short(id)))
 	}
 	return v, nil
 }

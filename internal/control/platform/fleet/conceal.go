@@ -44,7 +44,7 @@ func ConcealVerdict(id string, v *api.Verified) {
 // HiddenProbeStep is the next step after a failed probe, for a reader from whom the correction's callers are hidden.
 func HiddenProbeStep(id string) *api.ProbeStep {
 	show := words.ShowCorrection.On(id)
-	return &api.ProbeStep{Says: "tell the operator who applied it", Command: show.Command(), Action: show}
+	return &api.ProbeStep{Says: "tell the operator who applied the correction", Command: show.Command(), Action: show}
 }
 
 // ConcealChanges hides the details of changes from an operator who may not see the incident of their subject, or of

@@ -20,13 +20,13 @@ func (c *Service) UnsparedUsers(cor *correction.Correction) (out []api.Warning) 
 	for at, except := range cor.Except.Alternatives() {
 		warn := func(users []string, why string) {
 			if len(users) > 0 {
-				out = append(out, api.Warning{Code: "spares_nobody", Field: "except" + at + ".users", Detail: "the exception for user " + someUsers(users) + " spares nobody: " + why})
+				out = append(out, api.Warning{Code: "spares_nobody", Field: "except" + at + ".users", Detail: "The exception for user " + someUsers(users) + " exempts nobody, because " + why})
 			}
 		}
 		outside := usersOutside(reach, except.Users)
-		warn(outside, "the scope has only other users")
+		warn(outside, "the correction applies only to other users.")
 		if rest := correction.UsersWithout(except.Users, outside); len(rest) > 0 && c.onlyKeysConfirm() {
-			warn(correction.UsersWithout(rest, c.confirmedUsers(reach, except)), "no valid key that it covers was issued to exactly that name, and a name in a request does not count (andon keys list)")
+			warn(correction.UsersWithout(rest, c.confirmedUsers(reach, except)), "no valid API key in its scope was issued to exactly that user. A user name in a request does not count. To check the keys: andon keys list")
 		}
 	}
 	return out

@@ -84,11 +84,11 @@ func (c *Service) Repeat() {
 func (c *Service) onHeartbeat(m bus.Msg) {
 	var b order.Beat
 	if err := json.Unmarshal(m.Data, &b); err != nil { // unknown fields of a newer gateway are ignored
-		c.Log.Warn("ignored a heartbeat that cannot be read", "error", err)
+		c.Log.Warn("ignored a gateway heartbeat that cannot be parsed", "error", err)
 		return
 	}
 	if api.CheckLine("gateway", b.Gateway, core.MaxPointName) != nil || b.Gateway == "" || len(b.Features)+len(b.Models)+len(b.Emergencies)+len(b.Lists)+len(b.Detectors)+len(b.Versions)+len(b.Trusts) > maxPointLists {
-		c.Log.Warn("ignored a heartbeat that exceeds the limits", "name_bytes", len(b.Gateway))
+		c.Log.Warn("ignored a gateway heartbeat that exceeds the size limits", "name_bytes", len(b.Gateway))
 		return
 	}
 	if !c.Speaks(m, order.SubjectBeat, b.Gateway) {
@@ -96,7 +96,7 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 	}
 	if n := countNames(b.Names); n > order.MaxModelNames+maxPointLists {
 		if c.Complaints.First("names of models at " + b.Gateway) {
-			c.Log.Warn("a gateway has more names for models than are stored; corrections must use the models' own names", "gateway", b.Gateway, "names", n)
+			c.Log.Warn("a gateway has too many model aliases to store, so corrections must use the primary model names", "gateway", b.Gateway, "names", n)
 		}
 		b.Names = nil
 	}
@@ -113,7 +113,7 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 	lease.Witnesses = c.audit.NamedWitnesses(b.Peers)
 	signed, err := order.Sign(lease, c.Signer())
 	if err != nil {
-		c.Log.Error("a lease cannot be signed", "error", err)
+		c.Log.Error("cannot sign the lease that tells a gateway its policy is current", "error", err)
 		return
 	}
 	c.Answer(m, signed)
@@ -122,7 +122,7 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 func (c *Service) onAck(m bus.Msg) {
 	var a order.Ack
 	if err := json.Unmarshal(m.Data, &a); err != nil {
-		c.Log.Warn("ignored an acknowledgement that cannot be read", "error", err)
+		c.Log.Warn("ignored a gateway's acknowledgement of a policy update, because it cannot be parsed", "error", err)
 		return
 	}
 	if c.Speaks(m, order.SubjectAck, a.Gateway) {
@@ -146,13 +146,13 @@ func (c *Service) onSync(m bus.Msg) {
 	var q order.SyncRequest
 	if len(m.Data) > 0 { // release 4d5ee7b sends no data
 		if err := json.Unmarshal(m.Data, &q); err != nil { // unknown fields of a newer gateway are ignored
-			c.Log.Warn("a request for the state cannot be read; it is answered like one of an earlier release", "error", err)
+			c.Log.Warn("cannot parse a gateway's request for the policy; replying in the format for older gateways", "error", err)
 			q = order.SyncRequest{}
 		}
 	}
 	signed, err := c.SignedState(q.Features)
 	if err != nil {
-		c.Log.Error("the state cannot be signed; gateways keep their current state", "error", err)
+		c.Log.Error("cannot sign the policy, so gateways keep their last policy", "error", err)
 		return
 	}
 	if q.Holds == nil {
@@ -161,7 +161,7 @@ func (c *Service) onSync(m bus.Msg) {
 	}
 	descent, err := c.descent(&q)
 	if err != nil {
-		c.Log.Error("cannot sign whether the state continues the one that a gateway holds; the gateway keeps its current state", "error", err)
+		c.Log.Error("cannot sign the proof that the current policy follows from a gateway's, so the gateway keeps its last policy", "error", err)
 		return
 	}
 	c.Answer(m, order.WithDescent(signed, descent, c.audit.Newest()))

@@ -28,7 +28,7 @@ func (c *Service) CheckKeys(field string, ids []string) error {
 		if strings.HasSuffix(field, "keys") {
 			field = fmt.Sprintf("%s[%d]", field, i)
 		}
-		return api.BadField(field, fmt.Sprintf("there is no key %q: ids are case-sensitive, write %s", id, meant))
+		return api.BadField(field, fmt.Sprintf("There is no API key %q. Key IDs are case-sensitive, so use %s.", id, meant))
 	}
 	return nil
 }
@@ -60,11 +60,11 @@ func KeysOfOtherOrgs(s *state.State, scope *correction.Scope) string {
 	if other == nil {
 		return ""
 	}
-	text := fmt.Sprintf("key %s belongs to org %s, which the scope does not name, so its calls never match", other[0], s.Keys[other[0]].Org)
+	text := fmt.Sprintf("API key %s never matches, because it belongs to organization %s, which is outside the correction's scope", other[0], s.Keys[other[0]].Org)
 	if len(other) > 1 {
-		text += fmt.Sprintf(" (%d of its keys are of other orgs)", len(other))
+		text += fmt.Sprintf(" (%d keys in the scope belong to other organizations)", len(other))
 	}
-	return text + ": name the keys without an org"
+	return text + "; name the keys without an organization"
 }
 
 // UnknownKeys returns a warning if a scope names keys and none of them was issued, or one is of another org;
@@ -73,14 +73,14 @@ func UnknownKeys(s *state.State, scope *correction.Scope) string {
 	if len(s.Keys) == 0 || len(scope.Keys) == 0 || slices.ContainsFunc(scope.Keys, func(id string) bool { return s.Keys[id] != nil }) {
 		return KeysOfOtherOrgs(s, scope)
 	}
-	text := fmt.Sprintf("there is no key %q", api.Short(scope.Keys[0]))
+	text := fmt.Sprintf("there is no API key %q", api.Short(scope.Keys[0]))
 	if meant := keyMeant(s, scope.Keys[0]); meant != "" {
-		text += " (but there is " + meant + ")"
+		text += " (did you mean " + meant + "?)"
 	}
 	if len(scope.Keys) > 1 {
-		text += ", nor any other that it names"
+		text += ", and none of the other keys in the scope exists"
 	}
-	return text + ": it matches only callers that a trusted proxy names"
+	return text + ", so the correction matches only callers whose key ID comes from a trusted proxy"
 }
 
 // OrgsOfKeys returns the orgs to which keys were issued; nil if one of the keys is unknown. The caller must not

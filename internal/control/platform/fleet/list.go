@@ -37,10 +37,10 @@ func (c *Service) deletePoint(cl *core.Call) error {
 		defer c.RUnlock()
 		p := c.Points[name]
 		if p == nil {
-			return nil, api.NewProblem("not_found", "there is no gateway "+strconv.Quote(api.Short(name)))
+			return nil, api.NewProblem("not_found", "There is no gateway "+strconv.Quote(api.Short(name))+". To see all gateways: andon gateways")
 		}
 		if c.Cfg.Now().Before(p.Lease) {
-			return nil, api.NewProblem("point_live", api.Short(name)+" is live and would come back with its next heartbeat; stop it, and wait until its lease has run out")
+			return nil, api.NewProblem("point_live", "Gateway "+api.Short(name)+" is still connected, and would reappear with its next heartbeat. Stop the gateway, wait until it is no longer listed as connected, and try again.")
 		}
 		return []core.Draft{{Kind: entry.TypeRemoved, Body: entry.RemovedBody{Name: name}}}, nil
 	})

@@ -259,7 +259,7 @@ func (n *ModelNames) find(name string) (m correction.ModelName, ok bool, err err
 	}
 	all := n.means[m.Model]
 	if len(all) > 1 {
-		p := api.NewProblem("unknown_model", strconv.Quote(api.Short(name))+" is a different model at different gateways: "+differ(all))
+		p := api.NewProblem("unknown_model", strconv.Quote(api.Short(name))+" refers to different models on different gateways ("+differ(all)+"). Use the model's primary name.")
 		for _, one := range all {
 			p.Allowed = append(p.Allowed, one.Model)
 		}
@@ -284,7 +284,7 @@ func differ(all []meaning) string {
 		if m.by == "" {
 			words = append(words, what+" in this configuration")
 		} else {
-			words = append(words, what+" at "+m.by)
+			words = append(words, what+" on gateway "+m.by)
 		}
 	}
 	return strings.Join(words, ", ")
@@ -292,16 +292,16 @@ func differ(all []meaning) string {
 
 // Unknown returns the problem for a name that is not a model's.
 func (n *ModelNames) Unknown(field, name string, also ...string) *api.Problem {
-	p := api.NewProblem("unknown_model", strconv.Quote(api.Short(name))+" is not a model that is served here")
+	p := api.NewProblem("unknown_model", "No gateway serves a model named "+strconv.Quote(api.Short(name))+".")
 	if meant := correction.Nearest(name, slices.Concat(slices.Sorted(maps.Keys(n.Models)), slices.Sorted(maps.Keys(n.means)))); meant != "" {
-		p.Detail += "; " + strconv.Quote(meant) + " is"
+		p.Detail += " Did you mean " + strconv.Quote(meant) + "?"
 	}
 	p.Field, p.Allowed = field, slices.Concat(slices.Sorted(maps.Keys(n.Models)), also)
 	if len(n.others) > 0 && !strings.HasPrefix(field, "fallback") {
-		p.Hint = "callers who use this name are served as " + n.others[0] + ": to reach them, name model=" + n.others[0] + " and version=" + api.Short(name)
+		p.Hint = "Requests for this name are served as " + n.others[0] + ". To match them, use model=" + n.others[0] + " and version=" + api.Short(name) + "."
 	}
 	if keyID.MatchString(name) && strings.HasPrefix(field, "scope") {
-		p.Hint = name + " looks like the id of a key; to refuse its calls: " + words.Command("block", words.Condition("key", name))
+		p.Hint = name + " looks like the ID of an API key. To block its requests: " + words.Command("block", words.Condition("key", name))
 	}
 	return p
 }
@@ -352,7 +352,7 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 			return nil, err
 		}
 		if m := found[f][0]; m.Version != "" {
-			return nil, api.BadField("fallback", fmt.Sprintf("%s is one version of %s; a fallback must be a whole model", strconv.Quote(api.Short(f)), m.Model), m.Model)
+			return nil, api.BadField("fallback", fmt.Sprintf("%s is a version of %s, but a fallback must be a model. Use the model's name.", strconv.Quote(api.Short(f)), m.Model), m.Model)
 		}
 	}
 	cor.NameModels(func(name string) []correction.ModelName { return found[name] }, names.aliases)
@@ -367,10 +367,10 @@ func (c *Service) NameModels(cor *correction.Correction) (took []api.NamedModel,
 	}
 	took = append(took, names.widenStop(cor)...)
 	if slices.Contains(cor.Scope.Models, cor.Fallback) && len(cor.Scope.Versions) == 0 {
-		return nil, api.BadField("fallback", strconv.Quote(cor.Fallback)+" is in the scope itself and cannot be its fallback")
+		return nil, api.BadField("fallback", strconv.Quote(cor.Fallback)+" cannot be the fallback, because this correction restricts it too. Choose another model.")
 	}
 	if base := names.fallsWith(cor); base != "" {
-		return nil, api.BadField("fallback", fmt.Sprintf("%s is derived from %s, so the correction affects it too: it cannot be the fallback", strconv.Quote(cor.Fallback), base))
+		return nil, api.BadField("fallback", fmt.Sprintf("%s cannot be the fallback, because it is derived from %s and this correction restricts it too. Choose another model.", strconv.Quote(cor.Fallback), base))
 	}
 	return took, nil
 }
@@ -470,7 +470,7 @@ func (c *Service) WholeModels(field string, given []string) ([]string, error) {
 			return nil, p
 		}
 		if m.Version != "" {
-			return nil, api.BadField(at, fmt.Sprintf("%s is one version of %s; name the model", strconv.Quote(api.Short(name)), m.Model), m.Model)
+			return nil, api.BadField(at, fmt.Sprintf("%s is a version of %s. Use the model's name instead.", strconv.Quote(api.Short(name)), m.Model), m.Model)
 		}
 		out = append(out, m.Model)
 	}

@@ -16,7 +16,7 @@ import (
 func (c *Service) Publish(o *order.Order) {
 	signed, err := order.Sign(*o, c.Signer())
 	if err != nil {
-		c.Log.Error("an order cannot be signed; gateways get it when they resync", "revision", o.Revision, "error", err)
+		c.Log.Error("cannot sign a policy update; gateways will get it when they resync", "revision", o.Revision, "error", err)
 		return
 	}
 	c.Last = signed
@@ -36,7 +36,7 @@ func (c *Service) Send(signed []byte) (large bool) {
 	err := c.Cfg.Bus.Publish(order.SubjectOrder, order.WithCheckpoint(signed, c.audit.Newest()))
 	var most *bus.TooLarge
 	if large = errors.As(err, &most); err != nil && !large {
-		c.Log.Warn("an order was not sent; gateways notice it at their next heartbeat", "error", err)
+		c.Log.Warn("cannot send a policy update; gateways will catch up at their next heartbeat", "error", err)
 	}
 	return large
 }
@@ -91,7 +91,7 @@ func (c *Service) remind(o *order.Order) {
 func (c *Service) reminder(o *order.Order) []byte {
 	signed, err := order.Sign(o.Reminder(c.State.Head), c.Signer())
 	if err != nil {
-		c.Log.Warn("gateways that did not apply an order notice it at their next heartbeat", "revision", o.Revision, "error", err)
+		c.Log.Warn("cannot resend a policy update; gateways that missed it will catch up at their next heartbeat", "revision", o.Revision, "error", err)
 		return nil
 	}
 	return signed

@@ -125,7 +125,7 @@ func (p *Point) State(now time.Time, current uint64) string {
 // Trouble returns what keeps a gateway from following orders; "" if nothing does.
 func (p *Point) Trouble(now time.Time) string {
 	if !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)) {
-		return "two processes use this name; give each its own"
+		return "two processes use this gateway name; give each a unique name"
 	}
 	return p.Err
 }
@@ -157,7 +157,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p := c.Points[b.Gateway]
 	if p == nil {
 		if len(c.Points) >= core.MaxPoints {
-			c.Log.Error("too many gateways; one is not listed", "gateway", b.Gateway)
+			c.Log.Error("cannot track another gateway, because the limit on gateways is reached", "gateway", b.Gateway)
 			return lease
 		}
 		p = &Point{Gateway: b.Gateway}
@@ -167,7 +167,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	if p.boot != b.Boot && p.boot != "" {
 		if b.Boot == p.former { // alternating, so not a restart
 			p.Twins = now
-			c.Sound("two processes use the same gateway name; only one of them is seen", "gateway", b.Gateway)
+			c.Sound("two processes use the same gateway name, so the control plane can track only one of them", "gateway", b.Gateway)
 		} else {
 			c.Log.Info("a gateway has restarted", "gateway", b.Gateway)
 		}
@@ -205,11 +205,11 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	ahead := b.Revision > c.State.Revision || b.Revision == c.State.Revision && b.Head != c.State.Head
 	if ahead && !p.Diverged {
 		// It keeps its orders, which may be stricter. An operator has to look at it.
-		c.Sound("a gateway is ahead of this control plane: the ledger was rolled back, or the gateway follows another one",
+		c.Sound("a gateway has a newer policy than the control plane, so either the audit log was rolled back or the gateway follows another control plane",
 			"gateway", b.Gateway, "its_revision", b.Revision, "revision", c.State.Revision)
 	}
 	if ahead {
-		p.Err = "ahead of the control plane: revision " + strconv.FormatUint(b.Revision, 10) + " there, " + strconv.FormatUint(c.State.Revision, 10) + " here, or another history"
+		p.Err = "the gateway's policy (revision " + strconv.FormatUint(b.Revision, 10) + ") is ahead of the control plane's (revision " + strconv.FormatUint(c.State.Revision, 10) + "), or comes from a different audit log"
 	}
 	p.Diverged = ahead
 	p.foreign = !c.State.Restored.Has(order.Position{Revision: b.Revision, Head: b.Head})
@@ -248,11 +248,11 @@ func (c *Service) ack(a order.Ack) {
 		c.enforced(p, a.Revision, now, map[uint64]int{a.Revision: a.Cut})
 	case order.PhaseRefused:
 		if c.cannotRead(p) {
-			c.Log.Info("a gateway of an earlier release cannot read an order and gets a stand-in with the whole state", "gateway", a.Gateway, "revision", c.State.Revision)
+			c.Log.Info("an older gateway cannot read a policy update, so it gets a full policy with substitute corrections that it supports", "gateway", a.Gateway, "revision", c.State.Revision)
 			return
 		}
 		p.Refused, p.Err = max(p.Refused, a.Revision), a.Error
-		c.Log.Error("a gateway refused a revision", "gateway", a.Gateway, "revision", a.Revision, "error", a.Error)
+		c.Log.Error("a gateway rejected a policy update", "gateway", a.Gateway, "revision", a.Revision, "error", a.Error)
 	default:
 		return
 	}
@@ -310,8 +310,8 @@ func (c *Service) newerKey(p *Point) string {
 		slices.ContainsFunc(c.State.Signing.Links, func(l signing.Link) bool { return slices.Contains(p.Trusts, l.From.ID()) }) {
 		return ""
 	}
-	return "it refuses the signing key of this control plane, and gets no new orders or stops: " +
-		"it trusts key " + api.Short(p.Trusts[0]) + ", which the restored ledger does not have. " +
-		"If the key was rotated after the backup, copy keys/NAME from the old data folder into this one, and repeat andon gateways signing-keys rotate --to file:NAME. " +
-		"If that key is lost, see Special cases in docs/backup.md"
+	return "the gateway rejects this control plane's signing key, so it gets no policy updates or stops. " +
+		"It trusts key " + api.Short(p.Trusts[0]) + ", which is not in the restored backup. " +
+		"If that key is lost, see docs/backup.md. " +
+		"If the key was rotated after the backup, copy keys/NAME from the old data folder into this one, and repeat the rotation: andon gateways signing-keys rotate --to file:NAME"
 }

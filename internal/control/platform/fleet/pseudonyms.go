@@ -16,7 +16,7 @@ import (
 // report the id of their key, and corrections and lists store the id that was in use when they got
 // their pseudonyms. A gateway with another key does not count as enforcing them.
 
-const sameKey = "give all gateways the same gateway.pseudonym_key and gateway.trust, or let them join"
+const sameKey = "give all gateways the same gateway.pseudonym_key and gateway.trust, or connect them with join tokens"
 
 // pseudonymKey returns the id of the gateway's key; "" if it does not report one. Such a gateway
 // gets stand-ins.
@@ -77,7 +77,7 @@ func (c *Service) otherKey(p *Point, cor *correction.Correction) string {
 		cor.ListsPseudonyms(func(name string) bool {
 			return c.State.ListsPseudonyms(name) && differs(c.State.Lists[name].Body.PseudonymKey)
 		}) {
-		return "it has another pseudonym key than the one that made these pseudonyms, so it does not recognize their users: " + sameKey
+		return "the gateway does not recognize these users, because their pseudonyms were made with a different key; " + sameKey
 	}
 	return ""
 }
@@ -88,7 +88,7 @@ func (c *Service) keyNotice(p *Point) string {
 	if own := c.Cfg.Pseudonyms; has == "" || own != nil && own.ID() == has || has == cmp.Or(c.commonKey(), has) {
 		return ""
 	}
-	return "its pseudonym key differs from that of other gateways: " + sameKey
+	return "the gateway derives user pseudonyms from a different key than the other gateways; " + sameKey
 }
 
 // PseudonymWarnings says where the pseudonyms of a correction will not work, and which users look
@@ -96,11 +96,11 @@ func (c *Service) keyNotice(p *Point) string {
 func (c *Service) PseudonymWarnings(cor *correction.Correction) (out []api.Warning) {
 	for i, u := range cor.Scope.Users {
 		if len(out) == 0 && correction.IsPseudonym("~"+u) {
-			out = append(out, api.Warning{Code: "pseudonym_mark", Field: fmt.Sprintf("scope.users[%d]", i), Detail: fmt.Sprintf("%q is taken as a user's name; if it is a pseudonym, write ~%s", u, u)})
+			out = append(out, api.Warning{Code: "pseudonym_mark", Field: fmt.Sprintf("scope.users[%d]", i), Detail: fmt.Sprintf("%q is treated as a user name. If you meant a user's pseudonym, write ~%s.", u, u)})
 		}
 	}
 	if names := c.liveNames(func(p *Point) bool { return c.otherKey(p, cor) != "" }); names != "" {
-		out = append(out, api.Warning{Code: "pseudonym_key", Detail: names + " has another pseudonym key, and does not recognize users by these pseudonyms: " + sameKey})
+		out = append(out, api.Warning{Code: "pseudonym_key", Detail: "These users are not recognized on " + names + ", because their pseudonyms were made with a different key. To fix this, " + sameKey + "."})
 	}
 	return out
 }
@@ -115,8 +115,8 @@ func (c *Service) ListWarnings(name string) []api.Warning {
 	}
 	out := c.PseudonymWarnings(&correction.Correction{Scope: correction.Scope{Lists: []string{name}}})
 	if names := c.liveNames(func(p *Point) bool { return !slices.Contains(p.Features, correction.NeedsListedPseudonyms) }); names != "" {
-		out = append(out, api.Warning{Code: "stand_in", Detail: names + " runs an earlier release of Andon and cannot read pseudonyms, which the list " + name + " has or has had: " +
-			"corrections that name the list reach every end user there. Update it, or load the list without pseudonyms: " + words.Command("callers", "lists", "load", name, "FILE", "--drop-added")})
+		out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + names + " cannot read user pseudonyms, which list " + name + " contains or once contained. " +
+			"Corrections that use the list therefore affect every end user there. Upgrade Andon there, or load the list without pseudonyms: " + words.Command("callers", "lists", "load", name, "FILE", "--drop-added")})
 	}
 	return out
 }

@@ -50,7 +50,7 @@ func (n *ModelNames) checkOwnFallback(cor *correction.Correction) error {
 	}
 	for _, o := range n.Catalog.OtherNames(cor) {
 		if o.Current && o.Model.Name == cor.Fallback {
-			return api.BadField("fallback", fmt.Sprintf("%s asks the same server for the same model as %s, so it cannot be its fallback; name another model, or none",
+			return api.BadField("fallback", fmt.Sprintf("%s cannot be the fallback for %s, because both names lead to the same model on the same server. Choose another model, or none.",
 				cor.Fallback, o.Of.Name))
 		}
 	}
@@ -66,7 +66,7 @@ func (c *Service) PinMismatch(pin *correction.Correction) string {
 	for _, p := range c.Ordered() {
 		for _, m := range p.pinMismatches {
 			if m.Pin == pin.ID {
-				return fmt.Sprintf("%s asked for version %s, but the provider answered as %q", p.Gateway, pin.Params.Pin, api.Short(m.Answered))
+				return fmt.Sprintf("gateway %s requested the pinned version %s, but the provider responded with %q", p.Gateway, pin.Params.Pin, api.Short(m.Answered))
 			}
 		}
 	}

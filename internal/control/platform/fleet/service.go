@@ -44,18 +44,18 @@ func (c *Service) Module() core.Module {
 			core.Get("/api/v1/points", "point.read", c.getPoints).
 				Doc("listPoints", "List the gateways").Gives(200, api.PointList{}),
 			core.Delete("/api/v1/points/{name}", "point.remove", c.deletePoint).
-				Doc("removePoint", "Remove a gateway from the list that will not come back", "It must not be running: stop it first.").In("name", "of the gateway").
-				Gives(204, nil, "It was removed"),
+				Doc("removePoint", "Delete a retired gateway from the list of gateways", "Stop the gateway first. A running gateway cannot be deleted.").In("name", "name of the gateway").
+				Gives(204, nil, "The gateway was deleted"),
 			core.Get("/api/v1/requests/{id}", "request.explain", c.getRequest).
-				Doc("explainRequest", "Explain why a request was refused, cut off or changed").In("id", "the andon-request-id of its answer").
-				Gives(200, api.Request{}, "The gateways' decisions about it"),
+				Doc("explainRequest", "Explain why a request was refused, interrupted or changed").In("id", "request ID, from the andon-request-id response header").
+				Gives(200, api.Request{}, "How the gateways handled the request"),
 			core.Get("/api/v1/kinds", "correction.read", c.getKinds).
-				Doc("listKinds", "List the kinds of corrections, with the measured time until each was enforced everywhere").
+				Doc("listKinds", "List the kinds of corrections, with how long each took to be enforced on every gateway").
 				Gives(200, api.KindList{}, "The kinds, most restrictive first"),
 			core.Get("/api/v1/use-cases", "correction.read", getUseCases).
 				Doc("listUseCases", "List the use cases").Gives(200, api.UseCaseList{}, "The use cases"),
 			core.Get("/api/v1/models", "model.read", c.getModels).
-				Doc("listModels", "List the models that corrections can name").Gives(200, api.ModelList{}),
+				Doc("listModels", "List the models that corrections can apply to").Gives(200, api.ModelList{}),
 		},
 		Clock: c.unrecorded,
 		Bus: map[string]func(bus.Msg){

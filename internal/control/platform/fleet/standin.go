@@ -22,7 +22,7 @@ func (c *Service) StandInWarnings(cor *correction.Correction) (out []api.Warning
 		}
 	}
 	for what, who := range names {
-		out = append(out, api.Warning{Code: "stand_in", Detail: Each(who) + " runs an earlier release of Andon and enforces a stricter form until it is updated: it " + what})
+		out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + Each(who) + " does not support this correction. Until you upgrade, it enforces a stricter substitute that " + what + "."})
 	}
 	slices.SortFunc(out, func(a, b api.Warning) int { return strings.Compare(a.Detail, b.Detail) })
 	return out
@@ -52,5 +52,5 @@ func (c *Service) StageWarnings() []api.Warning {
 	if names == "" {
 		return nil
 	}
-	return []api.Warning{{Code: "stand_in", Detail: names + " runs an earlier release of Andon without stages, and restricts all callers in scope until the corrections are lifted"}}
+	return []api.Warning{{Code: "stand_in", Detail: "The older version of Andon on " + names + " cannot restore access in stages. It keeps restricting all affected callers until the corrections are lifted."}}
 }

@@ -38,7 +38,7 @@ func (c *Service) namePin(names *ModelNames, cor *correction.Correction) (took a
 	defer c.RUnlock()
 	live := c.Live()
 	if len(cor.Scope.Models) != 1 {
-		return took, api.BadField("params.pin", "with previous, name exactly one model; or give a version")
+		return took, api.BadField("params.pin", "To roll back to the previous version, name exactly one model. Otherwise, name the version to use.")
 	}
 	m := cor.Scope.Models[0]
 	if Serves(live, m, previousVersion) { // a version has this name
@@ -57,7 +57,7 @@ func (c *Service) namePin(names *ModelNames, cor *correction.Correction) (took a
 		version = v
 	}
 	if version == "" {
-		return took, api.BadField("params.pin", fmt.Sprintf("the previous version of %s is not clear; name it (available: %s)", m, Versions(live, m)))
+		return took, api.BadField("params.pin", fmt.Sprintf("Andon cannot tell which version of %s is the previous one. Name the version to use (available: %s).", m, Versions(live, m)))
 	}
 	cor.Params.Pin = version
 	return api.NamedModel{Name: previousVersion, Model: m, Version: version}, nil

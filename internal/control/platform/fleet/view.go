@@ -143,7 +143,7 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 	defer c.Unlock()
 	r := c.State.Corrections[id]
 	if r == nil {
-		return api.Correction{}, api.NewProblem("not_found", "there is no correction "+strconv.Quote(api.Short(id)))
+		return api.Correction{}, api.NewProblem("not_found", "There is no correction "+strconv.Quote(api.Short(id))+".")
 	}
 	v := c.ViewFor(op, r)
 	if !v.CurrentStatus.Ended() {

@@ -19,9 +19,9 @@ func (c *Service) Awaits(p *Point, cor *correction.Correction) string {
 	for _, name := range state.ListNames(cor) {
 		switch h, told := p.Lists[name]; {
 		case !told:
-			return fmt.Sprintf("it has not reported yet whether it has the list %s", name)
+			return fmt.Sprintf("the gateway has not yet reported whether it has loaded list %s", name)
 		case h.Digest.IsZero() && !h.Lost:
-			return strings.TrimSuffix(fmt.Sprintf("it is loading the list %s: %d %%: %s", name, h.Percent, api.Short(h.Error)), ": ")
+			return strings.TrimSuffix(fmt.Sprintf("the gateway is loading list %s (%d%%): %s", name, h.Percent, api.Short(h.Error)), ": ")
 		}
 	}
 	return c.otherKey(p, cor)

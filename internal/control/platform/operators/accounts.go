@@ -24,13 +24,13 @@ import (
 
 // postEnrol gives the caller a new token. Only this answer contains it.
 func (c *Service) postEnrol(cl *core.Call) error {
-	if err := cl.NotByToken("enrol an operator"); err != nil {
+	if err := cl.NotByToken("enroll an operator"); err != nil {
 		return err
 	}
 	token, hash := Secret(TokenPrefix)
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if op := s.Operators[cl.Op.ID]; !op.Active() || !op.First {
-			return nil, api.NewProblem("enrolled", cl.Op.Name+" has already enrolled. If that was not you, another person did it in your name: ask an administrator to remove the account (andon operators delete "+cl.Op.ID+")")
+			return nil, api.NewProblem("enrolled", "Operator "+cl.Op.Name+" has already enrolled. If you did not do this, someone else used your initial token. In that case, ask an administrator to delete the account: andon operators delete "+cl.Op.ID)
 		}
 		return []core.Draft{{Kind: entry.TypeEnrolled, Body: entry.EnrolledBody{ID: cl.Op.ID, Token: hash}}}, nil
 	})
@@ -60,7 +60,7 @@ func Secret(prefix string) (text, hash string) {
 // else; otherwise token is "". See ReplaceToken.
 func (c *Service) EnsureOperator(name string) (token string, created bool, err error) {
 	if err := api.CheckLine("name", name, 200); err != nil || name == "" {
-		return "", false, fmt.Errorf("ensure operator: name must be 1 to 200 bytes of text")
+		return "", false, fmt.Errorf("cannot create the operator: the name must be 1 to 200 bytes of text")
 	}
 	token, hash := Secret(TokenPrefix)
 	_, err = c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
@@ -69,13 +69,13 @@ func (c *Service) EnsureOperator(name string) (token string, created bool, err e
 			return nil, nil
 		}
 		if api.ReservedName(name) {
-			return nil, fmt.Errorf("the name looks like one of Andon's own actors or like the id of an operator; choose another")
+			return nil, fmt.Errorf("the name looks like an operator ID or a name that Andon reserves for itself; choose another name")
 		}
 		created = true
 		return []core.Draft{{Kind: entry.TypeOperator, Body: entry.OperatorBody{ID: "op-" + strconv.Itoa(s.NOperators+1), Name: name, Role: string(authority.Administrator), Token: hash}}}, nil
 	})
 	if err != nil {
-		return "", false, fmt.Errorf("ensure operator %s: %w", name, err)
+		return "", false, fmt.Errorf("cannot create operator %s: %w", name, err)
 	}
 	if !created {
 		return "", false, nil
@@ -100,7 +100,7 @@ func (c *Service) ReplaceToken(name string) (token string, err error) {
 		return []core.Draft{{Kind: entry.TypeToken, Body: entry.OperatorBody{ID: op.ID, Token: hash}}}, nil
 	})
 	if err != nil {
-		return "", fmt.Errorf("replace token of operator %s: %w", name, err)
+		return "", fmt.Errorf("cannot replace the token of operator %s: %w", name, err)
 	}
 	return token, nil
 }
@@ -152,16 +152,16 @@ func (c *Service) postOperator(cl *core.Call, b api.NewOperator) error {
 		return err
 	}
 	if api.ReservedName(b.Name) {
-		return api.BadField("name", strconv.Quote(api.Short(b.Name))+" looks like one of Andon's own actors or like the id of an operator; choose another name, such as the person's user name")
+		return api.BadField("name", strconv.Quote(api.Short(b.Name))+" looks like an operator ID or a name that Andon reserves for itself. Choose another name, such as the person's user name.")
 	}
-	if err := cl.NotByToken("make operators"); err != nil {
+	if err := cl.NotByToken("create operators"); err != nil {
 		return err
 	}
 	if b.Role != "" && len(b.Roles) > 0 {
-		return api.BadField("role", "give either role or roles")
+		return api.BadField("role", "Set either role or roles, but not both.")
 	}
 	if b.Role == "" && len(b.Roles) == 0 {
-		return api.BadField("role", "missing: give role, or roles for several", authority.All.Names()...)
+		return api.BadField("role", "An operator needs a role. Set role, or set roles to give several.", authority.All.Names()...)
 	}
 	made := entry.OperatorBody{Name: b.Name, Role: b.Role, Roles: b.Roles, Enrol: true}
 	roles, err := authority.ParseRoles(made.Names()...)
@@ -175,7 +175,7 @@ func (c *Service) postOperator(cl *core.Call, b api.NewOperator) error {
 	id := ""
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if op := OperatorNamed(s, b.Name); op != nil {
-			return nil, api.NewProblem("operator_exists", op.ID+" already has this name; names must be unique")
+			return nil, api.NewProblem("operator_exists", "Operator "+op.ID+" already has this name. Choose another name.")
 		}
 		if err := staffs(s, cl.Op, 0, roles); err != nil {
 			return nil, err
@@ -200,7 +200,7 @@ func (c *Service) postOperator(cl *core.Call, b api.NewOperator) error {
 func (c *Service) deleteOperator(cl *core.Call) error {
 	id, reason := c.IDOf(cl.R.PathValue("id")), cl.R.URL.Query().Get("reason")
 	if len(reason) > api.MaxReason {
-		return api.BadField("reason", fmt.Sprintf("has %d bytes; at most %d", len(reason), api.MaxReason))
+		return api.BadField("reason", fmt.Sprintf("The reason is too long (%d bytes). Shorten it to at most %d bytes.", len(reason), api.MaxReason))
 	}
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		op := s.Operators[id]
@@ -236,7 +236,7 @@ func AdministratorRemains(s *state.State, op *state.Operator) error {
 			return nil
 		}
 	}
-	return api.NewProblem("last_operator", op.Name+" is the last administrator with a local account: without it, no operator could be added")
+	return api.NewProblem("last_operator", "Operator "+op.Name+" is the last administrator with a local account, and is needed to manage operators. Create another administrator first.")
 }
 
 // postRoles changes an operator's roles from now on. Earlier actions keep counting by the
@@ -262,7 +262,7 @@ func (c *Service) postRoles(cl *core.Call) error {
 			What: entry.RolesBody{ID: id, Roles: roles.Names(), Reason: b.Reason}, Reason: b.Reason}
 		if op := s.Operators[id]; op.Active() {
 			if w.Says = "give " + op.Name + " the roles " + roles.String(); op.Roles != 0 {
-				w.Says += ", not " + op.Roles.String()
+				w.Says += " instead of " + op.Roles.String()
 			}
 			w.Tightens = roles&^op.Roles&^authority.SetOf(authority.Viewer) == 0 // removing roles needs no approval
 		}
@@ -288,7 +288,7 @@ func (c *Service) doRoles(s *state.State, _ *state.Operator, b entry.RolesBody, 
 		return nil, noOperator(s, b.ID)
 	}
 	if !op.Own() {
-		return nil, api.BadField("roles", op.Name+" gets its roles from the identity provider; change them there, or the mapping in control.oidc.roles")
+		return nil, api.BadField("roles", "The roles of "+op.Name+" come from the identity provider. Change them there, or change the mapping in control.oidc.roles.")
 	}
 	if op.Roles == roles {
 		return nil, nil
@@ -311,8 +311,8 @@ func staffs(s *state.State, op *state.Operator, had, roles authority.Set) error 
 	if err != nil || a.Approvals == 0 {
 		return err
 	}
-	p := api.NewProblem("approval_needed", fmt.Sprintf("to give an operator a role beyond viewer needs the approval of %s (rule %s)", words.Plural(int64(a.Approvals), "other"), strings.Join(a.Rules, ", ")))
-	p.Hint = "create the operator as a viewer, then change the role, which requests approval: andon operators roles --help"
+	p := api.NewProblem("approval_needed", fmt.Sprintf("Giving an operator any role other than viewer needs approval from %s (approval rule: %s).", words.Plural(int64(a.Approvals), "other operator"), strings.Join(a.Rules, ", ")))
+	p.Hint = "Create the operator as a viewer, and then change the role, which requests approval: andon operators roles --help"
 	return p
 }
 
@@ -329,13 +329,13 @@ func (c *Service) Readmit(name string) (id, token string, err error) {
 		case !op.Active():
 			return nil, fmt.Errorf("there is no operator with that name")
 		case !op.Own():
-			return nil, fmt.Errorf("the account belongs to the identity provider; recover it there")
+			return nil, fmt.Errorf("the account uses single sign-on, so recover it at the identity provider")
 		}
 		id = op.ID
 		return []core.Draft{{Kind: entry.TypeReadmitted, Body: entry.ReadmittedBody{ID: id, Token: hash}}}, nil
 	})
 	if err != nil {
-		return "", "", fmt.Errorf("give operator %q new credentials: %w", api.Short(name), err)
+		return "", "", fmt.Errorf("cannot reset the credentials of operator %q: %w", api.Short(name), err)
 	}
 	return id, token, nil
 }

@@ -32,23 +32,23 @@ const (
 func (c *Service) Authenticate(r *http.Request) (*state.Operator, error) {
 	if values := r.Header.Values("Authorization"); len(values) > 0 {
 		if len(values) > 1 {
-			return nil, api.NewProblem("unauthenticated", "Authorization is given more than once")
+			return nil, api.NewProblem("unauthenticated", "The request has more than one Authorization header. Send only one.")
 		}
 		scheme, token, _ := strings.Cut(values[0], " ")
 		if token = strings.TrimSpace(token); !strings.EqualFold(scheme, "Bearer") {
-			return nil, api.NewProblem("unauthenticated", `send the token as "Authorization: Bearer op_…"`)
+			return nil, api.NewProblem("unauthenticated", `The Authorization header must use the Bearer scheme, as in "Authorization: Bearer op_…".`)
 		}
 		return c.ByToken(token, false)
 	}
 	cookie, err := r.Cookie(c.Logins.cookie(r, SessionCookie))
 	if err != nil {
-		return nil, api.NewProblem("unauthenticated", `a token is needed: it begins with op_, ot_ or os_ and is sent as "Authorization: Bearer op_…"; to get one: andon auth login`)
+		return nil, api.NewProblem("unauthenticated", `You are not logged in. Send an Andon token (op_…, ot_… or os_…) in the "Authorization: Bearer" header, or log in: andon auth login`)
 	}
 	if err := c.Logins.csrf.Check(r); err != nil {
-		return nil, api.NewProblem("cross_origin", "a session cookie is only valid for requests from its own site; send a bearer token instead")
+		return nil, api.NewProblem("cross_origin", "A session cookie cannot be used for requests from another site. Send a bearer token instead.")
 	}
 	if !strings.HasPrefix(cookie.Value, SessionPrefix) {
-		return nil, api.NewProblem("unauthenticated", "the cookie has no session")
+		return nil, api.NewProblem("unauthenticated", "The cookie does not contain a login session. Log in again.")
 	}
 	return c.ByToken(cookie.Value, true)
 }
@@ -61,10 +61,10 @@ func (c *Service) authenticateFor(rt *core.Route, r *http.Request) (*state.Opera
 		return c.Authenticate(r)
 	}
 	if err := c.Logins.csrf.Check(r); err != nil {
-		return nil, api.NewProblem("cross_origin", "Basic authentication is not accepted from a page of another site; send a bearer token instead")
+		return nil, api.NewProblem("cross_origin", "Basic authentication cannot be used for requests from another site. Send a bearer token instead.")
 	}
 	if token = strings.TrimSpace(token); !hasTokenPrefix(token) {
-		return nil, api.NewProblem("unauthenticated", "the password of Basic authentication must be an Andon token, such as ot_…; the user name is ignored")
+		return nil, api.NewProblem("unauthenticated", "With Basic authentication, use an Andon token such as ot_… as the password. The user name is ignored.")
 	}
 	return c.ByToken(token, false)
 }
@@ -76,14 +76,14 @@ func hasTokenPrefix(token string) bool {
 // ByToken returns the operator of a token.
 func (c *Service) ByToken(token string, cookie bool) (*state.Operator, error) {
 	if !hasTokenPrefix(token) {
-		return nil, api.NewProblem("unauthenticated", "this is not a token of a control plane: those begin with op_, ot_ or os_")
+		return nil, api.NewProblem("unauthenticated", "This is not a token for Andon's control plane. Use a token that starts with op_, ot_ or os_.")
 	}
 	sum := sha256.Sum256([]byte(token))
 	c.RLock()
 	op := c.ResolveToken(c.State, sum)
 	c.RUnlock()
 	if op == nil {
-		return nil, api.NewProblem("unauthenticated", "the token is not known, has ended, or was revoked or replaced")
+		return nil, api.NewProblem("unauthenticated", "The token is unknown, expired, revoked or replaced. Log in again, or use another token.")
 	}
 	op.Via.Cookie = cookie
 	c.Logins.file.touch(op.Via.Cred.ID, c.Cfg.Now())
@@ -120,13 +120,13 @@ func (c *Service) StillMay(ctx context.Context, s *state.State, actor string) er
 	via, _ := ctx.Value(CallerKey{}).(*state.Caller)
 	if via == nil {
 		if op := s.Operators[actor]; op != nil && !op.Active() {
-			return api.NewProblem("unauthenticated", "you are no longer an operator; nothing was changed")
+			return api.NewProblem("unauthenticated", "Your operator account was deleted, so nothing was changed. Contact an administrator.")
 		}
 		return nil
 	}
 	op := c.ResolveToken(s, via.Cred.Hash)
 	if op == nil || op.ID != via.Cred.Owner {
-		return api.NewProblem("unauthenticated", "the token ended while the command waited; nothing was changed")
+		return api.NewProblem("unauthenticated", "Your token expired or was revoked while the command was waiting, so nothing was changed. Log in and try again.")
 	}
 	for _, action := range via.Asked {
 		if err := op.May(action); err != nil {
@@ -171,13 +171,13 @@ func (c *Service) Enter(w http.ResponseWriter, cl *core.Call, rt *core.Route) er
 	}
 	if wait := meter.Take(op.Via.Cred.ID, c.Cfg.Now()); wait > 0 {
 		w.Header().Set("Retry-After", core.Seconds(wait))
-		p := api.NewProblem("rate_limited", "this token has sent more than "+core.Seconds(time.Duration(meter.Burst)*time.Second)+" requests in a short time; wait "+core.Seconds(wait)+" s")
+		p := api.NewProblem("rate_limited", "This token has sent more than "+core.Seconds(time.Duration(meter.Burst)*time.Second)+" requests in a short time. Try again in "+core.Seconds(wait)+"s.")
 		p.Retry = true
 		return p
 	}
 	if c.Logins.file.due(c.Cfg.Now(), seenPace) {
 		if err := c.Logins.file.keep(); err != nil {
-			c.Log.Warn("the last use of sessions could not be stored; after a crash they end earlier", "error", err)
+			c.Log.Warn("cannot save when login sessions were last used, so they may expire early after a crash", "error", err)
 		}
 	}
 	cl.Op = op
@@ -207,7 +207,7 @@ func Person(s *state.State, field string, who *string) (*state.Operator, error) 
 		if op.Active() {
 			return op, nil
 		}
-		return nil, notThere(s, field, api.Short(*who)+" ("+op.Name+") is no longer an operator")
+		return nil, notThere(s, field, "Operator "+api.Short(*who)+" ("+op.Name+") was deleted. Choose an active operator.")
 	}
 	var found []*state.Operator
 	for _, id := range s.OperatorList {
@@ -217,12 +217,12 @@ func Person(s *state.State, field string, who *string) (*state.Operator, error) 
 	}
 	switch len(found) {
 	case 0:
-		return nil, notThere(s, field, "there is no operator "+strconv.Quote(api.Short(*who))+meant(*who, names(s)))
+		return nil, notThere(s, field, "There is no operator "+strconv.Quote(api.Short(*who))+"."+meant(*who, names(s)))
 	case 1:
 		*who = found[0].ID
 		return found[0], nil
 	}
-	p := api.BadField(field, strconv.Quote(api.Short(*who))+" is the name of several operators; give the id")
+	p := api.BadField(field, strconv.Quote(api.Short(*who))+" is the name of several operators. Use the operator's ID instead.")
 	for _, op := range found {
 		p.Allowed = append(p.Allowed, op.ID)
 	}
@@ -242,7 +242,7 @@ func names(s *state.State) (out []string) {
 // meant names the one of some names that was probably meant by another; "" if there is none.
 func meant(who string, names []string) string {
 	if near := correction.Nearest(who, names); near != "" {
-		return "; did you mean " + near + "?"
+		return " Did you mean " + near + "?"
 	}
 	return ""
 }
@@ -254,7 +254,7 @@ func notThere(s *state.State, field, detail string) *api.Problem {
 
 // noOperator returns the error for an unknown operator in the path of a request.
 func noOperator(s *state.State, who string) *api.Problem {
-	p := api.NewProblem("not_found", "there is no operator "+strconv.Quote(api.Short(who))+meant(who, names(s)))
+	p := api.NewProblem("not_found", "There is no operator "+strconv.Quote(api.Short(who))+"."+meant(who, names(s)))
 	p.Allowed = names(s)
 	return p
 }
@@ -301,7 +301,7 @@ func MayLead(s *state.State, field string, who *string) error {
 		return err
 	}
 	if can := permit.Actors | authority.SetOf(authority.Administrator); !op.Roles.Meets(can) {
-		return api.BadField(field, op.Name+" has "+op.Roles.String()+" and could not act in an incident; that needs "+can.String())
+		return api.BadField(field, "Operator "+op.Name+" cannot act in an incident with the role "+op.Roles.String()+". Choose an operator with one of these roles: "+can.String()+".")
 	}
 	return nil
 }

@@ -45,10 +45,10 @@ func (c *Service) postDevice(cl *core.Call) error {
 		return err
 	}
 	if conf.Endpoint.DeviceAuthURL == "" {
-		return suggestBrowser(b.Fresh, "not_found", "the identity provider does not support device log-ins")
+		return suggestBrowser(b.Fresh, "not_found", "The identity provider does not support logging in with a device code.")
 	}
 	if wait := c.Logins.devices.Take(c.Logins.Source(cl.R), c.Cfg.Now()); wait > 0 {
-		return c.tooMany(cl, wait, "too many device log-ins were started from here; wait "+core.Seconds(wait)+" s")
+		return c.tooMany(cl, wait, "Too many device code logins were started from your address. Try again in "+core.Seconds(wait)+"s.")
 	}
 	verifier := oauth2.GenerateVerifier()
 	options := []oauth2.AuthCodeOption{oauth2.S256ChallengeOption(verifier)}
@@ -59,8 +59,8 @@ func (c *Service) postDevice(cl *core.Call) error {
 	if _, unanswered := errors.AsType[*url.Error](err); unanswered {
 		return c.reportUnreachable(err)
 	} else if err != nil {
-		c.Log.Warn("the identity provider refused to start a device log-in", "error", redacted(err))
-		return suggestBrowser(b.Fresh, "oidc_unavailable", "the identity provider refused to start a device log-in; the control plane's log says why")
+		c.Log.Warn("the identity provider refused to start a device code login", "error", redacted(err))
+		return suggestBrowser(b.Fresh, "oidc_unavailable", "The identity provider refused to start a device code login. The control plane's server log has the cause.")
 	}
 	until := c.LatestNow().Add(maxDeviceTrip)
 	if !d.Expiry.IsZero() && d.Expiry.Before(until) {
@@ -72,9 +72,9 @@ func (c *Service) postDevice(cl *core.Call) error {
 
 func suggestBrowser(stepUp bool, code, detail string) error {
 	p := api.NewProblem(code, detail)
-	p.Hint = "use a browser on this machine: andon auth login --browser"
+	p.Hint = "Use a browser on this machine instead: andon auth login --browser"
 	if stepUp {
-		p.Hint = "use a browser on this machine: andon auth step-up --browser"
+		p.Hint = "Use a browser on this machine instead: andon auth step-up --browser"
 	}
 	return p
 }
@@ -116,11 +116,11 @@ func (c *Service) postDeviceToken(cl *core.Call) error {
 	}
 	var t deviceTrip
 	if !c.Logins.open(deviceTripPurpose, b.Handle, &t) || !c.LatestNow().Before(t.Until) {
-		return api.NewProblem("login_failed", "the handle is unknown or has expired; start again")
+		return api.NewProblem("login_failed", "This login attempt is unknown or has expired. Start the login again.")
 	}
 	done := c.Logins.poll(c.Logins.Source(cl.R))
 	if done == nil {
-		return c.tooMany(cl, pollFor, "too many log-ins are in progress; use a password, a token or a browser (GET /api/v1/oidc/login)")
+		return c.tooMany(cl, pollFor, "Too many device code logins are in progress. Use a password, a token or a browser (GET /api/v1/oidc/login) instead.")
 	}
 	defer done()
 	p, conf, ctx, err := c.atIssuer(cl)
@@ -135,9 +135,9 @@ func (c *Service) postDeviceToken(cl *core.Call) error {
 		return cl.Reply(http.StatusAccepted, api.DevicePending{State: "pending"})
 	}
 	fail := func(err error) (identity, error) {
-		c.Log.Warn("refused the identity provider's answer to a device log-in", "error", err)
+		c.Log.Warn("rejected the identity provider's response to a device code login", "error", err)
 		c.Metrics.Logins.WithLabelValues("failed").Inc()
-		return identity{}, suggestBrowser(t.Fresh, "oidc_failed", "the identity provider refused, or its answer is not valid; the control plane's log says why. Start again.")
+		return identity{}, suggestBrowser(t.Fresh, "oidc_failed", "The identity provider refused the login or sent an invalid response. Try again, or check the control plane's server log for the cause.")
 	}
 	if err != nil {
 		_, err = fail(redacted(err))

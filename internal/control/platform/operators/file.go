@@ -48,15 +48,15 @@ func openPeopleFile(name string, now time.Time, log *slog.Logger) (*PeopleFile, 
 	if name != "" {
 		data, err := os.ReadFile(name)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, fmt.Errorf("read %s: %w", name, err)
+			return nil, fmt.Errorf("cannot read the password file %s: %w", name, err)
 		}
 		if err == nil {
 			if err = f.Read(data); err != nil {
 				aside := name + ".damaged-" + now.UTC().Format("20060102T150405")
 				if rerr := os.Rename(name, aside); rerr != nil {
-					return nil, fmt.Errorf("put %s aside: %w", name, rerr)
+					return nil, fmt.Errorf("cannot move the damaged password file %s aside: %w", name, rerr)
 				}
-				log.Error("the file with passwords is damaged and was put aside: passwords have to be set again, and users of the identity provider get new accounts; tokens still work", "file", aside, "error", err)
+				log.Error("the password file is damaged and was moved aside; tokens still work, but operators must set new passwords and single sign-on users get new accounts", "file", aside, "error", err)
 				f.data = peopleData{}
 			}
 		}
@@ -83,11 +83,11 @@ func (f *PeopleFile) Read(data []byte) error {
 		return err
 	}
 	if len(f.data.Key) != 32 {
-		return errors.New("its key does not have 256 bits")
+		return errors.New("the key in the password file is not 256 bits long")
 	}
 	for id, h := range f.data.Passwords {
 		if err := people.CheckHash(h); err != nil {
-			return fmt.Errorf("password %s: %w", api.Short(id), err)
+			return fmt.Errorf("the stored password hash %s is not valid: %w", api.Short(id), err)
 		}
 	}
 	return nil
@@ -102,7 +102,7 @@ func (f *PeopleFile) write() error {
 	data, err := json.Marshal(&f.data, json.Deterministic(true))
 	f.mu.Unlock()
 	if err != nil {
-		return fmt.Errorf("write %s: %w", f.name, err)
+		return fmt.Errorf("cannot write the password file %s: %w", f.name, err)
 	}
 	return durable.WriteFile(f.name, data, 0o600)
 }

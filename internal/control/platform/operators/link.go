@@ -80,13 +80,13 @@ func (c *Service) LocalLink(name string, many bool) string {
 
 // postLink makes a link that logs one browser in as the caller.
 func (c *Service) postLink(cl *core.Call) error {
-	if err := cl.NotByToken("log a browser in"); err != nil {
+	if err := cl.NotByToken("create a login link"); err != nil {
 		return err
 	}
 	until := c.Cfg.Now().Add(linkFor)
 	secret := c.links.add(link{operator: cl.Op.ID, until: until}, c.Cfg.Now())
 	if secret == "" {
-		return api.NewProblem("too_many_attempts", "there are too many unused links; they end after five minutes")
+		return api.NewProblem("too_many_attempts", "There are too many unused login links. Try again in five minutes, when they have expired.")
 	}
 	return cl.Reply(http.StatusCreated, api.LoginLink{Link: secret, Path: "/login?link=" + secret, ExpiresAt: until.UTC()})
 }
@@ -97,7 +97,7 @@ func (c *Service) fromLink(cl *core.Call, secret string) (api.Session, error) {
 	here := err == nil && at.Addr().Unmap().IsLoopback() && len(cl.R.Header.Values("X-Forwarded-For")) == 0
 	k, ok := c.links.take(secret, c.Cfg.Now(), here)
 	if !ok {
-		return api.Session{}, api.NewProblem("login_failed", "this link was already used, has ended, or works only on the machine on which Andon runs; to make a new one: andon auth login --web")
+		return api.Session{}, api.NewProblem("login_failed", "This login link was already used, has expired, or works only on the machine that runs Andon. Create a new link: andon auth login --web")
 	}
 	return c.openSession(cl.R.Context(), entry.MethodLink, func(s *state.State, now time.Time) (string, time.Time, []core.Draft, error) {
 		if !s.Operators[k.operator].Active() {

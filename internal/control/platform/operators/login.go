@@ -37,7 +37,7 @@ func (c *Service) postSession(cl *core.Call) error {
 	}
 	if b.Cookie {
 		if err := c.Logins.csrf.Check(cl.R); err != nil {
-			return api.NewProblem("cross_origin", "a session cookie can only be requested from its own site")
+			return api.NewProblem("cross_origin", "Another site cannot request a session cookie. Log in on Andon's own login page.")
 		}
 	}
 	switch {
@@ -48,7 +48,7 @@ func (c *Service) postSession(cl *core.Call) error {
 		}
 		return c.replySession(cl, v, b.Cookie)
 	case b.Link != "":
-		return api.BadField("link", "give either link, or name and password")
+		return api.BadField("link", "Log in either with a link, or with a name and password, but not both.")
 	case b.Grant != "" && b.Name+b.Password+b.Device == "":
 		v, err := c.fromGrant(cl, b.Grant, b.Verifier)
 		if err != nil {
@@ -56,11 +56,11 @@ func (c *Service) postSession(cl *core.Call) error {
 		}
 		return c.replySession(cl, v, b.Cookie)
 	case b.Grant != "" || b.Verifier != "":
-		return api.BadField("grant", "give either grant and verifier, or name and password")
+		return api.BadField("grant", "Log in either with grant and verifier (single sign-on), or with name and password, but not both.")
 	case b.Name == "" || len(b.Name) > 200:
-		return api.BadField("name", "give the account's name, 1 to 200 bytes")
+		return api.BadField("name", "Enter your account name (1 to 200 bytes).")
 	case b.Password == "" || len(b.Password) > people.MaxPasswordBytes:
-		return api.BadField("password", "give the password, 1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes")
+		return api.BadField("password", "Enter your password (1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes).")
 	}
 	c.RLock()
 	op := OperatorNamed(c.State, b.Name)
@@ -107,8 +107,8 @@ func (c *Service) replySession(cl *core.Call, v api.Session, cookie bool) error 
 
 // loginFailed returns the same error for every cause, including an unknown account.
 func loginFailed() *api.Problem {
-	p := api.NewProblem("login_failed", "the name or the password is not right, or this account does not log in with a password")
-	p.Hint = "andon auth login, if the account belongs to an identity provider; if you lost your password, ask an administrator"
+	p := api.NewProblem("login_failed", "The name or password is incorrect, or this account does not use a password.")
+	p.Hint = "If you lost your password, ask an administrator. If you use single sign-on, log in without a name: andon auth login"
 	return p
 }
 
@@ -146,7 +146,7 @@ func (c *Service) tryPassword(cl *core.Call, a attempt, password string) error {
 		}
 	}
 	if wait > 0 {
-		return c.tooMany(cl, wait, "too many failed attempts from here; try again in "+core.Seconds(wait)+" s")
+		return c.tooMany(cl, wait, "There were too many failed login attempts from your address. Try again in "+core.Seconds(wait)+"s.")
 	}
 	judged := func(right bool) {
 		if right {
@@ -161,7 +161,7 @@ func (c *Service) tryPassword(cl *core.Call, a attempt, password string) error {
 	release := c.Logins.lane(cl.R.Context(), a.known || a.cred != "")
 	if release == nil {
 		judged(false) // the password was not checked
-		return c.tooMany(cl, laneWait, "too many log-ins at the same time; existing sessions and tokens still work")
+		return c.tooMany(cl, laneWait, "Too many logins are in progress. Try again shortly. Existing login sessions and tokens still work.")
 	}
 	defer release()
 	hash := cmp.Or(c.Logins.file.password(a.verifier), c.Logins.decoy)
@@ -172,14 +172,14 @@ func (c *Service) tryPassword(cl *core.Call, a attempt, password string) error {
 			who = "unknown" // the typed name may be a password
 		}
 		c.Metrics.Logins.WithLabelValues("failed").Inc()
-		c.Log.Warn("a password was wrong", "operator", who, "source", a.source, "error", err)
+		c.Log.Warn("rejected an incorrect password", "operator", who, "source", a.source, "error", err)
 		return loginFailed()
 	}
 	judged(true)
 	c.Metrics.Logins.WithLabelValues("done").Inc()
 	if people.Outdated(hash, c.Logins.hashing) {
 		if err := c.Logins.file.set(a.verifier, people.Hash(password, c.Logins.hashing, newSalt())); err != nil {
-			c.Log.Warn("a password's hash could not be updated; the old one stays valid", "operator", a.id, "error", err)
+			c.Log.Warn("cannot upgrade a password hash; the old hash stays valid", "operator", a.id, "error", err)
 		}
 	}
 	return nil
@@ -215,7 +215,7 @@ func (c *Service) openSession(ctx context.Context, method string, decide func(s 
 		if method == entry.MethodLink && !s.Operators[who].Own() {
 			// Otherwise links could keep an account alive without another check of its groups at the identity provider.
 			if expires = lastSessionEnd(s, who); !expires.After(now) {
-				return nil, api.NewProblem("login_failed", "the session that made this link has ended; log in at the identity provider")
+				return nil, api.NewProblem("login_failed", "The login session that created this link has ended. Log in with single sign-on instead.")
 			}
 		}
 		id = "s-" + strconv.Itoa(s.People.NSessions+1)
@@ -229,7 +229,7 @@ func (c *Service) openSession(ctx context.Context, method string, decide func(s 
 	defer c.RUnlock()
 	v, ok := c.viewSession(id, id)
 	if !ok {
-		return v, api.NewProblem("unauthenticated", "the session was ended at once")
+		return v, api.NewProblem("unauthenticated", "The new login session was ended before it could be used. Log in again.")
 	}
 	v.Token = token
 	return v, nil

@@ -83,13 +83,13 @@ func (c *Service) warnAboutName(name string, who identity) {
 	c.RLock()
 	planned := isInPlan(c.State, name)
 	c.RUnlock()
-	const advice = "If the provider names users by address, list your domains in control.oidc.name_domains."
+	const advice = "If the identity provider names users by email address, list your domains in control.oidc.name_domains."
 	switch {
 	case !planned && who.Name != unnamed && nameNumber.ReplaceAllString(name, "") == who.Name && name != who.Name:
-		c.Log.Warn("an operator's name was withheld, because it is not verified or another account has had it. "+advice,
+		c.Log.Warn("a single sign-on user got a different operator name, because their name is not verified or was used by another account. "+advice,
 			"operator", name, "withheld", who.Name, "verified", who.Verified)
 	case planned && name == who.Name && !who.Verified:
-		c.Log.Warn("the plan trusts an operator whose name is not verified. Check who this is. "+advice, "operator", name)
+		c.Log.Warn("the plan names an operator whose single sign-on name is not verified. Check who owns the account. "+advice, "operator", name)
 	}
 }
 

@@ -66,22 +66,22 @@ func CheckOIDC(o *core.OIDC) map[string]error {
 		u, err := url.Parse(raw)
 		switch {
 		case err != nil || u.Host == "" || u.User != nil || u.Fragment != "" || u.RawQuery != "" || u.Scheme != "https" && u.Scheme != "http":
-			out[field] = errors.New("must be an https:// address without credentials, query or fragment")
+			out[field] = errors.New("must be an https:// URL without credentials, a query or a fragment")
 		case u.Scheme == "http" && !netproxy.IsLoopback(u.Hostname()):
-			out[field] = errors.New("must be https://; http:// is allowed for addresses of this machine only")
+			out[field] = errors.New("must use https://, because http:// is allowed only on a loopback address")
 		}
 	}
 	if u, err := url.Parse(o.RedirectURL); out["redirect_url"] == nil && err == nil && u.Path != "/api/v1/oidc/callback" {
 		out["redirect_url"] = errors.New("must end in /api/v1/oidc/callback")
 	}
 	if o.ClientID == "" {
-		out["client_id"] = errors.New("missing: the client id of this control plane")
+		out["client_id"] = errors.New("is required; set it to the client ID that your identity provider assigned to Andon")
 	}
 	if o.RoleClaim == "" {
-		out["role_claim"] = errors.New("missing: the claim with a user's roles, such as groups")
+		out["role_claim"] = errors.New("is required; set it to the token claim that lists a user's roles, such as groups")
 	}
 	if len(o.Roles) == 0 {
-		out["roles"] = errors.New("missing: the roles for each value of the claim")
+		out["roles"] = errors.New("is required; map each value of the role claim to Andon roles")
 	}
 	for value, roles := range o.Roles {
 		if _, err := authority.ParseRoles(roles...); err != nil || value == "" {
@@ -93,7 +93,7 @@ func CheckOIDC(o *core.OIDC) map[string]error {
 
 func newIssuer(o *core.OIDC) (*issuer, error) {
 	for field, err := range CheckOIDC(o) {
-		return nil, fmt.Errorf("oidc %s: %w", field, err)
+		return nil, fmt.Errorf("the single sign-on setting %s is not valid: %w", field, err)
 	}
 	return &issuer{OIDC: *o, http: &http.Client{
 		Transport: bounded{&http.Transport{Proxy: http.ProxyFromEnvironment, DisableKeepAlives: true, TLSHandshakeTimeout: issuerTimeout}},
@@ -117,7 +117,7 @@ func (b bounded) RoundTrip(r *http.Request) (*http.Response, error) {
 	defer resp.Body.Close()
 	data, err := io.ReadAll(io.LimitReader(resp.Body, maxIssuerBody+1))
 	if err == nil && len(data) > maxIssuerBody {
-		err = errors.New("the identity provider's answer is longer than 1 MiB")
+		err = errors.New("the identity provider's response is larger than 1 MiB")
 	}
 	if err != nil {
 		return nil, err
@@ -133,7 +133,7 @@ func (i *issuer) reach(ctx context.Context, now time.Time) (*oidc.Provider, *oau
 	defer i.mu.Unlock()
 	if i.provider == nil {
 		if rest := issuerRest - now.Sub(i.failed); rest > 0 && rest <= issuerRest {
-			return nil, nil, nil, errors.New("it could not be reached a moment ago")
+			return nil, nil, nil, errors.New("the identity provider was unreachable a moment ago; try again shortly")
 		}
 		p, err := oidc.NewProvider(oidc.ClientContext(context.Background(), i.http), i.Issuer) // used after this request ends
 		if err == nil {
@@ -168,7 +168,7 @@ func (i *issuer) endpoints(p *oidc.Provider) error {
 			continue
 		}
 		if err != nil || !netproxy.IsSecure(u) {
-			return fmt.Errorf("its configuration has %q, which is not an https:// address", raw)
+			return fmt.Errorf("the identity provider's configuration lists the endpoint %q, which is not an https:// URL", raw)
 		}
 	}
 	return nil
@@ -205,19 +205,19 @@ func (c *Service) verify(ctx context.Context, p *oidc.Provider, tok *oauth2.Toke
 	}
 	switch {
 	case nonce != "" && subtle.ConstantTimeCompare([]byte(nonce), []byte(t.Nonce)) != 1:
-		return identity{}, errors.New("the nonce does not belong to this log-in")
+		return identity{}, errors.New("the ID token's nonce does not match this login")
 	case t.Subject == "" || len(t.Subject) > maxSubject:
-		return identity{}, errors.New("the subject is missing or too long")
+		return identity{}, errors.New("the ID token's subject is missing or too long")
 	case claims.AZP != "" && claims.AZP != i.ClientID, len(t.Audience) > 1 && claims.AZP == "":
-		return identity{}, errors.New("it was issued for another client (azp)")
+		return identity{}, errors.New("the ID token was issued for another client (azp)")
 	case t.IssuedAt.After(now.Add(issuerSkew)):
-		return identity{}, errors.New("it is issued in the future: the clocks differ by more than " + issuerSkew.String())
+		return identity{}, errors.New("the ID token was issued in the future, so the clocks of Andon and the identity provider differ by more than " + issuerSkew.String())
 	}
 	who := identity{Subject: c.Logins.subjectHash(t.Issuer, t.Subject)}
 	if claims.AuthTime != nil {
 		at := time.Unix(*claims.AuthTime, 0).UTC()
 		if at.After(now.Add(issuerSkew)) {
-			return identity{}, errors.New("auth_time is in the future")
+			return identity{}, errors.New("the ID token's auth_time is in the future")
 		}
 		if at.After(now) {
 			at = now.UTC().Round(0)
@@ -246,7 +246,7 @@ func (c *Service) verify(ctx context.Context, p *oidc.Provider, tok *oauth2.Toke
 	return who, nil
 }
 
-var errNotFresh = errors.New("it does not show that the person has just confirmed their identity (auth_time, acr)")
+var errNotFresh = errors.New("the ID token does not show that the user has just authenticated (auth_time, acr)")
 
 // errUnsaid means that the user's roles are unknown, so the account keeps those that it has. A claim that is missing
 // without a cause means no roles: providers such as Keycloak leave out an empty list.
@@ -275,9 +275,9 @@ func (i *issuer) addUserInfo(ctx context.Context, p *oidc.Provider, tok *oauth2.
 	case err != nil && hasRoles:
 		return nil // A later log-in adds the name.
 	case err != nil:
-		return &errUnsaid{i.RoleClaim, fmt.Errorf("UserInfo failed (%w)", withoutBody(err))}
+		return &errUnsaid{i.RoleClaim, fmt.Errorf("the UserInfo request to the identity provider failed (%w)", withoutBody(err))}
 	case claims["sub"] != info.Subject: // OpenID Connect Core, section 5.3.2
-		return errors.New("UserInfo is about another user")
+		return errors.New("the identity provider's UserInfo response describes a different user")
 	}
 	if email, ok := claims["email"].(string); ok && more["email"] != email {
 		delete(more, "email_verified") // It is about another address.
@@ -333,7 +333,7 @@ func (i *issuer) rolesOf(v any) (authority.Set, error) {
 		values = []string{v}
 	case []any:
 		if len(v) > maxClaimRoles {
-			return 0, fmt.Errorf("the claim %s has %d values; at most %d are read", i.RoleClaim, len(v), maxClaimRoles)
+			return 0, fmt.Errorf("the role claim %s has %d values, but the limit is %d", i.RoleClaim, len(v), maxClaimRoles)
 		}
 		for _, x := range v {
 			if s, ok := x.(string); ok {
@@ -341,7 +341,7 @@ func (i *issuer) rolesOf(v any) (authority.Set, error) {
 			}
 		}
 	default:
-		return 0, fmt.Errorf("the claim %s is neither text nor a list of texts", i.RoleClaim)
+		return 0, fmt.Errorf("the role claim %s must be a string or a list of strings", i.RoleClaim)
 	}
 	var out authority.Set
 	for value, names := range i.Roles {

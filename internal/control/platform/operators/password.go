@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/domain/people"
+	"andon/internal/lib/words"
 )
 
 // putPassword sets the caller's own password. Other sessions of the account end, in case
@@ -26,15 +27,15 @@ func (c *Service) putPassword(cl *core.Call) error {
 	}
 	op := cl.Op
 	if !op.Own() {
-		return api.BadField("password", op.Name+" belongs to the identity provider, which has its password")
+		return api.BadField("password", "Operator "+op.Name+" uses single sign-on. Change the password at the identity provider.")
 	}
 	if err := people.CheckPassword(b.Password, op.Name); err != nil {
-		return api.BadField("password", err.Error())
+		return api.BadField("password", words.Capital(err.Error())+".")
 	}
 	proved := op.Via != nil && op.Via.Fresh()
 	if op.Verifier != "" && (!proved || b.Current != "") { // a wrong one may mean that the two were swapped
 		if b.Current == "" || len(b.Current) > people.MaxPasswordBytes {
-			return api.BadField("current", "also give the current password, so that a stolen token cannot change it")
+			return api.BadField("current", "To change your password, you must also enter your current password.")
 		}
 		if err := c.tryPassword(cl, c.attemptBy(cl), b.Current); err != nil {
 			return err
@@ -59,8 +60,8 @@ func (c *Service) replacePassword(cl *core.Call, hash string) error {
 	c.Logins.setting.Lock()
 	defer c.Logins.setting.Unlock()
 	if err := c.Logins.file.set(verifier, hash); err != nil {
-		c.Log.Error("a password cannot be stored", "error", err)
-		return api.NewProblem("unavailable", "the password cannot be stored, because the data folder cannot be written; nothing was changed")
+		c.Log.Error("cannot save a password", "error", err)
+		return api.NewProblem("unavailable", "Your password was not changed, because the control plane cannot write to its data folder. Check the disk, and try again.")
 	}
 	current := ""
 	if op.Via != nil {
@@ -68,7 +69,7 @@ func (c *Service) replacePassword(cl *core.Call, hash string) error {
 	}
 	_, err := c.Execute(cl.R.Context(), op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if s.Operators[op.ID].Verifier != op.Verifier {
-			return nil, api.NewProblem("unauthenticated", "the password was changed by another request; nothing was changed")
+			return nil, api.NewProblem("unauthenticated", "Your new password was not saved, because another request changed the password at the same time. Log in and try again.")
 		}
 		return append([]core.Draft{{Kind: entry.TypePassword, Body: entry.PasswordBody{ID: op.ID, Verifier: verifier}}}, endSessions(s, op.ID, current, "password_set")...), nil
 	})
@@ -97,7 +98,7 @@ func (c *Service) forgetPasswords() {
 	}
 	c.RUnlock()
 	if err := c.Logins.file.drop(func(v string) bool { return !counts[v] }, func(string) bool { return false }); err != nil {
-		c.Log.Warn("a password's old hash could not be deleted from disk; it is no longer valid", "error", err)
+		c.Log.Warn("cannot delete an old password hash from the disk; the old password no longer works", "error", err)
 	}
 }
 
@@ -105,7 +106,7 @@ func (c *Service) forgetPasswords() {
 func (c *Service) hashPassword(cl *core.Call, password string) (string, error) {
 	release := c.Logins.lane(cl.R.Context(), true)
 	if release == nil {
-		return "", c.tooMany(cl, laneWait, "many passwords are being set; nothing was changed")
+		return "", c.tooMany(cl, laneWait, "Your password was not changed, because too many passwords are being set right now. Try again shortly.")
 	}
 	defer release()
 	return people.Hash(password, c.Logins.hashing, newSalt()), nil
@@ -154,7 +155,7 @@ func (c *Service) deletePassword(cl *core.Call) error {
 // postStepUp confirms the caller's identity by password, for this session or the operator's
 // own token.
 func (c *Service) postStepUp(cl *core.Call) error {
-	if err := cl.NotByToken("do a step-up"); err != nil {
+	if err := cl.NotByToken("verify your identity"); err != nil {
 		return err
 	}
 	b, err := core.Decode[api.StepUp](cl)
@@ -164,15 +165,15 @@ func (c *Service) postStepUp(cl *core.Call) error {
 	op := cl.Op
 	switch {
 	case op.Via == nil:
-		return api.NewProblem("unauthenticated", "log in first")
+		return api.NewProblem("unauthenticated", "You must log in before you can verify your identity.")
 	case !op.Own():
-		return api.BadField("password", op.Name+" belongs to the identity provider: log in there again (GET /api/v1/oidc/login?fresh=true, or andon auth step-up)")
+		return api.BadField("password", "Operator "+op.Name+" uses single sign-on and has no password in Andon. Log in again with GET /api/v1/oidc/login?fresh=true, or with this command: andon auth step-up")
 	case op.Verifier == "":
-		p := api.BadField("password", "the account has none yet")
+		p := api.BadField("password", "Your account has no password yet. Set one to verify your identity.")
 		p.Hint = "andon operators passwd"
 		return p
 	case b.Password == "" || len(b.Password) > people.MaxPasswordBytes:
-		return api.BadField("password", "give the password, 1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes")
+		return api.BadField("password", "Enter your password (1 to "+strconv.Itoa(people.MaxPasswordBytes)+" bytes).")
 	}
 	if err := c.tryPassword(cl, c.attemptBy(cl), b.Password); err != nil {
 		return err

@@ -71,7 +71,7 @@ func (c *Service) getSessions(cl *core.Call) error {
 // deleteOwnSession logs the caller out.
 func (c *Service) deleteOwnSession(cl *core.Call) error {
 	if cl.Op.Via == nil || cl.Op.Via.Cred.Kind != entry.KindSession {
-		return api.BadField("session", "this request has a token, not a session; revoke a token with DELETE /api/v1/tokens/{id}")
+		return api.BadField("session", "You cannot log out, because this request uses a token instead of a login session. To revoke an API token, use DELETE /api/v1/tokens/{id}.")
 	}
 	id := cl.Op.Via.Cred.ID
 	if err := c.endSession(cl, id, "closed", ""); err != nil {
@@ -100,7 +100,7 @@ func (c *Service) endSession(cl *core.Call, id, why, reason string) error {
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		k := s.People.ByID[id]
 		if k == nil || k.Kind != entry.KindSession || k.Owner != cl.Op.ID && cl.Op.May("operator.others") != nil {
-			return nil, api.NewProblem("not_found", "you have no session "+strconv.Quote(api.Short(id)))
+			return nil, api.NewProblem("not_found", "You have no login session "+strconv.Quote(api.Short(id))+". To see your sessions: andon auth sessions list")
 		}
 		return []core.Draft{{Kind: entry.TypeSessionEnded, Body: entry.SessionEndedBody{ID: id, Why: why, Reason: reason}}}, nil
 	})

@@ -70,7 +70,7 @@ func (c *Service) getOIDC(cl *core.Call) error {
 // atIssuer prepares requests to the identity provider.
 func (c *Service) atIssuer(cl *core.Call) (*oidc.Provider, *oauth2.Config, context.Context, error) {
 	if c.Logins.Issuer == nil {
-		return nil, nil, nil, api.NewProblem("not_found", "no identity provider is configured (control.oidc); log in with a name and a password")
+		return nil, nil, nil, api.NewProblem("not_found", "Single sign-on is not configured (control.oidc). Log in with a name and password.")
 	}
 	p, conf, ctx, err := c.Logins.Issuer.reach(cl.R.Context(), c.Cfg.Now())
 	if err != nil {
@@ -82,7 +82,7 @@ func (c *Service) atIssuer(cl *core.Call) (*oidc.Provider, *oauth2.Config, conte
 // reportUnreachable logs why a request to the identity provider got no response, and returns the error for the user.
 func (c *Service) reportUnreachable(err error) error {
 	c.Log.Warn("the identity provider cannot be reached", "issuer", c.Logins.Issuer.Issuer, "error", netproxy.ExplainAuthority(err))
-	return api.NewProblem("oidc_unavailable", "the identity provider cannot be reached; local accounts and tokens still work")
+	return api.NewProblem("oidc_unavailable", "Andon cannot reach the identity provider. Try again later, or use a local account or a token.")
 }
 
 // failureCookie carries the explanation of a failed log-in to the console's log-in page. In the address, anyone could
@@ -96,14 +96,14 @@ func (c *Service) withLoginPage(handle func(*core.Call) error) func(*core.Call) 
 		if err == nil {
 			return nil
 		}
-		c.Log.Warn("a log-in with single sign-on failed", "error", err)
+		c.Log.Warn("a single sign-on login failed", "error", err)
 		if !strings.Contains(cl.R.Header.Get("Accept"), "text/html") {
 			return err
 		}
 		p := api.AsProblem(err)
-		text := "The log-in failed: " + strings.TrimSuffix(p.Detail, ".") + "."
+		text := "The login failed. " + strings.TrimSuffix(p.Detail, ".") + "."
 		if p.Hint != "" {
-			text += " What to do: " + p.Hint
+			text += " " + p.Hint
 		}
 		http.SetCookie(cl.W, &http.Cookie{Name: failureCookie, Value: url.QueryEscape(text), Path: "/login", MaxAge: 60,
 			HttpOnly: true, SameSite: http.SameSiteLaxMode})
@@ -138,18 +138,18 @@ func (c *Service) getOIDCLogin(cl *core.Call) error {
 		case "challenge":
 			t.Challenge, ok = v, ok && len(v) == 43
 		default:
-			p := api.NewProblem("invalid_query", "unknown parameter "+api.Short(name))
+			p := api.NewProblem("invalid_query", "The login URL has an unknown parameter "+api.Short(name)+". Remove it.")
 			p.Field, p.Allowed = api.Short(name), []string{"fresh", "next", "port", "state", "challenge"}
 			return p
 		}
 		if !ok {
-			p := api.NewProblem("invalid_query", "fresh must be true or false, next a path on this server, port 1024 to 65535, state at most 128 bytes, and challenge the S256 challenge of a verifier (43 characters)")
+			p := api.NewProblem("invalid_query", "A parameter of the login URL is not valid. Use true or false for fresh, a path on this server for next, 1024 to 65535 for port, at most 128 bytes for state, and a PKCE S256 challenge (43 characters) for challenge.")
 			p.Field = name
 			return p
 		}
 	}
 	if (t.Port == 0) != (t.Challenge == "") || t.Port != 0 && t.Next != "" {
-		return api.NewProblem("invalid_query", "port needs challenge, and cannot be used with next")
+		return api.NewProblem("invalid_query", "The login parameters port and challenge must be used together, and cannot be combined with next.")
 	}
 	options := []oauth2.AuthCodeOption{oidc.Nonce(t.Nonce), oauth2.S256ChallengeOption(t.Verifier)}
 	if t.Fresh {
@@ -183,7 +183,7 @@ func (c *Service) getOIDCCallback(cl *core.Call) error {
 	now := c.LatestNow()
 	cookie, err := cl.R.Cookie(c.Logins.cookie(cl.R, LoginCookie))
 	if err != nil || !c.Logins.open(tripPurpose, cookie.Value, &t) || !now.Before(t.Until) {
-		return api.NewProblem("oidc_failed", "no log-in was started in this browser, or it was more than ten minutes ago; start again")
+		return api.NewProblem("oidc_failed", "No login was started in this browser within the last ten minutes. Start the login again.")
 	}
 	c.Logins.setCookie(cl, LoginCookie, "", 0, http.SameSiteLaxMode)
 	who, err := c.answerOf(cl, &t, now)
@@ -219,19 +219,19 @@ func (c *Service) getOIDCCallback(cl *core.Call) error {
 // answerOf checks the identity provider's answer and returns the user's identity.
 func (c *Service) answerOf(cl *core.Call, t *trip, now time.Time) (identity, error) {
 	fail := func(err error) (identity, error) {
-		c.Log.Warn("refused the identity provider's answer", "error", err)
+		c.Log.Warn("rejected the identity provider's response to a login", "error", err)
 		c.Metrics.Logins.WithLabelValues("failed").Inc()
-		return identity{}, api.NewProblem("oidc_failed", "the identity provider's answer is not valid; the control plane's log says why. Start again.")
+		return identity{}, api.NewProblem("oidc_failed", "The identity provider sent an invalid response. Log in again, or check the control plane's server log for the cause.")
 	}
 	q := cl.R.URL.Query()
 	if subtle.ConstantTimeCompare([]byte(q.Get("state")), []byte(t.State)) != 1 {
-		return fail(errors.New("the state does not belong to this browser's log-in"))
+		return fail(errors.New("the state parameter does not match the login that this browser started"))
 	}
 	if iss := q.Get("iss"); iss != "" && c.Logins.Issuer != nil && iss != c.Logins.Issuer.Issuer { // RFC 9207
-		return fail(errors.New("the answer is from another identity provider"))
+		return fail(errors.New("the login response comes from a different identity provider"))
 	}
 	if !c.Logins.once(t.State, t.Until, now) {
-		return fail(errors.New("the answer was already used"))
+		return fail(errors.New("the identity provider's login response was already used"))
 	}
 	if e := q.Get("error"); e != "" {
 		return fail(errors.New("the identity provider returned the error " + strconv.QuoteToASCII(api.Short(e))))
@@ -242,7 +242,7 @@ func (c *Service) answerOf(cl *core.Call, t *trip, now time.Time) (identity, err
 	}
 	code := q.Get("code")
 	if code == "" || len(code) > 4096 {
-		return fail(errors.New("the answer has no code"))
+		return fail(errors.New("the identity provider's response has no authorization code"))
 	}
 	tok, err := conf.Exchange(ctx, code, oauth2.VerifierOption(t.Verifier))
 	if err != nil {
@@ -254,20 +254,20 @@ func (c *Service) answerOf(cl *core.Call, t *trip, now time.Time) (identity, err
 func (c *Service) fromToken(ctx context.Context, p *oidc.Provider, tok *oauth2.Token, nonce string, fresh bool, fail func(error) (identity, error)) (identity, error) {
 	raw, _ := tok.Extra("id_token").(string)
 	if raw == "" {
-		return fail(errors.New("it has no ID token"))
+		return fail(errors.New("the identity provider's response has no ID token"))
 	}
 	who, err := c.verify(ctx, p, tok, raw, nonce, fresh)
 	if unsaid, ok := errors.AsType[*errUnsaid](err); ok {
 		fail(err)
-		p := api.NewProblem("oidc_failed", "the identity provider did not send your roles: "+unsaid.Error()+". Your account keeps its roles.")
-		p.Hint = "an administrator of the identity provider can add the claim to the token. If users have too many groups, add only this application's groups or roles, and change control.oidc.role_claim to match"
+		p := api.NewProblem("oidc_failed", "The identity provider did not send your roles: "+unsaid.Error()+". Your account keeps its roles.")
+		p.Hint = "Ask an administrator of the identity provider to add the claim to the token. If users are in too many groups, send only this application's groups or roles, and change control.oidc.role_claim to match."
 		return identity{}, p
 	}
 	if errors.Is(err, errNotFresh) {
 		fail(err)
-		p := api.NewProblem("oidc_failed", "the identity provider did not confirm that you have just authenticated (auth_time, acr), so the step-up failed")
-		p.Field, p.Hint = "auth_time", "run andon auth step-up --browser. You can also run andon auth step-up --device, and open its link in a private browser window. "+
-			"If the provider cannot authenticate you again, use a local account with a password: andon auth login --help"
+		p := api.NewProblem("oidc_failed", "Your identity was not verified, because the identity provider did not confirm that you have just authenticated (auth_time, acr).")
+		p.Field, p.Hint = "auth_time", "If the provider cannot authenticate you again, use a local account with a password. "+
+			"Otherwise, retry with --device and open its link in a private browser window, or use this machine's browser: andon auth step-up --browser"
 		return identity{}, p
 	}
 	if err != nil {
@@ -280,7 +280,7 @@ func (c *Service) fromToken(ctx context.Context, p *oidc.Provider, tok *oauth2.T
 // data that does not belong in a log.
 func redacted(err error) error {
 	if r, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
-		return errors.New("the code was refused: " + strconv.QuoteToASCII(api.Short(r.ErrorCode)))
+		return errors.New("the identity provider rejected the authorization code: " + strconv.QuoteToASCII(api.Short(r.ErrorCode)))
 	}
 	if u, ok := errors.AsType[*url.Error](err); ok {
 		return u.Err
@@ -305,7 +305,7 @@ func (c *Service) fromGrant(cl *core.Call, text, verifier string) (api.Session, 
 	sum := sha256.Sum256([]byte(verifier))
 	challenge := base64.RawURLEncoding.EncodeToString(sum[:])
 	if !c.Logins.open(grantPurpose, text, &g) || !now.Before(g.Until) || subtle.ConstantTimeCompare([]byte(challenge), []byte(g.Challenge)) != 1 || !c.Logins.once(g.ID, g.Until, now) {
-		return api.Session{}, api.NewProblem("login_failed", "the grant is unknown, was already used or is older than a minute, or the verifier does not match; start again")
+		return api.Session{}, api.NewProblem("login_failed", "The single sign-on grant is unknown, already used or more than a minute old, or its verifier does not match. Start the login again.")
 	}
 	return c.loginAs(cl.R.Context(), g.Who)
 }
@@ -333,12 +333,12 @@ func (c *Service) loginAs(ctx context.Context, who identity) (api.Session, error
 			b := entry.OperatorBody{ID: id, Name: freeName(s, who), Roles: roles.Names(), Subject: who.Subject}
 			return id, proved, []core.Draft{{Kind: entry.TypeOperator, Body: b}}, nil
 		case !op.Active():
-			p := api.NewProblem("login_failed", "this account was removed by an administrator")
+			p := api.NewProblem("login_failed", "You cannot log in, because an administrator deleted your account.")
 			return "", now, nil, p
 		}
 		var drafts []core.Draft
 		if op.Roles != roles {
-			drafts = append(drafts, core.Draft{Kind: entry.TypeRoles, Body: entry.RolesBody{ID: id, Roles: roles.Names(), Reason: "from the identity provider at log-in"}})
+			drafts = append(drafts, core.Draft{Kind: entry.TypeRoles, Body: entry.RolesBody{ID: id, Roles: roles.Names(), Reason: "updated from the identity provider at login"}})
 		}
 		if name := betterName(s, op, who); name != "" {
 			drafts = append(drafts, core.Draft{Kind: entry.TypeRenamed, Body: entry.RenamedBody{ID: id, Name: name}})
@@ -359,12 +359,12 @@ func (c *Service) withoutRole(ctx context.Context, who identity) error {
 		if !op.Active() || op.Roles == 0 {
 			return nil, nil
 		}
-		return append([]core.Draft{{Kind: entry.TypeRoles, Body: entry.RolesBody{ID: op.ID, Roles: []string{}, Reason: "the identity provider gave no role at log-in"}}}, endSessions(s, op.ID, "", "no_role")...), nil
+		return append([]core.Draft{{Kind: entry.TypeRoles, Body: entry.RolesBody{ID: op.ID, Roles: []string{}, Reason: "the identity provider sent no role at login"}}}, endSessions(s, op.ID, "", "no_role")...), nil
 	})
 	if err != nil {
 		return err
 	}
-	p := api.NewProblem("login_failed", "your account at the identity provider is in no group that gives you a role in Andon")
-	p.Hint = "ask an administrator to check your groups, that the provider sends them in the claim " + c.Logins.Issuer.RoleClaim + ", and control.oidc.roles"
+	p := api.NewProblem("login_failed", "You cannot log in, because none of your groups at the identity provider gives you a role in Andon.")
+	p.Hint = "Ask an administrator to check that the provider sends your groups in the claim " + c.Logins.Issuer.RoleClaim + ", and that control.oidc.roles maps one of them to a role."
 	return p
 }

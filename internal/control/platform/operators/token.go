@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/state/permit"
 	"andon/internal/domain/people"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // Bounds of an API token's lifetime.
@@ -42,7 +43,7 @@ func (c *Service) viewToken(k *state.Credential, late time.Time) api.Token {
 
 // postToken creates an API token. Only this answer contains it.
 func (c *Service) postToken(cl *core.Call) error {
-	if err := cl.NotByToken("create tokens"); err != nil {
+	if err := cl.NotByToken("create other tokens"); err != nil {
 		return err
 	}
 	b, err := core.Decode[api.NewToken](cl)
@@ -50,7 +51,7 @@ func (c *Service) postToken(cl *core.Call) error {
 		return err
 	}
 	if b.Name == "" {
-		return api.BadField("name", "missing: what the token is for")
+		return api.BadField("name", "An API token needs a name that says what it is for.")
 	}
 	if err := api.CheckLine("name", b.Name, 200); err != nil {
 		return err
@@ -68,10 +69,10 @@ func (c *Service) postToken(cl *core.Call) error {
 	}
 	scopes, err := people.ParseScopes(b.Scopes, c.Logins.actions)
 	if err != nil {
-		return api.BadField("scopes", err.Error(), c.Logins.actions...)
+		return api.BadField("scopes", words.Capital(err.Error())+".", c.Logins.actions...)
 	}
 	if (b.ExpiresIn == 0) == b.ExpiresAt.IsZero() {
-		return api.BadField("expires_in", "give expires_in, such as 30d, or expires_at: a token needs an expiry")
+		return api.BadField("expires_in", "An API token must expire. Set either expires_in (such as 30d) or expires_at, but not both.")
 	}
 	token, hash := Secret(apiPrefix)
 	id := ""
@@ -81,17 +82,17 @@ func (c *Service) postToken(cl *core.Call) error {
 			until = now.Add(time.Duration(b.ExpiresIn))
 		}
 		if life := until.Sub(now); life < leastTokenLife || life > mostTokenLife {
-			return nil, api.BadField("expires_in", "the token would expire at "+until.Format(time.RFC3339)+"; it may last 1m to 366d")
+			return nil, api.BadField("expires_in", "The API token would expire at "+until.Format(time.RFC3339)+". Choose a lifetime between 1 minute and 366 days.")
 		}
 		op, err := Person(s, "operator", &b.Operator)
 		if err != nil {
 			return nil, err
 		}
 		if !op.Own() {
-			return nil, api.BadField("operator", op.Name+" belongs to the identity provider, and a token could outlast the account there; create an operator for the program: andon operators create --help")
+			return nil, api.BadField("operator", "Operator "+op.Name+" uses single sign-on and cannot own API tokens, because a token could outlive the account. Create a separate operator for the program: andon operators create --help")
 		}
 		if more := roles &^ (op.Roles | op.Lends()); more != 0 {
-			return nil, api.BadField("roles", op.Name+" does not have the role "+more.String()+"; a token can do no more than its operator", (op.Roles | op.Lends()).Names()...)
+			return nil, api.BadField("roles", "The API token cannot have the role "+more.String()+", because its owner "+op.Name+" does not have that role.", (op.Roles | op.Lends()).Names()...)
 		}
 		n := 0
 		for _, k := range s.People.ByID {
@@ -100,7 +101,7 @@ func (c *Service) postToken(cl *core.Call) error {
 			}
 		}
 		if n >= maxAPITokens {
-			return nil, api.NewProblem("too_many_api_tokens", fmt.Sprintf("%s has %d tokens in force; revoke one first", op.Name, n))
+			return nil, api.NewProblem("too_many_api_tokens", fmt.Sprintf("Operator %s already has %d active API tokens, which is the limit. Revoke one first.", op.Name, n))
 		}
 		id = "t-" + strconv.Itoa(s.People.NTokens+1)
 		return []core.Draft{{Kind: entry.TypeAPIToken, Body: entry.APITokenBody{ID: id, Operator: op.ID, Name: b.Name, Roles: roles.Names(), Scopes: scopes, Token: hash, ExpiresAt: until}}}, nil
@@ -166,7 +167,7 @@ func (c *Service) deleteToken(cl *core.Call) error {
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		k := s.People.ByID[id]
 		if k == nil || k.Kind != entry.KindAPI || k.Owner != cl.Op.ID && cl.Op.May("operator.others") != nil {
-			return nil, api.NewProblem("not_found", "you have no token "+strconv.Quote(api.Short(id)))
+			return nil, api.NewProblem("not_found", "You have no API token "+strconv.Quote(api.Short(id))+". To see your tokens: andon auth tokens list")
 		}
 		if !k.Ended.IsZero() {
 			return nil, nil // already revoked

@@ -36,19 +36,19 @@ func (c *Service) getTraffic(cl *core.Call) error {
 		since = now.Add(-time.Hour)
 	}
 	if since.After(now) {
-		return core.BadQuery("since", strconv.Quote(api.Short(q.Get("since")))+" is in the future")
+		return core.BadQuery("since", strconv.Quote(api.Short(q.Get("since")))+" is in the future. Use a start time in the past.")
 	}
 	slot := q.Number("slot", 0)
 	if slot == 0 {
 		since, slot = slotFor(since, now)
 	}
 	if slot != 10 && slot%60 != 0 {
-		return core.BadQuery("slot", strconv.Itoa(slot)+" is neither 10 nor a multiple of 60")
+		return core.BadQuery("slot", strconv.Itoa(slot)+" is not a valid slot length. Use 10 seconds or a multiple of 60.")
 	}
 	width := time.Duration(slot) * time.Second
 	ask := order.TrafficAsk{Model: q.Get("model"), Since: since.Truncate(width), Slot: slot}
 	if ask.Slots = int(now.Sub(ask.Since)/width) + 1; ask.Slots > order.MaxTrafficSlots {
-		return core.BadQuery("slot", fmt.Sprintf("slots of %s are too short for this period: there can be at most %d", width, order.MaxTrafficSlots))
+		return core.BadQuery("slot", fmt.Sprintf("Time slots of %s would split this period into more than %d slots. Use longer slots or a shorter period.", width, order.MaxTrafficSlots))
 	}
 	age := max(kept, time.Duration(q.Number("max_age", 0))*time.Second)
 	// When a new slot begins, the question is another one, so only the last slot can be out of date.

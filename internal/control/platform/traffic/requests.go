@@ -50,11 +50,11 @@ func (c *Service) answering(answers func(*order.Knows) bool) (live []string, mis
 		case now.Before(p.Lease) && p.Knows != nil && answers(p.Knows):
 			live = append(live, name)
 		case now.Before(p.Lease):
-			missing = append(missing, api.MissingRecord{Gateway: name, Why: "it runs an earlier release, which does not answer this"})
+			missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway runs an older version of Andon that does not support this query"})
 		case p.Seen.IsZero():
-			missing = append(missing, api.MissingRecord{Gateway: name, Why: "it has not been in contact since the control plane started"})
+			missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway has not connected since the control plane started"})
 		default:
-			missing = append(missing, api.MissingRecord{Gateway: name, Why: "it has been silent since " + p.Seen.UTC().Format(time.RFC3339)})
+			missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway has been disconnected since " + p.Seen.UTC().Format(time.RFC3339)})
 		}
 	}
 	slices.Sort(live)
@@ -85,14 +85,14 @@ func askRecords[T any](ctx context.Context, c *Service, within time.Duration, su
 		if a.why != "" {
 			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: a.why})
 		} else if a.unlisted && a.since.After(since) {
-			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: "the first release has recorded them, without their ids and corrections", Until: a.since})
+			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: "an older version of Andon recorded these requests without their IDs and corrections", Until: a.since})
 		} else if a.deleted && a.since.After(since) && !since.IsZero() {
-			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: "it has deleted its earlier ones", Until: a.since})
+			missing = append(missing, api.MissingRecord{Gateway: a.gateway, Why: "the gateway has deleted its older request records", Until: a.since})
 		}
 	}
 	for _, name := range live {
 		if !answered[name] {
-			missing = append(missing, api.MissingRecord{Gateway: name, Why: fmt.Sprintf("it has not answered within %s", within)})
+			missing = append(missing, api.MissingRecord{Gateway: name, Why: fmt.Sprintf("the gateway did not respond within %s", within)})
 		}
 	}
 	return missing, nil
@@ -114,7 +114,7 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 	if text := q.Get("trace_id"); text != "" {
 		match := traceID.FindStringSubmatch(strings.ToLower(text))
 		if match == nil || strings.Trim(match[1], "0") == "" {
-			return nil, core.BadQuery("trace_id", strconv.Quote(api.Short(text))+" is not a trace ID: give its 32 hexadecimal digits, or a whole traceparent")
+			return nil, core.BadQuery("trace_id", strconv.Quote(api.Short(text))+" is not a trace ID. Use 32 hexadecimal digits, or a complete traceparent header value.")
 		}
 		ask.TraceID = match[1]
 	}
@@ -124,7 +124,7 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 	}
 	if text := q.Get("after"); text != "" {
 		if ask.After, err = readPlace(text); err != nil {
-			return nil, core.BadQuery("after", strconv.Quote(api.Short(text))+" is not the next of a page of this list")
+			return nil, core.BadQuery("after", strconv.Quote(api.Short(text))+" is not a valid page cursor. Use the next field of the previous page.")
 		}
 	}
 	brief := q.Get("brief") == "true" && ask.Who == "" // whether a look-up is recorded depends on the callers
@@ -209,7 +209,7 @@ func gatherPage(ask order.RequestsAsk, gateways int, round func(*order.RequestsA
 		var ends []order.RecordedRequest // after which a gateway may have more
 		missing, err := round(&ask, func(a *order.Requests) answer {
 			if a.TraceID != ask.TraceID {
-				return answer{gateway: a.Gateway, why: "it runs an earlier release, which records no trace IDs"}
+				return answer{gateway: a.Gateway, why: "the gateway runs an older version of Andon that does not record trace IDs"}
 			}
 			if len(a.Requests) >= ask.Limit {
 				ends = append(ends, slices.MaxFunc(a.Requests, compare))

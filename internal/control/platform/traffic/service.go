@@ -29,11 +29,11 @@ func New(c *core.Core, fleet *fleet.Service) *Service { return &Service{Core: c,
 func (c *Service) Module() core.Module {
 	return core.Module{Routes: []core.Route{
 		core.Get("/api/v1/traffic", "request.explain", c.getTraffic).
-			Doc("getTraffic", "Count the requests that have ended, by model, outcome and time").
-			With(text("model", "only those that called this model")).
-			Query("since", "the beginning, such as 2026-11-20T12:00:00Z; default: an hour ago").
-			Number("slot", "length of a slot in seconds: 10 (for the last hour) or a multiple of 60; default: by the length of the period", 10, 3600).
-			Number("max_age", "how many seconds old the counts of the last slot, which is not over, may be; default 2", 2, int(keptLongest.Seconds())).
+			Doc("getTraffic", "Count completed requests by model, outcome and time").
+			With(text("model", "only requests for this model")).
+			Query("since", "start of the period, such as 2026-11-20T12:00:00Z; default: one hour ago").
+			Number("slot", "length of each time slot in seconds: 10 (last hour only) or a multiple of 60; the default depends on the period", 10, 3600).
+			Number("max_age", "maximum age in seconds of cached counts for the current time slot; default 2", 2, int(keptLongest.Seconds())).
 			Gives(200, api.Traffic{}),
 	}}
 }
@@ -42,18 +42,18 @@ func (c *Service) Module() core.Module {
 // look-ups by name.
 func RequestsRoute(serve func(*core.Call) error) core.Route {
 	return core.Get("/api/v1/requests", "request.explain", serve).
-		Doc("listRequests", "List requests that have ended, and who made them", "Gateways keep the facts of their latest requests, under pseudonyms and without prompts and answers. Without `since`, the answer has all of them.").
-		With(text("model", "only those that called this model")).With(text("org", "only of this organisation")).
-		Flag("answered", "true: model is the one that answered, also as a fallback or through a fine-tune").
-		With(text("who", "only of this key or end user, by pseudonym or name; or the request with this id. A look-up by name is recorded in the ledger")).
-		Query("outcome", "only those that ended in this way; not_served means refused, cut or failed", append(slices.Clone(order.Outcomes), notServed)...).
-		Query("correction", "only those that this correction affected, or would have in shadow mode").
-		Query("trace_id", "only those of this distributed trace: 32 hexadecimal digits, or the value of a traceparent header").
-		Query("since", "only those that ended at or after this time, such as 2026-11-20T12:00:00Z").
-		Flag("brief", "true: without the callers, unless who is given").
-		Number("max_age", "how many seconds old the list may be, so that pages which ask again and again share it; default: gateways are asked now", 1, int(keptLongest.Seconds())).
-		Query("order", "default: newest first", "newest", "oldest").
-		Query("after", "the next of the previous page").Number("limit", "page size, default 50", 1, order.MaxRecordedRequests-1).
+		Doc("listRequests", "List completed requests and their callers", "Gateways keep metadata about recent requests, with pseudonyms for users and without prompts or responses. Without `since`, all recorded requests are included.").
+		With(text("model", "only requests for this model")).With(text("org", "only requests from this organization")).
+		Flag("answered", "if true, model matches the model that served the request, including as a fallback or through a fine-tune").
+		With(text("who", "an API key, an end user (pseudonym or name) or a request ID to filter by. A lookup by name is recorded in the audit log")).
+		Query("outcome", "only requests with this outcome; not_served means refused, interrupted or failed", append(slices.Clone(order.Outcomes), notServed)...).
+		Query("correction", "only requests that this correction affected, or would have affected in shadow mode").
+		Query("trace_id", "only requests in this distributed trace: 32 hexadecimal digits, or a traceparent header value").
+		Query("since", "only requests that ended at or after this time, such as 2026-11-20T12:00:00Z").
+		Flag("brief", "if true, omits the summary of callers unless who is set").
+		Number("max_age", "maximum age in seconds of a cached result; by default, gateways are queried for every request", 1, int(keptLongest.Seconds())).
+		Query("order", "sort order; default: newest first", "newest", "oldest").
+		Query("after", "page cursor, from the next field of the previous page").Number("limit", "page size, default 50", 1, order.MaxRecordedRequests-1).
 		Gives(200, api.RequestList{})
 }
 

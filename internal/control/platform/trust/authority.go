@@ -65,11 +65,11 @@ func (c *Service) caClock(s *state.State, early time.Time) []core.Draft {
 		b := entry.CAWithdrawn{Authority: n.Former, Remains: n.Authority}
 		switch over := early.After(j.CA.Certificate().NotAfter); {
 		case over:
-			b.Reason, b.CutOff = "it has expired", gateways
+			b.Reason, b.CutOff = "the certificate authority has expired", gateways
 			out = append(out, core.Draft{Kind: entry.TypeCAWithdrawn, Body: b})
 		case n.WithdrawAfter.IsZero() || early.Before(n.WithdrawAfter):
 		case len(gateways)+len(tokens) == 0:
-			b.Reason = "nothing depends on it any more"
+			b.Reason = "no gateway or join token uses the certificate authority anymore"
 			out = append(out, core.Draft{Kind: entry.TypeCAWithdrawn, Body: b})
 		case !n.Overdue:
 			out = append(out, core.Draft{Kind: entry.TypeCAOverdue, Body: entry.CAOverdue{Authority: n.Former, Gateways: gateways[:min(len(gateways), entry.MaxCANames)], Tokens: tokens[:min(len(tokens), entry.MaxCANames)]}})
@@ -120,7 +120,7 @@ func (c *Service) TrustCAs() {
 		next = c.State.CA.Next.Authority
 	}
 	if err := j.CA.Trust(c.State.CA.Current, next); err != nil {
-		c.Alarm("the certificate authorities in the data folder are not those of the ledger; the ones in the data folder are used", "error", err)
+		c.Alarm("the certificate authorities in the data folder differ from those in the audit log; Andon is using the ones in the data folder", "error", err)
 	}
 }
 
@@ -152,13 +152,13 @@ type announceWhat struct {
 func (c *Service) doAnnounceCA(s *state.State, _ *state.Operator, b announceWhat, now time.Time) ([]core.Draft, error) {
 	j := c.Cfg.Joining
 	if s.CA.Next != nil {
-		p := api.NewProblem("ca_rotating", "a rotation has been in progress since "+s.CA.Next.At.Format(time.DateOnly)+"")
-		p.Hint = "to complete or cancel it: andon gateways ca withdraw"
+		p := api.NewProblem("ca_rotating", "A rotation of the certificate authority has been in progress since "+s.CA.Next.At.Format(time.DateOnly)+", so you cannot start another.")
+		p.Hint = "Withdraw the old authority to complete the rotation, or the new one to cancel it: andon gateways ca withdraw FINGERPRINT"
 		return nil, p
 	}
 	next := j.CA.Prepared()
 	if next == nil || credential.Fingerprint(next.Certificate()) != b.Authority {
-		return nil, api.NewProblem("ca_rotating", "the new authority is no longer in the data folder; run it again: andon gateways ca rotate")
+		return nil, api.NewProblem("ca_rotating", "The new certificate authority is no longer in the data folder. Start the rotation again: andon gateways ca rotate")
 	}
 	a := entry.CAAnnounced{Authority: b.Authority, Former: credential.Fingerprint(j.CA.Certificate()), Certificate: string(next.PEM()), IssuesFrom: now.Add(time.Duration(b.Issues)), Reason: b.Reason}
 	if b.Withdraw > 0 {
@@ -177,18 +177,18 @@ type withdrawCAWhat struct {
 func (c *Service) doWithdrawCA(s *state.State, _ *state.Operator, b withdrawCAWhat, now time.Time) ([]core.Draft, error) {
 	n := s.CA.Next
 	if n == nil {
-		p := api.NewProblem("ca_last", "there is only one certificate authority, and without it no gateway could connect")
+		p := api.NewProblem("ca_last", "You cannot withdraw the only certificate authority, because gateways need it to connect. Create a replacement first.")
 		p.Hint = "andon gateways ca rotate"
 		return nil, p
 	}
 	w := entry.CAWithdrawn{Authority: b.Authority, Remains: n.Remains(b.Authority), Reason: b.Reason}
 	if w.Remains == "" {
-		return nil, api.NewProblem("not_found", "there is no certificate authority "+api.Short(b.Authority)+"; the trusted ones are "+n.Former+" and "+n.Authority)
+		return nil, api.NewProblem("not_found", "There is no certificate authority "+api.Short(b.Authority)+". Use the fingerprint "+n.Former+" or "+n.Authority+".")
 	}
 	gateways, tokens := depending(s, b.Authority, now)
 	if len(gateways)+len(tokens) > 0 && !b.CutOff {
-		p := api.NewProblem("ca_in_use", fmt.Sprintf("%d still depend on %s and would have to join again: %s", len(gateways)+len(tokens), entry.ShortPrint(b.Authority), entry.FewNames(append(gateways, tokens...))))
-		p.Hint = "wait until they have renewed (andon gateways ca show), revoke those that are gone (andon gateways revoke), or cut them off: --cut-off"
+		p := api.NewProblem("ca_in_use", fmt.Sprintf("Certificate authority %s is still used by these gateways or join tokens (%d in total), which would lose access: %s.", entry.ShortPrint(b.Authority), len(gateways)+len(tokens), entry.FewNames(append(gateways, tokens...))))
+		p.Hint = "Wait for the gateways to renew their certificates, revoke those that are gone, or add --cut-off to make them join again. To check progress: andon gateways ca show"
 		return nil, p
 	}
 	w.CutOff = gateways

@@ -26,7 +26,7 @@ const (
 // ownCA returns what is needed for the installation's own CA.
 func (c *Service) ownCA() (*core.Joining, error) {
 	if c.Cfg.Joining == nil {
-		return nil, api.NewProblem("join_unavailable", "this control plane has no certificate authority")
+		return nil, api.NewProblem("join_unavailable", "This control plane runs without its own certificate authority, so there is none to manage.")
 	}
 	return c.Cfg.Joining, nil
 }
@@ -95,10 +95,10 @@ func (c *Service) postRotateCA(cl *core.Call) error {
 		what.Withdraw = *b.WithdrawIn
 	}
 	if what.Issues < 0 || what.Issues > defaultWithdraw {
-		return api.BadField("issues_in", "is "+what.Issues.String(), "0s to 30d")
+		return api.BadField("issues_in", "The delay of "+what.Issues.String()+" before the new certificate authority issues certificates is out of range.", "0s to 30d")
 	}
 	if what.Withdraw != 0 && what.Withdraw < what.Issues || what.Withdraw > maxCATime {
-		return api.BadField("withdraw_in", "is "+what.Withdraw.String(), "0s: only by command", "not before issues_in, up to 365d")
+		return api.BadField("withdraw_in", "The delay of "+what.Withdraw.String()+" before the old certificate authority is withdrawn is out of range.", "0s to withdraw it manually", "from issues_in up to 365d")
 	}
 	j, err := c.ownCA()
 	if err != nil {
@@ -112,12 +112,12 @@ func (c *Service) postRotateCA(cl *core.Call) error {
 			next, err := j.CA.Prepare()
 			if err != nil {
 				c.Log.Error("cannot create the next certificate authority", "error", err)
-				return core.Wanted{}, api.NewProblem("unavailable", "the next certificate authority could not be created, because the data folder cannot be written; nothing was changed")
+				return core.Wanted{}, api.NewProblem("unavailable", "The new certificate authority could not be written to the data folder, so nothing was changed. Check the disk, and try again.")
 			}
 			what.Authority = credential.Fingerprint(next.Certificate())
 		}
 		return core.Wanted{Question: authority.Question{Act: authority.Rekey}, Do: doesAnnounceCA, Subject: "ca",
-			Says: "have certificate authority " + entry.ShortPrint(what.Authority) + " take the place of " + entry.ShortPrint(credential.Fingerprint(j.CA.Certificate())), What: what, Reason: b.Reason}, nil
+			Says: "switch to certificate authority " + entry.ShortPrint(what.Authority) + ", replacing " + entry.ShortPrint(credential.Fingerprint(j.CA.Certificate())), What: what, Reason: b.Reason}, nil
 	})
 	if err != nil {
 		return err

@@ -33,7 +33,7 @@ func (c *Service) Certified(r *http.Request) error {
 			return nil
 		}
 	}
-	return api.NewProblem("unauthenticated", "operators need a client certificate from control.tls.client_ca in addition to their token")
+	return api.NewProblem("unauthenticated", "This control plane requires a TLS client certificate in addition to your token. Use a certificate issued by the authority in control.tls.client_ca.")
 }
 
 // Admits checks a certificate of the installation that is used on the bus or the API. It
@@ -41,7 +41,7 @@ func (c *Service) Certified(r *http.Request) error {
 func (c *Service) Admits(cert *x509.Certificate) (gateway string, err error) {
 	j := c.Cfg.Joining
 	if j == nil {
-		return "", api.NewProblem("join_unavailable", "this control plane does not issue credentials")
+		return "", api.NewProblem("join_unavailable", "This control plane has no certificate authority, so it does not accept gateway certificates.")
 	}
 	id, _, err := j.CA.Holder(cert)
 	if err != nil {
@@ -62,11 +62,11 @@ func (c *Service) inForce(id credential.Identity, key string) error {
 	cr := c.State.Join.Credentials[id.Name]
 	switch {
 	case cr == nil || cr.ID != id.ID && cr.Active():
-		return api.NewProblem("credential_refused", fmt.Sprintf("%s of %s is not a valid credential here", api.Short(id.ID), id.Name))
+		return api.NewProblem("credential_refused", fmt.Sprintf("This control plane does not recognize credential %s of gateway %s. Join the gateway again with a new join token.", api.Short(id.ID), id.Name))
 	case !cr.Active():
-		return api.NewProblem("credential_refused", fmt.Sprintf("the credential of %s was revoked", id.Name))
+		return api.NewProblem("credential_refused", fmt.Sprintf("The credential of gateway %s was revoked. Join the gateway again with a new join token.", id.Name))
 	case cr.Key != key:
-		return api.NewProblem("credential_refused", fmt.Sprintf("%s of %s is for another key", id.ID, id.Name))
+		return api.NewProblem("credential_refused", fmt.Sprintf("Credential %s of gateway %s was issued for a different private key. Join the gateway again with a new join token.", id.ID, id.Name))
 	}
 	return nil
 }
@@ -98,5 +98,5 @@ func (c *Service) listUnknown(id credential.Identity, key string) {
 		return
 	}
 	c.unknown[id.Name], p.Unrecorded = true, true
-	p.Err = "it gets no orders, since this ledger does not have its credential: it joined after the backup, and may have been revoked since. Only if it is still trusted, let it join again: andon gateways join-tokens create --gateway " + id.Name
+	p.Err = "the gateway gets no policy updates, because it joined after the restored backup was taken and may have been revoked since. If you still trust the gateway, let it join again: andon gateways join-tokens create --gateway " + id.Name
 }

@@ -37,17 +37,17 @@ func viewJoinToken(s *state.State, t *certs.JoinToken, now time.Time) api.JoinTo
 // checkNewJoinToken checks a request for a join token and fills in defaults.
 func checkNewJoinToken(b *api.NewJoinToken, cl *core.Call, j *core.Joining) error {
 	if b.Gateway == "" {
-		return api.BadField("gateway", "missing: the name of the gateway that may join")
+		return api.BadField("gateway", "A join token needs the name of the gateway that will use it.")
 	}
 	if !credential.NameValid(b.Gateway) {
-		return api.BadField("gateway", strconv.Quote(api.Short(b.Gateway))+" cannot have a credential", "1 to 64 letters, digits, - and _")
+		return api.BadField("gateway", strconv.Quote(api.Short(b.Gateway))+" is not a valid gateway name.", "1 to 64 letters, digits, - and _")
 	}
 	if order.Reserved(b.Gateway) {
-		return api.BadField("gateway", strconv.Quote(b.Gateway)+" is reserved for the control plane on the bus")
+		return api.BadField("gateway", strconv.Quote(b.Gateway)+" is reserved for the control plane. Choose another gateway name.")
 	}
 	b.For = cmp.Or(b.For, correction.Duration(defaultJoinToken))
 	if d := time.Duration(b.For); d < minJoinToken || d > maxJoinToken {
-		return api.BadField("for", "is "+b.For.String(), "1m to 7d")
+		return api.BadField("for", "A join token cannot be valid for "+b.For.String()+". Choose a lifetime between 1 minute and 7 days.", "1m to 7d")
 	}
 	if b.Control == "" {
 		if b.Control = j.Control; b.Control == "" {
@@ -55,14 +55,14 @@ func checkNewJoinToken(b *api.NewJoinToken, cl *core.Call, j *core.Joining) erro
 		}
 	}
 	if u, err := url.Parse(b.Control); err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil || u.Path != "" || u.RawQuery != "" || u.Fragment != "" || len(b.Control) > 300 {
-		return api.BadField("control", strconv.Quote(api.Short(b.Control))+" is not a valid address of this control plane for gateways", "https://host:port")
+		return api.BadField("control", strconv.Quote(api.Short(b.Control))+" is not a valid control plane URL. Use https:// with a host and port, and no path.", "https://host:port")
 	}
 	if len(b.Hosts) > maxJoinHosts {
-		return api.BadField("hosts", fmt.Sprintf("has %d names; at most %d", len(b.Hosts), maxJoinHosts))
+		return api.BadField("hosts", fmt.Sprintf("The gateway's certificate cannot have %d host names. List at most %d.", len(b.Hosts), maxJoinHosts))
 	}
 	for i, h := range b.Hosts {
 		if !hostValid(h) {
-			return api.BadField(fmt.Sprintf("hosts[%d]", i), strconv.Quote(api.Short(h))+" is neither a host name nor an IP address", "gw.example.com", "10.0.0.5")
+			return api.BadField(fmt.Sprintf("hosts[%d]", i), strconv.Quote(api.Short(h))+" is not a valid host name or IP address.", "gw.example.com", "10.0.0.5")
 		}
 	}
 	return nil
@@ -86,17 +86,17 @@ func (c *Service) joining() (*core.Joining, error) {
 	j := c.Cfg.Joining
 	switch {
 	case j == nil:
-		return nil, api.NewProblem("join_unavailable", "this control plane has no certificate authority")
+		return nil, api.NewProblem("join_unavailable", "Gateways cannot join with a token, because this control plane has no certificate authority.")
 	case j.Refused != "":
 		return nil, api.NewProblem("join_unavailable", j.Refused)
 	case j.Pin() == "":
-		return nil, api.NewProblem("join_unavailable", "gateways cannot verify the control API: set control.tls")
+		return nil, api.NewProblem("join_unavailable", "Gateways cannot join, because they need TLS to verify the control plane. Set control.tls in the configuration.")
 	}
 	return j, nil
 }
 
 func (c *Service) postJoinToken(cl *core.Call) error {
-	if err := cl.StepUp("let a gateway join"); err != nil {
+	if err := cl.StepUp("create a join token for a gateway"); err != nil {
 		return err
 	}
 	b, err := core.Decode[api.NewJoinToken](cl)
@@ -111,7 +111,7 @@ func (c *Service) postJoinToken(cl *core.Call) error {
 		return err
 	}
 	if b.Gateway == c.Cfg.Local {
-		return api.BadField("gateway", b.Gateway+" runs in the control plane's own process and needs no join token")
+		return api.BadField("gateway", "Gateway "+b.Gateway+" runs in the same process as the control plane, so it needs no join token.")
 	}
 	t := credential.NewToken(b.Control, j.Pin(), b.Gateway)
 	text, err := t.Text()
@@ -122,7 +122,7 @@ func (c *Service) postJoinToken(cl *core.Call) error {
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		n := slicesx.Count(s.Join.TokenList, func(t *certs.JoinToken) bool { return t.Open(now) == nil })
 		if n >= maxJoinTokens {
-			return nil, api.NewProblem("too_many_tokens", fmt.Sprintf("%d tokens are open; revoke those that are not needed", n))
+			return nil, api.NewProblem("too_many_tokens", fmt.Sprintf("There are already %d unused join tokens, which is the limit. Revoke those that you do not need.", n))
 		}
 		id = "jt-" + strconv.Itoa(s.Join.TokenNumbers.Number(len(s.Join.TokenList)+1))
 		return []core.Draft{{Kind: entry.TypeJoinToken, Body: entry.JoinBody{ID: id, Gateway: b.Gateway, Hash: t.Hash(), Control: b.Control, Hosts: b.Hosts, ExpiresAt: now.Add(time.Duration(b.For)).UTC()}}}, nil
@@ -158,11 +158,11 @@ func (c *Service) deleteJoinToken(cl *core.Call) error {
 		t := s.Join.Tokens[id]
 		switch {
 		case t == nil:
-			return nil, api.NewProblem("not_found", "there is no join token "+strconv.Quote(api.Short(id)))
+			return nil, api.NewProblem("not_found", "There is no join token "+strconv.Quote(api.Short(id))+". To see all join tokens: andon gateways join-tokens list")
 		case !t.Revoked.IsZero():
 			return nil, nil
 		case t.Used != "":
-			return nil, api.NewProblem("join_token_used", id+" was already used by "+t.Gateway+"; to revoke its access: andon gateways revoke "+t.Gateway)
+			return nil, api.NewProblem("join_token_used", "Join token "+id+" was already used by gateway "+t.Gateway+". Revoke the gateway's access instead: andon gateways revoke "+t.Gateway)
 		}
 		return []core.Draft{{Kind: entry.TypeJoinRevoked, Body: entry.RevokedBody{ID: id, Reason: reason}}}, nil
 	})
@@ -228,8 +228,8 @@ func (c *Service) postRevoke(cl *core.Call, b api.Lift) error {
 			}
 		}
 		if cr == nil && len(drafts) == 0 {
-			p := api.NewProblem("not_found", strconv.Quote(api.Short(name))+" has no credential of its own")
-			p.Hint = "to revoke a gateway that uses the shared token, change control.token; GET /api/v1/credentials lists those that have joined"
+			p := api.NewProblem("not_found", "Gateway "+strconv.Quote(api.Short(name))+" has no credential of its own to revoke.")
+			p.Hint = "If the gateway uses the shared token, change control.token. GET /api/v1/credentials lists the gateways that have their own credentials."
 			return nil, p
 		}
 		return drafts, nil
@@ -267,7 +267,7 @@ func (c *Service) postJoin(cl *core.Call) error {
 		return err
 	}
 	if !credential.NameValid(b.Gateway) {
-		return api.BadField("gateway", "is not a valid name of a gateway", "1 to 64 letters, digits, - and _")
+		return api.BadField("gateway", "The gateway name is not valid.", "1 to 64 letters, digits, - and _")
 	}
 	csr, err := credential.ReadRequest(b.Request)
 	if err != nil {
@@ -283,10 +283,10 @@ func (c *Service) postJoin(cl *core.Call) error {
 	_, err = c.Execute(cl.R.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		t := s.Join.Hashes[hash]
 		if t == nil {
-			return nil, api.NewProblem("join_token_unknown", "this control plane has not issued this token; get a new one: andon gateways join-tokens create --gateway "+b.Gateway)
+			return nil, api.NewProblem("join_token_unknown", "This control plane did not issue this join token. Create a new token: andon gateways join-tokens create --gateway "+b.Gateway)
 		}
 		if t.Gateway != b.Gateway {
-			return nil, api.NewProblem("join_token_other", t.ID+" is for gateway "+t.Gateway+", not for "+b.Gateway)
+			return nil, api.NewProblem("join_token_other", "Join token "+t.ID+" is for gateway "+t.Gateway+", not for "+b.Gateway+". Rename the gateway, or create a token for its name.")
 		}
 		cr := s.Join.Credentials[b.Gateway]
 		again := t.Used != "" && cr.Active() && cr.ID == t.Used && cr.Key == key && now.Before(t.ExpiresAt)

@@ -67,7 +67,7 @@ func (c *Service) ActiveSigner() order.Signer { return c.signingKey().use }
 func (c *Service) RootSigner() (order.Signer, error) {
 	i := c.signingKey()
 	if i.root.Public().ID() == "" {
-		return i.root, api.NewProblem("signer_unavailable", "the signing key at "+i.source+" is not available: "+c.signers.says())
+		return i.root, api.NewProblem("signer_unavailable", "The policy signing key at "+i.source+" is unavailable: "+c.signers.says()+". Restore access to the key, and try again.")
 	}
 	return i.root, nil
 }
@@ -99,15 +99,15 @@ func (c *Service) OpenSigner() error {
 		if root.Public().ID() == "" && c.Cfg.OpenSigner != nil {
 			var err error
 			if root, err = c.Cfg.OpenSigner(c.Cfg.Source, true); err != nil {
-				return fmt.Errorf("open signing key: %w", err)
+				return fmt.Errorf("cannot open the policy signing key: %w", err)
 			}
 		}
 		if root.Public().ID() == "" {
-			return errors.New("a signer is missing")
+			return errors.New("no policy signing key is configured")
 		}
 		i, err := c.activate(root, c.Cfg.Source)
 		if err != nil {
-			return fmt.Errorf("open signing key: %w", err)
+			return fmt.Errorf("cannot open the policy signing key: %w", err)
 		}
 		c.signers.now.Store(i)
 		return nil
@@ -115,7 +115,7 @@ func (c *Service) OpenSigner() error {
 	i, err := c.findKey(public, source)
 	if err != nil {
 		c.signers.troubled(c.Cfg.Now(), err)
-		c.Alarm("the key that signs orders is not available; gateways continue with their last order, and commands that would make a new one are refused", "key", public.ID(), "source", source, "error", err)
+		c.Alarm("the policy signing key is unavailable, so commands that change the policy are refused and gateways keep their last policy", "key", public.ID(), "source", source, "error", err)
 		i = &activeKey{public: public, source: source}
 	}
 	c.signers.now.Store(i)
@@ -128,7 +128,7 @@ func (c *Service) findKey(public order.PublicKey, source string) (*activeKey, er
 		return c.activate(c.Cfg.Signer, source)
 	}
 	if c.Cfg.OpenSigner == nil {
-		return nil, errors.New("this control plane cannot open keys")
+		return nil, errors.New("this control plane is not set up to load signing keys")
 	}
 	var errs []error
 	for _, at := range []string{source, c.Cfg.Source} {
@@ -137,7 +137,7 @@ func (c *Service) findKey(public order.PublicKey, source string) (*activeKey, er
 		}
 		root, err := c.Cfg.OpenSigner(at, false)
 		if err == nil && root.Public() != public {
-			err = fmt.Errorf("at %s is key %s, not %s", at, root.Public().ID(), public.ID())
+			err = fmt.Errorf("%s contains signing key %s, but %s was expected", at, root.Public().ID(), public.ID())
 		}
 		if err == nil {
 			return c.activate(root, source)
@@ -171,7 +171,7 @@ func (c *Service) keepSigning(ctx context.Context) {
 	for {
 		c.RenewSigner()
 		if err := c.continueRotation(context.WithoutCancel(ctx)); err != nil && c.Complaints.First(err.Error()) {
-			c.Alarm("the chosen signing key is not in use yet; the previous one still signs", "error", err)
+			c.Alarm("the rotation to the new policy signing key has not completed, so the previous key is still in use", "error", err)
 		}
 		select {
 		case <-ctx.Done():
@@ -200,7 +200,7 @@ func (c *Service) RenewSigner() {
 	if err != nil {
 		c.signers.troubled(now, err)
 		if c.Complaints.First("renew " + err.Error()) {
-			c.Alarm("the key that signs orders does not answer", "key", old.public.ID(), "source", old.source, "signs_until", old.until, "error", err)
+			c.Alarm("the control plane cannot access the policy signing key, which it needs to keep sending policy updates to gateways", "key", old.public.ID(), "source", old.source, "signs_until", old.until, "error", err)
 		}
 		return
 	}
@@ -210,7 +210,7 @@ func (c *Service) RenewSigner() {
 	c.Unlock()
 	c.signers.clear()
 	if !old.signs(now) {
-		c.Log.Info("orders can be signed again", "key", i.public.ID())
+		c.Log.Info("the policy signing key is available again", "key", i.public.ID())
 		c.fleet.Repeat()
 	}
 }
@@ -221,7 +221,7 @@ func (c *Service) SignLastLocked() {
 	if o := c.State.LastOrder; o != nil {
 		signed, err := order.Sign(*o, c.Signer())
 		if err != nil {
-			c.Log.Error("the last order cannot be signed; gateways get it when they resync", "revision", o.Revision, "error", err)
+			c.Log.Error("cannot sign the latest policy update; gateways will get it when they resync", "revision", o.Revision, "error", err)
 			return
 		}
 		c.Last = signed
@@ -229,7 +229,7 @@ func (c *Service) SignLastLocked() {
 }
 
 // errMoved means that a revision was made while the keys signed; they sign again.
-var errMoved = errors.New("the revision has moved")
+var errMoved = errors.New("the policy changed during the key rotation")
 
 // continueRotation puts the chosen key in use, if there is one. It can be repeated after any
 // error.
@@ -260,18 +260,18 @@ func (c *Service) continueRotation(ctx context.Context) error {
 func (c *Service) carry(ctx context.Context, want *signing.Chosen, s order.Succession) error {
 	old := c.signingKey()
 	if old.root.Public().ID() == "" {
-		return fmt.Errorf("the current key, %s, is not available, and is needed to name its successor", old.public.ID())
+		return fmt.Errorf("the current signing key %s is unavailable, but must sign the switch to the new key", old.public.ID())
 	}
 	c.RLock()
 	next := c.signers.next
 	c.RUnlock()
 	if next == nil || next.public != want.Key || !next.signs(c.Cfg.Now()) {
 		if c.Cfg.OpenSigner == nil {
-			return errors.New("this control plane cannot open keys")
+			return errors.New("this control plane is not set up to load signing keys")
 		}
 		root, err := c.Cfg.OpenSigner(want.Source, false)
 		if err == nil && root.Public() != want.Key {
-			err = fmt.Errorf("at %s is key %s, not %s that was chosen", want.Source, root.Public().ID(), want.Key.ID())
+			err = fmt.Errorf("%s contains signing key %s instead of the chosen key %s", want.Source, root.Public().ID(), want.Key.ID())
 		}
 		if err == nil {
 			next, err = c.activate(root, want.Source)
@@ -317,11 +317,11 @@ func (c *Service) SwitchKeyLocked(e ledger.Entry) {
 		c.wakeSigner()
 	}
 	c.signers.next = nil
-	c.Log.Warn("from now on another key signs orders", "key", public.String(), "source", source, "revision", c.State.Revision)
+	c.Log.Warn("the policy is now signed with a new key", "key", public.String(), "source", source, "revision", c.State.Revision)
 	if c.Cfg.Bus != nil {
 		if data, err := json.Marshal(SuccessionsOf(&c.State.Signing)); err == nil {
 			if err := c.Cfg.Bus.Publish(order.SubjectSuccession, data); err != nil {
-				c.Log.Warn("the succession was not sent; gateways will ask for it", "error", err)
+				c.Log.Warn("cannot announce the new signing key; gateways will request it themselves", "error", err)
 			}
 		}
 	}
@@ -343,7 +343,7 @@ func (c *Service) onSuccessions(m bus.Msg) {
 	c.RUnlock()
 	data, err := json.Marshal(list)
 	if err != nil {
-		c.Log.Error("successions cannot be written", "error", err)
+		c.Log.Error("cannot encode the history of signing keys for a gateway", "error", err)
 		return
 	}
 	c.Answer(m, data)
@@ -362,8 +362,8 @@ func (c *Service) CanSign(entries []ledger.Entry) error {
 			continue // it depends on the previous entry, which was checked
 		}
 		if !o.Empty() {
-			p := api.NewProblem("signer_unavailable", fmt.Sprintf("the key that signs orders (%s, at %s) does not answer: %s. Nothing was changed", i.public.ID(), i.source, c.signers.says()))
-			p.Hint = "a signed emergency order works without it: andon emergency sign"
+			p := api.NewProblem("signer_unavailable", fmt.Sprintf("Nothing was changed, because the policy signing key %s at %s is unavailable: %s.", i.public.ID(), i.source, c.signers.says()))
+			p.Hint = "To restrict traffic without this key, sign an emergency order: andon emergency sign"
 			return p
 		}
 	}
@@ -390,7 +390,7 @@ func (s *signers) says() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.trouble == "" {
-		return "the control plane is looking for it"
+		return "the control plane is still trying to load the key"
 	}
 	return fmt.Sprintf("%s (since %s)", s.trouble, s.since.Format(time.RFC3339))
 }

@@ -21,7 +21,7 @@ const renewPause = time.Hour
 // the rate limit.
 func (c *Service) gatewayCalls(cl *core.Call) (string, *x509.Certificate, error) {
 	if cl.R.TLS == nil || len(cl.R.TLS.PeerCertificates) == 0 {
-		return "", nil, api.NewProblem("credential_refused", "send the request over TLS with the gateway's certificate")
+		return "", nil, api.NewProblem("credential_refused", "The request has no client certificate. Send it over TLS with the gateway's certificate.")
 	}
 	cert := cl.R.TLS.PeerCertificates[0]
 	name, err := c.Admits(cert)
@@ -38,7 +38,7 @@ func (c *Service) notTooOften(cl *core.Call, m *people.Meter, who string) error 
 		return nil
 	}
 	cl.W.Header().Set("Retry-After", core.Seconds(wait))
-	p := api.NewProblem("rate_limited", "too many requests; wait "+core.Seconds(wait)+" s")
+	p := api.NewProblem("rate_limited", "The gateway has sent too many certificate requests. Try again in "+core.Seconds(wait)+"s.")
 	p.Retry = true
 	return p
 }
@@ -69,7 +69,7 @@ func (c *Service) postRenew(cl *core.Call) error {
 	_, err = c.Execute(cl.R.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		cr := s.Join.Credentials[name]
 		if !cr.Active() || cr.ID != id.ID {
-			return nil, api.NewProblem("credential_refused", "the credential of "+name+" was revoked")
+			return nil, api.NewProblem("credential_refused", "The credential of gateway "+name+" was revoked. Join the gateway again with a new join token.")
 		}
 		ca := j.Issuer(s, now, func(next string) bool { return slices.Contains(b.Knows, next) })
 		chain, leaf, err := ca.Issue(id, cert.PublicKey, cr.Hosts)

@@ -46,11 +46,11 @@ func (c *Service) RecordRekeying() error {
 		last := s.Signing.LedgerKey()
 		switch {
 		case b != nil && b.To != last && last != "" && b.From != last:
-			return nil, fmt.Errorf("the ledger's key is %s: control.former_ledger_key has to name it, and names %s", last, b.From)
+			return nil, fmt.Errorf("the audit log is signed with key %s, but control.former_ledger_key names %s; set it to the key that signs the log", last, b.From)
 		case b != nil && b.To != last:
 			return []core.Draft{{Kind: entry.TypeRekeyed, Body: *b}}, nil
 		case b == nil && last != "" && c.Cfg.LedgerKey != "" && c.Cfg.LedgerKey != last:
-			return nil, fmt.Errorf("the ledger's key is %s, and control.ledger_key names %s: to replace it, let control.former_ledger_key name the first", last, c.Cfg.LedgerKey)
+			return nil, fmt.Errorf("the audit log is signed with key %s, but control.ledger_key names %s; to rotate the key, set control.former_ledger_key to the old key", last, c.Cfg.LedgerKey)
 		}
 		return nil, nil
 	})
@@ -63,15 +63,15 @@ func (c *Service) draftRotate(s *state.State, b entry.ChosenBody) ([]core.Draft,
 		return nil, err
 	}
 	if err := api.CheckLine("to", b.Source, maxSource); err != nil || b.Source == "" {
-		return nil, api.BadField("to", "missing: where the new key is: file:NAME, agent:SHA256:…, pkcs11:token=…;object=…")
+		return nil, api.BadField("to", "Give the location of the new signing key as file:NAME, agent:SHA256:… or pkcs11:token=…;object=….")
 	}
 	switch {
 	case b.Key == c.signingKey().public:
-		return nil, api.NewProblem("key_in_use", "key "+b.Key.ID()+" already signs orders")
+		return nil, api.NewProblem("key_in_use", "Key "+b.Key.ID()+" is already the policy signing key. Choose a different key.")
 	case s.Signing.Known(b.Key):
-		return nil, api.NewProblem("key_withdrawn", "key "+b.Key.ID()+" was already replaced and cannot be used again: create a new one")
+		return nil, api.NewProblem("key_withdrawn", "Signing key "+b.Key.ID()+" was replaced earlier and cannot be used again. Create a new key.")
 	case len(s.Signing.Links) >= order.MaxSuccessions-1:
-		return nil, api.NewProblem("key_withdrawn", fmt.Sprintf("the key was replaced %d times, the most that gateways can follow", len(s.Signing.Links)))
+		return nil, api.NewProblem("key_withdrawn", fmt.Sprintf("The signing key cannot be rotated again. It has been rotated %d times, which is the most that gateways support.", len(s.Signing.Links)))
 	}
 	return []core.Draft{{Kind: entry.TypeKeyChosen, Body: b}}, nil
 }

@@ -69,9 +69,9 @@ func (c *Service) signingKeys() api.SigningKeyList {
 	slices.Sort(out.Following)
 	slices.Sort(out.Behind)
 	if len(out.Behind) > 0 && len(s.Links) > 0 {
-		out.Note = "gateways that are behind follow once they reach this control plane, unless all keys that they trust are revoked: then set their gateway.trust to " + strconv.Quote(i.public.String())
+		out.Note = "Gateways switch to the current signing key when they reconnect. If every key that a gateway trusts was revoked, set its gateway.trust to " + strconv.Quote(i.public.String())
 		if !c.State.Restored.Reserved.IsZero() {
-			out.Note += ". Those that trust a key which is newer than the restored backup do not follow (andon status)"
+			out.Note += ". A gateway cannot switch if it trusts a key that is newer than the restored backup. For details: andon status"
 		}
 	}
 	return out
@@ -87,13 +87,13 @@ func (c *Service) postRotate(cl *core.Call, b api.Rotation) error {
 		return err
 	}
 	if b.To == "" {
-		return api.BadField("to", "missing: where the new key is", "file:NAME", "agent:SHA256:…", "pkcs11:token=…;object=…")
+		return api.BadField("to", "The location of the new signing key is required.", "file:NAME", "agent:SHA256:…", "pkcs11:token=…;object=…")
 	}
 	if err := cl.StepUp("rotate a signing key"); err != nil {
 		return err
 	}
 	if c.Cfg.OpenSigner == nil {
-		return api.NewProblem("signer_unavailable", "this control plane cannot open keys")
+		return api.NewProblem("signer_unavailable", "This control plane is not set up to load other signing keys, so it cannot rotate its key.")
 	}
 	if _, err := c.RootSigner(); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (c *Service) postRotate(cl *core.Call, b api.Rotation) error {
 	}
 	next, err := c.activate(root, b.To)
 	if err != nil {
-		return signerProblem("the new key", err)
+		return signerProblem("The new signing key cannot be used", err)
 	}
 	c.Lock()
 	c.signers.next = next
@@ -114,14 +114,14 @@ func (c *Service) postRotate(cl *core.Call, b api.Rotation) error {
 	what := entry.ChosenBody{Key: next.public, Source: b.To, Reason: b.Reason}
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		return core.Wanted{Question: authority.Question{Act: authority.Rekey}, Do: "rekey", Subject: "signing-key",
-			Says: "have key " + next.public.ID() + " (" + b.To + ") sign orders", What: what, Reason: b.Reason}, nil
+			Says: "rotate the policy signing key to " + next.public.ID() + " (" + b.To + ")", What: what, Reason: b.Reason}, nil
 	})
 	if err != nil {
 		return err
 	}
 	if err := c.continueRotation(cl.R.Context()); err != nil {
 		c.wakeSigner()
-		return signerProblem("the key was chosen but is not in use yet. This is retried automatically; until then the previous key signs", err)
+		return signerProblem("The rotation has not completed, so Andon keeps the previous signing key and retries automatically. The cause was", err)
 	}
 	return cl.Reply(http.StatusOK, c.signingKeys())
 }
@@ -137,13 +137,13 @@ func (c *Service) postRevokeSigner(cl *core.Call, b api.Lift) error {
 	}
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		if id == c.signingKey().public.ID() {
-			p := api.NewProblem("key_in_use", "key "+id+" signs orders now. Replace it first; connected gateways learn of it at once. "+
-				"Then revoke it. Gateways that only trust this key then need the new key in gateway.trust")
+			p := api.NewProblem("key_in_use", "Key "+id+" is the current policy signing key. Rotate to a new key before you revoke it. "+
+				"Connected gateways switch immediately. Any gateway that still trusts only the revoked key will need the new key in gateway.trust.")
 			p.Hint = "andon gateways signing-keys rotate --to file:NAME"
 			return nil, p
 		}
 		if !slices.ContainsFunc(s.Signing.Links, func(l signing.Link) bool { return l.From.ID() == id }) {
-			return nil, api.NewProblem("not_found", "there is no signing key "+strconv.Quote(api.Short(id)))
+			return nil, api.NewProblem("not_found", "There is no signing key "+strconv.Quote(api.Short(id))+". To see all signing keys: andon gateways signing-keys list")
 		}
 		if _, already := s.Signing.Revoked[id]; already {
 			return nil, nil
@@ -154,6 +154,6 @@ func (c *Service) postRevokeSigner(cl *core.Call, b api.Lift) error {
 		return err
 	}
 	list := c.signingKeys()
-	list.Note = "gateways that only trust key " + id + " or earlier ones cannot follow any more: set their gateway.trust to " + strconv.Quote(c.OrderKey().String())
+	list.Note = "Gateways that trust only signing key " + id + " or older keys no longer get policy updates. Set their gateway.trust to " + strconv.Quote(c.OrderKey().String())
 	return cl.Reply(http.StatusOK, list)
 }

@@ -46,7 +46,7 @@ func (c *Service) EraseNow(ctx context.Context, commitments ...string) (done boo
 	if err == nil {
 		return true
 	}
-	c.Log.Warn("erased values may still be on the disk; this will be retried", "values", len(commitments), "error", err)
+	c.Log.Warn("cannot delete erased personal data from the disk yet; retrying in the background", "values", len(commitments), "error", err)
 	if c.Lifetime.Err() == nil { // otherwise the next start does it
 		c.Service("erasures", func(ctx context.Context) { c.finishErasures(ctx, commitments) })
 	}
@@ -72,7 +72,7 @@ func (c *Service) finishErasures(ctx context.Context, commitments []string) {
 		if err == nil || errors.Is(err, ledger.ErrClosed) || ctx.Err() != nil {
 			return
 		}
-		c.Log.Error("erased personal values are still on the disk; this will be retried", "values", len(commitments), "error", err)
+		c.Log.Error("erased personal data is still on the disk; retrying the deletion", "values", len(commitments), "error", err)
 		if timex.Sleep(ctx, runs.RecordRest) != nil {
 			return
 		}
@@ -91,7 +91,7 @@ func allErased(s *state.State) []string {
 // postErase erases a personal value permanently. The entries that refer to it do not
 // change.
 func (c *Service) postErase(cl *core.Call) error {
-	if err := cl.StepUp("erase a personal value"); err != nil {
+	if err := cl.StepUp("erase personal data"); err != nil {
 		return err
 	}
 	b, err := core.Decode[api.Lift](cl)
@@ -104,13 +104,13 @@ func (c *Service) postErase(cl *core.Call) error {
 	name := cl.R.PathValue("commitment")
 	_, err = c.Cfg.Log.Personal(cl.R.Context(), name)
 	if errors.Is(err, ledger.ErrNotFound) {
-		return api.NewProblem("not_found", "the ledger has no personal value with the commitment "+strconv.Quote(api.Short(name))+"; use the 64 lower-case hex digits from an entry")
+		return api.NewProblem("not_found", "The audit log has no personal data with the hash "+strconv.Quote(api.Short(name))+". Copy the hash (64 lowercase hexadecimal digits) from the entry that refers to the data.")
 	}
 	if err != nil && !errors.Is(err, ledger.ErrErased) {
 		return err
 	}
 	err = c.Act(cl.R.Context(), cl.Op, func(*state.State) (core.Wanted, error) {
-		return core.Wanted{Question: authority.Question{Act: authority.Unmask}, Do: "erase", Subject: name, Says: "erase the personal value " + name[:16] + "…",
+		return core.Wanted{Question: authority.Question{Act: authority.Unmask}, Do: "erase", Subject: name, Says: "erase the personal data with the hash " + name[:16] + "…",
 			What: eraseWhat{name, b.Reason}, Reason: b.Reason}, nil
 	})
 	if err != nil {

@@ -41,7 +41,7 @@ type Withdrawn struct {
 // Announce starts a change of the CA.
 func (a *Authorities) Announce(e ledger.Entry, b entry.CAAnnounced) (func(), error) {
 	if a.Next != nil || len(b.Authority) != 64 || len(b.Former) != 64 || b.Authority == b.Former || b.IssuesFrom.IsZero() {
-		return nil, fmt.Errorf("certificate authority %q after %q: %w", b.Authority, b.Former, api.ErrInconsistent)
+		return nil, fmt.Errorf("certificate authority %q cannot replace %q: %w", b.Authority, b.Former, api.ErrInconsistent)
 	}
 	return func() { a.Next = &Announced{CAAnnounced: b, By: e.Actor, At: e.At.UTC()} }, nil
 }
@@ -50,7 +50,7 @@ func (a *Authorities) Announce(e ledger.Entry, b entry.CAAnnounced) (func(), err
 func (a *Authorities) Withdraw(e ledger.Entry, b entry.CAWithdrawn) (func(), error) {
 	n := a.Next
 	if n == nil || b.Remains == "" || n.Remains(b.Authority) != b.Remains {
-		return nil, fmt.Errorf("certificate authority %q is not one of two: %w", b.Authority, api.ErrInconsistent)
+		return nil, fmt.Errorf("certificate authority %q is not part of a rotation: %w", b.Authority, api.ErrInconsistent)
 	}
 	return func() {
 		a.Current, a.Next = b.Remains, nil
@@ -61,7 +61,7 @@ func (a *Authorities) Withdraw(e ledger.Entry, b entry.CAWithdrawn) (func(), err
 // MarkOverdue records that the former CA was not withdrawn in time.
 func (a *Authorities) MarkOverdue(e ledger.Entry, b entry.CAOverdue) (func(), error) {
 	if a.Next == nil || a.Next.Former != b.Authority {
-		return nil, fmt.Errorf("certificate authority %q is not to be withdrawn: %w", b.Authority, api.ErrInconsistent)
+		return nil, fmt.Errorf("certificate authority %q is not being replaced: %w", b.Authority, api.ErrInconsistent)
 	}
 	return func() { a.Next.Overdue = true }, nil
 }

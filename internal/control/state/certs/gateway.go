@@ -47,7 +47,7 @@ type Credential struct {
 // AddToken adds a join token.
 func (g *Gateways) AddToken(e ledger.Entry, b entry.JoinBody) (func(), error) {
 	if raw, err := hex.DecodeString(b.Hash); err != nil || len(raw) != 32 || !credential.NameValid(b.Gateway) || g.Tokens[b.ID] != nil || g.Hashes[b.Hash] != nil {
-		return nil, fmt.Errorf("join token %q: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("join token %q is invalid or already exists: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		t := &JoinToken{JoinBody: b, Created: e.At.UTC(), By: e.Actor}
@@ -63,7 +63,7 @@ func (g *Gateways) AddToken(e ledger.Entry, b entry.JoinBody) (func(), error) {
 func (g *Gateways) RevokeToken(e ledger.Entry, b entry.RevokedBody) (func(), error) {
 	t := g.Tokens[b.ID]
 	if t == nil || t.Used != "" || !t.Revoked.IsZero() {
-		return nil, fmt.Errorf("join token %q is not open: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("join token %q is unknown, used or revoked: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() { t.Revoked = e.At.UTC() }, nil
 }
@@ -72,7 +72,7 @@ func (g *Gateways) RevokeToken(e ledger.Entry, b entry.RevokedBody) (func(), err
 func (g *Gateways) Issue(e ledger.Entry, b entry.IssuedBody) (func(), error) {
 	t := g.Tokens[b.Token]
 	if t == nil || t.Used != "" || !t.Revoked.IsZero() || t.Gateway != b.Gateway || b.ID != "cr-"+strconv.Itoa(g.CredNumbers.Number(len(g.CredList)+1)) || g.Credentials[b.Gateway].Active() {
-		return nil, fmt.Errorf("credential %q: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("gateway credential %q is a duplicate or has no valid join token: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		cr := &Credential{IssuedBody: b, Hosts: t.Hosts, Control: t.Control, Issued: e.At.UTC(), Renewed: e.At.UTC()}
@@ -89,7 +89,7 @@ func (g *Gateways) Issue(e ledger.Entry, b entry.IssuedBody) (func(), error) {
 func (g *Gateways) Renew(e ledger.Entry, b entry.IssuedBody) (func(), error) {
 	cr := g.Credentials[b.Gateway]
 	if !cr.Active() || cr.ID != b.ID || cr.Key != b.Key {
-		return nil, fmt.Errorf("credential %q is not in force: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("gateway credential %q is not active: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() { cr.ExpiresAt, cr.Renewed = b.ExpiresAt, e.At.UTC() }, nil
 }
@@ -98,7 +98,7 @@ func (g *Gateways) Renew(e ledger.Entry, b entry.IssuedBody) (func(), error) {
 func (g *Gateways) Revoke(e ledger.Entry, b entry.CredRevokedBody) (func(), error) {
 	cr := g.Credentials[b.Gateway]
 	if !cr.Active() || cr.ID != b.ID {
-		return nil, fmt.Errorf("credential %q is not in force: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("gateway credential %q is not active: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() { cr.Revoked, cr.By, cr.Reason = e.At.UTC(), e.Actor, b.Reason }, nil
 }
@@ -110,11 +110,11 @@ func (cr *Credential) Active() bool { return cr != nil && cr.Revoked.IsZero() }
 func (t *JoinToken) Open(now time.Time) error {
 	switch {
 	case !t.Revoked.IsZero():
-		return api.NewProblem("join_token_revoked", t.ID+" was revoked; ask for another one: andon gateways join-tokens create --gateway "+t.Gateway)
+		return api.NewProblem("join_token_revoked", "Join token "+t.ID+" was revoked. Ask an administrator for a new token: andon gateways join-tokens create --gateway "+t.Gateway)
 	case t.Used != "":
-		return api.NewProblem("join_token_used", t.ID+" was already used and is valid for one gateway; create another one: andon gateways join-tokens create --gateway "+t.Gateway)
+		return api.NewProblem("join_token_used", "Join token "+t.ID+" was already used, and works only once. Create a new token: andon gateways join-tokens create --gateway "+t.Gateway)
 	case !now.Before(t.ExpiresAt):
-		return api.NewProblem("join_token_expired", t.ID+" expired at "+t.ExpiresAt.Format(time.RFC3339)+"; ask for another one: andon gateways join-tokens create --gateway "+t.Gateway)
+		return api.NewProblem("join_token_expired", "Join token "+t.ID+" expired at "+t.ExpiresAt.Format(time.RFC3339)+". Ask an administrator for a new token: andon gateways join-tokens create --gateway "+t.Gateway)
 	}
 	return nil
 }
@@ -123,7 +123,7 @@ func (t *JoinToken) Open(now time.Time) error {
 func (g *Gateways) Move(e ledger.Entry, b entry.CAMoved) (func(), error) {
 	cr := g.Credentials[b.Gateway]
 	if !cr.Active() || cr.ID != b.ID || b.Authority == "" {
-		return nil, fmt.Errorf("credential %q is not in force: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("gateway credential %q is not active: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() { cr.Authority = b.Authority }, nil
 }

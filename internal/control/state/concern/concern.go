@@ -99,7 +99,7 @@ func (k *Concern) take(s *All, e ledger.Entry, b *entry.ConcernMessageBody, repo
 func (s *All) AddMessage(e ledger.Entry, b entry.ConcernMessageBody) (func(), error) {
 	k := s.Concerns[b.ID]
 	if k == nil || b.State != "" && !slices.Contains(States, b.State) {
-		return nil, fmt.Errorf("concern %q: %w", b.ID, api.ErrInconsistent)
+		return nil, fmt.Errorf("staff concern %q does not exist or has an unknown state: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() { k.take(s, e, &b, e.Type == entry.TypeConcernMessage) }, nil
 }

@@ -37,7 +37,9 @@ type Unmasked struct {
 }
 
 // Text describes the entry.
-func (b Unmasked) Text() string { return b.User + " unmasked for " + b.For + ": " + b.Reason }
+func (b Unmasked) Text() string {
+	return "the name of user " + b.User + " was revealed to " + b.For + ": " + b.Reason
+}
 
 // LookedUp says that the entry's actor has listed the requests of a user by name.
 type LookedUp struct {
@@ -45,7 +47,7 @@ type LookedUp struct {
 }
 
 // Text describes the entry.
-func (b LookedUp) Text() string { return "requests of " + b.User + " looked up by name" }
+func (b LookedUp) Text() string { return "the requests of user " + b.User + " were looked up by name" }
 
 // Erased says that gateways have to delete the name, the traits and the fingerprints of a user.
 type Erased struct {
@@ -54,7 +56,9 @@ type Erased struct {
 }
 
 // Text describes the entry.
-func (b Erased) Text() string { return "name and traits of " + b.User + " erased: " + b.Reason }
+func (b Erased) Text() string {
+	return "the name and identifying details of user " + b.User + " were erased: " + b.Reason
+}
 
 // Searched says that the entry's actor has searched the fingerprints of prompts.
 type Searched struct {
@@ -65,11 +69,11 @@ type Searched struct {
 
 // Text describes the entry.
 func (b Searched) Text() string {
-	like := "a text"
+	like := "a sample text"
 	if b.Like != "" {
 		like = "those of " + b.Like
 	}
-	return "searched for prompts like " + like + ": " + words.Plural(b.Found, "caller") + " found"
+	return "a search for prompts similar to " + like + " found " + words.Plural(b.Found, "caller")
 }
 
 // Log is what follows from the entries. The zero value is empty.

@@ -67,7 +67,7 @@ func (s *Keys) Known(k order.PublicKey) bool {
 // Choose records the next signing key.
 func (s *Keys) Choose(e ledger.Entry, b entry.ChosenBody) (func(), error) {
 	if b.Key.ID() == "" || s.Known(b.Key) {
-		return nil, fmt.Errorf("key %q is or was in use: %w", b.Key.ID(), api.ErrInconsistent)
+		return nil, fmt.Errorf("signing key %q has already been used: %w", b.Key.ID(), api.ErrInconsistent)
 	}
 	return func() { s.Chosen = &Chosen{b, e.Actor, e.At.UTC()} }, nil
 }
@@ -82,9 +82,9 @@ func (s *Keys) Rotate(e ledger.Entry, b entry.RotatedBody, at order.Position) (f
 	last, _ := s.Current()
 	switch c := s.Chosen; {
 	case l.N != uint64(len(s.Links))+1, last.ID() != "" && l.From != last, s.Known(l.To), c == nil, c.Key != l.To, c.Source != b.Source:
-		return nil, fmt.Errorf("key %q does not follow %q: %w", l.To.ID(), l.From.ID(), api.ErrInconsistent)
+		return nil, fmt.Errorf("signing key %q is not a valid successor of %q: %w", l.To.ID(), l.From.ID(), api.ErrInconsistent)
 	case l.Revision != at.Revision || l.Head != at.Head:
-		return nil, fmt.Errorf("key %q ends with revision %d, not %d: %w", l.From.ID(), l.Revision, at.Revision, api.ErrInconsistent)
+		return nil, fmt.Errorf("signing key %q was replaced at policy revision %d, but %d was expected: %w", l.From.ID(), l.Revision, at.Revision, api.ErrInconsistent)
 	default:
 		l.Reason, l.By = c.Reason, c.By
 	}
@@ -97,7 +97,7 @@ func (s *Keys) Rotate(e ledger.Entry, b entry.RotatedBody, at order.Position) (f
 func (s *Keys) Revoke(e ledger.Entry, b entry.DistrustedBody) (func(), error) {
 	i := slices.IndexFunc(s.Links, func(l Link) bool { return l.From.ID() == b.Key })
 	if _, twice := s.Revoked[b.Key]; i < 0 || twice {
-		return nil, fmt.Errorf("key %q was not withdrawn, or is revoked already: %w", b.Key, api.ErrInconsistent)
+		return nil, fmt.Errorf("signing key %q was never replaced or is already revoked: %w", b.Key, api.ErrInconsistent)
 	}
 	return func() {
 		if s.Revoked == nil {
@@ -110,7 +110,7 @@ func (s *Keys) Revoke(e ledger.Entry, b entry.DistrustedBody) (func(), error) {
 // Rekey records that the ledger has another key. Verifiers of the ledger check who signed that.
 func (s *Keys) Rekey(e ledger.Entry, b ledger.RekeyedBody) (func(), error) {
 	if last := s.LedgerKey(); b.To == "" || b.To == last || last != "" && b.From != last {
-		return nil, fmt.Errorf("ledger key %q in place of %q: %w", b.To, b.From, api.ErrInconsistent)
+		return nil, fmt.Errorf("the audit log's signing key %q is not a valid successor of %q: %w", b.To, b.From, api.ErrInconsistent)
 	}
 	return func() { s.Rekeyed = append(s.Rekeyed, b) }, nil
 }
