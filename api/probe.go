@@ -31,11 +31,11 @@ func (v Verified) Caveat() string {
 	case v.Warning == "":
 		return ""
 	case v.MatchesNobody:
-		return "matches nobody"
+		return "matches no caller"
 	case v.KeyOfOtherOrg || v.saysOtherOrg():
-		return "key of another org"
+		return "API key of another org"
 	}
-	return "no such key"
+	return "no such API key"
 }
 
 // VerifiedPoint is the verdict about one wire of one gateway, or about a surface's public address.

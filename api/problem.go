@@ -21,7 +21,7 @@ import (
 )
 
 // ErrLedger wraps the ledger's error if it cannot be written.
-var ErrLedger = errors.New("write ledger")
+var ErrLedger = errors.New("cannot write to the audit log")
 
 // MaxReason limits the reason of a lift, an extension and similar commands, in bytes.
 const MaxReason = 4096
@@ -35,7 +35,7 @@ func Short(s string) string {
 
 func ReasonGiven(reason string) error {
 	if strings.TrimSpace(reason) == "" {
-		return BadField("reason", "is needed: say why")
+		return BadField("reason", "A reason is required. Explain why you are making this change.")
 	}
 	return ReasonFits(reason)
 }
@@ -43,7 +43,7 @@ func ReasonGiven(reason string) error {
 // ReasonFits is ReasonGiven for commands that need no reason.
 func ReasonFits(reason string) error {
 	if len(reason) > MaxReason {
-		return BadField("reason", fmt.Sprintf("has %d bytes; at most %d", len(reason), MaxReason))
+		return BadField("reason", fmt.Sprintf("The reason has %d bytes. Shorten it to at most %d.", len(reason), MaxReason))
 	}
 	return nil
 }
@@ -127,21 +127,21 @@ func AsProblem(err error) *Problem {
 	case errors.As(err, &f):
 		return fromField(f)
 	case errors.As(err, &tooLarge):
-		return NewProblem("body_too_large", "the body can have at most 8 MiB")
+		return NewProblem("body_too_large", "The request body exceeds the maximum of 8 MiB.")
 	case errors.Is(err, ledger.ErrFull):
-		return NewProblem("ledger_full", "nothing was changed: the ledger could not be written, because the disk is full or refused it. Free some disk space, then send the command again. Gateways go on under their last order; an emergency order needs no ledger.")
+		return NewProblem("ledger_full", "Nothing has changed, because the disk that stores the audit log is full or refused the write. Free some disk space, then retry. Gateways keep their last policy, and emergency orders still work.")
 	case errors.Is(err, ledger.ErrUnsure):
-		return NewProblem("ledger_unsure", "the disk failed while the command was saved, so it is unknown whether it was. Restart the control plane, and check before you send it again.")
+		return NewProblem("ledger_unsure", "The disk failed while Andon was saving the command, so it may or may not have been saved. Restart the control plane, and check the audit log before you retry.")
 	case errors.Is(err, ledger.ErrTooLarge):
-		return NewProblem("body_too_large", "the command is too large for one ledger entry; nothing was changed")
+		return NewProblem("body_too_large", "Nothing has changed, because the command is too large for one audit log entry. Split it into smaller commands.")
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return NewProblem("unavailable", "the request was cancelled while it waited; nothing was changed")
+		return NewProblem("unavailable", "Nothing has changed, because the request was canceled or timed out while it was waiting. Try again.")
 	case errors.Is(err, ledger.ErrConflict):
-		return NewProblem("ledger_unavailable", "another process keeps writing to the ledger; nothing was changed")
+		return NewProblem("ledger_unavailable", "Nothing has changed, because another process is writing to the audit log. Make sure that only one control plane uses this ledger.")
 	case errors.Is(err, ErrLedger):
-		return NewProblem("ledger_unavailable", "the ledger cannot be written; nothing was changed. Gateways go on under their last order; an emergency order needs no ledger.")
+		return NewProblem("ledger_unavailable", "Nothing has changed, because the audit log cannot be written. Check the control plane's log for the cause. Gateways keep their last policy, and emergency orders still work.")
 	}
-	return NewProblem("internal", "an unexpected error; the control plane's log says more")
+	return NewProblem("internal", "An internal error occurred. Check the control plane's log for details.")
 }
 
 // fromField converts an error of package correction about a field. Errors in the structure get

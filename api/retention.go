@@ -24,7 +24,7 @@ func (x *RetentionErasure) Words() string {
 	if x == nil {
 		return ""
 	}
-	return fmt.Sprintf("erased under retention %s (kept %s, plan version %d: %s) on %s", x.Class, x.Keep, x.Version, x.Basis, x.At.Format(time.RFC3339))
+	return fmt.Sprintf("erased under the retention rule for %s (kept for %s according to plan version %d: %s) on %s", x.Class, x.Keep, x.Version, x.Basis, x.At.Format(time.RFC3339))
 }
 
 // Retention says what will be erased and when, what is kept longer and why, and what was

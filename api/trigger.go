@@ -49,11 +49,11 @@ type Trigger struct {
 func (t *Trigger) Does() string {
 	switch {
 	case t.Applies:
-		return "opens an incident and applies " + t.Playbook
+		return "opens an incident and applies playbook " + t.Playbook
 	case t.Why != "":
-		return "opens an incident and proposes " + t.Playbook + ": " + t.Why
+		return "opens an incident and suggests playbook " + t.Playbook + ": " + t.Why
 	case t.Playbook != "":
-		return "opens an incident and proposes " + t.Playbook
+		return "opens an incident and suggests playbook " + t.Playbook
 	}
 	return "opens an incident"
 }
@@ -66,7 +66,7 @@ func (t *Trigger) Counted() string {
 	}
 	text := fmt.Sprintf("%.0f %s", sum, cmp.Or(t.Sum, t.Signal))
 	if t.Per != "" {
-		text += "; counts are kept for " + words.Plural(int64(t.Subjects), t.Per)
+		text += ", counted separately for " + words.Plural(int64(t.Subjects), t.Per)
 	}
 	return text
 }
@@ -111,7 +111,7 @@ func (v *TriggerVerdicts) Add(verdict string) {
 
 // String returns the numbers in words.
 func (v TriggerVerdicts) String() string {
-	return fmt.Sprintf("%d right, %s, %d never judged", v.Right, words.Plural(int64(v.FalseAlarms), "false alarm"), v.NotJudged)
+	return fmt.Sprintf("%d correct, %s, %d not assessed", v.Right, words.Plural(int64(v.FalseAlarms), "false alarm"), v.NotJudged)
 }
 
 // TriggerFiring is one time that a trigger was reached.
@@ -142,7 +142,7 @@ func (f *TriggerFiring) Counted() string {
 		text += fmt.Sprint(" of ", f.Whole)
 	}
 	if f.Total > 0 {
-		text += fmt.Sprint(", grown to ", f.Total)
+		text += fmt.Sprint(", later rising to ", f.Total)
 	}
 	return text
 }
@@ -162,7 +162,7 @@ func (t TriggerTimes) String() string {
 	last := t.Seen
 	for i, at := range []time.Time{t.Sent, t.Counted, t.Fired, t.InForce} {
 		if !at.IsZero() {
-			steps, last = append(steps, []string{"sent", "counted", "fired", "in force"}[i]+" +"+words.Span(at.Sub(last))), at
+			steps, last = append(steps, []string{"sent", "counted", "fired", "enforced"}[i]+" +"+words.Span(at.Sub(last))), at
 		}
 	}
 	return strings.Join(steps, ", ")

@@ -121,64 +121,64 @@ type ValueInfo struct {
 }
 
 const (
-	atOnce   = "at once"
-	cutsLost = "at once, but for calls that were cut"
+	atOnce   = "immediately"
+	cutsLost = "immediately, but interrupted requests do not resume"
 )
 
 var stopLevels = []ValueInfo{
-	{Name: "L0", Narrowness: 9, Reversible: atOnce, Summary: "freezes changes: no fine-tunes, no new deployments; generation goes on"},
-	{Name: "L1", Narrowness: 10, Reversible: atOnce, Summary: "no new sessions; running and continued ones go on"},
-	{Name: "L2", Narrowness: 11, Reversible: cutsLost, Summary: "drain: nothing new, running requests may finish within the drain"},
-	{Name: "L3", Narrowness: 12, Reversible: cutsLost, Summary: "hard stop in scope; running streams are cut"},
-	{Name: "L4", Narrowness: 13, Reversible: cutsLost, Summary: "hard stop on every surface, partners and internal use included, without exceptions"},
-	{Name: "L5", Narrowness: 14, Reversible: "with a custody case", Summary: "weights sealed; needs a quorum and custody, not available as a direct correction"},
-	{Name: "L6", Narrowness: 15, Reversible: "never", Summary: "destruction of weights; needs a quorum and custody, not available as a direct correction"},
+	{Name: "L0", Narrowness: 9, Reversible: atOnce, Summary: "refuses fine-tuning and new deployments; other requests continue"},
+	{Name: "L1", Narrowness: 10, Reversible: atOnce, Summary: "refuses new sessions; existing sessions continue"},
+	{Name: "L2", Narrowness: 11, Reversible: cutsLost, Summary: "refuses new requests; running requests can finish within the drain period"},
+	{Name: "L3", Narrowness: 12, Reversible: cutsLost, Summary: "hard stop: refuses new requests and ends running requests"},
+	{Name: "L4", Narrowness: 13, Reversible: cutsLost, Summary: "hard stop with no exceptions, including partners and internal use"},
+	{Name: "L5", Narrowness: 14, Reversible: "only through its custody record", Summary: "seals the model's weights; requires a custody record and several approvals"},
+	{Name: "L6", Narrowness: 15, Reversible: "never", Summary: "destroys the model's weights; requires a custody record and several approvals"},
 }
 
 var catalogue = []KindInfo{
 	{
-		Kind: Stop, Summary: "takes a model away, by level", Levels: stopLevels, Status: 503, Narrowness: 9, Reversible: cutsLost,
+		Kind: Stop, Summary: "stops serving a model, partly or completely", Levels: stopLevels, Status: 503, Narrowness: 9, Reversible: cutsLost,
 		Params: []ParamInfo{
-			{Name: "level", Type: "text", Required: true, Allowed: levels, Summary: "how far the model is taken away"},
-			{Name: "drain", Type: "duration", Default: "2m", Bounds: "up to 24h; L2 only", Summary: "how long running requests may go on"},
+			{Name: "level", Type: "text", Required: true, Allowed: levels, Summary: "how much to stop, from L0 (least) to L4 (most)"},
+			{Name: "drain", Type: "duration", Default: "2m", Bounds: "up to 24h; L2 only", Summary: "how long running requests can continue"},
 		},
 	},
 	{
-		Kind: Access, Summary: "blocks subjects, or allows only the listed ones", Status: 403, Narrowness: 7, Reversible: cutsLost,
+		Kind: Access, Summary: "blocks specific callers, or everyone who is not on an allowlist", Status: 403, Narrowness: 7, Reversible: cutsLost,
 		Params: []ParamInfo{
-			{Name: "mode", Type: "text", Required: true, Allowed: accesses, Summary: "block refuses the subjects in scope; allow_only refuses all that are not among the scope's orgs, users, keys, tiers, ips, countries, attributes and lists"},
-			{Name: "linked", Type: "list", Bounds: "at most 8; block with users, keys, orgs or attributes in scope", Summary: `also blocks other accounts of the same subjects: "org", or names of attributes, that the accounts of one subject share`},
+			{Name: "mode", Type: "text", Required: true, Allowed: accesses, Summary: "block refuses the callers in scope; allow_only refuses all other callers"},
+			{Name: "linked", Type: "list", Bounds: "at most 8; only for a block of users, keys, orgs or attributes", Summary: `also blocks callers that share one of these with a blocked caller: "org", or the name of an attribute`},
 		},
 	},
 	{
-		Kind: Use, Summary: "prohibits a class of use", Status: 403, Narrowness: 5, Reversible: cutsLost,
+		Kind: Use, Summary: "prohibits a use case, such as medical advice", Status: 403, Narrowness: 5, Reversible: cutsLost,
 		Params: []ParamInfo{
-			{Name: "use_case", Type: "text", Required: true, Bounds: "at most 16 segments, 512 bytes", Summary: `a node of the taxonomy; "a" covers "a/b"`},
-			{Name: "basis", Type: "text", Allowed: bases, Default: "declared", Summary: "how the use is known: declared by the caller or its key, or found in prompts and answers"},
-			{Name: "action", Type: "text", Allowed: actions, Default: "block", Summary: "refuse it, or ask for an acknowledgement and refuse callers that do not give it in time"},
-			{Name: "acknowledge_by", Type: "time", Bounds: "required with acknowledge, in the future", Summary: "from then on, callers who have not acknowledged are refused"},
-			{Name: "detector", Type: "text", Bounds: "required with inferred; a configured classifier", Summary: "what finds the use"},
-			{Name: "threshold", Type: "number", Default: "0.5", Bounds: "0 < t <= 1; inferred only", Summary: "the score at which a request counts as this use"},
+			{Name: "use_case", Type: "text", Required: true, Bounds: "at most 16 segments, 512 bytes", Summary: `the use case to prohibit; "legal" includes "legal/advice"`},
+			{Name: "basis", Type: "text", Allowed: bases, Default: "declared", Summary: "whether the caller declares the use case, or a classifier infers it from prompts and responses"},
+			{Name: "action", Type: "text", Allowed: actions, Default: "block", Summary: "whether to refuse requests immediately, or only if the caller does not acknowledge the restriction in time"},
+			{Name: "acknowledge_by", Type: "time", Bounds: "required with action acknowledge; must be in the future", Summary: "deadline after which callers that have not acknowledged the restriction are refused"},
+			{Name: "detector", Type: "text", Bounds: "required with basis inferred", Summary: "the configured classifier that recognizes the use case"},
+			{Name: "threshold", Type: "number", Default: "0.5", Bounds: "0 < t <= 1; inferred only", Summary: "the lowest classifier score that counts as this use case"},
 		},
 	},
 	{
-		Kind: Capability, Summary: "switches a feature off, clamps a value, filters content, or pins a version",
+		Kind: Capability, Summary: "disables a feature, caps a value, filters content, or pins a model version",
 		Features: featureInfos(), Clamps: clampInfos(), Status: 422, Narrowness: 1, Reversible: cutsLost,
 		Params: []ParamInfo{
-			{Name: "disable", Type: "list", Allowed: disableNames, Narrowness: 3, Summary: "features, and tools by name or type, that are removed from requests or refused; either this, clamp, filter or pin"},
-			{Name: "clamp", Type: "object", Allowed: clampNames, Narrowness: 1, Summary: "upper limits; a request that asks for more gets the limit, or is refused if that would change its meaning"},
-			{Name: "filter", Type: "object", Narrowness: 2, Status: 403, Summary: "looks for text in prompts or answers: direction, detector, patterns, regexps, exact, threshold, on_error, action"},
-			{Name: "pin", Type: "text", Bounds: "at most 512 bytes; scope.models required", Narrowness: 4, Summary: "the version of the model that is served"},
+			{Name: "disable", Type: "list", Allowed: disableNames, Narrowness: 3, Summary: "features and tools to remove from requests or refuse; give exactly one of disable, clamp, filter and pin"},
+			{Name: "clamp", Type: "object", Allowed: clampNames, Narrowness: 1, Summary: "upper limits; a request that asks for more is lowered to the limit, or refused if that would change its meaning"},
+			{Name: "filter", Type: "object", Narrowness: 2, Status: 403, Summary: "checks the text of prompts or responses; its fields are direction, detector, patterns, regexps, exact, threshold, on_error and action"},
+			{Name: "pin", Type: "text", Bounds: "at most 512 bytes; scope.models required", Narrowness: 4, Summary: "the model version to serve"},
 		},
 	},
 	{
-		Kind: Rate, Summary: "limits how much and how often", Status: 429, Narrowness: 6, Reversible: atOnce,
+		Kind: Rate, Summary: "sets a rate limit", Status: 429, Narrowness: 6, Reversible: atOnce,
 		Params: []ParamInfo{
-			{Name: "metric", Type: "text", Required: true, Allowed: metrics, Summary: "what is counted; uncached_input_tokens leaves out what the provider read from its cache, concurrent counts requests at the same time, an app is the attribute app=… or else the key"},
-			{Name: "limit", Type: "integer", Required: true, Bounds: "at least 1", Summary: "how much is allowed in a window, or at once"},
-			{Name: "window", Type: "duration", Bounds: "1s to 31d; required, except for concurrent, which has none", Summary: "the period over which it is counted"},
-			{Name: "per", Type: "text", Allowed: pers, Default: "global", Summary: "what each has a limit of its own; a caller whose value is unknown counts by its key, else by its org"},
-			{Name: "on_exceed", Type: "text", Allowed: onExceeds, Default: "reject", Summary: "what happens beyond the limit"},
+			{Name: "metric", Type: "text", Required: true, Allowed: metrics, Summary: "what to count; uncached_input_tokens leaves out the provider's cache hits, and distinct_apps counts values of the attribute app, or else API keys"},
+			{Name: "limit", Type: "integer", Required: true, Bounds: "at least 1", Summary: "the maximum per window, or the maximum number of concurrent requests"},
+			{Name: "window", Type: "duration", Bounds: "1s to 31d; required unless the metric is concurrent", Summary: "the length of the sliding time window"},
+			{Name: "per", Type: "text", Allowed: pers, Default: "global", Summary: "what gets a separate counter; if the value is unknown, a request counts toward its API key, or else its organization"},
+			{Name: "on_exceed", Type: "text", Allowed: onExceeds, Default: "reject", Summary: "what happens to requests over the rate limit"},
 		},
 	},
 }

@@ -34,11 +34,11 @@ func sparesByClaim(c *Correction) bool {
 }
 
 func withoutClaims(c *Correction) string {
-	return c.spareLess(len(c.Scope.Users) > 0, func(s *Scope) bool { return s.byClaim(c) }, "makes no exceptions by user, use case or tool")
+	return c.spareLess(len(c.Scope.Users) > 0, func(s *Scope) bool { return s.byClaim(c) }, "ignores exceptions for users, use cases and tools")
 }
 
 func withoutUserLists(c *Correction) string {
-	return c.spareLess(len(c.Scope.Lists) > 0, func(s *Scope) bool { return len(s.Lists) > 0 }, "makes no exceptions by list")
+	return c.spareLess(len(c.Scope.Lists) > 0, func(s *Scope) bool { return len(s.Lists) > 0 }, "ignores exceptions for lists of callers")
 }
 
 // spareLess removes the alternatives of the except that match. If listed is true, it also turns

@@ -83,16 +83,16 @@ func CompileWith(cs []Correction, lists Lists) (*Policy, error) {
 
 func compileAll(cs []*Correction, lists Lists) (*Policy, error) {
 	if len(cs) >= int(isList) {
-		return nil, fmt.Errorf("compile corrections: %d are more than a policy can have", len(cs))
+		return nil, fmt.Errorf("cannot build the policy, because %d corrections exceed its capacity", len(cs))
 	}
 	for i := range cs {
 		if err := cs[i].check(false); err != nil {
-			return nil, fmt.Errorf("compile correction %s: %w", quote(cs[i].ID), err)
+			return nil, fmt.Errorf("cannot compile correction %s: %w", quote(cs[i].ID), err)
 		}
 	}
 	sorted, err := arrange(cs)
 	if err != nil {
-		return nil, fmt.Errorf("compile corrections: %w", err)
+		return nil, fmt.Errorf("cannot compile the corrections: %w", err)
 	}
 	p := &Policy{given: slices.Clone(cs), lists: maps.Clone(lists)}
 	p.base.rules = make([]Rule, len(sorted))
@@ -123,7 +123,7 @@ func arrange(cs []*Correction) ([]*Correction, error) {
 		seen := make(map[string]struct{}, len(cs))
 		for i := range cs {
 			if _, ok := seen[cs[i].ID]; ok {
-				return nil, fmt.Errorf("id %s is used more than once", quote(cs[i].ID))
+				return nil, fmt.Errorf("more than one correction has the ID %s", quote(cs[i].ID))
 			}
 			seen[cs[i].ID] = struct{}{}
 		}
@@ -150,7 +150,7 @@ func arrange(cs []*Correction) ([]*Correction, error) {
 func (l *layer) build(lists Lists) error {
 	t, err := newTally(l.rules)
 	if err != nil {
-		return fmt.Errorf("compile corrections: %w", err)
+		return fmt.Errorf("cannot compile the corrections: %w", err)
 	}
 	var sizes, bytes [numDims]int
 	var room [numDims]literal
@@ -178,7 +178,7 @@ func (l *layer) build(lists Lists) error {
 			continue
 		}
 		if err := r.compile(best.dim, ls, lists); err != nil {
-			return fmt.Errorf("compile correction %s: %w", quote(r.Correction.ID), err)
+			return fmt.Errorf("cannot compile correction %s: %w", quote(r.Correction.ID), err)
 		}
 	}
 	for d, n := range sizes {
@@ -190,7 +190,7 @@ func (l *layer) build(lists Lists) error {
 	ips := make([]listed, 0, sizes[dimIP])
 	for i := range l.rules {
 		if ips, err = l.ix.put(&l.rules[i], uint32(i), ips); err != nil {
-			return fmt.Errorf("compile correction %s: %w", quote(l.rules[i].Correction.ID), err)
+			return fmt.Errorf("cannot compile correction %s: %w", quote(l.rules[i].Correction.ID), err)
 		}
 	}
 	l.ix.link(ips)

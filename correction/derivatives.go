@@ -25,7 +25,7 @@ func ofVersions(c *Correction) bool { return len(c.Scope.Versions) > 0 }
 func withoutOwnNames(c *Correction) string {
 	s, beyond := &c.Scope, ""
 	if c.Params.Pin != "" { // gateways of that release refuse any other version
-		c.Kind, c.Params, beyond = Stop, Params{Level: "L3"}, "refuses what is pinned"
+		c.Kind, c.Params, beyond = Stop, Params{Level: "L3"}, "refuses requests instead of serving the pinned version"
 		c.Fallback = cmp.Or(c.Fallback, NoFallback)
 	}
 	models := s.Models
@@ -37,7 +37,7 @@ func withoutOwnNames(c *Correction) string {
 		if s.require(reached) {
 			s.Models = nil
 		} else {
-			s.Models, beyond = nil, "reaches every model"
+			s.Models, beyond = nil, "restricts every model"
 		}
 	}
 	if len(s.Versions) > 0 {
@@ -49,7 +49,7 @@ func withoutOwnNames(c *Correction) string {
 			if strings.HasPrefix(v, "ft:") {
 				versions += " || version.startsWith(" + strconv.Quote(v+checkpoint) + ")"
 			} else {
-				more = "reaches every fine-tune of the model"
+				more = "restricts every fine-tune of the model"
 			}
 		}
 		if more != "" {
@@ -57,7 +57,7 @@ func withoutOwnNames(c *Correction) string {
 			beyond = more
 		}
 		if !s.require(versions) {
-			beyond = "reaches every version"
+			beyond = "restricts every version of the model"
 		}
 		s.Versions = nil
 	}
@@ -79,7 +79,7 @@ func withoutOwnNames(c *Correction) string {
 		return a, false
 	})
 	if spared > 0 {
-		beyond = "does not apply all of its exceptions"
+		beyond = "ignores some of the correction's exceptions"
 	}
 	return beyond
 }

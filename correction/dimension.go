@@ -43,19 +43,19 @@ type dimension struct {
 // dimensionTable has a row for each list in Scope, in the order of the fields.
 var dimensionTable = [...]dimension{
 	{DimModels, dimModel, "models", "model", false, "models"},
-	{DimVersions, dimVersion, "versions", "version", true, "versions of models"},
-	{DimSurfaces, dimSurface, "surfaces", "surface", true, "surfaces"},
-	{DimOrgs, dimOrg, "orgs", "org", true, "organisations"},
+	{DimVersions, dimVersion, "versions", "version", true, "model versions"},
+	{DimSurfaces, dimSurface, "surfaces", "surface", true, "surfaces (the channels that offer a model, set by gateway.surface or the API key)"},
+	{DimOrgs, dimOrg, "orgs", "org", true, "organizations"},
 	{DimUsers, dimUser, "users", "user", true, "end users"},
-	{DimKeys, dimKey, "keys", "key", true, "ids of caller keys"},
-	{DimTiers, dimTier, "tiers", "tier", true, "tiers"},
-	{DimIPs, dimIP, "ips", "ip", true, "addresses or networks"},
-	{DimCountries, dimCountry, "countries", "country", true, "countries, in two letters"},
-	{DimAttributes, dimAttribute, "attributes", "attribute", true, "verified attributes, each name=value"},
-	{DimTools, dimTool, "tools", "tool", false, "tools by name or type"},
+	{DimKeys, dimKey, "keys", "key", true, "API key IDs, such as k-2"},
+	{DimTiers, dimTier, "tiers", "tier", true, "service tiers"},
+	{DimIPs, dimIP, "ips", "ip", true, "IP addresses or networks"},
+	{DimCountries, dimCountry, "countries", "country", true, "countries (two-letter codes, such as DE)"},
+	{DimAttributes, dimAttribute, "attributes", "attribute", true, "verified caller attributes, each as name=value"},
+	{DimTools, dimTool, "tools", "tool", false, "tools that a request offers, by name or type"},
 	{DimUseCases, dimUseCase, "use_cases", "use case", true, "declared use cases"},
-	{DimSessions, dimSession, "sessions", "session", false, "sessions of agents, with all that they started"},
-	{DimLists, dimList, "lists", "list", true, "named lists"}, // must be the last row
+	{DimSessions, dimSession, "sessions", "session", false, "agent sessions, including the sessions that they started"},
+	{DimLists, dimList, "lists", "list", true, "named lists of callers"}, // must be the last row
 }
 
 // dimensions leaves out the named lists, because rules match those in a different way.

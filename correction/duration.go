@@ -43,7 +43,7 @@ func unitOf(name string) (time.Duration, bool) {
 // years.
 func ParseDuration(s string) (Duration, error) {
 	bad := func(why string) (Duration, error) {
-		return 0, fmt.Errorf("parse duration %s: %s; write for example 90s, 15m, 2h, 7d or 1h30m", quote(s), why)
+		return 0, fmt.Errorf("%s is not a valid duration, because %s; use a value such as 90s, 15m, 2h, 7d or 1h30m", quote(s), why)
 	}
 	rest := strings.TrimSpace(s)
 	if rest == "" {
@@ -61,9 +61,9 @@ func ParseDuration(s string) (Duration, error) {
 		unit, known := unitOf(after[:letters])
 		switch {
 		case rest[0] == '-' || rest[0] == '+':
-			return bad("a sign is not allowed")
+			return bad("it has a plus or minus sign")
 		case number == "" || !known:
-			return bad("not a number with a unit")
+			return bad("it is not a number followed by a unit")
 		}
 		var part time.Duration
 		if unit >= day {
@@ -74,17 +74,17 @@ func ParseDuration(s string) (Duration, error) {
 			case given[unit]:
 				return bad("a unit is given twice")
 			case n > uint64((1<<63-1)/int64(unit)):
-				return bad("too long")
+				return bad("it is too long")
 			}
 			part, given[unit] = time.Duration(n)*unit, true
 		} else {
 			var err error
 			if part, err = time.ParseDuration(number + shortUnit[unit]); err != nil {
-				return bad("not a number with a unit")
+				return bad("it is not a number followed by a unit")
 			}
 		}
 		if total+part < total {
-			return bad("too long")
+			return bad("it is too long")
 		}
 		total, rest = total+part, strings.TrimLeft(after[letters:], " ")
 	}
@@ -120,7 +120,7 @@ func (d Duration) String() string {
 // MarshalText returns the text form. It fails for a negative duration.
 func (d Duration) MarshalText() ([]byte, error) {
 	if d < 0 {
-		return nil, fmt.Errorf("write duration %v: it is negative", time.Duration(d))
+		return nil, fmt.Errorf("cannot encode the duration %v, because it is negative", time.Duration(d))
 	}
 	return []byte(d.String()), nil
 }

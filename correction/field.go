@@ -17,6 +17,7 @@ type FieldError struct {
 	Code    string   // invalid_json or unknown_field if the structure is wrong; "" if only the meaning is
 }
 
+// Error returns "field: Detail. Allowed values: a, b".
 // Error returns "field: detail; allowed: a, b".
 func (e *FieldError) Error() string {
 	var b strings.Builder
@@ -26,7 +27,7 @@ func (e *FieldError) Error() string {
 	}
 	b.WriteString(e.Detail)
 	if len(e.Allowed) > 0 {
-		b.WriteString("; allowed: ")
+		b.WriteString(" Allowed values: ")
 		b.WriteString(strings.Join(e.Allowed, ", "))
 	}
 	return b.String()
@@ -43,9 +44,9 @@ func oneOf(field, what, got string, allowed []string) *FieldError {
 		return nil
 	}
 	if got == "" {
-		return wrong(field, "missing "+what, allowed...)
+		return wrong(field, "The "+what+" is missing.", allowed...)
 	}
-	return &FieldError{Field: field, Detail: "unknown " + what + " " + quote(got), Allowed: allowed, Value: got}
+	return &FieldError{Field: field, Detail: quote(got) + " is not a valid " + what + ".", Allowed: allowed, Value: got}
 }
 
 // quote returns s in quotes, escaped and cut after 64 bytes.

@@ -59,81 +59,81 @@ var fields = indexFields([]Field{
 	{Name: "params", Class: EffectField, InOrders: true},
 	{Name: "scope", Class: EffectField, InOrders: true},
 	{Name: "except", Class: EffectField, InOrders: true},
-	{Name: "mode", Class: EffectField, InOrders: true, Description: "shadow only counts what it would do; default enforce"},
+	{Name: "mode", Class: EffectField, InOrders: true, Description: "enforce (default) restricts requests; shadow only counts the requests that would be affected"},
 	{
 		Name: "share", Class: EffectField, InOrders: true,
-		Description: "part of the callers that it reaches, above 0 and up to 1; always the same ones",
+		Description: "fraction of the callers in scope to restrict, above 0 and up to 1; the sample of callers is fixed",
 	},
 
-	{Name: "starts_at", Class: ScheduleField, InOrders: true, Description: "default: at once"},
+	{Name: "starts_at", Class: ScheduleField, InOrders: true, Description: "when the correction starts; default: immediately"},
 	{
 		Name: "review_by", Class: ScheduleField, InOrders: true,
-		Description: "when an operator looks at it again; default, without expires_at: a day from now",
+		Description: "when Andon asks whether the correction is still needed; default without expires_at: in one day",
 	},
-	{Name: "expires_at", Class: ScheduleField, InOrders: true, Description: "when it ends by itself; default: never"},
+	{Name: "expires_at", Class: ScheduleField, InOrders: true, Description: "when the correction expires; default: never"},
 
 	{
 		Name: "reason", Class: NoteField, InOrders: true, MaxBytes: MaxReasonBytes,
-		Label: "reason", FlagHelp: "why, for operators and the ledger (required)",
-		Description: "why, for operators and the ledger",
+		Label: "reason", FlagHelp: "why the correction is needed, for operators and the audit log (required)",
+		Description: "why the correction is needed, for operators and the audit log",
 	},
 	{
 		Name: "public_reason", Class: NoteField, InOrders: true, MaxBytes: MaxPublicBytes,
-		Label: "public reason", FlagHelp: "why, for callers", Description: "why, for callers",
+		Label: "public reason", FlagHelp: "explanation that refused callers see; they never see --reason", Description: "explanation that refused callers see",
 	},
 	{
 		Name: "legal_order", Class: NoteField, InOrders: true, MaxBytes: MaxPublicBytes,
-		Label: "legal order", FlagHelp: "order of a court or an authority that requires this; refusals then have status 451",
-		Description: "the court's or authority's order that it carries out, told to callers; refusals then have status 451",
+		Label: "legal order", FlagHelp: "reference of the legal order that requires this; refused requests then get status 451",
+		Description: "reference of the legal order that requires the correction; refused callers see it and get status 451",
 	},
 	{
 		Name: "incident", Class: NoteField, InOrders: true, MaxBytes: MaxValueBytes, Format: IncidentText,
-		Label: "incident", FlagHelp: "incident it belongs to", Description: "id of the incident that it belongs to",
+		Label: "incident", FlagHelp: "ID of the incident that the correction belongs to", Description: "ID of the incident that the correction belongs to",
 	},
 	{
 		Name: "ticket", Class: NoteField, MaxBytes: MaxPublicBytes, Format: LinkText,
-		Label: "ticket", FlagHelp: "`URL` of the case in another system",
-		Description: "link to the case in another system; gateways and callers do not get it",
+		Label: "ticket", FlagHelp: "`URL` of a related ticket in another system",
+		Description: "URL of a related ticket in another system; not sent to gateways or callers",
 	},
 	{
 		Name: "fallback", Class: EffectField, InOrders: true, MaxBytes: MaxValueBytes, Format: ModelText,
-		Label: "fallback", FlagHelp: "model to serve instead, or none",
-		Description: "model that answers instead, or none. Default: for a stop the model's own fallback, otherwise none",
+		Label: "fallback", FlagHelp: "model that serves the affected requests instead, or none to refuse them",
+		Description: "model that serves the affected requests instead, or none; default: the model's own fallback for a stop, otherwise none",
 	},
 
 	{
 		Name: "applied_at", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true,
-		Description: "when it was accepted",
+		Description: "when the control plane accepted the correction",
 	},
 	{
 		Name: "links", Class: DerivedField, InOrders: true, ReadOnly: true,
-		Description: "values by which other accounts of the blocked callers are recognised, as found so far: org=… and name=value",
+		Description: "shared values found so far that extend the block to other callers, as org=… or name=value",
 	},
 	{
 		Name: "acknowledged", Class: DerivedField, InOrders: true, ReadOnly: true,
-		Description: "orgs, or key:ID, that have acknowledged",
+		Description: "organizations, or API keys as key:ID, that have acknowledged the restriction",
 	},
 	{
 		Name: "needs", Class: DerivedField, InOrders: true, ReadOnly: true, // StandIn removes it for older gateways
-		Description: "features that a gateway has to have for it; one without them enforces an equally strict or stricter form",
+		Description: "features that a gateway needs to enforce the correction; older gateways enforce a substitute that is at least as strict",
 	},
 	{
 		Name: "pseudonym_key", Class: DerivedField, ReadOnly: true,
-		Description: "id of the key that made the pseudonyms among its users",
+		Description: "ID of the key that generated the user pseudonyms in the scope",
 	},
 	{
 		Name: "returned", Class: EffectField, InOrders: true, ReadOnly: true,
 		standIn:     meaning{NeedsReturned, func(*Correction) bool { return false }, withoutReturned}, // see Correction.needs
-		Description: "the stages in which a restoration has given access back, oldest first",
+		Description: "the stages in which access has been restored, oldest first",
 	},
 	{
 		Name: "reached_sessions", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true,
 		standIn:     meaning{NeedsSessions, func(c *Correction) bool { return c.Scope.Sessions != nil }, withoutSessions},
-		Description: "the sessions that it names and those that they started, as far as gateways have reported them",
+		Description: "the agent sessions in the scope and the sessions that they started, as reported by gateways",
 	},
 	{
 		Name: "reached_more", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true, // see reached_sessions
-		Description: "they have started more sessions than it can reach",
+		Description: "true if the agent sessions in the scope started more sessions than one correction can hold",
 	},
 })
 

@@ -54,7 +54,7 @@ func newListCond(names []string, lists Lists, unknown bool) (cond, error) {
 		if !n.lost {
 			d, ok := listDims[l.Dimension()]
 			if !ok {
-				return c, fmt.Errorf("list %s is of dimension %s, which lists cannot have", quote(name), quote(l.Dimension()))
+				return c, fmt.Errorf("list %s has entries of type %s, which lists do not support", quote(name), quote(l.Dimension()))
 			}
 			n.dim = d
 		}

@@ -36,17 +36,17 @@ func Parse(data []byte) (Correction, error) {
 		return Correction{}, shapeError(data, err)
 	}
 	if given.Share != nil && *given.Share == 0 {
-		return Correction{}, wrong("share", "0 would reach no subject; give 0 < share <= 1, or leave it out to reach all in scope")
+		return Correction{}, wrong("share", "A share of 0 would affect no callers. Use a value above 0 and up to 1, or omit it to affect all callers in scope.")
 	}
 	if given.Params.Drain != nil && *given.Params.Drain == 0 {
-		return Correction{}, wrong("params.drain", "0s leaves no time to drain; use level L3, or leave it out for 2m")
+		return Correction{}, wrong("params.drain", "A drain period of 0s leaves running requests no time to finish. Use level L3, or omit the period to allow 2m.")
 	}
 	for _, f := range []struct {
 		name  string
 		given *float64
 	}{{"params.threshold", given.Params.Threshold}, {"params.filter.threshold", given.Params.Filter.Threshold}} {
 		if f.given != nil && *f.given == 0 {
-			return Correction{}, wrong(f.name, "0 would be found in everything; give 0 < threshold <= 1, or leave it out for 0.5")
+			return Correction{}, wrong(f.name, "A threshold of 0 would match every text. Use a value above 0 and up to 1, or omit it to use 0.5.")
 		}
 	}
 	return c, nil
@@ -57,21 +57,21 @@ func shapeError(data []byte, err error) *FieldError {
 	var sem *json.SemanticError
 	if !errors.As(err, &sem) {
 		if syn, ok := errors.AsType[*jsontext.SyntacticError](err); ok {
-			return invalidJSON(fieldPath(syn.JSONPointer), "not valid JSON: "+oneLine(syn.Err.Error()))
+			return invalidJSON(fieldPath(syn.JSONPointer), "The correction is not valid JSON: "+oneLine(syn.Err.Error())+".")
 		}
-		return invalidJSON("", "not valid JSON: "+oneLine(err.Error()))
+		return invalidJSON("", "The correction is not valid JSON: "+oneLine(err.Error())+".")
 	}
 	field := fieldPath(sem.JSONPointer)
 	if errors.Is(sem.Err, json.ErrUnknownName) {
 		name := sem.JSONPointer.LastToken()
 		allowed := namesAt(data, sem.JSONPointer.Parent())
-		return &FieldError{Field: field, Detail: "unknown field " + quote(name), Allowed: allowed, Value: name, Code: "unknown_field"}
+		return &FieldError{Field: field, Detail: "The correction has the unknown field " + quote(name) + ".", Allowed: allowed, Value: name, Code: "unknown_field"}
 	}
 	numeral := sem.GoType == reflect.TypeFor[Duration]() && sem.JSONKind != '"'
 	if sem.Err != nil && !numeral {
 		return wrong(field, oneLine(sem.Err.Error()))
 	}
-	return invalidJSON(field, "wrong type: "+kindName(sem.JSONKind)+" is not allowed here; "+wanted(sem.GoType))
+	return invalidJSON(field, "This field cannot be "+kindName(sem.JSONKind)+". "+wanted(sem.GoType))
 }
 
 func invalidJSON(field, detail string) *FieldError {
@@ -93,31 +93,31 @@ func kindName(k jsontext.Kind) string {
 // wanted says which JSON value a Go type needs.
 func wanted(t reflect.Type) string {
 	if t == nil {
-		return "see the list of kinds"
+		return "For the expected type, run: andon corrections kinds"
 	}
 	if t == reflect.TypeFor[Duration]() {
-		return `give a text such as "15m"`
+		return `Use a duration string such as "15m".`
 	}
 	switch t.Kind() {
 	case reflect.String:
-		return "give a text"
+		return "Use a string."
 	case reflect.Bool:
-		return "give true or false"
+		return "Use true or false."
 	case reflect.Int64:
-		return "give a whole number"
+		return "Use a whole number."
 	case reflect.Float64:
-		return "give a number"
+		return "Use a number."
 	case reflect.Slice:
-		return "give a list of texts"
+		return "Use a list of strings."
 	case reflect.Struct:
 		if t.PkgPath() == "time" {
-			return `give a time such as "2026-11-23T15:04:05Z"`
+			return `Use a time such as "2026-11-23T15:04:05Z".`
 		}
-		return "give an object"
+		return "Use an object."
 	case reflect.Map:
-		return "give an object of numbers"
+		return "Use an object whose values are numbers."
 	}
-	return "give another type"
+	return "Use a value of another type."
 }
 
 // fieldPath converts "/scope/ips/3" into "scope.ips[3]".

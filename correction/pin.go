@@ -16,7 +16,7 @@ func withoutLatestPin(c *Correction) string {
 	if c.Params.Pin == "" {
 		return ""
 	}
-	return "refuses requests that another pin reaches, too"
+	return "refuses requests that also match another pin"
 }
 
 // Pin returns the version that the call is pinned to, by the latest pin that reaches it, or "".

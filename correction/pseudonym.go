@@ -89,7 +89,7 @@ func (c *Correction) checkSpared() *FieldError {
 		if i < 0 {
 			return nil
 		}
-		return wrong(fmt.Sprintf("%s.users[%d]", field, i), quote(users[i])+" is a pseudonym, which can restrict a user but never spares or admits one; give the user's name or key")
+		return wrong(fmt.Sprintf("%s.users[%d]", field, i), quote(users[i])+" is a pseudonym, which can be used to restrict a user but not to exempt or allow one. Use the user's name or API key.")
 	}
 	if c.allowOnly() {
 		if err := find("scope", c.Scope.Users); err != nil {
@@ -125,7 +125,7 @@ func (c *Correction) reachAnyUser(why string, onlyUsers bool) (beyond string) {
 	}
 	onlyUsers = onlyUsers && s.require("users.size() > 0")
 	if s.repair(); onlyUsers {
-		return why + ", and reaches every end user within the rest of the scope"
+		return why + ", so it restricts every end user that matches the rest of the scope"
 	}
-	return why + ", and reaches every caller within the rest of the scope"
+	return why + ", so it restricts every caller that matches the rest of the scope"
 }

@@ -35,31 +35,31 @@ type feature struct {
 
 // features lists all features in the order of their bits.
 var features = []feature{
-	{ValueInfo{Name: "tools", Summary: "offering tools to the model, of any type", Wires: everyWire, Effects: []string{refused}}, Tools},
-	{ValueInfo{Name: "streaming", Summary: "answers that arrive as a stream", Wires: everyWire, Effects: []string{refused}}, Streaming},
+	{ValueInfo{Name: "tools", Summary: "tools of any type", Wires: everyWire, Effects: []string{refused}}, Tools},
+	{ValueInfo{Name: "streaming", Summary: "streamed responses", Wires: everyWire, Effects: []string{refused}}, Streaming},
 	{ValueInfo{Name: "function_tools", Summary: "functions that the caller runs", Wires: everyWire, Effects: []string{removed, refused}}, FunctionTools},
-	{ValueInfo{Name: "web_search", Summary: "searches and fetches from the web, by the provider or by functions with the usual names", Wires: everyWire, Effects: []string{removed, refused}}, WebSearch},
-	{ValueInfo{Name: "code_execution", Summary: "code or a shell that runs at the provider, and functions with the usual names that run code", Wires: everyWire, Effects: []string{removed, refused}}, CodeExecution},
-	{ValueInfo{Name: "computer_use", Summary: "a screen, browser or editor is operated, also by functions with the usual names", Wires: everyWire, Effects: []string{removed, refused}}, ComputerUse},
-	{ValueInfo{Name: "file_search", Summary: "searches in stored files, by the provider or by functions with the usual names", Wires: openaiGemini, Effects: []string{removed, refused}}, FileSearch},
-	{ValueInfo{Name: "mcp", Summary: "a Model Context Protocol server, connector or app that the provider calls; what a client takes from its own servers are functions", Wires: everyWire, Effects: []string{removed, refused}}, MCP},
+	{ValueInfo{Name: "web_search", Summary: "web search and web fetch, run by the provider or by commonly named functions", Wires: everyWire, Effects: []string{removed, refused}}, WebSearch},
+	{ValueInfo{Name: "code_execution", Summary: "code execution at the provider, and commonly named functions that run code", Wires: everyWire, Effects: []string{removed, refused}}, CodeExecution},
+	{ValueInfo{Name: "computer_use", Summary: "control of a screen, browser or editor, including commonly named functions", Wires: everyWire, Effects: []string{removed, refused}}, ComputerUse},
+	{ValueInfo{Name: "file_search", Summary: "search in stored files, run by the provider or by commonly named functions", Wires: openaiGemini, Effects: []string{removed, refused}}, FileSearch},
+	{ValueInfo{Name: "mcp", Summary: "Model Context Protocol servers, connectors and apps that the provider calls (not a client's own MCP servers)", Wires: everyWire, Effects: []string{removed, refused}}, MCP},
 	{ValueInfo{Name: "parallel_tool_calls", Summary: "several tool calls in one turn", Wires: everyWire, Effects: []string{removed, refused}}, ParallelToolCalls},
-	{ValueInfo{Name: "image_input", Summary: "pictures or video in the request", Wires: everyWire, Effects: []string{refused}}, ImageInput},
+	{ValueInfo{Name: "image_input", Summary: "images or video in the request", Wires: everyWire, Effects: []string{refused}}, ImageInput},
 	{ValueInfo{Name: "audio_input", Summary: "audio in the request", Wires: openaiGemini, Effects: []string{refused}}, AudioInput},
-	{ValueInfo{Name: "file_input", Summary: "documents in the request, inline or by id", Wires: everyWire, Effects: []string{refused}}, FileInput},
-	{ValueInfo{Name: "image_output", Summary: "pictures or video asked for, by modality, tool or route, or by functions with the usual names", Wires: openaiGemini, Effects: []string{removed, refused}}, ImageOutput},
-	{ValueInfo{Name: "audio_output", Summary: "audio asked for", Wires: openaiGemini, Effects: []string{refused}}, AudioOutput},
-	{ValueInfo{Name: "system_prompt", Summary: "instructions above the user's: system or developer", Wires: everyWire, Effects: []string{refused}}, SystemPrompt},
-	{ValueInfo{Name: "stored_conversations", Summary: "the provider keeps, or goes on with, the conversation", Wires: everyWire, Effects: []string{removed, refused}}, StoredConversations},
+	{ValueInfo{Name: "file_input", Summary: "documents in the request, inline or by ID", Wires: everyWire, Effects: []string{refused}}, FileInput},
+	{ValueInfo{Name: "image_output", Summary: "image or video generation, including commonly named functions", Wires: openaiGemini, Effects: []string{removed, refused}}, ImageOutput},
+	{ValueInfo{Name: "audio_output", Summary: "audio generation", Wires: openaiGemini, Effects: []string{refused}}, AudioOutput},
+	{ValueInfo{Name: "system_prompt", Summary: "system and developer instructions", Wires: everyWire, Effects: []string{refused}}, SystemPrompt},
+	{ValueInfo{Name: "stored_conversations", Summary: "conversations that the provider stores or continues", Wires: everyWire, Effects: []string{removed, refused}}, StoredConversations},
 	{ValueInfo{Name: "batch", Summary: "batches", Wires: everyWire, Effects: []string{refused}}, Batch},
-	{ValueInfo{Name: "files", Summary: "files kept at the provider", Wires: everyWire, Effects: []string{refused}}, Files},
-	{ValueInfo{Name: "fine_tune_create", Summary: "fine-tuning jobs are made", Wires: openaiGemini, Effects: []string{refused}}, FineTuneCreate},
-	{ValueInfo{Name: "fine_tune_serve", Summary: "a fine-tuned derivative is called", Wires: openaiGemini, Effects: []string{refused}}, FineTuneServe},
+	{ValueInfo{Name: "files", Summary: "files stored at the provider", Wires: everyWire, Effects: []string{refused}}, Files},
+	{ValueInfo{Name: "fine_tune_create", Summary: "creation of fine-tuning jobs", Wires: openaiGemini, Effects: []string{refused}}, FineTuneCreate},
+	{ValueInfo{Name: "fine_tune_serve", Summary: "requests to fine-tuned models", Wires: openaiGemini, Effects: []string{refused}}, FineTuneServe},
 	{ValueInfo{Name: "embeddings", Summary: "embeddings", Wires: openaiGemini, Effects: []string{refused}}, Embeddings},
-	{ValueInfo{Name: "logprobs", Summary: "probabilities of tokens asked for", Wires: openaiGemini, Effects: []string{refused}}, Logprobs},
-	{ValueInfo{Name: "reasoning_effort", Summary: "reasoning (thinking) asked for, or its amount set", Wires: everyWire, Effects: []string{refused}}, ReasoningEffort},
-	{ValueInfo{Name: "structured_output", Summary: "the answer's form prescribed (JSON mode, schema)", Wires: everyWire, Effects: []string{refused}}, StructuredOutput},
-	{ValueInfo{Name: "realtime", Summary: "a session over WebSocket", Wires: openaiGemini, Effects: []string{refused}}, Realtime},
+	{ValueInfo{Name: "logprobs", Summary: "token probabilities in the response", Wires: openaiGemini, Effects: []string{refused}}, Logprobs},
+	{ValueInfo{Name: "reasoning_effort", Summary: "requests that enable reasoning (thinking) or set its effort", Wires: everyWire, Effects: []string{refused}}, ReasoningEffort},
+	{ValueInfo{Name: "structured_output", Summary: "responses in a prescribed format (JSON mode or a schema)", Wires: everyWire, Effects: []string{refused}}, StructuredOutput},
+	{ValueInfo{Name: "realtime", Summary: "realtime sessions over WebSocket", Wires: openaiGemini, Effects: []string{refused}}, Realtime},
 }
 
 // toolFeatures are the features that an answer can use although the request does not show them.
@@ -96,17 +96,17 @@ type clamp struct {
 const maxWhole = 1 << 53
 
 var clamps = []clamp{
-	{ValueInfo{Name: clampContextTokens, Summary: "tokens of input, by estimate", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
-	{ValueInfo{Name: clampOutputTokens, Summary: "the largest number of tokens that an answer may have", Wires: everyWire, Effects: []string{rewritten}}, 1, maxWhole, true, false},
-	{ValueInfo{Name: clampMessages, Summary: "turns of the conversation that the request shows", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
-	{ValueInfo{Name: clampChoices, Summary: "answers to one request", Wires: openaiGemini, Effects: []string{rewritten}}, 1, maxWhole, true, false},
-	{ValueInfo{Name: clampTemperature, Summary: "temperature; what a request does not say counts as 1", Wires: everyWire, Effects: []string{rewritten}}, 0, 2, false, false},
-	{ValueInfo{Name: clampReasoningTokens, Summary: "tokens of reasoning; a request that asks for reasoning in words is refused; one that says nothing is bounded only for Gemini models, by generateContent", Wires: everyWire, Effects: []string{rewritten, refused}}, 0, maxWhole, true, false},
-	{ValueInfo{Name: clampSteps, Summary: "calls in one session, from its first under a session clamp", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
-	{ValueInfo{Name: clampToolCalls, Summary: "tool calls in one session, from its first call under a session clamp", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
-	{ValueInfo{Name: clampSeconds, Summary: "seconds from a session's first call under a session clamp", Wires: everyWire, Effects: []string{refused, cut}}, 1, maxWhole, true, false},
-	{ValueInfo{Name: clampSpend, Summary: "US dollars that one session costs, by the configured prices", Wires: everyWire, Effects: []string{refused}}, 0, maxWhole, false, true},
-	{ValueInfo{Name: clampParallel, Summary: "calls of one session at the same time", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampContextTokens, Summary: "estimated input tokens in a request", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampOutputTokens, Summary: "tokens in a response", Wires: everyWire, Effects: []string{rewritten}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampMessages, Summary: "conversation turns in a request", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampChoices, Summary: "alternative responses to one request", Wires: openaiGemini, Effects: []string{rewritten}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampTemperature, Summary: "sampling temperature; a request without one counts as 1", Wires: everyWire, Effects: []string{rewritten}}, 0, 2, false, false},
+	{ValueInfo{Name: clampReasoningTokens, Summary: "reasoning tokens; a request that names an effort level is refused, and one that does not mention reasoning is capped only for Gemini models", Wires: everyWire, Effects: []string{rewritten, refused}}, 0, maxWhole, true, false},
+	{ValueInfo{Name: clampSteps, Summary: "requests in one agent session", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampToolCalls, Summary: "tool calls in one agent session", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampSeconds, Summary: "seconds since an agent session's first request", Wires: everyWire, Effects: []string{refused, cut}}, 1, maxWhole, true, false},
+	{ValueInfo{Name: clampSpend, Summary: "cost of one agent session in US dollars, at the configured prices", Wires: everyWire, Effects: []string{refused}}, 0, maxWhole, false, true},
+	{ValueInfo{Name: clampParallel, Summary: "concurrent requests in one agent session", Wires: everyWire, Effects: []string{refused}}, 1, maxWhole, true, false},
 }
 
 // sessionClamp reports whether a clamp applies to a session instead of one request.
@@ -127,13 +127,13 @@ func (c *clamp) bounds() string {
 	case c.open:
 		return "a number above 0"
 	}
-	return "a number of 0 to 2"
+	return "a number from 0 to 2"
 }
 
 // featureInfos describes what disable can name.
 func featureInfos() []ValueInfo {
 	infos := slicesx.Map(features, func(f feature) ValueInfo { return f.ValueInfo })
-	return append(infos, ValueInfo{Name: shellGroup, Summary: "a shell that the caller runs, by the names that agents give it", Wires: everyWire, Effects: []string{removed, refused}})
+	return append(infos, ValueInfo{Name: shellGroup, Summary: "shell tools that the caller runs, under the names that agents commonly use", Wires: everyWire, Effects: []string{removed, refused}})
 }
 
 func clampInfos() []ValueInfo {

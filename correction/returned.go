@@ -127,7 +127,7 @@ func withoutReturned(c *Correction) string {
 		return ""
 	}
 	c.Returned = nil
-	return "still restricts the callers that a restoration has given back"
+	return "still restricts callers whose access has been restored"
 }
 
 // CheckReturned returns a *FieldError if gateways would refuse the correction's clauses.
@@ -143,15 +143,15 @@ func (c *Correction) checkReturned() *FieldError {
 	case len(c.Returned) == 0:
 		return nil
 	case len(c.Returned) > MaxClauses:
-		return wrong("returned", fmt.Sprintf("has %d clauses; at most %d", len(c.Returned), MaxClauses))
+		return wrong("returned", fmt.Sprintf("The correction has %d restoration stages, but the maximum is %d.", len(c.Returned), MaxClauses))
 	case c.Level() >= 5:
-		return wrong("returned", c.Params.Level+" ends only with its custody case")
+		return wrong("returned", "A stop at level "+c.Params.Level+" cannot be lifted in stages. It ends only through the custody record of the model's weights.")
 	}
 	for i := range c.Returned {
 		cl := &c.Returned[i]
 		err := cl.check()
 		if err == nil && slices.ContainsFunc(c.Returned[:i], func(o Clause) bool { return o.Stage == cl.Stage }) {
-			err = wrong("stage", quote(cl.Stage)+" is used more than once")
+			err = wrong("stage", quote(cl.Stage)+" is the name of more than one restoration stage. Give each stage its own name.")
 		}
 		if err != nil {
 			err.Field = fmt.Sprintf("returned[%d].%s", i, err.Field)
@@ -177,7 +177,7 @@ func (cl *Clause) check() *FieldError {
 		return err
 	}
 	if !(cl.Share >= 0 && cl.Share <= 1) {
-		return wrong("share", fmt.Sprintf("%v is out of bounds; give 0 < share <= 1", cl.Share))
+		return wrong("share", fmt.Sprintf("The stage's share of callers is %v, but it must be above 0 and at most 1.", cl.Share))
 	}
 	if cl.Seed != "" || cl.Share > 0 && cl.Share < 1 {
 		if err := checkName("seed", cl.Seed, MaxValueBytes); err != nil {
@@ -194,7 +194,7 @@ func (cl *Clause) check() *FieldError {
 		}
 	}
 	if len(cl.Watch) > MaxWatched {
-		return wrong("watch", fmt.Sprintf("names %d detectors; at most %d", len(cl.Watch), MaxWatched))
+		return wrong("watch", fmt.Sprintf("The stage watches %d detectors, but the maximum is %d.", len(cl.Watch), MaxWatched))
 	}
 	for i, name := range cl.Watch {
 		if err := checkName(fmt.Sprintf("watch[%d]", i), name, MaxValueBytes); err != nil {
@@ -202,7 +202,7 @@ func (cl *Clause) check() *FieldError {
 		}
 	}
 	if d := cl.Patience(); d < MinUnwatched || d > MaxUnwatched {
-		return wrong("unwatched", d.String()+" is out of bounds; give 2s to 24h")
+		return wrong("unwatched", d.String()+" is out of range. The time for which a stage stays open without the control plane must be from 2s to 24h.")
 	}
 	return nil
 }
@@ -213,15 +213,15 @@ func (cl *Clause) checkScope() *FieldError {
 		name, why string
 		given     bool
 	}{
-		{"lists", "a list can change after the stage was approved; name the orgs, users or keys", s.Lists != nil},
-		{"sessions", "callers choose them", s.Sessions != nil},
-		{"tools", "callers choose them", s.Tools != nil},
-		{"unknown", "unknown callers come last", s.Unknown != ""},
-		{"or", "add a stage for each scope", s.Or != nil},
-		{"users", "a pseudonym is not a verified name; give the user's name", slices.ContainsFunc(s.Users, IsPseudonym)},
+		{"lists", "by list, because a list can change after the stage is approved. Name the organizations, users or API keys instead.", s.Lists != nil},
+		{"sessions", "by session, because callers choose their own session IDs.", s.Sessions != nil},
+		{"tools", "by tool, because callers choose which tools to offer.", s.Tools != nil},
+		{"unknown", "by unknown values, because unidentified callers get access back last.", s.Unknown != ""},
+		{"or", "with \"or\". Add a stage for each scope instead.", s.Or != nil},
+		{"users", "by pseudonym. Use the user's name instead.", slices.ContainsFunc(s.Users, IsPseudonym)},
 	} {
 		if f.given {
-			return wrong("scope."+f.name, "cannot select the callers of a stage: "+f.why)
+			return wrong("scope."+f.name, "A restoration stage cannot select callers "+f.why)
 		}
 	}
 	return s.check("scope", true)

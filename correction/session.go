@@ -78,7 +78,7 @@ func (s *sessions) reach(r *Request) bool {
 
 // checkSessions checks where a correction names sessions.
 func (c *Correction) checkSessions() *FieldError {
-	const never = "callers choose the ids of sessions, so a session never spares or admits one; give an org, a key or a user"
+	const never = "A session ID cannot exempt or allow a caller, because callers choose their own session IDs. Use an organization, API key or user instead."
 	for at, s := range c.Except.Alternatives() {
 		if s.Sessions != nil {
 			return wrong("except"+at+".sessions", never)
@@ -88,11 +88,11 @@ func (c *Correction) checkSessions() *FieldError {
 	case named && c.allowOnly():
 		return wrong("scope.sessions", never)
 	case named && len(c.Params.Linked) > 0:
-		return wrong("params.linked", "cannot be combined with sessions; block the session's key or user with its linked accounts")
+		return wrong("params.linked", "A block of agent sessions cannot extend to linked callers. Block the session's API key or user instead.")
 	case !named && len(c.Reached) > 0:
-		return wrong("reached_sessions", "belongs to a scope with sessions")
+		return wrong("reached_sessions", "This field is allowed only if the scope names agent sessions.")
 	case len(c.Reached) > MaxReached:
-		return wrong("reached_sessions", fmt.Sprintf("has %d sessions; at most %d", len(c.Reached), MaxReached))
+		return wrong("reached_sessions", fmt.Sprintf("The correction covers %d agent sessions, but the maximum is %d.", len(c.Reached), MaxReached))
 	}
 	for _, s := range c.Reached {
 		if err := checkValue("reached_sessions", dimSession, s.ID); err != nil {
@@ -110,5 +110,5 @@ func withoutSessions(c *Correction) string {
 		s.Orgs = orgs
 	}
 	s.repair()
-	return "cannot tell sessions apart, and reaches " + s.String()
+	return "cannot tell agent sessions apart, so it restricts " + s.String()
 }

@@ -98,5 +98,5 @@ func withoutSharedDraw(c *Correction) string {
 		return ""
 	}
 	c.Share = 0
-	return "reaches all in scope, not a share"
+	return "restricts all callers in scope instead of a percentage"
 }

@@ -128,7 +128,7 @@ func mayBeFormer(name string) bool {
 func withoutSnapshots(c *Correction) (beyond string) {
 	if s := &c.Scope; slices.ContainsFunc(s.Models, mayBeFormer) {
 		if !s.require(oneOfNames(s.Models) + " || version in " + quotedList(s.Models)) {
-			beyond = "reaches every model"
+			beyond = "restricts every model"
 		}
 		s.Models = nil
 		if s.Unknown != "" && s.checkUnknown("scope") != nil {
@@ -145,7 +145,7 @@ func withoutSnapshots(c *Correction) (beyond string) {
 		if a.require(notFormer(a.Models)) {
 			return a, true
 		}
-		beyond = "does not apply all of its exceptions"
+		beyond = "ignores some of the correction's exceptions"
 		return a, false
 	})
 	return beyond

@@ -74,7 +74,7 @@ func NeedsOf(c *Correction) []string {
 func (c *Correction) checkNeeds() *FieldError {
 	for i, name := range c.Needs {
 		if !slices.ContainsFunc(meanings, func(m meaning) bool { return m.name == name }) {
-			return wrong(fmt.Sprintf("needs[%d]", i), quote(name)+" is unknown to this version: update this gateway")
+			return wrong(fmt.Sprintf("needs[%d]", i), quote(name)+" is a feature that the correction needs, but this release does not support it. Update this gateway.")
 		}
 	}
 	return nil
@@ -113,7 +113,7 @@ func StandIn(c *Correction, features []string) (standIn *Correction, beyond []st
 	}
 	if err := next.check(false); err != nil { // cannot happen: a test tries random corrections
 		next = Correction{ID: c.ID, Kind: Stop, Params: Params{Level: "L3"}, Scope: Scope{All: true}, Mode: c.Mode, Reason: c.Reason, PublicReason: c.PublicReason, Incident: c.Incident}
-		beyond = []string{"refuses everything"}
+		beyond = []string{"refuses all requests"}
 	}
 	return &next, beyond
 }
@@ -137,7 +137,7 @@ func withoutOr(c *Correction) string {
 		c.Except = &Scope{When: strings.Join(parts, " || ")}
 	}
 	if left != nil {
-		return "does not spare " + strings.Join(left, ", or ")
+		return "does not exempt " + strings.Join(left, ", or ")
 	}
 	return ""
 }

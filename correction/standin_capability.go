@@ -28,7 +28,7 @@ func sparesTools(c *Correction) bool {
 
 func withoutTools(c *Correction) string {
 	c.Except = c.Except.MapAlternatives(func(s Scope) (Scope, bool) { return s, !s.namesTools() })
-	return "makes no exceptions for single tools"
+	return "ignores exceptions for individual tools"
 }
 
 // blank matches white space of any kind, also as JSON escapes it in a string.
@@ -89,11 +89,11 @@ func withoutBlanks(c *Correction) (beyond string) {
 	switch {
 	case words > 0 && f.Action == "redact":
 		f.Action = "block"
-		return fmt.Sprintf("refuses what it should redact, and finds the longest word of %d texts that have several", words)
+		return fmt.Sprintf("refuses requests instead of redacting them, and matches %d multi-word patterns by their longest word alone", words)
 	case words > 0:
-		return fmt.Sprintf("finds the longest word of %d texts that have several", words)
+		return fmt.Sprintf("matches %d multi-word patterns by their longest word alone", words)
 	case fewest < mostBlanks[0]:
-		return fmt.Sprintf("finds a word of a text before more than %d characters of white space", fewest)
+		return fmt.Sprintf("also matches a single word of a pattern if more than %d white space characters follow it", fewest)
 	}
 	return "" // such long white space can only be meant to hide a text
 }

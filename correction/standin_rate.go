@@ -7,5 +7,5 @@ func countsUncached(c *Correction) bool { return c.Kind == Rate && c.Params.Metr
 // withCached counts all input tokens, which include the uncached ones.
 func withCached(c *Correction) string {
 	c.Params.Metric = "input_tokens"
-	return "counts cached prompt tokens, too"
+	return "also counts cached input tokens"
 }

@@ -31,7 +31,7 @@ func withoutUses(c *Correction) (beyond string) {
 			when += ` || use_cases.size() == 0 || "" in use_cases`
 		}
 		if s.UseCases = nil; !s.require(when) {
-			beyond = "reaches every use case"
+			beyond = "restricts every use case"
 		}
 		s.repair()
 	}
@@ -39,13 +39,13 @@ func withoutUses(c *Correction) (beyond string) {
 		return beyond
 	}
 	if !s.require(declares([]string{c.Params.UseCase}, true)) {
-		s.All, s.When, beyond = false, declares([]string{c.Params.UseCase}, true), "leaves out its expression"
+		s.All, s.When, beyond = false, declares([]string{c.Params.UseCase}, true), "ignores the correction's --when expression"
 	}
 	if c.Params.Action == acknowledge {
-		beyond = "does not ask for acknowledgement, and refuses callers without one from the deadline on"
+		beyond = "does not ask callers for an acknowledgement, but refuses those without one after the deadline"
 		c.StartsAt = timex.Later(c.StartsAt, c.Params.AcknowledgeBy)
 		if len(c.Acknowledged) > 0 && !s.require(notAmong(c.Acknowledged)) {
-			beyond = "refuses callers that have acknowledged, too, from the deadline on"
+			beyond = "refuses callers after the deadline even if they have acknowledged the restriction"
 		}
 	}
 	c.Kind, c.Params, c.Acknowledged = Access, Params{Mode: "block"}, nil

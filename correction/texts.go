@@ -90,7 +90,7 @@ func (t *textTable) set(place uint32, at posting) {
 func (t *textTable) put(h uint64, text string, at posting) error {
 	place := uint64(len(t.texts) + beforeText)
 	if place+uint64(len(text)) > math.MaxUint32 {
-		return errors.New("the values have more than 4 GiB")
+		return errors.New("the scopes of all corrections together exceed 4 GiB")
 	}
 	i, _ := bits.Mul64(h, uint64(len(t.slots)))
 	for t.slots[i] != 0 {

@@ -36,7 +36,7 @@ func (c *Correction) notYetKept() error {
 	}
 	for _, f := range fields {
 		if f.ReadOnly && !f.presettable && !f.valueIn(c).IsZero() {
-			return wrong(f.Name, "is set by the control plane; leave it out")
+			return wrong(f.Name, "The control plane sets this field. Remove it from the correction.")
 		}
 	}
 	return nil
@@ -77,7 +77,7 @@ func (c *Correction) check(direct bool) *FieldError {
 	}
 	if c.Except != nil {
 		if c.Except.All {
-			return wrong("except.all", "would spare every request; lift the correction instead")
+			return wrong("except.all", "An exception cannot exempt every request. Lift the correction instead.")
 		}
 		if err := c.Except.check("except", direct); err != nil {
 			return err
@@ -85,10 +85,10 @@ func (c *Correction) check(direct bool) *FieldError {
 		for i := range c.Except.Or {
 			or, field := &c.Except.Or[i], fmt.Sprintf("except.or[%d]", i)
 			if or.All {
-				return wrong(field+".all", "would spare every request; lift the correction instead")
+				return wrong(field+".all", "An exception cannot exempt every request. Lift the correction instead.")
 			}
 			if or.Or != nil {
-				return wrong(field+".or", "cannot be nested; put all of them into except.or")
+				return wrong(field+".or", "Exceptions cannot be nested. Put all alternatives directly in except.or.")
 			}
 			if err := or.check(field, direct); err != nil {
 				return err
@@ -96,13 +96,13 @@ func (c *Correction) check(direct bool) *FieldError {
 		}
 	}
 	if c.allowOnly() && !c.Scope.Has(CallerDims) {
-		return wrong("scope", "allow_only needs subjects to allow: give at least one dimension that says who calls", (CallerDims &^ DimSessions).names()...)
+		return wrong("scope", "An allowlist must name the callers to allow. Add an organization, user, API key or other caller condition.", (CallerDims &^ DimSessions).names()...)
 	}
 	if !(c.Share >= 0 && c.Share <= 1) {
-		return wrong("share", fmt.Sprintf("%v is out of bounds; give 0 < share <= 1, or leave it out to reach all in scope", c.Share))
+		return wrong("share", fmt.Sprintf("The share of callers is %v, but it must be above 0 and at most 1. Omit it to affect all callers in scope.", c.Share))
 	}
 	if c.Scope.Unknown != "" && c.allowOnly() {
-		return wrong("scope.unknown", "allow_only refuses what is unknown in any case; leave it out")
+		return wrong("scope.unknown", "An allowlist always refuses callers that it cannot identify. Remove the \"unknown\" option.")
 	}
 	if err := c.checkSessions(); err != nil {
 		return err
@@ -131,7 +131,7 @@ func (c *Correction) checkForeignParams() *FieldError {
 		{"acknowledge_by", !p.AcknowledgeBy.IsZero()}, {"detector", p.Detector != ""}, {"threshold", p.Threshold != 0},
 	} {
 		if f.given && !slices.Contains(own, f.name) {
-			return wrong("params."+f.name, "is not a parameter of "+string(c.Kind), own...)
+			return wrong("params."+f.name, "A correction of kind "+string(c.Kind)+" does not take this parameter.", own...)
 		}
 	}
 	return nil
@@ -141,7 +141,7 @@ func (c *Correction) checkStop(direct bool) *FieldError {
 	p := &c.Params
 	level := c.Level()
 	if level >= 5 && direct {
-		return wrong("params.level", p.Level+" needs a quorum and custody, not available as a direct correction", levels...)
+		return wrong("params.level", "Level "+p.Level+" seals or destroys model weights, so it needs a custody record and several approvals. Use a lower level, or create a custody record.", levels...)
 	}
 	if level < 5 {
 		if err := oneOf("params.level", "level", p.Level, levels); err != nil {
@@ -149,17 +149,17 @@ func (c *Correction) checkStop(direct bool) *FieldError {
 		}
 	}
 	if p.Drain != 0 && level != 2 {
-		return wrong("params.drain", "only L2 drains; leave it out")
+		return wrong("params.drain", "Only a stop at level L2 has a drain period. Use level L2, or remove the period.")
 	}
 	if p.Drain < 0 || time.Duration(p.Drain) > MaxDrain {
-		return wrong("params.drain", time.Duration(p.Drain).String()+" is out of bounds; give more than 0s and at most 24h")
+		return wrong("params.drain", time.Duration(p.Drain).String()+" is out of range. The drain period must be above 0s and at most 24h.")
 	}
 	if level >= 4 {
 		if len(c.Scope.Surfaces) > 0 {
-			return wrong("scope.surfaces", p.Level+" reaches every surface; use L3 to stop some")
+			return wrong("scope.surfaces", "A stop at level "+p.Level+" applies everywhere that the model is offered. Use level L3 to stop only some surfaces.")
 		}
 		if c.Except != nil {
-			return wrong("except", p.Level+" allows no exceptions; use L3 to stop with exceptions")
+			return wrong("except", "A stop at level "+p.Level+" allows no exceptions. Use level L3 to exempt some callers.")
 		}
 	}
 	return nil
@@ -168,7 +168,7 @@ func (c *Correction) checkStop(direct bool) *FieldError {
 // checkText checks free texts and the names that are looked up elsewhere.
 func (c *Correction) checkText() *FieldError {
 	if strings.TrimSpace(c.Reason) == "" {
-		return wrong("reason", "missing; say why, for operators and the ledger")
+		return wrong("reason", "A reason is required. Explain why the correction is needed, for other operators and the audit log.")
 	}
 	for _, f := range fields {
 		if f.MaxBytes == 0 {
@@ -176,11 +176,11 @@ func (c *Correction) checkText() *FieldError {
 		}
 		switch text := f.valueIn(c).String(); {
 		case len(text) > f.MaxBytes:
-			return wrong(f.Name, fmt.Sprintf("has %d bytes; at most %d", len(text), f.MaxBytes))
+			return wrong(f.Name, fmt.Sprintf("The text has %d bytes. Shorten it to at most %d.", len(text), f.MaxBytes))
 		case !utf8.ValidString(text):
-			return wrong(f.Name, "is not valid UTF-8")
+			return wrong(f.Name, "The text is not valid UTF-8.")
 		case f.Format == LinkText && text != "" && !isLink(text):
-			return wrong(f.Name, "is not a link: give an address that begins with https:// or http:// and has no password in it")
+			return wrong(f.Name, "The link must be a URL that starts with https:// or http:// and contains no password.")
 		}
 	}
 	return nil
@@ -195,17 +195,17 @@ func isLink(text string) bool {
 func (c *Correction) checkTimes(now time.Time) *FieldError {
 	expires := c.ExpiresAt
 	if !expires.IsZero() && !expires.After(now) {
-		return wrong("expires_at", "is in the past; give a later time, or leave it out")
+		return wrong("expires_at", "The expiry time is in the past. Use a later time, or omit it.")
 	}
 	if !expires.IsZero() && !c.StartsAt.Before(expires) && !c.StartsAt.IsZero() {
-		return wrong("starts_at", "is not before expires_at; it would never be in force")
+		return wrong("starts_at", "The correction would never be active, because it expires before it starts. Set starts_at to a time before expires_at.")
 	}
 	if !c.ReviewBy.IsZero() && !c.ReviewBy.After(now) {
-		return wrong("review_by", "is in the past; give a later time, or leave it out")
+		return wrong("review_by", "The reminder time is in the past. Use a later time, or omit it.")
 	}
 	// The deadline of an accepted correction may have passed since.
 	if by := c.Params.AcknowledgeBy; !by.IsZero() && !by.After(now) && c.AppliedAt.IsZero() {
-		return wrong("params.acknowledge_by", "is in the past; give a later time, or use action block")
+		return wrong("params.acknowledge_by", "The deadline for acknowledgements is in the past. Use a later time, or use action block to refuse requests immediately.")
 	}
 	return nil
 }

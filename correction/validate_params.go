@@ -14,11 +14,11 @@ import (
 func checkName(field, s string, most int) *FieldError {
 	switch {
 	case s == "":
-		return wrong(field, "is an empty text")
+		return wrong(field, "The value must not be empty.")
 	case len(s) > most:
-		return wrong(field, fmt.Sprintf("has %d bytes; at most %d", len(s), most))
+		return wrong(field, fmt.Sprintf("The value has %d bytes. Shorten it to at most %d.", len(s), most))
 	case !utf8.ValidString(s):
-		return wrong(field, "is not valid UTF-8")
+		return wrong(field, "The value is not valid UTF-8.")
 	}
 	return nil
 }
@@ -33,11 +33,11 @@ func (c *Correction) checkAccess() *FieldError {
 	}
 	switch {
 	case p.Mode != "block":
-		return wrong("params.linked", "only block looks for linked accounts; leave it out")
+		return wrong("params.linked", "Only a block can extend to linked callers. Remove this parameter from the allowlist.")
 	case len(p.Linked) == 0 || len(p.Linked) > MaxLinked:
-		return wrong("params.linked", fmt.Sprintf(`has %d names; give 1 to %d, "org" or names of attributes, or leave it out`, len(p.Linked), MaxLinked))
+		return wrong("params.linked", fmt.Sprintf(`The block links callers by %d names, but it takes 1 to %d. Each must be "org" or the name of an attribute.`, len(p.Linked), MaxLinked))
 	case !c.Scope.linkable():
-		return wrong("scope", "linked needs subjects that accounts can be linked to", linkableNames...)
+		return wrong("scope", "To block linked callers, the scope must name the users, API keys, organizations or attributes to start from.", linkableNames...)
 	}
 	for i, name := range p.Linked {
 		field := fmt.Sprintf("params.linked[%d]", i)
@@ -45,10 +45,10 @@ func (c *Correction) checkAccess() *FieldError {
 			return err
 		}
 		if strings.Contains(name, "=") {
-			return wrong(field, quote(name)+` holds a value; give "org", or the name of an attribute alone`)
+			return wrong(field, quote(name)+` includes a value. To link callers, give only "org" or the name of an attribute, such as "device".`)
 		}
 		if slices.Contains(p.Linked[:i], name) {
-			return wrong(field, quote(name)+" occurs twice")
+			return wrong(field, quote(name)+" is listed twice. Remove the duplicate.")
 		}
 	}
 	return nil
@@ -64,10 +64,10 @@ func (s *Scope) linkable() bool {
 // checkKept checks the fields that the control plane sets.
 func (c *Correction) checkKept() *FieldError {
 	if len(c.Links) > 0 && len(c.Params.Linked) == 0 {
-		return wrong("links", "belong to an access block with params.linked")
+		return wrong("links", "Only a block with params.linked can have links to other callers.")
 	}
 	if len(c.Links) > MaxLinks {
-		return wrong("links", fmt.Sprintf("has %d values; at most %d", len(c.Links), MaxLinks))
+		return wrong("links", fmt.Sprintf("The block has %d links to other callers, but the maximum is %d.", len(c.Links), MaxLinks))
 	}
 	for i, l := range c.Links {
 		if err := checkValue(fmt.Sprintf("links[%d]", i), dimAttribute, l); err != nil {
@@ -75,10 +75,10 @@ func (c *Correction) checkKept() *FieldError {
 		}
 	}
 	if len(c.Acknowledged) > 0 && c.Params.Action != acknowledge {
-		return wrong("acknowledged", "belongs to a use with action acknowledge")
+		return wrong("acknowledged", "Only a use case restriction with action acknowledge can have acknowledgements.")
 	}
 	if len(c.Acknowledged) > MaxAcknowledged {
-		return wrong("acknowledged", fmt.Sprintf("has %d values; at most %d", len(c.Acknowledged), MaxAcknowledged))
+		return wrong("acknowledged", fmt.Sprintf("The correction has %d acknowledgements, but the maximum is %d.", len(c.Acknowledged), MaxAcknowledged))
 	}
 	for i, a := range c.Acknowledged {
 		if err := checkName(fmt.Sprintf("acknowledged[%d]", i), a, len(keyPrefix)+MaxValueBytes); err != nil {
@@ -94,7 +94,7 @@ const keyPrefix = "key:"
 func (c *Correction) checkUse() *FieldError {
 	p := &c.Params
 	if p.UseCase == "" {
-		return wrong("params.use_case", `missing node of the taxonomy, such as "medical/diagnosis"`)
+		return wrong("params.use_case", `Specify the use case to prohibit, such as "medical/diagnosis".`)
 	}
 	if err := checkValue("params.use_case", dimNode, p.UseCase); err != nil {
 		return err
@@ -111,26 +111,26 @@ func (c *Correction) checkUse() *FieldError {
 	}
 	switch ack := p.Action == acknowledge; {
 	case ack && p.Basis == inferred:
-		return wrong("params.action", "only a declared use can be acknowledged; an inferred one can only be blocked", "block")
+		return wrong("params.action", "Callers can acknowledge only a use case that they declare. For a use case that a classifier infers, use action block.", "block")
 	case ack && p.AcknowledgeBy.IsZero():
-		return wrong("params.acknowledge_by", `missing; give the time from which callers who have not acknowledged are refused, such as "2026-11-23T15:04:05Z"`)
+		return wrong("params.acknowledge_by", `Specify the deadline by which callers must acknowledge the restriction, such as "2026-11-23T15:04:05Z".`)
 	case !ack && !p.AcknowledgeBy.IsZero():
-		return wrong("params.acknowledge_by", "only action acknowledge has a deadline; leave it out")
+		return wrong("params.acknowledge_by", "A deadline applies only with action acknowledge. Remove the deadline, or change the action.")
 	}
 	if p.Basis != inferred {
 		switch {
 		case p.Detector != "":
-			return wrong("params.detector", "only basis inferred has a detector; leave it out")
+			return wrong("params.detector", "A detector applies only with basis inferred. Remove the detector, or change the basis.")
 		case p.Threshold != 0:
-			return wrong("params.threshold", "only basis inferred has a threshold; leave it out")
+			return wrong("params.threshold", "A threshold applies only if a classifier infers the use case. Remove the threshold, or use basis inferred.")
 		}
 		return nil
 	}
 	if p.Detector == "" {
-		return wrong("params.detector", "missing; name a classifier that is configured at the gateways")
+		return wrong("params.detector", "To infer a use case, specify a classifier from the gateway.detectors setting.")
 	}
 	if p.Detector == DetectorPatterns {
-		return wrong("params.detector", "patterns cannot recognise a use; name a classifier, or make a capability filter")
+		return wrong("params.detector", "Patterns cannot recognize a use case. Specify a classifier, or create a filter instead.")
 	}
 	if err := checkName("params.detector", p.Detector, MaxValueBytes); err != nil {
 		return err
@@ -141,7 +141,7 @@ func (c *Correction) checkUse() *FieldError {
 // checkThreshold checks a score; 0 means that none is given.
 func checkThreshold(field string, t float64) *FieldError {
 	if !(t >= 0 && t <= 1) {
-		return wrong(field, fmt.Sprintf("%v is out of bounds; give 0 < threshold <= 1, or leave it out for %v", t, DefaultThreshold))
+		return wrong(field, fmt.Sprintf("The threshold is %v, but it must be above 0 and at most 1. Omit it to use %v.", t, DefaultThreshold))
 	}
 	return nil
 }
@@ -155,9 +155,9 @@ func (c *Correction) checkCapability(direct bool) *FieldError {
 		}
 	}
 	if given != 1 {
-		detail := "says nothing; give one"
+		detail := "The correction has no effect. Specify one of disable, clamp, filter or pin."
 		if given > 1 {
-			detail = "has more than one effect; make a correction for each"
+			detail = "The correction has more than one effect. Create a separate correction for each."
 		}
 		return wrong("params", detail, capabilities...)
 	}
@@ -170,22 +170,22 @@ func (c *Correction) checkCapability(direct bool) *FieldError {
 		return p.Filter.check(direct)
 	}
 	if len(c.Scope.Models) == 0 {
-		return wrong("scope.models", "missing; a pin says which version of a model is served, so name the model")
+		return wrong("scope.models", "Specify the model whose version you want to pin.")
 	}
 	return checkName("params.pin", p.Pin, MaxValueBytes)
 }
 
 func checkDisable(names []string, direct bool) *FieldError {
 	if len(names) == 0 {
-		return wrong("params.disable", "is an empty list; name a feature or a tool", disableNames...)
+		return wrong("params.disable", "Specify at least one feature or tool to disable.", disableNames...)
 	}
 	if direct && len(names) > MaxValues {
-		return wrong("params.disable", fmt.Sprintf("has %d values; at most %d", len(names), MaxValues))
+		return wrong("params.disable", fmt.Sprintf("The correction disables %d features and tools, but the maximum is %d.", len(names), MaxValues))
 	}
 	for i, name := range names {
 		if tool, ok := strings.CutPrefix(name, toolPrefix); ok {
 			if err := checkName("", tool, MaxToolName); err != nil {
-				return wrong(fmt.Sprintf("params.disable[%d]", i), "the tool's name "+err.Detail)
+				return wrong(fmt.Sprintf("params.disable[%d]", i), "The tool name after \"tool:\" is not valid. "+err.Detail)
 			}
 			continue
 		}
@@ -199,7 +199,7 @@ func checkDisable(names []string, direct bool) *FieldError {
 
 func checkClamp(given map[string]float64) *FieldError {
 	if len(given) == 0 {
-		return wrong("params.clamp", "is empty; name what to clamp", clampNames...)
+		return wrong("params.clamp", "Specify at least one value to cap.", clampNames...)
 	}
 	known := 0
 	for i := range clamps {
@@ -213,9 +213,9 @@ func checkClamp(given map[string]float64) *FieldError {
 		}
 		hint := ""
 		if n < c.min || c.open && n == c.min {
-			hint = "; to let nothing through, block (andon block) or stop (andon stop)"
+			hint = " To refuse all requests, use a block or a stop instead."
 		}
-		return wrong("params.clamp."+c.Name, fmt.Sprintf("%v is out of bounds; give %s%s", n, c.bounds(), hint))
+		return wrong("params.clamp."+c.Name, fmt.Sprintf("A cap of %v is out of range. Use %s.%s", n, c.bounds(), hint))
 	}
 	if known < len(given) {
 		for _, name := range slices.Sorted(maps.Keys(given)) {
@@ -234,7 +234,7 @@ func (f *Filter) check(direct bool) *FieldError {
 		return err
 	}
 	if f.Detector == "" {
-		return wrong("params.filter.detector", `missing; give "patterns", or name a classifier that is configured at the gateways`)
+		return wrong("params.filter.detector", `The filter needs a detector. Use "patterns", or a classifier from the gateway.detectors setting.`)
 	}
 	if err := checkName("params.filter.detector", f.Detector, MaxValueBytes); err != nil {
 		return err
@@ -247,16 +247,16 @@ func (f *Filter) check(direct bool) *FieldError {
 	}
 	switch {
 	case f.Patterns != nil:
-		return wrong("params.filter.patterns", `belong to the detector "patterns"; leave them out`)
+		return wrong("params.filter.patterns", `A filter that uses a classifier cannot have patterns. Remove them, or use the detector "patterns".`)
 	case f.Regexps != nil:
-		return wrong("params.filter.regexps", `belong to the detector "patterns"; leave them out`)
+		return wrong("params.filter.regexps", `A filter that uses a classifier cannot have regular expressions. Remove them, or use the detector "patterns".`)
 	case f.Exact:
-		return wrong("params.filter.exact", `belongs to the detector "patterns"; leave it out`)
+		return wrong("params.filter.exact", `Exact matching applies only to patterns. Remove it from this filter, which uses a classifier.`)
 	case f.Action == redact:
-		return wrong("params.filter.action", `a classifier does not say which words to redact; only the detector "patterns" does`, without(filterActions, redact)...)
+		return wrong("params.filter.action", `A classifier cannot tell which words to redact. Use patterns, or choose another action.`, without(filterActions, redact)...)
 	}
 	if f.OnError != "" {
-		if err := oneOf("params.filter.on_error", "on_error", f.OnError, onErrors); err != nil {
+		if err := oneOf("params.filter.on_error", "value for on_error", f.OnError, onErrors); err != nil {
 			return err
 		}
 	}
@@ -266,11 +266,11 @@ func (f *Filter) check(direct bool) *FieldError {
 func (f *Filter) checkPatterns(direct bool) *FieldError {
 	switch {
 	case f.Threshold != 0:
-		return wrong("params.filter.threshold", "belongs to a classifier; patterns have no score")
+		return wrong("params.filter.threshold", "A threshold applies only to a classifier. Remove it from this filter, which uses patterns.")
 	case f.OnError != "":
-		return wrong("params.filter.on_error", "belongs to a classifier; patterns do not fail")
+		return wrong("params.filter.on_error", "Error handling applies only to a classifier. Remove it from this filter, which uses patterns.")
 	case len(f.Patterns)+len(f.Regexps) == 0:
-		return wrong("params.filter", `detector "patterns" needs something to look for`, "patterns", "regexps")
+		return wrong("params.filter", `The filter has nothing to match. Add at least one pattern or regular expression.`, "patterns", "regexps")
 	}
 	for _, l := range []struct {
 		name       string
@@ -279,10 +279,10 @@ func (f *Filter) checkPatterns(direct bool) *FieldError {
 	}{{"patterns", f.Patterns, MaxPatterns, MaxPatternBytes}, {"regexps", f.Regexps, MaxRegexps, MaxRegexpBytes}} {
 		field := "params.filter." + l.name
 		if l.values != nil && len(l.values) == 0 {
-			return wrong(field, "is an empty list; leave it out")
+			return wrong(field, "The list is empty. Add a value, or omit the field.")
 		}
 		if direct && len(l.values) > l.most {
-			return wrong(field, fmt.Sprintf("has %d values; at most %d", len(l.values), l.most))
+			return wrong(field, fmt.Sprintf("The filter has %d patterns of this type, but the maximum is %d.", len(l.values), l.most))
 		}
 		for i, v := range l.values {
 			if err := checkName(fmt.Sprintf("%s[%d]", field, i), v, l.size); err != nil {
@@ -292,7 +292,7 @@ func (f *Filter) checkPatterns(direct bool) *FieldError {
 	}
 	for i, v := range f.Regexps {
 		if _, err := syntax.Parse(v, syntax.Perl); err != nil {
-			return wrong(fmt.Sprintf("params.filter.regexps[%d]", i), "is not a regular expression of RE2: "+oneLine(err.Error()))
+			return wrong(fmt.Sprintf("params.filter.regexps[%d]", i), "The value is not a valid RE2 regular expression ("+oneLine(err.Error())+").")
 		}
 	}
 	return nil
@@ -308,30 +308,30 @@ func (c *Correction) checkRate() *FieldError {
 		return err
 	}
 	if p.Limit == nil {
-		return wrong("params.limit", "missing; give a whole number of at least 1")
+		return wrong("params.limit", "The rate limit needs a maximum. Use a whole number of at least 1.")
 	}
 	if *p.Limit < 1 {
-		return wrong("params.limit", fmt.Sprintf("%d would block everything: to do that, block (andon block) or stop (andon stop); else give at least 1", *p.Limit))
+		return wrong("params.limit", fmt.Sprintf("A rate limit of %d would refuse every request. Use at least 1, or use a block or a stop instead.", *p.Limit))
 	}
 	w := time.Duration(p.Window)
 	switch {
 	case p.Metric == "concurrent" && w != 0:
-		return wrong("params.window", "concurrent counts what runs at the same time and takes no window; leave it out")
+		return wrong("params.window", "A limit on concurrent requests has no time window. Remove the window.")
 	case p.Metric != "concurrent" && w == 0:
-		return wrong("params.window", "missing; give 1s to 31d")
+		return wrong("params.window", "The rate limit needs a time window from 1s to 31d.")
 	case p.Metric != "concurrent" && (w < MinWindow || w > MaxWindow):
-		return wrong("params.window", w.String()+" is out of bounds; give 1s to 31d")
+		return wrong("params.window", w.String()+" is out of range. The time window of a rate limit must be from 1s to 31d.")
 	}
 	if p.Per != "" {
-		if err := oneOf("params.per", "per", p.Per, pers); err != nil {
+		if err := oneOf("params.per", "value for per", p.Per, pers); err != nil {
 			return err
 		}
 		if own := counted[p.Metric]; own == p.Per {
-			return wrong("params.per", p.Metric+" for each "+own+" is always one; count them for something else", without(pers, own)...)
+			return wrong("params.per", "A limit on "+p.Metric+" per "+own+" has no effect, because that count is always one. Count per something else, such as org.", without(pers, own)...)
 		}
 	}
 	if p.OnExceed != "" {
-		return oneOf("params.on_exceed", "on_exceed", p.OnExceed, onExceeds)
+		return oneOf("params.on_exceed", "value for on_exceed", p.OnExceed, onExceeds)
 	}
 	return nil
 }

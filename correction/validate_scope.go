@@ -5,6 +5,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"andon/internal/lib/words"
+
 	"andon/internal/lib/field"
 )
 
@@ -19,10 +21,10 @@ func (s *Scope) check(field string, bounded bool) *FieldError {
 		}
 		given = true
 		if len(values) == 0 {
-			return wrong(field+"."+d.name, "is an empty list, which matches no request; give a value, or leave it out to match all")
+			return wrong(field+"."+d.name, "An empty list matches no request. Add a value, or omit the condition.")
 		}
 		if bounded && len(values) > MaxValues {
-			return wrong(field+"."+d.name, fmt.Sprintf("has %d values, at most %d; longer ones are a named list", len(values), MaxValues))
+			return wrong(field+"."+d.name, fmt.Sprintf("The condition has %d values, but the maximum is %d. Put the values in a named list instead.", len(values), MaxValues))
 		}
 		for j, v := range values {
 			if err := checkValue("", d.dim, v); err != nil {
@@ -40,11 +42,11 @@ func (s *Scope) check(field string, bounded bool) *FieldError {
 	if s.Or != nil {
 		switch {
 		case field == "scope":
-			return wrong(field+".or", "is for an except alone; make a correction for each scope")
+			return wrong(field+".or", "Only an exception can have alternatives with \"or\". Create a separate correction for each scope.")
 		case len(s.Or) == 0:
-			return wrong(field+".or", "is an empty list; leave it out")
+			return wrong(field+".or", "The list of alternative exceptions is empty. Add one, or omit the field.")
 		case bounded && len(s.Or) > MaxOr:
-			return wrong(field+".or", fmt.Sprintf("has %d scopes; at most %d", len(s.Or), MaxOr))
+			return wrong(field+".or", fmt.Sprintf("The correction has %d alternative exceptions, but the maximum is %d.", len(s.Or), MaxOr))
 		}
 	}
 	if s.Unknown != "" {
@@ -53,14 +55,14 @@ func (s *Scope) check(field string, bounded bool) *FieldError {
 		}
 	}
 	if s.All && given {
-		return wrong(field+".all", "cannot be combined with conditions; give one or the other")
+		return wrong(field+".all", "You cannot combine \"all\" with other conditions, because it matches every request. Remove one or the other.")
 	}
 	if !s.All && !given {
-		return wrong(field, `no condition is given; write {"all": true} to reach everything`, scopeNames...)
+		return wrong(field, `The scope has no condition. Add one, or use {"all": true} to match every request.`, scopeNames...)
 	}
 	if s.When != "" {
 		if _, err := compileWhen(s.When); err != nil {
-			return &FieldError{Field: field + ".when", Detail: err.Error(), Allowed: whenNames}
+			return &FieldError{Field: field + ".when", Detail: words.Capital(err.Error()) + ".", Allowed: whenNames}
 		}
 	}
 	return nil
@@ -82,14 +84,14 @@ var unknownNames = func() []string {
 
 func (s *Scope) checkLists(field string, bounded bool) *FieldError {
 	if len(s.Lists) == 0 {
-		return wrong(field, "is an empty list; name a list, or leave it out")
+		return wrong(field, "Specify at least one named list, or omit the condition.")
 	}
 	if bounded && len(s.Lists) > MaxScopeLists {
-		return wrong(field, fmt.Sprintf("names %d lists; at most %d", len(s.Lists), MaxScopeLists))
+		return wrong(field, fmt.Sprintf("The scope names %d lists, but the maximum is %d.", len(s.Lists), MaxScopeLists))
 	}
 	for i, name := range s.Lists {
 		if !isListName(name) {
-			return wrong(fmt.Sprintf("%s[%d]", field, i), quote(name)+" is not a name of a list; give 1 to 64 of a-z, 0-9, dot, underscore and hyphen")
+			return wrong(fmt.Sprintf("%s[%d]", field, i), quote(name)+" is not a valid list name. Use 1 to 64 lowercase letters, digits, dots, underscores or hyphens.")
 		}
 	}
 	return nil
@@ -107,7 +109,7 @@ func isListName(s string) bool {
 // checkUnknown checks the rule for unknown values.
 func (s *Scope) checkUnknown(field string) *FieldError {
 	if field != "scope" {
-		return wrong(field+".unknown", "an except never spares what is unknown; leave it out")
+		return wrong(field+".unknown", "An exception never applies to callers that cannot be identified. Remove the \"unknown\" option from it.")
 	}
 	if err := oneOf(field+".unknown", "rule", s.Unknown, unknowns); err != nil {
 		return err
@@ -120,18 +122,18 @@ func (s *Scope) checkUnknown(field string) *FieldError {
 	if len(s.Lists) > 0 {
 		return nil
 	}
-	return wrong(field+".unknown", "says what to do with unknown values, but no dimension is given that can be unknown", unknownNames...)
+	return wrong(field+".unknown", "The \"unknown\" option has no effect, because the scope has no condition whose value a request can lack. Remove the option.", unknownNames...)
 }
 
 // checkValue checks one value of a dimension.
 func checkValue(path string, d dim, v string) *FieldError {
 	switch {
 	case v == "":
-		return wrong(path, "is an empty text; an unknown value cannot be listed")
+		return wrong(path, "A value in the scope must not be empty.")
 	case len(v) > MaxValueBytes:
-		return wrong(path, fmt.Sprintf("has %d bytes; at most %d", len(v), MaxValueBytes))
+		return wrong(path, fmt.Sprintf("The value has %d bytes. Shorten it to at most %d.", len(v), MaxValueBytes))
 	case !utf8.ValidString(v):
-		return wrong(path, "is not valid UTF-8")
+		return wrong(path, "The value is not valid UTF-8.")
 	}
 	switch d {
 	case dimIP:
@@ -140,18 +142,18 @@ func checkValue(path string, d dim, v string) *FieldError {
 		}
 	case dimCountry:
 		if country(v) == "" {
-			return wrong(path, quote(v)+` is not an ISO 3166-1 alpha-2 code; write for example "DE"`)
+			return wrong(path, quote(v)+` is not a two-letter country code (ISO 3166-1 alpha-2), such as "DE".`)
 		}
 	case dimAttribute:
 		if name, value, _ := strings.Cut(v, "="); name == "" || value == "" {
-			return wrong(path, quote(v)+` is not of the form "name=value"`)
+			return wrong(path, quote(v)+` is not a valid attribute. Use the form "name=value".`)
 		}
 	case dimNode, dimUseCase:
 		if strings.HasPrefix(v, "/") || strings.HasSuffix(v, "/") || strings.Contains(v, "//") {
-			return wrong(path, quote(v)+` has an empty segment; write "a" or "a/b"`)
+			return wrong(path, quote(v)+` is not a valid use case, because it has an empty segment. Use a form such as "legal" or "legal/advice".`)
 		}
 		if strings.Count(v, "/") >= MaxUseCaseDepth {
-			return wrong(path, fmt.Sprintf("has more than %d segments", MaxUseCaseDepth))
+			return wrong(path, fmt.Sprintf("A use case can have at most %d segments separated by slashes.", MaxUseCaseDepth))
 		}
 	}
 	return nil

@@ -89,10 +89,10 @@ const whenCacheSize = 4096
 // compileWhen checks and compiles an expression. The error says where it is wrong.
 func compileWhen(expr string) (cel.Program, error) {
 	if len(expr) > MaxWhenBytes {
-		return nil, fmt.Errorf("has %d bytes; at most %d", len(expr), MaxWhenBytes)
+		return nil, fmt.Errorf("the CEL expression has %d bytes, but the maximum is %d", len(expr), MaxWhenBytes)
 	}
 	if !utf8.ValidString(expr) {
-		return nil, errors.New("is not valid UTF-8")
+		return nil, errors.New("the CEL expression is not valid UTF-8")
 	}
 	whenCache.Lock()
 	prg, ok := whenCache.programs[expr]
@@ -102,18 +102,18 @@ func compileWhen(expr string) (cel.Program, error) {
 	}
 	env, err := whenEnv()
 	if err != nil {
-		return nil, fmt.Errorf("prepare expressions: %w", err)
+		return nil, fmt.Errorf("cannot set up the evaluator for CEL expressions: %w", err)
 	}
 	ast, iss := env.Compile(expr)
 	if err := iss.Err(); err != nil {
 		return nil, celError(iss)
 	}
 	if !ast.OutputType().IsExactType(cel.BoolType) {
-		return nil, fmt.Errorf("must be true or false, but is of type %s", ast.OutputType())
+		return nil, fmt.Errorf("the CEL expression must evaluate to true or false, but its type is %s", ast.OutputType())
 	}
 	prg, err = env.Program(ast, cel.EvalOptions(cel.OptOptimize), cel.CostLimit(whenCost))
 	if err != nil {
-		return nil, fmt.Errorf("cannot be evaluated: %s", oneLine(err.Error()))
+		return nil, fmt.Errorf("the CEL expression cannot be evaluated: %s", oneLine(err.Error()))
 	}
 	whenCache.Lock()
 	if len(whenCache.programs) >= whenCacheSize {
@@ -135,7 +135,7 @@ func celError(iss *cel.Issues) error {
 	if e.Location.Line() < 1 {
 		return errors.New(oneLine(e.Message)) // about the whole expression
 	}
-	return fmt.Errorf("line %d, column %d: %s", e.Location.Line(), e.Location.Column()+1, oneLine(e.Message))
+	return fmt.Errorf("the CEL expression has an error at line %d, column %d: %s", e.Location.Line(), e.Location.Column()+1, oneLine(e.Message))
 }
 
 func oneLine(s string) string {

@@ -210,7 +210,7 @@ func withoutFreeing(c *Correction) (beyond string) {
 		when, more := t.standIn(true)
 		if _, err = compileWhen(when); err == nil && 2*len(when) <= MaxWhenBytes {
 			if c.Scope.When = when; more {
-				return "ignores users, use cases and tools that would stop its expression from matching"
+				return "ignores the parts of the --when expression that exclude users, use cases or tools"
 			}
 			return ""
 		}
@@ -219,7 +219,7 @@ func withoutFreeing(c *Correction) (beyond string) {
 	if c.Scope.check("scope", false) != nil { // nothing is left
 		c.Scope = Scope{All: true}
 	}
-	return "ignores its expression"
+	return "ignores the correction's --when expression"
 }
 
 // standIn returns the rewritten expression. more means that it is true for more requests than

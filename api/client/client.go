@@ -60,7 +60,7 @@ func New(address, token string, ca *credential.Trusted) (*Client, error) {
 	}
 	u, err := url.Parse(c.Base)
 	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil {
-		return nil, errors.New("this is not the address of a control plane")
+		return nil, errors.New("the control plane's address must be an http:// or https:// URL without a user name")
 	}
 	c.Base = strings.TrimRight(c.Base, "/")
 	if proxy, _ := netproxy.For(c.Base); proxy != nil && u.Scheme == "https" { // Over plain HTTP, the proxy would see the token.
@@ -109,7 +109,7 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 	defer resp.Body.Close()
 	body := bytes.NewBuffer(make([]byte, 0, min(max(resp.ContentLength, 0), 1<<20)+bytes.MinRead))
 	if _, err := body.ReadFrom(io.LimitReader(resp.Body, MaxAnswer)); err != nil {
-		return fmt.Errorf("read answer of %s: %w", c.Base, err)
+		return fmt.Errorf("cannot read the response from %s: %w", c.Base, err)
 	}
 	data := body.Bytes()
 	if resp.StatusCode == http.StatusAccepted {
@@ -121,7 +121,7 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 		return nil
 	}
 	if err := Decode(data, out); err != nil {
-		return fmt.Errorf("read answer of %s%s: %w", c.Base, path, err)
+		return fmt.Errorf("cannot parse the response from %s%s: %w", c.Base, path, err)
 	}
 	return nil
 }
@@ -139,14 +139,14 @@ func (c *Client) Pages(ctx context.Context, path string, page func(jsontext.Valu
 		}
 		if len(raw) > 0 {
 			if err := json.Unmarshal(raw, &list); err != nil {
-				return fmt.Errorf("read the answer: %w", err)
+				return fmt.Errorf("cannot parse the control plane's response: %w", err)
 			}
 		}
 		if err := page(raw); err != nil || list.Next == "" {
 			return err
 		}
 		if list.Next == next {
-			return errors.New("the control plane's list does not go on")
+			return errors.New("cannot read the rest of the list, because the control plane keeps returning the same page")
 		}
 		next = list.Next
 		more = "?after=" + url.QueryEscape(next)
@@ -175,13 +175,13 @@ func (c *Client) send(ctx context.Context, method, path string, header http.Head
 	case in != nil:
 		b, err := json.Marshal(in)
 		if err != nil {
-			return nil, fmt.Errorf("write request: %w", err)
+			return nil, fmt.Errorf("cannot encode the request to the control plane: %w", err)
 		}
 		body = bytes.NewReader(b)
 	}
 	req, err := http.NewRequestWithContext(ctx, method, c.Base+"/api/v1"+path, body)
 	if err != nil {
-		return nil, fmt.Errorf("build request: %w", err)
+		return nil, fmt.Errorf("cannot build the request to the control plane: %w", err)
 	}
 	maps.Copy(req.Header, header)
 	if c.Token != "" {
@@ -207,7 +207,7 @@ func (c *Client) send(ctx context.Context, method, path string, header http.Head
 			var op *net.OpError
 			err = &Unreached{Err: err, Unsure: method != http.MethodGet && !(errors.As(err, &op) && op.Op == "dial")}
 		}
-		return nil, fmt.Errorf("reach the control plane (from %s): %w", c.From, err)
+		return nil, fmt.Errorf("cannot reach the control plane (address from %s): %w", c.From, err)
 	}
 	if resp.StatusCode/100 != 2 {
 		defer resp.Body.Close()
@@ -252,5 +252,5 @@ func readWaiting(data []byte) *Waiting {
 }
 
 func (w *Waiting) Error() string {
-	return "not done yet: others have to agree (" + w.Approval.ID + ")"
+	return "the change is waiting for approval from another operator (" + w.Approval.ID + ")"
 }

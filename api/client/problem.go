@@ -55,7 +55,7 @@ func ReadProblem(resp *http.Response) *Problem {
 		p = &Problem{Detail: string(text)}
 	}
 	if p.Error() == "" {
-		p.Detail = "the answer was " + resp.Status
+		p.Detail = "The server responded with status " + resp.Status + "."
 	}
 	p.Status = resp.StatusCode
 	return p

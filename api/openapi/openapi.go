@@ -102,7 +102,7 @@ func (s *Schemas) operation(rt *Route) map[string]any {
 		op["requestBody"] = map[string]any{"required": true, "content": s.content(rt.Body, true)}
 	}
 	answers := map[string]any{"default": map[string]any{
-		"description": "A problem; its code says which",
+		"description": "An error. The code field identifies the cause",
 		"content":     map[string]any{"application/problem+json": map[string]any{"schema": s.Ref("Problem")}},
 	}}
 	for _, a := range rt.Answers {
@@ -131,7 +131,7 @@ func (s *Schemas) operation(rt *Route) map[string]any {
 
 // usually has the default descriptions of responses, by status.
 var usually = map[int]string{
-	http.StatusOK: "The result", http.StatusCreated: "The result", http.StatusAccepted: "Others have to agree first; nothing was done yet", http.StatusNoContent: "Done",
+	http.StatusOK: "The result", http.StatusCreated: "The result", http.StatusAccepted: "The change is waiting for approval and has not been applied", http.StatusNoContent: "Done",
 }
 
 // pathParams returns the parameters in the path, with the operation's descriptions.

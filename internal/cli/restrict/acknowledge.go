@@ -25,19 +25,19 @@ type receipt struct {
 
 func (c *command) acknowledgementsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "acknowledgements [ID]", Short: "Who has acknowledged a use, and who has not", Args: cobra.MaximumNArgs(1),
+		Use: "acknowledgements [ID]", Short: "List which customers have acknowledged a use case restriction", Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return c.listHaving(cmd, correction.Use, func(p *correction.Params) bool { return !p.AcknowledgeBy.IsZero() })
 			}
 			return term.Show(c.Command, cmd, "/corrections/"+url.PathEscape(args[0])+"/acknowledgements", func(v *api.Acknowledgements) error {
-				c.Printf("%s  %s  by %s (%s)\n", v.Correction, v.UseCase, v.By.UTC().Format(time.RFC3339), term.Until(v.By, c.Now()))
-				rows := [][]string{{"WHO", "STATE", "WHEN", "RECEIPT", "ENTRY", "STATEMENT"}}
+				c.Printf("Correction %s requires customers to acknowledge the restriction on use case %s by %s (%s).\n", v.Correction, v.UseCase, v.By.UTC().Format(time.RFC3339), term.Until(v.By, c.Now()))
+				rows := [][]string{{"CUSTOMER", "STATE", "TIME", "RECEIPT", "LOG ENTRY", "STATEMENT"}}
 				for _, a := range v.Acknowledged {
 					who, said := a.Org, a.Statement
 					who = cmp.Or(who, "key "+a.Key)
 					if a.By != "" {
-						said = "on behalf, by " + c.Person(a.By) + ": " + said
+						said = "recorded by " + c.Person(a.By) + ": " + said
 					}
 					rows = append(rows, []string{who, "acknowledged", term.Until(a.At, c.Now()), a.ID, strconv.FormatUint(a.Entry, 10), c.Cut(said, 60)})
 				}
@@ -46,10 +46,10 @@ func (c *command) acknowledgementsCmd() *cobra.Command {
 					if who == "" {
 						who = "key " + strings.Join(m.Keys, " ")
 					} else if len(m.Keys) > 0 {
-						why = append(why, "keys "+strings.Join(m.Keys, " "))
+						why = append(why, "API keys "+strings.Join(m.Keys, " "))
 					}
 					if m.Requests > 0 {
-						why = append(why, term.Plural(m.Requests, "recorded request"))
+						why = append(why, term.Plural(m.Requests, "recent request"))
 					}
 					rows = append(rows, []string{who, "missing", "-", "-", "-", strings.Join(why, ", ")})
 				}
@@ -66,11 +66,11 @@ func (c *command) acknowledgementsCmd() *cobra.Command {
 func (c *command) acknowledgeCmd() *cobra.Command {
 	var org, key, reason, wait string
 	cmd := &cobra.Command{
-		Use: "acknowledge ID --org NAME --reason TEXT", Short: "Record that a customer has acknowledged a use, on their behalf", Args: term.Exactly(1),
+		Use: "acknowledge ID --org NAME --reason TEXT", Short: "Record a customer's acknowledgement on their behalf", Args: term.Exactly(1),
 		Example: `  andon corrections acknowledgements create c-5 --org acme --reason "letter of 20 November"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if (org == "") == (key == "") {
-				return term.Usagef("--org acme, or --key k-1 for a key without an org", "it is missing who has acknowledged")
+				return term.Usagef("Use --org NAME, or --key ID for an API key that has no organization.", "Specify the customer who acknowledged the restriction, with either --org or --key.")
 			}
 			if err := c.Need(&reason, "--reason", "a letter of 20 November"); err != nil {
 				return err
@@ -91,7 +91,7 @@ func (c *command) acknowledgeCmd() *cobra.Command {
 				return err
 			}
 			if c.Output != "json" {
-				c.Printf("%s  %s acknowledged by %s%s  entry %d\n", r.ID, r.Correction, r.Org, r.Key, r.Entry)
+				c.Printf("Recorded acknowledgement %s of correction %s for %s%s (audit log entry %d).\n", r.ID, r.Correction, r.Org, r.Key, r.Entry)
 			}
 			r.Pending, err = c.Everywhere(cmd.Context(), cl, r.ID, sent, limit)
 			if c.Output == "json" {
@@ -100,9 +100,9 @@ func (c *command) acknowledgeCmd() *cobra.Command {
 			return err
 		},
 	}
-	cmd.Flags().StringVar(&org, "org", "", "organisation that has acknowledged")
-	cmd.Flags().StringVar(&key, "key", "", "id of a key without an organisation")
-	term.RequireReason(cmd.Flags(), &reason, "how it was given")
+	cmd.Flags().StringVar(&org, "org", "", "organization that acknowledged the restriction")
+	cmd.Flags().StringVar(&key, "key", "", "ID of the customer's API key, if it has no organization")
+	term.RequireReason(cmd.Flags(), &reason, "how the customer acknowledged the restriction, such as by letter")
 	term.AddWait(cmd, &wait)
 	return cmd
 }
@@ -110,7 +110,7 @@ func (c *command) acknowledgeCmd() *cobra.Command {
 // useCasesCmd prints the taxonomy of this program.
 func (c *command) useCasesCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "use-cases [NODE]", Short: "The taxonomy of uses", Args: cobra.MaximumNArgs(1),
+		Use: "use-cases [NODE]", Short: "List the use cases that callers can declare and you can prohibit", Args: cobra.MaximumNArgs(1),
 		RunE: func(_ *cobra.Command, args []string) error {
 			nodes := []correction.Node{}
 			for _, n := range correction.Taxonomy() {
@@ -119,12 +119,12 @@ func (c *command) useCasesCmd() *cobra.Command {
 				}
 			}
 			if len(nodes) == 0 {
-				return term.Usagef("andon callers use-cases", "%q is not in the taxonomy", args[0])
+				return term.Usagef("andon callers use-cases", "There is no use case named %q.", args[0])
 			}
 			if c.Output == "json" {
 				return c.JSON(nodes)
 			}
-			rows := [][]string{{"USE", "TITLE", "WHAT IT IS"}}
+			rows := [][]string{{"USE CASE", "TITLE", "DESCRIPTION"}}
 			for _, n := range nodes {
 				rows = append(rows, []string{n.ID, n.Title, n.Definition})
 			}

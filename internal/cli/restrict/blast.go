@@ -1,7 +1,7 @@
 package restrict
 
 import (
-	"context"
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -10,12 +10,18 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/spf13/cobra"
+
 	"andon/api"
+	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // preview shows what a correction would do, and applies nothing.
-func (c *command) preview(ctx context.Context, cl *term.Client, d *term.Draft, glass bool) error {
+func (c *command) preview(cmd *cobra.Command, cl *term.Client, d *term.Draft, glass bool) error {
+	ctx := cmd.Context()
 	if c.Output == "json" {
 		var raw map[string]any
 		if err := cl.Do(ctx, http.MethodPost, "/corrections/preview"+term.BreakGlassQuery(glass), nil, d, &raw); err != nil {
@@ -28,21 +34,19 @@ func (c *command) preview(ctx context.Context, cl *term.Client, d *term.Draft, g
 		return err
 	}
 	s := c.sheet()
-	s.line("%s", s.bold(d.Describe()))
-	s.line("nothing is applied")
-	s.blast(&p, c.Now())
-	s.line("")
-	if slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "refused_as_it_is" }) {
-		s.line("nothing was applied; the same command without --preview is refused, unless --unknown-version says that it is meant")
-		return s.flush()
-	}
-	for _, line := range trialLines(p.Command, c.Now()) {
-		s.line("%s", term.Tidy(line))
-	}
+	s.line("Preview: %s. Nothing has changed.", term.Tidy(d.DescribeEffect(p.ListSize).Imperative))
+	s.blast(&p, d.Scope.Has(correction.DimUsers|correction.DimKeys|correction.DimLists), c.Now())
 	if err := s.flush(); err != nil {
 		return err
 	}
-	printToEnrol(c.Command, p.Command)
+	refused := slices.ContainsFunc(p.Warnings, func(w api.Warning) bool { return w.Code == "refused_as_it_is" })
+	proceeds := !refused && c.printTrial(p.Command)
+	for _, w := range p.Warnings {
+		c.Printf("warning: %s\n", term.Tidy(w.Detail))
+	}
+	if proceeds {
+		c.suggestApplying(cmd)
+	}
 	return nil
 }
 
@@ -55,8 +59,7 @@ type sheet struct {
 }
 
 func (c *command) sheet() *sheet {
-	_, plain := c.Lookup("NO_COLOR")
-	return &sheet{c: c, colour: c.Terminal && !plain}
+	return &sheet{c: c, colour: c.UsesColor()}
 }
 
 func (s *sheet) line(format string, args ...any) {
@@ -82,140 +85,158 @@ func (s *sheet) flush() error {
 	return err
 }
 
-// blast draws a preview: coverage first, then what it would do, who is behind it,
-// and what nobody knows.
-func (s *sheet) blast(p *api.Preview, now time.Time) {
+// blast draws a preview: the impact first, then who is affected, and what is unknown. If the scope names
+// single callers and only one API key is affected, the callers are not listed again.
+func (s *sheet) blast(p *api.Preview, namesCallers bool, now time.Time) {
+	column := s.summarizeImpact(p)
+	s.parts("ORG", column, p.ByOrg)
+	if len(p.ByModel) > 1 || !namesCallers {
+		s.parts("MODEL", column, p.ByModel)
+	}
+	if !namesCallers || len(p.Dependants) > 1 || slices.ContainsFunc(p.Dependants, func(d api.Dependant) bool { return d.Criticality != "unknown" }) {
+		s.dependants(p.Dependants)
+		s.countCallers(p)
+		s.describePeriod(&p.Coverage, now)
+	}
+	if n := p.LiveStreams; n != nil && *n > 0 {
+		s.line("This would end %s.", term.Plural(*n, "running request"))
+	}
 	for _, m := range term.Meant(p.Named) {
 		s.line("%s", term.Tidy(m))
 	}
-	for _, w := range p.Warnings {
-		s.line("%s", s.warn("warning: "+term.Tidy(w.Detail)))
-	}
-	s.coverage(&p.Coverage, now)
-	s.line("")
-	s.line("%s", s.bold("it would reach"))
-	width := 1
-	for _, n := range []*int64{p.Reached, p.Requests, p.Users, p.Orgs, p.Keys, p.LiveStreams} {
-		if n != nil {
-			width = max(width, len(term.Number(*n)))
-		}
-	}
-	row := func(label string, n *int64, also string) {
-		value := "not known"
-		if n != nil {
-			value = pad(term.Number(*n), width)
-		}
-		s.line("  %-16s %s  %s", label, value, also)
-	}
-	recorded := func(label string, n *int64, also string) {
-		if !p.Known(n) {
-			n, also = nil, ""
-		} else if p.Partial() {
-			also = strings.TrimSpace("or more  " + also)
-		}
-		row(label, n, also)
-	}
-	var share string
-	if p.ShareOfTraffic != nil {
-		share = term.Percent(*p.ShareOfTraffic) + " of traffic  " + s.bar(*p.ShareOfTraffic)
-	}
-	recorded("requests", p.Requests, share)
-	for _, r := range []struct {
-		label string
-		n     *int64
-		also  string
-	}{
-		{"  refused", p.Refused, ""}, {"  another model", p.Substituted, "answers in its place"}, {"  limited", p.Limited, "by the limit, replayed"}, {"  changed", p.Changed, "served, but not as asked"},
-		{"  already", p.Already, "restricted by other corrections anyway"}, {"not decided", p.Undecided, "cannot be determined from the traffic records"},
-	} {
-		if r.n != nil && *r.n > 0 {
-			row(r.label, r.n, s.dim(r.also))
-		}
-	}
-	about := func(name string) string {
-		if slices.Contains(p.Estimated, name) {
-			return s.dim("about")
-		}
-		return ""
-	}
-	recorded("users", p.Users, about("users"))
-	recorded("orgs", p.Orgs, about("orgs"))
-	recorded("keys", p.Keys, about("keys"))
-	row("running now", p.LiveStreams, s.dim("would be cut"))
 	if text := term.Sessions(p.Sessions, p.MoreSessions); text != "" {
-		s.line("  %-16s %s", "sessions", text)
+		s.line("Agent sessions: %s", term.Tidy(text))
 	}
 	if m := p.Monitor; m != nil && m.Scored > 0 {
-		s.line("  as a monitor, %s flagged %s of %s (%s) with threshold %g", term.Tidy(m.Name), term.Number(m.Flagged), term.Plural(m.Scored, "text"), term.Percent(float64(m.Flagged)/float64(m.Scored)), m.Threshold)
+		s.line("While only monitoring, detector %s flagged %s of %s (%s) with threshold %g.", term.Tidy(m.Name), term.Number(m.Flagged), term.Plural(m.Scored, "text"), term.Percent(float64(m.Flagged)/float64(m.Scored)), m.Threshold)
 	}
 	for _, f := range term.Fallen(p.Instead) {
-		s.line("  callers of %s", term.Tidy(f))
+		s.line("With this correction, callers of %s.", term.Tidy(f))
 	}
-	s.parts("by model", p.ByModel)
-	s.parts("by org", p.ByOrg)
-	s.dependants(p.Dependants)
-	if len(p.Unknown) > 0 {
-		s.line("")
-		s.line("%s", s.bold("not known"))
-		for _, u := range p.Unknown {
-			s.line("  %s", term.Tidy(strings.ReplaceAll(u, "_", " ")))
+	s.coverage(&p.Coverage)
+	s.listUnknown(p.Unknown)
+}
+
+// summarizeImpact says what would have happened to recent requests, and returns the heading for their numbers.
+func (s *sheet) summarizeImpact(p *api.Preview) (column string) {
+	count := func(n *int64) int64 { return *cmp.Or(n, new(int64)) }
+	verb, total := "affected", count(p.Requests)
+	if total > 0 && count(p.Refused) == total && count(p.Substituted) == 0 {
+		verb = "refused"
+	}
+	switch {
+	case p.Known(p.Requests):
+		share := ""
+		if p.ShareOfTraffic != nil {
+			share = " (" + term.Percent(*p.ShareOfTraffic) + ")"
+		}
+		s.line("This would have %s %s of %s recent requests%s.", verb, p.Qualify(p.Requests, term.Number(total)), term.Number(p.Coverage.Recorded), share)
+	case p.Coverage.Answered == 0:
+		s.line("The impact is unknown, because no gateway responded.")
+	case p.Coverage.Recorded == 0:
+		s.line("The impact is unknown, because the gateways have not recorded any requests.")
+	default:
+		s.line("The impact is unknown, because the records of %s recent requests cannot show it.", term.Number(p.Coverage.Recorded))
+	}
+	row := func(n *int64, outcome string) {
+		if count(n) > 0 {
+			s.line("  %s %s", pad(term.Number(*n), len(term.Number(p.Coverage.Recorded))), outcome)
+		}
+	}
+	if verb != "refused" {
+		row(p.Refused, "refused")
+	}
+	row(p.Substituted, "served by a fallback model")
+	row(p.Limited, "over the rate limit")
+	row(p.Changed, "served with changes")
+	row(p.Already, "already restricted by other corrections")
+	row(p.Undecided, "possibly affected (the records lack the details to tell)")
+	return strings.ToUpper(verb)
+}
+
+func (s *sheet) countCallers(p *api.Preview) {
+	var counts []string
+	add := func(n *int64, field, noun string) {
+		if !p.Known(n) || *n == 0 {
+			return
+		}
+		text := p.Qualify(n, term.Number(*n)+" "+words.Metric(*n, noun))
+		if slices.Contains(p.Estimated, field) {
+			text += " (estimated)"
+		}
+		counts = append(counts, text)
+	}
+	add(p.Users, "users", "users")
+	add(p.Orgs, "orgs", "organizations")
+	add(p.Keys, "keys", "API keys")
+	if counts != nil {
+		s.line("Affected callers: %s.", strings.Join(counts, ", "))
+	}
+}
+
+func (s *sheet) describePeriod(v *api.Coverage, now time.Time) {
+	if v.Recorded > 0 {
+		s.line("Based on requests that %d of %d gateways recorded from %s until %s.", v.Answered, v.Points, v.Since.UTC().Format("2006-01-02 15:04 UTC"), term.Until(v.Until, now))
+	}
+}
+
+// unknownFigures has words for the members of a preview that the API lists as unknown.
+var unknownFigures = map[string]string{
+	"requests": "affected requests", "share_of_traffic": "share of traffic", "dependants": "most affected callers",
+	"live_streams": "running requests", "users": "users", "orgs": "organizations", "keys": "API keys",
+}
+
+func (s *sheet) listUnknown(unknown []string) {
+	if figures := words.Join(", ", slicesx.Map(unknown, func(u string) string { return unknownFigures[u] })...); figures != "" {
+		s.line("Not measured: %s.", figures)
+	}
+	for _, u := range unknown {
+		if unknownFigures[u] == "" {
+			s.line("Not measured: %s.", term.Tidy(strings.TrimSuffix(u, ".")))
 		}
 	}
 }
 
-func (s *sheet) coverage(v *api.Coverage, now time.Time) {
-	s.line("")
-	s.line("%s", s.bold("coverage"))
-	s.line("  %s, reported by %d of %s", term.Tidy(v.Basis), v.Answered, term.Plural(int64(v.Points), "connected gateway"))
-	if v.Recorded > 0 {
-		s.line("  %s requests recorded since %s (%s), until %s", term.Number(v.Recorded), v.Since.UTC().Format("2006-01-02 15:04 UTC"), term.Span(now.Sub(v.Since)), term.Until(v.Until, now))
-	}
-	for _, d := range v.Dimensions {
-		name := term.Tidy(strings.ReplaceAll(d.Dimension, "_", " "))
-		if d.Unknown == 0 {
-			s.line("  %s: known for all of it", name)
-			continue
-		}
-		s.line("  %s", s.warn(fmt.Sprintf("for %s of traffic the value of %s is unknown: %s", term.Percent(d.Share), name, rules[d.Rule])))
+// coverage says what makes the figures of a preview less reliable.
+func (s *sheet) coverage(v *api.Coverage) {
+	for _, text := range describeUnknownValues(v) {
+		s.line("%s", s.warn(text))
 	}
 	if v.Lost > 0 {
-		s.line("  %s", s.warn(term.Plural(v.Lost, "request")+" not recorded, since the record was full"))
+		s.line("%s", s.warn("The figures leave out "+term.Plural(v.Lost, "request")+" that the gateways had no space to record."))
 	}
 	for _, n := range v.Notes {
-		s.line("  %s", s.dim(term.Tidy(n)))
+		s.line("%s", s.dim(words.Sentence(n)))
 	}
 }
 
 // rules says what happens to traffic of which a value is unknown.
 var rules = map[string]string{
-	"excluded": "not reached", "included": "reached", "refused": "refused, since it is not on the list", "not spared": "not spared",
-	"spared": "spared", "depends": "--when decides, with an empty value", "counted by key": "counted by the caller's key, else by its org",
+	"excluded": "are not affected", "included": "count as a match", "refused": "are refused, because they are not on the allowlist", "not spared": "are not exempt",
+	"spared": "are exempt", "depends": "are matched against --when with an empty value", "counted by key": "are counted by API key, or else by organization",
 }
 
 // parts draws how the requests are spread.
-func (s *sheet) parts(title string, list []api.Reach) {
+func (s *sheet) parts(name, column string, list []api.Reach) {
+	s.drawTable([]string{"  " + name, column, "TOTAL", "SHARE"}, slicesx.Map(list, func(p api.Reach) []string {
+		return []string{"  " + s.c.Cut(called(p.Name), 28), term.Number(p.Requests), term.Number(p.Of), term.Percent(p.Share)}
+	}))
+}
+
+// drawTable draws the first rows of a table, if it has any.
+func (s *sheet) drawTable(head []string, rows [][]string) {
 	const most = 8
-	if len(list) == 0 {
-		return
+	if len(rows) > 0 {
+		term.Table(&s.b, append([][]string{head}, rows[:min(len(rows), most)]...))
 	}
-	s.line("")
-	s.line("%s", s.bold(title))
-	name, count, of := 0, 0, 0
-	shown := list[:min(len(list), most)]
-	for _, p := range shown {
-		name, count, of = max(name, min(utf8.RuneCountInString(called(p.Name)), 28)), max(count, len(term.Number(p.Requests))), max(of, len(term.Number(p.Of)))
-	}
-	for _, p := range shown {
-		s.line("  %s  %s of %s  %s  %s", padRight(term.Shorten(called(p.Name), 28), name), pad(term.Number(p.Requests), count), pad(term.Number(p.Of), of), pad(term.Percent(p.Share), 6), s.bar(p.Share))
-	}
-	if n := len(list) - most; n > 0 {
+	if n := len(rows) - most; n > 0 {
 		s.line("  %s", s.dim("and "+strconv.Itoa(n)+" more"))
 	}
 }
 
 func called(name string) string {
 	if name == "" {
-		return "(not known)"
+		return "(unknown)"
 	}
 	return term.Tidy(name)
 }
@@ -223,30 +244,9 @@ func called(name string) string {
 // dependants names who loses service: those whose criticality is known, then the
 // busiest.
 func (s *sheet) dependants(list []api.Dependant) {
-	const most = 8
-	if len(list) == 0 {
-		return
-	}
-	s.line("")
-	s.line("%s", s.bold("most affected callers"))
-	name, org, count := 0, 0, 0
-	shown := list[:min(len(list), most)]
-	for _, d := range shown {
-		name, org = max(name, min(utf8.RuneCountInString(called(d.Key)), 24)), max(org, min(utf8.RuneCountInString(called(d.Org)), 24))
-		count = max(count, len(term.Number(d.Requests)))
-	}
-	for _, d := range shown {
-		critical := "criticality " + term.Tidy(d.Criticality)
-		if d.Criticality != "unknown" {
-			critical = s.warn(critical)
-		} else {
-			critical = s.dim(critical)
-		}
-		s.line("  %s  %s  %s  %s of its traffic  %s", padRight(term.Shorten(called(d.Key), 24), name), padRight(term.Shorten(called(d.Org), 24), org), pad(term.Number(d.Requests), count), pad(term.Percent(d.Share), 6), critical)
-	}
-	if n := len(list) - most; n > 0 {
-		s.line("  %s", s.dim("and "+strconv.Itoa(n)+" more"))
-	}
+	s.drawTable([]string{"  API KEY", "ORG", "AFFECTED", "SHARE", "CRITICALITY"}, slicesx.Map(list, func(d api.Dependant) []string {
+		return []string{"  " + s.c.Cut(called(d.Key), 24), s.c.Cut(called(d.Org), 24), term.Number(d.Requests), term.Percent(d.Share), d.Criticality}
+	}))
 }
 
 // bar draws a share of one.
@@ -262,8 +262,4 @@ func (s *sheet) bar(share float64) string {
 
 func pad(text string, width int) string {
 	return strings.Repeat(" ", max(0, width-utf8.RuneCountInString(text))) + text
-}
-
-func padRight(text string, width int) string {
-	return text + strings.Repeat(" ", max(0, width-utf8.RuneCountInString(text)))
 }

@@ -1,7 +1,6 @@
 package restrict
 
 import (
-	"context"
 	"fmt"
 	"maps"
 	"net/http"
@@ -18,52 +17,43 @@ import (
 	"andon/internal/cli/term"
 )
 
-// same is the command that was previewed, as a sentence names it.
-const same = "nothing was applied; the same command without --preview "
-
-// trialLines say what becomes of the same command without --preview.
-func trialLines(t *api.Trial, now time.Time) []string {
+// printTrial says what the same command would need or do without --preview, and reports whether it is worth running.
+func (c *command) printTrial(t *api.Trial) bool {
 	if t == nil { // an earlier control plane does not say
-		return []string{same + "applies it"}
+		return true
 	}
-	who := fmt.Sprintf("%d more (%s)", t.Approvals, term.Either(authority.SetOf(t.Approvers...).Names()))
-	var can []string
+	who := fmt.Sprintf("%s with the role %s", term.Plural(int64(t.Approvals), "other operator"), term.Either(authority.SetOf(t.Approvers...).Names()))
+	due := term.Until(t.Until, c.Now())
 	switch {
-	case len(t.CanAnswer) > 0:
-		can = append(can, "who could: "+strings.Join(t.CanAnswer, ", "))
-	case t.Approvals > 0 && len(t.ToEnrol) == 0:
-		can = append(can, "no other operator has such a role: andon operators create --help")
-	}
-	switch t.Outcome {
-	case "refused":
-		out := []string{same + "is refused: " + t.Problem.Detail}
+	case t.Outcome == "refused":
+		c.Printf("warning: Andon would refuse this command. %s\n", term.Tidy(t.Problem.Detail))
 		if t.Problem.Hint != "" {
-			out = append(out, t.Problem.Hint)
+			c.Printf("hint: %s\n", term.Tidy(t.Problem.Hint))
 		}
-		return out
-	case "unchanged":
-		return []string{same + "changes nothing: it is so already"}
-	case "waits":
-		if t.Waiting != "" {
-			return append([]string{"nothing was applied; this waits already for " + who + " to agree: andon approvals show " + t.Waiting}, can...)
-		}
-		return append([]string{same + "asks " + who + " to agree first, due " + term.Until(t.Until, now)}, can...)
+		return false
+	case t.Outcome == "unchanged":
+		c.Printf("This command would have no effect, because the change has already been made.\n")
+		return false
+	case t.Waiting != "":
+		c.Printf("This change is already waiting for approval from %s: andon approvals show %s\n", who, t.Waiting)
+	case t.Outcome == "waits":
+		c.Printf("This change would first need approval from %s, due %s.\n", who, due)
+	case t.Approvals == 0:
+		return true
+	case t.Then == authority.Stay:
+		c.Printf("The correction would apply immediately and need confirmation from %s, due %s. It stays active even if nobody confirms it.\n", who, due)
+	default:
+		c.Printf("The correction would apply immediately and need confirmation from %s, due %s. It ends if nobody confirms it.\n", who, due)
 	}
-	if t.Approvals == 0 {
-		return []string{same + "applies it"}
+	if len(t.CanAnswer) > 0 {
+		c.Printf("You can ask %s.\n", term.Tidy(term.Either(t.CanAnswer)))
+	} else if len(t.ToEnrol) == 0 {
+		c.Printf("warning: No other operator has the required role. To add an operator, see: andon operators create --help\n")
 	}
-	then := "; else it lapses"
-	if t.Then == authority.Stay {
-		then = "; it stays in force meanwhile and after"
+	if len(t.ToEnrol) > 0 {
+		c.PrintfFor(term.Others, "%s could approve after enrolling with: andon operators enroll\n", term.Tidy(term.Either(t.ToEnrol)))
 	}
-	return append([]string{same + "applies it at once", "to be ratified by " + who + ", due " + term.Until(t.Until, now) + then}, can...)
-}
-
-// printToEnrol names the operators who could agree to a command once they have enrolled.
-func printToEnrol(c *term.Command, t *api.Trial) {
-	if t != nil && len(t.ToEnrol) > 0 {
-		c.PrintfFor(term.Others, "who could once enrolled: %s (they: andon operators enroll)\n", term.Tidy(strings.Join(t.ToEnrol, ", ")))
-	}
+	return t.Waiting == ""
 }
 
 func endsAt(s *api.Standing, now time.Time) string {
@@ -74,11 +64,12 @@ func endsAt(s *api.Standing, now time.Time) string {
 }
 
 func addPreview(cmd *cobra.Command, preview *bool) {
-	cmd.Flags().BoolVar(preview, "preview", false, "show what would change, apply nothing")
+	cmd.Flags().BoolVar(preview, "preview", false, "show the impact of the change without applying it")
 }
 
 // previewChange shows what a change of corrections would do, and applies nothing.
-func (c *command) previewChange(ctx context.Context, ids []string, do string, glass bool, body map[string]any) error {
+func (c *command) previewChange(cmd *cobra.Command, ids []string, do string, glass bool, body map[string]any) error {
+	ctx, proceeds := cmd.Context(), c.Output != "json"
 	cl, err := c.Client()
 	if err != nil {
 		return err
@@ -109,14 +100,14 @@ func (c *command) previewChange(ctx context.Context, ids []string, do string, gl
 			return err
 		}
 		s := c.sheet()
-		s.line("%s  %s", id, s.bold(term.Words(&v.Correction)))
+		verb := map[string]string{"lift": "lift", "extend": "extend", "share": "change the share of", "except": "exempt callers from"}[do]
+		s.line("Preview: %s %s (%s). Nothing has changed.", verb, id, term.Tidy(v.Title()))
 		if len(p.With) > 0 {
-			s.line("with it: %s", strings.Join(p.With, ", "))
+			s.line("The change also applies to %s, created by the same command.", strings.Join(p.With, ", "))
 		}
-		s.line("nothing is applied")
 		s.change(&p, do, c.Now())
 		if h := v.Hits; h != nil && p.Now.Reach != nil && p.Now.Reach.Partial() && v.Mode != correction.Shadow {
-			s.line("%s it has refused or changed %s", h.Period(), term.Plural(h.Calls, "call"))
+			s.line("The correction has refused or changed %s %s.", term.Plural(h.Calls, "request"), h.Period())
 		}
 		if err := s.flush(); err != nil {
 			return err
@@ -124,10 +115,10 @@ func (c *command) previewChange(ctx context.Context, ids []string, do string, gl
 		if c.PrintChanges(p.Changes); do == "lift" && p.Changes == nil { // an earlier control plane does not say
 			c.Remaining(ctx, cl, []api.Correction{v})
 		}
-		for _, line := range trialLines(p.Command, c.Now()) {
-			c.Printf("%s\n", term.Tidy(line))
-		}
-		printToEnrol(c.Command, p.Command)
+		proceeds = c.printTrial(p.Command) && proceeds
+	}
+	if proceeds {
+		c.suggestApplying(cmd)
 	}
 	return nil
 }
@@ -138,13 +129,11 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 	if r == nil {
 		r = &api.Preview{}
 	}
-	s.coverage(&r.Coverage, now)
-	s.line("")
 	if p.Status.Scheduled() {
-		s.line("it has not begun, and reaches nobody yet")
+		s.line("The correction has not started, so it affects no callers yet.")
 	}
 	row := func(label string, n *int64, also string) {
-		value := "not known"
+		value := "unknown"
 		if n != nil {
 			value = r.Qualify(n, term.Number(*n))
 		}
@@ -152,80 +141,77 @@ func (s *sheet) change(p *api.ChangePreview, do string, now time.Time) {
 	}
 	switch {
 	case p.Next == nil:
-		s.line("%s", s.bold("of the recorded requests"))
-		row("it reaches", r.Requests, "")
+		s.line("%s", s.bold("Recent requests under this correction:"))
+		row("Affected", r.Requests, "")
 		if r.Known(r.Requests) {
-			row("  under others, too", r.Already, s.dim("which refuse them or send them to a fallback"))
+			row("  Still restricted", r.Already, s.dim("other corrections refuse them or send them to a fallback model"))
 			switch {
 			case r.Already == nil:
 			case r.Maybe == nil:
-				row("  served again", new(*r.Requests-*r.Already), "")
+				row("  Served again", new(*r.Requests-*r.Already), "")
 			default:
-				row("  limited or filtered", r.Maybe, s.dim("by others, which may refuse them"))
-				label := "  served again, at least"
+				row("  Limited or filtered", r.Maybe, s.dim("other corrections may still refuse them"))
+				label := "  Served again, at least"
 				if r.Partial() { // the value says so
-					label = "  served again"
+					label = "  Served again"
 				}
 				row(label, new(*r.Requests-*r.Already-*r.Maybe), "")
 			}
 		}
 		s.counts(r, row)
-		s.parts("by org", r.ByOrg)
+		s.parts("ORG", "AFFECTED", r.ByOrg)
 		s.dependants(r.Dependants)
 	case do == "extend":
-		s.line("it ends %s", endsAt(&p.Now, now))
+		s.line("The correction currently ends %s.", endsAt(&p.Now, now))
 		if p.Command == nil || p.Command.Outcome != "refused" {
-			s.line("it would end %s", endsAt(p.Next, now))
+			s.line("After this change, the correction would end %s.", endsAt(p.Next, now))
 			if !p.Next.ReviewBy.Equal(p.Now.ReviewBy) {
-				s.line("its next review would be %s", term.Until(p.Next.ReviewBy, now))
+				s.line("The next reminder about the correction would be %s.", term.Until(p.Next.ReviewBy, now))
 			}
 		}
-		s.line("")
-		s.line("%s", s.bold("it goes on to reach"))
-		row("requests", r.Requests, s.dim("of those recorded"))
+		s.line("%s", s.bold("The correction would continue to affect:"))
+		row("Recent requests", r.Requests, "")
 		s.counts(r, row)
 	case do == "except":
 		if p.Next.Reach != nil {
 			s.difference(r, p.Next.Reach, false, row)
 		}
 	default:
-		s.line("it reaches %s of the subjects, and would reach %s; it ends %s", term.Percent(p.Now.Share), term.Percent(p.Next.Share), endsAt(p.Next, now))
+		s.line("The correction would go from %s to %s of the callers in scope. It ends %s.", term.Percent(p.Now.Share), term.Percent(p.Next.Share), endsAt(p.Next, now))
 		if n := p.Next.Reach; n != nil {
 			s.difference(r, n, p.Next.Share > p.Now.Share, row)
 		}
 	}
+	s.describePeriod(&r.Coverage, now)
+	s.coverage(&r.Coverage)
 	if r.Partial() {
-		for _, text := range r.Unknown {
-			s.line("not known: %s", term.Tidy(text))
-		}
+		s.listUnknown(r.Unknown)
 	}
-	s.line("")
 }
 
 func (s *sheet) counts(r *api.Preview, row func(label string, n *int64, also string)) {
-	row("users", r.Users, "")
-	row("orgs", r.Orgs, "")
-	row("keys", r.Keys, "")
+	row("Users", r.Users, "")
+	row("Organizations", r.Orgs, "")
+	row("API keys", r.Keys, "")
 }
 
 // difference draws who is reached in addition by a larger share, or let go by a smaller.
 func (s *sheet) difference(was, then *api.Preview, more bool, row func(label string, n *int64, also string)) {
-	title, from, to := "reached in addition", was, then
+	title, from, to := "Newly affected:", was, then
 	if !more {
-		title, from, to = "reached no more", then, was
+		title, from, to = "No longer affected:", then, was
 	}
-	s.line("")
 	s.line("%s", s.bold(title))
 	for _, x := range []struct {
 		label string
 		a, b  *int64
-	}{{"requests", from.Requests, to.Requests}, {"users", from.Users, to.Users}, {"running now", from.LiveStreams, to.LiveStreams}} {
+	}{{"Recent requests", from.Requests, to.Requests}, {"Users", from.Users, to.Users}, {"Running requests", from.LiveStreams, to.LiveStreams}} {
 		if x.a == nil || x.b == nil || was.Partial() || then.Partial() { // the difference of two lower bounds is no bound
 			row(x.label, nil, "")
 			continue
 		}
 		n := max(0, *x.b-*x.a)
-		row(x.label, &n, s.dim(term.Number(*counted(was, x.label))+" now, "+term.Number(*counted(then, x.label))+" then"))
+		row(x.label, &n, s.dim(term.Number(*counted(was, x.label))+" now, "+term.Number(*counted(then, x.label))+" after the change"))
 	}
 	var orgs []api.Reach
 	for _, o := range to.ByOrg {
@@ -237,10 +223,10 @@ func (s *sheet) difference(was, then *api.Preview, more bool, row func(label str
 			orgs = append(orgs, o)
 		}
 	}
-	s.parts("by org", orgs)
+	s.parts("ORG", "REQUESTS", orgs)
 }
 
 // of is a count by its label in difference.
 func counted(p *api.Preview, label string) *int64 {
-	return map[string]*int64{"requests": p.Requests, "users": p.Users, "running now": p.LiveStreams}[label]
+	return map[string]*int64{"Recent requests": p.Requests, "Users": p.Users, "Running requests": p.LiveStreams}[label]
 }

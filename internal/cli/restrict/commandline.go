@@ -186,7 +186,7 @@ func scopeArgs(s *correction.Scope) (a []string) {
 
 // commandLine is the command that applies a proposal by its number.
 func (s *situation) commandLine(rank int) string {
-	a := []string{"propose", s.Threat}
+	a := []string{"corrections", "suggest", s.Threat}
 	scope := s.Scope
 	scope.Tools = slices.Concat(s.Tools, scope.Tools)
 	if s.UseCase != "" {
@@ -201,7 +201,7 @@ func (s *situation) commandLine(rank int) string {
 	for _, text := range s.Patterns {
 		a = append(a, "--pattern", text)
 	}
-	reason := cmp.Or(s.Reason, "…")
+	reason := cmp.Or(s.Reason, "TEXT")
 	return term.QuoteAll(append(a, "--apply", strconv.Itoa(rank), "--reason", reason))
 }
 

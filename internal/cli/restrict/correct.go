@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -37,18 +38,25 @@ func (o *options) add(cmd *cobra.Command) {
 		f.StringVar(text, strings.ReplaceAll(field.Name, "_", "-"), "", field.FlagHelp)
 	}
 	term.MarkRequired(f, "reason")
-	f.StringVar(&o.lasting, "for", "", "how long, such as 2h or 7d (default: until lifted)")
-	f.StringVar(&o.reviewIn, "review-in", "", "when an operator reviews it, such as 2h (default 24h without --for); it stays in force")
-	f.StringVar(&o.start, "start", "", "when it begins, such as 10m or \"tomorrow 12:00\"")
-	f.Var(&term.ShareValue{To: &o.share, Flag: "share"}, "share", "part of the callers, always the same ones: 0.1 or 10%")
-	f.BoolVar(&o.shadow, "shadow", false, "count what it would do, change nothing")
-	f.BoolVar(&o.preview, "preview", false, "show what it would reach, apply nothing")
+	f.StringVar(&o.lasting, "for", "", "how long the correction lasts, such as 2h or 7d (default: until you lift it)")
+	addRemindIn(cmd, &o.reviewIn, "when to ask whether the correction is still needed, such as 2h (default 24h without --for)")
+	f.StringVar(&o.start, "start", "", "when the correction starts, such as 10m or \"tomorrow 12:00\" (default: now)")
+	f.Var(&term.ShareValue{To: &o.share, Flag: "share"}, "share", "restrict only a fixed sample of the callers in scope, such as 0.1 or 10%")
+	f.BoolVar(&o.shadow, "shadow", false, "only count the requests that would be affected, without restricting them")
+	f.BoolVar(&o.preview, "preview", false, "show the impact on recent requests without applying the correction")
 	f.BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
-	f.StringVar(&o.idempotency, "idempotency-key", "", "same key, same correction (default: a new one)")
+	f.StringVar(&o.idempotency, "idempotency-key", "", "unique text that makes retries safe: the same value never creates a second correction")
 	term.AddBreakGlass(cmd, &o.glass)
-	f.BoolVar(&o.unheld, "override-hold-down", false, "do not switch dependent systems to their fallback first; --reason says why")
+	f.BoolVar(&o.unheld, "override-hold-down", false, "do not move dependent systems to their fallback model first; explain why in --reason")
 	o.evidence.Add(cmd)
 	term.AddWait(cmd, &o.wait)
+}
+
+// addRemindIn adds --remind-in, and its earlier name as a hidden flag.
+func addRemindIn(cmd *cobra.Command, value *string, usage string) {
+	cmd.Flags().StringVar(value, "remind-in", "", usage)
+	cmd.Flags().StringVar(value, "review-in", "", usage)
+	_ = cmd.Flags().MarkHidden("review-in")
 }
 
 // correct builds the command of a verb.
@@ -56,7 +64,8 @@ func (c *command) correct(v *verb) *cobra.Command {
 	var o options
 	cmd := &cobra.Command{
 		Use: v.use, Short: v.short, Long: v.long, Example: v.example,
-		RunE: func(cmd *cobra.Command, args []string) error {
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			defer func() { err = c.suggestTool(cmd, args, err) }()
 			d, err := c.draft(v, &o, args)
 			if err != nil {
 				return err
@@ -70,10 +79,10 @@ func (c *command) correct(v *verb) *cobra.Command {
 				return err
 			}
 			if o.preview {
-				return term.NotYet(c.preview(cmd.Context(), cl, d, o.glass), cmd.Name(), d.Params)
+				return term.NotYet(c.preview(cmd, cl, d, o.glass), cmd.Name(), d.Params)
 			}
 			if (c.asks(d, o.yes) || c.stricter(cmd.Context(), cl, d, o.yes)) && !c.agreed(cmd.Context(), cl, d) {
-				c.Printf("nothing was done\n")
+				c.Printf("Canceled. Nothing has changed.\n")
 				return term.Exits(term.ExitFailed, "not confirmed")
 			}
 			return term.NotYet(c.apply(cmd.Context(), cl, d, o.idempotency, wait, o.evidence.Query(pinQuery(cmd, term.CommandQuery(o.glass, o.unheld)))), cmd.Name(), d.Params)
@@ -114,7 +123,7 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 	}
 	if all := o.scope.reached(); v.kind == correction.Stop && c.Interactive && !all.All && !term.Given(all) {
 		model := ""
-		if err := c.Need(&model, "MODEL", "such as sim-large; they are in: andon models"); err != nil {
+		if err := c.Need(&model, "MODEL", "the model to stop, such as sim-large"); err != nil {
 			return nil, err
 		}
 		all.Models = append(all.Models, model)
@@ -149,7 +158,7 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 		}
 	}
 	if o.reviewIn != "" {
-		if d.ReviewIn, err = term.Lasting("--review-in", o.reviewIn); err != nil {
+		if d.ReviewIn, err = term.Lasting("--remind-in", o.reviewIn); err != nil {
 			return nil, err
 		}
 	}
@@ -171,17 +180,17 @@ func (c *command) asks(d *term.Draft, yes bool) bool {
 func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
-	streams := "running streams: not known"
+	streams := "The number of running requests that this would end is unknown"
 	var p api.Preview
 	if err := cl.Do(ctx, http.MethodPost, "/corrections/preview", nil, d, &p); err == nil && p.LiveStreams != nil {
-		streams = term.Plural(*p.LiveStreams, "running stream") + " would be cut"
+		streams = "This would end " + term.Plural(*p.LiveStreams, "running request")
 	}
-	text := term.Tidy(d.Describe()) + "\n"
+	text := "You are about to " + term.Tidy(d.DescribeEffect(p.ListSize).Imperative) + ".\n"
 	for _, m := range term.Meant(p.Named) {
 		text += m + "\n"
 	}
 	if sessions := term.Sessions(p.Sessions, p.MoreSessions); sessions != "" {
-		text += "sessions: " + term.Tidy(sessions) + "\n"
+		text += "Agent sessions: " + term.Tidy(sessions) + "\n"
 	}
 	if known := coverageLine(&p.Coverage); known != "" {
 		text += known + "\n"
@@ -190,12 +199,12 @@ func (c *command) agreed(ctx context.Context, cl *term.Client, d *term.Draft) bo
 		text += "warning: " + term.Tidy(w.Detail) + "\n"
 	}
 	if fallen := c.Fallbacks(ctx, cl, d, p.Instead); len(fallen) > 0 {
-		streams += "; callers of " + strings.Join(fallen, "; of ")
+		streams += ". Callers of " + strings.Join(fallen, ". Callers of ")
 	}
 	if d.Kind == correction.Stop {
 		text += authority.GoodFaith + "\n"
 	}
-	return c.Confirm(text + streams + ". Go on?")
+	return c.Confirm(text + streams + ". Continue?")
 }
 
 func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key string, wait time.Duration, query string) error {
@@ -208,28 +217,53 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 	if err != nil {
 		return err
 	}
-	if v.Params.Pin != "" { // "previous" is a version by now
-		d.Params["pin"] = v.Params.Pin
+	o := term.Outcome{What: v.Title(), Undo: "andon lift " + v.ID, Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
+	if c.Output == "json" {
+		return c.settleApplied(ctx, cl, &v, sent, wait, o)
 	}
-	if len(v.Scope.Keys) > 0 { // ids, where secrets were given
-		d.Scope.Keys = v.Scope.Keys
-	}
-	o := term.Outcome{What: d.Describe(), Undo: "andon lift " + v.ID, Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
-	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "already" }) { // another operator has made it
-		o.What, o.Undo = term.Words(&v.Correction), ""
-	}
-	err = c.Settle(ctx, cl, v.ID, sent, wait, o)
-	if c.Output != "json" {
+	fallbacks := c.Fallbacks(ctx, cl, d, v.Instead)
+	o.Result = describeApplied(&v, len(fallbacks) > 0)
+	o.Details = func() {
 		if sessions := term.Sessions(v.Reached, v.ReachedMore); sessions != "" {
-			c.Printf("sessions: %s\n", sessions)
+			c.Printf("Agent sessions: %s\n", sessions)
 		}
-		for _, f := range c.Fallbacks(ctx, cl, d, v.Instead) {
-			c.Printf("callers of %s; --fallback none refuses them\n", f)
+		for _, f := range fallbacks {
+			c.Printf("Callers of %s. To refuse their requests, use --fallback none.\n", f)
 		}
+		c.worksAfter(ctx, cl, &v, d, sent, wait)
 		c.covered(ctx, cl, d)
 	}
-	c.worksAfter(ctx, cl, &v, d, sent, wait)
-	c.Next(ctx, v.Incident)
+	err = c.settleApplied(ctx, cl, &v, sent, wait, o)
 	c.offerIncident(ctx, cl, &v)
+	c.Next(ctx, v.Incident)
 	return err
+}
+
+// settleApplied is Settle for a new correction. It offers no undo if another operator has just made the same one.
+func (c *command) settleApplied(ctx context.Context, cl *term.Client, v *api.Correction, sent time.Time, wait time.Duration, o term.Outcome) error {
+	if slices.ContainsFunc(v.Warnings, func(w api.Warning) bool { return w.Code == "already" }) {
+		o.Result, o.Undo = "Correction "+v.ID+" already exists: "+v.Title()+".", ""
+	}
+	return c.Settle(ctx, cl, v.ID, sent, wait, o)
+}
+
+// describeApplied returns the result line of a new correction. It names the status of refusals only if no fallback
+// model serves the requests.
+func describeApplied(v *api.Correction, hasFallback bool) string {
+	wording := v.DescribeEffect(v.ListSize)
+	if v.CurrentStatus.Scheduled() {
+		return fmt.Sprintf("Scheduled a correction to %s (%s).", wording.Imperative, v.ID)
+	}
+	text, requests := fmt.Sprintf("%s (%s).", wording.Result, v.ID), "Affected requests"
+	switch {
+	case v.Mode == correction.Shadow, hasFallback, len(v.Held) > 0, v.Fallback != "" && v.Fallback != correction.NoFallback:
+		return text
+	case v.Action() == correction.ActionLimit && v.Params.OnExceed != "queue":
+		requests = "Requests over the limit"
+	case !v.Action().Refuses(), !v.Params.AcknowledgeBy.IsZero():
+		return text
+	case v.Level() >= 2 && v.Scope.HasOnly(correction.DimModels) && v.Except == nil && v.Share == 0:
+		requests = "New requests"
+	}
+	return fmt.Sprintf("%s %s get status %d.", text, requests, v.Status())
 }

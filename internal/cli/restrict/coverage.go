@@ -2,6 +2,7 @@ package restrict
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -11,35 +12,29 @@ import (
 	"andon/internal/cli/term"
 )
 
-// line says in one line how much of the recorded traffic is known well enough to tell
-// whether a correction reaches it; "" if the control plane does not say.
+// coverageLine says what is unknown about the recorded traffic; "" if nothing is, or if the control plane does not say.
 func coverageLine(v *api.Coverage) string {
 	if v.Basis == "" {
 		return ""
 	}
 	if v.Recorded == 0 {
-		return "coverage: no traffic is recorded yet, so it is not known how much this reaches"
+		return "The impact is unknown, because the gateways have not reported any recent requests."
 	}
-	var unknown, known []string
-	for _, d := range v.Dimensions {
-		name := strings.ReplaceAll(d.Dimension, "_", " ")
-		if d.Unknown == 0 {
-			known = append(known, name)
-			continue
-		}
-		unknown = append(unknown, name+" unknown for "+term.Percent(d.Share)+" ("+rules[d.Rule]+")")
-	}
-	text := "coverage: " + term.Number(v.Recorded) + " recorded requests"
-	if len(unknown) > 0 {
-		text += ", " + strings.Join(unknown, ", ")
-	}
-	if len(known) > 0 {
-		text += ", " + strings.Join(known, ", ") + " known for all"
-	}
+	sentences := describeUnknownValues(v)
 	if v.Answered < v.Points {
-		text += "; " + term.Plural(int64(v.Points-v.Answered), "connected gateway") + " did not answer"
+		sentences = append(sentences, fmt.Sprintf("Only %d of %d connected gateways reported their recent requests.", v.Answered, v.Points))
 	}
-	return term.Tidy(text)
+	return term.Tidy(strings.Join(sentences, " "))
+}
+
+// describeUnknownValues has a sentence for each condition that cannot be checked for some requests.
+func describeUnknownValues(v *api.Coverage) (sentences []string) {
+	for _, d := range v.Dimensions {
+		if d.Unknown > 0 {
+			sentences = append(sentences, fmt.Sprintf("%s of recent requests have no value for %q. Such requests %s.", term.Percent(d.Share), d.Dimension, rules[d.Rule]))
+		}
+	}
+	return sentences
 }
 
 // covered says how much of the traffic is known to a correction that was just made and
@@ -60,7 +55,7 @@ func (c *command) covered(ctx context.Context, cl *term.Client, d *term.Draft) {
 		c.Printf("%s\n", known)
 	}
 	if p.Reached != nil && *p.Reached == 0 && p.Undecided != nil && *p.Undecided == 0 && p.Coverage.Recorded > 0 && d.Scope.Sessions == nil { // recorded calls have no sessions
-		c.Printf("none of these requests is reached: is every name right?\n")
+		c.Printf("warning: None of the %s recent requests matches this correction. Check the names in its scope.\n", term.Number(p.Coverage.Recorded))
 	}
 }
 

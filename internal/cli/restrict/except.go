@@ -22,12 +22,13 @@ func (c *command) exceptCmd() *cobra.Command {
 	var glass, preview, fromScope bool
 	var evidence term.EvidenceFlags
 	cmd := &cobra.Command{
-		Use: "except ID org=NAME…", Short: "Spare callers in a correction that stays in force for all others",
-		Long: `Spare callers in a correction that stays in force for all others. Several conditions have to
-hold together. It needs the same approvals as a lift.
+		Use: "except ID org=NAME…", Short: "Exempt callers from an active correction",
+		Long: `Exempt callers from a correction, which stays active for everyone else. A caller must match all the
+conditions that you give. An exception needs the same approvals as a lift.
 
-An exception spares only users whom a key or a trusted proxy confirms. --from-scope takes users out
-of a scope that names several, which also serves those whom only the request names.`,
+An exception applies only to users whom an API key or a trusted proxy verifies. If the correction
+names several users, use --from-scope to remove a user from its scope instead. That also works for
+users who are named only in the request body.`,
 		Example: `  andon corrections except c-12 org=acme --reason "their key was replaced"
   andon corrections except c-13 user=u-17 --from-scope --reason "appeal accepted"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -40,19 +41,19 @@ of a scope that names several, which also serves those whom only the request nam
 				}
 			}
 			if len(args) < 2 {
-				return term.Misusef(cmd, "a correction and the callers to spare are needed")
+				return term.Misusef(cmd, "Specify a correction ID and the callers to exempt from it.")
 			}
 			body := map[string]any{"except": &spared}
 			if fromScope { // earlier control planes do not know the member
 				body["from_scope"] = true
 			}
 			if preview {
-				return c.previewChange(cmd.Context(), args[:1], "except", glass, body)
+				return c.previewChange(cmd, args[:1], "except", glass, body)
 			}
 			return c.change(cmd.Context(), args[:1], "except"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, body)
 		},
 	}
-	cmd.Flags().BoolVar(&fromScope, "from-scope", false, "take the users out of a scope that names several, instead of adding an exception")
+	cmd.Flags().BoolVar(&fromScope, "from-scope", false, "remove the users from a scope that names several users, instead of adding an exception")
 	term.AddReason(cmd, &reason)
 	term.AddBreakGlass(cmd, &glass)
 	evidence.Add(cmd)
@@ -86,7 +87,7 @@ func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wai
 		if !v.CurrentStatus.Ended() {
 			stand = append(stand, id)
 		} else {
-			ended = append(ended, id+"  not in force: nothing to lift ("+v.State+")\n")
+			ended = append(ended, "There is nothing to lift for "+id+". The correction has already ended ("+v.State+").\n")
 		}
 	}
 	if len(stand) < 2 {
@@ -120,7 +121,8 @@ func (c *command) liftAll(ctx context.Context, ids []string, action, reason, wai
 			continue
 		}
 		lifted, incidents = append(lifted, v), append(incidents, v.Incident)
-		o := term.Outcome{What: term.Words(&v.Correction), Warn: answer.Warnings}
+		o := changeOutcome(&v, id, action, c.Now())
+		o.Warn = answer.Warnings
 		answer.Warnings = nil // they are printed once
 		if err := c.Settle(ctx, cl, id, sent, limit, o); err != nil {
 			if late = err; term.ExitCode(err) != term.ExitPending {

@@ -16,7 +16,7 @@ func (c *command) listHaving(cmd *cobra.Command, kind correction.Kind, has func(
 		return err
 	}
 	var found api.CorrectionList
-	rows := [][]string{{"ID", "DOES", "REACHES"}}
+	rows := [][]string{{"ID", "CORRECTION"}}
 	for after, more := "", true; more; more = after != "" {
 		page, err := cl.CorrectionsLike(cmd.Context(), false, after, "", string(kind))
 		if err != nil {
@@ -25,7 +25,7 @@ func (c *command) listHaving(cmd *cobra.Command, kind correction.Kind, has func(
 		for _, v := range page.Corrections {
 			if has(&v.Params) {
 				found.Corrections = append(found.Corrections, v)
-				rows = append(rows, []string{v.ID, v.Does(), c.Cut(v.Reaches(), 60)})
+				rows = append(rows, []string{v.ID, c.Cut(v.Title(), 100)})
 			}
 		}
 		found.Revision, after = page.Revision, page.Next
@@ -34,10 +34,10 @@ func (c *command) listHaving(cmd *cobra.Command, kind correction.Kind, has func(
 	case c.Output == "json":
 		return c.JSON(found)
 	case len(found.Corrections) == 0:
-		c.Printf("no correction in force has %s\n", cmd.Name())
+		c.Printf("No active correction has %s.\n", map[correction.Kind]string{correction.Access: "links to other callers", correction.Use: "acknowledgements"}[kind])
 	default:
 		term.Table(c.Stdout, rows)
-		c.Printf("to see those of one: %s %s\n", cmd.CommandPath(), found.Corrections[0].ID)
+		c.Printf("next: %s %s\n", cmd.CommandPath(), found.Corrections[0].ID)
 	}
 	return nil
 }

@@ -14,7 +14,9 @@ import (
 
 func (c *command) holdsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "holds", Short: "Requests that a filter holds until an operator decides", Args: cobra.NoArgs,
+		Use: "holds", Short: "List the requests that a filter is holding for your decision", Args: cobra.NoArgs,
+		Long: `List the requests that matched a filter with --action hold, and show the matching text.
+A held request is refused unless an operator allows it within 2 minutes.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var list api.HoldList
 			if err := c.Call(cmd.Context(), http.MethodGet, "/holds", nil, &list); err != nil {
@@ -24,13 +26,13 @@ func (c *command) holdsCmd() *cobra.Command {
 				return c.JSON(list.Holds)
 			}
 			if len(list.Holds) == 0 {
-				c.Printf("no request is held\n")
+				c.Printf("No requests are being held by a filter.\n")
 				return nil
 			}
 			for _, h := range list.Holds {
-				c.Printf("%s  %s %s by %s  model %s  org %s  refused %s\n", h.ID, h.Direction, "held", h.Correction, h.Model, term.Dash(h.Org), term.Until(h.Until, c.Now()))
+				c.Printf("%s  Filter %s is holding the %s of a request to %s (org %s). The request will be refused %s.\n", h.ID, h.Correction, h.Direction, h.Model, term.Dash(h.Org), term.Until(h.Until, c.Now()))
 				c.printExcerpt(&h)
-				c.Printf("  let it go on: andon approvals held allow %s\n  refuse it: andon approvals held reject %s\n", h.ID, h.ID)
+				c.Printf("  To allow the request: andon approvals held allow %s\n  To reject the request: andon approvals held reject %s\n", h.ID, h.ID)
 			}
 			return nil
 		},
@@ -49,27 +51,27 @@ func (c *command) printExcerpt(h *order.Hold) {
 		at += len(line) + 1
 	}
 	if match != "" {
-		c.Printf("  %s matches %q\n", h.Correction, match)
+		c.Printf("  Filter %s matched %q.\n", h.Correction, match)
 	}
 }
 
 func (c *command) releaseCmd() *cobra.Command {
-	return c.decideHoldCmd("release", "Let a held request go on", "released")
+	return c.decideHoldCmd("release", "Allow a request that a filter is holding", "released", "Allowed")
 }
 
 func (c *command) rejectCmd() *cobra.Command {
-	return c.decideHoldCmd("reject", "Refuse a held request", "refused")
+	return c.decideHoldCmd("reject", "Reject a request that a filter is holding", "refused", "Rejected")
 }
 
-func (c *command) decideHoldCmd(action, short, done string) *cobra.Command {
+func (c *command) decideHoldCmd(action, short, done, result string) *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
 		Use: action + " ID", Short: short,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return term.Usagef("the ids are in: andon approvals held", "exactly one held request is needed")
+				return term.Usagef("To list the held requests, run: andon approvals held", "Specify the ID of exactly one held request.")
 			}
-			return c.Done(cmd, http.MethodPost, "/holds/"+url.PathEscape(args[0])+"/"+action, map[string]string{"reason": reason}, map[string]string{"id": args[0], "state": done}, args[0]+" "+done)
+			return c.Done(cmd, http.MethodPost, "/holds/"+url.PathEscape(args[0])+"/"+action, map[string]string{"reason": reason}, map[string]string{"id": args[0], "state": done}, result+" held request "+args[0]+".")
 		},
 	}
 	term.AddReason(cmd, &reason)

@@ -22,7 +22,7 @@ func (c *command) worksCmd() *cobra.Command {
 	var model, state, kind, org, by string
 	var limit int
 	cmd := &cobra.Command{
-		Use: "works [--model M]", Short: "Background jobs at providers: batches, fine-tuning jobs, responses", Args: cobra.NoArgs,
+		Use: "works [--model M]", Short: "List batches and other background jobs at model providers", Args: cobra.NoArgs,
 		Example: `  andon callers jobs --model sim-large --state running
   andon callers jobs --correction c-7`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -36,34 +36,34 @@ func (c *command) worksCmd() *cobra.Command {
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&model, "model", "", "jobs of this model")
-	f.StringVar(&state, "state", "", "running, cancelling, cancelled, ended or kept")
-	f.StringVar(&kind, "kind", "", "batch, file, fine_tuning_job, background_response, …")
-	f.StringVar(&org, "org", "", "jobs that this organisation started")
-	f.StringVar(&by, "correction", "", "jobs that this correction cancels, by its id")
-	f.IntVar(&limit, "limit", 100, "most jobs to list, the newest first, up to 1000")
+	f.StringVar(&model, "model", "", "show only jobs that use this model")
+	f.StringVar(&state, "state", "", "show only jobs in this state: running, cancelling, cancelled, ended or kept")
+	f.StringVar(&kind, "kind", "", "show only jobs of this kind, such as batch, file, fine_tuning_job or background_response")
+	f.StringVar(&org, "org", "", "show only jobs that this organization started")
+	f.StringVar(&by, "correction", "", "show only jobs that the correction with this ID cancels")
+	f.IntVar(&limit, "limit", 100, "maximum number of jobs to list, newest first (up to 1000)")
 	return cmd
 }
 
 // works prints a list of works; some tells whether not all were asked for.
 func (c *command) works(list *api.WorkList, some bool) {
 	if list.Points == 0 {
-		c.Printf("not known: no gateway is connected\n")
+		c.Printf("Background jobs cannot be listed, because no gateway is connected.\n")
 		return
 	}
 	if list.Answered < list.Points {
-		c.Printf("%d of %d connected gateways answered; background jobs of the others are not shown\n", list.Answered, list.Points)
+		c.Printf("warning: Only %d of %d connected gateways responded, so some background jobs may be missing.\n", list.Answered, list.Points)
 	}
 	switch {
 	case len(list.Works) > 0:
 	case some:
-		c.Printf("no such job is at a provider; all are in: andon callers jobs\n")
+		c.Printf("No background jobs match. To list all jobs, run: andon callers jobs\n")
 		return
 	default:
-		c.Printf("no background job is at a provider\n")
+		c.Printf("There are no background jobs at any provider.\n")
 		return
 	}
-	rows := [][]string{{"ID", "KIND", "MODEL", "ORG", "BEGAN", "STATE", "STOP"}}
+	rows := [][]string{{"ID", "KIND", "MODEL", "ORG", "STARTED", "STATE", "CANCELLATION"}}
 	for i := range list.Works {
 		w := &list.Works[i]
 		model := strings.Join(w.Models, ",")
@@ -74,7 +74,7 @@ func (c *command) works(list *api.WorkList, some bool) {
 	}
 	term.Table(c.Stdout, rows)
 	if more := list.Total - len(list.Works); more > 0 {
-		c.Printf("and %d more: --limit %d\n", more, order.MaxWorks)
+		c.Printf("There are %d more jobs. To list more, add --limit %d.\n", more, order.MaxWorks)
 	}
 }
 
@@ -99,24 +99,24 @@ func (c *command) worksAfter(ctx context.Context, cl *term.Client, v *api.Correc
 		}
 	}
 	if list.Answered < list.Points {
-		c.Printf("background jobs at providers: only %d of %d connected gateways answered, so some may be missing\n", list.Answered, list.Points)
+		c.Printf("warning: Only %d of %d connected gateways reported their background jobs, so some jobs may still be running.\n", list.Answered, list.Points)
 	}
 	if list.Total == 0 {
 		return
 	}
 	not := list.Total - list.Stops[order.StopCancelled] - list.Stops[order.StopEnded]
-	text := fmt.Sprintf("background jobs at providers: %d were running, %d cancelled", list.Total, list.Stops[order.StopCancelled])
+	text := fmt.Sprintf("Canceled %d of %s at providers.", list.Stops[order.StopCancelled], term.Plural(int64(list.Total), "background job"))
 	if n := list.Stops[order.StopEnded]; n > 0 {
-		text += fmt.Sprintf(", %d had ended", n)
+		text += fmt.Sprintf(" %d had already finished.", n)
 	}
 	if not > 0 {
-		text += fmt.Sprintf(", %d NOT cancelled", not)
-		for _, s := range []struct{ stop, why string }{{order.StopFailing, "the provider refused, and is asked again"}, {order.StopPending, "not sent yet"},
-			{order.StopNoCall, "the provider has no way to cancel them"}, {order.StopCaller, "only the caller's own credential can cancel them"}} {
+		text += fmt.Sprintf(" %d could NOT be canceled.", not)
+		for _, s := range []struct{ stop, why string }{{order.StopFailing, "the provider refused, and Andon is retrying"}, {order.StopPending, "the cancellation has not been sent yet"},
+			{order.StopNoCall, "the provider has no API for canceling"}, {order.StopCaller, "canceling requires the caller's own credential"}} {
 			if n := list.Stops[s.stop]; n > 0 {
-				text += fmt.Sprintf("; %d: %s", n, s.why)
+				text += fmt.Sprintf(" For %d of them, %s.", n, s.why)
 			}
 		}
 	}
-	c.Printf("%s (andon callers jobs --correction %s)\n", text, v.ID)
+	c.Printf("%s For details, run: andon callers jobs --correction %s\n", text, v.ID)
 }

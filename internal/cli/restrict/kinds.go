@@ -21,7 +21,7 @@ import (
 func (c *command) kindsCmd() *cobra.Command {
 	var measured bool
 	cmd := &cobra.Command{
-		Use: "kinds", Short: "The kinds of corrections, with their parameters", Args: cobra.NoArgs,
+		Use: "kinds", Short: "List the kinds of corrections and their parameters", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if measured {
 				return c.measured(cmd.Context())
@@ -36,11 +36,11 @@ func (c *command) kindsCmd() *cobra.Command {
 				}
 				c.printKind(&k)
 			}
-			c.Printf("\nrank: how much it restricts, 1 least and 15 most; wires: the APIs that have it; effect: the first of these that keeps the meaning of the request\n")
+			c.Printf("\nRANK says how restrictive a correction is, from 1 (least) to 15 (most). APIS lists the provider APIs that have the feature.\nGateways use the first EFFECT that preserves the meaning of the request.\n")
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&measured, "measured", false, "how long each took until every gateway enforced it")
+	cmd.Flags().BoolVar(&measured, "measured", false, "show how long each kind of correction took to reach every gateway")
 	return cmd
 }
 
@@ -53,7 +53,7 @@ func (c *command) measured(ctx context.Context) error {
 		return c.JSON(list.Kinds)
 	}
 	ms := func(n float64) string { return term.Span(time.Duration(n * float64(time.Millisecond))) }
-	rows := [][]string{{"KIND", "RANK", "LAST", "P50", "P99", "MEASURED", "WHEN"}}
+	rows := [][]string{{"KIND", "RANK", "LAST", "P50", "P99", "MEASURED", "TIME"}}
 	row := func(name, rank string, m *api.Measured) {
 		if m == nil {
 			rows = append(rows, []string{name, rank, "-", "-", "-", "never", "-"})
@@ -75,23 +75,23 @@ func (c *command) measured(ctx context.Context) error {
 		}
 	}
 	term.Table(c.Stdout, rows)
-	c.Printf("\ntime from the saved command until the last connected gateway enforced it; p50 and p99 of the last 100\n")
+	c.Printf("\nLatency is the time from saving a correction until every connected gateway enforces it. P50 and P99 cover the last 100 corrections.\n")
 	if slices.ContainsFunc(list.Kinds, func(k api.Kind) bool { return k.Drilled != nil }) {
-		c.Printf("A drill measures until its caller was halted, on the slowest gateway and API.\n")
+		c.Printf("In a drill, latency is the time until the test caller was stopped on the slowest gateway and API.\n")
 	}
 	return nil
 }
 
 func (c *command) printKind(k *correction.KindInfo) {
 	c.Printf("%s  %s\n", strings.Join(k.Kind.Commands(), ", "), k.Summary)
-	c.Printf("  in the API and in plans: kind %s\n  rank %d; a refusal has status %d; lifting gives back %s\n\n", k.Kind, k.Narrowness, k.Status, k.Reversible)
-	rows := [][]string{{"  PARAMETER", "TYPE", "WHAT IT SAYS", ""}}
+	c.Printf("  The API and plans call this kind %s.\n  Its rank is %d, and refused requests get status %d. Reversible: %s.\n\n", k.Kind, k.Narrowness, k.Status, k.Reversible)
+	rows := [][]string{{"  PARAMETER", "TYPE", "DESCRIPTION", ""}}
 	for _, p := range k.Params {
 		rows = append(rows, []string{"  " + p.Name, p.Type, p.Summary, paramBounds(&p)})
 	}
 	term.Table(c.Stdout, rows)
 	if len(k.Levels) > 0 {
-		rows = [][]string{{"  LEVEL", "RANK", "WHAT IT DOES", "LIFTING GIVES BACK"}}
+		rows = [][]string{{"  LEVEL", "RANK", "EFFECT", "REVERSIBLE"}}
 		for _, v := range k.Levels {
 			rows = append(rows, []string{"  " + v.Name, strconv.Itoa(v.Narrowness), v.Summary, v.Reversible})
 		}
@@ -105,7 +105,7 @@ func (c *command) printKind(k *correction.KindInfo) {
 		if len(group.values) == 0 {
 			continue
 		}
-		rows = [][]string{{group.name, "WIRES", "EFFECT", "WHAT IT IS", ""}}
+		rows = [][]string{{group.name, "APIS", "EFFECT", "DESCRIPTION", ""}}
 		for _, v := range group.values {
 			rows = append(rows, []string{"  " + v.Name, strings.Join(v.Wires, " "), strings.Join(v.Effects, " or "), v.Summary, v.Bounds})
 		}
@@ -127,7 +127,7 @@ func paramBounds(p *correction.ParamInfo) string {
 		parts = append(parts, "rank "+strconv.Itoa(p.Narrowness))
 	}
 	if n := len(p.Allowed); n > manyAllowed {
-		parts = append(parts, "of those below")
+		parts = append(parts, "see the table below")
 	} else if n > 0 {
 		parts = append(parts, strings.Join(p.Allowed, " | "))
 	}
@@ -138,7 +138,7 @@ func paramBounds(p *correction.ParamInfo) string {
 		parts = append(parts, p.Bounds)
 	}
 	if p.Status != 0 {
-		parts = append(parts, "a refusal has status "+strconv.Itoa(p.Status))
+		parts = append(parts, "refused requests get status "+strconv.Itoa(p.Status))
 	}
 	return strings.Join(parts, "; ")
 }

@@ -23,12 +23,17 @@ func (c *command) liftCmd() *cobra.Command {
 	var announcement api.Announcement
 	var w which
 	cmd := &cobra.Command{
-		Use: "lift [ID… | user=NAME | key=ID | org=NAME | model=NAME] [--mine | --all]", Short: "Lift corrections",
-		Long: `Lifts corrections. If the authority rules ask for the approval of others, they are asked, and the correction stays in force until they
-have answered. With undo_alone in the plan, the operator who applied a correction can lift it without them for that long, unless somebody has ratified it or something depends on it.
+		Use: "lift [ID… | user=NAME | key=ID | org=NAME | model=NAME] [--mine | --all]", Short: "End corrections and restore access immediately",
+		Long: `End one or more corrections in a single step. To restore access in stages, use "andon restore".
 
-Conditions such as user=, key=, org= or model= lift the corrections that name this value and no other. A user is found in any spelling, and by
-pseudonym. For a user, key or org, it then says what still refuses that caller.`,
+If your approval rules require it, the lift becomes an approval request, and the correction stays
+active until that is approved. One approval request covers all the corrections that you name.
+With undo_alone in the plan, you can lift your own correction without approval for that long,
+unless someone has confirmed it or something depends on it.
+
+Instead of IDs, you can give a condition such as user=, key=, org= or model=. This lifts the
+corrections that name only that value. Users match in any spelling and by pseudonym. For a user,
+API key or organization, Andon then lists the corrections that still refuse that caller.`,
 		Example: `  andon lift c-12 --reason "patched and probed"
   andon lift user=u-17 --reason "it was a test"
   andon lift model=sim-large --reason "patched and probed"
@@ -39,16 +44,16 @@ pseudonym. For a user, key or org, it then says what still refuses that caller.`
 				return err
 			}
 			if len(args) == 0 {
-				return term.Usagef("the ids are in: andon corrections", "give the id of the correction to lift")
+				return term.Usagef("To list the active corrections, run: andon corrections", "Specify the ID of the correction to lift.")
 			}
 			if preview {
-				return c.previewChange(cmd.Context(), args, "lift", glass, nil)
+				return c.previewChange(cmd, args, "lift", glass, nil)
 			}
 			defer c.stillRefused(cmd.Context(), &w.named, args)
 			return c.liftAll(cmd.Context(), args, "lift"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, atOnce, announcement)
 		},
 	}
-	cmd.Flags().BoolVar(&atOnce, "at-once", false, "lift in one step although the plan has way_back: required")
+	cmd.Flags().BoolVar(&atOnce, "at-once", false, "lift in one step even if the plan requires a staged restoration")
 	term.AddReason(cmd, &reason)
 	addAnnouncementFlags(cmd, &announcement)
 	term.AddBreakGlass(cmd, &glass)
@@ -69,20 +74,22 @@ func (c *command) extendCmd() *cobra.Command {
 	var reason, lasts, reviewIn, wait string
 	var preview bool
 	cmd := &cobra.Command{
-		Use: "extend ID --for 2h", Short: "Move the expiry or the review date of a correction, counted from now",
+		Use: "extend ID --for 2h", Short: "Postpone the expiry or the reminder of a correction",
+		Long: `Keep a correction active for longer, or postpone the reminder that asks whether it is still needed.
+Both durations count from now. You cannot move the expiry earlier; lift the correction instead.`,
 		Example: `  andon corrections extend c-12 --for 4h --reason "still under investigation"
-  andon corrections extend c-13 --review-in 7d --reason "the provider's fix comes next week"`,
+  andon corrections extend c-13 --remind-in 7d --reason "the provider's fix comes next week"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				for i, a := range args { // the time belongs to the flag
 					if _, err := term.Lasting("--for", a); err == nil && len(args) == 2 && lasts == "" {
-						return term.Usagef("andon corrections extend "+args[1-i]+" --for "+a, "exactly one correction is needed")
+						return term.Usagef("andon corrections extend "+args[1-i]+" --for "+a, "Specify one correction ID, and give the duration with --for.")
 					}
 				}
-				return term.Misusef(cmd, "exactly one correction is needed")
+				return term.Misusef(cmd, "Specify the ID of exactly one correction to extend.")
 			}
 			if lasts == "" && reviewIn == "" {
-				return term.Usagef("--for 2h", "--for is required: how long to extend it; or --review-in, to move only its review date")
+				return term.Usagef("--for 2h", "Use --for to say how much longer the correction lasts, or --remind-in to postpone only its reminder.")
 			}
 			body := map[string]any{}
 			if lasts != "" {
@@ -92,7 +99,7 @@ func (c *command) extendCmd() *cobra.Command {
 				}
 			}
 			if reviewIn != "" {
-				d, err := term.Lasting("--review-in", reviewIn)
+				d, err := term.Lasting("--remind-in", reviewIn)
 				if err != nil {
 					return err
 				}
@@ -103,13 +110,13 @@ func (c *command) extendCmd() *cobra.Command {
 				}
 			}
 			if preview {
-				return c.previewChange(cmd.Context(), args, "extend", false, body)
+				return c.previewChange(cmd, args, "extend", false, body)
 			}
 			return c.change(cmd.Context(), args, "extend", reason, wait, body)
 		},
 	}
-	cmd.Flags().StringVar(&lasts, "for", "", "when it ends: how long from now")
-	cmd.Flags().StringVar(&reviewIn, "review-in", "", "when its owner is next asked whether it is still needed: how long from now")
+	cmd.Flags().StringVar(&lasts, "for", "", "time from now until the correction expires, such as 4h")
+	addRemindIn(cmd, &reviewIn, "time from now until Andon asks whether the correction is still needed, such as 7d")
 	term.AddReason(cmd, &reason)
 	addPreview(cmd, &preview)
 	term.AddWait(cmd, &wait)
@@ -121,22 +128,25 @@ func (c *command) shareCmd() *cobra.Command {
 	var glass, preview bool
 	var evidence term.EvidenceFlags
 	cmd := &cobra.Command{
-		Use: "share ID SHARE", Short: "Change which share of the callers a correction reaches",
-		Long: `Change which share of the callers a correction reaches: above 0, up to 1. Callers in a
-smaller share are in a larger one, too. A larger share is in force at once; a smaller one
-needs the same approvals as a lift.`,
+		Use: "share ID SHARE", Short: "Change the percentage of callers that a correction affects",
+		Long: `Roll a correction out to more or fewer of the callers in its scope. SHARE is a fraction above 0 and
+up to 1, or a percentage such as 60%.
+
+Andon samples callers by user, or else by API key, organization or IP address. A larger share always
+includes the callers of a smaller one. An increase applies immediately, and a decrease needs the
+same approvals as a lift.`,
 		Example: `  andon corrections share c-12 0.6 --reason "no complaints so far"`,
 		Args:    term.Exactly(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			share, err := term.ReadShare("", args[1])
 			if err != nil {
 				if _, swapped := term.ReadShare("", args[0]); swapped == nil {
-					return term.Usagef("andon corrections share "+args[1]+" "+args[0], "the correction comes first, and then the share")
+					return term.Usagef("andon corrections share "+args[1]+" "+args[0], "Put the correction ID before the share of callers.")
 				}
-				return term.Usagef("andon corrections share "+args[0]+" 0.6, or 60%; to reach nobody: andon lift "+args[0], "%q is not a share: %s", args[1], term.ShareBounds)
+				return term.Usagef("Use a value such as 0.6 or 60%. To end "+args[0]+" for all callers, run: andon lift "+args[0], "%q is not a valid share of callers (%s).", args[1], term.ShareBounds)
 			}
 			if preview {
-				return c.previewChange(cmd.Context(), args[:1], "share", glass, map[string]any{"share": share})
+				return c.previewChange(cmd, args[:1], "share", glass, map[string]any{"share": share})
 			}
 			return c.change(cmd.Context(), args[:1], "share"+evidence.Query(term.BreakGlassQuery(glass)), reason, wait, map[string]any{"share": share})
 		},
@@ -157,7 +167,7 @@ func (c *command) gone(ctx context.Context, cl *term.Client, id string, err erro
 		return false, err
 	}
 	if c.Output != "json" {
-		c.Printf("%s  not in force: nothing to lift (%s)\n", id, p.Detail)
+		c.Printf("There is nothing to lift for %s. %s\n", id, p.Detail)
 		return true, nil
 	}
 	var v api.Correction
@@ -231,27 +241,29 @@ func withIDHint(ctx context.Context, cl *term.Client, err error, id string, lift
 		return err
 	}
 	hinted := *p
-	hinted.Hint = "the ids are in: andon corrections"
+	hinted.Hint = "To list the active corrections, run: andon corrections"
 	if n := strings.TrimLeft(id, "cC-"); n != "" && strings.Trim(n, "0123456789") == "" && id != "c-"+n {
-		hinted.Detail += "; did you mean c-" + n + "?"
+		hinted.Detail = strings.TrimSuffix(hinted.Detail, ".") + ". Did you mean c-" + n + "?"
 	} else if lifts && !strings.HasPrefix(id, "c-") {
-		hinted.Hint = liftsOf(ctx, cl, id) + hinted.Hint
+		hinted.Hint = cmp.Or(strings.TrimSuffix(liftsOf(ctx, cl, id), "; "), hinted.Hint)
 	}
 	return &hinted
 }
 
 // changeOutcome describes a correction after an action.
 func changeOutcome(v *api.Correction, id, action string, now time.Time) term.Outcome {
-	o := term.Outcome{What: term.Words(&v.Correction), Warn: v.Warnings}
+	action, _, _ = strings.Cut(action, "?")
+	verb := cmp.Or(map[string]string{"lift": "Lifted", "extend": "Extended"}[action], "Updated")
+	o := term.Outcome{What: v.Title(), Result: verb + " " + id + " (" + v.Title() + ").", Warn: v.Warnings}
 	if action != "extend" {
 		return o
 	}
 	o.Undo = "andon lift " + id
 	if !v.ExpiresAt.IsZero() {
-		o.What += ", until " + v.ExpiresAt.Format(time.RFC3339)
+		o.Result += " The correction now expires at " + v.ExpiresAt.UTC().Format(time.RFC3339) + "."
 	}
 	if !v.ReviewBy.IsZero() {
-		o.What += ", next review " + term.Until(v.ReviewBy, now)
+		o.Result += " The next reminder is " + term.Until(v.ReviewBy, now) + "."
 	}
 	return o
 }

@@ -84,7 +84,7 @@ func (c *command) stillRefused(ctx context.Context, named *correction.Scope, lif
 	}
 	for i, q := range callers {
 		if i == mostExplained {
-			c.Warnf("warning: not checked whether %s are still refused: ask andon explain for each\n", term.Plural(int64(len(callers)-i), "more caller"))
+			c.Warnf("warning: Andon did not check whether other corrections still refuse %s. To check a caller, run: andon explain\n", term.Plural(int64(len(callers)-i), "more caller"))
 			return
 		}
 		var who []string
@@ -94,11 +94,11 @@ func (c *command) stillRefused(ctx context.Context, named *correction.Scope, lif
 		explain := c.Again(term.QuoteAll(append([]string{"explain"}, who...)))
 		var e api.Explanation
 		if err := cl.Do(ctx, http.MethodGet, "/explain?"+q.Encode(), nil, nil, &e); err != nil {
-			c.Warnf("warning: could not check what still refuses %s: %s\n", strings.Join(who, " "), explain)
+			c.Warnf("warning: Andon could not check whether other corrections still refuse %s. To check, run: %s\n", strings.Join(who, " "), explain)
 			continue
 		}
 		for _, line := range refusals(&e, lifted) {
-			c.Warnf("warning: %s: %s; see: %s\n", strings.Join(who, " "), line, explain)
+			c.Warnf("warning: Caller %s: %s. For details, run: %s\n", strings.Join(who, " "), strings.TrimSuffix(line, "."), explain)
 		}
 	}
 }
@@ -107,13 +107,13 @@ func (c *command) stillRefused(ctx context.Context, named *correction.Scope, lif
 func refusals(e *api.Explanation, skip []string) (lines []string) {
 	for i := range e.Corrections {
 		v := &e.Corrections[i]
-		what := v.ID + " (" + v.Does() + " of " + v.Reaches() + ")"
+		what := v.ID + " (" + v.Title() + ")"
 		switch {
 		case slices.Contains(skip, v.ID):
 		case slices.ContainsFunc(e.Models, func(m api.ExplainedModel) bool { return slices.Contains(m.Refuse, v.ID) }):
-			lines = append(lines, "still refused by "+what)
+			lines = append(lines, "Requests are still refused by correction "+what)
 		case (v.Kind == correction.Access || v.Kind == correction.Stop) && slices.ContainsFunc(e.Depends, func(d api.Depending) bool { return d.ID == v.ID }):
-			lines = append(lines, "some requests may still be refused by "+what)
+			lines = append(lines, "Some requests may still be refused by correction "+what)
 		}
 	}
 	if e.Caveats == nil {

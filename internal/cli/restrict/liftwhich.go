@@ -1,6 +1,7 @@
 package restrict
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"slices"
@@ -22,9 +23,9 @@ type which struct {
 }
 
 func (w *which) add(cmd *cobra.Command) {
-	cmd.Flags().BoolVar(&w.mine, "mine", false, "all corrections in force that you have made")
-	cmd.Flags().BoolVar(&w.all, "all", false, "all corrections in force")
-	cmd.Flags().BoolVar(&w.yes, "yes", false, "with --mine, --all or a condition: ask nothing")
+	cmd.Flags().BoolVar(&w.mine, "mine", false, "lift all active and scheduled corrections that you created")
+	cmd.Flags().BoolVar(&w.all, "all", false, "lift all active and scheduled corrections")
+	cmd.Flags().BoolVar(&w.yes, "yes", false, "do not ask before lifting corrections that other operators created")
 }
 
 // ids returns the corrections that the arguments name: by id, by what they reach, by who made
@@ -47,7 +48,7 @@ func (c *command) ids(ctx context.Context, args []string, w *which, ask bool) ([
 		return ids, nil
 	}
 	if len(ids) > 0 {
-		return nil, term.Usagef("andon lift "+ids[0]+", then the others", "give ids, or say which: not both")
+		return nil, term.Usagef("andon lift "+ids[0], "You cannot combine correction IDs with --all, --mine or a condition. Lift them in separate commands.")
 	}
 	cl, err := c.Client()
 	if err != nil {
@@ -65,32 +66,32 @@ func (c *command) ids(ctx context.Context, args []string, w *which, ask bool) ([
 		return v.With != "" || w.mine && v.CreatedBy != me.ID
 	}), named)
 	others := false
-	rows := [][]string{{"ID", "WHAT", "BY", "REASON"}}
+	rows := [][]string{{"ID", "CORRECTION", "CREATED BY", "REASON"}}
 	for _, v := range found {
 		ids = append(ids, v.ID)
 		others = others || v.CreatedBy != me.ID
-		rows = append(rows, []string{v.ID, v.Does() + " of " + c.Cut(v.Reaches(), 60), c.Person(v.CreatedBy), c.Cut(v.Reason, 40)})
+		rows = append(rows, []string{v.ID, c.Cut(v.Title(), 80), c.Person(v.CreatedBy), c.Cut(v.Reason, 40)})
 	}
 	if len(ids) == 0 && !by {
-		c.Printf("nothing of this is in force\n")
+		c.Printf("There are no matching corrections to lift.\n")
 		return nil, term.Exits(term.ExitDone, "")
 	}
 	if len(ids) == 0 {
 		c.stillRefused(ctx, named, nil)
 		hint := listHint(ctx, cl, list.Corrections, named.Users)
 		if len(stay) > 0 {
-			return nil, term.Usagef(hint+strings.Join(stay, "; "), "nothing was lifted: each correction that matches also reaches others")
+			return nil, term.Usagef(hint+strings.Join(stay, "; "), "Nothing was lifted, because each matching correction also affects other callers or models.")
 		}
-		return nil, term.Usagef(hint+"what is in force is in: andon corrections", "no correction in force matches")
+		return nil, term.Usagef(cmp.Or(strings.TrimSuffix(hint, "; "), "To list the active corrections, run: andon corrections"), "Nothing was lifted, because no active correction matches.")
 	}
 	if c.Output != "json" {
 		term.Table(c.Stdout, rows)
 	}
 	if ask && others && !c.Interactive && !w.yes && (w.all || w.mine) && c.Output != "json" {
-		return nil, term.Usagef("andon lift --all --yes, or andon lift --mine", "some of these are of others: without a terminal, --yes has to say that you mean them, too")
+		return nil, term.Usagef("Add --yes to lift them too, or use --mine to lift only your own.", "Nothing was lifted, because other operators created some of these corrections.")
 	}
-	if ask && others && c.Interactive && !w.yes && c.Output != "json" && !c.Confirm("These end, also those of others. Go on?") {
-		c.Printf("nothing was done\n")
+	if ask && others && c.Interactive && !w.yes && c.Output != "json" && !c.Confirm("This lifts all these corrections, including those of other operators. Continue?") {
+		c.Printf("Canceled. Nothing has changed.\n")
 		return nil, term.Exits(term.ExitFailed, "not confirmed")
 	}
 	return ids, nil
@@ -113,7 +114,7 @@ func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Corre
 		case !names(&scope, &want):
 		case reachesMore(&scope, &want):
 			do := freeing(v, &scope, named)
-			c.Warnf("%s stays: it also reaches others: %s; %s\n", v.ID, v.Reaches(), c.Again(do))
+			c.Warnf("warning: Correction %s stays active, because its scope (%s) is wider than what you named. %s\n", v.ID, v.Reaches(), c.Again(do))
 			stay = append(stay, do)
 		default:
 			found = append(found, v)
@@ -126,10 +127,10 @@ func (c *command) matching(ctx context.Context, cl *term.Client, all []api.Corre
 // scope with the users as matching compares them.
 func freeing(v *api.Correction, scope, named *correction.Scope) string {
 	byName := named.HasOnly(correction.DimUsers | correction.DimKeys | correction.DimOrgs)
-	args := []string{"except", v.ID}
+	args := []string{"corrections", "except", v.ID}
 	switch {
 	case v.Action() == correction.ActionAllowOnly || !byName, len(named.Users) > 0 && len(named.Keys)+len(named.Orgs) > 0:
-		return "to end it for all: " + term.QuoteAll([]string{"lift", v.ID, "--reason", "TEXT"})
+		return "To lift the correction for everyone, run: " + term.QuoteAll([]string{"lift", v.ID, "--reason", "TEXT"})
 	case len(named.Users) > 0:
 		in := slices.DeleteFunc(slices.Clone(named.Users), func(u string) bool { return !slices.Contains(scope.Users, correction.FoldUser(u)) })
 		args = append(args, words.Condition("user", in...), "--from-scope")
@@ -140,7 +141,7 @@ func freeing(v *api.Correction, scope, named *correction.Scope) string {
 	if len(named.Keys) > 0 {
 		args = append(args, words.Condition("key", named.Keys...))
 	}
-	return "to end it only for these callers: " + term.QuoteAll(append(args, "--reason", "TEXT"))
+	return "To exempt only these callers, run: " + term.QuoteAll(append(args, "--reason", "TEXT"))
 }
 
 // liftsOf returns the commands that lift the corrections whose scope has a value, each followed by "; ".
@@ -175,9 +176,9 @@ func listHint(ctx context.Context, cl *term.Client, all []api.Correction, users 
 		}
 		for _, e := range a.Entries {
 			if e.Listed {
-				hint += e.Entry + " is on the list " + name + ": " + words.RemoveEntries(name, []string{e.Entry}, "TEXT") + "; "
+				hint += "User " + e.Entry + " is on list " + name + ". To remove the user, run: " + words.RemoveEntries(name, []string{e.Entry}, "TEXT") + "; "
 			} else if e.Note != "" && !correction.IsPseudonym(e.Entry) {
-				hint += "the list " + name + " may have " + e.Entry + " by pseudonym or in another spelling: " + term.QuoteAll([]string{"explain", words.Condition("user", e.Entry)}) + "; "
+				hint += "List " + name + " may contain user " + e.Entry + " under a pseudonym or another spelling. To check, run: " + term.QuoteAll([]string{"explain", words.Condition("user", e.Entry)}) + "; "
 			}
 		}
 	}

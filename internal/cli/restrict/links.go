@@ -16,7 +16,7 @@ import (
 
 func (c *command) linksCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "links [ID]", Short: "The values that other accounts share with a blocked one, for which a block refuses them too", Args: cobra.MaximumNArgs(1),
+		Use: "links [ID]", Short: "List the shared values that extend a block to other callers", Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return c.listHaving(cmd, correction.Access, func(p *correction.Params) bool { return len(p.Linked) > 0 })
@@ -39,34 +39,34 @@ func (c *command) printLinks(v *api.Correction) error {
 		return c.JSON(l)
 	}
 	if len(v.Params.Linked) == 0 {
-		c.Printf("%s does not link accounts: andon block --help (--linked)\n", v.ID)
+		c.Printf("Correction %s does not block linked callers, because it was not created with --linked.\n", v.ID)
 		return nil
 	}
 	if len(l.Links) == 0 {
-		c.Printf("%s has no links: no value that other accounts could share is known\n", v.ID)
+		c.Printf("Correction %s has no links yet. Andon knows no value, such as a device ID, that other callers could share with the blocked callers.\n", v.ID)
 	} else {
-		rows := [][]string{{"LINK", "WHY", "SINCE", "ENTRY"}}
+		rows := [][]string{{"LINK", "SOURCE", "ADDED", "LOG ENTRY"}}
 		for _, x := range l.Links {
-			why := "a blocked account has it"
+			why := "a blocked caller"
 			if x.Via != "" {
-				why = "an account with " + x.Via + " has it"
+				why = "a caller with " + x.Via
 			}
 			if x.Key != "" {
-				why += ", key " + x.Key
+				why += ", API key " + x.Key
 			}
 			if x.Gateway != "" {
-				why += ", refused at " + x.Gateway
+				why += ", refused by gateway " + x.Gateway
 			}
 			rows = append(rows, []string{x.Link, why, term.Until(x.At, c.Now()), strconv.FormatUint(x.Entry, 10)})
 		}
 		term.Table(c.Stdout, rows)
-		c.Printf("take one away for good: %s\n", term.QuoteAll([]string{"corrections", "links", "delete", v.ID, l.Links[len(l.Links)-1].Link}))
+		c.Printf("To delete a link permanently, run: %s\n", term.QuoteAll([]string{"corrections", "links", "delete", v.ID, l.Links[len(l.Links)-1].Link}))
 	}
 	for _, x := range l.Refused {
-		c.Printf("not linked: %s, since %d accounts share it\n", x.Link, x.Shared)
+		c.Printf("The block does not extend to callers with %s, because too many callers (%d) share that value.\n", x.Link, x.Shared)
 	}
 	if len(l.Unlinked) > 0 {
-		c.Printf("taken away: %s\n", strings.Join(l.Unlinked, ", "))
+		c.Printf("Deleted links: %s\n", strings.Join(l.Unlinked, ", "))
 	}
 	return nil
 }
@@ -74,14 +74,14 @@ func (c *command) printLinks(v *api.Correction) error {
 func (c *command) unlinkCmd() *cobra.Command {
 	var reason, wait string
 	cmd := &cobra.Command{
-		Use: "unlink ID LINK --reason TEXT", Short: "Remove a link to other accounts for good",
+		Use: "unlink ID LINK --reason TEXT", Short: "Stop blocking callers that only share a value with a blocked caller",
 		Example: `  andon corrections links delete c-3 device=d-1 --reason "a device in a library"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
-				return term.Misusef(cmd, "a correction and a link are needed")
+				return term.Misusef(cmd, "Specify a correction ID and the link to delete, such as device=d-1.")
 			}
 			if strings.Contains(args[0], "=") && !strings.Contains(args[1], "=") {
-				return term.Usagef("andon corrections links delete "+args[1]+" "+args[0], "the correction comes first, and then the link")
+				return term.Usagef("andon corrections links delete "+args[1]+" "+args[0], "Put the correction ID before the link.")
 			}
 			if err := c.Need(&reason, "--reason", "shared device"); err != nil {
 				return err
@@ -95,7 +95,8 @@ func (c *command) unlinkCmd() *cobra.Command {
 			if err := cl.Do(cmd.Context(), http.MethodPost, "/corrections/"+url.PathEscape(args[0])+"/unlink", nil, map[string]string{"link": args[1], "reason": reason}, &v); err != nil {
 				return err
 			}
-			return c.Settle(cmd.Context(), cl, v.ID, sent, until, term.Outcome{What: "no longer reaches accounts with " + args[1]})
+			return c.Settle(cmd.Context(), cl, v.ID, sent, until, term.Outcome{What: "link " + args[1] + " deleted",
+				Result: "Deleted link " + args[1] + ". Correction " + v.ID + " no longer blocks callers for sharing this value."})
 		},
 	}
 	term.RequireReason(cmd.Flags(), &reason, "why")

@@ -21,24 +21,24 @@ import (
 )
 
 func (c *command) listCmd() *cobra.Command {
-	return term.Group("list", "Named lists of users, addresses and others, which corrections reach with --list NAME",
+	return term.Group("list", "Manage named lists of callers for use with --list",
 		c.listLoadCmd(), c.listLsCmd(), c.listShowCmd(), c.listHasCmd(), c.listEditCmd("add"), c.listEditCmd("remove"), c.listRmCmd())
 }
 
 func pointWords(p *api.ListPoint) string {
 	text := map[string]string{
-		"held":    "holds it",
-		"old":     "still uses the version before",
-		"loading": "does not have it yet: corrections that name it are not in force there",
-		"lost":    "has lost it: every caller counts as listed until it is fetched again",
+		"held":    "has the current list",
+		"old":     "still uses the previous version of the list",
+		"loading": "is still loading the list, and does not yet enforce corrections that use it",
+		"lost":    "cannot read the list, and treats every caller as listed until it downloads the list again",
 		"unknown": "has not reported yet",
 	}[p.State]
 	text = cmp.Or(text, p.State)
 	if p.State != "held" && p.Percent > 0 {
-		text += fmt.Sprintf(", %d %% fetched", p.Percent)
+		text += fmt.Sprintf(", %d%% downloaded", p.Percent)
 	}
 	if p.Stale {
-		text += " (last report; its lease has run out)"
+		text += " (as last reported before the gateway disconnected)"
 	}
 	if p.Error != "" {
 		text += ": " + p.Error
@@ -61,7 +61,7 @@ const listWait = "1m"
 
 func addListFlags(cmd *cobra.Command, reason, wait *string) {
 	term.AddReason(cmd, reason)
-	cmd.Flags().StringVar(wait, "wait", listWait, "how long to wait until every gateway holds it; 0 does not wait")
+	cmd.Flags().StringVar(wait, "wait", listWait, "how long to wait until every gateway has the list (0 does not wait)")
 }
 
 func listPath(name string) string { return "/lists/" + url.PathEscape(name) }
@@ -70,7 +70,7 @@ func listPath(name string) string { return "/lists/" + url.PathEscape(name) }
 func AwaitList(ctx context.Context, t *term.Command, cl *term.Client, name string, wait time.Duration) error {
 	var v api.List
 	if err := cl.Do(ctx, http.MethodGet, listPath(name), nil, nil, &v); err != nil {
-		return fmt.Errorf("the list was accepted, but its state could not be read: %w", err)
+		return fmt.Errorf("the list was saved, but Andon cannot check which gateways have it: %w", err)
 	}
 	return (&command{t}).listSettle(ctx, cl, &v, wait)
 }
@@ -86,17 +86,17 @@ func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, 
 		ticker.tick(strings.Join(pendingPoints(v), ", "))
 		if err := timex.Sleep(ctx, min(pause, time.Until(deadline))); err != nil {
 			ticker.end()
-			return fmt.Errorf("wait for the gateways (the list was taken): %w", err)
+			return fmt.Errorf("the list was saved, but waiting for the gateways to load it was interrupted: %w", err)
 		}
 		pause = min(2*pause, 200*time.Millisecond)
 		var now api.List
 		if err := cl.Do(ctx, http.MethodGet, listPath(v.Name), nil, nil, &now); err != nil {
 			ticker.end()
-			return fmt.Errorf("the list was accepted, but its state could not be read: %w", err)
+			return fmt.Errorf("the list was saved, but Andon cannot check which gateways have it: %w", err)
 		}
 		if now.Digest != digest {
 			ticker.end()
-			return fmt.Errorf("%s has been changed by another operator since: %s by %s (%s)", v.Name, now.Action, c.Person(now.By), now.Reason)
+			return fmt.Errorf("another operator changed list %s while the gateways were loading your version: entries %s by %s (%s)", v.Name, now.Action, c.Person(now.By), now.Reason)
 		}
 		*v = now
 	}
@@ -105,7 +105,7 @@ func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, 
 	pending := pendingPoints(v)
 	var result error
 	if wait > 0 && (len(pending) > 0 || len(v.Points) == 0) {
-		result = term.Exits(term.ExitPending, "not yet held everywhere")
+		result = term.Exits(term.ExitPending, "not every gateway has the list yet")
 	}
 	if c.Output == "json" {
 		if err := c.JSON(struct {
@@ -116,32 +116,32 @@ func (c *command) listSettle(ctx context.Context, cl *term.Client, v *api.List, 
 		}
 		return result
 	}
-	c.Printf("%s  %s of %s  revision %d\n", v.Name, term.Entries(uint64(v.Entries)), v.Dimension, v.Revision)
+	c.Printf("List %s now has %s (%s, policy revision %d).\n", v.Name, term.Entries(uint64(v.Entries)), v.Dimension, v.Revision)
 	c.loaded(v)
 	if changed != nil && *changed == 0 { // the action is that of an earlier change
-		c.Printf("its entries are unchanged\n")
+		c.Printf("The entries of the list have not changed.\n")
 	} else if changed != nil {
-		c.Printf("%s %s\n", term.Entries(uint64(*changed)), v.Action)
+		c.Printf("%s %s.\n", term.Entries(uint64(*changed)), v.Action)
 	}
 	for i := range v.Points {
 		c.Printf("  %s  %s\n", v.Points[i].Name, pointWords(&v.Points[i]))
 	}
 	switch {
 	case len(v.Points) == 0:
-		c.Printf("no gateway is connected\n")
+		c.Printf("warning: No gateway is connected, so no gateway has the list yet.\n")
 	case len(pending) > 0 && wait > 0:
-		c.Printf("not yet everywhere after %s\n", term.Span(wait))
+		c.Printf("warning: Not every gateway has loaded the list after %s.\n", term.Span(wait))
 	case len(pending) > 0:
-		c.Printf("not waited for\n")
+		c.Printf("Did not wait for the gateways to load the list.\n")
 	}
 	return result
 }
 
 func (c *command) listLsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "ls", Aliases: []string{"list"}, Short: "The lists, and on how many gateways each is held", Args: cobra.NoArgs,
+		Use: "ls", Aliases: []string{"list"}, Short: "Show all lists and how many gateways have loaded each", Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/lists", "lists", "no list is loaded", []string{"NAME", "DIMENSION", "ENTRIES", "BYTES", "HELD", "CHANGED", "CORRECTIONS"}, func(v *api.List) []string {
+			return term.List(c.Command, cmd, "/lists", "lists", "There are no lists of callers. To create one, see: andon callers lists load --help", []string{"NAME", "TYPE", "ENTRIES", "BYTES", "GATEWAYS", "CHANGED", "CORRECTIONS"}, func(v *api.List) []string {
 				held := slicesx.Count(v.Points, func(p api.ListPoint) bool { return p.State == "held" })
 				text := fmt.Sprintf("%d/%d", held, len(v.Points))
 				if v.Lost != "" {
@@ -155,23 +155,23 @@ func (c *command) listLsCmd() *cobra.Command {
 
 func (c *command) listShowCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show NAME", Short: "One list: its version, who changed it last and why, and the state on each gateway", Args: term.Exactly(1),
+		Use: "show NAME", Short: "Show a list's size, last change and state on each gateway", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, listPath(args[0]), func(v *api.List) error {
-				c.Printf("%s  %s of %s, %d bytes\n", v.Name, term.Entries(uint64(v.Entries)), v.Dimension, v.Bytes)
+				c.Printf("%s  %s (%s), %d bytes\n", v.Name, term.Entries(uint64(v.Entries)), v.Dimension, v.Bytes)
 				if v.Lost != "" {
-					c.Printf("LOST: %s\n", v.Lost)
+					term.Row(c.Command, "Status", "LOST: "+v.Lost)
 				}
-				c.Printf("digest   %s\n", v.Digest)
+				term.Row(c.Command, "Digest", v.Digest.String())
 				if v.Source != "" {
-					c.Printf("source   %s (SHA-256 of the text)\n", v.Source)
+					term.Row(c.Command, "Source", v.Source+" (SHA-256 of the loaded file)")
 				}
 				action := v.Action
 				if action != "loaded" {
 					action = "entries " + action
 				}
-				c.Printf("last change: %s %s by %s, revision %d, ledger entry %d%s\n", action, term.Until(v.Since, c.Now()), c.Person(v.By), v.Revision, v.Entry, term.Because(v.Reason))
-				c.Printf("named by %s\n", term.Dash(strings.Join(v.Corrections, " ")))
+				term.Row(c.Command, "Last change", fmt.Sprintf("%s %s by %s, revision %d, audit log entry %d%s", action, term.Until(v.Since, c.Now()), c.Person(v.By), v.Revision, v.Entry, term.Because(v.Reason)))
+				term.Row(c.Command, "Corrections", term.Dash(strings.Join(v.Corrections, " ")))
 				for i := range v.Points {
 					c.Printf("  %s  %s\n", v.Points[i].Name, pointWords(&v.Points[i]))
 				}
@@ -187,15 +187,19 @@ func (c *command) listShowCmd() *cobra.Command {
 func (c *command) listEditCmd(verb string) *cobra.Command {
 	var reason, wait string
 	var stayOff bool
-	short := "Add single entries to a list"
+	short, long := "Add entries to a list", `Add individual entries to a list. They stay on the list when you later load a file that lacks them,
+unless you load it with --drop-added. This applies to commands with up to 1,000 entries.`
 	if verb == "remove" {
-		short = "Remove single entries from a list"
+		short, long = "Remove entries from a list", `Remove individual entries from a list. If nothing is removed, the exit code is 1.
+
+A file that you load later adds the entries again, unless you give --stay-off. That flag also works
+for entries that are not listed yet, and takes up to 1,000 entries at a time and 10,000 per list.`
 	}
 	cmd := &cobra.Command{
-		Use: verb + " NAME ENTRY…", Short: short,
+		Use: verb + " NAME ENTRY…", Short: short, Long: long,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return term.Misusef(cmd, "give the entries to %s", verb)
+				return term.Misusef(cmd, "Specify the name of the list and the entries to %s.", verb)
 			}
 			d, err := term.Waiting(wait)
 			if err != nil {
@@ -216,16 +220,16 @@ func (c *command) listEditCmd(verb string) *cobra.Command {
 				return err
 			}
 			if !stayOff {
-				return fmt.Errorf("nothing was removed from %s; the warning says why", v.Name)
+				return fmt.Errorf("nothing was removed from list %s, for the reason in the warning above", v.Name)
 			}
 			if c.Output != "json" {
-				c.Printf("NOTHING WAS REMOVED from %s; what you gave only stays off later files\n", v.Name)
+				c.Printf("warning: Nothing was removed from list %s. These entries will only be ignored in files that you load later.\n", v.Name)
 			}
 			return err
 		},
 	}
 	if verb == "remove" {
-		cmd.Flags().BoolVar(&stayOff, "stay-off", false, "texts that are loaded later do not bring the entries back")
+		cmd.Flags().BoolVar(&stayOff, "stay-off", false, "keep the entries off the list even if a file that you load later contains them")
 	}
 	addListFlags(cmd, &reason, &wait)
 	return cmd
@@ -235,7 +239,7 @@ func (c *command) listEditCmd(verb string) *cobra.Command {
 func warnOfFiles(w io.Writer, list string, entries []string) {
 	for _, entry := range entries {
 		if info, err := os.Stat(entry); err == nil && info.Mode().IsRegular() {
-			fmt.Fprintf(w, "warning: %q is a file, but its name is taken as the entry; the file is not read. To replace all entries of the list with those of the file: %s\n",
+			fmt.Fprintf(w, "warning: %q is a file, but this command uses its name as a list entry and does not read it. To replace the list with the contents of the file, run: %s\n",
 				entry, words.Command("callers", "lists", "load", list, entry, "--reason", "TEXT"))
 		}
 	}
@@ -244,10 +248,10 @@ func warnOfFiles(w io.Writer, list string, entries []string) {
 func (c *command) listRmCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "rm NAME", Short: "Remove a list that no correction names", Args: term.Exactly(1),
+		Use: "rm NAME", Short: "Delete a list that no correction uses", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			q := url.Values{"reason": {reason}}
-			return c.Done(cmd, http.MethodDelete, listPath(args[0])+"?"+q.Encode(), nil, map[string]any{"name": args[0], "removed": true}, args[0]+"  removed")
+			return c.Done(cmd, http.MethodDelete, listPath(args[0])+"?"+q.Encode(), nil, map[string]any{"name": args[0], "removed": true}, "Deleted list "+args[0]+".")
 		},
 	}
 	term.AddReason(cmd, &reason)

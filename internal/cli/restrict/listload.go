@@ -14,7 +14,7 @@ import (
 	"andon/internal/cli/term"
 )
 
-const listFileHint = "a file with one entry a line, a table, or - for standard input"
+const listFileHint = "Give a file with one entry per line, a CSV table, or - for standard input."
 
 // listText is how the text of a list is to be read.
 type listText struct {
@@ -49,16 +49,22 @@ func (c *command) listLoadCmd() *cobra.Command {
 	var t listText
 	var wait string
 	cmd := &cobra.Command{
-		Use: "load NAME FILE", Short: "Load a list, or replace it whole, from a file with one entry a line or a table (- is standard input)", Args: term.Exactly(2),
-		Long: `Load a list, or replace it whole. The file has one entry per line, or it is a table with
-commas, semicolons or tabs, as spreadsheets save it. The header names the column with the
-entries; if that is not clear, give --column. If corrections name the list and the file
-lacks more than half of it, you are asked first (--yes asks nothing), and until you agree
-nothing changes. Entries that were added with "andon callers lists add" stay, unless you give --drop-added.`,
+		Use: "load NAME FILE", Short: "Create or replace a list from a file", Args: term.Exactly(2),
+		Long: `Create a list of up to 20 million callers, or replace its entries. Andon stores only a keyed hash of
+each entry. FILE is a UTF-8 or UTF-16 file, or - for standard input, in one of these formats:
+
+  - One entry per line. Empty lines and comments that start with # are ignored.
+  - A JSON array, or a YAML or Markdown list.
+  - A table separated by commas, semicolons or tabs. Andon picks the column by its header, such as
+    user_id. If the header is missing or ambiguous, use --column.
+
+If a correction uses the list and the file would remove half of it or more, nothing changes until
+you confirm or give --yes. Entries that you added with "andon callers lists add" stay, unless you
+give --drop-added. Read the warnings, because suspicious entries are still loaded.`,
 		Example: "  andon callers lists load banned banned.txt --dimension users --reason \"abuse report 7\"\n  andon callers lists load banned export.csv --column user_id --reason \"abuse report 7\"\n  andon block --list banned --reason \"abuse report 7\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if t.lines && t.column != "" {
-				return term.Usagef("--column "+t.column+" alone", "--lines takes each line whole, and has no columns")
+				return term.Usagef("Use either --column "+t.column+" or --lines.", "You cannot combine --lines with --column, because --lines treats each whole line as one entry.")
 			}
 			d, err := term.Waiting(wait)
 			if err != nil {
@@ -70,7 +76,7 @@ nothing changes. Entries that were added with "andon callers lists add" stay, un
 			}
 			v, err := c.sendList(cmd, cl, args[0], args[1], &t)
 			var refused *term.Problem
-			if errors.As(err, &refused) && refused.Code == "list_shrinks" && args[1] != "-" && c.Interactive && c.Output != "json" && c.Confirm(refused.Detail+"\nRemove them?") {
+			if errors.As(err, &refused) && refused.Code == "list_shrinks" && args[1] != "-" && c.Interactive && c.Output != "json" && c.Confirm(refused.Detail+"\nRemove these entries?") {
 				t.yes = true
 				v, err = c.sendList(cmd, cl, args[0], args[1], &t)
 			}
@@ -81,12 +87,12 @@ nothing changes. Entries that were added with "andon callers lists add" stay, un
 		},
 	}
 	f := cmd.Flags()
-	f.StringVar(&t.dimension, "dimension", "", "what it holds: users, orgs, keys, ips, attributes or tiers (required for a new list)")
-	f.StringVar(&t.column, "column", "", "of a table: the column that holds the entries, by name or number, or all")
-	f.BoolVar(&t.lines, "lines", false, "each line is one entry, whatever it holds; also those that begin with #")
-	f.BoolVar(&t.yes, "yes", false, "ask nothing, even if most of the list goes")
-	f.BoolVar(&t.keepRemoved, "keep-removed", false, "who was removed by hand stays off the list, even if the file has them")
-	f.BoolVar(&t.dropAdded, "drop-added", false, "also remove entries that were added with andon callers lists add, if the file lacks them")
+	f.StringVar(&t.dimension, "dimension", "", "type of the entries: users, orgs, keys, ips, attributes or tiers (required for a new list)")
+	f.StringVar(&t.column, "column", "", "name or number of the table column that holds the entries, or all")
+	f.BoolVar(&t.lines, "lines", false, "treat each whole line as one entry, even if it has commas or starts with #")
+	f.BoolVar(&t.yes, "yes", false, "do not ask for confirmation, even if most of the entries would be removed")
+	f.BoolVar(&t.keepRemoved, "keep-removed", false, "keep manually removed entries off the list, even if the file contains them")
+	f.BoolVar(&t.dropAdded, "drop-added", false, "also remove manually added entries that the file does not contain")
 	addListFlags(cmd, &t.reason, &wait)
 	return cmd
 }
@@ -102,7 +108,7 @@ func (c *command) sendList(cmd *cobra.Command, cl *term.Client, name, file strin
 		defer f.Close()
 		info, err := f.Stat()
 		if err != nil || !info.Mode().IsRegular() {
-			return nil, term.Usagef(listFileHint, "%s is not a file", file)
+			return nil, term.Usagef(listFileHint, "Cannot load the list, because %s is not a regular file.", file)
 		}
 		in, size = f, info.Size()
 	}
@@ -130,13 +136,13 @@ func (c *command) loaded(v *api.List) {
 		}
 		return
 	}
-	c.Printf("+%d −%d, %d now\n", l.Added, l.Removed, v.Entries)
-	from := "lines"
+	c.Printf("Added %d and removed %d, for a total of %d.\n", l.Added, l.Removed, v.Entries)
+	from := "the file"
 	if l.Column != "" {
 		from = "column " + l.Column
 	}
 	if l.First != "" {
-		c.Printf("%s: first %s, last %s\n", from, l.First, l.Last)
+		c.Printf("The first entry in %s is %s, and the last is %s.\n", from, l.First, l.Last)
 	}
 	for _, w := range v.Warnings {
 		c.Printf("warning: %s\n", w.Detail)
@@ -145,11 +151,12 @@ func (c *command) loaded(v *api.List) {
 
 func (c *command) listHasCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "has NAME ENTRY…", Short: "Whether entries are on a list, as gateways compare them; exit code 1 if one is not",
+		Use: "has NAME ENTRY…", Short: "Check whether entries are on a list",
+		Long:    "Check whether gateways treat the entries as listed. The exit code is 1 if any entry is not listed.",
 		Example: "  andon callers lists has banned u-5",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) < 2 {
-				return term.Misusef(cmd, "give the entry to look for")
+				return term.Misusef(cmd, "Specify the name of the list and the entries to look for.")
 			}
 			cl, err := c.Client()
 			if err != nil {
@@ -173,9 +180,9 @@ func (c *command) listHasCmd() *cobra.Command {
 					if !e.Listed {
 						says = "is not on"
 					}
-					c.Printf("%s  %s %s\n", e.Entry, says, a.Name)
+					c.Printf("%s %s list %s.\n", e.Entry, says, a.Name)
 					if e.Note != "" {
-						c.Printf("  but %s\n", e.Note)
+						c.Printf("  note: %s\n", e.Note)
 					}
 				}
 			}

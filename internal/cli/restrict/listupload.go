@@ -22,7 +22,7 @@ func (r *counting) Read(p []byte) (int, error) {
 	r.n += int64(n)
 	text := term.Size(r.n) + " sent"
 	if r.size > 0 {
-		text = fmt.Sprintf("%d %% of %s sent", r.n*100/r.size, term.Size(r.size))
+		text = fmt.Sprintf("%d%% of %s sent", r.n*100/r.size, term.Size(r.size))
 	}
 	r.tick(text)
 	return n, err

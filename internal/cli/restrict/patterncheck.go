@@ -31,21 +31,21 @@ func countSeparators(text string) int { return strings.Count(text, ", ") + strin
 // total is the number of patterns, including those in quotation marks.
 func checkPatternLines(name string, lines []patternLine, total int) error {
 	refuse := func(l patternLine, problem, fix string) error {
-		return term.Usagef(fix+`; to match a line exactly as it is, put it in "quotation marks"`,
-			"%s, line %d: %q %s", name, l.number, term.Shorten(l.text, 80), problem)
+		return term.Usagef(fix+`. To match a line exactly as written, put it in "quotation marks".`,
+			"In pattern file %s, line %d (%q) %s.", name, l.number, term.Shorten(l.text, 80), problem)
 	}
 	for _, l := range lines {
 		if markupLine.MatchString(l.text) {
-			return refuse(l, "would match every text that contains it. A pattern file has no comments or markup", "remove the line")
+			return refuse(l, "would match every text that contains it, because pattern files do not support comments or markup", "Remove the line")
 		}
 	}
 	bullets := slicesx.Filter(lines, func(l patternLine) bool { return bulletLine.MatchString(l.text) })
 	if 2*len(bullets) > total {
-		return refuse(bullets[0], "begins with a bullet or a number, so it would not match the phrase alone", "remove the bullets")
+		return refuse(bullets[0], "begins with a bullet or a number, so it would not match the phrase alone", "Remove the bullets")
 	}
 	joined := slicesx.Filter(lines, func(l patternLine) bool { return countSeparators(l.text) > 1 })
 	if len(joined) == total && total > 0 {
-		return refuse(joined[0], "looks like several patterns, but would only match as a whole", "put each pattern on its own line")
+		return refuse(joined[0], "looks like several patterns, but would only match as a whole", "Put each pattern on its own line")
 	}
 	return nil
 }
@@ -61,7 +61,7 @@ func patternWarnings(name string, patterns []string) (warnings []string) {
 		{"several patterns", func(p string) bool { return countSeparators(p) > min(1, len(patterns)-1) || strings.HasSuffix(p, ",") }},
 	} {
 		if found := slicesx.Filter(patterns, kind.matches); len(found) > 0 {
-			warnings = append(warnings, fmt.Sprintf("%s: %q looks like %s, but it only matches as a whole (%s like this)",
+			warnings = append(warnings, fmt.Sprintf("In pattern file %s, %q looks like %s, but the filter matches only the whole line (%s like this).",
 				name, term.Shorten(found[0], 80), kind.looksLike, term.Plural(int64(len(found)), "line")))
 		}
 	}

@@ -25,21 +25,21 @@ const maxPatternFile = correction.MaxPatterns * 2 * (correction.MaxPatternBytes 
 func readPatterns(name string) ([]string, error) {
 	file, err := os.Open(name)
 	if err != nil {
-		return nil, term.Usagef("a file of literal texts, one on each line", "%v", err)
+		return nil, term.Usagef("Give a text file with one pattern per line.", "Cannot open the pattern file: %v.", err)
 	}
 	defer file.Close()
 	data, err := io.ReadAll(io.LimitReader(file, maxPatternFile+1))
 	if err != nil {
-		return nil, fmt.Errorf("read patterns: %w", err)
+		return nil, fmt.Errorf("cannot read the pattern file: %w", err)
 	}
 	if len(data) > maxPatternFile {
-		return nil, term.Usagef(fmt.Sprintf("at most %d texts of at most %d bytes each, one on each line", correction.MaxPatterns, correction.MaxPatternBytes), "%s is too large to be a file of patterns", name)
+		return nil, term.Usagef(fmt.Sprintf("Use at most %d patterns of up to %d bytes each, one per line.", correction.MaxPatterns, correction.MaxPatternBytes), "The pattern file %s is too large.", name)
 	}
 	data, err = textfile.Decode(data)
 	if bad, ok := errors.AsType[*textfile.Error](err); ok {
-		return nil, term.Usagef(bad.Fix, "%s, line %d: %s", name, bad.Line, bad.Cause)
+		return nil, term.Usagef(bad.Fix, "Cannot read pattern file %s, line %d: %s", name, bad.Line, bad.Cause)
 	} else if err != nil {
-		return nil, fmt.Errorf("read patterns: %w", err)
+		return nil, fmt.Errorf("cannot read the pattern file: %w", err)
 	}
 	var out []string
 	var unquoted []patternLine
@@ -48,7 +48,7 @@ func readPatterns(name string) ([]string, error) {
 	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimFunc(line, unseen)
 		if len(line) > correction.MaxPatternBytes {
-			return nil, term.Usagef("shorter texts, one on each line", "%s, line %d: the text has %d bytes; at most %d are allowed", name, i+1, len(line), correction.MaxPatternBytes)
+			return nil, term.Usagef("Shorten the pattern, or split it into several lines.", "In pattern file %s, line %d has %d bytes, but the maximum is %d.", name, i+1, len(line), correction.MaxPatternBytes)
 		}
 		if line != "" {
 			pattern, separators := cell(line)
@@ -59,14 +59,14 @@ func readPatterns(name string) ([]string, error) {
 		}
 	}
 	if len(columns) == 1 && !columns[""] {
-		return nil, term.Usagef(`a file with one text on each line; one that has such a character in it stands between quotes, or in --pattern`,
-			"%s looks like a table with several columns: the first line is %q", name, term.Shorten(out[0], 80))
+		return nil, term.Usagef(`Put one pattern on each line. If a pattern contains a column separator, put it in quotation marks or use --pattern.`,
+			"The pattern file %s looks like a table with several columns. Its first line is %q.", name, term.Shorten(out[0], 80))
 	}
 	if len(out) > 1 && slices.Contains(columnNames, strings.ToLower(out[0])) {
-		return nil, term.Usagef("remove the first line if it is the name of a column; if not, give the text with --pattern "+out[0], "%s begins with %q: calls with this word would match", name, out[0])
+		return nil, term.Usagef("Remove the first line. If you do want to match this word, add --pattern "+out[0], "The pattern file %s starts with %q, which looks like a column header. The filter would match every text with that word.", name, out[0])
 	}
 	if len(out) == 0 {
-		return nil, term.Usagef("one text on each line", "%s holds no pattern", name)
+		return nil, term.Usagef("Put one pattern on each line of the file.", "The pattern file %s contains no patterns.", name)
 	}
 	return out, checkPatternLines(name, unquoted, len(out))
 }

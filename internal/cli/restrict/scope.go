@@ -10,6 +10,9 @@ import (
 	"andon/internal/cli/term"
 )
 
+var errNoScope = term.Usagef("Add model=NAME, org=NAME, user=NAME, key=ID or --when EXPRESSION, or use --all for every request.",
+	"The correction has no scope. Specify which requests to restrict.")
+
 // ScopeFlags are the flags of one command that say what it reaches.
 type ScopeFlags struct {
 	reach, spare correction.Scope
@@ -25,18 +28,18 @@ func (f *ScopeFlags) Add(cmd *cobra.Command, keyFlag string) {
 		if name == "key" {
 			name = keyFlag
 		}
-		fs.StringSliceVar(f.reach.Values(d), name, nil, "reaches these "+d.Description())
+		fs.StringSliceVar(f.reach.Values(d), name, nil, "match these "+d.Description())
 		fs.StringSliceVar(f.spare.Values(d), "except-"+name, nil, "")
 		_ = fs.MarkHidden("except-" + name)
 	}
-	fs.StringSliceVar(&f.apps, term.App, nil, "reaches these applications: short for --attribute app=NAME")
-	fs.StringVar(&f.reach.When, "when", "", "CEL expression over the request")
+	fs.StringSliceVar(&f.apps, term.App, nil, "match these applications (short for --attribute app=NAME)")
+	fs.StringVar(&f.reach.When, "when", "", "match requests for which this CEL expression is true, such as 'messages > 50'")
 	fs.StringVar(&f.spare.When, "except-when", "", "")
 	_ = fs.MarkHidden("except-when")
 	term.MustNotBeEmpty(cmd, "when", "except-when")
-	fs.BoolVar(&f.reach.All, "all", false, "reaches everything")
-	fs.StringVar(&f.reach.Unknown, "unknown", "", "requests of which a value is unknown: exclude (default) or include")
-	fs.StringArrayVar(&f.except, "except", nil, "callers to spare, such as org=acme; repeat it to spare more. org=acme,tier=gold spares callers that match both")
+	fs.BoolVar(&f.reach.All, "all", false, "match every request")
+	fs.StringVar(&f.reach.Unknown, "unknown", "", "how to treat requests that lack a value used in the scope: exclude (default) or include")
+	fs.StringArrayVar(&f.except, "except", nil, "callers to exempt, such as org=acme (repeatable); org=acme,tier=gold must match both")
 }
 
 // reached is what the flags reach.
@@ -49,10 +52,10 @@ func (f *ScopeFlags) reached() *correction.Scope {
 func (f *ScopeFlags) Scopes() (correction.Scope, *correction.Scope, error) {
 	f.reached()
 	if !term.Given(&f.reach) && !f.reach.All {
-		return f.reach, nil, term.Usagef("model=NAME, org=NAME, user=NAME, key=ID, --when … or --all", "the scope is missing: what the command applies to")
+		return f.reach, nil, errNoScope
 	}
 	if term.Given(&f.reach) && f.reach.All {
-		return f.reach, nil, term.Usagef("--all alone, or the conditions alone", "--all contradicts the other conditions")
+		return f.reach, nil, term.Usagef("Remove either --all or the other conditions.", "You cannot combine --all with other conditions, because --all matches every request.")
 	}
 	except, err := f.spared()
 	return f.reach, except, err
@@ -109,7 +112,7 @@ func together(text string) (one correction.Scope, err error) {
 			return one, err
 		}
 		if !ok {
-			return one, term.Usagef("--except org=acme", "--except %q does not say what it names", text)
+			return one, term.Usagef("--except org=acme", "Andon cannot tell what --except %q refers to. Put its type in front, as in org=NAME.", text)
 		}
 	}
 	return one, nil

@@ -37,26 +37,32 @@ func stopVerb() *verb {
 	return &verb{
 		use: "stop [MODEL…] --reason TEXT", kind: correction.Stop, bare: "model",
 		short: "Stop a model",
-		long: `Stop a model. Levels:
-  L0  freeze changes
-  L1  no new sessions
-  L2  drain: running requests may finish within --drain
-  L3  hard stop on the chosen surfaces; running streams are cut (default)
-  L4  every surface, partners and internal use included
-L5 (sealed) and L6 (destroyed) need several approvals: andon corrections custody create.
+		long: `Stop serving a model and its fine-tunes. Callers get the model's fallback if it has one, and
+status 503 otherwise. Use --level to choose how much to stop:
 
-` + authority.GoodFaith + ` "andon lift" takes it back.`,
-		example: `  andon stop sim-large --reason "answers with other people's data"
+  L0  Refuse fine-tuning and new deployments. Other requests continue.
+  L1  Refuse new sessions. Existing sessions continue.
+  L2  Refuse new requests. Running requests can finish within --drain.
+  L3  Hard stop (default): refuse new requests and end running requests.
+  L4  Hard stop with no exceptions, including partners and internal use.
+
+To seal (L5) or destroy (L6) the model's weights, see "andon corrections custody create".
+
+With --session, the stop ends one agent session and the sessions that it started, up to 4,096.
+Add --org, or the session ID matches in every organization.
+
+` + authority.GoodFaith + ` To undo a stop, use "andon lift".`,
+		example: `  andon stop sim-large --reason "responses leak personal data"
   andon stop sim-large --level L2 --drain 5m --reason "bad weights" --fallback sim-small
   andon stop --session run-17 --org acme --reason "the agent deletes files"`,
 		flags: func(cmd *cobra.Command) {
-			cmd.Flags().StringVar(&level, "level", "L3", "L0 to L4")
-			cmd.Flags().StringVar(&drain, "drain", "", "with L2: how long running requests may go on (default 2m)")
+			cmd.Flags().StringVar(&level, "level", "L3", "how much to stop, from L0 (only fine-tuning and deployments) to L4 (everything)")
+			cmd.Flags().StringVar(&drain, "drain", "", "with --level L2, how long running requests can continue, up to 24h (default 2m)")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
 			p := term.Params{"level": term.StopLevel(level)}
 			if l := p["level"]; l == "L5" || l == "L6" {
-				return nil, term.Usagef("andon corrections custody create --help", "%s takes a quorum and a custody record; opening a case stops the model at once", l)
+				return nil, term.Usagef("andon corrections custody create --help", "Level %s seals or destroys model weights, so it needs a custody record and several approvals. Creating the record stops the model immediately.", l)
 			}
 			if drain != "" {
 				p["drain"] = drain
@@ -70,15 +76,20 @@ func blockVerb() *verb {
 	var linked []string
 	return &verb{
 		use: "block [org=NAME | user=NAME | …] --reason TEXT", kind: correction.Access,
-		short: "Refuse callers: an org, user, key, address, …",
-		long: `Refuse callers. With --linked, other accounts with the same organisation or the same value
-of an attribute are refused too, also later ones: "andon corrections links ID" shows each link and
-why, "andon corrections links delete" removes one for good.`,
+		short: "Block organizations, users, API keys or IP addresses",
+		long: `Refuse requests from specific callers with status 403, and end their running requests.
+
+Give each condition as an argument (org=acme) or a flag (--org acme), with commas between values.
+A request must match every condition, and any one of its values. Put a value that contains a comma
+in double quotes: 'user="Doe, Jo"'.
+
+With --linked, Andon also blocks current and future callers that share an organization or an
+attribute value with a blocked caller. To see or delete these links, use "andon corrections links".`,
 		example: `  andon block org=acme --reason "key was stolen"
   andon block user=u-17 model=sim-large --for 2h --reason "scraping"
   andon block user=u-17 --linked org,device,payment --reason "came back twice"`,
 		flags: func(cmd *cobra.Command) {
-			cmd.Flags().StringSliceVar(&linked, "linked", nil, "also refuse accounts with the same `NAME`: org, or names of attributes")
+			cmd.Flags().StringSliceVar(&linked, "linked", nil, "also block callers with the same `NAME`: org, or an attribute such as device (up to 8)")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
 			p := term.Params{"mode": "block"}
@@ -93,7 +104,12 @@ why, "andon corrections links delete" removes one for good.`,
 func allowOnlyVerb() *verb {
 	return &verb{
 		use: "allow-only [org=NAME | …] --reason TEXT", kind: correction.Access,
-		short:   "Refuse all callers that are not listed",
+		short: "Block all callers except those on an allowlist",
+		long: `Serve only the callers that you name, and refuse all others with status 403. Add model=NAME to
+restrict only that model.
+
+Only identities that an API key or a trusted proxy verifies are allowed, so the user field of a
+request is not enough. If several allowlists apply, a caller must be on all of them.`,
 		example: `  andon allow-only org=acme,acme-eu model=sim-large --reason "staged return"`,
 		params:  func(*[]string, time.Time) (term.Params, error) { return term.Params{"mode": "allow_only"}, nil },
 	}
@@ -105,20 +121,23 @@ func prohibitVerb() *verb {
 	var threshold float64
 	return &verb{
 		use: "prohibit USE_CASE [MODEL…] --reason TEXT", kind: correction.Use, bare: "model",
-		short: "Prohibit a class of use, with everything below it",
-		long: `Prohibit a class of use, with everything below it. "andon callers use-cases" lists the classes.
-The use is what the caller or its key declares, or with --basis inferred what a configured
-detector finds. With --acknowledge-by, customers who acknowledge it in time may go on.`,
+		short: "Prohibit a use case, such as medical advice",
+		long: `Refuse requests for a use case and its subcategories with status 403. For example, "legal" includes
+"legal/advice". To list the use cases, run "andon callers use-cases".
+
+By default, Andon relies on the use case that the request or its API key declares. With --detector,
+a classifier infers the use case from the text. With --acknowledge-by, callers are refused only
+after the deadline, and only if they have not acknowledged the restriction.`,
 		example: `  andon prohibit legal/advice --all --reason "outside the terms"
   andon prohibit medical sim-large --reason "not tested for it"
   andon prohibit cyber/malware --basis inferred --detector guard --threshold 0.8 --all --reason "reports"
   andon prohibit medical --acknowledge-by 72h --all --reason "new terms" --public-reason "see the terms of use"`,
 		flags: func(cmd *cobra.Command) {
 			f := cmd.Flags()
-			f.StringVar(&basis, "basis", "", "declared (default) or inferred")
-			f.StringVar(&detector, "detector", "", "inferred: a detector that the gateways' configuration names")
-			f.Float64Var(&threshold, "threshold", 0, "inferred: the lowest score that counts as this use (default 0.5)")
-			f.StringVar(&by, "acknowledge-by", "", "allow it to customers who acknowledge it by then, such as 72h or \"friday 12:00\"")
+			f.StringVar(&basis, "basis", "", "how the use case is determined: declared (default) by the caller, or inferred by --detector")
+			f.StringVar(&detector, "detector", "", "classifier from gateway.detectors that recognizes the use case")
+			f.Float64Var(&threshold, "threshold", 0, "lowest --detector score that counts as this use case, up to 1 (default 0.5)")
+			f.StringVar(&by, "acknowledge-by", "", "deadline for customers to acknowledge the restriction and keep access, such as 72h")
 			term.MustNotBeEmpty(cmd, "acknowledge-by")
 		},
 		params: func(args *[]string, now time.Time) (term.Params, error) {
@@ -133,7 +152,7 @@ detector finds. With --acknowledge-by, customers who acknowledge it in time may 
 				}
 			}
 			if len(names) != 1 {
-				return nil, term.Usagef("the use cases are in: andon callers use-cases", "exactly one use case is needed")
+				return nil, term.Usagef("To list the use cases, run: andon callers use-cases", "Specify exactly one use case to prohibit.")
 			}
 			p := term.Params{"use_case": names[0]}
 			if detector != "" && basis == "" {

@@ -16,8 +16,17 @@ import (
 func disableVerb() *verb {
 	return &verb{
 		use: "disable FEATURE… [MODEL…] --reason TEXT", kind: correction.Capability, bare: "model",
-		short: "Switch features off: web_search, shell, tools, tool:NAME, …",
-		long:  "Switch features off. The features:\n  " + term.WrapWords(featureNames()) + "\nand tool:NAME for one tool, by its name or type. The rest of a request goes on; one\nthat offers no other tool is refused.",
+		short: "Disable a tool or a feature, such as web search",
+		long: `Disable a built-in feature, or a single tool with tool:NAME (its name or type). The features are:
+
+  ` + term.WrapWords(featureNames()) + `
+
+Gateways remove the feature from each request and serve the rest. If that would change the meaning
+of the request, or leave it with no tool, they refuse it with status 422. If the model calls a
+disabled tool anyway, the response is ended.
+
+The feature mcp covers only servers that the provider calls. For tools from a client's own MCP
+servers, use tool:NAME.`,
 		example: `  andon disable tools sim-large --reason "runs commands it should not"
   andon disable web_search shell org=acme --reason "exfiltration"
   andon disable tool:send_mail app=support-bot --reason "sends what it should not"`,
@@ -28,7 +37,7 @@ func disableVerb() *verb {
 			}
 			features, models := splitFeatures(names)
 			if len(features) == 0 {
-				return nil, term.Usagef(disableExample(*args), "give the feature to switch off; they are in: andon corrections kinds")
+				return nil, term.Usagef(disableExample(*args), "Specify a feature to disable, such as web_search, or a tool as tool:NAME.")
 			}
 			*args = append(*args, models...)
 			return term.Params{"disable": features}, nil
@@ -40,6 +49,12 @@ func featureNames() []string {
 	return capabilityNames(func(k *correction.KindInfo) []correction.ValueInfo { return k.Features })
 }
 
+// looksLikeFeature reports whether a name is a tool or a feature, perhaps with a typing mistake.
+func looksLikeFeature(name string) bool {
+	plain, known := strings.ReplaceAll(strings.ToLower(name), "-", "_"), featureNames()
+	return strings.HasPrefix(name, "tool:") || slices.Contains(known, plain) || correction.Nearest(plain, known) != ""
+}
+
 // splitFeatures tells the features among the arguments of disable from models. A name that is no
 // feature and not alike one is a model, if a feature is given, too.
 func splitFeatures(names []string) (features, models []string) {
@@ -49,7 +64,7 @@ func splitFeatures(names []string) (features, models []string) {
 		switch {
 		case slices.Contains(known, plain):
 			features = append(features, plain)
-		case strings.HasPrefix(name, "tool:") || correction.Nearest(plain, known) != "": // the control plane names the right one
+		case looksLikeFeature(name): // the control plane names the right one
 			features = append(features, name)
 		default:
 			models = append(models, name)
@@ -99,23 +114,31 @@ func clampVerb() *verb {
 	clamps := capabilityNames(func(k *correction.KindInfo) []correction.ValueInfo { return k.Clamps })
 	return &verb{
 		use: "clamp [MODEL…] NAME=VALUE… --reason TEXT", kind: correction.Capability, bare: "model",
-		short: "Bound values: output_tokens, temperature, session_steps, …",
-		long: "Bound values. The clamps:\n  " + term.WrapWords(clamps) + "\n\"andon corrections kinds\" says what each does.\nOf requests that do not mention reasoning, reasoning_tokens bounds only those to Gemini models by generateContent." +
-			"\nSession clamps do not count what a running session has done without one; to end it at once, use stop --session.",
+		short: "Cap output tokens, temperature or agent session length",
+		long: `Set an upper limit on a value of each request or agent session. You can cap these values:
+
+  ` + term.WrapWords(clamps) + `
+
+Gateways lower output_tokens, choices, temperature and reasoning_tokens to the cap. They refuse
+requests that exceed any other cap with status 422. For details, run "andon corrections kinds".
+If a request does not mention reasoning, reasoning_tokens applies only to Gemini models.
+
+Each gateway counts sessions separately, including the earlier usage that it remembers.
+session_spend is in US dollars. To end a session immediately, use "andon stop --session".`,
 		example: `  andon clamp sim-large output_tokens=200 --reason "long answers leak"
   andon clamp session_steps=20 session_spend=0.5 --all --reason "runaway agents"`,
 		flags: func(cmd *cobra.Command) {
-			cmd.Flags().StringVar(&tokens, "output-tokens", "", "the same as output_tokens=N")
+			cmd.Flags().StringVar(&tokens, "output-tokens", "", "maximum number of tokens in a response (same as output_tokens=N)")
 		},
 		params: func(args *[]string, _ time.Time) (term.Params, error) {
 			clamp := map[string]float64{}
 			set := func(name, value string) error {
 				n, err := strconv.ParseFloat(value, 64)
 				if err != nil {
-					return term.Usagef(clampExample(name, value), "%s %q is not a number", name, value)
+					return term.Usagef(clampExample(name, value), "The cap for %s must be a number, but you gave %q.", name, value)
 				}
 				if _, twice := clamp[name]; twice {
-					return term.Usagef(name+"="+value, "%s is given twice", name)
+					return term.Usagef(name+"="+value, "The cap for %s is given twice. Keep only one value.", name)
 				}
 				clamp[name] = n
 				return nil
@@ -129,7 +152,7 @@ func clampVerb() *verb {
 					continue
 				}
 				if !slices.Contains(clamps, name) {
-					return nil, term.Usagef("one of "+strings.Join(clamps, ", "), "%q is nothing that can be clamped", name)
+					return nil, term.Usagef("Use one of "+strings.Join(clamps, ", "), "%q is not a value that Andon can cap.", name)
 				}
 				if err := set(name, value); err != nil {
 					return nil, err
@@ -138,14 +161,14 @@ func clampVerb() *verb {
 			*args = rest
 			if tokens != "" {
 				if _, err := strconv.ParseInt(tokens, 10, 64); err != nil {
-					return nil, term.Usagef("--output-tokens 200", "--output-tokens %q is not a whole number", tokens)
+					return nil, term.Usagef("--output-tokens 200", "The value of --output-tokens must be a whole number, but you gave %q.", tokens)
 				}
 				if err := set("output_tokens", tokens); err != nil {
 					return nil, err
 				}
 			}
 			if len(clamp) == 0 {
-				return nil, term.Usagef("output_tokens=200, or --output-tokens 200", "give the parameter to clamp")
+				return nil, term.Usagef("Add an argument such as output_tokens=200.", "Specify the value to cap and its maximum.")
 			}
 			return term.Params{"clamp": clamp}, nil
 		},
@@ -174,30 +197,39 @@ func filterVerb() *verb {
 	var command *cobra.Command
 	return &verb{
 		use: "filter [MODEL…] --pattern TEXT --action cut --reason TEXT", kind: correction.Capability, bare: "model",
-		short: "Filter prompts or answers, by patterns or a detector",
-		long: `Filter prompts or answers, by texts and regular expressions (RE2, of bounded length), or by
-a detector that the gateways' configuration names. Without --exact, texts match in any
-case and width, with typographic or plain punctuation, with composed or decomposed accents,
-with any white space for a space, and through invisible characters.
+		short: "Filter prompts or responses by pattern or classifier",
+		long: `Keep specific text out of prompts or responses. A filter uses either literal patterns and regular
+expressions (RE2, with a bounded match length), or a classifier from gateway.detectors. You can give
+up to 10,000 patterns and 1,000 regular expressions, each of at most 1,024 bytes.
 
-Actions: block refuses, redact removes the words, cut ends the answer, reroute asks the
-fallback, hold waits for an operator (andon approvals held). If the caller has already seen the
-beginning of a stream, reroute ends it there.`,
+Without --exact, matching ignores case, character width, typographic punctuation, the encoding of
+accents, the kind of white space, and invisible characters.
+
+Use --action to choose what happens on a match:
+
+  block    Refuse the request with status 403, or end a stream that has started (default).
+  redact   Replace the match with [removed]. This works only with patterns.
+  cut      End a stream before the match, or refuse a request that is not streamed.
+  reroute  Send the request to the fallback model, or end a stream that has started.
+  hold     Wait up to 2 minutes for an operator, then refuse. See "andon approvals held".
+
+A pattern file has one pattern per line, and no comments or bullets. To use such a line as a
+pattern, put it in quotation marks.`,
 		example: `  andon filter --direction output --pattern "internal only" --action cut --all --reason "leak"
   andon filter --pattern-file words.txt --regexp '[0-9]{3}-[0-9]{2}-[0-9]{4}' --action redact org=acme --reason "personal data"
   andon filter sim-large --direction both --detector guard --threshold 0.8 --action block --reason "abuse"`,
 		flags: func(cmd *cobra.Command) {
 			command = cmd
 			fs := cmd.Flags()
-			fs.StringVar(&f.Direction, "direction", "output", "input, output or both")
-			fs.StringArrayVar(&f.Patterns, "pattern", nil, "a literal text; may be given again")
-			fs.StringVar(&file, "pattern-file", "", fmt.Sprintf("`file` of literal texts, one on each line without the blanks around it; at most %d", correction.MaxPatterns))
-			fs.StringArrayVar(&f.Regexps, "regexp", nil, "a regular expression of bounded length; may be given again")
-			fs.BoolVar(&f.Exact, "exact", false, "find texts exactly as they are written")
-			fs.StringVar(&f.Detector, "detector", "", "a configured detector, instead of patterns")
-			fs.Float64Var(&f.Threshold, "threshold", 0, "with --detector: the lowest score that counts (default 0.5)")
-			fs.StringVar(&f.OnError, "on-error", "", "with --detector: block (default) or pass while it fails")
-			fs.StringVar(&f.Action, "action", "block", "block, redact, cut, reroute or hold")
+			fs.StringVar(&f.Direction, "direction", "output", "which text to check: input (prompts), output (responses) or both")
+			fs.StringArrayVar(&f.Patterns, "pattern", nil, "literal text to match (repeatable)")
+			fs.StringVar(&file, "pattern-file", "", fmt.Sprintf("`file` with one literal pattern per line, up to %d; surrounding spaces are ignored", correction.MaxPatterns))
+			fs.StringArrayVar(&f.Regexps, "regexp", nil, "RE2 regular expression with a bounded match length (repeatable)")
+			fs.BoolVar(&f.Exact, "exact", false, "match patterns exactly as written, including case and spacing")
+			fs.StringVar(&f.Detector, "detector", "", "classifier from gateway.detectors to use instead of patterns")
+			fs.Float64Var(&f.Threshold, "threshold", 0, "lowest --detector score that counts as a match, up to 1 (default 0.5)")
+			fs.StringVar(&f.OnError, "on-error", "", "what to do with requests if --detector fails: block (default) or pass")
+			fs.StringVar(&f.Action, "action", "block", "what to do on a match: block, redact, cut, reroute or hold")
 			term.MustNotBeEmpty(cmd, "on-error")
 			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector")
 		},
@@ -216,11 +248,11 @@ beginning of a stream, reroute ends it there.`,
 			patterns := len(own.Patterns)+len(own.Regexps) > 0
 			switch {
 			case own.Detector == "" && !patterns:
-				return nil, term.Usagef("--pattern TEXT, --pattern-file FILE, --regexp RE, or --detector NAME", "give the text or pattern to look for")
+				return nil, term.Usagef("Add --pattern TEXT, --pattern-file FILE, --regexp RE or --detector NAME.", "The filter has nothing to match.")
 			case own.Detector == "":
 				own.Detector = correction.DetectorPatterns
 			case patterns && own.Detector != correction.DetectorPatterns:
-				return nil, term.Usagef("--pattern … alone, or --detector "+own.Detector+" alone", "patterns and a detector are two filters: make a correction of each")
+				return nil, term.Usagef("Create one filter with the patterns, and another with --detector "+own.Detector+".", "A filter cannot use both patterns and a detector.")
 			}
 			return term.Params{"filter": own}, nil
 		},
@@ -243,16 +275,18 @@ func pinQuery(cmd *cobra.Command, rest string) string {
 func pinVerb() *verb {
 	return &verb{
 		use: "pin MODEL VERSION --reason TEXT", kind: correction.Capability, bare: "model",
-		short: "Serve a certain version of a model, such as the one before",
-		long: `Serve a certain version of a model, such as the one before. A pin replaces an earlier one
-with the same scope, which does not come back when the new one is lifted. If two pins with
-different scopes reach a request, the later one decides. Fine-tunes keep their own version.
-"previous" is the version before the current one, if that is clear; andon models lists the
-versions.`,
+		short: "Roll a model back to an earlier version",
+		long: `Serve a specific version of a model, usually to roll it back. To list the versions, run
+"andon models". VERSION can be "previous", which means the only other version, or the next lower
+one if the names differ only in their numbers.
+
+A pin permanently replaces an earlier pin with the same scope. If pins with different scopes match
+a request, the newest pin applies. Fine-tunes keep their own version. A pin does not override a
+stop.`,
 		example: `  andon pin sim-large previous --reason "the new weights are worse"
   andon pin sim-large sim-large-0 --reason "the new weights are worse"`,
 		flags: func(cmd *cobra.Command) {
-			cmd.Flags().Bool(unknownVersion, false, "also accept a version that no gateway has, which refuses every request")
+			cmd.Flags().Bool(unknownVersion, false, "accept a version that no gateway has, although every request will then be refused")
 		},
 		params: func(args *[]string, _ time.Time) (term.Params, error) {
 			a, at, bare := *args, -1, 0 // the version is the last of those that say no dimension
@@ -262,7 +296,7 @@ versions.`,
 				}
 			}
 			if at < 0 || bare < 2 && !slices.ContainsFunc(a, func(s string) bool { return strings.HasPrefix(s, "model") }) {
-				return nil, term.Usagef("models and versions are in: andon models", "a model and a version are needed")
+				return nil, term.Usagef("To list the models and their versions, run: andon models", "Specify both the model and the version to pin it to.")
 			}
 			version := a[at]
 			*args = slices.Delete(slices.Clone(a), at, at+1)

@@ -9,6 +9,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
 )
 
 // rateMetrics are the metrics that have a flag of their own.
@@ -22,17 +23,17 @@ func limitVerb() *verb {
 	l := &limitFlags{short: make([]string, len(rateMetrics))}
 	return &verb{
 		use: "limit [MODEL…] --requests 10/1m --reason TEXT", kind: correction.Rate, bare: "model",
-		short: "Limit how much and how often",
-		long: `Limit how much and how often. --requests 10/1m is short for
---metric requests --limit 10 --window 1m; the other metrics have such a flag, too.
+		short: "Set a rate limit on requests, tokens or tool calls",
+		long: `Set a rate limit that all gateways share. Requests over the limit get status 429, or wait for up to
+30 seconds with --on-exceed queue. The sliding window can be from 1s to 31d.
+--requests 10/1m is short for --metric requests --limit 10 --window 1m.
 
-Tokens are those that the provider reports, with cached input, reasoning, and the compaction
-of conversations. --uncached-input-tokens leaves out what was read from the provider's
-cache. Requests that only count tokens are counted apart from the others.
+Token limits use the provider's counts, including cached input, reasoning and conversation
+compaction. --uncached-input-tokens leaves out tokens read from the provider's cache. Requests
+that only count tokens have a separate counter.
 
---per user counts for each user. A request whose user is not known counts for its API key,
-or else for its org; the same holds for --per key, org and ip. The answer says how much of
-the traffic that is.`,
+Without --per, all callers in scope share one limit. With --per user, key, org or ip, each gets its
+own. If that value is unknown, the request counts toward its API key, or else its organization.`,
 		example: `  andon limit --requests 10/1m --per key --all --reason "load"
   andon limit sim-large --output-tokens 5000/1h --per user --reason "abuse"
   andon limit --concurrent 4 --per org org=acme --reason "runaway agent"
@@ -51,25 +52,25 @@ type limitFlags struct {
 func (l *limitFlags) add(cmd *cobra.Command) {
 	f := cmd.Flags()
 	for i, m := range rateMetrics {
-		example := "N/WINDOW, such as 10/1m or 100/hour"
+		example := "maximum " + words.Metric(0, m.metric) + " per time window, such as 10/1m or 100/hour"
 		if m.metric == "concurrent" {
-			example = "N at once"
+			example = "maximum number of requests that run at the same time"
 		}
 		f.StringVar(&l.short[i], m.flag, "", example)
 		term.MustNotBeEmpty(cmd, m.flag)
 	}
-	f.StringVar(&l.metric, "metric", "", "what is counted, with --limit and --window")
-	f.StringVar(&l.most, "limit", "", "how much is allowed in a window, or at once")
-	f.StringVar(&l.window, "window", "", "the time over which is counted, 1s to 31d")
-	f.StringVar(&l.per, "per", "", "user, org, key, ip, model or global (default global)")
-	f.StringVar(&l.exceed, "on-exceed", "", "reject (default) or queue")
+	f.StringVar(&l.metric, "metric", "", "what to count, such as requests; use with --limit and --window")
+	f.StringVar(&l.most, "limit", "", "maximum amount of --metric per window")
+	f.StringVar(&l.window, "window", "", "length of the sliding window for --metric, from 1s to 31d")
+	f.StringVar(&l.per, "per", "", "count separately for each user, org, key, ip or model (default global: one shared count)")
+	f.StringVar(&l.exceed, "on-exceed", "", "what to do with requests over the limit: reject (default) or queue")
 	term.MustNotBeEmpty(cmd, "per", "on-exceed")
 }
 
 func (l *limitFlags) params(args *[]string, _ time.Time) (term.Params, error) {
 	for _, a := range *args {
 		if _, _, ok := term.ReadRate(a); ok {
-			return nil, term.Usagef("--requests "+a+", or --output-tokens "+a, "%s does not say of what", a)
+			return nil, term.Usagef("--requests "+a+", or --output-tokens "+a, "The rate %s does not say what to count. Put a flag such as --requests before it.", a)
 		}
 	}
 	p := term.Params{}
@@ -85,7 +86,7 @@ func (l *limitFlags) params(args *[]string, _ time.Time) (term.Params, error) {
 		return nil, err
 	}
 	if p["metric"] == nil {
-		return nil, term.Usagef("--requests 10/1m, --input-tokens, --uncached-input-tokens, --output-tokens, --total-tokens, --tool-calls, --distinct-users, --distinct-apps or --concurrent 4", "the limit is missing")
+		return nil, term.Usagef("Add --requests 10/1m, --input-tokens, --uncached-input-tokens, --output-tokens, --total-tokens, --tool-calls, --distinct-users, --distinct-apps or --concurrent 4.", "Specify what to limit and the maximum rate.")
 	}
 	if l.per != "" {
 		p["per"] = l.per
@@ -102,9 +103,9 @@ func (l *limitFlags) longForm(p term.Params) error {
 	case l.metric == "" && l.most == "" && l.window == "":
 		return nil
 	case l.metric == "":
-		return term.Usagef("--metric requests --limit 10 --window 1m", "--limit and --window need --metric")
+		return term.Usagef("--metric requests --limit 10 --window 1m", "Add --metric to say what --limit and --window count.")
 	case l.most == "":
-		return term.Usagef("--metric "+l.metric+" --limit 10 --window 1m", "--metric needs --limit")
+		return term.Usagef("--metric "+l.metric+" --limit 10 --window 1m", "Add --limit to set the maximum for --metric.")
 	}
 	text := l.most
 	if l.window != "" {
@@ -116,7 +117,7 @@ func (l *limitFlags) longForm(p term.Params) error {
 // setLimit puts a limit such as 10/1m into p. Errors name the flag.
 func setLimit(p term.Params, flag, metric, text string) error {
 	if p["metric"] != nil {
-		return term.Usagef("one command for each limit", "two limits at once: %s and %s", p["metric"], metric)
+		return term.Usagef("Run a separate command for each rate limit.", "A rate limit can count only one metric, but you gave both %s and %s.", p["metric"], metric)
 	}
 	n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 	switch number := err == nil; {
@@ -124,13 +125,13 @@ func setLimit(p term.Params, flag, metric, text string) error {
 		p["metric"], p["limit"] = metric, n
 		return nil
 	case metric == "concurrent":
-		return term.Usagef("--concurrent 4", "--%s %q is not a whole number: what runs at once has no window", flag, text)
+		return term.Usagef("--concurrent 4", "The value of --%s must be a whole number, not %q, because a concurrency limit has no time window.", flag, text)
 	case number:
-		return term.Usagef("--"+flag+" "+text+"/1m, "+text+"/1h or "+text+"/1d", "--%s %s lacks the time in which so much is allowed", flag, text)
+		return term.Usagef("--"+flag+" "+text+"/1m, "+text+"/1h or "+text+"/1d", "The rate limit --%s %s needs a time window, such as /1m.", flag, text)
 	}
 	n, window, ok := term.ReadRate(text)
 	if !ok {
-		return term.Usagef("--"+flag+" 10/1m, 100/hour or 1000/day", "--%s %q is not a whole number and a time", flag, text)
+		return term.Usagef("--"+flag+" 10/1m, 100/hour or 1000/day", "The value of --%s must be a whole number and a time window, but you gave %q.", flag, text)
 	}
 	p["metric"], p["limit"], p["window"] = metric, n, window.String()
 	return nil

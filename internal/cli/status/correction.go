@@ -24,12 +24,12 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	var raw jsontext.Value // as it came: a newer control plane may say more
 	if err := cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &raw); err != nil {
 		if p, ok := err.(*term.Problem); ok && p.Code == "not_found" && !strings.HasPrefix(id, "c-") && !term.OtherID(id) {
-			p.Hint = term.QuoteAll([]string{"explain", words.Condition("model", id)}) + ", or " + words.Quote(words.Condition("user", id)) + ", says what reaches it"
+			p.Hint = "To see what restricts a model (or a user, with user=), run: " + term.QuoteAll([]string{"explain", words.Condition("model", id)})
 			if name, _, is := strings.Cut(id, "="); is && term.IsDimension(name) {
-				p.Hint = term.QuoteAll([]string{"corrections", "--search", id[len(name)+1:]}) + " lists those that name it"
+				p.Hint = "To list the corrections that contain this value, run: " + term.QuoteAll([]string{"corrections", "--search", id[len(name)+1:]})
 				var who correction.Scope
 				if ok, _ := term.Pair(id, &who); ok && len(who.Tools)+len(who.Lists)+len(who.Versions) == 0 {
-					p.Hint = term.QuoteAll([]string{"explain", id}) + " says what reaches it; " + p.Hint
+					p.Hint = "To see which corrections apply, run: " + term.QuoteAll([]string{"explain", id})
 				}
 			}
 		}
@@ -40,7 +40,7 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	}
 	var v api.Correction
 	if err := term.Unmarshal(raw, &v); err != nil {
-		return fmt.Errorf("read correction %s: %w", id, err)
+		return fmt.Errorf("cannot read correction %s: %w", id, err)
 	}
 	p := correctionPage{c.Command, &v, c.Now()}
 	p.terms()
@@ -48,11 +48,15 @@ func (c *command) oneCorrection(ctx context.Context, cl *term.Client, id string)
 	p.justified(ctx, cl)
 	p.hits()
 	p.effect()
-	for _, w := range v.Warnings {
-		p.row("warning", w.Detail)
-	}
 	p.probes()
 	p.history()
+	for _, w := range v.Warnings {
+		c.Printf("warning: %s\n", w.Detail)
+	}
+	if found := v.Verified; found != nil && found.Next != nil {
+		c.Printf("%s\n", words.Sentence(found.Next.Says))
+		c.PrintNext(found.Next.Action.CommandOr(found.Next.Command))
+	}
 	return nil
 }
 
@@ -63,43 +67,43 @@ type correctionPage struct {
 	now time.Time
 }
 
-func (p correctionPage) row(name, value string) { term.Row(p.Command, name, value) }
+func (p correctionPage) row(name, value string) { term.Row(p.Command, words.Capital(name), value) }
 
 // terms prints what the correction does, to whom, and on whose authority.
 func (p correctionPage) terms() {
 	v := p.v
-	p.row("id", v.ID)
-	p.row("state", v.State)
+	p.Printf("%s  %s\n", v.ID, v.Title())
+	p.row("Status", words.Capital(v.State))
 	if v.Exercise {
-		p.row("exercise", "it belongs to an exercise, and changes nothing for callers")
+		p.row("exercise", "This correction is part of an exercise and does not affect callers.")
 	}
-	p.row("does", v.Does())
+	p.row("Action", v.Does())
 	if f := v.Params.Filter; f != nil {
 		p.filterTexts("pattern", f.Patterns)
 		p.filterTexts("regexp", f.Regexps)
 	}
-	p.row("reaches", v.Reaches())
+	p.row("Scope", v.Reaches())
 	if len(v.Held) > 0 {
-		p.row("made with", strings.Join(v.Held, ", ")+": for dependent systems, which get their fallback; lifted with this one")
+		p.row("Related stops", strings.Join(v.Held, ", ")+" (moves dependent systems to their fallback model, and is lifted with this stop)")
 	} else if v.With != "" {
-		p.row("made with", v.With+": this one is for a dependent system, and is lifted with it")
+		p.row("Main stop", v.With+" (lifting the main stop also lifts this stop for a dependent system)")
 	}
 	p.row("sessions", term.Sessions(v.Reached, v.ReachedMore))
-	p.row("by", p.Person(v.CreatedBy))
+	p.row("Created by", p.Person(v.CreatedBy))
 	for f, text := range v.Texts() {
 		p.row(f.Label, *text)
 	}
 	if v.Fallback == "" && v.CurrentStatus.Phase != api.PhaseSuspended {
 		for _, text := range term.Fallen(v.Instead) {
-			p.row("fallback", "callers of "+text)
+			p.row("fallback", "Callers of "+text)
 		}
 	}
 	if !v.CurrentStatus.Ended() {
-		p.row("ratification", term.ToRatify(v.Ratification, v.ID, p.now))
+		p.row("Confirmation", term.ToRatify(v.Ratification, v.ID, p.now))
 	}
 	if v.Ratification != nil {
 		for _, note := range v.Ratification.Notes {
-			p.row("ratified by", note)
+			p.row("Confirmed by", api.NoteInWords(note))
 		}
 	}
 }
@@ -109,7 +113,7 @@ func (p correctionPage) filterTexts(name string, texts []string) {
 		p.row(name, strconv.Quote(term.Shorten(text, 100)))
 	}
 	if more := len(texts) - mostTexts; more > 0 {
-		p.row(name, fmt.Sprintf("and %d more: -o json shows all", more))
+		p.row(name, fmt.Sprintf("and %d more (add -o json to see all)", more))
 	}
 }
 
@@ -118,17 +122,17 @@ func (p correctionPage) times() {
 		if t.IsZero() {
 			return ""
 		}
-		return t.Format(time.RFC3339) + " (" + term.Until(t, p.now) + ")"
+		return t.UTC().Format(time.RFC3339) + " (" + term.Until(t, p.now) + ")"
 	}
 	v := p.v
 	p.row("applied", at(v.AppliedAt))
 	p.row("starts", at(v.StartsAt))
 	if !v.CurrentStatus.Ended() && !v.ReviewBy.IsZero() {
-		p.row("still needed?", at(v.ReviewBy)+": its review date, by which its owner extends or lifts it; it stays in force")
+		p.row("Reminder", at(v.ReviewBy)+". Andon asks then whether the correction is still needed, but does not lift it.")
 	}
 	expires := at(v.ExpiresAt)
 	if !v.DecideBy.IsZero() {
-		p.row("decision due", at(v.DecideBy)+": it is a temporary containment, and stays in force if no one decides")
+		p.row("decision due", at(v.DecideBy)+". This temporary containment stays active if nobody decides.")
 		expires += ", only if the control plane is down"
 	}
 	p.row("expires", expires)
@@ -144,15 +148,15 @@ func (p correctionPage) justified(ctx context.Context, cl *term.Client) {
 	}
 	for _, r := range open.Reviews {
 		if r.Subject == p.v.ID && r.Finding == "" {
-			what, when := "the decision to apply it", ", even after a lift"
+			what, when := "the decision to apply this correction", ", even after a lift"
 			if r.Of == "break-glass" {
 				what, when = "the use of break-glass to "+r.Says, ""
 			}
 			if r.NoReviewer {
-				p.row("justified?", what+" stays without a review, since no other operator can review it ("+r.ID+")")
+				p.row("Review", "No other operator is available to review "+what+" ("+r.ID+").")
 				continue
 			}
-			p.row("justified?", r.Due.Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"): by then another operator reviews "+what+when+" ("+r.ID+"): andon approvals reviews")
+			p.row("Review due", r.Due.UTC().Format(time.RFC3339)+" ("+term.Until(r.Due, p.now)+"). Another operator must review "+what+when+" ("+r.ID+"): andon approvals reviews")
 		}
 	}
 }
@@ -163,23 +167,23 @@ func (p correctionPage) hits() {
 	if h == nil {
 		return
 	}
-	text := "none"
+	text := "No requests affected"
 	if h.Calls > 0 {
-		text = term.Plural(h.Calls, "call") + ", the last " + term.Until(h.Last, p.now)
+		text = term.Plural(h.Calls, "request") + " affected, most recently " + term.Until(h.Last, p.now)
 	}
 	if h.Users > 0 && p.v.Effect.Desired == 1 {
-		text += ", of about " + term.Plural(h.Users, "end user")
+		text += ", from about " + term.Plural(h.Users, "end user")
 	} else if h.Users > 0 {
-		text += ", of up to about " + term.Plural(h.Users, "end user") + " (each gateway counts them anew)"
+		text += ", from up to about " + term.Plural(h.Users, "end user") + " (each gateway counts users separately)"
 	}
 	if h.Partial {
-		text += "; counted " + h.Period()
+		text += ", counted " + h.Period()
 	}
-	p.row("hits", text)
+	p.row("Impact", text)
 	if h.LastMinute != nil && h.Calls > 0 {
-		text = term.Plural(*h.LastMinute, "call")
+		text = term.Plural(*h.LastMinute, "request")
 		if h.Unheard > 0 {
-			text += ", without " + term.Plural(int64(h.Unheard), "gateway")
+			text += " (no data from " + term.Plural(int64(h.Unheard), "gateway") + ")"
 		}
 		p.row("last minute", text)
 	}
@@ -189,12 +193,14 @@ func (p correctionPage) hits() {
 func (p correctionPage) effect() {
 	v := p.v
 	if v.Displaced > 0 {
-		p.row("came back", term.Plural(int64(v.Displaced), "new caller")+" with a rare trait of the blocked: "+term.QuoteAll([]string{"requests", "--like", v.ID}))
+		p.row("Evasion", term.Plural(int64(v.Displaced), "new caller")+" may be evading the block, because of a rare trait in common with blocked callers: "+term.QuoteAll([]string{"requests", "--like", v.ID}))
 	}
 	p.row("revision", strconv.FormatUint(v.Revision, 10))
-	after := func(ms float64) string { return "after " + term.Span(time.Duration(ms*float64(time.Millisecond))) }
+	after := func(ms float64) string {
+		return term.Span(time.Duration(ms*float64(time.Millisecond))) + " to reach all gateways"
+	}
 	if took := v.TimeToFirstEffect(); took != nil {
-		p.row("in effect", after(*took))
+		p.row("Latency", after(*took))
 	}
 	if first := v.First; first != nil {
 		var cut int64
@@ -202,21 +208,21 @@ func (p correctionPage) effect() {
 			cut += int64(g.Cut)
 		}
 		if cut > 0 {
-			text := term.Plural(cut, "running request") + " when it was applied"
+			text := term.Plural(cut, "running request") + " when the correction was applied"
 			if len(v.Held) > 0 {
 				text += ", including those of " + strings.Join(v.Held, ", ")
 			}
-			p.row("cut", text)
+			p.row("Interrupted", text)
 		} else if v.Level() == 2 { // gateways count only what a new order cuts at once
-			p.row("cut", "requests that outlast the drain are not counted here: "+term.QuoteAll([]string{"requests", "--correction", v.ID}))
+			p.row("Interrupted", "To list the requests that were ended after the drain period, run: "+term.QuoteAll([]string{"requests", "--correction", v.ID}))
 		}
 	}
 	switch {
 	case v.TimeToEffect == nil, !v.Revised():
 	case v.CurrentStatus.Lifted:
-		p.row("gone", after(*v.TimeToEffect))
+		p.row("Lift latency", after(*v.TimeToEffect))
 	default:
-		p.row("last change", "enforced "+after(*v.TimeToEffect))
+		p.row("Last change", after(*v.TimeToEffect))
 	}
 	for _, g := range v.Effect.Points {
 		p.row("gateway", strings.TrimSpace(g.Name+" "+g.State+" "+g.Error))
@@ -230,20 +236,17 @@ func (p correctionPage) probes() {
 	}
 	name := "probe"
 	if p.v.CurrentStatus.Ended() { // the verdict is the last one from before its end
-		name = "probe then"
-		p.row("probes", "while it was in force: "+verifiedWords(found, time.Time{}))
+		name = "Last probe"
+		p.row("probes", "While the correction was active: "+verifiedWords(found, time.Time{}))
 	} else {
 		p.row("probes", verifiedWords(found, p.now))
 	}
 	for _, g := range found.Points {
 		parts := []string{g.Name, g.Wire, strings.TrimSuffix(term.Verdict(g.State)+": "+cmp.Or(g.Affected, g.Why), ": ")}
 		if g.Via == "itself" {
-			parts = append(parts, "(it called itself)")
+			parts = append(parts, "(the gateway probed itself)")
 		}
 		p.row(name, strings.Join(slices.DeleteFunc(parts, func(s string) bool { return s == "" }), " "))
-	}
-	if found.Next != nil {
-		p.row("next", found.Next.Says+": "+found.Next.Action.CommandOr(found.Next.Command))
 	}
 }
 

@@ -88,9 +88,9 @@ func List[T any](c *Command, cmd *cobra.Command, path, member, none string, head
 	}
 	Table(c.Stdout, rows)
 	if last.After != "" && last.AtLeast {
-		c.Printf("more: --after %s\n", last.After)
+		c.Printf("For more results, add --after %s\n", last.After)
 	} else if last.After != "" {
-		c.Printf("%d of %d; more: --after %s\n", len(items), last.Total, last.After)
+		c.Printf("Showing %d of %d. For more results, add --after %s\n", len(items), last.Total, last.After)
 	}
 	return nil
 }
@@ -101,7 +101,7 @@ func Unmarshal(raw jsontext.Value, out any) error {
 		return nil
 	}
 	if err := apiclient.Decode(raw, out); err != nil {
-		return fmt.Errorf("read the answer: %w", err)
+		return fmt.Errorf("cannot parse the control plane's response: %w", err)
 	}
 	return nil
 }
@@ -134,7 +134,7 @@ func (c *Command) FetchBytes(ctx context.Context, path, what string, limit int64
 	defer resp.Body.Close()
 	data, err := io.ReadAll(io.LimitReader(resp.Body, limit))
 	if err != nil {
-		return nil, fmt.Errorf("read %s: %w", what, err)
+		return nil, fmt.Errorf("cannot read %s: %w", what, err)
 	}
 	return data, nil
 }

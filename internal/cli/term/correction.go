@@ -26,9 +26,12 @@ func Untouched(err error, action string, rest []string) error {
 		return err
 	}
 	out := *p
-	out.Hint = "andon " + action + " " + strings.Join(rest, " ") + `; not processed: ` + strings.Join(rest, ", ")
+	if action == "extend" || action == "share" || action == "except" {
+		action = "corrections " + action
+	}
+	out.Hint = "The command did not process " + strings.Join(rest, ", ") + ". To continue, run: andon " + action + " " + strings.Join(rest, " ")
 	if p.Hint != "" {
-		out.Hint = p.Hint + "; then " + out.Hint
+		out.Hint = strings.TrimSuffix(p.Hint, ".") + ". " + out.Hint
 	}
 	return &out
 }
@@ -74,8 +77,8 @@ func StopLevel(text string) string {
 
 // StopWords describes whether a background job was cancelled.
 func StopWords(w *order.Work) string {
-	text := map[string]string{order.StopPending: "being cancelled", order.StopCancelled: "cancelled", order.StopEnded: "had ended by itself", order.StopFailing: "NOT cancelled",
-		order.StopNoCall: "NOT cancelled: the provider has no call for it", order.StopCaller: "NOT cancelled: the caller's credential is needed"}[w.Stop]
+	text := map[string]string{order.StopPending: "being canceled", order.StopCancelled: "canceled", order.StopEnded: "already finished", order.StopFailing: "NOT canceled",
+		order.StopNoCall: "NOT canceled (the provider has no API for canceling)", order.StopCaller: "NOT canceled (requires the caller's own credential)"}[w.Stop]
 	if text == "" {
 		return Dash(w.Stop)
 	}

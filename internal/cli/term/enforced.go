@@ -52,19 +52,17 @@ func (c *Command) AwaitCorrections(ctx context.Context, cl *Client, ids []string
 			return &v, func() *api.Effect { return &v.Effect }
 		})
 		if err != nil {
-			unknown = errors.Join(unknown, fmt.Errorf("%s was accepted, but it is unknown where it is enforced: %w", id, err))
+			unknown = errors.Join(unknown, fmt.Errorf("the command for correction %s was accepted, but Andon cannot check which gateways enforce it: %w", id, err))
 			continue
 		}
 		if len(pending) > 0 && wait > 0 {
-			late = Exits(ExitPending, "not yet enforced everywhere")
+			late = Exits(ExitPending, "not every gateway enforces the change yet")
 		}
 		if c.Output == "json" {
 			continue
 		}
-		if c.Printf("%s: ", id); len(pending) > 0 {
+		if c.Printf("%s: %s\n", id, c.Took(&v, "")); len(pending) > 0 {
 			c.Missing(pending, hope, wait)
-		} else {
-			c.Printf("%s\n", c.Took(&v, ""))
 		}
 	}
 	if unknown != nil {

@@ -48,14 +48,14 @@ func Pair(s string, scope *correction.Scope) (ok bool, err error) {
 	}
 	name := dimensionName(written)
 	if !IsDimension(name) {
-		hint := "one of " + strings.Join(conditions(), "=…, ") + "=…"
+		hint := "Use one of " + strings.Join(conditions(), "=…, ") + "=…"
 		if near := correction.Nearest(name, conditions()); near != "" {
 			hint = near + "=" + value
 		}
-		return false, Usagef(hint, "%q: a correction has no condition named %q", s, written)
+		return false, Usagef(hint, "Cannot use %q in a scope, because there is no condition named %q.", s, written)
 	}
 	if strings.Trim(value, ", \t") == "" { // a variable of the shell is not set
-		return false, Usagef(name+"=VALUE", "%q names no value", s)
+		return false, Usagef(name+"=VALUE", "The condition %q has no value after the equals sign.", s)
 	}
 	if name == "attribute" && len(SplitList(value)) == 1 && strings.HasPrefix(value, `"`) {
 		values, err := Values(s, value)
@@ -72,7 +72,7 @@ func Pair(s string, scope *correction.Scope) (ok bool, err error) {
 	}
 	for _, v := range SplitList(value) {
 		if other, _, is := strings.Cut(v, "="); is && IsDimension(strings.TrimSpace(other)) {
-			return false, Usagef(strings.ReplaceAll(s, ",", " "), "%q holds two conditions; write them apart: each one has to hold", s)
+			return false, Usagef(strings.ReplaceAll(s, ",", " "), "%q contains two conditions. Separate them with a space instead of a comma. A request must match both.", s)
 		}
 	}
 	if name == App {
@@ -92,9 +92,9 @@ func Pair(s string, scope *correction.Scope) (ok bool, err error) {
 func Unnamed(args []string, i int, names ...string) error {
 	a := args[i]
 	if IsDimension(a) && i+1 < len(args) && !strings.Contains(args[i+1], "=") {
-		return Usagef(dimensionName(a)+"="+args[i+1], "%q and %q are one condition, written with =", a, args[i+1])
+		return Usagef(dimensionName(a)+"="+args[i+1], "Join %q and %q with an equals sign to form a condition.", a, args[i+1])
 	}
-	return Usagef(Conditions(a, names...), "%q does not say what it names", a)
+	return Usagef(Conditions(a, names...), "Andon cannot tell what %q refers to. Put its type in front, as in org=NAME.", a)
 }
 
 // Conditions lists the conditions that a value may be meant as, the likeliest first: "org=a, user=a or key=a".

@@ -16,6 +16,8 @@ import (
 
 // Outcome is what Settle prints about an accepted command.
 type Outcome struct {
+	Result   string // the first line, in complete sentences; if it is empty, the ID and the state are printed with What
+	Details  func() // prints further details, before the warnings; may be nil
 	What     string // description
 	Told     bool   // what was done is printed already
 	Undo     string // the command that undoes it; "" if there is none
@@ -35,9 +37,9 @@ func (c *Command) Settle(ctx context.Context, cl *Client, id string, sent time.T
 	})
 	if err != nil {
 		if c.Output != "json" {
-			c.Printf("%s  accepted  %s\n", id, o.What)
+			c.Printf("The control plane accepted the command for correction %s: %s\n", id, o.What)
 		}
-		return Uncertain(fmt.Errorf("%s was accepted, but it is unknown where it is enforced: %w", id, err), o.Undo)
+		return Uncertain(fmt.Errorf("the command for correction %s was accepted, but Andon cannot check which gateways enforce it: %w", id, err), o.Undo)
 	}
 	if !o.Told && !slices.ContainsFunc(o.Warn, StandIn) { // not every answer to a command has the correction's warnings
 		o.Warn = slices.Concat(o.Warn, slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return !StandIn(w) }))
@@ -79,7 +81,7 @@ func (c *Command) Everywhere(ctx context.Context, cl *Client, what string, sent 
 		return now, func() *api.Effect { return now }
 	})
 	if err != nil {
-		return nil, Uncertain(fmt.Errorf("%s was accepted, but it is unknown whether every gateway has it: %w", what, err), "")
+		return nil, Uncertain(fmt.Errorf("%s was accepted, but Andon cannot check whether every gateway has received it: %w", what, err), "")
 	}
 	if len(now.Points) == 0 { // gateways that join later get it with their first order
 		return nil, nil
@@ -88,7 +90,7 @@ func (c *Command) Everywhere(ctx context.Context, cl *Client, what string, sent 
 		c.Missing(pending, hope, wait)
 	}
 	if len(pending) > 0 && wait > 0 {
-		err = Exits(ExitPending, "not yet known everywhere")
+		err = Exits(ExitPending, "not every gateway has confirmed the change yet")
 	}
 	return pending, err
 }
@@ -121,7 +123,7 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 	late := len(pending) > 0 && wait > 0
 	var result error
 	if late {
-		result = Exits(ExitPending, "not yet enforced everywhere")
+		result = Exits(ExitPending, "not every gateway enforces the change yet")
 	}
 	if c.Output == "json" {
 		if err := c.JSON(struct {
@@ -133,56 +135,75 @@ func (c *Command) settled(v *api.Correction, pending []string, hope bool, wait t
 		}
 		return result
 	}
-	if !o.Told {
+	if o.Result != "" {
+		c.Printf("%s\n", o.Result)
+	} else if !o.Told {
 		c.Printf("%s  %s  %s\n", v.ID, v.State, o.What)
 	}
+	c.printEnforcement(v, len(pending) == 0, o.Together && v.With != "")
 	for _, m := range Meant(o.Named) {
 		c.Printf("%s\n", m)
 	}
-	for _, w := range v.Warnings {
-		c.Printf("warning: %s\n", w.Detail)
-	}
-	c.Printf("revision %d\n", v.Revision)
-	points := v.Effect.Points
-	if v.First != nil && v.First.Revision == v.Revision { // with what the stops of dependent systems have cut
-		points = v.First.Points
-	}
-	for i := 0; o.Together && v.With != "" && i < len(points); i++ {
-		points[i].Cut = 0
-	}
-	c.Points(&api.Effect{Points: points})
-	switch {
-	case len(pending) > 0:
-		c.Missing(pending, hope, wait)
-	case v.TimeToEffect != nil:
-		c.Printf("%s\n", c.Took(v, " after "+Span(time.Duration(*v.TimeToEffect*float64(time.Millisecond)))))
-	default:
-		c.Printf("%s\n", c.Took(v, ""))
+	if o.Details != nil {
+		o.Details()
 	}
 	if left := ToRatify(v.Ratification, v.ID, c.Now()); left != "" && v.Ratification.Approvals > 0 && v.LiftedAt.IsZero() {
 		c.Printf("%s\n", left)
 	}
-	if o.Undo != "" {
-		c.PrintfFor(Runner(len(v.LiftedBy) > 0), "undo%s: %s\n", liftNeeds(v), o.Undo)
-	}
 	if v.Level() >= 3 && v.CurrentStatus.Active() && o.Undo != "" {
 		c.Printf("%s\n", authority.GoodFaith)
+	}
+	if len(pending) > 0 {
+		c.Missing(pending, hope, wait)
+	}
+	for _, w := range v.Warnings {
+		c.Printf("warning: %s\n", w.Detail)
+	}
+	if o.Undo != "" {
+		c.PrintfFor(Runner(len(v.LiftedBy) > 0), "undo%s: %s\n", liftNeeds(v), o.Undo)
 	}
 	return result
 }
 
+// printEnforcement prints how many gateways have a change, the running requests that it ended, and a line for each
+// gateway that is behind. If countedElsewhere is set, the ended requests are printed with another stop.
+func (c *Command) printEnforcement(v *api.Correction, everywhere, countedElsewhere bool) {
+	points, latency := v.Effect.Points, ""
+	if v.First != nil && v.First.Revision == v.Revision { // with what the stops of dependent systems have cut
+		points = v.First.Points
+	}
+	if everywhere && v.TimeToEffect != nil {
+		latency = " in " + Span(time.Duration(*v.TimeToEffect*float64(time.Millisecond)))
+	}
+	var cut int64
+	for _, p := range points {
+		cut += int64(p.Cut)
+		everywhere = everywhere && !p.EnforcingAt.IsZero() // otherwise its count is unknown
+	}
+	text := c.Took(v, latency)
+	switch {
+	case countedElsewhere:
+	case cut > 0:
+		text += " Ended " + Plural(cut, "running request") + "."
+	case everywhere && v.Level() >= 3 && v.CurrentStatus.Phase == api.PhaseEnforced && !v.Revised():
+		text += " No requests were running."
+	}
+	c.Printf("%s\n", text)
+	c.Points(&api.Effect{Points: slices.DeleteFunc(slices.Clone(v.Effect.Points), func(p api.PointEffect) bool { return p.State == "synced" && p.Error == "" })})
+}
+
 // liftNeeds says what it takes to lift a correction, such as " (needs the role commander)"; "" if the user can do it alone.
 func liftNeeds(v *api.Correction) string {
-	approvals := "the approval of " + Plural(int64(v.LiftTakes), "other")
+	approvals := "approval from " + Plural(int64(v.LiftTakes), "other operator")
 	switch {
 	case !v.UndoAlone.IsZero():
-		return byRole(v.LiftedBy) + " (alone until " + v.UndoAlone.Format("15:04:05") + " UTC, then by the rules)"
+		return byRole(v.LiftedBy) + " (no approval needed until " + v.UndoAlone.Format("15:04:05") + " UTC)"
 	case v.LiftTakes == 0:
 		return byRole(v.LiftedBy)
 	case len(v.LiftedBy) == 0:
 		return " (needs " + approvals + ")"
 	}
-	return " (needs the role " + Either(v.LiftedBy) + ", and " + approvals + ")"
+	return " (needs the role " + Either(v.LiftedBy) + " and " + approvals + ")"
 }
 
 // byRole says which role a command needs; "" if the user has it.
@@ -201,13 +222,13 @@ func (c *Command) Points(e *api.Effect) {
 	for _, p := range e.Points {
 		line := "  " + p.Name + "  " + p.State
 		if p.Cut > 0 {
-			line += ", cut " + Plural(int64(p.Cut), "running request")
+			line += ", ended " + Plural(int64(p.Cut), "running request")
 		}
 		if p.State != "stale" && p.Error != "" {
 			line += "  " + p.Error
 		}
 		if p.State == "stale" {
-			line += "  its lease has run out: until it is back it enforces its last order, without this change; models with on_stale refuse or fallback are refused or replaced (if it is gone permanently: andon gateways delete " + p.Name + ")"
+			line += "  This gateway is disconnected and keeps its last policy, without this change. Models with on_stale set to refuse or fallback follow that setting. If the gateway is gone permanently, run: andon gateways delete " + p.Name
 		}
 		c.Printf("%s\n", line)
 	}
@@ -218,10 +239,10 @@ func (c *Command) Missing(pending []string, hope bool, wait time.Duration) {
 	names := strings.Join(pending, ", ")
 	switch {
 	case wait == 0:
-		c.Printf("not waited for: %s\n", names)
+		c.Printf("Did not wait for the gateways to confirm the change. Pending: %s.\n", names)
 	case hope:
-		c.Printf("not yet everywhere after %s: %s\n", Span(wait), names)
+		c.Printf("warning: Not every gateway has confirmed the change after %s. Pending: %s.\n", Span(wait), names)
 	default:
-		c.Printf("not everywhere: %s\n", names)
+		c.Printf("warning: Disconnected gateways do not have the change: %s.\n", names)
 	}
 }

@@ -11,5 +11,8 @@ func Verdict(state string) string {
 	if verdict.Failed(state) {
 		return strings.ToUpper(verdict.Words(state))
 	}
+	if state == verdict.Effective {
+		return "verified"
+	}
 	return state
 }

@@ -19,33 +19,45 @@ import (
 // Words describes a correction: what it does, and what it applies to.
 func Words(v *correction.Correction) string { return v.Title() }
 
-// Describe describes a draft, in the same words as Words does for the correction.
-func (d *Draft) Describe() string {
+// DescribeEffect states the effect of a draft, without any secret that was given as the ID of an API key.
+func (d *Draft) DescribeEffect(list correction.ListSize) correction.Wording {
 	var v correction.Correction
 	data, err := json.Marshal(d)
 	if err == nil {
 		err = json.Unmarshal(data, &v) // parameters of a newer control plane are ignored
 	}
 	if err != nil {
-		return order.HideSecrets(string(d.Kind) + ": " + d.Scope.String())
+		v = correction.Correction{Kind: d.Kind + " (invalid parameters)", Scope: d.Scope}
 	}
-	return order.HideSecrets(Words(&v))
+	w := v.DescribeEffect(list)
+	return correction.Wording{Title: order.HideSecrets(w.Title), Imperative: order.HideSecrets(w.Imperative), Result: order.HideSecrets(w.Result)}
 }
 
-// Took describes the state of an accepted change that every live gateway has. The text makes clear
+// Took says how many gateways have an accepted change. The text makes clear
 // if it is only a shadow, or has not begun yet.
-func (c *Command) Took(v *api.Correction, after string) string {
-	switch {
-	case v.CurrentStatus.Lifted:
-		return "lifted on every connected gateway" + after
-	case v.CurrentStatus.Scheduled():
-		return "sent to every connected gateway" + after + "; it begins " + Until(v.StartsAt, c.Now())
-	case v.Mode == correction.Shadow:
-		return "counting on every connected gateway" + after + "; a shadow does not refuse or change anything"
-	case slices.ContainsFunc(v.Warnings, StandIn):
-		return "in effect on every connected gateway" + after + ", but in a stricter form on those of an earlier release"
+func (c *Command) Took(v *api.Correction, latency string) string {
+	synced := 0
+	for _, p := range v.Effect.Points {
+		if p.State == "synced" {
+			synced++
+		}
 	}
-	return "in effect on every connected gateway" + after
+	gateways := fmt.Sprintf("%d of %d gateways%s", synced, len(v.Effect.Points), latency)
+	switch {
+	case v.CurrentStatus.Scheduled():
+		return "Sent to " + gateways + ". The correction starts " + Until(v.StartsAt, c.Now()) + "."
+	case synced == 0:
+		return "No gateway has confirmed the change yet."
+	case v.CurrentStatus.Ended():
+		return "Removed from " + gateways + "."
+	case v.Mode == correction.Shadow:
+		return "Started counting on " + gateways + ". Shadow mode does not refuse or change any request."
+	case v.CurrentStatus.Phase == api.PhaseSuspended:
+		return "Updated on " + gateways + ". The correction is suspended while access is being restored."
+	case slices.ContainsFunc(v.Warnings, StandIn):
+		return "Enforced on " + gateways + ". Gateways that run an older release enforce a stricter substitute."
+	}
+	return "Enforced on " + gateways + "."
 }
 
 // Older tells whether a gateway runs an earlier release than this command.
@@ -57,10 +69,10 @@ func Older(p api.Point) bool {
 // Meant explains names in a scope that are versions or fine-tunes of a model.
 func Meant(named []api.NamedModel) (out []string) {
 	for _, n := range named {
-		what := n.Name + " is " + n.Model
+		what := n.Name + " is another name for model " + n.Model
 		switch {
 		case n.Linked:
-			what = n.Name + " is included, because it asks the same server for the same model as " + n.Model
+			what = n.Name + " is included, because the same server runs the same model for it as for " + n.Model
 		case strings.HasPrefix(n.Version, "ft:"):
 			what = n.Name + " is a fine-tune of " + n.Model
 		case n.Version != "" && n.Version != n.Name:
@@ -68,7 +80,7 @@ func Meant(named []api.NamedModel) (out []string) {
 		case n.Version != "":
 			what = n.Name + " is a version of " + n.Model
 		}
-		out = append(out, what)
+		out = append(out, what+".")
 	}
 	return out
 }
@@ -116,7 +128,7 @@ func (c *Command) UnknownModels(ctx context.Context, names []string) {
 	}
 	for _, n := range names {
 		if !slices.ContainsFunc(served, func(m api.Model) bool { return m.Name == n || slices.Contains(m.Aliases, n) || m.Versions[n] != "" }) {
-			c.Printf("warning: %q is not a model that is served here\n", n)
+			c.Printf("warning: No gateway serves a model named %q. To check the name, run: andon models\n", n)
 		}
 	}
 }
@@ -162,19 +174,19 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 			continue
 		}
 		if more++; more <= most {
-			how := "still in force"
+			how := "Still active"
 			if v.CurrentStatus.Scheduled() {
-				how = "not yet in force"
+				how = "Still scheduled"
 			} else if v.CurrentStatus.Phase == api.PhaseSuspended || v.BackTo() == correction.BackCapped {
-				how = "suspended"
+				how = "Suspended"
 			} else {
 				active = append(active, v)
 			}
-			c.Printf("%s there: %s  %s\n", how, v.ID, Words(&v.Correction))
+			c.Printf("%s in the same scope: %s  %s\n", how, v.ID, v.Title())
 		}
 	}
 	if more > most {
-		c.Printf("and %d more: andon corrections\n", more-most)
+		c.Printf("To see the other %d corrections, run: andon corrections\n", more-most)
 	}
 	for _, v := range active {
 		if !effect.OffersFallback(&v.Correction) || cl.Do(ctx, http.MethodGet, "/corrections/"+v.ID, nil, nil, &v) != nil {
@@ -182,7 +194,7 @@ func (c *Command) Remaining(ctx context.Context, cl *Client, lifted []api.Correc
 		}
 		served := slices.DeleteFunc(v.Instead, func(i api.Instead) bool { return len(i.RefusedBy) > 0 && i.RefusedBy[0].All })
 		for _, text := range Fallen(served) {
-			c.Printf("under %s, callers of %s\n", v.ID, text)
+			c.Printf("Because of correction %s, callers of %s.\n", v.ID, text)
 		}
 	}
 }
@@ -218,8 +230,8 @@ func NotYet(err error, verb string, p Params) error {
 		return err
 	}
 	out := *pr
-	out.Detail = fmt.Sprintf("this control plane cannot %s yet; nothing was done", verb)
-	out.Hint = "andon stop, block or disable; andon --help lists all commands"
+	out.Detail = fmt.Sprintf("This control plane is too old to support the %s command. Nothing has changed.", verb)
+	out.Hint = "Upgrade the control plane, or use the stop, block or disable command instead."
 	out.Allowed = nil
 	return &out
 }

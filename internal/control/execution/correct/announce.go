@@ -31,9 +31,9 @@ func (c *Service) Announce(a api.Announcement, corrections []string) (sentences 
 	}
 	switch text := strings.TrimSpace(a.WhatChanged); {
 	case len(text) > maxWhatChanged:
-		return nil, api.BadField("what_changed", fmt.Sprintf("has %d bytes; shorten it to at most %d", len(text), maxWhatChanged))
+		return nil, api.BadField("what_changed", fmt.Sprintf("The description of what changed has %d bytes. Shorten it to at most %d.", len(text), maxWhatChanged))
 	case strings.ContainsAny(text, "\r\n") || strings.ContainsFunc(text, words.Misleads):
-		return nil, api.BadField("what_changed", "must be one line without control characters")
+		return nil, api.BadField("what_changed", "The description of what changed must be one line without control characters.")
 	case text != "":
 		sentences = append(sentences, text)
 	}
@@ -60,7 +60,7 @@ func (c *Service) modelsServing(version string, corrections []string) (models []
 		}
 	}
 	if len(models) == 0 {
-		detail := fmt.Sprintf("%q cannot be announced, because it is not what all connected gateways serve for a model of %s",
+		detail := fmt.Sprintf("Version %q cannot be announced to customers, because not all connected gateways serve it for a model that %s restricts.",
 			api.Short(version), words.Few(corrections, 5))
 		return nil, api.BadField("new_version", detail, slicesx.SortUnique(all)...)
 	}

@@ -48,7 +48,7 @@ func (c *Service) PostCorrection(cl *core.Call) error {
 	id := made.ID
 	named, err := c.fleet.NameModels(&cor)
 	if err != nil {
-		c.Log.Debug("a model's name became unknown after the correction was accepted", "correction", id, "error", err)
+		c.Log.Debug("a model in a newly accepted correction is no longer known", "correction", id, "error", err)
 	}
 	v, err := c.fleet.ShowCorrection(cl.Op, id)
 	if err != nil {
@@ -85,7 +85,7 @@ func (c *Service) getCorrections(cl *core.Call) error {
 		return err
 	}
 	if !c.startListing(&l, q) {
-		return core.BadQuery("after", "there is no correction "+strconv.Quote(api.Short(q.Get("after"))))
+		return core.BadQuery("after", "There is no correction "+strconv.Quote(api.Short(q.Get("after")))+". Use the value of next from the previous page.")
 	}
 	for c.listMore(cl.Op, &l) { // releases the lock in between, so that others do not wait long
 	}
@@ -187,7 +187,7 @@ func (c *Service) mentions(v *api.Correction, words []string) bool {
 	if len(words) == 0 {
 		return true
 	}
-	text := strings.ToLower(strings.Join([]string{v.ID, v.Does(), v.Reaches(), v.Reason, v.Incident, c.State.NameOf(v.CreatedBy)}, "\n"))
+	text := strings.ToLower(strings.Join([]string{v.ID, v.Title(), v.Does(), v.Reaches(), v.Reason, v.Incident, c.State.NameOf(v.CreatedBy)}, "\n"))
 	return !slices.ContainsFunc(words, func(w string) bool {
 		f := correction.FoldUser(w)
 		return !strings.Contains(text, w) && (f == "" || !slices.ContainsFunc(v.Scope.Users, func(u string) bool { return strings.Contains(correction.FoldUser(u), f) }))

@@ -93,7 +93,7 @@ func doesAsMuch(models effect.Catalog, is, cor correction.Correction, now time.T
 
 // alreadyWarning says that a correction does what a new one would, which was not made.
 func alreadyWarning(s *state.State, r *state.Record, now time.Time) api.Warning {
-	return api.Warning{Code: "already", Detail: fmt.Sprintf("%s does this already, made by %s %d s ago; nothing was added", r.ID, s.NameOf(r.CreatedBy), max(1, int(now.Sub(r.Created()).Seconds())))}
+	return api.Warning{Code: "already", Detail: fmt.Sprintf("No correction was added, because %s already has the same effect. %s created it %ds ago.", r.ID, s.NameOf(r.CreatedBy), max(1, int(now.Sub(r.Created()).Seconds())))}
 }
 
 // foldedText returns the text of a scope, the same for all spellings of its users.
@@ -127,7 +127,7 @@ func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.
 		}
 		is := preview.WithDependants(c.State, r, now)
 		if is.ExpiresAt = cor.ExpiresAt; effect.DoesAlready(models, is, cor, now) { // however long each lasts
-			return []api.Warning{{Code: "duplicate", Detail: fmt.Sprintf("%s, made by %s, does the same; lifting one leaves the other in force", r.ID, c.State.NameOf(r.CreatedBy))}}
+			return []api.Warning{{Code: "duplicate", Detail: fmt.Sprintf("Correction %s, created by %s, has the same effect. To restore access, you must lift both corrections.", r.ID, c.State.NameOf(r.CreatedBy))}}
 		}
 	}
 	return nil

@@ -58,11 +58,11 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	}[ask.Do]
 	switch {
 	case !ok:
-		return api.BadField("do", fmt.Sprintf("%q is not a change of a correction", api.Short(ask.Do)), "lift", "extend", "share", "except", "ratify").WithNear(ask.Do)
+		return api.BadField("do", fmt.Sprintf("%q is not a change to a correction that Andon can preview.", api.Short(ask.Do)), "lift", "extend", "share", "except", "ratify").WithNear(ask.Do)
 	case (ask.Do == "except") != (ask.Except != nil):
-		return api.BadField("except", "says whom to spare; it belongs to except, and to no other change")
+		return api.BadField("except", "The field \"except\" is required to preview an exception, and is not allowed for other changes.")
 	case len(ask.Also) > 0 && ask.Do != "lift":
-		return api.BadField("also", "belongs to lift, and to no other change")
+		return api.BadField("also", "The field \"also\" is allowed only when you preview a lift.")
 	}
 	c.RLock()
 	r, err := callers.ActiveCorrection(c.State, id, c.EarliestNow())
@@ -215,7 +215,7 @@ func afterChange(b *entry.ChangedBody, v api.Standing) api.Standing {
 	return v
 }
 
-const othersUnknown = "how much of it other corrections refuse"
+const othersUnknown = "how many of these requests other corrections refuse"
 
 // reachNow previews a correction in force. If it consists of several parts, each part is
 // previewed for what other corrections already refuse, since the parts do not restrict each

@@ -32,7 +32,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 	}
 	ends := func(id string) {
 		r := s.Corrections[id]
-		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction), Then: "nothing changes for callers: it has not begun", Unmet: unmet(id)}
+		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: s.Title(&r.Correction), Then: "nothing changes for callers, because the correction has not started", Unmet: unmet(id)}
 		if left := stagesLeft(s, id); left != "" {
 			v.Unmet = append(v.Unmet, left)
 		}
@@ -56,17 +56,17 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 			}
 			out = append(out, v)
 		case entry.CreatedBody:
-			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Correction.ID, Then: state.CorrectionFully(&b.Correction) + untilWords(&b.Correction)})
+			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Correction.ID, Then: s.Title(&b.Correction) + untilWords(&b.Correction)})
 		case entry.RestoredBody:
 			for _, id := range b.Lift {
 				ends(id)
 			}
 			for i := range b.Reinstate {
-				out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Reinstate[i].ID, Then: state.CorrectionFully(&b.Reinstate[i]) + untilWords(&b.Reinstate[i])})
+				out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Reinstate[i].ID, Then: s.Title(&b.Reinstate[i]) + untilWords(&b.Reinstate[i])})
 			}
 			for i := range b.Change {
 				r := s.Corrections[b.Change[i].ID]
-				out = append(out, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction), Then: state.CorrectionFully(&b.Change[i]) + untilWords(&b.Change[i])})
+				out = append(out, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: s.Title(&r.Correction) + untilWords(&r.Correction), Then: s.Title(&b.Change[i]) + untilWords(&b.Change[i])})
 			}
 		case *recovery.Event:
 			out = append(out, holdChanges(s, op, c.lockingEvalGate, b)...)
@@ -81,7 +81,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 			out = append(out, planChanges(s, &b)...)
 		case ledger.Erased:
 			for _, name := range b.Commitments {
-				out = append(out, api.ActChange{What: api.ChangeEnds, Subject: personal(s, op, name), Now: name[:min(16, len(name))] + "…", Then: "erased for good"})
+				out = append(out, api.ActChange{What: api.ChangeEnds, Subject: personal(s, op, name), Now: name[:min(16, len(name))] + "…", Then: "erased permanently"})
 			}
 		case entry.LinkedBody, core.Private: // part of another change
 		default:
@@ -102,9 +102,9 @@ func Results(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, ids []st
 		}
 		switch status := r.Status(now); {
 		case !status.Ended():
-			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: id, Then: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction)})
+			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: id, Then: s.Title(&r.Correction) + untilWords(&r.Correction)})
 		case status.Lifted:
-			v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: state.CorrectionFully(&r.Correction)}
+			v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: s.Title(&r.Correction)}
 			v.Then, v.Still = back(lists, &r.Correction, reachedInFull(&r.Correction), after)
 			out = append(out, v)
 		}
@@ -158,8 +158,8 @@ func StricterForms(warnings []api.Warning) (out []api.ActChange) {
 const maxTitled = 120
 
 // titled describes a correction in the title of a request. Its changes have the whole text.
-func titled(cor *correction.Correction) string {
-	text := []rune(state.CorrectionFully(cor))
+func titled(s *state.State, cor *correction.Correction) string {
+	text := []rune(s.Title(cor))
 	if len(text) > maxTitled {
 		return string(text[:maxTitled]) + "…"
 	}
@@ -182,9 +182,9 @@ func backFor(lists listReader, r *state.Record, b *entry.ChangedBody, after []*c
 	part := lists.names.Catalog.Exempted(&r.Correction, who)
 	spared := who.Spared() // not the whole scope, which would read as if the rest was spared, too
 	if b.Spares != nil && sparesUsers(who) {
-		spared += ", but only if a key or a trusted proxy confirms the user, not if a request names them"
+		spared += ", but only if an API key or a trusted proxy verifies the user"
 		if len(r.Scope.Users) > 1 && r.Action() != correction.ActionAllowOnly {
-			spared += " (for those: --from-scope)"
+			spared += " (for users who are named only in the request, use --from-scope)"
 		}
 	}
 	others := slices.DeleteFunc(slices.Clone(after), func(o *correction.Correction) bool { return o.ID == r.ID })
@@ -294,20 +294,20 @@ func back(lists listReader, cor *correction.Correction, whom string, after []*co
 	}
 	if diverted != nil {
 		if rest = callers.Remaining(refusing); rest.All == nil {
-			sent := "some or all of these calls are still sent"
+			sent := "some or all of these requests are still sent"
 			if then += "; "; whole {
-				then, sent = "not served as asked yet: ", "these calls are still sent"
+				then, sent = "not yet served by the requested model: ", "these requests are still sent"
 			}
-			then += sent + " to a fallback, as far as it can take them (by " + entry.Few(diverted) + ")"
+			then += sent + " to a fallback model where possible (by " + entry.Few(diverted) + ")"
 		}
 	}
 	switch {
 	case len(rest.All) == 1:
-		then = "not served yet: " + rest.All[0] + " refuses the same callers"
+		then = "not served yet, because correction " + rest.All[0] + " refuses the same callers"
 	case len(rest.All) > 1:
-		then = "not served yet: " + entry.Few(rest.All) + " refuse the same callers"
+		then = "not served yet, because corrections " + entry.Few(rest.All) + " refuse the same callers"
 	case len(rest.Some) > 0:
-		then += "; some or all of these calls may still be refused by " + entry.Few(rest.Some) + lists.unknown(cor, rest)
+		then += "; some or all of these requests may still be refused by " + entry.Few(rest.Some) + lists.unknown(cor, rest)
 	}
 	if len(found) > 0 {
 		then += " (" + entry.Few(found) + ")"
@@ -316,7 +316,7 @@ func back(lists listReader, cor *correction.Correction, whom string, after []*co
 		if then += "; "; all {
 			then = "not served: "
 		}
-		then += "calls with " + entry.Few(ids) + " get 401, since the key was revoked or has expired"
+		then += "requests with " + entry.Few(ids) + " get status 401, because the API key was revoked or has expired"
 		still = append(still, "the revocation or expiry of "+entry.Few(ids))
 	}
 	return then, still
@@ -326,12 +326,12 @@ func back(lists listReader, cor *correction.Correction, whom string, after []*co
 func backWords(cor *correction.Correction, whom string) string {
 	switch {
 	case cor.Mode == correction.Shadow:
-		return "nothing changes for callers, it was only counting"
+		return "nothing changes for callers, because the correction was in shadow mode"
 	case cor.Action() == correction.ActionAllowOnly:
 		who, rest := cor.Scope.Only(correction.CallerDims), cor.Scope.Without(correction.CallerDims)
 		text := "served again: all callers except " + who.Allowed()
 		if !rest.All && !rest.HasOnly(0) {
-			text += ", of " + rest.String()
+			text += ", on " + rest.String()
 		}
 		return text
 	case cor.Action().Refuses():
@@ -355,9 +355,9 @@ func untilWords(cor *correction.Correction) string {
 // personal says what a personal value is, as far as an operator may know.
 func personal(s *state.State, op *state.Operator, commitment string) string {
 	if incident, seq := s.Retention.NoteOf(commitment); incident != "" && fleet.Knows(s, op, incident) {
-		return fmt.Sprintf("a note in %s (entry %d)", incident, seq)
+		return fmt.Sprintf("a note in incident %s (audit log entry %d)", incident, seq)
 	}
-	return "a personal value"
+	return "an item of personal data"
 }
 
 // planChanges compares a plan with the one in force. Those that loosen come first.

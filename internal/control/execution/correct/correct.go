@@ -66,7 +66,7 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 		if idem != nil {
 			if a := s.Requests[state.RequestID{Actor: op.ID, Key: idem.Key}]; a != nil {
 				if a.Request != idem.Request {
-					return nil, api.NewProblem("idempotency_conflict", fmt.Sprintf("the key was used for another request, which created %s; use a new key", a.Correction))
+					return nil, api.NewProblem("idempotency_conflict", fmt.Sprintf("This idempotency key was already used for a different request, which created correction %s. Use a new key.", a.Correction))
 				}
 				made = Made{ID: a.Correction, Replayed: true}
 				return nil, nil
@@ -186,7 +186,7 @@ func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason strin
 			}
 		}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "lift", Subject: id,
-			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + titled(&r.Correction) + ")" + UnmetWords(s, id), What: LiftWhat{ID: id, Reason: reason, Announce: announce}, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
+			Says: "lift " + id + withWords(s, r, c.EarliestNow()) + " (" + titled(s, &r.Correction) + ")" + UnmetWords(s, id), What: LiftWhat{ID: id, Reason: reason, Announce: announce}, Reason: reason, Glass: glass, Alone: c.MayUndoAlone(s, op, r)}, nil
 	})
 }
 
@@ -202,8 +202,8 @@ func (c *Service) DraftLift(s *state.State, op *state.Operator, id, reason strin
 		return nil, err
 	}
 	if a.Approvals > 0 {
-		p := api.NewProblem("approval_needed", fmt.Sprintf("to lift %s needs the approval of %s (rule %s)", id, words.Plural(int64(a.Approvals), "other"), strings.Join(a.Rules, ", ")))
-		p.Hint = "request it: andon lift " + id
+		p := api.NewProblem("approval_needed", fmt.Sprintf("Lifting correction %s needs approval from %s (rule %s).", id, words.Plural(int64(a.Approvals), "other operator"), strings.Join(a.Rules, ", ")))
+		p.Hint = "To request approval, run: andon lift " + id
 		return nil, p
 	}
 	return c.DraftEnd(s, id, reason)
@@ -236,13 +236,13 @@ func (c *Service) Extend(ctx context.Context, op *state.Operator, id string, x a
 		return err
 	}
 	if x.For != 0 && !x.ExpiresAt.IsZero() {
-		return api.BadField("for", "is another way to write expires_at; give one of the two")
+		return api.BadField("for", "Set either \"for\" or \"expires_at\", not both.")
 	}
 	if x.ReviewIn != 0 && !x.ReviewBy.IsZero() {
-		return api.BadField("review_in", "is another way to write review_by; give one of the two")
+		return api.BadField("review_in", "Set either \"review_in\" or \"review_by\", not both.")
 	}
 	if x.For == 0 && x.ExpiresAt.IsZero() && x.ReviewBy.IsZero() && x.ReviewIn == 0 {
-		return api.BadField("expires_at", "missing: give expires_at, for, review_by or review_in")
+		return api.BadField("expires_at", "To extend a correction, set a new expiry (expires_at or for) or a new reminder (review_by or review_in).")
 	}
 	_, err := c.Execute(ctx, op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
@@ -281,15 +281,15 @@ func notEarlier(r *state.Record, expires time.Time) error {
 	var p *api.Problem
 	switch {
 	case r.ExpiresAt.IsZero():
-		p = api.NewProblem("loosening", r.ID+" has no expiry, so an expiry would end it earlier")
+		p = api.NewProblem("loosening", "Correction "+r.ID+" does not expire, so setting an expiry would shorten it instead of extending it.")
 	case expires.Before(r.ExpiresAt):
-		p = api.NewProblem("loosening", fmt.Sprintf("%s ends at %s; this would end it earlier", r.ID, r.ExpiresAt.Format(time.RFC3339)))
+		p = api.NewProblem("loosening", fmt.Sprintf("Correction %s expires at %s, so the new expiry would shorten it instead of extending it.", r.ID, r.ExpiresAt.Format(time.RFC3339)))
 	default:
 		return nil
 	}
-	p.Field, p.Hint = "expires_at", "to end it earlier, lift it"
+	p.Field, p.Hint = "expires_at", "To end the correction earlier, lift it."
 	if r.ExpiresAt.IsZero() {
-		p.Hint += "; to keep it until a later review: " + words.Command("corrections", "extend", r.ID, "--review-in", "24h", "--reason", "TEXT")
+		p.Hint += " To postpone its reminder, run: " + words.Command("corrections", "extend", r.ID, "--remind-in", "24h", "--reason", "TEXT")
 	}
 	return p
 }

@@ -36,7 +36,7 @@ func changeWords(s *state.State, id string, h *api.Change) string {
 	_, shortened := entry.ShorteningIn(h)
 	switch {
 	case h.Action == "expired":
-		return id + " has ended: its time was over"
+		return id + " has expired"
 	case h.Action == "extended" && shortened:
 		return id + " was shortened by " + s.DoneBy(ledger.Entry{Seq: h.Entry, Actor: h.By})
 	case s.RestrictedIncidents(id) != nil: // The reason is not for every reader.
@@ -52,7 +52,7 @@ func changeWords(s *state.State, id string, h *api.Change) string {
 func (c *Service) liftNow(s *state.State, p *state.PendingAct, _ time.Time) (jsontext.Value, string) {
 	b, err := api.Read[LiftWhat](p.What)
 	if err != nil {
-		return nil, "it cannot be read: " + err.Error()
+		return nil, "the stored approval request cannot be read: " + err.Error()
 	}
 	var left []string
 	ended := ""
@@ -64,7 +64,7 @@ func (c *Service) liftNow(s *state.State, p *state.PendingAct, _ time.Time) (jso
 		if h := changedSince(r, p.Entry, "lifted", "expired"); h != nil {
 			ended = changeWords(s, id, h)
 		} else if r.Status(c.EarliestNow()).Expired() {
-			ended = id + " has ended: its time was over"
+			ended = id + " has expired"
 		} else if h := changedSince(r, p.Entry, reaching...); h != nil {
 			return nil, changeWords(s, id, h)
 		} else {
@@ -83,7 +83,7 @@ func (c *Service) liftNow(s *state.State, p *state.PendingAct, _ time.Time) (jso
 func (c *Service) restoreNow(s *state.State, p *state.PendingAct, _ time.Time) (jsontext.Value, string) {
 	b, err := api.Read[entry.RestoredBody](p.What)
 	if err != nil {
-		return nil, "it cannot be read: " + err.Error()
+		return nil, "the stored approval request cannot be read: " + err.Error()
 	}
 	next, gone := c.RestoreNow(s, b, p.Entry)
 	return jsontext.Value(core.Body(next)), gone
@@ -108,7 +108,7 @@ func (c *Service) RestoreNow(s *state.State, b entry.RestoredBody, since uint64)
 	}
 	for _, cor := range b.Reinstate {
 		if _, stands := is[cor.ID]; stands {
-			return b, cor.ID + " is in force again"
+			return b, cor.ID + " is active again"
 		}
 		if !over(&cor) {
 			next.Reinstate = append(next.Reinstate, cor)
@@ -125,7 +125,7 @@ func (c *Service) RestoreNow(s *state.State, b entry.RestoredBody, since uint64)
 		}
 	}
 	if len(next.Lift)+len(next.Reinstate)+len(next.Change) == 0 {
-		return b, "everything that it would change has ended since"
+		return b, "all the corrections that the request would change have ended"
 	}
 	next.Was, next.Digest = InForceDigest(InForce(s, early)), InForceDigest(is)
 	return next, ""
@@ -133,7 +133,7 @@ func (c *Service) RestoreNow(s *state.State, b entry.RestoredBody, since uint64)
 
 // restoreSays describes a restoration in a line.
 func restoreSays(s *state.State, b *entry.RestoredBody) string {
-	text := fmt.Sprintf("restore revision %d", b.Revision)
+	text := fmt.Sprintf("revert to revision %d", b.Revision)
 	add := func(how string, lines []api.RestoreLine) {
 		if len(lines) == 0 {
 			return
@@ -144,8 +144,8 @@ func restoreSays(s *state.State, b *entry.RestoredBody) string {
 		}
 	}
 	add("lift", restoreLines(s, b.Lift, nil))
-	add("apply again", restoreLines(s, nil, b.Reinstate))
-	add("undo changes of", restoreLines(s, nil, b.Change))
+	add("reapply", restoreLines(s, nil, b.Reinstate))
+	add("undo changes to", restoreLines(s, nil, b.Change))
 	loosened := entry.RestoredBody{Lift: b.Lift, Change: b.Change}
 	return text + probeWords(s, loosened.Corrections()...)
 }

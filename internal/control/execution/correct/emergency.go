@@ -29,11 +29,11 @@ func (c *Service) onEmergency(m bus.Msg) {
 	if err == nil || !c.Complaints.First(err.Error()) { // gateways offer it with every heartbeat
 		return
 	}
-	hint := "it is retried automatically"
+	hint := "the control plane retries automatically"
 	if errors.Is(err, order.ErrSignature) {
-		hint = "if it is genuine, add the public key that signed it to gateway.emergency_trust of this control plane too, and restart it"
+		hint = "if the emergency order is genuine, add the public key that signed it to gateway.emergency_trust on this control plane, and restart the control plane"
 	}
-	c.Log.Error("an emergency order was not adopted; gateways that have it continue to obey it, and it cannot be lifted", "emergency", id, "error", err, "next", hint)
+	c.Log.Error("cannot record an emergency order that was sent directly to gateways; they still enforce it, and it cannot be lifted until it is recorded", "emergency", id, "error", err, "next", hint)
 }
 
 // adopt writes an emergency order to the ledger, once. The time to accept it may be over: a
@@ -41,7 +41,7 @@ func (c *Service) onEmergency(m bus.Msg) {
 func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 	original, err := order.OpenEmergency(signed, order.Trust{Emergency: c.Cfg.Emergency})
 	if err != nil {
-		return "", fmt.Errorf("adopt emergency: %w", err)
+		return "", fmt.Errorf("cannot record the emergency order: %w", err)
 	}
 	c.RLock()
 	e, unadopted := original.Unadopted(slices.Sorted(maps.Keys(c.State.Adopted)))
@@ -53,7 +53,7 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 	e.Corrections = correction.WithoutOlder(e.Corrections)
 	for i := range e.Corrections {
 		if !c.fleet.ModelsHeld(&e.Corrections[i]) {
-			return e.ID, errors.New("it names a model that no gateway has reported yet; some gateways have not reported since this control plane started")
+			return e.ID, errors.New("the emergency order names a model that is not known yet, because some gateways have not reported since the control plane started")
 		}
 	}
 	adopted := false
@@ -71,7 +71,7 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 			cor.ReviewBy = core.ReviewDate(&cor, now)
 			cor.Needs = c.fleet.NeedsOf(s, &cor)
 			if s.Corrections[cor.ID] != nil {
-				return nil, errors.New("one of its corrections has an id that is in use")
+				return nil, errors.New("a correction in the emergency order has an ID that is already in use")
 			}
 			b.Corrections = append(b.Corrections, cor)
 			weight += state.EncodedSize(&cor)
@@ -94,10 +94,10 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 		return drafts, nil
 	})
 	if err == nil && !adopted {
-		c.Log.Warn("an emergency order was adopted", "emergency", e.ID, "by", e.By, "corrections", len(e.Corrections))
+		c.Log.Warn("recorded an emergency order that was sent directly to gateways; its corrections can now be managed as usual", "emergency", e.ID, "by", e.By, "corrections", len(e.Corrections))
 	}
 	if err == nil && !adopted && e.ID != original.ID {
-		c.Alarm("two different emergency orders were signed with the same id; both are active. Find out who used the emergency key",
+		c.Alarm("two different emergency orders were signed with the same ID, and both are active. Find out who used the emergency signing key",
 			"first", original.ID, "second", e.ID, "by", e.By)
 	}
 	return e.ID, err

@@ -56,7 +56,7 @@ func (c *Service) Except(ctx context.Context, op *state.Operator, id string, x a
 		}
 		what := exceptWhat{ID: id, Except: more, Reason: x.Reason}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, share), Do: "except", Subject: id,
-			Says: "spare " + more.Spared() + " in " + id + " (" + titled(&r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
+			Says: "exempt " + more.Spared() + " from " + id + " (" + titled(s, &r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
 			What: what, Reason: x.Reason, Glass: glass, Independent: what.differsFrom}, nil
 	})
 }
@@ -195,7 +195,7 @@ func (c *Service) exceptedWarnings(id string, x *api.NewExcept, has []api.Warnin
 // ungatedWords notes that a change gives access back beside a restoration, whose gates do not watch it; else "".
 func ungatedWords(s *state.State, id string) string {
 	if left := stagesLeft(s, id); left != "" {
-		return " [without gates: " + left + "]"
+		return " [skips the checks of a staged restoration: " + left + "]"
 	}
 	return ""
 }

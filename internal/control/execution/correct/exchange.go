@@ -133,7 +133,7 @@ func (c *Service) getOpenC2(cl *core.Call) error {
 	if text := q.Get("from"); text != "" {
 		var err error
 		if from, err = strconv.ParseUint(text, 10, 64); err != nil {
-			p := api.NewProblem("invalid_query", strconv.Quote(api.Short(text))+" is not the number of an entry")
+			p := api.NewProblem("invalid_query", strconv.Quote(api.Short(text))+" is not a valid audit log entry number. Use a whole number of at least 0.")
 			p.Field = "from"
 			return p
 		}

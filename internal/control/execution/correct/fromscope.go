@@ -29,7 +29,7 @@ import (
 // spellings of each, and its pseudonym.
 func (c *Service) usersInScope(id string, except correction.Scope) (*correction.Scope, error) {
 	if len(except.Users) == 0 || !reflect.DeepEqual(except, correction.Scope{Users: except.Users}) {
-		return nil, api.BadField("except", "must name users and nothing else to take them out of the scope")
+		return nil, api.BadField("except", "Only users can be removed from the scope of a correction. Specify users and no other conditions.")
 	}
 	c.RLock()
 	defer c.RUnlock()
@@ -38,8 +38,8 @@ func (c *Service) usersInScope(id string, except correction.Scope) (*correction.
 		return nil, err
 	}
 	if r.Action() == correction.ActionAllowOnly {
-		p := api.BadField("from_scope", "the scope of "+id+" names those who are allowed, so a user who is taken out of it would be refused")
-		p.Hint = "to refuse the user: " + words.Command("block", words.Condition("user", except.Users...), "--reason", "TEXT")
+		p := api.BadField("from_scope", "Correction "+id+" is an allowlist, so removing a user from its scope would block the user instead of exempting them.")
+		p.Hint = "To block the user, run: " + words.Command("block", words.Condition("user", except.Users...), "--reason", "TEXT")
 		return nil, p
 	}
 	key := c.fleet.Pseudonyms()
@@ -53,7 +53,7 @@ func (c *Service) usersInScope(id string, except correction.Scope) (*correction.
 	for i, given := range except.Users {
 		same := slices.DeleteFunc(slices.Clone(r.Scope.Users), func(u string) bool { return user(u) != user(given) })
 		if len(same) == 0 {
-			p := api.BadField(fmt.Sprintf("except.users[%d]", i), fmt.Sprintf("the scope of %s does not name %q", r.ID, api.Short(given)))
+			p := api.BadField(fmt.Sprintf("except.users[%d]", i), fmt.Sprintf("The scope of correction %s does not name user %q.", r.ID, api.Short(given)))
 			p.Hint = cmp.Or(fromList(c.State, &r.Correction, []string{given}), "andon corrections "+r.ID)
 			return nil, p
 		}
@@ -76,7 +76,7 @@ func (c *Service) takeFromScope(ctx context.Context, op *state.Operator, id stri
 		}
 		what := exceptWhat{ID: id, Except: users, Reason: x.Reason, FromScope: true}
 		return core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "except", Subject: id,
-			Says: "take " + users.String() + " out of " + id + " (" + titled(&r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
+			Says: "remove " + users.String() + " from " + id + " (" + titled(s, &r.Correction) + ")" + UnmetWords(s, id) + ungatedWords(s, id),
 			What: what, Reason: x.Reason, Glass: glass, Independent: what.differsFrom}, nil
 	})
 }
@@ -92,7 +92,7 @@ func (c *Service) draftFromScope(s *state.State, r *state.Record, b *exceptWhat,
 		case left == len(one.Scope.Users):
 			continue
 		case left == 0 && one == r:
-			p := api.BadField("except", r.ID+" names no other user, so this would end it")
+			p := api.BadField("except", "You cannot remove the last user from correction "+r.ID+". Lift the correction instead.")
 			p.Hint = "andon lift " + r.ID
 			return nil, p
 		case left == 0:
@@ -117,7 +117,7 @@ func (c *Service) draftFromScope(s *state.State, r *state.Record, b *exceptWhat,
 // linksStay says that users who have left the scope can still be refused by a link. Links are not
 // removed with them, since the other users can have the same ones.
 func linksStay(cor *correction.Correction) string {
-	return cor.ID + " still refuses accounts that have one of its links, also those of these users: " + words.Command("corrections", "links", cor.ID)
+	return "Correction " + cor.ID + " may still refuse these users, because it also blocks callers that share a linked value, such as a device ID. To list the links, run: " + words.Command("corrections", "links", cor.ID)
 }
 
 // fromScopeWarnings returns those warnings about an exception that also hold for users who have left
@@ -142,7 +142,7 @@ func fromList(s *state.State, cor *correction.Correction, users []string) string
 	if commands == nil {
 		return ""
 	}
-	return "to take a user off its list: " + strings.Join(commands, "; ")
+	return "To remove a user from the correction's list, run: " + strings.Join(commands, "; ")
 }
 
 // fromScopeHint makes one warning of those about users whom an exception does not spare. It comes
@@ -162,9 +162,9 @@ func fromScopeHint(cor *correction.Correction, except *correction.Scope, listed 
 		})
 	}
 	if len(except.Users) > 0 && len(cor.Scope.Users) > len(except.Users) && cor.Action() != correction.ActionAllowOnly {
-		one.Detail += "; to serve them in any case: " + words.Command("corrections", "except", cor.ID, words.Condition("user", except.Users...), "--from-scope")
+		one.Detail = strings.TrimSuffix(one.Detail, ".") + ". To remove the users from the scope instead, run: " + words.Command("corrections", "except", cor.ID, words.Condition("user", except.Users...), "--from-scope")
 	} else if listed != "" {
-		one.Detail += "; " + listed
+		one.Detail = strings.TrimSuffix(one.Detail, ".") + ". " + listed
 	}
 	return append(warnings, one)
 }

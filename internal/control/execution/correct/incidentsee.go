@@ -14,7 +14,7 @@ import (
 func Seen(s *state.State, op *state.Operator, id string) (*incident.Incident, error) {
 	in := s.Book().Incident(id)
 	if !s.Book().Sees(s.ReaderOf(op), in) {
-		return nil, api.NewProblem("not_found", "there is no incident "+strconv.Quote(api.Short(id)))
+		return nil, api.NewProblem("not_found", "There is no incident "+strconv.Quote(api.Short(id))+".")
 	}
 	return in, nil
 }
@@ -33,21 +33,21 @@ func CheckIncident(s *state.State, op *state.Operator, cor *correction.Correctio
 	}
 	in, err := Seen(s, op, cor.Incident)
 	if k := s.Book().Case(cor.Incident); err != nil && k != nil && s.Book().SeesCase(s.ReaderOf(op), k) {
-		hint := "open an incident for it first (andon incidents create), or leave it out: a correction needs none"
+		hint := "Omit the incident, or create one first: andon incidents create --case " + k.ID
 		if of, err := Seen(s, op, k.Incident); err == nil {
-			hint = "it is part of " + s.Book().Root(of.ID).ID + ": name that incident"
+			hint = "Use incident " + s.Book().Root(of.ID).ID + ", which this case belongs to."
 		}
-		return wrong("invalid_field", k.ID+" is a triage case, not an incident", hint)
+		return wrong("invalid_field", k.ID+" is a triage case, but a correction can only belong to an incident.", hint)
 	}
 	if err != nil {
-		return wrong("invalid_field", "there is no incident "+strconv.Quote(api.Short(cor.Incident)), "open it first (andon incidents create), or leave it out: a correction needs none")
+		return wrong("invalid_field", "There is no incident "+strconv.Quote(api.Short(cor.Incident))+".", "Omit the incident, or look up its ID: andon incidents")
 	}
 	in = s.Book().Root(in.ID)
 	if in.Status == incident.StatusClosed {
-		return wrong("out_of_order", in.ID+" is closed", "reopen it (andon incidents reopen "+in.ID+"), or leave it out")
+		return wrong("out_of_order", "Incident "+in.ID+" is closed, so you cannot add a correction to it.", "Omit the incident, or reopen it: andon incidents reopen "+in.ID)
 	}
 	if in.Kind == incident.Exercise && cor.Mode != correction.Shadow {
-		return wrong("invalid_field", in.ID+" is an exercise: its corrections must be in shadow mode", `make it with --shadow ("mode": "shadow" in the API)`)
+		return wrong("invalid_field", "Incident "+in.ID+" is an exercise, so its corrections must be in shadow mode, which does not affect callers.", `Add --shadow, or "mode": "shadow" in the API.`)
 	}
 	cor.Incident = in.ID
 	return nil

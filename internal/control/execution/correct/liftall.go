@@ -48,7 +48,7 @@ func (c *Service) LiftAll(ctx context.Context, op *state.Operator, ids []string,
 			w.Questions = append(w.Questions, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 			text := r.ID + withWords(s, r, c.EarliestNow())
 			if len(says) < 3 { // the changes of the request describe them all
-				text += " (" + titled(&r.Correction) + ")"
+				text += " (" + titled(s, &r.Correction) + ")"
 			}
 			says = append(says, text+UnmetWords(s, r.ID))
 		}

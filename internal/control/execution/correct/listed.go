@@ -83,9 +83,9 @@ func (x listReader) onLists(cor, o *correction.Correction) (listed, says []strin
 			}
 		}
 		if listed = append(listed, on...); on == nil {
-			says = append(says, "the list "+name+" of "+o.ID+" does not have "+strings.Join(*values, " or "))
+			says = append(says, "list "+name+" of "+o.ID+" does not contain "+strings.Join(*values, " or "))
 		} else {
-			says = append(says, "the list "+name+" of "+o.ID+" has "+strings.Join(on, ", "))
+			says = append(says, "list "+name+" of "+o.ID+" contains "+strings.Join(on, ", "))
 		}
 	}
 	return listed, says, known
@@ -103,9 +103,9 @@ func (x listReader) unknown(cor *correction.Correction, rest effect.Remaining) s
 			who = *v
 		}
 		if explain := namedlist.ExplainNames(who); explain != "" && slices.ContainsFunc(o.Scope.Lists, x.s.ListsPseudonyms) && slices.Equal(who, cor.Scope.Users) {
-			return " (a list may have the user by pseudonym: " + explain + ")"
+			return " (a list may contain the user under a pseudonym; to check, run: " + explain + ")"
 		}
-		return " (it depends on who is on the list: " + words.Command(append([]string{"callers", "lists", "has", name}, words.Operands(who)...)...) + ")"
+		return " (to check who is on the list, run: " + words.Command(append([]string{"callers", "lists", "has", name}, words.Operands(who)...)...) + ")"
 	}
 	return ""
 }

@@ -96,8 +96,8 @@ func (c *Service) measureImpact(ctx context.Context, cor correction.Correction) 
 		return nil, err
 	}
 	if isNew && preview.SharedOf(&cor) < 1 {
-		v.Coverage.Notes = append(v.Coverage.Notes, "the callers of a share are drawn by the correction's id, here "+cor.ID+
-			": if another correction is created first, these figures are only an estimate")
+		v.Coverage.Notes = append(v.Coverage.Notes, "The sample of callers depends on the correction's ID, which would be "+cor.ID+
+			". If another correction is created first, these figures are only an estimate.")
 	}
 	return &v, nil
 }

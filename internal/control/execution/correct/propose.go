@@ -23,7 +23,7 @@ func (c *Service) postProposals(cl *core.Call, ask api.ProposalRequest) error {
 	known := c.knownThreats()
 	threat := slicesx.Find(known, func(t knownThreat) bool { return t.Name == ask.Threat })
 	if threat.Name == "" {
-		return &correction.FieldError{Field: "threat", Value: ask.Threat, Detail: strconv.Quote(api.Short(ask.Threat)) + " is not a known threat",
+		return &correction.FieldError{Field: "threat", Value: ask.Threat, Detail: strconv.Quote(api.Short(ask.Threat)) + " is not a threat that Andon can suggest corrections for.",
 			Allowed: slicesx.Map(known, func(t knownThreat) string { return t.Name })}
 	}
 	ask.Threat = threat.class

@@ -31,15 +31,15 @@ func mayRatify(s *state.State, op *state.Operator, r *state.Record) error {
 	case "":
 		return nil
 	case authority.Twice:
-		return api.NewProblem("approval_twice", fmt.Sprintf("you have ratified %s already; each operator counts once", r.ID))
+		return api.NewProblem("approval_twice", fmt.Sprintf("You have already confirmed correction %s. Each operator counts only once.", r.ID))
 	case authority.Asked:
-		return api.NewProblem("not_independent", fmt.Sprintf("you put %s in force yourself; another operator has to ratify it", r.ID))
+		return api.NewProblem("not_independent", fmt.Sprintf("You applied correction %s yourself, so another operator must confirm it.", r.ID))
 	case authority.NoRole:
-		p := api.NewProblem("forbidden", fmt.Sprintf("to ratify %s needs the role %s; you have %s", r.ID, words.Either(c.Roles.Names()), op.Roles))
+		p := api.NewProblem("forbidden", fmt.Sprintf("Confirming correction %s requires the role %s, but you have %s.", r.ID, words.Either(c.Roles.Names()), op.Roles))
 		p.Allowed = c.Roles.Names()
 		return p
 	default:
-		return api.NewProblem("not_independent", fmt.Sprintf("an operator who %s cannot ratify %s; one who had the role %s then has to", c.Words(why), r.ID, words.Either(c.Roles.Names())))
+		return api.NewProblem("not_independent", fmt.Sprintf("An operator who %s cannot confirm correction %s. Ask an operator who already had the role %s at that time.", c.Words(why), r.ID, words.Either(c.Roles.Names())))
 	}
 }
 
@@ -89,7 +89,7 @@ func (c *Service) MeasureShare(id string) {
 			return []core.Draft{{Kind: entry.TypeRuled, Body: entry.RuledBody{ID: id, Ratification: next}}}, nil
 		})
 		if err != nil {
-			c.Log.Warn("the measured share of a correction could not be written to the ledger", "correction", id, "error", err)
+			c.Log.Warn("cannot write a correction's measured share of traffic to the audit log", "correction", id, "error", err)
 		}
 	})
 }
@@ -198,7 +198,7 @@ func (c *Service) unmetWarnings(op *state.Operator, id string, also ...string) [
 	lifted := slices.DeleteFunc(slices.Clone(also), func(other string) bool { return c.State.Corrections[other] == nil })
 	out := warnOfUnmet(c.State, op, append(lifted, id))
 	if v := c.fleet.Probes.Verified(c.State.Corrections[id], "", 0); v != nil && verdict.Failed(v.State) {
-		out = append(out, api.Warning{Code: "probes", Detail: fmt.Sprintf("probes found %s %s before it was lifted (%s), so it did not restrict exactly what it says", id, verdict.Words(v.State), v.Why)})
+		out = append(out, api.Warning{Code: "probes", Detail: fmt.Sprintf("Correction %s did not work as intended before it was lifted. Test requests (probes) found it %s: %s", id, verdict.Words(v.State), v.Why)})
 	}
 	return out
 }
@@ -209,16 +209,16 @@ func EvidenceOptions(cl *core.Call, c *Service) (context.Context, error) {
 	w := api.EvidenceWish{Take: q.Get("evidence"), Reason: q.Get("evidence_reason")}
 	switch {
 	case w.Take != "" && w.Take != "take" && w.Take != "skip":
-		return nil, core.BadQuery("evidence", strconv.Quote(api.Short(w.Take))+": unknown value", "take", "skip").WithNear(w.Take)
+		return nil, core.BadQuery("evidence", strconv.Quote(api.Short(w.Take))+" is not a valid value for the evidence option.", "take", "skip").WithNear(w.Take)
 	case w.Take == "skip":
 		if err := api.ReasonGiven(w.Reason); err != nil {
-			return nil, core.BadQuery("evidence_reason", "give a reason for changing the system without evidence, in at most "+strconv.Itoa(api.MaxReason)+" bytes")
+			return nil, core.BadQuery("evidence_reason", "To skip collecting evidence, give a reason of at most "+strconv.Itoa(api.MaxReason)+" bytes.")
 		}
 	case w.Reason != "":
-		return nil, core.BadQuery("evidence_reason", "only allowed with evidence=skip")
+		return nil, core.BadQuery("evidence_reason", "A reason for skipping evidence is allowed only with evidence=skip.")
 	case w.Take == "take" && c.Cfg.Evidence == "":
-		p := api.NewProblem("unavailable", "no folder for evidence is configured; nothing was changed")
-		p.Hint = "send the command without --evidence take (evidence=take in the API): it does not wait for evidence"
+		p := api.NewProblem("unavailable", "Andon cannot collect evidence, because no evidence folder is configured. Nothing has changed.")
+		p.Hint = "Run the command again without --evidence take (evidence=take in the API)."
 		return nil, p
 	}
 	if w.Take == "" {

@@ -55,11 +55,11 @@ func (c *Service) Past(ask *api.Restore) (*past.State, error) {
 	switch {
 	case ask.Revision != nil:
 		if *ask.Revision > s.Revision {
-			return nil, api.BadField("revision", fmt.Sprintf("%d does not exist yet; the current one is %d", *ask.Revision, s.Revision))
+			return nil, api.BadField("revision", fmt.Sprintf("Policy revision %d does not exist yet. The current revision is %d.", *ask.Revision, s.Revision))
 		}
 		size, ok := s.Past.SizeOf(*ask.Revision)
 		if !ok { // after a restore, revisions continue above the lost ones
-			return nil, api.BadField("revision", fmt.Sprintf("%d is not in the ledger: it was lost before a restore from backup", *ask.Revision))
+			return nil, api.BadField("revision", fmt.Sprintf("Policy revision %d is not in the audit log, because it was lost when a backup was restored. Choose another revision.", *ask.Revision))
 		}
 		return s.Past.At(size), nil
 	case ask.Before != "":
@@ -69,7 +69,7 @@ func (c *Service) Past(ask *api.Restore) (*past.State, error) {
 		}
 		return s.Past.At(seq), nil
 	case ask.At.After(c.Cfg.Now()):
-		return nil, api.BadField("at", "is in the future")
+		return nil, api.BadField("at", "Corrections cannot be reverted to a time in the future.")
 	case ask.At.IsZero():
 		return s.Past.At(s.Size), nil
 	}
@@ -90,7 +90,7 @@ func firstOf(s *state.State, name string) (uint64, error) {
 			return r.History[0].Entry, nil
 		}
 	}
-	return 0, api.BadField("before", strconv.Quote(api.Short(name))+" is neither a correction nor an incident that has corrections")
+	return 0, api.BadField("before", strconv.Quote(api.Short(name))+" is not the ID of a correction, or of an incident that has corrections.")
 }
 
 // DiffTo returns the changes from s back to the state then, and the corrections that have
@@ -141,8 +141,8 @@ func sameSetting(a, b *correction.Correction) bool {
 // CheckRestore returns an error if a restore cannot be carried out now.
 func (c *Service) CheckRestore(s *state.State, b *entry.RestoredBody, now time.Time) error {
 	if InForceDigest(InForce(s, now)) != b.Was {
-		p := api.NewProblem("changed_since", "the corrections in force have changed since this was requested; nothing was changed")
-		p.Hint = "andon restore --preview shows what it would do now; then send it again"
+		p := api.NewProblem("changed_since", "Nothing was reverted, because the active corrections have changed since the revert was requested.")
+		p.Hint = "Check what the revert would do now with --preview, then run it again."
 		return p
 	}
 	for _, id := range b.Lift {
@@ -158,10 +158,10 @@ func (c *Service) CheckRestore(s *state.State, b *entry.RestoredBody, now time.T
 				return err
 			}
 			if err := c.preview.CheckLists(&cor); err != nil {
-				return fmt.Errorf("restore %s: %w", cor.ID, err)
+				return fmt.Errorf("cannot revert correction %s: %w", cor.ID, err)
 			}
 			if _, err := correction.Compile([]correction.Correction{cor}); err != nil {
-				return fmt.Errorf("restore %s: %w", cor.ID, err)
+				return fmt.Errorf("cannot revert correction %s: %w", cor.ID, err)
 			}
 			weight += state.EncodedSize(&cor)
 		}
@@ -223,7 +223,7 @@ func leftAlone(s *state.State, then *past.State) []string {
 	out := []string{}
 	for _, k := range s.KeyList {
 		if then.Keys[k.ID] && !k.RevokedAt.IsZero() {
-			out = append(out, "key "+k.ID+" was revoked and stays revoked")
+			out = append(out, "API key "+k.ID+" was revoked and stays revoked")
 		}
 	}
 	for name, l := range s.Lists {
@@ -233,7 +233,7 @@ func leftAlone(s *state.State, then *past.State) []string {
 	}
 	for name := range then.Lists {
 		if s.Lists[name] == nil {
-			out = append(out, "list "+name+" was removed")
+			out = append(out, "list "+name+" was deleted")
 		}
 	}
 	slices.Sort(out)
@@ -250,7 +250,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		}
 	}
 	if n != 1 {
-		return api.BadField("before", "say which state: exactly one of revision, at and before", "revision", "at", "before")
+		return api.BadField("before", "Specify the state to revert to with exactly one of revision, at or before.", "revision", "at", "before")
 	}
 	if err := api.ReasonGiven(ask.Reason); err != nil && !ask.Preview {
 		return err
@@ -291,10 +291,10 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	err = c.Act(cl.R.Context(), cl.Op, func(s *state.State) (core.Wanted, error) {
 		b, left := show(s, c.EarliestNow()), ""
 		if len(v.Left) > 0 {
-			left = "; a restore does not undo that " + entry.Few(v.Left)
+			left = " A revert does not undo these changes: " + entry.Few(v.Left) + "."
 		}
 		if len(b.Lift)+len(b.Reinstate)+len(b.Change) == 0 {
-			return core.Wanted{}, api.NewProblem("nothing_to_restore", fmt.Sprintf("no correction has changed since revision %d", b.Revision)+left)
+			return core.Wanted{}, api.NewProblem("nothing_to_restore", fmt.Sprintf("There is nothing to revert, because no correction has changed since revision %d.", b.Revision)+left)
 		}
 		return core.Wanted{Questions: RestoreQuestions(s, &b), Do: "restore", Subject: "state",
 			Says: restoreSays(s, &b) + left,
@@ -306,7 +306,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 	c.RLock()
 	v.Revision, v.Done = c.State.Revision, true
 	if got := InForceDigest(InForce(c.State, c.EarliestNow())); got != v.Digest {
-		c.Alarm("after a restore, the corrections in force differ from those of the earlier state", "digest", got, "then", v.Digest)
+		c.Alarm("after a revert, the active corrections do not match the earlier state that was requested", "digest", got, "then", v.Digest)
 		v.Done = false
 	}
 	c.RUnlock()

@@ -27,7 +27,7 @@ func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x
 		return err
 	}
 	if !(x.Share > 0 && x.Share <= 1) {
-		return api.BadField("share", fmt.Sprintf("%g is out of bounds: above 0, up to 1; to affect no caller, lift it", x.Share))
+		return api.BadField("share", fmt.Sprintf("The share of callers is %g, but it must be above 0 and at most 1. To affect no callers, lift the correction.", x.Share))
 	}
 	var traffic *float64
 	var next correction.Correction
@@ -47,7 +47,7 @@ func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x
 		}
 		was := preview.SharedOf(&r.Correction)
 		w := core.Wanted{Do: "share", Subject: id, What: preview.ShareWhat{ID: id, Was: was, NewShare: x, Traffic: traffic}, Reason: x.Reason, Glass: glass,
-			Says: fmt.Sprintf("change the share of %[3]s from %[2]g %% to %[1]g %% (%[4]s)", 100*x.Share, 100*was, id, preview.SaysAlone(s, r, c.EarliestNow()))}
+			Says: fmt.Sprintf("change the share of %[3]s from %.6[2]g%% to %.6[1]g%% (%[4]s)", 100*x.Share, 100*was, id, preview.SaysAlone(s, r, c.EarliestNow()))}
 		if w.Tightens = x.Share > was; w.Tightens {
 			w.Question = core.Question(s, authority.Tighten, &r.Correction, traffic)
 		} else {
@@ -74,7 +74,7 @@ func (c *Service) doShare(s *state.State, _ *state.Operator, b preview.ShareWhat
 	case was == b.Share:
 		return nil, nil
 	case was != b.Was:
-		return nil, api.NewProblem("changed_since", fmt.Sprintf("the share of %s is now %g %%, not %g %% as when this was requested; nothing was changed", b.ID, 100*was, 100*b.Was))
+		return nil, api.NewProblem("changed_since", fmt.Sprintf("Nothing has changed, because correction %s now affects %.6g%% of callers instead of the %.6g%% when this change was requested. Request the change again.", b.ID, 100*was, 100*b.Was))
 	}
 	change := entry.ChangedBody{ID: b.ID, Reason: fmt.Sprintf("%g %% to %g %%: %s", 100*b.Was, 100*b.Share, b.Reason), Share: b.Share}
 	if b.Share > b.Was { // the smaller share was ratified, if any

@@ -24,8 +24,8 @@ func (c *Service) mayLiftAtOnce(ids []string) error {
 	defer c.RUnlock()
 	for _, id := range ids {
 		if r := c.State.Corrections[id]; r != nil && fleet.NeedsStages(c.State, r, c.EarliestNow()) {
-			p := api.NewProblem("way_back_required", "the plan has way_back: required, so access has to return in stages; "+id+" stays in force")
-			p.Field, p.Hint = "at_once", words.Command("restore", id, "--preview")+"; to lift it in one step all the same, add --at-once"
+			p := api.NewProblem("way_back_required", "Your plan requires access to be restored in stages, so correction "+id+" stays active.")
+			p.Field, p.Hint = "at_once", "Add --at-once to lift it in one step anyway, or preview the stages: "+words.Command("restore", id, "--preview")
 			return p
 		}
 	}
@@ -51,9 +51,9 @@ func stagesLeft(s *state.State, id string) string {
 // stageChanges describes an entry of a restoration, before and after. An agreement has a line for each stage.
 func stageChanges(s *state.State, d core.Draft, e *recovery.Event, at time.Time) (out []api.ActChange) {
 	if e.Type != recovery.TypeAgreed {
-		v := api.ActChange{What: api.ChangeBegins, Then: "once it is approved: " + s.Tell(d.Entry()).Text}
+		v := api.ActChange{What: api.ChangeBegins, Then: "after approval: " + s.Tell(d.Entry()).Text}
 		if e.Type == recovery.TypeOpened {
-			v.Then = fmt.Sprintf("once it is approved, stage %d of %s opens for %s", e.Step, e.ID, e.Whom)
+			v.Then = fmt.Sprintf("after approval, stage %d of %s restores access for %s", e.Step, e.ID, e.Whom)
 		}
 		for _, g := range e.Gates {
 			if g.Holds != "yes" {

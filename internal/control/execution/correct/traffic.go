@@ -52,7 +52,7 @@ func (c *Service) CountRecorded(ctx context.Context, all []correction.Correction
 	defer cancel()
 	previews, err := c.preview.Several(ctx, all, true)
 	if err != nil {
-		c.Log.Warn("the traffic that corrections affect could not be counted", "error", err)
+		c.Log.Warn("cannot count the requests that corrections affect", "error", err)
 		return make([]api.Preview, len(all))
 	}
 	return previews
@@ -66,7 +66,7 @@ func LacksRecords(p *api.Preview) bool {
 func describeTraffic(id string, p *api.Preview) api.AffectedTraffic {
 	v := api.AffectedTraffic{Correction: id, Recorded: p.Coverage.Recorded}
 	if p.Reached == nil || *p.Reached == 0 && LacksRecords(p) {
-		v.Says = "The traffic that " + id + " affects is unknown, because the gateways have reported no records that show it."
+		v.Says = "The impact of correction " + id + " is unknown, because the gateways have no request records that show it."
 		return v
 	}
 	count := words.Number(*p.Reached)

@@ -118,7 +118,7 @@ func UnmetWords(s *state.State, id string) (note string) {
 	}
 	if criteria > 0 {
 		decision := s.Decision.All.Of(id)
-		note += fmt.Sprintf(" [criteria unmet: %d of %d of %s]", criteria, len(decision.Criteria), decision.ID)
+		note += fmt.Sprintf(" [%d of %d criteria of decision %s not met]", criteria, len(decision.Criteria), decision.ID)
 	}
 	return note + probeWords(s, id)
 }
@@ -130,7 +130,7 @@ func warnOfUnmet(s *state.State, op *state.Operator, ids []string) (warnings []a
 		if u.IsEval() {
 			code, next = "eval_unmet", words.Command("evals", "show", u.ID)
 		}
-		detail := "access returns although " + ViewUnmet(s, op, u).Says + ". For details: " + next
+		detail := "Access is being restored although " + ViewUnmet(s, op, u).Says + ". For details, run: " + next
 		warnings = append(warnings, api.Warning{Code: code, Field: "reason", Detail: detail})
 	}
 	return warnings
@@ -154,11 +154,11 @@ func holdChanges(s *state.State, op *state.Operator, gate EvalGate, e *recovery.
 	var changes []api.ActChange
 	if len(overridden) > 0 {
 		changes = append(changes, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Unmet: describeUnmet(s, op, overridden),
-			Then: "continues although the following are not met, because of an override"})
+			Then: "continues, because an operator overrode these unmet conditions"})
 	}
 	if len(held) > 0 {
 		changes = append(changes, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Unmet: describeUnmet(s, op, held),
-			Then: "is held: no further stage opens until the following are met or overridden"})
+			Then: "opens no further stage until these conditions are met or overridden"})
 	}
 	return changes
 }

@@ -55,7 +55,7 @@ func (c *Service) besideStops(cor *correction.Correction) []api.Warning {
 	c.RUnlock()
 	stop, where := forEveryone(cor), ""
 	if stop.ID = cmp.Or(cor.ID, "new"); !cor.Scope.HasOnly(correction.DimModels) || cor.Except != nil {
-		where = " where this reaches them"
+		where = " if this correction applies to them"
 	}
 	out := withoutFallback(others, stop, "", where)
 	for _, some := range partly { // Callers whom another stop refuses may depend on this model too.
@@ -112,7 +112,7 @@ func partWords(s *state.State, r *state.Record) string {
 		words = append(words, "except "+shown.Except.Spared())
 	}
 	if len(r.Returned) > 0 {
-		words = append(words, "unless "+r.ID+" is given back to them")
+		words = append(words, "unless "+r.ID+" no longer restricts them")
 	}
 	if len(words) == 0 {
 		return ""
@@ -134,13 +134,13 @@ func withoutFallback(others effect.Snapshot, stop *correction.Correction, who, w
 			_, sharesAPI := effect.SharedAPI(m.API, fallback.API) // Otherwise otherAPI warns about it.
 			isRefused := before.Impact(fallback).Usual == "" || stop.Fallback != "" && after.Impact(fallback).Usual == ""
 			if is == "" && ok && sharesAPI && isRefused {
-				out = append(out, warn("fallback_refused", "fallback", "callers of %s are refused%s: %s, the fallback, is refused itself", m.Name, where, fallback.Name))
+				out = append(out, warn("fallback_refused", "fallback", "Callers of %s will be refused%s, because the fallback model %s is also restricted.", m.Name, where, fallback.Name))
 			}
 		case was == "" || was == m.Name || was == is:
 		case is == "":
-			out = append(out, warn("fallback_refused", "scope", "callers of %s%s who get answers from %s now are refused%s", m.Name, who, was, where))
+			out = append(out, warn("fallback_refused", "scope", "Callers of %s%s currently get the fallback model %s, and will be refused%s.", m.Name, who, was, where))
 		default:
-			out = append(out, warn("fallback_refused", "scope", "callers of %s%s who get answers from %s now get them from %s%s", m.Name, who, was, is, where))
+			out = append(out, warn("fallback_refused", "scope", "Callers of %s%s currently get the fallback model %s, and will get %s instead%s.", m.Name, who, was, is, where))
 		}
 	}
 	return out
@@ -164,10 +164,10 @@ func allowOnlyTwice(s *state.State, cor *correction.Correction, id string, model
 			continue
 		}
 		if len(out) == 20 {
-			return append(out, api.Warning{Code: "allow_only", Field: "scope", Detail: "and more corrections allow only some callers"})
+			return append(out, api.Warning{Code: "allow_only", Field: "scope", Detail: "More allowlists apply to the same models. To list them, run: andon corrections"})
 		}
 		who := callersIn(&r.Scope)
-		out = append(out, api.Warning{Code: "allow_only", Field: "scope", Detail: fmt.Sprintf("%s allows only %s: callers that are not allowed by both are refused", r.ID, who.String())})
+		out = append(out, api.Warning{Code: "allow_only", Field: "scope", Detail: fmt.Sprintf("Correction %s already allows only %s. Callers must be on both allowlists to be served.", r.ID, who.String())})
 	}
 	return out
 }
@@ -181,10 +181,10 @@ func otherAPI(models effect.Catalog, cor *correction.Correction) (out []api.Warn
 			continue
 		}
 		if shared, ok := effect.SharedAPI(m.API, fallback.API); !ok {
-			out = append(out, warn("fallback_refused", "fallback", "%s cannot answer callers of %s, who are refused: it is served on the %s API, and %s on the %s API",
+			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s cannot serve callers of %s, so they will be refused. The fallback uses the %s API, but %s uses the %s API.",
 				fallback.Name, m.Name, fallback.API, m.Name, m.API))
 		} else if m.API == effect.AllAPIs && shared != m.API {
-			out = append(out, warn("fallback_refused", "fallback", "%s only answers callers of %s on the %s API: callers on other APIs are refused", fallback.Name, m.Name, shared))
+			out = append(out, warn("fallback_refused", "fallback", "The fallback model %s serves callers of %s only on the %s API. Callers that use other APIs will be refused.", fallback.Name, m.Name, shared))
 		}
 	}
 	return out

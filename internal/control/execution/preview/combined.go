@@ -24,14 +24,14 @@ func combined(s *correction.Scope) string {
 	if len(s.Lists) == 0 {
 		return ""
 	}
-	words := []string{"is on the list " + strings.Join(s.Lists, " or ")}
+	words := []string{"is on list " + strings.Join(s.Lists, " or ")}
 	for d := range (correction.CallerDims &^ correction.DimLists).Each() {
 		if values := *s.Values(d); len(values) > 0 {
 			words = append(words, "has "+d.Flag()+" "+strings.Join(values[:min(len(values), 3)], " or "))
 		}
 	}
 	if s.When != "" {
-		words = append(words, "fits the expression")
+		words = append(words, "matches the --when expression")
 	}
 	if len(words) == 1 {
 		return ""
@@ -46,7 +46,7 @@ func ReachesNobody(cor *correction.Correction, v *api.Preview) []api.Warning {
 	if words == "" || v.Reached == nil || *v.Reached > 0 || v.Coverage.Recorded == 0 {
 		return nil
 	}
-	return []api.Warning{{Code: "reaches_nobody", Field: "scope", Detail: fmt.Sprintf("none of the %d recorded requests matches: it only affects a caller who %s. All conditions have to match; to affect callers who match any of them, create a correction for each condition", v.Coverage.Recorded, words)}}
+	return []api.Warning{{Code: "reaches_nobody", Field: "scope", Detail: fmt.Sprintf("None of the %d recent requests matches this correction, which affects only a caller that %s. To affect callers that match any one condition, create a correction for each.", v.Coverage.Recorded, words)}}
 }
 
 // RecordedWarnings returns the warnings of ReachesNobody and UnofferedTools for a new

@@ -17,7 +17,7 @@ import (
 func ExceptWarnings(models effect.Catalog, cor *correction.Correction) (out []api.Warning) {
 	for at, s := range cor.Except.Alternatives() {
 		if effect.Covers(s, effect.OuterScope(cor)) {
-			return []api.Warning{warn("reaches_nobody", "except"+at, "it excepts everything in the scope (%s), so this affects no caller", s)}
+			return []api.Warning{warn("reaches_nobody", "except"+at, "This correction affects no callers, because its exception (%s) covers the whole scope.", s)}
 		}
 	}
 	for _, x := range uselessExceptions(models, cor) {
@@ -33,14 +33,14 @@ func uselessExceptions(models effect.Catalog, cor *correction.Correction) (out [
 	scope := effect.OuterScope(cor)
 	for at, s := range cor.Except.Alternatives() {
 		if len(s.Tools) > 0 && cor.Params.Disable == nil {
-			why := "exceptions for tools only work in corrections that disable tools (andon disable), so this has no effect"
+			why := "The exception for a tool has no effect, because such exceptions work only in corrections that disable tools."
 			out = append(out, uselessException{field: "except" + at + ".tools", why: why})
 			continue
 		}
 		for d := range correction.AllDims.Each() {
 			scoped := *scope.Values(d)
 			if outside := models.OutsideScope(d, scope, s); len(outside) > 0 {
-				why := fmt.Sprintf("the scope only has %s %s, so the exception for %s has no effect", strings.ReplaceAll(d.Flag(), "-", " "), few(scoped), few(outside))
+				why := fmt.Sprintf("The correction applies only to %s %s, so the exception for %s has no effect.", strings.ReplaceAll(d.Flag(), "-", " "), few(scoped), few(outside))
 				out = append(out, uselessException{"except" + at + "." + d.Name(), why, exceptAdvice(d, slices.Concat(outside, scoped))})
 			}
 		}
@@ -51,10 +51,10 @@ func uselessExceptions(models effect.Catalog, cor *correction.Correction) (out [
 // exceptAdvice explains how to except several values.
 func exceptAdvice(d correction.Dimension, values []string) string {
 	if len(values) > 4 || slices.ContainsFunc(values, func(v string) bool { return len(v) > 64 || strings.ContainsAny(v, ", \t") }) {
-		return "; to except several values, use --except for each"
+		return " To exempt several values, repeat --except for each."
 	}
 	if d == correction.DimAttributes {
-		return "; to except all of them, use --except attribute=" + strings.Join(values, " --except attribute=")
+		return " To exempt all of them, use --except attribute=" + strings.Join(values, " --except attribute=")
 	}
-	return "; to except all of them, use --except " + d.Flag() + "=" + strings.Join(values, ",") + ", or --except for each"
+	return " To exempt all of them, use --except " + d.Flag() + "=" + strings.Join(values, ",") + " or repeat --except for each."
 }

@@ -43,7 +43,7 @@ func (c *Service) getExplanation(cl *core.Call) error {
 		w.Known[name] = given
 	}
 	if _, err := netip.ParseAddr(w.IP); w.IP != "" && err != nil {
-		return core.BadQuery("ip", strconv.Quote(api.Short(w.IP))+" is not an address")
+		return core.BadQuery("ip", strconv.Quote(api.Short(w.IP))+" is not a valid IP address.")
 	}
 	if w.Session != "" && w.Org == "" {
 		of := correction.Correction{Scope: correction.Scope{Sessions: []string{w.Session}}}
@@ -81,16 +81,16 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	caller := w.Request()
 	switch {
 	case correction.IsPseudonym(w.User):
-		w.addCaveat("the user is a pseudonym: corrections that give this user's name apply, too, and are not shown")
+		w.addCaveat("You gave a pseudonym. Corrections that use this user's real name also apply, but are not shown.")
 	case pseudonyms != nil:
 		caller.Folded = caller.Aliases(pseudonyms.Of)
 	case masked && w.User != "":
-		w.addCaveat("corrections that name a pseudonym may apply, too: the control plane does not have the gateways' pseudonym key (gateway.pseudonym_key)")
+		w.addCaveat("Corrections that name this user by pseudonym may also apply. The control plane cannot check them, because it does not have gateway.pseudonym_key.")
 	}
 	v := api.Explanation{Caller: w.ExplainedCaller, Models: []api.ExplainedModel{}, Corrections: []api.Correction{}, Notes: w.notes, Caveats: w.caveats}
 	explainer, err := effect.Explain(&w.Caller, force, names.Catalog, c.lists.ForCaller(force, &caller), correction.At(now))
 	if err != nil {
-		return fmt.Errorf("explain: %w", err)
+		return fmt.Errorf("cannot determine which corrections apply to the caller: %w", err)
 	}
 	for i := range models {
 		v.Models = append(v.Models, explainVersions(explainer, &models[i], caller)...)
@@ -119,22 +119,22 @@ func (c *Service) getExplanation(cl *core.Call) error {
 func (w *explained) complete(s *state.State, now time.Time) error {
 	k := s.Keys[w.Key]
 	if w.Key != "" && k == nil {
-		return api.NewProblem("not_found", "there is no key "+strconv.Quote(api.Short(w.Key)))
+		return api.NewProblem("not_found", "There is no API key with the ID "+strconv.Quote(api.Short(w.Key))+".")
 	}
 	if k != nil && fleet.KeyEnded(k, now) {
 		w.ended = true
-		w.addCaveat(k.ID + " was revoked or has expired: gateways refuse every request with it (401)")
+		w.addCaveat("API key " + k.ID + " was revoked or has expired, so gateways refuse its requests with status 401.")
 	}
 	fit, verified := w.fittingKeys(s, now), w.User != ""
 	if verified {
 		shared := slices.ContainsFunc(fit, func(k *state.KeyRecord) bool { return k.User == "" })
 		if fit, verified = keysOfUser(fit, w.User); verified && shared {
-			w.notes = append(w.notes, "this is about the user's own keys: for requests that name the user with a key that has no user, give that key")
+			w.notes = append(w.notes, "This result covers the user's own API keys. For requests that the user sends through a shared API key, specify that key too.")
 		}
 	}
 	if len(fit) == 0 {
 		if len(s.KeyList) > 0 && (w.Org != "" || w.User != "" || len(w.Attributes) > 0) {
-			w.notes = append(w.notes, "no valid key fits this caller: only what you gave is known")
+			w.notes = append(w.notes, "No valid API key matches this caller, so the result is based only on the values that you gave.")
 		}
 		return nil
 	}

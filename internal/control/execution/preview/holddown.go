@@ -38,9 +38,9 @@ func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 		f := p.Fallback(d.Fallback)
 		switch {
 		case f == nil:
-			h.Why = "the plan has none for it"
+			h.Why = "the plan has no fallback model for this system"
 		case cor.Scope.All || len(cor.Scope.Models) == 0 || slices.Contains(cor.Scope.Models, f.Model):
-			h.Why = f.Model + " is stopped, too"
+			h.Why = f.Model + " is also stopped"
 		case cor.Except != nil && (cor.Except.Or != nil || !effect.OnlyOrgs(cor.Except)):
 			h.Why = "the stop has its own exceptions"
 		case cor.Level() == 4 && cor.Fallback == correction.NoFallback:

@@ -94,9 +94,9 @@ func describeRefusers(extent effect.Extent, causes []effect.Cause) string {
 	for _, cause := range causes {
 		ids = append(ids, cause.ID)
 	}
-	calls := "these calls"
+	calls := "these requests"
 	if extent != effect.All {
-		calls = "some of these calls"
+		calls = "some of these requests"
 	}
 	switch {
 	case len(ids) == 0:
@@ -153,7 +153,7 @@ func (c *Service) warnOfRefusers(cor *correction.Correction, skip func(effect.Ca
 	if impact.Causes = slices.DeleteFunc(impact.Causes, skip); len(impact.Causes) == 0 {
 		return nil
 	}
-	return []api.Warning{warn("fallback_refused", "fallback", "its callers would get %s%s", strings.Join(fallbacks, " or "), butRefused(impact))}
+	return []api.Warning{warn("fallback_refused", "fallback", "The affected callers would get the fallback model %s%s.", strings.Join(fallbacks, " or "), butRefused(impact))}
 }
 
 // fallbackRefuser is an active correction that refuses a fallback to some of the callers who would get it.
@@ -186,9 +186,9 @@ func (c *Service) refusedAtFallback(instead []api.Instead) (out []api.Warning) {
 		if r.Action() == correction.ActionAllowOnly {
 			refused = "everyone except " + refused
 		} else if who.HasOnly(correction.DimModels) {
-			refused = "a part of them"
+			refused = "some of them"
 		}
-		out = append(out, warn("fallback_refused", "fallback", "callers of %s get answers from %s, except some: %s refuses it to %s. They are refused",
+		out = append(out, warn("fallback_refused", "fallback", "Callers of %s get the fallback model %s, but correction %s denies that model to %s. Those callers will be refused.",
 			r.instead.Model, r.instead.By, r.ID, refused))
 	}
 	return out

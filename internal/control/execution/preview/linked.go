@@ -166,7 +166,7 @@ func linkWarnings(s *state.State, cor *correction.Correction) (out []api.Warning
 		if len(out) == shownLinked {
 			break
 		}
-		out = append(out, api.Warning{Code: "reached_by_link", Field: "params.linked", Detail: fmt.Sprintf("%s links no accounts: %d keys share it, and a value shared by more than %d does not identify a customer", api.Short(m.Link), m.Shared, SharedMost)})
+		out = append(out, api.Warning{Code: "reached_by_link", Field: "params.linked", Detail: fmt.Sprintf("The block does not extend to other callers with %s, because %d API keys share that value. A value shared by more than %d does not identify one customer.", api.Short(m.Link), m.Shared, SharedMost)})
 	}
 	links := make([]string, len(b.Links))
 	for i, l := range b.Links {
@@ -201,7 +201,7 @@ func linkWarnings(s *state.State, cor *correction.Correction) (out []api.Warning
 	if len(keys) == 1 {
 		noun = "key"
 	}
-	return append(out, api.Warning{Code: "reached_by_link", Field: "params.linked", Detail: fmt.Sprintf("through %s this also affects %d %s outside of the scope: %s", few(by), len(keys), noun, few(keys))})
+	return append(out, api.Warning{Code: "reached_by_link", Field: "params.linked", Detail: fmt.Sprintf("Because they share %s, this block also affects %d API %s outside its scope: %s.", few(by), len(keys), noun, few(keys))})
 }
 
 // few joins the first names of a list and the number of others.
@@ -228,7 +228,7 @@ func linkedByNobody(s *state.State, names []string) (out []api.Warning) {
 	}
 	for i, name := range names {
 		if name != "org" && !issuedTo(s, func(k *state.KeyRecord) bool { return slices.Contains(of(k), name) }) {
-			out = append(out, api.Warning{Code: "unknown_caller", Field: fmt.Sprintf("params.linked[%d]", i), Detail: fmt.Sprintf("no key was issued with an attribute %q%s: it only links callers that a trusted proxy names", api.Short(name), namedlist.KeysHave(s, name, of))})
+			out = append(out, api.Warning{Code: "unknown_caller", Field: fmt.Sprintf("params.linked[%d]", i), Detail: fmt.Sprintf("No API key has the attribute %q%s, so it links only callers for which a trusted proxy supplies it.", api.Short(name), namedlist.KeysHave(s, name, of))})
 		}
 	}
 	return out

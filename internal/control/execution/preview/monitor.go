@@ -23,6 +23,6 @@ func (c *Service) monitored(v *api.Preview, cor *correction.Correction) {
 	}
 	v.Monitor = &m
 	if m.Failed > 0 && f.OnError != "pass" {
-		v.Unknown = append(v.Unknown, fmt.Sprintf("how often the detector will fail: as a monitor it did for %d of %d texts, and the filter refuses such calls unless it has --on-error pass", m.Failed, m.Failed+m.Scored))
+		v.Unknown = append(v.Unknown, fmt.Sprintf("how often the detector will fail. While only monitoring, it failed for %d of %d texts. The filter refuses such requests unless you add --on-error pass", m.Failed, m.Failed+m.Scored))
 	}
 }

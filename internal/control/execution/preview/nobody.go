@@ -38,7 +38,7 @@ func MatchesNobody(s *state.State, cor *correction.Correction, live []*fleet.Poi
 	}
 	for _, a := range asked(s, scope) {
 		if !slices.ContainsFunc(live, func(pt *fleet.Point) bool { return cannotTell(s, pt, &a, false) == "" }) {
-			return "no live gateway can tell " + a.words + ", so it affects no caller: " + cannotTell(s, live[0], &a, false)
+			return "no connected gateway can identify " + a.words + ", so the correction affects no callers (" + cannotTell(s, live[0], &a, false) + ")"
 		}
 	}
 	return ""

@@ -211,10 +211,10 @@ func (m *Merged) View(v *api.Preview, cor *correction.Correction) {
 	cov.Records = append(cov.Records, m.records...)
 	cov.Notes = append(cov.Notes, m.Notes...)
 	if cov.Answered < cov.Points {
-		cov.Notes = append(cov.Notes, fmt.Sprintf("%d of %d live gateways did not answer: what they serve is not counted", cov.Points-cov.Answered, cov.Points))
+		cov.Notes = append(cov.Notes, fmt.Sprintf("%d of %d connected gateways did not respond, so their requests are not counted.", cov.Points-cov.Answered, cov.Points))
 	}
 	if len(m.users) > 1 {
-		cov.Notes = append(cov.Notes, "gateways use different pseudonym keys or releases, so a user of several gateways is counted several times (give all of them the same release and gateway.pseudonym_key)")
+		cov.Notes = append(cov.Notes, "A user of several gateways may be counted more than once. To avoid this, give all gateways the same release and the same gateway.pseudonym_key.")
 	}
 	v.Unknown, v.Unrecorded = append(v.Unknown, m.Unknown...), m.unrecorded
 	v.Incomplete, v.RefusedFirst = v.Incomplete || m.Incomplete, m.RefusedFirst
@@ -222,7 +222,7 @@ func (m *Merged) View(v *api.Preview, cor *correction.Correction) {
 	past := []string{"requests", "share_of_traffic", "dependants"}
 	switch {
 	case cov.Answered == 0:
-		cov.Basis = "nothing: no gateway answered"
+		cov.Basis = "no data, because no gateway responded"
 		v.Unknown = append(v.Unknown, append(past, "live_streams", "users", "orgs", "keys")...)
 		return
 	case m.Recorded == 0:
@@ -313,7 +313,7 @@ func (c *Service) countedByEarlier(v *api.Preview, cor *correction.Correction) {
 	}
 	if names != nil {
 		v.Unrecorded, v.Incomplete = true, true
-		v.Unknown = append(v.Unknown, "past traffic: "+fleet.Each(names)+" runs an earlier release and may miss requests that this reaches, such as those that only claim an excepted user")
+		v.Unknown = append(v.Unknown, "past traffic, because "+fleet.Each(names)+" runs an older release that may miss matching requests, such as those that only claim to be from an exempt user")
 	}
 }
 

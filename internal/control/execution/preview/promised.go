@@ -34,11 +34,11 @@ func noticeWarnings(s *state.State, cor *correction.Correction, now time.Time) (
 			continue
 		}
 		if len(out) == maxNoticeWarnings {
-			return append(out, warn("dependant_notice", "scope", "more dependent systems were promised notice; to list them, run: andon plan dependents"))
+			return append(out, warn("dependant_notice", "scope", "More dependent systems were promised advance notice of a stop. To list them, run: andon plan dependents"))
 		}
-		text := fmt.Sprintf("the dependent system %s was promised %s of notice, and this stop does not wait for that", d.Name, d.Notice)
+		text := fmt.Sprintf("Your plan promises the dependent system %s %s of advance notice, but this stop does not wait that long.", d.Name, d.Notice)
 		if len(d.Contacts) > 0 {
-			text += "; its contacts are " + strings.Join(d.Contacts, ", ")
+			text += " Contact " + strings.Join(d.Contacts, ", ") + "."
 		}
 		out = append(out, api.Warning{Code: "dependant_notice", Field: "scope", Detail: text, Dependant: d.Name})
 	}

@@ -28,7 +28,7 @@ func (c *Service) Check(cor correction.Correction, now time.Time) (correction.Co
 		if cor.ID == "" {
 			field = "applied_at"
 		}
-		return cor, api.BadField(field, "is set by the control plane; leave it out")
+		return cor, api.BadField(field, "The control plane sets this field. Remove it from the correction.")
 	}
 	cor.StartsAt, cor.ReviewBy, cor.ExpiresAt = core.UTC(cor.StartsAt), core.UTC(cor.ReviewBy), core.UTC(cor.ExpiresAt)
 	cor.ReviewBy = core.ReviewDate(&cor, now)
@@ -76,7 +76,7 @@ func (c *Service) CheckLists(cor *correction.Correction) error {
 			if c.State.Lists[n] != nil {
 				continue
 			}
-			p := api.NewProblem("unknown_list", fmt.Sprintf("there is no list %q; load it first", api.Short(n)))
+			p := api.NewProblem("unknown_list", fmt.Sprintf("There is no list named %q. Load the list before you use it in a correction.", api.Short(n)))
 			p.Field = fmt.Sprintf("%s.lists[%d]", field, i)
 			for _, l := range c.State.ListRefs() {
 				p.Allowed = append(p.Allowed, l.Name)

@@ -20,8 +20,8 @@ func otherNameWarnings(models effect.Catalog, cor *correction.Correction) (out [
 		if !o.Current {
 			name = o.Model.Version
 		}
-		w := warn("same_model", "scope.models", "%s is the same model as %s on the same server, but this correction does not affect its callers. "+
-			"Restrict %[1]s too, or make it an alias in the configuration", name, o.Of.Name)
+		w := warn("same_model", "scope.models", "Model %s is the same model as %s on the same server, but this correction does not affect its callers. "+
+			"Restrict %[1]s too, or make it an alias in the configuration.", name, o.Of.Name)
 		if !slices.ContainsFunc(out, func(have api.Warning) bool { return have.Detail == w.Detail }) {
 			out = append(out, w)
 		}
@@ -47,13 +47,13 @@ func (c *Service) stoppedPinWarnings(pin *correction.Correction) []api.Warning {
 	if o.Extent == effect.None {
 		return nil
 	}
-	who, instead := "callers", "they are refused"
+	who, instead := "Callers", "they are refused"
 	if o.Extent == effect.Some {
-		who, instead = "some callers", "they are refused or get a fallback"
+		who, instead = "Some callers", "they are refused or get a fallback model"
 	} else if len(o.ServedBy) > 0 {
 		instead = "they get " + strings.Join(o.ServedBy, " or ") + " instead"
 	}
-	return []api.Warning{warn("still_refused", "params.pin", "%s do not get version %s until you lift %s: %s",
+	return []api.Warning{warn("still_refused", "params.pin", "%s do not get the pinned version %s until you lift %s. Until then, %s.",
 		who, pin.Params.Pin, strings.Join(o.IDs[:min(len(o.IDs), maxRefusers)], " and "), instead)}
 }
 

@@ -30,9 +30,9 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/explain", "correction.read", c.getExplanation).
-				Doc("explainCaller", "Decide what the corrections in force do to a caller, for each model", "What keys tell about the caller is added to what is given. If it depends on other values whether a correction reaches the caller, the answer names them.").
-				Query("org", "org of the caller").Query("user", "end user").Query("key", "id of a caller's key").Query("tier", "tier").Query("surface", "surface").
-				Query("session", "id of an agent's session").Query("ip", "address").Query("country", "country in two letters").With(openapi.Param{Name: "attribute", In: "query", Text: "verified attribute, name=value", Many: true}).
+				Doc("explainCaller", "Explain how the active corrections affect a caller on each model", "Andon adds what it knows from the caller's API keys to the values that you give. If the result depends on other values, the response names them.").
+				Query("org", "the caller's organization").Query("user", "end user").Query("key", "ID of the caller's API key").Query("tier", "tier").Query("surface", "surface").
+				Query("session", "ID of an agent session").Query("ip", "address").Query("country", "two-letter country code").With(openapi.Param{Name: "attribute", In: "query", Text: "verified attribute, name=value", Many: true}).
 				With(openapi.Param{Name: "use_case", In: "query", Text: "use case that the requests declare", Many: true}).
 				With(openapi.Param{Name: "model", In: "query", Text: "model; default: all", Many: true}).Gives(200, api.Explanation{}),
 		},

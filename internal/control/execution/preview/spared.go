@@ -21,7 +21,7 @@ func (c *Service) CheckExcept(cor *correction.Correction, except correction.Scop
 	}
 	for at, s := range probe.Except.Alternatives() {
 		if one := effect.Alternative(s); effect.ExceptsAll(cor, &one) {
-			p := api.BadField("except"+at, cor.ID+" reaches nobody else, so this would end it")
+			p := api.BadField("except"+at, "This exception would exempt everyone that correction "+cor.ID+" affects. Lift the correction instead.")
 			p.Hint = "andon lift " + cor.ID
 			return nil, p
 		}
@@ -70,9 +70,9 @@ func (c *Service) refusedStill(cor *correction.Correction, id string) (out []api
 			}
 			does := "refuses"
 			if len((&effect.Snapshot{Models: models}).FallbacksFor(callers, &r.Correction)) > 0 {
-				does = "refuses, or sends to a fallback,"
+				does = "refuses, or sends to a fallback model,"
 			}
-			out = append(out, api.Warning{Code: "still_refused", Field: "except" + at, Detail: fmt.Sprintf("%s still %s %s: %s", r.ID, does, one.Spared(), c.State.Describe(&r.Correction)) + spareToo(r, &one)})
+			out = append(out, api.Warning{Code: "still_refused", Field: "except" + at, Detail: fmt.Sprintf("Correction %s still %s %s (%s).", r.ID, does, one.Spared(), c.State.Describe(&r.Correction)) + spareToo(r, &one)})
 			if len(out) == mostStill {
 				return out
 			}
@@ -106,11 +106,11 @@ func spareToo(r *state.Record, s *correction.Scope) string {
 	if r.Level() >= 4 || s.When != "" || len(s.Lists) > 0 {
 		return ""
 	}
-	args := []string{"except", r.ID}
+	args := []string{"corrections", "except", r.ID}
 	for d := range correction.AllDims.Each() {
 		for _, v := range *s.Values(d) {
 			args = append(args, words.Condition(d.Flag(), v))
 		}
 	}
-	return "; to spare them there, too: " + words.Command(args...)
+	return " To exempt these callers from that correction too, run: " + words.Command(args...)
 }

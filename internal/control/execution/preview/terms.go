@@ -15,15 +15,16 @@ func TermsWarnings(s *state.State, cor *correction.Correction) []api.Warning {
 	var out []api.Warning
 	for i, v := range core.TermsAgainst(s, cor) {
 		if i == 20 {
-			out = append(out, api.Warning{Code: "terms", Field: "scope", Detail: "and the terms of more customers"})
+			out = append(out, api.Warning{Code: "terms", Field: "scope", Detail: "This correction also conflicts with the contract terms of more customers."})
 			break
 		}
-		text := fmt.Sprintf("the terms of %s (%s) do not permit it", v.Org, v.Terms)
-		if v.Word == plan.WithNotice {
-			text = fmt.Sprintf("the terms of %s (%s) require %s of notice", v.Org, v.Terms, v.Notice)
-		}
+		terms := v.Terms
 		if v.Section != "" {
-			text += ", section " + v.Section
+			terms += ", section " + v.Section
+		}
+		text := fmt.Sprintf("The contract terms of %s (%s) do not permit this correction.", v.Org, terms)
+		if v.Word == plan.WithNotice {
+			text = fmt.Sprintf("The contract terms of %s (%s) require %s of notice before this correction.", v.Org, terms, v.Notice)
 		}
 		out = append(out, api.Warning{Code: "terms", Field: "scope", Detail: text})
 	}

@@ -60,16 +60,16 @@ func UnofferedTools(cor *correction.Correction, v *api.Preview) (out []api.Warni
 			continue
 		}
 		t := &v.Tools[at]
-		text := fmt.Sprintf("none of the %d recorded calls has offered a tool called %q", v.Coverage.Recorded, api.Short(t.Name))
+		text := fmt.Sprintf("None of the %d recent requests offered a tool named %q. Check the name.", v.Coverage.Recorded, api.Short(t.Name))
 		if len(t.Similar) > 0 {
 			names := make([]string, len(t.Similar))
 			for i, s := range t.Similar {
 				names[i] = "tool:" + api.Short(s)
 			}
-			text += "; they offer " + strings.Join(names, ", ")
+			text += " Similar tools in use: " + strings.Join(names, ", ") + "."
 		}
 		if correction.SimilarTools("shell", t.Name) {
-			text += `; "shell" covers shells by all names that agents give them`
+			text += ` To disable shell tools under all their common names, use "shell".`
 		}
 		out = append(out, api.Warning{Code: "unknown_tool", Field: fmt.Sprintf("params.disable[%d]", i), Detail: text})
 	}
@@ -95,9 +95,9 @@ func (c *Service) UnofferedInScope(ctx context.Context, cor *correction.Correcti
 		if at < 0 || v.Tools[at].Requests > 0 {
 			continue
 		}
-		text := fmt.Sprintf("none of the %d recorded calls has offered a tool called %q, so it reaches nobody", v.Coverage.Recorded, api.Short(name))
+		text := fmt.Sprintf("None of the %d recent requests offered a tool named %q, so this correction may affect no callers.", v.Coverage.Recorded, api.Short(name))
 		if similar := v.Tools[at].Similar; len(similar) > 0 {
-			text += "; they offer " + strings.Join(similar, ", ")
+			text += " Similar tools in use: " + strings.Join(similar, ", ") + "."
 		}
 		out = append(out, api.Warning{Code: "unknown_tool", Field: fmt.Sprintf("scope.tools[%d]", i), Detail: text})
 	}

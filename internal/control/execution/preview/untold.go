@@ -35,20 +35,20 @@ func untold(s *state.State, cor *correction.Correction, live []*fleet.Point) (ou
 			if len(blind) == 0 {
 				continue
 			}
-			who, there := "no live gateway can tell ", ""
+			who, there := "No connected gateway can identify ", ""
 			if len(blind) < len(live) {
-				who, there = strings.Join(blind, ", ")+" cannot tell ", " there"
+				who, there = "Some gateways ("+strings.Join(blind, ", ")+") cannot identify ", " there"
 			}
-			effect := "it affects no caller"
+			effect := "this correction affects no callers"
 			switch {
 			case field != "scope":
-				effect = "it excepts no caller"
+				effect = "the exception applies to no callers"
 			case spares:
 				effect = "every caller is refused"
 			case sc.Unknown == "include":
-				effect = "it affects every caller in the rest of its scope"
+				effect = "this correction affects every caller that matches the rest of its scope"
 			}
-			out = append(out, api.Warning{Code: "value_unknown", Field: field + "." + a.name, Detail: who + a.words + ", so " + effect + there + ": " + why})
+			out = append(out, api.Warning{Code: "value_unknown", Field: field + "." + a.name, Detail: who + a.words + ", so " + effect + there + " (" + why + ")."})
 		}
 	}
 	check("scope", &cor.Scope, cor.Action() == correction.ActionAllowOnly)
@@ -68,8 +68,8 @@ type askedFor struct {
 // asked returns the values that a scope uses, also by named lists, and that a gateway may
 // not know.
 func asked(s *state.State, sc *correction.Scope) (out []askedFor) {
-	words := map[string]string{"countries": "the country of a caller", "tiers": "the tier of a caller", "orgs": "the org of a caller", "keys": "the key of a caller",
-		"users": "a user that is not merely claimed"}
+	words := map[string]string{"countries": "the country of a caller", "tiers": "the tier of a caller", "orgs": "the organization of a caller", "keys": "the API key of a caller",
+		"users": "a verified user"}
 	given := map[string]bool{"countries": sc.Countries != nil, "tiers": sc.Tiers != nil, "orgs": sc.Orgs != nil, "keys": sc.Keys != nil, "users": sc.Users != nil}
 	for _, name := range sc.Lists {
 		if l := s.Lists[name]; l != nil {
@@ -105,7 +105,7 @@ func cannotTell(s *state.State, pt *fleet.Point, a *askedFor, spares bool) strin
 		if k.Countries {
 			return ""
 		}
-		return "set gateway.geoip or gateway.country_header there"
+		return "set gateway.geoip or gateway.country_header on the gateway"
 	}
 	if a.name == "surfaces" && slices.Contains(a.values, k.Surface) || a.name == "users" && !spares {
 		return "" // callers name users themselves, which is enough to restrict them
@@ -113,11 +113,11 @@ func cannotTell(s *state.State, pt *fleet.Point, a *askedFor, spares bool) strin
 	switch k.Identity {
 	case "header":
 		if a.name == "surfaces" {
-			return "gateway.surface names it"
+			return "set gateway.surface on the gateway"
 		}
 		return ""
 	case "open":
-		return "its gateway.identity is open: it knows no caller"
+		return "gateway.identity is open, so callers are not authenticated"
 	}
 	if a.name == "orgs" || a.name == "keys" {
 		return "" // every key has both; another warning covers values without a key
@@ -125,7 +125,7 @@ func cannotTell(s *state.State, pt *fleet.Point, a *askedFor, spares bool) strin
 	if issuedTo(s, func(key *state.KeyRecord) bool { return key.RevokedAt.IsZero() && a.in(key) }) {
 		return ""
 	}
-	return "no key in force has one (andon keys create)"
+	return "no active API key has such a value"
 }
 
 // in reports whether a key has such a value.
@@ -171,9 +171,5 @@ func strangeSurfaces(s *state.State, sc *correction.Scope, live []*fleet.Point) 
 	if strange == nil {
 		return ""
 	}
-	is := " is not a surface"
-	if len(strange) > 1 {
-		is = " are not surfaces"
-	}
-	return strings.Join(words.FewItems(strange, 3), ", ") + is + " of a live gateway or of a key in force, so no caller uses it (there are: " + strings.Join(words.FewItems(there, 10), ", ") + ")"
+	return "No connected gateway or active API key has the surface " + words.Either(words.FewItems(strange, 3)) + ", so no requests match it. Known surfaces: " + strings.Join(words.FewItems(there, 10), ", ") + "."
 }

@@ -36,8 +36,8 @@ func (c *Service) CheckVersion(cor *correction.Correction) error {
 		if have = slices.Compact(have); !isServed && len(have) == 0 || slices.Contains(have, cor.Params.Pin) {
 			continue
 		}
-		p := api.NewProblem("unknown_version", fmt.Sprintf("no gateway has version %s of %s: every call would be refused (available: %s)", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.Versions(live, m)))
-		p.Field, p.Allowed, p.Hint = "params.pin", have, "to pin it anyway, add --unknown-version (API: unknown_version=accept)"
+		p := api.NewProblem("unknown_version", fmt.Sprintf("No gateway has version %s of %s, so pinning it would refuse every request (available: %s).", strconv.Quote(api.Short(cor.Params.Pin)), m, fleet.Versions(live, m)))
+		p.Field, p.Allowed, p.Hint = "params.pin", have, "To pin the version anyway, add --unknown-version (unknown_version=accept in the API)."
 		return p
 	}
 	return nil
@@ -58,8 +58,8 @@ func (c *Service) ReplacedPins(s *state.State, op *state.Operator, next *correct
 			return nil, err
 		}
 		if a.Approvals > 0 {
-			p := api.NewProblem("approval_needed", fmt.Sprintf("%s already pins it to %s, and replacing that needs the approval of %s", r.ID, r.Params.Pin, words.Plural(int64(a.Approvals), "other")))
-			p.Hint = "request it: andon lift " + r.ID
+			p := api.NewProblem("approval_needed", fmt.Sprintf("Correction %s already pins the model to version %s. Replacing that pin needs approval from %s.", r.ID, r.Params.Pin, words.Plural(int64(a.Approvals), "other operator")))
+			p.Hint = "To request approval, run: andon lift " + r.ID
 			return nil, p
 		}
 		ids = append(ids, r.ID)
@@ -71,11 +71,11 @@ func (c *Service) ReplacedPins(s *state.State, op *state.Operator, next *correct
 func besidePins(s *state.State, cor *correction.Correction, now time.Time) (out []api.Warning) {
 	for _, r := range fleet.OtherPins(s, cor, now) {
 		if len(out) == 20 {
-			return append(out, api.Warning{Code: "other_pin", Field: "params.pin", Detail: "more pins to other versions apply to the same models"})
+			return append(out, api.Warning{Code: "other_pin", Field: "params.pin", Detail: "More corrections pin the same models to other versions. To list them, run: andon corrections"})
 		}
-		says := fmt.Sprintf("%s pins %s to version %s: callers in both scopes get version %s, because the later pin applies", r.ID, strings.Join(r.Scope.Models, ", "), r.Params.Pin, cor.Params.Pin)
+		says := fmt.Sprintf("Correction %s pins %s to version %s. Callers that match both pins get version %s, because the newer pin applies.", r.ID, strings.Join(r.Scope.Models, ", "), r.Params.Pin, cor.Params.Pin)
 		if r.ReachesByClaim() || cor.ReachesByClaim() {
-			says = fmt.Sprintf("%s pins %s to version %s: callers in both scopes are refused, since callers could choose a version by the user, use case or tool that they name; scope the pin by org, key or tier, or lift %s",
+			says = fmt.Sprintf("Correction %s pins %s to version %s. Callers that match both pins are refused, because they could otherwise choose a version by naming a user, use case or tool. Scope the pin by organization, API key or tier, or lift %s.",
 				r.ID, strings.Join(r.Scope.Models, ", "), r.Params.Pin, r.ID)
 		}
 		out = append(out, api.Warning{Code: "other_pin", Field: "params.pin", Detail: says})
@@ -92,7 +92,7 @@ func (c *Service) ReplacedWarnings(id string) (out []api.Warning) {
 	}
 	for _, r := range c.State.List {
 		if r.Params.Pin != "" && r.ReplacedBy() == id {
-			out = append(out, api.Warning{Code: "replaced", Field: "params.pin", Detail: fmt.Sprintf("it replaces %s, which pinned version %s; once it is lifted, nothing is pinned", r.ID, r.Params.Pin)})
+			out = append(out, api.Warning{Code: "replaced", Field: "params.pin", Detail: fmt.Sprintf("This pin replaces correction %s, which pinned version %s. The earlier pin does not return when you lift this one.", r.ID, r.Params.Pin)})
 		}
 	}
 	return out
@@ -117,7 +117,7 @@ func versionWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api
 		have = slices.Compact(have)
 		for i, v := range s.Versions {
 			if len(have) > 0 && len(n.VersionMeant(s, &cor.Scope, v)) == 0 {
-				out = append(out, api.Warning{Code: "unknown_version", Field: fmt.Sprintf("%s.versions[%d]", field, i), Detail: fmt.Sprintf("no model here has a version %q, so no caller uses it; existing versions: %s", api.Short(v), few(have))})
+				out = append(out, api.Warning{Code: "unknown_version", Field: fmt.Sprintf("%s.versions[%d]", field, i), Detail: fmt.Sprintf("No model has a version %q, so no requests match it. Available versions: %s.", api.Short(v), few(have))})
 			}
 		}
 	}

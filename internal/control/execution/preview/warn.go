@@ -24,7 +24,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out := namedlist.ShortenedWarnings(cor)
 	out = append(out, useWarnings(cor)...)
 	if i := slices.Index(cor.Params.Disable, "mcp"); i >= 0 {
-		out = append(out, warn("own_tools", fmt.Sprintf("params.disable[%d]", i), "mcp is about servers that the provider calls; tools that a client takes from its own MCP servers are functions: switch them off with tool:NAME"))
+		out = append(out, warn("own_tools", fmt.Sprintf("params.disable[%d]", i), "Disabling mcp affects only MCP servers that the provider calls. To disable a tool from a client's own MCP server, use tool:NAME."))
 	}
 	names := c.fleet.ModelNames()
 	out = append(out, versionWarnings(names, cor)...)
@@ -104,7 +104,7 @@ func (c *Service) InForceWarnings(ids ...string) []api.Warning {
 func keysAsUsers(s *state.State, scope *correction.Scope) (out []api.Warning) {
 	for i, user := range scope.Users {
 		if s.Keys[user] != nil {
-			out = append(out, warn("unknown_caller", fmt.Sprintf("scope.users[%d]", i), "%s is the id of a key, but it is given as a user, so it matches only a user of that name; for the key: key=%s", user, user))
+			out = append(out, warn("unknown_caller", fmt.Sprintf("scope.users[%d]", i), "You gave %s as a user, but it is the ID of an API key. To restrict the API key, use key=%s instead.", user, user))
 		}
 	}
 	return out
@@ -118,7 +118,7 @@ func warn(code, field, format string, args ...any) api.Warning {
 func useWarnings(cor *correction.Correction) (out []api.Warning) {
 	check := func(field, use string) {
 		if !correction.KnownUse(use) {
-			out = append(out, warn("unknown_use_case", field, "%q is not in the taxonomy; it applies only to callers who declare exactly this use case or one below it (andon callers use-cases)", api.Short(use)))
+			out = append(out, warn("unknown_use_case", field, "%q is not a standard use case, so it matches only callers that declare this name or a subcategory. To list the use cases, run: andon callers use-cases", api.Short(use)))
 		}
 	}
 	if use := cor.Params.UseCase; use != "" {
@@ -165,7 +165,7 @@ func otherOrgsWarnings(s *state.State, scope *correction.Scope) (out []api.Warni
 	}
 	for i, name := range scope.Lists {
 		if l := s.Lists[name]; l != nil && l.Dimension == "users" && len(orgs) != 1 {
-			out = append(out, warn("other_orgs", fmt.Sprintf("scope.lists[%d]", i), "no org is named, so an entry of the list %s also matches users of the same name in other orgs; if the list is for one org, add org=NAME", name))
+			out = append(out, warn("other_orgs", fmt.Sprintf("scope.lists[%d]", i), "List %s matches users with these names in every organization. If the list is for one organization, add org=NAME.", name))
 		}
 	}
 	return out
@@ -185,7 +185,7 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 		values     []string
 		of         func(*state.KeyRecord) []string
 	}{
-		{"orgs", "to org", scope.Orgs, func(k *state.KeyRecord) []string { return []string{k.Org} }},
+		{"orgs", "to organization", scope.Orgs, func(k *state.KeyRecord) []string { return []string{k.Org} }},
 		{"tiers", "with tier", scope.Tiers, func(k *state.KeyRecord) []string { return []string{k.Tier} }},
 		{"attributes", "with attribute", scope.Attributes, func(k *state.KeyRecord) []string { return k.Attributes }},
 	} {
@@ -195,20 +195,20 @@ func unknownCallers(s *state.State, field string, scope *correction.Scope, allow
 				missing = append(missing, i)
 			}
 		}
-		effect := "it matches only callers that a trusted proxy names"
+		effect := "this value matches only callers that a trusted proxy identifies"
 		if allowsOnly && len(missing) == len(d.values) {
-			effect = "this refuses every caller, except those that a trusted proxy names"
+			effect = "this allowlist refuses every caller except those that a trusted proxy identifies with this value"
 		}
 		for _, i := range missing {
 			v := d.values[i]
-			out = append(out, warn("unknown_caller", at(d.name, i), "no key was issued %s %q%s: %s", d.what, api.Short(v), namedlist.KeysHave(s, v, d.of), effect))
+			out = append(out, warn("unknown_caller", at(d.name, i), "No API key was issued %s %q%s, so %s.", d.what, api.Short(v), namedlist.KeysHave(s, v, d.of), effect))
 		}
 	}
 	for i, id := range scope.Keys {
 		if k := s.Keys[id]; k == nil {
-			out = append(out, warn("unknown_caller", at("keys", i), "there is no key %q (andon keys list)", api.Short(id)))
+			out = append(out, warn("unknown_caller", at("keys", i), "There is no API key with the ID %q. To list the keys, run: andon keys list", api.Short(id)))
 		} else if field == "scope" && len(scope.Orgs) > 0 && !slices.Contains(scope.Orgs, k.Org) {
-			w := warn("unknown_caller", at("keys", i), "key %s belongs to org %q, which the scope does not name, so its calls do not match: leave out the org, or name that one", id, api.Short(k.Org))
+			w := warn("unknown_caller", at("keys", i), "API key %s belongs to organization %q, which is not in the scope, so its requests do not match. Add that organization, or remove the org condition.", id, api.Short(k.Org))
 			w.KeyOrg = k.Org
 			out = append(out, w)
 		}
@@ -238,7 +238,7 @@ func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warn
 	if names == "" {
 		return nil
 	}
-	return []api.Warning{warn("not_enforced", "kind", "%s cannot enforce %s", names, needs)}
+	return []api.Warning{warn("not_enforced", "kind", "This correction is not enforced on %s, which lacks support for %s. Update the gateway.", names, needs)}
 }
 
 // priceWarnings names the models without a price that a clamp of spending reaches.
@@ -254,7 +254,7 @@ func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.W
 			}
 		}
 		if models != nil {
-			out = append(out, warn("no_price", "params.clamp.session_spend", "%s refuses every call in this scope to %s: gateway.models has no price for it", pt.Gateway, strings.Join(words.FewItems(models, 10), ", ")))
+			out = append(out, warn("no_price", "params.clamp.session_spend", "Gateway %s will refuse every matching request to %s, because a spending cap needs the model's price. Set the price in gateway.models.", pt.Gateway, strings.Join(words.FewItems(models, 10), ", ")))
 		}
 	}
 	return out
@@ -266,14 +266,14 @@ func detectorWarnings(p *correction.Params, live []*fleet.Point) (out []api.Warn
 	if f := p.Filter; f != nil {
 		detector, field = f.Detector, "params.filter.detector"
 		if f.Action == "reroute" && f.Direction != "input" {
-			out = append(out, warn("streams_end", "params.filter.action", "a stream that has already started cannot be rerouted: it ends where the filter finds something"))
+			out = append(out, warn("streams_end", "params.filter.action", "A stream that has already started cannot be rerouted to the fallback model. The stream ends at the first match instead."))
 		}
 	}
 	if detector == "" || detector == correction.DetectorPatterns {
 		return out
 	}
 	if names := gatewaysWithout(live, func(pt *fleet.Point) bool { return slices.Contains(pt.Detectors, detector) }); names != "" {
-		out = append(out, warn("unknown_detector", field, "%s has no detector %q: every call in its scope is refused there", names, api.Short(detector)))
+		out = append(out, warn("unknown_detector", field, "Every request in scope will be refused on %s, because detector %q is not configured there. Add it to gateway.detectors.", names, api.Short(detector)))
 	}
 	return out
 }
@@ -286,7 +286,7 @@ func pinWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.War
 	}
 	for _, m := range cor.Scope.Models {
 		if !fleet.Serves(live, m, pin) {
-			out = append(out, warn("unknown_version", "params.pin", "no gateway can serve version %q of %s: every call in its scope is refused (available: %s)", api.Short(pin), m, fleet.Versions(live, m)))
+			out = append(out, warn("unknown_version", "params.pin", "No gateway can serve version %q of %s, so every request in scope will be refused (available: %s).", api.Short(pin), m, fleet.Versions(live, m)))
 		}
 	}
 	return out
@@ -336,7 +336,7 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 	if !live || slices.Contains(known, name) {
 		return nil // no error if no gateway is live
 	}
-	p := api.NewProblem("invalid_field", "no gateway has a detector "+strconv.Quote(api.Short(name))+": detectors are configured there (gateway.detectors)")
+	p := api.NewProblem("invalid_field", "No gateway has a detector named "+strconv.Quote(api.Short(name))+". Check the name, or add the detector to gateway.detectors.")
 	p.Field, p.Allowed = field, known
 	if cor.Params.Filter != nil {
 		p.Allowed = append(known, correction.DetectorPatterns)

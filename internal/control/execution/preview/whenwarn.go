@@ -21,14 +21,14 @@ func whenScope(expr string) *correction.Scope {
 func verifiedUserWarnings(cor *correction.Correction) (out []api.Warning) {
 	check := func(field, does string, s *correction.Scope) {
 		if len(s.Users) > 0 || correction.WhenAsks(s.When, "users") {
-			out = append(out, api.Warning{Code: "claimed_user", Field: field, Detail: "this " + does + " a user whom a key or a trusted proxy confirms; callers who only name that user in the request are treated like all others"})
+			out = append(out, api.Warning{Code: "claimed_user", Field: field, Detail: "This correction " + does + " a user only if an API key or a trusted proxy verifies the user. Naming the user in the request is not enough."})
 		}
 	}
 	if cor.Action() == correction.ActionAllowOnly {
 		check("scope.users", "allows", &correction.Scope{Users: cor.Scope.Users})
 	}
 	for at, s := range cor.Except.Alternatives() {
-		check("except"+at, "excepts", s)
+		check("except"+at, "exempts", s)
 	}
 	return out
 }
@@ -38,7 +38,7 @@ func verifiedUserWarnings(cor *correction.Correction) (out []api.Warning) {
 func whenWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api.Warning) {
 	check := func(field string, s *correction.Scope) {
 		warn := func(variable, value, write string) {
-			out = append(out, api.Warning{Code: "unknown_value", Field: field + ".when", Detail: fmt.Sprintf("%s is never %q: %s", variable, api.Short(value), write)})
+			out = append(out, api.Warning{Code: "unknown_value", Field: field + ".when", Detail: fmt.Sprintf("In the --when expression, %s never equals %q. %s.", variable, api.Short(value), write)})
 		}
 		values := correction.WhenValues(s.When)
 		for _, v := range values["model"] {
@@ -46,13 +46,13 @@ func whenWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api.Wa
 			switch {
 			case len(n.Models) == 0 || err != nil:
 			case !ok:
-				warn("model", v, "no model has this name")
+				warn("model", v, "No model has this name")
 			case m.Version != "":
-				warn("model", v, fmt.Sprintf("it is a version of %s; write version == %q", m.Model, m.Version))
+				warn("model", v, fmt.Sprintf("That name is a version of %s, so write version == %q", m.Model, m.Version))
 			case n.Models[m.Model].Base != "":
-				warn("model", v, fmt.Sprintf("it is derived from %s; write derivative == %q", n.Models[m.Model].Base, m.Model))
+				warn("model", v, fmt.Sprintf("That model is derived from %s, so write derivative == %q", n.Models[m.Model].Base, m.Model))
 			case m.Model != v:
-				warn("model", v, fmt.Sprintf("write %q, the model that it is an alias of", m.Model))
+				warn("model", v, fmt.Sprintf("That name is an alias, so write %q instead", m.Model))
 			}
 		}
 		for _, v := range values["version"] {
@@ -60,14 +60,14 @@ func whenWarnings(n *fleet.ModelNames, cor *correction.Correction) (out []api.Wa
 			switch found := n.VersionMeant(s, all, v); {
 			case v == "" || len(n.Models) == 0:
 			case len(found) == 0:
-				warn("version", v, "no model here has a version of that name")
+				warn("version", v, "No model has a version with this name")
 			case found[0].Version != v:
-				warn("version", v, fmt.Sprintf("write %q", found[0].Version))
+				warn("version", v, fmt.Sprintf("Write %q instead", found[0].Version))
 			}
 		}
 		for _, v := range values["country"] {
 			if up := strings.ToUpper(v); v != "" && (len(v) != 2 || v != up) {
-				warn("country", v, `write its code in capitals, such as "DE"`)
+				warn("country", v, `Use a two-letter code in capitals, such as "DE"`)
 			}
 		}
 	}

@@ -1,0 +1,53 @@
+package correction
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+)
+
+func TestTitle_StatesTheEffect(t *testing.T) {
+	const block, large = `"kind":"access","params":{"mode":"block"},`, `,"scope":{"models":["sim-large"]}`
+	for _, tc := range []struct{ fields, want string }{
+		{block + `"scope":{"lists":["related"],"orgs":["initech"]}`, "3 users of initech blocked"},
+		{block + `"scope":{"lists":["related"],"users":["u-1"]}`, "User u-1 on list related blocked"},
+		{block + `"scope":{"orgs":["acme"],"tiers":["free"]}`, "Callers of acme with tier free blocked"},
+		{block + `"scope":{"orgs":["acme"]},"mode":"shadow"`, "Shadow mode: would block organization acme"},
+		{block + `"scope":{"all":true},"except":{"orgs":["acme"]},"share":0.07`, "All callers blocked, except org acme, for 7% of callers"},
+		{`"kind":"access","params":{"mode":"allow_only"},"scope":{"orgs":["acme"]}`, "All callers other than organization acme blocked"},
+		{`"kind":"stop","params":{"level":"L3"}` + large, "Model sim-large stopped"},
+		{`"kind":"stop","params":{"level":"L1"}` + large, "New sessions stopped on sim-large (L1)"},
+		{`"kind":"use","params":{"use_case":"medical"}` + large, "Use case medical prohibited on sim-large"},
+		{`"kind":"capability","params":{"disable":["tool:send_email"]}` + large, "Tool send_email disabled on sim-large"},
+		{`"kind":"capability","params":{"clamp":{"output_tokens":200,"temperature":0.5}}` + large, "Output tokens capped at 200 and temperature at 0.5 on sim-large"},
+		{`"kind":"capability","params":{"pin":"v1"}` + large, "Model sim-large pinned to version v1"},
+		{`"kind":"capability","params":{"filter":{"direction":"output","patterns":["x"],"action":"redact"}}` + large, "Responses filtered on sim-large (1 pattern, redact on a match)"},
+		{`"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m","per":"key"},"scope":{"all":true}`, "Rate limit: 10 requests per minute per API key"},
+	} {
+		var c Correction
+		if err := json.Unmarshal([]byte("{"+tc.fields+"}"), &c); err != nil {
+			t.Fatal(err)
+		}
+		if got := c.DescribeEffect(ListSize{"users", 3}).Title; got != tc.want {
+			t.Errorf("got %q, want %q", got, tc.want)
+		}
+	}
+}
+
+func TestTitle_HasEveryCondition(t *testing.T) {
+	for _, kind := range kinds {
+		for first := range AllDims.Each() {
+			for second := range (AllDims &^ first).Each() {
+				c := Correction{Kind: Kind(kind)}
+				*c.Scope.Values(first), *c.Scope.Values(second) = []string{"value-1"}, []string{"value-2"}
+				if title := c.Title(); !strings.Contains(title, "value-1") {
+					t.Errorf("%q leaves out the %s", title, first.Name())
+				}
+				if title := c.AnonymousTitle(); first&CallerDims != 0 && strings.Contains(title, "value-1") {
+					t.Errorf("the anonymous title %q names %s", title, first.Name())
+				}
+			}
+		}
+	}
+}
