@@ -34,7 +34,7 @@ func describe(err error) error {
 	return err
 }
 
-var errDamaged = errors.New("the audit log's database file is damaged; to find the damage, run: andon ledger verify")
+var errDamaged = errors.New("the audit log's database file is damaged (check it with andon ledger verify)")
 
 // describeWrite explains an error of SQLite that occurred while writing.
 func describeWrite(err error) error {

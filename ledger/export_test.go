@@ -103,7 +103,7 @@ func TestVerifyExportTampered(t *testing.T) {
 func TestVerifyExportBounds(t *testing.T) {
 	_, v := keys(t, "example.com/endless")
 	endless := readerFunc(func(p []byte) (int, error) { return len(p), nil })
-	if _, err := ledger.VerifyExport(t.Context(), endless, v, ledger.VerifyOptions{}); err == nil || !strings.Contains(err.Error(), "longer than any entry") {
+	if _, err := ledger.VerifyExport(t.Context(), endless, v, ledger.VerifyOptions{}); err == nil || !strings.Contains(err.Error(), "too long to be an audit log entry") {
 		t.Errorf("a line without end: %v", err)
 	}
 	broken := errors.New("broken pipe")

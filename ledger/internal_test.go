@@ -129,7 +129,7 @@ func TestDescribeWrite(t *testing.T) {
 			}
 		}
 	}
-	if err := describe(code(11)); !strings.Contains(err.Error(), "verify the ledger") {
+	if err := describe(code(11)); !strings.Contains(err.Error(), "andon ledger verify") {
 		t.Errorf("corrupt: %v", err)
 	}
 }

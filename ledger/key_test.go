@@ -46,11 +46,11 @@ func TestLoadSignerRefuses(t *testing.T) {
 		want  string
 	}{
 		"readable by others": {func(p string) error { return os.Chmod(p, 0o644) }, "example.com/a", "other users can read it"},
-		"another name":       {func(string) error { return nil }, "example.com/b", `is of log "example.com/a"`},
+		"another name":       {func(string) error { return nil }, "example.com/b", `belongs to audit log "example.com/a"`},
 		"cut":                {func(p string) error { return os.Truncate(p, 40) }, "example.com/a", "malformed"},
 		"empty":              {func(p string) error { return os.Truncate(p, 0) }, "example.com/a", "malformed"},
-		"another public key": {func(p string) error { return os.WriteFile(p+".pub", []byte("x\n"), 0o644) }, "example.com/a", "not the public key"},
-		"a folder":           {func(p string) error { _ = os.Remove(p); return os.Mkdir(p, 0o700) }, "example.com/a", "read key"},
+		"another public key": {func(p string) error { return os.WriteFile(p+".pub", []byte("x\n"), 0o644) }, "example.com/a", "does not match the private key"},
+		"a folder":           {func(p string) error { _ = os.Remove(p); return os.Mkdir(p, 0o700) }, "example.com/a", "cannot read the audit log's signing key"},
 	} {
 		path := filepath.Join(t.TempDir(), "key")
 		if _, _, err := ledger.LoadOrCreateSigner(path, "example.com/a"); err != nil {

@@ -141,7 +141,7 @@ var (
 
 	// ErrRolledBack: the database has fewer or other entries than the checkpoint file beside it
 	// attests.
-	ErrRolledBack = errors.New("the audit log was rolled back to an older copy")
+	ErrRolledBack = errors.New("the audit log was rolled back")
 
 	// ErrClosed: the Log was closed.
 	ErrClosed = errors.New("the audit log is closed")

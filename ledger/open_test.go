@@ -38,22 +38,22 @@ func TestOpenRefuses(t *testing.T) {
 		kind   error
 		want   string
 	}{
-		"another key":            {func(t *testing.T, s *sample) { s.s, _ = keys(t, "example.com/small") }, nil, "it was signed by example.com/small+"},
-		"another name":           {func(t *testing.T, s *sample) { s.s, _ = keys(t, "example.com/large") }, nil, "and the key given is example.com/large+"},
-		"another program's file": {func(t *testing.T, s *sample) { s.sql(t, "DROP TABLE hash"); s.pragma(t, "application_id = 7") }, nil, "is not a ledger"},
-		"a newer schema":         {func(t *testing.T, s *sample) { s.pragma(t, "user_version = 9") }, nil, "schema version 9 is not known here"},
-		"no checkpoint":          {func(t *testing.T, s *sample) { s.sql(t, "DELETE FROM checkpoint") }, nil, "entries but no checkpoint"},
+		"another key":            {func(t *testing.T, s *sample) { s.s, _ = keys(t, "example.com/small") }, nil, "the log was signed by example.com/small+"},
+		"another name":           {func(t *testing.T, s *sample) { s.s, _ = keys(t, "example.com/large") }, nil, "but the configured key is example.com/large+"},
+		"another program's file": {func(t *testing.T, s *sample) { s.sql(t, "DROP TABLE hash"); s.pragma(t, "application_id = 7") }, nil, "is not an Andon audit log"},
+		"a newer schema":         {func(t *testing.T, s *sample) { s.pragma(t, "user_version = 9") }, nil, "schema version 9, but this release supports up to"},
+		"no checkpoint":          {func(t *testing.T, s *sample) { s.sql(t, "DELETE FROM checkpoint") }, nil, "entries but no signed checkpoint"},
 		"an altered checkpoint": {func(t *testing.T, s *sample) {
 			s.sql(t, "UPDATE checkpoint SET note = CAST(replace(CAST(note AS TEXT), '20', '21') AS BLOB), size = 21")
 		}, nil, "signature does not verify"},
 		"a checkpoint row altered":    {func(t *testing.T, s *sample) { s.sql(t, "UPDATE checkpoint SET size = 19") }, nil, "damaged"},
-		"a truncated tail":            {func(t *testing.T, s *sample) { s.sql(t, "DELETE FROM entry WHERE seq = 19") }, nil, "holds 19 entries and the checkpoint covers 20"},
-		"an entry too many":           {func(t *testing.T, s *sample) { s.sql(t, "INSERT INTO entry VALUES (20, x'00')") }, nil, "holds 21 entries"},
-		"an altered hash at the edge": {func(t *testing.T, s *sample) { s.sql(t, "UPDATE hash SET hash = zeroblob(32) WHERE idx = 30") }, nil, "do not lead to the signed root"},
+		"a truncated tail":            {func(t *testing.T, s *sample) { s.sql(t, "DELETE FROM entry WHERE seq = 19") }, nil, "has 19 entries, but its signature covers 20"},
+		"an entry too many":           {func(t *testing.T, s *sample) { s.sql(t, "INSERT INTO entry VALUES (20, x'00')") }, nil, "has 21 entries"},
+		"an altered hash at the edge": {func(t *testing.T, s *sample) { s.sql(t, "UPDATE hash SET hash = zeroblob(32) WHERE idx = 30") }, nil, "do not match its signed root"},
 		"a damaged file":              {func(t *testing.T, s *sample) { s.smash(t, 0, 200) }, nil, "damaged"},
 		"a checkpoint file of another log": {func(t *testing.T, s *sample) {
 			s.file(t, must(os.ReadFile(filepath.Join(makeSmall(t).dir, "checkpoint")))(t))
-		}, nil, "belongs to another log"},
+		}, nil, "belongs to another audit log"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := small.copied(t)
@@ -83,7 +83,7 @@ func TestOpenRolledBack(t *testing.T) {
 	older := must(os.ReadFile(filepath.Join(old.dir, "checkpoint")))(t)
 
 	old.file(t, newer)
-	old.refuses(t, ledger.ErrRolledBack, "attests 25 entries and the database holds 20")
+	old.refuses(t, ledger.ErrRolledBack, "had 25 entries, but the database has 20")
 	// An operator can restore it on purpose.
 	if err := os.Remove(filepath.Join(old.dir, "checkpoint")); err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func TestOpenRolledBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	old.file(t, newer)
-	old.refuses(t, ledger.ErrRolledBack, "another history of the first 25 entries")
+	old.refuses(t, ledger.ErrRolledBack, "a different version of the first 25 entries")
 
 	// A checkpoint file that is older, empty, torn or missing does not prevent opening.
 	for _, data := range [][]byte{older, nil, newer[:30], []byte("junk\n"), bytes.Replace(newer, []byte("\n25\n"), []byte("\n99\n"), 1)} {

@@ -129,7 +129,7 @@ func TestEraseWhileRead(t *testing.T) {
 		if !errors.Is(err, context.DeadlineExceeded) || within > 30*time.Second {
 			t.Fatalf("while somebody reads: %v", err)
 		}
-		if strings.Contains(err.Error(), "erase again") {
+		if strings.Contains(err.Error(), "erase the data again") {
 			break
 		}
 	}
@@ -183,13 +183,13 @@ func TestVerifyPersonal(t *testing.T) {
 		entry  int64
 		detail string
 	}{
-		"a value altered":          {"UPDATE personal SET sealed = CAST(sealed || 'x' AS BLOB)" + at(3), 11, "not the one committed to"},
-		"a value removed":          {"DELETE FROM personal" + at(0), 3, "no entry of type personal.erased says why"},
-		"a value marked as erased": {"UPDATE personal SET erased = 1, sealed = zeroblob(40)" + at(2), 7, "no entry of type personal.erased says so"},
-		"an erased value put back": {"UPDATE personal SET sealed = x'01'" + at(1), 7, "is still there"},
+		"a value altered":          {"UPDATE personal SET sealed = CAST(sealed || 'x' AS BLOB)" + at(3), 11, "does not match the hash"},
+		"a value removed":          {"DELETE FROM personal" + at(0), 3, "is missing, but no personal.erased entry"},
+		"a value marked as erased": {"UPDATE personal SET erased = 1, sealed = zeroblob(40)" + at(2), 7, "was removed, but no personal.erased entry"},
+		"an erased value put back": {"UPDATE personal SET sealed = x'01'" + at(1), 7, "is still stored"},
 		"values swapped":           {"UPDATE personal SET seq = CASE seq WHEN 3 THEN 11 ELSE 3 END WHERE seq IN (3, 11)", 3, "stored for entry 11"},
-		"a value of no entry":      {"INSERT INTO personal (name, seq, erased, sealed) VALUES (zeroblob(32), 5, 0, x'00')", -1, "which no entry has"},
-		"a name that is none":      {"UPDATE personal SET name = x'00'" + at(0), -1, "is not a commitment"},
+		"a value of no entry":      {"INSERT INTO personal (name, seq, erased, sealed) VALUES (zeroblob(32), 5, 0, x'00')", -1, "which no audit log entry refers to"},
+		"a name that is none":      {"UPDATE personal SET name = x'00'" + at(0), -1, "is not a valid hash"},
 		"all values removed":       {"DELETE FROM personal", 3, "is missing"},
 	} {
 		t.Run(what, func(t *testing.T) {
@@ -213,7 +213,7 @@ func TestVerifyPersonal(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if r, err := ledger.Verify(t.Context(), s.db(), s.v, ledger.VerifyOptions{}); err != nil || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "still there") {
+	if r, err := ledger.Verify(t.Context(), s.db(), s.v, ledger.VerifyOptions{}); err != nil || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "still stored") {
 		t.Errorf("%+v, %v", r, err)
 	}
 }
@@ -225,7 +225,7 @@ func TestExportPersonal(t *testing.T) {
 		t.Error("personal values were exported without being asked for")
 	}
 	r, err := ledger.VerifyExport(t.Context(), strings.NewReader(without), s.v, ledger.VerifyOptions{})
-	if err != nil || r.Personal != 0 || r.Erased != 1 || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "only as commitments: 3") {
+	if err != nil || r.Personal != 0 || r.Erased != 1 || len(r.Notes) != 1 || !strings.Contains(r.Notes[0], "only as hashes: 3") {
 		t.Errorf("%+v, %v", r, err)
 	}
 	var b bytes.Buffer

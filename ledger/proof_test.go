@@ -228,7 +228,7 @@ func TestProofPlace(t *testing.T) {
 	sibling := tlog.RecordHash(first)
 	text := fmt.Sprintf("example.com/place\n2\n%s\n", tlog.NodeHash(sibling, tlog.RecordHash(second)))
 	p := fmt.Sprintf("c2sp.org/tlog-proof@v1\nindex 1\n%s\n\n%s", sibling, must(note.Sign(&note.Note{Text: text}, s))(t))
-	if err := ledger.VerifyProof(second, []byte(p), v); err == nil || !strings.Contains(err.Error(), "not of entry 0") {
+	if err := ledger.VerifyProof(second, []byte(p), v); err == nil || !strings.Contains(err.Error(), "not for entry 0") {
 		t.Error(err)
 	}
 }
@@ -244,7 +244,7 @@ func TestProofErrors(t *testing.T) {
 	}
 	// A proof from damaged hashes is not returned.
 	s.sql(t, "UPDATE hash SET hash = zeroblob(32) WHERE idx = 0")
-	if _, err := l.Proof(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "verify the ledger") {
+	if _, err := l.Proof(t.Context(), 1); err == nil || !strings.Contains(err.Error(), "andon ledger verify") {
 		t.Errorf("from damaged hashes: %v", err)
 	}
 }

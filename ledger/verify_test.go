@@ -173,30 +173,30 @@ func TestVerifyTampered(t *testing.T) {
 		detail string
 	}{
 		{"a byte of a body flipped on the disk", func(t *testing.T, s sample) { s.patch(t, `"n":1234}`, `"n":1235}`) },
-			ledger.FaultAltered, 1234, "not the entry that was signed"},
+			ledger.FaultAltered, 1234, "was changed after it was signed"},
 		{"two entries flipped", func(t *testing.T, s sample) {
 			s.patch(t, `"n":2222}`, `"n":2223}`)
 			s.patch(t, `"n":1111}`, `"n":1110}`)
 		},
-			ledger.FaultAltered, 1111, "not the entry that was signed"},
+			ledger.FaultAltered, 1111, "was changed after it was signed"},
 		{"a byte flipped so that it is no JSON", func(t *testing.T, s sample) { s.patch(t, `{"n":1234}`, `{"n":12,4}`) },
-			ledger.FaultAltered, 1234, "parse entry"},
+			ledger.FaultAltered, 1234, "cannot parse the audit log entry"},
 		{"an actor changed with SQL", func(t *testing.T, s sample) {
 			s.sql(t, "UPDATE entry SET leaf = "+hexBlob(leafOf(t, forged(5)))+" WHERE seq = 5")
-		}, ledger.FaultAltered, 5, "not the entry that was signed"},
+		}, ledger.FaultAltered, 5, "was changed after it was signed"},
 		{"an entry changed together with its leaf hash", func(t *testing.T, s sample) {
 			h := tlog.RecordHash(leafOf(t, forged(1400)))
 			s.sql(t, "UPDATE entry SET leaf = "+hexBlob(leafOf(t, forged(1400)))+" WHERE seq = 1400",
 				fmt.Sprintf("UPDATE hash SET hash = %s WHERE idx = %d", hexBlob(h[:]), tlog.StoredHashIndex(0, 1400)))
-		}, ledger.FaultAltered, -1, "one of the entries 1400 to 1401"},
+		}, ledger.FaultAltered, -1, "one of the audit log entries 1400 to 1401"},
 		{"an entry changed together with every hash above it", func(t *testing.T, s sample) { s.rewrite(t, 1400) },
-			ledger.FaultAltered, -1, "one of the entries 0 to 2999"},
+			ledger.FaultAltered, -1, "one of the audit log entries 0 to 2999"},
 		{"the same, and the checkpoint file removed", func(t *testing.T, s sample) {
 			s.rewrite(t, 1400)
 			if err := os.Remove(filepath.Join(s.dir, "checkpoint")); err != nil {
 				t.Fatal(err)
 			}
-		}, ledger.FaultAltered, -1, "one of the entries 0 to 2999"},
+		}, ledger.FaultAltered, -1, "one of the audit log entries 0 to 2999"},
 		{"an entry rewritten in another form", func(t *testing.T, s sample) {
 			s.sql(t, `UPDATE entry SET leaf = CAST(leaf || ' ' AS BLOB) WHERE seq = 9`)
 		}, ledger.FaultAltered, 9, "canonical"},
@@ -206,15 +206,15 @@ func TestVerifyTampered(t *testing.T) {
 			ledger.FaultMissing, 0, "removed"},
 		{"a row deleted and the gap closed", func(t *testing.T, s sample) {
 			s.sql(t, "DELETE FROM entry WHERE seq = 1500", "UPDATE entry SET seq = -seq WHERE seq > 1500", "UPDATE entry SET seq = -seq - 1 WHERE seq < 0")
-		}, ledger.FaultMoved, 1500, "says it is entry 1501"},
+		}, ledger.FaultMoved, 1500, "has entry 1501 at this position"},
 		{"rows swapped", func(t *testing.T, s sample) {
 			s.sql(t, "UPDATE entry SET seq = -1 WHERE seq = 40", "UPDATE entry SET seq = 40 WHERE seq = 2000", "UPDATE entry SET seq = 2000 WHERE seq = -1")
-		}, ledger.FaultMoved, 40, "says it is entry 2000"},
+		}, ledger.FaultMoved, 40, "has entry 2000 at this position"},
 		{"rows swapped, and their numbers too", func(t *testing.T, s sample) {
 			a, b := entry(2000), entry(40)
 			a.Seq, b.Seq = 40, 2000
 			s.sql(t, "UPDATE entry SET leaf = "+hexBlob(leafOf(t, a))+" WHERE seq = 40", "UPDATE entry SET leaf = "+hexBlob(leafOf(t, b))+" WHERE seq = 2000")
-		}, ledger.FaultAltered, 40, "not the entry that was signed"},
+		}, ledger.FaultAltered, 40, "was changed after it was signed"},
 		{"the tail cut off", func(t *testing.T, s sample) { s.sql(t, "DELETE FROM entry WHERE seq >= 2900") },
 			ledger.FaultTruncated, 2900, "last 100 are missing"},
 		{"the tail and its hashes cut off", func(t *testing.T, s sample) {
@@ -223,53 +223,53 @@ func TestVerifyTampered(t *testing.T) {
 		{"the tail, its hashes and the checkpoint cut off", func(t *testing.T, s sample) {
 			s.sql(t, fmt.Sprintf("DELETE FROM entry WHERE seq >= %d", old), fmt.Sprintf("DELETE FROM hash WHERE idx >= %d", tlog.StoredHashCount(int64(old))),
 				fmt.Sprintf("UPDATE checkpoint SET size = %d, note = %s", old, hexBlob(s.earlier[old])))
-		}, ledger.FaultRolledBack, int64(old), "the checkpoint file beside the database attests 3000 entries"},
+		}, ledger.FaultRolledBack, int64(old), "the checkpoint file next to the database covers 3000 entries"},
 		{"all entries deleted", func(t *testing.T, s sample) { s.sql(t, "DELETE FROM entry") },
 			ledger.FaultTruncated, 0, "last 3000 are missing"},
 		{"a stored leaf hash altered", func(t *testing.T, s sample) {
 			s.sql(t, fmt.Sprintf("UPDATE hash SET hash = zeroblob(32) WHERE idx = %d", tlog.StoredHashIndex(0, 1700)))
-		}, ledger.FaultHash, 1700, "of entries 1700 to 1700, is altered; the entries are as signed"},
+		}, ledger.FaultHash, 1700, "covers audit log entries 1700 to 1700, was altered; the entries themselves are intact"},
 		{"a stored inner hash altered", func(t *testing.T, s sample) {
 			s.sql(t, fmt.Sprintf("UPDATE hash SET hash = randomblob(32) WHERE idx = %d", tlog.StoredHashIndex(3, 100)))
-		}, ledger.FaultHash, 800, "of entries 800 to 807, is altered; the entries are as signed"},
+		}, ledger.FaultHash, 800, "covers audit log entries 800 to 807, was altered; the entries themselves are intact"},
 		{"a stored hash removed", func(t *testing.T, s sample) {
 			s.sql(t, fmt.Sprintf("DELETE FROM hash WHERE idx = %d", tlog.StoredHashIndex(11, 0)))
-		}, ledger.FaultHash, 0, "of entries 0 to 2047, is missing"},
+		}, ledger.FaultHash, 0, "covers audit log entries 0 to 2047, is missing"},
 		{"a stored hash too short", func(t *testing.T, s sample) {
 			s.sql(t, fmt.Sprintf("UPDATE hash SET hash = zeroblob(31) WHERE idx = %d", tlog.StoredHashIndex(0, 8)))
 		}, ledger.FaultHash, 8, "is missing or cannot be read"},
 		{"an entry altered and all stored hashes gone", func(t *testing.T, s sample) {
 			s.sql(t, "DELETE FROM hash")
 			s.patch(t, `"n":1234}`, `"n":1235}`)
-		}, ledger.FaultAltered, -1, "one of the entries 0 to 2999"},
+		}, ledger.FaultAltered, -1, "one of the audit log entries 0 to 2999"},
 		{"an entry and another's stored hash altered", func(t *testing.T, s sample) {
 			s.sql(t, fmt.Sprintf("UPDATE hash SET hash = zeroblob(32) WHERE idx = %d", tlog.StoredHashIndex(0, 100)))
 			s.patch(t, `"n":1234}`, `"n":1235}`)
-		}, ledger.FaultAltered, 1234, "not the entry that was signed"},
+		}, ledger.FaultAltered, 1234, "was changed after it was signed"},
 		{"the checkpoint's root altered", func(t *testing.T, s sample) {
 			s.sql(t, "UPDATE checkpoint SET note = CAST(replace(CAST(note AS TEXT), char(10)||'3000'||char(10), char(10)||'2999'||char(10)) AS BLOB), size = 2999")
 		}, ledger.FaultCheckpoint, -1, "signature does not verify"},
 		{"the checkpoint's size column altered", func(t *testing.T, s sample) { s.sql(t, "UPDATE checkpoint SET size = 2999") },
-			ledger.FaultCheckpoint, -1, "row says size 2999"},
+			ledger.FaultCheckpoint, -1, "size as 2999"},
 		{"the checkpoint is no note", func(t *testing.T, s sample) { s.sql(t, "UPDATE checkpoint SET note = x'00'") },
 			ledger.FaultCheckpoint, -1, "malformed"},
 		{"the checkpoint removed", func(t *testing.T, s sample) { s.sql(t, "DELETE FROM checkpoint") },
-			ledger.FaultCheckpoint, -1, "no checkpoint"},
+			ledger.FaultCheckpoint, -1, "no signed checkpoint"},
 		{"an older checkpoint put back", func(t *testing.T, s sample) {
 			s.sql(t, fmt.Sprintf("UPDATE checkpoint SET size = %d, note = %s", old, hexBlob(s.earlier[old])))
-		}, ledger.FaultRolledBack, int64(old), "attests 3000 entries"},
+		}, ledger.FaultRolledBack, int64(old), "covers 3000 entries"},
 		{"an entry slipped in after the checkpoint", func(t *testing.T, s sample) {
 			s.sql(t, "INSERT INTO entry VALUES (3000, "+hexBlob(leafOf(t, forged(3000)))+")")
-		}, ledger.FaultUnsigned, 3000, "there is an entry 3000"},
+		}, ledger.FaultUnsigned, 3000, "contains entry 3000"},
 		{"an entry slipped in before the first", func(t *testing.T, s sample) { s.sql(t, "INSERT INTO entry VALUES (-7, x'00')") },
-			ledger.FaultUnsigned, -7, "there is an entry -7"},
+			ledger.FaultUnsigned, -7, "contains entry -7"},
 		{"a hash slipped in", func(t *testing.T, s sample) { s.sql(t, "INSERT INTO hash VALUES (900000, zeroblob(32))") },
-			ledger.FaultHash, -1, "stored hash 900000"},
+			ledger.FaultHash, -1, "contains hash 900000"},
 		{"a large body altered", func(t *testing.T, s sample) {
 			s.sql(t, `UPDATE body SET data = CAST('"y' || substr(CAST(data AS TEXT), 3) AS BLOB)`)
-		}, ledger.FaultBody, bigAt, "does not have the digest"},
+		}, ledger.FaultBody, bigAt, "does not match the hash"},
 		{"a large body shortened", func(t *testing.T, s sample) { s.sql(t, `UPDATE body SET data = x'2222'`) },
-			ledger.FaultBody, bigAt, "has 2 bytes, the entry says 100000"},
+			ledger.FaultBody, bigAt, "has 2 bytes, but its audit log entry specifies 100000"},
 		{"a large body removed", func(t *testing.T, s sample) { s.sql(t, `DELETE FROM body`) },
 			ledger.FaultBody, bigAt, "is missing"},
 		{"a large body's digest altered in the leaf", func(t *testing.T, s sample) {
@@ -279,7 +279,7 @@ func TestVerifyTampered(t *testing.T) {
 			s.sql(t, "UPDATE entry SET leaf = "+hexBlob(leaf)+fmt.Sprint(" WHERE seq = ", bigAt))
 		}, ledger.FaultBody, bigAt, "is missing"},
 		{"a body of no entry", func(t *testing.T, s sample) { s.sql(t, "INSERT INTO body VALUES (zeroblob(32), x'3132')") },
-			ledger.FaultBody, -1, "2 bodies are kept, entries name 1"},
+			ledger.FaultBody, -1, "stores 2 entry bodies, but the audit log's entries refer to 1"},
 		{"a table dropped", func(t *testing.T, s sample) { s.sql(t, "DROP TABLE hash") },
 			ledger.FaultDatabase, -1, "no such table"},
 		{"the page of an entry damaged", func(t *testing.T, s sample) {
@@ -296,7 +296,7 @@ func TestVerifyTampered(t *testing.T) {
 		}, ledger.FaultDatabase, -1, "malformed"},
 		{"the checkpoint file altered", func(t *testing.T, s sample) {
 			s.file(t, bytes.Replace(must(os.ReadFile(filepath.Join(s.dir, "checkpoint")))(t), []byte("\n3000\n"), []byte("\n3001\n"), 1))
-		}, ledger.FaultCheckpoint, -1, "checkpoint file beside the database"},
+		}, ledger.FaultCheckpoint, -1, "checkpoint file next to the audit log database"},
 		{"the checkpoint file is of another log", func(t *testing.T, s sample) {
 			o := makeSmall(t)
 			s.file(t, must(os.ReadFile(filepath.Join(o.dir, "checkpoint")))(t))
@@ -318,7 +318,7 @@ func TestVerifyTampered(t *testing.T) {
 				t.Fatal(err)
 			}
 			s.file(t, mine)
-		}, ledger.FaultRolledBack, -1, "another history"},
+		}, ledger.FaultRolledBack, -1, "a different version of the audit log"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := intact.copied(t)
@@ -440,7 +440,7 @@ func TestVerifyTrusted(t *testing.T) {
 	}{"forked": {forked, -1}, "longer": {longer, 20}} {
 		o := ledger.VerifyOptions{Trusted: c.trusted}
 		r, err := ledger.Verify(t.Context(), s.db(), s.v, o)
-		if r.Fault == nil || r.Fault.Kind != ledger.FaultRolledBack || r.Fault.Entry != c.entry || !strings.Contains(err.Error(), "trusted checkpoint") {
+		if r.Fault == nil || r.Fault.Kind != ledger.FaultRolledBack || r.Fault.Entry != c.entry || !strings.Contains(err.Error(), "checkpoint that you supplied") {
 			t.Errorf("%s: %v", name, err)
 		}
 		r, err = ledger.VerifyExport(t.Context(), bytes.NewReader(dump.Bytes()), s.v, o)
@@ -470,7 +470,7 @@ func TestVerifyNotALedger(t *testing.T) {
 	if err := os.WriteFile(empty, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for path, want := range map[string]string{empty: "empty", other.db(): "is not a ledger"} {
+	for path, want := range map[string]string{empty: "empty", other.db(): "is not an Andon audit log"} {
 		if _, err := ledger.Verify(t.Context(), path, v, ledger.VerifyOptions{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v", err)
 		}

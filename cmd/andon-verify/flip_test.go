@@ -149,17 +149,17 @@ func TestSignatures(t *testing.T) {
 		code int
 		says string
 	}{
-		"as it was":                    {edit(func(_ string, s []string) []string { return s }), 0, "sound: 5 entries"},
+		"as it was":                    {edit(func(_ string, s []string) []string { return s }), 0, "sound: Verified the audit log, which has 5 entries"},
 		"a stranger's":                 {edit(add(stranger)), 0, "NOT CHECKED...-witness...witness.example/unknown+"},
-		"another key of a known name":  {edit(add(again)), 1, "which is not one of its keys"},
-		"one line twice":               {edit(func(_ string, s []string) []string { return append(s, s[1]) }), 1, "appears twice"},
-		"not by the ledger":            {edit(func(_ string, s []string) []string { return s[1:] }), 1, "is not signed by the key of example.com/andon"},
+		"another key of a known name":  {edit(add(again)), 1, "does not belong to that signer"},
+		"one line twice":               {edit(func(_ string, s []string) []string { return append(s, s[1]) }), 1, "the same signature twice"},
+		"not by the ledger":            {edit(func(_ string, s []string) []string { return s[1:] }), 1, "is not signed by the key of audit log example.com/andon"},
 		"by the ledger alone":          {edit(func(_ string, s []string) []string { return s[:1] }), 0, "sound"},
 		"a cosigned line left out":     {strings.Join(append(append([]string{}, lines[:at]...), lines[at+1:]...), ""), 0, "sound"},
 		"a cosigned line twice":        {strings.Join(lines[:at+1], "") + strings.Join(lines[at:], ""), 1, "a second cosigned checkpoint"},
 		"carriage returns":             {strings.ReplaceAll(dump, "\n", "\r\n"), 1, "NOT SOUND"},
 		"no line feed at the end":      {strings.TrimSuffix(dump, "\n"), 1, "NOT SOUND"},
-		"half a line after everything": {dump + "x", 1, "ends within a line"},
+		"half a line after everything": {dump + "x", 1, "truncated in the middle of a line"},
 	} {
 		for _, key := range []string{first, filepath.Join(m.dir, "new.pub")} {
 			m.key = key

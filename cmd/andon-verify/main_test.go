@@ -122,14 +122,14 @@ func TestSound(t *testing.T) {
 		code int
 		want string
 	}{
-		{with, nil, 0, "sound: 40 entries, signed by example.com/andon"},
-		{with, nil, 0, "personal values included, each matching its commitment: 3"},
-		{without, nil, 0, "personal values included, each matching its commitment: 0"},
-		{without, []string{"-witness", keys, "-quorum", "2"}, 0, "at least 2 of 2 witnesses have cosigned the first 30 entries"},
+		{with, nil, 0, "sound: Verified the audit log, which has 40 entries and is signed by example.com/andon"},
+		{with, nil, 0, "personal data that match their signed hashes: 3"},
+		{without, nil, 0, "personal data that match their signed hashes: 0"},
+		{without, []string{"-witness", keys, "-quorum", "2"}, 0, "At least 2 of 2 witness servers have cosigned the first 30 entries"},
 		{without, []string{"-witness", m.witnesses[1]}, 0, "first 30 entries"},
-		{without, []string{"-witness", strings.Replace(m.witnesses[1], "gw-2", "gw-3", 1)}, 2, "is not <name>"},
-		{without, []string{"-quorum", "2"}, 2, "give -key"},
-		{bytes.ReplaceAll(without, []byte(`{"cosigned":`), []byte(`{"checkpoin":`)), nil, 1, "not an entry"},
+		{without, []string{"-witness", strings.Replace(m.witnesses[1], "gw-2", "gw-3", 1)}, 2, "must have the form <name>"},
+		{without, []string{"-quorum", "2"}, 2, "pass -key"},
+		{bytes.ReplaceAll(without, []byte(`{"cosigned":`), []byte(`{"checkpoin":`)), nil, 1, "not a valid audit log entry"},
 	} {
 		if code, said := m.check(t, c.dump, c.args...); code != c.code || !strings.Contains(said, c.want) {
 			t.Errorf("%v: %d: %s", c.args, code, said)
@@ -309,7 +309,7 @@ func TestFollowsTheKey(t *testing.T) {
 	ok(t, err)
 	for i := range keys {
 		m.key = filepath.Join(m.dir, fmt.Sprintf("key%d.pub", i))
-		if code, said := m.check(t, dump); code != 0 || strings.Contains(said, "named in entry 3") != (i < 2) {
+		if code, said := m.check(t, dump); code != 0 || strings.Contains(said, "in audit log entry 3") != (i < 2) {
 			t.Errorf("key %d: %d %s", i, code, said)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 func TestUnwritable(t *testing.T) {
-	if err := unwritable("/x", &os.PathError{Op: "open", Path: "/x/y", Err: os.ErrPermission}); errors.Is(err, os.ErrPermission) || err.Error() != "no permission to write into /x" {
+	if err := unwritable("/x", &os.PathError{Op: "open", Path: "/x/y", Err: os.ErrPermission}); errors.Is(err, os.ErrPermission) || err.Error() != "you do not have permission to write the backup to /x" {
 		t.Error(err)
 	}
 }
@@ -25,7 +25,7 @@ func TestErrorsOfABackupNameAFix(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, tooHigh := (&backupWriter{dir: top}).write(t.Context(), "b.tar", false)
-	for want, err := range map[string]error{"try: andon backups create b.tar --data " + data: tooHigh, "try: name a file": unwritable("/x", os.ErrPermission)} {
+	for want, err := range map[string]error{"try: andon backups create b.tar --data " + data: tooHigh, "hint: Choose a folder that you can write to": unwritable("/x", os.ErrPermission)} {
 		var out strings.Builder
 		c := &term.Command{}
 		c.Stdout, c.Stderr = &out, &out

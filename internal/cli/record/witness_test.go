@@ -13,7 +13,7 @@ import (
 
 func TestProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		for interactive, want := range map[bool]string{false: "5 of 10 entries, 50 %\n", true: "\r5 of 10 entries, 50 %"} {
+		for interactive, want := range map[bool]string{false: "Checked 5 of 10 audit log entries (50%)\n", true: "\rChecked 5 of 10 audit log entries (50%)"} {
 			var out bytes.Buffer
 			c := &command{&term.Command{}}
 			c.Stderr, c.Interactive = &out, interactive

@@ -127,7 +127,7 @@ func TestAgent(t *testing.T) {
 		"gpg:x":                           {ErrSource, "agent:, pkcs11:"},
 		"pkcs11:token=a;object=b":         {ErrSource, "no PKCS#11 module is configured"},
 		"pkcs11:token=a;object=b?x=/tmp":  {ErrSource, "pin-source"},
-		"file:" + filepath.Join("x", "y"): {ErrSource, "must begin with one of"},
+		"file:" + filepath.Join("x", "y"): {ErrSource, "must start with one of"},
 	} {
 		if _, err := c.Open(source); !errors.Is(err, want.err) || !strings.Contains(err.Error(), want.text) {
 			t.Errorf("%s: %v", source, err)
@@ -238,7 +238,7 @@ func TestTokenURIs(t *testing.T) {
 		"pkcs11:token=a;object=b?pin-source=|x":                "file:/PATH",
 		"pkcs11:token=a;object=b?module-path=a?b=c":            "",
 		"pkcs11:token=a;;object=b":                             "not one of",
-		"pkcs11:token=a;object=" + strings.Repeat("x", maxURI): "longer",
+		"pkcs11:token=a;object=" + strings.Repeat("x", maxURI): "at most 1024 bytes",
 	} {
 		_, err := parseTokenURI(text)
 		if part == "" {

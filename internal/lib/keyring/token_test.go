@@ -211,7 +211,7 @@ func TestPIN(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 20 { // the PIN is not sent again, so the token does not lock itself
-		if _, err := c.Open(source); !errors.Is(err, ErrPIN) || !strings.Contains(err.Error(), "not tried again") {
+		if _, err := c.Open(source); !errors.Is(err, ErrPIN) || !strings.Contains(err.Error(), "will not retry") {
 			t.Fatal(err)
 		}
 	}
@@ -219,7 +219,7 @@ func TestPIN(t *testing.T) {
 	k, err := c.Open(source)
 	must(t, err)
 	k.Close()
-	if _, err := (Config{Module: h.module}).Open(source); !errors.Is(err, ErrPIN) || !strings.Contains(err.Error(), "needs a PIN") {
+	if _, err := (Config{Module: h.module}).Open(source); !errors.Is(err, ErrPIN) || !strings.Contains(err.Error(), "set control.pkcs11_pin") {
 		t.Fatal("without a PIN:", err)
 	}
 }
@@ -257,7 +257,7 @@ func TestATokenThatHangs(t *testing.T) {
 	tk.turn <- struct{}{}
 	release := make(chan struct{})
 	hang := func() ([]byte, error) { <-release; return nil, nil }
-	for _, part := range []string{"has not answered", "has been busy since", "has been busy since"} {
+	for _, part := range []string{"has not responded", "has been busy since", "has been busy since"} {
 		start := time.Now()
 		if _, err := tk.ask(50*time.Millisecond, hang); !errors.Is(err, ErrTimeout) || !errors.Is(err, ErrAway) || !strings.Contains(err.Error(), part) || time.Since(start) > 30*time.Second {
 			t.Fatal(err)

@@ -75,7 +75,7 @@ func TestLoadNamesTheLine(t *testing.T) {
 		line          int
 		says          string
 	}{
-		"long":          {"users", "a\n" + strings.Repeat("x", MaxEntryBytes+1), 2, "at most 512"},
+		"long":          {"users", "a\n" + strings.Repeat("x", MaxEntryBytes+1), 2, "the limit is 512"},
 		"endless":       {"users", "a\n\n" + strings.Repeat("x", bufferBytes+1), 3, "65536"},
 		"not UTF-8":     {"keys", "k-1\n\xff\n", 2, "UTF-8"},
 		"a file format": {"users", "a\x00b", 1, "not text"},

@@ -39,7 +39,7 @@ func TestATextIsReadAsItIsMeant(t *testing.T) {
 		"a known header, sep=":      {"sep=;\nx;user_id\nx;user-1\nx;user-2\nx;user-3\n", column("2"), "2", ""},
 		"every value":               {"user-1,user-2\nuser-3", column(AllColumns), AllColumns, ""},
 		"every word":                {"user-1 user-2 user-3", column(AllColumns), AllColumns, ""},
-		"no header":                 {"user-1,spam\nuser-2,spam\n", strict, "", "line 1: \"user-1,spam\" is a row with 2 values"},
+		"no header":                 {"user-1,spam\nuser-2,spam\n", strict, "", "line 1: the row \"user-1,spam\" has 2 values"},
 		"a row further down":        {strings.Repeat("user-1\n", 30) + "user-2,spam\n", strict, "", "line 31"},
 		"all on one line":           {"user-1,user-2,user-3", strict, "", `"all"`},
 		"all on one line, blanks":   {"user-1 user-2 user-3", strict, "", `"all"`},
@@ -52,7 +52,7 @@ func TestATextIsReadAsItIsMeant(t *testing.T) {
 		"by number below a title":   {"Spammers of May\nnote,user\nx,user-1\nx,user-2\nx,user-3\n", column("2"), "2", ""},
 		"the name as it is written": {"userid,user_id\nx,user-1\nx,user-2\nx,user-3\n", column("user_id"), "user_id", ""},
 		"a name of two columns":     {"userid,user-id\nx,user-1\n", column("user_id"), "", "several columns"},
-		"an id beside a customer":   {"id,customer,reason\n7,user-1,x\n9,user-2,x\n", strict, "", `line 1: the entries may be in the column "id" or "customer"`},
+		"an id beside a customer":   {"id,customer,reason\n7,user-1,x\n9,user-2,x\n", strict, "", `line 1: the list entries could be in either column "id" or "customer"`},
 		"an account and a name":     {"Account ID,User name\nu-220,Anna Lee\n", strict, "", `"User name" or "Account ID"`},
 		"an id and a user name":     {"ID,User name\nu-220,anna\n", strict, "", `"User name" or "ID"`},
 		"an address and a name":     {"Email,User name\na@x,Anna\n", strict, "", `"User name" or "Email"`},
@@ -63,7 +63,7 @@ func TestATextIsReadAsItIsMeant(t *testing.T) {
 		"an id beside other names":  {"id,name\nuser-1,Ann\nuser-2,Bob\nuser-3,Eve\n", strict, "id", ""},
 		"a stray quote":             {"user_id,note\nuser-1,ok\nuser-2,\"5\" screen\nuser-3,a\n", strict, "", "line 3: a quotation mark is not closed"},
 		"a note of two lines":       {"user_id,note\nuser-1,\"he said \"\"hi\"\"\nand left\"\nuser-2,\nuser-3,x\n", strict, "user_id", ""},
-		"a comma too many":          {"note,user_id\nx, y,user-1\nz,user-3\n", strict, "", `line 2: "x, y,user-1" has 3 values, and the header has 2`},
+		"a comma too many":          {"note,user_id\nx, y,user-1\nz,user-3\n", strict, "", `line 2: the row "x, y,user-1" has 3 values, but the header has 2`},
 		"commas at the end":         {"user_id,note\nuser-1,x,,\nuser-2,x,,\nuser-3,x,,\n", strict, "user_id", ""},
 		"one column of addresses":   {"E-Mail\nuser-1\nuser-2\nuser-3\n", strict, "E-Mail", ""},
 		"an open quote":             {"user-1\n\"user-2\nuser-3\n", strict, "", "line 2"},
@@ -152,7 +152,7 @@ func TestWhatIsLeftOutIsCounted(t *testing.T) {
 	if err != nil || r.Comments != 0 || !s.Has("#17") {
 		t.Error(r, err)
 	}
-	if _, _, err = Load("users", strings.NewReader("#17\n#18\n"), Options{}); !errors.Is(err, ErrEmpty) || !strings.Contains(err.Error(), "2 lines begin with #") {
+	if _, _, err = Load("users", strings.NewReader("#17\n#18\n"), Options{}); !errors.Is(err, ErrEmpty) || !strings.Contains(err.Error(), "2 lines start with #") {
 		t.Error(err)
 	}
 	if _, r, err = Load("users", strings.NewReader("bob,spam\neve,spam\n"), Options{}); err != nil || r.Tabular != 1 || r.First != "bob,spam" {

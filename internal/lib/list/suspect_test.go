@@ -32,7 +32,7 @@ func TestWhatNamesNoCallerIsReportedWithItsLine(t *testing.T) {
 	}
 	for _, text := range []string{"user,n\nu1,1\n\"u2\nu3\",1\n", "user\nu1\n\"u2\nu3\"\n", "user\nu1\nu2; u3\n"} {
 		var at *LineError
-		if _, _, err := Load("users", strings.NewReader(text), Options{Format: Format{Strict: true}}); !errors.As(err, &at) || at.Line != 3 || !strings.Contains(at.Detail, "a row of its own") {
+		if _, _, err := Load("users", strings.NewReader(text), Options{Format: Format{Strict: true}}); !errors.As(err, &at) || at.Line != 3 || !strings.Contains(at.Detail, "in its own row") {
 			t.Errorf("%q: %v", text, err)
 		}
 	}

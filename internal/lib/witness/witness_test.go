@@ -196,9 +196,9 @@ func TestKeeper(t *testing.T) {
 		fresh bool
 		want  string
 	}{
-		{fork.at(60), false, "two histories of 60 entries"},
-		{l.at(59), true, "rolled back: it had 60 entries, and now 59"},
-		{fork.at(69), false, "two histories"},
+		{fork.at(60), false, "two conflicting versions with 60 entries"},
+		{l.at(59), true, "rolled back from 60 entries to 59"},
+		{fork.at(69), false, "two conflicting versions"},
 	} {
 		dir = filepath.Join(t.TempDir(), "w")
 		k = open()
@@ -397,20 +397,20 @@ func TestClientHostile(t *testing.T) {
 		answer func(http.ResponseWriter)
 		want   string
 	}{
-		"nothing":             {func(rw http.ResponseWriter) {}, "without a cosignature"},
-		"another's":           {func(rw http.ResponseWriter) { other.ServeHTTP(rw, request(l.at(9))) }, "without a cosignature"},
-		"one of before":       {func(rw http.ResponseWriter) { w2 := *newWitness(t, l, 5); fmt.Fprint(rw, w2) }, "without a cosignature"},
-		"no signature lines":  {func(rw http.ResponseWriter) { fmt.Fprint(rw, "hello\n\nworld\n") }, "without a cosignature"},
+		"nothing":             {func(rw http.ResponseWriter) {}, "without a valid signature"},
+		"another's":           {func(rw http.ResponseWriter) { other.ServeHTTP(rw, request(l.at(9))) }, "without a valid signature"},
+		"one of before":       {func(rw http.ResponseWriter) { w2 := *newWitness(t, l, 5); fmt.Fprint(rw, w2) }, "without a valid signature"},
+		"no signature lines":  {func(rw http.ResponseWriter) { fmt.Fprint(rw, "hello\n\nworld\n") }, "without a valid signature"},
 		"endless":             {func(rw http.ResponseWriter) { fmt.Fprint(rw, strings.Repeat("x", 70_000)) }, "longer than"},
 		"a redirect":          {func(rw http.ResponseWriter) { rw.Header().Set("Location", "/elsewhere"); rw.WriteHeader(307) }, "HTTP 307"},
-		"a size that is none": {size("nine\n"), "is not a size"},
-		"a size, no end":      {size("3"), "is not a size"},
-		"a size below zero":   {size("-3\n"), "is not a size"},
-		"the same size":       {size("0\n"), "at which the proof began"},
+		"a size that is none": {size("nine\n"), "instead of the audit log size"},
+		"a size, no end":      {size("3"), "instead of the audit log size"},
+		"a size below zero":   {size("-3\n"), "instead of the audit log size"},
+		"the same size":       {size("0\n"), "the request already used that size"},
 		"sizes for ever":      {func(rw http.ResponseWriter) { turn++; size(fmt.Sprint(1+turn%5, "\n"))(rw) }, "times in a row"},
 		"a huge size":         {size("4611686018427387903\n"), "rolled back"},
 		"an error":            {func(rw http.ResponseWriter) { rw.WriteHeader(500) }, "HTTP 500"},
-		"too many":            {func(rw http.ResponseWriter) { rw.WriteHeader(429) }, "fewer requests"},
+		"too many":            {func(rw http.ResponseWriter) { rw.WriteHeader(429) }, "rate limit"},
 	} {
 		client, err := witness.NewClient(srv.URL, w.Key())
 		ok(t, err)

@@ -62,7 +62,7 @@ func (c *Service) stepEvidence(s *state.State) []core.Draft {
 			switch x := s.Evidence.Steps[state.StepID{Run: id, Step: name}]; {
 			case x == nil && c.Evidence.Store == nil:
 				e := playbook.Event{Run: id, Step: name, Code: "unavailable", Auto: true, Note: "the control plane has no folder for evidence snapshots"}
-				if st.Held != e.Note {
+				if st.Held == "" || st.Code != e.Code {
 					out = append(out, core.Draft{Kind: playbook.StepHeld, Body: e})
 				}
 			case x == nil:
@@ -111,15 +111,15 @@ func settleStep(s *state.State, x *state.Evidence, b *entry.EvidenceSealedBody, 
 	return []core.Draft{{Kind: playbook.StepDone, Body: e}}
 }
 
-// holdStep drafts the reason why a step's snapshot was not taken, if it is not recorded
-// yet. The step stays open and is retried.
+// holdStep drafts the reason why a step's snapshot was not taken, unless a failure is already
+// recorded. It compares codes, because releases word the reason differently. The step is retried.
 func holdStep(s *state.State, x *state.Evidence, why string) []core.Draft {
 	r := s.Playbook.Runs[x.Run]
 	if r == nil {
 		return nil
 	}
 	st, _ := r.Step(x.Step)
-	if r.State != playbook.Running || st == nil || st.State != playbook.Ready || st.Held == why {
+	if r.State != playbook.Running || st == nil || st.State != playbook.Ready || st.Held != "" && st.Code == "evidence_missing" {
 		return nil
 	}
 	return []core.Draft{{Kind: playbook.StepHeld, Body: playbook.Event{Run: x.Run, Step: x.Step, Note: why, Code: "evidence_missing", Auto: true}}}
