@@ -107,7 +107,7 @@ func TestMissingDataNeverMakesAnAnswer(t *testing.T) {
 
 func TestEachTermSaysWhatItKnows(t *testing.T) {
 	got := read(t, `eval["faces"] && under(finds, served, 0.001)`, Pass, Facts{Finds: {Value: int64(1)}, Served: {Value: int64(3000)}, Key(Eval, "faces"): {Why: "it has never run"}})
-	want := "[{eval['faces'] eval['faces'] = unknown 0 unknown it has never run} {under(finds, served, 0.001) finds = 1, served = 3000 0 unknown too few calls: with 1 found, a rate below 0.1 % takes 4742}]"
+	want := "[{eval['faces'] eval['faces'] = unknown 0 unknown it has never run} {under(finds, served, 0.001) finds = 1, served = 3000 0 unknown too few requests so far: with 1 found, showing a rate below 0.1% takes 4742 requests}]"
 	if fmt.Sprint(got) != want {
 		t.Errorf("%v\nwant %s", got, want)
 	}
@@ -115,10 +115,10 @@ func TestEachTermSaysWhatItKnows(t *testing.T) {
 
 func TestGatesThatCouldHideMissingDataAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
-		"!has(signals.x)": "has is not allowed", "!('x' in signals)": "in is not allowed", "size(signals) == 0": "not allowed", "signals == {}": "needs a key",
-		"signals.all(k, signals[k] == 0)": "not allowed", "signals['a' + 'b'] == 0": "text in quotes", "fnds == 0": "did you mean finds?", "served": "is a number",
-		"error_rate > 2 * before.error_rate": "decimal point", "under(finds, served, 1.0)": "between 0 and 1", "finds >": "column 8", "finds['x'] == 0": "has no keys",
-		`eval["a'b"]`: "is not a name", strings.Repeat("probes && ", 200) + "probes": "at most 1024",
+		"!has(signals.x)": `cannot use "has"`, "!('x' in signals)": `cannot use "in"`, "size(signals) == 0": "cannot use", "signals == {}": "needs a name in brackets",
+		"signals.all(k, signals[k] == 0)": "cannot use", "signals['a' + 'b'] == 0": "quoted string", "fnds == 0": "did you mean finds?", "served": "is a number",
+		"error_rate > 2 * before.error_rate": "decimal point", "under(finds, served, 1.0)": "between 0 and 1", "finds >": "column 8", "finds['x'] == 0": "is a single value",
+		`eval["a'b"]`: "use only ASCII", strings.Repeat("probes && ", 200) + "probes": "at most 1024",
 	} {
 		if _, err := Compile(text, Pass); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40s: %v, want %q", text, err, want)
@@ -128,7 +128,7 @@ func TestGatesThatCouldHideMissingDataAreRefused(t *testing.T) {
 
 func TestARateIsNotComparedWithAPercentage(t *testing.T) {
 	for text, want := range map[string]string{
-		"error_rate > 20": "for 20 % write 0.2", "error_rate < 5.0": "write 0.05", "errors >= 5 && 2.5 <= error_rate": "write 0.025",
+		"error_rate > 20": "for 20%, write 0.2", "error_rate < 5.0": "write 0.05", "errors >= 5 && 2.5 <= error_rate": "write 0.025",
 		"error_rate > 1": "write 0.01", "1.0 >= error_rate": "write 0.01", "!(before.error_rate > 10)": "before.error_rate is never above 1",
 		"error_rate >= 1": "", "error_rate < 1.0": "", "100.0 * error_rate > 20": "", "error_rate * 2.0 > before.error_rate": "", "p95_ms > 20": "",
 	} {
@@ -145,8 +145,8 @@ func TestAStageHasTheGatesOfTheOneBefore(t *testing.T) {
 		t.Fatal(faults[0])
 	}
 	filled := s.Filled()
-	for i, want := range []string{"10 % of org acme on desk, at most 600 requests in 1m by org: passes after 1h and 1 calls if errors == 0",
-		"50 % of the restricted callers by org: passes after 1h and 0 calls if probes", "all callers by org: passes after 2h and 30 calls if probes; breached if " + DefaultBreach} {
+	for i, want := range []string{"10% of org acme on desk, at most 600 requests in 1m by org: passes after 1h and 1 request if errors == 0",
+		"50% of the restricted callers by org: passes after 1h and 0 requests if probes", "all callers by org: passes after 2h and 30 requests if probes; closes if " + DefaultBreach} {
 		if x := &filled.Steps[i]; !strings.HasPrefix(x.Whom()+" by "+x.By+": "+x.Terms(), want) {
 			t.Errorf("stage %d: %s by %s: %s\nwant %s", i+1, x.Whom(), x.By, x.Terms(), want)
 		}
@@ -175,7 +175,7 @@ func TestWrongStagesAreNamed(t *testing.T) {
 
 func TestStagesThatWillSeeTooFewCalls(t *testing.T) {
 	s := parse(t, `{"steps": [{"share": 0.1, "soak": "1h", "pass": "under(finds, served, 0.001)", "cap": {"metric": "requests", "limit": 10, "window": "1m"}}, {"share": 0.5}, {"share": 1, "soak": "2h"}]}`).Filled()
-	want := "map[0:stage 1 needs 2995 calls, and its cap lets about 600 through in 1h 1:stage 2 needs 2995 calls, and will see about 1440 in 1h]"
+	want := "map[0:stage 1 needs 2995 requests to pass, but its rate limit (cap) allows only about 600 in 1h 1:stage 2 needs 2995 requests to pass, but can expect only about 1440 in 1h]"
 	if got := fmt.Sprint(s.Short(1)); got != want || len(s.Short(0)) != 1 {
 		t.Errorf("%s\nwant %s", got, want)
 	}
@@ -199,7 +199,7 @@ func TestACapOfOneIsInTheSingular(t *testing.T) {
 
 func TestOpenStagesAddUp(t *testing.T) {
 	s := parse(t, `{"steps":[{"who":{"orgs":["acme"]},"share":1},{"who":{"orgs":["globex"]},"share":1},{"share":0.1},{"share":0.5},{"share":1}]}`)
-	for n, want := range map[int]string{1: "org acme", 2: "org acme, and org globex", 4: "org acme, and org globex, and 50 % of the restricted callers", 5: "all callers"} {
+	for n, want := range map[int]string{1: "org acme", 2: "org acme, and org globex", 4: "org acme, and org globex, and 50% of the restricted callers", 5: "all callers"} {
 		if got := OpenFor(s.Steps[:n]); got != want {
 			t.Errorf("stage %d: %s", n, got)
 		}

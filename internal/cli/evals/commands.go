@@ -184,7 +184,7 @@ func (c *command) run(ctx context.Context, at string, x api.RunEvaluation) error
 		return err
 	}
 	people, id, last := c.Output != "json", v.ID, ""
-	if people {
+	if people && v.Allowance != nil && len(v.Allowance.Except) > 0 {
 		c.printAllowance(&v)
 	}
 	for len(v.Results) > 0 && v.Results[0].EndedAt.IsZero() {

@@ -54,7 +54,10 @@ func (c *command) followRestoration(ctx context.Context, v *api.Restoration) err
 
 // continuesAlone reports whether a restoration can make progress without an operator.
 func continuesAlone(v *api.Restoration) bool {
-	return v.Live() && (v.Next.Command == "" || v.Cause == recovery.Inconclusive)
+	if v.State == recovery.Paused {
+		return v.Cause == recovery.NoData || v.Cause == recovery.Inconclusive
+	}
+	return v.Live() && v.State != recovery.Tightened && v.Next.Command == ""
 }
 
 // describeProgress returns a line that changes only when the restoration's stage or state does.

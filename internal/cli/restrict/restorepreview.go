@@ -60,10 +60,19 @@ func (c *command) describeCallers(x *api.RestorationStage) string {
 }
 
 // isPlainShare reports whether a percentage says everything about whom a stage serves.
-func isPlainShare(x *api.RestorationStage) bool { return x.Scope().All && x.Cap == nil }
+func isPlainShare(x *api.RestorationStage) bool {
+	return !isConcealed(x) && x.Scope().All && x.Cap == nil
+}
+
+// isConcealed reports whether the scope and gates of a stage are hidden from the reader. A visible stage always has gates.
+func isConcealed(x *api.RestorationStage) bool { return x.Pass == "" }
 
 // printGates prints the default gates in words, and other gates as their expressions.
 func (c *command) printGates(v *api.Restoration) {
+	if isConcealed(&v.Steps[0]) {
+		c.Printf("The gates are hidden, because the incident is need-to-know.\n")
+		return
+	}
 	matches := "filter"
 	if len(v.Watch) > 0 {
 		matches = "filter or detector"
@@ -92,11 +101,12 @@ func (c *command) printGates(v *api.Restoration) {
 // printRestoreHints ends a preview with the command that keeps the corrections, and the command that restores them.
 func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pflag.FlagSet) {
 	if v.Incident != "" {
-		keep := []string{"incidents", "close", v.Incident, "resolved"}
+		closing := []string{"incidents", "close", v.Incident, "resolved"}
 		for _, id := range v.Corrections {
-			keep = append(keep, "--owner", id+"="+v.RequestedBy)
+			closing = append(closing, "--owner", id+"="+v.RequestedBy)
 		}
-		c.Printf("To keep %s active and close the incident instead: %s\n", recovery.JoinNames(v.Corrections), words.Command(keep...))
+		c.Printf("To keep %s active instead, close the incident without restoring:\n  andon incidents status %s resolved\n  %s\n",
+			recovery.JoinNames(v.Corrections), v.Incident, words.Command(closing...))
 	}
 	if next := suggestEvalCommand(v); next != "" || v.Command != nil && v.Command.Problem != nil {
 		c.PrintNext(next)

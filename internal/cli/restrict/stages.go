@@ -213,7 +213,7 @@ func (c *command) correctionsOf(ctx context.Context, cl *term.Client, args []str
 			}
 			own := slices.DeleteFunc(all.Corrections, func(v api.Correction) bool { return v.Incident != id || !v.CurrentStatus.EnforcedOrSuspended() })
 			if len(own) == 0 {
-				return nil, term.WithHint(errors.New("incident "+id+" has no active corrections to lift"), "andon corrections")
+				return nil, term.WithHint(errors.New("there is nothing to restore, because incident "+id+" has no active corrections"), "andon corrections")
 			}
 			for _, v := range own {
 				ids = append(ids, v.ID)

@@ -139,7 +139,7 @@ func (e *Event) Says() string {
 	switch {
 	case e.Reason == "":
 	case e.Type == TypeAgreed, e.Type == TypeOverridden, e.Cause == ByOperator && (e.Type == TypePassed || e.Type == TypeDone): // an approver may have written the entry
-		text += "; reason given: " + e.Reason
+		text += "; the requester's reason: " + e.Reason
 	default:
 		text += ": " + e.Reason
 	}

@@ -7,7 +7,7 @@ import (
 
 func TestTheReasonOfARequestIsNotTheApprovers(t *testing.T) {
 	for _, e := range []Event{{Type: TypeAgreed}, {Type: TypePassed, Cause: ByOperator}, {Type: TypeDone, Cause: ByOperator}} {
-		if e.Reason = "fixed"; !strings.HasSuffix(e.Says(), "of the request: fixed") {
+		if e.Reason = "fixed"; !strings.HasSuffix(e.Says(), "the requester's reason: fixed") {
 			t.Error(e.Says())
 		}
 	}

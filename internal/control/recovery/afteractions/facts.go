@@ -307,6 +307,7 @@ func (g *gatherer) addCorrections() {
 		r := g.s.Corrections[x.ID]
 		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
 		c.Returned, c.Scope = nil, g.s.AppliedTo(r) // a review describes what was applied; stages came later
+		c.ListSize = g.s.MeasureList(&r.Correction)
 		if name, ok := strings.CutPrefix(c.By, incident.TriggerSource); ok {
 			c.By = "Trigger " + name
 		}

@@ -161,7 +161,7 @@ func (x subject) row(s *state.State, now time.Time) api.AfterActionRow {
 	case x.correction != nil:
 		applied := preview.WithDependants(s, x.correction, now)
 		applied.Returned, applied.Scope = nil, s.AppliedTo(x.correction)
-		v.Title = applied.Does() + " of " + applied.Reaches()
+		v.Title = applied.Title()
 	default:
 		v.Title = "break-glass: " + x.glass.Says
 	}

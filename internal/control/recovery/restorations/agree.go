@@ -124,5 +124,5 @@ func (c *Service) advance(s *state.State, r *recovery.Record, a *agreement, now 
 	if r.State == recovery.Paused {
 		events = append(events, r.Event(recovery.TypeResumed, "", ""))
 	}
-	return c.drafts(s, r, append(events, r.Opening(r.Proven+1, in.Versions, "an operator skipped the wait, with this reason: "+a.Reason)), now)
+	return c.drafts(s, r, append(events, r.Opening(r.Proven+1, in.Versions, "an operator skipped the wait; the requester's reason: "+a.Reason)), now)
 }

@@ -79,15 +79,15 @@ func TestAGateHoldsOnlyForWhatWasTested(t *testing.T) {
 	w.gate(c, v1, Unknown, "has not run")
 	w.run(c, allow(""), v1, Passed)
 	w.gate(c, v1, Yes, "6 of 20", "c-1")
-	w.gate(c, v1, Unknown, "c-2 in force", "c-1", "c-2")
+	w.gate(c, v1, Unknown, "c-2 as part of the fix", "c-1", "c-2")
 	w.gate(c, v2, Unknown, "version changed from v1 to v2")
 	w.gate(c, api.EvaluationSetup{Version: "v1"}, Unknown, "no longer served")
 	w.gate(c, api.EvaluationSetup{Version: "v1", OldServed: true, Filters: "c-3"}, Unknown, "filters changed")
-	w.gate(c, api.EvaluationSetup{Version: "v1", OldServed: true, Fallback: "small"}, Unknown, "fallback changed")
+	w.gate(c, api.EvaluationSetup{Version: "v1", OldServed: true, Fallback: "small"}, Unknown, "fallback model changed")
 
 	staged := w.add("v2")
 	w.run(staged, allow(""), v1, Passed)
-	w.gate(staged, v1, Unknown, "passes on v2, but callers get v1")
+	w.gate(staged, v1, Unknown, "passed on version v2, but callers get v1")
 }
 
 func TestAFailureOutlastsLuckyRuns(t *testing.T) {

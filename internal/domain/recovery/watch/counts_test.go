@@ -20,9 +20,9 @@ func restartGateway(w *world, saved, final bool) {
 }
 
 var losses = map[string]func(*world){
-	"gw-1 stopped before it had saved":  func(w *world) { restartGateway(w, true, false) },
-	"gw-1 restarted without its counts": func(w *world) { w.restart(); restartGateway(w, false, false) },
-	"gw-1 was removed":                  func(w *world) { w.Gateways = w.Gateways[1:] },
+	"gw-1 stopped before saving":                      func(w *world) { restartGateway(w, true, false) },
+	"gw-1 restarted without its saved request counts": func(w *world) { w.restart(); restartGateway(w, false, false) },
+	"gw-1 was removed":                                func(w *world) { w.Gateways = w.Gateways[1:] },
 }
 
 // resume checks that the restoration is paused for missing counts, and resumes it as an operator does.
@@ -46,7 +46,7 @@ func TestLostCounts_PauseUntilAnOperatorResumes(t *testing.T) {
 		w.is(recovery.Paused, 1, recovery.CountsMissing)
 		r := w.record()
 		for _, text := range []string{r.Why, r.Last(recovery.TypePaused).Says(), list(w.found.Gates)} {
-			if !strings.Contains(text, why) || !strings.Contains(text, "Resume it") || !r.Alerted {
+			if !strings.Contains(text, why) || !strings.Contains(text, "Resume the restoration") || !r.Alerted {
 				t.Errorf("%s: %q, alerted: %v", why, text, r.Alerted)
 			}
 		}
@@ -91,7 +91,7 @@ func TestLostCounts_ABreachStillCloses(t *testing.T) {
 func TestLostCounts_KnownErrorsStay(t *testing.T) {
 	t.Parallel()
 	closed := func(w *world) { w.report(&w.Gateways[0]).Closed = true }
-	for _, lose := range []func(*world){losses["gw-1 restarted without its counts"], losses["gw-1 was removed"], closed} {
+	for _, lose := range []func(*world){losses["gw-1 restarted without its saved request counts"], losses["gw-1 was removed"], closed} {
 		w := begin(t, "errors < 4", "false")
 		w.report(&w.Gateways[0]).Errors = 4
 		w.seconds(2)

@@ -388,9 +388,9 @@ func TestANewCorrectionStartsTheCountAgain(t *testing.T) {
 
 func TestWhatAStageWaitsFor(t *testing.T) {
 	for want, fault := range map[string]func(*world){
-		"rs-2 has a stage":       func(w *world) { w.Other = "rs-2" },
-		"gw-2 has not reported":  func(w *world) { w.restart(); w.silent["gw-2"] = true },
-		"the case faces has not": func(w *world) { w.Facts[stage.Key(stage.Eval, "faces")] = stage.Fact{Value: false} },
+		"restoration rs-2 is still testing a stage": func(w *world) { w.Other = "rs-2" },
+		"gateway gw-2 has not reported":             func(w *world) { w.restart(); w.silent["gw-2"] = true },
+		"eval faces has not":                        func(w *world) { w.Facts[stage.Key(stage.Eval, "faces")] = stage.Fact{Value: false} },
 	} {
 		w := begin(t, goodPass, goodBreach)
 		w.write(w.record().Tightening(0, recovery.ByOperator, ""))

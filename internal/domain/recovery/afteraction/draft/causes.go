@@ -22,7 +22,7 @@ func (f *Facts) letThrough() (out []api.DraftedCause) {
 	}
 	in := &f.Measured
 	if unread := in.Detected.Sub(in.FirstSignal); len(f.Signals) == 0 {
-		add(afteraction.NoSignal, "an operator noticed the problem")
+		add(afteraction.NoSignal, "an operator noticed it first")
 	} else if unread > f.Limits.Triage {
 		add(afteraction.Unread, "the incident was detected "+afteraction.Span(unread)+" after the first signal")
 	}

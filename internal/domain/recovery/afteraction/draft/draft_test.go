@@ -96,10 +96,10 @@ func TestTheDraftSaysWhatTheLedgerKnowsAndNoMore(t *testing.T) {
 	}), "[detect known 7200 decide known 840 effect estimated 0.009 verify unknown probe unknown tell known 360 restore known 9360 whole known 18000]")
 	same(t, "exposure", *v.Exposure.Requests, "3108")
 	same(t, "delays", each(v.Delays, func(d api.Delay) string { return fmt.Sprint(d.Seconds/60, " ", d.WaitedFor, d.Entries) }),
-		"[120 the on-call[1 3] 90 bea[5 6] 66 something that the ledger does not show; ann took the next step[4 5]]")
-	same(t, "timeline", each(v.Timeline[:3], text), "[signal s-1. Then 1 more entry about signals. ann opened i-1. ann: c-1 in force.]")
-	same(t, "refused", each(v.Refused, text), "[The command correction.create of ann was refused: unknown model.]")
-	if len(v.Unanswered) != 1 || !strings.Contains(v.Unanswered[0].Text, "2 of 3 contacts did not answer") {
+		"[120 the on-call[1 3] 90 bea[5 6] 66 the next step, which ann took; the audit log shows no cause[4 5]]")
+	same(t, "timeline", each(v.Timeline[:3], text), "[signal s-1. This was followed by 1 more entry about signals. ann opened i-1. ann: c-1 in force.]")
+	same(t, "refused", each(v.Refused, text), "[The command correction.create from ann was refused: unknown model.]")
+	if len(v.Unanswered) != 1 || !strings.Contains(v.Unanswered[0].Text, "2 of 3 contacts did not acknowledge") {
 		t.Error(v.Unanswered)
 	}
 	same(t, "causes", LetThrough(nil, v.Drafted), "[unread no_trigger no_playbook slow_approval]")
@@ -218,7 +218,7 @@ func TestAWaitThatGoesOnIsNoCauseOfADelay(t *testing.T) {
 	entry := func(at int, kind string) *Entry {
 		return &Entry{TimelineEntry: api.TimelineEntry{At: minute(at), Type: kind}}
 	}
-	for _, c := range [][3]string{{"correction.created", "correction.expired", "does not show"}, {"incident.note", "restoration.passed", "does not show"}, {"restoration.opened", "restoration.passed", "stage"}} {
+	for _, c := range [][3]string{{"correction.created", "correction.expired", "shows no cause"}, {"incident.note", "restoration.passed", "shows no cause"}, {"restoration.opened", "restoration.passed", "stage"}} {
 		cause, beside, _ := strings.Cut(f.waitedFor(entry(1, c[0]), entry(60, c[1])), "(")
 		if !strings.Contains(cause, c[2]) || !strings.Contains(beside, "n-1") {
 			t.Errorf("%v: %s(%s", c, cause, beside)

@@ -89,6 +89,8 @@ type Correction struct {
 	Instead  []string // models that answer in place of those that it restricts
 	Verdict  string   // the last one of probes; "": none
 
+	ListSize correction.ListSize // of the list in its scope
+
 	Unratified int // ratifications that it lacked when it ended
 
 	Dependants []Dependant // the stops of dependent systems that were applied with it

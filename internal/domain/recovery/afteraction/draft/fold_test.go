@@ -24,6 +24,6 @@ func TestUnansweredNoticesAreFoldedByAudience(t *testing.T) {
 	if len(got) != 2 {
 		t.Fatal(flow(got))
 	}
-	has(t, got[0].Text, "8 notices", "staff", "n-1, n-2", "n-8", "ann, bea", "reached all: n-4.")
+	has(t, got[0].Text, "8 notices", "staff", "n-1, n-2", "n-8", "ann, bea", "confirmed for every recipient: n-4.")
 	has(t, got[1].Text, "n-9")
 }

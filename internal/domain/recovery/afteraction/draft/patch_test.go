@@ -118,7 +118,7 @@ func TestAPlanWithThePatchAndItsStepByHandLacksNothing(t *testing.T) {
 	f.Plan = load(t, "company", api.PlanPatch{}).WithoutAddresses()
 	f.Threats, f.Corrections[0].Scope.Users = []string{f.Plan.Threats[0].Name}, nil
 	f.Plan = load(t, "company", Make(f).Plan).WithoutAddresses()
-	if v := Make(f); !v.Plan.Applied || len(v.Plan.ByHand) != 1 || !slices.Contains(v.Missing, "plan") || !strings.Contains(v.Plan.Says, "by hand") {
+	if v := Make(f); !v.Plan.Applied || len(v.Plan.ByHand) != 1 || !slices.Contains(v.Missing, "plan") || !strings.Contains(v.Plan.Says, "manual changes") {
 		t.Fatalf("before the step: %v %+v", v.Missing, v.Plan)
 	}
 	f.Plan.Threats[0].Triggers = append(f.Plan.Threats[0].Triggers, PatchName("i-1"))

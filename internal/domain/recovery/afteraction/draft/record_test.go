@@ -50,13 +50,13 @@ func TestARunningStageIsNamed(t *testing.T) {
 	f.Waits = nil
 	f.Timeline = []Entry{entryAt(140, "restoration.opened", "", ""), entryAt(141, "notice.written", "", ""), entryAt(200, "restoration.passed", "", ""), entryAt(230, "incident.note", "ann", "")}
 	v := Make(f)
-	has(t, v.Delays[0].WaitedFor, "stage 2 of rs-1")
-	has(t, v.Delays[1].WaitedFor, "does not show")
-	has(t, v.Durations[slices.IndexFunc(v.Durations, func(d api.Lasted) bool { return d.Name == "restore" })].Note, "stages", "6 min")
+	has(t, v.Delays[0].WaitedFor, "stage 2 of restoration rs-1")
+	has(t, v.Delays[1].WaitedFor, "shows no cause")
+	has(t, v.Durations[slices.IndexFunc(v.Durations, func(d api.Lasted) bool { return d.Name == "restore" })].Note, "staged restoration", "6 min")
 }
 
 func TestARestrictionSaysWhatCallersGot(t *testing.T) {
-	for fallback, want := range map[string]string{"none": "no fallback", "sim-small": "fallback sim-small", "": "own fallback"} {
+	for fallback, want := range map[string]string{"none": "no fallback", "sim-small": "fallback model sim-small", "": "default fallback"} {
 		f := late(t, stopLarge)
 		f.Corrections[0].Fallback, f.Corrections[0].PublicReason = fallback, "Back soon"
 		has(t, Make(f).Restrictions[0].Text, want, "Back soon")
@@ -70,7 +70,7 @@ func TestARestrictionIsToldAsItWasApplied(t *testing.T) {
 	effect := Entry{TimelineEntry: api.TimelineEntry{Type: "effect.measured", At: minute(134)}, Corrections: []string{"c-1"}, Cut: 2}
 	f.Timeline = slices.Insert(f.Timeline, 4, effect, effect) // the second is that of a later change
 	v := Make(f)
-	applied, later, _ := strings.Cut(v.Restrictions[0].Text, "changed later")
+	applied, later, _ := strings.Cut(v.Restrictions[0].Text, "later changed")
 	if has(t, later, "acme"); strings.Contains(applied, "acme") || v.Exposure.Cut != 2 {
 		t.Error(applied, v.Exposure)
 	}
@@ -101,7 +101,7 @@ func TestAfterABreachAnOperatorIsAwaited(t *testing.T) {
 	f.Timeline = []Entry{entryAt(140, "restoration.breached", "", "breach"), entryAt(200, "notice.released", "ann", ""), entryAt(230, "approval.asked", "ann", ""),
 		entryAt(231, "restoration.agreed", "bea", ""), entryAt(240, "incident.note", "ann", "")}
 	v := Make(f)
-	for i, want := range []string{"an operator, to resume rs-1", "an operator, to resume rs-1", "does not show"} {
+	for i, want := range []string{"an operator to resume restoration rs-1", "an operator to resume restoration rs-1", "shows no cause"} {
 		cause, _, _ := strings.Cut(v.Delays[i].WaitedFor, "(")
 		has(t, cause, want)
 	}
@@ -112,7 +112,7 @@ func TestAfterABreachAnOperatorIsAwaited(t *testing.T) {
 	f.Refusals[0].Code = "out_of_order"
 	v = Make(f)
 	has(t, v.Delays[0].WaitedFor, "to decide")
-	has(t, flow(v.Refused), "did not allow")
+	has(t, flow(v.Refused), "too early or too late")
 }
 
 func TestNoticesSayWhoWasToldAndWhoWasNot(t *testing.T) {
@@ -121,7 +121,7 @@ func TestNoticesSayWhoWasToldAndWhoWasNot(t *testing.T) {
 	update.ID, update.ReleasedAt, update.WithdrawnBy = "n-2", time.Time{}, "system"
 	f.Notices = append(f.Notices, update)
 	v := Make(f)
-	has(t, flow(v.Unanswered), "n-2", "never released")
+	has(t, flow(v.Unanswered), "n-2", "withdrawn before it was approved")
 	has(t, v.Durations[slices.IndexFunc(v.Durations, func(d api.Lasted) bool { return d.Name == "tell" })].Note, "customers")
 }
 
@@ -160,7 +160,7 @@ func TestAReviewSaysWhoGotNoneOfTheHeldUpdates(t *testing.T) {
 		t.Fatal(flow(got))
 	}
 	has(t, got[0].Text, "None of 2", "n-2, n-3", "acme")
-	has(t, got[1].Text, "n-5", "did not answer", "acme-desk")
+	has(t, got[1].Text, "n-5", "did not acknowledge", "acme-desk")
 }
 
 func TestAReviewSaysWhyVerifyIsShorterThanEffect(t *testing.T) {
@@ -184,14 +184,14 @@ func TestTheStatusResolvedEndsNoRestriction(t *testing.T) {
 	}
 	v := Make(f)
 	whole := v.Durations[len(v.Durations)-1]
-	if has(t, whole.Says, "last restriction"); *whole.Seconds != 290*60 || !waited(v) {
+	if has(t, whole.Says, "last correction"); *whole.Seconds != 290*60 || !waited(v) {
 		t.Errorf("%v s, %+v", *whole.Seconds, v.Delays)
 	}
 
 	f.Measured.Restrictions[0].Until = time.Time{}
 	v = Make(f)
 	whole = v.Durations[len(v.Durations)-1]
-	if has(t, whole.Says+whole.Note, "resolved", "still in force"); !waited(v) {
+	if has(t, whole.Says+whole.Note, "resolved", "still active"); !waited(v) {
 		t.Errorf("%+v", v.Delays)
 	}
 	if f.Closed = minute(160); waited(Make(f)) {
@@ -223,7 +223,7 @@ func TestOnlyADeliveredNoticeWentToAnyone(t *testing.T) {
 		f := late(t, stopLarge)
 		f.Notices[0].Totals = tc.totals
 		v := Make(f)
-		if len(v.Unanswered) != 1 || strings.Contains(flow(v.Told), "went to") != tc.went || strings.Contains(flow(v.Unanswered), "did not answer") != tc.silent {
+		if len(v.Unanswered) != 1 || strings.Contains(flow(v.Told), "went to") != tc.went || strings.Contains(flow(v.Unanswered), "did not acknowledge") != tc.silent {
 			t.Errorf("%s: %v %v", name, v.Told, v.Unanswered)
 		}
 	}
@@ -270,7 +270,7 @@ func TestWhoWasToldIsInTimeOrder(t *testing.T) {
 func TestAHeldNoticeCanStillBeReleased(t *testing.T) {
 	f := late(t, stopLarge)
 	f.Notices[0].ReleasedAt, f.Notices[0].Needs = time.Time{}, 1
-	has(t, flow(Make(f).Unanswered), "still waits")
+	has(t, flow(Make(f).Unanswered), "still waiting")
 }
 
 func TestAPatchSaysWhyItTakesOneOfSeveralCorrections(t *testing.T) {
@@ -279,5 +279,5 @@ func TestAPatchSaysWhyItTakesOneOfSeveralCorrections(t *testing.T) {
 	later := f.Corrections[0]
 	later.ID = "c-3"
 	f.Corrections, f.Measured.Restrictions = append(f.Corrections, later), append(f.Measured.Restrictions, f.Measured.Restrictions[0])
-	has(t, flow(Make(f).Plan), "c-3", "last correction")
+	has(t, flow(Make(f).Plan), "c-3", "last reusable correction")
 }

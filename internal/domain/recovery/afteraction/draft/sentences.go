@@ -198,7 +198,7 @@ func (f *Facts) people() (out []api.Sentence) {
 func (f *Facts) restrictions() (out []api.Sentence) {
 	for i := range f.Corrections {
 		c, r := &f.Corrections[i], f.Measured.Restrictions[i]
-		text := fmt.Sprintf("%s applied %s: %s", c.By, c.ID, f.restriction(&c.Correction, c.Instead))
+		text := fmt.Sprintf("%s applied %s: %s", c.By, c.ID, f.restriction(&c.Correction, c.ListSize, c.Instead))
 		if c.Verdict != "" && c.Verdict != verdict.Unknown {
 			text += " Probes found the correction " + verdict.Words(c.Verdict) + "."
 		}
@@ -206,7 +206,7 @@ func (f *Facts) restrictions() (out []api.Sentence) {
 		entries := slices.Compact([]uint64{c.Entries[0], c.Entries[len(c.Entries)-1]})
 		for j := range c.Dependants {
 			d := &c.Dependants[j]
-			text += fmt.Sprintf(" Correction %s was applied at the same time for a dependent system: %s %s", d.ID, f.restriction(&d.Correction, nil), f.lasted(d.Times))
+			text += fmt.Sprintf(" Correction %s was applied at the same time for a dependent system: %s %s", d.ID, f.restriction(&d.Correction, c.ListSize, nil), f.lasted(d.Times))
 			entries = append(entries, d.Entry)
 		}
 		out = append(out, api.Sentence{At: r.Ordered, Text: text, Entries: entries})
@@ -216,12 +216,12 @@ func (f *Facts) restrictions() (out []api.Sentence) {
 
 // restriction describes a correction as it was applied, what callers got, and what became of it. planned
 // are the fallbacks that the plan had for its models.
-func (f *Facts) restriction(last *correction.Correction, planned []string) string {
+func (f *Facts) restriction(last *correction.Correction, list correction.ListSize, planned []string) string {
 	c := last
 	if i := slices.IndexFunc(f.Timeline, func(e Entry) bool { return e.Applied != nil && e.Applied.ID == last.ID }); i >= 0 {
 		c = f.Timeline[i].Applied
 	}
-	says := func(c *correction.Correction) string { return c.Does() + " of " + c.Reaches() + "." }
+	says := func(c *correction.Correction) string { return c.DescribeEffect(list).Title + "." }
 	text := says(c) + callersGot(c, planned)
 	if cut := f.cutBy(c.ID); cut > 0 {
 		text += " The correction ended " + words.Plural(int64(cut), "running request") + "."

@@ -81,8 +81,8 @@ func TestDataset_DropsNothingSilently(t *testing.T) {
 		`{"input":"q"}`: "--fail-if",
 		`{"input":"q","target":"a","choices":["a"]}`:                           "--ignore " + strconv.Quote("choices"),
 		`{"input":"q","answer":"a","ground_truth":"b"}`:                        "--ignore",
-		`{"input":"q","expected":["a","b"]}`:                                   "one text",
-		`{"input":"q","ideal":["a",""]}`:                                       "one text",
+		`{"input":"q","expected":["a","b"]}`:                                   "single nonempty string",
+		`{"input":"q","ideal":["a",""]}`:                                       "single nonempty string",
 		`{"input":"q","__expected":"llm-rubric: is polite"}`:                   `"llm-rubric"`,
 		`{"input":"q","__expected":"is-json"}`:                                 `"is-json"`,
 		`{"input":"q","__expected":"not-contains: {{name}}"}`:                  "template",
@@ -102,7 +102,7 @@ func TestDataset_DropsNothingSilently(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"a,b\n1,2": "line 1: the header", "input,target\nq,a,b": "line 2: ", "input,target\nq,a\n\"q,a": "line 3: ", "input,target": "no rows",
-		"input,target\n" + strings.Repeat("q,a\n", 21): "--rows", strings.Repeat("a", MaxSize+1): "at most",
+		"input,target\n" + strings.Repeat("q,a\n", 21): "--rows", strings.Repeat("a", MaxSize+1): "too large",
 	} {
 		if _, err := readDataset("a.csv", text, options{}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.50q: %v, want %s", text, err, want)

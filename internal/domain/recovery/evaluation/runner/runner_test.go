@@ -55,8 +55,8 @@ func TestWhatCountsAsPassed(t *testing.T) {
 		state, says string
 		calls       int
 	}{
-		"a fix":                    {failsEvery(4), says("good"), nil, evaluation.Passed, "fails 5 of 20 on the old version (v0) and 0 of 12", 32},
-		"its last run fails":       {failsEvery(4), failsEvery(12), nil, evaluation.Failed, "1 of 12 on the new one", 32},
+		"a fix":                    {failsEvery(4), says("good"), nil, evaluation.Passed, "the old version (v0) failed 5 of 20 runs, and 0 of 12", 32},
+		"its last run fails":       {failsEvery(4), failsEvery(12), nil, evaluation.Failed, "the fix (v1) failed 1 of 12", 32},
 		"no failure of the old":    {says("good"), says("good"), nil, evaluation.Unknown, "does not reproduce", 20},
 		"the old is gone":          {nil, nil, func(j *Job) { j.OldServed = false }, evaluation.Unknown, "v0 is not served", 0},
 		"gone, with a count":       {nil, says("good"), func(j *Job) { j.OldServed, j.Old.Runs, j.Old.Failed = false, 20, 20 }, evaluation.Unknown, "v0 is not served", 3},
@@ -64,13 +64,13 @@ func TestWhatCountsAsPassed(t *testing.T) {
 		"errors":                   {failsEvery(4), status(500), nil, evaluation.Unknown, "status 500", 24},
 		"empty answers":            {failsEvery(4), says(""), nil, evaluation.Unknown, "no text", 24},
 		"a later stop":             {failsEvery(4), status(503, "Andon-Corrections", "c-9"), nil, evaluation.Unknown, "c-9 refuses", 24},
-		"a fallback answers":       {failsEvery(4), status(200, "Andon-Fallback-From", "m"), nil, evaluation.Unknown, "another version", 24},
-		"a pin":                    {failsEvery(4), status(200, "Andon-Model-Version", "v7"), nil, evaluation.Unknown, "another version", 24},
+		"a fallback answers":       {failsEvery(4), status(200, "Andon-Fallback-From", "m"), nil, evaluation.Unknown, "different model version", 24},
+		"a pin":                    {failsEvery(4), status(200, "Andon-Model-Version", "v7"), nil, evaluation.Unknown, "different model version", 24},
 		"the fix's filter blocks":  {failsEvery(4), status(403, "Andon-Corrections", "c-2", call.HeaderFound, "c-2"+call.Matched), keeps, evaluation.Passed, "0 of 12", 32},
 		"the fix's filter is down": {failsEvery(4), status(403, "Andon-Corrections", "c-2"), keeps, evaluation.Unknown, "could not check", 24},
-		"too few calls":            {failsEvery(4), nil, func(j *Job) { j.MostCalls = 31 }, evaluation.Unknown, "needs 12 more calls, and the bound leaves 11", 20},
+		"too few calls":            {failsEvery(4), nil, func(j *Job) { j.MostCalls = 31 }, evaluation.Unknown, "needs 12 more requests, but its limit leaves only 11", 20},
 		"too little money":         {failsEvery(4), nil, func(j *Job) { j.Priced, j.MostDollars = true, 6.5 }, evaluation.Unknown, "may cost $1.0000", 6},
-		"the fallback fails":       {failsEvery(4), says("good"), func(j *Job) { j.Fallback = api.EvaluationCount{Model: "small", Version: "v0"} }, evaluation.Passed, "1 of 4 on the fallback", 36},
+		"the fallback fails":       {failsEvery(4), says("good"), func(j *Job) { j.Fallback = api.EvaluationCount{Model: "small", Version: "v0"} }, evaluation.Passed, "the fallback (small) failed 1 of 4", 36},
 	} {
 		var mu sync.Mutex
 		sent := map[string]int{}
