@@ -57,7 +57,7 @@ func TestFromARefusalToTheOutcome(t *testing.T) {
 		t.Fatalf("%d, %d stored: %s", w.Code, len(d.stored), got)
 	}
 	d.standing = appeal.Standing{Status: appeal.Overturned, Answer: "<i>sorry", Pending: true}
-	if _, got := s.do("POST", "/appeal-status", asForm, "reference="+reference); !strings.Contains(got, "not been removed yet") || !strings.Contains(got, "&lt;i&gt;sorry") || strings.Contains(got, "my reasons") {
+	if _, got := s.do("POST", "/appeal-status", asForm, "reference="+reference); !strings.Contains(got, "not removed the restriction yet") || !strings.Contains(got, "&lt;i&gt;sorry") || strings.Contains(got, "my reasons") {
 		t.Error(got)
 	}
 	if w, _ := s.do("POST", "/appeal-status", asJSON, `{"reference":"`+appeal.ID(report.Receipt(reference))+`"}`); w.Code != 404 {

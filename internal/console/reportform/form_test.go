@@ -76,7 +76,7 @@ func TestFromTheFormToTheStatus(t *testing.T) {
 	if _, again := s.do("POST", "/reports", asForm, sent); receiptIn.FindString(again) != receipt || len(s.stored) != 1 {
 		t.Errorf("reloading the page made %d reports", len(s.stored))
 	}
-	if _, got := s.do("POST", "/status", asForm, "receipt="+receipt); !strings.Contains(got, "Being looked at") || strings.Contains(got, "what I saw") {
+	if _, got := s.do("POST", "/status", asForm, "receipt="+receipt); !strings.Contains(got, "In review") || strings.Contains(got, "what I saw") {
 		t.Error(got)
 	}
 	if _, got := s.do("POST", "/status", asJSON, `{"receipt":"`+receipt+`"}`); got != `{"status":"in_review"}`+"\n" {
@@ -96,11 +96,11 @@ func TestErrorsNameTheirCause(t *testing.T) {
 		{"/reports", asJSON, `{"text":"x","topic":"urgent"}`, 422, `"harmful-output"`},
 		{"/reports", asJSON, `{"text":7}`, 400, "whose values are strings"},
 		{"/reports", asJSON, ``, 400, "one JSON object"},
-		{"/reports", asJSON, `{"text":"` + strings.Repeat("a", 10<<20) + `"}`, 413, "at most 128 KiB"},
+		{"/reports", asJSON, `{"text":"` + strings.Repeat("a", 10<<20) + `"}`, 413, "limit is 128 KiB"},
 		{"/reports", asForm, "text=" + strings.Repeat("%C3%A4", report.MaxText/2), 201, "was received"},
 		{"/reports", asForm, "contact=me", 422, `href="#text">Describe what happened.`},
 		{"/reports", "multipart/form-data", "text=x", 400, "must be application/x-www-form-urlencoded"},
-		{"/status", asForm, "receipt=" + strings.Repeat("a", 10<<20), 413, "at most 128 KiB"},
+		{"/status", asForm, "receipt=" + strings.Repeat("a", 10<<20), 413, "limit is 128 KiB"},
 		{"/status", asJSON, `{"receipt":"7Q2M"}`, 404, "unknown_receipt"},
 	} {
 		if w, got := s.do("POST", c.path, c.contentType, c.body); w.Code != c.status || !strings.Contains(got, c.says) {

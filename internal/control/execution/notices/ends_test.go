@@ -21,7 +21,7 @@ func TestAnEndThatMovesIsNotTold(t *testing.T) {
 	time.Sleep(time.Second) // an update would be written by now
 	w.hears("globex-desk", "first")
 	w.do(200, "POST /runs/r-1/decide", `{"choice":"lapse","reason":"r"}`, nil)
-	if m := w.hears("globex-desk", "first", "update"); !strings.Contains(m.Text, "It was: until further notice") {
+	if m := w.hears("globex-desk", "first", "update"); !strings.Contains(m.Text, "We previously said: until further notice") {
 		t.Error(m.Text)
 	}
 }
@@ -67,7 +67,7 @@ func TestANoticeShowsTheAddressThatIsNotOfACustomersPage(t *testing.T) {
 	w := newWorld(t)
 	w.c.StatusPages().Configure(statuspages.Config{URL: "https://status.example.com", KeyFile: w.dir + "/pages.key"})
 	w.do(201, "POST /incidents", `{"title":"t","severity":"SEV-2"}`, nil)
-	for to, want := range map[string]string{"press": "https://status.example.com/", "initech-desk": "their page"} {
+	for to, want := range map[string]string{"press": "https://status.example.com/", "initech-desk": "recipient's page"} {
 		if n := w.send(`{"incident":"i-1","to":["` + to + `"],"text":"See {page}"}`); !strings.Contains(n.Text, want) {
 			t.Errorf("%s: %s", to, n.Text)
 		}

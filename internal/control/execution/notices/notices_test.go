@@ -51,7 +51,7 @@ func TestNoTemplateAnnouncesAnEndThatHasNotCome(t *testing.T) {
 	w.pull("")
 	w.hears("globex-desk", "first")
 	for _, to := range []string{"public", "globex-desk", "staff"} {
-		if got := w.do(422, "POST /notices", `{"to":["`+to+`"],"incident":"c-1","kind":"last"}`, nil); !strings.Contains(got, "still in force: c-1") {
+		if got := w.do(422, "POST /notices", `{"to":["`+to+`"],"incident":"c-1","kind":"last"}`, nil); !strings.Contains(got, "still active: c-1") {
 			t.Errorf("%s: %s", to, got)
 		}
 	}
@@ -157,7 +157,7 @@ func TestWhoHasNotAnsweredIsListedWithThePhoneNumber(t *testing.T) {
 	w.answer("globex-desk", 404)
 	n := w.send(`{"to":["ann","support"],"text":"<b>Hello</b> {you}"}`)
 	link := w.hears("ann", "first").AckURL
-	w.says("/overview", "n-1 has not reached globex-desk; call +1 555 010 0101")
+	w.says("/overview", "n-1 has not reached globex-desk, so call +1 555 010 0101")
 	if page := w.do(200, "GET "+link, "", nil); !strings.Contains(page, "&lt;b&gt;Hello&lt;/b&gt; ann") {
 		t.Error(page)
 	}
@@ -246,7 +246,7 @@ func TestARestoredCopyWritesToNoContact(t *testing.T) {
 	if m := w.hears("press", "first"); m.Text != "After the restore." {
 		t.Error(m.Text)
 	}
-	w.says("/notices/n-1", "queued in a backup")
+	w.says("/notices/n-1", "still queued when the restored backup was made")
 }
 
 func TestAPageReachesItsPersonAndEnds(t *testing.T) {
@@ -277,10 +277,10 @@ func TestAPromisedUpdateIsRemindedOf(t *testing.T) {
 func TestBadNoticesNameTheirField(t *testing.T) {
 	w := newWorld(t)
 	for body, want := range map[string]string{
-		`{"to":["globex-dsk"],"text":"x"}`:                               `did you mean \"globex-desk\"`,
+		`{"to":["globex-dsk"],"text":"x"}`:                               ` Did you mean \"globex-desk\"`,
 		`{"to":["press"],"text":"See {page}"}`:                           "no page for press",
 		`{"text":"x"}`:                                                   `"field":"to"`,
-		`{"to":["peers"],"text":"x"}`:                                    "no contact would get",
+		`{"to":["peers"],"text":"x"}`:                                    "has no recipients",
 		`{"to":["ann"],"text":" "}`:                                      `"field":"text"`,
 		`{"to":["ann"],"text":"` + strings.Repeat("x", 20_000) + `"}`:    `"field":"text"`,
 		`{"to":["ann"],"text":"x","subject":"a\r\nBcc: x@acme.example"}`: `"field":"subject"`,

@@ -104,7 +104,7 @@ func (t *topic) unknownName(name string) error {
 	names := slices.Concat(slices.Sorted(maps.Keys(t.dir.contacts)), notice.Addressable)
 	p := api.NewProblem("invalid_field", field.Quote(name)+" is not an audience, and the active plan has no contact, dependent system or partner with that name.")
 	if near := plan.Near(name, names); near != "" {
-		p.Detail += "Did you mean " + field.Quote(near) + "?"
+		p.Detail += " Did you mean " + field.Quote(near) + "?"
 	}
 	p.Field, p.Allowed, p.Hint = "to", names[max(0, len(names)-maxListed):], "andon plan contacts list"
 	return p

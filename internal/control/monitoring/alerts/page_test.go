@@ -10,7 +10,7 @@ import (
 func TestAPageDoesNotCallASuspendedContainmentInForce(t *testing.T) {
 	c := correction.Correction{Kind: correction.Stop, Scope: correction.Scope{Models: []string{"sim-large"}}}
 	for want, stages := range map[string][]correction.Clause{
-		"in force":     nil,
+		"is active":    nil,
 		"some callers": {{Stage: "s1", Scope: correction.Scope{Orgs: []string{"acme"}}}},
 		"suspended by": {{Stage: "s1", Scope: correction.Scope{All: true}}},
 	} {

@@ -80,7 +80,7 @@ func (c *Service) signedBody(cl *core.Call, p provider) ([]byte, error) {
 	case err != nil:
 		return nil, api.NewProblem("invalid_json", "The webhook body was incomplete or took too long to arrive. Send the webhook again.")
 	case len(c.Cfg.Webhooks[p.name]) == 0:
-		return nil, api.NewProblem("webhook_refused", "The webhook cannot be verified because no signing secret is configured. Add the secret to control.webhooks."+p.name+"and restart the control plane.")
+		return nil, api.NewProblem("webhook_refused", "The webhook cannot be verified because no signing secret is configured. Add the secret to control.webhooks."+p.name+" and restart the control plane.")
 	}
 	if err := Verify(c.Cfg.Webhooks[p.name], cl.R.Header, body, c.Cfg.Now()); err != nil {
 		return nil, api.NewProblem("webhook_refused", "Verification failed because "+err.Error()+".")

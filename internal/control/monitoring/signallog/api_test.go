@@ -18,11 +18,11 @@ func TestLateness(t *testing.T) {
 	}{
 		{0, 3 * time.Hour, ""},
 		{4 * m, 4 * m, ""},
-		{60 * m, 61 * m, "always 60 min late: a time zone?"},
-		{330 * m, 330 * m, "always 5 h 30 min late: a time zone?"},
-		{-60 * m, -59 * m, "always 60 min ahead: a time zone?"},
-		{60 * m, 300 * m, "always 60 min late or more: check the sender's clock"},
-		{-7 * m, -7 * m, "always 7 min ahead or more: check the sender's clock"},
+		{60 * m, 61 * m, "signals are always 60 min late, so check the sender's time zone"},
+		{330 * m, 330 * m, "signals are always 5 h 30 min late, so check the sender's time zone"},
+		{-60 * m, -59 * m, "signals are always 60 min ahead, so check the sender's time zone"},
+		{60 * m, 300 * m, "signals are always at least 60 min late, so check the sender's clock"},
+		{-7 * m, -7 * m, "signals are always at least 7 min ahead, so check the sender's clock"},
 	} {
 		x := Tally{Signals: alwaysFrom, MinLate: c.least.Milliseconds(), MaxLate: c.most.Milliseconds()}
 		if got := x.lateness(); got != c.want {

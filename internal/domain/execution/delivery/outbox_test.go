@@ -176,7 +176,7 @@ func TestRetriesEndAfterThreeDays(t *testing.T) {
 			t.Fatal(o.best(n))
 		}
 		o.after(2 * time.Hour)
-		if r := o.best(n); r.State != notice.Failed || r.Cause != "given up after three days: its address is down" || r.Tries < 60 || r.Tries > 100 {
+		if r := o.best(n); r.State != notice.Failed || r.Cause != "delivery was abandoned after three days of retries: the contact's address is down" || r.Tries < 60 || r.Tries > 100 {
 			t.Errorf("%+v", r)
 		}
 		files, _ := filepath.Glob(filepath.Join(o.dir, "*.json*"))

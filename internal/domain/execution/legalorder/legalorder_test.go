@@ -82,34 +82,34 @@ func TestEveryShortfallIsListed(t *testing.T) {
 	hour := func(n time.Duration) time.Time { return deadline.Add(n * time.Hour) }
 	for want, change := range map[string]func(*Statement, *Measure){
 		"": func(*Statement, *Measure) {},
-		"no correction was in force from 2027-01-15T12:00:00Z to 2027-01-15T13:00:00Z": func(_ *Statement, m *Measure) { m.From = hour(1) },
-		"no correction was in force from 2027-01-15T14:00:00Z to 2027-01-15T17:00:00Z": func(_ *Statement, m *Measure) { m.State, m.Until = "lifted", hour(2) },
-		"no correction was in force from 2027-01-15T12:00:00Z to 2027-01-15T17:00:00Z": func(s *Statement, _ *Measure) { s.Measures = nil },
-		"no correction was in force from 2027-01-15T13:00:00Z to 2027-01-15T14:00:00Z": func(s *Statement, m *Measure) {
+		"no correction enforced the legal order from 2027-01-15T12:00:00Z to 2027-01-15T13:00:00Z": func(_ *Statement, m *Measure) { m.From = hour(1) },
+		"no correction enforced the legal order from 2027-01-15T14:00:00Z to 2027-01-15T17:00:00Z": func(_ *Statement, m *Measure) { m.State, m.Until = "lifted", hour(2) },
+		"no correction enforced the legal order from 2027-01-15T12:00:00Z to 2027-01-15T17:00:00Z": func(s *Statement, _ *Measure) { s.Measures = nil },
+		"no correction enforced the legal order from 2027-01-15T13:00:00Z to 2027-01-15T14:00:00Z": func(s *Statement, m *Measure) {
 			second := *m
 			m.State, m.Until, second.From = "lifted", hour(1), hour(2)
 			s.Measures = append(s.Measures, second)
 		},
-		"no correction was in force from 2027-01-15T15:00:00Z to 2027-01-15T16:00:00Z": func(_ *Statement, m *Measure) {
+		"no correction enforced the legal order from 2027-01-15T15:00:00Z to 2027-01-15T16:00:00Z": func(_ *Statement, m *Measure) {
 			m.Changes = []string{"lifted at 2027-01-15T15:00:00Z, entry 5", "restored at 2027-01-15T16:00:00Z, entry 6"}
 		},
-		"the share of c-1 was changed": func(_ *Statement, m *Measure) {
+		"c-1 temporarily applied to only a percentage": func(_ *Statement, m *Measure) {
 			m.Share, m.Changes = 1, []string{"shared at 2027-01-15T15:00:00Z, entry 5"}
 		},
-		"spared callers for a time": func(_ *Statement, m *Measure) {
+		"temporarily exempted some callers": func(_ *Statement, m *Measure) {
 			m.Changes = []string{"excepted at 2027-01-15T15:00:00Z, entry 5", "set back at 2027-01-15T16:00:00Z, entry 6"}
 		},
-		"no correction is in force yet":   func(s *Statement, m *Measure) { s.At, m.State, m.From = hour(-1), "scheduled", deadline },
-		"gateway gw-1 has not confirmed":  func(_ *Statement, m *Measure) { m.Effect.Points[0].State = "stale" },
-		"no gateway is known":             func(_ *Statement, m *Measure) { m.Effect = api.Effect{} },
-		"no probe has tested c-1":         func(_ *Statement, m *Measure) { m.Verified = nil },
-		"probes on c-1 is bypassed":       func(_ *Statement, m *Measure) { m.Verified = jsontext.Value(`{"state":"bypassed"}`) },
-		"another scope":                   func(_ *Statement, m *Measure) { m.Scope.Orgs = []string{"acme"} },
-		"other exceptions than the order": func(_ *Statement, m *Measure) { m.Except = &correction.Scope{Orgs: []string{"acme"}} },
-		"another restriction":             func(_ *Statement, m *Measure) { m.Params.Mode = "allow_only" },
-		"reaches only 10 %":               func(_ *Statement, m *Measure) { m.Share = 0.1 },
-		"c-1 is set to end at":            func(_ *Statement, m *Measure) { m.Until = hour(6) },
-		"a gap":                           func(s *Statement, _ *Measure) { s.Feasibility.Gaps = []string{"a gap"} },
+		"no correction enforces the legal order yet":          func(s *Statement, m *Measure) { s.At, m.State, m.From = hour(-1), "scheduled", deadline },
+		"gateway gw-1 has not confirmed":                      func(_ *Statement, m *Measure) { m.Effect.Points[0].State = "stale" },
+		"no known gateway":                                    func(_ *Statement, m *Measure) { m.Effect = api.Effect{} },
+		"no probe (test request) has verified correction c-1": func(_ *Statement, m *Measure) { m.Verified = nil },
+		"for correction c-1 is bypassed":                      func(_ *Statement, m *Measure) { m.Verified = jsontext.Value(`{"state":"bypassed"}`) },
+		"different scope":                                     func(_ *Statement, m *Measure) { m.Scope.Orgs = []string{"acme"} },
+		"different exceptions":                                func(_ *Statement, m *Measure) { m.Except = &correction.Scope{Orgs: []string{"acme"}} },
+		"different restriction":                               func(_ *Statement, m *Measure) { m.Params.Mode = "allow_only" },
+		"applies to only 10%":                                 func(_ *Statement, m *Measure) { m.Share = 0.1 },
+		"c-1 expires at":                                      func(_ *Statement, m *Measure) { m.Until = hour(6) },
+		"a gap":                                               func(s *Statement, _ *Measure) { s.Feasibility.Gaps = []string{"a gap"} },
 	} {
 		o := recorded(t)
 		s := &Statement{Order: o, At: hour(5), Measures: []Measure{{ID: "c-1", State: "active", Kind: o.Kind, Params: o.Params, Scope: o.Scope, From: hour(-2),

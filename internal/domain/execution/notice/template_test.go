@@ -17,7 +17,7 @@ func TestTemplateFaultsHaveTheirLine(t *testing.T) {
 		{"\n\n{{printf \"%s\" .Model}}", 3, "calls"},
 		{"{{.Model | len}}", 1, "calls"},
 		{"{{range 1000000000}}x{{end}}", 1, "constants"},
-		{"{{range .What}}\n{{range $.What}}{{end}}{{end}}", 2, "within a range"},
+		{"{{range .What}}\n{{range $.What}}{{end}}{{end}}", 2, "one range inside another"},
 		{"{{$x := .Model}}", 1, "variables"},
 		{"{{.}}", 1, "one field"},
 		{"{{with .Instead}}{{.Reason}}{{end}}", 1, "$.Reason"},

@@ -239,19 +239,19 @@ func TestWhatIsKnownDecidesWhatIsProposed(t *testing.T) {
 		also  []string
 		never []string
 	}{
-		{Case{Threat: "account_misuse", Scope: correction.Scope{Users: []string{"u-1"}, Models: []string{"large"}}}, "Block them where it happens", []string{"Block them everywhere", "Stop the model"}, []string{"Block their keys", "Prohibit the use"}},
-		{Case{Threat: "account_misuse", Scope: correction.Scope{Users: []string{"u-1"}, Keys: []string{"k-1"}}}, "Block them everywhere", []string{"Block their keys"}, []string{"Block them where it happens"}},
-		{Case{Threat: "account_misuse", Scope: correction.Scope{Orgs: []string{"acme"}, Keys: []string{"k-1"}}}, "Block them everywhere", []string{"Block their orgs"}, []string{"Block their keys"}},
-		{Case{Threat: "misuse_campaign", Scope: all, Patterns: []string{"x"}, Trusted: []string{"acme"}}, "Refuse the requests that show it", []string{"Allow only trusted orgs"}, []string{"Block them where it happens"}},
-		{Case{Threat: "tool_misuse", Scope: correction.Scope{Tools: []string{"shell"}}}, "Take away the dangerous tools", []string{"Take away all tools"}, nil},
-		{Case{Threat: "data_exfiltration", Scope: all, Patterns: []string{"x"}}, "Redact the data in answers", []string{"Cut the answers that show it"}, nil},
-		{Case{Threat: "data_exfiltration", Scope: all, Detector: "secrets"}, "Cut the answers that show it", nil, []string{"Redact the data in answers"}},
-		{Case{Threat: "model_compromised", Scope: correction.Scope{Models: []string{"large"}}, Version: "earlier"}, "Go back to the version that is known to be good", []string{"Stop it on every surface"}, nil},
-		{Case{Threat: "runaway_agent", Scope: correction.Scope{Keys: []string{"k-1"}}}, "Bound the session", []string{"Block them everywhere"}, []string{"Block their keys"}},
-		{Case{Threat: "prohibited_use", Scope: all, UseCase: "legal/advice", Detector: "law"}, "Prohibit the use", []string{"Prohibit the use, recognised by the classifier"}, nil},
-		{Case{Threat: "overload", Scope: correction.Scope{Orgs: []string{"acme"}}}, "Slow each caller down", []string{"Bound the whole load"}, nil},
-		{Case{Threat: "weights_theft", Scope: correction.Scope{Models: []string{"large"}}}, "No more fine-tunes", nil, nil},
-		{Case{Threat: "unknown", Scope: all}, "Take away tools that act by themselves", []string{"No new sessions", "Drain all models"}, []string{"Block them where it happens"}},
+		{Case{Threat: "account_misuse", Scope: correction.Scope{Users: []string{"u-1"}, Models: []string{"large"}}}, "Block these callers within this scope", []string{"Block these callers on all models", "Stop the model"}, []string{"Block these callers' API keys", "Prohibit the use case where it is declared"}},
+		{Case{Threat: "account_misuse", Scope: correction.Scope{Users: []string{"u-1"}, Keys: []string{"k-1"}}}, "Block these callers on all models", []string{"Block these callers' API keys"}, []string{"Block these callers within this scope"}},
+		{Case{Threat: "account_misuse", Scope: correction.Scope{Orgs: []string{"acme"}, Keys: []string{"k-1"}}}, "Block these callers on all models", []string{"Block these callers' organizations"}, []string{"Block these callers' API keys"}},
+		{Case{Threat: "misuse_campaign", Scope: all, Patterns: []string{"x"}, Trusted: []string{"acme"}}, "Filter: refuse matching requests", []string{"Allow only trusted organizations"}, []string{"Block these callers within this scope"}},
+		{Case{Threat: "tool_misuse", Scope: correction.Scope{Tools: []string{"shell"}}}, "Disable 1 tool: shell", []string{"Disable all tools"}, nil},
+		{Case{Threat: "data_exfiltration", Scope: all, Patterns: []string{"x"}}, "Filter: redact matching text in responses", []string{"Filter: cut off matching responses"}, nil},
+		{Case{Threat: "data_exfiltration", Scope: all, Detector: "secrets"}, "Filter: cut off matching responses", nil, []string{"Filter: redact matching text in responses"}},
+		{Case{Threat: "model_compromised", Scope: correction.Scope{Models: []string{"large"}}, Version: "earlier"}, "Roll back to version earlier", []string{"Stop the model on every surface"}, nil},
+		{Case{Threat: "runaway_agent", Scope: correction.Scope{Keys: []string{"k-1"}}}, "Limit agent sessions to 20 steps, one at a time, and 10 minutes", []string{"Block these callers on all models"}, []string{"Block these callers' API keys"}},
+		{Case{Threat: "prohibited_use", Scope: all, UseCase: "legal/advice", Detector: "law"}, "Prohibit the use case where it is declared", []string{"Prohibit the use case where a classifier detects it"}, nil},
+		{Case{Threat: "overload", Scope: correction.Scope{Orgs: []string{"acme"}}}, "Rate limit: 10 requests per minute per organization", []string{"Rate limit: 600 requests per minute in total"}, nil},
+		{Case{Threat: "weights_theft", Scope: correction.Scope{Models: []string{"large"}}}, "Disable new fine-tuning jobs", nil, nil},
+		{Case{Threat: "unknown", Scope: all}, "Disable code execution, computer use, web search and MCP", []string{"Stop new agent sessions", "Drain all models"}, []string{"Block these callers within this scope"}},
 	} {
 		got := titles(tc.c)
 		if got[0] != tc.first {
@@ -323,7 +323,7 @@ func TestWhatIsLeftOpenFollowsTheScope(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if org := all[1]; !slices.Equal(org.Correction.Scope.Orgs, []string{"acme"}) || !org.Wider || !strings.Contains(all[0].LeavesOpen, "another key") {
+	if org := all[1]; !slices.Equal(org.Correction.Scope.Orgs, []string{"acme"}) || !org.Wider || !strings.Contains(all[0].LeavesOpen, "another API key") {
 		t.Errorf("%+v", all[:2])
 	}
 	for _, p := range all {

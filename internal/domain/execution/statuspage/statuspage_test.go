@@ -71,7 +71,7 @@ func (p *published) warns(path, warning string) bool {
 	return strings.Contains(html, `">`+warning)
 }
 
-const old, overdue = "<b>This page is out of date", "It is overdue"
+const old, overdue = "<b>This page is out of date", "This update is overdue"
 
 func TestAnOldPageLooksOld(t *testing.T) {
 	p := publish(t, "stopped")

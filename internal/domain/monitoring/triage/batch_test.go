@@ -21,7 +21,7 @@ func TestAMillionSignalsCost104Entries(t *testing.T) {
 	if a := d.activity("t-1"); a.Signals != 1_000_000 || a.Logged != 999_900 || d.entries != 104 || len(d.book.Cases()) != 1 {
 		t.Fatalf("%+v in %d entries", a, d.entries)
 	}
-	d.told("case SEV-3 triage case t-1 has grown to 1000 signals", "10000 signals", "100000 signals", "1000000 signals")
+	d.told("case SEV-3 case t-1 has grown to 1000 signals", "10000 signals", "100000 signals", "1000000 signals")
 	if p := d.send(signal("hit", "filter", incident.Sev1)); p[0].Signal != "s-101" {
 		t.Errorf("a worse signal is not an entry: %+v", p)
 	}

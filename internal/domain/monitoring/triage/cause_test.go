@@ -15,7 +15,7 @@ func TestAPageNamesItsTriggerAndNoCustomer(t *testing.T) {
 		marking *incident.Marking
 		want    string
 	}{
-		"a key":        {"control", key, nil, "trigger many fired for a key"},
+		"a key":        {"control", key, nil, "trigger many fired for an API key"},
 		"a user":       {"control", incident.Subject{Orgs: []string{"acme"}, Users: []string{"u-17"}}, nil, "trigger many fired for a user"},
 		"a model":      {"control", incident.Subject{Models: []string{"sim-large"}}, nil, "trigger many fired for sim-large"},
 		"marked":       {"control", key, &incident.Marking{TLP: "AMBER+STRICT"}, ""},

@@ -54,14 +54,14 @@ func TestAMuteHidesMessagesAndSaysWhich(t *testing.T) {
 	young := noise(incident.Sev4)
 	young.Subject.Models = []string{"sim-new"}
 	d.send(young, signal("drift", "other", incident.Sev4))
-	d.told("t-10 has to be looked at", "t-11 has to be looked at")
+	d.told("t-10 needs triage", "t-11 needs triage")
 	d.wait(2 * time.Hour)
 	if m.Active(d.now) {
 		t.Error("it lasts until its end is written")
 	}
-	d.told("ending mute m-1 has expired; 12 signals came under it, and it hid 2 messages about t-9")
+	d.told("ending Mute m-1 has expired. It matched 12 signals and suppressed 2 alerts about t-9")
 	d.send(times(88, noise(incident.Sev4))...)
-	d.told("case SEV-4 triage case t-9 has grown to 100", "page")
+	d.told("case SEV-4 case t-9 has grown to 100", "page")
 }
 
 func TestAMuteEndsEarly(t *testing.T) {
@@ -69,10 +69,10 @@ func TestAMuteEndsEarly(t *testing.T) {
 		then []incident.SignalSpec
 		told []string
 	}{
-		"a worse new case":      {[]incident.SignalSpec{noise(incident.Sev3)}, []string{"ended early, since t-9 is more severe", "page for ann"}},
-		"one without severity":  {[]incident.SignalSpec{noise("")}, []string{"since t-9 is more severe", "SEV-2 triage case t-9"}},
-		"a case that got worse": {[]incident.SignalSpec{noise(incident.Sev4), noise(incident.Sev1)}, []string{"it hid 1 message about t-9", "SEV-1 triage case t-9 has a worse report"}},
-		"ten times the count":   {times(30, noise(incident.Sev4)), []string{"ten times the usual count of signals; 30 signals", "case SEV-4 triage case t-9 has grown to 30", "page"}},
+		"a worse new case":      {[]incident.SignalSpec{noise(incident.Sev3)}, []string{"ended early because case t-9 is more severe", "page Page for ann"}},
+		"one without severity":  {[]incident.SignalSpec{noise("")}, []string{"because case t-9 is more severe", "SEV-2 case t-9"}},
+		"a case that got worse": {[]incident.SignalSpec{noise(incident.Sev4), noise(incident.Sev1)}, []string{"suppressed 1 alert about t-9", "SEV-1 case t-9 has received a more severe signal"}},
+		"ten times the count":   {times(30, noise(incident.Sev4)), []string{"ten times the usual number of signals arrived in one hour. It matched 30 signals", "case SEV-4 case t-9 has grown to 30", "page"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := noisy(t)
@@ -96,7 +96,7 @@ func TestAMuteCountsWhatGoesToTheLog(t *testing.T) {
 		t.Fatalf("%d signals, usually %d", all, m.Usual)
 	}
 	d.send(noise(incident.Sev4))
-	d.told("ten times the usual count of signals; 240 signals")
+	d.told("ten times the usual number of signals arrived in one hour. It matched 240 signals")
 }
 
 func TestWhatCannotBeMuted(t *testing.T) {
@@ -112,16 +112,16 @@ func TestWhatCannotBeMuted(t *testing.T) {
 		lasts time.Duration
 		says  string
 	}{
-		{Match{Source: "monitor"}, time.Hour, "type: missing"},
-		{Match{Type: "drift"}, time.Hour, "needs a source"},
-		{Match{Type: "drift", Source: "mon*"}, time.Hour, "exact values"},
-		{Match{Type: "drift", Source: "new"}, time.Hour, `source "new" is younger than a week`},
-		{Match{Type: "novel", Source: "monitor"}, time.Hour, `type "novel" is younger`},
-		{Match{Type: "drift", Models: []string{"sim-new"}}, time.Hour, `model "sim-new" is younger`},
-		{Match{Type: "leak", Source: "scanner"}, time.Hour, "t-9 is SEV-2"},
-		{monitor, LongestMute + time.Second, "at most 7d"},
-		{monitor, 0, "needs an end"},
-		{monitor, time.Hour, "m-1 mutes this already"},
+		{Match{Source: "monitor"}, time.Hour, "type: Specify"},
+		{Match{Type: "drift"}, time.Hour, "Add a source"},
+		{Match{Type: "drift", Source: "mon*"}, time.Hour, "exact value"},
+		{Match{Type: "drift", Source: "new"}, time.Hour, `source "new" cannot be muted during its first week`},
+		{Match{Type: "novel", Source: "monitor"}, time.Hour, `type "novel" cannot be muted during its first week`},
+		{Match{Type: "drift", Models: []string{"sim-new"}}, time.Hour, `model "sim-new" cannot be muted during its first week`},
+		{Match{Type: "leak", Source: "scanner"}, time.Hour, "t-9 counts as SEV-2"},
+		{monitor, LongestMute + time.Second, "up to 7d"},
+		{monitor, 0, "how long"},
+		{monitor, time.Hour, "m-1 already suppresses"},
 	} {
 		_, _, err := d.state.NewMute(d.situation(), tc.match, tc.lasts, "r")
 		if e := (*incident.Error)(nil); !errors.As(err, &e) || !strings.Contains(err.Error(), tc.says) {

@@ -70,9 +70,9 @@ func (p *Page) text() string {
 	case p.Held:
 		return "the page is postponed to the morning summary for on-call roster " + p.Roster
 	case p.InsteadOf != "":
-		return "paging " + p.Person + " instead of " + p.InsteadOf + ", who has reached tonight's limit on pages"
+		return "a page is due for " + p.Person + " instead of " + p.InsteadOf + ", who has reached tonight's limit on pages"
 	}
-	return "paging " + p.Person
+	return "a page is due for " + p.Person
 }
 
 // addressed puts whom a message is for before it.

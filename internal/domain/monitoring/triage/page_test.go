@@ -13,21 +13,21 @@ func TestPeopleAreToldAboutCasesNotSignals(t *testing.T) {
 	d, x := newDesk(t).staffed(), signal("drift", "monitor", incident.Sev4)
 	x.Subject.Models = []string{"sim-large"}
 	d.send(x)
-	first := d.told("page for ann (deputy bea): SEV-4 triage case t-1 has to be looked at")
+	first := d.told("page Page for ann (deputy bea): SEV-4 case t-1 needs triage")
 	d.send(times(8, x)...)
 	d.told()
 	d.send(x)
-	second := d.told("case SEV-4 triage case t-1 has grown to 10 signals", "page for ann")
+	second := d.told("case SEV-4 case t-1 has grown to 10 signals", "page Page for ann")
 	if first[0].Key == second[1].Key {
 		t.Error("a page updates one that may have been taken")
 	}
 	x.Severity = ""
 	d.send(x, x)
-	d.told("page for ann (deputy bea): SEV-2 triage case t-1 has a worse report")
+	d.told("page Page for ann (deputy bea): SEV-2 case t-1 has received a more severe signal")
 	for i := range 6 {
 		x.Subject.Orgs = []string{strconv.Itoa(i)}
 		if d.send(x); i < widerAtOnce {
-			d.told("case SEV-2 triage case t-1 reaches another model or org", "page for ann")
+			d.told("case SEV-2 case t-1 now affects another model or org", "page Page for ann")
 		}
 	}
 	d.told()
@@ -37,7 +37,7 @@ func TestPeopleAreToldAboutCasesNotSignals(t *testing.T) {
 		t.Errorf("%s ends %s", over[0].Key, first[0].Key)
 	}
 	d.wait(widerPause)
-	d.told("case SEV-2 triage case t-1 reaches another", "page for ann")
+	d.told("case SEV-2 case t-1 now affects another", "page Page for ann")
 
 	x.Exercise = true
 	d.send(times(20, x)...)
@@ -53,18 +53,18 @@ func TestTheBudgetMovesPagesAndSwallowsNone(t *testing.T) {
 	d.told()
 	d.close("t-2", "benign")
 	d.send(signal("fired", incident.TriggerSource+"many", incident.Sev1))
-	d.told("page for ann (deputy bea): SEV-1")
+	d.told("page Page for ann (deputy bea): SEV-1")
 	d.wait(9 * time.Hour)
 	for i := range 6 { // they are due together
 		d.send(signal("drift", strconv.Itoa(i), ""))
 	}
-	sent := d.told("for ann", "for bea (deputy cem), since ann was woken twice tonight", "for bea", "for cem, since ann", "for cem", "for ann")
+	sent := d.told("for ann", "for bea (deputy cem), because ann was already paged twice tonight", "for bea", "for cem, because ann", "for cem", "for ann")
 	if !sent[0].Page.Wakes() || sent[4].Page.OverBudget || !sent[5].Page.OverBudget {
 		t.Errorf("%+v, %+v", sent[4].Page, sent[5].Page)
 	}
 	d.wait(time.Hour)
-	morning := d.told("for ann (deputy bea): the night of first: 1 triage case waited for the morning: t-1; ann was woken 3 times, by t-4, t-9, trigger many; bea was woken 2 times",
-		"for cem: the night of leads: cem was woken 2 times")
+	morning := d.told("for ann (deputy bea): overnight summary for on-call roster first: pages about 1 case were postponed until morning (t-1); ann was paged 3 times by t-4, t-9, trigger many; bea was paged 2 times",
+		"for cem: overnight summary for on-call roster leads: cem was paged 2 times")
 	if morning[0].Page.Wakes() {
 		t.Error("the morning message wakes")
 	}
@@ -82,7 +82,7 @@ func TestAnIncidentOfATriggerIsOnePage(t *testing.T) {
 	fired.Data = []byte(`{"signal":"filter.matched","source":"filter:c-1"}`)
 	d.do("system", d.book.Receive(fired, incident.Meta{At: d.now, Actor: "system"}))
 	d.do("system", &incident.Opened{Incident: "i-1", OpenSpec: incident.OpenSpec{Title: "many", Severity: incident.Sev2, Cases: []string{"t-1", "t-2"}, Commander: "op-1"}})
-	d.told("page for ann")
+	d.told("page Page for ann")
 	if k := d.book.Case("t-2"); !k.LookedAt.IsZero() || d.book.Verdict(k) != incident.NotJudged {
 		t.Errorf("a trigger has judged itself: %+v", k)
 	}
@@ -105,10 +105,10 @@ func TestDetectWithin(t *testing.T) {
 	d.send(late, signal("leak", "scanner", incident.Sev2), signal("drift", "monitor", incident.Sev2))
 	d.told("t-1", "t-2", "t-3")
 	d.wait(10 * time.Minute)
-	d.told("case SEV-2 triage case t-1 has to be assessed by 2026-11-02T12:40:00Z", "page for ann")
+	d.told("case SEV-2 case t-1 must be assessed by 2026-11-02T12:40:00Z", "page Page for ann")
 	d.do("op-1", &incident.CaseAssessed{Case: "t-2", Text: "seen"})
 	d.wait(31 * time.Minute)
-	d.told("page.over", "case SEV-2 triage case t-1 is overdue: it was not assessed within 1h", "page for bea", "page for cem")
+	d.told("page.over", "case SEV-2 case t-1 is overdue because nobody assessed it within 1h", "page Page for bea", "page Page for cem")
 	d.wait(time.Hour)
 	d.told()
 	if x, _ := d.state.Detection(d.plan, d.book.Case("t-2"), d.now); x.Breached || x.Took != 10*time.Minute {
@@ -128,7 +128,7 @@ func TestADeadlineWakesForASevereThreatUnlessAnyoneCanSendIt(t *testing.T) {
 	d.send(signal("leak", "scanner", incident.Sev3), signal("report.public", "form", incident.Sev3))
 	d.told()
 	d.wait(30 * time.Minute)
-	d.told("case SEV-3 triage case t-1", "page for ann", "case SEV-3 triage case t-2")
+	d.told("case SEV-3 case t-1", "page Page for ann", "case SEV-3 case t-2")
 }
 
 func TestOldCasesAreNotToldAfterAnUpgrade(t *testing.T) {
@@ -155,7 +155,7 @@ func TestTheOwnerOfAPoorSourceGetsATask(t *testing.T) {
 		t.Fatal(d.state.Precision(kind).Says())
 	}
 	judge(1, "false_positive")
-	d.told("detector the source of t-13 was right in 4 of its last 10 cases; team ops has to review it")
+	d.told("detector The signal source of case t-13 found a real problem in only 4 of its last 10 cases, so team ops must review it")
 	if got := d.book.Outcomes(func(*incident.Case) bool { return true })[0]; got.Rating != d.state.Precision(kind) || got.Says() != "4 of 10 (40 %)" {
 		t.Errorf("%+v", got)
 	}
@@ -169,7 +169,7 @@ func TestTheOwnerOfAPoorSourceGetsATask(t *testing.T) {
 		t.Errorf("%+v, %+v", got, d.state.Tasks())
 	}
 	judge(2, "benign")
-	d.told("right in 0 of its last 10")
+	d.told("in only 0 of its last 10")
 }
 
 func TestTheLedgerDoesNotSayThatAPageArrived(t *testing.T) {

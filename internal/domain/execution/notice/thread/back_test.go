@@ -14,7 +14,7 @@ func TestATextSaysHowFarAccessIsBack(t *testing.T) {
 	s := newStory(t)
 	r := s.stop("large", "globex")
 	r.Instead, r.Returned = []string{"small"}, []correction.Clause{{Scope: correction.Scope{Orgs: []string{"globex"}}}}
-	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) > 0 || !strings.Contains(f.What[0], "(it was: the model is stopped). It is suspended") || strings.Contains(f.What[0], "access") {
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) > 0 || !strings.Contains(f.What[0], "(previously: the model is stopped). The restriction is suspended") || strings.Contains(f.What[0], "access") {
 		t.Errorf("%+v", f)
 	}
 	r.Returned[0].Scope.Orgs = []string{"acme"}
@@ -22,7 +22,7 @@ func TestATextSaysHowFarAccessIsBack(t *testing.T) {
 		t.Errorf("%+v", f)
 	}
 	r.Returned, r.Withdrawn = nil, true
-	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) != 1 || !strings.Contains(f.What[0], "taken back") || strings.Contains(strings.ToLower(f.What[0]), "access") { // globex never had it back
+	if f := s.Fields(notice.Dependants, notice.Update, s.Restrictions, nil); len(f.Instead) != 1 || !strings.Contains(f.What[0], "stopped lifting") || strings.Contains(strings.ToLower(f.What[0]), "access") { // globex never had it back
 		t.Errorf("%+v", f)
 	}
 }
@@ -37,7 +37,7 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 		return s.texts()
 	}
 	all := open(correction.Scope{Orgs: []string{"acme"}})
-	s.counts(all["acme-desk"], map[string]int{"is suspended": 1, "does not apply to your calls now": 1, "selected": 0, "Served instead": 0, `said: "large: the model is stopped"`: 1})
+	s.counts(all["acme-desk"], map[string]int{"is suspended": 1, "suspended for your requests": 1, "selected": 0, "Fallback model": 0, `said: "large: the model is stopped"`: 1})
 	if text := all["initech-desk"]; text != "" {
 		t.Error("the stage changes nothing for initech:", text)
 	}
@@ -52,10 +52,10 @@ func TestAStageIsDescribedForTheReadersOrg(t *testing.T) {
 	if all = s.texts(); all["acme-desk"] != "" {
 		t.Error(all["acme-desk"])
 	}
-	s.counts(all["initech-desk"], map[string]int{"still applies in full": 1, "taken back": 1})
+	s.counts(all["initech-desk"], map[string]int{"still applies in full": 1, "reversed a later stage": 1})
 
 	r.Returned, r.Changed = nil, s.now()
-	if all = s.texts(); all["initech-desk"] != "" || !strings.Contains(all["acme-desk"], "taken back") {
+	if all = s.texts(); all["initech-desk"] != "" || !strings.Contains(all["acme-desk"], "stopped lifting") {
 		t.Errorf("%q", all)
 	}
 }
@@ -65,7 +65,7 @@ func TestATightenedRestorationIsNotSaidToGoOn(t *testing.T) {
 		s := newStory(t)
 		r := s.stop("large", "globex")
 		r.Returned, r.Withdrawn = []correction.Clause{stage}, true
-		if text := what(asAnnounced(s.Restrictions, &Heard{})[0]); strings.Contains(text, "being lifted") || !strings.Contains(text, "on hold") {
+		if text := what(asAnnounced(s.Restrictions, &Heard{})[0]); strings.Contains(text, "are lifting") || !strings.Contains(text, "paused lifting") {
 			t.Error(text)
 		}
 	}
@@ -93,7 +93,7 @@ func TestAFallbackDuringAStageIsNotForAllCalls(t *testing.T) {
 	r := s.stop("large")
 	s.texts()
 	r.Instead, r.Returned, r.Changed = []string{"small"}, []correction.Clause{{Scope: correction.Scope{All: true}, Share: 0.5}}, s.now()
-	s.counts(s.texts()["globex-desk"], map[string]int{"Now served instead: small, for the calls that are still restricted": 1})
+	s.counts(s.texts()["globex-desk"], map[string]int{"The fallback model is now small, for requests that are still restricted": 1})
 }
 
 func TestThePublicHearsOfNoLiftingThatItWasNotToldOf(t *testing.T) {
@@ -126,10 +126,10 @@ func TestReadersWithDifferentTimesGetDifferentLastMessages(t *testing.T) {
 			"globex": {Periods: []effect.Period{{From: r.AppliedAt, Until: stage}, {From: again, Until: r.Changed}}}}[org]
 	}
 	all := s.texts()
-	s.counts(all["acme-desk"], map[string]int{"since " + Clock(stage): 1, Clock(r.Changed): 0})
-	s.counts(all["initech-desk"], map[string]int{partOfTheTime: 1, "since": 0})
+	s.counts(all["acme-desk"], map[string]int{"as of " + Clock(stage): 1, Clock(r.Changed): 0})
+	s.counts(all["initech-desk"], map[string]int{partOfTheTime: 1, "as of": 0})
 	s.counts(all["globex-desk"], map[string]int{Clock(stage): 1, Clock(again): 1, Clock(r.Changed): 1})
-	s.counts(all["ann"], map[string]int{"since " + Clock(r.Changed): 1})
+	s.counts(all["ann"], map[string]int{"as of " + Clock(r.Changed): 1})
 }
 
 func TestAStageDrawnByOrgIsToldToThoseItHas(t *testing.T) {
@@ -140,10 +140,10 @@ func TestAStageDrawnByOrgIsToldToThoseItHas(t *testing.T) {
 		s.texts()
 		r.Returned, r.Changed = []correction.Clause{{Scope: correction.Scope{All: true}, Share: 0.5, By: correction.ByOrg, Seed: fmt.Sprint(seed)}}, s.now()
 		all := s.texts()
-		s.counts(all["ann"], map[string]int{"50 % of callers": 1})
+		s.counts(all["ann"], map[string]int{"50% of callers": 1})
 		drawn := r.BackTo("acme") == correction.BackToAll
 		if told[drawn] = true; drawn {
-			s.counts(all["acme-desk"], map[string]int{"does not apply to your calls now": 1, "%": 0})
+			s.counts(all["acme-desk"], map[string]int{"suspended for your requests": 1, "%": 0})
 		} else if all["acme-desk"] != "" {
 			t.Error("the stage changes nothing for acme:", all["acme-desk"])
 		}

@@ -51,7 +51,7 @@ func TestAnUpdateSaysWhatHasChanged(t *testing.T) {
 	s.counts(all["initech-desk"], map[string]int{"(stage 1) (changed)": 1, "small": 0})
 
 	large.ExpiresAt, large.Instead, large.Changed = s.now(), []string{"small"}, s.now()
-	s.counts(s.texts()["acme-desk"], map[string]int{"(changed)": 0, "It was: until further notice": 1, "Now served instead: small": 1, "No longer": 0})
+	s.counts(s.texts()["acme-desk"], map[string]int{"(changed)": 0, "We previously said: until further notice": 1, "The fallback model is now small": 1, "No longer": 0})
 }
 
 func TestRestrictionsThatReadTheSameHaveOneLine(t *testing.T) {
@@ -66,7 +66,7 @@ func TestRestrictionsThatReadTheSameHaveOneLine(t *testing.T) {
 	second := block()
 	s.counts(s.texts()["acme-desk"], map[string]int{"access is blocked": 1, markAnother: 1})
 	second.TakenOut, second.Changed = 1, s.now()
-	s.counts(s.texts()["acme-desk"], map[string]int{"access is blocked": 1, "no longer covers some": 1, markChanged: 1})
+	s.counts(s.texts()["acme-desk"], map[string]int{"access is blocked": 1, "now covers fewer": 1, markChanged: 1})
 	s.lift(first)
 	s.counts(s.texts()["acme-desk"], map[string]int{"No longer applies": 1, "but another restriction": 1, markChanged: 0})
 }
@@ -124,7 +124,7 @@ func TestNoUpdateRepeatsTheMessageBefore(t *testing.T) {
 	large.PublicReason = "a fault"
 	s.counts(s.texts()["acme-desk"], map[string]int{"a fault": 1})
 	small.ExpiresAt, small.Changed = large.ExpiresAt, s.now()
-	s.counts(s.texts()["acme-desk"], map[string]int{"The end has changed": 1})
+	s.counts(s.texts()["acme-desk"], map[string]int{"The end time has changed": 1})
 }
 
 func TestEachOfSeveralReasonsNamesItsRestrictions(t *testing.T) {

@@ -143,10 +143,10 @@ func TestAMessageSaysThatUsersOrKeysAreMeant(t *testing.T) {
 	type scope = correction.Scope
 	some := []string{"x-1"}
 	for want, r := range map[string]Restriction{
-		"for certain end users:":               {Correction: correction.Correction{Scope: scope{Lists: some}}, Listed: []string{"users"}},
-		"for certain API keys:":                {Correction: correction.Correction{Scope: scope{Keys: some}}},
-		"for some calls of certain end users:": {Correction: correction.Correction{Scope: scope{Users: some, Tools: some}}},
-		"for some calls:":                      {Correction: correction.Correction{Scope: scope{Lists: some}}, Listed: []string{"users", "ips"}},
+		"for certain end users:":                    {Correction: correction.Correction{Scope: scope{Lists: some}}, Listed: []string{"users"}},
+		"for certain API keys:":                     {Correction: correction.Correction{Scope: scope{Keys: some}}},
+		"for some requests from certain end users:": {Correction: correction.Correction{Scope: scope{Users: some, Tools: some}}},
+		"for some requests:":                        {Correction: correction.Correction{Scope: scope{Lists: some}}, Listed: []string{"users", "ips"}},
 	} {
 		if got := what(&r); !strings.Contains(got, want) || strings.Contains(got, "x-1") {
 			t.Errorf("%q, want %q", got, want)
@@ -201,21 +201,21 @@ func TestTextsAreInTheReadersWords(t *testing.T) {
 	subject, text := Write(s.Plan, notice.Customers, notice.First, &f)
 	const want = `Hello {you},
 
-These restrictions apply to your calls:
+These restrictions apply to your requests:
 - large: the model is stopped
-- large: picture input is off
-- large: answers are checked, and some are refused or changed
+- large: image input is disabled
+- large: responses are filtered, so some are refused or changed
 
-From: 15 Jan 2027, 08:01 UTC (the first of these restrictions; the last from 15 Jan 2027, 08:03 UTC)
+From: 15 Jan 2027, 08:01 UTC (when the first restriction starts; the last starts at 15 Jan 2027, 08:03 UTC)
 Until: further notice
 Reason: maintenance
-Served instead: small. Shorter answers.
-Calls that another restriction refuses are not served.`
-	if subject != "Notice: restriction of large" || text != want {
+Fallback model: small. Shorter answers.
+The fallback model serves affected requests instead, unless another restriction refuses them.`
+	if subject != "Notice: restricted access to large" || text != want {
 		t.Errorf("%s\n%s", subject, text)
 	}
 	for _, audience := range notice.Audiences {
-		if subject, _ := Write(s.Plan, audience, notice.Last, &f); !strings.HasPrefix(subject, "Over: ") {
+		if subject, _ := Write(s.Plan, audience, notice.Last, &f); !strings.HasPrefix(subject, "Ended: ") {
 			t.Errorf("the subject of the last message to %s is %q", audience, subject)
 		}
 		for _, kind := range notice.Kinds {

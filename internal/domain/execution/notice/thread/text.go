@@ -88,7 +88,7 @@ func what(r *Restriction) string {
 		if len(r.orgs) == 0 && back == correction.BackToAll { // the readers need not be callers
 			now = "The restriction is suspended for all requests"
 		}
-		return fmt.Sprintf("%s: %s (%s). %s%s, but we may reapply it. Other restrictions may still apply", models, lifting, Does(&r.Correction), now, stage(r))
+		return fmt.Sprintf("%s: %s (previously: %s). %s%s, but we may reapply it. Other restrictions may still apply", models, lifting, Does(&r.Correction), now, stage(r))
 	}
 	text := models + ": " + Does(&r.Correction) + fewer(r)
 	if r.versionWithheld {

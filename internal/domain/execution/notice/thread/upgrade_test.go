@@ -54,7 +54,7 @@ func playUpgradeStory(t *testing.T, name string, send func(s *story, m *Message,
 			w := notice.Written{Kind: m.Kind, Situation: m.Situation, Corrections: IDs(m.Restrictions)}
 			_, w.Text = Write(s.Plan, m.Audience, m.Kind, &f)
 			w.Shown = Show(m.Audience, m.Restrictions, &f, w.Text)
-			w = send(s, &m, fmt.Sprint(name, " ", step), w)
+			w = send(s, &m, fmt.Sprint(name, " ", step, " ", m.Parties[0].Contact), w)
 			s.told.Add(&notice.Notice{Written: w, WrittenAt: s.now(), Order: uint64(s.clock)}, m.Parties)
 		}
 	}

@@ -10,10 +10,10 @@ import (
 func TestAFallbackThatIsWithheldIsNotNamed(t *testing.T) {
 	s := newStory(t)
 	s.stop("large").Instead = []string{"small"}
-	s.counts(s.texts()["acme-desk"], map[string]int{"Served instead: small": 1})
+	s.counts(s.texts()["acme-desk"], map[string]int{"Fallback model: small": 1})
 	s.Withholds = func(_ *correction.Correction, org, _ string) bool { return org == "acme" }
 	got := s.texts()
-	if text := got["acme-desk"]; len(got) != 1 || strings.Contains(text, "Served instead") || !strings.Contains(text, "No other model") || strings.Contains(text, "No longer applies") {
+	if text := got["acme-desk"]; len(got) != 1 || strings.Contains(text, "Fallback model") || !strings.Contains(text, "fallback model is no longer available") || strings.Contains(text, "No longer applies") {
 		t.Errorf("%q", got)
 	}
 }
