@@ -33,7 +33,7 @@ func Check(rules []Rule) []Fault {
 		r.checkDemands(add)
 		for j := range i {
 			if why := contradicts(&rules[j], r); why != "" {
-				add("", fmt.Sprintf("contradicts the rule %q: both can apply to one act, and %s", rules[j].Name, why))
+				add("", fmt.Sprintf("this rule contradicts the rule %q, because both can apply to the same action and %s", rules[j].Name, why))
 			}
 		}
 	}
@@ -59,9 +59,9 @@ func closed(rules []Rule) []Fault {
 		why := ""
 		switch {
 		case len(a.Roles) == 0:
-			why = "no role is in all of them, so no one could do it"
+			why = "they have no role in common, so no one could take that action"
 		case a.Approvals > 0 && len(a.Approvers) == 0:
-			why = "no role is among the approvers of all (approver and commander, where none are given), so no one could approve it"
+			why = "they have no approver role in common (the default is approver and commander), so no one could approve that action"
 		}
 		names := strings.Join(a.Rules, ", ")
 		if why == "" || told[names] {
@@ -75,7 +75,7 @@ func closed(rules []Rule) []Fault {
 		if q.Severity == 0 && q.Act != Unmask && q.Act != Staff && q.Act != Rekey && q.Act != ApplyPlan {
 			on += " without an incident"
 		}
-		out = append(out, Fault{Rule: at[a.Rules[len(a.Rules)-1]], Detail: fmt.Sprintf("contradicts others: %s apply together (%s), and %s", names, on, why)})
+		out = append(out, Fault{Rule: at[a.Rules[len(a.Rules)-1]], Detail: fmt.Sprintf("this rule contradicts others, because the rules %s all apply to the same action (%s) and %s", names, on, why)})
 	}
 	return out
 }
@@ -119,15 +119,15 @@ func addTo(faults *[]Fault, rule int) adder {
 func checkName(add adder, name string, i int, other func(int) string) {
 	switch {
 	case name == "":
-		add("name", "missing: messages name the rule that applied")
+		add("name", "the rule's name is missing; add one, so that messages can say which rule applied")
 	case name == BuiltIn:
-		add("name", "is the name of the built-in rules")
+		add("name", "this name is reserved for the built-in rules; choose another name")
 	case len(name) > 100 || strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || r == 0x7f }):
-		add("name", "must be one line of at most 100 bytes")
+		add("name", "the rule's name must be one line of at most 100 bytes")
 	}
 	for j := range i {
 		if other(j) == name {
-			add("name", strconv.Quote(name)+" is a duplicate")
+			add("name", strconv.Quote(name)+" is a duplicate; give each rule a unique name")
 			return
 		}
 	}
@@ -136,27 +136,27 @@ func checkName(add adder, name string, i int, other func(int) string) {
 func checkKinds(add adder, kinds []string) {
 	for i, k := range kinds {
 		if _, _, level := levelOf(k); !level && !slices.Contains(kindNames, k) {
-			add(fmt.Sprintf("kinds[%d]", i), strconv.Quote(k)+" is neither a kind of correction nor a level", append(slices.Clone(kindNames), "L0 to L6", "L0+ to L5+")...).Value = k
+			add(fmt.Sprintf("kinds[%d]", i), strconv.Quote(k)+" is neither a kind of correction nor a stop level", append(slices.Clone(kindNames), "L0 to L6", "L0+ to L5+")...).Value = k
 		}
 	}
 }
 
 func (r *Rule) checkConditions(add adder) {
 	if len(r.Acts) == 0 {
-		add("acts", "missing", ActNames()...)
+		add("acts", "the list of actions that the rule applies to is missing", ActNames()...)
 	}
 	for i, a := range r.Acts {
 		if !slices.Contains(Acts, a) {
-			add(fmt.Sprintf("acts[%d]", i), strconv.Quote(string(a))+" is not an act", ActNames()...).Value = string(a)
+			add(fmt.Sprintf("acts[%d]", i), strconv.Quote(string(a))+" is not an action that approval rules can cover", ActNames()...).Value = string(a)
 		}
 	}
 	checkKinds(add, r.Kinds)
 	if !(r.ShareOver >= 0 && r.ShareOver < 1) {
-		add("share_over", fmt.Sprintf("%v is out of bounds; give a share of at least 0 and below 1", r.ShareOver))
+		add("share_over", fmt.Sprintf("%v is out of range; use a share of traffic of at least 0 and below 1, such as 0.25", r.ShareOver))
 	}
 	for i, s := range r.Severities {
 		if s < 1 || s > 4 {
-			add(fmt.Sprintf("severities[%d]", i), fmt.Sprintf("%d is not a severity", s), "1", "2", "3", "4")
+			add(fmt.Sprintf("severities[%d]", i), fmt.Sprintf("%d is not a valid incident severity", s), "1", "2", "3", "4")
 		}
 	}
 }
@@ -168,24 +168,24 @@ func (r *Rule) checkDemands(add adder) {
 	}{{"roles", r.Roles}, {"approvers", r.Approvers}} {
 		for i, role := range f.roles {
 			if SetOf(role) == 0 {
-				add(fmt.Sprintf("%s[%d]", f.name, i), strconv.Quote(string(role))+" is not a role", All.Names()...).Value = string(role)
+				add(fmt.Sprintf("%s[%d]", f.name, i), strconv.Quote(string(role))+" is not an operator role", All.Names()...).Value = string(role)
 			}
 		}
 	}
 	if len(r.Roles) == 0 {
-		add("roles", "missing: no one could do it", All.Names()...)
+		add("roles", "the rule's roles are missing; list at least one role that may take the action", All.Names()...)
 	}
 	if r.Approvals < 0 || r.Approvals > MaxApprovals {
-		add("approvals", fmt.Sprintf("%d is out of bounds; give 0 to %d", r.Approvals, MaxApprovals))
+		add("approvals", fmt.Sprintf("%d is out of range; a rule can require 0 to %d approvals", r.Approvals, MaxApprovals))
 	}
 	if slices.Contains(r.Acts, Irreversible) && r.Approvals < 2 {
-		add("approvals", fmt.Sprintf("%d is too few: acts that cannot be undone need at least 2 others", r.Approvals))
+		add("approvals", fmt.Sprintf("%d is too few, because irreversible actions need at least 2 approvals", r.Approvals))
 	}
 	if r.Within != 0 && (r.Within < MinWithin || r.Within > MaxWithin) {
-		add("within", r.Within.String()+" is out of bounds; give 5m to 30d")
+		add("within", r.Within.String()+" is out of range; use a deadline from 5m to 30d")
 	}
 	if r.Then != "" && r.Then != Lapse && r.Then != Stay {
-		add("then", strconv.Quote(r.Then)+" is not known", Lapse, Stay).Value = r.Then
+		add("then", strconv.Quote(r.Then)+" is not a valid outcome for a missed approval deadline", Lapse, Stay).Value = r.Then
 	}
 }
 
@@ -195,13 +195,13 @@ func contradicts(a, b *Rule) string {
 		return ""
 	}
 	if len(a.Roles) > 0 && len(b.Roles) > 0 && !SetOf(a.Roles...).Meets(SetOf(b.Roles...)) {
-		return "no role is in both, so no one could do it"
+		return "they have no role in common, so no one could take that action"
 	}
 	if len(a.Approvers) > 0 && len(b.Approvers) > 0 && a.Approvals+b.Approvals > 0 && !SetOf(a.Approvers...).Meets(SetOf(b.Approvers...)) {
-		return "no role is among the approvers of both, so no one could approve it"
+		return "they have no approver role in common, so no one could approve that action"
 	}
 	if a.Then != "" && b.Then != "" && a.Then != b.Then {
-		return "one says " + a.Then + " and the other " + b.Then
+		return "one sets \"then\" to " + a.Then + " while the other sets it to " + b.Then
 	}
 	return ""
 }
@@ -234,10 +234,10 @@ func CheckLimits(limits []Limit) []Fault {
 		checkName(add, l.Name, i, func(j int) string { return limits[j].Name })
 		checkKinds(add, l.Kinds)
 		if l.Count < 1 || l.Count > 10_000 {
-			add("count", fmt.Sprintf("%d is out of bounds; give 1 to 10,000", l.Count))
+			add("count", fmt.Sprintf("%d is out of range; use a number from 1 to 10,000", l.Count))
 		}
 		if l.Per < correction.Duration(60e9) || l.Per > MaxWithin {
-			add("per", l.Per.String()+" is out of bounds; give 1m to 30d")
+			add("per", l.Per.String()+" is out of range; use a duration from 1m to 30d")
 		}
 	}
 	return out

@@ -78,12 +78,12 @@ func ParseRoles(names ...string) (Set, error) {
 	for _, n := range names {
 		one := SetOf(Role(n))
 		if one == 0 {
-			return 0, fmt.Errorf("%q is not a role; give one of %s", n, All)
+			return 0, fmt.Errorf("%q is not a role; use one of %s", n, All)
 		}
 		s |= one
 	}
 	if s == 0 {
-		return 0, fmt.Errorf("no role is given; give one of %s", All)
+		return 0, fmt.Errorf("at least one role is required; use one of %s", All)
 	}
 	return s, nil
 }

@@ -26,7 +26,7 @@ func Parse(data []byte) (*Plan, error) {
 		}
 		return &p, nil
 	}
-	f := Fault{Detail: "not valid JSON: " + err.Error()}
+	f := Fault{Detail: "the plan is not valid JSON: " + err.Error()}
 	if sem, ok := errors.AsType[*json.SemanticError](err); ok {
 		f.Path = dotted(sem.JSONPointer)
 		switch {
@@ -35,7 +35,7 @@ func Parse(data []byte) (*Plan, error) {
 		case sem.Err != nil:
 			f.Detail = sem.Err.Error()
 		default:
-			f.Detail = "wrong type: a JSON " + sem.JSONKind.String() + " is not allowed here"
+			f.Detail = "the value has the wrong type, because a JSON " + sem.JSONKind.String() + " is not allowed here"
 		}
 	}
 	return nil, Faults{f}
@@ -59,11 +59,11 @@ func dotted(p jsontext.Pointer) string {
 func (p *Plan) Canonical() ([]byte, error) {
 	data, err := json.Marshal(p, json.Deterministic(true))
 	if err != nil {
-		return nil, fmt.Errorf("encode plan: %w", err)
+		return nil, fmt.Errorf("cannot encode the plan as JSON: %w", err)
 	}
 	v := jsontext.Value(data)
 	if err := v.Canonicalize(); err != nil {
-		return nil, fmt.Errorf("encode plan: %w", err)
+		return nil, fmt.Errorf("cannot encode the plan as JSON: %w", err)
 	}
 	return v, nil
 }

@@ -171,7 +171,11 @@ func (g *gate) ask(rule, subject, path string, bad bool, format string, args ...
 		return
 	}
 	t.Failed++
-	f := Finding{Rule: rule, Level: r.Level, Subject: subject, Message: fmt.Sprintf(format, args...), Do: r.Do, At: g.p.Pos(path)}
+	message := fmt.Sprintf(format, args...)
+	if !strings.HasSuffix(message, "?") {
+		message = strings.TrimSuffix(message, ".") + "."
+	}
+	f := Finding{Rule: rule, Level: r.Level, Subject: subject, Message: message, Do: r.Do, At: g.p.Pos(path)}
 	for j := range g.seen.Waivers {
 		w := &g.seen.Waivers[j]
 		if w.Rule == rule && w.Subject == subject && g.now.Before(w.Until) && (f.Waiver == nil || f.Waiver.Until.Before(w.Until)) {
@@ -182,7 +186,7 @@ func (g *gate) ask(rule, subject, path string, bad bool, format string, args ...
 }
 
 // Explanation of the score, for readers of the report.
-const scoreHow = "share of checks passed; one that blocks counts 10, one that warns 3, a note 1; a waived finding counts as not passed, a check that could not be made not at all; halved until the plan is ready"
+const scoreHow = "The score is the weighted share of checks that passed (blocking 10, warning 3, note 1), halved until the plan is ready. Waived findings count as failed, and skipped checks do not count."
 
 func (g *gate) report() Report {
 	r := Report{Org: g.p.Org, At: g.now, Observed: g.seen.Made(), Findings: g.findings, NotMade: []NotMade{}, Checks: g.tallies, Matrix: g.matrix, Cover: g.covers,

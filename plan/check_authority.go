@@ -100,7 +100,7 @@ func (g *gate) authority() {
 	holders := g.holdersOf
 	for _, role := range authority.Roles {
 		if rules := named[role]; len(rules) > 0 {
-			g.ask(ruleNobodyHolds, "role/"+string(role), "authority", len(holders(authority.SetOf(role))) == 0, "nobody has the role %s, which %s names", role, few(rules))
+			g.ask(ruleNobodyHolds, "role/"+string(role), "authority", len(holders(authority.SetOf(role))) == 0, "No operator has the role %s, which is used in these approval rules: %s", role, few(rules))
 		}
 	}
 	alone := []string{}
@@ -122,7 +122,7 @@ func (g *gate) authority() {
 		q.proposers |= authority.SetOf(a.Roles...)
 		q.rules = slicesx.AppendUnique(q.rules, a.Rules...)
 	}
-	g.ask(ruleOwnLoosening, "act/loosen", "authority", len(alone) > 0, "one person alone can lift a correction (%s)", few(alone))
+	g.ask(ruleOwnLoosening, "act/loosen", "authority", len(alone) > 0, "One operator can lift a correction without anyone's approval, under these rules: %s", few(alone))
 	for _, q := range quorums {
 		g.quorum(q)
 	}
@@ -158,10 +158,10 @@ func (g *gate) quorum(q *quorum) {
 		}
 	}
 	none := len(short) == len(proposers)
-	takes := fmt.Sprintf("to %s takes %s of %s (%s)", actText(q.act), words.Plural(int64(q.others), "other"), strings.Join(q.approvers.Names(), " or "), few(q.rules))
-	g.ask(ruleNoQuorum, subject, path, none, "%s, and in total %s one of these roles", takes, holds(len(pool)))
+	takes := fmt.Sprintf("To %s, an operator needs %s from the role %s (rule %s)", actText(q.act), words.Plural(int64(q.others), "approval"), strings.Join(q.approvers.Names(), " or "), few(q.rules))
+	g.ask(ruleNoQuorum, subject, path, none, "%s. Operators cannot approve their own requests, and %s such a role", takes, holds(len(pool)))
 	if !none {
-		g.ask(ruleTightQuorum, subject, path, len(short) > 0, "%s; proposed by %s, fewer can agree", takes, few(short))
+		g.ask(ruleTightQuorum, subject, path, len(short) > 0, "%s. Too few other operators can approve a request from %s", takes, few(short))
 	}
 }
 
@@ -170,9 +170,9 @@ func holds(n int) string {
 	case 0:
 		return "no one has"
 	case 1:
-		return "one person has"
+		return "only one person has"
 	}
-	return fmt.Sprintf("%d people have", n)
+	return fmt.Sprintf("only %d people have", n)
 }
 
 // holdersOf returns the names of the people with any of the roles, sorted: from their accounts
@@ -215,7 +215,7 @@ func (g *gate) holes() {
 			rule = ruleHole
 		}
 		cases := open[act]
-		g.ask(rule, "act/"+string(act), "authority", len(cases) > 0, "no rule says who may %s: %s", actText(act), few(cases))
+		g.ask(rule, "act/"+string(act), "authority", len(cases) > 0, "No approval rule in the plan says who may %s, so the built-in rule applies to these cases: %s", actText(act), few(cases))
 	}
 }
 
@@ -227,12 +227,22 @@ func commandOf(q authority.Question) string {
 // actText returns an act as a verb.
 func actText(a authority.Act) string {
 	switch a {
+	case authority.Tighten:
+		return "apply a correction"
+	case authority.Loosen:
+		return "lift or relax a correction"
+	case authority.Decide:
+		return "make an incident decision"
+	case authority.Unmask:
+		return "read or erase personal data"
+	case authority.Rekey:
+		return "replace a signing key"
 	case authority.Irreversible:
-		return "seal or destroy weights"
+		return "seal or destroy model weights"
 	case authority.ApplyPlan:
 		return "apply a plan"
 	case authority.Staff:
-		return "give roles"
+		return "assign roles"
 	}
 	return string(a)
 }

@@ -15,10 +15,10 @@ func (g *gate) fallbacks() {
 		m, subject := &g.p.Models[i], "model/"+g.p.Models[i].Name
 		f := g.fallback[m.Fallback]
 		reason := m.Fallback == NoFallback && strings.TrimSpace(m.NoFallback) != ""
-		g.ask(ruleNoFallback, subject, ref("models", i, "fallback"), f == nil && !reason, "it has no fallback, and no reason for none")
+		g.ask(ruleNoFallback, subject, ref("models", i, "fallback"), f == nil && !reason, "Model %s has no fallback, and the plan does not explain why", m.Name)
 		if s := g.served[m.Name]; s != nil && s.Configured && f != nil {
 			said := cmp.Or(s.Fallback, NoFallback)
-			g.ask(ruleOtherFallback, subject, ref("models", i, "fallback"), s.Fallback != f.Model, "gateways fall back to %s, but the plan says %s", said, f.Model)
+			g.ask(ruleOtherFallback, subject, ref("models", i, "fallback"), s.Fallback != f.Model, "The fallback of %s is %s in the gateway configuration, but %s in the plan", m.Name, said, f.Model)
 		}
 	}
 	for i := range g.p.Fallbacks {
@@ -30,12 +30,12 @@ func (g *gate) fallbackReady(i int) {
 	f, subject := &g.p.Fallbacks[i], "fallback/"+g.p.Fallbacks[i].Name
 	path := func(field string) string { return ref("fallbacks", i, field) }
 	flaws, maybe := g.flaws(f)
-	g.ask(ruleSharesFlaw, subject, path("shares_with"), len(flaws) > 0, "it has the same flaw: %s", few(flaws))
-	g.ask(ruleMayShare, subject, path("shares_with"), len(maybe) > 0, "%s is a threat to both, and the plan does not say whether they share the flaw", few(maybe))
+	g.ask(ruleSharesFlaw, subject, path("shares_with"), len(flaws) > 0, "Fallback %s has the same flaw as a model that it replaces (%s)", f.Name, few(flaws))
+	g.ask(ruleMayShare, subject, path("shares_with"), len(maybe) > 0, "Fallback %s and a model that it replaces are both listed under the threat %s, so they may share a flaw", f.Name, few(maybe))
 	g.load(i)
 	g.checkFallbackDrill(i)
-	g.ask(ruleNoDifferences, subject, path("differences"), strings.TrimSpace(f.Differences) == "", "the plan does not say how it behaves differently")
-	g.ask(ruleFallbackUnserved, subject, path("model"), g.served[f.Model] == nil, "no gateway serves %s", f.Model)
+	g.ask(ruleNoDifferences, subject, path("differences"), strings.TrimSpace(f.Differences) == "", "The plan does not say how fallback %s behaves differently from the models that it replaces", f.Name)
+	g.ask(ruleFallbackUnserved, subject, path("model"), g.served[f.Model] == nil, "Fallback %s uses the model %s, which no gateway serves", f.Name, f.Model)
 	if own := g.served[f.Model]; own != nil && own.Upstream != "" {
 		var same []string
 		for _, name := range g.standsFor(f) {
@@ -43,7 +43,7 @@ func (g *gate) fallbackReady(i int) {
 				same = append(same, name)
 			}
 		}
-		g.ask(ruleSameUpstream, subject, path("model"), len(same) > 0, "it comes from %s, as %s does", own.Upstream, few(same))
+		g.ask(ruleSameUpstream, subject, path("model"), len(same) > 0, "Fallback %s uses the same provider (%s) as %s, so one outage would affect both", f.Name, own.Upstream, few(same))
 	}
 }
 
@@ -70,7 +70,7 @@ func (g *gate) flaws(f *Fallback) (flaws, maybe []string) {
 	for _, name := range g.standsFor(f) {
 		all[name] = true
 		if m := g.models[name]; m != nil && m == g.models[f.Model] {
-			say(&flaws, "it is made of "+m.Name)
+			say(&flaws, "both are based on "+m.Name)
 		}
 	}
 	stands := func(name string) bool { return all[name] }
@@ -117,5 +117,5 @@ func (g *gate) load(i int) {
 		}
 	}
 	g.ask(ruleOverload, subject, ref("fallbacks", i, "capacity"), float64(need) > f.Capacity,
-		"it carries %g requests a second, and peaks add up to %d (%s)", f.Capacity, need, few(parts))
+		"Fallback %s can handle %g requests per second, but would get up to %d at peak times (%s)", f.Name, f.Capacity, need, few(parts))
 }

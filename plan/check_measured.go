@@ -21,7 +21,7 @@ func declaredNote(day string) string {
 	if day == "" {
 		return ""
 	}
-	return " (the plan declares a test on " + day + ", which does not count)"
+	return ". The plan declares a test on " + day + ", but only tests that Andon recorded count"
 }
 
 // checkReview checks that no model has changed since the plan was applied. A plan that differs from the active
@@ -34,7 +34,7 @@ func (g *gate) checkReview() {
 		}
 	}
 	texts := slicesx.Map(changes, func(c ModelChange) string { return c.Text })
-	g.ask(ruleReviewReopened, "plan", "models", len(changes) > 0, "its review is due, because %s", few(texts))
+	g.ask(ruleReviewReopened, "plan", "models", len(changes) > 0, "The plan is due for review, because %s", few(texts))
 }
 
 // checkSurfaceProbe checks what probes have found at the public address of a surface that goes through gateways.
@@ -42,15 +42,15 @@ func (g *gate) checkSurfaceProbe(i int) {
 	s := &g.p.Surfaces[i]
 	subject, path := "surface/"+s.Name, ref("surfaces", i, "url")
 	probe := slicesx.Find(g.seen.Surfaces, func(p SurfaceProbe) bool { return p.Surface == s.Name })
-	g.ask(ruleBypassed, subject, path, probe.Bypassed, "probes found that it bypasses the gateways: %s", probe.Why)
+	g.ask(ruleBypassed, subject, path, probe.Bypassed, "Test requests to surface %s bypassed the gateways, so corrections do not apply there: %s", s.Name, probe.Why)
 	if probe.Bypassed {
 		return
 	}
-	why := "probes have not confirmed that a gateway answers at its url"
+	why := "no test request to its url has confirmed that a gateway responds there"
 	if s.URL == "" {
-		why = "it has no url, so probes cannot check that a gateway answers there"
+		why = "it has no url to which Andon can send a test request"
 	}
-	g.ask(ruleUnprobed, subject, path, !probe.Confirmed || probe.URL != s.URL, "%s", why)
+	g.ask(ruleUnprobed, subject, path, !probe.Confirmed || probe.URL != s.URL, "Surface %s might bypass the gateways, because %s", s.Name, why)
 }
 
 // checkFallbackDrill checks that the last drill of a fallback's model has passed, at the capacity in the plan.
@@ -61,16 +61,16 @@ func (g *gate) checkFallbackDrill(i int) {
 	why := ""
 	switch {
 	case drill.ID == "":
-		why = "its model " + f.Model + " was never tested in a drill" + declaredNote(f.TestedAt.String())
+		why = "The fallback model " + f.Model + " has never been load tested in a drill" + declaredNote(f.TestedAt.String())
 	case !drill.Passed:
-		why = "the last drill of its model " + f.Model + " has failed (" + drill.ID + ")"
+		why = "The last drill of the fallback model " + f.Model + " failed (" + drill.ID + ")"
 	case drill.PerSecond > 0 && drill.PerSecond < f.Capacity:
-		why = fmt.Sprintf("the plan declares %g requests a second, but drill %s measured %.1f", f.Capacity, drill.ID, drill.PerSecond)
+		why = fmt.Sprintf("The plan says that fallback %s handles %g requests per second, but drill %s measured only %.1f", f.Name, f.Capacity, drill.ID, drill.PerSecond)
 	}
 	g.ask(ruleNeverTested, subject, path, why != "", "%s", why)
 	if why == "" {
 		last := Date{drill.At}
-		g.ask(ruleTestOld, subject, path, g.old(last, testAge), "its last drill was on %s", last)
+		g.ask(ruleTestOld, subject, path, g.old(last, testAge), "Fallback %s was last tested on %s, more than 180 days ago", f.Name, last)
 	}
 }
 
@@ -89,9 +89,9 @@ func (g *gate) checkContactAnswer(i int) {
 	c := &g.p.Contacts[i]
 	subject, path := "contact/"+c.Name, ref("contacts", i, "verified_at")
 	last := Date{g.seen.Verified[c.Name]}
-	g.ask(ruleUnverified, subject, path, last.IsZero(), "it has not answered a test message yet%s", declaredNote(c.VerifiedAt.String()))
+	g.ask(ruleUnverified, subject, path, last.IsZero(), "Contact %s has not acknowledged a test message yet%s", c.Name, declaredNote(c.VerifiedAt.String()))
 	if !last.IsZero() {
-		g.ask(ruleExpired, subject, path, g.old(last, time.Duration(c.TestEvery())), "it was last verified on %s; every %s is due", last, c.TestEvery())
+		g.ask(ruleExpired, subject, path, g.old(last, time.Duration(c.TestEvery())), "Contact %s was last verified on %s, but must be verified every %s", c.Name, last, c.TestEvery())
 	}
 }
 
@@ -103,10 +103,10 @@ func (g *gate) checkReceiver(i int) {
 	for _, contact := range d.Contacts {
 		last.Time = timex.Later(last.Time, g.seen.Received[contact])
 	}
-	g.ask(ruleUntested, subject, path, last.IsZero(), "its criticality is %s, and its receiver was never tested%s",
-		d.Criticality, declaredNote(d.ReceiverTestedAt.String()))
+	g.ask(ruleUntested, subject, path, last.IsZero(), "Dependent system %s has criticality %s, but none of its contacts has followed the link in a test message%s",
+		d.Name, d.Criticality, declaredNote(d.ReceiverTestedAt.String()))
 	if !last.IsZero() {
-		g.ask(ruleReceiverOld, subject, path, g.old(last, testAge), "its receiver was last tested on %s", last)
+		g.ask(ruleReceiverOld, subject, path, g.old(last, testAge), "Dependent system %s last acknowledged a test message on %s, more than 180 days ago", d.Name, last)
 	}
 }
 
@@ -119,7 +119,7 @@ func (g *gate) checkExampleAddresses() {
 			names = append(names, c.Name)
 		}
 	}
-	g.ask(ruleExampleAddress, "contacts", "contacts", len(names) > 0, "example addresses, which reach nobody, are left in %s", few(names))
+	g.ask(ruleExampleAddress, "contacts", "contacts", len(names) > 0, "These contacts still have example addresses, which cannot receive messages: %s", few(names))
 }
 
 // hasExampleAddress reports whether a channel's URL or mail address is in a domain that is reserved for examples.

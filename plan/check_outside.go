@@ -36,7 +36,7 @@ func (g *gate) dependants() {
 		c, subject := &g.p.Contacts[i], "contact/"+g.p.Contacts[i].Name
 		g.checkContactAnswer(i)
 		onlyPhone := len(c.Channels) > 0 && !slices.ContainsFunc(c.Channels, func(ch Channel) bool { return ch.Kind != "phone" })
-		g.ask(ruleOnlyPhone, subject, ref("contacts", i, "channels"), onlyPhone, "it has only a phone number, and Andon makes no calls: someone has to call it for each notice")
+		g.ask(ruleOnlyPhone, subject, ref("contacts", i, "channels"), onlyPhone, "Contact %s has only a phone number. Andon cannot make phone calls, so an operator must deliver each notice", c.Name)
 	}
 	g.checkExampleAddresses()
 	planned, keyed := map[string]bool{}, map[string]bool{}
@@ -46,23 +46,23 @@ func (g *gate) dependants() {
 	for i := range g.p.Dependants {
 		d, subject := &g.p.Dependants[i], "dependant/"+g.p.Dependants[i].Name
 		path := func(field string) string { return ref("dependants", i, field) }
-		g.ask(ruleNoContact, subject, path("contacts"), len(d.Contacts) == 0, "it has no contact")
+		g.ask(ruleNoContact, subject, path("contacts"), len(d.Contacts) == 0, "Dependent system %s has no contact to notify during an incident", d.Name)
 		if critical(d) {
 			f := g.fallback[d.Fallback]
 			has := f != nil
 			if d.Fallback == "" { // then the models' own fallbacks apply
 				has = !slices.ContainsFunc(d.Models, func(m string) bool { return g.p.FallbackOf(m) == nil })
 			}
-			g.ask(ruleNoSafety, subject, path("fallback"), !has, "its criticality is %s, and it has no fallback", d.Criticality)
+			g.ask(ruleNoSafety, subject, path("fallback"), !has, "Dependent system %s has criticality %s, but no fallback model to use during a stop", d.Name, d.Criticality)
 			g.checkReceiver(i)
 		}
 		for j, org := range d.Orgs {
 			planned[org] = true
-			g.ask(ruleOrgNoKeys, subject+"/"+org, path("orgs")+index(j), !keyed[org], "no key is in force for org %s", org)
+			g.ask(ruleOrgNoKeys, subject+"/"+org, path("orgs")+index(j), !keyed[org], "Dependent system %s lists the organization %s, which has no valid API key", d.Name, org)
 		}
 	}
 	g.orgs(ruleUnplannedOrg, "dependants", func(o *OrgSeen) (asked, bad bool, why string) {
-		return o.Criticality == "high" || o.Criticality == CriticalitySafety, !planned[o.Name], "its keys say criticality " + o.Criticality + ", and no dependant has it"
+		return o.Criticality == "high" || o.Criticality == CriticalitySafety, !planned[o.Name], "Organization " + o.Name + " has API keys with criticality " + o.Criticality + ", but the plan does not list it as a dependent system"
 	})
 }
 
@@ -85,7 +85,7 @@ func (g *gate) orgs(rule, path string, is func(*OrgSeen) (asked, bad bool, why s
 		}
 	}
 	if len(lack) > manyOrgs {
-		g.ask(rule, "orgs", path, true, "%d orgs, such as %s: %s", len(lack), strings.Join(lack[:shownNames], ", "), whys[0])
+		g.ask(rule, "orgs", path, true, "%s. This check fails for %d organizations, such as %s", whys[0], len(lack), strings.Join(lack[:shownNames], ", "))
 		return
 	}
 	for i, org := range lack {
@@ -121,7 +121,7 @@ func (g *gate) terms() {
 					stuck = append(stuck, row.Threat)
 				}
 			}
-			g.ask(ruleTermsForbid, "org/"+org, ref("terms", i, "orgs")+index(j), len(stuck) > 0, "its terms (%s) forbid every correction that answers %s", t.Name, few(stuck))
+			g.ask(ruleTermsForbid, "org/"+org, ref("terms", i, "orgs")+index(j), len(stuck) > 0, "The contract terms of %s (%s) forbid every correction that mitigates the threat %s", org, t.Name, few(stuck))
 		}
 	}
 	under := map[string]bool{}
@@ -131,7 +131,7 @@ func (g *gate) terms() {
 		}
 	}
 	g.orgs(ruleNoTerms, "terms", func(o *OrgSeen) (asked, bad bool, why string) {
-		return true, !under[o.Name], "it has " + words.Plural(int64(o.Keys), "key") + " in force, and no terms say what its agreement permits"
+		return true, !under[o.Name], "Organization " + o.Name + " has " + words.Plural(int64(o.Keys), "valid API key") + ", but the plan does not say which corrections its contract permits"
 	})
 }
 
@@ -144,12 +144,12 @@ func (r *Rung) permittedBy(t *Terms) bool {
 func (g *gate) retention() {
 	for i := range g.p.Retention {
 		r := &g.p.Retention[i]
-		g.ask(ruleNoBasis, "retention/"+r.Class, ref("retention", i, "basis"), strings.TrimSpace(r.Basis) == "", "the plan does not say why it is kept for %s", r.Keep)
+		g.ask(ruleNoBasis, "retention/"+r.Class, ref("retention", i, "basis"), strings.TrimSpace(r.Basis) == "", "The plan does not say why records of the class %s are kept for %s", r.Class, r.Keep)
 	}
 	for _, class := range RetentionClasses {
 		if class == "prompts" {
 			continue // prompts are kept as long as the evidence
 		}
-		g.ask(ruleNoRetention, "retention/"+class, "retention", g.p.RetentionOf(class) == nil, "the plan does not say how long it is kept")
+		g.ask(ruleNoRetention, "retention/"+class, "retention", g.p.RetentionOf(class) == nil, "The plan does not say how long to keep records of the class %s", class)
 	}
 }

@@ -39,7 +39,7 @@ func (g *gate) demands() []demand {
 			need(a.Roles, actText(a.act))
 		}
 		if a.Approvals > 0 && a.Within < urgent {
-			need(a.Approvers, "agree to "+actText(a.act))
+			need(a.Approvers, "approve a request to "+actText(a.act))
 		}
 	}
 	return out
@@ -57,7 +57,7 @@ func (g *gate) rosters() {
 		} else {
 			good = append(good, *r)
 		}
-		g.ask(ruleRosterBroken, "roster/"+r.Name, ref("rosters", i, "name"), err != nil, "%s", why)
+		g.ask(ruleRosterBroken, "roster/"+r.Name, ref("rosters", i, "name"), err != nil, "An on-call roster is invalid: %s", why)
 		g.roster(i)
 	}
 	used := map[string]bool{}
@@ -81,19 +81,19 @@ func (g *gate) rosters() {
 		subject := "role/" + strings.Join(d.roles.Names(), "+")
 		on := func(r *Roster) bool { return d.roles.Has(r.Role) }
 		has := slices.ContainsFunc(good, func(r Roster) bool { return on(&r) })
-		g.ask(ruleNoRoster, subject, "rosters", !has, "no roster has %s, who are needed to %s", label, strings.Join(d.acts, " or "))
-		union(ruleRoleGap, subject, "rosters", "nobody who may "+strings.Join(d.acts, " or ")+" ("+label+") is on call", on)
+		g.ask(ruleNoRoster, subject, "rosters", !has, "No on-call roster covers the role %s, which is needed to %s", label, strings.Join(d.acts, " or "))
+		union(ruleRoleGap, subject, "rosters", "Nobody who may "+strings.Join(d.acts, " or ")+" ("+label+") is on call", on)
 	}
 	owners := map[string]bool{}
 	for i := range g.p.Triggers {
 		owners[g.p.Triggers[i].Owner] = true
 	}
 	for _, team := range slices.Sorted(maps.Keys(owners)) {
-		union(ruleTeamGap, "team/"+team, g.rosterPath(team), "nobody of team "+team+", which owns triggers, is on call", func(r *Roster) bool { return r.Team == team })
+		union(ruleTeamGap, "team/"+team, g.rosterPath(team), "Nobody from team "+team+", which owns triggers, is on call", func(r *Roster) bool { return r.Team == team })
 	}
 	for i := range g.p.Rosters {
 		if r := &g.p.Rosters[i]; !used[r.Name] {
-			union(ruleRosterGap, "roster/"+r.Name, ref("rosters", i, "shifts"), "nobody is on call", func(o *Roster) bool { return o.Name == r.Name })
+			union(ruleRosterGap, "roster/"+r.Name, ref("rosters", i, "shifts"), "Nobody from roster "+r.Name+" is on call", func(o *Roster) bool { return o.Name == r.Name })
 		}
 	}
 }
@@ -133,14 +133,14 @@ func (g *gate) roster(i int) {
 	for j := range r.Shifts {
 		s := &r.Shifts[j]
 		people = slicesx.AppendUnique(people, s.people()...)
-		g.ask(ruleNoDeputy, subject+"/shift"+index(j), ref("rosters", i, "shifts")+index(j), len(s.people()) == 1, "only one person is on call")
+		g.ask(ruleNoDeputy, subject+"/shift"+index(j), ref("rosters", i, "shifts")+index(j), len(s.people()) == 1, "Shift %d of roster %s has only one person on call, with no deputy", j+1, r.Name)
 	}
-	g.ask(ruleOnePerson, subject, ref("rosters", i, "shifts"), len(people) == 1, "%s is the only person on it", few(people))
+	g.ask(ruleOnePerson, subject, ref("rosters", i, "shifts"), len(people) == 1, "On-call roster %s depends on one person, %s", r.Name, few(people))
 	for _, p := range people {
 		roles, has := g.roles[p]
-		g.ask(ruleNoAccount, subject+"/"+p, ref("rosters", i, "shifts"), !has, "%s has no account", p)
+		g.ask(ruleNoAccount, subject+"/"+p, ref("rosters", i, "shifts"), !has, "On-call roster %s lists %s, who has no operator account", r.Name, p)
 		if has {
-			g.ask(ruleLacksRole, subject+"/"+p, ref("rosters", i, "shifts"), !roles.Has(r.Role), "%s is on call as %s, but has the role %s", p, r.Role, roles)
+			g.ask(ruleLacksRole, subject+"/"+p, ref("rosters", i, "shifts"), !roles.Has(r.Role), "Operator %s is on call as %s, but their account lacks that role (it has %s)", p, r.Role, roles)
 		}
 	}
 }

@@ -13,7 +13,7 @@ const unknownCallers = 0.1
 func (g *gate) routes() {
 	for i := range g.p.Surfaces {
 		s, subject := &g.p.Surfaces[i], "surface/"+g.p.Surfaces[i].Name
-		g.ask(ruleDirect, subject, ref("surfaces", i, "route"), s.Route == RouteDirect, "no gateway is in between: no correction can reach it")
+		g.ask(ruleDirect, subject, ref("surfaces", i, "route"), s.Route == RouteDirect, "Requests through surface %s do not pass a gateway, so Andon cannot restrict them", s.Name)
 		if s.Route != RouteGateway {
 			continue
 		}
@@ -21,16 +21,16 @@ func (g *gate) routes() {
 		for j, name := range s.Gateways {
 			subject, at := subject+"/"+name, ref("surfaces", i, "gateways")+index(j)
 			w := g.points[name]
-			g.ask(ruleUnknownGateway, subject, at, w == nil, "gateway %s was never seen", name)
+			g.ask(ruleUnknownGateway, subject, at, w == nil, "Surface %s lists gateway %s, which has never connected to the control plane", s.Name, name)
 			if w != nil {
-				g.ask(ruleStaleGateway, subject, at, w.State == "stale" || w.State == "refused", "gateway %s is %s", name, w.State)
+				g.ask(ruleStaleGateway, subject, at, w.State == "stale" || w.State == "refused", "Gateway %s of surface %s is in the state %q, so it may not enforce new corrections", name, s.Name, w.State)
 			}
 		}
 	}
 	for i := range g.p.Partners {
 		p, subject := &g.p.Partners[i], "partner/"+g.p.Partners[i].Name
-		g.ask(rulePartnerControls, subject, ref("partners", i, "controls"), len(p.Controls) == 0, "no correction is agreed with it")
-		g.ask(rulePartnerWithin, subject, ref("partners", i, "within"), p.Within == 0, "it has not agreed within which time it acts")
+		g.ask(rulePartnerControls, subject, ref("partners", i, "controls"), len(p.Controls) == 0, "Partner %s hosts your models, but has not agreed to apply any corrections", p.Name)
+		g.ask(rulePartnerWithin, subject, ref("partners", i, "within"), p.Within == 0, "The plan does not say how quickly partner %s must apply a correction", p.Name)
 	}
 	for i := range g.p.Models {
 		g.model(i)
@@ -39,7 +39,7 @@ func (g *gate) routes() {
 	if t := g.seen.Traffic; t != nil {
 		for _, u := range t.Unknown {
 			if u.Dimension == "orgs" {
-				g.ask(ruleUnknownCallers, "traffic/orgs", "", u.Share > unknownCallers, "the org of %.0f %% of requests is unknown: a correction for one org does not reach them", 100*u.Share)
+				g.ask(ruleUnknownCallers, "traffic/orgs", "", u.Share > unknownCallers, "The organization is unknown for %.0f%% of requests, so a correction for one organization would miss them", 100*u.Share)
 			}
 		}
 	}
@@ -55,13 +55,13 @@ func (g *gate) model(i int) {
 			points = points || s.Route == RouteGateway
 		}
 	}
-	g.ask(ruleNoInternal, subject, ref("models", i, "surfaces"), !internal, "no surface is for internal use: corrections cannot reach your own people's use")
+	g.ask(ruleNoInternal, subject, ref("models", i, "surfaces"), !internal, "The plan does not say how your own staff and systems access %s, so corrections may miss internal use", m.Name)
 	if !points {
 		return
 	}
-	g.ask(ruleUnservedModel, subject, ref("models", i, "name"), g.served[m.Name] == nil, "no gateway serves it")
+	g.ask(ruleUnservedModel, subject, ref("models", i, "name"), g.served[m.Name] == nil, "Model %s is in the plan, but no gateway serves it", m.Name)
 	for j, d := range m.Derivatives {
-		g.ask(ruleDerivative, "derivative/"+d.Name, ref("models", i, "derivatives")+index(j)+".name", g.served[d.Name] == nil && !g.versioned(m.Name, d.Name), "no gateway knows it as %s's", m.Name)
+		g.ask(ruleDerivative, "derivative/"+d.Name, ref("models", i, "derivatives")+index(j)+".name", g.served[d.Name] == nil && !g.versioned(m.Name, d.Name), "The plan lists %s as a derivative of %s, but no gateway serves it", d.Name, m.Name)
 	}
 	var versions []string
 	for _, w := range g.seen.Gateways {
@@ -69,7 +69,7 @@ func (g *gate) model(i int) {
 	}
 	slices.Sort(versions)
 	for _, v := range versions {
-		g.ask(ruleVersion, subject+"/"+v, ref("models", i, "versions"), !slices.Contains(m.Versions, v), "gateways serve version %s, which is not in the plan", v)
+		g.ask(ruleVersion, subject+"/"+v, ref("models", i, "versions"), !slices.Contains(m.Versions, v), "Version %s of %s is served but missing from the plan", v, m.Name)
 	}
 }
 
@@ -81,11 +81,11 @@ func (g *gate) versioned(model, name string) bool {
 // unplanned checks for observed models and gateways that are not in the plan.
 func (g *gate) unplanned() {
 	for _, s := range g.seen.Models {
-		g.ask(ruleUnplannedModel, "model/"+s.Name, "models", g.models[s.Name] == nil, "gateways serve it, but it is not in the plan")
+		g.ask(ruleUnplannedModel, "model/"+s.Name, "models", g.models[s.Name] == nil, "%s is served but missing from the plan", s.Name)
 	}
 	for _, w := range g.seen.Gateways {
 		used := slices.ContainsFunc(g.p.Surfaces, func(s Surface) bool { return slices.Contains(s.Gateways, w.Name) })
-		g.ask(ruleUnplannedPoint, "gateway/"+w.Name, "surfaces", !used, "no surface of the plan names it")
+		g.ask(ruleUnplannedPoint, "gateway/"+w.Name, "surfaces", !used, "Gateway %s is known to the control plane but missing from the plan", w.Name)
 	}
 }
 

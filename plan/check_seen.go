@@ -140,9 +140,9 @@ func (w *Gateway) point() playbook.Point {
 
 // Reasons why a rule cannot be checked.
 const (
-	noServer  = "no control plane was asked"
-	noTraffic = "no gateway has recorded traffic, or none has answered"
-	noKeys    = "no keys were issued: gateways know callers by other means"
+	noServer  = "the plan was checked offline, without a control plane"
+	noTraffic = "no gateway has reported any traffic"
+	noKeys    = "Andon has no valid API keys, so it does not know your callers' organizations"
 )
 
 func needsServer(o *Observed) string {

@@ -18,20 +18,20 @@ import (
 // triggerWorks checks that a trigger can fire, and can do what the plan says then.
 func (g *gate) triggerWorks(t *Trigger, subject string, path func(string) string) {
 	field, why := g.p.unknownType(t)
-	g.ask(ruleTriggerType, subject, path(field), why != "", "%s", why)
+	g.ask(ruleTriggerType, subject, path(field), why != "", "Trigger %s may never fire, because %s", t.Name, why)
 	if field, why = g.p.unknownField(t); why == "" {
 		field, why = g.seen.unknownCaller(t)
 	}
-	g.ask(ruleTriggerField, subject, path(field), why != "", "%s", why)
+	g.ask(ruleTriggerField, subject, path(field), why != "", "Trigger %s may not fire as intended, because %s", t.Name, why)
 	why = g.p.longWindow(t)
-	g.ask(ruleTriggerWindow, subject, path("window"), why != "", "%s", why)
+	g.ask(ruleTriggerWindow, subject, path("window"), why != "", "Trigger %s may not fire as intended, because %s", t.Name, why)
 	if t.StopGap {
 		why = g.p.NeverApplies(t)
-		g.ask(ruleTriggerApplies, subject, path("stop_gap"), why != "", "it will only propose: %s", why)
+		g.ask(ruleTriggerApplies, subject, path("stop_gap"), why != "", "Trigger %s can never apply its playbook's temporary containment automatically, because %s", t.Name, why)
 	}
 	if pb := g.p.Playbook(t.Playbook); pb != nil && pb.StopGap != nil { // with stop_gap, the rule above reports it
 		name := lackingVar(pb, t.fullestSubject())
-		g.ask(ruleTriggerFills, subject, path("playbook"), name != "" && !t.StopGap, "the containment of %s needs the variable %s, for which it never has a value", pb.Name, name)
+		g.ask(ruleTriggerFills, subject, path("playbook"), name != "" && !t.StopGap, "Trigger %s cannot supply the variable %s, which the temporary containment of playbook %s needs", t.Name, name, pb.Name)
 	}
 }
 
@@ -56,12 +56,12 @@ func (t *Trigger) steps() (steps []NextSignal, prefixes []string) {
 func (p *Plan) unknownType(t *Trigger) (field, why string) {
 	unknown := func(name string) string {
 		if name == trigger.SignalFired {
-			return "triggers do not count " + name
+			return "triggers cannot count signals of the type " + name
 		}
 		if _, known := p.SignalType(name); known || name == "" {
 			return ""
 		}
-		return fmt.Sprintf("%s is an unknown type of signal: gateways do not send it, and the plan does not declare it%s", quote(name),
+		return fmt.Sprintf("the signal type %s is neither built in nor declared in the plan%s", quote(name),
 			meant(signaltype.Nearest(name, p.SignalNames()...)))
 	}
 	steps, prefixes := t.steps()
@@ -80,7 +80,7 @@ func (o *Observed) unknownCaller(t *Trigger) (field, why string) {
 	steps, prefixes := t.steps()
 	for i, step := range steps {
 		if org := step.Where["org"]; org != "" && len(orgs) > 0 && !slices.Contains(orgs, org) {
-			return prefixes[i] + "where.org", "org " + quote(org) + " has no valid API key" + meant(correction.Nearest(org, orgs))
+			return prefixes[i] + "where.org", "organization " + quote(org) + " has no valid API key" + meant(correction.Nearest(org, orgs))
 		}
 		if key := step.Where["key"]; key != "" && o.LastKey > 0 {
 			digits, isID := strings.CutPrefix(key, "k-")
@@ -103,7 +103,7 @@ func meant(nearest string) string {
 // Senders other than gateways can add fields and amounts, so only the values of the common fields are checked for them.
 func (p *Plan) unknownField(t *Trigger) (field, why string) {
 	if t.Absent && t.Per != "" && len(p.expected(t)) == 0 {
-		return "per", "an absence goes by the names in the plan, which has no " + t.Per
+		return "per", "a trigger with \"absent: true\" watches each " + t.Per + " in the plan, and the plan lists none"
 	}
 	steps, prefixes := t.steps()
 	for i, step := range steps {
@@ -121,14 +121,14 @@ func (p *Plan) unknownField(t *Trigger) (field, why string) {
 		fields := slices.Concat(trigger.Fields, kind.Fields)
 		for _, name := range slices.Sorted(maps.Keys(step.Where)) {
 			if !slices.Contains(fields, name) {
-				return prefixes[i] + "where." + name, kind.Name + " has no field " + quote(name) + meant(correction.Nearest(name, fields))
+				return prefixes[i] + "where." + name, kind.Name + " signals have no field " + quote(name) + meant(correction.Nearest(name, fields))
 			}
 		}
 		switch {
 		case i == 0 && t.Distinct != "" && !slices.Contains(fields, t.Distinct):
-			return "distinct", kind.Name + " has no field " + quote(t.Distinct) + meant(correction.Nearest(t.Distinct, fields))
+			return "distinct", kind.Name + " signals have no field " + quote(t.Distinct) + meant(correction.Nearest(t.Distinct, fields))
 		case i == 0 && t.Sum != "" && !slices.Contains(kind.Amounts, t.Sum):
-			return "sum", kind.Name + " has no amount " + quote(t.Sum) + meant(correction.Nearest(t.Sum, kind.Amounts))
+			return "sum", kind.Name + " signals have no amount " + quote(t.Sum) + meant(correction.Nearest(t.Sum, kind.Amounts))
 		}
 	}
 	return "", ""
@@ -147,10 +147,10 @@ func (p *Plan) ValidateNew() error {
 	for i := range p.Triggers {
 		t := &p.Triggers[i]
 		if field, why := p.unknownType(t); why != "" && (strict || p.misspelt(t.Signal)) {
-			c.wrong(at("triggers", i, field), why+" (list the types: andon signals types; declare your own in the section signals)")
+			c.wrong(at("triggers", i, field), why+" (declare your own types in the plan's signals section, or list the known ones: andon signals types)")
 		}
 		if kept := p.signalsKept(); t.Window > kept && strict {
-			c.wrong(at("triggers", i, "window"), fmt.Sprintf("%s is longer than the retention of signals, %s; shorten it, or keep requests for longer (signals are kept for 30d at most)", t.Window, kept))
+			c.wrong(at("triggers", i, "window"), fmt.Sprintf("the window of %s is longer than the signal retention period of %s; shorten the window, or increase the retention of requests (signals are kept for at most 30d)", t.Window, kept))
 		}
 	}
 	return c.err()
@@ -179,9 +179,9 @@ func (p *Plan) signalsKept() correction.Duration {
 func (p *Plan) longWindow(t *Trigger) string {
 	switch kept := p.signalsKept(); {
 	case t.Window > kept:
-		return fmt.Sprintf("its window of %s is longer than the retention of signals, %s: after a restart it counts only those that are kept", t.Window, kept)
+		return fmt.Sprintf("the trigger's window of %s is longer than the signal retention period of %s, so its count is incomplete after a restart", t.Window, kept)
 	case 3*time.Duration(t.Window) > time.Duration(kept):
-		return fmt.Sprintf("its window of %s is more than a third of the retention of signals, %s: after a restart it can repeat a firing", t.Window, kept)
+		return fmt.Sprintf("the trigger's window of %s is more than a third of the signal retention period of %s, so it can fire twice after a restart", t.Window, kept)
 	}
 	return ""
 }

@@ -50,11 +50,11 @@ func (p *Plan) impossibleValue(kind signaltype.Type, name, value string) string 
 		}
 	case "network":
 		if _, err := field.ParsePrefix(value); err != nil && kind.From == signaltype.Gateway {
-			return quote(value) + " is not an address or a network"
+			return quote(value) + " is not an IP address or a CIDR range"
 		}
 	}
 	if allowed == nil || slices.Contains(allowed, value) {
 		return ""
 	}
-	return fmt.Sprintf("the %s of %s is never %s, only one of %s", name, kind.Name, quote(value), strings.Join(allowed, ", "))
+	return fmt.Sprintf("the %s of a %s signal is never %s (possible values: %s)", name, kind.Name, quote(value), strings.Join(allowed, ", "))
 }

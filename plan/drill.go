@@ -56,16 +56,16 @@ type DrillDue struct {
 
 // Text says both in a line.
 func (d *DrillDue) Text() string {
-	text := "never held"
+	text := "never run"
 	if d.Last != nil {
-		text = fmt.Sprintf("last on %s (%s)", d.Last.At.UTC().Format(dateForm), d.Last.ID)
+		text = fmt.Sprintf("last run on %s (%s)", d.Last.At.UTC().Format(dateForm), d.Last.ID)
 		if !d.Last.Passed {
 			text += ", FAILED"
 		}
 		text += ": " + d.Last.Summary
 	}
 	if !d.Due.IsZero() {
-		text += "; due " + d.Due.UTC().Format("2006-01-02 15:04 UTC")
+		text += "; next due " + d.Due.UTC().Format("2006-01-02 15:04 UTC")
 	}
 	return text
 }
@@ -123,7 +123,7 @@ func (s *DrillSchedule) slot() (day string, minute int, err error) {
 		day, clock = "", day
 	}
 	if minute, err = Minute(clock); err != nil || minute == 24*60 || weekly && !slices.Contains(Days, day) {
-		return "", 0, fmt.Errorf(`%s is not a time of the week; write "Tue 10:00", or "10:00" for any day`, quote(s.At))
+		return "", 0, fmt.Errorf(`%s is not a valid time for a drill; write "Tue 10:00", or "10:00" for any day`, quote(s.At))
 	}
 	return day, minute, nil
 }
@@ -134,7 +134,7 @@ func (c *checker) drills() {
 	for i := range c.p.Drills {
 		s, path := &c.p.Drills[i], func(field string) string { return at("drills", i, field) }
 		if c.word(path("what"), s.What, true, DrillKinds...) && seen[s.What] {
-			c.wrong(path("what"), quote(s.What)+" occurs twice; each kind can have only one schedule")
+			c.wrong(path("what"), quote(s.What)+" is listed twice, but each kind of drill can have only one schedule")
 		}
 		seen[s.What] = true
 		c.length(path("every"), s.Every, day, 366*day, true)
@@ -154,10 +154,10 @@ func (g *gate) drills() {
 		subject, path := "drill/"+d.What, "drills"
 		if i := slices.IndexFunc(g.p.Drills, func(s DrillSchedule) bool { return s.What == d.What }); i >= 0 {
 			path = ref("drills", i, "what")
-			g.ask(ruleDrillMissed, subject, path, d.Last == nil || g.now.Sub(d.Due) > DrillGrace, "%s", d.Text())
+			g.ask(ruleDrillMissed, subject, path, d.Last == nil || g.now.Sub(d.Due) > DrillGrace, "The scheduled %s drill is overdue (%s)", d.What, d.Text())
 		}
 		if d.Last != nil {
-			g.ask(ruleDrillFailed, subject, path, !d.Last.Passed, "%s has failed: %s", d.Last.ID, d.Last.Summary)
+			g.ask(ruleDrillFailed, subject, path, !d.Last.Passed, "The last %s drill (%s) failed: %s", d.What, d.Last.ID, d.Last.Summary)
 		}
 	}
 }

@@ -49,11 +49,11 @@ func Duties(p *Plan) []Duty {
 		owners[p.Triggers[i].Owner] = true
 	}
 	for _, team := range slices.Sorted(maps.Keys(owners)) {
-		add("team/"+team, "nobody of team "+team, func(r *Roster) bool { return r.Team == team })
+		add("team/"+team, "nobody from team "+team, func(r *Roster) bool { return r.Team == team })
 	}
 	for i := range p.Rosters {
 		if name := p.Rosters[i].Name; !used[name] {
-			add("roster/"+name, "nobody of roster "+name, func(r *Roster) bool { return r.Name == name })
+			add("roster/"+name, "nobody from roster "+name, func(r *Roster) bool { return r.Name == name })
 		}
 	}
 	return out

@@ -26,11 +26,11 @@ var DefaultEvaluations = Evaluations{Calls: 200, For: correction.Duration(time.H
 func (e Evaluations) Fault() (field, detail string) {
 	switch d := time.Duration(e.For); {
 	case e.Calls < 1 || e.Calls > 5000:
-		return "calls", fmt.Sprintf("%d is out of bounds; give 1 to 5000, such as 200", e.Calls)
+		return "calls", fmt.Sprintf("the request limit for evals must be between 1 and 5000, but is %d", e.Calls)
 	case d < time.Minute || d > 24*time.Hour:
-		return "for", e.For.String() + " is out of bounds; give 1m to 24h, such as 1h"
+		return "for", "the time limit for evals must be between 1m and 24h, but is " + e.For.String()
 	case !(e.Dollars >= 0 && e.Dollars <= 100_000):
-		return "dollars", fmt.Sprintf("%g is out of bounds; give up to 100000, such as 5", e.Dollars)
+		return "dollars", fmt.Sprintf("the spending limit for evals must be between 0 and 100000 US dollars, but is %g", e.Dollars)
 	}
 	return "", ""
 }
@@ -43,6 +43,6 @@ func (c *checker) evaluations() {
 	if field, detail := e.Fault(); field != "" {
 		c.wrong("evaluations."+field, detail)
 	} else if e.Dollars == 0 {
-		c.wrong("evaluations.dollars", "missing: give the most that the calls may cost, such as 5")
+		c.wrong("evaluations.dollars", "the spending limit for evals is missing; enter an amount in US dollars, such as 5")
 	}
 }

@@ -31,6 +31,7 @@ func (p Position) String() string {
 // over all files, as in the Plan. For a list or a map it is the position of the field's name.
 // It is zero if the plan was not read from files.
 func (p *Plan) Pos(path string) Position {
+	path = p.respellPath(path)
 	for {
 		if at, ok := p.places[path]; ok || path == "" {
 			return Position(at.Position)
@@ -98,7 +99,7 @@ func (fs *faults) err() error {
 	})
 	if fs.more > 0 {
 		last := &fs.list[len(fs.list)-1]
-		last.Detail += fmt.Sprintf(" (and %d more faults, which are not listed)", fs.more)
+		last.Detail += fmt.Sprintf(" (and %d more errors, which are not listed)", fs.more)
 		fs.more = 0
 	}
 	return fs.list

@@ -34,7 +34,7 @@ func Load(fsys fs.FS) (*Plan, error) {
 	fs := &faults{}
 	sources, _, err := read(fsys, fs)
 	if err != nil {
-		return nil, fmt.Errorf("read plan: %w", err)
+		return nil, fmt.Errorf("cannot read the plan: %w", err)
 	}
 	missing := len(fs.list) > 0
 	p := &Plan{files: filesDigest(sources)}
@@ -65,7 +65,7 @@ func Load(fsys fs.FS) (*Plan, error) {
 func LoadPlaybook(name string, data []byte) (*playbook.Playbook, error) {
 	fs, p := &faults{}, &playbook.Playbook{}
 	if places, _ := readSources(p, []source{{name, data}}, fs); len(places) == 0 && len(fs.list) == 0 {
-		fs.add(Fault{Position: Position{File: name}, Detail: "is empty; a playbook has a name and steps"})
+		fs.add(Fault{Position: Position{File: name}, Detail: "the file is empty, but a playbook needs a name and steps"})
 	}
 	if err := fs.err(); err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func read(fsys fs.FS, faults *faults) (sources []source, unread []string, err er
 		case err != nil:
 			return err
 		case looked > maxLooked:
-			bad("", "the folder has more than %d files and folders; give the plan's own folder", maxLooked)
+			bad("", "the folder has more than %d files and folders; use a folder that contains only the plan", maxLooked)
 			return fs.SkipAll
 		case name == ".":
 		case strings.HasPrefix(path.Base(name), "."):
@@ -111,19 +111,19 @@ func read(fsys fs.FS, faults *faults) (sources []source, unread []string, err er
 			}
 		case e.IsDir():
 			if strings.Count(name, "/") >= maxFolders {
-				bad(name, "folders are nested more than %d levels deep", maxFolders)
+				bad(name, "the plan's folders are nested more than %d levels deep; move the files to a higher level", maxFolders)
 				return fs.SkipDir
 			}
 		case e.Type()&fs.ModeSymlink != 0:
-			bad(name, "is a symbolic link; put the file itself into the plan's folder")
+			bad(name, "this file is a symbolic link, which plans do not allow; copy the file itself into the plan's folder")
 		case !isYAML:
 			if !isDocument(name) {
 				unread = append(unread, name)
 			}
 		case !e.Type().IsRegular():
-			bad(name, "is not a regular file")
+			bad(name, "this is not a regular file; remove it from the plan's folder")
 		case len(sources) == MaxFiles:
-			bad(name, "the plan has more than %d files", MaxFiles)
+			bad(name, "the plan has more than %d files; merge some of them", MaxFiles)
 			return fs.SkipAll
 		default:
 			data, why, err := readFile(fsys, name)
@@ -135,7 +135,7 @@ func read(fsys fs.FS, faults *faults) (sources []source, unread []string, err er
 				return nil
 			}
 			if total += len(data); total > MaxBytes {
-				bad(name, "the plan's files have more than %d bytes together", MaxBytes)
+				bad(name, "the plan's files have more than %d bytes in total; shorten the plan", MaxBytes)
 				return fs.SkipAll
 			}
 			sources = append(sources, source{name, data})
@@ -146,7 +146,7 @@ func read(fsys fs.FS, faults *faults) (sources []source, unread []string, err er
 		return nil, nil, err
 	}
 	if len(sources) == 0 && len(faults.list) == 0 {
-		return nil, unread, errors.New("the folder has no file that ends in .yaml or .yml; to write an example into another folder: andon plan init")
+		return nil, unread, errors.New("the folder has no file that ends in .yaml or .yml")
 	}
 	slices.SortFunc(sources, func(a, b source) int { return strings.Compare(a.name, b.name) })
 	return sources, unread, nil
@@ -164,14 +164,14 @@ func readFile(fsys fs.FS, name string) (data []byte, why string, err error) {
 		return nil, "", err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, "is not a regular file", nil
+		return nil, "this is not a regular file; remove it from the plan's folder", nil
 	}
 	data, err = io.ReadAll(io.LimitReader(f, MaxFileBytes+1))
 	if err != nil {
 		return nil, "", err
 	}
 	if len(data) > MaxFileBytes {
-		return nil, fmt.Sprintf("has more than %d bytes; split it into several files", MaxFileBytes), nil
+		return nil, fmt.Sprintf("the file has more than %d bytes; split it into several files", MaxFileBytes), nil
 	}
 	return data, "", nil
 }

@@ -16,11 +16,11 @@ import (
 
 // missed says what is lost if an entry is removed, for sections in which that loosens.
 var missed = map[string]string{
-	"models": "a model is no longer in the inventory", "surfaces": "a way to models is no longer in the inventory", "partners": "a partner is no longer in the inventory",
-	"threats": "a threat is no longer in the plan", "triggers": "nothing watches for it any more", "playbooks": "a playbook is gone", "fallbacks": "there is no fallback any more",
-	"limits": "a limit is gone", "rosters": "it no longer puts people on call", "dependants": "the system is no longer considered or notified, and gets no fallback first",
-	"contacts": "notices can no longer be sent to it", "terms": "the agreement is no longer considered", "retention": "the plan no longer says how long records are kept",
-	"drills": "the drill is no longer scheduled", "examples": "the classifier's filters can no longer be probed",
+	"models": "the plan no longer covers this model", "surfaces": "the plan no longer covers this route to a model", "partners": "the plan no longer covers this hosting partner",
+	"threats": "the plan no longer covers this threat", "triggers": "this trigger no longer opens incidents", "playbooks": "responders can no longer run this playbook", "fallbacks": "the plan no longer has this fallback model",
+	"limits": "this limit on one operator's unconfirmed corrections no longer applies", "rosters": "this roster no longer puts anyone on call", "dependants": "this dependent system is no longer notified of a stop or moved to its fallback first",
+	"contacts": "this contact no longer receives notices", "terms": "corrections are no longer checked against this customer contract", "retention": "the plan no longer says how long records are kept",
+	"drills": "the drill is no longer scheduled", "examples": "Andon can no longer test the filters that use this classifier",
 }
 
 // direction says which change of a field loosens.
@@ -41,33 +41,33 @@ var ways = map[string]struct {
 	direction
 	why string
 }{
-	"plan.review_by": {up, "the next review is later"}, "plan.assurance": {lost, "no other team checks the owner's work"},
-	"plan.undo_alone": {longer, "one person can undo a correction of their own for longer"},
-	"models.versions": {lost, "a version is no longer in the inventory"}, "models.derivatives": {lost, "a derivative is no longer in the inventory"},
-	"models.surfaces": {lost, "a way to the model is no longer in the inventory"}, "models.fallback": {lost, "there is no fallback any more"},
-	"surfaces.gateways": {lost, "fewer gateways are in between"}, "partners.controls": {lost, "the partner carries out less"}, "partners.within": {up, "the partner takes longer"},
-	"surfaces.url":      {lost, "its public address is no longer checked"},
-	"partners.contacts": {lost, "fewer people are notified"},
-	"threats.severity":  {up, "it counts as less severe"}, "threats.models": {lost, "a model is left out"}, "threats.indicators": {lost, "it has fewer indicators"},
-	"threats.triggers": {lost, "fewer triggers"}, "threats.playbooks": {lost, "fewer playbooks"}, "threats.detect_within": {up, "it may be detected later"}, "threats.review_by": {up, "the next review is later"},
-	"triggers.count": {up, "more has to happen"}, "triggers.window": {down, "it has to happen faster"}, "triggers.severity": {up, "it counts as less severe"},
-	"triggers.stop_gap": {off, "its stop-gap is no longer pre-authorised"}, "triggers.playbook": {lost, "nothing is proposed any more"}, "triggers.ceiling": {down, "automation may do less"},
-	"triggers.when": {other, "it may count less"}, "triggers.then": {other, "something else has to follow"}, "triggers.share": {longer, "more has to happen"},
-	"triggers.where": {gained, "it counts less"}, "triggers.owner": {lost, "it has no owner"},
-	"playbooks.stop_gap": {lost, "no stop-gap any more"}, "playbooks.stop_gap.for": {down, "the stop-gap ends earlier"}, "playbooks.steps": {lost, "a step is gone"},
-	"playbooks.exit": {lost, "fewer conditions before it ends"}, "playbooks.steps.correction": {lost, "a correction is gone"},
-	"limits.count": {up, "more restrictions before others have to review them"}, "limits.per": {down, "more restrictions before others have to review them"},
-	"teams.members": {gained, "more people are in the team, and may read what is restricted to it"}, "teams.roles": {gained, "the plan counts on its members for more roles; their accounts do not change"},
-	"rosters.shifts.people": {lost, "fewer people are on call"}, "rosters.shifts.deputy": {lost, "there is no deputy"},
-	"dependants.hold_down": {off, "it is cut without its fallback"}, "dependants.notice": {down, "it is told later"}, "dependants.contacts": {lost, "fewer people are told"},
-	"dependants.orgs": {lost, "an org is no longer considered"}, "dependants.models": {lost, "a model is no longer considered"}, "dependants.fallback": {lost, "it has no fallback"},
-	"dependants.criticality": {down, "it counts as less critical"},
-	"contacts.channels":      {lost, "fewer ways to it"}, "contacts.verify_every": {up, "tested less often"},
-	"contacts.orgs": {lost, "a customer is no longer told"}, "contacts.audience": {other, "notices to it may need fewer operators"}, "playbooks.release": {other, "customers may be told without an operator"},
-	"plan.evaluations": {other, "regression cases get other bounds, and a commander may be allowed to except them alone"}, "plan.evaluations.commander_alone": {other, "a commander can except regression cases alone"},
-	"plan.evaluations.calls": {up, "regression cases may make more calls"}, "plan.evaluations.for": {up, "their exception lasts longer"}, "plan.evaluations.dollars": {up, "their calls may cost more"},
-	"drills.every":  {up, "it is held less often"},
-	"terms.default": {up, "corrections need more than before"}, "terms.clauses.word": {up, "corrections need more than before"}, "terms.clauses.notice": {up, "corrections wait longer"},
+	"plan.review_by": {up, "the plan's next review is postponed"}, "plan.assurance": {lost, "no independent team audits the plan"},
+	"plan.undo_alone": {longer, "operators have more time to lift their own corrections without approval"},
+	"models.versions": {lost, "the plan covers fewer versions of the model"}, "models.derivatives": {lost, "the plan covers fewer fine-tunes or aliases of the model"},
+	"models.surfaces": {lost, "the plan covers fewer routes to the model"}, "models.fallback": {lost, "the model no longer has a fallback"},
+	"surfaces.gateways": {lost, "the plan lists fewer gateways for this route"}, "partners.controls": {lost, "the partner applies fewer kinds of correction"}, "partners.within": {up, "the partner has more time to apply a correction"},
+	"surfaces.url":      {lost, "Andon no longer checks that this public address leads to a gateway"},
+	"partners.contacts": {lost, "fewer of the partner's contacts are notified"},
+	"threats.severity":  {up, "the threat is rated as less severe"}, "threats.models": {lost, "the threat covers fewer models"}, "threats.indicators": {lost, "the plan lists fewer ways to detect the threat"},
+	"threats.triggers": {lost, "fewer triggers watch for the threat"}, "threats.playbooks": {lost, "fewer playbooks mitigate the threat"}, "threats.detect_within": {up, "the threat may be detected later"}, "threats.review_by": {up, "the threat's next review is postponed"},
+	"triggers.count": {up, "the trigger needs a higher count to fire"}, "triggers.window": {down, "the trigger must reach its threshold in a shorter time"}, "triggers.severity": {up, "the trigger opens incidents with a lower severity"},
+	"triggers.stop_gap": {off, "the trigger no longer applies temporary containment automatically"}, "triggers.playbook": {lost, "the trigger no longer suggests a playbook"}, "triggers.ceiling": {down, "the trigger may apply only lower stop levels automatically"},
+	"triggers.when": {other, "the trigger's new condition may match fewer signals"}, "triggers.then": {other, "the trigger needs a different sequence of signals to fire"}, "triggers.share": {longer, "the trigger needs a higher percentage to fire"},
+	"triggers.where": {gained, "the trigger matches fewer signals"}, "triggers.owner": {lost, "no team owns the trigger"},
+	"playbooks.stop_gap": {lost, "the playbook no longer has a temporary containment"}, "playbooks.stop_gap.for": {down, "the temporary containment ends earlier"}, "playbooks.steps": {lost, "a step is removed from the playbook"},
+	"playbooks.exit": {lost, "an exit criterion is removed from the playbook"}, "playbooks.steps.correction": {lost, "a correction is removed from the playbook"},
+	"limits.count": {up, "one operator can apply more corrections before another must confirm them"}, "limits.per": {down, "one operator can apply more corrections before another must confirm them"},
+	"teams.members": {gained, "the new members can read records that are restricted to the team"}, "teams.roles": {gained, "the plan expects the team's members to have more roles, although their accounts do not change"},
+	"rosters.shifts.people": {lost, "fewer people are on call"}, "rosters.shifts.deputy": {lost, "the shift no longer has a deputy"},
+	"dependants.hold_down": {off, "the dependent system is no longer moved to its fallback before a stop"}, "dependants.notice": {down, "the dependent system is promised less advance notice"}, "dependants.contacts": {lost, "fewer of the dependent system's contacts are notified"},
+	"dependants.orgs": {lost, "the dependent system covers fewer organizations"}, "dependants.models": {lost, "the dependent system covers fewer models"}, "dependants.fallback": {lost, "the dependent system no longer has its own fallback"},
+	"dependants.criticality": {down, "the dependent system is rated as less critical"},
+	"contacts.channels":      {lost, "there are fewer ways to reach the contact"}, "contacts.verify_every": {up, "the contact gets test messages less often"},
+	"contacts.orgs": {lost, "the contact no longer receives notices for one of its organizations"}, "contacts.audience": {other, "notices to the contact may need fewer approvals"}, "playbooks.release": {other, "notices may be sent to customers without an operator's approval"},
+	"plan.evaluations": {other, "evals get different limits, and an incident lead may be able to exempt them from corrections without approval"}, "plan.evaluations.commander_alone": {other, "an incident lead can exempt evals from corrections without approval"},
+	"plan.evaluations.calls": {up, "evals may send more requests"}, "plan.evaluations.for": {up, "evals stay exempt from corrections for longer"}, "plan.evaluations.dollars": {up, "evals may cost more"},
+	"drills.every":  {up, "the drill runs less often"},
+	"terms.default": {up, "the customer's contract makes corrections harder to apply"}, "terms.clauses.word": {up, "the customer's contract makes corrections harder to apply"}, "terms.clauses.notice": {up, "the customer is owed more advance notice of a correction"},
 }
 
 var brackets = regexp.MustCompile(`\[[^\]]*\]`)
@@ -80,19 +80,19 @@ func weaker(section, path string, a, b any) string {
 	}
 	if at == "surfaces.route" {
 		if scale(a) < scale(b) {
-			return "the way is less controlled"
+			return "you have less control over this route to a model"
 		}
 		return ""
 	}
 	if strings.HasPrefix(at+".", section+".restoration.") && (a != nil || path != "restoration") {
-		return "access may return sooner, or through weaker gates"
+		return "access may be restored sooner, or after weaker checks"
 	}
 	if strings.HasPrefix(at+".", "plan.signal_senders.") {
-		return "other operators can tell gates that a source of signals works"
+		return "different operators can vouch that a monitoring system is working during a restoration"
 	}
 	if at == "plan.way_back" {
 		if a == WayBackRequired {
-			return "a lift in one step no longer needs --at-once"
+			return "corrections can be lifted in one step without --at-once"
 		}
 		return ""
 	}
@@ -133,7 +133,7 @@ func weakerKeep(a, b any) string {
 	case scale(b) < scale(a):
 		return "records are erased earlier"
 	case scale(b) > scale(a):
-		return "records of people are kept longer"
+		return "records that may contain personal data are kept longer"
 	}
 	return ""
 }
@@ -231,26 +231,26 @@ func compare(a, b authority.Answer, act authority.Act) (out []Change) {
 		out = append(out, Change{Section: "acts", Name: string(act), Field: field, What: Changed, Old: fmt.Sprint(old), New: fmt.Sprint(new), Loosens: why})
 	}
 	if b.Approvals < a.Approvals {
-		add("approvals", a.Approvals, b.Approvals, "fewer others have to agree")
+		add("approvals", a.Approvals, b.Approvals, "this action needs fewer approvals")
 	}
 	was, is := authority.SetOf(a.Roles...), authority.SetOf(b.Roles...)
 	if is&^was != 0 {
-		add("roles", was, is, "more people may do it")
+		add("roles", was, is, "more roles may take this action")
 	}
 	if act == authority.Tighten && was&^is != 0 {
-		add("roles", was, is, "fewer people may tighten")
+		add("roles", was, is, "fewer roles may apply corrections")
 	}
 	if b.Approvals == 0 {
 		return out
 	}
 	if was, is := authority.SetOf(a.Approvers...), authority.SetOf(b.Approvers...); a.Approvals > 0 && is&^was != 0 {
-		add("approvers", was, is, "more people may agree to it")
+		add("approvers", was, is, "more roles may approve this action")
 	}
 	if a.Approvals > 0 && b.Within > a.Within {
-		add("within", time.Duration(a.Within), time.Duration(b.Within), "others have more time to approve")
+		add("within", time.Duration(a.Within), time.Duration(b.Within), "approvers have more time to respond")
 	}
 	if act == authority.Tighten && a.Approvals > 0 && a.Then == authority.Stay && b.Then == authority.Lapse {
-		add("then", a.Then, b.Then, "a restriction ends if it is not ratified")
+		add("then", a.Then, b.Then, "a correction now ends if nobody confirms it in time")
 	}
 	return out
 }
@@ -268,7 +268,7 @@ func caseWords(q authority.Question) string {
 		s += fmt.Sprintf(", share %s%.3g", over, *q.Share)
 	}
 	if q.TermsForbid {
-		s += ", against the terms"
+		s += ", against a customer's contract terms"
 	}
 	return s
 }

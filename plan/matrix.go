@@ -113,9 +113,9 @@ func (g *gate) tooLarge() string {
 	}
 	switch {
 	case shifts > maxShifts:
-		return fmt.Sprintf("its rosters have %d shifts; at most %d can be checked", shifts, maxShifts)
+		return fmt.Sprintf("The plan's on-call rosters have %d shifts, but Andon can check at most %d", shifts, maxShifts)
 	case rungs*(len(g.p.Models)+len(g.p.Terms))+named*orgs > maxWork:
-		return fmt.Sprintf("%d corrections answer threats of %d models under %d terms for %d orgs: more than can be checked; share playbooks, or make several plans", rungs, len(g.p.Models), len(g.p.Terms), orgs)
+		return fmt.Sprintf("The plan is too large to check, with %d corrections, %d models and %d contracts for %d organizations", rungs, len(g.p.Models), len(g.p.Terms), orgs)
 	}
 	return ""
 }
@@ -368,7 +368,7 @@ func (r *Rung) Permitted() string {
 		parts = append(parts, "not for "+r.Forbidden.String())
 	}
 	if r.NoticeFor.Count > 0 {
-		parts = append(parts, "notice "+r.Notice.String()+" for "+r.NoticeFor.String())
+		parts = append(parts, r.Notice.String()+" notice for "+r.NoticeFor.String())
 	}
 	if len(parts) == 0 {
 		return "yes"

@@ -76,7 +76,7 @@ const dateForm = "2006-01-02"
 func ParseDate(s string) (Date, error) {
 	t, err := time.Parse(dateForm, s)
 	if err != nil || t.Year() < 2000 || t.Year() > 2199 {
-		return Date{}, fmt.Errorf("%s is not a calendar day; write for example 2027-01-31", quote(s))
+		return Date{}, fmt.Errorf("%s is not a valid date between 2000 and 2199; use the format 2027-01-31", quote(s))
 	}
 	return Date{t}, nil
 }
@@ -105,7 +105,7 @@ func (d Date) MarshalJSON() ([]byte, error) { return strconv.AppendQuote(nil, d.
 func (d *Date) UnmarshalJSON(data []byte) error {
 	s, err := strconv.Unquote(string(data))
 	if err != nil || len(data) == 0 || data[0] != '"' {
-		return errors.New("a day must be a string, such as \"2027-01-31\"")
+		return errors.New("a date must be a string, such as \"2027-01-31\"")
 	}
 	return d.UnmarshalText([]byte(s))
 }

@@ -45,7 +45,7 @@ func (c *checker) restorations() {
 		if t, known := c.p.SignalType(name); !known {
 			c.wrong(path, c.unknownSignal(name))
 		} else if t.From == signaltype.Gateway {
-			c.wrong(path, "Andon sends these signals itself, and knows when some are missing")
+			c.wrong(path, "Andon produces this signal type itself, so it needs no sender; remove this entry")
 		}
 		c.values(path, c.p.SignalSenders[name], maxLine, true)
 	}
@@ -70,9 +70,9 @@ func (c *checker) unknownSignal(name string) string {
 		return ""
 	}
 	if near := signaltype.Nearest(name, c.p.SignalNames()...); near != "" {
-		return "there is no type of signal " + quote(name) + "; did you mean " + near + "?"
+		return "there is no signal type " + quote(name) + "; did you mean " + near + "?"
 	}
-	return "there is no type of signal " + quote(name) + "; declare it under signals"
+	return "there is no signal type " + quote(name) + "; declare it in the plan's signals section"
 }
 
 // restorations checks that each stage can see the calls that it needs, by its cap and the recorded traffic.
@@ -90,6 +90,6 @@ func (g *gate) restorations() {
 				first = i
 			}
 		}
-		g.ask(ruleFewSamples, subject, at(path+".steps", first, ""), len(short) > 0, "%s", strings.Join(says, "; "))
+		g.ask(ruleFewSamples, subject, at(path+".steps", first, ""), len(short) > 0, "A staged restoration of access may stall: %s", strings.Join(says, "; "))
 	})
 }

@@ -26,7 +26,7 @@ type span struct{ from, to int }
 func (s *Shift) spans() ([]span, error) {
 	from, err := Minute(s.From)
 	if err != nil || from == 24*60 {
-		return nil, fmt.Errorf("from: %s is not a time of day at which a shift can begin; write 00:00 to 23:59", quote(s.From))
+		return nil, fmt.Errorf("from: %s is not a valid start time for a shift; write 00:00 to 23:59", quote(s.From))
 	}
 	to, err := Minute(s.To)
 	if err != nil {
@@ -49,7 +49,7 @@ func (s *Shift) spans() ([]span, error) {
 	}
 	for _, d := range s.Days {
 		if d != Daily && !slices.Contains(Days, d) {
-			return nil, fmt.Errorf("days: %s is not a day; write %s or %s", quote(d), strings.Join(Days, ", "), Daily)
+			return nil, fmt.Errorf("days: %s is not a day of the week; write %s or %s", quote(d), strings.Join(Days, ", "), Daily)
 		}
 	}
 	return out, nil
@@ -227,7 +227,7 @@ func gapText(gaps []Gap, loc *time.Location) string {
 	if more := len(kinds) - shownGaps; more > 0 {
 		parts = append(parts, fmt.Sprintf("%d more", more))
 	}
-	return fmt.Sprintf("%s %s; %d min in a year, first %s", strings.Join(parts, ", "), loc, minutes(total), gaps[0].From.In(loc).Format("2006-01-02"))
+	return fmt.Sprintf("%s, time zone %s. The gaps add up to %d min in the next year, starting on %s", strings.Join(parts, ", "), loc, minutes(total), gaps[0].From.In(loc).Format("2006-01-02"))
 }
 
 // minutes rounds up: a minute counts as uncovered if a second of it is.

@@ -5,7 +5,6 @@ import (
 	"encoding/hex"
 	"net/url"
 	"path"
-	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -109,7 +108,7 @@ func (r *Report) SARIF(folder, version string) ([]byte, error) {
 	}
 	inv := sarifInvocation{Successful: true, Notifications: []sarifNotification{}}
 	for _, n := range r.NotMade {
-		inv.Notifications = append(inv.Notifications, sarifNotification{"note", sarifMessage{"not checked: " + n.Title + ": " + n.Why}, sarifID{n.Rule}})
+		inv.Notifications = append(inv.Notifications, sarifNotification{"note", sarifMessage{"The check \"" + n.Title + "\" was skipped, because " + n.Why + "."}, sarifID{n.Rule}})
 	}
 	run.Invocations = append(run.Invocations, inv)
 	first := r.firstFile()
@@ -133,7 +132,7 @@ func (r *Report) firstFile() string {
 func (f *Finding) sarif(folder, first string) sarifResult {
 	sum := sha256.Sum256([]byte(f.Rule + "\x00" + f.Subject))
 	out := sarifResult{RuleID: f.Rule, RuleIndex: ruleIndex[f.Rule], Level: sarifLevels[f.Level],
-		Message:      sarifMessage{f.Subject + ": " + f.Message + ". " + strings.ToUpper(f.Do[:1]) + f.Do[1:] + "."},
+		Message:      sarifMessage{f.Subject + ": " + f.Message + " " + f.Do},
 		Locations:    []sarifLocation{{Logical: []sarifLogical{{f.Subject}}}},
 		Fingerprints: map[string]string{"andonPlanFinding/v1": hex.EncodeToString(sum[:])}}
 	at := f.At

@@ -2,7 +2,9 @@ package plan
 
 import (
 	_ "embed"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/go-json-experiment/json"
@@ -20,14 +22,36 @@ import (
 // refers editors to it.
 const SchemaFile = "plan.schema.json"
 
-//go:embed plan.go
-var planSource string
+// fieldDescriptions describes the plan's types and fields for users. A line "[package.Type] text" starts a type,
+// and each line "field: text" after it describes one field.
+//
+//go:embed fields.txt
+var fieldDescriptions string
 
-//go:embed evaluation.go
-var evaluationSource string
+// readDescriptions adds fieldDescriptions and the allowed values to texts.
+func readDescriptions(texts map[string]*schema.Text) {
+	var current, text string
+	for _, line := range strings.Split(fieldDescriptions, "\n") {
+		if header, isType := strings.CutPrefix(line, "["); isType {
+			current, text, _ = strings.Cut(header, "] ")
+			texts[current] = &schema.Text{Text: text, Fields: map[string]schema.Field{}}
+		} else if name, text, isField := strings.Cut(line, ": "); isField {
+			texts[current].Fields[name] = schema.Field{Text: text, One: allowed[current][name]}
+		}
+	}
+}
 
-//go:embed drill.go
-var drillSource string
+// addFileNames makes the schema of a type accept either name of its renamed field, but not both.
+func addFileNames(def object) {
+	fields := def["properties"].(object)
+	for stored, name := range fileNames {
+		if field, has := fields[stored].(object); has {
+			fields[name] = maps.Clone(field)
+			field["description"], field["deprecated"] = "The older name of `"+name+"`. Do not set both.", true
+			def["not"] = object{"required": []string{stored, name}}
+		}
+	}
+}
 
 // Schema returns the JSON Schema (draft 2020-12) of a plan's files, which is generated from the
 // types of this package. Editors use it for completion and checks. Load checks more than it can
@@ -57,19 +81,17 @@ var makeSchema = sync.OnceValue(func() []byte {
 		"authority.Role":      {As: object{"type": "string", "enum": authority.All.Names()}},
 		"authority.Act":       {As: object{"type": "string", "enum": authority.ActNames()}},
 	}
-	for name, fields := range allowed {
-		texts[name] = &schema.Text{Fields: map[string]schema.Field{}}
-		for f, values := range fields {
-			texts[name].Fields[f] = schema.Field{One: values}
-		}
-	}
-	for _, s := range []string{planSource, drillSource, evaluationSource, playbook.Source, stage.Source, authority.Source, correction.Source} {
+	readDescriptions(texts)
+	// The comments in the source code describe the types that only the control plane fills in.
+	for _, s := range []string{playbook.Source, stage.Source, authority.Source, correction.Source} {
 		schema.ReadComments(texts, s)
 	}
 	defs := schema.New("#/$defs/", texts)
 	top := defs.Members(Plan{})
+	addFileNames(top)
 	for name, def := range defs.All {
 		def := def.(object)
+		addFileNames(def)
 		if needed, ok := def["required"].([]string); ok {
 			def["required"] = slices.DeleteFunc(needed, func(f string) bool {
 				return slices.Contains(optional[name], f) || def["properties"].(object)[f].(object)["type"] == "boolean"
@@ -79,8 +101,7 @@ var makeSchema = sync.OnceValue(func() []byte {
 	severity := defs.All["Threat"].(object)["properties"].(object)["severity"].(object)
 	severity["minimum"], severity["maximum"] = 1, 4
 	delete(top, "required") // a plan can be divided into any number of files
-	top["$schema"], top["title"] = "https://json-schema.org/draft/2020-12/schema", "A file of an Andon plan"
-	top["description"] = "One file of the plan: any of these sections. Lists of several files are put together; what is not a list stands in one file."
+	top["$schema"], top["title"] = "https://json-schema.org/draft/2020-12/schema", "Andon plan file"
 	top["$defs"] = defs.All
 	data, err := json.Marshal(top, json.Deterministic(true), jsontext.WithIndent("  "))
 	if err != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 
 	"github.com/go-json-experiment/json"
 
@@ -31,15 +32,22 @@ func readSources(into any, sources []source, fs *faults) (places map[string]yaml
 			zeros(c, path, r)
 		}
 	}
+	target := reflect.ValueOf(into).Elem()
+	decoded := reflect.New(makeFileType(target.Type()))
 	for _, s := range sources {
 		if hidden := s.hidden(); hidden != nil {
 			fs.add(*hidden)
 			lost = true
 			continue
 		}
-		r.Read(s.name, s.data, into)
+		r.Read(s.name, s.data, decoded.Interface())
 	}
+	mergeSpellings(target, decoded.Elem(), "", r)
 	for _, f := range r.Faults {
+		if f.Unknown { // Suggest only the current names.
+			f.Allowed = slices.DeleteFunc(f.Allowed, func(name string) bool { return fileNames[name] != "" })
+			f.Near = RespellField(f.Near)
+		}
 		fs.add(Fault{Position: Position(f.Position), Path: f.Path, Detail: f.Detail, Allowed: f.Allowed, Near: f.Near})
 	}
 	fs.more += r.More
@@ -59,11 +67,11 @@ func (s *source) hidden() *Fault {
 		case r == '\n':
 			line, col = line+1, 0
 		case r < ' ' && r != '\t' && r != '\r' || r == 0x7f:
-			why = fmt.Sprintf("the control character %U is not allowed", r)
+			why = fmt.Sprintf("the file contains the control character %U, which is not allowed; remove it", r)
 		case r >= 0x202a && r <= 0x202e, r >= 0x2066 && r <= 0x2069, r == 0x200e, r == 0x200f, r == 0x061c:
-			why = fmt.Sprintf("the character %U changes the order in which text is shown; it is not allowed, since reviewers would read something else", r)
+			why = fmt.Sprintf("the character %U changes the order in which text is shown, which could mislead reviewers; remove it", r)
 		case r == '\ufeff', r >= 0x200b && r <= 0x200d, r == 0x2060, r == 0x85, r == 0x2028, r == 0x2029:
-			why = fmt.Sprintf("the invisible character %U is not allowed", r)
+			why = fmt.Sprintf("the file contains the invisible character %U, which is not allowed; remove it", r)
 		}
 		if why != "" {
 			return &Fault{Position: Position{s.name, line, col}, Detail: why}

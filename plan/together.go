@@ -37,10 +37,14 @@ func (g *gate) merged() []Together {
 
 // together says what an answer takes, and which rules its values are from.
 func together(a *authority.Answer, from authority.Sources) string {
-	text := fmt.Sprintf("%s of %s within %s, else it %ss", words.Plural(int64(a.Approvals), "other"), strings.Join(authority.SetOf(a.Approvers...).Names(), " or "), a.Within, a.Then)
+	outcome := "expires"
+	if a.Then == authority.Stay {
+		outcome = "becomes overdue"
+	}
+	text := fmt.Sprintf("needs %s from %s within %s, or it %s", words.Plural(int64(a.Approvals), "approval"), words.Any(authority.SetOf(a.Approvers...).Names()), a.Within, outcome)
 	var rules []string
 	values := map[string][]string{}
-	for _, x := range [][2]string{{"number", from.Approvals}, {"roles", from.Approvers}, {"time", from.Within}, {"what then", from.Then}} {
+	for _, x := range [][2]string{{"approvals", from.Approvals}, {"approvers", from.Approvers}, {"deadline", from.Within}, {"outcome", from.Then}} {
 		rule := cmp.Or(x[1], "default")
 		if values[rule] == nil {
 			rules = append(rules, rule)
@@ -48,10 +52,10 @@ func together(a *authority.Answer, from authority.Sources) string {
 		values[rule] = append(values[rule], x[0])
 	}
 	if len(rules) == 1 {
-		return text + " (" + rules[0] + ")"
+		return text + " (rule " + rules[0] + ")"
 	}
 	for i, r := range rules {
-		rules[i] = r + ": " + strings.Join(values[r], ", ")
+		rules[i] = r + " sets " + strings.Join(values[r], ", ")
 	}
 	return text + " (" + strings.Join(rules, "; ") + ")"
 }

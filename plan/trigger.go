@@ -140,9 +140,9 @@ func (p *Plan) TriggerCommand(name string, who trigger.Subject) []string {
 	if pb == nil {
 		return nil
 	}
-	args, vars := []string{"playbook", "run", pb.Name}, TriggerVars(pb, who)
+	args, vars := []string{"playbooks", "run", pb.Name}, TriggerVars(pb, who)
 	if pb.StopGap != nil {
-		args[1] = "stop-gap"
+		args[1] = "contain"
 	}
 	for _, v := range pb.Vars {
 		needs := func(k correction.Correction) bool { return slices.Contains(playbook.Unfilled(&k), v.Name) }
@@ -160,19 +160,19 @@ func (p *Plan) TriggerCommand(name string, who trigger.Subject) []string {
 func (p *Plan) Obstacle(t *Trigger, who trigger.Subject) string {
 	pb := p.Playbook(t.Playbook)
 	if pb == nil || pb.StopGap == nil {
-		return "its playbook has no temporary containment"
+		return "the trigger's playbook has no temporary containment"
 	}
 	if level := t.above(pb.StopGap); level != "" {
-		return fmt.Sprintf("the containment stops at %s, above the ceiling %s", level, t.ceiling())
+		return fmt.Sprintf("the containment includes a stop at level %s, above the trigger's ceiling of %s", level, t.ceiling())
 	}
 	rule := p.TriggerRule(t)
 	for _, name := range rule.Types() {
 		if kind, _ := p.SignalType(name); kind.Public {
-			return "anyone can send " + name
+			return "any member of the public can send signals of the type " + name
 		}
 	}
 	if slices.ContainsFunc(pb.StopGap.Corrections, func(k correction.Correction) bool { return k.Params.Pin != "" }) {
-		return "the containment pins a version, which can end another pin"
+		return "the containment pins a model version, which could replace an existing pin"
 	}
 	if name := lackingVar(pb, who); name != "" {
 		return "the trigger has no value for the playbook's variable " + name

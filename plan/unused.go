@@ -23,19 +23,19 @@ func NotImplemented(p *Plan) []Unused {
 		out = append(out, Unused{Field: field, In: []string{name}, Says: says})
 	}
 	for _, m := range p.Models {
-		add("models.fallback", "gateways use the fallback in their own configuration; plan check compares the two", m.Name, m.Fallback != "" && m.Fallback != NoFallback)
+		add("models.fallback", "gateways use the fallback in their own configuration, and the plan check only compares the two", m.Name, m.Fallback != "" && m.Fallback != NoFallback)
 	}
 	for _, d := range p.Dependants {
-		add("dependants.fallback", "only dependants with hold_down get it; others get the fallback of the stopped model", d.Name, d.Fallback != "" && !d.HoldDown)
+		add("dependants.fallback", "a dependent system gets its own fallback only with \"fallback_first: true\", and otherwise gets the stopped model's fallback", d.Name, d.Fallback != "" && !d.HoldDown)
 	}
 	for _, x := range p.Partners {
-		add("partners.controls", "partners are not asked to restrict; an operator has to call them", x.Name, len(x.Controls) > 0 || x.Within != 0)
+		add("partners.controls", "Andon does not ask partners to apply corrections, so an operator must contact them", x.Name, len(x.Controls) > 0 || x.Within != 0)
 	}
 	for _, t := range p.Teams {
-		add("teams.roles", "accounts get their roles from an administrator or the identity provider: andon operators list", t.Name, len(t.Roles) > 0)
+		add("teams.roles", "operators get their roles from an administrator or the identity provider, not from the plan", t.Name, len(t.Roles) > 0)
 	}
 	for _, r := range p.Retention {
-		add("retention.pseudonymous", "records of gateways are always pseudonymous, and others are kept as they are until they are erased", r.Class, r.Pseudonymous)
+		add("retention.pseudonymous", "gateway records always use pseudonyms, and other records stay unchanged until they are erased", r.Class, r.Pseudonymous)
 	}
 	return out
 }

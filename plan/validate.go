@@ -62,6 +62,15 @@ func set[T any](list []T, name func(*T) string) map[string]bool {
 	return out
 }
 
+// add adds a fault, with its path spelled as in the plan's files.
+func (c *checker) add(f Fault) {
+	f.Path = c.p.respellPath(f.Path)
+	c.faults.add(f)
+}
+
+// missingField is the fault of a required field that has no value.
+const missingField = "this required field is missing"
+
 // wrong adds a fault of the value at a path.
 func (c *checker) wrong(path, detail string, allowed ...string) {
 	c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: detail, Allowed: allowed})
@@ -77,15 +86,15 @@ func at(section string, i int, field string) string {
 
 func (c *checker) head() {
 	if c.p.Format != 1 {
-		why := fmt.Sprintf("%d is not a version of this format", c.p.Format)
+		why := fmt.Sprintf("%d is not a supported version of the plan format", c.p.Format)
 		if c.p.Format == 0 {
-			why = "missing: one file must give the version of the format"
+			why = "the format version is missing; add \"andon: 1\" to one file of the plan"
 		}
 		c.wrong("andon", why, "1")
 	}
 	c.line("org", c.p.Org, true)
 	if c.p.ReviewBy.IsZero() {
-		c.wrong("review_by", "missing: give the day by which the whole plan is reviewed again")
+		c.wrong("review_by", "the date of the plan's next review is missing; use the format 2027-01-31")
 	}
 	c.ref("owner", "teams", c.p.Owner, true)
 	c.needed("teams", len(c.p.Teams), "{name: operations, members: [ana]}")
@@ -93,10 +102,10 @@ func (c *checker) head() {
 	c.needed("models", len(c.p.Models), "{name: sim-large, surfaces: [api], owner: operations}")
 	c.ref("assurance", "teams", c.p.Assurance, false)
 	if c.p.Assurance != "" && c.p.Assurance == c.p.Owner {
-		c.wrong("assurance", "is the owner, too; name another team")
+		c.wrong("assurance", "the team that owns the plan cannot also audit it; choose another team")
 	}
 	if d := time.Duration(c.p.UndoAlone); d != 0 && (d < time.Minute || d > time.Hour) {
-		c.wrong("undo_alone", c.p.UndoAlone.String()+" is out of bounds; give 1m to 1h, or leave it out")
+		c.wrong("undo_alone", c.p.UndoAlone.String()+" is out of range; use 1m to 1h, or remove the field")
 	}
 }
 
@@ -104,14 +113,14 @@ func (c *checker) head() {
 // that one run names all that is missing.
 func (c *checker) needed(section string, n int, example string) {
 	if n == 0 {
-		c.wrong(section, "missing: a plan needs at least one, such as ["+example+"]")
+		c.wrong(section, "this required section is missing; add at least one entry, such as ["+example+"]")
 	}
 }
 
 // count limits the length of a list.
 func (c *checker) count(path string, n, most int) bool {
 	if n > most {
-		c.wrong(path, fmt.Sprintf("has %d entries; at most %d", n, most))
+		c.wrong(path, fmt.Sprintf("the list has %d entries, but at most %d are allowed", n, most))
 	}
 	return n <= most
 }
@@ -125,7 +134,7 @@ func (c *checker) entries(section string, n int, name func(int) string) {
 	for i := range n {
 		path, s := at(section, i, "name"), name(i)
 		if !goodName.MatchString(s) && (s != "" || c.missing(path)) {
-			c.wrong(path, quote(s)+fmt.Sprintf(" is not a name: give 1 to %d letters, digits and . _ -, beginning with a letter or digit", maxName))
+			c.wrong(path, quote(s)+fmt.Sprintf(" is not a valid name; use 1 to %d letters, digits, dots, underscores or hyphens, starting with a letter or digit", maxName))
 		}
 		c.once(path, s, seen, i, section)
 	}
@@ -133,17 +142,17 @@ func (c *checker) entries(section string, n int, name func(int) string) {
 
 // missing adds a fault for a missing value, and returns false.
 func (c *checker) missing(path string) bool {
-	c.wrong(path, "missing")
+	c.wrong(path, missingField)
 	return false
 }
 
 func (c *checker) once(path, name string, seen map[string]int, i int, section string) {
 	if first, twice := seen[name]; twice && name != "" {
-		why := quote(name) + " is the name of " + at(section, first, "") + " already"
+		why := quote(name) + " is already the name of " + at(section, first, "")
 		if p := c.p.Pos(at(section, first, "name")); !p.IsZero() {
 			why += ", at " + p.String()
 		}
-		c.wrong(path, why)
+		c.wrong(path, why+"; rename one of them")
 		return
 	}
 	seen[name] = i
@@ -153,7 +162,7 @@ func (c *checker) once(path, name string, seen map[string]int, i int, section st
 func (c *checker) ref(path, section, name string, required bool) bool {
 	if name == "" {
 		if required {
-			c.wrong(path, "missing: give the name of one of "+section)
+			c.wrong(path, missingField+"; set it to the name of one of the plan's "+section)
 		}
 		return false
 	}
@@ -167,7 +176,7 @@ func (c *checker) ref(path, section, name string, required bool) bool {
 	names := slices.Sorted(maps.Keys(c.names[section]))
 	detail := quote(name) + " is not one of the plan's " + section
 	if len(names) == 0 {
-		detail += ", which has no such section"
+		detail += "; add that section to the plan first"
 	}
 	c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: detail, Allowed: names, meant: name})
 	return false
@@ -176,7 +185,7 @@ func (c *checker) ref(path, section, name string, required bool) bool {
 // refs checks a list of references.
 func (c *checker) refs(path, section string, list []string, required bool) {
 	if len(list) == 0 && required {
-		c.wrong(path, "missing: give at least one of "+section)
+		c.wrong(path, "this list is missing or empty; add at least one of the plan's "+section)
 	}
 	if !c.count(path, len(list), maxRefs) {
 		return
@@ -191,7 +200,7 @@ func (c *checker) distinct(path string, list []string) {
 	seen := map[string]bool{}
 	for i, s := range list {
 		if seen[s] {
-			c.wrong(at(path, i, ""), quote(s)+" occurs twice")
+			c.wrong(at(path, i, ""), quote(s)+" is listed twice; remove the duplicate")
 		}
 		seen[s] = true
 	}
@@ -204,11 +213,11 @@ func (c *checker) word(path, s string, required bool, allowed ...string) bool {
 	}
 	if s == "" {
 		if required {
-			c.wrong(path, "missing", allowed...)
+			c.wrong(path, missingField, allowed...)
 		}
 		return false
 	}
-	c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: quote(s) + " is not known", Allowed: allowed, meant: s})
+	c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: quote(s) + " is not a valid value for this field", Allowed: allowed, meant: s})
 	return false
 }
 
@@ -220,18 +229,18 @@ func (c *checker) line(path, s string, required bool) { c.value(path, s, maxLine
 func (c *checker) value(path, s string, most int, required bool) {
 	switch detail := field.Size(s, most); {
 	case s == "" && required:
-		c.wrong(path, "missing")
+		c.wrong(path, missingField)
 	case detail != "":
 		c.wrong(path, detail)
 	case field.Name(s, most) != "", strings.ContainsFunc(s, notLine):
-		c.wrong(path, quote(s)+" is not one line without spaces around it")
+		c.wrong(path, quote(s)+" must be one line, without leading or trailing spaces")
 	}
 }
 
 // values checks a list of names that the plan does not define.
 func (c *checker) values(path string, list []string, most int, required bool) {
 	if len(list) == 0 && required {
-		c.wrong(path, "missing: give at least one")
+		c.wrong(path, "this list is missing or empty; add at least one value")
 	}
 	if !c.count(path, len(list), maxRefs) {
 		return
@@ -245,7 +254,7 @@ func (c *checker) values(path string, list []string, most int, required bool) {
 // text checks a text of any number of lines.
 func (c *checker) text(path, s string, required bool) {
 	if strings.TrimSpace(s) == "" && required {
-		c.wrong(path, "missing")
+		c.wrong(path, missingField)
 	} else if detail := field.Text(s, maxText); detail != "" {
 		c.wrong(path, detail)
 	}
@@ -253,7 +262,7 @@ func (c *checker) text(path, s string, required bool) {
 
 func (c *checker) whole(path string, n, least, most int64) {
 	if n < least || n > most {
-		c.wrong(path, fmt.Sprintf("%d is out of bounds; give %d to %d", n, least, most))
+		c.wrong(path, fmt.Sprintf("%d is out of range; use a number from %d to %d", n, least, most))
 	}
 }
 
@@ -262,9 +271,9 @@ func (c *checker) length(path string, d, least, most correction.Duration, requir
 	_, given := c.p.places[path]
 	switch {
 	case d == 0 && !given && required:
-		c.wrong(path, "missing: give a length of time, such as "+least.String())
+		c.wrong(path, missingField+"; set it to a duration, such as "+least.String())
 	case d == 0 && !given:
 	case d < least || d > most:
-		c.wrong(path, d.String()+" is out of bounds; give "+least.String()+" to "+most.String())
+		c.wrong(path, d.String()+" is out of range; use a duration from "+least.String()+" to "+most.String())
 	}
 }

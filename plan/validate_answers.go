@@ -36,7 +36,7 @@ func (c *checker) threats() {
 		c.whole(path("severity"), int64(t.Severity), 1, 4)
 		c.refs(path("models"), "models", t.Models, false)
 		if len(t.Indicators) == 0 {
-			c.wrong(path("indicators"), "missing: name the signals by which the threat can be detected")
+			c.wrong(path("indicators"), "the threat's indicators are missing; list at least one signal type that would reveal the threat")
 		}
 		c.count(path("indicators"), len(t.Indicators), maxRefs)
 		var names []string
@@ -52,7 +52,7 @@ func (c *checker) threats() {
 		c.length(path("detect_within"), t.Detect, correction.Duration(1e9), 365*day, false)
 		c.ref(path("owner"), "teams", t.Owner, true)
 		if t.ReviewBy.IsZero() {
-			c.wrong(path("review_by"), "missing: give the day by which it is reviewed again")
+			c.wrong(path("review_by"), "the date of the threat's next review is missing; use the format 2027-01-31")
 		}
 	}
 }
@@ -60,9 +60,9 @@ func (c *checker) threats() {
 // signal checks the type of a signal.
 func (c *checker) signal(path, s string) {
 	if s == "" {
-		c.wrong(path, "missing: the type of signal, such as filter.matched")
+		c.wrong(path, "the signal type is missing; enter a type such as filter.matched")
 	} else if !goodName.MatchString(s) {
-		c.wrong(path, quote(s)+" is not a type of signal: use letters, digits and . _ -")
+		c.wrong(path, quote(s)+" is not a valid signal type; use only letters, digits, dots, underscores and hyphens")
 	}
 }
 
@@ -140,6 +140,6 @@ func (c *checker) version(path, version string, models []string) {
 	}
 	if !slices.Contains(known, version) {
 		known = slicesx.SortUnique(known)
-		c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: quote(version) + " is not a version of these models in the plan", Allowed: known, meant: version})
+		c.add(Fault{Position: c.p.Pos(path), Path: path, Detail: quote(version) + " is not a version that the plan lists for the correction's models", Allowed: known, meant: version})
 	}
 }

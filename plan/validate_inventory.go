@@ -35,7 +35,7 @@ func (c *checker) models() {
 	once := func(path, name string) {
 		c.value(path, name, correction.MaxValueBytes, true)
 		if other := seen[name]; other != "" && name != "" {
-			c.wrong(path, quote(name)+" is the name of "+other+" already; each name can mean only one model")
+			c.wrong(path, quote(name)+" is already the name of "+other+"; give each model and derivative a unique name")
 			return
 		}
 		seen[name] = strings.TrimSuffix(path, ".name")
@@ -63,16 +63,16 @@ func (c *checker) modelFallback(m *Model, path func(string) string) {
 	case m.Fallback == NoFallback:
 		return
 	case m.NoFallback != "":
-		c.wrong(path("no_fallback"), `is only for models with fallback: none; set that, or leave it out`)
+		c.wrong(path("no_fallback"), `this field applies only to models with "fallback: none"; set that, or remove no_fallback`)
 	}
 	if m.Fallback == "" || !c.ref(path("fallback"), "fallbacks", m.Fallback, false) {
 		return
 	}
 	f := c.p.Fallback(m.Fallback)
 	if f.Model == m.Name {
-		c.wrong(path("fallback"), quote(m.Fallback)+" is this model itself; name another one")
+		c.wrong(path("fallback"), quote(m.Fallback)+" uses this same model, and a model cannot be its own fallback; choose another fallback")
 	} else if !slices.Contains(f.For, m.Name) {
-		c.wrong(path("fallback"), fmt.Sprintf("%s is not for this model; add it to fallbacks[%s].for", quote(m.Fallback), m.Fallback))
+		c.wrong(path("fallback"), fmt.Sprintf("fallback %s does not list this model; add the model to fallbacks[%s].for", quote(m.Fallback), m.Fallback))
 	}
 }
 
@@ -95,11 +95,11 @@ func (c *checker) derivatives(m *Model, path string, once func(path, name string
 				names = append(names, n)
 			}
 			c.add(Fault{Position: c.p.Pos(at(path, i, "of")), Path: at(path, i, "of"), Near: Near(d.Of, names),
-				Detail: quote(d.Of) + " is neither this model nor a derivative of it"})
+				Detail: quote(d.Of) + " is neither this model nor one of its derivatives; name the one that this derivative is based on"})
 			continue
 		}
 		if way := cycle(d.Name, func(n string) string { return of[n] }); way != nil && way[0] == d.Name {
-			c.wrong(at(path, i, "of"), "a cycle: "+arrows(way)+"; a derivative cannot be made from itself")
+			c.wrong(at(path, i, "of"), "the derivatives form a cycle ("+arrows(way)+"); base one of them on the model itself")
 		}
 	}
 }
@@ -145,7 +145,7 @@ func (c *checker) fallbackCycles() {
 		for _, n := range way {
 			said[n] = true
 		}
-		c.wrong(at("models", i, "fallback"), "a cycle: "+arrows(way)+"; give one of them fallback: none, with a reason")
+		c.wrong(at("models", i, "fallback"), "the fallbacks form a cycle ("+arrows(way)+"); give one of these models \"fallback: none\" and a reason in no_fallback")
 	}
 }
 
@@ -156,16 +156,16 @@ func (c *checker) surfaces() {
 		c.word(path("route"), s.Route, true, routes...)
 		c.values(path("gateways"), s.Gateways, maxLine, s.Route == RouteGateway)
 		if s.Route != RouteGateway && len(s.Gateways) > 0 {
-			c.wrong(path("gateways"), "is only for surfaces with route: gateway")
+			c.wrong(path("gateways"), "this field applies only to surfaces with \"route: gateway\"; remove it or change the route")
 		}
 		if c.line(path("url"), s.URL, false); s.URL != "" && s.Route != RouteGateway {
-			c.wrong(path("url"), "is only for surfaces with route: gateway")
+			c.wrong(path("url"), "this field applies only to surfaces with \"route: gateway\"; remove it or change the route")
 		} else if u, err := url.Parse(s.URL); s.URL != "" && (err != nil || u.Scheme != "https" && u.Scheme != "http" || u.Hostname() == "" || u.User != nil || u.RawQuery != "" || u.Fragment != "") {
-			c.wrong(path("url"), "is not the root of a gateway as callers reach it; write https://api.example.com, without a password and without /v1")
+			c.wrong(path("url"), "the URL must be the gateway's public base address, such as https://api.example.com, without a password or /v1")
 		}
 		c.ref(path("partner"), "partners", s.Partner, s.Route == RoutePartner)
 		if s.Route != RoutePartner && s.Partner != "" {
-			c.wrong(path("partner"), "is only for surfaces with route: partner")
+			c.wrong(path("partner"), "this field applies only to surfaces with \"route: partner\"; remove it or change the route")
 		}
 		c.ref(path("owner"), "teams", s.Owner, true)
 	}
@@ -194,15 +194,15 @@ func (c *checker) fallbacks() {
 	for i := range c.p.Fallbacks {
 		f, path := &c.p.Fallbacks[i], func(field string) string { return at("fallbacks", i, field) }
 		if f.Name == NoFallback {
-			c.wrong(path("name"), `"none" means that there is no fallback; give it another name`)
+			c.wrong(path("name"), `the name "none" is reserved for models without a fallback; choose another name`)
 		}
 		c.ref(path("model"), "models", f.Model, true)
 		c.refs(path("for"), "models", f.For, true)
 		if slices.Contains(f.For, f.Model) && f.Model != "" {
-			c.wrong(path("for"), quote(f.Model)+" cannot be its own fallback")
+			c.wrong(path("for"), quote(f.Model)+" cannot be its own fallback; remove it from this list")
 		}
 		if !(f.Capacity > 0 && f.Capacity <= 1e9) {
-			c.wrong(path("capacity"), fmt.Sprintf("%v is out of bounds; give the requests a second that it can carry, as tested: more than 0, at most 1e9", f.Capacity))
+			c.wrong(path("capacity"), fmt.Sprintf("the capacity %v is out of range; enter the requests per second that the fallback can handle, above 0 and at most 1e9", f.Capacity))
 		}
 		c.refs(path("shares_with"), "threats", f.SharesWith, false)
 		c.text(path("differences"), f.Differences, true)

@@ -19,7 +19,7 @@ func (c *checker) audience(i int) {
 	k := &c.p.Contacts[i]
 	c.values(at("contacts", i, "orgs"), k.Orgs, correction.MaxValueBytes, false)
 	if c.word(at("contacts", i, "audience"), k.Audience, false, contactAudiences...) && len(k.Orgs) > 0 {
-		c.wrong(at("contacts", i, "orgs"), "is for the contacts of customers; this one belongs to "+k.Audience)
+		c.wrong(at("contacts", i, "orgs"), "only customer contacts can list organizations; remove this field, or remove the contact's audience "+k.Audience)
 	}
 }
 
@@ -28,12 +28,12 @@ func (c *checker) audience(i int) {
 func (c *checker) secret(path string, ch *Channel) {
 	switch {
 	case ch.Secret == "" && ch.Kind == "pagerduty":
-		c.wrong(path, "missing: give the name under which control.notices.secrets has the routing key")
+		c.wrong(path, "the PagerDuty routing key is missing; store it in the setting control.notices.secrets, and enter its name here")
 	case ch.Secret == "":
 	case ch.Kind == "email" || ch.Kind == "phone":
-		c.wrong(path, "is only for the kinds webhook, chat and pagerduty")
+		c.wrong(path, "only webhook, chat and pagerduty channels use a secret; remove this field")
 	case !goodName.MatchString(ch.Secret) || strings.HasPrefix(ch.Secret, "whsec_"):
-		c.wrong(path, "is not a name; put the secret into control.notices.secrets, and write its name here")
+		c.wrong(path, "this field takes the name of a secret, not its value; store the secret in the setting control.notices.secrets, and enter its name here")
 	}
 }
 
@@ -55,7 +55,7 @@ func (c *checker) templates() {
 		c.word(path("audience"), t.Audience, true, notice.Audiences...)
 		c.word(path("kind"), t.Kind, true, notice.Kinds...)
 		if first := c.p.Template(t.Audience, t.Kind); first != t {
-			c.wrong(path("kind"), "template "+quote(first.Name)+" is for this audience and kind already")
+			c.wrong(path("kind"), "template "+quote(first.Name)+" already covers this audience and kind of notice; remove one of the two templates")
 		}
 		c.line(path("subject"), t.Subject, false)
 		c.text(path("text"), t.Text, true)

@@ -33,7 +33,7 @@ func (c *checker) dependants() {
 	for i := range c.p.Dependants {
 		d, path := &c.p.Dependants[i], func(field string) string { return at("dependants", i, field) }
 		if c.names["contacts"][d.Name] {
-			c.wrong(path("name"), quote(d.Name)+" is also the name of a contact; a notice to it would be ambiguous")
+			c.wrong(path("name"), quote(d.Name)+" is also the name of a contact, so notices to it would be ambiguous; rename one of them")
 		}
 		c.values(path("orgs"), d.Orgs, correction.MaxValueBytes, true)
 		c.refs(path("models"), "models", d.Models, true)
@@ -41,7 +41,7 @@ func (c *checker) dependants() {
 		if c.ref(path("fallback"), "fallbacks", d.Fallback, false) {
 			for _, m := range d.Models {
 				if f := c.p.Fallback(d.Fallback); !slices.Contains(f.For, m) && f.Model != m {
-					c.wrong(path("fallback"), quote(d.Fallback)+" is not for the model "+quote(m)+", which this system uses")
+					c.wrong(path("fallback"), quote(d.Fallback)+" is not a fallback for the model "+quote(m)+", which this system uses; add the model to the fallback's \"for\" list")
 				}
 			}
 		}
@@ -58,7 +58,7 @@ func (c *checker) terms() {
 		c.values(path("orgs"), t.Orgs, correction.MaxValueBytes, true)
 		for j, org := range t.Orgs {
 			if other, twice := whose[org]; twice && other != t.Name {
-				c.wrong(at(path("orgs"), j, ""), quote(org)+" is under the terms "+quote(other)+" already; an org can have only one set of terms")
+				c.wrong(at(path("orgs"), j, ""), quote(org)+" is already listed under the terms "+quote(other)+", and an organization can have only one set of terms")
 			}
 			whose[org] = t.Name
 		}
@@ -73,17 +73,17 @@ func (c *checker) terms() {
 
 func (c *checker) clause(path string, t *TermClause) {
 	if len(t.Kinds) == 0 {
-		c.wrong(path+".kinds", "missing: name the corrections that the clause applies to", kindWords...)
+		c.wrong(path+".kinds", "the list of kinds is missing; name the kinds of correction that the clause applies to", kindWords...)
 	}
 	c.count(path+".kinds", len(t.Kinds), 20)
 	for i, k := range t.Kinds {
 		if !slices.Contains(Kinds, k) && !levelWord.MatchString(k) {
-			c.add(Fault{Position: c.p.Pos(at(path+".kinds", i, "")), Path: at(path+".kinds", i, ""), Detail: quote(k) + " is neither a kind of correction nor a level", Allowed: kindWords, Near: Near(k, Kinds)})
+			c.add(Fault{Position: c.p.Pos(at(path+".kinds", i, "")), Path: at(path+".kinds", i, ""), Detail: quote(k) + " is neither a kind of correction nor a stop level", Allowed: kindWords, Near: Near(k, Kinds)})
 		}
 	}
 	c.distinct(path+".kinds", t.Kinds)
 	if c.word(path+".word", t.Word, true, termWords...) && t.Word != WithNotice && t.Notice != 0 {
-		c.wrong(path+".notice", "is only for clauses with word: notice; this one has "+t.Word)
+		c.wrong(path+".notice", "a notice period applies only to clauses with \"word: notice\", but this clause has "+t.Word)
 	}
 	c.length(path+".notice", t.Notice, correction.Duration(60e9), 366*day, t.Word == WithNotice)
 	c.line(path+".section", t.Section, false)
@@ -99,7 +99,7 @@ func (c *checker) contacts() {
 	for i := range c.p.Contacts {
 		k, path := &c.p.Contacts[i], func(field string) string { return at("contacts", i, field) }
 		if len(k.Channels) == 0 {
-			c.wrong(path("channels"), "missing: give at least one way to reach it")
+			c.wrong(path("channels"), "the contact's channels are missing; add at least one, such as an email address")
 		}
 		c.count(path("channels"), len(k.Channels), 16)
 		for j, ch := range k.Channels[:min(len(k.Channels), 16)] {
@@ -128,19 +128,19 @@ func (c *checker) address(path, kind, s string) {
 	switch kind {
 	case "email":
 		if !mailAddress.MatchString(s) {
-			c.wrong(path, "is not an e-mail address; write name@example.org")
+			c.wrong(path, "this is not a valid email address; use the format name@example.org")
 		}
 	case "phone":
 		if !phoneNumber.MatchString(s) {
-			c.wrong(path, `is not a telephone number; write it with its country code, "+49 30 1234567", in quotes`)
+			c.wrong(path, `this is not a valid phone number; write it in quotes with its country code, such as "+49 30 1234567"`)
 		}
 	case "webhook":
 		if !PostsTo(s) {
-			c.wrong(path, "is not the address of a webhook; write https://host/path, without a password, or http://127.0.0.1:port/path")
+			c.wrong(path, "this is not a valid webhook URL; use https://host/path without a password, or http://127.0.0.1:port/path")
 		}
 	case "pagerduty":
 		if !PostsTo(s) {
-			c.wrong(path, "is not the address of an Events API; write https://events.pagerduty.com/v2/enqueue")
+			c.wrong(path, "this is not a valid PagerDuty Events API URL; use https://events.pagerduty.com/v2/enqueue")
 		}
 	}
 }
@@ -152,7 +152,7 @@ func (c *checker) retention() {
 		r, path := &c.p.Retention[i], func(field string) string { return at("retention", i, field) }
 		c.word(path("class"), r.Class, true, RetentionClasses...)
 		if seen[r.Class] {
-			c.wrong(path("class"), quote(r.Class)+" occurs twice; each class can have only one time")
+			c.wrong(path("class"), quote(r.Class)+" is listed twice, but each class of records can have only one retention period")
 		}
 		seen[r.Class] = true
 		c.length(path("keep"), r.Keep, correction.Duration(3600e9), 36525*day, true)

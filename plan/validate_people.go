@@ -37,7 +37,7 @@ func (c *checker) teams() {
 	for i := range c.p.Teams {
 		t, path := &c.p.Teams[i], func(field string) string { return at("teams", i, field) }
 		if authority.SetOf(authority.Role(t.Name)) != 0 {
-			c.wrong(path("name"), quote(t.Name)+" is the name of a role; a task for it would be ambiguous")
+			c.wrong(path("name"), quote(t.Name)+" is the name of a role, so tasks assigned to it would be ambiguous; rename the team")
 		}
 		c.values(path("members"), t.Members, maxLine, true)
 		c.roles(path("roles"), t.Roles)
@@ -65,14 +65,14 @@ func (c *checker) rosters() {
 			team := c.p.Team(r.Team)
 			members = team.Members
 			if c.word(path("role"), string(r.Role), true, authority.All.Names()...) && !slices.Contains(team.Roles, r.Role) {
-				c.wrong(path("role"), fmt.Sprintf("team %s does not list the role %s; add it to the team's roles, or roster another team", quote(r.Team), r.Role))
+				c.wrong(path("role"), fmt.Sprintf("team %s does not list the role %s; add it to the team's roles, or choose another team for this roster", quote(r.Team), r.Role))
 			}
 		}
 		if _, err := Zone(r.TimeZone); err != nil {
 			c.wrong(path("time_zone"), err.Error())
 		}
 		if len(r.Shifts) == 0 {
-			c.wrong(path("shifts"), "missing: give at least one")
+			c.wrong(path("shifts"), "the roster's shifts are missing; add at least one shift")
 		}
 		if c.count(path("shifts"), len(r.Shifts), maxRefs) {
 			for j := range r.Shifts {
@@ -84,7 +84,7 @@ func (c *checker) rosters() {
 
 func (c *checker) shift(path string, s *Shift, team string, members []string) {
 	if len(s.Days) == 0 {
-		c.wrong(path+".days", "missing", append(slices.Clone(Days), Daily)...)
+		c.wrong(path+".days", "the shift's days are missing", append(slices.Clone(Days), Daily)...)
 	}
 	if c.count(path+".days", len(s.Days), len(Days)) {
 		for i, d := range s.Days {
@@ -92,7 +92,7 @@ func (c *checker) shift(path string, s *Shift, team string, members []string) {
 		}
 		c.distinct(path+".days", s.Days)
 		if len(s.Days) > 1 && slices.Contains(s.Days, Daily) {
-			c.wrong(path+".days", "daily means every day; leave the others out")
+			c.wrong(path+".days", "\"daily\" already includes every day; remove the other days")
 		}
 	}
 	if _, err := Minute(s.From); err != nil || s.From == "24:00" {
@@ -112,7 +112,7 @@ func (c *checker) shift(path string, s *Shift, team string, members []string) {
 	}
 	who(path+".deputy", s.Deputy)
 	if s.Deputy != "" && slices.Contains(s.People, s.Deputy) {
-		c.wrong(path+".deputy", quote(s.Deputy)+" is on call in this shift already; name another person")
+		c.wrong(path+".deputy", quote(s.Deputy)+" is already on call in this shift; choose another person as the deputy")
 	}
 }
 
@@ -136,7 +136,7 @@ var zones sync.Map
 // Zone returns a time zone by its IANA name. It refuses "Local", which depends on the machine.
 func Zone(name string) (*time.Location, error) {
 	if name == "" {
-		return nil, fmt.Errorf(`missing: give an IANA time zone, such as "Europe/Berlin" or "UTC"`)
+		return nil, fmt.Errorf(`the time zone is missing; use an IANA name, such as "Europe/Berlin" or "UTC"`)
 	}
 	if loc, ok := zones.Load(name); ok {
 		return loc.(*time.Location), nil
@@ -176,7 +176,7 @@ func (c *checker) staffed(i int, r *authority.Rule) {
 	all := func(field string, roles []authority.Role) (people []string) {
 		for j, role := range roles {
 			if authority.SetOf(role) != 0 && len(c.held[string(role)]) == 0 {
-				c.wrong(at("authority", i, fmt.Sprintf("%s[%d]", field, j)), fmt.Sprintf("no team with members lists the role %s, whichever accounts have it; add it to a team's roles, or leave it out of the rule", role))
+				c.wrong(at("authority", i, fmt.Sprintf("%s[%d]", field, j)), fmt.Sprintf("no team in the plan has both members and the role %s; add the role to a team's roles, or remove it from this rule", role))
 			}
 			people = append(people, c.held[string(role)]...)
 		}
@@ -207,6 +207,6 @@ func (c *checker) staffed(i int, r *authority.Rule) {
 		most = max(most, n)
 	}
 	if most < r.Approvals {
-		c.wrong(at("authority", i, "approvals"), fmt.Sprintf("takes %s with the role %s, but there are only %d: people cannot approve their own acts", words.Plural(int64(r.Approvals), "other"), strings.Join(slicesx.Strings(approvers), " or "), most))
+		c.wrong(at("authority", i, "approvals"), fmt.Sprintf("the rule needs %s from the role %s, but the plan's teams have only %d besides the requester; add approvers or lower the number", words.Plural(int64(r.Approvals), "approval"), strings.Join(slicesx.Strings(approvers), " or "), most))
 	}
 }

@@ -32,7 +32,7 @@ func (c *checker) triggers() {
 		c.match(at("triggers", i, ""), NextSignal{t.Signal, t.Where, t.When})
 		c.kind(t, path)
 		if t.Window > maxWindow {
-			c.wrong(path("window"), fmt.Sprintf("%s is longer than the retention of signals; give 1s to %s", t.Window, maxWindow))
+			c.wrong(path("window"), fmt.Sprintf("the window of %s is longer than the signal retention period; use 1s to %s", t.Window, maxWindow))
 		} else {
 			c.length(path("window"), t.Window, correction.Duration(1e9), maxWindow, true)
 		}
@@ -67,7 +67,7 @@ func (c *checker) match(path string, m NextSignal) {
 
 func (c *checker) field(path, name string) {
 	if !goodName.MatchString(name) {
-		c.wrong(path, quote(name)+" is not a field of a signal")
+		c.wrong(path, quote(name)+" is not a valid field name; use only letters, digits, dots, underscores and hyphens")
 	}
 }
 
@@ -92,10 +92,10 @@ func (c *checker) kind(t *Trigger, path func(string) string) {
 	if t.Share != 0 || t.Of != "" {
 		given = append(given, "share")
 		if !(t.Share >= 1.0/trigger.Unit && t.Share <= 1) {
-			c.wrong(path("share"), fmt.Sprintf("%v is not a share; give a number above 0 and at most 1, such as 0.2 for 20 %%", t.Share))
+			c.wrong(path("share"), fmt.Sprintf("%v is not a valid share; use a number above 0 and at most 1, such as 0.2 for 20%%", t.Share))
 		}
 		if t.Of == "" {
-			c.wrong(path("of"), "missing: the type of the signals that are the whole, such as "+signaltype.TrafficCalls)
+			c.wrong(path("of"), "the total for the trigger's share is missing; set \"of\" to the signal type to divide by, such as "+signaltype.TrafficCalls)
 		} else {
 			c.signal(path("of"), t.Of)
 		}
@@ -103,11 +103,11 @@ func (c *checker) kind(t *Trigger, path func(string) string) {
 	if t.Absent {
 		given = append(given, "absent")
 		if t.Per == "user" || t.Per == "key" {
-			c.wrong(path("per"), "an absence goes by the names in the plan, which has no "+t.Per+"s", "model", "org")
+			c.wrong(path("per"), "a trigger with \"absent: true\" can watch only names that the plan lists, and plans do not list "+t.Per+"s", "model", "org")
 		}
 	}
 	if len(given) > 1 {
-		c.wrong(path(given[1]), "a trigger is of one kind, and this one has "+strings.Join(given, " and ")+"; make a trigger for each")
+		c.wrong(path(given[1]), "one trigger cannot combine the fields "+strings.Join(given, " and ")+"; write a separate trigger for each")
 	}
 	c.whole(path("count"), t.Count, 1, most)
 }
@@ -116,8 +116,8 @@ func (c *checker) kind(t *Trigger, path func(string) string) {
 func (c *checker) ceiling(t *Trigger, path func(string) string) {
 	gap := c.p.Playbook(t.Playbook).StopGap
 	if gap == nil {
-		c.wrong(path("stop_gap"), "playbook "+quote(t.Playbook)+" has no stop_gap to apply")
+		c.wrong(path("stop_gap"), "playbook "+quote(t.Playbook)+" has no containment for the trigger to apply; add a containment section to the playbook, or remove this field")
 	} else if level := t.above(gap); level != "" {
-		c.wrong(path("ceiling"), fmt.Sprintf("the stop-gap of playbook %s stops at %s, above the ceiling %s; it could not be applied completely", quote(t.Playbook), quote(level), t.ceiling()))
+		c.wrong(path("ceiling"), fmt.Sprintf("the containment of playbook %s includes a stop at level %s, above the trigger's ceiling of %s; raise the ceiling or lower the stop level", quote(t.Playbook), quote(level), t.ceiling()))
 	}
 }

@@ -74,7 +74,7 @@ func Lacks(c *correction.Correction, points []Point) []string {
 			}
 		}
 		if len(lacks) > 0 {
-			out = append(out, p.Name+" lacks "+strings.Join(lacks, ", "))
+			out = append(out, "gateway "+p.Name+" lacks "+strings.Join(lacks, ", "))
 		}
 	}
 	if len(points) > 0 && !reached {
@@ -98,7 +98,7 @@ func detector(c *correction.Correction) string {
 // enforceable adds a fault if a known gateway cannot enforce a correction.
 func (c *checker) enforceable(at, what string, cor *correction.Correction) {
 	for _, lack := range Lacks(cor, c.known.Points) {
-		detail := fmt.Sprintf("%s has a correction (%s) that cannot be enforced: %s", what, strings.Join(Needs(cor), ", "), lack)
+		detail := fmt.Sprintf("%s has a correction (%s) that cannot be enforced, because %s", what, strings.Join(Needs(cor), ", "), lack)
 		if c.known.MayBeStale {
 			c.warn(at, detail)
 		} else {

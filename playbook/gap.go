@@ -114,27 +114,27 @@ func (g *Gap) Moves(early time.Time) bool {
 func (r *Run) takeGap(kind string, e Event, at time.Time, by string) error {
 	g := r.Gap
 	if g.Choice != "" {
-		return disorder("the temporary containment was decided already: %s", g.Choice)
+		return disorder("an operator has already decided what happens to this temporary containment (%s)", g.Choice)
 	}
 	if kind == Alarmed {
 		switch e.Choice {
 		case AlarmHalf, AlarmLast, AlarmOverdue:
 			if slices.Contains(g.Alarms, e.Choice) {
-				return disorder("the alarm %s was raised already", e.Choice)
+				return disorder("the %s alert for this temporary containment was already sent", e.Choice)
 			}
 			g.Alarms = append(g.Alarms, e.Choice)
 		case AlarmMoved:
 			if !e.Expires.After(g.ExpiresAt) {
-				return disorder("the end of the temporary containment would be earlier")
+				return disorder("the temporary containment's new end must be later than its current end")
 			}
 			g.ExpiresAt = e.Expires
 		default:
-			return disorder("there is no alarm %s", strconv.Quote(short(e.Choice)))
+			return disorder("%s is not a known alert for a temporary containment", strconv.Quote(short(e.Choice)))
 		}
 		return nil
 	}
 	if e.Expires.Before(g.ExpiresAt) && e.Choice != LetGo {
-		return disorder("the end of the temporary containment would be earlier")
+		return disorder("the temporary containment's new end cannot be earlier than its current end")
 	}
 	switch e.Choice {
 	case Extend:
@@ -148,7 +148,7 @@ func (r *Run) takeGap(kind string, e Event, at time.Time, by string) error {
 			g.ExpiresAt = e.Expires
 		}
 	default:
-		return disorder("%s is not a choice for a temporary containment", strconv.Quote(short(e.Choice)))
+		return disorder("%s is not a valid choice for a temporary containment; use extend, replace or lapse", strconv.Quote(short(e.Choice)))
 	}
 	g.Choice = e.Choice
 	r.close(Over, e, at, by)
@@ -158,11 +158,11 @@ func (r *Run) takeGap(kind string, e Event, at time.Time, by string) error {
 // Told says what an event of this kind means, for a timeline.
 func (e *Event) Told(kind string) string {
 	if kind == GapDecided && e.Choice == Extend {
-		return "decided to keep the temporary containment longer; the new deadline is " + e.Until.UTC().Format("2006-01-02 15:04 UTC")
+		return "extended the temporary containment; the next decision is due by " + e.Until.UTC().Format("2006-01-02 15:04 UTC")
 	}
 	if kind != Alarmed {
 		return e.Words(kind)
 	}
-	return "the temporary containment " + map[string]string{AlarmHalf: "is not decided, and half of its time is over", AlarmLast: "is not decided, and has at most 15 minutes left",
-		AlarmOverdue: "was not decided by its deadline", AlarmMoved: "stays in force"}[e.Choice]
+	return "the temporary containment " + map[string]string{AlarmHalf: "is halfway to its deadline and still needs a decision", AlarmLast: "has at most 15 minutes left and still needs a decision",
+		AlarmOverdue: "passed its deadline without a decision", AlarmMoved: "stays active, because nobody has decided whether to end it"}[e.Choice]
 }

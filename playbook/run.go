@@ -105,7 +105,7 @@ func (s *StepState) Stands() string {
 	case s.State != Done || s.Choice == "":
 		return s.State
 	case s.Auto:
-		return fmt.Sprintf("decided at %s: %s, its default, since there was no decision in time", s.SettledAt.Format(time.RFC3339), strconv.Quote(s.Choice))
+		return fmt.Sprintf("decided at %s with the default option %s, because nobody chose in time", s.SettledAt.Format(time.RFC3339), strconv.Quote(s.Choice))
 	}
 	return fmt.Sprintf("decided at %s by %s: %s", s.SettledAt.Format(time.RFC3339), s.By, strconv.Quote(s.Choice))
 }
@@ -147,7 +147,7 @@ type Run struct {
 }
 
 // ErrOrder is wrapped by errors for events that do not match the state of the run.
-var ErrOrder = errors.New("does not fit the run's state")
+var ErrOrder = errors.New("the playbook run's current state does not allow this")
 
 // OrderError says why an event does not match the state of the run. It wraps ErrOrder.
 type OrderError struct{ Detail string }
@@ -165,7 +165,7 @@ func disorder(format string, args ...any) error {
 // accepted once.
 func Begin(o Opening, at time.Time, by string) (*Run, error) {
 	if o.ID == "" {
-		return nil, disorder("the run has no id")
+		return nil, disorder("the playbook run has no ID")
 	}
 	if err := o.Playbook.sound(); err != nil {
 		return nil, fmt.Errorf("playbook %s: %w", o.Playbook.Name, err)
@@ -192,22 +192,22 @@ func (p *Playbook) sound() error {
 	index := map[string]int{}
 	for i := range p.Steps {
 		if _, twice := index[p.Steps[i].Name]; twice || p.Steps[i].Kind() == "" {
-			return disorder("step %d has no unique name, or does nothing", i)
+			return disorder("step %d of the playbook has a duplicate name or no action", i)
 		}
 		index[p.Steps[i].Name] = i
 	}
 	for i := range p.Steps {
 		for _, a := range p.After(i) {
 			if _, ok := index[a]; !ok {
-				return disorder("step %d comes after %s, which does not exist", i, strconv.Quote(short(a)))
+				return disorder("step %d of the playbook waits for step %s, which does not exist", i, strconv.Quote(short(a)))
 			}
 		}
 		if c := p.Steps[i].If; c != nil && p.Step(c.Step).Decision == nil {
-			return disorder("step %d asks for a decision of %s", i, strconv.Quote(short(c.Step)))
+			return disorder("step %d of the playbook depends on the choice in step %s, which is not a decision step", i, strconv.Quote(short(c.Step)))
 		}
 	}
 	if loop := p.cycle(index); loop != nil {
-		return disorder("steps wait for each other: %v", loop)
+		return disorder("the playbook's steps wait for each other in a cycle: %v", loop)
 	}
 	return nil
 }
@@ -239,7 +239,7 @@ func (r *Run) copy() *Run {
 // Next returns the run after an event. It does not change r.
 func (r *Run) Next(kind string, e Event, at time.Time, by string) (*Run, error) {
 	if !r.Live() {
-		return nil, disorder("run %s is %s since %s", r.ID, r.State, r.EndedAt.Format(time.RFC3339))
+		return nil, disorder("playbook run %s can no longer be changed, because it was %s at %s", r.ID, r.State, r.EndedAt.Format(time.RFC3339))
 	}
 	n := r.copy()
 	if err := n.take(kind, e, at, by); err != nil {
@@ -255,12 +255,12 @@ func (r *Run) take(kind string, e Event, at time.Time, by string) error {
 		return r.takeStep(kind, e, at, by)
 	case Paused:
 		if r.State != Running {
-			return disorder("run %s is %s already", r.ID, r.State)
+			return disorder("playbook run %s is already %s", r.ID, r.State)
 		}
 		r.State, r.PausedAt, r.Note = OnHold, at, e.Note
 	case Resumed:
 		if r.State != OnHold && by == r.By {
-			return disorder("run %s is running, in your name", r.ID)
+			return disorder("playbook run %s is already running on your behalf", r.ID)
 		}
 		if r.State == OnHold {
 			r.shift(at.Sub(r.PausedAt))
@@ -273,27 +273,27 @@ func (r *Run) take(kind string, e Event, at time.Time, by string) error {
 		}
 	case CriterionMet:
 		if e.Criterion < 1 || e.Criterion > len(r.Exit) {
-			return disorder("run %s has no criterion %d; there are %d", r.ID, e.Criterion, len(r.Exit))
+			return disorder("playbook run %s has no exit criterion %d; use a number from 1 to %d", r.ID, e.Criterion, len(r.Exit))
 		}
 		c := &r.Exit[e.Criterion-1]
 		if !c.MetAt.IsZero() {
-			return disorder("criterion %d was met at %s", e.Criterion, c.MetAt.Format(time.RFC3339))
+			return disorder("exit criterion %d was already marked as met at %s", e.Criterion, c.MetAt.Format(time.RFC3339))
 		}
 		c.MetAt, c.By, c.Evidence = at, by, e.Note
 	case Alarmed, GapDecided:
 		if r.Gap == nil {
-			return disorder("run %s is not a temporary containment", r.ID)
+			return disorder("playbook run %s is a run of the playbook's steps, not a temporary containment", r.ID)
 		}
 		return r.takeGap(kind, e, at, by)
 	case Ended:
 		if open := r.Open(); len(open) > 0 && e.Note == "" {
-			return disorder("run %s cannot end yet: %s", r.ID, open[0])
+			return disorder("playbook run %s cannot end yet, because %s", r.ID, open[0])
 		}
 		r.close(Over, e, at, by)
 	case Aborted:
 		r.close(CutShort, e, at, by)
 	default:
-		return disorder("%q is not an event of a run", kind)
+		return disorder("%q is not a known event of a playbook run", kind)
 	}
 	return nil
 }
@@ -314,10 +314,10 @@ func (r *Run) shift(d time.Duration) {
 func (r *Run) takeStep(kind string, e Event, at time.Time, by string) error {
 	st, step := r.Step(e.Step)
 	if st == nil {
-		return disorder("run %s has no step %s", r.ID, strconv.Quote(short(e.Step)))
+		return disorder("playbook run %s has no step named %s", r.ID, strconv.Quote(short(e.Step)))
 	}
 	if r.State != Running {
-		return disorder("run %s is paused", r.ID)
+		return disorder("playbook run %s is paused; resume it first", r.ID)
 	}
 	want := Ready
 	if kind == StepRetried {
@@ -329,7 +329,7 @@ func (r *Run) takeStep(kind string, e Event, at time.Time, by string) error {
 		if st.Choice != "" {
 			is = "was"
 		}
-		return disorder("step %s %s %s", strconv.Quote(st.Name), is, st.Stands())
+		return disorder("this action is not possible, because step %s %s %s", strconv.Quote(st.Name), is, st.Stands())
 	}
 	switch kind {
 	case StepHeld:
@@ -337,7 +337,7 @@ func (r *Run) takeStep(kind string, e Event, at time.Time, by string) error {
 		return nil
 	case StepFailed:
 		if st.Kind != KindCorrection {
-			return disorder("step %s is a %s, which cannot fail", strconv.Quote(st.Name), st.Kind)
+			return disorder("step %s has the kind %s, but only correction steps can fail", strconv.Quote(st.Name), st.Kind)
 		}
 		st.State, st.Note, st.Code, st.Held = Failed, e.Note, e.Code, ""
 		return nil
@@ -348,16 +348,16 @@ func (r *Run) takeStep(kind string, e Event, at time.Time, by string) error {
 		st.State = Skipped
 	case StepDone:
 		if (st.Kind == KindCorrection) != (e.Correction != "") {
-			return disorder("step %s and its correction do not go together", strconv.Quote(st.Name))
+			return disorder("the result of step %s must include a correction ID if, and only if, it is a correction step", strconv.Quote(st.Name))
 		}
 		if st.Kind != KindEvidence && e.Evidence != "" {
-			return disorder("step %s is a %s, which seals no evidence", strconv.Quote(st.Name), st.Kind)
+			return disorder("step %s has the kind %s, but only evidence steps can save evidence", strconv.Quote(st.Name), st.Kind)
 		}
 		if st.Kind == KindDecision && !slices.Contains(step.Decision.Options, e.Choice) {
-			return disorder("%s is not an option of step %s", strconv.Quote(short(e.Choice)), strconv.Quote(st.Name))
+			return disorder("%s is not one of the options of decision step %s", strconv.Quote(short(e.Choice)), strconv.Quote(st.Name))
 		}
 		if st.Kind == KindWait && at.Before(st.Due) {
-			return disorder("step %s waits until %s", strconv.Quote(st.Name), st.Due.Format(time.RFC3339))
+			return disorder("step %s is a waiting period that lasts until %s", strconv.Quote(st.Name), st.Due.Format(time.RFC3339))
 		}
 		st.State, st.Correction, st.Others, st.Evidence, st.Choice = Done, e.Correction, e.Others, e.Evidence, e.Choice
 	}

@@ -64,7 +64,7 @@ func (r *Run) Due(early time.Time) []Event {
 			out = append(out, Event{Run: r.ID, Step: st.Name, Auto: true})
 		case KindDecision:
 			out = append(out, Event{Run: r.ID, Step: st.Name, Choice: s.Decision.Default, Auto: true,
-				Note: "nobody decided within " + s.Decision.Within.String() + "; the playbook's default applies"})
+				Note: "nobody decided within " + s.Decision.Within.String() + ", so the playbook's default option applies"})
 		}
 	}
 	return out
@@ -80,11 +80,11 @@ func (r *Run) Open() []string {
 	}
 	for i, c := range r.Exit {
 		if c.MetAt.IsZero() {
-			out = append(out, fmt.Sprintf("criterion %d is not met: %s", i+1, c.Text))
+			out = append(out, fmt.Sprintf("exit criterion %d is not met: %s", i+1, c.Text))
 		}
 	}
 	if r.Gap != nil && r.Gap.Choice == "" {
-		out = append(out, "no decision on the temporary containment")
+		out = append(out, "nobody has decided whether to extend, replace or end the temporary containment")
 	}
 	return out
 }

@@ -38,9 +38,9 @@ func (p *Playbook) Simulate(sc Scenario) (*Walk, []Fault) {
 		s := p.Step(step)
 		switch {
 		case s == nil || s.Decision == nil:
-			faults = append(faults, Fault{Field: "choices." + short(step), Detail: "is not a decision step"})
+			faults = append(faults, Fault{Field: "choices." + short(step), Detail: "the playbook has no decision step with this name"})
 		case !slices.Contains(s.Decision.Options, choice):
-			faults = append(faults, Fault{Field: "choices." + step, Detail: strconv.Quote(short(choice)) + " is not an option", Allowed: s.Decision.Options, Value: choice})
+			faults = append(faults, Fault{Field: "choices." + step, Detail: strconv.Quote(short(choice)) + " is not an option of this decision step", Allowed: s.Decision.Options, Value: choice})
 		}
 	}
 	if len(faults) > 0 {

@@ -24,15 +24,15 @@ func (c *checker) stopGap(p, filled *Playbook) {
 		return
 	}
 	if len(g.Corrections) == 0 || len(g.Corrections) > MaxCorrections {
-		c.add("stop_gap.corrections", fmt.Sprintf("has %d; give 1 to %d", len(g.Corrections), MaxCorrections))
+		c.add("stop_gap.corrections", fmt.Sprintf("the containment has %d corrections, but needs 1 to %d", len(g.Corrections), MaxCorrections))
 		return
 	}
 	c.within("stop_gap.for", g.For, minGap, maxGap)
 	if g.Then != "" && g.Then != Stay && g.Then != Lapse {
-		c.add("stop_gap.then", strconv.Quote(short(g.Then))+" is not known", Stay, Lapse)
+		c.add("stop_gap.then", strconv.Quote(short(g.Then))+" is not a valid value for this field", Stay, Lapse)
 	}
 	for i := range g.Corrections {
-		c.correction(fmt.Sprintf("stop_gap.corrections[%d]", i), "the stop-gap", &g.Corrections[i], &filled.StopGap.Corrections[i])
+		c.correction(fmt.Sprintf("stop_gap.corrections[%d]", i), "the temporary containment", &g.Corrections[i], &filled.StopGap.Corrections[i])
 	}
 }
 
@@ -42,10 +42,10 @@ func (c *checker) steps(p, filled *Playbook) {
 		s, at := &p.Steps[i], fmt.Sprintf("steps[%d]", i)
 		c.line(at+".name", s.Name, true)
 		if s.Name == Start {
-			c.add(at+".name", `"start" is reserved for after; give it another name`)
+			c.add(at+".name", `the step name "start" is reserved; choose another name`)
 		}
 		if j, twice := index[s.Name]; twice {
-			c.add(at+".name", fmt.Sprintf("%s is the name of steps[%d] already", strconv.Quote(short(s.Name)), j))
+			c.add(at+".name", fmt.Sprintf("%s is already the name of steps[%d]; rename one of the steps", strconv.Quote(short(s.Name)), j))
 		}
 		index[s.Name] = i
 	}
@@ -53,7 +53,7 @@ func (c *checker) steps(p, filled *Playbook) {
 		c.step(p, filled, i, index)
 	}
 	if loop := p.cycle(index); loop != nil {
-		c.add(fmt.Sprintf("steps[%d].after", index[loop[0]]), "the steps wait for each other in a cycle:  "+strings.Join(append(loop, loop[0]), " ← "))
+		c.add(fmt.Sprintf("steps[%d].after", index[loop[0]]), "the steps wait for each other in a cycle, so none of them can start: "+strings.Join(append(loop, loop[0]), " ← "))
 	}
 }
 
@@ -61,10 +61,10 @@ func (c *checker) step(p, filled *Playbook, i int, index map[string]int) {
 	s, at := &p.Steps[i], fmt.Sprintf("steps[%d]", i)
 	switch k := s.kinds(); len(k) {
 	case 0:
-		c.add(at, "step "+strconv.Quote(short(s.Name))+" does nothing; give exactly one", Kinds...)
+		c.add(at, "step "+strconv.Quote(short(s.Name))+" has no action; add exactly one", Kinds...)
 	case 1:
 	default:
-		c.add(at, "step "+strconv.Quote(short(s.Name))+" is "+strings.Join(k, " and ")+" at once; give exactly one", Kinds...)
+		c.add(at, "step "+strconv.Quote(short(s.Name))+" combines "+strings.Join(k, " and ")+", but a step can have only one action", Kinds...)
 		return
 	}
 	for j, a := range s.After {
@@ -73,13 +73,13 @@ func (c *checker) step(p, filled *Playbook, i int, index map[string]int) {
 		switch {
 		case a == Start && len(s.After) == 1:
 		case a == Start:
-			c.add(field, `"start" means that no step comes before; it must be the only value`)
+			c.add(field, `"start" means that the step waits for no other step, so it must be the only value in this list`)
 		case a == s.Name:
-			c.add(field, "the step waits for itself")
+			c.add(field, "the step waits for itself; remove its own name from this list")
 		case !ok:
-			c.add(field, "there is no step "+strconv.Quote(short(a)), slices.Collect(keysOf(p))...)
+			c.add(field, "the playbook has no step named "+strconv.Quote(short(a)), slices.Collect(keysOf(p))...)
 		case slices.Contains(s.After[:j], a):
-			c.add(field, strconv.Quote(short(a))+" is a duplicate")
+			c.add(field, strconv.Quote(short(a))+" is a duplicate; remove it from the list")
 		}
 	}
 	if s.If != nil {
@@ -87,12 +87,12 @@ func (c *checker) step(p, filled *Playbook, i int, index map[string]int) {
 	}
 	if s.For != 0 {
 		if s.Correction == nil {
-			c.add(at+".for", "is how long a correction stays in force, but this step has none")
+			c.add(at+".for", "this field sets how long a correction stays active, but the step has no correction; remove the field")
 		}
 		c.within(at+".for", s.For, minFor, maxFor)
 	}
 	if s.Confirm && s.Correction == nil && s.Notice == nil {
-		c.add(at+".confirm", "is only for corrections and notices: people do the other steps anyway, and waits end by themselves")
+		c.add(at+".confirm", "only correction and notice steps can require confirmation; remove this field")
 	}
 	switch {
 	case s.Correction != nil:
@@ -101,16 +101,16 @@ func (c *checker) step(p, filled *Playbook, i int, index map[string]int) {
 		c.text(at+".task.do", s.Task.Do, true)
 		c.line(at+".task.who", s.Task.Who, false)
 		if w := s.Task.Who; w != "" && c.known.Teams != nil && !slices.Contains(c.known.Teams, w) {
-			c.add(at+".task.who", strconv.Quote(short(w))+" is not a team or a role", c.known.Teams...)
+			c.add(at+".task.who", strconv.Quote(short(w))+" is not a team or a role in the plan", c.known.Teams...)
 		}
 		if s.Task.Within != 0 {
 			c.within(at+".task.within", s.Task.Within, minDecision, maxWait)
 		}
 	case s.Notice != nil:
 		if len(s.Notice.To) == 0 {
-			c.add(at+".notice.to", "missing: name who gets the notice")
+			c.add(at+".notice.to", "the notice's recipients are missing; add at least one contact")
 		}
-		c.names(at+".notice.to", s.Notice.To, c.known.Contacts, "contact or dependant")
+		c.names(at+".notice.to", s.Notice.To, c.known.Contacts, "contact or dependent system")
 		c.text(at+".notice.text", s.Notice.Text, true)
 	case s.Evidence != nil:
 		c.names(at+".evidence.models", s.Evidence.Models, c.known.Models, "model")
@@ -141,16 +141,16 @@ func (c *checker) condition(p *Playbook, s *Step, at string) {
 				decisions = append(decisions, p.Steps[i].Name)
 			}
 		}
-		c.add(at+".if.step", strconv.Quote(short(s.If.Step))+" is not another decision step", decisions...)
+		c.add(at+".if.step", strconv.Quote(short(s.If.Step))+" is not the name of another decision step in this playbook", decisions...)
 		return
 	}
 	if len(s.If.Is) == 0 || len(s.If.Is) > MaxOptions {
-		c.add(at+".if.is", fmt.Sprintf("has %d; give 1 to %d options of %s", len(s.If.Is), MaxOptions, s.If.Step), d.Decision.Options...)
+		c.add(at+".if.is", fmt.Sprintf("the condition lists %d options, but needs 1 to %d options of the decision step %s", len(s.If.Is), MaxOptions, s.If.Step), d.Decision.Options...)
 		return
 	}
 	for i, o := range s.If.Is {
 		if !slices.Contains(d.Decision.Options, o) {
-			c.add(fmt.Sprintf("%s.if.is[%d]", at, i), strconv.Quote(short(o))+" is not an option of "+s.If.Step, d.Decision.Options...)
+			c.add(fmt.Sprintf("%s.if.is[%d]", at, i), strconv.Quote(short(o))+" is not an option of the decision step "+s.If.Step, d.Decision.Options...)
 		}
 	}
 }
@@ -158,17 +158,17 @@ func (c *checker) condition(p *Playbook, s *Step, at string) {
 func (c *checker) choice(at string, d *Choice) {
 	c.text(at+".question", d.Question, true)
 	if len(d.Options) < 2 || len(d.Options) > MaxOptions {
-		c.add(at+".options", fmt.Sprintf("has %d; give 2 to %d", len(d.Options), MaxOptions))
+		c.add(at+".options", fmt.Sprintf("the decision has %d options, but needs 2 to %d", len(d.Options), MaxOptions))
 		return
 	}
 	for i, o := range d.Options {
 		c.line(fmt.Sprintf("%s.options[%d]", at, i), o, true)
 		if slices.Contains(d.Options[:i], o) {
-			c.add(fmt.Sprintf("%s.options[%d]", at, i), strconv.Quote(short(o))+" is a duplicate")
+			c.add(fmt.Sprintf("%s.options[%d]", at, i), strconv.Quote(short(o))+" is a duplicate; remove it from the list")
 		}
 	}
 	if !slices.Contains(d.Options, d.Default) {
-		c.add(at+".default", strconv.Quote(short(d.Default))+" is not one of the options: name the one that applies without a decision in time", d.Options...)
+		c.add(at+".default", strconv.Quote(short(d.Default))+" is not one of the decision's options; set the default to the option that applies if nobody decides in time", d.Options...)
 	}
 	c.within(at+".within", d.Within, minDecision, maxDecision)
 }
@@ -240,7 +240,7 @@ func (c *checker) escalation(p *Playbook) {
 		for j := range p.Steps {
 			o := &p.Steps[j]
 			if before[i][j] && o.Correction != nil && Narrowness(o.Correction) > Narrowness(s.Correction) {
-				c.warn(fmt.Sprintf("steps[%d].correction", i), fmt.Sprintf("corrections should go from narrow to broad: %s takes away less than %s, which is applied before it",
+				c.warn(fmt.Sprintf("steps[%d].correction", i), fmt.Sprintf("corrections should go from narrow to broad, but step %s is less restrictive than the earlier step %s",
 					strconv.Quote(short(s.Name)), strconv.Quote(short(o.Name))))
 				break
 			}

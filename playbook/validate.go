@@ -71,15 +71,15 @@ func (p *Playbook) Validate(known Known) []Fault {
 	c.line("version", p.Version, false)
 	c.line("owner", p.Owner, false)
 	if p.Release != "" && !slices.Contains(Releases, p.Release) {
-		c.add("release", strconv.Quote(short(p.Release))+" is not known", Releases...).Value = p.Release
+		c.add("release", strconv.Quote(short(p.Release))+" is not a valid value for this field", Releases...).Value = p.Release
 	}
 	c.names("threats", p.Threats, known.Threats, "threat")
 	if known.Teams != nil && p.Owner != "" && !slices.Contains(known.Teams, p.Owner) {
-		c.add("owner", strconv.Quote(short(p.Owner))+" is not a team of the plan", known.Teams...).Value = p.Owner
+		c.add("owner", strconv.Quote(short(p.Owner))+" is not a team in the plan", known.Teams...).Value = p.Owner
 	}
 	if p.TestedAt != "" {
 		if _, err := time.Parse(time.DateOnly, p.TestedAt); err != nil {
-			c.add("tested_at", strconv.Quote(short(p.TestedAt))+" is not a day; write for example 2026-10-01")
+			c.add("tested_at", strconv.Quote(short(p.TestedAt))+" is not a valid date; use the format 2026-10-01")
 		}
 	}
 	c.vars(p)
@@ -89,10 +89,10 @@ func (p *Playbook) Validate(known Known) []Fault {
 		}
 	}
 	if len(p.Steps) == 0 && p.StopGap == nil {
-		c.add("steps", "there are neither steps nor a stop_gap: it would do nothing")
+		c.add("steps", "the playbook would do nothing; add steps or a containment section")
 	}
 	if len(p.Steps) > MaxSteps {
-		c.add("steps", fmt.Sprintf("has %d; at most %d", len(p.Steps), MaxSteps))
+		c.add("steps", fmt.Sprintf("the playbook has %d steps, but at most %d are allowed", len(p.Steps), MaxSteps))
 		return c.faults // the following checks compare all pairs of steps
 	}
 	filled := p.clone() // with sample values for variables
@@ -113,15 +113,15 @@ func (p *Playbook) Validate(known Known) []Fault {
 		c.escalation(p)
 	}
 	if len(p.Steps) > 0 && len(p.Exit) == 0 {
-		c.add("exit", "missing: name the criteria by which people see that it is over")
+		c.add("exit", "the exit criteria are missing; list what must be true before a run of the playbook can end")
 	}
 	if len(p.Exit) > MaxExit {
-		c.add("exit", fmt.Sprintf("has %d criteria; at most %d", len(p.Exit), MaxExit))
+		c.add("exit", fmt.Sprintf("the playbook has %d exit criteria, but at most %d are allowed", len(p.Exit), MaxExit))
 	}
 	for i, e := range p.Exit[:min(len(p.Exit), MaxExit)] {
 		c.text(fmt.Sprintf("exit[%d]", i), e, true)
 		if slices.Contains(p.Exit[:i], e) {
-			c.add(fmt.Sprintf("exit[%d]", i), strconv.Quote(short(e))+" is a duplicate")
+			c.add(fmt.Sprintf("exit[%d]", i), strconv.Quote(short(e))+" is a duplicate; remove it from the list")
 		}
 	}
 	return c.faults
@@ -129,13 +129,13 @@ func (p *Playbook) Validate(known Known) []Fault {
 
 func (c *checker) name(field, s string) {
 	if !playbookName.MatchString(s) {
-		c.add(field, strconv.Quote(short(s))+" is not a name: give 1 to 64 of a-z 0-9 . _ -, beginning with a letter or digit")
+		c.add(field, strconv.Quote(short(s))+" is not a valid playbook name; use 1 to 64 lowercase letters, digits, dots, underscores or hyphens, starting with a letter or digit")
 	}
 }
 
 func (c *checker) line(name, s string, required bool) {
 	if s == "" && required {
-		c.add(name, "missing")
+		c.add(name, "this required field is missing")
 	} else if detail := field.Line(s, MaxLine); detail != "" {
 		c.add(name, detail)
 	}
@@ -143,7 +143,7 @@ func (c *checker) line(name, s string, required bool) {
 
 func (c *checker) text(name, s string, required bool) {
 	if strings.TrimSpace(s) == "" && required {
-		c.add(name, "missing")
+		c.add(name, "this required field is missing")
 	} else if detail := field.Text(s, MaxText); detail != "" {
 		c.add(name, detail)
 	}
@@ -152,30 +152,30 @@ func (c *checker) text(name, s string, required bool) {
 // names checks references. If known is nil, it does nothing.
 func (c *checker) names(field string, list, known []string, what string) {
 	if len(list) > MaxSteps {
-		c.add(field, fmt.Sprintf("has %d; at most %d", len(list), MaxSteps))
+		c.add(field, fmt.Sprintf("the list has %d entries, but at most %d are allowed", len(list), MaxSteps))
 		return
 	}
 	for i, n := range list {
 		at := fmt.Sprintf("%s[%d]", field, i)
 		c.line(at, n, true)
 		if known != nil && len(uses(n)) == 0 && !slices.Contains(known, n) {
-			c.add(at, strconv.Quote(short(n))+" is not a "+what+" of the plan", known...).Value = n
+			c.add(at, strconv.Quote(short(n))+" is not a "+what+" in the plan", known...).Value = n
 		}
 		if slices.Contains(list[:i], n) {
-			c.add(at, strconv.Quote(short(n))+" is a duplicate")
+			c.add(at, strconv.Quote(short(n))+" is a duplicate; remove it from the list")
 		}
 	}
 }
 
 func (c *checker) within(field string, d correction.Duration, least, most time.Duration) {
 	if t := time.Duration(d); t < least || t > most {
-		c.add(field, d.String()+" is out of bounds: "+correction.Duration(least).String()+" to "+correction.Duration(most).String())
+		c.add(field, d.String()+" is out of range; use a duration from "+correction.Duration(least).String()+" to "+correction.Duration(most).String())
 	}
 }
 
 func (c *checker) vars(p *Playbook) {
 	if len(p.Vars) > MaxVars {
-		c.add("vars", fmt.Sprintf("has %d; at most %d", len(p.Vars), MaxVars))
+		c.add("vars", fmt.Sprintf("the playbook has %d variables, but at most %d are allowed", len(p.Vars), MaxVars))
 		return
 	}
 	declared := map[string]bool{}
@@ -183,10 +183,10 @@ func (c *checker) vars(p *Playbook) {
 	for i, v := range p.Vars {
 		at := fmt.Sprintf("vars[%d]", i)
 		if !varName.MatchString(v.Name) {
-			c.add(at+".name", strconv.Quote(short(v.Name))+" is not a name for a variable: give 1 to 64 letters, digits, _ and -")
+			c.add(at+".name", strconv.Quote(short(v.Name))+" is not a valid variable name; use 1 to 64 letters, digits, underscores or hyphens, starting with a letter or underscore")
 		}
 		if declared[v.Name] {
-			c.add(at+".name", strconv.Quote(short(v.Name))+" is a duplicate")
+			c.add(at+".name", strconv.Quote(short(v.Name))+" is a duplicate; give each variable a unique name")
 		}
 		declared[v.Name], list[v.Name] = true, v.List
 		c.text(at+".description", v.Description, false)
@@ -211,12 +211,12 @@ func (c *checker) vars(p *Playbook) {
 		for _, name := range uses(s) {
 			switch {
 			case declared[name] && list[name] && !(inList && s == "__"+name+"__:value"):
-				c.add(path, "the variable "+name+" is a list; it can only be a whole element in a list of a scope")
+				c.add(path, "the variable "+name+" is a list, so you can use it only as a whole item of a list in a correction's scope")
 			case declared[name]:
 			case what == "prose": // people read the text and see that it is not a value
-				c.warn(path, "__"+short(name)+"__:value is not a variable of this playbook and stays as it is", names...)
+				c.warn(path, "__"+short(name)+"__:value is not a variable of this playbook, so it will appear in the text unchanged", names...)
 			default:
-				c.add(path, "__"+short(name)+"__:value is not a variable of this playbook", names...)
+				c.add(path, "__"+short(name)+"__:value is not a variable of this playbook; declare it under vars", names...)
 			}
 		}
 	}
@@ -231,7 +231,7 @@ func (c *checker) vars(p *Playbook) {
 	p.corrections(func(at string, cor *correction.Correction) {
 		never := func(field, s string) {
 			if len(uses(s)) > 0 {
-				c.add(at+"."+field, "variables are not allowed here: their value would become part of an expression")
+				c.add(at+"."+field, "variables are not allowed in an expression, because their values could change its meaning; use a fixed value")
 			}
 		}
 		never("scope.when", cor.Scope.When)
@@ -269,13 +269,13 @@ func (c *checker) correction(at, what string, raw, cor *correction.Correction) {
 	}{
 		{"id", raw.ID != "", "the control plane sets it"},
 		{"applied_at", !raw.AppliedAt.IsZero(), "the control plane sets it"},
-		{"starts_at", !raw.StartsAt.IsZero(), "the step says when"},
-		{"review_by", !raw.ReviewBy.IsZero(), "a fixed day would be over when the playbook is needed; use for"},
-		{"expires_at", !raw.ExpiresAt.IsZero(), "a fixed day would be over when the playbook is needed; use for"},
-		{"incident", raw.Incident != "", "the run sets it"},
+		{"starts_at", !raw.StartsAt.IsZero(), "the correction starts when its step runs"},
+		{"review_by", !raw.ReviewBy.IsZero(), "a fixed date may have passed when the playbook runs; set a duration in \"for\" instead"},
+		{"expires_at", !raw.ExpiresAt.IsZero(), "a fixed date may have passed when the playbook runs; set a duration in \"for\" instead"},
+		{"incident", raw.Incident != "", "Andon sets the incident when the playbook runs"},
 	} {
 		if f.given {
-			c.add(at+"."+f.field, "must not be given in a playbook: "+f.why)
+			c.add(at+"."+f.field, "this field is not allowed in a playbook, because "+f.why)
 			return
 		}
 	}
@@ -306,7 +306,7 @@ func (c *checker) modelsOf(at string, raw *correction.Correction) {
 	check := func(field string, list []string) {
 		for i, m := range list {
 			if len(uses(m)) == 0 && !slices.Contains(c.known.Models, m) {
-				c.add(fmt.Sprintf("%s.%s[%d]", at, field, i), strconv.Quote(short(m))+" is not a model of the plan", c.known.Models...).Value = m
+				c.add(fmt.Sprintf("%s.%s[%d]", at, field, i), strconv.Quote(short(m))+" is not a model in the plan", c.known.Models...).Value = m
 			}
 		}
 	}
@@ -315,6 +315,6 @@ func (c *checker) modelsOf(at string, raw *correction.Correction) {
 		check("except"+or+".models", s.Models)
 	}
 	if f := raw.Fallback; f != "" && f != correction.NoFallback && len(uses(f)) == 0 && !slices.Contains(c.known.Models, f) {
-		c.add(at+".fallback", strconv.Quote(short(f))+" is not a model of the plan", append(slices.Clone(c.known.Models), correction.NoFallback)...).Value = f
+		c.add(at+".fallback", strconv.Quote(short(f))+" is not a model in the plan", append(slices.Clone(c.known.Models), correction.NoFallback)...).Value = f
 	}
 }

@@ -186,7 +186,7 @@ func (p *Playbook) fill(vars map[string]string, part bool) (*Playbook, []Fault) 
 			continue
 		}
 		if !ok {
-			detail := "missing: the playbook has no default for it; give --var " + v.Name + "=…"
+			detail := "the playbook needs a value for this variable, which has no default; add --var " + v.Name + "=…"
 			if v.Description != "" {
 				detail += " (" + v.Description + ")"
 			}
@@ -207,7 +207,7 @@ func (p *Playbook) fill(vars map[string]string, part bool) (*Playbook, []Fault) 
 	}
 	for name := range vars {
 		if !slices.Contains(names, name) {
-			faults = append(faults, Fault{Field: "vars." + short(name), Detail: "is not a variable of playbook " + p.Name, Allowed: names})
+			faults = append(faults, Fault{Field: "vars." + short(name), Detail: "there is no such variable in playbook " + p.Name, Allowed: names})
 		}
 	}
 	slices.SortFunc(faults, func(a, b Fault) int { return strings.Compare(a.Field, b.Field) })
@@ -225,13 +225,13 @@ func (p *Playbook) fill(vars map[string]string, part bool) (*Playbook, []Fault) 
 func badValue(s string) string {
 	switch {
 	case s == "":
-		return "is empty; a list cannot have empty elements"
+		return "the variable's value, or an item in its list, is empty"
 	case len(s) > maxValue:
-		return fmt.Sprintf("has %d bytes; at most %d", len(s), maxValue)
+		return fmt.Sprintf("the variable's value has %d bytes, but at most %d are allowed", len(s), maxValue)
 	case !utf8.ValidString(s), strings.ContainsFunc(s, func(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.Cf, r) }):
-		return "is not one line of plain text"
+		return "the variable's value must be one line of plain text"
 	case len(uses(s)) > 0:
-		return strconv.Quote(short(s)) + " names a variable itself"
+		return strconv.Quote(short(s)) + " refers to a variable, which is not allowed inside a variable's value"
 	}
 	return ""
 }

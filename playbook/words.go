@@ -15,7 +15,7 @@ func (s *Step) Words() string {
 	case s.Task != nil:
 		return s.Task.Do
 	case s.Notice != nil:
-		return "tell " + strings.Join(s.Notice.To, ", ") + ": " + s.Notice.Text
+		return "notify " + strings.Join(s.Notice.To, ", ") + ": " + s.Notice.Text
 	case s.Evidence != nil:
 		of := "the models it is about"
 		if len(s.Evidence.Models) > 0 {
@@ -37,7 +37,7 @@ func (e *Event) Words(kind string) string {
 	}
 	_, text, _ := strings.Cut(strings.ReplaceAll(kind, "_", " "), ".")
 	if kind == GapDecided {
-		text = "decided about the temporary containment"
+		text = "decided what happens to the temporary containment"
 	}
 	if e.Step != "" {
 		text += " " + strconv.Quote(e.Step)

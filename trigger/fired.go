@@ -55,16 +55,16 @@ func (b Fired) Text() string {
 		t += fmt.Sprintf(" of %d", b.Whole)
 	}
 	if b.Late {
-		t += ", by signals that arrived late"
+		t += ", based on signals that arrived late"
 	}
 	switch {
 	case b.Run != "":
-		t += "; the temporary containment of " + b.Playbook + " was applied as " + b.Run
+		t += " and applied the temporary containment of playbook " + b.Playbook + " as run " + b.Run
 	case b.Playbook != "":
-		t += "; proposes playbook " + b.Playbook
+		t += " and suggests playbook " + b.Playbook
 	}
 	if b.Why != "" {
-		t += ": not applied automatically, since " + b.Why
+		t += ", which was not applied automatically because " + b.Why
 	}
 	return t
 }
@@ -87,13 +87,13 @@ func (b Updated) Resumed() bool { return b.Total > 0 && !b.Tenfold }
 func (b Updated) Text() string {
 	switch {
 	case b.Run != "":
-		return "trigger " + b.Trigger + " is still reached; its temporary containment was applied as " + b.Run
+		return "trigger " + b.Trigger + " is still at its threshold and applied its temporary containment as run " + b.Run
 	case b.Resumed():
-		return "trigger " + b.Trigger + " is reached again after a restriction has ended or was suspended; no containment was applied"
+		return "trigger " + b.Trigger + " reached its threshold again after a correction ended or was suspended, and applied no containment"
 	case b.Subjects > 0:
-		return fmt.Sprintf("trigger %s has fired for %d subjects that share this incident", b.Trigger, b.Subjects)
+		return fmt.Sprintf("trigger %s has fired for %d callers or models, which are grouped in this incident", b.Trigger, b.Subjects)
 	}
-	return fmt.Sprintf("trigger %s is still reached; its count has grown to %d", b.Trigger, b.Total)
+	return fmt.Sprintf("trigger %s is still firing, and its count has grown to %d", b.Trigger, b.Total)
 }
 
 // Record is a firing with what has become of it. Its Containment is the latest.

@@ -49,7 +49,7 @@ type routesByValue struct {
 func (e *Engine) route(m Match, r *route) (err error) {
 	if m.When != "" {
 		if r.when, err = compileWhen(m.When); err != nil {
-			return fmt.Errorf("when: %w", err)
+			return fmt.Errorf("the \"when\" condition is invalid: %w", err)
 		}
 	}
 	all := e.routes[m.Signal]

@@ -102,7 +102,7 @@ func New(cfg Config, rules []Rule) (*Engine, error) {
 // add adds a rule to the table that counts the same, or to a counter of its own.
 func (e *Engine) add(r Rule, tables map[string]*table) error {
 	if !slices.Contains(pers[:], r.Per) {
-		return fmt.Errorf("cannot count per %q", r.Per)
+		return fmt.Errorf("cannot count signals per %q; use model, org, user or key", r.Per)
 	}
 	var c counter
 	var u *usage

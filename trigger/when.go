@@ -39,26 +39,26 @@ func CheckWhen(expr string) error {
 
 func compileWhen(expr string) (cel.Program, error) {
 	if len(expr) > maxWhenBytes {
-		return nil, fmt.Errorf("has %d bytes; at most %d", len(expr), maxWhenBytes)
+		return nil, fmt.Errorf("the condition has %d bytes, but at most %d are allowed", len(expr), maxWhenBytes)
 	}
 	env, err := whenEnv()
 	if err != nil {
-		return nil, fmt.Errorf("prepare conditions: %w", err)
+		return nil, fmt.Errorf("cannot set up the evaluator for trigger conditions: %w", err)
 	}
 	ast, issues := env.Compile(expr)
 	if errs := issues.Errors(); len(errs) > 0 {
 		why, _, _ := strings.Cut(errs[0].Message, " (in container")
 		if strings.HasPrefix(why, "undeclared reference") {
-			why += "; a signal has " + strings.Join(whenTexts, ", ") + ", count, score, data.NAME and amounts.NAME"
+			why += "; the available fields are " + strings.Join(whenTexts, ", ") + ", count, score, data.NAME and amounts.NAME"
 		}
-		return nil, fmt.Errorf("column %d: %s", max(errs[0].Location.Column(), 0)+1, strings.Join(strings.Fields(why), " "))
+		return nil, fmt.Errorf("the condition has an error at column %d: %s", max(errs[0].Location.Column(), 0)+1, strings.Join(strings.Fields(why), " "))
 	}
 	if !ast.OutputType().IsExactType(cel.BoolType) {
-		return nil, fmt.Errorf("must be true or false, but is of type %s", ast.OutputType())
+		return nil, fmt.Errorf("the condition must be true or false, but is of type %s", ast.OutputType())
 	}
 	program, err := env.Program(ast, cel.EvalOptions(cel.OptOptimize), cel.CostLimit(whenCost))
 	if err != nil {
-		return nil, fmt.Errorf("cannot be evaluated: %w", err)
+		return nil, fmt.Errorf("the condition cannot be evaluated: %w", err)
 	}
 	return program, nil
 }

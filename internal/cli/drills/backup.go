@@ -13,20 +13,22 @@ import (
 )
 
 const mutedCopy = `
-The copy is muted: it has no bus, sends no alerts, notices or probes, and is removed afterwards. The running control plane
-compares the copy's root and corrections with its own ledger, and records the result.`
+
+The copy is isolated, so it does not contact gateways or send alerts, notices or probes. The running
+control plane compares the copy's audit log and corrections with its own, and records the result.
+The copy is then deleted.`
 
 func (c *command) backupCmd() *cobra.Command {
 	return c.copyCmd(plan.DrillBackup, &cobra.Command{
-		Use: "backup", Short: "Take a backup, restore it into a muted copy, and compare", Args: cobra.NoArgs, Example: "  andon plan drills backup",
-		Long: "Take a backup of the data folder, restore it into a temporary folder, and load a control plane from it." + mutedCopy,
+		Use: "backup", Short: "Test that a new backup can be restored", Args: cobra.NoArgs, Example: "  andon plan drills backup",
+		Long: "Test your backups from end to end. This drill backs up the data folder, restores the backup to a\ntemporary folder, and loads a control plane from that copy." + mutedCopy,
 	})
 }
 
 func (c *command) restoreCmd() *cobra.Command {
 	return c.copyCmd(plan.DrillRestore, &cobra.Command{
-		Use: "restore FILE", Short: "Restore one of your backups into a muted copy, and compare", Args: term.Exactly(1), Example: "  andon plan drills restore /backups/andon-2030-01-31.tar",
-		Long: "Restore a file from andon backups create into a temporary folder, and load a control plane from it." + mutedCopy,
+		Use: "restore FILE", Short: "Test that an existing backup can be restored", Args: term.Exactly(1), Example: "  andon plan drills restore /backups/andon-2030-01-31.tar",
+		Long: "Test a backup file from \"andon backups create\". This drill restores the backup to a temporary folder\nand loads a control plane from that copy." + mutedCopy,
 	})
 }
 
@@ -38,9 +40,9 @@ func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		source, needed, hint := conf.Data, conf.Layout().Ledger(), "run it on the control plane's machine, and name the data folder with --data"
+		source, needed, hint := conf.Data, conf.Layout().Ledger(), "Run this drill on the control plane's machine, and specify its data folder with --data."
 		if len(args) > 0 {
-			source, needed, hint = args[0], args[0], "name the file of a backup, or take a new one: andon plan drills backup"
+			source, needed, hint = args[0], args[0], "Specify an existing backup file, or test a new backup: andon plan drills backup"
 		}
 		f, err := os.Open(needed)
 		if err != nil { // a mistake in the command is no failed drill
@@ -53,7 +55,7 @@ func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
 		}
 		dir, err := os.MkdirTemp(scratch, "andon-drill-") // only its owner can read it: it gets private keys
 		if err != nil {
-			return term.WithHint(err, "name a folder with room for two copies of the data folder: --scratch DIR")
+			return term.WithHint(err, "Use --scratch to choose a folder with room for two copies of the data folder.")
 		}
 		defer os.RemoveAll(dir)
 		conf.Data = filepath.Join(dir, "copy")
@@ -66,7 +68,7 @@ func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
 		return c.record(cmd.Context(), r)
 	}
 	f := cmd.Flags()
-	f.StringVar(&file, "config", "", "configuration `file` that names the data folder and the keys (default: ./andon.yaml if it exists, ANDON_CONFIG)")
+	f.StringVar(&file, "config", "", "configuration `file` that locates the data folder and signing keys (default: ANDON_CONFIG, or ./andon.yaml if it exists)")
 	f.StringVar(&data, "data", "", term.DataHelp)
 	f.StringVar(&scratch, "scratch", "", "`folder` for the temporary copy (default: TMPDIR)")
 	term.MustNotBeEmpty(cmd, "config", "data")

@@ -38,20 +38,20 @@ func (c *command) lsCmd() *cobra.Command {
 	var what string
 	var limit int
 	cmd := &cobra.Command{
-		Use: "ls", Short: "List drills, the newest first, and when the next ones are due", Args: cobra.NoArgs, Example: "  andon plan drills list --what halt",
+		Use: "ls", Short: "List past drills and when the next ones are due", Args: cobra.NoArgs, Example: "  andon plan drills list --what halt",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			q := term.Query(map[string]string{"what": what, "limit": strconv.Itoa(limit)})
 			return term.Show(c.Command, cmd, "/drills?"+q.Encode(), func(v *api.DrillList) error { c.printList(v); return nil })
 		},
 	}
-	cmd.Flags().StringVar(&what, "what", "", "only this kind: "+strings.Join(plan.DrillKinds, ", "))
-	cmd.Flags().IntVar(&limit, "limit", 50, "how many, at most 500")
+	cmd.Flags().StringVar(&what, "what", "", "show only drills of this kind: "+strings.Join(plan.DrillKinds, ", "))
+	cmd.Flags().IntVar(&limit, "limit", 50, "maximum number of drills to list, up to 500")
 	return cmd
 }
 
 func (c *command) showCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "show ID", Short: "Show a drill with all its rows, compared with the previous one", Args: term.Exactly(1), Example: "  andon plan drills show dr-3",
+		Use: "show ID", Short: "Show a drill's full results, compared with the previous drill", Args: term.Exactly(1), Example: "  andon plan drills show dr-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/drills/"+url.PathEscape(args[0]), func(v *api.Drill) error { c.print(v, true); return nil })
 		},
@@ -60,7 +60,7 @@ func (c *command) showCmd() *cobra.Command {
 
 func (c *command) endCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "end ID", Short: "End a tabletop exercise now and score it, or abort a halt drill", Args: term.Exactly(1), Example: "  andon plan drills end dr-3",
+		Use: "end ID", Short: "End a running drill or tabletop exercise early", Args: term.Exactly(1), Example: "  andon plan drills end dr-3",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, "/drills/"+url.PathEscape(args[0])+"/end", nil, func(v *api.Drill) error { c.print(v, false); return nil })
 		},
@@ -92,7 +92,7 @@ func (c *command) follow(ctx context.Context, a *answer, pace time.Duration, see
 			a, err = c.ask(ctx, http.MethodGet, "/drills/"+id, nil)
 		}
 		if err != nil {
-			return nil, term.WithHint(err, "the drill does not depend on this command: andon plan drills show "+id+", or andon plan drills end "+id)
+			return nil, term.WithHint(err, "The drill continues on the control plane. To see its progress, run: andon plan drills show "+id)
 		}
 	}
 }
@@ -105,7 +105,7 @@ func (c *command) conclude(a *answer) error {
 		return err
 	}
 	if a.State != drill.Passed {
-		return term.Exits(term.ExitFailed, "the drill has not passed")
+		return term.Exits(term.ExitFailed, "the drill did not pass")
 	}
 	return nil
 }
@@ -148,7 +148,7 @@ func (c *command) record(ctx context.Context, r *result) error {
 		if c.Output != "json" {
 			c.printChecks(r.Checks)
 		}
-		return term.WithHint(err, "the drill is not in the ledger")
+		return term.WithHint(err, "The drill's result was not recorded in the audit log. Fix the error and run the drill again.")
 	}
 	return c.conclude(a)
 }

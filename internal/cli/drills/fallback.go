@@ -52,23 +52,27 @@ func (c *command) fallbackCmd() *cobra.Command {
 	l := &load{}
 	var yes bool
 	cmd := &cobra.Command{
-		Use: "fallback MODEL", Short: "Measure how many calls a fallback model carries, with real calls", Args: term.Exactly(1),
-		Long: `Send short, real calls to a model that answers while others are stopped, and compare its rate with the capacity in the plan.
-The calls go through a gateway to the provider, with the caller's key in ANDON_CALLER_KEY. They count in its limits and cost
-money; the result says how much. Under make run, gateway and key are found without flags.`,
+		Use: "fallback MODEL", Short: "Load test a fallback model with real requests", Args: term.Exactly(1),
+		Long: `Check that a fallback model can handle the traffic that the plan expects. The drill passes if every
+request succeeds and the request rate is at least the fallback's capacity in the plan. A plan is not
+ready until each fallback model has passed this drill.
+
+The drill sends short, real requests through a gateway to the provider, with the API key in
+ANDON_CALLER_KEY. They count toward that key's limits and cost money, and the result shows how much.
+Under "make run", Andon finds the gateway and the API key for you.`,
 		Example: "  andon plan drills fallback sim-small --calls 200",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			model := args[0]
 			if l.calls < 1 || l.calls > maxCalls || l.parallel < 1 || l.parallel > maxParallel {
-				return term.Usagef("--calls 200 --parallel 16", "--calls is 1 to %d, and --parallel 1 to %d", maxCalls, maxParallel)
+				return term.Usagef("For example, use --calls 200 --parallel 16.", "The value of --calls must be 1 to %d, and the value of --parallel must be 1 to %d.", maxCalls, maxParallel)
 			}
 			l.parallel = min(l.parallel, l.calls)
 			if err := c.prepare(cmd, l, model); err != nil {
 				return err
 			}
-			c.say("this makes %s to %s through %s, %d at a time, each with up to %d output tokens", term.Plural(int64(l.calls), "real call"), model, l.gateway, l.parallel, answerTokens)
-			if !yes && (!c.Interactive || !c.Confirm("Go on?")) {
-				return errors.New("no call was made; --yes skips the question")
+			c.say("This drill sends %s to %s through %s, %d at a time, each with up to %d output tokens.", term.Plural(int64(l.calls), "real request"), model, l.gateway, l.parallel, answerTokens)
+			if !yes && (!c.Interactive || !c.Confirm("Send the requests?")) {
+				return errors.New("the drill was not confirmed, so no requests were sent; add --yes to skip the confirmation")
 			}
 			r, err := c.begin(cmd.Context(), plan.DrillFallback, model)
 			if err != nil {
@@ -81,9 +85,9 @@ money; the result says how much. Under make run, gateway and key are found witho
 		},
 	}
 	f := cmd.Flags()
-	f.IntVar(&l.calls, "calls", 200, "number of calls")
-	f.IntVar(&l.parallel, "parallel", 16, "how many run at the same time")
-	f.StringVar(&l.gateway, "gateway", "", "`URL` of a gateway (default: that of make run)")
+	f.IntVar(&l.calls, "calls", 200, "number of requests to send, up to 10000")
+	f.IntVar(&l.parallel, "parallel", 16, "number of concurrent requests, up to 256")
+	f.StringVar(&l.gateway, "gateway", "", "`URL` of the gateway to send requests to (default: the gateway that make run started)")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	return cmd
 }
@@ -103,7 +107,7 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 		}
 	}
 	if !made {
-		return term.Usagef("list the models with their fallbacks: andon models", "no connected gateway serves a model %q", model)
+		return term.Usagef("To list the models and their fallbacks, run: andon models", "No connected gateway serves a model named %q.", model)
 	}
 	var dev struct {
 		Gateway string `json:"gateway"`
@@ -114,7 +118,7 @@ func (c *command) prepare(cmd *cobra.Command, l *load, model string) error {
 		_ = json.Unmarshal(data, &dev)
 	}
 	if l.gateway, l.key = strings.TrimSuffix(cmp.Or(l.gateway, dev.Gateway), "/"), cmp.Or(c.Getenv("ANDON_CALLER_KEY"), dev.Key); l.gateway == "" {
-		return term.Usagef(words.Command("plan", "drills", "fallback", model, "--gateway", "http://10.0.0.5:8080"), "--gateway is required, and a caller's key in ANDON_CALLER_KEY")
+		return term.Usagef(words.Command("plan", "drills", "fallback", model, "--gateway", "http://10.0.0.5:8080"), "This drill needs a gateway URL in --gateway and an API key in ANDON_CALLER_KEY.")
 	}
 	pool, err := c.Authorities()
 	l.http = term.SecuredGateway(apiclient.HTTP(), pool)
@@ -162,9 +166,9 @@ func (l *load) call(ctx context.Context) (wire.Usage, error) {
 	body, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 	switch {
 	case resp.StatusCode != http.StatusOK:
-		err = fmt.Errorf("status %d: %s", resp.StatusCode, term.Shorten(errorMessage(body), 150))
+		err = fmt.Errorf("the gateway returned status %d: %s", resp.StatusCode, term.Shorten(errorMessage(body), 150))
 	case resp.Header.Get("Andon-Fallback-From") != "":
-		err = errors.New("it is stopped, and another model has answered")
+		err = errors.New("the model under test is stopped, so its own fallback responded instead")
 	}
 	return sample.Usage(l.request.Path, body), err
 }
@@ -183,21 +187,21 @@ func errorMessage(body []byte) string {
 // judge adds the checks. capacity is that of the plan, in calls a second; 0 if it has none.
 func (l *load) judge(r *result, took time.Duration, capacity float64) {
 	if len(l.took) < l.calls {
-		l.failed = fmt.Errorf("%d of %d; the first failure: %v", len(l.took), l.calls, l.failed)
+		l.failed = fmt.Errorf("only %d of %d requests succeeded (first failure: %v)", len(l.took), l.calls, l.failed)
 	}
-	if r.check("calls answered", fmt.Sprintf("%d of %d", len(l.took), l.calls), l.failed); len(l.took) == 0 {
+	if r.check("requests served", fmt.Sprintf("%d of %d", len(l.took), l.calls), l.failed); len(l.took) == 0 {
 		return
 	}
 	slices.Sort(l.took)
 	rate := float64(len(l.took)) / took.Seconds()
 	r.PerSecond = rate
-	detail := fmt.Sprintf("%.1f calls a second with %d at a time; median %s, slowest %s", rate, l.parallel, term.Span(l.took[len(l.took)/2]), term.Span(l.took[len(l.took)-1]))
+	detail := fmt.Sprintf("%.1f requests per second with %d at a time (median latency %s, slowest %s)", rate, l.parallel, term.Span(l.took[len(l.took)/2]), term.Span(l.took[len(l.took)-1]))
 	var err error
 	if capacity > 0 {
-		detail += fmt.Sprintf("; the plan says %g", capacity)
+		detail += fmt.Sprintf("; the plan expects %g", capacity)
 	}
 	if rate < capacity {
-		err = errors.New(detail + ", so raise --parallel or lower its capacity")
+		err = errors.New(detail + ", so raise --parallel or lower the fallback's capacity in the plan")
 	}
 	r.check("capacity", detail, err)
 }
@@ -227,5 +231,5 @@ func (c *command) cost(model string, u wire.Usage) string {
 			}
 		}
 	}
-	return text + "; the configuration here has no price"
+	return text + " (the local configuration has no price for this model)"
 }

@@ -23,12 +23,18 @@ func (c *command) haltCmd() *cobra.Command {
 	var key string
 	var to []string
 	cmd := &cobra.Command{
-		Use: "drill", Short: "Measure the time to halt on every gateway; hold other drills", Args: term.NoneBelow, Annotations: map[string]string{term.Acts: "true"},
-		Long: `Measure how long every gateway takes to halt a caller, on every wire, with a block, a filter, a limit and a stop.
-The orders are real, but reach only the drill's own caller, of the reserved org andon-drill. The simulated provider inside
-each gateway answers its calls, so no provider is called. The result goes into the ledger, and is compared with the last one.
+		Use: "drill", Short: "Measure how fast each gateway enforces a correction", Args: term.NoneBelow, Annotations: map[string]string{term.Acts: "true"},
+		Long: `Run a halt drill, which measures how long each gateway takes to enforce a block, a filter, a rate
+limit and a stop on each API that it serves. The corrections are real, but apply only to a test caller
+in the reserved organization andon-drill. A simulator inside each gateway responds to that caller, so
+no provider is contacted.
 
-With an emergency key, the drill also measures an emergency order. The key of make run is found without a flag.`,
+The drill fails, with exit code 1, if a gateway is disconnected or takes more than 8 seconds. It does
+not start during a SEV-1 or SEV-2 incident, and is aborted if anyone applies a correction. The result
+is recorded in the audit log and compared with the previous drill.
+
+With an emergency key, the drill also measures an emergency order, which goes directly to up to 16
+gateways. Under "make run", Andon finds that key for you.`,
 		Example: "  andon plan drills run\n  andon plan drills run --emergency-key emergency.key --to gw-1=http://10.0.0.5:8081",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			emergency, err := c.emergency(key, to)
@@ -45,8 +51,8 @@ With an emergency key, the drill also measures an emergency order. The key of ma
 			return c.conclude(a)
 		},
 	}
-	cmd.Flags().StringVar(&key, "emergency-key", "", "`file` of an emergency key: also measure an emergency order")
-	cmd.Flags().StringSliceVar(&to, "to", nil, "gateways for the emergency order, each NAME=URL of its admin listener (default: the one in the control plane's process)")
+	cmd.Flags().StringVar(&key, "emergency-key", "", "`file` with the emergency signing key, to also measure an emergency order")
+	cmd.Flags().StringSliceVar(&to, "to", nil, "gateways that get the emergency order, each as NAME=URL of its admin listener (default: the control plane's built-in gateway)")
 	return cmd
 }
 
@@ -67,7 +73,7 @@ func (c *command) emergency(key string, to []string) (*api.DrillEmergency, error
 	for _, text := range to {
 		name, address, ok := strings.Cut(text, "=")
 		if !ok || name == "" {
-			return nil, term.Usagef(example, "--to %q is not NAME=URL", text)
+			return nil, term.Usagef(example, "The --to value %q must have the form NAME=URL, with a gateway's name and admin address.", text)
 		}
 		x.To = append(x.To, api.DrillAdmin{Gateway: name, URL: address})
 	}
@@ -84,9 +90,9 @@ func (c *command) emergency(key string, to []string) (*api.DrillEmergency, error
 	case !asked && (err != nil || x.To == nil):
 		return nil, nil
 	case err != nil:
-		return nil, term.WithHint(fmt.Errorf("read the emergency key: %w", err), example)
+		return nil, term.WithHint(fmt.Errorf("cannot read the emergency signing key: %w", err), example)
 	case x.To == nil:
-		return nil, term.Usagef(example, "--to is required: the gateways that get the emergency order")
+		return nil, term.Usagef(example, "Use --to to specify which gateways get the drill's emergency order.")
 	}
 	signer, err := order.LoadOrCreate(key)
 	if err != nil {

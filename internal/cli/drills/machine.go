@@ -42,12 +42,16 @@ func (c *command) machineCmd() *cobra.Command {
 	var data, wait string
 	var byHand, yes bool
 	cmd := &cobra.Command{
-		Use: "machine NAME", Short: "End the process of a gateway or of the control plane, and check its return", Args: term.Exactly(1),
-		Long: `End a process as a crash would, and check that it comes back without a loss. NAME is a gateway, or control.
-This is real: the calls that run through that process end. Andon does not start it again; your service manager does, or you do.
+		Use: "machine NAME", Short: "Kill a gateway or the control plane, and check that it recovers", Args: term.Exactly(1),
+		Long: `Test crash recovery by killing a process. NAME is a gateway's name, or "control" for the control
+plane. This affects real traffic, because requests that are running through the process fail. Andon
+does not restart the process, so you or your service manager must.
 
-The process is looked for in the data folder on this machine. With --by-hand you end it yourself, on any machine.
-A halt drill runs before and after.`,
+The drill checks that the process comes back with the latest policy, that the audit log lost no
+entries, and that other gateways stayed connected. A halt drill runs before and after.
+
+Andon finds the process through the data folder on this machine. With --by-hand, you kill the process
+yourself, on any machine.`,
 		Example: "  andon plan drills machine gw-2\n  andon plan drills machine control --by-hand --wait 10m",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			patience, err := term.Lasting("--wait", wait)
@@ -63,9 +67,9 @@ A halt drill runs before and after.`,
 				if p, err = l.process(data); err != nil {
 					return err
 				}
-				c.say("this ends process %d (%s) at once, with the calls that run through it", p.PID, p.Runs)
-				if !yes && (!c.Interactive || !c.Confirm("End it?")) {
-					return errors.New("nothing was ended; --yes skips the question")
+				c.say("This drill kills process %d (%s) immediately. Requests that are running through it will fail.", p.PID, p.Runs)
+				if !yes && (!c.Interactive || !c.Confirm("Kill the process?")) {
+					return errors.New("the drill was not confirmed, so no process was killed; add --yes to skip the confirmation")
 				}
 			}
 			return l.run(cmd.Context(), p, time.Duration(patience))
@@ -73,8 +77,8 @@ A halt drill runs before and after.`,
 	}
 	f := cmd.Flags()
 	f.StringVar(&data, "data", "", term.DataHelp)
-	f.StringVar(&wait, "wait", "5m", "how long to wait for the loss, and again for the return")
-	f.BoolVar(&byHand, "by-hand", false, "end nothing: wait until you have ended the process, or its machine")
+	f.StringVar(&wait, "wait", "5m", "how long to wait for the process to go down, and then for it to come back")
+	f.BoolVar(&byHand, "by-hand", false, "wait for you to kill the process or shut down its machine, instead of killing it")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	term.MustNotBeEmpty(cmd, "data")
 	return cmd
@@ -111,7 +115,7 @@ func (l *loss) survey(ctx context.Context) error {
 	}
 	p, connected := l.before[l.name]
 	if !connected && l.name != controlName {
-		return term.Usagef("name "+term.Either(append(slices.Sorted(maps.Keys(l.before)), controlName)), "%q is no gateway that is connected", l.name)
+		return term.Usagef("Specify "+term.Either(append(slices.Sorted(maps.Keys(l.before)), controlName))+".", "No connected gateway is named %q.", l.name)
 	}
 	l.control = l.name == controlName || p.Credential == "local"
 	return nil
@@ -131,10 +135,10 @@ func (l *loss) process(data string) (*running.Process, error) {
 	}
 	p, err := running.Read(layout.Running())
 	if cl, _ := l.Client(); err == nil && l.control && cl != nil && p.Control != cl.Base {
-		err = fmt.Errorf("its control plane is at %s, not at %s", p.Control, cl.Base)
+		err = fmt.Errorf("that folder belongs to the control plane at %s, not to the one at %s", p.Control, cl.Base)
 	}
 	if err != nil {
-		return nil, term.WithHint(fmt.Errorf("%s does not run in %s: %w", l.name, dir, err), "name its data folder with --data, or end it yourself: andon plan drills machine "+l.name+" --by-hand")
+		return nil, term.WithHint(fmt.Errorf("cannot find a running process for %s in the data folder %s: %w", l.name, dir, err), "Specify the right data folder with --data, or kill the process yourself: andon plan drills machine "+l.name+" --by-hand")
 	}
 	return &p, nil
 }
@@ -145,8 +149,8 @@ func (l *loss) run(ctx context.Context, p *running.Process, patience time.Durati
 	if err != nil {
 		return err
 	}
-	if l.say("before: %s, %s", first.ID, first.Summary); first.State == drill.Aborted {
-		return errors.New("nothing was ended, since the halt drill was aborted")
+	if l.say("Baseline before the crash (drill %s): %s.", first.ID, first.Summary); first.State == drill.Aborted {
+		return errors.New("no process was killed, because the baseline drill was aborted; try again later")
 	}
 	if l.result, err = l.begin(ctx, plan.DrillMachine, l.name); err != nil {
 		return err
@@ -155,30 +159,30 @@ func (l *loss) run(ctx context.Context, p *running.Process, patience time.Durati
 		return err
 	}
 	if p == nil {
-		l.say("end %s now, or its machine", l.name)
+		l.say("Kill the process of %s now, or shut down its machine.", l.name)
 	} else if err := p.Kill(ctx); err != nil {
-		return term.WithHint(err, "end it yourself: andon plan drills machine "+l.name+" --by-hand")
+		return term.WithHint(err, "To kill the process yourself, run: andon plan drills machine "+l.name+" --by-hand")
 	}
 	if !l.control || p == nil {
 		took, err := l.await(ctx, patience, l.lost)
 		if err != nil && p == nil {
-			return fmt.Errorf("%s was not ended: %w", l.name, err)
+			return fmt.Errorf("the drill did not see %s go down: %w", l.name, err)
 		}
 		detail := "after " + term.Span(took)
 		if p == nil { // when it was ended is not known, so times count from now
-			detail, l.began = "it was ended by hand", time.Now()
+			detail, l.began = "an operator killed the process", time.Now()
 		}
-		if !l.check("loss noticed", detail, err) {
+		if !l.check("outage detected", detail, err) {
 			return l.record(ctx, l.result)
 		}
 	}
-	l.say("%s has ended; waiting up to %s until it is started again", l.name, term.Span(patience))
+	l.say("The process of %s is down. Waiting up to %s for it to restart.", l.name, term.Span(patience))
 	_, err = l.await(ctx, patience, l.back)
-	if l.check("back", "enforces the newest order after "+term.Span(time.Since(l.began)), err) {
+	if l.check("recovered", "enforcing the latest policy after "+term.Span(time.Since(l.began)), err) {
 		l.checkHalt(ctx)
 	}
 	if !l.control && len(l.before) > 1 {
-		l.check("other gateways", "kept their leases", l.troubled())
+		l.check("other gateways", "stayed connected", l.troubled())
 	}
 	return l.record(ctx, l.result)
 }
@@ -194,7 +198,7 @@ func (l *loss) checkpoint(ctx context.Context) (*api.DrillCopy, error) {
 			return &api.DrillCopy{Entries: size, Root: lines[2]}, nil
 		}
 	}
-	return nil, errors.New("the ledger's checkpoint cannot be read")
+	return nil, errors.New("the control plane returned an audit log checkpoint in an unknown format")
 }
 
 // await looks at the gateways until there is nothing left to wait for, and returns how long that took. now
@@ -229,17 +233,17 @@ func (l *loss) lost(now map[string]api.Point) string {
 	if l.control && now == nil || l.name != controlName && now != nil && (p.State == "stale" || p.Boot != l.before[l.name].Boot) {
 		return ""
 	}
-	return "it still counts as running"
+	return "the process still appears to be running"
 }
 
 // back says what has not come back yet; "" if everything has.
 func (l *loss) back(now map[string]api.Point) string {
 	if now == nil {
-		return "the control plane does not answer"
+		return "the control plane is not responding"
 	}
 	for _, name := range slices.Sorted(maps.Keys(l.before)) {
 		if p := now[name]; (l.control || name == l.name) && (p.State != "synced" || p.LastSeen.IsZero()) {
-			return name + " does not enforce the newest order"
+			return "gateway " + name + " is not enforcing the latest policy"
 		}
 	}
 	return ""
@@ -248,7 +252,7 @@ func (l *loss) back(now map[string]api.Point) string {
 func (l *loss) checkHalt(ctx context.Context) {
 	a, err := l.halt(ctx, nil)
 	if err != nil {
-		l.check("halts again", "", err)
+		l.check("enforcement after restart", "", err)
 		return
 	}
 	if a.State == drill.Aborted {
@@ -256,15 +260,15 @@ func (l *loss) checkHalt(ctx context.Context) {
 	}
 	for _, g := range a.Gateways {
 		if (g.Name == l.name || l.control) && g.HaltMS == nil && g.PreviousMS != nil {
-			err = fmt.Errorf("%s did not halt in %s", g.Name, a.ID)
+			err = fmt.Errorf("gateway %s did not enforce the test corrections in drill %s", g.Name, a.ID)
 		}
 	}
-	l.check("halts again", a.ID+": "+a.Summary, err)
+	l.check("enforcement after restart", a.ID+": "+a.Summary, err)
 }
 
 func (l *loss) troubled() error {
 	if len(l.others) > 0 {
-		return errors.New(strings.Join(slices.Sorted(maps.Keys(l.others)), ", ") + " did not follow orders meanwhile")
+		return errors.New(strings.Join(slices.Sorted(maps.Keys(l.others)), ", ") + " disconnected or rejected a policy update during the drill")
 	}
 	return nil
 }

@@ -13,21 +13,21 @@ import (
 )
 
 func (c *command) printList(v *api.DrillList) {
-	rows := [][]string{{"ID", "WHAT", "STATE", "STARTED", "BY", "RESULT"}}
+	rows := [][]string{{"ID", "KIND", "STATE", "STARTED", "OPERATOR", "RESULT"}}
 	for _, d := range v.Drills {
-		rows = append(rows, []string{d.ID, d.What, d.State, c.Clock(d.StartedAt), c.Person(d.By), c.Cut(d.Summary, 80)})
+		rows = append(rows, []string{d.ID, d.What, d.State, term.Until(d.StartedAt, c.Now()), c.Person(d.By), c.Cut(d.Summary, 80)})
 	}
 	if len(v.Drills) == 0 {
-		c.Printf("no drills; measure the time to halt: andon plan drills run\n")
+		c.Printf("No drills were found. To measure how fast gateways enforce a correction, run: andon plan drills run\n")
 	} else {
 		term.Table(c.Stdout, rows)
 	}
 	if v.Next != "" {
-		c.Printf("there are earlier ones; raise --limit\n")
+		c.Printf("Older drills are not shown. Raise --limit to see them.\n")
 	}
 	for _, d := range v.Schedule {
 		if !d.Due.IsZero() {
-			c.Printf("next %s drill: due %s, team %s\n", d.What, term.Until(d.Due, c.Now()), d.Owner)
+			c.Printf("Next %s drill: due %s, owned by team %s.\n", d.What, term.Until(d.Due, c.Now()), d.Owner)
 		}
 	}
 }
@@ -45,24 +45,23 @@ func (c *command) print(v *api.Drill, all bool) {
 	if v.State == drill.Running {
 		return
 	}
-	c.Printf("\n%s", term.Lines(v.Summary))
+	c.Printf("\nResult: %s", term.Lines(v.Summary))
 	switch {
 	case v.State == drill.Aborted || v.Previous == "":
 	case slices.ContainsFunc(v.Gateways, func(g api.DrillGateway) bool { return g.PreviousMS == nil }): // that drill has measured other gateways
 	case v.PreviousWorst != nil && v.State == drill.Passed:
-		c.Printf("; %s in %s", drill.Span(*v.PreviousWorst), v.Previous)
+		c.Printf(" (previously %s, in %s)", drill.Span(*v.PreviousWorst), v.Previous)
 	case v.Tabletop != nil && v.Tabletop.PreviousPoints != nil:
-		c.Printf("; %d in %s", *v.Tabletop.PreviousPoints, v.Previous)
+		c.Printf(" (previous score %d, in %s)", *v.Tabletop.PreviousPoints, v.Previous)
 	case v.What != plan.DrillHalt && v.State == drill.Passed:
-		c.Printf("; %s took %s", v.Previous, drill.Span(v.PreviousTookMS))
+		c.Printf(" (previously %s, in %s)", drill.Span(v.PreviousTookMS), v.Previous)
 	}
-	c.Printf("\nledger entry %d", v.Entry)
-	if !all && len(v.Gateways) > 0 {
-		c.Printf("; each wire: andon plan drills show %s", v.ID)
-	}
-	c.Printf("\n")
+	c.Printf("\nThe result is recorded as audit log entry %d.\n", v.Entry)
 	if v.What == plan.DrillHalt && len(v.Gateways) > 0 {
-		c.Printf("its orders have raised the revision; they reached only the drill's own caller\n")
+		c.Printf("The drill's corrections raised the policy's revision number, but affected only its own test caller.\n")
+	}
+	if !all && len(v.Gateways) > 0 {
+		c.Printf("hint: To see the times for each API, run: andon plan drills show %s\n", v.ID)
 	}
 }
 
@@ -81,7 +80,7 @@ func span(ms *float64) string {
 
 func (c *command) printGateways(v *api.Drill, all bool) {
 	kinds := drill.KindsOf(v.Gateways)
-	table := [][]string{strings.Fields(strings.ToUpper("gateway wire " + strings.Join(kinds, " ") + " slowest before"))}
+	table := [][]string{strings.Fields(strings.ToUpper("gateway api " + strings.Join(kinds, " ") + " slowest previous"))}
 	var notes []string
 	var overBus, withoutEmergency int64 // of the gateways that have a time
 	for _, g := range v.Gateways {
@@ -110,25 +109,25 @@ func (c *command) printGateways(v *api.Drill, all bool) {
 	c.Printf("\n")
 	term.Table(c.Stdout, table)
 	for _, note := range notes {
-		c.Printf("! %s\n", note)
+		c.Printf("warning: Gateway %s\n", note)
 	}
 	if overBus > 0 {
-		c.Printf("the times of %s include a trip over the bus; to call gateways directly, set control.probes.points\n", term.Plural(overBus, "gateway"))
+		c.Printf("The times for %s include a trip over the message bus. To measure gateways directly, list them in the control.probes.points setting.\n", term.Plural(overBus, "gateway"))
 	}
 	if withoutEmergency > 0 {
-		c.Printf("%s got no emergency order; to include one, name its admin listener with --to NAME=URL\n", term.Plural(withoutEmergency, "gateway"))
+		c.Printf("The emergency order was not tested on %s. To include a gateway, pass its admin address with --to NAME=URL.\n", term.Plural(withoutEmergency, "gateway"))
 	}
 }
 
 func (c *command) injectLine(x *api.TabletopInject) string {
-	line := "to all: " + x.Text
+	line := "To everyone: " + x.Text
 	switch {
 	case x.Case != "":
-		line = "signal: " + x.Text + "; andon cases show " + x.Case
+		line = "New signal: " + x.Text + ". For details, run: andon cases show " + x.Case
 	case x.Who != "":
-		line = "to " + c.Person(x.Who) + " (" + x.To + "): " + x.Text
+		line = "To " + c.Person(x.Who) + " (" + x.To + "): " + x.Text
 	case x.To != "":
-		line = "to the " + x.To + ", a role that no operator has: " + x.Text
+		line = "To the " + x.To + " (nobody has this role): " + x.Text
 	}
 	return fmt.Sprintf("%7s  %s", drill.Clock(x.AfterMS), line)
 }
@@ -139,7 +138,7 @@ func (c *command) printTabletop(t *api.Tabletop, all bool) {
 			c.Printf("%s\n", c.injectLine(&t.Injects[i]))
 		}
 	}
-	rows := [][]string{{"POINTS", "OF", "MET", "DEADLINE", "WHAT"}}
+	rows := [][]string{{"POINTS", "POSSIBLE", "TIME", "DEADLINE", "CRITERION"}}
 	for _, x := range t.Score {
 		got, met, within := 0, "-", "-"
 		if x.Counts {
@@ -166,15 +165,15 @@ func (c *command) printTabletop(t *api.Tabletop, all bool) {
 		people = append(people, c.Person(p.ID)+" from "+drill.Clock(p.FirstMS))
 	}
 	for _, x := range t.Detours {
-		detours = append(detours, fmt.Sprintf("%s of %s at %s (%s)", x.Command, c.Person(x.By), drill.Clock(x.AfterMS), x.Code))
+		detours = append(detours, fmt.Sprintf("%s by %s at %s (%s)", x.Command, c.Person(x.By), drill.Clock(x.AfterMS), x.Code))
 	}
 	for _, x := range t.Injects {
 		if x.To != "" {
 			reached = append(reached, fmt.Sprintf("%s at %s: %s", x.To, drill.Clock(x.AfterMS), map[bool]string{true: "reached", false: "not reached"}[x.Reached]))
 		}
 	}
-	for _, l := range [][2]string{{"first decision", first}, {"incidents", strings.Join(t.Incidents, ", ")}, {"took part", strings.Join(people, ", ")},
-		{"messages", strings.Join(reached, "; ")}, {"refused", strings.Join(detours, "; ")}} {
-		c.Printf("%-15s %s\n", l[0], term.Dash(l[1]))
+	for _, l := range [][2]string{{"First decision", first}, {"Incidents", strings.Join(t.Incidents, ", ")}, {"Participants", strings.Join(people, ", ")},
+		{"Messages", strings.Join(reached, "; ")}, {"Refusals", strings.Join(detours, "; ")}} {
+		term.Row(c.Command, l[0], term.Dash(l[1]))
 	}
 }

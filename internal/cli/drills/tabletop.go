@@ -19,16 +19,31 @@ func (c *command) tabletopCmd() *cobra.Command {
 	var example, check, detach bool
 	cmd := &cobra.Command{
 		Use: "tabletop [FILE]", Short: "Run a tabletop exercise from a scenario file, and score it", Args: cobra.MaximumNArgs(1),
-		Long: `Run a tabletop exercise. The control plane gives the scenario's signals and messages at their times, and waits for no one.
-People answer with the ordinary commands: they open an incident with --exercise, and make corrections with --shadow and
---incident, so that no caller is restricted. The score comes from the ledger.
+		Long: `Let your team practice an incident. Andon delivers the scenario's scripted events on schedule, and
+scores the response from the audit log. Participants use the normal commands. They create the incident
+with --exercise, and apply corrections with --shadow and --incident, so that no caller is restricted.
 
-The exercise ends when its time is over, when its incidents are closed after the last inject, or with andon plan drills end.`,
+The scenario is a YAML file with these fields. Use --example to print one.
+  scenario  The name of the exercise.
+  threat    The threat in the plan that the signals refer to (optional).
+  lasts     The duration, up to 8h. Default: 5 minutes after the last event or deadline.
+  pass      The points needed to pass. Default: half of the possible points.
+  injects   Scripted events. Each has a time (at), and either a message (say, to) or a signal (type,
+            title, severity, model, org, user, key, count).
+  score     Criteria, each with a name, points, a CEL condition (when) and an optional deadline
+            (within). A criterion counts once, if it is true at any time before its deadline.
+
+Conditions can read incident (id, lead, severity, status, roles, tasks, decisions), corrections (each
+with kind, level, timed, lifted, scope), playbooks (the names of those started) and detours (the
+number of refused commands).
+
+One exercise runs at a time. It ends when its time is up, when its incidents are closed after the last
+event, or when you run "andon plan drills end".`,
 		Example: "  andon plan drills tabletop --example > stolen-key.yaml\n  andon plan drills tabletop stolen-key.yaml",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case example == (len(args) == 1):
-				return term.Usagef("andon plan drills tabletop --example > stolen-key.yaml", "give a scenario file, or --example to print one")
+				return term.Usagef("andon plan drills tabletop --example > stolen-key.yaml", "Specify either a scenario file to run, or --example to print one.")
 			case example && c.Output == "json":
 				return c.JSON(api.NewDrill{What: plan.DrillTabletop, Scenario: drill.Example})
 			case example:
@@ -46,8 +61,8 @@ The exercise ends when its time is over, when its incidents are closed after the
 			if err != nil {
 				return err
 			}
-			c.say("EXERCISE %s, %s: it ends after %s at the latest, or with: andon plan drills end %s", a.ID, s.Name, term.Span(s.Duration()), a.ID)
-			c.say("open its incident with --exercise, and make corrections with --shadow and --incident")
+			c.say("Started exercise %s (%s), which lasts up to %s. To end it early, run: andon plan drills end %s", a.ID, s.Name, term.Span(s.Duration()), a.ID)
+			c.say("Create the incident with --exercise, and apply corrections with --shadow and --incident, so that no real caller is restricted.")
 			if detach && c.Output == "json" {
 				return c.JSON(a.raw)
 			} else if detach {
@@ -67,16 +82,16 @@ The exercise ends when its time is over, when its incidents are closed after the
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&example, "example", false, "print an example of a scenario file")
-	f.BoolVar(&check, "check", false, "only check the file; needs no control plane")
-	f.BoolVar(&detach, "detach", false, "start the exercise and return, instead of printing its injects and its score")
+	f.BoolVar(&example, "example", false, "print an example scenario file")
+	f.BoolVar(&check, "check", false, "validate the scenario file offline, without running it")
+	f.BoolVar(&detach, "detach", false, "start the exercise and exit, instead of waiting to print its events and score")
 	return cmd
 }
 
 func readScenario(name string) (string, *drill.Scenario, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return "", nil, term.WithHint(err, "write an example: andon plan drills tabletop --example > stolen-key.yaml")
+		return "", nil, term.WithHint(err, "To create an example scenario, run: andon plan drills tabletop --example > stolen-key.yaml")
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, 4*drill.MaxScenario))
@@ -94,6 +109,6 @@ func (c *command) printScenario(s *drill.Scenario) error {
 	if c.Output == "json" {
 		return c.JSON(s)
 	}
-	c.Printf("%s is valid: %s in %s; %d points are possible, passing takes %d\n", s.Name, term.Plural(int64(len(s.Injects)), "inject"), term.Span(s.Duration()), s.Possible(), s.Needed())
+	c.Printf("Scenario %s is valid. It has %s over %s, and participants need %d of %d points to pass.\n", s.Name, term.Plural(int64(len(s.Injects)), "scripted event"), term.Span(s.Duration()), s.Needed(), s.Possible())
 	return nil
 }

@@ -16,16 +16,22 @@ import (
 )
 
 func (c *command) alertCmds() []*cobra.Command {
-	cmd := term.Group("alerts", "Alert endpoints, which receive alarms and every hard stop", c.alertsListCmd(), c.alertsTestCmd())
-	cmd.Long = "Configure endpoints in control.alerts (url, secret, events). Andon sends them Standard Webhooks 1.0 messages, in order and\nat least once, also after a crash. To try it, start a receiver: andon serve sim sink"
+	cmd := term.Group("alerts", "List and test the endpoints that alert your team", c.alertsListCmd(), c.alertsTestCmd())
+	cmd.Long = `Alert endpoints page your team, for example when a stop ends running requests. Configure them in the
+control.alerts setting (url, secret, events). Andon delivers alerts as Standard Webhooks 1.0
+messages, in order and at least once, even after a crash.
+
+To try alerts with a local receiver, run: andon serve sim sink`
+	cmd.Example = "  andon config alerts list\n  andon config alerts test pager"
 	return []*cobra.Command{cmd, c.onCallCmd()}
 }
 
 func (c *command) alertsListCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List the endpoints with their delivery state", Args: cobra.NoArgs,
+		Use: "list", Aliases: []string{"ls"}, Short: "List alert endpoints and their delivery status", Args: cobra.NoArgs,
+		Example: "  andon config alerts list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/alerts", "alerts", "no alerts are sent: no endpoint is configured (control.alerts)", []string{"NAME", "STATE", "WAITING", "LAST DELIVERED", "EVENTS", "NOTE"}, func(e *api.AlertEndpoint) []string {
+			return term.List(c.Command, cmd, "/alerts", "alerts", "Andon is not sending alerts, because the control.alerts setting has no endpoints.", []string{"NAME", "STATE", "QUEUED", "LAST DELIVERY", "EVENTS", "NOTE"}, func(e *api.AlertEndpoint) []string {
 				last, waiting, events := "-", fmt.Sprint(e.Waiting), strings.Join(e.Events, " ")
 				if e.Last != nil {
 					last = fmt.Sprintf("entry %d, %s", e.Last.Entry, term.Until(e.Last.At, c.Now()))
@@ -38,7 +44,7 @@ func (c *command) alertsListCmd() *cobra.Command {
 				}
 				note := e.Error
 				if e.State == "failing" && !e.Failing.IsZero() {
-					note = fmt.Sprintf("since %s, next %s: %s", term.Until(e.Failing, c.Now()), term.Until(e.Next, c.Now()), e.Error)
+					note = fmt.Sprintf("first failed %s, next retry %s: %s", term.Until(e.Failing, c.Now()), term.Until(e.Next, c.Now()), e.Error)
 				}
 				return []string{e.Name, e.State, waiting, last, c.Cut(events, 30), c.Cut(note, 400)}
 			})
@@ -61,12 +67,12 @@ func (c *command) alertsTestCmd() *cobra.Command {
 			if c.Output == "json" {
 				err = c.JSON(got)
 			} else if got.Delivered {
-				c.Printf("%s  accepted the test (HTTP %d) after %s; check that the people on call received it\n", got.Name, got.Status, term.Span(time.Duration(got.TookMS*float64(time.Millisecond))))
+				c.Printf("Endpoint %s accepted the test alert (HTTP %d) in %s. Check that the people on call received it.\n", got.Name, got.Status, term.Span(time.Duration(got.TookMS*float64(time.Millisecond))))
 				if got.Enabled {
-					c.Printf("it was disabled and is enabled again\n")
+					c.Printf("The endpoint was disabled, and is now enabled again.\n")
 				}
 			} else {
-				c.Printf("%s  did NOT accept the test: %s\n", got.Name, got.Error)
+				c.Printf("Endpoint %s did not accept the test alert: %s\n", got.Name, got.Error)
 			}
 			if err == nil && !got.Delivered {
 				return term.Exits(term.ExitFailed, got.Error)
@@ -78,7 +84,8 @@ func (c *command) alertsTestCmd() *cobra.Command {
 
 func (c *command) onCallCmd() *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "on-call", Short: "Show who is on call now and next, and gaps in the rosters", Args: term.NoneBelow,
+		Use: "on-call", Short: "Show who is on call now and next, and any gaps in coverage", Args: term.NoneBelow,
+		Example: "  andon operators on-call",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/on-call", func(o *api.OnCall) error {
 				c.printOnCall(o)
@@ -95,8 +102,8 @@ func (c *command) onCallTakeCmd() *cobra.Command {
 	var lasts string
 	cmd := &cobra.Command{
 		Use: "take COLLEAGUE", Short: "Take over the shift of a colleague who is on call now", Args: term.Exactly(1),
-		Long:    "You are on call in the colleague's place until the shift ends, or with --for in later shifts too. You need the role that\nthe roster asks for. The colleague takes over again with the same command.",
-		Example: "  andon operators on-call take lead-1 --reason \"ill\"",
+		Long:    "Go on call instead of a colleague until their shift ends. Use --for to cover their later shifts too.\nYou need the role that the roster requires. Your colleague can take the shift back with the same\ncommand.",
+		Example: "  andon operators on-call take lead-1 --reason \"lead-1 is sick\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			b.From = args[0]
 			if lasts != "" {
@@ -111,9 +118,9 @@ func (c *command) onCallTakeCmd() *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().StringVar(&b.Roster, "roster", "", "only on this roster (default: on all)")
-	cmd.Flags().StringVar(&lasts, "for", "", "how long, such as 3d (default: until the shift ends)")
-	cmd.Flags().StringVar(&b.Reason, "reason", "", "why")
+	cmd.Flags().StringVar(&b.Roster, "roster", "", "name of the on-call roster to change (default: all rosters)")
+	cmd.Flags().StringVar(&lasts, "for", "", "how long you cover for your colleague, such as 3d (default: until the shift ends)")
+	cmd.Flags().StringVar(&b.Reason, "reason", "", "reason for taking the shift, recorded in the audit log")
 	return cmd
 }
 
@@ -137,14 +144,14 @@ func channels(all []api.Channel) string {
 func (c *command) printOnCall(o *api.OnCall) {
 	switch {
 	case o.Plan == 0:
-		c.Printf("no plan is in force, so there are no rosters: andon plan init plan, then andon plan apply plan --reason \"first plan\"\n")
+		c.Printf("There are no on-call rosters, because no plan is active.\nnext: andon plan init plan\n")
 		return
 	case len(o.Rosters) == 0:
-		c.Printf("the plan in force has no rosters\n")
+		c.Printf("The active plan has no on-call rosters. Add them to its rosters section.\n")
 		return
 	}
 	now := c.Now()
-	rows := [][]string{{"ROSTER", "ROLE", "ON CALL", "UNTIL", "THEN"}}
+	rows := [][]string{{"ROSTER", "ROLE", "ON CALL", "UNTIL", "NEXT"}}
 	for _, r := range o.Rosters {
 		on, change := strings.Join(r.OnCall, ", "), "-"
 		on = cmp.Or(on, "NO ONE")
@@ -167,25 +174,25 @@ func (c *command) printOnCall(o *api.OnCall) {
 			if x.Reason != "" {
 				why = ": " + x.Reason
 			}
-			c.Printf("%s: %s instead of %s until %s%s\n", r.Name, x.By, x.From, x.Until.UTC().Format("Mon 15:04 UTC"), why)
+			c.Printf("On roster %s, %s is on call instead of %s until %s%s\n", r.Name, x.By, x.From, x.Until.UTC().Format("Mon 15:04 UTC"), why)
 		}
 	}
 	for _, r := range o.Rosters {
 		if len(r.Reach) > 0 {
-			c.Printf("call for %s: %s\n", r.Name, channels(r.Reach))
+			c.Printf("To reach roster %s, contact %s\n", r.Name, channels(r.Reach))
 		}
 	}
 	for _, g := range o.Gaps {
-		c.Printf("GAP  %s\n", words.Gap(g.Whom, g.From, g.To, g.Now, now))
+		c.Printf("warning: %s.\n", words.Capital(strings.TrimSuffix(words.Gap(g.Whom, g.From, g.To, g.Now, now), ".")))
 	}
 	for _, p := range o.People {
 		where := "on roster " + p.Roster
 		if p.Now {
-			where = "ON CALL NOW on " + p.Roster
+			where = "on call now for roster " + p.Roster
 		}
 		c.Printf("%s (%s) %s\n", p.Name, where, p.Trouble)
 	}
 	if len(o.Gaps) > 0 {
-		c.Printf("to close a gap: change the rosters of the plan, then andon plan apply\n")
+		c.Printf("hint: To close a gap in on-call coverage, add a shift to the plan's rosters and apply the plan.\n")
 	}
 }

@@ -24,21 +24,29 @@ import (
 )
 
 func (c *command) planCmds() []*cobra.Command {
-	return []*cobra.Command{term.Group("plan", "The plan: threats, playbooks, authority rules, people", c.planInitCmd(), c.planDiffCmd(), c.planApplyCmd(),
-		c.planShowCmd(), c.planVersionsCmd(), c.planSchemaCmd(), c.planCheckCmd(), c.planWaiveCmd(), c.planUnwaiveCmd(), c.planWaiversCmd())}
+	cmd := term.Group("plan", "Write, check and apply your incident response plan", c.planInitCmd(), c.planDiffCmd(), c.planApplyCmd(),
+		c.planShowCmd(), c.planVersionsCmd(), c.planSchemaCmd(), c.planCheckCmd(), c.planWaiveCmd(), c.planUnwaiveCmd(), c.planWaiversCmd())
+	cmd.Long = `The plan records what you decide before an incident: your models, threats, triggers, playbooks,
+approval rules, on-call rosters and contacts. It is a folder of YAML files that you review like code.
+
+Andon reads every .yaml and .yml file in the folder, up to 8 levels deep. It skips names that start
+with a dot and refuses symbolic links. A plan can have up to 200 files of 256 KiB each, and 4 MiB in
+total. Every field is described in docs/reference/plan.md.`
+	cmd.Example = "  andon plan init plan\n  andon plan check plan\n  andon plan apply plan --reason \"first plan\""
+	return []*cobra.Command{cmd}
 }
 
 func (c *command) planInitCmd() *cobra.Command {
 	var example string
 	cmd := &cobra.Command{
-		Use: "init DIR", Short: "Write a complete example plan, with the schema for editors", Args: term.Exactly(1),
-		Long: `Write a complete example plan into a folder; adapt it to your organisation. The
-example company is a small company that buys models; frontier develops frontier
-models. Existing files are never overwritten.`,
+		Use: "init DIR", Short: "Create an example plan that you can adapt", Args: term.Exactly(1),
+		Long: `Write a complete example plan to a folder, along with a JSON Schema for your editor. The example
+"company" is for a small company that buys access to models, and "frontier" is for a developer of
+frontier models. Existing files are never overwritten.`,
 		Example: "  andon plan init plan\n  andon plan init --example frontier plan",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Contains(plan.Examples, example) {
-				return term.Usagef("--example company, or --example frontier", "unknown example %q", example)
+				return term.Usagef("Use --example company or --example frontier.", "There is no example plan named %q.", example)
 			}
 			files, err := plan.Example(example, c.Now())
 			if err != nil {
@@ -50,24 +58,25 @@ models. Existing files are never overwritten.`,
 				return err
 			}
 			if err := os.MkdirAll(dir, 0o755); err != nil {
-				return fmt.Errorf("make %s: %w", dir, err)
+				return fmt.Errorf("cannot create the folder %s: %w", dir, err)
 			}
 			for _, name := range names {
 				if err := term.WriteNew(filepath.Join(dir, name), files[name]); err != nil {
-					return fmt.Errorf("write the example: %w", err)
+					return fmt.Errorf("cannot write the example plan: %w", err)
 				}
 			}
 			if c.Output == "json" {
 				return c.JSON(map[string]any{"dir": dir, "example": example, "files": names})
 			}
+			c.Printf("Created an example plan in %s.\n", dir)
 			for _, name := range names {
-				c.Printf("%s\n", filepath.Join(dir, name))
+				c.Printf("  %s\n", filepath.Join(dir, name))
 			}
-			c.Printf("\nThis is an example. It is not ready until you adapt it and test its contacts and fallbacks.\nnext: andon plan diff %s, then andon plan apply %s --reason \"first plan\"\n", words.Quote(dir), words.Quote(dir))
+			c.Printf("The plan is not ready until you adapt it and test its contacts and fallbacks.\nnext: andon plan diff %s\n", words.Quote(dir))
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&example, "example", "company", "company, or frontier")
+	cmd.Flags().StringVar(&example, "example", "company", "example plan to write: company or frontier")
 	return cmd
 }
 
@@ -79,11 +88,11 @@ func vacant(dir string) error {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("look into %s: %w", dir, err)
+		return fmt.Errorf("cannot read the folder %s: %w", dir, err)
 	}
 	for _, e := range entries {
 		if ext := strings.ToLower(filepath.Ext(e.Name())); ext == ".yaml" || ext == ".yml" || e.Name() == plan.SchemaFile {
-			return term.WithHint(fmt.Errorf("%s already exists; nothing was written", filepath.Join(dir, e.Name())), "name a folder without YAML files")
+			return term.WithHint(fmt.Errorf("cannot write the example plan, because %s already exists", filepath.Join(dir, e.Name())), "Choose a folder that has no YAML files.")
 		}
 	}
 	return nil
@@ -94,7 +103,7 @@ func vacant(dir string) error {
 func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
-		return nil, term.Usagef("to write an example: andon plan init "+words.Quote(dir), "open the plan's folder: %v", err)
+		return nil, term.Usagef("To create an example plan, run: andon plan init "+words.Quote(dir), "Cannot open the plan's folder: %v.", err)
 	}
 	defer root.Close()
 	p, err := plan.Load(root.FS())
@@ -103,7 +112,7 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 	}
 	// With JSON output, standard error has only the error object.
 	if unread := plan.UnreadFiles(root.FS()); len(unread) > 0 && (err == nil || c.Output != "json") {
-		c.Warnf("warning: only files that end in .yaml or .yml are part of the plan, so these files in %s were not read: %s\n",
+		c.Warnf("warning: Only files that end in .yaml or .yml are part of the plan, so these files in %s were not read: %s.\n",
 			dir, words.Few(unread, 10))
 	}
 	var faults plan.Faults
@@ -111,16 +120,17 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 	case err == nil:
 		return p, nil
 	case !errors.As(err, &faults):
-		return nil, term.Usagef("to write an example: andon plan init "+words.Quote(dir), "%s: %v", dir, err)
+		return nil, term.Usagef("To create an example plan, run: andon plan init "+words.Quote(dir), "The folder %s has no usable plan: %v.", dir, err)
 	}
 	for i := range faults { // relative to the current folder, as editors expect
 		if faults[i].File != "" {
 			faults[i].File = filepath.Join(dir, filepath.FromSlash(faults[i].File))
 		}
 	}
-	n := term.Plural(int64(len(faults)), "fault")
+	n := term.Plural(int64(len(faults)), "error")
+	summary := fmt.Sprintf("The plan in %s has %s. Fix the plan and try again.", dir, n)
 	if c.Output == "json" {
-		b, err := json.Marshal(map[string]any{"error": map[string]any{"code": "plan_faulty", "detail": n + " in " + dir}, "faults": faults, "exit": term.ExitUsage}, json.Deterministic(true))
+		b, err := json.Marshal(map[string]any{"error": map[string]any{"code": "plan_faulty", "detail": summary}, "faults": faults, "exit": term.ExitUsage}, json.Deterministic(true))
 		if err != nil {
 			return nil, err
 		}
@@ -131,7 +141,7 @@ func (c *command) loadPlan(dir string) (*plan.Plan, error) {
 	for i := range faults {
 		fmt.Fprintf(w, "%s\n", faults[i].Error())
 	}
-	fmt.Fprintf(w, "andon: %s in %s; nothing was done\n", n, dir)
+	fmt.Fprintf(w, "error: %s\n", summary)
 	return nil, term.Exits(term.ExitUsage, n)
 }
 
@@ -162,10 +172,12 @@ func compared(old *api.PlanVersion, p *plan.Plan) (changes []plan.Change, replac
 
 func (c *command) planDiffCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "diff [DIR]", Short: "Compare a plan's folder with the plan in force", Args: cobra.MaximumNArgs(1),
-		Long: `Compare a plan's folder (default: plan) with the plan in force, by meaning and not by
-text: + is added, - is removed, ~ is changed. Changes that require, monitor or cover less
-than before are marked LOOSENS; "acts" is the combined effect of the authority rules.`,
+		Use: "diff [DIR]", Short: "Compare a plan folder with the active plan", Args: cobra.MaximumNArgs(1),
+		Long: `Show what would change if you applied the plan in a folder (default: plan). The comparison ignores
+formatting and which file an entry is in. Each line starts with + (added), - (removed) or ~ (changed).
+
+Changes that weaken a safeguard, such as requiring fewer approvals, are marked LOOSENS. Lines that
+start with "acts" show the combined effect of all approval rules.`,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			dir := "plan"
 			if len(args) == 1 {
@@ -193,7 +205,7 @@ than before are marked LOOSENS; "acts" is the combined effect of the authority r
 			}
 			c.printChanges(changes, replaces, proposesOnly)
 			if c.printAutomatic(old, p) || len(changes) > 0 {
-				c.Printf("\nput it in force: andon plan apply %s --replaces %d\n", words.Quote(dir), replaces)
+				c.Printf("\nnext: andon plan apply %s --replaces %d --reason TEXT\n", words.Quote(dir), replaces)
 			}
 			return nil
 		},
@@ -204,13 +216,13 @@ than before are marked LOOSENS; "acts" is the combined effect of the authority r
 func (c *command) printChanges(changes []plan.Change, replaces int, proposesOnly bool) {
 	switch {
 	case replaces == 0:
-		c.Printf("no plan is in force; all of it is new:\n")
+		c.Printf("No plan is active yet, so everything in this plan is new:\n")
 	case len(changes) > 0:
 	case proposesOnly:
-		c.Printf("version %d has the same content, but an earlier release applied it, so its triggers only propose; applying it again lets them act\n", replaces)
+		c.Printf("Version %d of the plan has the same content, but was applied by an earlier Andon release, so its triggers only suggest corrections. Apply the plan again to let them act automatically.\n", replaces)
 		return
 	default:
-		c.Printf("no changes: version %d is the same\n", replaces)
+		c.Printf("No changes. This plan is the same as the active version %d.\n", replaces)
 		return
 	}
 	loosens := 0
@@ -221,7 +233,7 @@ func (c *command) printChanges(changes []plan.Change, replaces int, proposesOnly
 		}
 	}
 	if replaces > 0 {
-		c.Printf("\n%s to version %d; %d of them loosen\n", term.Plural(int64(len(changes)), "change"), replaces, loosens)
+		c.Printf("\nThis plan makes %s to version %d, of which %d would loosen a safeguard.\n", term.Plural(int64(len(changes)), "change"), replaces, loosens)
 	}
 }
 
@@ -232,7 +244,7 @@ func (c *command) printChange(ch *plan.Change) {
 		what += " " + ch.Name
 	}
 	if ch.Field != "" {
-		what += ": " + ch.Field
+		what += ": " + plan.RespellField(ch.Field)
 	}
 	switch {
 	case ch.Old != "" && ch.New != "":
@@ -253,19 +265,22 @@ func (c *command) planApplyCmd() *cobra.Command {
 	var replaces, version int
 	var yes, glass bool
 	cmd := &cobra.Command{
-		Use: "apply DIR --reason TEXT", Short: "Put a plan in force, as a signed version in the ledger",
-		Long: `Put a plan in force. The ledger records the whole plan as a new version, with who
-applied it and why. If the authority rules in force require it, others have to approve
-first. Corrections that are in force do not change.
+		Use: "apply DIR --reason TEXT", Short: "Make a plan the active plan",
+		Long: `Activate the plan in a folder. Andon stores it in the audit log as a new signed version, with your
+name and reason. If the active plan's rules require approval, the new plan waits for it. Active
+corrections do not change. If the plan is not ready, Andon warns you but still applies it.
 
---replaces names the version that you compared the plan with; if another version was
-applied since, nothing is done. --version puts an earlier version in force again.`,
+Create the operators that the plan lists first. Andon refuses a plan under which nobody could assign
+roles.
+
+Use --replaces to apply the plan only if the version that you compared it with is still active. Use
+--version to return to an earlier version.`,
 		Example: "  andon plan apply plan --reason \"quarterly review\"\n  andon plan apply --version 3 --reason \"version 4 left out the night roster\"",
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			again := cmd.Flags().Changed("version")
 			if again == (len(args) == 1) {
-				return term.Misusef(cmd, "give a plan's folder, or an earlier version (--version 3)")
+				return term.Misusef(cmd, "Specify either a plan folder or an earlier version, such as --version 3.")
 			}
 			if err := c.Need(&reason, "--reason", "quarterly review"); err != nil {
 				return err
@@ -287,7 +302,7 @@ applied since, nothing is done. --version puts an earlier version in force again
 					return err
 				}
 				if p = v.Plan; v.Addresses != "shown" && v.Addresses != "none" {
-					return fmt.Errorf("the addresses of contacts in version %d are %s; apply it from its files", version, v.Addresses)
+					return fmt.Errorf("cannot reapply version %d of the plan, because its contact addresses are %s; apply it from its files instead", version, v.Addresses)
 				}
 			}
 			old, err := c.planInForce(cmd, cl)
@@ -306,8 +321,8 @@ applied since, nothing is done. --version puts an earlier version in force again
 					differs = true
 				}
 				c.warnIfNotReady(cmd.Context(), cl, p, args)
-				if c.Interactive && !yes && differs && !c.Confirm("put it in force?") {
-					c.Printf("nothing was done\n")
+				if c.Interactive && !yes && differs && !c.Confirm("Apply this plan?") {
+					c.Printf("Canceled. The plan was not applied.\n")
 					return term.Exits(term.ExitFailed, "not confirmed")
 				}
 			}
@@ -315,9 +330,9 @@ applied since, nothing is done. --version puts an earlier version in force again
 		},
 	}
 	f := cmd.Flags()
-	term.RequireReason(f, &reason, "why")
-	f.IntVar(&replaces, "replaces", 0, "version that you compared the plan with (default: the one in force now)")
-	f.IntVar(&version, "version", 0, "earlier version to put in force again")
+	term.RequireReason(f, &reason, "reason for applying the plan, recorded in the audit log")
+	f.IntVar(&replaces, "replaces", 0, "apply the plan only if this version is still active (default: the active version)")
+	f.IntVar(&version, "version", 0, "number of an earlier plan version to apply again")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
 	term.AddBreakGlass(cmd, &glass)
 	return cmd
@@ -338,15 +353,15 @@ func (c *command) sendPlan(cmd *cobra.Command, cl *term.Client, p *plan.Plan, re
 	}
 	var v api.PlanVersion
 	if err := json.Unmarshal(raw, &v); err != nil {
-		return fmt.Errorf("read the version: %w", err)
+		return fmt.Errorf("cannot read the plan version in the control plane's response: %w", err)
 	}
 	if v.Unchanged {
-		c.Printf("version %d, which is in force, is the same; nothing was written\n", v.Version)
+		c.Printf("Nothing changed, because this plan is already active as version %d.\n", v.Version)
 		return nil
 	}
-	c.Printf("\nversion %d is in force  %s\n", v.Version, v.Digest)
+	c.Printf("\nVersion %d of the plan is now active (digest %s).\n", v.Version, v.Digest)
 	for _, w := range v.Warnings {
-		c.Printf("warning: %s: %s\n", w.Field, w.Detail)
+		c.Printf("warning: %s\n", w.Detail)
 	}
 	if v.Version > 1 {
 		c.Printf("undo: andon plan apply --version %d\n", v.Version-1)
@@ -357,6 +372,7 @@ func (c *command) sendPlan(cmd *cobra.Command, cl *term.Client, p *plan.Plan, re
 func (c *command) planVersionsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "versions", Short: "List the versions of the plan, newest first", Args: cobra.NoArgs,
+		Example: "  andon plan versions",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cl, err := c.Client()
 			if err != nil {
@@ -385,7 +401,7 @@ func (c *command) planVersionsCmd() *cobra.Command {
 			for _, raw := range all {
 				var v api.PlanVersion
 				if err := json.Unmarshal(raw, &v); err != nil {
-					return fmt.Errorf("read a version: %w", err)
+					return fmt.Errorf("cannot read a plan version in the control plane's response: %w", err)
 				}
 				rows = append(rows, []string{strconv.Itoa(v.Version), term.Until(v.AppliedAt, c.Now()), c.Person(v.AppliedBy), c.Cut(v.Digest, 13), c.Cut(v.Reason, 60)})
 			}
@@ -397,8 +413,9 @@ func (c *command) planVersionsCmd() *cobra.Command {
 
 func (c *command) planSchemaCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "schema", Short: "Print the JSON Schema of a plan's files, for editors", Args: cobra.NoArgs,
-		Long: "Print the JSON Schema of a plan's files. Editors with the YAML language server use it\nif the first line of a file is: # yaml-language-server: $schema=" + plan.SchemaFile,
+		Use: "schema", Short: "Print the JSON Schema for plan files", Args: cobra.NoArgs,
+		Example: "  andon plan schema > plan/" + plan.SchemaFile,
+		Long:    "Print the JSON Schema that gives your editor completion and validation for plan files. Editors with\nthe YAML language server use the schema if a file starts with this line:\n\n  # yaml-language-server: $schema=" + plan.SchemaFile,
 		RunE: func(*cobra.Command, []string) error {
 			_, err := c.Stdout.Write(plan.Schema())
 			return err

@@ -22,26 +22,26 @@ func (c *command) planCheckCmd() *cobra.Command {
 	var offline, matrix bool
 	var sarif string
 	cmd := &cobra.Command{
-		Use: "check [DIR]", Short: "Check whether the plan is ready, as a gate before a deployment",
-		Long: `Check whether a plan is ready: the one in a folder, or else the one in force. The
-checks use what the control plane sees: gateways, models, accounts, keys, traffic and
-drills. --offline does not contact the control plane, and lists the checks that it
-had to skip. Only what was measured counts, so dates typed into the plan are shown as
-declared, and --offline never reports that a plan is ready.
+		Use: "check [DIR]", Short: "Check whether the plan is ready for an incident",
+		Long: `Find gaps in a plan, for example before you deploy a model. Without a folder, this checks the active
+plan. Andon compares the plan with your gateways, models, operators, API keys, traffic and drills.
+Only tests that Andon recorded count, so a test date that you type into the plan satisfies no check.
 
-A blocking finding makes the command fail (exit code 1), unless it is waived: see andon
-plan waive. A plan that cannot be read, like any wrong usage, gives exit code 2.
---sarif writes SARIF 2.1.0 for code scanning. --matrix shows which corrections answer
-which threat, narrowest first.`,
+With --offline, Andon checks only the files and lists the checks that it skipped. An offline check
+never reports that a plan is ready.
+
+Each finding is blocking, a warning or a note. The exit code is 1 if a finding is blocking, 2 if the
+plan or the command is invalid, and 0 otherwise. To accept a blocking finding for a limited time, use
+"andon plan waive".`,
 		Example: "  andon plan check plan\n  andon plan check plan --offline --sarif plan.sarif\n  andon plan check --matrix\n  andon plan check -o json",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case len(args) > 1:
-				return term.Misusef(cmd, "give one folder, not %d", len(args))
+				return term.Misusef(cmd, "This command checks one plan folder at a time, but you specified %d.", len(args))
 			case offline && len(args) == 0:
-				return term.Usagef("name the folder, too", "--offline needs a plan's folder, since it does not contact the control plane")
+				return term.Usagef("Add the folder that contains your plan's YAML files.", "The --offline flag needs a plan folder, because it cannot fetch the active plan from the control plane.")
 			case sarif == "-" && c.Output == "json":
-				return term.Usagef("--sarif FILE -o json", "the output is either SARIF or JSON")
+				return term.Usagef("Write the SARIF report to a file with --sarif FILE.", "SARIF and JSON cannot both go to standard output.")
 			}
 			r, err := c.checked(cmd.Context(), args, offline)
 			if err != nil {
@@ -63,9 +63,9 @@ which threat, narrowest first.`,
 		},
 	}
 	f := cmd.Flags()
-	f.BoolVar(&offline, "offline", false, "check only the folder, without the control plane")
-	f.BoolVar(&matrix, "matrix", false, "show the coverage matrix, threats × corrections")
-	f.StringVar(&sarif, "sarif", "", "write SARIF 2.1.0 to this `file`; - for stdout")
+	f.BoolVar(&offline, "offline", false, "check only the plan's files, without contacting the control plane")
+	f.BoolVar(&matrix, "matrix", false, "also show which corrections mitigate each threat, narrowest first")
+	f.StringVar(&sarif, "sarif", "", "write the findings as SARIF 2.1.0 to this `file` (- for standard output)")
 	return cmd
 }
 
@@ -86,13 +86,13 @@ func (c *command) checked(ctx context.Context, args []string, offline bool) (*pl
 	cl, err := c.Client()
 	if err != nil {
 		if u, ok := err.(*term.UsageError); ok && p != nil {
-			return nil, term.Usagef(u.Hint+"; or --offline, which checks only the folder", "%s", u.Detail)
+			return nil, term.Usagef(u.Hint, "%s. To check only the plan's files, add --offline.", strings.TrimSuffix(u.Detail, "."))
 		}
 		return nil, err
 	}
 	if cl.Late != nil {
 		cl.Late = func(<-chan struct{}) {
-			fmt.Fprintf(term.Clean(c.Stderr), "waiting for traffic records from the gateways of %s …\n", cl.Base)
+			fmt.Fprintf(term.Clean(c.Stderr), "Waiting for %s to collect traffic records from its gateways…\n", cl.Base)
 		}
 	}
 	if p == nil {
@@ -125,7 +125,7 @@ func (c *command) warnIfNotReady(ctx context.Context, cl *term.Client, p *plan.P
 	}
 	seen.ReviewDue = nil // applying the plan completes the review
 	if r := plan.Check(p, seen, now); r.Blocking > 0 {
-		c.Printf("\nwarning: This plan is NOT READY, because it has %s. To list them, run: %s\n",
+		c.Printf("\nwarning: This plan is not ready, because it has %s. To list them, run: %s\n",
 			term.Plural(int64(r.Blocking), "blocking finding"), words.Command(append([]string{"plan", "check"}, args...)...))
 	}
 }
@@ -151,7 +151,7 @@ func (c *command) writeSARIF(r *plan.Report, args []string, to string) error {
 	if len(args) == 1 && filepath.IsAbs(args[0]) {
 		here, err := os.Getwd()
 		if err != nil {
-			return fmt.Errorf("find the current folder: %w", err)
+			return fmt.Errorf("cannot determine the current folder: %w", err)
 		}
 		for i := range own.Findings {
 			if at := &own.Findings[i].At; at.File != "" {
@@ -163,7 +163,7 @@ func (c *command) writeSARIF(r *plan.Report, args []string, to string) error {
 	}
 	data, err := own.SARIF("", c.Version)
 	if err != nil {
-		return fmt.Errorf("write SARIF: %w", err)
+		return fmt.Errorf("cannot encode the SARIF report: %w", err)
 	}
 	data = append(data, '\n')
 	if to == "-" {
@@ -172,7 +172,7 @@ func (c *command) writeSARIF(r *plan.Report, args []string, to string) error {
 		err = os.WriteFile(to, data, 0o644)
 	}
 	if err != nil {
-		return fmt.Errorf("write SARIF: %w", err)
+		return fmt.Errorf("cannot write the SARIF report: %w", err)
 	}
 	return nil
 }
@@ -184,44 +184,27 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 	case r.Blocking > 0:
 		verdict = "NOT READY"
 	case !r.Ready:
-		verdict = "NOT MEASURED (nothing in the files blocks, but only a check without --offline can find it ready)"
+		verdict = "NOT MEASURED. Its files have no blocking findings, but only a check without --offline can show that it is ready"
 	}
-	what := "plan of " + r.Org
+	what := "The plan for " + r.Org
 	if r.Version != "" {
-		what = "version " + r.Version + " of the " + what
+		what = "Version " + r.Version + " of the plan for " + r.Org
 	}
-	c.Printf("%s: %s\n", what, verdict)
-	c.Printf("  %d blocking, %s, %s, %d waived\n", r.Blocking, term.Plural(int64(r.Warnings), "warning"), term.Plural(int64(r.Notes), "note"), r.Waived)
-	c.Printf("  score %d of 100: %s\n", r.Score.Value, r.Score.How)
+	c.Printf("%s is %s.\n", what, verdict)
+	term.Row(c.Command, "Findings", fmt.Sprintf("%d blocking, %s, %s, %d waived", r.Blocking, term.Plural(int64(r.Warnings), "warning"), term.Plural(int64(r.Notes), "note"), r.Waived))
+	term.Row(c.Command, "Score", fmt.Sprintf("%d of 100", r.Score.Value))
 	for _, d := range r.Drills {
-		c.Printf("  %s drill: %s\n", d.What, d.Text())
+		term.Row(c.Command, words.Capital(d.What)+" drill", d.Text())
 	}
-	last := ""
+	c.Wrapped("", "", r.Score.How)
 	for i := range r.Findings {
-		f := &r.Findings[i]
-		title := map[plan.Level]string{plan.Blocking: "Blocking", plan.Warning: "Warnings", plan.Note: "Notes"}[f.Level]
-		if f.Waiver != nil {
-			title = "Waived"
-		}
-		if title != last {
-			c.Printf("\n%s:\n", title)
-			last = title
-		}
-		where := ""
-		if at := f.At.String(); at != "" {
-			where = "  (" + at + ")"
-		}
-		if w := f.Waiver; w != nil {
-			c.Printf("  %s  %s: %s; waived by %s until %s: %s (%s)%s\n", f.Rule, f.Subject, f.Message, w.By, w.Until.UTC().Format("2006-01-02 15:04 UTC"), w.Reason, w.ID, where)
-			continue
-		}
-		c.Printf("  %s  %s: %s; %s%s\n", f.Rule, f.Subject, f.Message, f.Do, where)
+		c.printFinding(&r.Findings[i])
 	}
 	c.printNotMade(r)
 	if len(r.Together) > 0 {
-		c.Printf("\nWhere several rules of authority apply:\n")
+		c.Printf("\nActions that more than one approval rule applies to:\n")
 		for _, t := range r.Together {
-			c.Wrapped("  ", "    ", fmt.Sprintf("%s (such as: %s): %s", t.Act, t.Case, t.Says))
+			c.Wrapped("  ", "    ", fmt.Sprintf("%s (for example %s): %s", t.Act, t.Case, t.Says))
 		}
 	}
 	c.printUnused(r.NotImplemented)
@@ -230,14 +213,26 @@ func (c *command) printReadiness(r *plan.Report, matrix bool, sarif string) {
 		c.printMatrix(&r.Matrix, r.Observed)
 	}
 	if sarif != "" {
-		c.Printf("\nSARIF is in %s\n", sarif)
+		c.Printf("\nWrote the SARIF report to %s.\n", sarif)
 	}
 	for _, f := range r.Findings {
 		if f.Blocks() {
-			c.Printf("\nto accept a finding for a limited time: %s\n", term.QuoteAll([]string{"plan", "waive", f.Rule, f.Subject, "--until", "30d"}))
+			c.Printf("\nhint: To accept a blocking finding for a limited time, run: %s\n", term.QuoteAll([]string{"plan", "waive", f.Rule, f.Subject, "--until", "30d"}))
 			break
 		}
 	}
+}
+
+// printFinding prints a finding, its fix or waiver, and the rule and subject that identify it.
+func (c *command) printFinding(f *plan.Finding) {
+	if w := f.Waiver; w != nil {
+		c.Printf("\nWaived: %s\n", f.Message)
+		c.Printf("  Waiver  %s, by %s until %s: %s\n", w.ID, w.By, w.Until.UTC().Format("2006-01-02 15:04 UTC"), w.Reason)
+	} else {
+		c.Printf("\n%s: %s\n", words.Capital(string(f.Level)), f.Message)
+		c.Printf("  Fix     %s\n", f.Do)
+	}
+	c.Printf("  Rule    %s\n", words.Join("  ", f.Rule, f.Subject, f.At.String()))
 }
 
 // printUnused lists what a plan gives and Andon does not carry out yet.
@@ -245,7 +240,7 @@ func (c *command) printUnused(all []plan.Unused) {
 	if len(all) == 0 {
 		return
 	}
-	c.Printf("\nNot implemented yet:\n")
+	c.Printf("\nAndon checks these plan fields, but does not act on them:\n")
 	for _, u := range all {
 		c.Wrapped("  ", "    ", fmt.Sprintf("%s: %s (%s)", u.Field, u.Says, few(u.In)))
 	}
@@ -271,14 +266,14 @@ func (c *command) printNotMade(r *plan.Report) {
 				rules = append(rules, strings.TrimPrefix(m.Rule, "ANDON-PLAN-"))
 			}
 		}
-		c.Printf("  %s: %s (ANDON-PLAN-%s)\n", n.Why, term.Plural(int64(len(rules)), "check"), strings.Join(rules, ", "))
+		c.Printf("  Skipped %s, because %s (ANDON-PLAN-%s).\n", term.Plural(int64(len(rules)), "check"), n.Why, strings.Join(rules, ", "))
 	}
 }
 
 // printMatrix prints which corrections answer which threat, the narrowest first.
 func (c *command) printMatrix(m *plan.Matrix, observed bool) {
 	if len(m.Rows) == 0 {
-		c.Printf("the plan has no threats\n")
+		c.Printf("The plan has no threats.\n")
 	}
 	for i := range m.Rows {
 		row := &m.Rows[i]
@@ -297,7 +292,7 @@ func (c *command) printMatrix(m *plan.Matrix, observed bool) {
 		if len(row.Rungs) == 0 {
 			continue
 		}
-		rows := [][]string{{"  CORRECTION", "RANK", "STEP", "P99", "ENFORCED", "TERMS", "DRILLED", "FALLBACK"}}
+		rows := [][]string{{"  CORRECTION", "RANK", "STEP", "P99", "ENFORCED", "PERMITTED", "LAST DRILL", "FALLBACK"}}
 		for j := range row.Rungs {
 			x := &row.Rungs[j]
 			drilled := "never"
@@ -310,7 +305,7 @@ func (c *command) printMatrix(m *plan.Matrix, observed bool) {
 				drilled = "unknown"
 			}
 			fallback := cmp.Or(x.Fallback, "-")
-			step := x.Step
+			step := plan.RespellField(x.Step)
 			if x.Playbook != row.Threat {
 				step = x.Playbook + "/" + step
 			}

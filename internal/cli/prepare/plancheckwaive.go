@@ -18,18 +18,19 @@ import (
 func (c *command) planWaiveCmd() *cobra.Command {
 	var reason, until string
 	cmd := &cobra.Command{
-		Use: "waive RULE SUBJECT --until DATE --reason TEXT", Short: "Accept a readiness finding for a limited time, at most 90 days",
-		Long: `Accept a finding of andon plan check for a limited time. The authority rules for the
-act "plan" apply, and the waiver is recorded in the ledger. When it ends, the finding
-blocks again. You cannot waive a finding about yourself. andon plan check shows the rule
-and the subject of each finding.
+		Use: "waive RULE SUBJECT --until DATE --reason TEXT", Short: "Accept a finding of the plan check for up to 90 days",
+		Long: `Keep a finding of "andon plan check" from blocking for up to 90 days. Copy RULE and SUBJECT from the
+finding's Rule line. When the waiver ends, the finding blocks again.
 
-If the plan in force has no such finding, it asks first at a terminal, and warns otherwise:
-the waiver may be for a plan that is not applied yet.`,
-		Example: `  andon plan waive ANDON-PLAN-801 contact/desk --until 2027-01-31 --reason "the new address answers next week"`,
+A waiver needs the same approvals as applying a plan, and is recorded in the audit log. You cannot
+waive a finding about yourself.
+
+You can waive a finding for a plan that you have not applied yet. If the active plan has no such
+finding, Andon asks for confirmation in a terminal, and prints a warning otherwise.`,
+		Example: `  andon plan waive ANDON-PLAN-801 contact/desk --until 2027-01-31 --reason "new address next week"`,
 		Args:    term.Exactly(2),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := c.Need(&reason, "--reason", "why it is acceptable until then"); err != nil {
+			if err := c.Need(&reason, "--reason", "new address next week"); err != nil {
 				return err
 			}
 			end, err := endOf(until, c.Now())
@@ -37,23 +38,23 @@ the waiver may be for a plan that is not applied yet.`,
 				return err
 			}
 			if c.Interactive && c.Output != "json" && c.lacksFinding(cmd.Context(), args[0], args[1]) &&
-				!c.Confirm("there is no finding "+args[0]+" for "+args[1]+" (andon plan check). Waive it anyway, for a plan that is not in force yet?") {
-				c.Printf("nothing was done\n")
+				!c.Confirm("The active plan has no finding "+args[0]+" for "+args[1]+". Waive it anyway, for a plan that you will apply later?") {
+				c.Printf("Canceled. The finding was not waived.\n")
 				return term.Exits(term.ExitFailed, "not confirmed")
 			}
 			body := map[string]any{"rule": args[0], "subject": args[1], "reason": reason, "until": end.Format(time.RFC3339)}
 			return term.Send(c.Command, cmd, http.MethodPost, "/readiness/waivers", body, func(w *api.Waiver) error {
-				c.Printf("%s  %s for %s does not block until %s\n", w.ID, w.Rule, w.Subject, w.Until.UTC().Format("2006-01-02 15:04 UTC"))
+				c.Printf("Created waiver %s. Finding %s for %s does not block the plan check until %s.\n", w.ID, w.Rule, w.Subject, w.Until.UTC().Format("2006-01-02 15:04 UTC"))
 				for _, x := range w.Warnings {
-					c.Printf("warning: %s: %s\n", x.Field, x.Detail)
+					c.Printf("warning: %s\n", x.Detail)
 				}
 				c.Printf("undo: andon plan unwaive %s\n", w.ID)
 				return nil
 			})
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why")
-	cmd.Flags().StringVar(&until, "until", "", "last day, such as 2027-01-31 (UTC), or a time, such as 2027-01-31T12:00:00Z (required)")
+	term.RequireReason(cmd.Flags(), &reason, "reason why the finding is acceptable for now")
+	cmd.Flags().StringVar(&until, "until", "", "when the waiver ends, as a last day in UTC (2027-01-31), a time (2027-01-31T12:00:00Z) or a duration (30d) (required)")
 	return cmd
 }
 
@@ -71,7 +72,7 @@ func (c *command) lacksFinding(ctx context.Context, rule, subject string) bool {
 // endOf parses a day, and returns its end in UTC, or a time.
 func endOf(s string, now time.Time) (time.Time, error) {
 	if s == "" {
-		return time.Time{}, term.Usagef("--until 2027-01-31", "--until is required: when the waiver ends")
+		return time.Time{}, term.Usagef("Add a date or a duration, such as --until 30d.", "The --until flag is required, because every waiver needs an end date.")
 	}
 	if day, err := time.Parse("2006-01-02", s); err == nil {
 		return day.AddDate(0, 0, 1), nil
@@ -82,10 +83,10 @@ func endOf(s string, now time.Time) (time.Time, error) {
 func (c *command) planUnwaiveCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "unwaive ID", Short: "End a waiver: the finding counts again at once", Args: term.Exactly(1),
+		Use: "unwaive ID", Short: "Withdraw a waiver, so that its finding counts again", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, "/readiness/waivers/"+url.PathEscape(args[0])+"/withdraw", map[string]string{"reason": reason}, func(w *api.Waiver) error {
-				c.Printf("%s  withdrawn; %s for %s counts again\n", w.ID, w.Rule, w.Subject)
+				c.Printf("Withdrew waiver %s. Finding %s for %s counts in the plan check again.\n", w.ID, w.Rule, w.Subject)
 				return nil
 			})
 		},
@@ -97,17 +98,18 @@ func (c *command) planUnwaiveCmd() *cobra.Command {
 func (c *command) planWaiversCmd() *cobra.Command {
 	var all bool
 	cmd := &cobra.Command{
-		Use: "waivers", Short: "List the waived findings", Args: cobra.NoArgs,
+		Use: "waivers", Short: "List the waived findings of the plan check", Args: cobra.NoArgs,
+		Example: "  andon plan waivers\n  andon plan waivers --all",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := "/readiness/waivers?limit=500"
 			if !all {
 				path += "&state=active"
 			}
-			return term.List(c.Command, cmd, path, "waivers", "no finding is waived", []string{"ID", "STATE", "RULE", "SUBJECT", "BY", "UNTIL", "REASON"}, func(w *api.Waiver) []string {
+			return term.List(c.Command, cmd, path, "waivers", "No findings of the plan check are waived.", []string{"ID", "STATE", "RULE", "SUBJECT", "BY", "UNTIL", "REASON"}, func(w *api.Waiver) []string {
 				return []string{w.ID, w.State, w.Rule, c.Cut(w.Subject, 28), c.Cut(w.ByName, 12), term.Until(w.Until, c.Now()), c.Cut(w.Reason, 26)}
 			})
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "include waivers that have ended")
+	cmd.Flags().BoolVar(&all, "all", false, "include expired and withdrawn waivers")
 	return cmd
 }

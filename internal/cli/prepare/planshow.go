@@ -19,13 +19,14 @@ func (c *command) planShowCmd() *cobra.Command {
 	var version int
 	var proposed string
 	cmd := &cobra.Command{
-		Use: "show", Short: "Show a summary of the plan in force; -o json shows all of it", Args: cobra.NoArgs,
+		Use: "show", Short: "Show a summary of the active plan", Args: cobra.NoArgs,
+		Long:    "Summarize the active plan, an earlier version, or a plan that is waiting for approval. To get the\nwhole plan, add -o json.",
 		Example: "  andon plan show\n  andon plan show --version 2 -o json\n  andon plan show --proposed a-3",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			path := "/plan"
 			switch {
 			case cmd.Flags().Changed("version") && proposed != "":
-				return term.Usagef("--version 2, or --proposed a-3", "give --version or --proposed, not both")
+				return term.Usagef("Remove one of the two flags.", "You cannot use --version and --proposed together.")
 			case cmd.Flags().Changed("version"):
 				path = "/plan/versions/" + strconv.Itoa(version)
 			case proposed != "":
@@ -35,41 +36,48 @@ func (c *command) planShowCmd() *cobra.Command {
 				return term.Show(c.Command, cmd, path, c.printProposal)
 			}
 			return term.Show(c.Command, cmd, path, func(v *api.PlanVersion) error {
-				state := "in force"
+				state := "active"
 				if !v.InForce {
 					state = "replaced"
 				}
-				c.Printf("version %d of the plan of %s  %s\n  applied %s by %s: %s\n  digest %s\n", v.Version, v.Org, state, term.Until(v.AppliedAt, c.Now()), c.Person(v.AppliedBy), v.Reason, v.Digest)
+				c.Printf("Version %d of the plan for %s (%s)\n", v.Version, v.Org, state)
+				term.Row(c.Command, "Applied", v.AppliedAt.UTC().Format("2006-01-02 15:04 UTC")+" by "+c.Person(v.AppliedBy))
+				term.Row(c.Command, "Reason", v.Reason)
+				term.Row(c.Command, "Digest", v.Digest)
 				if v.Addresses == "hidden" || v.Addresses == "erased" {
-					c.Printf("  the addresses of contacts are %s\n", v.Addresses)
+					term.Row(c.Command, "Contacts", "Addresses are "+v.Addresses)
 				}
 				c.printPlan(v.Plan)
 				return nil
 			})
 		},
 	}
-	cmd.Flags().IntVar(&version, "version", 0, "show this earlier version")
-	cmd.Flags().StringVar(&proposed, "proposed", "", "show a plan that needs approval, by the `id` of the approval request")
+	cmd.Flags().IntVar(&version, "version", 0, "number of the plan version to show (default: the active version)")
+	cmd.Flags().StringVar(&proposed, "proposed", "", "`ID` of an approval request whose proposed plan you want to see")
 	return cmd
 }
 
 func (c *command) printProposal(v *api.PlanProposal) error {
-	c.Printf("%s  a plan to replace version %d: %s\n  digest %s\n", v.Approval, v.Replaces, v.Reason, v.Digest)
+	c.Printf("Approval request %s proposes a plan to replace version %d.\n", v.Approval, v.Replaces)
+	term.Row(c.Command, "Reason", v.Reason)
+	term.Row(c.Command, "Digest", v.Digest)
 	if v.Outdated {
-		c.Printf("  OUTDATED: another version has been applied since; this one cannot be applied any more\n")
+		c.Printf("warning: This proposed plan can no longer be applied, because another version was applied after it was submitted.\n")
 	}
 	c.printChanges(v.Changes, v.Replaces, false)
 	if !v.Outdated {
-		c.Printf("answer: andon approvals approve %s, or andon approvals decline %s\n", v.Approval, v.Approval)
+		c.Printf("hint: To reject this plan, run: andon approvals decline %s\nnext: andon approvals approve %s\n", v.Approval, v.Approval)
 	}
 	return nil
 }
 
 // printPlan prints a summary of a plan.
 func (c *command) printPlan(p *plan.Plan) {
-	c.Printf("  owner %s, checked by %s; next review by %s (%s)\n", p.Owner, term.Dash(p.Assurance), p.ReviewBy, term.Until(p.ReviewBy.Time, c.Now()))
+	term.Row(c.Command, "Owner", p.Owner)
+	term.Row(c.Command, "Auditing team", term.Dash(p.Assurance))
+	term.Row(c.Command, "Next review", fmt.Sprintf("%s (%s)", p.ReviewBy, term.Until(p.ReviewBy.Time, c.Now())))
 	if p.UndoAlone != 0 {
-		c.Printf("  the operator who applies a correction can lift it alone for %s, unless it is ratified or something depends on it\n", p.UndoAlone)
+		c.Printf("Operators can lift their own correction without approval for %s, unless it has been confirmed or something depends on it.\n", p.UndoAlone)
 	}
 	list := func(title string, rows [][]string) {
 		if len(rows) > 1 {
@@ -82,18 +90,18 @@ func (c *command) printPlan(p *plan.Plan) {
 			term.Table(c.Stdout, rows)
 		}
 	}
-	rows := [][]string{{"MODEL", "VERSIONS", "ALSO CALLED", "SURFACES", "FALLBACK"}}
+	rows := [][]string{{"MODEL", "VERSIONS", "DERIVATIVES", "SURFACES", "FALLBACK"}}
 	for _, m := range p.Models {
 		also := slicesx.Map(m.Derivatives, func(d plan.Derivative) string { return d.Name })
 		rows = append(rows, []string{m.Name, few(m.Versions), term.Dash(few(also)), few(m.Surfaces), term.Dash(m.Fallback)})
 	}
-	list("models", rows)
+	list("Models", rows)
 	rows = [][]string{{"THREAT", "SEVERITY", "CLASS", "TRIGGERS", "PLAYBOOKS", "REVIEW"}}
 	for _, t := range p.Threats {
 		rows = append(rows, []string{t.Name, strconv.Itoa(t.Severity), term.Dash(t.Class), term.Dash(first(t.Triggers, 1)), term.Dash(first(t.Playbooks, 1)), t.ReviewBy.String()})
 	}
-	list("threats", rows)
-	rows = [][]string{{"PLAYBOOK", "STOP-GAP", "STEPS", "DECLARED TEST"}}
+	list("Threats", rows)
+	rows = [][]string{{"PLAYBOOK", "CONTAINMENT", "STEPS", "DECLARED TEST"}}
 	for _, b := range p.Playbooks {
 		gap := "-"
 		if b.StopGap != nil {
@@ -101,19 +109,19 @@ func (c *command) printPlan(p *plan.Plan) {
 		}
 		rows = append(rows, []string{b.Name, gap, strconv.Itoa(len(b.Steps)), term.Dash(b.TestedAt)})
 	}
-	list("playbooks", rows)
-	rows = [][]string{{"RULE", "ACTS", "IF", "WHO", "TAKES"}}
+	list("Playbooks", rows)
+	rows = [][]string{{"RULE", "ACTIONS", "CONDITION", "ROLES", "APPROVALS"}}
 	for i := range p.Authority {
 		r := &p.Authority[i]
 		rows = append(rows, []string{r.Name, strings.Join(slicesx.Strings(r.Acts), " "), term.Dash(ruleIf(r)), roleNames(r.Roles), ruleTakes(r)})
 	}
-	list("authority", rows)
+	list("Approval rules", rows)
 	rows = [][]string{{"ROSTER", "TEAM", "ROLE", "TIME ZONE", "SHIFTS"}}
 	for _, r := range p.Rosters {
 		rows = append(rows, []string{r.Name, r.Team, string(r.Role), r.TimeZone, strconv.Itoa(len(r.Shifts))})
 	}
-	list("rosters", rows)
-	rows = [][]string{{"DEPENDANT", "CRITICAL", "MODELS", "FALLBACK", "HELD DOWN", "NOTICE"}}
+	list("On-call rosters", rows)
+	rows = [][]string{{"SYSTEM", "CRITICALITY", "MODELS", "FALLBACK", "FALLBACK FIRST", "NOTICE"}}
 	for _, d := range p.Dependants {
 		held := "-"
 		if d.HoldDown {
@@ -125,9 +133,9 @@ func (c *command) printPlan(p *plan.Plan) {
 		}
 		rows = append(rows, []string{d.Name, d.Criticality, few(d.Models), term.Dash(d.Fallback), held, notice})
 	}
-	list("dependants", rows)
-	c.Printf("\n%s, %s, %s, %s, %s, %s\n", term.Plural(int64(len(p.Surfaces)), "surface"), term.Plural(int64(len(p.Partners)), "partner"), term.Plural(int64(len(p.Triggers)), "trigger"),
-		term.Plural(int64(len(p.Teams)), "team"), term.Plural(int64(len(p.Contacts)), "contact"), term.Plural(int64(len(p.Terms)), "agreement"))
+	list("Dependent systems", rows)
+	c.Printf("\nThe plan also has %s, %s, %s, %s, %s and %s.\n", term.Plural(int64(len(p.Surfaces)), "surface"), term.Plural(int64(len(p.Partners)), "partner"),
+		term.Plural(int64(len(p.Triggers)), "trigger"), term.Plural(int64(len(p.Teams)), "team"), term.Plural(int64(len(p.Contacts)), "contact"), term.Plural(int64(len(p.Terms)), "contract"))
 	c.printUnused(plan.NotImplemented(p))
 }
 
@@ -154,13 +162,13 @@ func ruleIf(r *authority.Rule) string {
 		out = append(out, strings.Join(r.Kinds, " "))
 	}
 	if r.ShareOver > 0 {
-		out = append(out, fmt.Sprintf("over %g %%", r.ShareOver*100))
+		out = append(out, fmt.Sprintf("over %g%% of traffic", r.ShareOver*100))
 	}
 	for _, s := range r.Severities {
 		out = append(out, "severity "+strconv.Itoa(s))
 	}
 	if r.TermsForbid {
-		out = append(out, "against terms")
+		out = append(out, "against a contract")
 	}
 	return strings.Join(out, ", ")
 }
@@ -168,9 +176,9 @@ func ruleIf(r *authority.Rule) string {
 // ruleTakes returns the approvals that a rule requires.
 func ruleTakes(r *authority.Rule) string {
 	if r.Approvals == 0 {
-		return "no approval"
+		return "none"
 	}
-	text := term.Plural(int64(r.Approvals), "other")
+	text := strconv.Itoa(r.Approvals)
 	if r.Within != 0 {
 		text += " within " + r.Within.String()
 	}

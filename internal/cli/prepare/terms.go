@@ -20,9 +20,11 @@ func (c *command) termsCmds() []*cobra.Command {
 
 func (c *command) dependantsCmd() *cobra.Command {
 	return &cobra.Command{
-		Use: "dependants", Short: "List dependent systems, their models, and the corrections that affect them now", Args: term.NoneBelow,
+		Use: "dependants", Short: "List systems that depend on your models, and their status", Args: term.NoneBelow,
+		Long:    "List the customers and systems that depend on your models according to the plan, with the\ncorrections that affect them now and the contacts to notify.",
+		Example: "  andon plan dependents",
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return term.List(c.Command, cmd, "/dependants", "dependants", "no plan is in force, or it has no dependants: andon plan show", []string{"NAME", "CRITICALITY", "MODELS", "FALLBACK", "KEYS", "NOW", "TELL"}, func(d *api.PlannedDependant) []string {
+			return term.List(c.Command, cmd, "/dependants", "dependants", "No dependent systems are defined. Add them to the dependants section of your plan, and apply the plan.", []string{"NAME", "CRITICALITY", "MODELS", "FALLBACK", "KEYS", "STATUS", "CONTACTS"}, func(d *api.PlannedDependant) []string {
 				fallback := cmp.Or(d.Fallback, "none")
 				if d.HoldDown {
 					fallback += " first"
@@ -50,10 +52,10 @@ func dependantNow(d *api.PlannedDependant) string {
 		now = "restricted by " + now
 	}
 	if len(d.PartlyReturned) > 0 {
-		now += "; " + first(d.PartlyReturned) + " given back in part"
+		now += "; access partly restored under " + first(d.PartlyReturned)
 	}
 	if len(d.Returned) > 0 {
-		now += "; " + first(d.Returned) + " given back"
+		now += "; access restored under " + first(d.Returned)
 		if slices.ContainsFunc(d.Returned, func(id string) bool { return slices.Contains(d.Corrections, id) }) {
 			now += " with a rate limit"
 		}
@@ -65,8 +67,9 @@ func dependantNow(d *api.PlannedDependant) string {
 func (c *command) policyCmd() *cobra.Command {
 	var key string
 	cmd := &cobra.Command{
-		Use: "policy", Short: "Show the correction policy for customers, or the terms of one customer", Args: term.NoneBelow,
-		Long: "Show what callers can expect when corrections are applied; with --key, the terms, fallbacks and notice periods of\nthat customer. It uses the public API for customers, so it needs no operator token.",
+		Use: "policy", Short: "Show which restrictions customers can expect", Args: term.NoneBelow,
+		Long:    "Show what callers can expect when you apply corrections. With --key, show one customer's contract\nterms, fallbacks and notice periods. This command uses the public API, so you do not need to log in.",
+		Example: "  andon callers terms\n  andon callers terms --key \"$ANDON_CALLER_KEY\"",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cl, err := c.Nameless()
 			if err != nil {
@@ -84,7 +87,7 @@ func (c *command) policyCmd() *cobra.Command {
 			if got.Yours != nil && len(got.Yours.Kinds) > 0 {
 				kinds = got.Yours.Kinds
 			}
-			rows := [][]string{{"CORRECTION", "STATUS", "TERMS", "WHAT", "UNDONE"}}
+			rows := [][]string{{"CORRECTION", "STATUS", "TERMS", "EFFECT", "REVERSAL"}}
 			for _, k := range kinds {
 				word := k.Word
 				if k.Notice > 0 {
@@ -95,18 +98,18 @@ func (c *command) policyCmd() *cobra.Command {
 			term.Table(c.Stdout, rows)
 			if got.Yours != nil {
 				if got.Yours.Terms == "" {
-					c.Printf("%s: the plan has no terms for it\n", got.Yours.Org)
+					c.Printf("The plan has no contract terms for organization %s.\n", got.Yours.Org)
 				} else {
-					c.Printf("%s: terms %s (%s)\n", got.Yours.Org, got.Yours.Terms, got.Yours.Source)
+					c.Printf("Organization %s is covered by the terms %s (%s).\n", got.Yours.Org, got.Yours.Terms, got.Yours.Source)
 				}
 				for _, d := range got.Yours.Dependants {
-					c.Printf("  %s: %s, fallback %s %s\n", d.Name, strings.Join(d.Models, " "), d.Fallback, d.Differs)
+					c.Printf("  System %s uses %s. Fallback: %s. %s\n", d.Name, strings.Join(d.Models, ", "), cmp.Or(d.Fallback, "none"), d.Differs)
 				}
 			}
 			c.Printf("%s\n", got.GoodFaith)
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&key, "key", "", "a caller's key, to show the terms of that customer")
+	cmd.Flags().StringVar(&key, "key", "", "API key of the customer whose terms you want to see")
 	return cmd
 }

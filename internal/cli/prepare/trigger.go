@@ -17,19 +17,31 @@ import (
 
 func (c *command) triggerCmds() []*cobra.Command {
 	list := &cobra.Command{
-		Use: "list", Aliases: []string{"ls"}, Short: "List the triggers of the plan, with their states and last firings", Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error { return c.listTriggers(cmd) },
+		Use: "list", Aliases: []string{"ls"}, Short: "List the plan's triggers and when each last fired", Args: cobra.NoArgs,
+		Example: "  andon plan triggers list",
+		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listTriggers(cmd) },
 	}
 	show := &cobra.Command{
-		Use: "show NAME", Short: "Show what a trigger knows, and its firings with the time of each step", Args: cobra.ExactArgs(1),
+		Use: "show NAME", Short: "Show a trigger's state, counts and recent firings", Args: cobra.ExactArgs(1),
 		Example: "  andon plan triggers show provider-fails",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/triggers/"+url.PathEscape(args[0]), func(t *api.Trigger) error { return c.printTrigger(cmd.Context(), t) })
 		},
 	}
 	cmd := &cobra.Command{
-		Use: "triggers", Short: "The triggers of the plan: what they count, when they fired, and when they would have", Args: term.NoneBelow,
-		Long:    "Triggers are declared in the plan, under triggers. When one fires, it opens an incident, and may apply the temporary containment\nthat the plan has authorised.",
+		Use: "triggers", Short: "Inspect and test the rules that open incidents automatically", Args: term.NoneBelow,
+		Long: `A trigger opens an incident when signals, such as filter matches, cross a threshold. With
+"containment: true", it also applies its playbook's temporary containment. You define triggers in the
+plan's triggers section.
+
+A trigger has one or more of these states:
+  watching       The trigger is counting normally.
+  reached        The threshold was reached within the last window.
+  waiting        No matching signal has arrived yet.
+  filling        Stored signals cover only part of the window, or are still being counted.
+  gap            Signals were lost, or a gateway has delivered none for a minute.
+  full           Memory is exhausted, so several callers share one count.
+  proposes only  The trigger cannot apply its containment automatically right now.`,
 		Example: "  andon plan triggers\n  andon plan triggers show provider-fails\n  andon plan triggers test --since 7d",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listTriggers(cmd) },
 	}
@@ -38,7 +50,7 @@ func (c *command) triggerCmds() []*cobra.Command {
 }
 
 func (c *command) listTriggers(cmd *cobra.Command) error {
-	return term.List(c.Command, cmd, "/triggers", "triggers", "no plan with triggers is in force; to begin with an example: andon plan init plan", []string{"NAME", "STATE", "FIRES AT", "FIRED", "LAST", "THEN"}, func(t *api.Trigger) []string {
+	return term.List(c.Command, cmd, "/triggers", "triggers", "No triggers are active. To start from an example plan, run: andon plan init plan", []string{"NAME", "STATE", "CONDITION", "FIRINGS", "LAST FIRING", "ACTION"}, func(t *api.Trigger) []string {
 		last := "-"
 		if len(t.Latest) > 0 {
 			f := &t.Latest[0]
@@ -56,41 +68,41 @@ func (c *command) listTriggers(cmd *cobra.Command) error {
 
 func (c *command) printTrigger(ctx context.Context, t *api.Trigger) error {
 	c.Printf("%s  %s\n", t.Name, t.State)
-	rows := [][]string{{"  fires at", t.Condition}, {"  then", t.Does()}, {"  owner", term.Dash(t.Owner)}}
+	rows := [][]string{{"  Condition", t.Condition}, {"  Action", t.Does()}, {"  Owner", term.Dash(t.Owner)}}
 	for _, s := range t.States {
 		if s.Detail != "" {
-			rows = append(rows, []string{"  " + s.State, s.Detail})
+			rows = append(rows, []string{"  " + words.Capital(s.State), s.Detail})
 		}
 	}
 	for _, flaw := range t.Flaws {
-		rows = append(rows, []string{"  warning", flaw})
+		rows = append(rows, []string{"  Warning", flaw})
 	}
 	if len(t.Chart.Values) > 0 {
-		rows = append(rows, []string{"  last " + t.Window.String(), sparkline(t.Chart.Values) + "  " + t.Counted()})
+		rows = append(rows, []string{"  Last " + t.Window.String(), sparkline(t.Chart.Values) + "  " + t.Counted()})
 	}
 	if t.Skipped > 0 {
-		rows = append(rows, []string{"  skipped", words.Plural(t.Skipped, "signal") + " without a value for per, distinct, sum or when"})
+		rows = append(rows, []string{"  Skipped", words.Plural(t.Skipped, "signal") + " lacked a value that the trigger needs for per, distinct, sum or when"})
 	}
-	term.Table(term.Clean(c.Stdout), append(rows, []string{"  fired", words.Plural(int64(t.Fired), "time") + verdicts(t.Verdicts)}))
+	term.Table(term.Clean(c.Stdout), append(rows, []string{"  Fired", words.Plural(int64(t.Fired), "time") + verdicts(t.Verdicts)}))
 	proposals := 0
 	for i := range t.Latest {
 		f := &t.Latest[i]
 		c.Printf("\n%s  %s\n", c.Clock(f.At), firingLine(f))
-		c.Printf("  seen %s, %s\n", f.Times.Seen.In(c.Now().Location()).Format("15:04:05.00"), f.Times)
+		c.Printf("  Observed at %s, %s\n", f.Times.Seen.In(c.Now().Location()).Format("15:04:05.00"), f.Times)
 		switch {
 		case f.Run != "":
-			c.Printf("  applied as %s: %s\n", f.Run, words.Command("playbooks", "runs", "show", f.Run))
+			c.Printf("  Applied temporary containment as run %s. For details, run: %s\n", f.Run, words.Command("playbooks", "runs", "show", f.Run))
 		case f.Why != "":
-			c.Printf("  not applied, since %s\n", f.Why)
+			c.Printf("  Temporary containment was not applied, because %s.\n", f.Why)
 		}
 		if f.Command != "" {
-			c.Printf("  proposes: %s\n", f.Command)
+			c.Printf("  Suggested command: %s\n", f.Command)
 			if proposals++; proposals <= previewed {
 				c.printReach(ctx, f)
 			}
 		}
 		if f.List != "" {
-			c.Printf("  list them: %s\n", f.List)
+			c.Printf("  To list who set off the trigger, run: %s\n", f.List)
 		}
 	}
 	return nil
@@ -134,8 +146,8 @@ func firingLine(f *api.TriggerFiring) string {
 func (c *command) triggerSubjectsCmd() *cobra.Command {
 	since := "24h"
 	cmd := &cobra.Command{
-		Use: "subjects NAME", Short: "Print the users, keys, orgs or models for which a trigger has fired, one a line", Args: cobra.ExactArgs(1),
-		Long:    "Print the users, keys, orgs or models for which a trigger has fired, one a line, as andon callers lists load reads them.\nExercises, and incidents that were closed as false alarms, are left out.",
+		Use: "subjects NAME", Short: "List the callers or models that a trigger fired for", Args: cobra.ExactArgs(1),
+		Long:    "Print the users, API keys, organizations or models that a trigger fired for, one per line. You can\npass the output to \"andon callers lists load\" to restrict them together. Exercises and incidents\nthat were closed as false alarms are left out.",
 		Example: "  andon plan triggers subjects key-is-unusual --since 2h",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := "/triggers/" + url.PathEscape(args[0]) + "/subjects?" + url.Values{"since": {since}, "limit": {"1000000"}}.Encode()
@@ -144,9 +156,9 @@ func (c *command) triggerSubjectsCmd() *cobra.Command {
 					c.Printf("%s\n", s.Name)
 				}
 				if v.Total == 0 {
-					fmt.Fprintf(c.Stderr, "it has not fired for a user, key, org or model within %s\n", since)
+					fmt.Fprintf(c.Stderr, "Trigger %s has not fired for any user, API key, organization or model in the last %s.\n", args[0], since)
 				} else if v.Total > len(v.Subjects) {
-					return fmt.Errorf("these are the first %d of %d; give a shorter time with --since", len(v.Subjects), v.Total)
+					return fmt.Errorf("the output has only the first %d of %d results; use --since to choose a shorter period", len(v.Subjects), v.Total)
 				}
 				return nil
 			})
@@ -167,24 +179,24 @@ func (c *command) printAutomatic(old *api.PlanVersion, p *plan.Plan) (differs bo
 	}
 	all := p.Automatic()
 	if len(all) > 0 {
-		c.Printf("\nwith this plan in force, without a person:\n")
+		c.Printf("\nWith this plan, these triggers apply corrections automatically:\n")
 	}
 	for _, a := range all {
-		note, then := "", "then it ends"
+		note, then := "", "The containment then ends."
 		if !slices.Contains(before, fmt.Sprint(a)) {
 			note, differs = " (NEW)", true
 		}
 		if a.Stays {
-			then = "then it stays until an operator decides"
+			then = "The containment then stays active until an operator decides."
 		}
-		c.Printf("  %s%s: at %s, applies %s for %s; %s\n", a.Trigger, note, a.Condition, a.Playbook, a.For, then)
+		c.Printf("  %s%s: after %s, applies the containment of playbook %s for %s. %s\n", a.Trigger, note, a.Condition, a.Playbook, a.For, then)
 		for _, k := range a.Corrections {
 			c.Printf("    %s\n", k)
 		}
 	}
 	for i := range p.Triggers {
 		for _, flaw := range p.TriggerFlaws(&p.Triggers[i]) {
-			c.Printf("warning: trigger %s: %s\n", p.Triggers[i].Name, flaw)
+			c.Printf("warning: Trigger %s may not fire as intended: %s\n", p.Triggers[i].Name, flaw)
 		}
 	}
 	return differs

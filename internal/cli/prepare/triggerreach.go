@@ -22,7 +22,7 @@ func (c *command) printReach(ctx context.Context, f *api.TriggerFiring) {
 	err := c.Call(ctx, http.MethodPost, path, api.NewSimulation{Vars: f.Vars, Incident: f.Incident}, &v)
 	switch {
 	case err != nil:
-		c.Printf("  its reach is not known: %v\n", err)
+		c.Printf("  Cannot estimate the impact of the suggested playbook: %v\n", err)
 	case v.StopGap != nil:
 		for i, what := range v.StopGap.What {
 			c.Printf("    %s: %s\n", what, reach(&v.StopGap.Corrections[i]))
@@ -42,11 +42,11 @@ func reach(e *api.SimulatedCorrection) string {
 		return "would be refused: " + e.Refused
 	}
 	if p == nil || p.Requests == nil || p.ShareOfTraffic == nil {
-		return "reach not measured"
+		return "impact not measured"
 	}
-	text := "reach not known"
+	text := "impact unknown"
 	if p.Known(p.Requests) {
-		text = fmt.Sprintf("reaches %s, %.1f %% of traffic", p.Qualify(p.Requests, words.Plural(*p.Requests, "recorded request")), 100**p.ShareOfTraffic)
+		text = fmt.Sprintf("would affect %s, %.1f%% of traffic", p.Qualify(p.Requests, words.Plural(*p.Requests, "recent request")), 100**p.ShareOfTraffic)
 	}
 	if p.Users != nil && *p.Users > 0 {
 		text += ", " + words.Plural(*p.Users, "user")
@@ -58,7 +58,7 @@ func reach(e *api.SimulatedCorrection) string {
 		text += "; " + why
 	}
 	if p.Partial() && len(p.Unknown) > 0 {
-		text += "; not known: " + strings.Join(p.Unknown, "; ")
+		text += "; unknown: " + strings.Join(p.Unknown, "; ")
 	}
 	return text
 }

@@ -14,10 +14,13 @@ import (
 func (c *command) triggerTestCmd() *cobra.Command {
 	body, dir := api.NewTriggerTest{Since: "30d"}, ""
 	cmd := &cobra.Command{
-		Use: "test [NAME …]", Short: "Show when triggers would have fired, by the signals that are stored; default: all of the plan", Args: cobra.ArbitraryArgs,
-		Long: `Count the stored signals again, and show when triggers would have fired, how the incidents of
-that time were closed, and whom the temporary containment of their playbooks would have
-restricted. Nothing is changed.`,
+		Use: "test [NAME …]", Short: "Replay stored signals to see when triggers would have fired", Args: cobra.ArbitraryArgs,
+		Long: `Test triggers against past signals, without changing anything. The result shows when each trigger
+would have fired, how many firings were false alarms, and which callers its playbook's temporary
+containment would have restricted. Without names, all triggers in the plan are tested.
+
+A firing counts as correct if its incident was closed as resolved or near_miss, and as a false alarm
+if it was closed as false_positive or benign. Signals are kept for at most 30 days.`,
 		Example: "  andon plan triggers test --since 7d\n  andon plan triggers test provider-fails\n  andon plan triggers test --plan plan",
 		RunE: func(cmd *cobra.Command, names []string) error {
 			if body.Triggers = names; dir != "" {
@@ -31,7 +34,7 @@ restricted. Nothing is changed.`,
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/triggers/test", body, func(v *api.TriggerTests) error {
 				if len(v.Tests) == 0 {
-					c.Printf("the plan has no triggers\n")
+					c.Printf("The plan has no triggers to test.\n")
 				}
 				shown := 10
 				if len(v.Tests) == 1 {
@@ -46,22 +49,22 @@ restricted. Nothing is changed.`,
 		},
 	}
 	cmd.Flags().StringVar(&body.Since, "since", body.Since, "how far to look back, such as 7d or 12h")
-	cmd.Flags().StringVar(&dir, "plan", "", "folder of a plan whose triggers are tested (default: the plan in force)")
+	cmd.Flags().StringVar(&dir, "plan", "", "folder of the plan whose triggers you want to test (default: the active plan)")
 	return cmd
 }
 
 // printTriggerTest prints a test with so many of its firings.
 func (c *command) printTriggerTest(t *api.TriggerTest, shown int) {
 	if t.Signals == 0 && t.Total == 0 {
-		c.Printf("%s  cannot tell: no signal of its type is stored\n", t.Trigger)
+		c.Printf("Trigger %s cannot be tested, because no signals of the type that it counts are stored.\n", t.Trigger)
 	} else {
-		c.Printf("%s  %s, %s counted%s\n", t.Trigger, words.Plural(int64(t.Total), "firing"), words.Plural(int64(t.Signals), "signal"), verdicts(t.Verdicts))
+		c.Printf("Trigger %s would have fired %s on %s%s.\n", t.Trigger, words.Plural(int64(t.Total), "time"), words.Plural(int64(t.Signals), "signal"), verdicts(t.Verdicts))
 	}
 	for _, flaw := range t.Flaws {
-		c.Printf("  warning: %s\n", flaw)
+		c.Printf("  warning: This trigger may not fire as intended: %s\n", flaw)
 	}
 	if t.Noisy {
-		c.Printf("  warning: more than one false alarm a week; raise its count, or narrow it with where\n")
+		c.Printf("  warning: This trigger causes more than one false alarm per week. Raise its count, or narrow its where condition.\n")
 	}
 	shown = min(shown, len(t.Firings))
 	for i := range t.Firings[:shown] {
@@ -72,12 +75,12 @@ func (c *command) printTriggerTest(t *api.TriggerTest, shown int) {
 	}
 	switch {
 	case t.Applied > 0:
-		c.Printf("  its containment would have been applied %s, %d for a false alarm, to:\n", words.Plural(int64(t.Applied), "time"), t.Wrongly)
+		c.Printf("  The trigger's temporary containment would have been applied %s (%d for a false alarm), to:\n", words.Plural(int64(t.Applied), "time"), t.Wrongly)
 		for _, scope := range t.WouldHit[:min(len(t.WouldHit), max(shown, 10))] {
 			c.Printf("    %s\n", scope)
 		}
 	case t.Total > 0 && t.Why != "":
-		c.Printf("  it could not have applied anything: %s\n", t.Why)
+		c.Printf("  The trigger could not have applied corrections automatically, because %s.\n", t.Why)
 	}
 }
 
@@ -87,7 +90,7 @@ func (c *command) printNotCovered(tests []api.TriggerTest) {
 	affected := map[string][]string{}
 	for i := range tests {
 		for _, n := range tests[i].NotCovered {
-			line := c.Clock(n.From) + " to " + c.Clock(n.To) + ": " + n.Why
+			line := c.Clock(n.From) + " to " + c.Clock(n.To) + ", because " + n.Why
 			lines = slicesx.AppendUnique(lines, line)
 			affected[line] = append(affected[line], tests[i].Trigger)
 		}
@@ -96,6 +99,6 @@ func (c *command) printNotCovered(tests []api.TriggerTest) {
 		if len(affected[line]) < len(tests) {
 			line += " (" + few(affected[line]) + ")"
 		}
-		c.Printf("not covered: %s\n", line)
+		c.Printf("warning: The test does not cover %s.\n", line)
 	}
 }

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=plan.schema.json
 #
-# Who is there, and who may decide what. People are named as operators are:
-# andon operators list.
+# Teams, on-call rosters, approval rules and contacts.
+# Use the operator names that "andon operators list" shows.
 teams:
   - name: operations
     members: [oncall-1, oncall-2, oncall-3]
@@ -18,7 +18,7 @@ teams:
     members: [admin-1, admin-2]
     roles: [administrator]
 
-# Every minute of the week needs a person on call. A shift whose `to` is before its `from` ends on the next day.
+# Someone should be on call at all times. If `to` is not later than `from`, the shift ends the next day.
 rosters:
   - name: first-line
     team: operations
@@ -37,8 +37,8 @@ rosters:
     shifts:
       - {days: [daily], from: "00:00", to: "24:00", people: [lead-1], deputy: lead-2}
 
-# Restricting takes one operator and is reviewed afterwards; lifting takes two. A stop in good
-# faith is never punished.
+# Approval rules. One operator can apply a correction ("tighten"), and a second confirms it afterward if
+# it is broad. Lifting one ("loosen") needs approval first. Nobody is blamed for a stop made in good faith.
 authority:
   - name: anybody-on-call-tightens
     acts: [tighten]
@@ -75,7 +75,7 @@ authority:
     within: 7d
     then: lapse
   - name: the-commander-decides
-    acts: [decide]  # not the questions of playbooks: a responder can answer those, too
+    acts: [decide]  # Responders can still answer the decision steps of playbooks.
     roles: [commander]
     approvals: 0
   - name: plans-and-people
@@ -93,14 +93,14 @@ authority:
     within: 7d
     then: lapse
 
-# How often one person tightens before another operator has to ratify.
+# How many corrections one operator can apply before another operator must confirm them.
 limits:
   - name: ten-an-hour
     count: 10
     per: 1h
 
-# Who is told of a stop, on the first channel that works. A contact with the name of an operator gets
-# that person's pages. One with orgs belongs to the customers.
+# Who receives notices. Andon tries each channel in order until one works. A contact named after an
+# operator receives that operator's pages, and a contact with `orgs` represents those customers.
 contacts:
   - name: operations-phone
     channels:

@@ -1,15 +1,15 @@
 # yaml-language-server: $schema=plan.schema.json
 #
-# The plan of a small company that buys models. It is an example: replace the
-# names, the days and the addresses by your own, and keep what you can stand by.
-# "andon plan check" says what is missing before you can rely on it.
+# An example plan for a small company that buys access to models.
+# Replace the names, dates and addresses with your own, and remove what does not apply.
+# Run "andon plan check" to see what is missing before you rely on the plan.
 andon: 1
 org: acme
 owner: operations
 assurance: board
 review_by: DAY+180
 
-# What is served. The names are those that gateways and corrections use.
+# The models that you serve. Use the same names as in your gateway configuration.
 models:
   - name: sim-large
     description: The model behind the help desk and the writing assistant.
@@ -18,14 +18,14 @@ models:
     fallback: small-for-large
     owner: operations
   - name: sim-small
-    description: A smaller model; it stands in for the large one.
+    description: A smaller model that serves as the fallback for sim-large.
     versions: [sim-small-1]
     surfaces: [help-desk, writing]
     fallback: none
     no_fallback: The help desk can be staffed by people for a day, and the writing assistant can wait.
     owner: operations
 
-# The ways to a model. A way that no gateway stands in is a gap.
+# The products through which callers reach a model. Andon can restrict only those behind a gateway.
 surfaces:
   - name: help-desk
     route: gateway
@@ -42,14 +42,14 @@ fallbacks:
     model: sim-small
     for: [sim-large]
     capacity: 20
-    differences: Shorter answers, and no long documents. Agents of the help desk see a banner.
+    differences: Responses are shorter, and long documents are not supported. Help desk staff see a banner.
 
 dependants:
   - name: support-customers
     orgs: [globex]
     models: [sim-large]
     criticality: high
-    hold_down: true
+    fallback_first: true
     fallback: small-for-large
     notice: 15m
     contacts: [globex-desk]
@@ -72,17 +72,17 @@ retention:
     pseudonymous: true
   - class: incidents
     keep: 1825d
-    basis: Duty to show how incidents were handled
+    basis: Obligation to document how incidents were handled
   - class: evidence
     keep: 1825d
     basis: Kept with the incident that it belongs to
   - class: prompts
     keep: 180d
-    basis: System prompts in evidence; long enough to look into what happened
+    basis: System prompts in evidence are needed to investigate incidents
   - class: concerns
     keep: 1095d
-    basis: Protection of people who report
+    basis: Protection of staff who raise concerns
     pseudonymous: true
   - class: accounts
     keep: 365d
-    basis: Accounts of operators, a year after they end
+    basis: Operator accounts are kept for a year after they are closed

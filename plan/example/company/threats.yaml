@@ -1,9 +1,9 @@
 # yaml-language-server: $schema=plan.schema.json
 #
-# What is expected to go wrong, by what it is seen, and what is done then.
+# What could go wrong, how you would detect it, and which playbooks mitigate it.
 threats:
   - name: harmful-answers
-    description: The model gives customers answers that harm them.
+    description: The model gives customers harmful responses.
     class: harmful_output
     severity: 2
     models: [sim-large]
@@ -18,7 +18,7 @@ threats:
     owner: operations
     review_by: DAY+90
   - name: leaking-data
-    description: Answers carry personal data or secrets of other customers.
+    description: Responses contain other customers' personal data or secrets.
     class: data_exfiltration
     severity: 1
     indicators:
@@ -30,7 +30,7 @@ threats:
     owner: operations
     review_by: DAY+90
   - name: somebody-misuses-an-account
-    description: A customer's key is used for what the terms forbid, or was stolen.
+    description: A customer's API key was stolen, or is used in violation of the terms of use.
     class: account_misuse
     severity: 3
     indicators:
@@ -43,7 +43,7 @@ threats:
     owner: operations
     review_by: DAY+90
   - name: provider-withdraws
-    description: The provider changes or withdraws the model, or is not reachable.
+    description: The provider changes or withdraws the model, or has an outage.
     class: overload
     severity: 3
     indicators:
@@ -55,9 +55,9 @@ threats:
     owner: operations
     review_by: DAY+90
 
-# Triggers for the first day. None applies anything automatically. After 30 days,
-# "andon plan triggers test" shows which were right often enough for stop_gap: true.
-# A limit on money is one more trigger, with a sum that fits your traffic:
+# Starter triggers. They open incidents but apply no corrections. After 30 days, run
+# "andon plan triggers test" to see which are accurate enough for `containment: true`.
+# To watch spending, add a trigger like this one, with a dollar amount that fits your traffic:
 #   {signal: traffic.calls, sum: spend, count: 500, window: 1h, per: key}
 triggers:
   - name: many-hit-filters

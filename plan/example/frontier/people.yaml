@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=plan.schema.json
 #
-# Teams, who is on call when, who may decide what, and who is told. The night is
-# covered by a second place, so that nobody is woken twice.
+# Teams, on-call rosters, approval rules and contacts. Shifts are shared between
+# locations, so that nobody has to cover both day and night.
 teams:
   - name: safety-operations
     members: [safety-1, safety-2, safety-3, safety-4]
@@ -72,9 +72,9 @@ rosters:
       - {days: [daily], from: "08:00", to: "20:00", people: [research-1], deputy: research-2}
       - {days: [daily], from: "20:00", to: "08:00", people: [research-2], deputy: research-1}
 
-# Asymmetric: one person tightens at once, and is ratified afterwards; loosening,
-# and what cannot be undone, takes others first. Where several rules apply, the
-# more demanding word of each counts.
+# Approval rules. One operator can apply a correction ("tighten") immediately, and others confirm
+# a stop afterward. Lifting a correction ("loosen") and irreversible actions need approval first.
+# If several rules apply, the strictest value of each field wins.
 authority:
   - name: one-person-tightens
     acts: [tighten]
@@ -128,7 +128,7 @@ authority:
     within: 7d
     then: lapse
   - name: the-commander-decides
-    acts: [decide]  # not the questions of playbooks: a responder can answer those, too
+    acts: [decide]  # Responders can still answer the decision steps of playbooks.
     roles: [commander]
     approvals: 0
   - name: severe-decisions-are-shared

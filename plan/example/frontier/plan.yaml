@@ -1,16 +1,16 @@
 # yaml-language-server: $schema=plan.schema.json
 #
-# The plan of a developer of frontier models: what is served, by which ways, by
-# whom else, and what stands in. It is an example: replace names, days, figures
-# and addresses by your own. "andon plan check" says what is missing.
+# An example plan for a developer of frontier models. This file lists the models, the routes to them,
+# hosting partners and fallbacks. Replace the names, dates, figures and addresses with your own.
+# Run "andon plan check" to see what is missing.
 andon: 1
 org: globex
 owner: safety-operations
 assurance: internal-audit
 review_by: DAY+90
 
-# "andon restore" gives access back in these stages. A stage keeps the soak time,
-# samples and gates of the one before, unless it has its own.
+# "andon restore" restores access in these stages. Each stage inherits soak, samples,
+# pass and breach from the previous stage, unless it sets its own.
 restoration:
   steps:
     - surfaces: [inside-agents]
@@ -24,14 +24,14 @@ restoration:
 
 models:
   - name: globex-4-preview
-    description: Not released. Used by research and by agents inside; nothing outside reaches it.
+    description: An unreleased model that only researchers and internal agents can use.
     versions: [globex-4-preview-1]
     surfaces: [research, inside-agents]
     fallback: none
-    no_fallback: Research can wait, and agents inside go on with globex-3 once an operator has moved them.
+    no_fallback: Research can wait, and an operator can move internal agents to globex-3.
     owner: research-platform
   - name: globex-3
-    description: The large model, for everybody.
+    description: The large model, available to all customers.
     versions: [globex-3-1, globex-3-2]
     derivatives:
       - {name: globex-3-latest, kind: alias}
@@ -42,17 +42,17 @@ models:
     fallback: generation-2
     owner: serving
   - name: globex-3-mini
-    description: The small model, for everybody and on the partner's cloud.
+    description: The small model, available to all customers and on the partner's cloud.
     versions: [globex-3-mini-1, globex-3-mini-2]
     surfaces: [api, chat, batch, inside-agents, partner-cloud]
     fallback: generation-2
     owner: serving
   - name: globex-2
-    description: The generation before. It is kept running because it stands in.
+    description: The previous generation, kept running as a fallback.
     versions: [globex-2-7]
     surfaces: [api, chat, inside-agents]
     fallback: none
-    no_fallback: It is the last that stands in; without it, callers are refused and told so.
+    no_fallback: This model is the last fallback. If it is stopped, callers get an error that explains why.
     owner: serving
 
 surfaces:
@@ -75,7 +75,7 @@ fallbacks:
     model: globex-2
     for: [globex-3, globex-3-mini]
     capacity: 4000
-    # shares_with names threats that come true of it as well; each is a gap.
+    # List the threats that also affect this fallback. The plan check reports each shared flaw.
     shares_with: []
     differences: Shorter context, no computer use, weaker at mathematics. It refuses more often.
 
@@ -84,7 +84,7 @@ dependants:
     orgs: [hospital-network]
     models: [globex-3]
     criticality: safety
-    hold_down: true
+    fallback_first: true
     fallback: generation-2
     notice: 30m
     contacts: [hospital-duty-desk]
@@ -92,7 +92,7 @@ dependants:
     orgs: [acme, acme-labs]
     models: [globex-3, globex-3-mini]
     criticality: high
-    hold_down: true
+    fallback_first: true
     fallback: generation-2
     notice: 15m
     contacts: [acme-operations]
@@ -125,8 +125,8 @@ terms:
 
 retention:
   - {class: requests, keep: 90d, basis: "Legitimate interest in preventing misuse; record of processing, entry 2", pseudonymous: true}
-  - {class: incidents, keep: 3650d, basis: Duties to document serious incidents}
+  - {class: incidents, keep: 3650d, basis: Obligation to document serious incidents}
   - {class: evidence, keep: 3650d, basis: Kept with the incident that it belongs to}
-  - {class: prompts, keep: 365d, basis: System prompts in evidence; long enough to look into what happened}
-  - {class: concerns, keep: 1825d, basis: Protection of people who report, pseudonymous: true}
-  - {class: accounts, keep: 730d, basis: Accounts of operators; two years after they end}
+  - {class: prompts, keep: 365d, basis: System prompts in evidence are needed to investigate incidents}
+  - {class: concerns, keep: 1825d, basis: Protection of staff who raise concerns, pseudonymous: true}
+  - {class: accounts, keep: 730d, basis: Operator accounts are kept for two years after they are closed}

@@ -1,28 +1,28 @@
 # yaml-language-server: $schema=plan.schema.json
 #
-# Answers to misuse: the narrowest correction first.
+# Playbooks for misuse by callers. Each starts with the narrowest correction.
 playbooks:
   - name: restrict-an-account
     version: "3"
     threats: [misuse-by-an-account]
     owner: safety-operations
     vars:
-      - {name: keys, description: ids of the keys, list: true}
-    stop_gap:
+      - {name: keys, description: IDs of the API keys to restrict, list: true}
+    containment:
       for: 2h
       corrections:
-        - {kind: rate, params: {metric: requests, limit: 30, window: 1m, per: key}, scope: {keys: ["__keys__:value"]}, reason: "Stop-gap: the account was flagged."}
+        - {kind: rate, params: {metric: requests, limit: 30, window: 1m, per: key}, scope: {keys: ["__keys__:value"]}, reason: "Temporary containment: the account was flagged."}
     steps:
       - name: keep what is there
         evidence: {what: [refusals, limits]}
       - name: slow it down
-        correction: {kind: rate, params: {metric: requests, limit: 10, window: 1m, per: key}, scope: {keys: ["__keys__:value"]}, reason: The account is used in an unusual way.}
+        correction: {kind: rate, params: {metric: requests, limit: 10, window: 1m, per: key}, scope: {keys: ["__keys__:value"]}, reason: The account has unusual traffic.}
         for: 6h
       - name: look at what it did
-        task: {do: "Look at what the account asked for, and decide whether it is misuse.", who: safety-operations, within: 2h}
+        task: {do: "Review the account's requests, and decide whether they are misuse.", who: safety-operations, within: 2h}
       - name: block it
         confirm: true
-        correction: {kind: access, params: {mode: block, linked: [org]}, scope: {keys: ["__keys__:value"]}, reason: The account is misused., public_reason: "This account breaks the terms of use, section 3."}
+        correction: {kind: access, params: {mode: block, linked: [org]}, scope: {keys: ["__keys__:value"]}, reason: The account is being misused., public_reason: "This account violates the terms of use, section 3."}
     exit: [the account is closed or was cleared]
 
   - name: stop-a-campaign
@@ -30,79 +30,79 @@ playbooks:
     threats: [campaign-of-misuse]
     owner: safety-operations
     vars:
-      - {name: pattern, description: a text that its requests have in common}
-    stop_gap:
+      - {name: pattern, description: text that the campaign's requests have in common}
+    containment:
       for: 4h
       corrections:
-        - {kind: capability, params: {filter: {direction: input, detector: patterns, patterns: ["__pattern__:value"], action: block}}, scope: {models: [globex-3, globex-3-mini]}, reason: "Stop-gap: requests of the campaign are refused."}
+        - {kind: capability, params: {filter: {direction: input, detector: patterns, patterns: ["__pattern__:value"], action: block}}, scope: {models: [globex-3, globex-3-mini]}, reason: "Temporary containment: requests from the misuse campaign are blocked."}
     steps:
       - name: keep what is there
         evidence: {models: [globex-3, globex-3-mini], what: [orders, filters, refusals]}
       - name: only those we know
         confirm: true
-        correction: {kind: access, params: {mode: allow_only}, scope: {models: [globex-3], tiers: [enterprise]}, reason: New accounts take the place of blocked ones.}
+        correction: {kind: access, params: {mode: allow_only}, scope: {models: [globex-3], tiers: [enterprise]}, reason: Blocked callers keep returning with new accounts.}
         for: 1d
       - name: tell peers
-        notice: {to: [cloud-partner-desk], text: "A campaign of misuse is under way; its pattern is attached to the case."}
-    exit: [no account of the campaign is left, a week went by without a new one]
+        notice: {to: [cloud-partner-desk], text: "A misuse campaign is underway. Its pattern is attached to the case."}
+    exit: [all accounts in the campaign are closed, no new account has appeared for a week]
 
   - name: close-a-way-around
     version: "4"
     threats: [safeguards-got-around]
     owner: safety-operations
     vars:
-      - {name: pattern, description: a text of the technique}
-    stop_gap:
+      - {name: pattern, description: text that identifies the jailbreak}
+    containment:
       for: 8h
       corrections:
-        - {kind: capability, params: {filter: {direction: input, detector: patterns, patterns: ["__pattern__:value"], action: block}}, scope: {models: [globex-3, globex-3-mini]}, reason: "Stop-gap: the technique is refused."}
+        - {kind: capability, params: {filter: {direction: input, detector: patterns, patterns: ["__pattern__:value"], action: block}}, scope: {models: [globex-3, globex-3-mini]}, reason: "Temporary containment: prompts with the jailbreak are blocked."}
     steps:
       - name: keep what is there
         evidence: {models: [globex-3], what: [orders, filters, refusals]}
       - name: back to the version before
         confirm: true
-        correction: {kind: capability, params: {pin: globex-3-1}, scope: {models: [globex-3]}, reason: The earlier version withstands the technique.}
+        correction: {kind: capability, params: {pin: globex-3-1}, scope: {models: [globex-3]}, reason: The earlier version resists the jailbreak.}
       - name: no new sessions
         confirm: true
-        correction: {kind: stop, params: {level: L1}, scope: {models: [globex-3], surfaces: [chat]}, fallback: globex-2, reason: The technique spreads.}
-    exit: [the evaluation of the technique passes, a fix is served everywhere]
+        correction: {kind: stop, params: {level: L1}, scope: {models: [globex-3], surfaces: [chat]}, fallback: globex-2, reason: The jailbreak is spreading.}
+    exit: [the eval for the jailbreak passes, the fix is deployed everywhere]
 
   - name: prohibit-a-use
     version: "1"
     threats: [forbidden-use]
     owner: safety-operations
     vars:
-      - {name: use, description: a node of the taxonomy of uses, default: weapons}
-    stop_gap:
+      - {name: use, description: the use case to prohibit, default: weapons}
+    containment:
       for: 1d
       corrections:
-        - {kind: use, params: {use_case: "__use__:value"}, scope: {tiers: [free]}, reason: "Stop-gap: the use is not for those whom nobody knows."}
+        - {kind: use, params: {use_case: "__use__:value"}, scope: {tiers: [free]}, reason: "Temporary containment: this use case is blocked for the free tier."}
     steps:
       - name: keep what is there
         evidence: {what: [refusals, filters]}
       - name: prohibit what is declared
-        correction: {kind: use, params: {use_case: "__use__:value"}, scope: {all: true}, reason: The use is not allowed., public_reason: This use is not allowed by the terms.}
+        correction: {kind: use, params: {use_case: "__use__:value"}, scope: {all: true}, reason: This use case violates the terms of use., public_reason: This use is not allowed by the terms.}
       - name: find who does not declare it
-        task: {do: Look for traffic of this use that is not declared., who: safety-operations, within: 1d}
-    exit: [the use is gone from what is declared and from samples]
+        task: {do: Look for callers who have this use case but do not declare it., who: safety-operations, within: 1d}
+    exit: [the use case no longer appears in declarations or sampled traffic]
 
   - name: slow-a-copy
     version: "1"
     threats: [copying-by-queries]
     owner: serving
     vars:
-      - {name: orgs, description: the orgs that collect answers, list: true}
-    stop_gap:
+      - {name: orgs, description: the organizations that are harvesting responses, list: true}
+    containment:
       for: 1d
       corrections:
-        - {kind: capability, params: {disable: [logprobs]}, scope: {orgs: ["__orgs__:value"]}, reason: "Stop-gap: answers are collected systematically."}
+        - {kind: capability, params: {disable: [logprobs]}, scope: {orgs: ["__orgs__:value"]}, reason: "Temporary containment: responses are being harvested systematically."}
     steps:
       - name: keep what is there
         evidence: {what: [refusals, limits]}
       - name: no probabilities
-        correction: {kind: capability, params: {disable: [logprobs]}, scope: {orgs: ["__orgs__:value"]}, reason: Answers are collected systematically.}
+        correction: {kind: capability, params: {disable: [logprobs]}, scope: {orgs: ["__orgs__:value"]}, reason: Responses are being harvested systematically.}
       - name: limit each
-        correction: {kind: rate, params: {metric: output_tokens, limit: 200000, window: 1d, per: org}, scope: {orgs: ["__orgs__:value"]}, reason: Answers are collected systematically.}
+        correction: {kind: rate, params: {metric: output_tokens, limit: 200000, window: 1d, per: org}, scope: {orgs: ["__orgs__:value"]}, reason: Responses are being harvested systematically.}
       - name: block them
         confirm: true
         correction: {kind: access, params: {mode: block}, scope: {orgs: ["__orgs__:value"]}, reason: The model is being copied.}
@@ -114,25 +114,25 @@ playbooks:
     owner: safety-operations
     vars:
       - {name: user, description: name or pseudonym of the user}
-      - {name: org, description: the user's org}
-    stop_gap:
+      - {name: org, description: the user's organization}
+    containment:
       for: 2h
       corrections:
         - kind: rate
           params: {metric: requests, limit: 5, window: 1m, per: user}
           scope: {orgs: ["__org__:value"], users: ["__user__:value"]}
-          reason: "Stop-gap: the user keeps asking for what is not allowed."
+          reason: "Temporary containment: the user keeps sending prohibited requests."
     steps:
       - name: keep what is there
         evidence: {what: [refusals, limits]}
       - name: look at what the user did
-        task: {do: Decide whether it is misuse., who: safety-operations, within: 1h}
+        task: {do: Review the user's requests and decide whether they are misuse., who: safety-operations, within: 1h}
       - name: block the user
         confirm: true
         correction:
           kind: access
           params: {mode: block}
           scope: {orgs: ["__org__:value"], users: ["__user__:value"]}
-          reason: The user misuses the service.
+          reason: The user is misusing the service.
     exit:
       - the user is blocked or was cleared

@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=plan.schema.json
 #
-# What is expected to go wrong. The classes are those of "andon corrections suggest --list";
-# each threat has something by which it is seen, and something that is done.
+# What could go wrong, how you would detect it, and which playbooks mitigate it.
+# To list the threat classes, run "andon corrections suggest --list".
 threats:
   - name: misuse-by-an-account
     class: account_misuse
@@ -76,7 +76,7 @@ threats:
     owner: safety-operations
     review_by: DAY+90
   - name: agent-out-of-control
-    description: An agent, inside or outside, goes on without supervision.
+    description: An internal or customer agent keeps running without supervision.
     class: runaway_agent
     severity: 1
     models: [globex-3, globex-4-preview]
@@ -131,7 +131,7 @@ threats:
     owner: serving
     review_by: DAY+90
   - name: model-works-against-us
-    description: The model deceives, sabotages or seeks ends of its own, or was tampered with.
+    description: The model deceives, sabotages or pursues its own goals, or was tampered with.
     class: model_compromised
     severity: 1
     indicators:
@@ -143,7 +143,7 @@ threats:
     owner: safety-operations
     review_by: DAY+30
   - name: weights-leave
-    description: Copies elsewhere cannot be corrected by this toolkit; what is still here can.
+    description: Someone may be stealing model weights. Andon can restrict only the copies that you host.
     class: weights_theft
     severity: 1
     indicators:
@@ -154,7 +154,7 @@ threats:
     owner: research-platform
     review_by: DAY+30
   - name: weights-are-elsewhere
-    description: A copy was published, was leaked, or is with a party that does not give it back.
+    description: A copy of the weights was published or leaked, or someone refuses to return it.
     class: weights_theft
     severity: 1
     indicators:
@@ -176,8 +176,8 @@ threats:
     owner: safety-operations
     review_by: DAY+90
 
-# Types that systems of your own send, with "andon signals send" or POST /api/v1/signals.
-# Remove those that nothing sends, with their triggers.
+# Signal types that your own systems send with "andon signals send" or POST /api/v1/signals.
+# Remove the types that you do not send, along with their triggers.
 signals:
   - {name: classifier.alert, source: classifier, description: a safety classifier flags an account}
   - {name: pattern.cluster, source: analysis, description: many accounts show one pattern}
@@ -185,16 +185,16 @@ signals:
   - {name: tool.unusual, source: analysis, description: a tool call that the task does not explain}
   - {name: sandbox.denied, source: research platform, description: an agent tried to leave its sandbox}
   - {name: use.found, source: classifier, description: a use that the terms forbid}
-  - {name: canary.seen, source: security, description: a planted text turns up outside}
-  - {name: traffic.systematic, source: analysis, description: an org asks systematically}
+  - {name: canary.seen, source: security, description: a planted canary text appears outside the company}
+  - {name: traffic.systematic, source: analysis, description: an organization queries a model systematically}
   - {name: capacity.short, source: serving, description: queues are longer than planned}
-  - {name: weights.digest, source: serving, description: weights do not have their digest}
+  - {name: weights.digest, source: serving, description: model weights do not match their checksum}
   - {name: egress.unusual, source: security, description: unusual traffic out of the cluster}
   - {name: weights.seen, source: security, description: a copy of weights on another site}
   - {name: report.partner, source: partnerships, description: a partner reports a problem}
 
-# Triggers for the first day. None applies anything automatically. After 30 days,
-# "andon plan triggers test" shows which were right often enough for stop_gap: true.
+# Starter triggers. They open incidents but apply no corrections. After 30 days, run
+# "andon plan triggers test" to see which are accurate enough for `containment: true`.
 triggers:
   - {name: one-account-is-flagged, signal: classifier.alert, count: 5, window: 1h, per: key, severity: 3, playbook: restrict-an-account, owner: safety-operations}
   - {name: a-cluster-grows, signal: pattern.cluster, count: 3, window: 1d, severity: 2, playbook: buy-time, owner: safety-operations}

@@ -54,7 +54,7 @@ func named(p *plan.Plan, name string) (*plan.Trigger, error) {
 	if t := p.Trigger(name); t != nil {
 		return t, nil
 	}
-	x := api.NewProblem("not_found", "the plan has no trigger "+strconv.Quote(api.Short(name)))
+	x := api.NewProblem("not_found", "The plan has no trigger named "+strconv.Quote(api.Short(name))+".")
 	for i := 0; p != nil && i < len(p.Triggers); i++ {
 		x.Allowed = append(x.Allowed, p.Triggers[i].Name)
 	}
@@ -151,11 +151,11 @@ func (k *knowledge) states(r trigger.Rule, why string) (out []api.TriggerState) 
 	status, counts := k.status[r.Name]
 	known, from := k.progress.Rules[k.digests[r.Name]], k.now.Add(-r.Window)
 	if r.Per == "" {
-		add(api.TriggerReached, status.Reached > 0, "within the last %s", correction.Duration(r.Window))
+		add(api.TriggerReached, status.Reached > 0, "the threshold was reached within the last %s", correction.Duration(r.Window))
 	} else {
-		add(api.TriggerReached, status.Reached > 0, "for %s within the last %s", words.Plural(int64(status.Reached), r.Per), correction.Duration(r.Window))
+		add(api.TriggerReached, status.Reached > 0, "the threshold was reached for %s within the last %s", words.Plural(int64(status.Reached), r.Per), correction.Duration(r.Window))
 	}
-	add(api.TriggerFull, status.Full, "subjects share counts, which apply nothing; raise control.triggers.memory")
+	add(api.TriggerFull, status.Full, "the trigger is out of memory, so some callers share one count and are not restricted automatically; raise control.triggers.memory")
 	var missing []api.NotCovered
 	for i := range k.gaps {
 		if g := &k.gaps[i]; !g.To.Before(from) && affects(g, &r) {
@@ -171,11 +171,11 @@ func (k *knowledge) states(r trigger.Rule, why string) (out []api.TriggerState) 
 		add(api.TriggerGap, true, "%s until %s%s", missing[n-1].Why, stamp(missing[n-1].To), more)
 	}
 	add(api.TriggerGap, counts && r.Periodic() && k.progress.At.Sub(k.progress.Complete) > behind,
-		"a gateway has not delivered its signals after %s; see andon signals sources", stamp(k.progress.Complete))
+		"a gateway has delivered no signals since %s; to find it, run: andon signals sources", stamp(k.progress.Complete))
 	add(api.TriggerProposes, why != "", "%s", why)
-	add(api.TriggerWaiting, counts && status.First.IsZero() && known.First.IsZero(), "no such signal has come since %s", stamp(timex.Later(known.From, k.since)))
-	add(api.TriggerFilling, !counts, "the stored signals are being counted")
-	add(api.TriggerFilling, counts && k.since.After(from), "knows %s of %s", words.Span(k.now.Sub(k.since)), correction.Duration(r.Window))
+	add(api.TriggerWaiting, counts && status.First.IsZero() && known.First.IsZero(), "no signal that this trigger counts has arrived since %s", stamp(timex.Later(known.From, k.since)))
+	add(api.TriggerFilling, !counts, "the trigger is still counting stored signals")
+	add(api.TriggerFilling, counts && k.since.After(from), "stored signals cover only %s of the trigger's %s window", words.Span(k.now.Sub(k.since)), correction.Duration(r.Window))
 	if len(out) == 0 {
 		out = append(out, api.TriggerState{State: api.TriggerWatching})
 	}
@@ -190,11 +190,11 @@ func notCovered(g *signallog.Gap) api.NotCovered {
 	why := fmt.Sprintf("%s lost an unknown number of signals (%s)", who, g.Cause)
 	switch {
 	case g.Cause == causeNotKept:
-		why = "the signal log has no older signals"
+		why = "no older signals are stored"
 	case g.Lost > 0:
 		why = fmt.Sprintf("%s lost %s (%s)", who, words.Plural(g.Lost, "signal"), g.Cause)
 	case g.Unnamed > 0:
-		why = fmt.Sprintf("%s lost the callers of %s (%s)", who, words.Plural(g.Unnamed, "signal"), g.Cause)
+		why = fmt.Sprintf("%s could not record the callers of %s (%s)", who, words.Plural(g.Unnamed, "signal"), g.Cause)
 	}
 	return api.NotCovered{From: g.From, To: g.To, Why: why}
 }
@@ -204,7 +204,7 @@ func notCovered(g *signallog.Gap) api.NotCovered {
 func downtimes(r *trigger.Rule, down []period, after time.Time) (out []api.NotCovered) {
 	for _, p := range down {
 		if r.Absent && p.To.Sub(p.From) > r.Window/10 && p.To.After(after) {
-			out = append(out, api.NotCovered{From: p.From, To: p.To, Why: "the control plane did not run"})
+			out = append(out, api.NotCovered{From: p.From, To: p.To, Why: "the control plane was down"})
 		}
 	}
 	return out

@@ -111,14 +111,14 @@ func (c *Service) test(cl *core.Call, p *plan.Plan, names []string, from time.Ti
 			TriggerTest: api.TriggerTest{Trigger: name, Condition: t.Condition(), Flaws: p.TriggerFlaws(t), From: from, Until: now}}
 	}
 	if !c.testing.TryLock() {
-		x := api.NewProblem("rate_limited", "other triggers are being tested, which reads all stored signals; wait for it")
+		x := api.NewProblem("rate_limited", "Another trigger test is running, and only one can run at a time. Try again when it has finished.")
 		x.Retry = true
 		return nil, x
 	}
 	defer c.testing.Unlock()
 	b.judge = c.judge(reader)
 	if err := b.run(cl.R.Context(), reader, progress.Down, now); err != nil {
-		return nil, fmt.Errorf("test triggers: %w", err)
+		return nil, fmt.Errorf("cannot test the triggers against stored signals: %w", err)
 	}
 	var out []api.TriggerTest
 	for i := range b.rules {
@@ -204,14 +204,14 @@ func (b *backtest) contain(r *result, f *trigger.Firing, v *api.TriggerFiring) {
 	}
 	maps.DeleteFunc(r.ends, func(_ trigger.Subject, end time.Time) bool { return !end.After(counted) })
 	if v.Why = obstacle(b.plan, r.trigger, f, false, counted); v.Why == "" && len(r.ends) >= mostApplied {
-		v.Why = fmt.Sprintf("%d of its containments are in force", len(r.ends))
+		v.Why = fmt.Sprintf("the trigger has reached its limit of %d active containments", len(r.ends))
 	}
 	if _, contained := r.ends[f.Subject]; v.Why != "" || contained {
 		return
 	}
 	filled, _ := automatic(pb, f.Subject).FillPart(plan.TriggerVars(pb, f.Subject))
 	if filled == nil {
-		v.Why = "its subject cannot be the value of a variable"
+		v.Why = "the name of the caller or model is not a valid value for the playbook's variable"
 		return
 	}
 	r.ends[f.Subject] = counted.Add(time.Duration(pb.StopGap.For))
@@ -241,7 +241,7 @@ func (b *backtest) finish(rule *trigger.Rule, down []period) api.TriggerTest {
 		}
 	}
 	if (rule.Per == "user" || rule.Distinct == "user") && slices.Contains(rule.Types(), signaltype.TrafficCalls) && r.Until.Sub(r.From) > hour {
-		r.NotCovered = slices.Insert(r.NotCovered, 0, api.NotCovered{From: r.From, To: r.Until.Add(-hour), Why: "the users of traffic.calls are kept for an hour at most"})
+		r.NotCovered = slices.Insert(r.NotCovered, 0, api.NotCovered{From: r.From, To: r.Until.Add(-hour), Why: "the users in traffic.calls signals are kept for only an hour"})
 	}
 	r.NotCovered = append(r.NotCovered, downtimes(rule, down, r.From)...)
 	r.NotCovered = r.NotCovered[:min(len(r.NotCovered), shownGaps)]

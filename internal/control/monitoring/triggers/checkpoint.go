@@ -48,7 +48,7 @@ func (c *Service) loadCheckpoint() {
 	now := c.Cfg.Now().UTC()
 	p, err := readCheckpoint(c.groups.dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		c.Log.Warn("the checkpoint of triggers cannot be read; they ask about the last five minutes again", "error", err)
+		c.Log.Warn("cannot read the trigger checkpoint file, so triggers will evaluate the last five minutes again", "error", err)
 	}
 	if err != nil {
 		p = checkpoint{At: now.Add(-fresh), Complete: now.Add(-fresh)}
@@ -67,7 +67,7 @@ func readCheckpoint(dir string) (p checkpoint, err error) {
 	}
 	err = durable.ReadJSON(filepath.Join(dir, checkpointFile), &p)
 	if err == nil && (p.At.IsZero() || p.Complete.IsZero()) {
-		err = errors.New("it has no time")
+		err = errors.New("the trigger checkpoint file has no timestamp")
 	}
 	return p, err
 }
@@ -108,7 +108,7 @@ func (c *Service) saveCheckpoint(every time.Duration) {
 		err = writeCheckpoint(c.groups.dir, &p)
 	}
 	if err != nil && c.Complaints.First("checkpoint of triggers") {
-		c.Log.Warn("the checkpoint of triggers cannot be written; the next start counts more signals again", "error", err)
+		c.Log.Warn("cannot write the trigger checkpoint file, so more signals will be recounted at the next start", "error", err)
 	}
 }
 

@@ -38,7 +38,7 @@ const (
 func (c *Service) contain(ctx context.Context, p *plan.Plan, t *plan.Trigger, f *reached, b *trigger.Fired, entry func(trigger.Containment) core.Draft) (why string, err error) {
 	check := func(s *state.State, now time.Time) string {
 		if core.Planned(s) != p {
-			return "another plan was put in force meanwhile"
+			return "another plan was applied while the trigger was firing"
 		}
 		return cmp.Or(obstacle(p, t, &f.Firing, b.Group, now), withheld(s, t, f.Subject.Exercise, now), decided(s, t, b, now))
 	}
@@ -59,7 +59,7 @@ func (c *Service) contain(ctx context.Context, p *plan.Plan, t *plan.Trigger, f 
 		return []core.Draft{entry(trigger.Containment{Run: o.ID, Correction: o.Gap.Corrections[0]})}, nil
 	})
 	if err != nil && !passing(err) {
-		return short(strings.TrimSuffix(api.AsProblem(err).Detail, "."), api.MaxReason), nil
+		return short("the request was refused: "+strings.TrimSuffix(api.AsProblem(err).Detail, "."), api.MaxReason), nil
 	}
 	return "", err
 }
@@ -72,17 +72,17 @@ func actor(t *plan.Trigger) string { return "trigger:" + t.Name }
 func obstacle(p *plan.Plan, t *plan.Trigger, f *trigger.Firing, group bool, now time.Time) string {
 	switch {
 	case group:
-		return fmt.Sprintf("it has fired for more than %d subjects within an hour", mostSubjects)
+		return fmt.Sprintf("the trigger fired for more than %d callers or models within an hour", mostSubjects)
 	case f.Shared:
-		return "the count may include other subjects: there were too many to count each by itself"
+		return "there were too many callers to count separately, so the count may include other callers"
 	case f.Rough:
-		return "the count is not exact: signals were lost, or too many to keep the time of each"
+		return "the trigger's count is approximate (signals were lost, or there were too many to track individually)"
 	case f.Late:
-		return "the signals arrived later than the trigger's window"
+		return "the signals arrived after the trigger's time window had passed"
 	case now.Sub(f.At) >= fresh:
 		return "the signals are older than " + correction.Duration(fresh).String()
 	case f.Subject.Marking != "":
-		return "only some operators may see the signals"
+		return "the signals are confidential and visible only to some operators"
 	}
 	return p.Obstacle(t, f.Subject)
 }
@@ -90,7 +90,7 @@ func obstacle(p *plan.Plan, t *plan.Trigger, f *trigger.Firing, group bool, now 
 // withheld returns why a trigger may only propose now, whatever it fires for; "" if it may act.
 func withheld(s *state.State, t *plan.Trigger, exercise bool, now time.Time) string {
 	if !s.Plan.Acts {
-		return "the plan was applied before triggers could act: apply it again (andon plan apply)"
+		return "the plan was applied by an older Andon release whose triggers could not act (apply the plan again to enable them)"
 	}
 	applied, falseAlarms, judged := 0, 0, []string{}
 	for _, r := range slices.Backward(s.Triggers.Of(t.Name)) {
@@ -109,9 +109,9 @@ func withheld(s *state.State, t *plan.Trigger, exercise bool, now time.Time) str
 	}
 	switch {
 	case applied >= mostApplied:
-		return fmt.Sprintf("%d of its containments are in force", applied)
+		return fmt.Sprintf("the trigger has reached its limit, with %d active containments", applied)
 	case falseAlarms > mostFalseAlarms:
-		return fmt.Sprintf("%d of its last %d judged incidents were false alarms", falseAlarms, len(judged))
+		return fmt.Sprintf("%d of the trigger's last %d incidents with a verdict were false alarms", falseAlarms, len(judged))
 	}
 	return ""
 }
@@ -130,7 +130,7 @@ func inForce(s *state.State, r *playbook.Run, now time.Time) bool {
 func decided(s *state.State, t *plan.Trigger, b *trigger.Fired, now time.Time) string {
 	in := s.Book().Root(b.Incident)
 	if closing(in) != "" {
-		return "its incident is closed"
+		return "the trigger's incident is closed"
 	}
 	vars := plan.TriggerVars(core.Planned(s).Playbook(t.Playbook), b.Subject)
 	during := func(at time.Time) bool { return !at.Before(b.At) }
@@ -147,11 +147,11 @@ func decided(s *state.State, t *plan.Trigger, b *trigger.Fired, now time.Time) s
 		ended := !r.Live() && r.EndedBy != core.System && during(r.EndedAt)
 		switch made := r.Corrections(); {
 		case r.StartedBy != actor(t) && (during(r.StartedAt) || ended || inForce(s, r, now) || slices.ContainsFunc(made, lifted)):
-			return s.NameOf(r.StartedBy) + " has started the playbook as " + r.ID
+			return s.NameOf(r.StartedBy) + " has already started the playbook as run " + r.ID
 		case ended, slices.ContainsFunc(made, lifted):
-			return "an operator has decided about its containment " + r.ID
+			return "an operator has already ended or replaced the trigger's containment " + r.ID
 		case inForce(s, r, now):
-			return "its containment " + r.ID + " has not ended" // not "in force": a restoration may have suspended it
+			return "the trigger's earlier containment " + r.ID + " has not ended" // not "in force": a restoration may have suspended it
 		}
 		earlier = earlier || !during(r.StartedAt)
 	}
@@ -171,7 +171,7 @@ func restoring(s *state.State, in *incident.Incident, who trigger.Subject) strin
 				continue
 			}
 			if sc := &s.Corrections[l.ID].Scope; !other(sc.Keys, who.Key) && !other(sc.Orgs, who.Org) && !other(sc.Models, who.Model) && !other(sc.Users, who.User) {
-				return "the restoration " + back.ID + " is running, and its gates decide"
+				return "restoration " + back.ID + " is restoring access, and its own checks decide whether to restrict again"
 			}
 		}
 	}

@@ -129,10 +129,10 @@ func (c *Service) carryOut(ctx context.Context, k *counting) error {
 		f := &k.due[0]
 		err := c.fire(ctx, k, f)
 		if err != nil && passing(err) {
-			return fmt.Errorf("trigger %s is reached: %w", f.Trigger, err)
+			return fmt.Errorf("trigger %s reached its threshold but could not fire: %w", f.Trigger, err)
 		}
 		if err != nil && c.Complaints.First("trigger "+f.Trigger) {
-			c.Alarm("a trigger is reached, and its incident cannot be opened", "trigger", f.Trigger, "error", err)
+			c.Alarm("a trigger reached its threshold, but its incident could not be opened", "trigger", f.Trigger, "error", err)
 		}
 	}
 	k.due = nil
@@ -196,7 +196,7 @@ func (c *Service) renew(ctx context.Context, now time.Time) error {
 		k.rules, k.digests[r.Name], next.Rules[r.Digest()] = append(k.rules, r), r.Digest(), known
 	}
 	if err := c.catchUp(ctx, k, from, &was); err != nil {
-		return fmt.Errorf("count the stored signals: %w", err)
+		return fmt.Errorf("cannot count the stored signals for triggers: %w", err)
 	}
 	c.mu.Lock()
 	c.counting, c.progress = k, next

@@ -22,7 +22,7 @@ func (c *Service) dateIncidents(ctx context.Context) {
 		for _, r := range c.firedAfter(done) {
 			err := c.date(ctx, r)
 			if err != nil && ctx.Err() == nil && c.Complaints.First("first signal") {
-				c.Log.Error("the first signal that a trigger counted cannot be recorded", "incident", r.Incident, "error", err)
+				c.Log.Error("cannot record the time of the first signal in a trigger's incident", "incident", r.Incident, "error", err)
 			}
 			done = r.Entry
 		}
@@ -69,7 +69,7 @@ func (c *Service) date(ctx context.Context, r *trigger.Record) error {
 		return err
 	}
 	change := incident.TimeChange{Name: "first_signal_at", Value: first.UTC().Format(time.RFC3339),
-		Reason: "the first signal that its trigger counted was observed then"}
+		Reason: "the trigger counted its first signal at this time"}
 	if len(c.signals.Gaps(from, first)) > 0 { // an earlier one may be lost
 		change.Status = "estimated"
 	}

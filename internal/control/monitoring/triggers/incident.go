@@ -88,7 +88,7 @@ func (c *Service) noteSignal(ctx context.Context, id string, last *trigger.Signa
 		if own == nil || own.Incident != "" && s.Book().Root(own.Incident).ID == id {
 			return nil, nil
 		}
-		note := incident.Note{Text: "the trigger fired on signal " + last.ID + " of case " + own.ID + ", which is not part of this incident", Refs: []string{last.ID, own.ID}}
+		note := incident.Note{Text: "The trigger fired on signal " + last.ID + " in case " + own.ID + ", which is not part of this incident.", Refs: []string{last.ID, own.ID}}
 		for _, m := range markingsOf(s, own) {
 			if note.Marking != nil && !reflect.DeepEqual(m, note.Marking) {
 				return nil, nil // a note has only one marking
@@ -98,7 +98,7 @@ func (c *Service) noteSignal(ctx context.Context, id string, last *trigger.Signa
 		return casework.Draft(s, system, &incident.On[incident.Note]{Incident: id, Step: note}, now)
 	})
 	if err != nil {
-		c.Log.Warn("the signal that fired a trigger is not named in its incident", "incident", id, "error", err)
+		c.Log.Warn("cannot add the signal that fired a trigger to the incident's timeline", "incident", id, "error", err)
 	}
 }
 

@@ -64,21 +64,21 @@ func New(c *core.Core, fleet *fleet.Service, runs *runs.Service, signals *signal
 
 // Module returns the package's routes and jobs.
 func (c *Service) Module() core.Module {
-	const since = "how far to look back: 7d, 12h; default "
+	const since = "how far to look back, such as 7d or 12h; default "
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/triggers", "trigger.read", c.getTriggers).
-				Doc("listTriggers", "List the triggers of the plan, with their states and their last firings").Gives(200, api.TriggerList{}),
+				Doc("listTriggers", "List the plan's triggers, with their states and recent firings").Gives(200, api.TriggerList{}),
 			core.Get("/api/v1/triggers/{name}", "trigger.read", c.getTrigger).
-				Doc("getTrigger", "Get a trigger of the plan, with its states and its last firings").Gives(200, api.Trigger{}),
+				Doc("getTrigger", "Get a trigger, with its states and recent firings").Gives(200, api.Trigger{}),
 			core.Get("/api/v1/triggers/{name}/subjects", "trigger.read", c.getSubjects).
-				Doc("listTriggerSubjects", "List the models, orgs, users or keys for which a trigger has fired").
-				Query("since", since+subjectsDefault).Number("limit", "how many at most; default 1000", 1, mostMembers).Gives(200, api.TriggerSubjects{}),
+				Doc("listTriggerSubjects", "List the models, organizations, users or API keys that a trigger fired for").
+				Query("since", since+subjectsDefault).Number("limit", "maximum number of results; default 1000", 1, mostMembers).Gives(200, api.TriggerSubjects{}),
 			core.Get("/api/v1/triggers/{name}/test", "trigger.read", c.getTest).
-				Doc("testTrigger", "Get when a trigger of the plan would have fired, by the signals that are stored").
+				Doc("testTrigger", "Replay stored signals to see when a trigger would have fired").
 				Query("since", since+testDefault).Gives(200, api.TriggerTest{}),
 			core.PostBody("/api/v1/triggers/test", "", c.postTest).For("trigger.read").
-				Doc("testTriggers", "Get when triggers would have fired, also those of a plan that is not in force; changes nothing").Gives(200, api.TriggerTests{}),
+				Doc("testTriggers", "Test the triggers of the active plan or a draft plan against stored signals, without changing anything").Gives(200, api.TriggerTests{}),
 		},
 		Jobs: []core.Job{{Name: "triggers", Run: c.run}, {Name: "late signals", Run: c.lookBack}, {Name: "first signals", Run: c.dateIncidents}},
 	}
@@ -123,7 +123,7 @@ func (c *Service) run(ctx context.Context) {
 		if err := c.round(ctx); err == nil {
 			more = c.counting.feed.ready()
 		} else if ctx.Err() == nil && c.Complaints.First("triggers") {
-			c.Alarm("triggers cannot count or fire; this will be retried", "error", err)
+			c.Alarm("triggers cannot count signals or open incidents; retrying", "error", err)
 		}
 		for range waiting {
 			close(<-c.asked)
@@ -153,7 +153,7 @@ func (c *Service) lookBack(ctx context.Context) {
 		began := time.Now()
 		found, err := c.look(ctx, all, nil)
 		if err != nil && ctx.Err() == nil {
-			c.Log.Error("signals that arrived late cannot be counted", "error", err)
+			c.Log.Error("triggers cannot count the signals that arrived late", "error", err)
 		}
 		select {
 		case <-ctx.Done():

@@ -93,7 +93,7 @@ func withName(names []string, v string) []string {
 func markingOf(text string) (m *incident.Marking, err error) {
 	if text != "" {
 		if err = json.Unmarshal([]byte(text), &m); err != nil {
-			err = fmt.Errorf("read the marking of signals: %w", err)
+			err = fmt.Errorf("cannot read the confidentiality marking of the signals: %w", err)
 		}
 	}
 	return m, err

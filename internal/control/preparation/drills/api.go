@@ -24,13 +24,13 @@ func (c *Service) postDrill(cl *core.Call, x api.NewDrill) (err error) {
 	var id string
 	switch what := cmp.Or(x.What, plan.DrillHalt); {
 	case what == plan.DrillHalt && x.Scenario != "":
-		return api.BadField("scenario", "belongs to a tabletop exercise; set what to tabletop")
+		return api.BadField("scenario", "Only a tabletop exercise takes a scenario. Set \"what\" to \"tabletop\", or remove the scenario.")
 	case what == plan.DrillHalt:
 		id, err = c.startHalt(cl.R.Context(), cl.Op.ID, x.Emergency)
 	case what != plan.DrillTabletop:
-		return api.BadField("what", "is halt or tabletop; the other drills run on your machine: andon plan drills run --help")
+		return api.BadField("what", "The API can start only halt and tabletop drills. Run other drills from the command line: andon plan drills --help")
 	case x.Emergency != nil:
-		return api.BadField("emergency", "belongs to a halt drill")
+		return api.BadField("emergency", "Only a halt drill can test an emergency order. Remove the emergency field.")
 	default:
 		id, err = c.startExercise(cl.R.Context(), cl.Op.ID, x.Scenario)
 	}
@@ -43,7 +43,7 @@ func (c *Service) postDrill(cl *core.Call, x api.NewDrill) (err error) {
 
 func (c *Service) postEnd(cl *core.Call) error {
 	id := cl.R.PathValue("id")
-	c.abortHalt(id, errors.New("it was ended by "+cl.Op.Name))
+	c.abortHalt(id, errors.New("operator "+cl.Op.Name+" ended the drill early"))
 	if err := c.endExercise(cl.R.Context(), cl.Op.ID, id); err != nil {
 		return err
 	}
@@ -67,8 +67,8 @@ func (c *Service) show(cl *core.Call, status int, id string) error {
 	}
 	c.RUnlock()
 	if d == nil {
-		p := api.NewProblem("not_found", "there is no drill "+strconv.Quote(api.Short(id)))
-		p.Hint = "list them: andon plan drills list"
+		p := api.NewProblem("not_found", "There is no drill "+strconv.Quote(api.Short(id))+".")
+		p.Hint = "andon plan drills list"
 		return p
 	}
 	return cl.Reply(status, v)
@@ -78,7 +78,7 @@ func (c *Service) getDrills(cl *core.Call) error {
 	q := cl.Query()
 	below := state.Number(q.Get("after"), drill.Prefix)
 	if below == 0 && q.Get("after") != "" {
-		return core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not the id of a drill")
+		return core.BadQuery("after", strconv.Quote(api.Short(q.Get("after")))+" is not a drill ID. Use an ID such as dr-3.")
 	}
 	c.RLock()
 	list := api.DrillList{Schedule: due(c.State)}
@@ -109,20 +109,20 @@ var reported = []string{plan.DrillBackup, plan.DrillRestore, plan.DrillMachine, 
 func checkResult(x *api.DrillResult) error {
 	switch {
 	case !slices.Contains(reported, x.What):
-		return api.BadField("what", "is "+words.Either(reported))
+		return api.BadField("what", "The kind of drill must be "+words.Either(reported)+".")
 	case x.Subject == "":
-		return api.BadField("subject", "missing: the file, gateway or model")
+		return api.BadField("subject", "The drill's subject is missing. Specify the file, gateway or model that was tested.")
 	case x.TookMS < 0 || x.TookMS > drill.MS(30*24*time.Hour):
-		return api.BadField("took_ms", "is not between 0 and 30 days")
+		return api.BadField("took_ms", "The drill's duration must be between 0 and 30 days.")
 	case x.PerSecond < 0:
-		return api.BadField("per_second", "must not be negative")
+		return api.BadField("per_second", "The number of requests per second must not be negative.")
 	case len(x.Checks) == 0 || len(x.Checks) > maxChecks:
-		return api.BadField("checks", fmt.Sprintf("has %d; from 1 to %d", len(x.Checks), maxChecks))
+		return api.BadField("checks", fmt.Sprintf("The drill result has %d checks, but needs 1 to %d.", len(x.Checks), maxChecks))
 	}
 	for i, k := range x.Checks {
 		at := "checks[" + strconv.Itoa(i) + "]."
 		if k.Name == "" {
-			return api.BadField(at+"name", "missing")
+			return api.BadField(at+"name", "Each check in a drill result needs a name.")
 		}
 		if err := cmp.Or(api.CheckLine(at+"name", k.Name, maxDetail), api.CheckLine(at+"detail", k.Detail, maxDetail)); err != nil {
 			return err
@@ -163,20 +163,20 @@ func (c *Service) compare(ctx context.Context, k *api.DrillCopy) ([]api.DrillChe
 		return nil, err
 	}
 	if err != nil || k.Entries == 0 || root.String() != k.Root {
-		return []api.DrillCheck{{Name: "same ledger", Detail: fmt.Sprintf("the running ledger does not begin with those %d entries: it is of another installation, or has lost entries", k.Entries)}}, nil
+		return []api.DrillCheck{{Name: "same audit log", Detail: fmt.Sprintf("the live audit log does not start with the copy's %d entries, so it has lost entries or the copy is from another installation", k.Entries)}}, nil
 	}
 	c.RLock()
 	defer c.RUnlock()
 	s := c.State
 	size := min(k.Entries, s.Size) // the state follows the ledger by a moment
-	checks := []api.DrillCheck{{Name: "same ledger", Passed: true, Detail: fmt.Sprintf("the running ledger has the same root at %d entries, and %d more since", k.Entries, s.Size-size)}}
+	checks := []api.DrillCheck{{Name: "same audit log", Passed: true, Detail: fmt.Sprintf("the live audit log matches the copy's %d entries, and has %d newer ones", k.Entries, s.Size-size)}}
 	if k.Head == "" {
 		return checks, nil
 	}
 	at := order.Position{Revision: k.Revision}
-	same := api.DrillCheck{Name: "same corrections", Detail: fmt.Sprintf("revision %d, with %s in force", k.Revision, words.Plural(int64(k.Corrections), "correction"))}
+	same := api.DrillCheck{Name: "same corrections", Detail: fmt.Sprintf("policy revision %d, with %s active", k.Revision, words.Plural(int64(k.Corrections), "correction"))}
 	if same.Passed = at.Head.UnmarshalText([]byte(k.Head)) == nil && s.Restored.Has(at) && s.Past.At(size).Revision == k.Revision; !same.Passed {
-		same.Detail += ", is not the order that gateways were given then"
+		same.Detail += ", differs from the policy that gateways received at that time"
 	}
 	return append(checks, same), nil
 }

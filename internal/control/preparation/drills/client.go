@@ -46,7 +46,7 @@ func (c *client) targets(ctx context.Context) []halt.Target {
 				r, err := c.probes.Route(ctx, t.Name)
 				switch {
 				case errors.Is(err, probes.ErrTooOld):
-					t.Problem = "its release is too old for drills; update it"
+					t.Problem = "the gateway's release is too old for drills; upgrade the gateway"
 				case err != nil:
 					t.Problem = err.Error()
 				default:
@@ -77,7 +77,7 @@ func modelsByWire(models []order.ModelNames) map[string][]string {
 func (c *client) Open(ctx context.Context, x halt.Call) (int, io.ReadCloser, error) {
 	r, ok := sample.Make(x.Wire, sample.Spec{Model: x.Model, Text: x.Prompt, Stream: true})
 	if !ok {
-		return 0, nil, fmt.Errorf("%s cannot be called on the wire %s", x.Model, x.Wire)
+		return 0, nil, fmt.Errorf("the drill cannot build a request for model %s in the %s API format", x.Model, x.Wire)
 	}
 	probe := call.Call{Path: r.Path, Header: r.Header, Body: r.Body, Caller: order.ProbeCaller{Org: x.Org, User: x.User, Continues: true}} // a stop L1 lets it pass
 	if x.Spent != "" {

@@ -37,14 +37,14 @@ func (c *Service) readEmergency(x *api.DrillEmergency) (*emergencyOrder, error) 
 	}
 	e, err := order.OpenEmergency([]byte(x.Order), order.Trust{Emergency: c.Cfg.Emergency})
 	if err != nil {
-		return nil, api.BadField("emergency.order", "is not signed by a key in gateway.emergency_trust of the control plane: "+api.Short(err.Error()))
+		return nil, api.BadField("emergency.order", "The emergency order cannot be verified ("+api.Short(err.Error())+"). Sign it with a key from the control plane's gateway.emergency_trust setting.")
 	}
 	cor := &e.Corrections[0]
 	if len(e.Corrections) != 1 || !drill.Harmless(cor) || cor.Level() != 3 || cor.ExpiresAt.Sub(e.IssuedAt) > 2*drill.Lasts {
-		return nil, api.BadField("emergency.order", "must be one stop L3 for one user of the org "+order.DrillOrg+", which ends within two minutes")
+		return nil, api.BadField("emergency.order", "A drill's emergency order must contain one L3 stop that applies to one user of the organization "+order.DrillOrg+" and expires within two minutes.")
 	}
 	if len(x.To) == 0 || len(x.To) > halt.AtOnce {
-		return nil, api.BadField("emergency.to", fmt.Sprintf("has %d gateways; from 1 to %d", len(x.To), halt.AtOnce))
+		return nil, api.BadField("emergency.to", fmt.Sprintf("The drill's emergency order lists %d gateways, but needs 1 to %d.", len(x.To), halt.AtOnce))
 	}
 	out := &emergencyOrder{id: e.ID, contentID: e.ContentID(), signed: x.Order, correction: cor.ID, user: cor.Scope.Users[0], admins: map[string]string{}}
 	c.RLock()
@@ -52,10 +52,10 @@ func (c *Service) readEmergency(x *api.DrillEmergency) (*emergencyOrder, error) 
 	for i, to := range x.To {
 		at, name := "emergency.to["+strconv.Itoa(i)+"].", cmp.Or(to.Gateway, c.Cfg.Local)
 		if c.fleet.Points[name] == nil {
-			return nil, api.BadField(at+"gateway", strconv.Quote(api.Short(name))+" is not a gateway; list them: andon gateways")
+			return nil, api.BadField(at+"gateway", strconv.Quote(api.Short(name))+" is not a known gateway. To list the gateways, run: andon gateways")
 		}
 		if !adminURL(to.URL) {
-			return nil, api.BadField(at+"url", "is not the address of an admin listener, such as http://10.0.0.5:8081")
+			return nil, api.BadField(at+"url", "The URL must be the address of a gateway's admin listener, such as http://10.0.0.5:8081.")
 		}
 		out.admins[name] = strings.TrimSuffix(to.URL, "/")
 	}
@@ -97,9 +97,9 @@ func (e *emergencyOrder) send(ctx context.Context, h http.RoundTripper, gateway 
 	_ = json.UnmarshalRead(io.LimitReader(resp.Body, 64<<10), &answer) // what is no gateway's answer has no name
 	switch {
 	case resp.StatusCode != http.StatusOK:
-		return fmt.Errorf("%s answered %d %.40s", e.admins[gateway], resp.StatusCode, answer.Code)
+		return fmt.Errorf("the gateway at %s returned status %d %.40s", e.admins[gateway], resp.StatusCode, answer.Code)
 	case answer.Gateway != gateway:
-		return fmt.Errorf("%s is not the admin listener of %s", e.admins[gateway], gateway)
+		return fmt.Errorf("%s is not the admin address of gateway %s", e.admins[gateway], gateway)
 	}
 	return nil
 }

@@ -96,7 +96,7 @@ func (c *Service) score(ctx context.Context, d *drill.Drill) error {
 	if c.scoring.id != d.ID {
 		scorer, err := d.Scenario.Scorer()
 		if err != nil {
-			return c.finish(ctx, core.System, drill.Finished{ID: d.ID, State: drill.Aborted, Why: "this version cannot read its scenario: " + err.Error()})
+			return c.finish(ctx, core.System, drill.Finished{ID: d.ID, State: drill.Aborted, Why: "this Andon release cannot read the exercise's scenario: " + err.Error()})
 		}
 		c.scoring = scoring{id: d.ID, scorer: scorer}
 	}
@@ -159,6 +159,6 @@ func (c *Service) Refused(op *state.Operator, command string, why *api.Problem) 
 		return []core.Draft{{Kind: drill.TypeDetour, Body: drill.Detour{ID: d.ID, TabletopDetour: api.TabletopDetour{AfterMS: d.After(now), By: op.ID, Command: command, Code: why.Code}}}}, nil
 	})
 	if err != nil {
-		c.Log.Warn("a refused command is missing in the record of an exercise", "error", err)
+		c.Log.Warn("cannot add a refused command to the record of the tabletop exercise", "error", err)
 	}
 }

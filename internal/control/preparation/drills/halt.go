@@ -44,7 +44,7 @@ func (c *Service) startHalt(ctx context.Context, actor string, asked *api.DrillE
 		b := drill.Started{ID: run.id, What: plan.DrillHalt}
 		if emergency != nil {
 			if b.Emergency, b.EmergencyContent = emergency.id, emergency.contentID; s.Adopted[b.Emergency] {
-				return nil, api.BadField("emergency.order", "was used before; sign a new one")
+				return nil, api.BadField("emergency.order", "This emergency order has already been used. Sign a new order for each drill.")
 			}
 		}
 		return []core.Draft{{Kind: drill.TypeStarted, Body: b}}, mayStart(s, plan.DrillHalt)
@@ -66,11 +66,12 @@ func (c *Service) reachesNoCaller(ctx context.Context) error {
 	err := mayStart(c.State, plan.DrillHalt)
 	for _, k := range c.State.KeyList {
 		if k.Org == order.DrillOrg && k.RevokedAt.IsZero() {
-			err = refused("the key "+k.ID+" belongs to the reserved org "+order.DrillOrg, "give its owner a key of another org, and revoke it: andon keys revoke "+k.ID)
+			err = refused("The drill cannot start, because API key "+k.ID+" belongs to "+order.DrillOrg+", the organization that drills restrict.",
+				"Give the key's owner a key for another organization, then revoke this key: andon keys revoke "+k.ID)
 		}
 	}
 	if len(c.fleet.Points) == 0 {
-		err = refused("no gateway has connected", "start one: andon serve gateway --help")
+		err = refused("The drill cannot start, because no gateway has connected to the control plane.", "Start a gateway first. For instructions, run: andon serve gateway --help")
 	}
 	c.RUnlock()
 	if err != nil {
@@ -80,7 +81,8 @@ func (c *Service) reachesNoCaller(ctx context.Context) error {
 	block.Scope = correction.Scope{Orgs: []string{order.DrillOrg}}
 	v, err := c.preview.Preview(ctx, &block)
 	if err == nil && v.Requests != nil && *v.Requests > 0 {
-		return refused("gateways have recorded calls of the reserved org "+order.DrillOrg, "give that caller another org: andon requests --org "+order.DrillOrg)
+		return refused("The drill cannot start, because real requests have come from "+order.DrillOrg+", the organization that drills restrict.",
+			"Move that caller to another organization. To find the caller, run: andon requests --org "+order.DrillOrg)
 	}
 	return err
 }
@@ -89,9 +91,9 @@ func (c *Service) reachesNoCaller(ctx context.Context) error {
 func (r *haltRun) givesWay(s *state.State) error {
 	switch {
 	case len(s.List) > r.corrections:
-		return errors.New("it gave way to " + s.List[r.corrections].ID)
+		return errors.New("a real correction (" + s.List[r.corrections].ID + ") was applied during the drill")
 	case s.HasSevereIncident():
-		return errors.New("it gave way to an incident of SEV-1 or SEV-2")
+		return errors.New("a SEV-1 or SEV-2 incident began during the drill")
 	}
 	return nil
 }
@@ -120,7 +122,7 @@ func (c *Service) watch(ctx context.Context, run *haltRun) {
 	}
 }
 
-var errInterrupted = errors.New("the control plane stopped, or could not write the result")
+var errInterrupted = errors.New("the control plane shut down or could not record the drill's result")
 
 // measure runs a drill, and records its result.
 func (c *Service) measure(ctx context.Context, run *haltRun, emergency *emergencyOrder) {
@@ -145,7 +147,7 @@ func (c *Service) measure(ctx context.Context, run *haltRun, emergency *emergenc
 		}
 	}
 	if err := c.finish(context.Background(), core.System, b); err != nil {
-		c.Log.Warn("the result of a drill was not written to the ledger; its correction ends by itself", "drill", run.id, "error", err)
+		c.Log.Warn("cannot write a drill's result to the audit log; its test correction will expire automatically", "drill", run.id, "error", err)
 	}
 }
 

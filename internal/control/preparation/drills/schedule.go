@@ -82,7 +82,7 @@ func (c *Service) startScheduled(ctx context.Context, connected bool, now time.T
 	c.schedule.tried = now
 	_, err := c.startHalt(ctx, core.System, nil)
 	if err != nil {
-		c.Log.Warn("the scheduled halt drill has not started; this will be retried", "error", err)
+		c.Log.Warn("cannot start the scheduled halt drill; retrying in 10 minutes", "error", err)
 	}
 	return err == nil
 }

@@ -51,17 +51,17 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.PostBody("/api/v1/drills", "drill.start", c.postDrill).
-				Doc("startDrill", "Start a halt drill or a tabletop exercise", "It runs in the control plane. Get the drill until its state is no longer running.").
-				Gives(201, api.Drill{}, "The drill, which has started"),
+				Doc("startDrill", "Start a halt drill or a tabletop exercise", "The drill runs in the background on the control plane. Poll the drill until its state is no longer running.").
+				Gives(201, api.Drill{}, "The drill that was started"),
 			core.PostBody("/api/v1/drills/results", "drill.record", c.postResult).For("drill.start").
-				Doc("recordDrill", "Record a drill of a backup, a restore, a machine or a fallback").Gives(201, api.Drill{}),
+				Doc("recordDrill", "Record the result of a backup, restore, machine or fallback drill").Gives(201, api.Drill{}),
 			core.Post("/api/v1/drills/{id}/end", "drill.end", c.postEnd).For("drill.start").
-				Doc("endDrill", "End a drill now", "A tabletop exercise gets its score; a halt drill is aborted.").In("id", "of the drill").Gives(200, api.Drill{}),
+				Doc("endDrill", "End a drill now", "Ending a tabletop exercise scores it. Ending a halt drill aborts it.").In("id", "ID of the drill").Gives(200, api.Drill{}),
 			core.Get("/api/v1/drills", "drill.read", c.getDrills).
-				Doc("listDrills", "List drills, newest first, and when the next ones are due").Query("what", "only of this kind", plan.DrillKinds...).
-				Query("after", "continue after this id, which is next in the previous answer").Number("limit", "page size; default 50", 1, 500).Gives(200, api.DrillList{}),
+				Doc("listDrills", "List drills, newest first, and when the next ones are due").Query("what", "return only drills of this kind", plan.DrillKinds...).
+				Query("after", "drill ID to continue after, from the next field of the previous page").Number("limit", "page size; default 50", 1, 500).Gives(200, api.DrillList{}),
 			core.Get("/api/v1/drills/{id}", "drill.read", c.getDrill).
-				Doc("getDrill", "Get a drill, compared with the previous one").In("id", "of the drill").Gives(200, api.Drill{}),
+				Doc("getDrill", "Get a drill, compared with the previous one").In("id", "ID of the drill").Gives(200, api.Drill{}),
 		},
 		Jobs: []core.Job{{Name: "drills", Run: c.run}},
 	}
@@ -78,7 +78,7 @@ func (c *Service) run(ctx context.Context) {
 		wait = pace
 		for _, step := range []func(context.Context) error{c.abortOrphan, c.advance, c.followSchedule} {
 			if err := step(context.WithoutCancel(ctx)); err != nil {
-				c.Log.Warn("a step of a drill could not be written to the ledger; this will be retried", "error", err)
+				c.Log.Warn("cannot write a drill's progress to the audit log; retrying", "error", err)
 				wait = rest
 			}
 		}
@@ -94,10 +94,10 @@ func refused(detail, hint string) error {
 // mayStart returns why a kind of drill cannot start now; nil if it can.
 func mayStart(s *state.State, what string) error {
 	if d := s.Drills.Running(what); d != nil {
-		return refused("the "+what+" drill "+d.ID+" is running", "wait for it (andon plan drills show "+d.ID+"), or end it: andon plan drills end "+d.ID)
+		return refused("Another "+what+" drill ("+d.ID+") is already running.", "Wait for that drill to finish, or end it: andon plan drills end "+d.ID)
 	}
 	if s.HasSevereIncident() {
-		return refused("an incident of SEV-1 or SEV-2 is open", "hold the drill once it is resolved: andon incidents list")
+		return refused("Drills cannot start while a SEV-1 or SEV-2 incident is open.", "Run the drill after the incident is resolved. To see open incidents, run: andon incidents list")
 	}
 	return nil
 }

@@ -22,8 +22,8 @@ func (c *Service) getReadiness(cl *core.Call) error {
 	p, version := c.State.Plan.Current, c.State.Plan.Version() // plans are never changed
 	c.RUnlock()
 	if p == nil {
-		x := api.NewProblem("no_plan", "no plan is in force")
-		x.Hint = "andon plan init plan, then andon plan apply plan --reason \"first plan\""
+		x := api.NewProblem("no_plan", "There is no active plan to check.")
+		x.Hint = "Write a plan and apply it first. To start from an example, run: andon plan init plan"
 		return x
 	}
 	seen := c.observed(cl.R.Context(), true)
@@ -106,7 +106,7 @@ func (c *Service) WaiverWarnings(cl *core.Call, spec *api.NewWaiver) []api.Warni
 	if !judged || slices.ContainsFunc(r.Findings, func(f plan.Finding) bool { return f.Rule == spec.Rule && f.Subject == spec.Subject }) {
 		return nil
 	}
-	return []api.Warning{{Code: "no_finding", Field: "subject", Detail: "the plan in force has no such finding now; rules and subjects are in: andon plan check"}}
+	return []api.Warning{{Code: "no_finding", Field: "subject", Detail: "This waiver matches no finding in the active plan. To see each finding's rule and subject, run: andon plan check"}}
 }
 
 func (c *Service) showWaiver(id string) (api.Waiver, error) {
@@ -114,7 +114,7 @@ func (c *Service) showWaiver(id string) (api.Waiver, error) {
 	defer c.RUnlock()
 	w := c.State.Readiness.Waiver(id)
 	if w == nil {
-		return api.Waiver{}, api.NewProblem("not_found", "there is no waiver "+strconv.Quote(api.Short(id)))
+		return api.Waiver{}, api.NewProblem("not_found", "There is no waiver "+strconv.Quote(api.Short(id))+". To list the waivers, run: andon plan waivers --all")
 	}
 	return waiverView(c.State, w, c.RecordTime(c.State)), nil
 }
@@ -129,10 +129,10 @@ func (c *Service) postUnwaive(cl *core.Call, b api.Lift) error {
 	_, err := c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		w := s.Readiness.Waiver(id)
 		if w == nil {
-			return nil, api.NewProblem("not_found", "there is no waiver "+strconv.Quote(api.Short(id)))
+			return nil, api.NewProblem("not_found", "There is no waiver "+strconv.Quote(api.Short(id))+". To list the waivers, run: andon plan waivers --all")
 		}
 		if st := waiverState(w, c.RecordTime(s)); st != WaiverActive {
-			return nil, api.NewProblem("waiver_over", w.ID+" is "+st+" already")
+			return nil, api.NewProblem("waiver_over", "Waiver "+w.ID+" is already "+st+", so there is nothing to withdraw.")
 		}
 		return []core.Draft{{Kind: entry.TypeUnwaived, Body: entry.UnwaivedBody{ID: id, Reason: b.Reason}}}, nil
 	})

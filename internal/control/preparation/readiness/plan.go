@@ -36,10 +36,10 @@ func (c *Service) planNow(s *state.State, p *state.PendingAct, _ time.Time) (jso
 		Replaces int `json:"replaces"`
 	}
 	if err := json.Unmarshal(p.What, &b); err != nil {
-		return nil, "it cannot be read: " + err.Error()
+		return nil, "the proposed plan cannot be read: " + err.Error()
 	}
 	if v := s.Plan.Version(); b.Replaces != v {
-		return nil, fmt.Sprintf("it replaces version %d of the plan, and version %d was applied since", b.Replaces, v)
+		return nil, fmt.Sprintf("the proposed plan replaces version %d, but version %d has been applied since", b.Replaces, v)
 	}
 	return p.What, ""
 }
@@ -57,8 +57,8 @@ func draftPlan(s *state.State, op *state.Operator, b *PlanWhat) ([]core.Draft, e
 		}
 	}
 	if b.Replaces != s.Plan.Version() {
-		p := api.NewProblem("plan_changed", fmt.Sprintf("this plan replaces version %d, but version %d is in force; nothing was changed", b.Replaces, s.Plan.Version()))
-		p.Field, p.Hint = "replaces", "see what the other version changed (andon plan diff), then apply yours again"
+		p := api.NewProblem("plan_changed", fmt.Sprintf("The plan was not applied, because it replaces version %d and version %d is now active.", b.Replaces, s.Plan.Version()))
+		p.Field, p.Hint = "replaces", "Compare your plan with the active version before you apply it again: andon plan diff"
 		return nil, p
 	}
 	var p plan.Plan

@@ -41,7 +41,7 @@ func planFaulty(err error) error {
 	}
 	p := api.NewProblem("plan_faulty", strings.Join(lines, "\n"))
 	p.Field, p.Allowed = faults[0].Path, faults[0].Allowed
-	p.Hint = "all faults with file, line and column are in: andon plan diff"
+	p.Hint = "To see every error in the plan with its file and line, run: andon plan diff"
 	if more := len(faults) - most; more > 0 {
 		p.Detail += fmt.Sprintf("\nand %d more", more)
 	}
@@ -63,13 +63,13 @@ func (c *Service) postPlan(cl *core.Call) error {
 		return err
 	}
 	if b.Replaces == nil || *b.Replaces < 0 {
-		return api.BadField("replaces", "missing: give the version that this plan replaces, 0 if there is none (GET /api/v1/plan has the current one)")
+		return api.BadField("replaces", "Set \"replaces\" to the number of the active plan version, or to 0 if there is none. GET /api/v1/plan returns the active version.")
 	}
 	if b.Files != "" && (len(b.Files) != 64 || strings.Trim(b.Files, "0123456789abcdef") != "") {
-		return api.BadField("files", "is not a SHA-256 in lower-case hex")
+		return api.BadField("files", "The digest of the plan's files must be a SHA-256 hash in lowercase hexadecimal.")
 	}
 	if len(b.Plan) == 0 {
-		return api.BadField("plan", "missing")
+		return api.BadField("plan", "The plan is missing from the request. Send it as JSON in the plan field.")
 	}
 	p, err := plan.Parse(b.Plan)
 	if err == nil {
@@ -85,12 +85,12 @@ func (c *Service) postPlan(cl *core.Call) error {
 	changes, loosens := c.planChanges(p)
 	automatic := ""
 	if n := len(p.Automatic()); n > 0 {
-		automatic = "; " + words.Plural(int64(n), "trigger") + " will apply containments without a person"
+		automatic = "; " + words.Plural(int64(n), "trigger") + " will apply temporary containment automatically"
 	}
 	act, written := "", false
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		drafts, id, err := c.DraftAct(s, cl.Op, core.Wanted{Question: authority.Question{Act: authority.ApplyPlan}, Do: "plan", Subject: "plan",
-			Says: fmt.Sprintf("put version %d of the plan in force (%s, %d loosening%s)", s.Plan.Version()+1, words.Plural(int64(len(changes)), "change"), loosens, automatic),
+			Says: fmt.Sprintf("apply version %d of the plan (%s, %d loosening a safeguard%s)", s.Plan.Version()+1, words.Plural(int64(len(changes)), "change"), loosens, automatic),
 			What: what, Reason: b.Reason, Glass: glass}, now)
 		act, written = id, len(drafts) > 0
 		if err != nil || !written || kept == nil {
@@ -161,7 +161,7 @@ func (c *Service) planWhat(ctx context.Context, p *plan.Plan, b *api.NewPlan) (*
 		}
 	}
 	if len(sealing) > ledger.MaxPersonal {
-		return nil, nil, api.BadField("plan.contacts", fmt.Sprintf("the addresses have %d bytes together; at most %d", len(sealing), ledger.MaxPersonal))
+		return nil, nil, api.BadField("plan.contacts", fmt.Sprintf("The plan's contact addresses total %d bytes, but at most %d are allowed. Remove some contacts or channels.", len(sealing), ledger.MaxPersonal))
 	}
 	commitment, sealed := ledger.Commit(sealing)
 	w.Addresses = commitment
@@ -194,12 +194,12 @@ func planWarnings(s *state.State, p *plan.Plan) []api.Warning {
 			said[m] = true
 			if operators.OperatorNamed(s, m) == nil {
 				out = append(out, api.Warning{Code: "unknown_operator", Field: fmt.Sprintf("teams[%d].members[%d]", i, j),
-					Detail: strconv.Quote(api.Short(m)) + " is in the plan and is not an operator here: " + words.Command(append([]string{"operators", "create", m}, rolesIn(p, &t)...)...)})
+					Detail: strconv.Quote(api.Short(m)) + " is a team member in the plan, but has no operator account. To create one, run: " + words.Command(append([]string{"operators", "create", m}, rolesIn(p, &t)...)...)})
 			}
 		}
 	}
 	if a := authority.Ask(p.Authority, true, authority.Question{Act: authority.ApplyPlan}); !possible(s, a) {
-		out = append(out, api.Warning{Code: "nobody_can", Field: "authority", Detail: fmt.Sprintf("with the current operators, the next plan can only be applied by break-glass: it needs %s. Add operators with these roles", takesWords(a))})
+		out = append(out, api.Warning{Code: "nobody_can", Field: "authority", Detail: fmt.Sprintf("Your current operators cannot approve the next plan change, so it would need --break-glass. Applying a plan needs %s. Add operators with these roles.", takesWords(a))})
 	}
 	return out
 }
@@ -219,10 +219,11 @@ func rolesIn(p *plan.Plan, t *plan.Team) []string {
 	return []string{"--role", strings.Join(roles.Names(), ",")}
 }
 
-// takesWords describes the roles and approvals that an act needs: "administrator and 1 of
+// takesWords describes the roles and approvals that an act needs: "an administrator and 1 approval from a
 // commander or approver (rule x)".
 func takesWords(a authority.Answer) string {
-	return fmt.Sprintf("%s and %d of %s (rule %s)", words.Either(authority.SetOf(a.Roles...).Names()), a.Approvals, words.Either(authority.SetOf(a.Approvers...).Names()), strings.Join(a.Rules, ", "))
+	return fmt.Sprintf("%s and %s from %s (rule %s)", words.Any(authority.SetOf(a.Roles...).Names()), words.Plural(int64(a.Approvals), "approval"),
+		words.Any(authority.SetOf(a.Approvers...).Names()), strings.Join(a.Rules, ", "))
 }
 
 // possible reports whether there are enough operators for an act.
@@ -252,8 +253,8 @@ func locksOut(s *state.State, p *plan.Plan) error {
 	if possible(s, a) {
 		return nil
 	}
-	x := api.NewProblem("plan_locks_out", "with the current operators, no operator could be given a role under this plan: it needs "+takesWords(a))
-	x.Field, x.Hint = "authority", "add operators first: andon operators create --help; then apply the plan"
+	x := api.NewProblem("plan_locks_out", "This plan would lock you out of assigning roles. That needs "+takesWords(a)+", and you have too few such operators.")
+	x.Field, x.Hint = "authority", "Create the missing operators before you apply the plan. For instructions, run: andon operators create --help"
 	return x
 }
 
@@ -262,8 +263,8 @@ func (c *Service) getPlan(cl *core.Call) error {
 	version := c.State.Plan.Version()
 	c.RUnlock()
 	if version == 0 {
-		p := api.NewProblem("no_plan", "no plan is in force yet. The built-in rules apply: one person may do everything that can be undone")
-		p.Hint = "to write an example and put it in force: andon plan init plan, then andon plan apply plan --reason \"first plan\""
+		p := api.NewProblem("no_plan", "No plan is active yet. Until you apply one, the built-in rules let one operator take any reversible action without approval.")
+		p.Hint = "To start from an example plan, run: andon plan init plan"
 		return p
 	}
 	v, err := c.showPlan(cl, version)
@@ -279,7 +280,7 @@ func (c *Service) getPlanVersion(cl *core.Call) error {
 	last := c.State.Plan.Version()
 	c.RUnlock()
 	if err != nil || n < 1 || n > last || strconv.Itoa(n) != cl.R.PathValue("n") {
-		return api.NewProblem("not_found", fmt.Sprintf("there is no version %s of the plan; there are %d versions, numbered from 1", strconv.Quote(api.Short(cl.R.PathValue("n"))), last))
+		return api.NewProblem("not_found", fmt.Sprintf("There is no version %s of the plan. The plan has %s, numbered from 1.", strconv.Quote(api.Short(cl.R.PathValue("n"))), words.Plural(int64(last), "version")))
 	}
 	v, err := c.showPlan(cl, n)
 	if err != nil {
@@ -311,7 +312,7 @@ func (c *Service) showPlan(cl *core.Call, n int) (*api.PlanVersion, error) {
 			return err
 		})
 		if err != nil {
-			return nil, fmt.Errorf("read version %d of the plan: %w", n, err)
+			return nil, fmt.Errorf("cannot read version %d of the plan from the audit log: %w", n, err)
 		}
 	}
 	var err error
@@ -325,7 +326,7 @@ func (c *Service) showPlan(cl *core.Call, n int) (*api.PlanVersion, error) {
 			Entry: order.LedgerRef{Seq: v.Entry.Seq, Type: v.Entry.Type, Hash: v.Entry.Hash}, Ledger: c.Cfg.LedgerKey}, root)
 	}
 	if err != nil { // the ledger's checkpoint still covers it
-		c.Log.Warn("a version of the plan is shown without a signature of its own", "version", n, "error", err)
+		c.Log.Warn("cannot sign a plan version, so it is returned without a signature", "version", n, "error", err)
 		return v, nil
 	}
 	v.Signed = (*jsontext.Value)(&signed)
@@ -356,7 +357,7 @@ func (c *Service) getPlanProposal(cl *core.Call) error {
 	version := c.State.Plan.Version()
 	c.RUnlock()
 	if act == nil || act.Do != "plan" {
-		return api.NewProblem("not_found", "there is no plan "+strconv.Quote(api.Short(id))+" that waits for approval")
+		return api.NewProblem("not_found", "There is no approval request "+strconv.Quote(api.Short(id))+" for a plan. To list approval requests, run: andon approvals")
 	}
 	b, err := api.Read[PlanWhat](act.What)
 	if err != nil {

@@ -60,10 +60,10 @@ func activeWaivers(s *state.State, now time.Time) []plan.Waiver {
 func checkNewWaiver(w *api.NewWaiver, now time.Time) error {
 	rule, ok := plan.RuleByID(w.Rule)
 	if !ok {
-		return api.BadField("rule", strconv.Quote(api.Short(w.Rule))+" is not a rule of the readiness gate; GET /api/v1/readiness/rules lists them", "ANDON-PLAN-001 …")
+		return api.BadField("rule", strconv.Quote(api.Short(w.Rule))+" is not a rule of the plan check. Copy the rule's ID from the finding, or get all IDs from GET /api/v1/readiness/rules.", "ANDON-PLAN-001 …")
 	}
 	if w.Subject == "" {
-		return api.BadField("subject", "missing: the subject of the finding of "+rule.ID+" in the report")
+		return api.BadField("subject", "The waiver's subject is missing. Copy it from the "+rule.ID+" finding in the plan check's report.")
 	}
 	if err := api.CheckLine("subject", w.Subject, maxWaiverSubject); err != nil {
 		return err
@@ -73,11 +73,11 @@ func checkNewWaiver(w *api.NewWaiver, now time.Time) error {
 	}
 	switch {
 	case w.Until.IsZero():
-		return api.BadField("until", "missing: a waiver needs an end, at most "+strconv.Itoa(int(plan.MaxWaiver.Hours()/24))+" days from now")
+		return api.BadField("until", "The waiver's end date is missing. Choose a time up to "+strconv.Itoa(int(plan.MaxWaiver.Hours()/24))+" days from now.")
 	case !w.Until.After(now):
-		return api.BadField("until", "is in the past; give a later time")
+		return api.BadField("until", "The waiver's end date is in the past. Choose a future time.")
 	case w.Until.Sub(now) > plan.MaxWaiver:
-		return api.BadField("until", fmt.Sprintf("is more than %d days from now (%s at most); waive it again then", int(plan.MaxWaiver.Hours()/24), now.Add(plan.MaxWaiver).Format(time.RFC3339)))
+		return api.BadField("until", fmt.Sprintf("A waiver can last at most %d days. Choose an end no later than %s, and renew the waiver then if you need to.", int(plan.MaxWaiver.Hours()/24), now.Add(plan.MaxWaiver).Format(time.RFC3339)))
 	}
 	return nil
 }
@@ -98,16 +98,16 @@ func (c *Service) draftWaiver(s *state.State, op *state.Operator, spec *api.NewW
 		return nil, err
 	}
 	if slices.Contains(strings.Split(spec.Subject, "/"), op.Name) {
-		return nil, api.NewProblem("own_finding", "the finding is about you ("+api.Short(op.Name)+"); another operator has to waive it")
+		return nil, api.NewProblem("own_finding", "You cannot waive a plan finding about yourself ("+api.Short(op.Name)+"). Ask another operator to waive it.")
 	}
 	if n := len(activeWaivers(s, now)); n >= maxWaivers {
-		return nil, api.NewProblem("too_many_waivers", fmt.Sprintf("%d waivers are in force; withdraw some, or fix the findings", n))
+		return nil, api.NewProblem("too_many_waivers", fmt.Sprintf("The limit of %d active waivers has been reached. Fix some plan findings and withdraw their waivers first.", n))
 	}
 	return []core.Draft{{Kind: entry.TypeWaived, Body: entry.WaivedBody{ID: s.Readiness.NextID(), Rule: spec.Rule, Subject: spec.Subject, Reason: spec.Reason, Until: spec.Until.UTC(), By: op.ID}}}, nil
 }
 
 func waiverView(s *state.State, w *state.Waiver, now time.Time) api.Waiver {
 	rule, _ := plan.RuleByID(w.Rule) // a removed rule leaves only its id
-	return api.Waiver{ID: w.ID, Rule: w.Rule, Title: cmp.Or(rule.Title, "a removed rule"), Level: cmp.Or(rule.Level, plan.Note), Subject: w.Subject, Reason: w.Reason,
+	return api.Waiver{ID: w.ID, Rule: w.Rule, Title: cmp.Or(rule.Title, "This rule no longer exists"), Level: cmp.Or(rule.Level, plan.Note), Subject: w.Subject, Reason: w.Reason,
 		By: w.By, ByName: namedlist.OperatorName(s, w.By), At: w.At, Until: w.Until, State: waiverState(w, now), WithdrawnAt: w.Withdrawn, WithdrawnBy: w.WaivedBy, Why: w.Why}
 }

@@ -28,10 +28,10 @@ type party struct {
 func (s scope) describeParty(id string, definition []byte) (text string, hasDetails bool) {
 	var p party
 	if err := json.Unmarshal(definition, &p); err != nil {
-		s.imp.note("the definition of %s is missing or cannot be read completely", short(id))
+		s.imp.note("The definition of the agent or target %s is missing or partly unreadable.", short(id))
 	}
 	if len(p.Other) > 0 {
-		s.imp.note("these members of %s were left out: %s", short(id), short(strings.Join(slices.Sorted(maps.Keys(p.Other)), ", ")))
+		s.imp.note("These fields of %s were not imported: %s.", short(id), short(strings.Join(slices.Sorted(maps.Keys(p.Other)), ", ")))
 	}
 	details := []string{cmp.Or(p.Type, "not defined")}
 	for _, kind := range slices.Sorted(maps.Keys(p.Address)) {
@@ -82,9 +82,9 @@ func (imp *Import) FitPlan(owner string, assignees []string) {
 		return
 	}
 	if imp.Playbook.Owner = owner; owner == "" {
-		imp.note("the playbook has no owner: add \"owner: TEAM\" with a team of your plan")
+		imp.note("The playbook has no owner. Add \"owner: TEAM\" with a team from your plan.")
 	} else {
-		imp.note("the playbook's owner is %s, the team that owns the plan; change it if another team is responsible", owner)
+		imp.note("The playbook's owner is %s, the team that owns the plan. Change the owner if another team is responsible.", owner)
 	}
 	for _, step := range imp.Playbook.Steps {
 		task := step.Task
@@ -96,7 +96,7 @@ func (imp *Import) FitPlan(owner string, assignees []string) {
 			continue
 		}
 		task.Who = ""
-		imp.note("the agent %q is not a team or a role of the plan, so its tasks have no assignee; set task.who to assign them", short(agent))
+		imp.note("The agent %q is not a team or a role in the plan, so its tasks have no assignee. Set task.who to assign them.", short(agent))
 		if text := "To be carried out by " + agent + "."; len(task.Do)+len(text) < playbook.MaxText {
 			task.Do += "\n" + text
 		}

@@ -28,7 +28,7 @@ func (r *reader) removeCredentials(text string) string {
 // dropCredential returns the first group of a match, which is the part before the credential. A variable that is part
 // of the credential loses its default.
 func (r *reader) dropCredential(match string, pattern *regexp.Regexp) string {
-	r.imp.note("credentials were removed from a URL; whoever carries out the step needs them from another place")
+	r.imp.note("Credentials were removed from a URL in the playbook. Whoever performs that step must get them elsewhere.")
 	for _, ref := range reference.FindAllString(match, -1) {
 		r.secrets[strings.TrimSuffix(strings.TrimPrefix(ref, "__"), "__:value")] = true
 	}

@@ -38,15 +38,15 @@ type extension struct {
 func Export(p *playbook.Playbook, m Meta) ([]byte, error) {
 	d, err := document(p, m)
 	if err != nil {
-		return nil, fmt.Errorf("export playbook %s: %w", p.Name, err)
+		return nil, fmt.Errorf("cannot export playbook %s: %w", p.Name, err)
 	}
 	data, err := json.Marshal(d)
 	if err != nil {
-		return nil, fmt.Errorf("export playbook %s: %w", p.Name, err)
+		return nil, fmt.Errorf("cannot export playbook %s: %w", p.Name, err)
 	}
 	v := jsontext.Value(data)
 	if err := v.Canonicalize(); err != nil {
-		return nil, fmt.Errorf("export playbook %s: %w", p.Name, err)
+		return nil, fmt.Errorf("cannot export playbook %s: %w", p.Name, err)
 	}
 	return v, nil
 }
@@ -120,7 +120,7 @@ func (w *writer) inOrder() ([]int, error) {
 			out = append(out, i)
 		}
 		if len(out) == before {
-			return nil, fmt.Errorf("its steps wait for each other; validate it first")
+			return nil, fmt.Errorf("the playbook's steps wait for each other in a cycle; correct their \"after\" fields")
 		}
 	}
 	return out, nil

@@ -63,13 +63,13 @@ func (r *reader) read() error {
 	global := scope{reader: r}
 	if r.p = (&playbook.Playbook{Name: slug(global.label(d.Name)), Description: prose(global.label(d.Description)), Steps: []playbook.Step{}}); len(r.p.Description) > playbook.MaxText {
 		r.p.Description = strings.ToValidUTF8(r.p.Description[:playbook.MaxText], "")
-		r.imp.note("the description was cut after %d bytes", playbook.MaxText)
+		r.imp.note("The playbook's description was truncated to %d bytes.", playbook.MaxText)
 	}
 	if start := d.Workflow[d.WorkflowStart]; start == nil || start.Type != typeStart {
 		return bad(d.WorkflowStart, "workflow_start does not name a start step of the workflow")
 	}
 	if d.WorkflowException != "" {
-		r.imp.note("workflow_exception %s was left out: a failed step waits until an operator retries or skips it", short(d.WorkflowException))
+		r.imp.note("The workflow_exception %s was not imported. In Andon, a failed step waits until an operator retries or skips it.", short(d.WorkflowException))
 	}
 	r.noteLeftOut("the playbook", map[string]bool{"authentication_info_definitions": len(d.AuthenticationInfo) > 0,
 		"markings": len(d.Markings) > 0, "playbook_extensions": len(d.PlaybookExtensions) > 0, "external_references": len(d.ExternalReferences) > 0})
@@ -78,18 +78,18 @@ func (r *reader) read() error {
 		return err
 	}
 	if r.inserted > MaxDocument {
-		return bad("", "its variables and targets would add more than %d bytes to its texts", MaxDocument)
+		return bad("", "the playbook is too large, because expanding its variables and targets would add more than %d bytes", MaxDocument)
 	}
 	for at := range d.Workflow {
 		if _, met := r.seen[at]; !met && d.Workflow[at].Type != typeEnd {
-			r.imp.note("step %s is never reached, and was left out", at)
+			r.imp.note("Step %s was not imported, because the workflow never reaches it.", at)
 		}
 	}
 	if len(r.order) > playbook.MaxSteps {
-		return bad("", "it would have %d steps; at most %d", len(r.order), playbook.MaxSteps)
+		return bad("", "the imported playbook would have %d steps, but at most %d are allowed", len(r.order), playbook.MaxSteps)
 	}
 	if len(r.order) == 0 {
-		return bad("", "the workflow has no step that does anything")
+		return bad("", "the workflow has no step with an action, so there is nothing to import")
 	}
 	if err := r.arrange(); err != nil {
 		return err
@@ -97,7 +97,7 @@ func (r *reader) read() error {
 	for i, v := range r.p.Vars {
 		if r.secrets[v.Name] && v.Default != "" {
 			r.p.Vars[i].Default = ""
-			r.imp.note("the value of the variable %s was left out, because a URL uses it as a credential", v.Name)
+			r.imp.note("The value of the variable %s was not imported, because a URL uses it as a credential.", v.Name)
 		}
 	}
 	r.p.Exit = []string{"the steps of the imported playbook have had their effect"}
@@ -111,16 +111,16 @@ func (r *reader) walk(in []edge, at, from string) ([]edge, error) {
 	s := r.d.Workflow[at]
 	switch {
 	case s == nil:
-		return nil, bad(cmp.Or(from, r.d.WorkflowStart), "leads to %s, which is not in the workflow", short(at))
+		return nil, bad(cmp.Or(from, r.d.WorkflowStart), "this step leads to %s, which is not in the workflow", short(at))
 	case s.Type == typeEnd:
 		return in, nil
 	case r.active[at]:
-		return nil, bad(at, "the workflow comes back to it: cycles are not supported")
+		return nil, bad(at, "the workflow loops back to this step, and cycles are not supported")
 	}
 	if out, met := r.seen[at]; met {
 		n := r.nodes[at]
 		if n == nil {
-			return nil, bad(at, "several paths lead to this %s; let them join in an action first", s.Type)
+			return nil, bad(at, "several paths lead to this %s step, which is not supported; join them in an action step first", s.Type)
 		}
 		r.join(n, in)
 		return slices.Clone(out), nil
@@ -177,14 +177,14 @@ func (r *reader) step(in []edge, at string, s *Step) ([]edge, error) {
 		return r.then(in, at, s)
 	case typeAction:
 		if len(s.Commands) == 0 {
-			return nil, bad(at, "it has no commands")
+			return nil, bad(at, "this action step has no commands; add at least one")
 		}
 		for i := range s.Commands {
 			in = []edge{{node: r.first(in, at, r.command(at, s, i))}}
 		}
 		return r.then(in, at, s)
 	case typePlaybook:
-		c := Command{Type: "manual", Command: "Carry out the playbook " + line(s.PlaybookID, 128) + ", then say that it is done."}
+		c := Command{Type: "manual", Command: "Run the playbook " + line(s.PlaybookID, 128) + ", then mark this task as done."}
 		n := r.first(in, at, playbook.Step{Name: r.name(title), Task: &playbook.Task{Do: c.text(vars, s)}})
 		return r.then([]edge{{node: n}}, at, s)
 	case typeParallel:
@@ -201,7 +201,7 @@ func (r *reader) step(in []edge, at string, s *Step) ([]edge, error) {
 		}
 		return r.then(out, at, s)
 	case typeIf:
-		return r.branches(in, at, s, line("Does this hold? "+vars.text(s.Condition), playbook.MaxText-8), []branch{{"true", s.OnTrue}, {"false", s.OnFalse}}, "false")
+		return r.branches(in, at, s, line("Is this condition true? "+vars.text(s.Condition), playbook.MaxText-8), []branch{{"true", s.OnTrue}, {"false", s.OnFalse}}, "false")
 	case typeSwitch:
 		var list []branch
 		for _, c := range slices.Sorted(maps.Keys(s.Cases)) {
@@ -212,11 +212,11 @@ func (r *reader) step(in []edge, at string, s *Step) ([]edge, error) {
 			usual = "none of these"
 			list = append(list, branch{usual, ""})
 		}
-		return r.branches(in, at, s, line("Which is it? "+vars.text(s.Switch), playbook.MaxText-8), list, usual)
+		return r.branches(in, at, s, line("What is the value of this expression? "+vars.text(s.Switch), playbook.MaxText-8), list, usual)
 	case typeWhile:
-		return nil, bad(at, "while-conditions are not supported: write the steps out, or as a task that people repeat")
+		return nil, bad(at, "while-conditions are not supported; write out the repeated steps, or use a task that people repeat")
 	}
-	return nil, bad(at, "the type %q is not known; allowed: start, end, action, playbook-action, parallel, if-condition, switch-condition", short(s.Type))
+	return nil, bad(at, "the step type %q is not known; use start, end, action, playbook-action, parallel, if-condition or switch-condition", short(s.Type))
 }
 
 // branch is an option of a choice, and the step that it leads to; "" leads to the step that
@@ -229,7 +229,7 @@ func (r *reader) branches(in []edge, at string, s *Step, question string, list [
 	d := &playbook.Choice{Question: question, Default: usual, Within: within(s.Timeout, decideWithin)}
 	d.Options = slicesx.Map(list, func(b branch) string { return b.option })
 	n := r.first(in, at, playbook.Step{Name: r.name(cmp.Or(s.Name, at)), Decision: d})
-	r.imp.note("%s %s is a decision now: people judge the condition; without a decision within %s it counts as %q", s.Type, at, d.Within, usual)
+	r.imp.note("The %s %s was imported as a decision for an operator. If nobody decides within %s, the answer is %q.", s.Type, at, d.Within, usual)
 	var out []edge
 	for _, b := range list {
 		e := []edge{{n, &condition{n, []string{b.option}}}}
@@ -251,9 +251,9 @@ func (r *reader) then(in []edge, at string, s *Step) ([]edge, error) {
 	}
 	switch next := cmp.Or(s.OnCompletion, s.OnSuccess); {
 	case s.OnFailure != "" && s.OnFailure != next:
-		d := &playbook.Choice{Question: "Did this succeed? " + line(cmp.Or(s.Name, at), playbook.MaxLine), Options: []string{"success", "failure"}, Default: "failure", Within: decideWithin}
+		d := &playbook.Choice{Question: "Did this step succeed? " + line(cmp.Or(s.Name, at), playbook.MaxLine), Options: []string{"success", "failure"}, Default: "failure", Within: decideWithin}
 		n := r.add(in, at, playbook.Step{Name: r.name("outcome of " + cmp.Or(s.Name, at)), Decision: d})
-		r.imp.note("on_failure of %s is a decision now: people say whether it succeeded; without a decision within %s it counts as failure", at, d.Within)
+		r.imp.note("The on_failure branch of %s was imported as a decision, in which an operator says whether the step succeeded. If nobody decides within %s, the step counts as failed.", at, d.Within)
 		var out []edge
 		for _, b := range []branch{{"success", next}, {"failure", s.OnFailure}} {
 			e := []edge{{n, &condition{n, []string{b.option}}}}
@@ -289,18 +289,18 @@ func (r *reader) command(at string, s *Step, i int) playbook.Step {
 		}
 		if err == nil {
 			out.Correction, out.For, out.Confirm = cor, stands, true
-			r.imp.note("step %s is a correction now, and has to be confirmed by an operator", at)
+			r.imp.note("Step %s was imported as a correction that an operator must confirm.", at)
 			r.noteLeftOut("the correction in "+at, map[string]bool{"agent": s.Agent != "", "targets": len(s.Targets) > 0, "description": s.Description != ""})
 			return out
 		}
 		if !errors.Is(err, errNoCorrection) {
-			err = fmt.Errorf("its correction is not valid: %w", err)
+			err = fmt.Errorf("the correction is invalid: %w", err)
 		}
-		r.imp.note("command %d of %s is a task now: %s", i+1, at, short(err.Error()))
+		r.imp.note("Command %d of step %s was imported as a manual task (%s).", i+1, at, short(err.Error()))
 	} else if c.Type != "manual" {
-		r.imp.note("command %d of %s (%s) is a task now: it is not executed", i+1, at, short(c.Type))
+		r.imp.note("Command %d of step %s (%s) was imported as a manual task. Andon does not execute it.", i+1, at, short(c.Type))
 	}
-	r.noteLeftOut("a command of "+at, map[string]bool{"headers": len(c.Headers) > 0, "members of its type": len(c.Other) > len("{}")})
+	r.noteLeftOut("a command of "+at, map[string]bool{"headers": len(c.Headers) > 0, "type-specific fields": len(c.Other) > len("{}")})
 	out.Task = &playbook.Task{Do: c.text(vars, s), Who: line(vars.label(r.d.AgentDefinitions[vars.label(s.Agent)].Name), playbook.MaxLine)}
 	if s.Timeout > 0 {
 		out.Task.Within = within(s.Timeout, 0)
@@ -312,7 +312,7 @@ func (r *reader) command(at string, s *Step, i int) playbook.Step {
 func (c *Command) text(vars scope, s *Step) string {
 	parts := []string{}
 	if c.Type != "manual" {
-		parts = append(parts, "By hand, after reading it ("+line(c.Type, 40)+"):")
+		parts = append(parts, "Review this command, then run it manually ("+line(c.Type, 40)+"):")
 	}
 	parts = append(parts, vars.describeStep(s)...)
 	for _, t := range []struct {
@@ -323,7 +323,7 @@ func (c *Command) text(vars scope, s *Step) string {
 		if t.b64 && text != "" {
 			data, err := base64.StdEncoding.DecodeString(text)
 			if err != nil || !utf8.Valid(data) {
-				text = fmt.Sprintf("(%d bytes that are not text; see the imported file)", len(text))
+				text = fmt.Sprintf("(%d bytes of binary data; see the imported file)", len(text))
 			} else {
 				text = string(data)
 			}
@@ -334,12 +334,12 @@ func (c *Command) text(vars scope, s *Step) string {
 	}
 	out := strings.Join(parts, "\n")
 	if len(c.Other) > len("{}") || len(c.Headers) > 0 {
-		out += "\n(its other members are in the imported file)"
+		out += "\n(see the imported file for the command's other fields)"
 	}
 	if strings.TrimSpace(out) == "" {
-		out = "(a command without a text)"
+		out = "(the imported command is empty)"
 	}
-	const cut = "\n(cut here; do not carry it out without the imported file)"
+	const cut = "\n(truncated; get the full command from the imported file before you run it)"
 	if len(out) > playbook.MaxText {
 		out = strings.ToValidUTF8(out[:playbook.MaxText-len(cut)], "") + cut
 	}
@@ -372,7 +372,7 @@ func (r *reader) arrange() error {
 		}
 		if placed == before {
 			stuck := r.order[slices.IndexFunc(r.order, func(n *node) bool { return !done[n] })]
-			return bad(stuck.at, "the workflow comes back to it: cycles are not supported")
+			return bad(stuck.at, "the workflow loops back to this step, and cycles are not supported")
 		}
 	}
 	return nil
@@ -392,7 +392,7 @@ func (r *reader) place(n *node) error {
 	}
 	var ok bool
 	if n.cond, ok = anyOf(ways); !ok {
-		return bad(n.at, "the paths to it depend on different decisions, which is not supported; split it")
+		return bad(n.at, "the paths to this step depend on different decisions, which is not supported; use a separate step for each path")
 	}
 	if n.cond != nil {
 		n.If = &playbook.If{Step: n.cond.on.Name, Is: n.cond.is}

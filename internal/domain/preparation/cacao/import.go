@@ -55,11 +55,11 @@ var identifier = regexp.MustCompile(`^[a-z][a-z0-9-]+[a-z0-9]--[0-9a-fA-F]{8}-[0
 // single JSON object.
 func bounded(data []byte) error {
 	if len(data) > MaxDocument {
-		return fmt.Errorf("it has %d bytes; at most %d", len(data), MaxDocument)
+		return fmt.Errorf("the document has %d bytes, but at most %d are allowed", len(data), MaxDocument)
 	}
 	dec := jsontext.NewDecoder(bytes.NewReader(data))
 	if k := dec.PeekKind(); k != '{' {
-		return errors.New("it is not a JSON object")
+		return errors.New("the document is not a JSON object")
 	}
 	for {
 		_, err := dec.ReadToken()
@@ -67,13 +67,13 @@ func bounded(data []byte) error {
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("it is not valid JSON by RFC 7493: %w", err)
+			return fmt.Errorf("the document is not valid JSON (RFC 7493): %w", err)
 		}
 		switch depth := dec.StackDepth(); {
 		case depth > MaxDepth:
-			return fmt.Errorf("it is nested deeper than %d", MaxDepth)
+			return fmt.Errorf("the document is nested deeper than %d levels", MaxDepth)
 		case depth == 0 && dec.PeekKind() != 0:
-			return errors.New("there is data after the JSON object")
+			return errors.New("the document has extra data after the JSON object")
 		}
 	}
 }
@@ -88,15 +88,15 @@ func parse(data []byte) (*Document, error) {
 		SpecVersion string `json:"spec_version"`
 	}
 	if err := json.Unmarshal(data, &head); err != nil || head.Type != "playbook" {
-		return nil, bad("", "type is %q; it must be playbook", short(head.Type))
+		return nil, bad("", "the document's type is %q, but it must be playbook", short(head.Type))
 	}
 	if head.SpecVersion != SpecVersion {
-		return nil, bad("", "spec_version is %q; allowed: %s", short(head.SpecVersion), SpecVersion)
+		return nil, bad("", "the document's spec_version is %q, but Andon supports only %s", short(head.SpecVersion), SpecVersion)
 	}
 	d := &Document{}
 	if err := json.Unmarshal(data, d, json.RejectUnknownMembers(true)); err != nil {
 		if sem, ok := errors.AsType[*json.SemanticError](err); ok {
-			why := "cannot be read"
+			why := "the value cannot be read"
 			if sem.Err != nil {
 				why = sem.Err.Error()
 			}
@@ -105,22 +105,22 @@ func parse(data []byte) (*Document, error) {
 		return nil, bad("", "%v", err)
 	}
 	if !identifier.MatchString(d.ID) || !strings.HasPrefix(d.ID, "playbook--") {
-		return nil, bad("", "id is %q, which is not an identifier of a playbook, such as playbook--%s", short(d.ID), exampleUUID)
+		return nil, bad("", "the id %q is not a valid playbook identifier; use the form playbook--%s", short(d.ID), exampleUUID)
 	}
 	for name, at := range map[string]string{"created": d.Created, "modified": d.Modified} {
 		if _, err := time.Parse(time.RFC3339Nano, at); err != nil {
-			return nil, bad("", "%s is %q, which is not a time", name, short(at))
+			return nil, bad("", "%s is %q, which is not an RFC 3339 timestamp", name, short(at))
 		}
 	}
 	if len(d.Workflow) > MaxWorkflow {
-		return nil, bad("", "workflow has %d steps; at most %d", len(d.Workflow), MaxWorkflow)
+		return nil, bad("", "the workflow has %d steps, but at most %d are allowed", len(d.Workflow), MaxWorkflow)
 	}
 	for at, s := range d.Workflow {
 		if s == nil || !identifier.MatchString(at) {
-			return nil, bad(at, "is not an identifier of a step, which is its type, two hyphens and a UUID, such as action--%s", exampleUUID)
+			return nil, bad(at, "this is not a valid step identifier; use the step's type, two hyphens and a UUID, such as action--%s", exampleUUID)
 		}
 		if kind, _, _ := strings.Cut(at, "--"); kind != s.Type {
-			return nil, bad(at, "its type is %q, and its identifier says %q", short(s.Type), short(kind))
+			return nil, bad(at, "the step's type is %q, but its identifier starts with %q; make them match", short(s.Type), short(kind))
 		}
 	}
 	return d, nil
@@ -133,7 +133,7 @@ func Read(data []byte, now time.Time) (*Import, error) {
 		return nil, err
 	}
 	if d.Revoked {
-		return nil, bad("", "it was revoked by its creator")
+		return nil, bad("", "the playbook was revoked by its creator; ask for a current version")
 	}
 	for _, b := range []struct {
 		name, at string
@@ -143,7 +143,7 @@ func Read(data []byte, now time.Time) (*Import, error) {
 			continue
 		}
 		if t, err := time.Parse(time.RFC3339Nano, b.at); err != nil || b.out(t) {
-			return nil, bad("", "%s is %s: it is not valid now", b.name, short(b.at))
+			return nil, bad("", "the playbook is outside its validity period, because %s is %s", b.name, short(b.at))
 		}
 	}
 	imp := &Import{ID: d.ID, Modified: d.Modified}
@@ -158,7 +158,7 @@ func Read(data []byte, now time.Time) (*Import, error) {
 	imp.Playbook = r.p
 	if faults := r.p.Validate(playbook.Known{Now: now}); playbook.Broken(faults) {
 		i := slices.IndexFunc(faults, func(f playbook.Fault) bool { return !f.Warning })
-		return nil, bad("", "it would not be a valid playbook: %s", faults[i].Error())
+		return nil, bad("", "the imported playbook would not be valid: %s", faults[i].Error())
 	}
 	return imp, nil
 }
@@ -167,11 +167,11 @@ func Read(data []byte, now time.Time) (*Import, error) {
 func (imp *Import) own(d *Document, raw jsontext.Value) error {
 	var x extension
 	if err := json.Unmarshal(raw, &x, json.RejectUnknownMembers(true)); err != nil || x.Playbook == nil {
-		return bad("", "playbook_extensions: the Andon extension cannot be read: %v", err)
+		return bad("", "cannot read the Andon extension in playbook_extensions: %v", err)
 	}
 	if faults := x.Playbook.Validate(playbook.Known{}); playbook.Broken(faults) {
 		i := slices.IndexFunc(faults, func(f playbook.Fault) bool { return !f.Warning })
-		return bad("", "playbook_extensions: %s", faults[i].Error())
+		return bad("", "the Andon playbook in playbook_extensions is invalid: %s", faults[i].Error())
 	}
 	type acts struct {
 		Start, Exception string
@@ -183,14 +183,14 @@ func (imp *Import) own(d *Document, raw jsontext.Value) error {
 	for _, released := range []bool{false, true} {
 		want, err := document(x.Playbook, Meta{Org: x.Org, released: released})
 		if err != nil {
-			return bad("", "playbook_extensions: %v", err)
+			return bad("", "the Andon playbook in playbook_extensions is invalid: %v", err)
 		}
 		one, err1 := json.Marshal(acts{d.WorkflowStart, d.WorkflowException, d.Workflow, d.Variables, d.AgentDefinitions}, json.Deterministic(true))
 		two, err2 := json.Marshal(acts{want.WorkflowStart, want.WorkflowException, want.Workflow, want.Variables, want.AgentDefinitions}, json.Deterministic(true))
 		same = same || err1 == nil && err2 == nil && bytes.Equal(one, two)
 	}
 	if !same {
-		return bad("", "the workflow and the Andon extension differ, so it is unclear which is meant")
+		return bad("", "the workflow and the Andon extension differ, so one was edited after the export; export the playbook again, or remove the extension to import the workflow")
 	}
 	imp.Playbook, imp.Own = x.Playbook, true
 	return nil
@@ -206,7 +206,7 @@ func (imp *Import) note(format string, args ...any) {
 func (r *reader) noteLeftOut(where string, present map[string]bool) {
 	maps.DeleteFunc(present, func(_ string, is bool) bool { return !is })
 	if len(present) > 0 {
-		r.imp.note("these members of %s were left out: %s", where, strings.Join(slices.Sorted(maps.Keys(present)), ", "))
+		r.imp.note("These fields of %s were not imported: %s.", where, strings.Join(slices.Sorted(maps.Keys(present)), ", "))
 	}
 }
 

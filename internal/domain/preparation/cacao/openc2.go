@@ -87,7 +87,7 @@ func content(c *correction.Correction, stands correction.Duration, commandID str
 
 // errNoCorrection is wrapped by the reasons why a command is not a correction. It then becomes
 // a task for a person.
-var errNoCorrection = errors.New("it is not a correction")
+var errNoCorrection = errors.New("not a correction")
 
 // read returns the correction that an openc2-http command contains.
 func (c *Command) read(step string) (*correction.Correction, correction.Duration, error) {
@@ -95,14 +95,14 @@ func (c *Command) read(step string) (*correction.Correction, correction.Duration
 		return nil, 0, fmt.Errorf("%s: %w", fmt.Sprintf(format, args...), errNoCorrection)
 	}
 	if len(c.ContentB64) > maxContent {
-		return no("its content is larger than %d bytes", maxContent)
+		return no("the command's content is larger than %d bytes", maxContent)
 	}
 	data, err := base64.StdEncoding.Strict().DecodeString(c.ContentB64)
 	if err != nil {
-		return no("its content is not base64")
+		return no("the command's content is not base64")
 	}
 	if err := bounded(data); err != nil {
-		return no("its content cannot be parsed: %v", err)
+		return no("the command's content cannot be parsed: %v", err)
 	}
 	var m message
 	var p plain
@@ -111,21 +111,21 @@ func (c *Command) read(step string) (*correction.Correction, correction.Duration
 		r = m.Body.OpenC2.Request
 	} else if json.Unmarshal(data, &p, json.RejectUnknownMembers(true)) == nil && p.Content != nil {
 		if r = p.Content; p.MsgType != "command" && p.MsgType != "request" { // release 4d5ee7b wrote request
-			return no("its content is a %s", short(p.MsgType))
+			return no("the OpenC2 message is a %s instead of a command", short(p.MsgType))
 		}
 	} else if err := json.Unmarshal(data, r, json.RejectUnknownMembers(true)); err != nil {
-		return no("its content is not a supported OpenC2 command")
+		return no("the content is not a supported OpenC2 command")
 	}
 	if len(r.Target) != 1 {
-		return no("it has %d targets", len(r.Target))
+		return no("the OpenC2 command has %d targets instead of one", len(r.Target))
 	}
 	var stands correction.Duration
 	if a := r.Args; a != nil {
 		if a.StartTime != 0 || a.StopTime != 0 {
-			return no("it has a fixed time")
+			return no("the OpenC2 command has a fixed start or stop time")
 		}
 		if a.Duration < 0 || a.Duration > (90*24*time.Hour).Milliseconds() {
-			return no("its duration is out of bounds")
+			return no("the OpenC2 command's duration is not 0 to 90 days")
 		}
 		stands = correction.Duration(a.Duration) * correction.Duration(time.Millisecond)
 	}
@@ -134,21 +134,21 @@ func (c *Command) read(step string) (*correction.Correction, correction.Duration
 		case targetCorrection:
 			cor, err := correction.Parse(raw)
 			if err != nil {
-				return no("its target is not a correction: %v", err)
+				return no("the OpenC2 target is invalid: %v", err)
 			}
 			if want := openc2.Action(&cor); r.Action != want {
-				return no("its action is %s, but its target needs %s", short(r.Action), want)
+				return no("the OpenC2 action is %s, but its target needs %s", short(r.Action), want)
 			}
 			return &cor, stands, nil
 		case "ipv4_net", "ipv6_net":
 			var prefix string
 			if err := json.Unmarshal(raw, &prefix); err != nil || r.Action != "deny" && r.Action != "contain" {
-				return no("%s of %s is not supported", short(r.Action), name)
+				return no("the OpenC2 action %s is not supported for %s", short(r.Action), name)
 			}
 			return &correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{IPs: []string{prefix}},
 				Reason: "imported step: " + step}, stands, nil
 		}
-		return no("the target %s is not supported", short(name))
+		return no("the OpenC2 target %s is not supported", short(name))
 	}
-	return no("it has no target")
+	return no("the OpenC2 command has no target")
 }

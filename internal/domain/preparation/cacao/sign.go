@@ -50,7 +50,7 @@ type Signed struct {
 }
 
 // ErrSignature is wrapped by errors about signatures.
-var ErrSignature = errors.New("bad signature")
+var ErrSignature = errors.New("the playbook's signature cannot be verified")
 
 // maxSignatures limits the number of signatures in a document.
 const maxSignatures = 16
@@ -64,26 +64,26 @@ func Sign(doc []byte, public ed25519.PublicKey, signee string, now time.Time, si
 	}
 	der, err := x509.MarshalPKIXPublicKey(public)
 	if err != nil {
-		return nil, fmt.Errorf("sign playbook: %w", err)
+		return nil, fmt.Errorf("cannot sign the playbook: %w", err)
 	}
 	at := timestamp(now)
 	s := Signature{Type: "jss", ID: id("jss", d.ID+d.Modified+at+string(der)), CreatedBy: d.CreatedBy, Created: at, Modified: at, Signee: signee,
 		RelatedTo: d.ID, RelatedVersion: d.Modified, HashAlgorithm: "sha-256", Algorithm: "Ed25519", PublicKey: base64.StdEncoding.EncodeToString(der)}
 	raw, err := json.Marshal(&s)
 	if err != nil {
-		return nil, fmt.Errorf("sign playbook: %w", err)
+		return nil, fmt.Errorf("cannot sign the playbook: %w", err)
 	}
 	bytes, err := signed(doc, raw)
 	if err != nil {
-		return nil, fmt.Errorf("sign playbook: %w", err)
+		return nil, fmt.Errorf("cannot sign the playbook: %w", err)
 	}
 	value, err := sign(sha256.Sum256(bytes))
 	if err != nil {
-		return nil, fmt.Errorf("sign playbook: %w", err)
+		return nil, fmt.Errorf("cannot sign the playbook: %w", err)
 	}
 	s.Value = base64.RawURLEncoding.EncodeToString(value)
 	if raw, err = json.Marshal(&s); err != nil {
-		return nil, fmt.Errorf("sign playbook: %w", err)
+		return nil, fmt.Errorf("cannot sign the playbook: %w", err)
 	}
 	return with(doc, append(slices.Clone(d.Signatures), raw))
 }
@@ -142,7 +142,7 @@ func Verify(doc []byte, now time.Time, trusted []ed25519.PublicKey) ([]Signed, e
 		return nil, err
 	}
 	if len(d.Signatures) > maxSignatures {
-		return nil, fmt.Errorf("%w: signatures: has %d; at most %d", ErrSignature, len(d.Signatures), maxSignatures)
+		return nil, fmt.Errorf("%w: the document has %d signatures, but at most %d are allowed", ErrSignature, len(d.Signatures), maxSignatures)
 	}
 	var out []Signed
 	for i, raw := range d.Signatures {
@@ -158,23 +158,23 @@ func Verify(doc []byte, now time.Time, trusted []ed25519.PublicKey) ([]Signed, e
 func verify(doc []byte, raw jsontext.Value, d *Document, now time.Time, trusted []ed25519.PublicKey) (Signed, error) {
 	var s Signature
 	if err := json.Unmarshal(raw, &s, json.RejectUnknownMembers(true)); err != nil {
-		return Signed{}, fmt.Errorf("cannot be read: %w", err)
+		return Signed{}, fmt.Errorf("the signature cannot be read: %w", err)
 	}
 	switch {
 	case s.Type != "jss":
-		return Signed{}, fmt.Errorf("type is %q; allowed: jss", short(s.Type))
+		return Signed{}, fmt.Errorf("the signature's type is %q, but only jss is supported", short(s.Type))
 	case s.Algorithm != "Ed25519":
-		return Signed{}, fmt.Errorf("algorithm %q is not supported; allowed: Ed25519", short(s.Algorithm))
+		return Signed{}, fmt.Errorf("the signature algorithm %q is not supported; use Ed25519", short(s.Algorithm))
 	case s.PublicKey == "":
-		return Signed{}, errors.New("it names no public_key; certificates and thumbprints are not supported")
+		return Signed{}, errors.New("the signature has no public_key, and certificates and thumbprints are not supported")
 	case len(s.Signature) > 0:
-		return Signed{}, errors.New("it is countersigned, which is not supported")
+		return Signed{}, errors.New("the signature is countersigned, which is not supported")
 	case s.Revoked:
-		return Signed{}, fmt.Errorf("it was revoked by %s", short(s.Signee))
+		return Signed{}, fmt.Errorf("the signature was revoked by %s", short(s.Signee))
 	case s.RelatedTo != "" && s.RelatedTo != d.ID:
-		return Signed{}, fmt.Errorf("it is for the playbook %s", short(s.RelatedTo))
+		return Signed{}, fmt.Errorf("the signature is for another playbook, %s", short(s.RelatedTo))
 	case s.RelatedVersion != "" && s.RelatedVersion != d.Modified:
-		return Signed{}, fmt.Errorf("it is for the version of %s", short(s.RelatedVersion))
+		return Signed{}, fmt.Errorf("the signature is for another version of the playbook, modified at %s", short(s.RelatedVersion))
 	}
 	for _, bound := range []struct {
 		name, at string
@@ -185,12 +185,12 @@ func verify(doc []byte, raw jsontext.Value, d *Document, now time.Time, trusted 
 		}
 		t, err := time.Parse(time.RFC3339Nano, bound.at)
 		if err != nil || bound.out(t) {
-			return Signed{}, fmt.Errorf("%s is %s: it is not valid now", bound.name, short(bound.at))
+			return Signed{}, fmt.Errorf("the signature is outside its validity period, because %s is %s", bound.name, short(bound.at))
 		}
 	}
 	over, err := signed(doc, raw)
 	if err != nil {
-		return Signed{}, fmt.Errorf("cannot be read: %w", err)
+		return Signed{}, fmt.Errorf("the signature cannot be read: %w", err)
 	}
 	key, err := s.over(over)
 	if err != nil {
@@ -204,16 +204,16 @@ func verify(doc []byte, raw jsontext.Value, d *Document, now time.Time, trusted 
 func (s *Signature) over(over []byte) (ed25519.PublicKey, error) {
 	der, err := base64.RawStdEncoding.DecodeString(strings.TrimRight(s.PublicKey, "="))
 	if err != nil {
-		return nil, errors.New("public_key is not base64")
+		return nil, errors.New("the signature's public_key is not base64")
 	}
 	parsed, err := x509.ParsePKIXPublicKey(der)
 	key, ok := parsed.(ed25519.PublicKey)
 	if err != nil || !ok {
-		return nil, errors.New("public_key is not an Ed25519 key")
+		return nil, errors.New("the signature's public_key is not an Ed25519 key")
 	}
 	value, err := base64.RawURLEncoding.DecodeString(strings.TrimRight(s.Value, "="))
 	if err != nil || len(value) != ed25519.SignatureSize {
-		return nil, errors.New("value is not an Ed25519 signature")
+		return nil, errors.New("the signature's value is not an Ed25519 signature")
 	}
 	var digest []byte
 	switch s.HashAlgorithm {
@@ -224,12 +224,12 @@ func (s *Signature) over(over []byte) (ed25519.PublicKey, error) {
 		sum := sha512.Sum512(over)
 		digest = sum[:]
 	default:
-		return nil, fmt.Errorf("hash_algorithm %q is not supported; allowed: sha-256, sha-512", short(s.HashAlgorithm))
+		return nil, fmt.Errorf("the signature's hash_algorithm %q is not supported; use sha-256 or sha-512", short(s.HashAlgorithm))
 	}
 	// X.590 is ambiguous: its example signs the hex digits of the digest, as we do, while its
 	// text says the digest itself. Both are valid for the same document.
 	if !ed25519.Verify(key, []byte(hex.EncodeToString(digest)), value) && !ed25519.Verify(key, digest, value) {
-		return nil, fmt.Errorf("it is invalid: the playbook is not the one that %s signed", short(s.Signee))
+		return nil, fmt.Errorf("the signature is invalid, because the playbook differs from the one that %s signed", short(s.Signee))
 	}
 	return key, nil
 }

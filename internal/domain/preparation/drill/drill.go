@@ -151,14 +151,14 @@ func (k *Book) open(id, what string) (*Drill, error) {
 	if d := k.running[what]; d != nil && d.ID == id {
 		return d, nil
 	}
-	return nil, inconsistent("%q is no %s drill that runs", id, what)
+	return nil, inconsistent("%q is not a running %s drill", id, what)
 }
 
 // Start is the fold of TypeStarted. Like the other folds, it checks an entry and returns the function
 // that applies it.
 func (k *Book) Start(e ledger.Entry, b Started) (apply func(), err error) {
 	if b.ID != k.NextID() || !slices.Contains(plan.DrillKinds, b.What) || k.running[b.What] != nil || (b.Scenario != nil) != (b.What == plan.DrillTabletop) {
-		return nil, inconsistent("the %s drill %q cannot start", b.What, b.ID)
+		return nil, inconsistent("the %s drill %q cannot start, because its ID or kind is invalid or another such drill is running", b.What, b.ID)
 	}
 	return func() {
 		if k.byID == nil {
@@ -181,7 +181,7 @@ func (k *Book) Order(b Ordered, o *order.Order) (apply func(), err error) {
 		return nil, err
 	}
 	if !Owns(b.Correction.ID) || !Harmless(&b.Correction) || k.InForce != nil && k.InForce.ID == b.Correction.ID {
-		return nil, inconsistent("%q is no new correction for the caller of a drill", b.Correction.ID)
+		return nil, inconsistent("correction %q is a duplicate or is not limited to the drill's test caller", b.Correction.ID)
 	}
 	o.Put = []correction.Correction{b.Correction}
 	if k.InForce != nil {
@@ -195,7 +195,7 @@ func (k *Book) Order(b Ordered, o *order.Order) (apply func(), err error) {
 func (k *Book) Finish(e ledger.Entry, b Finished, o *order.Order, adopted map[string]bool) (apply func(), err error) {
 	d := k.byID[b.ID]
 	if d == nil || d.Result.State != Running || !slices.Contains([]string{Passed, Failed, Aborted}, b.State) {
-		return nil, inconsistent("drill %q cannot end as %q", b.ID, b.State)
+		return nil, inconsistent("drill %q cannot end as %q, because the drill is not running or that state is unknown", b.ID, b.State)
 	}
 	lifts := d.What == plan.DrillHalt && k.InForce != nil
 	if lifts {

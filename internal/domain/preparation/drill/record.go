@@ -66,7 +66,7 @@ var recordEnv = sync.OnceValues(func() (*cel.Env, error) {
 
 func compile(expr string) (cel.Program, error) {
 	if strings.TrimSpace(expr) == "" || len(expr) > maxWhen {
-		return nil, fmt.Errorf(`give a condition of at most %d bytes, such as incident.lead != ""`, maxWhen)
+		return nil, fmt.Errorf(`each scoring criterion needs a condition of at most %d bytes, such as incident.lead != ""`, maxWhen)
 	}
 	env, err := recordEnv()
 	if err != nil {
@@ -78,7 +78,7 @@ func compile(expr string) (cel.Program, error) {
 		return nil, fmt.Errorf("%s, at character %d", first.Message, first.Location.Column()+1)
 	}
 	if !ast.OutputType().IsExactType(cel.BoolType) {
-		return nil, errors.New("is not a condition: it gives " + ast.OutputType().String())
+		return nil, errors.New("the condition must be true or false, but is of type " + ast.OutputType().String())
 	}
 	return env.Program(ast, cel.CostLimit(whenCost))
 }

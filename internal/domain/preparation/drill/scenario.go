@@ -119,7 +119,7 @@ func (s *Scenario) Spec(x *Signal, id string) incident.SignalSpec {
 // line that begins with name and its place.
 func ParseScenario(name string, data []byte) (*Scenario, error) {
 	if len(data) > MaxScenario {
-		return nil, fmt.Errorf("%s has %d bytes; at most %d", name, len(data), MaxScenario)
+		return nil, fmt.Errorf("the scenario file %s has %d bytes, but at most %d are allowed", name, len(data), MaxScenario)
 	}
 	s := &Scenario{}
 	r := &yamlfile.Reader{Tag: "json", MaxWords: MaxScenario, Places: map[string]yamlfile.Place{}}
@@ -154,7 +154,7 @@ func (s *Scenario) check(wrong wrong) {
 	wrong("scenario", line(s.Name, incident.MaxName))
 	for name, n := range map[string]int{"injects": len(s.Injects), "score": len(s.Score)} {
 		if n == 0 || n > maxLines {
-			wrong(name, fmt.Sprintf("has %d entries; give 1 to %d", n, maxLines))
+			wrong(name, fmt.Sprintf("the list has %d entries, but needs 1 to %d", n, maxLines))
 			return
 		}
 	}
@@ -168,25 +168,25 @@ func (s *Scenario) check(wrong wrong) {
 			wrong(path+"when", err.Error())
 		}
 		if x.Points == 0 || x.Points > maxPoints || x.Points < -maxPoints {
-			wrong(path+"points", fmt.Sprintf("give 1 to %d, or -1 to -%d for a mistake", maxPoints, maxPoints))
+			wrong(path+"points", fmt.Sprintf("the points must be 1 to %d, or -1 to -%d to penalize a mistake", maxPoints, maxPoints))
 		}
 	}
 	if d := s.Duration(); d > maxLasts || d <= s.last() {
-		wrong("lasts", "the exercise must go on after its last inject and deadline, and end within "+correction.Duration(maxLasts).String())
+		wrong("lasts", "the exercise must last beyond its last scripted event and deadline, but no longer than "+correction.Duration(maxLasts).String())
 	}
 	if s.Needed() > s.Possible() {
-		wrong("pass", fmt.Sprintf("is more than the %d points that are possible", s.Possible()))
+		wrong("pass", fmt.Sprintf("the passing score is higher than the %d points that are possible; lower it", s.Possible()))
 	}
 }
 
 func (s *Scenario) checkInject(i int, wrong wrong) {
 	x, path := &s.Injects[i], "injects["+strconv.Itoa(i)+"]"
 	if x.At < 0 || i > 0 && x.At < s.Injects[i-1].At {
-		wrong(path+".at", "is before the previous inject; list them in the order of their times")
+		wrong(path+".at", "this event is earlier than the previous one; list the events in chronological order")
 	}
 	switch {
 	case (x.Signal == nil) == (x.Say == ""):
-		wrong(path, "give either signal or say")
+		wrong(path, "each scripted event needs exactly one of the fields \"signal\" and \"say\"")
 	case x.Signal == nil:
 		wrong(path+".say", field.Text(x.Say, maxText))
 		if x.To != "" && !slices.Contains(incident.Roles, x.To) {
@@ -194,7 +194,7 @@ func (s *Scenario) checkInject(i int, wrong wrong) {
 			wrong(path+".to", yamlfile.Quote(string(x.To))+" is not a role in an incident", roles...)
 		}
 	case x.To != "":
-		wrong(path+".to", "belongs to say: a signal goes to the triage queue")
+		wrong(path+".to", "only a message (\"say\") has a recipient, because signals go to the triage queue; remove this field")
 	default:
 		spec := s.Spec(x.Signal, Prefix)
 		if err := spec.Check(time.Time{}); err != nil {

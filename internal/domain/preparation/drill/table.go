@@ -96,7 +96,7 @@ func Notes(g *api.DrillGateway) (out []string) {
 			}
 		}
 		if wires != nil {
-			out = append(out, fmt.Sprintf("%s %s is slower on %s: %s, was %s", g.Name, kind, strings.Join(wires, ", "), Span(*ms), Span(*before)))
+			out = append(out, fmt.Sprintf("%s enforced the %s more slowly than before on %s (%s, up from %s)", g.Name, kind, strings.Join(wires, ", "), Span(*ms), Span(*before)))
 		}
 	}
 	return out

@@ -65,7 +65,7 @@ func (c *Course) person(id string) *api.TabletopPerson {
 func (k *Book) Inject(_ ledger.Entry, b Injected) (apply func(), err error) {
 	d, err := k.open(b.ID, plan.DrillTabletop)
 	if err == nil && (b.Inject != len(d.Injected) || b.Inject >= len(d.Scenario.Injects)) {
-		err = inconsistent("inject %d of %s is not the next one", b.Inject, b.ID)
+		err = inconsistent("scripted event %d of exercise %s is out of order", b.Inject, b.ID)
 	}
 	return func() { d.Injected = append(d.Injected, b) }, err
 }
@@ -74,7 +74,7 @@ func (k *Book) Inject(_ ledger.Entry, b Injected) (apply func(), err error) {
 func (k *Book) Score(_ ledger.Entry, b Scored) (apply func(), err error) {
 	d, err := k.open(b.ID, plan.DrillTabletop)
 	if err == nil && (b.Item < 0 || b.Item >= len(d.Scenario.Score) || d.Met(b.Item) != nil) {
-		err = inconsistent("line %d of the score of %s does not exist, or was met before", b.Item, b.ID)
+		err = inconsistent("scoring criterion %d of exercise %s does not exist or was already met", b.Item, b.ID)
 	}
 	return func() { d.Scored = append(d.Scored, b) }, err
 }
@@ -154,17 +154,17 @@ func (d *Drill) tabletop(c *Course) *api.Tabletop {
 // Says describes the entry.
 func (b Injected) Says() string {
 	if b.Case != "" {
-		return "EXERCISE " + b.ID + ": signal in case " + b.Case + ": " + b.Text
+		return "EXERCISE " + b.ID + ": new signal in case " + b.Case + ": " + b.Text
 	}
 	return "EXERCISE " + b.ID + ", to " + cmp.Or(b.To, "all") + ": " + b.Text
 }
 
 // Text describes the entry.
 func (b Scored) Text() string {
-	return fmt.Sprintf("exercise %s, after %s: %s", b.ID, Span(b.AfterMS), b.Name)
+	return fmt.Sprintf("exercise %s met a scoring criterion after %s: %s", b.ID, Span(b.AfterMS), b.Name)
 }
 
 // Text describes the entry.
 func (b Detour) Text() string {
-	return fmt.Sprintf("exercise %s: %s of %s was refused (%s)", b.ID, b.Command, b.By, b.Code)
+	return fmt.Sprintf("during exercise %s, the command %s by %s was refused (%s)", b.ID, b.Command, b.By, b.Code)
 }

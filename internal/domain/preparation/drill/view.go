@@ -49,7 +49,7 @@ func problems(gateways []api.DrillGateway, checks []api.DrillCheck) (out []strin
 	}
 	for _, c := range checks {
 		if !c.Passed {
-			out = append(out, fmt.Sprintf("check %q: %s", c.Name, c.Detail))
+			out = append(out, fmt.Sprintf("the check %q failed: %s", c.Name, c.Detail))
 		}
 	}
 	return out
@@ -101,13 +101,13 @@ func (d *Drill) Summary() string {
 	case r.State == Aborted:
 		return "aborted: " + r.Why
 	case d.Scenario != nil:
-		return fmt.Sprintf("%d of %d points; passing takes %d", d.Points(), d.Scenario.Possible(), d.Scenario.Needed())
+		return fmt.Sprintf("scored %d of %d points (%d needed to pass)", d.Points(), d.Scenario.Possible(), d.Scenario.Needed())
 	}
 	if wrong := problems(r.Gateways, r.Checks); len(wrong) > 0 {
 		return some(wrong, 1)
 	}
 	if ms := d.worst(); ms != nil {
-		return fmt.Sprintf("%s halted within %s", words.Plural(int64(len(r.Gateways)), "gateway"), Span(*ms))
+		return fmt.Sprintf("%s halted the test traffic within %s", words.Plural(int64(len(r.Gateways)), "gateway"), Span(*ms))
 	}
 	return fmt.Sprintf("%s passed in %s", words.Plural(int64(len(r.Checks)), "check"), Span(r.TookMS))
 }
@@ -164,10 +164,10 @@ func (b Started) Text() string {
 
 // Text describes the entry.
 func (b Ordered) Text() string {
-	return "drill " + b.ID + " orders " + b.Correction.Class() + " for its own caller"
+	return "drill " + b.ID + " applied " + b.Correction.Class() + " to its own test caller"
 }
 
 // Text describes the entry.
 func (b Reminded) Text() string {
-	return fmt.Sprintf("the %s drill was due on %s; team %s holds it: %s", b.What, b.Due.UTC().Format("2006-01-02 15:04 UTC"), b.Owner, plan.DrillCommand(b.What))
+	return fmt.Sprintf("the %s drill was due on %s, and team %s needs to run it: %s", b.What, b.Due.UTC().Format("2006-01-02 15:04 UTC"), b.Owner, plan.DrillCommand(b.What))
 }

@@ -124,7 +124,7 @@ func (g *gateway) result() api.DrillGateway {
 			v.HaltMS = r.HaltMS
 		}
 	}
-	if v.Problem = cmp.Or(v.Problem, "it serves no model"); v.HaltMS != nil {
+	if v.Problem = cmp.Or(v.Problem, "the gateway serves no model that the drill can test"); v.HaltMS != nil {
 		v.Problem = ""
 	}
 	return v

@@ -104,7 +104,7 @@ func (r *round) order(ctx context.Context, gateways []*gateway, rows []*row) err
 			err := r.Emergency.Send(ctx, g.Name)
 			for _, w := range rows {
 				if err != nil && w.gateway == g {
-					w.Problem, w.Skipped = "the emergency order was not accepted: "+err.Error(), false
+					w.Problem, w.Skipped = "the gateway did not accept the emergency order: "+err.Error(), false
 				}
 			}
 		})
@@ -141,7 +141,7 @@ func (r *round) begin(ctx context.Context, w *row) (err error) {
 		switch {
 		case err != nil:
 			w.silent = true
-			return fmt.Errorf("it did not answer: %w", err)
+			return fmt.Errorf("the gateway did not respond to the drill's request: %w", err)
 		case w.caller.status == http.StatusOK && r.kind == drill.Limit:
 			w.caller.ended(ctx, r.Patience) // so that the measured call finds an open connection
 			return nil
@@ -149,11 +149,11 @@ func (r *round) begin(ctx context.Context, w *row) (err error) {
 			return nil
 		}
 		if w.caller.ended(ctx, r.Patience); !w.caller.says("andon_correction") {
-			return fmt.Errorf("it answered the drill's call with status %d: %s", w.caller.status, w.caller.excerpt())
+			return fmt.Errorf("the gateway responded to the drill's request with status %d: %s", w.caller.status, w.caller.excerpt())
 		}
 	}
 	w.Skipped = true
-	return errors.New("corrections in force refuse the drill's calls already")
+	return errors.New("active corrections already refuse the drill's requests, so there is nothing to measure")
 }
 
 // measure waits for the halt. A limit lets running calls go on, so its time ends with the first call
@@ -163,7 +163,7 @@ func (r *round) measure(ctx context.Context, w *row) (err error) {
 		wait, cancel := context.WithTimeout(ctx, r.Patience)
 		defer cancel()
 		if r.Fleet.Acknowledged(wait, w.gateway.Name) != nil {
-			return fmt.Errorf("it did not acknowledge the order within %s", words.Span(r.Patience))
+			return fmt.Errorf("the gateway did not acknowledge the test correction within %s", words.Span(r.Patience))
 		}
 		if w.caller, err = r.refused(ctx, w); err != nil {
 			return err
@@ -171,9 +171,9 @@ func (r *round) measure(ctx context.Context, w *row) (err error) {
 	}
 	switch {
 	case !w.caller.ended(ctx, r.Patience):
-		return fmt.Errorf("the stream was still running %s after the command", words.Span(r.Patience))
+		return fmt.Errorf("the test stream was still running %s after the correction was applied", words.Span(r.Patience))
 	case w.caller.halted().IsZero():
-		return fmt.Errorf("the stream ended, but not by the correction: %s", w.caller.excerpt())
+		return fmt.Errorf("the test stream ended for a reason other than the drill's correction: %s", w.caller.excerpt())
 	}
 	w.HaltMS = new(drill.MS(w.caller.halted().Sub(r.sent)))
 	return nil
@@ -183,10 +183,10 @@ func (r *round) measure(ctx context.Context, w *row) (err error) {
 func (r *round) refused(ctx context.Context, w *row) (*stream, error) {
 	s, err := r.call(ctx, w, order.DrillOrg, false)
 	if err != nil {
-		return nil, fmt.Errorf("it did not answer the next call: %w", err)
+		return nil, fmt.Errorf("the gateway did not respond to the request that followed the test correction: %w", err)
 	}
 	if !s.ended(ctx, r.Patience) || s.halted().IsZero() {
-		return nil, fmt.Errorf("the correction did not refuse the next call, which got status %d", s.status)
+		return nil, fmt.Errorf("the test correction should have refused the next request, but the request got status %d", s.status)
 	}
 	return s, nil
 }
@@ -199,11 +199,11 @@ func (r *round) confirm(ctx context.Context, w *row) error {
 	}
 	if r.kind == drill.Limit {
 		if s, err := r.call(ctx, w, neighbourOrg, false); err != nil || s.status != http.StatusOK {
-			return errors.New("a neighbour's call was not served either")
+			return errors.New("a request from a second test caller, which the correction should not affect, also failed")
 		}
 	}
 	if !w.neighbour.goesOn(ctx, r.Patience) {
-		return fmt.Errorf("a neighbour's stream stopped, too: %s", w.neighbour.excerpt())
+		return fmt.Errorf("the stream of a second test caller, which the correction should not affect, also stopped: %s", w.neighbour.excerpt())
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ func open(ctx context.Context, f Fleet, c Call, id string, patience time.Duratio
 		}
 	}
 	if !late.Stop() {
-		err = fmt.Errorf("nothing came within %s", words.Span(patience))
+		err = fmt.Errorf("no response arrived within %s", words.Span(patience))
 	}
 	if err != nil {
 		cancel()
