@@ -200,7 +200,7 @@ func TestWithdrawnKeyOnDisk(t *testing.T) {
 		}
 	}
 	f = reopen(t, dir)
-	if !f.Lost() || len(f.State().Corrections) != 0 || f.State().Revision != 0 || !strings.Contains(fmt.Sprint(f.Damage()), "ended with revision 1") {
+	if !f.Lost() || len(f.State().Corrections) != 0 || f.State().Revision != 0 || !strings.Contains(fmt.Sprint(f.Damage()), "retired after revision 1") {
 		t.Fatal(f.Lost(), f.State(), f.Damage())
 	}
 }
@@ -300,7 +300,7 @@ func TestWarrants(t *testing.T) {
 			t.Error(d, err)
 		}
 	}
-	if _, err := OpenLease(sign(t, Lease{TTL: 1}, s), at(MaxWarrant+time.Second)); !errors.Is(err, ErrSignature) || !strings.Contains(err.Error(), "ended at 2026-11-24") {
+	if _, err := OpenLease(sign(t, Lease{TTL: 1}, s), at(MaxWarrant+time.Second)); !errors.Is(err, ErrSignature) || !strings.Contains(err.Error(), "valid until 2026-11-24") {
 		t.Error("after its end:", err)
 	}
 	if _, err := OpenLease(sign(t, Lease{TTL: 1}, s), Trust{Control: []PublicKey{stranger.Public()}, Early: at(0).Early}); !errors.Is(err, ErrUntrusted) {

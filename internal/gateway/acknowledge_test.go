@@ -57,14 +57,14 @@ func TestCallersAcknowledge(t *testing.T) {
 		{401, "POST", good, "invalid_api_key", []string{"Authorization", "Bearer nobody"}},
 		{401, "GET", "", "invalid_api_key", []string{"Authorization", "Bearer nobody"}},
 		{405, "DELETE", "", "GET and POST", nil},
-		{400, "POST", "", "without other members", nil},
-		{400, "POST", `{"correction":"` + id + `","statement":"x","org":"globex"}`, "without other members", nil},
-		{400, "POST", `{"correction":"` + id + `","correction":"` + other + `","statement":"x"}`, "without other members", nil},
+		{400, "POST", "", "exactly these fields", nil},
+		{400, "POST", `{"correction":"` + id + `","statement":"x","org":"globex"}`, "exactly these fields", nil},
+		{400, "POST", `{"correction":"` + id + `","correction":"` + other + `","statement":"x"}`, "exactly these fields", nil},
 		{400, "POST", `{"correction":"` + id + `","statement":" "}`, "statement", nil},
-		{404, "POST", `{"correction":"` + other + `","statement":"x"}`, "not asked", nil},
-		{404, "POST", `{"correction":"c-99","statement":"x"}`, "not asked", nil},
+		{404, "POST", `{"correction":"` + other + `","statement":"x"}`, "not been asked", nil},
+		{404, "POST", `{"correction":"c-99","statement":"x"}`, "not been asked", nil},
 		{413, "POST", `{"statement":"` + strings.Repeat("x", maxAcknowledgement) + `"}`, "16 KiB", nil},
-		{503, "POST", good, "unknown whether", nil}, // no control plane is subscribed yet
+		{503, "POST", good, "could not confirm", nil}, // no control plane is subscribed yet
 	} {
 		if a := own(t, g, tc.method, tc.body, tc.headers...); a.status != tc.status || !strings.Contains(a.body, tc.contains) {
 			t.Errorf("%s %.60s: %d %s", tc.method, tc.body, a.status, a.body)

@@ -23,7 +23,7 @@ func TestCodexIsShownWhyALimitRefuses(t *testing.T) {
 		!strings.Contains(shown, id) || !strings.Contains(shown, "?berlast") {
 		t.Errorf("%d %q %s", a.status, shown, a.body)
 	}
-	if a := limited("OpenAI/Python 2.0"); !strings.Contains(a.body, `"type":"rate_limit_error"`) || !strings.Contains(a.body, "has room again in") {
+	if a := limited("OpenAI/Python 2.0"); !strings.Contains(a.body, `"type":"rate_limit_error"`) || !strings.Contains(a.body, "will allow more requests in") {
 		t.Errorf("another client: %s", a.body)
 	}
 	p.lift(1, id)

@@ -43,11 +43,11 @@ func TestACutSaysWhetherTheSameCallIsServed(t *testing.T) {
 		for i, st := range all {
 			events := st.rest(t)
 			last := strings.Join(events[max(0, len(events)-2):], "")
-			if !strings.Contains(last, id) || strings.Contains(last, `"retry":true`) != c.served || strings.Contains(last, "The same call can be made again now.") != c.served ||
+			if !strings.Contains(last, id) || strings.Contains(last, `"retry":true`) != c.served || strings.Contains(last, "You can send the same request again now.") != c.served ||
 				c.served && (strings.Contains(last, "will not help") || strings.Contains(last, "retry_after")) {
 				t.Errorf("%s, %s: %s", streamed[i].wire, c.correction, last)
 			}
-			if strings.Contains(c.correction, `"pin"`) && c.served && (!strings.Contains(last, "ended because it came from another version") || strings.Contains(last, "can not serve")) {
+			if strings.Contains(c.correction, `"pin"`) && c.served && (!strings.Contains(last, "interrupted, because the model has been temporarily switched to version") || strings.Contains(last, "cannot serve")) {
 				t.Errorf("%s: a pin says %s", streamed[i].wire, last)
 			}
 			again := openStream(t, g, streamed[i].path, call(i))
@@ -87,7 +87,7 @@ func TestACutOffersNoFallbackThatIsRefusedToo(t *testing.T) {
 		}
 		p.apply(1, stop+c.cut+"}")
 		for i, st := range all {
-			if end := strings.Join(st.rest(t), ""); strings.Contains(end, `"fallback":"sim-small"`) != c.offered[i] || strings.Contains(end, "may serve instead") != c.offered[i] {
+			if end := strings.Join(st.rest(t), ""); strings.Contains(end, `"fallback":"sim-small"`) != c.offered[i] || strings.Contains(end, "You can try the model") != c.offered[i] {
 				t.Errorf("%s, then %s, stream %d: %s", c.before, c.cut, i, end[max(0, len(end)-900):])
 			}
 		}
@@ -111,7 +111,7 @@ func TestAFallbackOnAnotherAPIIsNotOffered(t *testing.T) {
 			if a.status != 200 || a.header.Get("Andon-Model") != "sim-small" {
 				t.Errorf("%s: %d %s", w.name, a.status, a.body)
 			}
-		} else if a.status != 503 || strings.Contains(a.body, "may serve instead") || strings.Contains(a.body, "sim-small") {
+		} else if a.status != 503 || strings.Contains(a.body, "You can try the model") || strings.Contains(a.body, "sim-small") {
 			t.Errorf("%s: %d %s", w.name, a.status, a.body)
 		}
 	}

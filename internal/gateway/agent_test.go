@@ -173,7 +173,7 @@ func TestReplayAndRollbackAreRefused(t *testing.T) {
 	p.bus.Publish(order.SubjectOrder, must(order.Sign(o, stranger)))
 	p.await("the refusal to be told", func() bool {
 		for _, a := range p.acks {
-			if a.Phase == order.PhaseRefused && strings.Contains(a.Error, "not trusted") {
+			if a.Phase == order.PhaseRefused && strings.Contains(a.Error, "does not trust") {
 				return true
 			}
 		}

@@ -67,7 +67,7 @@ func TestBoundsOfASessionHoldWhenItsHistoryIsShortened(t *testing.T) {
 				t.Fatalf("%s: step %d: %d %s", c.name, i, a.status, a.body)
 			}
 		}
-		wantBound(t, c.name+", another first message", ask(one, false), id, "session steps at most 2")
+		wantBound(t, c.name+", another first message", ask(one, false), id, "2 steps per session")
 		// Another session has its own count. A new id does not begin a session for a known
 		// conversation.
 		for i := range 2 {

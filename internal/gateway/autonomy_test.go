@@ -72,7 +72,7 @@ func TestStepsOfASessionAreBounded(t *testing.T) {
 			t.Fatalf("step %d: %d %s", i, a.status, a.body)
 		}
 	}
-	wantBound(t, "a fourth step", send(t, g, chats, turn("plan a trip", 4)), id, "session steps at most 3")
+	wantBound(t, "a fourth step", send(t, g, chats, turn("plan a trip", 4)), id, "3 steps per session")
 	wantBound(t, "with other words at the end", send(t, g, chats, turn("plan a trip", 99)), id, "")
 	if a := send(t, g, chats, turn("another task", 1)); a.status != 200 {
 		t.Errorf("another conversation: %d %s", a.status, a.body)
@@ -132,7 +132,7 @@ func TestToolCallsAndSpendOfASessionAreBounded(t *testing.T) {
 			t.Errorf("after %d cents: %d, want %d: %s", i, a.status, want, a.body)
 		}
 		if want == 422 {
-			wantBound(t, "spent", a, id, "session spend at most 0.035")
+			wantBound(t, "spent", a, id, "0.035 US dollars per session")
 		}
 	}
 	a := send(t, g, path, strings.Replace(turn("spend", 0), "sim-large", "sim-small", 1))
@@ -169,7 +169,7 @@ func TestParallelCallsOfACallerThatNamesNoSession(t *testing.T) {
 		return st
 	}
 	a, b := open("one"), open("two")
-	wantBound(t, "a third agent", send(t, g, "/v1/chat/completions", chat("sim-large", "three")), id, "session parallel at most 2")
+	wantBound(t, "a third agent", send(t, g, "/v1/chat/completions", chat("sim-large", "three")), id, "2 parallel requests per session")
 	if x := send(t, g, "/v1/chat/completions", chat("sim-large", "three", `,"user":"bob"`)); x.status != 200 {
 		t.Errorf("another user: %d %s", x.status, x.body)
 	}
@@ -201,7 +201,7 @@ func TestSessionSecondsEndWhatRuns(t *testing.T) {
 	if took := time.Since(began); took < 4900*time.Millisecond {
 		t.Errorf("ended after %v, want 5 s", took)
 	}
-	wantBound(t, "the session's next step", send(t, g, "/v1/chat/completions", strings.Replace(body, `,"stream":true`, "", 1)), id, "session seconds at most 5")
+	wantBound(t, "the session's next step", send(t, g, "/v1/chat/completions", strings.Replace(body, `,"stream":true`, "", 1)), id, "5 seconds per session")
 	active(t, s, 0)
 	// A call whose caller has received nothing yet gets the refusal itself.
 	plain := strings.Replace(turn("slow", 0), "step 0", "sim: tokens=2000 interval=20ms", 1)

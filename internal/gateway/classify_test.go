@@ -72,7 +72,7 @@ func TestAClassifierFilters(t *testing.T) {
 	}
 	// If the classifier fails, calls are refused, unless the correction says otherwise.
 	m.fails.Store(true)
-	if a := send(t, g, spoken[0].plainPath, said(spoken[0].plain, good)); a.status != 403 || !strings.Contains(a.body, "classifier failed") {
+	if a := send(t, g, spoken[0].plainPath, said(spoken[0].plain, good)); a.status != 403 || !strings.Contains(a.body, "classifier of a content filter failed") {
 		t.Errorf("a classifier that fails: %d %s", a.status, a.body)
 	}
 	p.lift(1, id)

@@ -59,7 +59,7 @@ func TestReservedIsNotUsedUp(t *testing.T) {
 		running = append(running, st)
 	}
 	a := send(t, g, "/v1/chat/completions", chat("sim-large", "hello"))
-	if wait, _ := strconv.Atoi(a.header.Get("Retry-After")); a.status != 429 || wait < 1 || wait > 2 || a.header.Get("X-Should-Retry") != "true" || !strings.Contains(a.body, "reserved for calls that are running") {
+	if wait, _ := strconv.Atoi(a.header.Get("Retry-After")); a.status != 429 || wait < 1 || wait > 2 || a.header.Get("X-Should-Retry") != "true" || !strings.Contains(a.body, "reserved for requests that are still running") {
 		t.Errorf("%d %v %s", a.status, a.header, a.body)
 	}
 	for _, st := range running {

@@ -15,12 +15,12 @@ func TestARefusalListsWhatWasExceeded(t *testing.T) {
 	long := strings.Repeat("many words ", 80)
 	const turns = `{"role":"user","content":"a"},{"role":"assistant","content":"b"},`
 	for _, tc := range []struct{ before, text, want string }{
-		{"", long, "context tokens at most 60."},
-		{turns, "c", "messages at most 1."},
-		{turns, long, "context tokens at most 60, messages at most 1."},
+		{"", long, "60 context tokens."},
+		{turns, "c", "1 message."},
+		{turns, long, "60 context tokens and 1 message."},
 	} {
 		a := send(t, g, "/v1/chat/completions", fmt.Sprintf(`{"model":"sim-large","messages":[%s{"role":"user","content":%q}]}`, tc.before, tc.text))
-		if a.status != 422 || !strings.Contains(a.body, "exceeds what is allowed for now: "+tc.want) {
+		if a.status != 422 || !strings.Contains(a.body, "exceeds a temporary limit of "+tc.want) {
 			t.Errorf("want %q: %d %s", tc.want, a.status, a.body)
 		}
 	}

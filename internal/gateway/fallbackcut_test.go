@@ -79,7 +79,7 @@ func TestAStopDoesNotHideABlock(t *testing.T) {
 	g := p.start(startSim(t), nil)
 	p.apply(1, stopOfLarge)
 	for _, want := range []bool{false, true} {
-		if a := send(t, g, "/v1/chat/completions", chat("sim-large", "x")); strings.Contains(a.body, "Another correction") != want {
+		if a := send(t, g, "/v1/chat/completions", chat("sim-large", "x")); strings.Contains(a.body, "Another restriction") != want {
 			t.Errorf("%d %s", a.status, a.body)
 		}
 		p.apply(1, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"test"}`)

@@ -218,11 +218,11 @@ func TestCallsOfDeniedToolsNeverReachTheClient(t *testing.T) {
 			}
 			id := p.apply(1, `{"kind":"capability","params":{"disable":["`+disable+`"]},"scope":{"models":["sim-large"]},"reason":"test"}`)
 			st := openStream(t, g, w.path, offer(said(w.stream, "sim: tool=look_up")))
-			if all := strings.Join(st.rest(t), ""); strings.Contains(all, "look_up") && !strings.Contains(all, "tool:look_up") || !strings.Contains(all, id) {
+			if all := strings.Join(st.rest(t), ""); strings.Contains(all, "look_up") && !strings.Contains(all, "The tool look_up is") || !strings.Contains(all, id) {
 				t.Errorf("%s, %s: %s", w.name, disable, all)
 			}
 			a := send(t, g, w.plainPath, offer(said(w.plain, "sim: tool=look_up")))
-			if strings.Contains(strings.ReplaceAll(a.body, "tool:look_up", ""), "look_up") || a.status != 422 || !strings.Contains(a.body, id) {
+			if strings.Contains(strings.ReplaceAll(a.body, "The tool look_up is", ""), "look_up") || a.status != 422 || !strings.Contains(a.body, id) {
 				t.Errorf("%s, %s, plain: %d %s", w.name, disable, a.status, a.body)
 			}
 			if a := send(t, g, w.plainPath, said(w.plain, "hello")); a.status != 200 {

@@ -60,7 +60,7 @@ func TestAPanicInARequestIsAnError(t *testing.T) {
 		"/v1beta/models/sim-large:generateContent": `{"contents":[{"role":"user","parts":[{"text":"boom"}]}]}`,
 	} {
 		a := send(t, g, path, body)
-		if a.status != 500 || !strings.Contains(a.body, "failed on this request") || a.header.Get("X-Should-Retry") != "false" {
+		if a.status != 500 || !strings.Contains(a.body, "because of an internal error") || a.header.Get("X-Should-Retry") != "false" {
 			t.Errorf("%s: %d %s", path, a.status, a.body)
 		}
 		if a := send(t, g, path, strings.Replace(body, "boom", "hello", 1)); a.status != 200 {

@@ -28,7 +28,7 @@ func TestEmbeddingsHaveNoFallback(t *testing.T) {
 	refused := func(what string, status int) {
 		t.Helper()
 		for path, body := range embeds {
-			if a := send(t, g, path, body); a.status != status || strings.Contains(a.body, "may serve instead") || strings.Contains(a.body, "sim-small") {
+			if a := send(t, g, path, body); a.status != status || strings.Contains(a.body, "You can try the model") || strings.Contains(a.body, "sim-small") {
 				t.Errorf("%s: %s answers %d %.300s", what, path, a.status, a.body)
 			}
 		}

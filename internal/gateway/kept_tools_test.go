@@ -103,7 +103,7 @@ func TestToolsAreSparedByName(t *testing.T) {
 		{gemini, `{"candidates":[{"content":{"parts":[{"executableCode":{"code":"x"}}]}}]}`},
 	} {
 		said.Store(c.answer)
-		if a := send(t, g, c.path, strings.Replace(body[c.path], "TOOLS", "", 1)); a.status != 422 || !strings.Contains(a.body, "andon_correction") || !strings.Contains(a.body, "The model called it in its answer.") {
+		if a := send(t, g, c.path, strings.Replace(body[c.path], "TOOLS", "", 1)); a.status != 422 || !strings.Contains(a.body, "andon_correction") || !strings.Contains(a.body, "the model tried to use a disabled tool") {
 			t.Errorf("%s: %s: %d %s", c.path, c.answer, a.status, a.body)
 		}
 	}

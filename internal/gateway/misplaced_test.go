@@ -28,7 +28,7 @@ func TestAWrongBaseURLIsAnsweredWithTheRightOne(t *testing.T) {
 		{"/v1/openai/responses?api-version=2024-10-21", "", nil},
 	} {
 		a := send(t, g, c.path, "{}", c.headers...)
-		if want := "set the client's base URL to http://" + g.Addr() + c.base + `"`; a.status != 404 || !strings.Contains(a.body, want) {
+		if want := "set the client's base URL to http://" + g.Addr() + c.base + " instead."; a.status != 404 || !strings.Contains(a.body, want) {
 			t.Errorf("%s: %d %s; want %s", c.path, a.status, a.body, want)
 		}
 	}
@@ -74,16 +74,16 @@ func TestAModelOfAnotherUpstreamIsRefusedWithTheCause(t *testing.T) {
 		c.Models = append(c.Models, settings.Model{Name: "m-three", Upstream: "other"})
 	})
 	for model, want := range map[string]string{
-		"m-three": "is not served by the upstream that gets files, batches",
-		"large":   `as \"sim-large\", and names in this request are not translated`,
-		"m-four":  "is not served here on this API",
+		"m-three": "sends files, batches and other account requests to a different provider",
+		"large":   `as \"sim-large\". Use that name`,
+		"m-four":  "is not offered through this API",
 	} {
 		if a := upload(t, g, "batch", line("a", chat(model, "hello"))); a.status != 404 || !strings.Contains(a.body, want) {
 			t.Errorf("a batch of %s: %d %s; want %s", model, a.status, a.body, want)
 		}
 	}
 	a := send(t, g, "/v1/messages", `{"model":"sim-large","max_tokens":9,"fallbacks":[{"model":"m-three"}],"messages":[{"role":"user","content":"x"}]}`)
-	if want := `another upstream than \"sim-large\"`; a.status != 404 || !strings.Contains(a.body, want) {
+	if want := `\"sim-large\" have different providers`; a.status != 404 || !strings.Contains(a.body, want) {
 		t.Errorf("a fallback in the body: %d %s; want %s", a.status, a.body, want)
 	}
 }

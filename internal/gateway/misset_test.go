@@ -74,7 +74,7 @@ func TestAWrongKeyIsNotTheCallersFault(t *testing.T) {
 				}
 			}
 		}
-		p.await("a heartbeat with the warning", func() bool { return strings.Contains(notice, "upstream sim answers with a web page") })
+		p.await("a heartbeat with the warning", func() bool { return strings.Contains(notice, "upstream sim responds with a web page") })
 		ok := send(t, g, spoken[0].plainPath, said(spoken[0].plain, "x"), "X-Status", "200", "X-Kind", "application/json", "X-Answer", "{}")
 		if ok.status != 200 {
 			t.Error(ok.status, ok.body)
@@ -85,7 +85,7 @@ func TestAWrongKeyIsNotTheCallersFault(t *testing.T) {
 		}
 		send(t, g, spoken[0].plainPath, said(spoken[0].plain, "x"), "X-Status", "401", "X-Answer", "no")
 		p.await("a heartbeat with the key", func() bool {
-			return strings.Contains(notice, "upstream sim refuses this gateway's key (status 401): correct the configuration")
+			return strings.Contains(notice, "upstream sim rejects this gateway's API key (status 401). Correct the configuration")
 		})
 		resp := must(http.Get("http://" + g.AdminAddr() + "/metrics"))
 		text := string(must(io.ReadAll(resp.Body)))

@@ -158,10 +158,10 @@ func TestAnEmergencyOrderIsAnsweredWithWhatCallersGet(t *testing.T) {
 		{`"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large-0"]}`, "[] [{sim-large sim-small}] []"},
 		{`"kind":"stop","params":{"level":"L3"},"scope":{"models":["best"]},"fallback":"none"`, "[] [] []"},
 		{`"kind":"stop","params":{"level":"L3"},"scope":{"all":true}`, "[] [] []"},
-		{`"kind":"stop","params":{"level":"L3"},"scope":{"models":["bset"]}`, `[bset] [] ["bset" is no model here; "best" is]`},
+		{`"kind":"stop","params":{"level":"L3"},"scope":{"models":["bset"]}`, `[bset] [] [This gateway has no model named "bset". Did you mean "best"?]`},
 		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]}`, "[] [] []"},
-		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["ACME"]}`, `[] [] [no key was issued to org "ACME" (keys have "acme"): no caller is reached by it]`},
-		{`"kind":"access","params":{"mode":"block"},"scope":{"keys":["k-99"]}`, `[] [] [no key was issued with id "k-99"`},
+		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["ACME"]}`, `[] [] [No API key was issued to organization "ACME", so that value matches no caller. Did you mean "acme"?]`},
+		{`"kind":"access","params":{"mode":"block"},"scope":{"keys":["k-99"]}`, `[] [] [No API key was issued with ID "k-99"`},
 	} {
 		p := newPlane(t)
 		g := p.start(s, func(c *Config) { manyNames(c); c.UnknownModels = "" })

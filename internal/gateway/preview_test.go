@@ -201,7 +201,7 @@ func TestARecordHoldsOutcomesAndLastsButNoNames(t *testing.T) {
 	defer stop()
 	v.send(t, g)
 	got, err := g.preview([]byte(block))
-	if err != nil || got.Recorded != 0 || len(got.Unknown) != 1 || !strings.Contains(got.Unknown[0], "no record") {
+	if err != nil || got.Recorded != 0 || len(got.Unknown) != 1 || !strings.Contains(got.Unknown[0], "does not record requests") {
 		t.Errorf("%+v %v", got, err)
 	}
 }

@@ -63,7 +63,7 @@ func TestAProviderThatNeverAnswersWithoutFallback(t *testing.T) {
 	change := silent(t, false)
 	g := newPlane(t).start(startSim(t), func(c *Config) { change(c); c.Models[0].Fallback = "" })
 	a := send(t, g, "/v1/chat/completions", chat("sim-large", "x"))
-	if a.status != 504 || !strings.Contains(a.body, "did not answer in time") || a.header.Get("X-Should-Retry") != "true" {
+	if a.status != 504 || !strings.Contains(a.body, "did not respond in time") || a.header.Get("X-Should-Retry") != "true" {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 }

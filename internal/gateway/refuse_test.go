@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/words/wordstest"
 )
 
 // ways are the ways in which a running stream is ended: by a sweep, by the call's goroutine
@@ -76,7 +78,7 @@ func TestACutResponseFails(t *testing.T) {
 						t.Errorf("status %q", e.Response.Status)
 					}
 				}
-				if e.Type == "error" && (e.Code != "andon_correction" || !strings.Contains(event, `"error":{"message":"Refused by correction c-`)) {
+				if e.Type == "error" && (e.Code != "andon_correction" || !wordstest.Contains(event, `"error":{"message":"...(correction c-`)) {
 					t.Errorf("the event error has changed: %s", event)
 				}
 			}
@@ -324,29 +326,29 @@ func TestAStoppedSessionIsToldSo(t *testing.T) {
 	g := p.start(s, nil)
 	p.apply(1, `{"kind":"stop","params":{"level":"L2"},"scope":{"sessions":["run-7"]},"fallback":"none","reason":"r"}`)
 	a := send(t, g, "/v1/chat/completions", chat("sim-large", "hello"), "Andon-Session", "run-7")
-	if !strings.Contains(a.body, "This session, or one that started it, was stopped.") || !strings.Contains(a.body, "will not help") || strings.Contains(a.body, "withdrawn") {
+	if !strings.Contains(a.body, "This session, or the session that started it, has been stopped.") || !strings.Contains(a.body, "will not help") || strings.Contains(a.body, "withdrawn") {
 		t.Error(a.body)
 	}
 }
 
-// The message has the word that the operator typed; the member kind has that of the API.
-func TestARefusalNamesTheCommand(t *testing.T) {
+// The message starts with what happened; the member kind has the API's name for it.
+func TestRefusal_StartsWithWhatHappened(t *testing.T) {
 	t.Parallel()
 	s, p := startSim(t), newPlane(t)
 	g := p.start(s, nil)
-	for _, c := range []struct{ command, kind, params string }{
-		{"block", "access", `{"mode":"block"}`},
-		{"disable", "capability", `{"disable":["system_prompt"]}`},
-		{"clamp", "capability", `{"clamp":{"context_tokens":1}}`},
-		{"filter", "capability", `{"filter":{"direction":"input","detector":"patterns","patterns":["copper"],"action":"block"}}`},
-		{"limit", "rate", `{"metric":"requests","limit":1,"window":"1h"}`},
+	for _, c := range []struct{ start, kind, params string }{
+		{"Your access to this service is restricted.", "access", `{"mode":"block"}`},
+		{"The feature system_prompt is temporarily disabled.", "capability", `{"disable":["system_prompt"]}`},
+		{"This request exceeds a temporary limit of 1 context token.", "capability", `{"clamp":{"context_tokens":1}}`},
+		{"A content filter blocked text", "capability", `{"filter":{"direction":"input","detector":"patterns","patterns":["copper"],"action":"block"}}`},
+		{"The limit of 1 request per hour", "rate", `{"metric":"requests","limit":1,"window":"1h"}`},
 	} {
 		id := p.apply(1, `{"kind":"`+c.kind+`","params":`+c.params+`,"scope":{"orgs":["acme"]},"reason":"r"}`)
 		const body = `{"model":"sim-large","messages":[{"role":"system","content":"be brief"},{"role":"user","content":"one copper coin and two of zinc"}]}`
 		send(t, g, "/v1/chat/completions", body) // uses up the limit
 		a := send(t, g, "/v1/chat/completions", body)
-		if !strings.Contains(a.body, "Refused by correction "+id+" ("+c.command+": ") || !strings.Contains(a.body, `"kind":"`+c.kind+`"`) {
-			t.Errorf("%s: %s", c.command, a.body)
+		if !wordstest.Contains(a.body, `"message":"`+c.start+" ...(correction "+id+") for your organization.") || !strings.Contains(a.body, `"kind":"`+c.kind+`"`) {
+			t.Errorf("%s: %s", c.start, a.body)
 		}
 		p.lift(1, id)
 	}
@@ -369,7 +371,7 @@ func TestACallOfADisabledToolIsNotSaidToFailAgain(t *testing.T) {
 	p := newPlane(t)
 	g := p.start(startSim(t), nil)
 	p.apply(1, `{"kind":"capability","params":{"disable":["tool:mail"]},"scope":{"all":true},"reason":"test"}`)
-	if a := send(t, g, "/v1/chat/completions", chat("sim-large", "sim: tool=mail")); !strings.Contains(a.body, "The model called it") || strings.Contains(a.body, "will not help") {
+	if a := send(t, g, "/v1/chat/completions", chat("sim-large", "sim: tool=mail")); !strings.Contains(a.body, "the model tried to use a disabled tool") || strings.Contains(a.body, "will not help") {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 }

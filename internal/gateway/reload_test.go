@@ -159,7 +159,7 @@ func TestReloadKeepsClassifiersInUse(t *testing.T) {
 	}
 	g := p.start(s, with)
 	p.apply(1, `{"kind":"capability","params":{"filter":{"direction":"input","detector":"odd","threshold":0.5,"action":"block"}},"scope":{"models":["sim-large"]},"reason":"t"}`)
-	if err := g.Reload(t.Context(), p.reconfigured(func(*Config) {}, s.URL())); err == nil || !strings.Contains(err.Error(), "detectors: c-2 filters with odd") {
+	if err := g.Reload(t.Context(), p.reconfigured(func(*Config) {}, s.URL())); err == nil || !strings.Contains(err.Error(), "detectors: correction c-2 filters with the detector odd") {
 		t.Error(err)
 	}
 	if err := g.Reload(t.Context(), p.reconfigured(func(c *Config) { with(c); c.Detectors[0].URL = "http://127.0.0.1:1/v1" }, s.URL())); err != nil {

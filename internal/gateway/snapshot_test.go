@@ -173,7 +173,7 @@ func TestSnapshotIsOfBeforeTheOrder(t *testing.T) {
 	}
 	// A revision that has not arrived, one that is no longer stored, and the current state.
 	late := must(p.snapshot("gw-1", func(q *order.SnapshotAsk) { q.Revision = 1000 }))
-	if late.Captured != nil || len(late.Missing) != 1 || !strings.Contains(late.Missing[0].Why, "not arrived") {
+	if late.Captured != nil || len(late.Missing) != 1 || !strings.Contains(late.Missing[0].Why, "not reached this gateway") {
 		t.Errorf("%+v", late.Missing)
 	}
 	g.captures.mu.Lock()

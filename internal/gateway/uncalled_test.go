@@ -147,10 +147,10 @@ func TestAnAnswerGoesOnWithoutAToolThatIsSwitchedOff(t *testing.T) {
 				say <- event(api, then[last])
 			}
 			rest := strings.Join(st().rest(t), "")
-			if !strings.Contains(rest, id) || strings.Contains(rest, "The model called it in its answer.") != spared || strings.Contains(rest, `"name":"`) {
+			if !strings.Contains(rest, id) || strings.Contains(rest, "the model tried to use a disabled tool") != spared || strings.Contains(rest, `"name":"`) {
 				t.Errorf("%s: the rest is %s", name, rest)
 			}
-			if again := !strings.Contains(c.disable, "streaming") && !strings.Contains(c.disable, "tools\""); strings.Contains(rest, "The same call can be made again now.") != again {
+			if again := !strings.Contains(c.disable, "streaming") && !strings.Contains(c.disable, "tools\""); strings.Contains(rest, "You can send the same request again now.") != again {
 				t.Errorf("%s: whether the same call would be served now: %s", name, rest)
 			}
 			if cut := p.cut(); spared != (cut == 0) {

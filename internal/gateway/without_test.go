@@ -112,9 +112,9 @@ func TestRefusalsSayWhyNothingIsTakenOut(t *testing.T) {
 		{"/v1/chat/completions", `{"model":"sim-large","messages":[{"role":"user","content":"x"}],"search_parameters":{"mode":"on"}}`, "offers no other tool"},
 		{"/v1/chat/completions", `{"model":"sim-large","messages":[{"role":"user","content":"x"}],"enable_search":true}`, "offers no other tool"},
 		{"/v1/chat/completions", withTools("chat", `{"model":"sim-large","messages":[{"role":"user","content":"x"}]}`), "offers no other tool"}, // both tools are removed
-		{"/v1/responses", `{"model":"sim-large","input":"x","tools":[{"type":"function","name":"exec"},{"type":"function","name":"plan"}],"tool_choice":{"type":"function","name":"exec"}}`, "requires the model to call it"},
+		{"/v1/responses", `{"model":"sim-large","input":"x","tools":[{"type":"function","name":"exec"},{"type":"function","name":"plan"}],"tool_choice":{"type":"function","name":"exec"}}`, "requires the model to call a disabled tool"},
 	} {
-		if a := send(t, g, c.path, c.body); a.status != 422 || !strings.Contains(a.body, c.says) || !strings.Contains(a.body, "Switched off for now") {
+		if a := send(t, g, c.path, c.body); a.status != 422 || !strings.Contains(a.body, c.says) || !strings.Contains(a.body, "temporarily disabled") {
 			t.Errorf("%s: %d %s", c.path, a.status, a.body)
 		}
 	}

@@ -46,16 +46,16 @@ func TestParseDirective(t *testing.T) {
 
 func TestParseDirectiveRefuses(t *testing.T) {
 	for in, want := range map[string]string{
-		"sim: tokens=x":              "tokens=x: want a number from 0 to 1000000",
-		"sim: tokens=1000001":        "tokens=1000001: want a number",
-		"sim: interval=20":           "interval=20: want a duration",
-		"sim: interval=-1s":          "interval=-1s: want a duration",
-		"sim: first=61m":             "first=61m: want a duration",
-		"sim: error=200":             "error=200: want a status from 400 to 599",
-		"sim: tool=x args=[1]":       "args=[1]: want a JSON object",
-		"sim: turns=-1":              "turns=-1: want a number",
-		"sim: tool= tokens=1":        "tool=: want the name",
-		"sim: tokens=1 token=2":      "token: unknown directive; allowed are tokens,",
+		"sim: tokens=x":              "tokens=x: the value must be a number from 0 to 1000000",
+		"sim: tokens=1000001":        "tokens=1000001: the value must be a number",
+		"sim: interval=20":           "interval=20: the value must be a duration",
+		"sim: interval=-1s":          "interval=-1s: the value must be a duration",
+		"sim: first=61m":             "first=61m: the value must be a duration",
+		"sim: error=200":             "error=200: the value must be an HTTP status from 400 to 599",
+		"sim: tool=x args=[1]":       "args=[1]: the value must be a JSON object",
+		"sim: turns=-1":              "turns=-1: the value must be a number",
+		"sim: tool= tokens=1":        "tool=: the value must be the name",
+		"sim: tokens=1 token=2":      "token: unknown directive; use tokens,",
 		"sim: token=5":               "token: unknown directive",
 		"sim: foo=5 tokens=3":        "foo: unknown directive",
 		"sim: tokens=3 bar":          "bar: unknown directive",
@@ -65,7 +65,7 @@ func TestParseDirectiveRefuses(t *testing.T) {
 		`sim: text="a`:               "text: the closing quote is missing",
 		`sim: text="\x"`:             `text: \x is not a valid escape`,
 		`sim: tokens=1 y="\`:         `y: unknown directive`,
-		"fine\nand sim: cut=-2 here": "cut=-2: want a number",
+		"fine\nand sim: cut=-2 here": "cut=-2: the value must be a number",
 	} {
 		if _, err := ParseDirective(in); err == nil || !strings.HasPrefix(err.Error(), want) {
 			t.Errorf("%q: error %v, want %q", in, err, want)

@@ -186,7 +186,7 @@ func TestStartRefusesATakenAddress(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := other.Start(t.Context()); err == nil || !strings.HasPrefix(err.Error(), "listen for sim: ") {
+	if err := other.Start(t.Context()); err == nil || !strings.HasPrefix(err.Error(), "cannot start the simulated provider: ") {
 		t.Fatalf("error %v", err)
 	}
 	if err := other.Stop(t.Context()); err != nil {

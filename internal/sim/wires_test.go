@@ -285,14 +285,14 @@ func TestRefusals(t *testing.T) {
 		{"/v1/chat/completions", `{"model":"m","messages":[{"role":"user","content":3}]}`, 400, "content must be"},
 		{"/v1/chat/completions", chatBody("x", `,"n":0`), 400, "from 1 to 128"},
 		{"/v1/chat/completions", chatBody("x", `,"max_tokens":0`), 400, "'max_tokens': integer below minimum"},
-		{"/v1/chat/completions", chatBody("sim: tokens=-1", ""), 400, "tokens=-1: want a number"},
+		{"/v1/chat/completions", chatBody("sim: tokens=-1", ""), 400, "tokens=-1: the value must be a number"},
 		{"/v1/chat/completions", chatBody("sim: tokens=1 speed=2", ""), 400, "speed: unknown directive"},
 		{"/v1/messages", message(""), 400, "max_tokens: Field required"},
 		{"/v1/messages", `{"max_tokens":1,"messages":[]}`, 400, `"type":"invalid_request_error","message":"model: Field required"`},
 		{"/v1beta/models/g:generateContent", `{}`, 400, `"status":"INVALID_ARGUMENT"`},
 		{"/v1beta/models/g:flyToTheMoon", `{}`, 404, `"status":"NOT_FOUND"`},
-		{"/v1/chat%2Fcompletions", chatBody("x", ""), 404, "unknown route"},
-		{"/v1/chat/completions/", chatBody("x", ""), 404, "unknown route"},
+		{"/v1/chat%2Fcompletions", chatBody("x", ""), 404, "does not support"},
+		{"/v1/chat/completions/", chatBody("x", ""), 404, "does not support"},
 		{"/v1/embeddings", `{"model":"m","input":[]}`, 400, "Invalid 'input'"},
 		{"/v1/embeddings", `{"model":"m","input":"x","dimensions":0}`, 400, "Invalid 'dimensions'"},
 		{"/v1/messages", message(`"max_tokens":1,"pad":"` + strings.Repeat("x", 5000) + `",`), 413, "request_too_large"},
@@ -304,7 +304,7 @@ func TestRefusals(t *testing.T) {
 	if got := all(t, post(t, s, "/v1/chat/completions", "x", "Content-Encoding", "gzip"), 415); !strings.Contains(got, "compressed") {
 		t.Error(got)
 	}
-	if got := all(t, get(t, s, "/v1/chat/completions"), 404); !strings.Contains(got, "unknown route GET") {
+	if got := all(t, get(t, s, "/v1/chat/completions"), 404); !strings.Contains(got, "does not support GET") {
 		t.Error(got)
 	}
 }

@@ -18,8 +18,8 @@ func TestMessageSaysEverything(t *testing.T) {
 		Reason: "It gives unsafe dosage advice", ReviewBy: time.Date(2027, 1, 2, 3, 4, 5, 0, time.UTC), Fallback: "sim-small",
 		AppealURL: "https://acme.example/appeal", RetryAfter: 1500 * time.Millisecond, Retry: true,
 	}
-	want := "Refused by correction c-12 (stop: model sim-large, org acme). Reason: It gives unsafe dosage advice. It will be reviewed by 2027-01-02T03:04:05Z. " +
-		"The model sim-small may serve instead. Retry after 2 s. Appeal: https://acme.example/appeal"
+	want := "This request was refused. Reason: It gives unsafe dosage advice. The service's operator set this restriction (correction c-12) for model sim-large, org acme. " +
+		"The restriction will be reviewed by 2027-01-02T03:04:05Z. You can try the model sim-small instead. Retry after 2 seconds. To appeal, visit https://acme.example/appeal"
 	if got := p.Message(); got != want {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
@@ -27,7 +27,7 @@ func TestMessageSaysEverything(t *testing.T) {
 		t.Errorf("it asks for a retry that it forbids: %s", p.Message())
 	}
 	plain := &wire.Problem{Status: 400, Code: "wrong_type", Title: "Invalid request body", Param: "stream", Detail: `"stream" must be true or false`}
-	if got, want := plain.Message(), `stream: "stream" must be true or false.`; got != want {
+	if got, want := plain.Message(), `"stream" must be true or false.`; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
@@ -72,4 +72,11 @@ func TestStrings(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestMessage_UnscopedLimit(t *testing.T) {
+	p := &wire.Problem{Status: 429, CorrectionID: "c-1", Scope: "everything", Unscoped: true, RetryAfter: 121 * time.Minute}
+	if got, want := p.Message(), "(correction c-1). The limit will allow more requests in 2 hours and 1 minute."; !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want the ending %q", got, want)
+	}
 }

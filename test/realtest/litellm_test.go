@@ -132,7 +132,7 @@ func (s *liteLLMSetup) call(t *testing.T, path, body string, header map[string]s
 func (s *liteLLMSetup) expect(t *testing.T, route liteLLMRoute, org, fields string, status int) {
 	t.Helper()
 	r, sent := s.call(t, route.path, route.request("hello", fields), bearer("sk-"+org))
-	if r.status != status || len(sent) != 1 || status != http.StatusOK && !strings.Contains(r.body, "Refused by correction") {
+	if r.status != status || len(sent) != 1 || status != http.StatusOK && !strings.Contains(r.body, "(correction c-") {
 		t.Errorf("%s%s as %s: want status %d after one request to Andon, got %d after %d: %.400s",
 			route, fields, org, status, r.status, len(sent), r.body)
 	}
@@ -258,7 +258,7 @@ func (s *liteLLMSetup) testStream(t *testing.T) {
 		id := s.andon.correct(t, "stop", "sim-large", "--fallback", "none")
 		rest, err := io.ReadAll(stream)
 		resp.Body.Close()
-		if err != nil || !strings.Contains(string(rest), "Refused by correction "+id) || s.bypassed.Swap(0) > 0 {
+		if err != nil || !strings.Contains(string(rest), "(correction "+id+")") || s.bypassed.Swap(0) > 0 {
 			t.Errorf("%s: the stream ends with %s (%v)", route, lastLines(string(rest), 4), err)
 		}
 		s.andon.lift(t, id)

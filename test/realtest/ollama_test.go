@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"andon/internal/lib/words/wordstest"
 )
 
 // ollamaLine is a response of Ollama's own API, or a line of its stream.
@@ -87,13 +89,13 @@ except ollama.ResponseError as e:
 	a := startAndonForOllama(t, startOllama(t))
 	expect := func(want string) {
 		t.Helper()
-		if out, err := exec.CommandContext(t.Context(), python, "-c", script, a.gateway, a.key).CombinedOutput(); err != nil || !strings.HasPrefix(string(out), want) {
+		if out, err := exec.CommandContext(t.Context(), python, "-c", script, a.gateway, a.key).CombinedOutput(); err != nil || !wordstest.HasPrefix(string(out), want) {
 			t.Errorf("The client printed %q (%v), want %q", out, err, want)
 		}
 	}
 	expect("listed ['smol'] 0\nshown llama\nstreamed 2\nrefused 404")
 	id := a.correct(t, "stop", "smol")
-	expect("listed [] 0\nrefused 503 Refused by correction " + id)
+	expect("listed [] 0\nrefused 503 This model has been temporarily withdrawn...(correction " + id + ")")
 }
 
 func TestOllamaAPI_Command(t *testing.T) {

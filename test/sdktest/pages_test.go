@@ -47,7 +47,7 @@ func TestPages(t *testing.T) {
 	for _, p := range programs {
 		out := run(p, "ak_of-nobody")
 		contains(t, p.page+".md with a wrong key", out, "401")
-		contains(t, p.page+".md with a wrong key", out, "key is not known")
+		contains(t, p.page+".md with a wrong key", out, "key is unknown")
 	}
 	r := f.stop(t, 0, 0)
 	for _, p := range programs {

@@ -42,7 +42,7 @@ func TestAPreviewCountsModelsWithoutAPriceAsRefused(t *testing.T) {
 	for clamp, want := range map[string]int64{"session_spend": 5, "session_steps": 0} {
 		c := correction.Correction{Kind: correction.Capability, Reason: "x", Scope: correction.Scope{All: true}, Params: correction.Params{Clamp: map[string]float64{clamp: 2}}}
 		got, err := r.PreviewBeside(c, beside, nil, correction.At(noon))
-		if err != nil || got.Refused != want || strings.Contains(strings.Join(got.Notes, "\n"), "these have none: free") != (want > 0) {
+		if err != nil || got.Refused != want || strings.Contains(strings.Join(got.Notes, "\n"), "no price in gateway.models: free") != (want > 0) {
 			t.Errorf("%s: %+v %v", clamp, got, err)
 		}
 	}

@@ -20,8 +20,8 @@ func TestADetailNamesWhatIsRestricted(t *testing.T) {
 		{correction.Correction{Kind: correction.Access, Scope: correction.Scope{Orgs: []string{"acme"}}}, "model", false},
 		{correction.Correction{Kind: correction.Access, Scope: correction.Scope{Models: []string{"sim-large"}}}, "model", true},
 		{correction.Correction{Kind: correction.Rate, Params: correction.Params{Metric: "concurrent", Limit: new(int64(1)), Per: "user"}}, "each user", true},
-		{filter("output"), "answer", true},
-		{filter("input"), "answer", false},
+		{filter("output"), "response", true},
+		{filter("input"), "response", false},
 	} {
 		if got := Detail(&c.of); strings.Contains(got, c.word) != c.want {
 			t.Errorf("%s on %v: %s", c.of.Does(), c.of.Scope, got)

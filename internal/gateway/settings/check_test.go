@@ -18,9 +18,9 @@ func TestCheckNamesFieldsAndWhatIsAllowed(t *testing.T) {
 	g.Upstreams = []Upstream{{Name: "u", Wire: "openai", BaseURL: "https://api.openai.com", Account: "maybe"}}
 	g.Models = []Model{{Name: "a", Upstream: "u", Fallback: "b"}, {Name: "b", Upstream: "u", Fallback: "a"}}
 	want := []correction.FieldError{
-		{Field: "identity.trusted_proxies", Detail: "missing...mode header..."},
-		{Field: "upstreams[0].account", Detail: `unknown rule "maybe"`, Allowed: []string{"pass", "refuse"}},
-		{Field: "models[0].fallback", Detail: "...circle: a -> b -> a"},
+		{Field: "identity.trusted_proxies", Detail: "is required...mode header..."},
+		{Field: "upstreams[0].account", Detail: `unknown value "maybe"`, Allowed: []string{"pass", "refuse"}},
+		{Field: "models[0].fallback", Detail: "...loop...: a -> b -> a"},
 	}
 	got := g.Check()
 	for i := range min(len(got), len(want)) {

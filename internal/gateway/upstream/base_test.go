@@ -54,12 +54,12 @@ func TestAVersionInTheBaseURLTakesThePlaceOfTheCallers(t *testing.T) {
 
 func TestBaseURLsThatCanNeverWork(t *testing.T) {
 	for _, c := range []struct{ base, wire, says string }{
-		{"https://api.openai.com/v1/chat/completions", "openai", "write https://api.openai.com/v1"},
-		{"https://api.anthropic.com/v1/messages", "anthropic", "write https://api.anthropic.com/v1"},
-		{"https://x.example/chat/completions", "openai", "write https://x.example"},
-		{"https://x.openai.azure.com/openai/deployments/d/chat/completions", "openai", "write https://x.openai.azure.com/openai/v1, ...deployment...upstream_model"},
-		{"https://generativelanguage.googleapis.com/v1beta", "openai", "write https://generativelanguage.googleapis.com/v1beta/openai"},
-		{"https://generativelanguage.googleapis.com/v1beta/openai", "gemini", "write https://generativelanguage.googleapis.com"},
+		{"https://api.openai.com/v1/chat/completions", "openai", "Use https://api.openai.com/v1"},
+		{"https://api.anthropic.com/v1/messages", "anthropic", "Use https://api.anthropic.com/v1"},
+		{"https://x.example/chat/completions", "openai", "Use https://x.example"},
+		{"https://x.openai.azure.com/openai/deployments/d/chat/completions", "openai", "Use https://x.openai.azure.com/openai/v1, ...deployment...upstream_model"},
+		{"https://generativelanguage.googleapis.com/v1beta", "openai", "Use https://generativelanguage.googleapis.com/v1beta/openai"},
+		{"https://generativelanguage.googleapis.com/v1beta/openai", "gemini", "Use https://generativelanguage.googleapis.com"},
 		{"ftp://x.example", "openai", "http"},
 		{"https://l-aiplatform.googleapis.com/v1/projects/p/locations/l/publishers/google", "gemini", "/endpoints/openapi"},
 

@@ -42,7 +42,7 @@ var ErrNoResponders = errors.New("no gateway or control plane is listening for t
 
 // ErrRefused means that the server is reached, but does not accept this client's certificate or
 // token. The client keeps trying.
-var ErrRefused = errors.New("the message bus rejected this credential or token; see the control plane's log for the reason")
+var ErrRefused = errors.New("the message bus is not connected, because it rejected this credential or token; see the control plane's log for the reason")
 
 // Msg is one message received.
 type Msg struct {

@@ -374,7 +374,7 @@ func TestWrongTokenIsKeptOut(t *testing.T) {
 		if err := b.Flush(c); err == nil || b.Connected() {
 			t.Fatal("let in")
 		}
-		if err := b.Publish("x", nil); err == nil || !strings.Contains(err.Error(), "the bus is not connected") {
+		if err := b.Publish("x", nil); err == nil || !strings.Contains(err.Error(), "the message bus is not connected") {
 			t.Fatalf("publish: %v", err)
 		}
 	}

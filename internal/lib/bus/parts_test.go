@@ -77,7 +77,7 @@ func TestWhatDoesNotFitIsAnError(t *testing.T) {
 		t.Fatal("a part was taken for an answer")
 	}
 	var large *TooLarge
-	if err := wait(t, said); !errors.As(err, &large) || !strings.Contains(err.Error(), "update it") || !strings.Contains(err.Error(), "max_payload") {
+	if err := wait(t, said); !errors.As(err, &large) || !strings.Contains(err.Error(), "needs an upgrade") || !strings.Contains(err.Error(), "max_payload") {
 		t.Errorf("%v", err)
 	}
 	if err := b.Publish("andon.order", make([]byte, 1<<20+1)); !errors.As(err, &large) {

@@ -104,7 +104,7 @@ func TestCompileSaysWhichEntryIsWrong(t *testing.T) {
 		spec        Spec
 		field, says string
 	}{
-		"nothing":             {Spec{}, "literals", "at least one literal"},
+		"nothing":             {Spec{}, "literals", "at least one text pattern"},
 		"empty":               {Spec{Literals: []string{"a", ""}}, "literals[1]", "1 to 1024"},
 		"long":                {Spec{Literals: []string{strings.Repeat("x", 1025)}}, "literals[0]", "1025 bytes"},
 		"not UTF-8":           {Spec{Literals: []string{"a\xff"}}, "literals[0]", "UTF-8"},
@@ -121,7 +121,7 @@ func TestCompileSaysWhichEntryIsWrong(t *testing.T) {
 		"empty text":          {Spec{Regexps: []string{"a?"}}, "regexps[0]", "empty text"},
 		"assertion":           {Spec{Regexps: []string{`\b`}}, "regexps[0]", "empty text"},
 		"invisible expr":      {Spec{Regexps: []string{"[\u200B\u2060]a?"}, Fold: true}, "regexps[0]", "empty text"},
-		"no text":             {Spec{Regexps: []string{`a[^\x00-\x{10FFFF}]`}}, "regexps[0]", "no text"},
+		"no text":             {Spec{Regexps: []string{`a[^\x00-\x{10FFFF}]`}}, "regexps[0]", "never match"},
 		"long expr":           {Spec{Regexps: []string{strings.Repeat("x", MaxRegexp+1)}}, "regexps[0]", "4096"},
 		"too much altogether": {Spec{Regexps: many(400, `(?:.{1,10}x){20}`)}, "regexps[", "instructions"},
 	} {

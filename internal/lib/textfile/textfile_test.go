@@ -58,16 +58,16 @@ func TestWhatIsNotTextIsRefused(t *testing.T) {
 		{"M\xfcller", 1, "Windows-1252"},
 		{fill + "M\xfcller", 5001, "iconv -f WINDOWS-1252 -t UTF-8"},
 		{strings.Repeat("é", 50_000) + "\xfc.", 1, "byte 0xfc"},
-		{"\xcf\xf0\xe8\xe2\xe5\xf2", 1, "an encoding of an older system"},
-		{"a\nb\xe6\x96", 2, "cut off"},
+		{"\xcf\xf0\xe8\xe2\xe5\xf2", 1, "a legacy encoding"},
+		{"a\nb\xe6\x96", 2, "truncated"},
 		{"a\x00\n\x00b\x00c\x00", 1, "UTF-16 without a byte-order mark"},
 		{"\x7fELF and then\x00 a long binary text", 1, "binary data"},
 		{"PK\x03\x04\x14\x00", 1, "CSV UTF-8"},
 		{"\x1f\x8b\x08\x00", 1, "unpack it first"},
 		{"\xff\xfe\x00\x00a\x00\x00\x00", 1, "UTF-32"},
-		{"\xff\xfea\x00\n\x00b", 2, "ends within a character"},
-		{"\xff\xfea\x00\x00\xd8a\x00", 1, "half a character"},
-		{"\xff\xfea\x00\x00\xd8", 1, "ends within a character"},
+		{"\xff\xfea\x00\n\x00b", 2, "ends in the middle of a character"},
+		{"\xff\xfea\x00\x00\xd8a\x00", 1, "incomplete character"},
+		{"\xff\xfea\x00\x00\xd8", 1, "ends in the middle of a character"},
 	} {
 		_, err := textfile.Decode([]byte(c.data))
 		var e *textfile.Error

@@ -27,17 +27,17 @@ func faults(r *Reader) string {
 func TestFaultsNamePlaceAndWhatWasMeant(t *testing.T) {
 	for text, want := range map[string]string{
 		"name: a\ncont: 1\n":                   `f:2:1: cont: unknown field "cont"; did you mean "count"? Allowed: name, count, books, tags`,
-		"name: 7\ncount: x\n":                  "f:1:7: name: wrong type: the number \"7\" where a text is expected; write \"7\" in quotes\nf:2:8: count: wrong type: the text \"x\"; write a plain whole number",
-		"name:\n":                              "f:1:7: name: holds nothing...",
-		"name: a\nname: b\n":                   "f:2:1: name: occurs twice; first in line 1",
-		"books:\n  - name: &a x\n    <<: *a\n": "f:3:5: books[0]: ...merge (<<)...",
+		"name: 7\ncount: x\n":                  "f:1:7: name: expected text, but found the number \"7\"; write \"7\" in quotes\nf:2:8: count: expected a plain whole number, but found the text \"x\"",
+		"name:\n":                              "f:1:7: name: this field is empty...",
+		"name: a\nname: b\n":                   "f:2:1: name: this field occurs twice; it is already set on line 1",
+		"books:\n  - name: &a x\n    <<: *a\n": "f:3:5: books[0]: ...merge keys (<<)...",
 		"name: *a\n":                           "f:1:7: name: ...alias *a...anchor &a...",
 		"count: 1\n\u00a0name: a\n":            "f:2:1: ...no-break space (U+00A0)...",
-		"books:\n\t- name: a\n":                "f:2:1: ...tab...blanks...",
-		"books:\n  - name: a\n  \tcount: 1\n":  "f:3:3: ...tab...blanks...",
-		"name: a\n\tcount: 1\n":                "f:2:1: ...tab...blanks...",
+		"books:\n\t- name: a\n":                "f:2:1: ...tab...spaces...",
+		"books:\n  - name: a\n  \tcount: 1\n":  "f:3:3: ...tab...spaces...",
+		"name: a\n\tcount: 1\n":                "f:2:1: ...tab...spaces...",
 		"[" + strings.Repeat("[", maxDepth):    "f:1:33: ...32 levels...",
-		"count: 1\n\xff":                       "f:2:1: byte 0xff is not UTF-8: the file looks like Windows-1252; save the file as UTF-8, or run: iconv -f WINDOWS-1252 -t UTF-8",
+		"count: 1\n\xff":                       "f:2:1: byte 0xff is not UTF-8, and the file looks like Windows-1252; save the file as UTF-8, or run: iconv -f WINDOWS-1252 -t UTF-8",
 	} {
 		r := &Reader{Tag: "yaml", MaxWords: 1000}
 		r.Read("f", []byte(text), &shelf{})
@@ -76,7 +76,7 @@ func TestListsOfSeveralFilesAreOne(t *testing.T) {
 	if len(s.Books) != 2 || r.Places["books[1].name"].File != "b" {
 		t.Errorf("%+v %+v", s, r.Places)
 	}
-	if got := faults(r); got != "b:1:1: name: stands in two files; it is at a:1:7 already" {
+	if got := faults(r); got != "b:1:1: name: this field is already set in another file, at a:1:7; remove one of the two" {
 		t.Error(got)
 	}
 }

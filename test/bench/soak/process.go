@@ -81,7 +81,7 @@ func (p *process) stop() {
 
 // defect matches what package guard, net/http and the runtime write about a panic, and alarms about
 // the ledger, for which the load gives no reason.
-var defect = regexp.MustCompile(`"panic":|http2?: panic serving|^panic: |^fatal error: |"ALARM: [^"]*ledger`)
+var defect = regexp.MustCompile(`"panic":|http2?: panic serving|^panic: |^fatal error: |"ALARM: [^"]*(ledger|audit log)`)
 
 // checkLog returns an error if the log shows a defect.
 func (p *process) checkLog() error {

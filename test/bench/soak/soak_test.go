@@ -131,7 +131,7 @@ func TestDefectsAreFoundInLogs(t *testing.T) {
 		`{"level":"INFO","msg":"order in force"}`:                   false,
 		`{"level":"ERROR","doing":"a call","panic":"nil map"}`:      true,
 		`{"msg":"http: panic serving 127.0.0.1:1: index too high"}`: true,
-		`{"msg":"ALARM: the ledger's history has changed"}`:         true,
+		`{"msg":"ALARM: the audit log's history has changed"}`:      true,
 		"fatal error: concurrent map writes":                        true,
 	} {
 		p := &process{log: filepath.Join(t.TempDir(), "log")}

@@ -203,7 +203,7 @@ func TestPieces(t *testing.T) {
 
 func TestErrors(t *testing.T) {
 	p := &wire.Problem{Status: 503, Code: "andon_correction", Detail: "Withdrawn.", CorrectionID: "c-1", Kind: "stop"}
-	if got := string(AppendError(nil, p)); !strings.HasPrefix(got, `{"error":{"code":"service_unavailable","message":"Refused by correction c-1 (stop). Withdrawn.`) || !strings.Contains(got, `"andon_code":"andon_correction"`) {
+	if got := string(AppendError(nil, p)); !strings.HasPrefix(got, `{"error":{"code":"service_unavailable","message":"Withdrawn. The service's operator set this restriction (correction c-1).`) || !strings.Contains(got, `"andon_code":"andon_correction"`) {
 		t.Error(got)
 	}
 	if got := string(AppendStreamEnd(nil, p)); !strings.HasPrefix(got, "event: error\ndata: {\"event_type\":\"error\",\"error\":{\"code\":\"service_unavailable\"") || !strings.HasSuffix(got, "}}\n\n") {
