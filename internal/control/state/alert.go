@@ -60,7 +60,7 @@ var alertEvents = []declared{
 		}},
 	Event[entry.RaisedBody]{Type: entry.TypeAlarmRaised, Fold: foldAlarmRaised, Text: raisedText,
 		Alert: func(_ *State, _ ledger.Entry, b entry.RaisedBody) []Alert {
-			return []Alert{{Event: AlertAlarm, Text: makeSentence(b.Text)}}
+			return []Alert{{Event: AlertAlarm, Text: words.Capital(b.Text)}} // no period, because it may end with a value or a command
 		}},
 	Event[entry.RosterGapBody]{Type: entry.TypeRosterGap, Fold: foldRosterGap, Text: entry.RosterGapBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.RosterGapBody) []Alert {

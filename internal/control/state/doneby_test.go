@@ -30,7 +30,7 @@ func TestAnApprovedActIsTheRequesters(t *testing.T) {
 		entry.TypeRevoked:  entry.RevokedBody{ID: "k-1"},
 	} {
 		raw, _ := json.Marshal(body)
-		if got := s.Alerts(ledger.Entry{Seq: 6, Actor: "op-2", Type: kind, Body: raw}); len(got) != 1 || !strings.HasPrefix(got[0].Text, "ben (approved in a-1)") {
+		if got := s.Alerts(ledger.Entry{Seq: 6, Actor: "op-2", Type: kind, Body: raw}); len(got) != 1 || !strings.Contains(got[0].Text, " ben (approved in a-1)") {
 			t.Errorf("%s: %+v", kind, got)
 		}
 	}

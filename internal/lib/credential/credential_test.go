@@ -313,7 +313,7 @@ func TestFilesAreReadAgain(t *testing.T) {
 		t.Errorf("%d alarms: %q", len(alarms), alarms)
 	}
 	for _, a := range alarms {
-		if !strings.HasPrefix(a, "the previous version stays in use: ") {
+		if !strings.HasPrefix(a, "cannot reload a changed TLS file, so the previous version stays in use: ") {
 			t.Error(a)
 		}
 	}

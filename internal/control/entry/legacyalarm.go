@@ -5,6 +5,9 @@ import "strings"
 // RewordAlarm returns the text of an alarm in today's wording. An alarm is identified by its text,
 // so without this an upgrade would treat a recorded alarm as new and alert about it again.
 func RewordAlarm(text string) string {
+	if start, ok := strings.CutSuffix(text, "; nothing is erased until an operator confirms the time (andon retention clock)"); ok {
+		text = start + ". Automatic erasure of old records is paused until an operator confirms the time: andon ledger retention clock"
+	}
 	for _, r := range rewordedAlarms {
 		if rest, ok := strings.CutPrefix(text, r.earlier); ok && !strings.HasPrefix(text, r.current) {
 			return r.current + rest
@@ -15,6 +18,8 @@ func RewordAlarm(text string) string {
 
 // rewordedAlarms lists how alarms began in earlier releases, and how they begin now.
 var rewordedAlarms = []struct{ earlier, current string }{
+	{"the ledger's time jumped from ",
+		"The audit log's time jumped from "},
 	{"it cosigned ",
 		"the gateway co-signed "},
 	{"it has seen ",
@@ -27,6 +32,10 @@ var rewordedAlarms = []struct{ earlier, current string }{
 		"the control plane ignored a message whose sender used another gateway's name or a revoked credential"},
 	{"a gateway sends more messages than can be handled; the excess is dropped, and other gateways are not delayed",
 		"a gateway is sending more messages than the control plane can handle, so the excess is dropped; other gateways are not affected"},
+	{"two different emergency orders were signed with the same id; both are active. Find out who used the emergency key",
+		"two different emergency orders were signed with the same ID, and both are active. Find out who used the emergency signing key"},
+	{"after a restore, the corrections in force differ from those of the earlier state",
+		"after a revert, the active corrections do not match the earlier state that was requested"},
 	{"a legal order is due, and no correction carries it out",
 		"a legal order is due, but no correction enforces it"},
 	{"the content of a list is lost; load the list again",
@@ -47,8 +56,16 @@ var rewordedAlarms = []struct{ earlier, current string }{
 		"cannot extend corrections to the new agent sessions that restricted sessions have started"},
 	{"an alert endpoint accepts no alerts",
 		"an alert endpoint has been failing for at least 10 minutes"},
+	{"signals cannot be stored in the signal log; their senders are told",
+		"cannot write to the signal log, so incoming signals are rejected with an error"},
+	{"the signal log cannot be read, so the counts of triage cases may be too low",
+		"cannot read the signal log, so cases may show too few signals"},
 	{"old signals cannot be deleted or summarised",
 		"old signals cannot be deleted or summarized, so the signal log keeps growing"},
+	{"a trigger is reached, and its incident cannot be opened",
+		"a trigger reached its threshold, but its incident could not be opened"},
+	{"triggers cannot count or fire; this will be retried",
+		"triggers cannot count signals or open incidents; retrying"},
 	{"an outside witness has seen a ledger that contradicts this one",
 		"an external witness server that co-signs the audit log has seen a conflicting version, so the log may have been rolled back or altered"},
 	{"the ledger is not sound: keep a copy of the data folder, and run andon ledger verify",
