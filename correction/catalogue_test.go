@@ -97,11 +97,11 @@ func TestACustomerReadsWhatAScopeMeansForIt(t *testing.T) {
 	}
 	c.Kind, c.Params.Mode, c.Scope.Surfaces = Access, "allow_only", []string{"api"} // the reader is not among those that it names
 	for _, got := range []string{c.PublicScope(), c.ScopeForOrg()} {
-		if got != "model large, surface api, all callers that are not allowed by name" {
+		if got != "model large, surface api, all callers that are not on the allowlist" {
 			t.Error(got)
 		}
 	}
-	if c.Scope = (Scope{Lists: []string{"good"}}); c.PublicScope() != "all callers that are not allowed by name" {
+	if c.Scope = (Scope{Lists: []string{"good"}}); c.PublicScope() != "all callers that are not on the allowlist" {
 		t.Error(c.PublicScope())
 	}
 }
@@ -112,12 +112,12 @@ func TestScopeString(t *testing.T) {
 		full, publicly string
 	}{
 		{Scope{All: true}, "everything", "everything"},
-		{Scope{Models: []string{"sim-large"}, Orgs: []string{"acme"}}, "model sim-large, org acme", "model sim-large, your organisation"},
+		{Scope{Models: []string{"sim-large"}, Orgs: []string{"acme"}}, "model sim-large, org acme", "model sim-large, your organization"},
 		{Scope{Orgs: []string{"acme"}, Keys: []string{"k-1"}}, "key k-1 of org acme", "this API key"},
 		{Scope{Users: []string{"a", "b"}}, "user a or b", "this end user"},
 		{Scope{Models: []string{"a", "b", "c", "d"}}, "model a or b or c or d", "model a or b or c or d"},
 		{Scope{Users: []string{"a", "b", "c", "d", "e"}}, "user a or b or c or 2 more", "this end user"},
-		{Scope{Tools: []string{"web"}, UseCases: []string{"x/y"}, When: `tier == "free"`}, `tool web, use case x/y, when tier == "free"`, "tool web, use case x/y, when certain conditions hold"},
+		{Scope{Tools: []string{"web"}, UseCases: []string{"x/y"}, When: `tier == "free"`}, `tool web, use case x/y, when tier == "free"`, "tool web, use case x/y, when certain conditions are met"},
 		{Scope{Lists: []string{"bad"}}, "list bad", "this caller (on a list of restricted callers)"},
 		{Scope{}, "nothing", "nothing"},
 	} {

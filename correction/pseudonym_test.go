@@ -81,7 +81,7 @@ func TestPseudonymsThatWouldSpareAreRefused(t *testing.T) {
 		"except.or[0].users[1]": {Params: Params{Mode: "block"}, Scope: Scope{All: true}, Except: &Scope{Orgs: []string{"acme"}, Or: []Scope{{Users: users}}}},
 	} {
 		c.Kind, c.Reason = Access, "test"
-		if err := c.Validate(time.Now()); err == nil || !strings.Contains(err.Error(), field) || !strings.Contains(err.Error(), "never spares") {
+		if err := c.Validate(time.Now()); err == nil || !strings.Contains(err.Error(), field) || !strings.Contains(err.Error(), "not to exempt or allow") {
 			t.Errorf("%s: %v", field, err)
 		}
 	}

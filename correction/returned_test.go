@@ -246,7 +246,7 @@ func TestClausesAreCheckedAndNeedTheirFeature(t *testing.T) {
 
 func TestReachesSaysWhoWasGivenBack(t *testing.T) {
 	c := stopWith("c-1", part("1", 0.01, ""), Clause{Stage: "2", Scope: Scope{Orgs: []string{"acme"}}}, part("3", 0.07, ""))
-	if got := c.Reaches(); got != "everything; given back to org acme, and to 7 % of all callers (by user)" {
+	if got := c.Reaches(); got != "everything; access restored for org acme, and for 7% of all callers (by user)" {
 		t.Error(got)
 	}
 }
@@ -261,11 +261,11 @@ func TestReachesLeavesOutStagesForOtherOrgs(t *testing.T) {
 func TestReachesGivesBackOnlyWhatWasRestricted(t *testing.T) {
 	acme, globex := Scope{Orgs: []string{"acme"}}, Scope{Orgs: []string{"globex"}}
 	c := stopWith("c-1", Clause{Stage: "1", Scope: acme}, Clause{Stage: "2", Scope: globex})
-	if c.Except = &globex; c.Reaches() != "everything, except org globex; given back to org acme" {
+	if c.Except = &globex; c.Reaches() != "everything, except org globex; access restored for org acme" {
 		t.Error(c.Reaches())
 	}
 	c = stopWith("c-1", Clause{Stage: "1", Scope: Scope{All: true}})
-	if c.Scope = globex; c.Reaches() != "org globex; given back to all callers in scope" {
+	if c.Scope = globex; c.Reaches() != "org globex; access restored for all callers in scope" {
 		t.Error(c.Reaches())
 	}
 }

@@ -38,7 +38,7 @@ func TestSessionsNeverSpare(t *testing.T) {
 		{Kind: Access, Params: Params{Mode: "allow_only"}, Scope: named},
 		{Kind: Access, Params: Params{Mode: "block"}, Scope: Scope{All: true}, Except: &named},
 	} {
-		if _, err := Compile([]Correction{c}); err == nil || !strings.Contains(err.Error(), "never spares") {
+		if _, err := Compile([]Correction{c}); err == nil || !strings.Contains(err.Error(), "cannot exempt or allow") {
 			t.Errorf("%s: %v", c.Params.Mode, err)
 		}
 	}

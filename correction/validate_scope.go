@@ -5,9 +5,8 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"andon/internal/lib/words"
-
 	"andon/internal/lib/field"
+	"andon/internal/lib/words"
 )
 
 // check validates one scope; field is "scope" or "except". bounded also checks the number of

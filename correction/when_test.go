@@ -57,15 +57,15 @@ func TestWhenHasABound(t *testing.T) {
 
 func TestWhenErrors(t *testing.T) {
 	for expr, want := range map[string]string{
-		`model ==`:                            "line 1, column 9: ",
-		"stream &&\n  prompt":                 "line 2, column 3: undeclared reference to 'prompt'",
-		`model == 3`:                          "line 1, column 7: found no matching overload for '_==_' applied to '(string, int)'",
-		`model.matches("(")`:                  "cannot be evaluated: ",
+		`model ==`:                            "...line 1, column 9: ",
+		"stream &&\n  prompt":                 "...line 2, column 3: undeclared reference to 'prompt'",
+		`model == 3`:                          "...line 1, column 7: found no matching overload for '_==_' applied to '(string, int)'",
+		`model.matches("(")`:                  "...cannot be evaluated: ",
 		`1`:                                   "...true or false...int",
 		strings.Repeat("(", 2000):             "expression recursion limit exceeded: 250",
-		`"` + strings.Repeat("x", 2048) + `"`: "has 2050 bytes; at most 2048",
+		`"` + strings.Repeat("x", 2048) + `"`: "...2050 bytes...2048",
 		`dyn(model)`:                          "...true or false...dyn",
-		"model == \"\xff\"":                   "is not valid UTF-8",
+		"model == \"\xff\"":                   "...is not valid UTF-8",
 	} {
 		_, err := compileWhen(expr)
 		if err == nil || !wordstest.HasPrefix(err.Error(), want) || strings.Contains(err.Error(), "\n") {

@@ -185,7 +185,7 @@ func hits(v *api.Correction, now time.Time) string {
 
 func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 	now := c.Now()
-	rows := [][]string{{"ID", "STATE", "ACTION", "SCOPE", "ENFORCED", "PROBES", "HITS", "OPERATOR", "ENDS", "REASON"}}
+	rows := [][]string{{"ID", "STATE", "CORRECTION", "ENFORCED", "PROBES", "HITS", "OPERATOR", "ENDS", "REASON"}}
 	for _, v := range vs {
 		ends := "when lifted"
 		if !v.DecideBy.IsZero() {
@@ -210,7 +210,7 @@ func (c *command) printCorrections(w io.Writer, vs []api.Correction) {
 		if v.Exercise {
 			state += ", exercise"
 		}
-		rows = append(rows, []string{v.ID, state, v.Does(), c.Cut(v.Reaches(), 60), enforced, verdictCell(v.Verified, v.CurrentStatus.Ended()), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
+		rows = append(rows, []string{v.ID, state, c.Cut(v.Title(), 80), enforced, verdictCell(v.Verified, v.CurrentStatus.Ended()), hits(&v, now), term.Dash(c.Person(v.CreatedBy)), ends, c.Cut(v.Reason, 50)})
 	}
 	term.Table(w, rows)
 	for _, v := range vs {

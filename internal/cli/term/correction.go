@@ -30,8 +30,8 @@ func Untouched(err error, action string, rest []string) error {
 		action = "corrections " + action
 	}
 	out.Hint = "The command did not process " + strings.Join(rest, ", ") + ". To continue, run: andon " + action + " " + strings.Join(rest, " ")
-	if p.Hint != "" {
-		out.Hint = strings.TrimSuffix(p.Hint, ".") + ". " + out.Hint
+	if hint := p.Action.CommandOr(p.Hint); hint != "" {
+		out.Action, out.Hint = nil, out.Hint+" (for the error, try: "+hint+")"
 	}
 	return &out
 }

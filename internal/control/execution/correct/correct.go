@@ -135,7 +135,7 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 		q := core.Question(s, authority.Tighten, &asked, how.Share)
 		a := core.Ask(s, q)
 		ru = core.Ruled(a, how.Share, now)
-		glass, err = core.BreakGlass(s, op, &core.Wanted{Question: q, Do: "create", Subject: id, Says: state.CorrectionFully(&asked), Reason: next.Reason}, a, now)
+		glass, err = core.BreakGlass(s, op, &core.Wanted{Question: q, Do: "create", Subject: id, Says: s.Title(&asked), Reason: next.Reason}, a, now)
 	}
 	if err != nil {
 		return "", nil, err
