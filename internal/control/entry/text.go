@@ -122,11 +122,11 @@ func (b ReachedBody) Text() string {
 // Text describes the new correction.
 func (b CreatedBody) Text() string {
 	c := b.Correction
-	how, later := "is active", c.StartsAt.After(c.AppliedAt)
+	how, later := " is active", c.StartsAt.After(c.AppliedAt)
 	if c.Mode == correction.Shadow {
-		how, c.Mode = "is in shadow mode (not enforced)", "" // mentioned only once
+		how, c.Mode = " is in shadow mode (not enforced)", "" // mentioned only once
 	} else if later {
-		how = "is scheduled"
+		how = " is scheduled"
 	}
 	if later {
 		how += " from " + c.StartsAt.UTC().Format(time.RFC3339)

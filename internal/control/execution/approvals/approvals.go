@@ -54,7 +54,7 @@ func agreed(s *state.State, p *state.PendingAct, takes authority.Answer) *author
 }
 
 func noAct(id string) error {
-	return api.NewProblem("not_found", "There is no approval request "+strconv.Quote(api.Short(id))+".")
+	return api.NewProblem("not_found", "There is no approval request "+strconv.Quote(api.Short(id))+". To see all requests: andon approvals --all")
 }
 
 // openAct returns a request for approval that can still be answered.

@@ -106,7 +106,7 @@ func (c *Service) postReview(cl *core.Call, b api.Conclusion) error {
 		v := s.Authority.Reviews[id]
 		switch {
 		case v == nil:
-			return nil, api.NewProblem("not_found", "There is no review "+strconv.Quote(api.Short(id))+".")
+			return nil, api.NewProblem("not_found", "There is no review "+strconv.Quote(api.Short(id))+". To see all reviews: andon approvals reviews")
 		case v.Finding != "":
 			return nil, api.NewProblem("approval_closed", fmt.Sprintf("Review %s was already completed by %s, with the verdict %s.", v.ID, v.ReviewedBy, v.Finding))
 		}
