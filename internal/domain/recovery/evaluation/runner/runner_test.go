@@ -55,7 +55,7 @@ func TestWhatCountsAsPassed(t *testing.T) {
 		state, says string
 		calls       int
 	}{
-		"a fix":                    {failsEvery(4), says("good"), nil, evaluation.Passed, "the old version (v0) failed 5 of 20 runs, and 0 of 12", 32},
+		"a fix":                    {failsEvery(4), says("good"), nil, evaluation.Passed, "the old version (v0) failed 5 of 20 runs, and the fix (v1) failed 0 of 12", 32},
 		"its last run fails":       {failsEvery(4), failsEvery(12), nil, evaluation.Failed, "the fix (v1) failed 1 of 12", 32},
 		"no failure of the old":    {says("good"), says("good"), nil, evaluation.Unknown, "does not reproduce", 20},
 		"the old is gone":          {nil, nil, func(j *Job) { j.OldServed = false }, evaluation.Unknown, "v0 is not served", 0},
