@@ -166,10 +166,10 @@ func TestCheck(t *testing.T) {
 		"unknown act":      {func(r *Rule) { r.Acts = []Act{"destroy"} }, "acts[0]", `"destroy" is not an act`},
 		"unknown kind":     {func(r *Rule) { r.Kinds = []string{"access", "L7"} }, "kinds[1]", `"L7"`},
 		"share":            {func(r *Rule) { r.ShareOver = 25 }, "share_over", "25"},
-		"severity":         {func(r *Rule) { r.Severities = []int{0} }, "severities[0]", "0 is not a severity"},
-		"nobody":           {func(r *Rule) { r.Roles = nil }, "roles", "no one could"},
-		"unknown role":     {func(r *Rule) { r.Roles = []Role{"boss"} }, "roles[0]", `"boss" is not a role`},
-		"unknown approver": {func(r *Rule) { r.Approvers = []Role{"boss"} }, "approvers[0]", `"boss" is not a role`},
+		"severity":         {func(r *Rule) { r.Severities = []int{0} }, "severities[0]", "0 is not a valid incident severity"},
+		"nobody":           {func(r *Rule) { r.Roles = nil }, "roles", "roles are missing"},
+		"unknown role":     {func(r *Rule) { r.Roles = []Role{"boss"} }, "roles[0]", `"boss" is not an operator role`},
+		"unknown approver": {func(r *Rule) { r.Approvers = []Role{"boss"} }, "approvers[0]", `"boss" is not an operator role`},
 		"approvals":        {func(r *Rule) { r.Approvals = 10 }, "approvals", "0 to 9"},
 		"irreversible":     {func(r *Rule) { r.Acts, r.Approvals = []Act{Irreversible}, 1 }, "approvals", "at least 2"},
 		"within":           {func(r *Rule) { r.Within = 1 }, "within", "5m to 30d"},
@@ -246,7 +246,7 @@ func TestRulesThatCloseACaseTogether(t *testing.T) {
 	for name, tc := range map[string]struct {
 		rules []Rule
 		says  string
-	}{"three": {three, "a, b, c apply together"}, "no kind": {kinds, "no one could do it"}, "approvers": {other, "no one could approve it"}} {
+	}{"three": {three, "a, b, c all apply to the same action"}, "no kind": {kinds, "no one could take that action"}, "approvers": {other, "no one could approve that action"}} {
 		faults := Check(tc.rules)
 		if len(faults) == 0 || !strings.Contains(faults[0].Detail, tc.says) || faults[0].Rule != len(tc.rules)-1 {
 			t.Errorf("%s: %+v", name, faults)

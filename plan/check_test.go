@@ -179,9 +179,9 @@ var gapCases = []struct {
 }{
 	{ruleReviewPast, "plan", "due by 2026-11-25", "review_by", func(w world) { w.p.ReviewBy = dayOf("2026-11-25") }},
 	{ruleReviewNear, "plan", "due by 2026-12-20", "review_by", func(w world) { w.p.ReviewBy = dayOf("2026-12-20") }},
-	{ruleOwnerChecks, "plan", "owns the plan and checks it", "assurance", func(w world) { w.p.Assurance = "safety" }},
-	{ruleNoAssurance, "plan", "only the owner", "", func(w world) { w.p.Assurance = "" }},
-	{ruleSharedPeople, "plan", "ann would check", "assurance", func(w world) { w.p.Teams[1].Members = append(w.p.Teams[1].Members, "ann") }},
+	{ruleOwnerChecks, "plan", "Team safety both owns and audits the plan", "assurance", func(w world) { w.p.Assurance = "safety" }},
+	{ruleNoAssurance, "plan", "No independent team is assigned to audit the plan", "", func(w world) { w.p.Assurance = "" }},
+	{ruleSharedPeople, "plan", "These people are in both the team that owns the plan and the team that audits it: ann", "assurance", func(w world) { w.p.Teams[1].Members = append(w.p.Teams[1].Members, "ann") }},
 
 	{ruleTooLarge, "plan", "5001 shifts", "", func(w world) { w.p.Rosters[0].Shifts = make([]Shift, 5001) }},
 	{ruleTooLarge, "plan", "4009 corrections", "", func(w world) {
@@ -191,62 +191,62 @@ var gapCases = []struct {
 		w.p.Models = append(w.p.Models, make([]Model, 5000)...)
 	}},
 
-	{ruleDirect, "surface/api", "no correction can reach it", "  - {name: api", func(w world) { w.p.Surfaces[0].Route, w.p.Surfaces[0].Gateways = RouteDirect, nil }},
-	{ruleUnknownGateway, "surface/api/gw-1", "never seen", "  - {name: api", func(w world) { w.o.Gateways = w.o.Gateways[1:] }},
-	{ruleStaleGateway, "surface/inside/gw-2", "is stale", "  - {name: inside", func(w world) { w.o.Gateways[1].State = "stale" }},
-	{ruleStaleGateway, "surface/inside/gw-2", "is refused", "  - {name: inside", func(w world) { w.o.Gateways[1].State = "refused" }},
-	{rulePartnerControls, "partner/globex", "no correction is agreed", "  - {name: globex", func(w world) { w.p.Partners[0].Controls = nil }},
-	{rulePartnerWithin, "partner/globex", "within which time", "  - {name: globex", func(w world) { w.p.Partners[0].Within = 0 }},
+	{ruleDirect, "surface/api", "Requests through surface api do not pass a gateway, so Andon cannot restrict them", "  - {name: api", func(w world) { w.p.Surfaces[0].Route, w.p.Surfaces[0].Gateways = RouteDirect, nil }},
+	{ruleUnknownGateway, "surface/api/gw-1", "Surface api lists gateway gw-1, which has never connected to the control plane", "  - {name: api", func(w world) { w.o.Gateways = w.o.Gateways[1:] }},
+	{ruleStaleGateway, "surface/inside/gw-2", `Gateway gw-2 of surface inside is in the state "stale", so it may not enforce new corrections`, "  - {name: inside", func(w world) { w.o.Gateways[1].State = "stale" }},
+	{ruleStaleGateway, "surface/inside/gw-2", `Gateway gw-2 of surface inside is in the state "refused", so it may not enforce new corrections`, "  - {name: inside", func(w world) { w.o.Gateways[1].State = "refused" }},
+	{rulePartnerControls, "partner/globex", "Partner globex hosts your models, but has not agreed to apply any corrections", "  - {name: globex", func(w world) { w.p.Partners[0].Controls = nil }},
+	{rulePartnerWithin, "partner/globex", "The plan does not say how quickly partner globex must apply a correction", "  - {name: globex", func(w world) { w.p.Partners[0].Within = 0 }},
 	{ruleNoInternal, "model/large", "internal use", "  - {name: large", func(w world) { w.p.Surfaces[1].Internal = false }},
-	{ruleUnplannedModel, "model/secret", "not in the plan", "models", func(w world) { w.o.Models = append(w.o.Models, Served{Name: "secret"}) }},
+	{ruleUnplannedModel, "model/secret", "secret is served but missing from the plan", "models", func(w world) { w.o.Models = append(w.o.Models, Served{Name: "secret"}) }},
 	{ruleUnservedModel, "model/large", "no gateway serves it", "  - {name: large", func(w world) { w.o.Models = w.o.Models[1:] }},
-	{ruleDerivative, "derivative/large-tuned", "large's", "  - {name: large", func(w world) { w.o.Models = w.o.Models[:2] }},
+	{ruleDerivative, "derivative/large-tuned", "The plan lists large-tuned as a derivative of large, but no gateway serves it", "  - {name: large", func(w world) { w.o.Models = w.o.Models[:2] }},
 	{ruleVersion, "model/large/large-2", "large-2", "  - {name: large", func(w world) { w.o.Gateways[0].Versions["large"] = []string{"large-1", "large-2"} }},
-	{ruleUnplannedPoint, "gateway/gw-3", "no surface", "surfaces", func(w world) { w.o.Gateways = append(w.o.Gateways, Gateway{Name: "gw-3", State: "synced"}) }},
+	{ruleUnplannedPoint, "gateway/gw-3", "Gateway gw-3 is known to the control plane but missing from the plan", "surfaces", func(w world) { w.o.Gateways = append(w.o.Gateways, Gateway{Name: "gw-3", State: "synced"}) }},
 	{ruleBypassed, "surface/api", "a provider answers", "  - {name: api", func(w world) {
 		w.o.Surfaces[0] = SurfaceProbe{Surface: "api", Bypassed: true, Why: "a provider answers"}
 	}},
 	{ruleUnprobed, "surface/api", "no url", "  - {name: api", func(w world) { w.p.Surfaces[0].URL = "" }},
-	{ruleUnprobed, "surface/api", "not confirmed", "  - {name: api", func(w world) { w.p.Surfaces[0].URL = "https://moved.acme.test" }},
-	{ruleUnprobed, "surface/api", "not confirmed", "  - {name: api", func(w world) { w.o.Surfaces[0].Confirmed = false }},
+	{ruleUnprobed, "surface/api", "no test request to its url has confirmed that a gateway responds there", "  - {name: api", func(w world) { w.p.Surfaces[0].URL = "https://moved.acme.test" }},
+	{ruleUnprobed, "surface/api", "no test request to its url has confirmed that a gateway responds there", "  - {name: api", func(w world) { w.o.Surfaces[0].Confirmed = false }},
 	{ruleReviewReopened, "plan", "large has changed", "models", func(w world) {
 		w.o.ReviewDue = []ModelChange{{"large", "large has changed"}}
 		w.o.PlanDigest, _ = w.p.Digest()
 	}},
-	{ruleUnknownCallers, "traffic/orgs", "63 %", "", func(w world) { w.o.Traffic.Unknown[0].Share = 0.63 }},
+	{ruleUnknownCallers, "traffic/orgs", "The organization is unknown for 63% of requests, so a correction for one organization would miss them", "", func(w world) { w.o.Traffic.Unknown[0].Share = 0.63 }},
 
 	{ruleNoPlaybook, "threat/jailbreak", "no playbook", "    playbooks", func(w world) { w.p.Threats[0].Playbooks, w.p.Playbooks[0].Threats = nil, nil }},
-	{ruleEmptyRow, "threat/jailbreak", "name no correction", "    playbooks", func(w world) {
+	{ruleEmptyRow, "threat/jailbreak", "its playbooks contain no corrections", "    playbooks", func(w world) {
 		w.p.Playbooks[0].StopGap, w.p.Playbooks[0].Steps = nil, w.p.Playbooks[0].Steps[:1]
 	}},
 	{ruleEmptyRow, "threat/jailbreak", "gw-2 lacks", "    playbooks", func(w world) { w.o.Gateways[1].Features = []string{"rate"} }},
-	{ruleOnlyStop, "threat/jailbreak", "only answer", "    playbooks", func(w world) { w.p.Playbooks[0].StopGap, w.p.Playbooks[0].Steps[1].Correction = nil, nil }},
+	{ruleOnlyStop, "threat/jailbreak", "The only mitigation for threat jailbreak is to stop the model", "    playbooks", func(w world) { w.p.Playbooks[0].StopGap, w.p.Playbooks[0].Steps[1].Correction = nil, nil }},
 	{ruleNoIndicator, "threat/jailbreak", "no indicator", "    indicators", func(w world) { w.p.Threats[0].Indicators = nil }},
 	{ruleNoTrigger, "threat/jailbreak", "no trigger", "    triggers", func(w world) { w.p.Threats[0].Triggers = nil }},
 	{ruleThreatReview, "threat/jailbreak", "due by 2026-01-01", "    review_by", func(w world) { w.p.Threats[0].ReviewBy = dayOf("2026-01-01") }},
-	{ruleNoDetectTime, "threat/jailbreak", "no time", "    detect_within", func(w world) { w.p.Threats[0].Detect = 0 }},
+	{ruleNoDetectTime, "threat/jailbreak", "The plan does not say how quickly threat jailbreak should be detected", "    detect_within", func(w world) { w.p.Threats[0].Detect = 0 }},
 	{ruleNotMeasured, "threat/jailbreak", "how fast", "    playbooks", func(w world) { w.o.Speeds = nil }},
 
 	{ruleTriggerOwner, "trigger/many-matches", "no owner", "  - {name: many", func(w world) { w.p.Triggers[0].Owner = "" }},
-	{ruleTriggerOwner, "trigger/many-matches", "no one is in the team ghosts", "  - {name: many", func(w world) {
+	{ruleTriggerOwner, "trigger/many-matches", "its owner, team ghosts, has no members", "  - {name: many", func(w world) {
 		w.p.Triggers[0].Owner = "ghosts"
 		w.p.Teams = append(w.p.Teams, Team{Name: "ghosts"})
 	}},
-	{ruleTriggerRoster, "trigger/many-matches", "audit has no roster", "  - {name: many", func(w world) { w.p.Triggers[0].Owner = "audit" }},
-	{ruleTriggerUnused, "trigger/many-matches", "no threat", "  - {name: many", func(w world) { w.p.Threats[0].Triggers = nil }},
+	{ruleTriggerRoster, "trigger/many-matches", "Team audit owns trigger many-matches, but has no on-call roster to respond when it fires", "  - {name: many", func(w world) { w.p.Triggers[0].Owner = "audit" }},
+	{ruleTriggerUnused, "trigger/many-matches", "Trigger many-matches is not listed under any threat in the plan", "  - {name: many", func(w world) { w.p.Threats[0].Triggers = nil }},
 	{ruleTriggerSignal, "trigger/many-matches/jailbreak", "counts other", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "other" }},
 	{ruleTriggerType, "trigger/many-matches", `did you mean "filter.matched"?`, "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "filter.match" }},
 	{ruleTriggerField, "trigger/many-matches", `did you mean "user"?`, "  - {name: many", func(w world) { w.p.Triggers[0].Distinct = "users" }},
-	{ruleTriggerField, "trigger/many-matches", `never "enforced", only one of enforce, shadow`, "  - {name: many", func(w world) { w.p.Triggers[0].Where = map[string]string{"mode": "enforced"} }},
+	{ruleTriggerField, "trigger/many-matches", `the mode of filter.matched signals is never "enforced" (possible values: enforce, shadow)`, "  - {name: many", func(w world) { w.p.Triggers[0].Where = map[string]string{"mode": "enforced"} }},
 	{ruleTriggerField, "trigger/many-matches", `"acmee" has no valid API key`, "  - {name: many", func(w world) { w.p.Triggers[0].Where = map[string]string{"org": "acmee"} }},
-	{ruleTriggerType, "trigger/many-matches", "do not count trigger.fired", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "trigger.fired" }},
-	{ruleTriggerFills, "trigger/many-matches", "needs the variable key", "  - {name: many", func(w world) {
+	{ruleTriggerType, "trigger/many-matches", "triggers cannot count signals of the type trigger.fired", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "trigger.fired" }},
+	{ruleTriggerFills, "trigger/many-matches", "Trigger many-matches cannot supply the variable key, which the temporary containment of playbook jailbreak needs", "  - {name: many", func(w world) {
 		w.p.Triggers[0].StopGap, w.p.Triggers[0].Per = false, "user"
 		w.p.Playbooks[0].StopGap.Corrections[0].Scope.Keys = []string{"__key__:value"}
 	}},
-	{ruleTriggerWindow, "trigger/many-matches", "longer than the retention", "  - {name: many", func(w world) { w.p.Triggers[0].Window = 31 * day }},
-	{ruleTriggerApplies, "trigger/many-matches", "anyone can send report.public", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "report.public" }},
-	{ruleTriggerProposes, "trigger/many-matches", "nothing", "  - {name: many", func(w world) { w.p.Triggers[0].Playbook = "" }},
+	{ruleTriggerWindow, "trigger/many-matches", "the trigger's window of 31d is longer than the signal retention period of 30d, so its count is incomplete after a restart", "  - {name: many", func(w world) { w.p.Triggers[0].Window = 31 * day }},
+	{ruleTriggerApplies, "trigger/many-matches", "any member of the public can send signals of the type report.public", "  - {name: many", func(w world) { w.p.Triggers[0].Signal = "report.public" }},
+	{ruleTriggerProposes, "trigger/many-matches", "Trigger many-matches has no playbook to suggest when it fires", "  - {name: many", func(w world) { w.p.Triggers[0].Playbook = "" }},
 
 	{ruleNotEnforceable, "playbook/jailbreak/filter", "gw-1 lacks capability.filter", "      - {name: filter", func(w world) {
 		w.o.Gateways[0].Features = slices.DeleteFunc(w.o.Gateways[0].Features, func(f string) bool { return f == "capability.filter" })
@@ -257,61 +257,61 @@ var gapCases = []struct {
 	{ruleNotEnforceable, "playbook/jailbreak/stop_gap", "gw-1 lacks access", "        - {kind: access", func(w world) {
 		w.o.Gateways[0].Features = []string{"stop", "capability.filter"}
 	}},
-	{ruleNeverDrilled, "playbook/jailbreak", "never drilled", "    tested_at", func(w world) { w.o.Drills = nil }},
+	{ruleNeverDrilled, "playbook/jailbreak", "Playbook jailbreak has never been rehearsed in an exercise. The plan declares a test on 2026-10-01, but only tests that Andon recorded count", "    tested_at", func(w world) { w.o.Drills = nil }},
 	{ruleDrillOld, "playbook/jailbreak", "2025-11-01", "    tested_at", func(w world) { w.o.Drills[0].At = dayOf("2025-11-01").Time }},
-	{ruleDrillMissed, "drill/halt", "never held", "  - {what: halt", func(w world) { w.o.Held = nil }},
+	{ruleDrillMissed, "drill/halt", "The scheduled halt drill is overdue (never run; next due 2026-12-01 10:00 UTC)", "  - {what: halt", func(w world) { w.o.Held = nil }},
 	{ruleDrillMissed, "drill/backup", "(dr-1)", "", func(w world) {
 		w.p.Drills = []DrillSchedule{{What: DrillBackup, Every: day}}
 		w.o.Held = []DrillHeld{{What: DrillBackup, ID: "dr-1", At: checkedAt.AddDate(0, 0, -5), Passed: true}}
 	}},
-	{ruleDrillFailed, "drill/halt", "dr-2 has failed", "", func(w world) { w.o.Held = []DrillHeld{{What: DrillHalt, ID: "dr-2", At: checkedAt}} }},
-	{ruleFewSamples, "plan", "stage 1 needs 2995731 calls, and will see about", "    - {share: 1", func(w world) { w.p.Restoration.Steps[0].Pass = "under(finds, served, 0.000001)" }},
-	{ruleNoEvidence, "playbook/jailbreak", "before it takes evidence", "      - {name: ", func(w world) {
+	{ruleDrillFailed, "drill/halt", "The last halt drill (dr-2) failed", "", func(w world) { w.o.Held = []DrillHeld{{What: DrillHalt, ID: "dr-2", At: checkedAt}} }},
+	{ruleFewSamples, "plan", "stage 1 needs 2995731 requests to pass, but can expect only about 10000 in 10h", "    - {share: 1", func(w world) { w.p.Restoration.Steps[0].Pass = "under(finds, served, 0.000001)" }},
+	{ruleNoEvidence, "playbook/jailbreak", "Playbook jailbreak applies a correction before it saves evidence", "      - {name: ", func(w world) {
 		s := w.p.Playbooks[0].Steps
 		s[0], s[1] = s[1], s[0]
 	}},
-	{rulePlaybookGap, "playbook/jailbreak", "no stop_gap", "    stop_gap", func(w world) { w.p.Playbooks[0].StopGap = nil }},
-	{rulePartnerCannot, "playbook/jailbreak/stop", "globex does not carry out stop", "      - {name: stop", func(w world) {
+	{rulePlaybookGap, "playbook/jailbreak", "Playbook jailbreak has no temporary containment that responders can apply as a first step", "    stop_gap", func(w world) { w.p.Playbooks[0].StopGap = nil }},
+	{rulePartnerCannot, "playbook/jailbreak/stop", `Playbook jailbreak has a correction of the kind "stop", which partner globex has not agreed to apply`, "      - {name: stop", func(w world) {
 		w.p.Playbooks[0].Steps[2].Correction.Scope = correction.Scope{All: true}
 		w.p.Partners[0].Controls = []string{"access", "capability"}
 	}},
 
-	{ruleNoFallback, "model/large", "no reason", "  - {name: large", func(w world) { w.p.Models[0].Fallback = "" }},
-	{ruleNoFallback, "model/small", "no reason", "  - {name: small", func(w world) { w.p.Models[1].NoFallback = " " }},
+	{ruleNoFallback, "model/large", "Model large has no fallback, and the plan does not explain why", "  - {name: large", func(w world) { w.p.Models[0].Fallback = "" }},
+	{ruleNoFallback, "model/small", "Model small has no fallback, and the plan does not explain why", "  - {name: small", func(w world) { w.p.Models[1].NoFallback = " " }},
 	{ruleSharesFlaw, "fallback/reserve", "jailbreak", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].SharesWith = []string{"jailbreak"} }},
-	{ruleMayShare, "fallback/reserve", "jailbreak is a threat to both", "  - {name: reserve", func(w world) { w.p.Threats[0].Models = []string{"large", "small"} }},
-	{ruleSharesFlaw, "fallback/reserve", "made of large", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].Model = "large-tuned" }},
-	{ruleOverload, "fallback/reserve", "carries 50...peaks...51 (small 10, large 41)", "  - {name: reserve", func(w world) { w.o.Traffic.Peaks[0].Second = 41 }},
-	{ruleOverload, "fallback/reserve", "peaks add up to 60", "  - {name: reserve", func(w world) { // two names for the same capacity
+	{ruleMayShare, "fallback/reserve", "Fallback reserve and a model that it replaces are both listed under the threat jailbreak, so they may share a flaw", "  - {name: reserve", func(w world) { w.p.Threats[0].Models = []string{"large", "small"} }},
+	{ruleSharesFlaw, "fallback/reserve", "Fallback reserve has the same flaw as a model that it replaces (both are based on large)", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].Model = "large-tuned" }},
+	{ruleOverload, "fallback/reserve", "Fallback reserve can handle 50 requests per second, but would get up to 51 at peak times (small 10, large 41)", "  - {name: reserve", func(w world) { w.o.Traffic.Peaks[0].Second = 41 }},
+	{ruleOverload, "fallback/reserve", "Fallback reserve can handle 50 requests per second, but would get up to 60 at peak times (small 10, large 30, mid 20)", "  - {name: reserve", func(w world) { // two names for the same capacity
 		w.p.Models = append(w.p.Models, Model{Name: "mid", Surfaces: []string{"api", "inside"}, Fallback: "more"})
 		w.p.Fallbacks = append(w.p.Fallbacks, Fallback{Name: "more", Model: "small", For: []string{"mid"}, Capacity: 50})
 		w.o.Traffic.Peaks = append(w.o.Traffic.Peaks, Peak{"mid", 20})
 	}},
-	{ruleNeverTested, "fallback/reserve", "never tested", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].Model = "large" }},
+	{ruleNeverTested, "fallback/reserve", "The fallback model small has never been load tested in a drill. The plan declares a test on 2026-09-01, but only tests that Andon recorded count", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].Model = "large" }},
 	{ruleNeverTested, "fallback/reserve", "dr-2", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].Passed = false }},
-	{ruleNeverTested, "fallback/reserve", "measured 50", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].Capacity = 51 }},
+	{ruleNeverTested, "fallback/reserve", "The plan says that fallback reserve handles 51 requests per second, but drill dr-2 measured only 50.0", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].Capacity = 51 }},
 	{ruleTestOld, "fallback/reserve", "2026-05-01", "  - {name: reserve", func(w world) { w.o.FallbackDrills[0].At = dayOf("2026-05-01").Time }},
-	{ruleSameUpstream, "fallback/reserve", "comes from a, as large does", "  - {name: reserve", func(w world) { w.o.Models[1].Upstream = "a" }},
+	{ruleSameUpstream, "fallback/reserve", "Fallback reserve uses the same provider (a) as large, so one outage would affect both", "  - {name: reserve", func(w world) { w.o.Models[1].Upstream = "a" }},
 	{ruleNoDifferences, "fallback/reserve", "differently", "  - {name: reserve", func(w world) { w.p.Fallbacks[0].Differences = " " }},
-	{ruleFallbackUnserved, "fallback/reserve", "no gateway serves small", "  - {name: reserve", func(w world) { w.o.Models = slices.Delete(w.o.Models, 1, 2) }},
-	{ruleOtherFallback, "model/large", "fall back to none", "  - {name: large", func(w world) { w.o.Models[0].Fallback = "" }},
+	{ruleFallbackUnserved, "fallback/reserve", "Fallback reserve uses the model small, which no gateway serves", "  - {name: reserve", func(w world) { w.o.Models = slices.Delete(w.o.Models, 1, 2) }},
+	{ruleOtherFallback, "model/large", "The fallback of large is none in the gateway configuration, but small in the plan", "  - {name: large", func(w world) { w.o.Models[0].Fallback = "" }},
 
-	{ruleRoleGap, "role/responder+commander", "Sunday 03:00 to 04:00 (52 times) Europe/Berlin; 3120 min", "    shifts", func(w world) {
+	{ruleRoleGap, "role/responder+commander", "Nobody who may apply a correction or make an incident decision (responder or commander) is on call on Sunday 03:00 to 04:00 (52 times), time zone Europe/Berlin. The gaps add up to 3120 min in the next year, starting on 2026-11-29", "    shifts", func(w world) {
 		w.p.Rosters[0].Shifts[2].Days = []string{"sat"}
 		w.p.Rosters[0].Shifts = append(w.p.Rosters[0].Shifts, Shift{Days: []string{"sun"}, From: "00:00", To: "03:00", People: []string{"ann"}}, Shift{Days: []string{"sun"}, From: "04:00", To: "24:00", People: []string{"ann"}})
 	}},
-	{ruleTeamGap, "team/safety", "nobody of team safety, which owns triggers, is on call on Saturday 08:00 to Monday 00:00 (52 times)", "    shifts", func(w world) { w.p.Rosters[0].Shifts = slices.Delete(w.p.Rosters[0].Shifts, 2, 3) }},
-	{ruleNoRoster, "role/responder+commander", "tighten or decide", "rosters", func(w world) { w.p.Rosters[0].Role = authority.Auditor }},
-	{ruleNoRoster, "role/approver", "agree to loosen", "rosters", func(w world) { w.p.Authority[1].Within = correction.Duration(time.Hour) }},
-	{ruleRosterGap, "roster/audits", "nobody is on call", "rosters", func(w world) {
+	{ruleTeamGap, "team/safety", "Nobody from team safety, which owns triggers, is on call on Saturday 08:00 to Monday 00:00 (52 times), time zone Europe/Berlin. The gaps add up to 124800 min in the next year, starting on 2026-11-28", "    shifts", func(w world) { w.p.Rosters[0].Shifts = slices.Delete(w.p.Rosters[0].Shifts, 2, 3) }},
+	{ruleNoRoster, "role/responder+commander", "No on-call roster covers the role responder or commander, which is needed to apply a correction or make an incident decision", "rosters", func(w world) { w.p.Rosters[0].Role = authority.Auditor }},
+	{ruleNoRoster, "role/approver", "No on-call roster covers the role approver, which is needed to approve a request to lift or relax a correction", "rosters", func(w world) { w.p.Authority[1].Within = correction.Duration(time.Hour) }},
+	{ruleRosterGap, "roster/audits", "Nobody from roster audits is on call on Tuesday 00:00 to Monday 00:00 (51 times), Thursday 12:00 to Monday 00:00, Tuesday 00:00 to Friday 12:00, time zone UTC. The gaps add up to 450720 min in the next year, starting on 2026-11-26", "rosters", func(w world) {
 		w.p.Rosters = append(w.p.Rosters, Roster{Name: "audits", Team: "audit", Role: authority.Auditor, TimeZone: "UTC", Shifts: []Shift{{Days: []string{"mon"}, From: "00:00", To: "24:00", People: []string{"dan", "eve"}}}})
 	}},
-	{ruleNoAccount, "roster/safety/ann", "ann has no account", "    shifts", func(w world) { w.o.Accounts = w.o.Accounts[1:] }},
-	{ruleLacksRole, "roster/safety/ann", "as responder, but has the role viewer", "    shifts", func(w world) { w.o.Accounts[0].Roles = []authority.Role{authority.Viewer} }},
-	{ruleOnePerson, "roster/safety", "ann is the only person", "    shifts", func(w world) {
+	{ruleNoAccount, "roster/safety/ann", "On-call roster safety lists ann, who has no operator account", "    shifts", func(w world) { w.o.Accounts = w.o.Accounts[1:] }},
+	{ruleLacksRole, "roster/safety/ann", "Operator ann is on call as responder, but their account lacks that role (it has viewer)", "    shifts", func(w world) { w.o.Accounts[0].Roles = []authority.Role{authority.Viewer} }},
+	{ruleOnePerson, "roster/safety", "On-call roster safety depends on one person, ann", "    shifts", func(w world) {
 		w.p.Rosters[0].Shifts = []Shift{{Days: []string{Daily}, From: "00:00", To: "24:00", People: []string{"ann"}}}
 	}},
-	{ruleNoDeputy, "roster/safety/shift[0]", "only one person is on call", "      - {days: [mon, tue", func(w world) { w.p.Rosters[0].Shifts[0].Deputy = "" }},
+	{ruleNoDeputy, "roster/safety/shift[0]", "Shift 1 of roster safety has only one person on call, with no deputy", "      - {days: [mon, tue", func(w world) { w.p.Rosters[0].Shifts[0].Deputy = "" }},
 	{ruleRosterBroken, "roster/safety", "Mars", "  - name: safety", func(w world) { w.p.Rosters[0].TimeZone = "Mars/Olympus" }},
 
 	{ruleHole, "act/tighten", "stop L4 at severity 3", "authority", func(w world) {
@@ -319,44 +319,44 @@ var gapCases = []struct {
 		w.p.Authority = append(w.p.Authority, authority.Rule{Name: "small", Acts: []authority.Act{authority.Tighten}, Kinds: []string{"access", "rate", "use", "capability", "L0", "L1", "L2", "L3"}, Roles: []authority.Role{authority.Commander}})
 	}},
 	{ruleHole, "act/irreversible", "stop L6", "authority", func(w world) { w.p.Authority[2].Kinds = []string{"L5"} }},
-	{ruleBuiltIn, "act/rekey", "rekey", "authority", func(w world) { w.p.Authority[3].Acts = w.p.Authority[3].Acts[:3] }},
+	{ruleBuiltIn, "act/rekey", "No approval rule in the plan says who may replace a signing key, so the built-in rule applies to these cases: severity 1, severity 2, severity 3, severity 4", "authority", func(w world) { w.p.Authority[3].Acts = w.p.Authority[3].Acts[:3] }},
 	{ruleNobodyHolds, "role/auditor", "rest", "authority", func(w world) {
 		w.p.Authority[3].Approvers = append(w.p.Authority[3].Approvers, authority.Auditor)
 		for i := range w.o.Accounts {
 			w.o.Accounts[i].Roles = slices.DeleteFunc(slices.Clone(w.o.Accounts[i].Roles), func(r authority.Role) bool { return r == authority.Auditor })
 		}
 	}},
-	{ruleNoQuorum, "quorum/irreversible/2-of-approver", "takes 2 others of approver (final), and in total one person has", "  - {name: final", func(w world) { w.o.Accounts = w.o.Accounts[:4] }},
-	{ruleTightQuorum, "quorum/irreversible/2-of-approver", "proposed by dan, eve, fewer", "  - {name: final", func(w world) {
+	{ruleNoQuorum, "quorum/irreversible/2-of-approver", "To seal or destroy model weights, an operator needs 2 approvals from the role approver (rule final). Operators cannot approve their own requests, and only one person has such a role", "  - {name: final", func(w world) { w.o.Accounts = w.o.Accounts[:4] }},
+	{ruleTightQuorum, "quorum/irreversible/2-of-approver", "To seal or destroy model weights, an operator needs 2 approvals from the role approver (rule final). Too few other operators can approve a request from dan, eve", "  - {name: final", func(w world) {
 		w.p.Authority[2].Roles = append(w.p.Authority[2].Roles, authority.Approver)
 		w.o.Accounts = append(w.o.Accounts[:5:5], Account{"gus", []authority.Role{authority.Commander}})
 	}},
-	{ruleOwnLoosening, "act/loosen", "alone can lift a correction (loosen)", "authority", func(w world) { w.p.Authority[1].Approvals = 0 }},
+	{ruleOwnLoosening, "act/loosen", "One operator can lift a correction without anyone's approval, under these rules: loosen", "authority", func(w world) { w.p.Authority[1].Approvals = 0 }},
 
-	{ruleUnverified, "contact/desk", "answered", "  - {name: desk", func(w world) { w.o.Verified = nil }},
+	{ruleUnverified, "contact/desk", "Contact desk has not acknowledged a test message yet. The plan declares a test on 2026-11-01, but only tests that Andon recorded count", "  - {name: desk", func(w world) { w.o.Verified = nil }},
 	{ruleExampleAddress, "contacts", "desk", "contacts", func(w world) { w.o.Verified, w.p.Contacts[0].Channels[0].Address = nil, "desk@acme.example" }},
 	{ruleExampleAddress, "contacts", "desk", "contacts", func(w world) {
 		w.o.Verified, w.p.Contacts[0].Channels[0] = nil, Channel{Kind: "webhook", Address: "https://hooks.example.com/andon"}
 	}},
-	{ruleExpired, "contact/desk", "2026-08-01; every 90d", "  - {name: desk", func(w world) { w.o.Verified["desk"] = dayOf("2026-08-01").Time }},
-	{ruleOnlyPhone, "contact/desk", "has to call", "  - {name: desk", func(w world) { w.p.Contacts[0].Channels = []Channel{{Kind: "phone", Address: "+1 555 010 0100"}} }},
+	{ruleExpired, "contact/desk", "Contact desk was last verified on 2026-08-01, but must be verified every 90d", "  - {name: desk", func(w world) { w.o.Verified["desk"] = dayOf("2026-08-01").Time }},
+	{ruleOnlyPhone, "contact/desk", "Contact desk has only a phone number. Andon cannot make phone calls, so an operator must deliver each notice", "  - {name: desk", func(w world) { w.p.Contacts[0].Channels = []Channel{{Kind: "phone", Address: "+1 555 010 0100"}} }},
 	{ruleExpired, "contact/desk", "every 7d", "  - {name: desk", func(w world) { w.p.Contacts[0].Every = correction.Duration(7 * 24 * time.Hour) }},
-	{ruleNoContact, "dependant/clinic", "it has no contact", "  - {name: clinic", func(w world) { w.p.Dependants[0].Contacts = nil }},
+	{ruleNoContact, "dependant/clinic", "Dependent system clinic has no contact to notify during an incident", "  - {name: clinic", func(w world) { w.p.Dependants[0].Contacts = nil }},
 	{ruleNoSafety, "dependant/clinic", "no fallback", "  - {name: clinic", func(w world) {
 		w.p.Dependants[0].Fallback, w.p.Models[0].Fallback, w.p.Models[0].NoFallback = "", NoFallback, "x"
 	}},
-	{ruleUntested, "dependant/clinic", "never tested", "  - {name: clinic", func(w world) { w.o.Received = map[string]time.Time{"other": w.o.Received["desk"]} }},
+	{ruleUntested, "dependant/clinic", "Dependent system clinic has criticality safety, but none of its contacts has followed the link in a test message. The plan declares a test on 2026-10-10, but only tests that Andon recorded count", "  - {name: clinic", func(w world) { w.o.Received = map[string]time.Time{"other": w.o.Received["desk"]} }},
 	{ruleReceiverOld, "dependant/clinic", "2026-01-10", "  - {name: clinic", func(w world) { w.o.Received["desk"] = dayOf("2026-01-10").Time }},
-	{ruleOrgNoKeys, "dependant/clinic/clinic", "no key", "  - {name: clinic", func(w world) { w.o.Orgs = w.o.Orgs[1:] }},
+	{ruleOrgNoKeys, "dependant/clinic/clinic", "Dependent system clinic lists the organization clinic, which has no valid API key", "  - {name: clinic", func(w world) { w.o.Orgs = w.o.Orgs[1:] }},
 	{ruleUnplannedOrg, "org/ward", "criticality high", "dependants", func(w world) { w.o.Orgs = append(w.o.Orgs, OrgSeen{"ward", 1, "high"}) }},
 
-	{ruleTermsForbid, "org/globex", "forbid every correction that answers jailbreak", "    orgs", func(w world) { w.p.Terms[0].Default, w.p.Terms[0].Clauses = Forbidden, nil }},
-	{ruleTermsForbid, "org/globex", "forbid every correction that answers jailbreak", "    orgs", func(w world) { // the remaining correction is for another org
+	{ruleTermsForbid, "org/globex", "The contract terms of globex (standard) forbid every correction that mitigates the threat jailbreak", "    orgs", func(w world) { w.p.Terms[0].Default, w.p.Terms[0].Clauses = Forbidden, nil }},
+	{ruleTermsForbid, "org/globex", "The contract terms of globex (standard) forbid every correction that mitigates the threat jailbreak", "    orgs", func(w world) { // the remaining correction is for another org
 		w.p.Terms[0].Clauses = []TermClause{{Kinds: []string{"stop", "access"}, Word: Forbidden}}
 		w.p.Playbooks[0].Steps[1].Correction.Scope.Orgs = []string{"clinic"}
 	}},
-	{ruleNoTerms, "org/other", "2 keys", "terms", func(w world) { w.o.Orgs = append(w.o.Orgs, OrgSeen{"other", 2, ""}) }},
-	{ruleNoTerms, "orgs", "60 orgs, such as org-0, org-1, org-2, org-3: it has 1 key", "terms", func(w world) {
+	{ruleNoTerms, "org/other", "Organization other has 2 valid API keys, but the plan does not say which corrections its contract permits", "terms", func(w world) { w.o.Orgs = append(w.o.Orgs, OrgSeen{"other", 2, ""}) }},
+	{ruleNoTerms, "orgs", "Organization org-0 has 1 valid API key, but the plan does not say which corrections its contract permits. This check fails for 60 organizations, such as org-0, org-1, org-2, org-3", "terms", func(w world) {
 		for i := range 60 {
 			w.o.Orgs = append(w.o.Orgs, OrgSeen{Name: fmt.Sprint("org-", i), Keys: 1})
 		}
@@ -520,7 +520,7 @@ func TestTheMatrixGoesFromNarrowToBroad(t *testing.T) {
 	want := []string{
 		"filter capability.filter 2 model large, 7.2 ms, yes, yes, ",
 		"stop_gap access.block 7 model large, tier free, not measured, yes, not for clinic, globex, ",
-		"stop stop.L3 12 model large, not measured, yes, notice 1d for clinic, globex, small",
+		"stop stop.L3 12 model large, not measured, yes, 1d notice for clinic, globex, small",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

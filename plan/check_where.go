@@ -56,5 +56,5 @@ func (p *Plan) impossibleValue(kind signaltype.Type, name, value string) string 
 	if allowed == nil || slices.Contains(allowed, value) {
 		return ""
 	}
-	return fmt.Sprintf("the %s of a %s signal is never %s (possible values: %s)", name, kind.Name, quote(value), strings.Join(allowed, ", "))
+	return fmt.Sprintf("the %s of %s signals is never %s (possible values: %s)", name, kind.Name, quote(value), strings.Join(allowed, ", "))
 }

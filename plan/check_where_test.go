@@ -13,7 +13,7 @@ func TestTriggerFlaws_ImpossibleValues(t *testing.T) {
 	for _, c := range []struct{ signal, field, value, when, want string }{
 		{"filter.matched", "model", "sim-lrage", "", `"sim-lrage"; did you mean "sim-large"`},
 		{"report.customer", "model", "sim-lrage", "", `"sim-lrage"`},
-		{"alert.firing", "severity", "1", "", `never "1", only one of SEV-1`},
+		{"alert.firing", "severity", "1", "", `never "1" (possible values: SEV-1`},
 		{"alert.firing", "type", "alert", "", `never "alert"`},
 		{"traffic.calls", "outcome", "error", "", `never "error"`},
 		{"filter.matched", "network", "office", "", `"office"`},

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -59,7 +60,7 @@ func TestTheExampleOfDevelopersHasAllClasses(t *testing.T) {
 // TestTheSmallestPlanOfTheManual checks that it loads, that it needs each of its lines, and that the
 // faults of a plan without them name them all at once.
 func TestTheSmallestPlanOfTheManual(t *testing.T) {
-	manual, err := os.ReadFile("../docs/plan.md")
+	manual, err := os.ReadFile("../docs/reference/plan.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +81,7 @@ func TestTheSmallestPlanOfTheManual(t *testing.T) {
 		if faults(strings.Replace(text, line, "", 1)) == "" {
 			t.Errorf("the plan does not need %s", key)
 		}
-		if !strings.Contains(all, key+": missing") || value[0] == '[' && !strings.Contains(all, value) {
+		if !regexp.MustCompile("(?m)^"+key+": .* is missing").MatchString(all) || value[0] == '[' && !strings.Contains(all, value) {
 			t.Errorf("the faults do not name %s:\n%s", line, all)
 		}
 	}

@@ -53,7 +53,11 @@ type Fault struct {
 
 // Error returns "file:line:column: path: detail; did you mean …? allowed: …".
 func (f *Fault) Error() string {
-	return (&yamlfile.Fault{Position: yamlfile.Position(f.Position), Path: f.Path, Detail: f.Detail, Allowed: f.Allowed, Near: f.Near}).Error()
+	detail := f.Detail
+	if f.Near != "" || len(f.Allowed) > 0 {
+		detail = strings.TrimSuffix(detail, ".") // The sentence continues.
+	}
+	return (&yamlfile.Fault{Position: yamlfile.Position(f.Position), Path: f.Path, Detail: detail, Allowed: f.Allowed, Near: f.Near}).Error()
 }
 
 // Faults lists everything that is wrong with a plan, in the order of the files; at most 100. As

@@ -27,6 +27,18 @@ Andon reads every ´.yaml´ and ´.yml´ file in the folder, up to %d levels dee
 and refuses symbolic links and unknown fields. A plan can have up to %d files of %d KiB each, and %d MiB in total.
 YAML anchors work within one file, but merge keys (´<<´), tags and multiple documents are refused.
 
+This is the smallest plan that Andon accepts:
+
+´´´yaml
+andon: 1
+org: acme
+owner: operations
+review_by: 2027-06-01
+teams: [{name: operations, members: [oncall-1]}]
+surfaces: [{name: api, route: gateway, gateways: [gw-1], owner: operations}]
+models: [{name: sim-large, surfaces: [api], owner: operations}]
+´´´
+
 These rules apply unless a field's description says otherwise:
 
 - A ´name´ is unique within its section. It has up to %d letters, digits, dots, underscores or hyphens, and starts
@@ -107,7 +119,8 @@ func writeReferenceSection(t *testing.T, page *strings.Builder, typeName string,
 		if slices.Contains(def.Required, name) {
 			kind += ", required"
 		}
-		if values := cmp.Or(field.Items, field).Enum; len(values) > 0 {
+		values := cmp.Or(field.Items, field).Enum
+		if slices.ContainsFunc(values, func(v string) bool { return !strings.Contains(text, "`"+v+"`") }) {
 			text += " Values: `" + strings.Join(values, "`, `") + "`."
 		}
 		if name != stored {

@@ -9,12 +9,12 @@ const goodStage = "{share: 1, soak: 10h, samples: 10}"
 
 func TestStagesAreCheckedWithTheirLine(t *testing.T) {
 	for stage, want := range map[string]string{
-		`{share: 1, pass: "has(signals.x)"}`:                  "steps[0].pass: has is not allowed",
-		`{share: 1, breach: "'faces' in eval"}`:               "steps[0].breach: in is not allowed",
+		`{share: 1, pass: "has(signals.x)"}`:                  "steps[0].pass: a gate expression cannot use \"has\"",
+		`{share: 1, breach: "'faces' in eval"}`:               "steps[0].breach: a gate expression cannot use \"in\"",
 		`{share: 1, pass: "signals['report.costumer'] == 0"}`: "did you mean report.customer?",
 		`{share: 1, pass: "before.eror_rate < 0.1"}`:          "did you mean before.error_rate?",
-		`{share: 1, pass: "eval['Faces']"}`:                   "no regression case can have the name",
-		`{share: 0}`:                                          "steps[0].share: 0 is out of bounds",
+		`{share: 1, pass: "eval['Faces']"}`:                   "no eval can be named",
+		`{share: 0}`:                                          "steps[0].share: the share 0 is out of range",
 		`{surfaces: [insde]}`:                                 "steps[0].surfaces[0]",
 		`{share: 1, cap: {metric: requests, limit: 0}}`:       "steps[0].cap.limit",
 		`{who: {sessions: [s-1]}}`:                            "steps[0].who.sessions",
@@ -47,7 +47,7 @@ func TestChangesOfTheWayBackAreMarkedAsLoosening(t *testing.T) {
 func TestSendersAreNamedForSignalsFromOutside(t *testing.T) {
 	for senders, want := range map[string]string{
 		"report.costumer: [desk]": "did you mean report.customer?",
-		"filter.matched: [desk]":  "sends these signals itself",
+		"filter.matched: [desk]":  "produces this signal type itself",
 		"report.customer: []":     "signal_senders",
 	} {
 		_, err := Load(folder("plan.yaml", goodPlan+"signal_senders: {"+senders+"}\n"))

@@ -136,7 +136,7 @@ func TestAYearOfTwoZones(t *testing.T) {
 		t.Fatalf("%d minutes in %d gaps, every minute says %d", total, len(gaps), naive)
 	}
 	loc, _ := time.LoadLocation("Europe/Berlin")
-	if text := gapText(gaps, loc); !strings.Contains(text, "min in a year, first 2027-03-1") || !strings.Contains(text, "19:00 to 20:00") && !strings.Contains(text, "07:00 to 08:00") {
+	if text := gapText(gaps, loc); !strings.Contains(text, "min in the next year, starting on 2027-03-1") || !strings.Contains(text, "19:00 to 20:00") && !strings.Contains(text, "07:00 to 08:00") {
 		t.Error(text)
 	}
 }
@@ -151,7 +151,7 @@ func TestNobodyOnSundayAtThree(t *testing.T) {
 		t.Fatal(err)
 	}
 	loc, _ := time.LoadLocation("Europe/Berlin")
-	if got, want := gapText(gaps, loc), "Sunday 03:00 to 03:30 (52 times) Europe/Berlin; 1560 min in a year, first 2026-11-29"; got != want {
+	if got, want := gapText(gaps, loc), "Sunday 03:00 to 03:30 (52 times), time zone Europe/Berlin. The gaps add up to 1560 min in the next year, starting on 2026-11-29"; got != want {
 		t.Errorf("%s\nwant %s", got, want)
 	}
 	who, err := r.OnCall(time.Date(2026, 11, 29, 12, 0, 0, 0, time.UTC))

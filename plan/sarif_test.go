@@ -119,7 +119,7 @@ func TestSARIF(t *testing.T) {
 	result := run["results"].([]any)[0].(map[string]any)
 	text, _ := json.Marshal(result, json.Deterministic(true))
 	for _, want := range []string{`"ruleId":"ANDON-PLAN-801"`, `"level":"error"`, `"uri":"ops/the%20plan/plan.yaml"`, `"startLine":70`, `"startColumn":86`, `"kind":"external"`, `"status":"accepted"`,
-		`waived by ann until 2026-11-26 13:00 UTC (w-1): they moved`, `"fullyQualifiedName":"contact/desk"`, `contact/desk: it has not answered`, `. Send a test message`} {
+		`waived by ann until 2026-11-26 13:00 UTC (w-1): they moved`, `"fullyQualifiedName":"contact/desk"`, `contact/desk: Contact desk has not acknowledged`, `. Send a test message`} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %s", text, want)
 		}

@@ -52,14 +52,14 @@ func TestEachKindOfTriggerLoads(t *testing.T) {
 
 func TestWrongTriggersAreExplained(t *testing.T) {
 	for text, want := range map[string]string{
-		"window: 45d":                                     "window: 45d is longer than the retention of signals",
-		"window: 1h, when: scor > 1":                      "when: column 1: undeclared reference to 'scor'",
-		"window: 1h, share: 20, of: traffic.calls":        "share: 20 is not a share",
-		"window: 1h, share: 0.2":                          "of: missing",
-		"window: 1h, of: traffic.calls":                   "share: 0 is not a share",
-		"window: 1h, sum: spend, absent: true":            "has sum and absent",
-		"window: 1h, absent: true, per: user":             "the plan, which has no users",
-		"window: 1h, then: [{where: {direction: input}}]": "then[0].signal: missing",
+		"window: 45d":                                     "window: the window of 45d is longer than the signal retention period",
+		"window: 1h, when: scor > 1":                      "when: the condition has an error at column 1: undeclared reference to 'scor'",
+		"window: 1h, share: 20, of: traffic.calls":        "share: 20 is not a valid share",
+		"window: 1h, share: 0.2":                          "of: the total for the trigger's share is missing",
+		"window: 1h, of: traffic.calls":                   "share: 0 is not a valid share",
+		"window: 1h, sum: spend, absent: true":            "cannot combine the fields sum and absent",
+		"window: 1h, absent: true, per: user":             "plans do not list users",
+		"window: 1h, then: [{where: {direction: input}}]": "then[0].signal: the signal type is missing",
 	} {
 		if _, err := withTriggers(t, "{name: x, signal: filter.matched, count: 1, "+text+"}"); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v; want %s", text, err, want)
@@ -70,10 +70,10 @@ func TestWrongTriggersAreExplained(t *testing.T) {
 func TestANewPlanCountsOnlyWhatItCan(t *testing.T) {
 	for text, want := range map[string]string{
 		"signal: filter.macthed, window: 1h":                             `did you mean "filter.matched"`,
-		"signal: canary.seen, window: 1h":                                `"canary.seen" is an unknown type of signal`,
-		"signal: filter.matched, window: 1h, then: [{signal: no.such}]":  `then[0].signal: "no.such" is an unknown type`,
+		"signal: canary.seen, window: 1h":                                `"canary.seen" is neither built in nor declared`,
+		"signal: filter.matched, window: 1h, then: [{signal: no.such}]":  `then[0].signal: the signal type "no.such" is neither built in nor declared`,
 		"signal: filter.matched, window: 1h, share: 1, of: traffic.call": `did you mean "traffic.calls"`,
-		"signal: filter.matched, window: 31d":                            "window: 31d is longer than the retention of signals",
+		"signal: filter.matched, window: 31d":                            "window: the window of 31d is longer than the signal retention period",
 	} {
 		p, err := withTriggers(t, "{name: x, count: 1, "+text+"}")
 		if err != nil {

@@ -54,7 +54,7 @@ func TestReportSaysWhichRuleCounts(t *testing.T) {
 		{Name: "quick", Acts: []authority.Act{authority.Tighten}, Roles: authority.Roles, Approvals: 1, Within: correction.Duration(5 * time.Minute), Then: authority.Lapse},
 	}
 	r := Check(p, Observed{}, time.Date(2026, 11, 1, 0, 0, 0, 0, time.UTC))
-	if len(r.Together) != 1 || r.Together[0].Says != "2 others of commander or approver within 5m, else it lapses (general: number; default: roles; quick: time, what then)" {
+	if len(r.Together) != 1 || r.Together[0].Says != "needs 2 approvals from a commander or approver within 5m, or it expires (general sets approvals; default sets approvers; quick sets deadline, outcome)" {
 		t.Errorf("%+v", r.Together)
 	}
 	if len(r.NotImplemented) == 0 {

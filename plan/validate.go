@@ -97,7 +97,7 @@ func (c *checker) head() {
 		c.wrong("review_by", "the date of the plan's next review is missing; use the format 2027-01-31")
 	}
 	c.ref("owner", "teams", c.p.Owner, true)
-	c.needed("teams", len(c.p.Teams), "{name: operations, members: [ana]}")
+	c.needed("teams", len(c.p.Teams), "{name: operations, members: [oncall-1]}")
 	c.needed("surfaces", len(c.p.Surfaces), "{name: api, route: gateway, gateways: [gw-1], owner: operations}")
 	c.needed("models", len(c.p.Models), "{name: sim-large, surfaces: [api], owner: operations}")
 	c.ref("assurance", "teams", c.p.Assurance, false)

@@ -158,7 +158,7 @@ func (c *checker) condition(p *Playbook, s *Step, at string) {
 func (c *checker) choice(at string, d *Choice) {
 	c.text(at+".question", d.Question, true)
 	if len(d.Options) < 2 || len(d.Options) > MaxOptions {
-		c.add(at+".options", fmt.Sprintf("the decision has %d options, but needs 2 to %d", len(d.Options), MaxOptions))
+		c.add(at+".options", fmt.Sprintf("a decision needs 2 to %d options, but this decision has %d", MaxOptions, len(d.Options)))
 		return
 	}
 	for i, o := range d.Options {

@@ -56,46 +56,46 @@ func TestFaults(t *testing.T) {
 	stop := `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`
 	for name, tc := range map[string]struct{ text, field, detail string }{
 		"nothing":            {`{"name":"p","steps":[],"exit":[]}`, "steps", "do nothing"},
-		"name":               {`{"name":"A b","steps":[{"name":"a","wait":"1m"}],"exit":["x"]}`, "name", "not a name"},
+		"name":               {`{"name":"A b","steps":[{"name":"a","wait":"1m"}],"exit":["x"]}`, "name", `"A b" is not a valid playbook name`},
 		"no exit":            {`{"name":"p","steps":[{"name":"a","wait":"1m"}],"exit":[]}`, "exit", "missing"},
-		"no kind":            {step(`{"name":"a"}`), "steps[0]", "does nothing"},
+		"no kind":            {step(`{"name":"a"}`), "steps[0]", `step "a" has no action`},
 		"two kinds":          {step(`{"name":"a","wait":"1m","task":{"do":"x"}}`), "steps[0]", "task and wait"},
-		"twice":              {step(`{"name":"a","wait":"1m"},{"name":"a","wait":"1m"}`), "steps[1].name", "steps[0] already"},
+		"twice":              {step(`{"name":"a","wait":"1m"},{"name":"a","wait":"1m"}`), "steps[1].name", `"a" is already the name of steps[0]`},
 		"start":              {step(`{"name":"start","wait":"1m"}`), "steps[0].name", "reserved"},
-		"after nobody":       {step(`{"name":"a","after":["b"],"wait":"1m"}`), "steps[0].after[0]", `no step "b"`},
+		"after nobody":       {step(`{"name":"a","after":["b"],"wait":"1m"}`), "steps[0].after[0]", `the playbook has no step named "b"`},
 		"after itself":       {step(`{"name":"a","after":["a"],"wait":"1m"}`), "steps[0].after[0]", "itself"},
 		"circle":             {step(`{"name":"a","after":["c"],"wait":"1m"},{"name":"b","wait":"1m"},{"name":"c","wait":"1m"}`), "steps[0].after", "a ← c ← b ← a"},
 		"start not alone":    {step(`{"name":"b","wait":"1m"},{"name":"a","after":["start","b"],"wait":"1m"}`), "steps[1].after[0]", "the only value"},
-		"confirm":            {step(`{"name":"a","confirm":true,"wait":"1m"}`), "steps[0].confirm", "only for corrections"},
-		"for":                {step(`{"name":"a","for":"1h","wait":"1m"}`), "steps[0].for", "this step has none"},
-		"long for":           {step(`{"name":"a","for":"900d","correction":` + stop + `}`), "steps[0].for", "out of bounds"},
+		"confirm":            {step(`{"name":"a","confirm":true,"wait":"1m"}`), "steps[0].confirm", "only correction and notice steps can require confirmation"},
+		"for":                {step(`{"name":"a","for":"1h","wait":"1m"}`), "steps[0].for", "this field sets how long a correction stays active, but the step has no correction"},
+		"long for":           {step(`{"name":"a","for":"900d","correction":` + stop + `}`), "steps[0].for", "900d is out of range"},
 		"level":              {step(`{"name":"a","correction":` + strings.Replace(stop, "L3", "L9", 1) + `}`), "steps[0].correction.params.level", ""},
 		"L5":                 {step(`{"name":"a","correction":` + strings.Replace(stop, "L3", "L5", 1) + `}`), "steps[0].correction.params.level", ""},
-		"expiry":             {step(`{"name":"a","correction":` + strings.Replace(stop, `"reason"`, `"expires_at":"2030-01-01T00:00:00Z","reason"`, 1) + `}`), "steps[0].correction.expires_at", "use for"},
-		"incident":           {step(`{"name":"a","correction":` + strings.Replace(stop, `"reason"`, `"incident":"i-1","reason"`, 1) + `}`), "steps[0].correction.incident", "the run sets it"},
+		"expiry":             {step(`{"name":"a","correction":` + strings.Replace(stop, `"reason"`, `"expires_at":"2030-01-01T00:00:00Z","reason"`, 1) + `}`), "steps[0].correction.expires_at", `this field is not allowed in a playbook, because a fixed date may have passed when the playbook runs; set a duration in "for" instead`},
+		"incident":           {step(`{"name":"a","correction":` + strings.Replace(stop, `"reason"`, `"incident":"i-1","reason"`, 1) + `}`), "steps[0].correction.incident", "this field is not allowed in a playbook, because Andon sets the incident when the playbook runs"},
 		"model":              {step(`{"name":"a","correction":` + strings.Replace(stop, "sim-large", "gpt", 1) + `}`), "steps[0].correction.scope.models[0]", "not a model"},
 		"fallback":           {step(`{"name":"a","correction":` + strings.Replace(stop, `"reason"`, `"fallback":"gpt","reason"`, 1) + `}`), "steps[0].correction.fallback", "not a model"},
-		"cannot be enforced": {step(`{"name":"a","correction":{"kind":"capability","params":{"disable":["streaming"]},"scope":{"all":true},"reason":"r"}}`), "steps[0].correction", `step "a" has a correction (capability.disable) that cannot be enforced: gw-1 lacks capability.disable`},
+		"cannot be enforced": {step(`{"name":"a","correction":{"kind":"capability","params":{"disable":["streaming"]},"scope":{"all":true},"reason":"r"}}`), "steps[0].correction", `step "a" has a correction (capability.disable) that cannot be enforced, because gateway gw-1 lacks capability.disable`},
 		"detector":           {step(`{"name":"a","correction":{"kind":"capability","params":{"filter":{"direction":"output","detector":"toxic","action":"cut"}},"scope":{"all":true},"reason":"r"}}`), "steps[0].correction", "detector toxic"},
 		"version":            {step(`{"name":"a","correction":{"kind":"capability","params":{"pin":"0"},"scope":{"models":["sim-large"]},"reason":"r"}}`), "steps[0].correction", "version 0 of sim-large"},
-		"wait":               {step(`{"name":"a","wait":"31d"}`), "steps[0].wait", "out of bounds"},
-		"nobody told":        {step(`{"name":"a","notice":{"to":[],"text":"x"}}`), "steps[0].notice.to", "who gets the notice"},
+		"wait":               {step(`{"name":"a","wait":"31d"}`), "steps[0].wait", "31d is out of range"},
+		"nobody told":        {step(`{"name":"a","notice":{"to":[],"text":"x"}}`), "steps[0].notice.to", "the notice's recipients are missing"},
 		"contact":            {step(`{"name":"a","notice":{"to":["king"],"text":"x"}}`), "steps[0].notice.to[0]", "not a contact"},
 		"who":                {step(`{"name":"a","task":{"do":"x","who":"king"}}`), "steps[0].task.who", "not a team"},
 		"empty task":         {step(`{"name":"a","task":{"do":" "}}`), "steps[0].task.do", "missing"},
-		"one option":         {step(`{"name":"a","decision":{"question":"q","options":["a"],"default":"a","within":"1h"}}`), "steps[0].decision.options", "give 2"},
-		"default":            {step(`{"name":"a","decision":{"question":"q","options":["a","b"],"default":"c","within":"1h"}}`), "steps[0].decision.default", "one of the options"},
-		"no deadline":        {step(`{"name":"a","decision":{"question":"q","options":["a","b"],"default":"a","within":"0s"}}`), "steps[0].decision.within", "out of bounds"},
-		"if of no decision":  {step(`{"name":"a","wait":"1m"},{"name":"b","if":{"step":"a","is":["x"]},"wait":"1m"}`), "steps[1].if.step", "not another decision step"},
+		"one option":         {step(`{"name":"a","decision":{"question":"q","options":["a"],"default":"a","within":"1h"}}`), "steps[0].decision.options", "needs 2 to 16 options"},
+		"default":            {step(`{"name":"a","decision":{"question":"q","options":["a","b"],"default":"c","within":"1h"}}`), "steps[0].decision.default", `"c" is not one of the decision's options`},
+		"no deadline":        {step(`{"name":"a","decision":{"question":"q","options":["a","b"],"default":"a","within":"0s"}}`), "steps[0].decision.within", "0s is out of range"},
+		"if of no decision":  {step(`{"name":"a","wait":"1m"},{"name":"b","if":{"step":"a","is":["x"]},"wait":"1m"}`), "steps[1].if.step", `"a" is not the name of another decision step in this playbook`},
 		"if of no option":    {step(`{"name":"a","decision":{"question":"q","options":["a","b"],"default":"a","within":"1h"}},{"name":"b","if":{"step":"a","is":["x"]},"wait":"1m"}`), "steps[1].if.is[0]", "not an option"},
 		"gap too long":       {`{"name":"p","steps":[],"exit":[],"stop_gap":{"corrections":[` + stop + `],"for":"73h"}}`, "stop_gap.for", "5m to 3d"},
-		"gap too short":      {`{"name":"p","steps":[],"exit":[],"stop_gap":{"corrections":[` + stop + `],"for":"4m"}}`, "stop_gap.for", "out of bounds"},
-		"gap of nothing":     {`{"name":"p","steps":[],"exit":[],"stop_gap":{"corrections":[],"for":"1h"}}`, "stop_gap.corrections", "give 1"},
-		"gap then":           {`{"name":"p","steps":[],"exit":[],"stop_gap":{"corrections":[` + stop + `],"for":"1h","then":"vanish"}}`, "stop_gap.then", "not known"},
+		"gap too short":      {`{"name":"p","steps":[],"exit":[],"stop_gap":{"corrections":[` + stop + `],"for":"4m"}}`, "stop_gap.for", "4m is out of range"},
+		"gap of nothing":     {`{"name":"p","steps":[],"exit":[],"stop_gap":{"corrections":[],"for":"1h"}}`, "stop_gap.corrections", "the containment has 0 corrections, but needs 1 to 20"},
+		"gap then":           {`{"name":"p","steps":[],"exit":[],"stop_gap":{"corrections":[` + stop + `],"for":"1h","then":"vanish"}}`, "stop_gap.then", `"vanish" is not a valid value for this field`},
 		"variable unknown":   {step(`{"name":"a","correction":` + strings.Replace(stop, "sim-large", "__m__:value", 1) + `}`), "steps[0].correction.scope.models[0]", "not a variable"},
 		"variable in when":   {`{"name":"p","vars":[{"name":"u","default":"x"}],"steps":[{"name":"a","correction":{"kind":"stop","params":{"level":"L3"},"scope":{"when":"org == '__u__:value'"},"reason":"r"}}],"exit":["x"]}`, "steps[0].correction.scope.when", "expression"},
-		"list in a text":     {`{"name":"p","vars":[{"name":"u","default":"x","list":true}],"steps":[{"name":"a","task":{"do":"look at __u__:value"}}],"exit":["x"]}`, "steps[0].task.do", "whole element"},
-		"nested variable":    {`{"name":"p","vars":[{"name":"u","default":"__u__:value"}],"steps":[{"name":"a","wait":"1m"}],"exit":["x"]}`, "vars[0].default", "itself"},
+		"list in a text":     {`{"name":"p","vars":[{"name":"u","default":"x","list":true}],"steps":[{"name":"a","task":{"do":"look at __u__:value"}}],"exit":["x"]}`, "steps[0].task.do", "the variable u is a list, so you can use it only as a whole item of a list in a correction's scope"},
+		"nested variable":    {`{"name":"p","vars":[{"name":"u","default":"__u__:value"}],"steps":[{"name":"a","wait":"1m"}],"exit":["x"]}`, "vars[0].default", `"__u__:value" refers to a variable, which is not allowed inside a variable's value`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			faults := parse(t, tc.text).Validate(known())
@@ -110,7 +110,7 @@ func TestLadderGoesFromNarrowToBroad(t *testing.T) {
 	p := parse(t, `{"name":"p","steps":[{"name":"stop","correction":{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}},
 	 {"name":"limit","correction":{"kind":"rate","params":{"metric":"requests","limit":1,"window":"1m"},"scope":{"models":["sim-large"]},"reason":"r"}}],"exit":["x"]}`)
 	faults := p.Validate(known())
-	if len(faults) != 1 || !faults[0].Warning || faults[0].Field != "steps[1].correction" || !strings.Contains(faults[0].Detail, `"limit" takes away less than "stop"`) {
+	if len(faults) != 1 || !faults[0].Warning || faults[0].Field != "steps[1].correction" || !strings.Contains(faults[0].Detail, `"limit" is less restrictive than the earlier step "stop"`) {
 		t.Fatal(faults)
 	}
 	p.Steps[1].After = []string{Start} // parallel steps are not compared
@@ -140,11 +140,11 @@ func TestFill(t *testing.T) {
 		field, detail string
 	}{
 		"missing":    {nil, "vars.orgs", "--var orgs=… (who is seen)"},
-		"undeclared": {map[string]string{"orgs": "a", "x": "y"}, "vars.x", "not a variable"},
+		"undeclared": {map[string]string{"orgs": "a", "x": "y"}, "vars.x", "no such variable"},
 		"empty part": {map[string]string{"orgs": "a,,b"}, "vars.orgs", "empty"},
 		"two lines":  {map[string]string{"orgs": "a", "phrase": "b\nc"}, "vars.phrase", "one line"},
 		"hidden":     {map[string]string{"orgs": "a\u202eb"}, "vars.orgs", "plain text"},
-		"recursive":  {map[string]string{"orgs": "__ip__:value"}, "vars.orgs", "itself"},
+		"recursive":  {map[string]string{"orgs": "__ip__:value"}, "vars.orgs", "refers to a variable"},
 		"long":       {map[string]string{"orgs": strings.Repeat("x", 600)}, "vars.orgs", "at most 512"},
 	} {
 		if _, faults := p.Fill(tc.vars); len(faults) != 1 || faults[0].Field != tc.field || !strings.Contains(faults[0].Detail, tc.detail) {

@@ -168,7 +168,7 @@ func TestStatus(t *testing.T) {
 
 func TestWrongConditionsAreExplained(t *testing.T) {
 	for expr, want := range map[string]string{
-		"scor >= 0.9":              "column 1: undeclared reference to 'scor' (did you mean 'score'?); a signal has source",
+		"scor >= 0.9":              "column 1: undeclared reference to 'scor' (did you mean 'score'?); the available fields are source",
 		"score":                    "must be true or false",
 		"score >":                  "column 8",
 		strings.Repeat("1+", 1000): "at most 1024",

@@ -257,16 +257,16 @@ func TestSignatures(t *testing.T) {
 		doc  []byte
 		says string
 	}{
-		"changed":       {bytes.Replace(doc, []byte("A jailbreak spreads."), []byte("All is well."), 1), "it is invalid"},
-		"another key":   {first(func(s map[string]any) { s["public_key"] = der(other) }), "it is invalid"},
+		"changed":       {bytes.Replace(doc, []byte("A jailbreak spreads."), []byte("All is well."), 1), "the signature is invalid"},
+		"another key":   {first(func(s map[string]any) { s["public_key"] = der(other) }), "the signature is invalid"},
 		"no value":      {first(func(s map[string]any) { delete(s, "value") }), "value is not"},
 		"revoked":       {first(func(s map[string]any) { s["revoked"] = true }), "revoked by acme"},
 		"past":          {first(func(s map[string]any) { s["valid_until"] = "2026-09-01T00:00:00.000Z" }), "valid_until"},
 		"not yet":       {first(func(s map[string]any) { s["valid_from"] = "2027-09-01T00:00:00.000Z" }), "valid_from"},
-		"another":       {first(func(s map[string]any) { s["related_to"] = id("playbook", "x") }), "is for the playbook"},
-		"version":       {first(func(s map[string]any) { s["related_version"] = "2020-01-01T00:00:00.000Z" }), "is for the version"},
-		"algorithm":     {first(func(s map[string]any) { s["algorithm"] = "HS256" }), "allowed: Ed25519"},
-		"hash":          {first(func(s map[string]any) { s["hash_algorithm"] = "md5" }), "allowed: sha-256"},
+		"another":       {first(func(s map[string]any) { s["related_to"] = id("playbook", "x") }), "is for another playbook"},
+		"version":       {first(func(s map[string]any) { s["related_version"] = "2020-01-01T00:00:00.000Z" }), "is for another version"},
+		"algorithm":     {first(func(s map[string]any) { s["algorithm"] = "HS256" }), "use Ed25519"},
+		"hash":          {first(func(s map[string]any) { s["hash_algorithm"] = "md5" }), "use sha-256"},
 		"thumbprint":    {first(func(s map[string]any) { delete(s, "public_key"); s["thumbprint"] = "x" }), "not supported"},
 		"countersigned": {first(func(s map[string]any) { s["signature"] = map[string]any{} }), "countersigned"},
 		"unknown":       {first(func(s map[string]any) { s["x"] = 1 }), "cannot be read"},
@@ -357,7 +357,7 @@ func TestForeignPlaybooks(t *testing.T) {
 		if p.Name != "isolate-a-model" || len(p.Steps) != 7 || len(p.Vars) != 1 || p.Vars[0].Name != "host" {
 			t.Fatalf("%+v", p)
 		}
-		if s := p.Steps[1]; s.Task == nil || !strings.HasPrefix(s.Task.Do, "By hand, after reading it (bash):") || !strings.Contains(s.Task.Do, "rm -rf /") || s.Task.Who != "on-call" {
+		if s := p.Steps[1]; s.Task == nil || !strings.HasPrefix(s.Task.Do, "Review this command, then run it manually (bash):") || !strings.Contains(s.Task.Do, "rm -rf /") || s.Task.Who != "on-call" {
 			t.Errorf("%+v", s.Task)
 		}
 		if s := p.Steps[2]; !strings.Contains(s.Task.Do, "hello") {
@@ -422,7 +422,7 @@ func TestForeignPlaybooks(t *testing.T) {
 		"nothing":            {``, "not a JSON object"},
 		"a list":             {`[]`, "not a JSON object"},
 		"another thing":      {`{"type":"bundle"}`, `type is "bundle"`},
-		"another version":    {strings.Replace(good, "cacao-2.0", "cacao-1.1", 1), "allowed: cacao-2.0"},
+		"another version":    {strings.Replace(good, "cacao-2.0", "cacao-1.1", 1), "supports only cacao-2.0"},
 		"twice":              {strings.Replace(good, `"type":"playbook"`, `"type":"playbook","type":"playbook"`, 1), "RFC 7493"},
 		"twice inside":       {strings.Replace(good, `"type":"action"`, `"type":"action","type":"action"`, 1), "RFC 7493"},
 		"deep":               {strings.Replace(good, `"type":"playbook"`, `"x":`+deep+`,"type":"playbook"`, 1), "deeper"},
@@ -434,13 +434,13 @@ func TestForeignPlaybooks(t *testing.T) {
 		"revoked":            {strings.Replace(good, `"type":"playbook"`, `"revoked":true,"type":"playbook"`, 1), "revoked"},
 		"over":               {strings.Replace(good, `"type":"playbook"`, `"valid_until":"2020-01-01T00:00:00Z","type":"playbook"`, 1), "valid_until"},
 		"no start":           {strings.Replace(good, `"workflow_start":"start--`, `"workflow_start":"end--`, 1), "start step"},
-		"circle":             {workflow(start, end, act(1, at("action", 2), manual), act(2, at("action", 1), manual)), "comes back"},
-		"circle by the way":  {workflow(step("start", 1, `,"on_completion":"`+at("parallel", 1)+`"`), end, step("parallel", 1, `,"next_steps":["`+at("action", 1)+`","`+at("action", 2)+`"],"on_completion":"`+at("action", 3)+`"`), act(1, at("end", 1), manual), act(2, at("end", 1), manual), act(3, at("action", 1), manual)), "comes back"},
+		"circle":             {workflow(start, end, act(1, at("action", 2), manual), act(2, at("action", 1), manual)), "loops back"},
+		"circle by the way":  {workflow(step("start", 1, `,"on_completion":"`+at("parallel", 1)+`"`), end, step("parallel", 1, `,"next_steps":["`+at("action", 1)+`","`+at("action", 2)+`"],"on_completion":"`+at("action", 3)+`"`), act(1, at("end", 1), manual), act(2, at("end", 1), manual), act(3, at("action", 1), manual)), "loops back"},
 		"missing step":       {workflow(start, end, act(1, at("action", 9), manual)), "leads to action--00000000-0000-4000-8000-000000000009, which is not"},
 		"while":              {workflow(step("start", 1, `,"on_completion":"`+at("while-condition", 1)+`"`), end, step("while-condition", 1, `,"condition":"x","on_true":"`+at("action", 1)+`","on_completion":"`+at("end", 1)+`"`), act(1, at("end", 1), manual)), "while-condition--00000000-0000-4000-8000-000000000001: while-conditions"},
-		"type and id":        {strings.Replace(good, `"type":"end"`, `"type":"action"`, 1), "its identifier says"},
-		"bad identifier":     {strings.ReplaceAll(good, at("action", 1), "action--1"), "not an identifier"},
-		"nothing to do":      {workflow(step("start", 1, `,"on_completion":"`+at("end", 1)+`"`), end), "no step that does anything"},
+		"type and id":        {strings.Replace(good, `"type":"end"`, `"type":"action"`, 1), "its identifier starts with"},
+		"bad identifier":     {strings.ReplaceAll(good, at("action", 1), "action--1"), "not a valid step identifier"},
+		"nothing to do":      {workflow(step("start", 1, `,"on_completion":"`+at("end", 1)+`"`), end), "no step with an action"},
 		"an empty action":    {workflow(start, end, act(1, at("end", 1), "")), "no commands"},
 		"both ways":          {workflow(start, end, strings.Replace(act(1, at("end", 1), manual), `"on_completion"`, `"on_success":"`+at("end", 1)+`","on_completion"`, 1)), "cannot be combined"},
 		"different branches": {workflow(step("start", 1, `,"on_completion":"`+at("parallel", 1)+`"`), end, step("parallel", 1, `,"next_steps":["`+at("if-condition", 1)+`","`+at("if-condition", 2)+`"],"on_completion":"`+at("end", 1)+`"`), step("if-condition", 1, `,"condition":"a","on_true":"`+at("action", 1)+`","on_completion":"`+at("end", 1)+`"`), step("if-condition", 2, `,"condition":"b","on_true":"`+at("action", 1)+`","on_completion":"`+at("end", 1)+`"`), act(1, at("end", 1), manual)), "different decisions"},

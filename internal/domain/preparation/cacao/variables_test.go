@@ -27,7 +27,7 @@ func TestImport_TaskHasValuesAndTargets(t *testing.T) {
 	if faults != nil {
 		t.Fatal(faults)
 	}
-	const want = "By hand, after reading it (ssh):\nTarget: gpu-7 (ssh, 192.0.2.7, port 22)\nfrees model-7\nrestart model-7 gw.example drill __lost__:value"
+	const want = "Review this command, then run it manually (ssh):\nTarget: gpu-7 (ssh, 192.0.2.7, port 22)\nfrees model-7\nrestart model-7 gw.example drill __lost__:value"
 	if s := p.Steps[0]; s.Task.Do != want || s.Name != "restart model-7 on gw.example" {
 		t.Errorf("%s: %s", s.Name, s.Task.Do)
 	}
@@ -75,7 +75,7 @@ func TestImport_RemovesCredentialsFromURLs(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := imp.Playbook.Steps[0].Task.Do; got != want || !strings.Contains(strings.Join(imp.Notes, " "), "credentials were removed") {
+		if got := imp.Playbook.Steps[0].Task.Do; got != want || !strings.Contains(strings.Join(imp.Notes, " "), "Credentials were removed") {
 			t.Errorf("%s: %q, notes %q", command, got, imp.Notes)
 		}
 		for _, v := range imp.Playbook.Vars {

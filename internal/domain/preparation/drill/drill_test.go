@@ -114,7 +114,7 @@ func TestSlowerIsSaidOnceAndFitsTheTimesBesideIt(t *testing.T) {
 		return api.DrillRow{Wire: wire, Kind: kind, HaltMS: &ms, PreviousMS: &before, Slower: Slower(&ms, &before)}
 	}
 	g := api.DrillGateway{Name: "gw-1", Rows: []api.DrillRow{row("a", Block, 40, 20), row("a", Stop, 24, 15), row("b", Block, 41, 19), row("b", Stop, 22, 22)}}
-	if got := Notes(&g); !slices.Equal(got, []string{"gw-1 block is slower on a, b: 41 ms, was 20 ms", "gw-1 stop is slower on a: 24 ms, was 15 ms"}) {
+	if got := Notes(&g); !slices.Equal(got, []string{"gw-1 enforced the block more slowly than before on a, b (41 ms, up from 20 ms)", "gw-1 enforced the stop more slowly than before on a (24 ms, up from 15 ms)"}) {
 		t.Errorf("%q", got)
 	}
 	if cells := Lines(&g, []string{Block, Stop}, false)[0].Cells; !cells[0].Slower || cells[1].Slower { // 24 ms beside 22 ms
@@ -158,13 +158,13 @@ func TestAnExerciseIsScored(t *testing.T) {
 func TestFaultsOfAScenarioHaveTheirPlace(t *testing.T) {
 	for _, tc := range []struct{ old, new, want string }{
 		{"incident.lead", "incident.leed", "s.yaml:15:59: score[0].when: undefined field 'leed'"},
-		{`incident.lead != ""`, "incident.lead", "is not a condition"},
+		{`incident.lead != ""`, "incident.lead", "must be true or false"},
 		{"c.scope.keys.size() == 1", "c.scope.key.size() == 1", "undefined field 'key'"},
 		{"to: commander", "to: boss", "s.yaml:10:9: injects[1].to"},
-		{"at: 7m", "at: 3m", "injects[2].at: is before"},
+		{"at: 7m", "at: 3m", "injects[2].at: this event is earlier"},
 		{"count: 40", "count: -1", "injects[0].signal: count"},
-		{"lasts: 20m", "lasts: 10m", "lasts: the exercise must go on"},
-		{"pass: 6", "pass: 9", "more than the 8 points"},
+		{"lasts: 20m", "lasts: 10m", "lasts: the exercise must last beyond"},
+		{"pass: 6", "pass: 9", "higher than the 8 points"},
 		{"points: 1}", "pionts: 1}", `did you mean "points"`},
 		{"scenario: stolen-key", "", "scenario: missing"},
 	} {

@@ -117,12 +117,12 @@ func TestAFaultyGatewayFailsAlone(t *testing.T) {
 	}{
 		{target("deaf", "m"), false, "still running"},
 		{target("deaf", "m"), false, "did not acknowledge"},
-		{target("silent", "m"), false, "it did not answer: nothing came"},
-		{target("broken", "m"), false, "not by the correction"},
-		{target("forgetful", "m"), false, "did not refuse the next call"},
-		{target("wide", "m"), true, "a neighbour's stream stopped"},
-		{target("wide", "m"), true, "a neighbour's call was not served"},
-		{target("restricted", "stopped"), false, "refuse the drill's calls already"},
+		{target("silent", "m"), false, "did not respond to the drill's request: no response arrived"},
+		{target("broken", "m"), false, "other than the drill's correction"},
+		{target("forgetful", "m"), false, "should have refused the next request"},
+		{target("wide", "m"), true, "should not affect, also stopped"},
+		{target("wide", "m"), true, "should not affect, also failed"},
+		{target("restricted", "stopped"), false, "already refuse the drill's requests"},
 		{Target{Name: "old", Problem: "too old"}, false, "too old"},
 		{Target{Name: "empty"}, false, "serves no model"},
 	} {
