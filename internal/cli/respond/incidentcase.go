@@ -330,7 +330,7 @@ func (c *command) printTriage(v *api.TriageCase) {
 		c.Printf("  To list all signals in this case: andon signals list --case %s\n", v.ID)
 	}
 	for _, e := range v.Entries {
-		if all || !strings.HasPrefix(e.Type, "signal.") {
+		if all && e.Actor != "anonymous" || !strings.HasPrefix(e.Type, "signal.") { // public reports are printed with their text
 			c.Printf("%s  %-10s %s\n", c.Clock(e.At), c.Cut(c.Person(e.Actor), 10), c.Named(e.Text))
 		}
 	}

@@ -230,7 +230,7 @@ func (s *sheet) proposal(p *proposal) {
 	s.line("   %s", term.Tidy(p.Why))
 	s.line("   Remaining risk: %s", term.Tidy(p.LeavesOpen))
 	s.line("   Time to take effect: %s", term.Tidy(p.Speed))
-	s.line("   Lifting restores everything %s", term.Tidy(p.Reversible))
+	s.line("   Lifting restores everything %s.", term.Tidy(p.Reversible))
 	s.line("   %s", s.bold(p.Command))
 }
 
@@ -253,7 +253,7 @@ func (s *sheet) would(v *api.Preview) string {
 			parts = append(parts, v.Qualify(n.n, term.Plural(*n.n, n.one)))
 		}
 	}
-	if v.LiveStreams != nil {
+	if v.LiveStreams != nil && *v.LiveStreams > 0 {
 		parts = append(parts, term.Plural(*v.LiveStreams, "running request")+" would be ended")
 	}
 	if why := v.LeftOut(); why != "" {

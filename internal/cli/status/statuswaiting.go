@@ -132,7 +132,7 @@ func (c *command) printLook(o *outlook, next string) {
 	}
 	for _, r := range o.Restorations {
 		if r.State == "running" || r.State == "waiting" { // the others are among what waits
-			c.Printf("Restoration %s is %s: %s\n  %s\n", r.ID, r.State, c.Cut(r.Says, 150), c.Cut(r.Next.Says, 150))
+			c.Printf("Restoration %s is %s: %s.\n  %s.\n", r.ID, r.State, c.Cut(r.Says, 150), words.Capital(c.Cut(r.Next.Says, 150)))
 			printed = true
 		}
 	}

@@ -46,10 +46,15 @@ type Failing struct {
 }
 
 // repair returns the step for the first failing correction, unless another was put in force since it was found.
-func (f *Facts) repair() NextStep {
+func (f *Facts) repair(in *Incident) NextStep {
 	for _, x := range f.Failing {
 		if slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.Stands && c.Since.After(x.Since) }) {
 			continue
+		}
+		if x.Step.Action.Is(words.Stop) && in.Severity != Sev1 && in.Kind == Real {
+			n := f.SuggestCorrections(in, in.Subject)
+			n.Says = "test requests show that correction " + x.Step.Repairs + " is ineffective, so choose a stronger correction"
+			return n
 		}
 		n := NextStep{Step: x.Step, Permission: "correction.read"}
 		if n.Action.Is(words.Stop, words.Block) {
@@ -146,7 +151,7 @@ func (f *Facts) Next(b *Book, in *Incident) NextStep {
 // next is Next for an incident that is not merged into another, whatever has begun again.
 func (f *Facts) next(b *Book, in *Incident) NextStep {
 	lift, returning := f.wayBack(in)
-	if repair := f.repair(); repair.Action != nil && rank[in.Status] <= rank[StatusContained] && in.Status != StatusClosed {
+	if repair := f.repair(in); repair.Action != nil && rank[in.Status] <= rank[StatusContained] && in.Status != StatusClosed {
 		return repair
 	}
 	uncontained := rank[in.Status] < rank[StatusContained] && !f.contained(b, in)
@@ -286,6 +291,10 @@ func (f *Facts) contain(in *Incident) NextStep {
 		if about = Common(f.Scopes); f.Scopes[0].narrowest() <= byUsers || about.narrowest() == byNothing {
 			about = f.Scopes[0]
 			for _, s := range f.Scopes[1:] {
+				if f.Reported && s.narrowest() == byModels && len(about.Models) == 0 { // the report says where the callers were seen
+					about.Models = s.Models
+					continue
+				}
 				open = append(open, words.Quote(s.Conditions()...))
 			}
 		}
