@@ -149,7 +149,7 @@ func TestSignatures(t *testing.T) {
 		code int
 		says string
 	}{
-		"as it was":                    {edit(func(_ string, s []string) []string { return s }), 0, "sound: Verified the audit log, which has 5 entries"},
+		"as it was":                    {edit(func(_ string, s []string) []string { return s }), 0, "sound: 5 entries"},
 		"a stranger's":                 {edit(add(stranger)), 0, "NOT CHECKED...-witness...witness.example/unknown+"},
 		"another key of a known name":  {edit(add(again)), 1, "does not belong to that signer"},
 		"one line twice":               {edit(func(_ string, s []string) []string { return append(s, s[1]) }), 1, "the same signature twice"},

@@ -467,7 +467,7 @@ func run(args []string, in io.Reader, stdout, stderr io.Writer) int {
 	} else if err != nil {
 		return fail(err)
 	}
-	fmt.Fprintf(stdout, "sound: Verified the audit log, which has %d entries and is signed by %s.\nRoot hash: %s\nItems of personal data that match their signed hashes: %d\n", v.size, v.log.Name(), v.root(), v.personal)
+	fmt.Fprintf(stdout, "sound: %d entries passed verification. The audit log is signed by %s.\nRoot hash: %s\nItems of personal data that match their signed hashes: %d\n", v.size, v.log.Name(), v.root(), v.personal)
 	fmt.Fprintf(stdout, "The export is complete up to its last entry, written at %s. The audit log may have newer entries.\n", strings.Trim(v.last, `"`))
 	if len(v.rekeyed) > 0 {
 		fmt.Fprintf(stdout, "The signing key that you passed was replaced with key %08x in audit log entry %d.\n", v.log.KeyHash(), v.rekeyed[len(v.rekeyed)-1])

@@ -122,7 +122,7 @@ func TestSound(t *testing.T) {
 		code int
 		want string
 	}{
-		{with, nil, 0, "sound: Verified the audit log, which has 40 entries and is signed by example.com/andon"},
+		{with, nil, 0, "sound: 40 entries passed verification. The audit log is signed by example.com/andon"},
 		{with, nil, 0, "personal data that match their signed hashes: 3"},
 		{without, nil, 0, "personal data that match their signed hashes: 0"},
 		{without, []string{"-witness", keys, "-quorum", "2"}, 0, "At least 2 of 2 witness servers have cosigned the first 30 entries"},

@@ -157,7 +157,7 @@ func (c *command) verified(r *ledger.Report, bad *ledger.Fault) error {
 		return term.Exits(term.ExitFailed, bad.Error())
 	}
 	if c.Output != "json" {
-		c.Printf("sound: Verified the audit log, which has %s and is signed by %s.\nRoot hash: %s\n", term.Entries(r.Size), r.Key, r.Root)
+		c.Printf("sound: %s passed verification. The audit log is signed by %s.\nRoot hash: %s\n", term.Entries(r.Size), r.Key, r.Root)
 		if r.Personal+r.Erased > 0 {
 			c.Printf("Personal data: %d stored values match their hashes in the audit log, and %d were erased.\n", r.Personal, r.Erased)
 		}

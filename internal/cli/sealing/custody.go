@@ -284,7 +284,11 @@ service, withdraw the record, or unseal them with approval if they are already s
 			if c.Output == "json" {
 				return errors.Join(c.JSON(raw), c.AwaitCorrections(cmd.Context(), cl, []string{k.Correction}, sent, until))
 			}
-			result := c.Settle(cmd.Context(), cl, k.Correction, sent, until, term.Outcome{What: "stop L4: model " + strings.Join(models, ", "), Undo: "andon corrections custody withdraw " + k.ID})
+			stopped := fmt.Sprintf("Stopped %s at level L4 (%s).", strings.Join(models, ", "), k.Correction)
+			if exercise {
+				stopped = fmt.Sprintf("Created a practice stop for %s (%s), which refuses no requests.", strings.Join(models, ", "), k.Correction)
+			}
+			result := c.Settle(cmd.Context(), cl, k.Correction, sent, until, term.Outcome{Result: stopped, What: "stop L4: model " + strings.Join(models, ", "), Undo: "andon corrections custody withdraw " + k.ID})
 			c.Printf("\n")
 			if err := c.printCase(&k); err != nil {
 				return err
