@@ -45,7 +45,7 @@ func fits(t testing.TB, s *jsonschema.Schema, params []byte) error {
 // beyondSchema lists the refusals of Validate that a schema cannot express: the content of
 // durations and regular expressions, and the current time.
 var beyondSchema = []string{
-	"params.drain: 25h", "params.window: 1ms", "params.window: 744h", "params.filter.regexps[1]: ...RE2", "params.acknowledge_by: ...past",
+	"params.drain: 25h", "params.window: 1ms", "params.window: 744h", "params.filter.regexps[1]: The value is not a valid RE2", "params.acknowledge_by: The deadline for acknowledgements is in the past",
 }
 
 func TestSchemaSaysWhatValidateSays(t *testing.T) {
@@ -74,7 +74,7 @@ func TestSchemaSaysWhatValidateSays(t *testing.T) {
 		err = fits(t, compiled[c.Kind], params)
 		is := func(prefix string) bool { return strings.HasPrefix(tc.want, prefix) }
 		switch {
-		case is("params.linked: ...0 names"), is("params.filter.regexps: ...empty list"), is("params.clamp: ...parameter of"):
+		case is("params.linked: ...0 names"), is("params.filter.regexps: The list is empty"), is("params.clamp: A correction of kind"):
 			// an empty list, or object, is not written; see below
 		case slices.ContainsFunc(beyondSchema, is):
 			if err != nil {

@@ -54,12 +54,12 @@ func TestPatternFilesAsPeopleSaveThem(t *testing.T) {
 	for what, c := range map[string]struct{ data, detail, hint string }{
 		"Windows-1252":        {"internal only\ncaf\xe9\n", "line 2: ", "UTF-8"},
 		"UTF-16 with no mark": {utf16File("internal only\n", false)[2:], "line 1: ", "UTF-8"},
-		"a long line":         {"a\n" + strings.Repeat("x", 1025), "line 2: the text has 1025 bytes", "shorter"},
-		"two columns":         {"top secret;bad\r\nother;worse\r\n", "several columns", "one text on each line"},
-		"quoted columns":      {"\"top secret\",\"bad, too\"\n", "several columns", "one text on each line"},
-		"columns by tabs":     {"top secret\tbad\n", "several columns", "one text on each line"},
-		"a column's name":     {"text\r\n\"internal only\"\r\n", `begins with "text"`, "--pattern text"},
-		"nothing":             {" \n\ufeff\n", "holds no pattern", "one text"},
+		"a long line":         {"a\n" + strings.Repeat("x", 1025), "line 2 has 1025 bytes", "Shorten"},
+		"two columns":         {"top secret;bad\r\nother;worse\r\n", "several columns", "one pattern on each line"},
+		"quoted columns":      {"\"top secret\",\"bad, too\"\n", "several columns", "one pattern on each line"},
+		"columns by tabs":     {"top secret\tbad\n", "several columns", "one pattern on each line"},
+		"a column's name":     {"text\r\n\"internal only\"\r\n", `starts with "text"`, "--pattern text"},
+		"nothing":             {" \n\ufeff\n", "contains no patterns", "one pattern"},
 	} {
 		write(c.data)
 		_, err := readPatterns(name)
