@@ -286,7 +286,7 @@ func (c *command) printOptions(d *api.DecisionRecord) {
 // optionRow returns an option's row in the table of printOptions.
 func optionRow(mark string, o *api.DecisionOptionSeen) []string {
 	s := &o.Seen
-	title, narrowness := term.Shorten(term.Tidy(o.Title), 30), "none"
+	title, narrowness := term.Shorten(term.Tidy(o.Title), 36), "none"
 	if s.Narrowness > 0 {
 		narrowness = strconv.Itoa(s.Narrowness) + " of 15"
 	}

@@ -338,7 +338,7 @@ func TestTheStatusPageGetsAnUpdateWhileAnotherCorrectionStands(t *testing.T) {
 	if held.Kind != "update" || !strings.Contains(held.Text, over) || !strings.Contains(held.Text, "access is blocked") {
 		t.Errorf("%+v", held)
 	}
-	w.says("/overview", held.ID+" to the status page waits")
+	w.says("/overview", held.ID+" to the status page needs approval")
 	if own := w.send(toPublic); !strings.Contains(own.Text, over) {
 		t.Error(own.Text)
 	}

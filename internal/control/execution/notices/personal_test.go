@@ -30,6 +30,9 @@ func TestNotice_TypedTextIsAPersonalValue(t *testing.T) {
 		t.Errorf("retention does not cover the notice: %+v", retention.Items)
 	}
 
+	const password = `{"password":"amber kettle orbits seven meadows"}`
+	w.do(200, "PUT /password", password, nil)
+	w.do(200, "POST /step-up", password, nil)
 	for _, n := range []api.Notice{sent, held} {
 		w.do(200, "POST /personal/"+n.Personal+"/erase", `{"reason":"asked for"}`, nil)
 	}

@@ -59,5 +59,5 @@ func CheckAlerts(es []core.AlertEndpoint) (out []AlertFault) {
 
 // alertClock drafts entries for alerts that no command causes.
 func (c *Service) alertClock(s *state.State, early time.Time) []core.Draft {
-	return slices.Concat(c.troubledPoints(s, early), c.dueGaps(s, early), c.RaisedAlarms(translateLegacyAlarms(s)), c.recordRefusedWrites())
+	return slices.Concat(c.troubledPoints(s, early), c.dueGaps(s, early), c.RaisedAlarms(s), c.recordRefusedWrites())
 }
