@@ -107,3 +107,8 @@ func (s *Scope) Without(dims Dimension) Scope {
 func (s *Scope) NamesCallers() bool {
 	return s.Has(DimOrgs | DimUsers | DimKeys | DimIPs | DimAttributes | DimLists)
 }
+
+// CoversWholeModels reports whether the correction applies to every request to the models in its scope.
+func (c *Correction) CoversWholeModels() bool {
+	return c.Scope.HasOnly(DimModels) && c.Except == nil && (c.Share == 0 || c.Share == 1) && len(c.Returned) == 0
+}

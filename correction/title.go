@@ -90,12 +90,16 @@ func (d describer) describeAction() Wording {
 	case ActionDisable:
 		return conjugateVerb("disable", "disabled", describeDisabled(p.Disable), on+whom)
 	case ActionClamp:
+		var first string
 		var caps []string
-		for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
-			caps = append(caps, strings.ReplaceAll(name, "_", " ")+" at "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
+		for i, name := range slices.Sorted(maps.Keys(p.Clamp)) {
+			noun := strings.ReplaceAll(name, "_", " ")
+			if i == 0 {
+				first, noun = noun, ""
+			}
+			caps = append(caps, noun+" at "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
 		}
-		first, rest, _ := strings.Cut(joinAll(caps), " at ")
-		return conjugateVerb("cap", "capped", first, " at "+rest+on+whom)
+		return conjugateVerb("cap", "capped", first, joinAll(caps)+on+whom)
 	case ActionFilter:
 		texts := cmp.Or(map[string]string{"input": "prompts", "output": "responses"}[p.Filter.Direction], "prompts and responses")
 		return conjugateVerb("filter", "filtered", texts, on+whom+" ("+p.Filter.words()+" on a match)")

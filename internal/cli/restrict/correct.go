@@ -262,7 +262,7 @@ func describeApplied(v *api.Correction, hasFallback bool) string {
 		requests = "Requests over the limit"
 	case !v.Action().Refuses(), !v.Params.AcknowledgeBy.IsZero():
 		return text
-	case v.Level() >= 2 && v.Scope.HasOnly(correction.DimModels) && v.Except == nil && v.Share == 0:
+	case v.Level() >= 2 && v.CoversWholeModels():
 		requests = "New requests"
 	}
 	return fmt.Sprintf("%s %s get status %d.", text, requests, v.Status())
