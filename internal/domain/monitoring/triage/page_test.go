@@ -156,7 +156,7 @@ func TestTheOwnerOfAPoorSourceGetsATask(t *testing.T) {
 	}
 	judge(1, "false_positive")
 	d.told("detector The signal source of case t-13 found a real problem in only 4 of its last 10 cases, so team ops must review it")
-	if got := d.book.Outcomes(func(*incident.Case) bool { return true })[0]; got.Rating != d.state.Precision(kind) || got.Says() != "4 of 10 (40 %)" {
+	if got := d.book.Outcomes(func(*incident.Case) bool { return true })[0]; got.Rating != d.state.Precision(kind) || got.Says() != "4 of 10 (40%)" {
 		t.Errorf("%+v", got)
 	}
 	e, err := d.state.Review(kind, "threshold raised")
