@@ -2,8 +2,8 @@ package authority
 
 import _ "embed"
 
-// Source is the source code of the types that files hold. The JSON Schema of plans and the
-// API's description use its comments, so that each field is described only once.
+// Source is the source code of the types that files hold. The JSON Schema of plans uses its
+// comments for fields that plan/fields.txt does not describe.
 //
 //go:embed rule.go
 var Source string

@@ -305,7 +305,7 @@ func TestAnAliasBombIsSmall(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = Load(folder("a.yaml", "models: ["+strings.Repeat("*a,", 1100)+"]"))
-	if err == nil || !strings.Contains(err.Error(), "more than 1000 aliases in one file") {
+	if err == nil || !strings.Contains(err.Error(), "the file has more than 1000 aliases") {
 		t.Fatal(err)
 	}
 	_, err = Load(folder("a.yaml", "models: [&a "+strings.Repeat("x, &a ", 110)+"x]"))

@@ -8,6 +8,8 @@ import (
 )
 
 // Words describes a step in one line: "stop L3: model sim-large".
+//
+// Only the text of a correction may change. CACAO exports contain the others, and an import compares them.
 func (s *Step) Words() string {
 	switch {
 	case s.Correction != nil:
@@ -15,7 +17,7 @@ func (s *Step) Words() string {
 	case s.Task != nil:
 		return s.Task.Do
 	case s.Notice != nil:
-		return "notify " + strings.Join(s.Notice.To, ", ") + ": " + s.Notice.Text
+		return "tell " + strings.Join(s.Notice.To, ", ") + ": " + s.Notice.Text
 	case s.Evidence != nil:
 		of := "the models it is about"
 		if len(s.Evidence.Models) > 0 {
