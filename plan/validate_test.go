@@ -309,7 +309,7 @@ func TestAnAliasBombIsSmall(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = Load(folder("a.yaml", "models: [&a "+strings.Repeat("x, &a ", 110)+"x]"))
-	if err == nil || !strings.Contains(err.Error(), "more than 100 anchors in one file") {
+	if err == nil || !strings.Contains(err.Error(), "the file has more than 100 anchors") {
 		t.Fatal(err)
 	}
 }
