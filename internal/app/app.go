@@ -89,7 +89,7 @@ type stop struct {
 // New returns an App that runs parts. cfg must have been checked for these parts.
 func New(cfg *config.Config, parts Parts, log *slog.Logger) (*App, error) {
 	if parts == 0 {
-		return nil, errors.New("create app: no parts given")
+		return nil, errors.New("cannot start Andon, because no component was selected")
 	}
 	if log == nil {
 		log = slog.New(slog.DiscardHandler)
@@ -121,7 +121,7 @@ func (a *App) Start(ctx context.Context) error {
 
 func (a *App) start(ctx context.Context) error {
 	if err := os.MkdirAll(a.cfg.Data, 0o700); err != nil {
-		return fmt.Errorf("make data folder: %w", err)
+		return fmt.Errorf("cannot create the data folder: %w", err)
 	}
 	if a.parts&Sim != 0 {
 		if err := inTime(ctx, a.startSim); err != nil {
@@ -172,7 +172,7 @@ func (a *App) Stop(ctx context.Context) error {
 			one, cancel = context.WithTimeout(ctx, time.Until(deadline)/2)
 		}
 		if err := a.stops[i].fn(one); err != nil {
-			errs = append(errs, fmt.Errorf("stop %s: %w", a.stops[i].name, err))
+			errs = append(errs, fmt.Errorf("cannot shut down the %s: %w", a.stops[i].name, err))
 		}
 		cancel()
 	}
@@ -200,10 +200,10 @@ func (a *App) startSim(ctx context.Context) error {
 // explain adds advice to errors that an operator can fix.
 func (a *App) explain(err error) error {
 	if errors.Is(err, ledger.ErrInUse) {
-		return fmt.Errorf("%w: another Andon runs on %s; stop it, or set ANDON_DATA to another folder", err, a.cfg.Data)
+		return fmt.Errorf("%w. Another Andon process is using %s. Stop that process, or set ANDON_DATA to another folder", err, a.cfg.Data)
 	}
 	if errors.Is(err, ledger.ErrFull) || durable.Full(err) {
-		return fmt.Errorf("%w: free some space on the disk of %s", err, a.cfg.Data)
+		return fmt.Errorf("%w. Free some space on the disk that contains %s", err, a.cfg.Data)
 	}
 	var op *net.OpError
 	if !errors.Is(err, syscall.EADDRINUSE) && !errors.Is(err, syscall.EACCES) && !errors.Is(err, syscall.EADDRNOTAVAIL) || !errors.As(err, &op) || op.Addr == nil {
@@ -215,7 +215,7 @@ func (a *App) explain(err error) error {
 		{"gateway.admin", a.cfg.Gateway.Admin}, {"sim.listen", a.cfg.Sim.Listen},
 	} {
 		if p.addr != "" && sameAddress(p.addr, op.Addr.String()) {
-			return fmt.Errorf("%w: set %s to another address (%s is %s)", err, config.Variable(p.path), p.path, p.addr)
+			return fmt.Errorf("%w. To fix this, set %s to another address (%s is %s)", err, config.Variable(p.path), p.path, p.addr)
 		}
 	}
 	return err

@@ -171,7 +171,7 @@ func (a *App) operator() error {
 	name := a.cfg.Layout().OperatorToken()
 	data, err := keyfile.Read(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("read operator token: %w", err)
+		return fmt.Errorf("cannot read the operator token file: %w", err)
 	}
 	if token := strings.TrimSpace(string(data)); token != "" && a.control.TokenValid(token) {
 		a.OperatorToken = token
@@ -179,13 +179,13 @@ func (a *App) operator() error {
 	}
 	if !a.dev && a.control.OperatorRemoved(firstOperator) { // another administrator remains, who can be readmitted
 		if err := os.Remove(name); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			a.log.Warn("cannot delete the token of the operator who was removed; it no longer works", "file", name, "error", err)
+			a.log.Warn("cannot delete the token file of a deleted operator; the token no longer works, so you can remove the file yourself", "file", name, "error", err)
 		}
 		return nil
 	}
 	token, created, err := a.control.EnsureOperator(firstOperator)
 	if err == nil && !created {
-		a.log.Warn("the operator token was lost: made a new one", "file", name)
+		a.log.Warn("the first operator's token was missing or invalid, so Andon wrote a new token to the file", "file", name)
 		token, err = a.control.ReplaceToken(firstOperator)
 	}
 	if err != nil {
@@ -215,7 +215,7 @@ func (a *App) readmit() {
 			continue
 		}
 		if err := a.readmitOne(who); err != nil {
-			a.log.Error("cannot readmit an operator", "file", name, "error", err)
+			a.log.Error("cannot restore access for a locked-out operator who is listed in the readmit file", "file", name, "error", err)
 			left = append(left, who+"\n")
 		}
 	}
@@ -227,7 +227,7 @@ func (a *App) readmit() {
 		err = writePrivate(name, []byte(strings.Join(left, "")))
 	}
 	if err != nil {
-		a.log.Error("cannot read or update the list of operators to readmit", "file", name, "error", err)
+		a.log.Error("cannot read or update the readmit file, which lists locked-out operators whose access should be restored", "file", name, "error", err)
 	}
 }
 
@@ -240,7 +240,7 @@ func (a *App) readmitOne(who string) error {
 	if err := writePrivate(file, []byte(token+"\n")); err != nil {
 		return err
 	}
-	a.log.Warn("ALARM: an operator was readmitted: give them the enrolment token in the file, then remove the file", "operator", who, "id", id, "file", file)
+	a.log.Warn("ALARM: a locked-out operator was readmitted; give them the enrollment token from the file, then delete the file", "operator", who, "id", id, "file", file)
 	return nil
 }
 

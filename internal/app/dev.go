@@ -122,7 +122,7 @@ func (a *App) devTokens() (DevFile, error) {
 	var d DevFile
 	err := durable.ReadJSON(name, &d)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return d, fmt.Errorf("read %s (remove it to get new tokens): %w", name, err)
+		return d, fmt.Errorf("cannot read %s (delete the file to get new tokens): %w", name, err)
 	}
 	d.CallerKey, err = a.callerKey(d.CallerKey)
 	return d, err
@@ -141,7 +141,7 @@ func (a *App) awaitReady(ctx context.Context) error {
 		case ready && (synced || !hope), ctx.Err() != nil: // not an error if the user ends it during the start
 			return nil
 		case time.Now().After(deadline):
-			return fmt.Errorf("the gateway is not ready after %s: %s", startBound, cmp.Or(why, stands))
+			return fmt.Errorf("the gateway did not become ready within %s: %s", startBound, cmp.Or(why, stands))
 		}
 		time.Sleep(2 * time.Millisecond)
 	}
@@ -154,7 +154,7 @@ func (a *App) writeDev(d *DevFile) error {
 	d.Console = a.ControlURL() + a.control.LocalLink(firstOperator, true)
 	data, err := json.Marshal(d, jsontext.WithIndent("  "))
 	if err != nil {
-		return fmt.Errorf("write dev.json: %w", err)
+		return fmt.Errorf("cannot write dev.json: %w", err)
 	}
 	return writePrivate(a.cfg.Layout().Dev(), append(data, '\n'))
 }
@@ -183,42 +183,49 @@ func (a *App) printDev(out io.Writer, d *DevFile) {
 	}
 	statusPage := cmp.Or(a.cfg.Control.StatusPage.URL, "off")
 	if statusPage == "http://"+config.StatusPageListen {
-		statusPage += "  (once you run: andon serve status-page; another address: control.status_page.url)"
+		statusPage += "  (start it with: andon serve status-page)"
 	}
-	fmt.Fprintf(out, `Andon is running. Its data is in %s.
+	fmt.Fprintf(out, `Andon is running.
+  Console  %s
+  Gateway  %s
+  API key  %s
 
-  console         %s
-                  (logs in the first browser on this machine that opens it)
-  gateway         %s  (OpenAI SDKs: %s/v1)
-  control         %s
-  admin           %s
-  sim             %s
-  report form     %s
-  status page     %s
-  mails           %s
-  operator token  %s
-  caller key      %s
+The console link logs in the first browser on this machine that opens it.
 
-call the model
+Details
+  OpenAI SDK URL  %s/v1
+  Control plane   %s
+  Operator token  %s
+  Gateway admin   %s
+  Simulator       %s
+  Report form     %s
+  Status page     %s
+  Sent email      %s
+  Data folder     %s
+
+Send a request:
   %s %s/v1/chat/completions -H "authorization: Bearer %s" \
     -H "content-type: application/json" \
     -d '{"model":"%s","messages":[{"role":"user","content":"hello"}]}'
-stop it
+Stop the model:
   %s stop %s --fallback none --reason "trying a stop" --public-reason "a short test"
-see what is in force
+See the active corrections:
   %s status
 
-Ctrl-C ends it.
-`, a.cfg.Data, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.Gateway, d.Control, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), statusPage, cmp.Or(d.Mails, "go to control.notices.smtp"), d.OperatorToken, d.CallerKey, curl, d.Gateway, d.CallerKey, model, self, model, self)
+Press Ctrl-C to shut down Andon.
+`, a.ControlURL()+a.control.LocalLink(firstOperator, false), d.Gateway, d.CallerKey,
+		d.Gateway, d.Control, d.OperatorToken, d.Admin, d.Sim, cmp.Or(d.Reports, "off"), statusPage,
+		cmp.Or(d.Mails, "delivered through control.notices.smtp"), a.cfg.Data,
+		curl, d.Gateway, d.CallerKey, model, self, model, self)
 	if slices.ContainsFunc(a.cfg.Gateway.Upstreams, func(u settings.Upstream) bool { return u.BaseURL != settings.Simulated }) {
-		fmt.Fprint(out, "WARNING: the configuration names providers other than the simulator, and the caller key above reaches them.\n")
+		fmt.Fprint(out, "warning: Your configuration includes real providers, and anyone with the API key above can send requests to them.\n")
 	}
 }
 
 // printTrial warns if `andon dev` has used the data folder, since its secrets stay valid.
 func printTrial(cfg *config.Config, out io.Writer) {
 	if _, err := os.Stat(cfg.Layout().Dev()); err == nil {
-		fmt.Fprintf(out, "WARNING   andon dev (make run) has used this data folder, and the caller key and operator token that it printed stay valid here. "+
-			"Set another data folder, or revoke the key (see andon keys) and delete %s and %s; the next start then replaces the token\n", cfg.Layout().Dev(), cfg.Layout().OperatorToken())
+		fmt.Fprintf(out, "warning: This data folder was used by andon dev, and the API key and operator token that it printed are still valid. "+
+			"Use another data folder, or revoke the key (see andon keys) and delete %s and %s. Andon then replaces the token at the next start.\n", cfg.Layout().Dev(), cfg.Layout().OperatorToken())
 	}
 }

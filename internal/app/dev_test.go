@@ -65,7 +65,7 @@ func TestDevWarnsIfItsKeyReachesARealProvider(t *testing.T) {
 		cfg := *in.a.cfg
 		cfg.Gateway.Upstreams = []settings.Upstream{{Name: "one", BaseURL: url}}
 		var out strings.Builder
-		if (&App{cfg: &cfg, control: in.a.control}).printDev(&out, &DevFile{}); strings.Contains(out.String(), "WARNING") != want {
+		if (&App{cfg: &cfg, control: in.a.control}).printDev(&out, &DevFile{}); strings.Contains(out.String(), "warning: ") != want {
 			t.Errorf("%s: %s", url, &out)
 		}
 	}

@@ -81,7 +81,7 @@ func (a *App) startGateway(ctx context.Context) error {
 // other parts of this process.
 func (a *App) gatewayConfig() (*gateway.Config, error) {
 	for _, path := range a.cfg.Unset() {
-		a.log.Warn("a key is empty, so no credential is sent: set its variable, or remove the key from the configuration if none is needed", "key", path, "at", a.cfg.Source(path))
+		a.log.Warn("an API key in the configuration is empty, so the gateway sends no credential to that server; set its environment variable, or remove the setting if no key is needed", "key", path, "at", a.cfg.Source(path))
 	}
 	c := &a.cfg.Gateway
 	trust, err := a.trust()
@@ -95,7 +95,7 @@ func (a *App) gatewayConfig() (*gateway.Config, error) {
 		// Otherwise it would use other pseudonyms than with the control plane, and drop its records.
 		if _, err := os.Stat(a.cfg.Layout().CA()); err == nil {
 			if _, err := a.authority(); err != nil {
-				a.log.Warn("the authority for certificates cannot be read: until the next start, users are recorded under other pseudonyms", "error", err)
+				a.log.Warn("cannot read the certificate authority, from which user pseudonyms are derived, so the request history uses different pseudonyms until the next restart", "error", err)
 			}
 		}
 	}
@@ -144,7 +144,7 @@ func (a *App) providers(c *config.Config) ([]settings.Upstream, map[string]*x509
 		simulated := u.BaseURL == settings.Simulated
 		if simulated {
 			if a.sim == nil {
-				return nil, nil, c.Fault(at+".base_url", settings.Simulated+" means the simulated provider of this process, which does not run: set sim.listen, and start again")
+				return nil, nil, c.Fault(at+".base_url", settings.Simulated+" refers to the built-in simulated provider, which is not running. Set sim.listen and restart Andon")
 			}
 			u.BaseURL = a.sim.URL()
 		}

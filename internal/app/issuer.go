@@ -19,15 +19,15 @@ func RunIssuer(ctx context.Context, listen string, out io.Writer) error {
 		return err
 	}
 	client, secret := i.Client()
-	fmt.Fprintf(out, `issuer    %s
-a control plane takes its people with
+	fmt.Fprintf(out, `The simulated OpenID Connect provider is running at %s
+To let operators log in with it, add this to the control plane's configuration:
   control:
     oidc:
       issuer: %q
       client_id: %s
       client_secret: %s
       roles: {andon-administrators: [administrator], andon-commanders: [commander], andon-approvers: [approver], andon-responders: [responder], andon-viewers: [viewer]}
-bad tokens and a wrong clock: %s/_sim/mode
+To simulate invalid tokens or a wrong clock, use %s/_sim/mode
 `, i.URL(), i.URL(), client, secret, i.URL())
 	<-ctx.Done()
 	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopBound)

@@ -44,7 +44,7 @@ func (a *App) joinNow(ctx context.Context) error {
 			return fmt.Errorf("gateway.join: %w", err)
 		}
 		if a.cfg.Given("gateway.name") && c.Name != token.Gateway {
-			return fmt.Errorf("gateway.join: the token is for gateway %s, but gateway.name is %s: remove gateway.name, or make a token for that name", token.Gateway, c.Name)
+			return fmt.Errorf("the token in gateway.join is for gateway %s, but gateway.name is %s. Remove gateway.name, or create a join token for that name", token.Gateway, c.Name)
 		}
 		name = token.Gateway
 	}
@@ -63,7 +63,7 @@ func (a *App) joinNow(ctx context.Context) error {
 		case missing:
 			return joinErr
 		default:
-			a.log.Error("cannot join with the new token: using the previous credential", "error", joinErr)
+			a.log.Error("cannot join the control plane with the new join token, so the gateway keeps using its previous certificate", "error", joinErr)
 		}
 	}
 	if err != nil {
@@ -105,7 +105,7 @@ func (a *App) join(ctx context.Context, dir string, t credential.Token) (*creden
 	}
 	body, err := json.Marshal(map[string]string{"gateway": t.Gateway, "secret": t.Secret, "request": request})
 	if err != nil {
-		return nil, fmt.Errorf("join: %w", err)
+		return nil, fmt.Errorf("cannot prepare the request to join the control plane: %w", err)
 	}
 	var vouched []*x509.Certificate
 	dial := credential.Trusted{Pin: t.Pin}.Client(nil, func(chain []*x509.Certificate) { vouched = chain })
@@ -121,11 +121,11 @@ func (a *App) join(ctx context.Context, dir string, t credential.Token) (*creden
 		}
 		var op *net.OpError
 		if !errors.As(err, &op) || op.Op != "dial" {
-			return nil, fmt.Errorf("join %s: %w", t.Control, err)
+			return nil, fmt.Errorf("cannot join the control plane at %s: %w", t.Control, err)
 		}
-		a.log.Warn("cannot reach the control plane to join: trying again", "error", err)
+		a.log.Warn("cannot reach the control plane to join it; retrying", "error", err)
 		if timex.Sleep(ctx, joinAgain) != nil {
-			return nil, fmt.Errorf("join %s: %w", t.Control, err)
+			return nil, fmt.Errorf("cannot join the control plane at %s: %w", t.Control, err)
 		}
 	}
 }
@@ -153,11 +153,11 @@ func (a *App) keepJoined(ctx context.Context) {
 			a.log.Error("ALARM: this gateway's certificate expires soon and cannot be renewed", "ends", cert.Leaf.NotAfter, "error", err)
 		case refusesUs(err):
 			if said != err.Error() {
-				a.log.Error("ALARM: this gateway can no longer connect to its control plane: it keeps enforcing its last order", "error", err)
+				a.log.Error("ALARM: this gateway can no longer connect to its control plane, and keeps enforcing the last policy that it received", "error", err)
 			}
 			said = err.Error()
 		case said != err.Error(): // log each error once: an old or unreachable control plane would repeat it every minute
-			a.log.Warn("cannot ask the control plane for certificates: trying again", "ends", cert.Leaf.NotAfter, "error", err)
+			a.log.Warn("cannot get certificate updates from the control plane; retrying", "ends", cert.Leaf.NotAfter, "error", err)
 			said = err.Error()
 		}
 		if timex.Sleep(ctx, renewLook) != nil {
@@ -175,7 +175,7 @@ func (a *App) followAuthorities(ctx context.Context) (moves bool, err error) {
 		Issuer      string `json:"issuer"`
 	}
 	if err := callControl(ctx, a.joined.Grant().Control, "/api/v1/join/authorities", a.joined.Client(), []byte("{}"), &now); err != nil {
-		return false, a.withAdvice(fmt.Errorf("ask for authorities: %w", err))
+		return false, a.withAdvice(fmt.Errorf("cannot get the current CA certificates from the control plane: %w", err))
 	}
 	if err := a.joined.Learn(now.Authorities); err != nil {
 		return false, err
@@ -187,15 +187,15 @@ func (a *App) renew(ctx context.Context) error {
 	g := a.joined.Grant()
 	body, err := json.Marshal(map[string][]string{"knows": a.joined.Knows()})
 	if err != nil {
-		return fmt.Errorf("renew certificate: %w", err)
+		return fmt.Errorf("cannot renew the gateway's certificate: %w", err)
 	}
 	if err := callControl(ctx, g.Control, "/api/v1/join/renew", a.joined.Client(), body, &g); err != nil {
-		return a.withAdvice(fmt.Errorf("renew certificate: %w", err))
+		return a.withAdvice(fmt.Errorf("cannot renew the gateway's certificate: %w", err))
 	}
 	if err := a.joined.Renewed(g); err != nil {
 		return err
 	}
-	a.log.Info("the certificate of this gateway was renewed", "credential", g.Credential, "authority", a.joined.Issuer())
+	a.log.Info("renewed this gateway's certificate", "credential", g.Credential, "authority", a.joined.Issuer())
 	return nil
 }
 
@@ -212,7 +212,7 @@ func (a *App) withAdvice(err error) error {
 		return err
 	}
 	name := a.joined.Grant().Gateway
-	return fmt.Errorf("%w; the installation's certificate authority was replaced while this gateway was away, or another installation answers: let it join again with what this prints: andon gateways join-tokens create --gateway %s", err, name)
+	return fmt.Errorf("%w. Either the certificate authority was replaced while this gateway was offline, or the address now belongs to another installation. Let the gateway join again with a new token: andon gateways join-tokens create --gateway %s", err, name)
 }
 
 // callControl sends one request and decodes the answer into out. It does not follow redirects.
@@ -233,17 +233,17 @@ func callControl(ctx context.Context, base, path string, c *tls.Config, body []b
 	defer resp.Body.Close()
 	data, err := io.ReadAll(io.LimitReader(resp.Body, 1<<20))
 	if err != nil {
-		return fmt.Errorf("read answer: %w", err)
+		return fmt.Errorf("cannot read the control plane's response: %w", err)
 	}
 	if resp.StatusCode/100 != 2 {
 		var p struct{ Code, Detail string }
 		if json.Unmarshal(data, &p, json.MatchCaseInsensitiveNames(true)) == nil && p.Detail != "" {
 			return fmt.Errorf("%s (%s)", p.Detail, p.Code)
 		}
-		return fmt.Errorf("the answer was %s", resp.Status)
+		return fmt.Errorf("the control plane responded with status %s", resp.Status)
 	}
 	if kind := resp.Header.Get("Content-Type"); !strings.HasPrefix(kind, "application/json") {
-		return fmt.Errorf("the answer is %q, not JSON", kind)
+		return fmt.Errorf("the response has content type %q instead of JSON, so check that the address belongs to the control plane", kind)
 	}
 	return json.Unmarshal(data, out)
 }

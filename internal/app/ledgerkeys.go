@@ -50,7 +50,7 @@ func publishLedgerKey(log *slog.Logger, l config.Layout, vkey string) {
 		return
 	}
 	if err := durable.WriteFile(l.LedgerPublic(), []byte(vkey+"\n"), 0o644); err != nil {
-		log.Warn("the ledger's current public key could not be written", "file", l.LedgerPublic(), "key", vkey, "error", err)
+		log.Warn("cannot write the file with the public key that verifies the audit log", "file", l.LedgerPublic(), "key", vkey, "error", err)
 	}
 }
 
@@ -64,7 +64,7 @@ func (a *App) ledgerSigner(l config.Layout, source string) (note.Signer, string,
 		case filepath.IsAbs(name):
 			path = name
 		case !keyName.MatchString(name):
-			return nil, "", fmt.Errorf("%.80q names no key: file: must be followed by a path, or by a name of small letters, digits, and . _ - (a file in %s)", source, l.SigningKeys())
+			return nil, "", fmt.Errorf("%.80q is not a valid signing key. After file:, write a path, or the name of a file in %s (lowercase letters, digits, dots, underscores and hyphens)", source, l.SigningKeys())
 		default:
 			if err := os.MkdirAll(l.SigningKeys(), 0o700); err != nil {
 				return nil, "", err

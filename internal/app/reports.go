@@ -35,7 +35,7 @@ func (a *App) startReports(ctx context.Context) error {
 	}
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", c.Listen)
 	if err != nil {
-		return fmt.Errorf("start report form: %w", err)
+		return fmt.Errorf("cannot start the public report form: %w", err)
 	}
 	server := &http.Server{Handler: form, TLSConfig: protected, MaxHeaderBytes: 16 << 10,
 		ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 20 * time.Second, WriteTimeout: 30 * time.Second, IdleTimeout: 5 * time.Second,
@@ -48,7 +48,7 @@ func (a *App) startReports(ctx context.Context) error {
 			serve = func(l net.Listener) error { return server.ServeTLS(l, "", "") }
 		}
 		if err := serve(netutil.LimitListener(l, maxReporters)); !errors.Is(err, http.ErrServerClosed) {
-			a.log.Error("the report form has ended", "error", err)
+			a.log.Error("the server of the public report form stopped unexpectedly; restart Andon to accept reports again", "error", err)
 		}
 	}()
 	a.reports = url(protected != nil, l.Addr().String())

@@ -21,14 +21,14 @@ func (a *App) restored(l config.Layout) (why string, done func() error, err erro
 	}
 	last, err := os.ReadFile(l.Place())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", nil, fmt.Errorf("read the ledger's last place: %w", err)
+		return "", nil, fmt.Errorf("cannot read the file that Andon uses to detect a copied data folder: %w", err)
 	}
 	if isCopy(strings.TrimSpace(string(last)), place) {
 		why = "the data folder is a copy of the one that Andon last used"
 	}
 	mark, err := os.ReadFile(l.Restored())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return "", nil, fmt.Errorf("read the marker of a restore: %w", err)
+		return "", nil, fmt.Errorf("cannot read the file that marks the data folder as restored from a backup: %w", err)
 	}
 	if err == nil {
 		why = strings.TrimSpace(string(mark))
@@ -76,7 +76,7 @@ func unfinished(l config.Layout) error {
 		return nil
 	}
 	if _, err := os.Stat(l.Ledger()); errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("the restore of %s did not finish: empty the folder, and run andon backups restore again", l.Ledger())
+		return fmt.Errorf("the backup was not fully restored, so %s is missing. Empty the data folder, and run andon backups restore again", l.Ledger())
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func (a *App) drain(ctx context.Context, out io.Writer) {
 	context.AfterFunc(ctx, stop)
 	printed := make(chan struct{})
 	go func() {
-		fmt.Fprintln(out, "stopping; a second Ctrl-C or SIGTERM ends running requests at once")
+		fmt.Fprintln(out, "Andon is stopping after running requests finish. To end them now, press Ctrl-C or send SIGTERM again.")
 		close(printed)
 	}()
 	select {
@@ -92,8 +92,13 @@ func Serve(ctx context.Context, cfg *config.Config, out io.Writer) error {
 		return err
 	}
 	return run(ctx, a, out, func() error {
-		a.printControl(out)
+		if a.missing != nil {
+			fmt.Fprintln(out, "The gateway is running without its control plane.")
+		} else {
+			fmt.Fprintln(out, "Andon is running.")
+		}
 		a.printGateway(out)
+		a.printControl(out)
 		a.printEmergency(out)
 		return nil
 	})
@@ -106,11 +111,12 @@ func RunControl(ctx context.Context, cfg *config.Config, out io.Writer) error {
 		return err
 	}
 	return run(ctx, a, out, func() error {
-		a.printControl(out)
+		fmt.Fprintln(out, "The control plane is running.")
 		if a.server != nil && a.server.Addr() != "" {
-			fmt.Fprintf(out, "bus       %s\n", a.server.URL())
+			printRow(out, "Message bus", a.server.URL())
 		}
-		fmt.Fprintf(out, "gateways trust it with\n  gateway:\n    trust: [%q]\n", a.control.OrderKey().String())
+		a.printControl(out)
+		fmt.Fprintf(out, "To connect a gateway without a join token, add this to its configuration:\n  gateway:\n    trust: [%q]\n", a.control.OrderKey().String())
 		a.printEmergency(out)
 		return nil
 	})
@@ -123,6 +129,7 @@ func RunGateway(ctx context.Context, cfg *config.Config, out io.Writer) error {
 		return err
 	}
 	return run(ctx, a, out, func() error {
+		fmt.Fprintln(out, "The gateway is running.")
 		a.printGateway(out)
 		a.printEmergency(out)
 		return nil
@@ -132,30 +139,36 @@ func RunGateway(ctx context.Context, cfg *config.Config, out io.Writer) error {
 // printEmergency warns if no emergency key is trusted, while there is time to set one.
 func (a *App) printEmergency(out io.Writer) {
 	if len(a.cfg.Gateway.EmergencyTrust) == 0 {
-		fmt.Fprintln(out, "emergency no key is trusted, so emergency orders will not work: run andon emergency keygen -f emergency.key, then set gateway.emergency_trust in every configuration file")
+		fmt.Fprintln(out, "warning: No emergency key is trusted, so you cannot stop a model while the control plane is down. Set gateway.emergency_trust in every configuration file to the public key that this command prints: andon emergency keygen -f emergency.key")
 	}
 }
 
 func (a *App) printControl(out io.Writer) {
 	if a.missing != nil {
-		fmt.Fprintf(out, "control   DOES NOT RUN; trying again: %v\n", a.missing.why)
+		fmt.Fprintf(out, "warning: The control plane failed to start, and Andon keeps retrying: %v\n", a.missing.why)
 		return
 	}
-	fmt.Fprintf(out, "control   %s\n", a.ControlURL())
-	printTrial(a.cfg, out)
+	printRow(out, "Console", a.ControlURL())
 	if a.reports != "" {
-		fmt.Fprintf(out, "reports   %s\n", a.reports)
+		printRow(out, "Report form", a.reports)
 	}
 	if a.OperatorToken != "" {
-		fmt.Fprintf(out, "operator token in %s\n", a.cfg.Layout().OperatorToken())
+		printRow(out, "Operator token", "in "+a.cfg.Layout().OperatorToken())
 	}
 	if a.cfg.Control.TLS.Mode == "auto" {
-		fmt.Fprintf(out, "certificate of its authority, for --ca, in %s\n", a.cfg.Layout().CA()+".crt")
+		printRow(out, "CA certificate", "in "+a.cfg.Layout().CA()+".crt (for --ca)")
 	}
+	printTrial(a.cfg, out)
 }
 
 func (a *App) printGateway(out io.Writer) {
-	fmt.Fprintf(out, "gateway   %s\nadmin     %s\n", a.GatewayURL(), a.AdminURL())
+	printRow(out, "Gateway", a.GatewayURL())
+	printRow(out, "Gateway admin", a.AdminURL())
+}
+
+// printRow prints one labeled line of the start-up banner.
+func printRow(out io.Writer, label, value string) {
+	fmt.Fprintf(out, "  %-14s  %s\n", label, value)
 }
 
 // RunSim runs the simulated provider alone until ctx ends.
@@ -165,9 +178,9 @@ func RunSim(ctx context.Context, listen string, out io.Writer) error {
 		return err
 	}
 	if err := s.Start(ctx); err != nil {
-		return fmt.Errorf("%w (ANDON_SIM_LISTEN or --listen sets the address)", err)
+		return fmt.Errorf("%w (to use another address, pass --listen or set ANDON_SIM_LISTEN)", err)
 	}
-	fmt.Fprintf(out, "sim       %s\n", s.URL())
+	fmt.Fprintf(out, "The simulated provider is running at %s\n", s.URL())
 	<-ctx.Done()
 	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopBound)
 	defer cancel()

@@ -28,7 +28,7 @@ func (a *App) openSigner(source string, create bool) (order.Signer, error) {
 		c := &a.cfg.Control
 		k, err := keyring.Config{Agent: c.KeyAgent, Module: c.PKCS11, PIN: c.PKCS11PIN}.Open(source)
 		if errors.Is(err, keyring.ErrSource) && !strings.HasPrefix(source, "agent:") && !strings.HasPrefix(source, "pkcs11:") {
-			return order.Signer{}, fmt.Errorf("%.80q does not name a key: it must begin with file:, agent: or pkcs11:, followed by the key", source)
+			return order.Signer{}, fmt.Errorf("%.80q is not a valid signing key. The value must begin with file:, agent: or pkcs11:, followed by the key's name", source)
 		}
 		if err != nil {
 			return order.Signer{}, err
@@ -47,10 +47,10 @@ func (a *App) openSigner(source string, create bool) (order.Signer, error) {
 	case source == a.cfg.Control.OrderKey && filepath.IsAbs(name):
 		path = name // trusted, since it comes from the configuration
 	case !keyName.MatchString(name):
-		return order.Signer{}, fmt.Errorf("%.80q names no key: file: must be followed by a name of small letters, digits, and . _ - (a file in %s)", source, l.SigningKeys())
+		return order.Signer{}, fmt.Errorf("%.80q is not a valid signing key. After file:, write the name of a file in %s (lowercase letters, digits, dots, underscores and hyphens)", source, l.SigningKeys())
 	}
 	if _, err := os.Stat(path); err != nil && !create { // only create makes a new key
-		return order.Signer{}, fmt.Errorf("open signing key: %w", err)
+		return order.Signer{}, fmt.Errorf("cannot open the signing key: %w", err)
 	}
 	return order.LoadOrCreate(path)
 }

@@ -24,10 +24,10 @@ func RunSimSink(ctx context.Context, listen, secret string, out io.Writer) error
 	}
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", listen)
 	if err != nil {
-		return fmt.Errorf("start sink: %w", err)
+		return fmt.Errorf("cannot start the simulated webhook receiver: %w", err)
 	}
-	fmt.Fprintf(out, "sink      http://%s  what it got: http://%s/_sink/requests\na control plane alerts it with\n  control:\n    alerts: [{url: \"http://%s/\", secret: %q}]\n", l.Addr(), l.Addr(), l.Addr(), secret)
-	fmt.Fprintf(out, "a contact of the plan gets notices here with one of\n  {kind: webhook, address: \"http://%s/\"}\n  {kind: chat, address: \"http://%[1]s%[2]s\"}\n  {kind: pagerduty, address: \"http://%[1]s%[3]s\", secret: NAME}\n",
+	fmt.Fprintf(out, "The simulated webhook receiver is running at http://%s\nReceived requests are listed at http://%s/_sink/requests\nTo send alerts there, add this to the control plane's configuration:\n  control:\n    alerts: [{url: \"http://%s/\", secret: %q}]\n", l.Addr(), l.Addr(), l.Addr(), secret)
+	fmt.Fprintf(out, "To send notices there, give a contact in the plan one of these channels:\n  {kind: webhook, address: \"http://%s/\"}\n  {kind: chat, address: \"http://%[1]s%[2]s\"}\n  {kind: pagerduty, address: \"http://%[1]s%[3]s\", secret: NAME}\n",
 		l.Addr(), sink.SlackPath, sink.PagerDutyPath)
 	s.AnyNotice = made
 	srv := &http.Server{Handler: s, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, WriteTimeout: 2 * time.Minute, MaxHeaderBytes: 32 << 10}

@@ -22,10 +22,10 @@ type simMail struct {
 func listenForMail(ctx context.Context, smtp, http string) (m *simMail, err error) {
 	m = &simMail{}
 	if m.smtp, err = (&net.ListenConfig{}).Listen(ctx, "tcp", smtp); err != nil {
-		return nil, fmt.Errorf("start mail server: %w", err)
+		return nil, fmt.Errorf("cannot start the simulated mail server: %w", err)
 	}
 	if m.http, err = (&net.ListenConfig{}).Listen(ctx, "tcp", http); err != nil {
-		return nil, errors.Join(fmt.Errorf("start mail server: %w", err), m.smtp.Close())
+		return nil, errors.Join(fmt.Errorf("cannot start the simulated mail server: %w", err), m.smtp.Close())
 	}
 	return m, nil
 }
@@ -51,8 +51,10 @@ func RunSimSMTP(ctx context.Context, listen, http string, out io.Writer) error {
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(out, "smtp      %s  what it got: %s\na control plane sends mail to it with\n  control:\n    notices: {smtp: {server: \"%[1]s\", from: andon@acme.example}}\n", m.smtp.Addr(), m.mails())
-	m.Got = func(x mailbox.Mail) { fmt.Fprintf(out, "mail %d to %q: %q\n", x.Number, x.To, x.Subject) }
+	fmt.Fprintf(out, "The simulated mail server is running at %s\nReceived email is listed at %s\nTo send email there, add this to the control plane's configuration:\n  control:\n    notices: {smtp: {server: \"%[1]s\", from: andon@acme.example}}\n", m.smtp.Addr(), m.mails())
+	m.Got = func(x mailbox.Mail) {
+		fmt.Fprintf(out, "Received email %d for %q with subject %q.\n", x.Number, x.To, x.Subject)
+	}
 	return m.serve(ctx)
 }
 

@@ -33,7 +33,7 @@ func (a *App) authority() (*credential.Authorities, error) {
 // alarm returns a function that logs errors in a changed certificate file. The listener keeps
 // using the file's previous content.
 func (a *App) alarm(path string) func(error) {
-	return func(err error) { a.log.Error("ALARM: "+path+" needs attention", "error", err) }
+	return func(err error) { a.log.Error("ALARM: the TLS certificate for "+path+" needs attention", "error", err) }
 }
 
 // source returns where the listener at a configuration path gets its certificate; nil means
@@ -55,7 +55,7 @@ func (a *App) source(path string, t *settings.TLS, addr string, id credential.Id
 	case a.parts&Control == 0 && a.joined != nil:
 		return a.joined, nil
 	case a.parts&Control == 0 && a.parts != Sim:
-		return nil, fmt.Errorf("%s.mode: auto is for a gateway that has joined: give gateway.join a token, or cert and key", path)
+		return nil, fmt.Errorf("%s.mode is auto, which works only after the gateway has joined a control plane. Set gateway.join to a join token, or provide your own cert and key", path)
 	}
 	ca, err := a.authority()
 	if err != nil {
@@ -149,13 +149,13 @@ func (a *App) controlTLS(cc *core.Config) error {
 	}
 	switch {
 	case from == nil:
-		j.Refused = "the control API uses plaintext, and a join token must not be sent over that: set control.tls.mode to auto, or set cert and key in control.tls"
+		j.Refused = "the control plane's API does not use TLS, so a join token would be sent in plaintext. Set control.tls.mode to auto, or set cert and key in control.tls"
 	case c.Bus != "embedded":
-		j.Refused = "the bus is external and has its own accounts: make one there for the gateway"
+		j.Refused = "the control plane uses an external NATS server, which has its own accounts. Create an account for the gateway there instead of using a join token"
 	case c.BusListen == "":
-		j.Refused = "no gateway can reach the bus: set control.bus_listen"
+		j.Refused = "the control plane's message bus does not accept connections from gateways. Set control.bus_listen"
 	case c.BusTLS.Mode == "off":
-		j.Refused = "the bus uses plaintext: set control.bus_tls.mode to auto"
+		j.Refused = "the message bus that gateways connect to does not use TLS. Set control.bus_tls.mode to auto"
 	default:
 		j.Bus = a.server.Addr()
 		if host, _, err := net.SplitHostPort(c.BusListen); err == nil && host != "" && net.ParseIP(host) == nil { // keep a configured host name
@@ -212,7 +212,7 @@ func (a *App) busOptions() (bus.Options, error) {
 		c := a.admits.Load()
 		a.opening.RUnlock()
 		if c == nil {
-			return "", bus.Permissions{}, errors.New("the control plane has failed to start")
+			return "", bus.Permissions{}, errors.New("the gateway cannot be authenticated, because the control plane failed to start")
 		}
 		name, err := c.Admits(cert)
 		if err != nil {

@@ -49,7 +49,7 @@ func (a *App) startOrGoOn(ctx context.Context) error {
 	}
 	a.undo(ctx, begun)
 	err = a.explain(err)
-	a.log.Error("ALARM: the control plane does not start, so it accepts no commands. The gateway keeps enforcing its last order. Trying to start the control plane again", "error", err)
+	a.log.Error("ALARM: the control plane failed to start and accepts no commands; the gateway keeps enforcing its last policy while Andon retries", "error", err)
 	a.standIn(err)
 	return nil
 }
@@ -64,7 +64,7 @@ func (a *App) undo(ctx context.Context, begun int) {
 		if s := a.stops[i]; s.bus {
 			kept = append(kept, s)
 		} else if err := s.fn(stopping); err != nil {
-			a.log.Warn("cannot stop a part after a failed start", "part", s.name, "error", err)
+			a.log.Warn("cannot shut down a component after the control plane failed to start", "part", s.name, "error", err)
 		}
 	}
 	a.stops, a.control = kept, nil
@@ -97,7 +97,7 @@ func (a *App) until(ctx context.Context, every time.Duration) {
 			r.answer <- reloaded{done, err}
 		case <-a.hangups:
 			if _, err := a.reload(ctx, nil); err != nil {
-				a.log.Error("the configuration was not reloaded, and nothing has changed", "error", err)
+				a.log.Error("cannot reload the configuration, so the previous settings remain active", "error", err)
 			}
 		case <-again:
 			a.tryControl(ctx)
@@ -114,13 +114,13 @@ func (a *App) tryControl(ctx context.Context) {
 	err := a.startControl(ctx)
 	if err == nil {
 		a.keepAnchor()
-		a.log.Warn("the control plane has started", "listen", a.ControlURL())
+		a.log.Warn("the control plane has started after earlier failures", "listen", a.ControlURL())
 		a.announce() // a full disk has kept it from that
 		return
 	}
 	a.undo(ctx, begun)
 	if err = a.explain(err); err.Error() != before && ctx.Err() == nil {
-		a.log.Error("the control plane still does not start: trying again", "error", err)
+		a.log.Error("the control plane failed to start again; retrying", "error", err)
 	}
 	a.standIn(err)
 }
@@ -152,7 +152,7 @@ func (m *missing) answer(address string) {
 		Code   string `json:"code"`
 		Retry  bool   `json:"retry"`
 	}{"urn:andon:problem:unavailable", "Not available now", http.StatusServiceUnavailable,
-		"the control plane does not start: " + strings.ToValidUTF8(m.why.Error(), "?") + ". Its gateway keeps enforcing its last order, and emergency orders work.", "unavailable", true})
+		"The control plane failed to start: " + strings.ToValidUTF8(m.why.Error(), "?") + ". The gateway keeps enforcing its last policy, and you can still stop a model with andon emergency.", "unavailable", true})
 	if err != nil {
 		l.Close()
 		return
@@ -183,7 +183,7 @@ func (a *App) keepAnchor() {
 		return
 	}
 	if err := durable.WriteFile(name, []byte(text), 0o600); err != nil {
-		a.log.Warn("cannot prepare for a start without the control plane", "error", err)
+		a.log.Warn("cannot save the control plane's public key, which the gateway needs to start while the control plane is down", "error", err)
 	}
 }
 
@@ -196,7 +196,7 @@ func (a *App) keptAnchor() (order.PublicKey, error) {
 	}
 	s, err := a.openSigner(a.cfg.Control.OrderKey, false)
 	if err != nil {
-		return order.PublicKey{}, fmt.Errorf("find the key that signs orders: %w", err)
+		return order.PublicKey{}, fmt.Errorf("cannot read the saved public key with which the gateway verifies the control plane's policies: %w", err)
 	}
 	return s.Public(), nil
 }

@@ -27,5 +27,5 @@ func (p *Process) Kill(ctx context.Context) error {
 		return ctx.Err()
 	}
 	resp.Body.Close()
-	return &Refused{Why: "the process does not end on request (" + resp.Status + ")"}
+	return &Refused{Why: "the Andon process refused the request to exit (" + resp.Status + ")"}
 }

@@ -66,7 +66,7 @@ const maxBody = 1 << 20
 func Listen(file string, p Process, reload Reload, log *slog.Logger) (*Server, error) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, fmt.Errorf("listen for commands on this machine: %w", err)
+		return nil, fmt.Errorf("cannot open the loopback port for local commands such as andon config reload: %w", err)
 	}
 	p.PID, p.Address, p.Secret = os.Getpid(), "http://"+l.Addr().String(), rand.Text()
 	s := &Server{file: file, is: p, ended: make(chan struct{})}
@@ -116,7 +116,7 @@ func (s *Server) write() error {
 		err = durable.WriteFile(s.file, append(data, '\n'), 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("write %s: %w", s.file, err)
+		return fmt.Errorf("cannot write %s: %w", s.file, err)
 	}
 	return nil
 }
@@ -158,13 +158,13 @@ func Read(file string) (Process, error) {
 		return p, err
 	}
 	if err := json.Unmarshal(data, &p); err != nil {
-		return p, fmt.Errorf("read %s: %w", file, err)
+		return p, fmt.Errorf("cannot read %s: %w", file, err)
 	}
 	return p, nil
 }
 
 // ErrGone reports that the process of a file does not run any more.
-var ErrGone = errors.New("the process has ended")
+var ErrGone = errors.New("the Andon process is no longer running")
 
 // Refused is why a process did not take its new configuration.
 type Refused struct {

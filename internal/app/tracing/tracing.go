@@ -40,7 +40,7 @@ func Start(ctx context.Context, g *settings.Gateway, version string, log *slog.L
 		attribute.String("service.instance.id", g.Name),
 	), resource.WithFromEnv())
 	if err != nil {
-		log.Warn("a part of OTEL_RESOURCE_ATTRIBUTES is ignored", "error", err)
+		log.Warn("ignoring an invalid part of OTEL_RESOURCE_ATTRIBUTES", "error", err)
 	}
 	sink := telemetry.NewSink("traces", log)
 	// The batcher blocks only the sink's goroutine. So spans are dropped at the sink, which counts them.
@@ -66,7 +66,7 @@ func newExporter(ctx context.Context, s settings.Tracing) (sdk.SpanExporter, err
 	case exporters != "" && !slices.Contains(strings.Split(exporters, ","), "otlp"):
 		return nil, fmt.Errorf("OTEL_TRACES_EXPORTER is %q, but Andon supports only otlp and none", exporters)
 	case !strings.HasPrefix(endpoint, "http://") && !strings.HasPrefix(endpoint, "https://"):
-		return nil, errors.New("the OTLP endpoint has to begin with http:// or https://, also for gRPC")
+		return nil, errors.New("the OTLP endpoint must begin with http:// or https://, even for gRPC")
 	}
 	switch protocol := cmp.Or(s.Protocol, otlpVariable("PROTOCOL")); protocol {
 	case "grpc":
