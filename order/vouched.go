@@ -28,13 +28,13 @@ type Vouched struct {
 // OpenVouched parses a message of another gateway. It limits the size and verifies nothing.
 func OpenVouched(data []byte) (v Vouched, err error) {
 	if len(data) > MaxVouched {
-		return v, fmt.Errorf("a gateway's co-signed checkpoint of the audit log has %d bytes, but the limit is %d", len(data), MaxVouched)
+		return v, fmt.Errorf("a gateway's cosigned checkpoint of the audit log has %d bytes, but the limit is %d", len(data), MaxVouched)
 	}
 	if err := json.Unmarshal(data, &v); err != nil { // members of a newer gateway are ignored
-		return v, fmt.Errorf("cannot read a gateway's co-signed checkpoint of the audit log: %w", err)
+		return v, fmt.Errorf("cannot read a gateway's cosigned checkpoint of the audit log: %w", err)
 	}
 	if v.Gateway == "" || len(v.Gateway) > 128 || v.Key == "" || v.LogKey == "" || v.Note == "" {
-		return v, errors.New("a gateway's co-signed checkpoint of the audit log needs the fields gateway, key, log_key and note")
+		return v, errors.New("a gateway's cosigned checkpoint of the audit log needs the fields gateway, key, log_key and note")
 	}
 	return v, nil
 }

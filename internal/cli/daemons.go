@@ -202,8 +202,8 @@ func (c *command) simIssuerCmd() *cobra.Command {
 func (c *command) simWitnessCmd() *cobra.Command {
 	var listen string
 	cmd := &cobra.Command{
-		Use: "witness KEY...", Short: "Start a simulated witness server, which co-signs the audit log", Args: cobra.MinimumNArgs(1),
-		Long:    "Start a simulated witness server (C2SP tlog-witness), which co-signs audit logs to make tampering\nevident. Each KEY is the public key of an audit log, or a file that contains it. Nothing is saved to disk.",
+		Use: "witness KEY...", Short: "Start a simulated witness server, which cosigns the audit log", Args: cobra.MinimumNArgs(1),
+		Long:    "Start a simulated witness server (C2SP tlog-witness), which cosigns audit logs to make tampering\nevident. Each KEY is the public key of an audit log, or a file that contains it. Nothing is saved to disk.",
 		Example: "  andon serve sim witness andon-data/ledger.pub --listen 127.0.0.1:8084",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return c.Daemons.Witness(cmd.Context(), listen, args, c.Stdout)

@@ -62,6 +62,9 @@ var allowedSearches = map[string][]string{
 		"internal/control/state/event.go Tell",
 		"internal/domain/execution/statuspage/render.go withoutPromise",
 	},
+	"it decides only the color or the label of a line, and never what the line says": {
+		"internal/cli/term/color.go highlights",
+	},
 	"it decides only whether an error names its field before the detail, or on a line of its own": {
 		"internal/cli/term/errors.go problemLines",
 	},

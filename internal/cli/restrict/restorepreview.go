@@ -12,14 +12,13 @@ import (
 	"andon/authority"
 	"andon/correction"
 	"andon/internal/cli/term"
-	"andon/internal/domain/recovery"
 	"andon/internal/lib/words"
 	"andon/recovery/stage"
 )
 
 // printRestorePreview prints what a restoration would do.
 func (c *command) printRestorePreview(v *api.Restoration) {
-	c.Printf("Preview: lift %s in %s. Nothing has changed.\n", recovery.JoinNames(v.Corrections), term.Plural(int64(len(v.Steps)), "stage"))
+	c.Printf("Preview: lift %s in %s. Nothing has changed.\n", words.And(v.Corrections), term.Plural(int64(len(v.Steps)), "stage"))
 	rows := [][]string{{"  STAGE", "CALLERS", "SOAK", "REQUESTS NEEDED", "EXPECTED"}}
 	for i, x := range v.Steps {
 		expected := "unknown"
@@ -106,7 +105,7 @@ func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pfl
 			closing = append(closing, "--owner", id+"="+v.RequestedBy)
 		}
 		c.Printf("To keep %s active instead, close the incident without restoring:\n  andon incidents status %s resolved\n  %s\n",
-			recovery.JoinNames(v.Corrections), v.Incident, words.Command(closing...))
+			words.And(v.Corrections), v.Incident, words.Command(closing...))
 	}
 	if next := suggestEvalCommand(v); next != "" || v.Command != nil && v.Command.Problem != nil {
 		c.PrintNext(next)

@@ -91,7 +91,9 @@ func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) e
 				if len(found) > 0 {
 					c.Printf("\n")
 				}
-				c.Printf("%s %s\n", words.Capital(k.name), id)
+				if len(all) > 1 {
+					c.Printf("%s %s\n", words.Capital(k.name), id)
+				}
 				_, _ = c.Stdout.Write(text)
 			}
 			found[k.name] = jsontext.Value(text)

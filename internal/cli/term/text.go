@@ -25,13 +25,13 @@ func Number(n int64) string { return words.Number(n) }
 func Percent(share float64) string {
 	switch p := 100 * share; {
 	case p > 0 && p < 0.1:
-		return "<0.1 %"
+		return "<0.1%"
 	case p > 99.9 && p < 100:
-		return ">99.9 %"
+		return ">99.9%"
 	case p == 0 || p == 100:
-		return strconv.FormatFloat(p, 'f', 0, 64) + " %"
+		return strconv.FormatFloat(p, 'f', 0, 64) + "%"
 	default:
-		return strconv.FormatFloat(p, 'f', 1, 64) + " %"
+		return strconv.FormatFloat(p, 'f', 1, 64) + "%"
 	}
 }
 

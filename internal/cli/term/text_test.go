@@ -10,7 +10,7 @@ func TestNumbersForPeople(t *testing.T) {
 			t.Errorf("%d: %s", n, got)
 		}
 	}
-	for share, want := range map[float64]string{0: "0 %", 1: "100 %", 0.0001: "<0.1 %", 0.9999: ">99.9 %", 0.25: "25.0 %"} {
+	for share, want := range map[float64]string{0: "0%", 1: "100%", 0.0001: "<0.1%", 0.9999: ">99.9%", 0.25: "25.0%"} {
 		if got := Percent(share); got != want {
 			t.Errorf("%v: %s", share, got)
 		}

@@ -131,7 +131,7 @@ func (b CreatedBody) Text() string {
 	if later {
 		how += " from " + c.StartsAt.UTC().Format(time.RFC3339)
 	}
-	what := CorrectionFully(&c)
+	what := c.Title()
 	if c.Fallback != "" {
 		what += ", fallback " + c.Fallback
 	}
@@ -149,7 +149,7 @@ func (b CreatedBody) Text() string {
 func Listed(cs []correction.Correction) string {
 	var out []string
 	for i := range cs {
-		out = append(out, cs[i].ID+" ("+CorrectionFully(&cs[i])+")")
+		out = append(out, cs[i].ID+" ("+cs[i].Title()+")")
 	}
 	return strings.Join(out, ", ")
 }

@@ -7,7 +7,6 @@ import (
 
 	"andon/api"
 	"andon/authority"
-	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 )
@@ -71,7 +70,7 @@ func (m *maker) lapsed() (out []api.WaitingItem, err error) {
 			continue
 		}
 		t := api.WaitingItem{Kind: "lapsed", ID: v.ID, Late: true, Action: words.ShowCorrection.On(v.ID), Route: "GET /api/v1/corrections/" + v.ID,
-			Says: "Correction " + v.ID + " by " + m.nameOf(v.CreatedBy) + " ended " + words.Until(v.LiftedAt, m.now) + ", because nobody confirmed it in time: " + state.CorrectionFully(&v.Correction)}
+			Says: "Correction " + v.ID + " by " + m.nameOf(v.CreatedBy) + " ended " + words.Until(v.LiftedAt, m.now) + ", because nobody confirmed it in time: " + v.Title()}
 		if t.Yours = m.me.ID != "" && v.CreatedBy == m.me.ID; v.Ratification != nil {
 			t.Yours = t.Yours || m.has(authority.SetOf(v.Ratification.Approvers...))
 		}

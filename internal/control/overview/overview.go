@@ -10,7 +10,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 )
@@ -186,7 +185,7 @@ func (m *maker) inFull(said, id string) string {
 		c = &m.out.Corrections[at].Correction
 	}
 	if c != nil {
-		if full := state.CorrectionFully(c); !strings.Contains(said, full) {
+		if full := c.Title(); !strings.Contains(said, full) {
 			return "(" + id + ": " + full + ")"
 		}
 	}

@@ -119,7 +119,7 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 		default:
 			continue
 		}
-		t.Details = state.CorrectionFully(whole(m, v)) + "; " + stays
+		t.Details = whole(m, v).Title() + "; " + stays
 		out = append(out, inExercise(t, v.Exercise))
 	}
 	return out, nil
@@ -299,7 +299,7 @@ func (m *maker) gateways() (out []api.WaitingItem) {
 			if p.Error == p.SplitView {
 				t.Action, t.Route = words.ListWitnesses.With(), "GET /api/v1/ledger/witnesses"
 				if restored {
-					t.Says = "Gateway " + p.Name + " reports an audit log mismatch, which is expected if it co-signed entries newer than the restored backup: " + p.Error
+					t.Says = "Gateway " + p.Name + " reports an audit log mismatch, which is expected if it cosigned entries newer than the restored backup: " + p.Error
 				}
 			}
 		case p.State == "refused":

@@ -94,7 +94,7 @@ func (s *State) DescribeHidden(act string, subjects ...string) string {
 	var corrections []string
 	for _, id := range subjects {
 		if r := s.Corrections[id]; r != nil {
-			corrections = append(corrections, id+" ("+CorrectionFully(new(Conceal(r.Correction)))+")")
+			corrections = append(corrections, id+" ("+new(Conceal(r.Correction)).Title()+")")
 		}
 	}
 	return act + " " + cmp.Or(strings.Join(corrections, " and "), HiddenText)

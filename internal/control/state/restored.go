@@ -164,12 +164,12 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 		rec.Correction, rec.Gone, rec.weight = c, "", EncodedSize(&c)
 		s.Weight += rec.weight
 		rec.restored(s, e, "recovered", reason)
-		found(api.Recovered{Kind: RecoveredCorrection, ID: c.ID, Says: CorrectionFully(&c)})
+		found(api.Recovered{Kind: RecoveredCorrection, ID: c.ID, Says: c.Title()})
 	}
 	for _, id := range b.Ended {
 		if c := s.Corrections[id]; c != nil {
 			r.close(id)
-			r.Open = append(r.Open, &api.Recovered{Kind: RecoveredCorrection, ID: id, Says: CorrectionFully(&c.Correction), Gateway: b.Gateway, Revision: b.Revision, At: e.At.UTC(), Ended: true})
+			r.Open = append(r.Open, &api.Recovered{Kind: RecoveredCorrection, ID: id, Says: c.Correction.Title(), Gateway: b.Gateway, Revision: b.Revision, At: e.At.UTC(), Ended: true})
 		}
 	}
 	for _, u := range b.Undone {

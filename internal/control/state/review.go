@@ -51,10 +51,6 @@ func CorrectionWords(c *correction.Correction) string {
 	return c.AnonymousTitle()
 }
 
-// CorrectionFully describes a correction in full for those who decide on it: "Model sim-large stopped,
-// except org globex". It names customers, so it must not be sent outside of the company.
-func CorrectionFully(c *correction.Correction) string { return entry.CorrectionFully(c) }
-
 func foldReviewed(s *State, e ledger.Entry, b entry.ReviewedBody, _ *order.Order) (func(), error) {
 	v := s.Authority.Reviews[b.ID]
 	if v == nil || v.Finding != "" {

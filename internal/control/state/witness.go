@@ -39,7 +39,7 @@ var witnessEvents = []declared{
 		return "personal data was erased (" + words.Plural(int64(len(b.Commitments)), "value") + ")" + because(b.Reason)
 	}},
 	Event[entry.KnownBody]{Type: entry.TypeWitnessKnown, Fold: foldKnown, Text: func(b entry.KnownBody) string {
-		return "witness " + cmp.Or(b.Gateway, b.Outside) + " co-signs the audit log with the key " + b.Key
+		return "witness " + cmp.Or(b.Gateway, b.Outside) + " cosigns the audit log with the key " + b.Key
 	}},
 	Event[entry.AlarmedBody]{Type: entry.TypeWitnessAlarmed, Fold: foldAlarmed, Text: entry.AlarmedBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.AlarmedBody) []Alert {
@@ -91,7 +91,7 @@ type ForkRecord struct {
 
 func foldKnown(s *State, e ledger.Entry, b entry.KnownBody, _ *order.Order) (func(), error) {
 	if (b.Gateway == "") == (b.Outside == "") || b.Key == "" {
-		return nil, fmt.Errorf("a co-signer of the audit log has no name or no key: %w", api.ErrInconsistent)
+		return nil, fmt.Errorf("a cosigner of the audit log has no name or no key: %w", api.ErrInconsistent)
 	}
 	return func() {
 		if b.Outside != "" {

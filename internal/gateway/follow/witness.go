@@ -60,9 +60,9 @@ func (a *Agent) openWitness() {
 	l.now, l.passing = make(chan signedCheckpoint, 1), make(chan signedCheckpoint, 1)
 	k, err := witness.OpenKeeper(filepath.Join(a.cfg.Data, "witness"), witness.GatewayName(a.cfg.Name))
 	if err != nil {
-		l.broken = "the gateway cannot co-sign the audit log: " + err.Error()
+		l.broken = "the gateway cannot cosign the audit log: " + err.Error()
 		l.alarmed.Store(true)
-		a.log.Error("ALARM: this gateway cannot co-sign the control plane's audit log; it keeps enforcing its policy", "error", err)
+		a.log.Error("ALARM: this gateway cannot cosign the control plane's audit log; it keeps enforcing its policy", "error", err)
 	} else {
 		l.keeper, l.key = k, k.Key()
 		if alarm := k.Alarm(); alarm != nil {
@@ -78,9 +78,9 @@ func (a *Agent) openWitness() {
 // measure registers the metrics.
 func (l *ledgerWitness) measure(reg *prometheus.Registry) {
 	reg.MustRegister(
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_vouched_entries", Help: "Entries of the control plane's audit log that this gateway has co-signed."},
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_vouched_entries", Help: "Entries of the control plane's audit log that this gateway has cosigned."},
 			func() float64 { return float64(l.size.Load()) }),
-		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_alarm", Help: "1 if the audit log has shown two different histories or has shrunk, or if this gateway cannot co-sign it, otherwise 0."},
+		prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "andon_ledger_alarm", Help: "1 if the audit log has shown two different histories or has shrunk, or if this gateway cannot cosign it, otherwise 0."},
 			func() float64 {
 				if l.alarmed.Load() {
 					return 1
@@ -211,7 +211,7 @@ func (a *Agent) saw(ctx context.Context, b Bus, s signedCheckpoint) {
 		a.log.Error("ALARM: the audit log's history has changed; this gateway keeps enforcing its policy and saves the evidence", "detail", err)
 		return
 	}
-	a.log.Warn("cannot co-sign a checkpoint of the audit log", "error", err)
+	a.log.Warn("cannot cosign a checkpoint of the audit log", "error", err)
 }
 
 // askLedger requests proofs about the ledger from the control plane. The caller verifies them.

@@ -49,11 +49,16 @@ func Metric(n int64, metric string) string {
 }
 
 // Either joins names for a choice: "a, b or c".
-func Either(names []string) string {
+func Either(names []string) string { return joinWith(" or ", names) }
+
+// And joins names for a sentence: "a, b and c".
+func And(names []string) string { return joinWith(" and ", names) }
+
+func joinWith(conjunction string, names []string) string {
 	if len(names) < 2 {
 		return strings.Join(names, "")
 	}
-	return strings.Join(names[:len(names)-1], ", ") + " or " + names[len(names)-1]
+	return strings.Join(names[:len(names)-1], ", ") + conjunction + names[len(names)-1]
 }
 
 // Span formats a duration for people: 3.2 ms, 41 s, 2 h 5 min, 3 d 4 h.

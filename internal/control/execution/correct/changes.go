@@ -169,8 +169,8 @@ func titled(s *state.State, cor *correction.Correction) string {
 // changed describes a change of a correction that stays in force.
 func changed(r *state.Record, b *entry.ChangedBody) api.ActChange {
 	next := changedTo(r, b)
-	return api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: state.CorrectionFully(&r.Correction) + untilWords(&r.Correction),
-		Then: state.CorrectionFully(next) + untilWords(next)}
+	return api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: r.Correction.Title() + untilWords(&r.Correction),
+		Then: next.Title() + untilWords(next)}
 }
 
 // backFor is back for the callers whom a change spares, or takes out of the scope.

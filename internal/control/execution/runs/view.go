@@ -38,7 +38,7 @@ func (c *Service) viewRun(r *playbook.Run) api.Run {
 	for _, id := range r.Corrections() {
 		if k := c.State.Corrections[id]; k != nil {
 			v.Corrections = append(v.Corrections, api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), Status: k.Status(c.EarliestNow()),
-				ExpiresAt: k.ExpiresAt, Says: state.CorrectionFully(&k.Correction),
+				ExpiresAt: k.ExpiresAt, Says: c.State.Title(&k.Correction),
 				Ratification: fleet.RatificationOf(c.State, k, c.EarliestNow())})
 		}
 	}

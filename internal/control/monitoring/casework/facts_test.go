@@ -9,7 +9,7 @@ import (
 )
 
 func TestANextStepDoesNotRepeatALongTitle(t *testing.T) {
-	for says, want := range map[string]string{"lift c-1": "lift c-1", strings.Repeat("restore ", 40): "a-1"} {
+	for says, want := range map[string]string{"lift c-1": "approval request a-1 is pending (lift c-1)", strings.Repeat("restore ", 40): "approval request a-1"} {
 		if got := waitingFor(&state.PendingAct{AskedBody: entry.AskedBody{ID: "a-1", Says: says}}); !strings.HasPrefix(got, want) || len(got) > 100 {
 			t.Errorf("%q, want %q", got, want)
 		}

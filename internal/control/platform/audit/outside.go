@@ -87,12 +87,12 @@ func (c *Service) SubmitOne(ctx context.Context, cl *witness.Client, signed []by
 	}
 	switch {
 	case err == nil && before != "":
-		c.Log.Info("an external witness server is co-signing the audit log again", "witness", cl.Name(), "size", cp.Size)
+		c.Log.Info("an external witness server is cosigning the audit log again", "witness", cl.Name(), "size", cp.Size)
 	case err == nil || err.Error() == before:
 	case split:
-		c.Alarm("an external witness server that co-signs the audit log has seen a conflicting version, so the log may have been rolled back or altered", "witness", cl.Name(), "detail", err)
+		c.Alarm("an external witness server that cosigns the audit log has seen a conflicting version, so the log may have been rolled back or altered", "witness", cl.Name(), "detail", err)
 	default:
-		c.Log.Warn("an external witness server did not co-sign the audit log; retrying", "witness", cl.Name(), "error", err)
+		c.Log.Warn("an external witness server did not cosign the audit log; retrying", "witness", cl.Name(), "error", err)
 	}
 	return err
 }

@@ -115,11 +115,11 @@ func (c *Service) NoteWitness(gateway string, w order.Witness) {
 		var err error
 		cosigned, keep, err = c.examine(gateway, s)
 		if err != nil && c.Complaints.First(gateway+" "+err.Error()) {
-			c.Log.Warn("ignored a gateway's invalid co-signature of the audit log", "gateway", gateway, "error", err)
+			c.Log.Warn("ignored a gateway's invalid cosignature of the audit log", "gateway", gateway, "error", err)
 		}
 	}
 	if last != nil && last.said.Key == w.Key && s.split == "" && !s.at.IsZero() && s.size < last.size {
-		s.split = fmt.Sprintf("the gateway co-signed %d entries before, and now %d: its disk was restored, or old messages of it are being replayed", last.size, s.size)
+		s.split = fmt.Sprintf("the gateway cosigned %d entries before, and now %d: its disk was restored, or old messages of it are being replayed", last.size, s.size)
 	}
 	if text := s.alarm(); text != "" && (last == nil || last.alarm() != text || last.said.Shown != w.Shown) {
 		c.Sound("a gateway has seen a version of the audit log that contradicts the control plane's", "gateway", gateway, "detail", text)
@@ -143,7 +143,7 @@ func (c *Service) examine(gateway string, s *witnessReport) (cp witness.Checkpoi
 		return cp, "", err
 	}
 	if v.Name() != witness.GatewayName(gateway) {
-		return cp, "", fmt.Errorf("the co-signing key belongs to %q instead of %q", v.Name(), witness.GatewayName(gateway))
+		return cp, "", fmt.Errorf("the cosigning key belongs to %q instead of %q", v.Name(), witness.GatewayName(gateway))
 	}
 	line, at, err := v.Line([]byte(s.said.Note))
 	if err != nil {
@@ -184,7 +184,7 @@ func (c *Service) contradicts(cp witness.Checkpoint) string {
 	case errors.Is(err, ledger.ErrNotFound):
 		return fmt.Sprintf("the gateway has seen %d entries, and this ledger has %d: it was rolled back", cp.Size, c.Cfg.Log.Size())
 	case err != nil:
-		c.Log.Warn("cannot compare a co-signed checkpoint with the audit log", "error", err)
+		c.Log.Warn("cannot compare a cosigned checkpoint with the audit log", "error", err)
 	case root != cp.Root:
 		return fmt.Sprintf("the gateway has seen another history of %d entries", cp.Size)
 	}
@@ -230,13 +230,13 @@ func (c *Service) KeepSeen(ctx context.Context) {
 	r, pending := c.Seen.takeReports()
 	if err := c.recordReports(ctx, r); err != nil {
 		if c.Complaints.First("witness " + err.Error()) {
-			c.Log.Warn("cannot record the reports of the audit log's co-signers; retrying", "error", err)
+			c.Log.Warn("cannot record the reports of the audit log's cosigners; retrying", "error", err)
 		}
 		return // witnesses continue to cosign, so nothing is missed
 	}
 	for _, size := range slices.Sorted(maps.Keys(pending)) {
 		if err := c.Cfg.Log.Cosigned(ctx, []byte(pending[size])); err != nil && c.Complaints.First(err.Error()) {
-			c.Log.Warn("cannot save a co-signed checkpoint of the audit log", "size", size, "error", err)
+			c.Log.Warn("cannot save a cosigned checkpoint of the audit log", "size", size, "error", err)
 		}
 	}
 }
@@ -276,7 +276,7 @@ func (c *Service) recordReports(ctx context.Context, r reports) error {
 	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		drafts, rekeyed := r.drafts(s, now)
 		for _, name := range rekeyed {
-			c.Sound("a gateway is co-signing the audit log with a new key, so either it lost its data or another process is using its name", "gateway", name)
+			c.Sound("a gateway is cosigning the audit log with a new key, so either it lost its data or another process is using its name", "gateway", name)
 		}
 		return drafts, nil
 	})

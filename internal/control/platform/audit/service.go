@@ -34,9 +34,9 @@ func (c *Service) Module() core.Module {
 	return core.Module{
 		Routes: []core.Route{
 			core.Get("/api/v1/ledger/witnesses", "witness.read", c.getWitnesses).
-				Doc("listWitnesses", "List the witnesses that co-sign the audit log, with how many entries each has signed and when").Gives(200, api.Witnesses{}, "Gateways and external witnesses"),
+				Doc("listWitnesses", "List the witnesses that cosign the audit log, with how many entries each has signed and when").Gives(200, api.Witnesses{}, "Gateways and external witnesses"),
 			core.Get("/api/v1/ledger/checkpoint", "ledger.read", c.getCheckpoint).
-				Doc("getCheckpoint", "Get the signed checkpoint of the audit log, with its co-signatures").
+				Doc("getCheckpoint", "Get the signed checkpoint of the audit log, with its cosignatures").
 				Number("cosigned", "return the newest checkpoint with at least this many cosignatures", 0, 64).
 				Gives(200, openapi.Raw{Type: "text/plain"}, "C2SP tlog-checkpoint"),
 			core.Get("/api/v1/ledger/tile/{path...}", "ledger.read", c.getTile).

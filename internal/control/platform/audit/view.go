@@ -20,7 +20,7 @@ func (c *Service) getCheckpoint(cl *core.Call) error {
 	if text := cl.R.URL.Query().Get("cosigned"); text != "" {
 		n, err := strconv.Atoi(text)
 		if err != nil || n < 0 || n > 64 {
-			return api.NewProblem("invalid_query", "The cosigned value "+strconv.Quote(api.Short(text))+" is not valid. Use a number of co-signatures from 0 to 64.")
+			return api.NewProblem("invalid_query", "The cosigned value "+strconv.Quote(api.Short(text))+" is not valid. Use a number of cosignatures from 0 to 64.")
 		}
 		least = n
 	}
@@ -43,7 +43,7 @@ func (c *Service) getCheckpoint(cl *core.Call) error {
 		}
 	}
 	if least > 0 {
-		return api.NewProblem("not_found", fmt.Sprintf("No checkpoint of the audit log has %d co-signatures. GET /api/v1/ledger/witnesses shows what each co-signer has signed.", least))
+		return api.NewProblem("not_found", fmt.Sprintf("No checkpoint of the audit log has %d cosignatures. GET /api/v1/ledger/witnesses shows what each cosigner has signed.", least))
 	}
 	return cl.Raw(textPlain, now, nil)
 }

@@ -36,7 +36,7 @@ func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb 
 	w := core.Wanted{Do: core.DoesRestoration, Subject: r.ID, Subjects: append([]string{r.ID}, r.Corrections...), What: a, Reason: a.Reason, Glass: glass, Questions: loosening(s, r)}
 	var says []string
 	for _, k := range inForce(s, r, c.EarliestNow()) {
-		says = append(says, k.ID+" ("+state.CorrectionFully(&k.Correction)+")"+correct.UnmetWords(s, k.ID))
+		says = append(says, k.ID+" ("+s.Title(&k.Correction)+")"+correct.UnmetWords(s, k.ID))
 	}
 	what := strings.Join(says, " and ")
 	switch next := r.Step() + 1; {

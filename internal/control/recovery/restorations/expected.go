@@ -135,7 +135,7 @@ func (c *Service) addForecast(ctx context.Context, v *api.Restoration, r *recove
 	for i, f := range all {
 		v.Steps[i].Expected, v.Steps[i].NoTraffic = f.Requests, f.idle != "" && v.Steps[i].Needs() > 0
 		if same := idle[f.idle]; f.idle != "" && len(same) > 1 {
-			f.warning = "Stages " + recovery.JoinNames(same) + " " + f.idle
+			f.warning = "Stages " + words.And(same) + " " + f.idle
 		}
 		if f.warning != "" {
 			v.Warnings = slicesx.AppendUnique(v.Warnings, f.warning)

@@ -167,7 +167,7 @@ func says(s *state.State, r *recovery.Record, now time.Time) string {
 		if len(ids) == 0 {
 			return
 		}
-		what := recovery.JoinNames(ids)
+		what := words.And(ids)
 		if models := modelsOf(s, ids); len(models) > 0 {
 			what += " (" + strings.Join(models, ", ") + ")"
 		}

@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
@@ -101,7 +100,7 @@ func Head(v *api.AfterAction) []string {
 	}
 	lines := []string{Plain(v.ID + ": " + first + ". Sharing label: TLP:" + string(v.TLP) + ".")}
 	if why := afteraction.Whys(v.Reasons); len(why) > 0 {
-		lines = append(lines, "This postmortem is required because "+recovery.JoinNames(why)+".")
+		lines = append(lines, "This postmortem is required because "+words.And(why)+".")
 	}
 	return append(lines, strings.TrimSpace(Filled(v)+" Times are in UTC, and #N refers to audit log entry N."))
 }
@@ -170,7 +169,7 @@ func Sections(v *api.AfterAction) (out []Section) {
 func summarize(v *api.AfterAction) []api.Sentence {
 	first := "This " + words.Join(" ", string(v.Severity), "incident")
 	if len(v.Models) > 0 {
-		first += " affected " + recovery.JoinNames(v.Models) + " and"
+		first += " affected " + words.And(v.Models) + " and"
 	}
 	all := []string{first + " led to " + words.Plural(int64(len(v.Restrictions)), "correction") + "."}
 	for _, d := range v.Durations {
@@ -189,7 +188,7 @@ func summarize(v *api.AfterAction) []api.Sentence {
 		}
 	}
 	if causes := slicesx.Map(v.Findings.Origins, afteraction.Origins.Says); len(causes) > 0 {
-		all = append(all, "The root cause was "+recovery.JoinNames(causes)+".")
+		all = append(all, "The root cause was "+words.And(causes)+".")
 	}
 	if len(v.Threats) == 0 {
 		return texts(append(all, "The incident matched none of the threats in the response plan.")...)
