@@ -192,5 +192,5 @@ func TestHints_ConsoleButtons(t *testing.T) {
 	v.opens("/incidents/i-1").reads("Add an eval").follows("Restore c-1 in stages")
 	in.printed("lift", "c-1", "--reason", "fixed")
 	in.followHints("status", "incidents status i-1 resolved", "incidents close i-1 resolved")
-	v.opens("/incidents/i-1").follows("Open the postmortem")
+	v.opens("/incidents/i-1").follows("Review")
 }
