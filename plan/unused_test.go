@@ -25,7 +25,7 @@ func TestNotImplementedIsListed(t *testing.T) {
 		Dependants: []Dependant{{Name: "d", Notice: 1, Fallback: "f"}, {Name: "e", Fallback: "f", HoldDown: true}},
 		Retention:  []Retention{{Class: "requests", Pseudonymous: true}},
 	}
-	manual, err := os.ReadFile("../docs/plan.md")
+	manual, err := os.ReadFile("../docs/guides/write-a-plan.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +33,7 @@ func TestNotImplementedIsListed(t *testing.T) {
 	for _, u := range NotImplemented(p) {
 		got = append(got, u.Field+" "+strings.Join(u.In, "+"))
 		if !strings.Contains(string(manual), "| `"+u.Field+"`") {
-			t.Errorf("docs/plan.md does not say that %s has no effect", u.Field)
+			t.Errorf("docs/guides/write-a-plan.md does not say that %s has no effect", u.Field)
 		}
 	}
 	const want = "models.fallback m, " +

@@ -34,7 +34,13 @@ not start during a SEV-1 or SEV-2 incident, and is aborted if anyone applies a c
 is recorded in the audit log and compared with the previous drill.
 
 With an emergency key, the drill also measures an emergency order, which goes directly to up to 16
-gateways. Under "make run", Andon finds that key for you.`,
+gateways. Under "make run", Andon finds that key for you.
+
+Each time runs from the control plane's command to the last byte of the test stream, or to the
+first refused request for a rate limit. It excludes your own request to the API. If the control
+plane cannot reach a gateway directly (control.probes.points), the gateway tests itself, which
+adds one network trip. A result is marked as slower if it exceeds the previous one by both 20% and
+5 ms.`,
 		Example: "  andon plan drills run\n  andon plan drills run --emergency-key emergency.key --to gw-1=http://10.0.0.5:8081",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			emergency, err := c.emergency(key, to)

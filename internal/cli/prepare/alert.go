@@ -21,7 +21,39 @@ func (c *command) alertCmds() []*cobra.Command {
 control.alerts setting (url, secret, events). Andon delivers alerts as Standard Webhooks 1.0
 messages, in order and at least once, even after a crash.
 
-To try alerts with a local receiver, run: andon serve sim sink`
+To try alerts with a local receiver, run: andon serve sim sink
+
+An endpoint can subscribe to these events:
+
+  page         The person on call must look at a case. This needs a roster in the plan.
+  case         A case is new, has become worse or has missed its deadline.
+  incident     An incident is SEV-1 or SEV-2, or one of its cases has become worse.
+  pull         An operator applied a hard stop, which ends running requests.
+  glass        An operator skipped approvals with --break-glass.
+  approval     A change needs approval, or a correction needs confirmation.
+  decision     A decision must be made.
+  overdue      A deadline has passed. The alert repeats after an hour, and then daily.
+  ending       A correction is about to expire or has expired, or a mute has ended.
+  restoration  A stage of a restoration has failed, has no data or is taking too long.
+  probe        Test requests found a correction ineffective, too broad or bypassed.
+  detector     A source of signals has raised mostly false alarms.
+  drill        A drill is due or has ended, or an exercise has delivered a scripted event.
+  gateway      A gateway refused a policy, has an unknown policy or shares its name with another.
+  split_view   A gateway has seen a different history of the audit log.
+  roster_gap   An on-call roster has a gap now or within 24 hours.
+  revoked      A key, token or gateway credential was revoked.
+  endpoint     Another alert endpoint was disabled.
+  alarm        Andon has another problem, such as a full disk.
+
+Each alert is a JSON object with a type (such as alert.page), a timestamp and data. The data has
+key (for deduplication), says (a description), link (to the console), entry (in the audit log) and
+by (the operator). For a page, data.page has person, phone, deputy, deputy_phone, roster, wakes,
+instead_of and over_budget. When the problem ends, most events are sent again with ".over" added
+to the type. Ignore such a message if its key is not open.
+
+Because alerts may leave your company, they omit organizations, users, lists, titles and reasons.
+Only drill, split_view and endpoint alerts quote free text. Corrections in shadow mode send no
+alerts, and exercises send only drill alerts.`
 	cmd.Example = "  andon config alerts list\n  andon config alerts test pager"
 	return []*cobra.Command{cmd, c.onCallCmd()}
 }

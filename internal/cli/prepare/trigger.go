@@ -41,7 +41,19 @@ A trigger has one or more of these states:
   filling        Stored signals cover only part of the window, or are still being counted.
   gap            Signals were lost, or a gateway has delivered none for a minute.
   full           Memory is exhausted, so several callers share one count.
-  proposes only  The trigger cannot apply its containment automatically right now.`,
+  proposes only  The trigger cannot apply its containment automatically right now.
+
+Signals count at the time they were observed, so a backlog does not look like a burst. Signals
+from exercises, or with different confidentiality markings, are counted separately. A trigger on
+missing signals does not fire if signals were lost, or if the control plane was down for more than
+a tenth of the window. After a restart or a new plan, Andon recounts the last three windows. To
+count users that other systems report by name, the control plane needs the gateways'
+gateway.pseudonym_key, if they have one.
+
+A trigger keeps firing until its count has stayed below the threshold for one window. Meanwhile,
+it reapplies an expired containment, unless an operator has lifted it, decided on it or started
+the playbook. If you close the incident, the next signal opens another, unless you closed it as
+false_positive or benign.`,
 		Example: "  andon plan triggers\n  andon plan triggers show provider-fails\n  andon plan triggers test --since 7d",
 		RunE:    func(cmd *cobra.Command, _ []string) error { return c.listTriggers(cmd) },
 	}

@@ -269,7 +269,11 @@ func (c *command) playbookImportCmd() *cobra.Command {
 To use the playbook, add the YAML to your plan and apply the plan.
 
 Andon imports corrections where it can, as steps that need confirmation. Every other command becomes
-a manual task that shows the command's text.`,
+a manual task that shows the command's text.
+
+The import omits credentials and removes them from URLs, but does not recognize secrets elsewhere
+in a command. The team that owns your plan becomes the playbook's owner. If no plan is active, add
+the owner yourself. A task is assigned only if its CACAO agent matches a team or role in the plan.`,
 		Example: "  andon playbooks import isolate.json --trust andon-ed25519:… --out plan/isolate.yaml",
 		Args:    term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -193,7 +193,11 @@ unless you load it with --drop-added. This applies to commands with up to 1,000 
 		short, long = "Remove entries from a list", `Remove individual entries from a list. If nothing is removed, the exit code is 1.
 
 A file that you load later adds the entries again, unless you give --stay-off. That flag also works
-for entries that are not listed yet, and takes up to 1,000 entries at a time and 10,000 per list.`
+for entries that are not listed yet, and takes up to 1,000 entries at a time and 10,000 per list.
+
+Lists store only hashes, so an unusual spelling of a user's name can stay listed without a
+warning. Remove the name exactly as your file spells it. If a user is listed only by pseudonym,
+remove the pseudonym. To check the result, run "andon explain user=NAME".`
 	}
 	cmd := &cobra.Command{
 		Use: verb + " NAME ENTRY…", Short: short, Long: long,

@@ -60,7 +60,12 @@ each entry. FILE is a UTF-8 or UTF-16 file, or - for standard input, in one of t
 
 If a correction uses the list and the file would remove half of it or more, nothing changes until
 you confirm or give --yes. Entries that you added with "andon callers lists add" stay, unless you
-give --drop-added. Read the warnings, because suspicious entries are still loaded.`,
+give --drop-added. Read the warnings, because suspicious entries are still loaded.
+
+The old entries stay active until the load is complete. If lifting a correction needs approval,
+changes that restrict more callers apply immediately, and the others wait for approval. While an
+approval request for the list is open, a new file's removals are refused, so load the file again
+afterward. In a spreadsheet, store IDs as text, because Andon cannot tell that 00417 became 417.`,
 		Example: "  andon callers lists load banned banned.txt --dimension users --reason \"abuse report 7\"\n  andon callers lists load banned export.csv --column user_id --reason \"abuse report 7\"\n  andon block --list banned --reason \"abuse report 7\"",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if t.lines && t.column != "" {

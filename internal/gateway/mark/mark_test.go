@@ -149,7 +149,7 @@ func TestVariationsAreFound(t *testing.T) {
 }
 
 // TestPublicPrompts varies the prompts of public test sets by program, and compares them with the
-// ordinary prompts of Arena-Hard. With -v it prints the figures of docs/investigation.md.
+// ordinary prompts of Arena-Hard. With -v it prints the figures of docs/reference/monitoring-limits.md.
 func TestPublicPrompts(t *testing.T) {
 	const data = "../../../../shared/data/"
 	open := func(name string) *os.File {
