@@ -49,7 +49,7 @@ type ExportOptions struct {
 // that, also on another machine.
 //
 // With o.Personal, each personal value follows its entry as {"commitment": "<hex>", "sealed":
-// "<base64 of salt and data>"}. docs/ledger-format.md describes the whole format.
+// "<base64 of salt and data>"}. docs/reference/ledger-format.md describes the whole format.
 func Export(ctx context.Context, path string, w io.Writer, o ExportOptions) error {
 	s, err := openScan(ctx, path)
 	if err != nil {

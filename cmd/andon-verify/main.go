@@ -8,7 +8,7 @@
 // verify, the ledger is not sound. Signatures by other keys are listed as not checked.
 //
 // The program is for people who do not trust the one that wrote the file: it shares no code
-// with it, and is short enough to read. docs/ledger-format.md describes the format.
+// with it, and is short enough to read. docs/reference/ledger-format.md describes the format.
 //
 //	andon-verify -key ledger.pub [-witness KEY]… [-quorum N] record.jsonl
 //

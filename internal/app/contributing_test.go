@@ -12,7 +12,7 @@ import (
 func TestTestsThatContributingNamesExist(t *testing.T) {
 	t.Parallel()
 	missing := map[string]bool{}
-	for _, name := range regexp.MustCompile(`\bTest[A-Z]\w+`).FindAllString(manual(t)["CONTRIBUTING.md"]+manual(t)["docs/provider-routes.md"], -1) {
+	for _, name := range regexp.MustCompile(`\bTest[A-Z]\w+`).FindAllString(manual(t)["CONTRIBUTING.md"]+manual(t)["internal/wire/README.md"], -1) {
 		missing[name] = true
 	}
 	if len(missing) == 0 {
@@ -45,7 +45,7 @@ func TestTestsThatContributingNamesExist(t *testing.T) {
 func TestNamesAreInTheFilesWhereTheGuidesSayTheyAre(t *testing.T) {
 	t.Parallel()
 	pages := manual(t)
-	guides := pages["CONTRIBUTING.md"] + pages["ARCHITECTURE.md"] + strings.ReplaceAll(pages["docs/provider-routes.md"], "](../", "](")
+	guides := pages["CONTRIBUTING.md"] + pages["ARCHITECTURE.md"] + strings.ReplaceAll(pages["internal/wire/README.md"], "](../../", "](")
 	places := regexp.MustCompile("`([\\w.]+)` (?:in|of) \\[[^\\]]+\\]\\(([^)]+\\.go)\\)").FindAllStringSubmatch(guides, -1)
 	if len(places) < 10 {
 		t.Fatalf("only %d names with their files", len(places))

@@ -62,7 +62,7 @@ func TestTheRecordSaysWhatWasNeededAndWhy(t *testing.T) {
 	}
 	in.says(read, "why not narrower: many keys", "why not broader: one org", "not chosen: option 1, ", "lift when: a quiet day")
 
-	// Only what docs/ledger.md lists may be missing from the incident's export and timeline.
+	// Only what docs/operations/audit-log.md lists may be missing from the incident's export and timeline.
 	var log api.Log
 	_, read = in.readExport(t, whole, "-o", "json")
 	if err := json.Unmarshal([]byte(read), &log); err != nil {

@@ -22,7 +22,7 @@ import (
 	"andon/internal/control/core"
 )
 
-// docs/benchmarks.md has the command for these benchmarks, and their figures.
+// docs/reference/benchmarks.md has the command for these benchmarks, and their figures.
 
 // withConsole serves the console, too, and logs little.
 func withConsole(c *core.Config) {

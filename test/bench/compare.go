@@ -157,7 +157,7 @@ func relative(v, base float64) string {
 }
 
 const spreadNote = `Each figure is the median of a build's runs; a spread is its lowest and highest run, divided by the old median. Runs are shorter and smaller than those of
-docs/benchmarks.md. A figure is better or worse if the medians differ by more than %g %% and the runs of one build beat those of the other so often that
+docs/reference/benchmarks.md. A figure is better or worse if the medians differ by more than %g %% and the runs of one build beat those of the other so often that
 equal builds do so at most once in %d comparisons (exact Mann-Whitney test, two-sided).`
 
 const (

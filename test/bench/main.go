@@ -1,4 +1,4 @@
-// Command bench measures Andon against its performance targets and writes docs/benchmarks.md.
+// Command bench measures Andon against its performance targets and writes docs/reference/benchmarks.md.
 // Every target is a ratio to another proxy, or to a yardstick, of the same run.
 //
 // Every row is measured, or says why it was not. The program listens on loopback only, and ends
@@ -6,7 +6,7 @@
 // cores, or one with -quick.
 //
 // With -against, it compares this build with that of an earlier commit. That takes eight minutes
-// and does not change docs/benchmarks.md.
+// and does not change docs/reference/benchmarks.md.
 //
 // Proxies, gateways, control plane and provider run as separate processes. The load generator
 // runs in this process and shares the machine's cores with them, so compare the numbers with

@@ -13,7 +13,7 @@ import (
 )
 
 // manual is the page that a full run writes.
-const manual = "docs/benchmarks.md"
+const manual = "docs/reference/benchmarks.md"
 
 // measuredElsewhere begins the part of the page that has figures of Go benchmarks. A run keeps it,
 // and all that follows.

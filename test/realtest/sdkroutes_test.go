@@ -12,7 +12,7 @@ import (
 )
 
 // TestSDKRoutes_ServedOrRefusedWithAReason downloads the newest SDKs on every run. If it finds a new route, either
-// serve it (docs/provider-routes.md), or add its family to internal/wire/wires/unserved.go.
+// serve it (internal/wire/README.md), or add its family to internal/wire/wires/unserved.go.
 func TestSDKRoutes_ServedOrRefusedWithAReason(t *testing.T) {
 	bin, packages := pythonEnvironment(t, "pip", "pip"), t.TempDir()
 	runInstaller(t, "the providers' SDKs", bin+"/pip", "install", "-q", "--no-compile", "--no-deps", "--target", packages,

@@ -18,15 +18,14 @@ func TestPages(t *testing.T) {
 	f := newFront(t)
 	type program struct{ page, text, dir, runs, from string }
 	var programs []program
-	for _, page := range []string{"openai", "azure", "anthropic", "gemini", "langchain"} {
-		data, err := os.ReadFile(filepath.Join(folder(t, "../.."), "docs", "clients", page+".md"))
-		ok(t, err)
-		for i, part := range strings.Split(strings.ReplaceAll(string(data), "http://127.0.0.1:8080", f.URL), "```") {
-			if text, is := strings.CutPrefix(part, "python\n"); is && i%2 == 1 {
-				programs = append(programs, program{page, text, folder(t, "python"), interpreter, "-c"})
-			} else if text, is := strings.CutPrefix(part, "js\n"); is && i%2 == 1 {
-				programs = append(programs, program{page, text, folder(t, "node"), "node", "--input-type=module --eval"})
-			}
+	const page = "sdks"
+	data, err := os.ReadFile(filepath.Join(folder(t, "../.."), "docs", "integrations", page+".md"))
+	ok(t, err)
+	for i, part := range strings.Split(strings.ReplaceAll(string(data), "http://127.0.0.1:8080", f.URL), "```") {
+		if text, is := strings.CutPrefix(part, "python\n"); is && i%2 == 1 {
+			programs = append(programs, program{page, text, folder(t, "python"), interpreter, "-c"})
+		} else if text, is := strings.CutPrefix(part, "js\n"); is && i%2 == 1 {
+			programs = append(programs, program{page, text, folder(t, "node"), "node", "--input-type=module --eval"})
 		}
 	}
 	equal(t, "programs", len(programs), 13)

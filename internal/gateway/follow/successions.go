@@ -72,7 +72,7 @@ func (a *Agent) fetchKeys(ctx context.Context, b Bus, within time.Duration) bool
 // untrusted is the trouble of a gateway that finds no succession to an unknown key. A lease
 // signed by a trusted key ends it: then the messages were forged.
 const untrusted = "the gateway does not trust the control plane's signing key, and no key rotation links it to a trusted key. " +
-	"If the control plane was restored from a backup, repeat any later signing key rotation with the same key (docs/backup.md). " +
+	"If the control plane was restored from a backup, repeat any later signing key rotation with the same key (docs/operations/backups.md). " +
 	"If the key was replaced manually or an earlier key was revoked, add the current key to gateway.trust"
 
 // behind reports that leases are signed by a key that has expired by this machine's clock.

@@ -64,7 +64,7 @@ func newSession(w *world, a *agent, row string) (*session, error) {
 	if err := w.operate(&key, "keys", "create", "--org", a.name); err != nil {
 		return nil, err
 	}
-	p, err := readPage(filepath.Join(w.root, pages, a.name+".md"))
+	p, err := readPage(filepath.Join(w.root, manual), a.name)
 	if err != nil {
 		return nil, err
 	}

@@ -1,5 +1,5 @@
 // Command agents runs coding agents from npm through a gateway, headless, as
-// their pages under docs/clients set them up, and measures what their users see
+// docs/integrations/agents.md sets them up, and measures what their users see
 // when an operator restricts or stops a model: it prints a table and ends with
 // status 1 where one is worse than its target.
 //
@@ -27,7 +27,7 @@ import (
 
 const (
 	here   = "test/sdktest/agents" // from the repository's root
-	pages  = "docs/clients"
+	manual = "docs/integrations/agents.md"
 	inside = "ANDON_AGENTS" // set in the namespace: the folder to work in
 	bound  = 30 * time.Minute
 )

@@ -13,16 +13,27 @@ type page struct {
 	env   []string
 }
 
-// readPage takes the first file of each name and the exports out of a page. A
+// findSection returns the text under an agent's heading, such as "Claude Code" for claude-code.
+func findSection(text, agent string) string {
+	for section := range strings.SplitSeq(text, "\n## ") {
+		heading, body, _ := strings.Cut(section, "\n")
+		if strings.EqualFold(strings.ReplaceAll(heading, " ", "-"), agent) {
+			return body
+		}
+	}
+	return ""
+}
+
+// readPage takes the first file of each name and the exports out of an agent's section. A
 // file's block follows a line that is its name alone: `~/.codex/config.toml`
-func readPage(name string) (page, error) {
+func readPage(name, agent string) (page, error) {
 	data, err := os.ReadFile(name)
 	if err != nil {
 		return page{}, err
 	}
 	p := page{files: map[string]string{}}
 	before, block, open := "", "", false
-	for line := range strings.Lines(string(data)) {
+	for line := range strings.Lines(findSection(string(data), agent)) {
 		text := strings.TrimSpace(line)
 		switch {
 		case strings.HasPrefix(text, "```") && open:
@@ -44,7 +55,7 @@ func readPage(name string) (page, error) {
 		}
 	}
 	if len(p.files)+len(p.env) == 0 {
-		return p, fmt.Errorf("%s: it says nothing that can be set up", name)
+		return p, fmt.Errorf("%s: there are no setup steps for %s", name, agent)
 	}
 	return p, nil
 }

@@ -12,7 +12,7 @@ import (
 // the model that is measured.
 func TestPagesSetAgentsUp(t *testing.T) {
 	for _, a := range agents {
-		p, err := readPage(filepath.Join("..", "..", "..", pages, a.name+".md"))
+		p, err := readPage(filepath.Join("..", "..", "..", manual), a.name)
 		if err != nil {
 			t.Error(err)
 			continue
@@ -23,7 +23,7 @@ func TestPagesSetAgentsUp(t *testing.T) {
 		}
 		for _, want := range append([]string{gateway, "=$KEY", a.model}, a.others...) {
 			if !strings.Contains(all, want) {
-				t.Errorf("%s.md: %q does not come out of what is to be set up:\n%s", a.name, want, all)
+				t.Errorf("%s: %q does not come out of what is to be set up:\n%s", a.name, want, all)
 			}
 		}
 	}

@@ -312,6 +312,6 @@ func (c *Service) newerKey(p *Point) string {
 	}
 	return "the gateway rejects this control plane's signing key, so it gets no policy updates or stops. " +
 		"It trusts key " + api.Short(p.Trusts[0]) + ", which is not in the restored backup. " +
-		"If that key is lost, see docs/backup.md. " +
+		"If that key is lost, see docs/operations/backups.md. " +
 		"If the key was rotated after the backup, copy keys/NAME from the old data folder into this one, and repeat the rotation: andon gateways signing-keys rotate --to file:NAME"
 }
