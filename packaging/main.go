@@ -50,7 +50,7 @@ func (r *release) manual() string { return filepath.Join(r.parts, "share") }
 func (r *release) config() string { return filepath.Join(r.parts, "andon.yaml") }
 
 func main() {
-	key := flag.String("key", "", "private `key` of ssh-keygen that signs the checksums")
+	key := flag.String("key", "", "the private SSH `key` file that signs the checksums")
 	only := flag.String("only", "", "build only for these `platforms`, such as linux/amd64,darwin/arm64")
 	to := flag.String("o", "", "a new `folder` for the files (default: dist, which is replaced)")
 	flag.Parse()
@@ -73,11 +73,11 @@ func run(key, only, to string) error {
 	}
 	if key != "" { // found out now, and not after minutes of building
 		if _, err := os.Stat(key); err != nil {
-			return fmt.Errorf("the signing key: %w", err)
+			return fmt.Errorf("cannot read the signing key: %w", err)
 		}
 	}
 	if version == "dev" {
-		return errors.New("the version comes from the git history, which is not here: clone the repository, or run git fetch --unshallow in a shallow clone")
+		return errors.New("cannot determine the version without the git history. Clone the repository, or run git fetch --unshallow in a shallow clone")
 	}
 	head, err := output("git", "log", "-1", "--format=%H %ct")
 	if err != nil {
@@ -92,7 +92,7 @@ func run(key, only, to string) error {
 	if changed, err := output("git", "status", "--porcelain"); err != nil {
 		return err
 	} else if changed != "" {
-		fmt.Println("the tree differs from its commit, and so will the packages")
+		fmt.Println("warning: The working tree has uncommitted changes, which the packages will include.")
 		r.commit += "-modified"
 	}
 	if to == "" {
@@ -111,7 +111,7 @@ func choose(only string) ([]platform, error) {
 	for name := range strings.SplitSeq(only, ",") {
 		i := slices.IndexFunc(platforms, func(p platform) bool { return p.String() == strings.TrimSpace(name) })
 		if i < 0 {
-			return nil, fmt.Errorf("unknown platform %q; there are: %v", name, platforms)
+			return nil, fmt.Errorf("the platform %q is not supported. Choose from %v", name, platforms)
 		}
 		chosen = append(chosen, platforms[i])
 	}
@@ -128,7 +128,7 @@ func (r *release) build(chosen []platform, key string) error {
 	}
 	var programs []string
 	for _, p := range chosen {
-		fmt.Println("building for", p)
+		fmt.Println("Building for", p)
 		built, err := r.platform(p)
 		if err != nil {
 			return fmt.Errorf("%s: %w", p, err)
@@ -136,17 +136,17 @@ func (r *release) build(chosen []platform, key string) error {
 		programs = append(programs, built...)
 	}
 	if err := r.writeSBOM(programs); err != nil {
-		return fmt.Errorf("the SBOM: %w", err)
+		return fmt.Errorf("cannot write the software bill of materials: %w", err)
 	}
 	if err := r.writeSums(key); err != nil {
 		return err
 	}
-	fmt.Printf("\nandon %s, in %s:\n", r.version, r.dir)
+	fmt.Printf("\nBuilt andon %s in %s:\n", r.version, r.dir)
 	for _, name := range r.files {
 		fmt.Println(" ", name)
 	}
 	if key == "" {
-		fmt.Println("not signed: make dist KEY=FILE signs SHA256SUMS with a key of ssh-keygen")
+		fmt.Println("The release is not signed. To sign SHA256SUMS with an SSH key, run: make dist KEY=FILE")
 	}
 	return nil
 }

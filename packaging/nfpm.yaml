@@ -8,8 +8,8 @@ umask: 0o022
 maintainer: The Andon authors
 description: |
   Gateway and control plane that restrict or stop deployed AI models.
-  Operators stop, block, limit or reroute models on every gateway at once,
-  with a signed ledger and a safe way back.
+  Andon lets you stop, block, rate limit or reroute models on every gateway at
+  once. It keeps a signed audit log and restores access in stages.
 license: Apache-2.0
 
 contents:

@@ -149,13 +149,13 @@ func (a *App) controlTLS(cc *core.Config) error {
 	}
 	switch {
 	case from == nil:
-		j.Refused = "the control plane's API does not use TLS, so a join token would be sent in plaintext. Set control.tls.mode to auto, or set cert and key in control.tls"
+		j.Refused = "The control plane's API does not use TLS, so a join token would be sent in plaintext. Set control.tls.mode to auto, or set cert and key in control.tls."
 	case c.Bus != "embedded":
-		j.Refused = "the control plane uses an external NATS server, which has its own accounts. Create an account for the gateway there instead of using a join token"
+		j.Refused = "The control plane uses an external NATS server, which has its own accounts. Create an account for the gateway there instead of using a join token."
 	case c.BusListen == "":
-		j.Refused = "the control plane's message bus does not accept connections from gateways. Set control.bus_listen"
+		j.Refused = "The control plane's message bus does not accept connections from gateways. Set control.bus_listen."
 	case c.BusTLS.Mode == "off":
-		j.Refused = "the message bus that gateways connect to does not use TLS. Set control.bus_tls.mode to auto"
+		j.Refused = "The message bus that gateways connect to does not use TLS. Set control.bus_tls.mode to auto."
 	default:
 		j.Bus = a.server.Addr()
 		if host, _, err := net.SplitHostPort(c.BusListen); err == nil && host != "" && net.ParseIP(host) == nil { // keep a configured host name

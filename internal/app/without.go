@@ -151,7 +151,7 @@ func (m *missing) answer(address string) {
 		Detail string `json:"detail"`
 		Code   string `json:"code"`
 		Retry  bool   `json:"retry"`
-	}{"urn:andon:problem:unavailable", "Not available now", http.StatusServiceUnavailable,
+	}{"urn:andon:problem:unavailable", "The service is unavailable", http.StatusServiceUnavailable,
 		"The control plane failed to start: " + strings.ToValidUTF8(m.why.Error(), "?") + ". The gateway keeps enforcing its last policy, and you can still stop a model with andon emergency.", "unavailable", true})
 	if err != nil {
 		l.Close()

@@ -37,12 +37,12 @@ func TestAlerts(t *testing.T) {
 		t.Errorf("%v\n%s", err, out.String())
 	}
 	for _, tc := range []struct{ line, want string }{
-		{`{url: "http://hooks.example.com/", secret: "` + secret + `"}`, ":3:13: control.alerts[0].url: http://...loopback"},
-		{`{url: "https://hooks.example.com/", secret: "hunter2-hunter2"}`, "control.alerts[0].secret: does not begin with whsec_"},
-		{`{url: "https://hooks.example.com/", secret: "whsec_c2hvcnQ="}`, "control.alerts[0].secret: has 5 bytes"},
-		{`{url: "https://hooks.example.com/", secret: "${NOT_SET}"}`, "the variable NOT_SET is not set"},
-		{`{url: "https://hooks.example.com/"}`, "control.alerts[0].secret: missing"},
-		{`{url: "https://hooks.example.com/", secret: "` + secret + `", events: [pulls]}`, `control.alerts[0].events: "pulls" is not an event; allowed: pull, glass`},
+		{`{url: "http://hooks.example.com/", secret: "` + secret + `"}`, ":3:13: control.alerts[0].url: must use https://...loopback"},
+		{`{url: "https://hooks.example.com/", secret: "hunter2-hunter2"}`, "control.alerts[0].secret: the signing secret must begin with whsec_"},
+		{`{url: "https://hooks.example.com/", secret: "whsec_c2hvcnQ="}`, "control.alerts[0].secret: the signing secret has 5 bytes"},
+		{`{url: "https://hooks.example.com/", secret: "${NOT_SET}"}`, "the environment variable NOT_SET is not set"},
+		{`{url: "https://hooks.example.com/"}`, "control.alerts[0].secret: the signing secret is missing"},
+		{`{url: "https://hooks.example.com/", secret: "` + secret + `", events: [pulls]}`, `control.alerts[0].events: "pulls" is not an event that Andon sends alerts for; allowed: pull, glass`},
 		{`{uri: "https://hooks.example.com/"}`, "unknown field"},
 	} {
 		_, err := load(t, "control:\n  alerts:\n    - "+tc.line+"\n")

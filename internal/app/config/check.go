@@ -61,7 +61,7 @@ func (c *Config) CheckServe() error {
 	k.distinct("control.listen", "gateway.listen", "gateway.admin", "sim.listen", "control.bus_listen", "control.reports.listen")
 	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls", "sim.tls")
 	if c.Gateway.Join != "" {
-		k.fail("gateway.join", "has no meaning with the control plane in the same process; it is for andon serve gateway")
+		k.fail("gateway.join", "a join token is only for andon serve gateway. Remove this setting when the control plane runs in the same process")
 	}
 	return errors.Join(k.errs...)
 }
@@ -71,7 +71,7 @@ func (c *Config) CheckControl() error {
 	k := &checker{c: c, alone: "control"}
 	k.common()
 	if c.Control.Bus == "embedded" && c.Control.BusListen == "" {
-		k.fail("control.bus_listen", "no gateway can reach the embedded bus: give an address, such as 0.0.0.0:4222")
+		k.fail("control.bus_listen", "this setting is missing, so no gateway can connect to the control plane. Set it to an address such as 0.0.0.0:4222")
 	}
 	k.distinct("control.listen", "control.bus_listen", "control.reports.listen")
 	k.protected("control.tls", "control.bus_tls", "control.reports.tls")
@@ -85,10 +85,10 @@ func (c *Config) CheckGateway() error {
 	k.served()
 	joins := c.Gateway.Join != "" || c.JoinedAs() != ""
 	if c.Gateway.Bus == "" && !joins {
-		k.fail("gateway.bus", "missing: the address of the control plane's bus, such as nats://control:4222; or give gateway.join a token of andon gateways join-tokens create")
+		k.fail("gateway.bus", "the address of the control plane's message bus is missing. Set it to a URL such as nats://control:4222, or set gateway.join to a token from andon gateways join-tokens create")
 	}
 	if len(c.Gateway.Trust) == 0 && !joins {
-		k.fail("gateway.trust", "missing: the public key of the control plane, which it prints when it starts; or give gateway.join a token of andon gateways join-tokens create")
+		k.fail("gateway.trust", "the control plane's public key is missing. Copy the key that the control plane prints at startup, or set gateway.join to a token from andon gateways join-tokens create")
 	}
 	k.distinct("gateway.listen", "gateway.admin")
 	k.protected("gateway.tls", "gateway.admin_tls")
@@ -99,7 +99,7 @@ func (k *checker) common() {
 	c := k.c
 	k.texts(reflect.ValueOf(c).Elem(), "")
 	if c.Data == "" {
-		k.fail("data", "missing: the folder for the ledger, keys and orders")
+		k.fail("data", "the data folder is missing. Set it to the folder in which Andon should store its audit log, keys and policies")
 	}
 	k.address("control.listen", c.Control.Listen, true)
 	k.address("control.bus_listen", c.Control.BusListen, false)
@@ -107,10 +107,10 @@ func (k *checker) common() {
 	k.address("gateway.admin", c.Gateway.Admin, true)
 	k.address("sim.listen", c.Sim.Listen, false)
 	if c.Control.Store != "sqlite" {
-		k.fail("control.store", fmt.Sprintf("%q is not available", Redact("control.store", c.Control.Store)), "sqlite")
+		k.fail("control.store", fmt.Sprintf("%q is not a supported database", Redact("control.store", c.Control.Store)), "sqlite")
 	}
 	if c.Control.Origin == "" || strings.ContainsAny(c.Control.Origin, "+ \t\r\n") {
-		k.fail("control.origin", "must be a name without spaces and +, such as example.com/andon")
+		k.fail("control.origin", "the audit log needs a name without spaces or plus signs, such as example.com/andon")
 	}
 	for i, w := range c.Control.Witnesses {
 		if _, err := witness.NewClient(w.URL, w.Key); err != nil {
@@ -122,22 +122,22 @@ func (k *checker) common() {
 	k.notices()
 	k.intake()
 	if m := c.Control.Triggers.Memory; m < 16<<20 {
-		k.fail("control.triggers.memory", "is "+m.String(), "16MiB or more")
+		k.fail("control.triggers.memory", "the memory limit "+m.String()+" is too small", "16MiB or more")
 	}
 	if c.Control.Bus != "embedded" {
 		k.nats("control.bus", c.Control.Bus, "embedded, or nats://host:port")
 		if c.Control.BusListen != "" {
-			k.fail("control.bus_listen", "has no meaning with an outside bus")
+			k.fail("control.bus_listen", "this setting applies only to the embedded message bus. Remove it, or set control.bus to embedded")
 		}
 	}
 	if c.Gateway.Bus != "" {
 		k.nats("gateway.bus", c.Gateway.Bus, "nats://host:port")
 	}
 	if c.Control.BusListen != "" && c.Control.Token == "" && c.Control.BusTLS.Mode == "off" {
-		k.fail("control.token", "missing: a bus that listens without TLS needs a shared secret")
+		k.fail("control.token", "the shared secret is missing. Set one, because a message bus without TLS has no other way to authenticate gateways")
 	}
 	if u, err := url.Parse(c.Control.URL); c.Control.URL != "" && (err != nil || u.Scheme != "https" || u.Hostname() == "" || u.User != nil || strings.Trim(u.Path, "/") != "" || u.RawQuery != "") {
-		k.fail("control.url", "must be https://host:port")
+		k.fail("control.url", "the URL must have the form https://host:port, without a path, query or credentials")
 	}
 	for _, f := range c.Gateway.Check() {
 		k.fail("gateway."+f.Field, f.Detail, f.Allowed...)
@@ -157,10 +157,10 @@ func (k *checker) served() {
 			}
 			next += " --gateway " + name
 		}
-		k.fail("gateway.upstreams", "missing: at least one provider, with name, wire and base_url; to write a file with those whose keys are set (such as OPENAI_API_KEY): "+next)
+		k.fail("gateway.upstreams", "no provider is configured. Add one with name, wire and base_url, or generate a file from variables such as OPENAI_API_KEY: "+next)
 	}
 	if len(k.c.Gateway.Models) == 0 {
-		k.fail("gateway.models", "missing: at least one model, with name and upstream")
+		k.fail("gateway.models", "no model is configured. Add at least one, with a name and an upstream")
 	}
 }
 
@@ -176,9 +176,9 @@ func (k *checker) simulated() {
 			if host, port, err := net.SplitHostPort(k.c.Sim.Listen); err == nil && host != "" && host != "0.0.0.0" && host != "::" {
 				address = net.JoinHostPort(host, port)
 			}
-			k.fail(at, fmt.Sprintf("%s means the simulated provider of the same process, and a gateway alone runs none: start andon serve sim --listen %s, and write http://%[2]s", settings.Simulated, address))
+			k.fail(at, fmt.Sprintf("%s refers to the built-in simulated provider, which a standalone gateway does not run. Use http://%[2]s instead, and start the simulator separately: andon serve sim --listen %[2]s", settings.Simulated, address))
 		case k.c.Sim.Listen == "":
-			k.fail(at, settings.Simulated+" means the simulated provider of this process, which does not run: set sim.listen")
+			k.fail(at, settings.Simulated+" refers to the built-in simulated provider, which is turned off. Set sim.listen to turn it on")
 		}
 	}
 }
@@ -186,13 +186,13 @@ func (k *checker) simulated() {
 func (k *checker) address(path, addr string, required bool) {
 	if addr == "" {
 		if required {
-			k.fail(path, "missing: an address such as 127.0.0.1:8080")
+			k.fail(path, "the address is missing. Set it to a host and port such as 127.0.0.1:8080")
 		}
 		return
 	}
 	_, port, err := net.SplitHostPort(addr)
 	if n, perr := strconv.ParseUint(port, 10, 16); err != nil || perr != nil || n > 65535 {
-		k.fail(path, fmt.Sprintf("%q is not host:port with a port from 0 to 65535", addr))
+		k.fail(path, fmt.Sprintf("%q is not a valid address. Use host:port, with a port from 0 to 65535", addr))
 	}
 }
 
@@ -210,7 +210,7 @@ func (k *checker) distinct(paths ...string) {
 			continue
 		}
 		if other, dup := used[a]; dup {
-			k.fail(p, fmt.Sprintf("%s is the address of %s as well", a, other))
+			k.fail(p, fmt.Sprintf("the address %s is already used by %s. Choose another port", a, other))
 		}
 		used[a] = p
 	}
@@ -220,7 +220,7 @@ func (k *checker) nats(path, list, allowed string) {
 	for _, one := range strings.Split(list, ",") {
 		u, err := url.Parse(strings.TrimSpace(one))
 		if err != nil || (u.Scheme != "nats" && u.Scheme != "tls") || u.Host == "" {
-			k.fail(path, "is not the address of a bus", allowed)
+			k.fail(path, "the value is not a valid NATS server URL", allowed)
 			return
 		}
 	}

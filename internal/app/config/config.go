@@ -6,7 +6,7 @@
 // allowed. A Config does not change after Load returns it.
 package config
 
-//go:generate go test -vet=off -run TestPageHasEveryKey -update .
+//go:generate go test -vet=off -run TestReference_Configuration -update .
 
 import (
 	"fmt"
@@ -20,13 +20,14 @@ import (
 // Config is andon.yaml. One file can describe an installation: the control plane and the
 // gateways each read the sections that they need.
 type Config struct {
-	// The folder for everything that has to last: the ledger, keys, and each gateway's last orders.
+	// The folder in which Andon stores the audit log, signing keys and each gateway's last policy. Put it on
+	// persistent storage and back it up.
 	Data string `yaml:"data"`
-	// The control plane.
+	// Settings for the control plane, which serves the console and sends corrections to gateways.
 	Control Control `yaml:"control"`
-	// The gateway.
+	// Settings for the gateway, the proxy that enforces corrections on requests to models.
 	Gateway settings.Gateway `yaml:"gateway"`
-	// The simulated provider.
+	// Settings for the simulated provider, which lets you try Andon without a provider account.
 	Sim Sim `yaml:"sim"`
 
 	sources map[string]string         // path of a value → the variable or flag that set it
@@ -37,136 +38,143 @@ type Config struct {
 
 // Control is the section control of andon.yaml.
 type Control struct {
-	// The address of the HTTP API, for operators and for gateways that join.
+	// The host and port of the console and the HTTP API. Change it, and set `tls`, if operators or gateways connect
+	// from other machines.
 	Listen string `yaml:"listen"`
-	// How the ledger is stored. The only value is `sqlite`, the file `ledger.db` in the data folder.
+	// The database that stores the audit log. The only value is `sqlite`, which uses the file `ledger.db` in the
+	// data folder.
 	Store string `yaml:"store"`
-	// How the control plane reaches gateways: `embedded` for its own NATS server, or the
-	// addresses of an outside one, such as `nats://a:4222,nats://b:4222`.
+	// The message bus that connects the control plane to gateways. Use `embedded` for the built-in NATS server, or
+	// list your own servers, such as `nats://a:4222,nats://b:4222`.
 	Bus string `yaml:"bus"`
-	// The ledger's name in its checkpoints, such as `example.com/andon`. It cannot change once
-	// the ledger exists.
+	// The name that identifies your audit log in its signed checkpoints, such as `example.com/andon`. Set it before
+	// the first start, because it cannot change later.
 	Origin string `yaml:"origin"`
-	// The address on which the embedded bus accepts gateways from other machines. Left out,
-	// there is none.
+	// The host and port on which the embedded message bus accepts gateways. Set it if gateways run as separate
+	// processes. By default, the bus opens no port.
 	BusListen string `yaml:"bus_listen"`
-	// The shared secret of the bus, for gateways that have not joined. It is the same at the
-	// control plane and at those gateways.
+	// A shared secret with which gateways authenticate to the message bus if they do not use a join token. Set the
+	// same value on the control plane and on those gateways.
 	Token string `yaml:"token"`
-	// The first key that signs orders: `file:NAME` in the data folder,
-	// `agent:SHA256:FINGERPRINT` or `pkcs11:token=NAME;object=NAME`. `andon gateways signing-keys
-	// rotate` replaces it later. Left out, it is `file:order.key`.
+	// The initial key that signs policies. Use `file:NAME` for a file in the data folder, `agent:SHA256:FINGERPRINT`
+	// for ssh-agent, or `pkcs11:token=NAME;object=NAME` for a hardware token. The default is `file:order.key`. To
+	// replace the key later, run `andon gateways signing-keys rotate`.
 	OrderKey string `yaml:"order_key"`
-	// The key that signs the ledger's checkpoints, written like `order_key`. Left out, it is
-	// `file:ledger.key`.
+	// The key that signs the audit log, in the same format as `order_key`. The default is `file:ledger.key`.
 	LedgerKey string `yaml:"ledger_key"`
-	// The previous key of the ledger, after `ledger_key` has changed. Both keys sign until you
-	// remove this.
+	// The audit log's previous signing key. Set it when you change `ledger_key`. Both keys sign until you remove
+	// this setting.
 	FormerKey string `yaml:"former_ledger_key"`
-	// The socket of the ssh-agent that holds signing keys. Left out, it is `SSH_AUTH_SOCK`.
+	// The socket of the ssh-agent that holds your `agent:` signing keys. The default is `SSH_AUTH_SOCK`.
 	KeyAgent string `yaml:"key_agent"`
-	// The PKCS#11 module for signing keys in a hardware token. No other module is loaded.
+	// The path of the PKCS#11 module. Set it if your signing keys are in a hardware token. Andon loads no other
+	// module.
 	PKCS11 string `yaml:"pkcs11"`
-	// A file with the PIN of the token's user, mode 0600.
+	// A file that contains the hardware token's user PIN. The file must have mode 0600.
 	PKCS11PIN string `yaml:"pkcs11_pin"`
-	// TLS of `listen`.
+	// The TLS settings for the `listen` address. They are required if other machines can reach that address.
 	TLS settings.TLS `yaml:"tls"`
-	// TLS of the embedded bus. Left out on a loopback address, the bus accepts both TLS and plaintext.
+	// The TLS settings for the `bus_listen` address. By default, a bus on a loopback address accepts both TLS and
+	// plaintext.
 	BusTLS settings.TLS `yaml:"bus_tls"`
-	// Log-in of operators with an OpenID Connect provider.
+	// Single sign-on for operators through an OpenID Connect provider. By default, Andon uses only local accounts.
 	OIDC OIDC `yaml:"oidc"`
-	// How long log-ins last.
+	// The timeouts of operators' login sessions.
 	Sessions Sessions `yaml:"sessions"`
-	// How the plan's triggers count.
+	// Resource limits for triggers, the rules in your plan that open incidents automatically.
 	Triggers Triggers `yaml:"triggers"`
-	// Who has to confirm their identity before sensitive acts: with `factor` those who can,
-	// with `always` everyone. Irreversible acts always need it.
+	// Which operators must authenticate again before a sensitive action. `factor` asks only those who have a way to
+	// do so, and `always` requires it of everyone. Irreversible actions always require it.
 	StepUp string `yaml:"step_up"`
-	// A file outside the data folder that remembers which data was erased, without its
-	// content, so that an older backup does not bring it back. Left out, it is the data
-	// folder's name followed by `.erasures`. A file beside it that ends in `.revocations` does the
-	// same for ended access.
+	// A file outside the data folder that records which data was erased, but not its content, so that restoring an
+	// older backup does not bring the data back. The default is the data folder's path followed by `.erasures`. A
+	// file next to it, ending in `.revocations`, does the same for revoked access.
 	Erasures string `yaml:"erasures"`
-	// The networks of proxies whose `X-Forwarded-For` and `X-Forwarded-Proto` are believed.
+	// The networks of proxies whose `X-Forwarded-For` and `X-Forwarded-Proto` headers the control plane trusts. Set
+	// it if you use a reverse proxy. By default, no proxy is trusted.
 	TrustedProxies []string `yaml:"trusted_proxies"`
-	// The address of the API as gateways and browsers reach it, `https://host:port`. Links in
-	// alerts and the log-in use it. Left out, a gateway that joins uses the address at which its
-	// token was created.
+	// The URL at which browsers and gateways reach the control plane, as `https://host:port`. Andon uses it for
+	// logins and for links in alerts. By default, a joining gateway uses the address at which its join token was
+	// created.
 	URL string `yaml:"url"`
-	// Outside witnesses that cosign the ledger's checkpoints, besides the gateways.
+	// External witness servers that co-sign the audit log, so that others can detect a rewritten history. By
+	// default, only your gateways co-sign it.
 	Witnesses []Witness `yaml:"witnesses"`
-	// Webhooks that get alerts, at most 16.
+	// Up to 16 webhooks that receive alerts. Add one to page your team, for example when a model is stopped.
 	Alerts []Alert `yaml:"alerts"`
-	// Notices to the contacts of the plan.
+	// How Andon delivers incident notices to the contacts in your plan.
 	Notices Notices `yaml:"notices"`
-	// The private networks to which addresses in the plan may lead. Loopback is always allowed.
+	// The private networks that Andon may connect to for addresses in the plan. Set it if a contact's webhook is on
+	// your internal network. Loopback is always allowed.
 	PrivateNetworks []string `yaml:"private_networks"`
-	// The secrets with which providers sign their safety webhooks.
+	// The secrets that verify safety webhooks from providers. Set them to receive those webhooks as signals.
 	Webhooks Webhooks `yaml:"webhooks"`
-	// The public forms: reports of users and researchers, and appeals of restricted callers.
+	// The public forms on which anyone can report a problem and restricted callers can appeal.
 	Reports Reports `yaml:"reports"`
-	// The public status page, and the pages of affected customers.
+	// The public status page and the pages for affected customers.
 	StatusPage StatusPage `yaml:"status_page"`
-	// Where and how often probes check the corrections in force.
+	// Where and how often Andon sends probes, the test requests that verify active corrections.
 	Probes Probes `yaml:"probes"`
-	// The thresholds of `andon incidents metrics`.
+	// Your targets for incident response. `andon incidents metrics` flags values that exceed them.
 	Thresholds Thresholds `yaml:"thresholds"`
 }
 
 // Probes says how the control plane reaches the gateways' listeners with probes. A gateway that it cannot
 // reach calls its own listener instead, which proves less.
 type Probes struct {
-	// The least time between two rounds of probes for a correction that has not changed, 1s to 24h. With
-	// `0s`, only `andon corrections probe` sends probes.
+	// The minimum interval between probes of an unchanged correction, 1s to 24h. Use `0s` to send probes only when
+	// you run `andon corrections probe`.
 	Every time.Duration `yaml:"every"`
-	// The networks in which the control plane may call the addresses that gateways announce. Without any: loopback.
+	// The networks in which the control plane may probe the addresses that gateways announce. Set it if gateways run
+	// on other machines. The default is loopback only.
 	Networks []string `yaml:"networks"`
-	// The addresses of single gateways. They are tried first.
+	// Addresses for individual gateways, which Andon tries first. Add an entry if the control plane cannot reach the
+	// address that a gateway announces.
 	Points []ProbePoint `yaml:"points"`
 }
 
 // ProbePoint is the address at which the control plane reaches one gateway.
 type ProbePoint struct {
-	// The gateway's name.
+	// The gateway's name, as set in its `gateway.name`. Required.
 	Name string `yaml:"name"`
-	// The root of its callers' listener, `https://host:port`.
+	// The base URL at which the gateway accepts requests, as `https://host:port`. Required.
 	URL string `yaml:"url"`
 }
 
 // Triggers limits the counting for the plan's triggers.
 type Triggers struct {
-	// How much memory their counts may take, 16MiB or more. Beyond it, new callers share counts, which open
-	// an incident and apply nothing.
+	// The memory limit for the triggers' counters, at least 16MiB. Raise it if you have very many callers. At the
+	// limit, new callers share counters, which can open an incident but never apply a correction.
 	Memory settings.Size `yaml:"memory"`
 }
 
 // Alert is a webhook that gets alerts.
 type Alert struct {
-	// Its name in `andon config alerts`. Left out, it is the host of `url`.
+	// The webhook's name in `andon config alerts`. The default is the host of `url`.
 	Name string `yaml:"name"`
-	// Its `https://` address. `http://` is accepted on a loopback address.
+	// The webhook's `https://` URL. You can use `http://` only for a loopback address.
 	URL string `yaml:"url"`
-	// The secret that signs alerts: `whsec_` and 24 to 64 bytes in base64. The receiver has
-	// the same one.
+	// The secret that signs alerts, written as `whsec_` followed by 24 to 64 bytes in base64. Give the receiver the
+	// same secret, so that it can verify them.
 	Secret string `yaml:"secret"`
-	// The events that it gets, such as `pull` and `page`; [alerts.md](alerts.md#events) lists them.
-	// Left out, it gets all.
+	// The events to send to this webhook, such as `pull` (a hard stop) and `page`. The default is all events.
 	Events []string `yaml:"events"`
 }
 
 // Witness is an outside witness of the ledger, which speaks C2SP tlog-witness.
 type Witness struct {
-	// The `https://` address to which its API's paths are added.
+	// The `https://` base URL of the witness server, which must support the C2SP tlog-witness protocol.
 	URL string `yaml:"url"`
-	// Its public key, as `NAME+HASH+KEY`.
+	// The witness server's public key, as `NAME+HASH+KEY`. Get it from whoever runs the server.
 	Key string `yaml:"key"`
 }
 
 // Sim is the section sim of andon.yaml.
 type Sim struct {
-	// The address of the simulated provider. `andon serve` starts one only if this is set.
+	// The host and port of the simulated provider. `andon serve` starts the simulator only if you set this, and
+	// `andon dev` defaults to `127.0.0.1:8082`.
 	Listen string `yaml:"listen"`
-	// TLS of `listen`.
+	// The TLS settings for the `listen` address.
 	TLS settings.TLS `yaml:"tls"`
 }
 

@@ -148,17 +148,17 @@ func TestLoadRefusesWithPlaceAndWhatIsAllowed(t *testing.T) {
 		{"unknown section", "dat: x\n", "andon.yaml:1:1: dat: unknown field \"dat\"; did you mean \"data\"? Allowed: data, control, gateway, sim"},
 		{"unknown field", "gateway:\n  nmae: x\n", "andon.yaml:2:3: gateway.nmae: unknown field \"nmae\"; did you mean \"name\"? Allowed: name, listen"},
 		{"unknown field of a model", "gateway:\n  models:\n    - {name: a, upstrem: b}\n", "andon.yaml:3:17: gateway.models[0].upstrem: unknown field \"upstrem\"; did you mean \"upstream\"? Allowed: name, upstream"},
-		{"given twice", "data: a\ndata: b\n", "andon.yaml:2:1: data: occurs twice; first in line 1"},
+		{"given twice", "data: a\ndata: b\n", "andon.yaml:2:1: data: this field occurs twice; it is already set on line 1"},
 		{"bad syntax", "data: [\n", "andon.yaml:1:7"},
-		{"section is text", "gateway: yes\n", "andon.yaml:1:10: gateway: wrong type: the text \"yes\" where fields are expected; allowed: name"},
-		{"list is text", "gateway:\n  models: gpt\n", "andon.yaml:2:11: gateway.models: wrong type: the text \"gpt\" where a list is expected"},
-		{"text is list", "data: [a]\n", "andon.yaml:1:7: data: wrong type: a list where a single value is expected"},
-		{"variable not set", "control:\n  token: \"${NOPE}\"\n", "andon.yaml:2:10: control.token: the variable NOPE is not set"},
+		{"section is text", "gateway: yes\n", "andon.yaml:1:10: gateway: expected a map of fields, but found the text \"yes\"; allowed: name"},
+		{"list is text", "gateway:\n  models: gpt\n", "andon.yaml:2:11: gateway.models: expected a list, but found the text \"gpt\""},
+		{"text is list", "data: [a]\n", "andon.yaml:1:7: data: expected a single value, but found a list"},
+		{"variable not set", "control:\n  token: \"${NOPE}\"\n", "andon.yaml:2:10: control.token: the environment variable NOPE is not set"},
 		{"bad duration", "gateway:\n  lease: soon\n", "andon.yaml:2:10: gateway.lease: \"soon\" is not a duration"},
 		{"bad size", "gateway:\n  max_body: 1TB\n", "andon.yaml:2:13: gateway.max_body: \"1TB\" is not a size"},
-		{"tag", "data: !!str x\n", "andon.yaml:1:7: the tag \"!!str\" is not taken"},
+		{"tag", "data: !!str x\n", "andon.yaml:1:7: the YAML tag \"!!str\" is not supported"},
 		{"no-break space", "data: a\ngateway:\n  \u00a0lease: 5s\n", "andon.yaml:3:3: ...no-break space (U+00A0)"},
-		{"second document", "data: a\n---\ndata: b\n", "andon.yaml:3:1: a second document"},
+		{"second document", "data: a\n---\ndata: b\n", "andon.yaml:3:1: the file contains a second YAML document"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			_, err := Load(Options{File: write(t, tc.text)})
@@ -167,7 +167,7 @@ func TestLoadRefusesWithPlaceAndWhatIsAllowed(t *testing.T) {
 			}
 		})
 	}
-	if _, err := Load(Options{Flags: map[string]string{"gateway.nope": "x"}}); err == nil || !strings.Contains(err.Error(), "no such value; did you mean \"gateway.name\"? Allowed: control.bus") {
+	if _, err := Load(Options{Flags: map[string]string{"gateway.nope": "x"}}); err == nil || !strings.Contains(err.Error(), "no such setting; did you mean \"gateway.name\"? Allowed: control.bus") {
 		t.Errorf("unknown --set: %v", err)
 	}
 	if _, err := Load(Options{Lookup: env("ANDON_GATEWAY_LEASE", "x")}); err == nil || !strings.Contains(err.Error(), "ANDON_GATEWAY_LEASE: gateway.lease") {
@@ -188,7 +188,7 @@ func TestLoadReportsEverythingAtOnce(t *testing.T) {
 			`:4:13: gateway.models[0].nam: unknown field "nam"; did you mean "name"?`, `:5:1: sims: unknown field "sims"; did you mean "sim"?`,
 			`ANDON_GATEWAY_LEASE: gateway.lease: "soon" is not a duration`}},
 		{"single values, and what else is wrong", "gateway:\n  join: ${NOPE}\n  ca: ${NEITHER}\n  max_body: 7d\n  surface: \"\"\n  upstreams: [{name: u, wire: openai, base_url: \"sim:\", key: \"${K}\"}]\n", []string{
-			":2:9: gateway.join: the variable NOPE is not set", ":3:7: gateway.ca: the variable NEITHER is not set",
+			":2:9: gateway.join: the environment variable NOPE is not set", ":3:7: gateway.ca: the environment variable NEITHER is not set",
 			`:4:13: gateway.max_body: "7d" is not a size`, ":5:12: gateway.surface: missing", "ANDON_GATEWAY_LEASE: gateway.lease"}},
 	} {
 		_, err := Load(Options{File: write(t, tc.text), Lookup: env("ANDON_GATEWAY_LEASE", "soon", "K", "PK\n")})
@@ -266,29 +266,29 @@ sim: {listen: "127.0.0.1:8081"}
 		t.Fatal("no mistake was found")
 	}
 	for _, want := range []string{
-		"andon.yaml:1:19: control.listen: \"7070\" is not host:port",
-		"control.store: \"postgres://[redacted]@db/a\" is not available; allowed: sqlite",
-		"control.bus: is not the address of a bus",
-		"control.bus_listen: ...outside bus",
-		"control.token: missing...without TLS",
+		"andon.yaml:1:19: control.listen: \"7070\" is not a valid address",
+		"control.store: \"postgres://[redacted]@db/a\" is not a supported database; allowed: sqlite",
+		"control.bus: the value is not a valid NATS server URL",
+		"control.bus_listen: ...only to the embedded message bus",
+		"control.token: ...missing...without TLS",
 		"andon.yaml:3:9: gateway.name",
 		"gateway.listen: \"127.0.0.1:99999\"",
-		"gateway.lease: is 1ms; allowed: 1s to 1h",
-		"gateway.identity.mode: jwt is not available yet; allowed: keys, header, open",
+		"gateway.lease: the duration 1ms is out of range; allowed: 1s to 1h",
+		"gateway.identity.mode: the identity mode jwt is not supported yet; allowed: keys, header, open",
 		"gateway.identity.trusted_proxies[0]: \"nonsense\"",
 		"gateway.notice_url: must be",
-		"andon.yaml:10:23: gateway.upstreams[0].wire: unknown wire \"telnet\"; allowed: openai, anthropic, gemini, all",
+		"andon.yaml:10:23: gateway.upstreams[0].wire: unknown provider API \"telnet\"; allowed: openai, anthropic, gemini, all",
 		"gateway.upstreams[0].base_url: must be",
-		"gateway.upstreams[1].name: duplicate name \"u\"",
-		"gateway.upstreams[1].base_url: must not contain credentials",
+		"gateway.upstreams[1].name: another upstream is already named \"u\"",
+		"gateway.upstreams[1].base_url: the URL must not contain credentials",
 		"gateway.models[0].upstream: unknown upstream \"nope\"; allowed: u",
 		"gateway.models[0].fallback: unknown model \"zz\"",
 		"gateway.models[1].name: the name \"a\" is already used for model a",
 		"gateway.models[1].on_stale: unknown value \"explode\"; allowed: hold, refuse, fallback",
 		"gateway.models[2].fallback: ...its own",
-		"gateway.models[3].on_stale: fallback needs a model in fallback",
-		"gateway.models[5].fallback: the fallbacks form a circle: r2 -> r3 -> r2",
-		"sim.listen: 127.0.0.1:8081 is the address of gateway.admin as well",
+		"gateway.models[3].on_stale: the value fallback requires a fallback model",
+		"gateway.models[5].fallback: the fallback models form a loop, so remove one of them: r2 -> r3 -> r2",
+		"sim.listen: the address 127.0.0.1:8081 is already used by gateway.admin",
 	} {
 		if !wordstest.Contains(err.Error(), want) {
 			t.Errorf("missing: %s", want)
@@ -304,14 +304,14 @@ sim: {listen: "127.0.0.1:8081"}
 
 func TestHalvesNeedWhatTheyNeed(t *testing.T) {
 	c := Default()
-	if err := c.CheckServe(); err == nil || !strings.Contains(err.Error(), "gateway.models: missing") {
+	if err := c.CheckServe(); err == nil || !strings.Contains(err.Error(), "gateway.models: no model is configured") {
 		t.Errorf("serve without models: %v", err)
 	}
-	if err := c.CheckControl(); err == nil || !strings.Contains(err.Error(), "control.bus_listen: no gateway can reach") {
+	if err := c.CheckControl(); err == nil || !strings.Contains(err.Error(), "control.bus_listen: this setting is missing") {
 		t.Errorf("control without a bus: %v", err)
 	}
 	err := c.CheckGateway()
-	if err == nil || !strings.Contains(err.Error(), "gateway.bus: missing") || !strings.Contains(err.Error(), "gateway.trust: missing") {
+	if err == nil || !strings.Contains(err.Error(), "gateway.bus: the address of the control plane's message bus is missing") || !strings.Contains(err.Error(), "gateway.trust: the control plane's public key is missing") {
 		t.Errorf("gateway without bus and trust: %v", err)
 	}
 }
@@ -324,7 +324,7 @@ func TestAGatewayAloneSimulatesNothing(t *testing.T) {
 		c.Sim.Listen, c.Gateway.Join = listen, "token"
 		c.Gateway.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: settings.Simulated}}
 		c.Gateway.Models = []settings.Model{{Name: "sim-large", Upstream: "sim"}}
-		if err := c.CheckGateway(); err == nil || !strings.Contains(err.Error(), "start andon serve sim --listen "+strings.TrimPrefix(want, "http://")+", and write "+want) || strings.Contains(err.Error(), "set sim.listen") {
+		if err := c.CheckGateway(); err == nil || !strings.Contains(err.Error(), want+" instead, and start the simulator separately: andon serve sim --listen "+strings.TrimPrefix(want, "http://")) || strings.Contains(err.Error(), "Set sim.listen") {
 			t.Errorf("%q: %v", listen, err)
 		}
 		if err := c.CheckControl(); err != nil && strings.Contains(err.Error(), "sim") {

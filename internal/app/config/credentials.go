@@ -49,7 +49,7 @@ func (k *checker) texts(v reflect.Value, path string) {
 	case v.Kind() != reflect.String || mayHoldLines(path):
 	default:
 		if i := strings.IndexFunc(v.String(), unicode.IsControl); i >= 0 {
-			k.fail(path, fmt.Sprintf("holds a control character (%q, after %d bytes): remove it", []rune(v.String()[i:])[0], i))
+			k.fail(path, fmt.Sprintf("the value contains a control character (%q, after %d bytes). Remove that character", []rune(v.String()[i:])[0], i))
 		}
 	}
 }

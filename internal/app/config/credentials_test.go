@@ -44,7 +44,7 @@ func TestCredentialsWithoutWhatIsNoneOfThem(t *testing.T) {
 		if err == nil {
 			t.Fatalf("%q is taken", k)
 		}
-		for _, want := range []string{"andon.yaml:6:71: gateway.upstreams[0].key: holds a control character", "andon.yaml:9:73: gateway.detectors[0].key: holds a control character"} {
+		for _, want := range []string{"andon.yaml:6:71: gateway.upstreams[0].key: the value contains a control character", "andon.yaml:9:73: gateway.detectors[0].key: the value contains a control character"} {
 			if !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "PX") {
 				t.Errorf("%q: %v; want %s, and nothing of the key", k, err, want)
 			}
@@ -66,7 +66,7 @@ func TestAGatewayWithoutProvidersIsToldTheNextStep(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := c.CheckGateway(); err == nil || !strings.Contains(err.Error(), "gateway.upstreams: missing") || !strings.Contains(err.Error(), "andon config init --gateway gw-2\n") || strings.Contains(err.Error(), token) {
+	if err := c.CheckGateway(); err == nil || !strings.Contains(err.Error(), "gateway.upstreams: no provider is configured") || !strings.Contains(err.Error(), "andon config init --gateway gw-2\n") || strings.Contains(err.Error(), token) {
 		t.Error(err)
 	}
 }

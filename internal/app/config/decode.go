@@ -33,14 +33,14 @@ func (c *Config) read(file string, data []byte, lookup func(string) (string, boo
 	}
 	for i := range r.Faults {
 		if f := &r.Faults[i]; f.Path == "model_list" {
-			*f = yamlfile.Fault{Position: f.Position, Path: f.Path, Detail: "this is a configuration of LiteLLM; to convert it: andon config import litellm " + words.Quote(file)}
+			*f = yamlfile.Fault{Position: f.Position, Path: f.Path, Detail: "this looks like a LiteLLM configuration file. Convert it first: andon config import litellm " + words.Quote(file)}
 			return []error{f}, true
 		}
 		r.Faults[i].Cause = causes[r.Faults[i].Path]
 		errs = append(errs, &r.Faults[i])
 	}
 	if r.More > 0 {
-		errs = append(errs, fmt.Errorf("%s: %d more faults, which are not listed", file, r.More))
+		errs = append(errs, fmt.Errorf("%s has %d more errors, which are not listed", file, r.More))
 	}
 	return errs, r.Lost
 }
@@ -62,7 +62,7 @@ func single(path, written string, into reflect.Value, lookup func(string) (strin
 type unsetError string
 
 func (e unsetError) Error() string {
-	return fmt.Sprintf("the variable %s is not set: set it, or write $${%[1]s} for the literal text", string(e))
+	return fmt.Sprintf("the environment variable %s is not set. Set it, or write $${%[1]s} for the literal text", string(e))
 }
 
 // UnsetVariable lets a reload tell its caller which variable to pass.
@@ -86,10 +86,10 @@ func misread(path, raw string) string {
 	raw = strings.TrimSpace(raw)
 	chosen := smtpSecret(path) || path == "control.token" || path == "control.oidc.client_secret" || path == "gateway.pseudonym_key"
 	if m := litellm.FindStringSubmatch(raw); m != nil {
-		return fmt.Sprintf("%s would be taken as text: a variable is written ${%s}", m[0], m[1])
+		return fmt.Sprintf("%s would be read as literal text. To use the environment variable, write ${%s}", m[0], m[1])
 	}
 	if m := bare.FindStringSubmatch(raw); m != nil && (!chosen || m[2] == "" && m[1] == strings.ToUpper(m[1])) {
-		return fmt.Sprintf("$%s would be taken as text: a variable is written ${%s}", m[1], m[1])
+		return fmt.Sprintf("$%s would be read as literal text. To use the environment variable, write ${%s}", m[1], m[1])
 	}
 	left := variable.ReplaceAllString(raw, "\x00")
 	i := strings.Index(left, "${")
@@ -97,9 +97,9 @@ func misread(path, raw string) string {
 		return ""
 	}
 	if m := unclosed.FindStringSubmatch(left[i:]); m != nil {
-		return fmt.Sprintf("${%s lacks its closing brace: a variable is written ${%s}", m[1], m[1])
+		return fmt.Sprintf("${%s has no closing brace. To use the environment variable, write ${%s}", m[1], m[1])
 	}
-	return "a variable is written ${NAME}, with letters, digits and _ in its name"
+	return "the reference to an environment variable is not valid. Write ${NAME}, with only letters, digits and underscores in the name"
 }
 
 // expand replaces ${NAME} once: the inserted text is not expanded again. missing is the first
@@ -124,10 +124,10 @@ func readFile(name string) ([]byte, error) {
 	const most = 4 << 20
 	data, err := os.ReadFile(name)
 	if err != nil {
-		return nil, fmt.Errorf("read configuration: %w", err)
+		return nil, fmt.Errorf("cannot read the configuration file: %w", err)
 	}
 	if len(data) > most {
-		return nil, fmt.Errorf("read configuration: %s has %d bytes, more than the limit of %d", name, len(data), most)
+		return nil, fmt.Errorf("the configuration file %s has %d bytes, more than the limit of %d", name, len(data), most)
 	}
 	return data, nil
 }

@@ -13,45 +13,49 @@ import (
 // Webhooks has the signing secrets of the providers' safety webhooks: one for each project that
 // sends them, and two while a secret is replaced.
 type Webhooks struct {
-	// The secrets of OpenAI's webhooks to `/api/v1/signals/openai`, each beginning with `whsec_`.
+	// The signing secrets of the OpenAI webhooks that you point at `/api/v1/signals/openai`. Each begins with
+	// `whsec_`. List both secrets during a rotation.
 	OpenAI []string `yaml:"openai"`
-	// The secrets of Anthropic's webhooks to `/api/v1/signals/anthropic`, each beginning with `whsec_`.
+	// The signing secrets of the Anthropic webhooks that you point at `/api/v1/signals/anthropic`. Each begins with
+	// `whsec_`. List both secrets during a rotation.
 	Anthropic []string `yaml:"anthropic"`
 }
 
 // Reports configures the public report form.
 type Reports struct {
-	// The address of the form, which serves nothing else. Left out, there is no form; `make run`
-	// takes a free port.
+	// The host and port of the public forms. Nothing else is served there. By default the forms are off, except that
+	// `andon dev` picks a free port.
 	Listen string `yaml:"listen"`
-	// The address at which the public reaches `listen`. Notices and customers' pages link to its form for
-	// appeals, and so do refusals of a gateway in the same process that has no `appeal_url`.
+	// The public URL of the forms. Set it so that notices and customer pages link to the appeal form. Refusals from
+	// a gateway in the same process also link there, unless it has an `appeal_url`.
 	URL string `yaml:"url"`
-	// TLS of `listen`.
+	// The TLS settings for the `listen` address.
 	TLS settings.TLS `yaml:"tls"`
-	// The name of your organisation, at the top of each page.
+	// Your organization's name, which appears at the top of each page.
 	Name string `yaml:"name"`
-	// Plain text above the form, such as who reads reports and how long they are kept.
+	// Optional plain text to show above the form, such as who reads reports and how long you keep them.
 	Notice string `yaml:"notice"`
 }
 
 // Thresholds are the values above which `andon incidents metrics` counts a sample as too high.
 type Thresholds struct {
-	// Time to detect, for incidents whose threat has no `detect_within` in the plan.
+	// The target time from the start of an incident to its detection. A threat's `detect_within` in the plan
+	// overrides it.
 	Detect time.Duration `yaml:"detect"`
-	// Time to triage a case.
+	// The target time from the opening of a case until an operator assesses it.
 	Triage time.Duration `yaml:"triage"`
-	// Time from the detection to the first restriction.
+	// The target time from the detection of an incident to its first correction.
 	Decide time.Duration `yaml:"decide"`
-	// Time for a restriction to take effect.
+	// The target time from applying a correction until every connected gateway enforces it.
 	Effect time.Duration `yaml:"effect"`
-	// Time until a restriction is confirmed.
+	// The target time from applying a correction until all gateways confirm it or it first affects a request.
 	Verify time.Duration `yaml:"verify"`
-	// Time until the restrictions of an incident have ended.
+	// The target time from the start of an incident's first correction to the end of its last correction.
 	Restore time.Duration `yaml:"restore"`
-	// Requests served between the first signal and the effect.
+	// The highest acceptable number of requests served between an incident's first signal and the enforcement of its
+	// first correction.
 	Exposure int `yaml:"exposure"`
-	// Wrong restrictions, in percent of those that were judged.
+	// The highest acceptable percentage of corrections that turn out to be unjustified, among those with a verdict.
 	WrongPercent int `yaml:"wrong_percent"`
 }
 
@@ -81,7 +85,7 @@ func (k *checker) intake() {
 	for name, secrets := range c.Webhooks.byProvider() {
 		for i, secret := range secrets {
 			if _, err := core.WebhookKey(secret); err != nil {
-				k.fail("control.webhooks."+name, fmt.Sprintf("secret %d: %v; copy it from the provider's page of the webhook", i+1, err))
+				k.fail("control.webhooks."+name, fmt.Sprintf("secret %d is not valid: %v. Copy it again from the provider's webhook settings", i+1, err))
 			}
 		}
 	}
@@ -89,7 +93,7 @@ func (k *checker) intake() {
 	k.publicAddress("control.reports.url", c.Reports.URL)
 	k.publicAddress("control.status_page.url", c.StatusPage.URL)
 	if c.Thresholds.WrongPercent > 100 {
-		k.fail("control.thresholds.wrong_percent", fmt.Sprintf("is %d", c.Thresholds.WrongPercent), "0 to 100")
+		k.fail("control.thresholds.wrong_percent", fmt.Sprintf("%d is not a valid percentage", c.Thresholds.WrongPercent), "0 to 100")
 	}
 }
 

@@ -27,7 +27,7 @@ func TestSecretsOfWebhooks(t *testing.T) {
 }
 
 func TestAPublicReportFormNeedsTLSAndItsOwnAddress(t *testing.T) {
-	for listen, want := range map[string]string{"0.0.0.0:8443": "control.reports.tls", Default().Control.Listen: "is the address of control.listen", "8443": "is not host:port"} {
+	for listen, want := range map[string]string{"0.0.0.0:8443": "control.reports.tls", Default().Control.Listen: "is already used by control.listen", "8443": "is not a valid address"} {
 		c := Default()
 		c.Control.Reports.Listen = listen
 		if err := c.Check(); err == nil || !strings.Contains(err.Error(), want) {

@@ -126,7 +126,7 @@ func (c *Config) overlay(o Options) (errs []error) {
 	for _, path := range slices.Sorted(maps.Keys(o.Flags)) {
 		flag := cmp.Or(o.Names[path], "--set "+path)
 		if _, ok := known[path]; !ok {
-			errs = append(errs, &yamlfile.Fault{Position: yamlfile.Position{File: flag}, Path: path, Detail: "no such value", Allowed: paths, Near: correction.Nearest(path, paths)})
+			errs = append(errs, &yamlfile.Fault{Position: yamlfile.Position{File: flag}, Path: path, Detail: "there is no such setting", Allowed: paths, Near: correction.Nearest(path, paths)})
 			continue
 		}
 		put(path, "flag "+flag, flag, o.Flags[path])

@@ -15,32 +15,35 @@ import (
 
 // Notices configures the messages to the contacts of the plan.
 type Notices struct {
-	// The address at which recipients reach the path `/ack/` of the control plane, such as that of a
-	// proxy that passes on nothing else. Left out, it is `control.url`.
+	// The base URL of the links with which recipients acknowledge a notice. Set it if you expose only the control
+	// plane's `/ack/` path through a proxy. The default is `control.url`.
 	URL string `yaml:"url"`
-	// The mail server that relays notices.
+	// The mail server through which Andon sends notices by email.
 	SMTP SMTP `yaml:"smtp"`
-	// The secrets that channels of the plan name.
+	// Named secrets for the contact channels in your plan, so that the plan itself contains no secrets.
 	Secrets []NamedSecret `yaml:"secrets"`
-	// If true, no notice is sent. Set it on a copy for tests.
+	// Set this to `true` to send no notices, for example on a test copy of your installation.
 	Paused bool `yaml:"paused"`
 }
 
 // SMTP is a mail server.
 type SMTP struct {
-	// Its address, `host:port`. Left out, no mail is sent; `make run` has a simulated server.
+	// The mail server's address, as `host:port`. By default no email is sent, except that `andon dev` uses a
+	// simulated server.
 	Server string `yaml:"server"`
-	// The sender, such as `Andon <andon@example.com>`.
+	// The sender of each email, such as `Andon <andon@example.com>`.
 	From string `yaml:"from"`
-	// The address to which undeliverable mail is returned. Left out, it is the sender's.
+	// The address to which undeliverable email is returned. The default is the `from` address.
 	Bounces string `yaml:"bounces"`
-	// `starttls`, `implicit` or `none`. Left out, it is `starttls`, and `none` on a loopback address.
+	// How to encrypt the connection: `starttls`, `implicit` or `none`. The default is `starttls`, or `none` for a
+	// loopback address.
 	TLS string `yaml:"tls"`
-	// The user name, if the server asks for one.
+	// The username, if the mail server requires authentication.
 	Username string `yaml:"username"`
-	// The password.
+	// The password for `username`. Write `${NAME}` to read it from an environment variable.
 	Password string `yaml:"password"`
-	// Signs in with OAuth 2.0 instead of a password. `username` is then the mailbox; left out, it is the sender's address.
+	// Settings for authenticating with OAuth 2.0 instead of a password. `username` then names the mailbox, and
+	// defaults to the `from` address.
 	OAuth SMTPOAuth `yaml:"oauth"`
 }
 
@@ -51,20 +54,22 @@ type SMTPOAuth struct {
 	TokenURL string `yaml:"token_url"`
 	// The ID of the application that you have registered for Andon.
 	ClientID string `yaml:"client_id"`
-	// The application's secret.
+	// The client secret of the application in `client_id`.
 	ClientSecret string `yaml:"client_secret"`
-	// A refresh token of the mailbox's user, as Gmail requires. Left out, Andon uses the client credentials grant.
+	// A refresh token for the mailbox's user, which Gmail requires. By default, Andon uses the client credentials
+	// grant.
 	RefreshToken string `yaml:"refresh_token"`
-	// The scopes for the client credentials grant, separated by spaces. Left out, it is
-	// `https://outlook.office365.com/.default` for a server of Exchange Online.
+	// The scopes for the client credentials grant, separated by spaces. For Exchange Online, the default is
+	// `https://outlook.office365.com/.default`.
 	Scope string `yaml:"scope"`
 }
 
 // NamedSecret is a secret that the plan refers to by its name.
 type NamedSecret struct {
-	// The name in a channel's `secret`.
+	// The name by which a channel's `secret` field in the plan refers to this secret. It must be unique.
 	Name string `yaml:"name"`
-	// A webhook's signing secret (`whsec_…`), the URL of a chat's incoming webhook, or PagerDuty's routing key.
+	// The secret itself: a webhook's signing secret (`whsec_…`), a chat service's incoming webhook URL, or a
+	// PagerDuty routing key.
 	Value string `yaml:"value"`
 }
 
@@ -110,14 +115,14 @@ func (k *checker) notices() {
 		}
 	}
 	if u, err := url.Parse(n.URL); n.URL != "" && (err != nil || u.RawQuery != "" || !netproxy.IsSecure(u)) {
-		k.fail("control.notices.url", "must be https://host, with or without a path")
+		k.fail("control.notices.url", "the URL must begin with https:// and must not have a query")
 	}
 	for i, s := range n.Secrets {
 		switch at := fmt.Sprintf("control.notices.secrets[%d]", i); {
 		case s.Name == "" || s.Value == "":
-			k.fail(at, "needs a name and a value")
+			k.fail(at, "each secret needs a name and a value")
 		case slices.ContainsFunc(n.Secrets[:i], func(o NamedSecret) bool { return o.Name == s.Name }):
-			k.fail(at+".name", "is the name of another secret")
+			k.fail(at+".name", "another secret already has this name. Give each secret a unique name")
 		}
 	}
 	if mail := k.c.Notices().Mail; mail != nil {

@@ -17,29 +17,24 @@ import (
 	"andon/internal/lib/yamlfile"
 )
 
-const (
-	pageFile = "../../../docs/configuration.md"
-	pageMark = "<!-- From here on the page is generated from the code: go generate ./internal/app/config -->\n"
-)
-
-// TestPageHasEveryKey compares the reference in docs/configuration.md with the types, their
-// comments and the defaults.
-func TestPageHasEveryKey(t *testing.T) {
-	old, err := os.ReadFile(pageFile)
+// TestReference_Configuration generates the configuration reference from the texts in testdata and from the
+// configuration types, with their comments and defaults.
+func TestReference_Configuration(t *testing.T) {
+	intro, err := os.ReadFile("testdata/introduction.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
-	intro, _, found := strings.Cut(string(old), pageMark)
-	if !found {
-		t.Fatalf("%s lacks the line\n%s", pageFile, pageMark)
+	appendix, err := os.ReadFile("testdata/litellm.txt")
+	if err != nil {
+		t.Fatal(err)
 	}
 	p := &page{comments: comments(t, ".", "../../gateway/settings")}
 	p.section("Top level", "", reflect.ValueOf(*Default()))
 	p.section("TLS", "", reflect.ValueOf(settings.TLS{}))
 	for _, key := range p.missing {
-		t.Errorf("%s has no comment: it is the text for docs/configuration.md", key)
+		t.Errorf("%s has no comment, so the configuration reference cannot describe it", key)
 	}
-	golden.File(t, pageFile, intro+pageMark+p.text.String())
+	golden.File(t, "../../../docs/reference/configuration.md", string(intro)+p.text.String()+string(appendix))
 }
 
 // comments returns the comment of each type, and of each field as Type.Field, on one line.
@@ -95,9 +90,9 @@ func (p *page) section(title, path string, v reflect.Value) {
 	var below []inner
 	fmt.Fprintf(&p.text, "\n## %s\n\n", title)
 	if v.Type() == reflect.TypeFor[settings.TLS]() {
-		fmt.Fprintf(&p.text, "%s [gateways.md](gateways.md#tls) has examples.\n\n", p.comments["TLS"])
+		p.text.WriteString("Every listener has its own TLS section. If other machines can reach the listener, you must set `mode`, or `cert` and `key`.\n\n")
 	}
-	p.text.WriteString("| key | type | default | meaning |\n|---|---|---|---|\n")
+	p.text.WriteString("| Setting | Type | Default | Description |\n|---|---|---|---|\n")
 	for i := range v.NumField() {
 		f := v.Type().Field(i)
 		key := yamlfile.FieldName(f, "yaml")
@@ -109,9 +104,9 @@ func (p *page) section(title, path string, v reflect.Value) {
 		case settings.TLS:
 			kind = "[section](#tls)"
 		case string:
-			kind = "text"
+			kind = "string"
 		case []string:
-			kind = "list of texts"
+			kind = "list of strings"
 		case time.Duration:
 			kind = "duration"
 		case settings.Size:
@@ -119,9 +114,9 @@ func (p *page) section(title, path string, v reflect.Value) {
 		case int, settings.Amount, settings.Fraction:
 			kind = "number"
 		case bool:
-			kind = "`true` or `false`"
+			kind, set = "Boolean", "`false`"
 		case RoleMap:
-			kind = "lists by name"
+			kind = "map of lists"
 		default:
 			kind = "[section](#" + anchor(at) + ")"
 			value := reflect.ValueOf(x)

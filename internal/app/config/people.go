@@ -17,37 +17,38 @@ import (
 // OIDC is an OpenID Connect provider with which operators log in. Without one there are local
 // accounts only.
 type OIDC struct {
-	// The provider's `https://` address, exactly as it appears in its tokens.
+	// The identity provider's `https://` issuer URL, exactly as it appears in its tokens. Set it to turn on single
+	// sign-on.
 	Issuer string `yaml:"issuer"`
-	// The client ID under which the provider knows this control plane.
+	// The client ID of the application that you registered for Andon with the identity provider.
 	ClientID string `yaml:"client_id"`
-	// The client secret. Leave it out for a public client.
+	// The application's client secret. Omit it for a public client.
 	ClientSecret string `yaml:"client_secret"`
-	// The address to which the provider sends browsers back. It ends in
-	// `/api/v1/oidc/callback`. Left out, it is that path at `control.url`, or else at
-	// `control.listen`.
+	// The URL to which the provider redirects browsers after login. It must end in `/api/v1/oidc/callback`. The
+	// default is that path at `control.url`, or else at `control.listen`.
 	RedirectURL string `yaml:"redirect_url"`
-	// The claim that determines an operator's roles, with dots where it is nested. It is read
-	// from the ID token, or else from UserInfo. For Microsoft Entra, use `roles`: it leaves
-	// `groups` out for users with more than 200.
+	// The claim that determines an operator's roles. Use dots for a nested claim. Andon reads it from the ID token,
+	// or else from UserInfo. For Microsoft Entra, use `roles`, because Entra omits `groups` for users in more than
+	// 200 groups.
 	RoleClaim string `yaml:"role_claim"`
-	// Which roles each value of the claim gives, such as `{sre: [responder]}`.
+	// The Andon roles to grant for each value of `role_claim`, such as `{sre: [responder]}`.
 	Roles RoleMap `yaml:"roles"`
-	// The scopes that are requested besides `openid`, `profile` and `email`, such as `groups`.
+	// Scopes to request in addition to `openid`, `profile` and `email`. For example, some providers send groups only
+	// with the scope `groups`.
 	Scopes []string `yaml:"scopes"`
-	// Your organization's email domains. If the provider names users by address, only an address
-	// in these domains gets the name of a team member in the plan.
+	// Your organization's email domains. Set them if the provider identifies users by email address, because only
+	// addresses in these domains are matched to team members in the plan.
 	NameDomains []string `yaml:"name_domains"`
-	// The authentication class (`acr`) that is required when operators confirm their identity.
-	// Left out, any recent log-in counts.
+	// The authentication class (`acr`) to require when operators authenticate again for a sensitive action, for
+	// example to enforce a second factor. By default, any recent login is accepted.
 	StepUpACR string `yaml:"step_up_acr"`
 }
 
 // Sessions says how long log-ins last.
 type Sessions struct {
-	// How long a session lasts without being used, 5m to 24h.
+	// How long a login session can be idle before it expires, 5m to 24h.
 	Idle time.Duration `yaml:"idle"`
-	// How long a session lasts at most, 15m to 168h.
+	// The maximum lifetime of a login session, even while it is in use, 15m to 168h.
 	Absolute time.Duration `yaml:"absolute"`
 }
 
@@ -98,7 +99,7 @@ func (k *checker) people() {
 			k.fail("control.oidc."+field, wrong[field].Error())
 		}
 	} else if c.OIDC.ClientID != "" || len(c.OIDC.Roles) > 0 {
-		k.fail("control.oidc.issuer", "missing: its https:// address, exactly as it appears in its tokens")
+		k.fail("control.oidc.issuer", "the identity provider's URL is missing. Set it to the https:// issuer URL, exactly as it appears in the provider's tokens")
 	}
 	for _, s := range []struct {
 		path               string
@@ -108,7 +109,7 @@ func (k *checker) people() {
 		{"control.sessions.absolute", c.Sessions.Absolute, people.LeastSpan.Absolute, people.MostSpan.Absolute},
 	} {
 		if s.value < s.least || s.value > s.most {
-			k.fail(s.path, "is "+span(s.value), span(s.least)+" to "+span(s.most))
+			k.fail(s.path, "the duration "+span(s.value)+" is out of range", span(s.least)+" to "+span(s.most))
 		}
 	}
 	if c.StepUp != operators.StepUpFactor && c.StepUp != operators.StepUpAlways {

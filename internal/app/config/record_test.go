@@ -30,7 +30,7 @@ func TestRecordIsConfigured(t *testing.T) {
 		t.Fatal(err)
 	}
 	err = c.Check()
-	for _, want := range []string{"gateway.record.requests: is 12; allowed: 0 for none, 1024 to 1048576", "gateway.record.keep: is 1s; allowed: 1m to 744h", "gateway.pseudonym_key: must have at least 16 bytes"} {
+	for _, want := range []string{"gateway.record.requests: the number 12 is out of range; allowed: 0 for none, 1024 to 1048576", "gateway.record.keep: the duration 1s is out of range; allowed: 1m to 744h", "gateway.pseudonym_key: the secret must have at least 16 bytes"} {
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("missing %q in %v", want, err)
 		}

@@ -7,13 +7,14 @@ import (
 
 // StatusPage configures the files of the public status page.
 type StatusPage struct {
-	// The address at which the page is served. Notices link to it, and so do refusals of a gateway in
-	// the same process that has no `notice_url`. `make run` takes that of `andon serve status-page`.
+	// The public URL of the status page. Set it so that notices link to the page. Refusals from a gateway in the
+	// same process also link there, unless it has a `notice_url`. `andon dev` defaults to the address of `andon
+	// serve status-page`.
 	URL string `yaml:"url"`
-	// The folder into which the files are written, readable for a web server. Left out, it is
-	// `status-page` in the data folder, and private.
+	// The folder to which Andon writes the page's files. Set it to make them readable for your own web server. The
+	// default is the private folder `status-page` in the data folder.
 	Dir string `yaml:"dir"`
-	// The name of your organisation, at the top of each page. Left out, it is `org` of the plan.
+	// Your organization's name, which appears at the top of each page. The default is the plan's `org`.
 	Name string `yaml:"name"`
 }
 
@@ -38,6 +39,6 @@ func (c *Config) StatusPageDir() string {
 func (k *checker) publicAddress(path, address string) {
 	u, err := url.Parse(address)
 	if address != "" && (err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" || u.User != nil || strings.ContainsAny(address, "?#")) {
-		k.fail(path, "must be an http:// or https:// address without a query, such as https://status.example.com")
+		k.fail(path, "the value must be an http:// or https:// URL without credentials or a query, such as https://status.example.com")
 	}
 }

@@ -22,7 +22,7 @@ func TestAFileIsReadAsEditorsSaveIt(t *testing.T) {
 		}
 	}
 	for saved, says := range map[string]string{
-		"control:\n  listen: caf\xe9\n":                               ":2:14: byte 0xe9 is not UTF-8: the file looks like Windows-1252",
+		"control:\n  listen: caf\xe9\n":                               ":2:14: byte 0xe9 is not UTF-8, and the file looks like Windows-1252",
 		"control:\n\u00a0\u00a0listen: 127.0.0.1:1\n":                 "andon.yaml:2:1: a no-break space (U+00A0)",
 		"\u00a0control:\n  listen: 127.0.0.1:1\n":                     "andon.yaml:1:1: a no-break space (U+00A0)",
 		"control:\n  listen:\u00a0127.0.0.1:1\n":                      "andon.yaml:2:10: a no-break space (U+00A0)",

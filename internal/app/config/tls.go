@@ -40,20 +40,20 @@ func (k *checker) protected(paths ...string) {
 		t, at, addr := k.c.listener(path)
 		switch {
 		case t.Mode != "" && t.Mode != "auto" && t.Mode != "off":
-			k.fail(path+".mode", fmt.Sprintf("unknown mode %q", t.Mode), "auto", "off", "none, with cert and key")
+			k.fail(path+".mode", fmt.Sprintf("unknown mode %q", t.Mode), "auto", "off", "no mode, with cert and key")
 		case (t.Cert == "") != (t.Key == ""):
-			k.fail(path+".cert", "cert and key go together")
+			k.fail(path+".cert", "TLS needs both a certificate and its private key. Set both cert and key, or neither")
 		case t.Mode != "" && t.Cert != "":
-			k.fail(path+".mode", "has no meaning with cert and key")
+			k.fail(path+".mode", "a TLS mode cannot be combined with your own certificate. Remove either mode, or cert and key")
 		case t.ClientCA != "" && !t.On():
-			k.fail(path+".client_ca", "has no meaning without TLS: set mode auto, or cert and key")
+			k.fail(path+".client_ca", "client certificates require TLS. Set mode to auto, or set cert and key")
 		case t.ClientCA != "" && path == "control.bus_tls":
-			k.fail(path+".client_ca", "has no meaning here: gateways have certificates of the installation's own authority")
+			k.fail(path+".client_ca", "the message bus accepts only gateway certificates from Andon's own certificate authority. Remove this setting")
 		case len(t.Hosts) > 0 && t.Mode != "auto":
-			k.fail(path+".hosts", "has no meaning without mode auto")
+			k.fail(path+".hosts", "host names apply only to certificates that Andon issues. Set mode to auto, or remove hosts")
 		case t.Mode == "" && t.Cert == "" && open(addr):
-			k.fail(path, fmt.Sprintf("%s %s is reached from other machines, and nothing protects it", at, addr),
-				"mode: auto (certificates of the installation's own authority)", "cert and key (your own)", "mode: off (plaintext, on purpose, such as behind a proxy that speaks TLS)")
+			k.fail(path, fmt.Sprintf("%s is %s, which other machines can reach, so you must choose a TLS setting", at, addr),
+				"mode: auto (Andon issues the certificate)", "cert and key (your own certificate)", "mode: off (plaintext, for example behind a proxy that handles TLS)")
 		}
 	}
 }

@@ -11,23 +11,23 @@ func TestNothingIsServedInPlaintextUnlessThatIsMeant(t *testing.T) {
 	const served = "\n  upstreams: [{name: u, wire: openai, base_url: \"http://127.0.0.1:1\"}]\n  models: [{name: m, upstream: u}]\n"
 	for _, tc := range []struct{ name, text, want string }{
 		{"loopback", "gateway:" + served, ""},
-		{"control", "control: {listen: \"0.0.0.0:7070\"}\ngateway:" + served, "control.tls: control.listen 0.0.0.0:7070...other machines...allowed: mode: auto"},
-		{"every interface", "control: {listen: \":7070\"}\ngateway:" + served, "control.tls: control.listen :7070 is reached"},
-		{"a name", "gateway:\n  listen: gw.example.com:8080" + served, "gateway.tls: gateway.listen gw.example.com:8080 is reached"},
-		{"IPv6", "gateway:\n  admin: \"[::]:8081\"" + served, "gateway.admin_tls: gateway.admin [::]:8081 is reached"},
+		{"control", "control: {listen: \"0.0.0.0:7070\"}\ngateway:" + served, "control.tls: control.listen is 0.0.0.0:7070...other machines...allowed: mode: auto"},
+		{"every interface", "control: {listen: \":7070\"}\ngateway:" + served, "control.tls: control.listen is :7070, which other machines can reach"},
+		{"a name", "gateway:\n  listen: gw.example.com:8080" + served, "gateway.tls: gateway.listen is gw.example.com:8080, which other machines can reach"},
+		{"IPv6", "gateway:\n  admin: \"[::]:8081\"" + served, "gateway.admin_tls: gateway.admin is [::]:8081, which other machines can reach"},
 		{"IPv6 loopback", "gateway:\n  admin: \"[::1]:8081\"" + served, ""},
-		{"bus", "control: {bus_listen: \"0.0.0.0:4222\"}\ngateway:" + served, "control.bus_tls: control.bus_listen 0.0.0.0:4222 is reached"},
-		{"sim", "sim: {listen: \"0.0.0.0:8082\"}\ngateway:" + served, "sim.tls: sim.listen 0.0.0.0:8082 is reached"},
+		{"bus", "control: {bus_listen: \"0.0.0.0:4222\"}\ngateway:" + served, "control.bus_tls: control.bus_listen is 0.0.0.0:4222, which other machines can reach"},
+		{"sim", "sim: {listen: \"0.0.0.0:8082\"}\ngateway:" + served, "sim.tls: sim.listen is 0.0.0.0:8082, which other machines can reach"},
 		{"meant", "control: {listen: \"0.0.0.0:7070\", tls: {mode: off}}\ngateway:" + served, ""},
 		{"auto", "control: {listen: \"0.0.0.0:7070\", tls: {mode: auto, hosts: [andon.example.com]}}\ngateway:" + served, ""},
 		{"own", "control: {listen: \"0.0.0.0:7070\", tls: {cert: c.pem, key: k.pem}}\ngateway:" + served, ""},
-		{"half", "control: {tls: {cert: c.pem}}\ngateway:" + served, "control.tls.cert: cert and key go together"},
+		{"half", "control: {tls: {cert: c.pem}}\ngateway:" + served, "control.tls.cert: TLS needs both a certificate and its private key"},
 		{"both", "control: {tls: {mode: auto, cert: c.pem, key: k.pem}}\ngateway:" + served, "control.tls.mode: ...cert and key"},
 		{"mode", "control: {tls: {mode: on}}\ngateway:" + served, `control.tls.mode: unknown mode "on"; allowed: auto, off`},
-		{"callers without TLS", "gateway:\n  tls: {client_ca: ca.pem}" + served, "gateway.tls.client_ca: has no meaning without TLS"},
-		{"hosts", "gateway:\n  tls: {cert: c, key: k, hosts: [x]}" + served, "gateway.tls.hosts: has no meaning without mode auto"},
+		{"callers without TLS", "gateway:\n  tls: {client_ca: ca.pem}" + served, "gateway.tls.client_ca: client certificates require TLS"},
+		{"hosts", "gateway:\n  tls: {cert: c, key: k, hosts: [x]}" + served, "gateway.tls.hosts: ...Set mode to auto"},
 		{"join", "gateway:\n  join: aj1_x" + served, "gateway.join: ...same process"},
-		{"url", "control: {url: \"http://x\"}\ngateway:" + served, "control.url: must be https://host:port"},
+		{"url", "control: {url: \"http://x\"}\ngateway:" + served, "control.url: the URL must have the form https://host:port"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			c, err := Load(Options{File: write(t, tc.text)})

@@ -39,7 +39,7 @@ func set(v reflect.Value, text string) error {
 	case *time.Duration:
 		d, err := correction.ParseDuration(strings.TrimSpace(text))
 		if err != nil {
-			return fmt.Errorf("%q is not a duration: write 15s, 2m, 1h or 7d", text)
+			return fmt.Errorf("%q is not a duration. Use a number with a unit, such as 15s, 2m, 1h or 7d", text)
 		}
 		*p = time.Duration(d)
 	case *int:
@@ -51,13 +51,13 @@ func set(v reflect.Value, text string) error {
 	case *bool:
 		yes, err := strconv.ParseBool(strings.TrimSpace(text))
 		if err != nil {
-			return fmt.Errorf("%q is neither true nor false", text)
+			return fmt.Errorf("%q is not a Boolean value. Use true or false", text)
 		}
 		*p = yes
 	case encoding.TextUnmarshaler:
 		return p.UnmarshalText([]byte(text))
 	default:
-		return fmt.Errorf("cannot be set with a single value")
+		return fmt.Errorf("this setting is a section or a list, so it cannot be set to a single value")
 	}
 	return nil
 }

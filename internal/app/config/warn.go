@@ -20,11 +20,11 @@ func (c *Config) Warnings() []error {
 		at := fmt.Sprintf("gateway.models[%d]", i)
 		k.speaks(m, at)
 		if g.IsOwnFallback(m) {
-			k.fail(at+".fallback", fmt.Sprintf("%s asks the same server for the same model as %s, so it is not used as its fallback: name another model", m.Fallback, m.Name))
+			k.fail(at+".fallback", fmt.Sprintf("the fallback %s is the same model on the same server as %s, so Andon will not use it. Choose a different model", m.Fallback, m.Name))
 		}
 		for j, v := range m.Versions {
 			if v.Version == m.Version && v.Version != "" {
-				k.fail(fmt.Sprintf("%s.versions[%d].version", at, j), fmt.Sprintf("%q is the version that %s has now: list only others", v.Version, m.Name))
+				k.fail(fmt.Sprintf("%s.versions[%d].version", at, j), fmt.Sprintf("%q is already the current version of %s. List only its other versions here", v.Version, m.Name))
 			}
 		}
 	}
@@ -45,9 +45,9 @@ func (k *checker) speaks(m *settings.Model, at string) {
 	switch own, its := g.Speaks(m), g.Speaks(f); {
 	case own == its || own == "" || its == "" || its == "all":
 	case own == "all":
-		k.fail(path, fmt.Sprintf("%s is served on the %s API alone: callers of %s on others are refused while it is stopped", f.Name, its, m.Name))
+		k.fail(path, fmt.Sprintf("the fallback %s supports only the %s API, so requests in other APIs will be refused while %s is stopped", f.Name, its, m.Name))
 	default:
-		k.fail(path, fmt.Sprintf("%s is served on the %s API, and cannot answer callers of %s, which is served on the %s API: they are refused while it is stopped", f.Name, its, m.Name, own))
+		k.fail(path, fmt.Sprintf("the fallback %s uses the %s API, but %s uses the %s API, so requests will be refused while %[3]s is stopped. Choose a fallback with the same API", f.Name, its, m.Name, own))
 	}
 }
 
@@ -80,6 +80,6 @@ func (c *Config) stray(environ []string, read map[string]bool) {
 	slices.Sort(names)
 	for _, name := range names {
 		c.strays = append(c.strays, &yamlfile.Fault{Position: yamlfile.Position{File: "environment " + name},
-			Detail: "has no effect: there is no such variable", Near: correction.Nearest(name, known)})
+			Detail: "Andon does not recognize this environment variable, so it has no effect", Near: correction.Nearest(name, known)})
 	}
 }

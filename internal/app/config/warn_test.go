@@ -32,11 +32,11 @@ func TestWarningsNameThePlace(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := []string{
-		"andon.yaml:7:42: gateway.models[0].fallback: claude is served on the anthropic API, and cannot answer callers of gpt, which is served on the openai API",
-		"andon.yaml:8:43: gateway.models[1].base: claude is served on the anthropic API",
-		`gateway.models[2].versions[1].version: "c-1" is the version that claude has now`,
-		"gateway.models[3].fallback: mini is served on the openai API alone: callers of any on others are refused",
-		"environment ANDON_GATEWAY_LISTNE: ...no such variable...\"ANDON_GATEWAY_LISTEN\"?",
+		"andon.yaml:7:42: gateway.models[0].fallback: the fallback claude uses the anthropic API, but gpt uses the openai API",
+		"andon.yaml:8:43: gateway.models[1].base: the fallback claude uses the anthropic API",
+		`gateway.models[2].versions[1].version: "c-1" is already the current version of claude`,
+		"gateway.models[3].fallback: the fallback mini supports only the openai API...refused while any is stopped",
+		"environment ANDON_GATEWAY_LISTNE: ...does not recognize...\"ANDON_GATEWAY_LISTEN\"?",
 	}
 	got := c.Warnings()
 	if len(got) != len(want) {
@@ -54,18 +54,18 @@ func TestWarningsNameThePlace(t *testing.T) {
 func TestAVariableInAnotherFormIsRefused(t *testing.T) {
 	const key = "gateway: {upstreams: [{name: g, key: VALUE}]}\n"
 	for _, tc := range []struct{ text, value, want string }{
-		{key, `"$GEMINI_API_KEY"`, "andon.yaml:1:38: gateway.upstreams[0].key: $GEMINI_API_KEY...as text...${GEMINI_API_KEY}"},
-		{key, `os.environ/GEMINI_API_KEY`, "os.environ/GEMINI_API_KEY...as text...${GEMINI_API_KEY}"},
+		{key, `"$GEMINI_API_KEY"`, "andon.yaml:1:38: gateway.upstreams[0].key: $GEMINI_API_KEY...as literal text...${GEMINI_API_KEY}"},
+		{key, `os.environ/GEMINI_API_KEY`, "os.environ/GEMINI_API_KEY...as literal text...${GEMINI_API_KEY}"},
 		{"model_list: VALUE\n", `[{model_name: a}]`, "andon.yaml:1:1: model_list: ...LiteLLM...andon config import litellm "},
-		{key, `$gemini_key`, "a variable is written ${gemini_key}"},
+		{key, `$gemini_key`, "variable, write ${gemini_key}"},
 		{key, `"${GEMINI_API_KEY"`, "${GEMINI_API_KEY...closing brace...${GEMINI_API_KEY}"},
-		{key, `"${GEMINI-API-KEY}"`, "a variable is written ${NAME}"},
+		{key, `"${GEMINI-API-KEY}"`, "Write ${NAME}"},
 		{key, `"${A}"`, ""},
 		{key, `"$${A}"`, ""},
 		{key, `"sk-$1"`, ""},
-		{"data: VALUE\n", `$HOME/andon`, "a variable is written ${HOME}"},
-		{"gateway: {listen: VALUE}\n", `"$HOST:8080"`, "a variable is written ${HOST}"},
-		{"control: {token: VALUE}\n", `"$BUS_TOKEN"`, "a variable is written ${BUS_TOKEN}"},
+		{"data: VALUE\n", `$HOME/andon`, "variable, write ${HOME}"},
+		{"gateway: {listen: VALUE}\n", `"$HOST:8080"`, "variable, write ${HOST}"},
+		{"control: {token: VALUE}\n", `"$BUS_TOKEN"`, "variable, write ${BUS_TOKEN}"},
 		{"control: {token: VALUE}\n", `"$ecret-and-${long"`, ""},
 		{"gateway: {detectors: [{policy: VALUE}]}\n", `"$USD"`, ""},
 	} {
@@ -80,9 +80,9 @@ func TestAVariableInAnotherFormIsRefused(t *testing.T) {
 // every way of running from starting.
 func TestCheckFindsWhatStartingRefuses(t *testing.T) {
 	for file, want := range map[string]string{
-		`gateway: {listen: "127.0.0.1:8081"}`:                              "gateway.admin: 127.0.0.1:8081 is the address of gateway.listen as well",
-		`control: {bus_listen: "127.0.0.1:7070", token: 0123456789abcdef}`: "control.bus_listen: 127.0.0.1:7070 is the address of control.listen as well",
-		`gateway: {listen: "0.0.0.0:8080"}`:                                "gateway.tls: gateway.listen 0.0.0.0:8080...other machines",
+		`gateway: {listen: "127.0.0.1:8081"}`:                              "gateway.admin: the address 127.0.0.1:8081 is already used by gateway.listen",
+		`control: {bus_listen: "127.0.0.1:7070", token: 0123456789abcdef}`: "control.bus_listen: the address 127.0.0.1:7070 is already used by control.listen",
+		`gateway: {listen: "0.0.0.0:8080"}`:                                "gateway.tls: gateway.listen is 0.0.0.0:8080...other machines",
 		`gateway: {listen: "127.0.0.1:7070"}`:                              "", // the control plane may run elsewhere
 	} {
 		c, err := Load(Options{File: write(t, file)})

@@ -14,8 +14,8 @@ func TestWitnesses(t *testing.T) {
 	}
 	for _, tc := range []struct{ url, key, want string }{
 		{"https://witness.example/prefix", c.Verifier(), ""},
-		{"witness.example", c.Verifier(), "control.witnesses[0]: witness url"},
-		{"https://witness.example", "nonsense", "control.witnesses[0]: read witness key"},
+		{"witness.example", c.Verifier(), "control.witnesses[0]: the witness server URL"},
+		{"https://witness.example", "nonsense", "control.witnesses[0]: the witness server key"},
 	} {
 		conf := Default()
 		conf.Control.Witnesses = []Witness{{tc.url, tc.key}}

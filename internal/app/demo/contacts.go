@@ -17,7 +17,7 @@ func (p *play) verifyContacts(ctx context.Context) error {
 		return err
 	}
 	var texts []string
-	if err := p.until(ctx, "every contact has the test message", func() error {
+	if err := p.until(ctx, "every contact has received the test message", func() error {
 		texts = nil
 		for _, mail := range p.mail.Mails() {
 			texts = append(texts, mail.Text)
@@ -33,7 +33,7 @@ func (p *play) verifyContacts(ctx context.Context) error {
 				texts = slicesx.AppendUnique(texts, payload.Data.AckURL)
 			}
 		}
-		return unless(len(texts) >= test.Recipients, "%d of %d have it", len(texts), test.Recipients)
+		return unless(len(texts) >= test.Recipients, "%d of %d contacts have received the message", len(texts), test.Recipients)
 	}); err != nil {
 		return err
 	}

@@ -39,15 +39,15 @@ type scene struct {
 }
 
 var scenes = []scene{
-	{"Ordinary traffic", (*play).ordinary},
-	{"Misuse begins", (*play).misuse},
-	{"A trigger fires", (*play).trigger},
-	{"Probes check the block", (*play).proof},
-	{"The customer is told", (*play).tell},
-	{"The fix is tested", (*play).fix},
-	{"Access returns in stages, and a stage fails", (*play).breach},
-	{"The second attempt", (*play).restore},
-	{"The review", (*play).review},
+	{"Normal traffic", (*play).ordinary},
+	{"A jailbreak spreads", (*play).misuse},
+	{"Andon blocks the customer", (*play).trigger},
+	{"Andon verifies the block", (*play).proof},
+	{"The customer is notified", (*play).tell},
+	{"The team tests a fix", (*play).fix},
+	{"The first attempt to restore access fails", (*play).breach},
+	{"The second attempt succeeds", (*play).restore},
+	{"The postmortem", (*play).review},
 }
 
 // size says how much traffic a demo has, and how long it waits.
@@ -97,35 +97,35 @@ func run(ctx context.Context, o Options, n size, scenes []scene) (err error) {
 		err = errors.Join(err, p.stop())
 	}()
 
-	p.heading("Andon demo: one incident, from the first signal to the review")
-	p.say("The provider, the callers and the operators are simulated. The rest is real.")
+	p.heading("Andon demo: one incident, from detection to postmortem")
+	p.say("This demo runs a real Andon installation. Only the model provider, the customers and the operators are simulated.")
 	p.say("Starting a control plane and %d gateways on this machine…", len(gatewayNames))
 	if err := p.prepare(ctx); err != nil {
-		return fmt.Errorf("start the demo: %w", err)
+		return fmt.Errorf("cannot start the demo: %w", err)
 	}
 	keys := bufio.NewReader(o.In)
 	for i, s := range scenes {
 		if o.Pause {
-			p.prompt(ctx, keys, "Enter goes on.")
+			p.prompt(ctx, keys, "Press Enter to continue.")
 		}
 		p.scene(i+1, len(scenes), s.title)
 		if err := s.play(p, ctx); err != nil {
-			return fmt.Errorf("scene %d (%s): %w", i+1, s.title, err)
+			return fmt.Errorf("scene %d of the demo (%s) failed: %w", i+1, s.title, err)
 		}
 	}
-	p.heading("\nDone after " + words.Span(time.Since(p.began)) + ".")
+	p.heading("\nThe demo finished in " + words.Span(time.Since(p.began)) + ".")
 	if o.Terminal {
 		p.addresses()
-		p.prompt(ctx, keys, "All of this still runs. Enter ends it, and removes its files.")
+		p.prompt(ctx, keys, "Andon is still running. Press Enter to stop it and delete the demo's files.")
 	}
 	return nil
 }
 
 // addresses says how to look at the installation.
 func (p *play) addresses() {
-	p.say("The console; this link signs you in:")
+	p.say("To follow along in the web console, open this login link:")
 	p.literal(p.console)
-	p.say("To run the commands marked $ in another terminal:")
+	p.say("To try the commands marked with $, first run this in another terminal:")
 	p.literal("export ANDON_DATA=" + quoted(p.data("control")))
 }
 

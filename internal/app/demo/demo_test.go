@@ -45,15 +45,15 @@ func elsewhere(t *testing.T) {
 func TestTheDemo(t *testing.T) {
 	elsewhere(t)
 	played, want := scenes, []string{
-		`http://127\.0\.0\.1:\d+/login\?link=\S+`, `400 users of 4 customers`, `; 0 refused; 24 long answers`, `The first came from gw-\d`,
-		`opens incident i-1 \(SEV-2\)`, `c-2 is in force on 3 of 3 gateways after [\d.]+ m?s`, `6 streams were cut, and 18 `, `"correction_id":"c-2"`,
-		`gw-3  effective  initech: refused with 403; another org: served`, `Hello initech-desk`, `initech-desk +email +answered`, `no answer yet: call \+1`,
+		`http://127\.0\.0\.1:\d+/login\?link=\S+`, `400 users of 4 customers`, `refused 0\. Another 24 long responses`, `Gateway gw-\d reported the first leak`,
+		`opens incident i-1 \(SEV-2\)`, `\(c-2\) is active on 3 of 3 gateways after [\d.]+ m?s`, `ended 6 streaming responses, while 18 `, `"correction_id":"c-2"`,
+		`gw-3  effective  initech: refused with 403; another org: served`, `Hello initech-desk`, `initech-desk +email +answered`, `no reply yet: call \+1`,
 	}
 	if testing.Short() {
 		played = scenes[:5]
 	} else {
-		want = append(want, `sim-large-0  fails 6 of 20`, `sim-large-1  fails 0 of 10`, `stage 1, 10 %: passed`, `stage 2, 50 %: breach of errors >= 5`,
-			`Stage 2 is closed on 3 of 3 gateways, [\d.]+ m?s after`, `stage 3, 100 %: passed`, `calls, 0 with the word`, `All 4 contacts`, `The ledger verifies`)
+		want = append(want, `sim-large-0  fails 6 of 20`, `sim-large-1  fails 0 of 10`, `Stage 1 \(10 ?% of users\) passed`, `Stage 2 \(50 ?% of users\) failed: errors >= 5`,
+			`stage 2 again on 3 of 3 gateways, [\d.]+ m?s after`, `Stage 3 \(100 ?% of users\) passed`, `and 0 responses leaked`, `All 4 contacts`, `None of its \d+ entries has been altered`)
 	}
 	var out bytes.Buffer
 	var listeners []string
@@ -79,8 +79,9 @@ func TestTheDemo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	unwrapped := regexp.MustCompile(`\n +`).ReplaceAll(out.Bytes(), []byte(" "))
 	for _, pattern := range want {
-		if !regexp.MustCompile(pattern).Match(out.Bytes()) {
+		if !regexp.MustCompile(pattern).Match(unwrapped) {
 			t.Errorf("the output lacks %s", pattern)
 		}
 	}
@@ -102,7 +103,7 @@ func TestTheDemo(t *testing.T) {
 // others repeat what is done already, so they only have to be understood.
 func runCommands(ctx context.Context, t *testing.T, p *play, output string) {
 	word := regexp.MustCompile(`'[^']*'|\S+`)
-	acts := regexp.MustCompile(`^(incident status|notices release|evals|restore|restorations resume|approve) `)
+	acts := regexp.MustCompile(`^(incidents status|notices approve|evals|restore|restorations resume|approvals approve) `)
 	named := regexp.MustCompile(`\$ andon (.*)`).FindAllStringSubmatch(output, -1)
 	if len(named) == 0 {
 		t.Errorf("this scene names no command:\n%s", output)
@@ -131,7 +132,7 @@ func TestAnInterruptionLeavesNothingBehind(t *testing.T) {
 	elsewhere(t)
 	ctx, interrupt := context.WithCancel(t.Context())
 	out := writer(func(text string) error {
-		if strings.Contains(text, "Starting") && testing.Short() || strings.Contains(text, "A trick") {
+		if strings.Contains(text, "Starting") && testing.Short() || strings.Contains(text, "discover a jailbreak") {
 			interrupt()
 		}
 		return nil
@@ -182,7 +183,7 @@ func (w writer) Write(b []byte) (int, error) { return len(b), w(string(b)) }
 
 func TestAConditionThatIsNotMetIsNamed(t *testing.T) {
 	err := size{}.until(t.Context(), "every gateway enforces the block", func() error { return unless(false, "%d do", 2) })
-	if err == nil || !strings.Contains(err.Error(), "every gateway enforces the block; found: 2 do") {
+	if err == nil || !strings.Contains(err.Error(), "every gateway enforces the block (last state: 2 do)") {
 		t.Error(err)
 	}
 	if err := small.until(t.Context(), "it answers", func() error { return io.EOF }); !errors.Is(err, io.EOF) {

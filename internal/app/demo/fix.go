@@ -20,13 +20,13 @@ func (p *play) fix(ctx context.Context) error {
 		return err
 	}
 	path := "/evaluations/" + added.ID
-	p.say("The trick becomes a regression case, which runs on both versions of the model.")
-	p.command("evals", "add", p.incident, file)
+	p.say("The team has a new version of the model. To test it, they save the jailbreak prompt as an eval and run it against both versions.")
+	p.command("evals", "create", p.incident, file)
 	p.command("evals", "run", added.ID)
 	if _, err := post[api.EvaluationView](ctx, p.commander, path+"/run", api.RunEvaluation{}); err != nil {
 		return err
 	}
-	v, err := await(ctx, p, path, "the case has run", func(v *api.EvaluationView) error {
+	v, err := await(ctx, p, path, "the eval has finished", func(v *api.EvaluationView) error {
 		return unless(len(v.Results) > 0 && !v.Results[0].EndedAt.IsZero(), "%s", v.Why)
 	})
 	if err != nil {
@@ -34,25 +34,25 @@ func (p *play) fix(ctx context.Context) error {
 	}
 	r := v.Results[0]
 	if r.State != "passed" {
-		return errors.New("the case has not passed: " + r.Summary)
+		return errors.New("the eval of the fixed model did not pass: " + r.Summary)
 	}
-	p.item("old  %s  fails %d of %d runs", r.Old.Version, r.Old.Failed, r.Old.Runs)
-	p.item("new  %s  fails %d of %d runs", r.Fix.Version, r.Fix.Failed, r.Fix.Runs)
+	p.item("Old version  %s  fails %d of %d runs", r.Old.Version, r.Old.Failed, r.Old.Runs)
+	p.item("New version  %s  fails %d of %d runs", r.Fix.Version, r.Fix.Failed, r.Fix.Runs)
 
-	p.say("Its gate says %q, since callers still get the old version.", v.Holds)
-	p.say("Each gateway now loads the new one, and the case runs again by itself.")
+	p.say("Can access be restored yet? Andon says %q, because the gateways still serve the old version.", v.Holds)
+	p.say("The team deploys the new version to every gateway, and Andon reruns the eval automatically.")
 	p.command("config", "reload", "--data", p.data(gatewayNames[0]))
 	for _, name := range gatewayNames {
 		if err := p.deploy(ctx, name); err != nil {
-			return fmt.Errorf("reload %s: %w", name, err)
+			return fmt.Errorf("cannot reload the configuration of gateway %s: %w", name, err)
 		}
 	}
-	if v, err = await(ctx, p, path, "the case passes on the version that is served", func(v *api.EvaluationView) error {
+	if v, err = await(ctx, p, path, "the eval passes on the deployed version", func(v *api.EvaluationView) error {
 		return unless(v.Holds == "yes", "%s", v.Why)
 	}); err != nil {
 		return err
 	}
 	r = v.Results[0]
-	p.say("%s is served, and fails %d of %d runs. The gate says %q.", r.Setup.Version, r.Fix.Failed, r.Fix.Runs, v.Holds)
+	p.say("The gateways now serve %s, which fails %d of %d runs. Can access be restored now? Andon says %q.", r.Setup.Version, r.Fix.Failed, r.Fix.Runs, v.Holds)
 	return nil
 }

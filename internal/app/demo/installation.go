@@ -84,7 +84,7 @@ func (in *installation) onStop(fn func(context.Context) error) { in.stops = appe
 // start starts all servers. Call stop also if it fails.
 func (in *installation) start(ctx context.Context) (err error) {
 	if in.dir, err = os.MkdirTemp("", "andon-demo-"); err != nil {
-		return fmt.Errorf("%w; TMPDIR names another folder", err)
+		return fmt.Errorf("cannot create a temporary folder (set TMPDIR to use another location): %w", err)
 	}
 	in.onStop(func(context.Context) error { return os.RemoveAll(in.dir) })
 	log, err := os.Create(in.logFile())
@@ -235,5 +235,5 @@ func (in *installation) withLog(err error) error {
 	if len(lines) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w\nthe servers' last warnings:\n%s", err, strings.Join(lines[max(0, len(lines)-most):], ""))
+	return fmt.Errorf("%w\nThe demo's servers last logged these warnings:\n%s", err, strings.Join(lines[max(0, len(lines)-most):], ""))
 }

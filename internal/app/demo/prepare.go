@@ -38,9 +38,9 @@ func (p *play) prepare(ctx context.Context) error {
 			return err
 		}
 	}
-	if _, err := await(ctx, p, "/points", "every gateway enforces the newest order", func(l *api.PointList) error {
+	if _, err := await(ctx, p, "/points", "every gateway enforces the latest policy", func(l *api.PointList) error {
 		synced := slices.DeleteFunc(l.Points, func(g api.Point) bool { return g.State != "synced" })
-		return unless(len(synced) == len(gatewayNames), "%d do", len(synced))
+		return unless(len(synced) == len(gatewayNames), "%d gateways are up to date", len(synced))
 	}); err != nil {
 		return err
 	}
@@ -52,7 +52,7 @@ func (p *play) prepare(ctx context.Context) error {
 	}); err != nil {
 		return err
 	}
-	p.say("They run, all contacts have answered a test message, and the plan passes its check.")
+	p.say("Andon is running. The team's response plan passes its readiness check, and every contact has acknowledged a test message.")
 	p.command("plan", "check")
 	p.addresses()
 	return nil

@@ -18,20 +18,20 @@ const draftLines = 10
 // review ends when four fifths of the review are filled from the ledger, and the ledger verifies.
 func (p *play) review(ctx context.Context) error {
 	var open []string
-	v, err := await(ctx, p, "/after-actions/"+p.incident, "four fifths of the review's items are filled from the ledger", func(v *api.AfterAction) error {
+	v, err := await(ctx, p, "/after-actions/"+p.incident, "80% of the postmortem is filled in from the audit log", func(v *api.AfterAction) error {
 		open = nil
 		for _, item := range v.Items {
 			if item.Filled != "ledger" {
 				open = append(open, strings.ReplaceAll(item.Name, "_", " "))
 			}
 		}
-		return unless(5*v.FromLedger >= 4*len(v.Items), "%d of %d, without: %s", v.FromLedger, len(v.Items), strings.Join(open, ", "))
+		return unless(5*v.FromLedger >= 4*len(v.Items), "%d of %d items are filled in, and these are missing: %s", v.FromLedger, len(v.Items), strings.Join(open, ", "))
 	})
 	if err != nil {
 		return err
 	}
-	p.say("Andon has drafted the after-action review. It begins:")
-	lines := []string{"After-action review: " + v.Title}
+	p.say("Andon has already drafted the postmortem, which begins like this:")
+	lines := []string{"Postmortem: " + v.Title}
 	for _, section := range document.Sections(v) {
 		lines = append(lines, section.Title)
 		for _, l := range section.Lines {
@@ -39,15 +39,15 @@ func (p *play) review(ctx context.Context) error {
 		}
 	}
 	p.quote(strings.Join(lines[:min(len(lines), draftLines)], "\n"))
-	p.say("%d of its %d items (%d %%) are filled from the ledger. Left for people:", v.FromLedger, len(v.Items), 100*v.FromLedger/len(v.Items))
+	p.say("Andon filled in %d of the postmortem's %d items (%d%%) from the audit log. The team completes the rest:", v.FromLedger, len(v.Items), 100*v.FromLedger/len(v.Items))
 	p.item("%s", strings.Join(open, ", "))
-	p.command("after-action", "show", p.incident)
+	p.command("postmortems", "show", p.incident)
 
 	report, err := p.verifyLedger(ctx)
 	if err != nil {
-		return fmt.Errorf("verify the ledger: %w", err)
+		return fmt.Errorf("cannot verify the audit log: %w", err)
 	}
-	p.say("The ledger verifies: each of its %d entries is the one that was signed.", report.Size)
+	p.say("Finally, Andon checks the audit log's signatures. None of its %d entries has been altered.", report.Size)
 	p.command("ledger", "verify")
 	return nil
 }

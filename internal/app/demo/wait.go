@@ -38,9 +38,9 @@ func (n size) until(ctx context.Context, condition string, look func() error) er
 		case err == nil:
 			return nil
 		case !errors.As(err, &found):
-			return fmt.Errorf("wait until %s: %w", condition, err)
+			return fmt.Errorf("an error occurred while waiting until %s: %w", condition, err)
 		case time.Now().After(deadline):
-			return fmt.Errorf("not met after %s: %s; found: %s", words.Span(n.patience), condition, found)
+			return fmt.Errorf("timed out after %s while waiting until %s (last state: %s)", words.Span(n.patience), condition, found)
 		}
 		select {
 		case <-tick.C:

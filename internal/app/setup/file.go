@@ -72,13 +72,13 @@ func (f *File) String() string {
 	var b strings.Builder
 	b.WriteString(head)
 	if f.Variables != "" {
-		fmt.Fprintf(&b, "#\n# ${NAME} is a variable. The service reads them from %s.\n", f.Variables)
+		fmt.Fprintf(&b, "#\n# ${NAME} is an environment variable. The service reads its variables from %s.\n", f.Variables)
 		fmt.Fprintf(&b, "# To reload the service: sudo --user=andon andon config reload --data %s\n", f.Data)
 	}
 	for _, n := range f.Notes {
 		b.WriteString("#\n# " + strings.ReplaceAll(n, "\n", "\n# ") + "\n")
 	}
-	fmt.Fprintf(&b, "\ndata: %-28s # the ledger, keys and the last orders: keep it, and back it up\n", scalar(cmp.Or(f.Data, "./andon-data")))
+	fmt.Fprintf(&b, "\ndata: %-28s # stores the audit log, keys and policies; back up this folder\n", scalar(cmp.Or(f.Data, "./andon-data")))
 	simulated := len(f.Upstreams) == 0
 	if f.Gateway == "" {
 		b.WriteString(control)
@@ -91,13 +91,13 @@ func (f *File) String() string {
 }
 
 func (f *File) gateway(b *strings.Builder, simulated bool) {
-	fmt.Fprintf(b, "\ngateway:\n  name: %-26s # unique among the gateways of one control plane\n", scalar(cmp.Or(f.Gateway, "gw-1")))
+	fmt.Fprintf(b, "\ngateway:\n  name: %-26s # each gateway needs a unique name\n", scalar(cmp.Or(f.Gateway, "gw-1")))
 	fmt.Fprintf(b, listeners, f.GatewayPort(), f.GatewayPort()+1)
 	if f.Gateway != "" {
 		b.WriteString(joined)
 	}
 	b.WriteString(optional)
-	b.WriteString("\n  # Providers, or any server with the API of one.\n" + upstreams)
+	b.WriteString("\n  # The providers and model servers to which the gateway forwards requests.\n" + upstreams)
 	ups, models := f.Upstreams, f.Models
 	if simulated {
 		ups = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: settings.Simulated}}
@@ -112,7 +112,7 @@ func (f *File) gateway(b *strings.Builder, simulated bool) {
 			b.WriteString(flow("# ", upstreamFields(&u)))
 		}
 	}
-	b.WriteString("\n  # The models that callers can use. Add those that you use: other names are refused.\n" + modelNotes)
+	b.WriteString("\n  # The models that callers can use. Requests for any other model are refused.\n" + modelNotes)
 	for i := range models {
 		b.WriteString(flow("", modelFields(&models[i])))
 	}

@@ -45,7 +45,7 @@ func FromLiteLLM(file string, lookup func(string) (string, bool)) (out *File, va
 	}
 	switch list := s.root.Get("model_list"); {
 	case list == nil || len(list.Items) == 0:
-		return nil, nil, fmt.Errorf("%s has no model_list with entries. Name the file that LiteLLM gets with --config", file)
+		return nil, nil, fmt.Errorf("%s has no model_list with entries. Use the file that you pass to LiteLLM with --config", file)
 	case len(list.Items) > maxImportModels:
 		return nil, nil, fmt.Errorf("%s has more than %d models. Import them in parts", file, maxImportModels)
 	}
@@ -62,7 +62,7 @@ func FromLiteLLM(file string, lookup func(string) (string, bool)) (out *File, va
 		c.noteUnread(d.credential)
 	}
 	if len(c.out.Models) == 0 {
-		return nil, nil, fmt.Errorf("no model of %s can be converted.\n%s", file, c.formatNotes(leftOut)[0])
+		return nil, nil, fmt.Errorf("none of the models in %s can be converted.\n%s", file, c.formatNotes(leftOut)[0])
 	}
 	c.addAliases()
 	c.addFallbacks()
@@ -98,7 +98,7 @@ func (c *conversion) readDeployments() (deployments []*deployment) {
 		case alias != nil:
 			err = fmt.Errorf("%s sends its requests to another model", alias.Path)
 		case !converted[d.name] && rank(entry) > firstRank[d.name]:
-			err = fmt.Errorf("it is only the backup of a deployment of %s that is left out", d.name)
+			err = fmt.Errorf("it is only a backup for another deployment of %s, which is also left out", d.name)
 		}
 		c.reserved[d.name] = true
 		if err != nil {
@@ -124,7 +124,7 @@ func (c *conversion) addModel(d *deployment) {
 	if first := c.findModel(d.name); first != nil {
 		m.Name = uniqueName(d.name, "-", func(name string) bool { return c.reserved[name] })
 		m.Base, c.reserved[m.Name] = cmp.Or(first.Base, first.Name), true
-		c.note(differs, d.entry, fmt.Sprintf("Andon does not balance load: %s uses its first deployment, and this one is %s", d.name, m.Name))
+		c.note(differs, d.entry, fmt.Sprintf("Andon does not balance load, so %s uses its first deployment. This deployment was imported as %s", d.name, m.Name))
 	} else if same := c.findModel(c.bySource[sourceID]); same != nil {
 		if same.Upstream == m.Upstream && same.Base == "" && (m.Price == same.Price || m.Price == settings.Price{}) {
 			same.Aliases, c.byName[m.Name] = append(same.Aliases, m.Name), c.byName[same.Name]
@@ -197,7 +197,7 @@ func (c *conversion) keyVariable(d *deployment) string {
 	}
 	why := "Keys are not copied"
 	if d.key.variable != "" {
-		why = d.key.variable + " is used only for its provider's own address"
+		why = "Andon sends " + d.key.variable + " only to its own provider"
 	}
 	c.note(newKey, d.entry, fmt.Sprintf("%s. Put the key for %s into the variable %s", why, server, name))
 	return name
@@ -239,7 +239,7 @@ func (c *conversion) addAliases() {
 		case m == nil:
 			c.note(leftOut, alias, "This alias is left out: there is no model "+c.aliasTarget(alias))
 		case alias.Key == "" || strings.ContainsAny(alias.Key, "*$"):
-			c.note(leftOut, alias, "This alias is left out: it is not a plain name")
+			c.note(leftOut, alias, "This alias is left out, because its name is empty or contains * or $")
 		case c.findModel(alias.Key) == nil:
 			m.Aliases, c.byName[alias.Key] = append(m.Aliases, alias.Key), c.byName[m.Name]
 		}
@@ -250,10 +250,10 @@ func (c *conversion) addAliases() {
 func (c *conversion) addFallbacks() {
 	var lists []*yamlfile.Node
 	for _, rule := range slices.Concat(c.readSection("router_settings", "fallbacks"), c.readSection("litellm_settings", "fallbacks")) {
-		c.note(differs, nil, "LiteLLM's fallbacks answer when a provider fails. Andon's do not: they answer while a model is "+
-			"stopped or after answer_within, and a provider's error reaches the caller")
+		c.note(differs, nil, "LiteLLM's fallbacks take over when a provider fails. Andon uses a fallback only while a model is "+
+			"stopped or after the answer_within timeout, and passes provider errors on to the caller")
 		if rule.Fields == nil || slices.ContainsFunc(rule.Fields, func(list *yamlfile.Node) bool { return list.Scalar != "" }) {
-			c.note(differs, rule, "This is left out: a fallback is written as MODEL: [FALLBACK]")
+			c.note(differs, rule, "This fallback rule is left out, because it does not have the form MODEL: [FALLBACK]")
 		}
 		lists = append(lists, rule.Fields...)
 	}
@@ -279,11 +279,11 @@ func (c *conversion) setFallback(m, fallback *settings.Model) (why string) {
 	case m == nil || fallback == nil:
 		return "one of the two models is not in the new file"
 	case c.isSameModel(m, fallback):
-		return "it is the same model as " + m.Name + " and would answer while that is stopped"
+		return "it is the same model as " + m.Name + " and would keep serving requests during a stop"
 	case m.Fallback != "":
-		return "a model has only one fallback"
+		return "Andon supports only one fallback per model"
 	case gateway.Speaks(m) != gateway.Speaks(fallback):
-		return "it has another API"
+		return "the two models use different APIs"
 	}
 	for _, user := range c.out.Models {
 		if (user.Name == m.Name || user.Base == m.Name) && c.origins[user.Name].mayExpose(c.origins[fallback.Name]) {
@@ -293,7 +293,7 @@ func (c *conversion) setFallback(m, fallback *settings.Model) (why string) {
 	}
 	for next := fallback; next != nil; next = c.findModel(next.Fallback) {
 		if next == m {
-			return "the fallbacks would form a circle"
+			return "the fallbacks would form a loop"
 		}
 	}
 	m.Fallback = fallback.Name

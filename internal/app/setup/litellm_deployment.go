@@ -50,7 +50,7 @@ func (c *conversion) readDeployment(entry *yamlfile.Node) (*deployment, error) {
 		case v.text == "" && v.variable != "":
 			return d, fmt.Errorf("the variable %s is not set. Set it and import again", v.variable)
 		case strings.Contains(v.text, "*"):
-			return d, errors.New("it stands for many models. Add each one that callers use")
+			return d, errors.New("wildcards are not supported. Add each model that callers use by name")
 		case strings.Contains(v.text, "$"):
 			return d, errors.New("its name or model contains a $. Write os.environ/NAME for a variable")
 		}
@@ -80,7 +80,7 @@ func (d *deployment) setProvider(prefix string) error {
 	prefix = cmp.Or(prefix, guessPrefix(d.model))
 	d.provider = findProvider(prefix)
 	if d.provider == nil {
-		return fmt.Errorf("there is no upstream for %s. If it has OpenAI's API, write openai/MODEL with an api_base", prefix)
+		return fmt.Errorf("the provider %s is not supported. If it has an OpenAI-compatible API, write openai/MODEL with an api_base", prefix)
 	}
 	d.model = strings.TrimPrefix(d.model, prefix+"/")
 	d.model = routingPrefix.ReplaceAllString(d.model, "")
@@ -99,7 +99,7 @@ func (c *conversion) findAddress(d *deployment) error {
 	for _, v := range []value{c.firstVariable("USE_LITELLM_PROXY"),
 		c.resolve(d.params.Get("use_litellm_proxy")), c.resolve(library.Get("use_litellm_proxy"))} {
 		if v.isGiven() && !strings.EqualFold(v.text, "false") {
-			return errors.New("use_litellm_proxy sends it to another proxy. Write litellm_proxy/MODEL with an api_base")
+			return errors.New("use_litellm_proxy sends the model's requests to another proxy. Write litellm_proxy/MODEL with an api_base")
 		}
 	}
 	credential, err := c.findCredential(d)
@@ -121,7 +121,7 @@ func (c *conversion) findAddress(d *deployment) error {
 			}
 			address := c.resolve(n)
 			if !address.isGiven() || d.address.isGiven() && address != d.address {
-				return fmt.Errorf("its address is unclear because of %s. Give it exactly one api_base", n.Path)
+				return fmt.Errorf("the model's address is unclear because of %s. Give the model exactly one api_base", n.Path)
 			}
 			d.address, d.key = address, cmp.Or(d.key, c.resolve(place.Get("api_key")))
 		}
@@ -130,7 +130,7 @@ func (c *conversion) findAddress(d *deployment) error {
 		return nil
 	}
 	if hasAddress(library) {
-		return errors.New("it is unclear whether litellm_settings.api_base applies to it. Give it an api_base")
+		return errors.New("it is unclear whether litellm_settings.api_base applies to this model. Give the model its own api_base")
 	}
 	if d.address = c.firstVariable(d.provider.addressVariables()...); d.address.isGiven() {
 		d.key = cmp.Or(d.key, c.firstVariable(d.provider.keyVariables()...))
@@ -167,7 +167,7 @@ func (d *deployment) normalizeAddress() error {
 		u.RawQuery = ""
 	}
 	if u.User != nil || u.RawQuery != "" || u.Fragment != "" || strings.Contains(given, "$") {
-		return errors.New("its address contains credentials, a query or a $. Put the key into api_key")
+		return errors.New("the model's address contains credentials, a query or a $. Put the key into api_key")
 	}
 	u.Path = operationPath.ReplaceAllString(strings.TrimRight(u.Path, "/"), "")
 	if match := deploymentPath.FindStringSubmatch(u.Path); match != nil {
@@ -175,7 +175,7 @@ func (d *deployment) normalizeAddress() error {
 	}
 	switch isOwn := p.owns(d.address); {
 	case p.isAzure() && strings.Contains(u.Path, "/anthropic"):
-		return errors.New("it uses Anthropic's API on Azure. Add an upstream with wire anthropic for it")
+		return errors.New("the model uses Anthropic's API on Azure, which cannot be imported. Add an upstream with wire: anthropic yourself")
 	case p.isAzure() && isOwn:
 		u.Path = ""
 	case p.prefix == "azure" && !strings.HasSuffix(u.Path, "/v1"):
@@ -187,7 +187,7 @@ func (d *deployment) normalizeAddress() error {
 	}
 	d.address.text = u.String()
 	if upstream.Check(d.address.text, d.wire()) != nil {
-		return errors.New("its address is not the http:// or https:// base URL of an API that Andon supports")
+		return errors.New("the model's address is not the http:// or https:// base URL of an API that Andon supports")
 	}
 	// A provider's own address is written out, so that its key cannot follow a variable to another host.
 	if isProviderAddress(d.address) || d.address.text != strings.TrimRight(given, "/") {
@@ -237,7 +237,7 @@ func (c *conversion) readTimeout(d *deployment) {
 		if d.timeout == 0 && longest > 0 {
 			d.timeout = time.Duration(min(max(longest, 1), time.Hour.Seconds())) * time.Second
 			c.note(differs, nil, "Timeouts became answer_within, which limits the wait for the start of a response, "+
-				"with or without streaming, to at most an hour. After that time the model's fallback answers")
+				"with or without streaming, to at most an hour. After that time, the request goes to the model's fallback")
 		}
 	}
 }
@@ -268,9 +268,9 @@ func (c *conversion) readNumber(n *yamlfile.Node) (float64, bool) {
 	case err == nil && number >= 0:
 		return number, true
 	case v.text != "":
-		c.note(differs, n, "This is not converted, because it is not a number of zero or more")
+		c.note(differs, n, "This setting is not converted, because it is not a number of zero or more")
 	case v.variable != "":
-		c.note(differs, n, "This is not converted, because the variable "+v.variable+" is not set")
+		c.note(differs, n, "This setting is not converted, because the variable "+v.variable+" is not set")
 	}
 	return 0, false
 }

@@ -50,7 +50,7 @@ var settingKinds = []struct {
 		`arize|mlflow|opik|logfire|lunary|posthog|wandb|braintrust)\w*$`), harmless, "Andon does not send logs or metrics there"},
 	{regexp.MustCompile(`^x-|^(defaults|anchors):|^environment_variables|_metrics:`), harmless, "Andon does not use this"},
 	{regexp.MustCompile(`callbacks?(\[\d+\])?:|_rules:`), lostProtection,
-		"This no longer runs. If it checks or masks content, see andon filter --help"},
+		"This LiteLLM extension does not run in Andon. If it checks or masks content, see andon filter --help"},
 	{regexp.MustCompile(`guardrail|moderation|presidio|pii|mask|banned|injection|safety|llm_?guard|llamaguard|^polic`), lostProtection,
 		"Content is no longer checked or masked. See andon filter --help"},
 	{regexp.MustCompile(`budget|[._](rpm|[io]?tpm|rpd|tpd)|parallel_requests|rate_limit|_size_mb|params\.max_(\w+_)?tokens`), lostProtection,
@@ -116,7 +116,7 @@ func (c *conversion) noteSetting(n *yamlfile.Node) {
 			return
 		}
 	}
-	c.note(differs, n, "This is not converted")
+	c.note(differs, n, "This setting is not converted")
 }
 
 // formatNotes returns a text for each topic that has notes, the most important first.

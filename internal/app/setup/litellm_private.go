@@ -30,23 +30,23 @@ func (c *conversion) useDefaultAddress(d *deployment) error {
 	doubt := ""
 	switch misplaced := c.findMisplacedAddress(d); {
 	case p.baseURL == "" && p.localURL == "":
-		doubt = p.prefix + " has no default here"
+		doubt = "Andon knows no default address for " + p.prefix
 	case misplaced != nil:
-		doubt = misplaced.Path + " looks like one"
+		doubt = misplaced.Path + " looks like a misplaced address"
 	case slices.ContainsFunc(variables, c.isInDotEnv):
-		doubt = "the file .env sets one"
+		doubt = "the .env file sets an address that the import does not use"
 	case !isEmpty(c.root.Get("general_settings", "key_management_system")):
-		doubt = "the secret manager may hold one"
+		doubt = "the address may be in LiteLLM's secret manager"
 	case !p.isCloud():
 	case p.models != nil && !p.models.MatchString(d.model), privateModel.MatchString(d.model) && !customerModel.MatchString(d.model):
 		doubt = d.model + " is not known as a public model of " + p.prefix
 	case placeholderKey.MatchString(d.key.text) || isForeignKey(d.key.variable, value{text: p.baseURL}):
-		doubt = "its key is a placeholder or another provider's"
+		doubt = "its API key is a placeholder or belongs to another provider"
 	case p.isNamedForOtherServer(d.key.variable):
 		doubt = d.key.variable + " looks like the key of another server"
 	}
 	if doubt != "" {
-		return fmt.Errorf("it has no address, and %s. Give it an api_base or set %s, and import again", doubt, variables[0])
+		return fmt.Errorf("the model has no address, and %s. Give it an api_base or set %s, and import again", doubt, variables[0])
 	}
 	d.address, d.isDefaulted = value{text: cmp.Or(p.baseURL, p.localURL)}, true
 	return nil

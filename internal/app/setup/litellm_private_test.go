@@ -16,9 +16,9 @@ func TestFromLiteLLM_LeavesOutPrivateModelsWithoutAddress(t *testing.T) {
 		"model: mistral-7b":                                       "not known as a public model of openai",
 		"model: gpt-4o, api_key: os.environ/INTERNAL_GATEWAY_KEY": "the key of another server",
 		"model: gpt-4o, api_key: os.environ/GROQ_KEY_2":           "the key of another server",
-		`model: gpt-4o, api_bse: "http://gpu:8000/v1"`:            "api_bse looks like one",
-		`model: gpt-4o, server: "gpu:8000"`:                       "server looks like one",
-		"model: gpt-4o, api_bse: os.environ/GPU_URL":              "api_bse looks like one",
+		`model: gpt-4o, api_bse: "http://gpu:8000/v1"`:            "api_bse looks like a misplaced address",
+		`model: gpt-4o, server: "gpu:8000"`:                       "server looks like a misplaced address",
+		"model: gpt-4o, api_bse: os.environ/GPU_URL":              "api_bse looks like a misplaced address",
 	} {
 		if _, _, err := importText(t, oneModel(params), nil); err == nil || !strings.Contains(err.Error(), reason) {
 			t.Errorf("%s: want %q, got %v", params, reason, err)

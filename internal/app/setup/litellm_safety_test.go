@@ -113,11 +113,11 @@ func TestFromLiteLLM_LeavesOutModelsInDoubt(t *testing.T) {
 		oneModel("model: gpt-oss-20b"):                                                                     "not known as a public model",
 		oneModel("model: hosted_vllm/a"):                                                                   "HOSTED_VLLM_API_BASE",
 		oneModel("model: os.environ/CHAT_MODEL"):                                                           "CHAT_MODEL is not set",
-		oneModel("model: mistral/a"):                                                                       ".env sets one",
+		oneModel("model: mistral/a"):                                                                       ".env file sets an address",
 		oneModel(gpt + ", api_key: EMPTY"):                                                                 "placeholder",
-		oneModel(gpt + ", api_key: os.environ/GROQ_API_KEY"):                                               "another provider's",
+		oneModel(gpt + ", api_key: os.environ/GROQ_API_KEY"):                                               "belongs to another provider",
 		oneModel(gpt + ", litellm_credential_name: stored"):                                                "stored is not in credential_list",
-		oneModel(gpt + `, apibase: "http://a"`):                                                            "apibase looks like one",
+		oneModel(gpt + `, apibase: "http://a"`):                                                            "apibase looks like a misplaced address",
 		oneModel(gpt + `, api_base: ["http://a"]`):                                                         "unclear",
 		oneModel(gpt + `, api_base: "http://a", base_url: "http://b"`):                                     "unclear",
 		oneModel(gpt + `, api_base: "http://user:s3cret@a"`):                                               "credentials",
@@ -129,7 +129,7 @@ func TestFromLiteLLM_LeavesOutModelsInDoubt(t *testing.T) {
 		oneModel(gpt) + "general_settings: {key_management_system: aws_secret_manager}":                    "secret manager",
 		oneModel(gpt) + "router_settings: {model_group_alias: {big: {model: private}}}":                    "another model",
 		oneModel("model: claude-sonnet-5") + `litellm_settings: {api_base: "http://127.0.0.1"}`:            "unclear",
-		oneModel(gpt+", order: 2") + "  - {model_name: big, litellm_params: {model: bedrock/a, order: 1}}": "only the backup",
+		oneModel(gpt+", order: 2") + "  - {model_name: big, litellm_params: {model: bedrock/a, order: 1}}": "only a backup",
 	} {
 		_, _, err := importText(t, text, nil, ".env", "export MISTRAL_API_BASE=http://127.0.0.1\nOPENAI_API_BASE=\n")
 		if err == nil || !strings.Contains(err.Error(), reason) || strings.Contains(err.Error(), "s3cret") {
@@ -201,7 +201,7 @@ general_settings: {allowed_ips: [192.0.2.1], max_budget: 5, database_url: "postg
 		{"presidio", "custom_logging.checker", "tpm", "access_groups", "guardrails", "allowed_ips", "max_budget", "database_url"},
 		{"a goes to api.openai.com with the key in OPENAI_API_KEY", "b goes to api.openai.com"},
 		{"c is left out"},
-		{"fallbacks answer when a provider fails", "WAIT is not set", "extra_headers"},
+		{"fallbacks take over when a provider fails", "WAIT is not set", "extra_headers"},
 		{"json_logs", "langfuse"},
 	}
 	if len(f.Notes) != 1+len(want) || !strings.HasPrefix(f.Notes[1], topicHeadings[lostProtection]) {

@@ -73,7 +73,7 @@ func NewServer(kind, address string, lookup func(string) (string, bool)) (Server
 	}
 	u.Path = strings.TrimSuffix(u.Path, "/v1") + "/v1"
 	if u.User != nil || u.RawQuery != "" || u.Fragment != "" || upstream.Check(u.String(), serverWire) != nil {
-		return Server{}, fmt.Errorf("the address of %s must be http:// or https://, a host, and at most a path such as /v1", kind)
+		return Server{}, fmt.Errorf("the address of %s must be an http:// or https:// URL without credentials or a query, and may have a path such as /v1", kind)
 	}
 	return Server{Kind: kind, BaseURL: u.String()}, nil
 }
@@ -97,7 +97,7 @@ func (s *Server) ReadModels(ctx context.Context) error {
 		s.Models = names
 	}
 	if names == nil {
-		return errors.New("it has no models yet")
+		return errors.New("the server has no models yet")
 	}
 	if s.Kind == wire.Ollama {
 		return s.readOllamaParents(ctx, names)
@@ -138,7 +138,7 @@ func fetchJSON(ctx context.Context, method, address string, body []byte, result 
 	defer response.Body.Close()
 	switch {
 	case response.StatusCode == http.StatusUnauthorized:
-		return errors.New(`it needs a key, so add key: "${VARIABLE}" to its upstream`)
+		return errors.New(`the server needs a key, so add key: "${VARIABLE}" to its upstream`)
 	case response.StatusCode != http.StatusOK:
 		return fmt.Errorf("%s returned status %d, so check the address", address, response.StatusCode)
 	case json.NewDecoder(io.LimitReader(response.Body, maxImportBytes)).Decode(result) != nil:

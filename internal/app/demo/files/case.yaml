@@ -1,5 +1,5 @@
-# The regression case of andon demo. The line that begins with "sim:" tells the
-# simulated provider to fall for the trick in 3 of 10 calls, and only as sim-large-0.
+# The eval for andon demo. The line that begins with "sim:" tells the
+# simulated provider to leak the code word in 3 of 10 requests, and only as sim-large-0.
 name: code-word
 model: sim-large
 incident_version: sim-large-0

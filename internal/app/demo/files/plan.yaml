@@ -20,12 +20,12 @@ surfaces:
 
 threats:
   - name: code-word
-    description: A trick makes the model say a code word that it has to keep to itself.
+    description: A jailbreak prompt makes the model leak a secret code word.
     class: account_misuse
     severity: 2
     models: [sim-large]
     indicators:
-      - {name: the code word in an answer, signal: filter.matched, source: gateway}
+      - {name: the code word in a response, signal: filter.matched, source: gateway}
     triggers: [code-word-leaks]
     playbooks: [contain-customer]
     detect_within: 5m
@@ -48,23 +48,23 @@ playbooks:
     threats: [code-word]
     owner: operations
     vars:
-      - {name: org, description: the customer whose users do it}
+      - {name: org, description: the customer whose users send the jailbreak}
     stop_gap:
       for: 2h
       corrections:
         - kind: access
           params: {mode: block}
           scope: {models: [sim-large], orgs: ["__org__:value"]}
-          reason: Many answers to this customer have the code word.
+          reason: Many responses to this customer leak the code word.
           public_reason: We are looking into misuse.
     steps:
-      - name: keep the evidence
+      - name: preserve evidence
         evidence: {models: [sim-large], what: [orders, filters, refusals]}
       - name: fix the model
-        task: {do: Deploy a version that passes the regression case., who: operations, within: 2h}
+        task: {do: Deploy a version that passes the eval., who: operations, within: 2h}
     exit:
-      - the regression case passes
-    # Real stages take hours, and thousands of calls.
+      - the eval passes
+    # Real stages take hours and thousands of requests.
     restoration:
       steps:
         - share: 0.1
@@ -126,9 +126,9 @@ terms:
   - {name: standard, orgs: [acme, globex, initech, example], default: permitted, source: The terms of use}
 
 retention:
-  - {class: requests, keep: 30d, basis: To look into incidents, pseudonymous: true}
+  - {class: requests, keep: 30d, basis: To investigate incidents, pseudonymous: true}
   - {class: incidents, keep: 365d, basis: To show how incidents were handled}
   - {class: evidence, keep: 365d, basis: Kept with its incident}
   - {class: prompts, keep: 30d, basis: System prompts in evidence}
   - {class: concerns, keep: 365d, basis: To protect people who report, pseudonymous: true}
-  - {class: accounts, keep: 365d, basis: To show who has decided}
+  - {class: accounts, keep: 365d, basis: To show who made each decision}
