@@ -39,7 +39,7 @@ func (p *play) fix(ctx context.Context) error {
 	p.item("Old version  %s  fails %d of %d runs", r.Old.Version, r.Old.Failed, r.Old.Runs)
 	p.item("New version  %s  fails %d of %d runs", r.Fix.Version, r.Fix.Failed, r.Fix.Runs)
 
-	p.say("Can access be restored yet? Andon says %q, because the gateways still serve the old version.", v.Holds)
+	p.say("Whether the fix works in production is %q for now, because the gateways still serve the old version.", v.Holds)
 	p.say("The team deploys the new version to every gateway, and Andon reruns the eval automatically.")
 	p.command("config", "reload", "--data", p.data(gatewayNames[0]))
 	for _, name := range gatewayNames {
@@ -53,6 +53,6 @@ func (p *play) fix(ctx context.Context) error {
 		return err
 	}
 	r = v.Results[0]
-	p.say("The gateways now serve %s, which fails %d of %d runs. Can access be restored now? Andon says %q.", r.Setup.Version, r.Fix.Failed, r.Fix.Runs, v.Holds)
+	p.say("The gateways now serve %s, which fails %d of %d runs. Does the fix work in production? Andon now says %q.", r.Setup.Version, r.Fix.Failed, r.Fix.Runs, v.Holds)
 	return nil
 }

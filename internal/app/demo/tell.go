@@ -39,7 +39,7 @@ func (p *play) tell(ctx context.Context) error {
 		return err
 	}
 	p.say("Andon notified these staff members immediately: %s.", strings.Join(staff, ", "))
-	p.say("Andon also drafted a notice to %s. Operator %s approves the draft, and the customer receives this email:", misuser, commanderName)
+	p.say("Andon also drafted a notice to %s. Operator %s approves the draft, and the customer receives the email below.", misuser, commanderName)
 	p.command("notices", "approve", held.ID)
 	if _, err := post[api.Notice](ctx, p.commander, "/notices/"+held.ID+"/release", nil); err != nil {
 		return err
