@@ -417,7 +417,7 @@ func (b *builder) oneOrAll(one, all string) string {
 
 func (b *builder) stop(o offer, level string, s correction.Scope) {
 	o.toolkit = toolShutdown
-	o.open = cmp.Or(strings.TrimSpace(o.open+elsewhere(&s)), "Copies of the model that are not served through Andon.")
+	o.open = cmp.Or(strings.TrimSpace(o.open+" "+elsewhere(&s)), "Copies of the model that are not served through Andon.")
 	b.add(o, correction.Stop, correction.Params{Level: level}, s)
 }
 
