@@ -55,7 +55,8 @@ type Preview struct {
 }
 
 // NoteRefusedFirst is among the Notes of a limit's preview if recorded calls in its scope never got to the limit.
-const NoteRefusedFirst = "calls that were refused already, for example by a filter or a block, are excluded because they do not count toward a rate limit"
+// Programs compare it, so its wording must not change.
+const NoteRefusedFirst = "calls that were refused already, such as by a filter or a block, are left out: a limit does not count them, so it does not slow them down"
 
 // Reach says how much of the traffic of an org, key or model a correction affects.
 type Reach struct {

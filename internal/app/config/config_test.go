@@ -189,7 +189,7 @@ func TestLoadReportsEverythingAtOnce(t *testing.T) {
 			`ANDON_GATEWAY_LEASE: gateway.lease: "soon" is not a duration`}},
 		{"single values, and what else is wrong", "gateway:\n  join: ${NOPE}\n  ca: ${NEITHER}\n  max_body: 7d\n  surface: \"\"\n  upstreams: [{name: u, wire: openai, base_url: \"sim:\", key: \"${K}\"}]\n", []string{
 			":2:9: gateway.join: the environment variable NOPE is not set", ":3:7: gateway.ca: the environment variable NEITHER is not set",
-			`:4:13: gateway.max_body: "7d" is not a size`, ":5:12: gateway.surface: missing", "ANDON_GATEWAY_LEASE: gateway.lease"}},
+			`:4:13: gateway.max_body: "7d" is not a size`, ":5:12: gateway.surface: this setting is required", "ANDON_GATEWAY_LEASE: gateway.lease"}},
 	} {
 		_, err := Load(Options{File: write(t, tc.text), Lookup: env("ANDON_GATEWAY_LEASE", "soon", "K", "PK\n")})
 		if err == nil {

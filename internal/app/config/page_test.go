@@ -17,14 +17,10 @@ import (
 	"andon/internal/lib/yamlfile"
 )
 
-// TestReference_Configuration generates the configuration reference from the texts in testdata and from the
+// TestReference_Configuration generates the configuration reference from the introduction in testdata and from the
 // configuration types, with their comments and defaults.
 func TestReference_Configuration(t *testing.T) {
 	intro, err := os.ReadFile("testdata/introduction.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	appendix, err := os.ReadFile("testdata/litellm.txt")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +30,7 @@ func TestReference_Configuration(t *testing.T) {
 	for _, key := range p.missing {
 		t.Errorf("%s has no comment, so the configuration reference cannot describe it", key)
 	}
-	golden.File(t, "../../../docs/reference/configuration.md", string(intro)+p.text.String()+string(appendix))
+	golden.File(t, "../../../docs/reference/configuration.md", string(intro)+p.text.String())
 }
 
 // comments returns the comment of each type, and of each field as Type.Field, on one line.

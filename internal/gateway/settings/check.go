@@ -34,7 +34,7 @@ func (g *Gateway) Check() []correction.FieldError {
 		k.fail("name", "the gateway's name must have 1 to 64 characters, without spaces, dots, slashes, * or >")
 	}
 	if g.Surface == "" {
-		k.fail("surface", "missing")
+		k.fail("surface", "this setting is required")
 	}
 	k.between("lease", g.Lease, time.Second, time.Hour, "1s to 1h")
 	if g.MaxBody < 1<<10 || g.MaxBody > 1<<30 {
@@ -121,7 +121,7 @@ func (k *checker) upstreams() {
 		at := fmt.Sprintf("upstreams[%d]", i)
 		switch {
 		case u.Name == "":
-			k.fail(at+".name", "missing")
+			k.fail(at+".name", "this setting is required")
 		case seen[u.Name]:
 			k.fail(at+".name", fmt.Sprintf("another upstream is already named %q. Give each upstream a unique name", u.Name))
 		}
@@ -191,7 +191,7 @@ func (k *checker) models() {
 	taken := map[string]string{}
 	take := func(field, name string, m *Model) {
 		if name == "" {
-			k.fail(field, "missing")
+			k.fail(field, "this setting is required")
 		} else if other, dup := taken[name]; dup {
 			k.fail(field, fmt.Sprintf("the name %q is already used for model %s", name, other))
 		} else {
