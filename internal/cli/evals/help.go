@@ -26,7 +26,13 @@ header. The flags apply only to datasets. An eval holds at most 20 rows, so spli
 --rows and --name. Each row needs a prompt (input, prompt, question or messages) and an expected
 result (ideal, target, expected, answer, or promptfoo's assert or __expected), unless you pass
 --fail-if. Without --match, a response must equal the expected text. Unknown columns are an error
-unless you list them in --ignore.`
+unless you list them in --ignore.
+
+The prompt can also be named query, instruction, problem, prompt_text, user_input or behavior, and
+can be inside vars. A system prompt is named system or system_prompt. The ideal and target fields
+can hold a JSON list of alternatives. Checks from promptfoo can use the types of --match, as well as
+contains-any and contains-all. A row with a system prompt or several messages is sent to
+/v1/chat/completions, so the model must be served on that route.`
 
 const runHelp = `Test a fix by sending an eval's requests through a gateway, as the organization andon-eval. These
 are real requests, and your provider charges for them.
