@@ -48,7 +48,6 @@ andon incidents hypothesis i-7 --change h-1 --status refuted --reason "the old w
 andon incidents merge i-8 i-7 --reason "the same cause"
 andon incidents near-miss i-7 "key in a public place" --barrier "the filter found it"
 andon incidents reopen i-7 --reason "it happened again"
-andon incidents show i-7
 andon incidents status i-7 contained
 andon incidents task i-7 "ask the provider" --owner operations --due "tomorrow 12:00"
 andon incidents task i-7 --change k-1 --status done

@@ -13,12 +13,8 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	return slices.Concat(
-		term.In(term.Callers, append(c.joinCmds(), c.keysCmd(), c.appsCmd())...),
-		term.In(term.Incidents, c.authorityCmds()...),
-		term.In(term.Preparation, append(slices.Concat(c.peopleCmds(), c.caCmds(), c.signingCmds()), c.operatorsCmd())...),
-	)
+	return slices.Concat(c.joinCmds(), c.authorityCmds(), c.peopleCmds(), c.caCmds(), c.signingCmds(), []*cobra.Command{c.keysCmd(), c.appsCmd(), c.operatorsCmd()})
 }

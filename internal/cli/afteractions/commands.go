@@ -27,7 +27,7 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
 	cmd := term.Group("after-action", "Write up an incident, starting from a draft that Andon prepares",
@@ -35,7 +35,7 @@ func Commands(t *term.Command) []*cobra.Command {
 	cmd.Aliases = []string{"after-actions", "postmortem"}
 	cmd.Long = postmortemsHelp
 	cmd.Example = "  andon postmortems show i-1\n  andon postmortems update i-1 --origin misuse\n  andon postmortems complete i-1"
-	return term.In(term.Incidents, cmd)
+	return []*cobra.Command{cmd}
 }
 
 func path(id string) string { return "/after-actions/" + url.PathEscape(id) }

@@ -10,8 +10,8 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	return term.In(term.Ledger, c.backupCmd(), c.restoreBackupCmd())
+	return []*cobra.Command{c.backupCmd(), c.restoreBackupCmd()}
 }

@@ -26,12 +26,12 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
 	cmd := c.haltCmd()
 	cmd.AddCommand(c.lsCmd(), c.showCmd(), c.endCmd(), c.tabletopCmd(), c.backupCmd(), c.restoreCmd(), c.machineCmd(), c.fallbackCmd())
-	return term.In(term.Preparation, cmd)
+	return []*cobra.Command{cmd}
 }
 
 func (c *command) lsCmd() *cobra.Command {

@@ -25,13 +25,13 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
 	cmd := term.Group("evals", "Test a fix with the prompts that caused an incident", c.addCmd(), c.runCmd(), c.lsCmd(), c.showCmd(), c.stopCmd(), c.exampleCmd())
 	cmd.Long = "An eval is a set of saved prompts that tests whether a fix works. Until an incident's evals pass,\nAndon does not lift its corrections in stages, and warns you if you lift them all at once."
 	cmd.Example = "  andon evals example > moon.yaml\n  andon evals create i-1 moon.yaml\n  andon evals run ev-1 --reason \"test the fix\""
-	return term.In(term.Incidents, cmd)
+	return []*cobra.Command{cmd}
 }
 
 func path(id string) string { return "/evaluations/" + url.PathEscape(id) }

@@ -28,7 +28,7 @@ func Commands(t *term.Command) []*cobra.Command {
 Andon immediately notifies staff and the owners of dependent systems. It also drafts a notice to
 affected customers for you to approve. Everyone who was notified gets a last notice when the
 restrictions end. Contacts and templates come from your plan.`
-	return append(term.In(term.Incidents, notices), term.In(term.Preparation, c.contactsCmd())...)
+	return []*cobra.Command{notices, c.contactsCmd()}
 }
 
 func path(id, rest string) string { return "/notices/" + url.PathEscape(id) + rest }

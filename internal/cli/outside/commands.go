@@ -6,7 +6,6 @@
 package outside
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,13 +16,10 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	return slices.Concat(
-		term.In(term.Incidents, c.appealsCmd(), c.legalOrdersCmd(), c.statusPagesCmd()),
-		term.In(term.Running, c.statusPageCmd()),
-	)
+	return []*cobra.Command{c.appealsCmd(), c.legalOrdersCmd(), c.statusPagesCmd(), c.statusPageCmd()}
 }
 
 // row prints a labelled value, unless it is empty.

@@ -13,10 +13,8 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	return slices.Concat(
-		term.In(term.Preparation, slices.Concat(c.planCmds(), c.triggerCmds(), c.termsCmds(), c.alertCmds())...),
-	)
+	return slices.Concat(c.planCmds(), c.triggerCmds(), c.termsCmds(), c.alertCmds())
 }

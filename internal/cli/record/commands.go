@@ -13,11 +13,8 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	return slices.Concat(
-		term.In(term.Incidents, append(c.recoveredCmds(), c.unmaskCmd())...),
-		term.In(term.Ledger, slices.Concat([]*cobra.Command{c.ledgerCmd()}, c.exchangeCmds(), c.retentionCmds())...),
-	)
+	return slices.Concat(c.recoveredCmds(), c.exchangeCmds(), c.retentionCmds(), []*cobra.Command{c.unmaskCmd(), c.ledgerCmd()})
 }

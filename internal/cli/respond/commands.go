@@ -13,12 +13,8 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	return slices.Concat(
-		term.In(term.Incidents, slices.Concat(c.incidentCmds(), c.muteCmds(), c.decisionCmds(), c.playbookCmds(), c.evidenceCmds())...),
-		term.In(term.Incidents, c.reportsCmd()),
-		term.In(term.Preparation, c.concernCmds()...),
-	)
+	return slices.Concat(c.incidentCmds(), c.muteCmds(), c.decisionCmds(), c.playbookCmds(), c.evidenceCmds(), c.concernCmds(), []*cobra.Command{c.reportsCmd()})
 }

@@ -14,3 +14,11 @@ func TestAnImportedPlaybookHasOnlyWhatWasGiven(t *testing.T) {
 		t.Errorf("%v\n%s", err, got)
 	}
 }
+
+func TestPlaybookYAML_UsesCurrentSpellings(t *testing.T) {
+	text, err := playbookYAML([]byte(`{"name":"stop_gap","description":"a\nstop_gap: b","stop_gap":{"for":"2h"}}`))
+	got := string(text)
+	if err != nil || !strings.Contains(got, "\n  containment:\n    for: 2h") || strings.Count(got, "stop_gap") != 2 {
+		t.Errorf("want only the field renamed, got %v\n%s", err, got)
+	}
+}

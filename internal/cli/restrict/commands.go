@@ -13,13 +13,11 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	return slices.Concat(
-		term.In(term.Corrections, c.correctionVerbs()...),
-		term.In(term.InForce, c.proposeCmd(), c.kindsCmd(), c.worksCmd(), c.holdsCmd(), c.releaseCmd(), c.rejectCmd()),
-		term.In(term.Callers, c.listCmd(), c.linksCmd(), c.acknowledgementsCmd(), c.useCasesCmd()),
-		term.In(term.Incidents, c.restoreCmds()...),
-	)
+	return slices.Concat(c.correctionVerbs(), c.restoreCmds(), []*cobra.Command{
+		c.proposeCmd(), c.kindsCmd(), c.worksCmd(), c.holdsCmd(), c.releaseCmd(), c.rejectCmd(),
+		c.listCmd(), c.linksCmd(), c.acknowledgementsCmd(), c.useCasesCmd(),
+	})
 }

@@ -3,8 +3,6 @@
 package status
 
 import (
-	"slices"
-
 	"github.com/spf13/cobra"
 
 	"andon/internal/cli/term"
@@ -13,12 +11,12 @@ import (
 // command is one command of this package.
 type command struct{ *term.Command }
 
-// Commands are the commands of this package, each in its group of andon --help.
+// Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	return slices.Concat(
-		term.In(term.InForce, c.statusCmd(), c.correctionsCmd(), c.probeCmd(), c.explainCmd(), c.requestsCmd(), c.agentsCmd(), c.monitorsCmd(), c.trafficCmd(), c.watchCmd(), c.logCmd()),
-		term.In(term.Incidents, c.metricsCmd()),
-		term.In(term.Callers, c.pointsCmd(), c.modelsCmd()),
-	)
+	return []*cobra.Command{
+		c.statusCmd(), c.correctionsCmd(), c.probeCmd(), c.explainCmd(), c.requestsCmd(), c.agentsCmd(),
+		c.monitorsCmd(), c.trafficCmd(), c.watchCmd(), c.logCmd(), c.metricsCmd(), c.pointsCmd(),
+		c.modelsCmd(),
+	}
 }

@@ -78,22 +78,6 @@ type Command struct {
 	again                      *[2][]string // the result of repeated
 }
 
-// The groups of commands in andon --help.
-const (
-	Corrections = "correct"
-	InForce     = "look"
-	Callers     = "callers"
-	Incidents   = "incident"
-	Preparation = "prepare"
-	Ledger      = "record"
-	Running     = "run"
-)
-
-// In puts commands into a group of andon --help.
-func In(group string, cmds ...*cobra.Command) []*cobra.Command {
-	return cmds
-}
-
 // SetUpRoot adds the global flags to the command andon, and the shared behavior to all commands below it.
 func (c *Command) SetUpRoot(root *cobra.Command) {
 	root.Short = "Restrict or stop a deployed AI model, and manage the incident"
