@@ -114,7 +114,7 @@ func (s *State) RelationshipsWith(op *Operator, asked string, at time.Time, othe
 	}
 	if op != nil {
 		if note := s.grantedBy(s.Operators[asked], at, op.ID); note != "" {
-			said = append(said, "who gave "+s.NameOf(asked)+" access: "+note)
+			said = append(said, "let "+s.NameOf(asked)+" in: "+note)
 		}
 	}
 	return strings.Join(said, ", ")
