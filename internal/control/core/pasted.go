@@ -66,9 +66,9 @@ func (cl *Call) ListEntry(dimension, entry string) (string, error) {
 	case plain == entry:
 		return entry, nil
 	case dimension != "keys":
-		return "", errors.New("the entry contains the secret of an API key, but this is a list of " + dimension)
+		return "", errors.New("the entry contains an API key secret, but this is a list of " + dimension)
 	case strings.Contains(plain, order.HiddenSecret):
-		return "", errors.New("the entry looks like an API key secret, but matches no key; use the key's ID instead: andon keys list")
+		return "", errors.New("the entry looks like an API key secret, but matches no key; use the key's ID instead")
 	}
 	return plain, nil
 }
