@@ -203,7 +203,7 @@ var rules = []Rule{
 	{ruleNoRoster, Blocking, "Each role that urgent changes need has an on-call roster", "Add an on-call roster for one of these roles to the plan.", nil},
 	{ruleTeamGap, Blocking, "Teams that own triggers always have someone on call", "Add a shift that covers the gap in the on-call roster.", nil},
 	{ruleRosterGap, Warning, "No on-call roster has a gap", "Add a shift that covers the gap, or remove the roster from the plan.", nil},
-	{ruleNoAccount, Blocking, "Everyone on an on-call roster has an account", "Correct the name in the roster, or create the account: andon operators create NAME", needsServer},
+	{ruleNoAccount, Blocking, "Everyone on an on-call roster has an account", "Correct the name in the roster, or create the account. For instructions, run: andon operators create --help", needsServer},
 	{ruleLacksRole, Blocking, "Everyone on an on-call roster has the role that it requires", "Give the operator the role, or remove the operator from the roster.", needsServer},
 	{ruleOnePerson, Warning, "No roster depends on one person", "Add more people to the roster's shifts.", nil},
 	{ruleNoDeputy, Note, "Each one-person shift has a deputy", "Add a deputy to the shift as a backup.", nil},

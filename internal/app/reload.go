@@ -37,7 +37,7 @@ func (a *App) announce() {
 		a.local = nil
 	}
 	if err := a.listenLocal(); err != nil {
-		a.log.Warn("cannot register this process in the data folder, so local commands such as andon config reload will not find it", "error", err)
+		a.log.Warn("cannot register this process in the data folder, so local commands, such as andon config reload, will not find it", "error", err)
 	}
 }
 
@@ -164,7 +164,7 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 	}
 	if certificates["control.tls"] != nil && a.local != nil {
 		if err := a.local.Certified(absolute(next.Control.TLS.Cert)); err != nil {
-			a.log.Warn("cannot record the new TLS certificate in the data folder, so local andon commands may not trust the control plane", "error", err)
+			a.log.Warn("cannot record the new TLS certificate in the data folder, so local commands may not trust the control plane", "error", err)
 		}
 	}
 	g, n := &a.cfg.Gateway, &next.Gateway

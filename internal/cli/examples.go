@@ -23,7 +23,6 @@ andon callers lists remove banned u-17 --stay-off --reason "cleared by hand"
 andon callers lists delete banned --reason "no longer used"
 andon callers lists show banned
 andon gateways delete gw-2
-andon gateways revoke gw-2 --reason "the machine was lost"
 andon approvals approve a-3
 andon approvals decline a-3 --reason "wait for the probe"
 andon approvals show a-3

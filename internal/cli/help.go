@@ -32,6 +32,7 @@ var commonFlags = map[string]string{
 	"prohibit":   "reason preview for except share shadow incident public-reason",
 
 	"emergency sign":   "key stop block disable model reason for file",
+	"incident open":    "case model harm severity lead text correction exercise",
 	"legal-orders add": "issuer basis deadline text document reference kind model",
 	"propose":          "incident apply reason for pattern fallback good-version",
 	"requests":         "since model org outcome correction like make-list limit",

@@ -74,7 +74,7 @@ func (c *command) works(list *api.WorkList, some bool) {
 	}
 	term.Table(c.Stdout, rows)
 	if more := list.Total - len(list.Works); more > 0 {
-		c.Printf("There are %d more jobs. To list more, add --limit %d.\n", more, order.MaxWorks)
+		c.Printf("The table omits %s. To list more, add --limit %d.\n", term.Plural(int64(more), "more job"), order.MaxWorks)
 	}
 }
 

@@ -221,7 +221,11 @@ func likeFlags(cmd *cobra.Command, name string) (like []string) {
 			if widens(f.Name) || mistakes(f.Name) < mistakes(name) && !strings.HasPrefix(name, f.Name) { // --type does not mean --tlp
 				return
 			}
-			all.AddCommand(&cobra.Command{Use: f.Name, SuggestFor: strings.Split(f.Name, "-"), Run: func(*cobra.Command, []string) {}, Hidden: f.Hidden})
+			parts := strings.Split(f.Name, "-")
+			if f.Name == "remind-in" { // Its old spelling --review-in is hidden.
+				parts = append(parts, "review")
+			}
+			all.AddCommand(&cobra.Command{Use: f.Name, SuggestFor: parts, Run: func(*cobra.Command, []string) {}, Hidden: f.Hidden})
 		})
 		for _, f := range all.SuggestionsFor(name) {
 			if !slices.Contains(like, "--"+f) { // cobra repeats one that matches in two ways

@@ -118,7 +118,11 @@ func addReadingVerbs(noun *cobra.Command, takesID bool) {
 	}
 	addVerb("list", optionalID, "List the "+records)
 	if optionalID == "" {
-		addVerb("show", " ID", "Show one of the "+records+" in detail")
+		argument := " NAME"
+		if _, hasIDs := IDPrefix(noun); hasIDs {
+			argument = " ID"
+		}
+		addVerb("show", argument, "Show one of the "+records+" in detail")
 	}
 	others := noun.Commands()
 	noun.RemoveCommand(others...)

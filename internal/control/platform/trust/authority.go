@@ -153,7 +153,7 @@ func (c *Service) doAnnounceCA(s *state.State, _ *state.Operator, b announceWhat
 	j := c.Cfg.Joining
 	if s.CA.Next != nil {
 		p := api.NewProblem("ca_rotating", "A rotation of the certificate authority has been in progress since "+s.CA.Next.At.Format(time.DateOnly)+", so you cannot start another.")
-		p.Hint = "Withdraw the old authority to complete the rotation, or the new one to cancel it: andon gateways ca withdraw FINGERPRINT"
+		p.Hint = "Withdraw the old authority to complete the rotation, or the new one to cancel it. For instructions, run: andon gateways ca withdraw --help"
 		return nil, p
 	}
 	next := j.CA.Prepared()
