@@ -77,6 +77,10 @@ golden: ## rewrite the golden files, which hold the wording that tests expect; r
 docs: ## rewrite the generated pages in docs/reference
 	@$(GO) test -vet=off -count=1 -run '^TestReference_' ./internal/app ./internal/app/config ./internal/cli ./plan -update
 
+screenshots: ## follow the tutorial in a browser, and retake the pictures in docs/images
+	@sh .ci/want.sh $(BROWSER)
+	@$(GO) test -vet=off -tags slow -count=1 -timeout 20m -run '^TestTutorial_WorksAsWritten$$' ./internal/app -update
+
 test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
 	@GO="$(GO)" sh .ci/test-packages.sh
 

@@ -29,7 +29,7 @@ inside() {
 	unshare --net --pid --fork --mount --mount-proc="$root/proc" chroot "$root" sh -eu /script
 }
 
-# first_steps does what README.md shows before its first heading, as a user who owns nothing. The
+# first_steps follows the quick start of README.md, as a user who owns nothing. The
 # call after the stop is the one that andon dev prints.
 first_steps() {
 	{
@@ -39,7 +39,7 @@ first_steps() {
 		echo 'n=0; until [ -s andon-data/dev.json ]; do n=$((n + 1)); [ $n -lt 600 ] || { cat log; exit 1; }; sleep 0.1; done'
 		echo 'sed -n "/^  curl /,/}. *$/p" log >call'
 		echo 'set -x'
-		sed -n '/^## /q; s/^\(\$ \)\{0,1\}\.\/bin\/andon /andon /p' README.md | sed '/^andon stop /a sh call | grep "a short test"'
+		sed -n 's/^\$ andon /andon /p' README.md | sed '/^andon stop /a sh call | grep "a short test"'
 	} >"$root/steps"
 	inside <<-'END'
 		ip link set lo up

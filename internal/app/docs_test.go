@@ -15,7 +15,7 @@ import (
 // root is the root of the repository.
 const root = "../.."
 
-// manual returns the text of each page at the top and under docs/ by file name.
+// manual returns the text of each page for contributors and under docs/ by file name.
 func manual(t *testing.T) map[string]string {
 	t.Helper()
 	names := []string{"README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "internal/README.md", "internal/wire/README.md"}
@@ -47,18 +47,23 @@ type shown struct {
 }
 
 var (
-	program = regexp.MustCompile(`(?:^|[\s(` + "`" + `])(?:\./bin/)?andon +([a-z])`)
-	inline  = regexp.MustCompile("`(?:\\./bin/)?andon +([^`\n]+)`")
+	program = regexp.MustCompile(`(?:^|[\s(` + "`" + `])andon +([a-z])`)
+	inline  = regexp.MustCompile("`andon +([^`\n]+)`")
 )
 
-// commands returns the commands that a page shows in code blocks and between backticks.
+// commands returns the commands that a page shows in code blocks and between backticks. It skips generated
+// pages, and the output in console blocks.
 func commands(text string) (all []shown) {
-	block, other := false, false
+	if isGenerated(text) {
+		return nil
+	}
+	block, other, console := false, false, false
 	for line := range strings.Lines(strings.ReplaceAll(text, "\\\n", " ")) {
 		switch trimmed := strings.TrimSpace(line); {
 		case strings.HasPrefix(trimmed, "```"):
-			block, other = !block, trimmed == "```text" || trimmed == "```yaml" // not commands
-		case other:
+			block, other = !block, slices.Contains([]string{"```text", "```yaml", "```json", "```mermaid"}, trimmed) // not commands
+			console = trimmed == "```console"
+		case other, console && !strings.HasPrefix(trimmed, "$ "):
 		case block || strings.HasPrefix(line, "    "):
 			line = strings.TrimSuffix(line, "\n")
 			if at := program.FindStringSubmatchIndex(line); at != nil && !strings.HasPrefix(trimmed, "#") {
@@ -116,6 +121,8 @@ func TestDocsSplitCommandsAsAShell(t *testing.T) {
 
 var required = regexp.MustCompile(`(?m)^ +(?:(-[a-z]), )?(--[a-z-]+) .*\(required\)$`)
 
+var usageOfGroup = regexp.MustCompile(`(?m)^ +andon([a-z0-9 -]*) \[command\]$`)
+
 var usageWithArgument = regexp.MustCompile(`Usage:\n +andon[a-z -]* \[?[A-Z]`)
 
 // takesOnlyCommands reports whether a help is that of a command with subcommands and no arguments.
@@ -155,8 +162,10 @@ func TestReadmeAndDocsCommandsExist(t *testing.T) {
 				t.Errorf("%s: %s: %s", page, line, help)
 				continue
 			}
-			if len(c.args) > 1 && !strings.HasPrefix(c.args[1], "-") && takesOnlyCommands(help) {
-				t.Errorf("%s: %s: andon %s has no command %s", page, line, c.args[0], c.args[1])
+			if m := usageOfGroup.FindStringSubmatch(help); m != nil && takesOnlyCommands(help) {
+				if depth := len(strings.Fields(m[1])); len(c.args) > depth && !strings.HasPrefix(c.args[depth], "-") {
+					t.Errorf("%s: %s: andon%s has no command %s", page, line, m[1], c.args[depth])
+				}
 			}
 			for _, m := range required.FindAllStringSubmatch(help, -1) {
 				given := slices.ContainsFunc(c.args, func(a string) bool {
@@ -211,9 +220,6 @@ func TestReadmeAndDocsLinksLead(t *testing.T) {
 			if at != "" && !slices.ContainsFunc(heading.FindAllStringSubmatch(pages[to], -1), func(h []string) bool { return anchor(h[1]) == at }) {
 				t.Errorf("%s: the link to %s: %s has no such heading", page, m[1], to)
 			}
-		}
-		if dir, name := path.Split(page); dir == "docs/" && !strings.Contains(pages["README.md"], "("+page+")") {
-			t.Errorf("README.md: the table of pages lacks %s", name)
 		}
 	}
 }

@@ -29,14 +29,14 @@ var pageFiles = map[string]string{
 
 // elsewhere are commands that need what this installation does not have.
 var elsewhere = map[string]string{
-	"login":                          "an issuer",
-	"logout":                         "a login",
-	"step-up":                        "a login",
-	"signing-keys rotate --to agent": "an SSH agent",
-	"signing-keys rotate --to pkcs1": "a PKCS#11 module",
-	"drill restore --config /etc/":   "the package",
-	"control --config andon.yaml":    "an address for the bus",
-	"gateway --config andon.yaml":    "a provider, and a join token",
+	"auth login":   "an issuer",
+	"auth logout":  "a login",
+	"auth step-up": "a login",
+	"gateways signing-keys rotate --to agent": "an SSH agent",
+	"gateways signing-keys rotate --to pkcs1": "a PKCS#11 module",
+	"plan drills restore --config /etc/":      "the package",
+	"serve control --config andon.yaml":       "an address for the bus",
+	"serve gateway --config andon.yaml":       "a provider, and a join token",
 }
 
 // TestCommandsOfPagesRun runs the commands of each page's code blocks, in their order, against
@@ -52,6 +52,7 @@ func TestCommandsOfPagesRun(t *testing.T) {
 		Demo:    func(context.Context, cli.Demo) error { return nil },
 		Sink:    func(context.Context, string, string, io.Writer) error { return nil }}
 	pages := manual(t)
+	delete(pages, tutorialPage) // TestTutorial_WorksAsWritten runs it in a shell
 	done, all := 0, 0
 	for _, page := range slices.Sorted(maps.Keys(pages)) {
 		t.Run(page, func(t *testing.T) { // so that each installation stops before the next starts
@@ -92,7 +93,7 @@ func runPage(t *testing.T, page, text string, servers cli.Daemons) (done, all in
 	env["OLLAMA_HOST"] = ollama.URL
 	for _, c := range commands(text) {
 		line := strings.Join(c.args, " ")
-		if !c.whole || c.args[0] == "watch" || slices.ContainsFunc(slices.Collect(maps.Keys(elsewhere)), func(begin string) bool { return strings.HasPrefix(line, begin) }) {
+		if !c.whole || c.args[0] == "status" && slices.Contains(c.args, "--watch") || slices.ContainsFunc(slices.Collect(maps.Keys(elsewhere)), func(begin string) bool { return strings.HasPrefix(line, begin) }) {
 			continue
 		}
 		if strings.HasPrefix(line, "emergency send") && !strings.Contains(line, in.a.AdminURL()) {

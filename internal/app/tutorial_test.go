@@ -1,0 +1,260 @@
+//go:build slow
+
+package app
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chromedp/chromedp"
+
+	"andon/internal/lib/golden"
+)
+
+const tutorialPage = "docs/tutorial.md"
+
+// tutorialScreens gives the console address of each picture in docs/images. The test visits a screen at the point
+// where the tutorial shows its picture.
+var tutorialScreens = map[string]string{
+	"overview":    "/",
+	"case":        "/triage/t-1",
+	"related":     "/related?like=t-1",
+	"correction":  "/corrections/c-1",
+	"incident":    "/incidents/i-1",
+	"restoration": "/restorations/rs-1",
+	"postmortem":  "/after-actions/i-1",
+	"audit-log":   "/ledger",
+}
+
+var (
+	tutorialStep = regexp.MustCompile("(?s)```(sh|console)\n(.*?)```|\\]\\(images/([a-z-]+)\\.png\\)")
+	// readOnlyCommand matches commands that are safe to repeat until the gateway has reported its traffic.
+	readOnlyCommand = regexp.MustCompile(`^andon (status$|\w+ show |requests --like t-1$|.* --preview)`)
+	// varyingValue matches ports, random IDs, times and measured durations.
+	varyingValue = regexp.MustCompile(`127\.0\.0\.1:\d+|~[0-9a-f]{16}|\br-[0-9a-f]{8}-\w+|\brp-\w+|\w{4}(-\w{4}){5}|` +
+		`((\d{4}-)?\d\d-\d\d )?\d\d:\d\d:\d\d|\b[\d.]+ (µs|ms|s)\b|\b(\d+[hms] ?)+ ago|\bnow\b`)
+	repeatedSpaces = regexp.MustCompile(` +`)
+)
+
+// TestTutorial_WorksAsWritten follows the tutorial with the real program. An sh block must succeed, and each command
+// of a console block must print what the page shows. With -update (make screenshots), it retakes the pictures.
+func TestTutorial_WorksAsWritten(t *testing.T) {
+	bin, dir := t.TempDir(), t.TempDir()
+	if out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", bin, "andon/cmd/andon").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	shell := openShell(t, bin, dir)
+	var console *browser
+	pictures := 0
+	for _, step := range tutorialStep.FindAllStringSubmatch(manual(t)[tutorialPage], -1) {
+		switch kind, text, picture := step[1], step[2], step[3]; {
+		case picture != "":
+			pictures++
+			if console != nil {
+				console.checkScreen(picture)
+			}
+		case kind == "sh":
+			if out := shell.run("set -e\n" + text + "set +e"); out != "" {
+				t.Errorf("%s\nprinted output that the page does not show:\n%s", text, out)
+			}
+		case strings.HasPrefix(text, "$ andon dev\n"):
+			console = openShell(t, bin, dir).startDev(strings.TrimPrefix(text, "$ andon dev\n"))
+		default:
+			shell.checkBlock(text)
+		}
+	}
+	if pictures != len(tutorialScreens) {
+		t.Errorf("the tutorial shows %d of %d screens", pictures, len(tutorialScreens))
+	}
+	if console == nil {
+		t.Skip("only the commands were checked, because the screens need chromium")
+	}
+}
+
+func maskVaryingValues(text string) string {
+	return repeatedSpaces.ReplaceAllString(varyingValue.ReplaceAllString(strings.TrimSpace(text), "*"), " ") + "\n"
+}
+
+// matchesPage reports whether a command printed what the page shows. On the page, "…" stands for the rest of a word,
+// or for omitted lines if it is alone on its line.
+func matchesPage(page, output string) bool {
+	pattern := "^"
+	for line := range strings.Lines(regexp.QuoteMeta(maskVaryingValues(page))) {
+		if line == "…\n" {
+			line = `(.*\n)*`
+		}
+		pattern += strings.ReplaceAll(line, "…", `\S+`)
+	}
+	return regexp.MustCompile(pattern + "$").MatchString(maskVaryingValues(output))
+}
+
+func TestTutorial_NoticesChangedOutput(t *testing.T) {
+	const page = "Blocked 3 users (c-1) in 2 ms.\n…\nKey ak_…\n"
+	for output, want := range map[string]bool{
+		"Blocked 3 users (c-1) in 1.5 s.\nmore\nKey ak_x\n":   true,
+		"Blocked 4 users (c-1) in 2 ms.\nKey ak_x\n":          false,
+		"Blocked 3 users (c-2) in 2 ms.\nKey ak_x\n":          false,
+		"Blocked 3 users (c-1) in 2 ms.\nKey ak_x\nwarning\n": false,
+	} {
+		if matchesPage(page, output) != want {
+			t.Errorf("%q: want a match: %t", output, want)
+		}
+	}
+}
+
+// readerShell is one of the reader's terminals.
+type readerShell struct {
+	t      *testing.T
+	input  io.Writer
+	output *os.File
+	lines  *bufio.Reader
+}
+
+func openShell(t *testing.T, bin, dir string) *readerShell {
+	t.Helper()
+	cmd := exec.Command("bash")
+	cmd.Dir, cmd.Env = dir, []string{"HOME=" + dir, "PATH=" + bin + string(os.PathListSeparator) + os.Getenv("PATH")}
+	for _, name := range []string{"CONTROL_LISTEN", "GATEWAY_LISTEN", "GATEWAY_ADMIN", "SIM_LISTEN"} {
+		cmd.Env = append(cmd.Env, "ANDON_"+name+"=127.0.0.1:0")
+	}
+	output, sink, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer sink.Close()
+	cmd.Stdout, cmd.Stderr = sink, sink
+	input, err := cmd.StdinPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		input.Close()
+		defer time.AfterFunc(patience, func() { cmd.Process.Kill() }).Stop()
+		cmd.Wait()
+		output.Close()
+	})
+	fmt.Fprintln(input, `trap 'kill $(jobs -p); wait' EXIT`)
+	return &readerShell{t, input, output, bufio.NewReader(output)}
+}
+
+// runUntil types a command, and returns what it prints before the marker.
+func (s *readerShell) runUntil(command, marker string) (out string) {
+	s.t.Helper()
+	fmt.Fprintln(s.input, command)
+	s.output.SetReadDeadline(time.Now().Add(2 * patience))
+	for {
+		line, err := s.lines.ReadString('\n')
+		line, _, done := strings.Cut(line, marker)
+		if out += line; done {
+			return out
+		}
+		if err != nil {
+			s.t.Fatalf("%s\nfailed (%v) after printing:\n%s", command, err, out)
+		}
+	}
+}
+
+func (s *readerShell) run(command string) string {
+	s.t.Helper()
+	return s.runUntil("{ "+command+"\n} </dev/null; echo END-OF-OUTPUT", "END-OF-OUTPUT")
+}
+
+// startDev starts andon dev and opens its console link. It returns nil if Chromium is not installed.
+func (s *readerShell) startDev(want string) *browser {
+	s.t.Helper()
+	out := s.runUntil("andon dev &", "Ctrl-C")
+	link := regexp.MustCompile(`(http://\S+)/login\S+`).FindStringSubmatch(out)
+	if link == nil || !matchesPage("…\n"+want, out) { // A slow machine may log a warning first.
+		s.t.Fatalf("andon dev printed:\n%s\nThe page shows:\n%s", out, want)
+	}
+	if _, err := exec.LookPath("chromium"); err != nil {
+		return nil
+	}
+	return person(s.t, link[1], link[0])
+}
+
+// checkBlock runs the commands of a console block, and compares their output with the block.
+func (s *readerShell) checkBlock(block string) {
+	s.t.Helper()
+	for _, entry := range strings.Split("\n"+strings.ReplaceAll(block, "\\\n", ""), "\n$ ")[1:] {
+		command, want, _ := strings.Cut(entry, "\n")
+		var got string
+		if !retryUntil(s.t, func() bool {
+			got = s.run(command)
+			return !readOnlyCommand.MatchString(command) || matchesPage(want, got)
+		}) || !matchesPage(want, got) {
+			s.t.Errorf("$ %s\n%s\nThe page shows:\n%s", command, got, want)
+		}
+	}
+}
+
+// retryUntil reports whether done became true in time. After the first failure of a test, it does not wait.
+func retryUntil(t testing.TB, done func() bool) bool {
+	for deadline := time.Now().Add(patience / 2); !done(); time.Sleep(250 * time.Millisecond) {
+		if t.Failed() || time.Now().After(deadline) {
+			return false
+		}
+	}
+	return true
+}
+
+// readLabels opens a screen, and returns its distinct headings and button labels in alphabetical order.
+func (b *browser) readLabels(address string) string {
+	b.t.Helper()
+	b.open(address)
+	labels := tries[string](b, "the screen has no headings", `document.readyState !== "complete" ? [] :
+		[...document.querySelectorAll("h1, h2, h3, button, .button")].filter((e) => e.checkVisibility())
+			.map((e) => (e.matches("h1, h2, h3") ? "heading: " : "button: ") + e.innerText.replace(/\s+/g, " "))`)
+	for i := range labels {
+		labels[i] = maskVaryingValues(labels[i])
+	}
+	slices.Sort(labels)
+	return strings.Join(slices.Compact(labels), "")
+}
+
+// checkScreen fails if a screen's labels have changed since its picture was taken.
+func (b *browser) checkScreen(name string) {
+	b.t.Helper()
+	address, file := tutorialScreens[name], filepath.Join("testdata", "screens", name+".txt")
+	if address == "" {
+		b.t.Fatalf("tutorialScreens has no address for %s.png", name)
+	}
+	if golden.Updating() {
+		time.Sleep(2 * time.Second) // Probes and traffic reports should be in the picture.
+		golden.File(b.t, file, b.readLabels(address))
+		b.saveScreenshot(filepath.Join(root, "docs", "images", name+".png"))
+		return
+	}
+	want, err := os.ReadFile(file)
+	var got string
+	if err != nil || !retryUntil(b.t, func() bool { got = b.readLabels(address); return got == string(want) }) {
+		b.t.Errorf("%s.png is out of date. Run make screenshots. The screen has:\n%s\nThe picture has:\n%s", name, got, want)
+	}
+}
+
+func (b *browser) saveScreenshot(file string) {
+	b.t.Helper()
+	b.live()
+	picture, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())
+	if err == nil {
+		err = os.WriteFile(file, picture, 0o644)
+	}
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	if len(picture) >= 200_000 {
+		b.t.Errorf("%s has %d bytes, and must stay under 200 KB", file, len(picture))
+	}
+}
