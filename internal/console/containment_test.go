@@ -92,7 +92,7 @@ func TestAContainmentShowsItsNumbers(t *testing.T) {
 	limit := correction.Correction{Kind: correction.Rate, Params: correction.Params{Metric: "requests", Limit: new(int64(17)), Window: correction.Duration(time.Minute)}, Scope: correction.Scope{Keys: []string{"k-11"}}}
 	gap := &playbook.StopGap{For: correction.Duration(2 * time.Hour), Corrections: []correction.Correction{limit}}
 	a := answers{"/overview": silentFleet(), "/corrections/preview": api.Preview{}, "/playbooks/leak": api.PlaybookView{Playbook: playbook.Playbook{Name: "leak", StopGap: gap}}}
-	says(t, a.page(t, "/playbooks/leak?do=stop-gap"), "17/1m", "decide within 2h")
+	says(t, a.page(t, "/playbooks/leak?do=stop-gap"), "17 requests per minute", "decide within 2h")
 }
 
 func TestAVerdictIsShownWithItsWarningAndItsTime(t *testing.T) {
@@ -112,7 +112,7 @@ func TestALiftSaysApartWhatMayStillBeRefused(t *testing.T) {
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": silentFleet().Corrections[0], "/corrections/c-38/preview": p}
 	filter := api.Correction{Correction: correction.Correction{ID: "c-7", Kind: correction.Capability, Scope: correction.Scope{All: true}, Params: correction.Params{Filter: &correction.Filter{}}}}
 	a["/corrections"] = api.CorrectionList{Corrections: []api.Correction{filter}}
-	says(t, a.page(t, "/corrections/c-38/lift"), "may still be refused", "120 of these requests", "c-7", "Filter on all calls")
+	says(t, a.page(t, "/corrections/c-38/lift"), "may still be refused", "120 of these requests", "c-7", "Prompts and responses filtered")
 }
 
 func TestTheCommandOfAPlaybookSuggestsNoReason(t *testing.T) {

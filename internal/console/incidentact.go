@@ -126,7 +126,7 @@ func postIncidentAct(v *visit) error {
 		_, err = post[api.Incident](v, at+"/"+name+read, body)
 	}
 	if p := correctable(err); p != nil && p.Code == "field_changed" {
-		return showIncident(v, incidentForm{name, f, p.Detail + ". What you wrote is kept below."})
+		return showIncident(v, incidentForm{name, f, sentence(p.Detail) + " What you wrote is kept below."})
 	} else if p != nil {
 		return showIncident(v, incidentForm{name, f, "Nothing was changed: " + explained(p)})
 	} else if err != nil {

@@ -23,7 +23,7 @@ func TestNoPageSaysZeroForAReachThatIsNotKnown(t *testing.T) {
 		option.N, option.Title, option.Seen.Each = 1, "filter", []incident.Effect{{Reach: incident.Reach{Share: new(float64(undecided) / 39), Users: none, Unknown: p.Unknown}}}
 		decision := api.DecisionRecord{Options: []api.DecisionOptionSeen{option}}
 		decision.ID, decision.State = "d-1", incident.DecisionOpen
-		share := map[bool]string{true: "at most 100 %", false: "not known"}[undecided > 0]
+		share := map[bool]string{true: "at most 100%", false: "unknown"}[undecided > 0]
 		a := answers{"/overview": silentFleet(), "/corrections/preview": p, "/operators": api.OperatorList{}, "/decisions/d-1": decision,
 			"/playbooks/leak":          api.PlaybookView{Playbook: playbook.Playbook{Name: "leak", StopGap: &playbook.StopGap{Corrections: []correction.Correction{c}}, Steps: []playbook.Step{{Name: "block", Correction: &c}}}},
 			"/corrections/c-1":         api.Correction{Correction: c, State: "active", Hits: &api.Hits{Calls: 14}},
@@ -34,7 +34,7 @@ func TestNoPageSaysZeroForAReachThatIsNotKnown(t *testing.T) {
 			"/playbooks/leak?do=stop-gap": {"reach is not known", why},
 			"/playbooks/leak":             {"reach is not known", why},
 			"/corrections/c-1/lift":       {"is not known", why, "14 calls"},
-			"/stop?model=sim-large":       {"not known", why},
+			"/stop?model=sim-large":       {"Not known: " + why},
 			"/decisions/d-1":              {share},
 			"/decisions/d-1?option=1":     {"reaches " + share, why},
 		} {

@@ -33,10 +33,10 @@ func traffic() answers {
 func TestThePageAboutRequests(t *testing.T) {
 	a := traffic()
 	page := a.page(t, "/requests?outcome=not_served&since=6h")
-	says(t, page, "03:14:06 refused Stopped: model sim-large <b>acme 00112233445566aa r-0a1b2c3d-1", "20 Dec 02:14:07 failed The provider was not reached", "2,931 requests; gateways have all of them since 02:14",
+	says(t, page, "03:14:06 refused Model sim-large stopped <b>acme 00112233445566aa r-0a1b2c3d-1", "20 Dec 02:14:07 failed The provider was not reached", "2,931 requests; gateways have all of them since 02:14",
 		"Who made them", "00112233… k-1 <b>acme 38", "and 21 other callers", "Without all requests of gw-3: it has been silent since 03:10", "andon requests --outcome not_served --since 6h")
 	says(t, a.page(t, "/requests?id=r-0a1b2c3d-1"), "client saw status 503: withdrawn for now", "who 00112233445566aa of <b>acme, key k-1", "where gw-1, revision 841", "Who else", "Restrict this caller…", "andon explain r-0a1b2c3d-1")
-	says(t, a.page(t, "/models"), "1 under correction", "sim-large 1 correction Stopped: model sim-large", "org/new as planned", "Without all requests of gw-3")
+	says(t, a.page(t, "/models"), "1 under correction", "sim-large 1 correction Model sim-large stopped", "org/new as planned", "Without all requests of gw-3")
 	says(t, a.page(t, "/models/sim-large"), "Latest requests that were not served", "served 610 refused 122", "andon traffic sim-large --since 1h")
 	says(t, a.page(t, "/models/org%2Fnew"), "org/new", "It has no fallback", "Nothing")
 	says(t, a.page(t, "/models/none"), `No model is called "none"`)

@@ -98,7 +98,7 @@ func TestASilentGatewayOnItsPage(t *testing.T) {
 	a["/corrections"] = api.CorrectionList{Corrections: silentFleet().Corrections[1:]}
 	a["/models"] = api.ModelList{Models: []api.Model{{Name: "sim-large", OnStale: "refuse"}, {Name: "sim-small", OnStale: "hold"}}}
 	page := a.page(t, "/gateways/gw-2")
-	says(t, page, "gw-2 has been silent for 4 min", "It refuses sim-large. It is 2 orders behind", "398 requests ran", "ran out at 03:10", "it lacks Blocked: org globex", "andon emergency sign", "--model sim-large", "When it is back")
+	says(t, page, "gw-2 has been silent for 4 min", "It refuses sim-large. It is 2 orders behind", "398 requests ran", "ran out at 03:10", "it lacks Organization globex blocked", "andon emergency sign", "--model sim-large", "When it is back")
 	says(t, a.page(t, "/gateways/gw-1"), "gw-1 enforces revision 841")
 	says(t, a.page(t, "/gateways"), "1 of 2 gateways does not follow", "silent for 4 min", "1 stale")
 	says(t, a.page(t, "/"), "1 of 2 gateways does not follow", "gw-2 is silent", "on 1 of 2 gateways")
@@ -112,7 +112,7 @@ func TestOverviewNamesTheWorstFirst(t *testing.T) {
 	}
 	o.Incidents = []api.OpenIncident{row("i-9", "SEV-1", "The drill of December", incident.Exercise), row("i-8", "SEV-2", "Stolen keys", incident.Real), row("i-7", "SEV-1", "Wrong doses", incident.Real)}
 	o.Waiting = []api.WaitingItem{{Kind: "decision", ID: "d-1", Says: "d-1 needs a decision", Effect: "d-1 needs a decision", Due: night.Add(12 * time.Minute)}}
-	says(t, answers{"/overview": o}.page(t, "/"), "Wrong doses SEV-1, contained, open for 43 min. Nobody leads it. A decision is due in 12 min")
+	says(t, answers{"/overview": o}.page(t, "/"), "Wrong doses SEV-1, contained, open for 43 min. Nobody leads it. A decision is due in 12m")
 }
 
 // TestARoleThatMayNotAct checks what a person reads whose role does not suffice: who can, and
@@ -201,13 +201,13 @@ func TestGatewaysShowHowLongTheLastOrderTook(t *testing.T) {
 func TestCorrectionsShowWhatTheyRefused(t *testing.T) {
 	o := silentFleet()
 	o.Corrections[0].Hits = &api.Hits{Calls: 1594, Last: night.Add(-5 * time.Minute)}
-	says(t, answers{"/overview": o, "/corrections": api.CorrectionList{Corrections: o.Corrections}}.page(t, "/corrections"), "when lifted ? 1,594 in all last 5 min ago", "when lifted –")
+	says(t, answers{"/overview": o, "/corrections": api.CorrectionList{Corrections: o.Corrections}}.page(t, "/corrections"), "when lifted ? 1,594 in all last 5m ago", "when lifted –")
 }
 
 func TestModelsShowWhatUsesThem(t *testing.T) {
 	a := traffic()
 	a["/plan"] = api.PlanVersion{Plan: &plan.Plan{ReviewBy: plan.Date{Time: night}, Dependants: []plan.Dependant{{Name: "help-desk", Models: []string{"sim-large"}}, {Name: "writing", Models: []string{"sim-small", "sim-large"}}}}}
-	says(t, a.page(t, "/models"), "Stopped: model sim-large used by help-desk and writing", "org/new as planned 0")
+	says(t, a.page(t, "/models"), "Model sim-large stopped used by help-desk and writing", "org/new as planned 0")
 	says(t, a.page(t, "/models/sim-large"), "it is used by help-desk and writing")
 }
 

@@ -172,7 +172,7 @@ func (m *maker) recovered() (out []api.WaitingItem, err error) {
 		if !r.StartsAt.IsZero() {
 			now = "starts " + words.Until(r.StartsAt, m.now)
 		}
-		t := api.WaitingItem{Kind: "restored", ID: r.ID, Yours: m.may("recovered.adopt"), Says: "Correction " + r.ID + " was recovered from gateway " + r.Gateway + " after a backup was restored, and " + now + ": " + r.Says,
+		t := api.WaitingItem{Kind: "restored", ID: r.ID, Yours: m.may("recovered.adopt"), Says: "Change " + r.ID + " was recovered from gateway " + r.Gateway + " after a backup was restored, and " + now + ": " + r.Says,
 			Action: words.Adopt.On(r.ID), Route: "POST /api/v1/recovered/" + r.ID + "/adopt"}
 		if !r.AdoptOnly {
 			t.OrAction = words.Drop.On(r.ID)

@@ -36,7 +36,7 @@ func (m *maker) legalOrders() (out []api.WaitingItem, err error) {
 				setEffect(&t, t.Says, "; ", strings.Join(o.Differences[1:], "; "))
 			}
 		case (o.State == "closed" || o.State == "ended") && len(o.Standing) > 0:
-			t.Says = name + " no no longer applies, but callers are still restricted by lers are still restricted by " + strings.Join(o.Standing, ", ")
+			t.Says = name + " no longer applies, but callers are still restricted by " + strings.Join(o.Standing, ", ")
 			t.Action = words.Lift.On(strings.Join(o.Standing, ","), "--reason", o.ID+" no longer applies")
 		default:
 			continue

@@ -139,7 +139,7 @@ func (c *Service) postDrop(cl *core.Call, b api.Lift) error {
 		err = c.putBack(cl.R.Context(), cl.Op, i, b.Reason, glass)
 	case state.RecoveredApp:
 		p := api.BadField("id", "The change "+i.ID+" ("+i.Says+") was recovered after a backup restore, but changes to applications cannot be dropped.")
-		p.Hint = "Register the application again or delete it. To keep the change instead, run: " + words.Command("backups", "adopt", i.ID)
+		p.Hint = "Register the application again (andon callers apps create) or delete it (andon callers apps delete). To keep the change instead, run: " + words.Command("backups", "adopt", i.ID)
 		err = p
 	}
 	if err != nil {

@@ -176,7 +176,7 @@ func blockHere(b *builder) {
 		return
 	}
 	b.block(offer{title: "Block these callers within this scope", why: "Only matching requests from these callers are refused. No other caller is affected.",
-		open: samePeople(&b.Scope) + elsewhere(&b.Scope)}, b.Scope)
+		open: strings.TrimSpace(samePeople(&b.Scope) + " " + elsewhere(&b.Scope))}, b.Scope)
 }
 
 func blockThem(b *builder) {
@@ -228,7 +228,7 @@ func allowTrusted(b *builder) {
 	s := b.what()
 	s.Orgs = b.Trusted
 	b.add(offer{title: "Allow only trusted organizations", toolkit: toolUsers, why: "Only the organizations that you trust are served. Callers without a known organization are refused.",
-		open: "Misuse within the trusted organizations." + elsewhere(&s)}, correction.Access, correction.Params{Mode: "allow_only"}, s)
+		open: strings.TrimSpace("Misuse within the trusted organizations. " + elsewhere(&s))}, correction.Access, correction.Params{Mode: "allow_only"}, s)
 }
 
 // filter proposes a filter, with patterns if there are some, else with a classifier.
