@@ -92,9 +92,9 @@ func ItemWords(item string) string {
 	case len(of) == 3 && of[0] == "task":
 		return "task " + of[2] + " of incident " + of[1]
 	case len(of) == 3 && of[0] == afteraction.ItemAction:
-		return "action item " + of[2] + " in the postmortem of incident " + of[1]
+		return "action item " + of[2] + " in the postmortem of " + of[1]
 	case len(of) == 2 && of[0] == afteraction.ItemReview:
-		return "the postmortem of incident " + of[1]
+		return "the postmortem of " + of[1]
 	case len(of) == 2 && of[0] == afteraction.ItemDisclosure:
 		return "the decision on whether to disclose incident " + of[1]
 	}

@@ -21,7 +21,7 @@ func (m *maker) afterActions() (out []api.WaitingItem, err error) {
 	}
 	for _, v := range reviews.Reviews {
 		if !v.Due.IsZero() {
-			add(v.ID, v.Owner, "after_action.complete", "The postmortem of incident "+v.ID+" is a draft and needs to be completed", v.Due)
+			add(v.ID, v.Owner, "after_action.complete", "The postmortem of "+v.ID+" is a draft and needs to be completed", v.Due)
 		}
 		if !v.DisclosureDue.IsZero() && !m.now.Before(v.DisclosureDue) {
 			add(v.ID, v.Owner, "after_action.disclose", "The decision on whether to disclose incident "+v.ID+" was postponed and is now due", v.DisclosureDue)
@@ -30,7 +30,7 @@ func (m *maker) afterActions() (out []api.WaitingItem, err error) {
 	var actions api.CorrectiveActionList
 	err = m.read("/after-actions/actions?late=true", &actions)
 	for _, a := range actions.Actions {
-		add(a.Review, a.Owner, "after_action.action", "Action item "+a.ID+" from the postmortem of incident "+a.Review+" is overdue: "+a.Text, a.Due)
+		add(a.Review, a.Owner, "after_action.action", "Action item "+a.ID+" from the postmortem of "+a.Review+" is overdue: "+a.Text, a.Due)
 	}
 	return out, err
 }
