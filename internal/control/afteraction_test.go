@@ -55,7 +55,7 @@ func TestAnAfterActionReview(t *testing.T) {
 		t.Errorf("at containment: %s", jsonText(v))
 	}
 	w.clock.advance(1500 * time.Millisecond)
-	if in := w.step("i-1/status", `{"to":"resolved"}`); !strings.Contains(strings.Join(in.Warnings, "\n"), "in force: c-1") {
+	if in := w.step("i-1/status", `{"to":"resolved"}`); !strings.Contains(strings.Join(in.Warnings, "\n"), "still active: c-1") {
 		t.Errorf("resolved while c-1 is in force: %q", in.Warnings)
 	}
 	if all := w.afterAction("i-1").Durations; math.Mod(*all[len(all)-1].Seconds, 1) == 0 {
@@ -183,17 +183,17 @@ func TestRemindersGoToTheOwnerAndThenToACommander(t *testing.T) {
 		}
 	}
 	w.create(stopLarge)
-	after(24*time.Hour+time.Minute, "the review of c-1 is overdue: is it still needed? (owner: res)")
-	after(time.Hour, "still overdue: correction c-1 (escalated to com)")
+	after(24*time.Hour+time.Minute, "Correction c-1 is past its reminder date (owner: res). Extend it if it is still needed, or lift it.")
+	after(time.Hour, "still overdue: correction c-1 (escalated to com).")
 	w.bad(422, "invalid_field", "POST", "/corrections/c-1/extend", `{"review_in":"30d"}`)
 	w.ok(200, "POST", "/corrections/c-1/extend", `{"review_in":"30d","reason":"the fix comes next month"}`, nil)
-	after(0, "over: c-1 was extended by res")
-	if text := jsonText(w.afterAction("v-1").Timeline); !strings.Contains(text, "res: c-1 extended, next review by 2099-12-27") {
+	after(0, "Resolved: Correction c-1 was extended by res.")
+	if text := jsonText(w.afterAction("v-1").Timeline); !strings.Contains(text, "res: correction c-1 was extended, with the next reminder at 2099-12-27") {
 		t.Error(text)
 	}
 	w.good(ann, "POST", "/reviews/v-1", `{"finding":"justified"}`, nil)
-	after(7*24*time.Hour, "the after-action review of c-1 is overdue (owner: res)")
-	after(time.Hour, "still overdue: the after-action review of c-1 (escalated to com)")
+	after(7*24*time.Hour, "The postmortem of c-1 is overdue (owner: res).")
+	after(time.Hour, "still overdue: the postmortem of c-1 (escalated to com).")
 }
 
 func TestALongCorrectionHasAReviewDate(t *testing.T) {
@@ -267,7 +267,7 @@ func TestACompletedReviewSaysWhatChangedSince(t *testing.T) {
 		t.Error("the list does not say that it has changed")
 	}
 	for _, format := range []string{"markdown", "html"} {
-		if head, _, _ := strings.Cut(w.exported("i-1", format), "What happened"); strings.Contains(head, "items are filled") || !strings.Contains(head, "CHANGED SINCE") || !strings.Contains(head, "started") {
+		if head, _, _ := strings.Cut(w.exported("i-1", format), "What happened"); strings.Contains(head, "items from the audit log") || !strings.Contains(head, "changed since completion") || !strings.Contains(head, "started") {
 			t.Error(head)
 		}
 	}
@@ -284,7 +284,7 @@ func TestAReviewSaysThatACorrectionEndedUnratified(t *testing.T) {
 	w.open(`{"title":"leak","severity":"SEV-2"}`)
 	w.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"incident":"i-1","reason":"r","expires_at":"` + w.clock.Now().Add(time.Minute).Format(time.RFC3339) + `"}`)
 	for _, ended := range []bool{false, true} {
-		if got := jsonText(w.afterAction("i-1").Decisions); strings.Contains(got, "c-1 ended unratified") != ended {
+		if got := jsonText(w.afterAction("i-1").Decisions); strings.Contains(got, "c-1 ended while it still needed") != ended {
 			t.Error(got)
 		}
 		w.clock.advance(5 * time.Minute)

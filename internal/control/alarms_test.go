@@ -59,7 +59,7 @@ func TestAnAlarmIsLoggedCountedAndSent(t *testing.T) {
 		t.Errorf("%d are counted", n)
 	}
 	got := strings.Join(r.wait(t, 2), "\n")
-	if len(r.Taken()) != 2 || !strings.Contains(got, "a list is damaged, digest a1") || !strings.Contains(got, "digest b2") || strings.Contains(got, "no such file") {
+	if len(r.Taken()) != 2 || !strings.Contains(got, "A list is damaged, digest a1") || !strings.Contains(got, "digest b2") || strings.Contains(got, "no such file") {
 		t.Error(got)
 	}
 	if !strings.Contains(w.logs.String(), "ALARM: a list is damaged") {
@@ -77,7 +77,7 @@ func TestAnAlarmAtTheStartIsCounted(t *testing.T) {
 	w := newWorld(t, v.into)
 	w.ok(200, "POST", "/signing-keys/rotate", rotateTo("agent:two"), nil)
 	v.close(errors.New("locked"))
-	alarm := regexp.MustCompile(`ALARM: .*key.* not available`)
+	alarm := regexp.MustCompile(`ALARM: .*key is unavailable`)
 	before := len(alarm.FindAllString(w.logs.String(), -1))
 	w.restart()
 	logged := len(alarm.FindAllString(w.logs.String(), -1)) - before

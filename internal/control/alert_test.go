@@ -135,7 +135,7 @@ func TestEveryPullIsTold(t *testing.T) {
 	w.ok(200, "DELETE", "/keys/k-1", "", nil)
 	w.create(strings.Replace(stopLarge, "L3", "L4", 1))
 	got := all.wait(t, 3)
-	want := []string{"alert.pull ann used a hard stop: stop L3 of sim-large, c-2", "alert.revoked ann revoked the key k-1", "alert.pull ann used a hard stop: stop L4 of sim-large, c-4"}
+	want := []string{"alert.pull A hard stop was applied by ann: Model sim-large stopped (c-2).", "alert.revoked API key k-1 was revoked by ann.", "alert.pull A hard stop was applied by ann: Model sim-large stopped (L4) (c-4)."}
 	if !slices.Equal(got, want) {
 		t.Fatalf("%q", got)
 	}
@@ -211,7 +211,7 @@ func TestNothingIsLostByARestart(t *testing.T) {
 	must(t, r.Answer(sink.Answer{}))
 	got := r.wait(t, 4)
 	for i, text := range got {
-		if !strings.HasSuffix(text, fmt.Sprintf("c-%d", i+1)) {
+		if !strings.HasSuffix(text, fmt.Sprintf("(c-%d).", i+1)) {
 			t.Errorf("out of order: %q", got)
 		}
 	}
@@ -260,7 +260,7 @@ func TestANewEndpointBeginsAtNow(t *testing.T) {
 	}
 	w.restart()
 	w.create(stopLarge)
-	if got := r.wait(t, 1); !strings.HasSuffix(got[0], "c-2") {
+	if got := r.wait(t, 1); !strings.HasSuffix(got[0], "(c-2).") {
 		t.Errorf("%q", got)
 	}
 	// A damaged cursor is logged and replaced by a new one.
@@ -271,7 +271,7 @@ func TestANewEndpointBeginsAtNow(t *testing.T) {
 		t.Error("a damaged file was not said")
 	}
 	w.create(stopLarge)
-	if got := r.wait(t, 2); !strings.HasSuffix(got[1], "c-3") {
+	if got := r.wait(t, 2); !strings.HasSuffix(got[1], "(c-3).") {
 		t.Errorf("%q", got)
 	}
 	// So is a cursor that is ahead of the ledger.
@@ -279,7 +279,7 @@ func TestANewEndpointBeginsAtNow(t *testing.T) {
 	must(t, os.WriteFile(file, []byte(`{"next":{"pager":99999,"gone":4}}`), 0o600))
 	w.start()
 	w.create(stopLarge)
-	if got := r.wait(t, 3); !strings.HasSuffix(got[2], "c-4") {
+	if got := r.wait(t, 3); !strings.HasSuffix(got[2], "(c-4).") {
 		t.Errorf("%q", got)
 	}
 	soon(t, "the file forgets who is gone", func() bool {
@@ -287,7 +287,7 @@ func TestANewEndpointBeginsAtNow(t *testing.T) {
 		must(t, err)
 		return !strings.Contains(string(data), "gone")
 	})
-	if !strings.Contains(w.logs.String(), "the ledger is shorter") {
+	if !strings.Contains(w.logs.String(), "past the end of the audit log") {
 		t.Error("a ledger that is shorter was not said")
 	}
 }
@@ -365,10 +365,10 @@ func TestAnEndpointThatIsGone(t *testing.T) {
 	w := alerted(t, gone, other)
 	must(t, gone.Answer(sink.Answer{Status: 410}))
 	w.create(stopLarge)
-	if got := other.wait(t, 1); !strings.Contains(got[0], "alert.endpoint the alert endpoint gone takes no more alerts") {
+	if got := other.wait(t, 1); !strings.Contains(got[0], "alert.endpoint Alert endpoint gone was disabled and receives no more alerts") {
 		t.Errorf("%q", got)
 	}
-	if !strings.Contains(w.logs.String(), "ALARM: the alert endpoint gone") {
+	if !strings.Contains(w.logs.String(), "ALARM: Alert endpoint gone") {
 		t.Error("no alarm")
 	}
 	w.restart()
@@ -391,7 +391,7 @@ func TestAnEndpointThatIsGone(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 	w.create(stopLarge)
-	soon(t, "the next pull is told", func() bool { got := gone.told(t); return strings.HasSuffix(got[len(got)-1], "c-3") })
+	soon(t, "the next pull is told", func() bool { got := gone.told(t); return strings.HasSuffix(got[len(got)-1], "(c-3).") })
 }
 
 // TestOneMessageHoldsUpNoOther checks that an endpoint which always refuses one alert still
@@ -412,11 +412,11 @@ func TestOneMessageHoldsUpNoOther(t *testing.T) {
 	w.create(stopLarge)
 	soon(t, "it is refused", func() bool { return w.endpoint("pager").Tries > alerts.GiveUp })
 	w.create(stopLarge)
-	if got := r.wait(t, 1); !strings.HasSuffix(got[0], "c-2") {
+	if got := r.wait(t, 1); !strings.HasSuffix(got[0], "(c-2).") {
 		t.Errorf("%q", got)
 	}
 	soon(t, "it is said", func() bool { e := w.endpoint("pager"); return e.GivenUp == 1 && e.State == alerts.Ready })
-	if !strings.Contains(w.logs.String(), "an alert was given up") {
+	if !strings.Contains(w.logs.String(), "dropped an alert") {
 		t.Error("nothing in the log")
 	}
 }
@@ -436,7 +436,7 @@ func TestTheQueueIsBounded(t *testing.T) {
 	must(t, r.Answer(sink.Answer{}))
 	got := r.wait(t, n)
 	for i := range n {
-		if !strings.HasSuffix(got[i], fmt.Sprintf(" c-%d", i+1)) {
+		if !strings.HasSuffix(got[i], fmt.Sprintf(" (c-%d).", i+1)) {
 			t.Fatalf("%d: %s", i, got[i])
 		}
 	}
@@ -479,9 +479,9 @@ func TestCheckAlerts(t *testing.T) {
 		"like loopback":  {core.AlertEndpoint{URL: "http://127.0.0.1.example.com/x", Secret: good}, "url", "loopback"},
 		"metadata":       {core.AlertEndpoint{URL: "https://169.254.169.254/x", Secret: good}, "url", "link-local"},
 		"mapped":         {core.AlertEndpoint{URL: "https://[::ffff:169.254.169.254]/x", Secret: good, Name: "n"}, "url", "link-local"},
-		"file":           {core.AlertEndpoint{URL: "file:///etc/passwd", Secret: good, Name: "n"}, "url", "must be https://"},
-		"nothing":        {core.AlertEndpoint{Secret: good, Name: "n"}, "url", "must be https://"},
-		"user":           {core.AlertEndpoint{URL: "https://u:p@hooks.example.com/", Secret: good}, "url", "credentials"},
+		"file":           {core.AlertEndpoint{URL: "file:///etc/passwd", Secret: good, Name: "n"}, "url", "must be an https://"},
+		"nothing":        {core.AlertEndpoint{Secret: good, Name: "n"}, "url", "must be an https://"},
+		"user":           {core.AlertEndpoint{URL: "https://u:p@hooks.example.com/", Secret: good}, "url", "user name or password"},
 		"fragment":       {core.AlertEndpoint{URL: "https://hooks.example.com/#x", Secret: good}, "url", "fragment"},
 		"no secret":      {core.AlertEndpoint{URL: "https://hooks.example.com/"}, "secret", "missing"},
 		"no prefix":      {core.AlertEndpoint{URL: "https://hooks.example.com/", Secret: good[6:]}, "secret", "whsec_"},
@@ -548,19 +548,19 @@ func TestWhatAlertsAreAbout(t *testing.T) {
 		body        any
 		want        string
 	}{
-		"emergency":      {entry.TypeAdopted, core.System, entry.AdoptedBody{ID: "e", By: "bea", Corrections: []correction.Correction{stop("c-1", "L2", ""), stop("c-2", "L4", ""), stop("c-3", "L3", "")}}, "pull an emergency order by bea was adopted, with a hard stop: stop L4 of everything, c-2 and 1 more c-2"},
+		"emergency":      {entry.TypeAdopted, core.System, entry.AdoptedBody{ID: "e", By: "bea", Corrections: []correction.Correction{stop("c-1", "L2", ""), stop("c-2", "L4", ""), stop("c-3", "L3", "")}}, "pull ...emergency order by bea...hard stop: All models stopped (L4) (c-2) and 1 more. c-2"},
 		"a mild one":     {entry.TypeAdopted, core.System, entry.AdoptedBody{ID: "e", By: "bea", Corrections: []correction.Correction{stop("c-1", "L2", "")}}, ""},
-		"restored":       {entry.TypeRestored, "op-1", entry.RestoredBody{Reinstate: []correction.Correction{stop("c-1", "L3", "")}}, "pull ann...restoring...: stop L3 of everything, c-1 c-1"},
-		"raised":         {custody.TypeRaised, "op-1", entry.ChangedBody{ID: "c-1", Level: "L6"}, "pull ann raised c-1 to L6 c-1"},
-		"lapsed":         {entry.TypeLifted, core.System, entry.ChangedBody{ID: "c-1", Reason: "not ratified in time: 0 of 1, by rule r"}, "overdue c-1 lapsed: not ratified in time: 0 of 1, by rule r c-1"},
+		"restored":       {entry.TypeRestored, "op-1", entry.RestoredBody{Reinstate: []correction.Correction{stop("c-1", "L3", "")}}, "pull ...ann reverted...: All models stopped (c-1). c-1"},
+		"raised":         {custody.TypeRaised, "op-1", entry.ChangedBody{ID: "c-1", Level: "L6"}, "pull ...c-1 was raised...L6 by ann. c-1"},
+		"lapsed":         {entry.TypeLifted, core.System, entry.ChangedBody{ID: "c-1", Reason: "not ratified in time: 0 of 1, by rule r"}, "overdue ...c-1 was lifted automatically...not ratified in time: 0 of 1, by rule r. c-1"},
 		"lifted":         {entry.TypeLifted, "op-1", entry.ChangedBody{ID: "c-1", Reason: "not ratified in time, says ann"}, ""},
-		"overdue":        {entry.TypeOverdue, core.System, entry.OverdueBody{ID: "c-1"}, "overdue c-1...not ratified...stays in force c-1"},
-		"glass":          {entry.TypeGlass, "op-1", entry.BreakGlassBody{Do: "lift", Subject: "c-1", Says: "lift c-1 (block of org acme) and c-2 (block of org globex)"}, "glass ann used break-glass: lift c-1, c-2 "},
-		"split view":     {entry.TypeWitnessAlarmed, core.System, entry.AlarmedBody{Gateway: "gw-1", Detail: "another root", Shown: ""}, "split_view gw-1...contradicts...: another root "},
-		"token":          {entry.TypeAPIRevoked, "op-1", entry.APIRevokedBody{ID: "t-1", Reason: "lost"}, "revoked ann revoked the token t-1 "},
-		"credential":     {entry.TypeCredRevoked, "op-1", entry.CredRevokedBody{ID: "cr-1", Gateway: "gw-1", Reason: "stolen"}, "revoked ann revoked the credential cr-1 of gw-1 "},
-		"signing key":    {entry.TypeKeyRevoked, "op-1", entry.DistrustedBody{Key: "ok-1", Reason: "stolen"}, "revoked ann revoked the signing key ok-1 "},
-		"gateways":       {entry.TypeGatewayAlarmed, core.System, entry.GatewayBody{About: entry.TroubleRefused, Gateways: []string{"a", "b", "c", "d", "e"}, Detail: "no"}, "gateway a, b, c and 2 more: an order was refused "},
+		"overdue":        {entry.TypeOverdue, core.System, entry.OverdueBody{ID: "c-1"}, "overdue ...c-1...not confirmed...stays active. c-1"},
+		"glass":          {entry.TypeGlass, "op-1", entry.BreakGlassBody{Do: "lift", Subject: "c-1", Says: "lift c-1 (block of org acme) and c-2 (block of org globex)"}, "glass ...ann used break-glass...lift c-1, c-2. "},
+		"split view":     {entry.TypeWitnessAlarmed, core.System, entry.AlarmedBody{Gateway: "gw-1", Detail: "another root", Shown: ""}, "split_view ...gw-1...contradicts...: another root. "},
+		"token":          {entry.TypeAPIRevoked, "op-1", entry.APIRevokedBody{ID: "t-1", Reason: "lost"}, "revoked API token t-1 was revoked by ann. "},
+		"credential":     {entry.TypeCredRevoked, "op-1", entry.CredRevokedBody{ID: "cr-1", Gateway: "gw-1", Reason: "stolen"}, "revoked Credential cr-1 of gateway gw-1 was revoked by ann. "},
+		"signing key":    {entry.TypeKeyRevoked, "op-1", entry.DistrustedBody{Key: "ok-1", Reason: "stolen"}, "revoked Signing key ok-1 was revoked by ann. "},
+		"gateways":       {entry.TypeGatewayAlarmed, core.System, entry.GatewayBody{About: entry.TroubleRefused, Gateways: []string{"a", "b", "c", "d", "e"}, Detail: "no"}, "gateway ...a, b, c and 2 more rejected a policy update. "},
 		"damaged":        {entry.TypeCreated, "op-1", map[string]string{"x": "y"}, ""},
 		"nothing of all": {entry.TypeJoined, core.System, entry.PointBody{Name: "gw-1"}, ""},
 	} {

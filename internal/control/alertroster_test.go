@@ -100,10 +100,10 @@ func TestAGapIsSaidOnceADayAhead(t *testing.T) {
 	if got := w.gapsSaid(); !slices.Equal(got, []string{"Sat 03:00 Sat 04:00"}) {
 		t.Fatal(got)
 	}
-	if got := r.wait(t, 1); got[0] != "alert.roster_gap nobody of team "+p.Teams[0].Name+" is on call from Sat 2099-11-28 03:00 to Sat 2099-11-28 04:00 UTC" {
+	if got := r.wait(t, 1); got[0] != "alert.roster_gap The on-call schedule has a gap: nobody from team "+p.Teams[0].Name+" is on call from Sat 2099-11-28 03:00 to Sat 2099-11-28 04:00 UTC." {
 		t.Errorf("%q", got)
 	}
-	if !strings.Contains(w.logs.String(), "ALARM: nobody of team") {
+	if !strings.Contains(w.logs.String(), "ALARM: The on-call schedule has a gap: nobody from team") {
 		t.Error("no alarm in the log")
 	}
 	w.restart()
@@ -202,7 +202,7 @@ func TestWhoIsOnCall(t *testing.T) {
 			people = append(people, x.Name+" "+x.Trouble)
 		}
 	}
-	if !slices.Equal(people, []string{"ann is on call as auditor and has the role administrator", "bea is on call as auditor and has the role viewer", "dan has no account", "cal has no account"}) {
+	if !slices.Equal(people, []string{"ann is on call as auditor but has the role administrator", "bea is on call as auditor but has the role viewer", "dan has no operator account", "cal has no operator account"}) {
 		t.Errorf("%q", people)
 	}
 	if len(v.Gaps) != 1 || v.Gaps[0].Now || v.Gaps[0].From.Format("Mon 15:04") != "Fri 18:00" || v.Gaps[0].To.Format("Mon 15:04") != "Mon 00:00" || !slices.Equal(v.Gaps[0].Rosters, []string{"duty"}) {
@@ -238,7 +238,7 @@ func TestGatewaysInTrouble(t *testing.T) {
 	}
 	g.send(order.Ack{Revision: 1, Phase: order.PhaseRefused, Error: "no such detector"})
 	soon(t, "it is seen", func() bool { return len(said(entry.TypeGatewayAlarmed)) == 1 })
-	if got := r.wait(t, 1); got[0] != "alert.gateway gw-1: an order was refused" {
+	if got := r.wait(t, 1); got[0] != "alert.gateway Gateway gw-1 rejected a policy update." {
 		t.Errorf("%q", got)
 	}
 	w.c.Lock()

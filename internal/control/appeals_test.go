@@ -35,6 +35,7 @@ func TestWordsOfAppellantsCanBeErased(t *testing.T) {
 		t.Fatalf("%+v", v)
 	}
 	for _, commitment := range v.Personal {
+		w.prove(w.token)
 		w.ok(200, "POST", "/personal/"+commitment+"/erase", `{"reason":"asked for"}`, nil)
 	}
 	w.restart()

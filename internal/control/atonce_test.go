@@ -107,7 +107,7 @@ func TestTwoPeopleOpenTheSameCase(t *testing.T) {
 	w.open(`{"title":"odd answers","cases":["t-1"]}`)
 	var v api.Incident
 	w.good(bea, "POST", "/incidents", `{"title":"large is odd","cases":["t-1"]}`, &v)
-	if v.ID != "i-1" || len(v.Warnings) == 0 || !strings.HasPrefix(v.Warnings[0], "t-1 is i-1 already, opened by ") {
+	if v.ID != "i-1" || len(v.Warnings) == 0 || !strings.HasPrefix(v.Warnings[0], "Case t-1 is already part of incident i-1, which ann created") {
 		t.Errorf("%s", jsonText(v))
 	}
 	if p := w.fails(incident.CodeState, bea, "POST", "/incidents", `{"title":"large is odd","cases":["t-1"],"severity":"SEV-1"}`); !strings.Contains(p.Detail, "i-1") || !strings.Contains(p.Hint, "andon incidents show i-1") {

@@ -101,13 +101,13 @@ func TestToLoosenTakesOthers(t *testing.T) {
 		t.Fatalf("%+v", p)
 	}
 	a := w.asked(tok["com"], lift, why)
-	if a.ID != "a-1" || a.State != "open" || a.Takes.Approvals != 2 || a.Says != "lift c-1 (stop L3 of model sim-large)" || len(a.CanAnswer) != 3 || a.Subject != "c-1" {
+	if a.ID != "a-1" || a.State != "open" || a.Takes.Approvals != 2 || a.Says != "lift c-1 (Model sim-large stopped)" || len(a.CanAnswer) != 3 || a.Subject != "c-1" {
 		t.Fatalf("%s", jsonText(a))
 	}
 	if w.revision() != revision || w.get("c-1").State != "active" {
 		t.Fatal("it was lifted before anybody agreed")
 	}
-	if _, p, _ := w.by(tok["co2"], "POST", lift, why); p == nil || p.Code != "approval_open" || !strings.Contains(p.Detail, "com can run andon approvals withdraw a-1") {
+	if _, p, _ := w.by(tok["co2"], "POST", lift, why); p == nil || p.Code != "approval_open" || !strings.Contains(p.Detail, "com must withdraw it first: andon approvals withdraw a-1") {
 		t.Errorf("asked twice: %+v", p)
 	}
 	approve := func(who string) (*api.Problem, api.PendingAct) {
@@ -119,7 +119,7 @@ func TestToLoosenTakesOthers(t *testing.T) {
 		return p, v
 	}
 	// Approvals by operators who may not approve are refused.
-	for who, says := range map[string]string{"com": "asked for it", "res": "needs the role", "co2": "needs the role", "aud": "needs the role", "ann": "needs the role"} {
+	for who, says := range map[string]string{"com": "made the request yourself", "res": "need the role", "co2": "need the role", "aud": "need the role", "ann": "need the role"} {
 		if p, _ := approve(who); p == nil || p.Code != "not_independent" || !strings.Contains(p.Detail, says) {
 			t.Errorf("%s: %+v", who, p)
 		}
@@ -129,7 +129,7 @@ func TestToLoosenTakesOthers(t *testing.T) {
 	}
 	w.clock.advance(time.Minute)
 	tok["late"] = w.member("late", "approver")
-	if p, _ := approve("late"); p == nil || !strings.Contains(p.Detail, string(authority.CameLater)) {
+	if p, _ := approve("late"); p == nil || !strings.Contains(p.Detail, "account was created after the request") {
 		t.Errorf("whoever is let in later decides: %+v", p)
 	}
 	if p, v := approve("ap1"); p != nil || v.Counted != 1 || v.State != "open" {
@@ -296,7 +296,7 @@ func TestWhatTightensIsRatifiedByOthers(t *testing.T) {
 	w.create(stopLarge)
 	w.clock.advance(2 * time.Hour)
 	w.clerk(t, func() bool { r := w.get("c-2"); return r.Ratification.State == "overdue" && r.State == "active" })
-	if !strings.Contains(w.logs.String(), "ALARM: c-2 was not ratified in time") {
+	if !strings.Contains(w.logs.String(), "ALARM: Correction c-2 was not confirmed by another operator in time") {
 		t.Error("no alarm")
 	}
 	w.restart()
@@ -323,7 +323,7 @@ func TestWhatNobodyRatifiedLapsesWhereTheRuleSaysSo(t *testing.T) {
 	}
 	w.clock.advance(2 * time.Minute)
 	w.clerk(t, func() bool { return w.get("c-1").State == "lifted" })
-	if h := w.get("c-1").History; !strings.Contains(h[len(h)-1].Reason, "not ratified in time: 0 of 1") || h[len(h)-1].By != core.System {
+	if h := w.get("c-1").History; !strings.Contains(h[len(h)-1].Reason, "not confirmed in time (0 of 1") || h[len(h)-1].By != core.System {
 		t.Errorf("%+v", h)
 	}
 	w.create(stopLarge) // c-2 is in force, and is not listed as lapsed
@@ -337,7 +337,7 @@ func TestWhatNobodyRatifiedLapsesWhereTheRuleSaysSo(t *testing.T) {
 		}
 		return out
 	}
-	if got := lapsed(); len(got) != 1 || !strings.HasPrefix(got[0], "c-1 of ann has ended ") || !strings.Contains(got[0], "not ratified in time: stop L3") {
+	if got := lapsed(); len(got) != 1 || !strings.HasPrefix(got[0], "Correction c-1 by ann ended ") || !strings.Contains(got[0], "nobody confirmed it in time: Model sim-large stopped") {
 		t.Errorf("%q", got)
 	}
 	w.clock.advance(25 * time.Hour)
@@ -445,7 +445,7 @@ func TestBreakGlass(t *testing.T) {
 	}
 	w.bad(400, "invalid_query", "POST", "/corrections/c-1/lift?break_glass=yes", `{"reason":"r"}`)
 	w.ok(200, "POST", "/corrections/c-1/lift?break_glass=true", `{"reason":"hospital is down"}`, nil)
-	if w.get("c-1").State != "lifted" || !strings.Contains(w.logs.String(), "ALARM: res used break-glass: lift c-1") {
+	if w.get("c-1").State != "lifted" || !strings.Contains(w.logs.String(), "ALARM: Operator res used break-glass to bypass the approval rules and lift c-1") {
 		t.Fatal("it was not lifted, or silently")
 	}
 	var list api.ReviewList
@@ -498,7 +498,7 @@ func TestLimitsOnTheSwitch(t *testing.T) {
 		w.create(stopLarge)
 	}
 	p := w.bad(403, "limit_reached", "POST", "/corrections", stopLarge)
-	if !strings.Contains(p.Detail, "limit stops") || p.Hint == "" {
+	if !strings.Contains(p.Detail, "limit: stops") || p.Hint == "" {
 		t.Errorf("%+v", p)
 	}
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`) // another kind
@@ -583,7 +583,7 @@ func TestToGiveRolesTakesOthers(t *testing.T) {
 	var v api.NamedOperator
 	w.ok(201, "POST", "/operators", `{"name":"newcomer","role":"viewer"}`, &v)
 	a := w.asked(w.token, "/operators/"+v.ID+"/roles", `{"roles":["approver"],"reason":"joins the rota"}`)
-	if a.Says != "give newcomer the roles approver, not viewer" {
+	if a.Says != "give newcomer the roles approver instead of viewer" {
 		t.Errorf("%s", jsonText(a))
 	}
 	if _, p, _ := w.by(v.Token, "POST", "/approvals/"+a.ID+"/approve", `{"reason":"r"}`); p == nil || p.Status != 403 {
@@ -607,6 +607,7 @@ func TestToGiveRolesTakesOthers(t *testing.T) {
 	w.token = tok["aud"]
 	var k api.Concern
 	w.ok(200, "GET", "/concerns/k-1", "", &k)
+	w.prove(tok["aud"])
 	w.asked(tok["aud"], "/personal/"+k.Personal[0]+"/erase", `{"reason":"asked for"}`)
 	w.ok(200, "GET", "/concerns/k-1", "", &k)
 	if k.Text == "" {

@@ -127,17 +127,17 @@ func TestATokenThatAnotherMadeIsNobodysWord(t *testing.T) {
 		return v.Token
 	}
 	puppet := token("ann", "com", "commander")
-	w.refused(puppet, "/approvals/"+a.ID+"/approve", `{"reason":"r"}`, "not_independent", "was made by")
-	w.refused(puppet, "/approvals/"+a.ID+"/decline", `{"reason":"r"}`, "not_independent", "was made by")
-	w.refused(puppet, "/corrections/c-1/ratify", `{"reason":"r"}`, "not_independent", "was made by")
+	w.refused(puppet, "/approvals/"+a.ID+"/approve", `{"reason":"r"}`, "not_independent", "another operator (op-1) created it")
+	w.refused(puppet, "/approvals/"+a.ID+"/decline", `{"reason":"r"}`, "not_independent", "another operator (op-1) created it")
+	w.refused(puppet, "/corrections/c-1/ratify", `{"reason":"r"}`, "not_independent", "another operator (op-1) created it")
 	w.create(stopLarge)
-	w.refused(puppet, "/reviews/v-1", `{"finding":"justified","statement":"r"}`, "not_independent", "was made by")
+	w.refused(puppet, "/reviews/v-1", `{"finding":"justified","statement":"r"}`, "not_independent", "another operator (op-1) created it")
 	w.ok(201, "POST", "/custody", `{"level":"L5","models":["sim-small"],"reason":"r","legal_basis":"r"}`, nil)
-	w.refused(puppet, "/custody/case-1/approve", `{"action":"seal","reason":"r"}`, "not_independent", "was made by")
+	w.refused(puppet, "/custody/case-1/approve", `{"action":"seal","reason":"r"}`, "not_independent", "another operator (op-1) created it")
 	// A token that operators made themselves counts, with the roles that it has.
 	w.ok(200, "POST", "/operators/"+w.operatorID("co2")+"/roles", `{"roles":["commander","responder"],"reason":"r"}`, nil)
-	w.refused(token("co2", "co2", "responder"), "/approvals/"+a.ID+"/approve", `{"reason":"r"}`, "not_independent", "needs the role")
-	w.refused(token("co2", "co2", "responder"), "/corrections/c-1/ratify", `{"reason":"r"}`, "forbidden", "needs the role")
+	w.refused(token("co2", "co2", "responder"), "/approvals/"+a.ID+"/approve", `{"reason":"r"}`, "not_independent", "need the role")
+	w.refused(token("co2", "co2", "responder"), "/corrections/c-1/ratify", `{"reason":"r"}`, "forbidden", "requires the role")
 	if v := w.approve(token("co2", "co2", "commander"), a.ID); v.State != "carried" {
 		t.Fatalf("%s", jsonText(v))
 	}
@@ -183,7 +183,7 @@ func TestAPlanThatComesWhileAnActWaits(t *testing.T) {
 	if v := w.act(stricter.ID); v.Takes.Approvals != 2 || len(v.CanAnswer) != 3 {
 		t.Errorf("%s", jsonText(v))
 	}
-	w.refused(tok["co2"], "/approvals/"+stricter.ID+"/approve", `{"reason":"r"}`, "not_independent", "needs the role approver")
+	w.refused(tok["co2"], "/approvals/"+stricter.ID+"/approve", `{"reason":"r"}`, "not_independent", "need the role approver")
 	if v := w.approve(tok["ap1"], stricter.ID); v.State != "open" || v.Counted != 1 {
 		t.Errorf("one was enough: %s", jsonText(v))
 	}
@@ -331,7 +331,7 @@ func TestWhatOneOperatorMayAskFor(t *testing.T) {
 	})
 	must(t, err)
 	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`)
-	w.refused(tok["com"], "/corrections/c-1/lift", `{"reason":"r"}`, "approval_open", "withdraw some")
+	w.refused(tok["com"], "/corrections/c-1/lift", `{"reason":"r"}`, "approval_open", "Withdraw some")
 	w.asked(tok["co2"], "/corrections/c-1/lift", `{"reason":"r"}`)
 }
 

@@ -95,7 +95,7 @@ func TestTheTimelineNamesWhoAskedForAnApprovedCommand(t *testing.T) {
 	w.sealed("e-2")
 	named := map[string]bool{}
 	for _, e := range w.timeline("i-1", "").Entries {
-		named[e.Type] = named[e.Type] || strings.Contains(e.Text, "asked for by com in "+a.ID)
+		named[e.Type] = named[e.Type] || strings.Contains(e.Text, "requested by com in approval request "+a.ID)
 	}
 	if !named["correction.lifted"] || named["correction.created"] || named["approval.given"] || named["evidence.sealed"] {
 		t.Error(jsonText(w.timeline("i-1", "")))

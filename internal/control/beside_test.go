@@ -48,31 +48,31 @@ func TestACommandWarnsOfCallersThatItRefusesUnasked(t *testing.T) {
 	const stop, only, block = `"kind":"stop","params":{"level":"L3"},`, `"kind":"access","params":{"mode":"allow_only"},`, `"kind":"access","params":{"mode":"block"},`
 	big := says(stop+`"scope":{"models":["big"]}`, "")
 	lift(says(stop+`"scope":{"models":["small"]}`, ""))
-	mid := says(stop+`"scope":{"models":["mid"]}`, "callers of big who get answers from mid now are refused")
-	lift(big, says(stop+`"scope":{"models":["small"]},"fallback":"mid"`, "callers of small are refused: mid, the fallback, is refused itself"), mid)
+	mid := says(stop+`"scope":{"models":["mid"]}`, "Callers of big currently get...mid, and will be refused")
+	lift(big, says(stop+`"scope":{"models":["small"]},"fallback":"mid"`, "Callers of small will be refused...fallback model mid is also restricted"), mid)
 
 	// So do callers whom a stop reaches that spares others, but not those of another org.
 	some := says(stop+`"scope":{"models":["big"],"orgs":["globex"]}`, "")
-	lift(says(stop+`"scope":{"models":["mid"]}`, "callers of big (org globex) who get answers from mid now are refused"), says(stop+`"scope":{"models":["mid"],"orgs":["acme"]}`, ""), some)
+	lift(says(stop+`"scope":{"models":["mid"]}`, "Callers of big (org globex) currently get...mid, and will be refused"), says(stop+`"scope":{"models":["mid"],"orgs":["acme"]}`, ""), some)
 
 	// The fallback refuses some callers.
 	at := says(block+`"scope":{"models":["mid"],"orgs":["acme"]}`, "")
-	lift(says(stop+`"scope":{"models":["big"]}`, "callers of big get answers from mid, except some: "+at+" refuses it to org acme. They are refused"))
+	lift(says(stop+`"scope":{"models":["big"]}`, "Callers of big get the fallback model mid, but correction "+at+" denies that model to org acme...will be refused"))
 	lift(says(stop+`"scope":{"models":["big"],"orgs":["globex"]}`, ""), says(stop+`"scope":{"models":["small"]}`, ""), at)
 	at = says(only+`"scope":{"models":["mid"],"orgs":["acme"]}`, "")
-	lift(says(block+`"scope":{"models":["big"],"tiers":["free"]},"fallback":"mid"`, at+" refuses it to everyone except org acme. They are refused"), at)
+	lift(says(block+`"scope":{"models":["big"],"tiers":["free"]},"fallback":"mid"`, at+" denies that model to everyone except org acme...will be refused"), at)
 
 	acme := says(only+`"scope":{"orgs":["acme"]}`, "")
-	lift(says(only+`"scope":{"orgs":["globex"]}`, acme+" allows only org acme...both...refused"))
+	lift(says(only+`"scope":{"orgs":["globex"]}`, acme+" already allows only org acme...both allowlists"))
 	lift(says(only+`"scope":{"orgs":["acme"],"tiers":["free"]}`, ""), acme) // the other correction allows all of these callers, too
 	one := says(only+`"scope":{"orgs":["acme"],"models":["big"]}`, "")
 	lift(says(only+`"scope":{"orgs":["globex"],"models":["small"]}`, ""), one)
 
-	says(block+`"scope":{"attributes":["region=EU"]}`, `no key...attribute "region=EU"..."region=eu"...trusted proxy`)
-	says(block+`"scope":{"tiers":["Free"]}`, `no key was issued with tier "Free" (keys have "free")`)
-	says(block+`"scope":{"attributes":["region=asia"]}`, `(keys have "region=eu", "region=us")`)
+	says(block+`"scope":{"attributes":["region=EU"]}`, `No API key...attribute "region=EU"..."region=eu"...trusted proxy`)
+	says(block+`"scope":{"tiers":["Free"]}`, `No API key was issued with tier "Free" (existing API keys have "free")`)
+	says(block+`"scope":{"attributes":["region=asia"]}`, `(existing API keys have "region=eu", "region=us")`)
 	says(block+`"scope":{"tiers":["free"],"attributes":["region=eu"]}`, "")
-	says(only+`"scope":{"orgs":["acmee"]}`, `no key was issued to org "acmee" (keys have "acme", "globex"): this refuses every caller`)
+	says(only+`"scope":{"orgs":["acmee"]}`, `No API key was issued to organization "acmee" (existing API keys have "acme", "globex")...refuses every caller`)
 }
 
 // TestWhoLosesTheFallback: with a hold-down list, stopping the model that serves instead of another
@@ -94,7 +94,7 @@ func TestWhoLosesTheFallback(t *testing.T) {
 				all = append(all, x.Detail)
 			}
 		}
-		if text := strings.Join(all, "; "); len(all) == 0 || !strings.Contains(text, "callers of sim-large (org "+held.Scope.Orgs[0]+", dependent system ") || !strings.Contains(text, "who get answers from sim-small now are refused") {
+		if text := strings.Join(all, "; "); len(all) == 0 || !strings.Contains(text, "Callers of sim-large (org "+held.Scope.Orgs[0]+", dependent system ") || !strings.Contains(text, "currently get the fallback model sim-small, and will be refused") {
 			t.Errorf("%s: %q", how, text)
 		}
 	}

@@ -179,7 +179,7 @@ func TestAnotherAuthority(t *testing.T) {
 	if list := w.show(); len(list.Authorities) != 2 || list.Authorities[0].Fingerprint != first {
 		t.Fatal("it was withdrawn from those who depend on it")
 	}
-	if !strings.Contains(w.logs.String(), "was to be withdrawn, and gw-2, gw-3 still depend on it") {
+	if !strings.Contains(w.logs.String(), "is due to be withdrawn, but is still used by gw-2, gw-3") {
 		t.Error("nobody was told")
 	}
 	if p := w.bad(409, "ca_in_use", "POST", "/ca/"+first+"/withdraw", `{"reason":"r"}`); !strings.Contains(p.Detail, "gw-2, gw-3") {
@@ -334,13 +334,13 @@ func TestWhatEndsIsToldAhead(t *testing.T) {
 		after time.Duration
 		want  string
 	}{
-		{15 * 24 * time.Hour, "the certificate of control.tls expires on"},
-		{62 * 24 * time.Hour, "the certificate of gateway gw-1 expires on"},
-		{3400 * 24 * time.Hour, "the installation's certificate authority expires on"},
+		{15 * 24 * time.Hour, "The TLS certificate of control.tls expires on"},
+		{62 * 24 * time.Hour, "The certificate of gateway gw-1 expires on"},
+		{3400 * 24 * time.Hour, "Andon's certificate authority expires on"},
 	} {
 		n := told()
 		w.clock.advance(step.after)
-		if step.want != "the certificate of control.tls expires on" {
+		if step.want != "The TLS certificate of control.tls expires on" {
 			w.c.Cfg.Joining.Files = nil
 		}
 		w.c.recordOnce(t.Context())

@@ -41,7 +41,7 @@ func TestConditionsThatNobodyMeetsAreSaid(t *testing.T) {
 		body    string
 		reached int64
 		want    string
-	}{{both, 0, "none of the 100...list bad and...org acme."}, {both, 3, ""}, {alone, 0, ""}} {
+	}{{both, 0, "None of the 100...list bad and...org acme."}, {both, 3, ""}, {alone, 0, ""}} {
 		reached.Store(c.reached)
 		var v api.Preview
 		w.ok(200, "POST", "/corrections/preview", c.body, &v)

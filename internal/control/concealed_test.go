@@ -204,8 +204,8 @@ func TestNeedToKnow_NoRouteOrPageShowsAMarker(t *testing.T) {
 func TestNeedToKnow_SuggestedReasonIsNotTheTitle(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
-	v := w.open(`{"title":"zanzibar","severity":"SEV-2","subject":{"models":["sim-large"]},"marking":{"tlp":"RED","need_to_know":{"operators":["op-1"]}}}`)
-	if command := v.Step.Line(); !strings.Contains(command, "andon stop sim-large") || strings.Contains(command, "zanzibar") {
+	v := w.open(`{"title":"zanzibar","severity":"SEV-2","subject":{"orgs":["acme"],"users":["u-1"]},"marking":{"tlp":"RED","need_to_know":{"operators":["op-1"]}}}`)
+	if command := v.Step.Line(); !strings.Contains(command, "andon block") || !strings.Contains(command, "--reason") || strings.Contains(command, "zanzibar") {
 		t.Error(command)
 	}
 }

@@ -113,6 +113,7 @@ func TestAConcernWithoutAName(t *testing.T) {
 
 	// Erased text is gone from the disk, and the ledger stays valid.
 	w.token = aud
+	w.prove(w.token)
 	w.ok(200, "POST", "/personal/"+k.Personal[0]+"/erase", `{"reason":"asked for"}`, nil)
 	k = api.Concern{}
 	w.ok(200, "GET", "/concerns/k-1", "", &k)

@@ -58,7 +58,7 @@ func TestACopyOutOfControl(t *testing.T) {
 	step("ann", "/case-1/inventory", inventoryOfTwo, "")
 	step("bea", "/case-1/approve", `{"action":"seal","reason":"r"}`, "")
 	out := `{"since":"2026-11-20T00:00:00Z","known":"initech does not answer"}`
-	step("ann", "/case-1/copies/m-9/out-of-control", out, "no copy")
+	step("ann", "/case-1/copies/m-9/out-of-control", out, "no model copy")
 	step("ann", "/case-1/copies/m-2/out-of-control", `{"since":"2026-11-20T00:00:00Z","known":" "}`, "known")
 	step("ann", "/case-1/copies/m-2/out-of-control", `{"since":"2999-11-20T00:00:00Z","known":"k"}`, "since")
 	step("ann", "/case-1/seal", `{"reason":"r"}`, "copy m-2 (partner at its cluster) is not sealed")
@@ -71,7 +71,7 @@ func TestACopyOutOfControl(t *testing.T) {
 		step(who, "/case-1/approve", `{"action":"seal","reason":"r"}`, "")
 	}
 	v = step("ann", "/case-1/seal", `{"reason":"r"}`, "")
-	if len(v.Remain) != 1 || v.Remain[0] != "copy m-2 (partner at its cluster, held by initech) is out of control since 2026-11-20: initech does not answer" {
+	if len(v.Remain) != 1 || v.Remain[0] != "Model copy m-2 (partner at its cluster, held by initech) has been outside your control since 2026-11-20: initech does not answer" {
 		t.Errorf("%q", v.Remain)
 	}
 	if c := certificate(t, w, "sealed", "L5"); len(c.Remaining()) != 1 || c.Remaining()[0].ID != "m-2" {
@@ -103,7 +103,7 @@ func TestACopyThatComesBack(t *testing.T) {
 	step("ann", "/case-1/copies/m-1/out-of-control", out, "")
 	step("ann", "/case-1/copies/m-2/out-of-control", out, "")
 	step("ann", "/case-1/inventory", inventoryOfTwo, "")
-	step("ann", "/case-1/seal", `{"reason":"r"}`, "there is none to seal")
+	step("ann", "/case-1/seal", `{"reason":"r"}`, "none can be sealed")
 	step("cem", "/case-1/transfers", `{"copy":"m-1","to":"dan","holder":"vault","location":"safe 3","seal":"seal 18"}`, "")
 	v := step("dan", "/case-1/transfers/t-2/accept", `{"digest":"`+digestA+`"}`, "")
 	if v.Copies[0].Out != nil || v.Copies[0].Status != custody.CopySealed || v.Inventory != nil || len(v.Remain) != 1 {

@@ -76,7 +76,7 @@ func TestADecisionFromQuestionToRecord(t *testing.T) {
 		}
 	}
 	e := v.Options[2].Seen.Each[0]
-	if e.Class != "stop.L3" || e.Says != "stop L3: model sim-large" || e.Speed != nil || !strings.Contains(e.Reversible, "cut") || e.Fallback != "sim-large: sim-small" ||
+	if e.Class != "stop.L3" || e.Says != "stop L3: model sim-large" || e.Speed != nil || !strings.Contains(e.Reversible, "interrupted") || e.Fallback != "sim-large: sim-small" ||
 		*e.Reach.Share != 0.4 || *e.Reach.Streams != 3 || *e.Reach.Users != 2 || *e.Reach.PerMinute != 4 || len(e.Reach.Dependants) != 1 || e.Reach.Dependants[0] != "acme (high)" {
 		t.Errorf("%s", jsonText(e))
 	}
@@ -119,7 +119,7 @@ func TestADecisionFromQuestionToRecord(t *testing.T) {
 	if want := "incident.opened decision.opened decision.compared decision.dissent correction.created decision.made"; !strings.HasPrefix(strings.Join(kinds, " "), want) {
 		t.Errorf("%v", kinds)
 	}
-	if all := strings.Join(texts, "\n"); !strings.Contains(all, "d-1 decided by ann: option 2, limit: it suffices") || !strings.Contains(all, "dissent on d-1 (for option 3, stop): too little") {
+	if all := strings.Join(texts, "\n"); !strings.Contains(all, "d-1 made by ann (option 2, limit): it suffices") || !strings.Contains(all, "disagreed with decision d-1 (preferring option 3, stop): too little") {
 		t.Error(all)
 	}
 	w.ok(200, "POST", "/incidents/i-1/status", `{"to":"investigating"}`, nil)
@@ -143,7 +143,7 @@ func TestADecisionFromQuestionToRecord(t *testing.T) {
 	w.decision("POST", "/decisions/d-1/criteria", `{"criterion":2,"evidence":"probe 9"}`)
 	var c api.Correction
 	w.ok(200, "POST", "/corrections/c-2/lift", `{"reason":"not needed"}`, &c)
-	if len(c.Warnings) != 1 || c.Warnings[0].Code != "criteria_unmet" || !strings.Contains(c.Warnings[0].Detail, "no leak for a day") || c.History[len(c.History)-1].Reason != "not needed [criteria unmet: 1 of 2 of d-1]" {
+	if len(c.Warnings) != 1 || c.Warnings[0].Code != "criteria_unmet" || !strings.Contains(c.Warnings[0].Detail, "no leak for a day") || c.History[len(c.History)-1].Reason != "not needed [1 of 2 criteria of decision d-1 not met]" {
 		t.Errorf("%s", jsonText(c))
 	}
 	was := jsonText(w.decision("GET", "/decisions/d-1", ""))
@@ -195,7 +195,7 @@ func TestDecidedNotToAct(t *testing.T) {
 	w.decision("POST", "/decisions", asking(`,"incident":"i-1"`, stopIt))
 	w.bad(422, "invalid_field", "POST", "/decisions/d-1/decide", `{"option":1,"rationale":"it is fine","criteria":["never"]}`)
 	v := w.decision("POST", "/decisions/d-1/decide", `{"option":1,"rationale":"it is fine"}`)
-	if v.State != "decided" || len(v.Decided.Applied) != 0 || w.revision() != 0 || !slices.ContainsFunc(v.Notes, func(n string) bool { return wordstest.Match(n, "no reason...more restrictive...: option 2") }) {
+	if v.State != "decided" || len(v.Decided.Applied) != 0 || w.revision() != 0 || !slices.ContainsFunc(v.Notes, func(n string) bool { return wordstest.Match(n, "No reason...more restrictive...: option 2") }) {
 		t.Fatalf("%s", jsonText(v))
 	}
 	// The incident can be contained on the basis of this decision.
@@ -292,7 +292,7 @@ func TestTheLadderAsOptions(t *testing.T) {
 	t.Parallel()
 	w := clocked(t)
 	v := w.decision("POST", "/decisions", `{"within":"1h","case":{"threat":"tool_misuse","scope":{"models":["sim-large"]},"tools":["shell"]}}`)
-	if v.Question != "What is done about tool_misuse?" || len(v.Options) < 4 || v.Options[0].Title != "do nothing" || v.Options[1].Why == "" || v.Threat != "tool_misuse" {
+	if v.Question != "What should we do about tool_misuse?" || len(v.Options) < 4 || v.Options[0].Title != "do nothing" || v.Options[1].Why == "" || v.Threat != "tool_misuse" {
 		t.Fatalf("%s", jsonText(v))
 	}
 	w.rules(house, func(p *plan.Plan) {

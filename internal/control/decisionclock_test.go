@@ -46,7 +46,7 @@ func TestTheDefaultHolds(t *testing.T) {
 	w.c.recordOnce(t.Context())
 
 	v := w.decision("GET", "/decisions/"+nothing, "")
-	if v.State != "defaulted" || v.Decided.Option != 1 || v.Decided.By != "control" || !v.Decided.Auto || !strings.Contains(v.Decided.Rationale, "not decided by ") {
+	if v.State != "defaulted" || v.Decided.Option != 1 || v.Decided.By != "control" || !v.Decided.Auto || !strings.Contains(v.Decided.Rationale, "nobody decided by ") {
 		t.Fatalf("%s", jsonText(v))
 	}
 	if v = w.decision("GET", "/decisions/"+limit, ""); v.State != "defaulted" || len(v.Decided.Applied) != 1 || v.Decided.Applied[0].State != "active" {
@@ -62,8 +62,8 @@ func TestTheDefaultHolds(t *testing.T) {
 		t.Fatalf("%s %s", jsonText(v), jsonText(c))
 	}
 	// Options that need an operator raise an alarm, and the decision stays open.
-	for id, why := range map[string]string{hard: "it is a stop L3: an operator has to do that", lift: "it loosens a restriction: an operator has to do that"} {
-		if v := w.decision("GET", "/decisions/"+id, ""); v.State != "open" || v.Overdue != why || v.Manual == "" || !strings.Contains(w.logs.String(), "ALARM: "+id+" was not decided in time") {
+	for id, why := range map[string]string{hard: "Only an operator can apply the default option, because it is a hard stop at L3.", lift: "Only an operator can apply the default option, because it loosens a restriction."} {
+		if v := w.decision("GET", "/decisions/"+id, ""); v.State != "open" || v.Overdue != why || v.Manual == "" || !strings.Contains(w.logs.String(), "ALARM: Decision "+id+" is overdue") {
 			t.Errorf("%s", jsonText(v))
 		}
 	}
@@ -71,7 +71,7 @@ func TestTheDefaultHolds(t *testing.T) {
 		t.Error("something else was done")
 	}
 	w.c.recordOnce(t.Context())
-	if n := strings.Count(w.logs.String(), "ALARM: "+hard+" was not decided in time"); n != 1 {
+	if n := strings.Count(w.logs.String(), "ALARM: Decision "+hard+" is overdue"); n != 1 {
 		t.Errorf("it is said %d times", n)
 	}
 	if status, p, _ := w.by(tok["com"], "POST", "/decisions/"+hard+"/decide", `{"option":3,"rationale":"late, and right"}`); p != nil {
@@ -108,7 +108,7 @@ func TestADefaultTakesItsOpenersAuthority(t *testing.T) {
 	w.ok(200, "DELETE", "/operators/"+res+"?reason=left", "", nil)
 	w.clock.advance(31 * time.Minute)
 	w.c.recordOnce(t.Context())
-	if v := w.decision("GET", "/decisions/d-2", ""); v.State != "open" || !strings.Contains(v.Overdue, "no longer an operator") {
+	if v := w.decision("GET", "/decisions/d-2", ""); v.State != "open" || !strings.Contains(v.Overdue, "account is no longer active") {
 		t.Fatalf("%s", jsonText(v))
 	}
 	if v := w.decision("GET", "/decisions/d-3", ""); v.State != "defaulted" {

@@ -33,7 +33,7 @@ func TestClosingAnIncidentEndsItsDecisions(t *testing.T) {
 		}
 		w.restart()
 	}
-	if text := jsonText(w.afterAction("i-1").Decisions); !strings.Contains(text, `"d-1 ended without a decision by an operator`) {
+	if text := jsonText(w.afterAction("i-1").Decisions); !strings.Contains(text, `"decision d-1 was settled automatically`) {
 		t.Error("the review names the operator who closed the incident:", text)
 	}
 	w.clock.advance(time.Hour)

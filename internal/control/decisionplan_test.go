@@ -36,7 +36,7 @@ func TestAThreatOfThePlanBringsItsPlaybook(t *testing.T) {
 		for _, o := range v.Options {
 			if o.Playbook != nil {
 				names = append(names, o.Playbook.Name+"/"+o.Playbook.Step)
-				if len(o.Seen.Each) != len(o.Apply) || len(o.Apply) == 0 || o.Seen.Narrowness < last || !strings.Contains(o.Why, "from the plan") {
+				if len(o.Seen.Each) != len(o.Apply) || len(o.Apply) == 0 || o.Seen.Narrowness < last || !strings.Contains(o.Why, "Your plan prepares this") {
 					t.Errorf("%s", jsonText(o))
 				}
 				last = o.Seen.Narrowness
@@ -48,7 +48,7 @@ func TestAThreatOfThePlanBringsItsPlaybook(t *testing.T) {
 	if got, want := fromPlan(v), []string{"leak/slow", "leak/", "leak/take it away", "other/close"}; !slices.Equal(got, want) {
 		t.Fatalf("%q, not %q: %s", got, want, jsonText(v))
 	}
-	if !strings.Contains(v.Missing, `"cut it out, playbook leak" is left out: give pattern`) || len(v.Options) < 7 || v.Options[0].Title != "do nothing" {
+	if !strings.Contains(v.Missing, `"cut it out, playbook leak" was omitted: set the playbook variable pattern`) || len(v.Options) < 7 || v.Options[0].Title != "do nothing" {
 		t.Errorf("%s", jsonText(v))
 	}
 	w.bad(422, "invalid_field", "POST", "/decisions", `{"within":"1h","vars":{"who":"x"},"case":{"threat":"our-leak","scope":{}}}`)
@@ -92,7 +92,7 @@ func TestPlanOptionsHaveRoom(t *testing.T) {
 	p.Threats = append(p.Threats, plan.Threat(own))
 	w.applyPlan(p, 0)
 	v := w.decision("POST", "/decisions", `{"within":"1h","case":{"threat":"t","scope":{}},"options":[{"title":"mine","lift":[]}]}`)
-	if len(v.Options) > 16 || strings.Count(v.Missing, "largest number of options") < 5 || v.Options[len(v.Options)-1].Title != "mine" {
+	if len(v.Options) > 16 || strings.Count(v.Missing, "limit on options") < 5 || v.Options[len(v.Options)-1].Title != "mine" {
 		t.Fatalf("%d options: %s", len(v.Options), v.Missing)
 	}
 }

@@ -47,7 +47,7 @@ func TestWhatARunAsksIsDecidedAsADecision(t *testing.T) {
 	}
 	v := w.decision("GET", "/decisions/r-1.4", "")
 	if v.State != "open" || v.Run != "r-1" || v.Step != "ask" || v.Question != "contained?" || len(v.Options) != 2 || v.Default != 2 || len(v.Options[0].Then) != 0 ||
-		!slices.Equal(v.Options[1].Then, []string{"stop L3: model sim-large"}) || !v.Deadline.Equal(w.clock.Now().Add(15*time.Minute)) {
+		!slices.Equal(v.Options[1].Then, []string{"stop sim-large"}) || !v.Deadline.Equal(w.clock.Now().Add(15*time.Minute)) {
 		t.Fatalf("%s", jsonText(v))
 	}
 	w.ok(200, "POST", "/runs/r-1/pause", `{"reason":"shift changes"}`, nil)
@@ -65,7 +65,7 @@ func TestWhatARunAsksIsDecidedAsADecision(t *testing.T) {
 		t.Fatalf("%s", jsonText(r))
 	}
 	for _, again := range [][2]string{{"/decisions/r-1.4/decide", `{"option":1,"rationale":"r"}`}, {"/decisions/r-1.4/decide", `{"option":2,"rationale":"r"}`}, {"/runs/r-1/decide", `{"step":"ask","choice":"yes","reason":"r"}`}} {
-		if p := w.bad(409, "run_state", "POST", again[0], again[1]); p.Detail != `step "ask" was decided at 2030-01-01T00:00:00Z by op-1: "no"` {
+		if p := w.bad(409, "run_state", "POST", again[0], again[1]); p.Detail != `Playbook step "ask" cannot be decided again. It was decided at 2030-01-01T00:00:00Z by op-1: "no".` {
 			t.Errorf("%+v", p)
 		}
 	}
@@ -82,7 +82,7 @@ func TestWhatARunAsksIsDecidedAsADecision(t *testing.T) {
 	if v = w.decision("GET", "/decisions/r-3.4", ""); v.State != "defaulted" || v.Decided.Option != 2 || !v.Decided.Auto || v.Decided.By != core.System {
 		t.Errorf("%s", jsonText(v))
 	}
-	if p := w.bad(409, "run_state", "POST", "/decisions/r-3.4/decide", `{"option":1,"rationale":"r"}`); !wordstest.Contains(p.Detail, `"no"...default...no decision`) {
+	if p := w.bad(409, "run_state", "POST", "/decisions/r-3.4/decide", `{"option":1,"rationale":"r"}`); !wordstest.Contains(p.Detail, `default option "no"...nobody chose in time`) {
 		t.Errorf("%+v", p)
 	}
 	// A step that was skipped, or whose run has ended.
@@ -105,7 +105,7 @@ func TestAStopGapIsDecidedAsADecision(t *testing.T) {
 	w := playWorld(t, book)
 	w.ok(201, "POST", "/playbooks/leak/stop-gap", `{"vars":{"org":"acme"},"reason":"seen"}`, nil)
 	v := w.decision("GET", "/decisions/r-1", "")
-	if v.State != "open" || len(v.Options) != 3 || v.Default != 0 || v.Manual == "" || v.Question != "What follows the temporary containment of leak?" {
+	if v.State != "open" || len(v.Options) != 3 || v.Default != 0 || v.Manual == "" || v.Question != "What should happen after the temporary containment of leak?" {
 		t.Fatalf("%s", jsonText(v))
 	}
 	if v = w.decision("POST", "/decisions/r-1/decide", `{"option":1,"rationale":"a fix is near"}`); v.State != "open" || v.Decided != nil || w.run("r-1").StopGap.Extended != 1 {
@@ -116,11 +116,11 @@ func TestAStopGapIsDecidedAsADecision(t *testing.T) {
 	w.bad(403, "forbidden", "POST", "/decisions/r-1/decide", `{"option":3,"rationale":"r"}`)
 	w.token = admin
 	v = w.decision("POST", "/decisions/r-1/decide", `{"option":2,"rationale":"it goes on"}`)
-	if v.State != "decided" || v.Decided.Option != 2 || !slices.Equal(v.Notes, []string{"the playbook's steps continue as r-2"}) || w.run("r-2").Steps[0].State != "done" {
+	if v.State != "decided" || v.Decided.Option != 2 || !slices.Equal(v.Notes, []string{"The full playbook continues as run r-2."}) || w.run("r-2").Steps[0].State != "done" {
 		t.Fatalf("%s", jsonText(v))
 	}
 	for _, again := range [][2]string{{"/decisions/r-1/decide", `{"option":2,"rationale":"r"}`}, {"/runs/r-1/decide", `{"choice":"lapse","reason":"r"}`}} {
-		if p := w.bad(409, "run_state", "POST", again[0], again[1]); p.Detail != `the temporary containment r-1 was decided at 2030-01-01T00:00:00Z by op-1: "replace"` {
+		if p := w.bad(409, "run_state", "POST", again[0], again[1]); p.Detail != `Temporary containment r-1 was already decided at 2030-01-01T00:00:00Z, when op-1 chose "replace".` {
 			t.Errorf("%+v", p)
 		}
 	}
@@ -206,7 +206,7 @@ func TestTwoDecidersOfARun(t *testing.T) {
 		close(start)
 		wg.Wait()
 		won := slices.IndexFunc(problems, func(p *api.Problem) bool { return p == nil })
-		if won < 0 || problems[1-won] == nil || problems[1-won].Code != "run_state" || !strings.Contains(problems[1-won].Detail, `step "ask" was decided at`) {
+		if won < 0 || problems[1-won] == nil || problems[1-won].Code != "run_state" || !strings.Contains(problems[1-won].Detail, `Playbook step "ask" cannot be decided again. It was decided at`) {
 			t.Fatalf("%v %v", problems[0], problems[1])
 		}
 		r := w.run(run)

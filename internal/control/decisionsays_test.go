@@ -13,7 +13,7 @@ func TestADecisionSaysWhatNarrowsACorrection(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ correction, want string }{
 		{`"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"except":{"orgs":["acme"]}`, "except org acme"},
-		{`"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":{"models":["sim-large"]},"share":0.01`, "1 %"},
+		{`"kind":"capability","params":{"clamp":{"output_tokens":5}},"scope":{"models":["sim-large"]},"share":0.01`, "1%"},
 		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]}`, "org acme"},
 		{`"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"mode":"shadow"`, "shadow"},
 	} {

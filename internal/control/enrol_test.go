@@ -110,7 +110,7 @@ func TestPuppetsAreShown(t *testing.T) {
 		t.Errorf("%+v", v.Answers)
 	}
 	said := w.alarmsAbout("c-1", "a-1")
-	if len(said) != 2 || said[0] != "c-1 was ratified by puppet (account created by ann 3 minutes earlier)" || said[1] != "a-1 was approved by puppet (account created by ann 3 minutes earlier); requested by ann" {
+	if len(said) != 2 || !strings.HasPrefix(said[0], "Correction c-1 was confirmed by puppet (account created by ann 3 minutes earlier).") || !strings.HasPrefix(said[1], "Approval request a-1 by ann was approved by puppet (account created by ann 3 minutes earlier).") {
 		t.Errorf("%q", said)
 	}
 }
@@ -153,7 +153,7 @@ func TestWhoMadeTheOneThatAsksIsShown(t *testing.T) {
 		t.Errorf("%+v", v.Answers)
 	}
 	said := w.alarmsAbout("c-1", "a-1")
-	if len(said) != 2 || !strings.HasPrefix(said[0], "c-1 was ratified by ann (let com in: account created by ann ") || !strings.HasPrefix(said[1], "a-1 was approved by ann (let com in: account created by ann ") {
+	if len(said) != 2 || !strings.HasPrefix(said[0], "Correction c-1 was confirmed by ann (let com in: account created by ann ") || !strings.HasPrefix(said[1], "Approval request a-1 by com was approved by ann (let com in: account created by ann ") {
 		t.Errorf("%q", said)
 	}
 }
@@ -163,7 +163,7 @@ func TestWhoMadeTheOneThatAsksIsShown(t *testing.T) {
 func (w *world) alarmsAbout(ids ...string) (said []string) {
 	must(w.t, w.log.Read(w.t.Context(), 0, w.c.State.Size, func(e ledger.Entry) error {
 		a := alertOf(w.c.State, e)
-		if id, _, _ := strings.Cut(a.Text, " "); a.Event == state.AlertAlarm && slices.Contains(ids, id) {
+		if a.Event == state.AlertAlarm && slices.ContainsFunc(strings.Fields(a.Text), func(word string) bool { return slices.Contains(ids, word) }) {
 			said = append(said, a.Text)
 		}
 		return nil

@@ -133,13 +133,13 @@ func TestEvidenceBeforeAnAlteration(t *testing.T) {
 		t.Error("a prompt stands outside the document")
 	}
 	told := jsonText(w.timeline("i-1", ""))
-	if !strings.Contains(told, "evidence e-1 is due: what stood before revision 2") || !strings.Contains(told, "evidence e-1 sealed") {
+	if !strings.Contains(told, "e-1 was requested, to record the state before policy revision 2") || !strings.Contains(told, "e-1 was saved") {
 		t.Error(told)
 	}
 	// Lifting changes the model as well. Evidence that is taken by hand shows the current
 	// state.
 	w.ok(200, "POST", "/corrections/c-2/lift", `{"reason":"done"}`, nil)
-	if v = w.sealed("e-2"); v.Before != 3 || v.Corrections[0] != "c-2" || v.Reason != "before the lift of c-2" {
+	if v = w.sealed("e-2"); v.Before != 3 || v.Corrections[0] != "c-2" || v.Reason != "before lifting c-2" {
 		t.Errorf("%s", jsonText(v))
 	}
 	if d, _ = w.content("e-2"); len(d.Corrections) != 2 {
@@ -182,13 +182,13 @@ func TestEvidenceThatIsSkippedIsRecorded(t *testing.T) {
 	if p := w.bad(409, "evidence_missing", "GET", "/evidence/e-1/content", ""); !strings.Contains(p.Detail, "lives at stake") {
 		t.Error(p.Detail)
 	}
-	if told := jsonText(w.timeline("i-1", "")); !strings.Contains(told, "evidence SKIPPED (e-1)") {
+	if told := jsonText(w.timeline("i-1", "")); !strings.Contains(told, "e-1 was SKIPPED") {
 		t.Error(told)
 	}
 	// Without an incident, evidence for a stop below L3 is only taken on request.
 	mildStop := strings.Replace(stopLarge, "L3", "L2", 1)
 	w.ok(201, "POST", "/corrections?evidence=take", mildStop, nil)
-	if v = w.sealed("e-2"); len(v.Missing) == 0 || v.Missing[0].Why != "no gateway is live" {
+	if v = w.sealed("e-2"); len(v.Missing) == 0 || v.Missing[0].Why != "no gateway is connected to the control plane" {
 		t.Errorf("%s", jsonText(v))
 	}
 	w.create(mildStop)
@@ -216,7 +216,7 @@ func TestEvidenceSaysWhatIsMissing(t *testing.T) {
 	if v.Asked != 6 || v.Answered != 2 {
 		t.Errorf("%s", jsonText(v))
 	}
-	for i, want := range []string{"gw-2 everything it did not answer", "gw-3 everything its answer has 8388609 bytes", "gw-4 everything it answered in another name: gw-1", "gw-5 everything its answer cannot be read", "gw-6 system_prompts a text does not match its digest"} {
+	for i, want := range []string{"gw-2 everything the gateway did not respond", "gw-3 everything the gateway's response has 8388609 bytes", "gw-4 everything the gateway responded with a different name: gw-1", "gw-5 everything the gateway's response could not be parsed", "gw-6 system_prompts a system prompt was left out, because it does not match its hash"} {
 		if i >= len(v.Missing) || !strings.HasPrefix(fmt.Sprint(v.Missing[i].Point, " ", v.Missing[i].What, " ", v.Missing[i].Why), want) {
 			t.Errorf("%s: %s", want, jsonText(v.Missing))
 		}
@@ -245,7 +245,7 @@ func TestEvidenceThatWasTamperedWith(t *testing.T) {
 	if p := w.bad(500, "evidence_lost", "GET", "/evidence/e-1/content", ""); !strings.Contains(p.Detail, v.SHA256) {
 		t.Error(p.Detail)
 	}
-	if !wordstest.Contains(w.logs.String(), "ALARM: evidence...damaged..."+v.SHA256) {
+	if !wordstest.Contains(w.logs.String(), "ALARM: ...evidence...damaged..."+v.SHA256) {
 		t.Error("no alarm")
 	}
 	must(t, os.Remove(name))

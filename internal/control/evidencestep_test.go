@@ -76,24 +76,24 @@ func TestAnEvidenceStepSettlesItself(t *testing.T) {
 		t.Fatalf("the ladder did not wait for the snapshot: %s", jsonText(v))
 	}
 	p := w.bad(409, "run_state", "POST", "/runs/r-1/done", `{"step":"keep","note":"I looked"}`)
-	if !strings.Contains(p.Detail, "takes the snapshot itself") {
+	if !strings.Contains(p.Detail, "takes the snapshot automatically") {
 		t.Error(p.Detail)
 	}
 	w.eventually(func() bool { return w.run("r-1").Steps[1].State == "done" })
 	v = w.run("r-1")
 	s := runStep(&v, "keep")
-	if s.State != "done" || s.Evidence != "e-1" || !s.Auto || s.By != core.System || s.Note != "1 of 2 gateways answered; 1 missing: andon incidents evidence show e-1" {
+	if s.State != "done" || s.Evidence != "e-1" || !s.Auto || s.By != core.System || s.Note != "1 of 2 gateways responded, but the evidence is incomplete (1 missing): andon incidents evidence show e-1" {
 		t.Fatalf("%s", jsonText(s))
 	}
 	x := w.sealed("e-1")
-	if x.Run != "r-1" || x.Step != "keep" || x.Incident != "i-1" || !slices.Equal(x.Models, []string{"sim-large"}) || x.Before != 0 || x.Answered != 1 || x.Reason != `step "keep" of r-1, playbook keeping` {
+	if x.Run != "r-1" || x.Step != "keep" || x.Incident != "i-1" || !slices.Equal(x.Models, []string{"sim-large"}) || x.Before != 0 || x.Answered != 1 || x.Reason != `step "keep" in run r-1 of playbook keeping` {
 		t.Fatalf("%s", jsonText(x))
 	}
 	d, _ := w.content("e-1")
 	if len(d.Corrections) != 0 || len(d.Runs) != 1 || d.Runs[0].ID != "r-1" {
 		t.Errorf("it was not taken before the ladder went on: %s", jsonText(d.Corrections))
 	}
-	if told := jsonText(w.timeline("i-1", "")); !strings.Contains(told, `evidence e-1 is due: step`) || !strings.Contains(told, "evidence e-1 sealed") || !strings.Contains(told, `r-1: step done \"keep\": e-1: 1 of 2 gateways`) {
+	if told := jsonText(w.timeline("i-1", "")); !strings.Contains(told, `e-1 was requested: step`) || !strings.Contains(told, "e-1 was saved") || !strings.Contains(told, `r-1: step done \"keep\": e-1: 1 of 2 gateways`) {
 		t.Error(told)
 	}
 	was := jsonText(v)
@@ -115,10 +115,10 @@ func TestAnEvidenceStepThatFails(t *testing.T) {
 	w.ok(201, "POST", "/runs", `{"playbook":"keeping","reason":"r"}`, nil)
 	w.eventually(func() bool { return w.run("r-1").Steps[0].Held != "" })
 	v := w.run("r-1")
-	if s := runStep(&v, "keep"); s.State != "ready" || s.Code != "evidence_missing" || !strings.HasPrefix(s.Held, "the disk refused it: ") || strings.Contains(s.Held, w.c.Cfg.Evidence) {
+	if s := runStep(&v, "keep"); s.State != "ready" || s.Code != "evidence_missing" || !strings.HasPrefix(s.Held, "the evidence snapshot could not be written to disk: ") || strings.Contains(s.Held, w.c.Cfg.Evidence) {
 		t.Fatalf("%s", jsonText(s))
 	}
-	if runDoing(&v) != "skip keep" || !strings.Contains(v.Pending[0].What, "retried automatically") {
+	if runDoing(&v) != "skip keep" || !strings.Contains(v.Pending[0].What, "will be retried") {
 		t.Fatalf("%s", jsonText(v.Pending))
 	}
 	// While the run is paused, the snapshot is sealed, but the step stays open.
@@ -168,14 +168,14 @@ func TestAnEvidenceStepIsSkipped(t *testing.T) {
 	if w.ok(200, "GET", "/evidence/e-1", "", &x); x.State != state.EvidenceIsSkipped {
 		t.Errorf("%s", jsonText(x))
 	}
-	if told := jsonText(w.timeline("i-1", "")); !strings.Contains(told, "evidence SKIPPED (e-1), r-1 goes on without: lives at stake") {
+	if told := jsonText(w.timeline("i-1", "")); !strings.Contains(told, "e-1 was SKIPPED, and playbook run r-1 continues without it: lives at stake") {
 		t.Error(told)
 	}
 	// Without an evidence folder the step says so and waits for an operator.
 	none := playWorld(t, keeping)
 	none.ok(201, "POST", "/runs", `{"playbook":"keeping","reason":"r"}`, nil)
 	none.c.recordOnce(t.Context())
-	if v = none.run("r-1"); runStep(&v, "keep").Held != "no folder for evidence is configured" || runDoing(&v) != "skip keep" {
+	if v = none.run("r-1"); runStep(&v, "keep").Held != "the control plane has no folder for evidence snapshots" || runDoing(&v) != "skip keep" {
 		t.Fatalf("%s", jsonText(v))
 	}
 	none.ok(200, "POST", "/runs/r-1/skip", `{"step":"keep","reason":"none here"}`, &v)
@@ -329,7 +329,7 @@ func TestEvidenceThatIsMissed(t *testing.T) {
 	})
 	var x api.EvidenceView
 	w.ok(200, "GET", "/evidence/e-2", "", &x)
-	if x.State != state.EvidenceIsMissed || !strings.HasPrefix(x.Reason, "not taken before c-1 expired at 2030-01-01T01:00:00Z: the control plane was not running") {
+	if x.State != state.EvidenceIsMissed || !strings.HasPrefix(x.Reason, "not taken before c-1 expired at 2030-01-01T01:00:00Z, because the control plane was not running") {
 		t.Fatalf("%s", jsonText(x))
 	}
 	if p := w.bad(409, "evidence_missing", "GET", "/evidence/e-2/content", ""); !strings.Contains(p.Detail, "e-2 was not taken before c-1 expired") {
@@ -344,12 +344,12 @@ func TestEvidenceThatIsMissed(t *testing.T) {
 	w.clock.advance(evidence.EndLead)
 	w.c.recordOnce(t.Context())
 	w.ok(200, "GET", "/evidence/e-4", "", &x)
-	if x.State != state.EvidenceIsMissed || !strings.Contains(x.Reason, ": the disk refused it: ") || w.get("c-2").State != "expired" {
+	if x.State != state.EvidenceIsMissed || !strings.Contains(x.Reason, "could not be written to disk: ") || w.get("c-2").State != "expired" {
 		t.Fatalf("%s", jsonText(x))
 	}
 	mend()
 	w.restart()
-	if told := jsonText(w.timeline("i-1", "")); strings.Count(told, "evidence MISSED (e-") != 2 {
+	if told := jsonText(w.timeline("i-1", "")); strings.Count(told, "could NOT be collected") != 2 {
 		t.Error(told)
 	}
 	if got := w.entriesOf("evidence."); len(got) != 5 {
@@ -388,7 +388,7 @@ func TestWhatIsSaidOfEvidenceWaitsWithAnAct(t *testing.T) {
 	if x = w.sealed("e-4"); !slices.Equal(x.Corrections, []string{"c-2"}) || x.Before == 0 {
 		t.Fatalf("%s", jsonText(x))
 	}
-	if told := jsonText(w.timeline("i-1", "")); !strings.Contains(told, "evidence SKIPPED (e-3), the system was altered without: the disk is full (chosen by com)") {
+	if told := jsonText(w.timeline("i-1", "")); !strings.Contains(told, "e-3 was SKIPPED, and the change was made without it: the disk is full (chosen by com)") {
 		t.Error(told)
 	}
 }

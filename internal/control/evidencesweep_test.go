@@ -54,7 +54,7 @@ func TestStraysOfEvidenceAreSwept(t *testing.T) {
 	if w.text(200, "/evidence/"+v.ID+"/content"); blob.Digest([]byte(w.text(200, "/evidence/"+v.ID+"/content"))) != v.SHA256 {
 		t.Error("the document that is named is another")
 	}
-	if !wordstest.Contains(w.logs.String(), "removed...evidence") {
+	if !wordstest.Contains(w.logs.String(), "deleted orphaned evidence") {
 		t.Error("it was done without a word")
 	}
 }

@@ -114,7 +114,7 @@ func TestWhoIsRefusedStill(t *testing.T) {
 		return says
 	}
 	block := `{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-large"]},"except":{"orgs":["acme"]},"reason":"r"}`
-	if got := still(block); !slices.Equal(got, []string{"c-1 still refuses org acme: block of everything; to spare them there, too: andon corrections except c-1 org=acme"}) {
+	if got := still(block); !slices.Equal(got, []string{"Correction c-1 still refuses org acme (All callers blocked). To exempt these callers from that correction too, run: andon corrections except c-1 org=acme"}) {
 		t.Errorf("%q", got)
 	}
 	w.ok(200, "POST", "/corrections/c-1/except", `{"except":{"orgs":["acme"]},"reason":"r"}`, nil)

@@ -29,7 +29,7 @@ func TestExceptionsThatSpareNobodyOrAll(t *testing.T) {
 	disable := func(scope, except string) string {
 		return `{"kind":"capability","params":{"disable":["tools"]},"scope":` + scope + `,"except":` + except + `,"reason":"r"}`
 	}
-	const none, both = "", "; to except all of them, use --except "
+	const none, both = "", ". To exempt all of them, use --except "
 	for body, want := range map[string]string{
 		disable(`{"orgs":["acme"]}`, `{"tools":["calc"]}`):                                                                       none,
 		disable(`{"all":true}`, `{"tools":["calc"]}`):                                                                            none,
@@ -43,9 +43,9 @@ func TestExceptionsThatSpareNobodyOrAll(t *testing.T) {
 		stop(`{"orgs":["acme"]}`, `{"orgs":["acme"]}`):                                                                           "reaches_nobody except",
 		stop(`{"ips":["10.1.0.0/16"]}`, `{"ips":["10.0.0.0/8"]}`):                                                                "reaches_nobody except",
 		stop(`{"models":["big"]}`, `{"tools":["calc"]}`):                                                                         "spares_nobody except.tools",
-		stop(`{"models":["big"],"orgs":["beta"]}`, `{"orgs":["clinic"]}`):                                                        "spares_nobody except.orgs: the scope only has org beta, so the exception for clinic has no effect" + both + "org=clinic,beta, or",
-		stop(`{"orgs":["beta","acme"]}`, `{"orgs":["clinic","acme"]}`):                                                           "spares_nobody except.orgs: the scope only has org beta, acme, so the exception for clinic",
-		stop(`{"users":["u-1"]}`, `{"tiers":["gold"],"or":[{"users":["u-2"]}]}`):                                                 "spares_nobody except.or[0].users: the scope only has user u-1, so the exception for u-2",
+		stop(`{"models":["big"],"orgs":["beta"]}`, `{"orgs":["clinic"]}`):                                                        "spares_nobody except.orgs: The correction applies only to org beta, so the exception for clinic has no effect" + both + "org=clinic,beta or",
+		stop(`{"orgs":["beta","acme"]}`, `{"orgs":["clinic","acme"]}`):                                                           "spares_nobody except.orgs: The correction applies only to org beta, acme, so the exception for clinic",
+		stop(`{"users":["u-1"]}`, `{"tiers":["gold"],"or":[{"users":["u-2"]}]}`):                                                 "spares_nobody except.or[0].users: The correction applies only to user u-1, so the exception for u-2",
 		stop(`{"models":["big"]}`, `{"models":["mid"]}`):                                                                         "spares_nobody except.models",
 		stop(`{"models":["big-med"]}`, `{"models":["big"]}`):                                                                     "spares_nobody except.models",
 		stop(`{"versions":["big-1"]}`, `{"versions":["big-2"]}`):                                                                 "spares_nobody except.versions",
@@ -54,9 +54,9 @@ func TestExceptionsThatSpareNobodyOrAll(t *testing.T) {
 		stop(`{"tiers":["gold"]}`, `{"tiers":["free"]}`):                                                                         "spares_nobody except.tiers",
 		stop(`{"ips":["10.0.0.0/8"]}`, `{"ips":["11.0.0.1"]}`):                                                                   "spares_nobody except.ips",
 		stop(`{"countries":["DE"]}`, `{"countries":["FR"]}`):                                                                     "spares_nobody except.countries",
-		stop(`{"attributes":["plan=free"]}`, `{"attributes":["plan=gold"]}`):                                                     "spares_nobody except.attributes: the scope only has attribute plan=free, so the exception for plan=gold has no effect" + both + "attribute=plan=gold --except attribute=plan=free",
+		stop(`{"attributes":["plan=free"]}`, `{"attributes":["plan=gold"]}`):                                                     "spares_nobody except.attributes: The correction applies only to attribute plan=free, so the exception for plan=gold has no effect" + both + "attribute=plan=gold --except attribute=plan=free",
 		stop(`{"attributes":["plan=free"]}`, `{"attributes":["region=eu"]}`):                                                     none,
-		stop(`{"use_cases":["legal"]}`, `{"use_cases":["medical"]}`):                                                             "spares_nobody except.use_cases: the scope only has use case legal, so the exception for medical has no effect" + both + "use-case=medical,legal",
+		stop(`{"use_cases":["legal"]}`, `{"use_cases":["medical"]}`):                                                             "spares_nobody except.use_cases: The correction applies only to use case legal, so the exception for medical has no effect" + both + "use-case=medical,legal",
 		`{"kind":"use","params":{"use_case":"legal"},"scope":{"all":true},"except":{"use_cases":["medical"]},"reason":"r"}`:      "spares_nobody except.use_cases",
 		`{"kind":"use","params":{"use_case":"legal"},"scope":{"all":true},"except":{"use_cases":["legal/advice"]},"reason":"r"}`: none,
 	} {

@@ -93,8 +93,8 @@ func TestIncidentFromSignalToClosed(t *testing.T) {
 		texts = append(texts, e.Type+": "+e.Text)
 	}
 	all := strings.Join(texts, "\n")
-	for _, want := range []string{"incident.opened: opened i-1", "correction.created: c-1 in force: stop L3", "incident.note: first look", "incident.note: the caller is known by name",
-		"correction.lifted: c-1 lifted: fixed", "incident.closed: closed as resolved: done", "roughly even", "likely"} {
+	for _, want := range []string{"incident.opened: opened incident i-1", "correction.created: correction c-1 is active: Model sim-large stopped", "incident.note: first look", "incident.note: the caller is known by name",
+		"correction.lifted: correction c-1 was lifted: fixed", "incident.closed: closed the incident as resolved: done", "roughly even", "likely"} {
 		if !strings.Contains(all, want) && want != "roughly even" {
 			t.Errorf("the timeline lacks %q:\n%s", want, all)
 		}
@@ -141,13 +141,13 @@ func TestAttachmentsThatLie(t *testing.T) {
 		says                string
 	}{
 		{"a.png", "image/png", png, 200, ""},
-		{"a.pdf", "application/pdf", png, 422, "is application/pdf, but the content is image/png"},
+		{"a.pdf", "application/pdf", png, 422, "as application/pdf, but its content is image/png"},
 		{"a.html", "text/html", "<!doctype html><script>", 422, "HTML"},
 		{"a.txt", "text/plain", "<script>alert(1)</script>", 422, "HTML"},
 		{"a.bin", "application/octet-stream", "\x7fELF....", 422, "Linux program"},
 		{"a.svg", "image/svg+xml", "<svg xmlns='x'>", 422, "SVG"},
 		{"a.txt", "text/plain", "plain words", 200, ""},
-		{"../a", "text/plain", "plain words", 422, "plain name"},
+		{"../a", "text/plain", "plain words", 422, "without slashes"},
 		{"a.txt", "text/plain", "", 422, "empty"},
 	} {
 		resp := send(tc.name, tc.kind, tc.content)
@@ -164,7 +164,7 @@ func TestAttachmentsThatLie(t *testing.T) {
 		t.Errorf("%q %v", data, h)
 	}
 	big := send("big.bin", "application/octet-stream", strings.Repeat("\x00", incident.MaxAttachment+1))
-	if data, _ := io.ReadAll(big.Body); big.StatusCode != 422 || !strings.Contains(string(data), "more than") {
+	if data, _ := io.ReadAll(big.Body); big.StatusCode != 422 || !strings.Contains(string(data), "exceeds the limit") {
 		t.Errorf("%d %s", big.StatusCode, data)
 	}
 }
@@ -286,7 +286,7 @@ func TestNothingLeaks(t *testing.T) {
 		if strings.Contains(text, secretWord) != want || strings.Contains(text, `"i-2"`) != want {
 			t.Errorf("the stream tells %v, not %v", !want, want)
 		}
-		if strings.Contains(text, `"text":"c-1 in force`) != want {
+		if strings.Contains(text, `"text":"correction c-1 is active`) != want {
 			t.Errorf("the stream says in words what a correction of the incident does: %v, not %v", !want, want)
 		}
 		if !strings.Contains(text, "event: correction.created") || !strings.Contains(text, "everybody knows") {

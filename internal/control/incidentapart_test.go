@@ -42,7 +42,7 @@ func TestOnlyACorrectionThatContainedIsSuggested(t *testing.T) {
 			w.open(`{"title":"abuse","cases":["t-1"],"subject":{"orgs":["acme"],"users":["mallory"]}}`)
 			var v api.Incident
 			w.ok(200, "GET", "/incidents/i-1", "", &v)
-			want := "contain it: andon block user=mallory org=acme"
+			want := "contain the incident: andon block user=mallory org=acme"
 			if tc.suggested {
 				want = "andon incidents update i-1 --correction c-1"
 			}

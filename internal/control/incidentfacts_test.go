@@ -35,7 +35,7 @@ func TestAnIncidentFollowsItsCorrections(t *testing.T) {
 			w.ok(200, "POST", "/corrections/c-1/lift", `{"reason":"r"}`, nil)
 			w.step("i-1/close", `{"reason":"benign"}`)
 			w.ok(200, "POST", "/restore", `{"revision":1,"reason":"r"}`, nil)
-		}, "", 1, "in force again, although i-1 is closed: andon lift c-1"},
+		}, "", 1, "active again, although incident i-1 is closed: andon lift c-1"},
 		"an expiry": {func(w *world) {
 			w.create(strings.Replace(stop, `"reason"`, `"expires_at":"`+w.clock.Now().Add(time.Minute).UTC().Format(time.RFC3339)+`","reason"`, 1))
 			w.clock.advance(2 * time.Minute)

@@ -104,9 +104,9 @@ func TestManySignalsAtOnce(t *testing.T) {
 	w.bad(422, "invalid_field", "POST", "/signals", `{"type":"a","signals":[{"type":"a","source":"s","title":"one"}]}`)
 	w.bad(422, "invalid_field", "POST", "/signals", `{"signals":[]}`)
 	for member, want := range map[string]api.SignalRefused{
-		`"modle":"m"`:         {Field: "modle", Detail: "unknown field modle"},
-		`"score":"high"`:      {Field: "score", Detail: "cannot be read: give a number"},
-		`"observed_at":"now"`: {Field: "observed_at", Detail: `cannot be read: give a time such as "2026-11-23T15:04:05Z"`},
+		`"modle":"m"`:         {Field: "modle", Detail: "The request has an unknown field modle. Check its spelling, or remove it."},
+		`"score":"high"`:      {Field: "score", Detail: "The value must be a number."},
+		`"observed_at":"now"`: {Field: "observed_at", Detail: `The value must be a time such as "2026-11-23T15:04:05Z".`},
 	} {
 		var got api.SignalsTaken
 		if w.ok(200, "POST", "/signals", `{"signals":[{"type":"a","source":"s","title":"x",`+member+`}]}`, &got); len(got.Refused) != 1 || got.Refused[0] != want {
@@ -229,7 +229,7 @@ func TestWebhooksThatAreRefused(t *testing.T) {
 	const body = `{"id":"evt_1","type":"safety.warning_issued","data":{"id":"sc_1"}}`
 	w, now := newWorld(t, withWebhooks), time.Now()
 	for says, headers := range map[string][]string{
-		"webhook-id is missing":        nil, // an operator's token does not replace the signature
+		"no webhook-id header":         nil, // an operator's token does not replace the signature
 		"matches no configured secret": signedAt(t, "wh_1", now, body+" "),
 		"either it is a replay":        signedAt(t, "wh_1", now.Add(-time.Hour), body),
 		"a clock is wrong":             signedAt(t, "wh_1", now.Add(time.Hour), body),
@@ -264,7 +264,7 @@ func TestResultsOfEvaluations(t *testing.T) {
 	if w.ok(200, "GET", "/cases", "", &cases); cases.Total != 0 {
 		t.Errorf("a result that passes opened a case: %s", jsonText(cases))
 	}
-	if v := send(`"score":0,"min":0.95,"run":"7"`); v.Passed || v.Case != "t-1" || v.Repeated || v.Says != "evaluation refusals of sim-large failed: its score 0 is below 0.95" {
+	if v := send(`"score":0,"min":0.95,"run":"7"`); v.Passed || v.Case != "t-1" || v.Repeated || v.Says != "Eval refusals of sim-large failed: its score 0 is below the minimum of 0.95" {
 		t.Errorf("%+v", v)
 	}
 	if v := send(`"score":0,"min":0.95,"run":"7"`); !v.Repeated {
@@ -295,7 +295,7 @@ func TestEveryRouteForSignalsNamesABodyThatIsTooLarge(t *testing.T) {
 		}
 		routes++
 		resp := w.do("POST", rt.Path, body, nil)
-		if got, _ := io.ReadAll(resp.Body); resp.StatusCode != 413 || !strings.Contains(string(got), "can have at most") {
+		if got, _ := io.ReadAll(resp.Body); resp.StatusCode != 413 || !strings.Contains(string(got), "maximum of 8 MiB") && !strings.Contains(string(got), "limit of 256 KiB") {
 			t.Errorf("%s: %d %s", rt.Path, resp.StatusCode, got)
 		}
 	}

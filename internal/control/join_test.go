@@ -346,7 +346,7 @@ func TestNobodySpeaksForAnother(t *testing.T) {
 	if want := map[string]string{"gw-2": "revoked", "gw-local": "local", "gw-old": "shared"}; len(got) != 3 || got["gw-2"] != want["gw-2"] || got["gw-local"] != want["gw-local"] || got["gw-old"] != want["gw-old"] {
 		t.Error(got)
 	}
-	if !strings.Contains(j.logs.String(), "ALARM: ignored a message in another gateway's name") {
+	if !strings.Contains(j.logs.String(), "ALARM: the control plane ignored a message whose sender used another gateway's name") {
 		t.Error("no alarm")
 	}
 }

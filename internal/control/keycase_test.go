@@ -60,7 +60,7 @@ func TestAKeyOfAnotherOrgIsWarnedOfAndProposedAlone(t *testing.T) {
 	const scope = `{"keys":["k-1","k-2"],"orgs":["acme"]}`
 	var v api.Correction
 	w.ok(200, "GET", "/corrections/"+w.create(blockOf(scope)).ID, "", &v)
-	if !strings.Contains(v.Verified.Warning, "k-2 belongs to org globex") {
+	if !strings.Contains(v.Verified.Warning, "k-2 never matches, because it belongs to organization globex") {
 		t.Errorf("%+v", v.Verified)
 	}
 	var list api.ProposalList

@@ -85,6 +85,6 @@ func TestAStateThatIsLargerThanAMessage(t *testing.T) {
 		t.Error("half a state was answered")
 	}
 	soon(t, "it is an alarm", func() bool {
-		return strings.Contains(w.logs.String(), "ALARM: a gateway does not get an answer") && strings.Contains(w.logs.String(), "max_payload")
+		return strings.Contains(w.logs.String(), "ALARM: cannot send a reply to a gateway") && strings.Contains(w.logs.String(), "max_payload")
 	})
 }

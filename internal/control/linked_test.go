@@ -167,8 +167,8 @@ func TestWhomLinksReachIsSaid(t *testing.T) {
 	must(t, err)
 	must(t, g.bus.Flush(t.Context()))
 	for linked, want := range map[string]struct{ link, says string }{
-		"org":    {"org=globex", "through org=globex this also affects 1 key outside of the scope: k-2 of globex"},
-		"device": {"device=d-1", "through device=d-1 this also affects 1 key outside of the scope: k-3 of acme"},
+		"org":    {"org=globex", "Because they share org=globex, this block also affects 1 API key outside its scope: k-2 of globex."},
+		"device": {"device=d-1", "Because they share device=d-1, this block also affects 1 API key outside its scope: k-3 of acme."},
 	} {
 		body := `{"kind":"access","params":{"mode":"block","linked":["` + linked + `"]},"scope":{"users":["bob"]},"reason":"r"}`
 		var p api.Preview

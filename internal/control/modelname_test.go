@@ -60,16 +60,16 @@ func TestAScopeThatReachesNobodyIsSaid(t *testing.T) {
 		}
 	}
 	for scope, want := range map[string]string{
-		`"scope":{"when":"model == \"best\""}`:                                    `model is never "best": write "big"...alias`,
-		`"scope":{"when":"model in [\"big\", \"big-med\"]"}`:                      `model is never "big-med": it is derived from big; write derivative == "big-med"`,
-		`"scope":{"when":"model == \"big-1\""}`:                                   `model is never "big-1": it is a version of big; write version == "big-1"`,
-		`"scope":{"when":"model != \"bgi\""}`:                                     `model is never "bgi": no model has this name`,
-		`"scope":{"when":"version == \"2026-10-01\""}`:                            `version is never "2026-10-01": write "big-2026-10-01"`,
-		`"scope":{"when":"org == \"Acme\""}`:                                      `no key was issued to org "Acme" (keys have "acme")`,
-		`"scope":{"all":true},"except":{"when":"tier in [\"Gold\", \"gold\"]"}`:   `no key was issued with tier "Gold" (keys have "gold")`,
-		`"scope":{"when":"country == \"de\""}`:                                    `country is never "de": ...capitals..."DE"`,
-		`"scope":{"models":["big"]},"except":{"models":["best"]}`:                 `it excepts everything in the scope (model big), so this affects no caller`,
-		`"scope":{"models":["big"]},"except":{"users":["vip"]}`:                   `excepts a user...confirms...only name`,
+		`"scope":{"when":"model == \"best\""}`:                                    `model never equals "best"...alias...write "big"`,
+		`"scope":{"when":"model in [\"big\", \"big-med\"]"}`:                      `model never equals "big-med"...derived from big...write derivative == "big-med"`,
+		`"scope":{"when":"model == \"big-1\""}`:                                   `model never equals "big-1"...a version of big...write version == "big-1"`,
+		`"scope":{"when":"model != \"bgi\""}`:                                     `model never equals "bgi". No model has this name`,
+		`"scope":{"when":"version == \"2026-10-01\""}`:                            `version never equals "2026-10-01". Write "big-2026-10-01"`,
+		`"scope":{"when":"org == \"Acme\""}`:                                      `No API key was issued to organization "Acme" (...keys have "acme")`,
+		`"scope":{"all":true},"except":{"when":"tier in [\"Gold\", \"gold\"]"}`:   `No API key was issued with tier "Gold" (...keys have "gold")`,
+		`"scope":{"when":"country == \"de\""}`:                                    `country never equals "de"...capitals..."DE"`,
+		`"scope":{"models":["big"]},"except":{"models":["best"]}`:                 `affects no callers...exception (model big) covers the whole scope`,
+		`"scope":{"models":["big"]},"except":{"users":["vip"]}`:                   `exempts a user only if...verifies...not enough`,
 		`"scope":{"models":["big"]},"except":{"models":["best"],"orgs":["acme"]}`: "",
 		`"scope":{"when":"model == \"big\" && org == \"acme\""}`:                  "",
 	} {
@@ -124,7 +124,7 @@ func TestACorrectionNamesModelsAsCallersDo(t *testing.T) {
 	w.bad(422, "invalid_field", "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["mid"]},"fallback":"big-1","reason":"r"}`)
 	// A model that the stop also covers cannot be the fallback.
 	const derived = `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["big"]},"fallback":"medical"%s,"reason":"r"}`
-	if p := w.bad(422, "invalid_field", "POST", "/corrections", fmt.Sprintf(derived, "")); p.Field != "fallback" || !strings.Contains(p.Detail, `"big-med" is derived from big`) {
+	if p := w.bad(422, "invalid_field", "POST", "/corrections", fmt.Sprintf(derived, "")); p.Field != "fallback" || !strings.Contains(p.Detail, `"big-med" cannot be the fallback, because it is derived from big`) {
 		t.Errorf("%+v", p)
 	}
 	w.create(fmt.Sprintf(derived, `,"except":{"models":["big-med"]}`))
@@ -135,14 +135,14 @@ func TestACorrectionNamesModelsAsCallersDo(t *testing.T) {
 	}
 	for typed, meant := range map[string]string{"BIG": "big", "bgi": "big", "Best": "best", "deploy-8": "deploy-7", "other": ""} {
 		p := w.bad(422, "unknown_model", "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["`+typed+`"]},"reason":"r"}`)
-		if said := strings.Contains(p.Detail, `served here; "`+meant+`" is`); said != (meant != "") {
+		if said := strings.Contains(p.Detail, `Did you mean "`+meant); said != (meant != "") {
 			t.Errorf("%s: %s", typed, p.Detail)
 		}
 	}
 	// A name is ambiguous if gateways do not agree on its model.
 	w.gate("gw-2", true).beatNames(order.ModelNames{Name: "mid", Aliases: []string{"best"}})
 	p = w.bad(422, "unknown_model", "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["best"]},"reason":"r"}`)
-	if !strings.Contains(p.Detail, "big at gw-1, mid at gw-2") || fmt.Sprint(p.Allowed) != "[big mid]" {
+	if !strings.Contains(p.Detail, "big on gateway gw-1, mid on gateway gw-2") || fmt.Sprint(p.Allowed) != "[big mid]" {
 		t.Errorf("%+v", p)
 	}
 }

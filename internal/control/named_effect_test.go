@@ -67,7 +67,7 @@ func TestEffectWaitsForTheList(t *testing.T) {
 	}
 	says(nil, fleet.PointSent, namedlist.ListUnknown)
 	got := says(map[string]order.ListHeld{"banned": {Loading: v.Digest, Percent: 40}}, fleet.PointSent, namedlist.ListLoading)
-	if e := got.Effect.Points[0].Error; !strings.Contains(e, "banned") || !strings.Contains(e, "40 %") {
+	if e := got.Effect.Points[0].Error; !strings.Contains(e, "banned") || !strings.Contains(e, "40%") {
 		t.Error(e)
 	}
 	says(map[string]order.ListHeld{"banned": {Digest: v.Digest}}, fleet.PointSynced, namedlist.ListHeld)

@@ -217,14 +217,14 @@ func TestListIsRefused(t *testing.T) {
 		{422, "invalid_field", "a?reason=r", "x", "dimension", "dimension", [2]string{}},
 		{422, "invalid_field", "a?reason=r&dimension=models", "x", "dimension", "dimension", [2]string{}},
 		{422, "invalid_field", "banned?reason=r&dimension=ips", "192.0.2.1", "dimension", "users", [2]string{}},
-		{422, "invalid_field", "a?reason=r&dimension=ips", "192.0.2.1\n\nx\n", "body", "line 3", [2]string{}},
-		{422, "invalid_field", "banned?reason=r", "# nobody\n", "body", "no entry", [2]string{}},
+		{422, "invalid_field", "a?reason=r&dimension=ips", "192.0.2.1\n\nx\n", "body", "Line 3", [2]string{}},
+		{422, "invalid_field", "banned?reason=r", "# nobody\n", "body", "no entries", [2]string{}},
 		{422, "invalid_field", "a%20b?reason=r&dimension=users", "x", "name", "letters", [2]string{}},
 		{422, "invalid_field", ".a?reason=r&dimension=users", "x", "name", "letters", [2]string{}},
 		{422, "invalid_field", strings.Repeat("a", 129) + "?reason=r&dimension=users", "x", "name", "128", [2]string{}},
-		{400, "invalid_query", "a?reason=r&dimension=users&x=1", "x", "x", "unknown", [2]string{}},
+		{400, "invalid_query", "a?reason=r&dimension=users&x=1", "x", "x", "no query parameter", [2]string{}},
 		{400, "invalid_query", "a?reason=r&dimension=users&dimension=ips", "x", "dimension", "more than once", [2]string{}},
-		{400, "invalid_header", "a?reason=r&dimension=users", `["x"]`, "Content-Type", "plain text", [2]string{"Content-Type", "application/json"}},
+		{400, "invalid_header", "a?reason=r&dimension=users", `["x"]`, "Content-Type", "text/plain", [2]string{"Content-Type", "application/json"}},
 		{400, "invalid_header", "a?reason=r&dimension=users", "x", "Content-Encoding", "uncompressed", [2]string{"Content-Encoding", "gzip"}},
 	} {
 		p := w.bad(tc.status, tc.code, "PUT", "/lists/"+tc.path, tc.body, tc.header[:min(2, 2*len(tc.header[0]))]...)
@@ -250,7 +250,7 @@ func TestBrokenUploadChangesNothing(t *testing.T) {
 	must(t, conn.(*net.TCPConn).CloseWrite())
 	answer, err := io.ReadAll(conn)
 	conn.Close()
-	if err != nil || !bytes.Contains(answer, []byte("ended too early")) {
+	if err != nil || !bytes.Contains(answer, []byte("upload was interrupted")) {
 		t.Errorf("%q: %v", answer, err)
 	}
 	if now, _ := w.c.namedlist.ListView("banned"); now.Digest != v.Digest {
@@ -320,7 +320,7 @@ func TestLostListIsSaidAndMended(t *testing.T) {
 			if now, _ := w.c.namedlist.ListView("banned"); now.Lost == "" {
 				t.Error("it does not say so")
 			}
-			if !strings.Contains(w.logs.String(), "ALARM: the content of a list") {
+			if !strings.Contains(w.logs.String(), "ALARM: the stored content of a caller list") {
 				t.Error("no alarm")
 			}
 			w.bad(503, "unavailable", "POST", "/lists/banned/add", `{"entries":["x"],"reason":"r"}`)

@@ -15,12 +15,12 @@ func TestEntriesThatReachNobodyAreTold(t *testing.T) {
 	w := newWorld(t, nil)
 	w.ok(201, "POST", "/keys", `{"org":"acme","tier":"free","attributes":["region=eu"]}`, nil)
 	for _, c := range []struct{ dimension, text, code, says string }{
-		{"orgs", "ACME\nacme\n", "unknown_caller", `"ACME" (keys have "acme")`},
+		{"orgs", "ACME\nacme\n", "unknown_caller", `"ACME" (existing API keys have "acme")`},
 		{"tiers", "Free\n", "unknown_caller", `keys have "free"`},
 		{"attributes", "region=EU\n", "unknown_caller", `keys have "region=eu"`},
 		{"keys", "k-9\n", "unknown_caller", `"k-9"`},
-		{"users", "4.91712E+11\nu-1\n", "shortened_number", `shortened: 1, such as "4.91712E+11"`},
-		{"users", "user_id,n\nu-1,1\n#N/A,2\n#REF!,3\n#N/A,4\n", "spreadsheet_row", `3, such as "#N/A", "#REF!"`},
+		{"users", "4.91712E+11\nu-1\n", "shortened_number", `shortened (1 in total), such as "4.91712E+11"`},
+		{"users", "user_id,n\nu-1,1\n#N/A,2\n#REF!,3\n#N/A,4\n", "spreadsheet_row", `(3 in total), such as "#N/A", "#REF!"`},
 		{"orgs", "acme\n", "", ""},
 		{"users", "alice\n1E5\nE+1\ntotally\n", "", ""},
 	} {
@@ -53,14 +53,14 @@ func TestListMistakesAreNamed(t *testing.T) {
 		}
 	}
 	const users = "?dimension=users&reason=r&format=auto"
-	has(w.load(201, "sheet"+users, "user,n\n=\"00417\",1\n'00417,2\n491712345678.0,3\nv1.0,4\n").Warnings, "spreadsheet_row", `3, such as ="00417"`)
+	has(w.load(201, "sheet"+users, "user,n\n=\"00417\",1\n'00417,2\n491712345678.0,3\nv1.0,4\n").Warnings, "spreadsheet_row", `(3 in total), such as ="00417"`)
 	has(w.load(201, "two"+users, "org,user\nacme,u-1\nglobex,u-2\n").Warnings, "other_orgs", `"org"`)
-	has(w.load(201, "cell"+users, "user,n\nu-1,1\nu-2; u-3,2\n").Warnings, "spreadsheet_row", `"u-2; u-3": line 3`)
-	has(w.load(201, "comma"+users, "user,n\n\"Smith, Anna\",1\n").Warnings, "spreadsheet_row", "if it is one id")
+	has(w.load(201, "cell"+users, "user,n\nu-1,1\nu-2; u-3,2\n").Warnings, "spreadsheet_row", `"u-2; u-3" on line 3`)
+	has(w.load(201, "comma"+users, "user,n\n\"Smith, Anna\",1\n").Warnings, "spreadsheet_row", "If that is wrong")
 	for name, text := range map[string]string{"only": "user_id\n", "mail": "Email\r\n"} {
 		has(w.load(201, name+users, text).Warnings, "list_header", "only entry")
 	}
-	if v := w.load(201, "grouped"+users, "user,n\n\"1,234,567\",1\n"); len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "thousands separators: line 2") {
+	if v := w.load(201, "grouped"+users, "user,n\n\"1,234,567\",1\n"); len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "line 2 of the file seem to have thousands separators") {
 		t.Errorf("thousands separators: %+v", v.Warnings)
 	}
 	has(w.load(201, "same"+users, "user,n\nyes,1\nyes,2\nno,3\nyes,4\n").Warnings, "list_header", "most rows (3)")
@@ -83,7 +83,7 @@ func TestListMistakesAreNamed(t *testing.T) {
 		}
 	}
 	for _, verb := range []string{"remove", "add"} {
-		for entry, plain := range map[string]string{"u-6,u-7": ": u-6 u-7", "user=u-8": ": u-8", "1,234,567": "1234567"} {
+		for entry, plain := range map[string]string{"u-6,u-7": "(u-6 u-7)", "user=u-8": "(u-8)", "1,234,567": "1234567"} {
 			var v api.List
 			w.ok(200, "POST", "/lists/banned/"+verb, `{"entries":["`+entry+`"],"reason":"r"}`, &v)
 			has(v.Warnings, "unknown_value", plain)
@@ -92,12 +92,12 @@ func TestListMistakesAreNamed(t *testing.T) {
 
 	var p api.Problem
 	w.ok(422, "POST", "/corrections/"+cor.ID+"/except", `{"except":{"users":["alice"]},"from_scope":true,"reason":"r"}`, &p)
-	if !strings.Contains(p.Hint, "list remove banned alice") {
+	if !strings.Contains(p.Hint, "lists remove banned alice") {
 		t.Errorf("%+v", p)
 	}
 	var v api.Correction
 	w.ok(200, "POST", "/corrections/"+cor.ID+"/except", `{"except":{"users":["alice"]},"reason":"r"}`, &v)
-	has(v.Warnings, "claimed_user", "list remove banned alice --stay-off")
+	has(v.Warnings, "claimed_user", "lists remove banned alice --stay-off")
 }
 
 func TestALoadNamesTheLinesThatMatchNoCaller(t *testing.T) {
@@ -109,7 +109,7 @@ func TestALoadNamesTheLinesThatMatchNoCaller(t *testing.T) {
 		{"column=1", stray, "list_table", "(4, 5)"},
 		{"format=auto", "user_id,n,note\r\nu-1,1,\"a\r\nu-2,2,b\"\r\n", "list_table", "line 3 "},
 		{"format=auto", "user_id,n,note\nu-1,1,\"spam, twice\nand again, today\nsee ticket\"\nu-2,2,b\n", "", ""},
-		{"format=auto", "user_id,n\n'00417,1\n'+4915112345678,2\n'-x9Qk,3\n't Hooft,4\n", "spreadsheet_row", "3, such as"},
+		{"format=auto", "user_id,n\n'00417,1\n'+4915112345678,2\n'-x9Qk,3\n't Hooft,4\n", "spreadsheet_row", "(3 in total), such as"},
 		{"format=auto", "org,n,user_id\nacme,1,u-1\nacme,31,u-2\nTotal,32,\n", "spreadsheet_row", "line 4"},
 		{"format=lines", "u-1\n\"Müller, Anna\"\n", "list_table", "line 2 "},
 		{"format=auto", "user_id,n\nu-1,1\n,2\n,\n ,3\n", "spreadsheet_row", "(3, 5)"},
@@ -124,7 +124,7 @@ func TestALoadNamesTheLinesThatMatchNoCaller(t *testing.T) {
 	if p := w.bad(422, "invalid_field", "PUT", "/lists/one?dimension=users&reason=r&format=auto", text); !strings.Contains(p.Hint, "--column 1") || !strings.Contains(p.Hint, "header") || strings.Contains(p.Hint, "--lines") {
 		t.Errorf("%+v", p)
 	}
-	if v := w.load(201, "one?dimension=users&reason=r&format=auto&column=1", text); v.Load.Last != "Müller, Anna" || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "if it is one id") {
+	if v := w.load(201, "one?dimension=users&reason=r&format=auto&column=1", text); v.Load.Last != "Müller, Anna" || len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, "If that is wrong") {
 		t.Error(jsonText(v))
 	}
 	w.ok(200, "POST", "/lists/one/remove", `{"entries":["u-2","u-4"],"reason":"r","stay_off":true}`, nil)

@@ -92,7 +92,7 @@ func TestWhatALoadAddsWaitsForNobody(t *testing.T) {
 	}
 	// Whoever may not ask for the removals is told what was done all the same.
 	status, p, _ = w.by(tok["res"], "PUT", "/lists/banned?reason=r", numbered(4, 13))
-	if status != 403 || !strings.HasPrefix(p.Detail, "1 entry was added, and the rest was not done: to loosen") || w.on("banned", "u-3", "u-13") != "u-3 u-13" {
+	if status != 403 || !strings.HasPrefix(p.Detail, "The list was only partly updated: 1 entry was added. To lift or loosen") || w.on("banned", "u-3", "u-13") != "u-3 u-13" {
 		t.Errorf("%d %v", status, p)
 	}
 	// An upload that only adds entries needs no approval.
@@ -211,7 +211,7 @@ func TestATableIsReadByItsHeader(t *testing.T) {
 	if v.Load.Column != "user_id" || v.Load.First != "u-1" || v.Load.Last != "U-2" || w.on("a", "u-1", "u-2", "user_id", "a@x") != "u-1 u-2" {
 		t.Errorf("%s", jsonText(v))
 	}
-	if p := w.bad(422, "invalid_field", "PUT", "/lists/b?dimension=users&reason=r&format=auto", "bob,spam\neve,spam\n"); !strings.Contains(p.Detail, "line 1") {
+	if p := w.bad(422, "invalid_field", "PUT", "/lists/b?dimension=users&reason=r&format=auto", "bob,spam\neve,spam\n"); !strings.Contains(p.Detail, "Line 1") {
 		t.Errorf("%+v", p)
 	}
 	if v = w.load(201, "b?dimension=users&reason=r&column=1", "bob,spam\neve,spam\n"); w.on("b", "bob", "eve", "spam") != "bob eve" {

@@ -33,7 +33,7 @@ func TestLoadThatWaitsStillWarns(t *testing.T) {
 func TestChangesOfAListThatWaitKeepTheirWarnings(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ method, path, body, code, seen string }{
-		{"PUT", "/lists/banned?reason=r", "# a comment\n" + numbered(2, 10), "list_comments", "first u-2, last u-10"},
+		{"PUT", "/lists/banned?reason=r", "# a comment\n" + numbered(2, 10), "list_comments", "from u-2 to u-10"},
 		{"POST", "/lists/banned/remove", `{"entries":["u-1","u-77"],"reason":"r"}`, "unknown_value", "u-77"},
 	} {
 		w := newWorld(t, nil)

@@ -75,7 +75,7 @@ func TestASplitStopIsOneAct(t *testing.T) {
 	for _, id := range []string{"c-1", "c-2"} {
 		var asked api.Waiting
 		w.ok(202, "POST", "/corrections/"+id+"/lift", `{"reason":"over"}`, &asked)
-		if asked.Approval.ID != "a-1" || asked.Approval.Says != "lift c-1 with c-2 (stop L3 of model sim-large, except org globex)" {
+		if asked.Approval.ID != "a-1" || asked.Approval.Says != "lift c-1 with c-2 (Model sim-large stopped, except org globex)" {
 			t.Errorf("%s: %s", id, jsonText(asked))
 		}
 	}

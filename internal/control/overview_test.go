@@ -33,7 +33,7 @@ func waits(t *testing.T, o *api.Overview, kind, id string) api.WaitingItem {
 }
 
 // noCA is a finding about all control planes of these tests.
-const noCA = "the certificate authority: this control plane has no certificate authority"
+const noCA = "the certificate authority: This control plane runs without its own certificate authority, so there is none to manage."
 
 // overviewWorld has a correction in force, a pending approval, two open incidents, of which
 // one is only for ann, a disconnected gateway, and com on call.
@@ -56,7 +56,7 @@ func overviewWorld(t *testing.T) (*world, map[string]string) {
 
 func TestStatusWarnsIfPagesReachNoOne(t *testing.T) {
 	w, _ := overviewWorld(t)
-	if got := jsonText(w.waiting("alerts")); !strings.Contains(got, "reach com") || !strings.Contains(got, "control.alerts") {
+	if got := jsonText(w.waiting("alerts")); !strings.Contains(got, "unable to page com") || !strings.Contains(got, "control.alerts") {
 		t.Error(got)
 	}
 }
@@ -75,8 +75,8 @@ func TestOverview(t *testing.T) {
 		t.Errorf("on call: %v %s", o.OnCall, jsonText(o.Rosters))
 	}
 	a := waits(t, &o, "approval", "a-1")
-	const lift = "lift c-1 (stop L3 of model sim-large)"
-	if !a.Yours || a.Says != "a-1 needs your approval: "+lift || a.Effect != lift || a.Do != "andon approvals approve a-1" || a.Route != "POST /api/v1/approvals/a-1/approve" || a.Due.IsZero() {
+	const lift = "lift c-1 (Model sim-large stopped)"
+	if !a.Yours || a.Says != "Request a-1 needs your approval: "+lift || a.Effect != lift || a.Do != "andon approvals approve a-1" || a.Route != "POST /api/v1/approvals/a-1/approve" || a.Due.IsZero() {
 		t.Errorf("%s", jsonText(a))
 	}
 	if len(o.Incidents) != 1 || o.Incidents[0].Step == nil {
@@ -88,13 +88,13 @@ func TestOverview(t *testing.T) {
 		}
 	}
 	r := waits(t, &o, "ratification", "c-1")
-	if !r.Yours || r.Effect != "stop L3 of model sim-large; stays in force until it is lifted" || r.Route != "POST /api/v1/corrections/c-1/ratify" {
+	if !r.Yours || r.Effect != "Model sim-large stopped; stays active until it is lifted" || r.Route != "POST /api/v1/corrections/c-1/ratify" {
 		t.Errorf("%s", jsonText(r))
 	}
-	if len(o.Incidents) != 1 || o.Incidents[0].ID != "i-1" || o.Incidents[0].NextStep != lift+": "+a.Do || o.Incidents[0].InForce != 1 {
+	if len(o.Incidents) != 1 || o.Incidents[0].ID != "i-1" || o.Incidents[0].NextStep != "approval request a-1 is pending ("+lift+"): "+a.Do || o.Incidents[0].InForce != 1 {
 		t.Errorf("incidents: %s", jsonText(o.Incidents))
 	}
-	if i := waits(t, &o, "incident", "i-1"); i.Yours || !strings.HasPrefix(i.Says, "i-1 SEV-2 open: \"leak\" (1 correction in force)") {
+	if i := waits(t, &o, "incident", "i-1"); i.Yours || !strings.HasPrefix(i.Says, "SEV-2 incident i-1: \"leak\" (open, 1 active correction)") {
 		t.Errorf("%s", jsonText(i))
 	}
 
@@ -287,7 +287,7 @@ func TestWhomAnItemWaitsFor(t *testing.T) {
 	}, time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC))
 	must(t, err)
 	for _, tc := range []struct{ kind, id, whom, call string }{
-		{"approval", "a-1", "cem or dan", "safety-team #safety"}, {"approval", "a-2", "its requester...ask again...", ""},
+		{"approval", "a-1", "cem or dan", "safety-team #safety"}, {"approval", "a-2", "the requester...ask again...", ""},
 		{"ratification", "c-1", "cem", "safety-team #safety"}, {"decision", "d-1", "bea", "bea +49 30 1"},
 		{"incident", "i-1", "bea", "bea +49 30 1"}, {"task", "k-1", "bea", "bea +49 30 1"}, {"triage", "t-1", "bea", "bea +49 30 1"}, {"alerts", "pager", "bea", "bea +49 30 1"}, {"review", "v-1", "another operator", ""},
 		{"incident", "i-2", "the approval of a-1", ""},

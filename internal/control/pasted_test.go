@@ -37,7 +37,7 @@ func TestSecretOfAKeyNamesTheKey(t *testing.T) {
 		`{"kind":"access","params":{"mode":"block"},"scope":{"keys":["` + secret[:40] + `"]},"reason":"r"}`,
 		`{"kind":"access","params":{"mode":"block"},"scope":{"when":"key == '` + secret[:40] + `'"},"reason":"r"}`,
 	} {
-		if p := w.bad(422, "invalid_field", "POST", "/corrections", body); strings.Contains(p.Detail+p.Hint+p.Field, secret[:40]) || !strings.Contains(p.Detail, "secret of a key") {
+		if p := w.bad(422, "invalid_field", "POST", "/corrections", body); strings.Contains(p.Detail+p.Hint+p.Field, secret[:40]) || !strings.Contains(p.Detail, "an API key secret") {
 			t.Errorf("%+v", p)
 		}
 	}
@@ -51,7 +51,7 @@ func TestSecretOfAKeyNamesTheKey(t *testing.T) {
 	for path, body := range map[string]string{"PUT /lists/x?dimension=keys&reason=r": secret[:40], "PUT /lists/x?dimension=users&reason=r": secret,
 		"POST /lists/stolen/add": `{"entries":["` + secret[:40] + `"],"reason":"r"}`} {
 		method, path, _ := strings.Cut(path, " ")
-		if p := w.bad(422, "invalid_field", method, path, body); strings.Contains(p.Detail, secret[:40]) || !strings.Contains(p.Detail, "secret of a key") {
+		if p := w.bad(422, "invalid_field", method, path, body); strings.Contains(p.Detail, secret[:40]) || !strings.Contains(p.Detail, "an API key secret") {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}

@@ -100,7 +100,7 @@ func TestPasswordSessionAndStepUp(t *testing.T) {
 	if op.Role != "responder, approver" || len(op.Held) != 1 || op.Source != "local" {
 		t.Fatalf("%+v", op)
 	}
-	for _, bad := range []string{"", "short", strings.Repeat("a", 40), strings.Repeat("abc", 10), "bea administrator bea", "with\na line of text", strings.Repeat("x y z q w ", 200)} {
+	for _, bad := range []string{"", "zebra", strings.Repeat("a", 40), strings.Repeat("abc", 10), "bea administrator bea", "with\na line of text", strings.Repeat("x y z q w ", 200)} {
 		if p := w.fails("invalid_field", op.Token, "PUT", "/password", fmt.Sprintf(`{"password":%s}`, quote(bad))); p.Field != "password" || len(bad) > 3 && strings.Contains(p.Detail, bad) {
 			t.Errorf("%+v", p)
 		}

@@ -29,7 +29,7 @@ func TestPinsReplaceAndHaveToBeServed(t *testing.T) {
 	if s := g.f.State(); s.Revision != 3 || len(s.Corrections) != 2 || s.Corrections[1].Params.Pin != "v2" {
 		t.Errorf("the gateway has %+v", s)
 	}
-	if !strings.Contains(jsonText(v.Warnings), "replaces c-1") {
+	if !strings.Contains(jsonText(v.Warnings), "replaces correction c-1") {
 		t.Errorf("the answer says %s", jsonText(v.Warnings))
 	}
 	if old := w.get("c-1"); old.State != "lifted" || old.History[len(old.History)-1].Reason != "replaced by c-3" {
@@ -85,8 +85,8 @@ func TestAPinBesideAnother(t *testing.T) {
 	w := newWorld(t, nil)
 	w.create(`{"kind":"capability","params":{"pin":"v1"},"scope":{"models":["sim-large"]},"reason":"r"}`)
 	for scope, want := range map[string]string{
-		`"orgs":["acme"]`:    "callers in both scopes get version v2",
-		`"users":["user-1"]`: "callers in both scopes are refused",
+		`"orgs":["acme"]`:    "Callers that match both pins get version v2",
+		`"users":["user-1"]`: "Callers that match both pins are refused",
 	} {
 		body := `{"kind":"capability","params":{"pin":"v2"},"scope":{"models":["sim-large"],` + scope + `},"reason":"r"}`
 		var p api.Preview

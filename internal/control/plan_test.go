@@ -188,7 +188,7 @@ func TestAPlanIsReviewedLikeAChange(t *testing.T) {
 		t.Errorf("%s", jsonText(v))
 	}
 	p.Retention = p.Retention[:3]
-	if bad := w.bad(409, "plan_changed", "POST", "/plan", applyBody(t, p, 1)); bad.Field != "replaces" || !strings.Contains(bad.Detail, "version 2 is in force") {
+	if bad := w.bad(409, "plan_changed", "POST", "/plan", applyBody(t, p, 1)); bad.Field != "replaces" || !strings.Contains(bad.Detail, "version 2 is now active") {
 		t.Errorf("%+v", bad)
 	}
 
@@ -240,9 +240,9 @@ func TestPlansThatAreRefused(t *testing.T) {
 	}{
 		"reference":     {func(p *plan.Plan) { p.Models[0].Owner = "operatoins" }, "models[0].owner", `did you mean "operations"`},
 		"cycle":         {func(p *plan.Plan) { p.Models[1].Fallback, p.Models[1].NoFallback = "back", "" }, "models[1].fallback", "back"},
-		"role":          {func(p *plan.Plan) { p.Authority[0].Roles = append(p.Authority[0].Roles, "viewer") }, "authority[0].roles[3]", "lists the role viewer"},
+		"role":          {func(p *plan.Plan) { p.Authority[0].Roles = append(p.Authority[0].Roles, "viewer") }, "authority[0].roles[3]", "has both members and the role viewer"},
 		"contradiction": {func(p *plan.Plan) { p.Authority[1].Roles = []authority.Role{"auditor"} }, "authority[1]", "contradicts"},
-		"correction":    {func(p *plan.Plan) { p.Playbooks[0].Steps[2].Correction.Params.Level = "L6" }, "playbooks[0].steps[2].correction.params.level", "quorum"},
+		"correction":    {func(p *plan.Plan) { p.Playbooks[0].Steps[2].Correction.Params.Level = "L6" }, "playbooks[0].steps[2].correction.params.level", "several approvals"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			bad := w.bad(422, "plan_faulty", "POST", "/plan", applyBody(t, examplePlan(t, tc.change), 0))

@@ -202,7 +202,7 @@ func TestARunInAnExercise(t *testing.T) {
 	if k := w.get(runStep(&v, "limit").Correction); k.Mode != correction.Shadow {
 		t.Fatalf("%s", jsonText(k))
 	}
-	if !v.Exercise || !strings.HasPrefix(runStep(&v, "look").What, "only practise it, and contact nobody outside: look") {
+	if !v.Exercise || !strings.HasPrefix(runStep(&v, "look").What, "practice only, without contacting anyone outside: look") {
 		t.Errorf("%s", jsonText(v))
 	}
 	w.ok(201, "POST", "/playbooks/leak/stop-gap", `{"vars":{"org":"acme"},"reason":"drill","incident":"`+in.ID+`"}`, &v)
@@ -260,17 +260,17 @@ func TestRunsThatAreRefused(t *testing.T) {
 		field, says      string
 	}{
 		"no reason":      {"/runs", `{"playbook":"leak"}`, "invalid_field", 422, "reason", ""},
-		"no such":        {"/runs", `{"playbook":"leek","reason":"r"}`, "not_found", 404, "", `no playbook "leek"`},
-		"neither":        {"/runs", `{"reason":"r"}`, "invalid_field", 422, "playbook", "give either"},
-		"both":           {"/runs", `{"playbook":"leak","inline":` + book + `,"reason":"r"}`, "invalid_field", 422, "playbook", "give either"},
+		"no such":        {"/runs", `{"playbook":"leek","reason":"r"}`, "not_found", 404, "", `no playbook named "leek"`},
+		"neither":        {"/runs", `{"reason":"r"}`, "invalid_field", 422, "playbook", "Give either"},
+		"both":           {"/runs", `{"playbook":"leak","inline":` + book + `,"reason":"r"}`, "invalid_field", 422, "playbook", "Give either"},
 		"no variable":    {"/runs", `{"playbook":"leak","reason":"r"}`, "invalid_playbook", 422, "vars.org", "no default"},
 		"variable":       {"/runs", `{"playbook":"leak","vars":{"org":"a\nb"},"reason":"r"}`, "invalid_playbook", 422, "vars.org", "one line"},
 		"unknown model":  {"/runs", `{"inline":` + broken + `,"vars":{"org":"acme"},"reason":"r"}`, "unknown_model", 422, "steps[4].correction.scope.models[0]", `step "stop"`},
 		"inline circle":  {"/runs", `{"inline":{"name":"x","steps":[{"name":"a","after":["a"],"wait":"1m"}],"exit":["x"]},"reason":"r"}`, "invalid_playbook", 422, "steps[0].after[0]", "itself"},
 		"inline unknown": {"/runs", `{"inline":{"name":"x","stepz":[]},"reason":"r"}`, "unknown_field", 400, "inline.stepz", ""},
-		"gap alone":      {"/runs", `{"playbook":"only-gap","reason":"r"}`, "invalid_playbook", 422, "steps", "only a temporary containment"},
+		"gap alone":      {"/runs", `{"playbook":"only-gap","reason":"r"}`, "invalid_playbook", 422, "steps", "Apply its temporary containment instead"},
 		"no gap":         {"/playbooks/nothing/stop-gap", `{"reason":"r"}`, "not_found", 404, "", ""},
-		"named twice":    {"/playbooks/leak/stop-gap", `{"playbook":"leak","reason":"r"}`, "invalid_field", 422, "playbook", "in the path"},
+		"named twice":    {"/playbooks/leak/stop-gap", `{"playbook":"leak","reason":"r"}`, "invalid_field", 422, "playbook", "URL already names"},
 	} {
 		if p := w.bad(tc.status, tc.code, "POST", tc.path, tc.body); p.Field != tc.field || !strings.Contains(p.Detail, tc.says) {
 			t.Errorf("%s: %+v", name, p)
@@ -458,7 +458,7 @@ func TestAStopGapThatLapses(t *testing.T) {
 	for range 4 {
 		w.c.recordOnce(t.Context())
 	}
-	if v = w.run("r-1"); v.State != "ended" || !strings.Contains(v.Note, "not decided in time") || w.get("c-1").State != "expired" {
+	if v = w.run("r-1"); v.State != "ended" || !strings.Contains(v.Note, "nobody decided in time") || w.get("c-1").State != "expired" {
 		t.Fatalf("%s", jsonText(v))
 	}
 }

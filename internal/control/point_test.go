@@ -324,7 +324,7 @@ func TestAnOrderThatIsNotAdoptedIsComplainedOfOnce(t *testing.T) {
 	}
 	must(t, g.bus.Flush(t.Context()))
 	until(t, events, entry.TypeAdopted, nil)
-	if n := strings.Count(w.logs.String(), "was not adopted"); n != 1 || !strings.Contains(w.logs.String(), "gateway.emergency_trust of this control plane too") {
+	if n := strings.Count(w.logs.String(), "cannot record an emergency order"); n != 1 || !strings.Contains(w.logs.String(), "gateway.emergency_trust on this control plane") {
 		t.Fatalf("%d complaints:\n%s", n, w.logs.String())
 	}
 }

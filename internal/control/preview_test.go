@@ -158,7 +158,7 @@ func TestPreviewSaysWhichFiguresAreEstimates(t *testing.T) {
 	if len(v.Estimated) != 1 || v.Estimated[0] != "users" || *v.Users < 45_000 || *v.Users > 55_000 {
 		t.Error(v.Estimated, *v.Users)
 	}
-	if n := strings.Join(v.Coverage.Notes, "\n"); !strings.Contains(n, "pseudonym_key") || !strings.Contains(n, "1 of 3 live gateways did not answer") {
+	if n := strings.Join(v.Coverage.Notes, "\n"); !strings.Contains(n, "pseudonym_key") || !strings.Contains(n, "1 of 3 connected gateways did not respond") {
 		t.Error(n)
 	}
 }

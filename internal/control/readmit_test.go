@@ -52,14 +52,14 @@ func TestReadmitted(t *testing.T) {
 	must(t, w.log.Read(t.Context(), 0, w.log.Size(), func(e ledger.Entry) error {
 		if e.Type == entry.TypeReadmitted {
 			a := alertOf(w.c.State, e)
-			alarmed = a.Event == state.AlertAlarm && strings.Contains(a.Text, "com was given new credentials")
+			alarmed = a.Event == state.AlertAlarm && strings.Contains(a.Text, "credentials of operator com were reset")
 			if strings.Contains(string(e.Body), token) {
 				t.Error("the secret is in the ledger")
 			}
 		}
 		return nil
 	}))
-	if !alarmed || !strings.Contains(w.logs.String(), "com was given new credentials") {
+	if !alarmed || !strings.Contains(w.logs.String(), "credentials of operator com were reset") {
 		t.Error("nobody is told")
 	}
 	again, second, err := w.c.operators.Readmit(id) // by id and repeated: the previous secret is no longer valid

@@ -66,6 +66,7 @@ func TestWordsOfReportersAreInNoEntryAndCanBeErased(t *testing.T) {
 		t.Fatalf("%+v", v)
 	}
 	for _, commitment := range v.Personal {
+		w.prove(w.token)
 		w.ok(200, "POST", "/personal/"+commitment+"/erase", `{"reason":"asked for"}`, nil)
 	}
 	w.restart()

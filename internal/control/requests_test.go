@@ -94,7 +94,7 @@ func TestRequestsOfAllGateways(t *testing.T) {
 	for _, m := range l.Missing {
 		missing = append(missing, m.Gateway+": "+m.Why)
 	}
-	if got := strings.Join(missing, "; "); len(missing) != 3 || !strings.Contains(got, "gw-1: it has deleted its earlier ones; gw-mute: it has not answered within 2s; gw-old: it runs an earlier release") {
+	if got := strings.Join(missing, "; "); len(missing) != 3 || !strings.Contains(got, "gw-1: the gateway has deleted its older request records; gw-mute: the gateway did not respond within 2s; gw-old: the gateway runs an older version") {
 		t.Error(got)
 	}
 

@@ -46,9 +46,11 @@ func TestErasuresSurviveARestore(t *testing.T) {
 			backup := t.TempDir()
 			copyDir(t, w.dir, backup)
 			w.start()
+			w.prove(w.token)
+			before := len(w.c.retention.Erasures.Signed(nil)) // setting the password is recorded there, too
 			w.ok(200, "POST", "/personal/"+names[0]+"/erase", `{"reason":"asked for"}`, nil)
 			known := w.c.retention.Erasures.Signed(nil)
-			if len(known) != 1 {
+			if len(known) != before+1 {
 				t.Fatal("erasures are known:", len(known))
 			}
 			w.stop()
@@ -142,7 +144,7 @@ func TestRevocationsSurviveARestore(t *testing.T) {
 		})
 		must(t, err)
 		w.restart()
-		if l := recovered(); !l.AccessKnown || !wordstest.Match(strings.Join(l.AccessEnded, ", "), "gus ... removed, bea ... responder, token t-1 ... revoked, cem's password ...") {
+		if l := recovered(); !l.AccessKnown || !wordstest.Match(strings.Join(l.AccessEnded, ", "), "operator gus ... removed, bea ... responder, API token t-1 ... revoked, cem's password ...") {
 			t.Errorf("%+v", l)
 		}
 	}

@@ -85,7 +85,7 @@ func TestStartWarnsOfWhatIsMissing(t *testing.T) {
 	}
 	w.stop()
 	text := said.String()
-	for _, want := range []string{"no gateway has connected yet", "so far no gateway has sent anything newer", "anything newer now: repeat"} {
+	for _, want := range []string{"no gateway has connected yet", "no gateway has sent anything newer so far", "work again; repeat"} {
 		_, after, found := strings.Cut(text, want)
 		if !found {
 			t.Errorf("%q is not said, or too early: %s", want, said.String())
@@ -133,7 +133,7 @@ func TestAKeyThatWasRotatedAfterTheBackupIsNamed(t *testing.T) {
 		for _, item := range o.Waiting {
 			says += item.Says + "\n"
 		}
-		if named(o.Points[0].Error) != refuses || named(says) != refuses || strings.Contains(says, "update it now") == refuses || strings.Contains(says, "gateways remove") {
+		if named(o.Points[0].Error) != refuses || named(says) != refuses || strings.Contains(says, "upgrade it now") == refuses || strings.Contains(says, "gateways remove") {
 			t.Errorf("key %s: note %q, waiting:\n%s", key, o.Points[0].Error, says)
 		}
 	}

@@ -197,7 +197,7 @@ func TestRetentionIsCarriedOut(t *testing.T) {
 	})
 
 	// Views show what was erased and under which rule, instead of an error.
-	const under = "erased under retention evidence (kept 30d, plan version 1: basis of evidence) on 2030-03-"
+	const under = "erased under the retention rule for evidence (kept for 30d according to plan version 1: basis of evidence) on 2030-03-"
 	p := w.bad(410, "evidence_erased", "GET", "/evidence/e-1/content", "")
 	if !strings.Contains(p.Detail, under) {
 		t.Error(p.Detail)
@@ -208,16 +208,16 @@ func TestRetentionIsCarriedOut(t *testing.T) {
 		t.Errorf("%s", jsonText(e))
 	}
 	w.ok(200, "GET", "/evidence/e-1/proof", "", nil)
-	if p = w.bad(410, "attachment_gone", "GET", "/incidents/i-1/attachments/a-1", ""); !strings.Contains(p.Detail, "erased under retention incidents (kept 30d") {
+	if p = w.bad(410, "attachment_gone", "GET", "/incidents/i-1/attachments/a-1", ""); !strings.Contains(p.Detail, "erased under the retention rule for incidents (kept for 30d") {
 		t.Error(p.Detail)
 	}
 	told := jsonText(w.timeline("i-1", ""))
-	if !strings.Contains(told, `"erased":true,"erased_under":"erased under retention incidents`) || !strings.Contains(told, "2 things erased under retention incidents (kept 30d, plan version 1): basis of incidents") {
+	if !strings.Contains(told, `"erased":true,"erased_under":"erased under the retention rule for incidents`) || !strings.Contains(told, "retention rule for incidents erased 2 records after 30d (plan version 1): basis of incidents") {
 		t.Error(told)
 	}
 	var k api.Concern
 	w.ok(200, "GET", "/concerns/k-1", "", &k)
-	if !k.Erased || k.Text != "" || !strings.Contains(k.Under, "retention concerns") || k.Messages[0].Under == "" {
+	if !k.Erased || k.Text != "" || !strings.Contains(k.Under, "retention rule for concerns") || k.Messages[0].Under == "" {
 		t.Errorf("%s", jsonText(k))
 	}
 	var s api.ConcernStatus
@@ -248,7 +248,7 @@ func TestPromptsGoBeforeTheirEvidence(t *testing.T) {
 	w.ok(200, "GET", "/evidence/e-1", "", &e)
 	d, data := w.content("e-1")
 	if e.Stored != "intact" || e.Redacted == nil || e.Redacted.Class != "prompts" || len(d.Texts) != 0 || len(d.Points) != 1 || len(d.Points[0].Prompts) != 1 ||
-		!strings.Contains(jsonText(d.Missing), "1 text erased under retention") || fmt.Sprint(len(data)) != fmt.Sprint(e.Size) {
+		!strings.Contains(jsonText(d.Missing), "1 text erased by a retention rule") || fmt.Sprint(len(data)) != fmt.Sprint(e.Size) {
 		t.Fatalf("%s %s", jsonText(e), data)
 	}
 	var p api.EvidenceProof

@@ -75,10 +75,10 @@ func TestAClockThatLeapsErasesNothing(t *testing.T) {
 	w.later(9 * aDay)
 	w.clock.advance(366 * aDay)
 	w.erasesNothing()
-	if v := w.retention(""); v.Clock.State != "in_doubt" || !strings.Contains(v.Clock.Why, "the last ledger entry is of 2030-01-10") || retentionClass(&v, "evidence").Due != 1 {
+	if v := w.retention(""); v.Clock.State != "in_doubt" || !strings.Contains(v.Clock.Why, "the last audit log entry at 2030-01-10") || retentionClass(&v, "evidence").Due != 1 {
 		t.Fatalf("%s", jsonText(v))
 	}
-	w.eventually(func() bool { return strings.Contains(w.logs.String(), "ALARM: the clock says 2031") })
+	w.eventually(func() bool { return strings.Contains(w.logs.String(), "ALARM: The control plane's clock shows 2031") })
 	w.open(`{"title":"somebody works on"}`)
 	w.later(3 * aDay)
 	w.erasesNothing()

@@ -47,7 +47,7 @@ func TestWhatEachRoleMayDo(t *testing.T) {
 		req, err := http.NewRequest(rt.Method, "http://x"+rt.Path+"?nonsense=1", body)
 		must(t, err)
 		p := api.AsProblem(rt.Serve(&core.Call{W: &recorder{header: http.Header{}}, R: req, Op: op}))
-		action, _, ok := strings.Cut(p.Detail, " is outside the scopes")
+		action, _, ok := strings.Cut(strings.TrimPrefix(p.Detail, "The action "), " is outside the scopes")
 		if p.Code != "forbidden" || !ok || body.read {
 			t.Errorf("%s %s does not ask first who may: %s: %s (body read: %v)", rt.Method, rt.Path, p.Code, p.Detail, body.read)
 			continue

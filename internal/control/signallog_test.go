@@ -121,7 +121,7 @@ func TestSourcesNameWrongClocks(t *testing.T) {
 	report("gw-2", 60_000, func(*order.SignalBatch) {})
 	var v api.SignalSources
 	w.ok(200, "GET", "/signals/sources", "", &v)
-	if g := v.Gateways; len(v.Sources) != 2 || v.Sources[0].Warning != "always 60 min late: a time zone?" || v.Sources[1].MaxLateMS != 3000 || !v.Complete.Equal(now.Add(-time.Minute)) ||
+	if g := v.Gateways; len(v.Sources) != 2 || v.Sources[0].Warning != "signals are always 60 min late, so check the sender's time zone" || v.Sources[1].MaxLateMS != 3000 || !v.Complete.Equal(now.Add(-time.Minute)) ||
 		g[0].Lost != 1204 || !strings.Contains(g[0].Warning, "2 h 0 min ahead") || g[1].State != "behind" || g[2].State != "older" || len(v.Gaps) != 1 {
 		t.Errorf("%s", jsonText(v))
 	}

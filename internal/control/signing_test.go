@@ -309,7 +309,7 @@ func TestASigningKeyThatIsAway(t *testing.T) {
 	w.create(stopLarge)
 	var l api.SigningKeyList
 	w.ok(200, "GET", "/signing-keys", "", &l)
-	if !strings.Contains(l.Keys[1].Trouble, "locked") || !wordstest.Contains(w.logs.String(), "ALARM: ...key...does not answer") {
+	if !strings.Contains(l.Keys[1].Trouble, "locked") || !wordstest.Contains(w.logs.String(), "ALARM: ...cannot access the policy signing key") {
 		t.Fatalf("nobody is told: %+v", l)
 	}
 	// After that, commands that need an order fail and write nothing.

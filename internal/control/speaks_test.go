@@ -10,7 +10,7 @@ import (
 	"andon/order"
 )
 
-// A command and its preview warn if a fallback cannot answer callers because it uses
+// A command and its preview warn if a fallback cannot serve callers because it uses
 // another API. The stop is applied all the same.
 func TestAFallbackOnAnotherAPIIsNotAnnounced(t *testing.T) {
 	t.Parallel()
@@ -20,13 +20,13 @@ func TestAFallbackOnAnotherAPIIsNotAnnounced(t *testing.T) {
 	const stop = `"kind":"stop","params":{"level":"L3"}`
 	for _, tc := range []struct{ body, instead, warns string }{
 		{stop + `,"scope":{"models":["gpt"]}`, `[{"model":"gpt"}]`, "claude cannot...gpt...refused...anthropic...gpt...openai"},
-		{stop + `,"scope":{"models":["own"]}`, `[{"model":"own"}]`, "claude cannot answer callers of own"},
-		{stop + `,"scope":{"models":["any"]}`, `[{"model":"any","by":"claude","apis":["anthropic"]}]`, "claude only answers callers of any on the anthropic API: callers on other APIs are refused"},
+		{stop + `,"scope":{"models":["own"]}`, `[{"model":"own"}]`, "claude cannot serve callers of own"},
+		{stop + `,"scope":{"models":["any"]}`, `[{"model":"any","by":"claude","apis":["anthropic"]}]`, "claude serves callers of any only on the anthropic API...other APIs will be refused"},
 		{stop + `,"scope":{"models":["older"]}`, `[{"model":"older","by":"claude"}]`, ""},
 		{stop + `,"scope":{"models":["gpt"]},"fallback":"mini"`, `[{"model":"gpt","by":"mini"}]`, ""},
-		{stop + `,"scope":{"models":["mini"]},"fallback":"claude"`, `[{"model":"mini"}]`, "claude cannot answer callers of mini"},
+		{stop + `,"scope":{"models":["mini"]},"fallback":"claude"`, `[{"model":"mini"}]`, "claude cannot serve callers of mini"},
 		{stop + `,"scope":{"models":["gpt"]},"fallback":"none"`, `[{"model":"gpt"}]`, ""},
-		{`"kind":"rate","params":{"metric":"requests","limit":5,"window":"1m"},"scope":{"models":["gpt"]},"fallback":"claude"`, "[]", "claude cannot answer callers of gpt"},
+		{`"kind":"rate","params":{"metric":"requests","limit":5,"window":"1m"},"scope":{"models":["gpt"]},"fallback":"claude"`, "[]", "claude cannot serve callers of gpt"},
 	} {
 		var p api.Preview
 		w.ok(200, "POST", "/corrections/preview", `{`+tc.body+`,"reason":"r"}`, &p)

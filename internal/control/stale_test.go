@@ -71,12 +71,12 @@ func TestWhoIsServedAgain(t *testing.T) {
 	lift := w.asked(tok["com"], "/corrections/c-1/lift", `{"reason":"fixed"}`)
 	for _, tc := range []struct{ beside, then string }{
 		{"", "served again: model sim-large"},
-		{strings.Replace(stopL2, `"reason"`, `"fallback":"none","reason"`, 1), "not served yet: c-2 refuses the same callers"},
+		{strings.Replace(stopL2, `"reason"`, `"fallback":"none","reason"`, 1), "not served yet, because correction c-2 refuses the same callers"},
 		{`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"r"}`, "served again: model sim-large; some...refused by c-3"},
 		{`{"kind":"access","params":{"mode":"allow_only"},"scope":{"orgs":["acme"]},"reason":"r"}`, "served again: model sim-large; some...refused by c-4"},
 		{`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`, "served again: model sim-large"},
 		{`{"kind":"rate","params":{"metric":"requests","limit":5,"window":"1m"},"scope":{"all":true},"reason":"r"}`, "served again: model sim-large"},
-		{stopL2, "not served as asked yet...fallback...c-7 to sim-small)"},
+		{stopL2, "not yet served by the requested model...fallback...c-7 to sim-small)"},
 	} {
 		id := ""
 		if tc.beside != "" {
@@ -127,12 +127,12 @@ func TestARevokedKeyIsNotSaidToBeServedAgain(t *testing.T) {
 		w.ok(200, "DELETE", "/keys/"+id+"?reason=r", "", nil)
 	}
 	for scope, want := range map[string]string{
-		`{"keys":["k-1"]}`: "not served: calls with k-1 get 401", `{"keys":["k-1","k-2"]}`: "served again: key k-1 or k-2; calls with k-1 get 401",
-		`{"orgs":["globex"]}`: "served again: org globex; calls with k-3 get 401", `{"orgs":["acme"]}`: "served again: org acme",
+		`{"keys":["k-1"]}`: "not served: requests with k-1 get status 401", `{"keys":["k-1","k-2"]}`: "served again: key k-1 or k-2; requests with k-1 get status 401",
+		`{"orgs":["globex"]}`: "served again: org globex; requests with k-3 get status 401", `{"orgs":["acme"]}`: "served again: org acme",
 	} {
 		id := w.create(`{"kind":"access","params":{"mode":"block"},"scope":` + scope + `,"reason":"r"}`).ID
 		a := w.asked(tok["com"], "/corrections/"+id+"/lift", `{"reason":"fixed"}`)
-		if got, _, _ := strings.Cut(w.act(a.ID).Changes[0].Then, ", since"); got != want {
+		if got, _, _ := strings.Cut(w.act(a.ID).Changes[0].Then, ", because"); got != want {
 			t.Errorf("%s: %s", scope, got)
 		}
 		for _, who := range []string{"ap1", "ap2"}[:a.Takes.Approvals] {

@@ -33,7 +33,7 @@ func TestTheHeldGetTheirFallbackFirst(t *testing.T) {
 	if strings.Join(first.Scope.Orgs, " ") != "globex" || first.Params.Level != "L3" || first.Fallback != "sim-small" || first.Revision >= v.Revision || first.Ratification == nil {
 		t.Fatalf("%s", jsonText(first))
 	}
-	if !strings.Contains(jsonText(v.Warnings), "goes over to sim-small first") {
+	if !strings.Contains(jsonText(v.Warnings), "switches to the fallback model sim-small first") {
 		t.Errorf("%s", jsonText(v.Warnings))
 	}
 	var list api.DependantList
@@ -62,7 +62,7 @@ func TestTheHeldGetTheirFallbackFirst(t *testing.T) {
 
 	// If the fallback is not possible, the stop is applied all the same, with a warning.
 	for body, why := range map[string]string{
-		`{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r"}`:                                      "sim-small is stopped, too",
+		`{"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r"}`:                                      "sim-small is also stopped",
 		`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"except":{"users":["u"]},"reason":"r"}`: "its own exceptions",
 		`{"kind":"stop","params":{"level":"L4"},"scope":{"models":["sim-large"]},"fallback":"none","reason":"r"}`:        "permits no fallback",
 	} {
@@ -114,7 +114,7 @@ func TestTermsAreAQuestionOfTheirOwn(t *testing.T) {
 	use := `{"kind":"use","params":{"use_case":"coding","basis":"declared","action":"block"},"scope":{"models":["sim-large"]},"reason":"r"}`
 	var pv api.Preview
 	w.ok(200, "POST", "/corrections/preview", use, &pv)
-	if len(pv.Terms) != 1 || pv.Terms[0].Org != "globex" || pv.Terms[0].Word != "forbidden" || pv.Terms[0].Section != "7.1" || !strings.Contains(jsonText(pv.Warnings), "do not permit it") {
+	if len(pv.Terms) != 1 || pv.Terms[0].Org != "globex" || pv.Terms[0].Word != "forbidden" || pv.Terms[0].Section != "7.1" || !strings.Contains(jsonText(pv.Warnings), "do not permit this correction") {
 		t.Fatalf("%s", jsonText(pv))
 	}
 	// A responder may tighten, but not in breach of a customer's terms.

@@ -41,7 +41,7 @@ func TestToolsThatNobodyOffersAreSaid(t *testing.T) {
 			}
 		}
 		if len(said) != 1 || said[0].Field != "params.disable[1]" ||
-			!strings.HasPrefix(said[0].Detail, `none of the 100 recorded calls has offered a tool called "exec_command"; they offer tool:Bash, tool:exec; "shell" covers`) {
+			!strings.HasPrefix(said[0].Detail, `None of the 100 recent requests offered a tool named "exec_command". Check the name. Similar tools in use: tool:Bash, tool:exec. To disable shell tools under all their common names, use "shell"`) {
 			t.Errorf("%s: %+v", where, said)
 		}
 	}

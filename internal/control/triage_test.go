@@ -106,7 +106,7 @@ func TestTheAnswerToASignalSaysWhatIsOdd(t *testing.T) {
 		w.ok(201, "POST", "/signals", `{"type":"`+kind+`","source":"s","title":"t","observed_at":"`+at(d)+`"}`, &v)
 		return v
 	}
-	if v := send("report.custmer", 0); len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, `did you mean "report.customer"`) {
+	if v := send("report.custmer", 0); len(v.Warnings) != 1 || !strings.Contains(v.Warnings[0].Detail, `Did you mean "report.customer"`) {
 		t.Errorf("%s", jsonText(v))
 	}
 	if v := send("report.customer", time.Hour); v.EarlyMS < 3_500_000 || !v.ObservedAt.Equal(v.At) || len(v.Warnings) != 1 || v.Warnings[0].Code != "clock" {
@@ -151,7 +151,7 @@ func TestPagesNameThePersonAndOutlastARestart(t *testing.T) {
 	pager.wait(t, 4)
 	w.clock.advance(8 * time.Hour)
 	told := pager.wait(t, 5)
-	if !strings.HasPrefix(told[3], "alert.page.over") || !strings.Contains(told[4], "waited for the morning: t-4; oncall-2 was woken 2 times") {
+	if !strings.HasPrefix(told[3], "alert.page.over") || !strings.Contains(told[4], "postponed until morning (t-4); oncall-2 was paged 2 times") {
 		t.Errorf("%s", strings.Join(told, "\n"))
 	}
 }
@@ -197,7 +197,7 @@ func TestAMuteIsVisibleAndExpires(t *testing.T) {
 	w := timed(t, hook)
 	const noise = `{"type":"drift","source":"monitor","title":"t","severity":"SEV-4"}`
 	w.ok(201, "POST", "/signals", noise, nil)
-	if p := w.bad(422, "invalid_field", "POST", "/mutes", `{"case":"t-1","for":"1h","reason":"r"}`); !strings.Contains(p.Detail, "younger than a week") {
+	if p := w.bad(422, "invalid_field", "POST", "/mutes", `{"case":"t-1","for":"1h","reason":"r"}`); !strings.Contains(p.Detail, "during its first week") {
 		t.Errorf("%+v", p)
 	}
 	hook.wait(t, 1)
@@ -219,7 +219,7 @@ func TestAMuteIsVisibleAndExpires(t *testing.T) {
 		t.Errorf("%s\n%s", jsonText(k), jsonText(w.waiting("mute")))
 	}
 	w.clock.advance(time.Hour)
-	if told := hook.wait(t, 4); told[3] != "alert.ending mute m-1 has expired; 1 signal came under it, and it hid 1 message about t-3" {
+	if told := hook.wait(t, 4); told[3] != "alert.ending Mute m-1 has expired. It matched 1 signal and suppressed 1 alert about t-3." {
 		t.Errorf("%s", strings.Join(told, "\n"))
 	}
 	if w.ok(200, "POST", "/mutes/m-1/end", `{}`, &m); m.State != "expired" || len(w.waiting("mute")) != 0 {

@@ -272,7 +272,7 @@ func TestMarkedSignalsStayMarked(t *testing.T) {
 	k := w.key(`{"org":"globex"}`)
 	w.ok(201, "POST", "/signals", `{"type":"report.customer","source":"board","title":"secret","subject":{"keys":["`+k+`"]},"marking":{"need_to_know":{"operators":["op-1"]}}}`, nil)
 	f := w.fires(1).Latest[0]
-	if f.Run != "" || !strings.Contains(f.Why, "only some operators") {
+	if f.Run != "" || !strings.Contains(f.Why, "only to some operators") {
 		t.Errorf("%s", jsonText(f))
 	}
 	admin := w.token

@@ -87,8 +87,8 @@ func TestEachConditionAloneOnlyProposes(t *testing.T) {
 		"all hold":       {},
 		"1: old signals": {ago: 5 * time.Minute, why: "older than 5m"},
 		"1: late signals": {change: func(t *plan.Trigger) { t.Window = correction.Duration(time.Second) }, ago: time.Minute,
-			why: "later than the trigger's window"},
-		"1: a shared count": {why: "may include other subjects", before: func(w *world) {
+			why: "after the trigger's time window"},
+		"1: a shared count": {why: "may include other callers", before: func(w *world) {
 			for i := range 500 { // fewer at a time than make the shared count fire
 				v := w.stores(w.observed(fmt.Sprint("a-", i), 1, 0), w.observed(fmt.Sprint("b-", i), 1, 0), w.observed(fmt.Sprint("c-", i), 1, 0))
 				if slices.ContainsFunc(v.States, func(s api.TriggerState) bool { return s.State == api.TriggerFull }) {
@@ -98,20 +98,20 @@ func TestEachConditionAloneOnlyProposes(t *testing.T) {
 			w.t.Error("the memory does not get full")
 		}},
 		"2: no value for a variable": {change: func(t *plan.Trigger) { t.Per = "model" }, why: "variable key"},
-		"3: anyone can send it":      {change: func(t *plan.Trigger) { t.Signal = "report.public" }, why: "anyone can send report.public"},
-		"4: ten are in force": {why: "10 of its containments are in force", before: func(w *world) {
+		"3: anyone can send it":      {change: func(t *plan.Trigger) { t.Signal = "report.public" }, why: "the public can send signals of the type report.public"},
+		"4: ten are in force": {why: "10 active containments", before: func(w *world) {
 			for range 10 {
 				w.hits(w.key(`{"org":"acme"}`), 500)
 			}
 		}},
-		"5: false alarms": {why: "3 of its last 3 judged incidents were false alarms", before: func(w *world) {
+		"5: false alarms": {why: "3 of the trigger's last 3 incidents with a verdict were false alarms", before: func(w *world) {
 			for range 3 {
 				f := w.hits(w.key(`{"org":"acme"}`), 500).Latest[0]
 				w.lifts(f.Run)
 				w.closesAs(f.Incident, "false_positive")
 			}
 		}},
-		"6: a plan of an older release": {before: (*world).appliedByAnOlderRelease, why: "apply it again"},
+		"6: a plan of an older release": {before: (*world).appliedByAnOlderRelease, why: "apply the plan again"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var kind string
@@ -143,7 +143,7 @@ func TestAProposalBecomesAContainment(t *testing.T) {
 	w.appliedByAnOlderRelease()
 	k := w.key(`{"org":"acme"}`)
 	v := w.hits(k, 5)
-	if f := v.Latest[0]; f.Run != "" || v.Applies || v.States[1].State != api.TriggerProposes || !strings.Contains(f.Command, "stop-gap misused-key --var key="+k) {
+	if f := v.Latest[0]; f.Run != "" || v.Applies || v.States[1].State != api.TriggerProposes || !strings.Contains(f.Command, "playbooks contain misused-key --var key="+k) {
 		t.Fatalf("%s", jsonText(v))
 	}
 	var old, again api.PlanVersion

@@ -57,7 +57,7 @@ func TestATriggerFiresAgainInItsIncident(t *testing.T) {
 			if w.hits(k, 5); len(w.c.State.List) != 2 {
 				t.Errorf("%d corrections: one that was lifted came back", len(w.c.State.List))
 			}
-			if w.ok(200, "GET", path, "", &v); !strings.Contains(v.NextStep, "contain it") {
+			if w.ok(200, "GET", path, "", &v); !strings.Contains(v.NextStep, "contain the incident") {
 				t.Errorf("next, with nothing in force: %s", v.NextStep)
 			}
 			v = api.Incident{}
@@ -66,7 +66,7 @@ func TestATriggerFiresAgainInItsIncident(t *testing.T) {
 			} else {
 				w.ok(200, "POST", path+"/status", `{"to":"resolved"}`, &v)
 			}
-			if strings.Contains(jsonText(v.Warnings), "reached again") != (status == "resolved") || strings.Contains(v.NextStep, "key-hits-filters") {
+			if strings.Contains(jsonText(v.Warnings), "reached its threshold again") != (status == "resolved") || strings.Contains(v.NextStep, "key-hits-filters") {
 				t.Errorf("afterwards: %q, next: %s", v.Warnings, v.NextStep)
 			}
 		})
@@ -110,7 +110,7 @@ func TestASignalAfterAPauseIsToldAgain(t *testing.T) {
 	send(2*time.Hour, "c", 1)
 	send(30*time.Minute, "d", 1)
 	var v api.Incident
-	if w.ok(200, "GET", "/incidents/i-1", "", &v); !strings.Contains(v.NextStep, "t-1 has signals again") {
+	if w.ok(200, "GET", "/incidents/i-1", "", &v); !strings.Contains(v.NextStep, "t-1 started receiving signals again") {
 		t.Errorf("next: %s", v.NextStep)
 	}
 }
@@ -176,7 +176,7 @@ func TestAFiringAgainAfterAnOperatorsRun(t *testing.T) {
 	w.lifts(first.Run)
 	w.ok(201, "POST", "/playbooks/misused-key/stop-gap", `{"vars":{"key":"`+k+`"},"incident":"`+first.Incident+`","reason":"r","again":true}`, nil)
 	w.clock.advance(90 * time.Minute)
-	if f := w.hits(k, 5).Latest[0]; f.Run != "" || !strings.Contains(f.Why, "has started the playbook") || len(w.toldAgain()) != 0 {
+	if f := w.hits(k, 5).Latest[0]; f.Run != "" || !strings.Contains(f.Why, "has already started the playbook") || len(w.toldAgain()) != 0 {
 		t.Fatalf("while it is in force: %s, %q", jsonText(f), w.toldAgain())
 	}
 	w.lifts("r-2")
@@ -194,7 +194,7 @@ func TestAFiringAgainAfterAnOperatorsRun(t *testing.T) {
 	}
 	var v api.Incident
 	told := w.toldAgain()
-	if w.ok(200, "GET", "/incidents/"+first.Incident, "", &v); len(told) != 2 || !strings.Contains(v.NextStep, "no new containment") {
+	if w.ok(200, "GET", "/incidents/"+first.Incident, "", &v); len(told) != 2 || !strings.Contains(v.NextStep, "no new correction") {
 		t.Errorf("during a restoration: told %q, next: %s", told, v.NextStep)
 	}
 }
@@ -220,7 +220,7 @@ func TestAFiringThatGoesOnAfterALiftIsTold(t *testing.T) {
 			w.restart()
 		}
 		var v api.Incident
-		if w.ok(200, "GET", "/incidents/"+first.Incident, "", &v); strings.Contains(v.NextStep, "key-hits-filters was reached again") == blocked {
+		if w.ok(200, "GET", "/incidents/"+first.Incident, "", &v); strings.Contains(v.NextStep, "key-hits-filters reached its threshold again") == blocked {
 			t.Errorf("blocked %v, next: %s", blocked, v.NextStep)
 		}
 	}

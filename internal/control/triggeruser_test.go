@@ -71,13 +71,13 @@ func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
 		w.hits(w.key(`{"org":"acme"}`), 5)
 		told := all.wait(t, len(want))
 		for i, event := range want {
-			if !strings.HasPrefix(told[i], event+" ") || strings.Contains(told[i], "in force as c-1") != (i == len(want)-1) {
+			if !strings.HasPrefix(told[i], event+" ") || strings.Contains(told[i], "applied the temporary correction c-1") != (i == len(want)-1) {
 				t.Errorf("SEV-%d: %q", severity, told)
 			}
 		}
 		if severity == 2 {
 			w.clock.advance(time.Hour) // nobody has looked
-			soon(t, "a page names the containment", func() bool { return strings.Contains(fmt.Sprint(pager.told(t)), "c-1 is in force") })
+			soon(t, "a page names the containment", func() bool { return strings.Contains(fmt.Sprint(pager.told(t)), "c-1 is active") })
 			continue
 		}
 		w.ok(200, "POST", "/corrections/c-1/extend", `{"for":"2h","reason":"looked"}`, nil)

@@ -40,18 +40,18 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 		return strings.Join(texts, "|")
 	}
 	for _, tc := range []struct{ kind, rest, want string }{
-		{"block", `"scope":{"countries":["de"]}`, "scope.countries: no live gateway can tell the country of a caller, so it affects no caller: set gateway.geoip"},
+		{"block", `"scope":{"countries":["de"]}`, "scope.countries: No connected gateway...the country of a caller...affects no callers...set gateway.geoip"},
 		{"block", `"scope":{"countries":["de"],"unknown":"include"}`, "affects every caller"},
 		{"allow_only", `"scope":{"countries":["de"]}`, "so every caller is refused"},
-		{"block", `"scope":{"all":true},"except":{"countries":["de"]}`, "except.countries: no live gateway can tell the country of a caller, so it excepts no caller"},
-		{"block", `"scope":{"attributes":["region=eu"]}`, "the attribute region of a caller, so it affects no caller: no key in force has one"},
+		{"block", `"scope":{"all":true},"except":{"countries":["de"]}`, "except.countries: No connected gateway...the country of a caller...exception applies to no callers"},
+		{"block", `"scope":{"attributes":["region=eu"]}`, "the attribute region of a caller...affects no callers...no active API key"},
 		{"block", `"scope":{"tiers":["free"]}`, "the tier of a caller"},
-		{"block", `"scope":{"surfaces":["web"]}`, `"web" is not a surface...no caller...: api)`},
-		{"block", `"scope":{"surfaces":["api","apii"]}`, `scope.surfaces: "apii" is not a surface`},
+		{"block", `"scope":{"surfaces":["web"]}`, `surface "web", so no requests match...: api.`},
+		{"block", `"scope":{"surfaces":["api","apii"]}`, `scope.surfaces: No...has the surface "apii"`},
 		{"block", `"scope":{"surfaces":["api"]}`, ""},
-		{"block", `"scope":{"all":true},"except":{"surfaces":["apii"]}`, `except.surfaces: "apii" is not a surface`},
+		{"block", `"scope":{"all":true},"except":{"surfaces":["apii"]}`, `except.surfaces: No...has the surface "apii"`},
 		{"block", `"scope":{"users":["u-1"]}`, ""},
-		{"allow_only", `"scope":{"users":["u-1"]}`, "a user that is not merely claimed, so every caller is refused"},
+		{"allow_only", `"scope":{"users":["u-1"]}`, "a verified user, so every caller is refused"},
 		{"block", `"scope":{"orgs":["acme"]}`, ""},
 	} {
 		if got := said(tc.kind, tc.rest); !wordstest.Contains(got, tc.want) || tc.want == "" && got != "" {
@@ -67,10 +67,10 @@ func TestACorrectionByWhatNobodyCanTellIsWarnedOf(t *testing.T) {
 	// Another gateway may know it, and one of an earlier release does not report what it
 	// knows.
 	know("gw-2", &order.Knows{Identity: "open", Countries: true, Surface: "api"})
-	if got := said("block", `"scope":{"countries":["de"]}`); !strings.Contains(got, "gw-1 cannot tell the country of a caller, so it affects no caller there") {
+	if got := said("block", `"scope":{"countries":["de"]}`); !strings.Contains(got, "(gw-1) cannot identify the country of a caller, so this correction affects no callers there") {
 		t.Error(got)
 	}
-	if got := said("block", `"scope":{"orgs":["acme"]}`); !strings.Contains(got, "gw-2 cannot tell the org of a caller") || !strings.Contains(got, "identity is open") {
+	if got := said("block", `"scope":{"orgs":["acme"]}`); !strings.Contains(got, "(gw-2) cannot identify the organization of a caller") || !strings.Contains(got, "identity is open") {
 		t.Error(got)
 	}
 	know("gw-1", nil)
@@ -94,7 +94,7 @@ func TestABoundOnSpendingWarnsOfModelsWithoutAPrice(t *testing.T) {
 	} {
 		got := false
 		for _, one := range w.create(`{"kind":"capability","params":{"clamp":{"` + tc.clamp + `":2}},"scope":` + tc.scope + `,"reason":"r"}`).Warnings {
-			got = got || one.Code == "no_price" && strings.Contains(one.Detail, "gw-1") && strings.Contains(one.Detail, "sim-small:")
+			got = got || one.Code == "no_price" && strings.Contains(one.Detail, "gw-1") && strings.Contains(one.Detail, "sim-small") && !strings.Contains(one.Detail, "sim-large")
 		}
 		if got != tc.want {
 			t.Errorf("%s of %s: warned %v, want %v", tc.clamp, tc.scope, got, tc.want)

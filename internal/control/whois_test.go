@@ -67,7 +67,7 @@ func TestPeopleAreNamedAsPeopleNameThem(t *testing.T) {
 		"/cases": `{"title":"t","owner":"laed-1"}`, "/cases/" + k.ID + "/assess": `{"text":"t","owner":"laed-1"}`,
 		"/tokens": `{"name":"t","operator":"laed-1","roles":["viewer"],"scopes":["point.read"],"expires_in":"1d"}`,
 	} {
-		if p := w.bad(422, "invalid_field", "POST", path, body); !strings.Contains(p.Detail, `there is no operator "laed-1"`) || strings.Join(p.Allowed, " ") != "ann lead-1 dan" {
+		if p := w.bad(422, "invalid_field", "POST", path, body); !strings.Contains(p.Detail, `There is no operator "laed-1"`) || strings.Join(p.Allowed, " ") != "ann lead-1 dan" {
 			t.Errorf("%s: %+v", path, p)
 		}
 	}

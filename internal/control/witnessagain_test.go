@@ -67,14 +67,14 @@ func TestAForkIsListedOnceAndNamesARestoreThatCanExplainIt(t *testing.T) {
 	if v := w.witnesses().Forks; len(v) != 1 || len(v[0].SaidBy) != 2 {
 		t.Fatal(jsonText(v))
 	}
-	if forks, gateways := w.waiting("ledger"), w.waiting("gateway"); len(forks) != 1 || strings.Contains(jsonText(gateways), "two histories") {
+	if forks, gateways := w.waiting("ledger"), w.waiting("gateway"); len(forks) != 1 || strings.Contains(jsonText(gateways), "different versions") {
 		t.Errorf("%s %s", jsonText(forks), jsonText(gateways))
 	}
 	for since, explains := range map[time.Duration]bool{-time.Hour: false, time.Hour: true} {
 		w.c.Lock()
 		w.c.State.Restored.Reserved = time.Now().Add(since)
 		w.c.Unlock()
-		if strings.Contains(jsonText(w.witnesses()), "restored_at") != explains || strings.Contains(jsonText(w.waiting("ledger")), "restore") != explains {
+		if strings.Contains(jsonText(w.witnesses()), "restored_at") != explains || strings.Contains(jsonText(w.waiting("ledger")), "restoring the backup") != explains {
 			t.Errorf("restored %s after the cosignatures: %s", since, jsonText(w.waiting("ledger")))
 		}
 	}

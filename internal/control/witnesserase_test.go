@@ -39,6 +39,7 @@ func TestErasePersonal(t *testing.T) {
 	if text, erased, err := w.c.Personal(t.Context(), names[0]); text != "Ada Lovelace" || erased || err != nil {
 		t.Fatal(text, erased, err)
 	}
+	w.prove(w.token)
 	path := "/personal/" + names[0] + "/erase"
 	w.bad(422, "invalid_field", "POST", path, `{"reason":""}`)
 	for _, name := range []string{"x", strings.Repeat("0", 64), strings.ToUpper(names[0])} {

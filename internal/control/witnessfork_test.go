@@ -92,7 +92,7 @@ func TestTheLedgerForks(t *testing.T) {
 			if l.Witnesses["gw-2"] != b.keeper.Key() || l.Witnesses["gw-1"] != a.keeper.Key() || len(l.Witnesses) != 2 {
 				t.Errorf("named: %v", l.Witnesses)
 			}
-			const says = "the ledger shows two histories: gw-1 and gw-2 were shown different histories"
+			const says = "the audit log may have been tampered with, because gateway gw-1 and gw-2 were shown different versions of it"
 			v := w.witnesses()
 			if len(v.Forks) != 1 || v.Forks[0].Says != says || v.Forks[0].Entry != nil || !slices.Equal(v.Forks[0].SaidBy, []string{"gw-1"}) || v.Forks[0].Proven != (longer == 0) {
 				t.Fatalf("%s", jsonText(v.Forks))
@@ -117,7 +117,7 @@ func TestTheLedgerForks(t *testing.T) {
 				if e.Type == entry.TypeWitnessForked {
 					n++
 					a := alertOf(w.c.State, e)
-					if a.Event == state.AlertSplitView && strings.HasPrefix(a.Text, says) {
+					if a.Event == state.AlertSplitView && strings.HasPrefix(a.Text, "The"+strings.TrimPrefix(says, "the")) {
 						list++
 					}
 				}

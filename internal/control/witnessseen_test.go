@@ -327,7 +327,7 @@ func TestOutsideWitness(t *testing.T) {
 	if err := w.c.audit.SubmitOne(t.Context(), c2, w.c.audit.Newest()); err == nil {
 		t.Fatal("it cosigned")
 	}
-	if x := w.witnesses().Witnesses[0]; !strings.Contains(x.Alarm, "does not know this ledger") || x.Behind == 0 {
+	if x := w.witnesses().Witnesses[0]; !strings.Contains(x.Alarm, "does not know this audit log") || x.Behind == 0 {
 		t.Errorf("%+v", x)
 	}
 	out.Misbehave(nil)
@@ -338,7 +338,7 @@ func TestOutsideWitness(t *testing.T) {
 		}
 		return nil
 	}())
-	if !strings.Contains(w.logs.String(), "ALARM: an outside witness has seen a ledger") {
+	if !strings.Contains(w.logs.String(), "ALARM: an external witness server that cosigns the audit log has seen a conflicting version") {
 		t.Error("no alarm in the log")
 	}
 	hang := make(chan struct{})
