@@ -181,7 +181,7 @@ func (c *command) withdrawCmd() *cobra.Command {
 			return term.Send(c.Command, cmd, http.MethodPost, path(args[0], "/withdraw"), b, c.printNotice)
 		},
 	}
-	term.RequireReason(cmd.Flags(), &b.Reason, "why")
+	term.RequireReason(cmd.Flags(), &b.Reason, "reason for the change, for the audit log")
 	return cmd
 }
 
@@ -237,7 +237,7 @@ func (c *command) resumeCmd() *cobra.Command {
 			return c.Done(cmd, http.MethodPost, "/notices/resume", b, map[string]bool{"paused": false}, "Resumed sending notices.")
 		},
 	}
-	term.RequireReason(cmd.Flags(), &b.Reason, "why")
+	term.RequireReason(cmd.Flags(), &b.Reason, "reason for the change, for the audit log")
 	cmd.Flags().BoolVar(&b.Resend, "resend", false, "also send the notices that were queued in the backup")
 	return cmd
 }

@@ -236,6 +236,6 @@ func (c *command) appealEraseCmd() *cobra.Command {
 			return term.EraseSubmitted(cmd.Context(), c.Command, "/appeals", args[0], reason, false)
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why")
+	term.RequireReason(cmd.Flags(), &reason, "reason for the change, for the audit log")
 	return cmd
 }

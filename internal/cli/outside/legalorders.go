@@ -235,6 +235,6 @@ func (c *command) orderCloseCmd() *cobra.Command {
 			})
 		},
 	}
-	term.RequireReason(cmd.Flags(), &x.Reason, "why")
+	term.RequireReason(cmd.Flags(), &x.Reason, "reason for the change, for the audit log")
 	return cmd
 }

@@ -132,7 +132,9 @@ func (p incidentPage) addCorrections() {
 			s += "  (owner: " + p.Person(x.Owner) + ")"
 		}
 		p.row(name, s)
-		p.row("", x.Warning)
+		if x.Warning != "" {
+			p.row("", "warning: "+x.Warning)
+		}
 		name = ""
 	}
 	if name != "" {

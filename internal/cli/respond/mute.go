@@ -86,7 +86,7 @@ of signals arrive in one hour.`,
 	f.StringVar(&lasts, "for", "", "duration of the mute, at most 7d (required)")
 	f.BoolVar(&preview, "preview", false, "show which alerts the mute would have suppressed in the last week, without creating it")
 	f.BoolVar(&yes, "yes", false, "do not ask for confirmation")
-	term.RequireReason(f, &body.Reason, "why")
+	term.RequireReason(f, &body.Reason, "reason for the change, for the audit log")
 	return cmd
 }
 
@@ -159,11 +159,11 @@ func (c *command) unmuteCmd() *cobra.Command {
 		Use: "unmute ID", Short: "End a mute so that its alerts are sent again", Args: term.Exactly(1), Example: "  andon cases mutes delete m-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodPost, "/mutes/"+url.PathEscape(args[0])+"/end", body, func(m *api.Mute) error {
-				c.Printf("%s\n", m.Ended)
+				c.Printf("%s\n", words.Sentence(m.Ended))
 				return nil
 			})
 		},
 	}
-	cmd.Flags().StringVar(&body.Reason, "reason", "", "why")
+	cmd.Flags().StringVar(&body.Reason, "reason", "", "reason for the change, for the audit log")
 	return cmd
 }

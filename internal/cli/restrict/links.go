@@ -99,7 +99,7 @@ func (c *command) unlinkCmd() *cobra.Command {
 				Result: "Deleted link " + args[1] + ". Correction " + v.ID + " no longer blocks callers for sharing this value."})
 		},
 	}
-	term.RequireReason(cmd.Flags(), &reason, "why")
+	term.RequireReason(cmd.Flags(), &reason, "reason for the change, for the audit log")
 	term.AddWait(cmd, &wait)
 	return cmd
 }

@@ -13,7 +13,7 @@ const NoReason = "no reason given"
 
 // AddReason adds the flag --reason to a command that works without one.
 func AddReason(cmd *cobra.Command, reason *string) {
-	cmd.Flags().StringVar(reason, "reason", NoReason, "why")
+	cmd.Flags().StringVar(reason, "reason", NoReason, "reason for the change, for the audit log")
 }
 
 // Need makes sure that a flag or an argument has a text. A person at a terminal is asked for one

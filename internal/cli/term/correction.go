@@ -31,7 +31,12 @@ func Untouched(err error, action string, rest []string) error {
 	}
 	out.Hint = "The command did not process " + strings.Join(rest, ", ") + ". To continue, run: andon " + action + " " + strings.Join(rest, " ")
 	if hint := p.Action.CommandOr(p.Hint); hint != "" {
-		out.Action, out.Hint = nil, out.Hint+" (for the error, try: "+hint+")"
+		out.Action = nil
+		if strings.HasSuffix(hint, ".") { // A sentence can go first, so that the command stays last.
+			out.Hint = hint + " " + out.Hint
+		} else {
+			out.Hint += " (to fix the error: " + hint + ")"
+		}
 	}
 	return &out
 }
