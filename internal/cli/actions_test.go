@@ -43,7 +43,7 @@ func TestVerbs_NameCommands(t *testing.T) {
 		t.Errorf("%d variables declare %d verbs: two have the same name", len(declaredVerbs()), len(words.Commands))
 	}
 	for verb, path := range words.Commands {
-		if cmd, rest, err := andon.Find(path); err != nil || cmd == andon || len(rest) > 0 {
+		if cmd, rest, err := andon.Find(path); err != nil || (cmd == andon) != (verb == words.ShowRecord) || len(rest) > 0 {
 			t.Errorf("%s is rendered as %q, which is not a command: %v", verb, path, err)
 		}
 	}
@@ -53,13 +53,13 @@ func TestNextStep_FromActionOrText(t *testing.T) {
 	t.Parallel()
 	const sent = `"next_step": "sent as text: andon incidents show i-9"`
 	for name, tc := range map[string]struct{ members, want string }{
-		"an action":              {sent + `, "step": {"says": "why", "action": {"verb": "incident.show", "id": "i-2"}}`, "why: andon incidents show i-2"},
-		"an older control plane": {sent, "sent as text: andon incidents show i-9"},
-		"a newer control plane":  {sent + `, "step": {"action": {"verb": "model.teleport"}}`, "sent as text: andon incidents show i-9"},
+		"an action":              {sent + `, "step": {"says": "why", "action": {"verb": "incident.show", "id": "i-2"}}`, "Why.\nnext: andon incidents show i-2"},
+		"an older control plane": {sent, "next: sent as text: andon incidents show i-9"},
+		"a newer control plane":  {sent + `, "step": {"action": {"verb": "model.teleport"}}`, "next: sent as text: andon incidents show i-9"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFake(t).on("GET /cases/t-1", 200, `{"id": "t-1", "status": "new", `+tc.members+`}`)
-			f.run(t, "cases", "show", "t-1").want(t, 0, "next: "+tc.want)
+			f.run(t, "cases", "show", "t-1").want(t, 0, tc.want)
 		})
 	}
 }

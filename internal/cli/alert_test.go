@@ -43,7 +43,7 @@ const onCallNow = `{"at":"2026-11-20T12:00:00Z","plan_version":2,
 func TestOnCall(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /on-call", 200, onCallNow)
-	f.run(t, "on-call").wantGolden(t, 0, "andon plan apply")
+	f.run(t, "on-call").wantGolden(t, 0, "add a shift...apply the plan")
 	f.run(t, "on-call", "-o", "json").want(t, 0, `"duty":"team/safety"`)
 	newFake(t).on("GET /on-call", 200, `{"at":"2026-11-20T12:00:00Z","rosters":[],"gaps":[],"people":[]}`).run(t, "on-call").wantGolden(t, 0)
 }
@@ -71,30 +71,30 @@ func TestStatusSaysWhatWaits(t *testing.T) {
 		on("GET /alerts", 500, `{"title":"Something went wrong inside","status":500,"code":"internal"}`)
 	r := f.run(t, "status")
 	r.want(t, 0,
-		"* a-2 needs your approval: lift c-1, due in 2 h 0 min: andon approvals approve a-2",
-		"  a-1 needs other approvals (0 of 2): lift c-9, for bea, due in 30 min: andon approvals show a-1",
-		"  a-3 needs other approvals (1 of 1)",
-		"! c-1 is to be ratified by 1 more (approver), due 60 min ago: andon corrections confirm c-1", "! c-2 is to be reviewed",
-		"* v-1...another operator...stop L3 of everything, due in 3 d 0 h: andon approvals reviews complete v-1 justified...andon review v-1 not-justified",
-		"! r-1 ask: contained? (somebody who decides), due 10 min ago: andon playbooks runs show r-1", "  r-2: what follows the stop-gap of leak (somebody who decides), due in 20 min: andon playbooks runs show r-2",
-		"* d-1 needs a decision: withdraw sim-large?, due in 60 min: andon incidents decisions show d-1",
-		"* i-1 sev2 contained: \"leak\" (1 correction in force): andon incidents show i-1", "  i-2 sev1 open: \"worse\" (0 corrections in force), without a commander",
-		"! nobody who may agree to loosen (approver) is on call NOW", "on call now for safety: bea has no account", "  on call: safety ann, bea",
-		"! version 2...reviewed...2026-11-01: andon plan check",
-		"! gw-1 is in trouble: another root", "  gw-2: its credential ends", "! could not read alerts: Something went wrong inside",
-		"revision 7, in force on all of 3 gateways", "c-3  active")
-	for _, not := range []string{"gw-3: its", "c-3 is to be", "team safety is on call from", "\x1b"} {
+		"a-2 needs your approval: lift c-1, due in 2h: andon approvals approve a-2",
+		"a-1 has 0 of 2 approvals: lift c-9, waiting for bea, due in 30m: andon approvals show a-1",
+		"a-3 has 1 of 1 approvals",
+		"! Correction c-1 needs 1 more confirmation (approver), due 60m ago: andon corrections confirm c-1", "! Reminder...c-2 is still needed",
+		"v-1...second operator...stop L3 of everything, due in 3d: andon approvals reviews complete v-1 justified...andon approvals reviews complete v-1 not-justified",
+		"! Playbook run r-1, step ask: contained? (somebody who decides), due 10m ago: andon playbooks runs show r-1", "  Playbook run r-2: what follows the stop-gap of leak (somebody who decides), due in 20m: andon playbooks runs show r-2",
+		"Decision d-1 is open: withdraw sim-large?, due in 60m: andon incidents decisions show d-1",
+		"i-1  sev2...\"leak\" (contained, 1 active correction)...: andon incidents show i-1", "  i-2  sev1...\"worse\" (open, 0 active corrections, no incident lead)",
+		"! nobody who may agree to loosen (approver) is on call from now", "bea is on call for safety, but has no account", "On call: safety ann, bea",
+		"! Version 2...review...2026-11-01: andon plan check",
+		"! Gateway gw-1 reports an error: another root", "credential of gateway gw-2 expires", "warning: Could not read alerts: Something went wrong inside",
+		"3 of 3 gateways are up to date", "c-3  active")
+	for _, not := range []string{"gateway gw-3", "c-3 is still needed", "c-3 needs", "team safety is on call from", "\x1b"} {
 		if strings.Contains(r.out, not) {
 			t.Errorf("the output has %q", not)
 		}
 	}
-	if a, b := strings.Index(r.out, "a-2 needs"), strings.Index(r.out, "a-3 needs"); a > b || strings.Index(r.out, "a-3 needs") > strings.Index(r.out, "a-1 needs") {
+	if a, b := strings.Index(r.out, "a-2 needs"), strings.Index(r.out, "a-3 has"); a > b || strings.Index(r.out, "a-3 has") > strings.Index(r.out, "a-1 has") {
 		t.Error("yours do not come first, or not by the clock")
 	}
-	if strings.Index(r.out, "i-2 sev1") < strings.Index(r.out, "i-1 sev2") && !strings.Contains(r.out, "* i-1") {
+	if strings.Index(r.out, "i-2  sev1") < strings.Index(r.out, "i-1  sev2") {
 		t.Error("yours do not come first")
 	}
-	if strings.Index(r.out, "revision 7") < strings.Index(r.out, "gw-1 is in trouble") {
+	if strings.Index(r.out, "GATEWAY") < strings.Index(r.out, "gw-1 reports an error") {
 		t.Error("what waits is not at the top")
 	}
 	r = f.run(t, "status", "-o", "json")
@@ -118,7 +118,7 @@ func TestStatusWhereNothingWaits(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /points", 200, `{"revision":0,"points":[]}`).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /approvals", 403, `{"status":403,"code":"forbidden","title":"no"}`)
 	r := f.run(t, "status")
-	if hidden, rest, _ := strings.Cut(r.out, "\n\n"); !strings.HasSuffix(hidden, "may not read them: approvals") || !strings.HasPrefix(rest, "revision 0, no gateway is connected\n") {
+	if hidden, rest, _ := strings.Cut(r.out, "\n\n"); !strings.HasSuffix(hidden, "does not allow you to see: approvals.") || !strings.HasPrefix(rest, "No active corrections. No gateway is connected.\n") {
 		t.Errorf("%q", r.out)
 	}
 	f.run(t, "status", "-o", "json").want(t, 0, `"waiting":[]`, `"on_call":[]`)
@@ -140,8 +140,8 @@ func TestStatusBeginsWithHeldCalls(t *testing.T) {
 		on("GET /cases", 200, `{"cases":[{"id":"t-7","title":"odd answers","severity":"sev2"}]}`).
 		on("GET /concerns", 200, `{"concerns":[{"id":"k-1","topic":"loss_of_control"}]}`)
 	r := f.run(t, "status")
-	first := `* a request to sim-large for org acme is held by c-3 (its text: andon approvals held), refused in 100 s: andon approvals held allow h-a-1, or andon approvals held reject h-a-1` + "\n"
-	if !strings.HasPrefix(r.out, "! two histories: andon ledger witnesses\n"+first+"* an answer of sim-large is held by c-3") {
+	first := `  A request to sim-large for organization acme is held for review by correction c-3 (to read it: andon approvals held), will be refused in 100s: andon approvals held allow h-a-1, or andon approvals held reject h-a-1` + "\n"
+	if !strings.HasPrefix(r.out, "Needs your attention\n! two histories\n"+first+"  A response from sim-large is held") {
 		t.Errorf("the held call that ends first does not come first:\n%s", r.out)
 	}
 	r.wantGolden(t, 0)
@@ -159,7 +159,7 @@ func TestStatusBoundsWhatItLists(t *testing.T) {
 	}
 	f := newFake(t).on("GET /points", 200, `{"points":[]}`).on("GET /corrections", 200, `{"corrections":[]}`).on("GET /approvals", 200, `{"approvals":[`+strings.Join(acts, ",")+`]}`)
 	r := f.run(t, "status")
-	r.wantGolden(t, 0, "a-5 needs")
+	r.wantGolden(t, 0, "a-5 has 0 of 1")
 	if strings.Contains(r.out, "a-6") {
 		t.Error("it lists all")
 	}

@@ -74,6 +74,11 @@ func TestUnknownCommandsAreUsage(t *testing.T) {
 		if !cmd.HasAvailableSubCommands() || cmd.Name() == "help" || cmd.Name() == "completion" {
 			return
 		}
+		if slices.Contains([]string{"corrections", "links", "acknowledgements"}, term.DeclaredPath(cmd)) {
+			// These took any word as an ID before they had subcommands, so they keep their exit code.
+			f.run(t, append(strings.Fields(cmd.CommandPath())[1:], "zzzzzzzz")...).want(t, 1)
+			return
+		}
 		groups++
 		var like string
 		for _, sub := range cmd.Commands() {
@@ -102,7 +107,7 @@ func TestIncidentHelpAndModels(t *testing.T) {
 	}
 	f := newFake(t).on("POST /incidents", 201, incident7).on("GET /models", 200, `{"models":[{"name":"sim-large"}]}`)
 	r = f.run(t, "incident", "open", "t", "--model", "sim-large,not-a-model")
-	if r.want(t, 0, `warning: "not-a-model"...not a model`); strings.Contains(r.out, `"sim-large"`) {
+	if r.want(t, 0, `warning: No gateway serves..."not-a-model"`); strings.Contains(r.out, `"sim-large"`) {
 		t.Error(r.out)
 	}
 }

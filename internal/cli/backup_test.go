@@ -56,7 +56,7 @@ func TestBackupAndBack(t *testing.T) {
 		t.Fatal(code, text)
 	}
 	to := filepath.Join(t.TempDir(), "new")
-	if code, text := local(t, "restore-backup", file, "--data", to); code != term.ExitFailed || !strings.Contains(text, "may come back") || !strings.Contains(text, "--yes") {
+	if code, text := local(t, "restore-backup", file, "--data", to); code != term.ExitFailed || !strings.Contains(text, "may bring back") || !strings.Contains(text, "--yes") {
 		t.Error("it does not ask about erasures:", code, text)
 	}
 	if code, text := local(t, "restore-backup", file, "--data", to, "--yes"); code != term.ExitDone {
@@ -136,15 +136,15 @@ func TestBackupTargets(t *testing.T) {
 		{filepath.Join(dir, "x.tar"), "is in the data folder", term.ExitUsage},
 		{filepath.Join(link, "x.tar"), "is in the data folder", term.ExitUsage},
 		{to, "is a folder", term.ExitUsage},
-		{filepath.Join(to, "none", "x.tar"), "try: mkdir -p " + filepath.Join(to, "none"), term.ExitFailed},
-		{filepath.Join(shut, "x.tar"), "no permission to write into " + shut, term.ExitFailed},
+		{filepath.Join(to, "none", "x.tar"), "first: mkdir -p " + filepath.Join(to, "none"), term.ExitFailed},
+		{filepath.Join(shut, "x.tar"), "permission to write the backup to " + shut, term.ExitFailed},
 	} {
 		if strings.HasPrefix(x.file, shut) && os.Getuid() == 0 {
 			continue // root may write anywhere
 		}
 		for _, replace := range []string{"--replace=false", "--replace"} {
 			code, text := local(t, "backup", x.file, replace, "--data", dir)
-			if code != x.code || !strings.Contains(text, x.says) || strings.Contains(text, "--replace") || strings.Contains(text, "the user that") {
+			if code != x.code || !strings.Contains(text, x.says) || strings.Contains(text, "--replace") || strings.Contains(text, "user that") {
 				t.Errorf("%s %s: %d %s", x.file, replace, code, text)
 			}
 		}
@@ -171,7 +171,7 @@ func TestIncompleteFiles(t *testing.T) {
 			t.Fatal(err)
 		}
 		code, text := local(t, "restore-backup", file, "--data", filepath.Join(folder, "new"), "--yes")
-		if code != term.ExitFailed || !strings.Contains(text, file+" is incomplete") || !strings.Contains(text, "copy it again") || strings.Contains(text, "EOF") {
+		if code != term.ExitFailed || !strings.Contains(text, file+" is incomplete") || !strings.Contains(text, "Copy the backup again") || strings.Contains(text, "EOF") {
 			t.Errorf("%d of %d bytes: %d %s", n, len(whole), code, text)
 		}
 	}

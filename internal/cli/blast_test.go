@@ -21,15 +21,15 @@ func TestPreviewAppliesNothing(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /corrections/preview", 200, blast)
 	r := f.run(t, "block", "org=acme", "country=DE", "--preview")
-	r.wantGolden(t, 0, "    refused        120,433\n", "  sim-large      120,000 of 240,000  50.0 %  ██████████··········\n", "<0.1 %  █·", "  acme         120,433 of 120,433   100 %  ████████████████████\n")
+	r.wantGolden(t, 0, "refused at least 120,433 of 1,204,331", "sim-large...120,000  240,000  50.0%\n", "<0.1%", "acme...120,433  120,433   100%\n")
 	if strings.Contains(r.out, "\x1b") {
 		t.Error("a name from elsewhere steers the terminal, or there are colours without one")
 	}
-	if strings.Contains(r.out, "    limited") {
+	if strings.Contains(r.out, "limited") {
 		t.Error("what is nothing takes a line")
 	}
-	if at := strings.Index(r.out, "coverage"); at < 0 || at > strings.Index(r.out, "it would reach") {
-		t.Error("coverage is not first")
+	if at := strings.Index(r.out, "2 of 2 gateways recorded"); at < 0 || at > strings.Index(r.out, "next:") {
+		t.Error("the preview does not say what it is based on")
 	}
 	if len(f.sent("POST /corrections")) != 0 {
 		t.Error("a preview applied something")
@@ -40,7 +40,7 @@ func TestPreviewHasColoursOnATerminalOnly(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /corrections/preview", 200, blast)
 	args := []string{"stop", "sim-large", "--preview", "--server", f.URL, "--token", token}
-	if r := runWith(t, term.Env{Args: args, Terminal: true}); !strings.Contains(r.out, "\x1b[31m█") || strings.Contains(r.out, "\x1b[2J") {
+	if r := runWith(t, term.Env{Args: args, Terminal: true}); !strings.Contains(r.out, "\x1b[33m63.0%") || strings.Contains(r.out, "\x1b[2J") {
 		t.Errorf("%q", r.out)
 	}
 	none := func(name string) (string, bool) { return "1", name == "NO_COLOR" }

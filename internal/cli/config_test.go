@@ -28,7 +28,7 @@ func TestConfigInitWritesOnlyNamesOfKeys(t *testing.T) {
 	inFolder(t, keys, "config", "print").want(t, 0, "https://api.anthropic.com")
 	inFolder(t, keys, "config", "init").wantGolden(t, 1)
 	inFolder(t, nil, "config", "init", "-f", "-").want(t, 0, "sim-large")
-	inFolder(t, nil, "config", "init", "--gateway", "gw-2").wantGolden(t, 2, "--provider openai")
+	inFolder(t, nil, "config", "init", "--gateway", "gw-2").wantGolden(t, 2, "OPENAI_API_KEY...--provider")
 	inFolder(t, nil, "config", "init", "--gateway", "gw-2", "--provider", "gemini", "-f", "gw.yaml").wantGolden(t, 0, "andon gateways join-tokens create --gateway gw-2")
 }
 

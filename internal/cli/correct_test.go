@@ -108,54 +108,54 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 		want string
 	}{
 		{[]string{"stop", "x"}, `--reason "what happened"`},
-		{[]string{"stop", "--reason", "r"}, "the scope is missing"},
-		{[]string{"stop", "x", "--all", "--reason", "r"}, "--all contradicts"},
+		{[]string{"stop", "--reason", "r"}, "has no scope"},
+		{[]string{"stop", "x", "--all", "--reason", "r"}, "cannot combine --all"},
 		{[]string{"block", "acme", "--reason", "r"}, "org=acme, user=acme"},
-		{[]string{"block", "orgg=acme", "--reason", "r"}, "a correction has no condition named"},
-		{[]string{"block", "org=", "--reason", "r"}, "names no value"},
-		{[]string{"block", "org=a", "--except", "acme", "--reason", "r"}, "does not say what it names"},
-		{[]string{"block", "org=a,tier=gold", "--reason", "r"}, "holds two conditions; write them apart"},
-		{[]string{"limit", "--all", "--reason", "r"}, "the limit is missing"},
+		{[]string{"block", "orgg=acme", "--reason", "r"}, "no condition named"},
+		{[]string{"block", "org=", "--reason", "r"}, "has no value"},
+		{[]string{"block", "org=a", "--except", "acme", "--reason", "r"}, "cannot tell what"},
+		{[]string{"block", "org=a,tier=gold", "--reason", "r"}, "two conditions. Separate them"},
+		{[]string{"limit", "--all", "--reason", "r"}, "what to limit"},
 		{[]string{"limit", "--all", "--requests", "10", "--reason", "r"}, "--requests 10/1m"},
 		{[]string{"limit", "--all", "--requests", "10", "--reason", "r"}, "10/1m, 10/1h or 10/1d"},
 		{[]string{"limit", "--all", "--requests", "x/1m", "--reason", "r"}, "whole number"},
 		{[]string{"limit", "--all", "--requests", "1/soon", "--reason", "r"}, "--requests"},
-		{[]string{"limit", "--all", "--concurrent", "1/1m", "--reason", "r"}, "no window"},
-		{[]string{"limit", "--all", "--requests", "1/1m", "--concurrent", "1", "--reason", "r"}, "two limits"},
-		{[]string{"disable", "--all", "--reason", "r"}, "the feature to switch off"},
-		{[]string{"clamp", "--all", "--reason", "r"}, "--output-tokens 200"},
+		{[]string{"limit", "--all", "--concurrent", "1/1m", "--reason", "r"}, "no time window"},
+		{[]string{"limit", "--all", "--requests", "1/1m", "--concurrent", "1", "--reason", "r"}, "only one metric"},
+		{[]string{"disable", "--all", "--reason", "r"}, "a feature to disable"},
+		{[]string{"clamp", "--all", "--reason", "r"}, "output_tokens=200"},
 		{[]string{"prohibit", "--all", "--reason", "r"}, "one use case"},
-		{[]string{"pin", "x", "--reason", "r"}, "a model and a version"},
-		{[]string{"filter", "--all", "--reason", "r"}, "pattern to look for"},
-		{[]string{"filter", "--all", "--pattern", "x", "--detector", "d", "--reason", "r"}, "two filters"},
-		{[]string{"filter", "--all", "--pattern-file", "/dev/null", "--reason", "r"}, "holds no pattern"},
-		{[]string{"clamp", "output_token=5", "--all", "--reason", "r"}, "nothing that can be clamped"},
-		{[]string{"clamp", "messages=few", "--all", "--reason", "r"}, "not a number"},
+		{[]string{"pin", "x", "--reason", "r"}, "both the model and the version"},
+		{[]string{"filter", "--all", "--reason", "r"}, "nothing to match"},
+		{[]string{"filter", "--all", "--pattern", "x", "--detector", "d", "--reason", "r"}, "both patterns and a detector"},
+		{[]string{"filter", "--all", "--pattern-file", "/dev/null", "--reason", "r"}, "contains no patterns"},
+		{[]string{"clamp", "output_token=5", "--all", "--reason", "r"}, "not a value that Andon can cap"},
+		{[]string{"clamp", "messages=few", "--all", "--reason", "r"}, "must be a number"},
 		{[]string{"clamp", "messages=5", "messages=6", "--all", "--reason", "r"}, "given twice"},
-		{[]string{"limit", "--metric", "requests", "--all", "--reason", "r"}, "--metric needs --limit"},
-		{[]string{"limit", "--limit", "5", "--all", "--reason", "r"}, "need --metric"},
-		{[]string{"limit", "--requests", "5/", "--all", "--reason", "r"}, "not a whole number and a time"},
+		{[]string{"limit", "--metric", "requests", "--all", "--reason", "r"}, "Add --limit"},
+		{[]string{"limit", "--limit", "5", "--all", "--reason", "r"}, "Add --metric"},
+		{[]string{"limit", "--requests", "5/", "--all", "--reason", "r"}, "must be a whole number and a time"},
 		{[]string{"prohibit", "x", "--acknowledge-by", "soon", "--all", "--reason", "r"}, "--acknowledge-by"},
 		{[]string{"stop", "sim-large", "--level", "l6", "--reason", "r"}, "andon corrections custody create"},
 		{[]string{"stop", "x", "--reason", "r", "--for", "soon"}, "--for"},
 		{[]string{"stop", "x", "--reason", "r", "--wait", "soon"}, "--wait 5s"},
-		{[]string{"stop", "x", "--reason", "r", "--nope"}, "unknown flag: --nope\n  try: andon stop --help"},
-		{[]string{"limit", "--all", "--tokens", "9/1m", "--reason", "r"}, "unknown flag: --tokens\n  try: --input-tokens, or --output-tokens, or --total-tokens"},
+		{[]string{"stop", "x", "--reason", "r", "--nope"}, "Unknown flag: --nope\ntry: andon stop --help"},
+		{[]string{"limit", "--all", "--tokens", "9/1m", "--reason", "r"}, "Unknown flag: --tokens\ntry: --input-tokens, or --output-tokens, or --total-tokens"},
 		{[]string{"stop", "x", "--reson", "r"}, "try: --reason"},
-		{[]string{"extend", "c-1", "--review", "8h"}, "try: --preview, or --review-in\n"},
-		{[]string{"lift", "--reason", "r"}, "id of the correction"},
+		{[]string{"extend", "c-1", "--review", "8h"}, "try: --preview, or --remind-in\n"},
+		{[]string{"lift", "--reason", "r"}, "ID of the correction"},
 		{[]string{"extend", "c-1", "--reason", "r"}, "--for 2h"},
 		{[]string{"stop", "x", "--reason", "r", "--start", "yesterday"}, "is in the past"},
-		{[]string{"stop", "x", "--reason", "r", "--for", "0s"}, "not a time span above zero"},
-		{[]string{"stop", "x", "--reason", "r", "--share", "0"}, "--share 0 is out of bounds"},
-		{[]string{"stop", "x", "--reason", "r", "--share", "2"}, "--share 2 is out of bounds"},
-		{[]string{"clamp", "x", "--output-tokens", "many", "--reason", "r"}, "not a whole number"},
-		{[]string{"halt", "x"}, `unknown command "halt"`},
+		{[]string{"stop", "x", "--reason", "r", "--for", "0s"}, "must be a duration above zero"},
+		{[]string{"stop", "x", "--reason", "r", "--share", "0"}, "--share 0 is out of range"},
+		{[]string{"stop", "x", "--reason", "r", "--share", "2"}, "--share 2 is out of range"},
+		{[]string{"clamp", "x", "--output-tokens", "many", "--reason", "r"}, "must be a whole number"},
+		{[]string{"halt", "x"}, `Unknown command "halt"`},
 		{[]string{"stpo", "x", "--reason", "r"}, "try: andon stop"},
-		{[]string{"-o", "text", "stpo", "--reason", "r"}, `unknown command "stpo"`},
+		{[]string{"-o", "text", "stpo", "--reason", "r"}, `Unknown command "stpo"`},
 		{[]string{"keys", "revok"}, "try: andon keys revoke"},
 		{[]string{"points", "remov"}, "try: andon gateways delete"},
-		{[]string{"explain"}, "andon explain user=mallory"},
+		{[]string{"explain"}, "request ID...user=NAME"},
 		{[]string{"status", "-o", "xml"}, "-o text or -o json"},
 		{[]string{"keys", "create"}, "--org acme"},
 	} {
@@ -171,7 +171,7 @@ func TestWrongUsageSaysWhatToAdd(t *testing.T) {
 
 func TestActionPrintsEffectAndUndo(t *testing.T) {
 	t.Parallel()
-	accepted(t).run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0, "revision 7")
+	accepted(t).run(t, "stop", "sim-large", "--reason", "r").wantGolden(t, 0, "Stopped sim-large (c-1)", "1 of 1 gateways in 3.2 ms", "undo: andon lift c-1")
 }
 
 func TestWaitsUntilEveryPointEnforces(t *testing.T) {
@@ -219,9 +219,9 @@ func TestRefusalsKeepTheirMeaning(t *testing.T) {
 		code   int
 		want   []string
 	}{
-		{403, `{"title":"Forbidden","detail":"your role may not stop a model","status":403}`, 3, []string{"andon: your role may not stop a model"}},
-		{400, `{"detail":"is not known","param":"params.filter","allowed":["disable","clamp"],"status":400}`, 2, []string{"andon: params.filter is not known", "allowed: disable, clamp"}},
-		{422, `{"detail":"in the past","field":"expires_at","status":422}`, 2, []string{"where: expires_at"}},
+		{403, `{"title":"Forbidden","detail":"your role may not stop a model","status":403}`, 3, []string{"error: Your role may not stop a model"}},
+		{400, `{"detail":"is not known","param":"params.filter","allowed":["disable","clamp"],"status":400}`, 2, []string{"error: params.filter is not known", "allowed: disable, clamp"}},
+		{422, `{"detail":"in the past","field":"expires_at","status":422}`, 2, []string{"field: expires_at"}},
 		{409, `{"detail":"who asked for it does not decide it","status":409,"code":"not_independent"}`, 3, []string{"who asked for it"}},
 		{507, `{"detail":"the disk is full; nothing was applied","status":507}`, 1, []string{"disk is full"}},
 		{502, `<html>bad gateway</html>`, 1, []string{"bad gateway"}},
@@ -231,7 +231,7 @@ func TestRefusalsKeepTheirMeaning(t *testing.T) {
 		f.run(t, "filter", "--detector", "d", "--all", "--reason", "r").want(t, tc.code, tc.want...)
 	}
 	f := newFake(t)
-	runWith(t, term.Env{Args: []string{"status", "--server", f.URL, "--token", "wrong"}}).wantGolden(t, 1, "check --token")
+	runWith(t, term.Env{Args: []string{"status", "--server", f.URL, "--token", "wrong"}}).wantGolden(t, 1, "Check...--token")
 	f.on("POST /corrections", 403, `{"detail":"no","status":403,"code":"forbidden"}`)
 	f.run(t, "stop", "x", "--reason", "r", "-o", "json").want(t, 3, `"code":"forbidden"`, `"exit":3`)
 }
@@ -241,7 +241,7 @@ func TestRefusalsKeepTheirMeaning(t *testing.T) {
 func TestWhatWasAcceptedIsNotRefused(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":2,"state":"active"}`).on("GET /corrections/c-1", 403, `{"detail":"correction.read is outside the scopes of the token","status":403,"code":"forbidden"}`)
-	f.run(t, "stop", "x", "--reason", "r").wantGolden(t, 4, "c-1  accepted")
+	f.run(t, "stop", "x", "--reason", "r").wantGolden(t, 4, "accepted...c-1")
 	r := f.run(t, "stop", "x", "--reason", "r", "-o", "json")
 	r.want(t, 4, `"exit":4`)
 	if r.out != "" {
@@ -274,9 +274,9 @@ func TestAsksBeforeAStopOnATerminal(t *testing.T) {
 		if n := len(f.sent("POST /corrections")); n != tc.sent {
 			t.Errorf("%v with answer %q: %d corrections sent, want %d", tc.args, tc.answer, n, tc.sent)
 		}
-		want := "warning: nobody has it\n12 running streams would be cut. Go on? [y/N]"
+		want := "warning: nobody has it\nThis would end 12 running requests. Continue? [y/N]"
 		if tc.args[0] == "stop" {
-			want = "12 running streams would be cut; callers of sim-large get sim-small instead. Go on? [y/N]"
+			want = "end 12 running requests. Callers of sim-large get sim-small instead. Continue? [y/N]"
 		}
 		if tc.answer != "" && !strings.Contains(r.err, want) {
 			t.Errorf("the consequence is not shown: %q", r.err)
@@ -330,12 +330,15 @@ func TestHintsSayWhatWasMeant(t *testing.T) {
 			t.Errorf("%v", sent.body)
 		}
 	}
-	f.run(t, "pin", "sim-large", "org=acme", "--reason", "r").want(t, 2, "a model and a version are needed")
+	f.run(t, "pin", "sim-large", "org=acme", "--reason", "r").want(t, 2, "both the model and the version")
 	for given, want := range map[string]string{"temperature=0,5": "temperature=0.5", "temperature=low": "temperature=0.5", "output_tokens=1,000": "output_tokens=1000", "output_tokens=few": "output_tokens=200"} {
 		f.run(t, "clamp", "sim-large", given, "--reason", "r").want(t, 2, "try: "+want+"\n")
 	}
-	f.on("POST /corrections/preview", 200, `{"coverage":{},"warnings":[{"code":"refused_as_it_is","detail":"no gateway has it"}],"unknown":[]}`)
-	f.run(t, "pin", "sim-large", "v9", "--preview").want(t, 0, "without --preview is refused", "--unknown-version")
+	f.on("POST /corrections/preview", 200, `{"coverage":{},"warnings":[{"code":"refused_as_it_is","detail":"Andon would refuse this correction. Add --unknown-version."}],"unknown":[]}`)
+	r := f.run(t, "pin", "sim-large", "v9", "--preview")
+	if r.want(t, 0, "warning: Andon would refuse", "--unknown-version"); strings.Contains(r.out, "next:") {
+		t.Errorf("the preview suggests a command that would be refused:\n%s", r.out)
+	}
 }
 
 // A rate is sent as the control plane of any release reads it.

@@ -13,11 +13,11 @@ func TestACommandSaysHowMuchOfTheTrafficIsKnown(t *testing.T) {
 	t.Parallel()
 	const cover = `{"live_streams":2,"unknown":[],"coverage":{"basis":"recorded traffic and running requests","points":2,"answered":1,"recorded":1200,"lost":0,"records":[],"notes":[],
 		"dimensions":[{"dimension":"countries","unknown":756,"share":0.63,"rule":"refused"},{"dimension":"use_cases","unknown":0,"share":0,"rule":"excluded"}]}}`
-	const want = "coverage: 1,200 recorded requests, countries unknown for 63.0 % (refused...), use cases known for all; 1 connected gateway...not answer"
+	const want = `63.0%...no value for "countries"...refused...Only 1 of 2 connected gateways...`
 	f := accepted(t).on("POST /corrections/preview", 200, cover)
 	f.run(t, "allow-only", "country=de", "--reason", "r").want(t, 0, want)
 	f.run(t, "block", "--all", "--except", "org=acme", "--reason", "r").want(t, 0, want)
-	if r := f.run(t, "stop", "sim-large", "--reason", "r"); strings.Contains(r.out, "coverage") {
+	if r := f.run(t, "stop", "sim-large", "--reason", "r"); strings.Contains(r.out, "recent requests") {
 		t.Errorf("a stop of a model rests on nothing that can be unknown: %s", r.out)
 	}
 	r := runWith(t, term.Env{Args: []string{"allow-only", "country=de", "--reason", "r", "--server", f.URL, "--token", token}, Stdin: strings.NewReader("n\n"), Interactive: true})

@@ -37,7 +37,7 @@ func TestEveryCommandFindsTheSameDataFolder(t *testing.T) {
 	all := func(from, env string, flags ...string) {
 		with := func(args ...string) result { return run(env, append(args, flags...)...) }
 		with("ledger", "verify").want(t, 0, "signed by "+name)
-		with("backup", from+".tar").want(t, 0, "of "+meant)
+		with("backup", from+".tar").want(t, 0, "from "+meant)
 		with("ledger", "export", "-f", from+".jsonl").want(t, 0)
 		run("", "ledger", "verify", "--export", from+".jsonl", "--public-key", filepath.Join(meant, "ledger.key.pub")).want(t, 0, "sound")
 		if from != "data" { // what asks the control plane has no --data

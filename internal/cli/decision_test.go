@@ -36,8 +36,8 @@ func TestADecisionAtThreeInTheMorning(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /decisions/d-1", 200, openD1)
 	r := f.run(t, "decide", "show", "d-1")
-	r.wantGolden(t, 0, "  - ends c-1", "2    limit", "6 of 15", "40.0 %", "1,204", "  42  ", "3.2 ms/41 ms", "1 ratify")
-	for _, line := range strings.Split(r.out, "\n") {
+	r.wantGolden(t, 0, "  - lifts c-1", "2    limit", "6 of 15", "40.0%", "1,204", "  42  ", "3.2 ms/41 ms", "1 to confirm")
+	for _, line := range strings.Split(colorCode.ReplaceAllString(r.out, ""), "\n") {
 		if len([]rune(line)) > 120 {
 			t.Errorf("%d wide: %q", len([]rune(line)), line)
 		}
@@ -63,7 +63,7 @@ func TestWhatComesFromElsewhereSteersNothing(t *testing.T) {
 	if r.code != 0 || strings.ContainsAny(r.out, "\x1b\a\u202e") {
 		t.Errorf("%d %q", r.code, r.out)
 	}
-	for _, line := range strings.Split(r.out, "\n") {
+	for _, line := range strings.Split(colorCode.ReplaceAllString(r.out, ""), "\n") {
 		if len([]rune(line)) > 120 {
 			t.Errorf("%d wide", len([]rune(line)))
 		}
@@ -99,7 +99,7 @@ func TestDecisionVerbsSendWhatIsMeant(t *testing.T) {
 			map[string]any{"question": "now?", "within": "30m", "default": "lift it", "known": "k", "missing": "m", "cost_of_waiting": "w", "options": lift}, "d-1  OPEN"},
 		{[]string{"decide", "open", "now?", "--options", whole}, "POST /decisions", map[string]any{"question": "now?", "within": "4h", "known": "k", "options": []any{map[string]any{"title": "x"}}}, "d-1  OPEN"},
 		{[]string{"decide", "compare", "d-1"}, "POST /decisions/d-1/compare", map[string]any{}, "d-1  OPEN"},
-		{[]string{"decide", "dissent", "d-1", "no", "--prefer", "2"}, "POST /decisions/d-1/dissent", map[string]any{"text": "no", "prefer": 2.0}, "recorded in ledger entry 12"},
+		{[]string{"decide", "dissent", "d-1", "no", "--prefer", "2"}, "POST /decisions/d-1/dissent", map[string]any{"text": "no", "prefer": 2.0}, "audit log entry 12"},
 		{[]string{"decide", "criteria", "d-1", "2", "--evidence", "e"}, "POST /decisions/d-1/criteria", map[string]any{"criterion": 2.0, "evidence": "e"}, "undo: andon incidents decisions criteria d-1 2 --unmet"},
 		{[]string{"decide", "criteria", "d-1", "2", "--evidence", "e", "--unmet"}, "POST /decisions/d-1/criteria", map[string]any{"criterion": 2.0, "evidence": "e", "unmet": true}, "d-1"},
 	} {
@@ -132,10 +132,10 @@ func TestDecisionVerbsThatAreNotUnderstood(t *testing.T) {
 		code int
 		says string
 	}{
-		{[]string{"decide", "open"}, 2, "--threat or --options is required"},
+		{[]string{"decide", "open"}, 2, "needs options...--threat...--options"},
 		{[]string{"decide", "open", "--threat", "x", "--var", "a"}, 2, "NAME=VALUE"},
 		{[]string{"decide", "open", "--model", "m", "--options", "-"}, 2, ""},
-		{[]string{"decide", "open", "--options", "/nowhere"}, 1, "read options"},
+		{[]string{"decide", "open", "--options", "/nowhere"}, 1, "Cannot open the options file"},
 		{[]string{"decide", "do", "d-1"}, 2, "option is required"},
 		{[]string{"decide", "do", "d-1", "0", "--reason", "r"}, 2, "is not the number"},
 		{[]string{"decide", "do", "d-1", "1"}, 2, "--reason is required"},
@@ -163,7 +163,7 @@ func TestTheListOfDecisions(t *testing.T) {
 		t.Errorf("what is piped is cut:\n%s", r.out)
 	}
 	r = runWith(t, term.Env{Args: []string{"decide", "ls", "--server", f.URL, "--token", token}, Terminal: true})
-	for _, line := range strings.Split(r.out, "\n") {
+	for _, line := range strings.Split(colorCode.ReplaceAllString(r.out, ""), "\n") {
 		if len([]rune(line)) > 120 {
 			t.Errorf("%d wide: %q", len([]rune(line)), line)
 		}
@@ -183,7 +183,7 @@ func TestWhatARunAsks(t *testing.T) {
 	f := newFake(t).on("GET /decisions/r-1.4", 200, open).on("POST /decisions/r-1.4/decide", 200, made).on("POST /decisions/r-2/decide", 200, gap)
 	r := f.run(t, "decide", "show", "r-1.4")
 	r.wantGolden(t, 0, " 1  yes", `andon incidents decisions do r-1.4`)
-	if strings.ContainsRune(r.out, 0x1b) || strings.Contains(r.out, "NOBODY") {
+	if strings.ContainsRune(r.out, 0x1b) || strings.Contains(r.out, "Nobody") {
 		t.Error(r.out)
 	}
 	f.run(t, "decide", "do", "r-1.4", "2", "--reason", "still going").wantGolden(t, 0, "r-1.4  DECIDED", " 2< no")
@@ -197,7 +197,7 @@ func TestASettledDecisionLeavesOutWhatIsInForceToday(t *testing.T) {
 	t.Parallel()
 	later := strings.Replace(madeD1, `"outcomes"`, `"now":[{"id":"c-77","says":"block: org acme","state":"active"}],"outcomes"`, 1)
 	r := newFake(t).on("GET /decisions/d-1", 200, later).run(t, "decide", "show", "d-1")
-	if r.wantGolden(t, 0); strings.Contains(r.out, "c-77") || strings.Contains(r.out, "nothing on this matter") {
+	if r.wantGolden(t, 0); strings.Contains(r.out, "c-77") || strings.Contains(r.out, "No related corrections") {
 		t.Error(r.out)
 	}
 }

@@ -21,5 +21,5 @@ func TestAfterDevHasEndedTheHintStartsIt(t *testing.T) {
 			t.Error(r.err)
 		}
 	}
-	runWith(t, term.Env{Args: []string{"status", "--dev", dir, "--server", "http://127.0.0.1:2", "--token", token}}).want(t, 1, "andon emergency sign")
+	runWith(t, term.Env{Args: []string{"status", "--dev", dir, "--server", "http://127.0.0.1:2", "--token", token}}).want(t, 1, "andon emergency --help")
 }

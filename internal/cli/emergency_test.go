@@ -27,8 +27,8 @@ func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
 	key, file := filepath.Join(dir, "e.key"), filepath.Join(dir, "order.json")
 	run := func(args ...string) result { return runWith(t, term.Env{Args: append([]string{"emergency"}, args...)}) }
 
-	run("keygen", "-f", key).want(t, 0, "public key:  andon-ed25519:", "emergency_trust")
-	run("keygen", "-f", key).want(t, 1, "never overwritten")
+	run("keygen", "-f", key).want(t, 0, "Public key: andon-ed25519:", "emergency_trust")
+	run("keygen", "-f", key).want(t, 1, "never overwrites")
 	if fi, err := os.Stat(key); err != nil || fi.Mode().Perm() != 0o600 {
 		t.Fatalf("key file: %v %v", fi, err)
 	}
@@ -65,13 +65,13 @@ func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
 	}
 	run("sign", "--key", key, "--kind", "rate", "--params", `{"metric":"requests","limit":5,"window":"1m"}`, "--all", "--reason", "r", "-f", file).want(t, 0, "limit requests <=5/1m: everything")
 	run("sign", "--key", key, "--stop", "L3", "--model", "big", "--version", "2026-11-01", "--reason", "r", "-f", file).
-		want(t, 0, "stop L3: model big, version 2026-11-01", "callers get the fallback; --fallback none")
+		want(t, 0, "stop L3: model big, version 2026-11-01", "has a fallback...--fallback none")
 	if c := open().Corrections[0]; c.Scope.String() != "model big-2026-11-01" {
 		t.Errorf("signed %+v", c.Scope)
 	}
 	// Gateways of every release have to read it: alternatives of an except are one expression.
 	run("sign", "--key", key, "--stop", "L3", "--all", "--except", "org=clinic", "--except", "tier=gold", "--except", "user=vip", "--reason", "r", "-f", file).
-		want(t, 0, "warning: ...no exceptions by user")
+		want(t, 0, "warning: ...ignores exceptions for users")
 	if c := open().Corrections[0]; c.Needs != nil || c.Except == nil || c.Except.Or != nil || c.Except.When != `(org in ["clinic"]) || (tier in ["gold"])` {
 		t.Errorf("signed %+v except %+v", c, c.Except)
 	}
@@ -84,15 +84,15 @@ func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
 		code int
 		want string
 	}{
-		{[]string{"--stop", "L3", "--model", "x", "--reason", "r"}, 2, "the key that signs"},
-		{[]string{"--key", key, "--model", "x", "--reason", "r"}, 2, "exactly one of these"},
-		{[]string{"--key", key, "--stop", "L3", "--block", "--model", "x", "--reason", "r"}, 2, "not 2"},
-		{[]string{"--key", key, "--stop", "L3", "--reason", "r"}, 2, "the scope is missing"},
+		{[]string{"--stop", "L3", "--model", "x", "--reason", "r"}, 2, "--key is required"},
+		{[]string{"--key", key, "--model", "x", "--reason", "r"}, 2, "exactly one action"},
+		{[]string{"--key", key, "--stop", "L3", "--block", "--model", "x", "--reason", "r"}, 2, "you specified 2"},
+		{[]string{"--key", key, "--stop", "L3", "--reason", "r"}, 2, "has no scope"},
 		{[]string{"--key", key, "--stop", "L3", "--model", "x"}, 2, "--reason is required"},
 		{[]string{"--key", key, "--stop", "L9", "--model", "x", "--reason", "r"}, 2, "L9"},
 		{[]string{"--key", key, "--stop", "L3", "--model", "x", "--reason", "r", "--valid", "40d"}, 2, "not_after"},
 		{[]string{"--key", filepath.Join(dir, "none"), "--stop", "L3", "--model", "x", "--reason", "r"}, 1, "no such file"},
-		{[]string{"--key", key, "--kind", "access", "--params", "{", "--model", "x", "--reason", "r"}, 2, "not a JSON object"},
+		{[]string{"--key", key, "--kind", "access", "--params", "{", "--model", "x", "--reason", "r"}, 2, "must be a JSON object"},
 		{[]string{"--key", key, "--kind", "access", "--params", `{"mood":"block"}`, "--model", "x", "--reason", "r"}, 2, "mood"},
 	} {
 		run(append([]string{"sign"}, tc.args...)...).want(t, tc.code, tc.want)
@@ -129,13 +129,13 @@ func TestEmergencySendReachesEveryGatewayThatAnswers(t *testing.T) {
 	run := func(to ...string) result {
 		return runWith(t, term.Env{Args: []string{"emergency", "send", file, "--to", strings.Join(to, ",")}})
 	}
-	run(good).want(t, 0, good+"  enforcing  e-1  cut 4", `andon lift e-1-1`)
-	run(serve(409, `{"status":409,"code":"adopted","detail":"already taken over"}`)).want(t, 1, "already taken over", "the order is already in the ledger", "sign a new order")
-	run(full).want(t, 0, "NOT saved on its disk")
+	run(good).want(t, 0, good+" is enforcing...e-1...ended 4", `andon lift e-1-1`)
+	run(serve(409, `{"status":409,"code":"adopted","detail":"already taken over"}`)).want(t, 1, "already taken over", "already recorded this order", "Sign a new order")
+	run(full).want(t, 0, "could not save...to disk")
 	run(serve(200, `{"id":"e-1","corrections":["e-1-1"],"kept":true,"unknown_models":["bgi"],"instead":[{"model":"big","by":"small"}],"warnings":["no key was issued to org \"ACME\""]}`)).
-		want(t, 1, "name bgi: ...no model", "callers of big get small instead", `warning: no key was issued to org "ACME"`)
-	run(bad).want(t, 3, "not trusted here", "1 of 1 gateways did NOT accept the order; sign it with a key")
-	run(dead, bad, good).want(t, 1, good+"  enforcing", bad+"  refused", dead+"  NOT REACHED", "2 of 3 gateways did NOT accept the order")
+		want(t, 1, "NO EFFECT on bgi...no such model", "big go to the fallback model small", `warning: no key was issued to org "ACME"`)
+	run(bad).want(t, 3, "not trusted here", "1 of 1 gateways did NOT accept...Sign the order with a key")
+	run(dead, bad, good).want(t, 1, good+" is enforcing", bad+" refused", "Could not reach the gateway at "+dead, "2 of 3 gateways did NOT accept")
 	if got.Load() != 7 {
 		t.Errorf("%d orders arrived, want 7", got.Load())
 	}
@@ -205,7 +205,7 @@ func TestEmergencyOrdersHaveOnlyReleasedMembers(t *testing.T) {
 		code int
 		says string
 	}{
-		model + `"ticket":"https://tickets.example/7"`:                  {0, "do not carry the ticket"},
+		model + `"ticket":"https://tickets.example/7"`:                  {0, "cannot include the ticket"},
 		model + `"except":{"orgs":["acme"],"or":[{"orgs":["globex"]}]}`: {0, ""},
 		model + `"pseudonym_key":"k-1"`:                                 {0, ""},
 		model + `"needs":["except.or"]`:                                 {2, "needs"},

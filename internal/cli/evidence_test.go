@@ -64,11 +64,11 @@ func TestEvidenceGetAndVerify(t *testing.T) {
 			t.Errorf("%s: %v %v", name, fi, err)
 		}
 	}
-	f.run(t, "evidence", "get", "e-1", "-f", out).want(t, 2, "is not overwritten")
+	f.run(t, "evidence", "get", "e-1", "-f", out).want(t, 2, "already exists")
 	verify := func(args ...string) result {
 		return runWith(t, term.Env{Args: append([]string{"evidence", "verify", "--data", dir}, args...)})
 	}
-	verify(out).want(t, 0, "sound:", "sealed by entry 0 of the ledger signed by andon.test")
+	verify(out).want(t, 0, "sound:", "entry 0 of the audit log signed by andon.test")
 	verify(out, "-o", "json").want(t, 0, `"sound":true`)
 
 	write := func(name, text string) string {
@@ -79,19 +79,19 @@ func TestEvidenceGetAndVerify(t *testing.T) {
 		return name
 	}
 	other := strings.Replace(content, "/1", "/2", 1)
-	verify(write("a", other), "--proof", out+".proof").want(t, 1, "NOT SOUND", "entry 0 sealed")
+	verify(write("a", other), "--proof", out+".proof").want(t, 1, "NOT SOUND", "entry 0 records")
 	// A forged entry that matches the document is not in the ledger.
 	sum, was := sha256.Sum256([]byte(other)), sha256.Sum256([]byte(content))
 	forged := strings.Replace(proof, hex.EncodeToString(was[:]), hex.EncodeToString(sum[:]), 1)
-	verify(write("b", other), "--proof", write("p", forged)).want(t, 1, "NOT SOUND", "not in the tree")
-	verify(out, "--proof", write("q", "{}")).want(t, 1, "NOT SOUND", "cannot be read")
+	verify(write("b", other), "--proof", write("p", forged)).want(t, 1, "NOT SOUND", "does not show that entry 0 is in")
+	verify(out, "--proof", write("q", "{}")).want(t, 1, "NOT SOUND", "proof file is damaged")
 	elsewhere, _ := sealedIn(t, content)
 	runWith(t, term.Env{Args: []string{"evidence", "verify", "--data", elsewhere, out}}).want(t, 1, "NOT SOUND", "may have been replaced", "ledger.pub")
 
 	// The document from the server is checked against its entry before it is saved.
 	lying := newFake(t).on("GET /evidence/e-1/proof", 200, proof).on("GET /evidence/e-1/content", 200, other)
 	at := filepath.Join(t.TempDir(), "x.json")
-	lying.run(t, "evidence", "get", "e-1", "-f", at).want(t, 1, "nothing was saved")
+	lying.run(t, "evidence", "get", "e-1", "-f", at).want(t, 1, "was not saved")
 	if _, err := os.Stat(at); err == nil {
 		t.Error("it was saved")
 	}

@@ -74,7 +74,7 @@ func TestEveryCommandHasAnExample(t *testing.T) {
 	walk(andon)
 	for line := range strings.Lines(strings.TrimSpace(examples)) {
 		line = strings.TrimSpace(line)
-		if cmd, _, err := andon.Find(strings.Fields(line)[1:]); err != nil || !strings.Contains(cmd.Example, line) || !strings.HasPrefix(line, cmd.CommandPath()) || cmd.HasSubCommands() && cmd.Name() != "corrections" {
+		if cmd, _, err := andon.Find(strings.Fields(line)[1:]); err != nil || !strings.Contains(cmd.Example, line) || !strings.HasPrefix(line, cmd.CommandPath()) || cmd.HasSubCommands() && line != cmd.CommandPath() && !strings.Contains(cmd.Use, "ID") {
 			t.Errorf("%s: no such command", line)
 		}
 	}
@@ -94,7 +94,7 @@ func TestASuggestionMeansTheSame(t *testing.T) {
 			t.Errorf("%s: %d %s", flag, r.code, r.err)
 		}
 	}
-	f.run(t, "incident", "open", "x", "--type", "complaint").want(t, 2, "try: andon incidents create --help")
+	f.run(t, "incidents", "create", "x", "--type", "complaint").want(t, 2, "try: andon incidents create --help")
 	f.run(t, "gateway", "ls").want(t, 2, "try: andon gateways\n")
 	f.run(t, "emergency", "sign", "stop", "sim-large").want(t, 2, "takes only flags", "usage: andon emergency sign")
 }
@@ -131,7 +131,7 @@ func TestEveryNounLists(t *testing.T) {
 	}
 	r.as("ann", "block", "user=u-1", "--reason", "r", "--wait", "0")
 	r.as("ann", "block", "user=u-2", "--linked", "org", "--reason", "r", "--wait", "0")
-	got := r.as("ann", "links")
+	got := r.as("ann", "corrections", "links")
 	if got.want(t, 0, "c-2", "andon corrections links c-2"); strings.Contains(got.out, "c-1") {
 		t.Errorf("a block without links is listed: %s", got.out)
 	}
@@ -157,7 +157,7 @@ func TestEveryListTakesAnID(t *testing.T) {
 		on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"state":"active"}`)
 	for line, want := range map[string]string{
 		"keys k-2": "globex", "keys 2": "globex", "keys show K-2": "globex", "keys ls": "acme",
-		"models ls": "sim-small", "models sim-large": "fallback       sim-small", "models show sim-large -o json": `"fallback":"sim-small"`,
+		"models ls": "sim-small", "models sim-large": "Fallback       sim-small", "models show sim-large -o json": `"fallback":"sim-small"`,
 		"points ls": "gw-1", "points gw-1": "gw-1", "corrections ls": "", "corrections show 1": "c-1", "corrections c-1": "c-1", "incident i-1": "i-",
 	} {
 		r := f.run(t, strings.Fields(line)...)
@@ -165,7 +165,7 @@ func TestEveryListTakesAnID(t *testing.T) {
 			t.Errorf("%s shows another key: %s", line, r.out)
 		}
 	}
-	f.run(t, "keys", "k-3").want(t, 1, `nothing has the id or name "k-3"`, "in: andon keys list")
-	f.run(t, "models", "gone").want(t, 2, `"gone"`, "in: andon models")
+	f.run(t, "keys", "k-3").want(t, 1, `None of the API keys has the ID or name "k-3"`, "try: andon keys list")
+	f.run(t, "models", "gone").want(t, 2, `"gone"`, "try: andon models")
 	f.run(t, "models", "show").want(t, 2, "andon models show ID")
 }

@@ -83,7 +83,22 @@ func (f *fake) serve(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "text/event-stream")
 	}
 	w.WriteHeader(as[0].status)
-	io.WriteString(w, as[0].body)
+	body := as[0].body
+	if line == "POST /corrections" && as[0].status == http.StatusCreated {
+		body = echoCorrection(body, req.body)
+	}
+	io.WriteString(w, body)
+}
+
+// echoCorrection adds the requested correction to a response that omits it, because a real control plane returns it.
+func echoCorrection(response string, requested map[string]any) string {
+	for _, field := range []string{"kind", "params", "scope", "except", "mode", "fallback"} {
+		name := `"` + field + `":`
+		if value, err := json.Marshal(requested[field], json.Deterministic(true)); err == nil && requested[field] != nil && !strings.Contains(response, name) {
+			response = strings.Replace(response, `{"`, "{"+name+string(value)+`,"`, 1)
+		}
+	}
+	return response
 }
 
 // overview builds the answer of the overview from those of the other routes.
@@ -181,6 +196,8 @@ func TestMain(m *testing.M) {
 	time.Local = time.UTC // Commands print local times, and golden files must not depend on the machine.
 	m.Run()
 }
+
+var colorCode = regexp.MustCompile("\x1b\\[[0-9;]*m")
 
 // These parts of an output differ from run to run.
 var (

@@ -77,7 +77,7 @@ func TestPlanDiffSaysThatTriggersOnlyPropose(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /plan", 200, strings.Replace(version(t, nil), `"version":3`, `"version":3,"proposes_only":true`, 1))
 	r := f.run(t, "plan", "diff", exampleFolder(t, "company"))
-	if r.wantGolden(t, 0); strings.Contains(r.out, "no changes") {
+	if r.wantGolden(t, 0); strings.Contains(r.out, "No changes") {
 		t.Error(r.out)
 	}
 }

@@ -21,9 +21,9 @@ func TestIncidentAtThreeInTheMorning(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /incidents/i-7", 200, incident7)
 	r := f.run(t, "incident", "show", "i-7")
-	r.wantGolden(t, 0, "started        2026-11-19, estimated")
+	r.wantGolden(t, 0, "Started...2026-11-19, estimated", "next: andon incidents status i-7 contained")
 	for i, line := range strings.Split(r.out, "\n") {
-		if i < 5 && !strings.Contains(line, []string{"INVESTIGATING", "clock", "in force", "led by", "next"}[i]) {
+		if i < 5 && !strings.Contains(line, []string{"i-7", "Investigating, SEV-1, first signal", "Lead", "Team", "Corrections"}[i]) {
 			t.Errorf("line %d is %q", i, line)
 		}
 		if len([]rune(line)) > 120 {
@@ -55,7 +55,7 @@ func TestIncidentVerbsSendWhatIsMeant(t *testing.T) {
 		{[]string{"incident", "role", "i-7", "commander", "op-3", "--text", "see h-1"}, "POST /incidents/i-7/roles", map[string]any{"role": "commander", "operator": "op-3", "text": "see h-1"}, ""},
 		{[]string{"incident", "hypothesis", "i-7", "--change", "h-1", "--confidence", "0.9", "--for", "a-1: the diff", "--against", "no such log", "--reason", "r"}, "POST /incidents/i-7/hypotheses",
 			map[string]any{"id": "h-1", "confidence": 0.9, "for": []any{map[string]any{"ref": "a-1", "text": "the diff"}}, "against": []any{map[string]any{"text": "no such log"}}, "reason": "r"}, ""},
-		{[]string{"incident", "time", "i-7", "started_at", "2026-11-19", "--status", "estimated", "--reason", "logs"}, "POST /incidents/i-7/times", map[string]any{"name": "started_at", "value": "2026-11-19", "status": "estimated", "reason": "logs"}, "check: contained_at"},
+		{[]string{"incident", "time", "i-7", "started_at", "2026-11-19", "--status", "estimated", "--reason", "logs"}, "POST /incidents/i-7/times", map[string]any{"name": "started_at", "value": "2026-11-19", "status": "estimated", "reason": "logs"}, "warning: contained_at"},
 		{[]string{"incident", "mark", "i-7", "tlp:amber+strict", "--role", "commander", "--operator", "op-1,op-2"}, "POST /incidents/i-7/marking",
 			map[string]any{"marking": map[string]any{"tlp": "AMBER+STRICT", "need_to_know": map[string]any{"roles": []any{"commander"}, "operators": []any{"op-1", "op-2"}}}}, ""},
 		{[]string{"incident", "mark", "i-7", "GREEN", "--entry", "12"}, "POST /incidents/i-7/marking", map[string]any{"marking": map[string]any{"tlp": "GREEN"}, "entry": 12.0}, ""},
@@ -88,18 +88,18 @@ func TestIncidentVerbsThatAreNotUnderstood(t *testing.T) {
 		args []string
 		says string
 	}{
-		{[]string{"incident", "status", "i-7"}, "2 arguments needed"},
+		{[]string{"incident", "status", "i-7"}, "needs 2 arguments"},
 		{[]string{"incident", "open", "x", "--harm", "boredom"}, "limited_harm"},
 		{[]string{"incident", "open", "x", "--tlp", "white"}, "AMBER+STRICT"},
 		{[]string{"incident", "hypothesis", "i-7", "x", "--confidence", "likely"}, "is not a number"},
 		{[]string{"incident", "close", "i-7", "resolved", "--owner", "c-5"}, "does not name an operator"},
-		{[]string{"incident", "split", "i-7", "x", "--entry", "one"}, "not the number"},
+		{[]string{"incident", "split", "i-7", "x", "--entry", "one"}, "not a timeline entry number"},
 		{[]string{"incident", "attach", "i-7", dir}, "not a regular file"},
 		{[]string{"incident", "detach", "i-7", "a-1"}, "reason"},
-		{[]string{"incident", "fetch", "i-7", "a-1"}, "the file to write"},
+		{[]string{"incident", "fetch", "i-7", "a-1"}, "--to FILE"},
 		{[]string{"signal", "send", "x", "--data", filepath.Join(dir, "list.json")}, "not a JSON object"},
-		{[]string{"signal", "send", "x", "--observed", "soon"}, "not a time"},
-		{[]string{"incident", "explode"}, "unknown command"},
+		{[]string{"signal", "send", "x", "--observed", "soon"}, "Cannot read...as a time"},
+		{[]string{"incident", "explode"}, "Unknown command"},
 	} {
 		if err := os.WriteFile(filepath.Join(dir, "list.json"), []byte(`[1]`), 0o600); err != nil {
 			t.Fatal(err)
@@ -144,11 +144,11 @@ func TestSignalsAndCases(t *testing.T) {
 		on("GET /cases", 200, `{"total":1,"cases":[{"id":"t-1","status":"new","title":"odd","signal_count":2,"repeats":1,"opened_at":"2026-11-20T11:00:00Z"}]}`).
 		on("GET /cases/t-1", 200, `{"id":"t-1","status":"new","title":"odd","signal_count":1,"signals":[{"id":"s-1","title":"odd","type":"t","source":"m","count":3,"last_at":"2026-11-20T11:00:00Z"}],"timeline":[{"at":"2026-11-20T11:00:00Z","actor":"op-1","text":"signal s-1"}],"next_step":"andon incidents create odd --case t-1"}`).
 		on("POST /cases/t-1/close", 200, `{"id":"t-1","status":"closed","title":"odd"}`)
-	f.run(t, "signal", "send", "odd", "--type", "t", "--source", "m", "--dedup", "k").wantGolden(t, 0, "signal s-1  case t-1  odd")
-	f.run(t, "signals", "ls", "--type", "t").wantGolden(t, 0, "s-1", "1 of 9; more: --after s-1")
+	f.run(t, "signal", "send", "odd", "--type", "t", "--source", "m", "--dedup", "k").wantGolden(t, 0, "signal s-1 in case t-1: odd")
+	f.run(t, "signals", "ls", "--type", "t").wantGolden(t, 0, "s-1", "1 of 9...--after s-1")
 	f.run(t, "signal", "outcomes").want(t, 0, "1 of 2", "benign 1")
 	f.run(t, "cases", "ls").want(t, 0, "t-1", "new")
-	f.run(t, "cases", "show", "t-1").wantGolden(t, 0, "NEW", "s-1  odd", "andon cases close t-1 false_positive")
+	f.run(t, "cases", "show", "t-1").wantGolden(t, 0, "Status...New", "s-1  odd", "andon cases close t-1 false_positive")
 	f.run(t, "cases", "close", "t-1", "benign", "--text", "a test").wantGolden(t, 0, "closed")
 	if got := f.sent("POST /cases/t-1/close"); len(got) != 1 || got[0].body["reason"] != "benign" || got[0].body["text"] != "a test" {
 		t.Errorf("%+v", got)

@@ -42,7 +42,7 @@ func TestLedgerVerifyProveExport(t *testing.T) {
 	t.Parallel()
 	dir := threeEntries(t)
 	run := func(args ...string) result { return runWith(t, term.Env{Args: append([]string{"ledger"}, args...)}) }
-	run("verify", "--data", dir).want(t, 0, "sound: 3 entries, signed by andon.test")
+	run("verify", "--data", dir).want(t, 0, "sound: 3 entries...signed by andon.test")
 	run("verify", "--data", dir, "-o", "json").want(t, 0, `"sound":true`, `"size":3`)
 
 	proof, export := filepath.Join(dir, "1.tlog-proof"), filepath.Join(dir, "all.jsonl")
@@ -51,7 +51,7 @@ func TestLedgerVerifyProveExport(t *testing.T) {
 		t.Errorf("proof: %v\n%s", err, data)
 	}
 	run("prove", "9", "--data", dir).want(t, 1, "not found")
-	run("prove", "x").want(t, 2, "not the number of an entry")
+	run("prove", "x").want(t, 2, "not an audit log entry number")
 	run("export", "--data", dir, "-f", export).want(t, 0)
 	if data, err := os.ReadFile(export); err != nil || strings.Count(string(data), "\n") != 4 {
 		t.Errorf("export: %v\n%s", err, data)
@@ -78,7 +78,7 @@ func TestLedgerVerifyProveExport(t *testing.T) {
 	if err := os.WriteFile(file, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run("verify", "--data", dir).want(t, 1, "NOT SOUND: first bad entry")
+	run("verify", "--data", dir).want(t, 1, "NOT SOUND: ...first bad entry")
 	run("verify", "--data", dir, "-o", "json").want(t, 1, `"sound":false`, `"first_bad_entry"`)
 }
 
@@ -102,5 +102,5 @@ func TestConfigPrint(t *testing.T) {
 	runWith(t, term.Env{Args: []string{"serve"}, Lookup: env}).wantGolden(t, 2)
 	runWith(t, term.Env{Args: []string{"version"}, Version: "1.2"}).want(t, 0, "andon 1.2")
 	runWith(t, term.Env{Args: []string{"--version"}, Version: "1.2"}).want(t, 0, "andon 1.2")
-	runWith(t, term.Env{Args: []string{"--help"}}).want(t, 0, "Corrections:", "stop", "emergency")
+	runWith(t, term.Env{Args: []string{"--help"}}).want(t, 0, "Restrict:", "stop", "emergency")
 }

@@ -20,7 +20,7 @@ func TestLiftSaysWhich(t *testing.T) {
 	}{
 		{"--mine", "c-1", "a test"},
 		{"--all --yes", "c-1 c-2 c-3", "doses"},
-		{"user=mallory", "c-1", "c-2 stays: it also reaches others"},
+		{"user=mallory", "c-1", "c-2 stays active...wider"},
 		{"user=mallory,u-2", "c-1 c-2", "spam"},
 		{"model=big", "c-3", "doses"},
 	} {
@@ -68,7 +68,7 @@ func TestABlockSaysWhatIsProvisionalAndAllThatItsUndoTakes(t *testing.T) {
 	v := strings.Replace(effectOf("synced", "2026-11-20T12:00:01Z"), "{", `{"lifted_by":["commander"],"lift_approvals":1,
 		"ratification":{"state":"pending","approvals":1,"approvers":["approver"],"by":[],"until":"2026-11-20T13:00:00Z","then":"stay","provisional":true},`, 1)
 	f := newFake(t).on("POST /corrections", 201, v).on("GET /corrections/c-1", 200, v)
-	f.run(t, "block", "key=k-4", "--reason", "r").wantGolden(t, 0, "provisional")
+	f.run(t, "block", "key=k-4", "--reason", "r").wantGolden(t, 0, "may change once Andon has measured")
 }
 
 func TestAppealsSayWhoIsStillRestricted(t *testing.T) {
@@ -79,7 +79,7 @@ func TestAppealsSayWhoIsStillRestricted(t *testing.T) {
 
 func TestALiftOfAListedUserSaysWhatToDo(t *testing.T) {
 	t.Parallel()
-	for entry, want := range map[string]string{`"listed":true`: "list remove banned u-11 --stay-off", `"note":"by pseudonym"`: "explain user=u-11"} {
+	for entry, want := range map[string]string{`"listed":true`: "lists remove banned u-11 --stay-off", `"note":"by pseudonym"`: "explain user=u-11"} {
 		f := newFake(t).on("GET /whoami", 200, `{"id":"op-1"}`).on("GET /corrections", 200, `{"corrections":[{"id":"c-1","kind":"access","scope":{"lists":["banned"]}}]}`).
 			on("GET /lists/banned", 200, `{"dimension":"users"}`).on("POST /lists/banned/has", 200, `{"entries":[{"entry":"u-11",`+entry+`}]}`)
 		f.run(t, "lift", "user=u-11", "--reason", "r").want(t, 2, want)
@@ -99,10 +99,10 @@ func TestLiftFindsAUserAsGatewaysDo(t *testing.T) {
 		code    int
 		says    string
 	}{
-		{`"Bob"`, true, 0, "still refused by c-7"},
-		{`"ｂｏｂ","BOB"`, true, 0, "still refused by c-7"},
-		{bob, true, 0, "still refused by c-7"},
-		{other, false, 2, "no correction in force matches"},
+		{`"Bob"`, true, 0, "still refused by correction c-7"},
+		{`"ｂｏｂ","BOB"`, true, 0, "still refused by correction c-7"},
+		{bob, true, 0, "still refused by correction c-7"},
+		{other, false, 2, "no active correction matches"},
 		{`"Bob","eve"`, true, 2, "except c-1 user=bob --from-scope"},
 		{`"Bob",` + other, true, 2, "except c-1 user=bob --from-scope"},
 		{bob + "," + other, true, 2, "except c-1 user=bob --from-scope"},
@@ -117,7 +117,7 @@ func TestLiftFindsAUserAsGatewaysDo(t *testing.T) {
 			on("POST /corrections/c-1/lift", 200, done).on("GET /corrections/c-1", 200, done)
 		r := f.run(t, "lift", "user=bob", "--reason", "r")
 		r.want(t, tc.code, tc.says)
-		if lifted := len(f.sent("POST /corrections/c-1/lift")) > 0; lifted != (tc.code == 0) || tc.reaches && strings.Contains(r.err, "no correction in force") {
+		if lifted := len(f.sent("POST /corrections/c-1/lift")) > 0; lifted != (tc.code == 0) || tc.reaches && strings.Contains(r.err, "no active correction") {
 			t.Errorf("%s: lifted %v: %s", tc.users, lifted, r.err)
 		}
 	}

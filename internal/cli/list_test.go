@@ -68,8 +68,8 @@ func TestListErrors(t *testing.T) {
 	f.run(t, "list", "load", "banned", t.TempDir(), "--reason", "r").wantGolden(t, 2)
 	f.run(t, "list", "rm", "banned", "--reason", "r").wantGolden(t, 1)
 	f.run(t, "list", "add", "banned", "--reason", "r").wantGolden(t, 2)
-	f.run(t, "list", "remove", "banned", "-x9Qk", "--reason", "r").want(t, 2, "-x9Qk", "then --")
-	f.run(t, "list", "lod").want(t, 2, "andon callers lists load")
+	f.run(t, "list", "remove", "banned", "-x9Qk", "--reason", "r").want(t, 2, "-x9Qk", "after --")
+	f.run(t, "callers", "lists", "lod").want(t, 2, "andon callers lists load")
 	if got := f.sent("PUT /lists/banned"); len(got) != 1 {
 		t.Errorf("sent %d", len(got))
 	}
@@ -82,7 +82,7 @@ func TestListLoadSaysWhatItTookAndChanged(t *testing.T) {
 	f := newFake(t).on("PUT /lists/banned", 409, shrinks).on("PUT /lists/banned", 200, loaded).on("GET /lists/banned", 200, listAnswer(gwHeld))
 	args := []string{"list", "load", "banned", listFile(t), "--reason", "r"}
 	f.run(t, args...).wantGolden(t, 1, "--yes")
-	f.run(t, append(args, "--yes", "--column", "user_id", "--keep-removed")...).wantGolden(t, 0, "+5 −998, 2 now")
+	f.run(t, append(args, "--yes", "--column", "user_id", "--keep-removed")...).wantGolden(t, 0, "Added 5 and removed 998, for a total of 2")
 	sent := f.sent("PUT /lists/banned")
 	if first, second := sent[0].query, sent[1].query; first.Get("confirm") != "" || first.Get("format") != "auto" || second.Get("confirm") != "true" || second.Get("column") != "user_id" || second.Get("keep_removed") != "true" {
 		t.Errorf("%v %v", first, second)
@@ -125,7 +125,7 @@ func TestListShowAndEdit(t *testing.T) {
 func TestCorrectionsReachLists(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1"}`).on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:01Z"))
-	f.run(t, "block", "--list", "banned", "--except-list", "clinics", "--reason", "r").want(t, 0, "block", "banned", "clinics")
+	f.run(t, "block", "--list", "banned", "--except-list", "clinics", "--reason", "r").want(t, 0, "Blocked", "banned", "clinics")
 	f.run(t, "block", "list=banned", "--except", "list=clinics", "--reason", "r").want(t, 0, "banned", "clinics")
 	for _, r := range f.sent("POST /corrections") {
 		scope, except := r.body["scope"].(map[string]any), r.body["except"].(map[string]any)

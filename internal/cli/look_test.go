@@ -21,7 +21,7 @@ func TestStatusShowsDesiredAgainstObserved(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /points", 200, points).on("GET /corrections", 200, corrections)
 	r := f.run(t, "status")
-	r.wantGolden(t, 0, "gw-2     stale   7        5", "60 s ago", "1/2", "in 60 min")
+	r.wantGolden(t, 0, "gw-2     stale        7         5", "60s ago", "1/2", "in 60m")
 	if strings.Contains(r.out, "c-0") {
 		t.Error("a lifted correction is shown as in force")
 	}
@@ -48,7 +48,7 @@ func TestStatusOfAnEarlierRelease(t *testing.T) {
 	if strings.Contains(r.out, "c-0") {
 		t.Error("a lifted correction is shown as in force")
 	}
-	f.run(t, "status", "-o", "json").want(t, 0, `"revision":7`, `"waiting":[]`, `"on_call":[]`, `"unread":["what waits`)
+	f.run(t, "status", "-o", "json").want(t, 0, `"revision":7`, `"waiting":[]`, `"on_call":[]`, `"unread":["the items that need attention`)
 	newFake(t).run(t, "status").wantGolden(t, 1)
 }
 
@@ -76,7 +76,8 @@ func TestStatusLeadsWithWhatKeepsCommandsFromBeingTaken(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /points", 200, `{"revision":0,"points":[{"name":"gw-1","state":"refused","error":"hash mismatch"}],"trouble":"the disk of the control plane is nearly full: 12 MB are free"}`).
 		on("GET /corrections", 200, `{"corrections":[]}`).on("GET /ledger/witnesses", 200, `{"forks":[{"says":"two histories","said_by":["gw-1"]}]}`)
-	if r := f.run(t, "status"); !strings.HasPrefix(r.out, "! the disk of the control plane is nearly full: 12 MB are free\n! two histories: andon ledger witnesses\n! gw-1 is in trouble: hash mismatch") {
+	if r := f.run(t, "status"); !strings.HasPrefix(r.out, "Needs your attention\n! the disk of the control plane is nearly full: 12 MB are free\n! two histories\n! Gateway gw-1 reports an error: hash mismatch") ||
+		!strings.HasSuffix(r.out, "next: andon ledger witnesses\n") {
 		t.Error(r.out)
 	}
 	f.run(t, "status", "-o", "json").want(t, 0, `"kind":"control"`, `"trouble":"the disk`)
@@ -86,7 +87,7 @@ func TestModels(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /models", 200, `{"models":[{"name":"big","version":"big-2","fallback":"small","on_stale":"refuse","aliases":["best"],"versions":{"big-1":"big-1","big-2":"big-2","b1":"big-1"}},{"name":"big-med","base":"big"}]}`).
 		on("GET /models", 200, `{"models":[]}`)
-	f.run(t, "models").wantGolden(t, 0, "big-med  -        -       -         big   -")
+	f.run(t, "models").wantGolden(t, 0, "big-med  -        -               -         big   -")
 	f.run(t, "models").wantGolden(t, 0)
 }
 
@@ -127,7 +128,7 @@ func TestKeys(t *testing.T) {
 	f.run(t, "keys", "create", "--org", "acme", "--use-case", "legal/advise", "--use-case", "medical").wantGolden(t, 0)
 	f.on("GET /points", 200, points("sent")).on("GET /points", 200, points("synced")).on("PUT /apps/reader", 200, `{"name":"reader","use_cases":["medical","meddical"],"keys":1}`)
 	r := f.run(t, "apps", "register", "reader", "--use-case", "medical,meddical", "--reason", "r")
-	if r.wantGolden(t, 0, "  1 key\n"); strings.Contains(r.out, `"medical"`) {
+	if r.wantGolden(t, 0, "applies to 1 API key."); strings.Contains(r.out, `"medical"`) {
 		t.Error(r.out)
 	}
 	if got := len(f.sent("GET /points")); got != 2 {
@@ -151,7 +152,7 @@ func TestKeys(t *testing.T) {
 	f.run(t, "keys", "revoke", "k-1", "--wait", "0").wantGolden(t, 0)
 	f.run(t, "keys", "create", "--org", "acme", "--wait", "20ms").wantGolden(t, 0, "andon-abc\n")
 	f.on("DELETE /keys/k-2", 404, `{"code":"not_found","detail":"there is no key \"k-2\""}`)
-	f.run(t, "keys", "revoke", "k-1", "k-2", "k-3", "--wait", "0").wantGolden(t, 1, "k-1  revoked\n", "andon keys revoke k-3")
+	f.run(t, "keys", "revoke", "k-1", "k-2", "k-3", "--wait", "0").wantGolden(t, 1, "Revoked API key k-1.", "andon keys revoke k-3")
 }
 
 func TestWatchPrintsLinesAndGoesOnWhereItWas(t *testing.T) {
@@ -166,6 +167,22 @@ func TestWatchPrintsLinesAndGoesOnWhereItWas(t *testing.T) {
 	seen := f.sent("GET /events")
 	if len(seen) != 4 || seen[1].header.Get("Last-Event-Id") != "1" || seen[2].header.Get("Last-Event-Id") != "2" {
 		t.Errorf("did not go on where it was: %v", seen)
+	}
+}
+
+func TestStatusWatch_MatchesWatch(t *testing.T) {
+	t.Parallel()
+	run := func(args ...string) result {
+		return newFake(t).
+			on("GET /events", 200, "id: 1\nevent: point\ndata: {\"name\":\"gw-1\",\"revision\":7,\"state\":\"stale\"}\n\n").
+			on("GET /events", 403, `{"detail":"The token was revoked.","status":403}`).run(t, args...)
+	}
+	for _, format := range []string{"text", "json"} {
+		got, want := run("status", "--watch", "-o", format), run("watch", "-o", format)
+		got.want(t, 3, "gw-1...stale", "The token was revoked.")
+		if got.out != want.out {
+			t.Errorf("status --watch printed %q, but watch printed %q", got.out, want.out)
+		}
 	}
 }
 
@@ -226,7 +243,7 @@ func TestStatusSumsUpReviews(t *testing.T) {
 		on("GET /decisions", 200, `{"decisions":[{"id":"d-1","state":"open","question":"back to users?"}]}`)
 	r := f.run(t, "status")
 	r.wantGolden(t, 0)
-	if strings.Contains(r.out, "v-1") || strings.Index(r.out, "d-1") > strings.Index(r.out, "reviewed") {
+	if strings.Contains(r.out, "v-1") || strings.Index(r.out, "d-1") > strings.Index(r.out, "need a review") {
 		t.Errorf("reviews do not come last, in one line:\n%s", r.out)
 	}
 }
@@ -264,7 +281,7 @@ func TestACorrectionShowsItsPatterns(t *testing.T) {
 	f := newFake(t).on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":[`+texts+`],"regexps":["[0-9]{3}"],"action":"cut"}},
 		"scope":{"all":true},"reason":"r","state":"active","revision":7}`)
 	r := f.run(t, "corrections", "c-1")
-	r.wantGolden(t, 0, `"text 18"`, "and 11 more", `regexp         "[0-9]{3}"`)
+	r.wantGolden(t, 0, `"text 18"`, "and 11 more", `Regexp         "[0-9]{3}"`)
 	if strings.Contains(r.out, "text 19") {
 		t.Error("all are shown")
 	}
@@ -272,7 +289,7 @@ func TestACorrectionShowsItsPatterns(t *testing.T) {
 
 func TestUsersOfSeveralGatewaysAreAnUpperBound(t *testing.T) {
 	t.Parallel()
-	for gateways, want := range map[string]string{"1": "of about 20 end users", "2": "of up to about 20 end users"} {
+	for gateways, want := range map[string]string{"1": "from about 20 end users", "2": "from up to about 20 end users"} {
 		newFake(t).on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"access","state":"active","hits":{"calls":20,"users":20},"effect":{"desired":`+gateways+`}}`).
 			run(t, "corrections", "c-1").want(t, 0, want)
 	}

@@ -10,7 +10,7 @@ import (
 	"andon/internal/cli/term"
 )
 
-// TestNamesWorkWhereIDsDo checks names in place of ids, and that a name which fits several does nothing.
+// TestNamesWorkWhereIDsDo checks names in place of ids, and that a name which matches several records does nothing.
 func TestNamesWorkWhereIDsDo(t *testing.T) {
 	t.Parallel()
 	gone := `{"id":"k-1","org":"acme","revoked_at":"2026-11-20T12:00:00Z","effect":{"points":[{"name":"gw-1","state":"synced"}]}}`
@@ -19,8 +19,8 @@ func TestNamesWorkWhereIDsDo(t *testing.T) {
 		on("DELETE /keys/k-1", 200, gone).on("GET /keys/k-1", 200, gone).
 		on("GET /tokens", 200, `{"tokens":[{"id":"t-1","name":"pager","state":"revoked"},{"id":"t-2","name":"pager","state":"active"}]}`).on("DELETE /tokens/t-2", 204, "").
 		on("GET /join-tokens", 200, `{"tokens":[{"id":"jt-1","gateway":"gw-2","state":"open"},{"id":"jt-2","gateway":"gw-2","state":"open"}]}`)
-	f.run(t, "keys", "revoke", "Acme", "--reason", "r").want(t, 0, "key k-1  revoked")
-	f.run(t, "keys", "revoke", "globex").wantGolden(t, 2, `"globex" fits several: k-2 (user eve, org globex), k-3 (org globex)`)
+	f.run(t, "keys", "revoke", "Acme", "--reason", "r").want(t, 0, "Revoked API key k-1")
+	f.run(t, "keys", "revoke", "globex").wantGolden(t, 2, `"globex" matches several records: k-2 (user eve, org globex), k-3 (org globex)`)
 	f.run(t, "keys", "revoke", "globx").wantGolden(t, 2)
 	f.run(t, "keys", "eve").want(t, 0, "k-2")
 	f.run(t, "tokens", "revoke", "pager").wantGolden(t, 0)
@@ -40,7 +40,7 @@ func TestUnknownPeopleAreRefused(t *testing.T) {
 	f := newFake(t).on("GET /operators", 200, `{"operators":[{"id":"op-1","name":"anna"},{"id":"op-2","name":"bea"}]}`).
 		on("GET /log", 200, `{"entries":[]}`).on("GET /cases", 200, `{"cases":[]}`).on("GET /tokens", 200, `{"tokens":[]}`).on("GET /sessions", 200, `{"sessions":[]}`)
 	for line, want := range map[string]string{"log --by ana": "try: --by anna", "cases ls --owner nobody-at-all": "andon operators list", "tokens ls --operator bee": "--operator bea", "sessions ls --operator x": "andon operators list"} {
-		f.run(t, strings.Fields(line)...).want(t, 2, "there is no operator", want)
+		f.run(t, strings.Fields(line)...).want(t, 2, "there is no such operator", want)
 	}
 	for _, line := range []string{"log --by Anna", "log --by op-2", "log --by control", "cases ls --owner anna", "tokens ls --operator all"} {
 		f.run(t, strings.Fields(line)...).want(t, 0)
@@ -56,15 +56,15 @@ func TestAnIDOfSeveralKinds(t *testing.T) {
 		on("GET /tasks", 200, `{"tasks":[{"incident":"i-3","id":"k-1","text":"ask the provider","status":"open"}]}`).
 		on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"state":"active"}`)
 	r := f.run(t, "k-1")
-	r.wantGolden(t, 0, "key k-1\n", "acme", "concern k-1\n", "task k-1\n")
+	r.wantGolden(t, 0, "Key k-1\n", "acme", "Concern k-1\n", "Task k-1\n")
 	if again := f.run(t, "show", "K-1"); again.out != r.out {
 		t.Errorf("andon show K-1 prints\n%s", again.out)
 	}
 	f.run(t, "k-1", "-o", "json").want(t, 0, `"concern":{"id":"k-1"`, `"key":{"id":"k-1"`, `"task":[{`)
-	f.run(t, "k-2").want(t, 0, "key k-2\n", "globex")
-	f.run(t, "c-1").want(t, 0, "correction c-1\n", "stop L3")
+	f.run(t, "k-2").want(t, 0, "Key k-2\n", "globex")
+	f.run(t, "c-1").want(t, 0, "c-1  All models stopped\n", "stop L3")
 	f.run(t, "k-9").wantGolden(t, 1)
-	f.run(t, "show", "something").want(t, 2, `"something" is not an id`)
+	f.run(t, "show", "something").want(t, 2, `"something" is not the ID`)
 	f.run(t, "x-1").wantGolden(t, 2)
 }
 
@@ -86,7 +86,7 @@ func TestPrintedCommandsReachTheSameControlPlane(t *testing.T) {
 	}
 	flags := []string{"--server", f.URL, "--token", token}
 	run(nil, append(stop, flags...)...).want(t, 0, "undo: andon --server "+f.URL+" lift c-1\n")
-	run(nil, append([]string{"lift", "c-2"}, flags...)...).want(t, 1, "the ids are in: andon --server "+f.URL+" corrections\n")
+	run(nil, append([]string{"lift", "c-2"}, flags...)...).want(t, 1, "run: andon --server "+f.URL+" corrections\n")
 	here := map[string]string{"ANDON_SERVER": f.URL, "ANDON_TOKEN": token}
 	run(here, stop...).wantGolden(t, 0)
 	run(here, append(stop, "--server", f.URL)...).wantGolden(t, 0)
@@ -98,7 +98,7 @@ func TestPrintedCommandsReachTheSameControlPlane(t *testing.T) {
 		t.Fatal(err)
 	}
 	run(nil, append(stop, "--dev", dir)...).want(t, 0, "undo: andon --dev "+dir+" lift c-1\n")
-	run(nil, "approvals", "a-1", "--dev", dir).want(t, 0, "to approve, they run: andon --server "+f.URL+" approve a-1")
+	run(nil, "approvals", "a-1", "--dev", dir).want(t, 0, "approver to run: andon --server "+f.URL+" approvals approve a-1")
 	if r := run(nil, append(stop, append(flags, "-o", "json")...)...); !strings.Contains(r.out, `"undo":"andon lift c-1"`) {
 		t.Error(r.out)
 	}

@@ -21,25 +21,25 @@ func TestWhatPeopleTypeAtNight(t *testing.T) {
 	ann("incident", "open", "odd answers").want(t, 0)
 	ann("incident", "note", "i-1", "the provider called", "--at", r.now().Add(-2*time.Hour).Format("2006-01-02 15:04")).want(t, 0)
 	ann("incident", "note", "i-1", "it is over", "--at", "tomorrow 12:00").want(t, 2, "in the future")
-	ann("incident", "note", "i-1", "x", "--at", "soon").want(t, 2, `--at "soon" is not a time`, `"yesterday 12:00"`)
+	ann("incident", "note", "i-1", "x", "--at", "soon").want(t, 2, `--at "soon" as a time`, `"yesterday 12:00"`)
 	out := ann("incident", "timeline", "i-1").out
 	if called, opened := strings.Index(out, "the provider called"), strings.Index(out, "odd answers"); called < 0 || called > opened {
 		t.Errorf("a note about an earlier time stands at the wrong place:\n%s", out)
 	}
 	ann("incident", "time", "i-1", "started", "2h ago").want(t, 0)
 	ann("incident", "time", "i-1", "started_at", "yesterday").want(t, 0)
-	ann("incident", "show", "i-1").want(t, 0, "started        "+r.now().AddDate(0, 0, -1).Format("2006-01-02")+"\n")
+	ann("incident", "show", "i-1").want(t, 0, "Started      "+r.now().AddDate(0, 0, -1).Format("2006-01-02")+"\n")
 	if bad := ann("incident", "time", "i-1", "started_at", "soonish"); strings.Contains(bad.err, "2006") || strings.Contains(bad.err, "Z07") {
 		t.Errorf("Go's time pattern is shown: %s", bad.err)
 	} else {
-		bad.want(t, 2, `"soonish" is not a time`, "yesterday 18:40")
+		bad.want(t, 2, `"soonish" is not a valid time`, "yesterday 18:40")
 	}
 	ann("log").want(t, 0, "i-1", "the provider called")
-	ann("incident", "severity", "i-1", "--harm", "money:suspected").want(t, 2, "unknown harm money", "try: --harm serious_property:suspected")
+	ann("incident", "severity", "i-1", "--harm", "money:suspected").want(t, 2, `"money" is not a known kind of harm`, "try: --harm serious_property:suspected")
 	ann("incident", "severity", "i-1", "--harm", "Serious-Property:suspected").want(t, 0, "SEV-2")
 	ann("decide", "open", "--threat", "tool_misuse", "--model", "sim-large", "--within", "1m").want(t, 0, "d-1  OPEN")
-	ann("incident", "task", "i-1", "look", "--owner", "an").want(t, 2, `there is no operator "an"`)
-	ann("incident", "task", "i-1", "look", "--owner", "amn").want(t, 2, "did you mean ann?")
+	ann("incident", "task", "i-1", "look", "--owner", "an").want(t, 2, `There is no operator "an"`)
+	ann("incident", "task", "i-1", "look", "--owner", "amn").want(t, 2, "Did you mean ann?")
 	ann("signal", "send", "t", "--type", "anything", "--source", "s").want(t, 0)
 }
 
@@ -58,6 +58,6 @@ func TestASignalOfAnUnknownTypeIsSaid(t *testing.T) {
 	if out := r.as("ann", "signal", "send", "t", "--type", known, "--source", "s").out; strings.Contains(out, "warning") {
 		t.Errorf("%s: %s", known, out)
 	}
-	r.as("ann", "signal", "send", "t", "--type", known+"s", "--source", "s").want(t, 0, "warning: no threat or trigger", "did you mean \""+known+"\"?")
-	r.as("ann", "signal", "send", "t", "--type", "zzz", "--source", "s").want(t, 0, "warning:", "it expects", known)
+	r.as("ann", "signal", "send", "t", "--type", known+"s", "--source", "s").want(t, 0, "warning: ...no threat or trigger", "Did you mean \""+known+"\"?")
+	r.as("ann", "signal", "send", "t", "--type", "zzz", "--source", "s").want(t, 0, "warning:", "uses these types", known)
 }

@@ -19,12 +19,12 @@ func TestPasswdWithSwappedLinesFails(t *testing.T) {
 	if got := with(old+fresh, "operators", "passwd"); got.code == 0 || !strings.Contains(got.err, "first line") {
 		t.Errorf("swapped lines: %+v", got)
 	}
-	with(fresh+old, "operators", "passwd").want(t, 0, "is set")
+	with(fresh+old, "operators", "passwd").want(t, 0, "Set the password")
 	with(fresh, "step-up").want(t, 0)
 
 	// One line is enough, also from a writer that keeps the pipe open.
 	rest, open := io.Pipe()
 	defer open.Close()
 	runWith(t, term.Env{Args: []string{"operators", "passwd", "--server", "http://" + r.c.Addr(), "--token", r.tokens["ann"]},
-		Stdin: io.MultiReader(strings.NewReader(old), rest)}).want(t, 0, "is set")
+		Stdin: io.MultiReader(strings.NewReader(old), rest)}).want(t, 0, "Set the password")
 }

@@ -71,7 +71,7 @@ func TestPlanInitWritesOverNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	r := runWith(t, term.Env{Args: []string{"plan", "init", dir}})
-	if r.code != 1 || !strings.Contains(r.err, "already exists; nothing was written") {
+	if r.code != 1 || !wordstest.Contains(r.err, "Cannot write...already exists") {
 		t.Fatalf("%+v", r)
 	}
 	after, _ := os.ReadFile(filepath.Join(dir, "plan.yaml"))
@@ -91,7 +91,7 @@ func TestPlanDiff(t *testing.T) {
 	t.Parallel()
 	dir := exampleFolder(t, "company")
 	f := newFake(t).on("GET /plan", 404, noPlan)
-	if r := f.run(t, "plan", "diff", dir); r.code != 0 || !strings.Contains(r.out, "no plan is in force") || !strings.Contains(r.out, "+ threats leaking-data\n") ||
+	if r := f.run(t, "plan", "diff", dir); r.code != 0 || !strings.Contains(r.out, "No plan is active") || !strings.Contains(r.out, "+ threats leaking-data\n") ||
 		!strings.Contains(r.out, "--replaces 0") {
 		t.Fatalf("%+v", r)
 	}
@@ -100,8 +100,8 @@ func TestPlanDiff(t *testing.T) {
 		p.Terms = nil
 	}))
 	r := f.run(t, "plan", "diff", dir)
-	for _, want := range []string{"~ threats leaking-data: severity  2 → 1\n", "~ limits ten-an-hour: count  5 → 10\n    LOOSENS: more restrictions...\n", "+ terms globex-agreement\n",
-		"~ retention requests: basis  another → Legitimate", "4 changes to version 3; 1 of them loosen\n", "andon plan apply " + dir + " --replaces 3"} {
+	for _, want := range []string{"~ threats leaking-data: severity  2 → 1\n", "~ limits ten-an-hour: count  5 → 10\n    LOOSENS: ...more corrections...\n", "+ terms globex-agreement\n",
+		"~ retention requests: basis  another → Legitimate", "4 changes to version 3, of which 1 would loosen", "andon plan apply " + dir + " --replaces 3"} {
 		if !wordstest.Contains(r.out, want) {
 			t.Errorf("no %q in\n%s%s", want, r.out, r.err)
 		}
@@ -118,7 +118,7 @@ func TestPlanDiff(t *testing.T) {
 		t.Errorf("%v %+v", err, r)
 	}
 	f = newFake(t).on("GET /plan", 200, version(t, nil))
-	if r := f.run(t, "plan", "diff", dir); r.code != 0 || r.out != "no changes: version 3 is the same\n" {
+	if r := f.run(t, "plan", "diff", dir); r.code != 0 || r.out != "No changes. This plan is the same as the active version 3.\n" {
 		t.Fatalf("%+v", r)
 	}
 }
@@ -131,7 +131,7 @@ func TestPlanApply(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 	r := f.run(t, "plan", "apply", dir, "--reason", "review")
-	if r.code != 0 || !strings.Contains(r.out, "~ plan: owner  leads → operations") || !strings.Contains(r.out, "version 4 is in force") || !strings.Contains(r.out, "undo: andon plan apply --version 3") {
+	if r.code != 0 || !strings.Contains(r.out, "~ plan: owner  leads → operations") || !strings.Contains(r.out, "Version 4 of the plan is now active") || !strings.Contains(r.out, "undo: andon plan apply --version 3") {
 		t.Fatalf("%+v", r)
 	}
 	sent := f.sent("POST /plan")[0].body
@@ -148,11 +148,11 @@ func TestPlanApply(t *testing.T) {
 		t.Fatalf("%+v", r)
 	}
 	f.on("GET /plan/versions/1", 200, strings.Replace(version(t, nil), `"shown"`, `"erased"`, 1))
-	if r := f.run(t, "plan", "apply", "--version", "1", "--reason", "r"); r.code != 1 || !strings.Contains(r.err, "are erased") {
+	if r := f.run(t, "plan", "apply", "--version", "1", "--reason", "r"); r.code != 1 || !strings.Contains(r.err, "erased") {
 		t.Fatalf("%+v", r)
 	}
 	f = newFake(t).on("GET /plan", 404, noPlan).on("POST /plan", 202, `{"approval":{"id":"a-1","state":"open","says":"put version 1 of the plan in force","takes":{"approvals":1,"approvers":["approver"]}}}`)
-	if r := f.run(t, "plan", "apply", dir, "--reason", "review"); r.code != 3 || !strings.Contains(r.out, "not done yet") {
+	if r := f.run(t, "plan", "apply", dir, "--reason", "review"); r.code != 3 || !strings.Contains(r.out, "needs approval") {
 		t.Fatalf("%+v", r)
 	}
 }
@@ -170,7 +170,7 @@ func TestAFaultyPlanIsNotSent(t *testing.T) {
 		}
 		r := f.run(t, args...)
 		for _, want := range []string{filepath.Join(dir, "plan.yaml") + `:8:8: owner: "opertions" is not one of the plan's teams; did you mean "operations"? Allowed: board, leads, operations, platform`,
-			filepath.Join(dir, "threats.yaml") + `:`, "wrong type: the text \"one\"", "faults in " + dir + "; nothing was done"} {
+			filepath.Join(dir, "threats.yaml") + `:`, "whole number, but found the text \"one\"", "The plan in " + dir + " has 8 errors"} {
 			if !strings.Contains(r.err, want) {
 				t.Errorf("no %q in\n%s", want, r.err)
 			}
@@ -192,7 +192,7 @@ func TestAFaultyPlanIsNotSent(t *testing.T) {
 	if err := os.Symlink("/etc/passwd", filepath.Join(dir, "more.yaml")); err != nil {
 		t.Fatal(err)
 	}
-	if r := f.run(t, "plan", "diff", dir); !strings.Contains(r.err, "more.yaml: is a symbolic link") {
+	if r := f.run(t, "plan", "diff", dir); !strings.Contains(r.err, "more.yaml: this file is a symbolic link") {
 		t.Errorf("%+v", r)
 	}
 }
@@ -204,7 +204,7 @@ func TestPlanShow(t *testing.T) {
 		on("GET /plan/versions", 200, `{"versions":[{"version":3,"digest":"d1","reason":"r","applied_at":"2026-11-20T11:00:00Z"}],"next":3}`).
 		on("GET /plan/versions", 200, `{"versions":[{"version":2,"digest":"d0","reason":"first","applied_at":"2026-11-20T10:00:00Z"}]}`)
 	r := f.run(t, "plan", "show")
-	for _, want := range []string{"version 3 of the plan of acme  in force", "sim-large", "leaking-data", "two-to-loosen", "over 50 %", "Europe/Berlin", "support-customers"} {
+	for _, want := range []string{"Version 3...acme (active)", "sim-large", "leaking-data", "two-to-loosen", "over 50%", "Europe/Berlin", "support-customers"} {
 		if !wordstest.Contains(r.out, want) {
 			t.Errorf("no %q in\n%s%s", want, r.out, r.err)
 		}

@@ -56,7 +56,7 @@ func offline(t *testing.T, args ...string) result {
 func TestPlanCheckOffline(t *testing.T) {
 	t.Parallel()
 	offline(t, "plan", "check", planFolder(t, nil), "--offline").wantGolden(t, 1, "NOT READY", "ANDON-PLAN-811")
-	offline(t, "plan", "check", planFolder(t, adapted), "--offline").wantGolden(t, 0, "NOT MEASURED", "score 50 ")
+	offline(t, "plan", "check", planFolder(t, adapted), "--offline").wantGolden(t, 0, "NOT MEASURED", "Score...50 of 100")
 	dir := planFolder(t, unreviewed)
 	r := offline(t, "plan", "check", dir, "--offline")
 	r.wantGolden(t, 1, filepath.Join(dir, "plan.yaml")+":", "andon plan waive ANDON-PLAN-001 plan --until 30d")
@@ -106,7 +106,7 @@ func TestTheMatrixFitsATerminal(t *testing.T) {
 		return strings.Replace(adapted(name, text), "    stop_gap:\n", "    tested_at: 2026-10-01\n    stop_gap:\n", 1)
 	})
 	r := offline(t, "plan", "check", dir, "--offline", "--matrix")
-	r.wantGolden(t, 0, "declared", "CORRECTION", "RANK", "P99", "unknown", "severity ")
+	r.wantGolden(t, 0, "NOT MEASURED", "does not act on them", "CORRECTION", "RANK", "P99", "unknown", "severity ")
 	at := strings.Index(r.out, "severity ")
 	for _, line := range strings.Split(r.out[strings.LastIndexByte(r.out[:at], '\n')+1:], "\n") {
 		if n := utf8.RuneCountInString(line); n >= 120 {
@@ -161,7 +161,7 @@ func TestWaivingAFinding(t *testing.T) {
 	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--reason", "r").wantGolden(t, 2)
 	f.run(t, "plan", "waive", "ANDON-PLAN-801", "contact/desk", "--until", "2026-11-30").want(t, 2, "--reason is required")
 	f.run(t, "plan", "waive", "ANDON-PLAN-801", "--until", "2026-11-30", "--reason", "r").wantGolden(t, 2)
-	f.run(t, "plan", "waivers").want(t, 0, "w-1  active", "contact/desk", "in 10 d")
+	f.run(t, "plan", "waivers").want(t, 0, "w-1  active", "contact/desk", "in 10d")
 	f.run(t, "plan", "waivers").wantGolden(t, 0)
 	f.run(t, "plan", "unwaive", "w-1", "--reason", "closed").wantGolden(t, 0)
 	f.on("POST /readiness/waivers", 202, `{"approval":{"id":"a-7","act":"plan","do":"waive","says":"waive it","takes":{"approvals":1}}}`)

@@ -21,7 +21,7 @@ func TestRunsAreShownWithTheNextCommand(t *testing.T) {
 	f := newFake(t).on("GET /runs/r-1", 200, aRun).on("POST /runs/r-1/decide", 200, aRun).on("POST /runs/r-1/confirm", 409, `{"status":409,"code":"run_state","detail":"step \"stop\" is waiting"}`).
 		on("POST /runs/r-1/skip", 403, `{"status":403,"code":"forbidden","detail":"run.skip takes the role responder"}`).on("GET /corrections/c-1", 200, enforcedOnOneGateway)
 	r := f.run(t, "runs", "show", "r-1")
-	r.wantGolden(t, 0, "[x]  limit", "[>]  ask", "[ ]  stop", "next (in 10 min): contained?")
+	r.wantGolden(t, 0, "[x]  limit", "[>]  ask", "[ ]  stop", "To do (in 10m): contained?")
 	for _, c := range r.out {
 		if c == 0x1b {
 			t.Error("a text steers the terminal")
@@ -89,8 +89,8 @@ func TestPlaybooksAreStarted(t *testing.T) {
 	}
 	f.run(t, "playbook", "stop-gap", "leak", "--reason", "seen").want(t, 0)
 	f.run(t, "playbook", "run", "leak").want(t, 2, "--reason is required")
-	f.run(t, "playbook", "run", "leak", "--var", "x", "--reason", "r").want(t, 2, "is not NAME=VALUE")
-	f.run(t, "playbook", "run", "--reason", "r").want(t, 2, "give the name")
+	f.run(t, "playbook", "run", "leak", "--var", "x", "--reason", "r").want(t, 2, "not in the form NAME=VALUE")
+	f.run(t, "playbook", "run", "--reason", "r").want(t, 2, "the name of a playbook")
 	f.run(t, "playbook", "export", "leak").want(t, 2, "--cacao")
 	file := filepath.Join(t.TempDir(), "p.yaml")
 	if err := os.WriteFile(file, []byte("name: mine\nsteps: [{name: a, wait: 1m}]\nexit: [over]\n"), 0o600); err != nil {
@@ -107,7 +107,7 @@ func TestPlaybooksAreStarted(t *testing.T) {
 	if r.want(t, 1, file+":2:1: stepz: unknown field", `did you mean "steps"?`); strings.Contains(r.err, "json") {
 		t.Error(r.err)
 	}
-	for text, want := range map[string]string{"name: mine\nsteps:\n  - {name: a, wait: [1m]}\n": ":3:", "name: [mine\n": "not valid YAML", "": "is empty", `{"name":"mine","steps":7}`: ":1:24: steps: wrong type", "- a\n": "where fields are expected"} {
+	for text, want := range map[string]string{"name: mine\nsteps:\n  - {name: a, wait: [1m]}\n": ":3:", "name: [mine\n": "not valid YAML", "": "is empty", `{"name":"mine","steps":7}`: ":1:24: steps: expected a list", "- a\n": "expected a map of fields"} {
 		if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}

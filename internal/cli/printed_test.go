@@ -36,12 +36,15 @@ func TestPrintedCommandsExist(t *testing.T) {
 			}
 			texts(file, func(at gotoken.Pos, text string, usage bool) {
 				for _, line := range printed(text) {
+					if slices.Contains(cryptoLabels, strings.Join(line, " ")) {
+						continue
+					}
 					count++
 					if i := slices.Index(line, ">"); i >= 0 { // the rest is for the shell
 						line = line[:i]
 					}
 					wrong := wrongCommand(andon, line, usage)
-					if wrong == "" && !usage {
+					if wrong == "" && !usage && !slices.Contains(openChoices, strings.Join(line, " ")) {
 						wrong = placeholder(line)
 					}
 					if wrong != "" {
@@ -93,6 +96,12 @@ func texts(n ast.Node, tell func(at gotoken.Pos, text string, usage bool)) {
 				return false
 			}
 		case *ast.AssignStmt:
+			if to, ok := e.Lhs[len(e.Lhs)-1].(*ast.Ident); ok && to.Name == "long" {
+				for _, value := range e.Rhs {
+					texts(value, func(at gotoken.Pos, text string, _ bool) { tell(at, text, true) })
+				}
+				return false
+			}
 			if to, ok := e.Lhs[0].(*ast.SelectorExpr); ok && to.Sel.Name == "Long" {
 				texts(e.Rhs[0], func(at gotoken.Pos, text string, _ bool) { tell(at, text, true) })
 				return false
@@ -120,6 +129,7 @@ func texts(n ast.Node, tell func(at gotoken.Pos, text string, usage bool)) {
 
 var (
 	called   = regexp.MustCompile("(^|[\\s(\"'`>])andon +([a-z])")
+	recordID = regexp.MustCompile(`^[a-z]+-[0-9]+$`)
 	optional = regexp.MustCompile(`\[[^]]*\]`)
 	verb     = regexp.MustCompile(`%[-+0-9.\[\]]*[a-z]`)
 )
@@ -151,6 +161,14 @@ func printed(text string) (all [][]string) {
 // unknowable are the placeholders that a hint may contain, because Andon cannot know their values.
 var unknowable = []string{"TEXT", "FILE"}
 
+// openChoices are the only commands with another placeholder. Each leaves a choice that only the reader can make.
+var openChoices = []string{
+	"auth login NAME", "pin MODEL previous", "requests --like ID", "incidents role X lead OPERATOR", "incidents near-miss X PATTERN --barrier TEXT",
+}
+
+// cryptoLabels follow "andon" in texts that are hashed, signed or stored, and never printed.
+var cryptoLabels = []string{"people", "ledger key succession", "usage 1", "marks v1 X", "pseudonyms v1\x00", "traits v1", "upload"}
+
 // placeholder returns what a person would have to fill in before running a command; "" if there is
 // nothing.
 func placeholder(words []string) string {
@@ -170,7 +188,7 @@ func wrongCommand(cmd *cobra.Command, words []string, usage bool) string {
 	for len(words) > 0 {
 		var below *cobra.Command
 		for _, c := range cmd.Commands() {
-			if c.Name() == words[0] || c.HasAlias(words[0]) {
+			if below == nil && (c.Name() == words[0] || c.HasAlias(words[0])) { // As in cobra, the first match wins.
 				below = c
 			}
 		}
@@ -183,7 +201,7 @@ func wrongCommand(cmd *cobra.Command, words []string, usage bool) string {
 		return ""
 	}
 	if cmd.HasSubCommands() && !strings.Contains(cmd.Use, " ") && !strings.HasPrefix(words[0], "-") {
-		if words[0] == "X" || words[0] == "people" { // a variable; a label for deriving keys
+		if words[0] == "X" || !cmd.HasParent() && recordID.MatchString(words[0]) { // a variable, or andon ID
 			return ""
 		}
 		return cmd.CommandPath() + " has no command " + words[0]

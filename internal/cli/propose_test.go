@@ -2,6 +2,7 @@ package cli
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -120,7 +121,7 @@ func TestAProposalIsAppliedByNumber(t *testing.T) {
 	if len(f.sent("POST /corrections")) != 0 {
 		t.Fatal("a proposal was applied")
 	}
-	line := strings.TrimSpace(r.out[strings.Index(r.out, "andon corrections suggest"):strings.Index(r.out, "\n\nnothing")])
+	line := regexp.MustCompile(`andon corrections suggest.*`).FindString(r.out)
 	f.run(t, unquote(t, line)[1:]...).want(t, 0, "c-1")
 	sent := f.sent("POST /corrections")
 	if len(sent) != 1 || fmt.Sprint(sent[0].body["params"]) != "map[disable:[tool:a=b, c]]" || sent[0].header.Get("Idempotency-Key") == "" {
@@ -130,7 +131,7 @@ func TestAProposalIsAppliedByNumber(t *testing.T) {
 	if b := asks[1].body; b["threat"] != "tool_misuse" || fmt.Sprint(b["tools"]) != "[a=b, c]" || b["preview"] != false || b["reason"] != "it's r" {
 		t.Errorf("%v", b)
 	}
-	f.run(t, "propose", "tool_misuse", "user=u-1", "--apply", "2", "--reason", "r").wantGolden(t, 2, "--apply 1 to 1")
+	f.run(t, "propose", "tool_misuse", "user=u-1", "--apply", "2", "--reason", "r").wantGolden(t, 2, "--apply...1 to 1")
 	f.run(t, "propose", "tool_misuse", "user=u-1", "--apply", "1").want(t, 2, "--reason is required")
 }
 
@@ -168,7 +169,7 @@ func TestThreatsAreListed(t *testing.T) {
 	f.run(t, "propose").wantGolden(t, 0)
 	f.run(t, "propose", "-o", "json").want(t, 0, `"name":"overload"`)
 	f.run(t, "propose", "org=acme").wantGolden(t, 2)
-	f.run(t, "propose", "overload", "acme").want(t, 2, `"acme" does not say what it names`)
+	f.run(t, "propose", "overload", "acme").want(t, 2, `cannot tell what "acme" refers to`)
 	f.run(t, "propose", "overload").wantGolden(t, 2)
 	f.run(t, "propose", "leaking-dta").want(t, 2, `"leaking-dta" is not a known threat`)
 	f.run(t, "propose", "overload", "--all", "--except", "org=acme").wantGolden(t, 2)

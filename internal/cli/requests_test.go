@@ -15,8 +15,8 @@ func TestRequests(t *testing.T) {
 		"corrections":[],"lost":4,"missing":[{"gateway":"gw-3","why":"it has been silent since 03:10"},{"gateway":"gw-1","why":"it has deleted its earlier ones","until":"2026-11-20T11:00:00Z"}]}`
 	f := newFake(t).on("GET /requests", 200, list)
 	r := f.run(t, "requests", "alice", "--model", "sim-large", "--org", "acme", "--outcome", "not served", "--correction", "c-1", "--since", "2h", "--oldest", "--limit", "2")
-	r.want(t, 0, "WHEN ", "refused 503", "c-1 (shadow: c-2)", "k-8  00112233445566aa", "2 of 2,931; --limit N", "next: andon explain r-1-1\n", "user=~00112233445566aa", " org=acme --preview",
-		"! without all requests of gw-3: it has been silent since 03:10", "! without those before ", "! gateways could not record 4 requests")
+	r.want(t, 0, "TIME ", "refused 503", "c-1 (shadow: c-2)", "k-8  00112233445566aa", "2 of 2,931...--limit", "next: andon explain r-1-1\n", "user=~00112233445566aa", " org=acme --preview",
+		"warning: ...omit all requests...gw-3...it has been silent since 03:10", "warning: ...omit requests before...gw-1", "warning: ...gateways could not record 4 requests")
 	if strings.ContainsAny(r.out, "\x1b\u202e") {
 		t.Errorf("an org can control the terminal: %q", r.out)
 	}
@@ -26,9 +26,9 @@ func TestRequests(t *testing.T) {
 			t.Errorf("%s is %q, want %q", name, q.Get(name), want)
 		}
 	}
-	f.run(t, "requests", "--correction", "c-1", "--callers").want(t, 0, "REQUESTS  NOT SERVED", "2,900     31", "and 2 other callers")
+	f.run(t, "requests", "--correction", "c-1", "--callers").want(t, 0, "REQUESTS  NOT SERVED", "2,900          31", "omits 2 other callers")
 	f.run(t, "requests", "ls", "-o", "json").want(t, 0, `"id":"r-1-2"`, `"missing":[`)
-	newFake(t).on("GET /requests", 200, `{"requests":[],"callers":[],"missing":[]}`).run(t, "requests").want(t, 0, "no such request is recorded")
+	newFake(t).on("GET /requests", 200, `{"requests":[],"callers":[],"missing":[]}`).run(t, "requests").want(t, 0, "No recorded requests match")
 	f.run(t, "requests", "a", "b").want(t, 2)
 }
 

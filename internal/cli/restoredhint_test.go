@@ -41,7 +41,7 @@ func TestAReloadThatNeedsARestartDoesNotDenyTheChange(t *testing.T) {
 	var out strings.Builder
 	c := command{&term.Command{Env: term.Env{Stdout: &out}}}
 	c.printReloaded("andon", running.Reloaded{Restart: []string{"gateway.surface"}})
-	if strings.Contains(out.String(), "no setting has changed") || !strings.Contains(out.String(), "gateway.surface") {
+	if strings.Contains(out.String(), "No setting has changed") || !strings.Contains(out.String(), "gateway.surface") {
 		t.Error(out.String())
 	}
 }

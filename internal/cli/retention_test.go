@@ -15,7 +15,7 @@ const retentionAnswer = `{"clock":{"state":"in_doubt","why":"the record's time l
 func TestRetention(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /retention", 200, retentionAnswer)
-	f.run(t, "retention").wantGolden(t, 0, "(A 1)", "and 7 more")
+	f.run(t, "retention").wantGolden(t, 0, "(A 1)", "7 more records")
 	f.run(t, "retention", "-o", "json").want(t, 0, `"held_by":"legal hold lh-1"`)
 	f.run(t, "retention", "x").wantGolden(t, 2)
 

@@ -29,6 +29,10 @@ func TestPrintedCommandsRun(t *testing.T) {
 		p.tokens[op[0]] = tokenIn(out.out)
 		p.as(op[0], "operators", "passwd")
 	}
+	// Andon cannot know the name of an eval file, so its hint says FILE.
+	if err := os.WriteFile("FILE", []byte(p.person("ann", nil, "evals", "example").out), 0o600); err != nil {
+		t.Fatal(err)
+	}
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "users.txt"), []byte("eve\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -180,10 +184,14 @@ func (p *printedRuns) as(who string, args ...string) result {
 			var got result
 			if !slices.ContainsFunc(by, func(who string) bool {
 				got = copied.person(who, one.env, one.words...)
-				if got.code == 1 && strings.Contains(got.out, ": NOT READY\n") { // plan check has run, and 1 is its verdict
+				if got.code == 3 && strings.HasSuffix(got.err, "andon auth step-up\n") { // Follow the hint, as a person would.
+					copied.person(who, nil, "auth", "step-up")
+					got = copied.person(who, one.env, one.words...)
+				}
+				if got.code == 1 && strings.Contains(got.out, " is NOT READY.\n") { // plan check has run, and 1 is its verdict
 					return true
 				}
-				return got.code == 0 || got.code == 4 || strings.Contains(got.out, "not done yet: this needs approval")
+				return got.code == 0 || got.code == 4 || strings.Contains(got.out, "This change needs approval")
 			}) {
 				p.t.Errorf("andon %s printed this to %s: andon %s\n  exit code %d: %s%s", strings.Join(args, " "), who, strings.Join(one.words, " "), got.code, got.out, got.err)
 			}
@@ -217,10 +225,13 @@ func (a *typist) Read(p []byte) (int, error) {
 		question := strings.TrimSuffix(a.seen.String(), "): ")
 		question = question[strings.LastIndexAny(question, "\n(")+1:]
 		a.answer = "correct horse battery staple\n"
-		for asked, answer := range map[string]string{"[y/N]": "y", "such as sim-large": "sim-large", "number": "1", "responder": "responder", "SHA-256": "sha256:" + strings.Repeat("ab", 32), "weights": "weights"} {
+		for asked, answer := range map[string]string{"such as sim-large": "sim-large", "number": "1", "responder": "responder", "SHA-256": "sha256:" + strings.Repeat("ab", 32), "weights": "weights"} {
 			if strings.Contains(question, asked) {
 				a.answer = answer + "\n"
 			}
+		}
+		if strings.Contains(question, "[y/N]") {
+			a.answer = "y\n"
 		}
 	}
 	n := copy(p, a.answer)
@@ -237,7 +248,7 @@ type call struct {
 
 var (
 	assigned  = regexp.MustCompile(`(ANDON_[A-Z]+)=(\S+) $`)
-	forOthers = regexp.MustCompile(`needs the role|operators other than|another operator|they run`)
+	forOthers = regexp.MustCompile(`needs the role|Operators other than|[Aa]nother operator|Ask an eligible approver`)
 )
 
 // commandsIn returns the commands in an output. Those with "then" in between belong together.

@@ -15,8 +15,8 @@ func TestPrintedCommandsSayWhatToAdd(t *testing.T) {
 		on("GET /plan", 404, noPlan).on("GET /playbooks", 200, `{"playbooks":[]}`)
 	r := f.run(t, "runs")
 	r.want(t, 0, "[exercise] leak", "andon playbooks runs done r-2 tell --note TEXT\n", "andon playbooks runs confirm r-2 stop\n")
-	f.run(t, "runs", "show", "r-2").want(t, 0, "andon playbooks runs pause r-2 --reason TEXT (what is in force stays")
-	f.run(t, "playbook", "ls").want(t, 0, `andon plan apply plan --reason "first plan"`+"\n")
+	f.run(t, "runs", "show", "r-2").want(t, 0, "without lifting its corrections: andon playbooks runs pause r-2 --reason TEXT")
+	f.run(t, "playbook", "ls").want(t, 0, `andon plan init plan`+"\n")
 }
 
 // An approved change of a list has a revision and no corrections, and no time is measured for it.
@@ -26,7 +26,7 @@ func TestAnApprovedListChangeIsNotWaitedFor(t *testing.T) {
 	f := newFake(t).on("POST /approvals/a-7/approve", 200, done).on("GET /approvals/a-7", 200, done)
 	began := time.Now()
 	r := f.run(t, "approve", "a-7")
-	r.want(t, 0, "  revision 37\n", "remove u-2 from the list banned")
+	r.want(t, 0, "revision 37.", "remove u-2 from the list banned")
 	if took := time.Since(began); took > 5*time.Second {
 		t.Errorf("it took %s", took)
 	}
@@ -65,7 +65,7 @@ func TestAnotherIDIsNotTakenForAModel(t *testing.T) {
 		f.on("GET /corrections/"+id, 404, missing).on("POST /corrections/"+id+"/lift", 404, missing).on("POST /corrections/"+id+"/preview", 404, missing)
 	}
 	for line, hint := range map[string]string{"lift i-1 --reason r": "andon incidents show i-1", "lift i-1 --preview": "andon incidents show i-1", "corrections i-1": "andon incidents show i-1",
-		"lift a-1 --reason r": "andon show a-1", "extend big --for 1h --reason r": "andon corrections"} {
+		"lift a-1 --reason r": "run: andon a-1", "extend big --for 1h --reason r": "andon corrections"} {
 		r := f.run(t, strings.Fields(line)...)
 		if r.want(t, 1, hint); strings.Contains(r.err, "model=") {
 			t.Errorf("%s: %s", line, r.err)
@@ -86,7 +86,7 @@ func TestACorrectionSaysWhatEachReviewIsFor(t *testing.T) {
 	f := newFake(t).on("GET /corrections/c-1", 200, `{"id":"c-1","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"state":"active","review_by":"2026-11-21T12:00:00Z","held":["c-2"]}`).
 		on("GET /reviews", 200, `{"reviews":[{"id":"v-1","subject":"c-1","due":"2026-11-23T12:00:00Z"},{"id":"v-2","subject":"c-7","due":"2026-11-24T12:00:00Z"}]}`)
 	r := f.run(t, "corrections", "c-1")
-	if r.wantGolden(t, 0, "justified?     2026-11-23", "v-1"); strings.Contains(r.out, "v-2") {
+	if r.wantGolden(t, 0, "Review due     2026-11-23", "v-1"); strings.Contains(r.out, "v-2") {
 		t.Error(r.out)
 	}
 }

@@ -11,7 +11,7 @@ func TestSignals_ShowTheirEnd(t *testing.T) {
 		signal := `{"id":"s-1","last_at":"2026-11-20T10:00:00Z","ended_at":"` + end + `"}`
 		f := newFake(t).on("GET /signals/s-1", 200, signal).on("GET /signals", 200, `{"signals":[`+signal+`],"total":1}`)
 		list, details := f.run(t, "signals", "ls").out, f.run(t, "signals", "show", "s-1").out
-		if strings.Contains(list, "ended") != ended || strings.Contains(details, "ended") != ended || !strings.Contains(details, end) {
+		if strings.Contains(list, "ended") != ended || strings.Contains(details, "Ended") != ended || !strings.Contains(details, end) {
 			t.Errorf("%s:\n%s\n%s", end, list, details)
 		}
 	}

@@ -45,11 +45,11 @@ func TestAStricterStandInIsAskedAbout(t *testing.T) {
 			if n := len(f.sent("POST /corrections")); n != tc.sent {
 				t.Errorf("%d corrections sent, want %d", n, tc.sent)
 			}
-			if asked := strings.Contains(r.err, "Go on? [y/N]"); asked != tc.asked || asked && !strings.Contains(r.err, "makes no exceptions by list") {
+			if asked := strings.Contains(r.err, "Continue? [y/N]"); asked != tc.asked || asked && !strings.Contains(r.err, "makes no exceptions by list") {
 				t.Errorf("asked: %v\n%s", asked, r.err)
 			}
 			if tc.sent == 0 {
-				r.want(t, term.ExitFailed, "nothing was done")
+				r.want(t, term.ExitFailed, "Nothing has changed")
 			}
 		})
 	}

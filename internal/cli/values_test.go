@@ -23,7 +23,7 @@ func TestAnEmptyFlagIsNamed(t *testing.T) {
 		r.wantGolden(t, 2, "--")
 	}
 	// Without these flags the command has the same effect, so empty ones only cause a warning.
-	f.run(t, "stop", "x", "--reason", "r", "--legal-order", "", "--incident", "").wantGolden(t, 0, "warning: --incident")
+	f.run(t, "stop", "x", "--reason", "r", "--legal-order", "", "--incident", "").wantGolden(t, 0, "warning: ...--incident is empty")
 	if n := len(f.sent("POST /corrections")); n != 1 {
 		t.Errorf("%d corrections were sent", n)
 	}
@@ -45,8 +45,8 @@ func TestAnEmptyFlagIsNamed(t *testing.T) {
 	if n := len(f.sent("POST /corrections")); n != 1 {
 		t.Errorf("%d corrections were sent", n)
 	}
-	f.run(t, "block", "org=acme", "user=", "--reason", "r").want(t, 2, `"user=" names no value`)
-	f.run(t, "block", "org=acme", "attribute=", "--reason", "r").want(t, 2, `"attribute=" names no value`)
+	f.run(t, "block", "org=acme", "user=", "--reason", "r").want(t, 2, `"user=" has no value`)
+	f.run(t, "block", "org=acme", "attribute=", "--reason", "r").want(t, 2, `"attribute=" has no value`)
 	// No condition can be empty.
 	var look func(cmd *cobra.Command)
 	look = func(cmd *cobra.Command) {
@@ -71,7 +71,7 @@ func TestAFlagThatIsGivenTwiceIsNamed(t *testing.T) {
 	f := accepted(t)
 	for _, args := range [][]string{{"verify", "--checkpoint"}, {"verify", "--export"}, {"verify", "--public-key"}, {"read", "x", "--checkpoint"}, {"read", "x", "--about"}} {
 		flag, args := args[len(args)-1], append([]string{"ledger"}, args...)
-		f.run(t, append(args, "a", flag, "b")...).want(t, 2, flag+"...given twice")
+		f.run(t, append(args, "a", flag, "b")...).want(t, 2, flag+"...gave it twice")
 	}
 	f.run(t, "ledger", "verify", "--checkpoint", "").wantGolden(t, 2)
 	f.run(t, "stop", "x", "--reason", "r", "--incident", "i-1", "--incident", "i-2").wantGolden(t, 0)
@@ -86,6 +86,7 @@ func TestIDsAreReadAsPeopleWriteThem(t *testing.T) {
 	f := newFake(t)
 	for _, c := range []struct{ args, sent string }{
 		{"lift C-82 82,c-1 --reason r", "POST /corrections/c-82/lift"}, {"lift c-7,82 --reason r", "POST /corrections/c-7/lift"}, {"links 83", "GET /corrections/c-83"}, {"corrections C-9", "GET /corrections/c-9"},
+		{"corrections show 8", "GET /corrections/c-8"}, {"corrections links list 84", "GET /corrections/c-84"}, {"corrections confirm 9 --reason r", "POST /corrections/c-9/ratify"},
 		{"ratify 8 --reason r", "POST /corrections/c-8/ratify"}, {"approve A-3 --reason r", "POST /approvals/a-3/approve"}, {"keys revoke 4,K-5", "DELETE /keys/k-4"}, {"incident show 7", "GET /incidents/i-7"},
 		{"adopt C-7 --reason r", "POST /recovered/c-7/adopt"}, {"runs resume 3", "POST /runs/r-3/resume"}, {"custody show 2", "GET /custody/case-2"}, {"decide show D-1", "GET /decisions/d-1"},
 		{"lift u-82 --reason r", "POST /corrections/u-82/lift"}, {"share 8 0.5 --reason r", "POST /corrections/c-8/share"},
@@ -101,7 +102,11 @@ func TestIDsAreReadAsPeopleWriteThem(t *testing.T) {
 	for _, first := range root(&term.Command{}).Commands() {
 		for _, cmd := range append(first.Commands(), first) {
 			words := strings.Fields(cmd.Use)
-			if _, known := term.IDPrefix(cmd); !known && len(words) > 1 && strings.HasPrefix(strings.Trim(words[1], "["), "ID") && first.Name() != "signing-keys" && first.Name() != "show" {
+			reader := cmd
+			if term.DeclaredPath(cmd) == "" { // The noun reads the arguments of its generated list and show.
+				reader = first
+			}
+			if _, known := term.IDPrefix(reader); !known && len(words) > 1 && strings.HasPrefix(strings.Trim(words[1], "["), "ID") && first.Name() != "signing-keys" && first.Name() != "show" {
 				t.Errorf("%s takes ids, and not as people write them", cmd.CommandPath())
 			}
 		}
@@ -129,20 +134,20 @@ func TestAShareIsWrittenEitherWay(t *testing.T) {
 		}
 	}
 	f := newFake(t)
-	for text, want := range map[string]string{"10": "try: --share 10%", "0%": "above 0, up to 1 or 100%", "101%": "above 0, up to 1 or 100%", "a tenth": `--share "a tenth" is not a share: above 0, up to 1 or 100%`, "NaN": "above 0", "1e1%": "above 0"} {
+	for text, want := range map[string]string{"10": "try: --share 10%", "0%": "above 0, up to 1 or 100%", "101%": "above 0, up to 1 or 100%", "a tenth": `--share "a tenth"...above 0, up to 1 or 100%`, "NaN": "above 0", "1e1%": "above 0"} {
 		f.run(t, "block", "org=zoo", "--share", text, "--reason", "r").want(t, 2, want)
 	}
 	f.run(t, "authority", "ask", "loosen", "--share", "1000%").want(t, 2, "above 0, up to 1 or 100%")
-	f.run(t, "share", "0.5", "c-16", "--reason", "r").want(t, 2, "the correction comes first", "try: andon corrections share c-16 0.5")
-	f.run(t, "unlink", "device=d-1", "c-2", "--reason", "r").want(t, 2, "the correction comes first", "try: andon corrections links delete c-2 device=d-1")
+	f.run(t, "share", "0.5", "c-16", "--reason", "r").want(t, 2, "Put the correction ID before", "try: andon corrections share c-16 0.5")
+	f.run(t, "unlink", "device=d-1", "c-2", "--reason", "r").want(t, 2, "Put the correction ID before", "try: andon corrections links delete c-2 device=d-1")
 	f.run(t, "extend", "2h", "c-1", "--reason", "r").want(t, 2, "try: andon corrections extend c-1 --for 2h")
 	f.on("POST /corrections/sim-large/lift", 404, `{"code":"not_found","detail":"there is no correction \"sim-large\""}`)
 	f.on("POST /corrections/c3/lift", 404, `{"code":"not_found","detail":"there is no correction \"c3\""}`)
-	f.run(t, "lift", "c3", "--reason", "r").want(t, 1, "; did you mean c-3?", "try: the ids are in")
-	f.run(t, "lift", "sim-large", "--reason", "r").want(t, 1, "there is no correction", "the ids are in: andon corrections")
-	f.run(t, "prohibit", "legal", "--threshold", "high", "--all", "--reason", "r").want(t, 2, `--threshold "high" is not a number`, "try: --threshold 0.5")
-	f.run(t, "propose", "x", "--apply", "first").want(t, 2, `--apply "first" is not a whole number`)
-	f.run(t, "stop", "x", "--yes=maybe", "--reason", "r").want(t, 2, "--yes=maybe is not true or false")
+	f.run(t, "lift", "c3", "--reason", "r").want(t, 1, "Did you mean c-3?", "run: andon corrections")
+	f.run(t, "lift", "sim-large", "--reason", "r").want(t, 1, "There is no correction", "run: andon corrections")
+	f.run(t, "prohibit", "legal", "--threshold", "high", "--all", "--reason", "r").want(t, 2, `--threshold must be a number, not "high"`, "try: --threshold 0.5")
+	f.run(t, "propose", "x", "--apply", "first").want(t, 2, `--apply must be a whole number, not "first"`)
+	f.run(t, "stop", "x", "--yes=maybe", "--reason", "r").want(t, 2, "--yes must be true or false")
 }
 
 func TestWhatIsWrongWithAListIsSaid(t *testing.T) {
@@ -159,13 +164,13 @@ func TestWhatIsWrongWithAListIsSaid(t *testing.T) {
 		return r.as("ann", append([]string{"list", "load", "banned", "--reason", "r", "--wait", "0"}, args...)...)
 	}
 	good, empty := file("good.txt", "u-1\nu-2\n"), file("empty.txt", "\n")
-	load(good).want(t, 2, "a new list needs a dimension", "--dimension users")
-	load(good, "--dimension", "user").want(t, 2, `"user" is not a dimension of lists`, "andon callers lists load --dimension users")
-	load(empty, "--dimension", "users").want(t, 2, "the list has no entry", "where: "+empty, "try: one entry per line")
-	load(good, "--dimension", "users").want(t, 0, "+2")
+	load(good).want(t, 2, "A new list needs a dimension", "--dimension users")
+	load(good, "--dimension", "user").want(t, 2, `"user" is not a kind of entry`, "Use --dimension users")
+	load(empty, "--dimension", "users").want(t, 2, "the list has no entries", "field: "+empty, "one entry on each line")
+	load(good, "--dimension", "users").want(t, 0, "Added 2")
 	load(good, "--dimension", "user").want(t, 2, "--dimension users")
 	load(file("table.csv", "a,b\nx,u-1\nx,u-2\n"), "--column", "2").want(t, 0, `warning: ...first row..."b"`, `--column "b"`)
-	load(file("table.csv", "a,b\nx,u-1\nx,u-2\n"), "--column", "b").want(t, 0, "column b: first u-1")
+	load(file("table.csv", "a,b\nx,u-1\nx,u-2\n"), "--column", "b").want(t, 0, "first entry in column b is u-1")
 }
 
 func TestAskingWhoDecidesNamesWhatTheRulesLeaveOut(t *testing.T) {

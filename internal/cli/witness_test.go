@@ -62,7 +62,7 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 		t.Fatal(err)
 	}
 	file, checkpoint := keep("keys", strings.Join(keys, "\n")+"\n"), keep("checkpoint", both)
-	run("verify", "--data", dir, "--witness", file, "--quorum", "2").want(t, 0, "sound: 4 entries", "personal values: 1 match their commitments", "3 entries cosigned by andon/gateway/gw-1, andon/gateway/gw-2", "the last 1 have only the ledger's own signature")
+	run("verify", "--data", dir, "--witness", file, "--quorum", "2").want(t, 0, "sound: 4 entries", "Personal data: 1 stored value matched", "cosigned the first 3 entries...andon/gateway/gw-1, andon/gateway/gw-2", "the last 1...only the control plane's signature")
 	run("verify", "--data", dir, "--witness", keys[1], "-o", "json").want(t, 0, `"cosigned_entries":3`)
 	run("verify", "--data", dir, "--checkpoint", checkpoint).want(t, 0, "sound: 4 entries")
 	run("verify", "--data", dir, "--trusted", checkpoint).want(t, 0, "sound: 4 entries")
@@ -70,13 +70,13 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run("verify", "--data", dir, "--witness", stranger.Verifier()).want(t, 1, "NOT SOUND", "witness: no checkpoint carries the cosignatures of 1 of the 1 witnesses given")
-	run("verify", "--data", dir, "--quorum", "2").want(t, 2, "a quorum needs the keys of witnesses")
+	run("verify", "--data", dir, "--witness", stranger.Verifier()).want(t, 1, "NOT SOUND", "witness: ...cosigned by 1 of the 1...at most 0")
+	run("verify", "--data", dir, "--quorum", "2").want(t, 2, "--quorum requires --witness")
 	run("verify", "--data", dir, "--witness", file, "--quorum", "-1").want(t, 2, "at least 1")
-	run("verify", "--data", dir, "--witness", file, "--quorum", "3").want(t, 1, "a quorum of 3 of 2 witnesses")
-	run("verify", "--data", dir, "--witness", vkey).want(t, 1, "it is a log's key")
+	run("verify", "--data", dir, "--witness", file, "--quorum", "3").want(t, 1, "a quorum of 3...from 2")
+	run("verify", "--data", dir, "--witness", vkey).want(t, 1, "audit log's own key")
 	run("verify", "--data", dir, "--witness", filepath.Join(other, "absent")).want(t, 1, "no such file")
-	run("verify", "--data", dir, "--witness", keep("empty", "\n")).want(t, 1, "has none")
+	run("verify", "--data", dir, "--witness", keep("empty", "\n")).want(t, 1, "contains no keys")
 
 	with, without := filepath.Join(other, "with.jsonl"), filepath.Join(other, "without.jsonl")
 	run("export", "--data", dir, "-f", with, "--with-personal").want(t, 0)
@@ -88,10 +88,10 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 		}
 	}
 	public := l.LedgerKey() + ".pub"
-	run("verify", "--export", with, "--public-key", public, "--witness", file, "--quorum", "2").want(t, 0, "sound: 4 entries", "1 match their commitments")
-	run("verify", "--export", without, "--public-key", public).want(t, 0, "only as commitments: 1", "ledger may have later ones", "--checkpoint")
+	run("verify", "--export", with, "--public-key", public, "--witness", file, "--quorum", "2").want(t, 0, "sound: 4 entries", "1 stored value matched")
+	run("verify", "--export", without, "--public-key", public).want(t, 0, "only as hashes: 1", "may have newer entries", "--checkpoint")
 	run("verify", without, "--public-key", public).want(t, 0, "sound")
-	run("verify", "--export", with, "--data", dir).want(t, 2, "--export cannot be used with")
+	run("verify", "--export", with, "--data", dir).want(t, 2, "cannot combine --export")
 
 	// The whole folder is replaced by an older copy: only a checkpoint from another machine shows it.
 	if err := os.RemoveAll(dir); err != nil {
@@ -111,7 +111,7 @@ func TestLedgerVerifyWithWitnesses(t *testing.T) {
 	}
 	pub := keep("ledger.pub", vkey)
 	run("verify", "--data", dir, "--public-key", pub).want(t, 0, "sound: 1 entry")
-	run("verify", "--data", dir, "--public-key", pub, "--checkpoint", checkpoint).want(t, 1, "rolled back: the trusted checkpoint attests 3 entries")
+	run("verify", "--data", dir, "--public-key", pub, "--checkpoint", checkpoint).want(t, 1, "rolled back: the checkpoint...covers 3 entries")
 }
 
 func TestLedgerWitnesses(t *testing.T) {

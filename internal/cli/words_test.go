@@ -29,13 +29,13 @@ func TestWhatDoesNotActYetOrAtAllDoesNotReadAsIfItDid(t *testing.T) {
 	f := one(t, "active", `"mode":"shadow",`)
 	r := f.run(t, "stop", "sim-large", "--shadow", "--reason", "r")
 	r.wantGolden(t, 0)
-	if strings.Contains(r.out, "in effect") {
+	if strings.Contains(r.out, "Enforced on") {
 		t.Error("a shadow is said to be in effect")
 	}
 	f = one(t, "scheduled", `"starts_at":"2026-11-20T12:10:00Z",`)
 	r = f.run(t, "stop", "sim-large", "--start", "10m", "--reason", "r")
 	r.wantGolden(t, 0)
-	if strings.Contains(r.out, "in effect") {
+	if strings.Contains(r.out, "Enforced on") {
 		t.Error("what is scheduled is said to be in effect")
 	}
 }
@@ -43,7 +43,7 @@ func TestWhatDoesNotActYetOrAtAllDoesNotReadAsIfItDid(t *testing.T) {
 func TestAStopSaysWhatCallersGetInstead(t *testing.T) {
 	t.Parallel()
 	models := `{"models":[{"name":"sim-large","fallback":"sim-small"},{"name":"sim-small"}]}`
-	const instead = "callers of sim-large get sim-small instead; --fallback none refuses them"
+	const instead = "Callers of sim-large get sim-small instead...--fallback none"
 	one(t, "active", "").on("GET /models", 200, models).run(t, "stop", "sim-large", "--reason", "r").want(t, 0, instead)
 	for _, args := range [][]string{{"sim-large", "--fallback", "none"}, {"sim-large", "sim-small"}, {"--all"}} {
 		r := one(t, "active", "").on("GET /models", 200, models).run(t, append([]string{"stop", "--reason", "r"}, args...)...)
@@ -60,9 +60,9 @@ func TestACommandSaysWhichModelsItTookTheNamesFor(t *testing.T) {
 	f := newFake(t).on("POST /corrections", 201, `{"id":"c-1","revision":7,"state":"active",`+answer+`}`).
 		on("GET /corrections/c-1", 200, effectOf("synced", "2026-11-20T12:00:00.0032Z")).
 		on("POST /corrections/preview", 200, `{"substituted":12,`+answer+`}`)
-	want := []string{"best is big\n", "big-1 is a version of big\n", "ft:big:acme::x is a fine-tune of big\n"}
-	f.run(t, "stop", "best", "--reason", "r").want(t, 0, append(want, "callers of big get mid instead; --fallback none refuses them")...)
-	f.run(t, "stop", "best", "--preview").want(t, 0, append(want, "another model  12", "callers of big get mid instead")...)
+	want := []string{"best is another name for model big.", "big-1 is a version of big.", "ft:big:acme::x is a fine-tune of big."}
+	f.run(t, "stop", "best", "--reason", "r").want(t, 0, append(want, "Callers of big get mid instead...--fallback none")...)
+	f.run(t, "stop", "best", "--preview").want(t, 0, append(want, "12 served by a fallback", "callers of big get mid instead")...)
 	for answer, want := range map[string]string{
 		`{"model":"big","versions":["big-2"],"by":"mid"}`:       "callers of version big-2 of big get mid instead",
 		`{"model":"big-med","by":"mid","fallback_of":"big"}`:    "callers of big-med get mid (the fallback of big) instead",
@@ -113,8 +113,8 @@ func TestTheControlPlaneIsAway(t *testing.T) {
 	away := func(args ...string) result {
 		return runWith(t, term.Env{Args: append(args, "--server", "http://127.0.0.1:1", "--token", token)})
 	}
-	away("stop", "x", "--reason", "r").wantGolden(t, 1, "andon emergency sign")
-	away("status", "-o", "json").want(t, 1, `"code":"unreached"`, "andon emergency sign")
+	away("stop", "x", "--reason", "r").wantGolden(t, 1, "andon emergency --help")
+	away("status", "-o", "json").want(t, 1, `"code":"unreached"`, "andon emergency --help")
 
 	// The connection breaks during the request: it may have been applied.
 	s := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
@@ -140,14 +140,14 @@ func TestEmergencyOrdersThatNobodyCanLiftAreShown(t *testing.T) {
 func TestWordsOfTheWholeToolkit(t *testing.T) {
 	t.Parallel()
 	for want, text := range map[string]string{
-		`block and accounts with the same org or device: user eve`:                     `{"kind":"access","params":{"mode":"block","linked":["org","device"]},"scope":{"users":["eve"]}}`,
-		`prohibit legal/advice to be acknowledged by 2026-12-01T12:00:00Z: everything`: `{"kind":"use","params":{"use_case":"legal/advice","action":"acknowledge","acknowledge_by":"2026-12-01T12:00:00Z"},"scope":{"all":true}}`,
-		`prohibit weapons inferred by guard: everything`:                               `{"kind":"use","params":{"use_case":"weapons","basis":"inferred","detector":"guard"},"scope":{"all":true}}`,
-		`filter input and output by 2 patterns, redact: everything`:                    `{"kind":"capability","params":{"filter":{"direction":"both","detector":"patterns","patterns":["secret words"],"regexps":["x+y"],"action":"redact"}},"scope":{"all":true}}`,
-		`filter output by detector guard from 0.9 on, cut: everything`:                 `{"kind":"capability","params":{"filter":{"direction":"output","detector":"guard","threshold":0.9,"action":"cut"}},"scope":{"all":true}}`,
-		`pin to version v1: model m`:                                                   `{"kind":"capability","params":{"pin":"v1"},"scope":{"models":["m"]}}`,
-		`disable mcp, tool:shell: everything`:                                          `{"kind":"capability","params":{"disable":["mcp","tool:shell"]},"scope":{"all":true}}`,
-		`clamp session_spend<=0.5 temperature<=1: country DE or unknown`:               `{"kind":"capability","params":{"clamp":{"temperature":1,"session_spend":0.5}},"scope":{"countries":["DE"],"unknown":"include"}}`,
+		`User eve blocked, along with callers that have the same org or device`:                                          `{"kind":"access","params":{"mode":"block","linked":["org","device"]},"scope":{"users":["eve"]}}`,
+		`Use case legal/advice prohibited, unless acknowledged by 2026-12-01 12:00 UTC`:                                  `{"kind":"use","params":{"use_case":"legal/advice","action":"acknowledge","acknowledge_by":"2026-12-01T12:00:00Z"},"scope":{"all":true}}`,
+		`Use case weapons prohibited, as detected by guard`:                                                              `{"kind":"use","params":{"use_case":"weapons","basis":"inferred","detector":"guard"},"scope":{"all":true}}`,
+		`Prompts and responses filtered (2 patterns, redact on a match)`:                                                 `{"kind":"capability","params":{"filter":{"direction":"both","detector":"patterns","patterns":["secret words"],"regexps":["x+y"],"action":"redact"}},"scope":{"all":true}}`,
+		`Responses filtered (detector guard with threshold 0.9, cut on a match)`:                                         `{"kind":"capability","params":{"filter":{"direction":"output","detector":"guard","threshold":0.9,"action":"cut"}},"scope":{"all":true}}`,
+		`Model m pinned to version v1`:                                                                                   `{"kind":"capability","params":{"pin":"v1"},"scope":{"models":["m"]}}`,
+		`Feature mcp and tool shell disabled`:                                                                            `{"kind":"capability","params":{"disable":["mcp","tool:shell"]},"scope":{"all":true}}`,
+		`Session spend capped at 0.5 and temperature at 1 for callers with country DE, also if these values are unknown`: `{"kind":"capability","params":{"clamp":{"temperature":1,"session_spend":0.5}},"scope":{"countries":["DE"],"unknown":"include"}}`,
 	} {
 		var v api.Correction
 		if err := json.Unmarshal([]byte(text), &v); err != nil {
@@ -177,7 +177,7 @@ func TestALateAnswerSaysWhetherTheControlPlaneIsUp(t *testing.T) {
 		Main(t.Context(), term.Env{Args: []string{"points", "--server", s.URL, "--token", token}, Stdin: strings.NewReader(""), Stdout: io.Discard, Stderr: &said, Now: time.Now,
 			Lookup: func(string) (string, bool) { return "", false }})
 		s.Close()
-		if text := said.String(); strings.Contains(text, "emergency sign") == there || strings.Contains(text, "is up") != there || strings.Contains(text, "gateway") {
+		if text := said.String(); strings.Contains(text, "andon emergency") == there || strings.Contains(text, "is running") != there || strings.Contains(text, "gateway") {
 			t.Errorf("there %v: %q", there, text)
 		}
 	}

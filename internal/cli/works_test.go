@@ -12,7 +12,7 @@ const someWorks = `{"points":2,"answered":1,"revision":7,"total":3,"states":{"ru
 func TestWorksAreListed(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /works", 200, someWorks)
-	f.run(t, "works", "--model", "sim-large", "--state", "running").wantGolden(t, 0, "batch_1", "and 1 more", "acme")
+	f.run(t, "works", "--model", "sim-large", "--state", "running").wantGolden(t, 0, "batch_1", "omits 1 more job.", "acme")
 	if r := f.run(t, "works", "-o", "json"); r.code != 0 || !strings.Contains(r.out, `"stops":{`) {
 		t.Errorf("%+v", r)
 	}
