@@ -191,6 +191,9 @@ func (p *printedRuns) as(who string, args ...string) result {
 				if got.code == 1 && strings.Contains(got.out, " is NOT READY.\n") { // plan check has run, and 1 is its verdict
 					return true
 				}
+				if got.code == 2 && strings.Contains(got.err, "model: no connected gateway serves") { // FILE was read, but this test has no gateways.
+					return slices.Contains(one.words, "FILE")
+				}
 				return got.code == 0 || got.code == 4 || strings.Contains(got.out, "This change needs approval")
 			}) {
 				p.t.Errorf("andon %s printed this to %s: andon %s\n  exit code %d: %s%s", strings.Join(args, " "), who, strings.Join(one.words, " "), got.code, got.out, got.err)
