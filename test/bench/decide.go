@@ -22,7 +22,7 @@ func decideRow(b *bench) (*result, error) {
 	if slowest == 0 {
 		return nil, errors.New("package correction has no benchmarks of Decide")
 	}
-	r := &result{detail: fmt.Sprintf("Also in force: 100,000 blocked prefixes and 1,000 scoped corrections. The ids are in one correction or in one each, and the caller is listed or not; "+
+	r := &result{detail: fmt.Sprintf("Also active: 100,000 blocked prefixes and 1,000 scoped corrections. The ids are in one correction or in one each, and the caller is listed or not; "+
 		"the slowest case counts, here `%s`. Calls rotate over 4,096 requests, so that caches are cold. The target includes that nothing is allocated.", name)}
 	f := r.add(figure{what: "`Decide` with 1 M blocked ids", unit: nanoseconds, of: beside(slowest, memoryRead, read), peer: memoryRead, bound: 4})
 	allocs, _ := all.highest("allocs/op")

@@ -212,13 +212,13 @@ func listRow(b *bench) (*result, error) {
 	}
 	each := (float64(loaded.Heap) - float64(idle.Heap)) / float64(n)
 	list := "a list of " + words.Number(int64(n)) + " ids"
-	r := &result{detail: "Small calls of one caller while the gateway fetches the list and swaps it in; each round replaces all ids. The only correction in force blocks the list. " +
-		"The target includes at most 16 bytes of heap for an id, and less than 10 s until the list is in force."}
+	r := &result{detail: "Small calls of one caller while the gateway fetches the list and swaps it in; each round replaces all ids. The only active correction blocks the list. " +
+		"The target includes at most 16 bytes of heap for an id, and less than 10 s until the list is enforced."}
 	const yardstick = "p99 before"
 	f := r.add(figure{what: "p99 of calls while " + list + " arrives", unit: nanoseconds, of: beside(quantile(fetching, 0.99), yardstick, quantile(before, 0.99)), peer: yardstick, bound: 1.5})
 	f.require(each <= 16, "too much memory")
-	f.require(median(whole) < 10*time.Second, "too late in force")
-	r.add(figure{what: list + ", from upload to in force", unit: nanoseconds, of: map[string]float64{andon: float64(median(whole))}})
+	f.require(median(whole) < 10*time.Second, "enforced too late")
+	r.add(figure{what: list + ", from upload to enforcement", unit: nanoseconds, of: map[string]float64{andon: float64(median(whole))}})
 	r.add(figure{what: "heap for an id of that list", unit: size, of: map[string]float64{andon: each}})
 	return r, nil
 }

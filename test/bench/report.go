@@ -141,7 +141,7 @@ in changing order; a figure is the median over the rounds, of which a slow machi
 
 | contender or yardstick | what it is |
 |---|---|
-| Andon | identifies callers by key and follows a control plane over the network; unless a row says otherwise, 1,000 corrections of all kinds are in force that do not apply to the load |
+| Andon | identifies callers by key and follows a control plane over the network; unless a row says otherwise, 1,000 corrections of all kinds are active that do not apply to the load |
 | nginx | a worker for each core, kept connections to the provider, ` + "`proxy_buffering off`" + ` |
 | HAProxy | two threads, ` + "`http-reuse always`" + ` |
 | bare Go proxy | a goroutine for each connection on ` + "`net.Conn`" + `, which finds the end of each message and copies its bytes |

@@ -37,10 +37,10 @@ func triggerRow(b *bench) (*result, error) {
 		return nil, err
 	}
 	r := &result{detail: fmt.Sprintf("A key hits a filter on two gateways, which fires a trigger whose pre-authorised containment blocks the key; measured until both refuse it. "+
-		"Each of the %d rounds begins just after a batch of signals, so the wait for the next is at its longest. Medians of the steps: %s until sent, %s until counted, %s until fired, %s until in force.",
+		"Each of the %d rounds begins just after a batch of signals, so the wait for the next is at its longest. Medians of the steps: %s until sent, %s until counted, %s until fired, %s until enforced.",
 		rounds, span(median(took[0])), span(median(took[1])), span(median(took[2])), span(median(took[3])))}
 	const yardstick = "the interval of signal batches"
-	r.add(figure{what: "first signal to restriction in force, slowest", unit: nanoseconds, of: beside(worst(took[4]), yardstick, time.Second), peer: yardstick, bound: 2})
+	r.add(figure{what: "first signal to enforcement, slowest", unit: nanoseconds, of: beside(worst(took[4]), yardstick, time.Second), peer: yardstick, bound: 2})
 	return r, nil
 }
 
@@ -125,5 +125,5 @@ func fireOnce(p *realPlane, clients []*client, n int) ([]time.Duration, error) {
 			return []time.Duration{t.Sent.Sub(t.Seen), t.Counted.Sub(t.Sent), t.Fired.Sub(t.Counted), t.InForce.Sub(t.Fired), whole}, nil
 		}
 	}
-	return nil, errors.New("the firing has no time at which it was in force")
+	return nil, errors.New("the firing has no time at which it was enforced")
 }
