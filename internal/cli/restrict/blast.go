@@ -136,7 +136,7 @@ func (s *sheet) summarizeImpact(p *api.Preview) (column string) {
 	case p.Coverage.Recorded == 0:
 		s.line("The impact is unknown, because the gateways have not recorded any requests.")
 	default:
-		s.line("The impact is unknown, because the records of %s recent requests cannot show it.", term.Number(p.Coverage.Recorded))
+		s.line("The impact is unknown, because the records of %s cannot show it.", term.Plural(p.Coverage.Recorded, "recent request"))
 	}
 	row := func(n *int64, outcome string) {
 		if count(n) > 0 {
