@@ -74,7 +74,7 @@ su -s /bin/sh andon -c "$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/ando
 curl -sS --retry 60 --retry-delay 1 --retry-all-errors --fail http://127.0.0.1:8081/readyz 2>/dev/null || { cat /log; exit 1; }
 export ANDON_SERVER=http://127.0.0.1:7070 ANDON_TOKEN=$(cat /var/lib/andon/data/operator.token)
 andon status
-andon gateways gw-1 | grep "^version *$(andon version | cut -d' ' -f2)$"
+andon gateways gw-1 | grep "^Version *$(andon version | cut -d' ' -f2)$"
 END
 
 echo "== removal keeps the data"

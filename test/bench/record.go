@@ -85,7 +85,7 @@ func (b *bench) serve(row string, r *record) (*running, error) {
 		if err != nil {
 			return nil, fmt.Errorf("start andon control: %w: %s", err, c.errs)
 		}
-		if f := strings.Fields(line); len(f) == 2 && f[0] == "control" {
+		if f := strings.Fields(line); len(f) == 2 && (f[0] == "Console" || f[0] == "control") { // Older builds print "control".
 			p.url = f[1]
 		}
 	}
