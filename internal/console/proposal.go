@@ -184,7 +184,7 @@ func digest(c *correction.Correction) string {
 
 // command returns the command that applies a proposal of this situation, up to its chosen flags.
 func (d *stopData) command(rank int) string {
-	args := []string{"propose", d.Threat}
+	args := []string{"corrections", "suggest", d.Threat}
 	for _, s := range d.Subjects {
 		switch s.Kind {
 		case "feature":
