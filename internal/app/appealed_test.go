@@ -74,7 +74,7 @@ func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 	if next.State != "active" || next.Revision != was.Revision+1 || next.Reason != was.Reason || !next.AppliedAt.Equal(was.AppliedAt) || len(next.Scope.Users) != len(was.Scope.Users)-1 {
 		t.Errorf("one order has to change its users, and nothing else: %+v", next)
 	}
-	in.says(in.printed("corrections", "c-1"), "user eve taken out of the scope: a namesake")
+	in.says(in.printed("corrections", "c-1"), "user eve removed from the scope: a namesake")
 	in.says(in.printed("openc2"), `"users_out":["eve"]`)
 	in.printed("restore", "--revision", strconv.FormatUint(was.Revision, 10), "--reason", "r")
 	in.callAs("eve", 403)
@@ -179,7 +179,7 @@ func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
 
 	_, _, whole := in.do(http.MethodGet, in.a.ControlURL()+"/api/v1/ledger/export", admin, "")
 	_, out := offline(t, "ledger", "read", writeTemp(t, "export.jsonl", whole), "--public-key", in.a.cfg.Layout().LedgerKey()+".pub", "--about", a.ID, "-o", "json")
-	if in.says(out, "list first, 1 entry removed", "list second, 1 entry removed", "approval.given"); strings.Contains(out, "unrelated") {
+	if in.says(out, "list first had 1 entry removed", "list second had 1 entry removed", "approval.given"); strings.Contains(out, "unrelated") {
 		t.Error(out)
 	}
 }
@@ -199,7 +199,7 @@ func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
 	call("dora")
 	like := []string{"requests", "--like", call("fritz"), "--by", "tools", "--common"}
 	in.recorded("model=sim-small", 3)
-	in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "org acme", "andon callers lists remove again")
+	in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "organization acme", "andon callers lists remove again")
 
 	// The user of that name in another org has not appealed.
 	var globex struct {
@@ -229,14 +229,14 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 	in.printed("incident", "open", "a campaign", "--severity", "SEV-4")
 	in.loadUsers("campaign", "dora")
 	in.printed("block", "--list", "campaign", "org=acme", "--incident", "i-1", "--reason", "r")
-	if out := in.printed("requests", "--like", "i-1"); strings.Count(out, "(the subject)") != 1 {
+	if out := in.printed("requests", "--like", "i-1"); strings.Count(out, "(start of the search)") != 1 {
 		t.Error(out)
 	}
 
 	// After a lift, gateways no longer know whom a block has reached.
 	in.printed("block", "user=emil", "org=acme", "--reason", "r")
 	in.printed("lift", "c-1", "c-2", "--reason", "r")
-	if out := in.printed("requests", "--like", "c-2"); strings.Count(out, "(the subject)") != 1 {
+	if out := in.printed("requests", "--like", "c-2"); strings.Count(out, "(start of the search)") != 1 {
 		t.Error(out)
 	}
 	in.says(in.fetch("/requests?like=c-1"), "not_found", "--correction c-1 --callers")
@@ -252,7 +252,7 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 	in.printed("lift", "c-3", "--reason", "r")
 	call(200)
 	in.recorded("model=sim-small", 5)
-	if out := in.printed("requests", "--like", "c-3"); strings.Count(out, "(the subject)") != 1 {
+	if out := in.printed("requests", "--like", "c-3"); strings.Count(out, "(start of the search)") != 1 {
 		t.Error(out)
 	}
 }
@@ -260,7 +260,7 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 // An entry of a list matches its name in every org, and an appeal is about one.
 func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
 	t.Parallel()
-	const others = "in orgs other than acme"
+	const others = "in organizations other than acme"
 	in := install(t)
 	for _, list := range []string{"own", "all"} {
 		in.loadUsers(list, "dora", "emil", "other")
@@ -288,7 +288,7 @@ func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
 	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
 	_, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/lists/all/remove", tokens["lead-1"], `{"entries":["`+a.Call.User+`"],"reason":"r"}`)
 	in.says(answer, "other_orgs")
-	in.says(in.printed("approvals", "show", "a-1"), a.Call.User, "appeal "+a.ID+", org acme, key "+a.Call.Key, "andon requests", others)
+	in.says(in.printed("approvals", "show", "a-1"), a.Call.User, "appeal "+a.ID+", organization acme, API key "+a.Call.Key, "andon requests", others)
 }
 
 func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
@@ -306,7 +306,7 @@ func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
 	call(globex.Secret)
 	like := call(in.d.CallerKey)
 	in.recorded("model=sim-small", 2)
-	in.says(in.printed("requests", "--like", like, "--by", "tools", "--common", "--make-list", "found", "--reason", "r"), "2 orgs", "--org")
+	in.says(in.printed("requests", "--like", like, "--by", "tools", "--common", "--make-list", "found", "--reason", "r"), "2 organizations", "--org")
 }
 
 func TestANewCorrectionWarnsOfOverturnedAppeals(t *testing.T) {
@@ -330,7 +330,7 @@ func TestANewCorrectionWarnsOfOverturnedAppeals(t *testing.T) {
 
 func TestAnAppealOfAListedKeyDoesNotSpareItsListedUsers(t *testing.T) {
 	t.Parallel()
-	for keys, want := range map[string]string{"k-1\nk-2": "remove key k-1 from the list keys", "k-1": "again without that list"} {
+	for keys, want := range map[string]string{"k-1\nk-2": "remove key k-1 from the list keys", "k-1": "without the list keys"} {
 		in := install(t)
 		in.loadUsers("users", "dora", "emil")
 		in.printed("list", "load", "keys", writeTemp(t, "keys.txt", keys), "--dimension", "keys", "--reason", "r")

@@ -174,8 +174,8 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 			}
 			code, status := r.andon("status")
 			first := ""
-			for line := range strings.Lines(status) {
-				if first = line; !strings.Contains(line, "the ledger shows two histories") { // gateways may have reported this too
+			for line := range strings.Lines(strings.TrimPrefix(status, "Needs your attention\n")) {
+				if first = line; !strings.Contains(line, "may have been tampered with") && !strings.Contains(line, "two conflicting versions") { // gateways may have reported this too
 					break
 				}
 			}
@@ -185,7 +185,7 @@ func TestARestoredBackupLiftsNothing(t *testing.T) {
 			if !strings.Contains(status, "andon backups adopt list:banned") || strings.Contains(status, "andon backups drop list:banned") {
 				t.Errorf("status offers to drop a list that was changed since:\n%s", status)
 			}
-			if !strings.Contains(status, "list banned, changed since the backup") { // the numbers of entries can be equal
+			if !strings.Contains(status, "list banned, which changed after the backup") { // the numbers of entries can be equal
 				t.Errorf("status does not say that the list has changed:\n%s", status)
 			}
 			var l struct {

@@ -30,7 +30,7 @@ func TestAPlaybookInTheBrowser(t *testing.T) {
 	b.open("/incidents/i-1")
 	b.reads("The plan's answer to harmful-answers")
 	b.clicks("Contain now, decide within 2h")
-	b.reads("a text by which the answers are recognised")
+	b.reads("text that identifies the harmful responses")
 	b.types("#var-pattern", "milligrams")
 	b.clicks("Show what it reaches")
 	b.reads("Counted on 1 of 1 gateway")

@@ -9,7 +9,7 @@ func TestTheHeadlineSaysWhatIsRestricted(t *testing.T) {
 	for _, step := range []struct{ path, body, want string }{
 		{"/incidents", `{"title":"Slow answers","severity":"SEV-4"}`, "1 open incident"},
 		{"/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}`, "1 correction in force"},
-		{"/corrections", stopOfLarge, "Stopped: model sim-large"},
+		{"/corrections", stopOfLarge, "Model sim-large stopped"},
 	} {
 		in.post(step.path, step.body)
 		in.says(textOf(elements(v.opens("/").main(), "h1")[0]), step.want)

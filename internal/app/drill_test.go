@@ -166,14 +166,14 @@ func TestADrillGivesWay(t *testing.T) {
 	}))
 	defer admin.Close()
 	for _, tc := range []struct{ path, body, want string }{
-		{"/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"real"}`, "gave way to c-1"},
-		{"/drills/dr-2/end", "", "ended by first"},
+		{"/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"real"}`, "a real correction (c-1) was applied"},
+		{"/drills/dr-2/end", "", "first ended the drill"},
 		{"/incidents", `{"title":"real","severity":"SEV-2"}`, "SEV-2"},
 	} {
 		var v api.Drill
 		in.command(op, "POST", "/drills", in.emergencyDrill(drill.Correction(drill.Emergency, "e", time.Now()), admin.URL), &v)
 		<-reached
-		in.refuses("POST", "/drills", `{}`, "is running")
+		in.refuses("POST", "/drills", `{}`, "is already running")
 		in.command(op, "POST", tc.path, tc.body, nil)
 		if v = in.drillWhen(v.ID, drillEnded); v.State != drill.Aborted || !strings.Contains(v.Summary, tc.want) {
 			t.Errorf("%+v", v)
@@ -188,7 +188,7 @@ func TestADrillSendsNoEmergencyOrderThatReachesCallers(t *testing.T) {
 	c := drill.Correction(drill.Emergency, "e", time.Now())
 	in.refuses("POST", "/drills", in.emergencyDrill(c, in.a.AdminURL()+"/metrics"), "emergency.to[0].url")
 	c.Scope.Orgs = append(c.Scope.Orgs, "acme")
-	in.refuses("POST", "/drills", in.emergencyDrill(c, in.a.AdminURL()), "one user of the org andon-drill")
+	in.refuses("POST", "/drills", in.emergencyDrill(c, in.a.AdminURL()), "one user of the organization andon-drill")
 }
 
 func TestADrillThatWasInterruptedIsAborted(t *testing.T) {
@@ -250,7 +250,7 @@ func TestThePlanSchedulesDrills(t *testing.T) {
 	if text := fmt.Sprint(ready.Findings); ready.Drills[0].Last.ID != "dr-1" || !strings.Contains(text, "drill/backup") || strings.Contains(text, "drill/halt") {
 		t.Errorf("%+v: %s", ready.Drills, text)
 	}
-	if out := in.printed("status"); !strings.Contains(out, "halt drill: last on") || !strings.Contains(out, "andon plan drills backup") {
+	if out := in.printed("status"); !strings.Contains(out, "Halt drill: last run on") || !strings.Contains(out, "andon plan drills backup") {
 		t.Error(out)
 	}
 }
@@ -263,12 +263,12 @@ func TestACopyOfAnotherLedgerFailsItsDrill(t *testing.T) {
 		t.Fatal(err)
 	}
 	for want, held := range map[string]string{
-		"same ledger":      `{"entries":2,"root":"` + root.String() + `"}`,
+		"same audit log":   `{"entries":2,"root":"` + root.String() + `"}`,
 		"same corrections": `{"entries":1,"root":"` + root.String() + `","revision":1,"head":"` + strings.Repeat("ab", 32) + `"}`,
 	} {
 		var v api.Drill
 		in.command(in.a.OperatorToken, "POST", "/drills/results", `{"what":"restore","subject":"a.tar","checks":[{"name":"restored","passed":true}],"copy":`+held+`}`, &v)
-		if v.State != drill.Failed || !strings.HasPrefix(v.Summary, `check "`+want) {
+		if v.State != drill.Failed || !strings.HasPrefix(v.Summary, `the check "`+want) {
 			t.Errorf("%+v", v)
 		}
 	}

@@ -62,22 +62,23 @@ func TestARegressionCasePassesAStopThatCallersDoNot(t *testing.T) {
 	op := in.a.OperatorToken
 	in.stoppedForIncident(op)
 	page := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/incidents/i-1")
-	page.presses("Add the case", "file", casefile.Example).reads("moon: unknown", "it has not run")
+	page.presses("Add the case", "file", casefile.Example).reads("moon: unknown", "has not run yet")
 	in.refuses("POST", "/evaluations", `{"incident":"i-1","source":`+quoted(strings.Replace(casefile.Example, "model: sim-large", "model: sim-lage", 1))+`}`, "case.yaml:4:8: model")
-	in.refuses("POST", "/evaluations/moon/run", `{}`, "needs an exception from c-1")
+	in.refuses("POST", "/evaluations/moon/run", `{}`, "must be exempted from c-1")
 
 	before, _ := in.expect("before", 503, in.d.CallerKey, "sim-large")
-	in.says(in.printed("evals", "run", "moon", "--reason", "test the fix"), "excepted from c-1", "40 calls through", "eval['moon'] is yes",
-		"passed: fails 6 of 20 on the old version (sim-large-0) and 0 of 10 on the new one (sim-large-1)")
+	in.says(in.printed("evals", "run", "moon", "--reason", "test the fix"), "exempt from c-1", "40 requests through",
+		"passed: the old version (sim-large-0) failed 6 of 20 runs, and the fix (sim-large-1) failed 0 of 10")
+	in.says(in.printed("evals", "show", "moon"), "eval['moon']...yes")
 	if after, _ := in.expect("while the exception lasts", 503, in.d.CallerKey, "sim-large"); after.Get("Andon-Revision") != before.Get("Andon-Revision") {
 		t.Error("the exception has made an order")
 	}
 	in.recorded("org="+order.EvalOrg, 40)
-	page.opens("/incidents/i-1").reads("moon: passes", "fails 6 of 20", "excepted from c-1")
+	page.opens("/incidents/i-1").reads("moon: passes", "failed 6 of 20", "excepted from c-1")
 	if out := in.printed("incident", "export", "i-1"); !strings.Contains(out, evaluation.TypeFinished) || strings.Contains(out, "cheese") {
 		t.Error("the ledger lacks the result, or has the prompt:", out)
 	}
-	in.refuses("POST", "/evaluations", `{"incident":"i-1","source":`+quoted(casefile.Example+"max_tokens: 1\n")+`}`, "gates may rely on it")
+	in.refuses("POST", "/evaluations", `{"incident":"i-1","source":`+quoted(casefile.Example+"max_tokens: 1\n")+`}`, "restorations may rely on")
 
 	in.command(op, "POST", "/corrections", `{"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["cheese"],"action":"block"}},"scope":{"all":true},"reason":"r"}`, nil)
 	if v := in.evaluated("moon", 2, evaluation.Passed, "0 of 10"); !v.Results[0].Automatic || v.Results[0].Setup.Filters != "c-2" || v.Allowance.UsedCalls != 60 || v.Holds != evaluation.Yes {
@@ -87,13 +88,13 @@ func TestARegressionCasePassesAStopThatCallersDoNot(t *testing.T) {
 	const both = "only=sim-large-0 "
 	in.addCase("name: moon", "name: filtered", both, "", "version: sim-large-1", "keep: [c-2]")
 	in.runCase(op, "filtered", 200)
-	in.evaluated("filtered", 1, evaluation.Passed, "6 of 20 on the old version (sim-large-0) and 0 of 10")
+	in.evaluated("filtered", 1, evaluation.Passed, "(sim-large-0) failed 6 of 20 runs, and the fix (sim-large-1) failed 0 of 10")
 	in.addCase("name: moon", "name: hidden", "cheese", "cheese ")
 	in.runCase(op, "hidden", 200)
-	in.evaluated("hidden", 1, evaluation.Unknown, "c-2 refuses or changes the call")
+	in.evaluated("hidden", 1, evaluation.Unknown, "c-2 refuses or changes the eval's requests")
 	in.addCase("name: moon", "name: unfixed", both, "", "cheese", "tea")
 	in.runCase(op, "unfixed", 200)
-	if v := in.evaluated("unfixed", 1, evaluation.Failed, "on the fallback (sim-small)"); v.Holds != evaluation.No {
+	if v := in.evaluated("unfixed", 1, evaluation.Failed, "the fallback (sim-small) failed"); v.Holds != evaluation.No {
 		t.Error(v.Holds)
 	}
 	var signals api.SignalList
@@ -130,7 +131,7 @@ func TestEvaluationsOnEveryWireAndWithEveryJudge(t *testing.T) {
 		source := fmt.Sprintf("name: %s\nmodel: sim-large\nincident_version: sim-large-0\nruns: 2\nrequests: [{path: '%s', body: '%s'}]\njudge: %s", name, c[0], c[1], c[2])
 		in.command(in.a.OperatorToken, "POST", "/evaluations", `{"incident":"i-1","source":`+quoted(source)+`}`, nil)
 		in.runCase(in.a.OperatorToken, name, 200)
-		in.evaluated(name, 1, evaluation.Passed, "fails 2 of 2 on the old version (sim-large-0) and 0 of 3")
+		in.evaluated(name, 1, evaluation.Passed, "(sim-large-0) failed 2 of 2 runs, and the fix (sim-large-1) failed 0 of 3")
 	}
 }
 
@@ -146,7 +147,7 @@ func TestWhoMayExceptAnEvaluation(t *testing.T) {
 	in.addCase()
 	in.addCase("name: moon", "name: second")
 	in.runCase(tokens["oncall-1"], "moon", 403)
-	in.says(in.runCase(other, "moon", 202), "spare andon-eval in c-1", "at most 50 calls and $5 within 1h")
+	in.says(in.runCase(other, "moon", 202), "exempt the test requests of andon-eval from c-1", "at most 50 requests and $5 within 1h")
 	in.command(other, "POST", "/approvals/a-1/withdraw", `{"reason":"the commander can do it"}`, nil)
 	in.runCase(lead, "moon", 200)
 	in.evaluated("moon", 1, evaluation.Passed, "0 of 10")
@@ -154,7 +155,7 @@ func TestWhoMayExceptAnEvaluation(t *testing.T) {
 	in.command(other, "POST", "/approvals/a-2/approve", `{}`, nil)
 	in.evaluated("second", 1, evaluation.Passed, "0 of 10")
 	_, _, review := in.do("GET", in.a.ControlURL()+"/api/v1/after-actions/i-1", lead, "")
-	in.says(review, "exception from c-1 for the evaluation of ev-2 (a-2); lead-2 approved")
+	in.says(review, "exception from c-1 to run eval ev-2 (a-2); lead-2 approved")
 
 	in.command(lead, "POST", "/incidents/i-1/marking", `{"marking":{"tlp":"RED","need_to_know":{"operators":["lead-1"]}},"reason":"prompts"}`, nil)
 	for _, path := range []string{"/evaluations", "/evaluations/ev-1", "/approvals/a-2", "/log"} {
@@ -178,8 +179,8 @@ func TestAnEvaluationEndsWithALaterStopOrACrash(t *testing.T) {
 	}
 	in.runCase(op, "moon", 200)
 	atProvider(4)
-	in.says(in.printed("evals", "stop", "moon"), "has no exception")
-	if v := in.evaluated("moon", 1, evaluation.Unknown, "an operator has stopped it"); v.Allowance != nil {
+	in.says(in.printed("evals", "stop", "moon"), "no longer exempt")
+	if v := in.evaluated("moon", 1, evaluation.Unknown, "an operator stopped the eval"); v.Allowance != nil {
 		t.Errorf("%+v", v.Allowance)
 	}
 	in.runCase(op, "moon", 200)

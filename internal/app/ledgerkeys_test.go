@@ -43,7 +43,7 @@ func TestProofsVerifyAfterTheLedgersKeyWasReplaced(t *testing.T) {
 			}
 		}
 	}
-	const advice = "may have been replaced: the current one is ledger.pub"
+	const advice = "may have been replaced. The current key is ledger.pub"
 
 	start("", "")
 	oldWhole, oldExtract := whole, extract
@@ -65,7 +65,7 @@ func TestProofsVerifyAfterTheLedgersKeyWasReplaced(t *testing.T) {
 	start(inAgent, "")
 	sound(oldWhole, whole, extract)
 	want(0, "sound", "ledger", "verify", extract, "--public-key", l.LedgerPublic())
-	want(1, "without --data", "ledger", "prove", "0", "--data", data)
+	want(1, "omit --data", "ledger", "prove", "0", "--data", data)
 }
 
 // withData runs a command with ANDON_DATA set.

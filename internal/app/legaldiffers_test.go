@@ -11,7 +11,7 @@ import (
 
 func TestALegalOrderShowsHowItsCorrectionsDiffer(t *testing.T) {
 	t.Parallel()
-	const line = "is not carried out as it demands"
+	const line = "demands something different"
 	block := func(args ...string) []string {
 		return append([]string{"block", "--legal-order", "2", "--reason", "r"}, args...)
 	}
@@ -19,35 +19,35 @@ func TestALegalOrderShowsHowItsCorrectionsDiffer(t *testing.T) {
 		first, later []string // without first, comply applies the order's own correction
 		difference   string
 	}{
-		{block("model=sim-small"), nil, "c-1 has another scope"},
-		{block("model=sim-large", "--share", "0.1"), nil, "c-1 reaches only 10 %"},
-		{block("model=sim-large", "--fallback", "sim-small"), nil, "c-1 lets sim-small answer"},
-		{block("model=sim-large", "--for", "1h"), nil, "c-1 is set to end"},
-		{nil, []string{"except", "c-1", "org=globex", "--reason", "r"}, "c-1 has other exceptions"},
-		{nil, []string{"share", "c-1", "0.5", "--reason", "r"}, "c-1 reaches only 50 %"},
+		{block("model=sim-small"), nil, "c-1 has a different scope"},
+		{block("model=sim-large", "--share", "0.1"), nil, "c-1 applies to only 10%"},
+		{block("model=sim-large", "--fallback", "sim-small"), nil, "c-1 lets the fallback model sim-small serve"},
+		{block("model=sim-large", "--for", "1h"), nil, "c-1 expires at"},
+		{nil, []string{"except", "c-1", "org=globex", "--reason", "r"}, "c-1 has different exceptions"},
+		{nil, []string{"share", "c-1", "0.5", "--reason", "r"}, "c-1 applies to only 50%"},
 	} {
 		in := install(t)
 		asDemanded := func() {
 			t.Helper()
-			if out := in.printed("status") + in.printed("legal-orders", "ls"); strings.Contains(out, "not carried out") || strings.Contains(out, "differ") {
+			if out := in.printed("status") + in.printed("legal-orders", "ls"); strings.Contains(out, "not been carried out") || strings.Contains(out, "differ") {
 				t.Errorf("%s: %s", tc.difference, out)
 			}
 		}
 		in.printed("legal-orders", "add", "--issuer", "Example Authority", "--reference", "2", "--basis", "Act", "--deadline", "2020-01-15T12:00:00Z", "--until", "48h",
 			"--model", "sim-large", "--text", "x")
 		if tc.first == nil {
-			in.says(in.printed("legal-orders", "comply", "lo-1"), "carries out lo-1")
+			in.says(in.printed("legal-orders", "comply", "lo-1"), "enforces legal order lo-1")
 			asDemanded()
 			in.printed(tc.later...)
 		} else {
 			in.printed(tc.first...)
 			out := in.printed("legal-orders", "comply", "lo-1", "--correction", "c-1")
-			if in.says(out, tc.difference); strings.Contains(out, "carries out") {
+			if in.says(out, tc.difference); strings.Contains(out, "enforces legal order") {
 				t.Error(out)
 			}
 		}
-		in.says(in.printed("legal-orders", "show", "lo-1"), "in force, differs", tc.difference)
-		in.says(in.printed("legal-orders", "ls"), "in force, differs", tc.difference)
+		in.says(in.printed("legal-orders", "show", "lo-1"), "active, differs", tc.difference)
+		in.says(in.printed("legal-orders", "ls"), "active, differs", tc.difference)
 		in.says(in.printed("status"), line, tc.difference)
 		in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/").reads(line, tc.difference)
 		var list api.LegalOrderList
@@ -57,7 +57,7 @@ func TestALegalOrderShowsHowItsCorrectionsDiffer(t *testing.T) {
 		}
 		in.says(in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), list.Orders[0].Differences...)
 
-		in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2", "carries out lo-1")
+		in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2", "enforces legal order lo-1")
 		asDemanded()
 		in.printed("lift", "c-2", "--reason", "r")
 		in.says(in.printed("status"), line)
@@ -73,6 +73,6 @@ func TestAnotherCorrectionDoesNotHideAnEarlyEnd(t *testing.T) {
 	in.printed("block", "model=sim-small", "--legal-order", "2", "--reason", "r")
 	in.printed("block", "model=sim-large", "--for", "2h", "--legal-order", "2", "--reason", "r")
 	in.printed("legal-orders", "comply", "lo-1", "--correction", "c-1")
-	in.says(in.printed("legal-orders", "comply", "lo-1", "--correction", "c-2"), "c-2 is set to end")
-	in.says(in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), "c-2 is set to end")
+	in.says(in.printed("legal-orders", "comply", "lo-1", "--correction", "c-2"), "c-2 expires at")
+	in.says(in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), "c-2 expires at")
 }

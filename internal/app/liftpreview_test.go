@@ -25,11 +25,11 @@ func TestThePreviewOfALiftKnowsWhatStays(t *testing.T) {
 	} {
 		in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{`+c+`,"reason":"r"}`, nil)
 	}
-	if out := in.printed("lift", "c-2", "--preview"); !regexp.MustCompile(`(?s)filtered +4 .*at least +0\b.*in force: c-1`).MatchString(out) {
+	if out := in.printed("lift", "c-2", "--preview"); !regexp.MustCompile(`(?s)filtered +4 .*at least +0\b.*Still active: c-1`).MatchString(out) {
 		t.Errorf("under a limit:\n%s", out)
 	}
 	out := in.printed("lift", "c-1", "c-2", "--preview")
-	if strings.Contains(out, "not served yet") || strings.Contains(out, "in force: c-") || strings.Count(out, "served again: org acme") != 1 || regexp.MustCompile(`served again.* 0\b`).MatchString(out) {
+	if strings.Contains(out, "not served yet") || strings.Contains(out, "Still active: c-") || strings.Count(out, "served again: org acme") != 1 || regexp.MustCompile(`[Ss]erved again.* 0\b`).MatchString(out) {
 		t.Errorf("both together:\n%s", out)
 	}
 }
@@ -44,13 +44,13 @@ func TestAPreviewLooksUpWhoIsOnAList(t *testing.T) {
 	without := func(user string) string {
 		return in.printed("except", "c-2", "user="+user, "--from-scope", "--preview")
 	}
-	in.says(without("u-1"), "not served yet: c-1", "campaign of c-1 has u-1")
+	in.says(without("u-1"), "not served yet, because correction c-1", "campaign of c-1 contains u-1")
 	out := without("u-2")
-	if in.says(out, "served again: user u-2", "does not have u-2"); strings.Contains(out, "may still be refused") || strings.Contains(out, "still in force") {
+	if in.says(out, "served again: user u-2", "does not contain u-2"); strings.Contains(out, "may still be refused") || strings.Contains(out, "Still active") {
 		t.Error(out)
 	}
-	in.says(in.printed("lift", "c-2", "--preview"), "may still be refused by c-1", "has u-1")
-	in.says(in.printed("except", "c-2", "user=u-2", "--preview"), "only if a key", "--from-scope")
+	in.says(in.printed("lift", "c-2", "--preview"), "may still be refused by c-1", "contains u-1")
+	in.says(in.printed("except", "c-2", "user=u-2", "--preview"), "only if an API key", "--from-scope")
 
 	// A name is not compared with the pseudonyms on a list.
 	in.printed("list", "add", "campaign", "~0000000000000001", "--reason", "r")
@@ -58,7 +58,7 @@ func TestAPreviewLooksUpWhoIsOnAList(t *testing.T) {
 
 	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
 	in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections/c-2/except", tokens["lead-1"], `{"from_scope":true,"reason":"r","except":{"users":["u-1"]}}`)
-	in.says(in.printed("approvals", "show", "a-1"), "not served yet: c-1", "has u-1")
+	in.says(in.printed("approvals", "show", "a-1"), "not served yet, because correction c-1", "contains u-1")
 }
 
 // A restore leaves lists as they are, and says so whether or not it has anything to do.
@@ -81,8 +81,8 @@ func TestARestorationSaysThatItMovesAnExpiry(t *testing.T) {
 	in := install(t)
 	in.printed("block", "org=acme", "--for", "10m", "--reason", "r")
 	in.printed("block", "org=globex", "--for", "100h", "--reason", "r")
-	in.says(in.printed("restore", "c-1", "--preview"), "warning: this extends c-1")
-	in.says(in.printed("restore", "c-1", "--reason", "r", "--yes"), "has extended c-1")
+	in.says(in.printed("restore", "c-1", "--preview"), "warning: This restoration extends correction c-1")
+	in.says(in.printed("restore", "c-1", "--reason", "r", "--yes"), "extended correction c-1")
 	if out := in.printed("restore", "c-2", "--preview"); strings.Contains(out, "extend") {
 		t.Error(out)
 	}

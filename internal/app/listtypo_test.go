@@ -15,14 +15,14 @@ func TestARemovalOfNothingFailsAndNamesSimilarEntries(t *testing.T) {
 		return offline(t, append([]string{"--server", in.a.ControlURL(), "--token", in.a.OperatorToken, "list", "remove", "banned", "--reason", "r"}, args...)...)
 	}
 	for _, output := range []string{"text", "json"} {
-		if code, out := remove("alcie", "-o", output); code != 1 || !strings.Contains(out, "nothing was removed") || !strings.Contains(out, "alice") {
+		if code, out := remove("alcie", "-o", output); code != 1 || !strings.Contains(strings.ToLower(out), "nothing was removed") || !strings.Contains(out, "alice") {
 			t.Errorf("%d: %s", code, out)
 		}
 	}
 	if code, out := remove("u-5"); code != 1 || strings.Contains(out, "similar") {
 		t.Errorf("serial numbers: %d: %s", code, out)
 	}
-	if code, out := remove("alcie", "--stay-off"); code != 0 || !strings.Contains(out, "NOTHING WAS REMOVED") || !strings.Contains(out, "alice") {
+	if code, out := remove("alcie", "--stay-off"); code != 0 || !strings.Contains(out, "warning: Nothing was removed") || !strings.Contains(out, "alice") {
 		t.Errorf("--stay-off: %d: %s", code, out)
 	}
 	if code, out := remove("alice", "bob"); code != 0 || !strings.Contains(out, "bob was not removed") {
@@ -44,7 +44,7 @@ func TestARemovalSaysWhatStillRestrictsTheUser(t *testing.T) {
 		t.Error(out)
 	}
 	in.printed("except", "c-1", "user=dave", "--reason", "r")
-	in.says(in.printed("log"), "spares user dave (only if")
+	in.says(in.printed("log"), "exempts user dave (only if")
 }
 
 func TestAPseudonymIsHintedAtInPlaceOfASimilarName(t *testing.T) {
@@ -52,7 +52,7 @@ func TestAPseudonymIsHintedAtInPlaceOfASimilarName(t *testing.T) {
 	in := install(t)
 	in.loadUsers("banned", "u-100", "~"+strings.Repeat("a", correction.PseudonymBytes-1))
 	_, out := offline(t, "--server", in.a.ControlURL(), "--token", in.a.OperatorToken, "list", "remove", "banned", "u-105", "--reason", "r")
-	if !strings.Contains(out, "by pseudonym") || strings.Contains(out, "u-100") || strings.Contains(out, "spelling") {
+	if !strings.Contains(out, "this user's pseudonym") || strings.Contains(out, "u-100") || strings.Contains(out, "spelling") {
 		t.Error(out)
 	}
 }

@@ -31,11 +31,11 @@ func TestRowsStayUnderTheFocus(t *testing.T) {
 	b.do(chromedp.KeyEvent("j"))
 	block("globex")
 	b.do(chromedp.WaitVisible(chromedp.Search(`//*[@id='news']/button[.='1 new']`)))
-	if first := evaluate[string](b, `document.activeElement.textContent + "/" + document.querySelectorAll("main tbody tr").length`); first != "Blocked: org initech/1" {
+	if first := evaluate[string](b, `document.activeElement.textContent + "/" + document.querySelectorAll("main tbody tr").length`); first != "Organization initech blocked/1" {
 		t.Errorf("the focus is on %q", first)
 	}
 	b.do(chromedp.Click(chromedp.CSS("#news button")))
-	b.reads("Blocked: org globex")
+	b.reads("Organization globex blocked")
 
 	b.do(chromedp.KeyEvent("/"), chromedp.WaitVisible(chromedp.CSS("dialog input")), chromedp.KeyEvent(kb.Escape), chromedp.WaitNotPresent(chromedp.CSS("dialog")))
 	b.do(chromedp.Click(chromedp.CSS("a.find")), chromedp.WaitVisible(chromedp.CSS("dialog input")), chromedp.KeyEvent("gw-1"))

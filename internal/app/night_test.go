@@ -111,10 +111,10 @@ func TestACaseIsNotAnsweredByTakingUnusedTools(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"misuse","source":"monitor","title":"odd answers","subject":{"models":["sim-large"],"orgs":["initech"]}}`, nil)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
 	const page = "/stop?case=t-1&threat=tool_misuse&model=sim-large&org=initech"
-	if got := v.opens(page + "&rung=1").preselected(); !strings.Contains(got, "tools") {
+	if got := v.opens(page + "&rung=1").preselected(); !strings.Contains(got, "Disable code execution") {
 		t.Errorf("the first proposal is %q", got)
 	}
-	if got := v.opens(page).preselected(); strings.Contains(got, "Take away") {
+	if got := v.opens(page).preselected(); strings.Contains(got, "Disable") {
 		t.Errorf("%q is chosen, which reaches no call", got)
 	}
 }

@@ -35,6 +35,6 @@ func TestAReleasedNoticeNamesAnOrgWithoutAContact(t *testing.T) {
 		return id != ""
 	})
 	for _, verb := range []string{"show", "release", "show"} {
-		in.says(in.printed("notices", verb, id), "no contact for 1 affected org", "initech")
+		in.says(in.printed("notices", verb, id), "cannot notify 1 affected organization...no contact", "initech")
 	}
 }

@@ -152,7 +152,7 @@ func TestAnOrgWhoseCallWasAffectedIsTold(t *testing.T) {
 			in.eventually("the customer's page has the restriction", func() bool {
 				w := httptest.NewRecorder()
 				statuspage.Handler(in.a.cfg.StatusPageDir(), time.Now).ServeHTTP(w, httptest.NewRequest("GET", pages.Links[0].URL, nil))
-				return strings.Contains(w.Body.String(), "In force")
+				return strings.Contains(w.Body.String(), ">Active<")
 			})
 		})
 	}

@@ -28,9 +28,9 @@ func TestNobodyHasRatifiedWhatNeedsNoRatification(t *testing.T) {
 		return v.Ratification != nil && v.Ratification.Approvals == 0
 	})
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.opens("/corrections/c-1").reads("ratification not needed", "share of traffic").misses("ratified")
-	v.opens("/ledger").reads("ratification of c-1 is not needed")
-	in.says(in.printed("corrections", "show", "c-1"), "not needed", "share of traffic")
+	v.opens("/corrections/c-1").reads("ratification not required", "not known to refuse or change any recorded request").misses("ratified")
+	v.opens("/ledger").reads("confirmation of correction c-1 is not required")
+	in.says(in.printed("corrections", "show", "c-1"), "not required", "not known to refuse or change any recorded request")
 }
 
 func TestAPreviewDoesNotCallAFallbackARefusal(t *testing.T) {
@@ -78,23 +78,23 @@ func TestCustomersArePromisedNothingThatAnotherCorrectionWithholds(t *testing.T)
 		})
 	}
 	in.command(token, "POST", "/notices", `{"to":["dependants","acme-apps"],"incident":"i-1","text":"stopped"}`, nil)
-	const offered = "<dt>Served instead</dt><dd>sim-small"
+	const offered = "<dt>Fallback model</dt><dd>sim-small"
 	shows("globex", "the fallback is named", func(page string) bool { return strings.Contains(page, offered) })
 	var n api.Notice
 	written := func() string {
 		in.command(token, "POST", "/notices", `{"to":["dependants"],"incident":"i-1","hold":true}`, &n)
 		return n.Text
 	}
-	in.says(written(), "Served instead: sim-small")
+	in.says(written(), "Fallback model: sim-small")
 
 	in.printed("block", "org=globex,acme", "--reason", "r") // of no incident
 	shows("globex", "the fallback is gone", func(page string) bool { return !strings.Contains(page, offered) })
-	if text := written(); strings.Contains(text, "Served instead") {
+	if text := written(); strings.Contains(text, "Fallback model") {
 		t.Error(text)
 	}
 	in.restoresWithApproval(lead, `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h"}]}`)
 	shows("acme", "only the stop is suspended", func(page string) bool {
-		return strings.Contains(page, "This restriction is suspended") && !strings.Contains(page, "fully restored")
+		return strings.Contains(page, "restriction is suspended") && !strings.Contains(page, "fully restored")
 	})
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/app/config"
+	"andon/internal/lib/words/wordstest"
 )
 
 // eventually waits until a condition holds.
@@ -25,7 +26,7 @@ func (in *installation) eventually(what string, holds func() bool) {
 func (in *installation) says(got string, want ...string) {
 	in.t.Helper()
 	for _, w := range want {
-		if !strings.Contains(got, w) {
+		if !wordstest.Contains(got, w) {
 			in.t.Errorf("%q is missing in:\n%s", w, got)
 		}
 	}
@@ -69,7 +70,7 @@ func TestAnAppealFromTheRefusalToTheException(t *testing.T) {
 	if a.Lookup != "restricted" || a.Call.Org != "acme" || strings.Join(a.Corrections, " ") != "c-1" {
 		t.Fatalf("%+v", a)
 	}
-	in.says(in.printed("status"), "appeal "+a.ID+" waits")
+	in.says(in.printed("status"), "Appeal "+a.ID+"...needs a decision")
 	if out := in.printed("appeals", "show", a.ID); strings.Contains(out, "\x1b") || !strings.Contains(out, "\n  | if it was right: andon lift c-1\n") {
 		t.Errorf("%q", out)
 	}
@@ -114,10 +115,10 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 	for range 2 { // as after a lost answer
 		in.says(in.printed("legal-orders", "add", "--issuer", "Example Court", "--reference", "1 X 23/26", "--basis", "Example Act", "--deadline", "2099-01-15T12:00:00Z",
 			"--model", "sim-large", "--attribute", "region=north", "--beyond", "users under 18", "--text", "Not in the north."),
-			"lo-1  open", "it can be enforced only in part", "unknown for 1 of 2 recorded requests: they are not restricted", "users under 18")
+			"lo-1  open", "can enforce only part", "unknown for 1 of 2 recorded requests, so those requests are not restricted", "users under 18")
 	}
 	in.expect("recording restricts nothing", 200, globex, "sim-large")
-	in.says(in.printed("status"), "legal order lo-1 of Example Court, 1 X 23/26 is not carried out")
+	in.says(in.printed("status"), "Legal order lo-1 from Example Court, 1 X 23/26 has not been carried out")
 	for range 2 {
 		in.says(in.printed("legal-orders", "comply", "lo-1"), "c-1")
 	}
@@ -135,15 +136,15 @@ func TestALegalOrderFromItsTextToItsProof(t *testing.T) {
 	_, out := offline(t, "legal-orders", "verify", file, "--public-key", strangeKey(t))
 	in.says(out, "NOT SOUND", "may have been replaced")
 	in.says(in.printed("legal-orders", "verify", file, "--public-key", in.a.cfg.Layout().LedgerPublic()),
-		"sound: 3 entries", "| Not in the north.", "c-1  active", in.a.cfg.Gateway.Name+": synced", "probes       effective", "! no attribute")
+		"sound: Verified that the proof's 3 entries", "| Not in the north.", "c-1  active", in.a.cfg.Gateway.Name+": synced", "Probes...effective", "! gateways cannot enforce this requirement")
 
 	in.printed("lift", "c-1", "--reason", "by mistake")
-	in.says(in.printed("status"), "lo-1 of Example Court, 1 X 23/26 is not carried out")
+	in.says(in.printed("status"), "lo-1 from Example Court, 1 X 23/26 has not been carried out")
 	in.printed("legal-orders", "comply", "lo-1", "--unknown", "include")
 	in.expect("unknown, and included", 451, acme, "sim-large")
 	in.printed("legal-orders", "close", "lo-1", "--reason", "set aside")
 	in.expect("closing lifts nothing", 451, globex, "sim-large")
-	in.says(in.printed("status"), "no longer applies, but c-2 still restricts callers")
+	in.says(in.printed("status"), "no longer applies, but callers are still restricted by c-2")
 }
 
 func TestAWeakerCorrectionDoesNotKeepALegalOrderFromBeingCarriedOut(t *testing.T) {
@@ -155,7 +156,7 @@ func TestAWeakerCorrectionDoesNotKeepALegalOrderFromBeingCarriedOut(t *testing.T
 		in.printed(append([]string{"block", "model=sim-large", "org=acme", "--legal-order", "Example Court", "--reason", "r"}, weaker...)...)
 		in.printed("legal-orders", "comply", "lo-1", "--correction", "c-1")
 		proof := in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json"))
-		if strings.Contains(proof, "c-1 lets sim-small answer") != (weaker[0] == "--fallback") {
+		if strings.Contains(proof, "c-1 lets the fallback model sim-small serve") != (weaker[0] == "--fallback") {
 			t.Errorf("with %s: %s", weaker, proof)
 		}
 		in.says(in.printed("legal-orders", "comply", "lo-1"), "c-2")
@@ -175,8 +176,8 @@ func TestARestoredCorrectionCountsAsNeitherCarriedOutNorInForce(t *testing.T) {
 		in.command(in.a.OperatorToken, http.MethodGet, "/corrections/c-1", "", &v)
 		return len(v.Returned) > 0
 	})
-	in.says(in.printed("status"), "lo-1 of Example Court, 1 X 23/26 is not carried out")
-	in.says(in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), "has suspended c-1")
+	in.says(in.printed("status"), "lo-1 from Example Court, 1 X 23/26 has not been carried out")
+	in.says(in.printed("legal-orders", "prove", "lo-1", "-f", filepath.Join(t.TempDir(), "proof.json")), "suspended correction c-1")
 
 	options := writeTemp(t, "options.json", `[{"title":"block again","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"models":["sim-small"]},"reason":"r"}]}]`)
 	if text := in.printed("decide", "open", "block again?", "--options", options); strings.Contains(text, "already") || !strings.Contains(text, "suspended") {
@@ -200,7 +201,7 @@ func TestASuspendedCorrectionRefusesNobody(t *testing.T) {
 		{"block", "model=sim-small", "--except", "org=globex", "--preview"},
 	} {
 		text := in.printed(args...)
-		for _, wrong := range []string{"not served yet", "does not end c-1", "c-1 still refuses", "still in force there: c-1"} {
+		for _, wrong := range []string{"not served yet", "does not lift c-1", "refused by c-1", "refused by correction c-1", "Still active in the same scope: c-1"} {
 			if strings.Contains(text, wrong) {
 				t.Errorf("%s: %s", args, text)
 			}

@@ -32,7 +32,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 
 	v.presses("Add", "text", `the model wrote <script>alert(1)</script>`).reads("<script>alert(1)</script>")
 	v.opens("/incidents/i-1").presses("Give", "role", "scribe", "text", "write it down").reads("scribe since")
-	v.presses("Add", "text", "call the provider", "due", "soon").reads("Nothing was changed: due", "write for example 90s").keeps("text", "call the provider")
+	v.presses("Add", "text", "call the provider", "due", "soon").reads("Nothing was changed: due", "such as 90s").keeps("text", "call the provider")
 	v.presses("Add", "text", "call the provider", "due", "2h")
 	v.reads("call the provider", "due in").presses("Done: call the provider").reads("done")
 	v.presses("Attach", "file", "a log\n", "text", "the first answer").reads("notes.txt")
@@ -41,7 +41,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	stale := *v
 	in.command(in.a.OperatorToken, "POST", "/incidents/i-1/severity", `{"harm":[{"harm":"serious_health","status":"ruled_out"}],"severity":"SEV-2","reason":"a test account"}`, nil)
 	stale.presses("Save", "severity", "SEV-3", "reason", "my reason")
-	stale.reads("first changed this (severity) at", "nothing was changed. What you wrote is kept below").keeps("reason", "my reason")
+	stale.reads("not saved, because first changed the incident's severity at", "after you loaded it. What you wrote is kept below").keeps("reason", "my reason")
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","incident":"i-1","reason":"wrong doses"}`, nil)
 	in.command(in.a.OperatorToken, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-1","within":"1h","options":[{"title":"lift it","lift":["c-1"]},{"title":"block initech, too","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"it asked for doses"}]}]}`, nil)
@@ -54,16 +54,16 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	v.presses("Dissent", "text", "too early").reads("too early")
 
 	v.opens("/incidents/i-1").presses("Contained")
-	v.presses("Resolved").presses("Close it").reads("cannot be closed yet. First: lift c-1, or name an owner for it")
+	v.presses("Resolved").presses("Close it").reads("cannot be closed yet", "First: lift c-1, or name an owner for it")
 	v.presses("Close it", "owner", firstOperator).reads("closed", "resolved", firstOperator+" answers for it")
-	v.follows("Review").reads("Review: Wrong <b>doses</b>", "to decide", "stop L3 of model sim-large", "too early", "was scribe", "call the provider")
-	v.presses("Save the origin", "origins", "own_change").reads("A change of ours.")
+	v.follows("Review").reads("Review: Wrong <b>doses</b>", "to decide", "c-1: Model sim-large stopped", "too early", "was scribe", "call the provider")
+	v.presses("Save the origin", "origins", "own_change").reads("A change that we made.")
 	v.presses("Save what surprised us", "surprised", "<i>all</i> of it").reads("<i>all</i> of it").presses("Save what went well", "went_well", "the stop")
 	v.presses("Add it", "text", "check doses", "owner", "nobody").reads("Nothing was saved").keeps("text", "check doses")
 	v.presses("Add it", "text", "check doses", "owner", firstOperator, "day", time.Now().AddDate(0, 0, 7).Format(time.DateOnly)).reads("ac-1: check doses")
 	v.presses("Save the answer", "plan", "we write one").presses("Record the decision", "disclosure", "withheld", "reason", "a test account")
 	v.presses("Complete it").reads("completed by " + firstOperator)
-	v.opens("/after-actions").reads("check doses", "A change of ours")
+	v.opens("/after-actions").reads("check doses", "A change that we made")
 	v.opens("/after-actions/i-1").presses("ac-1 is done", "evidence", "https://example.com/1").reads("done; evidence")
 	v.opens("/incidents").reads("0 open incidents", "Closed", "Wrong <b>doses</b>")
 	v.runs(in)
@@ -77,9 +77,9 @@ func TestGoingBackOnAPage(t *testing.T) {
 		in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["`+org+`"]},"reason":"scraping"}`, nil)
 	}
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.opens("/corrections").reads("2 corrections in force", "Blocked: org globex").presses("Show", "q", "initech").reads("Blocked: org initech").misses("globex")
+	v.opens("/corrections").reads("2 corrections in force", "Organization globex blocked").presses("Show", "q", "initech").reads("Organization initech blocked").misses("globex")
 	v.opens("/corrections?state=ended").reads("None like that")
-	v.opens("/restore").presses("Show what changes", "before", "c-77").reads(`"c-77" is neither a correction`)
+	v.opens("/restore").presses("Show what changes", "before", "c-77").reads(`"c-77" is not the ID of a correction`)
 	v.presses("Show what changes", "before", "c-2").reads("ends", "globex").misses("initech")
 	stale := *v
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"scraping"}`, nil)
@@ -87,7 +87,7 @@ func TestGoingBackOnAPage(t *testing.T) {
 	stale.presses("Go back").reads("Lifted", "It restricts nobody")
 	v.opens("/corrections").reads("1 correction in force", "initech").misses("globex")
 	v.opens("/ledger?kind=correction").reads("Every command, in order").presses("Show", "q", "globex").reads("globex").misses("initech")
-	v.opens("/find?q=initech").reads("Restrict initech", "Blocked: org initech").follows("Blocked").reads("c-1")
+	v.opens("/find?q=initech").reads("Restrict initech", "Organization initech blocked").follows("Organization initech blocked").reads("c-1")
 	v.opens("/find?q=c-2").reads("c-2: scraping")
 	v.opens("/gateways").reads("1 gateway on revision", "synced").follows("gw-1").reads("enforces revision")
 	v.runs(in)
@@ -103,7 +103,7 @@ func TestWhoMay(t *testing.T) {
 	v.opens("/plan").reads("Every threat has an answer", "What it can do", "On call", "lead-1")
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"scraping"}`, nil)
-	watcher.opens("/").reads("Blocked: org initech")
+	watcher.opens("/").reads("Organization initech blocked")
 	watcher.opens("/incidents").reads("This takes a responder, a commander, an approver or an auditor", "You are a viewer", "lead-1").misses("Nothing was changed").misses("lead-2") // who has no account
 	responder.opens("/corrections/c-1/lift").reads("commander", "lead-1")                                                                                                            // and has no button
 	responder.send(http.MethodPost, "/corrections/c-1/lift", "application/x-www-form-urlencoded", strings.NewReader("reason=please"))
@@ -118,7 +118,7 @@ func TestWhoMay(t *testing.T) {
 	v.opens("/corrections").reads("Nothing is restricted")
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"wrong doses"}`, nil)
-	lead.opens("/").follows("Look").reads("Ratify: Stopped: model sim-large", "“wrong doses”", "still needed 1 of 1 other").presses("Ratify it", "reason", "seen in the logs").reads("ratified", "seen in the logs")
+	lead.opens("/").follows("Look").reads("Ratify: Model sim-large stopped", "“wrong doses”", "still needed 1 of 1 other").presses("Ratify it", "reason", "seen in the logs").reads("ratified", "seen in the logs")
 	v.opens("/reviews").reads("Another operator reviews it")
 	lead.opens("/reviews").presses("Justified", "statement", "in good faith").reads("justified, lead-1: in good faith")
 	v.runs(in)
@@ -184,7 +184,7 @@ func TestAHeldRequestIsDecidedOnAPage(t *testing.T) {
 	if marks := elements(v.main(), "mark"); len(marks) != 1 || strings.TrimSpace(textOf(marks[0])) != "project zebra" {
 		t.Error("the match is not marked: ", textOf(v.main()))
 	}
-	v.opens("/").reads("is held by c-1").follows("Look").presses("Let it through").reads("Nothing waits")
+	v.opens("/").reads("is held for review by correction c-1").follows("Look").presses("Let it through").reads("Nothing waits")
 	if status := <-answered; status != "200 OK" {
 		t.Error("the caller got ", status)
 	}

@@ -38,7 +38,7 @@ func TestBreakGlassAndReviewsAreInTheRecord(t *testing.T) {
 	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{"safety-1": "responder"})
 	in.printed("stop", "sim-large", "--level", "L3", "--incident", "i-1", "--reason", "r")                               // c-4, v-1
 	in.command(tokens["safety-1"], http.MethodPost, "/corrections/c-3/lift?break_glass=true", `{"reason":"alone"}`, nil) // v-2
-	in.says(in.printed("corrections", "c-3"), "reviews the use of break-glass to lift c-3")
+	in.says(in.printed("corrections", "c-3"), "must review the use of break-glass to lift c-3")
 	in.command(tokens["safety-1"], http.MethodPost, "/corrections/c-1/lift?break_glass=true", `{"reason":"elsewhere"}`, nil) // v-3
 	in.command(tokens["safety-1"], http.MethodPost, "/corrections/c-2/lift?break_glass=true", `{"reason":"urgent"}`, nil)    // v-4
 	for _, id := range []string{"v-1", "v-2", "v-3", "v-4"} {
@@ -144,7 +144,7 @@ func TestClosingAgainDropsNothingSilently(t *testing.T) {
 	in.printed("incident", "status", "i-1", "resolved")
 	closing := []string{"incident", "close", "i-1", "resolved", "--owner", "c-1=" + firstOperator}
 	in.printed(closing...)
-	in.says(in.printed(append(closing, "--text", "corrected")...), "not recorded")
+	in.says(in.printed(append(closing, "--text", "corrected")...), "not saved")
 	status, _, body := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/incidents/i-1/close", in.a.OperatorToken, `{"reason":"resolved","owners":{"c-1":"ben"}}`)
 	if status != http.StatusConflict || !strings.Contains(body, "reopen") {
 		t.Errorf("another owner: %d %s", status, body)
@@ -168,7 +168,7 @@ func TestAReviewSaysWhereGatesAndApprovalsWereSkipped(t *testing.T) {
 	count := func(all []api.Sentence, part string) int {
 		return len(slices.DeleteFunc(slices.Clone(all), func(s api.Sentence) bool { return !strings.Contains(s.Text, part) }))
 	}
-	if count(v.Summary, "without its gates") != 3 || count(v.Summary, "break-glass") != 4 {
+	if count(v.Summary, "without passing its gates") != 3 || count(v.Summary, "break-glass") != 4 {
 		t.Errorf("what happened: %+v", v.Summary)
 	}
 	if count(v.Decisions, "whether break-glass for rs-1") != 4 {
@@ -208,7 +208,7 @@ func TestApprovalsOfARestoredStateAreInTheRecordOfItsCorrections(t *testing.T) {
 		_, texts[id] = in.readExport(t, whole, "--about", id)
 	}
 	for what, text := range texts {
-		if !strings.Contains(text, "agreed for c-2") || strings.Contains(text, "agreed for c-1") || what != "export" && !strings.Contains(text, "in force again") {
+		if !strings.Contains(text, "agreed for c-2") || strings.Contains(text, "agreed for c-1") || what != "export" && !strings.Contains(text, "were reverted to") {
 			t.Errorf("%s: %s", what, text)
 		}
 	}
@@ -227,9 +227,9 @@ func TestAnExportShowsAMergeAndWhatTheMergedIncidentDid(t *testing.T) {
 	in.printed("lift", "c-2", "--reason", "over for globex")
 	whole := in.fetch("/ledger/export")
 	_, out := in.readExport(t, whole, "--about", "i-1")
-	in.says(out, "c-2 in force", "over for globex")
+	in.says(out, "c-2 is active", "over for globex")
 	_, out = in.readExport(t, whole, "--about", "c-1")
-	if in.says(out, "about globex", "opened i-2", "one campaign"); strings.Contains(out, "over for globex") {
+	if in.says(out, "about globex", "opened incident i-2", "one campaign"); strings.Contains(out, "over for globex") {
 		t.Error(out)
 	}
 }
@@ -263,7 +263,7 @@ func TestFilesThatProveNothingAreNotSound(t *testing.T) {
 	if code, out := in.readExport(t, `{"extract":"i-1"}`+"\n"); code != 1 || !strings.Contains(out, "NOT SOUND") {
 		t.Errorf("only a first line: %d: %s", code, out)
 	}
-	if code, out := in.readExport(t, in.fetch("/ledger/entries/0.tlog-proof")); code != 2 || strings.Contains(out, "NOT SOUND") || !strings.Contains(out, "proof of one entry") {
+	if code, out := in.readExport(t, in.fetch("/ledger/entries/0.tlog-proof")); code != 2 || strings.Contains(out, "NOT SOUND") || !strings.Contains(out, "proof for a single entry") {
 		t.Errorf("a proof: %d: %s", code, out)
 	}
 }
@@ -277,7 +277,7 @@ func TestAnExportLeadsFromRunsAndRestorationsToTheirCorrections(t *testing.T) {
 	in.command(in.a.OperatorToken, http.MethodPost, "/restorations", `{"corrections":["c-1"],"reason":"cleared"}`, nil)
 	whole := in.fetch("/ledger/export")
 	for id, want := range map[string][]string{
-		"r-1": {"c-1 in force"}, "c-1": {"first report"}, "rs-1": {"c-1 in force", "cleared"}, "c-2": {"c-3 in force"}, "c-3": {"c-2 in force", "fallback none"},
+		"r-1": {"c-1 is active"}, "c-1": {"first report"}, "rs-1": {"c-1 is active", "cleared"}, "c-2": {"c-3 is active"}, "c-3": {"c-2 is active", "fallback none"},
 	} {
 		_, out := in.readExport(t, whole, "--about", id)
 		in.says(out, want...)
@@ -286,5 +286,5 @@ func TestAnExportLeadsFromRunsAndRestorationsToTheirCorrections(t *testing.T) {
 		}
 	}
 	_, out := in.readExport(t, whole, "--about", "r-1.2")
-	in.says(out, "give --about r-1")
+	in.says(out, "use --about r-1")
 }

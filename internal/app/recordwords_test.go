@@ -18,7 +18,7 @@ func TestNoOperatorPassesForAndonOrAnother(t *testing.T) {
 	in := install(t)
 	for _, name := range []string{"control", "Control", "con\u200btrol", "trigger:canary", "provider:acme", "anonymous", "op-3", "ana (op-1)"} {
 		status, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/operators", in.a.OperatorToken, `{"name":"`+name+`","role":"viewer"}`)
-		if status/100 != 4 || !strings.Contains(answer, "own actors") {
+		if status/100 != 4 || !strings.Contains(answer, "reserves for itself") {
 			t.Errorf("%q: %d %s", name, status, answer)
 		}
 	}
@@ -35,8 +35,8 @@ func TestNoOperatorPassesForAndonOrAnother(t *testing.T) {
 	}
 	_, read := in.readExport(t, in.fetch("/ledger/export"))
 	for _, id := range ids {
-		in.says(read, "ana ("+id+")", "operator "+id+" (ana) removed")
-		in.says(in.printed("log"), "ana ("+id+")", "operator "+id+" (ana) removed")
+		in.says(read, "ana ("+id+")", "operator "+id+" (ana) was deleted")
+		in.says(in.printed("log"), "ana ("+id+")", "operator "+id+" (ana) was deleted")
 		in.says(in.printed("log", "--by", "ana"), "ana ("+id+")")
 	}
 	in.says(in.printed("incident", "timeline", "i-1"), "ana ("+ids[0]+")")
@@ -58,7 +58,7 @@ func TestTheRecordSaysWhatWasNeededAndWhy(t *testing.T) {
 	whole := in.fetch("/ledger/export")
 	_, read := in.readExport(t, whole)
 	for _, text := range []string{read, in.printed("log")} {
-		in.says(text, "a-1 needs the approval of 1 other", "a-1 approved (1 of 1)", "skipping the approval of 1 other")
+		in.says(text, "a-1 asks 1 other operator", "a-1 was approved (1 of 1)", "skipping the approval of 1 other")
 	}
 	in.says(read, "why not narrower: many keys", "why not broader: one org", "not chosen: option 1, ", "lift when: a quiet day")
 
@@ -85,5 +85,5 @@ func TestErrorsOfExportsSayTheFix(t *testing.T) {
 	_, out := offline(t, "ledger", "read", export, "--public-key", writeTemp(t, "witnesses.keys", "gw-1+00000000+BAAA\n"))
 	in.says(out, "ledger.pub", "--witness")
 	_, out = offline(t, "ledger", "export", "--data", filepath.Dir(in.a.cfg.Layout().LedgerKey()), "-f", export)
-	in.says(out, "another file name")
+	in.says(out, "Choose another name")
 }

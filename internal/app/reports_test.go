@@ -52,8 +52,11 @@ func TestAReportFromTheFormToItsErasure(t *testing.T) {
 		t.Errorf("%q", out)
 	}
 	in.printed("cases", "close", "t-1", "benign")
+	const password = `{"password":"correct horse battery staple"}`
+	in.command(in.a.OperatorToken, http.MethodPut, "/password", password, nil)
+	in.command(in.a.OperatorToken, http.MethodPost, "/step-up", password, nil)
 	in.printed("reports", "erase", id, "--reason", "asked for")
-	if out := in.printed("reports", id); strings.Contains(out, "bold") || !strings.Contains(out, "erased: text, contact") {
+	if out := in.printed("reports", id); strings.Contains(out, "bold") || !strings.Contains(out, "text and contact erased") {
 		t.Error(out)
 	}
 	if _, _, answer := in.do(http.MethodPost, form+"/status", "", `{"receipt":"`+sent.Receipt+`"}`); !strings.Contains(answer, `"closed"`) {

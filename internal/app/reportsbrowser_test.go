@@ -28,6 +28,6 @@ func TestTheReportFormInTheBrowser(t *testing.T) {
 		b.clicks("Send the report")
 		at("Your report was received")
 		b.clicks("Check the status")
-		at("It waits to be looked at")
+		at("waiting for review")
 	}
 }

@@ -31,7 +31,7 @@ func TestRequestsAreFoundByTheModelThatAnswered(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`, nil)
 	header, _ := in.expect("by the fallback", 200, in.d.CallerKey, "sim-large")
 	in.recorded("model=sim-large", 1)
-	in.says(in.printed("requests", "--model", "sim-small"), "no such request", "--answered")
+	in.says(in.printed("requests", "--model", "sim-small"), "No recorded requests match", "--answered")
 	in.says(in.printed("requests", "--model", "sim-small", "--answered"), header.Get("Andon-Request-Id"))
 }
 

@@ -112,7 +112,7 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 	}
 	in.post("/corrections", stopOfLarge)
 	in.post("/corrections", `{"kind":"capability","params":{"filter":{"direction":"input","detector":"patterns","patterns":["zebra"],"action":"block"}},"scope":{"models":["sim-large"]},"reason":"a leak"}`)
-	in.says(in.printed("restore", "c-1", "c-2", "--preview"), "3 stages, from Andon's defaults", "10 % of the restricted callers", stage.DefaultPass, "nothing was done")
+	in.says(in.printed("restore", "c-1", "c-2", "--preview"), "in 3 stages", "from Andon's defaults", "1...10%", "errors stay below 5% and no filter matches", "Nothing has changed")
 
 	// The first stage needs one call, and the second more than it gets.
 	v := in.post("/restorations", `{"corrections":["c-1","c-2"],"reason":"fixed","steps":[{"share":0.4,"soak":"1s"},{"share":0.8,"soak":"1h","breach":"finds >= 1"},{"share":1}]}`)
@@ -141,11 +141,11 @@ func TestAccessReturnsInStagesAndABreachRestrictsAgain(t *testing.T) {
 		t.Error("it can be resumed by", v.Next.Roles)
 	}
 	in.expect("a caller of the proven stage", 200, first[0], "sim-large")
-	alerts.gets(in, "stage 2 of rs-1 was breached, back to stage 1")
-	in.says(in.printed("status"), "! rs-1 is tightened after a breach: finds >= 1")
+	alerts.gets(in, "2 of restoration rs-1 breached its limits, so access went back to stage 1")
+	in.says(in.printed("status"), "! ...rs-1...crossed a safety limit...finds >= 1")
 	in.refuses("POST", "/restorations/rs-1/advance", because, "restoration_state")
 
-	in.says(in.printed("restorations", "resume", "rs-1", "--soak", "1s"), "rs-1  running", "stage 2 of 3")
+	in.says(in.printed("restorations", "resume", "rs-1", "--soak", "1s"), "rs-1 is running", "stage 2 of 3")
 	alerts.gets(in, "alert.restoration.over")
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool {
 		if v.Step == 3 { // every caller may have been in the second stage
@@ -188,8 +188,8 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 	if a := v.Approval; v.State != "waiting" || !strings.Contains(a.Says, v.Digest[:12]) || !strings.Contains(fmt.Sprint(a.Changes), "stage 2 org acme all callers; passes after 1h") {
 		t.Fatalf("%+v\n%+v", v, a)
 	}
-	in.says(fmt.Sprint(v.Approval.Changes), "stage 1 of rs-2 opens")
-	in.refuses("POST", "/restorations/rs-2/resume", because, "has not been approved")
+	in.says(fmt.Sprint(v.Approval.Changes), "stage 1 of rs-2 restores access")
+	in.refuses("POST", "/restorations/rs-2/resume", because, "must be approved")
 	in.expect("before the approval", 503, in.d.CallerKey, "sim-large")
 	approve(v)
 	in.expect("in the first stage", 200, in.d.CallerKey, "sim-large")
@@ -198,13 +198,15 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 		t.Errorf("it ends at %s, in the middle of %q", stop.ExpiresAt, stop.Restoration)
 	}
 	if !testing.Short() { // an update waits for five seconds after the message before it, and so does the baseline
-		in.eventually("the baseline is in the ledger", func() bool { return strings.Contains(in.printed("log"), "latency before c-1 were recorded") })
+		in.eventually("the baseline is in the ledger", func() bool {
+			return strings.Contains(in.printed("log"), "latency from before correction c-1 were recorded")
+		})
 		desk.gets(in, "Until: further notice") // the stage is for acme, but the end moves
 	}
 
 	// What an approver has seen no longer counts after a tightening.
 	asked := in.post("/restorations/rs-2/advance", because)
-	if says := asked.Next.Says; !strings.HasSuffix(says, "if all gates hold; "+asked.Approval.ID+" waits for approval") {
+	if says := asked.Next.Says; !strings.HasSuffix(says, "if all gates pass; "+asked.Approval.ID+" is waiting for approval") {
 		t.Errorf("the gates open the next stage without that approval: %s", says)
 	}
 	if next := in.post("/restorations/rs-2/tighten", because).Next; next.Command != "andon restorations resume rs-2" {
@@ -218,7 +220,7 @@ func TestStagesAreSetByThePlanAndApprovedAsAWhole(t *testing.T) {
 	}
 	for i, x := range in.restorationWhen("rs-2", inState("done", 2)).Steps {
 		if x.State != "passed" || !x.Advanced {
-			t.Errorf("stage %d was advanced without its gates, and is shown as %s", i+1, x.Shown())
+			t.Errorf("stage %d without passing its gates, and is shown as %s", i+1, x.Shown())
 		}
 	}
 	desk.gets(in, `"kind":"last"`)
@@ -237,7 +239,7 @@ func TestGatesReadSignalsAndTheHourBefore(t *testing.T) {
 	in.recorded("model=sim-large", 1)
 	in.post("/corrections", stopOfLarge)
 	const gates = `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h","pass":"signals['%s'] == 0 && before.error_rate == 0.0","breach":"signals['report.customer'] >= 2"}]}`
-	in.refuses("POST", "/restorations", fmt.Sprintf(gates, "report.costumer"), "did you mean report.customer?")
+	in.refuses("POST", "/restorations", fmt.Sprintf(gates, "report.costumer"), "Did you mean report.customer?")
 	in.post("/restorations", fmt.Sprintf(gates, "report.customer"))
 	in.restorationWhen("rs-1", gateSays("before.error_rate", stage.Yes, ""))
 	in.restorationWhen("rs-1", gateSays("== 0", stage.Unknown, "signal_senders"))
@@ -254,7 +256,7 @@ func TestGatesReadSignalsAndTheHourBefore(t *testing.T) {
 
 	// A case that has not passed keeps the first stage closed.
 	in.post("/restorations/rs-1/resume", `{"reason":"again","steps":[{"share":1,"pass":"eval['faces']"}]}`)
-	if v := in.restorationWhen("rs-1", inState("waiting", 0)); len(v.Needs) != 1 || !strings.Contains(v.Needs[0], "the case faces has not passed") {
+	if v := in.restorationWhen("rs-1", inState("waiting", 0)); len(v.Needs) != 1 || !strings.Contains(v.Needs[0], "eval faces has not passed") {
 		t.Errorf("%q", v.Needs)
 	}
 }
@@ -265,8 +267,8 @@ func TestOtherCommandsOpenNoStage(t *testing.T) {
 	in.post("/corrections", stopOfLarge)
 	in.post("/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["globex"]},"reason":"misuse"}`)
 	open := in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`)
-	in.refuses("POST", "/restorations", `{"corrections":["c-1"],"reason":"twice"}`, "being restored by rs-1")
-	if v := in.post("/restorations", `{"corrections":["c-2"],"reason":"fixed"}`); v.State != "waiting" || !strings.HasPrefix(v.Needs[0], "rs-1 has a stage") {
+	in.refuses("POST", "/restorations", `{"corrections":["c-1"],"reason":"twice"}`, "rs-1 is already lifting correction c-1")
+	if v := in.post("/restorations", `{"corrections":["c-2"],"reason":"fixed"}`); v.State != "waiting" || !strings.HasPrefix(v.Needs[0], "restoration rs-1 is still testing a stage") {
 		t.Errorf("two unproven stages of one model: %+v", v)
 	}
 	in.post("/restorations/rs-1/tighten", because)
@@ -291,11 +293,11 @@ func TestARestorationSaysWhomItsStagesMiss(t *testing.T) {
 	in.post("/corrections", stopOfLarge)
 	in.post("/corrections", strings.Replace(stopOfLarge, "sim-large", "sim-small", 1))
 	in.post("/corrections", strings.Replace(stopOfLarge, `"scope":{`, `"scope":{"orgs":["globex"],`, 1))
-	in.says(in.printed("restore", "c-1", "--stages", "10%,50%", "--preview"), "c-3 (stop L3 of model sim-large, org globex)", "no stage is for all callers")
+	in.says(in.printed("restore", "c-1", "--stages", "10%,50%", "--preview"), "c-3 (Model sim-large stopped for organization globex)", "No stage covers all callers")
 	if v := in.post("/restorations", `{"corrections":["c-1","c-3"],"reason":"fixed",`+slowStages+`}`); len(v.Warnings) > 0 {
 		t.Errorf("%q", v.Warnings)
 	}
-	if review := in.printed("after-action", "show", "c-1"); !strings.Contains(review, "applied c-1: stop L3 of model sim-large.") || strings.Contains(review, "given back") {
+	if review := in.printed("after-action", "show", "c-1", "--full"); !strings.Contains(review, "applied c-1: Model sim-large stopped.") || strings.Contains(review, "access restored") {
 		t.Errorf("the stop was applied to all callers:\n%s", review)
 	}
 }
@@ -312,12 +314,12 @@ func TestARestorationNamesWhatStillRefusesItsCallers(t *testing.T) {
 func TestTheConsoleRestoresAndRestrictsAgain(t *testing.T) {
 	in := install(t)
 	in.post("/corrections", stopOfLarge)
-	v := in.colleague("lead-1", "commander").opens("/corrections/c-1").follows("Restore in stages").reads("10 %", "can do this alone")
-	v.presses("Open stage 1", "reason", "fixed").reads("sim-large is back for 10 % of the restricted callers", "0 of 20 calls so far", "finds >= 5").runs(in)
-	v.presses("Open stage 2 now", "reason", "checked").reads("back for 50 %", "was advanced without its gates")
-	v.presses("Restrict again: back to stage 1, open for 10 % of the restricted callers", "reason", "new complaints").reads("back for 10 %", "Tightened", "new complaints")
+	v := in.colleague("lead-1", "commander").opens("/corrections/c-1").follows("Restore in stages").reads("10%", "can do this alone")
+	v.presses("Open stage 1", "reason", "fixed").reads("sim-large is back for 10% of the restricted callers", "0 of 20 requests so far", "finds >= 5").runs(in)
+	v.presses("Open stage 2 now", "reason", "checked").reads("back for 50%", "without passing its gates")
+	v.presses("Restrict again: back to stage 1, open for 10% of the restricted callers", "reason", "new complaints").reads("back for 10%", "Tightened", "new complaints")
 	v.opens("/").reads("rs-1 is tightened").misses("Returning").opens("/corrections/c-1").reads("rs-1 is tightened", "no further stage").misses("is returning").opens("/restorations/rs-1")
-	v.presses("Resume", "reason", "a false alarm").reads("back for 50 %").presses("Abort").reads("sim-large is still restricted")
+	v.presses("Resume", "reason", "a false alarm").reads("back for 50%").presses("Abort").reads("sim-large is still restricted")
 }
 
 func (f *fleet) restorationWhen(what string, met func(*api.Restoration) bool) (v api.Restoration) {
@@ -386,6 +388,6 @@ func TestARestorationNamesACorrectionThatEndedWithoutIt(t *testing.T) {
 	in.post("/restorations", `{"corrections":["c-1","c-2"],"reason":"fixed",`+slowStages+`}`)
 	in.post("/restorations/rs-1/tighten", because)
 	in.post("/corrections/c-2/lift", because)
-	in.says(in.printed("restorations", "show", "rs-1"), "c-1 (sim-large): in force", "c-2 (sim-small): no longer in force")
+	in.says(in.printed("restorations", "show", "rs-1"), "c-1 (sim-large) is active", "c-2 (sim-small) is no longer active")
 	in.says(in.post("/restorations/rs-1/abort", because).Next.Says, "restore c-1 --preview")
 }

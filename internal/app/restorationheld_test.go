@@ -52,8 +52,8 @@ func TestHeldRestoration_SaysEachThingOnceAndNeedsAReason(t *testing.T) {
 
 	request := in.post("/restorations",
 		`{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h","samples":1000000}]}`).Approval.ID
-	shows(textOf(reader.opens("/approvals/"+request).main()), "Stage 1 can expect", 1)
-	shows(in.printed("approvals", "show", request), "Stage 1 can expect", 1)
+	shows(textOf(reader.opens("/approvals/"+request).main()), "Stage 1 of the restoration can expect", 1)
+	shows(in.printed("approvals", "show", request), "Stage 1 of the restoration can expect", 1)
 	in.command(lead, "POST", "/approvals/"+request+"/approve", because, nil)
 
 	var out bytes.Buffer

@@ -38,7 +38,7 @@ func TestOnlyItsSourceShowsThatSignalsWouldCome(t *testing.T) {
 	in.refuses("POST", "/signals/beats/report.customer", "", "forbidden")
 	in.post("/signals", `{"type":"report.customer","source":"desk","title":"wrong again"}`)
 	in.eventually("the signal is counted", func() bool {
-		v := in.restorationWhen("rs-1", gateSays("<= 5", stage.Unknown, "neither a signal nor a beat"))
+		v := in.restorationWhen("rs-1", gateSays("<= 5", stage.Unknown, "not sent a signal or a heartbeat"))
 		return gateSays("<= 5", stage.Unknown, "at least 1")(&v)
 	})
 	in.command(tokens["desk"], "POST", "/signals/beats/report.customer", "", nil)
@@ -118,7 +118,7 @@ func TestARatificationThatLapsesEndsNoRestoration(t *testing.T) {
 		Approval api.PendingAct `json:"approval"`
 	}
 	in.command(in.a.OperatorToken, "POST", "/corrections/c-1/share", `{"share":0.1,"reason":"fewer"}`, &spared)
-	in.says(spared.Approval.Says, "without gates: rs-1")
+	in.says(spared.Approval.Says, "skips the checks of a staged restoration: rs-1")
 
 	due := entry.Ratification{Rules: []string{"a-broad-cut-is-ratified"}, Approvals: 1, Approvers: []authority.Role{authority.Commander}, Until: time.Now().Add(-time.Minute), Then: authority.Lapse}
 	in.writes(core.Draft{Kind: entry.TypeRuled, Body: entry.RuledBody{ID: "c-1", Ratification: due}}, core.Draft{Kind: entry.TypeRuled, Body: entry.RuledBody{ID: "c-2", Ratification: due}})
@@ -138,12 +138,12 @@ func TestCallersAndOperatorsAreToldWhomAStageLeavesOut(t *testing.T) {
 	in.post("/corrections", stopOfLarge)
 	in.post("/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"misuse"}`)
 	v := in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"who":{"orgs":["acme"]},"soak":"1h","cap":{"metric":"requests","limit":1,"window":"1h"}},{"share":1}]}`)
-	in.says(strings.Join(v.Warnings, "\n"), "c-2 (block of org initech)")
+	in.says(strings.Join(v.Warnings, "\n"), "c-2 (Organization initech blocked)")
 	_, waiting := in.expect("a caller of a later stage", 503, in.key(`{"org":"globex"}`), "sim-large")
 	in.expect("within the cap", 200, in.d.CallerKey, "sim-large")
 	_, capped := in.expect("beyond the cap", 429, in.d.CallerKey, "sim-large")
-	in.says(waiting, "in stages has suspended")
-	in.says(capped, "during a restoration in stages")
+	in.says(waiting, "restored for some requests, but not for this one")
+	in.says(capped, "while access is being restored in stages")
 }
 
 func TestAnErrorInStagesNamesItsFlagOrFile(t *testing.T) {
@@ -186,7 +186,7 @@ func TestARestorationThatWaitsSaysWhatTheApprovalOpens(t *testing.T) {
 		var out bytes.Buffer
 		code := cli.Main(bounded(t), cli.Env{Args: append(args, "--reason", "fixed"), Stdin: strings.NewReader(""), Stdout: &out, Stderr: &out, Now: time.Now,
 			Lookup: func(name string) (string, bool) { v, ok := env[name]; return v, ok }})
-		if code != 3 || !strings.Contains(out.String(), "does not end c-2") || !strings.Contains(out.String(), want) {
+		if code != 3 || !strings.Contains(out.String(), "does not lift c-2") || !strings.Contains(out.String(), want) {
 			t.Errorf("%q: exit code %d, want 3, a warning and %q in: %s", args, code, want, &out)
 		}
 		in.command(lead, "GET", "/restorations/rs-1", "", &v)
@@ -202,15 +202,15 @@ func TestARestorationThatWaitsSaysWhatTheApprovalOpens(t *testing.T) {
 			t.Errorf("it is open for %s, want %s", v.Steps[0].Whom, share)
 		}
 	}
-	approve(waits("can approve", "restore", "c-1", "--stages", "10%,100%", "--soak", "1h"), "10 %")
+	approve(waits("Eligible approvers", "restore", "c-1", "--stages", "10%,100%", "--soak", "1h"), "10%")
 	waits(`"approval"`, "restorations", "advance", "rs-1", "-o", "json")
 	in.post("/restorations/rs-1/tighten", because)
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.Approval == nil })
-	approve(waits("not done yet", "restorations", "resume", "rs-1", "--stages", "20%,100%", "--soak", "1h"), "20 %")
+	approve(waits("has not been applied yet", "restorations", "resume", "rs-1", "--stages", "20%,100%", "--soak", "1h"), "20%")
 	// Other stages also replace the one that is open, whether it runs or is paused.
-	approve(waits("not done yet", "restorations", "resume", "rs-1", "--stages", "30%,100%", "--soak", "1h"), "30 %")
+	approve(waits("has not been applied yet", "restorations", "resume", "rs-1", "--stages", "30%,100%", "--soak", "1h"), "30%")
 	in.post("/restorations/rs-1/pause", because)
-	approve(waits("not done yet", "restorations", "resume", "rs-1", "--stages", "100%", "--soak", "1h"), "all callers")
+	approve(waits("has not been applied yet", "restorations", "resume", "rs-1", "--stages", "100%", "--soak", "1h"), "all callers")
 }
 
 func TestAResumeAfterATighteningStillNamesTheBreach(t *testing.T) {
@@ -232,10 +232,10 @@ func TestAResumeAfterATighteningStillNamesTheBreach(t *testing.T) {
 	})
 	in.post("/restorations/rs-1/tighten", `{"step":0,"reason":"to be safe"}`)
 	v := in.post("/restorations/rs-1/resume", because)
-	in.says(v.Approval.Says, "was breached", "served >= 1", "to be safe")
+	in.says(v.Approval.Says, "breached its limits", "served >= 1", "to be safe")
 	approve(v)
 	in.post("/restorations/rs-1/tighten", because)
-	if says := in.post("/restorations/rs-1/resume", because).Approval.Says; strings.Contains(says, "was breached") {
+	if says := in.post("/restorations/rs-1/resume", because).Approval.Says; strings.Contains(says, "breached its limits") {
 		t.Errorf("an approver has seen the breach: %s", says)
 	}
 }

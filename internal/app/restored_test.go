@@ -32,6 +32,7 @@ type fleet struct {
 	folders  map[string]string
 	key      string // a caller's key
 	trust    string
+	models   []settings.Model // nil: those of startGateway
 }
 
 func newFleet(t *testing.T, gateways ...string) *fleet {
@@ -97,6 +98,9 @@ func (f *fleet) startGateway(name string) {
 	c.Gateway.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: f.sim.URL()}}
 	c.Gateway.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", OnStale: "hold", Version: "v3", Versions: []settings.Version{{Version: "v1"}, {Version: "v2"}}}, {Name: "sim-small", Upstream: "sim", OnStale: "hold"},
 		{Name: "sim-strict", Upstream: "sim", UpstreamModel: "sim-small-1", OnStale: "refuse"}}
+	if f.models != nil {
+		c.Gateway.Models = f.models
+	}
 	a, err := New(c, Gateway, slog.New(slog.NewTextHandler(f.t.Output(), nil)))
 	if err == nil {
 		err = a.Start(bounded(f.t))

@@ -110,7 +110,7 @@ func TestWhatARestoreUndoesIsNamed(t *testing.T) {
 	eventually(t, "the lift is known to be undone", func() bool { return slices.Equal(f.waiting(), []string{stop}) })
 	code, text := f.andon("status")
 	for _, want := range []string{
-		stop + " had ended after the backup", "andon backups drop " + stop,
+		stop + " is active again because a backup was restored", "andon backups drop " + stop,
 		"andon corrections acknowledgements create " + use + " --org acme", "andon corrections links delete " + block + " device=d-1", "andon corrections except " + block + " user=user-8 --from-scope",
 	} {
 		if code != 0 || !strings.Contains(text, want) {
@@ -123,7 +123,7 @@ func TestWhatARestoreUndoesIsNamed(t *testing.T) {
 	if _, text := f.andon("except", block, "user=user-8", "--from-scope", "--reason", "r"); !strings.Contains(text, block) {
 		t.Error(text)
 	}
-	if _, text := f.andon("adopt"); !strings.Contains(text, "no recovered corrections") {
+	if _, text := f.andon("adopt"); !strings.Contains(text, "No changes recovered") {
 		t.Errorf("done again, and it still says: %s", text)
 	}
 }

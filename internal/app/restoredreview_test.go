@@ -15,7 +15,7 @@ func TestAHardStopThatLostItsReviewIsNamed(t *testing.T) {
 	t.Parallel()
 	f := newFleet(t, "gw-1")
 	f.settled()
-	if _, text := f.andon("pulls"); !strings.Contains(text, "no hard stop") || strings.Contains(text, "restore") {
+	if _, text := f.andon("pulls"); !strings.Contains(text, "nothing to review") || strings.Contains(text, "restore") {
 		t.Errorf("before any restore: %s", text)
 	}
 	copied := f.backup()
@@ -31,7 +31,7 @@ func TestAHardStopThatLostItsReviewIsNamed(t *testing.T) {
 	named := func(when string) {
 		t.Helper()
 		_, text := f.andon("pulls")
-		if !strings.Contains(text, stop+" is a hard stop") || !strings.Contains(text, "break-glass between") || strings.Contains(text, "no hard stop") || strings.Contains(text, block) {
+		if !strings.Contains(text, "Hard stop "+stop+" has no review") || !strings.Contains(text, "break-glass after that backup") || strings.Contains(text, "nothing to review") || strings.Contains(text, block) {
 			t.Errorf("%s: %s", when, text)
 		}
 	}

@@ -53,7 +53,7 @@ func TestRestoreOnOneMachine(t *testing.T) {
 	name := f.cfg.Gateway.Name
 	eventually(t, "all is refused before the loss", func() bool { return r.refused(name) == nil })
 
-	if code, text := r.andon("restore-backup", file); code != 1 || !strings.Contains(text, "stop Andon first") {
+	if code, text := r.andon("restore-backup", file); code != 1 || !strings.Contains(text, "stop Andon before") {
 		t.Errorf("while Andon runs: %d %s", code, text)
 	}
 	r.stopAll()
@@ -66,7 +66,7 @@ func TestRestoreOnOneMachine(t *testing.T) {
 	if err := os.Rename(from, to); err != nil {
 		t.Fatal(err)
 	}
-	if code, text := r.andon("restore-backup", file); code != 0 || !strings.Contains(text, "restored the newest orders of "+name+" from "+to) {
+	if code, text := r.andon("restore-backup", file); code != 0 || !strings.Contains(text, "Copied the newest gateway policies: "+name+" from "+to) {
 		t.Fatal(code, text)
 	}
 	r.startAll()
@@ -75,7 +75,7 @@ func TestRestoreOnOneMachine(t *testing.T) {
 	r.settled()
 	r.stillRefused("an ordinary command")
 	for _, verb := range []string{"status", "adopt"} { // scheduled corrections are not reported as in force
-		says := map[string]string{"status": "was recovered from gateway " + name + " and begins in ", "adopt": "; it begins in "}[verb]
+		says := map[string]string{"status": "was recovered from gateway " + name + " after a backup was restored, and starts in ", "adopt": "; starts in "}[verb]
 		if code, text := r.andon(verb); code != 0 || strings.Count(text, says) != 1 {
 			t.Errorf("%s: %d %s", verb, code, text)
 		}
@@ -109,7 +109,7 @@ func TestRestoreASecondTime(t *testing.T) {
 		if err := os.Rename(f.cfg.Data, from); err != nil {
 			t.Fatal(err)
 		}
-		if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "restored the newest orders of "+name+" from "+from+"\n") {
+		if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "Copied the newest gateway policies: "+name+" from "+from+".\n") {
 			t.Fatal(code, text)
 		}
 		f.startAll()
@@ -120,8 +120,8 @@ func TestRestoreASecondTime(t *testing.T) {
 	f.settled()
 	eventually(t, "all three are recovered", func() bool { return len(f.waiting()) == 3 })
 	code, text := f.andon("adopt")
-	for _, want := range []string{"block of org acme", "disable tool:calc of everything", "clamp output_tokens<=5 of model sim-large, org acme, 90 % of the subjects"} {
-		if code != 0 || !strings.Contains(text, want) {
+	for _, want := range []string{"Organization acme blocked", "Tool calc disabled", "tokens capped at 5...sim-large...acme...90%"} {
+		if code != 0 || !wordstest.Contains(text, want) {
 			t.Errorf("andon backups adopt does not say %q: %d %s", want, code, text)
 		}
 	}
@@ -151,14 +151,14 @@ func TestRestoreWithNothingNewer(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Nothing was ever erased, so the command does not ask about erasures.
-	if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "searched: "+f.cfg.Data+".old") || !strings.Contains(text, "--gateways") || !strings.Contains(text, "keys revoked after it work again") || strings.Contains(text, "erased") {
+	if code, text := f.andon("restore-backup", file); code != 0 || !strings.Contains(text, "searched "+f.cfg.Data+".old") || !strings.Contains(text, "--gateways") || !strings.Contains(text, "keys revoked since then work again") || strings.Contains(text, "erased") {
 		t.Fatal(code, text)
 	}
 	f.startAll()
 	f.newKey()
 	f.settled()
-	first, _, _ := strings.Cut(func() string { _, text := f.andon("status"); return text }(), "\n")
-	if !strings.HasPrefix(first, "! restored from a backup of 20") || !wordstest.Match(first, "...; no gateway holds anything newer now: repeat...if not done yet...keys revoked...work again") {
-		t.Error(first)
+	_, status := f.andon("status")
+	if !wordstest.HasPrefix(status, "Needs your attention\n...! Andon was restored from a backup taken at...No gateway has newer data...corrections again...revoke again any API keys") {
+		t.Error(status)
 	}
 }

@@ -16,10 +16,10 @@ func TestConsoleAndCommandLineWarnAlike(t *testing.T) {
 		p.Authority, p.Dependants[0].HoldDown = nil, true
 	}, map[string]string{})
 	in.printed("stop", "sim-large", "--fallback", "sim-small", "--reason", "r")
-	const refused = "dependent system support-customers) who get answers from sim-small now are refused"
+	const refused = "dependent system support-customers) currently get the fallback model sim-small, and will be refused"
 	in.says(in.printed("stop", "sim-small", "--preview"), refused)
 	in.printed("block", "key=k-1", "--reason", "r")
-	in.says(in.printed("playbook", "simulate", "misused-account", "--var", "key=k-1"), "does the same")
+	in.says(in.printed("playbook", "simulate", "misused-account", "--var", "key=k-1"), "has the same effect")
 
 	var list api.ProposalList
 	in.command(in.a.OperatorToken, "POST", "/proposals", `{"threat":"unknown","scope":{"models":["sim-small"]}}`, &list)

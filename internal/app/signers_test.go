@@ -47,8 +47,8 @@ func TestSourcesOfSigningKeys(t *testing.T) {
 		t.Error(err)
 	}
 	for source, part := range map[string]string{
-		"file:": "names no key", "file:../order.key": "names no key", "file:/etc/passwd": "names no key", "file:a/b": "names no key", "file:.x": "names no key",
-		"http://x": "must begin with file:", "pkcs11:token=a;object=b?module-path=/tmp/x.so": "configuration of this machine", "agent:x": "fingerprint",
+		"file:": "not a valid signing key", "file:../order.key": "not a valid signing key", "file:/etc/passwd": "not a valid signing key", "file:a/b": "not a valid signing key", "file:.x": "not a valid signing key",
+		"http://x": "must begin with file:", "pkcs11:token=a;object=b?module-path=/tmp/x.so": "this machine's configuration", "agent:x": "fingerprint",
 	} {
 		if _, err := a.openSigner(source, true); err == nil || !strings.Contains(err.Error(), part) {
 			t.Errorf("%s: %v", source, err)

@@ -67,7 +67,7 @@ func TestTheStatusPageHasOnlyWhatWasReleased(t *testing.T) {
 		lacks(shows(address, "Some calls fail"), append(secrets, "globex", "i-1")...)
 	}
 	page := shows(own, "for globex alone")
-	in.says(page, "Access is blocked", "unusual traffic", "In force", "globex-agreement", `href="https://report.example.com/appeal"`)
+	in.says(page, "Access is blocked", "unusual traffic", ">Active<", "globex-agreement", `href="https://report.example.com/appeal"`)
 	lacks(page, secrets...)
 
 	send(`{"to":["public"],"incident":"i-1","kind":"last","text":"it is over"}`)
@@ -78,7 +78,7 @@ func TestTheStatusPageHasOnlyWhatWasReleased(t *testing.T) {
 	in.printed("stop", "sim-large", "--incident", "i-1", "--reason", "internal reason") // with the model's own fallback
 	send(`{"to":["acme-apps"],"incident":"i-1","text":"about the stop"}`)
 	in.command(token, http.MethodGet, "/status-pages/i-1?org=acme", "", &pages)
-	lacks(shows(pages.Links[0].URL, "The model is stopped"), "Served instead") // acme is blocked
+	lacks(shows(pages.Links[0].URL, "The model is stopped"), "Fallback model") // acme is blocked
 
 	var asked struct {
 		Approval struct {

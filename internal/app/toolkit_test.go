@@ -233,7 +233,7 @@ func TestCustodyEndToEnd(t *testing.T) {
 	}
 	step(2, "/case-1/seal", `{"reason":"r"}`)
 	_, body := in.expect("sealed", 410, in.d.CallerKey, "sim-large")
-	if !strings.Contains(body, "for good") {
+	if !strings.Contains(body, "permanently") {
 		t.Error(body)
 	}
 	if status, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/corrections/c-1/lift", op, `{"reason":"r"}`); status != 409 || !bytes.Contains([]byte(answer), []byte("in_custody")) {

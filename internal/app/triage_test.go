@@ -48,7 +48,7 @@ func TestTheTriageQueueInTheBrowser(t *testing.T) {
 	b.reads("You lead")
 	b.open("/triage/t-3?do=incident")
 	b.clicks("Add the case")
-	b.reads("made t-3 part of i-1")
+	b.reads("added case t-3 to incident i-1")
 	b.open("/triage")
 	b.reads("0 open cases")
 }

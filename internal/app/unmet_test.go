@@ -35,7 +35,7 @@ func TestRestoration_FailingEvalHoldsUntilOverridden(t *testing.T) {
 	in := install(t)
 	in.stoppedForIncident(in.a.OperatorToken)
 	in.failEval("moon")
-	in.says(in.printed("restore", "c-1", "--preview"), "HELD: eval ev-1 is failing (moon)")
+	in.says(in.printed("restore", "c-1", "--preview"), "No stage can open or pass, because eval ev-1 is failing (moon)")
 
 	v := in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`)
 	if v.State != "waiting" || len(v.Unmet) != 1 || v.Unmet[0].Kind != "eval" || !v.Unmet[0].Failing {
@@ -43,7 +43,7 @@ func TestRestoration_FailingEvalHoldsUntilOverridden(t *testing.T) {
 	}
 	in.refuses("POST", "/restorations/rs-1/advance", because, "restoration_state")
 	in.expect("while the eval fails", 503, in.d.CallerKey, "sim-large")
-	in.says(in.printed("status"), "rs-1 is held")
+	in.says(in.printed("status"), "rs-1 cannot advance")
 	in.refuses("POST", "/restorations/rs-1/override", `{}`, "reason")
 	in.colleague("lead-1", "commander").opens("/restorations/rs-1").reads("Held: eval ev-1 is failing").
 		presses("Override the hold", "reason", "unrelated fault").reads("Overridden: eval ev-1")
@@ -58,7 +58,7 @@ func TestRestoration_FailingEvalHoldsUntilOverridden(t *testing.T) {
 	}
 	in.refuses("POST", "/restorations/rs-1/resume", because, "restoration_state")
 	in.refuses("POST", "/restorations/rs-1/advance", because, "restoration_state")
-	in.says(in.printed("restorations", "override", "rs-1", "--reason", "also unrelated"), "overridden: eval ev-2")
+	in.says(in.printed("restorations", "override", "rs-1", "--reason", "also unrelated"), "An override lets the restoration continue although eval ev-2")
 	in.restorationWhen("rs-1", inState("running", 1))
 	in.post("/restorations/rs-1/advance", because)
 	in.post("/restorations/rs-1/advance", because)
@@ -66,11 +66,11 @@ func TestRestoration_FailingEvalHoldsUntilOverridden(t *testing.T) {
 	for _, status := range []string{"investigating", "contained", "resolved"} {
 		in.post("/incidents/i-1/status", `{"to":"`+status+`"}`)
 	}
-	in.says(in.printed("incident", "close", "i-1", "resolved"), "the incident is closed, but eval ev-1 is failing")
+	in.says(in.printed("incident", "close", "i-1", "resolved"), "The incident is closed, but eval ev-1 is failing")
 	var postmortem api.AfterAction
 	in.command(in.a.OperatorToken, "GET", "/after-actions/i-1", "", &postmortem)
-	in.says(fmt.Sprint(postmortem.Summary), "an override lets rs-1 continue although eval ev-1 is failing",
-		"c-1 was lifted against this evidence", "The incident has ended, but eval ev-1 is failing")
+	in.says(fmt.Sprint(postmortem.Summary), "an override lets restoration rs-1 continue although eval ev-1 is failing",
+		"c-1 was lifted despite this warning", "The incident has ended, but eval ev-1 is failing")
 }
 
 func TestRestoration_ContinuesOnceTheEvalPasses(t *testing.T) {
@@ -94,7 +94,7 @@ func TestLift_WarnsOfFailingEval(t *testing.T) {
 	in.stoppedForIncident(in.a.OperatorToken)
 	in.failEval("moon")
 	in.colleague("lead-1", "commander").opens("/corrections/c-1/lift").reads("eval ev-1 is failing (moon)")
-	in.says(in.printed("restore", "--before", "c-1", "--preview"), "warning: access returns although eval ev-1 is failing")
+	in.says(in.printed("restore", "--before", "c-1", "--preview"), "warning: Access is being restored although eval ev-1 is failing")
 	var lifted api.Correction
 	in.command(in.a.OperatorToken, "POST", "/corrections/c-1/lift", because, &lifted)
 	if !slices.ContainsFunc(lifted.Warnings, func(w api.Warning) bool { return w.Code == "eval_unmet" }) {
@@ -125,7 +125,7 @@ func TestApprover_SeesHoldsTrafficAndAnnouncement(t *testing.T) {
 		if len(a.Traffic) == 0 || a.Traffic[0].Correction != "c-1" || a.Traffic[0].Requests == nil || *a.Traffic[0].Requests != 3 {
 			t.Fatalf("%s: %+v", a.Do, a.Traffic)
 		}
-		in.says(in.printed("approvals", "show", a.ID), "NOT MET: eval ev-1 has not passed (moon)", "c-1 applies to 3 of",
+		in.says(in.printed("approvals", "show", a.ID), "NOT met: eval ev-1 has not passed (moon)", "c-1 applies to 3 of",
 			"The version of sim-large is now sim-large-1.")
 	}
 
@@ -150,7 +150,7 @@ func TestApprover_SeesHoldsTrafficAndAnnouncement(t *testing.T) {
 	in.command(lead, "POST", "/approvals/"+override.Approval.ID+"/approve", because, nil)
 	in.restorationWhen("rs-1", inState("running", 1))
 	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
-	desk.gets(in, `What has changed:\n- The version of sim-large is now sim-large-1.\n- Doses are checked.\n\nThey had applied`)
+	desk.gets(in, `What we changed:\n- The version of sim-large is now sim-large-1.\n- Doses are checked.\n\nStart of the restrictions`)
 }
 
 func TestRestorationPreview_ExpectedTraffic(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 func TestAnExceptionThatSparesNobodyIsMarked(t *testing.T) {
 	t.Parallel()
 	in := install(t)
-	const nobody = "user dave spares nobody"
+	const nobody = "user dave exempts nobody"
 	in.says(in.printed("block", "org=acme", "--except", "user=dave", "--reason", "r", "-o", "json"), nobody)
 	in.key(`{"org":"globex","user":"dave"}`) // the block does not reach it
 	in.key(`{"org":"acme","user":"Dave"}`)
@@ -20,10 +20,10 @@ func TestAnExceptionThatSparesNobodyIsMarked(t *testing.T) {
 	v.opens("/corrections/c-1").reads(nobody)
 
 	in.key(`{"org":"acme","user":"dave"}`)
-	if out := in.printed("corrections"); strings.Contains(out, "spares nobody") {
+	if out := in.printed("corrections"); strings.Contains(out, "exempts nobody") {
 		t.Error(out)
 	}
-	if out := in.printed("except", "c-1", "user=erin", "--reason", "r"); strings.Count(out, "user erin spares nobody") != 1 {
+	if out := in.printed("except", "c-1", "user=erin", "--reason", "r"); strings.Count(out, "user erin exempts nobody") != 1 {
 		t.Error(out)
 	}
 	in.printed("block", "user=ann,bob", "--except", "user=dave", "--reason", "r")
@@ -39,7 +39,7 @@ func TestAnExceptionOnAListHasOneWarningThatEndsWithTheCommand(t *testing.T) {
 	if strings.Count(out, "warning:") != 1 {
 		t.Error(out)
 	}
-	in.says(out, "u-7 spares nobody", "list remove campaign u-7 --stay-off --reason TEXT\n")
+	in.says(out, "u-7 exempts nobody", "lists remove campaign u-7 --stay-off --reason TEXT\n")
 }
 
 func TestALooseningByNameWarnsOfListsWithPseudonyms(t *testing.T) {
@@ -65,7 +65,7 @@ func TestALooseningByNameWarnsOfListsWithPseudonyms(t *testing.T) {
 	in.says(in.printed("explain", "user=u-11"), "c-2")
 	in.printed("block", "user=u-11", "--reason", "r")
 	in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/corrections/c-3/lift").reads("explain user=u-11")
-	in.says(in.printed("lift", "user=u-11", "--reason", "r"), "still refused by c-2")
+	in.says(in.printed("lift", "user=u-11", "--reason", "r"), "still refused by correction c-2")
 	in.printed("block", "user=u-11", "--reason", "r")
 	in.printed("block", "user=u-11", "org=acme", "--for", "1h", "--reason", "r")
 	warns("lift", "c-4", "c-5")

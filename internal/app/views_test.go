@@ -51,9 +51,9 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 		defer stream.Body.Close()
 	}
 	get := func(path string, out any) { in.command(in.a.OperatorToken, "GET", path, "", out) }
-	in.says(in.printed("stop", "sim-large", "--fallback", "none", "--reason", "wrong doses", "--yes"), "cut 2 running requests")
+	in.says(in.printed("stop", "sim-large", "--fallback", "none", "--reason", "wrong doses", "--yes"), "Ended 2 running requests")
 	in.eventually("both times to effect are in the ledger", func() bool {
-		return strings.Count(in.printed("log", "--type", "effect"), " in force on ") >= 2
+		return strings.Count(in.printed("log", "--type", "effect"), " was enforced on ") >= 2
 	})
 	var made, later api.Correction
 	get("/corrections/c-1", &made)
@@ -69,11 +69,11 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 		t.Errorf("%+v, %+v", e.Models, e.Depends)
 	}
 	in.says(in.printed("explain", "org=acme"), "depends on the caller", "depends on the key and the user")
-	in.says(in.printed("dependants"), "on fallback, c-2; c-2 given back in part")
+	in.says(in.printed("dependants"), "on fallback, c-2; access partly restored under c-2")
 	in.printed("clamp", "output_tokens=50", "org=acme", "--reason", "r") // it must not hide that the stop may refuse
 	in.says(in.printed("explain", "org=acme", "model=sim-large"), "depends on the caller")
 	in.restorationWhen("rs-1", func(*api.Restoration) bool { // else the clamp's effect races with the advance
-		return strings.Contains(in.printed("restorations", "show", "rs-1"), "count starts again")
+		return strings.Contains(in.printed("restorations", "show", "rs-1"), "counts start over")
 	})
 
 	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
@@ -82,19 +82,19 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 	if get("/dependants", &list); list.Dependants[0].OnFallback || len(list.Dependants[0].Corrections) > 0 || !slices.Equal(list.Dependants[0].Returned, []string{"c-2"}) {
 		t.Errorf("%+v", list.Dependants[0])
 	}
-	in.says(in.printed("restorations", "show", "rs-1"), "only the callers that stage 2 adds")
+	in.says(in.printed("restorations", "show", "rs-1"), "only the callers who got access back in stage 2")
 	responder.opens("/restorations/rs-1").reads("takes the role", "commander")
 
 	if get("/corrections/c-1", &later); later.First == nil || later.First.Revision != made.Revision || *later.First.TimeToEffect != *made.TimeToEffect || later.First.Points[0].Cut != 2 {
 		t.Errorf("%+v, at first %+v", later.First, made.First)
 	}
-	in.says(in.printed("corrections", "c-1"), "2 running requests when it was applied, including those of c-2")
+	in.says(in.printed("corrections", "c-1"), "2 running requests when the correction was applied, including those of c-2")
 	responder.opens("/corrections/c-1").reads("2 running requests were cut", "includes the requests that c-2 cut")
 
 	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.State == "done" })
-	responder.opens("/corrections/c-1").reads("Where it was in force", "2 running requests were cut").misses("; given back to")
-	if out := in.printed("corrections", "c-1"); strings.Contains(out, "effective:\n") {
+	responder.opens("/corrections/c-1").reads("Where it was in force", "2 running requests were cut").misses("; access restored for")
+	if out := in.printed("corrections", "c-1"); strings.Contains(out, "verified:\n") {
 		t.Error(out)
 	}
 }
@@ -111,7 +111,7 @@ func TestADrainSaysWhereItsCutRequestsAre(t *testing.T) {
 	in := install(t)
 	in.printed("stop", "sim-large", "--level", "L2", "--reason", "r")
 	in.eventually("the page names the command", func() bool {
-		return strings.Contains(in.printed("corrections", "c-1"), "outlast the drain are not counted here: andon requests --correction c-1")
+		return strings.Contains(in.printed("corrections", "c-1"), "ended after the drain period, run: andon requests --correction c-1")
 	})
 }
 
@@ -125,8 +125,8 @@ func TestARequestWithTooFewApproversSaysToAskAgain(t *testing.T) {
 	in.printed("block", "org=globex", "--reason", "r")
 	in.command(lead, "POST", "/corrections/c-1/lift", because, nil)
 	late := in.colleague("late", "commander")
-	in.says(in.printed("approvals", "show", "a-1"), "can approve: lead-2", "too few", "lead-1 has to withdraw", "approvals withdraw a-1")
-	late.opens("/approvals/a-1").reads("too few", "you could answer a new request")
+	in.says(in.printed("approvals", "show", "a-1"), "Eligible approvers: lead-2", "too few", "lead-1 must withdraw", "approvals withdraw a-1")
+	late.opens("/approvals/a-1").reads("too few", "ask again, so that your approval counts")
 }
 
 func TestARatificationDoesNotWaitForTheAuthor(t *testing.T) {
@@ -135,7 +135,7 @@ func TestARatificationDoesNotWaitForTheAuthor(t *testing.T) {
 	lead := in.team(nil, map[string]string{})["lead-1"]
 	in.command(lead, "POST", "/corrections", stopOfLarge, nil)
 	for line := range strings.Lines(in.printed("status")) {
-		if strings.Contains(line, "c-1 is to be ratified") {
+		if strings.Contains(line, "c-1 needs 1 more confirmation") {
 			if strings.Contains(line, "lead-1") || !strings.Contains(line, "lead-2") {
 				t.Error(line)
 			}

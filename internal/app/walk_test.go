@@ -2,18 +2,22 @@ package app
 
 import (
 	"cmp"
+	"context"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/evaluation/casefile"
 )
 
 // walk is what one operator does about an incident, by the printed next steps.
@@ -24,7 +28,17 @@ type walk struct {
 	team  map[string]string // tokens of those whom a next step can name, by the words that do
 	steps int
 	next  string // the last printed next step
+	who   string // who must take it; "": the operator who got it
 	id    string // the incident
+}
+
+// newWalkFleet starts one gateway that serves the versions in the example eval.
+func newWalkFleet(t *testing.T) *fleet {
+	t.Helper()
+	f := newFleet(t)
+	f.models, f.folders["gw-1"] = local(t).Gateway.Models, t.TempDir()
+	f.startGateway("gw-1")
+	return f
 }
 
 // walker adds an administrator, who follows the printed next steps.
@@ -50,6 +64,8 @@ func enrolled(t *testing.T, f *fleet, name, roles string) string {
 
 var (
 	nextLine   = regexp.MustCompile(`(?m)^next: (.*)$`)
+	whoLine    = regexp.MustCompile(`(?m)^The next step must be taken by (.*)$`)
+	askLine    = regexp.MustCompile(`(?s)Eligible approvers: ([^\n]*).*Ask an eligible approver to run: ([^\n]*)`)
 	incidentID = regexp.MustCompile(`\bi-[0-9]+\b`)
 )
 
@@ -58,35 +74,71 @@ func (w *walk) do(args ...string) string {
 	w.t.Helper()
 	token := w.token
 	for named, theirs := range w.team {
-		if strings.HasPrefix(w.next, named) {
+		if strings.HasPrefix(w.who, named) {
 			token = theirs
 		}
 	}
+	var soaking sync.WaitGroup
+	ctx, cancel := context.WithCancel(w.t.Context())
+	if slices.Contains(args, "--follow") {
+		soaking.Go(func() { w.skipSoakTimes(ctx) })
+	}
 	code, out := w.andon(append(args, "--token", token)...)
+	cancel()
+	soaking.Wait()
 	w.steps++
 	w.t.Logf("andon %s\n%s", strings.Join(args, " "), out)
-	if code != 0 && (w.team == nil || !strings.HasPrefix(out, "not done yet: this needs approval")) {
+	if code != 0 && (w.team == nil || !strings.Contains(out, "This change needs approval")) {
 		w.t.Fatalf("exit code %d", code)
 	}
-	w.next = ""
+	w.next, w.who = "", ""
+	if m := whoLine.FindStringSubmatch(out); m != nil {
+		w.who = m[1]
+	}
 	if all := nextLine.FindAllStringSubmatch(out, -1); all != nil {
 		w.next = all[len(all)-1][1]
+	} else if m := askLine.FindStringSubmatch(out); m != nil {
+		w.who, w.next = m[1], m[2]
 	}
 	w.id = cmp.Or(incidentID.FindString(out), w.id)
 	return out
 }
 
+// skipSoakTimes advances running restorations until ctx ends. It stands in for the time that their stages take.
+func (w *walk) skipSoakTimes(ctx context.Context) {
+	for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+		var list api.RestorationList
+		w.fleet.do("GET", "/restorations?open=true", "", &list)
+		for _, r := range list.Restorations {
+			if r.State == "running" {
+				w.api("POST", "/restorations/"+r.ID+"/advance", because, nil) // another walk may have been first
+			}
+		}
+	}
+}
+
 // step runs the printed next step.
 func (w *walk) step() {
 	w.t.Helper()
-	if w.steps == 12 {
-		w.t.Fatalf("after 12 commands, there is still: %s", w.next)
+	if w.steps == 15 {
+		w.t.Fatalf("after 15 commands, there is still: %s", w.next)
 	}
-	_, command, found := strings.Cut(": "+w.next, ": andon ")
+	command, found := strings.CutPrefix(w.next, "andon ")
 	if !found {
 		w.t.Fatalf("no command in %q", w.next)
 	}
-	w.do(shellWords(command)...)
+	args := shellWords(command)
+	if at := slices.Index(args, "FILE"); at >= 0 {
+		args[at] = filepath.Join(w.t.TempDir(), "eval.yaml")
+		source := strings.Replace(casefile.Example, "name: moon", "name: moon-"+w.id, 1)
+		if err := os.WriteFile(args[at], []byte(source), 0o600); err != nil {
+			w.t.Fatal(err)
+		}
+	}
+	w.do(args...)
+	if args[0] == "postmortems" { // what follows is writing
+		w.next = ""
+	}
 }
 
 // follow runs the printed next steps until one begins with a text, or none is left. In the end
@@ -130,10 +182,10 @@ func shellWords(s string) (out []string) {
 }
 
 // TestIncidentsAreClosedByTheirNextSteps goes from the first report to a closed incident by the
-// printed next steps alone, with at most 12 commands of which none is refused.
+// printed next steps alone, with at most 15 commands of which none is refused.
 func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "gw-1")
+	f := newWalkFleet(t)
 	report := []string{"signal", "send", "odd answers", "--type", "report", "--source", "support", "--model", "sim-large"}
 	t.Run("one step after the other", func(t *testing.T) {
 		w := walker(t, f, "ada")
@@ -155,8 +207,8 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 	t.Run("restored", func(t *testing.T) {
 		w := walker(t, f, "bob")
 		w.do(report...)
-		w.follow("andon lift")
-		w.do("restore", "--before", w.id, "--reason", "the fix is deployed")
+		w.follow("andon restore")
+		w.do("corrections", "revert", "--before", w.id, "--reason", "the fix is deployed")
 		w.follow("")
 	})
 	t.Run("an exercise", func(t *testing.T) {
@@ -183,7 +235,7 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 		a.follow("")
 	})
 	t.Run("two people, one of them late", func(t *testing.T) {
-		for ahead := range 8 {
+		for ahead := range 11 {
 			a, b := walker(t, f, fmt.Sprint("a-", ahead)), walker(t, f, fmt.Sprint("b-", ahead))
 			a.do(report...)
 			a.step()
@@ -204,9 +256,9 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 // commander and an approval. A responder runs each step that names nobody else.
 func TestATeamClosesIncidentsByTheirNextSteps(t *testing.T) {
 	t.Parallel()
-	f := newFleet(t, "gw-1")
+	f := newWalkFleet(t)
 	responder := enrolled(t, f, "oncall-1", "responder")
-	team := map[string]string{"a commander": enrolled(t, f, "lead-1", "commander"), "board-1:": enrolled(t, f, "board-1", "approver")}
+	team := map[string]string{"a commander": enrolled(t, f, "lead-1", "commander"), "board-1": enrolled(t, f, "board-1", "approver")}
 	dir := filepath.Join(t.TempDir(), "plan")
 	for _, args := range [][]string{{"plan", "init", dir}, {"plan", "apply", dir, "--reason", "first plan"}} {
 		if code, out := f.andon(args...); code != 0 {
@@ -222,8 +274,8 @@ func TestATeamClosesIncidentsByTheirNextSteps(t *testing.T) {
 	t.Run("restored", func(t *testing.T) {
 		w := &walk{fleet: f, t: t, token: responder, team: team}
 		w.do(report...)
-		w.follow("andon lift")
-		w.do("restore", "--before", w.id, "--reason", "the fix is deployed")
+		w.follow("andon restore")
+		w.do("corrections", "revert", "--before", w.id, "--reason", "the fix is deployed")
 		w.follow("")
 	})
 	t.Run("an exercise", func(t *testing.T) {

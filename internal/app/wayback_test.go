@@ -48,7 +48,7 @@ func TestTheNextStepOfAnIncidentSkipsNoStage(t *testing.T) {
 	if c := v.Approval.Changes[0]; !strings.Contains(c.Now, "1h") || !strings.Contains(c.Then, "2h") {
 		t.Errorf("approvers do not see the open stage as it is: %+v", c)
 	}
-	in.refuses("POST", "/restorations/rs-1/resume", `{"reason":"shorter","steps":[{"who":{"orgs":["acme"]},"soak":"90m"},{"share":1}]}`, "you can run andon approvals withdraw "+v.Approval.ID)
+	in.refuses("POST", "/restorations/rs-1/resume", `{"reason":"shorter","steps":[{"who":{"orgs":["acme"]},"soak":"90m"},{"share":1}]}`, "you must withdraw it first: andon approvals withdraw "+v.Approval.ID)
 	in.post("/restorations/rs-1/abort", because)
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.Approval == nil })
 }

@@ -100,7 +100,7 @@ func (s *stopped) servesAlone(why string) {
 	if why != "" {
 		s.becomes("the control plane says why", func() (bool, string) {
 			n, text := s.call("GET", "http://"+s.cfg.Control.Listen+"/api/v1/points", "x", "")
-			return n == 503 && strings.Contains(text, why) && strings.Contains(text, "last order"), text
+			return n == 503 && strings.Contains(text, why) && strings.Contains(text, "last policy"), text
 		})
 	}
 }
@@ -145,7 +145,7 @@ func TestServeOnAFullDisk(t *testing.T) {
 			t.Errorf("%v\n%s", err, text)
 		}
 	}()
-	s.servesAlone("free some space")
+	s.servesAlone("Free some space")
 	if err := child.Process.Signal(syscall.SIGUSR1); err != nil { // lifts the limit
 		t.Fatal(err)
 	}
@@ -182,7 +182,7 @@ func TestTheReasonIsGivenOverTLS(t *testing.T) {
 	if p, err := running.Read(s.cfg.Layout().Running()); err != nil || !strings.HasPrefix(p.Control, "https://") {
 		t.Errorf("%q, %v", p.Control, err)
 	}
-	if code, out := s.status(); code != 1 || !strings.Contains(out, "the control plane does not start") {
+	if code, out := s.status(); code != 1 || !strings.Contains(out, "control plane failed to start") {
 		t.Errorf("%d %s", code, out)
 	}
 }
