@@ -152,7 +152,7 @@ func (c *command) resumeCmd() *cobra.Command {
 			if err := c.Call(ctx, http.MethodGet, restorationPath(id), nil, &v); err != nil {
 				return stage.Stages{}, err
 			}
-			return stepsOf(&v, v.Proven), nil
+			return stepsOf(&v, v.Proven)
 		})
 		return api.ResumeRestoration{Reason: reason, Stages: stages}, err
 	})

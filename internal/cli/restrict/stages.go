@@ -138,13 +138,17 @@ func readStages(file string) (s stage.Stages, err error) {
 }
 
 // stepsOf returns the stages of a restoration, without the first few.
-func stepsOf(v *api.Restoration, without int) (s stage.Stages) {
+func stepsOf(v *api.Restoration, without int) (s stage.Stages, err error) {
+	if isConcealed(&v.Steps[0]) { // Sending them back would replace their hidden gates and scopes with the defaults.
+		return s, term.Usagef("Run the command without flags that change stages, or ask an operator who can see the incident.",
+			"You cannot change single values of these stages, because the incident is need-to-know and their conditions are hidden from you.")
+	}
 	for _, x := range v.Steps[min(without, len(v.Steps)-1):] {
 		s.Steps = append(s.Steps, x.Stage)
 	}
 	s.Watch, s.Every = v.Watch, v.Every
 	_ = s.Unwatched.UnmarshalText([]byte(v.Unwatched)) // else the default applies
-	return s
+	return s, nil
 }
 
 // staged is a request to give access back in stages.
@@ -177,7 +181,7 @@ func (c *command) restoreInStages(cmd *cobra.Command, ids []string, o *staged) (
 		if err := try(); err != nil {
 			return stage.Stages{}, err
 		}
-		return stepsOf(&would, 0), nil
+		return stepsOf(&would, 0)
 	}); err != nil {
 		return err
 	}
