@@ -87,12 +87,12 @@ func compileAll(cs []*Correction, lists Lists) (*Policy, error) {
 	}
 	for i := range cs {
 		if err := cs[i].check(false); err != nil {
-			return nil, fmt.Errorf("cannot compile correction %s: %w", quote(cs[i].ID), err)
+			return nil, fmt.Errorf("the restriction in correction %s is invalid and cannot be enforced: %w", quote(cs[i].ID), err)
 		}
 	}
 	sorted, err := arrange(cs)
 	if err != nil {
-		return nil, fmt.Errorf("cannot compile the corrections: %w", err)
+		return nil, fmt.Errorf("cannot prepare the restrictions for enforcement: %w", err)
 	}
 	p := &Policy{given: slices.Clone(cs), lists: maps.Clone(lists)}
 	p.base.rules = make([]Rule, len(sorted))
@@ -150,7 +150,7 @@ func arrange(cs []*Correction) ([]*Correction, error) {
 func (l *layer) build(lists Lists) error {
 	t, err := newTally(l.rules)
 	if err != nil {
-		return fmt.Errorf("cannot compile the corrections: %w", err)
+		return fmt.Errorf("cannot prepare the restrictions for enforcement: %w", err)
 	}
 	var sizes, bytes [numDims]int
 	var room [numDims]literal
@@ -178,7 +178,7 @@ func (l *layer) build(lists Lists) error {
 			continue
 		}
 		if err := r.compile(best.dim, ls, lists); err != nil {
-			return fmt.Errorf("cannot compile correction %s: %w", quote(r.Correction.ID), err)
+			return fmt.Errorf("the restriction in correction %s is invalid and cannot be enforced: %w", quote(r.Correction.ID), err)
 		}
 	}
 	for d, n := range sizes {
@@ -190,7 +190,7 @@ func (l *layer) build(lists Lists) error {
 	ips := make([]listed, 0, sizes[dimIP])
 	for i := range l.rules {
 		if ips, err = l.ix.put(&l.rules[i], uint32(i), ips); err != nil {
-			return fmt.Errorf("cannot compile correction %s: %w", quote(l.rules[i].Correction.ID), err)
+			return fmt.Errorf("the restriction in correction %s is invalid and cannot be enforced: %w", quote(l.rules[i].Correction.ID), err)
 		}
 	}
 	l.ix.link(ips)
