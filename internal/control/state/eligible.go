@@ -95,7 +95,7 @@ func (act Signoff) Explain(why authority.Refusal) string {
 	case authority.NoRole:
 		return "you need the role " + words.Either(act.Roles.Names()) + ", which your current login does not have"
 	case authority.Asked:
-		return "you made the request yourself, so another operator must sign off"
+		return "you made the request yourself and another operator must sign off"
 	case authority.Twice:
 		return "you have already given your approval"
 	case authority.CameLater:

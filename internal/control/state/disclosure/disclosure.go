@@ -38,7 +38,7 @@ type Unmasked struct {
 
 // Text describes the entry.
 func (b Unmasked) Text() string {
-	return "the name of user " + b.User + " was revealed to " + b.For + ": " + b.Reason
+	return "disclosure of the name of user " + b.User + " to " + b.For + ": " + b.Reason
 }
 
 // LookedUp says that the entry's actor has listed the requests of a user by name.
