@@ -121,7 +121,7 @@ func TestDocsSplitCommandsAsAShell(t *testing.T) {
 
 var required = regexp.MustCompile(`(?m)^ +(?:(-[a-z]), )?(--[a-z-]+) .*\(required\)$`)
 
-var usageOfGroup = regexp.MustCompile(`(?m)^ +andon([a-z0-9 -]*) \[command\]$`)
+var usageOfGroup = regexp.MustCompile(`(?m)^ +andon( [a-z0-9 -]+) \[command\]$`)
 
 var usageWithArgument = regexp.MustCompile(`Usage:\n +andon[a-z -]* \[?[A-Z]`)
 

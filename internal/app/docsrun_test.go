@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -38,6 +39,9 @@ var elsewhere = map[string]string{
 	"serve control --config andon.yaml":       "an address for the bus",
 	"serve gateway --config andon.yaml":       "a provider, and a join token",
 }
+
+// needsSetup matches the errors of commands that need recorded requests or a plan, which this installation lacks.
+var needsSetup = regexp.MustCompile(`There is no list named "campaign"|i-1 names no request|"globex-desk" is not an audience`)
 
 // TestCommandsOfPagesRun runs the commands of each page's code blocks, in their order, against
 // a new installation for each page. A command may fail because what it names does not exist
@@ -75,6 +79,9 @@ func runPage(t *testing.T, page, text string, servers cli.Daemons) (done, all in
 		c.Gateway.Detectors = []settings.Detector{{Name: "guard", Type: "moderation", URL: "http://127.0.0.1:1/v1", Model: "m"}}
 	})
 	in.command(in.a.OperatorToken, "POST", "/operators", `{"name":"lead-1","roles":["commander"]}`, nil)
+	if strings.Contains(text, " i-1") && !strings.Contains(text, "$ andon incidents create") { // The page begins during an incident.
+		in.printed("incidents", "create", "wrong doses", "--model", "sim-large")
+	}
 	dir := t.TempDir()
 	t.Chdir(dir)
 	for name, text := range pageFiles {
@@ -107,7 +114,7 @@ func runPage(t *testing.T, page, text string, servers cli.Daemons) (done, all in
 		case term.ExitDone, term.ExitPending:
 			done++
 		case term.ExitUsage:
-			if !absent.MatchString(out.String()) {
+			if !absent.MatchString(out.String()) && !needsSetup.MatchString(out.String()) {
 				t.Errorf("%s: andon %s: %s", page, line, out.String())
 			}
 		}
