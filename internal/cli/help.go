@@ -16,6 +16,7 @@ import (
 const (
 	helpWidth         = 110
 	maxUngroupedFlags = 15
+	maxSummaryLines   = 4
 )
 
 // commonFlags are the flags that help lists first, for each command that has more than maxUngroupedFlags. The keys
@@ -50,9 +51,12 @@ func printHelp(cmd *cobra.Command, _ []string) {
 }
 
 // helpText returns the summary, usage, examples, subcommands, flags and details of a command, in this order. The
-// summary is the first paragraph of the long description.
+// summary is the first paragraph of the long description, unless that is long or introduces a list.
 func helpText(cmd *cobra.Command) string {
-	summary, details, _ := strings.Cut(cmp.Or(strings.TrimSpace(cmd.Long), cmd.Short+"."), "\n\n")
+	summary, details, _ := strings.Cut(strings.TrimSpace(cmd.Long), "\n\n")
+	if summary == "" || strings.HasSuffix(summary, ":") || strings.Count(summary, "\n") >= maxSummaryLines {
+		summary, details = cmd.Short+".", strings.TrimSpace(cmd.Long)
+	}
 	usage := "  " + strings.TrimSuffix(cmd.UseLine(), " [flags]") + " [flags]"
 	if cmd.HasAvailableSubCommands() {
 		usage += "\n  " + cmd.CommandPath() + " [command]"
