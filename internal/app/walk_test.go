@@ -27,9 +27,11 @@ type walk struct {
 	token string
 	team  map[string]string // tokens of those whom a next step can name, by the words that do
 	steps int
+	extra int    // commands allowed beyond 15, for approvals
 	next  string // the last printed next step
 	who   string // who must take it; "": the operator who got it
 	id    string // the incident
+	races bool   // someone else takes the same steps
 }
 
 // newWalkFleet starts one gateway that serves the versions in the example eval.
@@ -67,6 +69,10 @@ var (
 	whoLine    = regexp.MustCompile(`(?m)^The next step must be taken by (.*)$`)
 	askLine    = regexp.MustCompile(`(?s)Eligible approvers: ([^\n]*).*Ask an eligible approver to run: ([^\n]*)`)
 	incidentID = regexp.MustCompile(`\bi-[0-9]+\b`)
+
+	// lateError matches the errors for a step that someone else took first, and captures the command in their hint.
+	lateError = regexp.MustCompile(`^error: (?:Eval ev-\d+ is already running|Restoration rs-\d+ is already lifting|` +
+		`There is nothing to restore|Correction c-\d+ is no longer active).*\n(?:try|hint: .*): (andon .*)\n$`)
 )
 
 // do runs a command, which must not be refused, and keeps the next step that it prints.
@@ -88,6 +94,10 @@ func (w *walk) do(args ...string) string {
 	soaking.Wait()
 	w.steps++
 	w.t.Logf("andon %s\n%s", strings.Join(args, " "), out)
+	if m := lateError.FindStringSubmatch(out); m != nil && code == 1 && w.races {
+		w.next, w.who = m[1], ""
+		return out
+	}
 	if code != 0 && (w.team == nil || !strings.Contains(out, "This change needs approval")) {
 		w.t.Fatalf("exit code %d", code)
 	}
@@ -120,8 +130,8 @@ func (w *walk) skipSoakTimes(ctx context.Context) {
 // step runs the printed next step.
 func (w *walk) step() {
 	w.t.Helper()
-	if w.steps == 15 {
-		w.t.Fatalf("after 15 commands, there is still: %s", w.next)
+	if w.steps == 15+w.extra {
+		w.t.Fatalf("after %d commands, there is still: %s", w.steps, w.next)
 	}
 	command, found := strings.CutPrefix(w.next, "andon ")
 	if !found {
@@ -134,6 +144,9 @@ func (w *walk) step() {
 		if err := os.WriteFile(args[at], []byte(source), 0o600); err != nil {
 			w.t.Fatal(err)
 		}
+	}
+	if args[0] == "approvals" {
+		w.extra = min(w.extra+2, 4) // to approve the eval or the restoration, and to wait for it
 	}
 	w.do(args...)
 	if args[0] == "postmortems" { // what follows is writing
@@ -182,7 +195,7 @@ func shellWords(s string) (out []string) {
 }
 
 // TestIncidentsAreClosedByTheirNextSteps goes from the first report to a closed incident by the
-// printed next steps alone, with at most 15 commands of which none is refused.
+// printed next steps alone, with at most 15 commands of which none is refused, unless someone else was first.
 func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 	t.Parallel()
 	f := newWalkFleet(t)
@@ -218,6 +231,7 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 	})
 	t.Run("two people at once", func(t *testing.T) {
 		a, b := walker(t, f, "dora"), walker(t, f, "emil")
+		a.races, b.races = true, true
 		a.do(report...)
 		b.next = a.next
 		for a.next != "" || b.next != "" {
@@ -237,6 +251,7 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 	t.Run("two people, one of them late", func(t *testing.T) {
 		for ahead := range 11 {
 			a, b := walker(t, f, fmt.Sprint("a-", ahead)), walker(t, f, fmt.Sprint("b-", ahead))
+			a.races, b.races = true, true
 			a.do(report...)
 			a.step()
 			a.step()

@@ -74,7 +74,7 @@ func (c *command) addCmd() *cobra.Command {
 				if c.printCase(v); isDataset && o.Match == "" && o.FailIf == "" {
 					c.Printf("Each response must equal the expected text of its row, unless the row has its own check. To change this, use --match.\n")
 				}
-				c.printRunHint(v.ID)
+				c.printNextStep(cmd.Context(), v)
 				return nil
 			})
 		},
@@ -110,12 +110,22 @@ func (c *command) lsCmd() *cobra.Command {
 }
 
 func (c *command) showCmd() *cobra.Command {
-	return &cobra.Command{
+	var follow bool
+	cmd := &cobra.Command{
 		Use: "show ID", Short: "Show an eval and its results, by ID or name", Args: term.Exactly(1), Example: "  andon evals show ev-1",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return term.Show(c.Command, cmd, path(args[0]), func(v *api.EvaluationView) error { c.printAll(v); return nil })
+			if follow {
+				return c.followRun(cmd.Context(), http.MethodGet, path(args[0]), nil)
+			}
+			return term.Show(c.Command, cmd, path(args[0]), func(v *api.EvaluationView) error {
+				c.printAll(v)
+				c.printNextStep(cmd.Context(), v)
+				return nil
+			})
 		},
 	}
+	cmd.Flags().BoolVar(&follow, "follow", false, "wait for the current run to end, and exit with 1 unless it passes")
+	return cmd
 }
 
 func (c *command) stopCmd() *cobra.Command {
@@ -151,7 +161,7 @@ func (c *command) runCmd() *cobra.Command {
 			if cmd.Flags().Changed("dollars") {
 				x.Dollars = &dollars
 			}
-			return c.run(cmd.Context(), path(args[0])+"/run"+term.BreakGlassQuery(glass), x)
+			return c.followRun(cmd.Context(), http.MethodPost, path(args[0])+"/run"+term.BreakGlassQuery(glass), x)
 		},
 	}
 	cmd.Flags().StringVar(&x.Reason, "reason", "", "reason for the run; required if the eval must be exempted from a correction")
@@ -165,8 +175,8 @@ func (c *command) runCmd() *cobra.Command {
 // pace is the time between two questions about a run.
 const pace = 200 * time.Millisecond
 
-// run queues a run and follows it to its end.
-func (c *command) run(ctx context.Context, at string, x api.RunEvaluation) error {
+// followRun sends a request that returns an eval, and follows the latest run to its end.
+func (c *command) followRun(ctx context.Context, method, at string, body any) error {
 	cl, err := c.Client()
 	if err != nil {
 		return err
@@ -180,7 +190,7 @@ func (c *command) run(ctx context.Context, at string, x api.RunEvaluation) error
 		v = api.EvaluationView{}
 		return term.Unmarshal(raw, &v)
 	}
-	if err := ask(http.MethodPost, at, x); err != nil {
+	if err := ask(method, at, body); err != nil {
 		return err
 	}
 	people, id, last := c.Output != "json", v.ID, ""

@@ -2,6 +2,7 @@ package evals
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"strconv"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/domain/recovery/evaluation"
+	"andon/internal/lib/words"
 )
 
 func (c *command) printCase(v *api.EvaluationView) {
@@ -22,8 +24,20 @@ func (c *command) printCase(v *api.EvaluationView) {
 	term.Row(c.Command, "Judge", v.Judge)
 }
 
-func (c *command) printRunHint(id string) {
-	c.PrintNext("andon evals run " + id + ` --reason "test the fix"`)
+// printNextStep prints the command that runs or follows an eval, or the incident's next step once the eval passes.
+func (c *command) printNextStep(ctx context.Context, v *api.EvaluationView) {
+	switch {
+	case len(v.Results) > 0 && v.Results[0].EndedAt.IsZero():
+		c.PrintNext(words.ShowEval.On(v.ID, "--follow").Command())
+	case v.Holds == evaluation.Yes:
+		c.Next(ctx, v.Incident)
+	default:
+		if step := c.FetchStep(ctx, v.Incident); step != nil && step.Action.Is(words.RunEval) && step.Action.ID == v.ID {
+			c.PrintStep(step, "")
+		} else {
+			c.PrintNext("andon evals run " + v.ID + ` --reason "test the fix"`)
+		}
+	}
 }
 
 func (c *command) printAllowance(v *api.EvaluationView) {
@@ -86,9 +100,6 @@ func (c *command) printAll(v *api.EvaluationView) {
 	term.Row(c.Command, "File", fmt.Sprintf("andon incidents fetch %s %s --to %s.yaml", v.Incident, v.Attachment, v.Name))
 	c.printAllowance(v)
 	c.printVerdict(v)
-	if len(v.Results) == 0 {
-		c.printRunHint(v.ID)
-	}
 	if len(v.Results) < 2 {
 		return
 	}

@@ -107,11 +107,22 @@ func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pfl
 		c.Printf("To keep %s active instead, close the incident without restoring:\n  andon incidents status %s resolved\n  %s\n",
 			words.And(v.Corrections), v.Incident, words.Command(closing...))
 	}
-	if next := suggestEvalCommand(v); next != "" || v.Command != nil && v.Command.Problem != nil {
+	if next := suggestEvalCommand(v); next != "" {
 		c.PrintNext(next)
 		return
 	}
-	args, omit := append([]string{"restore"}, ids...), []string{"preview", "follow"}
+	var step api.Step
+	if v.Command != nil && v.Command.Problem != nil {
+		p := v.Command.Problem
+		if p.Code != "not_authorised" || len(p.Allowed) == 0 {
+			if v.Incident != "" && (p.Code == "restoration_state" || p.Code == "not_in_force") { // another operator was first
+				c.PrintNext(words.ShowIncident.On(v.Incident).Command())
+			}
+			return
+		}
+		step.Who = words.Any(p.Allowed)
+	}
+	args, omit := slices.Clone(ids), []string{"preview", "follow"}
 	if shares, soak := mergeIdleStages(v.Steps); shares != nil {
 		c.Printf("A stage without traffic cannot pass, so the next command uses %s of %s instead of %d, with the same gates.\n",
 			term.Plural(int64(len(shares)), "stage"), soak, len(v.Steps))
@@ -122,7 +133,8 @@ func (c *command) printRestoreHints(v *api.Restoration, ids []string, flags *pfl
 	if args = append(args, repeatFlags(flags, omit)...); !flags.Changed("reason") {
 		args = append(args, "--reason", "TEXT")
 	}
-	c.PrintNext(words.Command(append(args, "--follow")...))
+	step.Action = words.Restore.With(append(args, "--follow")...)
+	c.PrintStep(&step, "")
 }
 
 // mergeIdleStages returns the shares that remain if each stage without traffic is merged into a neighbor, and the

@@ -36,6 +36,29 @@ func (c *Command) Next(ctx context.Context, incidents ...string) {
 	c.PrintStep(open[0].Step, open[0].NextStep)
 }
 
+// FetchStep returns the next step of an incident. It returns nil if there is none, or if it cannot be read.
+func (c *Command) FetchStep(ctx context.Context, incident string) *api.Step {
+	var v api.Incident
+	if c.Call(ctx, http.MethodGet, "/incidents/"+url.PathEscape(incident), nil, &v) != nil || v.Step == nil || v.Step.Action.Command() == "" {
+		return nil
+	}
+	return v.Step
+}
+
+// SuggestStep returns the next step of an incident as the hint of an error, or "" if there is none.
+func (c *Command) SuggestStep(ctx context.Context, incident string) string {
+	step := c.FetchStep(ctx, incident)
+	if step == nil {
+		return ""
+	}
+	run := "run"
+	if step.Who != "" {
+		run = "ask " + step.Who + " to run"
+	}
+	return words.Join(". ", words.Capital(step.Again), words.Capital(cmp.Or(step.TerminalSays, step.Says)),
+		"To continue with incident "+incident+", "+run+": "+step.Action.Command())
+}
+
 // PrintStep prints the purpose of a step, who can take it, and its command. text is the step as the control plane
 // worded it, which is printed if this release does not know the step's verb.
 func (c *Command) PrintStep(step *api.Step, text string) {

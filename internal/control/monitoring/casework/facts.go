@@ -65,14 +65,14 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 		}
 	}
 	if in.Status == incident.StatusContained {
-		addEvalFacts(&f, s, of)
+		addEvalFacts(&f, s, of, now)
 	}
 	f.PostmortemDone = s.AfterActions.Get(in.ID).Completion != nil
 	return f
 }
 
 // addEvalFacts adds whether these incidents have evals, and the first eval that has not passed.
-func addEvalFacts(f *incident.Facts, s *state.State, incidents map[string]bool) {
+func addEvalFacts(f *incident.Facts, s *state.State, incidents map[string]bool, now time.Time) {
 	for _, eval := range s.Evaluations.All() {
 		if !incidents[eval.Incident] || eval.ReplacedBy != "" {
 			continue
@@ -80,6 +80,9 @@ func addEvalFacts(f *incident.Facts, s *state.State, incidents map[string]bool) 
 		f.HasEval = true
 		if last := eval.Last(); last == nil || last.State != evaluation.Passed {
 			f.PendingEval = &incident.PendingEval{ID: eval.ID, Running: eval.Open() != nil, Failed: last != nil && last.State == evaluation.Failed}
+			if u := eval.Allowance(); u != nil && evaluation.Left(u, eval.LeastCalls(), now) {
+				f.PendingEval.Exempt = u.Except
+			}
 			return
 		}
 	}
@@ -174,6 +177,12 @@ func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart
 func IncidentsOf(s *state.State, p *state.PendingAct) []string {
 	if d := s.Decision.All.Get(p.Subject); d != nil {
 		return []string{d.Incident}
+	}
+	if eval := s.Evaluations.Get(p.Subject); eval != nil {
+		return []string{eval.Incident}
+	}
+	if r := s.Restorations.Get(p.Subject); r != nil {
+		return s.IncidentsWith(r.Corrections...)
 	}
 	return s.IncidentsWith(p.SubjectIDs()...)
 }

@@ -38,10 +38,10 @@ func stepFor(s *state.State, op *state.Operator, n incident.NextStep) *api.Step 
 // rolesFor reports whether an operator can take a next step, and if not, which roles can.
 func rolesFor(s *state.State, op *state.Operator, n *incident.NextStep) (roles authority.Set, can bool) {
 	barred := op.May(n.Permission) != nil
-	if len(n.Lifts) == 0 {
+	if len(n.Lifts)+len(n.Exempts) == 0 {
 		return permit.Actions[n.Permission], !barred
 	}
-	var qs []authority.Question
+	qs := ListExemptionQuestions(s, n.Exempts)
 	for _, id := range n.Lifts {
 		r := s.Corrections[id]
 		qs = append(qs, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
@@ -49,6 +49,14 @@ func rolesFor(s *state.State, op *state.Operator, n *incident.NextStep) (roles a
 	a := core.Ask(s, qs...)
 	allowed := permit.Actions[n.Permission] | authority.SetOf(authority.Administrator)
 	return allowed & authority.SetOf(a.Roles...), !barred && core.MayBy(s, &a, op)
+}
+
+// ListExemptionQuestions returns what the approval rules must decide before an eval is exempted from corrections.
+func ListExemptionQuestions(s *state.State, corrections []string) (qs []authority.Question) {
+	for _, id := range corrections {
+		qs = append(qs, core.Question(s, authority.Loosen, &s.Corrections[id].Correction, new(0.0))) // no share of the traffic is exempted
+	}
+	return qs
 }
 
 // whoAnswers says whose answer a request for approval waits for; "" if the operator's counts.

@@ -12,6 +12,7 @@ import (
 	"andon/authority"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/correct"
+	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
@@ -41,7 +42,7 @@ func mayRun(s *state.State, k *evaluation.Case) error {
 		return api.NewProblem("not_found", "The run cannot start, because "+why+".")
 	}
 	if k.Open() != nil {
-		return refused("Eval "+k.ID+" is already running.", "andon evals show "+k.ID)
+		return refused("Eval "+k.ID+" is already running.", "andon evals show "+k.ID+" --follow")
 	}
 	return nil
 }
@@ -110,10 +111,10 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	if asked.Except, asked.Bounds = except, &bounds; len(except) == 0 {
 		return w, nil
 	}
+	w.Questions = casework.ListExemptionQuestions(s, except)
 	var named []string
 	for _, id := range except {
 		r := s.Corrections[id]
-		w.Questions = append(w.Questions, core.Question(s, authority.Loosen, &r.Correction, new(0.0))) // it spares no share of the traffic
 		named = append(named, id+" ("+state.CorrectionWords(&r.Correction)+")")
 	}
 	if err := cmp.Or(op.May("correction.lift"), exceptable(s, except)); err != nil {

@@ -180,7 +180,7 @@ func (c *Service) restorable(s *state.State, ids []string) (out []*state.Record,
 		}
 		for _, r := range append([]*state.Record{named}, correct.MadeWith(s, named, now)...) {
 			if other := s.Restorations.Of(r.ID); other != nil && other.Live() {
-				return nil, refused("Restoration "+other.ID+" is already lifting correction "+r.ID+".", "andon restorations show "+other.ID)
+				return nil, refused("Restoration "+other.ID+" is already lifting correction "+r.ID+".", "andon restorations show "+other.ID+" --follow")
 			}
 			if r.Mode == correction.Shadow || r.Status(now).Scheduled() {
 				return nil, refused("Correction "+r.ID+" is in shadow mode or has not started, so it restricts nobody and needs no stages.", "andon lift "+r.ID)

@@ -114,6 +114,7 @@ type NextStep struct {
 	words.Step
 	Permission string   // that the action takes
 	Lifts      []string // corrections that it lifts
+	Exempts    []string // corrections that it exempts an eval from
 	Restorable []string // corrections of a contained incident that can be lifted in stages
 }
 

@@ -12,6 +12,7 @@ type PendingEval struct {
 	ID      string
 	Running bool
 	Failed  bool
+	Exempt  []string // corrections that its next run is already exempt from
 }
 
 // ListRelated returns the step that saves the callers who are related to an incident as a named list.
@@ -57,9 +58,12 @@ func (f *Facts) verifyAndRestore(in *Incident, lift NextStep) NextStep {
 	case eval == nil:
 		n.Lifts = active
 	case eval.Running:
-		n = newStep("evaluation.read", "eval "+eval.ID+" is still testing the fix", words.ShowEval.On(eval.ID))
+		n = newStep("evaluation.read", "eval "+eval.ID+" is still testing the fix", words.ShowEval.On(eval.ID, "--follow"))
 	default:
 		n = newStep("evaluation.run", "", words.RunEval.On(eval.ID, "--reason", "test the fix"))
+		if slices.ContainsFunc(active, func(id string) bool { return !slices.Contains(eval.Exempt, id) }) {
+			n.Exempts = active
+		}
 		if eval.Failed {
 			n.Says = "eval " + eval.ID + " failed, so run it again after you have changed the fix"
 		}
