@@ -28,6 +28,9 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 			v.Incidents = append(v.Incidents, id)
 		}
 	}
+	if s.Evaluations.Get(p.Subject) != nil || s.Restorations.Get(p.Subject) != nil { // both loosen corrections that are enforced
+		v.Exercise = false
+	}
 	v.Exercise = v.Exercise && !slices.ContainsFunc(p.SubjectIDs(), func(id string) bool { // one real correction makes it real
 		return s.Corrections[id] != nil && !s.InExercise(s.Book().IncidentOf(id))
 	})
