@@ -101,7 +101,9 @@ func (w *walk) do(args ...string) string {
 	if code != 0 && (w.team == nil || !strings.Contains(out, "This change needs approval")) {
 		w.t.Fatalf("exit code %d", code)
 	}
-	w.next, w.who = "", ""
+	if w.next = ""; !slices.Contains(args, "--preview") { // whoever previews a command also runs it
+		w.who = ""
+	}
 	if m := whoLine.FindStringSubmatch(out); m != nil {
 		w.who = m[1]
 	}
@@ -116,12 +118,16 @@ func (w *walk) do(args ...string) string {
 
 // skipSoakTimes advances running restorations until ctx ends. It stands in for the time that their stages take.
 func (w *walk) skipSoakTimes(ctx context.Context) {
+	advance := "/advance"
+	if w.team != nil {
+		advance += "?break_glass=true" // the plan requires approval to skip a stage, but not to wait for it
+	}
 	for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
 		var list api.RestorationList
 		w.fleet.do("GET", "/restorations?open=true", "", &list)
 		for _, r := range list.Restorations {
 			if r.State == "running" {
-				w.api("POST", "/restorations/"+r.ID+"/advance", because, nil) // another walk may have been first
+				w.api("POST", "/restorations/"+r.ID+advance, because, nil) // another walk may have been first
 			}
 		}
 	}
@@ -146,7 +152,7 @@ func (w *walk) step() {
 		}
 	}
 	if args[0] == "approvals" {
-		w.extra = min(w.extra+2, 4) // to approve the eval or the restoration, and to wait for it
+		w.extra = min(w.extra+2, 3) // to approve the eval or the restoration, and to wait for it
 	}
 	w.do(args...)
 	if args[0] == "postmortems" { // what follows is writing
@@ -253,8 +259,7 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 			a, b := walker(t, f, fmt.Sprint("a-", ahead)), walker(t, f, fmt.Sprint("b-", ahead))
 			a.races, b.races = true, true
 			a.do(report...)
-			a.step()
-			a.step()
+			a.follow("andon incidents status") // the correction is applied
 			b.next = a.next
 			for range ahead {
 				if a.next != "" {
