@@ -117,7 +117,7 @@ func (sliceList) HasAddr(netip.Addr) bool { return false }
 
 func TestListOfNoDimension(t *testing.T) {
 	_, err := CompileWith([]Correction{block("c", Scope{Lists: []string{"l"}})}, Lists{"l": &testList{dimension: "models"}})
-	if err == nil || !strings.Contains(err.Error(), `compile correction "c": list "l" has entries of type "models", which lists do not support`) {
+	if err == nil || !strings.Contains(err.Error(), `correction "c" is invalid and cannot be enforced: list "l" has entries of type "models", which lists do not support`) {
 		t.Errorf("CompileWith: %v", err)
 	}
 }

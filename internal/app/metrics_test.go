@@ -70,10 +70,10 @@ func TestMetricsOfAnIncidentSurviveARestart(t *testing.T) {
 	if x := byName["exposure"].Worst[0]; x.Value != 3 || x.Note != "" || before.Exercises.Distributions[1].Count != 1 {
 		t.Errorf("exposure %+v, exercises %+v", x, before.Exercises)
 	}
-	if out := in.printed("metrics", "--since", "1d"); !strings.Contains(out, "wrong restrictions: 1 of 1 judged, over the threshold of 20 %") {
+	if out := in.printed("metrics", "--since", "1d"); !strings.Contains(out, "1 of 1 assessed, above the threshold of 20%") {
 		t.Error(out)
 	}
-	if out := in.printed("metrics", "verify"); !strings.Contains(out, "no probe") || !strings.Contains(out, "c-1") {
+	if out := in.printed("metrics", "verify"); !strings.Contains(out, "probes are not") || !strings.Contains(out, "c-1") {
 		t.Error(out)
 	}
 

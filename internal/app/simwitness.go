@@ -29,9 +29,9 @@ func RunSimWitness(ctx context.Context, listen string, logs []string, out io.Wri
 	}
 	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", listen)
 	if err != nil {
-		return fmt.Errorf("cannot start the simulated witness server, which co-signs the audit log: %w", err)
+		return fmt.Errorf("cannot start the simulated witness server, which cosigns the audit log: %w", err)
 	}
-	fmt.Fprintf(out, "The simulated witness server is running at http://%s\nTo have it co-sign the audit log, add this to the control plane's configuration:\n  control:\n    witnesses: [{url: \"http://%s\", key: %q}]\n", l.Addr(), l.Addr(), w.Key())
+	fmt.Fprintf(out, "The simulated witness server is running at http://%s\nTo have it cosign the audit log, add this to the control plane's configuration:\n  control:\n    witnesses: [{url: \"http://%s\", key: %q}]\n", l.Addr(), l.Addr(), w.Key())
 	srv := &http.Server{Handler: w, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: 30 * time.Second, WriteTimeout: 30 * time.Second}
 	return serveUntil(ctx, "witness", srv, l)
 }

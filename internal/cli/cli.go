@@ -53,6 +53,7 @@ func root(t *term.Command) *cobra.Command {
 	t.SetUpRoot(andon)
 	andon.SetHelpFunc(printHelp)
 	andon.Version = t.Version
+	andon.Flags().BoolP("version", "v", false, "print the version of this program")
 	andon.SetVersionTemplate(c.version())
 	return andon
 }

@@ -44,7 +44,7 @@ type settings struct {
 }
 
 var settingFlags = []struct{ flag, path, help string }{
-	{"data", "data", "folder for all persistent data"},
+	{"data", "data", "folder for all persistent data (default: from the configuration, or ./andon-data)"},
 	{"control-listen", "control.listen", "address on which the control plane serves its API and the console"},
 	{"gateway-listen", "gateway.listen", "address on which the gateway accepts requests"},
 	{"gateway-admin", "gateway.admin", "address of the gateway's health checks, metrics and emergency orders"},
@@ -128,7 +128,8 @@ func (c *command) gatewayCmd() *cobra.Command {
 }
 
 func (c *command) devCmd() *cobra.Command {
-	return c.daemonCmd("dev", "Start a local Andon with a simulated model provider", "",
+	return c.daemonCmd("dev", "Start a local Andon with a simulated model provider",
+		"  andon dev\n  andon dev --control-listen 127.0.0.1:7071 --gateway-listen 127.0.0.1:8090",
 		(*config.Config).Check, c.Daemons.Dev)
 }
 

@@ -51,7 +51,7 @@ func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
 	}
 
 	run("sign", "--key", key, "--stop", "L3", "--model", "sim-large", "--reason", "out of control", "--valid", "2h", "--for", "1d", "-f", file).
-		want(t, 0, "stop L3: model sim-large", "andon emergency send "+file)
+		want(t, 0, "Model sim-large stopped", "andon emergency send "+file)
 	e := open()
 	if c := e.Corrections[0]; len(correction.WithoutOlder(e.Corrections)) != 1 || c.Params.Level != "L3" || c.Scope.Models[0] != "sim-large" || c.Reason != "out of control" || c.ExpiresAt.Sub(noon).Hours() != 24 {
 		t.Errorf("signed %+v", c)
@@ -59,13 +59,13 @@ func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
 	if got := e.NotAfter.Sub(e.IssuedAt).Hours(); got != 2 {
 		t.Errorf("accepted for %v hours, want 2", got)
 	}
-	run("sign", "--key", key, "--kind", "access", "--params", `{"mode":"block"}`, "--org", "acme", "--key-id", "k-1", "--reason", "r", "-f", file).want(t, 0, "block: key k-1 of org acme")
+	run("sign", "--key", key, "--kind", "access", "--params", `{"mode":"block"}`, "--org", "acme", "--key-id", "k-1", "--reason", "r", "-f", file).want(t, 0, "k-1...acme...blocked")
 	if c := open().Corrections[0]; c.Params.Mode != "block" || c.Scope.Keys[0] != "k-1" {
 		t.Errorf("signed %+v", c)
 	}
-	run("sign", "--key", key, "--kind", "rate", "--params", `{"metric":"requests","limit":5,"window":"1m"}`, "--all", "--reason", "r", "-f", file).want(t, 0, "limit requests <=5/1m: everything")
+	run("sign", "--key", key, "--kind", "rate", "--params", `{"metric":"requests","limit":5,"window":"1m"}`, "--all", "--reason", "r", "-f", file).want(t, 0, "5 requests per minute in total")
 	run("sign", "--key", key, "--stop", "L3", "--model", "big", "--version", "2026-11-01", "--reason", "r", "-f", file).
-		want(t, 0, "stop L3: model big, version 2026-11-01", "has a fallback...--fallback none")
+		want(t, 0, "big", "2026-11-01", "stopped", "has a fallback...--fallback none")
 	if c := open().Corrections[0]; c.Scope.String() != "model big-2026-11-01" {
 		t.Errorf("signed %+v", c.Scope)
 	}
@@ -77,7 +77,7 @@ func TestEmergencySignNeedsNothingButTheKey(t *testing.T) {
 	}
 	run("sign", "--key", key, "--disable", "tools", "--all", "--reason", "r").want(t, 0, "payloadType")
 	runWith(t, term.Env{Args: []string{"emergency", "sign", "--key", key, "--correction", "-", "-f", file},
-		Stdin: strings.NewReader(`{"kind":"stop","params":{"level":"L4"},"scope":{"all":true},"reason":"r"}`)}).want(t, 0, "everything")
+		Stdin: strings.NewReader(`{"kind":"stop","params":{"level":"L4"},"scope":{"all":true},"reason":"r"}`)}).want(t, 0, "All models")
 
 	for _, tc := range []struct {
 		args []string

@@ -45,7 +45,7 @@ var commonFlags = map[string]string{
 func printHelp(cmd *cobra.Command, _ []string) {
 	text := helpText(cmd) + flagSection("Global flags:", visibleFlags(cmd.Root().PersistentFlags()))
 	if cmd.HasAvailableSubCommands() {
-		text += fmt.Sprintf("\nAdd --help to any command of %q to see its examples and flags.\n", cmd.CommandPath())
+		text += fmt.Sprintf("\nFor the examples and flags of a command, run: %s COMMAND --help\n", cmd.CommandPath())
 	}
 	fmt.Fprint(cmd.OutOrStdout(), text)
 }

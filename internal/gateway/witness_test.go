@@ -138,7 +138,7 @@ func TestGatewayVouchesForTheLedger(t *testing.T) {
 	p.mu.Unlock()
 	fillBook(t, b.log, 47, "a")
 	g, stop = p.launch(startSim(t), func(c *Config) { quick(c); c.Data = g.cfg.Data })
-	w = p.vouched(b, "a roll-back", alarm("it had 48 entries, and now 47"))
+	w = p.vouched(b, "a roll-back", alarm("from 48 entries to 47"))
 	if w.Shown == "" {
 		t.Error("no evidence")
 	}
@@ -164,7 +164,7 @@ func TestGatewaySeesTwoHistories(t *testing.T) {
 	for name, c := range map[string]struct {
 		entries int
 		want    string
-	}{"of one size": {10, "two histories of 10 entries"}, "of another size": {25, "two histories"}} {
+	}{"of one size": {10, "two conflicting versions with 10 entries"}, "of another size": {25, "two conflicting versions"}} {
 		t.Run(name, func(t *testing.T) {
 			p := newPlane(t)
 			b := p.keep(t)

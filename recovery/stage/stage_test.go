@@ -118,7 +118,7 @@ func TestGatesThatCouldHideMissingDataAreRefused(t *testing.T) {
 		"!has(signals.x)": `cannot use "has"`, "!('x' in signals)": `cannot use "in"`, "size(signals) == 0": "cannot use", "signals == {}": "needs a name in brackets",
 		"signals.all(k, signals[k] == 0)": "cannot use", "signals['a' + 'b'] == 0": "quoted string", "fnds == 0": "did you mean finds?", "served": "is a number",
 		"error_rate > 2 * before.error_rate": "decimal point", "under(finds, served, 1.0)": "between 0 and 1", "finds >": "column 8", "finds['x'] == 0": "is a single value",
-		`eval["a'b"]`: "use only ASCII", strings.Repeat("probes && ", 200) + "probes": "at most 1024",
+		`eval["a'b"]`: "use only ASCII", strings.Repeat("probes && ", 200) + "probes": "the limit is 1024",
 	} {
 		if _, err := Compile(text, Pass); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%.40s: %v, want %q", text, err, want)

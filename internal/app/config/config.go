@@ -97,8 +97,8 @@ type Control struct {
 	// logins and for links in alerts. By default, a joining gateway uses the address at which its join token was
 	// created.
 	URL string `yaml:"url"`
-	// External witness servers that co-sign the audit log, so that others can detect a rewritten history. By
-	// default, only your gateways co-sign it.
+	// External witness servers that cosign the audit log, so that others can detect a rewritten history. By
+	// default, only your gateways cosign it.
 	Witnesses []Witness `yaml:"witnesses"`
 	// Up to 16 webhooks that receive alerts. Add one to page your team, for example when a model is stopped.
 	Alerts []Alert `yaml:"alerts"`

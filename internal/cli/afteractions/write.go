@@ -82,6 +82,8 @@ func (c *command) actionCmd() *cobra.Command {
 			return term.Send(c.Command, cmd, http.MethodPost, path(args[0])+"/actions", x, func(a *api.CorrectiveAction) error {
 				if c.Printf("%s\n", document.Action(a)); afteraction.IsIdea(a) && a.Status == afteraction.ActionOpen {
 					c.Printf("Andon sends no reminders until this action item has an owner and a due date.\nnext: %s\n", words.Command("postmortems", "action", a.Review, a.ID, "--owner", "me", "--due", "14d"))
+				} else {
+					c.PrintNext(words.ShowPostmortem.On(a.Review).Command())
 				}
 				return nil
 			})

@@ -143,7 +143,7 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 			fmt.Fprintf(c.Stderr, "warning: Emergency orders cannot include the %s, so it will be missing from the audit log. To keep it, add it to the reason.\n", f.Label)
 		}
 	}
-	meant := one.Does() + ": " + one.Reaches()
+	meant := one.Title()
 	one.Scope.Models, one.Scope.Versions = modelsAndVersions(one.Scope.Models, one.Scope.Versions)
 	one.Needs = append(correction.NeedsOf(&one), correction.NeedsVerifiedLists)
 	plain, beyond := correction.StandIn(&one, nil)

@@ -20,6 +20,7 @@ import (
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
 	"andon/internal/lib/textfile"
+	"andon/internal/lib/words"
 )
 
 // command is one command of this package.
@@ -215,6 +216,8 @@ func (c *command) followRun(ctx context.Context, method, at string, body any) er
 	if people {
 		if c.printVerdict(&v); v.Holds == evaluation.Yes {
 			c.Next(ctx, v.Incident)
+		} else {
+			c.PrintNext(words.ShowEval.On(v.ID).Command())
 		}
 	} else if err := c.JSON(raw); err != nil {
 		return err

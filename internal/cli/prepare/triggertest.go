@@ -80,7 +80,7 @@ func (c *command) printTriggerTest(t *api.TriggerTest, shown int) {
 			c.Printf("    %s\n", scope)
 		}
 	case t.Total > 0 && t.Why != "":
-		c.Printf("  The trigger could not have applied corrections automatically, because %s.\n", t.Why)
+		c.Printf("  In this replay of past data, the trigger would not have restricted traffic automatically, because %s.\n", t.Why)
 	}
 }
 

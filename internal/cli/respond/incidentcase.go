@@ -282,7 +282,7 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 	row("Status", words.Join(", ", words.Capital(v.Status), string(v.Severity)))
 	row("Incident", v.Incident)
 	if v.Key != nil {
-		row("Grouping", v.Key.String())
+		row("Signals from", v.Key.String())
 	}
 	if v.Follows != "" {
 		row("Previous case", v.Follows)

@@ -205,10 +205,10 @@ func (c *command) propose(ctx context.Context, cl *term.Client, s *situation) er
 		sh.line("The plan has a playbook for this threat: %s", words.Command("playbooks", "show", name))
 	}
 	sh.line("Nothing has changed.")
+	sh.line("hint: For more targeted suggestions, name the callers, or add --pattern (a filter), --tool or --good-version (a rollback).")
 	if len(l.Proposals) > 0 && l.Proposals[0].Correction.Kind != correction.Stop && !l.Proposals[0].Wider {
+		sh.line("The first suggestion is the least disruptive. After you apply it, check that the problem has stopped.")
 		sh.line("next: %s", l.Proposals[0].Command)
-	} else {
-		sh.line("hint: For narrower suggestions, name the callers, or add --pattern, --tool or --good-version.")
 	}
 	return sh.flush()
 }

@@ -29,7 +29,7 @@ func (c *command) printRestorePreview(v *api.Restoration) {
 	}
 	term.Table(c.Stdout, rows)
 	c.printGates(v)
-	c.Printf("Until it passes, a stage also closes after %s without gateway data or the control plane.\n", v.Unwatched)
+	c.Printf("Until it passes, a stage also restricts access again after %s without gateway data or the control plane.\n", v.Unwatched)
 	c.Printf("The stages come from %s.\n", v.Source)
 	for _, t := range v.Traffic {
 		c.Printf("%s\n", t.Says)
@@ -90,7 +90,7 @@ func (c *command) printGates(v *api.Restoration) {
 			c.Printf("%s passes if this is true: %s\n", subject, x.Pass)
 		}
 		if x.Breach == stage.DefaultBreach {
-			c.Printf("%s closes after 5 %s matches, or after 5 errors with an error rate above 20%%.\n", subject, matches)
+			c.Printf("%s restricts access again after 5 %s matches, or after 5 errors with an error rate above 20%%.\n", subject, matches)
 		} else {
 			c.Printf("%s closes as soon as this is true: %s\n", subject, x.Breach)
 		}

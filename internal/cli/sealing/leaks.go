@@ -75,7 +75,7 @@ func (c *command) leakWithdrawCmd() *cobra.Command {
 				return err
 			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/leaks/"+url.PathEscape(args[0])+"/withdraw", body, func(l *custody.Leak) error {
-				c.Printf("Withdrew leak record %s. The copy stays in the inventory of any custody record that lists it.\n", l.ID)
+				c.Printf("Withdrew leak record %s. If the model is being sealed or destroyed, this copy of its weights is still listed there.\n", l.ID)
 				return nil
 			})
 		},

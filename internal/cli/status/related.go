@@ -156,7 +156,11 @@ const shownTraits = 12
 
 func (c *command) printRelated(v *api.RequestList) {
 	like := v.Like
-	c.Printf("Found %s related to %s since %s, among at least %s.\n", term.Plural(like.Others, "other caller"), cmp.Or(like.Like, "the text"), c.Clock(like.Since), term.Plural(like.Known, "caller"))
+	among := ""
+	if like.Known > 0 {
+		among = ", among at least " + term.Plural(like.Known, "caller")
+	}
+	c.Printf("Found %s related to %s since %s%s.\n", term.Plural(like.Others, "other caller"), cmp.Or(like.Like, "the text"), c.Clock(like.Since), among)
 	if len(like.Traits) > 0 {
 		rows := [][]string{{"CALLERS", "DISTINCTIVE", "TRAIT"}}
 		for _, t := range like.Traits[:min(len(like.Traits), shownTraits)] {

@@ -45,7 +45,7 @@ func ToRatify(r *api.Ratification, id string, now time.Time) string {
 func (c *Command) PrintAct(a *Act) {
 	state := words.DescribeApprovalState(a.State)
 	c.Printf("Approval request %s (%s): %s\n", a.ID, state, a.Says)
-	c.Printf("  Requested by %s %s: %s\n", c.Person(a.AskedBy), Until(a.AskedAt, c.Now()), a.Reason)
+	c.Printf("  Requested by %s (%s): %s\n", c.Person(a.AskedBy), Until(a.AskedAt, c.Now()), a.Reason)
 	if c.PrintChanges(a.Changes); len(a.Changes) > shownChanges {
 		c.Printf("    To see the remaining changes (%d): andon approvals show %s -o json\n", len(a.Changes)-shownChanges, a.ID)
 	}

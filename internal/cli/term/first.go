@@ -33,7 +33,7 @@ To list all commands, run: andon --help
 // rootExamples are the examples in andon --help.
 const rootExamples = `  andon status
   andon block user=u-17 --for 2h --preview
-  andon c-12`
+  andon c-12                  # shows the record with this ID`
 
 // addFirstPage makes andon and andon help print the first page, and andon help --all everything.
 func (c *Command) addFirstPage(root *cobra.Command) {

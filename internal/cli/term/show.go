@@ -74,7 +74,7 @@ func (c *Command) showAny(ctx context.Context, root *cobra.Command, id string) e
 		all = []kind{{"request", "explain"}}
 	}
 	if all == nil {
-		return Usagef("andon c-12", "%q is not the ID of a record.", id)
+		return Usagef("andon status", "%q is not an ID. An ID has a prefix and a number, such as i-7 for an incident.", id)
 	}
 	found := map[string]jsontext.Value{}
 	var denied error

@@ -88,7 +88,7 @@ func likeCommands(cmd *cobra.Command, name string) []string {
 // guessedVerbs maps verbs that users try below a noun to the verb that Andon has.
 var guessedVerbs = map[string]string{
 	"new": "create", "open": "create", "get": "show", "view": "show", "describe": "show", "edit": "update",
-	"delete": "revoke", "rm": "revoke", "remove": "revoke", "deny": "decline", "exempt": "except",
+	"delete": "revoke", "rm": "revoke", "remove": "revoke", "deny": "decline", "resolve": "status", "exempt": "except",
 }
 
 // resembles reports whether a typed word is the beginning or a misspelling of a name, and not its opposite.

@@ -70,7 +70,7 @@ func TestATextIsReadAsItIsMeant(t *testing.T) {
 		"a web page":                {"\n<!DOCTYPE html>\n<p>502</p>\n", Format{}, "", "web page"},
 		"JSON":                      {`{"error":"not found"}`, strict, "", "JSON"},
 		"a spreadsheet":             {"PK\x03\x04\x14\x00\x00", strict, "", "CSV UTF-8"},
-		"Windows-1252":              {"user-1\nM\xfcller\n", strict, "", "line 2: byte 0xfc is not UTF-8: the file looks like Windows-1252"},
+		"Windows-1252":              {"user-1\nM\xfcller\n", strict, "", "line 2: byte 0xfc is not UTF-8, and the file looks like Windows-1252"},
 		"each line, as it is asked": {"user-1\nuser-2\nuser-3", Format{Lines: true}, "", ""},
 	} {
 		s, r, err := Load("users", strings.NewReader(c.text), Options{Format: c.format})

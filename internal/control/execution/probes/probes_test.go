@@ -229,7 +229,7 @@ func TestAFaultIsFoundWhileACorrectionIsInForce(t *testing.T) {
 	if w := overview.Waiting[0]; w.Kind != "probe" || w.ID != id || w.Do != v.Next.Command || overview.Corrections[0].Verified.State != verdict.Ineffective {
 		t.Errorf("the overview begins with %+v", w)
 	}
-	if i := ask[api.Incident](in, "GET", "/incidents/"+incident, nil); i.Corrections[0].Verified != verdict.Ineffective || !strings.Contains(string(must(json.Marshal(i))), stronger) {
+	if i := ask[api.Incident](in, "GET", "/incidents/"+incident, nil); i.Corrections[0].Verified != verdict.Ineffective || !strings.Contains(string(must(json.Marshal(i))), "andon corrections suggest") {
 		t.Errorf("the incident: %+v", i)
 	}
 

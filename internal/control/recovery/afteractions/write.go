@@ -115,7 +115,7 @@ func checkEvidence(s *state.State, op *state.Operator, evidence string) error {
 	case regression != nil && (regression.Incident == "" || b.Sees(reader, b.Incident(regression.Incident))):
 	case err == nil && (u.Scheme == "https" || u.Scheme == "http") && u.Host != "" && u.User == nil && !strings.Contains(evidence, " "):
 	default:
-		return api.BadField("evidence", field.Quote(evidence)+" is not valid evidence for an action item. Use a plan version such as plan:3, the ID of an existing drill, eval or case, or an HTTP(S) URL without a password.")
+		return api.BadField("evidence", field.Quote(evidence)+" is not valid evidence for an action item. Use plan:N for a version of the plan that you have applied, the ID of an existing drill, eval or case, or an HTTP(S) URL without a password.")
 	}
 	return nil
 }
