@@ -92,7 +92,7 @@ func (c *command) printGates(v *api.Restoration) {
 		if x.Breach == stage.DefaultBreach {
 			c.Printf("%s restricts access again after 5 %s matches, or after 5 errors with an error rate above 20%%.\n", subject, matches)
 		} else {
-			c.Printf("%s closes as soon as this is true: %s\n", subject, x.Breach)
+			c.Printf("%s restricts access again as soon as this is true: %s\n", subject, x.Breach)
 		}
 	}
 }
