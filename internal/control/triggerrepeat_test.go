@@ -37,6 +37,7 @@ func TestAbsence_RepeatedAlertIsPresent(t *testing.T) {
 			}
 			if w.sendWatchdog(1); i == 3 {
 				w.restart()
+				w.triggers() // Count before the clock moves, or the next 40 minutes are excused as downtime.
 			}
 		}
 		w.clock.advance(61 * time.Minute)

@@ -77,11 +77,12 @@ func (s *summary) add(records []Record, c *commit) {
 	var t *Tally
 	for i := range records {
 		r := &records[i]
-		if s.Last, s.From = r.N, earlier(s.From, r.At); r.isCopy() {
-			continue
-		}
+		s.Last, s.From = r.N, earlier(s.From, r.At)
 		if t == nil || t.Type != r.Type || t.Source != r.Source {
 			t = s.tally(r.Type, r.Source)
+		}
+		if r.isCopy() { // It is not counted, but its empty tally lets a search by type find this file.
+			continue
 		}
 		late := r.At.Sub(r.ObservedAt).Milliseconds()
 		one := Tally{Gateway: r.Gateway() != "", Marked: r.Marking != nil && r.Marking.Need != nil, Signals: 1, Count: r.Count, LastAt: r.At, MinLate: late, MaxLate: late}
