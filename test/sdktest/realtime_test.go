@@ -58,7 +58,7 @@ func TestRealtimeByTheSDK(t *testing.T) {
 	if said.Text != "Quietly, the tide comes in." || said.Tokens == 0 {
 		t.Errorf("said: %+v", said)
 	}
-	if failed.Code != "andon_correction" || failed.Type != "andon_correction" || !strings.Contains(failed.Message, "(correction c-") {
+	if failed.Code != "andon_correction" || failed.Type != "andon_correction" || !strings.Contains(failed.Message, "(correction e-") {
 		t.Errorf("error: %+v", failed)
 	}
 	if end.Code != 4503 || !strings.HasPrefix(end.Message, "andon_correction ") {
