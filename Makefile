@@ -13,10 +13,10 @@ UNOPTIMIZED := $(addprefix andon/,api authority cmd packaging plan playbook reco
 	$(addprefix andon/internal/,app cli console control domain/people domain/preparation domain/monitoring domain/execution domain/recovery) \
 	$(addprefix github.com/,antlr4-go go-jose goccy google/go-cmp nats-io oschwald prometheus santhosh-tekuri) \
 	cel.dev go.yaml.in google.golang.org go
-test test-slow test-sdks test-real golden lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
+test test-slow test-sdks test-real golden docs screenshots lint check: export GOFLAGS += $(foreach top,$(UNOPTIMIZED),'-gcflags=$(top)/...=-N -l -dwarf=false')
 
 .DEFAULT_GOAL := help
-.PHONY: help run demo build install dist test test-slow test-sdks test-real test-long test-packages golden shots suites agents lint check bench soak fuzz
+.PHONY: help run demo build install dist test test-slow test-sdks test-real test-long test-packages golden docs screenshots shots suites agents lint check bench soak fuzz
 
 help: ## list the targets
 	@awk -F':.*## ' '/^[a-z-]+:.*## /{printf "  make %-13s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
@@ -24,7 +24,7 @@ help: ## list the targets
 run: build ## control plane, gateway, ledger, bus and a simulated provider in one process
 	@exec ./bin/andon dev
 
-demo: build ## one incident from the first signal to the review, in under a minute
+demo: build ## one incident from the first signal to the postmortem, in under a minute
 	@exec ./bin/andon demo
 
 build: ## build bin/andon
@@ -74,6 +74,13 @@ GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTe
 golden: ## rewrite the golden files, which hold the wording that tests expect; review the result with git diff
 	@GO="$(GO)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(GOLDEN_PACKAGES)" sh .ci/test.sh -short -timeout 12m -update
 
+docs: ## rewrite the generated pages in docs/reference
+	@$(GO) test -vet=off -count=1 -run '^TestReference_' ./internal/app ./internal/app/config ./internal/cli ./plan -update
+
+screenshots: ## follow the tutorial in a browser, and retake the pictures in docs/images
+	@sh .ci/want.sh $(BROWSER)
+	@$(GO) test -vet=off -tags slow -count=1 -timeout 20m -run '^TestTutorial_WorksAsWritten$$' ./internal/app -update
+
 test-packages: ## installs the deb, a clone and the image's files on clean roots, and uses them there; needs root
 	@GO="$(GO)" sh .ci/test-packages.sh
 
@@ -97,7 +104,7 @@ lint: ## staticcheck over code and tests, of the version in tools/go.mod; takes 
 check: ## what CI runs: formatting, vet, lint, test, test-slow, test-sdks, and a tree that stays clean
 	@GO="$(GO)" sh .ci/check.sh
 
-bench: ## the benchmarks of docs/benchmarks.md, next to nginx and HAProxy; options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) AGAINST=COMMIT (compares with an older build)
+bench: ## the benchmarks of docs/reference/benchmarks.md, next to nginx and HAProxy; options: ONLY=small,block QUICK=1 PROFILE=DIR PEERS=1 (also LiteLLM and Portkey) AGAINST=COMMIT (compares with an older build)
 	@sh .ci/want.sh nginx=nginx-light haproxy=haproxy
 	@$(GO) run ./test/bench $(if $(QUICK),-quick) $(if $(ONLY),-only "$(ONLY)") $(if $(PROFILE),-cpuprofile "$(PROFILE)") $(if $(PEERS),-peers) $(if $(filter exposed,$(PEERS)),-expose-portkey) $(if $(AGAINST),-against "$(AGAINST)")
 

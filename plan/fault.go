@@ -31,6 +31,7 @@ func (p Position) String() string {
 // over all files, as in the Plan. For a list or a map it is the position of the field's name.
 // It is zero if the plan was not read from files.
 func (p *Plan) Pos(path string) Position {
+	path = p.respellPath(path)
 	for {
 		if at, ok := p.places[path]; ok || path == "" {
 			return Position(at.Position)
@@ -52,7 +53,11 @@ type Fault struct {
 
 // Error returns "file:line:column: path: detail; did you mean …? allowed: …".
 func (f *Fault) Error() string {
-	return (&yamlfile.Fault{Position: yamlfile.Position(f.Position), Path: f.Path, Detail: f.Detail, Allowed: f.Allowed, Near: f.Near}).Error()
+	detail := f.Detail
+	if f.Near != "" || len(f.Allowed) > 0 {
+		detail = strings.TrimSuffix(detail, ".") // The sentence continues.
+	}
+	return (&yamlfile.Fault{Position: yamlfile.Position(f.Position), Path: f.Path, Detail: detail, Allowed: f.Allowed, Near: f.Near}).Error()
 }
 
 // Faults lists everything that is wrong with a plan, in the order of the files; at most 100. As
@@ -98,7 +103,7 @@ func (fs *faults) err() error {
 	})
 	if fs.more > 0 {
 		last := &fs.list[len(fs.list)-1]
-		last.Detail += fmt.Sprintf(" (and %d more faults, which are not listed)", fs.more)
+		last.Detail += fmt.Sprintf(" (and %d more errors, which are not listed)", fs.more)
 		fs.more = 0
 	}
 	return fs.list

@@ -8,6 +8,8 @@ import (
 )
 
 // Words describes a step in one line: "stop L3: model sim-large".
+//
+// Only the text of a correction may change. CACAO exports contain the others, and an import compares them.
 func (s *Step) Words() string {
 	switch {
 	case s.Correction != nil:
@@ -37,7 +39,7 @@ func (e *Event) Words(kind string) string {
 	}
 	_, text, _ := strings.Cut(strings.ReplaceAll(kind, "_", " "), ".")
 	if kind == GapDecided {
-		text = "decided about the temporary containment"
+		text = "decided what happens to the temporary containment"
 	}
 	if e.Step != "" {
 		text += " " + strconv.Quote(e.Step)
@@ -48,17 +50,9 @@ func (e *Event) Words(kind string) string {
 	return text
 }
 
-// CorrectionWords describes a correction in one line, a limit or clamp with its numbers, and
-// with its exceptions, share and mode.
+// CorrectionWords says what a step with this correction will do: "block organization acme".
 func CorrectionWords(c *correction.Correction) string {
-	what := c.Act()
-	if c.Params.Limit != nil || len(c.Params.Clamp) > 0 {
-		what = c.Does()
-	}
-	if c.Mode == correction.Shadow {
-		what += " in shadow mode"
-	}
-	return what + ": " + c.Reaches()
+	return c.DescribeEffect(correction.ListSize{}).Imperative
 }
 
 // Taker says who carries out the step when it is ready: the run itself, the clock, or people.

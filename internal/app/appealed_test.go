@@ -54,7 +54,7 @@ func TestARemovalTakesAUserOffAListInEverySpelling(t *testing.T) {
 		in.callAs(user, 200)
 	}
 	in.callAs("other", 403)
-	in.says(in.printed("list", "remove", "campaign", "~0000000000000001", "--reason", "r", "-o", "json"), "still_listed", "andon list remove campaign")
+	in.says(in.printed("list", "remove", "campaign", "~0000000000000001", "--reason", "r", "-o", "json"), "still_listed", "andon callers lists remove campaign")
 }
 
 func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
@@ -74,7 +74,7 @@ func TestOneUserIsTakenOutOfABlockOfSeveral(t *testing.T) {
 	if next.State != "active" || next.Revision != was.Revision+1 || next.Reason != was.Reason || !next.AppliedAt.Equal(was.AppliedAt) || len(next.Scope.Users) != len(was.Scope.Users)-1 {
 		t.Errorf("one order has to change its users, and nothing else: %+v", next)
 	}
-	in.says(in.printed("corrections", "c-1"), "user eve taken out of the scope: a namesake")
+	in.says(in.printed("corrections", "c-1"), "user eve removed from the scope: a namesake")
 	in.says(in.printed("openc2"), `"users_out":["eve"]`)
 	in.printed("restore", "--revision", strconv.FormatUint(was.Revision, 10), "--reason", "r")
 	in.callAs("eve", 403)
@@ -133,8 +133,8 @@ func TestAUserWhoLeftTheScopeIsStillReachedByLinks(t *testing.T) {
 	in.command(in.a.OperatorToken, http.MethodPost, "/keys", `{"org":"globex","user":"ann","attributes":["device=d-1"]}`, nil)
 	in.command(in.a.OperatorToken, http.MethodPost, "/corrections", `{"kind":"access","params":{"mode":"block","linked":["device"]},"scope":{"users":["ann","bob"]},"reason":"r"}`, nil)
 	in.says(in.printed("except", "c-1", "key=k-1", "--preview"), "served again: key k-1")
-	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--preview"), "andon links c-1")
-	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--reason", "r", "-o", "json"), "still_refused", "andon links c-1")
+	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--preview"), "andon corrections links c-1")
+	in.says(in.printed("except", "c-1", "user=ann", "--from-scope", "--reason", "r", "-o", "json"), "still_refused", "andon corrections links c-1")
 }
 
 func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
@@ -157,7 +157,7 @@ func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
 	in.callAs("dora", 403)
 	in.says(in.standing(reference), `"pending":true`)
 
-	in.says(in.loadUsers("third", "Dora", "x"), "warning:", a.ID, "andon list remove third")
+	in.says(in.loadUsers("third", "Dora", "x"), "warning:", a.ID, "andon callers lists remove third")
 	if out := in.loadUsers("third", "Dora", "x", "y"); strings.Contains(out, a.ID) {
 		t.Errorf("the list had the user before: %s", out)
 	}
@@ -165,9 +165,9 @@ func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
 	in.printed("list", "remove", "unrelated", a.Call.User, "--reason", "r")
 
 	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
-	in.says(in.printed("status"), "andon list remove second")
+	in.says(in.printed("status"), "andon callers lists remove second")
 	in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/lists/second/remove", tokens["lead-1"], `{"entries":["dora"],"reason":"appeal `+a.ID+`"}`)
-	if out := in.printed("status"); strings.Contains(out, "andon list remove") {
+	if out := in.printed("status"); strings.Contains(out, "andon callers lists remove") {
 		t.Errorf("what waits is proposed again: %s", out)
 	}
 	in.says(in.printed("appeals", "show", a.ID), "andon approvals show a-1")
@@ -179,7 +179,7 @@ func TestAnOverturnedAppealIsFollowedUntilItsCallerIsServed(t *testing.T) {
 
 	_, _, whole := in.do(http.MethodGet, in.a.ControlURL()+"/api/v1/ledger/export", admin, "")
 	_, out := offline(t, "ledger", "read", writeTemp(t, "export.jsonl", whole), "--public-key", in.a.cfg.Layout().LedgerKey()+".pub", "--about", a.ID, "-o", "json")
-	if in.says(out, "list first, 1 entry removed", "list second, 1 entry removed", "approval.given"); strings.Contains(out, "unrelated") {
+	if in.says(out, "list first had 1 entry removed", "list second had 1 entry removed", "approval.given"); strings.Contains(out, "unrelated") {
 		t.Error(out)
 	}
 }
@@ -199,7 +199,7 @@ func TestAListOfRelatedCallersWarnsOfOverturnedAppeals(t *testing.T) {
 	call("dora")
 	like := []string{"requests", "--like", call("fritz"), "--by", "tools", "--common"}
 	in.recorded("model=sim-small", 3)
-	in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "org acme", "andon list remove again")
+	in.says(in.printed(append(like, "--make-list", "again", "--reason", "r")...), a.ID, "organization acme", "andon callers lists remove again")
 
 	// The user of that name in another org has not appealed.
 	var globex struct {
@@ -229,14 +229,14 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 	in.printed("incident", "open", "a campaign", "--severity", "SEV-4")
 	in.loadUsers("campaign", "dora")
 	in.printed("block", "--list", "campaign", "org=acme", "--incident", "i-1", "--reason", "r")
-	if out := in.printed("requests", "--like", "i-1"); strings.Count(out, "(the subject)") != 1 {
+	if out := in.printed("requests", "--like", "i-1"); strings.Count(out, "(start of the search)") != 1 {
 		t.Error(out)
 	}
 
 	// After a lift, gateways no longer know whom a block has reached.
 	in.printed("block", "user=emil", "org=acme", "--reason", "r")
 	in.printed("lift", "c-1", "c-2", "--reason", "r")
-	if out := in.printed("requests", "--like", "c-2"); strings.Count(out, "(the subject)") != 1 {
+	if out := in.printed("requests", "--like", "c-2"); strings.Count(out, "(start of the search)") != 1 {
 		t.Error(out)
 	}
 	in.says(in.fetch("/requests?like=c-1"), "not_found", "--correction c-1 --callers")
@@ -252,7 +252,7 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 	in.printed("lift", "c-3", "--reason", "r")
 	call(200)
 	in.recorded("model=sim-small", 5)
-	if out := in.printed("requests", "--like", "c-3"); strings.Count(out, "(the subject)") != 1 {
+	if out := in.printed("requests", "--like", "c-3"); strings.Count(out, "(start of the search)") != 1 {
 		t.Error(out)
 	}
 }
@@ -260,7 +260,7 @@ func TestTheSubjectOfAnIncidentIsItsListAndNotTheWholeOrg(t *testing.T) {
 // An entry of a list matches its name in every org, and an appeal is about one.
 func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
 	t.Parallel()
-	const others = "in orgs other than acme"
+	const others = "in organizations other than acme"
 	in := install(t)
 	for _, list := range []string{"own", "all"} {
 		in.loadUsers(list, "dora", "emil", "other")
@@ -288,7 +288,7 @@ func TestARemovalAfterAnAppealSaysWhomItIsAbout(t *testing.T) {
 	tokens := in.team(func(p *plan.Plan) { p.Authority = nil }, map[string]string{})
 	_, _, answer := in.do(http.MethodPost, in.a.ControlURL()+"/api/v1/lists/all/remove", tokens["lead-1"], `{"entries":["`+a.Call.User+`"],"reason":"r"}`)
 	in.says(answer, "other_orgs")
-	in.says(in.printed("approvals", "show", "a-1"), a.Call.User, "appeal "+a.ID+", org acme, key "+a.Call.Key, "andon requests", others)
+	in.says(in.printed("approvals", "show", "a-1"), a.Call.User, "appeal "+a.ID+", organization acme, API key "+a.Call.Key, "andon requests", others)
 }
 
 func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
@@ -306,7 +306,7 @@ func TestAListOfSeveralOrgsWarnsOfEqualNames(t *testing.T) {
 	call(globex.Secret)
 	like := call(in.d.CallerKey)
 	in.recorded("model=sim-small", 2)
-	in.says(in.printed("requests", "--like", like, "--by", "tools", "--common", "--make-list", "found", "--reason", "r"), "2 orgs", "--org")
+	in.says(in.printed("requests", "--like", like, "--by", "tools", "--common", "--make-list", "found", "--reason", "r"), "2 organizations", "--org")
 }
 
 func TestANewCorrectionWarnsOfOverturnedAppeals(t *testing.T) {
@@ -324,13 +324,13 @@ func TestANewCorrectionWarnsOfOverturnedAppeals(t *testing.T) {
 			t.Errorf("%s: %d %s", scope, status, answer)
 		}
 	}
-	in.says(in.printed("block", "--list", "found", "org=acme", "--reason", "r"), a.ID, "andon list remove found")
-	in.says(in.printed("block", "user=dora,fritz", "--reason", "r"), a.ID, "andon except c-3")
+	in.says(in.printed("block", "--list", "found", "org=acme", "--reason", "r"), a.ID, "andon callers lists remove found")
+	in.says(in.printed("block", "user=dora,fritz", "--reason", "r"), a.ID, "andon corrections except c-3")
 }
 
 func TestAnAppealOfAListedKeyDoesNotSpareItsListedUsers(t *testing.T) {
 	t.Parallel()
-	for keys, want := range map[string]string{"k-1\nk-2": "remove key k-1 from the list keys", "k-1": "again without that list"} {
+	for keys, want := range map[string]string{"k-1\nk-2": "remove key k-1 from the list keys", "k-1": "without the list keys"} {
 		in := install(t)
 		in.loadUsers("users", "dora", "emil")
 		in.printed("list", "load", "keys", writeTemp(t, "keys.txt", keys), "--dimension", "keys", "--reason", "r")

@@ -31,11 +31,11 @@ func TestRowsStayUnderTheFocus(t *testing.T) {
 	b.do(chromedp.KeyEvent("j"))
 	block("globex")
 	b.do(chromedp.WaitVisible(chromedp.Search(`//*[@id='news']/button[.='1 new']`)))
-	if first := evaluate[string](b, `document.activeElement.textContent + "/" + document.querySelectorAll("main tbody tr").length`); first != "Blocked: org initech/1" {
+	if first := evaluate[string](b, `document.activeElement.textContent + "/" + document.querySelectorAll("main tbody tr").length`); first != "Organization initech blocked/1" {
 		t.Errorf("the focus is on %q", first)
 	}
 	b.do(chromedp.Click(chromedp.CSS("#news button")))
-	b.reads("Blocked: org globex")
+	b.reads("Organization globex blocked")
 
 	b.do(chromedp.KeyEvent("/"), chromedp.WaitVisible(chromedp.CSS("dialog input")), chromedp.KeyEvent(kb.Escape), chromedp.WaitNotPresent(chromedp.CSS("dialog")))
 	b.do(chromedp.Click(chromedp.CSS("a.find")), chromedp.WaitVisible(chromedp.CSS("dialog input")), chromedp.KeyEvent("gw-1"))
@@ -168,7 +168,7 @@ func TestTheCommandOfTheStopPageFollowsTheForm(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/incidents", `{"title":"wrong doses","subject":{"models":["sim-large"]}}`, nil)
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
 	b.open("/stop?model=sim-large&incident=i-1&rung=5&for=30m")
-	const command = "andon propose unknown model=sim-large --incident i-1 --apply 5"
+	const command = "andon corrections suggest unknown model=sim-large --incident i-1 --apply 5"
 	b.reads(command + " --for 30m --reason")
 	evaluate[bool](b, `(document.querySelector("[name=fallback5][value=none]").click(), document.querySelector("[name=for][value='2h']").click(), true)`)
 	b.types("#why", "it's wrong")

@@ -90,7 +90,7 @@ func TestTheCommandLineLeadsFromACaseToTheBlock(t *testing.T) {
 	in.says(in.printed("cases", "show", "t-1"), "c-1", block)
 	in.says(in.printed("incident", "show", "i-1"), "c-1", block)
 
-	in.says(in.printed("block", "key=k-2", "--reason", "misuse"), "andon incident describe i-1 --correction c-2")
+	in.says(in.printed("block", "key=k-2", "--reason", "misuse"), "andon incidents update i-1 --correction c-2")
 	in.expect("another model", 403, secret, "sim-small")
 	in.printed("incident", "describe", "i-1", "--correction", "c-2")
 	if got := in.printed("incident", "show", "i-1"); strings.Contains(got, block) {
@@ -111,10 +111,10 @@ func TestACaseIsNotAnsweredByTakingUnusedTools(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"misuse","source":"monitor","title":"odd answers","subject":{"models":["sim-large"],"orgs":["initech"]}}`, nil)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
 	const page = "/stop?case=t-1&threat=tool_misuse&model=sim-large&org=initech"
-	if got := v.opens(page + "&rung=1").preselected(); !strings.Contains(got, "tools") {
+	if got := v.opens(page + "&rung=1").preselected(); !strings.Contains(got, "Disable code execution") {
 		t.Errorf("the first proposal is %q", got)
 	}
-	if got := v.opens(page).preselected(); strings.Contains(got, "Take away") {
+	if got := v.opens(page).preselected(); strings.Contains(got, "Disable") {
 		t.Errorf("%q is chosen, which reaches no call", got)
 	}
 }

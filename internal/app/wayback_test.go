@@ -36,7 +36,7 @@ func TestTheNextStepOfAnIncidentSkipsNoStage(t *testing.T) {
 	var seen api.Overview
 	in.command(lead, "GET", "/overview", "", &seen)
 	for _, item := range seen.Waiting {
-		if strings.HasPrefix(item.Do, "andon approve") != (item.Kind == "approval") {
+		if strings.HasPrefix(item.Do, "andon approvals approve") != (item.Kind == "approval") {
 			t.Errorf("only the request itself waits for an approval: %+v", item)
 		}
 	}
@@ -48,7 +48,7 @@ func TestTheNextStepOfAnIncidentSkipsNoStage(t *testing.T) {
 	if c := v.Approval.Changes[0]; !strings.Contains(c.Now, "1h") || !strings.Contains(c.Then, "2h") {
 		t.Errorf("approvers do not see the open stage as it is: %+v", c)
 	}
-	in.refuses("POST", "/restorations/rs-1/resume", `{"reason":"shorter","steps":[{"who":{"orgs":["acme"]},"soak":"90m"},{"share":1}]}`, "you can run andon approvals withdraw "+v.Approval.ID)
+	in.refuses("POST", "/restorations/rs-1/resume", `{"reason":"shorter","steps":[{"who":{"orgs":["acme"]},"soak":"90m"},{"share":1}]}`, "you must withdraw it first: andon approvals withdraw "+v.Approval.ID)
 	in.post("/restorations/rs-1/abort", because)
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.Approval == nil })
 }

@@ -15,13 +15,13 @@ const retentionAnswer = `{"clock":{"state":"in_doubt","why":"the record's time l
 func TestRetention(t *testing.T) {
 	t.Parallel()
 	f := newFake(t).on("GET /retention", 200, retentionAnswer)
-	f.run(t, "retention").wantGolden(t, 0, "(A 1)", "and 7 more")
+	f.run(t, "retention").wantGolden(t, 0, "(A 1)", "7 more records")
 	f.run(t, "retention", "-o", "json").want(t, 0, `"held_by":"legal hold lh-1"`)
 	f.run(t, "retention", "x").wantGolden(t, 2)
 
 	const hold = `{"id":"lh-1","of":"i-7","reason":"claim","by":"op-1","at":"2026-11-01T00:00:00Z","entry":9}`
 	f.on("POST /retention/holds", 201, hold).on("POST /retention/holds/lh-1/release", 200, hold).on("POST /retention/clock", 200, `{"state":"sound","now":"2026-11-23T12:00:00Z"}`)
-	f.run(t, "retention", "hold", "i-7", "--reason", "claim").wantGolden(t, 0, "andon retention release lh-1")
+	f.run(t, "retention", "hold", "i-7", "--reason", "claim").wantGolden(t, 0, "andon ledger retention release lh-1")
 	f.run(t, "retention", "release", "lh-1", "--reason", "settled").wantGolden(t, 0)
 	f.run(t, "retention", "release", "lh-1").want(t, 2, "--reason is required")
 	f.run(t, "retention", "clock", "noon", "--reason", "r").wantGolden(t, 2)

@@ -65,7 +65,7 @@ func TestTheSameCorrectionAgainNamesTheFirst(t *testing.T) {
 		t.Errorf("after a lift: %s", got)
 	}
 	if p := w.bad(422, "invalid_field", "POST", "/corrections/c-1/except", `{"except":{"orgs":["globex"]},"reason":"r"}`); strings.Contains(p.Detail, "--except") {
-		t.Errorf("andon except has no such flag: %s", p.Detail)
+		t.Errorf("andon corrections except has no such flag: %s", p.Detail)
 	}
 }
 
@@ -107,10 +107,10 @@ func TestTwoPeopleOpenTheSameCase(t *testing.T) {
 	w.open(`{"title":"odd answers","cases":["t-1"]}`)
 	var v api.Incident
 	w.good(bea, "POST", "/incidents", `{"title":"large is odd","cases":["t-1"]}`, &v)
-	if v.ID != "i-1" || len(v.Warnings) == 0 || !strings.HasPrefix(v.Warnings[0], "t-1 is i-1 already, opened by ") {
+	if v.ID != "i-1" || len(v.Warnings) == 0 || !strings.HasPrefix(v.Warnings[0], "Case t-1 is already part of incident i-1, which ann created") {
 		t.Errorf("%s", jsonText(v))
 	}
-	if p := w.fails(incident.CodeState, bea, "POST", "/incidents", `{"title":"large is odd","cases":["t-1"],"severity":"SEV-1"}`); !strings.Contains(p.Detail, "i-1") || !strings.Contains(p.Hint, "andon incident show i-1") {
+	if p := w.fails(incident.CodeState, bea, "POST", "/incidents", `{"title":"large is odd","cases":["t-1"],"severity":"SEV-1"}`); !strings.Contains(p.Detail, "i-1") || !strings.Contains(p.Hint, "andon incidents show i-1") {
 		t.Errorf("%+v", p)
 	}
 	var all api.IncidentList

@@ -85,7 +85,7 @@ func TestStartWarnsOfWhatIsMissing(t *testing.T) {
 	}
 	w.stop()
 	text := said.String()
-	for _, want := range []string{"no gateway has connected yet", "so far no gateway has sent anything newer", "anything newer now: repeat"} {
+	for _, want := range []string{"no gateway has connected yet", "no gateway has sent anything newer so far", "work again; repeat"} {
 		_, after, found := strings.Cut(text, want)
 		if !found {
 			t.Errorf("%q is not said, or too early: %s", want, said.String())
@@ -127,13 +127,13 @@ func TestAKeyThatWasRotatedAfterTheBackupIsNamed(t *testing.T) {
 		var o api.Overview
 		w.ok(200, "GET", "/overview", "", &o)
 		named := func(text string) bool {
-			return strings.Contains(text, key) && strings.Contains(text, "andon signing-keys rotate")
+			return strings.Contains(text, key) && strings.Contains(text, "andon gateways signing-keys rotate")
 		}
 		says := ""
 		for _, item := range o.Waiting {
 			says += item.Says + "\n"
 		}
-		if named(o.Points[0].Error) != refuses || named(says) != refuses || strings.Contains(says, "update it now") == refuses || strings.Contains(says, "gateways remove") {
+		if named(o.Points[0].Error) != refuses || named(says) != refuses || strings.Contains(says, "upgrade it now") == refuses || strings.Contains(says, "gateways remove") {
 			t.Errorf("key %s: note %q, waiting:\n%s", key, o.Points[0].Error, says)
 		}
 	}

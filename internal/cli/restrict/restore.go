@@ -16,6 +16,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/recovery/stage"
 )
 
 func (c *command) restoreCmds() []*cobra.Command {
@@ -24,78 +25,168 @@ func (c *command) restoreCmds() []*cobra.Command {
 
 func (c *command) restoreCmd() *cobra.Command {
 	var (
-		before, at, reason, wait string
-		revision                 uint64
-		preview, yes, glass      bool
-		stages                   staged
+		state  earlierState
+		stages staged
 	)
 	cmd := &cobra.Command{
-		Use: "restore [ID…] [--before ID | --revision N | --at TIME]", Short: "Give access back in stages, or return to an earlier state in one step",
-		Long: `With corrections, or an incident: give access back in stages. They are those of the playbook or
-the plan, else 10 %, 50 % and all callers. All stages are approved at once, as a lift is. Each opens by
-itself when the gates of the one before hold, and a breach restricts again. To follow it: andon restorations ls
-
-With --before, --revision or --at:
-return to the corrections of an earlier time, in one step on all gateways. Those that were made
-since are lifted, those that were lifted come back, and changes to the others are undone. It
-needs the same approvals as a lift. Corrections that ended by themselves stay ended, models in
-custody stay there, and lists, keys and applications stay as they are now.`,
-		Example: `  andon restore c-12 --preview
-  andon restore c-12 --stages 5%,25%,100% --soak 30m --reason "the fix is deployed"
-  andon restore --before c-12 --preview
-  andon restore --before c-12 --reason "the fix is deployed and probed"`,
+		Use: "restore [ID…]", Short: "Lift corrections in stages while Andon watches for trouble",
+		Long: restoreHelp,
+		Example: `  andon restore i-1 --preview
+  andon restore i-1 --reason "the fix is deployed" --follow
+  andon restore c-12 --stages 5%,25%,100% --soak 30m --reason "the fix is deployed"`,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			ask := map[string]any{"reason": reason, "preview": preview}
-			f := cmd.Flags()
-			given := 0
-			for _, name := range []string{"before", "revision", "at"} {
-				if f.Changed(name) {
-					given++
-				}
-			}
+			const example = "andon restore c-12 --preview"
+			reverts := countStateFlags(cmd) > 0
 			switch {
 			case len(args) == 1 && (strings.Contains(args[0], ".tar") || strings.HasSuffix(args[0], ".tgz")):
-				return term.Usagef(term.QuoteAll([]string{"restore-backup", args[0]}), "andon restore gives access back and takes ids; %s looks like a backup", args[0])
-			case len(args) > 0 && given > 0:
-				return term.Usagef("andon restore c-12 --preview, or andon restore --before c-12 --preview", "ids give access back in stages; --before, --revision and --at return to an earlier state. Give one of the two")
+				return term.Usagef(term.QuoteAll([]string{"backups", "restore", args[0]}), "%s looks like a backup, but this command takes the IDs of corrections or incidents.", args[0])
+			case len(args) > 0 && reverts:
+				return term.Usagef("To lift corrections in stages, pass only their IDs. To return to an earlier state: "+revertExample, "You cannot combine IDs with --before, --revision or --at.")
 			case len(args) > 0:
-				stages.reason, stages.wait, stages.preview, stages.yes, stages.glass = reason, wait, preview, yes, glass
-				return c.restoreInStages(cmd.Context(), args, &stages)
+				return c.restoreInStages(cmd, args, &stages)
 			case stages.given() != "" || stages.incident != "":
-				return term.Usagef("andon restore c-12 --preview", "%s is for a restoration in stages: give the ids of the corrections", cmp.Or(stages.given(), "--incident"))
+				return term.Usagef(example, "%s applies only when you lift corrections in stages. Pass the ID of a correction or an incident.", cmp.Or(stages.given(), "--incident"))
+			case stages.follow:
+				return term.Usagef("andon restorations show rs-1 --follow", "--follow needs the ID of a correction or an incident to restore.")
 			case stages.announcement != api.Announcement{}:
-				return term.Usagef("andon restore c-12 --preview", "--new-version and --what-changed are for a restoration in stages: give the ids of the corrections")
-			case given > 1:
-				return term.Usagef("andon restore --before c-12 --preview", "--before, --revision and --at each say which state; give one of them")
-			case before != "":
-				ask["before"] = strings.ToLower(before)
-			case f.Changed("revision"):
-				ask["revision"] = revision
-			case at != "":
-				t, err := term.Past("--at", at, c.Now())
-				if err != nil {
-					return err
-				}
-				ask["at"] = t
-			default:
-				return term.Usagef("andon restore c-12 --preview, or andon restore --before c-12 --preview", "give the corrections to restore in stages, or the state to restore")
+				return term.Usagef(example, "--new-version and --what-changed apply only when you lift corrections in stages. Pass the ID of a correction or an incident.")
+			case !reverts:
+				return term.Usagef(example, "Pass the IDs of the corrections to lift in stages, or the ID of their incident.")
 			}
-			return c.restoreState(cmd.Context(), ask, wait, yes, glass)
+			return c.revertState(cmd, &state, &stages.restoreFlags)
 		},
 	}
-	f := cmd.Flags()
-	f.StringVar(&before, "before", "", "correction, or incident: the state before it, or before the first correction of it")
-	f.Uint64Var(&revision, "revision", 0, "the state that this order made")
-	f.StringVar(&at, "at", "", "the state at this time, such as 2h ago or \"today 14:00\"")
-	f.StringVar(&stages.incident, "incident", "", "whose cases the gates read; default: that of the corrections")
+	state.addFlags(cmd)
+	for _, name := range stateFlags {
+		cmd.Flags().Lookup(name).Hidden = true
+	}
+	cmd.Flags().StringVar(&stages.incident, "incident", "", "ID of the incident whose signals and evals the gates check (default: the corrections' incident)")
+	cmd.Flags().BoolVar(&stages.follow, "follow", false, followUsage)
 	stages.add(cmd)
 	addAnnouncementFlags(cmd, &stages.announcement)
-	term.AddReason(cmd, &reason)
-	f.BoolVar(&preview, "preview", false, "show what it would do, do nothing")
-	f.BoolVar(&yes, "yes", false, "ask nothing")
-	term.AddBreakGlass(cmd, &glass)
-	term.AddWait(cmd, &wait)
+	stages.addFlags(cmd)
 	return cmd
+}
+
+const restoreHelp = `Lift corrections for a growing share of callers, so that a fix that does not work affects few of
+them. Pass the IDs of corrections, or the ID of an incident to lift all its active corrections.
+
+Each stage opens when the previous one passes, and the last one lifts the corrections for everyone.
+A restoration needs the same approvals as a lift, once for all stages. No stage opens or passes
+until the incident's evals pass and the criteria of its decisions are met.
+
+The stages (at most 12) come from your flags, the playbook or the plan, in that order. By default
+they serve 10%, 50% and 100% of callers for 5m, 10m and 15m, need 20 requests each, and use these
+gates:
+
+  --pass    ` + stage.DefaultPass + `
+  --breach  ` + stage.DefaultBreach + `
+
+Gates are CEL expressions over served, errors, cut, refused, finds (filter and detector matches),
+error_rate, p95_ms, before.error_rate, before.p95_ms, probes, signals['TYPE'] and eval['NAME'].
+under(finds, served, 0.001) tests a rate with 95% confidence. Missing data never passes a gate.
+
+--stages gives every stage the soak time, request count and gates of the first stage, and drops any
+who, surfaces and cap. Percentages apply to verified identities, so users who are named only in a
+request's "user" field get access back together with their API key.
+
+With --follow, the command exits with 1 if the restoration is aborted or stops for an operator.`
+
+const revertExample = "andon corrections revert --before c-12 --preview"
+
+// RevertCommand returns the command that returns all corrections to an earlier state.
+func RevertCommand(t *term.Command) *cobra.Command {
+	var (
+		c     = &command{t}
+		state earlierState
+		flags restoreFlags
+	)
+	cmd := &cobra.Command{
+		Use: "revert [ID]", Short: "Return all corrections to an earlier state in one step",
+		Long: `Undo every change to corrections since an earlier point, in one step on all gateways. Choose the
+point with --before, --revision or --at. An ID without a flag means --before ID.
+
+Corrections that were applied since then are lifted, those that were lifted become active again,
+and changes to the others are undone. A revert needs the same approvals as a lift.
+
+Expired corrections stay expired, and sealed or destroyed model weights stay that way. Lists, API
+keys and applications do not change.`,
+		Example: `  andon corrections revert c-12 --preview
+  andon corrections revert --before i-1 --reason "false alarm"
+  andon corrections revert --at "2h ago" --preview`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 {
+				if len(args)+countStateFlags(cmd) > 1 {
+					return term.Usagef(revertExample, "You can revert to only one point in time. Pass one ID, or one of --before, --revision and --at.")
+				}
+				state.before = args[0]
+			}
+			return c.revertState(cmd, &state, &flags)
+		},
+	}
+	state.addFlags(cmd)
+	flags.addFlags(cmd)
+	return cmd
+}
+
+// restoreFlags are the flags that a restoration and a revert share.
+type restoreFlags struct {
+	reason, wait        string
+	preview, yes, glass bool
+}
+
+func (o *restoreFlags) addFlags(cmd *cobra.Command) {
+	term.AddReason(cmd, &o.reason)
+	cmd.Flags().BoolVar(&o.preview, "preview", false, "show what would happen without changing anything")
+	cmd.Flags().BoolVar(&o.yes, "yes", false, "do not ask for confirmation")
+	term.AddBreakGlass(cmd, &o.glass)
+	term.AddWait(cmd, &o.wait)
+}
+
+// earlierState holds the flags that choose the state to revert to.
+type earlierState struct {
+	before, at string
+	revision   uint64
+}
+
+var stateFlags = []string{"before", "revision", "at"}
+
+func (s *earlierState) addFlags(cmd *cobra.Command) {
+	f := cmd.Flags()
+	f.StringVar(&s.before, "before", "", "revert to just before this correction, or before this incident's first correction")
+	f.Uint64Var(&s.revision, "revision", 0, "revert to this revision number of the policy that gateways enforce")
+	f.StringVar(&s.at, "at", "", `revert to the state at this time, such as "2h ago" or "today 14:00"`)
+}
+
+func countStateFlags(cmd *cobra.Command) (n int) {
+	for _, name := range stateFlags {
+		if cmd.Flags().Changed(name) {
+			n++
+		}
+	}
+	return n
+}
+
+// revertState checks that the flags choose exactly one state, and reverts to it.
+func (c *command) revertState(cmd *cobra.Command, s *earlierState, o *restoreFlags) error {
+	ask := map[string]any{"reason": o.reason, "preview": o.preview}
+	switch {
+	case countStateFlags(cmd) > 1:
+		return term.Usagef(revertExample, "You can revert to only one point in time. Pass one of --before, --revision and --at.")
+	case s.before != "":
+		ask["before"] = strings.ToLower(s.before)
+	case cmd.Flags().Changed("revision"):
+		ask["revision"] = s.revision
+	case s.at != "":
+		t, err := term.Past("--at", s.at, c.Now())
+		if err != nil {
+			return err
+		}
+		ask["at"] = t
+	default:
+		return term.Usagef(revertExample, "Choose the point in time to revert to with --before, --revision or --at.")
+	}
+	return c.restoreState(cmd.Context(), ask, o.wait, o.yes, o.glass)
 }
 
 // restoreState returns to the earlier state that ask names. In a terminal it first shows what that does.
@@ -113,8 +204,8 @@ func (c *command) restoreState(ctx context.Context, ask map[string]any, wait str
 			return err
 		}
 		c.printRestored(&v, false)
-		if !c.Confirm("Go on?") {
-			c.Printf("nothing was done\n")
+		if !c.Confirm("Revert these corrections?") {
+			c.Printf("Canceled. Nothing has changed.\n")
 			return term.Exits(term.ExitFailed, "not confirmed")
 		}
 	}
@@ -132,11 +223,10 @@ func (c *command) restoreState(ctx context.Context, ask map[string]any, wait str
 	}
 	c.printRestored(&v, !preview)
 	if preview {
-		c.Printf("nothing was done\n")
 		return nil
 	}
 	if !v.Done {
-		c.Printf("NOT the exact state: something else changed at the same time; look: andon corrections\n")
+		c.Printf("warning: Another change happened during the revert, so the result differs from the earlier state. Check it: andon corrections\n")
 	}
 	if len(moved) == 0 {
 		return nil
@@ -154,7 +244,7 @@ func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Rest
 		return &now, func() *api.Effect { return &now.Effect }
 	})
 	if err != nil {
-		return term.Uncertain(fmt.Errorf("the restoration was accepted; it is not known where it is enforced: %w", err), undoRestore(v))
+		return term.Uncertain(fmt.Errorf("the revert was accepted, but Andon cannot tell which gateways enforce it: %w", err), undoRestore(v))
 	}
 	if err := c.JSON(struct {
 		*api.Restored
@@ -165,40 +255,42 @@ func (c *command) restoredJSON(ctx context.Context, cl *term.Client, v *api.Rest
 		return err
 	}
 	if len(pending) > 0 && wait > 0 {
-		return term.Exits(term.ExitPending, "not yet enforced everywhere")
+		return term.Exits(term.ExitPending, "some gateways do not enforce the change yet")
 	}
 	return nil
 }
 
 func undoRestore(v *api.Restored) string {
-	return "andon restore --revision " + strconv.FormatUint(v.Revision-1, 10)
+	return "andon corrections revert --revision " + strconv.FormatUint(v.Revision-1, 10)
 }
 
 // printRestored prints each correction that a restoration changes, or has changed.
 func (c *command) printRestored(v *api.Restored, done bool) {
-	c.Printf("back to revision %d\n", v.ToRevision)
-	lift, reinstate := "lift", "bring back"
+	lift, reinstate, change := "Lift", "Reapply", "Revert"
 	if done {
-		lift, reinstate = "lifted", "reinstated"
+		lift, reinstate, change = "Lifted", "Reapplied", "Reverted"
+		c.Printf("Reverted all corrections to policy revision %d.\n", v.ToRevision)
+	} else {
+		c.Printf("Preview: revert all corrections to policy revision %d. Nothing has changed.\n", v.ToRevision)
 	}
 	for _, x := range []struct {
 		what string
 		rows []api.RestoreLine
-	}{{lift, v.Lift}, {reinstate, v.Reinstate}, {"set back", v.Change}} {
+	}{{lift, v.Lift}, {reinstate, v.Reinstate}, {change, v.Change}} {
 		for _, r := range x.rows {
-			c.Printf("  %-10s  %s  %s\n", x.what, r.ID, r.Says)
+			c.Printf("  %-9s  %s  %s\n", x.what, r.ID, r.Says)
 		}
 	}
-	for _, w := range v.Warnings {
-		c.Printf("  warning: %s\n", w.Detail)
-	}
 	if len(v.EndedSince) > 0 {
-		c.Printf("  ended by themselves since then, and stay ended: %s\n", strings.Join(v.EndedSince, ", "))
+		c.Printf("These corrections have since ended on their own and are not reapplied: %s.\n", strings.Join(v.EndedSince, ", "))
 	}
 	for _, l := range v.Left {
-		c.Printf("  not touched: %s\n", l)
+		c.Printf("Not reverted: %s\n", l)
 	}
 	if len(v.Lift)+len(v.Reinstate)+len(v.Change) == 0 {
-		c.Printf("  no correction is different\n")
+		c.Printf("The corrections already match that revision.\n")
+	}
+	for _, w := range v.Warnings {
+		c.Printf("warning: %s\n", w.Detail)
 	}
 }

@@ -13,7 +13,7 @@ const NoReason = "no reason given"
 
 // AddReason adds the flag --reason to a command that works without one.
 func AddReason(cmd *cobra.Command, reason *string) {
-	cmd.Flags().StringVar(reason, "reason", NoReason, "why")
+	cmd.Flags().StringVar(reason, "reason", NoReason, "reason for the change, for the audit log")
 }
 
 // Need makes sure that a flag or an argument has a text. A person at a terminal is asked for one
@@ -26,9 +26,9 @@ func (c *Command) Need(text *string, name, says string) error {
 	case strings.TrimSpace(*text) != "":
 		return nil
 	case !strings.HasPrefix(name, "--"):
-		return Usagef("", "%s is required: %s", name, says)
+		return Usagef("", "The argument %s is required: %s.", name, says)
 	}
-	return Usagef(name+` "`+says+`"`, "%s is required", name)
+	return Usagef(name+` "`+says+`"`, "The flag %s is required.", name)
 }
 
 // Confirm asks a yes-or-no question. The default is no.

@@ -1,4 +1,4 @@
-// Package term has the code that all commands of andon share: the global flags, the connection to the
+// Package term has the code that all commands of andon corrections share: the global flags, the connection to the
 // control plane, output as text or JSON, errors with their exit codes, waiting until a change
 // is in effect, and how corrections are put into words.
 //
@@ -78,64 +78,30 @@ type Command struct {
 	again                      *[2][]string // the result of repeated
 }
 
-// The groups of commands in andon --help.
-const (
-	Corrections = "correct"
-	InForce     = "look"
-	Callers     = "callers"
-	Incidents   = "incident"
-	Preparation = "prepare"
-	Ledger      = "record"
-	Running     = "run"
-)
-
-// In puts commands into a group of andon --help.
-func In(group string, cmds ...*cobra.Command) []*cobra.Command {
-	for _, cmd := range cmds {
-		cmd.GroupID = group
-	}
-	return cmds
-}
-
-// Root returns the command andon, with the global flags and with cmds as subcommands.
-func (c *Command) Root(cmds []*cobra.Command) *cobra.Command {
-	root := &cobra.Command{
-		Use:           "andon",
-		Short:         "Restrict, degrade or stop a deployed model, everywhere at once",
-		SilenceUsage:  true,
-		SilenceErrors: true,
-		PersistentPreRunE: func(cmd *cobra.Command, args []string) error {
-			if c.Output != "text" && c.Output != "json" {
-				return Usagef("use -o text or -o json", "unknown output %q", c.Output)
-			}
-			if slices.ContainsFunc(args, func(a string) bool { return strings.TrimSpace(a) == "" }) {
-				return Misusef(cmd, "an argument is empty")
-			}
-			c.started = true
-			return nil
-		},
-		Args: NoneBelow,
-	}
+// SetUpRoot adds the global flags to the command andon, and the shared behavior to all commands below it.
+func (c *Command) SetUpRoot(root *cobra.Command) {
+	root.Short = "Restrict or stop a deployed AI model, and manage the incident"
+	root.Example = rootExamples
+	root.SilenceUsage, root.SilenceErrors = true, true
 	root.CompletionOptions.HiddenDefaultCmd = true
-	root.SetHelpCommandGroupID(Running)
-	root.AddGroup(
-		&cobra.Group{ID: Corrections, Title: "Corrections:"},
-		&cobra.Group{ID: InForce, Title: "What is in force:"},
-		&cobra.Group{ID: Callers, Title: "Callers, models and gateways:"},
-		&cobra.Group{ID: Incidents, Title: "Incidents and decisions:"},
-		&cobra.Group{ID: Preparation, Title: "Preparation and people:"},
-		&cobra.Group{ID: Ledger, Title: "Ledger and emergencies:"},
-		&cobra.Group{ID: Running, Title: "Running Andon:"},
-	)
+	root.PersistentPreRunE = func(cmd *cobra.Command, args []string) error {
+		if c.Output != "text" && c.Output != "json" {
+			return Usagef("Use -o text or -o json.", "There is no output format %q.", c.Output)
+		}
+		if slices.ContainsFunc(args, func(a string) bool { return strings.TrimSpace(a) == "" }) {
+			return Misusef(cmd, "One of the arguments is empty. Check for a shell variable that is not set.")
+		}
+		c.started = true
+		return nil
+	}
 	f := root.PersistentFlags()
 	f.StringVar(&c.server, "server", "", "address of the control plane (ANDON_SERVER)")
 	f.StringVar(&c.token, "token", "", "operator token (ANDON_TOKEN)")
-	f.StringVar(&c.ca, "ca", "", "`file` with the CA certificate of the control plane (ANDON_CA)")
-	f.StringVar(&c.dev, "dev", "", "data `folder` of an Andon on this machine: take address and token from it; offline commands use its data")
-	f.StringVarP(&c.Output, "output", "o", "text", "text or json")
+	f.StringVar(&c.ca, "ca", "", "`file` with the control plane's CA certificate (ANDON_CA)")
+	f.StringVar(&c.dev, "dev", "", "data `folder` of a local Andon, from which to read the address and token")
+	f.StringVarP(&c.Output, "output", "o", "text", "output format: text or json")
 	_ = f.SetAnnotation("dev", restricting, []string{"true"}) // it would be another installation
 	root.SetFlagErrorFunc(c.wrongFlag)
-	root.AddCommand(cmds...)
 	nameEmpty(root)
 	explainArguments(root)
 	c.readIDs(root)
@@ -144,7 +110,6 @@ func (c *Command) Root(cmds []*cobra.Command) *cobra.Command {
 	c.addShow(root)
 	spellFlags(root, nil)
 	c.root = root
-	return root
 }
 
 // Run runs the command that the arguments name, prints its error, and returns its exit code.
@@ -153,9 +118,13 @@ func (c *Command) Run(ctx context.Context, root *cobra.Command) int {
 		c.Args = append([]string{"serve"}, c.Args...) // as other gateways are started
 	}
 	root.SetArgs(append([]string{}, c.Args...)) // not nil, for which cobra reads os.Args
+	c.enableColor()
 	root.SetIn(c.Stdin)
 	root.SetOut(c.Stdout)
 	root.SetErr(c.Stderr)
+	if name := c.verb(); slices.Contains(c.Args, "--help") && below(root, name) == nil && meant[name] != "" {
+		return c.end(unknownCommand(root, name)) // Cobra would print the general help.
+	}
 	return c.end(root.ExecuteContext(ctx))
 }
 
@@ -166,6 +135,9 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 	}
 	if name := c.verb(); !cmd.HasParent() && name != "" { // an unknown command has no flags: report the command
 		return unknownCommand(cmd, name)
+	}
+	if typed := cmd.Flags().Args(); len(typed) > 0 && len(likeCommands(cmd, typed[0])) > 0 { // The flag belongs to a mistyped subcommand.
+		return unknownCommand(cmd, typed[0])
 	}
 	if plain := flagError(err); plain != nil {
 		return plain
@@ -179,7 +151,7 @@ func (c *Command) wrongFlag(cmd *cobra.Command, err error) error {
 		}
 	}
 	if strings.HasPrefix(err.Error(), "unknown shorthand flag") && strings.Contains(cmd.Use, " ") { // the command takes arguments
-		return Usagef(hint, "%v; for an argument that begins with -, give the flags first, then --, then the argument", err)
+		return Usagef(hint, "%v. If an argument begins with a dash, put it last, after --.", err)
 	}
 	return Usagef(hint, "%v", err)
 }
@@ -203,7 +175,7 @@ func Exactly(n int) cobra.PositionalArgs {
 		if len(args) == n {
 			return nil
 		}
-		return Misusef(cmd, "%s needed, %d given", Plural(int64(n), "argument"), len(args))
+		return Misusef(cmd, "This command needs %s, but you gave %d.", Plural(int64(n), "argument"), len(args))
 	}
 }
 
@@ -215,6 +187,9 @@ func explainArguments(cmd *cobra.Command) {
 			err := check(cmd, args)
 			if u := (*UsageError)(nil); err != nil && !errors.As(err, &u) && strings.HasPrefix(err.Error(), "unknown command") {
 				return NoneBelow(cmd, args)
+			}
+			if u := (*UsageError)(nil); err != nil && !errors.As(err, &u) { // Cobra writes "accepts 1 arg(s), received 2".
+				return Misusef(cmd, "This command cannot run with %s.", Plural(int64(len(args)), "argument"))
 			}
 			return err
 		}
@@ -229,10 +204,10 @@ func NoneBelow(cmd *cobra.Command, args []string) error {
 	switch {
 	case len(args) == 0:
 		return nil
-	case cmd.CommandPath() == "andon gateway": // it starts one
-		return Usagef("andon gateways", "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
+	case DeclaredPath(cmd) == "gateway":
+		return Usagef("andon gateways", "Unexpected argument %q. This command starts a gateway, and takes only flags.", args[0])
 	case !cmd.HasAvailableSubCommands(): // it cannot be a misspelt subcommand
-		return Misusef(cmd, "unexpected argument %q: %s takes only flags", args[0], cmd.CommandPath())
+		return Misusef(cmd, "Unexpected argument %q. This command takes only flags.", args[0])
 	}
 	return unknownCommand(cmd, args[0])
 }
@@ -246,7 +221,11 @@ func likeFlags(cmd *cobra.Command, name string) (like []string) {
 			if widens(f.Name) || mistakes(f.Name) < mistakes(name) && !strings.HasPrefix(name, f.Name) { // --type does not mean --tlp
 				return
 			}
-			all.AddCommand(&cobra.Command{Use: f.Name, SuggestFor: strings.Split(f.Name, "-"), Run: func(*cobra.Command, []string) {}, Hidden: f.Hidden})
+			parts := strings.Split(f.Name, "-")
+			if f.Name == "remind-in" { // Its old spelling --review-in is hidden.
+				parts = append(parts, "review")
+			}
+			all.AddCommand(&cobra.Command{Use: f.Name, SuggestFor: parts, Run: func(*cobra.Command, []string) {}, Hidden: f.Hidden})
 		})
 		for _, f := range all.SuggestionsFor(name) {
 			if !slices.Contains(like, "--"+f) { // cobra repeats one that matches in two ways

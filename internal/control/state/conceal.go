@@ -86,15 +86,15 @@ func (s *State) ForAnyReader(c *correction.Correction) *correction.Correction {
 	return new(Conceal(*c))
 }
 
-// Describe is CorrectionFully of ForAnyReader.
-func (s *State) Describe(c *correction.Correction) string { return CorrectionFully(s.ForAnyReader(c)) }
+// Describe is Title of ForAnyReader.
+func (s *State) Describe(c *correction.Correction) string { return s.Title(s.ForAnyReader(c)) }
 
 // DescribeHidden describes an act for a reader from whom its subjects are hidden: "lift c-1 (block of user [hidden])".
 func (s *State) DescribeHidden(act string, subjects ...string) string {
 	var corrections []string
 	for _, id := range subjects {
 		if r := s.Corrections[id]; r != nil {
-			corrections = append(corrections, id+" ("+CorrectionFully(new(Conceal(r.Correction)))+")")
+			corrections = append(corrections, id+" ("+new(Conceal(r.Correction)).Title()+")")
 		}
 	}
 	return act + " " + cmp.Or(strings.Join(corrections, " and "), HiddenText)

@@ -75,14 +75,14 @@ func TestLoadNamesTheLine(t *testing.T) {
 		line          int
 		says          string
 	}{
-		"long":          {"users", "a\n" + strings.Repeat("x", MaxEntryBytes+1), 2, "at most 512"},
+		"long":          {"users", "a\n" + strings.Repeat("x", MaxEntryBytes+1), 2, "the limit is 512"},
 		"endless":       {"users", "a\n\n" + strings.Repeat("x", bufferBytes+1), 3, "65536"},
 		"not UTF-8":     {"keys", "k-1\n\xff\n", 2, "UTF-8"},
-		"a file format": {"users", "a\x00b", 1, "not text"},
+		"a file format": {"users", "a\x00b", 1, "binary data"},
 		"a table":       {"users", "a\nb\tc", 2, "control"},
 		"address":       {"ips", "192.0.2.1\n192.0.2.300", 2, "192.0.2.0/24"},
-		"zone":          {"ips", "fe80::1%eth0", 1, "has a zone"},
-		"prefix":        {"ips", "# x\n192.0.2.0/33", 2, "not an address"},
+		"zone":          {"ips", "fe80::1%eth0", 1, "IPv6 zone"},
+		"prefix":        {"ips", "# x\n192.0.2.0/33", 2, "not an IP address"},
 		"mapped":        {"ips", "::ffff:0:0/95", 1, "separate"},
 		"attribute":     {"attributes", "plan=free\nplan=", 2, "name=value"},
 		"no name":       {"attributes", "=free", 1, "name=value"},

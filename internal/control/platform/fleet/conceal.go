@@ -44,7 +44,7 @@ func ConcealVerdict(id string, v *api.Verified) {
 // HiddenProbeStep is the next step after a failed probe, for a reader from whom the correction's callers are hidden.
 func HiddenProbeStep(id string) *api.ProbeStep {
 	show := words.ShowCorrection.On(id)
-	return &api.ProbeStep{Says: "tell the operator who applied it", Command: show.Command(), Action: show}
+	return &api.ProbeStep{Says: "tell the operator who applied the correction", Command: show.Command(), Action: show}
 }
 
 // ConcealChanges hides the details of changes from an operator who may not see the incident of their subject, or of
@@ -57,7 +57,7 @@ func ConcealChanges(s *state.State, op *state.Operator, changes []api.ActChange,
 		}
 		shown := api.ActChange{What: change.What, Then: state.ConcealText(change.Then), Still: change.Still, Unmet: change.Unmet}
 		if r := s.Corrections[change.Subject]; r != nil {
-			shown.Subject, shown.Now = r.ID, state.CorrectionFully(new(state.Conceal(r.Correction)))
+			shown.Subject, shown.Now = r.ID, new(state.Conceal(r.Correction)).Title()
 		}
 		changes[i], hidden = shown, true
 	}

@@ -64,8 +64,8 @@ func (x subject) seenBy(s *state.State, r incident.Reader) bool {
 func seen(s *state.State, op *state.Operator, id string) (subject, error) {
 	x, ok := subjectOf(s, id)
 	if !ok || !x.seenBy(s, s.ReaderOf(op)) {
-		p := api.NewProblem("not_found", "there is no after-action review "+field.Quote(id))
-		p.Hint = "give the id of an incident, or of a correction without one: andon after-action ls"
+		p := api.NewProblem("not_found", "There is no postmortem with the ID "+field.Quote(id)+".")
+		p.Hint = "Use the ID of an incident, or of a correction that has no incident. To list postmortems: andon postmortems list"
 		return x, p
 	}
 	return x, nil
@@ -161,7 +161,7 @@ func (x subject) row(s *state.State, now time.Time) api.AfterActionRow {
 	case x.correction != nil:
 		applied := preview.WithDependants(s, x.correction, now)
 		applied.Returned, applied.Scope = nil, s.AppliedTo(x.correction)
-		v.Title = applied.Does() + " of " + applied.Reaches()
+		v.Title = applied.Title()
 	default:
 		v.Title = "break-glass: " + x.glass.Says
 	}
