@@ -15,7 +15,7 @@ import (
 
 func TestSummariesNameWhatTheyCount(t *testing.T) {
 	for want, e := range map[string]ledger.Entry{
-		"op-2: lift (forbidden)":   {Type: new(afteraction.Refused).Type(), Body: []byte(`{"commands":[{"by":"op-2","command":"lift","code":"forbidden"}]}`)},
+		"op-2: lift (forbidden)":     {Type: new(afteraction.Refused).Type(), Body: []byte(`{"commands":[{"by":"op-2","command":"lift","code":"forbidden"}]}`)},
 		"n-1: 1 delivered, 2 failed": {Type: new(notice.Settled).Type(), Body: []byte(`{"totals":{"n-1":{"sent":1,"failed":2}}}`)},
 	} {
 		var l line
