@@ -20,6 +20,7 @@ import (
 	"log/slog"
 	"net/http"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -32,8 +33,8 @@ var static embed.FS
 //go:embed pages
 var pages embed.FS
 
-// shared are the templates that every page can use.
-var shared = []string{"pages/layout.html", "pages/parts.html", "pages/traffic.html", "pages/steps.html"}
+// shared are the patterns of the templates that every page can use.
+var shared = []string{"pages/layout.html", "pages/parts*.html"}
 
 // Config describes a console.
 type Config struct {
@@ -78,7 +79,7 @@ func (s *site) listPages() error {
 	names, err := fs.Glob(pages, "pages/*.html")
 	s.pages = map[string]func() (*template.Template, error){}
 	for _, name := range names {
-		if slices.Contains(shared, name) {
+		if name == shared[0] || strings.HasPrefix(name, "pages/parts") {
 			continue
 		}
 		s.pages[name[len("pages/"):len(name)-len(".html")]] = sync.OnceValues(func() (*template.Template, error) {

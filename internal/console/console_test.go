@@ -26,7 +26,7 @@ func TestLocalAddresses(t *testing.T) {
 }
 
 func TestPercentIsNeverRoundedToNothingOrAll(t *testing.T) {
-	for share, want := range map[float64]string{0: "0 %", 0.0001: "under 0.1 %", 0.017: "1.7 %", 0.25: "25 %", 0.9999: "99 %", 1: "100 %"} {
+	for share, want := range map[float64]string{0: "0%", 0.0001: "under 0.1%", 0.017: "1.7%", 0.25: "25%", 0.9999: "99%", 1: "100%"} {
 		if got := percent(share); got != want {
 			t.Errorf("%v is %q, want %q", share, got, want)
 		}

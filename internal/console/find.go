@@ -43,7 +43,7 @@ var ids = []struct {
 	{regexp.MustCompile(`^dr-[0-9]+$`), "drill", "/drills/"},
 }
 
-var requestID = regexp.MustCompile(`^r-[0-9a-f]+-[0-9]+$`)
+var requestID = regexp.MustCompile(`^r-[0-9a-f]+-[0-9a-z]+$`)
 
 // find goes to nothing by itself, and acts on nothing: it lists pages. The first is the best.
 func (v *visit) find() error {
@@ -57,7 +57,7 @@ func (v *visit) find() error {
 		return err
 	}
 	d.Hits = d.Hits[:min(len(d.Hits), hitsShown)]
-	return v.around(http.StatusOK, "find", "", "Find", o, d)
+	return v.around(http.StatusOK, "find", "", "Search", o, d)
 }
 
 func (v *visit) hits(text string, o *api.Overview) (out []hit, err error) {
@@ -77,7 +77,7 @@ func (v *visit) hits(text string, o *api.Overview) (out []hit, err error) {
 		}
 	}
 	if requestID.MatchString(text) {
-		out = append(out, hit{text, "request", "/requests?who=" + text})
+		out = append(out, hit{text, "request", "/requests/" + text})
 	}
 	matches := func(name string) bool { return strings.Contains(strings.ToLower(name), text) }
 	models, err := read[api.ModelList](v, "/models")
@@ -86,7 +86,8 @@ func (v *visit) hits(text string, o *api.Overview) (out []hit, err error) {
 	}
 	for _, m := range models.Models {
 		if matches(m.Name) || slices.ContainsFunc(m.Aliases, matches) {
-			out = append(out, hit{"Stop " + m.Name + "…", "", "/stop?" + url.Values{"model": {m.Name}}.Encode()})
+			out = append(out, hit{"Stop " + m.Name + "…", "", "/corrections/new?" + url.Values{"do": {"stop"}, "model": {m.Name}}.Encode()},
+				hit{m.Name, "model", "/models/" + url.PathEscape(m.Name)})
 		}
 	}
 	for _, p := range o.Points {
@@ -97,6 +98,7 @@ func (v *visit) hits(text string, o *api.Overview) (out []hit, err error) {
 	if text == "" {
 		return out, nil
 	}
+	out = append(out, findPages(text)...)
 	incidents, err := read[api.IncidentList](v, "/incidents?kind=all&limit=10&q="+url.QueryEscape(text))
 	if err != nil {
 		return nil, err
@@ -110,16 +112,16 @@ func (v *visit) hits(text string, o *api.Overview) (out []hit, err error) {
 	}
 	for i := range corrections.Corrections {
 		c := &corrections.Corrections[i]
-		out = append(out, hit{short(title(c.Correction)), c.ID + ", " + c.State, "/corrections/" + c.ID})
+		out = append(out, hit{short(c.Title()), c.ID + ", " + c.State, "/corrections/" + c.ID})
 	}
 	keys, err := read[api.KeyList](v, "/keys")
 	if err != nil {
 		return nil, err
 	}
 	for _, k := range keys.Keys {
-		for _, x := range []struct{ kind, name, says string }{{"key", k.ID, "key of " + k.Org}, {"org", k.Org, "org"}, {"user", k.User, "user of " + k.Org}} {
+		for _, x := range []struct{ kind, name, says string }{{"key", k.ID, "API key of " + k.Org}, {"org", k.Org, "organization"}, {"user", k.User, "user of " + k.Org}} {
 			if x.name != "" && (matches(x.name) || x.kind == "user" && strings.Contains(correction.FoldUser(x.name), correction.FoldUser(text))) {
-				out = append(out, hit{"Restrict " + x.name + "…", x.says, "/stop?" + url.Values{x.kind: {x.name}}.Encode()})
+				out = append(out, hit{"Restrict " + x.name + "…", x.says, "/corrections/new?" + url.Values{x.kind: {x.name}}.Encode()})
 			}
 		}
 	}

@@ -79,9 +79,9 @@ func explained(p *client.Problem) string {
 	if len(p.Allowed) == 0 {
 		return text
 	}
-	before := " Possible: "
+	before := " Allowed values: "
 	if p.Status == http.StatusConflict && !slices.Contains([]string{"to", "operator"}, p.Field) { // what has to be done first; those fields list values
-		before = " First: "
+		before = " Do this first: "
 	}
 	return text + before + sentence(strings.Join(p.Allowed, "; "))
 }

@@ -27,7 +27,7 @@ func (s *site) more() template.FuncMap {
 		"overdue":    func(t time.Time) bool { return past(t, s.Now()) },
 		"near":       func(t time.Time) bool { return !t.IsZero() && t.Sub(s.Now()) < time.Hour },
 		"command":    words.Command,
-		"both":       both,
+		"both":       words.And,
 		"anyOf":      words.Either,
 		"few":        few,
 		"short":      short,

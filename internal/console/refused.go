@@ -45,7 +45,7 @@ func (v *visit) refused(p *client.Problem) error {
 	if forbidden {
 		roles := slices.DeleteFunc(slices.Clone(p.Allowed), func(r string) bool { return r == "administrator" && len(p.Allowed) > 1 })
 		d.Takes = oneOf(roles)
-		out.Title = "This takes " + d.Takes
+		out.Title = "Only " + d.Takes + " can do this"
 		if o != nil {
 			duty, _ := get[api.OnCall](v, "/on-call") // the page does not depend on it
 			d.OnCall = onCall(o, duty.People, p.Allowed)

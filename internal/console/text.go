@@ -79,17 +79,17 @@ func percent(share any) string {
 		p, ok = *at, true
 	}
 	if !ok {
-		return "not known"
+		return "unknown"
 	}
 	switch p *= 100; {
 	case p > 0 && p < 0.1:
-		return "under 0.1 %"
+		return "under 0.1%"
 	case p < 10 && p != float64(int(p)):
-		return strconv.FormatFloat(p, 'f', 1, 64) + " %"
+		return strconv.FormatFloat(p, 'f', 1, 64) + "%"
 	case p > 99 && p < 100:
-		return "99 %"
+		return "99%"
 	default:
-		return strconv.FormatFloat(p, 'f', 0, 64) + " %"
+		return strconv.FormatFloat(p, 'f', 0, 64) + "%"
 	}
 }
 

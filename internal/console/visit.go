@@ -15,6 +15,7 @@ import (
 
 	"andon/api"
 	"andon/api/client"
+	"andon/internal/domain/monitoring/incident"
 )
 
 // visit is one request of a browser.
@@ -24,6 +25,9 @@ type visit struct {
 	r *http.Request
 
 	began time.Time
+
+	tabIncident *api.Incident // see showIncidentTab
+	tab         string
 }
 
 // Now returns when the request came. It is the same for all parts of a page, so that "the last hour"
@@ -49,11 +53,12 @@ type page struct {
 	Answers  bool   // the page answers a form that was not accepted; its address cannot be read again
 	Data     any
 
-	names func() map[string]string // of operators, by id
-}
+	Incident *api.Incident // set on the tabs of an incident
+	Tab      string        // of the incident: the last part of its address, or "summary"
 
-// Navigation returns the entries of the navigation.
-func (*page) Navigation() []entry { return navigation }
+	newCases, pendingApprovals int
+	names                      func() map[string]string // of operators, by id
+}
 
 // Who returns the name of an operator.
 func (p *page) Who(id string) string {
@@ -154,6 +159,12 @@ func (v *visit) show(name, nav, title string, data any) error {
 	return v.around(http.StatusOK, name, nav, title, o, data)
 }
 
+// showIncidentTab is show for a tab of an incident. Its template begins with the part "incident-header".
+func (v *visit) showIncidentTab(name, tab string, in *api.Incident, data any) error {
+	v.tabIncident, v.tab = in, tab
+	return v.show(name, "incidents", in.Title, data)
+}
+
 // showWithSummary is show for a page that lists parts of the overview.
 func (v *visit) showWithSummary(name, nav, title string, data any) error {
 	o, err := v.summary()
@@ -176,6 +187,10 @@ func (v *visit) around(status int, name, nav, title string, o *api.Overview, dat
 	if x, ok := data.(interface{ viewing() string }); ok {
 		p.Viewing = x.viewing()
 	}
+	if in := v.tabIncident; in != nil {
+		p.Incident, p.Tab, p.Viewing, p.Exercise = in, v.tab, in.ID, in.Kind == incident.Exercise
+	}
+	v.countQueues(p)
 	return v.write(status, name, p)
 }
 
@@ -225,7 +240,7 @@ func (v *visit) fail(err error) {
 	var p *client.Problem
 	if !errors.As(err, &p) {
 		v.Log.Error("a page failed", "path", v.r.URL.Path, "error", err)
-		p = problem("internal", "the console could not make this page; the control plane's log says why")
+		p = problem("internal", "The console could not show this page. The control plane's log has the cause.")
 	}
 	if p.Status == http.StatusUnauthorized {
 		next := "/"
@@ -242,7 +257,7 @@ func (v *visit) fail(err error) {
 }
 
 func (v *visit) missing() error {
-	return problem("not_found", "there is no page at "+api.Short(v.r.URL.Path))
+	return problem("not_found", "There is no page at "+api.Short(v.r.URL.Path)+".")
 }
 
 // operators returns the names of all operators, by id; none if the reader may not see them.

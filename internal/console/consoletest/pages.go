@@ -18,54 +18,68 @@ type Page struct {
 // Pages are all pages. A path with a new kind of thing needs that thing in app/everypage_test.go
 // and control/consolebench_test.go.
 var Pages = []Page{
-	{"login", "/login"},
-	{"overview", "/"},
-	{"stop-empty", "/stop"},
-	{"stop-model", "/stop?model={model}&org={org}"},
-	{"stop-case", "/stop?case={case}"},
-	{"corrections", "/corrections"},
-	{"correction", "/corrections/{correction}"},
-	{"lift", "/corrections/{correction}/lift"},
-	{"ratify", "/corrections/{unratified}/ratify"},
-	{"restore", "/restore?before={correction}"},
-	{"stages", "/corrections/{unratified}/restore"},
-	{"restorations", "/restorations"},
-	{"restoration", "/restorations/{restoration}"},
-	{"approval", "/approvals/{approval}"},
-	{"holds", "/holds"},
-	{"reviews", "/reviews"},
-
+	// Triage, investigation and notices
 	{"triage", "/triage"},
 	{"case", "/triage/{case}"},
 	{"case-mute", "/triage/{mild}?do=mute"},
 	{"reports", "/reports"},
 	{"appeals", "/appeals"},
-	{"incidents", "/incidents"},
-	{"incident", "/incidents/{incident}"},
+	{"notices", "/notices?incident={incident}"},
+	{"notice", "/notices/{notice}"},
+	{"related", "/related?like={request}&common=true"},
+	{"related-block", "/related/block?list=campaign&org={org}"},
+
+	// Restorations, evals and postmortems
+	{"stages", "/corrections/{unratified}/restore"},
+	{"restorations", "/restorations"},
+	{"restoration", "/restorations/{restoration}"},
 	{"review", "/incidents/{incident}/review"},
 	{"after-action", "/after-actions/{incident}"},
 	{"after-actions", "/after-actions"},
-	{"notices", "/notices?incident={incident}"},
-	{"notice", "/notices/{notice}"},
+
+	// New correction
+	{"stop-empty", "/stop"},
+	{"stop-model", "/stop?model={model}&org={org}"},
+	{"stop-case", "/stop?case={case}"},
+
+	// Corrections and approvals
+	{"corrections", "/corrections"},
+	{"correction", "/corrections/{correction}"},
+	{"lift", "/corrections/{correction}/lift"},
+	{"ratify", "/corrections/{unratified}/ratify"},
+	{"restore", "/restore?before={correction}"},
+	{"approval", "/approvals/{approval}"},
+	{"holds", "/holds"},
+	{"reviews", "/reviews"},
+
+	// Incidents, playbooks and decisions
+	{"incidents", "/incidents"},
+	{"incident", "/incidents/{incident}"},
 	{"decision", "/decisions/{decision}?option=1"},
 	{"playbook", "/playbooks/misused-account?incident={incident}&do=stop-gap&var.key=k-7"},
 	{"run", "/runs/{run}"},
 	{"run-choice", "/runs/{run}?choice=replace"},
 
+	// Requests
 	{"requests", "/requests?id={request}"},
-	{"related", "/related?like={request}&common=true"},
-	{"related-block", "/related/block?list=campaign&org={org}"},
+
+	// Overview, models and gateways
+	{"overview", "/"},
 	{"models", "/models"},
 	{"model", "/models/{model}"},
 	{"gateways", "/gateways"},
 	{"gateway", "/gateways/{gateway}"},
 
+	// Settings, plan and audit log
 	{"triggers", "/triggers"},
 	{"trigger", "/triggers?name=provider-fails"},
 	{"drills", "/drills"},
 	{"drill", "/drills/{drill}"},
 	{"plan", "/plan"},
 	{"ledger", "/ledger"},
+
+	// The frame
+	{"login", "/login"},
 	{"find", "/find?q={org}"},
 	{"missing", "/nothing"},
 }

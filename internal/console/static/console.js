@@ -1,9 +1,10 @@
-// Keys, finding things, and pages that follow what happens. Every page can be read and used
+// Shortcuts, search and live updates. Every page can be read and used
 // without it.
 (() => {
   const all = (selector, root = document) => [...root.querySelectorAll(selector)];
   const at = (selector, root = document) => root.querySelector(selector);
   const main = at("#main"), live = at("#live");
+  document.documentElement.classList.add("scripted");
 
   // Text is set as text: nothing from outside is markup.
   const add = (to, tag, text = "", cls = "") => {
@@ -32,7 +33,7 @@
 
   const dialog = (name, fill) => {
     at("dialog")?.remove();
-    const d = add(document.body, "dialog");
+    const d = add(document.body, "dialog", "", "card dialog");
     d.setAttribute("aria-label", name);
     d.addEventListener("close", () => d.remove());
     d.addEventListener("click", (e) => { if (e.target === d) d.close(); });
@@ -40,12 +41,12 @@
     d.showModal();
   };
 
-  const find = () => dialog("Find", (d) => {
-    const words = add(d, "input");
+  const find = () => dialog("Search", (d) => {
+    const words = add(add(d, "div", "", "card-body"), "input");
     words.type = "search";
-    words.placeholder = "Model, gateway, incident, correction, org, key or user";
-    words.setAttribute("aria-label", "Find");
-    const hits = add(d, "ul", "", "hits"), count = add(d, "p", "", "hide");
+    words.placeholder = "Page, model, incident, correction or caller";
+    words.setAttribute("aria-label", "Search");
+    const hits = add(d, "ul", "", "list hits"), count = add(d, "p", "", "sr-only");
     count.setAttribute("role", "status");
     let turn = 0;
     const show = async () => {
@@ -55,7 +56,7 @@
       hits.replaceChildren(...all(".hits > li", page));
       count.textContent = all("a", hits).length + " found";
     };
-    const soon = () => show().catch(() => { hits.replaceChildren(); add(hits, "li", "The control plane does not answer.", "d"); });
+    const soon = () => show().catch(() => { hits.replaceChildren(); add(hits, "li", "The control plane is not responding.", "dim"); });
     words.addEventListener("input", soon);
     d.addEventListener("keydown", async (e) => {
       if (e.key === "Escape") return d.close(); // a search field would only be emptied
@@ -69,28 +70,28 @@
 
   // ---- keys -----------------------------------------------------------
 
-  const pages = Object.fromEntries(all(".side nav a").map((a) => [a.dataset.key, a]));
+  const pages = Object.fromEntries(all(".sidebar nav a").map((a) => [a.dataset.key, a]));
   const store = (value) => { try { return value === undefined ? localStorage.andonKeys : localStorage.andonKeys = value; } catch { return ""; } };
 
-  const help = () => dialog("Keys", (d) => {
-    add(d, "h2", "Keys");
-    const list = add(d, "dl", "", "f");
-    for (const [key, does] of [["S", "stop or restrict"], ["/ or Ctrl K", "find"], ...Object.entries(pages).map(([key, a]) => ["G " + key.toUpperCase(), a.firstChild.textContent.trim()]),
-      ["J, K", "next, previous row"], ["Enter", "open"], ["Ctrl Enter", "confirm what is shown"], ["Esc", "close, or back: nothing is done"], ["?", "these keys"]]) {
+  const help = () => dialog("Keyboard shortcuts", (d) => {
+    add(add(d, "header"), "h2", "Keyboard shortcuts");
+    const list = add(d, "dl", "", "card-body facts");
+    for (const [key, does] of [["S", "New correction"], ["/ or Ctrl K", "Search"], ...Object.entries(pages).map(([key, a]) => ["G " + key.toUpperCase(), at("span", a).textContent]),
+      ["J, K", "Next or previous row"], ["Enter", "Open the row"], ["Ctrl Enter", "Confirm the form"], ["Esc", "Close, or go back without changes"], ["?", "Show these shortcuts"]]) {
       add(add(list, "dt"), "kbd", key);
       add(list, "dd", does);
     }
-    const label = add(add(d, "p", "", "pad"), "label", "", "tick"), box = add(label, "input");
+    const label = add(add(d, "footer"), "label", "", "check"), box = add(label, "input");
     box.type = "checkbox";
     box.checked = store() !== "off";
     box.addEventListener("change", () => store(box.checked ? "on" : "off"));
-    add(label, "span", "Keys without Ctrl work");
+    add(label, "span", "Enable single-key shortcuts");
   });
 
   const confirmed = () => {
-    const form = at("form.confirm, form.answer");
-    const button = form && all("button.cut, button.go", form).find((b) => b.offsetParent && !b.disabled);
-    if (button) form.requestSubmit(button);
+    if (at("dialog, :popover-open, [aria-busy=true]")) return;
+    const button = at(".confirm button:is(.danger, .primary):enabled"), focused = document.activeElement.form;
+    if (button && (!focused || focused === button.form)) button.form.requestSubmit(button);
   };
 
   let g = 0;
@@ -98,13 +99,13 @@
     const ctrl = e.ctrlKey || e.metaKey, key = e.key.toLowerCase(), typing = e.target.matches("input:not([type=radio]):not([type=checkbox]), select, textarea");
     if (ctrl && key === "enter") return confirmed();
     if (ctrl && key === "k" && live) { e.preventDefault(); return find(); }
-    if (ctrl || e.altKey || at("dialog")) return;
+    if (ctrl || e.altKey || at("dialog, :popover-open")) return;
     if (key === "escape" && typing) return e.target.blur();
-    if (key === "escape" && at("form.confirm") && document.referrer) return history.back();
+    if (key === "escape" && at(".confirm") && document.referrer) return history.back();
     if (!live || typing || store() === "off") return;
     if (Date.now() - g < 1200 && pages[key]) { g = 0; return pages[key].click(); }
     g = key === "g" ? Date.now() : 0;
-    if (key === "s") at("a.cord").click();
+    if (key === "s") at("a.new-correction").click();
     if (key === "/") { e.preventDefault(); find(); }
     if (key === "?") help();
     if (key === "j" || key === "k") {
@@ -115,17 +116,22 @@
 
   // ---- forms ----------------------------------------------------------
 
-  // The command on the stop page does what its button does: it follows the form.
-  for (const flags of all("[data-flags]")) {
-    const form = flags.closest("form");
-    const write = () => {
-      const values = new FormData(form);
-      const chosen = [["--fallback", values.get("fallback" + flags.dataset.flags)], ["--for", values.get("for")], ["--public-reason", values.get("public_reason").trim()], ["--reason", values.get("reason") || "…"]];
-      flags.textContent = chosen.filter(([, value]) => value).map(([flag, value]) => flag + " " + quote(value)).join(" ");
-    };
-    form.addEventListener("input", write);
-    addEventListener("pageshow", write); // the browser may have filled the form in again
-  }
+  // A button with data-copy copies the element with that ID, or else the page's address. Without HTTPS there is no
+  // clipboard, so the reader gets the text to copy by hand.
+  document.addEventListener("click", async ({ target }) => {
+    const button = target.closest("[data-copy]");
+    if (!button) return;
+    const text = document.getElementById(button.dataset.copy)?.textContent ?? location.href;
+    try {
+      await navigator.clipboard.writeText(text);
+      button.textContent = "Copied";
+    } catch {
+      prompt("Copy this text:", text);
+    }
+  });
+
+  // A field with data-submit, such as a switch or a filter, submits its form when it changes.
+  document.addEventListener("change", ({ target }) => { if (target.matches("[data-submit]")) target.form.requestSubmit(); });
 
   const ticks = (field) => field.type === "checkbox" || field.type === "radio";
   const changed = (field) => {
@@ -136,8 +142,8 @@
   const purpose = (form) => form.getAttribute("action") + "/" + (at("input[name=item]", form)?.value ?? "");
 
   // Sending one form loads a new page. What is written in the other forms is carried over to that
-  // page, and no further. Confirmations are never carried over: they have no name, or are in form.confirm.
-  const drafts = () => all("#main form[method=post]:not(.confirm)");
+  // page, and no further. Confirmations are never carried over: they have no name, or are beside a .confirm.
+  const drafts = () => all("#main form[method=post]:not(:has(.confirm), [popover])");
   const fields = (form) => all("input[name]:not([type=hidden], [type=file], [type=password]), select, textarea", form);
   const shape = (form) => [purpose(form), ...fields(form).map((field) => field.name + (ticks(field) ? "=" + field.value : ""))].join(" ");
   const only = (key) => { const found = drafts().filter((form) => shape(form) === key); return found.length === 1 ? found[0] : null; };
@@ -160,11 +166,11 @@
 
   // ---- what happens ---------------------------------------------------
 
-  const rows = (root) => all("tbody tr, .rows > li, .log > li", root);
+  const rows = (root) => all("tbody tr, .list > li, .timeline > li, .checklist > li", root);
   if (!live) return;
 
-  at("#keys").hidden = false;
-  at("#keys button").addEventListener("click", help);
+  at("#shortcuts").hidden = false;
+  at("#shortcuts").addEventListener("click", help);
   at("a.find").addEventListener("click", (e) => { e.preventDefault(); find(); });
 
   // A row is known by the page that it leads to, or else by its text.
@@ -174,21 +180,21 @@
   let finger = null;
   main.addEventListener("touchstart", (e) => { finger = e.target.closest("tr, li"); }, { passive: true });
   for (const end of ["touchend", "touchcancel"]) main.addEventListener(end, () => setTimeout(() => { finger = null; }, 500));
-  const mouse = matchMedia("(hover: hover)"), columns = matchMedia("(min-width: 75.01rem)");
+  const mouse = matchMedia("(hover: hover)"), columns = matchMedia("(min-width: 72.01rem)");
   const touched = () => rows(main).filter((row) => row === finger || row.contains(document.activeElement) || mouse.matches && row.matches(":hover"));
 
   // moves reports whether new data for a part of the page would move a row under a finger, the
   // mouse or the focus.
   const moves = (was, will) => touched().some((row) => {
-    const column = was.closest(".two > div"), within = was.contains(row);
-    const above = was.compareDocumentPosition(row) & Node.DOCUMENT_POSITION_FOLLOWING && !(columns.matches && column && column !== row.closest(".two > div"));
+    const column = was.closest(".columns > *"), within = was.contains(row);
+    const above = was.compareDocumentPosition(row) & Node.DOCUMENT_POSITION_FOLLOWING && !(columns.matches && column && column !== row.closest(".columns > *"));
     const upTo = (list) => within ? list.slice(0, list.indexOf(name(row)) + 1) : list;
     return (within || above) && upTo(names(was)).join("\n") !== upTo(names(will)).join("\n");
   });
 
   const writing = (part) => all("input, select, textarea", part).some((field) => field === document.activeElement || changed(field));
 
-  const parts = (root) => all(":scope > :not(.two), :scope > .two > div > *", root);
+  const parts = (root) => [...root.children].flatMap((e) => e.matches("div:is(.columns, .stack, .halves)") ? parts(e) : [e]);
   const kind = (part) => part.tagName + part.id + part.getAttribute("aria-labelledby");
 
   // guard returns what must stay of a part in which the reader writes: the forms with their text and
@@ -228,17 +234,17 @@
   const wait = (page, was, will) => {
     next = page;
     const known = new Set(names(was)), count = names(will).filter((n) => !known.has(n)).length;
-    const text = count ? count + " new" : "Something has changed";
+    const text = count ? count + " new" : "Show updates";
     if (news.textContent === text) return;
     news.replaceChildren();
-    add(news, "button", text, "b go").addEventListener("click", () => { main.focus({ preventScroll: true }); renew(true); });
+    add(news, "button", text, "button primary").addEventListener("click", () => { main.focus({ preventScroll: true }); renew(true); });
   };
 
   // The page is read again after an event, and each minute or as often as it says, since times on it pass.
   let heard = Date.now(), seen = Date.now(), read = Date.now(), due = 0, took = 0, busy = false, again = false;
   // What is to be confirmed stays as it was read, and so does the answer to a form, with its text.
   // For these, a cheap page tells that the control plane is there, and has the navigation.
-  const fixed = main.matches("[data-answers], :has(form.confirm)"), made = live.textContent;
+  const fixed = main.matches("[data-answers], :has(.confirm, [data-preview])"), made = live.textContent;
   const refresh = async () => {
     due = 0;
     if (busy) { again = true; return; }
@@ -249,7 +255,7 @@
       read = Date.now();
       took = performance.now() - began;
       hear();
-      await swap(at(".side nav"), at(".side nav", page));
+      await swap(at(".sidebar nav"), at(".sidebar nav", page));
       if (!fixed) {
         next = page;
         await renew(false);
@@ -267,7 +273,8 @@
   const hear = () => {
     heard = Date.now();
     if (back.length) { while (back.length) back.pop()(); soon(); }
-    live.textContent = fixed ? made : "Live, " + clock(heard) + " UTC";
+    live.textContent = fixed ? made : "Live at " + clock(heard) + " UTC";
+    live.classList.toggle("connected", !fixed);
   };
   document.addEventListener("htmx:sse:after:message", (e) => {
     hear();
@@ -289,8 +296,8 @@
     const from = clock(heard), lost = at("#lost").content.cloneNode(true), [band, without] = lost.children, title = document.title;
     for (const h2 of all("h2", main)) { const em = add(h2, "em", "at " + from); back.push(() => em.remove()); }
     for (const act of all("button", main)) set(act, "disabled", "");
-    for (const act of all("a.b", main)) { set(act, "href", null); set(act, "aria-disabled", "true"); }
-    for (const cord of all("a.cord")) set(cord, "href", "#without");
+    for (const act of all("a.button", main)) { set(act, "href", null); set(act, "aria-disabled", "true"); }
+    for (const cord of all("a.new-correction")) set(cord, "href", "#without");
     for (const time of all(".from", lost)) time.textContent = from;
     const model = at("#victim", lost);
     model.addEventListener("change", () => { at(".model", without).textContent = quote(model.value); });
@@ -300,6 +307,7 @@
     document.body.classList.add("old");
     document.title = "(!) " + title + ", not current";
     live.textContent = "Not live since " + from;
+    live.classList.remove("connected");
     back.push(() => { band.remove(); without.remove(); document.body.classList.remove("old"); document.title = title; });
   };
 
@@ -308,7 +316,7 @@
     const silent = Date.now() - Math.max(heard, seen);
     if (silent >= 4000) soon(); // the events may be cut off, and the control plane be there
     if (silent >= 5000 && !back.length) lose();
-    if (back.length) at("#silence").textContent = Math.round((Date.now() - heard) / 1000) + " s";
+    if (back.length) at("#silence").textContent = Math.round((Date.now() - heard) / 1000) + " seconds";
     if (next && !busy && !touched().length) renew(false);
   }, 1000);
 })();

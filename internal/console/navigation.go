@@ -1,0 +1,153 @@
+package console
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+
+	"andon/api"
+)
+
+// entry is an entry of the navigation.
+type entry struct {
+	Heading string // of the group that begins with this entry
+	Name    string // a page names it to say where it belongs
+	Label   string
+	Icon    string
+	Path    string
+	Key     string // leads there after G
+}
+
+// navigation lists the entries, from the top.
+var navigation = []entry{
+	{"", "overview", "Overview", "home", "/", "o"},
+	{"Respond", "triage", "Triage", "inbox", "/triage", "t"},
+	{"", "incidents", "Incidents", "alert", "/incidents", "i"},
+	{"", "corrections", "Corrections", "shield", "/corrections", "c"},
+	{"", "approvals", "Approvals", "approve", "/approvals", "a"},
+	{"Monitor", "requests", "Requests", "list", "/requests", "r"},
+	{"", "models", "Models", "box", "/models", "m"},
+	{"", "gateways", "Gateways", "server", "/gateways", "g"},
+	{"Prepare", "plan", "Plan", "book", "/plan", "p"},
+	{"", "triggers", "Triggers", "bolt", "/triggers", "w"},
+	{"", "drills", "Drills", "target", "/drills", "d"},
+	{"Report", "ledger", "Audit log", "file", "/ledger", "l"},
+}
+
+// tab is a link to one of the pages below an entry of the navigation.
+type tab struct {
+	Label, Path string
+	Current     bool
+}
+
+// tabsByEntry lists the tabs by the name of their entry.
+var tabsByEntry = map[string][]tab{
+	"triage": {
+		{Label: "Cases", Path: "/triage"},
+		{Label: "Reports", Path: "/reports"},
+		{Label: "Appeals", Path: "/appeals"},
+		{Label: "Mutes", Path: "/mutes"},
+	},
+	"incidents": {
+		{Label: "Open", Path: "/incidents"},
+		{Label: "Closed", Path: "/incidents?status=closed"},
+		{Label: "Postmortems", Path: "/after-actions"},
+		{Label: "Notices", Path: "/notices"},
+	},
+	"corrections": {
+		{Label: "Active", Path: "/corrections"},
+		{Label: "Ended", Path: "/corrections?state=ended"},
+		{Label: "Restorations", Path: "/restorations"},
+	},
+	"approvals": {
+		{Label: "Pending", Path: "/approvals"},
+		{Label: "Held requests", Path: "/holds"},
+		{Label: "Reviews", Path: "/reviews"},
+	},
+	"plan": {
+		{Label: "Coverage", Path: "/plan"},
+		{Label: "Playbooks", Path: "/plan/playbooks"},
+		{Label: "On-call", Path: "/plan/on-call"},
+	},
+	"settings": {
+		{Label: "API keys", Path: "/settings/keys"},
+		{Label: "Organizations", Path: "/settings/organizations"},
+		{Label: "Operators", Path: "/settings/operators"},
+		{Label: "Lists", Path: "/settings/lists"},
+		{Label: "Providers and models", Path: "/settings/models"},
+		{Label: "Notification channels", Path: "/settings/channels"},
+	},
+}
+
+// Navigation returns the entries of the navigation.
+func (*page) Navigation() []entry { return navigation }
+
+// Tabs returns the tabs of the page's entry, with the one that has the given label marked as current.
+func (p *page) Tabs(current string) []tab {
+	tabs := slices.Clone(tabsByEntry[p.Nav])
+	for i := range tabs {
+		tabs[i].Current = tabs[i].Label == current
+	}
+	return tabs
+}
+
+// navCount is the number beside an entry of the navigation.
+type navCount struct {
+	N             int
+	Tone, Meaning string
+}
+
+// CountFor returns the number beside an entry.
+func (p *page) CountFor(name string) navCount {
+	switch name {
+	case "triage":
+		return navCount{p.newCases, "", "new"}
+	case "incidents":
+		return navCount{genuine(p.Overview), "bad", "open"}
+	case "corrections":
+		return navCount{p.Overview.InForce, "", "active"}
+	case "approvals":
+		return navCount{p.pendingApprovals, "warn", "pending"}
+	case "gateways":
+		return navCount{silent(p.Overview.Points), "warn", "not up to date"}
+	}
+	return navCount{}
+}
+
+// countQueues reads the numbers of the navigation that the overview lacks. A page does not fail without them.
+func (v *visit) countQueues(p *page) {
+	if cases, err := get[api.TriageCaseList](v, "/cases?status=new&exercise=false&limit=1"); err == nil {
+		p.newCases = cases.Total
+	}
+	if list, err := get[api.ApprovalList](v, "/approvals?state=open"); err == nil {
+		p.pendingApprovals = len(list.Approvals)
+	}
+}
+
+// Initials returns the first characters of the first two parts of the reader's name.
+func (p *page) Initials() (initials string) {
+	parts := strings.FieldsFunc(p.Me.Name, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	for _, part := range parts[:min(len(parts), 2)] {
+		initials += string(unicode.ToUpper([]rune(part)[0]))
+	}
+	return initials
+}
+
+// findPages returns the pages whose name contains a text in lower case.
+func findPages(text string) (found []hit) {
+	for _, e := range slices.Concat(navigation, []entry{
+		{Name: "settings", Label: "Settings", Path: "/settings/keys"},
+		{Label: "New correction", Path: "/corrections/new"},
+		{Label: "Restore access", Path: "/restorations/new"},
+	}) {
+		if strings.Contains(strings.ToLower(e.Label), text) {
+			found = append(found, hit{e.Label, "Page", e.Path})
+		}
+		for _, t := range tabsByEntry[e.Name] {
+			if strings.Contains(strings.ToLower(t.Label), text) {
+				found = append(found, hit{t.Label, e.Label, t.Path})
+			}
+		}
+	}
+	return found
+}
