@@ -105,13 +105,13 @@ func TestAQuestionGetsNoFullStop(t *testing.T) {
 	p := problem("invalid_field", "did you mean oncall-1?")
 	alone := explained(p)
 	p.Allowed = []string{"ann"}
-	if alone != p.Detail || explained(p) != p.Detail+" Possible: ann." {
+	if alone != p.Detail || explained(p) != p.Detail+" Allowed values: ann." {
 		t.Error(alone, explained(p))
 	}
 }
 
 func TestAConflictListsStepsOrValues(t *testing.T) {
-	for field, want := range map[string]string{"": "First: ", "reason": "First: ", "to": "Possible: "} {
+	for field, want := range map[string]string{"": "Do this first: ", "reason": "Do this first: ", "to": "Allowed values: "} {
 		p := problem("out_of_order", "not now")
 		if p.Status, p.Field, p.Allowed = 409, field, []string{"x"}; !strings.Contains(explained(p), want) {
 			t.Error(field, explained(p))

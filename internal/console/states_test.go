@@ -123,7 +123,7 @@ func TestARoleThatMayNotAct(t *testing.T) {
 	o := silentFleet()
 	o.Rosters = []api.OnCallRoster{{Name: "leads", Role: authority.Commander, OnCall: []string{"lead-1"}}, {Name: "first-line", Role: authority.Responder, OnCall: []string{"ann"}}}
 	a := answers{"/overview": o, "/restore": refused, "/whoami": api.Operator{ID: "op-1", Name: "ann", Role: "responder", Roles: []string{"responder"}}}
-	says(t, a.page(t, "/restore?before=c-40"), "This takes a commander", "You are a responder. lead-1 is on call.", "rule two-to-loosen")
+	says(t, a.page(t, "/restore?before=c-40"), "Only a commander can do this", "You are a responder. lead-1 is on call.", "rule two-to-loosen")
 }
 
 func TestAnIncidentNamesWhoElseIsThere(t *testing.T) {
