@@ -56,6 +56,8 @@ type page struct {
 	Incident *api.Incident // set on the tabs of an incident
 	Tab      string        // of the incident: the last part of its address, or "summary"
 
+	DraftNotices int // of the incident
+
 	newCases, pendingApprovals int
 	names                      func() map[string]string // of operators, by id
 }
@@ -189,6 +191,7 @@ func (v *visit) around(status int, name, nav, title string, o *api.Overview, dat
 	}
 	if in := v.tabIncident; in != nil {
 		p.Incident, p.Tab, p.Viewing, p.Exercise = in, v.tab, in.ID, in.Kind == incident.Exercise
+		p.DraftNotices = v.countDraftNotices(in.ID)
 	}
 	v.countQueues(p)
 	return v.write(status, name, p)
