@@ -29,6 +29,8 @@ type Model struct {
 	Versions map[string]string `json:"versions,omitempty"` // versions, by the names that callers can use
 
 	StoppedWith []string `json:"stopped_with,omitempty"` // models that a stop of this one includes, because they ask the same server for the same model
+
+	Price *order.Price `json:"price,omitempty"` // US dollars per million tokens; missing: it has none, or gateways report different prices
 }
 
 // Point is a gateway with its current state.

@@ -108,6 +108,8 @@ type ModelNames struct {
 
 	Sources     []ModelSource `json:"sources,omitempty"`      // older gateways do not send them
 	OwnUpstream []string      `json:"own_upstream,omitempty"` // the versions that another upstream serves than the model's
+
+	Price *Price `json:"price,omitempty"` // older gateways do not send it
 }
 
 // The phases of an Ack.

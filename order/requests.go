@@ -48,6 +48,8 @@ type RecordedRequest struct {
 	InputTokens  int64     `json:"input_tokens,omitempty"`
 	OutputTokens int64     `json:"output_tokens,omitempty"`
 	TraceID      string    `json:"trace_id,omitempty"` // from the caller's traceparent header, or of the span that the gateway has exported
+
+	Cost *float64 `json:"cost,omitempty"` // US dollars at the current price of the model that served it; missing: no price or no token count
 }
 
 // RequestCaller is who made some of the requests that were asked for.
@@ -80,6 +82,8 @@ type RequestsAsk struct {
 	Oldest     bool         `json:"oldest,omitempty"`     // the oldest first
 	Limit      int          `json:"limit"`                // at most MaxRecordedRequests
 	TraceID    string       `json:"trace_id,omitempty"`   // 32 hexadecimal digits; older gateways ignore it
+
+	Usage *UsageAsk `json:"usage,omitempty"` // older gateways ignore it
 }
 
 // RequestPlace is the place of a request in a list by time.
@@ -112,6 +116,8 @@ type Requests struct {
 	Callers  []RequestCaller   `json:"callers"` // of all that match: the MaxRequestCallers with the most requests
 	Distinct int64             `json:"distinct"`
 	TraceID  string            `json:"trace_id,omitempty"` // repeats that of the question, unless the gateway has ignored it
+
+	Usage *RecordedUsage `json:"usage,omitempty"` // if it was asked for; then there are no Requests, and Callers only with Who
 }
 
 // TrafficAsk asks how many requests have ended, by model, outcome and time.

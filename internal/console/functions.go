@@ -29,6 +29,7 @@ func (s *site) more() template.FuncMap {
 		"command":    words.Command,
 		"both":       words.And,
 		"anyOf":      words.Either,
+		"dollars":    dollars,
 		"few":        few,
 		"short":      short,
 		"scrolls":    scrolls,

@@ -1,0 +1,107 @@
+package order
+
+import (
+	"math"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
+)
+
+// MaxUsageRows limits the rows of a RecordedUsage.
+const MaxUsageRows = 2000
+
+// Price is what a model's tokens cost, in US dollars per million.
+type Price struct {
+	InputPerM  float64 `json:"input_per_m"`
+	OutputPerM float64 `json:"output_per_m"`
+}
+
+// Cost returns the cost of so many tokens in US dollars.
+func (p *Price) Cost(input, output int64) float64 {
+	return (float64(input)*p.InputPerM + float64(output)*p.OutputPerM) / 1e6
+}
+
+// UsageAsk asks for the sums of the requests that match a RequestsAsk, instead of a list.
+type UsageAsk struct {
+	By    string `json:"by,omitempty"`   // org, key or model; "": all together
+	Slot  int    `json:"slot,omitzero"`  // seconds, counted from RequestsAsk.Since; 0: the whole period
+	Slots int    `json:"slots,omitzero"` // requests that ended later count in the last slot
+}
+
+// RecordedUsage is a gateway's answer to UsageAsk.
+type RecordedUsage struct {
+	Total     UsageSum   `json:"total"`
+	Rows      []UsageSum `json:"rows"`
+	Truncated bool       `json:"truncated,omitzero"` // Rows lacks the names with the fewest requests
+}
+
+// UnmarshalJSONFrom reads an answer as the default does, but its many counts faster.
+func (u *RecordedUsage) UnmarshalJSONFrom(d *jsontext.Decoder) error {
+	type plain RecordedUsage
+	return json.UnmarshalDecode(d, (*plain)(u), quickCounts)
+}
+
+// UsageSum adds up the requests of one name in one time slot.
+type UsageSum struct {
+	Name     string    `json:"name,omitempty"`
+	Slot     int       `json:"slot,omitzero"`
+	Outcomes []int64   `json:"outcomes"` // number of requests, in the order of Outcomes
+	Input    int64     `json:"in,omitzero"`
+	Output   int64     `json:"out,omitzero"`
+	Cost     float64   `json:"cost,omitzero"`
+	Priced   int64     `json:"priced,omitzero"`   // requests that Cost includes
+	Unpriced int64     `json:"unpriced,omitzero"` // requests that a model worked on at an unknown cost
+	Latency  Latencies `json:"latency,omitempty"` // of the requests that were served
+}
+
+// Merge adds another gateway's sum.
+func (s *UsageSum) Merge(o *UsageSum) {
+	s.Outcomes = addCounts(s.Outcomes, o.Outcomes, len(Outcomes))
+	s.Latency = addCounts(s.Latency, o.Latency, latencyBuckets)
+	s.Input += o.Input
+	s.Output += o.Output
+	s.Cost += o.Cost
+	s.Priced += o.Priced
+	s.Unpriced += o.Unpriced
+}
+
+// addCounts adds at most limit counts to sum, which grows as needed.
+func addCounts(sum, counts []int64, limit int) []int64 {
+	counts = counts[:min(len(counts), limit)]
+	sum = append(sum, make([]int64, max(0, len(counts)-len(sum)))...)
+	for i, n := range counts {
+		sum[i] += n
+	}
+	return sum
+}
+
+// Latencies is a histogram, because percentiles of several gateways cannot be combined. Bucket i
+// counts the requests that took about 2^(i/8) ms, so a percentile is within 5% or 1 ms.
+type Latencies []int64
+
+const (
+	bucketsPerDoubling = 8
+	latencyBuckets     = 29 * bucketsPerDoubling // covers the longest duration that a gateway records
+)
+
+// Add counts a request that took ms milliseconds.
+func (l *Latencies) Add(ms int64) {
+	i := min(int(math.Round(bucketsPerDoubling*math.Log2(float64(max(ms, 1))))), latencyBuckets-1)
+	*l = append(*l, make([]int64, max(0, i+1-len(*l)))...)
+	(*l)[i]++
+}
+
+// Percentile returns the milliseconds within which that percentage of the requests ended: at
+// least 1, or 0 if there are no requests.
+func (l Latencies) Percentile(percent int64) int64 {
+	var total, seen int64
+	for _, n := range l {
+		total += n
+	}
+	for i, n := range l {
+		if seen += n; seen > 0 && 100*seen >= percent*total {
+			return int64(math.Round(math.Exp2(float64(i) / bucketsPerDoubling)))
+		}
+	}
+	return 0
+}
