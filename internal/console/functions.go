@@ -46,6 +46,7 @@ func (s *site) more() template.FuncMap {
 		"stopFor":    stopFor,
 		"nextOf":     nextOf,
 		"standsOut":  suggestions,
+		"impactOf":   newImpactView,
 		"entries":    func(p *page, all []api.TimelineEntry) entries { return entries{p, all} },
 		"cover":      coverOf,
 		"followers":  followers,
