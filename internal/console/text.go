@@ -24,6 +24,7 @@ func (s *site) functions() template.FuncMap {
 		"number":   func(n any) string { return number(whole(n)) },
 		"percent":  percent,
 		"title":    title,
+		"valuesOf": listCorrectionValues,
 		"ms":       func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) },
 		"span":     words.Span,
 		"needless": words.NoRatification,

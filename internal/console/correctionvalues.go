@@ -1,0 +1,134 @@
+package console
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/correction"
+)
+
+// maxRowBytes is about how much of a page one row of values may take. A filter can have megabytes of patterns.
+const maxRowBytes = 3000
+
+// valueRow is one setting of a correction.
+type valueRow struct {
+	Label   string
+	Values  []string
+	Literal bool // every character counts, as in a pattern
+	Partial bool // there is more than the page can show
+}
+
+type valueRows []valueRow
+
+func (rows *valueRows) addText(label, text string) {
+	if text != "" {
+		shown := strings.ToValidUTF8(text[:min(len(text), maxRowBytes)], "")
+		*rows = append(*rows, valueRow{Label: label, Values: []string{shown}, Partial: len(text) > maxRowBytes})
+	}
+}
+
+func (rows *valueRows) addLiterals(label string, values []string) {
+	const markupBytes = 15
+	n := 0
+	for size := 0; n < len(values) && size < maxRowBytes; n++ {
+		size += len(values[n]) + markupBytes
+	}
+	if n > 0 {
+		*rows = append(*rows, valueRow{Label: label, Values: values[:n], Literal: true, Partial: n < len(values)})
+	}
+}
+
+func (rows *valueRows) addThreshold(score float64) {
+	if score > 0 {
+		rows.addText("Threshold", strconv.FormatFloat(score, 'f', -1, 64))
+	}
+}
+
+// correctionActionNames has the name of each action, by its command.
+var correctionActionNames = map[string]string{
+	"allow-only": "Allow only", "limit": "Rate limit", "clamp": "Cap", "pin": "Roll back", "prohibit": "Prohibit a use",
+}
+
+// listCorrectionValues returns the parameters, scope and notes of a correction, for those who decide about it.
+func listCorrectionValues(c correction.Correction) (rows valueRows) {
+	rows.addText("Action", cmp.Or(correctionActionNames[c.Command()], capital(c.Command())))
+	rows.addParams(&c.Params)
+	if c.Action() == correction.ActionAllowOnly {
+		rows.addText("Allowed", c.Scope.Allowed())
+	} else {
+		rows.addText("Scope", c.Scope.String())
+	}
+	if c.Except != nil {
+		rows.addText("Exceptions", c.Except.Spared())
+	}
+	if c.Share > 0 && c.Share < 1 {
+		rows.addText("Share", strconv.FormatFloat(100*c.Share, 'g', 6, 64)+"% of callers")
+	}
+	if len(c.Returned) > 0 {
+		rows.addText("Current scope", c.Reaches())
+	}
+	if c.Mode == correction.Shadow {
+		rows.addText("Mode", "Shadow mode, which only counts requests")
+	}
+	rows.addText("Fallback", c.Fallback)
+	for f, text := range c.Texts() {
+		if f.Class == correction.NoteField && f.Format != correction.IncidentText {
+			rows.addText(capital(f.Label), *text)
+		}
+	}
+	return rows
+}
+
+func (rows *valueRows) addParams(p *correction.Params) {
+	rows.addText("Linked by", strings.Join(p.Linked, ", "))
+	if p.Limit != nil {
+		limit := number(*p.Limit) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+		if p.Window > 0 {
+			limit += " per " + p.Window.String()
+		}
+		rows.addText("Limit", limit)
+		per := map[string]string{"org": "Organization", "key": "API key", "ip": "IP address", "global": "All callers together"}
+		rows.addText("Counted per", cmp.Or(per[cmp.Or(p.Per, "global")], capital(p.Per)))
+		rows.addText("Over the limit", capital(cmp.Or(p.OnExceed, "reject")))
+	}
+	rows.addLiterals("Disabled", p.Disable)
+	for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
+		rows.addText(capital(strings.ReplaceAll(name, "_", " ")), "At most "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
+	}
+	if p.Filter != nil {
+		rows.addFilter(p.Filter)
+	}
+	rows.addText("Version", p.Pin)
+	rows.addText("Use case", p.UseCase)
+	rows.addText("Basis", capital(p.Basis))
+	rows.addText("Detector", p.Detector)
+	rows.addThreshold(p.Threshold)
+	rows.addText("On a match", capital(p.Action))
+	if !p.AcknowledgeBy.IsZero() {
+		rows.addText("Acknowledge by", p.AcknowledgeBy.UTC().Format("2 Jan 2006 15:04 UTC"))
+	}
+	rows.addText("Level", p.Level)
+	if p.Drain > 0 {
+		rows.addText("Drain time", p.Drain.String())
+	}
+}
+
+func (rows *valueRows) addFilter(f *correction.Filter) {
+	rows.addText("Checks", map[string]string{"input": "Requests", "output": "Responses", "both": "Requests and responses"}[f.Direction])
+	rows.addLiterals("Patterns", f.Patterns)
+	rows.addLiterals("Regular expressions", f.Regexps)
+	if f.Exact {
+		rows.addText("Matching", "Exact")
+	} else if len(f.Patterns) > 0 {
+		rows.addText("Matching", "Ignores case and spacing")
+	}
+	if f.Detector != "patterns" {
+		rows.addText("Detector", f.Detector)
+	}
+	rows.addThreshold(f.Threshold)
+	rows.addText("If detection fails", capital(f.OnError))
+	rows.addText("On a match", capital(f.Action))
+}
