@@ -16,6 +16,9 @@ type NewRestoration struct {
 	stage.Stages
 	Announcement
 	Preview bool `json:"preview,omitempty"` // change nothing
+
+	Seed   string `json:"seed,omitempty"`   // from a preview, so that the stages select the same callers; default: a new one
+	Digest string `json:"digest,omitempty"` // from a preview; the request is refused if the corrections or stages differ from it
 }
 
 // ResumeRestoration lets a paused or tightened restoration go on.
@@ -48,6 +51,9 @@ type Restoration struct {
 	Unmet    []Unmet           `json:"unmet,omitempty"`    // evals and criteria that hold it, or are overridden; only until it has ended
 	Traffic  []AffectedTraffic `json:"traffic,omitempty"`  // only in a preview: what each of its corrections applies to
 	Announce []string          `json:"announce,omitempty"` // what its notices say has changed
+
+	Seed string   `json:"seed,omitempty"` // only in a preview: send it with the request to select the same callers
+	Orgs []string `json:"orgs,omitempty"` // only in a preview: the most affected organizations, in ascending order of recent requests
 
 	StillRefusing []string `json:"still_refusing,omitempty"` // other corrections that refuse some of its callers; only until it has ended
 
@@ -85,9 +91,14 @@ type RestorationStage struct {
 	Advanced bool `json:"advanced,omitempty"`
 	// Expected is only in a preview: the requests that the stage can expect within its soak time; missing: unknown.
 	Expected *int64 `json:"expected,omitzero"`
+	// ExpectedCallers is only in a preview: the API keys that send those requests; missing: unknown.
+	ExpectedCallers *int64 `json:"expected_callers,omitzero"`
 	// NoTraffic is only in a preview: the stage needs requests, and recent traffic suggests that it may get none.
 	NoTraffic bool `json:"no_traffic,omitzero"`
 }
+
+// Concealed reports whether the stage's callers and gates are hidden from the reader. A visible stage always has gates.
+func (s RestorationStage) Concealed() bool { return s.Pass == "" }
 
 // Shown returns the state for people: "advanced" for a stage that counts as passed without its gates.
 func (s RestorationStage) Shown() string {

@@ -60,15 +60,12 @@ func (c *command) describeCallers(x *api.RestorationStage) string {
 
 // isPlainShare reports whether a percentage says everything about whom a stage serves.
 func isPlainShare(x *api.RestorationStage) bool {
-	return !isConcealed(x) && x.Scope().All && x.Cap == nil
+	return !x.Concealed() && x.Scope().All && x.Cap == nil
 }
-
-// isConcealed reports whether the scope and gates of a stage are hidden from the reader. A visible stage always has gates.
-func isConcealed(x *api.RestorationStage) bool { return x.Pass == "" }
 
 // printGates prints the default gates in words, and other gates as their expressions.
 func (c *command) printGates(v *api.Restoration) {
-	if isConcealed(&v.Steps[0]) {
+	if v.Steps[0].Concealed() {
 		c.Printf("The gates are hidden, because the incident is need-to-know.\n")
 		return
 	}

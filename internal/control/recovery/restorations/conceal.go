@@ -27,7 +27,7 @@ func shownTo(s *state.State, op *state.Operator, r *recovery.Record, v *api.Rest
 		Unmet: v.Unmet, Traffic: v.Traffic, Announce: v.Announce, // These are written for their reader.
 	}
 	if v.ID == "" { // It is a preview.
-		out.Says = v.Says
+		out.Says, out.Seed = v.Says, v.Seed
 	} else if !r.Live() {
 		out.Says = strings.Join(v.Corrections, ", ") + ": the restoration has ended"
 	}

@@ -1,10 +1,14 @@
 package restorations
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"math"
+	"regexp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -15,6 +19,7 @@ import (
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
+	"andon/order"
 	"andon/recovery/stage"
 )
 
@@ -23,6 +28,8 @@ const maxCounts = 128
 
 // fewKeys is the largest number of API keys that can explain why a stage gets no traffic.
 const fewKeys = 50
+
+var validSeed = regexp.MustCompile(`^[0-9A-Za-z_-]{1,64}$`)
 
 // seedFor returns the seed that draws the callers of a restoration. A preview gets the seed of the restoration that
 // follows it, so that both are about the same callers.
@@ -33,6 +40,7 @@ func (c *Service) seedFor(id string) string {
 // forecast is the traffic that one stage can expect.
 type forecast struct {
 	api.AffectedTraffic
+	callers int64  // API keys that send the requests
 	warning string // "" if the stage can expect the requests that it needs
 	idle    string // the warning without its subject, if the stage may get no traffic at all
 }
@@ -40,14 +48,15 @@ type forecast struct {
 // stageSample is what the gateways' records show about one stage.
 type stageSample struct {
 	requests          int64         // from the callers whom the stage adds
+	addedKeys         int64         // that sent those requests
 	period            time.Duration // in which they were recorded
 	users, keys, orgs int64         // callers whom the corrections affect
 }
 
 // forecastStages estimates the traffic of each stage of a restoration. The gateways replay their recorded requests
 // against each correction, first with no stage open and then with one more at a time. It returns nil if their
-// records are incomplete. The caller holds no lock.
-func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps []stage.Stage) (all []forecast) {
+// records are incomplete. orgs are the affected organizations, the least active first. The caller holds no lock.
+func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps []stage.Stage) (all []forecast, orgs []string) {
 	var clauses []correction.Clause
 	for i, x := range steps {
 		clauses = append(clauses, correction.Clause{Stage: fmt.Sprint("stage-", i+1), Scope: x.Scope(), Share: *x.Share,
@@ -55,6 +64,10 @@ func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps 
 	}
 	var variants []correction.Correction
 	for _, cor := range c.correct.WithoutStages(r.Corrections) {
+		if cor.Kind == correction.Capability || cor.Kind == correction.Rate {
+			// A stage counts every request in scope, but a preview names only the callers whose requests change.
+			cor.Kind, cor.Params = correction.Access, correction.Params{Mode: "block"}
+		}
 		variants = append(variants, cor)
 		for i := range steps {
 			cor.Returned = clauses[:i+1]
@@ -62,18 +75,25 @@ func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps 
 		}
 	}
 	if len(variants) == 0 || len(variants) > maxCounts {
-		return nil
+		return nil, nil
 	}
 	previews, samples := c.correct.CountRecorded(ctx, variants), make([]stageSample, len(steps))
+	byOrg := map[string]int64{}
 	for first := 0; first < len(previews); first += len(steps) + 1 {
 		whole := &previews[first]
+		for _, org := range whole.ByOrg {
+			if org.Name != "" && org.Name != order.EvalOrg {
+				byOrg[org.Name] = max(byOrg[org.Name], org.Requests)
+			}
+		}
 		for i := range samples {
 			before, after, s := &previews[first+i], &previews[first+i+1], &samples[i]
 			if correct.LacksRecords(before) || correct.LacksRecords(after) {
-				return nil
+				return nil, nil
 			}
 			// A request counts once even if several corrections apply to it, so the largest count is taken.
 			s.requests = max(s.requests, *before.Reached-*after.Reached)
+			s.addedKeys = max(s.addedKeys, *before.Keys-*after.Keys, min(1, s.requests, *before.Keys))
 			s.users, s.keys, s.orgs = max(s.users, *whole.Users), max(s.keys, *whole.Keys), max(s.orgs, *whole.Orgs)
 			s.period = max(time.Second, c.Cfg.Now().Sub(whole.Coverage.Since))
 		}
@@ -81,7 +101,7 @@ func (c *Service) forecastStages(ctx context.Context, r *recovery.Record, steps 
 	for i := range steps {
 		all = append(all, forecastStage(steps, i, samples[i]))
 	}
-	return all
+	return all, slices.SortedFunc(maps.Keys(byOrg), func(a, b string) int { return cmp.Or(cmp.Compare(byOrg[a], byOrg[b]), cmp.Compare(a, b)) })
 }
 
 // forecastStage scales a sample to the soak time of steps[i].
@@ -94,7 +114,7 @@ func forecastStage(steps []stage.Stage, i int, s stageSample) forecast {
 	}
 	expected := int64(math.Round(estimate))
 	says := fmt.Sprintf("Stage %d of the restoration can expect about %s in %s, and needs %d to pass.", i+1, words.Plural(expected, "request"), x.Soak, x.Needs())
-	f := forecast{AffectedTraffic: api.AffectedTraffic{Stage: i + 1, Requests: &expected, Says: says}}
+	f := forecast{AffectedTraffic: api.AffectedTraffic{Stage: i + 1, Requests: &expected, Says: says}, callers: s.addedKeys}
 
 	// Records have only pseudonyms of users, so a draw by user has the right size but other members.
 	added := *x.Share
@@ -128,12 +148,15 @@ func forecastStage(steps []stage.Stage, i int, s stageSample) forecast {
 // addForecast adds the expected traffic to the preview of a restoration. The caller holds no lock.
 func (c *Service) addForecast(ctx context.Context, v *api.Restoration, r *recovery.Record) {
 	v.Traffic = c.correct.AffectedTraffic(ctx, r.Corrections)
-	all, idle := c.forecastStages(ctx, r, r.Stages.Steps), map[string][]string{}
+	all, orgs := c.forecastStages(ctx, r, r.Stages.Steps)
+	v.Orgs = orgs
+	idle := map[string][]string{}
 	for _, f := range all {
 		idle[f.idle] = append(idle[f.idle], strconv.Itoa(f.Stage))
 	}
 	for i, f := range all {
 		v.Steps[i].Expected, v.Steps[i].NoTraffic = f.Requests, f.idle != "" && v.Steps[i].Needs() > 0
+		v.Steps[i].ExpectedCallers = &f.callers
 		if same := idle[f.idle]; f.idle != "" && len(same) > 1 {
 			f.warning = "Stages " + words.And(same) + " " + f.idle
 		}
@@ -153,7 +176,8 @@ func (c *Service) AddStageTraffic(ctx context.Context, request *state.PendingAct
 	if err != nil || r == nil || a.Stages == nil {
 		return
 	}
-	for _, f := range c.forecastStages(ctx, r, a.Stages.Steps) {
+	all, _ := c.forecastStages(ctx, r, a.Stages.Steps)
+	for _, f := range all {
 		if f.Stage <= r.Proven {
 			continue
 		}

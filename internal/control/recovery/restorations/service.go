@@ -67,6 +67,7 @@ func (c *Service) Module() core.Module {
 				Flag("break_glass", glass).Gives(201, api.Restoration{}).Gives(200, api.Restoration{}, "A preview of the restoration; nothing has changed").Gives(202, api.Restoration{}, waits),
 			core.Get("/api/v1/restorations", "restoration.read", c.getAll).
 				Doc("listRestorations", "List restorations, newest first").Flag("open", "if true, list only restorations that have not ended").
+				Query("incident", "list only the restorations of this incident").
 				Query("after", "the \"next\" value from the previous page").Number("limit", "page size; default 50", 1, 500).Gives(200, api.RestorationList{}),
 			core.Get(one, "restoration.read", c.getOne).
 				Doc("getRestoration", "Get a restoration and the current state of its gates").In("id", id).Gives(200, api.Restoration{}),

@@ -127,7 +127,10 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 		return nil, err
 	}
 	e := &recovery.Event{Type: recovery.TypeRequested, ID: s.Restorations.NextID(), Reason: x.Reason, Source: "the operator's request"}
-	e.Seed = c.seedFor(e.ID)
+	e.Seed = cmp.Or(x.Seed, c.seedFor(e.ID))
+	if !validSeed.MatchString(e.Seed) {
+		return nil, api.BadField("seed", "The seed is invalid. Use the seed from a preview, or leave it out.")
+	}
 	e.Corrections = slicesx.Map(records, func(r *state.Record) string { return r.ID })
 	if of := s.IncidentsWith(e.Corrections...); x.Incident != "" {
 		if _, err := correct.Seen(s, op, x.Incident); err != nil {
@@ -152,6 +155,9 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 	}
 	e.Stages = new(stages.Filled())
 	e.Digest = e.Stages.Digest(e.Corrections)
+	if x.Digest != "" && x.Digest != e.Digest {
+		return nil, api.NewProblem("changed_since", "The corrections or stages have changed since the preview. Preview the restoration again.")
+	}
 	return e, nil
 }
 

@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/state/permit"
 	"andon/internal/domain/recovery"
 	"andon/internal/domain/recovery/watch"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/recovery/stage"
 )
@@ -46,6 +47,12 @@ func (c *Service) list(op *state.Operator, q core.Query) (*api.RestorationList, 
 		for _, r := range book.Live() {
 			ids = append(ids, r.ID)
 		}
+	}
+	if id := q.Get("incident"); id != "" {
+		ids = slicesx.Filter(ids, func(restoration string) bool {
+			own := book.Get(restoration).Incident
+			return own != "" && (own == id || c.State.Book().Root(own).ID == id) && fleet.Knows(c.State, op, own)
+		})
 	}
 	page, err := q.Page(len(ids), func(i int) string { return ids[i] })
 	list, first := &api.RestorationList{Restorations: []api.Restoration{}}, max(0, page.Below-page.Limit)
@@ -100,6 +107,7 @@ func (c *Service) preview(cl *core.Call, e *recovery.Event, trial *api.Trial) er
 	v.Needs, v.Warnings = append(v.Needs, watch.Waits(r, in)...), c.warnings(c.State, r)
 	v.Unmet = c.viewUnmet(c.State, cl.Op, r)
 	c.RUnlock()
+	v.Seed = r.Seed
 	c.addForecast(cl.R.Context(), v, r)
 	v.ID, v.Command, v.RequestedBy, v.RequestedAt = "", trial, cl.Op.Name, c.Cfg.Now().UTC()
 	v.Says, v.Next = "this is a preview, and nothing has changed", api.RestorationNext{Step: 1, Says: "stage 1 would open for " + v.Steps[0].Whom}
