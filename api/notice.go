@@ -18,6 +18,7 @@ type NewNotice struct {
 	Redact       []string            `json:"redact,omitempty"`                        // fields of the template that are left out, such as Reason
 	Hold         bool                `json:"hold,omitzero"`                           // write it without releasing it
 	Digest       string              `json:"digest,omitempty"`                        // of a preview: the notice is refused if its text or recipients have changed since
+	Replaces     string              `json:"replaces,omitempty"`                      // ID of a draft, which is withdrawn; the notice takes its recipients, incident and kind
 }
 
 // NoticePreview is a notice before it is sent.
@@ -61,6 +62,9 @@ type Notice struct {
 	Corrections []string  `json:"corrections,omitempty"`
 	NextUpdate  time.Time `json:"next_update,omitzero"`
 	Run         string    `json:"run,omitempty"` // of the playbook that wrote it
+
+	DraftSubject string `json:"draft_subject,omitempty"` // of a draft: the subject with its placeholders, for editing
+	DraftText    string `json:"draft_text,omitempty"`    // of a draft: the text with its placeholders {you} and {page}, for editing
 
 	// Personal is the commitment to a subject and text that an operator typed, for POST /personal/{commitment}/erase.
 	Personal string `json:"personal,omitempty"`

@@ -32,13 +32,7 @@ func (c *Service) decide(cl *core.Call, event func(*notice.Notice) (notice.Event
 		return err
 	}
 	c.writing.Lock()
-	c.RLock()
-	root, current := rootOf(c.State, n.Thread), c.upToDate(c.State, n) || c.paused() != ""
-	c.RUnlock()
-	if !current { // it is withdrawn if a correction has just changed
-		_, err = c.tell(cl.R.Context(), root)
-	}
-	if err == nil {
+	if err = c.withdrawIfOutdated(cl.R.Context(), n); err == nil {
 		err = c.publish(cl.R.Context(), cl.Op.ID, nil, e)
 	}
 	if c.writing.Unlock(); err != nil {

@@ -197,7 +197,7 @@ func checkNew(b *api.NewNotice) error {
 	switch in := time.Duration(b.NextUpdateIn); {
 	case len(b.To) > 2*plan.MaxEntries:
 		return api.BadField("to", fmt.Sprintf("The notice names %d recipients, but the limit is %d. Use an audience such as customers instead.", len(b.To), 2*plan.MaxEntries))
-	case len(b.To) == 0 && b.Incident == "":
+	case len(b.To) == 0 && b.Incident == "" && b.Replaces == "":
 		return api.BadField("to", "The notice needs recipients. Name contacts from the plan, or an audience.", notice.Addressable...)
 	case strings.TrimSpace(b.Text) == "" && (b.Incident == "" || b.Text != ""):
 		return api.BadField("text", "The notice needs text. Write your own, or name an incident so that Andon can fill in a template.")
@@ -239,6 +239,10 @@ func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use fun
 		return err
 	}
 	root, err := c.threadFor(cl, b.Incident)
+	var old *notice.Notice
+	if b.Replaces != "" {
+		old, root, err = c.findReplaced(cl, b)
+	}
 	if err == nil && slices.Contains(b.To, notice.Customers) {
 		err = c.askNow(cl.R.Context(), root, b.Digest == "" || preview)
 	}
@@ -248,15 +252,16 @@ func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use fun
 	c.Priority.Yield(cl.R.Context())
 	c.writing.Lock()
 	defer c.writing.Unlock()
+	if old != nil && !preview {
+		if err := c.withdrawIfOutdated(cl.R.Context(), old); err != nil {
+			return err
+		}
+	}
 	t, err := c.topic(root)
 	if err != nil {
 		return err
 	}
-	to, err := t.resolve(b.To)
-	if err != nil {
-		return err
-	}
-	d, err := c.draftOwn(t, b, to)
+	d, err := c.draftRequested(t, b, old)
 	if err != nil {
 		return err
 	}
@@ -276,6 +281,18 @@ func (c *Service) compose(cl *core.Call, b *api.NewNotice, preview bool, use fun
 		d.Shown.Promise = thread.PromisePrefix + thread.Clock(d.NextUpdate)
 	}
 	return use(t, d, hex.EncodeToString(h.Sum(nil)[:16]))
+}
+
+// draftRequested returns the notice that a request describes. old is the draft that it replaces, or nil.
+func (c *Service) draftRequested(t *topic, b *api.NewNotice, old *notice.Notice) (*draft, error) {
+	if old != nil {
+		return c.draftReplacement(t, *b, old)
+	}
+	to, err := t.resolve(b.To)
+	if err != nil {
+		return nil, err
+	}
+	return c.draftOwn(t, b, to)
 }
 
 // stillInForce returns the corrections that have not ended, although the draft is the last message about them.

@@ -164,6 +164,7 @@ func (c *Service) view(op *state.Operator, n *notice.Notice, most int) (v api.No
 	switch v.State = v.Totals.State(); {
 	case n.Waits():
 		v.State, v.Needs, v.ReleaseAt, v.Questions = notice.Held, n.Needs-len(n.ReleasedBy), n.ReleaseAt, questions(&n.Written)
+		v.DraftSubject, v.DraftText = written.Subject, written.Text
 	case !n.Released():
 		v.State, v.Totals = notice.Withdrawn, notice.Totals{}
 		return v, nil

@@ -3,6 +3,7 @@ package notices
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"andon/internal/control/core"
@@ -47,8 +48,9 @@ func (c *Service) write(ctx context.Context, actor string, events ...notice.Even
 type draft struct {
 	notice.Written
 	to       []thread.Recipient
-	unlisted bool // see thread.Message
-	typed    bool // an operator wrote its subject or its text
+	unlisted bool           // see thread.Message
+	typed    bool           // an operator wrote its subject or its text
+	replaces *notice.Notice // the earlier draft that is withdrawn when this one is written
 }
 
 // publish stores the recipients of drafts, writes them after the other events, and queues what is
@@ -57,6 +59,9 @@ func (c *Service) publish(ctx context.Context, actor string, drafts []*draft, ev
 	for _, d := range drafts {
 		if _, err := c.outbox.Save(d.to); err != nil {
 			return err
+		}
+		if d.replaces != nil {
+			events = append(events, &notice.Withdrawal{Ref: d.replaces.Ref, Reason: "an edited notice replaced this draft"})
 		}
 		events = append(events, d.event())
 	}
@@ -142,9 +147,12 @@ func (c *Service) render(t *topic, d *draft, about []*thread.Restriction, before
 
 // label puts first what a reader must not miss: that it is an exercise, and how far it may be passed on.
 func (d *draft) label(t *topic) {
+	if d.Exercise { // an edited draft has its labels already
+		d.Subject, d.Text = strings.TrimPrefix(d.Subject, "EXERCISE: "), strings.TrimPrefix(d.Text, "EXERCISE\n\n")
+	}
 	if t.Incident != "" && (d.Audience == notice.Partners || d.Audience == notice.Peers) {
 		tlp := "TLP:" + string(cmp.Or(t.tlp, incident.DefaultTLP))
-		d.Subject, d.Text = tlp+" "+d.Subject, tlp+"\n\n"+d.Text
+		d.Subject, d.Text = tlp+" "+strings.TrimPrefix(d.Subject, tlp+" "), tlp+"\n\n"+strings.TrimPrefix(d.Text, tlp+"\n\n")
 	}
 	if d.Exercise {
 		d.Subject, d.Text = "EXERCISE: "+d.Subject, "EXERCISE\n\n"+d.Text
