@@ -129,6 +129,24 @@ func (w *world) connect(gateways int, models []string) {
 	}
 }
 
+// busyUsage returns the sums of such a gateway, whose requests take from 0.2 to 20 seconds.
+func busyUsage(ask *order.UsageAsk, models []string, orgs int) *order.RecordedUsage {
+	names := map[string][]string{"": {""}, "model": models}
+	for i := range orgs {
+		names["org"], names["key"] = append(names["org"], fmt.Sprint("org-", i)), append(names["key"], fmt.Sprint("k-", i))
+	}
+	usage, sum := &order.RecordedUsage{}, order.UsageSum{Outcomes: []int64{100, 0, 0, 3, 0, 1, 0}, Input: 90_000, Output: 30_000, Cost: 0.7, Priced: 100}
+	for i := range sum.Priced {
+		sum.Latency.Add(200 * (i + 1))
+	}
+	for i := range min(len(names[ask.By])*ask.Slots, order.MaxUsageRows) {
+		sum.Name, sum.Slot = names[ask.By][i/ask.Slots], i%ask.Slots
+		usage.Rows = append(usage.Rows, sum)
+		usage.Total.Merge(&sum)
+	}
+	return usage
+}
+
 // busyAnswer returns what such a gateway answers, without its name. Only the first one has the request
 // that is asked for by its id.
 func busyAnswer(tb testing.TB, m bus.Msg, models []string, first bool) any {
@@ -160,6 +178,9 @@ func busyAnswer(tb testing.TB, m bus.Msg, models []string, first bool) any {
 	case order.SubjectRequests:
 		var ask order.RequestsAsk
 		read(&ask)
+		if ask.Usage != nil {
+			return order.Requests{Since: now.Add(-24 * time.Hour), Usage: busyUsage(ask.Usage, models, orgs)}
+		}
 		a, callers := order.Requests{Total: 100_000, Distinct: orgs}, orgs
 		if strings.HasPrefix(ask.Who, "r-") {
 			if !first {

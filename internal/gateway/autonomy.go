@@ -71,7 +71,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	expected := 0.0
 	if price != nil {
 		in, total := x.limits.estimate("total_tokens")
-		expected = price.of(in, total-in)
+		expected = price.Cost(in, total-in)
 		se.input = in
 	}
 	var would []string
@@ -153,7 +153,7 @@ func (se *sessionStage) leave(counted bool) {
 	spent := 0.0
 	if p := se.price; p != nil {
 		in, out := se.usedTokens()
-		spent = p.of(in, out)
+		spent = p.Cost(in, out)
 	}
 	for _, w := range se.work {
 		var more autonomy.Use
@@ -232,11 +232,4 @@ func present(e *ending) int64 {
 		return 0
 	}
 	return 1
-}
-
-// price is what a model's tokens cost, in USD per million.
-type price struct{ inputPerM, outputPerM float64 }
-
-func (p *price) of(input, output int64) float64 {
-	return (float64(input)*p.inputPerM + float64(output)*p.outputPerM) / 1e6
 }

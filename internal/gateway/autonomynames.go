@@ -49,7 +49,7 @@ func (se *sessionStage) countRecent(c *call) {
 	recent := &x.g.sessions.recent
 	used := autonomy.Use{Steps: 1, ToolCalls: x.tally.parsed.ToolCalls}
 	if p := c.model.price; p != nil {
-		used.Spend = p.of(se.usedTokens())
+		used.Spend = p.Cost(se.usedTokens())
 	}
 	for _, name := range n.list() {
 		recent.Add(name, n.at, used)

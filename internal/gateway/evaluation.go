@@ -14,7 +14,7 @@ import (
 func (p *probes) evaluate(w http.ResponseWriter, r *http.Request, e *order.Evaluation) {
 	k, price := p.g.catalog(), signed.Price{}
 	if m := k.models[e.Model]; m != nil && m.price != nil {
-		price = signed.Price{Known: true, Input: m.price.inputPerM, Output: m.price.outputPerM}
+		price = signed.Price{Known: true, Input: m.price.InputPerM, Output: m.price.OutputPerM}
 	}
 	if !probing.Assist(w, r, price, k.look) {
 		p.g.handle(w, r, upstream.HTTP{}, &order.Probe{Caller: order.ProbeCaller{Org: order.EvalOrg}, Evaluation: e})

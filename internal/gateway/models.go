@@ -18,8 +18,8 @@ import (
 type model struct {
 	settings.Model // with defaults filled in
 	known          correction.KnownVersions
-	versionModel   string // the name sent for callers who ask for Version by its own name
-	price          *price // of its tokens; nil: unknown, and limits on the spend of sessions refuse it
+	versionModel   string       // the name sent for callers who ask for Version by its own name
+	price          *order.Price // of its tokens; nil: unknown, and limits on the spend of sessions refuse it
 	host           *upstream.Host
 	wire           string // the API of its upstream; "all" for every API
 	key            string // the provider's credential
@@ -91,7 +91,7 @@ func newModel(c settings.Model, from *endpoint) *model {
 	}
 	if in, known := c.Price.InputPerM.Dollars(); known {
 		out, _ := c.Price.OutputPerM.Dollars()
-		m.price = &price{in, out}
+		m.price = &order.Price{InputPerM: in, OutputPerM: out}
 	}
 	return m
 }

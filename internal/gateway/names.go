@@ -19,7 +19,7 @@ func (k *catalog) modelNames() []order.ModelNames {
 	at := map[string]int{}
 	for i, m := range k.order {
 		out[i] = order.ModelNames{Name: m.Name, Base: m.Base, Fallback: m.Fallback, Wire: m.wire, OnStale: m.OnStale, Others: m == k.unknown}
-		out[i].Sources = m.sources
+		out[i].Sources, out[i].Price = m.sources, m.price
 		for _, v := range m.Versions {
 			if v.Upstream != "" && v.Upstream != m.Upstream {
 				out[i].OwnUpstream = append(out[i].OwnUpstream, v.Version)

@@ -209,7 +209,7 @@ func (ss *signalStage) observeEnd(c *call) {
 	}
 	if x.rt.Op != wire.OpCountTokens && !x.rt.Answers {
 		if ended.Tokens = x.tally.usage.Input + output; c.model != nil && c.model.price != nil {
-			ended.Spend = c.model.price.of(x.tally.usage.Input, output)
+			ended.Spend = c.model.price.Cost(x.tally.usage.Input, output)
 		}
 	}
 	if id := x.tally.parsed.ID; id != "" && wires.KeepsAnswers(x.rt) {

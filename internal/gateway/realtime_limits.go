@@ -256,7 +256,7 @@ func (s *socket) use(u wire.Usage, calls int64) {
 	s.total.Cached += u.Cached
 	cost := 0.0
 	if p := s.x.sessions.price; p != nil {
-		cost = p.of(u.Input, u.Output)
+		cost = p.Cost(u.Input, u.Output)
 	}
 	s.spent += cost
 	s.addUse(autonomy.Use{ToolCalls: calls, Spend: cost})

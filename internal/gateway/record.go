@@ -24,9 +24,18 @@ func (g *Gateway) startRecord() {
 	g.pseudo = g.newPseudonyms()
 	if g.cfg.Record.Requests > 0 {
 		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep,
-			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot}, g.pseudo)
+			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot, Price: g.priceOf}, g.pseudo)
 		g.traits = g.newTraits()
 	}
+}
+
+// priceOf returns the price of a derivative if it is configured, or else of its model; nil if there is none.
+func (g *Gateway) priceOf(model, derivative string) *order.Price {
+	models := g.catalog().models
+	if m := cmp.Or(models[derivative], models[model]); m != nil {
+		return m.price
+	}
+	return nil
 }
 
 // newPseudonyms returns the installation's pseudonyms, or the gateway's own if it has no shared

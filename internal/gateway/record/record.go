@@ -40,6 +40,9 @@ type Config struct {
 	Boot     string        // beginning of the ids of this process's calls
 	Log      *slog.Logger
 	Now      func() time.Time // default time.Now
+
+	// Price returns the current price of a model, or nil. Costs are computed when calls are read.
+	Price func(model, derivative string) *order.Price
 }
 
 // Limits and defaults of Config.

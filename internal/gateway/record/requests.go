@@ -94,15 +94,18 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	for i := range w.ends {
 		w.ends[i] = len(q.Outcomes) == 0 || slices.Contains(q.Outcomes, order.Outcomes[i])
 	}
-	for i := range segments { // what comes first in the answer is looked at first
-		if !q.Oldest {
-			i = len(segments) - 1 - i
-		}
-		w.segment(&segments[i])
+	if q.Usage != nil {
+		out.Usage = r.sumUsage(w, segments)
+	} else {
+		w.scan(segments, w.keep)
 	}
 	w.sort()
 	for _, f := range w.found {
-		out.Requests = append(out.Requests, f.s.describe(f.x))
+		d := f.s.describe(f.x)
+		if cost, known := r.costOf(f.s.profiles[f.x.profile], f.x); known {
+			d.Cost = &cost
+		}
+		out.Requests = append(out.Requests, d)
 	}
 	out.Total, out.Distinct = w.total, int64(len(w.by))
 	for _, c := range w.by {
@@ -134,8 +137,18 @@ func (r *Recorder) Request(id string) *order.RecordedRequest {
 	return nil
 }
 
+// scan passes each call that matches the question to visit.
+func (w *search) scan(segments []segment, visit func(*profile, found)) {
+	for i := range segments { // what comes first in the answer is looked at first
+		if !w.q.Oldest {
+			i = len(segments) - 1 - i
+		}
+		w.segment(&segments[i], visit)
+	}
+}
+
 // segment looks for calls in one segment.
-func (w *search) segment(s *segment) {
+func (w *search) segment(s *segment, visit func(*profile, found)) {
 	q, itself := w.q, number(w.q.Who, s.boot)
 	org := valid(q.Org[:min(len(q.Org), maxName)]) // as it is recorded
 	wanted := make([]bool, len(s.profiles))
@@ -159,15 +172,19 @@ func (w *search) segment(s *segment) {
 		if end < w.since || !w.ends[kindOf(x.outcome, len(p.corrections) > 0)] || q.Who != "" && x.call>>16 != itself && !w.made(p, x) {
 			continue
 		}
-		w.total++
-		w.count(p, x, end)
-		f := found{end, s, x}
-		if w.after != 0 && w.order(end, w.after, func() int { return strings.Compare(s.id(x), q.After.ID) }) <= 0 || w.last != nil && w.compare(&f, w.last) >= 0 {
-			continue
-		}
-		if w.found = append(w.found, f); len(w.found) >= 2*w.limit {
-			w.sort()
-		}
+		visit(p, found{end, s, x})
+	}
+}
+
+// keep counts a call, and remembers it if it may be on the page.
+func (w *search) keep(p *profile, f found) {
+	w.total++
+	w.count(p, f.x, f.end)
+	if w.after != 0 && w.order(f.end, w.after, func() int { return strings.Compare(f.s.id(f.x), w.q.After.ID) }) <= 0 || w.last != nil && w.compare(&f, w.last) >= 0 {
+		return
+	}
+	if w.found = append(w.found, f); len(w.found) >= 2*w.limit {
+		w.sort()
 	}
 }
 

@@ -52,6 +52,7 @@ func (c *Service) Module() core.Module {
 				Query("by", "with like: the kinds of traits to compare, separated by commas: filter, prompt, tools, network, account, use; default: all").
 				Flag("common", "with like, true: include callers who share only widespread traits").
 				Query("incident", "with like: ID of the open incident that the search belongs to"),
+			traffic.UsageRoute(c.getUsage),
 			core.PostBody("/api/v1/requests/like", "", c.postLike).For("request.explain").
 				Doc("findRelatedCallers", "List the callers that have something in common with a request, a signal, an incident or a text", "A search that compares prompts is recorded in the audit log, without the text.").
 				Gives(200, api.RequestList{}, "The related callers, most similar first, without their requests"),

@@ -127,6 +127,18 @@ func (c *Service) postErase(cl *core.Call, x api.NewUserErasure) error {
 
 var requestID = regexp.MustCompile(`^r-[0-9a-f]{8}-[0-9a-z]+$`)
 
+// getUsage adds up requests. Filtering them by a user's name is a look-up, as in the list of requests.
+func (c *Service) getUsage(cl *core.Call) error {
+	v, err := c.traffic.Usage(cl)
+	if err == nil {
+		err = c.recordLookUp(cl, cl.Query().Get("who"), v.Matched)
+	}
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, &v.Figures)
+}
+
 // recordLookUp writes into the ledger that an operator has listed the requests of a user by name.
 // The answer shows the pseudonym, so a list of customers, looked up one by one, would unmask them
 // all: from the 20th name in an hour on, it returns an error unless that user was unmasked.

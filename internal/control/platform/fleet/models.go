@@ -86,12 +86,12 @@ func (c *Service) ModelNames() *ModelNames {
 		}
 		n.Models[m.Name] = m
 	}
-	onStale := staleSettings(c.Points)
+	onStale, prices := staleSettings(c.Points), agreedPrices(c.Points)
 	for name, m := range n.Models {
 		if base := n.Models[m.Base]; m.Fallback == "" && base.Fallback != name { // gateways inherit it in the same way
 			m.Fallback = base.Fallback
 		}
-		m.OnStale = onStale[name]
+		m.OnStale, m.Price = onStale[name], prices[name]
 		n.Models[name] = m
 		n.Catalog[name] = n.forEvaluator(&m)
 	}
@@ -145,7 +145,7 @@ func staleSettings(points map[string]*Point) map[string]string {
 func sameNames(a, b []order.ModelNames) bool {
 	return slices.EqualFunc(a, b, func(a, b order.ModelNames) bool {
 		return a.Name == b.Name && a.Current == b.Current && a.Base == b.Base && a.Fallback == b.Fallback && a.Wire == b.Wire && a.OnStale == b.OnStale && a.Others == b.Others && slices.Equal(a.Aliases, b.Aliases) && maps.Equal(a.Versions, b.Versions) &&
-			slices.Equal(a.Sources, b.Sources) && slices.Equal(a.OwnUpstream, b.OwnUpstream)
+			slices.Equal(a.Sources, b.Sources) && slices.Equal(a.OwnUpstream, b.OwnUpstream) && samePrice(a.Price, b.Price)
 	})
 }
 

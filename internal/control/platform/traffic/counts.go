@@ -3,7 +3,6 @@ package traffic
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"net/http"
 	"slices"
 	"strconv"
@@ -47,8 +46,8 @@ func (c *Service) getTraffic(cl *core.Call) error {
 	}
 	width := time.Duration(slot) * time.Second
 	ask := order.TrafficAsk{Model: q.Get("model"), Since: since.Truncate(width), Slot: slot}
-	if ask.Slots = int(now.Sub(ask.Since)/width) + 1; ask.Slots > order.MaxTrafficSlots {
-		return core.BadQuery("slot", fmt.Sprintf("Time slots of %s would split this period into more than %d slots. Use longer slots or a shorter period.", width, order.MaxTrafficSlots))
+	if ask.Slots, err = countSlots(ask.Since, now, width); err != nil {
+		return err
 	}
 	age := max(kept, time.Duration(q.Number("max_age", 0))*time.Second)
 	// When a new slot begins, the question is another one, so only the last slot can be out of date.

@@ -100,10 +100,10 @@ func askRecords[T any](ctx context.Context, c *Service, within time.Duration, su
 
 func byGateway(a, b api.MissingRecord) int { return strings.Compare(a.Gateway, b.Gateway) }
 
-// Requests returns the recorded requests of all gateways that a call of RequestsRoute asks for.
-func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
+// readFilters reads the parameters that withFilters describes.
+func readFilters(cl *core.Call) (ask order.RequestsAsk, err error) {
 	q := cl.Query()
-	ask := order.RequestsAsk{Model: q.Get("model"), Answered: q.Get("answered") == "true", Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction"), Oldest: q.Get("order") == "oldest", Limit: q.Number("limit", 50) + 1}
+	ask = order.RequestsAsk{Model: q.Get("model"), Answered: q.Get("answered") == "true", Org: q.Get("org"), Who: q.Get("who"), Correction: q.Get("correction")}
 	switch o := q.Get("outcome"); o {
 	case "":
 	case notServed:
@@ -114,14 +114,22 @@ func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
 	if text := q.Get("trace_id"); text != "" {
 		match := traceID.FindStringSubmatch(strings.ToLower(text))
 		if match == nil || strings.Trim(match[1], "0") == "" {
-			return nil, core.BadQuery("trace_id", strconv.Quote(api.Short(text))+" is not a trace ID. Use 32 hexadecimal digits, or a complete traceparent header value.")
+			return ask, core.BadQuery("trace_id", strconv.Quote(api.Short(text))+" is not a trace ID. Use 32 hexadecimal digits, or a complete traceparent header value.")
 		}
 		ask.TraceID = match[1]
 	}
-	var err error
-	if ask.Since, err = q.Time("since"); err != nil {
+	ask.Since, err = q.Time("since")
+	return ask, err
+}
+
+// Requests returns the recorded requests of all gateways that a call of RequestsRoute asks for.
+func (c *Service) Requests(cl *core.Call) (*api.RequestList, error) {
+	q := cl.Query()
+	ask, err := readFilters(cl)
+	if err != nil {
 		return nil, err
 	}
+	ask.Oldest, ask.Limit = q.Get("order") == "oldest", q.Number("limit", 50)+1
 	if text := q.Get("after"); text != "" {
 		if ask.After, err = readPlace(text); err != nil {
 			return nil, core.BadQuery("after", strconv.Quote(api.Short(text))+" is not a valid page cursor. Use the next field of the previous page.")

@@ -20,6 +20,7 @@ type Service struct {
 	fleet  *fleet.Service
 	recent cache[order.TrafficAsk, api.Traffic]
 	listed cache[string, api.RequestList] // by the query; without the corrections, which depend on the reader
+	summed cache[string, Usage]           // by the question to the gateways
 }
 
 // New returns the service.
@@ -41,20 +42,34 @@ func (c *Service) Module() core.Module {
 // RequestsRoute describes the list of requests. Package related serves it, since it records
 // look-ups by name.
 func RequestsRoute(serve func(*core.Call) error) core.Route {
-	return core.Get("/api/v1/requests", "request.explain", serve).
+	return withFilters(core.Get("/api/v1/requests", "request.explain", serve)).
 		Doc("listRequests", "List completed requests and their callers", "Gateways keep metadata about recent requests, with pseudonyms for users and without prompts or responses. Without `since`, all recorded requests are included.").
-		With(text("model", "only requests for this model")).With(text("org", "only requests from this organization")).
-		Flag("answered", "if true, model matches the model that served the request, including as a fallback or through a fine-tune").
-		With(text("who", "an API key, an end user (pseudonym or name) or a request ID to filter by. A lookup by name is recorded in the audit log")).
-		Query("outcome", "only requests with this outcome; not_served means refused, interrupted or failed", append(slices.Clone(order.Outcomes), notServed)...).
-		Query("correction", "only requests that this correction affected, or would have affected in shadow mode").
-		Query("trace_id", "only requests in this distributed trace: 32 hexadecimal digits, or a traceparent header value").
-		Query("since", "only requests that ended at or after this time, such as 2026-11-20T12:00:00Z").
 		Flag("brief", "if true, omits the summary of callers unless who is set").
 		Number("max_age", "maximum age in seconds of a cached result; by default, gateways are queried for every request", 1, int(keptLongest.Seconds())).
 		Query("order", "sort order; default: newest first", "newest", "oldest").
 		Query("after", "page cursor, from the next field of the previous page").Number("limit", "page size, default 50", 1, order.MaxRecordedRequests-1).
 		Gives(200, api.RequestList{})
+}
+
+// UsageRoute describes the sums of requests. Package related serves it, as it does RequestsRoute.
+func UsageRoute(serve func(*core.Call) error) core.Route {
+	return withFilters(core.Get("/api/v1/usage", "request.explain", serve)).
+		Doc("getUsage", "Add up the requests, errors, tokens, cost and latency of completed requests", "The figures come from the requests that gateways have recorded. In the response, `since` and `missing` say what they cover.").
+		Query("by", "return separate rows for each organization, API key or requested model", "org", "key", "model").
+		Number("slot", "return separate rows for time slots of this many seconds; since is then rounded down to a slot, and defaults to one hour ago", 10, 86400).
+		Number("max_age", "maximum age in seconds of a cached result; by default, gateways are queried for every request", 1, int(keptLongest.Seconds())).
+		Gives(200, api.Usage{})
+}
+
+// withFilters adds the parameters that select recorded requests.
+func withFilters(route core.Route) core.Route {
+	return route.With(text("model", "only requests for this model")).With(text("org", "only requests from this organization")).
+		Flag("answered", "if true, model matches the model that served the request, including as a fallback or through a fine-tune").
+		With(text("who", "an API key, an end user (pseudonym or name) or a request ID to filter by. A lookup by name is recorded in the audit log")).
+		Query("outcome", "only requests with this outcome; not_served means refused, interrupted or failed", append(slices.Clone(order.Outcomes), notServed)...).
+		Query("correction", "only requests that this correction affected, or would have affected in shadow mode").
+		Query("trace_id", "only requests in this distributed trace: 32 hexadecimal digits, or a traceparent header value").
+		Query("since", "only requests that ended at or after this time, such as 2026-11-20T12:00:00Z")
 }
 
 // text is a query parameter that is compared with names of others: they can have any characters.

@@ -1,0 +1,126 @@
+package record
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"andon/order"
+)
+
+// priceOf returns the current price of the model that served a profile's calls, or nil.
+func (r *Recorder) priceOf(p *profile) *order.Price {
+	switch {
+	case r.cfg.Price == nil:
+		return nil
+	case p.served != "":
+		return r.cfg.Price(p.served, p.derivative)
+	}
+	return r.cfg.Price(p.name, p.req.Derivative)
+}
+
+// billable reports whether a model worked on the call. Counting tokens and reading a stored
+// response report tokens without using any.
+func (x *row) billable(p *profile) bool {
+	in, out, _ := x.used()
+	switch {
+	case p.counts || x.flags&flagUnused != 0 || !p.req.Generates && x.in == 0:
+		return false
+	case x.outcome == Refused || x.outcome == Limited || x.outcome == Failed:
+		return in+out > 0
+	}
+	return true
+}
+
+// costOf returns the cost of a call in US dollars. It is unknown without a price, or if the
+// provider did not report the input tokens.
+func (r *Recorder) costOf(p *profile, x *row) (cost float64, known bool) {
+	in, out, _ := x.used()
+	if price := r.priceOf(p); price != nil && in > 0 && x.billable(p) {
+		return price.Cost(in, out), true
+	}
+	return 0, false
+}
+
+// sumUsage adds up the calls that match a search.
+func (r *Recorder) sumUsage(w *search, segments []segment) *order.RecordedUsage {
+	ask, usage := w.q.Usage, &order.RecordedUsage{}
+	slots := min(max(ask.Slots, 1), order.MaxTrafficSlots)
+	names := w.busiestNames(segments)
+	if limit := order.MaxUsageRows / slots; len(names) > limit {
+		names, usage.Truncated = names[:limit], true
+	}
+	sums := make(map[string][]order.UsageSum, len(names))
+	for _, name := range names {
+		sums[name] = make([]order.UsageSum, slots)
+	}
+	w.scan(segments, func(p *profile, f found) {
+		if w.total++; w.q.Who != "" { // The callers tell the control plane whether this is a lookup by name.
+			w.count(p, f.x, f.end)
+		}
+		switch bySlot := sums[p.usageName(ask.By)]; {
+		case bySlot == nil:
+			r.addUsage(&usage.Total, p, f.x)
+		case ask.Slot > 0:
+			slot := int((f.end-w.since)/int64(time.Second)) / ask.Slot
+			r.addUsage(&bySlot[min(max(slot, 0), slots-1)], p, f.x)
+		default:
+			r.addUsage(&bySlot[0], p, f.x)
+		}
+	})
+	for _, name := range names {
+		for slot, sum := range sums[name] {
+			if sum.Outcomes != nil {
+				sum.Name, sum.Slot = valid(name), slot
+				usage.Rows = append(usage.Rows, sum)
+				usage.Total.Merge(&sum)
+			}
+		}
+	}
+	return usage
+}
+
+// busiestNames returns the names by which usage is grouped, the one with the most calls first.
+func (w *search) busiestNames(segments []segment) []string {
+	if w.q.Usage.By == "" {
+		return []string{""}
+	}
+	calls := map[string]int{}
+	w.scan(segments, func(p *profile, _ found) { calls[p.usageName(w.q.Usage.By)]++ })
+	return slices.SortedFunc(maps.Keys(calls), func(a, b string) int { return cmp.Or(calls[b]-calls[a], cmp.Compare(a, b)) })
+}
+
+func (p *profile) usageName(by string) string {
+	switch by {
+	case "org":
+		return p.req.Org
+	case "key":
+		return p.req.Key
+	case "model":
+		return p.name
+	}
+	return ""
+}
+
+func (r *Recorder) addUsage(sum *order.UsageSum, p *profile, x *row) {
+	if sum.Outcomes == nil {
+		sum.Outcomes = make([]int64, kinds)
+	}
+	sum.Outcomes[kindOf(x.outcome, len(p.corrections) > 0)]++
+	if !x.billable(p) {
+		return
+	}
+	if x.outcome == Served || x.outcome == Fallback { // Quick refusals would hide a slow model.
+		sum.Latency.Add(time.Duration(x.end() - x.at).Milliseconds())
+	}
+	in, out, _ := x.used()
+	sum.Input += in
+	sum.Output += out
+	if cost, known := r.costOf(p, x); known {
+		sum.Cost += cost
+		sum.Priced++
+	} else {
+		sum.Unpriced++
+	}
+}
