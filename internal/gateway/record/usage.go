@@ -25,8 +25,10 @@ func (r *Recorder) priceOf(p *profile) *order.Price {
 func (x *row) billable(p *profile) bool {
 	in, out, _ := x.used()
 	switch {
-	case p.counts || x.flags&flagUnused != 0 || !p.req.Generates && x.in == 0:
+	case p.counts || x.flags&flagUnused != 0:
 		return false
+	case !p.req.Generates || !p.req.Brings: // An embedding has only input. Output is that of a stored response.
+		return in > 0 && out == 0
 	case x.outcome == Refused || x.outcome == Limited || x.outcome == Failed:
 		return in+out > 0
 	}

@@ -1,0 +1,90 @@
+package app
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/state/disclosure"
+	"andon/order"
+)
+
+func (in *installation) readUsage(query string) (u api.Usage) {
+	in.t.Helper()
+	in.command(in.a.OperatorToken, "GET", "/usage?"+query, "", &u)
+	return u
+}
+
+func TestUsage_AddsUpRealRequests(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.expect("served", 200, in.d.CallerKey, "sim-large")
+	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`, nil)
+	in.expect("by the fallback", 200, in.d.CallerKey, "sim-large")
+	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-small"]},"reason":"r"}`, nil)
+	in.expect("refused", 503, in.d.CallerKey, "sim-small")
+	requests := in.recorded("order=oldest", 3).Requests
+	var cost float64
+	var tokens int64
+	for i, price := range []order.Price{{InputPerM: 2.5, OutputPerM: 10}, {InputPerM: 0.25, OutputPerM: 1}} {
+		r := requests[i]
+		if r.Cost == nil || *r.Cost == 0 || *r.Cost != price.Cost(r.InputTokens, r.OutputTokens) {
+			t.Fatalf("wrong cost: %+v", r)
+		}
+		cost, tokens = cost+*r.Cost, tokens+r.InputTokens+r.OutputTokens
+	}
+	for _, query := range []string{"", "by=org", "by=key&slot=60", "slot=10&max_age=5"} {
+		u := in.readUsage(query)
+		if s := u.Total; s.Requests != 3 || s.InputTokens+s.OutputTokens != tokens || math.Abs(*s.Cost-cost) > 1e-12 || s.Unpriced != 0 || s.P95MS == 0 || u.Since.IsZero() || len(u.Missing) > 0 {
+			t.Errorf("%s: %+v", query, u)
+		}
+	}
+	if rows := in.readUsage("by=model").Rows; len(rows) != 2 || rows[1].Name != "sim-small" || rows[1].Cost != nil || rows[1].P50MS != 0 {
+		t.Errorf("a refusal has neither cost nor latency: %+v", rows)
+	}
+	for query, want := range map[string]int64{"correction=c-1": 1, "model=sim-large": 2, "outcome=not_served": 1, "org=nobody": 0, "who=" + requests[0].Key: 3} {
+		if got := in.readUsage(query).Total.Requests; got != want {
+			t.Errorf("%s: %d requests, want %d", query, got, want)
+		}
+	}
+	in.says(in.fetch("/models"), "input_per_m")
+}
+
+func TestUsage_StoredResponseCostsOnce(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	base := in.a.GatewayURL() + "/v1/"
+	_, _, text := in.do("POST", base+"responses", in.d.CallerKey, `{"model":"sim-large","input":"Hello","store":true}`)
+	var response struct {
+		ID string `json:"id"`
+	}
+	if err := json.Unmarshal([]byte(text), &response); err != nil {
+		t.Fatal(err)
+	}
+	first := in.recorded("", 1).Requests[0]
+	if status, _, text := in.do("GET", base+"responses/"+response.ID, in.d.CallerKey, ""); status != 200 {
+		t.Fatal(text)
+	}
+	_, header, _ := in.do("POST", base+"embeddings", in.d.CallerKey, `{"model":"sim-large","input":"Hello"}`)
+	embedding := in.recorded("who="+header.Get("Andon-Request-Id"), 1).Requests[0]
+	if s := in.readUsage("").Total; embedding.Cost == nil || s.InputTokens != first.InputTokens+embedding.InputTokens || s.Unpriced != 0 {
+		t.Errorf("total %+v, embedding %+v", s, embedding)
+	}
+}
+
+func TestUsage_LookupsByNameAreRecordedAndLimited(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	for i := range disclosure.FreeLookUps {
+		in.readUsage(fmt.Sprint("who=user-", i))
+	}
+	for _, path := range []string{"/usage", "/requests"} {
+		if text := in.fetch(path + "?who=one-more"); !strings.Contains(text, "limit_reached") {
+			t.Errorf("%s: %s", path, text)
+		}
+	}
+}
