@@ -2,17 +2,17 @@ package app
 
 import "testing"
 
-func TestTheHeadlineSaysWhatIsRestricted(t *testing.T) {
+func TestTheOverviewSaysWhatIsRestricted(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	v := in.colleague("cem", "responder")
 	for _, step := range []struct{ path, body, want string }{
-		{"/incidents", `{"title":"Slow answers","severity":"SEV-4"}`, "1 open incident"},
-		{"/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}`, "1 correction in force"},
+		{"/incidents", `{"title":"Slow answers","severity":"SEV-4"}`, "Slow answers"},
+		{"/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}`, "Active corrections 1"},
 		{"/corrections", stopOfLarge, "Model sim-large stopped"},
 	} {
 		in.post(step.path, step.body)
-		in.says(textOf(elements(v.opens("/").main(), "h1")[0]), step.want)
+		v.opens("/").reads(step.want)
 	}
 }
 

@@ -108,7 +108,7 @@ func TestAViewerGetsNoLinkToAnApproval(t *testing.T) {
 	in.printed("block", "org=initech", "--reason", "r")
 	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`)
 	for _, a := range elements(viewer.opens("/").main(), "a") {
-		if textOf(a) == "Look" && viewer.opens(attr(a, "href")).status != http.StatusOK {
+		if textOf(a) == "View" && viewer.opens(attr(a, "href")).status != http.StatusOK {
 			t.Errorf("%s: %d", attr(a, "href"), viewer.status)
 		}
 	}

@@ -286,3 +286,6 @@ func lacks(missing []api.MissingRecord) (out []lack) {
 	}
 	return out
 }
+
+// chartAge is how many seconds old the counts of a chart may be.
+const chartAge = "60"

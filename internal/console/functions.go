@@ -48,16 +48,12 @@ func (s *site) more() template.FuncMap {
 		"standsOut":  suggestions,
 		"impactOf":   newImpactView,
 		"entries":    func(p *page, all []api.TimelineEntry) entries { return entries{p, all} },
-		"cover":      coverOf,
-		"followers":  followers,
 		"first":      first,
 		"follows":    func(p api.Point) bool { return follows(&p) },
-		"worst":      worst,
 		"genuine":    genuine,
 		"alarming": func(i api.IncidentRow) bool {
 			return urgent(i.Severity) && i.Kind != incident.Exercise && i.ClosedAt.IsZero()
 		},
-		"synced":   func(all []api.Point) int { return coverOf(all).Count["synced"] },
 		"served":   served,
 		"unserved": func(v api.Appeal) bool { return appeal.NotServed(&v) },
 		"newestOf": newestOf,

@@ -13,11 +13,36 @@ import (
 	"andon/internal/lib/words"
 )
 
+const gatewaysPerPage = 100
+
+// follows reports whether a gateway enforces the newest policy, or is about to.
+func follows(p *api.Point) bool { return p.State != "stale" && p.State != "refused" }
+
+// silent returns how many gateways do not follow.
+func silent(all []api.Point) int {
+	return len(slicesx.Filter(all, func(p api.Point) bool { return !follows(&p) }))
+}
+
+// sortGateways returns the gateways with problems first, and otherwise by name.
+func sortGateways(all []api.Point) []api.Point {
+	rank := func(p *api.Point) int { return slices.Index([]bool{!follows(p), p.Error != "", true}, true) }
+	return slices.SortedFunc(slices.Values(all), func(a, b api.Point) int {
+		return cmp.Or(cmp.Compare(rank(&a), rank(&b)), strings.Compare(a.Name, b.Name))
+	})
+}
+
 // gatewaysData is all gateways, with how long each took to enforce the last order about a correction.
 type gatewaysData struct {
 	api.PointList
+	Rows     []api.Point
+	Next     string             // the first gateway of the next page
 	Measured string             // id of that correction; "": there is none
 	Took     map[string]float64 // milliseconds, by gateway; 0: not seen
+}
+
+// Count returns how many gateways are in a state.
+func (d *gatewaysData) Count(state string) int {
+	return len(slicesx.Filter(d.Points, func(p api.Point) bool { return p.State == state }))
 }
 
 // lastChanged returns the correction that an order has changed last; nil if there is none. Only such
@@ -45,17 +70,10 @@ func (v *visit) gateways() error {
 	if err != nil {
 		return err
 	}
-	// those in trouble first, then by name
-	slices.SortFunc(list.Points, func(a, b api.Point) int {
-		if follows(&a) != follows(&b) {
-			if follows(&b) {
-				return -1
-			}
-			return 1
-		}
-		return strings.Compare(a.Name, b.Name)
-	})
 	d := &gatewaysData{PointList: list, Took: map[string]float64{}}
+	if d.Rows, d.Next, err = pageByName(v, sortGateways(list.Points), gatewaysPerPage, func(p api.Point) string { return p.Name }); err != nil {
+		return err
+	}
 	last, err := lastChanged(v, list.Revision)
 	if err != nil {
 		return err
@@ -89,7 +107,7 @@ func (v *visit) gateway() error {
 	name := v.r.PathValue("name")
 	at := slices.IndexFunc(o.Points, func(p api.Point) bool { return p.Name == name })
 	if at < 0 {
-		return problem("not_found", "there is no gateway "+api.Short(name))
+		return problem("not_found", "There is no gateway "+api.Short(name)+".")
 	}
 	d := &gatewayData{Point: o.Points[at], Desired: o.Revision}
 	newer, err := get[api.CorrectionList](v, "/corrections?state=active&order=newest&brief=true&limit=20&changed_after="+strconv.FormatUint(d.Revision, 10))
@@ -100,7 +118,7 @@ func (v *visit) gateway() error {
 	d.Lacks = slicesx.Filter(newer.Corrections, func(c api.Correction) bool { return c.Mode != correction.Shadow })
 	title := name
 	if d.State == "stale" {
-		title += " is silent"
+		title += " is disconnected"
 		if d.Stale, err = bySetting(v, d.Models); err != nil {
 			return err
 		}

@@ -3,7 +3,6 @@ package console
 import (
 	"cmp"
 	"errors"
-	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
@@ -12,85 +11,64 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/correction"
-	"andon/internal/lib/words"
+	"andon/internal/lib/slicesx"
 	"andon/order"
 )
 
-// modelRow is a model with the corrections in force that reach it, and its traffic.
+const modelsPerPage = 40
+
+// modelRow is a model with its active corrections.
 type modelRow struct {
 	api.Model
 	By      api.RestrictedModel
-	UsedBy  []string    // the systems that depend on it, by the plan
-	Traffic *trafficRow // nil if the reader may not see it
+	UsedBy  []string      // the systems that depend on it, according to the plan
+	Traffic *modelTraffic // nil if it is unknown
 }
 
-// IfCutOff says what a gateway without a lease does with the model's calls.
-func (r modelRow) IfCutOff() string {
-	return cmp.Or(map[string]string{"hold": "goes on", "refuse": "refuses", "fallback": "uses the fallback", "mixed": "gateways differ"}[r.OnStale], "not known")
+// IfDisconnected says what a gateway without a lease does with the model's requests.
+func (r modelRow) IfDisconnected() string {
+	return cmp.Or(map[string]string{"hold": "Keeps serving", "refuse": "Refuses requests", "fallback": "Uses the fallback", "mixed": "Varies by gateway"}[r.OnStale], "Unknown")
 }
 
-// trafficRow is what became of the requests for a model in the last hour.
-type trafficRow struct {
-	Name               string
-	Chart              *chart
-	Served, Restricted int64 // within the last minute
-	Failed             int64
+// modelTraffic sums up a model's requests in the last hour.
+type modelTraffic struct {
+	Chart                     *timeChart
+	Requests, Refused, Failed int64
+	Failing                   bool // one in twenty of the latest requests has failed
 }
 
-// Failing reports whether so many requests fail that an operator has to look: one in twenty.
-func (r *trafficRow) Failing() bool { return r.Failed > 0 && 20*r.Failed >= r.Served+r.Failed }
-
-// hour is the traffic of the last hour in slots of two minutes, and that of the last minute in short
-// slots. Short ones for the whole hour would be twelve times as many numbers from every gateway.
-type hour struct {
-	*api.Traffic
-	minute *api.Traffic
-	now    time.Time
-}
-
-// chartAge is how many seconds old the counts of a small chart may be. A chart leaves out the last slot,
-// which is the only one that still changes.
-const chartAge = "60"
-
-// lastHour returns the traffic of the last hour; nil if the reader may not see it.
-func lastHour(v *visit) (h *hour, err error) {
-	h = &hour{now: v.Now()}
-	if h.Traffic, err = get[*api.Traffic](v, "/traffic?slot=120&max_age="+chartAge); err == nil {
-		h.minute, err = get[*api.Traffic](v, "/traffic?since="+h.now.Add(-70*time.Second).UTC().Format(time.RFC3339))
+func summarizeModel(t api.Traffic, name string) *modelTraffic {
+	t.Models = slicesx.Filter(t.Models, func(m order.ModelTraffic) bool { return m.Model == name })
+	if len(t.Models) == 0 && len(t.Missing) > 0 {
+		return nil
 	}
-	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusForbidden {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
+	requests, failed := everyOutcome.countBySlot(&t), failedGroup.countBySlot(&t)
+	slot := time.Duration(t.Slot) * time.Second
+	m := &modelTraffic{Requests: everyOutcome.count(&t), Refused: refusedGroup.count(&t), Failed: failedGroup.count(&t)}
+	finished := max(0, len(requests)-1) // the current slot would look like a drop in traffic
+	m.Chart = newLineChart("Requests per "+nameSlot(slot), t.Since, slot, abbreviateCount, nil, chartSeries{Values: requests[:finished]})
+	for i := max(0, finished-1); i < len(requests); i++ {
+		m.Failing = m.Failing || failed[i] > 0 && 20*failed[i] >= requests[i]
 	}
-	for _, m := range h.minute.Models { // whose first requests are newer than the counts of the hour
-		if of(h.Traffic, m.Model).Sum() == 0 {
-			h.Models = append(h.Models, order.ModelTraffic{Model: m.Model})
+	return m
+}
+
+// pageByName returns the rows from the one that the parameter "from" names, and the name of the row after them.
+func pageByName[T any](v *visit, all []T, size int, name func(T) string) (rows []T, next string, err error) {
+	if from := v.r.URL.Query().Get("from"); from != "" {
+		start := slices.IndexFunc(all, func(row T) bool { return name(row) == from })
+		if start < 0 {
+			return nil, "", problem("not_found", "The list does not contain "+strconv.Quote(api.Short(from))+". Start again from its first page.")
 		}
+		all = all[start:]
 	}
-	for _, m := range h.minute.Missing {
-		if !slices.ContainsFunc(h.Missing, func(known api.MissingRecord) bool { return known.Gateway == m.Gateway }) {
-			h.Missing = append(h.Missing, m)
-		}
+	if len(all) > size {
+		return all[:size], name(all[size]), nil
 	}
-	return h, nil
+	return all, "", nil
 }
 
-// row returns the row for a model; without requests, its chart is empty.
-func (h *hour) row(name string) *trafficRow {
-	m := of(h.minute, name)
-	return &trafficRow{name, draw(h.Traffic, of(h.Traffic, name), columns, 36, 26), aMinute(h.minute, m, h.now, wereServed...), aMinute(h.minute, m, h.now, wereRestricted...), aMinute(h.minute, m, h.now, haveFailed...)}
-}
-
-// of returns the traffic of one model.
-func of(t *api.Traffic, name string) *order.ModelTraffic {
-	if at := slices.IndexFunc(t.Models, func(m order.ModelTraffic) bool { return m.Model == name }); at >= 0 {
-		return &t.Models[at]
-	}
-	return &order.ModelTraffic{Model: name}
-}
-
-// restrictions returns the corrections in force, by model. query says how many, and for which models.
+// restrictions returns the active corrections, by model. query says how many, and for which models.
 func (v *visit) restrictions(query string) (map[string]api.RestrictedModel, error) {
 	list, err := get[api.RestrictedModels](v, "/models/corrections?"+query)
 	by := map[string]api.RestrictedModel{}
@@ -118,12 +96,15 @@ func dependants(v *visit) (map[string][]string, error) {
 }
 
 type modelsData struct {
-	Models     []modelRow
-	Restricted int // models that a correction reaches
-	Missing    []api.MissingRecord
+	Models            []modelRow
+	Total, Restricted int
+	Next              string // the first model of the next page
+	Unavailable       string // why there is no traffic
+	Missing           []api.MissingRecord
 }
 
 func (v *visit) models() error {
+	awaitTraffic := startReading[api.Traffic](v, "/traffic?slot=120&max_age=9")
 	list, err := get[api.ModelList](v, "/models")
 	if err != nil {
 		return err
@@ -132,7 +113,7 @@ func (v *visit) models() error {
 	if err != nil {
 		return err
 	}
-	t, err := lastHour(v)
+	shown, next, err := pageByName(v, list.Models, modelsPerPage, func(m api.Model) string { return m.Name })
 	if err != nil {
 		return err
 	}
@@ -140,14 +121,17 @@ func (v *visit) models() error {
 	if err != nil {
 		return err
 	}
-	d := &modelsData{Restricted: len(by)}
-	if t != nil {
+	d := &modelsData{Total: len(list.Models), Restricted: len(by), Next: next}
+	t, err := awaitTraffic()
+	if err != nil {
+		d.Unavailable = explainUnavailable(err)
+	} else {
 		d.Missing = t.Missing
 	}
-	for _, m := range list.Models {
+	for _, m := range shown {
 		r := modelRow{Model: m, By: by[m.Name], UsedBy: usedBy[m.Name]}
 		if t != nil {
-			r.Traffic = t.row(m.Name)
+			r.Traffic = summarizeModel(*t, m.Name)
 		}
 		d.Models = append(d.Models, r)
 	}
@@ -156,27 +140,25 @@ func (v *visit) models() error {
 
 type modelData struct {
 	modelRow
-	Others   []string // versions to which it can be pinned
-	Since    string
-	Periods  []span
-	Begins   time.Time
-	Slot     int // seconds
-	Chart    *chart
-	Counts   []outcomeCount
-	Missing  []api.MissingRecord
-	Affected []requestRow // the latest requests that were not served
-	Command  string
+	Others      []string // versions to which it can be rolled back
+	Card        *trafficCard
+	Counts      []outcomeCount
+	Unserved    *api.RequestList // the latest requests that were not served
+	Unavailable string           // why Unserved is nil
 }
 
-// OwnFallbacks says which of the stops in force do not use the model's fallback.
+// Cause says why a request was not served.
+func (d *modelData) Cause(r order.RecordedRequest) string { return why(&r, d.Unserved.Corrections) }
+
+// OwnFallbacks says which of the active stops do not use the model's fallback.
 func (d *modelData) OwnFallbacks() (out []string) {
 	for i := range d.By.Corrections {
 		switch c := &d.By.Corrections[i]; {
 		case c.Level() < 1 || c.Fallback == "" || c.Fallback == cmp.Or(d.Fallback, correction.NoFallback) || c.CurrentStatus.Phase == api.PhaseSuspended:
 		case c.Fallback == correction.NoFallback:
-			out = append(out, c.ID+" does not use it: the calls that it stops are refused.")
+			out = append(out, c.ID+" refuses requests instead of using the fallback.")
 		default:
-			out = append(out, "The calls that "+c.ID+" stops go to "+c.Fallback+".")
+			out = append(out, c.ID+" sends requests to "+c.Fallback+".")
 		}
 	}
 	return out
@@ -186,10 +168,9 @@ func (d *modelData) OwnFallbacks() (out []string) {
 type outcomeCount struct {
 	Outcome string
 	N       int64
-	Link    string
 }
 
-// model shows one model, with a chart that zooms.
+// model shows one model with its traffic.
 func (v *visit) model() error {
 	name := v.r.PathValue("name")
 	list, err := get[api.ModelList](v, "/models")
@@ -198,7 +179,7 @@ func (v *visit) model() error {
 	}
 	at := slices.IndexFunc(list.Models, func(m api.Model) bool { return m.Name == name })
 	if at < 0 {
-		return problem("not_found", "no model is called "+strconv.Quote(api.Short(name)))
+		return problem("not_found", "No model is called "+strconv.Quote(api.Short(name))+".")
 	}
 	by, err := v.restrictions("limit=20&model=" + url.QueryEscape(name))
 	if err != nil {
@@ -208,86 +189,26 @@ func (v *visit) model() error {
 	if err != nil {
 		return err
 	}
-	d := &modelData{modelRow: modelRow{Model: list.Models[at], By: by[name], UsedBy: usedBy[name]}, Periods: periods}
+	d := &modelData{modelRow: modelRow{Model: list.Models[at], By: by[name], UsedBy: usedBy[name]}}
 	for _, version := range d.Versions {
 		if version != d.Version && !slices.Contains(d.Others, version) {
 			d.Others = append(d.Others, version)
 		}
 	}
 	slices.Sort(d.Others)
-	var since time.Time
-	d.Since, since = periodOf(v.r.URL.Query().Get("since"), v.Now().UTC())
-	if err := modelTraffic(v, d, since); err != nil {
+	if d.Card, err = v.readTrafficCard(name, d.By.Corrections); err != nil {
 		return err
 	}
-	d.Command = words.Command("traffic", name, "--since", d.Since)
-	return v.show("model", "models", name, d)
-}
-
-// marksShown is how many corrections a chart names.
-const marksShown = 3
-
-// modelTraffic adds what became of the requests for a model, if the reader may see it.
-func modelTraffic(v *visit, d *modelData, since time.Time) error {
-	q := url.Values{"since": {since.UTC().Format(time.RFC3339)}, "model": {d.Name}}
-	t, err := get[*api.Traffic](v, "/traffic?"+q.Encode())
-	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusForbidden {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	f := requestFilter{Model: d.Name, Since: d.Since}
-	m := together(t)
-	d.Begins, d.Slot, d.Missing = t.Since, t.Slot, t.Missing
-	d.Chart = draw(t, m, columns, 104, 78)
-	for _, c := range d.By.Corrections[:min(len(d.By.Corrections), marksShown)] {
-		d.Chart.mark(t, c.AppliedAt, title(c.Correction), "/corrections/"+c.ID)
-	}
-	for _, o := range order.Outcomes {
-		if n := m.Sum(o); n > 0 || o == order.OutcomeServed {
-			d.Counts = append(d.Counts, outcomeCount{o, n, f.link("outcome", o)})
+	if t := d.Card.traffic; t != nil {
+		for _, outcome := range order.Outcomes {
+			if n := (outcomeGroup{outcomes: []string{outcome}}).count(t); n > 0 {
+				d.Counts = append(d.Counts, outcomeCount{outcome, n})
+			}
+		}
+		query := url.Values{"since": {d.Card.start.Format(time.RFC3339)}, "model": {name}, "outcome": {"not_served"}, "limit": {"10"}, "brief": {"true"}}
+		if d.Unserved, err = startReading[api.RequestList](v, "/requests?"+query.Encode())(); err != nil {
+			d.Unavailable = explainUnavailable(err)
 		}
 	}
-	q.Set("outcome", "not_served")
-	q.Set("limit", "10")
-	q.Set("brief", "true")
-	list, err := get[api.RequestList](v, "/requests?"+q.Encode())
-	if err != nil {
-		return err
-	}
-	for _, r := range list.Requests {
-		d.Affected = append(d.Affected, requestRow{RecordedRequest: r, Why: why(&r, list.Corrections), Link: f.link("outcome", "not_served", "id", r.ID, "after", above(r.Place()))})
-	}
-	return nil
-}
-
-// shownTraffic is the number of models whose traffic the overview shows.
-const shownTraffic = 5
-
-type trafficData struct {
-	Rows    []*trafficRow
-	More    int // models that are left out
-	Missing []api.MissingRecord
-}
-
-// traffic returns what the overview says about the busiest models; nil if the reader may not see it.
-func (v *visit) traffic() (*trafficData, error) {
-	t, err := lastHour(v)
-	if t == nil || err != nil {
-		return nil, err
-	}
-	d := &trafficData{Missing: t.Missing, More: max(0, len(t.Models)-shownTraffic)}
-	for _, m := range t.Models[:min(len(t.Models), shownTraffic)] {
-		d.Rows = append(d.Rows, t.row(m.Model))
-	}
-	return d, nil
-}
-
-// trafficPart is the overview's part about traffic, which the page reads again every few seconds.
-func trafficPart(v *visit) error {
-	d, err := v.traffic()
-	if err != nil {
-		return err
-	}
-	return v.part("overview", "traffic", d)
+	return v.show("model", "models", name, d)
 }

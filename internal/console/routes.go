@@ -76,7 +76,7 @@ func routes() map[string]func(*visit) error {
 		"GET /{$}":             (*visit).overview,
 		"GET /gateways":        (*visit).gateways,
 		"GET /gateways/{name}": (*visit).gateway,
-		"GET /traffic":         trafficPart,
+		"GET /traffic":         (*visit).overview,
 		"GET /models":          (*visit).models,
 		"GET /models/{name}":   (*visit).model,
 

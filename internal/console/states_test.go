@@ -98,10 +98,10 @@ func TestASilentGatewayOnItsPage(t *testing.T) {
 	a["/corrections"] = api.CorrectionList{Corrections: silentFleet().Corrections[1:]}
 	a["/models"] = api.ModelList{Models: []api.Model{{Name: "sim-large", OnStale: "refuse"}, {Name: "sim-small", OnStale: "hold"}}}
 	page := a.page(t, "/gateways/gw-2")
-	says(t, page, "gw-2 has been silent for 4 min", "It refuses sim-large. It is 2 orders behind", "398 requests ran", "ran out at 03:10", "it lacks Organization globex blocked", "andon emergency sign", "--model sim-large", "When it is back")
+	says(t, page, "gw-2 has been disconnected for 4 min", "It refuses requests for sim-large.", "is 2 revisions behind", "Running requests 398 at 03:10", "Expired at 03:10", "Organization globex blocked Not received", "andon emergency sign", "--model sim-large", "When the gateway reconnects")
 	says(t, a.page(t, "/gateways/gw-1"), "gw-1 enforces revision 841")
-	says(t, a.page(t, "/gateways"), "1 of 2 gateways does not follow", "silent for 4 min", "1 stale")
-	says(t, a.page(t, "/"), "1 of 2 gateways does not follow", "gw-2 is silent", "on 1 of 2 gateways")
+	says(t, a.page(t, "/gateways"), "1 of 2 gateways is not up to date", "Last seen 4m ago", "Disconnected 1")
+	says(t, a.page(t, "/"), "1 of 2 gateways is not up to date", "gw-2 Last seen 4m ago Disconnected", "On 1 of 2 gateways")
 	says(t, a.page(t, "/gateways/gw-9"), "There is no gateway gw-9")
 }
 
@@ -112,7 +112,7 @@ func TestOverviewNamesTheWorstFirst(t *testing.T) {
 	}
 	o.Incidents = []api.OpenIncident{row("i-9", "SEV-1", "The drill of December", incident.Exercise), row("i-8", "SEV-2", "Stolen keys", incident.Real), row("i-7", "SEV-1", "Wrong doses", incident.Real)}
 	o.Waiting = []api.WaitingItem{{Kind: "decision", ID: "d-1", Says: "d-1 needs a decision", Effect: "d-1 needs a decision", Due: night.Add(12 * time.Minute)}}
-	says(t, answers{"/overview": o}.page(t, "/"), "Wrong doses SEV-1, contained, open for 43 min. Nobody leads it. A decision is due in 12m")
+	says(t, answers{"/overview": o}.page(t, "/"), "7d Wrong doses SEV-1 Contained Opened 43m ago. No lead is assigned.", "d-1 needs a decision Due in 12m")
 }
 
 // TestARoleThatMayNotAct checks what a person reads whose role does not suffice: who can, and
@@ -182,13 +182,13 @@ func TestTheLedgerShowsItsCheckpoint(t *testing.T) {
 func TestGatewaysShowHowLongTheLastOrderTook(t *testing.T) {
 	o := silentFleet()
 	a := answers{"/overview": o, "/points": api.PointList{Revision: 841, Points: o.Points}, "/corrections": api.CorrectionList{}}
-	says(t, a.page(t, "/gateways"), "gw-1 synced 841 412 –")
+	says(t, a.page(t, "/gateways"), "In sync 841 412 –")
 
 	older, newest := o.Corrections[0], o.Corrections[1]
 	older.Effect.Points = []api.PointEffect{{Name: "gw-1", Revision: 843, AfterMS: 12}}
 	newest.Effect.Points = []api.PointEffect{{Name: "gw-1", Revision: 841, AfterMS: 34}, {Name: "gw-2", Revision: 839, AfterMS: 56}}
 	a["/corrections?order=newest&limit=1"] = api.CorrectionList{Corrections: []api.Correction{newest}}
-	says(t, a.page(t, "/gateways"), "841 412 34 ms", "839 ? –", "the last change of c-40")
+	says(t, a.page(t, "/gateways"), "841 412 34 ms", "839 Unknown –", "the last change of c-40")
 
 	a["/points"] = api.PointList{Revision: 843, Points: o.Points} // orders about keys
 	says(t, a.page(t, "/gateways"), "841 412 34 ms")
@@ -207,8 +207,8 @@ func TestCorrectionsShowWhatTheyRefused(t *testing.T) {
 func TestModelsShowWhatUsesThem(t *testing.T) {
 	a := traffic()
 	a["/plan"] = api.PlanVersion{Plan: &plan.Plan{ReviewBy: plan.Date{Time: night}, Dependants: []plan.Dependant{{Name: "help-desk", Models: []string{"sim-large"}}, {Name: "writing", Models: []string{"sim-small", "sim-large"}}}}}
-	says(t, a.page(t, "/models"), "Model sim-large stopped used by help-desk and writing", "org/new as planned 0")
-	says(t, a.page(t, "/models/sim-large"), "it is used by help-desk and writing")
+	says(t, a.page(t, "/models"), "sim-large Used by help-desk and writing", "org/new Unrestricted –")
+	says(t, a.page(t, "/models/sim-large"), "Used by help-desk and writing")
 }
 
 func TestACaseIsShownBeforeTheFirstRequest(t *testing.T) {

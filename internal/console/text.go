@@ -8,7 +8,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"andon/api"
 	"andon/authority"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
@@ -37,9 +36,6 @@ func (s *site) functions() template.FuncMap {
 		"list":     func(all []string) string { return strings.Join(all, ", ") },
 		"silent":   silent,
 		"urgent":   urgent,
-		"mine":     mine,
-		"others":   others,
-		"item":     func(t api.WaitingItem, first bool) item { return item{t, first, place(t)} },
 		"version":  func() string { return assetVersion },
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	maxBars       = 90
+	maxBars       = 100
 	slotWidth     = 10  // in the units of a path; a bar leaves a gap of 2
 	plotUnits     = 200 // height of the plot in the units of a path, which keeps all coordinates whole
 	plotTop       = 28  // pixels above the plot, for markers

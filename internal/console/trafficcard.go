@@ -1,0 +1,231 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"math"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/api/client"
+	"andon/internal/lib/words"
+)
+
+// gatewayPatience is how long a page waits for figures that come from the gateways. The API gives
+// up on a silent gateway's counts a little earlier, so those of the other gateways still arrive.
+const gatewayPatience = 700 * time.Millisecond
+
+// startReading reads a path in the background. The returned function waits for the result, but not
+// beyond gatewayPatience.
+func startReading[T any](v *visit, path string) func() (*T, error) {
+	background := *v
+	background.r = v.r.Clone(v.r.Context()) // the read may outlive the handler
+	var result *T
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(v.r.Context()), gatewayPatience)
+	done := make(chan error, 1)
+	go func() {
+		defer cancel()
+		var err error
+		result, err = get[*T](&background, path)
+		done <- err
+	}()
+	return func() (*T, error) {
+		<-ctx.Done()
+		select {
+		case err := <-done:
+			return result, err
+		default:
+			return nil, context.DeadlineExceeded
+		}
+	}
+}
+
+// explainUnavailable says why figures from the gateways are not shown.
+func explainUnavailable(err error) string {
+	if errors.Is(err, context.DeadlineExceeded) {
+		return "The gateways did not respond in time."
+	}
+	if p, ok := errors.AsType[*client.Problem](err); ok && p.Status == http.StatusForbidden {
+		return "Your role cannot view this data."
+	}
+	return sentence(capital(err.Error()))
+}
+
+// trafficCard is a row of summary figures, and the chart of the selected one.
+type trafficCard struct {
+	Since, Selected string // the parameters since and chart
+	Figures         []trafficFigure
+	Chart           *timeChart // nil if its data is unavailable
+	Corrections     []api.Correction
+	Ended           []chartMarker // of corrections that are no longer active
+	Warnings        []string
+	Missing         []api.MissingRecord
+
+	start   time.Time
+	traffic *api.Traffic
+}
+
+// trafficFigure is a summary figure. Its Value is empty if it is unknown.
+type trafficFigure struct{ Name, Label, Value, Note string }
+
+// Ranges returns the values of since that the page offers.
+func (*trafficCard) Ranges() []string { return []string{"15m", "1h", "6h", "24h", "7d"} }
+
+// readTrafficCard reads the traffic of a model, or of all models if model is empty. It fails only if
+// the page's parameters are invalid: the card itself reports figures that could not be read.
+func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*trafficCard, error) {
+	given := v.r.URL.Query()
+	card := &trafficCard{Corrections: corrections, Selected: cmp.Or(given.Get("chart"), "requests"), Figures: []trafficFigure{
+		{Name: "requests", Label: "Requests"}, {Name: "errors", Label: "Error rate"},
+		{Name: "latency", Label: "Latency (p95)"}, {Name: "tokens", Label: "Tokens"}, {Name: "spend", Label: "Spend"},
+	}}
+	if !slices.ContainsFunc(card.Figures, func(f trafficFigure) bool { return f.Name == card.Selected }) {
+		return nil, problem("invalid_query", "The chart must be requests, errors, latency, tokens or spend.")
+	}
+	since := cmp.Or(given.Get("since"), "1h")
+	if card.Since, card.start = periodOf(since, v.Now().UTC()); card.Since != since {
+		return nil, problem("invalid_query", "The time range must be a duration such as 6h, or a time in the past.")
+	}
+	slot := min(time.Hour, roundUpInterval(v.Now().Sub(card.start)/(maxBars-1)))
+	if slot > 10*time.Second { // the only slot below a minute that the API has
+		slot = max(slot, time.Minute)
+	}
+	query := url.Values{"since": {card.start.Truncate(slot).Format(time.RFC3339)}, "slot": {strconv.Itoa(int(slot.Seconds()))}, "max_age": {"4"}}
+	if model != "" {
+		query.Set("model", model)
+	}
+	awaitTraffic, awaitUsage := startReading[api.Traffic](v, "/traffic?"+query.Encode()), startReading[api.Usage](v, "/usage?"+query.Encode())
+	if traffic, err := awaitTraffic(); err != nil {
+		card.Warnings = append(card.Warnings, "Requests and errors are unavailable. "+explainUnavailable(err))
+	} else {
+		card.addTraffic(traffic)
+	}
+	if usage, err := awaitUsage(); err != nil {
+		card.Warnings = append(card.Warnings, "Latency, tokens and spend are unavailable. "+explainUnavailable(err))
+	} else {
+		card.addUsage(usage)
+	}
+	return card, nil
+}
+
+// markEnded adds markers for corrections that have ended, which explain earlier refusals.
+func (card *trafficCard) markEnded(ended []api.Correction) {
+	if card.Chart == nil {
+		return
+	}
+	card.Chart.markCorrections(slices.Concat(card.Corrections, ended))
+	for _, m := range card.Chart.Markers {
+		if slices.ContainsFunc(ended, func(c api.Correction) bool { return c.ID == m.ID }) {
+			card.Ended = append(card.Ended, m)
+		}
+	}
+}
+
+func (card *trafficCard) setFigure(name, value, note string) {
+	for i := range card.Figures {
+		if f := &card.Figures[i]; f.Name == name {
+			f.Value, f.Note = value, note
+		}
+	}
+}
+
+func (card *trafficCard) addTraffic(t *api.Traffic) {
+	card.traffic, card.Missing = t, t.Missing
+	if total, failed := everyOutcome.count(t), failedGroup.count(t); total > 0 {
+		value := number(total)
+		if total >= 1e6 {
+			value = abbreviateCount(float64(total))
+		}
+		card.setFigure("requests", value, capital(percent(float64(refusedGroup.count(t))/float64(total)))+" refused")
+		card.setFigure("errors", percent(float64(failed)/float64(total)), words.Plural(failed, "provider error"))
+	} else if len(t.Missing) == 0 {
+		card.setFigure("requests", "0", "No traffic")
+	}
+	if t.Lost > 0 {
+		card.Warnings = append(card.Warnings, "Gateways could not count "+words.Plural(t.Lost, "request")+" since they started.")
+	}
+	switch card.Selected {
+	case "requests":
+		card.Chart = newTrafficChart(t, card.Corrections)
+	case "errors":
+		card.Chart = newOutcomeChart("Provider errors", t, []outcomeGroup{failedGroup}, card.Corrections)
+	}
+}
+
+func (card *trafficCard) addUsage(u *api.Usage) {
+	total := &u.Total
+	if total.P95MS > 0 {
+		card.setFigure("latency", abbreviateLatency(float64(total.P95MS)), "Median "+abbreviateLatency(float64(total.P50MS)))
+	}
+	if total.Requests > 0 {
+		card.setFigure("tokens", abbreviateCount(float64(total.InputTokens+total.OutputTokens)), abbreviateCount(float64(total.OutputTokens))+" output")
+	}
+	switch {
+	case total.Cost != nil && total.Unpriced > 0:
+		card.setFigure("spend", dollars(total.Cost), "Excludes "+words.Plural(total.Unpriced, "unpriced request"))
+	case total.Cost != nil:
+		card.setFigure("spend", dollars(total.Cost), "At current prices")
+	case total.Unpriced > 0:
+		card.setFigure("spend", "", "Price unknown")
+	}
+	for _, gap := range lacks(subtractMissing(u.Missing, card.Missing)) {
+		card.Warnings = append(card.Warnings, "Latency, tokens and spend are missing "+gap.Gateways+": "+sentence(gap.Why))
+	}
+	if chart := drawUsage(card.Selected, u, card.Corrections); chart != nil {
+		card.Chart, chart.Missing = chart, u.Missing
+	}
+}
+
+// subtractMissing returns the records that say more than the known ones do.
+func subtractMissing(records, known []api.MissingRecord) []api.MissingRecord {
+	return slices.DeleteFunc(slices.Clone(records), func(m api.MissingRecord) bool {
+		return slices.ContainsFunc(known, func(k api.MissingRecord) bool {
+			return k.Gateway == m.Gateway && (k.Until.IsZero() || k.Until.Equal(m.Until))
+		})
+	})
+}
+
+// drawUsage returns the chart of latency, tokens or spend, and nil for any other name.
+func drawUsage(name string, u *api.Usage, corrections []api.Correction) *timeChart {
+	slot := time.Duration(max(1, u.Slot)) * time.Second
+	// idle is the value of a slot without requests.
+	series := func(label string, idle float64, value func(*api.UsageRow) float64) chartSeries {
+		values := slices.Repeat([]float64{idle}, int(u.Until.Sub(u.From)/slot))
+		for i := range u.Rows {
+			if at := int(u.Rows[i].At.Sub(u.From) / slot); at >= 0 && at < len(values) {
+				values[at] = value(&u.Rows[i])
+			}
+		}
+		return chartSeries{label, values}
+	}
+	unknown, idle := math.NaN(), 0.0
+	if len(u.Missing) > 0 || name == "spend" && u.Total.Cost == nil {
+		idle = unknown
+	}
+	switch name {
+	case "latency":
+		return newLineChart("Latency", u.From, slot, abbreviateLatency, corrections,
+			series("p95", unknown, func(r *api.UsageRow) float64 { return cmp.Or(float64(r.P95MS), unknown) }),
+			series("Median", unknown, func(r *api.UsageRow) float64 { return cmp.Or(float64(r.P50MS), unknown) }))
+	case "tokens":
+		return newLineChart("Tokens per "+nameSlot(slot), u.From, slot, abbreviateCount, corrections,
+			series("Output", idle, func(r *api.UsageRow) float64 { return float64(r.OutputTokens) }),
+			series("Input", idle, func(r *api.UsageRow) float64 { return float64(r.InputTokens) }))
+	case "spend":
+		return newLineChart("Spend per "+nameSlot(slot), u.From, slot, func(n float64) string { return "$" + abbreviateCount(n) }, corrections,
+			series("", idle, func(r *api.UsageRow) float64 { return *cmp.Or(r.Cost, &unknown) }))
+	}
+	return nil
+}
+
+func abbreviateLatency(ms float64) string {
+	if ms < 1000 {
+		return abbreviateCount(ms) + " ms"
+	}
+	return abbreviateCount(math.Round(ms/100)/10) + " s"
+}
