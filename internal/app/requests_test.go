@@ -51,5 +51,5 @@ func TestRequests_FoundByTraceID(t *testing.T) {
 	in.says(in.printed("requests", "--trace", trace), id, "TRACE", trace)
 	in.says(in.printed("requests", trace), "andon requests --trace "+trace)
 	page := in.colleague("oncall-2", "responder").opens("/requests?trace_id=" + trace + "&id=" + id)
-	in.says(textOf(page.page), id, "trace", trace, "1 request;")
+	in.says(textOf(page.page), id, "Trace ID", trace, "Showing 1 of 1.")
 }

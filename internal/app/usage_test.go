@@ -88,3 +88,21 @@ func TestUsage_LookupsByNameAreRecordedAndLimited(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestsPage_FiltersAndDetails(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.expect("served", 200, in.d.CallerKey, "sim-small")
+	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r","fallback":"none"}`, nil)
+	header, _ := in.expect("refused", 503, in.d.CallerKey, "sim-large")
+	id := header.Get("Andon-Request-Id")
+	in.recorded("", 2)
+	v := in.colleague("oncall-2", "responder").opens("/requests").reads("Showing 2 of 2", "$0.00")
+	v.presses("Filter", "correction", "c-1").reads("Showing 1 of 1").misses("$0.00")
+	v.follows(id).reads("The caller got status 503", "Callers affected by c-1").keeps("correction", "c-1")
+	v.follows("Spend").reads("Spend per minute", "The caller got status 503").keeps("correction", "c-1")
+	v.presses("Filter", "trace_id", "0af7").reads("is not a trace ID").keeps("trace_id", "0af7")
+	v.opens("/requests?since=soon").reads("time range").keeps("since", "soon")
+	v.opens("/requests?since=168h").reads("Showing 2 of 2")
+	v.opens("/requests/r-0-0").reads("has a record of request r-0-0")
+}

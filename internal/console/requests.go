@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -13,18 +14,10 @@ import (
 	"andon/api"
 	"andon/api/client"
 	"andon/correction"
-	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/order"
 )
-
-// span is a period that the pages about traffic offer.
-type span struct {
-	Value, Says string
-	Long        time.Duration
-}
-
-var periods = []span{{"1h", "last hour", time.Hour}, {"6h", "last 6 h", 6 * time.Hour}, {"24h", "last 24 h", 24 * time.Hour}, {"168h", "last 7 days", 7 * 24 * time.Hour}}
 
 // periodOf returns the period of a page, given as one of the offered ones, another length or a
 // time. It returns its value in addresses, and its beginning.
@@ -35,17 +28,18 @@ func periodOf(text string, now time.Time) (value string, since time.Time) {
 	if d, err := correction.ParseDuration(text); err == nil && d > 0 {
 		return text, now.Add(-time.Duration(d))
 	}
-	return periods[0].Value, now.Add(-periods[0].Long)
+	return "1h", now.Add(-time.Hour)
 }
 
 // requestFilter is what the page's address asks for.
 type requestFilter struct {
 	Model, Org, Who, Outcome, Correction, Trace, Since, After string
+	Chart                                                     string // the selected summary figure
 }
 
 // link returns the page's address with some of its parameters changed: pairs of name and value.
 func (f requestFilter) link(changes ...string) string {
-	q := url.Values{"after": {f.After}}
+	q := url.Values{"after": {f.After}, "chart": {f.Chart}}
 	for name, value := range f.Given() {
 		q.Set(name, value)
 	}
@@ -76,7 +70,7 @@ func (f requestFilter) Given() map[string]string {
 
 // Offered reports whether the period is one of those that the page offers.
 func (f requestFilter) Offered() bool {
-	return slices.ContainsFunc(periods, func(p span) bool { return p.Value == f.Since })
+	return slices.Contains(new(trafficCard).Ranges(), f.Since)
 }
 
 // ask returns the filter as a question to the API.
@@ -89,42 +83,20 @@ func (f requestFilter) ask(since time.Time) url.Values {
 	return q
 }
 
-// requestRow is a request in the list.
-type requestRow struct {
-	order.RecordedRequest
-	Why      string // in words; "" if it was served as asked
-	Link     string // the page with its details
-	Selected bool
-}
-
-// callerRow is who made some of the requests.
-type callerRow struct {
-	order.RequestCaller
-	Part float64 // of the one with the most requests, 0 to 100
-	Link string
-}
-
 type requestsData struct {
 	requestFilter
-	List    api.RequestList
-	Rows    []requestRow
-	Models  []string
-	Periods []span
-	Chart   *chart
-	Begins  time.Time // of the chart
-	Live    string    // address of the newest requests
-	Older   string
-	Every   int // seconds until the page is read again
+	Wrong       string // why the filter was rejected
+	Models      []string
+	Corrections []api.Correction // the newest ones, and those that the list names
+	Every       int              // seconds until the page is read again
 
-	One      *requestRow // whose details are shown
-	Decision *order.Decision
-	Restrict string // address on which its caller can be restricted
+	List          api.RequestList
+	Rows          []requestRow
+	Card          *trafficCard
+	RecordedSince time.Time // from then on, the totals include all requests
 
-	By          []callerRow // who did the same, or made the requests in the list
-	BySays      string
-	Others      int64  // callers that are not named
-	RestrictAll string // address on which they can be restricted
-	Command     string
+	Open    *requestDetail
+	Callers requestCallers
 }
 
 // listEvery returns after how many seconds an open page reads the list again. Each list is a question
@@ -136,40 +108,19 @@ func listEvery(gateways int) int {
 	return 5
 }
 
-const mostNamed = 8 // callers that the page names
+const requestsPerPage = 25
 
-// requests lists what became of requests, and who made them.
+// requests shows the totals and the list of recorded requests, and the details of one.
 func (v *visit) requests() error {
 	q := v.r.URL.Query()
-	now := v.Now().UTC()
-	d := &requestsData{Periods: periods, requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: strings.TrimSpace(q.Get("who")), Outcome: q.Get("outcome"), Correction: q.Get("correction"), After: q.Get("after")}}
-	d.Trace = strings.TrimSpace(q.Get("trace_id"))
+	value := func(name string) string { return strings.TrimSpace(q.Get(name)) }
+	d := &requestsData{requestFilter: requestFilter{Model: q.Get("model"), Org: q.Get("org"), Who: value("who"), Outcome: value("outcome"),
+		Correction: value("correction"), Trace: value("trace_id"), Since: cmp.Or(value("since"), "1h"), After: value("after"), Chart: value("chart")}}
 	o, err := v.briefCounts()
 	if err != nil {
 		return err
 	}
 	d.Every = listEvery(len(o.Points))
-	var since time.Time
-	d.Since, since = periodOf(q.Get("since"), now)
-	ask := d.ask(since)
-	if v.again() { // open pages share the list, so that more of them do not cost the gateways more
-		if d.Offered() { // such a period moves with the clock, and the page names its beginning to the minute
-			ask = d.ask(since.Truncate(time.Minute))
-		}
-		ask.Set("max_age", strconv.Itoa(d.Every-1))
-	}
-	if q.Get("id") != "" { // the page then names who else did the same
-		ask.Set("brief", "true")
-	}
-	list, err := get[api.RequestList](v, "/requests?"+ask.Encode())
-	if err != nil {
-		return err
-	}
-	d.List = list
-	if list.Next != "" {
-		d.Older = d.link("after", list.Next)
-	}
-	d.Live = d.link("after", "")
 	models, err := get[api.ModelList](v, "/models")
 	if err != nil {
 		return err
@@ -177,201 +128,121 @@ func (v *visit) requests() error {
 	for _, m := range models.Models {
 		d.Models = append(d.Models, m.Name)
 	}
-	if d.Model != "" && !slices.Contains(d.Models, d.Model) {
-		d.Models = append(d.Models, d.Model)
+	if d.Model != "" {
+		d.Models = slicesx.AppendUnique(d.Models, d.Model)
 	}
-	if err := drawRequests(v, d, since); err != nil {
+	status := http.StatusOK
+	err = d.read(v, cmp.Or(v.r.PathValue("id"), value("id")))
+	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Status == http.StatusBadRequest {
+		status, d.Wrong = http.StatusBadRequest, p.Detail
+	} else if err != nil {
 		return err
 	}
-	id := q.Get("id")
-	if len(list.Requests) == 1 && list.Requests[0].ID == d.Who {
+	return v.around(status, "requests", "requests", "Requests", o, d)
+}
+
+// read fills in everything that depends on the filter. id is the open request, if there is one.
+func (d *requestsData) read(v *visit, id string) (err error) {
+	if d.Card, err = v.newTrafficCard(nil); err != nil {
+		return err
+	}
+	d.Card.filters, d.Card.NameMarkers = d.Given(), true
+	since := d.Card.start
+	slot := min(roundUpInterval(v.Now().Sub(since)/(maxBars-1)), 24*time.Hour)
+	if d.Offered() { // The list then covers the same time as the chart.
+		since = since.Truncate(slot)
+	}
+	query := d.ask(since)
+	if v.again() { // Open pages share the results, so that more of them do not cost the gateways more.
+		query.Set("max_age", strconv.Itoa(d.Every-1))
+	}
+	listQuery := maps.Clone(query)
+	listQuery.Set("limit", strconv.Itoa(requestsPerPage))
+	if id != "" { // The page then names the callers with the same result instead.
+		listQuery.Set("brief", "true")
+	}
+	if d.List, err = get[api.RequestList](v, "/requests?"+listQuery.Encode()); err != nil {
+		return err
+	}
+	query.Del("after")
+	query.Set("slot", strconv.Itoa(int(slot.Seconds())))
+	if err := d.readTotals(v, query); err != nil {
+		return err
+	}
+	if id == "" && len(d.List.Requests) == 1 && d.List.Requests[0].ID == d.Who {
 		id = d.Who
 	}
-	for _, r := range list.Requests {
-		row := d.row(r, list.Corrections)
-		row.Selected = r.ID == id
-		d.Rows = append(d.Rows, row)
+	for _, r := range d.List.Requests {
+		// The list stands still while a request is open.
+		link := requestLink(r.ID, d.link("after", cmp.Or(d.After, above(d.List.Requests[0].Place()))))
+		d.Rows = append(d.Rows, requestRow{RecordedRequest: r, Why: why(&r, d.List.Corrections), Link: link, Selected: r.ID == id})
 	}
-	if err := oneRequest(v, d, id, since); err != nil {
+	if id == "" {
+		d.setCallers("Top callers", &d.List)
+		return nil
+	}
+	return d.openRequest(v, id, since)
+}
+
+// readTotals adds the summary figures and the chart of the requests that match the filter.
+func (d *requestsData) readTotals(v *visit, query url.Values) error {
+	usage, err := v.readUsage(query)
+	if err != nil {
 		return err
 	}
-	d.Command = d.command()
-	return v.around(http.StatusOK, "requests", "requests", "Requests", o, d)
+	newest, err := get[api.CorrectionList](v, "/corrections?order=newest&brief=true&limit=20")
+	if err != nil {
+		return err
+	}
+	for _, c := range slices.Concat(newest.Corrections, d.List.Corrections) {
+		if findCorrectionByID(d.Corrections, c.ID) == nil {
+			d.Corrections = append(d.Corrections, c)
+		}
+	}
+	d.Card.Corrections = slicesx.Filter(d.Corrections, func(c api.Correction) bool {
+		if d.Correction != "" {
+			return c.ID == d.Correction
+		}
+		return d.Model == "" || len(c.Scope.Models) == 0 || slices.Contains(c.Scope.Models, d.Model) || findCorrectionByID(d.List.Corrections, c.ID) != nil
+	})
+	d.RecordedSince = usage.Since
+	d.Card.addTraffic(convertUsageToTraffic(&usage))
+	d.Card.addUsage(&usage)
+	d.Card.Chart.Height = 124
+	return nil
 }
+
+// requestLink returns the address of a request, with the parameters of the list's address.
+func requestLink(id, list string) string {
+	return "/requests/" + url.PathEscape(id) + strings.TrimPrefix(list, "/requests")
+}
+
+// With returns the address of the first page with one parameter changed.
+func (d *requestsData) With(name, value string) string { return d.link("after", "", name, value) }
+
+// CloseLink returns the address of the list without the open request.
+func (d *requestsData) CloseLink() string {
+	if d.Who == d.Open.ID {
+		return d.With("who", "")
+	}
+	return d.With("after", "")
+}
+
+// Latency formats a duration in milliseconds.
+func (d *requestsData) Latency(ms int64) string { return abbreviateLatency(float64(max(ms, 1))) }
+
+// Outcomes returns the choices of the outcome filter.
+func (d *requestsData) Outcomes() []requestOutcome { return requestOutcomes }
 
 // above returns the place right before a request: a page that continues there begins with it, also
 // after newer ones have come.
 func above(p order.RequestPlace) string { return strconv.FormatInt(p.At.UnixNano()+1, 10) + "/" }
 
-func (d *requestsData) row(r order.RecordedRequest, known []api.Correction) requestRow {
-	return requestRow{RecordedRequest: r, Why: why(&r, known), Link: d.link("id", r.ID, "after", cmp.Or(d.After, above(r.Place())))}
-}
-
-// drawRequests adds a chart of the traffic, with the corrections that came into force. It shows
-// all requests for the model, also if the list has only some.
-func drawRequests(v *visit, d *requestsData, since time.Time) error {
-	q := url.Values{"since": {since.UTC().Format(time.RFC3339)}}
-	if d.Model != "" {
-		q.Set("model", d.Model)
-	} else if v.Now().Sub(since) <= periods[0].Long {
-		q.Set("slot", "120") // short slots of all models would be many numbers
-		q.Set("max_age", chartAge)
+// Command returns the command that shows the same in a terminal.
+func (d *requestsData) Command() string {
+	if d.Open != nil {
+		return words.Command("explain", d.Open.ID)
 	}
-	t, err := get[api.Traffic](v, "/traffic?"+q.Encode())
-	if err != nil {
-		return err
-	}
-	d.Chart, d.Begins = draw(&t, together(&t), columns, 104, 78), t.Since
-	seen := map[string]bool{}
-	for _, r := range d.List.Requests {
-		for _, id := range r.Corrections {
-			if at := slices.IndexFunc(d.List.Corrections, func(c api.Correction) bool { return c.ID == id }); at >= 0 && !seen[id] && len(seen) < 3 {
-				c := &d.List.Corrections[at]
-				seen[id] = true
-				d.Chart.mark(&t, c.AppliedAt, title(c.Correction), "/corrections/"+c.ID)
-			}
-		}
-	}
-	slices.SortFunc(d.Chart.Marks, func(a, b mark) int { return a.At.Compare(b.At) })
-	return nil
-}
-
-// together adds up the traffic of all models.
-func together(t *api.Traffic) *order.ModelTraffic {
-	sum := &order.ModelTraffic{}
-	for i := range t.Models {
-		for _, o := range order.Outcomes {
-			for slot, n := range *t.Models[i].Of(o) {
-				sum.Add(o, t.Slots(), slot, n)
-			}
-		}
-	}
-	return sum
-}
-
-// find returns a request of the list, or else asks the gateways for it.
-func (d *requestsData) find(v *visit, id string) (row requestRow, err error) {
-	list, is := d.List, func(r order.RecordedRequest) bool { return r.ID == id }
-	if !slices.ContainsFunc(list.Requests, is) {
-		if list, err = get[api.RequestList](v, "/requests?"+url.Values{"who": {id}, "limit": {"1"}}.Encode()); err != nil {
-			return row, err
-		}
-	}
-	at := slices.IndexFunc(list.Requests, is)
-	if at < 0 {
-		return row, problem("not_found", "no gateway that answered remembers request "+api.Short(id))
-	}
-	return d.row(list.Requests[at], list.Corrections), nil
-}
-
-// oneRequest adds the details of the chosen request, and who else did the same. If none is chosen,
-// it adds who made the requests in the list.
-func oneRequest(v *visit, d *requestsData, id string, since time.Time) error {
-	callers := &d.List
-	d.BySays = "Who made them"
-	if id != "" {
-		row, err := d.find(v, id)
-		if err != nil {
-			return err
-		}
-		d.One, d.Restrict = &row, restrict(row.Model, []order.RequestCaller{{Org: row.Org, Key: row.Key}})
-		e, err := get[api.Request](v, "/requests/"+url.PathEscape(id))
-		if p := (*client.Problem)(nil); err != nil && !errors.As(err, &p) { // without it, the details are fewer
-			return err
-		}
-		if len(e.Decisions) > 0 {
-			d.Decision = &e.Decisions[0]
-		}
-		alike := url.Values{"since": {since.UTC().Format(time.RFC3339)}, "limit": {"1"}}
-		if len(row.Corrections) > 0 {
-			alike.Set("correction", row.Corrections[0])
-		} else {
-			alike.Set("outcome", row.Outcome)
-			alike.Set("model", row.Model)
-		}
-		others, err := get[api.RequestList](v, "/requests?"+alike.Encode())
-		if err != nil {
-			return err
-		}
-		callers, d.BySays = &others, "Who else"
-	}
-	d.Others = callers.CallerCount
-	var affected []order.RequestCaller
-	for _, c := range callers.Callers[:min(len(callers.Callers), mostNamed)] {
-		d.Others--
-		d.By = append(d.By, callerRow{c, 100 * float64(c.Requests) / float64(max(callers.Callers[0].Requests, 1)), d.link("who", cmp.Or(c.User, c.Key), "org", c.Org, "after", "")})
-		if c.NotServed > 0 {
-			affected = append(affected, c)
-		}
-	}
-	if one := d.One; one != nil && len(affected) > 0 { // it need not be among those who are listed
-		affected = append(affected, order.RequestCaller{Org: one.Org, Key: one.Key})
-	}
-	d.RestrictAll = restrict(d.Model, affected)
-	return nil
-}
-
-// restrict returns the address on which these callers can be restricted; "" if nothing identifies
-// them. Gateways know end users by name, the control plane does not: so it is about keys, or orgs.
-func restrict(model string, callers []order.RequestCaller) string {
-	var all []incident.Subject
-	for _, c := range callers {
-		var s incident.Subject
-		if c.Key != "" {
-			s.Keys = []string{c.Key}
-		}
-		if c.Org != "" {
-			s.Orgs = []string{c.Org}
-		}
-		all = append(all, s)
-	}
-	q := url.Values{}
-	if s := proposedScope(incident.Scopes(all)); len(s.Keys) > 0 {
-		q["key"] = s.Keys
-	} else if len(s.Orgs) > 0 {
-		q["org"] = s.Orgs
-	}
-	if len(q) == 0 {
-		return ""
-	}
-	if model != "" {
-		q.Set("model", model)
-	}
-	return "/stop?" + q.Encode()
-}
-
-// why says what caused the outcome of a request; "" if it was served as asked.
-func why(r *order.RecordedRequest, known []api.Correction) string {
-	for _, id := range r.Corrections {
-		if at := slices.IndexFunc(known, func(c api.Correction) bool { return c.ID == id }); at >= 0 {
-			return title(known[at].Correction)
-		}
-	}
-	switch {
-	case len(r.Corrections) > 0:
-		return r.Corrections[0]
-	case causes[r.Code] != "":
-		return causes[r.Code]
-	case r.Code != "":
-		return strings.ReplaceAll(r.Code, "_", " ")
-	case r.Outcome == order.OutcomeFailed && r.Status != 0:
-		return "The provider answered " + strings.TrimSpace(strconv.Itoa(r.Status)+" "+http.StatusText(r.Status))
-	case r.Outcome == order.OutcomeFailed:
-		return "The provider broke off"
-	}
-	return ""
-}
-
-// causes are the codes of recorded requests, in words.
-var causes = map[string]string{
-	"upstream_unreachable": "The provider was not reached", "upstream_broke_off": "The provider broke off", "upstream_timeout": "The provider did not answer in time",
-	"upstream_redirect": "The provider named another address", "andon_stale": "The gateway had lost the control plane", "invalid_api_key": "Its key was revoked, or had expired",
-	"internal_error": "The gateway failed on it", "provider_refused": "The provider refused it for safety",
-	"upstream_error_event": "The provider's response contained an error", "upstream_incomplete": "The provider's response was incomplete",
-}
-
-// command returns the command that shows the same in a terminal.
-func (d *requestsData) command() string {
 	args := []string{"requests"}
 	if d.Who != "" {
 		args = append(args, words.Bare("user", d.Who))

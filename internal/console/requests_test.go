@@ -27,15 +27,17 @@ func traffic() answers {
 		Callers: []order.RequestCaller{{Org: "<b>acme", Key: "k-1", User: "00112233445566aa", Requests: 38, NotServed: 38}, {Org: "globex", Requests: 9}}, CallerCount: 23}
 	return answers{"/traffic": t, "/requests": list, "/overview": api.Overview{}, "/plan": api.NewProblem("no_plan", "no plan is in force yet"),
 		"/models/corrections": api.RestrictedModels{Models: []api.RestrictedModel{{Model: "sim-large", Total: 1, Corrections: []api.Correction{stop}}}}, "/models": api.ModelList{Models: []api.Model{{Name: "sim-large", Fallback: "sim-small"}, {Name: "org/new"}}},
+		"/usage": api.Usage{Since: t.Since, From: t.Since, Until: t.Until, Slot: t.Slot, Missing: t.Missing}, "/corrections": api.CorrectionList{},
 		"/requests/r-0a1b2c3d-1": api.Request{Decisions: []order.Decision{{Revision: 841, Detail: "withdrawn for now"}}}}
 }
 
 func TestThePageAboutRequests(t *testing.T) {
 	a := traffic()
 	page := a.page(t, "/requests?outcome=not_served&since=6h")
-	says(t, page, "03:14:06 refused Model sim-large stopped <b>acme 00112233445566aa r-0a1b2c3d-1", "20 Dec 02:14:07 failed The provider was not reached", "2,931 requests; gateways have all of them since 02:14",
-		"Who made them", "00112233… k-1 <b>acme 38", "and 21 other callers", "Without all requests of gw-3: it has been silent since 03:10", "andon requests --outcome not_served --since 6h")
-	says(t, a.page(t, "/requests?id=r-0a1b2c3d-1"), "client saw status 503: withdrawn for now", "who 00112233445566aa of <b>acme, key k-1", "where gw-1, revision 841", "Who else", "Restrict this caller…", "andon explain r-0a1b2c3d-1")
+	says(t, page, "03:14:06 r-0a1b2c3d-1 Refused sim-large <b>acme k-1 1 ms – –", "20 Dec 02:14:07 r-0a1b2c3d-2 Failed", "Showing 2 of 2,931. Totals cover the time since 02:14",
+		"Requests –", "Spend –", "Top callers", "<b>acme k-1 00112233445566aa 38 38", "And 21 other callers", "Missing all requests of gw-3: it has been silent since 03:10", "andon requests --outcome not_served --since 6h")
+	says(t, a.page(t, "/requests?id=r-0a1b2c3d-1"), "The caller got status 503 withdrawn for now", "sim-large stopped", "Organization <b>acme API key k-1 User 00112233445566aa", "gw-1 revision 841", "Callers affected by c-1", "Block this user", "andon explain r-0a1b2c3d-1")
+	says(t, a.page(t, "/requests/r-0a1b2c3d-2"), "Failed. The provider was unreachable.")
 	says(t, a.page(t, "/models"), "1 under correction", "sim-large 1 correction Model sim-large stopped", "org/new as planned", "Without all requests of gw-3")
 	says(t, a.page(t, "/models/sim-large"), "Latest requests that were not served", "served 610 refused 122", "andon traffic sim-large --since 1h")
 	says(t, a.page(t, "/models/org%2Fnew"), "org/new", "It has no fallback", "Nothing")

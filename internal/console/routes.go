@@ -70,7 +70,8 @@ func routes() map[string]func(*visit) error {
 		"POST /playbooks/{name}":           postPlaybook,
 
 		// Requests
-		"GET /requests": (*visit).requests,
+		"GET /requests":      (*visit).requests,
+		"GET /requests/{id}": (*visit).requests,
 
 		// Overview, models and gateways
 		"GET /{$}":             (*visit).overview,

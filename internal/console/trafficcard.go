@@ -63,11 +63,13 @@ type trafficCard struct {
 	Chart           *timeChart // nil if its data is unavailable
 	Corrections     []api.Correction
 	Ended           []chartMarker // of corrections that are no longer active
+	NameMarkers     bool          // the page has no table of corrections that explains the markers
 	Warnings        []string
 	Missing         []api.MissingRecord
 
 	start   time.Time
 	traffic *api.Traffic
+	filters map[string]string // other parameters of the page, which links keep
 }
 
 // trafficFigure is a summary figure. Its Value is empty if it is unknown.
@@ -76,9 +78,19 @@ type trafficFigure struct{ Name, Label, Value, Note string }
 // Ranges returns the values of since that the page offers.
 func (*trafficCard) Ranges() []string { return []string{"15m", "1h", "6h", "24h", "7d"} }
 
-// readTrafficCard reads the traffic of a model, or of all models if model is empty. It fails only if
-// the page's parameters are invalid: the card itself reports figures that could not be read.
-func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*trafficCard, error) {
+// Link returns the page's address with another time range or chart.
+func (card *trafficCard) Link(since, chart string) string {
+	query := url.Values{}
+	for name, value := range card.filters {
+		query.Set(name, value)
+	}
+	query.Set("since", since)
+	query.Set("chart", chart)
+	return "?" + query.Encode()
+}
+
+// newTrafficCard returns a card without figures for the page's parameters since and chart.
+func (v *visit) newTrafficCard(corrections []api.Correction) (*trafficCard, error) {
 	given := v.r.URL.Query()
 	card := &trafficCard{Corrections: corrections, Selected: cmp.Or(given.Get("chart"), "requests"), Figures: []trafficFigure{
 		{Name: "requests", Label: "Requests"}, {Name: "errors", Label: "Error rate"},
@@ -90,6 +102,16 @@ func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*tr
 	since := cmp.Or(given.Get("since"), "1h")
 	if card.Since, card.start = periodOf(since, v.Now().UTC()); card.Since != since {
 		return nil, problem("invalid_query", "The time range must be a duration such as 6h, or a time in the past.")
+	}
+	return card, nil
+}
+
+// readTrafficCard reads the traffic of a model, or of all models if model is empty. It fails only if
+// the page's parameters are invalid: the card itself reports figures that could not be read.
+func (v *visit) readTrafficCard(model string, corrections []api.Correction) (*trafficCard, error) {
+	card, err := v.newTrafficCard(corrections)
+	if err != nil {
+		return nil, err
 	}
 	slot := min(time.Hour, roundUpInterval(v.Now().Sub(card.start)/(maxBars-1)))
 	if slot > 10*time.Second { // the only slot below a minute that the API has

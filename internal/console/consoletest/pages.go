@@ -61,7 +61,8 @@ var Pages = []Page{
 	{"run-choice", "/runs/{run}?choice=replace"},
 
 	// Requests
-	{"requests", "/requests?id={request}"},
+	{"requests", "/requests"},
+	{"request", "/requests/{request}"},
 
 	// Overview, models and gateways
 	{"overview", "/"},

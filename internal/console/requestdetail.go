@@ -1,0 +1,196 @@
+package console
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/api/client"
+	"andon/internal/domain/monitoring/incident"
+	"andon/order"
+)
+
+// requestOutcome is how the console shows an outcome.
+type requestOutcome struct{ Value, Label, Class, Icon string }
+
+var requestOutcomes = []requestOutcome{
+	{order.OutcomeServed, "Served", "ok", "check"},
+	{order.OutcomeChanged, "Modified", "", "sliders"},
+	{order.OutcomeFallback, "Fallback", "info", "change"},
+	{order.OutcomeRefused, "Refused", "info", "ban"},
+	{order.OutcomeCut, "Interrupted", "info", "stop"},
+	{order.OutcomeFailed, "Failed", "bad", "alert"},
+	{order.OutcomeClientGone, "Disconnected", "", "x"},
+	{Value: "not_served", Label: "Not served"}, // only as a filter
+}
+
+// requestRow is a request in a list.
+type requestRow struct {
+	order.RecordedRequest
+	Why      string // in words; "" if it was served as asked
+	Link     string // the page with its details
+	Selected bool
+}
+
+// Badge returns the request's outcome for display.
+func (r requestRow) Badge() requestOutcome {
+	i := slices.IndexFunc(requestOutcomes, func(o requestOutcome) bool { return o.Value == r.Outcome })
+	switch {
+	case i < 0:
+		return requestOutcome{r.Outcome, r.Outcome, "", "info"}
+	case r.Outcome == order.OutcomeRefused && r.Status == http.StatusTooManyRequests:
+		return requestOutcome{r.Outcome, "Rate limited", "info", "gauge"}
+	case r.Outcome == order.OutcomeServed && r.Status >= http.StatusBadRequest:
+		return requestOutcome{r.Outcome, "Status " + strconv.Itoa(r.Status), "warn", "alert"}
+	}
+	return requestOutcomes[i]
+}
+
+// requestDetail is the open request.
+type requestDetail struct {
+	requestRow
+	Decision order.Decision // zero if its gateway gave none
+	named    []api.Correction
+}
+
+// Correction returns a correction that the request names, or nil if the reader cannot see it.
+func (r *requestDetail) Correction(id string) *api.Correction { return findCorrectionByID(r.named, id) }
+
+func findCorrectionByID(all []api.Correction, id string) *api.Correction {
+	if i := slices.IndexFunc(all, func(c api.Correction) bool { return c.ID == id }); i >= 0 {
+		return &all[i]
+	}
+	return nil
+}
+
+// openRequest adds the details of a request, which need not be in the list, and the callers that had the same result.
+func (d *requestsData) openRequest(v *visit, id string, since time.Time) (err error) {
+	list, is := d.List, func(r order.RecordedRequest) bool { return r.ID == id }
+	if !slices.ContainsFunc(list.Requests, is) && requestID.MatchString(id) { // Any other text would be a lookup by name.
+		if list, err = get[api.RequestList](v, "/requests?limit=1&who="+url.QueryEscape(id)); err != nil {
+			return err
+		}
+	}
+	at := slices.IndexFunc(list.Requests, is)
+	if at < 0 {
+		return problem("not_found", "No gateway that responded has a record of request "+api.Short(id)+". Gateways keep only recent requests.")
+	}
+	r := list.Requests[at]
+	d.Open = &requestDetail{requestRow: requestRow{RecordedRequest: r, Why: why(&r, list.Corrections)}, named: list.Corrections}
+	explained, err := get[api.Request](v, "/requests/"+url.PathEscape(id))
+	if p := (*client.Problem)(nil); err != nil && !errors.As(err, &p) { // Without it, there are fewer details.
+		return err
+	}
+	if len(explained.Decisions) > 0 {
+		d.Open.Decision = explained.Decisions[0]
+	}
+	title, alike := "Callers with the same outcome", requestFilter{Outcome: r.Outcome, Model: r.Model}
+	if len(r.Corrections) > 0 {
+		title, alike = "Callers affected by "+r.Corrections[0], requestFilter{Correction: r.Corrections[0]}
+	}
+	others, err := get[api.RequestList](v, "/requests?limit=1&"+alike.ask(since).Encode())
+	d.setCallers(title, &others)
+	return err
+}
+
+const maxRequestCallers = 8
+
+// requestCallers are the busiest callers of some requests.
+type requestCallers struct {
+	Title    string
+	Rows     []callerRow
+	Others   int64  // callers that are not named
+	Restrict string // address of a new correction for those with requests that were not served
+}
+
+type callerRow struct {
+	order.RequestCaller
+	Link string
+}
+
+func (d *requestsData) setCallers(title string, list *api.RequestList) {
+	named := list.Callers[:min(len(list.Callers), maxRequestCallers)]
+	d.Callers = requestCallers{Title: title, Others: list.CallerCount - int64(len(named))}
+	var affected []order.RequestCaller
+	for _, c := range named {
+		d.Callers.Rows = append(d.Callers.Rows, callerRow{c, d.link("who", cmp.Or(c.User, c.Key), "org", c.Org, "after", "")})
+		if c.NotServed > 0 {
+			affected = append(affected, c)
+		}
+	}
+	if d.Open != nil && len(affected) > 0 { // Its caller need not be among the busiest.
+		affected = append(affected, order.RequestCaller{Org: d.Open.Org, Key: d.Open.Key})
+	}
+	d.Callers.Restrict = restrict(d.Model, affected)
+}
+
+// restrict returns the address on which these callers can be restricted; "" if nothing identifies
+// them. Gateways know end users by name, the control plane does not: so it is about keys, or orgs.
+func restrict(model string, callers []order.RequestCaller) string {
+	var all []incident.Subject
+	for _, c := range callers {
+		var s incident.Subject
+		if c.Key != "" {
+			s.Keys = []string{c.Key}
+		}
+		if c.Org != "" {
+			s.Orgs = []string{c.Org}
+		}
+		all = append(all, s)
+	}
+	q := url.Values{}
+	if s := proposedScope(incident.Scopes(all)); len(s.Keys) > 0 {
+		q["key"] = s.Keys
+	} else if len(s.Orgs) > 0 {
+		q["org"] = s.Orgs
+	}
+	if len(q) == 0 {
+		return ""
+	}
+	if model != "" {
+		q.Set("model", model)
+	}
+	return "/stop?" + q.Encode()
+}
+
+// why says what caused the outcome of a request; "" if it was served as asked.
+func why(r *order.RecordedRequest, known []api.Correction) string {
+	for _, id := range r.Corrections {
+		if c := findCorrectionByID(known, id); c != nil {
+			return c.Title()
+		}
+	}
+	switch {
+	case len(r.Corrections) > 0:
+		return r.Corrections[0]
+	case causes[r.Code] != "":
+		return causes[r.Code]
+	case r.Code != "":
+		return strings.ReplaceAll(r.Code, "_", " ")
+	case r.Outcome == order.OutcomeFailed && r.Status != 0:
+		return "The provider returned status " + strings.TrimSpace(strconv.Itoa(r.Status)+" "+http.StatusText(r.Status))
+	case r.Outcome == order.OutcomeFailed:
+		return causes["upstream_broke_off"]
+	}
+	return ""
+}
+
+// causes are the codes of recorded requests, in words.
+var causes = map[string]string{
+	"upstream_unreachable": "The provider was unreachable",
+	"upstream_broke_off":   "The provider closed the connection",
+	"upstream_timeout":     "The provider timed out",
+	"upstream_redirect":    "The provider returned a redirect",
+	"andon_stale":          "The gateway was disconnected from the control plane",
+	"invalid_api_key":      "The API key was revoked or had expired",
+	"internal_error":       "The gateway had an internal error",
+	"provider_refused":     "The provider refused the request for safety reasons",
+	"upstream_error_event": "The provider's response contained an error",
+	"upstream_incomplete":  "The provider's response was incomplete",
+}
