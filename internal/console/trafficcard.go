@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"math"
 	"net/http"
 	"net/url"
@@ -30,6 +31,11 @@ func startReading[T any](v *visit, path string) func() (*T, error) {
 	done := make(chan error, 1)
 	go func() {
 		defer cancel()
+		defer func() { // a handler aborts by panicking, and no HTTP server catches that here
+			if p := recover(); p != nil {
+				done <- fmt.Errorf("the API aborted its response: %v", p)
+			}
+		}()
 		var err error
 		result, err = get[*T](&background, path)
 		done <- err
