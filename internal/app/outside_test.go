@@ -75,7 +75,7 @@ func TestAnAppealFromTheRefusalToTheException(t *testing.T) {
 		t.Errorf("%q", out)
 	}
 	in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/appeals").reads(a.ID, markup).
-		presses("Overturn it", "reason", "a nightly job", "answer", "We are sorry.").reads("still restricted", "andon corrections except c-1 org=acme", "abuse-watch")
+		presses("Overturn the restriction", "reason", "a nightly job", "answer", "We are sorry.").reads("still restricted", "andon corrections except c-1 org=acme", "abuse-watch")
 	in.expect("a decision alone loosens nothing", 403, acme, "sim-large")
 	in.says(in.standing(reference), `{"status":"overturned","answer":"We are sorry.","pending":true}`)
 	in.says(in.printed("status"), "andon corrections except c-1 org=acme --reason")

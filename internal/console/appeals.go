@@ -9,10 +9,11 @@ import (
 )
 
 // appealsShown is how many appeals each part of the page has.
-const appealsShown = "20"
+const appealsShown = "10"
 
 // appealsData are the appeals that wait, oldest first, and those that were decided last.
 type appealsData struct {
+	roleLookup
 	Waiting  api.AppealList
 	Decided  []api.Appeal
 	Outcomes api.AppealOutcomes
@@ -22,7 +23,7 @@ type appealsData struct {
 func appeals(v *visit) error { return showAppeals(v, incidentForm{}) }
 
 func showAppeals(v *visit, form incidentForm) (err error) {
-	d := &appealsData{Form: form}
+	d := &appealsData{roleLookup: roleLookup{v}, Form: form}
 	if d.Waiting, err = get[api.AppealList](v, "/appeals?status=waiting&order=oldest&limit="+appealsShown); err != nil {
 		return err
 	}
@@ -54,7 +55,7 @@ func postAppeal(v *visit) error {
 	id, value := v.r.PathValue("id"), func(name string) string { return strings.TrimSpace(v.r.PostFormValue(name)) }
 	_, err := post[api.Appeal](v, "/appeals/"+url.PathEscape(id)+"/decide", api.AppealDecision{Outcome: value("outcome"), Reason: value("reason"), Answer: value("answer"), Correction: value("correction")})
 	if p := correctable(err); p != nil {
-		return showAppeals(v, incidentForm{id, v.r.PostForm, "Nothing was decided: " + explained(p)})
+		return showAppeals(v, incidentForm{id, v.r.PostForm, "Nothing was decided. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
@@ -82,15 +83,15 @@ func postRemedy(v *visit) error {
 		r := &a.Remedies[i]
 		_, err = post[api.Correction](v, "/corrections/"+url.PathEscape(r.Correction)+"/except", api.NewExcept{Except: *r.Except, Reason: reason, FromScope: r.FromScope})
 	default:
-		return showAppeals(v, incidentForm{Wrong: "Nothing was done: this is no longer proposed for " + id + "."})
+		return showAppeals(v, incidentForm{Wrong: "Nothing was changed, because this step is no longer proposed for appeal " + id + "."})
 	}
 	if p := correctable(err); p != nil {
-		return showAppeals(v, incidentForm{Wrong: "Nothing was done: " + explained(p)})
+		return showAppeals(v, incidentForm{Wrong: "Nothing was changed. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
 	if len(warnings) > 0 {
-		return showAppeals(v, incidentForm{Wrong: "Warning: " + warnings[0].Detail})
+		return showAppeals(v, incidentForm{Wrong: "The caller was removed. Warning: " + warnings[0].Detail})
 	}
 	return v.goTo("/appeals#" + url.PathEscape(id))
 }

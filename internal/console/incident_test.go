@@ -63,7 +63,7 @@ func TestNoticesCountTheAnswersThatNoLongerWait(t *testing.T) {
 	last := api.Notice{ID: "n-2", Kind: "last", State: "sent", Recipients: 3}
 	last.Totals.Sent = 2
 	a := answers{"/overview": silentFleet(), "/notices/unanswered": api.UnansweredList{}, "/notices": api.NoticeList{Notices: []api.Notice{last}}}
-	if page := a.markup(t, "/notices"); !strings.Contains(page, "2 did not answer") || strings.Contains(page, "Not answered") {
+	if page := a.markup(t, "/notices"); !strings.Contains(page, "2 did not acknowledge") || strings.Contains(page, "Not answered") {
 		t.Error(page)
 	}
 }

@@ -1,127 +1,239 @@
 package console
 
 import (
+	"cmp"
 	"net/url"
+	"slices"
 	"strings"
-	"time"
 
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/execution/notice"
 )
 
-// noticesData is the page of notices: who has not answered, the form for a new one, and the list.
-type noticesData struct {
-	api.NoticeList
-	Incident   string // only what is about it; "": all
-	Unanswered api.UnansweredList
+// contactsShown is how many contacts or deliveries a page lists.
+const contactsShown = 50
 
-	Form    url.Values
-	Preview *api.NoticePreview // of the form; nil: it was not asked for
-	Wrong   string
+// noticeChoices provides the labels and options that the pages about notices share.
+type noticeChoices struct{}
+
+// Audiences returns the audiences that a notice can address.
+func (noticeChoices) Audiences() []string { return notice.Addressable }
+
+// Promises returns the times within which a notice can promise an update.
+func (noticeChoices) Promises() []choice {
+	return []choice{{"", "None"}, {"30m", "In 30 minutes"}, {"1h", "In 1 hour"}, {"4h", "In 4 hours"}, {"24h", "In 24 hours"}}
 }
 
-// Audiences returns the names of the audiences.
-func (*noticesData) Audiences() []string { return notice.Addressable }
+// AudienceLabel returns an audience as a sentence names it.
+func (noticeChoices) AudienceLabel(audience string) string {
+	return cmp.Or(map[string]string{notice.Dependants: "dependent systems", notice.Public: "the public"}[audience], audience)
+}
 
-// Promises returns the times within which the form can promise an update.
-func (*noticesData) Promises() []string { return []string{"30m", "1h", "4h", "24h"} }
+// noticesData is the list of all notices, or the Notices tab of an incident.
+type noticesData struct {
+	roleLookup
+	noticeChoices
+	api.NoticeList        // without drafts
+	Incident       string // or a correction; "": all notices
+	Unanswered     api.UnansweredList
+	Drafts         api.NoticeList
+	Shown          *noticeData // the draft that is open for editing
+}
+
+func (v *visit) readNotices(about string) (d *noticesData, err error) {
+	d = &noticesData{roleLookup: roleLookup{v}, Incident: about}
+	q := "?incident=" + url.QueryEscape(about)
+	if d.Unanswered, err = get[api.UnansweredList](v, "/notices/unanswered"+q); err != nil {
+		return nil, err
+	}
+	if u := &d.Unanswered; len(u.Contacts) > contactsShown {
+		u.Contacts, u.More = u.Contacts[:contactsShown], u.More+len(u.Contacts)-contactsShown
+	}
+	if d.Drafts, err = get[api.NoticeList](v, "/notices"+q+"&limit=20&waiting=true"); err != nil {
+		return nil, err
+	}
+	d.NoticeList, err = get[api.NoticeList](v, "/notices"+q+"&limit=20&after="+url.QueryEscape(v.r.URL.Query().Get("after")))
+	d.Notices = slices.DeleteFunc(d.Notices, func(n api.Notice) bool {
+		return n.Needs > 0 && slices.ContainsFunc(d.Drafts.Notices, func(draft api.Notice) bool { return draft.ID == n.ID })
+	})
+	return d, err
+}
 
 func noticesPage(v *visit) error {
-	return showNotices(v, &noticesData{Incident: v.r.URL.Query().Get("incident")})
-}
-
-func showNotices(v *visit, d *noticesData) (err error) {
-	q := url.Values{"incident": {d.Incident}}
-	if d.Unanswered, err = get[api.UnansweredList](v, "/notices/unanswered?"+q.Encode()); err != nil {
-		return err
-	}
-	q.Set("after", v.r.URL.Query().Get("after"))
-	if d.NoticeList, err = get[api.NoticeList](v, "/notices?limit=20&"+q.Encode()); err != nil {
+	d, err := v.readNotices(v.r.URL.Query().Get("incident"))
+	if err != nil {
 		return err
 	}
 	return v.show("notices", "incidents", "Notices", d)
 }
 
-// postNotice shows the preview of the form. It sends only what a preview has shown.
-func postNotice(v *visit) error {
-	if err := v.r.ParseForm(); err != nil {
-		return problem("invalid_field", "the form cannot be read")
+func (v *visit) incidentNotices() error {
+	in, err := get[api.Incident](v, "/incidents/"+url.PathEscape(v.r.PathValue("id")))
+	if err != nil {
+		return err
 	}
-	f := v.r.PostForm
-	b := api.NewNotice{To: strings.Fields(strings.ReplaceAll(f.Get("to"), ",", " ")), Incident: strings.TrimSpace(f.Get("about")), Kind: f.Get("kind"),
-		Text: strings.TrimSpace(strings.ReplaceAll(f.Get("text"), "\r\n", "\n"))}
-	if next, err := time.ParseDuration(f.Get("next")); err == nil {
-		b.NextUpdateIn = correction.Duration(next)
+	d, err := v.readNotices(in.ID)
+	if err != nil {
+		return err
 	}
-	d := &noticesData{Incident: v.r.URL.Query().Get("incident"), Form: f}
-	if b.Digest = f.Get("digest"); f.Get("do") == "send" && b.Digest != "" {
-		n, err := post[api.Notice](v, "/notices", b)
-		if err == nil {
-			return v.goTo("/notices/" + n.ID)
-		}
-		if correctable(err) == nil {
+	if drafts := d.Drafts.Notices; len(drafts) > 0 {
+		i := max(0, slices.IndexFunc(drafts, func(n api.Notice) bool { return n.Audience == notice.Customers }))
+		if d.Shown, err = v.readNotice(drafts[i].ID); err != nil {
 			return err
 		}
-		d.Wrong = explained(correctable(err))
+		d.Drafts.Notices = slices.Delete(drafts, i, i+1)
 	}
-	var err error
-	if d.Preview, err = post[*api.NoticePreview](v, "/notices/preview", b); correctable(err) != nil {
-		d.Preview, d.Wrong = nil, explained(correctable(err))
+	return v.showIncidentTab("incident-notices", "notices", &in, d)
+}
+
+// newNoticeData is the form for a new notice.
+type newNoticeData struct {
+	roleLookup
+	noticeChoices
+	Form    url.Values
+	Preview *api.NoticePreview
+	Wrong   string
+}
+
+func (v *visit) newNotice() error {
+	return v.show("notice-new", "incidents", "New notice", &newNoticeData{roleLookup: roleLookup{v}, Form: url.Values{"about": {v.r.URL.Query().Get("incident")}}})
+}
+
+// normalizeMessage undoes what a browser does to the line breaks of a text area.
+func normalizeMessage(text string) string {
+	return strings.TrimSpace(strings.ReplaceAll(text, "\r\n", "\n"))
+}
+
+// parseNotice reads the fields that a new notice and an edited draft share.
+func parseNotice(value func(string) string) (b api.NewNotice, err error) {
+	b.Subject, b.Text = strings.TrimSpace(value("subject")), normalizeMessage(value("text"))
+	if next := value("next"); next != "" {
+		if b.NextUpdateIn, err = correction.ParseDuration(next); err != nil {
+			return b, problem("invalid_field", "Choose the time of the next update from the list.")
+		}
+	}
+	return b, nil
+}
+
+// postNotice shows the preview of the form. It sends only what a preview has shown.
+func postNotice(v *visit) error {
+	value := v.r.PostFormValue
+	b, err := parseNotice(value)
+	b.To, b.Incident, b.Kind, b.Digest = separated(value("to")), strings.TrimSpace(value("about")), value("kind"), value("digest")
+	d := &newNoticeData{roleLookup: roleLookup{v}, Form: v.r.PostForm}
+	if err == nil && value("do") == "send" && b.Digest != "" {
+		n, err := post[api.Notice](v, "/notices", b)
+		if err == nil {
+			return v.goTo(pageAfterSending(&n))
+		}
+		if unanswerable(err) == nil {
+			return err
+		}
+		d.Wrong = explained(unanswerable(err))
+	}
+	if err == nil {
+		d.Preview, err = post[*api.NoticePreview](v, "/notices/preview", b)
+	}
+	if p := unanswerable(err); p != nil {
+		d.Preview, d.Wrong = nil, explained(p)
 	} else if err != nil {
 		return err
 	}
-	return showNotices(v, d)
+	return v.show("notice-new", "incidents", "New notice", d)
 }
 
-// noticeData is the page of one notice.
+// pageAfterSending returns the incident's summary, unless the notice still needs an approval.
+func pageAfterSending(n *api.Notice) string {
+	if n.Incident != "" && n.Needs == 0 {
+		return "/incidents/" + n.Incident
+	}
+	return "/notices/" + n.ID
+}
+
+// noticeData is one notice.
 type noticeData struct {
+	roleLookup
+	noticeChoices
 	api.Notice
-	More  int // deliveries that are not listed
-	Wrong string
+	More int // deliveries that are not listed
+	Form incidentForm
 }
 
 func (d *noticeData) exercise() bool { return d.Exercise }
 
-func noticePage(v *visit) error { return showNotice(v, "") }
+// Shown returns the notice, so that its page can use the same parts as the Notices tab.
+func (d *noticeData) Shown() *noticeData { return d }
 
-func showNotice(v *visit, wrong string) error {
-	n, err := get[api.Notice](v, "/notices/"+url.PathEscape(v.r.PathValue("id")))
+// readNotice reads a notice, with the deliveries that have a problem first.
+func (v *visit) readNotice(id string) (*noticeData, error) {
+	n, err := get[api.Notice](v, "/notices/"+url.PathEscape(id))
 	if err != nil {
-		return err
+		return nil, err
 	}
-	const most = 200
 	var troubled, others []api.NoticeDelivery
 	for _, x := range n.Deliveries {
-		if x.Cause != "" {
+		if x.Cause != "" && x.State != notice.Answered {
 			troubled = append(troubled, x)
 		} else {
 			others = append(others, x)
 		}
 	}
-	d := &noticeData{Notice: n, More: max(0, len(n.Deliveries)-most), Wrong: wrong}
+	d := &noticeData{roleLookup: roleLookup{v}, Notice: n, More: max(0, len(n.Deliveries)-contactsShown)}
 	d.Deliveries = append(troubled, others...)[:len(n.Deliveries)-d.More]
-	return v.show("notice", "incidents", "Notice "+n.ID, d)
+	return d, nil
+}
+
+func noticePage(v *visit) error { return showNotice(v, incidentForm{}) }
+
+func showNotice(v *visit, form incidentForm) error {
+	d, err := v.readNotice(v.r.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	d.Form = form
+	return v.show("notice", "incidents", "Notice "+d.ID, d)
+}
+
+// sendDraft approves a draft, or replaces it if the reader has edited it.
+func (v *visit) sendDraft(at string) (api.Notice, error) {
+	draft, err := get[api.Notice](v, at)
+	if err != nil {
+		return draft, err
+	}
+	b, err := parseNotice(v.r.PostFormValue)
+	if err != nil {
+		return draft, err
+	}
+	unchanged := b.Subject == strings.TrimSpace(draft.DraftSubject) && b.Text == normalizeMessage(draft.DraftText) && b.NextUpdateIn == 0
+	if unchanged || !v.r.PostForm.Has("text") {
+		return post[api.Notice](v, at+"/release", nil)
+	}
+	b.Replaces = draft.ID
+	return post[api.Notice](v, "/notices", b)
 }
 
 func postNoticeAct(v *visit) (err error) {
-	at := "/notices/" + url.PathEscape(v.r.PathValue("id"))
-	do, f, next := v.r.PostFormValue("do"), v.r.PostFormValue, at
-	switch do {
+	at, value := "/notices/"+url.PathEscape(v.r.PathValue("id")), v.r.PostFormValue
+	next := at
+	switch value("do") {
 	case "release":
-		_, err = post[api.Notice](v, at+"/release", nil)
+		var sent api.Notice
+		sent, err = v.sendDraft(at)
+		next = pageAfterSending(&sent)
 	case "withdraw":
-		_, err = post[api.Notice](v, at+"/withdraw", api.NoticeWithdrawal{Reason: f("reason")})
+		_, err = post[api.Notice](v, at+"/withdraw", api.NoticeWithdrawal{Reason: value("reason")})
 	default:
-		_, err = post[api.Notice](v, at+"/answers", api.NoticeAnswer{Contact: f("contact")})
-		if v.r.PostForm.Has("list") {
-			next = "/notices?incident=" + url.QueryEscape(f("list"))
+		_, err = post[api.Notice](v, at+"/answers", api.NoticeAnswer{Contact: value("contact")})
+		if about := value("list"); strings.HasPrefix(about, "i-") {
+			next = "/incidents/" + url.PathEscape(about) + "/notices"
+		} else if v.r.PostForm.Has("list") {
+			next = "/notices?incident=" + url.QueryEscape(about)
 		}
 	}
 	if p := correctable(err); p != nil {
-		return showNotice(v, explained(p))
-	}
-	if err != nil {
+		return showNotice(v, incidentForm{value("do"), v.r.PostForm, explained(p)})
+	} else if err != nil {
 		return err
 	}
 	return v.goTo(next)

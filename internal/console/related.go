@@ -14,25 +14,45 @@ import (
 	"andon/order"
 )
 
-// relatedData is the page that answers who else did the same.
+// relatedData is a search for related callers. It is a page of its own, and a part of an investigation.
 type relatedData struct {
 	Like     api.Like
-	List     api.RequestList // Like is nil if there was no search
-	Kinds    []string
-	Spans    []choice
+	Incident string          // that a block belongs to
+	List     api.RequestList // Like is nil if there is no result
+	NoResult string          // why the search was not possible
+	Rows     []*relatedRow
 	Form     incidentForm
 	Unmasked *api.Unmasking
+
+	namesUsers bool // the search starts from single requests or users
 }
 
-var relatedSpans = []choice{{"1h", "last hour"}, {"24h", "last 24 h"}, {"7d", "last 7 days"}, {"30d", "last 30 days"}}
+// relatedShown is how many callers the page lists.
+const relatedShown = 50
 
-// likeOf reads the search from the page's address, which its forms are sent to as well.
-func likeOf(q url.Values) api.Like {
-	x := api.Like{Like: strings.TrimSpace(q.Get("like")), Since: cmp.Or(q.Get("since"), "7d"), Common: q.Get("common") == "true"}
+// newRelatedSearch reads the search from the page's address, which its forms are sent to as well.
+func newRelatedSearch(q url.Values) *relatedData {
+	d := &relatedData{Incident: q.Get("incident")}
+	d.Like = api.Like{Like: strings.TrimSpace(q.Get("like")), Since: cmp.Or(q.Get("since"), "7d"), Common: q.Get("common") == "true", Limit: relatedShown}
 	if by := q.Get("by"); by != "" {
-		x.By = strings.Split(by, ",")
+		d.Like.By = strings.Split(by, ",")
 	}
-	return x
+	if strings.HasPrefix(d.Like.Like, "i-") {
+		d.Incident = d.Like.Like
+	}
+	return d
+}
+
+// Kinds returns the kinds of traits that can be compared.
+func (*relatedData) Kinds() []string { return order.TraitKinds }
+
+// Spans returns the periods to choose from, including the one in the address.
+func (d *relatedData) Spans() []choice {
+	spans := []choice{{"1h", "Last hour"}, {"24h", "Last 24 hours"}, {"7d", "Last 7 days"}, {"30d", "Last 30 days"}}
+	if !slices.ContainsFunc(spans, func(c choice) bool { return c.Value == d.Like.Since }) {
+		spans = append(spans, choice{d.Like.Since, d.Like.Since})
+	}
+	return spans
 }
 
 // By returns the kinds that were chosen, as in the address.
@@ -43,6 +63,9 @@ func (d *relatedData) Address() string {
 	q := url.Values{"like": {d.Like.Like}, "since": {d.Like.Since}, "by": {d.By()}}
 	if d.Like.Common {
 		q.Set("common", "true")
+	}
+	if d.Incident != "" {
+		q.Set("incident", d.Incident)
 	}
 	return "/related?" + q.Encode()
 }
@@ -75,23 +98,30 @@ func (d *relatedData) Users() (users []string) {
 // More returns the number of callers that the page does not show.
 func (d *relatedData) More() int64 { return d.List.CallerCount - int64(len(d.List.Callers)) }
 
-func (v *visit) related() error { return showRelated(v, &relatedData{}) }
+func (d *relatedData) run(v *visit) (err error) {
+	d.List, err = post[api.RequestList](v, "/requests/like", d.Like)
+	if p := unanswerable(err); p != nil {
+		d.NoResult = explained(p)
+		return nil
+	}
+	if d.List.Like != nil {
+		d.Rows = d.listRows()
+	}
+	return err
+}
+
+// Findings returns the search in the form that the parts of an investigation take.
+func (d *relatedData) Findings() *findings { return &findings{Related: d} }
+
+func (v *visit) related() error { return showRelated(v, newRelatedSearch(v.r.URL.Query())) }
 
 func showRelated(v *visit, d *relatedData) error {
-	d.Like, d.Kinds, d.Spans = likeOf(v.r.URL.Query()), order.TraitKinds, relatedSpans
-	if !slices.ContainsFunc(d.Spans, func(c choice) bool { return c.Value == d.Like.Since }) {
-		d.Spans = append(slices.Clip(d.Spans), choice{d.Like.Since, d.Like.Since})
-	}
 	if d.Like.Like != "" {
-		var err error
-		d.List, err = post[api.RequestList](v, "/requests/like", d.Like)
-		if p := unanswerable(err); p != nil {
-			d.Form.Wrong = cmp.Or(d.Form.Wrong, explained(p))
-		} else if err != nil {
+		if err := d.run(v); err != nil {
 			return err
 		}
 	}
-	return v.show("related", "requests", "Who else", d)
+	return v.show("related", "requests", "Related callers", d)
 }
 
 // unanswerable returns the problem of a question that can be asked in another way; nil for any
@@ -103,20 +133,25 @@ func unanswerable(err error) *client.Problem {
 	return correctable(err)
 }
 
-// postRelated unmasks one of the callers, or makes a list of all and leads to the block.
-func postRelated(v *visit) error {
-	d := &relatedData{Form: incidentForm{Act: v.r.PostFormValue("do")}}
-	d.Form.Values = v.r.PostForm
-	x, reason := likeOf(v.r.URL.Query()), v.r.PostFormValue("reason")
-	var err error
+// postRelated leads to a block of the selected callers or of a list of all, or unmasks one of them.
+func postRelated(v *visit) (err error) {
+	d := newRelatedSearch(v.r.URL.Query())
+	x, reason := d.Like, v.r.PostFormValue("reason")
+	d.Form = incidentForm{Act: v.r.PostFormValue("do"), Values: v.r.PostForm}
 	switch d.Form.Act {
+	case "block":
+		if d.Form.Values.Has("preview") {
+			break
+		}
+		var address string
+		if address, err = d.blockAddress(); err == nil {
+			return v.goTo(address)
+		}
 	case "unmask":
 		d.Unmasked, err = post[*api.Unmasking](v, "/users/unmask", api.NewUnmasking{User: v.r.PostFormValue("user"), Reason: reason})
 	case "list":
-		q := url.Values{"reason": {reason}}
-		if strings.HasPrefix(x.Like, "i-") {
-			q.Set("incident", x.Like)
-		}
+		q := d.origin()
+		q.Set("reason", reason)
 		var made api.LikeLists
 		if made, err = post[api.LikeLists](v, "/requests/like/list", api.NewLikeList{Like: x, Name: strings.TrimSpace(v.r.PostFormValue("name")), Reason: reason}); err == nil {
 			for _, l := range made.Lists {

@@ -17,8 +17,8 @@ func TestThePageAboutRelatedCallers(t *testing.T) {
 		Like: &api.Likeness{Like: "c-1", Others: 12, Known: 900, Traits: []api.Shared{device, network}, Notes: []string{"gw-1 has skipped some prompts"},
 			Gateways: []api.GatewaySpan{{Gateway: "gw-1", Since: night.Add(-time.Hour)}},
 			Callers:  []api.RelatedCaller{{RequestCaller: who, First: night, Displaced: true, Shares: []api.Shared{device, network}, InForce: []string{"c-2"}}}}}
-	says(t, a.page(t, "/related?like=c-1&by=account,network"), "12 other callers like c-1", "new since the block account: device=<b>7", "3 not served c-2", "and 11 other callers",
-		"too common to link callers 900+", "Without all requests of gw-3", "has skipped some prompts", "gw-1 knows callers since", "Make a list and block", "Show the name",
+	says(t, a.page(t, "/related?like=c-1&by=account,network"), "12 other callers like c-1", "New since the block Same account: device=<b>7", "Restricted by c-2 38 (3 not served)", "omits 11 other callers",
+		"Too common to link callers 900+", "Missing all requests of gw-3", "has skipped some prompts", "gw-1 has tracked callers since", "Create list of 12 callers", "Show the name",
 		"andon requests --like c-1 --since 7d --by account,network")
 	a["/requests/like"] = api.NewProblem("not_found", "no gateway has a record of request r-1")
 	says(t, a.page(t, "/related?like=r-1"), "gateway has a record of request r-1")

@@ -4,32 +4,71 @@ import (
 	"net/url"
 
 	"andon/api"
+	publicreport "andon/internal/domain/monitoring/report"
 )
 
-// reportsData is a page of public reports, with their texts.
+// reportExcerpt is how many characters of a report a page with several reports shows.
+const reportExcerpt = 1500
+
+// reportView is a public report with its text.
+type reportView struct {
+	api.Report
+	Shortened bool
+}
+
+// TopicLabel returns the topic as the public form words it.
+func (r reportView) TopicLabel() string {
+	for _, t := range publicreport.Topics {
+		if t.Name == r.Topic {
+			return t.Says
+		}
+	}
+	return r.Topic
+}
+
+// reportsData is a page of public reports.
 type reportsData struct {
-	api.ReportList
-	Case string // only its reports; "": all
+	Reports []reportView
+	After   string
+	Case    string // only its reports; "": all
+}
+
+func (v *visit) readReports(q url.Values) (*reportsData, error) {
+	list, err := get[api.ReportList](v, "/reports?"+q.Encode())
+	if err != nil {
+		return nil, err
+	}
+	d := &reportsData{After: list.After, Case: q.Get("case")}
+	for _, line := range list.Reports {
+		var r reportView
+		if r.Report, err = get[api.Report](v, "/reports/"+url.PathEscape(line.ID)); err != nil {
+			return nil, err
+		}
+		if text := []rune(r.Text); len(text) > reportExcerpt {
+			r.Text, r.Shortened = string(text[:reportExcerpt])+"…", true
+		}
+		d.Reports = append(d.Reports, r)
+	}
+	return d, nil
 }
 
 func (v *visit) reports() error {
-	q := url.Values{"limit": {"20"}}
+	if id := v.r.URL.Query().Get("report"); id != "" {
+		r, err := get[api.Report](v, "/reports/"+url.PathEscape(id))
+		if err != nil {
+			return err
+		}
+		return v.show("reports", "triage", "Report "+r.ID, &reportsData{Reports: []reportView{{Report: r}}})
+	}
+	q := url.Values{"limit": {"10"}}
 	for _, name := range []string{"case", "after"} {
 		if value := v.r.URL.Query().Get(name); value != "" {
 			q.Set(name, value)
 		}
 	}
-	list, err := get[api.ReportList](v, "/reports?"+q.Encode())
+	d, err := v.readReports(q)
 	if err != nil {
 		return err
-	}
-	d := &reportsData{ReportList: api.ReportList{Total: list.Total, After: list.After}, Case: q.Get("case")}
-	for _, line := range list.Reports {
-		r, err := get[api.Report](v, "/reports/"+url.PathEscape(line.ID))
-		if err != nil {
-			return err
-		}
-		d.Reports = append(d.Reports, r)
 	}
 	return v.show("reports", "triage", "Public reports", d)
 }

@@ -4,6 +4,12 @@ package console
 func routes() map[string]func(*visit) error {
 	return map[string]func(*visit) error{
 		// Triage, investigation and notices
+		"GET /incidents/{id}/investigation": (*visit).investigation,
+		"POST /incidents/{id}/causes":       postCause,
+		"GET /incidents/{id}/notices":       (*visit).incidentNotices,
+		"GET /notices/new":                  (*visit).newNotice,
+		"GET /mutes":                        (*visit).mutes,
+
 		"GET /reports":              (*visit).reports,
 		"GET /appeals":              appeals,
 		"POST /appeals/{id}/remedy": postRemedy,

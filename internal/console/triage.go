@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"net/url"
 	"slices"
 	"strings"
@@ -13,6 +14,12 @@ import (
 // queueShown is how many cases a page of the queue has.
 const queueShown = "50"
 
+// roleLookup lets a template ask who can act, so that only readers who lack the role pay for the lookup.
+type roleLookup struct{ v *visit }
+
+// WhoMay returns the operators who have one of the roles.
+func (l roleLookup) WhoMay(roles ...string) *whomToAsk { return whoMay(l.v, roles) }
+
 // triageRow is a triage case with what its links need.
 type triageRow struct{ api.TriageCase }
 
@@ -23,9 +30,6 @@ func (k triageRow) Open() bool {
 
 // Waits reports whether an operator has to look at the case.
 func (k triageRow) Waits() bool { return k.Status == incident.CaseNew || k.Open() && k.Worse }
-
-// Alarming reports whether the case waits and is severe, or has no severity.
-func (k triageRow) Alarming() bool { return k.Waits() && !k.Exercise && !k.Mild() }
 
 // Mild reports whether the case is SEV-3 or SEV-4: only those can be muted.
 func (k triageRow) Mild() bool { return k.Severity == incident.Sev3 || k.Severity == incident.Sev4 }
@@ -39,9 +43,8 @@ type queueData struct {
 	Total int
 	More  string // address of the next page
 	Show  string // one of Views
-	Mutes []api.Mute
 	Tasks []api.DetectorTask
-	Wrong string
+	Form  incidentForm // Act is the type and source of a task
 }
 
 // Views returns the parts of the queue that can be shown.
@@ -58,10 +61,10 @@ func (d *queueData) Command() string {
 	return "andon cases list --status " + d.Show
 }
 
-func (v *visit) triage() error { return showQueue(v, "") }
+func (v *visit) triage() error { return showQueue(v, incidentForm{}) }
 
-func showQueue(v *visit, wrong string) error {
-	d := &queueData{Show: v.r.URL.Query().Get("show"), Wrong: wrong}
+func showQueue(v *visit, form incidentForm) error {
+	d := &queueData{Show: v.r.URL.Query().Get("show"), Form: form}
 	q := url.Values{"limit": {queueShown}}
 	switch {
 	case d.Show == "overdue":
@@ -90,16 +93,32 @@ func showQueue(v *visit, wrong string) error {
 	if list.After != "" || q.Has("order") && list.Total > len(list.Cases) {
 		d.More = "/triage?" + url.Values{"show": {d.Show}, "after": {list.After}}.Encode()
 	}
-	mutes, err := get[api.MuteList](v, "/mutes")
-	if err != nil {
-		return err
-	}
 	tasks, err := get[api.DetectorTaskList](v, "/signals/outcomes/tasks")
 	if err != nil {
 		return err
 	}
-	d.Mutes, d.Tasks = mutes.Mutes, tasks.Tasks[:min(len(tasks.Tasks), 20)]
+	d.Tasks = tasks.Tasks[:min(len(tasks.Tasks), 20)]
 	return v.show("triage", "triage", "Triage", d)
+}
+
+// mutesData is a page of the active mutes.
+type mutesData struct {
+	Mutes []api.Mute
+	After string // ID of the last one, if there are more
+}
+
+func (v *visit) mutes() error {
+	const perPage = 50
+	list, err := get[api.MuteList](v, "/mutes")
+	if err != nil {
+		return err
+	}
+	after := v.r.URL.Query().Get("after")
+	d := &mutesData{Mutes: list.Mutes[1+slices.IndexFunc(list.Mutes, func(m api.Mute) bool { return m.ID == after }):]}
+	if len(d.Mutes) > perPage {
+		d.Mutes, d.After = d.Mutes[:perPage], d.Mutes[perPage-1].ID
+	}
+	return v.show("mutes", "triage", "Mutes", d)
 }
 
 // postUnmute ends a mute.
@@ -107,7 +126,7 @@ func postUnmute(v *visit) error {
 	if _, err := post[api.Mute](v, "/mutes/"+url.PathEscape(v.r.PathValue("id"))+"/end", api.MuteEnd{}); err != nil {
 		return err
 	}
-	return v.goTo("/triage")
+	return v.goTo("/mutes")
 }
 
 // postDetectorReview ends the task about a source.
@@ -115,7 +134,7 @@ func postDetectorReview(v *visit) error {
 	x := api.DetectorReview{Source: v.r.PostFormValue("source"), Type: v.r.PostFormValue("type"), Reason: strings.TrimSpace(v.r.PostFormValue("reason"))}
 	_, err := post[api.DetectorTaskList](v, "/signals/outcomes/reviews", x)
 	if p := correctable(err); p != nil {
-		return showQueue(v, "Nothing was changed: "+explained(p))
+		return showQueue(v, incidentForm{x.Type + " " + x.Source, v.r.PostForm, "Nothing was changed. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
@@ -124,11 +143,12 @@ func postDetectorReview(v *visit) error {
 
 // caseData is the page of one triage case.
 type caseData struct {
+	roleLookup
 	triageRow
 	Form      incidentForm
 	Do        string // the form that is open
-	Newest    *api.Signal
-	InForce   []api.IncidentCorrection // of its incident
+	Findings  *findings
+	Active    []api.IncidentCorrection // of its incident
 	Incidents []api.IncidentRow        // open ones, which it can join
 	Preview   *api.MutePreview
 	NoMute    string // why it cannot be muted
@@ -143,8 +163,13 @@ func (d *caseData) Closings() []string {
 	return slices.DeleteFunc(slices.Clone(incident.CaseClosings), func(reason string) bool { return reason == incident.CloseExercise && !d.Exercise })
 }
 
-// Latest returns the signals that the page lists.
-func (d *caseData) Latest() []api.Signal { return d.Signals[:min(len(d.Signals), 20)] }
+// Harms returns the kinds of harm, each with the severity that it leads to.
+func (*caseData) Harms() (all []choice) {
+	for _, h := range incident.Harms {
+		all = append(all, choice{string(h), capital(strings.ReplaceAll(string(h), "_", " ")) + " (" + string(incident.HarmOf[h]) + ")"})
+	}
+	return all
+}
 
 // History returns the last entries that are not about single signals.
 func (d *caseData) History() []api.TimelineEntry {
@@ -159,16 +184,22 @@ func showCase(v *visit, form incidentForm) error {
 	if err != nil {
 		return err
 	}
-	d := &caseData{triageRow: triageRow{k}, Form: form, Do: form.Act}
+	d := &caseData{roleLookup: roleLookup{v}, triageRow: triageRow{k}, Form: form, Do: form.Act}
 	if d.Do == "" {
 		d.Do = v.r.URL.Query().Get("do")
 	}
-	if k.LastSignal != "" {
-		if d.Newest, err = get[*api.Signal](v, "/signals/"+url.PathEscape(k.LastSignal)); err != nil {
+	search := newRelatedSearch(url.Values{"like": {k.ID}})
+	if k.Incident != "" { // the reader may not be allowed to see it
+		in, err := get[api.Incident](v, "/incidents/"+url.PathEscape(k.Incident))
+		if err != nil && unanswerable(err) == nil {
 			return err
 		}
+		d.Active = slices.DeleteFunc(in.Corrections, func(c api.IncidentCorrection) bool { return !c.Status.Active() })
+		if in.ClosedAt.IsZero() {
+			search.Incident = in.ID
+		}
 	}
-	if d.InForce, _, err = inForceFor(v, k.Incident); err != nil {
+	if d.Findings, err = v.investigate([]api.TriageCase{k}, search); err != nil {
 		return err
 	}
 	if d.Open() {
@@ -196,12 +227,12 @@ func showCase(v *visit, form incidentForm) error {
 // postCaseAct does what a form of a case's page asks for.
 func postCaseAct(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
-		return problem("invalid_field", "the form could not be read")
+		return problem("invalid_field", "The form could not be read. Reload the page and try again.")
 	}
 	act, f := v.r.PathValue("act"), v.r.PostForm
 	next, err := actOnCase(v, v.r.PathValue("id"), act, func(name string) string { return strings.TrimSpace(f.Get(name)) })
 	if p := correctable(err); p != nil {
-		return showCase(v, incidentForm{act, f, "Nothing was changed: " + explained(p)})
+		return showCase(v, incidentForm{act, f, "Nothing was changed. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
@@ -230,15 +261,20 @@ func actOnCase(v *visit, id, act string, field func(name string) string) (next s
 		if k.Exercise {
 			x.Kind = incident.Exercise
 		}
+		if harm := field("harm"); harm != "" {
+			x.Harm = []incident.Fact{{Harm: incident.Harm(harm), Status: incident.FactSuspected}}
+		} else {
+			x.Severity = cmp.Or(x.Severity, k.Severity)
+		}
 		made, err := post[api.Incident](v, "/incidents", x)
-		return "/incidents/" + made.ID, err
+		return "/incidents/" + made.ID + "/investigation", err
 	case "mute":
 		lasts, err := correction.ParseDuration(field("for"))
 		if err != nil {
-			return "", problem("invalid_field", "for: "+err.Error())
+			return "", problem("invalid_field", "Choose the duration of the mute from the list.")
 		}
 		_, err = post[api.Mute](v, "/mutes", api.NewMute{Case: id, For: lasts, Reason: field("reason")})
-		return "/triage#mutes", err
+		return "/mutes", err
 	default:
 		return "", v.missing()
 	}

@@ -19,6 +19,10 @@ type Page struct {
 // and control/consolebench_test.go.
 var Pages = []Page{
 	// Triage, investigation and notices
+	{"incident-investigation", "/incidents/{incident}/investigation"},
+	{"incident-notices", "/incidents/{incident}/notices"},
+	{"notice-new", "/notices/new?incident={incident}"},
+	{"mutes", "/mutes"},
 	{"triage", "/triage"},
 	{"case", "/triage/{case}"},
 	{"case-mute", "/triage/{mild}?do=mute"},
