@@ -109,7 +109,7 @@ func showDecision(v *visit, pick int, form incidentForm) error {
 // postDecision chooses an option, records a dissent, or says that a condition is met.
 func postDecision(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
-		return problem("invalid_field", "the form could not be read")
+		return problem("invalid_field", "The form could not be read.")
 	}
 	f, at := v.r.PostForm, "/decisions/"+url.PathEscape(v.r.PathValue("id"))
 	pick, _ := strconv.Atoi(f.Get("option"))
@@ -127,7 +127,7 @@ func postDecision(v *visit) error {
 		if f.Get("review") != "" {
 			in, err := correction.ParseDuration(f.Get("review"))
 			if err != nil {
-				return showDecision(v, pick, incidentForm{act, f, "Nothing was decided. Look at it again: " + err.Error()})
+				return showDecision(v, pick, incidentForm{act, f, "Nothing was decided, because the reminder is not valid: " + err.Error()})
 			}
 			x.ReviewIn = in
 		}
@@ -141,7 +141,7 @@ func postDecision(v *visit) error {
 	}
 	_, err := post[api.DecisionRecord](v, at+"/"+act, body)
 	if p := correctable(err); p != nil {
-		return showDecision(v, pick, incidentForm{act, f, "Nothing was changed: " + explained(p)})
+		return showDecision(v, pick, incidentForm{act, f, "Nothing was changed. " + explained(p)})
 	} else if err != nil {
 		return err
 	}

@@ -3,172 +3,137 @@ package console
 import (
 	"net/url"
 	"slices"
-	"strconv"
-	"time"
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
-	"andon/internal/lib/slicesx"
 )
 
-// timelineShown is how many entries of a timeline the incident's page has.
-const timelineShown = 50
+// maxIncidentCorrections is how many corrections the summary of an incident reads in full.
+const maxIncidentCorrections = 12
 
-// reportsShown is how many triage cases it has.
-const reportsShown = 10
-
-// incidentData is an incident with what belongs to it.
-type incidentData struct {
+// incidentPage is what the summary and the details of an incident have in common.
+type incidentPage struct {
 	api.Incident
-	Timeline    api.TimelinePage
-	Decisions   []*decisionData    // open ones
-	Decided     []api.DecisionLine // the newest first
-	Runs        []*runData
-	Proposed    []offer          // playbooks that a trigger or the plan proposes
-	Playbooks   []offer          // the others
-	Reports     []api.TriageCase // the latest, with their signals
-	More        []string         // ids of earlier ones
-	Sealed      []api.EvidenceView
-	Evaluations []api.EvaluationView
-	Held        []api.Notice // those that wait for their release
-	People      []string     // names of operators
-	Form        incidentForm
+	Runs []*runData
+	Form incidentForm
 }
 
-func (d *incidentData) exercise() bool { return d.Kind == incident.Exercise }
+func (v *visit) readIncidentPage(form incidentForm) (d incidentPage, err error) {
+	d.Form = form
+	if d.Incident, err = get[api.Incident](v, "/incidents/"+url.PathEscape(v.r.PathValue("id"))); err != nil {
+		return d, err
+	}
+	d.Runs, err = runsOf(v, d.ID)
+	return d, err
+}
 
-func (d *incidentData) viewing() string { return d.ID }
+// Unended returns the incident's corrections that are active or scheduled.
+func (d *incidentPage) Unended() []api.IncidentCorrection {
+	return slices.DeleteFunc(slices.Clone(d.Corrections), func(c api.IncidentCorrection) bool { return c.Status.Ended() })
+}
 
-// Others returns who else has the incident open.
-func (d *incidentData) Others(me string) []string {
-	return slices.DeleteFunc(slices.Clone(d.Viewers), func(id string) bool { return id == me })
+// incidentData is the summary of an incident.
+type incidentData struct {
+	incidentPage
+	Applied        *api.Correction // the correction that the reader has just applied
+	Figures        []incidentFigure
+	Chart          *timeChart // nil without traffic data
+	MissingTraffic []api.MissingRecord
+	Steps          incidentSteps
+	Timeline       incidentTimeline
+	OpenDecisions  []*decisionData
+	Decided        []api.DecisionLine
+	Suggested      []offer
+
+	loaded      []api.Correction // at most maxIncidentCorrections, oldest first
+	firstCase   *api.TriageCase
+	evals       []api.EvaluationView
+	restoration *api.Restoration // nil unless one is under way
 }
 
 func (v *visit) incident() error { return showIncident(v, incidentForm{}) }
 
 func showIncident(v *visit, form incidentForm) error {
-	id := url.PathEscape(v.r.PathValue("id"))
-	i, err := get[api.Incident](v, "/incidents/"+id)
+	common, err := v.readIncidentPage(form)
 	if err != nil {
 		return err
 	}
-	d := &incidentData{Incident: i, Form: form}
-	before := uint64(1 << 63)
-	if n, err := strconv.ParseUint(v.r.URL.Query().Get("before"), 10, 63); err == nil {
-		before = n
+	d := &incidentData{incidentPage: common}
+	for _, read := range []func(*visit) error{d.readCorrections, d.readRecords, d.readTimeline, d.readSteps} {
+		if err := read(v); err != nil {
+			return err
+		}
 	}
-	if d.Timeline, err = get[api.TimelinePage](v, "/incidents/"+id+"/timeline?limit="+strconv.Itoa(timelineShown)+"&before="+strconv.FormatUint(before, 10)); err != nil {
-		return err
-	}
-	slices.Reverse(d.Timeline.Entries) // the newest first
-	if d.Decisions, d.Decided, err = decisionsOf(v, i.ID); err != nil {
-		return err
-	}
-	if d.Runs, err = runsOf(v, i.ID); err != nil {
-		return err
-	}
-	last := max(0, len(i.Cases)-reportsShown)
-	d.More = i.Cases[:last]
-	for _, k := range i.Cases[last:] {
-		report, err := get[api.TriageCase](v, "/cases/"+url.PathEscape(k))
+	d.readImpact(v)
+	return v.showIncidentTab("incident", "summary", &d.Incident, d)
+}
+
+// readCorrections reads the newest corrections, preferring those that have not ended, and their restoration.
+func (d *incidentData) readCorrections(v *visit) error {
+	ended := slices.DeleteFunc(slices.Clone(d.Corrections), func(c api.IncidentCorrection) bool { return !c.Status.Ended() })
+	all := append(ended, d.Unended()...)
+	seen := map[string]bool{"": true}
+	for _, line := range all[max(0, len(all)-maxIncidentCorrections):] {
+		c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(line.ID))
 		if err != nil {
 			return err
 		}
-		d.Reports = append(d.Reports, report)
-	}
-	sealed, err := get[api.EvidenceList](v, "/evidence?incident="+id)
-	if err != nil {
-		return err
-	}
-	d.Sealed = sealed.Evidence
-	cases, err := get[api.EvaluationList](v, "/evaluations?limit=500&incident="+id)
-	if err != nil {
-		return err
-	}
-	d.Evaluations = cases.Evaluations
-	held, err := get[api.NoticeList](v, "/notices?waiting=true&limit=10&incident="+id)
-	if err != nil {
-		return err
-	}
-	d.Held = held.Notices
-	if !i.ClosedAt.IsZero() {
-		return v.show("incident", "incidents", i.Title, d)
-	}
-	if d.Proposed, d.Playbooks, err = v.offers(&i, d.Runs); err != nil {
-		return err
-	}
-	d.People = currentOperators(v)
-	return v.show("incident", "incidents", i.Title, d)
-}
-
-// stage is a status that an incident passes.
-type stage struct {
-	Status incident.Status
-	At     time.Time // zero: not recorded, or not reached yet
-	Now    bool
-}
-
-// Track returns the usual way of an incident, with the time of each status that is recorded.
-func (d *incidentData) Track() []stage {
-	at := map[incident.Status]time.Time{incident.StatusOpen: d.OpenedAt, incident.StatusClosed: d.ClosedAt}
-	for _, t := range d.Times {
-		last := t.Last()
-		switch t.Name {
-		case "contained_at":
-			at[incident.StatusContained] = last.Value
-		case "resolved_at":
-			at[incident.StatusResolved] = last.Value
+		d.loaded = append(d.loaded, c)
+		if c.ID == v.r.URL.Query().Get("applied") {
+			d.Applied = &c
+		}
+		if c.CurrentStatus.Ended() || seen[c.Restoration] || d.restoration != nil {
+			continue
+		}
+		seen[c.Restoration] = true
+		r, err := get[api.Restoration](v, "/restorations/"+url.PathEscape(c.Restoration))
+		if err != nil {
+			return err
+		}
+		if r.Live() {
+			d.restoration = &r
 		}
 	}
-	first := incident.StatusOpen
-	if d.Status == incident.StatusReopened {
-		first = d.Status
+	slices.SortStableFunc(d.loaded, func(a, b api.Correction) int { return a.AppliedAt.Compare(b.AppliedAt) })
+	return nil
+}
+
+// readRecords reads the incident's first case, evals, decisions and suggested playbooks.
+func (d *incidentData) readRecords(v *visit) (err error) {
+	if len(d.Cases) > 0 {
+		if d.firstCase, err = get[*api.TriageCase](v, "/cases/"+url.PathEscape(d.Cases[0])); err != nil {
+			return err
+		}
 	}
-	var out []stage
-	for _, s := range []incident.Status{first, incident.StatusInvestigating, incident.StatusContained, incident.StatusRecovering, incident.StatusResolved, incident.StatusClosed} {
-		out = append(out, stage{s, at[s], s == d.Status})
+	evals, err := get[api.EvaluationList](v, "/evaluations?limit=500&incident="+url.QueryEscape(d.ID))
+	if err != nil {
+		return err
 	}
-	return out
-}
-
-// Holders returns the roles that are held now.
-func (d *incidentData) Holders() []incident.RoleHeld {
-	return slices.DeleteFunc(slices.Clone(d.Roles), func(r incident.RoleHeld) bool { return !r.Until.IsZero() })
-}
-
-// Stands reports whether a correction of the incident is in force or scheduled.
-func (d *incidentData) Stands() bool {
-	return slices.ContainsFunc(d.Corrections, func(c api.IncidentCorrection) bool { return !c.Status.Ended() })
-}
-
-// What the forms offer.
-
-// Severities returns the severities, the worst first.
-func (d *incidentData) Severities() []string { return slicesx.Strings(incident.Severities) }
-
-// Harms returns the kinds of harm, after none.
-func (d *incidentData) Harms() []string {
-	return append([]string{""}, slicesx.Strings(incident.Harms)...)
-}
-
-// Certainty returns how certain a fact can be.
-func (d *incidentData) Certainty() []string {
-	return []string{incident.FactSuspected, incident.FactKnown, incident.FactRuledOut}
-}
-
-// RoleNames returns the roles in an incident.
-func (d *incidentData) RoleNames() []string { return slicesx.Strings(incident.Roles) }
-
-// Labels returns the labels that say how far it may be passed on.
-func (d *incidentData) Labels() []string { return slicesx.Strings(incident.TLPs) }
-
-// TimeNames returns the times that can be recorded.
-func (d *incidentData) TimeNames() []string { return incident.TimeNames }
-
-// Closings returns the reasons for which it can be closed.
-func (d *incidentData) Closings() []string {
-	if d.exercise() {
-		return []string{incident.CloseExercise}
+	d.evals = evals.Evaluations
+	if d.OpenDecisions, d.Decided, err = decisionsOf(v, d.ID); err != nil || d.Status.Contained() {
+		return err
 	}
-	return slices.DeleteFunc(slices.Clone(incident.Closings), func(r string) bool { return r == incident.CloseExercise })
+	d.Suggested, _, err = v.offers(&d.Incident, d.Runs)
+	return err
+}
+
+// CorrectionRows returns the rows of the table of active corrections.
+func (d *incidentData) CorrectionRows() []api.Correction {
+	return slices.DeleteFunc(slices.Clone(d.loaded), func(c api.Correction) bool { return c.CurrentStatus.Ended() })
+}
+
+// CanRestore reports whether a restoration can begin.
+func (d *incidentData) CanRestore() bool {
+	return d.Kind != incident.Exercise && d.Status.Contained() && d.restoration == nil &&
+		slices.ContainsFunc(d.Corrections, func(c api.IncidentCorrection) bool { return c.Status.Enforced() })
+}
+
+// countPassedEvals returns how many of the incident's evals would pass a gate now.
+func (d *incidentData) countPassedEvals() (n int) {
+	for i := range d.evals {
+		if d.evals[i].Holds == "yes" {
+			n++
+		}
+	}
+	return n
 }

@@ -11,11 +11,12 @@ import (
 	"andon/api/client"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 )
 
 // incidentAct is one thing that can be done to an incident on its page.
 type incidentAct struct {
-	part string // of the page that shows the result
+	next string // where the result is shown, below the incident's address; "" is the summary
 	// body returns what the API is sent.
 	body func(i *api.Incident, f url.Values, now time.Time) (any, error)
 }
@@ -23,13 +24,13 @@ type incidentAct struct {
 // incidentActs are the forms of an incident's page, by the last part of their address, which is
 // that of the API.
 var incidentActs = map[string]incidentAct{
-	"notes": {part: "tl", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"notes": {next: "#timeline", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
 		return api.NewNote{Text: f.Get("text"), Personal: f.Get("personal") != ""}, nil
 	}},
-	"status": {part: "main", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"status": {body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
 		return incident.StatusChange{To: incident.Status(f.Get("to")), Reason: f.Get("reason")}, nil
 	}},
-	"severity": {part: "main", body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"severity": {body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
 		x := incident.SeverityChange{Severity: incident.Severity(f.Get("severity")), Reason: f.Get("reason")}
 		if harm := f.Get("harm"); harm != "" {
 			x.Harm = []incident.Fact{{Harm: incident.Harm(harm), Status: f.Get("certainty"), Text: f.Get("text")}}
@@ -39,52 +40,52 @@ var incidentActs = map[string]incidentAct{
 		}
 		return x, nil
 	}},
-	"describe": {part: "main", body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"describe": {body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
 		x := incident.Described{Title: f.Get("title"), Corrections: separated(f.Get("corrections"))}
 		if x.Title == i.Title {
 			x.Title = ""
 		}
 		return x, nil
 	}},
-	"marking": {part: "main", body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"marking": {body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
 		return incident.Marked{Marking: &incident.Marking{TLP: incident.TLP(f.Get("tlp")), Need: i.Need}, Reason: f.Get("reason")}, nil
 	}},
-	"roles": {part: "people", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"roles": {next: "/details#people", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
 		return incident.RoleChange{Role: incident.Role(f.Get("role")), Operator: f.Get("operator"), End: f.Get("end") != "", Text: f.Get("text")}, nil
 	}},
-	"tasks": {part: "tasks", body: func(_ *api.Incident, f url.Values, now time.Time) (any, error) {
+	"tasks": {next: "/details#tasks", body: func(_ *api.Incident, f url.Values, now time.Time) (any, error) {
 		x := incident.TaskChange{ID: f.Get("item"), Text: f.Get("text"), Owner: f.Get("owner"), Status: f.Get("status"), Reason: f.Get("reason")}
 		if f.Get("due") != "" {
 			d, err := correction.ParseDuration(f.Get("due"))
 			if err != nil {
-				return nil, problem("invalid_field", "due: "+err.Error())
+				return nil, problem("invalid_field", "The due time is not valid: "+err.Error())
 			}
 			x.Due = now.Add(time.Duration(d)).UTC()
 		}
 		return x, nil
 	}},
-	"hypotheses": {part: "causes", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"hypotheses": {next: "/details#causes", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
 		x := incident.HypothesisChange{ID: f.Get("item"), Text: f.Get("text"), Status: f.Get("status"), Reason: f.Get("reason")}
 		if p := strings.TrimSpace(strings.TrimSuffix(f.Get("confidence"), "%")); p != "" {
 			n, err := strconv.ParseFloat(p, 64)
 			if err != nil {
-				return nil, problem("invalid_field", "likelihood: give a number from 0 to 100")
+				return nil, problem("invalid_field", "The likelihood must be a number from 0 to 100.")
 			}
 			n /= 100
 			x.Confidence = &n
 		}
 		return x, nil
 	}},
-	"times": {part: "times", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"times": {next: "/details#times", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
 		return incident.TimeChange{Name: f.Get("name"), Value: strings.TrimSpace(f.Get("value")), Reason: f.Get("reason")}, nil
 	}},
-	"near-miss": {part: "main", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"near-miss": {body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
 		return incident.NearMiss{Barrier: f.Get("barrier"), Pattern: f.Get("pattern")}, nil
 	}},
-	"merge": {part: "main", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"merge": {body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
 		return api.IncidentMerge{Into: strings.TrimSpace(f.Get("into")), Reason: f.Get("reason")}, nil
 	}},
-	"close": {part: "main", body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"close": {body: func(i *api.Incident, f url.Values, _ time.Time) (any, error) {
 		x := incident.Closed{Reason: f.Get("reason"), Text: f.Get("text"), Of: strings.TrimSpace(f.Get("of"))}
 		if owner := f.Get("owner"); owner != "" {
 			x.Owners = map[string]string{}
@@ -96,7 +97,7 @@ var incidentActs = map[string]incidentAct{
 		}
 		return x, nil
 	}},
-	"reopen": {part: "main", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
+	"reopen": {body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
 		return incident.Reopened{Reason: f.Get("reason")}, nil
 	}},
 }
@@ -109,7 +110,7 @@ func postIncidentAct(v *visit) error {
 		return v.missing()
 	}
 	if err := v.r.ParseForm(); err != nil {
-		return problem("invalid_field", "the form could not be read")
+		return problem("invalid_field", "The form could not be read.")
 	}
 	f := v.r.PostForm
 	at := "/incidents/" + url.PathEscape(v.r.PathValue("id"))
@@ -125,14 +126,22 @@ func postIncidentAct(v *visit) error {
 		}
 		_, err = post[api.Incident](v, at+"/"+name+read, body)
 	}
-	if p := correctable(err); p != nil && p.Code == "field_changed" {
-		return showIncident(v, incidentForm{name, f, sentence(p.Detail) + " What you wrote is kept below."})
-	} else if p != nil {
-		return showIncident(v, incidentForm{name, f, "Nothing was changed: " + explained(p)})
+	if p := correctable(err); p != nil {
+		form := incidentForm{words.Join("-", name, f.Get("item")), f, "Nothing was changed. " + explained(p)}
+		if p.Code == "field_changed" {
+			form.Wrong = sentence(p.Detail) + " Your values are kept below."
+		}
+		if name == "notes" {
+			return showIncident(v, form)
+		}
+		return showIncidentDetails(v, form)
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(at + "#" + act.part)
+	if f.Get("back") == "summary" {
+		return v.goTo(at)
+	}
+	return v.goTo(at + act.next)
 }
 
 // postFile attaches a file to an incident.
@@ -141,7 +150,7 @@ func postFile(v *visit) error {
 	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, incident.MaxAttachment+1<<20) // the form's other fields
 	file, head, err := v.r.FormFile("file")
 	if err != nil {
-		return showIncident(v, incidentForm{"attachments", v.r.Form, "Nothing was attached: choose a file of at most " + number(incident.MaxAttachment>>20) + " MiB."})
+		return showIncidentDetails(v, incidentForm{"attachments", v.r.Form, "Nothing was attached. Choose a file of at most " + number(incident.MaxAttachment>>20) + " MiB."})
 	}
 	defer file.Close()
 	media := http.Header{"Content-Type": {""}} // the control plane finds it out from the content
@@ -151,9 +160,9 @@ func postFile(v *visit) error {
 	}
 	err = v.client().Do(v.r.Context(), http.MethodPost, at+"/attachments?"+q.Encode(), media, client.Upload{Body: file, Size: head.Size}, nil)
 	if p := correctable(err); p != nil {
-		return showIncident(v, incidentForm{"attachments", v.r.Form, "Nothing was attached: " + explained(p)})
+		return showIncidentDetails(v, incidentForm{"attachments", v.r.Form, "Nothing was attached. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
-	return v.goTo(at + "#files")
+	return v.goTo(at + "/details#files")
 }

@@ -1,32 +1,37 @@
 package console
 
 import (
-	"net/http"
 	"net/url"
 	"strings"
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
 )
-
-// closedShown is how many closed incidents the list of open ones ends with.
-const closedShown = 5
 
 // incidentsData is a page of the list.
 type incidentsData struct {
 	api.IncidentList
 	Filter *filter
-	Closed *api.IncidentList // the last closed ones, below the open ones
 	Form   incidentForm
+	Ask    *whomToAsk // nil if the reader can open an incident
+}
+
+// Tab returns the label of the list's tab.
+func (d *incidentsData) Tab() string { return capital(d.Filter.value("state")) }
+
+// Harms returns the kinds of harm, after none.
+func (*incidentsData) Harms() []string {
+	return append([]string{""}, slicesx.Strings(incident.Harms)...)
 }
 
 func (v *visit) incidents() error { return showIncidents(v, incidentForm{}) }
 
 func showIncidents(v *visit, form incidentForm) error {
-	f := v.filtered("Title, model or org", selection{Name: "state", Values: []string{"open", "closed", "all"}}, selection{Name: "severity", Values: []string{"all", "SEV-1", "SEV-2", "SEV-3", "SEV-4"}},
+	f := v.filtered("Search by title, model or organization", selection{Name: "state", Values: []string{"open", "closed", "all"}}, selection{Name: "severity", Values: []string{"all", "SEV-1", "SEV-2", "SEV-3", "SEV-4"}},
 		selection{Name: "kind", Values: []string{"all", "incident", "exercise"}})
 	q := url.Values{"limit": {"50"}, "kind": {f.value("kind")}}
-	command := []string{"incident", "ls"}
+	command := []string{"incidents", "list"}
 	switch f.value("state") {
 	case "open":
 		q.Set("open", "true")
@@ -48,21 +53,14 @@ func showIncidents(v *visit, form incidentForm) error {
 	if err != nil {
 		return err
 	}
-	d := &incidentsData{IncidentList: list, Filter: f, Form: form}
-	if f.Plain() && q.Get("after") == "" {
-		closed, err := get[api.IncidentList](v, "/incidents?kind=all&open=false&limit="+number(closedShown))
-		if err != nil {
-			return err
-		}
-		d.Closed = &closed
-	}
+	d := &incidentsData{IncidentList: list, Filter: f, Form: form, Ask: v.askUnlessResponder()}
 	return v.show("incidents", "incidents", "Incidents", d)
 }
 
 // postIncident opens an incident.
 func postIncident(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
-		return problem("invalid_field", "the form could not be read")
+		return problem("invalid_field", "The form could not be read.")
 	}
 	f := v.r.PostForm
 	x := incident.OpenSpec{Title: strings.TrimSpace(f.Get("title")), Severity: incident.Severity(f.Get("severity")), Text: strings.TrimSpace(f.Get("text"))}
@@ -75,12 +73,11 @@ func postIncident(v *visit) error {
 	x.Subject.Models, x.Subject.Orgs = separated(f.Get("models")), separated(f.Get("orgs"))
 	made, err := post[api.Incident](v, "/incidents", x)
 	if p := correctable(err); p != nil {
-		return showIncidents(v, incidentForm{"open", f, "Nothing was opened: " + explained(p)})
+		return showIncidents(v, incidentForm{"open", f, "The incident was not opened. " + explained(p)})
 	} else if err != nil {
 		return err
 	}
-	http.Redirect(v.w, v.r, "/incidents/"+made.ID, http.StatusSeeOther)
-	return nil
+	return v.goTo("/incidents/" + made.ID + "/investigation")
 }
 
 // separated returns the names in a field, which blanks or commas separate.

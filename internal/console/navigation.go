@@ -50,7 +50,7 @@ var tabsByEntry = map[string][]tab{
 	},
 	"incidents": {
 		{Label: "Open", Path: "/incidents"},
-		{Label: "Closed", Path: "/incidents?status=closed"},
+		{Label: "Closed", Path: "/incidents?state=closed"},
 		{Label: "Postmortems", Path: "/after-actions"},
 		{Label: "Notices", Path: "/notices"},
 	},

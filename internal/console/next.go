@@ -1,101 +1,148 @@
 package console
 
 import (
+	"cmp"
 	"net/url"
+	"time"
 
 	"andon/api"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 )
 
-// nextStep is what to do next about an incident, with the pages that do it in place of its command.
+// The titles of the steps that most incidents pass.
+const (
+	stepInvestigate = "Investigate"
+	stepCorrect     = "Apply corrections"
+	stepContain     = "Mark as contained"
+	stepTest        = "Test the fix"
+	stepRestore     = "Restore access"
+	stepResolve     = "Resolve the incident"
+	stepPostmortem  = "Write the postmortem"
+)
+
+// nextStep is something to do about an incident, with its one button.
 type nextStep struct {
-	Says    string
-	Command string       // only if no page does the same
-	Buttons []nextButton // none if the reader cannot take the step, or the form is right below
-	Status  string       // that it sets
-	Form    string       // of the incident's page, which is open for it
+	Title   string // also identifies the step
+	Says    string // the control plane's explanation
+	Advice  string
+	Who     string // who can take the step, if the reader cannot
+	Due     time.Time
+	Command string // only if no page does the same
+
+	Button, Path string
+	Object       string     // completes the button's label for screen readers
+	Post         url.Values // if set, the button takes the step in one click
+
+	Done, Current bool
 }
 
-// nextButton leads to the page on which the next step is taken.
-type nextButton struct{ Says, Path string }
+// viewButton is the label of buttons that only open a record, which every reader can do.
+const viewButton = "View"
 
-// nextOf returns the next step of an incident.
-func nextOf(i api.IncidentRow) (n nextStep) {
-	if i.Step == nil {
-		return n
+func newLinkStep(title, button, path string) nextStep {
+	return nextStep{Title: title, Button: button, Path: path}
+}
+
+func newViewStep(verb, object, path string) nextStep {
+	return nextStep{Title: verb + " " + object, Button: viewButton, Object: object, Path: path}
+}
+
+func newApprovalStep(id string) nextStep {
+	return newViewStep("Review", "approval request "+id, "/approvals/"+url.PathEscape(id))
+}
+
+func newProgressStep(id string) nextStep {
+	return nextStep{Title: stepRestore, Button: viewButton, Object: "restoration " + id, Path: "/restorations/" + url.PathEscape(id)}
+}
+
+func newTaskStep(incidentID, task string) nextStep {
+	return nextStep{
+		Title: "Finish task " + task, Button: "Complete", Object: "task " + task, Path: "/incidents/" + url.PathEscape(incidentID) + "/tasks",
+		Post: url.Values{"item": {task}, "status": {incident.TaskDone}, "back": {"summary"}},
 	}
-	a := i.Step.Action
-	id := url.PathEscape(a.ID)
-	button := func(says, path string) { n.Buttons = append(n.Buttons, nextButton{says, path}) }
-	var does string // what the action does, unless the step says so
-	switch a.Verb {
-	case words.FindRelated:
-		button("Find related callers", "/related?like="+url.QueryEscape(i.ID))
-		button("Restrict…", stopFor(i))
-	case words.CreateEval:
-		button("Add an eval…", "#add-evaluation")
-	case words.RunEval:
-		does = "run eval " + a.ID
-		button("Run "+a.ID+"…", "#run-"+id)
-	case words.ShowEval:
-		button("View evals", "#evaluations")
-	case words.ShowPostmortem:
-		button("Open the postmortem", "/incidents/"+id+"/review")
-	case words.Stop, words.Block, words.ListModels, words.Suggest:
-		if button("Restrict…", stopFor(i)); i.Step.Repairs != "" { // a probe proposes one certain correction
-			n.Command = a.Command()
-		}
-	case words.Contain:
-		button("Contain it with "+a.ID+"…", "/playbooks/"+id+"?do=stop-gap&incident="+url.QueryEscape(i.ID))
-	case words.RunPlaybook:
-		button("Start "+a.ID+"…", "/playbooks/"+id+"?incident="+url.QueryEscape(i.ID))
-	case words.ShowDecision:
-		button("Decide…", "/decisions/"+id)
-	case words.Approve:
-		does = "answer " + a.ID
-		button("Answer "+a.ID+"…", "/approvals/"+id)
-	case words.Restore:
-		if len(i.Restorable) > 0 { // the button is added below
-			break
-		}
-		does = "restore " + a.ID + " in stages"
-		button("Restore "+a.ID+" in stages…", "/corrections/"+id+"/restore")
-	case words.Lift:
-		does = "lift " + a.ID
-		button("Restore "+a.ID+" in stages…", "/corrections/"+id+"/restore")
-		button("Lift it at once…", "/corrections/"+id+"/lift")
-	case words.ShowRestoration:
-		button("Follow the restoration", "/restorations/"+id)
-	case words.SetStatus:
-		does, n.Status = "set the status to "+a.Args[0], a.Args[0]
-	case words.SetSeverity:
-		n.Form = "severity"
-		button("Severity and harm…", "#do-severity")
-	case words.AddCorrection:
-		correction := a.Args[1] // the value of --correction
-		does, n.Form = "add "+correction+" to the incident", "describe"
-		button("Add "+correction+"…", "#do-title")
-	case words.CompleteTask:
-		does = "mark the task as done"
-		button("Tasks", "/incidents/"+id+"#tasks")
-	case words.CloseIncident:
-		does, n.Form = "close the incident", "close"
-		button("Close it…", "#do-close")
-	case words.ShowIncident:
-		does = "it goes on in " + a.ID
-		button("Open "+a.ID, "/incidents/"+id)
-	default:
-		n.Command = a.Command()
-	}
-	if len(i.Restorable) > 0 {
-		button("Restore "+i.Restorable[0]+" in stages…", "/corrections/"+url.PathEscape(i.Restorable[0])+"/restore")
-	}
-	n.Says = words.Join(": ", i.Step.Who, words.Join("; ", i.Step.Again, i.Step.Says), does)
-	if i.Step.Who != "" {
-		return nextStep{Says: n.Says, Command: n.Command}
+}
+
+func newStatusStep(id string, to incident.Status) nextStep {
+	label := "Mark as " + string(to)
+	n := nextStep{Title: label, Button: label, Path: "/incidents/" + url.PathEscape(id) + "/status", Post: url.Values{"to": {string(to)}}}
+	if to == incident.StatusResolved {
+		n.Title, n.Button = stepResolve, "Resolve"
 	}
 	return n
 }
 
+// nextOf returns the control plane's next step for an incident, with a button in place of its command.
+func nextOf(i api.IncidentRow) nextStep {
+	if i.Step == nil {
+		return nextStep{}
+	}
+	n := translateAction(&i, i.Step.Action)
+	n.Says, n.Who = words.Join("; ", i.Step.Again, i.Step.Says), i.Step.Who
+	if n.Path == "" || i.Step.Repairs != "" && i.Step.Action.Is(words.Stop, words.Block) { // a probe proposes one certain correction
+		n.Command = i.Step.Action.Command()
+	}
+	if n.Who != "" && n.Button != viewButton {
+		n.Button = ""
+	}
+	return n
+}
+
+func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
+	base, id, forIncident := "/incidents/"+url.PathEscape(i.ID), url.PathEscape(a.ID), "incident="+url.QueryEscape(i.ID)
+	switch a.Verb {
+	case words.FindRelated:
+		return newLinkStep(stepInvestigate, "Find related callers", base+"/investigation")
+	case words.Stop, words.Block:
+		return newLinkStep(stepCorrect, "Choose a correction", stopFor(*i))
+	case words.ListModels, words.Suggest:
+		return newLinkStep(stepCorrect, "Choose a correction", addCorrectionPath(i))
+	case words.ListKeys:
+		return newViewStep("Check", "the API keys", "/settings/keys")
+	case words.Contain:
+		return newLinkStep(stepCorrect, "Contain with "+a.ID, "/playbooks/"+id+"?do=stop-gap&"+forIncident)
+	case words.RunPlaybook:
+		return newLinkStep(stepCorrect, "Start "+a.ID, "/playbooks/"+id+"?"+forIncident)
+	case words.ShowRun:
+		return newViewStep("Continue", "playbook run "+a.ID, "/runs/"+id)
+	case words.ShowDecision:
+		return newViewStep("Make", "decision "+a.ID, "/decisions/"+id)
+	case words.Approve:
+		return newApprovalStep(a.ID)
+	case words.CreateEval, words.RunEval:
+		return newLinkStep(stepTest, stepTest, base+"/evals")
+	case words.ShowEval:
+		return newLinkStep(stepTest, "View evals", base+"/evals")
+	case words.Restore:
+		return newLinkStep(stepRestore, stepRestore, "/restorations/new?"+forIncident)
+	case words.Lift:
+		return newLinkStep(stepRestore, "Lift "+a.ID, "/corrections/"+id+"/lift")
+	case words.ShowRestoration:
+		return newProgressStep(a.ID)
+	case words.SetStatus:
+		n := newStatusStep(i.ID, incident.Status(a.Args[0]))
+		if len(a.Args) == 3 {
+			n.Post.Set("reason", a.Args[2]) // the value of --reason
+		}
+		return n
+	case words.SetSeverity:
+		return newLinkStep("Confirm the severity", "Set severity", base+"/details?edit=severity")
+	case words.AddCorrection:
+		correction := a.Args[1] // the value of --correction
+		return nextStep{Title: "Link correction " + correction, Button: "Link " + correction, Path: base + "/describe", Post: url.Values{"corrections": {correction}}}
+	case words.CompleteTask:
+		return newTaskStep(a.ID, a.Args[1]) // the value of --change
+	case words.CloseIncident:
+		return newLinkStep("Close the incident", "Close incident", base+"/details?edit=close#edit-close")
+	case words.ShowPostmortem:
+		return newLinkStep(stepPostmortem, "Open postmortem", base+"/postmortem")
+	case words.ShowIncident:
+		return newViewStep("Continue in", "incident "+a.ID, "/incidents/"+id)
+	}
+	return nextStep{Title: "Continue in a terminal"}
+}
+
 // Line returns the step for a list.
-func (n nextStep) Line() string { return words.Join(": ", n.Says, n.Command) }
+func (n nextStep) Line() string {
+	return words.Join(": ", n.Who, cmp.Or(n.Says, n.Title), n.Command)
+}

@@ -44,9 +44,9 @@ func (v *visit) offers(i *api.Incident, runs []*runData) (proposed, others []off
 		threat := slices.IndexFunc(b.Threats, func(name string) bool { return slices.Contains(i.Subject.Threats, name) })
 		switch {
 		case fired >= 0:
-			proposed = slices.Insert(proposed, 0, offer{b, i.ID, "proposed by the trigger " + triggers.Triggers[fired].Name})
+			proposed = slices.Insert(proposed, 0, offer{b, i.ID, "Suggested by the trigger " + triggers.Triggers[fired].Name + "."})
 		case threat >= 0:
-			proposed = append(proposed, offer{b, i.ID, "the plan's answer to " + b.Threats[threat]})
+			proposed = append(proposed, offer{b, i.ID, "Mitigates the threat " + b.Threats[threat] + "."})
 		default:
 			others = append(others, offer{b, i.ID, ""})
 		}
@@ -64,6 +64,7 @@ type playbookAct struct {
 	For          string     // how long a containment is extended by default; "": it is not extended
 	Exercise     bool
 	Form         incidentForm
+	Ask          *whomToAsk // nil unless the reader lacks the role to start the playbook
 
 	Vars    []variable
 	Asks    bool // variables have to be given first
@@ -89,7 +90,7 @@ type variable struct {
 // consequence is a step that follows, or a correction of a temporary containment.
 type consequence struct {
 	What, When string
-	Preview    *api.Preview // nil unless it is put in force without a further confirmation
+	Preview    *api.Preview // nil unless it is applied without a further confirmation
 }
 
 func (a *playbookAct) exercise() bool { return a.Exercise }
@@ -171,7 +172,7 @@ func (v *visit) foresee(a *playbookAct, book *playbook.Playbook, r *api.Run, giv
 			when = "Only if “" + s.If.Step + "” is decided as " + words.Either(s.If.Is) + ". "
 		}
 		if s.Confirm && a.Do != "confirm" {
-			c, when = nil, when+"An operator has to confirm it first."
+			c, when = nil, when+"An operator has to confirm this step first."
 		}
 		if err := a.addConsequence(v, s.Words(), when, c); err != nil {
 			return err
@@ -210,7 +211,7 @@ func (a *playbookAct) addConsequence(v *visit, what, when string, c *correction.
 		p, err := post[api.Preview](v, "/corrections/preview", request)
 		switch wrong := correctable(err); {
 		case wrong != nil:
-			x.When = "It cannot be applied: " + explained(wrong)
+			x.When = "This correction cannot be applied. " + explained(wrong)
 		case err != nil:
 			return err
 		default:
@@ -233,17 +234,20 @@ func showPlaybook(v *visit, q url.Values, form incidentForm) error {
 	if err != nil {
 		return err
 	}
-	a := &playbookAct{Title: "Start " + book.Name, Says: "Its steps run in your name.", Action: at, Back: "/plan", Do: "run", Digest: book.Digest, Form: form, picks: everyStep}
+	a := &playbookAct{Title: "Start " + book.Name, Says: "The playbook's steps run in your name.", Action: at, Back: "/plan", Do: "run", Digest: book.Digest, Form: form, picks: everyStep}
 	if g := book.StopGap; g != nil && (q.Get("do") == "stop-gap" || len(book.Steps) == 0) {
 		a.Title, a.Do, a.gap, a.picks = "Contain now, decide within "+g.For.String(), "stop-gap", true, nil
-		a.Says = "The temporary containment of " + book.Name + " takes effect at once. You then have " + g.For.String() + " to decide what follows. "
+		a.Says = "The temporary containment of " + book.Name + " takes effect at once. You then have " + g.For.String() + " to decide how to continue. "
 		if g.Then == playbook.Lapse {
 			a.Says += "If nobody decides, it ends."
 		} else {
-			a.Says += "If nobody decides, it stays in force. " + laterEnd
+			a.Says += "If nobody decides, it stays active. " + laterEnd
 		}
 	}
-	a.Given, a.args = url.Values{"do": {a.Do}}, []string{"playbook", a.Do, book.Name}
+	a.Given, a.args = url.Values{"do": {a.Do}}, []string{"playbooks", a.Do, book.Name}
+	if a.Ask = v.askUnlessResponder(); a.gap {
+		a.args[1] = "contain"
+	}
 	vars := map[string]string{}
 	if id := q.Get("incident"); id != "" {
 		i, err := get[api.Incident](v, "/incidents/"+url.PathEscape(id))
@@ -277,7 +281,7 @@ func only(values []string) string {
 // consequences were shown.
 func postPlaybook(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
-		return problem("invalid_field", "the form could not be read")
+		return problem("invalid_field", "The form could not be read.")
 	}
 	f, at := v.r.PostForm, "/playbooks/"+url.PathEscape(v.r.PathValue("name"))
 	book, err := get[api.PlaybookView](v, at)
@@ -285,7 +289,7 @@ func postPlaybook(v *visit) error {
 		return err
 	}
 	if book.Digest != f.Get("seen") {
-		return showPlaybook(v, f, incidentForm{"run", f, "Nothing was started: the playbook has changed. This is what it does now."})
+		return showPlaybook(v, f, incidentForm{"run", f, "Nothing was started, because the playbook has changed. Check its new steps below."})
 	}
 	n := api.NewRun{Vars: varsOf(f), Incident: f.Get("incident"), Reason: strings.TrimSpace(f.Get("reason"))}
 	if f.Get("do") == "stop-gap" {
@@ -295,7 +299,7 @@ func postPlaybook(v *visit) error {
 	}
 	r, err := post[api.Run](v, at, n)
 	if p := correctable(err); p != nil {
-		return showPlaybook(v, f, incidentForm{"run", f, "Nothing was started: " + explained(p)})
+		return showPlaybook(v, f, incidentForm{"run", f, "Nothing was started. " + explained(p)})
 	} else if err != nil {
 		return err
 	}

@@ -66,6 +66,7 @@ func routes() map[string]func(*visit) error {
 		"GET /incidents":                   (*visit).incidents,
 		"POST /incidents":                  postIncident,
 		"GET /incidents/{id}":              (*visit).incident,
+		"GET /incidents/{id}/details":      (*visit).incidentDetails,
 		"POST /incidents/{id}/{act}":       postIncidentAct,
 		"POST /incidents/{id}/attachments": postFile,
 		"GET /decisions/{id}":              (*visit).decision,

@@ -41,7 +41,7 @@ func (d *runData) Progress() string {
 	case d.StopGap != nil:
 		return "temporary containment"
 	case at < 0:
-		return "no step is left"
+		return "no steps left"
 	}
 	return "step " + strconv.Itoa(at+1) + " of " + strconv.Itoa(len(d.Steps))
 }
@@ -71,7 +71,7 @@ func (d *runData) Rows() []stepRow {
 
 // Gap says what a choice about a temporary containment does.
 func (*runData) Gap(choice string) string {
-	return cmp.Or(map[string]string{playbook.Extend: "Keep it longer", playbook.Replace: "Start the playbook", playbook.LetGo: "Let it end"}[choice], choice)
+	return cmp.Or(map[string]string{playbook.Extend: "Extend containment", playbook.Replace: "Start the playbook", playbook.LetGo: "Let containment end"}[choice], choice)
 }
 
 // runOn is a run on a page that knows its reader.
@@ -79,6 +79,9 @@ type runOn struct {
 	*runData
 	Page *page
 }
+
+// CanDecide reports whether the run is under way and the reader can take part in it.
+func (r runOn) CanDecide() bool { return r.Live() && r.Page.Has("responder", "commander", "approver") }
 
 // On returns the run for the template that shows it.
 func (d *runData) On(p *page) runOn { return runOn{d, p} }
@@ -111,7 +114,7 @@ func showRun(v *visit, q url.Values, form incidentForm) error {
 			act.Form = form
 			return showRunAct(v, d, act, q)
 		}
-		d.Form.Wrong = cmp.Or(form.Wrong, "The run does not wait for that now. Nothing was changed.")
+		d.Form.Wrong = cmp.Or(form.Wrong, "Nothing was changed, because the run is not waiting for this step or choice.")
 	}
 	return v.show("run", "incidents", "Playbook "+r.Playbook, d)
 }
@@ -124,7 +127,7 @@ func (d *runData) pending(q url.Values, now time.Time) *playbookAct {
 		return nil
 	}
 	p := &d.Pending[at]
-	a := &playbookAct{Run: d.ID, Says: p.What, Action: "/runs/" + d.ID, Back: d.place(), Exercise: d.Exercise, Do: p.Do, Given: url.Values{"step": {step}, "choice": {choice}}, args: []string{"runs", p.Do, d.ID}}
+	a := &playbookAct{Run: d.ID, Says: p.What, Action: "/runs/" + d.ID, Back: d.place(), Exercise: d.Exercise, Do: p.Do, Given: url.Values{"step": {step}, "choice": {choice}}, args: []string{"playbooks", "runs", p.Do, d.ID}}
 	offered := func(s api.RunStepState) bool { return s.Name == step && slices.Contains(s.Options, choice) }
 	switch {
 	case p.Do == "confirm":
@@ -142,9 +145,9 @@ func (d *runData) pending(q url.Values, now time.Time) *playbookAct {
 		a.Says = "The temporary containment of " + d.Playbook + " (" + strings.Join(d.StopGap.Corrections, ", ") + ") "
 		switch choice {
 		case playbook.Extend:
-			a.Says, a.For = a.Says+"stays in force, and this decision comes again.", d.StopGap.For.String()
+			a.Says, a.For = a.Says+"stays active, and you decide again later.", d.StopGap.For.String()
 		case playbook.Replace:
-			if a.Says += "stays in force for at least " + d.StopGap.For.String(); d.StopGap.Then != playbook.Lapse {
+			if a.Says += "stays active for at least " + d.StopGap.For.String(); d.StopGap.Then != playbook.Lapse {
 				a.Says += " and one more day"
 			}
 			end := d.StopGap.EndIfKept(now, d.StopGap.For).UTC().Format("15:04 UTC on 2 January")
@@ -154,7 +157,7 @@ func (d *runData) pending(q url.Values, now time.Time) *playbookAct {
 			if a.lifts = d.StopGap.Then != playbook.Lapse; a.lifts && d.StopGap.Overdue {
 				when = "at once, since its deadline has passed"
 			}
-			a.Says += "ends " + when + ". Nothing takes its place."
+			a.Says += "ends " + when + ". No correction replaces it."
 		}
 	default:
 		return nil
@@ -170,7 +173,7 @@ func (d *runData) place() string {
 	return "/runs/" + d.ID
 }
 
-// showRunAct shows what a confirmation or a choice puts in force.
+// showRunAct shows what a confirmation or a choice applies.
 func showRunAct(v *visit, d *runData, a *playbookAct, q url.Values) error {
 	switch {
 	case a.lifts:
@@ -201,7 +204,7 @@ func showRunAct(v *visit, d *runData, a *playbookAct, q url.Values) error {
 // postRun does what a form of a run asks for.
 func postRun(v *visit) error {
 	if err := v.r.ParseForm(); err != nil {
-		return problem("invalid_field", "the form could not be read")
+		return problem("invalid_field", "The form could not be read.")
 	}
 	f := v.r.PostForm
 	do, text := f.Get("do"), strings.TrimSpace(f.Get("reason"))
@@ -223,7 +226,7 @@ func postRun(v *visit) error {
 	}
 	r, err := post[api.Run](v, "/runs/"+url.PathEscape(v.r.PathValue("id"))+"/"+do, body)
 	if p := correctable(err); p != nil {
-		return showRun(v, f, incidentForm{cmp.Or(f.Get("item"), "run"), f, "Nothing was changed: " + explained(p)})
+		return showRun(v, f, incidentForm{cmp.Or(f.Get("item"), "run"), f, "Nothing was changed. " + explained(p)})
 	} else if err != nil {
 		return err
 	}

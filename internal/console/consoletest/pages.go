@@ -59,6 +59,9 @@ var Pages = []Page{
 	// Incidents, playbooks and decisions
 	{"incidents", "/incidents"},
 	{"incident", "/incidents/{incident}"},
+	{"incident-log", "/incidents/{incident}?log=full"},
+	{"incident-details", "/incidents/{incident}/details?edit=close"},
+	{"decision-options", "/decisions/{decision}"},
 	{"decision", "/decisions/{decision}?option=1"},
 	{"playbook", "/playbooks/misused-account?incident={incident}&do=stop-gap&var.key=k-7"},
 	{"run", "/runs/{run}"},

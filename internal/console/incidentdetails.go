@@ -1,0 +1,147 @@
+package console
+
+import (
+	"cmp"
+	"net/url"
+	"slices"
+	"strconv"
+
+	"andon/api"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+)
+
+// detailRowsShown is how many rows each list has on a page of an incident's details.
+const detailRowsShown = 15
+
+// incidentDetails is the page on which an incident is edited.
+type incidentDetails struct {
+	incidentPage
+	Snapshots []api.EvidenceView
+	Playbooks []offer
+	Rows      detailRows
+	People    []string   // names of operators
+	Ask       *whomToAsk // nil if the reader can edit the incident
+
+	openForm string
+}
+
+// detailRows is one page of each of an incident's lists.
+type detailRows struct {
+	Tasks       []incident.Task
+	Hypotheses  []incident.Hypothesis
+	Corrections []api.IncidentCorrection
+	Snapshots   []api.EvidenceView
+	Attachments []api.Attachment
+	Playbooks   []offer
+	NextPage    int // 0 on the last page
+
+	page int // from 0
+}
+
+// cutDetailRows returns the part of a list that is on the page, and notes whether the list continues.
+func cutDetailRows[T any](rows *detailRows, all []T) []T {
+	rest := all[min(len(all), rows.page*detailRowsShown):]
+	if len(rest) > detailRowsShown {
+		rows.NextPage = rows.page + 1
+	}
+	return rest[:min(len(rest), detailRowsShown)]
+}
+
+func (v *visit) incidentDetails() error { return showIncidentDetails(v, incidentForm{}) }
+
+func showIncidentDetails(v *visit, form incidentForm) error {
+	common, err := v.readIncidentPage(form)
+	if err != nil {
+		return err
+	}
+	q := v.r.URL.Query()
+	d := &incidentDetails{incidentPage: common, People: currentOperators(v), Ask: v.askUnlessResponder(), openForm: cmp.Or(form.Act, q.Get("edit"))}
+	evidence, err := get[api.EvidenceList](v, "/evidence?incident="+url.QueryEscape(d.ID))
+	if err != nil {
+		return err
+	}
+	suggested, others, err := v.offers(&d.Incident, d.Runs)
+	if err != nil {
+		return err
+	}
+	d.Snapshots, d.Playbooks = evidence.Evidence, append(suggested, others...)
+	r := &d.Rows
+	if n, err := strconv.ParseUint(q.Get("page"), 10, 16); err == nil {
+		r.page = int(n)
+	}
+	slices.Reverse(d.Tasks) // a row that was just added is on the first page
+	slices.Reverse(d.Hypotheses)
+	slices.Reverse(d.Attachments)
+	r.Tasks, r.Hypotheses, r.Corrections = cutDetailRows(r, d.Tasks), cutDetailRows(r, d.Hypotheses), cutDetailRows(r, d.Corrections)
+	r.Snapshots, r.Attachments, r.Playbooks = cutDetailRows(r, d.Snapshots), cutDetailRows(r, d.Attachments), cutDetailRows(r, d.Playbooks)
+	return v.showIncidentTab("incident-details", "details", &d.Incident, d)
+}
+
+// askUnlessResponder returns who can change incidents and start playbooks; nil if the reader can.
+func (v *visit) askUnlessResponder() *whomToAsk {
+	if me, err := get[*api.Operator](v, "/whoami"); err != nil || (&page{Me: me}).Acts() {
+		return nil
+	}
+	return whoMay(v, []string{"responder", "commander"})
+}
+
+// incidentEditor is a form behind a disclosure.
+type incidentEditor struct {
+	Name, Label, Path string
+	Hidden            url.Values
+	Open              bool
+}
+
+// Editor returns the form for one of incidentActs.
+func (d *incidentDetails) Editor(act, label string) incidentEditor {
+	return d.ItemEditor(act, "", label)
+}
+
+// ItemEditor is Editor for one item of a list.
+func (d *incidentDetails) ItemEditor(act, item, label string) incidentEditor {
+	name := words.Join("-", act, item)
+	e := incidentEditor{Name: name, Label: label, Path: "/incidents/" + d.ID + "/" + act, Hidden: url.Values{}, Open: d.openForm == name}
+	if act != "merge" && act != "attachments" { // these replace nothing, so the API takes no version
+		e.Hidden.Set("read", strconv.FormatUint(d.Version, 10))
+	}
+	if item != "" {
+		e.Hidden.Set("item", item)
+		e.Path += "?page=" + strconv.Itoa(d.Rows.page) // a rejected form returns on the same page
+	}
+	return e
+}
+
+// NextStatuses returns the statuses that the incident can change to.
+func (d *incidentDetails) NextStatuses() []string { return slicesx.Strings(d.Next) }
+
+// Severities returns the severities, the worst first.
+func (d *incidentDetails) Severities() []string { return slicesx.Strings(incident.Severities) }
+
+// Harms returns the kinds of harm, after none.
+func (d *incidentDetails) Harms() []string {
+	return append([]string{""}, slicesx.Strings(incident.Harms)...)
+}
+
+// Certainty returns how certain a fact can be.
+func (d *incidentDetails) Certainty() []string {
+	return []string{incident.FactSuspected, incident.FactKnown, incident.FactRuledOut}
+}
+
+// RoleNames returns the roles in an incident.
+func (d *incidentDetails) RoleNames() []string { return slicesx.Strings(incident.Roles) }
+
+// Labels returns the TLP labels.
+func (d *incidentDetails) Labels() []string { return slicesx.Strings(incident.TLPs) }
+
+// TimeNames returns the times that can be recorded.
+func (d *incidentDetails) TimeNames() []string { return incident.TimeNames }
+
+// Closings returns the reasons for which the incident can be closed.
+func (d *incidentDetails) Closings() []string {
+	if d.Kind == incident.Exercise {
+		return []string{incident.CloseExercise}
+	}
+	return slices.DeleteFunc(slices.Clone(incident.Closings), func(r string) bool { return r == incident.CloseExercise })
+}

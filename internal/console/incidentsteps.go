@@ -1,0 +1,168 @@
+package console
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
+)
+
+// maxStepsOfKind limits the approval requests, the drafts and the tasks among an incident's next steps.
+const maxStepsOfKind = 5
+
+// incidentSteps is the checklist of an incident.
+type incidentSteps []nextStep
+
+// CountDone returns how many steps are complete.
+func (steps incidentSteps) CountDone() (n int) {
+	for i := range steps {
+		if steps[i].Done {
+			n++
+		}
+	}
+	return n
+}
+
+// readSteps builds the checklist: completed steps, the control plane's next step, pending records, and later steps.
+func (d *incidentData) readSteps(v *visit) error {
+	me, err := get[*api.Operator](v, "/whoami")
+	if err != nil {
+		return err
+	}
+	pending, err := d.readPendingSteps(v)
+	if err != nil {
+		return err
+	}
+	current := d.describeCurrentStep()
+	var open incidentSteps
+	if current.Title != "" {
+		open = append(open, current)
+	}
+	for _, s := range append(pending, d.listMilestones()...) {
+		if !(&page{Me: me}).Acts() && s.Button != viewButton {
+			s.Button = ""
+		}
+		switch {
+		case s.Title == current.Title:
+			if s.Says != "" && s.Button == viewButton { // the record describes itself more fully
+				open[0].Says, open[0].Due = s.Says, s.Due
+			}
+		case s.Done:
+			d.Steps = append(d.Steps, s)
+		default:
+			open = append(open, s)
+		}
+	}
+	for _, s := range open {
+		if s.Post != nil && strings.HasPrefix(s.Path, "/incidents/"+d.ID+"/") { // a task may belong to a merged incident
+			s.Post.Set("read", strconv.FormatUint(d.Version, 10))
+		}
+	}
+	d.Steps = append(d.Steps, open...)
+	return nil
+}
+
+// describeCurrentStep returns the control plane's next step, with advice that fits the console.
+func (d *incidentData) describeCurrentStep() nextStep {
+	n := nextOf(d.IncidentRow)
+	switch {
+	case d.Step == nil:
+	case n.Title == stepResolve && d.restoration != nil: // the control plane says to wait for the restoration
+		n = newProgressStep(d.restoration.ID)
+		n.Advice = "Resolve the incident after the last stage has passed."
+	case d.Step.Action.Is(words.FindRelated):
+		n.Says = "Find the callers who sent similar requests, so that you can block only them."
+	case d.Step.Action.Is(words.CreateEval):
+		n.Says = "When you have a fix, test it with the prompts that showed the problem."
+	case n.Title == stepContain:
+		n.Advice = "Do this once the corrections have stopped the harm."
+	case d.Step.Action.Is(words.Restore, words.Lift) && d.ClosedAt.IsZero() && (d.Status == incident.StatusResolved || d.hasLifted()):
+		n.Advice = "You can also keep a correction active. You then name its owner when you close the incident."
+	}
+	n.Current = true
+	return n
+}
+
+// hasLifted reports whether a correction of the incident was lifted.
+func (d *incidentData) hasLifted() bool {
+	return slices.ContainsFunc(d.Corrections, func(c api.IncidentCorrection) bool { return c.Status.Lifted })
+}
+
+// listMilestones returns the steps that most incidents pass. A step has a button once it is due, and is left
+// out if the incident has moved on without it.
+func (d *incidentData) listMilestones() (steps incidentSteps) {
+	add := func(s nextStep, done, due, skipped bool) {
+		if s.Done = done; !due {
+			s.Button = ""
+		}
+		if done || !skipped {
+			steps = append(steps, s)
+		}
+	}
+	link := func(verb words.Verb) nextStep { return translateAction(&d.IncidentRow, verb.With()) }
+	closed, exercise := !d.ClosedAt.IsZero(), d.Kind == incident.Exercise
+	resolved := d.Status == incident.StatusResolved || closed && d.Closing == incident.CloseResolved
+	contained := resolved || d.Status.Contained() && !closed
+	corrected, restricts := len(d.Corrections) > 0, len(d.Unended()) > 0
+
+	add(newLinkStep(stepInvestigate, "Investigate", "/incidents/"+d.ID+"/investigation"), corrected || contained || closed, true, false)
+	add(newLinkStep(stepCorrect, "Choose", addCorrectionPath(&d.IncidentRow)), corrected, true, contained || closed)
+	add(newStatusStep(d.ID, incident.StatusContained), contained, false, closed) // only when the control plane proposes it
+	add(link(words.CreateEval), len(d.evals) > 0 && d.countPassedEvals() == len(d.evals), contained, resolved || closed || exercise)
+	if r := d.restoration; r != nil {
+		progress := newProgressStep(r.ID)
+		progress.Says = r.Says
+		steps = append(steps, progress)
+	} else {
+		add(link(words.Restore), contained && corrected && !restricts, d.CanRestore(), closed || exercise || contained && !corrected)
+	}
+	add(newStatusStep(d.ID, incident.StatusResolved), resolved, contained && d.Again == "" && d.restoration == nil && (!restricts || d.hasLifted()), closed)
+	add(link(words.ShowPostmortem), d.ReviewCompletedBy != "", resolved, closed)
+	return steps
+}
+
+// readPendingSteps returns a step for each approval request, unconfirmed correction, draft notice and open task.
+func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err error) {
+	list, err := get[api.ApprovalList](v, "/approvals?state=open")
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range slices.Backward(list.Approvals) {
+		if slices.Contains(a.Incidents, d.ID) && len(steps) < maxStepsOfKind {
+			s := newApprovalStep(a.ID)
+			s.Says, s.Due = short(a.Says), a.Until
+			steps = append(steps, s)
+		}
+	}
+	for _, c := range d.CorrectionRows() {
+		if r := c.Ratification; r != nil && r.State != "ratified" && c.With == "" {
+			s := newViewStep("Confirm", "correction "+c.ID, "/corrections/"+c.ID+"/ratify")
+			s.Advice, s.Due = short(c.Title()), r.Until
+			if r.YourWord != "" {
+				s.Who = words.Either(r.CanAnswer[:min(len(r.CanAnswer), maxStepsOfKind)])
+			}
+			steps = append(steps, s)
+		}
+	}
+	drafts, err := v.readDraftNotices(d.ID)
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range drafts[:min(len(drafts), maxStepsOfKind)] {
+		s := newViewStep("Send", "notice "+n.ID, "/notices/"+n.ID)
+		s.Says = "A draft is ready for " + plural(n.Recipients, "contact") + " (" + n.Audience + ")"
+		steps = append(steps, s)
+	}
+	limit := len(steps) + maxStepsOfKind
+	for _, t := range d.Tasks {
+		if t.Status == incident.TaskOpen && len(steps) < limit {
+			s := newTaskStep(d.ID, t.ID)
+			s.Advice, s.Due = short(t.Text), t.Due
+			steps = append(steps, s)
+		}
+	}
+	return steps, nil
+}

@@ -1,0 +1,200 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/lib/timex"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+const (
+	impactLeadIn = 10 * time.Minute // how long before the incident its chart begins
+	impactPeriod = 24 * time.Hour   // how far back the chart goes at most
+)
+
+// incidentFigure is a summary figure. An unknown figure has no Value.
+type incidentFigure struct{ Label, Value, Note string }
+
+func (d *incidentData) beganAt() time.Time { return cmp.Or(d.FirstSignal, d.OpenedAt) }
+
+// describeOrigin names the oldest known signal of the first case; "" if there is none.
+func (d *incidentData) describeOrigin() string {
+	if d.firstCase == nil || len(d.firstCase.Signals) == 0 {
+		return ""
+	}
+	switch s := d.firstCase.Signals[len(d.firstCase.Signals)-1]; s.Type {
+	case "report.public":
+		return "a public report"
+	case "report.researcher":
+		return "a researcher's report"
+	default:
+		return "a signal from “" + short(s.Source) + "”"
+	}
+}
+
+// Summary says how the incident began and where its corrections, evals and restoration stand.
+func (d *incidentData) Summary(now time.Time) string {
+	text := "This incident"
+	if len(d.Subject.Models) > 0 {
+		text += " on " + few(d.Subject.Models)
+	}
+	if origin := d.describeOrigin(); origin != "" {
+		text += " began with " + origin + " at " + clock(d.beganAt(), now) + ". "
+	} else {
+		text += " was opened at " + clock(d.OpenedAt, now) + ". "
+	}
+	text += d.summarizeCorrections()
+	if len(d.evals) > 0 {
+		text += fmt.Sprintf(" The fix has passed %d of %s.", d.countPassedEvals(), plural(len(d.evals), "eval"))
+	}
+	if r := d.restoration; r != nil {
+		text += " Restoration " + r.ID + " is " + r.State + "."
+	}
+	return text
+}
+
+func (d *incidentData) summarizeCorrections() string {
+	active, verified := 0, 0
+	for _, c := range d.Corrections {
+		if c.Status.Active() {
+			active++
+		}
+	}
+	for _, c := range d.CorrectionRows() {
+		if p := c.Verified; p != nil && p.State == "effective" && p.Warning == "" && c.Effect.Enforcing == c.Effect.Desired {
+			verified++
+		}
+	}
+	text := "It has " + plural(active, "active correction")
+	switch {
+	case active == 0:
+		text = "No correction is active"
+	case active > maxIncidentCorrections: // not all of them were read
+	case verified == active:
+		text += ", verified by probes"
+	default:
+		text += fmt.Sprintf(", of which probes have verified %d", verified)
+	}
+	if ended := len(d.Corrections) - len(d.Unended()); ended > 0 {
+		text += ". " + plural(ended, "correction") + " ended"
+	}
+	return text + "."
+}
+
+// readImpact sets the chart and the figures. Without traffic data, the figures say so and the page still works.
+func (d *incidentData) readImpact(v *visit) {
+	refused := incidentFigure{Label: "Requests refused", Note: "No traffic data"}
+	modified := incidentFigure{Label: "Requests modified", Note: "No traffic data"}
+	if t := d.readTraffic(v); t != nil {
+		d.Chart = newTrafficChart(t, d.loaded)
+		d.Chart.Height = 152
+		d.Chart.Title += " on " + cmp.Or(few(d.Subject.Models), "all models")
+		since := timex.Later(d.beganAt(), t.Since)
+		d.MissingTraffic = slices.DeleteFunc(slices.Clone(t.Missing), func(m api.MissingRecord) bool { return !m.Until.IsZero() && m.Until.Before(since) })
+		total := countOutcomesSince(t, since, order.Outcomes...)
+		set := func(f *incidentFigure, outcomes ...string) {
+			n := countOutcomesSince(t, since, outcomes...)
+			switch {
+			case total == 0:
+				f.Note = "No requests recorded"
+			case len(d.MissingTraffic) > 0:
+				f.Value, f.Note = number(n)+"+", "Incomplete data"
+			default:
+				f.Value, f.Note = number(n), capital(percent(float64(n)/float64(total)))+" since "+clock(since, v.Now())
+			}
+		}
+		set(&refused, order.OutcomeRefused, order.OutcomeCut)
+		set(&modified, order.OutcomeChanged, order.OutcomeFallback)
+	}
+	d.Figures = []incidentFigure{d.measureContainment(), refused, modified, d.countFilterMatches(v.Now())}
+}
+
+// readTraffic returns the traffic of the incident's models until it was closed; nil if that is not available.
+func (d *incidentData) readTraffic(v *visit) *api.Traffic {
+	since := timex.Later(d.beganAt().Add(-impactLeadIn), v.Now().Add(-impactPeriod))
+	closed := !d.ClosedAt.IsZero()
+	if closed && d.ClosedAt.Before(since) {
+		return nil
+	}
+	q := url.Values{"since": {since.UTC().Format(time.RFC3339)}}
+	if model := only(d.Subject.Models); model != "" {
+		q.Set("model", model)
+	}
+	t, err := get[*api.Traffic](v, "/traffic?"+q.Encode())
+	if err != nil || t.Slots() == 0 {
+		return nil
+	}
+	if len(d.Subject.Models) > 1 {
+		t.Models = slices.DeleteFunc(t.Models, func(m order.ModelTraffic) bool { return !slices.Contains(d.Subject.Models, m.Model) })
+	}
+	if slot := time.Duration(t.Slot) * time.Second; closed && d.ClosedAt.Before(t.Until) {
+		t.Until = timex.Later(d.ClosedAt, t.Since).Truncate(slot).Add(slot)
+		for i := range t.Models {
+			for _, outcome := range order.Outcomes {
+				counts := t.Models[i].Of(outcome)
+				*counts = (*counts)[:min(len(*counts), t.Slots())]
+			}
+		}
+	}
+	return t
+}
+
+// countOutcomesSince counts the requests with one of the outcomes, from the slot that contains since.
+func countOutcomesSince(t *api.Traffic, since time.Time, outcomes ...string) (total int64) {
+	skipped := int(since.Sub(t.Since).Seconds()) / t.Slot
+	for i := range t.Models {
+		for _, outcome := range outcomes {
+			counts := *t.Models[i].Of(outcome)
+			for _, n := range counts[min(skipped, len(counts)):] {
+				total += n
+			}
+		}
+	}
+	return total
+}
+
+func (d *incidentData) measureContainment() incidentFigure {
+	f := incidentFigure{Label: "Time to contain", Note: "Not contained yet"}
+	if !d.Status.Contained() {
+		return f
+	}
+	f.Note = "Not recorded"
+	for _, t := range d.Times {
+		if at := t.Last().Value; t.Name == "contained_at" && !at.IsZero() {
+			f.Value, f.Note = words.Span(at.Sub(d.beganAt())), "From the first signal"
+			if d.FirstSignal.IsZero() {
+				f.Note = "From opening"
+			}
+		}
+	}
+	return f
+}
+
+func (d *incidentData) countFilterMatches(now time.Time) incidentFigure {
+	f := incidentFigure{Label: "Filter matches", Note: "No filter applied"}
+	var matches int64
+	var last time.Time
+	partial := len(d.loaded) < len(d.Corrections)
+	for _, c := range d.loaded {
+		if c.Params.Filter == nil {
+			continue
+		}
+		partial = partial || c.Hits == nil || c.Hits.Partial || c.Hits.Unheard > 0
+		if c.Hits != nil {
+			matches, last = matches+c.Hits.Calls, timex.Later(last, c.Hits.Last)
+			f.Value, f.Note = number(matches), "No match yet"
+		}
+	}
+	if partial {
+		f.Note = "Incomplete data"
+	} else if matches > 0 {
+		f.Note = "Last match at " + clock(last, now)
+	}
+	return f
+}

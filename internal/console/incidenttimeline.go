@@ -1,0 +1,141 @@
+package console
+
+import (
+	"cmp"
+	"fmt"
+	"html/template"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+)
+
+const (
+	timelineShown   = 40       // events on a page
+	timelineScanned = 200      // entries of the audit log that a page searches for key events
+	timelineBytes   = 25 << 10 // text on a page, unless its only event is longer
+)
+
+// eventStyle is how the timeline draws an event.
+type eventStyle struct {
+	Icon, Tone string
+	AuditOnly  bool // it is not a key event
+}
+
+var (
+	auditStyle   = eventStyle{Icon: "dot", AuditOnly: true}
+	failureStyle = eventStyle{Icon: "alert", Tone: "bad"}
+)
+
+// eventStyles holds the styles by an entry's type, or else by the part before its dot. Entries that
+// are not listed only appear in the full audit log.
+var eventStyles = map[string]eventStyle{
+	"incident": {Icon: "note"}, "incident.opened": failureStyle, "incident.reopened": failureStyle,
+	"incident.status": {Icon: "shield", Tone: "info"}, "incident.closed": {Icon: "check"}, "incident.role": {Icon: "users"},
+
+	"signal.received": {Icon: "inbox"}, "triage": {Icon: "inbox"}, "appeal": {Icon: "inbox"}, "trigger": {Icon: "bolt", Tone: "warn"},
+
+	"correction": {Icon: "ban", Tone: "info"}, "correction.ratified": {Icon: "approve"}, "correction.lifted": {Icon: "undo"},
+	"correction.expired": {Icon: "clock"}, "correction.reached": auditStyle, "correction.linked": auditStyle,
+	"emergency": {Icon: "stop", Tone: "bad"}, "state.restored": {Icon: "undo"}, "custody": {Icon: "lock"},
+
+	"approval": {Icon: "approve"}, "approval.carried": auditStyle, "approval.failed": failureStyle, "approval.lapsed": failureStyle,
+	"authority.glass_broken": failureStyle, "authority.overdue": failureStyle, "review": {Icon: "approve"}, "review.overdue": failureStyle,
+
+	"decision": {Icon: "change"}, "decision.compared": auditStyle, "decision.overdue": failureStyle,
+	"run": {Icon: "book"}, "run.step_failed": failureStyle, "run.alarmed": failureStyle, "drill.injected": {Icon: "target"},
+
+	"notice.released": {Icon: "mail"}, "notice.withdrawn": {Icon: "mail"}, "notice.bounced": failureStyle, "evidence.missed": failureStyle,
+
+	"evaluation": {Icon: "flask"}, "evaluation.requested": auditStyle, "evaluation.started": auditStyle,
+
+	"restoration": {Icon: "undo", Tone: "info"}, "restoration.baseline": auditStyle, "restoration.soaked": auditStyle, "restoration.agreed": auditStyle,
+	"restoration.breached": failureStyle, "restoration.tightened": failureStyle, "restoration.done": {Icon: "check", Tone: "ok"},
+
+	"after_action.completed": {Icon: "file"},
+}
+
+// timelineEvent is a row of an incident's timeline.
+type timelineEvent struct {
+	api.TimelineEntry
+	eventStyle
+	Link, Path string // a link that follows the text
+	Reason     string
+}
+
+// ByOperator reports whether someone other than the control plane caused the event.
+func (e *timelineEvent) ByOperator() bool { return e.Actor != "" && e.Actor != "control" }
+
+// incidentTimeline is a page of an incident's timeline.
+type incidentTimeline struct {
+	Full   bool             // it shows the full audit log
+	Events []*timelineEvent // newest first
+	Before *uint64          // leads to the next page
+}
+
+func (d *incidentData) readTimeline(v *visit) error {
+	t, q := &d.Timeline, v.r.URL.Query()
+	before, limit := uint64(1<<63), timelineScanned
+	if n, err := strconv.ParseUint(q.Get("before"), 10, 63); err == nil {
+		before = n
+	}
+	if t.Full = q.Get("log") == "full"; t.Full {
+		limit = timelineShown
+	}
+	log, err := get[api.TimelinePage](v, fmt.Sprintf("/incidents/%s/timeline?limit=%d&before=%d", url.PathEscape(d.ID), limit, before))
+	if err != nil {
+		return err
+	}
+	t.Before = log.Before
+	// Pages follow the order of the audit log, in which a backdated note comes later than on the timeline.
+	slices.SortFunc(log.Entries, func(a, b api.TimelineEntry) int { return cmp.Compare(b.Seq, a.Seq) })
+	size := 0
+	for _, entry := range log.Entries {
+		e := d.describeEvent(entry)
+		if e.AuditOnly && !t.Full {
+			continue
+		}
+		if size += len(template.HTMLEscapeString(e.Text)); len(t.Events) == timelineShown || size > timelineBytes && len(t.Events) > 0 {
+			t.Before = new(entry.Seq + 1)
+			break
+		}
+		t.Events = append(t.Events, e)
+	}
+	if origin := d.describeOrigin(); origin != "" && t.Before == nil {
+		t.Events = append(t.Events, &timelineEvent{
+			TimelineEntry: api.TimelineEntry{At: d.firstCase.OpenedAt, Text: origin + " opened"}, eventStyle: eventStyles["triage"],
+			Link: "triage case " + d.firstCase.ID, Path: "/triage/" + d.firstCase.ID,
+		})
+	}
+	slices.SortStableFunc(t.Events, func(a, b *timelineEvent) int { return b.When().Compare(a.When()) })
+	return nil
+}
+
+// describeEvent styles an entry. Among key events, a correction is named by its title; the full audit
+// log keeps the exact text.
+func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
+	family, _, _ := strings.Cut(entry.Type, ".")
+	e := &timelineEvent{TimelineEntry: entry, eventStyle: cmp.Or(eventStyles[entry.Type], eventStyles[family], auditStyle)}
+	// An entry does not carry its verdict as data, so all verdicts are key events once a correction fails its probes.
+	failing := func(c api.IncidentCorrection) bool {
+		return !slices.Contains([]string{"", "effective", "unknown"}, c.Verified)
+	}
+	if family == "probe" && slices.ContainsFunc(d.Corrections, failing) {
+		e.eventStyle = eventStyle{Icon: "target"}
+	}
+	verb := map[string]string{"correction.created": "applied", "correction.ratified": "confirmed", "correction.lifted": "lifted"}[entry.Type]
+	if verb == "" || d.Timeline.Full {
+		return e
+	}
+	for _, c := range d.loaded {
+		if i := slices.IndexFunc(c.History, func(h api.Change) bool { return h.Entry == entry.Seq }); i >= 0 {
+			e.Text, e.Link, e.Path = verb+" "+c.ID+":", c.Title(), "/corrections/"+c.ID
+			if reason := c.History[i].Reason; reason != d.Title {
+				e.Reason = reason
+			}
+		}
+	}
+	return e
+}
