@@ -59,19 +59,15 @@ func (v *window) send(method, path string, form neturl.Values, header ...string)
 
 var hidden = regexp.MustCompile(`<input type="hidden" name="([a-z0-9]+)" value="([^"]*)">`)
 
-// form returns the fields of the stop page for a model, with the broadest proposal chosen.
+// form returns the fields of the stop page for a model, without a fallback.
 func (v *window) form(model string) neturl.Values {
 	v.in.t.Helper()
-	_, _, text := v.send("GET", "/stop?model="+model, nil)
-	f := neturl.Values{"reason": {"wrong doses"}, "threat": {"unknown"}}
+	_, _, text := v.send("GET", "/stop?do=stop&stop_fallback=none&model="+model, nil)
+	f := neturl.Values{"reason": {"wrong doses"}, "do": {"stop"}, "model": {model}, "stop_fallback": {"none"}, "apply": {"1"}}
 	for _, m := range hidden.FindAllStringSubmatch(text, -1) {
 		f.Add(m[1], m[2])
-		if rank, ok := strings.CutPrefix(m[1], "seen"); ok {
-			f.Set("do", rank)
-			f.Set("fallback"+rank, "none")
-		}
 	}
-	if f.Get("do") == "" {
+	if f.Get("digest") == "" {
 		v.in.t.Fatalf("there is nothing to confirm: %.500s", text)
 	}
 	return f
@@ -105,7 +101,7 @@ func TestTheConsoleObeysNobodyElse(t *testing.T) {
 		other[name] = values
 	}
 	other["model"] = []string{"sim-large", "sim-small"} // more than was shown
-	if status, at, text := me.send("POST", "/stop", other); at != "" || !strings.Contains(text, "has changed since its reach was counted") {
+	if status, at, text := me.send("POST", "/stop", other); at != "" || !strings.Contains(text, "has changed since its preview") {
 		t.Errorf("a form for more than was shown: %d %s", status, at)
 	}
 	serves("after a form for more than was shown")
@@ -134,7 +130,7 @@ func TestTheConsoleObeysNobodyElse(t *testing.T) {
 	form = again.form("sim-large")
 	_, first, _ := again.send("POST", "/stop", form)
 	_, second, _ := again.send("POST", "/stop", form) // a double click, or the browser's Back
-	if first != "/corrections/c-1" || second != first {
+	if first != "/corrections/c-1?applied=c-1" || second != first {
 		t.Errorf("the same form, twice, makes %s and %s", first, second)
 	}
 	in.expect("after the confirmation", 503, in.d.CallerKey, "sim-large")

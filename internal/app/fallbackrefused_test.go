@@ -35,9 +35,9 @@ func TestAFallbackThatAnotherCorrectionRefusesIsNamed(t *testing.T) {
 			page := func(path string) string { return textOf(desk.opens(path).main()) }
 
 			check("the preview", in.printed("stop", "sim-large", "--preview"), "sim-small first", tc.dependant)
-			check("the console's preview", page("/stop?model=sim-large"), "sim-small first", tc.dependant)
+			check("the console's preview", page("/stop?do=stop&model=sim-large"), "sim-small first", tc.dependant)
 			check("the preview's line", in.printed("stop", "sim-large", "--preview"), "sim-small instead", tc.any)
-			if got := page("/stop?model=sim-large"); !strings.Contains(got, "answers of sim-small, unless refused") {
+			if got := page("/stop?do=stop&model=sim-large"); !strings.Contains(got, "get sim-small instead, but") {
 				t.Errorf("the choice of the fallback: %.3000s", got)
 			}
 			in.post("/decisions", `{"question":"Do we stop it?","within":"1h","options":[{"title":"stop it","apply":[{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}]}]}`)

@@ -31,33 +31,21 @@ func (in *installation) misusedKey() string {
 	return secret
 }
 
-// preselected returns the text of the proposal that the page has chosen.
-func (v *visitor) preselected() string {
-	v.t.Helper()
-	for _, n := range elements(v.main(), "input") {
-		if attr(n, "name") == "rung" && has(n, "checked") {
-			return textOf(elements(n.Parent, "b")[0])
-		}
-	}
-	v.t.Fatalf("%s has chosen no proposal", v.at)
-	return ""
-}
-
 func TestEveryWayFromAnAlertBlocksTheKeyOnAllModels(t *testing.T) {
 	t.Parallel()
-	const block = "Block key k-2 of org initech"
+	const block = "Block API key k-2 of initech"
 	in := install(t)
 	in.misusedKey()
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"rate","params":{"metric":"requests","limit":20,"window":"1m","per":"key"},"scope":{"keys":["k-2"]},"incident":"i-1","reason":"for now"}`, nil)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	for _, way := range [][2]string{{"/triage/t-1", "Restrict…"}, {"/incidents/i-1", "Restrict…"}} {
-		v.opens(way[0]).reads("c-1").follows(way[1]).reads("c-1", "--incident i-1")
-		if got := v.preselected(); got != block {
-			t.Errorf("from %s, %q is chosen", way[0], got)
+	for _, page := range []string{"/stop?case=t-1", "/corrections/new?incident=i-1"} {
+		v.opens(page).reads("c-1").presses("Fill in suggestion 1").reads("can still use other models")
+		if got := v.opens(page).presses("Fill in suggestion 2").reads("--incident i-1").findApplyLabel(); got != block {
+			t.Errorf("from %s, %q is suggested", page, got)
 		}
 	}
-	for _, page := range []string{"/stop?model=sim-large&key=k-2", "/stop?model=sim-large&key=k-2&incident=i-1&rung=1"} {
-		if got := v.opens(page).preselected(); !strings.Contains(got, "sim-large") {
+	for _, page := range []string{"/stop?model=sim-large&key=k-2&do=block", "/stop?model=sim-large&key=k-2&incident=i-1&rung=1"} {
+		if got := v.opens(page).findApplyLabel(); !strings.Contains(got, "sim-large") {
 			t.Errorf("%s asks for one model, and %q is chosen", page, got)
 		}
 	}
@@ -111,10 +99,10 @@ func TestACaseIsNotAnsweredByTakingUnusedTools(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"misuse","source":"monitor","title":"odd answers","subject":{"models":["sim-large"],"orgs":["initech"]}}`, nil)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
 	const page = "/stop?case=t-1&threat=tool_misuse&model=sim-large&org=initech"
-	if got := v.opens(page + "&rung=1").preselected(); !strings.Contains(got, "Disable code execution") {
+	if got := v.opens(page + "&rung=1").findApplyLabel(); !strings.Contains(got, "Disable feature code_execution") {
 		t.Errorf("the first proposal is %q", got)
 	}
-	if got := v.opens(page).preselected(); strings.Contains(got, "Disable") {
+	if got := v.opens(page).findApplyLabel(); strings.Contains(got, "Disable") {
 		t.Errorf("%q is chosen, which reaches no call", got)
 	}
 }
@@ -125,7 +113,7 @@ func TestTheConsoleStopsWithAPublicReasonAndShowsTheFallback(t *testing.T) {
 	in.team(func(*plan.Plan) {}, map[string]string{})
 	secret := in.key(`{"org":"globex"}`)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.opens("/stop?model=sim-large").presses("Stop model sim-large for everybody", "reason", "wrong doses", "public_reason", "under maintenance")
+	v.opens("/stop?do=stop&model=sim-large").presses("Stop sim-large", "reason", "wrong doses", "public_reason", "under maintenance")
 	v.reads("under maintenance", "c-2", "globex").follows("c-2").reads("made with c-1")
 	in.expect("a call of the dependent system", 200, secret, "sim-large")
 	v.opens("/corrections/c-2").reads("First call sent to the fallback").misses("No call was")

@@ -2,6 +2,7 @@ package app
 
 import (
 	"slices"
+	"strconv"
 	"testing"
 
 	"andon/api"
@@ -23,13 +24,14 @@ func TestConsoleAndCommandLineWarnAlike(t *testing.T) {
 
 	var list api.ProposalList
 	in.command(in.a.OperatorToken, "POST", "/proposals", `{"threat":"unknown","scope":{"models":["sim-small"]}}`, &list)
-	v := in.colleague("desk-1", "commander").opens("/stop?model=sim-small&threat=unknown").reads(refused, "unless they fall back")
+	v := in.colleague("desk-1", "commander").opens("/stop?model=sim-small&do=stop").reads(refused, "unless they fall back")
 	for _, p := range list.Proposals {
 		var alone api.Preview
 		in.command(in.a.OperatorToken, "POST", "/corrections/preview", string(core.Body(p.Correction)), &alone)
 		if !slices.Equal(alone.Warnings, p.Preview.Warnings) {
 			t.Errorf("%s:\npreview  %v\nproposal %v", p.Title, alone.Warnings, p.Preview.Warnings)
 		}
+		v.opens("/stop?model=sim-small&threat=unknown&rung=" + strconv.Itoa(p.Rank))
 		for _, w := range alone.Warnings {
 			v.reads(w.Detail)
 		}

@@ -45,7 +45,6 @@ func (s *site) more() template.FuncMap {
 		"hypotheses": func() []string { return []string{"open", "confirmed", "refuted", "set_aside"} },
 		"stopFor":    stopFor,
 		"nextOf":     nextOf,
-		"standsOut":  suggestions,
 		"impactOf":   newImpactView,
 		"entries":    func(p *page, all []api.TimelineEntry) entries { return entries{p, all} },
 		"first":      first,

@@ -28,23 +28,24 @@ func TestAListIsBlockedOnlyWithAKnownReach(t *testing.T) {
 		{"loading", api.Preview{Coverage: all, Requests: &none, Users: &none}, "not been loaded yet by gw-2.", false},
 		{"old", api.Preview{Coverage: all, Requests: &some}, "not been loaded yet by gw-2.", false},
 		{"unknown", api.Preview{Coverage: all, Requests: &some}, "not been loaded yet by gw-2.", false},
-		{"held", api.Preview{}, "No gateway has answered", false},
+		{"held", api.Preview{}, "no gateway responded", false},
 		{"held", api.Preview{Coverage: all, Users: &none}, "no recorded requests", false},
-		{"held", api.Preview{Coverage: all, Requests: &none, Users: &none, Undecided: &some}, "cannot tell", false},
-		{"held", api.Preview{Coverage: all, Requests: &none, Undecided: &none}, "refused 0 recorded requests", true},
-		{"held", api.Preview{Coverage: all, Requests: &some, Undecided: &some}, "at least 40 recorded requests", true},
-		{"held", api.Preview{Coverage: api.Coverage{Points: 2, Answered: 1}, Requests: &some}, "on 1 of 2 gateways", true},
+		{"held", api.Preview{Coverage: all, Requests: &none, Users: &none, Undecided: &some}, "40 requests could not be evaluated", false},
+		{"held", api.Preview{Coverage: all, Requests: &none, Undecided: &none}, "Affected 0", true},
+		{"held", api.Preview{Coverage: all, Requests: &some, Undecided: &some}, "Affected ≥ 40", true},
+		{"held", api.Preview{Coverage: api.Coverage{Points: 2, Answered: 1}, Requests: &some}, "only 1 of 2 gateways", true},
 	} {
-		a := answers{"/overview": api.Overview{}, "/lists/campaign": campaign(c.state), "/corrections/preview": c.preview}
+		a := stopPage()
+		a["/lists/campaign"], a["/corrections/preview"] = campaign(c.state), c.preview
 		const path = "/related/block?list=campaign&reason=spam&incident=i-1"
 		page := a.page(t, path)
 		says(t, page, c.says)
-		if on := strings.Contains(a.markup(t, path), `<button class="b cut">Block them`); on != c.known {
+		if on := strings.Contains(a.markup(t, path), `name="apply"`); on != c.known {
 			t.Errorf("%s: the button is on: %v", c.says, on)
 		}
 		if !c.known {
-			says(t, page, "would have refused not known", "andon block --list campaign --reason spam --incident i-1")
-			if strings.Contains(page, "0 ") {
+			says(t, page, "impact of the list is unknown", "andon block list=campaign --incident i-1 --reason spam")
+			if strings.Contains(page, "Affected 0") || strings.Contains(page, "Affected 40") {
 				t.Errorf("the page has a number: %s", page)
 			}
 		}

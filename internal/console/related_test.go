@@ -24,6 +24,7 @@ func TestThePageAboutRelatedCallers(t *testing.T) {
 	says(t, a.page(t, "/related?like=r-1"), "gateway has a record of request r-1")
 
 	requests, share := int64(40), 0.25
+	a = stopPage()
 	a["/lists/campaign"], a["/corrections/preview"] = api.List{Name: "campaign", Dimension: "users", Entries: 12}, api.Preview{Requests: &requests, ShareOfTraffic: &share, Users: &requests}
-	says(t, a.page(t, "/related/block?list=campaign&org=acme"), "campaign: 12 entries of users", "40 recorded requests, 25", "Block them", "andon block --list campaign org=acme --preview")
+	says(t, a.page(t, "/related/block?list=campaign&org=acme"), "campaign has 12 entries (users)", "Affected 40 Of all traffic 25%", "Block callers of acme on list campaign", "andon block org=acme list=campaign")
 }

@@ -25,8 +25,8 @@ func routes() map[string]func(*visit) error {
 		"POST /notices/{id}":        postNoticeAct,
 		"GET /related":              (*visit).related,
 		"POST /related":             postRelated,
-		"GET /related/block":        listBlock,
-		"POST /related/block":       postListBlock,
+		"GET /related/block":        showNewCorrection,
+		"POST /related/block":       showNewCorrection,
 
 		// Restorations, evals and postmortems
 		"GET /incidents/{id}/review":                    reviewPage,
@@ -42,8 +42,10 @@ func routes() map[string]func(*visit) error {
 		"POST /restorations/{id}":                       postRestoration,
 
 		// New correction
-		"GET /stop":  (*visit).stop,
-		"POST /stop": postStop,
+		"GET /corrections/new":  showNewCorrection,
+		"POST /corrections/new": postNewCorrection,
+		"GET /stop":             showNewCorrection,
+		"POST /stop":            postNewCorrection,
 
 		// Corrections and approvals
 		"GET /corrections":              (*visit).corrections,

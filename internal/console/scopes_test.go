@@ -12,19 +12,20 @@ import (
 
 func stopPage() answers {
 	return answers{"/overview": silentFleet(), "/proposals/threats": api.ThreatList{}, "/authority/ask": api.AuthorityAnswer{}, "/signals/s-1": api.Signal{},
+		"/models": api.ModelList{}, "/corrections/preview": api.Preview{},
 		"/proposals": `{"proposals":[{"rank":1,"correction":{"kind":"access","params":{"mode":"block"},"scope":{"keys":["k-7"]}}}]}`}
 }
 
 func TestWhatIsProposedForACaseCoversEachSignal(t *testing.T) {
 	one := func(s string) []string { return []string{s} }
 	for want, first := range map[string]incident.Subject{
-		"account_misuse key=k-5 key=k-4 --apply":   {Keys: one("k-5"), Orgs: one("acme")},
-		"account_misuse key=k-2 key=k-4 --apply":   {Keys: one("k-2"), Users: one("bob"), Orgs: one("acme")},
-		"make one for each: key k-4 user bob What": {Users: one("bob")},
+		"block key=k-5,k-4 --reason":              {Keys: one("k-5"), Orgs: one("acme")},
+		"block key=k-2,k-4 --reason":              {Keys: one("k-2"), Users: one("bob"), Orgs: one("acme")},
+		"a correction for each: key k-4 user bob": {Users: one("bob")},
 	} {
 		a := stopPage()
 		a["/cases/t-4"] = api.TriageCase{ID: "t-4", Signals: []api.Signal{{ID: "s-1", Subject: incident.Subject{Keys: one("k-4")}}, {Subject: first}}}
-		says(t, a.page(t, "/stop?case=t-4"), want)
+		says(t, a.page(t, "/stop?case=t-4&do=block"), want)
 	}
 	row := api.IncidentRow{ID: "i-1", Subject: incident.Subject{Keys: one("k-4"), Orgs: one("acme")}, Scopes: []incident.Subject{{Keys: one("k-4")}, {Orgs: one("acme")}}}
 	if got := stopFor(row); strings.Contains(got, "acme") {
@@ -38,7 +39,7 @@ func TestWhatIsProposedForACaseCoversEachSignal(t *testing.T) {
 func TestABlockOfAUserAndAKeyNeedsBoth(t *testing.T) {
 	var p api.Proposal
 	p.Correction = correction.Correction{Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{"acme"}, Users: []string{"bob"}, Keys: []string{"k-2", "k-4"}}}
-	says(t, actionText(&p), "user bob with key k-2 or k-4 of org acme")
+	says(t, (&correctionSummary{NewCorrection: api.NewCorrectionFrom(p.Correction), Preview: &api.Preview{}}).Label(), "user bob with API keys k-2 and k-4 of acme")
 }
 
 func TestThePageToStopDoesNotRepeatASecret(t *testing.T) {

@@ -20,8 +20,8 @@ func TestPagesShowTheWarningsOfCorrections(t *testing.T) {
 }
 
 func TestThePageToStopSaysThatABlockCoversEveryModel(t *testing.T) {
-	says(t, stopPage().page(t, "/stop?key=k-7&model=sim-large"), "covers every model")
-	if page := stopPage().page(t, "/stop?key=k-7"); strings.Contains(page, "covers every model") {
+	says(t, stopPage().page(t, "/stop?key=k-7&model=sim-large&rung=1"), "covers every model")
+	if page := stopPage().page(t, "/stop?key=k-7&model=sim-large&do=block"); strings.Contains(page, "covers every model") {
 		t.Error(page)
 	}
 }

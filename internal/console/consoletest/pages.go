@@ -42,7 +42,9 @@ var Pages = []Page{
 	{"after-actions", "/after-actions"},
 
 	// New correction
-	{"stop-empty", "/stop"},
+	{"correction-new", "/corrections/new"},
+	{"correction-new-limit", "/corrections/new?do=limit&limit=40&model={model}&org={org}&incident={incident}"},
+	{"correction-new-stop", "/corrections/new?do=stop&model={model}"},
 	{"stop-model", "/stop?model={model}&org={org}"},
 	{"stop-case", "/stop?case={case}"},
 

@@ -1,0 +1,287 @@
+package console
+
+import (
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"andon/api"
+	"andon/api/client"
+	"andon/correction"
+	"andon/internal/domain/monitoring/incident"
+)
+
+// waitForGateways is how long a change waits for gateways, so that the next page can say where it is enforced.
+const waitForGateways = "2s"
+
+// newCorrectionPage is the New correction page.
+type newCorrectionPage struct {
+	correctionForm
+	Summary  *correctionSummary // nil until the form is complete and valid
+	Rejected string             // why the submitted form was not applied
+	Notice   string
+	Ask      *whomToAsk
+
+	Incident *api.Incident
+	Case     *api.TriageCase
+	Signal   api.Signal         // the newest of the case
+	subjects []incident.Subject // together they cover the signals of the case or the incident
+
+	Suggestions   []api.Proposal
+	NoSuggestions string // why there are none
+	models        []api.Model
+	threats       api.ThreatList
+}
+
+func showNewCorrection(v *visit) error {
+	q := v.r.URL.Query()
+	if v.r.URL.Path == "/related/block" && q.Get("list") != "" {
+		q.Set("do", "block")
+	}
+	d := &newCorrectionPage{correctionForm: parseCorrectionLink(q)}
+	if err := d.readContext(v); err != nil {
+		return err
+	}
+	if err := d.prefill(v); err != nil {
+		return err
+	}
+	d.hideSecrets(v)
+	return d.show(v)
+}
+
+// postNewCorrection applies the form if its final button was pressed, and otherwise shows it with a new preview.
+func postNewCorrection(v *visit) error {
+	if err := v.r.ParseForm(); err != nil {
+		return problem("invalid_field", "The form could not be read. Go back and submit it again.")
+	}
+	d := &newCorrectionPage{correctionForm: correctionForm{Values: v.r.PostForm}}
+	for name, values := range d.Values {
+		if correctionFieldsByName[name].Several {
+			d.Set(name, strings.Join(values, ", "))
+		}
+	}
+	if err := d.readContext(v); err != nil {
+		return err
+	}
+	d.hideSecrets(v)
+	if !d.Has("apply") || d.Has("preview") {
+		return d.show(v)
+	}
+	made, err := d.apply(v)
+	if p := correctable(err); p != nil {
+		d.Rejected = "Nothing was applied. " + explained(p)
+		d.Del("once")
+		return d.show(v)
+	} else if err != nil {
+		return err
+	}
+	if d.Case != nil {
+		d.noteOnCase(v, &made)
+	}
+	if d.Incident != nil {
+		return v.goTo("/incidents/" + url.PathEscape(d.Incident.ID) + "?applied=" + made.ID)
+	}
+	return v.goTo("/corrections/" + made.ID + "?applied=" + made.ID)
+}
+
+// apply creates the correction if it is the one that was previewed.
+func (d *newCorrectionPage) apply(v *visit) (made api.Correction, err error) {
+	n, ok := d.buildRequest()
+	if !ok {
+		return made, problem("invalid_field", cmp.Or(d.Wrong, d.Missing))
+	}
+	digest, err := d.digestRequest(n)
+	switch {
+	case err != nil || digest != d.Get("digest") || d.Get("once") == "":
+		return made, problem("invalid_field", "The form has changed since its preview. Check the new preview, then confirm.")
+	case n.Reason == "":
+		d.wrongField = "reason"
+		return made, problem("invalid_field", "Enter a reason for the audit log.")
+	}
+	err = v.client().Do(v.r.Context(), http.MethodPost, "/corrections?wait="+waitForGateways, client.Once(d.Get("once")+digest), n, &made)
+	return made, err
+}
+
+// noteOnCase records the correction on the case, which ends its alert. The correction is active even if this fails.
+func (d *newCorrectionPage) noteOnCase(v *visit, made *api.Correction) {
+	note := api.TriageAssessment{Text: made.Title() + " (" + made.ID + "): " + made.Reason}
+	if _, err := post[api.TriageCase](v, "/cases/"+url.PathEscape(d.Case.ID)+"/assess", note); err != nil {
+		v.Log.Info("could not record a correction on its case", "case", d.Case.ID, "correction", made.ID, "error", err)
+	}
+}
+
+func (d *newCorrectionPage) show(v *visit) error {
+	me, err := get[*api.Operator](v, "/whoami")
+	if err != nil {
+		return err
+	}
+	if reader := (page{Me: me}); !reader.Acts() {
+		d.Ask = whoMay(v, []string{"responder", "commander"})
+	}
+	models, err := get[api.ModelList](v, "/models")
+	if err != nil {
+		return err
+	}
+	d.models = models.Models
+	if d.threats, err = get[api.ThreatList](v, "/proposals/threats"); err != nil {
+		return err
+	}
+	for _, values := range d.Values { // JSON cannot carry anything else.
+		for i := range values {
+			values[i] = strings.ToValidUTF8(values[i], "\uFFFD")
+		}
+	}
+	d.Set("once", cmp.Or(d.Get("once"), rand.Text()))
+	if d.read("duration") != "" && d.read("for") == "" {
+		d.Set("for", "custom")
+	}
+	if err := d.readSuggestions(v); err != nil {
+		return err
+	}
+	err = d.preview(v)
+	if p, ok := errors.AsType[*client.Problem](err); ok && p.Status != http.StatusUnauthorized {
+		d.Wrong = explained(p)
+	} else if err != nil {
+		return err
+	}
+	return v.show("correction-new", "corrections", "New correction", d)
+}
+
+// preview sets Summary if the form is complete and valid.
+func (d *newCorrectionPage) preview(v *visit) (err error) {
+	n, ok := d.buildRequest()
+	if !ok {
+		return nil
+	}
+	s := &correctionSummary{NewCorrection: n, now: v.Now()}
+	if s.Lists, s.Lacking, err = readLists(v, n.Scope.Lists); err != nil {
+		return err
+	}
+	n.Reason = cmp.Or(n.Reason, "preview")
+	if s.Preview, err = post[*api.Preview](v, "/corrections/preview", n); err != nil {
+		return err
+	}
+	for _, named := range s.Preview.Named { // "previous" could mean another version by the time of the click.
+		if named.Name == n.Params.Pin && named.Version != "" {
+			s.Params.Pin = named.Version
+			d.Set("pin", named.Version)
+		}
+	}
+	switch trial := s.Preview.Command; {
+	case trial != nil && trial.Problem != nil:
+		s.Refusal = sentence(trial.Problem.Detail)
+		if d.Ask == nil {
+			d.Ask = whoMay(v, lackedRoles(trial.Problem))
+		}
+	case len(s.Lacking) > 0 || len(s.Lists) > 0 && d.Get("do") == "block" && !s.Preview.Known(s.Preview.Requests):
+		s.Refusal = "The impact of the list is unknown. Preview again, or use the terminal command to apply the correction anyway."
+	}
+	question := api.AuthorityQuestion{Act: "loosen", Kind: string(n.Kind), Level: n.Params.Level, Share: newImpactView(s.Preview).ShareInScope()}
+	if s.Lift, err = post[api.AuthorityAnswer](v, "/authority/ask", question); err != nil {
+		return err
+	}
+	s.Digest, err = d.digestRequest(s.NewCorrection)
+	d.Summary = s
+	return err
+}
+
+func (d *newCorrectionPage) exercise() bool {
+	return d.Incident != nil && d.Incident.Kind == incident.Exercise
+}
+
+// Actions returns the nine actions.
+func (*newCorrectionPage) Actions() []correctionAction { return correctionActions }
+
+// Groups returns the fields that all actions have.
+func (*newCorrectionPage) Groups() correctionFieldGroups { return correctionFields }
+
+// Durations returns the presets, and "Custom" while a custom duration is in use.
+func (d *newCorrectionPage) Durations() []choice {
+	if d.read("duration") != "" || d.read("for") == "custom" {
+		return append(slices.Clip(correctionDurations), choice{"custom", "Custom"})
+	}
+	return correctionDurations
+}
+
+// ActiveCorrections returns the first active corrections of the incident.
+func (d *newCorrectionPage) ActiveCorrections() (active []api.IncidentCorrection) {
+	for _, c := range d.Incident.Corrections {
+		if c.Status.Active() && len(active) < listed {
+			active = append(active, c)
+		}
+	}
+	return active
+}
+
+// LastTriage returns what an operator last did about the case, or nil.
+func (d *newCorrectionPage) LastTriage() *api.TimelineEntry {
+	for _, e := range slices.Backward(d.Case.Entries) {
+		if d.Case.Status != incident.CaseNew && strings.HasPrefix(e.Type, "triage.") {
+			return &e
+		}
+	}
+	return nil
+}
+
+// maxModelChoices keeps the page small. With more models, their names are typed.
+const maxModelChoices = 60
+
+// Fill returns the fields with their values, and with the options that depend on the installation.
+func (d *newCorrectionPage) Fill(fields []correctionField) (filled []correctionField) {
+	for _, x := range fields {
+		x.Value, x.Invalid, x.Options = cmp.Or(d.Get(x.Name), x.defaultValue()), x.Name == d.wrongField, slices.Clone(x.Options)
+		d.addOptions(&x)
+		if x.Options != nil {
+			x.offer(x.Value) // Otherwise the browser would send the first option instead.
+		}
+		filled = append(filled, x)
+	}
+	return filled
+}
+
+func (d *newCorrectionPage) addOptions(x *correctionField) {
+	switch x.Name {
+	case "model", "block_fallback", "allow_fallback", "filter_fallback", "stop_fallback":
+		if len(d.models) == 0 || len(d.models) > maxModelChoices {
+			x.Placeholder, x.Options = x.Options[0].Says, nil
+			return
+		}
+		for _, m := range d.models {
+			x.offer(m.Name)
+		}
+	case "pin":
+		for _, m := range d.models {
+			if m.Name == d.read("model") && m.Version != "" {
+				x.Help = "The default version is " + m.Version + "."
+				x.offer(slices.Sorted(maps.Values(m.Versions))...)
+			}
+		}
+	case "window":
+		if d.read("metric") == "concurrent" {
+			x.Options = []choice{{x.Value, "At any time"}}
+		}
+	case "feature":
+		x.Options = append(x.Options, listFeatureChoices()...)
+	case "use":
+		for _, node := range correction.Taxonomy() {
+			x.offer(node.ID)
+		}
+	case "threat":
+		for _, threat := range d.threats.Threats {
+			x.Options = append(x.Options, choice{threat.Name, threat.Title})
+		}
+	}
+}
+
+func (x *correctionField) offer(values ...string) {
+	for _, value := range values {
+		if !offersValue(x.Options, value) {
+			x.Options = append(x.Options, choice{value, short(value)})
+		}
+	}
+}

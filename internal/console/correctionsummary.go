@@ -1,0 +1,178 @@
+package console
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/lib/words"
+)
+
+// correctionSummary describes a previewed request. It has no access to the form, so it can only say what will be sent.
+type correctionSummary struct {
+	api.NewCorrection
+	Digest  string
+	Preview *api.Preview
+	Lift    api.AuthorityAnswer
+	Lists   []api.List
+	Lacking []string // gateways that have not loaded the lists, and so cannot count their callers
+	Refusal string   // why the correction cannot be applied
+	now     time.Time
+}
+
+func (s *correctionSummary) asCorrection() *correction.Correction {
+	return &correction.Correction{Kind: s.Kind, Params: s.Params, Scope: s.Scope, Except: s.Except, Mode: s.Mode, Share: s.Share}
+}
+
+// Shadow reports whether the correction only counts requests.
+func (s *correctionSummary) Shadow() bool { return s.Mode == correction.Shadow }
+
+// Label names the action and its values.
+func (s *correctionSummary) Label() string {
+	return words.Capital(s.asCorrection().DescribeEffect(s.Preview.ListSize).Imperative)
+}
+
+// Duration returns "for 4 hours" or "until you lift it".
+func (s *correctionSummary) Duration() string {
+	switch d := time.Duration(s.For); {
+	case d == 0:
+		return "until you lift it"
+	case d%time.Hour == 0 && d <= 48*time.Hour:
+		return "for " + plural(int(d/time.Hour), "hour")
+	}
+	return "for " + s.For.String()
+}
+
+// Schedule says when the correction starts and ends.
+func (s *correctionSummary) Schedule() string {
+	start, text := s.now.Add(time.Duration(s.StartIn)), "The correction starts now"
+	if s.StartIn > 0 {
+		text = "The correction starts at " + clock(start, s.now) + " UTC"
+	}
+	if s.For == 0 {
+		return text + ". Andon reminds you about it after 24 hours."
+	}
+	return text + " and ends at " + clock(start.Add(time.Duration(s.For)), s.now) + " UTC."
+}
+
+// Consequences says what callers notice, and states the values that Label leaves out.
+func (s *correctionSummary) Consequences() (all []string) {
+	c, p := s.asCorrection(), &s.Params
+	add := func(applies bool, text string) {
+		if applies {
+			all = append(all, text)
+		}
+	}
+	if f := p.Filter; f != nil {
+		for _, text := range words.FewItems(slices.Concat(f.Patterns, f.Regexps), listed) {
+			add(true, "Matches: "+short(text))
+		}
+		add(f.Threshold > 0, "A score of "+formatDecimal(f.Threshold)+" or more is a match.")
+	}
+	for _, l := range s.Lists {
+		add(true, "List "+l.Name+" has "+words.Plural(l.Entries, "entry")+" ("+l.Dimension+").")
+	}
+	for _, m := range s.Preview.Named {
+		add(m.Linked, "The stop includes "+m.Name+", which is the same model at the provider.")
+		add(!m.Linked, "“"+m.Name+"” means "+words.Join(", version ", m.Model, m.Version)+".")
+	}
+	everyModel := !s.Scope.Has(correction.DimModels | correction.DimVersions)
+	add(everyModel, "The correction covers every model.")
+	add(s.AcknowledgeIn > 0, "Callers have "+s.AcknowledgeIn.String()+" to acknowledge the restriction.")
+	if s.Shadow() {
+		return append(all, "All requests are served as usual.")
+	}
+	add(!everyModel && c.Action() == correction.ActionBlock, "These callers can still use other models. To prevent that, set Model to “Any”.")
+	add(p.OnExceed == "queue", "Requests over the limit wait for up to 30 seconds.")
+	for _, i := range s.Preview.Instead[:min(listed, len(s.Preview.Instead))] {
+		add(i.By != "", words.Join(", but ", "Callers of "+i.Model+" get "+i.By+" instead", i.But)+".")
+		add(i.By == "" && c.Action() == correction.ActionStop, "Callers of "+i.Model+" get no fallback.")
+	}
+	add(len(s.Preview.Instead) == 0 && s.Fallback != "", "Fallback model: "+s.Fallback+".")
+	add(c.Action().Refuses() || p.Limit != nil, "Refused requests get status "+strconv.Itoa(c.Status())+".")
+	add(len(p.Disable)+len(p.Clamp) > 0, "Gateways adjust each request, and refuse those that they cannot adjust.")
+	add(c.Action() == correction.ActionStop, "Nobody is blamed for a stop made in good faith.")
+	return all
+}
+
+// Command returns the CLI command that sends the same request.
+func (s *correctionSummary) Command() string {
+	p, scope := &s.Params, s.Scope
+	args := append([]string{s.asCorrection().Command()}, p.Disable...)
+	flag := func(name string, values ...string) {
+		for _, value := range values {
+			if value != "" {
+				args = append(args, "--"+name, value)
+			}
+		}
+	}
+	span := func(name string, d correction.Duration) {
+		if d > 0 {
+			flag(name, d.String())
+		}
+	}
+	if p.Pin != "" {
+		args, scope.Models = append(args, words.Bare("model", scope.Models[0]), p.Pin), scope.Models[1:]
+	}
+	if p.UseCase != "" {
+		args = append(args, p.UseCase)
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
+		args = append(args, words.Condition(name, formatDecimal(p.Clamp[name])))
+	}
+	if args = append(args, formatConditions(&scope)...); scope.All {
+		args = append(args, "--all")
+	}
+	if p.Limit != nil {
+		flag("limit", strconv.FormatInt(*p.Limit, 10))
+	}
+	if f := p.Filter; f != nil {
+		flag("pattern", f.Patterns...)
+		flag("regexp", f.Regexps...)
+		flag("direction", f.Direction)
+		flag("action", f.Action)
+		if f.Detector != correction.DetectorPatterns {
+			flag("detector", f.Detector)
+		}
+		if f.Threshold > 0 {
+			flag("threshold", formatDecimal(f.Threshold))
+		}
+	}
+	for _, except := range s.Except.Alternatives() {
+		flag("except", formatConditions(except)...)
+	}
+	if s.Share > 0 {
+		flag("share", formatDecimal(s.Share))
+	}
+	if s.Shadow() {
+		args = append(args, "--shadow")
+	}
+	flag("linked", p.Linked...)
+	span("window", p.Window)
+	span("acknowledge-by", s.AcknowledgeIn)
+	span("start", s.StartIn)
+	span("for", s.For)
+	for _, pair := range [][2]string{
+		{"metric", p.Metric}, {"per", p.Per}, {"on-exceed", p.OnExceed}, {"basis", p.Basis}, {"detector", p.Detector},
+		{"level", p.Level}, {"when", scope.When}, {"fallback", s.Fallback}, {"incident", s.Incident}, {"ticket", s.Ticket},
+		{"public-reason", s.PublicReason}, {"reason", cmp.Or(s.Reason, "TEXT")},
+	} {
+		flag(pair[0], pair[1])
+	}
+	return words.Command(args...)
+}
+
+func formatConditions(s *correction.Scope) (conditions []string) {
+	for dimension := range correction.AllDims.Each() {
+		if s.Has(dimension) {
+			conditions = append(conditions, words.Condition(dimension.Flag(), *s.Values(dimension)...))
+		}
+	}
+	return conditions
+}
+
+func formatDecimal(n float64) string { return strconv.FormatFloat(n, 'f', -1, 64) }
