@@ -109,8 +109,8 @@ func (d *incidentData) readImpact(v *visit) {
 				f.Value, f.Note = number(n), capital(percent(float64(n)/float64(total)))+" since "+clock(since, v.Now())
 			}
 		}
-		set(&refused, order.OutcomeRefused, order.OutcomeCut)
-		set(&modified, order.OutcomeChanged, order.OutcomeFallback)
+		set(&refused, refusedGroup.outcomes...)
+		set(&modified, modifiedGroup.outcomes...)
 	}
 	d.Figures = []incidentFigure{d.measureContainment(), refused, modified, d.countFilterMatches(v.Now())}
 }
@@ -122,7 +122,7 @@ func (d *incidentData) readTraffic(v *visit) *api.Traffic {
 	if closed && d.ClosedAt.Before(since) {
 		return nil
 	}
-	q := url.Values{"since": {since.UTC().Format(time.RFC3339)}}
+	q := url.Values{"since": {since.UTC().Format(time.RFC3339)}, "max_age": {"4"}}
 	if model := only(d.Subject.Models); model != "" {
 		q.Set("model", model)
 	}
