@@ -37,8 +37,8 @@ func TestAContainedIncidentOffersStages(t *testing.T) {
 	in.printed("incident", "open", "odd answers", "--severity", "SEV-3")
 	in.printed("stop", "sim-large", "--fallback", "none", "--incident", "i-1", "--reason", "r")
 	lead := in.colleague("lead-1", "commander")
-	lead.opens("/incidents/i-1").misses("Restore in stages")
+	lead.opens("/incidents/i-1").misses("1 Restore access")
 	in.printed("incident", "status", "i-1", "contained")
-	lead.opens("/corrections/c-1/lift").follows("Restore in stages").reads("10%")
-	lead.opens("/incidents/i-1").follows("Restore in stages").reads("10%")
+	lead.opens("/corrections/c-1/lift").follows("Restore access").reads("10%")
+	lead.opens("/incidents/i-1").follows("Restore access").reads("10%")
 }

@@ -189,8 +189,8 @@ func TestHints_ConsoleButtons(t *testing.T) {
 	in.printed("incidents", "create", "--case", "t-1")
 	v := in.colleague("lead-1", "commander").opens("/incidents/i-1").follows("Find related callers").reads("initech")
 	in.followHints("status", "incidents show", "requests", "block", "block", "incidents status i-1 contained")
-	v.opens("/incidents/i-1").reads("Add an eval").follows("Restore c-1 in stages")
+	v.opens("/incidents/i-1").reads("Test the fix").follows("Restore access")
 	in.printed("lift", "c-1", "--reason", "fixed")
 	in.followHints("status", "incidents status i-1 resolved", "incidents close i-1 resolved")
-	v.opens("/incidents/i-1").follows("Review")
+	v.opens("/incidents/i-1").follows("Open postmortem")
 }

@@ -71,8 +71,8 @@ func TestARefusedPreviewIsNotARefusedCommand(t *testing.T) {
 func TestTheConsoleLeadsFromAnIncidentThroughALongerStage(t *testing.T) {
 	in := install(t)
 	in.stoppedIncident()
-	v := in.colleague("lead-1", "commander").opens("/incidents/i-1").presses("Recovering").follows("Restore c-1 in stages").presses("Open stage 1", "reason", "fixed")
-	v.opens("/incidents/i-1").follows("Follow the restoration")
+	v := in.colleague("lead-1", "commander").opens("/incidents/i-1").presses("Save status", "to", "recovering").follows("Restore access").presses("Open stage 1", "reason", "fixed")
+	v.opens("/incidents/i-1").follows("View restoration")
 	soaks := func(want string) {
 		t.Helper()
 		r, got := in.restorationWhen("rs-1", inState("running", 1)), ""

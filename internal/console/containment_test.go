@@ -49,7 +49,7 @@ func TestClosingAnIncidentWarnsOfItsRuns(t *testing.T) {
 	runs := api.RunList{Runs: []api.Run{{ID: "r-1", Playbook: "leak", State: playbook.Running, Open: []string{"criterion 1"}}}}
 	a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row}, "/incidents/i-7/timeline": api.TimelinePage{}, "/decisions": api.DecisionList{},
 		"/evidence": api.EvidenceList{}, "/runs": runs, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/notices": api.NoticeList{}, "/operators": api.OperatorList{}}
-	says(t, a.page(t, "/incidents/i-7"), "aborts the run r-1", "Still open: criterion 1")
+	says(t, a.page(t, "/incidents/i-7/details"), "aborts the run r-1", "Still open: criterion 1")
 }
 
 func TestNobodyIsSentToAPersonWhoCannotAct(t *testing.T) {

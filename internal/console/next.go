@@ -113,10 +113,11 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 		return newLinkStep(stepTest, stepTest, base+"/evals")
 	case words.ShowEval:
 		return newLinkStep(stepTest, "View evals", base+"/evals")
-	case words.Restore:
+	case words.Restore, words.Lift:
+		if a.Verb == words.Lift && i.Status != incident.StatusRecovering { // during recovery, stages come first
+			return newLinkStep(stepRestore, "Lift "+a.ID, "/corrections/"+id+"/lift")
+		}
 		return newLinkStep(stepRestore, stepRestore, "/restorations/new?"+forIncident)
-	case words.Lift:
-		return newLinkStep(stepRestore, "Lift "+a.ID, "/corrections/"+id+"/lift")
 	case words.ShowRestoration:
 		return newProgressStep(a.ID)
 	case words.SetStatus:

@@ -130,7 +130,8 @@ func TestAnIncidentNamesWhoElseIsThere(t *testing.T) {
 	row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night.Add(-time.Hour), Lead: "op-2"}
 	a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row, Viewers: []string{"op-1", "op-2", "op-3"}}, "/incidents/i-7/timeline": api.TimelinePage{}, "/decisions": api.DecisionList{}, "/evidence": api.EvidenceList{}, "/runs": api.RunList{}, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/notices": api.NoticeList{},
 		"/operators": api.OperatorList{Operators: []api.NamedOperator{{ID: "op-1", Name: "ann"}, {ID: "op-2", Name: "lead-1"}, {ID: "op-3", Name: "desk-1"}}}}
-	says(t, a.page(t, "/incidents/i-7"), "SEV-1 , open for 60 min. lead-1 leads. Who else? Here now: lead-1, desk-1.")
+	a["/approvals"] = api.ApprovalList{}
+	says(t, a.page(t, "/incidents/i-7"), "SEV-1 Open", "ago and led by lead-1", "Also viewing: lead-1 and desk-1")
 }
 
 // TestTheLedgerIsContradicted checks that a page does not vouch for a ledger that a witness

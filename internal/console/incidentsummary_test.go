@@ -1,0 +1,39 @@
+package console
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/internal/domain/monitoring/incident"
+	"andon/order"
+)
+
+func newIncidentAnswers() answers {
+	row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night.Add(-time.Minute)}
+	return answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row}, "/incidents/i-7/timeline": "{}",
+		"/decisions": "{}", "/runs": "{}", "/playbooks": "{}", "/evaluations": "{}", "/notices": "{}", "/approvals": "{}"}
+}
+
+func TestIncidentSummary_FiguresLabelMissingData(t *testing.T) {
+	a := newIncidentAnswers()
+	says(t, a.page(t, "/incidents/i-7"), "Requests refused – No traffic data")
+	traffic := &api.Traffic{Since: night.Add(-2 * time.Minute), Until: night, Slot: 60,
+		Models: []order.ModelTraffic{{Model: "m", Served: []int64{50, 6}, Refused: []int64{50, 2}}}}
+	a["/traffic"] = traffic
+	says(t, a.page(t, "/incidents/i-7"), "Requests refused 2 25% since 03:13")
+	traffic.Missing = []api.MissingRecord{{Gateway: "gw-2", Why: "it is not connected"}}
+	says(t, a.page(t, "/incidents/i-7"), "Requests refused 2+ Incomplete data", "gw-2")
+}
+
+func TestIncidentSummary_SwitchAddsAuditEntries(t *testing.T) {
+	a := newIncidentAnswers()
+	a["/incidents/i-7/timeline"] = api.TimelinePage{Entries: []api.TimelineEntry{
+		{Seq: 1, Type: "evidence.sealed", Text: "Sealed e-1"}, {Seq: 2, Type: "restoration.breached", Text: "Stage 1 failed"}}}
+	page := a.page(t, "/incidents/i-7")
+	if says(t, page, "Stage 1 failed"); strings.Contains(page, "Sealed e-1") {
+		t.Error("routine entries are among the key events")
+	}
+	says(t, a.page(t, "/incidents/i-7?log=full"), "Stage 1 failed", "Sealed e-1")
+}
