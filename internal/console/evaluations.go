@@ -1,23 +1,196 @@
 package console
 
 import (
+	"cmp"
+	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/api/client"
+	"andon/correction"
+	"andon/internal/domain/recovery/evaluation/casefile"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/textfile"
 )
 
-// maxCaseForm bounds the form with a case file, in bytes. The control plane has the limit of the file.
-const maxCaseForm = 2 << 20
+// maxEvalForm limits a form with an eval, in bytes. The control plane has the limit of the file.
+const maxEvalForm = 2 << 20
 
-// postEvaluation adds a regression case to an incident.
-func postEvaluation(v *visit) error {
-	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, maxCaseForm)
+// evalsData is the Evals tab of an incident.
+type evalsData struct {
+	api.EvaluationList
+	Form     incidentForm // Act is "new", "upload" or the ID of an eval
+	Draft    url.Values   // the fields of the new eval
+	Models   []string
+	Versions []string          // of the draft's model
+	Pending  map[string]string // approval requests, by their subject
+	Ask      *whomToAsk
+}
+
+func (v *visit) serveEvals() error { return v.showEvals(incidentForm{}) }
+
+func (v *visit) showEvals(form incidentForm) error {
+	in, err := get[*api.Incident](v, "/incidents/"+url.PathEscape(v.r.PathValue("id")))
+	if err != nil {
+		return err
+	}
+	d := &evalsData{Form: form, Draft: form.Values, Pending: map[string]string{}, Ask: v.askUnlessRole("responder", "commander")}
+	if d.EvaluationList, err = get[api.EvaluationList](v, v.addPageCursor("/evaluations?limit=15&incident="+in.ID)); err != nil {
+		return err
+	}
+	approvals, err := read[api.ApprovalList](v, "/approvals?state=open")
+	if err != nil {
+		return err
+	}
+	for i := range approvals.Approvals {
+		d.Pending[approvals.Approvals[i].Subject] = approvals.Approvals[i].ID
+	}
+	if !form.Is("new") {
+		if err := d.prefill(v, in); err != nil {
+			return err
+		}
+	}
+	models, err := read[api.ModelList](v, "/models")
+	if err != nil {
+		return err
+	}
+	d.offerVersions(models.Models)
+	return v.showIncidentTab("incident-evals", "evals", in, d)
+}
+
+// askUnlessRole returns whom to ask, or nil if the reader has one of the roles.
+func (v *visit) askUnlessRole(roles ...string) *whomToAsk {
+	if me, err := get[*api.Operator](v, "/whoami"); err != nil || (&page{Me: me}).Has(roles...) {
+		return nil
+	}
+	return whoMay(v, roles)
+}
+
+// prefill drafts an eval from the incident's model and its latest filter of responses.
+func (d *evalsData) prefill(v *visit, in *api.Incident) error {
+	name := "fix"
+	if len(d.Evaluations) > 0 { // the newest ID makes the name unique
+		latest, _ := strconv.Atoi(strings.TrimPrefix(d.Evaluations[0].ID, "ev-"))
+		name += "-" + strconv.Itoa(latest+1)
+	}
+	d.Draft = url.Values{
+		"name": {name}, "model": in.Subject.Models, "prompt": {""}, "judge": {"text"},
+		"runs": {"20"}, "max_tokens": {"1024"}, "reason": {"Test the fix."},
+	}
+	candidates := slicesx.Filter(in.Corrections, func(c api.IncidentCorrection) bool { return c.Kind == string(correction.Capability) })
+	for _, candidate := range slices.Backward(candidates[max(0, len(candidates)-listed):]) {
+		c, err := get[api.Correction](v, "/corrections/"+candidate.ID)
+		if err != nil {
+			return err
+		}
+		f := c.Params.Filter
+		switch {
+		case f == nil || f.Direction == "input":
+			continue
+		case len(f.Patterns) > 0:
+			d.Draft["text"] = f.Patterns
+		case len(f.Regexps) > 0:
+			d.Draft["judge"], d.Draft["text"] = []string{"regexp"}, f.Regexps
+		default:
+			d.Draft["judge"], d.Draft["text"] = []string{"detector"}, []string{f.Detector}
+		}
+		d.Draft["filter"], d.Draft["model"] = []string{c.ID}, slices.Concat(c.Scope.Models, in.Subject.Models)
+		break
+	}
+	return nil
+}
+
+// offerVersions lists the versions of the draft's model. For a newly chosen model, it assumes that callers
+// already get the fix, and that the incident happened on the latest other version.
+func (d *evalsData) offerVersions(models []api.Model) {
+	d.Models = slicesx.Map(models, func(m api.Model) string { return m.Name })
+	model := slicesx.Find(models, func(m api.Model) bool { return m.Name == d.Draft.Get("model") })
+	if model.Version == "" {
+		return
+	}
+	others := slicesx.Filter(slicesx.SortUnique(slices.Collect(maps.Values(model.Versions))), func(name string) bool { return name != model.Version })
+	slices.Reverse(others)
+	d.Versions = slices.Concat([]string{model.Version}, others)
+	if d.Draft.Get("versions_of") != model.Name {
+		d.Draft.Set("fix_version", model.Version)
+		d.Draft.Set("incident_version", d.Versions[min(1, len(others))])
+	}
+}
+
+// Field returns a field of the new eval.
+func (d *evalsData) Field(name, label string, options ...[]string) field {
+	return incidentForm{}.Field("eval", name, label, d.Draft.Get(name), options...)
+}
+
+// encodeEval returns the eval file that a form describes. It writes JSON, which is also valid YAML.
+func encodeEval(form url.Values) ([]byte, error) {
+	f := casefile.File{Name: strings.TrimSpace(form.Get("name")), Model: form.Get("model"), IncidentVersion: form.Get("incident_version")}
+	f.Fix.Version = form.Get("fix_version")
+	for _, prompt := range form["prompt"] {
+		if strings.TrimSpace(prompt) != "" {
+			f.Requests = append(f.Requests, casefile.Request{Prompt: strings.ReplaceAll(prompt, "\r\n", "\n")})
+		}
+	}
+	var runsErr, tokensErr error
+	f.Runs, runsErr = strconv.Atoi(strings.TrimSpace(form.Get("runs")))
+	f.MaxTokens, tokensErr = strconv.ParseInt(strings.TrimSpace(form.Get("max_tokens")), 10, 64)
+	text := form.Get("text")
+	switch {
+	case f.Model == "" || len(f.Requests) == 0 || text == "":
+		return nil, problem("invalid_field", "Choose a model, and enter a prompt and the text that makes a response fail.")
+	case f.Model != form.Get("versions_of"):
+		return nil, problem("invalid_field", "You changed the model. Check its versions, then save again.")
+	case cmp.Or(runsErr, tokensErr) != nil || f.Runs < 1 || f.MaxTokens < 1:
+		return nil, problem("invalid_field", "Runs and maximum output tokens must be whole numbers above 0.")
+	}
+	f.Judge = map[string]casefile.Judge{
+		"text":     {Filter: &casefile.Patterns{Patterns: []string{text}}},
+		"regexp":   {Filter: &casefile.Patterns{Regexps: []string{text}}},
+		"detector": {Detector: text},
+		"cel":      {CEL: text},
+	}[form.Get("judge")]
+	return json.Marshal(f, json.OmitZeroStructFields(true), jsontext.WithIndent("  "), jsontext.AllowInvalidUTF8(true))
+}
+
+// saveAndRunEval creates the eval of the form, and requests its first run.
+func (v *visit) saveAndRunEval() error {
+	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, maxEvalForm)
+	if err := v.r.ParseForm(); err != nil {
+		return problem("invalid_field", "The form could not be read. An eval can have at most 1 MiB.")
+	}
+	form := v.r.PostForm
+	if form.Get("do") == "add" {
+		form.Add("prompt", "")
+	}
+	if form.Get("do") != "save" {
+		return v.showEvals(incidentForm{Act: "new", Values: form})
+	}
+	var eval api.EvaluationView
+	source, err := encodeEval(form)
+	if err == nil {
+		eval, err = post[api.EvaluationView](v, "/evaluations", api.NewEvaluation{Incident: v.r.PathValue("id"), Source: string(source), File: "eval"})
+	}
+	if err != nil {
+		return v.finishEvalForm("new", "The eval was not saved.", err)
+	}
+	_, err = post[api.EvaluationView](v, "/evaluations/"+eval.ID+"/run", api.RunEvaluation{Reason: form.Get("reason")})
+	return v.finishEvalForm("new", "The eval was saved, but its run did not start.", err)
+}
+
+func (v *visit) uploadEval() error {
+	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, maxEvalForm)
 	file, head, err := v.r.FormFile("file")
 	if err != nil {
-		return showIncident(v, incidentForm{"evaluations", v.r.Form, "Nothing was added: choose a case file of at most 1 MiB."})
+		return v.showEvals(incidentForm{Act: "upload", Wrong: "The eval was not saved. Choose a file of at most 1 MiB."})
 	}
 	defer file.Close()
 	source, err := io.ReadAll(file)
@@ -25,14 +198,13 @@ func postEvaluation(v *visit) error {
 		return err
 	}
 	if source, err = textfile.Decode(source); err != nil {
-		return showIncident(v, incidentForm{"evaluations", v.r.Form, "Nothing was added: the file is not text."})
+		return v.showEvals(incidentForm{Act: "upload", Wrong: "The eval was not saved, because the file is not text."})
 	}
 	_, err = post[api.EvaluationView](v, "/evaluations", api.NewEvaluation{Incident: v.r.PathValue("id"), Source: string(source), File: head.Filename})
-	return afterEvaluation(v, "evaluations", err)
+	return v.finishEvalForm("upload", "The eval was not saved.", err)
 }
 
-// postEvaluationAct runs or stops a regression case.
-func postEvaluationAct(v *visit) (err error) {
+func (v *visit) runOrStopEval() (err error) {
 	id := v.r.PathValue("case")
 	switch at := "/evaluations/" + url.PathEscape(id); v.r.PathValue("act") {
 	case "run":
@@ -42,14 +214,21 @@ func postEvaluationAct(v *visit) (err error) {
 	default:
 		return v.missing()
 	}
-	return afterEvaluation(v, id, err)
+	return v.finishEvalForm(id, "Nothing was changed.", err)
 }
 
-func afterEvaluation(v *visit, form string, err error) error {
-	if p := correctable(err); p != nil {
-		return showIncident(v, incidentForm{form, v.r.Form, "Nothing was changed: " + p.Error()})
-	} else if err != nil {
+func (v *visit) finishEvalForm(form, failure string, err error) error {
+	summary := "/incidents/" + url.PathEscape(v.r.PathValue("id"))
+	p, refused := errors.AsType[*client.Problem](err)
+	switch {
+	case errors.As(err, new(*client.Waiting)):
+		return v.goTo(summary)
+	case refused && p.Status == http.StatusForbidden && len(p.Allowed) > 0:
+		return v.showEvals(incidentForm{form, v.r.Form, failure + " Ask " + oneOf(p.Allowed) + " to do this."})
+	case correctable(err) != nil:
+		return v.showEvals(incidentForm{form, v.r.Form, failure + " " + explained(p)})
+	case err != nil:
 		return err
 	}
-	return v.goTo("/incidents/" + url.PathEscape(v.r.PathValue("id")) + "#evaluations")
+	return v.goTo(summary + "/evals")
 }

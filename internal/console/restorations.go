@@ -7,23 +7,23 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
 	stages "andon/recovery/stage"
 )
 
-// restorationData is a restoration, or the question before one starts.
+// restorationData is the progress page of a restoration.
 type restorationData struct {
 	api.Restoration
-	Correction *api.Correction  // only in the question: what is to be restored
-	Ask        *whomToAsk       // nil unless the reader lacks the role to loosen its corrections
-	Others     []api.Correction // in force on its models, and not restored by it
-	Reason     string
-	Wrong      string
-
-	Announcement api.Announcement // only in the question: what the reader has typed
+	Ask      *whomToAsk        // nil unless the reader lacks the role to loosen its corrections
+	Others   []api.Correction  // active on its models, and not restored by it
+	Siblings []api.Restoration // the other restorations of its incident; only on the incident's tab
+	Chart    *timeChart
+	Form     incidentForm
 }
 
 // Holds returns the unmet evals and criteria that are not overridden.
@@ -41,28 +41,34 @@ func readAnnouncement(v *visit) api.Announcement {
 	return api.Announcement{NewVersion: strings.TrimSpace(v.r.PostFormValue("new_version")), WhatChanged: v.r.PostFormValue("what_changed")}
 }
 
-// stair is a stage as a bar, whose height is its share of the callers.
-type stair struct {
-	api.RestorationStage
-	Label   string // its share
-	Callers string // whom it is a share of
-	Top     float64
-	Height  float64
-	Current bool
+// Progress returns how much of its soak time the open stage has completed, in percent.
+func (d *restorationData) Progress() float64 {
+	return min(100, 100*float64(d.Counts.WatchedMS)/float64(time.Duration(d.Steps[d.Step-1].Soak).Milliseconds()))
 }
 
-// Stairs returns the bars of all stages.
-func (d *restorationData) Stairs() (out []stair) {
-	const full = 64
-	for i, x := range d.Steps {
-		s := stair{RestorationStage: x, Label: stages.Percent(*x.Share), Height: max(2, full**x.Share), Current: i+1 == d.Step && d.Live()}
-		if !x.Scope().All { // how large a part of all callers these are is not known
-			s.Height = max(2, s.Height/8)
+// Requests returns the requests that count toward the open stage.
+func (d *restorationData) Requests() int64 { return d.Counts.Served + d.Counts.Errors }
+
+// Starved reports whether the open stage will, at its current rate, get fewer requests than it needs.
+func (d *restorationData) Starved() bool {
+	return d.Unproven() && d.Counts != nil && 100*float64(d.Requests()) < max(1, d.Progress())*float64(d.Coming().Needs())
+}
+
+// GateLabel returns the words that the form has for a condition, or "" if it has none.
+func (d *restorationData) GateLabel(condition string) string {
+	for _, option := range listGateOptions(stages.Keys(stages.Eval, d.Steps[max(0, d.Step-1)].Reads())) {
+		if value, ok := option.match(condition); ok {
+			return strings.TrimSpace(option.Label + " " + value + option.Unit)
 		}
-		s.Top, s.Callers = full-s.Height, x.Stage.Callers()
-		out = append(out, s)
 	}
-	return out
+	return ""
+}
+
+// RecentHistory returns the latest changes, newest first.
+func (d *restorationData) RecentHistory() []api.RestorationChange {
+	recent := slices.Clone(d.History[max(0, len(d.History)-4*listed):])
+	slices.Reverse(recent)
+	return recent
 }
 
 // Headline says for whom access is back.
@@ -70,7 +76,7 @@ func (d *restorationData) Headline() string {
 	what := cmp.Or(strings.Join(d.Models, ", "), "Access")
 	switch {
 	case d.State == "done" && len(d.Others) > 0:
-		return d.ID + " is done, but other corrections are still in force"
+		return d.ID + " is done, but other corrections are still active"
 	case d.State == "done":
 		return what + " is restored"
 	case d.Step == 0:
@@ -83,6 +89,9 @@ func (d *restorationData) Headline() string {
 
 // served says whom the first n stages serve together.
 func (d *restorationData) served(n int) string {
+	if d.Steps[0].Concealed() {
+		return "the callers of " + plural(n, "stage")
+	}
 	open := slicesx.Map(d.Steps[:n], func(x api.RestorationStage) stages.Stage { return x.Stage })
 	return stages.OpenFor(open)
 }
@@ -93,9 +102,9 @@ func (d *restorationData) Unproven() bool { return d.Live() && d.Step > d.Proven
 // Leaves says what is open once all stages after the first few are closed.
 func (d *restorationData) Leaves(n int) string {
 	if n == 0 {
-		return "close every stage"
+		return "Every stage closes."
 	}
-	return "back to stage " + strconv.Itoa(n) + ", open for " + short(d.served(n))
+	return "Access stays open for " + short(d.served(n)) + "."
 }
 
 // Coming returns the first stage that has not passed; nil if all have.
@@ -106,27 +115,74 @@ func (d *restorationData) Coming() *api.RestorationStage {
 	return &d.Steps[d.Proven]
 }
 
-// UnmetGates returns how many gates do not hold.
-func (d *restorationData) UnmetGates() int {
-	return len(slices.DeleteFunc(slices.Clone(d.Gates), func(g stages.Reading) bool { return g.Holds == stages.Yes }))
+// addPageCursor passes the page's "after" parameter on to an API path that has a query.
+func (v *visit) addPageCursor(path string) string {
+	if after := v.r.URL.Query().Get("after"); after != "" {
+		return path + "&after=" + url.QueryEscape(after)
+	}
+	return path
 }
 
-func restorationsPage(v *visit) error {
-	list, err := get[*api.RestorationList](v, "/restorations")
+func (v *visit) listRestorations() error {
+	list, err := get[*api.RestorationList](v, v.addPageCursor("/restorations?limit=50"))
 	if err != nil {
 		return err
 	}
 	return v.show("restorations", "corrections", "Restorations", list)
 }
 
-func restorationPage(v *visit) error { return showRestoration(v, "", "") }
-
-func showRestoration(v *visit, reason, wrong string) error {
-	r, err := get[api.Restoration](v, "/restorations/"+url.PathEscape(v.r.PathValue("id")))
+// serveRestorationTab shows an incident's ongoing or latest restoration, or the form if it has none.
+func (v *visit) serveRestorationTab() error {
+	list, err := get[api.RestorationList](v, "/restorations?limit=10&incident="+url.QueryEscape(v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
-	d := &restorationData{Restoration: r, Reason: reason, Wrong: wrong}
+	if len(list.Restorations) == 0 {
+		return v.serveRestorationForm(v.r.PathValue("id"), nil)
+	}
+	id := cmp.Or(slicesx.FindPointer(list.Restorations, (*api.Restoration).Live), &list.Restorations[0]).ID
+	return v.showRestoration(id, &restorationData{Siblings: slicesx.Filter(list.Restorations, func(r api.Restoration) bool { return r.ID != id })})
+}
+
+func (v *visit) serveRestoration() error {
+	return v.showRestoration(v.r.PathValue("id"), &restorationData{})
+}
+
+func (v *visit) rejectRestorationChange(wrong string) error {
+	return v.showRestoration(v.r.PathValue("id"), &restorationData{Form: incidentForm{v.r.PostFormValue("do"), v.r.PostForm, "Nothing was changed. " + wrong}})
+}
+
+// chartRestoration draws the last hour at most, with a marker for each opened stage. It returns nil without data.
+func (v *visit) chartRestoration(r *api.Restoration) *timeChart {
+	since := v.Now().Add(-min(time.Hour, v.Now().Sub(r.RequestedAt)+15*time.Minute)).Truncate(time.Minute)
+	query, subject := url.Values{"since": {since.UTC().Format(time.RFC3339)}, "slot": {"60"}}, "all models"
+	if len(r.Models) == 1 {
+		query["model"], subject = r.Models, short(r.Models[0])
+	}
+	traffic, err := get[*api.Traffic](v, "/traffic?"+query.Encode())
+	if err != nil {
+		return nil
+	}
+	var markers []chartMarker
+	for _, change := range r.History {
+		if change.Type == recovery.TypeOpened {
+			markers = append(markers, chartMarker{Title: fmt.Sprintf("Stage %d opened", change.Step), At: change.At})
+		}
+	}
+	chart := newTrafficChart(traffic, nil)
+	chart.Title += " on " + subject
+	chart.setMarkers(markers)
+	return chart
+}
+
+func (v *visit) showRestoration(id string, d *restorationData) error {
+	r, err := get[api.Restoration](v, "/restorations/"+url.PathEscape(id))
+	if err != nil {
+		return err
+	}
+	if d.Restoration = r; r.Live() {
+		d.Chart = v.chartRestoration(&r)
+	}
 	for i := 0; r.Live() && i < len(r.Corrections) && d.Ask == nil; i++ {
 		c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(r.Corrections[i]))
 		if err != nil {
@@ -135,11 +191,16 @@ func showRestoration(v *visit, reason, wrong string) error {
 		d.Ask = whoMay(v, c.LiftedBy)
 	}
 	if r.Live() || r.State == "done" {
-		list, err := read[api.CorrectionList](v, "/corrections")
+		list, err := read[api.CorrectionList](v, "/corrections?state=active&brief=true")
 		if err != nil {
 			return err
 		}
 		d.Others = slices.DeleteFunc(list.Corrections, func(c api.Correction) bool { return !staysBeside(&r, &c) })
+	}
+	if r.Incident != "" {
+		if in, err := get[*api.Incident](v, "/incidents/"+r.Incident); err == nil { // not every role can read it
+			return v.showIncidentTab("restoration", "restoration", in, d)
+		}
 	}
 	return v.show("restoration", "corrections", "Restoration "+r.ID, d)
 }
@@ -167,17 +228,17 @@ func postRestoration(v *visit) error {
 		ask = api.TightenRestoration{Reason: cmp.Or(reason, "no reason given"), Step: &to}
 	case "resume", "advance", "extend", "override":
 		if reason == "" {
-			return showRestoration(v, "", "Say why: it is written into the ledger.")
+			return v.rejectRestorationChange("Enter a reason for the audit log.")
 		}
 	default:
-		return showRestoration(v, reason, "Choose what to do.")
+		return v.rejectRestorationChange("Choose what to do.")
 	}
 	if do == "advance" {
 		now, err := get[api.Restoration](v, at)
 		if err != nil {
 			return err
 		} else if strconv.Itoa(now.Step) != v.r.PostFormValue("from") {
-			return showRestoration(v, reason, "Another stage is open than the one that you saw. Nothing was done.")
+			return v.rejectRestorationChange("The open stage has changed since you loaded the page.")
 		}
 	}
 	if do == "override" {
@@ -185,7 +246,7 @@ func postRestoration(v *visit) error {
 		if err != nil {
 			return err
 		} else if (&restorationData{Restoration: now}).HoldsSeen() != v.r.PostFormValue("seen") {
-			return showRestoration(v, reason, "The unmet evals and criteria have changed since you saw them. Nothing was done.")
+			return v.rejectRestorationChange("The unmet evals and criteria have changed since you saw them.")
 		}
 	}
 	if do == "extend" {
@@ -195,13 +256,13 @@ func postRestoration(v *visit) error {
 		}
 		steps, wrong := extended(&now, v.r.PostForm)
 		if wrong != "" {
-			return showRestoration(v, reason, wrong+" Nothing was done.")
+			return v.rejectRestorationChange(wrong)
 		}
 		do, ask = "resume", api.ResumeRestoration{Reason: reason, Stages: stages.Stages{Steps: steps}}
 	}
 	_, err := post[api.Restoration](v, at+"/"+do, ask)
 	if p := correctable(err); p != nil {
-		return showRestoration(v, reason, "Nothing was done: "+explained(p))
+		return v.rejectRestorationChange(explained(p))
 	} else if err != nil {
 		return err
 	}
@@ -214,62 +275,22 @@ func extended(r *api.Restoration, form url.Values) (steps []stages.Stage, wrong 
 	if form.Get("seen") != r.Digest || form.Get("passed") != strconv.Itoa(r.Proven) || r.Proven >= len(r.Steps) {
 		return nil, "The stage has passed or changed since you saw it."
 	}
+	if r.Steps[0].Concealed() {
+		return nil, "You cannot change the stages, because the incident is need-to-know."
+	}
 	steps = slicesx.Map(r.Steps[r.Proven:], func(x api.RestorationStage) stages.Stage { return x.Stage })
 	soak, err := correction.ParseDuration(strings.TrimSpace(form.Get("soak")))
 	if err != nil {
-		return nil, "The soak time is a duration such as 30m or 2h."
+		return nil, "The soak time must be a duration such as 30m or 2h."
 	}
 	calls, err := strconv.ParseInt(strings.TrimSpace(form.Get("samples")), 10, 64)
 	if err != nil {
-		return nil, "The calls are a whole number."
+		return nil, "The requests needed must be a whole number."
 	}
 	first := &steps[0]
 	if soak < first.Soak || calls < *first.Samples || soak == first.Soak && calls == *first.Samples {
-		return nil, "To extend the stage, raise its soak time or its calls, and lower neither."
+		return nil, "To extend the stage, raise its soak time or the requests needed, and lower neither."
 	}
 	first.Soak, first.Samples = soak, &calls
 	return steps, ""
-}
-
-func stagesPage(v *visit) error { return askStages(v, "", "") }
-
-// askStages shows the stages in which a correction would end, or its restoration if it has one.
-func askStages(v *visit, reason, wrong string) error {
-	c, err := get[*api.Correction](v, "/corrections/"+url.PathEscape(v.r.PathValue("id")))
-	if err != nil {
-		return err
-	}
-	would, err := post[api.Restoration](v, "/restorations", api.NewRestoration{Corrections: []string{c.ID}, Preview: true})
-	if err != nil && c.Restoration != "" {
-		return v.goTo("/restorations/" + c.Restoration)
-	} else if err != nil {
-		return err
-	}
-	d := &restorationData{Restoration: would, Correction: c, Reason: reason, Wrong: wrong, Announcement: readAnnouncement(v)}
-	if would.Command != nil {
-		d.Ask = whoMay(v, lackedRoles(would.Command.Problem))
-	}
-	return v.show("stages", "corrections", "Restore "+c.ID+" in stages", d)
-}
-
-// postStages starts a restoration, if its stages are still those that the reader saw.
-func postStages(v *visit) error {
-	ask := api.NewRestoration{Corrections: []string{v.r.PathValue("id")}, Reason: strings.TrimSpace(v.r.PostFormValue("reason")), Preview: true}
-	ask.Announcement = readAnnouncement(v)
-	if ask.Reason == "" {
-		return askStages(v, "", "Say why: it is written into the ledger.")
-	}
-	r, err := post[api.Restoration](v, "/restorations", ask)
-	if err == nil && r.Digest != v.r.PostFormValue("seen") {
-		return askStages(v, ask.Reason, "The stages are not those that you saw. Nothing was done. Look again, then confirm.")
-	}
-	if ask.Preview = false; err == nil {
-		r, err = post[api.Restoration](v, "/restorations", ask)
-	}
-	if p := correctable(err); p != nil {
-		return askStages(v, ask.Reason, "Nothing was done: "+explained(p))
-	} else if err != nil {
-		return err
-	}
-	return v.goTo("/restorations/" + r.ID)
 }

@@ -35,6 +35,12 @@ var Pages = []Page{
 
 	// Restorations, evals and postmortems
 	{"stages", "/corrections/{unratified}/restore"},
+	{"restoration-new", "/restorations/new"},
+	{"restoration-new-incident", "/restorations/new?incident={incident}"},
+	{"incident-restoration", "/incidents/{incident}/restoration"},
+	{"incident-evals", "/incidents/{incident}/evals"},
+	{"incident-postmortem", "/incidents/{incident}/postmortem"},
+	{"postmortem-edit", "/after-actions/{incident}/edit"},
 	{"restorations", "/restorations"},
 	{"restoration", "/restorations/{restoration}"},
 	{"review", "/incidents/{incident}/review"},
