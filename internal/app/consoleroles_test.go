@@ -37,11 +37,11 @@ func TestAReaderWithoutTheRoleIsToldWhomToAsk(t *testing.T) {
 		}
 		responder.reads("lead-1")
 	}
-	responder.opens("/corrections/c-1").misses("Restore in stages").follows("Who can undo it").reads("Ask ", "lead-1")
+	responder.opens("/corrections/c-1").misses("Restore in stages").follows("See who can lift it").reads("Ask ", "lead-1")
 	for _, path := range []string{"/corrections/c-1/lift", "/corrections/c-1/restore", "/restore?before=c-1", "/decisions/d-1?option=1"} {
 		asks(path, 0)
 	}
-	in.colleague("bea", "viewer").opens("/corrections/c-1").misses("Go further").misses("Probe again")
+	in.colleague("bea", "viewer").opens("/corrections/c-1").misses("Restrict further").misses("Probe again")
 	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`)
 	asks("/restorations/rs-1", 1) // the reason to restrict again
 }

@@ -116,5 +116,5 @@ func TestTheConsoleStopsWithAPublicReasonAndShowsTheFallback(t *testing.T) {
 	v.opens("/stop?do=stop&model=sim-large").presses("Stop sim-large", "reason", "wrong doses", "public_reason", "under maintenance")
 	v.reads("under maintenance", "c-2", "globex").follows("c-2").reads("made with c-1")
 	in.expect("a call of the dependent system", 200, secret, "sim-large")
-	v.opens("/corrections/c-2").reads("First call sent to the fallback").misses("No call was")
+	v.opens("/corrections/c-2").reads("First request sent to the fallback").misses("No request has been")
 }

@@ -28,7 +28,7 @@ func TestNobodyHasRatifiedWhatNeedsNoRatification(t *testing.T) {
 		return v.Ratification != nil && v.Ratification.Approvals == 0
 	})
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.opens("/corrections/c-1").reads("ratification not required", "not known to refuse or change any recorded request").misses("ratified")
+	v.opens("/corrections/c-1").reads("Confirmation Not required", "not known to refuse or change any recorded request").misses("Confirmed")
 	v.opens("/ledger").reads("confirmation of correction c-1 is not required")
 	in.says(in.printed("corrections", "show", "c-1"), "not required", "not known to refuse or change any recorded request")
 }
@@ -45,7 +45,7 @@ func TestAPreviewDoesNotCallAFallbackARefusal(t *testing.T) {
 	in.recorded("model=sim-large", 2)
 
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.opens("/corrections/c-3").reads("status 503", "c-2 applied to this call, too")
+	v.opens("/corrections/c-3").reads("status 503", "c-2 also applied to this request")
 	v.opens("/corrections/c-3/lift").reads("fallback", "c-2 to sim-small").misses("corrections refuse").misses("refused by")
 	out := in.printed("lift", "c-3", "--preview")
 	if in.says(out, "c-2 to sim-small"); strings.Contains(out, "refused by") {

@@ -77,15 +77,15 @@ func TestGoingBackOnAPage(t *testing.T) {
 		in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["`+org+`"]},"reason":"scraping"}`, nil)
 	}
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.opens("/corrections").reads("2 corrections in force", "Organization globex blocked").presses("Show", "q", "initech").reads("Organization initech blocked").misses("globex")
-	v.opens("/corrections?state=ended").reads("None like that")
-	v.opens("/restore").presses("Show what changes", "before", "c-77").reads(`"c-77" is not the ID of a correction`)
-	v.presses("Show what changes", "before", "c-2").reads("ends", "globex").misses("initech")
+	v.opens("/corrections").reads("2 active corrections", "Organization globex blocked").presses("Filter", "q", "initech").reads("Organization initech blocked").misses("globex")
+	v.opens("/corrections?state=ended").reads("No ended corrections")
+	v.opens("/restore").presses("Preview changes", "before", "c-77").reads(`"c-77" is not the ID of a correction`)
+	v.presses("Preview changes", "before", "c-2").reads("c-2 Lift", "globex").misses("initech")
 	stale := *v
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"scraping"}`, nil)
-	stale.presses("Go back", "reason", "the fix is probed").reads("not what you saw", "Nothing was done", "acme")
-	stale.presses("Go back").reads("Lifted", "It restricts nobody")
-	v.opens("/corrections").reads("1 correction in force", "initech").misses("globex")
+	stale.presses("Revert 1 correction", "reason", "the fix is probed").reads("changed since your preview", "Nothing was reverted", "acme")
+	stale.presses("Revert 2 corrections").reads("Lifted", "no longer restricts anyone")
+	v.opens("/corrections").reads("1 active correction", "initech").misses("globex")
 	v.opens("/ledger?kind=correction").reads("Every command, in order").presses("Show", "q", "globex").reads("globex").misses("initech")
 	v.opens("/find?q=initech").reads("Restrict initech", "Organization initech blocked").follows("Organization initech blocked").reads("c-1")
 	v.opens("/find?q=c-2").reads("c-2: scraping")
@@ -109,18 +109,18 @@ func TestWhoMay(t *testing.T) {
 	responder.send(http.MethodPost, "/corrections/c-1/lift", "application/x-www-form-urlencoded", strings.NewReader("reason=please"))
 	responder.reads("This takes a commander", "You are a responder", "lead-1 is on call", "Nothing was changed")
 
-	v.opens("/restore?before=c-1").reads("1 other", "must agree first").presses("Ask them", "reason", "a load test").reads("Your request waits for lead-1", "Nothing changes until then", "“a load test”")
-	lead.opens("/").reads("needs your approval").follows("Look").reads("asks you to agree", "a load test").presses("Decline").reads("Say why you decline")
+	v.opens("/restore?before=c-1").reads("Needs 1 approval").presses("Request approval", "reason", "a load test").reads("Waiting for approval from lead-1", "Nothing changes until then", "a load test")
+	lead.opens("/").reads("needs your approval").follows("Look").reads("Approve request", "a load test").presses("Decline").reads("Enter a reason for declining")
 	lead.presses("Decline", "reason", "it goes on").reads("Declined", "it goes on", "Nothing was changed")
 	v.opens("/").reads("was declined")
-	v.opens("/restore?before=c-1").presses("Ask them", "reason", "it is over now")
-	lead.opens(v.at.Path).presses("Agree").reads("Approved, and carried out")
-	v.opens("/corrections").reads("Nothing is restricted")
+	v.opens("/restore?before=c-1").presses("Request approval", "reason", "it is over now")
+	lead.opens(v.at.Path).presses("Approve request").reads("Approved and applied")
+	v.opens("/corrections").reads("No active corrections")
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"wrong doses"}`, nil)
-	lead.opens("/").follows("Look").reads("Ratify: Model sim-large stopped", "“wrong doses”", "still needed 1 of 1 other").presses("Ratify it", "reason", "seen in the logs").reads("ratified", "seen in the logs")
+	lead.opens("/").follows("Look").reads("Model sim-large stopped", "wrong doses", "needs 1 more confirmation").presses("Confirm c-", "reason", "seen in the logs").reads("Confirmed by lead-1", "seen in the logs")
 	v.opens("/reviews").reads("Another operator reviews it")
-	lead.opens("/reviews").presses("Justified", "statement", "in good faith").reads("justified, lead-1: in good faith")
+	lead.opens("/reviews").presses("Mark as justified", "statement", "in good faith").reads("Justified", "Reviewed by lead-1: in good faith")
 	v.runs(in)
 }
 
@@ -180,11 +180,11 @@ func TestAHeldRequestIsDecidedOnAPage(t *testing.T) {
 		case <-time.After(5 * time.Millisecond):
 		}
 	}
-	v.reads("A request to sim-large for acme", "what is <b>", "</b>?")
+	v.reads("Request to sim-large for acme", "what is <b>", "</b>?")
 	if marks := elements(v.main(), "mark"); len(marks) != 1 || strings.TrimSpace(textOf(marks[0])) != "project zebra" {
 		t.Error("the match is not marked: ", textOf(v.main()))
 	}
-	v.opens("/").reads("is held for review by correction c-1").follows("Look").presses("Let it through").reads("Nothing waits")
+	v.opens("/").reads("is held for review by correction c-1").follows("Look").presses("Allow").reads("No held requests")
 	if status := <-answered; status != "200 OK" {
 		t.Error("the caller got ", status)
 	}

@@ -16,7 +16,7 @@ func TestAnExceptionThatSparesNobodyIsMarked(t *testing.T) {
 		in.says(in.printed(args...), nobody)
 	}
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.opens("/corrections").reads("an exception spares nobody")
+	v.opens("/corrections").reads("An exception exempts nobody")
 	v.opens("/corrections/c-1").reads(nobody)
 
 	in.key(`{"org":"acme","user":"dave"}`)

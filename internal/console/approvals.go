@@ -1,47 +1,206 @@
 package console
 
 import (
+	"cmp"
 	"net/url"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 
 	"andon/api"
+	"andon/internal/lib/slicesx"
 )
 
-// approvalData is something that others have to approve.
+const (
+	approvalsPerPage = 40
+	affectedShown    = 6 // corrections whose values one page shows
+)
+
+// approvalView is an approval request as pages name it.
+type approvalView struct{ api.PendingAct }
+
+// Heading returns a short name. Says has the details.
+func (a approvalView) Heading() string {
+	corrections := few(selectCorrectionIDs(append([]string{a.Subject}, a.Subjects...)))
+	return cmp.Or(map[string]string{
+		"lift":        "Lift " + corrections,
+		"except":      "Add an exception to " + corrections,
+		"restoration": "Restore access restricted by " + corrections,
+		"restore":     "Revert corrections",
+		"evaluate":    "Run eval " + a.Subject,
+	}[a.Do], short(capital(a.Says)))
+}
+
+// Left returns how many approvals are still needed.
+func (a approvalView) Left() int { return max(0, a.Takes.Approvals-a.Counted) }
+
+func newApprovalView(a api.PendingAct) approvalView { return approvalView{a} }
+
+// approvalsData is a page of the list of approval requests.
+type approvalsData struct {
+	Rows     []approvalView
+	All      bool // not only the pending ones
+	Total    int
+	NextPage int // offset; 0: this is the last page
+
+	Unconfirmed []api.Correction
+	MoreDue     bool // there may be further unconfirmed corrections
+}
+
+func (v *visit) listApprovals() error {
+	q, path := v.r.URL.Query(), "/approvals?state=open"
+	d := &approvalsData{All: q.Get("state") == "all"}
+	if d.All {
+		path = "/approvals"
+	}
+	list, err := get[api.ApprovalList](v, path)
+	if err != nil {
+		return err
+	}
+	d.Total = len(list.Approvals)
+	from, _ := strconv.Atoi(q.Get("offset"))
+	if from < 0 || from >= d.Total {
+		from = 0
+	}
+	to := min(from+approvalsPerPage, d.Total)
+	if to < d.Total {
+		d.NextPage = to
+	}
+	d.Rows = slicesx.Map(list.Approvals[from:to], newApprovalView)
+	due, err := get[api.CorrectionList](v, "/corrections?due=true&brief=true&order=newest&limit=30")
+	if err != nil {
+		return err
+	}
+	d.MoreDue = due.Next != ""
+	d.Unconfirmed = slices.DeleteFunc(due.Corrections, func(c api.Correction) bool {
+		return c.Ratification == nil || c.Ratification.State == "ratified" || c.With != ""
+	})
+	return v.show("approvals", "approvals", "Approvals", d)
+}
+
+var correctionIDPattern = regexp.MustCompile(`^c-[0-9]+$`)
+
+func selectCorrectionIDs(subjects []string) (ids []string) {
+	for _, id := range subjects {
+		if correctionIDPattern.MatchString(id) {
+			ids = slicesx.AppendUnique(ids, id)
+		}
+	}
+	return ids
+}
+
+// affectedCorrections are the corrections that a decision is about.
+type affectedCorrections struct {
+	Shown  []api.Correction
+	Others []string // IDs of those that do not fit on the page, or could not be read
+}
+
+// Linked returns those of Others that the page links to.
+func (a affectedCorrections) Linked() []string { return a.Others[:min(len(a.Others), 100)] }
+
+func (v *visit) readAffected(ids []string) (a affectedCorrections) {
+	for i, id := range ids {
+		if i < affectedShown {
+			if c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(id)); err == nil {
+				a.Shown = append(a.Shown, c)
+				continue
+			}
+		}
+		a.Others = append(a.Others, id)
+	}
+	return a
+}
+
+// approvalData is the page of an approval request.
 type approvalData struct {
-	api.PendingAct
-	Written string // reason that was not accepted
-	Wrong   string
+	approvalView
+	Affected    affectedCorrections
+	Restoration *api.Restoration    // only if the request is to start it, so that its stages are the requested ones
+	Eval        *api.EvaluationView // that the request is to run
+	Others      []approvalView      // pending requests that the reader can approve, oldest first
+	Form        incidentForm
 }
 
 func (d *approvalData) exercise() bool { return d.Exercise }
 
-// Left returns how many approvals are still needed.
-func (d *approvalData) Left() int { return max(0, d.Takes.Approvals-d.Counted) }
+// Impact returns what the request says about traffic, unless a warning says the same.
+func (d *approvalData) Impact() []api.AffectedTraffic {
+	return slices.DeleteFunc(slices.Clone(d.Traffic), func(t api.AffectedTraffic) bool {
+		return slices.ContainsFunc(d.Warnings, func(w api.Warning) bool { return w.Detail == t.Says })
+	})
+}
 
-func (v *visit) approval() error { return askApproval(v, "", "") }
+// Expected returns how many requests a stage can expect within its soak time; nil if that is unknown.
+func (d *approvalData) Expected(stage int) *int64 {
+	for _, t := range d.Traffic {
+		if t.Stage == stage {
+			return t.Requests
+		}
+	}
+	return nil
+}
 
-func askApproval(v *visit, reason, wrong string) error {
+// OtherChanges returns the changes that the list of stages does not show.
+func (d *approvalData) OtherChanges() []api.ActChange {
+	changes := slices.Clone(d.Changes)
+	if d.Restoration != nil {
+		for i := range d.Restoration.Steps {
+			changes = slices.DeleteFunc(changes, func(c api.ActChange) bool { return c.Subject == "stage "+strconv.Itoa(i+1) })
+		}
+	}
+	return changes
+}
+
+func (v *visit) approval() error { return v.showApproval(incidentForm{}) }
+
+func (v *visit) showApproval(form incidentForm) error {
 	a, err := get[api.PendingAct](v, "/approvals/"+url.PathEscape(v.r.PathValue("id")))
 	if err != nil {
 		return err
 	}
-	return v.show("approval", "", capital(a.Says), &approvalData{a, reason, wrong})
+	d := &approvalData{approvalView: approvalView{a}, Form: form}
+	subjects := slices.Concat([]string{a.Subject}, a.Subjects, a.Corrections)
+	for _, change := range a.Changes {
+		if change.What != api.ChangeBegins || a.Do == "restore" { // otherwise it does not exist yet
+			subjects = append(subjects, change.Subject)
+		}
+	}
+	d.Affected = v.readAffected(selectCorrectionIDs(subjects))
+
+	// The page does not depend on the rest, because the request itself describes all that it changes.
+	switch a.Do {
+	case "restoration":
+		r, err := get[*api.Restoration](v, "/restorations/"+url.PathEscape(a.Subject))
+		if err == nil && a.State == "open" && len(r.History) == 1 { // a later request may replace the stages
+			d.Restoration = r
+		}
+	case "evaluate":
+		d.Eval, _ = get[*api.EvaluationView](v, "/evaluations/"+url.PathEscape(a.Subject))
+	}
+	pending, _ := get[api.ApprovalList](v, "/approvals?state=open")
+	for _, other := range slices.Backward(pending.Approvals) {
+		if other.ID != a.ID && other.YourWord == "" && len(d.Others) < 3 {
+			d.Others = append(d.Others, approvalView{other})
+		}
+	}
+	return v.show("approval", "approvals", d.Heading(), d)
 }
 
 // postApproval approves, declines or withdraws a request.
 func postApproval(v *visit) error {
 	at := "/approvals/" + url.PathEscape(v.r.PathValue("id"))
 	do, reason := v.r.PostFormValue("do"), strings.TrimSpace(v.r.PostFormValue("reason"))
+	reject := func(why string) error { return v.showApproval(incidentForm{do, v.r.PostForm, why}) }
 	if do != "approve" && do != "decline" && do != "withdraw" {
-		return askApproval(v, reason, "Choose what to do.")
+		return reject("Choose whether to approve or decline the request.")
 	}
 	if do == "decline" && reason == "" {
-		return askApproval(v, "", "Say why you decline: the one who asked reads it.")
+		return reject("Enter a reason for declining. The requester will see it.")
 	}
 	_, err := post[api.PendingAct](v, at+"/"+do, api.Lift{Reason: reason})
 	if p := correctable(err); p != nil {
-		return askApproval(v, reason, explained(p))
+		return reject(explained(p))
 	} else if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func TestAContainmentSaysWhatHappensWithoutADecision(t *testing.T) {
 		if page := a.page(t, "/corrections/c-38"); then == "" {
 			says(t, page, want, "r-1", "decide by 05:14", laterEnd)
 		} else {
-			says(t, page, "Ends at")
+			says(t, page, "Expires at")
 		}
 	}
 }
@@ -76,7 +76,7 @@ func TestALiftThatTheReaderMayNotDoNamesWhoIsOnCall(t *testing.T) {
 	a := answers{"/overview": o, "/corrections/c-38": o.Corrections[0], "/on-call": api.OnCall{},
 		"/corrections/c-38/preview": `{"command":{"outcome":"refused","problem":{"status":403,"allowed":["commander"]}}}`}
 	page := a.page(t, "/corrections/c-38/lift")
-	if says(t, page, "lead-1"); strings.Contains(page, "Reason, for the record") {
+	if says(t, page, "lead-1"); strings.Contains(page, "Tell customers") {
 		t.Error(page)
 	}
 }
@@ -85,7 +85,7 @@ func TestWhatHasEndedWaitsForNoRatification(t *testing.T) {
 	c := silentFleet().Corrections[0]
 	c.State, c.Ratification = "lifted", &api.Ratification{State: "pending", Approvals: 1}
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/approvals": api.ApprovalList{}, "/requests": "{}"}
-	says(t, a.page(t, "/corrections/c-38"), "not ratified before it ended")
+	says(t, a.page(t, "/corrections/c-38"), "Not confirmed before it ended")
 }
 
 func TestAContainmentShowsItsNumbers(t *testing.T) {
@@ -103,7 +103,7 @@ func TestAVerdictIsShownWithItsWarningAndItsTime(t *testing.T) {
 	says(t, a.page(t, "/corrections"), "no key k-99")
 	c.State, c.LiftedAt = "lifted", night
 	a["/corrections/c-38"] = c
-	says(t, a.page(t, "/corrections/c-38"), "while it was in force")
+	says(t, a.page(t, "/corrections/c-38"), "while the correction was active")
 }
 
 func TestALiftSaysApartWhatMayStillBeRefused(t *testing.T) {
@@ -112,7 +112,7 @@ func TestALiftSaysApartWhatMayStillBeRefused(t *testing.T) {
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": silentFleet().Corrections[0], "/corrections/c-38/preview": p}
 	filter := api.Correction{Correction: correction.Correction{ID: "c-7", Kind: correction.Capability, Scope: correction.Scope{All: true}, Params: correction.Params{Filter: &correction.Filter{}}}}
 	a["/corrections"] = api.CorrectionList{Corrections: []api.Correction{filter}}
-	says(t, a.page(t, "/corrections/c-38/lift"), "may still be refused", "120 of these requests", "c-7", "Prompts and responses filtered")
+	says(t, a.page(t, "/corrections/c-38/lift"), "May still be refused", "120 of these requests", "c-7", "Prompts and responses filtered")
 }
 
 func TestTheCommandOfAPlaybookSuggestsNoReason(t *testing.T) {
@@ -125,5 +125,5 @@ func TestAListShowsTheDeadlineOfAContainmentThatStays(t *testing.T) {
 	c := silentFleet().Corrections[0]
 	c.DecideBy, c.ExpiresAt = night.AddDate(0, 0, 1), night.AddDate(0, 0, 2)
 	a := answers{"/overview": silentFleet(), "/corrections": api.CorrectionList{Corrections: []api.Correction{c}}}
-	says(t, a.page(t, "/corrections"), "when decided")
+	says(t, a.page(t, "/corrections"), "Until decided")
 }

@@ -11,12 +11,20 @@ import (
 type correctionsData struct {
 	api.CorrectionList
 	Filter  *filter
-	Overdue int // reviews
+	Overdue int // reminders on this page
 }
 
+// Tab returns the label of the current tab; "" if all corrections are listed.
+func (d *correctionsData) Tab() string {
+	return map[string]string{"in_force": "Active", "ended": "Ended"}[d.Chosen("state")]
+}
+
+// Chosen returns the value of a choice of the filter.
+func (d *correctionsData) Chosen(name string) string { return d.Filter.value(name) }
+
 func (v *visit) corrections() error {
-	f := v.filtered("What, for whom, why or by whom", selection{Name: "state", Values: []string{"in_force", "ended", "all"}}, selection{Name: "kind", Values: []string{"all", "stop", "access", "use", "capability", "rate"}})
-	q := url.Values{"limit": {"100"}, "order": {"newest"}, "brief": {"true"}}
+	f := v.filtered("Search by scope, reason or operator", selection{Name: "state", Values: []string{"in_force", "ended", "all"}}, selection{Name: "kind", Values: []string{"all", "stop", "access", "use", "capability", "rate"}})
+	q := url.Values{"limit": {"50"}, "order": {"newest"}, "brief": {"true"}}
 	command := []string{"corrections"}
 	switch f.value("state") {
 	case "in_force":
@@ -47,5 +55,3 @@ func (v *visit) corrections() error {
 
 // past reports whether a time is over; no time never is.
 func past(t, now time.Time) bool { return !t.IsZero() && t.Before(now) }
-
-func (d *correctionData) exercise() bool { return d.Exercise }

@@ -11,40 +11,36 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/lib/slicesx"
-	"andon/internal/lib/words"
 )
 
-// arrival is when one gateway enforced a correction, as a picture.
-type arrival struct {
-	api.PointEffect
-	At float64 // 0 to 200, on the picture's axis
-}
+// The page of a correction lists at most this many gateways and changes.
+const (
+	correctionGatewaysShown = 20
+	correctionChangesShown  = 20
+)
 
-// correctionData is a correction with where it is in force.
+// correctionData is the page of a correction.
 type correctionData struct {
 	api.Correction
-	Arrivals []arrival
-	Took     *float64 // milliseconds until it was in force, when it was applied
-	Gets     string   // what the callers that it refuses get
-	Further  string   // page on which to restrict the same more
-	Halted   string   // the state of its restoration, if that is not running
-	Proof    proof
-	now      time.Time
-	Asked    []api.PendingAct // changes of it that wait for approval
-	Apart    []api.Correction // the stops of dependent systems that were made with it
+	Gateways     []api.PointEffect // those that do not enforce it come first
+	MoreGateways int
+	JustApplied  bool
+	Gets         string // what the callers that it refuses get
+	Further      string // the form for another correction with the same scope
+	Halted       string // the state of its restoration, if that is not running
+	Proof        proof
+	Asked        []api.PendingAct // changes of it that wait for approval
+	Apart        []api.Correction // the stops of dependent systems that were made with it
+	now          time.Time
 }
 
-// labeledText is one row in a list of facts.
-type labeledText struct{ Label, Text string }
+func (d *correctionData) exercise() bool { return d.Exercise }
 
-// Notes returns the correction's notes, except for the incident, which the page shows as a link.
-func (d *correctionData) Notes() (rows []labeledText) {
-	for f, text := range d.Texts() {
-		if f.Class == correction.NoteField && f.Format != correction.IncidentText && *text != "" {
-			rows = append(rows, labeledText{f.Label, *text})
-		}
-	}
-	return rows
+// RecentChanges returns the end of its history, newest first.
+func (d *correctionData) RecentChanges() []api.Change {
+	changes := slices.Clone(d.History[max(0, len(d.History)-correctionChangesShown):])
+	slices.Reverse(changes)
+	return changes
 }
 
 // LaterEnd says why a temporary containment ends later than its time.
@@ -118,11 +114,11 @@ func (d *correctionData) callersGet(c api.Correction) string {
 	}
 	switch {
 	case served != nil:
-		return "answers of " + strings.Join(served, ", ") + d.ButRefused(c)
+		return "Responses from " + strings.Join(served, ", ") + d.ButRefused(c)
 	case len(c.Instead) > 0, c.Fallback == correction.NoFallback:
-		return "a refusal"
+		return "A refusal"
 	case c.Fallback != "": // It refuses only some requests, or it has ended.
-		return "answers of " + c.Fallback
+		return "Responses from " + c.Fallback
 	}
 	return ""
 }
@@ -134,13 +130,18 @@ func (v *visit) correction() error {
 		return err
 	}
 	d := correctionData{Correction: c, now: v.Now(), Further: further(&c.Correction)}
-	points := asApplied(&c)
-	slowest := 0.001
-	for _, p := range points {
-		slowest = max(slowest, p.AfterMS)
+	var enforcing []api.PointEffect
+	for _, p := range asApplied(&c) {
+		if p.State == "synced" {
+			enforcing = append(enforcing, p)
+		} else {
+			d.Gateways = append(d.Gateways, p)
+		}
 	}
-	d.Arrivals = slicesx.Map(points, func(p api.PointEffect) arrival { return arrival{p, 197 * p.AfterMS / slowest} })
-	d.Took = c.TimeToFirstEffect()
+	d.Gateways = append(d.Gateways, enforcing...)
+	d.MoreGateways = max(0, len(d.Gateways)-correctionGatewaysShown)
+	d.Gateways = d.Gateways[:len(d.Gateways)-d.MoreGateways]
+	d.JustApplied = v.r.URL.Query().Get("applied") == c.ID && !d.Ended()
 	d.Gets = d.callersGet(c)
 	if d.Proof, err = v.proof(&c); err != nil {
 		return err
@@ -166,93 +167,7 @@ func (v *visit) correction() error {
 		return err
 	}
 	d.Asked = slices.DeleteFunc(open.Approvals, func(a api.PendingAct) bool { return a.Subject != c.ID && !slices.Contains(a.Subjects, c.ID) })
-	return v.show("correction", "corrections", title(c.Correction), &d)
-}
-
-// liftData is the question before a correction is lifted.
-type liftData struct {
-	api.ChangePreview
-	Correction api.Correction
-	Reason     string
-	Wrong      string     // what is wrong with the form
-	Ask        *whomToAsk // nil unless the reader lacks the role
-
-	Limiting []api.Correction // other limits, filters and clamps that may reach the same callers; the first few
-
-	Announcement api.Announcement // what the reader has typed
-}
-
-// limiting returns the first few of the limits, filters and clamps whose scopes do not rule out the callers of c.
-func limiting(c *api.Correction, all []api.Correction) []api.Correction {
-	const most = 5
-	apart := func(a, b []string) bool {
-		return len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(v string) bool { return slices.Contains(b, v) })
-	}
-	all = slices.DeleteFunc(all, func(o api.Correction) bool {
-		a, b := &c.Scope, &o.Scope
-		return o.ID == c.ID || o.Mode == correction.Shadow || !slices.Contains([]string{"limit", "filter", "clamp"}, o.Correction.Command()) ||
-			apart(a.Models, b.Models) || apart(a.Orgs, b.Orgs) || apart(a.Keys, b.Keys)
-	})
-	return all[:min(len(all), most)]
-}
-
-// Remaining returns how many of the recorded requests that it reaches other corrections refuse or send to a fallback.
-func (d *liftData) Remaining() int64 {
-	if d.Now.Reach == nil {
-		return 0
-	}
-	return whole(d.Now.Reach.Already)
-}
-
-// Asked returns the open request for approval that already asks for this; "" if there is none.
-func (d *liftData) Asked() string {
-	switch t := d.Command; {
-	case t == nil:
-		return ""
-	case t.Problem != nil && t.Problem.Action.Is(words.ShowApproval):
-		return t.Problem.Action.ID
-	default:
-		return t.Waiting
-	}
-}
-
-func (v *visit) lift() error { return askLift(v, "", "") }
-
-func askLift(v *visit, reason, wrong string) error {
-	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
-	c, err := get[api.Correction](v, at)
-	if err != nil {
-		return err
-	}
-	p, err := post[api.ChangePreview](v, at+"/preview", api.ChangeAsk{Do: "lift"})
-	if err != nil {
-		return err
-	}
-	d := &liftData{ChangePreview: p, Correction: c, Reason: reason, Wrong: wrong, Announcement: readAnnouncement(v)}
-	if r := p.Now.Reach; r != nil && r.Maybe != nil {
-		others, _ := get[api.CorrectionList](v, "/corrections?state=active") // the page does not depend on it
-		d.Limiting = limiting(&c, others.Corrections)
-	}
-	if p.Command != nil {
-		d.Ask = whoMay(v, lackedRoles(p.Command.Problem))
-	}
-	return v.show("lift", "corrections", "Undo "+c.ID, d)
-}
-
-func postLift(v *visit) error {
-	reason := strings.TrimSpace(v.r.PostFormValue("reason"))
-	if reason == "" {
-		return askLift(v, "", "Say why: it is written into the ledger.")
-	}
-	at := "/corrections/" + url.PathEscape(v.r.PathValue("id"))
-	lift := api.LiftCorrections{Reason: reason, AtOnce: v.r.PostFormValue("at_once") != "", Announcement: readAnnouncement(v)}
-	_, err := post[api.Correction](v, at+"/lift", lift)
-	if p := correctable(err); p != nil && (p.Field == "new_version" || p.Field == "what_changed") {
-		return askLift(v, reason, "Nothing was done: "+explained(p))
-	} else if err != nil {
-		return err
-	}
-	return v.goTo(at)
+	return v.show("correction", "corrections", c.Title(), &d)
 }
 
 // postTheme keeps the choice between dark and light in a cookie, so that no page flashes.

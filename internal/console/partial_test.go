@@ -34,7 +34,7 @@ func TestNoPageSaysZeroForAReachThatIsNotKnown(t *testing.T) {
 		for path, want := range map[string][]string{
 			"/playbooks/leak?do=stop-gap": {"reach is not known", why},
 			"/playbooks/leak":             {"reach is not known", why},
-			"/corrections/c-1/lift":       {"is not known", why, "14 calls"},
+			"/corrections/c-1/lift":       {"is not known", why, "14 requests"},
 			"/stop?do=stop&model=large":   {"Unknown: " + why},
 			"/decisions/d-1":              {share},
 			"/decisions/d-1?option=1":     {"reaches " + reaches, why},

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
@@ -21,6 +23,8 @@ type restoreData struct {
 	Would    *api.Restored // nil if no state was chosen yet
 	Seen     string        // identifies what Would says
 	Takes    api.AuthorityAnswer
+	Ask      *whomToAsk // nil unless the reader lacks the role
+	Affected affectedCorrections
 	Reason   string
 	Wrong    string
 	Command  string
@@ -32,6 +36,26 @@ func (d *restoreData) Loosens() bool { return len(d.Would.Lift)+len(d.Would.Chan
 // Changes returns how many corrections would change.
 func (d *restoreData) Changes() int {
 	return len(d.Would.Lift) + len(d.Would.Reinstate) + len(d.Would.Change)
+}
+
+// revertRow is what a revert does to one correction.
+type revertRow struct {
+	api.RestoreLine
+	Does string
+}
+
+// Rows returns the first changes of each kind.
+func (d *restoreData) Rows() (rows []revertRow) {
+	const most = 40
+	add := func(does string, lines []api.RestoreLine) {
+		for _, l := range lines[:min(len(lines), most)] {
+			rows = append(rows, revertRow{l, does})
+		}
+	}
+	add("Lift", d.Would.Lift)
+	add("Reinstate", d.Would.Reinstate)
+	add("Change back", d.Would.Change)
+	return rows
 }
 
 // earlier reads which state is asked for.
@@ -51,12 +75,12 @@ func (v *visit) restore() error { return showRestore(v, earlier(v.r.URL.Query())
 
 func showRestore(v *visit, d *restoreData) error {
 	if d.Before == "" && d.Revision == nil {
-		return v.showWithSummary("restore", "corrections", "Go back to an earlier state", d)
+		return v.showWithSummary("restore", "corrections", "Revert corrections", d)
 	}
 	would, err := post[api.Restored](v, "/restore", d.ask(true))
 	if p := correctable(err); p != nil {
 		d.Wrong = explained(p)
-		return v.showWithSummary("restore", "corrections", "Go back to an earlier state", d)
+		return v.showWithSummary("restore", "corrections", "Revert corrections", d)
 	} else if err != nil {
 		return err
 	}
@@ -68,12 +92,16 @@ func showRestore(v *visit, d *restoreData) error {
 	if d.Takes, err = post[api.AuthorityAnswer](v, "/authority/ask", api.AuthorityQuestion{Act: act}); err != nil {
 		return err
 	}
+	if !d.Takes.You && d.Takes.Why == "" {
+		d.Ask = whoMay(v, authority.SetOf(d.Takes.Takes.Roles...).Names())
+	}
+	d.Affected = v.readAffected(slicesx.Map(slices.Concat(would.Lift, would.Reinstate, would.Change), func(l api.RestoreLine) string { return l.ID }))
 	state := []string{"--before", d.Before}
 	if d.Revision != nil {
 		state = []string{"--revision", strconv.FormatUint(*d.Revision, 10)}
 	}
-	d.Command = words.Command(append([]string{"restore", "--preview"}, state...)...)
-	return v.show("restore", "corrections", "Go back to an earlier state", d)
+	d.Command = words.Command(append([]string{"corrections", "revert", "--preview"}, state...)...)
+	return v.show("restore", "corrections", "Revert corrections", d)
 }
 
 // seenRestore identifies what a restoration would change.
@@ -93,19 +121,19 @@ func postRestore(v *visit) error {
 	}
 	d := earlier(v.r.PostForm)
 	if d.Reason == "" {
-		d.Wrong = "Say why: it is written into the ledger."
+		d.Wrong = changeNeedsReason
 		return showRestore(v, d)
 	}
 	would, err := post[api.Restored](v, "/restore", d.ask(true))
 	if err == nil && seenRestore(&would) != v.r.PostForm.Get("seen") {
-		d.Wrong = "What this changes is not what you saw. Nothing was done. Look again, then confirm."
+		d.Wrong = "Nothing was reverted, because the corrections have changed since your preview. Check the new preview and confirm again."
 		return showRestore(v, d)
 	}
 	if err == nil {
 		_, err = post[api.Restored](v, "/restore", d.ask(false))
 	}
 	if p := correctable(err); p != nil {
-		d.Wrong = "Nothing was done: " + explained(p)
+		d.Wrong = "Nothing was reverted. " + explained(p)
 		return showRestore(v, d)
 	} else if err != nil {
 		return err

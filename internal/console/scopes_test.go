@@ -66,7 +66,7 @@ func TestWhatIsRatifiedIsNotOfferedAgain(t *testing.T) {
 	c := silentFleet().Corrections[0]
 	c.Ratification = &api.Ratification{State: "ratified", Approvals: 1, By: []string{"op-2"}}
 	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/corrections/c-38/preview": api.ChangePreview{ID: "c-38"}}
-	if page := a.page(t, "/corrections/c-38/ratify"); !strings.Contains(page, "is ratified") || strings.Contains(page, "still needed") || strings.Contains(page, "Ratify it") {
+	if page := a.page(t, "/corrections/c-38/ratify"); !strings.Contains(page, "needs no further confirmation") || strings.Contains(page, "more confirmation") || strings.Contains(page, "Confirm c-38") {
 		t.Error(page)
 	}
 }

@@ -157,9 +157,9 @@ func TestTheLedgerSaysWhatItsVerificationFound(t *testing.T) {
 
 func TestRefusalsAMinute(t *testing.T) {
 	for want, hits := range map[string]api.Hits{
-		"when lifted 594 1,940 in all":          {Calls: 1940, LastMinute: new(int64(594))},
-		"when lifted at least 594 1,940 in all": {Calls: 1940, LastMinute: new(int64(594)), Unheard: 1},
-		"when lifted ? 1,940 in all":            {Calls: 1940, Unheard: 2},
+		"1,940 594/min":                   {Calls: 1940, LastMinute: new(int64(594))},
+		"at least 1,940 at least 594/min": {Calls: 1940, LastMinute: new(int64(594)), Unheard: 1},
+		"at least 1,940 Rate unknown":     {Calls: 1940, Unheard: 2},
 	} {
 		list := api.CorrectionList{Corrections: silentFleet().Corrections}
 		list.Corrections[0].Hits = &hits
@@ -170,7 +170,7 @@ func TestRefusalsAMinute(t *testing.T) {
 func TestALiftedCorrectionShowsItsHits(t *testing.T) {
 	list := api.CorrectionList{Corrections: silentFleet().Corrections}
 	list.Corrections[0].State, list.Corrections[0].Hits = "lifted", &api.Hits{Calls: 7}
-	says(t, answers{"/overview": silentFleet(), "/corrections": list}.page(t, "/corrections?state=all"), "– 7 in all")
+	says(t, answers{"/overview": silentFleet(), "/corrections": list}.page(t, "/corrections?state=all"), "Lifted 7 Lifted")
 }
 
 func TestTheLedgerShowsItsCheckpoint(t *testing.T) {
@@ -202,7 +202,7 @@ func TestGatewaysShowHowLongTheLastOrderTook(t *testing.T) {
 func TestCorrectionsShowWhatTheyRefused(t *testing.T) {
 	o := silentFleet()
 	o.Corrections[0].Hits = &api.Hits{Calls: 1594, Last: night.Add(-5 * time.Minute)}
-	says(t, answers{"/overview": o, "/corrections": api.CorrectionList{Corrections: o.Corrections}}.page(t, "/corrections"), "when lifted ? 1,594 in all last 5m ago", "when lifted –")
+	says(t, answers{"/overview": o, "/corrections": api.CorrectionList{Corrections: o.Corrections}}.page(t, "/corrections"), "1,594 Rate unknown Last 5m ago", "– Until lifted")
 }
 
 func TestModelsShowWhatUsesThem(t *testing.T) {

@@ -16,7 +16,7 @@ func TestPagesShowTheWarningsOfCorrections(t *testing.T) {
 		"/approvals/a-1": api.PendingAct{ID: "a-1", State: "carried", Warnings: warnings, Results: []api.ActChange{{Subject: "c-3", Still: []string{"c-4"}}}}}
 	says(t, a.page(t, "/runs/r-1"), "no key k4", "block of key k4")
 	says(t, a.page(t, "/restore?before=c-2"), "no key k4")
-	says(t, a.page(t, "/approvals/a-1"), "no key k4", "still in force: c-4")
+	says(t, a.page(t, "/approvals/a-1"), "no key k4", "Still active: c-4")
 }
 
 func TestThePageToStopSaysThatABlockCoversEveryModel(t *testing.T) {
@@ -29,5 +29,5 @@ func TestThePageToStopSaysThatABlockCoversEveryModel(t *testing.T) {
 func TestTheTimeToApproveALiftIsNotTheEndOfTheCorrection(t *testing.T) {
 	o := silentFleet()
 	a := answers{"/overview": o, "/corrections/c-38": o.Corrections[0], "/approvals": api.ApprovalList{}, "/corrections/c-38/preview": `{"id":"c-38","command":{"outcome":"waits","approvals":1}}`}
-	says(t, a.page(t, "/corrections/c-38/lift"), "c-38 is not lifted")
+	says(t, a.page(t, "/corrections/c-38/lift"), "Otherwise c-38 stays as it is")
 }

@@ -56,10 +56,14 @@ var Pages = []Page{
 
 	// Corrections and approvals
 	{"corrections", "/corrections"},
+	{"corrections-ended", "/corrections?state=ended"},
 	{"correction", "/corrections/{correction}"},
 	{"lift", "/corrections/{correction}/lift"},
+	{"extend", "/corrections/{correction}/extend"},
+	{"except", "/corrections/{unratified}/except?org={org}"},
 	{"ratify", "/corrections/{unratified}/ratify"},
 	{"restore", "/restore?before={correction}"},
+	{"approvals", "/approvals"},
 	{"approval", "/approvals/{approval}"},
 	{"holds", "/holds"},
 	{"reviews", "/reviews"},

@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/recovery/evaluation"
 )
 
 // actView returns a request for approval as the API shows it to an operator; to may be nil.
@@ -190,7 +191,21 @@ func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
 	c.addTraffic(cl.R.Context(), &v)
 	c.addResults(cl.R.Context(), cl.Op, &v)
 	c.concealEffects(cl.Op, &v)
+	c.addExempted(&v)
 	return v, nil
+}
+
+// addExempted adds to the subjects of an open request to run an eval the corrections that its test requests would
+// bypass, so that approvers can look at them. The caller holds no lock.
+func (c *Service) addExempted(v *api.PendingAct) {
+	if v.Do != evaluation.Act || v.State != state.ActOpen {
+		return
+	}
+	c.RLock()
+	defer c.RUnlock()
+	if asked, err := api.Read[evaluation.Asked](c.State.Authority.Acts[v.ID].What); err == nil {
+		v.Subjects = append([]string{v.Subject}, asked.Except...)
+	}
 }
 
 func (c *Service) getAuthority(cl *core.Call) error {

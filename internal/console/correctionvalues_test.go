@@ -1,0 +1,43 @@
+package console
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+)
+
+// A new parameter must be added to the values that approvers see.
+func TestCorrectionValues_EveryParameterIsShown(t *testing.T) {
+	p := correction.Params{
+		Linked: []string{"device"}, Metric: "requests", Limit: new(int64(4)), Window: correction.Duration(time.Minute), Per: "key", OnExceed: "queue",
+		Disable: []string{"tool:x"}, Clamp: map[string]float64{"output_tokens": 5}, Pin: "v1", UseCase: "legal", Basis: "inferred", Action: "acknowledge",
+		AcknowledgeBy: night, Detector: "uses", Threshold: 0.7, Level: "L2", Drain: correction.Duration(time.Hour),
+		Filter: &correction.Filter{Direction: "both", Detector: "guard", Patterns: []string{"a"}, Regexps: []string{"b+"}, Exact: true, Threshold: 0.9, OnError: "pass", Action: "hold"},
+	}
+	show := func() string { return fmt.Sprint(listCorrectionValues(correction.Correction{Params: p})) }
+	for _, params := range []reflect.Value{reflect.ValueOf(&p).Elem(), reflect.ValueOf(p.Filter).Elem()} {
+		for i := range params.NumField() {
+			name, before, value := params.Type().Field(i).Name, show(), params.Field(i).Interface()
+			params.Field(i).SetZero()
+			if show() == before && name != "Mode" { // the mode is the action
+				t.Errorf("%s is not shown", name)
+			}
+			params.Field(i).Set(reflect.ValueOf(value))
+		}
+	}
+}
+
+func TestCorrectionValues_LongListIsMarkedAsPartial(t *testing.T) {
+	c := silentFleet().Corrections[0]
+	c.Kind, c.Params = correction.Capability, correction.Params{Filter: &correction.Filter{Patterns: slices.Repeat([]string{"a secret phrase"}, 10_000)}}
+	a := answers{"/overview": silentFleet(), "/corrections/c-38": c, "/corrections/c-38/preview": api.ChangePreview{}}
+	page := a.markup(t, "/corrections/c-38/ratify")
+	if says(t, page, "This is only the beginning", `href="/api/v1/corrections/c-38"`); len(page) > 20_000 {
+		t.Errorf("the page has %d bytes", len(page))
+	}
+}
