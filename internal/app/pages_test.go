@@ -19,7 +19,7 @@ func TestFirstRunPage(t *testing.T) {
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
 	v.reads("Nothing runs through Andon yet", "Connect a gateway", "done: gw-1", in.a.GatewayURL()+"/v1/chat/completions")
 	in.expect("the first request", 200, in.key(`{"org":"acme"}`), "sim-large")
-	v.opens("/").reads("No restrictions or open incidents", "1 of 1 enforce revision")
+	v.opens("/").reads("No corrections are active", "In sync").misses("View incident")
 	v.runs(in)
 }
 
@@ -46,7 +46,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"fallback":"none","incident":"i-1","reason":"wrong doses"}`, nil)
 	in.command(in.a.OperatorToken, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-1","within":"1h","options":[{"title":"lift it","lift":["c-1"]},{"title":"block initech, too","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"it asked for doses"}]}]}`, nil)
 	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"key_misuse","source":"pager","title":"a key of initech is misused","subject":{"models":["sim-large"],"orgs":["initech"]}}`, nil)
-	v.opens("/").reads("Wrong <b>doses</b>", "A decision is due").follows("Answer it").reads("a key of initech is misused", "What it reaches")
+	v.opens("/").reads("Wrong <b>doses</b>", "Open decision", "Due in").follows("View triage case").reads("a key of initech is misused")
 	v.opens("/incidents/i-1").reads("Does the stop stay?", "Lift it", "Lifts c-1", "Do nothing", "Changes None")
 	v.follows("Choose option 1").reads("Lifts c-1").follows("Compare options")
 	v.follows("Choose option 2").reads("Active now c-1 stop L3", "Applies", "org initech").presses("Decide", "why", "it asked for doses", "criteria", "no report for a day").reads("it asked for doses", "Conditions for lifting")
@@ -89,7 +89,7 @@ func TestGoingBackOnAPage(t *testing.T) {
 	v.opens("/ledger?kind=correction").reads("Every command, in order").presses("Show", "q", "globex").reads("globex").misses("initech")
 	v.opens("/find?q=initech").reads("Restrict initech", "Organization initech blocked").follows("Organization initech blocked").reads("c-1")
 	v.opens("/find?q=c-2").reads("c-2: scraping")
-	v.opens("/gateways").reads("1 gateway on revision", "synced").follows("gw-1").reads("enforces revision")
+	v.opens("/gateways").reads("In sync 1 of 1").follows("gw-1").reads("enforces revision")
 	v.runs(in)
 }
 
@@ -110,7 +110,7 @@ func TestWhoMay(t *testing.T) {
 	responder.reads("This takes a commander", "You are a responder", "lead-1 is on call", "Nothing was changed")
 
 	v.opens("/restore?before=c-1").reads("Needs 1 approval").presses("Request approval", "reason", "a load test").reads("Waiting for approval from lead-1", "Nothing changes until then", "a load test")
-	lead.opens("/").reads("needs your approval").follows("Look").reads("Approve request", "a load test").presses("Decline").reads("Enter a reason for declining")
+	lead.opens("/").reads("needs your approval").follows("View approval request").reads("Approve request", "a load test").presses("Decline").reads("Enter a reason for declining")
 	lead.presses("Decline", "reason", "it goes on").reads("Declined", "it goes on", "Nothing was changed")
 	v.opens("/").reads("was declined")
 	v.opens("/restore?before=c-1").presses("Request approval", "reason", "it is over now")
@@ -118,7 +118,7 @@ func TestWhoMay(t *testing.T) {
 	v.opens("/corrections").reads("No active corrections")
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"wrong doses"}`, nil)
-	lead.opens("/").follows("Look").reads("Model sim-large stopped", "wrong doses", "needs 1 more confirmation").presses("Confirm c-", "reason", "seen in the logs").reads("Confirmed by lead-1", "seen in the logs")
+	lead.opens("/").follows("View pending confirmation").reads("Model sim-large stopped", "wrong doses", "needs 1 more confirmation").presses("Confirm c-", "reason", "seen in the logs").reads("Confirmed by lead-1", "seen in the logs")
 	v.opens("/reviews").reads("Another operator reviews it")
 	lead.opens("/reviews").presses("Mark as justified", "statement", "in good faith").reads("Justified", "Reviewed by lead-1: in good faith")
 	v.runs(in)
@@ -184,7 +184,7 @@ func TestAHeldRequestIsDecidedOnAPage(t *testing.T) {
 	if marks := elements(v.main(), "mark"); len(marks) != 1 || strings.TrimSpace(textOf(marks[0])) != "project zebra" {
 		t.Error("the match is not marked: ", textOf(v.main()))
 	}
-	v.opens("/").reads("is held for review by correction c-1").follows("Look").presses("Allow").reads("No held requests")
+	v.opens("/").reads("is held for review by correction c-1").follows("View held request").presses("Allow").reads("No held requests")
 	if status := <-answered; status != "200 OK" {
 		t.Error("the caller got ", status)
 	}

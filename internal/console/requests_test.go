@@ -38,16 +38,16 @@ func TestThePageAboutRequests(t *testing.T) {
 		"Requests –", "Spend –", "Top callers", "<b>acme k-1 00112233445566aa 38 38", "And 21 other callers", "Missing all requests of gw-3: it has been silent since 03:10", "andon requests --outcome not_served --since 6h")
 	says(t, a.page(t, "/requests?id=r-0a1b2c3d-1"), "The caller got status 503 withdrawn for now", "sim-large stopped", "Organization <b>acme API key k-1 User 00112233445566aa", "gw-1 revision 841", "Callers affected by c-1", "Block this user", "andon explain r-0a1b2c3d-1")
 	says(t, a.page(t, "/requests/r-0a1b2c3d-2"), "Failed. The provider was unreachable.")
-	says(t, a.page(t, "/models"), "1 under correction", "sim-large 1 correction Model sim-large stopped", "org/new as planned", "Without all requests of gw-3")
-	says(t, a.page(t, "/models/sim-large"), "Latest requests that were not served", "served 610 refused 122", "andon traffic sim-large --since 1h")
-	says(t, a.page(t, "/models/org%2Fnew"), "org/new", "It has no fallback", "Nothing")
+	says(t, a.page(t, "/models"), "1 with active corrections", "sim-large 1 correction Model sim-large stopped", "org/new Unrestricted", "Missing all requests of gw-3")
+	says(t, a.page(t, "/models/sim-large"), "Latest requests that were not served", "Served 610 Refused 122", "andon traffic sim-large --since 1h")
+	says(t, a.page(t, "/models/org%2Fnew"), "org/new", "Fallback None", "No corrections apply")
 	says(t, a.page(t, "/models/none"), `No model is called "none"`)
 
 	// Who may not see requests sees the models without them.
 	forbidden := api.NewProblem("forbidden", "this takes a responder")
 	a["/traffic"], a["/requests"] = forbidden, forbidden
-	says(t, a.page(t, "/models"), "sim-large", "your role does not show traffic")
-	if page := a.page(t, "/models/sim-large"); strings.Contains(page, "Latest requests") || !strings.Contains(page, "Restricted by") {
+	says(t, a.page(t, "/models"), "sim-large", "Traffic is unavailable. Your role cannot view")
+	if page := a.page(t, "/models/sim-large"); strings.Contains(page, "Latest requests") || !strings.Contains(page, "Active corrections") {
 		t.Error(page)
 	}
 	says(t, a.page(t, "/requests"), "This takes a responder")
