@@ -17,7 +17,7 @@ import (
 func TestFirstRunPage(t *testing.T) {
 	in := install(t)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.reads("Nothing runs through Andon yet", "Connect a gateway", "done: gw-1", in.a.GatewayURL()+"/v1/chat/completions")
+	v.reads("Welcome to Andon", "Done: Start a gateway", "gw-1", in.a.GatewayURL()+"/v1/chat/completions")
 	in.expect("the first request", 200, in.key(`{"org":"acme"}`), "sim-large")
 	v.opens("/").reads("No corrections are active", "In sync").misses("View incident")
 	v.runs(in)
@@ -86,7 +86,7 @@ func TestGoingBackOnAPage(t *testing.T) {
 	stale.presses("Revert 1 correction", "reason", "the fix is probed").reads("changed since your preview", "Nothing was reverted", "acme")
 	stale.presses("Revert 2 corrections").reads("Lifted", "no longer restricts anyone")
 	v.opens("/corrections").reads("1 active correction", "initech").misses("globex")
-	v.opens("/ledger?kind=correction").reads("Every command, in order").presses("Show", "q", "globex").reads("globex").misses("initech")
+	v.opens("/ledger?kind=correction").reads("The signed record of who did what").presses("Filter", "q", "globex").reads("globex").misses("initech")
 	v.opens("/find?q=initech").reads("Restrict initech", "Organization initech blocked").follows("Organization initech blocked").reads("c-1")
 	v.opens("/find?q=c-2").reads("c-2: scraping")
 	v.opens("/gateways").reads("In sync 1 of 1").follows("gw-1").reads("enforces revision")
@@ -97,10 +97,10 @@ func TestGoingBackOnAPage(t *testing.T) {
 func TestWhoMay(t *testing.T) {
 	in := install(t)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false))
-	v.opens("/plan").reads("No plan is in force", "One person may")
+	v.opens("/plan").reads("No active plan", "one operator can")
 	lead, watcher, responder := in.colleague("lead-1", "commander"), in.colleague("bea", "viewer"), in.colleague("cem", "responder")
 	in.plan()
-	v.opens("/plan").reads("Every threat has an answer", "What it can do", "On call", "lead-1")
+	v.opens("/plan").reads("Every threat has a mitigation", "Capabilities").follows("On-call").reads("On call now", "lead-1")
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"scraping"}`, nil)
 	watcher.opens("/").reads("Organization initech blocked")

@@ -46,7 +46,7 @@ func TestPagesNeedASession(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, p := range slices.Concat(consoletest.Pages, consoletest.Parts) {
-		if p.Name == "login" || p.Name == "missing" {
+		if p.Name == "login" || p.Name == "invitation" || p.Name == "missing" {
 			continue
 		}
 		path := placeholder.ReplaceAllString(p.Path, "x")

@@ -58,6 +58,15 @@ func (v *visit) drill() error {
 	return v.show("drills", "drills", "Drill "+d.One.ID, d)
 }
 
+// startHaltDrill measures how fast gateways enforce corrections, and leads to the result.
+func (v *visit) startHaltDrill() error {
+	started, err := post[api.Drill](v, "/drills", api.NewDrill{})
+	if err != nil {
+		return err
+	}
+	return v.goTo("/drills/" + started.ID)
+}
+
 func (d *drillsData) read(v *visit, id string) (err error) {
 	if d.One, err = get[*api.Drill](v, "/drills/"+url.PathEscape(id)); err != nil || len(d.One.Gateways) == 0 {
 		return err

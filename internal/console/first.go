@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -19,11 +20,38 @@ const newUntil = 20
 // setupKinds are the kinds of waiting items that a new installation has. Any other is shown at once.
 var setupKinds = []string{"drill", "plan", "on-call", "authority", "gateway", "probe"}
 
-// firstData says how far a new installation is.
+// firstData is the setup checklist.
 type firstData struct {
+	settingsResult
 	Models  []string
-	Keys    int
 	Gateway string // where callers connect, such as http://127.0.0.1:8080
+	Steps   []setupStep
+	Served  bool // a gateway has received a request
+	Ask     *whomToAsk
+}
+
+// setupStep is one step of the checklist.
+type setupStep struct {
+	Name, Title string
+	Done        bool
+}
+
+// Completed returns the number of steps that are done.
+func (d *firstData) Completed() (n int) {
+	for _, step := range d.Steps {
+		if step.Done {
+			n++
+		}
+	}
+	return n
+}
+
+// Progress returns the completed share, from 0 to 100.
+func (d *firstData) Progress() int { return 100 * d.Completed() / len(d.Steps) }
+
+// Current returns the index of the first step that is not done, or -1.
+func (d *firstData) Current() int {
+	return slices.IndexFunc(d.Steps, func(step setupStep) bool { return !step.Done })
 }
 
 // first returns what is left to do before requests run through Andon; nil once one has, or if
@@ -35,20 +63,49 @@ func (v *visit) first(o *api.Overview) (*firstData, error) {
 	if slices.ContainsFunc(o.Waiting, func(t api.WaitingItem) bool { return !slices.Contains(setupKinds, t.Kind) }) {
 		return nil, nil
 	}
+	if served, err := v.hasReceivedRequests(o); err != nil || served {
+		return nil, err
+	}
+	return v.readSetup(o, false)
+}
+
+// hasReceivedRequests reports whether gateways know of any request. Every role may ask for a preview, but that is slow
+// with many requests, so an installation that is no longer new looks for a single request first.
+func (v *visit) hasReceivedRequests(o *api.Overview) (bool, error) {
+	if o.Revision > newUntil {
+		if list, err := get[api.RequestList](v, "/requests?limit=1&brief=true"); err == nil && len(list.Requests) > 0 {
+			return true, nil
+		}
+	}
 	stop := api.NewCorrection{Kind: correction.Stop, Params: correction.Params{Level: "L3"}, Scope: correction.Scope{All: true}, Reason: "to count what was served"}
 	reach, err := post[api.Preview](v, "/corrections/preview", stop)
-	if err != nil || reach.Coverage.Recorded+reach.Coverage.Lost > 0 {
+	return reach.Coverage.Recorded+reach.Coverage.Lost > 0, err
+}
+
+// readSetup finds out which steps of the checklist are done.
+func (v *visit) readSetup(o *api.Overview, served bool) (*firstData, error) {
+	me, meErr := get[api.Operator](v, "/whoami")
+	models, modelsErr := get[api.ModelList](v, "/models")
+	keys, keysErr := get[api.KeyList](v, "/keys")
+	corrections, correctionsErr := get[api.CorrectionList](v, "/corrections?limit=1&brief=true")
+	duty, dutyErr := get[api.OnCall](v, "/on-call")
+	if err := cmp.Or(meErr, modelsErr, keysErr, correctionsErr, dutyErr); err != nil {
 		return nil, err
 	}
-	models, err := get[api.ModelList](v, "/models")
-	if err != nil {
-		return nil, err
+	hasKey := slices.ContainsFunc(keys.Keys, func(k api.Key) bool { return k.RevokedAt.IsZero() && !past(k.ExpiresAt, v.Now()) })
+	d := &firstData{Served: served, Steps: []setupStep{
+		{"provider", "Connect a provider", len(models.Models) > 0},
+		{"gateway", "Start a gateway", len(o.Points) > silent(o.Points)},
+		{"key", "Create an API key", hasKey || served}, // callers can also be identified by a proxy
+		{"request", "Send your first request", served},
+		{"password", "Set your password", len(me.Factors) > 0},
+		{"correction", "Try a correction in shadow mode", len(corrections.Corrections) > 0},
+		{"team", "Add your team", len(currentOperators(v)) > 1},
+		{"plan", "Apply a response plan", duty.Plan > 0},
+	}}
+	if !served {
+		d.Ask = v.whoMayInstead("administrator")
 	}
-	keys, err := get[api.KeyList](v, "/keys")
-	if err != nil {
-		return nil, err
-	}
-	d := &firstData{Keys: len(keys.Keys)}
 	if v.Gateway != nil {
 		d.Gateway = v.Gateway()
 	}
@@ -57,7 +114,24 @@ func (v *visit) first(o *api.Overview) (*firstData, error) {
 	return d, nil
 }
 
-// Call returns the command that sends a first request. The variable KEY holds a caller's key.
+func (v *visit) showSetup(result settingsResult) error {
+	o, err := v.briefCounts()
+	if err != nil {
+		return err
+	}
+	served, err := v.hasReceivedRequests(o)
+	if err != nil {
+		return err
+	}
+	d, err := v.readSetup(o, served)
+	if err != nil {
+		return err
+	}
+	d.settingsResult = result
+	return v.around(http.StatusOK, "first", "overview", "Setup checklist", o, d)
+}
+
+// Call returns the command that sends a first request.
 func (d *firstData) Call() string {
 	model := "MODEL"
 	if len(d.Models) > 0 {
@@ -74,5 +148,5 @@ func (d *firstData) Call() string {
 	if err != nil {
 		panic("console: encode a request: " + err.Error())
 	}
-	return "curl " + d.Gateway + `/v1/chat/completions -H "authorization: Bearer $KEY" -H "content-type: application/json" -d '` + strings.ReplaceAll(string(body), "'", `'\''`) + "'"
+	return "curl " + d.Gateway + `/v1/chat/completions -H "authorization: Bearer YOUR_API_KEY" -H "content-type: application/json" -d '` + strings.ReplaceAll(string(body), "'", `'\''`) + "'"
 }

@@ -32,9 +32,9 @@ func checkpoint(v *visit) (string, error) {
 }
 
 func (v *visit) ledger() error {
-	f := v.filtered("Who, what or why", selection{Name: "kind", Values: []string{"all", "correction", "decision", "approval", "incident", "plan", "key", "operator"}})
-	q := url.Values{"limit": {"100"}}
-	command := []string{"log"}
+	f := v.filtered("Operator, event or reason", selection{Name: "kind", Values: []string{"all", "correction", "decision", "approval", "incident", "plan", "key", "operator"}})
+	q := url.Values{"limit": {"50"}}
+	command := []string{"ledger", "log"}
 	if kind := f.value("kind"); kind != "all" {
 		q.Set("type", kind)
 		command = append(command, "--type", kind)
@@ -55,7 +55,7 @@ func (v *visit) ledger() error {
 	if d.Checkpoint, err = checkpoint(v); err != nil { // the entries can be read without it
 		d.Unsigned = err.Error()
 	}
-	return v.show("ledger", "ledger", "Ledger", d)
+	return v.show("ledger", "ledger", "Audit log", d)
 }
 
 // postVerify has the control plane verify its ledger. The page shows how far that is.

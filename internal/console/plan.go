@@ -11,33 +11,37 @@ import (
 	"andon/plan"
 )
 
-// planKinds are the columns of the table of answers, from what restricts least.
+// planKinds are the columns of the coverage table, from the least restrictive.
 var planKinds = []struct {
 	Kind correction.Kind
 	Says string
-}{{correction.Access, "Who may call"}, {correction.Rate, "How often"}, {correction.Capability, "What it can do"}, {correction.Use, "What for"}, {correction.Stop, "Stop"}}
+}{{correction.Access, "Access"}, {correction.Rate, "Rate limits"}, {correction.Capability, "Capabilities"}, {correction.Use, "Use cases"}, {correction.Stop, "Stop"}}
 
-// planData is the plan in force, with what it lacks.
+// planData is the active plan with its findings.
 type planData struct {
+	Result settingsResult
 	plan.Report
+	Listed  searchedRows[plan.Finding]
+	Ask     *whomToAsk
 	InForce *api.PlanVersion // nil: there is none
 	Heads   []string
 	Threats []threatRow
-	Open    int // threats that nothing answers
+	Open    int // threats without a mitigation
 	Waiting []api.PendingAct
 }
 
-// threatRow is a threat with the best answer of each kind; nil where the plan has none.
+// threatRow is a threat with the best mitigation of each kind; nil where the plan has none.
 type threatRow struct {
 	plan.Row
 	Answers []*plan.Rung
 }
 
-func (v *visit) plan() error {
-	d := &planData{}
+func (v *visit) showPlan(result settingsResult) error {
+	d := &planData{Result: result}
 	inForce, err := get[api.PlanVersion](v, "/plan")
 	if p := (*client.Problem)(nil); errors.As(err, &p) && p.Code == "no_plan" {
-		return v.showWithSummary("plan", "plan", "Plan", d)
+		d.Ask = v.whoMayInstead("responder", "commander", "approver")
+		return v.show("plan", "plan", "Plan", d)
 	} else if err != nil {
 		return err
 	}
@@ -45,6 +49,7 @@ func (v *visit) plan() error {
 	if d.Report, err = get[plan.Report](v, "/readiness"); err != nil {
 		return err
 	}
+	d.Listed = searchRows(v, "/plan", "Finding", d.Findings, func(f plan.Finding) string { return f.Subject + " " + f.Message })
 	for _, k := range planKinds {
 		d.Heads = append(d.Heads, k.Says)
 	}
@@ -67,7 +72,24 @@ func (v *visit) plan() error {
 			d.Waiting = append(d.Waiting, a)
 		}
 	}
-	return v.showWithSummary("plan", "plan", "Plan", d)
+	return v.show("plan", "plan", "Plan", d)
+}
+
+func (v *visit) showPlanPlaybooks() error {
+	list, err := get[api.PlaybookList](v, "/playbooks")
+	if err != nil {
+		return err
+	}
+	rows := searchRows(v, "/plan/playbooks", "Playbook", list.Playbooks, func(p api.PlaybookLine) string { return p.Name + " " + p.Description })
+	return v.show("plan-playbooks", "plan", "Playbooks", rows)
+}
+
+func (v *visit) showOnCall() error {
+	duty, err := get[api.OnCall](v, "/on-call")
+	if err != nil {
+		return err
+	}
+	return v.show("plan-on-call", "plan", "On-call", duty)
 }
 
 // best returns the correction of a kind that is most certain to work: one that can be enforced,

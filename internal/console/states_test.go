@@ -138,17 +138,17 @@ func TestAnIncidentNamesWhoElseIsThere(t *testing.T) {
 // contradicts.
 func TestTheLedgerIsContradicted(t *testing.T) {
 	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/verification": api.LedgerVerification{}, "/ledger/witnesses": api.Witnesses{Size: 48212, Witnesses: []api.LedgerWitness{{Name: "gw-1", Size: 48000}, {Name: "gw-2", Size: 47000, Alarm: "entry 46,900 differs"}}}}
-	says(t, a.page(t, "/ledger"), "The ledger may not be whole. gw-2: entry 46,900 differs", "Contradicted", "48,212 entries")
+	says(t, a.page(t, "/ledger"), "The audit log may have been altered. gw-2: entry 46,900 differs", "Integrity check failed", "48,212 entries")
 	a["/ledger/witnesses"] = api.Witnesses{Size: 48212, Witnesses: []api.LedgerWitness{{Name: "gw-1", Size: 48212}, {Name: "gw-2", Size: 47000}, {Name: "new"}}}
-	says(t, a.page(t, "/ledger"), "Witnesses that vouch for it: 2 of 3", "all of them have signed 47,000 entries")
+	says(t, a.page(t, "/ledger"), "Signed by 2 of 3 witnesses", "Each of them has signed at least 47,000 entries")
 }
 
 func TestTheLedgerSaysWhatItsVerificationFound(t *testing.T) {
 	for want, found := range map[string]api.LedgerVerification{
-		"Whole and unchanged 48,000 of 48,212 entries, checked by the control plane 8": {Last: &api.LedgerVerdict{At: night.Add(-8 * time.Second), Sound: true, Entries: 48000}},
-		"Being verified 100 of 48,212 entries checked":                                 {Running: &api.LedgerProgress{Checked: 100, Entries: 48212}, Last: &api.LedgerVerdict{Sound: true}},
-		"The ledger may not be whole. The first bad entry is 7: it was changed":        {Last: &api.LedgerVerdict{Fault: "altered", FirstBad: new(int64(7)), Detail: "it was changed"}},
-		"Could not be verified Too many open files":                                    {Last: &api.LedgerVerdict{Detail: "too many open files"}},
+		"Complete and unchanged 48,000 of 48,212 entries, checked by the control plane 8": {Last: &api.LedgerVerdict{At: night.Add(-8 * time.Second), Sound: true, Entries: 48000}},
+		"Being verified 100 of 48,212 entries checked":                                    {Running: &api.LedgerProgress{Checked: 100, Entries: 48212}, Last: &api.LedgerVerdict{Sound: true}},
+		"The audit log may have been altered. The first bad entry is 7: it was changed":   {Last: &api.LedgerVerdict{Fault: "altered", FirstBad: new(int64(7)), Detail: "it was changed"}},
+		"Could not be verified Too many open files":                                       {Last: &api.LedgerVerdict{Detail: "too many open files"}},
 	} {
 		a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/witnesses": api.Witnesses{Size: 48212}, "/ledger/verification": found}
 		says(t, a.page(t, "/ledger"), want)
@@ -177,7 +177,7 @@ func TestTheLedgerShowsItsCheckpoint(t *testing.T) {
 	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/verification": api.LedgerVerification{}, "/ledger/witnesses": api.Witnesses{}}
 	says(t, a.page(t, "/ledger"), "Not verified yet", "The checkpoint could not be read")
 	a["/ledger/checkpoint"] = "andon/acme\n48212\ncm9vdA==\n\n— andon/acme c2lnbmVk\n"
-	says(t, a.page(t, "/ledger"), "andon/acme 48212 cm9vdA== Save the signed checkpoint", "andon ledger verify --checkpoint checkpoint.txt")
+	says(t, a.page(t, "/ledger"), "andon/acme 48212 cm9vdA== Download checkpoint", "andon ledger verify --checkpoint checkpoint.txt")
 }
 
 func TestGatewaysShowHowLongTheLastOrderTook(t *testing.T) {

@@ -3,23 +3,19 @@ package console
 import (
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"andon/api"
+	"andon/internal/lib/slicesx"
 )
 
-// How much the page of triggers shows.
-const (
-	shownTriggers = 100
-	shownFirings  = 20
-)
+// shownFirings is how many firings the page lists.
+const shownFirings = 20
 
 // triggersData is the plan's triggers, or one of them.
 type triggersData struct {
-	One     *triggerRow // nil: the page lists all
-	Rows    []triggerRow
-	More    int // triggers that are not shown
+	One *triggerRow // nil: the page lists all
+	searchedRows[triggerRow]
 	Reached int
 	Firings []firingRow // newest first
 }
@@ -55,8 +51,8 @@ func (v *visit) triggers() error {
 	}
 	slices.SortStableFunc(d.Rows, func(a, b triggerRow) int { return b.urgency() - a.urgency() })
 	slices.SortStableFunc(d.Firings, func(a, b firingRow) int { return b.Times.Fired.Compare(a.Times.Fired) })
-	d.More = max(len(d.Rows)-shownTriggers, 0)
-	d.Rows, d.Firings = d.Rows[:len(d.Rows)-d.More], d.Firings[:min(len(d.Firings), shownFirings)]
+	d.searchedRows = searchRows(v, "/triggers", "Trigger", d.Rows, func(t triggerRow) string { return t.Name })
+	d.Firings = d.Firings[:min(len(d.Firings), shownFirings)]
 	return v.show("triggers", "triggers", title, d)
 }
 
@@ -80,28 +76,16 @@ func (t triggerRow) urgency() int {
 // Warns reports whether the trigger does not work as planned.
 func (t triggerRow) Warns() bool { return t.urgency() == 1 }
 
-// Picture draws what the trigger counted in its last window, as bars, and marks its firings.
-func (t triggerRow) Picture(height int) *chart {
-	values := t.Chart.Values
-	c := &chart{Width: max(len(values), 1) * step, Height: height, Base: height - 1, Says: t.Counted()}
-	if len(values) == 0 {
-		return c
+// Picture draws what the trigger counted in its last window, and marks its firings. It returns nil if there are no figures.
+func (t triggerRow) Picture() *timeChart {
+	if len(t.Chart.Values) == 0 {
+		return nil
 	}
-	var bars strings.Builder
-	most := float64(max(slices.Max(values), 1))
-	for i, n := range values {
-		h := int(float64(n) / most * float64(c.Base-1))
-		if n > 0 {
-			h = max(h, 2)
-		}
-		bar(&bars, i*step, c.Base-h, h)
+	series := chartSeries{Label: "Count"}
+	for _, n := range t.Chart.Values {
+		series.Values = append(series.Values, float64(n))
 	}
-	c.Served = bars.String()
-	whole := time.Duration(int64(len(values))*t.Chart.Step) * time.Second
-	for i := range t.Latest {
-		if f := &t.Latest[i]; !f.At.Before(t.Chart.From) && f.At.Sub(t.Chart.From) < whole {
-			c.Marks = append(c.Marks, mark{X: int(float64(c.Width) * float64(f.At.Sub(t.Chart.From)) / float64(whole))})
-		}
-	}
-	return c
+	chart := newLineChart(capital(t.Counted()), t.Chart.From, time.Duration(t.Chart.Step)*time.Second, abbreviateCount, nil, series)
+	chart.setMarkers(slicesx.Map(t.Latest, func(f api.TriggerFiring) chartMarker { return chartMarker{Title: "Fired", At: f.At} }))
+	return chart
 }

@@ -91,11 +91,22 @@ var Pages = []Page{
 	{"gateway", "/gateways/{gateway}"},
 
 	// Settings, plan and audit log
+	{"setup", "/setup"},
+	{"invitation", "/invitation"},
+	{"settings-keys", "/settings/keys"},
+	{"settings-organizations", "/settings/organizations"},
+	{"settings-operators", "/settings/operators?edit=op-1"},
+	{"settings-password", "/settings/password"},
+	{"settings-lists", "/settings/lists?name=campaign"},
+	{"settings-models", "/settings/models"},
+	{"settings-channels", "/settings/channels"},
 	{"triggers", "/triggers"},
 	{"trigger", "/triggers?name=provider-fails"},
 	{"drills", "/drills"},
 	{"drill", "/drills/{drill}"},
 	{"plan", "/plan"},
+	{"plan-playbooks", "/plan/playbooks"},
+	{"plan-on-call", "/plan/on-call"},
 	{"ledger", "/ledger"},
 
 	// The frame

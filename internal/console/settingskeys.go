@@ -1,0 +1,99 @@
+package console
+
+import (
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/correction"
+)
+
+// appAttribute begins the attribute that names an API key's application.
+const appAttribute = "app="
+
+// apiKeysData is the page of API keys.
+type apiKeysData struct {
+	settingsResult
+	searchedRows[api.Key]
+	Usage       settingsUsage
+	Corrections callerCorrections
+	Ask         *whomToAsk
+}
+
+// Application returns the application that a key belongs to, or "".
+func (*apiKeysData) Application(key api.Key) string {
+	for _, attribute := range key.Attributes {
+		if name, ok := strings.CutPrefix(attribute, appAttribute); ok {
+			return name
+		}
+	}
+	return ""
+}
+
+func (v *visit) showAPIKeys(result settingsResult) error {
+	list, err := get[api.KeyList](v, "/keys")
+	if err != nil {
+		return err
+	}
+	var current, revoked []api.Key
+	for _, key := range slices.Backward(list.Keys) {
+		if key.RevokedAt.IsZero() {
+			current = append(current, key)
+		} else {
+			revoked = append(revoked, key)
+		}
+	}
+	d := &apiKeysData{settingsResult: result, Usage: v.readSettingsUsage("key", 24*time.Hour), Ask: v.whoMayInstead("administrator")}
+	d.searchedRows = searchRows(v, "/settings/keys", "Key ID, organization or application", append(current, revoked...), func(key api.Key) string {
+		return key.ID + " " + key.Org + " " + d.Application(key)
+	})
+	if d.Corrections, err = v.readCallerCorrections(); err != nil {
+		return err
+	}
+	return v.show("settings-keys", "settings", "API keys", d)
+}
+
+func (v *visit) createAPIKey() (err error) {
+	show := v.showAPIKeys
+	if v.r.URL.Path == "/setup" {
+		show = v.showSetup
+	}
+	wanted := api.NewKey{
+		Org: v.trimmedField("org"), User: v.trimmedField("user"), Tier: v.trimmedField("tier"), Surface: v.trimmedField("surface"),
+		UseCases: v.splitField("use_cases", ","), Attributes: v.splitField("attributes", ","),
+	}
+	if app := v.trimmedField("app"); app != "" {
+		wanted.Attributes = append(wanted.Attributes, appAttribute+app)
+	}
+	if expires := v.trimmedField("expires"); expires != "never" {
+		if wanted.For, err = correction.ParseDuration(expires); err != nil || wanted.For <= 0 {
+			return v.rejectSettingsForm("create", problem("invalid_field", "Choose when the API key expires."), show)
+		}
+	}
+	key, err := post[api.Key](v, "/keys", wanted)
+	if err != nil {
+		return v.rejectSettingsForm("create", err, show)
+	}
+	return show(describeKeyChange(&key, "created"))
+}
+
+func (v *visit) revokeAPIKey() error {
+	var key api.Key
+	id := v.r.PathValue("id")
+	if err := v.deleteWithReason("/keys/"+url.PathEscape(id), &key); err != nil {
+		return v.rejectSettingsForm(id, err, v.showAPIKeys)
+	}
+	return v.showAPIKeys(describeKeyChange(&key, "revoked"))
+}
+
+// describeKeyChange reports a change to an API key, with a warning if a gateway has not applied it.
+func describeKeyChange(key *api.Key, change string) settingsResult {
+	result := settingsResult{Done: "API key " + key.ID + " was " + change + ".", Secret: key.Secret}
+	if e := key.Effect; e != nil && e.Enforcing < e.Desired {
+		result.Warnings = []api.Warning{{Detail: "So far, this change has reached only " + strconv.Itoa(e.Enforcing) + " of " + plural(e.Desired, "gateway") + "."}}
+	}
+	return result
+}
