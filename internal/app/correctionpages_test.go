@@ -82,7 +82,7 @@ func TestApprovalPages_ShowAllValues(t *testing.T) {
 	requester.presses("Withdraw request", "reason", "stages are safer").reads("Withdrawn", "Nothing was changed")
 
 	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`)
-	lead.opens("/approvals/a-4").reads(values...).reads("Stages and gates", "Soak time", "Passes if", "Closes if", "Impact preview")
+	lead.opens("/approvals/a-4").reads(values...).reads("in 2 stages", "acme", "Soak time 1h", "Error rate is below 5%", "Filter matches reach 5", "Impact preview")
 	lead.opens("/approvals?state=all").reads("Pending", "Withdrawn", "Approved")
 	lead.runs(in)
 }

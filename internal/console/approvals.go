@@ -131,27 +131,6 @@ func (d *approvalData) Impact() []api.AffectedTraffic {
 	})
 }
 
-// Expected returns how many requests a stage can expect within its soak time; nil if that is unknown.
-func (d *approvalData) Expected(stage int) *int64 {
-	for _, t := range d.Traffic {
-		if t.Stage == stage {
-			return t.Requests
-		}
-	}
-	return nil
-}
-
-// OtherChanges returns the changes that the list of stages does not show.
-func (d *approvalData) OtherChanges() []api.ActChange {
-	changes := slices.Clone(d.Changes)
-	if d.Restoration != nil {
-		for i := range d.Restoration.Steps {
-			changes = slices.DeleteFunc(changes, func(c api.ActChange) bool { return c.Subject == "stage "+strconv.Itoa(i+1) })
-		}
-	}
-	return changes
-}
-
 func (v *visit) approval() error { return v.showApproval(incidentForm{}) }
 
 func (v *visit) showApproval(form incidentForm) error {
