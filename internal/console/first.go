@@ -86,7 +86,11 @@ func (v *visit) hasReceivedRequests(o *api.Overview) (bool, error) {
 func (v *visit) readSetup(o *api.Overview, served bool) (*firstData, error) {
 	me, meErr := get[api.Operator](v, "/whoami")
 	models, modelsErr := get[api.ModelList](v, "/models")
-	keys, keysErr := get[api.KeyList](v, "/keys")
+	var keys api.KeyList
+	var keysErr error
+	if !served { // later, there can be thousands
+		keys, keysErr = get[api.KeyList](v, "/keys")
+	}
 	corrections, correctionsErr := get[api.CorrectionList](v, "/corrections?limit=1&brief=true")
 	duty, dutyErr := get[api.OnCall](v, "/on-call")
 	if err := cmp.Or(meErr, modelsErr, keysErr, correctionsErr, dutyErr); err != nil {

@@ -37,11 +37,14 @@ func (v *visit) overview() error {
 		if err != nil {
 			return err
 		}
-		return v.around(http.StatusOK, "first", "overview", "Set up", o, first)
+		return v.around(http.StatusOK, "first", "overview", "Setup checklist", o, first)
 	}
 	d := &overviewData{Incidents: worst(o.Incidents), Gateways: sortGateways(o.Points)[:min(len(o.Points), overviewGateways)]}
 	d.MoreIncidents = len(o.Incidents) + o.MoreIncidents - len(d.Incidents)
 	d.splitWaiting(o)
+	if setup, err := v.readSetup(o, true); err == nil { // the overview does not depend on the checklist
+		d.SetupIncomplete = setup.Current() >= 0
+	}
 	if d.Card, err = v.readTrafficCard("", o.Corrections); err != nil {
 		return err
 	}
