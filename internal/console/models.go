@@ -147,8 +147,12 @@ type modelData struct {
 	Unavailable string           // why Unserved is nil
 }
 
-// Cause says why a request was not served.
-func (d *modelData) Cause(r order.RecordedRequest) string { return why(&r, d.Unserved.Corrections) }
+// UnservedRows returns those requests with their causes.
+func (d *modelData) UnservedRows() []requestRow {
+	return slicesx.Map(d.Unserved.Requests, func(r order.RecordedRequest) requestRow {
+		return requestRow{RecordedRequest: r, Why: why(&r, d.Unserved.Corrections)}
+	})
+}
 
 // OwnFallbacks says which of the active stops do not use the model's fallback.
 func (d *modelData) OwnFallbacks() (out []string) {
@@ -166,8 +170,8 @@ func (d *modelData) OwnFallbacks() (out []string) {
 
 // outcomeCount is how many requests ended in one way.
 type outcomeCount struct {
-	Outcome string
-	N       int64
+	requestOutcome
+	N int64
 }
 
 // model shows one model with its traffic.
@@ -200,8 +204,11 @@ func (v *visit) model() error {
 		return err
 	}
 	if t := d.Card.traffic; t != nil {
-		for _, outcome := range order.Outcomes {
-			if n := (outcomeGroup{outcomes: []string{outcome}}).count(t); n > 0 {
+		for _, outcome := range requestOutcomes {
+			if !slices.Contains(order.Outcomes, outcome.Value) {
+				continue
+			}
+			if n := (outcomeGroup{outcomes: []string{outcome.Value}}).count(t); n > 0 {
 				d.Counts = append(d.Counts, outcomeCount{outcome, n})
 			}
 		}

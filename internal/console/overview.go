@@ -33,20 +33,23 @@ func (v *visit) overview() error {
 	if err != nil {
 		return err
 	}
-	if first, err := v.first(o); err != nil || first != nil {
-		if err != nil {
-			return err
-		}
-		return v.around(http.StatusOK, "first", "overview", "Setup checklist", o, first)
+	card, err := v.readTrafficCard("", o.Corrections)
+	if err != nil {
+		return err
 	}
-	d := &overviewData{Incidents: worst(o.Incidents), Gateways: sortGateways(o.Points)[:min(len(o.Points), overviewGateways)]}
+	// Looking for a first request waits for every gateway, so all of them must just have responded.
+	if t := card.traffic; t != nil && len(t.Models)+len(t.Missing) == 0 {
+		if first, err := v.first(o); err != nil {
+			return err
+		} else if first != nil {
+			return v.around(http.StatusOK, "first", "overview", "Set up", o, first)
+		}
+	}
+	d := &overviewData{Card: card, Incidents: worst(o.Incidents), Gateways: sortGateways(o.Points)[:min(len(o.Points), overviewGateways)]}
 	d.MoreIncidents = len(o.Incidents) + o.MoreIncidents - len(d.Incidents)
 	d.splitWaiting(o)
 	if setup, err := v.readSetup(o, true); err == nil { // the overview does not depend on the checklist
 		d.SetupIncomplete = setup.Current() >= 0
-	}
-	if d.Card, err = v.readTrafficCard("", o.Corrections); err != nil {
-		return err
 	}
 	if ended, err := get[api.CorrectionList](v, "/corrections?state=lifted&state=expired&order=newest&brief=true&limit=4"); err == nil {
 		d.Card.markEnded(ended.Corrections)

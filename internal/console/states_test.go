@@ -214,6 +214,6 @@ func TestModelsShowWhatUsesThem(t *testing.T) {
 
 func TestACaseIsShownBeforeTheFirstRequest(t *testing.T) {
 	o := &api.Overview{Revision: 1, Waiting: []api.WaitingItem{{Kind: "triage", ID: "t-1", Yours: true, Says: "t-1 has to be assessed"}}}
-	a := answers{"/overview": o, "/corrections/preview": api.Preview{}, "/models": api.ModelList{}, "/keys": api.KeyList{}}
+	a := answers{"/overview": o, "/traffic": api.Traffic{}, "/corrections/preview": api.Preview{}, "/models": api.ModelList{}, "/keys": api.KeyList{}}
 	says(t, a.page(t, "/"), "t-1 has to be assessed")
 }
