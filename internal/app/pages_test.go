@@ -48,8 +48,8 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"key_misuse","source":"pager","title":"a key of initech is misused","subject":{"models":["sim-large"],"orgs":["initech"]}}`, nil)
 	v.opens("/").reads("Wrong <b>doses</b>", "Open decision", "Due in").follows("View triage case").reads("a key of initech is misused")
 	v.opens("/incidents/i-1").reads("Does the stop stay?", "Lift it", "Lifts c-1", "Do nothing", "Changes None")
-	v.follows("Choose option 1").reads("Lifts c-1").follows("Compare options")
-	v.follows("Choose option 2").reads("Active now c-1 stop L3", "Applies", "org initech").presses("Decide", "why", "it asked for doses", "criteria", "no report for a day").reads("it asked for doses", "Conditions for lifting")
+	v.follows("lift it").reads("Lifts c-1").follows("Compare options")
+	v.follows("block initech, too").reads("Active now c-1 stop L3", "Applies", "org initech").presses("Decide", "why", "it asked for doses", "criteria", "no report for a day").reads("it asked for doses", "Conditions for lifting")
 	v.presses("Mark as met", "evidence", "the help desk").reads("met", "the help desk")
 	v.presses("Record dissent", "text", "too early").reads("too early")
 

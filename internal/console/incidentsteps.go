@@ -47,7 +47,7 @@ func (d *incidentData) readSteps(v *visit) error {
 		}
 		switch {
 		case s.Title == current.Title:
-			if s.Says != "" && s.Button == viewButton { // the record describes itself more fully
+			if s.Says != "" && s.Button == viewButton && (s.Title != stepRestore || current.Says == "") { // the record describes itself more fully
 				open[0].Says, open[0].Due = s.Says, s.Due
 			}
 		case s.Done:
@@ -73,10 +73,6 @@ func (d *incidentData) describeCurrentStep() nextStep {
 	case n.Title == stepResolve && d.restoration != nil: // the control plane says to wait for the restoration
 		n = newProgressStep(d.restoration.ID)
 		n.Advice = "Resolve the incident after the last stage has passed."
-	case d.Step.Action.Is(words.FindRelated):
-		n.Says = "Find the callers who sent similar requests, so that you can block only them."
-	case d.Step.Action.Is(words.CreateEval):
-		n.Says = "When you have a fix, test it with the prompts that showed the problem."
 	case n.Title == stepContain:
 		n.Advice = "Do this once the corrections have stopped the harm."
 	case d.Step.Action.Is(words.Restore, words.Lift) && d.ClosedAt.IsZero() && (d.Status == incident.StatusResolved || d.hasLifted()):

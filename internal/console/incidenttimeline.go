@@ -114,7 +114,7 @@ func (d *incidentData) readTimeline(v *visit) error {
 }
 
 // describeEvent styles an entry. Among key events, a correction is named by its title; the full audit
-// log keeps the exact text.
+// log keeps all its values.
 func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
 	family, _, _ := strings.Cut(entry.Type, ".")
 	e := &timelineEvent{TimelineEntry: entry, eventStyle: cmp.Or(eventStyles[entry.Type], eventStyles[family], auditStyle)}
@@ -124,6 +124,12 @@ func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
 	}
 	if family == "probe" && slices.ContainsFunc(d.Corrections, failing) {
 		e.eventStyle = eventStyle{Icon: "target"}
+	}
+	switch entry.Type { // these texts do not begin with a verb
+	case "incident.task", "incident.hypothesis", "incident.severity", "incident.time":
+		e.Text = "recorded " + e.Text
+	case "incident.role":
+		e.Text = "recorded that " + e.Text
 	}
 	verb := map[string]string{"correction.created": "applied", "correction.ratified": "confirmed", "correction.lifted": "lifted"}[entry.Type]
 	if verb == "" || d.Timeline.Full {

@@ -72,13 +72,19 @@ func newStatusStep(id string, to incident.Status) nextStep {
 	return n
 }
 
+// consoleExplanations replace explanations that mention lists and files, which the console does not ask for.
+var consoleExplanations = map[words.Verb]string{
+	words.FindRelated: "find the callers who sent similar requests, so that you can block only them",
+	words.CreateEval:  "when you have a fix, test it with the prompts that showed the problem",
+}
+
 // nextOf returns the control plane's next step for an incident, with a button in place of its command.
 func nextOf(i api.IncidentRow) nextStep {
 	if i.Step == nil {
 		return nextStep{}
 	}
 	n := translateAction(&i, i.Step.Action)
-	n.Says, n.Who = words.Join("; ", i.Step.Again, i.Step.Says), i.Step.Who
+	n.Says, n.Who = words.Join("; ", i.Step.Again, cmp.Or(consoleExplanations[i.Step.Action.Verb], i.Step.Says)), i.Step.Who
 	if n.Path == "" || i.Step.Repairs != "" && i.Step.Action.Is(words.Stop, words.Block) { // a probe proposes one certain correction
 		n.Command = i.Step.Action.Command()
 	}

@@ -23,8 +23,7 @@ func TestNoPageSaysZeroForAReachThatIsNotKnown(t *testing.T) {
 		option.N, option.Title, option.Seen.Each = 1, "filter", []incident.Effect{{Reach: incident.Reach{Share: new(float64(undecided) / 39), Users: none, Unknown: p.Unknown}}}
 		decision := api.DecisionRecord{Options: []api.DecisionOptionSeen{option}}
 		decision.ID, decision.State = "d-1", incident.DecisionOpen
-		share := map[bool]string{true: "at most 100 %", false: "not known"}[undecided > 0]
-		reaches := map[bool]string{true: share, false: "unknown"}[undecided > 0]
+		share := map[bool]string{true: "Impact At most 100%", false: "Impact Unknown"}[undecided > 0]
 		a := answers{"/overview": silentFleet(), "/corrections/preview": p, "/operators": api.OperatorList{}, "/decisions/d-1": decision,
 			"/playbooks/leak":          api.PlaybookView{Playbook: playbook.Playbook{Name: "leak", StopGap: &playbook.StopGap{Corrections: []correction.Correction{c}}, Steps: []playbook.Step{{Name: "block", Correction: &c}}}},
 			"/corrections/c-1":         api.Correction{Correction: c, State: "active", Hits: &api.Hits{Calls: 14}},
@@ -32,12 +31,12 @@ func TestNoPageSaysZeroForAReachThatIsNotKnown(t *testing.T) {
 			"/proposals/threats":       api.ThreatList{}, "/models": api.ModelList{Models: []api.Model{{Name: "sim-large"}}}, "/authority/ask": api.AuthorityAnswer{},
 			"/proposals": `{"proposals":[{"rank":1,"correction":` + jsonOf(t, c) + `,"preview":` + jsonOf(t, p) + `}]}`}
 		for path, want := range map[string][]string{
-			"/playbooks/leak?do=stop-gap": {"reach is not known", why},
-			"/playbooks/leak":             {"reach is not known", why},
+			"/playbooks/leak?do=stop-gap": {"impact is unknown", why},
+			"/playbooks/leak":             {"impact is unknown", why},
 			"/corrections/c-1/lift":       {"is not known", why, "14 requests"},
 			"/stop?do=stop&model=large":   {"Unknown: " + why},
 			"/decisions/d-1":              {share},
-			"/decisions/d-1?option=1":     {"reaches " + reaches, why},
+			"/decisions/d-1?option=1":     {share, why},
 		} {
 			page := a.page(t, path)
 			if says(t, page, want...); zero.MatchString(page) {

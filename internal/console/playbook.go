@@ -90,6 +90,7 @@ type variable struct {
 // consequence is a step that follows, or a correction of a temporary containment.
 type consequence struct {
 	What, When string
+	Correction *correction.Correction
 	Preview    *api.Preview // nil unless it is applied without a further confirmation
 }
 
@@ -204,7 +205,7 @@ func (a *playbookAct) addVars(book *playbook.Playbook, r *api.Run, given map[str
 
 // addConsequence adds something that follows, with the preview of its correction c unless that is nil.
 func (a *playbookAct) addConsequence(v *visit, what, when string, c *correction.Correction) error {
-	x := consequence{What: what, When: when}
+	x := consequence{What: what, When: when, Correction: c}
 	if c != nil {
 		request := api.NewCorrectionFrom(c.Without(^correction.EffectField))
 		request.Reason = cmp.Or(c.Reason, "preview")
