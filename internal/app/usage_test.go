@@ -9,7 +9,9 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/internal/app/config"
 	"andon/internal/control/state/disclosure"
+	"andon/internal/gateway/settings"
 	"andon/order"
 )
 
@@ -56,7 +58,10 @@ func TestUsage_AddsUpRealRequests(t *testing.T) {
 
 func TestUsage_StoredResponseCostsOnce(t *testing.T) {
 	t.Parallel()
-	in := install(t)
+	in := install(t, func(c *config.Config) {
+		c.Gateway.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: "sim:", Account: "pass"}}
+		c.Gateway.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", Price: settings.Price{InputPerM: "1", OutputPerM: "2"}}}
+	})
 	base := in.a.GatewayURL() + "/v1/"
 	_, _, text := in.do("POST", base+"responses", in.d.CallerKey, `{"model":"sim-large","input":"Hello","store":true}`)
 	var response struct {

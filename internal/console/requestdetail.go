@@ -156,7 +156,7 @@ func restrict(model string, callers []order.RequestCaller) string {
 	if model != "" {
 		q.Set("model", model)
 	}
-	return "/stop?" + q.Encode()
+	return "/corrections/new?" + q.Encode()
 }
 
 // why says what caused the outcome of a request; "" if it was served as asked.

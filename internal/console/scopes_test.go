@@ -31,7 +31,7 @@ func TestWhatIsProposedForACaseCoversEachSignal(t *testing.T) {
 	if got := stopFor(row); strings.Contains(got, "acme") {
 		t.Error(got)
 	}
-	if got := restrict("", []order.RequestCaller{{Org: "acme", Key: "k-1"}, {Org: "globex"}}); got != "/stop?org=acme&org=globex" {
+	if got := restrict("", []order.RequestCaller{{Org: "acme", Key: "k-1"}, {Org: "globex"}}); got != "/corrections/new?org=acme&org=globex" {
 		t.Error(got)
 	}
 }
@@ -59,7 +59,7 @@ func TestRestrictingThemIncludesTheChosenRequest(t *testing.T) {
 	list := a["/requests"].(api.RequestList)
 	list.Callers = []order.RequestCaller{{Org: "acme", Key: "k-9", NotServed: 1}}
 	a["/requests"] = list
-	says(t, a.markup(t, "/requests?id=r-0a1b2c3d-1"), "/stop?key=k-9&amp;key=k-1")
+	says(t, a.markup(t, "/requests?id=r-0a1b2c3d-1"), "/corrections/new?key=k-9&amp;key=k-1")
 }
 
 func TestWhatIsRatifiedIsNotOfferedAgain(t *testing.T) {
