@@ -56,7 +56,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	v.opens("/incidents/i-1").presses("Mark as contained")
 	v.presses("Save status", "to", "resolved").follows("close the incident").presses("Close incident").reads("cannot be closed yet", "Do this first: lift c-1, or name an owner for it")
 	v.presses("Close incident", "owner", firstOperator).reads("Closed", "as resolved").follows("Edit details").reads("owned by " + firstOperator)
-	v.follows("Review").reads("Review: Wrong <b>doses</b>", "to decide", "c-1: Model sim-large stopped", "too early", "was scribe", "call the provider")
+	v.follows("Postmortem").reads("Review: Wrong <b>doses</b>", "to decide", "c-1: Model sim-large stopped", "too early", "was scribe", "call the provider")
 	v.presses("Save the origin", "origins", "own_change").reads("A change that we made.")
 	v.presses("Save what surprised us", "surprised", "<i>all</i> of it").reads("<i>all</i> of it").presses("Save what went well", "went_well", "the stop")
 	v.presses("Add it", "text", "check doses", "owner", "nobody").reads("Nothing was saved").keeps("text", "check doses")

@@ -76,7 +76,7 @@ func (d *incidentData) describeCurrentStep() nextStep {
 	case n.Title == stepContain:
 		n.Advice = "Do this once the corrections have stopped the harm."
 	case d.Step.Action.Is(words.Restore, words.Lift) && d.ClosedAt.IsZero() && (d.Status == incident.StatusResolved || d.hasLifted()):
-		n.Advice = "You can also keep a correction active. You then name its owner when you close the incident."
+		n.Advice = "Lift the remaining corrections, or keep them and name their owner when you close the incident."
 	}
 	n.Current = true
 	return n

@@ -82,7 +82,7 @@ func (d *incidentData) summarizeCorrections() string {
 		text += fmt.Sprintf(", of which probes have verified %d", verified)
 	}
 	if ended := len(d.Corrections) - len(d.Unended()); ended > 0 {
-		text += ". " + plural(ended, "correction") + " ended"
+		text += " (" + number(int64(ended)) + " ended)"
 	}
 	return text + "."
 }

@@ -41,7 +41,8 @@ var eventStyles = map[string]eventStyle{
 	"correction.expired": {Icon: "clock"}, "correction.reached": auditStyle, "correction.linked": auditStyle,
 	"emergency": {Icon: "stop", Tone: "bad"}, "state.restored": {Icon: "undo"}, "custody": {Icon: "lock"},
 
-	"approval": {Icon: "approve"}, "approval.carried": auditStyle, "approval.failed": failureStyle, "approval.lapsed": failureStyle,
+	"approval": {Icon: "approve"}, "approval.asked": auditStyle, "approval.carried": auditStyle,
+	"approval.failed": failureStyle, "approval.lapsed": failureStyle,
 	"authority.glass_broken": failureStyle, "authority.overdue": failureStyle, "review": {Icon: "approve"}, "review.overdue": failureStyle,
 
 	"decision": {Icon: "change"}, "decision.compared": auditStyle, "decision.overdue": failureStyle,
@@ -67,6 +68,11 @@ type timelineEvent struct {
 
 // ByOperator reports whether someone other than the control plane caused the event.
 func (e *timelineEvent) ByOperator() bool { return e.Actor != "" && e.Actor != "control" }
+
+// ActorFirst reports whether the text continues the operator's name. Other texts are sentences of their own.
+func (e *timelineEvent) ActorFirst() bool {
+	return e.ByOperator() && (e.Path != "" || strings.HasPrefix(e.Type, "incident."))
+}
 
 // incidentTimeline is a page of an incident's timeline.
 type incidentTimeline struct {
