@@ -41,12 +41,10 @@ func (s *site) more() template.FuncMap {
 		"rate":       rate,
 		"inPercent":  func(share float64) string { return strconv.FormatFloat(100*share, 'f', 0, 64) },
 		"event":      func(name string) string { return strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " ") },
-		"harms":      func() []incident.Harm { return incident.Harms },
 		"hypotheses": func() []string { return []string{"open", "confirmed", "refuted", "set_aside"} },
 		"stopFor":    stopFor,
 		"nextOf":     nextOf,
 		"impactOf":   newImpactView,
-		"entries":    func(p *page, all []api.TimelineEntry) entries { return entries{p, all} },
 		"first":      first,
 		"follows":    func(p api.Point) bool { return follows(&p) },
 		"genuine":    genuine,
@@ -64,12 +62,6 @@ func (s *site) more() template.FuncMap {
 			return out
 		},
 	}
-}
-
-// entries is a part of a timeline, for a page that knows the names of operators.
-type entries struct {
-	Page    *page
-	Entries []api.TimelineEntry
 }
 
 func plural(n int, one string) string { return words.Plural(int64(n), one) }
