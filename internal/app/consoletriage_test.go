@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"andon/api"
 	"andon/plan"
@@ -40,7 +41,9 @@ func TestConsoleTriage_MuteCloseAndReopen(t *testing.T) {
 	in := install(t)
 	in.sendPublicReport("r-unknown")
 	v := in.colleague("oncall-1", "responder").opens("/triage").follows("harmful").reads("The ID may be wrong")
-	v.follows("Mute similar cases").presses("Mute alerts", "reason", "Known spam").reads("Known spam").presses("Unmute").reads("Nothing is muted")
+	v.follows("Mute similar cases").reads("cannot be muted during its first week")
+	in.post("/signals", `{"type":"misuse","source":"watch","title":"Spam","severity":"SEV-4","observed_at":"`+time.Now().AddDate(0, 0, -8).Format(time.RFC3339)+`"}`)
+	v.opens("/triage/t-2").follows("Mute similar cases").presses("Mute alerts", "reason", "Known spam").reads("Known spam").presses("Unmute").reads("Nothing is muted")
 	v.opens("/triage/t-1").presses("Save assessment", "text", "Harmless").reads("Triaged")
 	v.presses("Close case").reads("Closed: false positive").presses("Reopen case", "reason", "It came back").reads("Open an incident")
 }

@@ -11,6 +11,9 @@ import (
 // appealsShown is how many appeals each part of the page has.
 const appealsShown = "10"
 
+// appealTextShown is how many bytes of text fill the page.
+const appealTextShown = 24 << 10
+
 // appealsData are the appeals that wait, oldest first, and those that were decided last.
 type appealsData struct {
 	roleLookup
@@ -27,10 +30,16 @@ func showAppeals(v *visit, form incidentForm) (err error) {
 	if d.Waiting, err = get[api.AppealList](v, "/appeals?status=waiting&order=oldest&limit="+appealsShown); err != nil {
 		return err
 	}
+	size := 0
 	for i, line := range d.Waiting.Appeals {
+		if size > appealTextShown {
+			d.Waiting.Appeals = d.Waiting.Appeals[:i]
+			break
+		}
 		if d.Waiting.Appeals[i], err = get[api.Appeal](v, "/appeals/"+url.PathEscape(line.ID)); err != nil {
 			return err
 		}
+		size += len(d.Waiting.Appeals[i].Text)
 	}
 	listed := map[string]bool{}
 	for _, which := range []string{"remedies=true", "status=overturned", "status=upheld"} {

@@ -53,9 +53,11 @@ func (v *visit) investigate(cases []api.TriageCase, search *relatedData) (*findi
 			return nil, err
 		}
 		if d.Unanswered = list.Missing; len(list.Requests) > 0 && list.Requests[0].ID == d.RequestID {
-			d.Request, search.namesUsers = &list.Requests[0], true
+			d.Request = &list.Requests[0]
+			search.Reported = cmp.Or(order.Pseudonym(d.Request.User), d.Request.Key) + " " + d.Request.Org
 		}
 	}
+	search.named = slices.Compact(slices.Sorted(slices.Values(search.named)))
 	return d, search.run(v)
 }
 
@@ -75,10 +77,13 @@ func (d *findings) addCase(v *visit, k *api.TriageCase) error {
 	}
 	for _, r := range d.Reports {
 		d.RequestID = cmp.Or(d.RequestID, r.Request)
+		if r.Request != "" {
+			d.Related.named = append(d.Related.named, r.Request)
+		}
 	}
 	for _, s := range k.Signals {
 		d.RequestID = cmp.Or(d.RequestID, s.Request)
-		d.Related.namesUsers = d.Related.namesUsers || len(s.Subject.Users) > 0
+		d.Related.named = append(d.Related.named, s.Subject.Users...)
 		if !slices.ContainsFunc(d.Reports, func(r reportView) bool { return r.Signal == s.ID }) {
 			d.Signals = append(d.Signals, s)
 		}
@@ -120,7 +125,7 @@ func (v *visit) showInvestigation(form incidentForm) error {
 		d.Cases = append(d.Cases, k)
 	}
 	search := newRelatedSearch(url.Values{"like": {in.ID}})
-	search.namesUsers = len(in.Subject.Users) > 0
+	search.named = slices.Clone(in.Subject.Users)
 	if d.Findings, err = v.investigate(d.Cases, search); err != nil {
 		return err
 	}

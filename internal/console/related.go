@@ -24,7 +24,9 @@ type relatedData struct {
 	Form     incidentForm
 	Unmasked *api.Unmasking
 
-	namesUsers bool // the search starts from single requests or users
+	Reported string // the Value of the row that made the reported request
+
+	named []string // the single users and requests that the search starts from
 }
 
 // relatedShown is how many callers the page lists.
@@ -140,6 +142,7 @@ func postRelated(v *visit) (err error) {
 	d.Form = incidentForm{Act: v.r.PostFormValue("do"), Values: v.r.PostForm}
 	switch d.Form.Act {
 	case "block":
+		d.Reported = d.Form.Values.Get("reported")
 		if d.Form.Values.Has("preview") {
 			break
 		}

@@ -40,7 +40,16 @@ func (d *relatedData) listRows() (rows []*relatedRow) {
 		r.Selected = d.selects(r)
 		byValue[r.Value()], rows = r, append(rows, r)
 	}
+	// The API orders equal callers by their last request, which would move rows while the reader selects them.
+	slices.SortFunc(rows, func(a, b *relatedRow) int {
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), strings.Compare(a.Value(), b.Value()))
+	})
 	return rows
+}
+
+// rank orders rows by the strength of their evidence.
+func (r *relatedRow) rank() int {
+	return slices.Index([]bool{r.Subject, r.Displaced, r.shares(order.TraitPrompt), r.shares(order.TraitFilter), true}, true)
 }
 
 // selects reports whether a row is selected. Until the reader chooses, these are the users with the same prompt or
@@ -53,7 +62,7 @@ func (d *relatedData) selects(r *relatedRow) bool {
 	blocked := slices.ContainsFunc(d.List.Corrections, func(c api.Correction) bool {
 		return c.Correction.Action() == correction.ActionBlock && slices.Contains(r.InForce, c.ID)
 	})
-	narrow := d.namesUsers || d.List.Like.Subjects == 1
+	narrow := d.List.Like.Subjects <= int64(max(1, len(d.named)))
 	return r.User != "" && !blocked && (r.shares(order.TraitFilter) || narrow && (r.Subject || r.shares(order.TraitPrompt)))
 }
 

@@ -14,7 +14,7 @@ func TestNotice_ReplacesDraft(t *testing.T) {
 		t.Errorf("the draft's text is %q", draft.DraftText)
 	}
 	edit := `{"replaces":"` + draft.ID + `","text":"Dear {you}."`
-	w.do(400, "POST /notices", edit+`,"to":["staff"]}`, nil)
+	w.do(422, "POST /notices", edit+`,"to":["staff"]}`, nil)
 	w.send(edit + "}")
 	if got := w.hears("press", "first"); got.Text != strings.Replace(draft.Text, "Hello", "Dear", 1) {
 		t.Errorf("delivered %q", got.Text)
