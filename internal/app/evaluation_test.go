@@ -61,8 +61,8 @@ func TestARegressionCasePassesAStopThatCallersDoNot(t *testing.T) {
 	in := install(t)
 	op := in.a.OperatorToken
 	in.stoppedForIncident(op)
-	page := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/incidents/i-1")
-	page.presses("Add the case", "file", casefile.Example).reads("moon: unknown", "has not run yet")
+	page := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/incidents/i-1/evals")
+	page.presses("Upload eval", "file", casefile.Example).reads("moon Not run", "has not run yet")
 	in.refuses("POST", "/evaluations", `{"incident":"i-1","source":`+quoted(strings.Replace(casefile.Example, "model: sim-large", "model: sim-lage", 1))+`}`, "case.yaml:4:8: model")
 	in.refuses("POST", "/evaluations/moon/run", `{}`, "must be exempted from c-1")
 
@@ -74,7 +74,7 @@ func TestARegressionCasePassesAStopThatCallersDoNot(t *testing.T) {
 		t.Error("the exception has made an order")
 	}
 	in.recorded("org="+order.EvalOrg, 40)
-	page.opens("/incidents/i-1").reads("moon: passes", "failed 6 of 20", "excepted from c-1")
+	page.opens("/incidents/i-1/evals").reads("moon Passed", "failed 6 of 20", "exempt from c-1")
 	if out := in.printed("incident", "export", "i-1"); !strings.Contains(out, evaluation.TypeFinished) || strings.Contains(out, "cheese") {
 		t.Error("the ledger lacks the result, or has the prompt:", out)
 	}

@@ -314,10 +314,10 @@ func TestARestorationNamesWhatStillRefusesItsCallers(t *testing.T) {
 func TestTheConsoleRestoresAndRestrictsAgain(t *testing.T) {
 	in := install(t)
 	in.post("/corrections", stopOfLarge)
-	v := in.colleague("lead-1", "commander").opens("/corrections/c-1").follows("Restore in stages").reads("10%", "can do this alone")
-	v.presses("Open stage 1", "reason", "fixed").reads("sim-large is back for 10% of the restricted callers", "0 of 20 requests so far", "finds >= 5").runs(in)
+	v := in.colleague("lead-1", "commander").opens("/corrections/c-1").follows("Restore in stages").keeps("share-1", "10").reads("You need no approval")
+	v.presses("Start restoration", "reason", "fixed").reads("sim-large is back for 10% of the restricted callers", "0 of 20 requests so far", "Filter matches reach 5").runs(in)
 	v.presses("Open stage 2 now", "reason", "checked").reads("back for 50%", "without passing its gates")
-	v.presses("Restrict again: back to stage 1, open for 10% of the restricted callers", "reason", "new complaints").reads("back for 10%", "Tightened", "new complaints")
+	v.reads("Access stays open for 10% of the restricted callers").presses("Close stage", "reason", "new complaints").reads("back for 10%", "Tightened", "new complaints")
 	v.opens("/").reads("rs-1 is tightened").misses("Returning").opens("/corrections/c-1").reads("rs-1 is tightened", "no further stage").misses("is returning").opens("/restorations/rs-1")
 	v.presses("Resume", "reason", "a false alarm").reads("back for 50%").presses("Abort").reads("sim-large is still restricted")
 }

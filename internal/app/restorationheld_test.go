@@ -65,6 +65,6 @@ func TestHeldRestoration_SaysEachThingOnceAndNeedsAReason(t *testing.T) {
 	in.says(out.String(), "--reason is required")
 	in.refuses("POST", "/restorations/rs-1/override", `{"reason":" "}`, "reason")
 	held := textOf(reader.opens("/restorations/rs-1").main())
-	shows(held, "Override the hold", 1)
-	shows(held, "Go on", 0)
+	shows(held, "Override", 1)
+	shows(held, "Skip the gates", 0)
 }

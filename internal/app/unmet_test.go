@@ -45,8 +45,8 @@ func TestRestoration_FailingEvalHoldsUntilOverridden(t *testing.T) {
 	in.expect("while the eval fails", 503, in.d.CallerKey, "sim-large")
 	in.says(in.printed("status"), "rs-1 cannot advance")
 	in.refuses("POST", "/restorations/rs-1/override", `{}`, "reason")
-	in.colleague("lead-1", "commander").opens("/restorations/rs-1").reads("Held: eval ev-1 is failing").
-		presses("Override the hold", "reason", "unrelated fault").reads("Overridden: eval ev-1")
+	in.colleague("lead-1", "commander").opens("/restorations/rs-1").reads("Blocked: eval ev-1 is failing").
+		presses("Override", "reason", "unrelated fault").reads("Overridden: eval ev-1")
 	in.restorationWhen("rs-1", inState("running", 1))
 	in.refuses("POST", "/restorations/rs-1/override", because, "restoration_state")
 
@@ -179,7 +179,7 @@ func TestRestorationPreview_ExpectedTraffic(t *testing.T) {
 		t.Fatalf("the stages expect %d and %d requests", first, second)
 	}
 	in.says(in.printed("restore", "c-1", "--preview"), "EXPECTED", "get no traffic", "c-1 applies to 4 of")
-	in.colleague("lead-1", "commander").opens("/corrections/c-1/restore").reads("about 0 expected", "get no traffic")
+	in.colleague("lead-1", "commander").opens("/corrections/c-1/restore").reads("No traffic expected", "get no traffic")
 	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[`+halves+`]}`)
 	in.expect("in the first stage", map[bool]int{true: 200, false: 503}[first > 0], in.d.CallerKey, "sim-large")
 }

@@ -83,7 +83,7 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 		t.Errorf("%+v", list.Dependants[0])
 	}
 	in.says(in.printed("restorations", "show", "rs-1"), "only the callers who got access back in stage 2")
-	responder.opens("/restorations/rs-1").reads("takes the role", "commander")
+	responder.opens("/restorations/rs-1").reads("Restore more access Only a commander")
 
 	if get("/corrections/c-1", &later); later.First == nil || later.First.Revision != made.Revision || *later.First.TimeToEffect != *made.TimeToEffect || later.First.Points[0].Cut != 2 {
 		t.Errorf("%+v, at first %+v", later.First, made.First)

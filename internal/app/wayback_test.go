@@ -84,12 +84,12 @@ func TestTheConsoleLeadsFromAnIncidentThroughALongerStage(t *testing.T) {
 		}
 	}
 	for _, wrong := range [][2]string{{"soon", "20"}, {"1h", "many"}, {"1s", "50"}, {"1h", "1"}, {"5m", "20"}, {"900d", "20"}} {
-		v.presses("Extend it", "soak", wrong[0], "samples", wrong[1], "reason", "few calls").keeps("reason", "few calls")
+		v.presses("Extend stage", "soak", wrong[0], "samples", wrong[1], "reason", "few calls").keeps("reason", "few calls")
 	}
 	soaks("5m/20 10m/20 15m/20 ")
 	stale := in.colleague("lead-2", "commander").opens("/restorations/rs-1")
-	v.presses("Extend it", "soak", "2h", "samples", "50", "reason", "few calls")
-	stale.presses("Extend it", "soak", "3h", "reason", "at the same time")
+	v.presses("Extend stage", "soak", "2h", "samples", "50", "reason", "few calls")
+	stale.presses("Extend stage", "soak", "3h", "reason", "at the same time")
 	soaks("2h/50 10m/20 15m/20 ")
 	v.runs(in) // last, since one of the commands lifts the stop
 }

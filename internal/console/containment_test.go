@@ -39,7 +39,7 @@ func TestARestorationNamesWhatStaysInForce(t *testing.T) {
 	says(t, a.page(t, "/restorations/rs-1"), "sim-large is restored")
 	a["/corrections"] = api.CorrectionList{Corrections: []api.Correction{on("c-2", "sim-large"), on("c-3", "sim-small")}}
 	page := a.page(t, "/restorations/rs-1")
-	if says(t, page, "Still in force: c-2"); strings.Contains(page, "is restored") || strings.Contains(page, "c-3") {
+	if says(t, page, "other corrections are still active", "c-2"); strings.Contains(page, "is restored") || strings.Contains(page, "c-3") {
 		t.Error(page)
 	}
 }

@@ -139,7 +139,7 @@ func readStages(file string) (s stage.Stages, err error) {
 
 // stepsOf returns the stages of a restoration, without the first few.
 func stepsOf(v *api.Restoration, without int) (s stage.Stages, err error) {
-	if isConcealed(&v.Steps[0]) { // Sending them back would replace their hidden gates and scopes with the defaults.
+	if v.Steps[0].Concealed() { // Sending them back would replace their hidden gates and scopes with the defaults.
 		return s, term.Usagef("Run the command without flags that change stages, or ask an operator who can see the incident.",
 			"You cannot change single values of these stages, because the incident is need-to-know and their conditions are hidden from you.")
 	}
