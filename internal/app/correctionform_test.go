@@ -34,7 +34,7 @@ func (v *visitor) appliesCorrection(fields ...string) *visitor {
 func (in *installation) expectStoredCorrections(want int) []api.Correction {
 	in.t.Helper()
 	var list api.CorrectionList
-	in.command(in.a.OperatorToken, "GET", "/corrections", "", &list)
+	in.command(in.a.OperatorToken, "GET", "/corrections?state=active", "", &list)
 	if len(list.Corrections) != want {
 		in.t.Fatalf("%d corrections are stored, want %d", len(list.Corrections), want)
 	}

@@ -87,6 +87,10 @@ func (d *newCorrectionPage) readContext(v *visit) (err error) {
 				return err
 			}
 		}
+		// A public report keeps its text apart from its signal. The form must also work if that text cannot be read.
+		if found, err := v.readReports(url.Values{"case": {id}, "limit": {"1"}}); err == nil && len(found.Reports) > 0 {
+			d.Signal.Text = found.Reports[0].Text
+		}
 		if !d.Has("incident") {
 			d.Set("incident", d.Case.Incident)
 		}

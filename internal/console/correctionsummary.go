@@ -36,11 +36,11 @@ func (s *correctionSummary) Label() string {
 	return words.Capital(s.asCorrection().DescribeEffect(s.Preview.ListSize).Imperative)
 }
 
-// Duration returns "for 4 hours" or "until you lift it".
+// Duration returns "for 4 hours" or "until lifted".
 func (s *correctionSummary) Duration() string {
 	switch d := time.Duration(s.For); {
 	case d == 0:
-		return "until you lift it"
+		return "until lifted"
 	case d%time.Hour == 0 && d <= 48*time.Hour:
 		return "for " + plural(int(d/time.Hour), "hour")
 	}
