@@ -71,7 +71,7 @@ func TestARefusedPreviewIsNotARefusedCommand(t *testing.T) {
 func TestTheConsoleLeadsFromAnIncidentThroughALongerStage(t *testing.T) {
 	in := install(t)
 	in.stoppedIncident()
-	v := in.colleague("lead-1", "commander").opens("/incidents/i-1").presses("Save status", "to", "recovering").follows("Restore access").presses("Open stage 1", "reason", "fixed")
+	v := in.colleague("lead-1", "commander").opens("/incidents/i-1").presses("Save status", "to", "recovering").follows("Restore access").presses("Start restoration", "reason", "fixed")
 	v.opens("/incidents/i-1").follows("View restoration")
 	soaks := func(want string) {
 		t.Helper()

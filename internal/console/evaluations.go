@@ -77,7 +77,7 @@ func (v *visit) askUnlessRole(roles ...string) *whomToAsk {
 
 // prefill drafts an eval from the incident's model and its latest filter of responses.
 func (d *evalsData) prefill(v *visit, in *api.Incident) error {
-	name := "fix"
+	name := "fix-check"
 	if len(d.Evaluations) > 0 { // the newest ID makes the name unique
 		latest, _ := strconv.Atoi(strings.TrimPrefix(d.Evaluations[0].ID, "ev-"))
 		name += "-" + strconv.Itoa(latest+1)

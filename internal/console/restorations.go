@@ -64,6 +64,20 @@ func (d *restorationData) GateLabel(condition string) string {
 	return ""
 }
 
+// GateValue returns what a gate measures now, in words if the form has words for the gate.
+func (d *restorationData) GateValue(g stages.Reading) string {
+	reads := (&stages.Stage{Pass: g.Text}).Reads()
+	switch {
+	case g.Why != "" || g.Holds == stages.Unknown || d.Counts == nil || d.GateLabel(g.Text) == "":
+		return cmp.Or(g.Why, g.Is)
+	case slices.Contains(reads, stages.Finds):
+		return number(d.Counts.Finds)
+	case slices.Contains(reads, stages.ErrorRate):
+		return number(d.Counts.Errors) + " of " + number(d.Requests()) + " failed"
+	}
+	return capital(string(g.Holds))
+}
+
 // RecentHistory returns the latest changes, newest first.
 func (d *restorationData) RecentHistory() []api.RestorationChange {
 	recent := slices.Clone(d.History[max(0, len(d.History)-4*listed):])
