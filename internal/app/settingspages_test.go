@@ -43,20 +43,20 @@ func TestSettings_CreateAndRevokeAPIKey(t *testing.T) {
 	in := install(t)
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/settings/keys")
 	v.presses("Create API key", "org", "acme", "app", "billing", "tier", "gold", "attributes", "no value").misses("was created").keeps("app", "billing")
-	secret := v.presses("Create API key", "attributes", "region=eu").reads("API key k-1 was created").shownSecret()
+	secret := v.presses("Create API key", "attributes", "region=eu").reads("API key k-2 was created").shownSecret()
 	var key api.Key
-	in.command(in.a.OperatorToken, "GET", "/keys/k-1", "", &key)
+	in.command(in.a.OperatorToken, "GET", "/keys/k-2", "", &key)
 	if key.Org != "acme" || key.Tier != "gold" || len(key.Attributes) != 2 || key.ExpiresAt.IsZero() {
 		t.Errorf("the stored key differs from the form: %+v", key)
 	}
 	in.expect("a new key", 200, secret, "sim-large")
-	v.opens("/settings/organizations").reads("acme 1 API key")
+	v.opens("/settings/organizations").reads("acme 2 API keys")
 	in.colleague("bea", "viewer").opens("/settings/keys").reads("Only an administrator can do this").misses("Revoke API key")
 	for range 25 {
 		in.key(`{"org":"globex"}`)
 	}
-	v.opens("/settings/keys").reads("1 to 25 of 26").follows("Next").misses(secret).reads("The billing application of acme sent")
-	v.presses("Revoke API key k-1", "reason", "leaked").reads("API key k-1 was revoked")
+	v.opens("/settings/keys").reads("1 to 25 of 27").follows("Next").misses(secret).reads("The billing application of acme sent")
+	v.presses("Revoke API key k-2", "reason", "leaked").reads("API key k-2 was revoked")
 	in.expect("a revoked key", 401, secret, "sim-large")
 	v.opens("/settings/keys?q=billing").reads("Revoked").misses("globex")
 }
@@ -116,7 +116,14 @@ func TestSettings_SendTestToChannels(t *testing.T) {
 	}
 }
 
-const smallestPlan = "andon: 1\norg: acme\n"
+const smallestPlan = `andon: 1
+org: acme
+owner: operations
+review_by: 2099-01-31
+teams: [{name: operations, members: [first]}]
+surfaces: [{name: api, route: gateway, gateways: [gw-1], owner: operations}]
+models: [{name: sim-large, surfaces: [api], owner: operations}]
+`
 
 func TestSetup_CompletesInTheBrowser(t *testing.T) {
 	const password = "violet tractor under moonlight"

@@ -96,7 +96,9 @@ func (v *visit) readSetup(o *api.Overview, served bool) (*firstData, error) {
 	if err := cmp.Or(meErr, modelsErr, keysErr, correctionsErr, dutyErr); err != nil {
 		return nil, err
 	}
-	hasKey := slices.ContainsFunc(keys.Keys, func(k api.Key) bool { return k.RevokedAt.IsZero() && !past(k.ExpiresAt, v.Now()) })
+	hasKey := slices.ContainsFunc(keys.Keys, func(k api.Key) bool {
+		return k.CreatedBy != "control" && k.RevokedAt.IsZero() && !past(k.ExpiresAt, v.Now()) // only the terminal showed the sample key
+	})
 	d := &firstData{Served: served, Steps: []setupStep{
 		{"provider", "Connect a provider", len(models.Models) > 0},
 		{"gateway", "Start a gateway", len(o.Points) > silent(o.Points)},

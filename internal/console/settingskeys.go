@@ -77,7 +77,7 @@ func (v *visit) createAPIKey() (err error) {
 	if err != nil {
 		return v.rejectSettingsForm("create", err, show)
 	}
-	return show(describeKeyChange(&key, "created"))
+	return show(v.reportKeyChange(&key, "created"))
 }
 
 func (v *visit) revokeAPIKey() error {
@@ -86,11 +86,19 @@ func (v *visit) revokeAPIKey() error {
 	if err := v.deleteWithReason("/keys/"+url.PathEscape(id), &key); err != nil {
 		return v.rejectSettingsForm(id, err, v.showAPIKeys)
 	}
-	return v.showAPIKeys(describeKeyChange(&key, "revoked"))
+	return v.showAPIKeys(v.reportKeyChange(&key, "revoked"))
 }
 
-// describeKeyChange reports a change to an API key, with a warning if a gateway has not applied it.
-func describeKeyChange(key *api.Key, change string) settingsResult {
+// reportKeyChange waits about a second for gateways to apply a change to an API key, and warns if some have not.
+func (v *visit) reportKeyChange(key *api.Key, change string) settingsResult {
+	for pause := 5 * time.Millisecond; pause < time.Second && key.Effect != nil && key.Effect.Enforcing < key.Effect.Desired; pause *= 2 {
+		time.Sleep(pause)
+		latest, err := get[api.Key](v, "/keys/"+key.ID)
+		if err != nil {
+			break
+		}
+		key.Effect = latest.Effect
+	}
 	result := settingsResult{Done: "API key " + key.ID + " was " + change + ".", Secret: key.Secret}
 	if e := key.Effect; e != nil && e.Enforcing < e.Desired {
 		result.Warnings = []api.Warning{{Detail: "So far, this change has reached only " + strconv.Itoa(e.Enforcing) + " of " + plural(e.Desired, "gateway") + "."}}

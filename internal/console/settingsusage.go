@@ -132,7 +132,9 @@ func (d *organizationsData) Sparkline(org string) *timeChart {
 	}
 	values := make([]float64, u.Until.Sub(u.From)/time.Hour)
 	for i := range min(int(u.Since.Sub(u.From)/time.Hour), len(values)) {
-		values[i] = math.NaN()
+		if len(u.Missing) > 0 { // otherwise, there were no earlier requests
+			values[i] = math.NaN()
+		}
 	}
 	for _, row := range u.Rows {
 		if i := int(row.At.Sub(u.From) / time.Hour); row.Name == org && i >= 0 && i < len(values) {
