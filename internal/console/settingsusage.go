@@ -162,11 +162,6 @@ type providerRow struct {
 // Unhealthy reports whether more than 5% of the requests failed.
 func (p *providerRow) Unhealthy() bool { return 20*p.Failed > p.Requests }
 
-// API names the API through which callers reach the provider.
-func (p *providerRow) API() string {
-	return cmp.Or(map[string]string{"all": "All APIs", "openai": "OpenAI"}[p.Wire], capital(p.Wire), "Unknown")
-}
-
 // Price formats the prices of a million input and output tokens.
 func (*providersData) Price(p *order.Price) string {
 	if p == nil {
