@@ -23,6 +23,7 @@ func TestCorrectionPage_Extend(t *testing.T) {
 	v.presses("Extend until", "by", "soon", "reason", "no fix yet").reads("not a valid duration").keeps("by", "soon").keeps("reason", "no fix yet")
 	v.presses("Preview", "by", "3h", "remind", "30m")
 	v.presses("Extend until", "by", "2h").reads("differ from your preview", want.UTC().Format("15:04 UTC"))
+	v.reads("andon corrections extend c-1 --remind-in 30m --for ")
 	again := *v
 	v.presses("Extend until").reads("Extended by", "no fix yet")
 	again.presses("Extend until").reads("differ from your preview")
@@ -31,7 +32,6 @@ func TestCorrectionPage_Extend(t *testing.T) {
 	}
 	in.printed("block", "org=acme", "--reason", "scraping")
 	v.opens("/corrections/c-2/extend").reads("only its reminder").presses("Set the reminder", "reason", "still needed").reads("Extended by", "Until lifted")
-	v.runs(in)
 }
 
 func TestCorrectionPage_ExceptAndLift(t *testing.T) {

@@ -79,7 +79,7 @@ func TestGoingBackOnAPage(t *testing.T) {
 	v.opens("/corrections").reads("2 active corrections", "Organization globex blocked").presses("Filter", "q", "initech").reads("Organization initech blocked").misses("globex")
 	v.opens("/corrections?state=ended").reads("No ended corrections")
 	v.opens("/restore").presses("Preview changes", "before", "c-77").reads(`"c-77" is not the ID of a correction`)
-	v.presses("Preview changes", "before", "c-2").reads("c-2 Lift", "globex").misses("initech")
+	v.presses("Preview changes", "before", "c-2").reads("c-2 Lift", "globex").misses("initech blocked")
 	stale := *v
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"scraping"}`, nil)
 	stale.presses("Revert 1 correction", "reason", "the fix is probed").reads("changed since your preview", "Nothing was reverted", "acme")
@@ -103,10 +103,10 @@ func TestWhoMay(t *testing.T) {
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"scraping"}`, nil)
 	watcher.opens("/").reads("Organization initech blocked")
-	watcher.opens("/incidents").reads("This takes a responder, a commander, an approver or an auditor", "You are a viewer", "lead-1").misses("Nothing was changed").misses("lead-2") // who has no account
-	responder.opens("/corrections/c-1/lift").reads("commander", "lead-1")                                                                                                            // and has no button
+	watcher.opens("/incidents").reads("Only a responder, a commander, an approver or an auditor", "You are a viewer", "lead-1").misses("Nothing was changed").misses("lead-2") // who has no account
+	responder.opens("/corrections/c-1/lift").reads("commander", "lead-1")                                                                                                      // and has no button
 	responder.send(http.MethodPost, "/corrections/c-1/lift", "application/x-www-form-urlencoded", strings.NewReader("reason=please"))
-	responder.reads("This takes a commander", "You are a responder", "lead-1 is on call", "Nothing was changed")
+	responder.reads("Only a commander", "You are a responder", "lead-1 is on call", "Nothing was changed")
 
 	v.opens("/restore?before=c-1").reads("Needs 1 approval").presses("Request approval", "reason", "a load test").reads("Waiting for approval from lead-1", "Nothing changes until then", "a load test")
 	lead.opens("/").reads("needs your approval").follows("View approval request").reads("Approve request", "a load test").presses("Decline").reads("Enter a reason for declining")

@@ -62,6 +62,6 @@ func TestNotJustifiedHasToBeConfirmed(t *testing.T) {
 	in := install(t)
 	v := in.colleague("desk-1", "commander")
 	in.printed("stop", "sim-large", "--level", "L3", "--reason", "r")
-	v.opens("/reviews").presses("Not justified", "statement", "only a test").reads("cannot be changed")
-	v.follows("Back").presses("Not justified", "statement", "only a test").presses("Record as not justified").reads("not justified, desk-1: only a test")
+	v.opens("/reviews").presses("Mark as not justified", "statement", "only a test").reads("cannot be changed")
+	v.follows("Cancel").presses("Mark as not justified", "statement", "only a test").presses("Record as not justified").reads("Not justified", "Reviewed by desk-1: only a test")
 }

@@ -89,11 +89,11 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 		t.Errorf("%+v, at first %+v", later.First, made.First)
 	}
 	in.says(in.printed("corrections", "c-1"), "2 running requests when the correction was applied, including those of c-2")
-	responder.opens("/corrections/c-1").reads("2 running requests were cut", "includes the requests that c-2 cut")
+	responder.opens("/corrections/c-1").reads("Running requests ended 2", "Including those of c-2")
 
 	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.State == "done" })
-	responder.opens("/corrections/c-1").reads("Where it was in force", "2 running requests were cut").misses("; access restored for")
+	responder.opens("/corrections/c-1").reads("no longer restricts anyone", "Running requests ended 2").misses("; access restored for")
 	if out := in.printed("corrections", "c-1"); strings.Contains(out, "verified:\n") {
 		t.Error(out)
 	}
@@ -103,7 +103,7 @@ func TestAStopWithTheDefaultFallbackSaysWhatCallersGet(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	in.post("/corrections", strings.Replace(stopOfLarge, `"fallback":"none",`, "", 1))
-	in.colleague("desk-1", "responder").opens("/corrections/c-1").reads("callers get", "sim-small for sim-large")
+	in.colleague("desk-1", "responder").opens("/corrections/c-1").reads("Callers get", "sim-small for sim-large")
 }
 
 func TestADrainSaysWhereItsCutRequestsAre(t *testing.T) {
@@ -126,7 +126,7 @@ func TestARequestWithTooFewApproversSaysToAskAgain(t *testing.T) {
 	in.command(lead, "POST", "/corrections/c-1/lift", because, nil)
 	late := in.colleague("late", "commander")
 	in.says(in.printed("approvals", "show", "a-1"), "Eligible approvers: lead-2", "too few", "lead-1 must withdraw", "approvals withdraw a-1")
-	late.opens("/approvals/a-1").reads("too few", "ask again, so that your approval counts")
+	late.opens("/approvals/a-1").reads("Too few", "ask again, so that your approval counts")
 }
 
 func TestARatificationDoesNotWaitForTheAuthor(t *testing.T) {

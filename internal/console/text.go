@@ -22,7 +22,6 @@ func (s *site) functions() template.FuncMap {
 		"plural":   func(n any, one string) string { return words.Plural(whole(n), one) },
 		"number":   func(n any) string { return number(whole(n)) },
 		"percent":  percent,
-		"title":    title,
 		"valuesOf": listCorrectionValues,
 		"ms":       func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) },
 		"span":     words.Span,

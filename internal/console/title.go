@@ -1,6 +1,0 @@
-package console
-
-import "andon/correction"
-
-// title states the effect of a correction.
-func title(c correction.Correction) string { return c.Title() }
