@@ -41,7 +41,8 @@ func TestCorrectionPage_ExceptAndLift(t *testing.T) {
 	in.colleague("cem", "responder").opens("/corrections/c-1/except").reads("Only a commander")
 	v := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/corrections/c-1").follows("Add exception")
 	v.presses("Preview", "org", "initech").reads("would exempt everyone").keeps("org", "initech")
-	v.presses("Preview", "org", "", "key", "k-1").presses("Exempt").reads("Enter a reason")
+	v.presses("Preview", "org", "", "key", "k-99").reads(`"k-99"`) // only a warning quotes it
+	v.presses("Preview", "key", "k-1").presses("Exempt").reads("Enter a reason")
 	v.presses("Exempt", "key", "k-1, k-2", "app", "desk", "reason", "internal").reads("differ from your preview")
 	v.presses("Exempt").reads("Exceptions", "internal")
 	v.follows("Add exception").presses("Preview", "user", "bob", "from_scope", "1").presses("Remove user bob", "reason", "a mistake")

@@ -124,10 +124,11 @@ type approvalData struct {
 
 func (d *approvalData) exercise() bool { return d.Exercise }
 
-// Impact returns what the request says about traffic, unless a warning says the same.
+// Impact returns what the request says about traffic, unless a warning or the list of stages says the same.
 func (d *approvalData) Impact() []api.AffectedTraffic {
 	return slices.DeleteFunc(slices.Clone(d.Traffic), func(t api.AffectedTraffic) bool {
-		return slices.ContainsFunc(d.Warnings, func(w api.Warning) bool { return w.Detail == t.Says })
+		return t.Stage > 0 && t.Requests != nil && d.Restoration != nil ||
+			slices.ContainsFunc(d.Warnings, func(w api.Warning) bool { return w.Detail == t.Says })
 	})
 }
 

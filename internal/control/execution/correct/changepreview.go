@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -131,7 +132,17 @@ func (c *Service) postChangePreview(cl *core.Call) error {
 	if v.Next.Reach, err = c.reachNow(cl.R.Context(), whole, parts); err != nil {
 		return err
 	}
+	v.Next.Reach.Warnings = append(v.Next.Reach.Warnings, c.warnAboutException(whole, &ask)...)
 	return cl.Reply(http.StatusOK, v)
+}
+
+// warnAboutException returns what may be a mistake in the exception that a change adds, such as a misspelled name.
+func (c *Service) warnAboutException(cor correction.Correction, ask *api.ChangeAsk) []api.Warning {
+	if ask.Except == nil || ask.FromScope {
+		return nil
+	}
+	cor.Except = ask.Except
+	return slices.DeleteFunc(c.preview.Warnings(&cor), func(w api.Warning) bool { return !strings.HasPrefix(w.Field, "except") })
 }
 
 // concealPreview hides the details of a preview if its correction is hidden from the operator, and reports whether it is.
