@@ -1,11 +1,6 @@
 package order
 
-import (
-	"math"
-
-	"github.com/go-json-experiment/json"
-	"github.com/go-json-experiment/json/jsontext"
-)
+import "math"
 
 // MaxUsageRows limits the rows of a RecordedUsage.
 const MaxUsageRows = 2000
@@ -30,28 +25,22 @@ type UsageAsk struct {
 
 // RecordedUsage is a gateway's answer to UsageAsk.
 type RecordedUsage struct {
-	Total     UsageSum   `json:"total"`
-	Rows      []UsageSum `json:"rows"`
-	Truncated bool       `json:"truncated,omitzero"` // Rows lacks the names with the fewest requests
-}
-
-// UnmarshalJSONFrom reads an answer as the default does, but its many counts faster.
-func (u *RecordedUsage) UnmarshalJSONFrom(d *jsontext.Decoder) error {
-	type plain RecordedUsage
-	return json.UnmarshalDecode(d, (*plain)(u), quickCounts)
+	Total     UsageSum
+	Rows      []UsageSum
+	Truncated bool // Rows lacks the names with the fewest requests
 }
 
 // UsageSum adds up the requests of one name in one time slot.
 type UsageSum struct {
-	Name     string    `json:"name,omitempty"`
-	Slot     int       `json:"slot,omitzero"`
-	Outcomes []int64   `json:"outcomes"` // number of requests, in the order of Outcomes
-	Input    int64     `json:"in,omitzero"`
-	Output   int64     `json:"out,omitzero"`
-	Cost     float64   `json:"cost,omitzero"`
-	Priced   int64     `json:"priced,omitzero"`   // requests that Cost includes
-	Unpriced int64     `json:"unpriced,omitzero"` // requests that a model worked on at an unknown cost
-	Latency  Latencies `json:"latency,omitempty"` // of the requests that were served
+	Name     string
+	Slot     int
+	Outcomes []int64 // number of requests, in the order of Outcomes
+	Input    int64
+	Output   int64
+	Cost     float64
+	Priced   int64     // requests that Cost includes
+	Unpriced int64     // requests that a model worked on at an unknown cost
+	Latency  Latencies // of the requests that were served
 }
 
 // Merge adds another gateway's sum.
