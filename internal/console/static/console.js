@@ -255,6 +255,8 @@
       read = Date.now();
       took = performance.now() - began;
       hear();
+      const current = at(".sidebar nav [aria-current]")?.dataset.key;
+      at(`.sidebar nav [data-key="${current}"]`, page)?.setAttribute("aria-current", "page");
       await swap(at(".sidebar nav"), at(".sidebar nav", page));
       if (!fixed) {
         next = page;
