@@ -31,7 +31,7 @@ var tutorialScreens = map[string]string{
 	"correction":  "/corrections/c-1",
 	"incident":    "/incidents/i-1",
 	"restoration": "/restorations/rs-1",
-	"postmortem":  "/after-actions/i-1",
+	"postmortem":  "/incidents/i-1/postmortem",
 	"audit-log":   "/ledger",
 }
 
