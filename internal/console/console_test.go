@@ -7,7 +7,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -45,7 +44,7 @@ func TestPagesNeedASession(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, p := range slices.Concat(consoletest.Pages, consoletest.Parts) {
+	for _, p := range consoletest.Pages {
 		if p.Name == "login" || p.Name == "invitation" || p.Name == "missing" {
 			continue
 		}
@@ -73,7 +72,7 @@ func TestEachRouteIsInTheListOfPages(t *testing.T) {
 		_, pattern := mux.Handler(httptest.NewRequestWithContext(t.Context(), http.MethodGet, placeholder.ReplaceAllString(path, "x"), nil))
 		return pattern
 	}
-	for _, p := range slices.Concat(consoletest.Pages, consoletest.Parts) {
+	for _, p := range consoletest.Pages {
 		pattern := routeOf(p.Path)
 		if listed[pattern] = true; pattern == "GET /" && p.Name != "missing" {
 			t.Errorf("consoletest.Pages has %s, for which there is no route", p.Path)
@@ -160,7 +159,7 @@ func TestNamesAndIDsAreNotCapitalised(t *testing.T) {
 	for _, page := range pages {
 		text, _ := os.ReadFile(page)
 		for _, input := range named.FindAllString(string(text), -1) {
-			if !strings.Contains(input, `type="hidden"`) && !strings.Contains(input, `autocapitalize="none" autocorrect="off"`) {
+			if !strings.Contains(input, `type="hidden"`) && !strings.Contains(input, `type="checkbox"`) && !strings.Contains(input, `autocapitalize="none" autocorrect="off"`) {
 				t.Errorf("%s: %s", page, input)
 			}
 		}

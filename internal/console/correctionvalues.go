@@ -64,10 +64,8 @@ func listCorrectionValues(c correction.Correction) (rows valueRows) {
 	if c.Except != nil {
 		rows.addText("Exceptions", c.Except.Spared())
 	}
-	if c.Share > 0 && c.Share < 1 {
-		rows.addText("Share", strconv.FormatFloat(100*c.Share, 'g', 6, 64)+"% of callers")
-	}
-	if len(c.Returned) > 0 {
+	whole := correction.Correction{Kind: c.Kind, Params: c.Params, Scope: c.Scope, Except: c.Except}
+	if c.Reaches() != whole.Reaches() { // It applies to a share of the callers, or some have access again.
 		rows.addText("Current scope", c.Reaches())
 	}
 	if c.Mode == correction.Shadow {

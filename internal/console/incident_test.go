@@ -71,7 +71,7 @@ func TestNoticesCountTheAnswersThatNoLongerWait(t *testing.T) {
 func TestRestrictingAgainSaysWhoKeepsAccess(t *testing.T) {
 	d := restorationData{Restoration: api.Restoration{Step: 2, StillRefusing: []string{"c-2"}}}
 	for _, org := range []string{"acme", "globex"} {
-		d.Steps = append(d.Steps, api.RestorationStage{Stage: stages.Stage{Who: &correction.Scope{Orgs: []string{org}}, Share: new(1.0)}})
+		d.Steps = append(d.Steps, api.RestorationStage{Stage: stages.Stage{Who: &correction.Scope{Orgs: []string{org}}, Share: new(1.0), Pass: "probes"}})
 	}
 	if got := d.Headline(); !strings.Contains(got, "acme") || !strings.Contains(got, "globex") || !strings.Contains(got, "another correction") {
 		t.Error(got)

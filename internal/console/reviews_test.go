@@ -14,9 +14,9 @@ func TestReviewsNameWhatARestoreLost(t *testing.T) {
 
 func TestAReviewSaysWhyItCannotBeCompleted(t *testing.T) {
 	v := api.AfterAction{AfterActionRow: api.AfterActionRow{ID: "i-1", State: "draft"}, Missing: []string{"origins", "surprised"}}
-	page := answers{"/overview": silentFleet(), "/after-actions/i-1": v}.markup(t, "/after-actions/i-1")
-	_, form, _ := strings.Cut(page, `id="complete"`)
-	if form, _, _ = strings.Cut(form, "</form>"); !strings.Contains(form, `href="#origins"`) || !strings.Contains(form, "1 more") {
+	page := answers{"/overview": silentFleet(), "/after-actions/i-1": v, "/incidents/i-1": api.Incident{}}.markup(t, "/after-actions/i-1")
+	_, missing, _ := strings.Cut(page, "Still missing")
+	if missing, _, _ = strings.Cut(missing, "</dd>"); strings.Count(missing, "<p>") != 2 || strings.Contains(page, "Complete postmortem") {
 		t.Error(page)
 	}
 }

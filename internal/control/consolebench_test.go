@@ -52,7 +52,7 @@ func (w *world) visit() *http.Client {
 func BenchmarkConsoleLarge(b *testing.B) {
 	l := newLarge(b)
 	client, base := l.visit(), "http://"+l.c.Addr()
-	for _, p := range slices.Concat(consoletest.Pages, consoletest.Parts) {
+	for _, p := range consoletest.Pages {
 		b.Run(p.Name, func(b *testing.B) {
 			path, err := p.Address(largeThings)
 			must(b, err)
@@ -110,7 +110,7 @@ func (w *world) openConsoles(b *testing.B, incident string) {
 	}
 }
 
-var asset = regexp.MustCompile(`(?:src|href|hx-get)="(/static/[^"]+|/traffic)"|url\("?([a-z-]+\.woff2)`)
+var asset = regexp.MustCompile(`(?:src|href|hx-get)="(/static/[^"]+)"|url\("?([a-z-]+\.woff2)`)
 
 // firstPage returns the bytes of a page and of what it loads, as a browser with an empty cache gets them.
 func firstPage(tb testing.TB, base, page string, client *http.Client) (sum float64) {

@@ -85,6 +85,7 @@ var Pages = []Page{
 
 	// Overview, models and gateways
 	{"overview", "/"},
+	{"traffic", "/traffic"},
 	{"models", "/models"},
 	{"model", "/models/{model}"},
 	{"gateways", "/gateways"},
@@ -114,9 +115,6 @@ var Pages = []Page{
 	{"find", "/find?q={org}"},
 	{"missing", "/nothing"},
 }
-
-// Parts are routes that answer with a part of a page, which that page loads.
-var Parts = []Page{{"traffic", "/traffic"}}
 
 // Address returns the page's path with the things that it is about. It is an error if one is missing.
 func (p Page) Address(things map[string]string) (string, error) {
