@@ -1,6 +1,9 @@
 package app
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestTheOverviewSaysWhatIsRestricted(t *testing.T) {
 	t.Parallel()
@@ -38,8 +41,14 @@ func TestAReaderWithoutTheRoleIsToldWhomToAsk(t *testing.T) {
 		responder.reads("lead-1")
 	}
 	responder.opens("/corrections/c-1").misses("Restore in stages").follows("See who can lift it").reads("Ask ", "lead-1")
-	for _, path := range []string{"/corrections/c-1/lift", "/corrections/c-1/restore", "/restore?before=c-1", "/decisions/d-1?option=1"} {
+	for _, path := range []string{"/corrections/c-1/lift", "/restore?before=c-1", "/decisions/d-1?option=1"} {
 		asks(path, 0)
+	}
+	// A responder may prepare the stages, and send a commander the link.
+	for _, button := range elements(responder.opens("/corrections/c-1/restore").reads("lead-1", "Copy link").main(), "button") {
+		if label := textOf(button); !has(button, "disabled") && (strings.Contains(label, "Start") || strings.Contains(label, "Request approval")) {
+			t.Errorf("a responder can press %q", label)
+		}
 	}
 	in.colleague("bea", "viewer").opens("/corrections/c-1").misses("Restrict further").misses("Probe again")
 	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`)

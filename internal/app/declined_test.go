@@ -39,6 +39,6 @@ func TestAContainedIncidentOffersStages(t *testing.T) {
 	lead := in.colleague("lead-1", "commander")
 	lead.opens("/incidents/i-1").misses("1 Restore access")
 	in.printed("incident", "status", "i-1", "contained")
-	lead.opens("/corrections/c-1/lift").follows("Restore in stages").reads("10%")
-	lead.opens("/incidents/i-1").follows("Restore access").reads("10%")
+	lead.opens("/corrections/c-1/lift").follows("Restore in stages").keeps("share-1", "10")
+	lead.opens("/incidents/i-1").follows("Restore access").keeps("share-1", "10")
 }

@@ -43,9 +43,9 @@ func TestAFallbackThatAnotherCorrectionRefusesIsNamed(t *testing.T) {
 			in.post("/decisions", `{"question":"Do we stop it?","within":"1h","options":[{"title":"stop it","apply":[{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}]}]}`)
 			check("the option", page("/decisions/d-1"), "sim-large: sim-small", tc.any)
 			check("the stop", in.printed("stop", "sim-large", "--reason", "r"), "(correction c-3)", tc.dependant)
-			check("the page of the stop", page("/corrections/c-2"), "get answers of sim-small", tc.dependant)
+			check("the page of the stop", page("/corrections/c-2"), "get responses from sim-small", tc.dependant)
 			check("the page of the stop", page("/corrections/c-2"), "sim-small for sim-large", tc.others)
-			check("the page of the dependant's stop", page("/corrections/c-3"), "answers of sim-small", tc.dependant)
+			check("the page of the dependant's stop", page("/corrections/c-3"), "Responses from sim-small", tc.dependant)
 			check("the dependant's stop", in.printed("corrections", "c-3"), "get the fallback model sim-small", tc.dependant)
 			if tc.dependant != all {
 				in.expect("on the fallback", 200, globex, "sim-large")

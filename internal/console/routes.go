@@ -108,6 +108,7 @@ func routes() map[string]func(*visit) error {
 		"POST /setup":                          (*visit).createAPIKey,
 		"GET /invitation":                      (*visit).showInvitation,
 		"POST /invitation":                     (*visit).acceptInvitation,
+		"GET /settings":                        withoutResult((*visit).showAPIKeys),
 		"GET /settings/keys":                   withoutResult((*visit).showAPIKeys),
 		"POST /settings/keys":                  (*visit).createAPIKey,
 		"POST /settings/keys/{id}/revoke":      (*visit).revokeAPIKey,

@@ -101,6 +101,7 @@ var Pages = []Page{
 	{"settings-lists", "/settings/lists?name=campaign"},
 	{"settings-models", "/settings/models"},
 	{"settings-channels", "/settings/channels"},
+	{"settings", "/settings"},
 	{"triggers", "/triggers"},
 	{"trigger", "/triggers?name=provider-fails"},
 	{"drills", "/drills"},

@@ -130,6 +130,9 @@
     }
   });
 
+  // Reloading a page that shows a new secret must not send its form again, which would create another credential.
+  if (at("#secret")) history.replaceState(null, "", location.href);
+
   // A field with data-submit, such as a switch or a filter, submits its form when it changes.
   document.addEventListener("change", ({ target }) => { if (target.matches("[data-submit]")) target.form.requestSubmit(); });
 
