@@ -143,6 +143,9 @@ func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
 	}
 	for _, c := range d.loaded {
 		if i := slices.IndexFunc(c.History, func(h api.Change) bool { return h.Entry == entry.Seq }); i >= 0 {
+			if slices.ContainsFunc(c.History[i+1:], changesTitle) {
+				return e // The entry's own text says what the correction was at that time.
+			}
 			e.Text, e.Link, e.Path = verb+" "+c.ID+":", c.Title(), "/corrections/"+c.ID
 			if reason := c.History[i].Reason; reason != d.Title {
 				e.Reason = reason
@@ -150,4 +153,9 @@ func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
 		}
 	}
 	return e
+}
+
+// changesTitle reports whether a change may have altered what a correction's title says.
+func changesTitle(change api.Change) bool {
+	return slices.Contains([]string{"raised", "shared", "excepted", "staged"}, change.Action)
 }
