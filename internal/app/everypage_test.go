@@ -13,8 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chromedp/chromedp"
-
 	"andon/api"
 	"andon/correction"
 	"andon/internal/console/consoletest"
@@ -129,11 +127,15 @@ func (in *installation) hold(prompt string) {
 	}
 }
 
-// TestEveryPageInTheBrowser checks that each page is usable (see look) and shows its command.
+// TestEveryPageInTheBrowser checks that each page is usable (see look), is small, and shows its command.
 func TestEveryPageInTheBrowser(t *testing.T) {
 	everyPage(t, plainly, func(b *browser, name string) {
-		if !slices.Contains([]string{"login", "find", "missing"}, name) && !strings.Contains(b.says(), "In a terminal: andon ") {
+		command := evaluate[string](b, `document.querySelector("#terminal pre")?.textContent ?? ""`)
+		if !slices.Contains([]string{"login", "find", "missing"}, name) && !strings.Contains(command, "andon ") {
 			t.Errorf("%s does not show the command that does the same", name)
+		}
+		if size := evaluate[int](b, "performance.getEntriesByType('navigation')[0].decodedBodySize"); size == 0 || size >= 100_000 {
+			t.Errorf("%s has %d bytes of HTML, want under 100 KB", name, size)
 		}
 		b.look("page-" + name)
 	})
@@ -172,9 +174,6 @@ func everyPage(t *testing.T, say wording, check func(b *browser, name string)) *
 		b.open(path)
 		if status := evaluate[int](b, "performance.getEntriesByType('navigation')[0].responseStatus"); (status == http.StatusOK) == (p.Name == "missing") {
 			t.Errorf("%s: status %d: %.500s", p.Name, status, b.says())
-		}
-		if p.Name == "overview" {
-			b.do(chromedp.WaitVisible(chromedp.CSS("table.traffic")))
 		}
 		check(b, p.Name)
 	}

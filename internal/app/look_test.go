@@ -20,7 +20,7 @@ import (
 // shots is the folder for pictures; "": none are wanted. `make shots` sets it.
 var shots = os.Getenv("ANDON_SHOTS")
 
-// look checks the page in its present state: axe-core finds nothing serious in dark and in light, it
+// look checks the page in its present state: axe-core finds no violation in dark and in light, it
 // fits a desktop and a phone, and a screen reader reads it in the order in which it is seen. With
 // `make shots` it saves a picture of each. Windows that are used in another way than by mouse repeat
 // the states of one that is, and are left out.
@@ -60,7 +60,7 @@ func (b *browser) fits(name string) {
 	}
 }
 
-// usable checks a page with axe-core, with further options: nothing may keep people from using it.
+// usable checks a page with axe-core, with further options: a violation of any impact fails the test.
 func (b *browser) usable(name, options string) {
 	b.t.Helper()
 	script, missing := axe.Source(root)
@@ -72,7 +72,6 @@ func (b *browser) usable(name, options string) {
 		evaluate[bool](b, script+"\n;true") // always the same text, which the browser compiles once
 	}
 	found := evaluate[[]string](b, `axe.run(document, {resultTypes: ['violations'], selectors: false, preload: false, `+options+`}).then(r => r.violations
-		.filter(v => v.impact === 'serious' || v.impact === 'critical')
 		.map(v => v.id + ': ' + v.help + ': ' + v.nodes.slice(0, 3).map(n => n.html.slice(0, 160) + ' ' + (n.any[0]?.message ?? '')).join(' | ')))`)
 	for _, v := range found {
 		b.t.Errorf("%s: %s", name, v)

@@ -61,7 +61,7 @@ var Pages = []Page{
 	{"lift", "/corrections/{correction}/lift"},
 	{"extend", "/corrections/{correction}/extend"},
 	{"except", "/corrections/{unratified}/except?org={org}"},
-	{"ratify", "/corrections/{unratified}/ratify"},
+	{"ratify", "/corrections/{correction}/ratify"},
 	{"restore", "/restore?before={correction}"},
 	{"approvals", "/approvals"},
 	{"approval", "/approvals/{approval}"},
