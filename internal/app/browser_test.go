@@ -171,10 +171,17 @@ func (b *browser) live() {
 // Tab and Enter.
 func (b *browser) clicks(text string) {
 	b.t.Helper()
-	find := `[...document.querySelectorAll("a[href], button, summary"), ...document.querySelectorAll("label")].find((e) => e.offsetParent && !e.disabled && e.innerText.replace(/\s+/g, " ").includes(` + quoted(text) + `))`
+	b.operates("a[href], button, summary, label", text)
+}
+
+// operates is like clicks, for the elements that match a selector. Labels come last.
+func (b *browser) operates(selector, text string) {
+	b.t.Helper()
+	find := `[...document.querySelectorAll(` + quoted(selector) + `)].sort((a, b) => a.matches("label") - b.matches("label"))
+		.find((e) => e.checkVisibility() && !e.disabled && !e.ariaHidden && e.innerText.replace(/\s+/g, " ").includes(` + quoted(text) + `))`
 	at := tries[float64](b, "there is no "+text, `(() => {
 		const e = `+find+`;
-		if (!e) return [];
+		if (!e || document.readyState !== "complete" || e.closest("[aria-busy]")) return []; // a new preview may move it
 		e.scrollIntoView({block: "center"});
 		const r = e.getClientRects()[0], at = [r.x + r.width / 2, r.y + r.height / 2];
 		const still = window.lookedAt === String(at); // a phone scrolls a field into view after it got the focus
@@ -203,6 +210,16 @@ func (b *browser) clicks(text string) {
 func (b *browser) types(into, text string) {
 	b.t.Helper()
 	b.do(chromedp.SendKeys(chromedp.CSS(into), text, chromedp.NodeVisible))
+}
+
+// selects picks an option of a select.
+func (b *browser) selects(in, value string) {
+	b.t.Helper()
+	tries[bool](b, in+" has no option "+value, `(() => {
+		const e = document.querySelector(`+quoted(in)+`);
+		e.value = `+quoted(value)+`;
+		return e.selectedIndex < 0 ? [] : ["input", "change"].map((type) => e.dispatchEvent(new Event(type, {bubbles: true})));
+	})()`)
 }
 
 // says returns what the page says.

@@ -47,8 +47,8 @@ func pager(t *testing.T) (links chan string, with func(*config.Config)) {
 }
 
 // TestAnAlertInTheBrowser is the acceptance test: somebody who has never seen the console gets an alert, opens
-// its link, and presses one button. The caller is refused, and the page shows it. BenchmarkConsoleOnASlowLine
-// measures how long that takes.
+// its link, picks a suggestion and confirms it. The caller is refused, and the page shows it.
+// BenchmarkConsoleOnASlowLine measures how long that takes.
 func TestAnAlertInTheBrowser(t *testing.T) {
 	links, with := pager(t)
 	in := install(t, with)
@@ -68,27 +68,32 @@ func TestAnAlertInTheBrowser(t *testing.T) {
 			link := <-links
 			b.open(link)
 			b.reads("1,940 calls in 3 min")
-			b.reads("Block key " + key.ID + " of org initech")
-			b.reads("What it reaches")
+			b.clicks("Block these callers on all models") // the first suggestion
+			b.reads("Refused requests get status 403")
+			block := evaluate[string](b, `document.querySelector("#apply").innerText`)
+			if !strings.HasPrefix(block, "Block") || !strings.Contains(block, key.ID) {
+				t.Fatalf("the button says %q", block)
+			}
 			in.expect("a call before the confirmation", 200, key.Secret, "sim-large")
 			if how == withKeyboard {
 				b.do(chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
 			} else {
-				b.clicks("Block key " + key.ID + " of org initech")
+				b.operates("#apply", block)
 			}
-			b.reads("In force on")
-			b.reloadsUntil("In force on 1 of 1 gateway after")
+			b.reads("is active on")
+			b.reloadsUntil("Active on 1 of 1 gateway")
+			b.reloadsUntil("Enforced after")
 			h, _ := in.expect("a call of the key", 403, key.Secret, "sim-large")
 			b.reloadsUntil(h.Get("Andon-Request-Id"))
 			b.reads("status 403")
 			b.look("stop-done")
 			in.expect("another key of the org", 200, other, "sim-large")
 
-			b.clicks("Undo")
-			b.reads("can do this alone")
-			b.types("#why", "a load test")
-			b.clicks("Undo it")
-			b.reads("It restricts nobody")
+			b.clicks("Lift correction")
+			b.reads("No approval needed")
+			b.types("[name=reason]", "a load test")
+			b.clicks("Lift c-")
+			b.reads("no longer restricts anyone")
 			b.look("undone")
 			in.command(in.a.OperatorToken, "GET", "/points", "", nil) // waits for the gateway
 			in.expect("after the undo", 200, key.Secret, "sim-large")
@@ -98,15 +103,17 @@ func TestAnAlertInTheBrowser(t *testing.T) {
 		in.t = t
 		b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
 		b.open("/gateways")
-		b.reads("1 gateway on revision")
+		b.reads("In sync 1 of 1")
 		b.do(chromedp.KeyEvent("s"))
-		b.reads("Nothing happens before you confirm")
-		b.clicks("sim-large")
-		b.clicks("Stop model sim-large for everybody")
-		b.clicks("a refusal")
-		b.types("#why", "wrong doses")
+		b.reads("before anything changes")
+		b.operates("label:has(#do-stop)", "Stop")
+		b.selects("#field-model", "sim-large")
+		b.selects("#field-stop_fallback", "none")
+		b.reads("Callers of sim-large get no fallback")
+		// The shortcut also works while the preview is catching up with the reason.
+		b.types("[name=reason]", "wrong doses")
 		b.do(chromedp.KeyEvent(kb.Enter, chromedp.KeyModifiers(chromedp.ModifierCtrl)))
-		b.reads("In force on 1 of 1 gateway")
+		b.reads("Active on 1 of 1 gateway")
 		in.expect("a call after the stop", 503, in.d.CallerKey, "sim-large")
 	})
 }
@@ -122,39 +129,40 @@ func TestUndoInTheBrowser(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"]},"reason":"misuse"}`, nil)
 	ann, bea := open("lead-1"), open("lead-2")
 	ann.open("/corrections/c-1")
-	ann.clicks("Undo")
-	ann.reads("who has to agree")
+	ann.clicks("Lift correction")
+	ann.reads("This needs 1 approval")
 	ann.reads("lead-2")
-	ann.types("#why", "it was a load test")
-	ann.clicks("Ask them")
-	ann.reads("Your request waits for lead-2")
+	ann.types("[name=reason]", "it was a load test")
+	ann.clicks("Request approval to lift c-1")
+	ann.reads("Waiting for approval from lead-2")
 	ann.look("undo-waits")
 	in.expect("while it waits", 403, in.d.CallerKey, "sim-small")
 
 	bea.open("/corrections/c-1")
-	bea.clicks("lead-1 has asked to lift it")
+	bea.reads("lead-1 asked to lift")
+	bea.clicks("View approval request")
 	bea.reads("it was a load test")
-	bea.clicks("Agree")
-	bea.reads("Approved, and carried out")
+	bea.clicks("Approve request")
+	bea.reads("Approved and applied")
 	ann.open("/corrections/c-1")
-	ann.reads("It restricts nobody")
+	ann.reads("no longer restricts anyone")
 	in.command(in.a.OperatorToken, "GET", "/points", "", nil) // waits for the gateway
 	in.expect("after the approval", 200, in.d.CallerKey, "sim-small")
 
 	oncall := open("oncall-1")
-	oncall.open("/stop?org=acme&reason=misuse")
-	oncall.reads("You can undo it alone for 10m")
-	oncall.clicks("Block org acme")
-	oncall.reads("You can undo it alone until")
-	oncall.clicks("Undo")
-	oncall.types("#why", "the wrong org")
-	oncall.clicks("Undo it")
-	oncall.reads("It restricts nobody")
+	oncall.open("/corrections/new?do=block&org=acme&reason=misuse")
+	oncall.reads("You can lift it yourself for 10m")
+	oncall.clicks("Block organization acme")
+	oncall.reads("You can lift it without approval until")
+	oncall.clicks("Lift correction")
+	oncall.types("[name=reason]", "the wrong org")
+	oncall.clicks("Lift c-")
+	oncall.reads("no longer restricts anyone")
 
 	viewer := open("board-1")
-	viewer.open("/stop?org=acme&reason=misuse")
-	viewer.reads("This takes")
-	if n := evaluate[int](viewer, "document.querySelectorAll('button.cut:enabled').length"); n > 0 {
+	viewer.open("/corrections/new?do=block&org=acme&reason=misuse")
+	viewer.reads("Only a responder or a commander")
+	if n := evaluate[int](viewer, "document.querySelectorAll('#apply, button.danger:enabled').length"); n > 0 {
 		t.Error("a viewer gets a button that stops")
 	}
 	viewer.look("stop-not-allowed")
@@ -170,25 +178,25 @@ func TestSilenceInTheBrowser(t *testing.T) {
 	f.settled()
 	f.cfg.Control.Listen = strings.TrimPrefix(f.control.ControlURL(), "http://") // also after a restart
 	b := person(t, f.control.ControlURL(), f.control.control.LocalLink(firstOperator, false))
-	b.reads("Nothing runs through Andon yet")
+	b.reads("Setup checklist")
 	b.look("first")
 	b.open("/gateways")
-	b.reads("2 gateways on revision")
+	b.reads("In sync 2 of 2")
 	f.stopGateway("gw-2")
-	b.reads("1 of 2 gateways does not follow") // without a reload
+	b.reads("1 of 2 gateways is not up to date") // without a reload
 	b.look("gateway-silent")
 	f.correct(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"wrong doses"}`)
 	b.open("/corrections/c-1")
-	b.reads("In force on 1 of 2 gateways")
-	b.reads("silent. It may lack this")
+	b.reads("Active on 1 of 2 gateways")
+	b.reads("Not responding It may lack this")
 	b.look("correction-silent")
 
 	f.stopControl()
 	evaluate[bool](b, "(() => { const now = Date.now; Date.now = () => now() + 6000; return true })()") // spares the wait
-	tries[bool](b, "the page does not say that the control plane is away", "document.body.innerText.includes('not reached') && document.body.matches('.old') ? [true] : []")
+	tries[bool](b, "the page does not say that the control plane is away", "document.body.innerText.includes('has not responded') && document.body.matches('.old') ? [true] : []")
 	b.look("control-away")
 	f.startControl()
 	f.do("POST", "/corrections/c-1/lift", `{"reason":"patched"}`, nil)
-	b.reads("It restricts nobody")
+	b.reads("no longer restricts anyone")
 	tries[bool](b, "the page still looks old", "document.body.matches('.old') ? [] : [true]")
 }

@@ -36,7 +36,7 @@ func BenchmarkConsoleOnTheScreen(b *testing.B) {
 			org := fmt.Sprintf("org-%d", len(took))
 			began := time.Now()
 			in.do("POST", in.a.ControlURL()+"/api/v1/corrections", in.a.OperatorToken, `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["`+org+`"]},"reason":"r"}`)
-			w.reads("org " + org)
+			w.reads("Organization " + org + " blocked")
 			took = append(took, time.Since(began))
 		}
 	}
@@ -61,8 +61,9 @@ func BenchmarkConsoleOnASlowLine(b *testing.B) {
 		began := time.Now()
 		w.open(in.a.control.LocalLink(firstOperator, false))
 		w.open("/stop?case=t-1")
-		w.clicks("Block org acme")
-		w.reads("In force on 1 of 1 gateway")
+		w.operates("#suggested button", "Block")
+		w.operates("#apply", "Block organization acme")
+		w.reads("Active on 1 of 1 gateway")
 		b.ReportMetric(inMS(time.Since(began)), "ms-alert-to-effect")
 	}
 }

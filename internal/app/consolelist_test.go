@@ -20,13 +20,13 @@ func TestBlockingRelatedCallersInTheBrowser(t *testing.T) {
 	in.team(nil, map[string]string{})
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink("lead-1", false))
 	b.open("/related?common=true&like=" + first.Get("Andon-Request-Id"))
-	b.clicks("Make the list…")
-	b.reads("Block the callers on a list")
-	if page := strings.Join(strings.Fields(b.says()), " "); !strings.Contains(page, "would have refused 2 recorded requests") {
+	b.clicks("Create list of 2 callers")
+	b.reads("Impact preview")
+	if page := strings.Join(strings.Fields(b.says()), " "); !strings.Contains(page, "Refused 2 Of all traffic 100%") {
 		t.Fatal("the page does not have the reach: ", page)
 	}
-	b.clicks("Block them")
-	b.reads("Undo")
+	b.operates("#apply", "Block")
+	b.reads("is active on 1 of 1 gateway")
 	in.expect("after the block", 403, trudy, "sim-small")
 
 	b.open("/gateways")

@@ -28,43 +28,44 @@ func TestAPlaybookInTheBrowser(t *testing.T) {
 	}
 
 	b.open("/incidents/i-1")
-	b.reads("The plan's answer to harmful-answers")
+	b.reads("Mitigates the threat harmful-answers")
 	b.clicks("Contain now, decide within 2h")
-	b.reads("text that identifies the harmful responses")
+	b.reads("Text that identifies the harmful responses")
 	b.types("#var-pattern", "milligrams")
-	b.clicks("Show what it reaches")
+	b.clicks("Preview impact")
 	b.reads("Counted on 1 of 1 gateway")
 	b.clicks("Contain now, decide within 2h")
 
-	b.reads("Decide what follows")
-	b.clicks("Keep it longer")
-	b.reads("this decision comes again")
-	confirms("we are still looking", "Keep it longer")
-	b.reads("Decide what follows")
+	b.reads("Decide how to continue")
+	b.clicks("Extend containment")
+	b.reads("you decide again later")
+	confirms("we are still looking", "Extend containment")
+	b.reads("Decide how to continue")
 	b.clicks("Start the playbook")
-	b.reads("An operator has to confirm it first")
+	b.reads("An operator has to confirm this step first")
 	b.reads("2h and one more day")
 	confirms("there are more reports", "Start the playbook")
 
-	b.reads("without a decision: refuse new sessions")
+	b.reads("Without a decision, “refuse new sessions” applies")
 	b.open("/decisions/r-2.2") // as alerts name it
 	b.reads("Run r-2 of harmful-answers")
 	b.clicks("Stop the model")
-	b.reads("An operator has to confirm it first")
+	b.reads("An operator has to confirm this step first")
 	confirms("the filter misses words", "Stop the model")
-	b.reads("step 4 of 6")
+	b.reads("Step 4 of 6")
 	in.expect("a call before the confirmation", 200, in.d.CallerKey, "sim-large")
-	b.clicks("Show what it reaches")
+	b.clicks("Preview impact")
 	b.reads("recorded request")
 	confirms("it is needed", "Confirm “stop”")
 
-	b.reads("step 5 of 6")
-	b.types(".steps input[name=reason]", "the status page says it")
-	b.clicks("Done")
-	b.reads("step 6 of 6")
-	b.types(".steps input[name=reason]", "they know already")
+	b.reads("Step 5 of 6")
+	b.types(".run [aria-current=step] input[name=reason]", "the status page says it")
+	b.clicks("Mark as done")
+	b.reads("Step 6 of 6")
+	b.types(".run [aria-current=step] input[name=reason]", "they know already")
 	b.do(chromedp.Click(chromedp.CSS("button[value=skip]"))) // not "Skip to content"
-	b.reads("Skipped by lead-1. they know already")
+	b.reads("Skipped by lead-1 at")
+	b.reads(". they know already")
 
 	var list api.RunList
 	in.command(lead, "GET", "/runs?incident=i-1", "", &list)
@@ -72,10 +73,10 @@ func TestAPlaybookInTheBrowser(t *testing.T) {
 		t.Errorf("the runs of i-1: %+v", list.Runs)
 	}
 	b.open("/runs/r-2?step=stop") // a link that is out of date
-	b.reads("does not wait for that")
+	b.reads("is not waiting for this step")
 	b.open("/incidents/i-2")
-	b.reads("Start a playbook")
-	if says := b.says(); strings.Contains(says, "Playbook “") || strings.Contains(says, "Proposed playbook") {
+	b.reads("Run a playbook")
+	if says := b.says(); strings.Contains(says, "Playbook “") || strings.Contains(says, "Suggested playbooks") {
 		t.Errorf("another incident has a run or a proposal: %s", says)
 	}
 }

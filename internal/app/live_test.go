@@ -26,7 +26,7 @@ func TestRowsStayUnderTheFocus(t *testing.T) {
 	b := openBrowser(t, in.a.ControlURL(), 1440)
 	b.open(in.a.control.LocalLink(firstOperator, false))
 	b.do(chromedp.KeyEvent("g"), chromedp.KeyEvent("c"))
-	b.reads("1 correction in force")
+	b.reads("1 active correction")
 	b.live()
 	b.do(chromedp.KeyEvent("j"))
 	block("globex")
@@ -75,9 +75,9 @@ func TestThePageLooksOldWithoutTheControlPlane(t *testing.T) {
 	address := front.Listener.Addr().String()
 	cut()
 	evaluate[float64](b, `(() => { const now = Date.now; Date.now = () => now() + 48000; return 0 })()`) // 48 s pass
-	b.reads("Control plane not reached for")
-	b.reads("Stop without the control plane")
-	if off := evaluate[bool](b, `[...document.querySelectorAll("main > :not(.band, #without) button")].every((b) => b.disabled) && document.querySelector("h2 em").textContent.startsWith("at ")`); !off {
+	b.reads("The control plane has not responded for")
+	b.reads("Stop a model without the control plane")
+	if off := evaluate[bool](b, `[...document.querySelectorAll("main > :not(.banner, #without) button")].every((b) => b.disabled) && document.querySelector("h2 em").textContent.startsWith("at ")`); !off {
 		t.Error("something can still be pressed, or looks current")
 	}
 	evaluate[bool](b, `(document.activeElement.blur(), true)`)
@@ -118,47 +118,71 @@ func TestTwoWriteInTheBrowser(t *testing.T) {
 	b.do(chromedp.KeyEvent(" note"), chromedp.KeyEvent(kb.Enter))
 	b.reads("half a note")
 
+	b.open("/incidents/i-1/details")
+	b.live()
+
 	const reason = "[action$=severity] [name=reason]"
 	evaluate[bool](b, `document.querySelector("`+reason+`").closest("details").open = true`)
 	b.types(reason, "my reason")
 	other("/incidents/i-1/severity", `{"severity":"SEV-1","reason":"a second report"}`)
-	b.reads("a second report")
+	tries[bool](b, "the new severity is not shown", `document.querySelector(".page-header").innerText.includes("SEV-1") ? [true] : []`)
 	b.do(chromedp.KeyEvent(kb.Enter))
-	b.reads("What you wrote is kept below")
+	b.reads("Your values are kept below")
 	other("/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}`)
-	b.do(chromedp.WaitVisible(chromedp.CSS(".side nav .lim"))) // the page has heard of it
+	b.do(chromedp.WaitVisible(chromedp.CSS(".sidebar nav [href='/corrections'] .count"))) // the page has heard of it
 	if kept := evaluate[string](b, `document.querySelector("`+reason+`")?.value ?? document.body.innerText`); kept != "my reason" {
 		t.Errorf("after the conflict, the page has %.300q", kept)
 	}
 	b.look("conflict")
 }
 
-// TestAReviewKeepsWhatIsWritten fills in several forms of an after-action review. They stay open, with
-// their text, when the ledger changes and when another one is saved.
+// TestAReviewKeepsWhatIsWritten checks that a live update keeps the answers of a postmortem, and that they can still be saved.
 func TestAReviewKeepsWhatIsWritten(t *testing.T) {
+	in := install(t)
+	in.post("/incidents", `{"title":"wrong doses","severity":"SEV-2","subject":{"models":["sim-large"]}}`)
+	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
+	b.open("/incidents/i-1/postmortem")
+	b.live()
+	b.types("#went_well", "the stop")
+	b.types("#surprised", "no signal")
+	in.post("/incidents/i-1/severity", `{"severity":"SEV-1","reason":"a second report"}`)
+	b.reads("SEV-1")
+	b.do(chromedp.KeyEvent(" came"))
+	b.clicks("Save draft")
+	tries[bool](b, "the draft is not saved", `location.search.includes("saved") && document.readyState === "complete" ? [true] : []`)
+	b.open("/after-actions/i-1")
+	b.reads("the stop")
+	b.reads("no signal came")
+}
+
+// TestFormsKeepTheirDrafts fills in several forms of an incident. They stay open, with
+// their text, when the ledger changes and when another one is saved.
+func TestFormsKeepTheirDrafts(t *testing.T) {
 	in := install(t)
 	in.command(in.a.OperatorToken, "POST", "/incidents", `{"title":"wrong doses","severity":"SEV-2","subject":{"models":["sim-large"]}}`, nil)
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
-	b.open("/after-actions/i-1")
+	b.open("/incidents/i-1/details")
 	b.live()
-	const why, well = "[action$=disclosure] [name=reason]", "[name=went_well]"
-	evaluate[bool](b, `document.querySelector("`+why+`").closest("details").open = true`)
+	const why, barrier = "[action$=marking] [name=reason]", "[name=barrier]"
+	b.clicks("Change sharing")
 	b.types(why, "one customer")
-	b.types(well, "the stop")
+	b.clicks("Record a near miss")
+	b.types(barrier, "the stop")
 	kept := func(after string) {
 		t.Helper()
-		got := tries[string](b, "the page is not loaded", `document.readyState === "complete" ? [["`+why+`", "`+well+`"].map((s) => document.querySelector(s)).map((e) => e.closest("details").open + " " + e.value).join()] : []`)
+		got := tries[string](b, "the page is not loaded", `document.readyState === "complete" ? [["`+why+`", "`+barrier+`"].map((s) => document.querySelector(s)).map((e) => e.closest("details").open + " " + e.value).join()] : []`)
 		if got[0] != "true one customer,true the stop" {
 			t.Errorf("after %s, the forms are open and hold: %s", after, got[0])
 		}
 	}
-	in.command(in.a.OperatorToken, "POST", "/incidents/i-1/notes", `{"text":"the provider is called"}`, nil)
+	in.command(in.a.OperatorToken, "POST", "/incidents/i-1/tasks", `{"text":"the provider is called"}`, nil)
 	b.reads("the provider is called")
 	kept("a new entry")
 
-	b.types("[name=surprised]", "no signal came")
-	b.clicks("Save what surprised us")
-	tries[bool](b, "the answer is not saved", `document.querySelector("[name=surprised]")?.defaultValue === "no signal came" ? [true] : []`)
+	b.clicks("Add a possible cause")
+	b.types("[action$=hypotheses] [name=text]", "a new prompt")
+	b.clicks("Add cause")
+	b.reads("Possible causes 1")
 	kept("another form was saved")
 }
 
@@ -167,10 +191,13 @@ func TestTheCommandOfTheStopPageFollowsTheForm(t *testing.T) {
 	in := install(t)
 	in.command(in.a.OperatorToken, "POST", "/incidents", `{"title":"wrong doses","subject":{"models":["sim-large"]}}`, nil)
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink(firstOperator, false))
-	b.open("/stop?model=sim-large&incident=i-1&rung=5&for=30m")
-	const command = "andon corrections suggest unknown model=sim-large --incident i-1 --apply 5"
-	b.reads(command + " --for 30m --reason")
-	evaluate[bool](b, `(document.querySelector("[name=fallback5][value=none]").click(), document.querySelector("[name=for][value='2h']").click(), true)`)
-	b.types("#why", "it's wrong")
-	b.reads(command + ` --fallback none --for 2h --reason 'it'\''s wrong'`)
+	b.open("/corrections/new?do=stop&model=sim-large&incident=i-1&for=1h")
+	b.clicks("Do this in a terminal")
+	const command = "andon stop model=sim-large"
+	b.reads(command + " --for 1h --level L3 --incident i-1 --reason 'wrong doses'")
+	b.selects("#field-stop_fallback", "none")
+	b.clicks("4 hours")
+	evaluate[bool](b, `(document.querySelector("#field-reason").select(), true)`)
+	b.types("#field-reason", "it's wrong")
+	b.reads(command + ` --for 4h --level L3 --fallback none --incident i-1 --reason 'it'\''s wrong'`)
 }

@@ -30,21 +30,22 @@ func TestRequestsInTheBrowser(t *testing.T) {
 
 	b := openBrowser(t, in.a.ControlURL(), 1440)
 	b.open(in.a.control.LocalLink(firstOperator, false))
-	b.reads("Traffic, last hour")
-	b.do(chromedp.WaitVisible(chromedp.CSS("table.traffic svg")))
+	b.reads("Overview")
+	b.do(chromedp.WaitVisible(chromedp.CSS("#traffic .chart > svg")))
 	b.open("/requests?outcome=not_served")
-	b.reads("1 request;")
+	b.reads("Showing 1 of 1")
 	b.do(chromedp.Click(chromedp.CSS("#rows a"), chromedp.NodeVisible))
 	b.reads("status 503")
-	b.reads("Who else")
-	b.clicks("Restrict this caller")
-	b.reads("What it reaches")
-	if at, err := chromedp.Run(b.ctx, chromedp.Location()); err != nil || !strings.Contains(at, "/stop?key="+first.Key) {
+	b.reads("Find related callers")
+	b.clicks("Restrict this API key")
+	b.reads("Impact preview")
+	if at, err := chromedp.Run(b.ctx, chromedp.Location()); err != nil || !strings.Contains(at, "/corrections/new?key="+first.Key) {
 		t.Errorf("the link leads to %s: %v", at, err)
 	}
 	b.open("/models")
-	b.reads("1 under correction")
+	b.reads("1 with active corrections")
 	b.clicks("sim-large")
-	b.do(chromedp.WaitVisible(chromedp.CSS("#zoom canvas")))
-	b.reads("refused, cut or rerouted")
+	b.reads("Latest requests that were not served")
+	b.clicks("24h")
+	tries[bool](b, "the range has no chart", `document.querySelector(".segmented [aria-current]").innerText === "24h" && document.querySelector("#traffic .chart path") ? [true] : []`)
 }

@@ -89,7 +89,7 @@
   });
 
   const confirmed = () => {
-    if (at("dialog, :popover-open, [aria-busy=true]")) return;
+    if (at("dialog, :popover-open")) return;
     const button = at(".confirm button:is(.danger, .primary):enabled"), focused = document.activeElement.form;
     if (button && (!focused || focused === button.form)) button.form.requestSubmit(button);
   };
