@@ -246,7 +246,9 @@ func (b *browser) checkScreen(name string) {
 
 func (b *browser) saveScreenshot(file string) {
 	b.t.Helper()
-	b.live()
+	if evaluate[bool](b, `!document.querySelector(".confirm, [data-preview]")`) { // A page with such a form is never live.
+		b.live()
+	}
 	picture, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())
 	if err == nil {
 		err = os.WriteFile(file, picture, 0o644)
