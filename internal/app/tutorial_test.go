@@ -215,7 +215,7 @@ func (b *browser) readLabels(address string) string {
 	b.t.Helper()
 	b.open(address)
 	labels := tries[string](b, "the screen has no headings", `document.readyState !== "complete" ? [] :
-		[...document.querySelectorAll("h1, h2, h3, button, a.b")].filter((e) => e.checkVisibility())
+		[...document.querySelectorAll("h1, h2, h3, button, a.button")].filter((e) => e.checkVisibility())
 			.map((e) => (e.matches("h1, h2, h3") ? "heading: " : "button: ") + e.innerText.replace(/\s+/g, " "))`)
 	for i := range labels {
 		labels[i] = maskVaryingValues(labels[i])
