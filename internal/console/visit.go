@@ -197,17 +197,6 @@ func (v *visit) around(status int, name, nav, title string, o *api.Overview, dat
 	return v.write(status, name, p)
 }
 
-// part writes one part of a page, by the name of its template.
-func (v *visit) part(page, name string, data any) error {
-	text, err := v.render(page, name, data)
-	if err != nil {
-		return err
-	}
-	v.w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	_, err = v.w.Write(text)
-	return err
-}
-
 func (v *visit) write(status int, name string, p *page) error {
 	p.Now, p.Answers = v.Now().UTC(), v.r.Method == http.MethodPost
 	if c, err := v.r.Cookie(themeCookie); err == nil && (c.Value == "dark" || c.Value == "light") {
