@@ -17,8 +17,8 @@ type NewRestoration struct {
 	Announcement
 	Preview bool `json:"preview,omitempty"` // change nothing
 
-	Seed   string `json:"seed,omitempty"`   // from a preview, so that the stages select the same callers; default: a new one
-	Digest string `json:"digest,omitempty"` // from a preview; the request is refused if the corrections or stages differ from it
+	Seed          string `json:"seed,omitempty"`   // from a preview, so that the stages select the same callers; default: a new one
+	PreviewDigest string `json:"digest,omitempty"` // from a preview; the request is refused if the corrections or stages differ from it
 }
 
 // ResumeRestoration lets a paused or tightened restoration go on.

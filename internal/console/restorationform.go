@@ -217,7 +217,7 @@ func (d *restorationForm) start(v *visit, form url.Values) (string, error) {
 		return "", problem("changed_since", "Nothing has started, because the restoration differs from your last preview. Check the updated summary, then confirm.")
 	}
 	request := d.Request
-	request.Preview, request.Digest, request.Reason = false, d.Preview.Digest, strings.TrimSpace(request.Reason)
+	request.Preview, request.PreviewDigest, request.Reason = false, d.Preview.Digest, strings.TrimSpace(request.Reason)
 	r, err := post[api.Restoration](v, "/restorations", request)
 	if errors.As(err, new(*client.Waiting)) && d.Preview.Incident != "" {
 		return "/incidents/" + d.Preview.Incident, nil

@@ -155,7 +155,7 @@ func (c *Service) request(s *state.State, op *state.Operator, x *api.NewRestorat
 	}
 	e.Stages = new(stages.Filled())
 	e.Digest = e.Stages.Digest(e.Corrections)
-	if x.Digest != "" && x.Digest != e.Digest {
+	if x.PreviewDigest != "" && x.PreviewDigest != e.Digest {
 		return nil, api.NewProblem("changed_since", "The corrections or stages have changed since the preview. Preview the restoration again.")
 	}
 	return e, nil
