@@ -1,18 +1,21 @@
 package app
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
-func TestTheHeadlineSaysWhatIsRestricted(t *testing.T) {
+func TestTheOverviewSaysWhatIsRestricted(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	v := in.colleague("cem", "responder")
 	for _, step := range []struct{ path, body, want string }{
-		{"/incidents", `{"title":"Slow answers","severity":"SEV-4"}`, "1 open incident"},
-		{"/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}`, "1 correction in force"},
+		{"/incidents", `{"title":"Slow answers","severity":"SEV-4"}`, "Slow answers"},
+		{"/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"r"}`, "Active corrections 1"},
 		{"/corrections", stopOfLarge, "Model sim-large stopped"},
 	} {
 		in.post(step.path, step.body)
-		in.says(textOf(elements(v.opens("/").main(), "h1")[0]), step.want)
+		v.opens("/").reads(step.want)
 	}
 }
 
@@ -37,11 +40,17 @@ func TestAReaderWithoutTheRoleIsToldWhomToAsk(t *testing.T) {
 		}
 		responder.reads("lead-1")
 	}
-	responder.opens("/corrections/c-1").misses("Restore in stages").follows("Who can undo it").reads("Ask ", "lead-1")
-	for _, path := range []string{"/corrections/c-1/lift", "/corrections/c-1/restore", "/restore?before=c-1", "/decisions/d-1?option=1"} {
+	responder.opens("/corrections/c-1").misses("Restore in stages").follows("See who can lift it").reads("Ask ", "lead-1")
+	for _, path := range []string{"/corrections/c-1/lift", "/restore?before=c-1", "/decisions/d-1?option=1"} {
 		asks(path, 0)
 	}
-	in.colleague("bea", "viewer").opens("/corrections/c-1").misses("Go further").misses("Probe again")
+	// A responder may prepare the stages, and send a commander the link.
+	for _, button := range elements(responder.opens("/corrections/c-1/restore").reads("lead-1", "Copy link").main(), "button") {
+		if label := textOf(button); !has(button, "disabled") && (strings.Contains(label, "Start") || strings.Contains(label, "Request approval")) {
+			t.Errorf("a responder can press %q", label)
+		}
+	}
+	in.colleague("bea", "viewer").opens("/corrections/c-1").misses("Restrict further").misses("Probe again")
 	in.post("/restorations", `{"corrections":["c-1"],"reason":"fixed",`+slowStages+`}`)
 	asks("/restorations/rs-1", 1) // the reason to restrict again
 }

@@ -31,7 +31,7 @@ var tutorialScreens = map[string]string{
 	"correction":  "/corrections/c-1",
 	"incident":    "/incidents/i-1",
 	"restoration": "/restorations/rs-1",
-	"postmortem":  "/after-actions/i-1",
+	"postmortem":  "/incidents/i-1/postmortem",
 	"audit-log":   "/ledger",
 }
 
@@ -215,7 +215,7 @@ func (b *browser) readLabels(address string) string {
 	b.t.Helper()
 	b.open(address)
 	labels := tries[string](b, "the screen has no headings", `document.readyState !== "complete" ? [] :
-		[...document.querySelectorAll("h1, h2, h3, button, a.b")].filter((e) => e.checkVisibility())
+		[...document.querySelectorAll("h1, h2, h3, button, a.button")].filter((e) => e.checkVisibility())
 			.map((e) => (e.matches("h1, h2, h3") ? "heading: " : "button: ") + e.innerText.replace(/\s+/g, " "))`)
 	for i := range labels {
 		labels[i] = maskVaryingValues(labels[i])
@@ -246,7 +246,9 @@ func (b *browser) checkScreen(name string) {
 
 func (b *browser) saveScreenshot(file string) {
 	b.t.Helper()
-	b.live()
+	if evaluate[bool](b, `!document.querySelector(".confirm, [data-preview]")`) { // A page with such a form is never live.
+		b.live()
+	}
 	picture, err := chromedp.Run(b.ctx, chromedp.CaptureScreenshot())
 	if err == nil {
 		err = os.WriteFile(file, picture, 0o644)

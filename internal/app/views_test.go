@@ -59,8 +59,8 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 	get("/corrections/c-1", &made)
 
 	viewer := in.colleague("view-1", "viewer")
-	viewer.opens("/").reads("may not read incidents", "Waits for you 0").misses("No restrictions or open incidents")
-	viewer.opens("/models/sim-large").reads("c-1 does not use it", "c-1").misses("sim-small answers")
+	viewer.opens("/").reads("Your role cannot view", " incidents, ", "Nothing needs your attention")
+	viewer.opens("/models/sim-large").reads("c-1 refuses requests instead of using the fallback")
 
 	in.restoresWithApproval(lead, `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":0.5,"soak":"1h"},{"share":1,"soak":"1h"}]}`)
 	in.restorationWhen("rs-1", inState("running", 1))
@@ -83,17 +83,17 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 		t.Errorf("%+v", list.Dependants[0])
 	}
 	in.says(in.printed("restorations", "show", "rs-1"), "only the callers who got access back in stage 2")
-	responder.opens("/restorations/rs-1").reads("takes the role", "commander")
+	responder.opens("/restorations/rs-1").reads("Restore more access Only a commander")
 
 	if get("/corrections/c-1", &later); later.First == nil || later.First.Revision != made.Revision || *later.First.TimeToEffect != *made.TimeToEffect || later.First.Points[0].Cut != 2 {
 		t.Errorf("%+v, at first %+v", later.First, made.First)
 	}
 	in.says(in.printed("corrections", "c-1"), "2 running requests when the correction was applied, including those of c-2")
-	responder.opens("/corrections/c-1").reads("2 running requests were cut", "includes the requests that c-2 cut")
+	responder.opens("/corrections/c-1").reads("Running requests ended 2", "Including those of c-2")
 
 	in.command(lead, "POST", "/approvals/"+in.post("/restorations/rs-1/advance", because).Approval.ID+"/approve", because, nil)
 	in.restorationWhen("rs-1", func(v *api.Restoration) bool { return v.State == "done" })
-	responder.opens("/corrections/c-1").reads("Where it was in force", "2 running requests were cut").misses("; access restored for")
+	responder.opens("/corrections/c-1").reads("no longer restricts anyone", "Running requests ended 2").misses("; access restored for")
 	if out := in.printed("corrections", "c-1"); strings.Contains(out, "verified:\n") {
 		t.Error(out)
 	}
@@ -103,7 +103,7 @@ func TestAStopWithTheDefaultFallbackSaysWhatCallersGet(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	in.post("/corrections", strings.Replace(stopOfLarge, `"fallback":"none",`, "", 1))
-	in.colleague("desk-1", "responder").opens("/corrections/c-1").reads("callers get", "sim-small for sim-large")
+	in.colleague("desk-1", "responder").opens("/corrections/c-1").reads("Callers get", "sim-small for sim-large")
 }
 
 func TestADrainSaysWhereItsCutRequestsAre(t *testing.T) {
@@ -126,7 +126,7 @@ func TestARequestWithTooFewApproversSaysToAskAgain(t *testing.T) {
 	in.command(lead, "POST", "/corrections/c-1/lift", because, nil)
 	late := in.colleague("late", "commander")
 	in.says(in.printed("approvals", "show", "a-1"), "Eligible approvers: lead-2", "too few", "lead-1 must withdraw", "approvals withdraw a-1")
-	late.opens("/approvals/a-1").reads("too few", "ask again, so that your approval counts")
+	late.opens("/approvals/a-1").reads("Too few", "ask again, so that your approval counts")
 }
 
 func TestARatificationDoesNotWaitForTheAuthor(t *testing.T) {

@@ -71,8 +71,8 @@ func TestARefusedPreviewIsNotARefusedCommand(t *testing.T) {
 func TestTheConsoleLeadsFromAnIncidentThroughALongerStage(t *testing.T) {
 	in := install(t)
 	in.stoppedIncident()
-	v := in.colleague("lead-1", "commander").opens("/incidents/i-1").presses("Recovering").follows("Restore c-1 in stages").presses("Open stage 1", "reason", "fixed")
-	v.opens("/incidents/i-1").follows("Follow the restoration")
+	v := in.colleague("lead-1", "commander").opens("/incidents/i-1").presses("Save status", "to", "recovering").follows("Restore access").presses("Start restoration", "reason", "fixed")
+	v.opens("/incidents/i-1").follows("View restoration")
 	soaks := func(want string) {
 		t.Helper()
 		r, got := in.restorationWhen("rs-1", inState("running", 1)), ""
@@ -84,12 +84,12 @@ func TestTheConsoleLeadsFromAnIncidentThroughALongerStage(t *testing.T) {
 		}
 	}
 	for _, wrong := range [][2]string{{"soon", "20"}, {"1h", "many"}, {"1s", "50"}, {"1h", "1"}, {"5m", "20"}, {"900d", "20"}} {
-		v.presses("Extend it", "soak", wrong[0], "samples", wrong[1], "reason", "few calls").keeps("reason", "few calls")
+		v.presses("Extend stage", "soak", wrong[0], "samples", wrong[1], "reason", "few calls").keeps("reason", "few calls")
 	}
 	soaks("5m/20 10m/20 15m/20 ")
 	stale := in.colleague("lead-2", "commander").opens("/restorations/rs-1")
-	v.presses("Extend it", "soak", "2h", "samples", "50", "reason", "few calls")
-	stale.presses("Extend it", "soak", "3h", "reason", "at the same time")
+	v.presses("Extend stage", "soak", "2h", "samples", "50", "reason", "few calls")
+	stale.presses("Extend stage", "soak", "3h", "reason", "at the same time")
 	soaks("2h/50 10m/20 15m/20 ")
 	v.runs(in) // last, since one of the commands lifts the stop
 }

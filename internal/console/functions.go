@@ -27,8 +27,9 @@ func (s *site) more() template.FuncMap {
 		"overdue":    func(t time.Time) bool { return past(t, s.Now()) },
 		"near":       func(t time.Time) bool { return !t.IsZero() && t.Sub(s.Now()) < time.Hour },
 		"command":    words.Command,
-		"both":       both,
+		"both":       words.And,
 		"anyOf":      words.Either,
+		"dollars":    dollars,
 		"few":        few,
 		"short":      short,
 		"scrolls":    scrolls,
@@ -40,22 +41,16 @@ func (s *site) more() template.FuncMap {
 		"rate":       rate,
 		"inPercent":  func(share float64) string { return strconv.FormatFloat(100*share, 'f', 0, 64) },
 		"event":      func(name string) string { return strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " ") },
-		"harms":      func() []incident.Harm { return incident.Harms },
 		"hypotheses": func() []string { return []string{"open", "confirmed", "refuted", "set_aside"} },
 		"stopFor":    stopFor,
 		"nextOf":     nextOf,
-		"standsOut":  suggestions,
-		"entries":    func(p *page, all []api.TimelineEntry) entries { return entries{p, all} },
-		"cover":      coverOf,
-		"followers":  followers,
+		"impactOf":   newImpactView,
 		"first":      first,
 		"follows":    func(p api.Point) bool { return follows(&p) },
-		"worst":      worst,
 		"genuine":    genuine,
 		"alarming": func(i api.IncidentRow) bool {
 			return urgent(i.Severity) && i.Kind != incident.Exercise && i.ClosedAt.IsZero()
 		},
-		"synced":   func(all []api.Point) int { return coverOf(all).Count["synced"] },
 		"served":   served,
 		"unserved": func(v api.Appeal) bool { return appeal.NotServed(&v) },
 		"newestOf": newestOf,
@@ -67,12 +62,6 @@ func (s *site) more() template.FuncMap {
 			return out
 		},
 	}
-}
-
-// entries is a part of a timeline, for a page that knows the names of operators.
-type entries struct {
-	Page    *page
-	Entries []api.TimelineEntry
 }
 
 func plural(n int, one string) string { return words.Plural(int64(n), one) }

@@ -98,10 +98,10 @@ func TestASilentGatewayOnItsPage(t *testing.T) {
 	a["/corrections"] = api.CorrectionList{Corrections: silentFleet().Corrections[1:]}
 	a["/models"] = api.ModelList{Models: []api.Model{{Name: "sim-large", OnStale: "refuse"}, {Name: "sim-small", OnStale: "hold"}}}
 	page := a.page(t, "/gateways/gw-2")
-	says(t, page, "gw-2 has been silent for 4 min", "It refuses sim-large. It is 2 orders behind", "398 requests ran", "ran out at 03:10", "it lacks Organization globex blocked", "andon emergency sign", "--model sim-large", "When it is back")
+	says(t, page, "gw-2 has been disconnected for 4 min", "It refuses requests for sim-large.", "is 2 revisions behind", "Running requests 398 at 03:10", "Expired at 03:10", "Organization globex blocked Not received", "andon emergency sign", "--model sim-large", "When the gateway reconnects")
 	says(t, a.page(t, "/gateways/gw-1"), "gw-1 enforces revision 841")
-	says(t, a.page(t, "/gateways"), "1 of 2 gateways does not follow", "silent for 4 min", "1 stale")
-	says(t, a.page(t, "/"), "1 of 2 gateways does not follow", "gw-2 is silent", "on 1 of 2 gateways")
+	says(t, a.page(t, "/gateways"), "1 of 2 gateways is not up to date", "Last seen 4m ago", "Disconnected 1")
+	says(t, a.page(t, "/"), "1 of 2 gateways is not up to date", "gw-2 Last seen 4m ago Disconnected", "On 1 of 2 gateways")
 	says(t, a.page(t, "/gateways/gw-9"), "There is no gateway gw-9")
 }
 
@@ -112,7 +112,7 @@ func TestOverviewNamesTheWorstFirst(t *testing.T) {
 	}
 	o.Incidents = []api.OpenIncident{row("i-9", "SEV-1", "The drill of December", incident.Exercise), row("i-8", "SEV-2", "Stolen keys", incident.Real), row("i-7", "SEV-1", "Wrong doses", incident.Real)}
 	o.Waiting = []api.WaitingItem{{Kind: "decision", ID: "d-1", Says: "d-1 needs a decision", Effect: "d-1 needs a decision", Due: night.Add(12 * time.Minute)}}
-	says(t, answers{"/overview": o}.page(t, "/"), "Wrong doses SEV-1, contained, open for 43 min. Nobody leads it. A decision is due in 12m")
+	says(t, answers{"/overview": o}.page(t, "/"), "7d Wrong doses SEV-1 Contained Opened 43m ago. No lead is assigned.", "d-1 needs a decision Due in 12m")
 }
 
 // TestARoleThatMayNotAct checks what a person reads whose role does not suffice: who can, and
@@ -123,31 +123,32 @@ func TestARoleThatMayNotAct(t *testing.T) {
 	o := silentFleet()
 	o.Rosters = []api.OnCallRoster{{Name: "leads", Role: authority.Commander, OnCall: []string{"lead-1"}}, {Name: "first-line", Role: authority.Responder, OnCall: []string{"ann"}}}
 	a := answers{"/overview": o, "/restore": refused, "/whoami": api.Operator{ID: "op-1", Name: "ann", Role: "responder", Roles: []string{"responder"}}}
-	says(t, a.page(t, "/restore?before=c-40"), "This takes a commander", "You are a responder. lead-1 is on call.", "rule two-to-loosen")
+	says(t, a.page(t, "/restore?before=c-40"), "Only a commander can do this", "You are a responder. lead-1 is on call.", "rule two-to-loosen")
 }
 
 func TestAnIncidentNamesWhoElseIsThere(t *testing.T) {
 	row := api.IncidentRow{ID: "i-7", Title: "Wrong doses", Severity: "SEV-1", Status: incident.StatusOpen, OpenedAt: night.Add(-time.Hour), Lead: "op-2"}
 	a := answers{"/overview": silentFleet(), "/incidents/i-7": api.Incident{IncidentRow: row, Viewers: []string{"op-1", "op-2", "op-3"}}, "/incidents/i-7/timeline": api.TimelinePage{}, "/decisions": api.DecisionList{}, "/evidence": api.EvidenceList{}, "/runs": api.RunList{}, "/playbooks": api.PlaybookList{}, "/evaluations": api.EvaluationList{}, "/notices": api.NoticeList{},
 		"/operators": api.OperatorList{Operators: []api.NamedOperator{{ID: "op-1", Name: "ann"}, {ID: "op-2", Name: "lead-1"}, {ID: "op-3", Name: "desk-1"}}}}
-	says(t, a.page(t, "/incidents/i-7"), "SEV-1 , open for 60 min. lead-1 leads. Who else? Here now: lead-1, desk-1.")
+	a["/approvals"] = api.ApprovalList{}
+	says(t, a.page(t, "/incidents/i-7"), "SEV-1 Open", "ago and led by lead-1", "Also viewing: lead-1 and desk-1")
 }
 
 // TestTheLedgerIsContradicted checks that a page does not vouch for a ledger that a witness
 // contradicts.
 func TestTheLedgerIsContradicted(t *testing.T) {
 	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/verification": api.LedgerVerification{}, "/ledger/witnesses": api.Witnesses{Size: 48212, Witnesses: []api.LedgerWitness{{Name: "gw-1", Size: 48000}, {Name: "gw-2", Size: 47000, Alarm: "entry 46,900 differs"}}}}
-	says(t, a.page(t, "/ledger"), "The ledger may not be whole. gw-2: entry 46,900 differs", "Contradicted", "48,212 entries")
+	says(t, a.page(t, "/ledger"), "The audit log may have been altered. gw-2: entry 46,900 differs", "Integrity check failed", "48,212 entries")
 	a["/ledger/witnesses"] = api.Witnesses{Size: 48212, Witnesses: []api.LedgerWitness{{Name: "gw-1", Size: 48212}, {Name: "gw-2", Size: 47000}, {Name: "new"}}}
-	says(t, a.page(t, "/ledger"), "Witnesses that vouch for it: 2 of 3", "all of them have signed 47,000 entries")
+	says(t, a.page(t, "/ledger"), "Signed by 2 of 3 witnesses", "Each of them has signed at least 47,000 entries")
 }
 
 func TestTheLedgerSaysWhatItsVerificationFound(t *testing.T) {
 	for want, found := range map[string]api.LedgerVerification{
-		"Whole and unchanged 48,000 of 48,212 entries, checked by the control plane 8": {Last: &api.LedgerVerdict{At: night.Add(-8 * time.Second), Sound: true, Entries: 48000}},
-		"Being verified 100 of 48,212 entries checked":                                 {Running: &api.LedgerProgress{Checked: 100, Entries: 48212}, Last: &api.LedgerVerdict{Sound: true}},
-		"The ledger may not be whole. The first bad entry is 7: it was changed":        {Last: &api.LedgerVerdict{Fault: "altered", FirstBad: new(int64(7)), Detail: "it was changed"}},
-		"Could not be verified Too many open files":                                    {Last: &api.LedgerVerdict{Detail: "too many open files"}},
+		"Complete and unchanged 48,000 of 48,212 entries, checked by the control plane 8": {Last: &api.LedgerVerdict{At: night.Add(-8 * time.Second), Sound: true, Entries: 48000}},
+		"Being verified 100 of 48,212 entries checked":                                    {Running: &api.LedgerProgress{Checked: 100, Entries: 48212}, Last: &api.LedgerVerdict{Sound: true}},
+		"The audit log may have been altered. The first bad entry is 7: it was changed":   {Last: &api.LedgerVerdict{Fault: "altered", FirstBad: new(int64(7)), Detail: "it was changed"}},
+		"Could not be verified Too many open files":                                       {Last: &api.LedgerVerdict{Detail: "too many open files"}},
 	} {
 		a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/witnesses": api.Witnesses{Size: 48212}, "/ledger/verification": found}
 		says(t, a.page(t, "/ledger"), want)
@@ -156,9 +157,9 @@ func TestTheLedgerSaysWhatItsVerificationFound(t *testing.T) {
 
 func TestRefusalsAMinute(t *testing.T) {
 	for want, hits := range map[string]api.Hits{
-		"when lifted 594 1,940 in all":          {Calls: 1940, LastMinute: new(int64(594))},
-		"when lifted at least 594 1,940 in all": {Calls: 1940, LastMinute: new(int64(594)), Unheard: 1},
-		"when lifted ? 1,940 in all":            {Calls: 1940, Unheard: 2},
+		"1,940 594/min":                   {Calls: 1940, LastMinute: new(int64(594))},
+		"at least 1,940 at least 594/min": {Calls: 1940, LastMinute: new(int64(594)), Unheard: 1},
+		"at least 1,940 Rate unknown":     {Calls: 1940, Unheard: 2},
 	} {
 		list := api.CorrectionList{Corrections: silentFleet().Corrections}
 		list.Corrections[0].Hits = &hits
@@ -169,26 +170,26 @@ func TestRefusalsAMinute(t *testing.T) {
 func TestALiftedCorrectionShowsItsHits(t *testing.T) {
 	list := api.CorrectionList{Corrections: silentFleet().Corrections}
 	list.Corrections[0].State, list.Corrections[0].Hits = "lifted", &api.Hits{Calls: 7}
-	says(t, answers{"/overview": silentFleet(), "/corrections": list}.page(t, "/corrections?state=all"), "– 7 in all")
+	says(t, answers{"/overview": silentFleet(), "/corrections": list}.page(t, "/corrections?state=all"), "Lifted 7 Lifted")
 }
 
 func TestTheLedgerShowsItsCheckpoint(t *testing.T) {
 	a := answers{"/overview": silentFleet(), "/log": api.Log{}, "/ledger/verification": api.LedgerVerification{}, "/ledger/witnesses": api.Witnesses{}}
 	says(t, a.page(t, "/ledger"), "Not verified yet", "The checkpoint could not be read")
 	a["/ledger/checkpoint"] = "andon/acme\n48212\ncm9vdA==\n\n— andon/acme c2lnbmVk\n"
-	says(t, a.page(t, "/ledger"), "andon/acme 48212 cm9vdA== Save the signed checkpoint", "andon ledger verify --checkpoint checkpoint.txt")
+	says(t, a.page(t, "/ledger"), "andon/acme 48212 cm9vdA== Download checkpoint", "andon ledger verify --checkpoint checkpoint.txt")
 }
 
 func TestGatewaysShowHowLongTheLastOrderTook(t *testing.T) {
 	o := silentFleet()
 	a := answers{"/overview": o, "/points": api.PointList{Revision: 841, Points: o.Points}, "/corrections": api.CorrectionList{}}
-	says(t, a.page(t, "/gateways"), "gw-1 synced 841 412 –")
+	says(t, a.page(t, "/gateways"), "In sync 841 412 –")
 
 	older, newest := o.Corrections[0], o.Corrections[1]
 	older.Effect.Points = []api.PointEffect{{Name: "gw-1", Revision: 843, AfterMS: 12}}
 	newest.Effect.Points = []api.PointEffect{{Name: "gw-1", Revision: 841, AfterMS: 34}, {Name: "gw-2", Revision: 839, AfterMS: 56}}
 	a["/corrections?order=newest&limit=1"] = api.CorrectionList{Corrections: []api.Correction{newest}}
-	says(t, a.page(t, "/gateways"), "841 412 34 ms", "839 ? –", "the last change of c-40")
+	says(t, a.page(t, "/gateways"), "841 412 34 ms", "839 Unknown –", "the last change of c-40")
 
 	a["/points"] = api.PointList{Revision: 843, Points: o.Points} // orders about keys
 	says(t, a.page(t, "/gateways"), "841 412 34 ms")
@@ -201,18 +202,18 @@ func TestGatewaysShowHowLongTheLastOrderTook(t *testing.T) {
 func TestCorrectionsShowWhatTheyRefused(t *testing.T) {
 	o := silentFleet()
 	o.Corrections[0].Hits = &api.Hits{Calls: 1594, Last: night.Add(-5 * time.Minute)}
-	says(t, answers{"/overview": o, "/corrections": api.CorrectionList{Corrections: o.Corrections}}.page(t, "/corrections"), "when lifted ? 1,594 in all last 5m ago", "when lifted –")
+	says(t, answers{"/overview": o, "/corrections": api.CorrectionList{Corrections: o.Corrections}}.page(t, "/corrections"), "1,594 Rate unknown Last 5m ago", "– Until lifted")
 }
 
 func TestModelsShowWhatUsesThem(t *testing.T) {
 	a := traffic()
 	a["/plan"] = api.PlanVersion{Plan: &plan.Plan{ReviewBy: plan.Date{Time: night}, Dependants: []plan.Dependant{{Name: "help-desk", Models: []string{"sim-large"}}, {Name: "writing", Models: []string{"sim-small", "sim-large"}}}}}
-	says(t, a.page(t, "/models"), "Model sim-large stopped used by help-desk and writing", "org/new as planned 0")
-	says(t, a.page(t, "/models/sim-large"), "it is used by help-desk and writing")
+	says(t, a.page(t, "/models"), "sim-large Used by help-desk and writing", "org/new Unrestricted –")
+	says(t, a.page(t, "/models/sim-large"), "Used by help-desk and writing")
 }
 
 func TestACaseIsShownBeforeTheFirstRequest(t *testing.T) {
 	o := &api.Overview{Revision: 1, Waiting: []api.WaitingItem{{Kind: "triage", ID: "t-1", Yours: true, Says: "t-1 has to be assessed"}}}
-	a := answers{"/overview": o, "/corrections/preview": api.Preview{}, "/models": api.ModelList{}, "/keys": api.KeyList{}}
+	a := answers{"/overview": o, "/traffic": api.Traffic{}, "/corrections/preview": api.Preview{}, "/models": api.ModelList{}, "/keys": api.KeyList{}}
 	says(t, a.page(t, "/"), "t-1 has to be assessed")
 }

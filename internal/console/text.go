@@ -8,7 +8,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"andon/api"
 	"andon/authority"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
@@ -23,7 +22,7 @@ func (s *site) functions() template.FuncMap {
 		"plural":   func(n any, one string) string { return words.Plural(whole(n), one) },
 		"number":   func(n any) string { return number(whole(n)) },
 		"percent":  percent,
-		"title":    title,
+		"valuesOf": listCorrectionValues,
 		"ms":       func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) },
 		"span":     words.Span,
 		"needless": words.NoRatification,
@@ -36,9 +35,6 @@ func (s *site) functions() template.FuncMap {
 		"list":     func(all []string) string { return strings.Join(all, ", ") },
 		"silent":   silent,
 		"urgent":   urgent,
-		"mine":     mine,
-		"others":   others,
-		"item":     func(t api.WaitingItem, first bool) item { return item{t, first, place(t)} },
 		"version":  func() string { return assetVersion },
 	}
 }
@@ -79,17 +75,17 @@ func percent(share any) string {
 		p, ok = *at, true
 	}
 	if !ok {
-		return "not known"
+		return "unknown"
 	}
 	switch p *= 100; {
 	case p > 0 && p < 0.1:
-		return "under 0.1 %"
+		return "under 0.1%"
 	case p < 10 && p != float64(int(p)):
-		return strconv.FormatFloat(p, 'f', 1, 64) + " %"
+		return strconv.FormatFloat(p, 'f', 1, 64) + "%"
 	case p > 99 && p < 100:
-		return "99 %"
+		return "99%"
 	default:
-		return strconv.FormatFloat(p, 'f', 0, 64) + " %"
+		return strconv.FormatFloat(p, 'f', 0, 64) + "%"
 	}
 }
 

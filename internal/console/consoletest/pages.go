@@ -18,60 +18,104 @@ type Page struct {
 // Pages are all pages. A path with a new kind of thing needs that thing in app/everypage_test.go
 // and control/consolebench_test.go.
 var Pages = []Page{
-	{"login", "/login"},
-	{"overview", "/"},
-	{"stop-empty", "/stop"},
-	{"stop-model", "/stop?model={model}&org={org}"},
-	{"stop-case", "/stop?case={case}"},
-	{"corrections", "/corrections"},
-	{"correction", "/corrections/{correction}"},
-	{"lift", "/corrections/{correction}/lift"},
-	{"ratify", "/corrections/{unratified}/ratify"},
-	{"restore", "/restore?before={correction}"},
-	{"stages", "/corrections/{unratified}/restore"},
-	{"restorations", "/restorations"},
-	{"restoration", "/restorations/{restoration}"},
-	{"approval", "/approvals/{approval}"},
-	{"holds", "/holds"},
-	{"reviews", "/reviews"},
-
+	// Triage, investigation and notices
+	{"incident-investigation", "/incidents/{incident}/investigation"},
+	{"incident-notices", "/incidents/{incident}/notices"},
+	{"notice-new", "/notices/new?incident={incident}"},
+	{"mutes", "/mutes"},
 	{"triage", "/triage"},
 	{"case", "/triage/{case}"},
 	{"case-mute", "/triage/{mild}?do=mute"},
 	{"reports", "/reports"},
 	{"appeals", "/appeals"},
-	{"incidents", "/incidents"},
-	{"incident", "/incidents/{incident}"},
+	{"notices", "/notices?incident={incident}"},
+	{"notice", "/notices/{notice}"},
+	{"related", "/related?like={request}&common=true"},
+	{"related-block", "/related/block?list=campaign&org={org}"},
+
+	// Restorations, evals and postmortems
+	{"stages", "/corrections/{unratified}/restore"},
+	{"restoration-new", "/restorations/new"},
+	{"restoration-new-incident", "/restorations/new?incident={incident}"},
+	{"incident-restoration", "/incidents/{incident}/restoration"},
+	{"incident-evals", "/incidents/{incident}/evals"},
+	{"incident-postmortem", "/incidents/{incident}/postmortem"},
+	{"postmortem-edit", "/after-actions/{incident}/edit"},
+	{"restorations", "/restorations"},
+	{"restoration", "/restorations/{restoration}"},
 	{"review", "/incidents/{incident}/review"},
 	{"after-action", "/after-actions/{incident}"},
 	{"after-actions", "/after-actions"},
-	{"notices", "/notices?incident={incident}"},
-	{"notice", "/notices/{notice}"},
+
+	// New correction
+	{"correction-new", "/corrections/new"},
+	{"correction-new-limit", "/corrections/new?do=limit&limit=40&model={model}&org={org}&incident={incident}"},
+	{"correction-new-stop", "/corrections/new?do=stop&model={model}"},
+	{"stop-model", "/stop?model={model}&org={org}"},
+	{"stop-case", "/stop?case={case}"},
+
+	// Corrections and approvals
+	{"corrections", "/corrections"},
+	{"corrections-ended", "/corrections?state=ended"},
+	{"correction", "/corrections/{correction}"},
+	{"lift", "/corrections/{correction}/lift"},
+	{"extend", "/corrections/{correction}/extend"},
+	{"except", "/corrections/{unratified}/except?org={org}"},
+	{"ratify", "/corrections/{correction}/ratify"},
+	{"restore", "/restore?before={correction}"},
+	{"approvals", "/approvals"},
+	{"approval", "/approvals/{approval}"},
+	{"holds", "/holds"},
+	{"reviews", "/reviews"},
+
+	// Incidents, playbooks and decisions
+	{"incidents", "/incidents"},
+	{"incident", "/incidents/{incident}"},
+	{"incident-log", "/incidents/{incident}?log=full"},
+	{"incident-details", "/incidents/{incident}/details?edit=close"},
+	{"decision-options", "/decisions/{decision}"},
 	{"decision", "/decisions/{decision}?option=1"},
 	{"playbook", "/playbooks/misused-account?incident={incident}&do=stop-gap&var.key=k-7"},
 	{"run", "/runs/{run}"},
 	{"run-choice", "/runs/{run}?choice=replace"},
 
-	{"requests", "/requests?id={request}"},
-	{"related", "/related?like={request}&common=true"},
-	{"related-block", "/related/block?list=campaign&org={org}"},
+	// Requests
+	{"requests", "/requests"},
+	{"request", "/requests/{request}"},
+
+	// Overview, models and gateways
+	{"overview", "/"},
+	{"traffic", "/traffic"},
 	{"models", "/models"},
 	{"model", "/models/{model}"},
 	{"gateways", "/gateways"},
 	{"gateway", "/gateways/{gateway}"},
 
+	// Settings, plan and audit log
+	{"setup", "/setup"},
+	{"invitation", "/invitation"},
+	{"settings-keys", "/settings/keys"},
+	{"settings-organizations", "/settings/organizations"},
+	{"settings-operators", "/settings/operators?edit=op-1"},
+	{"settings-password", "/settings/password"},
+	{"settings-lists", "/settings/lists?name=campaign"},
+	{"settings-models", "/settings/models"},
+	{"settings-channels", "/settings/channels"},
+	{"settings", "/settings"},
 	{"triggers", "/triggers"},
 	{"trigger", "/triggers?name=provider-fails"},
 	{"drills", "/drills"},
 	{"drill", "/drills/{drill}"},
 	{"plan", "/plan"},
+	{"plan-playbooks", "/plan/playbooks"},
+	{"plan-on-call", "/plan/on-call"},
 	{"ledger", "/ledger"},
+
+	// The frame
+	{"login", "/login"},
 	{"find", "/find?q={org}"},
 	{"missing", "/nothing"},
 }
-
-// Parts are routes that answer with a part of a page, which that page loads.
-var Parts = []Page{{"traffic", "/traffic"}}
 
 // Address returns the page's path with the things that it is about. It is an error if one is missing.
 func (p Page) Address(things map[string]string) (string, error) {
