@@ -66,6 +66,9 @@ type ActChange struct {
 	Still   []string `json:"still,omitempty"`   // corrections that restrict the same callers afterwards; at most 5
 	Unmet   []string `json:"unmet,omitempty"`   // evals that have not passed, and criteria for lifting it that are not met
 	Loosens string   `json:"loosens,omitempty"` // in a plan: what becomes less strict
+
+	Correction *correction.Correction `json:"correction,omitempty"` // all values of the correction after the change; of one that ends, before it
+	Stage      *RestorationStage      `json:"stage,omitempty"`      // the stage of a restoration, as it is requested
 }
 
 // Final reports whether the act cannot be undone, so that each approval needs a reason.

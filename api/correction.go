@@ -314,6 +314,8 @@ type Restore struct {
 type RestoreLine struct {
 	ID   string `json:"id"`
 	Says string `json:"says"`
+
+	Correction *correction.Correction `json:"correction,omitempty"` // its values after the revert; missing: it is lifted
 }
 
 // Restored says what a restoration does or did.

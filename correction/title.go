@@ -99,14 +99,14 @@ func (d describer) describeAction() Wording {
 			}
 			caps = append(caps, noun+" at "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
 		}
-		return conjugateVerb("cap", "capped", first, joinAll(caps)+on+whom)
+		return conjugateVerb("cap", "capped", first, words.And(caps)+on+whom)
 	case ActionFilter:
 		texts := cmp.Or(map[string]string{"input": "prompts", "output": "responses"}[p.Filter.Direction], "prompts and responses")
 		return conjugateVerb("filter", "filtered", texts, on+whom+" ("+p.Filter.words()+" on a match)")
 	case ActionPin:
 		return d.conjugateForModels("pin", "pinned", " to version "+p.Pin+whom)
 	case ActionLimit:
-		rate := describeRate(p) + on + whom
+		rate := d.describeRate() + on + whom
 		return Wording{"Rate limit: " + rate, "set a rate limit of " + rate, "Set a rate limit of " + rate}
 	}
 	return conjugateVerb("apply", "applied", "correction of kind "+string(d.Kind), on+whom)
@@ -139,7 +139,7 @@ func describeDisabled(names []string) string {
 			parts = append(parts, "feature "+name)
 		}
 	}
-	return cmp.Or(joinAll(parts), "nothing")
+	return cmp.Or(words.And(parts), "nothing")
 }
 
 var (
@@ -147,7 +147,8 @@ var (
 	callerNouns = map[string]string{"user": "user", "org": "organization", "key": "API key", "ip": "IP address"}
 )
 
-func describeRate(p *Params) string {
+func (d describer) describeRate() string {
+	p, s := &d.Params, &d.Scope
 	text := words.Metric(0, p.Metric)
 	if p.Limit != nil {
 		text = words.Number(*p.Limit) + " " + words.Metric(*p.Limit, p.Metric)
@@ -157,6 +158,9 @@ func describeRate(p *Params) string {
 	}
 	if p.Per == "" || p.Per == "global" {
 		return text + " in total"
+	}
+	if p.Per == "key" && len(s.Keys) == 1 || p.Per == "org" && len(s.Orgs) == 1 || p.Per == "user" && len(s.Users) == 1 && len(s.Orgs) == 1 {
+		return text // The scope names the only caller that is counted.
 	}
 	return text + " per " + cmp.Or(callerNouns[p.Per], p.Per)
 }
@@ -175,7 +179,11 @@ func (d describer) describeCallers() string {
 		name = countValues
 	}
 	rest := s.Only(CallerDims &^ (DimSessions | DimUsers | DimKeys | DimOrgs | DimLists))
-	who := words.Join(" of ", name("agent session", s.Sessions), words.Join(" with ", name("user", s.Users), name("API key", s.Keys)))
+	users := name("user", s.Users)
+	if len(s.Users) > 1 && !slices.ContainsFunc(s.Users, func(user string) bool { return !IsPseudonym(user) }) {
+		users = countValues("user", s.Users) // A row of pseudonyms tells a reader nothing.
+	}
+	who := words.Join(" of ", name("agent session", s.Sessions), words.Join(" with ", users, name("API key", s.Keys)))
 	lists := addPrefix(" on list ", words.Either(s.Lists))
 	if counted := d.countListed(); counted != "" {
 		who, lists = counted, ""
@@ -272,13 +280,5 @@ func joinFew(values []string) string {
 	if len(values) > shown+1 {
 		values = append(values[:shown:shown], words.Number(int64(len(values)-shown))+" more")
 	}
-	return joinAll(values)
-}
-
-func joinAll(values []string) string {
-	last := len(values) - 1
-	if last < 1 {
-		return strings.Join(values, "")
-	}
-	return strings.Join(values[:last], ", ") + " and " + values[last]
+	return words.And(values)
 }

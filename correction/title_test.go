@@ -24,6 +24,10 @@ func TestTitle_StatesTheEffect(t *testing.T) {
 		{`"kind":"capability","params":{"pin":"v1"}` + large, "Model sim-large pinned to version v1"},
 		{`"kind":"capability","params":{"filter":{"direction":"output","patterns":["x"],"action":"redact"}}` + large, "Responses filtered on sim-large (1 pattern, redact on a match)"},
 		{`"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m","per":"key"},"scope":{"all":true}`, "Rate limit: 10 requests per minute per API key"},
+		{`"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m","per":"key"},"scope":{"keys":["k-7"]}`, "Rate limit: 10 requests per minute for API key k-7"},
+		{`"kind":"rate","params":{"metric":"requests","limit":10,"window":"1m","per":"key"},"scope":{"keys":["k-7","k-8"]}`, "Rate limit: 10 requests per minute per API key for API keys k-7 and k-8"},
+		{block + `"scope":{"orgs":["initech"],"users":["~0123456789abcdef","~1123456789abcdef"]}`, "2 users of initech blocked"},
+		{block + `"scope":{"users":["~0123456789abcdef","u-1"]}`, "Users ~0123456789abcdef and u-1 blocked"},
 	} {
 		var c Correction
 		if err := json.Unmarshal([]byte("{"+tc.fields+"}"), &c); err != nil {
