@@ -6,7 +6,6 @@ import (
 	"context"
 	"os"
 	"os/exec"
-	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -184,9 +183,10 @@ func (b *browser) operates(selector, text string) {
 		if (!e || document.readyState !== "complete" || e.closest("[aria-busy]")) return []; // a new preview may move it
 		e.scrollIntoView({block: "center"});
 		const r = e.getClientRects()[0], at = [r.x + r.width / 2, r.y + r.height / 2];
+		if (document.fonts.status !== "loaded") return []; // the layout asks for the font, which can break lines elsewhere
 		const still = window.lookedAt === String(at); // a phone scrolls a field into view after it got the focus
 		window.lookedAt = String(at);
-		return still || `+strconv.FormatBool(b.how != onPhone)+` ? at : [];
+		return still ? at : [];
 	})()`)
 	switch b.how {
 	case onPhone:
