@@ -56,7 +56,7 @@ type WaitingItem struct {
 	Action   *Action `json:"action,omitempty"`    // do as data
 	OrAction *Action `json:"or_action,omitempty"` // or as data
 	Step     *Step   `json:"step,omitempty"`      // the next step of an incident
-	Summary  string  `json:"summary,omitempty"`   // says without its mention of a command; missing: the same as says
+	Summary  string  `json:"summary,omitempty"`   // a short form of says, to show beside the kind; missing: the same as says
 	Details  string  `json:"details,omitempty"`   // the part of effect that does not repeat says
 	SaysWho  bool    `json:"says_who,omitzero"`   // says already names those in for
 	Exercise bool    `json:"exercise,omitzero"`   // it belongs to an exercise

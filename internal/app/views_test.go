@@ -59,7 +59,7 @@ func TestViewsFollowAStopThroughItsStages(t *testing.T) {
 	get("/corrections/c-1", &made)
 
 	viewer := in.colleague("view-1", "viewer")
-	viewer.opens("/").reads("Your role cannot view", " incidents, ", "Nothing needs your attention")
+	viewer.opens("/").reads("Your role cannot view", " incidents, ", "held requests", "postmortems", "Nothing needs your attention")
 	viewer.opens("/models/sim-large").reads("c-1 refuses requests instead of using the fallback")
 
 	in.restoresWithApproval(lead, `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":0.5,"soak":"1h"},{"share":1,"soak":"1h"}]}`)

@@ -83,7 +83,7 @@ type item struct {
 	Place string
 }
 
-// Line returns the item's first line, without a command that its button makes needless.
+// Line returns the item's first line, without what its title and its button already say.
 func (t item) Line() string { return cmp.Or(t.Summary, t.Says) }
 
 // Reach returns how to reach those whom the item waits for.

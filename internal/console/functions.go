@@ -42,18 +42,17 @@ func (s *site) more() template.FuncMap {
 		"inPercent":  func(share float64) string { return strconv.FormatFloat(100*share, 'f', 0, 64) },
 		"event":      func(name string) string { return strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " ") },
 		"hypotheses": func() []string { return []string{"open", "confirmed", "refuted", "set_aside"} },
-		"stopFor":    stopFor,
 		"nextOf":     nextOf,
 		"impactOf":   newImpactView,
 		"first":      first,
 		"follows":    func(p api.Point) bool { return follows(&p) },
-		"genuine":    genuine,
 		"alarming": func(i api.IncidentRow) bool {
 			return urgent(i.Severity) && i.Kind != incident.Exercise && i.ClosedAt.IsZero()
 		},
-		"served":   served,
-		"unserved": func(v api.Appeal) bool { return appeal.NotServed(&v) },
-		"newestOf": newestOf,
+		"describeStop": describeStop,
+		"served":       served,
+		"unserved":     func(v api.Appeal) bool { return appeal.NotServed(&v) },
+		"newestOf":     newestOf,
 		"names": func(all []api.Point) []string {
 			out := make([]string, len(all))
 			for i := range all {
@@ -66,18 +65,10 @@ func (s *site) more() template.FuncMap {
 
 func plural(n int, one string) string { return words.Plural(int64(n), one) }
 
-// both joins names: "ann, bea and cem".
-func both(names []string) string {
-	if len(names) < 2 {
-		return strings.Join(names, "")
-	}
-	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
-}
-
 // few returns the first names of a list, and how many there are besides.
 func few(names []string) string {
 	if len(names) <= 4 {
-		return both(names)
+		return words.And(names)
 	}
 	return strings.Join(names[:3], ", ") + " and " + number(int64(len(names)-3)) + " others"
 }

@@ -30,6 +30,21 @@ func (r modelRow) IfDisconnected() string {
 	return cmp.Or(map[string]string{"hold": "Keeps serving", "refuse": "Refuses requests", "fallback": "Uses the fallback", "mixed": "Varies by gateway"}[r.OnStale], "Unknown")
 }
 
+// describeStop returns "Stopped" if a listed correction stops all new requests to the model, and
+// "Stop active" if one stops some of them.
+func describeStop(m api.RestrictedModel) (label string) {
+	for i := range m.Corrections {
+		switch c := &m.Corrections[i]; {
+		case c.Level() < 1 || c.CurrentStatus.Phase == api.PhaseSuspended:
+		case c.Level() > 1 && c.CoversWholeModels() && c.Effect.Enforcing >= c.Effect.Desired:
+			return "Stopped"
+		default:
+			label = "Stop active"
+		}
+	}
+	return label
+}
+
 // modelTraffic sums up a model's requests in the last hour.
 type modelTraffic struct {
 	Chart                     *timeChart

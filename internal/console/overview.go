@@ -8,6 +8,8 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
 )
 
 // How many incidents and gateways the overview names.
@@ -25,6 +27,7 @@ type overviewData struct {
 	Attention, Others []attentionGroup
 	OthersCount       int
 
+	Hidden          []string // the parts that the reader's role cannot view
 	SetupIncomplete bool
 }
 
@@ -48,6 +51,7 @@ func (v *visit) overview() error {
 	d := &overviewData{Card: card, Incidents: worst(o.Incidents), Gateways: sortGateways(o.Points)[:min(len(o.Points), overviewGateways)]}
 	d.MoreIncidents = len(o.Incidents) + o.MoreIncidents - len(d.Incidents)
 	d.splitWaiting(o)
+	d.Hidden = slicesx.Map(o.Hidden, words.NameOverviewPart)
 	if setup, err := v.readSetup(o, true); err == nil { // the overview does not depend on the checklist
 		d.SetupIncomplete = setup.Current() >= 0
 	}

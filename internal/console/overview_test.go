@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"andon/api"
+	"andon/correction"
 	"andon/order"
 )
 
@@ -112,4 +113,22 @@ func TestGateways_Paged(t *testing.T) {
 		t.Errorf("%d bytes", len(page))
 	}
 	says(t, a.page(t, "/gateways?from=gw-099"), "gw-099", "gw-198")
+}
+
+func TestModels_MarkStops(t *testing.T) {
+	for _, tc := range []struct {
+		level string
+		orgs  []string
+		want  string
+	}{
+		{"L3", nil, "sim-large Stopped 1 correction"},
+		{"L3", []string{"acme"}, "sim-large Stop active 1 correction"},
+		{"L1", nil, "sim-large Stop active 1 correction"},
+		{"L0", nil, "sim-large 1 correction"},
+	} {
+		stop := correction.Correction{Kind: correction.Stop, Params: correction.Params{Level: tc.level}, Scope: correction.Scope{Models: []string{"sim-large"}, Orgs: tc.orgs}}
+		a := traffic()
+		a["/models/corrections"] = api.RestrictedModels{Models: []api.RestrictedModel{{Model: "sim-large", Total: 1, Corrections: []api.Correction{{Correction: stop}}}}}
+		says(t, a.page(t, "/models"), tc.want)
+	}
 }

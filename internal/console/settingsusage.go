@@ -149,7 +149,7 @@ type providersData struct {
 	searchedRows[api.Model]
 	Providers   map[string]*providerRow
 	Usage       settingsUsage
-	Corrections map[string]int // by model
+	Corrections map[string]api.RestrictedModel // by model
 }
 
 // providerRow is a provider with the requests of the last hour that gateways sent to it.
@@ -175,14 +175,11 @@ func (v *visit) showProviders() error {
 	if err != nil {
 		return err
 	}
-	restricted, err := get[api.RestrictedModels](v, "/models/corrections?limit=1")
+	restricted, err := v.restrictions("limit=1")
 	if err != nil {
 		return err
 	}
-	d := &providersData{Providers: map[string]*providerRow{}, Corrections: map[string]int{}, Usage: v.readSettingsUsage("model", time.Hour)}
-	for _, m := range restricted.Models {
-		d.Corrections[m.Model] = m.Total
-	}
+	d := &providersData{Providers: map[string]*providerRow{}, Corrections: restricted, Usage: v.readSettingsUsage("model", time.Hour)}
 	for _, m := range list.Models {
 		p := cmp.Or(d.Providers[m.Upstream], &providerRow{Wire: m.Wire})
 		d.Providers[m.Upstream], p.Models = p, append(p.Models, m.Name)

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -145,7 +144,7 @@ func (c *command) printLook(o *outlook, next string) {
 		printed = true
 	}
 	if len(o.Hidden) > 0 {
-		c.Printf("Your role does not allow you to see: %s.\n", strings.Join(slicesx.Map(o.Hidden, func(part string) string { return cmp.Or(partNames[part], part) }), ", "))
+		c.Printf("Your role does not allow you to see: %s.\n", strings.Join(slicesx.Map(o.Hidden, words.NameOverviewPart), ", "))
 		printed = true
 	}
 	for _, u := range o.Unread {
@@ -156,10 +155,6 @@ func (c *command) printLook(o *outlook, next string) {
 		c.Printf("\n")
 	}
 }
-
-// partNames has the glossary's terms for the parts of the overview that the API names differently.
-var partNames = map[string]string{"held calls": "held requests", "what was recovered": "recovered corrections", "custody cases": "custody records",
-	"runs": "playbook runs", "after-action reviews": "postmortems", "who you are": "your account"}
 
 // whom says whom an item waits for, unless its text does, and how to reach them.
 func whom(t *api.WaitingItem) (text string) {

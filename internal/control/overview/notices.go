@@ -23,7 +23,7 @@ func (m *maker) notices() (out []api.WaitingItem, err error) {
 		if n.Public && n.Recipients == 0 {
 			whom = "the status page"
 		}
-		out = append(out, api.WaitingItem{Kind: "notice", ID: n.ID, Due: n.ReleaseAt, Yours: m.me.ID != "" && n.YourWord == "",
+		out = append(out, api.WaitingItem{Kind: "notice", ID: n.ID, Due: n.ReleaseAt, Yours: m.me.ID != "" && n.YourWord == "", Summary: "Draft " + n.ID + " to " + whom,
 			Says: "Draft notice " + n.ID + " to " + whom + " needs approval: " + n.Subject, Action: words.ApproveNotice.On(n.ID), Route: "POST /api/v1/notices/" + n.ID + "/release"})
 	}
 	const apart = 5

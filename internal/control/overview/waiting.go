@@ -48,7 +48,7 @@ func (m *maker) approvals() (out []api.WaitingItem, err error) {
 	var got api.ApprovalList
 	err = m.read("/approvals?state=open", &got)
 	for _, a := range got.Approvals {
-		t := api.WaitingItem{Kind: "approval", ID: a.ID, Due: a.Until, Late: a.Overdue || m.now.After(a.Until), Yours: a.YourWord == "" && m.me.ID != ""}
+		t := api.WaitingItem{Kind: "approval", ID: a.ID, Summary: a.Says, Due: a.Until, Late: a.Overdue || m.now.After(a.Until), Yours: a.YourWord == "" && m.me.ID != ""}
 		m.describe(&t, a.Says, a.Subject)
 		t.Says, t.Action, t.Route = fmt.Sprintf("Approval request %s has %d of %d approvals: %s", a.ID, a.Counted, a.Takes.Approvals, a.Says), words.ShowApproval.On(a.ID), "GET /api/v1/approvals/"+a.ID
 		if t.Yours {
@@ -73,6 +73,9 @@ func (m *maker) approvals() (out []api.WaitingItem, err error) {
 func inExercise(t api.WaitingItem, is bool) api.WaitingItem {
 	if is {
 		t.Says, t.Exercise = "EXERCISE: "+t.Says, true
+		if t.Summary != "" {
+			t.Summary = "EXERCISE: " + t.Summary
+		}
 	}
 	return t
 }
@@ -120,6 +123,12 @@ func (m *maker) ratifications() (out []api.WaitingItem, _ error) {
 			continue
 		}
 		t.Details = whole(m, v).Title() + "; " + stays
+		if !t.Late {
+			t.Summary = whole(m, v).Title()
+			if v.Ratification.Then == authority.Lapse {
+				t.Summary = t.Details
+			}
+		}
 		out = append(out, inExercise(t, v.Exercise))
 	}
 	return out, nil
@@ -134,7 +143,7 @@ func (m *maker) reviews() (out []api.WaitingItem, err error) {
 			continue
 		}
 		t := api.WaitingItem{Kind: "review", ID: v.ID, Due: v.Due, Late: m.now.After(v.Due), Yours: m.me.ID != "" && v.YourWord == "",
-			Says: "Review " + v.ID + " needs a second operator to judge whether this was justified: " + v.Says, Action: words.ListReviews.With(), Route: "GET /api/v1/reviews"}
+			Says: "Review " + v.ID + " needs a second operator to judge whether this was justified: " + v.Says, Summary: v.Says, Action: words.ListReviews.With(), Route: "GET /api/v1/reviews"}
 		m.describe(&t, v.Says, v.Subject)
 		if !t.Yours {
 			t.For, t.SaysWho = "another operator", true
@@ -243,8 +252,9 @@ func (m *maker) alerts() (out []api.WaitingItem, err error) {
 	}
 	if err == nil && !slices.ContainsFunc(got.Alerts, func(e api.AlertEndpoint) bool { return slices.Contains(e.Events, state.AlertPage) }) {
 		if people := m.withoutContact(); len(people) > 0 {
+			summary := "Andon may be unable to page " + strings.Join(people, ", ") + " (on call)"
 			out = append(out, m.forAdministrators(api.WaitingItem{Kind: "alerts", Action: words.ListAlerts.With("--help"), Route: "GET /api/v1/alerts",
-				Says: "Andon may be unable to page " + strings.Join(people, ", ") + " (on call). Add a contact with that name to the plan, or add an endpoint for \"page\" events to control.alerts"}))
+				Summary: summary, Says: summary + ". Add a contact with that name to the plan, or add an endpoint for \"page\" events to control.alerts"}))
 		}
 	}
 	return out, err

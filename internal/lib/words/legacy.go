@@ -1,6 +1,7 @@
 package words
 
 import (
+	"cmp"
 	"strings"
 	"time"
 )
@@ -19,3 +20,9 @@ func (r *Restored) backupTime() (taken string, ok bool) {
 	_, taken, ok = strings.Cut(r.How, backupOf)
 	return taken, ok
 }
+
+var overviewParts = map[string]string{"held calls": "held requests", "what was recovered": "recovered corrections", "custody cases": "custody records",
+	"runs": "playbook runs", "after-action reviews": "postmortems", "who you are": "your account"}
+
+// NameOverviewPart returns the glossary's term for a part of the overview, for which the API may have an older name.
+func NameOverviewPart(part string) string { return cmp.Or(overviewParts[part], part) }
