@@ -2,11 +2,13 @@ package app
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/recovery/evaluation/casefile"
 )
 
 func (in *installation) readFirstCorrection() (c api.Correction) {
@@ -94,5 +96,11 @@ func TestApprovalPages_EvalShowsBypassedCorrections(t *testing.T) {
 	in.stoppedForIncident(tokens["lead-1"])
 	in.addCase()
 	in.runCase(tokens["lead-2"], "moon", 202)
-	in.visitor(in.a.control.LocalLink("lead-1", false)).opens("/approvals/a-1").reads("Eval moon", "Action Stop", "Level L3", "wrong facts")
+	file, err := casefile.Read("", []byte(casefile.Example))
+	if err != nil {
+		t.Fatal(err)
+	}
+	prompt := file.Requests[0].Prompt
+	in.visitor(in.a.control.LocalLink("lead-1", false)).opens("/approvals/a-1").reads("Eval moon", "Action Stop", "Level L3", "wrong facts", "Prompt 1 "+strings.Join(strings.Fields(prompt), " "), "Fails on")
+	in.says(in.printed("approvals", "show", "a-1"), "Prompt 1: "+quoted(prompt), "Fails on", "Level: L3")
 }

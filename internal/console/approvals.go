@@ -3,12 +3,13 @@ package console
 import (
 	"cmp"
 	"net/url"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/execution/values"
 	"andon/internal/lib/slicesx"
 )
 
@@ -22,7 +23,7 @@ type approvalView struct{ api.PendingAct }
 
 // Heading returns a short name. Says has the details.
 func (a approvalView) Heading() string {
-	corrections := few(selectCorrectionIDs(append([]string{a.Subject}, a.Subjects...)))
+	corrections := few(values.SelectCorrectionIDs(append([]string{a.Subject}, a.Subjects...)))
 	return cmp.Or(map[string]string{
 		"lift":        "Lift " + corrections,
 		"except":      "Add an exception to " + corrections,
@@ -79,29 +80,26 @@ func (v *visit) listApprovals() error {
 	return v.show("approvals", "approvals", "Approvals", d)
 }
 
-var correctionIDPattern = regexp.MustCompile(`^c-[0-9]+$`)
-
-func selectCorrectionIDs(subjects []string) (ids []string) {
-	for _, id := range subjects {
-		if correctionIDPattern.MatchString(id) {
-			ids = slicesx.AppendUnique(ids, id)
-		}
-	}
-	return ids
-}
-
 // affectedCorrections are the corrections that a decision is about.
 type affectedCorrections struct {
-	Shown  []api.Correction
-	Others []string // IDs of those that do not fit on the page, or could not be read
+	Planned     []*correction.Correction // with the values that the decision gives them
+	MorePlanned int                      // how many of those do not fit on the page
+	Shown       []api.Correction         // with their current values
+	Others      []string                 // IDs of those that do not fit on the page, or could not be read
 }
 
 // Linked returns those of Others that the page links to.
 func (a affectedCorrections) Linked() []string { return a.Others[:min(len(a.Others), 100)] }
 
-func (v *visit) readAffected(ids []string) (a affectedCorrections) {
+// readAffected reads the corrections with these IDs, except those whose values are about to be replaced by planned ones.
+func (v *visit) readAffected(ids []string, planned []*correction.Correction) (a affectedCorrections) {
+	a.Planned = planned[:min(len(planned), affectedShown)]
+	a.MorePlanned = len(planned) - len(a.Planned)
+	ids = slices.DeleteFunc(ids, func(id string) bool {
+		return slices.ContainsFunc(planned, func(c *correction.Correction) bool { return c.ID == id })
+	})
 	for i, id := range ids {
-		if i < affectedShown {
+		if len(a.Planned)+i < affectedShown {
 			if c, err := get[api.Correction](v, "/corrections/"+url.PathEscape(id)); err == nil {
 				a.Shown = append(a.Shown, c)
 				continue
@@ -118,7 +116,9 @@ type approvalData struct {
 	Affected    affectedCorrections
 	Restoration *api.Restoration    // only if the request is to start it, so that its stages are the requested ones
 	Eval        *api.EvaluationView // that the request is to run
-	Others      []approvalView      // pending requests that the reader can approve, oldest first
+	EvalValues  values.Rows         // nil if its file cannot be read
+	Stages      []requestedStage
+	Others      []approvalView // pending requests that the reader can approve, oldest first
 	Form        incidentForm
 }
 
@@ -127,7 +127,7 @@ func (d *approvalData) exercise() bool { return d.Exercise }
 // Impact returns what the request says about traffic, unless a warning or the list of stages says the same.
 func (d *approvalData) Impact() []api.AffectedTraffic {
 	return slices.DeleteFunc(slices.Clone(d.Traffic), func(t api.AffectedTraffic) bool {
-		return t.Stage > 0 && t.Requests != nil && d.Restoration != nil ||
+		return t.Stage > 0 && t.Requests != nil && d.Stages != nil ||
 			slices.ContainsFunc(d.Warnings, func(w api.Warning) bool { return w.Detail == t.Says })
 	})
 }
@@ -141,12 +141,15 @@ func (v *visit) showApproval(form incidentForm) error {
 	}
 	d := &approvalData{approvalView: approvalView{a}, Form: form}
 	subjects := slices.Concat([]string{a.Subject}, a.Subjects, a.Corrections)
+	var planned []*correction.Correction
 	for _, change := range a.Changes {
-		if change.What != api.ChangeBegins || a.Do == "restore" { // otherwise it does not exist yet
+		if change.Correction != nil && change.What != api.ChangeEnds {
+			planned = append(planned, change.Correction)
+		} else if change.What != api.ChangeBegins {
 			subjects = append(subjects, change.Subject)
 		}
 	}
-	d.Affected = v.readAffected(selectCorrectionIDs(subjects))
+	d.Affected = v.readAffected(values.SelectCorrectionIDs(subjects), planned)
 
 	// The page does not depend on the rest, because the request itself describes all that it changes.
 	switch a.Do {
@@ -155,8 +158,14 @@ func (v *visit) showApproval(form incidentForm) error {
 		if err == nil && a.State == "open" && len(r.History) == 1 { // a later request may replace the stages
 			d.Restoration = r
 		}
+		if err == nil {
+			d.Stages = d.listStages(r)
+		}
 	case "evaluate":
-		d.Eval, _ = get[*api.EvaluationView](v, "/evaluations/"+url.PathEscape(a.Subject))
+		if eval, err := get[*api.EvaluationView](v, "/evaluations/"+url.PathEscape(a.Subject)); err == nil {
+			d.Eval = eval
+			d.EvalValues, _ = values.ReadEval(v.r.Context(), v.client().Send, &eval.EvaluationCase) // The page warns if they are missing.
+		}
 	}
 	pending, _ := get[api.ApprovalList](v, "/approvals?state=open")
 	for _, other := range slices.Backward(pending.Approvals) {

@@ -2,7 +2,6 @@ package console
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -10,6 +9,36 @@ import (
 	"andon/internal/lib/slicesx"
 	stages "andon/recovery/stage"
 )
+
+// requestedStage is a stage that an approval would cover.
+type requestedStage struct {
+	api.RestorationStage
+	Number int
+	Before string // who has access before it opens, and on which terms
+}
+
+// IsSample reports whether the stage opens for only a percentage of its callers.
+func (s requestedStage) IsSample() bool { return s.Share != nil && *s.Share < 1 }
+
+// listStages returns the stages that the request starts or resumes. They follow those of r that have passed.
+func (d *approvalData) listStages(r *api.Restoration) (list []requestedStage) {
+	number := 0
+	for number < len(r.Steps) && r.Steps[number].State == "passed" {
+		number++
+	}
+	for _, change := range d.Changes {
+		if change.Stage != nil {
+			number++
+			list = append(list, requestedStage{*change.Stage, number, change.Now})
+		}
+	}
+	if list == nil && d.Restoration != nil { // The changes are hidden from the reader, or cannot be made now.
+		for i, step := range d.Restoration.Steps {
+			list = append(list, requestedStage{RestorationStage: step, Number: i + 1})
+		}
+	}
+	return list
+}
 
 // SoakTime returns how long the requested restoration takes at least.
 func (d *approvalData) SoakTime() (total time.Duration) {
@@ -53,11 +82,5 @@ func labelGateConditions(gate string, role stages.Role, evals []string) []string
 
 // OtherChanges returns the changes that the list of stages does not show.
 func (d *approvalData) OtherChanges() []api.ActChange {
-	changes := slices.Clone(d.Changes)
-	if d.Restoration != nil {
-		for i := range d.Restoration.Steps {
-			changes = slices.DeleteFunc(changes, func(c api.ActChange) bool { return c.Subject == "stage "+strconv.Itoa(i+1) })
-		}
-	}
-	return changes
+	return slices.DeleteFunc(slices.Clone(d.Changes), func(c api.ActChange) bool { return c.Stage != nil && d.Stages != nil })
 }

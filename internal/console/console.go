@@ -49,6 +49,8 @@ type Config struct {
 type site struct {
 	Config
 	pages map[string]func() (*template.Template, error) // by the name of the page's file
+
+	creatingKey sync.Mutex // see createKeyOnce
 }
 
 // New returns the console. It handles every path that is not the API's.

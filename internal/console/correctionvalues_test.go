@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/values"
 )
 
 // A new parameter must be added to the values that approvers see.
@@ -19,7 +20,7 @@ func TestCorrectionValues_EveryParameterIsShown(t *testing.T) {
 		AcknowledgeBy: night, Detector: "uses", Threshold: 0.7, Level: "L2", Drain: correction.Duration(time.Hour),
 		Filter: &correction.Filter{Direction: "both", Detector: "guard", Patterns: []string{"a"}, Regexps: []string{"b+"}, Exact: true, Threshold: 0.9, OnError: "pass", Action: "hold"},
 	}
-	show := func() string { return fmt.Sprint(listCorrectionValues(correction.Correction{Params: p})) }
+	show := func() string { return fmt.Sprint(values.ListCorrection(correction.Correction{Params: p})) }
 	for _, params := range []reflect.Value{reflect.ValueOf(&p).Elem(), reflect.ValueOf(p.Filter).Elem()} {
 		for i := range params.NumField() {
 			name, before, value := params.Type().Field(i).Name, show(), params.Field(i).Interface()
@@ -39,5 +40,11 @@ func TestCorrectionValues_LongListIsMarkedAsPartial(t *testing.T) {
 	page := a.markup(t, "/corrections/c-38/ratify")
 	if says(t, page, "This is only the beginning", `href="/api/v1/corrections/c-38"`); len(page) > 20_000 {
 		t.Errorf("the page has %d bytes", len(page))
+	}
+}
+
+func TestSelectCorrectionIDs_FindsTheCorrectionOfALinkOrAcknowledgement(t *testing.T) {
+	if got := values.SelectCorrectionIDs([]string{"c-1", "c-3 acme", "list c-4", "c-5x", "c-1"}); !slices.Equal(got, []string{"c-1", "c-3"}) {
+		t.Errorf("got %q", got)
 	}
 }

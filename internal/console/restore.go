@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/correction"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -95,7 +96,13 @@ func showRestore(v *visit, d *restoreData) error {
 	if !d.Takes.You && d.Takes.Why == "" {
 		d.Ask = whoMay(v, authority.SetOf(d.Takes.Takes.Roles...).Names())
 	}
-	d.Affected = v.readAffected(slicesx.Map(slices.Concat(would.Lift, would.Reinstate, would.Change), func(l api.RestoreLine) string { return l.ID }))
+	var planned []*correction.Correction
+	for _, line := range slices.Concat(would.Reinstate, would.Change) {
+		if line.Correction != nil {
+			planned = append(planned, line.Correction)
+		}
+	}
+	d.Affected = v.readAffected(slicesx.Map(would.Lift, func(l api.RestoreLine) string { return l.ID }), planned)
 	state := []string{"--before", d.Before}
 	if d.Revision != nil {
 		state = []string{"--revision", strconv.FormatUint(*d.Revision, 10)}
@@ -106,7 +113,7 @@ func showRestore(v *visit, d *restoreData) error {
 
 // seenRestore identifies what a restoration would change.
 func seenRestore(r *api.Restored) string {
-	text, err := json.Marshal([]any{r.ToRevision, r.Lift, r.Reinstate, r.Change, r.Digest})
+	text, err := json.Marshal([]any{r.ToRevision, r.Lift, r.Reinstate, r.Change, r.Digest}, json.Deterministic(true))
 	if err != nil {
 		panic("console: encode a restoration: " + err.Error()) // it came from the API as JSON
 	}

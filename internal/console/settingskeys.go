@@ -21,6 +21,7 @@ type apiKeysData struct {
 	Usage       settingsUsage
 	Corrections callerCorrections
 	Ask         *whomToAsk
+	Known       int // how many keys exist; see createKeyOnce
 }
 
 // Application returns the application that a key belongs to, or "".
@@ -46,7 +47,7 @@ func (v *visit) showAPIKeys(result settingsResult) error {
 			revoked = append(revoked, key)
 		}
 	}
-	d := &apiKeysData{settingsResult: result, Usage: v.readSettingsUsage("key", 24*time.Hour), Ask: v.whoMayInstead("administrator")}
+	d := &apiKeysData{settingsResult: result, Known: len(list.Keys), Usage: v.readSettingsUsage("key", 24*time.Hour), Ask: v.whoMayInstead("administrator")}
 	d.searchedRows = searchRows(v, "/settings/keys", "Key ID, organization or application", append(current, revoked...), func(key api.Key) string {
 		return key.ID + " " + key.Org + " " + d.Application(key)
 	})
@@ -73,11 +74,38 @@ func (v *visit) createAPIKey() (err error) {
 			return v.rejectSettingsForm("create", problem("invalid_field", "Choose when the API key expires."), show)
 		}
 	}
-	key, err := post[api.Key](v, "/keys", wanted)
+	key, err := v.createKeyOnce(wanted)
 	if err != nil {
 		return v.rejectSettingsForm("create", err, show)
 	}
 	return show(v.reportKeyChange(&key, "created"))
+}
+
+// createKeyOnce creates an API key, unless one with the same values was created after the form was shown.
+// A browser sends a form again on a reload or a double click.
+func (v *visit) createKeyOnce(wanted api.NewKey) (api.Key, error) {
+	v.creatingKey.Lock()
+	defer v.creatingKey.Unlock()
+	list, err := get[api.KeyList](v, "/keys")
+	if err != nil {
+		return api.Key{}, err
+	}
+	if known, err := strconv.Atoi(v.trimmedField("known_keys")); err == nil && known >= 0 && known < len(list.Keys) {
+		for _, key := range list.Keys[known:] {
+			if key.RevokedAt.IsZero() && hasSameValues(key, wanted) {
+				return api.Key{}, problem("invalid_field", "No second key was created, because API key "+key.ID+
+					" was already created with these values. If you did not copy its secret, revoke it and create another key.")
+			}
+		}
+	}
+	return post[api.Key](v, "/keys", wanted)
+}
+
+func hasSameValues(key api.Key, wanted api.NewKey) bool {
+	asSet := func(all []string) []string { return slices.Compact(slices.Sorted(slices.Values(all))) }
+	return key.Org == wanted.Org && key.User == wanted.User && key.Tier == wanted.Tier && key.Surface == wanted.Surface &&
+		key.ExpiresAt.IsZero() == (wanted.For == 0) &&
+		slices.Equal(asSet(key.Attributes), asSet(wanted.Attributes)) && slices.Equal(asSet(key.UseCases), asSet(wanted.UseCases))
 }
 
 func (v *visit) revokeAPIKey() error {

@@ -9,6 +9,7 @@ import (
 	"unicode/utf8"
 
 	"andon/authority"
+	"andon/internal/domain/execution/values"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 )
@@ -22,7 +23,7 @@ func (s *site) functions() template.FuncMap {
 		"plural":   func(n any, one string) string { return words.Plural(whole(n), one) },
 		"number":   func(n any) string { return number(whole(n)) },
 		"percent":  percent,
-		"valuesOf": listCorrectionValues,
+		"valuesOf": values.ListCorrection,
 		"ms":       func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) },
 		"span":     words.Span,
 		"needless": words.NoRatification,

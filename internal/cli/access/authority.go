@@ -85,7 +85,7 @@ func (c *command) approvalsCmd() *cobra.Command {
 		Use: "show ID", Short: "Show an approval request and what it would change", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/approvals/"+url.PathEscape(args[0]), func(a *term.Act) error {
-				c.PrintAct(a)
+				c.PrintActInFull(cmd.Context(), a)
 				return nil
 			})
 		},
@@ -136,10 +136,11 @@ func (c *command) previewRatify(cmd *cobra.Command, id string) error {
 		}
 		if len(v.Changes) == 0 {
 			c.Printf("Correction %s stays active whether or not anyone confirms it.\n", v.ID)
-			return nil
+		} else {
+			c.Printf("Correction %s stays active if it is confirmed in time. Otherwise, these changes happen:\n", v.ID)
+			c.PrintChanges(v.Changes)
 		}
-		c.Printf("Correction %s stays active if it is confirmed in time. Otherwise, these changes happen:\n", v.ID)
-		c.PrintChanges(v.Changes)
+		c.PrintCurrentValues(cmd.Context(), v.ID)
 		return nil
 	})
 }

@@ -279,6 +279,9 @@ func (c *command) printRestored(v *api.Restored, done bool) {
 	}{{lift, v.Lift}, {reinstate, v.Reinstate}, {change, v.Change}} {
 		for _, r := range x.rows {
 			c.Printf("  %-9s  %s  %s\n", x.what, r.ID, r.Says)
+			if r.Correction != nil && !v.Done {
+				c.PrintCorrectionValues(r.Correction, "add -o json")
+			}
 		}
 	}
 	if len(v.EndedSince) > 0 {

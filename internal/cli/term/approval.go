@@ -43,12 +43,21 @@ func ToRatify(r *api.Ratification, id string, now time.Time) string {
 
 // PrintAct prints an approval request, with the commands to answer it.
 func (c *Command) PrintAct(a *Act) {
-	state := words.DescribeApprovalState(a.State)
-	c.Printf("Approval request %s (%s): %s\n", a.ID, state, a.Says)
-	c.Printf("  Requested by %s (%s): %s\n", c.Person(a.AskedBy), Until(a.AskedAt, c.Now()), a.Reason)
+	c.printActHeading(a)
 	if c.PrintChanges(a.Changes); len(a.Changes) > shownChanges {
 		c.Printf("    To see the remaining changes (%d): andon approvals show %s -o json\n", len(a.Changes)-shownChanges, a.ID)
 	}
+	c.printActStatus(a)
+}
+
+func (c *Command) printActHeading(a *Act) {
+	state := words.DescribeApprovalState(a.State)
+	c.Printf("Approval request %s (%s): %s\n", a.ID, state, a.Says)
+	c.Printf("  Requested by %s (%s): %s\n", c.Person(a.AskedBy), Until(a.AskedAt, c.Now()), a.Reason)
+}
+
+// printActStatus prints the impact of a request, its answers, and who can still answer.
+func (c *Command) printActStatus(a *Act) {
 	for _, t := range a.Traffic {
 		if !slices.ContainsFunc(a.Warnings, func(w api.Warning) bool { return w.Detail == t.Says }) {
 			c.Printf("  Traffic: %s\n", t.Says)
@@ -85,7 +94,7 @@ func (c *Command) PrintAct(a *Act) {
 		if a.Why != "" {
 			why = ": " + a.Why
 		}
-		c.Printf("  The request was closed as %s %s%s\n", state, Until(a.EndedAt, c.Now()), why)
+		c.Printf("  The request was closed as %s %s%s\n", words.DescribeApprovalState(a.State), Until(a.EndedAt, c.Now()), why)
 		c.printExecuted(a)
 		return
 	}
@@ -124,27 +133,35 @@ const shownChanges = 25
 // PrintChanges prints what a command would change: - ends, + begins, ~ changes.
 func (c *Command) PrintChanges(changes []api.ActChange) {
 	for _, ch := range changes[:min(len(changes), shownChanges)] {
-		line := map[string]string{api.ChangeEnds: "-", api.ChangeBegins: "+", api.ChangeChanges: "~", api.ChangeNone: "!"}[ch.What]
-		for _, part := range []string{ch.Subject, ch.Now} {
-			if part != "" {
-				line += " " + part
-			}
+		c.printChange(ch, c.Cut(describeChange(ch), 300))
+	}
+}
+
+func describeChange(ch api.ActChange) string {
+	line := map[string]string{api.ChangeEnds: "-", api.ChangeBegins: "+", api.ChangeChanges: "~", api.ChangeNone: "!"}[ch.What]
+	for _, part := range []string{ch.Subject, ch.Now} {
+		if part != "" {
+			line += " " + part
 		}
-		if ch.Then != "" && ch.Now != "" {
-			line += " → " + ch.Then
-		} else if ch.Then != "" {
-			line += " " + ch.Then
-		}
-		c.Printf("    %s\n", c.Cut(line, 300))
-		for _, s := range ch.Still {
-			c.Printf("      Still active: %s\n", s)
-		}
-		for _, u := range ch.Unmet {
-			c.Printf("      Condition NOT met: %s\n", u)
-		}
-		if ch.Loosens != "" {
-			c.Printf("      Less strict than before: %s\n", ch.Loosens)
-		}
+	}
+	if ch.Then != "" && ch.Now != "" {
+		line += " → " + ch.Then
+	} else if ch.Then != "" {
+		line += " " + ch.Then
+	}
+	return line
+}
+
+func (c *Command) printChange(ch api.ActChange, line string) {
+	c.Printf("    %s\n", line)
+	for _, s := range ch.Still {
+		c.Printf("      Still active: %s\n", s)
+	}
+	for _, u := range ch.Unmet {
+		c.Printf("      Condition NOT met: %s\n", u)
+	}
+	if ch.Loosens != "" {
+		c.Printf("      Less strict than before: %s\n", ch.Loosens)
 	}
 }
 

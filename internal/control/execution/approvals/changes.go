@@ -2,6 +2,7 @@ package approvals
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"time"
 
@@ -70,7 +71,11 @@ func (c *Service) changes(ctx context.Context, op *state.Operator, id string) (o
 		return out, nil
 	}
 	out = append(out, c.namedlist.ChangedEntries(id)...)
-	return out[:min(len(out), maxChanges)], begun[:min(len(begun), maxChanges)]
+	if len(out) > maxChanges {
+		omitted := fmt.Sprintf("The request makes at least %d more changes, which are not listed.", len(out)-maxChanges+1)
+		out = append(out[:maxChanges-1], api.ActChange{What: api.ChangeChanges, Then: omitted})
+	}
+	return out, begun[:min(len(begun), maxChanges)]
 }
 
 // drafted describes the entries that a request would write now.

@@ -33,6 +33,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 	ends := func(id string) {
 		r := s.Corrections[id]
 		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: s.Title(&r.Correction), Then: "nothing changes for callers, because the correction has not started", Unmet: unmet(id)}
+		v.Correction = new(asSet(r.Correction))
 		if left := stagesLeft(s, id); left != "" {
 			v.Unmet = append(v.Unmet, left)
 		}
@@ -56,17 +57,18 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 			}
 			out = append(out, v)
 		case entry.CreatedBody:
-			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Correction.ID, Then: s.Title(&b.Correction) + untilWords(&b.Correction)})
+			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Correction.ID, Then: s.Title(&b.Correction) + untilWords(&b.Correction), Correction: &b.Correction})
 		case entry.RestoredBody:
 			for _, id := range b.Lift {
 				ends(id)
 			}
 			for i := range b.Reinstate {
-				out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Reinstate[i].ID, Then: s.Title(&b.Reinstate[i]) + untilWords(&b.Reinstate[i])})
+				out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Reinstate[i].ID, Then: s.Title(&b.Reinstate[i]) + untilWords(&b.Reinstate[i]), Correction: &b.Reinstate[i]})
 			}
 			for i := range b.Change {
 				r := s.Corrections[b.Change[i].ID]
-				out = append(out, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: s.Title(&r.Correction) + untilWords(&r.Correction), Then: s.Title(&b.Change[i]) + untilWords(&b.Change[i])})
+				out = append(out, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: s.Title(&r.Correction) + untilWords(&r.Correction),
+					Then: s.Title(&b.Change[i]) + untilWords(&b.Change[i]), Correction: &b.Change[i]})
 			}
 		case *recovery.Event:
 			out = append(out, holdChanges(s, op, c.lockingEvalGate, b)...)

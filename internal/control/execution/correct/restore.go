@@ -217,6 +217,16 @@ func restoreLines(s *state.State, ids []string, cs []correction.Correction) []ap
 	return out
 }
 
+// addRevertedValues gives each line its correction after the revert, as far as an operator may see it.
+func addRevertedValues(s *state.State, op *state.Operator, lines []api.RestoreLine, reverted []correction.Correction) {
+	for i, cor := range reverted {
+		if s.HiddenFrom(op, cor.ID) {
+			cor = state.Conceal(cor)
+		}
+		lines[i].Correction = &cor
+	}
+}
+
 // leftAlone lists other differences that a restore does not change: those of lists and
 // keys.
 func leftAlone(s *state.State, then *past.State) []string {
@@ -273,6 +283,8 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		b.Reason = ask.Reason
 		v = api.Restored{ToRevision: b.Revision, ToEntry: b.Entry, Lift: restoreLines(s, b.Lift, nil), Reinstate: restoreLines(s, nil, b.Reinstate), Change: restoreLines(s, nil, b.Change),
 			Incidents: seenOf(s, cl.Op, &b), EndedSince: append([]string{}, ended...), Left: leftAlone(s, then), Digest: b.Digest}
+		addRevertedValues(s, cl.Op, v.Reinstate, b.Reinstate)
+		addRevertedValues(s, cl.Op, v.Change, b.Change)
 		nameOtherIncidents(s, ask.Before, &v)
 		return b
 	}

@@ -69,7 +69,8 @@ func stageChanges(s *state.State, d core.Draft, e *recovery.Event, at time.Time)
 		}
 		served := stage.OpenFor(e.Stages.Steps[:i+1])
 		if i >= e.To {
-			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: served + "; " + x.Terms()})
+			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: fmt.Sprint("stage ", i+1), Now: now, Then: served + "; " + x.Terms(),
+				Stage: &api.RestorationStage{Stage: x, Whom: x.Whom(), State: "closed"}})
 		}
 		now = served
 	}

@@ -1,4 +1,6 @@
-package console
+// Package values lists the settings of corrections and evals, so that approvers see the same ones in the console and
+// in the CLI. A value that is too long to show is marked as partial.
+package values
 
 import (
 	"cmp"
@@ -8,40 +10,43 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/effect"
+	"andon/internal/lib/words"
 )
 
 // maxRowBytes is about how much of a page one row of values may take. A filter can have megabytes of patterns.
 const maxRowBytes = 3000
 
-// valueRow is one setting of a correction.
-type valueRow struct {
+// Row is one setting.
+type Row struct {
 	Label   string
 	Values  []string
 	Literal bool // every character counts, as in a pattern
 	Partial bool // there is more than the page can show
 }
 
-type valueRows []valueRow
+// Rows are settings in the order in which they are shown.
+type Rows []Row
 
-func (rows *valueRows) addText(label, text string) {
+func (rows *Rows) addText(label, text string) {
 	if text != "" {
 		shown := strings.ToValidUTF8(text[:min(len(text), maxRowBytes)], "")
-		*rows = append(*rows, valueRow{Label: label, Values: []string{shown}, Partial: len(text) > maxRowBytes})
+		*rows = append(*rows, Row{Label: label, Values: []string{shown}, Partial: len(text) > maxRowBytes})
 	}
 }
 
-func (rows *valueRows) addLiterals(label string, values []string) {
+func (rows *Rows) addLiterals(label string, values []string) {
 	const markupBytes = 15
 	n := 0
 	for size := 0; n < len(values) && size < maxRowBytes; n++ {
 		size += len(values[n]) + markupBytes
 	}
 	if n > 0 {
-		*rows = append(*rows, valueRow{Label: label, Values: values[:n], Literal: true, Partial: n < len(values)})
+		*rows = append(*rows, Row{Label: label, Values: values[:n], Literal: true, Partial: n < len(values)})
 	}
 }
 
-func (rows *valueRows) addThreshold(score float64) {
+func (rows *Rows) addThreshold(score float64) {
 	if score > 0 {
 		rows.addText("Threshold", strconv.FormatFloat(score, 'f', -1, 64))
 	}
@@ -52,59 +57,53 @@ var correctionActionNames = map[string]string{
 	"allow-only": "Allow only", "limit": "Rate limit", "clamp": "Cap", "pin": "Roll back", "prohibit": "Prohibit a use",
 }
 
-// listCorrectionValues returns the parameters, scope and notes of a correction, for those who decide about it.
-func listCorrectionValues(c correction.Correction) (rows valueRows) {
-	rows.addText("Action", cmp.Or(correctionActionNames[c.Command()], capital(c.Command())))
+// ListCorrection returns the parameters, scope and notes of a correction, for those who decide about it.
+func ListCorrection(c correction.Correction) (rows Rows) {
+	rows.addText("Action", cmp.Or(correctionActionNames[c.Command()], words.Capital(c.Command())))
 	rows.addParams(&c.Params)
 	if c.Action() == correction.ActionAllowOnly {
 		rows.addText("Allowed", c.Scope.Allowed())
 	} else {
 		rows.addText("Scope", c.Scope.String())
 	}
-	if c.Except != nil {
-		rows.addText("Exceptions", c.Except.Spared())
-	}
-	whole := correction.Correction{Kind: c.Kind, Params: c.Params, Scope: c.Scope, Except: c.Except}
-	if c.Reaches() != whole.Reaches() { // It applies to a share of the callers, or some have access again.
-		rows.addText("Current scope", c.Reaches())
-	}
-	if c.Mode == correction.Shadow {
-		rows.addText("Mode", "Shadow mode, which only counts requests")
-	}
-	rows.addText("Fallback", c.Fallback)
+	limits := effect.DescribeLimits(&c)
+	rows.addText("Exceptions", limits.Exceptions)
+	rows.addText("Current scope", limits.CurrentScope)
+	rows.addText("Mode", limits.Mode)
+	rows.addText("Fallback", limits.Fallback)
 	for f, text := range c.Texts() {
 		if f.Class == correction.NoteField && f.Format != correction.IncidentText {
-			rows.addText(capital(f.Label), *text)
+			rows.addText(words.Capital(f.Label), *text)
 		}
 	}
 	return rows
 }
 
-func (rows *valueRows) addParams(p *correction.Params) {
+func (rows *Rows) addParams(p *correction.Params) {
 	rows.addText("Linked by", strings.Join(p.Linked, ", "))
 	if p.Limit != nil {
-		limit := number(*p.Limit) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+		limit := words.Number(*p.Limit) + " " + strings.ReplaceAll(p.Metric, "_", " ")
 		if p.Window > 0 {
 			limit += " per " + p.Window.String()
 		}
 		rows.addText("Limit", limit)
 		per := map[string]string{"org": "Organization", "key": "API key", "ip": "IP address", "global": "All callers together"}
-		rows.addText("Counted per", cmp.Or(per[cmp.Or(p.Per, "global")], capital(p.Per)))
-		rows.addText("Over the limit", capital(cmp.Or(p.OnExceed, "reject")))
+		rows.addText("Counted per", cmp.Or(per[cmp.Or(p.Per, "global")], words.Capital(p.Per)))
+		rows.addText("Over the limit", words.Capital(cmp.Or(p.OnExceed, "reject")))
 	}
 	rows.addLiterals("Disabled", p.Disable)
 	for _, name := range slices.Sorted(maps.Keys(p.Clamp)) {
-		rows.addText(capital(strings.ReplaceAll(name, "_", " ")), "At most "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
+		rows.addText(words.Capital(strings.ReplaceAll(name, "_", " ")), "At most "+strconv.FormatFloat(p.Clamp[name], 'f', -1, 64))
 	}
 	if p.Filter != nil {
 		rows.addFilter(p.Filter)
 	}
 	rows.addText("Version", p.Pin)
 	rows.addText("Use case", p.UseCase)
-	rows.addText("Basis", capital(p.Basis))
+	rows.addText("Basis", words.Capital(p.Basis))
 	rows.addText("Detector", p.Detector)
 	rows.addThreshold(p.Threshold)
-	rows.addText("On a match", capital(p.Action))
+	rows.addText("On a match", words.Capital(p.Action))
 	if !p.AcknowledgeBy.IsZero() {
 		rows.addText("Acknowledge by", p.AcknowledgeBy.UTC().Format("2 Jan 2006 15:04 UTC"))
 	}
@@ -114,7 +113,7 @@ func (rows *valueRows) addParams(p *correction.Params) {
 	}
 }
 
-func (rows *valueRows) addFilter(f *correction.Filter) {
+func (rows *Rows) addFilter(f *correction.Filter) {
 	rows.addText("Checks", map[string]string{"input": "Requests", "output": "Responses", "both": "Requests and responses"}[f.Direction])
 	rows.addLiterals("Patterns", f.Patterns)
 	rows.addLiterals("Regular expressions", f.Regexps)
@@ -127,6 +126,6 @@ func (rows *valueRows) addFilter(f *correction.Filter) {
 		rows.addText("Detector", f.Detector)
 	}
 	rows.addThreshold(f.Threshold)
-	rows.addText("If detection fails", capital(f.OnError))
-	rows.addText("On a match", capital(f.Action))
+	rows.addText("If detection fails", words.Capital(f.OnError))
+	rows.addText("On a match", words.Capital(f.Action))
 }

@@ -1,0 +1,97 @@
+package term
+
+import (
+	"cmp"
+	"context"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/domain/execution/values"
+	"andon/internal/lib/slicesx"
+)
+
+// printValues prints settings, one in each line. inFull is the command that shows those that are too long.
+func (c *Command) printValues(rows values.Rows, inFull string) {
+	for _, row := range rows {
+		if row.Literal {
+			row.Values = slicesx.Map(row.Values, strconv.Quote)
+		}
+		c.Printf("      %s: %s\n", row.Label, strings.Join(row.Values, ", "))
+		if row.Partial {
+			c.Printf("        This is only the beginning. To see everything: %s\n", inFull)
+		}
+	}
+}
+
+// PrintCorrectionValues prints the settings of a correction. inFull says how to see those that are too long.
+func (c *Command) PrintCorrectionValues(cor *correction.Correction, inFull string) {
+	c.printValues(values.ListCorrection(*cor), inFull)
+	if cor.StartsAt.After(c.Now()) {
+		c.Printf("      Starts: %s\n", Until(cor.StartsAt, c.Now()))
+	}
+	if !cor.ExpiresAt.IsZero() {
+		c.Printf("      Expires: %s\n", Until(cor.ExpiresAt, c.Now()))
+	}
+}
+
+// PrintCurrentValues reads a correction and prints its settings, or why they cannot be read.
+func (c *Command) PrintCurrentValues(ctx context.Context, id string) {
+	var v api.Correction
+	cl, err := c.Client()
+	if err == nil {
+		err = cl.Do(ctx, http.MethodGet, "/corrections/"+url.PathEscape(id), nil, nil, &v)
+	}
+	if err != nil {
+		c.Printf("  warning: The values of %s cannot be shown: %s\n", id, err)
+		return
+	}
+	c.Printf("  Current values of %s:\n", id)
+	c.PrintCorrectionValues(&v.Correction, "andon corrections show "+id+" -o json")
+}
+
+// PrintActInFull is PrintAct for an approver. It shortens no change, and adds the values of the corrections and the eval.
+func (c *Command) PrintActInFull(ctx context.Context, a *Act) {
+	c.printActHeading(a)
+	ids := values.SelectCorrectionIDs(append([]string{a.Subject}, a.Subjects...))
+	for _, change := range a.Changes {
+		c.printChange(change, describeChange(change))
+		if s := change.Stage; s != nil && s.Share != nil && *s.Share < 1 {
+			c.Printf("      Selected by: %s\n", cmp.Or(s.By, "user"))
+		}
+		if change.Correction != nil {
+			c.PrintCorrectionValues(change.Correction, "andon approvals show "+a.ID+" -o json")
+			ids = slices.DeleteFunc(ids, func(id string) bool { return id == change.Subject })
+		}
+	}
+	if a.State == "open" {
+		for _, id := range ids {
+			c.PrintCurrentValues(ctx, id)
+		}
+	}
+	if a.Do == "evaluate" {
+		if err := c.printEvalValues(ctx, a.Subject); err != nil {
+			c.Printf("  warning: The prompts of eval %s cannot be shown: %s\n", a.Subject, err)
+		}
+	}
+	c.printActStatus(a)
+}
+
+func (c *Command) printEvalValues(ctx context.Context, id string) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	var eval api.EvaluationView
+	if err := cl.Do(ctx, http.MethodGet, "/evaluations/"+url.PathEscape(id), nil, nil, &eval); err != nil {
+		return err
+	}
+	c.Printf("  Eval %s tests %s (%s):\n", eval.Name, eval.Model, cmp.Or(eval.FixVersion, "the version that is served"))
+	rows, err := values.ReadEval(ctx, cl.Send, &eval.EvaluationCase)
+	c.printValues(rows, "andon incidents fetch "+eval.Incident+" "+eval.Attachment)
+	return err
+}
