@@ -34,7 +34,7 @@ func TestRestoreForm_StartsOnlyWhatWasPreviewed(t *testing.T) {
 	v.presses("Save and request run", "prompt", "Say \"hi\": #1 \\ 😀\r\nsim: only=sim-large-0 text=SECRET")
 	in.evaluated("leak", 1, evaluation.Passed, "20 of 20")
 
-	v.opens("/incidents/i-1/restoration").reads("Lift 1 correction", "No traffic expected")
+	v.opens("/incidents/i-1/restoration").reads("Lift 1 correction", "No traffic expected").misses("does not lift c-2")
 	v.presses("Add stage").keeps("share-3", "75").presses("Remove stage 3").keeps("share-3", "100")
 	v.presses("Use one organization per stage").keeps("orgs-1", "globex").reads("from 1 API key").misses("No traffic expected")
 	v.presses("Start restoration", "soak-1", "soon").reads("Stage 1 is invalid").keeps("soak-1", "soon").presses("Preview", "soak-1", "1h")

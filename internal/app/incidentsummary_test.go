@@ -48,6 +48,6 @@ func TestIncidentDetails_RejectedFormsKeepTheirValues(t *testing.T) {
 		t.Error("a new incident opens on ", v.at.Path)
 	}
 	v.presses("Save status", "to", "resolved", "reason", "too early").reads("not contained yet").keeps("reason", "too early")
-	v.presses("Add cause", "text", "a new version")
+	v.follows("Investigation").presses("Add cause", "text", "a new version")
 	v.presses("Save cause", "confidence", "high", "reason", "the logs").reads("from 0 to 100").keeps("confidence", "high").keeps("reason", "the logs")
 }

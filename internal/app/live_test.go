@@ -114,7 +114,9 @@ func TestTwoWriteInTheBrowser(t *testing.T) {
 	other("/incidents/i-1/notes", `{"text":"the provider is called"}`)
 	b.reads("the provider is called")
 	other("/decisions", `{"question":"Do we stop it?","incident":"i-1","within":"1h","options":[{"title":"stop it","apply":[{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"r"}]}]}`)
-	b.reads("Do we stop it?") // above what is written
+	b.reads("Do we stop it?")
+	other("/runs", `{"incident":"i-1","reason":"r","inline":{"name":"doses","exit":["the cause is known"],"steps":[{"name":"ask","task":{"do":"Ask the provider."}}]}}`)
+	b.reads("Playbook “doses”") // above what is written
 	b.do(chromedp.KeyEvent(" note"), chromedp.KeyEvent(kb.Enter))
 	b.reads("half a note")
 
@@ -179,10 +181,10 @@ func TestFormsKeepTheirDrafts(t *testing.T) {
 	b.reads("the provider is called")
 	kept("a new entry")
 
-	b.clicks("Add a possible cause")
-	b.types("[action$=hypotheses] [name=text]", "a new prompt")
-	b.clicks("Add cause")
-	b.reads("Possible causes 1")
+	b.clicks("Add a task")
+	b.types("[action$=tasks] [name=text]", "check the new prompt")
+	b.clicks("Add task")
+	b.reads("Tasks 2")
 	kept("another form was saved")
 }
 

@@ -26,7 +26,6 @@ type decisionData struct {
 	Choices []optionData
 	Pick    *optionData // that the reader is about to choose
 	Ask     *whomToAsk  // nil unless the reader lacks the role to choose Pick
-	Alone   bool        // on a page of its own
 	Form    incidentForm
 }
 
@@ -54,31 +53,6 @@ func viewDecision(r api.DecisionRecord, pick int) *decisionData {
 	return d
 }
 
-// decisionsOf returns the decisions of an incident: the open ones in full, and the others.
-// The choices of playbooks are shown with their runs.
-func decisionsOf(v *visit, id string) (open []*decisionData, decided []api.DecisionLine, err error) {
-	list, err := get[api.DecisionList](v, "/decisions?incident="+url.QueryEscape(id))
-	if err != nil {
-		return nil, nil, err
-	}
-	var ids []string
-	for _, line := range list.Decisions {
-		if line.State == incident.DecisionOpen {
-			ids = append(ids, line.ID)
-		} else {
-			decided = append(decided, line)
-		}
-	}
-	for _, id := range ids {
-		r, err := get[api.DecisionRecord](v, "/decisions/"+url.PathEscape(id))
-		if err != nil {
-			return nil, nil, err
-		}
-		open = append(open, viewDecision(r, 0))
-	}
-	return open, decided, nil
-}
-
 func (v *visit) decision() error {
 	pick, _ := strconv.Atoi(v.r.URL.Query().Get("option")) // 0: none
 	return showDecision(v, pick, incidentForm{})
@@ -93,7 +67,7 @@ func showDecision(v *visit, pick int, form incidentForm) error {
 		return v.goTo("/runs/" + r.Run)
 	}
 	d := viewDecision(r, pick)
-	d.Alone, d.Form = true, form
+	d.Form = form
 	if d.Pick != nil {
 		me, err := get[*api.Operator](v, "/whoami")
 		if err != nil {

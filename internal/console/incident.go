@@ -41,8 +41,7 @@ type incidentData struct {
 	MissingTraffic []api.MissingRecord
 	Steps          incidentSteps
 	Timeline       incidentTimeline
-	OpenDecisions  []*decisionData
-	Decided        []api.DecisionLine
+	Decisions      []api.DecisionLine // without the choices of playbooks, which are shown with their runs
 	Suggested      []offer
 
 	loaded      []api.Correction // at most maxIncidentCorrections, oldest first
@@ -110,7 +109,8 @@ func (d *incidentData) readRecords(v *visit) (err error) {
 		return err
 	}
 	d.evals = evals.Evaluations
-	if d.OpenDecisions, d.Decided, err = decisionsOf(v, d.ID); err != nil || d.Status.Contained() {
+	decisions, err := get[api.DecisionList](v, "/decisions?incident="+url.QueryEscape(d.ID))
+	if d.Decisions = decisions.Decisions; err != nil || d.Status.Contained() {
 		return err
 	}
 	d.Suggested, _, err = v.offers(&d.Incident, d.Runs)

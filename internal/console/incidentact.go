@@ -3,7 +3,6 @@ package console
 import (
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
@@ -61,18 +60,6 @@ var incidentActs = map[string]incidentAct{
 				return nil, problem("invalid_field", "The due time is not valid: "+err.Error())
 			}
 			x.Due = now.Add(time.Duration(d)).UTC()
-		}
-		return x, nil
-	}},
-	"hypotheses": {next: "/details#causes", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
-		x := incident.HypothesisChange{ID: f.Get("item"), Text: f.Get("text"), Status: f.Get("status"), Reason: f.Get("reason")}
-		if p := strings.TrimSpace(strings.TrimSuffix(f.Get("confidence"), "%")); p != "" {
-			n, err := strconv.ParseFloat(p, 64)
-			if err != nil {
-				return nil, problem("invalid_field", "The likelihood must be a number from 0 to 100.")
-			}
-			n /= 100
-			x.Confidence = &n
 		}
 		return x, nil
 	}},

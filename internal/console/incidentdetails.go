@@ -30,7 +30,6 @@ type incidentDetails struct {
 // detailRows is one page of each of an incident's lists.
 type detailRows struct {
 	Tasks       []incident.Task
-	Hypotheses  []incident.Hypothesis
 	Corrections []api.IncidentCorrection
 	Snapshots   []api.EvidenceView
 	Attachments []api.Attachment
@@ -72,9 +71,8 @@ func showIncidentDetails(v *visit, form incidentForm) error {
 		r.page = int(n)
 	}
 	slices.Reverse(d.Tasks) // a row that was just added is on the first page
-	slices.Reverse(d.Hypotheses)
 	slices.Reverse(d.Attachments)
-	r.Tasks, r.Hypotheses, r.Corrections = cutDetailRows(r, d.Tasks), cutDetailRows(r, d.Hypotheses), cutDetailRows(r, d.Corrections)
+	r.Tasks, r.Corrections = cutDetailRows(r, d.Tasks), cutDetailRows(r, d.Corrections)
 	r.Snapshots, r.Attachments, r.Playbooks = cutDetailRows(r, d.Snapshots), cutDetailRows(r, d.Attachments), cutDetailRows(r, d.Playbooks)
 	return v.showIncidentTab("incident-details", "details", &d.Incident, d)
 }

@@ -121,7 +121,7 @@ func (d *incidentData) listMilestones() (steps incidentSteps) {
 	return steps
 }
 
-// readPendingSteps returns a step for each approval request, unconfirmed correction, draft notice and open task.
+// readPendingSteps returns a step for each approval request, open decision, unconfirmed correction, draft notice and open task.
 func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err error) {
 	list, err := get[api.ApprovalList](v, "/approvals?state=open")
 	if err != nil {
@@ -131,6 +131,13 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 		if slices.Contains(a.Incidents, d.ID) && len(steps) < maxStepsOfKind {
 			s := newApprovalStep(a.ID)
 			s.Says, s.Due = short(a.Says), a.Until
+			steps = append(steps, s)
+		}
+	}
+	for _, line := range d.Decisions {
+		if line.State == incident.DecisionOpen {
+			s := newDecisionStep(line.ID)
+			s.Says, s.Due = sentence(short(line.Question))+" Default: "+short(line.Default), line.Deadline
 			steps = append(steps, s)
 		}
 	}
@@ -150,7 +157,7 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 	}
 	for _, n := range drafts[:min(len(drafts), maxStepsOfKind)] {
 		s := newViewStep("Send", "notice "+n.ID, "/notices/"+n.ID)
-		s.Says = "A draft is ready for " + plural(n.Recipients, "contact") + " (" + n.Audience + ")"
+		s.Says = "A draft is ready for " + plural(n.Recipients, "contact") + " (" + noticeChoices{}.AudienceLabel(n.Audience) + ")"
 		steps = append(steps, s)
 	}
 	limit := len(steps) + maxStepsOfKind

@@ -37,3 +37,20 @@ func TestIncidentSummary_SwitchAddsAuditEntries(t *testing.T) {
 	}
 	says(t, a.page(t, "/incidents/i-7?log=full"), "Stage 1 failed", "Sealed e-1")
 }
+
+func TestIncidentSummary_KeyEventsAreSimplified(t *testing.T) {
+	a, stamp, sum := newIncidentAnswers(), night.Format(time.RFC3339), strings.Repeat("a", 64)
+	a["/incidents/i-7/timeline"] = api.TimelinePage{Entries: []api.TimelineEntry{
+		{Seq: 1, Type: "decision.opened", Actor: "lead-1", Text: "opened decision d-1, due by " + stamp},
+		{Seq: 2, Type: "incident.attached", Text: "attached a.txt (text/plain, 3 bytes, sha256 " + sum + "): logs"},
+		{Seq: 3, Type: "incident.note", Text: "Deployed at " + stamp},
+		{Seq: 4, Type: "run.started", Actor: "lead-2", Text: "run r-1 started"}}}
+	in := a["/incidents/i-7"].(api.Incident)
+	in.Attachments = []api.Attachment{{Attachment: incident.Attachment{Name: "a.txt", Entry: 2}}}
+	a["/incidents/i-7"], a["/operators"] = in, "{}"
+	if strings.Contains(a.page(t, "/incidents/i-7"), sum) {
+		t.Error("a key event shows a checksum")
+	}
+	says(t, a.page(t, "/incidents/i-7"), "lead-1 opened decision d-1, due by 03:14", "Attached a.txt", "Deployed at "+stamp, "By lead-2")
+	says(t, a.page(t, "/incidents/i-7?log=full"), "due by "+stamp, sum)
+}

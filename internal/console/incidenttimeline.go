@@ -5,9 +5,11 @@ import (
 	"fmt"
 	"html/template"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"andon/api"
 )
@@ -71,7 +73,7 @@ func (e *timelineEvent) ByOperator() bool { return e.Actor != "" && e.Actor != "
 
 // ActorFirst reports whether the text continues the operator's name. Other texts are sentences of their own.
 func (e *timelineEvent) ActorFirst() bool {
-	return e.ByOperator() && (e.Path != "" || strings.HasPrefix(e.Type, "incident."))
+	return e.ByOperator() && (e.Path != "" || e.Type == "decision.opened" || strings.HasPrefix(e.Type, "incident."))
 }
 
 // incidentTimeline is a page of an incident's timeline.
@@ -103,6 +105,9 @@ func (d *incidentData) readTimeline(v *visit) error {
 		if e.AuditOnly && !t.Full {
 			continue
 		}
+		if !t.Full && e.Type != "incident.note" {
+			e.Text = shortenTimestamps(e.Text, v.Now())
+		}
 		if size += len(template.HTMLEscapeString(e.Text)); len(t.Events) == timelineShown || size > timelineBytes && len(t.Events) > 0 {
 			t.Before = new(entry.Seq + 1)
 			break
@@ -117,6 +122,19 @@ func (d *incidentData) readTimeline(v *visit) error {
 	}
 	slices.SortStableFunc(t.Events, func(a, b *timelineEvent) int { return b.When().Compare(a.When()) })
 	return nil
+}
+
+var timestampPattern = regexp.MustCompile(`\b\d{4}-\d\d-\d\dT[\d:.]+Z`)
+
+// shortenTimestamps writes the RFC 3339 timestamps in a text as times of day.
+func shortenTimestamps(text string, now time.Time) string {
+	return timestampPattern.ReplaceAllStringFunc(text, func(stamp string) string {
+		at, err := time.Parse(time.RFC3339, stamp)
+		if err != nil || at.Sub(now).Abs() > 180*24*time.Hour { // clock omits the year
+			return stamp
+		}
+		return clock(at, now)
+	})
 }
 
 // describeEvent styles an entry. Among key events, a correction is named by its title; the full audit
@@ -136,6 +154,11 @@ func (d *incidentData) describeEvent(entry api.TimelineEntry) *timelineEvent {
 		e.Text = "recorded " + e.Text
 	case "incident.role":
 		e.Text = "recorded that " + e.Text
+	}
+	for _, file := range d.Attachments {
+		if file.Entry == entry.Seq && !d.Timeline.Full {
+			e.Text, e.Link, e.Path = "attached", cmp.Or(file.Name, file.ID), "/incidents/"+d.ID+"/details#files"
+		}
 	}
 	verb := map[string]string{"correction.created": "applied", "correction.ratified": "confirmed", "correction.lifted": "lifted"}[entry.Type]
 	if verb == "" || d.Timeline.Full {

@@ -48,6 +48,10 @@ func newViewStep(verb, object, path string) nextStep {
 	return nextStep{Title: verb + " " + object, Button: viewButton, Object: object, Path: path}
 }
 
+func newDecisionStep(id string) nextStep {
+	return newViewStep("Make", "decision "+id, "/decisions/"+url.PathEscape(id))
+}
+
 func newApprovalStep(id string) nextStep {
 	return newViewStep("Review", "approval request "+id, "/approvals/"+url.PathEscape(id))
 }
@@ -112,7 +116,7 @@ func translateAction(i *api.IncidentRow, a *api.Action) nextStep {
 	case words.ShowRun:
 		return newViewStep("Continue", "playbook run "+a.ID, "/runs/"+id)
 	case words.ShowDecision:
-		return newViewStep("Make", "decision "+a.ID, "/decisions/"+id)
+		return newDecisionStep(a.ID)
 	case words.Approve:
 		return newApprovalStep(a.ID)
 	case words.CreateEval, words.RunEval:

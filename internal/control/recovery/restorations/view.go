@@ -303,9 +303,23 @@ func again(s *state.State, r *recovery.Record, now time.Time) string {
 	return words.Command(slices.Concat([]string{"restore"}, left, []string{"--preview"})...)
 }
 
+// omitUserBlocks removes the blocks of named users from ids, because they usually outlast a restoration on purpose.
+// It keeps them if the restoration itself is about particular users or API keys.
+func omitUserBlocks(s *state.State, r *recovery.Record, ids []string) []string {
+	narrow := func(x correction.Scope) bool { return len(x.Users)+len(x.Keys)+len(x.Lists) > 0 }
+	if slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return narrow(x.Scope()) }) ||
+		!slices.ContainsFunc(r.Corrections, func(id string) bool { return !narrow(s.Corrections[id].Scope) }) {
+		return ids
+	}
+	return slices.DeleteFunc(ids, func(id string) bool {
+		k := s.Corrections[id]
+		return k.Kind == correction.Access && k.Params.Mode == "block" && len(k.Scope.Users) > 0
+	})
+}
+
 // warnings names what will not work as the stages say. The caller holds the core's lock.
 func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
-	if ids := c.otherRefusals(s, r); len(ids) > 0 {
+	if ids := omitUserBlocks(s, r, c.otherRefusals(s, r)); len(ids) > 0 {
 		for i, id := range ids {
 			ids[i] += " (" + s.Describe(&s.Corrections[id].Correction) + ")"
 		}

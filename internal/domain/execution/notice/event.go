@@ -162,6 +162,8 @@ func (e *Written) Whom() string {
 		return "the status page and " + whom
 	case e.Audience == Named:
 		return whom
+	case e.Audience == Dependants:
+		return whom + " (dependent systems)"
 	default:
 		return whom + " (" + e.Audience + ")"
 	}

@@ -173,6 +173,9 @@ func (d *drafts) follow(h *Heard, planned *Party) bool {
 		return false
 	case h.situation == "" && p.Audience == notice.Customers && !changedSince(d.Restrictions, h): // an operator has told them
 		return false
+	case p.Audience == notice.Customers && h.Notice.Kind == notice.First && !changedSince(d.Restrictions, h) &&
+		d.digest(d.Offered(d.hits(&p, nil), p)) == h.situation:
+		return false // The first notice is still current. Restrictions that affected none of their requests wait for the next update.
 	default:
 		before := h.listing(d.Restrictions)
 		if before != nil && before.Situation == "" && d.omits(before, hits) { // an operator wrote to several orgs at once

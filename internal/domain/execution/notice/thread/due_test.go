@@ -262,3 +262,15 @@ func TestALastMessageGivesEachRestrictionItsOwnTimes(t *testing.T) {
 		}
 	}
 }
+
+func TestDue_FirstNoticeNeedsNoUpdate(t *testing.T) {
+	s := newStory(t)
+	s.Staff = nil
+	s.stop("small", "acme")
+	unused := s.stop("small")
+	unused.Seen = func(string) bool { return false }
+	s.due("first customers [c-1] needs 1 acme-desk")
+	s.due()
+	unused.Seen = func(org string) bool { return org == "acme" }
+	s.due("update customers [c-1 c-2] needs 1 acme-desk")
+}
