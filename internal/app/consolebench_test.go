@@ -63,7 +63,7 @@ func BenchmarkConsoleOnASlowLine(b *testing.B) {
 		w.open("/stop?case=t-1")
 		w.operates("#suggested button", "Block")
 		w.operates("#apply", "Block organization acme")
-		w.reads("Active on 1 of 1 gateway")
+		w.reads("Active on 1 of 1 gateways")
 		b.ReportMetric(inMS(time.Since(began)), "ms-alert-to-effect")
 	}
 }

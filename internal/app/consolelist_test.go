@@ -26,7 +26,7 @@ func TestBlockingRelatedCallersInTheBrowser(t *testing.T) {
 		t.Fatal("the page does not have the reach: ", page)
 	}
 	b.operates("#apply", "Block")
-	b.reads("is active on 1 of 1 gateway")
+	b.reads("is active on 1 of 1 gateways")
 	in.expect("after the block", 403, trudy, "sim-small")
 
 	b.open("/gateways")

@@ -33,7 +33,7 @@ func TestAPlaybookInTheBrowser(t *testing.T) {
 	b.reads("Text that identifies the harmful responses")
 	b.types("#var-pattern", "milligrams")
 	b.clicks("Preview impact")
-	b.reads("Counted on 1 of 1 gateway")
+	b.reads("Counted on 1 of 1 gateways")
 	b.clicks("Contain now, decide within 2h")
 
 	b.reads("Decide how to continue")

@@ -101,6 +101,6 @@ func TestApprovalPages_EvalShowsBypassedCorrections(t *testing.T) {
 		t.Fatal(err)
 	}
 	prompt := file.Requests[0].Prompt
-	in.visitor(in.a.control.LocalLink("lead-1", false)).opens("/approvals/a-1").reads("Eval moon", "Action Stop", "Level L3", "wrong facts", "Prompt 1 "+strings.Join(strings.Fields(prompt), " "), "Fails on")
-	in.says(in.printed("approvals", "show", "a-1"), "Prompt 1: "+quoted(prompt), "Fails on", "Level: L3")
+	in.visitor(in.a.control.LocalLink("lead-1", false)).opens("/approvals/a-1").reads("Eval moon", "Action Stop", "Level Hard stop (L3)", "wrong facts", "Prompt 1 "+strings.Join(strings.Fields(prompt), " "), "Fails on")
+	in.says(in.printed("approvals", "show", "a-1"), "Prompt 1: "+quoted(prompt), "Fails on", "Level: Hard stop (L3)")
 }

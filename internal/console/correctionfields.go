@@ -5,6 +5,8 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/domain/execution/values"
+	"andon/internal/lib/slicesx"
 )
 
 // choice is an option of a field, with its label.
@@ -86,9 +88,7 @@ var correctionActions = []correctionAction{
 		{Name: "acknowledge", Label: "Callers may acknowledge within", Placeholder: "No acknowledgement"},
 	}},
 	{Name: "stop", Label: "Stop", Summary: "Take a model offline", Icon: "stop", Fields: []correctionField{
-		{Name: "level", Label: "Level", Wide: true, Options: []choice{
-			{"L3", "Hard stop (L3): end running requests now"}, {"L2", "Drain (L2): let running requests finish"}, {"L1", "No new sessions (L1)"},
-			{"L0", "Freeze (L0): no fine-tuning or deployments"}, {"L4", "Everywhere (L4): no exceptions"}}},
+		{Name: "level", Label: "Level", Wide: true, Options: listLevelChoices("L3", "L2", "L1", "L0", "L4")},
 		{Name: "stop_fallback", Label: "Fallback model", Options: []choice{{"", "The model’s own, if any"}, {"none", "None (refuse)"}}},
 	}},
 }
@@ -187,4 +187,8 @@ func listFeatureChoices() (all []choice) {
 		}
 	}
 	return all
+}
+
+func listLevelChoices(levels ...string) []choice {
+	return slicesx.Map(levels, func(level string) choice { return choice{level, values.DescribeLevel(level)} })
 }

@@ -107,7 +107,7 @@ func (rows *Rows) addParams(p *correction.Params) {
 	if !p.AcknowledgeBy.IsZero() {
 		rows.addText("Acknowledge by", p.AcknowledgeBy.UTC().Format("2 Jan 2006 15:04 UTC"))
 	}
-	rows.addText("Level", p.Level)
+	rows.addText("Level", DescribeLevel(p.Level))
 	if p.Drain > 0 {
 		rows.addText("Drain time", p.Drain.String())
 	}
@@ -129,3 +129,14 @@ func (rows *Rows) addFilter(f *correction.Filter) {
 	rows.addText("If detection fails", words.Capital(f.OnError))
 	rows.addText("On a match", words.Capital(f.Action))
 }
+
+var levelDescriptions = map[string]string{
+	"L0": "Freeze (L0): no fine-tuning or deployments",
+	"L1": "No new sessions (L1)",
+	"L2": "Drain (L2): let running requests finish",
+	"L3": "Hard stop (L3): end running requests now",
+	"L4": "Everywhere (L4): no exceptions",
+}
+
+// DescribeLevel says what a stop of this level does.
+func DescribeLevel(level string) string { return cmp.Or(levelDescriptions[level], level) }
