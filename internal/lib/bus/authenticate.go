@@ -6,6 +6,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 
 	"github.com/nats-io/nats-server/v2/server"
 )
@@ -15,7 +16,8 @@ import (
 // token, if there is one. A client whose certificate was refused cannot use the token instead.
 type authenticator struct {
 	Options
-	inner string
+	inner   string
+	standby atomic.Bool // see Server.SetStandby
 
 	// mu is held from the check of a certificate until the connection is registered under its
 	// name, so that Disconnect does not miss a connection that is just being accepted.
@@ -27,7 +29,9 @@ func newAuthenticator(o Options) *authenticator {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	return &authenticator{Options: o, inner: rand.Text() + rand.Text()}
+	d := &authenticator{Options: o, inner: rand.Text() + rand.Text()}
+	d.standby.Store(o.Standby)
+	return d
 }
 
 // ownPrefix is the prefix of user names that come from a certificate.
@@ -39,6 +43,9 @@ func (d *authenticator) Check(c server.ClientAuthentication) bool {
 	if same(token, d.inner) {
 		c.RegisterUser(&server.User{Username: "inner"})
 		return true
+	}
+	if d.standby.Load() {
+		return false
 	}
 	if s := c.GetTLSConnectionState(); s != nil && len(s.PeerCertificates) > 0 {
 		return d.own(c)

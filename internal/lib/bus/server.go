@@ -19,9 +19,10 @@ import (
 
 // Options configure an embedded server. With the zero value it only serves this process.
 type Options struct {
-	Listen string // host:port for gateways on other machines; "" opens no port; port 0 picks a free one
-	Later  bool   // the port is only opened by Server.Listen, so that this process can use the bus before
-	Token  string // shared secret for clients; "": tokens are not accepted
+	Listen  string // host:port for gateways on other machines; "" opens no port; port 0 picks a free one
+	Later   bool   // the port is only opened by Server.Listen, so that this process can use the bus before
+	Standby bool   // the server starts as after Server.SetStandby(true)
+	Token   string // shared secret for clients; "": tokens are not accepted
 
 	TLS      *tls.Config  // of the listener; nil: none
 	Optional bool         // connections without TLS are also accepted
