@@ -352,7 +352,7 @@ func TestWhatIsSetBackIsAskedForAsItIs(t *testing.T) {
 	w.create(strings.Replace(stopLarge, "L3", "L1", 1))
 	w.c.RLock()
 	defer w.c.RUnlock()
-	r := w.c.State.Corrections["c-1"]
+	r := w.c.State.Correction("c-1")
 	was := r.Correction
 	r.Params.Level = "L4" // raised in the meantime
 	a := w.c.State

@@ -130,7 +130,7 @@ func (c *Control) recall() {
 		}
 	}
 	c.fleet.Arrange()
-	for _, r := range c.State.List {
+	for r := range c.State.CorrectionsFrom(0) {
 		if r.Measured == nil && r.Revision > 0 {
 			c.fleet.Track(r, true)
 		}

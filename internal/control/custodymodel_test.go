@@ -182,7 +182,7 @@ func TestCustodyModel(t *testing.T) {
 				}
 			}
 			k = c.State.Cases["case-1"]
-			r := c.State.Corrections["c-1"]
+			r := c.State.Correction("c-1")
 			level := map[string]string{custody.CaseOpen: "L4", custody.CaseSealed: "L5", custody.CaseDestroyed: "L6"}[k.State]
 			if level != "" && (r.Params.Level != level || r.Gone != "") || level == "" && r.Gone != "lifted" {
 				t.Fatalf("the case is %s, and the stop %s %s", k.State, r.Params.Level, r.Gone)

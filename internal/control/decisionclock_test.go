@@ -218,12 +218,12 @@ func TestDecisionModel(t *testing.T) {
 			}
 			what := rapid.SampledFrom([]string{"open", "open", "compare", "decide", "decide", "dissent", "tick", "lift", "time", "clerk", "clerk", "leaves", "restart"}).Draw(t, "what")
 			active := s.c.State.Operators[op].Active()
-			before := len(s.c.State.List)
+			before := s.c.State.CountCorrections()
 			var err error
 			switch what {
 			case "open":
 				lift := ""
-				for _, r := range s.c.State.List {
+				for r := range s.c.State.CorrectionsFrom(0) {
 					if r.Gone == "" {
 						lift = `,{"title":"lift","lift":["` + r.ID + `"]}`
 					}
@@ -285,7 +285,7 @@ func TestDecisionModel(t *testing.T) {
 						t.Fatal("not all was done, or more: ", jsonText(d.Made))
 					}
 					for _, id := range d.Made.Applied {
-						if owned[id] != "" || s.c.State.Corrections[id].Reason != o.Title || !s.c.State.Corrections[id].History[0].At.Equal(d.MadeAt) {
+						if owned[id] != "" || s.c.State.Correction(id).Reason != o.Title || !s.c.State.Correction(id).History[0].At.Equal(d.MadeAt) {
 							t.Fatal("another correction: ", id)
 						}
 						owned[id] = d.ID
@@ -311,7 +311,7 @@ func TestDecisionModel(t *testing.T) {
 					t.Fatal("a decision was unmade: ", id)
 				}
 			}
-			if len(owned) != len(s.c.State.List) {
+			if len(owned) != s.c.State.CountCorrections() {
 				t.Fatal("a correction without its decision")
 			}
 		}

@@ -196,7 +196,7 @@ func BenchmarkLearnLinks(b *testing.B) {
 	}
 	r := &state.Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Access, Params: correction.Params{Mode: "block", Linked: []string{"device"}},
 		Scope: correction.Scope{Users: []string{"u-7"}}, Reason: "r"}}
-	s.List = append(s.List, r)
+	s.Insert(r)
 	b.Run("another", func(b *testing.B) {
 		for b.Loop() {
 			if got, _ := callers.Keyed(s, order.Key{ID: "k-x", User: "x", Attributes: []string{"device=d-y"}}); got != nil {

@@ -174,7 +174,7 @@ func TestModel(t *testing.T) {
 				before := c.State.Revision
 				c.recordOnce(ctx)
 				for id, x := range standing {
-					if r := c.State.Corrections[id]; r != nil && r.Gone == "expired" {
+					if r := c.State.Correction(id); r != nil && r.Gone == "expired" {
 						if clk.Now().Before(x.Add(correct.ExpiryMargin)) {
 							t.Fatal("dropped before its time:", id)
 						}

@@ -41,7 +41,7 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 	early := c.EarliestNow()
 	c.RLock()
 	revision, entries := c.State.Revision, c.State.Size
-	for _, r := range c.State.List {
+	for r := range c.State.CorrectionsFrom(0) {
 		corrections[r.StateAt(early)]++
 	}
 	now := c.Cfg.Now()

@@ -15,7 +15,7 @@ import (
 func present(s *state.State) *past.State {
 	p := &past.State{Size: s.Size, Revision: s.Revision, Corrections: map[string]correction.Correction{}, Keys: map[string]bool{}, Lists: map[string]order.Hash{}}
 	for id := range correct.InForce(s, s.Last) {
-		p.Corrections[id] = s.Corrections[id].Correction
+		p.Corrections[id] = s.Correction(id).Correction
 	}
 	for id, k := range s.Keys {
 		if k.RevokedAt.IsZero() {

@@ -181,7 +181,7 @@ func (s *stage) check() {
 				s.t.Fatal(st.Correction, " is of two steps")
 			}
 			owned[st.Correction] = id + " " + st.Name
-			if k := s.c.State.Corrections[st.Correction]; k == nil || k.Reason != st.Name {
+			if k := s.c.State.Correction(st.Correction); k == nil || k.Reason != st.Name {
 				s.t.Fatal("another correction: ", st)
 			}
 		}
@@ -200,7 +200,7 @@ func (s *stage) check() {
 			s.t.Fatal("step and snapshot do not go together: ", x, st)
 		}
 	}
-	for _, k := range s.c.State.List {
+	for k := range s.c.State.CorrectionsFrom(0) {
 		if owned[k.ID] == "" {
 			s.t.Fatal("a correction without its step: ", k.ID, k.Reason)
 		}
@@ -263,7 +263,7 @@ func (s *stage) picture() string {
 	for i := range r.Steps {
 		out = append(out, r.Steps[i].Name+" "+r.Steps[i].State+" "+r.Steps[i].Choice+r.Steps[i].Evidence)
 	}
-	return fmt.Sprint(r.State, out, len(s.c.State.Evidence.List), len(s.c.State.Evidence.Due), len(s.c.State.List))
+	return fmt.Sprint(r.State, out, len(s.c.State.Evidence.List), len(s.c.State.Evidence.Due), s.c.State.CountCorrections())
 }
 
 // TestRunsSurviveADeathAtEveryEntry crashes the control plane at each append of a complete
@@ -312,7 +312,7 @@ func TestRunModel(t *testing.T) {
 			op := fmt.Sprintf("op-%d", rapid.IntRange(1, 3).Draw(t, "op"))
 			run := fmt.Sprintf("/runs/r-%d", rapid.IntRange(1, max(1, len(s.c.State.Playbook.List))).Draw(t, "run"))
 			name := rapid.SampledFrom(names).Draw(t, "step")
-			before := len(s.c.State.List)
+			before := s.c.State.CountCorrections()
 			paused := map[string]int{}
 			for _, id := range s.c.State.Playbook.List {
 				if r := s.c.State.Playbook.Runs[id]; r.State != playbook.Running {
@@ -393,7 +393,7 @@ func TestRunModel(t *testing.T) {
 			case "restart":
 				s.start()
 			}
-			if err == nil && !active && what != "tick" && what != "take" && what != "time" && what != "leaves" && what != "abandon" && what != "restart" && len(s.c.State.List) > before {
+			if err == nil && !active && what != "tick" && what != "take" && what != "time" && what != "leaves" && what != "abandon" && what != "restart" && s.c.State.CountCorrections() > before {
 				t.Fatal("somebody who has left applied a correction:", what)
 			}
 			if s.log.before || s.log.after {

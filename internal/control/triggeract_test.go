@@ -124,12 +124,12 @@ func TestEachConditionAloneOnlyProposes(t *testing.T) {
 			if w.clock.advance(time.Hour); c.before != nil {
 				c.before(w)
 			}
-			fired, made := w.triggers().Fired, len(w.c.State.List)
+			fired, made := w.triggers().Fired, w.c.State.CountCorrections()
 			r := w.observed(w.key(`{"org":"acme"}`), 500, c.ago)
 			r.Type = kind
 			w.stores(r)
 			f := w.fires(fired + 1).Latest[0]
-			if made = len(w.c.State.List) - made; (f.Run == "") != (c.why != "") || (made == 0) != (c.why != "") || !strings.Contains(f.Why, c.why) || f.Incident == "" {
+			if made = w.c.State.CountCorrections() - made; (f.Run == "") != (c.why != "") || (made == 0) != (c.why != "") || !strings.Contains(f.Why, c.why) || f.Incident == "" {
 				t.Errorf("%d corrections were made: %s", made, jsonText(f))
 			}
 		})
@@ -175,8 +175,8 @@ func TestAContainmentComesBack(t *testing.T) {
 		}
 	}
 	w.lifts(v.Latest[0].Run)
-	if w.hits(k, 5); len(w.c.State.List) != 2 {
-		t.Errorf("%d corrections: one that was lifted came back", len(w.c.State.List))
+	if w.hits(k, 5); w.c.State.CountCorrections() != 2 {
+		t.Errorf("%d corrections: one that was lifted came back", w.c.State.CountCorrections())
 	}
 }
 

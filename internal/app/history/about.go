@@ -76,8 +76,8 @@ func (h *History) About(id string) []api.LogEntry {
 // incidentsFor returns the incidents of an entry that may explain id. One that also names other
 // corrections, such as a request to lift several, does not say that their incidents explain a correction.
 func (h *History) incidentsFor(id string, l *line) []string {
-	other := func(x string) bool { return x != id && h.state.Corrections[x] != nil }
-	if h.state.Corrections[id] != nil && l.about.Decision == "" && (l.about.Approval != "" || slices.ContainsFunc(l.ids, other)) {
+	other := func(x string) bool { return x != id && h.state.Correction(x) != nil }
+	if h.state.Correction(id) != nil && l.about.Decision == "" && (l.about.Approval != "" || slices.ContainsFunc(l.ids, other)) {
 		return distinct([]string{h.state.Book().IncidentOf(id)})
 	}
 	return l.Incidents
@@ -97,7 +97,7 @@ func (h *History) together(id string, ids map[string]bool) (out []string) {
 		out = append(out, r.Corrections...)
 	}
 	for x := range ids {
-		if r := h.state.Corrections[x]; r != nil {
+		if r := h.state.Correction(x); r != nil {
 			out = append(append(out, r.With), r.Held...)
 		}
 	}
@@ -107,7 +107,7 @@ func (h *History) together(id string, ids map[string]bool) (out []string) {
 // around adds what a key, review, case or signal leads to, and returns further entries that explain it.
 func (h *History) around(id string, ids, incidents map[string]bool) map[uint64]bool {
 	own, book := map[uint64]bool{}, h.state.Book()
-	for _, r := range h.state.List {
+	for r := range h.state.CorrectionsFrom(0) {
 		if slices.Contains(r.Scope.Keys, id) {
 			ids[r.ID] = true
 		}
@@ -146,7 +146,7 @@ func (h *History) remedyOf(id string) func(*line) bool {
 	}
 	subjects := slices.Clone(a.Corrections())
 	for _, c := range a.Corrections() {
-		if r := h.state.Corrections[c]; r != nil {
+		if r := h.state.Correction(c); r != nil {
 			for _, name := range r.Scope.Lists {
 				subjects = append(subjects, mention.List(name))
 			}
@@ -173,7 +173,7 @@ var appealID = regexp.MustCompile(`\bap-[0-9]+\b`)
 // with those that a trigger has named in a note.
 func (h *History) sources(ids, incidents map[string]bool) (out []string) {
 	for id := range ids {
-		if r := h.state.Corrections[id]; r != nil {
+		if r := h.state.Correction(id); r != nil {
 			for _, name := range state.ListNames(&r.Correction) {
 				out = append(out, mention.List(name))
 			}

@@ -79,7 +79,7 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 	}
 	qs := slices.Clone(p.Questions)
 	for _, id := range append([]string{p.Subject}, p.Subjects...) { // their incidents may have become more severe
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		switch {
 		case r == nil:
 		case p.Do == "lift", p.Do == DoesRestoration:
@@ -91,7 +91,7 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 	if p.Do == evaluation.Act {
 		asked, _ := api.Read[evaluation.Asked](p.What) // it was checked when it was asked for
 		for _, id := range asked.Except {
-			qs = append(qs, Question(s, authority.Loosen, &s.Corrections[id].Correction, p.Questions[0].Share))
+			qs = append(qs, Question(s, authority.Loosen, &s.Correction(id).Correction, p.Questions[0].Share))
 		}
 	}
 	return AskMore(s, p.Takes, qs...)
@@ -174,8 +174,8 @@ func WithinLimits(s *state.State, op *state.Operator, cor *correction.Correction
 			continue
 		}
 		n, one := 0, ""
-		for i := len(s.List) - 1; i >= 0 && s.List[i].Created().After(now.Add(-time.Duration(l.Per))); i-- {
-			r := s.List[i]
+		for i := s.CountCorrections() - 1; i >= 0 && s.CorrectionAt(i).Created().After(now.Add(-time.Duration(l.Per))); i-- {
+			r := s.CorrectionAt(i)
 			if r.Created().Before(s.Plan.Limited[l.Name]) {
 				break
 			}

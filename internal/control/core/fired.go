@@ -32,7 +32,7 @@ func FiredAt(s *state.State, root *incident.Incident, at time.Time) bool {
 func Restricted(s *state.State, in *incident.Incident, who *incident.Subject, at time.Time) bool {
 	for _, x := range s.Book().Family(in.ID) {
 		for _, l := range x.Corrections {
-			r := s.Corrections[l.ID]
+			r := s.Correction(l.ID)
 			if r != nil && r.Created().Before(at) && r.Status(at, who.Orgs...).Phase == api.PhaseEnforced &&
 				triage.Covers(&r.Correction, who) {
 				return true

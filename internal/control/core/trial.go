@@ -73,7 +73,7 @@ func (c *Core) TryInto(ctx context.Context, t *Trial, op *state.Operator, run fu
 		case entry.CreatedBody:
 			ruled(b.Ratification, op.ID)
 		case entry.ChangedBody:
-			ruled(b.Ratification, op.ID, cmp.Or(c.State.Corrections[b.ID], &state.Record{}).CreatedBy)
+			ruled(b.Ratification, op.ID, cmp.Or(c.State.Correction(b.ID), &state.Record{}).CreatedBy)
 		}
 	}
 	if v.Approvals > 0 {

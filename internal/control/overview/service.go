@@ -83,7 +83,7 @@ func (c *Service) getOverview(cl *core.Call) error {
 func (c *Service) standing(op *state.Operator, id string) *correction.Correction {
 	c.RLock()
 	defer c.RUnlock()
-	if r := c.State.Corrections[id]; r != nil {
+	if r := c.State.Correction(id); r != nil {
 		if !r.Status(c.EarliestNow()).Ended() {
 			whole := preview.WithDependants(c.State, r, c.EarliestNow())
 			if c.State.HiddenFrom(op, id) {

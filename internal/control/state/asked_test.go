@@ -11,7 +11,9 @@ import (
 // An alert about a request says in a sentence what waits, and names no customers.
 func TestAsksTo(t *testing.T) {
 	c := Record{Correction: correction.Correction{ID: "c-14", Kind: correction.Access, Params: correction.Params{Mode: "block"}, Scope: correction.Scope{Orgs: []string{"acme"}}}}
-	s := &State{Corrections: map[string]*Record{"c-14": &c}, Operators: map[string]*Operator{"op-7": {ID: "op-7", Name: "bea"}}}
+	s := New()
+	s.Insert(&c)
+	s.Operators["op-7"] = &Operator{ID: "op-7", Name: "bea"}
 	for want, b := range map[string]entry.AskedBody{
 		"change a list of callers":                                       {Do: "list", Subject: "list banned"},
 		"change the roles of bea":                                        {Do: "roles", Subject: "op-7"},

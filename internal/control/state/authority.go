@@ -152,7 +152,7 @@ func (r *Record) SeenByOthers() bool {
 }
 
 func foldRuled(s *State, e ledger.Entry, b entry.RuledBody, _ *order.Order) (func(), error) {
-	r := s.Corrections[b.ID]
+	r := s.Correction(b.ID)
 	if r == nil || r.Ratification == nil {
 		return nil, fmt.Errorf("correction %q needs no confirmation: %w", b.ID, api.ErrInconsistent)
 	}
@@ -163,7 +163,7 @@ func foldRuled(s *State, e ledger.Entry, b entry.RuledBody, _ *order.Order) (fun
 }
 
 func foldOverdue(s *State, e ledger.Entry, b entry.OverdueBody, _ *order.Order) (func(), error) {
-	r := s.Corrections[b.ID]
+	r := s.Correction(b.ID)
 	if r == nil || !r.Ratification.Pending() {
 		return nil, fmt.Errorf("correction %q needs no confirmation: %w", b.ID, api.ErrInconsistent)
 	}

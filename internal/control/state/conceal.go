@@ -52,7 +52,7 @@ func (s *State) RestrictedIncidents(ids ...string) (out []*incident.Incident) {
 }
 
 func (s *State) incidentsOfRecord(id string) []string {
-	if r := s.Corrections[id]; r != nil { // A stop for a dependent system repeats the texts of the main stop.
+	if r := s.Correction(id); r != nil { // A stop for a dependent system repeats the texts of the main stop.
 		return []string{cmp.Or(s.Book().IncidentOf(id), r.Incident), s.Book().IncidentOf(r.With)}
 	}
 	if r := s.Restorations.Get(id); r != nil {
@@ -93,7 +93,7 @@ func (s *State) Describe(c *correction.Correction) string { return s.Title(s.For
 func (s *State) DescribeHidden(act string, subjects ...string) string {
 	var corrections []string
 	for _, id := range subjects {
-		if r := s.Corrections[id]; r != nil {
+		if r := s.Correction(id); r != nil {
 			corrections = append(corrections, id+" ("+new(Conceal(r.Correction)).Title()+")")
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 func foldAcknowledged(s *State, e ledger.Entry, b entry.AcknowledgedBody, o *order.Order) (func(), error) {
-	r := s.Corrections[b.Correction]
+	r := s.Correction(b.Correction)
 	if r == nil || r.EndRecorded() || slices.Contains(r.Acknowledged, b.Who()) {
 		return nil, fmt.Errorf("correction %q cannot be acknowledged by %q: %w", b.Correction, b.Who(), api.ErrInconsistent)
 	}
@@ -33,7 +33,7 @@ func foldAcknowledged(s *State, e ledger.Entry, b entry.AcknowledgedBody, o *ord
 }
 
 func foldExcepted(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) (func(), error) {
-	r := s.Corrections[b.ID]
+	r := s.Correction(b.ID)
 	if len(b.UsersOut) == 0 || r == nil || r.EndRecorded() {
 		return foldChanged(s, e, b, o)
 	}
@@ -120,7 +120,7 @@ func (s *State) learn(b *entry.MeasuredBody, at time.Time) {
 	s.Triggers.Enforced(b.Corrections, time.Duration(*b.TimeToEffect*float64(time.Millisecond)))
 	seen := map[string]bool{}
 	for _, id := range b.Corrections {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		if r == nil || r.EndRecorded() || r.Revision != b.Revision {
 			continue
 		}
@@ -140,14 +140,14 @@ func (s *State) learn(b *entry.MeasuredBody, at time.Time) {
 // foldReplaced ends the corrections that a new one replaces, in the same order.
 func (s *State) foldReplaced(e ledger.Entry, o *order.Order, by string, ids []string) (func(), error) {
 	for _, id := range ids {
-		if r := s.Corrections[id]; r == nil || r.EndRecorded() {
+		if r := s.Correction(id); r == nil || r.EndRecorded() {
 			return nil, fmt.Errorf("correction %q is not active: %w", id, api.ErrInconsistent)
 		}
 	}
 	o.Drop = append(o.Drop, ids...)
 	return func() {
 		for _, id := range ids {
-			r := s.Corrections[id]
+			r := s.Correction(id)
 			r.Gone, r.Measured, r.Revision, r.Changed = "lifted", nil, s.Revision, e.At.UTC()
 			r.History = append(r.History, api.Change{At: e.At.UTC(), By: e.Actor, Action: "lifted", Reason: "replaced by " + by, Entry: e.Seq})
 			r.replacedBy = by

@@ -48,7 +48,7 @@ var correctionEvents = []declared{
 		Text: entry.ChangedBody.Extended,
 		Alert: func(s *State, e ledger.Entry, b entry.ChangedBody) []Alert {
 			_, shortened := b.Shortening()
-			if r := s.Corrections[b.ID]; r != nil && r.With == "" && shortened {
+			if r := s.Correction(b.ID); r != nil && r.With == "" && shortened {
 				return s.settled(r, "was shortened by "+s.DoneBy(e), false)
 			} else if r != nil && r.With == "" {
 				return s.settled(r, "was extended by "+s.DoneBy(e), false)
@@ -182,7 +182,7 @@ func hardStops(how string, cs ...correction.Correction) []Alert {
 
 // over ends the alerts about a correction that is no longer in force.
 func (s *State) over(id, how string) (out []Alert) {
-	r := s.Corrections[id]
+	r := s.Correction(id)
 	if r == nil || r.With != "" { // it was applied with another stop, and had no alert of its own
 		return nil
 	}
@@ -200,7 +200,7 @@ func (s *State) revoked(e ledger.Entry, what string) []Alert {
 // alertRatified alerts if the operator who ratifies had created the account of the correction's
 // author, or the other way round. It also ends the alert that the ratification is overdue.
 func alertRatified(s *State, e ledger.Entry, b entry.ChangedBody) (out []Alert) {
-	r := s.Corrections[b.ID]
+	r := s.Correction(b.ID)
 	if r == nil {
 		return nil
 	}

@@ -28,7 +28,7 @@ func (s *State) custodyOf(correction string) *custody.Case {
 func (s *State) InCustody(id, what string) error {
 	k := s.custodyOf(id)
 	if k == nil {
-		if r := s.Corrections[id]; r != nil && r.Level() >= 6 && r.Mode != correction.Shadow { // one in shadow mode, for exercises, can be lifted
+		if r := s.Correction(id); r != nil && r.Level() >= 6 && r.Mode != correction.Shadow { // one in shadow mode, for exercises, can be lifted
 			return api.NewProblem("in_custody", "Correction "+id+" is permanent, because the weights of its model were destroyed.")
 		}
 		return nil

@@ -51,12 +51,12 @@ func foldDecision(s *State, e ledger.Entry, b incident.DecisionEvent, _ *order.O
 	m, made := b.(*incident.DecisionMadeBody)
 	if made {
 		for _, id := range m.Applied {
-			if s.Corrections[id] == nil {
+			if s.Correction(id) == nil {
 				return nil, fmt.Errorf("decision %q refers to correction %q, which does not exist: %w", m.ID, id, api.ErrInconsistent)
 			}
 		}
 		for _, id := range m.Lifted {
-			if r := s.Corrections[id]; r == nil || !r.EndRecorded() {
+			if r := s.Correction(id); r == nil || !r.EndRecorded() {
 				return nil, fmt.Errorf("decision %q lists correction %q as lifted, but it was not: %w", m.ID, id, api.ErrInconsistent)
 			}
 		}

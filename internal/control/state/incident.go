@@ -60,7 +60,7 @@ func foldIncident(s *State, e ledger.Entry, b incident.Event, _ *order.Order) (f
 		s.Triage().Saw(s.Book(), metaOf(e), b)
 		names := b.Names()
 		for _, id := range names.Corrections { // what happened to them before belongs to the incident, too
-			if r := s.Corrections[id]; r != nil && s.Book().IncidentOf(id) == names.Incidents[0] {
+			if r := s.Correction(id); r != nil && s.Book().IncidentOf(id) == names.Incidents[0] {
 				s.Book().Happened(names.Incidents[0], append(r.entries(), s.Mentions.Entries(id)...))
 			}
 		}
@@ -76,12 +76,12 @@ func (s *State) follow(e ledger.Entry, about Subject) {
 	s.Retention.see(s, e, about)
 	s.AfterActions.See(e, about.Corrections)
 	if s.Incident.Entries == nil {
-		s.Incident.told = len(s.List)
+		s.Incident.told = s.CountCorrections()
 		return // there is no incident
 	}
 	timelines := s.Timelines(about)
-	for ; s.Incident.told < len(s.List); s.Incident.told++ {
-		if r := s.List[s.Incident.told]; r.Incident != "" {
+	for ; s.Incident.told < s.CountCorrections(); s.Incident.told++ {
+		if r := s.CorrectionAt(s.Incident.told); r.Incident != "" {
 			s.Book().Corrected(r.Incident, r.ID, metaOf(e))
 			timelines = append(timelines, s.Book().IncidentOf(r.ID)) // to restrict is to act in the incident
 		}

@@ -59,7 +59,7 @@ func foldUnlinked(s *State, e ledger.Entry, b entry.UnlinkedBody, o *order.Order
 // relink changes the links of a correction. If action is "", the correction itself stays as
 // it is.
 func (s *State) relink(e ledger.Entry, o *order.Order, id, action, reason string, apply func(*Links)) (func(), error) {
-	r := s.Corrections[id]
+	r := s.Correction(id)
 	if r == nil || r.EndRecorded() {
 		return nil, fmt.Errorf("correction %q is not active: %w", id, api.ErrInconsistent)
 	}

@@ -35,7 +35,7 @@ func (s *State) remember(e ledger.Entry, o *order.Order) {
 // rememberCorrection takes the correction from the state, since orders leave out some of its fields.
 func (s *State) rememberCorrection(id string) {
 	var c *correction.Correction
-	if r := s.Corrections[id]; r != nil && !r.EndRecorded() {
+	if r := s.Correction(id); r != nil && !r.EndRecorded() {
 		c = new(r.Correction)
 	}
 	s.Past.SetCorrection(id, c)

@@ -60,7 +60,7 @@ func foldRunStarted(s *State, e ledger.Entry, b playbook.Opening, _ *order.Order
 	}
 	if b.Gap != nil {
 		for _, id := range b.Gap.Corrections {
-			if s.Corrections[id] == nil {
+			if s.Correction(id) == nil {
 				return nil, fmt.Errorf("playbook run %q refers to correction %q, which does not exist: %w", b.ID, id, api.ErrInconsistent)
 			}
 		}
@@ -86,7 +86,7 @@ func foldRunEvent(s *State, e ledger.Entry, b playbook.Event, _ *order.Order) (f
 		return nil, fmt.Errorf("there is no playbook run %q: %w", b.Run, api.ErrInconsistent)
 	}
 	for _, id := range append(slices.Clone(b.Others), b.Correction) {
-		if id != "" && s.Corrections[id] == nil {
+		if id != "" && s.Correction(id) == nil {
 			return nil, fmt.Errorf("playbook run %q refers to correction %q, which does not exist: %w", b.Run, id, api.ErrInconsistent)
 		}
 	}

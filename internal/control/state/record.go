@@ -41,7 +41,7 @@ type Record struct {
 	unratified bool      // the entry of its lift says that it was not ratified in time; see Lapsed
 	EndTold    time.Time // the end that operators were told about; zero: none
 	weight     int
-	place      int // in State.List
+	place      int // see Position
 
 	listAtEnd *correction.ListSize // see MeasureList
 }
@@ -76,10 +76,10 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 	return func() {
 		replace()
 		add()
-		made := s.Corrections[b.Correction.ID]
+		made := s.Correction(b.Correction.ID)
 		made.Held, made.Replaced = b.Held, len(b.Replaces) > 0
 		for _, id := range b.Held {
-			if one := s.Corrections[id]; one != nil {
+			if one := s.Correction(id); one != nil {
 				one.With = b.Correction.ID
 			}
 		}
@@ -113,7 +113,7 @@ func foldAdopted(s *State, e ledger.Entry, b entry.AdoptedBody, o *order.Order) 
 func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem *entry.Idempotency, ru *entry.Ratification, cs ...correction.Correction) (func(), error) {
 	records := make([]*Record, 0, len(cs))
 	for _, c := range cs {
-		if c.ID == "" || s.Corrections[c.ID] != nil {
+		if c.ID == "" || s.Correction(c.ID) != nil {
 			return nil, fmt.Errorf("correction %q already exists: %w", c.ID, api.ErrInconsistent)
 		}
 		r := &Record{Correction: c, CreatedBy: e.Actor, Plan: s.Plan.Current}
@@ -128,11 +128,9 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 	return func() {
 		for _, r := range records {
 			r.Revision, r.Changed = s.Revision, e.At.UTC()
-			s.Corrections[r.ID] = r
-			r.place, s.List = len(s.List), append(s.List, r)
 			s.Weight += r.weight
 			s.NCorrections = max(s.NCorrections, Number(r.ID, "c-"))
-			s.index(r)
+			s.Insert(r)
 		}
 		if idem != nil {
 			s.Requests[RequestID{e.Actor, idem.Key}] = &answered{idem.Request, records[0].ID}
@@ -141,7 +139,7 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 }
 
 func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) (func(), error) {
-	r := s.Corrections[b.ID]
+	r := s.Correction(b.ID)
 	if r == nil || r.EndRecorded() {
 		return nil, fmt.Errorf("correction %q is not active: %w", b.ID, api.ErrInconsistent)
 	}
@@ -201,7 +199,7 @@ func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) 
 func foldMeasured(s *State, e ledger.Entry, b entry.MeasuredBody, _ *order.Order) (func(), error) {
 	return func() {
 		for _, id := range b.Corrections {
-			if r := s.Corrections[id]; r != nil && r.Revision == b.Revision {
+			if r := s.Correction(id); r != nil && r.Revision == b.Revision {
 				if r.Measured = &b; r.AsApplied() {
 					r.First = &b
 				}

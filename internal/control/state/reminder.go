@@ -43,13 +43,13 @@ func foldReminded(s *State, e ledger.Entry, b entry.RemindedBody, _ *order.Order
 	}
 	return func() {
 		for _, x := range b.Ending {
-			if r := s.Corrections[x.ID]; r != nil {
+			if r := s.Correction(x.ID); r != nil {
 				r.EndTold = x.At
 			}
 		}
 		s.Reminder.Ended = slices.DeleteFunc(s.Reminder.Ended, func(id string) bool { return slices.Contains(b.Ended, id) })
 		for _, id := range b.Ratify {
-			if r := s.Corrections[id]; r != nil && r.Ratification != nil {
+			if r := s.Correction(id); r != nil && r.Ratification != nil {
 				r.Ratification.Told = true
 			}
 		}
@@ -67,7 +67,7 @@ func foldReminded(s *State, e ledger.Entry, b entry.RemindedBody, _ *order.Order
 // ended remembers that a timed correction has ended.
 func (s *State) ended(r *Record) {
 	if r.ExpiryRecorded() && r.Mode != correction.Shadow && r.With == "" {
-		s.Reminder.Ended = append(slices.DeleteFunc(s.Reminder.Ended, func(id string) bool { return s.Corrections[id].Changed.Before(r.Changed.Add(-endedKept)) }), r.ID)
+		s.Reminder.Ended = append(slices.DeleteFunc(s.Reminder.Ended, func(id string) bool { return s.Correction(id).Changed.Before(r.Changed.Add(-endedKept)) }), r.ID)
 	}
 }
 
@@ -78,7 +78,7 @@ func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert)
 		out = append(out, Alert{Event: event, Text: text, Correction: id, Key: key, Alarm: event == AlertOverdue})
 	}
 	words := func(id string) string {
-		if r := s.Corrections[id]; r != nil {
+		if r := s.Correction(id); r != nil {
 			return " (" + CorrectionWords(&r.Correction) + ")"
 		}
 		return ""
@@ -95,7 +95,7 @@ func alertReminded(s *State, e ledger.Entry, b entry.RemindedBody) (out []Alert)
 		}
 	}
 	for _, id := range b.Ratify {
-		if r := s.Corrections[id]; r != nil && r.Ratification != nil {
+		if r := s.Correction(id); r != nil && r.Ratification != nil {
 			add(AlertApproval, "Correction "+id+words(id)+" needs confirmation from "+entry.OthersOf(r.Ratification.Approvals, r.Ratification.Approvers)+formatDeadline(r.Ratification.Until)+".", id, "")
 		}
 	}

@@ -33,7 +33,7 @@ func foldRestoration(s *State, e ledger.Entry, b *recovery.Event, o *order.Order
 	}
 	clauses, changes := next.Clauses(), []func(){apply}
 	for _, id := range next.Corrections {
-		if r := s.Corrections[id]; r != nil && !r.EndRecorded() && !reflect.DeepEqual(r.Returned, clauses) && (clauses == nil || was.Holds(&r.Correction)) {
+		if r := s.Correction(id); r != nil && !r.EndRecorded() && !reflect.DeepEqual(r.Returned, clauses) && (clauses == nil || was.Holds(&r.Correction)) {
 			changed := r.Correction
 			changed.Returned = clauses
 			o.Put, changes = append(o.Put, changed.Ordered()), append(changes, func() { s.replace(r, changed, e, "staged", b.Says()) })

@@ -16,7 +16,7 @@ func foldRestored(s *State, e ledger.Entry, b entry.RestoredBody, o *order.Order
 	var puts []correction.Correction
 	for _, set := range [][]correction.Correction{b.Reinstate, b.Change} {
 		for _, cor := range set {
-			r := s.Corrections[cor.ID]
+			r := s.Correction(cor.ID)
 			if r == nil {
 				return nil, fmt.Errorf("correction %q never existed: %w", cor.ID, api.ErrInconsistent)
 			}
@@ -29,7 +29,7 @@ func foldRestored(s *State, e ledger.Entry, b entry.RestoredBody, o *order.Order
 		}
 	}
 	for _, id := range b.Lift {
-		if r := s.Corrections[id]; r == nil || r.EndRecorded() {
+		if r := s.Correction(id); r == nil || r.EndRecorded() {
 			return nil, fmt.Errorf("correction %q is not active: %w", id, api.ErrInconsistent)
 		}
 	}
@@ -37,7 +37,7 @@ func foldRestored(s *State, e ledger.Entry, b entry.RestoredBody, o *order.Order
 	back := len(b.Reinstate)
 	return func() {
 		for i, cor := range puts {
-			r, action := s.Corrections[cor.ID], "restored"
+			r, action := s.Correction(cor.ID), "restored"
 			if i >= back {
 				action = "set back"
 			}
@@ -47,7 +47,7 @@ func foldRestored(s *State, e ledger.Entry, b entry.RestoredBody, o *order.Order
 			r.restored(s, e, action, b.Reason)
 		}
 		for _, id := range b.Lift {
-			r := s.Corrections[id]
+			r := s.Correction(id)
 			s.Weight -= r.weight
 			r.Gone, r.weight = "lifted", 0
 			r.restored(s, e, "lifted", b.Reason)

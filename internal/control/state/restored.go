@@ -153,11 +153,10 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 		r.Open = append(r.Open, &i)
 	}
 	for _, c := range b.Corrections {
-		rec := s.Corrections[c.ID]
+		rec := s.Correction(c.ID)
 		if rec == nil {
-			rec = &Record{CreatedBy: e.Actor, place: len(s.List)}
-			s.Corrections[c.ID] = rec
-			s.List = append(s.List, rec)
+			rec = &Record{Correction: c, CreatedBy: e.Actor}
+			s.Insert(rec)
 			s.NCorrections = max(s.NCorrections, Number(c.ID, "c-"))
 		}
 		s.Weight -= rec.weight
@@ -167,7 +166,7 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 		found(api.Recovered{Kind: RecoveredCorrection, ID: c.ID, Says: c.Title()})
 	}
 	for _, id := range b.Ended {
-		if c := s.Corrections[id]; c != nil {
+		if c := s.Correction(id); c != nil {
 			r.close(id)
 			r.Open = append(r.Open, &api.Recovered{Kind: RecoveredCorrection, ID: id, Says: c.Correction.Title(), Gateway: b.Gateway, Revision: b.Revision, At: e.At.UTC(), Ended: true})
 		}
@@ -216,7 +215,7 @@ func (s *State) Unseen() (out []*api.Recovered) {
 	for _, i := range s.Restored.Open {
 		switch i.Kind {
 		case RecoveredCorrection:
-			if s.Corrections[i.ID].EndRecorded() {
+			if s.Correction(i.ID).EndRecorded() {
 				continue
 			}
 		case RecoveredList:
@@ -234,7 +233,7 @@ func foldKeptOn(s *State, e ledger.Entry, b entry.KeptOnBody, _ *order.Order) (f
 		return nil, fmt.Errorf("%q is not among the items recovered from gateways: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
-		if r := s.Corrections[b.ID]; r != nil { // the operator now counts as its author
+		if r := s.Correction(b.ID); r != nil { // the operator now counts as its author
 			r.CreatedBy, r.Ratification = e.Actor, nil
 			if b.Ratification != nil {
 				r.Ratification = &Ratified{Ratification: *b.Ratification}

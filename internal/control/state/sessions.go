@@ -16,7 +16,7 @@ var reachedEvent = Event[entry.ReachedBody]{Type: entry.TypeReached, Fold: foldR
 	Text:  func(b entry.ReachedBody) string { return "correction " + b.ID + " now applies to " + b.Text() }}
 
 func foldReached(s *State, e ledger.Entry, b entry.ReachedBody, o *order.Order) (func(), error) {
-	r := s.Corrections[b.ID]
+	r := s.Correction(b.ID)
 	if r == nil || r.EndRecorded() || r.Scope.Sessions == nil || len(r.Reached)+len(b.Sessions) > correction.MaxReached {
 		return nil, fmt.Errorf("cannot add agent sessions to correction %q: %w", b.ID, api.ErrInconsistent)
 	}

@@ -56,9 +56,9 @@ type State struct {
 	Issued    time.Time
 	LastOrder *order.Order
 
-	Corrections map[string]*Record
-	List        []*Record // in the order of acceptance
-	Unended     []*Record // those of List whose end is not in the ledger; each fold changes it in place
+	corrections map[string]*Record
+	list        []*Record // in the order of acceptance
+	Unended     []*Record // the corrections whose end is not in the ledger; each fold changes it in place
 	Keys        map[string]*KeyRecord
 	KeyList     []*KeyRecord
 	Apps        map[string]*AppRecord
@@ -88,7 +88,7 @@ type State struct {
 
 func New() *State {
 	return &State{
-		Corrections: map[string]*Record{}, Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]bool{},
+		corrections: map[string]*Record{}, Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]bool{},
 		Operators: map[string]*Operator{}, Tokens: map[[sha256.Size]byte]*Operator{},
 		Requests: map[RequestID]*answered{}, Adopted: map[string]bool{}, Points: map[string]*entry.PointBody{}, Lists: map[string]*ListRecord{}, Effects: map[string]*Effects{}, Cases: map[string]*custody.Case{},
 	}

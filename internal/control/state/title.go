@@ -13,7 +13,7 @@ func (s *State) MeasureList(c *correction.Correction) correction.ListSize {
 	if len(c.Scope.Lists) != 1 {
 		return correction.ListSize{}
 	}
-	if r := s.Corrections[c.ID]; r != nil && r.listAtEnd != nil {
+	if r := s.Correction(c.ID); r != nil && r.listAtEnd != nil {
 		return *r.listAtEnd
 	}
 	if l := s.Lists[c.Scope.Lists[0]]; l != nil {

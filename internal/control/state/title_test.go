@@ -10,7 +10,8 @@ import (
 func TestTitle_KeepsItsCountAfterALift(t *testing.T) {
 	s := New()
 	r := &Record{Correction: correction.Correction{ID: "c-1", Kind: correction.Access, Scope: correction.Scope{Lists: []string{"related"}}}}
-	s.Corrections[r.ID], s.Lists["related"] = r, &ListRecord{ListRef: order.ListRef{Dimension: "users", Entries: 2}}
+	s.Insert(r)
+	s.Lists["related"] = &ListRecord{ListRef: order.ListRef{Dimension: "users", Entries: 2}}
 	s.index(r)
 	s.Lists["related"].Entries, r.Gone = 3, "lifted"
 	s.index(r)

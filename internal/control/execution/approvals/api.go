@@ -33,7 +33,7 @@ func actView(s *state.State, p *state.PendingAct, to *state.Operator) api.Pendin
 		v.Exercise = false
 	}
 	v.Exercise = v.Exercise && !slices.ContainsFunc(p.SubjectIDs(), func(id string) bool { // one real correction makes it real
-		return s.Corrections[id] != nil && !s.InExercise(s.Book().IncidentOf(id))
+		return s.Correction(id) != nil && !s.InExercise(s.Book().IncidentOf(id))
 	})
 	v.Takes = core.TakesNow(s, p)
 	asks, kin := p.Consent(v.Takes), s.RelationshipsInAct(p)

@@ -25,7 +25,7 @@ func (c *Service) outcome(p *state.PendingAct, v *api.PendingAct) {
 	}
 	now := c.Cfg.Now()
 	for _, id := range p.Corrections {
-		if r := c.State.Corrections[id]; r != nil && r.Revision == p.Revision { // not changed since
+		if r := c.State.Correction(id); r != nil && r.Revision == p.Revision { // not changed since
 			e, ms := c.fleet.Effect(r, now)
 			v.Effect, v.TimeToEffect = &e, ms
 			return

@@ -65,7 +65,7 @@ func (c *Service) getReviews(cl *core.Call) error {
 
 // narrowed names the exceptions and the share of a reviewed stop, which the review's own text leaves out.
 func narrowed(s *state.State, v *api.Review, now time.Time) string {
-	r := s.Corrections[v.Subject]
+	r := s.Correction(v.Subject)
 	if v.Of != "pull" || r == nil {
 		return ""
 	}
@@ -80,7 +80,7 @@ func narrowed(s *state.State, v *api.Review, now time.Time) string {
 func recoveredStops(s *state.State) (out []api.RecoveredStop) {
 	for key := range s.Restored.AsOf {
 		id, ok := strings.CutPrefix(key, state.RecoveredCorrection+" ")
-		if r := s.Corrections[id]; ok && r != nil && r.History[0].Action == "recovered" && state.HardStop(&r.Correction) {
+		if r := s.Correction(id); ok && r != nil && r.History[0].Action == "recovered" && state.HardStop(&r.Correction) {
 			out = append(out, api.RecoveredStop{Correction: id, Says: s.Describe(&r.Correction), At: r.Created()})
 		}
 	}

@@ -17,7 +17,7 @@ import (
 func (c *Service) AuthorityClock(s *state.State, early time.Time) []core.Draft {
 	var out []core.Draft
 	for _, id := range s.Open[state.OpenRatification].Due(early) {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		if fleet.Leads(s, r) != r {
 			continue
 		}

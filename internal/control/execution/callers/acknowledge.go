@@ -88,7 +88,7 @@ func (c *Service) draftAcknowledged(s *state.State, b entry.AcknowledgedBody) ([
 func (c *Service) receipt(b entry.AcknowledgedBody) (receipt order.Receipt) {
 	c.RLock()
 	defer c.RUnlock()
-	for _, a := range c.State.Corrections[b.Correction].Receipts {
+	for _, a := range c.State.Correction(b.Correction).Receipts {
 		if (&entry.AcknowledgedBody{Org: a.Org, Key: a.Key}).Who() == b.Who() {
 			receipt = a
 		}
@@ -159,7 +159,7 @@ func (c *Service) postAcknowledge(cl *core.Call, b api.OnBehalf) error {
 func (c *Service) getAcknowledgements(cl *core.Call) error {
 	id := cl.R.PathValue("id")
 	c.RLock()
-	r := c.State.Corrections[id]
+	r := c.State.Correction(id)
 	var cor correction.Correction
 	v := api.Acknowledgements{Correction: id, Acknowledged: []order.Receipt{}, Missing: []api.Missing{}, Notes: []string{}}
 	by := map[string]*api.Missing{}

@@ -148,7 +148,7 @@ func appLoosens(s *state.State, name string, next *entry.AppBody) (out []*state.
 	}) {
 		return nil
 	}
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if r.EndRecorded() {
 			continue
 		}

@@ -24,7 +24,7 @@ import (
 
 // ActiveCorrection returns a correction that is still in force or scheduled, and can be changed.
 func ActiveCorrection(s *state.State, id string, now time.Time) (*state.Record, error) {
-	r := s.Corrections[id]
+	r := s.Correction(id)
 	if r == nil {
 		return nil, reportMissing("Correction", id, "andon corrections list")
 	}

@@ -29,7 +29,7 @@ const (
 
 // Keyed drafts the links that a new key adds to corrections with linked accounts.
 func Keyed(s *state.State, k order.Key) (drafts []core.Draft, weight int) {
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if !concerns(r, &k) {
 			continue // links from other keys were learned before
 		}
@@ -56,7 +56,7 @@ func (c *Service) onLinked(m bus.Msg) {
 	ctx, cancel := context.WithTimeout(context.Background(), 30*time.Second)
 	defer cancel()
 	c.RLock()
-	r := c.State.Corrections[b.Correction]
+	r := c.State.Correction(b.Correction)
 	var fresh []string
 	if r != nil && !r.EndRecorded() && len(r.Params.Linked) > 0 && (b.Via == "" || preview.Find(r.Learned, b.Via) != nil && preview.Find(r.Learned, b.Via).Via == "") {
 		for _, v := range preview.LinkValues(&r.Correction, b.Org, b.Attributes) {
@@ -75,7 +75,7 @@ func (c *Service) onLinked(m bus.Msg) {
 		shared[v] = c.sharing(ctx, v)
 	}
 	_, err := c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
-		r := s.Corrections[b.Correction]
+		r := s.Correction(b.Correction)
 		if r == nil || r.EndRecorded() {
 			return nil, nil
 		}

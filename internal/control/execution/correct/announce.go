@@ -46,7 +46,7 @@ func (c *Service) modelsServing(version string, corrections []string) (models []
 	c.RLock()
 	defer c.RUnlock()
 	covers := func(id, model string) bool {
-		r := c.State.Corrections[id]
+		r := c.State.Correction(id)
 		return r != nil && (len(r.Scope.Models) == 0 || slices.Contains(r.Scope.Models, model))
 	}
 	var all []string

@@ -100,8 +100,9 @@ type listing struct {
 	limit                      int
 	newest, lapsed, due, brief bool
 
-	all    []*state.Record // the candidates, oldest first
-	from   int             // how many of them are done, in the order of the answer
+	at     func(int) *state.Record // returns a candidate; the oldest is 0
+	count  int                     // of the candidates
+	from   int                     // how many of them are done, in the order of the answer
 	answer api.CorrectionList
 }
 
@@ -109,20 +110,26 @@ type listing struct {
 func (c *Service) startListing(l *listing, q core.Query) bool {
 	c.RLock()
 	defer c.RUnlock()
-	l.all = c.State.List
+	l.at, l.count = c.State.CorrectionAt, c.State.CountCorrections()
 	switch {
 	case q.Has("after"): // which may have ended since
-		at := slices.IndexFunc(l.all, func(r *state.Record) bool { return r.ID == q.Get("after") })
-		if l.from = at + 1; l.newest {
-			l.from = len(l.all) - at
+		r := c.State.Correction(q.Get("after"))
+		if r == nil {
+			return false
 		}
-		return at >= 0
+		if l.from = r.Position() + 1; l.newest {
+			l.from = l.count - r.Position()
+		}
 	case l.lapsed:
-		l.all = c.lapsed.Of(c.State, lapsedOnes)
+		l.setCandidates(c.lapsed.Of(c.State, lapsedOnes))
 	case len(l.states) > 0 && !slices.Contains(l.states, "expired") && !slices.Contains(l.states, "lifted"):
-		l.all = c.Unended()
+		l.setCandidates(c.Unended())
 	}
 	return true
+}
+
+func (l *listing) setCandidates(records []*state.Record) {
+	l.at, l.count = func(i int) *state.Record { return records[i] }, len(records)
 }
 
 // listMore looks at up to correctionsMost candidates, and reports whether the answer needs more.
@@ -132,11 +139,12 @@ func (c *Service) listMore(op *state.Operator, l *listing) bool {
 	now := c.Cfg.Now()
 	early, effect := c.EarliestNow(), c.fleet.Tally(now)
 	l.answer.Revision = c.State.Revision
-	for end := min(len(l.all), l.from+correctionsMost); l.from < end; l.from++ {
-		r := l.all[l.from]
+	for end := min(l.count, l.from+correctionsMost); l.from < end; l.from++ {
+		i := l.from
 		if l.newest {
-			r = l.all[len(l.all)-1-l.from]
+			i = l.count - 1 - l.from
 		}
+		r := l.at(i)
 		if !l.asksFor(c.State, r, early, now) {
 			continue
 		}
@@ -155,7 +163,7 @@ func (c *Service) listMore(op *state.Operator, l *listing) bool {
 		}
 		l.answer.Corrections = append(l.answer.Corrections, v)
 	}
-	return l.from < len(l.all)
+	return l.from < l.count
 }
 
 // asksFor reports whether r meets every condition but the words, which need its view.
@@ -173,7 +181,7 @@ func (l *listing) asksFor(s *state.State, r *state.Record, early, now time.Time)
 
 // lapsedOnes returns the corrections that have ended because they were not ratified.
 func lapsedOnes(s *state.State) []*state.Record {
-	return slices.DeleteFunc(slices.Clone(s.List), func(r *state.Record) bool { return !r.Lapsed() })
+	return slices.DeleteFunc(slices.Collect(s.CorrectionsFrom(0)), func(r *state.Record) bool { return !r.Lapsed() })
 }
 
 // isDue reports whether a correction waits for its ratification or its review.
@@ -206,7 +214,7 @@ func (c *Service) getCorrection(cl *core.Call) error {
 	}
 	if !v.CurrentStatus.Ended() {
 		c.RLock()
-		cor := c.State.Corrections[v.ID].Correction // The view may be concealed.
+		cor := c.State.Correction(v.ID).Correction // The view may be concealed.
 		c.RUnlock()
 		v.Instead = c.preview.Instead(&cor)
 		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&cor)...)

@@ -3,7 +3,6 @@ package correct
 import (
 	"fmt"
 	"slices"
-	"sort"
 	"time"
 
 	"andon/api"
@@ -25,8 +24,10 @@ const atOnce = time.Minute
 // another incident is never the same; nor is a narrower one, which has to stay if the other is lifted.
 func (c *Service) doneAlready(s *state.State, op *state.Operator, cor correction.Correction, how Created, now time.Time) *state.Record {
 	var recent []*state.Record
-	first := sort.Search(len(s.List), func(i int) bool { return now.Sub(s.List[i].Created()) <= atOnce })
-	for _, r := range slices.Backward(s.List[first:]) {
+	for _, r := range slices.Backward(s.Unended) {
+		if now.Sub(r.Created()) > atOnce {
+			break
+		}
 		if r.Kind == cor.Kind && r.CreatedBy != op.ID && r.With == "" && r.Status(c.EarliestNow()).Active() {
 			recent = append(recent, r)
 		}
@@ -112,13 +113,13 @@ func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.
 	models, now := c.fleet.Catalog(), c.EarliestNow()
 	c.RLock()
 	defer c.RUnlock()
-	made := c.State.Corrections[id]
+	made := c.State.Correction(id)
 	if made != nil {
 		cor = preview.WithDependants(c.State, made, now)
 	}
 	cor.ExpiresAt = time.Time{}
 	scope := foldedText(cor.Scope)
-	for _, r := range c.State.List {
+	for r := range c.State.CorrectionsFrom(0) {
 		if r == made {
 			break
 		}

@@ -175,7 +175,7 @@ func (c *Service) changes(cl *core.Call, k *namedlist.Lookups, id string, ask *a
 	names := c.fleet.ModelNames()
 	_, err = c.Execute(cl.R.Context(), cl.Op.ID, func(s *state.State, now time.Time) ([]core.Draft, error) {
 		var drafts []core.Draft
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		if r == nil || r.EndRecorded() {
 			return nil, nil
 		}

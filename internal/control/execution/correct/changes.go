@@ -31,7 +31,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 		return describeUnmet(s, op, FindUnmet(s, c.lockingEvalGate, []string{id}, ""))
 	}
 	ends := func(id string) {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		v := api.ActChange{What: api.ChangeEnds, Subject: id, Now: s.Title(&r.Correction), Then: "nothing changes for callers, because the correction has not started", Unmet: unmet(id)}
 		v.Correction = new(asSet(r.Correction))
 		if left := stagesLeft(s, id); left != "" {
@@ -49,10 +49,10 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 				ends(b.ID)
 				continue
 			}
-			v := changed(s.Corrections[b.ID], &b)
+			v := changed(s.Correction(b.ID), &b)
 			if b.Spares != nil || len(b.UsersOut) > 0 {
 				then := ""
-				then, v.Still = backFor(lists, s.Corrections[b.ID], &b, after)
+				then, v.Still = backFor(lists, s.Correction(b.ID), &b, after)
 				v.Then, v.Unmet = v.Then+"; "+then, unmet(b.ID)
 			}
 			out = append(out, v)
@@ -66,7 +66,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 				out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Reinstate[i].ID, Then: s.Title(&b.Reinstate[i]) + untilWords(&b.Reinstate[i]), Correction: &b.Reinstate[i]})
 			}
 			for i := range b.Change {
-				r := s.Corrections[b.Change[i].ID]
+				r := s.Correction(b.Change[i].ID)
 				out = append(out, api.ActChange{What: api.ChangeChanges, Subject: r.ID, Now: s.Title(&r.Correction) + untilWords(&r.Correction),
 					Then: s.Title(&b.Change[i]) + untilWords(&b.Change[i]), Correction: &b.Change[i]})
 			}
@@ -98,7 +98,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 func Results(n *fleet.ModelNames, k *namedlist.Lookups, s *state.State, ids []string, now time.Time) (out []api.ActChange) {
 	after, lists := inForceAfter(s, nil, now), listReader{n, s, k, now}
 	for _, id := range ids {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		if r == nil {
 			continue
 		}
@@ -137,7 +137,7 @@ func StandInWarnings(f *fleet.Service, s *state.State, drafts []core.Draft) (out
 		if !ok || d.Kind == entry.TypeLifted {
 			continue
 		}
-		for _, w := range f.StandInWarnings(changedTo(s.Corrections[b.ID], &b).WithListed(s.ListsPseudonyms)) {
+		for _, w := range f.StandInWarnings(changedTo(s.Correction(b.ID), &b).WithListed(s.ListsPseudonyms)) {
 			w.Detail = b.ID + ": " + w.Detail
 			out = append(out, w)
 		}
@@ -243,7 +243,7 @@ func inForceAfter(s *state.State, drafts []core.Draft, now time.Time) (out []*co
 		switch b := d.Body.(type) {
 		case entry.ChangedBody:
 			if end(b.ID); d.Kind != entry.TypeLifted {
-				begin(changedTo(s.Corrections[b.ID], &b))
+				begin(changedTo(s.Correction(b.ID), &b))
 			}
 		case entry.CreatedBody:
 			end(b.Replaces...)
@@ -257,7 +257,7 @@ func inForceAfter(s *state.State, drafts []core.Draft, now time.Time) (out []*co
 			}
 		}
 	}
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if !over[r.ID] && r.Status(now).EnforcedOrSuspended() {
 			out = append(out, &r.Correction)
 		}

@@ -173,7 +173,7 @@ func (c *Service) Lift(ctx context.Context, op *state.Operator, id, reason strin
 		return err
 	}
 	return c.Act(ctx, op, func(s *state.State) (core.Wanted, error) {
-		if liftedWith(s, s.Corrections[id]) {
+		if liftedWith(s, s.Correction(id)) {
 			return core.Wanted{Do: "lift", Subject: id, What: LiftWhat{ID: id, Reason: reason}}, nil
 		}
 		r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
@@ -211,7 +211,7 @@ func (c *Service) DraftLift(s *state.State, op *state.Operator, id, reason strin
 
 // DraftEnd drafts the lift of a correction without checking approvals. announce is what notices say has changed.
 func (c *Service) DraftEnd(s *state.State, id, reason string, announce ...string) ([]core.Draft, error) {
-	if liftedWith(s, s.Corrections[id]) {
+	if liftedWith(s, s.Correction(id)) {
 		return nil, nil
 	}
 	r, err := callers.ActiveCorrection(s, id, c.EarliestNow())
@@ -352,7 +352,7 @@ func (c *Service) Ratify(ctx context.Context, op *state.Operator, id string, x a
 func MadeWith(s *state.State, r *state.Record, now time.Time) []*state.Record {
 	var out []*state.Record
 	for _, id := range r.Held {
-		if one := s.Corrections[id]; one != nil && !one.Status(now).Ended() {
+		if one := s.Correction(id); one != nil && !one.Status(now).Ended() {
 			out = append(out, one)
 		}
 	}
@@ -436,7 +436,7 @@ func asAsked(s *state.State, r *state.Record) correction.Correction {
 	except := *cor.Except
 	except.Orgs = slices.DeleteFunc(slices.Clone(except.Orgs), func(org string) bool {
 		return slices.ContainsFunc(r.Held, func(id string) bool {
-			one := s.Corrections[id]
+			one := s.Correction(id)
 			return one != nil && !one.EndRecorded() && slices.Contains(one.Scope.Orgs, org)
 		})
 	})

@@ -57,7 +57,7 @@ func (c *Service) liftNow(s *state.State, p *state.PendingAct, _ time.Time) (jso
 	var left []string
 	ended := ""
 	for _, id := range b.IDs() {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		if r == nil {
 			return nil, "there is no correction " + id
 		}
@@ -97,7 +97,7 @@ func (c *Service) RestoreNow(s *state.State, b entry.RestoredBody, since uint64)
 	next = b
 	next.Lift, next.Reinstate, next.Change = nil, nil, nil
 	for _, id := range b.Lift {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		if h := changedSince(r, since, reaching...); h != nil {
 			return b, changeWords(s, id, h)
 		}
@@ -116,7 +116,7 @@ func (c *Service) RestoreNow(s *state.State, b entry.RestoredBody, since uint64)
 		}
 	}
 	for _, cor := range b.Change {
-		if h := changedSince(s.Corrections[cor.ID], since, append([]string{"extended", "excepted", "staged"}, reaching...)...); h != nil {
+		if h := changedSince(s.Correction(cor.ID), since, append([]string{"extended", "excepted", "staged"}, reaching...)...); h != nil {
 			return b, changeWords(s, cor.ID, h)
 		}
 		if _, stands := is[cor.ID]; stands && !over(&cor) {

@@ -70,7 +70,7 @@ func (c *Service) adopt(ctx context.Context, signed []byte) (string, error) {
 			}
 			cor.ReviewBy = core.ReviewDate(&cor, now)
 			cor.Needs = c.fleet.NeedsOf(s, &cor)
-			if s.Corrections[cor.ID] != nil {
+			if s.Correction(cor.ID) != nil {
 				return nil, errors.New("a correction in the emergency order has an ID that is already in use")
 			}
 			b.Corrections = append(b.Corrections, cor)

@@ -86,7 +86,7 @@ func (c *Service) exception(id string, except correction.Scope) (*correction.Sco
 // agree. nil, which counts as everything, means that it is unknown.
 func (c *Service) shareSpared(ctx context.Context, id string, more *correction.Scope) *float64 {
 	c.RLock()
-	r := c.State.Corrections[id]
+	r := c.State.Correction(id)
 	whole := asAsked(c.State, r)
 	share, counts := r.TrafficShare(), shareCounts(c.State)
 	c.RUnlock()
@@ -180,7 +180,7 @@ func (c *Service) postExcept(cl *core.Call, x api.NewExcept) error {
 // exceptedWarnings adds the warnings about a new exception to those that its correction has.
 func (c *Service) exceptedWarnings(id string, x *api.NewExcept, has []api.Warning) []api.Warning {
 	c.RLock()
-	cor := c.State.Corrections[id].Correction
+	cor := c.State.Correction(id).Correction
 	cor.Except = &x.Except
 	listed, unspared := fromList(c.State, &cor, x.Except.Users), c.fleet.UnsparedUsers(&cor)
 	c.RUnlock()

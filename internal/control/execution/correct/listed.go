@@ -116,7 +116,7 @@ func (c *Service) liftedUsersWarnings(ids []string) []api.Warning {
 	var users []string
 	c.RLock()
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; r != nil && r.Action() != correction.ActionAllowOnly {
+		if r := c.State.Correction(id); r != nil && r.Action() != correction.ActionAllowOnly {
 			users = append(users, r.Scope.Users...)
 		}
 	}

@@ -47,7 +47,7 @@ func mayRatify(s *state.State, op *state.Operator, r *state.Record) error {
 func (c *Service) whoRatifies(cl *core.Call, refusal error) error {
 	c.RLock()
 	defer c.RUnlock()
-	r := c.State.Corrections[cl.R.PathValue("id")]
+	r := c.State.Correction(cl.R.PathValue("id"))
 	if r == nil || cl.Op == nil || cl.Op.May("correction.read") != nil {
 		return refusal
 	}
@@ -61,7 +61,7 @@ func (c *Service) whoRatifies(cl *core.Call, refusal error) error {
 // ratify it. It runs after the correction is in force.
 func (c *Service) MeasureShare(id string) {
 	c.RLock()
-	r := c.State.Corrections[id]
+	r := c.State.Correction(id)
 	ask := r != nil && r.Ratification.Pending() && r.Ratification.Share == nil && shareCounts(c.State)
 	var cor correction.Correction
 	if ask {
@@ -80,7 +80,7 @@ func (c *Service) MeasureShare(id string) {
 			return // the stricter requirement for an unknown share stays
 		}
 		_, err = c.Execute(ctx, core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
-			r := s.Corrections[id]
+			r := s.Correction(id)
 			if r == nil || !r.Ratification.Pending() || r.EndRecorded() {
 				return nil, nil
 			}
@@ -195,9 +195,9 @@ func Curtailed(text, end string) string {
 func (c *Service) unmetWarnings(op *state.Operator, id string, also ...string) []api.Warning {
 	c.RLock()
 	defer c.RUnlock()
-	lifted := slices.DeleteFunc(slices.Clone(also), func(other string) bool { return c.State.Corrections[other] == nil })
+	lifted := slices.DeleteFunc(slices.Clone(also), func(other string) bool { return c.State.Correction(other) == nil })
 	out := warnOfUnmet(c.State, op, append(lifted, id))
-	if v := c.fleet.Probes.Verified(c.State.Corrections[id], "", 0); v != nil && verdict.Failed(v.State) {
+	if v := c.fleet.Probes.Verified(c.State.Correction(id), "", 0); v != nil && verdict.Failed(v.State) {
 		out = append(out, api.Warning{Code: "probes", Detail: fmt.Sprintf("Correction %s did not work as intended before it was lifted. Test requests (probes) found it %s: %s", id, verdict.Words(v.State), v.Why)})
 	}
 	return out

@@ -28,7 +28,7 @@ import (
 // was learned since (links, acknowledgements) and review times.
 func InForce(s *state.State, now time.Time) map[string]correction.Correction {
 	out := map[string]correction.Correction{}
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if !r.Status(now).Ended() {
 			out[r.ID] = asSet(r.Correction)
 		}
@@ -78,14 +78,14 @@ func (c *Service) Past(ask *api.Restore) (*past.State, error) {
 
 // firstOf returns the entry that created a correction, or an incident's first correction.
 func firstOf(s *state.State, name string) (uint64, error) {
-	if r := s.Corrections[name]; r != nil {
+	if r := s.Correction(name); r != nil {
 		seq := r.History[0].Entry
 		for _, id := range r.Held { // applied with it, and written before it
-			seq = min(seq, s.Corrections[id].History[0].Entry)
+			seq = min(seq, s.Correction(id).History[0].Entry)
 		}
 		return seq, nil
 	}
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if name != "" && (r.Incident == name || s.Book().IncidentOf(r.ID) == name) { // its dependent systems' corrections come first in the list
 			return r.History[0].Entry, nil
 		}
@@ -106,7 +106,7 @@ func changesTo(s *state.State, then *past.State, now time.Time) (b entry.Restore
 	b = entry.RestoredBody{Revision: then.Revision, Entry: then.Size}
 	was := make(map[string]correction.Correction, len(then.Corrections))
 	var old, cur correction.Correction // outside the loop, since they are large and escape
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		stands := !r.Status(now).Ended()
 		if _, stood := then.Corrections[r.ID]; !stood {
 			if stands {
@@ -209,7 +209,7 @@ func (c *Service) concealRestoreWarnings(op *state.Operator, v *api.Restored) {
 func restoreLines(s *state.State, ids []string, cs []correction.Correction) []api.RestoreLine {
 	out := []api.RestoreLine{}
 	for _, id := range ids {
-		out = append(out, api.RestoreLine{ID: id, Says: s.Describe(&s.Corrections[id].Correction)})
+		out = append(out, api.RestoreLine{ID: id, Says: s.Describe(&s.Correction(id).Correction)})
 	}
 	for i := range cs {
 		out = append(out, api.RestoreLine{ID: cs[i].ID, Says: s.Describe(&cs[i])})
@@ -335,11 +335,11 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 func RestoreQuestions(s *state.State, b *entry.RestoredBody) []authority.Question {
 	var out []authority.Question
 	for _, id := range b.Lift {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 	}
 	for i := range b.Change { // it may loosen, since the earlier version may expire sooner
-		r := s.Corrections[b.Change[i].ID] // the current version is given up
+		r := s.Correction(b.Change[i].ID) // the current version is given up
 		out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), core.Question(s, authority.Loosen, &b.Change[i], nil))
 	}
 	for i := range b.Reinstate {

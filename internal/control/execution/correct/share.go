@@ -32,7 +32,7 @@ func (c *Service) setShare(ctx context.Context, op *state.Operator, id string, x
 	var traffic *float64
 	var next correction.Correction
 	c.RLock()
-	if r := c.State.Corrections[id]; r != nil {
+	if r := c.State.Correction(id); r != nil {
 		next = r.Correction
 	}
 	c.RUnlock()

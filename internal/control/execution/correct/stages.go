@@ -23,7 +23,7 @@ func (c *Service) mayLiftAtOnce(ids []string) error {
 	c.RLock()
 	defer c.RUnlock()
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; r != nil && fleet.NeedsStages(c.State, r, c.EarliestNow()) {
+		if r := c.State.Correction(id); r != nil && fleet.NeedsStages(c.State, r, c.EarliestNow()) {
 			p := api.NewProblem("way_back_required", "Your plan requires access to be restored in stages, so correction "+id+" stays active.")
 			p.Field, p.Hint = "at_once", "Add --at-once to lift it in one step anyway, or preview the stages: "+words.Command("restore", id, "--preview")
 			return p
@@ -75,7 +75,7 @@ func stageChanges(s *state.State, d core.Draft, e *recovery.Event, at time.Time)
 		now = served
 	}
 	left := slices.DeleteFunc(slices.Clone(e.Corrections), func(id string) bool { // some may have ended without the restoration
-		k := s.Corrections[id]
+		k := s.Correction(id)
 		return k != nil && k.Status(at).Ended()
 	})
 	if len(left) == 0 {

@@ -23,7 +23,7 @@ func (c *Service) WithoutStages(ids []string) (all []correction.Correction) {
 	c.RLock()
 	defer c.RUnlock()
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; r != nil && !r.EndRecorded() {
+		if r := c.State.Correction(id); r != nil && !r.EndRecorded() {
 			whole := r.Correction
 			whole.Returned = nil
 			all = append(all, whole)

@@ -142,7 +142,7 @@ func holdChanges(s *state.State, op *state.Operator, gate EvalGate, e *recovery.
 	if r == nil || e.Type != recovery.TypeAgreed && e.Type != recovery.TypeOverridden {
 		return nil
 	}
-	active := slices.DeleteFunc(slices.Clone(r.Corrections), func(id string) bool { return s.Corrections[id].EndRecorded() })
+	active := slices.DeleteFunc(slices.Clone(r.Corrections), func(id string) bool { return s.Correction(id).EndRecorded() })
 	var held, overridden []recovery.Unmet
 	for _, u := range FindUnmet(s, gate, active, r.Incident) {
 		if r.Overrides(u) || e.Overrides(u) {

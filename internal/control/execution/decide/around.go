@@ -38,7 +38,7 @@ func matterOf(s *state.State, d *incident.Decision) matter {
 		m.add(d.Options[i].Apply...)
 		m.lifts = append(m.lifts, d.Options[i].Lift...)
 		for _, id := range d.Options[i].Lift {
-			if r := s.Corrections[id]; r != nil {
+			if r := s.Correction(id); r != nil {
 				m.add(r.Correction)
 			}
 		}
@@ -168,7 +168,7 @@ func outcomes(s *state.State, models effect.Catalog, d *incident.Decision, inFor
 // heldOrgs returns the orgs of the dependent systems that got stops of their own with a stop.
 func heldOrgs(s *state.State, r *state.Record) (orgs []string) {
 	for _, id := range r.Held {
-		if one := s.Corrections[id]; one != nil {
+		if one := s.Correction(id); one != nil {
 			orgs = append(orgs, one.Scope.Orgs...)
 		}
 	}

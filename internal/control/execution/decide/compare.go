@@ -294,7 +294,7 @@ func reachOf(p *api.Preview) incident.Reach {
 func choiceQuestions(s *state.State, d *incident.DecisionOpened, o *incident.Option, back *entry.RestoredBody) []authority.Question {
 	out := []authority.Question{{Act: authority.Decide, Severity: core.SeverityOfIncident(s, d.Incident)}}
 	for _, id := range o.Lift {
-		if r := s.Corrections[id]; r != nil {
+		if r := s.Correction(id); r != nil {
 			out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 		}
 	}

@@ -43,7 +43,7 @@ func (c *Service) viewDecision(d *incident.Decision) api.DecisionRecord {
 	v.Decided = &api.DecisionMade{Option: m.Option, By: m.By, At: d.MadeAt, Entry: d.MadeIn, Auto: m.Auto, Glass: m.Glass, Rationale: m.Rationale, NotNarrower: m.NotNarrower, NotBroader: m.NotBroader,
 		Known: m.Known, Missing: m.Missing, ReviewBy: m.ReviewBy, Takes: m.Takes, Lifted: m.Lifted, SeenIn: m.SeenIn}
 	for _, id := range m.Applied {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		is := asListed(s, r, m.Applied, c.EarliestNow())
 		v.Decided.Applied = append(v.Decided.Applied, api.DecidedCorrection{ID: id, Says: says(&is, c.EarliestNow()),
 			State: r.StateAt(c.EarliestNow()), Status: r.Status(c.EarliestNow())})

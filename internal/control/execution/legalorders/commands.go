@@ -74,7 +74,7 @@ func (c *Service) postComply(cl *core.Call, x api.Comply) error {
 	}
 	done := api.Complied{Order: v, Correction: x.Correction, Warnings: c.preview.InForceWarnings(x.Correction)}
 	c.RLock()
-	if r := c.State.Corrections[x.Correction]; r != nil {
+	if r := c.State.Correction(x.Correction); r != nil {
 		done.Says = preview.SaysAlone(c.State, r, c.EarliestNow())
 	}
 	c.RUnlock()
@@ -111,7 +111,7 @@ func (c *Service) apply(ctx context.Context, op *state.Operator, id string, x ap
 			return nil, err
 		}
 		for _, made = range v.Standing {
-			if effect.DoesAlready(models, preview.WithDependants(s, s.Corrections[made], now), cor, now) {
+			if effect.DoesAlready(models, preview.WithDependants(s, s.Correction(made), now), cor, now) {
 				return nil, nil
 			}
 		}

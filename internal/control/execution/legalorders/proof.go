@@ -57,7 +57,7 @@ func (c *Service) attest(op *state.Operator, o *api.LegalOrder) (legalorder.Atte
 			return b, err
 		}
 		c.RLock()
-		appliedTo := core.Periods(c.State, c.State.Corrections[id])
+		appliedTo := core.Periods(c.State, c.State.Correction(id))
 		c.RUnlock()
 		m, err := legalorder.MeasureOf(&v, appliedTo("").Periods)
 		if err != nil {

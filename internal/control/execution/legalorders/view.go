@@ -36,7 +36,7 @@ func view(s *state.State, o *legalorder.Order, now time.Time) api.LegalOrder {
 	v := api.LegalOrder{ID: o.ID, LegalOrderTerms: o.LegalOrderTerms, State: open, RecordedAt: o.At, RecordedBy: o.By, Entry: o.Entry,
 		Corrections: append([]string{}, o.Corrections...), Standing: []string{}, Proofs: slices.Clone(o.Proofs), ClosedAt: o.ClosedAt, Closing: o.Closing}
 	for _, id := range o.Corrections {
-		status := s.Corrections[id].Status(now)
+		status := s.Correction(id).Status(now)
 		if !status.Ended() {
 			v.Standing = append(v.Standing, id)
 		}
@@ -61,7 +61,7 @@ func compared(s *state.State, o *legalorder.Order, models effect.Catalog, now ti
 	var measures, together []legalorder.Measure // together: each stop with those of its dependent systems
 	v := view(s, o, now)
 	for _, id := range o.Corrections {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		m := legalorder.TermsOf(&api.Correction{Correction: r.Correction, CurrentStatus: r.Status(now), History: r.History})
 		m.Fallbacks = models.FallbacksOf(&r.Correction)
 		if measures = append(measures, m); !m.Status.Ended() && m.Differs(&o.Recorded) {
@@ -135,7 +135,7 @@ func (c *Service) assess(ctx context.Context, o *legalorder.Recorded, standing [
 	var how api.Comply
 	if len(standing) > 0 {
 		c.RLock()
-		how.Unknown = c.State.Corrections[standing[len(standing)-1]].Scope.Unknown
+		how.Unknown = c.State.Correction(standing[len(standing)-1]).Scope.Unknown
 		c.RUnlock()
 	}
 	now := c.Cfg.Now().UTC().Round(0)

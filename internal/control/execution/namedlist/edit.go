@@ -56,7 +56,7 @@ func (c *Service) doList(s *state.State, op *state.Operator, b ListWhat, _ time.
 // exceptions, longer lists loosen.
 func ListLoosens(s *state.State, name, action string) (out []*state.Record) {
 	for _, id := range naming(s)[name] {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		spares := r.Action() == correction.ActionAllowOnly
 		for _, ex := range r.Except.Alternatives() {
 			spares = spares || slices.Contains(ex.Lists, name)

@@ -137,7 +137,7 @@ func (c *Service) roots(s *state.State) map[string]bool {
 		}
 	}
 	for _, id := range w.live {
-		if s.Book().IncidentOf(id) != "" || s.Corrections[id].Kind == correction.Stop {
+		if s.Book().IncidentOf(id) != "" || s.Correction(id).Kind == correction.Stop {
 			roots[rootOf(s, id)] = true
 		}
 	}
@@ -153,12 +153,12 @@ func signOf(s *state.State, root string, records int) sign {
 				x.held++
 			}
 			for _, id := range n.Corrections {
-				x.revision = max(x.revision, s.Corrections[id].Revision)
+				x.revision = max(x.revision, s.Correction(id).Revision)
 			}
 		}
 	}
 	for _, id := range corrections {
-		if r := s.Corrections[id]; r != nil {
+		if r := s.Correction(id); r != nil {
 			if x.revision = max(x.revision, r.Revision); !r.EndRecorded() && effect.OffersFallback(&r.Correction) {
 				x.revision = s.Revision // any other correction can withhold its fallback
 			}
@@ -295,7 +295,7 @@ func (c *Service) releaseTimed(ctx context.Context) error {
 	for _, n := range c.State.Notices.Waiting {
 		switch {
 		case n.ReleaseAt.IsZero() || n.WrittenAt.Before(c.State.Restored.Reserved) || !c.upToDate(c.State, n):
-		case len(n.Corrections) > 0 && !slices.ContainsFunc(n.Corrections, func(id string) bool { return !c.State.Corrections[id].EndRecorded() }):
+		case len(n.Corrections) > 0 && !slices.ContainsFunc(n.Corrections, func(id string) bool { return !c.State.Correction(id).EndRecorded() }):
 			events = append(events, &notice.Withdrawal{Ref: n.Ref, Reason: "the restrictions ended before the notice was sent"})
 		case !c.EarliestNow().Before(n.ReleaseAt):
 			due = append(due, n)

@@ -226,7 +226,7 @@ func (c *Service) threadFor(cl *core.Call, id string) (string, error) {
 	c.RLock()
 	defer c.RUnlock()
 	root := rootOf(c.State, id)
-	if c.State.Corrections[root] != nil {
+	if c.State.Correction(root) != nil {
 		return root, nil
 	}
 	_, err := correct.Seen(c.State, cl.Op, root)

@@ -84,7 +84,7 @@ func (c *Service) runRecords(ctx context.Context) {
 		c.records.mu.Lock()
 		for id, x := range c.records.of {
 			c.RLock()
-			if c.State.Corrections[id].EndRecorded() {
+			if c.State.Correction(id).EndRecorded() {
 				if delete(c.records.of, id); x.orgs != nil {
 					c.records.ended[id] = x.orgs.Shares
 				}
@@ -135,7 +135,7 @@ func (c *Service) askNow(ctx context.Context, root string, again bool) error {
 	c.RLock()
 	ids, _ := members(c.State, root)
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; restricts(r, c.State.InExercise(root)) && !r.EndRecorded() && r.With == "" {
+		if r := c.State.Correction(id); restricts(r, c.State.InExercise(root)) && !r.EndRecorded() && r.With == "" {
 			wanted = append(wanted, restriction(c.State, r, false))
 		}
 	}

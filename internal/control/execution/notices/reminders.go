@@ -57,7 +57,7 @@ func reminderText(s *state.State, b *entry.RemindedBody, a *entry.Addressed, now
 	of := strings.Fields(a.Item)
 	kind, id := of[0], of[len(of)-1]
 	text := "Overdue: " + entry.ItemWords(a.Item) + ".\nTo see the postmortem: andon postmortems show " + of[min(1, len(of)-1)]
-	if r := s.Corrections[id]; r != nil {
+	if r := s.Correction(id); r != nil {
 		what := id + " (" + preview.SaysAlone(s, r, now) + ")"
 		switch kind {
 		case "correction":

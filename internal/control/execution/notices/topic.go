@@ -40,7 +40,7 @@ func rootOf(s *state.State, id string) string {
 	if in := s.Book().Root(cmp.Or(s.Book().IncidentOf(id), id)); in != nil {
 		return in.ID
 	}
-	if r := s.Corrections[id]; r != nil && r.With != "" {
+	if r := s.Correction(id); r != nil && r.With != "" {
 		return rootOf(s, r.With)
 	}
 	return id
@@ -52,7 +52,7 @@ func members(s *state.State, root string) (corrections, threads []string) {
 	if run := s.Playbook.Runs[root]; run != nil {
 		return run.Corrections(), threads
 	}
-	if s.Corrections[root] != nil {
+	if s.Correction(root) != nil {
 		corrections = []string{root}
 	} else if s.Book().Incident(root) != nil {
 		for _, in := range s.Book().Family(root) {
@@ -65,7 +65,7 @@ func members(s *state.State, root string) (corrections, threads []string) {
 		}
 	}
 	for _, id := range corrections {
-		if r := s.Corrections[id]; r != nil {
+		if r := s.Correction(id); r != nil {
 			corrections = append(corrections, r.Held...)
 		}
 	}
@@ -130,7 +130,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	}
 	fresh, since := false, max(c.marks.Since, s.Notices.Stale)
 	for _, id := range byNumber(all) {
-		if r := s.Corrections[id]; restricts(r, t.Exercise) {
+		if r := s.Correction(id); restricts(r, t.Exercise) {
 			t.Restrictions = append(t.Restrictions, restriction(s, r, !slices.Contains(own, id)))
 			t.Restrictions[len(t.Restrictions)-1].Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
 			fresh = fresh || !r.EndRecorded() && appliedSince(r, since) && (in != nil || r.Kind == correction.Stop)
@@ -144,7 +144,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	}
 	for _, id := range s.Playbook.List {
 		if r := s.Playbook.Runs[id]; r.Playbook.Release == playbook.ReleaseAuto && !t.AutoRelease {
-			t.AutoRelease = slices.ContainsFunc(r.Corrections(), func(k string) bool { return slices.Contains(own, k) && !s.Corrections[k].EndRecorded() })
+			t.AutoRelease = slices.ContainsFunc(r.Corrections(), func(k string) bool { return slices.Contains(own, k) && !s.Correction(k).EndRecorded() })
 		}
 	}
 	t.Staff = staff(s, t, in, c.RecordTime(s))

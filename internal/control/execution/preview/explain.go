@@ -108,7 +108,7 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	c.Lock()
 	for _, cor := range force {
 		if named[cor.ID] {
-			v.Corrections = append(v.Corrections, c.fleet.ViewFor(cl.Op, c.State.Corrections[cor.ID]))
+			v.Corrections = append(v.Corrections, c.fleet.ViewFor(cl.Op, c.State.Correction(cor.ID)))
 		}
 	}
 	c.Unlock()

@@ -57,7 +57,7 @@ func HoldDown(s *state.State, cor *correction.Correction) []api.HeldDependant {
 // list, which get their own fallback instead of that of the stop. refused includes the substituted.
 func (c *Service) substitutedHeld(ctx context.Context, v *api.Preview, cor *correction.Correction, refused int64) {
 	c.RLock()
-	held, made := HoldDown(c.State, cor), c.State.Corrections[cor.ID]
+	held, made := HoldDown(c.State, cor), c.State.Correction(cor.ID)
 	unsplit := made != nil && len(made.Held) == 0
 	c.RUnlock()
 	if unsplit || refused == 0 {

@@ -170,7 +170,7 @@ func (c *Service) fallbackRefusers(instead []api.Instead) (out []fallbackRefuser
 		for _, by := range x.RefusedBy {
 			listed := slices.ContainsFunc(out, func(r fallbackRefuser) bool { return r.ID == by.ID })
 			if x.By != "" && by.AtFallback && !listed && len(out) < maxRefusers {
-				out = append(out, fallbackRefuser{c.State.Corrections[by.ID].Correction, x})
+				out = append(out, fallbackRefuser{c.State.Correction(by.ID).Correction, x})
 			}
 		}
 	}

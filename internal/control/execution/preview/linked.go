@@ -135,7 +135,7 @@ func (c *Service) withLinks(cor *correction.Correction) correction.Correction {
 	}
 	c.RLock()
 	defer c.RUnlock()
-	if c.State.Corrections[cor.ID] == nil {
+	if c.State.Correction(cor.ID) == nil {
 		next.Links = linksToLearn(c.State, cor)
 	}
 	return next

@@ -61,7 +61,7 @@ func WithDependants(s *state.State, r *state.Record, now time.Time) correction.C
 	}
 	stopped := func(org string) bool {
 		return slices.ContainsFunc(r.Held, func(id string) bool {
-			one := s.Corrections[id]
+			one := s.Correction(id)
 			return one != nil && slices.Contains(one.Scope.Orgs, org) && restrictsAsMuch(one, r, now)
 		})
 	}

@@ -90,7 +90,7 @@ func (c *Service) InForceWarnings(ids ...string) []api.Warning {
 	c.RLock()
 	now := c.EarliestNow()
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; r != nil && !r.Status(now).Ended() {
+		if r := c.State.Correction(id); r != nil && !r.Status(now).Ended() {
 			all = append(all, r.Correction)
 		}
 	}

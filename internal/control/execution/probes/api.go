@@ -22,7 +22,7 @@ import (
 func (c *Service) jobFor(id string) (*job, error) {
 	c.RLock()
 	defer c.RUnlock()
-	r := c.State.Corrections[id]
+	r := c.State.Correction(id)
 	if r == nil {
 		problem := api.NewProblem("not_found", "Correction "+strconv.Quote(api.Short(id))+" does not exist.")
 		problem.Hint = "andon corrections list"
@@ -56,7 +56,7 @@ func (c *Service) postProbe(cl *core.Call) error {
 	both.Go(func() { c.round(cl.R.Context(), j) })
 	both.Wait()
 	c.RLock()
-	v := c.Verified(c.State.Corrections[j.correction.ID], c.incidentOf(cl.Op, j.correction.ID), math.MaxInt)
+	v := c.Verified(c.State.Correction(j.correction.ID), c.incidentOf(cl.Op, j.correction.ID), math.MaxInt)
 	if c.State.HiddenFrom(cl.Op, j.correction.ID) {
 		fleet.ConcealVerdict(j.correction.ID, v)
 	}
@@ -76,7 +76,7 @@ func (c *Service) postCalls(cl *core.Call, ask api.ProbeCallsAsk) error {
 	c.RLock()
 	p, hidden := c.fleet.Points[ask.Gateway], c.State.HiddenFrom(cl.Op, j.correction.ID)
 	if err = c.probeable(p); err == nil {
-		v.Key, v.Why = p.Probing.Key.String(), c.waitsFor(p, c.State.Corrections[j.correction.ID])
+		v.Key, v.Why = p.Probing.Key.String(), c.waitsFor(p, c.State.Correction(j.correction.ID))
 		if at := c.Cfg.Probes.Points[p.Gateway]; at != "" {
 			v.URLs = append(v.URLs, at)
 		}
@@ -134,7 +134,7 @@ func (c *Service) findings(op *state.Operator) api.Probes {
 	}
 	for _, f := range c.State.Verdicts.Failing() {
 		step := words.Step{Says: verdict.Reroute, Action: words.Probe.With()}
-		if r := c.State.Corrections[f.Correction]; r != nil && !r.Status(c.EarliestNow()).Active() {
+		if r := c.State.Correction(f.Correction); r != nil && !r.Status(c.EarliestNow()).Active() {
 			continue
 		} else if r != nil {
 			step = verdict.Next(&r.Correction, f.State, c.incidentOf(op, r.ID))

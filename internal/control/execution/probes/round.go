@@ -108,10 +108,8 @@ func (c *Service) worldNow() *probe.World {
 		for name, l := range c.State.Lists {
 			w.Lists[name] = l.Dimension
 		}
-		for _, r := range slices.Backward(c.State.List[max(0, len(c.State.List)-mostSearched):]) {
-			if !r.EndRecorded() && len(newest) < mostHiding {
-				newest = append(newest, r.Correction)
-			}
+		for _, r := range slices.Backward(c.State.Unended[max(0, len(c.State.Unended)-mostHiding):]) {
+			newest = append(newest, r.Correction)
 		}
 	}
 	c.RUnlock()

@@ -44,7 +44,7 @@ type schedule struct {
 	sent    atomic.Int64 // calls of rounds in turn that are not subtracted from calls yet
 
 	calls, urgent float64 // what may be started now; calls can be negative
-	cursor        int     // in State.List
+	cursor        int     // in State.Unended
 
 	revision    uint64
 	ordered     time.Time // when the revision last changed
@@ -87,7 +87,7 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 	if !s.settled(now) {
 		return nil, false
 	}
-	list := s.State.List
+	list := s.State.Unended
 	examined := 0
 	for _, r := range slices.Backward(list[max(0, len(list)-mostPassed):]) {
 		if s.urgent >= 1 && examined < mostExamined && s.Cfg.Now().Sub(timex.Later(r.Changed, r.StartsAt)) < newFor {
@@ -100,7 +100,7 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 		examined += s.consider(list[s.cursor], now, false)
 	}
 	for _, v := range s.State.Verdicts.Failing() {
-		if r := s.State.Corrections[v.Correction]; r != nil && !r.Status(s.EarliestNow()).Active() {
+		if r := s.State.Correction(v.Correction); r != nil && !r.Status(s.EarliestNow()).Active() {
 			ended = append(ended, r.ID)
 		}
 	}

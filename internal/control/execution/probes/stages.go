@@ -20,7 +20,7 @@ func (c *Service) Fit(ids ...string) (holds, why string) {
 	defer c.mu.Unlock()
 	holds = "yes"
 	for _, id := range ids {
-		r := c.State.Corrections[id]
+		r := c.State.Correction(id)
 		v := api.Verified{State: verdict.Unknown, Why: "the correction is not active"}
 		if r != nil && r.Status(c.EarliestNow()).Active() {
 			points, _ := c.points(r, c.known[id])

@@ -53,7 +53,7 @@ func (c *Service) standingOf(r *state.Record) *standing {
 func (c *Service) store(j *job, gateway string, res result) {
 	c.RLock()
 	defer c.RUnlock()
-	r := c.State.Corrections[j.correction.ID]
+	r := c.State.Correction(j.correction.ID)
 	if r.Revision != j.revision || !c.probeableNow(r) {
 		return
 	}
@@ -150,7 +150,7 @@ func (c *Service) Verified(r *state.Record, incident string, most int) *api.Veri
 // change returns the entry that the ledger lacks about a correction; nil if there is none. The caller holds the
 // core's lock, or runs a command.
 func (c *Service) change(s *state.State, id string) *verdict.Change {
-	r, was := s.Corrections[id], s.Verdicts.Of(id).State
+	r, was := s.Correction(id), s.Verdicts.Of(id).State
 	if !r.Status(c.EarliestNow()).Active() {
 		if verdict.Failed(was) {
 			return &verdict.Change{Correction: id, State: verdict.Unknown, Was: was, Why: "the correction was " + verdict.Words(was) + " and has now ended"}

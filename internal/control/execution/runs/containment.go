@@ -146,7 +146,7 @@ func (c *Service) letGo(s *state.State, r *playbook.Run, d *gapDecision, end, no
 		return nil, nil
 	}
 	reason, seen := "temporary containment "+d.run+" ("+d.Choice+"): "+d.Reason, map[string]bool{}
-	inForce := slices.DeleteFunc(slices.Clone(r.Gap.Corrections), func(id string) bool { return s.Corrections[id].EndRecorded() })
+	inForce := slices.DeleteFunc(slices.Clone(r.Gap.Corrections), func(id string) bool { return s.Correction(id).EndRecorded() })
 	for _, id := range inForce {
 		lifts, err := c.correct.DraftLift(s, d.op, id, reason)
 		if p, ok := errors.AsType[*api.Problem](err); ok && p.Code == "approval_needed" {
@@ -162,7 +162,7 @@ func (c *Service) letGo(s *state.State, r *playbook.Run, d *gapDecision, end, no
 			case seen[b.ID]:
 			case !end.After(now):
 				drafts = append(drafts, lift)
-			case s.Corrections[b.ID].ExpiresAt.After(end):
+			case s.Correction(b.ID).ExpiresAt.After(end):
 				drafts = append(drafts, core.Draft{Kind: entry.TypeExtended, Body: entry.ChangedBody{ID: b.ID, Reason: reason, ExpiresAt: end, Shortened: true}})
 			}
 			seen[b.ID] = true
@@ -186,7 +186,7 @@ func keepInForce(s *state.State, r *playbook.Run, d *gapDecision, e *playbook.Ev
 		}
 	}
 	for _, id := range r.Gap.Corrections {
-		if k := s.Corrections[id]; !k.EndRecorded() {
+		if k := s.Correction(id); !k.EndRecorded() {
 			if _, err := core.Require(s, d.op, core.Question(s, authority.Tighten, &k.Correction, nil)); err != nil {
 				return nil, err
 			}

@@ -35,7 +35,7 @@ func gapClock(s *state.State, r *playbook.Run, early time.Time) []core.Draft {
 	g := r.Gap
 	var standing []string
 	for _, id := range g.Corrections {
-		if k := s.Corrections[id]; k != nil && !k.Status(early).Ended() {
+		if k := s.Correction(id); k != nil && !k.Status(early).Ended() {
 			standing = append(standing, id)
 		}
 	}
@@ -64,7 +64,7 @@ func gapClock(s *state.State, r *playbook.Run, early time.Time) []core.Draft {
 func extendGap(s *state.State, ids []string, expires time.Time, reason string) []core.Draft {
 	var out []core.Draft
 	for _, id := range ids {
-		if k := s.Corrections[id]; !k.EndRecorded() && !k.ExpiresAt.IsZero() && k.ExpiresAt.Before(expires) {
+		if k := s.Correction(id); !k.EndRecorded() && !k.ExpiresAt.IsZero() && k.ExpiresAt.Before(expires) {
 			out = append(out, core.Draft{Kind: entry.TypeExtended, Body: entry.ChangedBody{ID: id, Reason: reason, ExpiresAt: expires}})
 		}
 	}

@@ -36,7 +36,7 @@ func (c *Service) viewRun(r *playbook.Run) api.Run {
 		v.Exit = append(v.Exit, api.RunCriterion{Criterion: e, N: i + 1})
 	}
 	for _, id := range r.Corrections() {
-		if k := c.State.Corrections[id]; k != nil {
+		if k := c.State.Correction(id); k != nil {
 			v.Corrections = append(v.Corrections, api.RunCorrection{ID: id, State: k.StateAt(c.EarliestNow()), Status: k.Status(c.EarliestNow()),
 				ExpiresAt: k.ExpiresAt, Says: c.State.Title(&k.Correction),
 				Ratification: fleet.RatificationOf(c.State, k, c.EarliestNow())})

@@ -182,7 +182,7 @@ func (c *Service) CustodyStep(ctx context.Context, op *state.Operator, id, targe
 		}
 		b := custody.Body{Case: id, Target: target, Step: core.Body(step)}
 		if k := s.Cases[id]; kind == custody.TypeWithdrawn && k != nil && k.State == custody.CaseOpen { // its stop is lifted as well
-			r := s.Corrections[k.Correction]
+			r := s.Correction(k.Correction)
 			w := core.Wanted{Question: core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), Do: "withdraw", Subject: id,
 				Says: "withdraw custody record " + id + " and lift " + r.ID + " (" + preview.SaysAlone(s, r, now) + ")", What: b, Reason: "withdraw custody record " + id}
 			if given, ok := step.(*custody.WithdrawStep); ok {

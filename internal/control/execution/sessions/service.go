@@ -207,7 +207,7 @@ func (c *Service) extend(ids []string) {
 	var records []state.Record
 	c.RLock()
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; r != nil && !r.EndRecorded() {
+		if r := c.State.Correction(id); r != nil && !r.EndRecorded() {
 			records = append(records, *r)
 		}
 	}
@@ -219,7 +219,7 @@ func (c *Service) extend(ids []string) {
 	_, err := c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) (drafts []core.Draft, _ error) {
 		weight := 0
 		for _, b := range bodies {
-			r := s.Corrections[b.ID]
+			r := s.Correction(b.ID)
 			if r == nil || r.EndRecorded() {
 				continue
 			}

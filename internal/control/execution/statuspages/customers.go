@@ -87,7 +87,7 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 		page.Terms, page.TermsSource = terms.Name, terms.Source
 	}
 	for _, id := range spokenOf(s, ns) {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		if r == nil || r.Mode == correction.Shadow {
 			continue
 		}
@@ -144,7 +144,7 @@ func spokenOf(s *state.State, ns []*notice.Notice) (ids []string) {
 			continue
 		}
 		for _, linked := range in.Corrections {
-			r := s.Corrections[linked.ID]
+			r := s.Correction(linked.ID)
 			if r != nil && r.History[0].Entry < n.Order && (len(r.Scope.Orgs)+len(r.Scope.Keys) > 0 || !r.Scope.NamesCallers()) {
 				add(r.ID)
 			}

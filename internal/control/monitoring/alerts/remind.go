@@ -53,17 +53,17 @@ func (c *Service) Remind(ctx context.Context) {
 func reminders(s *state.State, early time.Time, reviews bool) []core.Draft {
 	var b entry.RemindedBody
 	for _, id := range s.Open[state.OpenEnd].Due(early.Add(endingSoon)) {
-		if r := s.Corrections[id]; endsSoon(r, early) && !r.EndTold.Equal(r.ExpiresAt) {
+		if r := s.Correction(id); endsSoon(r, early) && !r.EndTold.Equal(r.ExpiresAt) {
 			b.Ending = append(b.Ending, entry.Ending{ID: id, At: r.ExpiresAt})
 		}
 	}
 	for _, id := range s.Reminder.Ended {
-		if r := s.Corrections[id]; r.ExpiryRecorded() && early.Sub(r.Changed) < time.Hour { // otherwise an earlier release ended it
+		if r := s.Correction(id); r.ExpiryRecorded() && early.Sub(r.Changed) < time.Hour { // otherwise an earlier release ended it
 			b.Ended = append(b.Ended, id)
 		}
 	}
 	for _, id := range s.Open[state.OpenRatification].IDs() {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		called := state.HardStop(&r.Correction) // the alert about the stop has called them
 		if !r.Ratification.Told && !r.Ratification.Overdue && !called && r.With == "" && !early.Before(r.Since().Add(ratifyAfter)) {
 			b.Ratify = append(b.Ratify, id)
@@ -94,10 +94,10 @@ func reminders(s *state.State, early time.Time, reviews bool) []core.Draft {
 		*list = (*list)[:min(len(*list), maxReminded)]
 	}
 	for _, x := range b.Ending {
-		b.To = append(b.To, answersFor(s, s.Corrections[x.ID]).address(s, "ending "+x.ID, false, early)...)
+		b.To = append(b.To, answersFor(s, s.Correction(x.ID)).address(s, "ending "+x.ID, false, early)...)
 	}
 	for _, id := range b.Ended {
-		b.To = append(b.To, answersFor(s, s.Corrections[id]).address(s, "ended "+id, false, early)...)
+		b.To = append(b.To, answersFor(s, s.Correction(id)).address(s, "ended "+id, false, early)...)
 	}
 	for i, item := range slices.Concat(b.Overdue, b.Still) {
 		if who[item] != nil {
@@ -129,7 +129,7 @@ func overdue(s *state.State, early time.Time, reviews bool) (out []overdueItem) 
 		out = append(out, overdueItem{kind + " " + id, due, told, nil})
 	}
 	for _, id := range s.Open[state.OpenLook].Due(early) {
-		if r := s.Corrections[id]; r.With == "" {
+		if r := s.Correction(id); r.With == "" {
 			out = append(out, overdueItem{"correction " + id, r.ReviewBy, false, answersFor(s, r)})
 		}
 	}
@@ -139,7 +139,7 @@ func overdue(s *state.State, early time.Time, reviews bool) (out []overdueItem) 
 		}
 	}
 	for _, id := range s.Open[state.OpenRatification].IDs() {
-		if r := s.Corrections[id]; r.Ratification.Overdue && r.With == "" {
+		if r := s.Correction(id); r.Ratification.Overdue && r.With == "" {
 			add("ratification", id, r.Ratification.Until, true)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func awareBy(s *state.State, id string, kind incident.Kind, aware time.Time, corrections []string, now time.Time) []core.Draft {
 	by := ""
 	for _, cid := range corrections {
-		r := s.Corrections[cid]
+		r := s.Correction(cid)
 		if r == nil || s.Operators[r.CreatedBy] == nil || r.Mode == correction.Shadow && kind != incident.Exercise {
 			continue
 		}

@@ -28,7 +28,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 	for _, x := range s.Book().Family(in.ID) {
 		of[x.ID] = true
 		for _, l := range x.Corrections {
-			r := s.Corrections[l.ID]
+			r := s.Correction(l.ID)
 			if r == nil {
 				continue
 			}
@@ -161,8 +161,10 @@ func proposed(s *state.State, of map[string]bool) *words.Action {
 // in; nil if there is none. It reaches what in is about, and had not ended before its first signal.
 func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart {
 	signal, _ := in.Time("first_signal_at") // zero without signals
-	first, _ := slices.BinarySearchFunc(s.List, now.Add(-24*time.Hour), func(r *state.Record, t time.Time) int { return r.Created().Compare(t) })
-	for _, r := range slices.Backward(s.List[first:]) {
+	for r := range s.CorrectionsBackward() {
+		if now.Sub(r.Created()) > 24*time.Hour {
+			break
+		}
 		if r.With != "" || (r.Mode == correction.Shadow) != (in.Kind == incident.Exercise) || !reaches(&r.Correction, &in.Subject) || s.Book().IncidentOf(r.ID) != "" {
 			continue
 		}

@@ -124,7 +124,7 @@ func endExercise(s *state.State, in *incident.Incident, owners map[string]string
 	}
 	for _, f := range s.Book().Family(in.ID) {
 		for _, l := range f.Corrections {
-			r := s.Corrections[l.ID]
+			r := s.Correction(l.ID)
 			if r != nil && !r.EndRecorded() && r.Mode == correction.Shadow && owners[l.ID] == "" && s.InCustody(l.ID, "lifted") == nil {
 				out = append(out, correct.NotYetLifted(out, correct.DraftLifted(s, r, "the exercise "+in.ID+" has ended", now))...)
 			}
@@ -198,7 +198,7 @@ func checkClose(s *state.State, op *state.Operator, _ *incident.Incident, x *inc
 			return err
 		}
 		x.Owners[c] = owner
-		if r := s.Corrections[c]; r != nil {
+		if r := s.Correction(c); r != nil {
 			for _, one := range correct.MadeWith(s, r, time.Time{}) {
 				x.Owners[one.ID] = cmp.Or(x.Owners[one.ID], owner)
 			}
@@ -223,7 +223,7 @@ func checkReopen(s *state.State, _ *state.Operator, _ *incident.Incident, x *inc
 // made with them. id is "" for a new incident.
 func checkCorrections(s *state.State, incidentID string, kind incident.Kind, ids *[]string) error {
 	for i, id := range *ids {
-		at, r := "corrections["+strconv.Itoa(i)+"]", s.Corrections[id]
+		at, r := "corrections["+strconv.Itoa(i)+"]", s.Correction(id)
 		switch {
 		case r == nil:
 			return api.BadField(at, incident.DescribeMissing("correction", id))

@@ -43,7 +43,7 @@ func rolesFor(s *state.State, op *state.Operator, n *incident.NextStep) (roles a
 	}
 	qs := ListExemptionQuestions(s, n.Exempts)
 	for _, id := range n.Lifts {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		qs = append(qs, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 	}
 	a := core.Ask(s, qs...)
@@ -54,7 +54,7 @@ func rolesFor(s *state.State, op *state.Operator, n *incident.NextStep) (roles a
 // ListExemptionQuestions returns what the approval rules must decide before an eval is exempted from corrections.
 func ListExemptionQuestions(s *state.State, corrections []string) (qs []authority.Question) {
 	for _, id := range corrections {
-		qs = append(qs, core.Question(s, authority.Loosen, &s.Corrections[id].Correction, new(0.0))) // no share of the traffic is exempted
+		qs = append(qs, core.Question(s, authority.Loosen, &s.Correction(id).Correction, new(0.0))) // no share of the traffic is exempted
 	}
 	return qs
 }

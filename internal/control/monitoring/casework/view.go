@@ -157,7 +157,7 @@ func (c *Service) addContents(v *api.Incident, r incident.Reader, f *incident.In
 	}
 	for _, l := range f.Corrections {
 		x := api.IncidentCorrection{ID: l.ID, Owner: l.Owner, Incident: from}
-		if rec := s.Corrections[l.ID]; rec != nil {
+		if rec := s.Correction(l.ID); rec != nil {
 			x.Kind, x.Says, x.State = string(rec.Kind), s.Title(&rec.Correction)+Inactive(&rec.Correction, early), rec.StateAt(early)
 			x.Status, x.Verified = rec.Status(early), s.Verdicts.Of(l.ID).State
 			if x.Status.Active() {

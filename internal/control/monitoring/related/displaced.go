@@ -60,7 +60,7 @@ func (c *Service) watch(ctx context.Context) {
 func (c *Service) dueBlocks(blocks map[string]*watched) (ids []string) {
 	c.RLock()
 	defer c.RUnlock()
-	now, list, recent := c.Cfg.Now(), c.State.List, map[string]bool{}
+	now, list, recent := c.Cfg.Now(), c.State.Unended, map[string]bool{}
 	for i := len(list) - 1; i >= 0 && now.Sub(list[i].Created()) < watchedFor; i-- {
 		if r := list[i]; blocksCallers(&r.Correction) && inForce(r, now) {
 			ids, recent[r.ID] = append(ids, r.ID), true
@@ -86,7 +86,7 @@ func blockSource(id string) string { return "block:" + id }
 func (c *Service) findDisplaced(ctx context.Context, id string, b *watched) error {
 	b.searched = time.Now()
 	c.RLock()
-	about := ofCorrection(c.State.Corrections[id])
+	about := ofCorrection(c.State.Correction(id))
 	c.RUnlock()
 	if b.told == nil {
 		told := map[order.CallerRef]bool{}

@@ -195,7 +195,7 @@ func (c *Service) postLike(cl *core.Call, x api.Like) error {
 	var ids []string
 	c.RLock()
 	for _, m := range page {
-		m.InForce = slices.DeleteFunc(m.InForce, func(id string) bool { return !inForce(c.State.Corrections[id], c.Cfg.Now()) })
+		m.InForce = slices.DeleteFunc(m.InForce, func(id string) bool { return !inForce(c.State.Correction(id), c.Cfg.Now()) })
 		ids = append(ids, m.InForce...)
 		who := order.RequestCaller{Org: m.Org, Key: m.Key, User: m.User, Requests: m.Requests, NotServed: m.NotServed, Last: m.Last}
 		v.Callers = append(v.Callers, who)

@@ -50,7 +50,7 @@ func (c *Service) resolve(ctx context.Context, op *state.Operator, id string) (s
 	case kind == "c":
 		c.RLock()
 		defer c.RUnlock()
-		if r := c.State.Corrections[id]; r != nil {
+		if r := c.State.Correction(id); r != nil {
 			if r.Status(c.EarliestNow()).Active() {
 				return ofCorrection(r), nil
 			}
@@ -212,7 +212,7 @@ const lookBack = time.Hour
 func (c *Service) inLedger(op *state.Operator, id string, n *named) ([]signallog.Filter, error) {
 	c.RLock()
 	defer c.RUnlock()
-	l := lookup{book: c.State.Book(), corrections: c.State.Corrections, reader: c.State.ReaderOf(op), named: n}
+	l := lookup{book: c.State.Book(), correction: c.State.Correction, reader: c.State.ReaderOf(op), named: n}
 	what, add := "incident", l.addIncident
 	switch id[0] {
 	case 's':
@@ -229,9 +229,9 @@ func (c *Service) inLedger(op *state.Operator, id string, n *named) ([]signallog
 // lookup collects whom the ledger names, as far as a reader may see it. Its methods that return a
 // bool report whether the id exists and the reader may see it.
 type lookup struct {
-	book        *incident.Book
-	corrections map[string]*state.Record
-	reader      incident.Reader
+	book       *incident.Book
+	correction func(id string) *state.Record
+	reader     incident.Reader
 
 	named   *named
 	filters []signallog.Filter // the signals of the log that belong to what was added
@@ -287,7 +287,7 @@ func (l *lookup) addIncident(id string) bool {
 
 // addCorrection adds a correction's filter, or else the callers that it restricts.
 func (l *lookup) addCorrection(id string) {
-	r := l.corrections[id]
+	r := l.correction(id)
 	if r != nil && blocksCallers(&r.Correction) && r.Created().After(l.named.blockedAt) {
 		l.named.blockedAt = r.Created()
 	}

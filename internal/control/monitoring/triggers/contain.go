@@ -119,7 +119,7 @@ func withheld(s *state.State, t *plan.Trigger, exercise bool, now time.Time) str
 // inForce reports whether a correction of a run is in force. r may be nil.
 func inForce(s *state.State, r *playbook.Run, now time.Time) bool {
 	return r != nil && slices.ContainsFunc(r.Corrections(), func(id string) bool {
-		k := s.Corrections[id]
+		k := s.Correction(id)
 		return !k.Status(now).Ended()
 	})
 }
@@ -134,7 +134,7 @@ func decided(s *state.State, t *plan.Trigger, b *trigger.Fired, now time.Time) s
 	}
 	vars := plan.TriggerVars(core.Planned(s).Playbook(t.Playbook), b.Subject)
 	during := func(at time.Time) bool { return !at.Before(b.At) }
-	lifted := func(id string) bool { return s.Corrections[id].LiftRecorded() && during(s.Corrections[id].Changed) }
+	lifted := func(id string) bool { return s.Correction(id).LiftRecorded() && during(s.Correction(id).Changed) }
 	earlier := false
 	for _, id := range slices.Backward(s.Playbook.List) {
 		r := s.Playbook.Runs[id]
@@ -170,7 +170,7 @@ func restoring(s *state.State, in *incident.Incident, who trigger.Subject) strin
 			if back == nil || back.State != recovery.Running {
 				continue
 			}
-			if sc := &s.Corrections[l.ID].Scope; !other(sc.Keys, who.Key) && !other(sc.Orgs, who.Org) && !other(sc.Models, who.Model) && !other(sc.Users, who.User) {
+			if sc := &s.Correction(l.ID).Scope; !other(sc.Keys, who.Key) && !other(sc.Orgs, who.Org) && !other(sc.Models, who.Model) && !other(sc.Users, who.User) {
 				return "restoration " + back.ID + " is restoring access, and its own checks decide whether to restrict again"
 			}
 		}

@@ -201,7 +201,7 @@ func resumed(s *state.State, p *plan.Plan, t *plan.Trigger, f *reached, r *trigg
 func loosened(s *state.State, in *incident.Incident, now time.Time) (at time.Time) {
 	for _, x := range s.Book().Family(in.ID) {
 		for _, l := range x.Corrections {
-			switch k := s.Corrections[l.ID]; {
+			switch k := s.Correction(l.ID); {
 			case k == nil || k.Mode == correction.Shadow:
 			case k.Status(now).Expired():
 				at = timex.Later(at, k.ExpiresAt)

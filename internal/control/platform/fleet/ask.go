@@ -175,7 +175,7 @@ func (c *Service) ViewIDs(op *state.Operator, ids []string) []api.Correction {
 	defer c.Unlock()
 	out, seen := []api.Correction{}, map[string]bool{}
 	for _, id := range ids {
-		if r := c.State.Corrections[id]; r != nil && !seen[id] {
+		if r := c.State.Correction(id); r != nil && !seen[id] {
 			seen[id] = true
 			out = append(out, c.ViewFor(op, r))
 		}

@@ -56,7 +56,7 @@ func ConcealChanges(s *state.State, op *state.Operator, changes []api.ActChange,
 			continue
 		}
 		shown := api.ActChange{What: change.What, Then: state.ConcealText(change.Then), Still: change.Still, Unmet: change.Unmet}
-		if r := s.Corrections[change.Subject]; r != nil {
+		if r := s.Correction(change.Subject); r != nil {
 			shown.Subject, shown.Now = r.ID, new(state.Conceal(r.Correction)).Title()
 		}
 		changes[i], hidden = shown, true

@@ -33,7 +33,7 @@ func (c *Service) TrackOrder(o *order.Order, durable time.Time) {
 		ids = append(ids, o.Put[i].ID)
 	}
 	for _, id := range o.Drop {
-		if r := c.State.Corrections[id]; r == nil || !r.ExpiryRecorded() { // gateways end expired corrections themselves
+		if r := c.State.Correction(id); r == nil || !r.ExpiryRecorded() { // gateways end expired corrections themselves
 			ids = append(ids, id)
 		}
 	}

@@ -19,7 +19,7 @@ func (c *Service) keepEndedHits(p *Point, b *order.Beat) {
 		if _, still := b.Hits[id]; still {
 			continue
 		}
-		if r := c.State.Corrections[id]; r != nil && r.EndRecorded() {
+		if r := c.State.Correction(id); r != nil && r.EndRecorded() {
 			c.endedHits[id] = addHits(c.endedHits[id], h, p.started)
 		}
 	}

@@ -62,7 +62,7 @@ func (c *Service) Forget() {
 	}
 	for rev, t := range c.trackers {
 		t.corrections = slices.DeleteFunc(t.corrections, func(id string) bool {
-			r := c.State.Corrections[id]
+			r := c.State.Correction(id)
 			return r == nil || r.Revision != rev || r.Measured != nil
 		})
 		if len(t.corrections) == 0 {

@@ -44,7 +44,7 @@ func (c *Service) Send(signed []byte) (large bool) {
 // EndedSince returns the corrections that ended in this ledger after a time, with their
 // last values.
 func EndedSince(s *state.State, at time.Time) (out []correction.Correction) {
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if r.EndRecorded() && r.Changed.After(at) {
 			out = append(out, r.Correction.Ordered())
 		}

@@ -35,7 +35,7 @@ func (c *Service) Ordered() []*Point { return c.ordered }
 // surface on which it has to hold, if that has failed and is worse. The ledger has one entry for a bypassed
 // surface, and none for each correction on it.
 func RecordedVerdict(s *state.State, id string) verdict.Recorded {
-	found, r, p := s.Verdicts.Of(id), s.Corrections[id], s.Plan.Current
+	found, r, p := s.Verdicts.Of(id), s.Correction(id), s.Plan.Current
 	if r == nil || p == nil {
 		return found
 	}

@@ -141,7 +141,7 @@ func (c *Service) hitsOf(id string) *api.Hits {
 func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction, error) {
 	c.Lock()
 	defer c.Unlock()
-	r := c.State.Corrections[id]
+	r := c.State.Correction(id)
 	if r == nil {
 		return api.Correction{}, api.NewProblem("not_found", "There is no correction "+strconv.Quote(api.Short(id))+".")
 	}
@@ -151,7 +151,7 @@ func (c *Service) ShowCorrection(op *state.Operator, id string) (api.Correction,
 	}
 	v.First = c.firstEffect(r)
 	for _, id := range r.Held {
-		addCut(v.First, c.firstEffect(c.State.Corrections[id]))
+		addCut(v.First, c.firstEffect(c.State.Correction(id)))
 	}
 	if v.Verified != nil && len(v.Verified.Points) == listedPoints || len(v.Effect.Points) == 0 {
 		v.Verified = c.Probes.Verified(r, v.Incident, math.MaxInt)
@@ -284,7 +284,7 @@ func viewLinks(l *state.Links) *api.Links {
 // Leads returns the stop with which a correction was applied, if both are still in force;
 // otherwise the correction itself.
 func Leads(s *state.State, r *state.Record) *state.Record {
-	if with := s.Corrections[r.With]; with != nil && !with.EndRecorded() && !r.EndRecorded() {
+	if with := s.Correction(r.With); with != nil && !with.EndRecorded() && !r.EndRecorded() {
 		return with
 	}
 	return r

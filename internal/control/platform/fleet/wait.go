@@ -35,7 +35,7 @@ func mayWait(r *state.Record) bool {
 // awaitsAny reports whether Awaits applies to any of these corrections.
 func (c *Service) awaitsAny(p *Point, ids []string) bool {
 	return slices.ContainsFunc(ids, func(id string) bool {
-		r := c.State.Corrections[id]
+		r := c.State.Correction(id)
 		return r != nil && !r.EndRecorded() && c.Awaits(p, &r.Correction) != ""
 	})
 }

@@ -40,7 +40,7 @@ func (c *Service) startHalt(ctx context.Context, actor string, asked *api.DrillE
 	defer c.haltMu.Unlock()
 	run := &haltRun{done: make(chan struct{})}
 	_, err = c.Execute(ctx, actor, func(s *state.State, _ time.Time) ([]core.Draft, error) {
-		run.id, run.corrections = s.Drills.NextID(), len(s.List)
+		run.id, run.corrections = s.Drills.NextID(), s.CountCorrections()
 		b := drill.Started{ID: run.id, What: plan.DrillHalt}
 		if emergency != nil {
 			if b.Emergency, b.EmergencyContent = emergency.id, emergency.contentID; s.Adopted[b.Emergency] {
@@ -90,8 +90,8 @@ func (c *Service) reachesNoCaller(ctx context.Context) error {
 // givesWay returns why a running drill has to end; nil if it need not.
 func (r *haltRun) givesWay(s *state.State) error {
 	switch {
-	case len(s.List) > r.corrections:
-		return errors.New("a real correction (" + s.List[r.corrections].ID + ") was applied during the drill")
+	case s.CountCorrections() > r.corrections:
+		return errors.New("a real correction (" + s.CorrectionAt(r.corrections).ID + ") was applied during the drill")
 	case s.HasSevereIncident():
 		return errors.New("a SEV-1 or SEV-2 incident began during the drill")
 	}

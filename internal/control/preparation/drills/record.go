@@ -45,7 +45,7 @@ func recordOf(s *state.State, d *drill.Drill, course *drill.Course) drill.Record
 			r.Incident = recordIncident(s, in)
 		}
 		for _, l := range in.Corrections {
-			if x := s.Corrections[l.ID]; x != nil && x.With == "" {
+			if x := s.Correction(l.ID); x != nil && x.With == "" {
 				r.Corrections = append(r.Corrections, drill.RecordCorrection{Kind: string(x.Kind), Level: x.Params.Level, Timed: !x.ExpiresAt.IsZero(), Lifted: x.LiftRecorded(),
 					Scope: drill.RecordScope{All: x.Scope.All, Models: x.Scope.Models, Surfaces: x.Scope.Surfaces, Orgs: x.Scope.Orgs, Users: x.Scope.Users, Keys: x.Scope.Keys, Lists: x.Scope.Lists}})
 			}
@@ -115,7 +115,7 @@ func (c *Service) course(ctx context.Context, id string) (*drill.Course, error) 
 // decisions returns when operators made a correction, started a playbook or decided in an incident.
 func decisions(s *state.State, in *incident.Incident) (times []time.Time) {
 	for _, l := range in.Corrections {
-		if r := s.Corrections[l.ID]; r != nil && r.CreatedBy != core.System {
+		if r := s.Correction(l.ID); r != nil && r.CreatedBy != core.System {
 			times = append(times, r.Created())
 		}
 	}

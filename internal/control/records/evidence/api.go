@@ -97,7 +97,7 @@ func (c *Service) modelsServed(given []string) ([]string, error) {
 func modelsOf(s *state.State, in *incident.Incident) []string {
 	out := slices.Clone(in.Subject.Models)
 	for _, l := range in.Corrections {
-		r := s.Corrections[l.ID]
+		r := s.Correction(l.ID)
 		if r == nil {
 			continue
 		}

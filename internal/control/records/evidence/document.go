@@ -258,7 +258,7 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 		d.Table = append(d.Table, docPoint{name, p.Version, p.State(now, s.Revision), p.Revision, p.Live, p.Seen.UTC(), p.Trouble(now), p.Models})
 	}
 	slices.SortFunc(d.Table, func(a, b docPoint) int { return strings.Compare(a.Name, b.Name) })
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if stoodBefore(r, first) && (len(b.Models) == 0 || len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, b.Models)) {
 			x := docCorrection{r.Correction, r.Revision, r.CreatedBy, slices.Clone(r.History)}
 			if !toldIn(s, r.Incident, b.Incident) {
@@ -330,7 +330,7 @@ func concernsModels(s *state.State, in *incident.Incident, models []string) bool
 		return true
 	}
 	return slices.ContainsFunc(in.Corrections, func(l incident.LinkedCorrection) bool {
-		r := s.Corrections[l.ID]
+		r := s.Correction(l.ID)
 		return r != nil && (len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, models))
 	})
 }

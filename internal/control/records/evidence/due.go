@@ -82,7 +82,7 @@ func (c *Service) WithEvidence(ctx context.Context, s *state.State, drafts []cor
 		return append(drafts, core.Draft{Kind: entry.TypeEvidenceSkipped, Body: b})
 	}
 	act := ch.act
-	if act != "" && slices.ContainsFunc(b.Corrections, func(id string) bool { return s.Corrections[id] == nil }) {
+	if act != "" && slices.ContainsFunc(b.Corrections, func(id string) bool { return s.Correction(id) == nil }) {
 		act = "the change that affects " // some are new
 	}
 	b.Reason, b.By = "before "+act+alteration(&b), ""
@@ -158,7 +158,7 @@ func (ch *changes) addNew(cors ...correction.Correction) {
 
 func (ch *changes) addExisting(ids ...string) {
 	for _, id := range ids {
-		if r := ch.state.Corrections[id]; r != nil {
+		if r := ch.state.Correction(id); r != nil {
 			ch.add(r.Correction)
 		}
 	}

@@ -148,7 +148,7 @@ func (c *Service) endEvidence(s *state.State, fresh int, early time.Time) []core
 		b.Corrections = append(b.Corrections, r.ID)
 	}
 	for _, id := range s.Open[state.OpenEnd].Due(early.Add(EndLead)) {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		if r.Incident == "" || !alters(&r.Correction) {
 			continue
 		}
@@ -163,7 +163,7 @@ func (c *Service) endEvidence(s *state.State, fresh int, early time.Time) []core
 	for _, b := range order {
 		var of modelSet
 		for _, id := range b.Corrections {
-			of.add(s.Corrections[id].Scope.Models)
+			of.add(s.Correction(id).Scope.Models)
 		}
 		b.Models = of.list()
 	}

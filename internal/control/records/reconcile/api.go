@@ -28,7 +28,7 @@ func (c *Service) getRecovered(cl *core.Call) error {
 		item.Beside, item.StandIn = otherForm(c.State, i)
 		item.AdoptOnly = i.AdoptOnly || i.Kind == state.RecoveredList && (i.Was.Digest.IsZero() || c.State.Lists[i.Name].Body.Action != "recovered") // as putBack refuses it
 		if i.Kind == state.RecoveredCorrection {                                                                                                     // as it is now: its share may have changed
-			cor := &c.State.Corrections[i.ID].Correction
+			cor := &c.State.Correction(i.ID).Correction
 			if item.Says = c.State.Describe(cor); cor.StartsAt.After(c.Cfg.Now()) {
 				item.StartsAt = cor.StartsAt
 			}
@@ -70,7 +70,7 @@ func askedToDrop(s *state.State, i *api.Recovered) string {
 // beside returns the id of the backup's form of a recovered correction, if that is in force.
 func beside(s *state.State, i *api.Recovered) string {
 	id, ok := strings.CutSuffix(i.ID, order.Suffixed("", i.Revision, correction.MaxValueBytes))
-	r := s.Corrections[id]
+	r := s.Correction(id)
 	if !ok || i.Kind != state.RecoveredCorrection || r == nil || r.EndRecorded() {
 		return ""
 	}
@@ -98,7 +98,7 @@ func (c *Service) postAdopt(cl *core.Call, b api.Lift) error {
 			if err := cl.Op.May("correction.create"); err != nil {
 				return nil, err
 			}
-			if body.Ratification, err = c.Rule(s, cl.Op, &s.Corrections[i.ID].Correction, nil, now); err != nil {
+			if body.Ratification, err = c.Rule(s, cl.Op, &s.Correction(i.ID).Correction, nil, now); err != nil {
 				return nil, err
 			}
 		case state.RecoveredRevocation:

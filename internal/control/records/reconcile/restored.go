@@ -95,7 +95,7 @@ func forgottenCorrections(s *state.State, held *order.State, kept []*correction.
 		next := *c.Keeping(func(*correction.Clause) bool { return false }) // no gate would watch its stages
 		// Corrections in the ledger do not change. A different version from the gateway is
 		// added with a new id, so that both apply and each can be dropped alone.
-		for s.Corrections[next.ID] != nil {
+		for s.Correction(next.ID) != nil {
 			next.ID = order.Suffixed(next.ID, held.Revision, correction.MaxValueBytes)
 		}
 		if next.ID != c.ID && !slices.Contains(next.Needs, correction.NeedsSharedDraw) {
@@ -147,7 +147,7 @@ func overtaken(s *state.State, cor *correction.Correction, held time.Time) bool 
 	if cor.Params.Pin == "" && cor.Action() != correction.ActionAllowOnly {
 		return false
 	}
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if at, ok := s.Restored.AsOf[state.RecoveredCorrection+" "+r.ID]; ok && !r.EndRecorded() && at.After(held) && effect.Conflict(&r.Correction, cor) {
 			return true
 		}
@@ -171,7 +171,7 @@ func overtakes(s *state.State, recovered []correction.Correction, held *order.St
 	for _, c := range held.Corrections {
 		there[c.ID] = true
 	}
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if r.EndRecorded() || there[r.ID] || s.Restored.Since(state.RecoveredCorrection, r.ID, r.Changed).After(held.IssuedAt) {
 			continue
 		}
@@ -193,7 +193,7 @@ func undoneSince(s *state.State, held *order.State, replaced []entry.Replacement
 	for _, c := range held.Corrections {
 		there[c.ID] = c
 	}
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if r.Status(now).Ended() || r.History[len(r.History)-1].At.After(held.IssuedAt) || s.Restored.Since(state.RecoveredCorrection, r.ID, r.Changed).After(held.IssuedAt) ||
 			slices.ContainsFunc(replaced, func(p entry.Replacement) bool { return p.ID == r.ID }) {
 			continue
@@ -227,7 +227,7 @@ func lacking(have, all []string) (out []string) {
 // stillUndone returns changes that a restore has undone and that no operator has repeated.
 func stillUndone(s *state.State) (out []api.Undone) {
 	for _, u := range s.Restored.Undone {
-		r := s.Corrections[u.ID]
+		r := s.Correction(u.ID)
 		if r == nil || r.EndRecorded() {
 			continue
 		}

@@ -17,7 +17,7 @@ import (
 // onlyStandsIn reports whether c, which a gateway held, is the first release's stand-in for the
 // ledger's correction of the same id, and cannot hide a change that made that one stricter.
 func onlyStandsIn(s *state.State, held *order.State, c *correction.Correction) bool {
-	r := s.Corrections[c.ID]
+	r := s.Correction(c.ID)
 	if r == nil || r.EndRecorded() && !r.Changed.After(held.IssuedAt) {
 		return false
 	}
@@ -59,7 +59,7 @@ func sameList(s *state.State, held *order.State, name string) bool {
 // mark, the ledger's correction would not reach the pseudonyms once the stand-in is dropped.
 func markPseudonyms(s *state.State, held *order.State, lists []order.ListRef) {
 	for _, c := range held.Corrections {
-		r := s.Corrections[c.ID]
+		r := s.Correction(c.ID)
 		if r == nil || len(c.Scope.Lists) > 0 {
 			continue
 		}
@@ -78,13 +78,13 @@ func otherForm(s *state.State, i *api.Recovered) (backups, standIn string) {
 	if i.Kind != state.RecoveredCorrection || i.Ended {
 		return backups, ""
 	}
-	c := &s.Corrections[i.ID].Correction
+	c := &s.Correction(i.ID).Correction
 	ignored := []string{correction.NeedsSharedDraw, correction.NeedsReturned} // a recovery adds the one and removes the other
 	if c.Lacks(ignored) != nil {
 		return backups, ""
 	}
 	if backups != "" {
-		own := s.Corrections[backups].WithListed(s.ListsPseudonyms)
+		own := s.Correction(backups).WithListed(s.ListsPseudonyms)
 		form, beyond := correction.StandIn(own, ignored)
 		if beyond != nil && (own.Scope.Sessions != nil || reflect.DeepEqual(form.Scope, c.Scope)) {
 			return "", "Correction " + i.ID + " is a stricter substitute for " + backups + " that was recovered from an older gateway, and it also affects other callers. Check that " +

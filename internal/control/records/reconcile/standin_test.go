@@ -46,8 +46,9 @@ func TestStandInsAfterARestore(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			list := order.ListRef{Name: "bad", Dimension: "users", Digest: order.Hash{1}}
 			r := &state.Record{Correction: core.WithNeeds(c.backup), History: []api.Change{{At: issued.Add(c.created)}, {At: issued.Add(c.created), Action: c.action}}}
-			s := &state.State{Corrections: map[string]*state.Record{"c-1": r}, List: []*state.Record{r}, Unended: []*state.Record{r},
-				Lists: map[string]*state.ListRecord{"bad": {ListRef: list}}}
+			s := state.New()
+			s.Lists["bad"] = &state.ListRecord{ListRef: list}
+			s.Insert(r)
 			lost := r.Correction.Ordered()
 			if c.later != nil {
 				c.later(&lost, &list)
@@ -72,7 +73,11 @@ func TestStandInsAfterARestore(t *testing.T) {
 			if got := s.Lists["bad"].ListRef; got != list {
 				t.Errorf("the list is %+v, want %+v", got, list)
 			}
-			s.Corrections[c.want] = &state.Record{Correction: b.Corrections[0]}
+			if c.want == r.ID {
+				*r = state.Record{Correction: b.Corrections[0]}
+			} else {
+				s.Insert(&state.Record{Correction: b.Corrections[0], History: []api.Change{{At: issued}}})
+			}
 			backups, says := otherForm(s, &api.Recovered{Kind: state.RecoveredCorrection, ID: c.want, Revision: 9, At: issued})
 			if backups != "" || !strings.Contains(says, c.says) {
 				t.Errorf("beside %q, says %q; want %q", backups, says, c.says)

@@ -304,7 +304,7 @@ func (g *gatherer) addCorrections() {
 	}
 	dependants := g.dependants()
 	for _, x := range g.Measured.Restrictions {
-		r := g.s.Corrections[x.ID]
+		r := g.s.Correction(x.ID)
 		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
 		c.Returned, c.Scope = nil, g.s.AppliedTo(r) // a review describes what was applied; stages came later
 		c.ListSize = g.s.MeasureList(&r.Correction)
@@ -329,7 +329,7 @@ func (g *gatherer) addCorrections() {
 // dependants returns the stops of dependent systems, by the id of the correction that they were applied with.
 func (g *gatherer) dependants() map[string][]draft.Dependant {
 	of := map[string][]draft.Dependant{}
-	for _, r := range g.s.List {
+	for r := range g.s.CorrectionsFrom(0) {
 		if r.With != "" {
 			d := draft.Dependant{Correction: r.Correction, Times: measures.RestrictionFacts(g.s, r, g.Now), Entry: r.History[0].Entry}
 			d.Returned = nil // as it was applied, without stages
@@ -424,7 +424,7 @@ func (g *gatherer) addVerdicts(about []string) {
 	for _, id := range g.s.Authority.Reviewed {
 		v := g.s.Authority.Reviews[id]
 		ids := g.s.Mentions.OfReview(v)
-		if r := g.s.Corrections[v.Subject]; r != nil {
+		if r := g.s.Correction(v.Subject); r != nil {
 			ids = append(ids, r.With)
 		}
 		if id != g.id && !slicesx.Overlap(about, ids) {

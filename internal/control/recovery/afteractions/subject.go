@@ -26,7 +26,7 @@ type subject struct {
 // incident that was merged stand for the incident that they are part of, unless their review was begun
 // before that.
 func subjectOf(s *state.State, id string) (subject, bool) {
-	x := subject{id: id, incident: s.Book().Incident(id), correction: s.Corrections[id]}
+	x := subject{id: id, incident: s.Book().Incident(id), correction: s.Correction(id)}
 	if v := s.Authority.Reviews[id]; v != nil && len(s.AfterActions.Reasons(id)) > 0 {
 		x.glass = v
 	} else if v != nil && v.Subject != "" {

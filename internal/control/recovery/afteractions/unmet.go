@@ -10,7 +10,7 @@ import (
 // now that the incident has ended. It names only IDs, because a postmortem is passed on.
 func (g *gatherer) addUnmet() {
 	for i := range g.Corrections {
-		r := g.s.Corrections[g.Corrections[i].ID]
+		r := g.s.Correction(g.Corrections[i].ID)
 		if lift := r.LastLift; lift != nil && len(lift.Unmet) > 0 {
 			text := "Correction " + r.ID + " was lifted despite this warning: " + recovery.ListUnmet(lift.Unmet) + "."
 			g.Unmet = append(g.Unmet, api.Sentence{At: lift.At, Text: text, Entries: []uint64{lift.Entry}})

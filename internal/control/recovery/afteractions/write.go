@@ -158,7 +158,7 @@ func (x subject) hazards(s *state.State, text string, affected []string) []strin
 		for _, n := range s.Notices.Of(id) {
 			about.Orgs = slices.Concat(about.Orgs, n.Orgs)
 		}
-		if r := s.Corrections[id]; r != nil {
+		if r := s.Correction(id); r != nil {
 			applied := r.Correction
 			applied.Scope = s.AppliedTo(r)
 			corrections = append(corrections, draft.Correction{Correction: applied})

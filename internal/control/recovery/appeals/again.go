@@ -40,7 +40,7 @@ func (c *Service) RestrictedAgain(ctx context.Context, op *state.Operator, cor *
 	}
 	c.RLock()
 	defer c.RUnlock()
-	k, r, more := c.known(), c.State.Corrections[id], 0
+	k, r, more := c.known(), c.State.Correction(id), 0
 	if k.listing = func(e listEntry) listing { return listed[e] }; r == nil {
 		r = &state.Record{Correction: *cor}
 	}

@@ -45,7 +45,7 @@ func (c *Service) postDecision(cl *core.Call, x api.AppealDecision) error {
 		}
 		b := appeal.Decided{ID: id, Outcome: x.Outcome, Reason: x.Reason, Answer: strings.TrimSpace(x.Answer), Corrections: a.Corrections()}
 		switch {
-		case x.Correction != "" && s.Corrections[x.Correction] == nil:
+		case x.Correction != "" && s.Correction(x.Correction) == nil:
 			return nil, api.BadField("correction", "There is no correction with the ID "+field.Quote(x.Correction)+".")
 		case x.Correction != "":
 			b.Corrections = []string{x.Correction}
@@ -74,7 +74,7 @@ func origins(s *state.State, corrections []string) (out []api.AppealedOrigin) {
 	}
 	book := s.Book()
 	for _, id := range corrections {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		if f := r.Params.Filter; f != nil && f.Detector == correction.DetectorPatterns {
 			add("detector", "patterns of "+id) // each filter has its own
 		} else if f != nil {

@@ -64,7 +64,7 @@ func (c *Service) lookUp(ctx context.Context, a *appeal.Appeal) {
 			return nil, nil
 		}
 		b := found
-		b.Corrections = slices.DeleteFunc(slices.Clone(b.Corrections), func(id string) bool { return s.Corrections[id] == nil })
+		b.Corrections = slices.DeleteFunc(slices.Clone(b.Corrections), func(id string) bool { return s.Correction(id) == nil })
 		return []core.Draft{{Kind: appeal.TypeLookedUp, Body: b}}, nil
 	})
 	if err != nil && ctx.Err() == nil {

@@ -79,7 +79,7 @@ func remedies(s *state.State, a *appeal.Appeal, now time.Time, k known) (out []a
 
 // judged returns the corrections of an appeal.
 func judged(s *state.State, a *appeal.Appeal) (out []*state.Record) {
-	return slicesx.Map(a.Corrections(), func(id string) *state.Record { return s.Corrections[id] })
+	return slicesx.Map(a.Corrections(), func(id string) *state.Record { return s.Correction(id) })
 }
 
 // blocksBeside returns the blocks of users or lists that the appeal was not about, and that would

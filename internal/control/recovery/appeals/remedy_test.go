@@ -16,7 +16,7 @@ import (
 
 func stateWith(r *state.Record) *state.State {
 	s := state.New()
-	s.Corrections[r.ID] = r
+	s.Insert(r)
 	return s
 }
 

@@ -171,7 +171,7 @@ func (c *Service) checkNames(s *state.State, f *casefile.File) error {
 		faults = append(faults, f.Fault("judge.detector", "no connected gateway has this detector in its configuration"))
 	}
 	for i, id := range f.Fix.Keep {
-		if r := s.Corrections[id]; r == nil || r.Kind != correction.Capability && r.Kind != correction.Use {
+		if r := s.Correction(id); r == nil || r.Kind != correction.Capability && r.Kind != correction.Use {
 			faults = append(faults, f.Fault(fmt.Sprintf("fix.keep[%d]", i), "must be the ID of a correction that filters content, clamps a parameter, pins a version, disables a feature or prohibits a use"))
 		}
 	}

@@ -114,7 +114,7 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	w.Questions = casework.ListExemptionQuestions(s, except)
 	var named []string
 	for _, id := range except {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		named = append(named, id+" ("+state.CorrectionWords(&r.Correction)+")")
 	}
 	if err := cmp.Or(op.May("correction.lift"), exceptable(s, except)); err != nil {
@@ -148,7 +148,7 @@ func exceptable(s *state.State, ids []string) error {
 		if err := s.InCustody(id, "changed"); err != nil {
 			return err
 		}
-		if r := s.Corrections[id]; r.Level() >= 4 {
+		if r := s.Correction(id); r.Level() >= 4 {
 			return refused("The eval cannot run, because correction "+id+" is a stop at level "+r.Params.Level+", which allows no exceptions.", "Replace the correction with a stop at level L3 first: andon stop --help")
 		}
 	}

@@ -110,7 +110,7 @@ func (c *Service) survey(k *evaluation.Case) (w *survey, err error) {
 	var filters []string
 	w.setup.Version = w.model.Current
 	for _, id := range k.Keep {
-		if r := c.State.Corrections[id]; r.Status(now).EnforcedOrSuspended() {
+		if r := c.State.Correction(id); r.Status(now).EnforcedOrSuspended() {
 			w.keep[id], filters = r.Params.Filter != nil, append(filters, id)
 			w.setup.Version = cmp.Or(r.Params.Pin, w.setup.Version)
 		}
@@ -134,7 +134,7 @@ func (c *Service) survey(k *evaluation.Case) (w *survey, err error) {
 func (c *Service) gatewayFor(k *evaluation.Case, w *survey, detector string) (*fleet.Point, error) {
 	fix, least := k.Candidate(w.setup.Version), uint64(0)
 	for id := range w.keep { // without these the fix would fail, and a failure stands
-		least = max(least, c.State.Corrections[id].Revision)
+		least = max(least, c.State.Correction(id).Revision)
 	}
 	able := c.fleet.Live()
 	for _, need := range []struct {

@@ -72,7 +72,7 @@ func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
 		default:
 			d := due{Exposure: measure.Exposure{Incident: in.ID, Correction: r.ID, From: from, Until: until}, ordered: r.Ordered}
 			var exact bool
-			if d.asks, exact = questions(unsplit(s, s.Corrections[r.ID])); !exact {
+			if d.asks, exact = questions(unsplit(s, s.Correction(r.ID))); !exact {
 				d.Inexact = []string{"this is an upper bound, because gateways cannot count only the requests that correction " + r.ID + " applies to"}
 			}
 			all = append(all, d)
@@ -91,7 +91,7 @@ func unsplit(s *state.State, r *state.Record) *correction.Correction {
 	}
 	spared := slices.Clone(cor.Except.Orgs)
 	for _, id := range r.Held {
-		spared = slices.DeleteFunc(spared, func(org string) bool { return slices.Contains(s.Corrections[id].Scope.Orgs, org) })
+		spared = slices.DeleteFunc(spared, func(org string) bool { return slices.Contains(s.Correction(id).Scope.Orgs, org) })
 	}
 	if len(spared) == 0 {
 		cor.Except = nil

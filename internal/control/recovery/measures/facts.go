@@ -34,7 +34,7 @@ func factsFor(s *state.State, reader incident.Reader, now time.Time) *measure.Fa
 			}
 		}
 	}
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		if b.IncidentOf(r.ID) == "" && restricts(r, false) {
 			of[r.ID] = RestrictionFacts(s, r, now)
 		}
@@ -98,7 +98,7 @@ func IncidentFacts(s *state.State, root *incident.Incident, now time.Time) *meas
 			}
 		}
 		for _, l := range in.Corrections {
-			if r := s.Corrections[l.ID]; r != nil && b.IncidentOf(l.ID) == in.ID && restricts(r, x.Exercise) {
+			if r := s.Correction(l.ID); r != nil && b.IncidentOf(l.ID) == in.ID && restricts(r, x.Exercise) {
 				one := RestrictionFacts(s, r, now)
 				if one.Exercise, one.Verdict = x.Exercise, verdicts[root.Closing]; x.Exposure != nil && x.Exposure.Correction == r.ID {
 					one.FirstHit = x.Exposure.FirstHit

@@ -63,7 +63,7 @@ func (c *Service) wanted(s *state.State, r *recovery.Record, a *agreement, verb 
 // loosening returns the questions to the authority rules: those for a lift of each correction.
 func loosening(s *state.State, r *recovery.Record) (out []authority.Question) {
 	for _, id := range r.Corrections {
-		k := s.Corrections[id]
+		k := s.Correction(id)
 		out = append(out, core.Question(s, authority.Loosen, &k.Correction, k.TrafficShare()))
 	}
 	return out

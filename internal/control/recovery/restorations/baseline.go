@@ -48,7 +48,7 @@ func (c *Service) measure(ctx context.Context, ids []string) *recovery.Baseline 
 	s := c.State
 	models, times := modelsOf(s, ids), []time.Time{}
 	for _, id := range ids {
-		times = append(times, s.Corrections[id].Created())
+		times = append(times, s.Correction(id).Created())
 	}
 	for _, id := range s.IncidentsWith(ids...) {
 		for _, k := range s.Book().Root(id).Cases {
@@ -94,7 +94,7 @@ func (c *Service) withoutBaseline(seen int) (ids []string, next int) {
 	c.RLock()
 	defer c.RUnlock()
 	s, since := c.State, c.Cfg.Now().Add(-recordedFor)
-	for _, k := range s.List[seen:] {
+	for k := range s.CorrectionsFrom(seen) {
 		if k.EndRecorded() || k.Mode == correction.Shadow || k.Plan == nil || k.Created().Before(since) || s.Restorations.Baseline(k.ID) != nil {
 			continue
 		}
@@ -102,5 +102,5 @@ func (c *Service) withoutBaseline(seen int) (ids []string, next int) {
 			ids = append(ids, k.ID)
 		}
 	}
-	return ids, len(s.List)
+	return ids, s.CountCorrections()
 }

@@ -228,7 +228,7 @@ func asked(s *state.State, id string) string {
 func undo(s *state.State, r *recovery.Record) string {
 	first := s.Revision
 	for _, id := range r.Corrections {
-		first = min(first, s.Corrections[id].Revision)
+		first = min(first, s.Correction(id).Revision)
 	}
 	return fmt.Sprintf("andon corrections revert --revision %d --preview", first-1)
 }

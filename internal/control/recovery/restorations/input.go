@@ -103,7 +103,7 @@ func truth(holds, why string) stage.Fact {
 // modelsOf returns the models of some corrections, sorted; nil if one of them is for all.
 func modelsOf(s *state.State, ids []string) (models []string) {
 	for _, id := range ids {
-		own := s.Corrections[id].Scope.Models
+		own := s.Correction(id).Scope.Models
 		if len(own) == 0 {
 			return nil
 		}
@@ -122,7 +122,7 @@ func newer(s *state.State, r *recovery.Record, models []string) string {
 	if !r.Open {
 		return ""
 	}
-	for _, k := range slices.Backward(s.List) {
+	for k := range s.CorrectionsBackward() {
 		if k.History[0].Entry < r.Count.Entry {
 			break
 		}
@@ -137,7 +137,7 @@ func newer(s *state.State, r *recovery.Record, models []string) string {
 func restrictsToo(s *state.State, r *recovery.Record, models []string, k *state.Record) bool {
 	reserved := len(k.Scope.Orgs) == 1 && order.ReservedOrg(k.Scope.Orgs[0])
 	return k.Mode != correction.Shadow && !reserved && overlap(k.Scope.Models, models) &&
-		slices.ContainsFunc(r.Corrections, func(id string) bool { return shareCallers(&k.Scope, &s.Corrections[id].Scope) })
+		slices.ContainsFunc(r.Corrections, func(id string) bool { return shareCallers(&k.Scope, &s.Correction(id).Scope) })
 }
 
 // shareCallers reports whether two scopes may reach the same caller.

@@ -236,7 +236,7 @@ func wayBack(s *state.State, records []*state.Record) (set *stage.Stages, source
 // inForce returns those of a restoration's corrections that have not ended.
 func inForce(s *state.State, r *recovery.Record, now time.Time) (out []*state.Record) {
 	for _, id := range r.Corrections {
-		if k := s.Corrections[id]; k.Status(now).Active() {
+		if k := s.Correction(id); k.Status(now).Active() {
 			out = append(out, k)
 		}
 	}

@@ -86,9 +86,9 @@ func (c *Service) detailed(op *state.Operator, id string) (*api.Restoration, err
 	for _, h := range r.History[max(0, len(r.History)-shownChanges):] {
 		v.History = append(v.History, api.RestorationChange{At: h.At, By: s.NameOf(h.By), Type: h.Type, Step: h.Step, Says: h.Says(), Entry: h.Entry})
 	}
-	latest := slices.MaxFunc(r.Corrections, func(a, b string) int { return cmp.Compare(s.Corrections[a].Revision, s.Corrections[b].Revision) })
-	effect, _ := c.fleet.Effect(s.Corrections[latest], c.Cfg.Now())
-	if v.Revision, v.Effect = s.Corrections[latest].Revision, &effect; op.May("approval.read") == nil && asked(s, id) != "" {
+	latest := slices.MaxFunc(r.Corrections, func(a, b string) int { return cmp.Compare(s.Correction(a).Revision, s.Correction(b).Revision) })
+	effect, _ := c.fleet.Effect(s.Correction(latest), c.Cfg.Now())
+	if v.Revision, v.Effect = s.Correction(latest).Revision, &effect; op.May("approval.read") == nil && asked(s, id) != "" {
 		v.Approval = &api.PendingAct{ID: asked(s, id)}
 	}
 	return shownTo(s, op, r, v), nil
@@ -159,7 +159,7 @@ func describe(s *state.State, op *state.Operator, r *recovery.Record, now time.T
 // standing divides the corrections of a restoration into those that have not ended, and the others.
 func standing(s *state.State, r *recovery.Record, now time.Time) (left, ended []string) {
 	for _, id := range r.Corrections {
-		if !s.Corrections[id].Status(now).Ended() {
+		if !s.Correction(id).Status(now).Ended() {
 			left = append(left, id)
 		} else {
 			ended = append(ended, id)
@@ -189,7 +189,7 @@ func says(s *state.State, r *recovery.Record, now time.Time) string {
 	switch {
 	case r.State == recovery.Done:
 		add(left, "active again")
-	case !r.Live() && slices.ContainsFunc(left, func(id string) bool { return len(s.Corrections[id].Returned) > 0 }):
+	case !r.Live() && slices.ContainsFunc(left, func(id string) bool { return len(s.Correction(id).Returned) > 0 }):
 		add(left, "active, but a later restoration has given some callers access")
 	case r.Step() == 0:
 		add(left, "active for all callers in scope")
@@ -308,11 +308,11 @@ func again(s *state.State, r *recovery.Record, now time.Time) string {
 func omitUserBlocks(s *state.State, r *recovery.Record, ids []string) []string {
 	narrow := func(x correction.Scope) bool { return len(x.Users)+len(x.Keys)+len(x.Lists) > 0 }
 	if slices.ContainsFunc(r.Stages.Steps, func(x stage.Stage) bool { return narrow(x.Scope()) }) ||
-		!slices.ContainsFunc(r.Corrections, func(id string) bool { return !narrow(s.Corrections[id].Scope) }) {
+		!slices.ContainsFunc(r.Corrections, func(id string) bool { return !narrow(s.Correction(id).Scope) }) {
 		return ids
 	}
 	return slices.DeleteFunc(ids, func(id string) bool {
-		k := s.Corrections[id]
+		k := s.Correction(id)
 		return k.Kind == correction.Access && k.Params.Mode == "block" && len(k.Scope.Users) > 0
 	})
 }
@@ -321,7 +321,7 @@ func omitUserBlocks(s *state.State, r *recovery.Record, ids []string) []string {
 func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 	if ids := omitUserBlocks(s, r, c.otherRefusals(s, r)); len(ids) > 0 {
 		for i, id := range ids {
-			ids[i] += " (" + s.Describe(&s.Corrections[id].Correction) + ")"
+			ids[i] += " (" + s.Describe(&s.Correction(id).Correction) + ")"
 		}
 		out = append(out, "This restoration does not lift "+few(ids)+". The affected callers stay refused or on a fallback model, so their requests cannot help a stage pass.")
 	}
