@@ -28,6 +28,7 @@ import (
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 	"andon/internal/sim"
 	"andon/ledger"
 )
@@ -47,6 +48,7 @@ type App struct {
 	cfg   *config.Config // with what parts of this process have added
 	parts Parts
 	log   *slog.Logger
+	store store.Store // the control plane's files and keys; by default the data folder
 
 	// OperatorToken is the token of the first operator. It is set by Start, and is "" if this
 	// process has no control plane, or that operator was removed.
@@ -95,7 +97,7 @@ func New(cfg *config.Config, parts Parts, log *slog.Logger) (*App, error) {
 		log = slog.New(slog.DiscardHandler)
 	}
 	read := *cfg
-	a := &App{cfg: cfg, parts: parts, log: log, started: &read, loaded: &read, reloads: make(chan reloading)}
+	a := &App{cfg: cfg, parts: parts, log: log, store: store.Dir(cfg.Data), started: &read, loaded: &read, reloads: make(chan reloading)}
 	switch {
 	case parts&(Control|Gateway) == Control|Gateway:
 		a.check = (*config.Config).CheckServe

@@ -60,7 +60,7 @@ func (a *App) startControl(ctx context.Context) error {
 		return err
 	}
 	cc := core.Config{
-		Listen: a.cfg.Control.Listen, Bus: a.bus, Log: record, LedgerFile: l.Ledger(), Lists: l.Lists(), Attachments: l.Attachments(), Evidence: l.Evidence(), Signals: l.Signals(), AgentSessions: l.AgentSessions(), MarkKey: l.MarkKey(),
+		Listen: a.cfg.Control.Listen, Bus: a.bus, Log: record, Store: a.store, LedgerFile: l.Ledger(), Lists: l.Lists(), Attachments: l.Attachments(), Evidence: l.Evidence(), Signals: l.Signals(), AgentSessions: l.AgentSessions(), MarkKey: l.MarkKey(),
 		People: l.People(), OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
 		Sessions: people.Span{Idle: a.cfg.Control.Sessions.Idle, Absolute: a.cfg.Control.Sessions.Absolute},
 		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: trust.Emergency, Models: a.models(), UpstreamNames: a.upstreamNames(),

@@ -20,6 +20,7 @@ import (
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
 )
@@ -76,10 +77,11 @@ func WebhookKey(secret string) ([]byte, error) { return channel.Key(secret) }
 
 // Config configures a control plane.
 type Config struct {
-	Listen string     // address of the HTTP API, default 127.0.0.1:7070; port 0 picks one
-	Bus    *bus.Bus   // to the gateways; nil: there are none. Its owner closes it, after Stop
-	Log    ledger.Log // required. Its owner closes it, after Stop
-	Lists  string     // folder for the contents of named lists; "": named lists are disabled
+	Listen string      // address of the HTTP API, default 127.0.0.1:7070; port 0 picks one
+	Bus    *bus.Bus    // to the gateways; nil: there are none. Its owner closes it, after Stop
+	Log    ledger.Log  // required. Its owner closes it, after Stop
+	Store  store.Store // everything else that must outlive the process; nil: lists, attachments, evidence and notices are disabled
+	Lists  string      // folder for the contents of named lists; "": named lists are disabled
 
 	LedgerFile    string // the database behind Log; "": the ledger cannot be verified on request
 	Attachments   string // folder for files attached to incidents; "": disabled
