@@ -14,6 +14,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"andon/api"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/people"
@@ -92,6 +93,11 @@ type Config struct {
 	Erasures      string // file outside of the data folder that lists what was erased; "": only gateways know it
 	Revocations   string // file outside of the data folder that lists what access has ended; "": none
 	Restored      string // why the ledger may lack entries, such as a restored backup; "": it is complete
+
+	Term    uint64        // of this control plane's leadership; 0: it is the only one, on SQLite
+	Leading func() bool   // reports, without I/O, whether the term still lasts; nil: always
+	Nodes   func() []Node // returns, without I/O, the control planes that share the store; nil: there are no others
+	State   *state.State  // with the first entries of Log already folded; nil: the whole ledger is read
 
 	TriggerMemory int64 // bytes that the counts of triggers may take; 0: trigger.DefaultMemory
 

@@ -27,9 +27,18 @@ func New(cfg Config) (*Core, error) {
 	if cfg.Logger == nil {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
+	if cfg.State == nil {
+		cfg.State = state.New()
+	}
+	if cfg.Leading == nil {
+		cfg.Leading = func() bool { return true }
+	}
+	if cfg.Nodes == nil {
+		cfg.Nodes = func() []Node { return nil }
+	}
 	lifetime, end := context.WithCancel(context.Background())
 	return &Core{
-		Cfg: cfg, Log: cfg.Logger, Started: cfg.Now(), State: state.New(), Hub: NewHub(),
+		Cfg: cfg, Log: cfg.Logger, Started: cfg.Now(), State: cfg.State, Hub: NewHub(),
 		Wake: make(chan struct{}, 1), Lifetime: lifetime, EndLifetime: end,
 	}, nil
 }
