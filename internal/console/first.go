@@ -27,6 +27,7 @@ type firstData struct {
 	Gateway string // where callers connect, such as http://127.0.0.1:8080
 	Steps   []setupStep
 	Served  bool // a gateway has received a request
+	Keys    int  // how many API keys exist; counted only until a request is served
 	Ask     *whomToAsk
 }
 
@@ -99,7 +100,7 @@ func (v *visit) readSetup(o *api.Overview, served bool) (*firstData, error) {
 	hasKey := slices.ContainsFunc(keys.Keys, func(k api.Key) bool {
 		return k.CreatedBy != "control" && k.RevokedAt.IsZero() && !past(k.ExpiresAt, v.Now()) // only the terminal showed the sample key
 	})
-	d := &firstData{Served: served, Steps: []setupStep{
+	d := &firstData{Served: served, Keys: len(keys.Keys), Steps: []setupStep{
 		{"provider", "Connect a provider", len(models.Models) > 0},
 		{"gateway", "Start a gateway", len(o.Points) > silent(o.Points)},
 		{"key", "Create an API key", hasKey || served}, // callers can also be identified by a proxy

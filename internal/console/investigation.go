@@ -142,9 +142,12 @@ func postCause(v *visit) error {
 	if text := strings.TrimSpace(value("against")); text != "" {
 		change.Against = []incident.Evidence{{Text: text}}
 	}
-	likelihood, err := strconv.ParseFloat(strings.Trim(value("confidence"), " %"), 64)
+	percent := strings.Trim(value("confidence"), " %")
+	likelihood, err := strconv.ParseFloat(cmp.Or(percent, "0"), 64)
 	if err == nil && likelihood >= 0 && likelihood <= 100 {
-		change.Confidence = new(likelihood / 100)
+		if percent != "" {
+			change.Confidence = new(likelihood / 100)
+		}
 		_, err = post[api.Incident](v, at+"/hypotheses?read="+url.QueryEscape(value("read")), change)
 	} else {
 		err = problem("invalid_field", "Enter the likelihood as a number from 0 to 100.")

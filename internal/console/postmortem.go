@@ -163,7 +163,7 @@ func (v *visit) updatePostmortem() (err error) {
 	case "complete":
 		_, err = post[api.AfterAction](v, at+"/complete", api.AfterActionCompletion{Waive: value("waive")})
 	default:
-		return v.missing()
+		err = v.savePostmortemSection()
 	}
 	if p := correctable(err); p != nil {
 		return v.showPostmortem(incidentForm{cmp.Or(value("item"), act), v.r.PostForm, "Nothing was saved. " + explained(p)})

@@ -5,7 +5,7 @@ func routes() map[string]func(*visit) error {
 	return map[string]func(*visit) error{
 		// Triage, investigation and notices
 		"GET /incidents/{id}/investigation": (*visit).investigation,
-		"POST /incidents/{id}/causes":       postCause,
+		"POST /incidents/{id}/hypotheses":   postCause,
 		"GET /incidents/{id}/notices":       (*visit).incidentNotices,
 		"GET /notices/new":                  (*visit).newNotice,
 		"GET /mutes":                        (*visit).mutes,
