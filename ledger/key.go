@@ -52,6 +52,15 @@ func LoadOrCreateSigner(path, name string) (s note.Signer, vkey string, err erro
 	if err := keyfile.CheckPrivate(path); err != nil {
 		return nil, "", fmt.Errorf("cannot read the audit log's signing key: %w", err)
 	}
+	if s, vkey, err = ParseSigner(data, path, name); err != nil {
+		return nil, "", err
+	}
+	return s, vkey, publish(path+".pub", vkey)
+}
+
+// ParseSigner returns the private key in the text of a key file, and the text of its public key. It refuses the
+// key of a log with another name. path is only used in errors.
+func ParseSigner(data []byte, path, name string) (s note.Signer, vkey string, err error) {
 	skey := strings.TrimSpace(string(data))
 	if s, err = note.NewSigner(skey); err == nil {
 		vkey, err = publicKey(skey)
@@ -63,7 +72,7 @@ func LoadOrCreateSigner(path, name string) (s note.Signer, vkey string, err erro
 	if s.Name() != name {
 		return nil, "", fmt.Errorf("the signing key %s belongs to audit log %q, not to %q", path, s.Name(), name)
 	}
-	return s, vkey, publish(path+".pub", vkey)
+	return s, vkey, nil
 }
 
 // publish writes the public key beside the private one. It fails if another public key is

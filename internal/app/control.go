@@ -95,7 +95,7 @@ func (a *App) startControl(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	publishLedgerKey(a.log, l, ledgerKey) // control.New has checked that the ledger leads to it
+	a.publishLedgerKey(ledgerKey) // control.New has checked that the ledger leads to it
 	if err := taken(); err != nil {
 		return err
 	}

@@ -2,8 +2,8 @@ package app
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,8 +11,9 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"andon/internal/app/config"
-	"andon/internal/lib/durable"
+	"andon/internal/lib/keyfile"
 	"andon/internal/lib/keyring"
+	"andon/internal/lib/store"
 	"andon/ledger"
 )
 
@@ -43,38 +44,63 @@ func (a *App) openLedger(l config.Layout) (record *ledger.SQLite, vkey string, r
 	return record, vkey, rekeyed, err
 }
 
-// publishLedgerKey writes the ledger's current public key into the data folder. A failure does not
-// keep the control plane from starting.
-func publishLedgerKey(log *slog.Logger, l config.Layout, vkey string) {
-	if have, err := os.ReadFile(l.LedgerPublic()); err == nil && string(have) == vkey+"\n" {
-		return
+// publishLedgerKey writes the ledger's current public key into the store, and copies it and the first public key
+// into the data folder. A failure does not keep the control plane from starting.
+func (a *App) publishLedgerKey(vkey string) {
+	const current, first = "ledger.pub", "ledger.key.pub"
+	local, text := store.Dir(a.cfg.Data), []byte(vkey+"\n")
+	err := errors.Join(store.WriteIfChanged(a.store, current, text), store.WriteIfChanged(local, current, text))
+	if text, missing := a.store.Read(first); missing == nil {
+		err = errors.Join(err, store.WriteIfChanged(local, first, text))
 	}
-	if err := durable.WriteFile(l.LedgerPublic(), []byte(vkey+"\n"), 0o644); err != nil {
-		log.Warn("cannot write the file with the public key that verifies the audit log", "file", l.LedgerPublic(), "key", vkey, "error", err)
+	if err != nil {
+		a.log.Warn("cannot write the file with the public key that verifies the audit log", "file", local.Path(current), "key", vkey, "error", err)
 	}
 }
 
 func (a *App) ledgerSigner(l config.Layout, source string) (note.Signer, string, error) {
 	c := &a.cfg.Control
 	if name, isFile := strings.CutPrefix(source, "file:"); isFile {
-		path := filepath.Join(l.SigningKeys(), name)
 		switch {
 		case source == firstLedgerKey:
-			path = l.LedgerKey()
 		case filepath.IsAbs(name):
-			path = name
+			return ledger.LoadOrCreateSigner(name, c.Origin)
 		case !keyName.MatchString(name):
 			return nil, "", fmt.Errorf("%.80q is not a valid signing key. After file:, write a path, or the name of a file in %s (lowercase letters, digits, dots, underscores and hyphens)", source, l.SigningKeys())
 		default:
-			if err := os.MkdirAll(l.SigningKeys(), 0o700); err != nil {
-				return nil, "", err
-			}
+			name = keysFolder + name
 		}
-		return ledger.LoadOrCreateSigner(path, c.Origin)
+		return loadLedgerKey(a.store, name, c.Origin)
 	}
 	k, err := keyring.Config{Agent: c.KeyAgent, Module: c.PKCS11, PIN: c.PKCS11PIN}.Open(source)
 	if err != nil {
 		return nil, "", err
 	}
 	return ledger.RemoteSigner(c.Origin, k.Public, k.Sign)
+}
+
+// loadLedgerKey reads or creates a key that signs the ledger, and stores its public key beside it.
+func loadLedgerKey(files store.Store, name, origin string) (note.Signer, string, error) {
+	if dir, ok := files.(store.Dir); ok { // Other users and processes can reach a file on the disk.
+		if err := os.MkdirAll(filepath.Dir(dir.Path(name)), 0o700); err != nil {
+			return nil, "", err
+		}
+		return ledger.LoadOrCreateSigner(dir.Path(name), origin)
+	}
+	fresh, _, err := ledger.NewSigner(origin)
+	if err != nil {
+		return nil, "", err
+	}
+	text, err := store.ReadOrCreate(files, name, []byte(fresh+"\n"))
+	if err != nil {
+		return nil, "", fmt.Errorf("cannot load the audit log's signing key: %w", err)
+	}
+	signer, vkey, err := ledger.ParseSigner(keyfile.Decode(text), name, origin)
+	if err != nil {
+		return nil, "", err
+	}
+	if err := store.WriteIfChanged(files, name+".pub", []byte(vkey+"\n")); err != nil && !errors.Is(err, store.ErrReadOnly) {
+		return nil, "", fmt.Errorf("cannot write the audit log's public key: %w", err)
+	}
+	return signer, vkey, nil
 }

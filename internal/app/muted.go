@@ -12,6 +12,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/control"
 	"andon/internal/control/core"
+	"andon/internal/lib/store"
 	"andon/ledger"
 )
 
@@ -21,7 +22,7 @@ import (
 // The control plane is muted: it is never started, has no bus, no listener and no endpoints for alerts or
 // notices, and writes only to that folder.
 func OpenMuted(ctx context.Context, cfg *config.Config) (held api.DrillCopy, err error) {
-	a, l := &App{cfg: cfg}, cfg.Layout()
+	a, l := &App{cfg: cfg, store: store.Dir(cfg.Data)}, cfg.Layout()
 	if _, err := os.Stat(l.Ledger()); err != nil { // it would be created
 		return held, err
 	}
@@ -42,7 +43,7 @@ func OpenMuted(ctx context.Context, cfg *config.Config) (held api.DrillCopy, err
 		return held, fmt.Errorf("the audit log failed its integrity check: %v", report.Fault)
 	}
 	c, err := control.New(core.Config{Log: record, LedgerKey: ledgerKey, Rekeyed: rekeyed, Source: cfg.Control.OrderKey, OpenSigner: a.openSigner,
-		Lists: l.Lists(), Attachments: l.Attachments(), Evidence: l.Evidence(), Signals: l.Signals(), AgentSessions: l.AgentSessions(), MarkKey: l.MarkKey(), People: l.People()})
+		Store: a.store, Lists: l.Lists(), Attachments: l.Attachments(), Evidence: l.Evidence(), Signals: l.Signals(), AgentSessions: l.AgentSessions(), MarkKey: l.MarkKey(), People: l.People()})
 	if err != nil {
 		return held, err
 	}

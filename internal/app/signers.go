@@ -4,17 +4,21 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
 
+	"andon/internal/lib/keyfile"
 	"andon/internal/lib/keyring"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
 // firstKey is the default source of the key that signs orders.
 const firstKey = "file:order.key"
+
+// keysFolder has the signing keys that replace the first ones.
+const keysFolder = "keys/"
 
 var keyName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,99}$`)
 
@@ -39,18 +43,36 @@ func (a *App) openSigner(source string, create bool) (order.Signer, error) {
 		}
 		return order.RemoteSigner(public, k.Sign), nil
 	}
-	l := a.cfg.Layout()
-	path := filepath.Join(l.SigningKeys(), name)
 	switch {
 	case source == firstKey:
-		path = l.OrderKey()
-	case source == a.cfg.Control.OrderKey && filepath.IsAbs(name):
-		path = name // trusted, since it comes from the configuration
-	case !keyName.MatchString(name):
-		return order.Signer{}, fmt.Errorf("%.80q is not a valid signing key. After file:, write the name of a file in %s (lowercase letters, digits, dots, underscores and hyphens)", source, l.SigningKeys())
+	case source == a.cfg.Control.OrderKey && filepath.IsAbs(name): // trusted, since it comes from the configuration
+		return loadOrderKey(store.Dir(filepath.Dir(name)), filepath.Base(name), create)
+	case keyName.MatchString(name):
+		name = keysFolder + name
+	default:
+		return order.Signer{}, fmt.Errorf("%.80q is not a valid signing key. After file:, write the name of a file in %s (lowercase letters, digits, dots, underscores and hyphens)", source, store.Locate(a.store, keysFolder))
 	}
-	if _, err := os.Stat(path); err != nil && !create { // only create makes a new key
+	return loadOrderKey(a.store, name, create)
+}
+
+// loadOrderKey reads a key that signs orders. It creates a missing key only if create is set.
+func loadOrderKey(files store.Store, name string, create bool) (order.Signer, error) {
+	text, err := files.Read(name)
+	if err != nil && (!create || !errors.Is(err, store.ErrNotFound)) {
 		return order.Signer{}, fmt.Errorf("cannot open the signing key: %w", err)
 	}
-	return order.LoadOrCreate(path)
+	if dir, ok := files.(store.Dir); ok { // Other users and processes can reach a file on the disk.
+		return order.LoadOrCreate(dir.Path(name))
+	}
+	if err == nil {
+		return order.ParseSigner(strings.TrimSpace(string(keyfile.Decode(text))))
+	}
+	signer, err := order.GenerateSigner()
+	if err == nil {
+		err = files.Write(name, []byte(signer.Secret()+"\n"))
+	}
+	if err != nil {
+		return order.Signer{}, fmt.Errorf("cannot create the signing key %s: %w", name, err)
+	}
+	return signer, nil
 }

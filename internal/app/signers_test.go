@@ -15,6 +15,7 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/lib/keyring"
+	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
 )
@@ -23,7 +24,7 @@ func signingApp(t *testing.T) *App {
 	t.Helper()
 	cfg := config.Default()
 	cfg.Data, cfg.Control.Origin = t.TempDir(), "example.com/andon"
-	return &App{cfg: cfg, log: slog.New(slog.DiscardHandler)}
+	return &App{cfg: cfg, store: store.Dir(cfg.Data), log: slog.New(slog.DiscardHandler)}
 }
 
 func TestSourcesOfSigningKeys(t *testing.T) {

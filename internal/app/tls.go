@@ -16,17 +16,18 @@ import (
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
 // authority returns the installation's certificate authorities. They are made at the first
-// start and kept in the control plane's data folder.
+// start and kept in the control plane's store.
 func (a *App) authority() (*credential.Authorities, error) {
 	if a.ca != nil {
 		return a.ca, nil
 	}
 	var err error
-	a.ca, err = credential.OpenAuthorities(a.cfg.Layout().CA(), a.cfg.Control.Origin, time.Now)
+	a.ca, err = credential.OpenAuthorities(a.store, store.Dir(a.cfg.Data), a.cfg.Control.Origin, time.Now)
 	return a.ca, err
 }
 

@@ -23,6 +23,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
+	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
 )
@@ -39,7 +40,7 @@ func newJoiners(t *testing.T) *joiners {
 	t.Helper()
 	j := &joiners{}
 	var err error
-	j.ca, err = credential.OpenAuthorities(filepath.Join(t.TempDir(), "ca"), "test", time.Now)
+	j.ca, err = credential.OpenAuthorities(store.Dir(t.TempDir()), new(store.Memory), "test", time.Now)
 	must(t, err)
 	j.world = newWorld(t, func(c *core.Config) {
 		c.Local = "gw-local"

@@ -5,37 +5,44 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
+)
+
+// The files of the authorities.
+const (
+	currentFile = "ca"
+	nextFile    = "ca.next"
+	seedFile    = "ca.seed"
+	publicFile  = "ca.crt"
 )
 
 // freshFor is how long a prepared authority can still be announced.
 const freshFor = 30 * 24 * time.Hour
 
 // Authorities are an installation's own certificate authorities: the current one and, during a
-// rotation, the next one too. The ledger decides which of them are trusted, see Believe; the
+// rotation, the next one too. The ledger decides which of them are trusted, see Trust; the
 // files hold the keys, which must not be in the ledger:
 //
-//	FILE        key and certificate of the current authority
-//	FILE.next   those of the next one, created before it is announced
-//	FILE.seed   the seed that secrets are derived from, saved before the first key is replaced
-//	FILE.crt    the trusted certificates, for clients
+//	ca        key and certificate of the current authority
+//	ca.next   those of the next one, created before it is announced
+//	ca.seed   the seed that secrets are derived from, saved before the first key is replaced
+//	ca.crt    the trusted certificates, for clients
 //
-// Each file is replaced by one durable rename, after the ledger entry. After a crash, Believe
+// Each file is replaced atomically, after the ledger entry. After a crash, Trust
 // brings the files to the state that the ledger says.
 type Authorities struct {
-	file, name string
-	now        func() time.Time
+	local store.Store // gets a copy of ca.crt
+	name  string
+	now   func() time.Time
 
-	mu   sync.Mutex // held while files are changed
-	owed bool       // the current authority is still in FILE.next, since renaming it has failed
-	set  atomic.Pointer[authorities]
+	mu    sync.Mutex  // held while files are changed
+	files store.Store // guarded by mu
+	owed  bool        // the current authority is still in ca.next, since moving it has failed
+	set   atomic.Pointer[authorities]
 }
 
 // authorities is immutable after it was stored in Authorities.set.
@@ -61,26 +68,64 @@ func (s *authorities) pem() []byte {
 	return s.current.PEM()
 }
 
-// OpenAuthorities reads the authorities from file and the files beside it, or creates the
-// first one. Until Believe is called, the authorities in FILE.crt are trusted.
-func OpenAuthorities(file, name string, now func() time.Time) (*Authorities, error) {
-	a := &Authorities{file: file, name: name, now: now}
-	current, err := loadOrCreate(file, name, now)
+// OpenAuthorities reads the authorities from files, which may be read-only, or creates the first one. It keeps a
+// copy of ca.crt in local. Until Trust is called, the authorities in ca.crt are trusted.
+func OpenAuthorities(files, local store.Store, name string, now func() time.Time) (*Authorities, error) {
+	a := &Authorities{files: files, local: local, name: name, now: now}
+	current, err := loadOrCreate(files, currentFile, name, now)
+	if err == nil {
+		err = a.loadOthers(current)
+	}
 	if err != nil {
 		return nil, err
 	}
+	return a, nil
+}
+
+// Reload reads the authorities again, because another control plane may have changed them, and uses files from
+// now on. If they cannot be read, the same authorities stay trusted.
+func (a *Authorities) Reload(files store.Store) error {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.files = files
+	current, err := loadCA(files, currentFile, a.now)
+	if err != nil {
+		return err
+	}
+	return a.loadOthers(current)
+}
+
+// loadOthers reads the files beside that of the current authority, and trusts what they say.
+func (a *Authorities) loadOthers(current *CA) (err error) {
 	s := &authorities{current: current}
-	s.next, err = loadCA(file+".next", now)
-	if errors.Is(err, fs.ErrNotExist) {
-		s.next, err = nil, current.ended(file)
+	s.next, err = loadCA(a.files, nextFile, a.now)
+	if errors.Is(err, store.ErrNotFound) || isSameCA(s.next, current) { // A crash in promote leaves the key in both files.
+		s.next, err = nil, current.ended(a.locateCurrent())
 	}
 	if err != nil {
-		return nil, err
+		return err
 	}
-	public, err := os.ReadFile(file + ".crt")
-	s.both = err == nil && s.next != nil && bytes.Contains(public, s.next.PEM())
-	a.set.Store(s.ready())
-	return a, publish(file, s.pem())
+	public, err := a.files.Read(publicFile)
+	if store.IsUnavailable(err) {
+		return fmt.Errorf("cannot read the trusted certificate authorities: %w", err)
+	}
+	s.both, a.owed = s.next != nil && bytes.Contains(public, s.next.PEM()), false
+	if was := a.set.Load(); was == nil || !isSameCA(was.current, current) || !isSameCA(was.next, s.next) || was.both != s.both {
+		a.set.Store(s.ready())
+	}
+	return a.publishCertificates(s)
+}
+
+func isSameCA(a, b *CA) bool { return a == b || a != nil && b != nil && a.cert.Equal(b.cert) }
+
+func (a *Authorities) locateCurrent() string { return store.Locate(a.files, currentFile) }
+
+// publishCertificates writes the trusted certificates for clients.
+func (a *Authorities) publishCertificates(s *authorities) error {
+	if err := store.WriteIfChanged(a.files, publicFile, s.pem()); err != nil && !errors.Is(err, store.ErrReadOnly) {
+		return err
+	}
+	return store.WriteIfChanged(a.local, publicFile, s.pem())
 }
 
 // Current returns the current authority. It issues the listeners' certificates until it is
@@ -111,6 +156,8 @@ func (a *Authorities) PEM() []byte { return a.set.Load().pem() }
 // Derive returns a secret of the installation for a purpose, 32 bytes in hex. It does not
 // change when the authority is replaced.
 func (a *Authorities) Derive(purpose string) (string, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
 	seed, err := a.seed()
 	if err != nil {
 		return "", err
@@ -119,12 +166,12 @@ func (a *Authorities) Derive(purpose string) (string, error) {
 }
 
 func (a *Authorities) seed() ([]byte, error) {
-	seed, err := readPrivate(a.file + ".seed")
-	if errors.Is(err, fs.ErrNotExist) {
+	seed, err := store.ReadPrivate(a.files, seedFile)
+	if errors.Is(err, store.ErrNotFound) {
 		return a.Current().seed()
 	}
 	if err == nil && len(seed) != 32 {
-		err = fmt.Errorf("the file %s.seed is damaged: it has %d bytes instead of 32", a.file, len(seed))
+		err = fmt.Errorf("the file %s.seed is damaged: it has %d bytes instead of 32", a.locateCurrent(), len(seed))
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot derive a secret from the certificate authority: %w", err)
@@ -144,24 +191,23 @@ func (a *Authorities) Prepare() (*CA, error) {
 	case s.next != nil && a.now().Before(s.next.cert.NotBefore.Add(skew+freshFor)):
 		return s.next, nil
 	}
-	if a.owed { // FILE.next still holds the current key, which would be overwritten
-		if err := a.promote(); err != nil {
+	if a.owed { // ca.next still holds the current key, which would be overwritten
+		if err := a.promote(s.current); err != nil {
 			return nil, err
 		}
 	}
 	// Save the seed, so that derived secrets stay the same when the key is replaced.
 	seed, err := a.seed()
 	if err == nil {
-		err = durable.WriteFile(a.file+".seed", seed, 0o600)
+		err = a.files.Write(seedFile, seed)
 	}
 	if err != nil {
 		return nil, err
 	}
-	file := a.file + ".next"
-	if err := os.Remove(file); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := a.files.Remove(nextFile); err != nil {
 		return nil, fmt.Errorf("cannot prepare the certificate authority: %w", err)
 	}
-	next, err := loadOrCreate(file, a.name, a.now)
+	next, err := loadOrCreate(a.files, nextFile, a.name, a.now)
 	if err != nil {
 		return nil, err
 	}
@@ -180,9 +226,9 @@ func (a *Authorities) Trust(current, next string) error {
 	var errs []error
 	if current != "" && Fingerprint(s.current.cert) != current {
 		if s.next == nil || Fingerprint(s.next.cert) != current {
-			errs = append(errs, fmt.Errorf("the audit log names %s as the current certificate authority, but %s contains %s", current, a.file, Fingerprint(s.current.cert)))
+			errs = append(errs, fmt.Errorf("the audit log names %s as the current certificate authority, but %s contains %s", current, a.locateCurrent(), Fingerprint(s.current.cert)))
 		} else {
-			if err := a.promote(); err != nil { // it is current in memory; the next call of Prepare or the next start retries the rename
+			if err := a.promote(s.next); err != nil { // it is current in memory; the next call of Prepare or the next start tries again
 				errs = append(errs, err)
 			}
 			s.current, s.next = s.next, nil
@@ -190,16 +236,16 @@ func (a *Authorities) Trust(current, next string) error {
 	}
 	switch {
 	case next == "" && was.both && s.next != nil: // the rotation was cancelled
-		if err := os.Remove(a.file + ".next"); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := a.files.Remove(nextFile); err != nil {
 			errs = append(errs, fmt.Errorf("cannot remove the certificate authority: %w", err))
 		}
 		s.next = nil
 	case next != "" && (s.next == nil || Fingerprint(s.next.cert) != next):
-		errs = append(errs, fmt.Errorf("the audit log names %s as the next certificate authority, but its key is not in %s.next", next, a.file))
+		errs = append(errs, fmt.Errorf("the audit log names %s as the next certificate authority, but its key is not in %s.next", next, a.locateCurrent()))
 	default:
 		s.both = next != ""
 	}
-	if err := publish(a.file, s.pem()); err != nil {
+	if err := a.publishCertificates(s); err != nil {
 		errs = append(errs, err)
 	}
 	if s.current != was.current || s.next != was.next || s.both != was.both {
@@ -208,12 +254,14 @@ func (a *Authorities) Trust(current, next string) error {
 	return errors.Join(errs...)
 }
 
-// promote replaces the current authority's file by the next one's. The old key is deleted by
-// that.
-func (a *Authorities) promote() error {
-	err := os.Rename(a.file+".next", a.file)
-	if again := a.owed && errors.Is(err, fs.ErrNotExist); err == nil || again { // renamed earlier, and not synced yet
-		err = durable.SyncDir(filepath.Dir(a.file))
+// promote moves the next authority into the file of the current one, which deletes the old key.
+func (a *Authorities) promote(next *CA) error {
+	key, err := encodeKey(next.key)
+	if err == nil {
+		err = a.files.Write(currentFile, append(key, next.PEM()...))
+	}
+	if err == nil {
+		err = a.files.Remove(nextFile)
 	}
 	if a.owed = err != nil; a.owed {
 		return fmt.Errorf("cannot activate the new certificate authority: %w", err)

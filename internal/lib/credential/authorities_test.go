@@ -1,6 +1,7 @@
 package credential
 
 import (
+	"bytes"
 	"crypto/x509"
 	"errors"
 	"os"
@@ -8,11 +9,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"andon/internal/lib/store"
+	"andon/internal/lib/store/storetest"
 )
 
 func openAuthorities(t testing.TB, file string) *Authorities {
 	t.Helper()
-	a, err := OpenAuthorities(file, "test", time.Now)
+	a, err := OpenAuthorities(store.Dir(filepath.Dir(file)), new(store.Memory), "test", time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -218,7 +222,7 @@ func TestAGatewayGoesOver(t *testing.T) {
 // not overwrite its only key.
 func TestWhatCouldNotBePutInPlaceIsNotOverwritten(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "ca.pem")
-	a, err := OpenAuthorities(file, "acme", time.Now)
+	a, err := OpenAuthorities(store.Dir(filepath.Dir(file)), new(store.Memory), "acme", time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -250,11 +254,47 @@ func TestWhatCouldNotBePutInPlaceIsNotOverwritten(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	b, err := OpenAuthorities(file, "acme", time.Now)
+	b, err := OpenAuthorities(store.Dir(filepath.Dir(file)), new(store.Memory), "acme", time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := b.Trust(counts, ""); err != nil || Fingerprint(b.Certificate()) != counts || Fingerprint(b.Prepared().Certificate()) != Fingerprint(third.Certificate()) {
 		t.Errorf("after a start %s counts: %v", Fingerprint(b.Certificate()), err)
+	}
+}
+
+// A standby reads the authorities after every step of a rotation, even if the leader ends in the middle of one.
+func TestAuthorities_StandbyFollowsRotation(t *testing.T) {
+	t.Parallel()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	var shared, local store.Memory
+	readOnly := storetest.Remote{Store: &shared, Before: func(method, _ string) error {
+		if method == "Write" || method == "Remove" {
+			return store.ErrReadOnly
+		}
+		return nil
+	}}
+	if _, err := OpenAuthorities(readOnly, &local, "acme", time.Now); !errors.Is(err, store.ErrReadOnly) {
+		t.Fatalf("a standby without an authority gets %v", err)
+	}
+	leader, err := OpenAuthorities(&shared, &shared, "acme", time.Now)
+	check(err)
+	standby, err := OpenAuthorities(readOnly, &local, "acme", time.Now)
+	check(err)
+	next, err := leader.Prepare()
+	check(err)
+	check(errors.Join(leader.Trust("", Fingerprint(next.cert)), standby.Reload(readOnly)))
+	if !isSameCA(standby.Next(), next) {
+		t.Error("the standby does not trust the next authority")
+	}
+	key, err := shared.Read(nextFile)
+	check(errors.Join(err, shared.Write(currentFile, key), standby.Reload(readOnly)))
+	if public, _ := local.Read(publicFile); !isSameCA(standby.Current(), next) || standby.Prepared() != nil || !bytes.Equal(public, next.PEM()) {
+		t.Error("after an interrupted promotion, the new authority is not the only one")
 	}
 }

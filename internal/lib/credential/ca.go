@@ -14,14 +14,14 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math/big"
 	"net"
 	"net/url"
-	"os"
+	"path/filepath"
 	"time"
 
-	"andon/internal/lib/durable"
+	"andon/internal/lib/keyfile"
+	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
 )
 
@@ -44,32 +44,25 @@ type CA struct {
 // error. If two callers create one at once, both get the same. The certificate is also written
 // to a file that ends in .crt, for clients.
 func LoadOrCreateCA(file, name string, now func() time.Time) (*CA, error) {
-	ca, err := loadOrCreate(file, name, now)
+	files, base := store.Dir(filepath.Dir(file)), filepath.Base(file)
+	ca, err := loadOrCreate(files, base, name, now)
 	if err == nil {
 		err = ca.ended(file)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return ca, publish(file, ca.PEM())
+	return ca, store.WriteIfChanged(files, base+".crt", ca.PEM())
 }
 
-func loadOrCreate(file, name string, now func() time.Time) (*CA, error) {
-	ca, err := loadCA(file, now)
-	if errors.Is(err, fs.ErrNotExist) {
-		if err = createCA(file, name, now); err == nil {
-			ca, err = loadCA(file, now)
+func loadOrCreate(files store.Store, file, name string, now func() time.Time) (*CA, error) {
+	ca, err := loadCA(files, file, now)
+	if errors.Is(err, store.ErrNotFound) {
+		if err = createCA(files, file, name, now); err == nil {
+			ca, err = loadCA(files, file, now)
 		}
 	}
 	return ca, err
-}
-
-// publish writes the trusted certificates to a file beside the keys, for clients.
-func publish(file string, certs []byte) error {
-	if old, err := os.ReadFile(file + ".crt"); err == nil && bytes.Equal(old, certs) {
-		return nil
-	}
-	return durable.WriteFile(file+".crt", certs, 0o644)
 }
 
 // ended returns an error with the remedy if the authority has expired.
@@ -80,7 +73,7 @@ func (ca *CA) ended(file string) error {
 	return nil
 }
 
-func createCA(file, name string, now func() time.Time) error {
+func createCA(files store.Store, file, name string, now func() time.Time) error {
 	key, err := NewKey()
 	if err != nil {
 		return fmt.Errorf("cannot create the certificate authority: %w", err)
@@ -99,31 +92,23 @@ func createCA(file, name string, now func() time.Time) error {
 	if err != nil {
 		return fmt.Errorf("cannot create the certificate authority: %w", err)
 	}
-	f, err := durable.Create(file, 0o600)
-	if err != nil {
-		return fmt.Errorf("cannot create the certificate authority: %w", err)
-	}
-	defer f.Discard()
-	if _, err = f.Write(append(text, certPEM(der)...)); err == nil {
-		err = f.CommitNew()
-	}
-	if err != nil && !errors.Is(err, fs.ErrExist) { // else another process has just created it
+	if _, err := store.ReadOrCreate(files, file, append(text, certPEM(der)...)); err != nil {
 		return fmt.Errorf("cannot create the certificate authority: %w", err)
 	}
 	return nil
 }
 
-func loadCA(file string, now func() time.Time) (*CA, error) {
-	data, err := readPrivate(file)
+func loadCA(files store.Store, file string, now func() time.Time) (*CA, error) {
+	data, err := store.ReadPrivate(files, file)
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the certificate authority: %w", err)
 	}
-	key, certs, err := decode(data)
+	key, certs, err := decode(keyfile.Decode(data))
 	if err == nil && (key == nil || len(certs) != 1 || !certs[0].IsCA || !key.PublicKey.Equal(certs[0].PublicKey)) {
 		err = errors.New("the file must contain one private key and its CA certificate")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the certificate authority %s: %w", file, err)
+		return nil, fmt.Errorf("cannot read the certificate authority %s: %w", store.Locate(files, file), err)
 	}
 	return &CA{cert: certs[0], key: key, now: now}, nil
 }

@@ -20,8 +20,13 @@ func Read(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return Decode(data), nil
+}
+
+// Decode is Read for content that was read already.
+func Decode(data []byte) []byte {
 	if text, err := textfile.Decode(data); err == nil {
-		return text, nil
+		return text
 	}
-	return data, nil
+	return data
 }

@@ -4,10 +4,8 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"sync"
 	"time"
 
@@ -15,15 +13,15 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/people"
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
 
 // PeopleFile has data about operators that must not be in the ledger. It is always replaced
-// as a whole, synced and renamed, so a crash leaves either the old or the new version. It
+// atomically, so a crash leaves either the old or the new version. It
 // is written before the entry that refers to its data; data without an entry is removed at
 // the next start.
 type PeopleFile struct {
-	name string // "": in memory only
+	files store.Store // nil: in memory only
 
 	writing sync.Mutex // one writer at a time; taken before mu, which is not held during disk access
 	mu      sync.Mutex
@@ -38,25 +36,28 @@ type peopleData struct {
 	Seen      map[string]time.Time `json:"seen"`      // credential → approximate time of its last use
 }
 
+const peopleFileName = "people.json"
+
 // seenPace is how often times of last use are written.
 const seenPace = 5 * time.Minute
 
-// openPeopleFile reads the file, or creates it. A damaged file is renamed: passwords are
+// openPeopleFile reads the file, or creates it. A damaged file is moved aside: passwords are
 // lost, but tokens still work, and the control plane can start.
-func openPeopleFile(name string, now time.Time, log *slog.Logger) (*PeopleFile, error) {
-	f := &PeopleFile{name: name, written: now}
-	if name != "" {
-		data, err := os.ReadFile(name)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+func openPeopleFile(files store.Store, now time.Time, log *slog.Logger) (*PeopleFile, error) {
+	f := &PeopleFile{files: files, written: now}
+	if files != nil {
+		name := store.Locate(files, peopleFileName)
+		data, err := files.Read(peopleFileName)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
 			return nil, fmt.Errorf("cannot read the password file %s: %w", name, err)
 		}
 		if err == nil {
 			if err = f.Read(data); err != nil {
-				aside := name + ".damaged-" + now.UTC().Format("20060102T150405")
-				if rerr := os.Rename(name, aside); rerr != nil {
+				aside := peopleFileName + ".damaged-" + now.UTC().Format("20060102T150405")
+				if rerr := files.Write(aside, data); rerr != nil {
 					return nil, fmt.Errorf("cannot move the damaged password file %s aside: %w", name, rerr)
 				}
-				log.Error("the password file is damaged and was moved aside; tokens still work, but operators must set new passwords and single sign-on users get new accounts", "file", aside, "error", err)
+				log.Error("the password file is damaged and was moved aside; tokens still work, but operators must set new passwords and single sign-on users get new accounts", "file", store.Locate(files, aside), "error", err)
 				f.data = peopleData{}
 			}
 		}
@@ -95,16 +96,16 @@ func (f *PeopleFile) Read(data []byte) error {
 
 // write writes the file. The caller holds writing, or no one else uses f yet.
 func (f *PeopleFile) write() error {
-	if f.name == "" {
+	if f.files == nil {
 		return nil
 	}
 	f.mu.Lock()
 	data, err := json.Marshal(&f.data, json.Deterministic(true))
 	f.mu.Unlock()
 	if err != nil {
-		return fmt.Errorf("cannot write the password file %s: %w", f.name, err)
+		return fmt.Errorf("cannot write the password file %s: %w", peopleFileName, err)
 	}
-	return durable.WriteFile(f.name, data, 0o600)
+	return f.files.Write(peopleFileName, data)
 }
 
 func (f *PeopleFile) password(verifier string) string {

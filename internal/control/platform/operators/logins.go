@@ -95,7 +95,7 @@ func (c *Service) OpenLogins(actions []string) error {
 	if cfg.Hashing == (people.Params{}) {
 		cfg.Hashing = people.Standard
 	}
-	file, err := openPeopleFile(cfg.People, cfg.Now(), c.Log)
+	file, err := openPeopleFile(cfg.Store, cfg.Now(), c.Log)
 	if err != nil {
 		return err
 	}
