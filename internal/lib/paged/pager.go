@@ -1,0 +1,103 @@
+package paged
+
+import (
+	"encoding/binary"
+	"reflect"
+	"sync/atomic"
+)
+
+// Unsaved marks the struct that embeds it: a pointer to that struct is saved as nil.
+type Unsaved struct{}
+
+func (Unsaved) unsaved() {}
+
+var unsavedType = reflect.TypeFor[interface{ unsaved() }]()
+
+type anyMap interface {
+	attach(p *Pager, prefix string) anyTable
+}
+
+type anyTable interface {
+	save(snapshot *encoder, to *Image)
+	restore(snapshot *decoder)
+	evict(stored *Image)
+}
+
+// Pager moves the contents of a root's Maps and Lists between memory and rows.
+type Pager struct {
+	Unsaved
+	// Read returns a row, or nil if it is certain that there is none.
+	Read func(key string) ([]byte, error)
+
+	root   any
+	tables []anyTable
+	step   atomic.Uint64 // the running one; 0 between steps
+}
+
+// Image is what has to be stored, in one transaction, to restore a root.
+type Image struct {
+	Snapshot []byte
+	Rows     map[string][]byte // new and changed ones
+
+	step   uint64
+	pinned map[string]bool // row keys of the values that the snapshot holds
+}
+
+// Attach returns the Pager of a root, which is a pointer to a struct. It takes over the Maps and Lists
+// in that struct and in the structs nested in it. Those behind a pointer stay in memory.
+func Attach(root any) *Pager {
+	p := &Pager{root: root}
+	p.attachFields(reflect.ValueOf(root).Elem())
+	return p
+}
+
+func (p *Pager) attachFields(v reflect.Value) {
+	if m, ok := v.Addr().Interface().(anyMap); ok {
+		p.tables = append(p.tables, m.attach(p, string(binary.AppendUvarint(nil, uint64(len(p.tables))))))
+		return
+	}
+	for i := range v.NumField() {
+		if f := openField(v, i); f.Kind() == reflect.Struct {
+			p.attachFields(f)
+		}
+	}
+}
+
+// Restore is Attach for a zero root, which it fills from a snapshot that the same build has saved.
+func Restore(root any, snapshot []byte) (p *Pager, err error) {
+	defer catch(&err)
+	d := &decoder{data: snapshot}
+	d.read(root)
+	p = Attach(root)
+	for _, t := range p.tables {
+		t.restore(d)
+	}
+	return p, nil
+}
+
+// BeginStep announces changes to the root. Steps are numbered from 1.
+func (p *Pager) BeginStep(step uint64) { p.step.Store(step) }
+
+// EndStep ends what BeginStep began.
+func (p *Pager) EndStep() { p.step.Store(0) }
+
+// Save encodes the root, whose last step was the given one. Nothing else may use the root meanwhile.
+func (p *Pager) Save(step uint64) (image *Image, err error) {
+	defer catch(&err)
+	image = &Image{Rows: map[string][]byte{}, step: step, pinned: map[string]bool{}}
+	e := newEncoder()
+	e.write(p.root)
+	for _, t := range p.tables {
+		t.save(e, image)
+	}
+	image.Snapshot = e.data
+	return image, nil
+}
+
+// Evict frees the values that Read can return now that an image is stored. The image may be that of
+// another root which took the same steps. This root may have taken further steps, and may be in use.
+func (p *Pager) Evict(stored *Image) {
+	for _, t := range p.tables {
+		t.evict(stored)
+	}
+}
