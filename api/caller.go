@@ -77,6 +77,8 @@ type PointList struct {
 	Revision uint64  `json:"revision"` // the revision that every gateway should enforce
 	Points   []Point `json:"points"`
 	Trouble  string  `json:"trouble,omitempty"` // why the control plane accepts no commands, or will soon accept none
+
+	Cluster Cluster `json:"cluster,omitzero"` // the control planes, if the store is PostgreSQL
 }
 
 // Key is a caller's key, without its hash.

@@ -32,6 +32,8 @@ var Codes = map[string]code{
 	"internal":             {500, "An internal error occurred"},
 	"ledger_unavailable":   {503, "The audit log cannot be written"},
 	"ledger_unsure":        {503, "The command may or may not have been saved"},
+	"leader_lost":          {502, "The outcome of the request is unknown"},
+	"no_leader":            {503, "No control plane is the leader"},
 	"unavailable":          {503, "The service is unavailable"},
 	"ledger_full":          {507, "The disk that stores the audit log is full"},
 

@@ -31,11 +31,13 @@ type Overview struct {
 	MoreIncidents int `json:"more_incidents,omitempty"` // number of open incidents that are not listed
 	MoreYours     int `json:"more_yours,omitempty"`     // number of waiting items that limit has left out, and that you can do
 	MoreOthers    int `json:"more_others,omitempty"`    // number of the other ones that it has left out
+
+	Cluster Cluster `json:"cluster,omitzero"` // the control planes, if the store is PostgreSQL
 }
 
 // WaitingItem is something that an operator has to do.
 type WaitingItem struct {
-	Kind    string    `json:"kind" enum:"control,drill,ledger,hold,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,on-call,plan,alerts,authority,probe,restoration,gateway"`
+	Kind    string    `json:"kind" enum:"control,drill,ledger,hold,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,on-call,plan,alerts,authority,probe,restoration,gateway,cluster"`
 	ID      string    `json:"id,omitempty"`
 	Says    string    `json:"says"`               // what has to be done, in one line
 	Effect  string    `json:"effect"`             // details, and the consequences

@@ -175,4 +175,5 @@ func Joined[V any](sets ...map[string]V) map[string]V {
 type Health struct {
 	Status   string `json:"status"`
 	Revision uint64 `json:"revision"`
+	Standby  bool   `json:"standby,omitzero"` // this control plane forwards requests to the leader
 }

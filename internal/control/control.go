@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net"
 	"net/http"
 	"sync"
@@ -56,7 +55,7 @@ func New(cfg core.Config) (*Control, error) {
 	if err := c.readAll(context.Background()); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
-	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}, c.measures.Collector()); err != nil { // first, since the following calls may raise alarms
+	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}, core.NewLeaderGauge(true), c.measures.Collector()); err != nil { // first, since the following calls may raise alarms
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if err := c.trust.OpenSigner(); err != nil {
@@ -140,36 +139,24 @@ func (c *Control) recall() {
 // Start listens, answers gateways, and sends them the last order. It returns once the API
 // is reachable.
 func (c *Control) Start(ctx context.Context) error {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", c.Cfg.Listen)
-	if err != nil {
-		return fmt.Errorf("cannot start the control plane: %w", err)
+	var err error
+	if !c.Cfg.Served {
+		if c.Listener, err = (&net.ListenConfig{}).Listen(ctx, "tcp", c.Cfg.Listen); err != nil {
+			return fmt.Errorf("cannot start the control plane: %w", err)
+		}
 	}
-	c.Listener = l
 	if err := c.join(ctx); err != nil {
-		l.Close()
+		if c.Listener != nil {
+			c.Listener.Close()
+		}
 		c.leave()
 		return fmt.Errorf("cannot start the control plane: %w", err)
 	}
 	c.reconcile.Listening.Store(time.Now().UnixNano())
-	c.server = &http.Server{
-		Handler:           c.handler,
-		ReadHeaderTimeout: 10 * time.Second,
-		ReadTimeout:       time.Minute,
-		WriteTimeout:      time.Minute, // event streams set a deadline for each write
-		IdleTimeout:       2 * time.Minute,
-		MaxHeaderBytes:    64 << 10,
-		ErrorLog:          slog.NewLogLogger(c.Log.Handler(), slog.LevelWarn),
+	if c.Listener != nil {
+		c.server = NewServer(c.handler, c.Cfg.TLS, c.Log)
+		c.Service("API", func(context.Context) { Serve(c.server, c.Listener, c.Log) })
 	}
-	c.Service("API", func(context.Context) {
-		serve := c.server.Serve
-		if c.Cfg.TLS != nil {
-			c.server.TLSConfig = c.Cfg.TLS
-			serve = func(l net.Listener) error { return c.server.ServeTLS(l, "", "") }
-		}
-		if err := serve(l); !errors.Is(err, http.ErrServerClosed) {
-			c.Log.Error("the control API stopped unexpectedly", "error", err)
-		}
-	})
 	c.Service("background work", c.recordInBackground) // records effects, and takes expired corrections out of the order
 	for _, m := range c.modules {
 		for _, j := range m.Jobs {

@@ -119,6 +119,8 @@ func (c *Control) controlModule() core.Module {
 				Query("viewing", "ID of the incident that you are viewing. Other viewers see you until the stream ends, and you get a viewers event when someone joins or leaves").
 				With(openapi.Param{Name: "Last-Event-ID", In: "header", Text: "number of the audit log entry after which to resume"}).
 				Gives(200, openapi.Raw{Type: "text/event-stream", Data: api.LedgerEvent{}, Text: "Server-sent events. The data of each event with an id is a LedgerEvent in JSON"}, "Audit log entries, with the entry number as the event ID, and gateway updates (ack and point), which have no ID"),
+			core.Get("/api/v1/cluster", "point.read", c.getCluster).
+				Doc("getCluster", "List the control planes").Gives(200, api.Cluster{}, "The leader and its standbys"),
 			core.OpenGet("/api/v1/openapi.json", c.getOpenAPI).
 				Doc("getOpenAPI", "Get this OpenAPI document").Gives(200, map[string]any{}, "OpenAPI 3.1"),
 			core.OpenGet("/healthz", c.getHealth).

@@ -14,6 +14,8 @@ var (
 	descEntries  = prometheus.NewDesc("andon_control_ledger_entries", "Number of entries in the audit log.", nil, nil)
 	descActive   = prometheus.NewDesc("andon_control_corrections", "Number of corrections, by state.", []string{"state"}, nil)
 	descPoints   = prometheus.NewDesc("andon_control_points", "Number of gateways, by state.", []string{"state"}, nil)
+	descTerm     = prometheus.NewDesc("andon_control_term", "Number of the leader's term, which increases with each election. It is 0 with SQLite.", nil, nil)
+	descStandbys = prometheus.NewDesc("andon_control_standbys", "Number of standby control planes.", nil, nil)
 	descWatchers = prometheus.NewDesc("andon_control_watchers", "Number of open event streams.", nil, nil)
 	descWritable = prometheus.NewDesc("andon_control_writable", "Whether the control plane can record commands (1) or not (0).", nil, nil)
 	descFree     = prometheus.NewDesc("andon_control_disk_free_bytes", "Free space on the disk that stores the audit log.", nil, nil)
@@ -24,7 +26,7 @@ var (
 // Describe lists the metrics.
 func (o observer) Describe(ch chan<- *prometheus.Desc) {
 	o.c.signals.Describe(ch)
-	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descWatchers, descWritable, descFree, descAlerts, descNotices} {
+	for _, d := range []*prometheus.Desc{descRevision, descEntries, descActive, descPoints, descTerm, descStandbys, descWatchers, descWritable, descFree, descAlerts, descNotices} {
 		ch <- d
 	}
 }
@@ -51,6 +53,8 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 	c.RUnlock()
 	gauge(descRevision, float64(revision))
 	gauge(descEntries, float64(entries))
+	gauge(descTerm, float64(c.Cfg.Term))
+	gauge(descStandbys, float64(max(len(c.Cfg.Nodes())-1, 0)))
 	gauge(descWatchers, float64(c.Hub.Count()))
 	gauge(descAlerts, float64(c.alerts.Failing()))
 	gauge(descNotices, float64(c.notices.Failing()))

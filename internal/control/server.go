@@ -3,8 +3,11 @@ package control
 import (
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"encoding/hex"
 	"errors"
+	"log/slog"
+	"net"
 	"net/http"
 	"path"
 	"slices"
@@ -18,6 +21,31 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 )
+
+// NewServer returns a server with the limits of the API. secure is nil for plaintext.
+func NewServer(handler http.Handler, secure *tls.Config, log *slog.Logger) *http.Server {
+	return &http.Server{
+		Handler:           handler,
+		TLSConfig:         secure,
+		ReadHeaderTimeout: 10 * time.Second,
+		ReadTimeout:       time.Minute,
+		WriteTimeout:      time.Minute, // event streams set a deadline for each write
+		IdleTimeout:       2 * time.Minute,
+		MaxHeaderBytes:    64 << 10,
+		ErrorLog:          slog.NewLogLogger(log.Handler(), slog.LevelWarn),
+	}
+}
+
+// Serve runs a server from NewServer until it is shut down.
+func Serve(s *http.Server, l net.Listener, log *slog.Logger) {
+	serve := s.Serve
+	if s.TLSConfig != nil {
+		serve = func(l net.Listener) error { return s.ServeTLS(l, "", "") }
+	}
+	if err := serve(l); !errors.Is(err, http.ErrServerClosed) {
+		log.Error("the control API stopped unexpectedly", "error", err)
+	}
+}
 
 // routes returns the handler for all routes.
 func (c *Control) routes() http.Handler {
@@ -145,6 +173,10 @@ func (c *Control) fail(w http.ResponseWriter, r *http.Request, err error) {
 	w.Header().Set("Content-Type", "application/problem+json")
 	w.WriteHeader(p.Status)
 	w.Write(append(data, '\n'))
+}
+
+func (c *Control) getCluster(cl *core.Call) error {
+	return cl.Reply(http.StatusOK, c.DescribeCluster())
 }
 
 func (c *Control) getMetrics(cl *core.Call) error {

@@ -60,6 +60,9 @@ func (c *Config) CheckServe() error {
 	k.served()
 	k.distinct("control.listen", "gateway.listen", "gateway.admin", "sim.listen", "control.bus_listen", "control.reports.listen")
 	k.protected("control.tls", "control.bus_tls", "control.reports.tls", "gateway.tls", "gateway.admin_tls", "sim.tls")
+	if c.Control.UsesPostgres() && !credential.NameValid(c.Gateway.Name) {
+		k.fail("gateway.name", "with PostgreSQL, the gateway needs a simple name that differs on each machine, such as gw-2")
+	}
 	if c.Gateway.Join != "" {
 		k.fail("gateway.join", "a join token is only for andon serve gateway. Remove this setting when the control plane runs in the same process")
 	}
@@ -106,9 +109,7 @@ func (k *checker) common() {
 	k.address("gateway.listen", c.Gateway.Listen, true)
 	k.address("gateway.admin", c.Gateway.Admin, true)
 	k.address("sim.listen", c.Sim.Listen, false)
-	if c.Control.Store != "sqlite" {
-		k.fail("control.store", fmt.Sprintf("%q is not a supported database", Redact("control.store", c.Control.Store)), "sqlite")
-	}
+	k.checkStore()
 	if c.Control.Origin == "" || strings.ContainsAny(c.Control.Origin, "+ \t\r\n") {
 		k.fail("control.origin", "the audit log needs a name without spaces or plus signs, such as example.com/andon")
 	}

@@ -41,9 +41,16 @@ type Control struct {
 	// The host and port of the console and the HTTP API. Change it, and set `tls`, if operators or gateways connect
 	// from other machines.
 	Listen string `yaml:"listen"`
-	// The database that stores the audit log. The only value is `sqlite`, which uses the file `ledger.db` in the
-	// data folder.
+	// Where the control plane stores its data. Use `sqlite` for files in the data folder, or a URL such as
+	// `postgres://andon@db.example.com/andon`. Control planes that share a PostgreSQL database elect a leader, and
+	// the others are standbys.
 	Store string `yaml:"store"`
+	// A secret of at least 32 characters that encrypts keys and files in PostgreSQL, and with which control planes
+	// authenticate each other. Required with PostgreSQL. Keep a copy, because the database is useless without it.
+	StoreKey string `yaml:"store_key"`
+	// The URL at which the other control planes reach this one, as `https://host:port`. It must differ on each. The
+	// default is the `listen` address, with this machine's host name in place of `0.0.0.0`.
+	Advertise string `yaml:"advertise"`
 	// The message bus that connects the control plane to gateways. Use `embedded` for the built-in NATS server, or
 	// list your own servers, such as `nats://a:4222,nats://b:4222`.
 	Bus string `yaml:"bus"`

@@ -33,7 +33,7 @@ func Redact(path, value string) string {
 	if value == "" {
 		return ""
 	}
-	if path == "control.token" || path == "control.oidc.client_secret" || path == "gateway.join" || path == "gateway.pseudonym_key" || alertSecret(path) || noticeSecret(path) || webhookSecrets(path) || (strings.HasPrefix(path, "gateway.upstreams") || strings.HasPrefix(path, "gateway.detectors")) && strings.HasSuffix(path, ".key") {
+	if path == "control.token" || path == "control.store_key" || path == "control.oidc.client_secret" || path == "gateway.join" || path == "gateway.pseudonym_key" || alertSecret(path) || noticeSecret(path) || webhookSecrets(path) || (strings.HasPrefix(path, "gateway.upstreams") || strings.HasPrefix(path, "gateway.detectors")) && strings.HasSuffix(path, ".key") {
 		return hidden
 	}
 	if strings.Contains(value, "://") {
@@ -46,7 +46,10 @@ func Redact(path, value string) string {
 				parts[i] = hidden
 			}
 		}
-		return strings.Join(parts, ",")
+		value = strings.Join(parts, ",")
+	}
+	if path == "control.store" {
+		return redactStore(value)
 	}
 	return value
 }

@@ -28,6 +28,7 @@ func (c *Config) Warnings() []error {
 			}
 		}
 	}
+	k.warnOfCluster()
 	return append(k.errs, c.strays...)
 }
 

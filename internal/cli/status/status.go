@@ -25,6 +25,7 @@ type overview struct {
 	Points      []api.Point      `json:"points"`
 	Corrections []api.Correction `json:"corrections"`
 	Trouble     string           `json:"trouble,omitempty"`
+	Cluster     api.Cluster      `json:"cluster,omitzero"`
 }
 
 // overview reads it by the single routes.
@@ -37,7 +38,7 @@ func (c *command) overview(ctx context.Context, cl *term.Client) (*overview, err
 	if err != nil {
 		return nil, err
 	}
-	o := &overview{Revision: max(ps.Revision, cs.Revision), Points: ps.Points, Corrections: []api.Correction{}, Trouble: ps.Trouble}
+	o := &overview{Revision: max(ps.Revision, cs.Revision), Points: ps.Points, Corrections: []api.Correction{}, Trouble: ps.Trouble, Cluster: ps.Cluster}
 	for _, v := range cs.Corrections {
 		if !v.CurrentStatus.Ended() {
 			o.Corrections = append(o.Corrections, v)
@@ -87,6 +88,14 @@ it names who can. Gateways are listed individually only if one of them has a pro
 
 func (c *command) printOverview(w io.Writer, o *overview) {
 	cw := term.Clean(w)
+	if len(o.Cluster.Nodes) > 0 {
+		rows := [][]string{{"CONTROL PLANE", "ROLE", "VERSION", "ENTRIES"}}
+		for _, n := range o.Cluster.Nodes {
+			rows = append(rows, []string{n.Name, n.Role, term.Dash(n.Version), strconv.FormatUint(n.LedgerSize, 10)})
+		}
+		term.Table(w, rows)
+		fmt.Fprintln(cw)
+	}
 	if slices.ContainsFunc(o.Points, hasProblem) {
 		c.printPoints(w, o.Points, o.Revision)
 		notAdopted(cw, o.Points)

@@ -94,10 +94,13 @@ type Config struct {
 	Revocations   string // file outside of the data folder that lists what access has ended; "": none
 	Restored      string // why the ledger may lack entries, such as a restored backup; "": it is complete
 
-	Term    uint64        // of this control plane's leadership; 0: it is the only one, on SQLite
-	Leading func() bool   // reports, without I/O, whether the term still lasts; nil: always
-	Nodes   func() []Node // returns, without I/O, the control planes that share the store; nil: there are no others
-	State   *state.State  // with the first entries of Log already folded; nil: the whole ledger is read
+	Term    uint64                    // of this control plane's leadership; 0: it is the only one, on SQLite
+	Version string                    // of this program
+	Served  bool                      // the caller serves Handler at the address Listen, so Start opens no listener
+	Beside  func(gateway string) bool // reports whether a gateway runs in the process of a standby; nil: none does
+	Leading func() bool               // reports, without I/O, whether the term still lasts; nil: always
+	Nodes   func() []Node             // returns, without I/O, the control planes that share the store; nil: there are no others
+	State   *state.State              // with the first entries of Log already folded; nil: the whole ledger is read
 
 	TriggerMemory int64 // bytes that the counts of triggers may take; 0: trigger.DefaultMemory
 
@@ -164,6 +167,9 @@ type Config struct {
 
 // Addr returns the address of the API, host:port; "" before Start.
 func (c *Core) Addr() string {
+	if c.Cfg.Served {
+		return c.Cfg.Listen
+	}
 	if c.Listener == nil {
 		return ""
 	}

@@ -68,7 +68,7 @@ type Joining struct {
 // How a gateway authenticates.
 const (
 	credentialOwn     = "own"
-	credentialLocal   = "local"  // in this process
+	credentialLocal   = "local"  // in the process of a control plane
 	credentialShared  = "shared" // by the token that gateways share
 	CredentialRevoked = "revoked"
 )
@@ -82,7 +82,7 @@ func (c *Core) CredentialOf(gateway string) (string, time.Time) {
 		return credentialOwn, cr.ExpiresAt
 	case cr != nil:
 		return CredentialRevoked, time.Time{}
-	case c.Cfg.Local != "" && gateway == c.Cfg.Local:
+	case c.Cfg.Local != "" && gateway == c.Cfg.Local, c.Cfg.Beside != nil && c.Cfg.Beside(gateway):
 		return credentialLocal, time.Time{}
 	}
 	return credentialShared, time.Time{}

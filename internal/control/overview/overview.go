@@ -52,7 +52,7 @@ func Make(read Read, now time.Time) (*api.Overview, error) {
 func (m *maker) begin() error {
 	var ps api.PointList
 	err := m.read("/points", &ps)
-	m.out = &api.Overview{At: m.now, Revision: ps.Revision, Points: ps.Points, Trouble: ps.Trouble,
+	m.out = &api.Overview{At: m.now, Revision: ps.Revision, Points: ps.Points, Trouble: ps.Trouble, Cluster: ps.Cluster,
 		Waiting: []api.WaitingItem{}, Incidents: []api.OpenIncident{}, OnCall: []string{}, Rosters: []api.OnCallRoster{}}
 	return err
 }
@@ -140,6 +140,9 @@ func (m *maker) order() {
 		at = len(out.Waiting)
 	}
 	out.Waiting = slices.Insert(out.Waiting, at, inTrouble...)
+	if out.Cluster.Warning != "" {
+		out.Waiting = append(out.Waiting, api.WaitingItem{Kind: "cluster", Says: out.Cluster.Warning, Route: "GET /api/v1/cluster"})
+	}
 	if out.Trouble != "" {
 		out.Waiting = slices.Insert(out.Waiting, 0, api.WaitingItem{Kind: "control", Late: true, Says: out.Trouble})
 	}

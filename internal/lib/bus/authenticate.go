@@ -1,6 +1,7 @@
 package bus
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/subtle"
 	"errors"
@@ -11,8 +12,8 @@ import (
 	"github.com/nats-io/nats-server/v2/server"
 )
 
-// authenticator authenticates connections to the embedded server: this process by a secret that it
-// never passes on, clients with a certificate by the name in it, and others by the shared
+// authenticator authenticates connections to the embedded server: this process by a secret that only
+// control planes know, clients with a certificate by the name in it, and others by the shared
 // token, if there is one. A client whose certificate was refused cannot use the token instead.
 type authenticator struct {
 	Options
@@ -29,7 +30,7 @@ func newAuthenticator(o Options) *authenticator {
 	if o.Logger == nil {
 		o.Logger = slog.New(slog.DiscardHandler)
 	}
-	d := &authenticator{Options: o, inner: rand.Text() + rand.Text()}
+	d := &authenticator{Options: o, inner: cmp.Or(o.NodeToken, rand.Text()+rand.Text())}
 	d.standby.Store(o.Standby)
 	return d
 }

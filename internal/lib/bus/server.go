@@ -24,6 +24,8 @@ type Options struct {
 	Standby bool   // the server starts as after Server.SetStandby(true)
 	Token   string // shared secret for clients; "": tokens are not accepted
 
+	NodeToken string // secret of connections with all permissions, see Server.ConnectThrough; "": a random one
+
 	TLS      *tls.Config  // of the listener; nil: none
 	Optional bool         // connections without TLS are also accepted
 	Shared   *Permissions // permissions of clients with the token; nil: everything

@@ -25,6 +25,9 @@ func (c *Service) getPoints(cl *core.Call) error {
 	}
 	c.RUnlock()
 	list.Trouble = c.Storage().Problem
+	if c.Cfg.Term > 0 {
+		list.Cluster = c.DescribeCluster()
+	}
 	slices.SortFunc(list.Points, func(a, b api.Point) int { return strings.Compare(a.Name, b.Name) })
 	return cl.Reply(http.StatusOK, list)
 }
