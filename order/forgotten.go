@@ -39,6 +39,8 @@ type Descent struct {
 	State    Position `json:"state"`    // position of the state that this was sent with
 	Descends bool     `json:"descends"` // the state descends from the gateway's, or has taken over what is missing
 
+	Term uint64 `json:"term,omitzero"` // as in Lease
+
 	// If it does not descend: what the control plane itself has done since the gateway's state
 	// was issued, so that the gateway does not take it for lost.
 	Ended   []correction.Correction `json:"ended,omitempty"`   // lifted or expired, as they were

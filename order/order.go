@@ -134,6 +134,10 @@ type Lease struct {
 	// ledger, or counts are lacking. It has only stages that the heartbeat has reported, so a gateway without stages
 	// never gets it.
 	Unwatched []string `json:"unwatched,omitempty"`
+
+	// Control planes that share a database send these, and only to gateways with FeatureTerms.
+	Term  uint64 `json:"term,omitzero"`   // grows with each election of a leader
+	Nodes []Node `json:"nodes,omitempty"` // at most MaxNodes: the leader and its standbys
 }
 
 // Empty reports whether o changes nothing. Such orders are not issued.

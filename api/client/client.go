@@ -5,6 +5,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,8 +13,10 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -30,16 +33,18 @@ const MaxAnswer = 64 << 20
 // LateAfter is the time after which Client.Late is called if there is no answer yet.
 const LateAfter = 2 * time.Second
 
-// Client sends requests to one control plane. It does not follow redirects, so that the token
-// is only sent to the configured address.
+// Client sends requests to the control planes of one installation. It does not follow redirects, so
+// that the token is only sent to the configured addresses.
 type Client struct {
-	Base  string // scheme, host and port
+	Base  string // scheme, host and port; of the first address if there are several
 	Token string // an operator's token or a caller's key; "": none is sent
 	HTTP  *http.Client
 	From  string // where Base was found, for errors
 
 	Late    func(answered <-chan struct{}) // called when an answer is late; answered is closed when it arrives; may be nil
 	Explain func(error) error              // can add advice to an error; may be nil
+
+	servers *serverList // nil with one address
 }
 
 // Trusted says which certificates a client accepts as the control plane's.
@@ -48,6 +53,10 @@ type Trusted = credential.Trusted
 // New returns a client for an address such as https://andon.example.com:7070 or 127.0.0.1:7070.
 // ca holds the authorities that the control plane's certificate may come from; nil means those
 // of the system. An https address is reached through HTTPS_PROXY, or directly if that proxy fails.
+//
+// address can list several control planes, separated by commas. The client then skips those that are
+// down or frozen. It repeats a request only if that is safe: a read, a new correction with [Once], or
+// a command that reached no leader.
 func New(address, token string, ca *credential.Trusted) (*Client, error) {
 	c := &Client{Base: address, Token: token, HTTP: HTTP(), From: address}
 	scheme := "http://"
@@ -55,17 +64,37 @@ func New(address, token string, ca *credential.Trusted) (*Client, error) {
 		scheme = "https://"
 		c.HTTP.Transport.(*http.Transport).TLSClientConfig = ca.Client(nil, nil)
 	}
-	if !strings.Contains(address, "://") {
-		c.Base = scheme + address
+	transport := c.HTTP.Transport.(*http.Transport)
+	direct := transport.DialContext
+	tunnels := map[string]func(context.Context, string, string) (net.Conn, error){} // by host and port
+	var bases []string
+	for base := range strings.SplitSeq(address, ",") {
+		if base = strings.TrimSpace(base); !strings.Contains(base, "://") {
+			base = scheme + base
+		}
+		u, err := url.Parse(base)
+		if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil {
+			return nil, errors.New("the control plane's address must be an http:// or https:// URL without a user name")
+		}
+		if u.Scheme == "https" {
+			scheme = "https://" // a later address without a scheme must not get the token in plaintext
+		}
+		if proxy, _ := netproxy.For(base); proxy != nil && u.Scheme == "https" { // Over plain HTTP, the proxy would see the token.
+			tunnels[net.JoinHostPort(u.Hostname(), cmp.Or(u.Port(), "443"))] = proxy.TunnelOr(direct)
+		}
+		bases = append(bases, strings.TrimRight(base, "/"))
 	}
-	u, err := url.Parse(c.Base)
-	if err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil {
-		return nil, errors.New("the control plane's address must be an http:// or https:// URL without a user name")
+	if len(bases) > MaxServers {
+		return nil, fmt.Errorf("there are %d addresses of control planes, but at most %d are allowed", len(bases), MaxServers)
 	}
-	c.Base = strings.TrimRight(c.Base, "/")
-	if proxy, _ := netproxy.For(c.Base); proxy != nil && u.Scheme == "https" { // Over plain HTTP, the proxy would see the token.
-		transport := c.HTTP.Transport.(*http.Transport)
-		transport.DialContext = proxy.TunnelOr(transport.DialContext)
+	if c.Base = bases[0]; len(bases) > 1 {
+		c.servers = &serverList{bases: bases}
+	}
+	transport.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if tunnel := tunnels[address]; tunnel != nil {
+			return tunnel(ctx, network, address)
+		}
+		return direct(ctx, network, address)
 	}
 	return c, nil
 }
@@ -109,7 +138,7 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 	defer resp.Body.Close()
 	body := bytes.NewBuffer(make([]byte, 0, min(max(resp.ContentLength, 0), 1<<20)+bytes.MinRead))
 	if _, err := body.ReadFrom(io.LimitReader(resp.Body, MaxAnswer)); err != nil {
-		return fmt.Errorf("cannot read the response from %s: %w", c.Base, err)
+		return fmt.Errorf("cannot read the response from %s: %w", c.Current(), err)
 	}
 	data := body.Bytes()
 	if resp.StatusCode == http.StatusAccepted {
@@ -121,7 +150,7 @@ func (c *Client) Do(ctx context.Context, method, path string, header http.Header
 		return nil
 	}
 	if err := Decode(data, out); err != nil {
-		return fmt.Errorf("cannot parse the response from %s%s: %w", c.Base, path, err)
+		return fmt.Errorf("cannot parse the response from %s%s: %w", c.Current(), path, err)
 	}
 	return nil
 }
@@ -167,6 +196,18 @@ func (c *Client) Send(ctx context.Context, method, path string, header http.Head
 }
 
 func (c *Client) send(ctx context.Context, method, path string, header http.Header, in any) (*http.Response, error) {
+	if _, isUpload := in.(Upload); c.Late != nil && !isUpload { // uploads may take long
+		answered := make(chan struct{})
+		defer close(answered)
+		defer time.AfterFunc(LateAfter, func() { c.Late(answered) }).Stop()
+	}
+	if c.hasSeveral() {
+		return c.sendToAny(ctx, method, path, header, in)
+	}
+	return c.sendTo(ctx, c.Base, method, path, header, in)
+}
+
+func (c *Client) sendTo(ctx context.Context, base, method, path string, header http.Header, in any) (*http.Response, error) {
 	var body io.Reader
 	text, isText := in.(Upload)
 	switch {
@@ -179,7 +220,9 @@ func (c *Client) send(ctx context.Context, method, path string, header http.Head
 		}
 		body = bytes.NewReader(b)
 	}
-	req, err := http.NewRequestWithContext(ctx, method, c.Base+"/api/v1"+path, body)
+	var connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
+	req, err := http.NewRequestWithContext(ctx, method, base+"/api/v1"+path, body)
 	if err != nil {
 		return nil, fmt.Errorf("cannot build the request to the control plane: %w", err)
 	}
@@ -196,18 +239,12 @@ func (c *Client) send(ctx context.Context, method, path string, header http.Head
 	case in != nil:
 		req.Header.Set("Content-Type", "application/json")
 	}
-	if c.Late != nil && !isText { // uploads may take long
-		answered := make(chan struct{})
-		defer close(answered)
-		defer time.AfterFunc(LateAfter, func() { c.Late(answered) }).Stop()
-	}
 	resp, err := c.HTTP.Do(req)
 	if err != nil {
-		if ctx.Err() == nil {
-			var op *net.OpError
-			err = &Unreached{Err: err, Unsure: method != http.MethodGet && !(errors.As(err, &op) && op.Op == "dial")}
-		}
-		return nil, fmt.Errorf("cannot reach the control plane (address from %s): %w", c.From, err)
+		var op *net.OpError
+		// net/http itself repeats a request with an idempotency key, so a failed dial may be its second attempt.
+		unsent := errors.As(err, &op) && op.Op == "dial" && !connected.Load()
+		return nil, c.describeUnreached(ctx, err, method != http.MethodGet && !unsent)
 	}
 	if resp.StatusCode/100 != 2 {
 		defer resp.Body.Close()
@@ -216,21 +253,18 @@ func (c *Client) send(ctx context.Context, method, path string, header http.Head
 	return resp, nil
 }
 
+func (c *Client) describeUnreached(ctx context.Context, err error, unsure bool) error {
+	if ctx.Err() == nil {
+		err = &Unreached{Err: err, Unsure: unsure}
+	}
+	return fmt.Errorf("cannot reach the control plane (address from %s): %w", c.From, err)
+}
+
 // Healthy reports whether the control plane accepts commands. It answers this quickly, while
 // other answers can be late because gateways are asked first.
 func (c *Client) Healthy() bool {
-	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-	defer cancel()
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, c.Base+"/healthz", nil)
-	if err != nil {
-		return false
-	}
-	resp, err := c.HTTP.Do(req)
-	if err != nil {
-		return false
-	}
-	resp.Body.Close()
-	return resp.StatusCode == http.StatusOK
+	healthy, _ := c.probeHealth(context.Background(), c.Current(), time.Second)
+	return healthy
 }
 
 // Waiting is the error of a command that was accepted but waits until others have approved it.

@@ -24,6 +24,7 @@ import (
 	"andon/internal/app/running"
 	"andon/internal/control"
 	"andon/internal/gateway"
+	"andon/internal/gateway/follow"
 	"andon/internal/gateway/record"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
@@ -72,6 +73,9 @@ type App struct {
 	opening sync.RWMutex                    // locked from the opening of the bus port until admits is set, or the start has failed
 	server  *bus.Server
 	bus     *bus.Bus // the control plane's connection
+
+	controlPlanes *follow.Cluster // what the gateway knows about them
+
 	control *control.Control
 	reports string   // address of the report form; "": it is not served
 	mails   string   // address of what the simulated mail server has received; "": there is none

@@ -121,7 +121,7 @@ func (a *App) startControl(ctx context.Context) error {
 func (a *App) startBus() (*bus.Bus, error) {
 	c := &a.cfg.Control
 	if c.Bus != "embedded" {
-		return bus.Dial(c.Bus, "control", c.Token)
+		return a.dialExternalBus(c.Bus, "control", "")
 	}
 	o, err := a.busOptions()
 	if err != nil {

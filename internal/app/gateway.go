@@ -10,8 +10,8 @@ import (
 
 	"andon/internal/app/config"
 	"andon/internal/gateway"
+	"andon/internal/gateway/follow"
 	"andon/internal/gateway/settings"
-	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
 	"andon/order"
 )
@@ -26,32 +26,12 @@ func (a *App) startGateway(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	own := a.cfg.Gateway.Name
-	name := "gateway " + own
-	var b *bus.Bus
-	switch {
-	case a.server != nil && credential.NameValid(own):
-		b, err = a.server.ConnectAs(name, own)
-	case a.server != nil:
-		b, err = a.server.Connect(name)
-	case a.joined != nil:
-		b, err = bus.DialAs(a.cfg.Gateway.Bus, name, own, a.joined.Client())
-	case a.parts&Control != 0:
-		b, err = bus.Dial(a.cfg.Control.Bus, name, a.cfg.Control.Token)
-	case a.cfg.Gateway.CA != "":
-		var pool func() *x509.CertPool // the file may change, since the installation's authority can be replaced
-		if pool, err = credential.WatchPool(a.cfg.Gateway.CA, a.alarm("gateway.ca")); err != nil {
-			return fmt.Errorf("gateway.ca: %w", err)
-		}
-		believed := func() credential.Trusted { p := pool(); return credential.Trusted{CA: p, Others: p} }
-		b, err = bus.DialTLS(a.cfg.Gateway.Bus, name, a.cfg.Control.Token, credential.ClientOf(believed, nil, nil))
-	default:
-		b, err = bus.Dial(a.cfg.Gateway.Bus, name, a.cfg.Control.Token)
-	}
+	a.controlPlanes = follow.OpenCluster(gc.Data, a.log)
+	b, err := a.connectGateway()
 	if err != nil {
 		return err
 	}
-	gc.Bus = b
+	gc.Bus, gc.Cluster = b, a.controlPlanes
 	a.onStop("gateway's bus", func(context.Context) error { b.Close(); return nil })
 	if gc.Telemetry, err = a.startTelemetry(ctx); err != nil {
 		return err

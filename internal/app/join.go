@@ -174,7 +174,7 @@ func (a *App) followAuthorities(ctx context.Context) (moves bool, err error) {
 		Authorities string `json:"authorities"`
 		Issuer      string `json:"issuer"`
 	}
-	if err := callControl(ctx, a.joined.Grant().Control, "/api/v1/join/authorities", a.joined.Client(), []byte("{}"), &now); err != nil {
+	if err := a.callAnyControl(ctx, "/api/v1/join/authorities", []byte("{}"), &now); err != nil {
 		return false, a.withAdvice(fmt.Errorf("cannot get the current CA certificates from the control plane: %w", err))
 	}
 	if err := a.joined.Learn(now.Authorities); err != nil {
@@ -189,7 +189,7 @@ func (a *App) renew(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("cannot renew the gateway's certificate: %w", err)
 	}
-	if err := callControl(ctx, g.Control, "/api/v1/join/renew", a.joined.Client(), body, &g); err != nil {
+	if err := a.callAnyControl(ctx, "/api/v1/join/renew", body, &g); err != nil {
 		return a.withAdvice(fmt.Errorf("cannot renew the gateway's certificate: %w", err))
 	}
 	if err := a.joined.Renewed(g); err != nil {

@@ -33,9 +33,10 @@ type Config struct {
 	SharedSecret string                    // for pseudonyms if PseudonymKey is empty; if both are, the gateway creates a secret
 	Pseudonyms   *record.Pseudonyms        // as the control plane handed them to a gateway that joined; nil: they are made from a secret
 
-	Trust  order.Trust // keys that may sign orders and emergency orders
-	Bus    Bus         // nil: no control plane; the last stored order and emergency orders apply
-	Logger *slog.Logger
+	Trust   order.Trust     // keys that may sign orders and emergency orders
+	Bus     Bus             // nil: no control plane; the last stored order and emergency orders apply
+	Cluster *follow.Cluster // the known control planes; nil: they are read from Data
+	Logger  *slog.Logger
 
 	Telemetry telemetry.Outputs // replaces Tracing and AccessLog; its owner closes the sinks after Stop
 }

@@ -155,8 +155,8 @@ func create(cfg Config) (*Gateway, error) {
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
 	g.identityHeaders = newIdentityHeaders(cfg.Identity)
 	g.startRecord()
-	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes), Trust: cfg.Trust,
-		Bus: g.cfg.Bus, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
+	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes, order.FeatureTerms), Trust: cfg.Trust,
+		Bus: g.cfg.Bus, Cluster: cfg.Cluster, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
 	if err != nil {
 		return nil, fmt.Errorf("cannot create the gateway: %w", err)
 	}

@@ -120,6 +120,7 @@ func (k *checker) common() {
 	}
 	k.alerts()
 	k.probes()
+	k.busClient()
 	k.notices()
 	k.intake()
 	if m := c.Control.Triggers.Memory; m < 16<<20 {

@@ -54,6 +54,8 @@ type Control struct {
 	// The message bus that connects the control plane to gateways. Use `embedded` for the built-in NATS server, or
 	// list your own servers, such as `nats://a:4222,nats://b:4222`.
 	Bus string `yaml:"bus"`
+	// The TLS settings and credentials for your own NATS servers. Gateways read this section too.
+	BusClient BusClient `yaml:"bus_client"`
 	// The name that identifies your audit log in its signed checkpoints, such as `example.com/andon`. Set it before
 	// the first start, because it cannot change later.
 	Origin string `yaml:"origin"`

@@ -36,10 +36,13 @@ func Redact(path, value string) string {
 	if path == "control.token" || path == "control.store_key" || path == "control.oidc.client_secret" || path == "gateway.join" || path == "gateway.pseudonym_key" || alertSecret(path) || noticeSecret(path) || webhookSecrets(path) || (strings.HasPrefix(path, "gateway.upstreams") || strings.HasPrefix(path, "gateway.detectors")) && strings.HasSuffix(path, ".key") {
 		return hidden
 	}
+	if path == "control.bus_client.password" {
+		return hidden
+	}
 	if strings.Contains(value, "://") {
 		parts := strings.Split(value, ",")
 		for i, p := range parts {
-			if u, err := url.Parse(p); err == nil && u.User != nil {
+			if u, err := url.Parse(strings.TrimSpace(p)); err == nil && u.User != nil {
 				u.User = nil
 				parts[i] = strings.Replace(u.String(), "://", "://"+hidden+"@", 1)
 			} else if err != nil {

@@ -75,7 +75,7 @@ func (c *command) webLogin(ctx context.Context) error {
 	if err := cl.Do(ctx, http.MethodPost, "/session/link", nil, nil, &l); err != nil {
 		return err
 	}
-	l.Path = cl.Base + l.Path
+	l.Path = cl.Current() + l.Path
 	if c.Output == "json" {
 		return c.JSON(l)
 	}
@@ -86,7 +86,7 @@ func (c *command) webLogin(ctx context.Context) error {
 // loggedIn saves a session and prints it. It ends the session that it replaces.
 func (c *command) loggedIn(cl *term.Client, s api.Session) error {
 	old, _ := c.KeptLogin(cl.Base)
-	k := term.KeptLogin{Server: cl.Base, Name: s.Name, Session: s.ID, Method: s.Method, Token: s.Token, Device: s.Device, ExpiresAt: s.ExpiresAt, Authority: cl.Authority}
+	k := term.KeptLogin{Server: cl.Base, Addresses: cl.Addresses(), Name: s.Name, Session: s.ID, Method: s.Method, Token: s.Token, Device: s.Device, ExpiresAt: s.ExpiresAt, Authority: cl.Authority}
 	k.Device = cmp.Or(k.Device, old.Device)
 	file, err := c.KeepLogin(k)
 	if err != nil {
@@ -205,7 +205,7 @@ func (c *command) byBrowser(ctx context.Context, cl *term.Client, fresh bool) (a
 		}
 		<-served
 	}()
-	fmt.Fprintf(term.Clean(c.Stderr), "To log in, open this link in a browser on this machine:\n%s/api/v1/oidc/login?%s\n", cl.Base, q.Encode())
+	fmt.Fprintf(term.Clean(c.Stderr), "To log in, open this link in a browser on this machine:\n%s/api/v1/oidc/login?%s\n", cl.Current(), q.Encode())
 	select {
 	case <-ctx.Done():
 		return api.Session{}, errors.New("the login timed out; start it again: andon auth login")

@@ -115,11 +115,11 @@ func (c *Command) repeated() (own, others []string) {
 	c.again = &[2][]string{} // also while it is found out
 	base := c.server
 	if c.asked != nil {
-		base = c.asked.Base
+		base = c.asked.Addresses()
 	}
 	bare := &Command{Env: c.Env}
 	without, err := bare.Reach()
-	there := err == nil && base != "" && without.Base == base
+	there := err == nil && base != "" && without.Addresses() == base
 	if c.ca != "" && !(there && c.asked != nil && without.Authority == c.asked.Authority) {
 		own = append(own, "--ca", c.ca)
 	}

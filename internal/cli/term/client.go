@@ -11,7 +11,7 @@ import (
 	apiclient "andon/api/client"
 )
 
-// Client talks to one control plane.
+// Client talks to the control planes of one installation.
 type Client struct {
 	apiclient.Client
 	Authority      string        // the certificates in PEM that the control plane's has to come from, if they were given
@@ -41,7 +41,7 @@ func (c *Command) Client() (*Client, error) {
 		}
 	}
 	if err == nil && cl.Token == "" {
-		err = Usagef(orPackagedToken("andon auth login --server "+cl.Base), "You are not logged in to %s. Log in, or give an operator token with --token or ANDON_TOKEN.", cl.Base)
+		err = Usagef(orPackagedToken("andon auth login --server "+cl.Addresses()), "You are not logged in to %s. Log in, or give an operator token with --token or ANDON_TOKEN.", cl.Base)
 	}
 	if err != nil {
 		return nil, err
@@ -82,10 +82,9 @@ func (c *Command) Reach() (*Client, error) {
 		if base == "" {
 			base, from = c.readLastLogin(), "the last login"
 		}
-		if kept, err = c.loginAt(base); err != nil && c.token == "" && c.Getenv("ANDON_TOKEN") == "" {
+		if kept, base, err = c.findLogin(base); err != nil && c.token == "" && c.Getenv("ANDON_TOKEN") == "" {
 			return nil, err
 		}
-		base = cmp.Or(kept.Server, base)
 	}
 	if base == "" {
 		return nil, noServer(c)
@@ -95,6 +94,9 @@ func (c *Command) Reach() (*Client, error) {
 		return nil, err
 	}
 	found, err := apiclient.New(base, token, known)
+	if err != nil && strings.Contains(base, ",") {
+		return nil, Usagef("--server https://control-1:7070,https://control-2:7070", "The list of control planes, which comes from %s, must have at most %d valid URLs, separated by commas.", from, apiclient.MaxServers)
+	}
 	if err != nil {
 		return nil, Usagef("--server http://127.0.0.1:7070", "The address of the control plane, which comes from %s, is not a valid URL.", from)
 	}
@@ -123,7 +125,7 @@ func (c *Command) Reach() (*Client, error) {
 // sayLate returns the function that says that an answer is late. late is the hint if the control plane is down.
 func sayLate(c *Command, cl *Client, late string) func(answered <-chan struct{}) {
 	return func(answered <-chan struct{}) {
-		text := fmt.Sprintf("Still waiting for the control plane at %s (address from %s). %s\n", cl.Base, cl.From, late)
+		text := fmt.Sprintf("Still waiting for the control plane at %s (address from %s). %s\n", cl.Current(), cl.From, late)
 		if cl.Healthy() {
 			text = "The control plane is running, but has not responded to this command yet.\n" // the cause is not known here
 		}

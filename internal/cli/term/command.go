@@ -95,7 +95,7 @@ func (c *Command) SetUpRoot(root *cobra.Command) {
 		return nil
 	}
 	f := root.PersistentFlags()
-	f.StringVar(&c.server, "server", "", "address of the control plane (ANDON_SERVER)")
+	f.StringVar(&c.server, "server", "", "control plane addresses, comma-separated (ANDON_SERVER)")
 	f.StringVar(&c.token, "token", "", "operator token (ANDON_TOKEN)")
 	f.StringVar(&c.ca, "ca", "", "`file` with the control plane's CA certificate (ANDON_CA)")
 	f.StringVar(&c.dev, "dev", "", "data `folder` of a local Andon, from which to read the address and token")

@@ -2,6 +2,7 @@ package term
 
 import (
 	"bufio"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -31,6 +32,8 @@ type KeptLogin struct {
 	Device    string    `json:"device,omitempty"`
 	ExpiresAt time.Time `json:"expires_at,omitzero"`
 	Authority string    `json:"authority,omitempty"` // the certificates in PEM that the server's has to come from; "": the system's
+
+	Addresses string `json:"-"` // of all control planes that the login named, for commands without --server
 }
 
 // loginFile returns the file for the login at an address; "" if neither HOME nor XDG_CONFIG_HOME is
@@ -60,7 +63,8 @@ func (c *Command) loginFile(base string) string {
 const lastFile = "last.json"
 
 type lastLogin struct {
-	Server string `json:"server"`
+	Server    string `json:"server"`
+	Addresses string `json:"addresses,omitempty"` // Server and the other control planes
 }
 
 // readLastLogin returns the address of the last login; "" if there is none.
@@ -73,7 +77,7 @@ func (c *Command) readLastLogin() string {
 	if durable.ReadJSON(filepath.Join(filepath.Dir(name), lastFile), &last) != nil {
 		return ""
 	}
-	return last.Server
+	return cmp.Or(last.Addresses, last.Server)
 }
 
 // KeptLogin reads the saved login for an address. It is not an error if there is none.
@@ -106,6 +110,24 @@ func (c *Command) KeptLogin(base string) (KeptLogin, error) {
 	return k, nil
 }
 
+// findLogin returns the saved login for one of several addresses, which are separated by commas, and the
+// addresses with that one first. It prefers a login that has not been logged out.
+func (c *Command) findLogin(addresses string) (KeptLogin, string, error) {
+	all := strings.Split(addresses, ",")
+	var found KeptLogin
+	for i, base := range all {
+		k, err := c.loginAt(strings.TrimSpace(base))
+		if err != nil {
+			return k, addresses, err
+		}
+		if k.Server != "" && found.Token == "" {
+			all[i] = all[0]
+			all[0], found = k.Server, k
+		}
+	}
+	return found, strings.Join(all, ","), nil
+}
+
 // loginAt is KeptLogin for an address that may lack its scheme.
 func (c *Command) loginAt(base string) (KeptLogin, error) {
 	base = strings.TrimRight(base, "/")
@@ -132,7 +154,7 @@ func (c *Command) KeepLogin(k KeptLogin) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("cannot save your login: %w", err)
 	}
-	last, err := json.Marshal(lastLogin{k.Server})
+	last, err := json.Marshal(lastLogin{k.Server, k.Addresses})
 	if err == nil {
 		err = durable.WriteFile(name, append(data, '\n'), 0o600)
 	}

@@ -16,6 +16,9 @@ import (
 // Answer replies to a gateway. It reports failures, since a gateway without an answer
 // cannot follow orders.
 func (c *Core) Answer(m bus.Msg, data []byte) {
+	if !c.Cfg.Leading() { // checked last, because the process may have been frozen since the request came
+		return
+	}
 	err := m.Respond(data)
 	var large *bus.TooLarge
 	switch {

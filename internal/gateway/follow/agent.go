@@ -61,6 +61,9 @@ type Agent struct {
 // are no error: the agent requests what is missing. Open fails only if it cannot create the
 // folder.
 func Open(cfg Config) (*Agent, error) {
+	if cfg.Cluster == nil {
+		cfg.Cluster = OpenCluster(cfg.Data, cfg.Log)
+	}
 	a := &Agent{cfg: cfg, log: cfg.Log, guard: cfg.Guard, gateway: cfg.Gateway, jobs: make(chan func(), 4096), unkept: -1,
 		resync: make(chan struct{}, 1), keys: make(chan struct{}, 1), beat: make(chan struct{}, 1), handing: make(chan struct{}, 1),
 		wake: time.NewTimer(time.Hour), stageDue: time.NewTimer(0), Stages: stage.Open(filepath.Join(cfg.Data, stagesFile), cfg.Log), lists: newListStore(cfg.Data, cfg.Log),
@@ -291,6 +294,9 @@ func (a *Agent) takeState(signed, descent []byte, received time.Time) error {
 	} else {
 		var d order.Descent
 		if d, err = order.OpenDescent(descent, a.follower.Trust()); err == nil {
+			if d.Term < a.cfg.Cluster.term() && !a.undone { // while undone, no heartbeat could end a probation
+				return errDeposed
+			}
 			err = a.follower.ResyncAfter(signed, d)
 			a.ahead = err != nil && !d.Descends && !errors.Is(err, order.ErrMismatch)
 		}

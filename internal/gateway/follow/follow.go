@@ -13,6 +13,7 @@
 //   - An unproven stage of a restoration is closed if the control plane stays away; see package stage.
 //   - The lease is valid only while the control plane and this gateway have the same order, and
 //     never for longer here than the control plane assumes.
+//   - A deposed leader renews no lease and replaces no state; see Cluster.
 package follow
 
 import (
@@ -74,7 +75,7 @@ type Bus interface {
 	OnReconnect(func())
 }
 
-// Config is what Open needs. Everything but Bus is required.
+// Config is what Open needs. Everything but Bus and Cluster is required.
 type Config struct {
 	Name     string        // of the gateway
 	Boot     string        // identifies this process of the gateway
@@ -83,6 +84,7 @@ type Config struct {
 	Features []string      // what the gateway can enforce, in the names that corrections use
 	Trust    order.Trust   // Open sets Early if it is nil
 	Bus      Bus           // nil: no control plane; the last stored order and emergency orders apply
+	Cluster  *Cluster      // nil: Open reads it from Data
 	Log      *slog.Logger
 	Guard    *guard.Guard
 	Gateway  Enforcer

@@ -27,7 +27,8 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 	current := a.fetch(ctx, b, every)
 	next := time.NewTimer(0)
 	defer next.Stop()
-	trouble := "" // why the last heartbeat failed; logged once
+	trouble := ""         // why the last heartbeat failed; logged once
+	settled := time.Now() // when the bus last brought an answer, or was told to try another server
 	for {
 		select {
 		case <-ctx.Done():
@@ -45,12 +46,12 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 		case <-next.C:
 		case <-a.beat:
 		}
-		err := a.sendHeartbeat(ctx, b, every)
+		err := a.sendHeartbeat(ctx, b, a.chooseHeartbeatTimeout(every))
 		if err == nil {
 			if !current {
 				a.ask(a.resync)
 			}
-			trouble = ""
+			trouble, settled = "", time.Now()
 			if a.Stages.Any() { // heartbeats carry their counts
 				next.Reset(min(every, order.StageEvery))
 			} else {
@@ -58,12 +59,26 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 			}
 			continue
 		}
+		if time.Since(settled) > max(a.cfg.Lease, 2*probation) { // the bus may be alive without a leader behind it
+			settled = time.Now()
+			a.cfg.Cluster.seekLeader()
+		}
 		if trouble != err.Error() && ctx.Err() == nil {
 			trouble = err.Error()
 			a.log.Warn("the heartbeat to the control plane failed, so the gateway's lease was not renewed", "error", err)
 		}
 		next.Reset(min(every, retrySoon))
 	}
+}
+
+// chooseHeartbeatTimeout returns how long to wait for a lease. An external bus still delivers heartbeats to a
+// frozen leader, so they are repeated sooner while its successor could save the lease. The last attempt
+// gets the full time, in case the leader is only slow.
+func (a *Agent) chooseHeartbeatTimeout(every time.Duration) time.Duration {
+	if a.cfg.Cluster.term() > 0 && a.Lease.Left(a.Clock.Mono()) > every*3/4 {
+		return every * 2 / 5
+	}
+	return every
 }
 
 // retrySoon is the delay before a failed request is repeated.
@@ -138,6 +153,13 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	}
 	if l.Gateway != beat.Gateway || l.Nonce != beat.Nonce {
 		return fmt.Errorf("the control plane's reply belongs to a different heartbeat (from gateway %q)", l.Gateway)
+	}
+	term := a.cfg.Cluster.term()
+	if err := a.cfg.Cluster.acceptLease(&l, sent, a.Clock.Mono()); err != nil {
+		return err
+	}
+	if l.Term < term {
+		a.ask(a.resync) // its states were refused until now
 	}
 	a.witness.shown(&l)
 	switch {

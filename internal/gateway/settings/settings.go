@@ -43,7 +43,8 @@ type Gateway struct {
 	// and the gateway authenticates with `control.token`.
 	CA string `yaml:"ca"`
 	// The address of the control plane's message bus, `nats://host:port` or `tls://host:port`, for
-	// `andon serve gateway` without `join`.
+	// `andon serve gateway` without `join`. Separate several addresses with commas. The gateway also
+	// learns the addresses of standby control planes by itself.
 	Bus string `yaml:"bus"`
 	// The public keys that may sign the gateway's policy, for `andon serve gateway` without `join`. The
 	// control plane prints its key when it starts.

@@ -12,6 +12,7 @@
 package bus
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -64,6 +65,7 @@ const unreadParts = 1 << 11
 // Bus is one connection to the bus.
 type Bus struct {
 	nc      *nats.Conn
+	dialer  dialer
 	as      string // "", or the name that is appended to each subject on which it publishes
 	pending int    // limit for unread bytes of one subscription
 
@@ -79,6 +81,7 @@ type Bus struct {
 
 func connect(url, name, as, token string, extra ...nats.Option) (*Bus, error) {
 	b := &Bus{as: as, pending: pendingBytes, closed: make(chan struct{}), loss: make(chan struct{}, 1)}
+	b.dialer.several.Store(len(splitServers(url)) > 1)
 	opts := append([]nats.Option{
 		nats.Name(name),
 		nats.MaxReconnects(-1),
@@ -89,9 +92,11 @@ func connect(url, name, as, token string, extra ...nats.Option) (*Bus, error) {
 		nats.ReconnectErrHandler(func(_ *nats.Conn, err error) { b.refused.Store(&err) }),
 		nats.ReconnectWait(250 * time.Millisecond),
 		nats.ReconnectJitter(250*time.Millisecond, 500*time.Millisecond),
-		nats.PingInterval(5 * time.Second), // a dead connection is noticed within two intervals
-		nats.MaxPingsOutstanding(2),
-		nats.Timeout(5 * time.Second),
+		nats.PingInterval(pingInterval),
+		nats.MaxPingsOutstanding(14), // for the only server; maxSilence applies if there are several
+		nats.Timeout(dialTimeout),
+		nats.SetCustomDialer(&b.dialer),
+		nats.SkipHostLookup(), // the dialer looks names up, with a timeout
 		nats.SyncQueueLen(unreadParts),
 		// Messages published while disconnected are refused instead of buffered: they would
 		// arrive late, and a resync delivers the current state.
@@ -145,7 +150,7 @@ func (b *Bus) spoken(subject string) string {
 }
 
 // Connected reports whether the bus is connected now.
-func (b *Bus) Connected() bool { return b.nc.IsConnected() }
+func (b *Bus) Connected() bool { return !b.dialer.searching.Load() && b.nc.IsConnected() }
 
 // OnReconnect adds a function that is called after each reconnection, and after the first
 // connection if Dial returned before it. The function must not block: it delays the
@@ -166,6 +171,7 @@ func (b *Bus) OnGap(f func(cause error)) {
 }
 
 func (b *Bus) reconnected() {
+	b.dialer.since.Store(nil)
 	b.mu.Lock()
 	fs := b.reconnect
 	b.mu.Unlock()
@@ -205,12 +211,24 @@ func (b *Bus) tellLosses() {
 // while the bus is disconnected, and a [TooLarge] error if the message exceeds the server's
 // limit.
 func (b *Bus) Publish(subject string, data []byte) error {
-	err := b.fits(len(data))
+	err := b.checkLink()
+	if err == nil {
+		err = b.fits(len(data))
+	}
 	if err == nil {
 		err = b.nc.Publish(b.spoken(subject), data)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot publish to %s on the message bus: %w", subject, b.cause(err))
+	}
+	return nil
+}
+
+// checkLink fails at once while the bus is looking for a server. The client library would make the caller
+// wait for each attempt to connect.
+func (b *Bus) checkLink() error {
+	if b.dialer.searching.Load() {
+		return describeDisconnect(b.refused.Load())
 	}
 	return nil
 }
@@ -222,17 +240,28 @@ func (b *Bus) cause(err error) error {
 		return err
 	}
 	// The library reports a refusal by the server to no handler, so b.refused may be older.
-	if last := b.nc.LastError(); errors.Is(last, nats.ErrAuthorization) || last != nil && strings.Contains(strings.ToLower(last.Error()), nats.AUTHORIZATION_ERR) {
+	last := b.nc.LastError()
+	if errors.Is(last, nats.ErrAuthorization) || last != nil && strings.Contains(strings.ToLower(last.Error()), nats.AUTHORIZATION_ERR) {
+		if b.dialer.several.Load() {
+			return fmt.Errorf("either no control plane is the leader yet, or %w", ErrRefused)
+		}
 		return ErrRefused
 	}
-	if last := b.refused.Load(); last != nil {
+	if errors.Is(last, nats.ErrTLS) || errors.Is(last, nats.ErrSecureConnWanted) {
+		return describeDisconnect(&last)
+	}
+	return describeDisconnect(b.refused.Load())
+}
+
+func describeDisconnect(last *error) error {
+	if last != nil {
 		return fmt.Errorf("the message bus is not connected; reconnecting after this error: %w", *last)
 	}
 	return errors.New("the message bus is not connected; reconnecting")
 }
 
 // Request sends a request and waits for the first response. If no one is subscribed, it
-// returns [ErrNoResponders] at once.
+// returns [ErrNoResponders] at once. It also fails as soon as the connection is lost.
 func (b *Bus) Request(ctx context.Context, subject string, data []byte) ([]byte, error) {
 	answer, err := b.request(ctx, subject, data)
 	if errors.Is(err, nats.ErrNoResponders) {
@@ -245,6 +274,9 @@ func (b *Bus) Request(ctx context.Context, subject string, data []byte) ([]byte,
 }
 
 func (b *Bus) request(ctx context.Context, subject string, data []byte) ([]byte, error) {
+	if err := b.checkLink(); err != nil {
+		return nil, err
+	}
 	inbox := b.nc.NewInbox() + ".r" // one more token: clients with the shared token may only subscribe to inboxes of this length
 	sub, err := b.nc.SubscribeSync(inbox)
 	if err != nil {
@@ -254,6 +286,12 @@ func (b *Bus) request(ctx context.Context, subject string, data []byte) ([]byte,
 	if err := sub.SetPendingLimits(pendingMessages, b.pending); err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	if l := b.dialer.current.Load(); l != nil {
+		l.allowUpload(len(data))
+		defer context.AfterFunc(l.open, func() { cancel(describeDisconnect(nil)) })()
+	}
 	if err := b.ask(subject, inbox, data); err != nil {
 		return nil, err
 	}
@@ -261,7 +299,7 @@ func (b *Bus) request(ctx context.Context, subject string, data []byte) ([]byte,
 	for {
 		m, err := sub.NextMsgWithContext(ctx)
 		if err != nil {
-			return nil, err
+			return nil, cmp.Or(context.Cause(ctx), err)
 		}
 		if answer, whole := came.add("", m); whole {
 			return answer, nil

@@ -105,10 +105,11 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 	c.RLock()
 	broken := c.Broken
 	c.RUnlock()
-	if broken != nil { // a lease would state that the gateway enforces everything in the ledger
+	if broken != nil || !c.Cfg.Leading() { // a lease would state that the gateway enforces everything in the ledger
 		return
 	}
 	lease := c.Heartbeat(b)
+	c.addCluster(&lease, b.Features)
 	c.audit.Attest(&lease)
 	lease.Witnesses = c.audit.NamedWitnesses(b.Peers)
 	signed, err := order.Sign(lease, c.Signer())
@@ -117,6 +118,18 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 		return
 	}
 	c.Answer(m, signed)
+}
+
+// addCluster adds the term and the control planes' addresses to a lease, if its gateway can read them.
+func (c *Service) addCluster(l *order.Lease, features []string) {
+	if !slices.Contains(features, order.FeatureTerms) {
+		return
+	}
+	l.Term = c.Cfg.Term
+	nodes := c.Cfg.Nodes()
+	for _, n := range nodes[:min(len(nodes), order.MaxNodes)] {
+		l.Nodes = append(l.Nodes, order.Node{API: n.Address, Bus: n.Bus})
+	}
 }
 
 func (c *Service) onAck(m bus.Msg) {

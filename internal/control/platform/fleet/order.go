@@ -30,7 +30,7 @@ func (c *Service) Publish(o *order.Order) {
 
 // Send publishes a signed order, and reports whether it is too large for the bus.
 func (c *Service) Send(signed []byte) (large bool) {
-	if c.Cfg.Bus == nil || signed == nil {
+	if c.Cfg.Bus == nil || signed == nil || !c.Cfg.Leading() {
 		return false
 	}
 	err := c.Cfg.Bus.Publish(order.SubjectOrder, order.WithCheckpoint(signed, c.audit.Newest()))
@@ -61,6 +61,9 @@ func (c *Service) descent(q *order.SyncRequest) ([]byte, error) {
 	c.syncs.mu.Unlock()
 	c.RLock()
 	d := order.Descent{Held: *q.Holds, State: at, Descends: c.State.Restored.Has(*q.Holds)}
+	if slices.Contains(q.Features, order.FeatureTerms) {
+		d.Term = c.Cfg.Term
+	}
 	if !d.Descends {
 		d.Ended = EndedSince(c.State, q.IssuedAt)
 		for _, k := range c.State.KeyList {

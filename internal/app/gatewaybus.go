@@ -1,0 +1,86 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"andon/internal/app/config"
+	"andon/internal/lib/bus"
+	"andon/internal/lib/credential"
+	"andon/internal/lib/slicesx"
+)
+
+// connectGateway connects the gateway to the bus. A gateway in a process of its own also uses the buses
+// of the control planes that its leases name.
+func (a *App) connectGateway() (*bus.Bus, error) {
+	own, configured := a.cfg.Gateway.Name, a.cfg.Gateway.Bus
+	name := "gateway " + own
+	switch {
+	case a.server != nil && credential.NameValid(own):
+		return a.server.ConnectAs(name, own)
+	case a.server != nil:
+		return a.server.Connect(name)
+	case a.parts&Control != 0:
+		return a.dialExternalBus(a.cfg.Control.Bus, name, "")
+	}
+	b, err := a.dialGatewayBus(bus.AppendServers(configured, a.controlPlanes.Buses()), name)
+	if err != nil {
+		return nil, err
+	}
+	a.controlPlanes.LeaveServer = b.LeaveServer
+	a.controlPlanes.OnBuses = func(urls []string) {
+		if err := b.SetServers(bus.AppendServers(configured, urls)); err != nil {
+			a.log.Warn("the gateway may not find the next leader", "error", err)
+		}
+	}
+	return b, nil
+}
+
+func (a *App) dialGatewayBus(urls, name string) (*bus.Bus, error) {
+	c := &a.cfg.Gateway
+	switch {
+	case a.joined != nil:
+		return bus.DialAs(urls, name, c.Name, a.joined.Client())
+	case a.cfg.Control.BusClient != config.BusClient{}:
+		return a.dialExternalBus(urls, name, c.CA)
+	case c.CA == "":
+		return bus.Dial(urls, name, a.cfg.Control.Token)
+	}
+	pool, err := credential.WatchPool(c.CA, a.alarm("gateway.ca")) // the installation's authority can be replaced
+	if err != nil {
+		return nil, fmt.Errorf("gateway.ca: %w", err)
+	}
+	trusted := func() credential.Trusted { p := pool(); return credential.Trusted{CA: p, Others: p} }
+	return bus.DialTLS(urls, name, a.cfg.Control.Token, credential.ClientOf(trusted, nil, nil))
+}
+
+// dialExternalBus connects to NATS servers with the settings in control.bus_client.
+func (a *App) dialExternalBus(urls, name, defaultCA string) (*bus.Bus, error) {
+	c := a.cfg.Control.BusClient
+	b, err := bus.DialAccount(urls, name, bus.Account{CA: cmp.Or(c.CA, defaultCA), Cert: c.Cert, Key: c.Key,
+		Credentials: c.Credentials, User: c.User, Password: c.Password, Token: a.cfg.Control.Token})
+	if err != nil {
+		return nil, fmt.Errorf("%w. Check the settings in control.bus_client", err)
+	}
+	return b, nil
+}
+
+// callAnyControl sends a joined gateway's request to one control plane after the other, until one
+// succeeds. The request must be safe to repeat.
+func (a *App) callAnyControl(ctx context.Context, path string, body []byte, out any) error {
+	var errs []error
+	for _, base := range slicesx.AppendUnique([]string{a.joined.Grant().Control}, a.controlPlanes.APIs()...) {
+		if len(errs) > 0 && !strings.HasPrefix(base, "https://") {
+			continue // only TLS proves where the answer comes from
+		}
+		err := callControl(ctx, base, path, a.joined.Client(), body, out)
+		if err == nil {
+			return nil
+		}
+		errs = append(errs, err)
+	}
+	return errors.Join(errs...)
+}
