@@ -12,8 +12,8 @@ import (
 
 // told lists the subjects on which gateways publish, heard those to which they subscribe.
 var (
-	told  = []string{SubjectSync, SubjectBeat, SubjectAck, SubjectEmergency, SubjectHold, SubjectWorkChanged, SubjectList, SubjectLinked, SubjectAcknowledge, SubjectConsistency, SubjectSuccessions, SubjectUsage, SubjectVouched, SubjectForgotten, SubjectSignals, SubjectTraitTerms, SubjectSessions}
-	heard = []string{SubjectOrder, SubjectExplain, SubjectRequests, SubjectTraffic, SubjectTraits, SubjectLike, SubjectName, SubjectLive, SubjectPreviews, SubjectRelease, SubjectWorks, SubjectSuccession, SubjectSnapshot, SubjectProbe, SubjectUsage, Named(SubjectUsage, "*"), SubjectVouched, Named(SubjectVouched, "*")}
+	told  = []string{SubjectSync, SubjectBeat, SubjectAck, SubjectEmergency, SubjectHold, SubjectWorkChanged, SubjectList, SubjectLinked, SubjectAcknowledge, SubjectConsistency, SubjectSuccessions, SubjectUsage, SubjectQuota, Named(SubjectQuotaTo, "*"), SubjectVouched, SubjectForgotten, SubjectSignals, SubjectTraitTerms, SubjectSessions}
+	heard = []string{SubjectOrder, SubjectExplain, SubjectRequests, SubjectTraffic, SubjectTraits, SubjectLike, SubjectName, SubjectLive, SubjectPreviews, SubjectRelease, SubjectWorks, SubjectSuccession, SubjectSnapshot, SubjectProbe, SubjectUsage, Named(SubjectUsage, "*"), SubjectQuota, Named(SubjectQuota, "*"), SubjectVouched, Named(SubjectVouched, "*")}
 )
 
 // Told returns the subjects on which gateways publish.
@@ -37,7 +37,8 @@ func OwnSubjects(gateway string) (publish, subscribe []string) {
 	publish = slicesx.Map(told, func(s string) string { return Named(s, gateway) })
 	// Answers to the control plane have the name, too.
 	publish = append(publish, Named(Inbox("control")+".*", gateway))
-	return publish, append([]string{Inbox(gateway) + ".>", Named(SubjectSnapshot, gateway), Named(SubjectProbe, gateway)}, heard...)
+	quota := Named(SubjectQuotaTo, gateway)
+	return publish, append([]string{Inbox(gateway) + ".>", Named(SubjectSnapshot, gateway), Named(SubjectProbe, gateway), quota, Named(quota, "*")}, heard...)
 }
 
 // Reserved reports whether gateways cannot have this name, because the control plane uses its
@@ -49,6 +50,6 @@ func Reserved(gateway string) bool { return strings.EqualFold(gateway, "control"
 // read: those of the control plane and of gateways with their own credential.
 func SharedSubjects() (publish, subscribe, deaf []string) {
 	return append([]string{"_INBOX.*", Inbox("control") + ".*"}, told...),
-		append([]string{"_INBOX.*.*", Named(SubjectSnapshot, "*"), Named(SubjectProbe, "*")}, heard...),
+		append([]string{"_INBOX.*.*", Named(SubjectSnapshot, "*"), Named(SubjectProbe, "*"), Named(SubjectQuotaTo, ">")}, heard...),
 		[]string{Inbox("control") + ".>", "_INBOX.*.*.>"}
 }

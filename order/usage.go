@@ -8,6 +8,12 @@ import (
 // SubjectUsage is the subject on which gateways exchange what they have counted for limits.
 const SubjectUsage = "andon.usage" // gateway → gateways: Usage
 
+// Subjects on which gateways share limits through an aggregator, and share the usage of agent sessions.
+const (
+	SubjectQuota   = "andon.quota"    // gateway → gateways
+	SubjectQuotaTo = "andon.quota-to" // gateway → the gateway whose name follows
+)
+
 // Usage is what a gateway has counted under rate corrections, for the other gateways. It is not
 // signed: a gateway only adds it to its own counts, so a forged message can tighten a limit or
 // undo what another gateway's message had tightened, but nothing more. Buckets are identified
