@@ -119,7 +119,12 @@ func (c *crashes) kill() {
 // ready waits until the current process has written dev.json and its gateway is ready.
 func (c *crashes) ready() {
 	c.Helper()
-	deadline := time.Now().Add(30 * time.Second)
+	c.readyWithin(30 * time.Second)
+}
+
+func (c *crashes) readyWithin(limit time.Duration) {
+	c.Helper()
+	deadline := time.Now().Add(limit)
 	for {
 		name := filepath.Join(c.dir, "dev.json")
 		st, err := os.Stat(name)

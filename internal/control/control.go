@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -112,7 +114,6 @@ func (c *Control) readAll(ctx context.Context) error {
 		if _, err := c.State.Fold(e); err != nil {
 			return fmt.Errorf("cannot read audit log entry %d (%s): %w", e.Seq, e.Type, err)
 		}
-		c.reconcile.ReplayRevocation(e)
 		return nil
 	})
 }
@@ -129,7 +130,10 @@ func (c *Control) recall() {
 		}
 	}
 	c.fleet.Arrange()
-	for r := range c.State.CorrectionsFrom(0) {
+	for _, id := range slices.Sorted(maps.Keys(c.State.Summary.Unmeasured)) {
+		c.fleet.Track(c.State.Correction(id), true)
+	}
+	for _, r := range c.State.Unended {
 		if r.Measured == nil && r.Revision > 0 {
 			c.fleet.Track(r, true)
 		}

@@ -38,12 +38,12 @@ func (o observer) Collect(ch chan<- prometheus.Metric) {
 	gauge := func(d *prometheus.Desc, v float64, labels ...string) {
 		ch <- prometheus.MustNewConstMetric(d, prometheus.GaugeValue, v, labels...)
 	}
-	corrections := map[string]int{"scheduled": 0, "active": 0, "expired": 0, "lifted": 0}
 	points := map[string]int{fleet.PointSynced: 0, fleet.PointSent: 0, fleet.PointStale: 0, fleet.PointRefused: 0}
 	early := c.EarliestNow()
 	c.RLock()
 	revision, entries := c.State.Revision, c.State.Size
-	for r := range c.State.CorrectionsFrom(0) {
+	corrections := map[string]int{"scheduled": 0, "active": 0, "expired": c.State.Summary.Expired, "lifted": c.State.Summary.Lifted}
+	for _, r := range c.State.Unended {
 		corrections[r.StateAt(early)]++
 	}
 	now := c.Cfg.Now()

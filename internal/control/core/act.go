@@ -174,9 +174,8 @@ func WithinLimits(s *state.State, op *state.Operator, cor *correction.Correction
 			continue
 		}
 		n, one := 0, ""
-		for i := s.CountCorrections() - 1; i >= 0 && s.CorrectionAt(i).Created().After(now.Add(-time.Duration(l.Per))); i-- {
-			r := s.CorrectionAt(i)
-			if r.Created().Before(s.Plan.Limited[l.Name]) {
+		for _, r := range slices.Backward(s.Unended) {
+			if now.Sub(r.Created()) >= time.Duration(l.Per) || r.Created().Before(s.Plan.Limited[l.Name]) {
 				break
 			}
 			if r.Status(now).Ended() {

@@ -35,5 +35,8 @@ func (s *State) CorrectionsBackward() iter.Seq[*Record] {
 func (s *State) Insert(r *Record) {
 	s.corrections[r.ID] = r
 	r.place, s.list = len(s.list), append(s.list, r)
+	if _, named := s.Summary.FirstNamed[r.Incident]; !named && r.Incident != "" {
+		s.Summary.FirstNamed[r.Incident] = s.Size
+	}
 	s.index(r)
 }

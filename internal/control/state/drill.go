@@ -15,8 +15,8 @@ func drills(s *State) *drill.Book { return &s.Drills }
 // HasSevereIncident reports whether a real incident of SEV-1 or SEV-2 is not resolved. Drills and periodic test
 // messages wait for that.
 func (s *State) HasSevereIncident() bool {
-	return slices.ContainsFunc(s.Book().Incidents(), func(in *incident.Incident) bool {
-		open := in.MergedInto == "" && in.Status != incident.StatusClosed && in.Status != incident.StatusResolved
+	return slices.ContainsFunc(s.Book().Unclosed(), func(in *incident.Incident) bool {
+		open := in.MergedInto == "" && in.Status != incident.StatusResolved
 		return open && in.Kind == incident.Real && !incident.Sev2.Worse(in.Severity)
 	})
 }

@@ -56,12 +56,14 @@ func foldIncident(s *State, e ledger.Entry, b incident.Event, _ *order.Order) (f
 		return nil, err
 	}
 	return func() {
+		s.countLateChange(b.Names())
 		apply()
 		s.Triage().Saw(s.Book(), metaOf(e), b)
 		names := b.Names()
 		for _, id := range names.Corrections { // what happened to them before belongs to the incident, too
 			if r := s.Correction(id); r != nil && s.Book().IncidentOf(id) == names.Incidents[0] {
 				s.Book().Happened(names.Incidents[0], append(r.entries(), s.Mentions.Entries(id)...))
+				s.summarize(r)
 			}
 		}
 	}, nil
@@ -83,6 +85,7 @@ func (s *State) follow(e ledger.Entry, about Subject) {
 	for ; s.Incident.told < s.CountCorrections(); s.Incident.told++ {
 		if r := s.CorrectionAt(s.Incident.told); r.Incident != "" {
 			s.Book().Corrected(r.Incident, r.ID, metaOf(e))
+			s.summarize(r)
 			timelines = append(timelines, s.Book().IncidentOf(r.ID)) // to restrict is to act in the incident
 		}
 	}

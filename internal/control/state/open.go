@@ -42,6 +42,7 @@ func unless(overdue bool, due time.Time) time.Time {
 
 func (s *State) index(r *Record) {
 	s.keepListSize(r)
+	s.summarize(r)
 	s.Unended = open.Keep(s.Unended, r, !r.EndRecorded(), func(a, b *Record) int { return a.place - b.place })
 	o := &s.Open
 	o[OpenEnd].Set(r.ID, !r.EndRecorded() && !r.ExpiresAt.IsZero(), r.ExpiresAt)

@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/measure"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
@@ -42,6 +43,9 @@ type Record struct {
 	EndTold    time.Time // the end that operators were told about; zero: none
 	weight     int
 	place      int // see Position
+
+	Verdict measure.Verdict // what the review of a hard stop has found
+	counted counted
 
 	listAtEnd *correction.ListSize // see MeasureList
 }
@@ -81,6 +85,7 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 		for _, id := range b.Held {
 			if one := s.Correction(id); one != nil {
 				one.With = b.Correction.ID
+				s.summarize(one)
 			}
 		}
 		if b.With == "" { // a command has one review
@@ -204,6 +209,7 @@ func foldMeasured(s *State, e ledger.Entry, b entry.MeasuredBody, _ *order.Order
 					r.First = &b
 				}
 				s.keepEffect(r, &b)
+				s.summarize(r)
 			}
 		}
 		s.learn(&b, e.At.UTC())

@@ -67,7 +67,11 @@ func foldReminded(s *State, e ledger.Entry, b entry.RemindedBody, _ *order.Order
 // ended remembers that a timed correction has ended.
 func (s *State) ended(r *Record) {
 	if r.ExpiryRecorded() && r.Mode != correction.Shadow && r.With == "" {
-		s.Reminder.Ended = append(slices.DeleteFunc(s.Reminder.Ended, func(id string) bool { return s.Correction(id).Changed.Before(r.Changed.Add(-endedKept)) }), r.ID)
+		ended := s.Reminder.Ended
+		for len(ended) > 0 && r.Changed.Sub(s.Correction(ended[0]).Changed) > endedKept {
+			ended = ended[1:]
+		}
+		s.Reminder.Ended = append(ended, r.ID)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/entry"
+	"andon/internal/domain/recovery/measure"
 	"andon/ledger"
 	"andon/order"
 )
@@ -58,6 +59,10 @@ func foldReviewed(s *State, e ledger.Entry, b entry.ReviewedBody, _ *order.Order
 	}
 	return func() {
 		v.Finding, v.Statement, v.ReviewedBy, v.ReviewedAt = b.Finding, b.Statement, e.Actor, e.At.UTC()
+		if r := s.Correction(v.Subject); r != nil && v.Of == "pull" {
+			r.Verdict = map[string]measure.Verdict{"justified": measure.Right, "not_justified": measure.Wrong}[v.Finding]
+			s.summarize(r)
+		}
 		s.Open.review(v)
 	}, nil
 }

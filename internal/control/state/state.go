@@ -80,6 +80,9 @@ type State struct {
 	NCorrections, NKeys, NOperators, NAcknowledged int
 	CaseNumbers                                    incident.Numbering
 
+	Summary     Summary
+	Revocations []Revocation
+
 	Open Open
 	Past past.Versions
 
@@ -88,6 +91,8 @@ type State struct {
 
 func New() *State {
 	return &State{
+		Summary: Summary{Unmeasured: map[string]bool{}, FirstNamed: map[string]uint64{}},
+
 		corrections: map[string]*Record{}, Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]bool{},
 		Operators: map[string]*Operator{}, Tokens: map[[sha256.Size]byte]*Operator{},
 		Requests: map[RequestID]*answered{}, Adopted: map[string]bool{}, Points: map[string]*entry.PointBody{}, Lists: map[string]*ListRecord{}, Effects: map[string]*Effects{}, Cases: map[string]*custody.Case{},
@@ -121,6 +126,7 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 	s.follow(e, about)
 	s.Mentions.See(e, about.mentions, about.Corrections, o, s.Authority.Reviews, s.mentioned)
 	s.Restored.see(e)
+	s.noteRevocation(e)
 	s.remember(e, o)
 	s.Size, s.Last = e.Seq+1, e.At
 	return o, nil

@@ -148,10 +148,7 @@ func appLoosens(s *state.State, name string, next *entry.AppBody) (out []*state.
 	}) {
 		return nil
 	}
-	for r := range s.CorrectionsFrom(0) {
-		if r.EndRecorded() {
-			continue
-		}
+	for _, r := range s.Unended {
 		sc := &r.Scope
 		named, only := len(sc.UseCases) > 0, r.Action() == correction.ActionAllowOnly
 		told := strings.Contains(sc.When, "use_cases")

@@ -29,7 +29,7 @@ const (
 
 // Keyed drafts the links that a new key adds to corrections with linked accounts.
 func Keyed(s *state.State, k order.Key) (drafts []core.Draft, weight int) {
-	for r := range s.CorrectionsFrom(0) {
+	for _, r := range s.Unended {
 		if !concerns(r, &k) {
 			continue // links from other keys were learned before
 		}

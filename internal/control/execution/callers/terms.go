@@ -134,7 +134,7 @@ func (c *Service) dependants() (out []api.PlannedDependant) {
 		v.Keys = slicesx.Count(s.KeyList, func(k *state.KeyRecord) bool {
 			return k.RevokedAt.IsZero() && slices.Contains(d.Orgs, k.Org)
 		})
-		for r := range s.CorrectionsFrom(0) {
+		for _, r := range s.Unended {
 			if !r.Status(now).EnforcedOrSuspended() || len(v.Corrections) == maxCorrectionsShown {
 				continue
 			}

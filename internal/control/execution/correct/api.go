@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -110,26 +111,34 @@ type listing struct {
 func (c *Service) startListing(l *listing, q core.Query) bool {
 	c.RLock()
 	defer c.RUnlock()
-	l.at, l.count = c.State.CorrectionAt, c.State.CountCorrections()
 	switch {
-	case q.Has("after"): // which may have ended since
-		r := c.State.Correction(q.Get("after"))
-		if r == nil {
-			return false
-		}
-		if l.from = r.Position() + 1; l.newest {
-			l.from = l.count - r.Position()
-		}
 	case l.lapsed:
-		l.setCandidates(c.lapsed.Of(c.State, lapsedOnes))
-	case len(l.states) > 0 && !slices.Contains(l.states, "expired") && !slices.Contains(l.states, "lifted"):
-		l.setCandidates(c.Unended())
+		l.setCandidates(c.State, c.State.RecentlyLapsed(c.EarliestNow()))
+	case l.due || len(l.states) > 0 && !slices.Contains(l.states, "expired") && !slices.Contains(l.states, "lifted"):
+		l.setCandidates(c.State, c.Unended())
+	case l.changedAfter != nil && c.State.Revision <= *l.changedAfter+correctionsMost:
+		l.setCandidates(c.State, c.State.UnendedOr(func(e state.End) bool { return e.Revision > *l.changedAfter }))
+	default:
+		l.at, l.count = c.State.CorrectionAt, c.State.CountCorrections()
+	}
+	if !q.Has("after") {
+		return true
+	}
+	after := c.State.Correction(q.Get("after")) // It may no longer be a candidate.
+	if after == nil {
+		return false
+	}
+	older, found := sort.Find(l.count, func(i int) int { return after.Position() - l.at(i).Position() })
+	if l.from = older; l.newest {
+		l.from = l.count - older
+	} else if found {
+		l.from++
 	}
 	return true
 }
 
-func (l *listing) setCandidates(records []*state.Record) {
-	l.at, l.count = func(i int) *state.Record { return records[i] }, len(records)
+func (l *listing) setCandidates(s *state.State, records []*state.Record) {
+	l.at, l.count = func(i int) *state.Record { return s.Correction(records[i].ID) }, len(records)
 }
 
 // listMore looks at up to correctionsMost candidates, and reports whether the answer needs more.
@@ -169,7 +178,7 @@ func (c *Service) listMore(op *state.Operator, l *listing) bool {
 // asksFor reports whether r meets every condition but the words, which need its view.
 func (l *listing) asksFor(s *state.State, r *state.Record, early, now time.Time) bool {
 	switch {
-	case l.lapsed && (r.Changed.Before(early.Add(-24*time.Hour)) || !r.Lapsed()),
+	case l.lapsed && !r.Lapsed(),
 		len(l.states) > 0 && !slices.Contains(l.states, r.StateAt(early)),
 		l.kind != "" && string(r.Kind) != l.kind,
 		l.changedAfter != nil && r.Revision <= *l.changedAfter,
@@ -177,11 +186,6 @@ func (l *listing) asksFor(s *state.State, r *state.Record, early, now time.Time)
 		return false
 	}
 	return true
-}
-
-// lapsedOnes returns the corrections that have ended because they were not ratified.
-func lapsedOnes(s *state.State) []*state.Record {
-	return slices.DeleteFunc(slices.Collect(s.CorrectionsFrom(0)), func(r *state.Record) bool { return !r.Lapsed() })
 }
 
 // isDue reports whether a correction waits for its ratification or its review.

@@ -119,8 +119,8 @@ func (c *Service) duplicateWarnings(cor correction.Correction, id string) []api.
 	}
 	cor.ExpiresAt = time.Time{}
 	scope := foldedText(cor.Scope)
-	for r := range c.State.CorrectionsFrom(0) {
-		if r == made {
+	for _, r := range c.State.Unended {
+		if made != nil && r.Position() >= made.Position() {
 			break
 		}
 		if r.Kind != cor.Kind || r.With != "" || !r.Status(now).Active() || foldedText(r.Scope) != scope {

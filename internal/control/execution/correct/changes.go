@@ -257,7 +257,7 @@ func inForceAfter(s *state.State, drafts []core.Draft, now time.Time) (out []*co
 			}
 		}
 	}
-	for r := range s.CorrectionsFrom(0) {
+	for _, r := range s.Unended {
 		if !over[r.ID] && r.Status(now).EnforcedOrSuspended() {
 			out = append(out, &r.Correction)
 		}

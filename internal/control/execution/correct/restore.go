@@ -28,7 +28,7 @@ import (
 // was learned since (links, acknowledgements) and review times.
 func InForce(s *state.State, now time.Time) map[string]correction.Correction {
 	out := map[string]correction.Correction{}
-	for r := range s.CorrectionsFrom(0) {
+	for _, r := range s.Unended {
 		if !r.Status(now).Ended() {
 			out[r.ID] = asSet(r.Correction)
 		}
@@ -85,10 +85,16 @@ func firstOf(s *state.State, name string) (uint64, error) {
 		}
 		return seq, nil
 	}
-	for r := range s.CorrectionsFrom(0) {
-		if name != "" && (r.Incident == name || s.Book().IncidentOf(r.ID) == name) { // its dependent systems' corrections come first in the list
-			return r.History[0].Entry, nil
+	first, found := s.Summary.FirstNamed[name]
+	if in := s.Book().Incident(name); in != nil {
+		for _, linked := range in.Corrections {
+			if r := s.Correction(linked.ID); r != nil && (!found || r.History[0].Entry < first) {
+				first, found = r.History[0].Entry, true
+			}
 		}
+	}
+	if found {
+		return first, nil
 	}
 	return 0, api.BadField("before", strconv.Quote(api.Short(name))+" is not the ID of a correction, or of an incident that has corrections.")
 }
@@ -106,7 +112,11 @@ func changesTo(s *state.State, then *past.State, now time.Time) (b entry.Restore
 	b = entry.RestoredBody{Revision: then.Revision, Entry: then.Size}
 	was := make(map[string]correction.Correction, len(then.Corrections))
 	var old, cur correction.Correction // outside the loop, since they are large and escape
-	for r := range s.CorrectionsFrom(0) {
+	records := slices.Clone(s.Unended)
+	for id := range then.Corrections {
+		records = append(records, s.Correction(id))
+	}
+	for _, r := range state.SortCorrections(records) {
 		stands := !r.Status(now).Ended()
 		if _, stood := then.Corrections[r.ID]; !stood {
 			if stands {

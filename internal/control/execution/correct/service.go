@@ -27,7 +27,6 @@ type Service struct {
 	fleet   *fleet.Service
 	lists   *namedlist.Service
 	preview *preview.Service
-	lapsed  core.Derived[[]*state.Record]
 
 	// RestrictedAgain warns of the callers of overturned appeals whom a new correction restricts. id is ""
 	// for a preview. It is called without locks.

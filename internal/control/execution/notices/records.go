@@ -12,6 +12,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice/thread"
 	"andon/order"
 )
@@ -87,6 +88,7 @@ func (c *Service) runRecords(ctx context.Context) {
 			if c.State.Correction(id).EndRecorded() {
 				if delete(c.records.of, id); x.orgs != nil {
 					c.records.ended[id] = x.orgs.Shares
+					state.LimitEnded(c.State, c.records.ended)
 				}
 			} else if time.Now().After(x.next) {
 				due = append(due, x)

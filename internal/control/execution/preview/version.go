@@ -49,7 +49,7 @@ func (c *Service) ReplacedPins(s *state.State, op *state.Operator, next *correct
 	if next.Params.Pin == "" || next.Mode == correction.Shadow || next.StartsAt.After(now) {
 		return nil, nil
 	}
-	for r := range s.CorrectionsFrom(0) {
+	for _, r := range s.Unended {
 		if r.Params.Pin == "" || !r.Status(c.EarliestNow()).EnforcedOrSuspended() || !fleet.SamePlace(&r.Correction, next) {
 			continue
 		}
@@ -87,10 +87,11 @@ func besidePins(s *state.State, cor *correction.Correction, now time.Time) (out 
 func (c *Service) ReplacedWarnings(id string) (out []api.Warning) {
 	c.RLock()
 	defer c.RUnlock()
-	if r := c.State.Correction(id); r == nil || r.Params.Pin == "" {
+	pin := c.State.Correction(id)
+	if pin == nil || !pin.Replaced {
 		return nil
 	}
-	for r := range c.State.CorrectionsFrom(0) {
+	for _, r := range c.State.UnendedOr(func(e state.End) bool { return e.Entry >= pin.History[0].Entry }) {
 		if r.Params.Pin != "" && r.ReplacedBy() == id {
 			out = append(out, api.Warning{Code: "replaced", Field: "params.pin", Detail: fmt.Sprintf("This pin replaces correction %s, which pinned version %s. The earlier pin does not return when you lift this one.", r.ID, r.Params.Pin)})
 		}

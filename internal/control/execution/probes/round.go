@@ -19,10 +19,9 @@ import (
 const (
 	answerWithin   = 2 * time.Second // for the probes of one correction at one gateway
 	gatewaysAtOnce = 32
-	atOnce         = 4               // checks that run at one gateway at the same time
-	margin         = time.Second     // around the start and the end of a correction, in which clocks may differ
-	mostHiding     = 1000            // the newest corrections, which are considered when callers are chosen
-	mostSearched   = 10 * mostHiding // records that are searched for them
+	atOnce         = 4           // checks that run at one gateway at the same time
+	margin         = time.Second // around the start and the end of a correction, in which clocks may differ
+	mostHiding     = 1000        // the newest corrections, which are considered when callers are chosen
 )
 
 // result is what the probes of one correction have shown at one gateway.

@@ -49,6 +49,7 @@ type schedule struct {
 	revision    uint64
 	ordered     time.Time // when the revision last changed
 	busySince   time.Time // since when orders have come without a pause; zero: there was one
+	swept       time.Time // when verdicts about ended corrections were last deleted
 	fleetDigest uint64
 	seed        maphash.Seed
 }
@@ -84,6 +85,10 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.watchFleet()
+	if now.Sub(s.swept) > time.Minute {
+		s.swept = now
+		state.ForgetEnded(s.State, s.known, s.Cfg.Now().Add(-keepEnded))
+	}
 	if !s.settled(now) {
 		return nil, false
 	}
@@ -142,9 +147,6 @@ const keepEnded = 24 * time.Hour
 // consider starts a round for a correction if one is due. It returns 1 if it has looked at each gateway, else 0.
 func (s *schedule) consider(r *state.Record, now time.Time, changed bool) int {
 	if !s.probeableNow(r) {
-		if r.EndRecorded() && s.Cfg.Now().Sub(r.Changed) > keepEnded {
-			delete(s.known, r.ID)
-		}
 		return 0
 	}
 	k := s.standingOf(r)

@@ -159,8 +159,8 @@ func overdue(s *state.State, early time.Time, reviews bool) (out []overdueItem) 
 			add("decision", id, d.Deadline, true)
 		}
 	}
-	for _, in := range s.Book().Incidents() {
-		if in.Status == incident.StatusClosed || in.MergedInto != "" || in.Kind == incident.Exercise {
+	for _, in := range s.Book().Unclosed() {
+		if in.MergedInto != "" || in.Kind == incident.Exercise {
 			continue
 		}
 		for _, t := range in.Tasks {

@@ -225,7 +225,7 @@ func (c *Service) DropFiles() {
 	}
 	c.Filing.Lock()
 	defer c.Filing.Unlock()
-	for _, in := range c.State.Book().Incidents() {
+	for _, in := range c.State.Book().WithFiles() {
 		for _, a := range in.Attachments {
 			if a.RemovedAt.IsZero() {
 				continue

@@ -327,8 +327,7 @@ func (c *Service) getIncidents(cl *core.Call) error {
 	}
 	if texts {
 		c.RLock()
-		every := c.State.Book().Incidents()
-		p, err := q.Page(len(every), func(i int) string { return every[i].ID })
+		p, err := pageIncidents(q, c.State.Book())
 		c.RUnlock()
 		if err != nil {
 			return err
@@ -341,15 +340,15 @@ func (c *Service) getIncidents(cl *core.Call) error {
 	}
 	c.RLock()
 	s := c.State
-	r, all := s.ReaderOf(cl.Op), s.Book().Incidents()
-	p, err := q.Page(len(all), func(i int) string { return all[i].ID })
+	r := s.ReaderOf(cl.Op)
+	p, err := pageIncidents(q, s.Book())
 	if err != nil {
 		c.RUnlock()
 		return err
 	}
 	list := api.IncidentList{ByStatus: map[string]int{}, Incidents: []api.IncidentRow{}}
 	for i := range c.places(open == "true") {
-		in := all[i]
+		in := s.Book().IncidentAt(i)
 		if !fits(in) || !s.Book().Sees(r, in) {
 			continue
 		}

@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 )
@@ -14,7 +15,11 @@ func (c *Service) places(onlyOpen bool) iter.Seq[int] {
 	if onlyOpen {
 		return slices.Values(c.open.Of(c.State, openPlaces))
 	}
-	return countDown(len(c.State.Book().Incidents()))
+	return countDown(c.State.Book().CountIncidents())
+}
+
+func pageIncidents(q core.Query, b *incident.Book) (core.Page, error) {
+	return q.Page(b.CountIncidents(), func(i int) string { return b.IncidentAt(i).ID })
 }
 
 // casePlaces is places for triage cases. Open ones are new or assessed.
@@ -46,10 +51,8 @@ func openCasePlaces(s *state.State) (out []int) {
 }
 
 func openPlaces(s *state.State) (out []int) {
-	for i, in := range slices.Backward(s.Book().Incidents()) {
-		if in.Status != incident.StatusClosed {
-			out = append(out, i)
-		}
+	for _, in := range slices.Backward(s.Book().Unclosed()) {
+		out = append(out, in.Position())
 	}
 	return out
 }

@@ -71,9 +71,9 @@ func (c *Service) searchTexts(ctx context.Context, op *state.Operator, words []s
 // planSearch returns the incidents before the position below that one page searches, newest first.
 // It notes in list how many entries that is, and where the bounds end the search.
 func planSearch(book *incident.Book, r incident.Reader, words []string, below int, fits func(*incident.Incident) bool, list *api.IncidentList) (todo []sought) {
-	all, work := book.Incidents(), 0
+	work := 0
 	for i := below - 1; i >= 0; i-- {
-		in := all[i]
+		in := book.IncidentAt(i)
 		if !fits(in) || !book.Sees(r, in) {
 			continue
 		}

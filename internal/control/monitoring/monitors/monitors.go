@@ -84,8 +84,8 @@ func (c *Service) view(name string, live []*fleet.Point) api.Monitor {
 	}
 	rating := c.State.Triage().Precision(triage.Kind{Source: v.Source, Type: signaltype.MonitorFlagged})
 	v.Right, v.Judged = rating.Right, rating.Judged
-	for r := range c.State.CorrectionsFrom(0) {
-		if f := r.Params.Filter; !r.EndRecorded() && r.Mode != correction.Shadow && f != nil && f.Detector == v.Name {
+	for _, r := range c.State.Unended {
+		if f := r.Params.Filter; r.Mode != correction.Shadow && f != nil && f.Detector == v.Name {
 			v.Filters = append(v.Filters, r.ID)
 		}
 	}

@@ -134,6 +134,7 @@ func (c *Service) show(block string, callers int) {
 		c.Lock()
 		defer c.Unlock()
 		c.fleet.Displaced[block] = callers
+		state.LimitEnded(c.State, c.fleet.Displaced)
 	}
 }
 

@@ -23,6 +23,8 @@ func (c *Service) keepEndedHits(p *Point, b *order.Beat) {
 			c.endedHits[id] = addHits(c.endedHits[id], h, p.started)
 		}
 	}
+	state.LimitEnded(c.State, c.matched)
+	state.LimitEnded(c.State, c.endedHits)
 }
 
 // HasMatched reports whether a gateway has reported a request that a correction matched, since the control
@@ -64,9 +66,9 @@ func markPartial(s *state.State, r *state.Record, h *api.Hits) {
 }
 
 // hitsOfEnded is hitsOf for a correction that has ended. The counts are not stored, so it returns nil
-// for one that ended before the control plane started. The caller holds mu.
+// for one that ended before the control plane started, or long ago. The caller holds mu.
 func (c *Service) hitsOfEnded(r *state.Record) *api.Hits {
-	if r.Changed.Before(c.Started) {
+	if r.Changed.Before(c.Started) || c.State.IsForgotten(r) {
 		return nil
 	}
 	sum, counted := c.endedHits[r.ID]

@@ -44,8 +44,8 @@ func (c *Service) Send(signed []byte) (large bool) {
 // EndedSince returns the corrections that ended in this ledger after a time, with their
 // last values.
 func EndedSince(s *state.State, at time.Time) (out []correction.Correction) {
-	for r := range s.CorrectionsFrom(0) {
-		if r.EndRecorded() && r.Changed.After(at) {
+	for _, r := range s.UnendedOr(func(e state.End) bool { return e.At.After(at) }) {
+		if r.EndRecorded() {
 			out = append(out, r.Correction.Ordered())
 		}
 	}

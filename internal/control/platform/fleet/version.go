@@ -104,7 +104,7 @@ func OtherPins(s *state.State, cor *correction.Correction, now time.Time) (out [
 	apart := func(a, b []string) bool {
 		return len(a) > 0 && len(b) > 0 && !slices.ContainsFunc(a, func(v string) bool { return slices.Contains(b, v) })
 	}
-	for r := range s.CorrectionsFrom(0) {
+	for _, r := range s.Unended {
 		if r.Params.Pin == "" || r.Params.Pin == cor.Params.Pin || r.Mode == correction.Shadow || r.ID == cor.ID || r.Status(now).Ended() ||
 			apart(r.Scope.Models, cor.Scope.Models) || apart(r.Scope.Surfaces, cor.Scope.Surfaces) || apart(r.Scope.Orgs, cor.Scope.Orgs) || apart(r.Scope.Keys, cor.Scope.Keys) ||
 			!cor.StartsAt.After(now) && r.Status(now).Active() && SamePlace(&r.Correction, cor) {

@@ -15,7 +15,8 @@ import (
 // incidentsOf returns the incidents of an exercise: all of that kind which were opened since its start,
 // the oldest first. Those that only some operators may see are left out, since every operator reads drills.
 func incidentsOf(s *state.State, d *drill.Drill) (out []*incident.Incident) {
-	for _, in := range slices.Backward(s.Book().Incidents()) {
+	for i := s.Book().CountIncidents() - 1; i >= 0; i-- {
+		in := s.Book().IncidentAt(i)
 		if in.OpenedAt.Before(d.StartedAt) {
 			break
 		}

@@ -258,7 +258,7 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 		d.Table = append(d.Table, docPoint{name, p.Version, p.State(now, s.Revision), p.Revision, p.Live, p.Seen.UTC(), p.Trouble(now), p.Models})
 	}
 	slices.SortFunc(d.Table, func(a, b docPoint) int { return strings.Compare(a.Name, b.Name) })
-	for r := range s.CorrectionsFrom(0) {
+	for _, r := range s.UnendedOr(func(e state.End) bool { return e.Entry >= first }) {
 		if stoodBefore(r, first) && (len(b.Models) == 0 || len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, b.Models)) {
 			x := docCorrection{r.Correction, r.Revision, r.CreatedBy, slices.Clone(r.History)}
 			if !toldIn(s, r.Incident, b.Incident) {
@@ -304,8 +304,8 @@ func toldIn(s *state.State, id, own string) bool {
 // open adds the open incidents, runs and decisions about the models.
 func (d *Doc) open(s *state.State, b *entry.EvidenceBody) {
 	about := map[string]bool{b.Incident: b.Incident != ""}
-	for _, in := range s.Book().Incidents() {
-		if in.Status == incident.StatusClosed || !toldIn(s, in.ID, b.Incident) || in.ID != b.Incident && !concernsModels(s, in, b.Models) {
+	for _, in := range s.Book().Unclosed() {
+		if !toldIn(s, in.ID, b.Incident) || in.ID != b.Incident && !concernsModels(s, in, b.Models) {
 			continue
 		}
 		about[in.ID] = true

@@ -147,8 +147,8 @@ func overtaken(s *state.State, cor *correction.Correction, held time.Time) bool 
 	if cor.Params.Pin == "" && cor.Action() != correction.ActionAllowOnly {
 		return false
 	}
-	for r := range s.CorrectionsFrom(0) {
-		if at, ok := s.Restored.AsOf[state.RecoveredCorrection+" "+r.ID]; ok && !r.EndRecorded() && at.After(held) && effect.Conflict(&r.Correction, cor) {
+	for _, r := range s.Unended {
+		if at, ok := s.Restored.AsOf[state.RecoveredCorrection+" "+r.ID]; ok && at.After(held) && effect.Conflict(&r.Correction, cor) {
 			return true
 		}
 	}
@@ -171,8 +171,8 @@ func overtakes(s *state.State, recovered []correction.Correction, held *order.St
 	for _, c := range held.Corrections {
 		there[c.ID] = true
 	}
-	for r := range s.CorrectionsFrom(0) {
-		if r.EndRecorded() || there[r.ID] || s.Restored.Since(state.RecoveredCorrection, r.ID, r.Changed).After(held.IssuedAt) {
+	for _, r := range s.Unended {
+		if there[r.ID] || s.Restored.Since(state.RecoveredCorrection, r.ID, r.Changed).After(held.IssuedAt) {
 			continue
 		}
 		for _, c := range later {
@@ -193,7 +193,7 @@ func undoneSince(s *state.State, held *order.State, replaced []entry.Replacement
 	for _, c := range held.Corrections {
 		there[c.ID] = c
 	}
-	for r := range s.CorrectionsFrom(0) {
+	for _, r := range s.Unended {
 		if r.Status(now).Ended() || r.History[len(r.History)-1].At.After(held.IssuedAt) || s.Restored.Since(state.RecoveredCorrection, r.ID, r.Changed).After(held.IssuedAt) ||
 			slices.ContainsFunc(replaced, func(p entry.Replacement) bool { return p.ID == r.ID }) {
 			continue

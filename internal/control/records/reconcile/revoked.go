@@ -16,7 +16,6 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
-	"andon/internal/control/state/certs"
 	"andon/internal/domain/execution/custody"
 	"andon/ledger"
 	"andon/order"
@@ -50,10 +49,6 @@ const (
 // such a note, show that the data folder went back in some other way.
 const reportedWithin = 7 * 24 * time.Hour
 
-// revoking lists the types of entries that are revocations.
-var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeToken, entry.TypeEnrolled, entry.TypeReadmitted,
-	entry.TypePassword, entry.TypePasswordGone, entry.TypeAPIRevoked, entry.TypeCredRevoked}
-
 // OpenRevocations opens the file of revocations. If the ledger comes from a backup, it repeats
 // those that the ledger lacks, and ends all sessions and join tokens.
 func (c *Service) OpenRevocations(ctx context.Context) {
@@ -66,12 +61,8 @@ func (c *Service) OpenRevocations(ctx context.Context) {
 	f.set.Store(set)
 	stored := c.storedRevocations()
 	begun := slices.IndexFunc(stored, func(r revocation) bool { return r.Type == noteBegun })
-	has := map[[2]int64]bool{}
-	for _, r := range stored {
-		has[r.entry()] = true
-	}
-	lacks := slices.DeleteFunc(f.replayed, func(r revocation) bool { return has[r.entry()] }) // the last process could not write them
-	if f.replayed = nil; begun < 0 {
+	lacks := c.readUnstoredRevocations(ctx, stored)
+	if begun < 0 {
 		lacks = append(lacks, revocation{Type: noteBegun, At: c.State.Last})
 	}
 	c.keepRevocations(lacks...)
@@ -89,11 +80,27 @@ func (c *Service) OpenRevocations(ctx context.Context) {
 	}
 }
 
-// ReplayRevocation remembers an entry that was read at the start, if it is a revocation.
-func (c *Service) ReplayRevocation(e ledger.Entry) {
-	if r, ok := c.revocationOf(e); ok && c.revocations.set.Load() == nil {
-		c.revocations.replayed = append(c.revocations.replayed, r)
+// readUnstoredRevocations returns the revocations in the ledger that the last process could not write to the file.
+func (c *Service) readUnstoredRevocations(ctx context.Context, stored []revocation) (lacks []revocation) {
+	has := map[[2]int64]bool{}
+	for _, r := range stored {
+		has[r.entry()] = true
 	}
+	for _, x := range c.State.Revocations {
+		if has[(&revocation{Seq: x.Seq, At: x.At}).entry()] {
+			continue
+		}
+		if err := c.Cfg.Log.Read(ctx, x.Seq, x.Seq+1, func(e ledger.Entry) error {
+			if r, ok := c.revocationOf(e); ok {
+				r.Created = x.Created
+				lacks = append(lacks, r)
+			}
+			return nil
+		}); err != nil {
+			c.Log.Error("cannot read an audit log entry, so it is missing from the file that keeps access revoked after a backup restore; will retry at the next start", "entry", x.Seq, "error", err)
+		}
+	}
+	return lacks
 }
 
 // NoteRevocations stores the revocations among new entries.
@@ -108,7 +115,7 @@ func (c *Service) NoteRevocations(entries []ledger.Entry) {
 
 // revocationOf returns the revocation in an entry that was just applied, if it is one.
 func (c *Service) revocationOf(e ledger.Entry) (r revocation, ok bool) {
-	if !slices.Contains(revoking, e.Type) {
+	if !state.IsRevocation(e.Type) {
 		return r, false
 	}
 	if err := json.Unmarshal(e.Body, &r); err != nil {
@@ -116,27 +123,12 @@ func (c *Service) revocationOf(e ledger.Entry) (r revocation, ok bool) {
 		return r, false
 	}
 	r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, isRepeated(e)
-	r.Created = r.subjectCreated(c.State) // no other command runs, so the state can be read
+	r.Created = c.State.AccessCreated(r.ID) // no other command runs, so the state can be read
 	return r, true
 }
 
 // entry identifies the revocation's ledger entry, also among the histories of several restores.
 func (r *revocation) entry() [2]int64 { return [2]int64{int64(r.Seq), r.At.UnixNano()} }
-
-// subjectCreated returns when the operator, token or credential with the revocation's id was created;
-// zero if there is none.
-func (r *revocation) subjectCreated(s *state.State) time.Time {
-	if op := s.Operators[r.ID]; op != nil {
-		return op.Created
-	}
-	if k := s.People.ByID[r.ID]; k != nil {
-		return k.Made
-	}
-	if i := slices.IndexFunc(s.Join.CredList, func(cr *certs.Credential) bool { return cr.ID == r.ID }); i >= 0 {
-		return s.Join.CredList[i].Issued
-	}
-	return time.Time{}
-}
 
 // storedRevocations returns the revocations in the file, the oldest first.
 func (c *Service) storedRevocations() (all []revocation) {
@@ -211,7 +203,7 @@ func (c *Service) lackedRevocations(ctx context.Context, all []revocation) []rev
 	}
 	c.RLock()
 	all = slices.DeleteFunc(all, func(r revocation) bool {
-		return !slices.Contains(revoking, r.Type) || r.Created.IsZero() || !r.Created.Equal(r.subjectCreated(c.State))
+		return !state.IsRevocation(r.Type) || r.Created.IsZero() || !r.Created.Equal(c.State.AccessCreated(r.ID))
 	})
 	c.RUnlock()
 	last := map[[2]string]time.Time{}

@@ -18,9 +18,8 @@ const retryRevocations = 5 * time.Second
 
 // revocationFile is the file of revocations, and what it still lacks. Readers do not wait for the disk.
 type revocationFile struct {
-	set      atomic.Pointer[order.Erasures] // nil until the file is opened
-	failure  atomic.Pointer[string]         // why the last write failed; nil: it succeeded
-	replayed []revocation                   // those of the ledger, until the file is opened
+	set     atomic.Pointer[order.Erasures] // nil until the file is opened
+	failure atomic.Pointer[string]         // why the last write failed; nil: it succeeded
 
 	mu        sync.Mutex // held while writing
 	unwritten []revocation

@@ -7,6 +7,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/state"
 	"andon/order"
 )
 
@@ -15,7 +16,7 @@ import (
 // a restored control plane lacks.
 
 // isShared reports whether gateways get the revocation. Notes describe one file, and a repetition adds nothing.
-func (r *revocation) isShared() bool { return slices.Contains(revoking, r.Type) && !r.Again }
+func (r *revocation) isShared() bool { return state.IsRevocation(r.Type) && !r.Again }
 
 // replacesToken reports whether the revocation gives an operator a new token.
 func (r *revocation) replacesToken() bool {

@@ -3,6 +3,7 @@ package retention
 import (
 	"fmt"
 	"iter"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -111,7 +112,17 @@ func retainedEvidence(s *state.State, yield func(*Retained) bool) bool {
 
 // retainedIncidents returns the files and personal notes of incidents.
 func retainedIncidents(s *state.State, yield func(*Retained) bool) bool {
-	for _, in := range s.Book().Incidents() {
+	byPosition := map[int]*incident.Incident{}
+	for _, in := range s.Book().WithFiles() {
+		byPosition[in.Position()] = in
+	}
+	for id := range s.Retention.Notes {
+		if in := s.Book().Incident(id); in != nil {
+			byPosition[in.Position()] = in
+		}
+	}
+	for _, position := range slices.Sorted(maps.Keys(byPosition)) {
+		in := byPosition[position]
 		for i := range in.Attachments {
 			a := &in.Attachments[i]
 			if !a.RemovedAt.IsZero() {

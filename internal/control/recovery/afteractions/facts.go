@@ -302,7 +302,6 @@ func (g *gatherer) addCorrections() {
 			}
 		}
 	}
-	dependants := g.dependants()
 	for _, x := range g.Measured.Restrictions {
 		r := g.s.Correction(x.ID)
 		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
@@ -315,7 +314,7 @@ func (g *gatherer) addCorrections() {
 		if r.Ratification != nil && r.Status(g.Now).Ended() {
 			c.Unratified = max(0, r.Ratification.Approvals-len(r.Ratification.By))
 		}
-		c.Dependants = dependants[r.ID]
+		c.Dependants = g.dependants(r)
 		c.Instead = []string{r.Fallback}
 		for _, model := range r.Scope.Models {
 			if r.Plan != nil && r.Kind == correction.Stop && r.Fallback == "" && r.Plan.FallbackOf(model) != nil {
@@ -326,17 +325,16 @@ func (g *gatherer) addCorrections() {
 	}
 }
 
-// dependants returns the stops of dependent systems, by the id of the correction that they were applied with.
-func (g *gatherer) dependants() map[string][]draft.Dependant {
-	of := map[string][]draft.Dependant{}
-	for r := range g.s.CorrectionsFrom(0) {
-		if r.With != "" {
+// dependants returns the stops of dependent systems that were applied with a correction.
+func (g *gatherer) dependants(of *state.Record) (out []draft.Dependant) {
+	for _, id := range of.Held {
+		if r := g.s.Correction(id); r != nil {
 			d := draft.Dependant{Correction: r.Correction, Times: measures.RestrictionFacts(g.s, r, g.Now), Entry: r.History[0].Entry}
 			d.Returned = nil // as it was applied, without stages
-			of[r.With] = append(of[r.With], d)
+			out = append(out, d)
 		}
 	}
-	return of
+	return out
 }
 
 // threads returns the ids of the subject's parts and corrections.

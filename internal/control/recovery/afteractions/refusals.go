@@ -45,8 +45,8 @@ func (c *Service) Refused(op *state.Operator, command string, why *api.Problem) 
 	}
 	c.RLock()
 	now := c.RecordTime(c.State)
-	wanted := len(c.State.AfterActions.Refusals(now.Add(-24*time.Hour))) < maxPerDay && slices.ContainsFunc(c.State.Book().Incidents(), func(in *incident.Incident) bool {
-		return in.Status != incident.StatusResolved && in.Status != incident.StatusClosed
+	wanted := len(c.State.AfterActions.Refusals(now.Add(-24*time.Hour))) < maxPerDay && slices.ContainsFunc(c.State.Book().Unclosed(), func(in *incident.Incident) bool {
+		return in.Status != incident.StatusResolved
 	})
 	c.RUnlock()
 	c.refusals.mu.Lock()

@@ -218,8 +218,8 @@ func candidates(s *state.State, newest, now time.Time) (all []subject) {
 		}
 		add(r.Subject)
 	}
-	for _, in := range s.Book().Incidents() {
-		if in.MergedInto == "" && (in.ClosedAt.IsZero() || in.ClosedAt.After(oldest)) {
+	for _, in := range s.Book().OpenSince(oldest) {
+		if in.MergedInto == "" {
 			add(in.ID)
 		}
 	}

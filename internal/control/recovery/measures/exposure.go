@@ -59,8 +59,8 @@ func (c *Service) measureExposures(ctx context.Context) {
 // dueExposures returns what can be measured now, and whether more can be when a scheduled
 // restriction has started. The caller holds mu.
 func dueExposures(s *state.State, now time.Time) (all []due, scheduled bool) {
-	for _, in := range s.Book().Incidents() {
-		if in.MergedInto != "" || len(in.Corrections)+len(in.Merged) == 0 || !in.ClosedAt.IsZero() && now.Sub(in.ClosedAt) > measure.ExposureWithin {
+	for _, in := range s.Book().OpenSince(now.Add(-measure.ExposureWithin)) {
+		if in.MergedInto != "" || len(in.Corrections)+len(in.Merged) == 0 {
 			continue
 		}
 		facts := IncidentFacts(s, in, now)

@@ -3,10 +3,10 @@ package measures
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
-	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
@@ -14,46 +14,61 @@ import (
 	"andon/internal/lib/timex"
 )
 
-// factsFor returns the facts that a reader may see. Cases and incidents that were closed as tests
-// are left out, with their corrections. The caller holds mu.
-func factsFor(s *state.State, reader incident.Reader, now time.Time) *measure.Facts {
-	b, f := s.Book(), &measure.Facts{}
-	for _, k := range b.Cases() {
-		bySignal := k.Key != incident.Key{} || len(k.Signals) > 0 && b.Signal(k.Signals[0]).At.Equal(k.OpenedAt)
-		if bySignal && k.Closing != incident.CloseTest && (b.Active(k) || !k.LookedAt.IsZero()) && b.SeesCase(reader, k) {
-			f.Cases = append(f.Cases, measure.Case{ID: k.ID, Exercise: k.Exercise, Opened: k.OpenedAt, Judged: k.LookedAt})
-		}
+// readFacts returns the facts that a reader may see. It may leave out those from before since.
+func (c *Service) readFacts(reader incident.Reader, since, now time.Time) *measure.Facts {
+	s, f := c.State, &measure.Facts{}
+	c.RLock()
+	cases, incidents, corrections := len(s.Book().Cases()), s.Book().CountIncidents(), s.CountCorrections()
+	first := sort.Search(corrections, func(i int) bool { return !s.CorrectionAt(i).Created().Before(since) })
+	c.RUnlock()
+	c.visit(0, cases, func(i int) { addCase(f, s.Book(), reader, s.Book().Cases()[i]) })
+	c.visit(0, incidents, func(i int) { addIncident(f, s, reader, s.Book().IncidentAt(i), now) })
+	inIncident := map[string]*measure.Restriction{}
+	for _, x := range f.Restrictions {
+		inIncident[x.ID] = x
 	}
-	of := map[string]*measure.Restriction{}
-	for _, in := range b.Incidents() {
-		if in.MergedInto == "" && in.Closing != incident.CloseTest && b.Sees(reader, in) {
-			x := IncidentFacts(s, in, now)
-			f.Incidents = append(f.Incidents, x)
-			for _, r := range x.Restrictions {
-				of[r.ID] = r
-			}
+	f.Restrictions = nil // They are added again in the order of acceptance.
+	c.visit(first, corrections, func(i int) {
+		r := s.CorrectionAt(i)
+		x := inIncident[r.ID]
+		if s.Book().IncidentOf(r.ID) == "" && r.Restricts(false) {
+			x = RestrictionFacts(s, r, now)
+			x.Verdict = r.Verdict
 		}
-	}
-	for r := range s.CorrectionsFrom(0) {
-		if b.IncidentOf(r.ID) == "" && restricts(r, false) {
-			of[r.ID] = RestrictionFacts(s, r, now)
-		}
-		if x := of[r.ID]; x != nil {
+		if x != nil {
 			f.Restrictions = append(f.Restrictions, x)
 		}
-	}
-	for _, v := range s.Authority.Reviews { // a review is about the restriction itself, so it overrides its incident
-		if x := of[v.Subject]; x != nil && v.Of == "pull" && v.Finding != "" {
-			x.Verdict = map[string]measure.Verdict{"justified": measure.Right, "not_justified": measure.Wrong}[v.Finding]
-		}
-	}
+	})
 	return f
 }
 
-// restricts reports whether a correction counts as a restriction. Stops of dependent systems belong
-// to the command that applied them, and exercises use shadow mode in place of the real thing.
-func restricts(r *state.Record, exercise bool) bool {
-	return r.With == "" && (r.Mode != correction.Shadow || exercise)
+// visit calls read for a range of positions. It holds mu only during each call, so that no command waits long.
+func (c *Service) visit(from, to int, read func(position int)) {
+	for i := from; i < to; i++ {
+		c.RLock()
+		read(i)
+		c.RUnlock()
+	}
+}
+
+// addCase adds a case that a signal has opened, unless it was closed as a test. The caller holds mu.
+func addCase(f *measure.Facts, b *incident.Book, reader incident.Reader, k *incident.Case) {
+	bySignal := k.Key != incident.Key{} || len(k.Signals) > 0 && b.Signal(k.Signals[0]).At.Equal(k.OpenedAt)
+	if bySignal && k.Closing != incident.CloseTest && (b.Active(k) || !k.LookedAt.IsZero()) && b.SeesCase(reader, k) {
+		f.Cases = append(f.Cases, measure.Case{ID: k.ID, Exercise: k.Exercise, Opened: k.OpenedAt, Judged: k.LookedAt})
+	}
+}
+
+// addIncident adds an incident and its restrictions, unless it was closed as a test. The caller holds mu.
+func addIncident(f *measure.Facts, s *state.State, reader incident.Reader, in *incident.Incident, now time.Time) {
+	if in.MergedInto != "" || in.Closing == incident.CloseTest || !s.Book().Sees(reader, in) {
+		return
+	}
+	x := IncidentFacts(s, in, now)
+	for _, r := range x.Restrictions { // A review is about the restriction itself, so it overrides its incident.
+		r.Verdict = cmp.Or(s.Correction(r.ID).Verdict, r.Verdict)
+	}
+	f.Incidents, f.Restrictions = append(f.Incidents, x), append(f.Restrictions, x.Restrictions...)
 }
 
 // RestrictionFacts returns the times of a correction.
@@ -98,7 +113,7 @@ func IncidentFacts(s *state.State, root *incident.Incident, now time.Time) *meas
 			}
 		}
 		for _, l := range in.Corrections {
-			if r := s.Correction(l.ID); r != nil && b.IncidentOf(l.ID) == in.ID && restricts(r, x.Exercise) {
+			if r := s.Correction(l.ID); r != nil && b.IncidentOf(l.ID) == in.ID && r.Restricts(x.Exercise) {
 				one := RestrictionFacts(s, r, now)
 				if one.Exercise, one.Verdict = x.Exercise, verdicts[root.Closing]; x.Exposure != nil && x.Exposure.Correction == r.ID {
 					one.FirstHit = x.Exposure.FirstHit

@@ -7,7 +7,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"andon/api"
-	"andon/internal/domain/monitoring/incident"
 )
 
 // Collector returns the metrics for Prometheus. Scrapes need no
@@ -21,10 +20,12 @@ type collector struct {
 	kept api.Metrics
 	size uint64 // of the ledger then
 	at   time.Time
+
+	settled settled
 }
 
 // keptFor is how long metrics are used again while the ledger stays the same. Only what is overdue
-// changes meanwhile, and computing them reads every incident.
+// changes meanwhile.
 const keptFor = 10 * time.Second
 
 func (o *collector) metrics() api.Metrics {
@@ -34,7 +35,7 @@ func (o *collector) metrics() api.Metrics {
 	size, now := o.c.State.Size, o.c.Cfg.Now()
 	o.c.RUnlock()
 	if size != o.size || now.Sub(o.at).Abs() >= keptFor {
-		o.kept, o.size, o.at = o.c.compute(incident.Reader{}, time.Time{}), size, now
+		o.kept, o.size, o.at = o.c.countAll(&o.settled), size, now
 	}
 	return o.kept
 }

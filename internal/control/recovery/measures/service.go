@@ -7,6 +7,7 @@
 package measures
 
 import (
+	"cmp"
 	"net/http"
 	"strconv"
 	"time"
@@ -14,7 +15,6 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/traffic"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
 )
 
@@ -50,17 +50,10 @@ func (c *Service) getMetrics(cl *core.Call) error {
 	c.RLock()
 	reader := c.State.ReaderOf(cl.Op)
 	c.RUnlock()
-	return cl.Reply(http.StatusOK, c.compute(reader, since.UTC()))
+	now := c.EarliestNow()
+	return cl.Reply(http.StatusOK, c.compute(c.readFacts(reader, since, now), since.UTC(), now))
 }
 
-func (c *Service) compute(r incident.Reader, since time.Time) api.Metrics {
-	now := c.EarliestNow()
-	c.RLock()
-	facts := factsFor(c.State, r, now)
-	c.RUnlock()
-	thresholds := c.Cfg.Thresholds
-	if thresholds == (measure.Thresholds{}) {
-		thresholds = measure.DefaultThresholds
-	}
-	return measure.Compute(facts, thresholds, since, now)
+func (c *Service) compute(facts *measure.Facts, since, now time.Time) api.Metrics {
+	return measure.Compute(facts, cmp.Or(c.Cfg.Thresholds, measure.DefaultThresholds), since, now)
 }

@@ -70,6 +70,7 @@ type Book struct {
 	signalList   []*Signal
 	caseList     []*Case
 	incidentList []*Incident
+	current      current
 
 	signalNumbers, caseNumbers, incidentNumbers Numbering
 }

@@ -47,13 +47,14 @@ type Incident struct {
 	SplitFrom  string
 	Splits     []string
 
-	Entries []uint64          // the timeline, in order
-	marked  map[uint64]marked // entries with their own marking
-	names   map[uint64]string // entries that name another incident
-	stored  int64             // bytes of attachments
-	fields  []FieldChange     // the last change of each field that was changed after the opening
-	moved   uint64            // the entry that last set its status or reopened it
-	again   time.Time         // when it was last reopened, or found not to be contained; zero: never
+	Entries  []uint64          // the timeline, in order
+	marked   map[uint64]marked // entries with their own marking
+	names    map[uint64]string // entries that name another incident
+	stored   int64             // bytes of attachments
+	fields   []FieldChange     // the last change of each field that was changed after the opening
+	position int               // see Position
+	moved    uint64            // the entry that last set its status or reopened it
+	again    time.Time         // when it was last reopened, or found not to be contained; zero: never
 }
 
 // How an incident was found.
@@ -298,6 +299,8 @@ func (b *Book) include(in *Incident, corrections []string) {
 // add adds a new incident to the book.
 func (b *Book) add(in *Incident, m Meta) {
 	b.incidents[in.ID] = in
+	in.position = b.CountIncidents()
+	b.current.unclosed = append(b.current.unclosed, in.position)
 	b.incidentList = append(b.incidentList, in)
 	in.entry(m)
 }

@@ -52,7 +52,7 @@ func (x *Merged) take(b *Book, m Meta) (func(), error) {
 	}
 	return func() {
 		from.MergedInto = into.ID
-		from.end(closeMerged, m)
+		b.end(from, closeMerged, m)
 		into.Merged = append(into.Merged, from.ID)
 		into.Harm = mergeFacts(into.Harm, from.Harm)
 		if from.Lowered.Worse(into.Lowered) {

@@ -313,7 +313,7 @@ type Attached struct {
 
 func (Attached) kind() string { return "incident.attached" }
 
-func (x Attached) step(_ *Book, in *Incident, m Meta) (func(), error) {
+func (x Attached) step(b *Book, in *Incident, m Meta) (func(), error) {
 	if err := line("name", x.Name, MaxTitle); err != nil {
 		return nil, err
 	}
@@ -339,6 +339,7 @@ func (x Attached) step(_ *Book, in *Incident, m Meta) (func(), error) {
 		return nil, &Error{Code: CodeFull, Detail: fmt.Sprintf("Incident %s has no room for this attachment. It has %d files totaling %d bytes, and the limits are %d files and %d bytes.", in.ID, len(in.Attachments), in.stored, maxAttachments, MaxAttached)}
 	}
 	return func() {
+		b.current.withFiles = addPosition(b.current.withFiles, in.position)
 		in.Attachments = append(in.Attachments, Attachment{ID: fmt.Sprintf("a-%d", len(in.Attachments)+1), Name: x.Name, Media: x.Media, Size: x.Size, SHA256: x.SHA256,
 			By: m.Actor, At: m.At, Entry: m.Seq})
 		in.stored += x.Size
@@ -392,7 +393,7 @@ func (in *Incident) Attachment(id string) *Attachment {
 
 // Holds reports whether any attachment that is not removed has this content.
 func (b *Book) Holds(sha256 string) bool {
-	for _, in := range b.incidentList {
+	for _, in := range b.WithFiles() {
 		for i := range in.Attachments {
 			if a := &in.Attachments[i]; a.SHA256 == sha256 && a.RemovedAt.IsZero() {
 				return true

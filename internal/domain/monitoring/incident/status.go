@@ -191,7 +191,7 @@ func (x Closed) step(b *Book, in *Incident, m Meta) (func(), error) {
 				c.Owner = cmp.Or(x.Owners[c.ID], c.Owner)
 			}
 		}
-		in.end(x.Reason, m)
+		b.end(in, x.Reason, m)
 		in.DuplicateOf = x.Of
 	}, nil
 }
@@ -302,7 +302,8 @@ func (b *Book) Open(in *Incident, owners map[string]string, f Facts) []string {
 }
 
 // end closes an incident.
-func (in *Incident) end(reason string, m Meta) {
+func (b *Book) end(in *Incident, reason string, m Meta) {
+	b.current.close(in.position, m.At)
 	in.Status, in.Closing, in.ClosedAt = StatusClosed, reason, m.At
 	for i := range in.Roles {
 		if in.Roles[i].Until.IsZero() {
@@ -338,6 +339,7 @@ func (x Reopened) step(b *Book, in *Incident, m Meta) (func(), error) {
 		}
 		in.Status, in.Closing, in.ClosedAt, in.DuplicateOf, in.again = StatusReopened, "", time.Time{}, "", m.At
 		in.moved = m.Seq
+		b.current.unclosed = addPosition(b.current.unclosed, in.position)
 		in.Roles = append(in.Roles, RoleHeld{Role: Commander, Operator: who, From: m.At, By: m.Actor})
 	}, nil
 }

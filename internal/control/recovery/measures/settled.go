@@ -1,0 +1,77 @@
+package measures
+
+import (
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/measure"
+)
+
+// settled has the counts of cases and incidents that are long over, so that scrapes read each of them only once.
+type settled struct {
+	lateChanges, plan int // The counts are valid while these stay the same.
+	counts            api.Metrics
+	cases, incidents  unsettled
+}
+
+// unsettled has the positions in a list that are not in the counts.
+type unsettled struct {
+	positions []int
+	next      int // This position and all later ones have not been read yet.
+}
+
+// read calls settle for each position below count, and drops those for which it returns true.
+func (u *unsettled) read(c *Service, count int, settle func(position int) bool) {
+	for ; u.next < count; u.next++ {
+		u.positions = append(u.positions, u.next)
+	}
+	var left []int
+	c.visit(0, len(u.positions), func(i int) {
+		if !settle(u.positions[i]) {
+			left = append(left, u.positions[i])
+		}
+	})
+	u.positions = left
+}
+
+// countAll returns the counts and sums of everything that has no need-to-know list, and updates kept.
+func (c *Service) countAll(kept *settled) api.Metrics {
+	s, now := c.State, c.EarliestNow()
+	c.RLock()
+	if kept.lateChanges != s.Summary.LateChanges || kept.plan != s.Plan.Version() {
+		*kept = settled{lateChanges: s.Summary.LateChanges, plan: s.Plan.Version()}
+	}
+	cases, incidents := len(s.Book().Cases()), s.Book().CountIncidents()
+	c.RUnlock()
+	facts := map[bool]*measure.Facts{false: {}, true: {}} // by whether they are settled
+	kept.cases.read(c, cases, func(i int) bool {
+		k := s.Book().Cases()[i]
+		isSettled := s.IsCaseSettled(k)
+		addCase(facts[isSettled], s.Book(), incident.Reader{}, k)
+		return isSettled
+	})
+	kept.incidents.read(c, incidents, func(i int) bool {
+		in := s.Book().IncidentAt(i)
+		isSettled := isIncidentSettled(s, s.Book().Root(in.ID), now)
+		addIncident(facts[isSettled], s, incident.Reader{}, in, now)
+		return isSettled
+	})
+	counts, all := c.compute(facts[true], time.Time{}, now), c.compute(facts[false], time.Time{}, now)
+	measure.AddCounts(&counts, kept.counts)
+	measure.AddCounts(&all, counts)
+	kept.counts = counts
+	c.RLock()
+	defer c.RUnlock()
+	s.Summary.Restrictions.AddTo(&all)
+	return all
+}
+
+// isIncidentSettled reports whether the figures of an incident no longer change as time passes.
+func isIncidentSettled(s *state.State, root *incident.Incident, now time.Time) bool {
+	return s.IsSettled(root.ClosedAt) && !slices.ContainsFunc(IncidentFacts(s, root, now).Restrictions, func(r *measure.Restriction) bool {
+		return !s.IsSettled(r.Until) || !s.IsSettled(r.From)
+	})
+}

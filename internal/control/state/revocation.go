@@ -1,0 +1,49 @@
+package state
+
+import (
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/control/entry"
+	"andon/internal/control/state/certs"
+	"andon/internal/domain/execution/custody"
+	"andon/ledger"
+)
+
+// Revocation is a ledger entry that has ended some access to the control plane.
+type Revocation struct {
+	Seq     uint64
+	At      time.Time
+	Created time.Time // what AccessCreated returned for its subject at the time
+}
+
+var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeToken, entry.TypeEnrolled, entry.TypeReadmitted,
+	entry.TypePassword, entry.TypePasswordGone, entry.TypeAPIRevoked, entry.TypeCredRevoked}
+
+// IsRevocation reports whether entries of a type are revocations.
+func IsRevocation(entryType string) bool { return slices.Contains(revoking, entryType) }
+
+func (s *State) noteRevocation(e ledger.Entry) {
+	var subject struct {
+		ID string `json:"id"`
+	}
+	if IsRevocation(e.Type) && json.Unmarshal(e.Body, &subject) == nil {
+		s.Revocations = append(s.Revocations, Revocation{e.Seq, e.At, s.AccessCreated(subject.ID)})
+	}
+}
+
+// AccessCreated returns when the operator, token or credential with an ID was created; zero if there is none.
+func (s *State) AccessCreated(id string) time.Time {
+	if op := s.Operators[id]; op != nil {
+		return op.Created
+	}
+	if k := s.People.ByID[id]; k != nil {
+		return k.Made
+	}
+	if i := slices.IndexFunc(s.Join.CredList, func(cr *certs.Credential) bool { return cr.ID == id }); i >= 0 {
+		return s.Join.CredList[i].Issued
+	}
+	return time.Time{}
+}

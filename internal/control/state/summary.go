@@ -1,0 +1,185 @@
+package state
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"andon/correction"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/measure"
+)
+
+// Summary has what start-up, commands, background jobs and metrics need to know about corrections that have
+// ended, so that none of them has to read those corrections.
+type Summary struct {
+	Expired, Lifted int
+	Unmeasured      map[string]bool   // lifted corrections whose time to effect is not in the ledger
+	Restrictions    measure.Totals    // those that belong to no incident
+	FirstNamed      map[string]uint64 // by incident: the entry of the first correction that named it
+	LateChanges     int               // changes to cases and incidents that were settled; see IsSettled
+
+	ends      []End // the newest, oldest first
+	forgotten End   // the last that has left ends
+	lapsed    []End // see LapsedKept
+}
+
+const (
+	endsKept     = 10_000
+	settledAfter = 24 * time.Hour
+
+	// LapsedKept is how long operators are shown a correction that ended because nobody ratified it.
+	LapsedKept = 24 * time.Hour
+)
+
+// End is the end of a correction.
+type End struct {
+	ID              string
+	At              time.Time
+	Entry, Revision uint64
+}
+
+func (r *Record) end() End {
+	return End{r.ID, r.Changed, r.History[len(r.History)-1].Entry, r.Revision}
+}
+
+// counted is what a correction contributes to the Summary.
+type counted struct {
+	gone, incident      string
+	restricts, measured bool
+	verdict             measure.Verdict
+}
+
+// summarize updates the Summary. Each fold that changes a value of counted calls it.
+func (s *State) summarize(r *Record) {
+	m, effect := &s.Summary, s.Measures.Effect(r.ID)
+	if delete(m.Unmeasured, r.ID); r.LiftRecorded() && r.Measured == nil {
+		m.Unmeasured[r.ID] = true
+	}
+	was, is := r.counted, counted{r.Gone, s.Book().IncidentOf(r.ID), r.Restricts(false), effect != nil, r.Verdict}
+	if was == is {
+		return
+	}
+	r.counted = is
+	m.count(was, effect, -1)
+	m.count(is, effect, 1)
+	s.countLateChange(incident.Names{Incidents: []string{was.incident, is.incident}})
+	if was.gone == "" && r.EndRecorded() && len(r.History) > 0 {
+		m.addEnd(r)
+	}
+}
+
+// Restricts reports whether a correction counts as a restriction in metrics. Stops of dependent systems belong
+// to the command that applied them, and exercises use shadow mode in place of the real thing.
+func (r *Record) Restricts(exercise bool) bool {
+	return r.With == "" && (r.Mode != correction.Shadow || exercise)
+}
+
+func (m *Summary) count(c counted, effect *measure.Effect, n int) {
+	switch c.gone {
+	case "expired":
+		m.Expired += n
+	case "lifted":
+		m.Lifted += n
+	}
+	if !c.measured {
+		effect = nil
+	}
+	if c.restricts && c.incident == "" {
+		m.Restrictions.Count(effect, c.verdict, n)
+	}
+}
+
+func (m *Summary) addEnd(r *Record) {
+	if m.ends = append(m.ends, r.end()); len(m.ends) > endsKept {
+		m.forgotten, m.ends = m.ends[0], m.ends[1:]
+	}
+	for len(m.lapsed) > 0 && r.Changed.Sub(m.lapsed[0].At) > 2*LapsedKept { // twice, in case the clock is set back
+		m.lapsed = m.lapsed[1:]
+	}
+	if r.Lapsed() {
+		m.lapsed = append(m.lapsed, r.end())
+	}
+}
+
+// IsSettled reports whether a case or incident with this time of closing is old enough that Summary.LateChanges
+// counts every change to it. What is computed from it can be kept until that number rises.
+func (s *State) IsSettled(closedAt time.Time) bool {
+	return !closedAt.IsZero() && s.Last.Sub(closedAt) > settledAfter
+}
+
+// IsCaseSettled is IsSettled for a case, which follows its incident if it has one.
+func (s *State) IsCaseSettled(k *incident.Case) bool {
+	if in := s.Book().Root(k.Incident); in != nil {
+		return s.IsSettled(in.ClosedAt)
+	}
+	return s.IsSettled(k.ClosedAt)
+}
+
+func (s *State) countLateChange(of incident.Names) {
+	if k := s.Book().Case(of.Case); k != nil && s.IsCaseSettled(k) {
+		s.Summary.LateChanges++
+	}
+	for _, id := range of.Incidents {
+		if in := s.Book().Root(id); in != nil && s.IsSettled(in.ClosedAt) {
+			s.Summary.LateChanges++
+		}
+	}
+}
+
+// UnendedOr returns the corrections that have not ended, and those whose end is recent, oldest first. If isRecent
+// holds for one end, it must hold for all later ones. If it holds for more than endsKept, all corrections are read.
+func (s *State) UnendedOr(isRecent func(End) bool) (out []*Record) {
+	if last := s.Summary.forgotten; last.ID == "" || !isRecent(last) {
+		return SortCorrections(append(s.readEnded(s.Summary.ends, isRecent), s.Unended...))
+	}
+	for r := range s.CorrectionsFrom(0) {
+		if !r.EndRecorded() || isRecent(r.end()) {
+			out = append(out, r)
+		}
+	}
+	return out
+}
+
+// RecentlyLapsed returns the corrections that have lapsed within LapsedKept, oldest first. A restore may have
+// brought them back since.
+func (s *State) RecentlyLapsed(now time.Time) []*Record {
+	return SortCorrections(s.readEnded(s.Summary.lapsed, func(e End) bool { return now.Sub(e.At) <= LapsedKept }))
+}
+
+func (s *State) readEnded(ends []End, isRecent func(End) bool) (out []*Record) {
+	for i := len(ends) - 1; i >= 0 && isRecent(ends[i]); i-- {
+		out = append(out, s.Correction(ends[i].ID))
+	}
+	return out
+}
+
+// SortCorrections puts the oldest correction first, and removes duplicates.
+func SortCorrections(records []*Record) []*Record {
+	slices.SortFunc(records, func(a, b *Record) int { return a.place - b.place })
+	return slices.CompactFunc(records, func(a, b *Record) bool { return a.place == b.place })
+}
+
+// ForgetEnded deletes the corrections that ended before a time from a map, and those that IsForgotten reports.
+func ForgetEnded[V any](s *State, byCorrection map[string]V, before time.Time) {
+	keep := map[string]bool{}
+	for _, e := range s.Summary.ends {
+		keep[e.ID] = !e.At.Before(before)
+	}
+	for _, r := range s.Unended {
+		keep[r.ID] = true
+	}
+	maps.DeleteFunc(byCorrection, func(id string, _ V) bool { return !keep[id] })
+}
+
+// LimitEnded keeps a map from growing with history. It is cheap enough to call after each addition.
+func LimitEnded[V any](s *State, byCorrection map[string]V) {
+	if len(byCorrection) > len(s.Unended)+endsKept+endsKept/10 {
+		ForgetEnded(s, byCorrection, time.Time{})
+	}
+}
+
+// IsForgotten reports whether so many corrections have ended after r that LimitEnded may delete it.
+func (s *State) IsForgotten(r *Record) bool {
+	return r.EndRecorded() && r.Revision <= s.Summary.forgotten.Revision
+}

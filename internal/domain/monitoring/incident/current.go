@@ -1,0 +1,66 @@
+package incident
+
+import (
+	"slices"
+	"time"
+
+	"andon/internal/lib/slicesx"
+)
+
+// closingsKept is how far back OpenSince can look.
+const closingsKept = 30 * 24 * time.Hour
+
+// current has the positions of the incidents that background jobs need, so that no job reads all incidents.
+type current struct {
+	unclosed  []int     // ascending
+	withFiles []int     // ascending
+	closings  []closing // oldest first
+}
+
+type closing struct {
+	position int
+	at       time.Time
+}
+
+func addPosition(positions []int, position int) []int {
+	if i, found := slices.BinarySearch(positions, position); !found {
+		return slices.Insert(positions, i, position)
+	}
+	return positions
+}
+
+func (c *current) close(position int, at time.Time) {
+	c.unclosed = slices.DeleteFunc(c.unclosed, func(p int) bool { return p == position })
+	for len(c.closings) > 0 && at.Sub(c.closings[0].at) > closingsKept {
+		c.closings = c.closings[1:]
+	}
+	c.closings = append(c.closings, closing{position, at})
+}
+
+// Position returns how many incidents were opened before this one.
+func (in *Incident) Position() int { return in.position }
+
+// CountIncidents returns how many incidents were ever opened.
+func (b *Book) CountIncidents() int { return len(b.incidentList) }
+
+// IncidentAt returns the incident at a position from 0 to CountIncidents()-1.
+func (b *Book) IncidentAt(position int) *Incident { return b.incidentList[position] }
+
+// Unclosed returns the incidents that are not closed, oldest first.
+func (b *Book) Unclosed() []*Incident { return slicesx.Map(b.current.unclosed, b.IncidentAt) }
+
+// WithFiles returns the incidents that have or had an attachment, oldest first.
+func (b *Book) WithFiles() []*Incident { return slicesx.Map(b.current.withFiles, b.IncidentAt) }
+
+// OpenSince returns the incidents that were not closed before t, oldest first. t is at most 30 days ago.
+func (b *Book) OpenSince(t time.Time) []*Incident {
+	positions := slices.Clone(b.current.unclosed)
+	for _, c := range slices.Backward(b.current.closings) {
+		if c.at.Before(t) {
+			break
+		}
+		positions = append(positions, c.position)
+	}
+	slices.Sort(positions)
+	return slicesx.Map(slices.Compact(positions), b.IncidentAt)
+}
