@@ -1,0 +1,162 @@
+//go:build slow && linux
+
+package main
+
+import (
+	"flag"
+	"fmt"
+	"net/http"
+	"os"
+	"regexp"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/internal/app/config"
+	"andon/internal/control/entry"
+	"andon/ledger"
+)
+
+var endedBlocks = flag.String("ended-blocks", "3000,300000", "the sizes of the histories in BenchmarkHistory")
+
+// BenchmarkHistory measures a real process whose ledger has a history of 1,000 timed blocks a day, which have all
+// ended. The first start has to read every entry. Run it with -benchtime 1x.
+func BenchmarkHistory(b *testing.B) {
+	for size := range strings.SplitSeq(*endedBlocks, ",") {
+		b.Run(size, func(b *testing.B) {
+			c := &crashes{TB: b, dir: b.TempDir(), blocked: map[string]string{}}
+			blocks, err := strconv.Atoi(size)
+			c.require(err)
+			b.ReportMetric(float64(c.writeHistory(recordTimedBlock(b), blocks)), "entries")
+			b.ReportMetric(c.timeStart().Seconds(), "first-start-s")
+			b.ReportMetric(c.readMemory("VmHWM"), "first-peak-MB")
+			var starts, commands, scrapes []time.Duration
+			for range 5 {
+				c.stop()
+				starts = append(starts, c.timeStart())
+			}
+			var last api.Correction
+			if c.must(http.MethodGet, "/corrections/c-"+size, nil, &last); last.State != "expired" {
+				b.Fatalf("the last block of the history is %s", last.State)
+			}
+			for range 100 {
+				time.Sleep(60 * time.Millisecond) // so that the background jobs run, too
+				began := time.Now()
+				if !c.block() {
+					b.Fatal("a block was not acknowledged")
+				}
+				commands, began = append(commands, time.Since(began)), time.Now()
+				c.require(status(http.MethodGet, c.dev.Admin+"/metrics", http.StatusOK))
+				scrapes = append(scrapes, time.Since(began))
+			}
+			b.ReportMetric(percentile(starts, 50), "start-ms")
+			b.ReportMetric(percentile(commands, 50), "block-ms")
+			b.ReportMetric(percentile(scrapes, 50), "metrics-ms")
+			b.ReportMetric(c.readMemory("VmRSS"), "resident-MB")
+			b.ReportMetric(c.readMemory("RssAnon"), "anonymous-MB") // without the program's own file
+			b.ReportMetric(0, "ns/op")
+			c.stop()
+		})
+	}
+}
+
+// recordTimedBlock returns the entries that a real process writes for one timed block, from its start to its end.
+func recordTimedBlock(b *testing.B) (entries []ledger.Entry) {
+	c := &crashes{TB: b, dir: b.TempDir()}
+	c.timeStart()
+	c.must(http.MethodPost, "/corrections", map[string]any{"kind": "access", "params": map[string]any{"mode": "block"},
+		"scope": map[string]any{"users": []string{"abuser-1"}}, "for": "3s", "reason": "too many refused requests"}, &struct{}{})
+	time.Sleep(15 * time.Second) // for its end, and whatever follows that
+	c.stop()
+	log := c.openLedger()
+	defer log.Close()
+	var types []string
+	c.require(log.Read(b.Context(), 0, log.Size(), func(e ledger.Entry) error {
+		if strings.Contains(string(e.Body), `"c-1"`) {
+			entries, types = append(entries, e), append(types, e.Type)
+		}
+		return nil
+	}))
+	b.Logf("the entries of each block: %v", types)
+	return entries
+}
+
+var (
+	timeInBody     = regexp.MustCompile(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
+	revisionInBody = regexp.MustCompile(`"revision":\d+`)
+)
+
+// writeHistory fills a new ledger with copies of a block's entries, and returns its size.
+func (c *crashes) writeHistory(template []ledger.Entry, blocks int) uint64 {
+	log := c.openLedger()
+	defer log.Close()
+	var batch []ledger.Entry
+	revision := 0
+	for n := 1; n <= blocks; n++ {
+		shift := time.Duration(n-blocks-1) * (24 * time.Hour / 1000)
+		rename := strings.NewReplacer(`"c-1"`, fmt.Sprintf(`"c-%d"`, n), ` c-1"`, fmt.Sprintf(` c-%d"`, n), "abuser-1", fmt.Sprint("abuser-", n))
+		for _, e := range template {
+			if e.Type == entry.TypeCreated || e.Type == entry.TypeExpired {
+				revision++
+			}
+			body := timeInBody.ReplaceAllStringFunc(rename.Replace(string(e.Body)), func(text string) string {
+				at, err := time.Parse(time.RFC3339Nano, text)
+				c.require(err)
+				return at.Add(shift).Format(time.RFC3339Nano)
+			})
+			e.At, e.Body = e.At.Add(shift), []byte(revisionInBody.ReplaceAllString(body, fmt.Sprint(`"revision":`, revision)))
+			batch = append(batch, e)
+		}
+		if n%1000 == 0 || n == blocks {
+			_, err := log.Append(c.Context(), log.Size(), batch...)
+			c.require(err)
+			batch = nil
+		}
+	}
+	return log.Size()
+}
+
+func (c *crashes) openLedger() ledger.Log {
+	l := config.LayoutOf(c.dir)
+	signer, _, err := ledger.LoadOrCreateSigner(l.LedgerKey(), config.Default().Control.Origin)
+	c.require(err)
+	log, err := ledger.OpenSQLite(l.Ledger(), signer)
+	c.require(err)
+	return log
+}
+
+// timeStart starts the program, and returns how long it took until its gateway was ready.
+func (c *crashes) timeStart() time.Duration {
+	began := time.Now()
+	c.start()
+	process := c.cmd.Process
+	c.Cleanup(func() { _ = process.Kill() })
+	c.readyWithin(20 * time.Minute)
+	return time.Since(began)
+}
+
+func (c *crashes) stop() {
+	c.require(c.cmd.Process.Signal(syscall.SIGTERM))
+	c.require(c.cmd.Wait())
+}
+
+// readMemory returns a field of the process's status in MB.
+func (c *crashes) readMemory(field string) (mb float64) {
+	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", c.cmd.Process.Pid))
+	c.require(err)
+	_, value, _ := strings.Cut(string(text), field+":")
+	var kib float64
+	_, err = fmt.Sscan(value, &kib)
+	c.require(err)
+	return kib * 1024 / 1e6
+}
+
+func (c *crashes) require(err error) {
+	if err != nil {
+		c.Helper()
+		c.Fatal(err)
+	}
+}
