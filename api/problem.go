@@ -20,6 +20,9 @@ import (
 	"andon/ledger"
 )
 
+// WarningHeader is the response header with a warning for the operator about a command that has succeeded.
+const WarningHeader = "Andon-Warning"
+
 // ErrLedger wraps the ledger's error if it cannot be written.
 var ErrLedger = errors.New("cannot write to the audit log")
 
@@ -131,7 +134,7 @@ func AsProblem(err error) *Problem {
 	case errors.Is(err, ledger.ErrFull):
 		return NewProblem("ledger_full", "Nothing has changed, because the disk that stores the audit log is full or refused the write. Free some disk space, then retry. Gateways keep their last policy, and emergency orders still work.")
 	case errors.Is(err, ledger.ErrUnsure):
-		return NewProblem("ledger_unsure", "The disk failed while Andon was saving the command, so it may or may not have been saved. Restart the control plane, and check the audit log before you retry.")
+		return NewProblem("ledger_unsure", "The disk or the database failed while Andon was saving the command, so it may or may not have been saved. Check the audit log before you retry. With SQLite, restart the control plane first.")
 	case errors.Is(err, ledger.ErrTooLarge):
 		return NewProblem("body_too_large", "Nothing has changed, because the command is too large for one audit log entry. Split it into smaller commands.")
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):

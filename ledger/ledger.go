@@ -122,7 +122,7 @@ var (
 
 	// ErrUnsure: the disk failed while making an entry durable. Whether it is durable is
 	// unknown until the ledger is opened again. The log refuses to append until then.
-	ErrUnsure = errors.New("the disk failed during a commit; reopen the audit log to find out whether the entries were saved")
+	ErrUnsure = errors.New("the storage failed during a commit; reopen the audit log to find out whether the entries were saved")
 
 	// ErrTooLarge: an entry exceeds one of the limits; nothing was appended.
 	ErrTooLarge = errors.New("the entry is too large, so nothing was appended to the audit log")

@@ -42,8 +42,8 @@ func migrate(ctx context.Context, db *sql.DB) error {
 	if err != nil {
 		return err
 	}
-	if version == len(migrations) {
-		return nil
+	if format, err := readFormat(ctx, tx); err != nil || version == len(migrations) && format == Format {
+		return err
 	}
 	for _, m := range migrations[version:] {
 		if _, err := tx.ExecContext(ctx, m); err != nil {
@@ -51,6 +51,9 @@ func migrate(ctx context.Context, db *sql.DB) error {
 		}
 	}
 	if _, err := tx.ExecContext(ctx, fmt.Sprintf("PRAGMA application_id = %d; PRAGMA user_version = %d", applicationID, len(migrations))); err != nil {
+		return err
+	}
+	if err := recordFormat(ctx, tx); err != nil {
 		return err
 	}
 	return tx.Commit()
@@ -83,7 +86,11 @@ func schemaVersion(ctx context.Context, q querier) (int, error) {
 	case version < 1 || version > len(migrations):
 		return 0, fmt.Errorf("the audit log has schema version %d, but this release supports up to %d; use the version of Andon that wrote it", version, len(migrations))
 	}
-	return version, nil
+	format, err := readFormat(ctx, q)
+	if err != nil {
+		return 0, err
+	}
+	return version, CheckFormat(format)
 }
 
 // busyTimeout is how long a connection waits for a lock, in milliseconds.

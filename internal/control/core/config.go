@@ -2,6 +2,7 @@ package core
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/mod/sumdb/note"
 
 	"andon/api"
 	"andon/internal/control/state"
@@ -101,6 +103,11 @@ type Config struct {
 	Leading func() bool               // reports, without I/O, whether the term still lasts; nil: always
 	Nodes   func() []Node             // returns, without I/O, the control planes that share the store; nil: there are no others
 	State   *state.State              // with the first entries of Log already folded; nil: the whole ledger is read
+
+	// WaitReplicated waits, for a bounded time, until the database's replicas have all that was written. nil: there are none.
+	WaitReplicated func(context.Context) error
+	// VerifyLedger verifies a ledger that is not in LedgerFile.
+	VerifyLedger func(context.Context, note.Verifier, ledger.VerifyOptions) (ledger.Report, error)
 
 	TriggerMemory int64 // bytes that the counts of triggers may take; 0: trigger.DefaultMemory
 

@@ -77,11 +77,16 @@ func (c *Service) verify(ctx context.Context) {
 	found := &api.LedgerVerdict{At: c.Cfg.Now().UTC().Round(0), Detail: "the audit log could not be checked; see the control plane's server log for the cause"}
 	defer c.verification.end(found) // after a panic, too
 	key, err := note.NewVerifier(c.Cfg.LedgerKey)
-	if err != nil || c.Cfg.LedgerFile == "" {
+	if err != nil || c.Cfg.LedgerFile == "" && c.Cfg.VerifyLedger == nil {
 		found.Detail = "the audit log could not be checked, because the control plane does not know its file or public key"
 		return
 	}
-	report, err := ledger.Verify(ctx, c.Cfg.LedgerFile, key, ledger.VerifyOptions{Progress: c.verification.progress})
+	var report ledger.Report
+	if options := (ledger.VerifyOptions{Progress: c.verification.progress}); c.Cfg.VerifyLedger != nil {
+		report, err = c.Cfg.VerifyLedger(ctx, key, options)
+	} else {
+		report, err = ledger.Verify(ctx, c.Cfg.LedgerFile, key, options)
+	}
 	found.Sound, found.Entries, found.Detail = err == nil, report.Size, ""
 	var fault *ledger.Fault
 	switch {

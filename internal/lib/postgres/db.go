@@ -1,0 +1,169 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"golang.org/x/mod/sumdb/note"
+
+	"andon/internal/lib/store"
+	"andon/ledger"
+)
+
+// MinKeyLength is the least number of characters in a store key.
+const MinKeyLength = 32
+
+// Each kind of work has its own connections, so that it never waits for another kind.
+const (
+	readPool = iota
+	leasePool
+	ledgerPool
+	filePool
+	replicationPool
+	poolCount
+)
+
+// DB is the database of one installation. It is safe for concurrent use.
+type DB struct {
+	pools    [poolCount]*pgxpool.Pool
+	config   *pgx.ConnConfig
+	sealer   sealer
+	lease    time.Duration
+	lifetime context.Context
+	cancel   context.CancelFunc
+}
+
+// Open connects to the writable server among those in url, and creates or upgrades Andon's tables. It changes
+// nothing if the key is wrong or the data is not its own. No error contains the password.
+func Open(ctx context.Context, url, storeKey string) (*DB, error) {
+	return open(ctx, url, storeKey, true)
+}
+
+// OpenReader is Open for a program that only reads. It changes nothing, accepts a replica, and returns ErrEmpty
+// if the database has no tables.
+func OpenReader(ctx context.Context, url, storeKey string) (*DB, error) {
+	return open(ctx, url, storeKey, false)
+}
+
+func open(ctx context.Context, url, storeKey string, writable bool) (*DB, error) {
+	if len(storeKey) < MinKeyLength {
+		return nil, fmt.Errorf("control.store_key must have at least %d characters; to create a key, run: openssl rand -hex 32", MinKeyLength)
+	}
+	config, err := parseURL(url)
+	if err != nil {
+		return nil, err
+	}
+	if writable {
+		config.ConnConfig.ValidateConnect = requireWritable
+	}
+	db := &DB{config: config.ConnConfig, sealer: sealer{key: storeKey}, lease: leaseDuration}
+	db.lifetime, db.cancel = context.WithCancel(context.Background())
+	for i := range db.pools {
+		if db.pools[i], err = pgxpool.NewWithConfig(db.lifetime, config.Copy()); err != nil {
+			db.cancel()
+			return nil, err
+		}
+	}
+	if err := db.prepareSchema(ctx, writable, migrations); err != nil {
+		db.Close()
+		return nil, fmt.Errorf("cannot use the database %s: %w", db, err)
+	}
+	return db, nil
+}
+
+func parseURL(url string) (*pgxpool.Config, error) {
+	// The parser's errors can quote the password. So can later errors, if an unescaped character has made a part
+	// of the password look like the host or the database.
+	_, rest, _ := strings.Cut(url, "://")
+	credentials := rest[:max(0, strings.LastIndex(rest, "@"))]
+	config, err := pgxpool.ParseConfig(url)
+	if err != nil || rest == "" || strings.ContainsAny(credentials, "/?#@") {
+		return nil, errors.New("the PostgreSQL URL is not valid; write it as postgres://USER:PASSWORD@HOST:PORT/DATABASE, " +
+			"percent-encode characters such as @ and / in its values, and check its options and the certificate files that they name")
+	}
+	config.MaxConns, config.MaxConnIdleTime, config.MaxConnLifetime = 8, 24*time.Hour, 24*time.Hour
+	config.ShouldPing = func(context.Context, pgxpool.ShouldPingParams) bool { return false } // A retry replaces the extra round trip.
+	conn := config.ConnConfig
+	conn.ConnectTimeout = cmp.Or(conn.ConnectTimeout, attemptTimeout) // This applies to each host.
+	conn.DialFunc = (&net.Dialer{Timeout: conn.ConnectTimeout, KeepAlive: 15 * time.Second}).DialContext
+	conn.DefaultQueryExecMode = pgx.QueryExecModeCacheDescribe // PgBouncer can lose named statements.
+	conn.RuntimeParams["application_name"] = cmp.Or(conn.RuntimeParams["application_name"], "andon")
+	conn.RuntimeParams["client_encoding"], conn.RuntimeParams["standard_conforming_strings"] = "UTF8", "on"
+	conn.OnNotification = func(*pgconn.PgConn, *pgconn.Notification) {} // The driver would otherwise keep them all.
+	conn.OnNotice = recordWarning
+	return config, nil
+}
+
+func requireWritable(ctx context.Context, conn *pgconn.PgConn) error {
+	results, err := conn.Exec(ctx, "SELECT 1 WHERE current_setting('transaction_read_only')::boolean").ReadAll()
+	if err == nil && len(results[0].Rows) > 0 {
+		return errReadOnly
+	}
+	return err
+}
+
+// Close ends a running term without releasing its lease, and closes the connections.
+func (db *DB) Close() {
+	db.cancel()
+	closed, done := context.WithTimeout(context.Background(), time.Second) // The driver waits long for a silent server.
+	go func() {
+		defer done()
+		for _, pool := range db.pools {
+			pool.Close()
+		}
+	}()
+	<-closed.Done()
+}
+
+// ID returns the random ID that the installation got when its tables were created.
+func (db *DB) ID() string { return db.sealer.installation }
+
+// String returns the first server and the database's name, without credentials.
+func (db *DB) String() string {
+	return "postgres://" + net.JoinHostPort(db.config.Host, strconv.Itoa(int(db.config.Port))) + "/" + db.config.Database
+}
+
+// Ledger returns the ledger, read-only. Use it with ledger.OpenReader.
+func (db *DB) Ledger() ledger.Store { return &ledgerStore{source: db.newSource(db.lifetime)} }
+
+// Files returns the files, read-only.
+func (db *DB) Files() store.Store { return &fileStore{source: db.newSource(db.lifetime)} }
+
+// Snapshot calls use with a read-only view of one moment. The leader keeps writing meanwhile.
+func (db *DB) Snapshot(ctx context.Context, use func(ledger.Store, store.Store) error) error {
+	s := source{db: db, lifetime: ctx, snapshotMu: new(sync.Mutex)}
+	err := db.retry(ctx, readTimeout, readPatience, func(ctx context.Context) (err error) {
+		s.snapshot, err = db.pools[readPool].BeginTx(ctx, pgx.TxOptions{
+			BeginQuery: "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL idle_in_transaction_session_timeout = '1h'; SELECT 1",
+		})
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	defer func() {
+		ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+		defer cancel()
+		_ = s.snapshot.Rollback(ctx) // A failure closes the connection.
+	}()
+	return use(&ledgerStore{source: s}, &fileStore{source: s})
+}
+
+// VerifyLedger verifies a snapshot of the ledger. See ledger.VerifyStore.
+func (db *DB) VerifyLedger(ctx context.Context, key note.Verifier, o ledger.VerifyOptions) (report ledger.Report, err error) {
+	err = db.Snapshot(ctx, func(s ledger.Store, _ store.Store) error {
+		report, err = ledger.VerifyStore(ctx, s, key, o)
+		return err
+	})
+	return report, err
+}
