@@ -227,6 +227,11 @@ func (c *Client) sendTo(ctx context.Context, base, method, path string, header h
 		return nil, fmt.Errorf("cannot build the request to the control plane: %w", err)
 	}
 	maps.Copy(req.Header, header)
+	if key := req.Header["Idempotency-Key"]; key != nil && !isRepeatable(method, path, header) {
+		// Under this spelling, net/http does not take the key as permission to repeat the request.
+		delete(req.Header, "Idempotency-Key")
+		maps.Copy(req.Header, http.Header{"idempotency-key": key})
+	}
 	if c.Token != "" {
 		req.Header.Set("Authorization", "Bearer "+c.Token)
 	}

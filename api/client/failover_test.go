@@ -48,16 +48,18 @@ func TestFailover_RepeatsOnlyWhatIsSafe(t *testing.T) {
 		{"crash", "POST", "/corrections", "", false},
 		{"crash", "DELETE", "/corrections/c-1", "", false},
 		{"502", "POST", "/keys", "k", false},
+		{"crash", "POST", "/keys", "k", false},
 		{"crash of both", "POST", "/corrections", "k", false},
 	} {
 		t.Run(c.fault+c.path, func(t *testing.T) {
 			t.Parallel()
 			var victim atomic.Value // the server that gets the request first
-			var repeats atomic.Int32
+			var requests, repeats atomic.Int32
 			handle := func(w http.ResponseWriter, r *http.Request) {
 				io.Copy(io.Discard, r.Body)
 				probe := r.URL.Path == "/healthz"
 				if !probe {
+					requests.Add(1)
 					victim.CompareAndSwap(nil, r.Host)
 				}
 				switch v := victim.Load(); {
@@ -84,6 +86,9 @@ func TestFailover_RepeatsOnlyWhatIsSafe(t *testing.T) {
 			err := cl.Do(t.Context(), c.method, c.path, header, struct{}{}, nil)
 			if (err == nil) != c.repeated || (repeats.Load() > 0) != c.repeated {
 				t.Errorf("%d repeats: %v", repeats.Load(), err)
+			}
+			if c.path == "/keys" && !c.repeated && requests.Load() != 1 {
+				t.Errorf("the command was sent %d times", requests.Load())
 			}
 			if u, ok := errors.AsType[*Unreached](err); ok && !u.Unsure {
 				t.Error("the error says that the command was not applied")
