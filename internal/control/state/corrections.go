@@ -3,13 +3,13 @@ package state
 import "iter"
 
 // Correction returns a correction by its ID, even one that has ended; nil if there is none.
-func (s *State) Correction(id string) *Record { return s.corrections[id] }
+func (s *State) Correction(id string) *Record { return s.corrections.Get(id) }
 
 // CountCorrections returns how many corrections were ever accepted.
-func (s *State) CountCorrections() int { return len(s.list) }
+func (s *State) CountCorrections() int { return s.list.Len() }
 
 // CorrectionAt returns the correction at a position from 0 to CountCorrections()-1.
-func (s *State) CorrectionAt(position int) *Record { return s.list[position] }
+func (s *State) CorrectionAt(position int) *Record { return s.Correction(s.list.At(position)) }
 
 // Position returns how many corrections were accepted before this one.
 func (r *Record) Position() int { return r.place }
@@ -33,8 +33,9 @@ func (s *State) CorrectionsBackward() iter.Seq[*Record] {
 
 // Insert adds a new correction. Only folds and tests call it.
 func (s *State) Insert(r *Record) {
-	s.corrections[r.ID] = r
-	r.place, s.list = len(s.list), append(s.list, r)
+	s.corrections.Set(r.ID, r)
+	r.place = s.list.Len()
+	s.list.Append(r.ID)
 	if _, named := s.Summary.FirstNamed[r.Incident]; !named && r.Incident != "" {
 		s.Summary.FirstNamed[r.Incident] = s.Size
 	}

@@ -12,10 +12,10 @@ import (
 	"andon/playbook"
 )
 
-// Open lists what is open now, by kind: what operators still have to do, and corrections
+// OpenItems lists what is open now, by kind: what operators still have to do, and corrections
 // that will expire. The clocks look for due items four times a second, and a stop may have
 // to wait for them, so they must not search everything that was ever created.
-type Open [openKinds]open.List
+type OpenItems [openKinds]open.List
 
 // Kinds of open items.
 const (
@@ -55,23 +55,23 @@ func (s *State) index(r *Record) {
 	o[OpenRatification].Set(r.ID, pending, due)
 }
 
-func (o *Open) act(p *PendingAct) {
+func (o *OpenItems) act(p *PendingAct) {
 	o[OpenApproval].Set(p.ID, p.State == ActOpen, unless(p.Overdue, p.Until))
 }
 
-func (o *Open) review(v *api.Review) {
+func (o *OpenItems) review(v *api.Review) {
 	o[OpenReview].Set(v.ID, v.Finding == "", unless(v.Overdue, v.Due))
 }
 
-func (o *Open) decision(d *incident.Decision) {
+func (o *OpenItems) decision(d *incident.Decision) {
 	o[OpenDecision].Set(d.ID, d.State == incident.DecisionOpen, unless(d.Overdue != "", d.Deadline))
 }
 
-func (o *Open) run(r *playbook.Run) {
+func (o *OpenItems) run(r *playbook.Run) {
 	o[OpenRun].Set(r.ID, r.Live(), time.Time{}) // its steps have their own times
 }
 
-func (o *Open) custody(k *custody.Case) {
+func (o *OpenItems) custody(k *custody.Case) {
 	var due time.Time
 	if m := k.Motion; m != nil && m.Then == authority.Stay {
 		due = m.Until

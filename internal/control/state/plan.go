@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
+	"andon/internal/lib/paged"
 	"andon/ledger"
 	"andon/order"
 	"andon/plan"
@@ -22,12 +23,21 @@ import (
 
 // planState has the plan in force and its history.
 type planState struct {
-	Current  *plan.Plan // without addresses; nil: no plan was applied yet. Read-only
-	Versions []api.PlanVersionRef
-	Limited  map[string]time.Time         // since when each limit of Current applies, by name
-	Acts     bool                         // triggers of Current apply what they may
-	Served   map[string]entry.ServedModel // see entry.PlanBody
-	threats  [][]plan.Threat              // of each of Versions
+	Current   *plan.Plan // without addresses; nil: no plan was applied yet. Read-only
+	Versions  []api.PlanVersionRef
+	Limited   map[string]time.Time         // since when each limit of Current applies, by name
+	Acts      bool                         // triggers of Current apply what they may
+	Served    map[string]entry.ServedModel // see entry.PlanBody
+	threats   [][]plan.Threat              // of each of Versions
+	byVersion paged.Map[uint64, plan.Plan]
+}
+
+// PlanOf returns the plan that was in force when a correction was applied, which sets its way back; nil if there was none.
+func (s *State) PlanOf(r *Record) *plan.Plan {
+	if r.planVersion == 0 {
+		return nil
+	}
+	return s.Plan.byVersion.Get(uint64(r.planVersion))
 }
 
 // ThreatsAt returns a plan with only the threats that were in force at a time, or with those of today
@@ -98,6 +108,7 @@ func foldPlan(s *State, e ledger.Entry, b entry.PlanBody, _ *order.Order) (func(
 	return func() {
 		s.Plan.Current, s.Plan.Versions, s.Plan.Limited, s.Plan.Acts = &p, append(s.Plan.Versions, v), limited, b.Acts
 		s.Plan.Served = b.Served
+		s.Plan.byVersion.Set(uint64(b.Version), &p)
 		s.Plan.threats = append(s.Plan.threats, p.Threats)
 	}, nil
 }

@@ -14,7 +14,6 @@ import (
 	"andon/internal/domain/recovery/measure"
 	"andon/ledger"
 	"andon/order"
-	"andon/plan"
 )
 
 // Record is a correction with its history.
@@ -32,7 +31,7 @@ type Record struct {
 	With         string              // the stop with which this one was applied; it is in that one's Held
 	Learned      *Links              // linked accounts that a block has learned
 	Receipts     []order.Receipt
-	Plan         *plan.Plan // in force when it was applied, which sets its way back; nil: none
+	planVersion  int // see PlanOf
 
 	LastLift *Lift // its last lift with unmet evals or criteria, or with an announcement; nil: none
 
@@ -63,10 +62,11 @@ func (r *Record) AsApplied() bool {
 	return !r.EndRecorded() && (len(r.History) == 1 || r.First == nil && r.History[len(r.History)-1].Action == "linked")
 }
 
-// RequestID is an idempotency key. Each operator has their own.
-type RequestID struct{ Actor, Key string }
+// FindAnswer returns what an operator's earlier command with an idempotency key has done; nil if there was none.
+func (s *State) FindAnswer(actor, key string) *Answered { return s.requests.Get(actor + " " + key) }
 
-type answered struct {
+// Answered is a command that had an idempotency key.
+type Answered struct {
 	Request    string // hash of the request
 	Correction string // id of the resulting correction
 }
@@ -121,7 +121,7 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 		if c.ID == "" || s.Correction(c.ID) != nil {
 			return nil, fmt.Errorf("correction %q already exists: %w", c.ID, api.ErrInconsistent)
 		}
-		r := &Record{Correction: c, CreatedBy: e.Actor, Plan: s.Plan.Current}
+		r := &Record{Correction: c, CreatedBy: e.Actor, planVersion: s.Plan.Version()}
 		r.History = []api.Change{{At: e.At.UTC(), By: e.Actor, Action: action, Reason: reason, Entry: e.Seq}}
 		r.weight = EncodedSize(&c)
 		if ru != nil {
@@ -138,7 +138,7 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 			s.Insert(r)
 		}
 		if idem != nil {
-			s.Requests[RequestID{e.Actor, idem.Key}] = &answered{idem.Request, records[0].ID}
+			s.requests.Set(e.Actor+" "+idem.Key, &Answered{idem.Request, records[0].ID})
 		}
 	}, nil
 }

@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
@@ -25,7 +26,7 @@ const (
 )
 
 type restoredState struct {
-	heads    []order.Position             // every revision made by this ledger, ascending
+	heads    paged.List[order.Position]   // every revision made by this ledger, ascending
 	Taken    map[order.Position]time.Time // positions of other histories that were recovered: when their state was issued
 	AsOf     map[string]time.Time         // by kind and id: when the state that it was recovered from was issued
 	Apps     map[string]time.Time         // by name: when an operator last registered or removed the application
@@ -76,11 +77,11 @@ func (r *restoredState) Has(p order.Position) bool {
 	if p.Revision == 0 {
 		return true
 	}
-	at, ok := slices.BinarySearchFunc(r.heads, p.Revision, func(h order.Position, n uint64) int { return cmp.Compare(h.Revision, n) })
-	if ok && r.heads[at].Head == p.Head {
+	at := r.heads.Search(func(h order.Position) bool { return h.Revision >= p.Revision })
+	if at < r.heads.Len() && r.heads.At(at) == p {
 		return true
 	}
-	_, ok = r.Taken[p]
+	_, ok := r.Taken[p]
 	return ok
 }
 

@@ -40,6 +40,7 @@ import (
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/lib/guard"
+	"andon/internal/lib/paged"
 	"andon/ledger"
 	"andon/order"
 	"andon/trigger"
@@ -47,6 +48,9 @@ import (
 
 // State is the result of all ledger entries. Only Fold changes it. It depends on nothing
 // but the entries: no clock, no randomness, no configuration.
+//
+// A new field is saved to the cache without further code, if it follows the rules of package paged.
+// Use a paged.Map or a paged.List for anything that grows with each entry or correction.
 type State struct {
 	Size uint64    // number of folded entries
 	Last time.Time // At of the last one
@@ -56,9 +60,9 @@ type State struct {
 	Issued    time.Time
 	LastOrder *order.Order
 
-	corrections map[string]*Record
-	list        []*Record // in the order of acceptance
-	Unended     []*Record // the corrections whose end is not in the ledger; each fold changes it in place
+	corrections paged.Map[string, Record]
+	list        paged.List[string] // their IDs, in the order of acceptance
+	Unended     []*Record          // the corrections whose end is not in the ledger; each fold changes it in place
 	Keys        map[string]*KeyRecord
 	KeyList     []*KeyRecord
 	Apps        map[string]*AppRecord
@@ -66,8 +70,8 @@ type State struct {
 	Operators   map[string]*Operator
 	Tokens      map[[sha256.Size]byte]*Operator
 
-	OperatorList []string // in the order of creation
-	Requests     map[RequestID]*answered
+	OperatorList []string                    // in the order of creation
+	requests     paged.Map[string, Answered] // see FindAnswer
 	Adopted      map[string]bool
 	Points       map[string]*entry.PointBody
 	Lists        map[string]*ListRecord
@@ -83,19 +87,23 @@ type State struct {
 	Summary     Summary
 	Revocations []Revocation
 
-	Open Open
+	Open OpenItems
 	Past past.Versions
 
 	parts // state of each subject
+
+	pager *paged.Pager // nil: everything is in memory
+	cache *cache       // nil unless the State comes from Open
 }
 
 func New() *State {
 	return &State{
 		Summary: Summary{Unmeasured: map[string]bool{}, FirstNamed: map[string]uint64{}},
+		parts:   parts{Incident: incidentState{book: *incident.NewBook()}},
 
-		corrections: map[string]*Record{}, Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]bool{},
+		Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]bool{},
 		Operators: map[string]*Operator{}, Tokens: map[[sha256.Size]byte]*Operator{},
-		Requests: map[RequestID]*answered{}, Adopted: map[string]bool{}, Points: map[string]*entry.PointBody{}, Lists: map[string]*ListRecord{}, Effects: map[string]*Effects{}, Cases: map[string]*custody.Case{},
+		Adopted: map[string]bool{}, Points: map[string]*entry.PointBody{}, Lists: map[string]*ListRecord{}, Effects: map[string]*Effects{}, Cases: map[string]*custody.Case{},
 	}
 }
 
@@ -119,7 +127,7 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 			return nil, err
 		}
 		s.Revision, s.Head, s.Issued, s.LastOrder = o.Revision, head, o.IssuedAt, o
-		s.Restored.heads = append(s.Restored.heads, order.Position{Revision: s.Revision, Head: s.Head})
+		s.Restored.heads.Append(order.Position{Revision: s.Revision, Head: s.Head})
 	}
 	apply()
 	s.Authority.executed(e, o)
@@ -129,6 +137,7 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 	s.noteRevocation(e)
 	s.remember(e, o)
 	s.Size, s.Last = e.Seq+1, e.At
+	s.cache.noteFolded(s.Size)
 	return o, nil
 }
 
@@ -183,6 +192,10 @@ func (s *State) Fold(e ledger.Entry) (o *order.Order, err error) {
 			o, err = nil, fmt.Errorf("%w: %v\n%s", guard.ErrPanic, p, debug.Stack())
 		}
 	}()
+	if s.pager != nil {
+		s.pager.BeginStep(s.Size + 1)
+		defer s.pager.EndStep()
+	}
 	return s.foldEntry(e)
 }
 

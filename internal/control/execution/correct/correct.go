@@ -64,7 +64,7 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 		made = Made{}
 		if idem != nil {
-			if a := s.Requests[state.RequestID{Actor: op.ID, Key: idem.Key}]; a != nil {
+			if a := s.FindAnswer(op.ID, idem.Key); a != nil {
 				if a.Request != idem.Request {
 					return nil, api.NewProblem("idempotency_conflict", fmt.Sprintf("This idempotency key was already used for a different request, which created correction %s. Use a new key.", a.Correction))
 				}

@@ -49,7 +49,7 @@ func (p *Point) KnowsStages() bool { return slices.Contains(p.Features, correcti
 // NeedsStages reports whether a correction may only be lifted in one step on explicit request: by the plan in
 // force, or by the one under which it was applied.
 func NeedsStages(s *state.State, r *state.Record, now time.Time) bool {
-	return (r.Plan.RequiresStages() || s.Plan.Current.RequiresStages()) && r.Status(now).EnforcedOrSuspended()
+	return (s.PlanOf(r).RequiresStages() || s.Plan.Current.RequiresStages()) && r.Status(now).EnforcedOrSuspended()
 }
 
 // Lapses reports whether a correction ends if it is not ratified in time. It does not if it, or one that was

@@ -317,8 +317,8 @@ func (g *gatherer) addCorrections() {
 		c.Dependants = g.dependants(r)
 		c.Instead = []string{r.Fallback}
 		for _, model := range r.Scope.Models {
-			if r.Plan != nil && r.Kind == correction.Stop && r.Fallback == "" && r.Plan.FallbackOf(model) != nil {
-				c.Instead = append(c.Instead, r.Plan.FallbackOf(model).Model)
+			if p := g.s.PlanOf(r); p != nil && r.Kind == correction.Stop && r.Fallback == "" && p.FallbackOf(model) != nil {
+				c.Instead = append(c.Instead, p.FallbackOf(model).Model)
 			}
 		}
 		g.Corrections, g.Models = append(g.Corrections, c), append(g.Models, r.Scope.Models...)

@@ -95,7 +95,7 @@ func (c *Service) withoutBaseline(seen int) (ids []string, next int) {
 	defer c.RUnlock()
 	s, since := c.State, c.Cfg.Now().Add(-recordedFor)
 	for _, k := range s.Unended {
-		if k.Position() < seen || k.Mode == correction.Shadow || k.Plan == nil || k.Created().Before(since) || s.Restorations.Baseline(k.ID) != nil {
+		if k.Position() < seen || k.Mode == correction.Shadow || s.PlanOf(k) == nil || k.Created().Before(since) || s.Restorations.Baseline(k.ID) != nil {
 			continue
 		}
 		if set, _, err := wayBack(s, []*state.Record{k}); err == nil && readsBaseline(new(set.Filled())) {

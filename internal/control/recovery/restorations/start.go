@@ -223,8 +223,8 @@ func wayBack(s *state.State, records []*state.Record) (set *stage.Stages, source
 		return set, "the playbook " + by[0], nil
 	}
 	for _, r := range records {
-		if r.Plan != nil && r.Plan.Restoration != nil {
-			return r.Plan.Restoration, "the plan that was active when " + r.ID + " was applied", nil
+		if then := s.PlanOf(r); then != nil && then.Restoration != nil {
+			return then.Restoration, "the plan that was active when " + r.ID + " was applied", nil
 		}
 	}
 	if p := core.Planned(s); p != nil && p.Restoration != nil {

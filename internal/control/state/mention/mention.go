@@ -11,6 +11,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/lib/paged"
 	"andon/ledger"
 	"andon/order"
 )
@@ -46,10 +47,10 @@ func List(name string) string { return "list " + name }
 
 // Index has the mentions of a ledger. The zero value is empty.
 type Index struct {
-	ids     map[uint64][]string // by entry
-	entries map[string][]uint64 // by id
-	opened  map[string]uint64   // the first entry of each request for approval and custody case
-	command command             // of the last entry
+	ids     paged.Map[uint64, []string] // by entry
+	entries paged.Map[string, []uint64] // by id
+	opened  paged.Map[string, uint64]   // the first entry of each request for approval and custody case
+	command command                     // of the last entry
 }
 
 // command is the entries of one transaction, which have the same actor and time.
@@ -61,10 +62,10 @@ type command struct {
 }
 
 // Of returns the ids that an entry mentions. The caller must not change them.
-func (x *Index) Of(seq uint64) []string { return x.ids[seq] }
+func (x *Index) Of(seq uint64) []string { return x.ids.Value(seq) }
 
 // Entries returns the entries that mention an id. The caller must not change them.
-func (x *Index) Entries(id string) []uint64 { return x.entries[id] }
+func (x *Index) Entries(id string) []uint64 { return x.entries.Value(id) }
 
 // See reads the next entry, with its mentions, the corrections that it is about, and its order. refs and
 // o may be nil. It calls found for each mention, which may be one of an earlier entry.
@@ -74,8 +75,9 @@ func (x *Index) See(e ledger.Entry, refs *Refs, corrections []string, o *order.O
 			if id == "" {
 				continue
 			}
-			if !slices.Contains(x.ids[seq], id) {
-				x.ids[seq], x.entries[id] = append(x.ids[seq], id), append(x.entries[id], seq)
+			if !slices.Contains(x.ids.Value(seq), id) {
+				paged.Append(&x.ids, seq, id)
+				paged.Append(&x.entries, id, seq)
 			}
 			found(id, seq) // again, since break-glass may precede the correction that it creates
 		}
@@ -93,19 +95,16 @@ func (x *Index) See(e ledger.Entry, refs *Refs, corrections []string, o *order.O
 	if refs == nil {
 		return
 	}
-	if x.ids == nil {
-		x.ids, x.entries, x.opened = map[uint64][]string{}, map[string][]uint64{}, map[string]uint64{}
-	}
 	add(e.Seq, slices.Concat(refs.ids(), changed(o))...)
 	if refs.Command {
 		x.command.glass = append(x.command.glass, e.Seq)
 		add(e.Seq, x.command.touched...)
 	}
 	if refs.Opens != "" {
-		x.opened[refs.Opens] = e.Seq
+		x.opened.Set(refs.Opens, new(e.Seq))
 	}
-	if first, ok := x.opened[refs.Continues]; ok {
-		add(e.Seq, x.ids[first]...)
+	if first := x.opened.Get(refs.Continues); first != nil {
+		add(e.Seq, x.ids.Value(*first)...)
 	}
 	if v := reviews[refs.Review]; v != nil {
 		add(e.Seq, x.OfReview(v)...)
@@ -115,7 +114,7 @@ func (x *Index) See(e ledger.Entry, refs *Refs, corrections []string, o *order.O
 // OfReview returns the ids of everything that a reviewed act concerned. Break-glass for a restoration, or
 // for several corrections, has only one of them as its subject.
 func (x *Index) OfReview(v *api.Review) []string {
-	return append([]string{entry.SubjectID(v.Subject)}, x.ids[v.Entry]...)
+	return append([]string{entry.SubjectID(v.Subject)}, x.ids.Value(v.Entry)...)
 }
 
 // changed returns the corrections that an order changes.

@@ -1,14 +1,15 @@
 // Package past remembers each version of what orders carry, so that an earlier state is known at
-// once, without reading the ledger again. It is computed from the ledger like the rest of the state,
-// and takes 8 bytes for each entry and a copy of each changed correction. It does no I/O.
+// once, without reading the ledger again. It is computed from the ledger like the rest of the state.
 package past
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
 	"andon/correction"
+	"andon/internal/lib/paged"
 	"andon/order"
 )
 
@@ -16,11 +17,25 @@ import (
 //
 // A size is a number of entries: the state at size n is the one before entry n.
 type Versions struct {
-	times       []int64 // of each entry, in Unix nanoseconds
-	revisions   history[uint64]
-	corrections map[string]history[*correction.Correction] // nil: it has ended
-	keys        map[string]history[bool]                   // whether it is valid
-	lists       map[string]history[order.Hash]             // zero: it was removed
+	times       paged.List[moment] // of each entry
+	revisions   paged.List[version[uint64]]
+	corrections paged.Map[string, history[*correction.Correction]] // nil: it has ended
+	unended     map[string]uint64                                  // the entry since which each correction has not ended
+	ended       paged.List[span]                                   // in the order of their ends
+	keys        map[string]history[bool]                           // whether it is valid
+	lists       map[string]history[order.Hash]                     // zero: it was removed
+}
+
+// moment is the time of an entry, in Unix nanoseconds.
+type moment struct {
+	latest int64 // of this entry and all before it, so that the list is sorted
+	behind int64 // by how much the entry is earlier, if the clock was set back
+}
+
+// span has the entries that began and ended a correction.
+type span struct {
+	id          string
+	from, until uint64
 }
 
 // history has the values of one thing, oldest first.
@@ -47,23 +62,45 @@ func set[T any](v *Versions, all *map[string]history[T], name string, value T) {
 	(*all)[name] = append((*all)[name], version[T]{v.size() - 1, value})
 }
 
-func (v *Versions) size() uint64 { return uint64(len(v.times)) }
+func (v *Versions) size() uint64 { return uint64(v.times.Len()) }
+
+func (v *Versions) timeOf(entry uint64) time.Time {
+	m := v.times.At(int(entry))
+	return time.Unix(0, m.latest-m.behind).UTC()
+}
 
 // Next begins the next entry, after which the state has this revision. The Set methods then record
 // what it has changed.
 func (v *Versions) Next(at time.Time, revision uint64) {
-	if n := len(v.revisions); revision > 0 && (n == 0 || v.revisions[n-1].value != revision) {
-		v.revisions = append(v.revisions, version[uint64]{v.size(), revision})
+	if n := v.revisions.Len(); revision > 0 && (n == 0 || v.revisions.At(n-1).value != revision) {
+		v.revisions.Append(version[uint64]{v.size(), revision})
 	}
-	v.times = append(v.times, at.UnixNano())
+	latest := at.UnixNano()
+	if n := v.times.Len(); n > 0 {
+		latest = max(latest, v.times.At(n-1).latest)
+	}
+	v.times.Append(moment{latest, latest - at.UnixNano()})
 }
 
 // SetCorrection records a correction; nil if it has ended. c must not be changed afterwards.
-func (v *Versions) SetCorrection(id string, c *correction.Correction) { set(v, &v.corrections, id, c) }
+func (v *Versions) SetCorrection(id string, c *correction.Correction) {
+	entry := v.size() - 1
+	paged.Append(&v.corrections, id, version[*correction.Correction]{entry, c})
+	if v.unended == nil {
+		v.unended = map[string]uint64{}
+	}
+	switch from, begun := v.unended[id]; {
+	case c != nil && !begun:
+		v.unended[id] = entry
+	case c == nil && begun:
+		delete(v.unended, id)
+		v.ended.Append(span{id, from, entry})
+	}
+}
 
 // First returns the first version of a correction, which must not be changed; nil if there is none.
 func (v *Versions) First(id string) *correction.Correction {
-	if h := v.corrections[id]; len(h) > 0 {
+	if h := v.corrections.Value(id); len(h) > 0 {
 		return h[0].value
 	}
 	return nil
@@ -77,8 +114,8 @@ type Version struct {
 
 // Of returns the versions of a correction, oldest first.
 func (v *Versions) Of(id string) (out []Version) {
-	for _, x := range v.corrections[id] {
-		out = append(out, Version{time.Unix(0, v.times[x.entry]).UTC(), x.value})
+	for _, x := range v.corrections.Value(id) {
+		out = append(out, Version{v.timeOf(x.entry), x.value})
 	}
 	return out
 }
@@ -86,7 +123,7 @@ func (v *Versions) Of(id string) (out []Version) {
 // ListChanges returns when a named list was loaded, changed or removed.
 func (v *Versions) ListChanges(name string) (out []time.Time) {
 	for _, x := range v.lists[name] {
-		out = append(out, time.Unix(0, v.times[x.entry]).UTC())
+		out = append(out, v.timeOf(x.entry))
 	}
 	return out
 }
@@ -99,20 +136,16 @@ func (v *Versions) SetList(name string, digest order.Hash) { set(v, &v.lists, na
 
 // SizeOf returns the size at which a revision was made. ok is false if the ledger does not have it.
 func (v *Versions) SizeOf(revision uint64) (size uint64, ok bool) {
-	i, ok := slices.BinarySearchFunc(v.revisions, revision, func(v version[uint64], n uint64) int { return cmp.Compare(v.value, n) })
-	if !ok {
+	i := v.revisions.Search(func(r version[uint64]) bool { return r.value >= revision })
+	if i == v.revisions.Len() || v.revisions.At(i).value != revision {
 		return 0, revision == 0
 	}
-	return v.revisions[i].entry + 1, true
+	return v.revisions.At(i).entry + 1, true
 }
 
 // SizeAt returns the size before the first entry that is later than t.
 func (v *Versions) SizeAt(t time.Time) uint64 {
-	// No binary search: the clock may have been set back.
-	if i := slices.IndexFunc(v.times, func(at int64) bool { return time.Unix(0, at).After(t) }); i >= 0 {
-		return uint64(i)
-	}
-	return v.size()
+	return uint64(v.times.Search(func(m moment) bool { return time.Unix(0, m.latest).After(t) }))
 }
 
 // State is an earlier state, as far as a restore compares it with the present.
@@ -125,9 +158,18 @@ type State struct {
 
 // At returns the state at a size, which must not be larger than the ledger.
 func (v *Versions) At(size uint64) *State {
-	s := &State{Size: size, Revision: v.revisions.at(size), Corrections: map[string]correction.Correction{}, Keys: map[string]bool{}, Lists: map[string]order.Hash{}}
-	for id, h := range v.corrections {
-		if c := h.at(size); c != nil && (c.ExpiresAt.IsZero() || time.Unix(0, v.times[size-1]).Before(c.ExpiresAt)) {
+	s := &State{Size: size, Corrections: map[string]correction.Correction{}, Keys: map[string]bool{}, Lists: map[string]order.Hash{}}
+	if n := v.revisions.Search(func(r version[uint64]) bool { return r.entry >= size }); n > 0 {
+		s.Revision = v.revisions.At(n - 1).value
+	}
+	ids := slices.Collect(maps.Keys(v.unended))
+	for i := v.ended.Search(func(e span) bool { return e.until >= size }); i < v.ended.Len(); i++ {
+		if e := v.ended.At(i); e.from < size {
+			ids = append(ids, e.id)
+		}
+	}
+	for _, id := range ids {
+		if c := v.corrections.Value(id).at(size); c != nil && (c.ExpiresAt.IsZero() || v.timeOf(size-1).Before(c.ExpiresAt)) {
 			s.Corrections[id] = *c
 		}
 	}

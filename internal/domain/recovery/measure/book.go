@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 	"andon/ledger"
 )
@@ -49,17 +50,14 @@ func (x Exposure) Text() string {
 // Book keeps the measurements in the ledger that the rest of the state forgets. The zero value is
 // empty.
 type Book struct {
-	effects   map[string]*Effect   // by correction
-	exposures map[string]*Exposure // by incident
+	effects   paged.Map[string, Effect] // by correction
+	exposures map[string]*Exposure      // by incident
 }
 
 // AddEffect records the effect of a correction, unless it has one: later ones are those of changes.
 func (b *Book) AddEffect(correction string, e Effect) {
-	if b.effects == nil {
-		b.effects = map[string]*Effect{}
-	}
-	if b.effects[correction] == nil {
-		b.effects[correction] = &e
+	if b.effects.Get(correction) == nil {
+		b.effects.Set(correction, &e)
 	}
 }
 
@@ -75,7 +73,7 @@ func (b *Book) FoldExposure(_ ledger.Entry, x Exposure) (apply func(), err error
 }
 
 // Effect returns the effect of a correction, or nil.
-func (b *Book) Effect(correction string) *Effect { return b.effects[correction] }
+func (b *Book) Effect(correction string) *Effect { return b.effects.Get(correction) }
 
 // Exposure returns the exposure of an incident, or nil.
 func (b *Book) Exposure(incident string) *Exposure { return b.exposures[incident] }

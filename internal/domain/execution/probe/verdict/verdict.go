@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 	"andon/ledger"
 )
@@ -96,7 +97,7 @@ type Recorded struct {
 
 // Book holds the last verdicts in the ledger. The zero value is empty.
 type Book struct {
-	last   map[string]Recorded
+	last   paged.Map[string, Recorded]
 	failed []string // subjects whose last verdict failed, the oldest first
 }
 
@@ -109,10 +110,7 @@ func (b *Book) Fold(e ledger.Entry, c Change) (func(), error) {
 		return nil, fmt.Errorf("%q is not a known probe result", c.State)
 	}
 	return func() {
-		if b.last == nil {
-			b.last = map[string]Recorded{}
-		}
-		b.last[c.Subject()] = Recorded{c, e.At.UTC()}
+		b.last.Set(c.Subject(), &Recorded{c, e.At.UTC()})
 		if b.failed = slices.DeleteFunc(b.failed, func(s string) bool { return s == c.Subject() }); Failed(c.State) {
 			b.failed = append(b.failed, c.Subject())
 		}
@@ -120,11 +118,11 @@ func (b *Book) Fold(e ledger.Entry, c Change) (func(), error) {
 }
 
 // Of returns the last verdict about a subject; its State is "" if there is none.
-func (b *Book) Of(subject string) Recorded { return b.last[subject] }
+func (b *Book) Of(subject string) Recorded { return b.last.Value(subject) }
 
 // Failing returns the last verdicts that say that something is wrong, the oldest first.
 func (b *Book) Failing() (all []Recorded) {
-	return slicesx.Map(b.failed, func(subject string) Recorded { return b.last[subject] })
+	return slicesx.Map(b.failed, func(subject string) Recorded { return b.last.Value(subject) })
 }
 
 // NoIssuedKey is why the verdict is unknown although probes, which state their key, were refused.
