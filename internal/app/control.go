@@ -91,6 +91,12 @@ func (a *App) startControl(ctx context.Context) error {
 	cc.Pages = func(api http.Handler) (http.Handler, error) {
 		return console.New(console.Config{API: api, Now: time.Now, Log: a.log, Gateway: a.GatewayURL})
 	}
+	if cc.State == nil {
+		if cc.State, err = a.openState(ctx, record); err != nil {
+			return err
+		}
+		a.onStop("state cache", func(context.Context) error { return cc.State.Close() })
+	}
 	c, err := control.New(cc)
 	if err != nil {
 		return err

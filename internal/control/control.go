@@ -20,7 +20,7 @@ import (
 	"andon/order"
 )
 
-// New reads the whole ledger. The control plane is then ready for commands, but accepts
+// New reads the entries that cfg.State lacks. The control plane is then ready for commands, but accepts
 // none before Start. It returns an error if the ledger has something that this version
 // cannot read.
 func New(cfg core.Config) (*Control, error) {
@@ -54,7 +54,7 @@ func New(cfg core.Config) (*Control, error) {
 		},
 	}
 	c.Guard = guard.New(c.Log, func() { go c.releaseReadLock() })
-	if err := c.readAll(context.Background()); err != nil {
+	if err := c.State.CatchUp(context.Background(), c.Cfg.Log); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}, core.NewLeaderGauge(true), c.measures.Collector()); err != nil { // first, since the following calls may raise alarms
@@ -106,16 +106,6 @@ func New(cfg core.Config) (*Control, error) {
 	}
 	c.handler = c.routes()
 	return c, nil
-}
-
-// readAll applies the ledger's entries that the state does not have yet.
-func (c *Control) readAll(ctx context.Context) error {
-	return c.Cfg.Log.Read(ctx, c.State.Size, c.Cfg.Log.Size(), func(e ledger.Entry) error {
-		if _, err := c.State.Fold(e); err != nil {
-			return fmt.Errorf("cannot read audit log entry %d (%s): %w", e.Seq, e.Type, err)
-		}
-		return nil
-	})
 }
 
 // recall restores, after a restart, what was only in memory: gateways in the ledger are

@@ -41,6 +41,9 @@ func (l Layout) join(name ...string) string {
 // Ledger is the ledger's database.
 func (l Layout) Ledger() string { return l.join("ledger.db") }
 
+// StateCache is the cache of what the control plane computes from the ledger. Backups leave it out.
+func (l Layout) StateCache() string { return l.join("cache", "state.db") }
+
 // LedgerKey is the first key that signs the ledger's checkpoints. LedgerKey()+".pub" is its public
 // key.
 func (l Layout) LedgerKey() string { return l.join("ledger.key") }

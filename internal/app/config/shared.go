@@ -29,7 +29,7 @@ func PlacementOf(name string) Placement {
 	case "ca", "ca.next", "ca.seed", "ledger.key", "order.key", "keys", "fingerprints.key", "status-page.key",
 		"people.json", "alerts.json", "agent-sessions.jsonl", "lists", "attachments", "evidence", "signals", "notices":
 		return Shared
-	case "gateway", "status-page", "running.json", "order.anchor", "operator.token", "readmit", "place", "restored",
+	case "cache", "gateway", "status-page", "running.json", "order.anchor", "operator.token", "readmit", "place", "restored",
 		"dev.json", "emergency.key":
 		return Local
 	}

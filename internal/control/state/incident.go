@@ -15,21 +15,14 @@ import (
 // is.
 
 type incidentState struct {
-	Entries *incident.Book // nil until the first entry; see Book
-	triage  triage.State
-	told    int // how many of State.List the book has been told about
+	book   incident.Book
+	Used   bool // an entry has changed the book
+	triage triage.State
+	told   int // how many corrections the book has been told about
 }
-
-// noIncidents is the book of a state without incidents. It is never changed.
-var noIncidents = incident.NewBook()
 
 // Book returns the incidents, for reading.
-func (s *State) Book() *incident.Book {
-	if s.Incident.Entries == nil {
-		return noIncidents
-	}
-	return s.Incident.Entries
-}
+func (s *State) Book() *incident.Book { return &s.Incident.book }
 
 // AttachCommand is the only command of incidents whose request body is a file.
 const AttachCommand = "incident.attach"
@@ -48,16 +41,14 @@ var incidentEvents = func() (out []declared) {
 }()
 
 func foldIncident(s *State, e ledger.Entry, b incident.Event, _ *order.Order) (func(), error) {
-	if s.Incident.Entries == nil {
-		s.Incident.Entries = incident.NewBook()
-	}
-	apply, err := s.Incident.Entries.Fold(metaOf(e), b)
+	apply, err := s.Book().Fold(metaOf(e), b)
 	if err != nil {
 		return nil, err
 	}
 	return func() {
 		s.countLateChange(b.Names())
 		apply()
+		s.Incident.Used = true
 		s.Triage().Saw(s.Book(), metaOf(e), b)
 		names := b.Names()
 		for _, id := range names.Corrections { // what happened to them before belongs to the incident, too
@@ -77,7 +68,7 @@ func metaOf(e ledger.Entry) incident.Meta {
 func (s *State) follow(e ledger.Entry, about Subject) {
 	s.Retention.see(s, e, about)
 	s.AfterActions.See(e, about.Corrections)
-	if s.Incident.Entries == nil {
+	if !s.Incident.Used {
 		s.Incident.told = s.CountCorrections()
 		return // there is no incident
 	}

@@ -10,7 +10,6 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -266,9 +265,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Drills.Numbers.Reserve(len(s.Drills.All()))
 		s.CaseNumbers.Reserve(len(s.CaseList))
 		s.Leaks.Numbers.Reserve(len(s.Leaks.All))
-		if s.Incident.Entries == nil {
-			s.Incident.Entries = incident.NewBook()
-		}
+		s.Incident.Used = true
 		s.Book().Reserve()
 		s.Decision.All.Reserve()
 		s.LegalOrders.Reserve()

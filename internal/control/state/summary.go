@@ -1,6 +1,7 @@
 package state
 
 import (
+	"iter"
 	"maps"
 	"slices"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
+	"andon/internal/lib/paged"
 )
 
 // Summary has what start-up, commands, background jobs and metrics need to know about corrections that have
@@ -19,9 +21,9 @@ type Summary struct {
 	FirstNamed      map[string]uint64 // by incident: the entry of the first correction that named it
 	LateChanges     int               // changes to cases and incidents that were settled; see IsSettled
 
-	ends      []End // the newest, oldest first
-	forgotten End   // the last that has left ends
-	lapsed    []End // see LapsedKept
+	ends      paged.List[End] // oldest first
+	forgotten End             // the last before the newest endsKept
+	lapsed    []End           // see LapsedKept
 }
 
 const (
@@ -91,8 +93,8 @@ func (m *Summary) count(c counted, effect *measure.Effect, n int) {
 }
 
 func (m *Summary) addEnd(r *Record) {
-	if m.ends = append(m.ends, r.end()); len(m.ends) > endsKept {
-		m.forgotten, m.ends = m.ends[0], m.ends[1:]
+	if m.ends.Append(r.end()); m.ends.Len() > endsKept {
+		m.forgotten = m.ends.At(m.ends.Len() - endsKept - 1)
 	}
 	for len(m.lapsed) > 0 && r.Changed.Sub(m.lapsed[0].At) > 2*LapsedKept { // twice, in case the clock is set back
 		m.lapsed = m.lapsed[1:]
@@ -128,28 +130,23 @@ func (s *State) countLateChange(of incident.Names) {
 }
 
 // UnendedOr returns the corrections that have not ended, and those whose end is recent, oldest first. If isRecent
-// holds for one end, it must hold for all later ones. If it holds for more than endsKept, all corrections are read.
-func (s *State) UnendedOr(isRecent func(End) bool) (out []*Record) {
-	if last := s.Summary.forgotten; last.ID == "" || !isRecent(last) {
-		return SortCorrections(append(s.readEnded(s.Summary.ends, isRecent), s.Unended...))
-	}
-	for r := range s.CorrectionsFrom(0) {
-		if !r.EndRecorded() || isRecent(r.end()) {
-			out = append(out, r)
-		}
-	}
-	return out
+// holds for one end, it must hold for all later ones.
+func (s *State) UnendedOr(isRecent func(End) bool) []*Record {
+	return SortCorrections(append(s.readEnded(s.Summary.ends.Backward(), isRecent), s.Unended...))
 }
 
 // RecentlyLapsed returns the corrections that have lapsed within LapsedKept, oldest first. A restore may have
 // brought them back since.
 func (s *State) RecentlyLapsed(now time.Time) []*Record {
-	return SortCorrections(s.readEnded(s.Summary.lapsed, func(e End) bool { return now.Sub(e.At) <= LapsedKept }))
+	return SortCorrections(s.readEnded(slices.Backward(s.Summary.lapsed), func(e End) bool { return now.Sub(e.At) <= LapsedKept }))
 }
 
-func (s *State) readEnded(ends []End, isRecent func(End) bool) (out []*Record) {
-	for i := len(ends) - 1; i >= 0 && isRecent(ends[i]); i-- {
-		out = append(out, s.Correction(ends[i].ID))
+func (s *State) readEnded(newestFirst iter.Seq2[int, End], isRecent func(End) bool) (out []*Record) {
+	for _, e := range newestFirst {
+		if !isRecent(e) {
+			break
+		}
+		out = append(out, s.Correction(e.ID))
 	}
 	return out
 }
@@ -163,8 +160,11 @@ func SortCorrections(records []*Record) []*Record {
 // ForgetEnded deletes the corrections that ended before a time from a map, and those that IsForgotten reports.
 func ForgetEnded[V any](s *State, byCorrection map[string]V, before time.Time) {
 	keep := map[string]bool{}
-	for _, e := range s.Summary.ends {
-		keep[e.ID] = !e.At.Before(before)
+	for i, e := range s.Summary.ends.Backward() {
+		if e.At.Before(before) || i < s.Summary.ends.Len()-endsKept {
+			break
+		}
+		keep[e.ID] = true
 	}
 	for _, r := range s.Unended {
 		keep[r.ID] = true

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/slicesx"
 )
 
@@ -17,8 +18,8 @@ type Book struct {
 	byID     map[string]*Record
 	all      []string // in the order of their requests
 	live     []string
-	latest   map[string]string    // by correction
-	before   map[string]*Baseline // by correction
+	latest   map[string]string           // by correction
+	before   paged.Map[string, Baseline] // by correction
 	numbers  incident.Numbering
 	restored uint64 // the entry with which the ledger last came from a backup
 }
@@ -38,7 +39,7 @@ func (b *Book) Live() (out []*Record) {
 func (b *Book) Of(correction string) *Record { return b.byID[b.latest[correction]] }
 
 // Baseline returns what was recorded when a correction took effect; nil if nothing was.
-func (b *Book) Baseline(correction string) *Baseline { return b.before[correction] }
+func (b *Book) Baseline(correction string) *Baseline { return b.before.Get(correction) }
 
 // NextID returns the id of the next restoration.
 func (b *Book) NextID() string { return "rs-" + strconv.Itoa(b.numbers.Number(len(b.all)+1)) }
@@ -63,13 +64,13 @@ func (b *Book) Outdated(r *Record) bool {
 // the book.
 func (b *Book) Fold(m incident.Meta, e *Event) (next *Record, apply func(), err error) {
 	if b.byID == nil {
-		b.byID, b.latest, b.before = map[string]*Record{}, map[string]string{}, map[string]*Baseline{}
+		b.byID, b.latest = map[string]*Record{}, map[string]string{}
 	}
 	if e.Type == TypeBaseline {
 		if len(e.Corrections) != 1 || e.Before == nil {
 			return nil, nil, errors.New("a baseline entry in the audit log must name one correction and the error rate and latency before it")
 		}
-		return nil, func() { b.before[e.Corrections[0]] = e.Before }, nil
+		return nil, func() { b.before.Set(e.Corrections[0], e.Before) }, nil
 	}
 	was := b.byID[e.ID]
 	for _, id := range e.Corrections {

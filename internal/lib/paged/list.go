@@ -1,6 +1,9 @@
 package paged
 
-import "sort"
+import (
+	"iter"
+	"sort"
+)
 
 // pageLength is how many elements of a List share a row.
 const pageLength = 64
@@ -30,6 +33,14 @@ func (l *List[T]) At(i int) T {
 		return l.pages.Value(uint64(page))[i%pageLength]
 	}
 	return l.tail[i-l.full*pageLength]
+}
+
+// Backward yields the positions and elements, newest first.
+func (l *List[T]) Backward() iter.Seq2[int, T] {
+	return func(yield func(int, T) bool) {
+		for i := l.Len() - 1; i >= 0 && yield(i, l.At(i)); i-- {
+		}
+	}
 }
 
 // Search returns the first position from which all elements match, like sort.Search. It reads no row

@@ -36,7 +36,7 @@ func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body 
 		return false, false
 	}
 	b, r := s.Book(), s.ReaderOf(op)
-	if r.All() || s.Incident.Entries == nil {
+	if r.All() || !s.Incident.Used {
 		return true, true
 	}
 	hidden := func(id string) bool {

@@ -33,6 +33,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/paged"
 )
 
 // Meta is the data of an entry other than its body: its number, time and actor.
@@ -62,14 +64,14 @@ type Event interface {
 type Book struct {
 	signals   map[string]*Signal
 	cases     map[string]*Case
-	incidents map[string]*Incident
+	incidents paged.Map[string, Incident]
 	dedup     map[dedupKey]*Signal
-	group     map[Key]*Case     // the newest case of each key
-	of        map[string]string // correction → incident
+	group     map[Key]*Case             // the newest case of each key
+	of        paged.Map[string, string] // correction → incident
 
 	signalList   []*Signal
 	caseList     []*Case
-	incidentList []*Incident
+	incidentList paged.List[string]
 	current      current
 
 	signalNumbers, caseNumbers, incidentNumbers Numbering
@@ -77,8 +79,8 @@ type Book struct {
 
 // NewBook returns an empty book.
 func NewBook() *Book {
-	return &Book{signals: map[string]*Signal{}, cases: map[string]*Case{}, incidents: map[string]*Incident{},
-		dedup: map[dedupKey]*Signal{}, group: map[Key]*Case{}, of: map[string]string{}}
+	return &Book{signals: map[string]*Signal{}, cases: map[string]*Case{},
+		dedup: map[dedupKey]*Signal{}, group: map[Key]*Case{}}
 }
 
 // Types returns the types of entries that a Book applies.
@@ -143,7 +145,7 @@ func (o *On[S]) now(b *Book, m Meta, facts func(*Incident) Facts) error {
 	if x, ok := any(o.Step).(interface {
 		now(b *Book, in *Incident, m Meta, facts func(*Incident) Facts) error
 	}); ok {
-		return x.now(b, b.incidents[o.Incident], m, facts)
+		return x.now(b, b.incidents.Get(o.Incident), m, facts)
 	}
 	return nil
 }
@@ -156,7 +158,7 @@ func (b *Book) Done(e Event) bool {
 }
 
 func (o *On[S]) done(b *Book) bool {
-	in := b.incidents[o.Incident]
+	in := b.incidents.Get(o.Incident)
 	x, ok := any(o.Step).(interface{ done(*Book, *Incident) bool })
 	return ok && in != nil && in.MergedInto == "" && x.done(b, in)
 }
@@ -180,7 +182,7 @@ type On[S Step] struct {
 func (o *On[S]) Type() string { return o.Step.kind() }
 
 func (o *On[S]) take(b *Book, m Meta) (func(), error) {
-	in := b.incidents[o.Incident]
+	in := b.incidents.Get(o.Incident)
 	if in == nil {
 		return nil, notFound("incident", o.Incident)
 	}
@@ -220,7 +222,7 @@ func (in *Incident) entry(m Meta) {
 // Concern adds an entry of another kind to the timeline of an incident. It does nothing if
 // there is no such incident.
 func (b *Book) Concern(id string, m Meta) {
-	if in := b.incidents[id]; in != nil {
+	if in := b.incidents.Get(id); in != nil {
 		in.entry(m)
 		for _, k := range in.Cases {
 			b.cases[k].looked(m)
@@ -233,7 +235,7 @@ func (b *Book) ConcernCase(id string, m Meta) { b.cases[id].entry(m) }
 
 // Happened adds earlier entries to the timeline of an incident.
 func (b *Book) Happened(id string, entries []uint64) {
-	if in := b.incidents[id]; in != nil {
+	if in := b.incidents.Get(id); in != nil {
 		in.Entries = slices.Compact(slices.Sorted(slices.Values(slices.Concat(in.Entries, entries))))
 	}
 }
@@ -241,7 +243,7 @@ func (b *Book) Happened(id string, entries []uint64) {
 // Decided records that a decision was made for an incident, which counts as containment. It
 // also adds the entry to the timeline.
 func (b *Book) Decided(id string, m Meta) {
-	if in := b.incidents[id]; in != nil {
+	if in := b.incidents.Get(id); in != nil {
 		in.Decisions++
 		in.entry(m)
 	}
@@ -250,14 +252,14 @@ func (b *Book) Decided(id string, m Meta) {
 // Corrected records that a correction of an incident was created or changed, and adds the entry
 // to the timeline. It ignores texts that are not the id of an incident.
 func (b *Book) Corrected(incident, correction string, m Meta) {
-	if moved := b.of[correction]; moved != "" {
+	if moved := b.of.Value(correction); moved != "" {
 		incident = moved
 	}
-	in := b.incidents[incident]
+	in := b.incidents.Get(incident)
 	if in == nil {
 		return
 	}
-	b.of[correction] = incident
+	b.of.Set(correction, &incident)
 	if !slices.ContainsFunc(in.Corrections, func(c LinkedCorrection) bool { return c.ID == correction }) {
 		in.Corrections = append(in.Corrections, LinkedCorrection{ID: correction})
 	}
@@ -265,15 +267,15 @@ func (b *Book) Corrected(incident, correction string, m Meta) {
 }
 
 // IncidentOf returns the id of the incident that a correction belongs to, or "".
-func (b *Book) IncidentOf(correction string) string { return b.of[correction] }
+func (b *Book) IncidentOf(correction string) string { return b.of.Value(correction) }
 
 // Incident returns the incident with this id, or nil. The caller must not change it.
-func (b *Book) Incident(id string) *Incident { return b.incidents[id] }
+func (b *Book) Incident(id string) *Incident { return b.incidents.Get(id) }
 
 // Root returns the incident into which an incident was finally merged, or the incident itself;
 // nil if there is none.
 func (b *Book) Root(id string) *Incident {
-	in := b.incidents[id]
+	in := b.incidents.Get(id)
 	if in == nil {
 		return nil
 	}
@@ -282,14 +284,19 @@ func (b *Book) Root(id string) *Incident {
 
 func (b *Book) root(in *Incident) *Incident {
 	for in.MergedInto != "" { // only into incidents that were not merged, so there is no cycle
-		in = b.incidents[in.MergedInto]
+		in = b.incidents.Get(in.MergedInto)
 	}
 	return in
 }
 
-// Incidents returns all incidents in the order in which they were opened. The caller must not
-// change the slice.
-func (b *Book) Incidents() []*Incident { return b.incidentList }
+// Incidents returns all incidents in the order in which they were opened. It loads every closed incident,
+// so prefer Unclosed or IncidentAt.
+func (b *Book) Incidents() (all []*Incident) {
+	for i := range b.CountIncidents() {
+		all = append(all, b.IncidentAt(i))
+	}
+	return all
+}
 
 // Case returns the triage case with this id, or nil. The caller must not change it.
 func (b *Book) Case(id string) *Case { return b.cases[id] }
@@ -307,7 +314,7 @@ func (b *Book) Signals() []*Signal { return b.signalList }
 
 // NextIncident, NextCase and NextSignal return the next free ids.
 func (b *Book) NextIncident() string {
-	return "i-" + strconv.Itoa(b.incidentNumbers.Number(len(b.incidentList)+1))
+	return "i-" + strconv.Itoa(b.incidentNumbers.Number(b.CountIncidents()+1))
 }
 func (b *Book) NextCase() string { return "t-" + strconv.Itoa(b.caseNumbers.Number(len(b.caseList)+1)) }
 func (b *Book) NextSignal() string {
@@ -316,7 +323,7 @@ func (b *Book) NextSignal() string {
 
 // Reserve makes all later ids continue at the next full hundred thousand.
 func (b *Book) Reserve() {
-	b.incidentNumbers.Reserve(len(b.incidentList))
+	b.incidentNumbers.Reserve(b.CountIncidents())
 	b.caseNumbers.Reserve(len(b.caseList))
 	b.signalNumbers.Reserve(len(b.signalList))
 }

@@ -12,9 +12,9 @@ const closingsKept = 30 * 24 * time.Hour
 
 // current has the positions of the incidents that background jobs need, so that no job reads all incidents.
 type current struct {
-	unclosed  []int     // ascending
-	withFiles []int     // ascending
-	closings  []closing // oldest first
+	unclosed  []*Incident // oldest first; these pointers keep them in memory
+	withFiles []int       // ascending
+	closings  []closing   // oldest first
 }
 
 type closing struct {
@@ -29,8 +29,14 @@ func addPosition(positions []int, position int) []int {
 	return positions
 }
 
+func (c *current) reopen(in *Incident) {
+	if i, found := slices.BinarySearchFunc(c.unclosed, in, func(a, b *Incident) int { return a.position - b.position }); !found {
+		c.unclosed = slices.Insert(c.unclosed, i, in)
+	}
+}
+
 func (c *current) close(position int, at time.Time) {
-	c.unclosed = slices.DeleteFunc(c.unclosed, func(p int) bool { return p == position })
+	c.unclosed = slices.DeleteFunc(c.unclosed, func(in *Incident) bool { return in.position == position })
 	for len(c.closings) > 0 && at.Sub(c.closings[0].at) > closingsKept {
 		c.closings = c.closings[1:]
 	}
@@ -41,20 +47,20 @@ func (c *current) close(position int, at time.Time) {
 func (in *Incident) Position() int { return in.position }
 
 // CountIncidents returns how many incidents were ever opened.
-func (b *Book) CountIncidents() int { return len(b.incidentList) }
+func (b *Book) CountIncidents() int { return b.incidentList.Len() }
 
 // IncidentAt returns the incident at a position from 0 to CountIncidents()-1.
-func (b *Book) IncidentAt(position int) *Incident { return b.incidentList[position] }
+func (b *Book) IncidentAt(position int) *Incident { return b.Incident(b.incidentList.At(position)) }
 
 // Unclosed returns the incidents that are not closed, oldest first.
-func (b *Book) Unclosed() []*Incident { return slicesx.Map(b.current.unclosed, b.IncidentAt) }
+func (b *Book) Unclosed() []*Incident { return slices.Clone(b.current.unclosed) }
 
 // WithFiles returns the incidents that have or had an attachment, oldest first.
 func (b *Book) WithFiles() []*Incident { return slicesx.Map(b.current.withFiles, b.IncidentAt) }
 
 // OpenSince returns the incidents that were not closed before t, oldest first. t is at most 30 days ago.
 func (b *Book) OpenSince(t time.Time) []*Incident {
-	positions := slices.Clone(b.current.unclosed)
+	positions := slicesx.Map(b.current.unclosed, (*Incident).Position)
 	for _, c := range slices.Backward(b.current.closings) {
 		if c.at.Before(t) {
 			break

@@ -75,7 +75,7 @@ func (b *Book) ChangedSince(e Event, read uint64) *FieldChange {
 		return nil
 	}
 	id, step := x.on()
-	in := b.incidents[id]
+	in := b.incidents.Get(id)
 	if in == nil {
 		return nil
 	}

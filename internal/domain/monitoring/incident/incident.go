@@ -258,7 +258,7 @@ func (b *Book) OpenedFrom(x *OpenSpec) (in *Incident, same bool) {
 			same = false
 			continue
 		}
-		of := b.root(b.incidents[k.Incident])
+		of := b.root(b.incidents.Get(k.Incident))
 		same = same && (in == nil || in == of)
 		in = of
 	}
@@ -289,8 +289,8 @@ func (x *OpenSpec) make(id string, m Meta) *Incident {
 // include adds corrections to an incident, except those that belong to one.
 func (b *Book) include(in *Incident, corrections []string) {
 	for _, id := range corrections {
-		if b.of[id] == "" {
-			b.of[id] = in.ID
+		if b.IncidentOf(id) == "" {
+			b.of.Set(id, new(in.ID))
 			in.Corrections = append(in.Corrections, LinkedCorrection{ID: id})
 		}
 	}
@@ -298,10 +298,10 @@ func (b *Book) include(in *Incident, corrections []string) {
 
 // add adds a new incident to the book.
 func (b *Book) add(in *Incident, m Meta) {
-	b.incidents[in.ID] = in
+	b.incidents.Set(in.ID, in)
 	in.position = b.CountIncidents()
-	b.current.unclosed = append(b.current.unclosed, in.position)
-	b.incidentList = append(b.incidentList, in)
+	b.current.unclosed = append(b.current.unclosed, in)
+	b.incidentList.Append(in.ID)
 	in.entry(m)
 }
 
@@ -461,7 +461,7 @@ func (in *Incident) Reads(r Reader, seq uint64) bool {
 // Tells is Reads for readers who may not see all incidents: they can read an entry that names
 // another incident, such as a merge, only if they may see that incident, too.
 func (b *Book) Tells(r Reader, in *Incident, seq uint64) bool {
-	other := b.incidents[in.names[seq]]
+	other := b.incidents.Get(in.names[seq])
 	return in.Reads(r, seq) && (other == nil || b.Sees(r, other))
 }
 

@@ -136,7 +136,7 @@ func (b *Book) Sees(r Reader, in *Incident) bool {
 // SeesCase reports whether a reader may see a triage case. If it became an incident, the reader
 // must be permitted to see that, too.
 func (b *Book) SeesCase(r Reader, k *Case) bool {
-	return k != nil && k.Marking.Allows(r) && (k.Incident == "" || b.Sees(r, b.incidents[k.Incident]))
+	return k != nil && k.Marking.Allows(r) && (k.Incident == "" || b.Sees(r, b.incidents.Get(k.Incident)))
 }
 
 // SeesSignal reports whether a reader may see a signal. The reader must be permitted to see its

@@ -20,7 +20,7 @@ func (*Merged) Type() string { return "incident.merged" }
 const maxMerged = 100 // incidents that can be merged into one
 
 func (x *Merged) take(b *Book, m Meta) (func(), error) {
-	from, into := b.incidents[x.Incident], b.incidents[x.Into]
+	from, into := b.incidents.Get(x.Incident), b.incidents.Get(x.Into)
 	if from == nil {
 		return nil, notFound("incident", x.Incident)
 	}
@@ -112,7 +112,7 @@ func (*Split) Type() string { return "incident.split" }
 const maxSplitEntries = 10_000
 
 func (x *Split) take(b *Book, m Meta) (func(), error) {
-	from := b.incidents[x.From]
+	from := b.incidents.Get(x.From)
 	if from == nil {
 		return nil, notFound("incident", x.From)
 	}
@@ -165,7 +165,7 @@ func (x *Split) take(b *Book, m Meta) (func(), error) {
 				return false
 			}
 			in.Corrections = append(in.Corrections, c)
-			b.of[c.ID] = in.ID
+			b.of.Set(c.ID, new(in.ID))
 			return true
 		})
 		from.Splits = append(from.Splits, in.ID)

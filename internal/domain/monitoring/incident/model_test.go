@@ -106,7 +106,13 @@ func TestWayThrough(t *testing.T) {
 
 // dump returns the state of a book for comparisons.
 func dump(b *Book) string {
-	data, err := json.Marshal(map[string]any{"incidents": b.incidentList, "cases": b.caseList, "signals": b.signalList, "of": b.of}, json.Deterministic(true))
+	of := map[string]string{}
+	for _, in := range b.Incidents() {
+		for _, c := range in.Corrections {
+			of[c.ID] = b.IncidentOf(c.ID)
+		}
+	}
+	data, err := json.Marshal(map[string]any{"incidents": b.Incidents(), "cases": b.caseList, "signals": b.signalList, "of": of}, json.Deterministic(true))
 	if err != nil {
 		panic(err)
 	}
@@ -173,10 +179,10 @@ func TestModel(t *testing.T) {
 		model := map[string]*shadow{}
 		cors := 0
 		pick := func(t *rapid.T) string {
-			if len(d.b.incidentList) == 0 {
+			if len(d.b.Incidents()) == 0 {
 				return "i-1"
 			}
-			return d.b.incidentList[rapid.IntRange(0, len(d.b.incidentList)-1).Draw(t, "incident")].ID
+			return d.b.Incidents()[rapid.IntRange(0, len(d.b.Incidents())-1).Draw(t, "incident")].ID
 		}
 		who := rapid.SampledFrom([]string{"op-1", "op-2", "op-3"})
 		t.Repeat(map[string]func(*rapid.T){
@@ -188,7 +194,7 @@ func TestModel(t *testing.T) {
 				}
 				op := who.Draw(t, "who")
 				d.do(op, &Opened{id, spec})
-				model[id] = &shadow{StatusOpen, d.b.incidents[id].Kind, []string{op}}
+				model[id] = &shadow{StatusOpen, d.b.incidents.Get(id).Kind, []string{op}}
 			},
 			"status": func(t *rapid.T) {
 				id, to := pick(t), rapid.SampledFrom(Statuses).Draw(t, "to")

@@ -228,7 +228,7 @@ func (f *Facts) restored(in *Incident) string {
 func (b *Book) NextOf(k *Case, facts func(*Incident) Facts) NextStep {
 	switch {
 	case k.Status == CasePromoted:
-		in := b.root(b.incidents[k.Incident])
+		in := b.root(b.incidents.Get(k.Incident))
 		f := facts(in)
 		return f.Next(b, in)
 	case !k.open():

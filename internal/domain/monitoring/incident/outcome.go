@@ -30,7 +30,7 @@ const (
 func (b *Book) Verdict(k *Case) Verdict {
 	reason, opened := k.Closing, false
 	if k.Status == CasePromoted {
-		reason, opened = b.root(b.incidents[k.Incident]).Closing, Meta{Actor: b.incidents[k.Incident].OpenedBy}.ByOperator()
+		reason, opened = b.root(b.incidents.Get(k.Incident)).Closing, Meta{Actor: b.incidents.Get(k.Incident).OpenedBy}.ByOperator()
 	}
 	switch {
 	case k.Exercise:
@@ -95,7 +95,7 @@ func (b *Book) Outcomes(sees func(*Case) bool) []Outcome {
 		}
 		reason := k.Closing
 		if k.Status == CasePromoted {
-			reason = b.root(b.incidents[k.Incident]).Closing
+			reason = b.root(b.incidents.Get(k.Incident)).Closing
 		}
 		seen := map[key]bool{}
 		for _, id := range k.Signals {
@@ -151,7 +151,7 @@ type Pattern struct {
 // which sees returns true. Exercises are not counted.
 func (b *Book) NearMisses(sees func(*Incident) bool) []Pattern {
 	by := map[string]*Pattern{}
-	for _, in := range b.incidentList {
+	for _, in := range b.Incidents() {
 		if in.NearMiss == nil || in.Kind == Exercise || in.MergedInto != "" || !sees(in) {
 			continue
 		}

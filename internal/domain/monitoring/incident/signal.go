@@ -257,7 +257,7 @@ func (s *Signal) update(b *Book, x *SignalSpec, m Meta) {
 		}
 	}
 	k.entry(m)
-	if in := b.incidents[k.Incident]; in != nil {
+	if in := b.incidents.Get(k.Incident); in != nil {
 		in.Subject.Add(x.Subject)
 		in.entry(m)
 	}
@@ -359,7 +359,7 @@ func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
 		}
 		k.take(s)
 		k.entry(m)
-		if in := b.incidents[k.Incident]; in != nil {
+		if in := b.incidents.Get(k.Incident); in != nil {
 			in.entry(m)
 			in.firstSignal(b, m)
 		}

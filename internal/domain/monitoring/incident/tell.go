@@ -276,7 +276,7 @@ func (o *On[S]) Names() Names {
 // about incidents that are exercises. Ids may be empty or unknown.
 func (b *Book) MarkExercise(text, signal, kase string, incidents []string) string {
 	s, k := b.Signal(signal), b.Case(kase)
-	isReal := func(id string) bool { return b.incidents[id] == nil || b.incidents[id].Kind != Exercise }
+	isReal := func(id string) bool { return b.incidents.Get(id) == nil || b.incidents.Get(id).Kind != Exercise }
 	if s != nil && s.Exercise || k != nil && k.Exercise || len(incidents) > 0 && !slices.ContainsFunc(incidents, isReal) {
 		return "[exercise] " + text
 	}

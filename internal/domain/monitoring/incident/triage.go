@@ -99,7 +99,7 @@ func (b *Book) takesIn(k *Case) bool {
 // an incident, while that is open.
 func (b *Book) Active(k *Case) bool {
 	if k.Status == CasePromoted {
-		return b.root(b.incidents[k.Incident]).Status != StatusClosed
+		return b.root(b.incidents.Get(k.Incident)).Status != StatusClosed
 	}
 	return k.open()
 }
@@ -389,7 +389,7 @@ func (x *CaseJoined) take(b *Book, m Meta) (func(), error) {
 	if err != nil {
 		return nil, err
 	}
-	in := b.incidents[x.Incident]
+	in := b.incidents.Get(x.Incident)
 	if in == nil {
 		return nil, &Error{Code: CodeNotFound, Field: "incident", Detail: DescribeMissing("incident", x.Incident)}
 	}
