@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
+	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 	"andon/ledger"
