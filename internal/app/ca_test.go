@@ -28,12 +28,15 @@ type site struct {
 	a   *App
 }
 
-func newSite(t *testing.T) *site {
+func newSite(t *testing.T, changes ...func(*config.Config)) *site {
 	t.Helper()
 	c := config.Default()
 	c.Data = t.TempDir()
 	c.Control.Listen, c.Control.BusListen = "127.0.0.1:0", "127.0.0.1:0"
 	c.Control.TLS.Mode, c.Control.BusTLS.Mode = "auto", "auto"
+	for _, change := range changes {
+		change(c)
+	}
 	s := &site{t: t, cfg: c}
 	a, err := New(c, Control, nil)
 	if err != nil {

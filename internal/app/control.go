@@ -174,6 +174,13 @@ func (a *App) upstreamNames() map[string][]string {
 // operator creates the first operator, or reads its token from the data folder. If the token is
 // lost, it makes a new one: access to the data folder is access to the installation.
 func (a *App) operator() error {
+	if token := a.cfg.Control.InitialToken; token != "" && !a.dev { // It never brings back a token or an operator that has ended.
+		if a.control.OperatorRemoved(firstOperator) {
+			return nil
+		}
+		_, err := a.control.EnsureOperatorWithToken(firstOperator, token)
+		return err
+	}
 	name := a.cfg.Layout().OperatorToken()
 	data, err := keyfile.Read(name)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

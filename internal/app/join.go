@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/ecdsa"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -36,6 +37,9 @@ const (
 // token must not stop it from enforcing.
 func (a *App) joinNow(ctx context.Context) error {
 	c := &a.cfg.Gateway
+	if c.Ephemeral() {
+		return a.joinWithSecret(ctx)
+	}
 	name := a.cfg.JoinedAs()
 	var token credential.Token
 	if c.Join != "" {
@@ -95,17 +99,9 @@ func (a *App) take(g credential.Grant) {
 // join exchanges a join token for credentials. It retries while the control plane cannot be
 // reached, until ctx ends. A refusal is final.
 func (a *App) join(ctx context.Context, dir string, t credential.Token) (*credential.Joined, error) {
-	key, err := credential.OpenKey(dir)
+	key, body, err := prepareJoin(dir, t.Gateway, t.Secret)
 	if err != nil {
 		return nil, err
-	}
-	request, err := credential.NewRequest(key)
-	if err != nil {
-		return nil, err
-	}
-	body, err := json.Marshal(map[string]string{"gateway": t.Gateway, "secret": t.Secret, "request": request})
-	if err != nil {
-		return nil, fmt.Errorf("cannot prepare the request to join the control plane: %w", err)
 	}
 	var vouched []*x509.Certificate
 	dial := credential.Trusted{Pin: t.Pin}.Client(nil, func(chain []*x509.Certificate) { vouched = chain })
@@ -130,6 +126,23 @@ func (a *App) join(ctx context.Context, dir string, t credential.Token) (*creden
 	}
 }
 
+// prepareJoin returns the gateway's private key and the body of its request to join.
+func prepareJoin(dir, gateway, secret string) (*ecdsa.PrivateKey, []byte, error) {
+	key, err := credential.OpenKey(dir)
+	if err != nil {
+		return nil, nil, err
+	}
+	request, err := credential.NewRequest(key)
+	if err != nil {
+		return nil, nil, err
+	}
+	body, err := json.Marshal(map[string]string{"gateway": gateway, "secret": secret, "request": request})
+	if err != nil {
+		return nil, nil, fmt.Errorf("cannot prepare the request to join the control plane: %w", err)
+	}
+	return key, body, nil
+}
+
 // keepJoined renews the gateway's certificate before it expires, or when the installation's
 // authority is replaced. It returns when ctx ends.
 func (a *App) keepJoined(ctx context.Context) {
@@ -138,7 +151,9 @@ func (a *App) keepJoined(ctx context.Context) {
 		cert, _ := a.joined.Certificate() // never fails after joining
 		due := !time.Now().Before(credential.RenewAt(cert.Leaf))
 		moves, err := a.followAuthorities(ctx)
-		if due || moves {
+		if a.cfg.Gateway.Ephemeral() && isCredentialRefused(err) {
+			err = a.rejoin(ctx)
+		} else if due || moves {
 			if err = a.renew(ctx); err == nil {
 				a.followAuthorities(ctx) // confirms to the control plane that the new certificate works
 			}
@@ -160,7 +175,7 @@ func (a *App) keepJoined(ctx context.Context) {
 			a.log.Warn("cannot get certificate updates from the control plane; retrying", "ends", cert.Leaf.NotAfter, "error", err)
 			said = err.Error()
 		}
-		if timex.Sleep(ctx, renewLook) != nil {
+		if a.awaitCredentialCheck(ctx) != nil {
 			return
 		}
 	}
@@ -236,11 +251,14 @@ func callControl(ctx context.Context, base, path string, c *tls.Config, body []b
 		return fmt.Errorf("cannot read the control plane's response: %w", err)
 	}
 	if resp.StatusCode/100 != 2 {
-		var p struct{ Code, Detail string }
+		p := controlRefusal{status: resp.StatusCode}
 		if json.Unmarshal(data, &p, json.MatchCaseInsensitiveNames(true)) == nil && p.Detail != "" {
-			return fmt.Errorf("%s (%s)", p.Detail, p.Code)
+			return &p
 		}
 		return fmt.Errorf("the control plane responded with status %s", resp.Status)
+	}
+	if out == nil {
+		return nil
 	}
 	if kind := resp.Header.Get("Content-Type"); !strings.HasPrefix(kind, "application/json") {
 		return fmt.Errorf("the response has content type %q instead of JSON, so check that the address belongs to the control plane", kind)

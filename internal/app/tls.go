@@ -141,6 +141,7 @@ func (a *App) controlTLS(cc *core.Config) error {
 		}
 		return ends
 	}
+	j.Secret = c.JoinSecret
 	cc.Joining = j
 	switch files, own := from.(*credential.Files); {
 	case own:

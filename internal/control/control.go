@@ -46,6 +46,7 @@ func New(cfg core.Config) (*Control, error) {
 			c.trust.SwitchKeyLocked(e)
 			c.trust.ApplyCAChange(e)
 			c.triggers.Follow(e)
+			c.fleet.FollowDeparture(e)
 		},
 		Written: func(entries []ledger.Entry) {
 			c.reconcile.NoteErasures(entries)

@@ -20,6 +20,11 @@ func (c *Control) EnsureOperator(name string) (token string, created bool, err e
 	return c.operators.EnsureOperator(name)
 }
 
+// EnsureOperatorWithToken is EnsureOperator with a token that the caller has chosen.
+func (c *Control) EnsureOperatorWithToken(name, token string) (created bool, err error) {
+	return c.operators.EnsureOperatorWithToken(name, token)
+}
+
 // ReplaceToken gives an operator a new token. The old one becomes invalid.
 func (c *Control) ReplaceToken(name string) (token string, err error) {
 	return c.operators.ReplaceToken(name)

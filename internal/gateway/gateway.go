@@ -347,5 +347,11 @@ func (g *Gateway) Ready() (bool, string) {
 	if g.current.Load() == nil {
 		return false, "no valid policy received from the control plane yet"
 	}
+	if g.cfg.Ephemeral() && !g.agent.CaughtUp.Load() {
+		return false, "waiting for the current policy and its caller lists"
+	}
 	return true, ""
 }
+
+// HasLease reports whether the control plane has recently confirmed the gateway's policy.
+func (g *Gateway) HasLease() bool { return !g.agent.Lease.Over(g.agent.Clock.Mono()) }

@@ -63,6 +63,9 @@ func (c *Config) CheckServe() error {
 	if c.Control.UsesPostgres() && !credential.NameValid(c.Gateway.Name) {
 		k.fail("gateway.name", "with PostgreSQL, the gateway needs a simple name that differs on each machine, such as gw-2")
 	}
+	if c.Gateway.Ephemeral() {
+		k.fail("gateway.join_url", "this setting is only for andon serve gateway. Remove it when the control plane runs in the same process")
+	}
 	if c.Gateway.Join != "" {
 		k.fail("gateway.join", "a join token is only for andon serve gateway. Remove this setting when the control plane runs in the same process")
 	}
@@ -86,7 +89,7 @@ func (c *Config) CheckGateway() error {
 	k := &checker{c: c, alone: "gateway"}
 	k.common()
 	k.served()
-	joins := c.Gateway.Join != "" || c.JoinedAs() != ""
+	joins := c.Gateway.Join != "" || c.Gateway.Ephemeral() || c.JoinedAs() != ""
 	if c.Gateway.Bus == "" && !joins {
 		k.fail("gateway.bus", "the address of the control plane's message bus is missing. Set it to a URL such as nats://control:4222, or set gateway.join to a token from andon gateways join-tokens create")
 	}
@@ -118,6 +121,8 @@ func (k *checker) common() {
 			k.fail(fmt.Sprintf("control.witnesses[%d]", i), err.Error())
 		}
 	}
+	k.joinSecret()
+	k.initialToken()
 	k.alerts()
 	k.probes()
 	k.busClient()

@@ -65,6 +65,12 @@ type Control struct {
 	// A shared secret with which gateways authenticate to the message bus if they do not use a join token. Set the
 	// same value on the control plane and on those gateways.
 	Token string `yaml:"token"`
+	// A random secret of at least 32 characters with which any number of gateways can join, for example as
+	// Kubernetes pods. Set the same value on the control plane and on gateways that have `gateway.join_url`.
+	JoinSecret string `yaml:"join_secret"`
+	// The token that the first administrator of a new installation gets: `op_` and at least 32 random characters.
+	// Set it if you cannot read `operator.token` in the data folder, which Andon then does not write.
+	InitialToken string `yaml:"initial_token"`
 	// The initial key that signs policies. Use `file:NAME` for a file in the data folder, `agent:SHA256:FINGERPRINT`
 	// for ssh-agent, or `pkcs11:token=NAME;object=NAME` for a hardware token. The default is `file:order.key`. To
 	// replace the key later, run `andon gateways signing-keys rotate`.

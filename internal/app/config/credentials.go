@@ -13,7 +13,7 @@ import (
 // files often end in a newline.
 func (c *Config) trim() {
 	c.Control.Notices.trim()
-	for _, v := range []*string{&c.Control.OIDC.ClientSecret, &c.Gateway.Join} {
+	for _, v := range []*string{&c.Control.OIDC.ClientSecret, &c.Gateway.Join, &c.Control.InitialToken, &c.Control.JoinSecret} {
 		*v = strings.TrimSpace(*v)
 	}
 	for i := range c.Control.Alerts {

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/credential"
 )
 
 func (c *command) joinCmds() []*cobra.Command {
@@ -84,9 +85,13 @@ func (c *command) joinListCmd() *cobra.Command {
 func (c *command) joinRevokeCmd() *cobra.Command {
 	var reason string
 	cmd := &cobra.Command{
-		Use: "revoke ID", Short: "Revoke an unused join token", Args: term.Exactly(1),
+		Use: "revoke ID", Short: "Revoke an unused join token, or the join secret", Args: term.Exactly(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Send(c.Command, cmd, http.MethodDelete, "/join-tokens/"+url.PathEscape(args[0])+"?reason="+url.QueryEscape(reason), nil, func(t *api.JoinToken) error {
+				if t.Gateway == credential.AnyGateway {
+					c.Printf("The join secret %s is revoked. No new gateway can use it, but those that have joined keep their access.\nnext: andon gateways\n", t.ID)
+					return nil
+				}
 				c.Printf("Join token %s for gateway %s is %s.\n", t.ID, t.Gateway, t.State)
 				return nil
 			})

@@ -59,6 +59,7 @@ type Joining struct {
 
 	Control string // https://host:port for gateways; "": the address that the operator used
 	Bus     string // host:port of the bus; if the host is unspecified, that of Control is used
+	Secret  string // with which ephemeral gateways join; "": there is none
 	Refused string // why gateways cannot join; "": they can
 
 	EmergencyTrust []string

@@ -10,6 +10,7 @@ const (
 	TypeCredIssued  = "credential.issued"
 	TypeCredRenewed = "credential.renewed"
 	TypeCredRevoked = "credential.revoked"
+	TypeGatewayLeft = "point.left" // an ephemeral gateway and its credential are forgotten; the body is a RemovedBody
 )
 
 // JoinBody creates a join token. Its secret is not stored.

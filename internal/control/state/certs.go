@@ -3,7 +3,9 @@ package state
 import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state/certs"
+	"andon/internal/lib/credential"
 	"andon/ledger"
+	"andon/order"
 )
 
 func authorities(s *State) *certs.Authorities { return &s.CA }
@@ -11,6 +13,9 @@ func gateways(s *State) *certs.Gateways       { return &s.Join }
 
 var joinEvents = []declared{
 	Event[entry.JoinBody]{Type: entry.TypeJoinToken, Fold: into(gateways, (*certs.Gateways).AddToken), Text: func(b entry.JoinBody) string {
+		if b.Gateway == credential.AnyGateway {
+			return "a new join secret was configured, and is listed as join token " + b.ID
+		}
 		return "join token " + b.ID + " was created for gateway " + b.Gateway + until(b.ExpiresAt)
 	}},
 	Event[entry.RevokedBody]{Type: entry.TypeJoinRevoked, Fold: into(gateways, (*certs.Gateways).RevokeToken), Text: func(b entry.RevokedBody) string { return "join token " + b.ID + " was revoked" + because(b.Reason) }},
@@ -20,6 +25,9 @@ var joinEvents = []declared{
 	Event[entry.IssuedBody]{Type: entry.TypeCredRenewed, Fold: into(gateways, (*certs.Gateways).Renew), Text: func(b entry.IssuedBody) string {
 		return "credential " + b.ID + " of gateway " + b.Gateway + " was renewed" + until(b.ExpiresAt)
 	}},
+	Event[entry.RemovedBody]{Type: entry.TypeGatewayLeft, Fold: foldGatewayLeft, Text: func(b entry.RemovedBody) string {
+		return "gateway " + b.Name + " left the list of gateways" + because(b.Reason)
+	}},
 	Event[entry.CredRevokedBody]{Type: entry.TypeCredRevoked, Fold: into(gateways, (*certs.Gateways).Revoke),
 		Text: func(b entry.CredRevokedBody) string {
 			return "credential " + b.ID + " of gateway " + b.Gateway + " was revoked" + because(b.Reason)
@@ -27,6 +35,14 @@ var joinEvents = []declared{
 		Alert: func(s *State, e ledger.Entry, b entry.CredRevokedBody) []Alert {
 			return s.revoked(e, "credential "+b.ID+" of gateway "+b.Gateway)
 		}},
+}
+
+func foldGatewayLeft(s *State, _ ledger.Entry, b entry.RemovedBody, _ *order.Order) (func(), error) {
+	return func() {
+		delete(s.Join.Credentials, b.Name)
+		delete(s.Points, b.Name)
+		delete(s.Witness.Keys, b.Name)
+	}, nil
 }
 
 var caEvents = []declared{

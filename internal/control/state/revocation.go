@@ -20,7 +20,7 @@ type Revocation struct {
 }
 
 var revoking = []string{custody.TypeOpRemoved, entry.TypeRoles, entry.TypeToken, entry.TypeEnrolled, entry.TypeReadmitted,
-	entry.TypePassword, entry.TypePasswordGone, entry.TypeAPIRevoked, entry.TypeCredRevoked}
+	entry.TypePassword, entry.TypePasswordGone, entry.TypeAPIRevoked, entry.TypeCredRevoked, entry.TypeJoinRevoked}
 
 // IsRevocation reports whether entries of a type are revocations.
 func IsRevocation(entryType string) bool { return slices.Contains(revoking, entryType) }
@@ -44,6 +44,14 @@ func (s *State) AccessCreated(id string) time.Time {
 	}
 	if i := slices.IndexFunc(s.Join.CredList, func(cr *certs.Credential) bool { return cr.ID == id }); i >= 0 {
 		return s.Join.CredList[i].Issued
+	}
+	if t := s.Join.Tokens[id]; t != nil && t.Reusable() { // A restore ends all one-time join tokens anyway.
+		return t.Created
+	}
+	for _, cr := range s.Join.Credentials { // CredList lacks the ephemeral ones.
+		if cr.ID == id {
+			return cr.Issued
+		}
 	}
 	return time.Time{}
 }

@@ -26,8 +26,12 @@ import (
 //	            │ gap, mismatch, compile error
 //	            └──► resync, and until then the last good order stays in force
 type Agent struct {
-	Clock  *Clock     // the time according to the control plane and this machine
-	Lease  Lease      // expired until the control plane has answered
+	Clock *Clock // the time according to the control plane and this machine
+	Lease Lease  // expired until the control plane has answered
+
+	// CaughtUp is set once this process has enforced the newest order, with the contents of all its lists.
+	CaughtUp atomic.Bool
+
 	Stages *stage.Set // of restorations; requests may use its counters
 
 	cfg      Config

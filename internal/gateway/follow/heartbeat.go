@@ -168,6 +168,9 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	case l.Revision == beat.Revision && l.Head == beat.Head:
 		ttl := min(time.Duration(l.TTL), a.cfg.Lease)
 		a.Lease.renew(sent + int64(ttl))
+		if !isLoadingLists(&beat) {
+			a.CaughtUp.Store(true)
+		}
 		a.Clock.Heard(l.At, a.Clock.Mono(), sent+int64(ttl))
 		a.hand(func() { // so that the end of the new lease is scheduled
 			a.Stages.Answered(l.At)
@@ -186,6 +189,15 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 		}
 	}
 	return nil
+}
+
+func isLoadingLists(beat *order.Beat) bool {
+	for _, list := range beat.Lists {
+		if list.Lost || !list.Loading.IsZero() {
+			return true
+		}
+	}
+	return false
 }
 
 // hand sends a job to the agent's loop without waiting. If the queue is full, the job is

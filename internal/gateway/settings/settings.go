@@ -39,6 +39,9 @@ type Gateway struct {
 	// A join token from `andon gateways join-tokens create`, for `andon serve gateway`. The gateway uses it once
 	// to get its own credentials, and then needs neither `bus` nor `trust`.
 	Join string `yaml:"join"`
+	// The control plane's URL, as `https://host:port`, for a gateway that joins with `control.join_secret`. Such a
+	// gateway needs no persistent disk, is named after its host by default, and leaves the list of gateways when it stops.
+	JoinURL string `yaml:"join_url"`
 	// A file with the CA certificate of the control plane's message bus. Set it if the bus uses TLS
 	// and the gateway authenticates with `control.token`.
 	CA string `yaml:"ca"`
@@ -308,3 +311,6 @@ func (g *Gateway) Speaks(m *Model) string {
 
 // RequestMark stands for the id of a request in Gateway.AppealURL.
 const RequestMark = "{request}"
+
+// Ephemeral reports whether the gateway joins with the join secret, and leaves when it shuts down.
+func (g *Gateway) Ephemeral() bool { return g.JoinURL != "" }

@@ -262,3 +262,6 @@ func (j *Joined) change(g Grant) error {
 	}
 	return j.write()
 }
+
+// Discard deletes the stored credential, so that the next process has to join again. j remains usable.
+func (j *Joined) Discard() error { return os.Remove(filepath.Join(j.dir, joinedFile)) }

@@ -135,6 +135,15 @@ func (c *Service) NoteWitness(gateway string, w order.Witness) {
 	}
 }
 
+// ForgetWitness drops the report of a gateway that has left, unless it has an alarm.
+func (c *Service) ForgetWitness(gateway string) {
+	c.Seen.Mu.Lock()
+	defer c.Seen.Mu.Unlock()
+	if c.Seen.seen[gateway].alarm() == "" {
+		delete(c.Seen.seen, gateway)
+	}
+}
+
 // examine verifies a gateway's cosignature and compares what the gateway has seen with this
 // ledger. It returns the note to be stored, "" if there is none.
 func (c *Service) examine(gateway string, s *witnessReport) (cp witness.Checkpoint, keep string, err error) {

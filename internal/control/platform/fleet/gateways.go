@@ -30,7 +30,7 @@ func (c *Service) WatchLeases() {
 	}
 }
 
-// unrecorded drafts entries for new or changed gateways, and for completed measurements.
+// unrecorded drafts entries for new, changed or departed gateways, and for completed measurements.
 // The caller holds mu.
 func (c *Service) unrecorded(s *state.State, _ time.Time) []core.Draft {
 	var out []core.Draft
@@ -50,7 +50,7 @@ func (c *Service) unrecorded(s *state.State, _ time.Time) []core.Draft {
 		}
 	}
 	slices.SortStableFunc(out, func(a, b core.Draft) int { return strings.Compare(a.Kind, b.Kind) })
-	return out
+	return append(out, c.draftDepartures(s)...)
 }
 
 // Forget drops what the ledger now has.

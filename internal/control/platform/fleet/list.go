@@ -51,12 +51,17 @@ func (c *Service) deletePoint(cl *core.Call) error {
 		return err
 	}
 	c.Lock()
-	delete(c.Points, name)
-	c.Arrange()
-	c.names.Store(nil)
+	c.dropPoint(name)
 	c.Unlock()
 	cl.W.WriteHeader(http.StatusNoContent)
 	return nil
+}
+
+// dropPoint takes a gateway off the list. The caller holds mu.
+func (c *Service) dropPoint(name string) {
+	delete(c.Points, name)
+	c.Arrange()
+	c.names.Store(nil)
 }
 
 func (c *Service) getModels(cl *core.Call) error {

@@ -75,6 +75,7 @@ type Point struct {
 	emergencies []string
 	Heard       bool                      // everything it holds is in this ledger; anything else was recovered
 	Unrecorded  bool                      // it was refused, since the ledger does not have its credential
+	Returned    time.Time                 // see ListReturned
 	Forgotten   []string                  // corrections that it enforces and this ledger does not have
 	Lists       map[string]order.ListHeld // reported
 	Detectors   []string                  // reported

@@ -17,24 +17,26 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	audit     *audit.Service
-	Points    map[string]*Point
-	ordered   []*Point                   // the same by name, see Arrange
-	trackers  map[uint64]*tracker        // effects that are not complete, by revision
-	names     atomic.Pointer[ModelNames] // nil: must be computed again
-	Displaced map[string]int             // by block: how many callers have come back under another name; package related sets it
-	Probes    Probes                     // package probes sets it
-	OrderKey  func() order.PublicKey     // the key that signs orders now; it comes from package trust
-	Unwatched atomic.Pointer[[]string]   // stages that gateways have to close (order.Lease.Unwatched); package restorations sets it
-	endedHits map[string]api.Hits        // by correction that has ended: the counts that gateways no longer report
-	matched   map[string]bool            // corrections whose hits a gateway has reported and then forgotten
-	syncs     stateCache
+	audit      *audit.Service
+	Points     map[string]*Point
+	ordered    []*Point                   // the same by name, see Arrange
+	trackers   map[uint64]*tracker        // effects that are not complete, by revision
+	names      atomic.Pointer[ModelNames] // nil: must be computed again
+	Displaced  map[string]int             // by block: how many callers have come back under another name; package related sets it
+	Probes     Probes                     // package probes sets it
+	OrderKey   func() order.PublicKey     // the key that signs orders now; it comes from package trust
+	Unwatched  atomic.Pointer[[]string]   // stages that gateways have to close (order.Lease.Unwatched); package restorations sets it
+	ReadStages func()                     // has restorations take in the reported counts, under mu; package restorations sets it
+	endedHits  map[string]api.Hits        // by correction that has ended: the counts that gateways no longer report
+	matched    map[string]bool            // corrections whose hits a gateway has reported and then forgotten
+	leaving    map[string]chan struct{}   // by gateway that has asked to leave; closed when it has left
+	syncs      stateCache
 }
 
 // New returns the service.
 func New(c *core.Core, audit *audit.Service) *Service {
 	return &Service{Core: c, audit: audit, Points: map[string]*Point{}, trackers: map[uint64]*tracker{}, Displaced: map[string]int{}, endedHits: map[string]api.Hits{},
-		matched: map[string]bool{}}
+		matched: map[string]bool{}, leaving: map[string]chan struct{}{}}
 }
 
 // Module returns the package's routes, clock and message handlers.

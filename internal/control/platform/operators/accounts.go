@@ -59,10 +59,19 @@ func Secret(prefix string) (text, hash string) {
 // name. If it creates one, created is true, and token is its token, which is stored nowhere
 // else; otherwise token is "". See ReplaceToken.
 func (c *Service) EnsureOperator(name string) (token string, created bool, err error) {
-	if err := api.CheckLine("name", name, 200); err != nil || name == "" {
-		return "", false, fmt.Errorf("cannot create the operator: the name must be 1 to 200 bytes of text")
+	token, _ = Secret(TokenPrefix)
+	if created, err = c.EnsureOperatorWithToken(name, token); !created {
+		token = ""
 	}
-	token, hash := Secret(TokenPrefix)
+	return token, created, err
+}
+
+// EnsureOperatorWithToken is EnsureOperator with a token that the caller has chosen.
+func (c *Service) EnsureOperatorWithToken(name, token string) (created bool, err error) {
+	if err := api.CheckLine("name", name, 200); err != nil || name == "" {
+		return false, fmt.Errorf("cannot create the operator: the name must be 1 to 200 bytes of text")
+	}
+	hash := fmt.Sprintf("%x", sha256.Sum256([]byte(token)))
 	_, err = c.Execute(context.Background(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 		created = false
 		if OperatorNamed(s, name) != nil {
@@ -75,12 +84,9 @@ func (c *Service) EnsureOperator(name string) (token string, created bool, err e
 		return []core.Draft{{Kind: entry.TypeOperator, Body: entry.OperatorBody{ID: "op-" + strconv.Itoa(s.NOperators+1), Name: name, Role: string(authority.Administrator), Token: hash}}}, nil
 	})
 	if err != nil {
-		return "", false, fmt.Errorf("cannot create operator %s: %w", name, err)
+		return false, fmt.Errorf("cannot create operator %s: %w", name, err)
 	}
-	if !created {
-		return "", false, nil
-	}
-	return token, true, nil
+	return created, nil
 }
 
 // Removed reports whether an operator with the name was removed, and no other has it.

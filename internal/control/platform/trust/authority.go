@@ -50,13 +50,13 @@ func depending(s *state.State, on string, now time.Time) (gateways, tokens []str
 }
 
 // caClock withdraws a replaced CA once its time has come and nothing depends on it any
-// more, and raises alarms for what expires soon.
+// more, and raises alarms for what expires soon. It also records a new join secret.
 func (c *Service) caClock(s *state.State, early time.Time) []core.Draft {
 	j := c.Cfg.Joining
 	if j == nil {
 		return nil
 	}
-	var out []core.Draft
+	out := c.recordSecret(s)
 	if n := s.CA.Next; n != nil && j.CA.Next() != nil {
 		// If the clock jumps, certificates only seem to expire. So only gateways that have
 		// a certificate of the new CA, or were revoked, no longer depend on the old one.

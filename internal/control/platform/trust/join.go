@@ -49,7 +49,11 @@ func (c *Service) Admits(cert *x509.Certificate) (gateway string, err error) {
 	}
 	key := credential.KeyPrint(cert.RawSubjectPublicKeyInfo)
 	if err := c.inForce(id, key); err != nil {
-		c.listUnknown(id, key)
+		if credential.IsEphemeral(id.ID) {
+			c.fleet.ListReturned(id.Name)
+		} else {
+			c.listUnknown(id, key)
+		}
 		return "", err
 	}
 	return id.Name, nil
@@ -97,6 +101,6 @@ func (c *Service) listUnknown(id credential.Identity, key string) {
 	case !p.Seen.IsZero(): // another process has connected under this name
 		return
 	}
-	c.unknown[id.Name], p.Unrecorded = true, true
+	c.unknown[id.Name], p.Unrecorded, p.Returned = true, true, time.Time{}
 	p.Err = "the gateway gets no policy updates, because it joined after the restored backup was taken and may have been revoked since. If you still trust the gateway, let it join again: andon gateways join-tokens create --gateway " + id.Name
 }

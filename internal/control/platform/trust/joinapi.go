@@ -3,6 +3,7 @@ package trust
 import (
 	"cmp"
 	"crypto/sha256"
+	"crypto/x509"
 	"encoding/hex"
 	"fmt"
 	"net"
@@ -23,9 +24,12 @@ import (
 	"andon/order"
 )
 
-func viewJoinToken(s *state.State, t *certs.JoinToken, now time.Time) api.JoinToken {
+func (c *Service) viewJoinToken(s *state.State, t *certs.JoinToken, now time.Time) api.JoinToken {
 	v := api.JoinToken{ID: t.ID, Gateway: t.Gateway, State: "open", Control: t.Control, Hosts: append([]string{}, t.Hosts...),
 		ExpiresAt: t.ExpiresAt, CreatedAt: t.Created, CreatedBy: t.By, Used: t.Used}
+	if t.Hash == c.secretHash() && t.Revoked.IsZero() {
+		return v
+	}
 	if err := t.Open(now); err != nil {
 		v.State = strings.TrimPrefix(api.AsProblem(err).Code, "join_token_")
 	} else if cr := s.Join.Credentials[t.Gateway]; cr.Active() {
@@ -124,14 +128,14 @@ func (c *Service) postJoinToken(cl *core.Call) error {
 		if n >= maxJoinTokens {
 			return nil, api.NewProblem("too_many_tokens", fmt.Sprintf("There are already %d unused join tokens, which is the limit. Revoke those that you do not need.", n))
 		}
-		id = "jt-" + strconv.Itoa(s.Join.TokenNumbers.Number(len(s.Join.TokenList)+1))
+		id = nextTokenID(s)
 		return []core.Draft{{Kind: entry.TypeJoinToken, Body: entry.JoinBody{ID: id, Gateway: b.Gateway, Hash: t.Hash(), Control: b.Control, Hosts: b.Hosts, ExpiresAt: now.Add(time.Duration(b.For)).UTC()}}}, nil
 	})
 	if err != nil {
 		return err
 	}
 	c.RLock()
-	v := viewJoinToken(c.State, c.State.Join.Tokens[id], c.Cfg.Now())
+	v := c.viewJoinToken(c.State, c.State.Join.Tokens[id], c.Cfg.Now())
 	c.RUnlock()
 	v.Token = text
 	return cl.Reply(http.StatusCreated, v)
@@ -142,7 +146,7 @@ func (c *Service) getJoinTokens(cl *core.Call) error {
 	c.RLock()
 	latest := c.State.Join.TokenList
 	for _, t := range latest[max(0, len(latest)-maxJoinTokens):] {
-		list.Tokens = append(list.Tokens, viewJoinToken(c.State, t, c.Cfg.Now()))
+		list.Tokens = append(list.Tokens, c.viewJoinToken(c.State, t, c.Cfg.Now()))
 	}
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, list)
@@ -170,7 +174,7 @@ func (c *Service) deleteJoinToken(cl *core.Call) error {
 		return err
 	}
 	c.RLock()
-	v := viewJoinToken(c.State, c.State.Join.Tokens[id], c.Cfg.Now())
+	v := c.viewJoinToken(c.State, c.State.Join.Tokens[id], c.Cfg.Now())
 	c.RUnlock()
 	return cl.Reply(http.StatusOK, v)
 }
@@ -273,45 +277,17 @@ func (c *Service) postJoin(cl *core.Call) error {
 	if err != nil {
 		return api.BadField("request", err.Error())
 	}
-	key := credential.KeyPrint(csr.RawSubjectPublicKeyInfo)
 	sum := sha256.Sum256([]byte(b.Secret))
 	hash := hex.EncodeToString(sum[:]) // the map is searched by hash, so its timing reveals nothing about tokens
 	if err := c.notTooOften(cl, &c.operators.Logins.Joins, c.operators.Logins.Source(cl.R)); err != nil {
 		return err
 	}
 	var grant credential.Grant
-	_, err = c.Execute(cl.R.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
-		t := s.Join.Hashes[hash]
-		if t == nil {
-			return nil, api.NewProblem("join_token_unknown", "This control plane did not issue this join token. Create a new token: andon gateways join-tokens create --gateway "+b.Gateway)
-		}
-		if t.Gateway != b.Gateway {
-			return nil, api.NewProblem("join_token_other", "Join token "+t.ID+" is for gateway "+t.Gateway+", not for "+b.Gateway+". Rename the gateway, or create a token for its name.")
-		}
-		cr := s.Join.Credentials[b.Gateway]
-		again := t.Used != "" && cr.Active() && cr.ID == t.Used && cr.Key == key && now.Before(t.ExpiresAt)
-		if err := t.Open(now); err != nil && !again {
-			return nil, err
-		}
-		id := t.Used
-		if !again {
-			id = "cr-" + strconv.Itoa(s.Join.CredNumbers.Number(len(s.Join.CredList)+1))
-		}
-		ca := j.Issuer(s, now, func(string) bool { return true }) // the answer contains the new CA as well
-		chain, leaf, err := ca.Issue(credential.Identity{Role: credential.RoleGateway, Name: b.Gateway, ID: id}, csr.PublicKey, t.Hosts)
-		if err != nil {
-			return nil, err
-		}
-		grant = c.grant(j, ca, t.Control, b.Gateway, id, chain)
-		if again {
-			return nil, nil
-		}
-		var drafts []core.Draft
-		if cr.Active() {
-			drafts = append(drafts, core.Draft{Kind: entry.TypeCredRevoked, Body: entry.CredRevokedBody{ID: cr.ID, Gateway: b.Gateway, Reason: "replaced by " + id}})
-		}
-		return append(drafts, core.Draft{Kind: entry.TypeCredIssued, Body: entry.IssuedBody{ID: id, Gateway: b.Gateway, Token: t.ID, Key: key, ExpiresAt: leaf.NotAfter.UTC(), Authority: credential.Fingerprint(ca.Certificate())}}), nil
-	})
+	if hash == c.secretHash() {
+		grant, err = c.joinWithSecret(cl, j, b.Gateway, csr)
+	} else {
+		grant, err = c.joinWithToken(cl, j, b.Gateway, hash, csr)
+	}
 	if err != nil {
 		if p := api.AsProblem(err); c.Complaints.First(p.Detail) {
 			c.Log.Warn("a gateway could not join", "gateway", b.Gateway, "from", cl.R.RemoteAddr, "code", p.Code, "error", p.Detail)
@@ -323,6 +299,44 @@ func (c *Service) postJoin(cl *core.Call) error {
 	}
 	c.Log.Info("a gateway has joined", "gateway", b.Gateway, "credential", grant.Credential, "from", cl.R.RemoteAddr)
 	return cl.Reply(http.StatusCreated, grant)
+}
+
+// joinWithToken exchanges the one-time token with this hash for a credential.
+func (c *Service) joinWithToken(cl *core.Call, j *core.Joining, name, hash string, csr *x509.CertificateRequest) (grant credential.Grant, err error) {
+	key := credential.KeyPrint(csr.RawSubjectPublicKeyInfo)
+	_, err = c.Execute(cl.R.Context(), core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		t := s.Join.Hashes[hash]
+		if t == nil {
+			return nil, api.NewProblem("join_token_unknown", "This control plane did not issue this join token. Create a new token: andon gateways join-tokens create --gateway "+name)
+		}
+		if t.Gateway != name && !t.Reusable() {
+			return nil, api.NewProblem("join_token_other", "Join token "+t.ID+" is for gateway "+t.Gateway+", not for "+name+". Rename the gateway, or create a token for its name.")
+		}
+		cr := s.Join.Credentials[name]
+		again := t.Used != "" && cr.Active() && cr.ID == t.Used && cr.Key == key && now.Before(t.ExpiresAt)
+		if err := t.Open(now); err != nil && !again {
+			return nil, err
+		}
+		id := t.Used
+		if !again {
+			id = "cr-" + strconv.Itoa(s.Join.CredNumbers.Number(len(s.Join.CredList)+1))
+		}
+		ca := j.Issuer(s, now, func(string) bool { return true }) // the answer contains the new CA as well
+		chain, leaf, err := ca.Issue(credential.Identity{Role: credential.RoleGateway, Name: name, ID: id}, csr.PublicKey, t.Hosts)
+		if err != nil {
+			return nil, err
+		}
+		grant = c.grant(j, ca, t.Control, name, id, chain)
+		if again {
+			return nil, nil
+		}
+		var drafts []core.Draft
+		if cr.Active() {
+			drafts = append(drafts, core.Draft{Kind: entry.TypeCredRevoked, Body: entry.CredRevokedBody{ID: cr.ID, Gateway: name, Reason: "replaced by " + id}})
+		}
+		return append(drafts, core.Draft{Kind: entry.TypeCredIssued, Body: entry.IssuedBody{ID: id, Gateway: name, Token: t.ID, Key: key, ExpiresAt: leaf.NotAfter.UTC(), Authority: credential.Fingerprint(ca.Certificate())}}), nil
+	})
+	return grant, err
 }
 
 // grant returns everything that a joined gateway needs.

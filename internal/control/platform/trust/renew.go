@@ -1,6 +1,7 @@
 package trust
 
 import (
+	"cmp"
 	"crypto/x509"
 	"net/http"
 	"slices"
@@ -76,7 +77,7 @@ func (c *Service) postRenew(cl *core.Call) error {
 		if err != nil {
 			return nil, err
 		}
-		grant = c.grant(j, ca, cr.Control, name, id.ID, chain)
+		grant = c.grant(j, ca, cmp.Or(cr.Control, "https://"+cl.R.Host), name, id.ID, chain)
 		if now.Before(cr.Renewed.Add(renewPause)) {
 			return nil, nil
 		}

@@ -56,12 +56,12 @@ func (c *Service) Module() core.Module {
 				Doc("createJoinToken", "Create a one-time token that lets a gateway join", "Requires an administrator. The token contains the control plane's URL and certificate fingerprint, so the gateway needs nothing else to connect.").
 				Takes(api.NewJoinToken{}).Gives(201, api.JoinToken{}, "The join token, whose secret is shown only once"),
 			core.Get("/api/v1/join-tokens", "join_token.read", c.getJoinTokens).
-				Doc("listJoinTokens", "List the latest 1,000 join tokens, oldest first, without their secrets").Gives(200, api.JoinTokenList{}),
+				Doc("listJoinTokens", "List the latest 1,000 join tokens, oldest first, without their secrets", "A join secret is listed with the gateway name *, and has no expiry time.").Gives(200, api.JoinTokenList{}),
 			core.Delete("/api/v1/join-tokens/{id}", "join_token.revoke", c.deleteJoinToken).
-				Doc("revokeJoinToken", "Revoke an unused join token").In("id", "ID of the token").
+				Doc("revokeJoinToken", "Revoke an unused join token, or the join secret").In("id", "ID of the token").
 				Reason(true).Gives(200, api.JoinToken{}, "The revoked token"),
 			core.Get("/api/v1/credentials", "credential.read", c.getCredentials).
-				Doc("listCredentials", "List gateway credentials, oldest first").Query("after", "ID of the last item on the previous page").
+				Doc("listCredentials", "List the gateway credentials from one-time tokens, oldest first").Query("after", "ID of the last item on the previous page").
 				Number("limit", "page size, default 100", 1, 1000).Gives(200, api.CredentialList{}),
 			core.PostBody("/api/v1/points/{name}/revoke", "credential.revoke", c.postRevoke).
 				Doc("revokeCredential", "Revoke a gateway's access", "The gateway is disconnected immediately, and its certificate and unused join tokens are revoked. Once its policy is considered stale, each model follows its on_stale setting. The gateway needs a new join token to reconnect.").
@@ -70,6 +70,12 @@ func (c *Service) Module() core.Module {
 			core.OpenPost("/api/v1/join", "", c.postJoin).
 				Doc("join", "For gateways: join with a token", "A join token works once. Retrying with the same private key returns the same response until the token expires.").
 				Takes(api.Join{}).Gives(201, credential.Grant{}, "The gateway's certificate and connection settings"),
+			core.OpenPost("/api/v1/join/pin", "", c.postPin).
+				Doc("joinPin", "For gateways: verify the control plane before joining with the join secret").
+				Takes(credential.PinRequest{}).Gives(200, credential.PinProof{}, "The certificate's fingerprint, authenticated with the join secret"),
+			core.OpenPost("/api/v1/join/leave", "", c.postLeave).
+				Doc("leave", "For gateways: leave the list of gateways after shutting down", "Send this request over TLS with a certificate that came from the join secret.").
+				Gives(204, nil, "The gateway is no longer listed"),
 			core.OpenPost("/api/v1/join/renew", "", c.postRenew).
 				Doc("renewCredential", "For gateways: renew the certificate", "Send this request over TLS with the current certificate. The new certificate is for the same key. The body is optional.").
 				Takes(api.Renew{}).Gives(200, credential.Grant{}, "The gateway's certificate and connection settings"),

@@ -124,7 +124,7 @@ func (c *Service) revocationOf(e ledger.Entry) (r revocation, ok bool) {
 	}
 	r.Type, r.Seq, r.At, r.Again = e.Type, e.Seq, e.At, isRepeated(e)
 	r.Created = c.State.AccessCreated(r.ID) // no other command runs, so the state can be read
-	return r, true
+	return r, e.Type != entry.TypeJoinRevoked || !r.Created.IsZero()
 }
 
 // entry identifies the revocation's ledger entry, also among the histories of several restores.
@@ -186,6 +186,8 @@ func (r *revocation) words(name string) string {
 		return name + " was left with " + cmp.Or(strings.Join(r.Roles, " and "), "no role")
 	case entry.TypePasswordGone:
 		return name + "'s password is removed"
+	case entry.TypeJoinRevoked:
+		return "the join secret " + r.ID + " is revoked"
 	case entry.TypeCredRevoked:
 		return "the credential " + r.ID + " of gateway " + r.Gateway + " is revoked"
 	}

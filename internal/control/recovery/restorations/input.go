@@ -30,6 +30,14 @@ func (c *Service) look(s *state.State, r *recovery.Record) (*watch.Input, *watch
 	return in, c.watches[r.ID].Look(r, in)
 }
 
+// readStages takes in what gateways have reported, so that the final counts of one that leaves are not lost. The caller
+// holds the core's lock.
+func (c *Service) readStages() {
+	for _, r := range c.State.Restorations.Live() {
+		c.look(c.State, r)
+	}
+}
+
 // input collects what the control plane knows now. The caller holds the core's lock.
 func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 	models := modelsOf(s, r.Corrections)

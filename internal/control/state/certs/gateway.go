@@ -20,7 +20,7 @@ type Gateways struct {
 	TokenList                 []*JoinToken          // in the order of creation
 	TokenNumbers, CredNumbers incident.Numbering
 	Credentials               map[string]*Credential // the latest by gateway
-	CredList                  []*Credential          // in the order of issue
+	CredList                  []*Credential          // in the order of issue, without ephemeral ones
 }
 
 // JoinToken lets one gateway get a credential.
@@ -46,7 +46,7 @@ type Credential struct {
 
 // AddToken adds a join token.
 func (g *Gateways) AddToken(e ledger.Entry, b entry.JoinBody) (func(), error) {
-	if raw, err := hex.DecodeString(b.Hash); err != nil || len(raw) != 32 || !credential.NameValid(b.Gateway) || g.Tokens[b.ID] != nil || g.Hashes[b.Hash] != nil {
+	if raw, err := hex.DecodeString(b.Hash); err != nil || len(raw) != 32 || !credential.NameValid(b.Gateway) && b.Gateway != credential.AnyGateway || g.Tokens[b.ID] != nil || g.Hashes[b.Hash] != nil {
 		return nil, fmt.Errorf("join token %q is invalid or already exists: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
@@ -71,19 +71,35 @@ func (g *Gateways) RevokeToken(e ledger.Entry, b entry.RevokedBody) (func(), err
 // Issue exchanges a join token for a credential.
 func (g *Gateways) Issue(e ledger.Entry, b entry.IssuedBody) (func(), error) {
 	t := g.Tokens[b.Token]
-	if t == nil || t.Used != "" || !t.Revoked.IsZero() || t.Gateway != b.Gateway || b.ID != "cr-"+strconv.Itoa(g.CredNumbers.Number(len(g.CredList)+1)) || g.Credentials[b.Gateway].Active() {
+	if t == nil || t.Used != "" || !t.Revoked.IsZero() || !g.canIssue(t, b) || g.Credentials[b.Gateway].Active() {
 		return nil, fmt.Errorf("gateway credential %q is a duplicate or has no valid join token: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
 		cr := &Credential{IssuedBody: b, Hosts: t.Hosts, Control: t.Control, Issued: e.At.UTC(), Renewed: e.At.UTC()}
-		t.Used = b.ID
 		if g.Credentials == nil {
 			g.Credentials = map[string]*Credential{}
 		}
 		g.Credentials[b.Gateway] = cr
-		g.CredList = append(g.CredList, cr)
+		if !t.Reusable() {
+			t.Used, g.CredList = b.ID, append(g.CredList, cr)
+		}
 	}, nil
 }
+
+// canIssue reports whether a token yields a credential with this name and ID.
+func (g *Gateways) canIssue(t *JoinToken, b entry.IssuedBody) bool {
+	if t.Reusable() {
+		return b.ID == credential.EphemeralID(b.Gateway, b.Key)
+	}
+	return t.Gateway == b.Gateway && b.ID == "cr-"+strconv.Itoa(g.CredNumbers.Number(len(g.CredList)+1))
+}
+
+// Reusable reports whether the token stands for a join secret. It is never Open: it works for as long as the secret is
+// configured and not revoked.
+func (t *JoinToken) Reusable() bool { return t.Gateway == credential.AnyGateway }
+
+// Ephemeral reports whether a credential exists and came from a join secret.
+func (cr *Credential) Ephemeral() bool { return cr != nil && credential.IsEphemeral(cr.ID) }
 
 // Renew extends a credential.
 func (g *Gateways) Renew(e ledger.Entry, b entry.IssuedBody) (func(), error) {
@@ -109,6 +125,8 @@ func (cr *Credential) Active() bool { return cr != nil && cr.Revoked.IsZero() }
 // Open returns why a join token can no longer be used; nil if it can.
 func (t *JoinToken) Open(now time.Time) error {
 	switch {
+	case t.Reusable() && t.Revoked.IsZero():
+		return api.NewProblem("join_token_expired", "This join secret ("+t.ID+") was replaced. Use the control plane's current control.join_secret.")
 	case !t.Revoked.IsZero():
 		return api.NewProblem("join_token_revoked", "Join token "+t.ID+" was revoked. Ask an administrator for a new token: andon gateways join-tokens create --gateway "+t.Gateway)
 	case t.Used != "":

@@ -1,0 +1,164 @@
+package app
+
+import (
+	"context"
+	"crypto/rand"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/credential"
+	"andon/internal/lib/timex"
+)
+
+var errWrongSecret = errors.New("the server does not know this gateway's join secret. Check gateway.join_url, and set the same control.join_secret on the control plane and on the gateway")
+
+// joinWithSecret gets the credential of an ephemeral gateway. One that restarts after a crash keeps its credential.
+func (a *App) joinWithSecret(ctx context.Context) error {
+	c := &a.cfg.Gateway
+	if !a.cfg.Given("gateway.name") {
+		host, _ := os.Hostname() // An empty name is reported below.
+		c.Name, _, _ = strings.Cut(host, ".")
+	}
+	if !credential.NameValid(c.Name) {
+		return fmt.Errorf("cannot join the control plane with the name %q. Set gateway.name to at most 64 letters, digits, - and _", c.Name)
+	}
+	dir := a.cfg.Layout().Gateway(c.Name)
+	joined, err := credential.OpenJoined(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = a.retryControl(ctx, func() (err error) {
+			joined, err = a.exchangeSecret(ctx, dir)
+			return err
+		})
+	}
+	if err != nil {
+		return fmt.Errorf("cannot join the control plane at %s: %w", c.JoinURL, err)
+	}
+	if !credential.IsEphemeral(joined.Grant().Credential) {
+		return fmt.Errorf("gateway %s has already joined with a one-time token. Remove gateway.join_url, or choose another gateway.name", c.Name)
+	}
+	a.joined = joined
+	a.take(joined.Grant())
+	a.onStop("gateway's membership", a.leaveFleet) // Parts stop in reverse order, so the gateway stops first.
+	return nil
+}
+
+// exchangeSecret has the control plane prove that it knows the join secret, and only then sends it the secret.
+func (a *App) exchangeSecret(ctx context.Context, dir string) (*credential.Joined, error) {
+	secret, nonce := a.cfg.Control.JoinSecret, rand.Text()
+	body, err := json.Marshal(credential.PinRequest{Nonce: nonce})
+	if err != nil {
+		return nil, err
+	}
+	var proof credential.PinProof
+	unverified := &tls.Config{MinVersion: tls.VersionTLS13, InsecureSkipVerify: true} // The proof authenticates the response.
+	if err := callControl(ctx, a.cfg.Gateway.JoinURL, "/api/v1/join/pin", unverified, body, &proof); err != nil {
+		return nil, err
+	}
+	if !proof.Verify(secret, nonce) {
+		return nil, errWrongSecret
+	}
+	key, body, err := prepareJoin(dir, a.cfg.Gateway.Name, secret)
+	if err != nil {
+		return nil, err
+	}
+	var grant credential.Grant
+	var vouched []*x509.Certificate
+	pinned := credential.Trusted{Pin: proof.Pin}.Client(nil, func(chain []*x509.Certificate) { vouched = chain })
+	if err := callControl(ctx, a.cfg.Gateway.JoinURL, "/api/v1/join", pinned, body, &grant); err != nil {
+		return nil, err
+	}
+	return credential.Keep(dir, grant, key, credential.Token{Secret: secret}, vouched)
+}
+
+// rejoin registers the credential of a running gateway again. The control plane forgets a gateway that was cut off
+// for long, or that joined after the backup which it was restored from.
+func (a *App) rejoin(ctx context.Context) error {
+	c := &a.cfg.Gateway
+	_, body, err := prepareJoin(a.cfg.Layout().Gateway(c.Name), c.Name, a.cfg.Control.JoinSecret)
+	if err != nil {
+		return err
+	}
+	var grant credential.Grant
+	if err := callControl(ctx, c.JoinURL, "/api/v1/join", a.joined.Client(), body, &grant); err != nil {
+		return fmt.Errorf("cannot join the control plane again: %w", err)
+	}
+	a.log.Info("joined the control plane again, because it no longer knew this gateway")
+	if err := a.joined.Learn(grant.Authorities); err != nil {
+		return err
+	}
+	return a.joined.Renewed(grant)
+}
+
+// awaitCredentialCheck waits until the credential should be checked again. An ephemeral gateway without a lease checks
+// sooner, because it may have to rejoin.
+func (a *App) awaitCredentialCheck(ctx context.Context) error {
+	const step = 5 * time.Second // what the control plane's rate limit allows
+	for range renewLook / step {
+		if err := timex.Sleep(ctx, step); err != nil || a.cfg.Gateway.Ephemeral() && !a.gateway.HasLease() {
+			return err
+		}
+	}
+	return nil
+}
+
+// leaveFleet tells the control plane that this gateway has stopped serving. It first discards the credential, so that
+// a later process in the same folder has to join, and cannot serve without being listed.
+func (a *App) leaveFleet(ctx context.Context) error {
+	if a.gateway == nil { // The start failed, perhaps because another process is serving with this credential.
+		return nil
+	}
+	if err := a.joined.Discard(); err != nil {
+		return err
+	}
+	err := a.retryControl(ctx, func() error {
+		return callControl(ctx, a.cfg.Gateway.JoinURL, "/api/v1/join/leave", a.joined.Client(), []byte("{}"), nil)
+	})
+	if err != nil {
+		a.log.Warn("cannot tell the control plane that this gateway has shut down, so it may be listed as stale for a while", "error", err)
+	}
+	return nil
+}
+
+// retryControl repeats a request to the control plane until it succeeds, is finally refused, or ctx ends.
+func (a *App) retryControl(ctx context.Context, request func() error) error {
+	for logged := false; ; logged = true {
+		err := request()
+		refusal, refused := errors.AsType[*controlRefusal](err)
+		if err == nil || errors.Is(err, errWrongSecret) || refused && !refusal.isTemporary() {
+			return err
+		}
+		if !logged {
+			a.log.Warn("a request to the control plane failed; retrying", "error", err)
+		}
+		if timex.Sleep(ctx, joinAgain) != nil {
+			return err
+		}
+	}
+}
+
+// A controlRefusal is an error response of the control plane.
+type controlRefusal struct {
+	Code, Detail string
+	status       int
+}
+
+func (r *controlRefusal) Error() string { return r.Detail + " (" + r.Code + ")" }
+
+func (r *controlRefusal) isTemporary() bool {
+	return r.status >= 500 || r.status == http.StatusTooManyRequests || r.Code == "point_live"
+}
+
+// isCredentialRefused reports whether the control plane does not accept the gateway's credential.
+func isCredentialRefused(err error) bool {
+	refusal, ok := errors.AsType[*controlRefusal](err)
+	return ok && refusal.Code == "credential_refused"
+}

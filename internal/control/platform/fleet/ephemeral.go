@@ -1,0 +1,115 @@
+package fleet
+
+import (
+	"context"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/control/state/certs"
+	"andon/ledger"
+	"andon/order"
+)
+
+// VanishedAfter is how long an ephemeral gateway stays listed as stale after its lease has run out. It may only be cut
+// off and still serve requests, so this is well above the five minutes after which Kubernetes evicts such a pod.
+const VanishedAfter = 15 * time.Minute
+
+// ListReturned lists an ephemeral gateway as stale that has presented a credential which the ledger no longer has. It
+// is evidently running, so no correction may count as enforced everywhere until it has joined again.
+func (c *Service) ListReturned(name string) {
+	c.Lock()
+	defer c.Unlock()
+	switch p := c.Points[name]; {
+	case c.State.Join.Credentials[name] != nil:
+	case p == nil && len(c.Points) < core.MaxPoints:
+		c.Points[name] = &Point{Gateway: name, Known: true, Unrecorded: true, Returned: c.Cfg.Now(),
+			Err: "the gateway gets no policy updates until it has joined again with the current join secret"}
+		c.Arrange()
+	case p != nil && p.MayRejoin():
+		p.Returned = c.Cfg.Now()
+	}
+}
+
+// MayRejoin reports whether the gateway is listed only because of ListReturned.
+func (p *Point) MayRejoin() bool { return !p.Returned.IsZero() && p.Seen.IsZero() }
+
+// LeaseEnd returns when the holder of a credential certainly has no lease. A gateway that has just joined counts as
+// having one. The caller holds mu.
+func (c *Service) LeaseEnd(cr *certs.Credential) time.Time {
+	if p := c.Points[cr.Gateway]; p != nil && !p.Lease.IsZero() {
+		return p.Lease
+	}
+	return cr.Issued.Add(c.Cfg.Lease + LeaseSlack)
+}
+
+// IsLeaving reports whether a gateway has asked to leave and is still listed. The caller holds mu.
+func (c *Service) IsLeaving(name string) bool { return c.leaving[name] != nil }
+
+// Leave removes an ephemeral gateway that has stopped serving, and waits until that is recorded. The next round of
+// background work does it, so that the gateway's last messages on the bus are still accepted.
+func (c *Service) Leave(ctx context.Context, name string) error {
+	c.Lock()
+	if !c.State.Join.Credentials[name].Ephemeral() {
+		c.Unlock()
+		return api.NewProblem("credential_refused", "Gateway "+name+" did not join with the join secret, so only an operator can remove it.")
+	}
+	c.ReadStages()
+	if !c.IsLeaving(name) {
+		c.leaving[name] = make(chan struct{})
+	}
+	left := c.leaving[name]
+	c.Unlock()
+	select {
+	case <-left:
+		return nil
+	case <-ctx.Done():
+	case <-c.Lifetime.Done():
+	}
+	return api.NewProblem("unavailable", "The control plane has not yet removed gateway "+name+". Try again.")
+}
+
+// draftDepartures drafts the removal of ephemeral gateways that have shut down or vanished. The caller holds mu.
+func (c *Service) draftDepartures(s *state.State) (drafts []core.Draft) {
+	remove := func(name, reason string) {
+		drafts = append(drafts, core.Draft{Kind: entry.TypeGatewayLeft, Body: entry.RemovedBody{Name: name, Reason: reason}})
+	}
+	longAgo := c.Cfg.Now().Add(-VanishedAfter)
+	for name, cr := range s.Join.Credentials {
+		switch {
+		case !cr.Ephemeral() || !cr.Active(): // A revoked gateway stays listed until an operator deletes it.
+		case c.IsLeaving(name):
+			remove(name, "it shut down")
+		case c.LeaseEnd(cr).Before(longAgo):
+			remove(name, "it stopped reporting")
+		}
+	}
+	for name, p := range c.Points {
+		if p.MayRejoin() && p.Returned.Before(longAgo) && s.Join.Credentials[name] == nil {
+			remove(name, "it stopped reporting")
+		}
+	}
+	return drafts
+}
+
+// FollowDeparture drops what is in memory about a gateway, if the entry says that it has left. The caller holds mu.
+func (c *Service) FollowDeparture(e ledger.Entry) {
+	if e.Type != entry.TypeGatewayLeft {
+		return
+	}
+	b, _ := api.Read[entry.RemovedBody](e.Body) // The state has accepted it.
+	if p := c.Points[b.Name]; p != nil {
+		c.keepEndedHits(p, &order.Beat{})
+	}
+	c.dropPoint(b.Name)
+	c.audit.ForgetWitness(b.Name)
+	if c.IsLeaving(b.Name) {
+		close(c.leaving[b.Name])
+		delete(c.leaving, b.Name)
+	}
+	if j := c.Cfg.Joining; j != nil && j.Disconnect != nil {
+		go j.Disconnect(b.Name) // The bus may be waiting for mu to admit a connection.
+	}
+}

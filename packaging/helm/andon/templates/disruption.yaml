@@ -1,0 +1,10 @@
+{{- range list "control" "gateway" }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {{- include "andon.metadata" (list $ .) | nindent 2 }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{- include "andon.selector" (list $ .) | nindent 6 }}
+{{- end }}

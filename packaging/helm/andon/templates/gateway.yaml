@@ -1,0 +1,42 @@
+{{- $gateway := list . "gateway" }}
+{{- if not (and .Values.gateway.config.upstreams .Values.gateway.config.models) }}
+{{- fail "The gateways have nothing to serve. Set gateway.config.upstreams and gateway.config.models." }}
+{{- end }}
+apiVersion: apps/v1
+kind: Deployment
+metadata: {{- include "andon.metadata" $gateway | nindent 2 }}
+spec:
+  {{- if not (kindIs "invalid" .Values.gateway.replicas) }}
+  replicas: {{ .Values.gateway.replicas }}
+  {{- end }}
+  strategy:
+    rollingUpdate: {maxUnavailable: 0}
+  selector:
+    matchLabels: {{- include "andon.selector" $gateway | nindent 6 }}
+  template: {{- include "andon.pod" $gateway | nindent 4 }}
+          ports:
+            - {name: requests, containerPort: 8080}
+            - {name: admin, containerPort: 8081}
+          startupProbe: {httpGet: {path: /healthz, port: admin}, periodSeconds: 2, failureThreshold: 60}
+          livenessProbe: {httpGet: {path: /healthz, port: admin}, timeoutSeconds: 5, failureThreshold: 6}
+          readinessProbe: {httpGet: {path: /readyz, port: admin}, periodSeconds: 2, timeoutSeconds: 2}
+---
+apiVersion: v1
+kind: Service
+metadata: {{- include "andon.metadata" $gateway | nindent 2 }}
+spec:
+  type: {{ .Values.gateway.serviceType }}
+  selector: {{- include "andon.selector" $gateway | nindent 4 }}
+  ports:
+    - {name: requests, port: 8080, targetPort: requests}
+---
+# The admin port has its own Service, so that a load balancer never publishes it.
+apiVersion: v1
+kind: Service
+metadata: {{- include "andon.metadata" (list . "admin") | nindent 2 }}
+spec:
+  clusterIP: None
+  publishNotReadyAddresses: true
+  selector: {{- include "andon.selector" $gateway | nindent 4 }}
+  ports:
+    - {name: admin, port: 8081, targetPort: admin}

@@ -1,0 +1,62 @@
+# Required: the image that you built from packaging/Dockerfile, with its tag.
+image: ""
+imagePullSecrets: []
+
+database:
+  # The Secret, and the key in it, with the PostgreSQL URL.
+  secret: andon-database
+  key: uri
+
+# A Secret with the keys store-key, join-secret and operator-token, each with at least 32 random letters and digits.
+# operator-token starts with op_. By default, the chart generates the Secret. Provide your own if you use
+# "helm template" or Argo CD, which would generate different keys every time.
+existingSecret: ""
+
+control:
+  replicas: 2
+  # Settings for the section "control" of andon.yaml.
+  config: {}
+  # A Secret whose keys become environment variables, which config can use as ${NAME}.
+  envSecret: ""
+  # Secrets to mount at /etc/andon-secrets/NAME, such as the database's CA certificate.
+  secretMounts: []
+  resources:
+    requests: {cpu: 250m, memory: 256Mi}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+
+gateway:
+  # Use null if an autoscaler sets the number.
+  replicas: 2
+  # Settings for the section "gateway" of andon.yaml. upstreams and models are required.
+  config: {}
+  # A Secret with your providers' API keys, which config can use as ${NAME}. Only gateways get it.
+  envSecret: ""
+  secretMounts: []
+  # A Secret of type kubernetes.io/tls. Without one, applications reach the gateways over plain HTTP.
+  tlsSecret: ""
+  serviceType: ClusterIP
+  # How long a stopping pod accepts requests, and how long they may then take to finish.
+  shutdownDelaySeconds: 10
+  drainTimeoutSeconds: 60
+  resources:
+    requests: {cpu: 250m, memory: 128Mi}
+  podAnnotations: {}
+  nodeSelector: {}
+  tolerations: []
+
+# Needs the Prometheus Operator.
+serviceMonitor:
+  enabled: false
+  labels: {}
+  # How Prometheus verifies the control planes, whose certificate authority does not exist before their first start.
+  controlTLSConfig: {insecureSkipVerify: true}
+
+# Restricts incoming connections. The lists hold NetworkPolicy peers; an empty list admits nobody.
+networkPolicy:
+  enabled: false
+  # Who may send requests to models. The default is this namespace.
+  callers: [{podSelector: {}}]
+  # Who may reach the console, the API, the metrics and the port for emergency orders.
+  operators: []
