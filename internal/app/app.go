@@ -77,6 +77,7 @@ type App struct {
 	controlPlanes *follow.Cluster // what the gateway knows about them
 
 	control *control.Control
+	node    *node    // runs the control plane on PostgreSQL; admits has that of the current term
 	reports string   // address of the report form; "": it is not served
 	mails   string   // address of what the simulated mail server has received; "": there is none
 	missing *missing // set while the control plane could not be started; nil: it runs, or is not wanted
@@ -166,6 +167,7 @@ func (a *App) onStop(name string, fn func(context.Context) error) {
 // that one that hangs leaves time for the others.
 func (a *App) Stop(ctx context.Context) error {
 	a.missing.close()
+	a.node.handOver(ctx)
 	// The gateway reports its last counts to the control plane, even if that started late.
 	if i := slices.IndexFunc(a.stops, func(s stop) bool { return s.name == "gateway" }); i >= 0 {
 		gateway := a.stops[i]

@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/callers"
 	"andon/internal/domain/people"
+	"andon/internal/gateway"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/keyfile"
@@ -32,7 +33,7 @@ const firstOperator = "first"
 
 func (a *App) startControl(ctx context.Context) error {
 	l := a.cfg.Layout()
-	if err := unfinished(l); err != nil {
+	if err := errors.Join(unfinished(l), checkNotNode(l)); err != nil {
 		return err
 	}
 	if a.bus == nil { // first, since the gateway needs it even if the control plane fails
@@ -55,48 +56,20 @@ func (a *App) startControl(ctx context.Context) error {
 		return err
 	}
 	a.onStop("ledger", func(context.Context) error { return record.Close() })
-	trust, err := a.trust()
+	cc, err := a.configureControl(ctx)
 	if err != nil {
 		return err
-	}
-	cc := core.Config{
-		Listen: a.cfg.Control.Listen, Bus: a.bus, Log: record, Store: a.store, LedgerFile: l.Ledger(), Lists: l.Lists(), Attachments: l.Attachments(), Evidence: l.Evidence(), Signals: l.Signals(), AgentSessions: l.AgentSessions(), MarkKey: l.MarkKey(),
-		People: l.People(), OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
-		Sessions: people.Span{Idle: a.cfg.Control.Sessions.Idle, Absolute: a.cfg.Control.Sessions.Absolute},
-		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: trust.Emergency, Models: a.models(), UpstreamNames: a.upstreamNames(),
-		TriggerMemory: int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, LedgerKey: ledgerKey, Rekeyed: rekeyed, Logger: a.log,
 	}
 	restored, taken, err := a.restored(l)
 	if err != nil {
 		return err
 	}
-	cc.Probes = a.cfg.Control.Probes.Settings()
-	cc.Restored, cc.Erasures, cc.Revocations = restored, a.cfg.ErasuresFile(), a.cfg.RevocationsFile()
-	cc.Alerts, cc.AlertFile, cc.URL = a.cfg.Control.Endpoints(), l.Alerts(), strings.TrimRight(a.cfg.Control.URL, "/")
-	if cc.Notices = a.cfg.Notices(); a.dev && cc.Notices.Mail == nil {
-		if cc.Notices.Mail, err = a.startSimMail(ctx); err != nil {
-			return err
-		}
-	}
-	cc.Webhooks, cc.Thresholds = a.cfg.Control.Webhooks.Keys(), a.cfg.Control.Thresholds.Limits()
-	for _, w := range a.cfg.Control.Witnesses {
-		cc.Witnesses = append(cc.Witnesses, core.OutsideWitness{URL: w.URL, Key: w.Key})
-	}
-	if err := a.controlTLS(&cc); err != nil {
+	cc.Bus, cc.Store, cc.Restored = a.bus, a.store, restored
+	cc.Log, cc.LedgerFile, cc.LedgerKey, cc.Rekeyed = record, l.Ledger(), ledgerKey, rekeyed
+	if cc.State, err = a.openState(ctx, record); err != nil {
 		return err
 	}
-	if a.parts&Gateway != 0 && a.server != nil && credential.NameValid(a.cfg.Gateway.Name) {
-		cc.Local = a.cfg.Gateway.Name
-	}
-	cc.Pages = func(api http.Handler) (http.Handler, error) {
-		return console.New(console.Config{API: api, Now: time.Now, Log: a.log, Gateway: a.GatewayURL})
-	}
-	if cc.State == nil {
-		if cc.State, err = a.openState(ctx, record); err != nil {
-			return err
-		}
-		a.onStop("state cache", func(context.Context) error { return cc.State.Close() })
-	}
+	a.onStop("state cache", func(context.Context) error { return cc.State.Close() })
 	c, err := control.New(cc)
 	if err != nil {
 		return err
@@ -109,6 +82,9 @@ func (a *App) startControl(ctx context.Context) error {
 	a.configureStatusPage()
 	if err := a.makePseudonyms(); err != nil {
 		return err
+	}
+	if a.pseudonyms != nil {
+		c.UsePseudonyms(a.pseudonyms)
 	}
 	a.admits.Store(c)
 	opened()
@@ -123,24 +99,74 @@ func (a *App) startControl(ctx context.Context) error {
 	return inTime(ctx, a.startReports)
 }
 
-// startBus starts the embedded bus, or connects to the external one.
+// configureControl returns the settings of a control plane that do not depend on its store.
+func (a *App) configureControl(ctx context.Context) (cc core.Config, err error) {
+	l := a.cfg.Layout()
+	emergency, err := publicKeys("gateway.emergency_trust", a.cfg.Gateway.EmergencyTrust)
+	if err != nil {
+		return cc, err
+	}
+	cc = core.Config{
+		Listen: a.cfg.Control.Listen, Lists: l.Lists(), Attachments: l.Attachments(), Evidence: l.Evidence(), Signals: l.Signals(), AgentSessions: l.AgentSessions(), MarkKey: l.MarkKey(),
+		People: l.People(), OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
+		Sessions: people.Span{Idle: a.cfg.Control.Sessions.Idle, Absolute: a.cfg.Control.Sessions.Absolute},
+		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: emergency, Models: a.models(), UpstreamNames: a.upstreamNames(),
+		TriggerMemory: int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, Logger: a.log, Version: gateway.Version,
+	}
+	cc.Probes = a.cfg.Control.Probes.Settings()
+	cc.Erasures, cc.Revocations = a.cfg.ErasuresFile(), a.cfg.RevocationsFile()
+	cc.Alerts, cc.AlertFile, cc.URL = a.cfg.Control.Endpoints(), l.Alerts(), strings.TrimRight(a.cfg.Control.URL, "/")
+	if cc.Notices = a.cfg.Notices(); a.dev && cc.Notices.Mail == nil {
+		if cc.Notices.Mail, err = a.startSimMail(ctx); err != nil {
+			return cc, err
+		}
+	}
+	cc.Webhooks, cc.Thresholds = a.cfg.Control.Webhooks.Keys(), a.cfg.Control.Thresholds.Limits()
+	for _, w := range a.cfg.Control.Witnesses {
+		cc.Witnesses = append(cc.Witnesses, core.OutsideWitness{URL: w.URL, Key: w.Key})
+	}
+	if err := a.controlTLS(&cc); err != nil {
+		return cc, err
+	}
+	if a.parts&Gateway != 0 && a.server != nil && credential.NameValid(a.cfg.Gateway.Name) {
+		cc.Local = a.cfg.Gateway.Name
+	}
+	cc.Pages = func(api http.Handler) (http.Handler, error) {
+		return console.New(console.Config{API: api, Now: time.Now, Log: a.log, Gateway: a.GatewayURL})
+	}
+	return cc, nil
+}
+
+// startBus connects to the external bus, or to the embedded one, which it starts if necessary.
 func (a *App) startBus() (*bus.Bus, error) {
 	c := &a.cfg.Control
 	if c.Bus != "embedded" {
 		return a.dialExternalBus(c.Bus, "control", "")
 	}
+	if a.server == nil {
+		if err := a.startEmbeddedBus(); err != nil {
+			return nil, err
+		}
+	}
+	return a.server.Connect("control")
+}
+
+func (a *App) startEmbeddedBus() error {
 	o, err := a.busOptions()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	o.Later = true // a gateway in this process can use the bus even if its port is taken
+	if a.node != nil {
+		o.Standby, o.NodeToken = true, hex.EncodeToString(deriveKey(a.cfg, "bus"))
+	}
 	s, err := bus.Embedded(o)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	a.server = s
 	a.stops = append(a.stops, stop{"bus", func(context.Context) error { s.Close(); return nil }, true})
-	return s.Connect("control")
+	return nil
 }
 
 func (a *App) models() []api.Model {
@@ -182,11 +208,11 @@ func (a *App) operator() error {
 		return err
 	}
 	name := a.cfg.Layout().OperatorToken()
-	data, err := keyfile.Read(name)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fmt.Errorf("cannot read the operator token file: %w", err)
+	token, err := a.readOperatorToken()
+	if err != nil {
+		return err
 	}
-	if token := strings.TrimSpace(string(data)); token != "" && a.control.TokenValid(token) {
+	if token != "" && a.control.TokenValid(token) {
 		a.OperatorToken = token
 		return nil
 	}
@@ -206,6 +232,15 @@ func (a *App) operator() error {
 	}
 	a.OperatorToken = token
 	return writePrivate(name, []byte(token+"\n"))
+}
+
+// readOperatorToken returns the first operator's token from the data folder; "" if there is none.
+func (a *App) readOperatorToken() (string, error) {
+	data, err := keyfile.Read(a.cfg.Layout().OperatorToken())
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return "", fmt.Errorf("cannot read the operator token file: %w", err)
+	}
+	return strings.TrimSpace(string(data)), nil
 }
 
 // readmit gives new enrolment tokens to the operators listed in a file in the data folder. This

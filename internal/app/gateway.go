@@ -110,7 +110,6 @@ func (a *App) makePseudonyms() error {
 	}
 	if err == nil && secret != "" {
 		a.pseudonyms = gateway.Pseudonyms([]byte(secret), trust)
-		a.control.UsePseudonyms(a.pseudonyms)
 	}
 	return err
 }
@@ -151,6 +150,8 @@ func (a *App) providers(c *config.Config) ([]settings.Upstream, map[string]*x509
 func (a *App) trust() (order.Trust, error) {
 	var t order.Trust
 	switch {
+	case a.node != nil:
+		t.Control = append(t.Control, a.node.anchor)
 	case a.control != nil:
 		t.Control = append(t.Control, a.control.Anchor())
 	case a.missing != nil:

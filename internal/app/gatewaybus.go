@@ -19,6 +19,8 @@ func (a *App) connectGateway() (*bus.Bus, error) {
 	own, configured := a.cfg.Gateway.Name, a.cfg.Gateway.Bus
 	name := "gateway " + own
 	switch {
+	case a.server != nil && a.node != nil:
+		return a.server.ConnectThrough(a.node.dialLeaderBus, name, a.cfg.Gateway.Name)
 	case a.server != nil && credential.NameValid(own):
 		return a.server.ConnectAs(name, own)
 	case a.server != nil:

@@ -23,12 +23,21 @@ const firstLedgerKey = "file:ledger.key"
 // former key, which signs too for a while. rekeyed is the change of keys that the ledger must
 // contain then; nil if there is none.
 func (a *App) openLedger(l config.Layout) (record *ledger.SQLite, vkey string, rekeyed *ledger.RekeyedBody, err error) {
+	signers, vkey, rekeyed, err := a.openLedgerKeys(l)
+	if err == nil {
+		record, err = ledger.OpenSQLite(l.Ledger(), signers[0], signers[1:]...)
+	}
+	return record, vkey, rekeyed, err
+}
+
+// openLedgerKeys returns the signing keys for openLedger, the current one first.
+func (a *App) openLedgerKeys(l config.Layout) (signers []note.Signer, vkey string, rekeyed *ledger.RekeyedBody, err error) {
 	c := &a.cfg.Control
 	signer, vkey, err := a.ledgerSigner(l, cmp.Or(c.LedgerKey, firstLedgerKey))
 	if err != nil {
 		return nil, "", nil, fmt.Errorf("control.ledger_key: %w", err)
 	}
-	var along []note.Signer
+	signers = []note.Signer{signer}
 	if c.FormerKey != "" {
 		former, formerKey, err := a.ledgerSigner(l, c.FormerKey)
 		if err != nil {
@@ -38,10 +47,9 @@ func (a *App) openLedger(l config.Layout) (record *ledger.SQLite, vkey string, r
 		if err != nil {
 			return nil, "", nil, fmt.Errorf("control.former_ledger_key: %w", err)
 		}
-		along, rekeyed = append(along, former), &b
+		signers, rekeyed = append(signers, former), &b
 	}
-	record, err = ledger.OpenSQLite(l.Ledger(), signer, along...)
-	return record, vkey, rekeyed, err
+	return signers, vkey, rekeyed, nil
 }
 
 // publishLedgerKey writes the ledger's current public key into the store, and copies it and the first public key

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"strings"
 
+	"andon/internal/app/config"
 	"andon/internal/control/execution/statuspages"
+	"andon/internal/domain/execution/statuspage"
 	"andon/internal/gateway/settings"
 )
 
@@ -23,13 +25,18 @@ func (a *App) appealURL() string {
 
 // configureStatusPage tells the control plane where its public pages are.
 func (a *App) configureStatusPage() {
-	c := &a.cfg.Control.StatusPage
-	cfg := statuspages.Config{Dir: a.cfg.StatusPageDir(), Perm: 0o700, KeyFile: a.cfg.Layout().StatusPageKey(), URL: strings.TrimRight(c.URL, "/"), Name: c.Name,
+	c, folder := &a.cfg.Control.StatusPage, locateStatusPage(a.cfg)
+	cfg := statuspages.Config{Dir: folder.Dir, Perm: folder.Perm, KeyFile: a.cfg.Layout().StatusPageKey(), URL: strings.TrimRight(c.URL, "/"), Name: c.Name,
 		AppealURL: cmp.Or(strings.ReplaceAll(a.cfg.Gateway.AppealURL, settings.RequestMark, ""), a.appealURL())}
-	if c.Dir != "" {
-		cfg.Perm = 0o755
-	}
 	a.control.StatusPages().Configure(cfg)
+}
+
+func locateStatusPage(c *config.Config) *statuspage.Folder {
+	folder := &statuspage.Folder{Dir: c.StatusPageDir(), Perm: 0o700}
+	if c.Control.StatusPage.Dir != "" {
+		folder.Perm = 0o755
+	}
+	return folder
 }
 
 // withLinks returns a gateway's settings with the public pages of the control plane in this process,

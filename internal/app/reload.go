@@ -169,8 +169,11 @@ func (a *App) reload(ctx context.Context, variables map[string]string) (out runn
 	}
 	g, n := &a.cfg.Gateway, &next.Gateway
 	g.Upstreams, g.Models, g.Detectors = n.Upstreams, n.Models, n.Detectors
-	if a.control != nil {
-		a.control.Configure(a.models(), a.upstreamNames())
+	if a.node != nil {
+		a.node.reconfigure()
+	}
+	if c := a.admits.Load(); c != nil {
+		c.Configure(a.models(), a.upstreamNames())
 	}
 	out = running.Reloaded{Changed: []string{}, Restart: []string{}, Warnings: []string{}}
 	for _, path := range a.loaded.Changed(next) {

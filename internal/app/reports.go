@@ -21,14 +21,24 @@ const maxReporters = 512
 
 // startReports serves the public forms for reports and appeals, if they have an address.
 func (a *App) startReports(ctx context.Context) error {
-	c := &a.cfg.Control.Reports
-	if c.Listen == "" {
+	if a.cfg.Control.Reports.Listen == "" {
 		return nil
 	}
-	form, err := reportform.New(reportform.Config{Desk: a.control.Reports(), Appeals: a.control.Appeals(), Name: c.Name, Notice: c.Notice, Source: a.control.Source, Now: time.Now, Log: a.log})
+	form, err := a.newReportForm()
 	if err != nil {
 		return err
 	}
+	defer a.configureStatusPage() // the address for appeals may be that of the forms
+	return a.serveReports(ctx, form)
+}
+
+func (a *App) newReportForm() (http.Handler, error) {
+	c := &a.cfg.Control.Reports
+	return reportform.New(reportform.Config{Desk: a.control.Reports(), Appeals: a.control.Appeals(), Name: c.Name, Notice: c.Notice, Source: a.control.Source, Now: time.Now, Log: a.log})
+}
+
+func (a *App) serveReports(ctx context.Context, form http.Handler) error {
+	c := &a.cfg.Control.Reports
 	protected, err := a.serverTLS("control.reports.tls", &c.TLS, c.Listen, credential.Identity{Role: credential.RoleControl})
 	if err != nil {
 		return err
@@ -52,7 +62,6 @@ func (a *App) startReports(ctx context.Context) error {
 		}
 	}()
 	a.reports = url(protected != nil, l.Addr().String())
-	a.configureStatusPage() // the address for appeals may be this one
 	a.onStop("report form", func(ctx context.Context) error {
 		// A reporter's open connection must not delay the stop of the control plane.
 		ctx, cancel := context.WithTimeout(ctx, time.Second)

@@ -18,6 +18,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/lib/keyfile"
 	"andon/internal/sim"
+	"andon/order"
 )
 
 // startBound is how long a part may take to start, and stopBound how long all may take to
@@ -41,6 +42,7 @@ func run(ctx context.Context, a *App, out io.Writer, started func() error) error
 	if err == nil {
 		a.announce()
 		a.until(ctx, tryControlEvery)
+		a.node.handOver(alive)
 		a.drain(alive, out)
 	}
 	// ctx has ended, so stopping needs a context of its own.
@@ -116,10 +118,17 @@ func RunControl(ctx context.Context, cfg *config.Config, out io.Writer) error {
 			printRow(out, "Message bus", a.server.URL())
 		}
 		a.printControl(out)
-		fmt.Fprintf(out, "To connect a gateway without a join token, add this to its configuration:\n  gateway:\n    trust: [%q]\n", a.control.OrderKey().String())
+		fmt.Fprintf(out, "To connect a gateway without a join token, add this to its configuration:\n  gateway:\n    trust: [%q]\n", a.readOrderKey().String())
 		a.printEmergency(out)
 		return nil
 	})
+}
+
+func (a *App) readOrderKey() order.PublicKey {
+	if a.node != nil {
+		return a.node.orderKey
+	}
+	return a.control.OrderKey()
 }
 
 // RunGateway runs a gateway alone until ctx ends.
@@ -149,6 +158,9 @@ func (a *App) printControl(out io.Writer) {
 		return
 	}
 	printRow(out, "Console", a.ControlURL())
+	if a.node != nil {
+		printRow(out, "Role", a.node.describeRole())
+	}
 	if a.reports != "" {
 		printRow(out, "Report form", a.reports)
 	}
@@ -196,6 +208,9 @@ func url(tls bool, addr string) string {
 
 // ControlURL is the address of the control API; "" if it is not in this process.
 func (a *App) ControlURL() string {
+	if a.node != nil {
+		return url(a.cfg.Control.TLS.On(), a.node.base.Listen)
+	}
 	if a.control == nil {
 		return ""
 	}

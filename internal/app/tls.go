@@ -68,7 +68,11 @@ func (a *App) source(path string, t *settings.TLS, addr string, id credential.Id
 			return credential.NewIssued(ca.Current(), id, hosts)
 		}
 	}
-	s, err := issued(id, hosts(addr, t.Hosts))
+	names := hosts(addr, t.Hosts)
+	if a.node != nil && id.Role == credential.RoleControl {
+		names = slicesx.AppendUnique(names, a.node.findHost())
+	}
+	s, err := issued(id, names)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}

@@ -38,10 +38,13 @@ type missing struct {
 // startOrGoOn starts the control plane. A failure is not an error if the gateway in this
 // process has kept an order that it can enforce.
 func (a *App) startOrGoOn(ctx context.Context) error {
+	if a.cfg.Control.UsesPostgres() {
+		return a.startNode(ctx)
+	}
 	begun := len(a.stops)
 	err := a.startControl(ctx)
 	if err == nil {
-		a.keepAnchor()
+		a.keepAnchor(a.control.Anchor())
 		return nil
 	}
 	if errors.Is(err, ledger.ErrInUse) || a.parts&Gateway == 0 || a.beforeGateway != nil || a.bus == nil || ctx.Err() != nil || !a.hasOrder() {
@@ -113,7 +116,7 @@ func (a *App) tryControl(ctx context.Context) {
 	begun := len(a.stops)
 	err := a.startControl(ctx)
 	if err == nil {
-		a.keepAnchor()
+		a.keepAnchor(a.control.Anchor())
 		a.log.Warn("the control plane has started after earlier failures", "listen", a.ControlURL())
 		a.announce() // a full disk has kept it from that
 		return
@@ -174,11 +177,11 @@ func (m *missing) close() {
 
 // keepAnchor stores the key from which the gateway can verify the chain of keys to the one that
 // signs now. The gateway needs it to start without the control plane.
-func (a *App) keepAnchor() {
+func (a *App) keepAnchor(anchor order.PublicKey) {
 	if a.parts&Gateway == 0 {
 		return
 	}
-	name, text := a.cfg.Layout().Anchor(), a.control.Anchor().String()+"\n"
+	name, text := a.cfg.Layout().Anchor(), anchor.String()+"\n"
 	if old, err := os.ReadFile(name); err == nil && string(old) == text {
 		return
 	}

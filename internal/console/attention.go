@@ -50,6 +50,7 @@ var attentionKinds = []attentionKind{
 	{"plan", "Readiness", "book", "plan warning", "/plan", ""},
 	{"on-call", "Readiness", "users", "on-call gap", "/plan/on-call", ""},
 	{"alerts", "Readiness", "mail", "alerting problem", "/settings/channels", ""},
+	{"cluster", "Readiness", "server", "standby warning", "/gateways", ""},
 	{"backup", "Readiness", "box", "backup warning", "", ""},
 	{"authority", "Readiness", "lock", "certificate warning", "", ""},
 }

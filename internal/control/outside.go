@@ -1,8 +1,11 @@
 package control
 
 import (
+	"context"
 	"crypto/x509"
 	"net/http"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
 	"andon/internal/control/execution/statuspages"
@@ -65,6 +68,14 @@ func (c *Control) EnsureKey(spec order.Key) (key order.Key, text string, created
 // Admits returns the gateway that a client certificate belongs to, or an error.
 func (c *Control) Admits(cert *x509.Certificate) (gateway string, err error) {
 	return c.trust.Admits(cert)
+}
+
+// AddErasures takes signed erasures and revocations from a standby, and repeats those that the ledger lacks.
+func (c *Control) AddErasures(ctx context.Context, signed []jsontext.Value) (err error) {
+	if len(signed) > 0 {
+		_, err = c.reconcile.CompareErasures(ctx, &order.ErasedSet{Signed: signed})
+	}
+	return err
 }
 
 // OrderKey returns the public key that orders are verified with.

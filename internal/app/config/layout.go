@@ -90,6 +90,9 @@ func (l Layout) Alerts() string { return l.join("alerts.json") }
 // Place records the ledger file's inode and time of creation when Andon last ran. A copy differs in them.
 func (l Layout) Place() string { return l.join("place") }
 
+// Node is what a control plane on PostgreSQL remembers about its database, mode 0600.
+func (l Layout) Node() string { return l.join("node.json") }
+
 // Restored marks a folder that andon backups restore has made, until the first start.
 func (l Layout) Restored() string { return l.join("restored") }
 

@@ -155,7 +155,7 @@ func Fail(w http.ResponseWriter, code, detail string) {
 	p := api.NewProblem(code, detail)
 	w.Header().Set("Content-Type", "application/problem+json")
 	w.Header().Set("Cache-Control", "no-store")
-	if p.Retry {
+	if p.Retry = p.Retry && code != "leader_lost"; p.Retry {
 		w.Header().Set("Retry-After", "1")
 	}
 	w.WriteHeader(p.Status)

@@ -79,12 +79,17 @@ func (c *Service) OrderKey() order.PublicKey { return c.signingKey().public }
 func (c *Service) Anchor() order.PublicKey {
 	c.RLock()
 	defer c.RUnlock()
-	if told := SuccessionsOf(&c.State.Signing).Successions; len(told) > 0 {
-		if s, err := order.OpenSuccession(told[0]); err == nil {
-			return s.From
+	return FindAnchor(c.State, c.signingKey().public)
+}
+
+// FindAnchor is Anchor for a state and the key that signs now.
+func FindAnchor(s *state.State, current order.PublicKey) order.PublicKey {
+	if told := SuccessionsOf(&s.Signing).Successions; len(told) > 0 {
+		if first, err := order.OpenSuccession(told[0]); err == nil {
+			return first.From
 		}
 	}
-	return c.signingKey().public
+	return current
 }
 
 // OpenSigner opens the current signing key after the ledger was read. The ledger knows
