@@ -195,7 +195,7 @@ func (w *world) stop() {
 	if err := w.c.Stop(ctx); err != nil {
 		w.t.Error(err)
 	}
-	if err := openIsKnown(w.c.State); err != nil {
+	if err := errors.Join(openIsKnown(w.c.State), checkSummary(w.c.State)); err != nil {
 		w.t.Error(err)
 	}
 	w.c = nil

@@ -2,6 +2,7 @@ package control
 
 import (
 	"bufio"
+	"cmp"
 	"compress/gzip"
 	"encoding/hex"
 	"os"
@@ -73,7 +74,7 @@ func replayLedgers(t *testing.T, path string, minTypes int) {
 				t.Errorf("%s: entry %d (%s) says %q", l.Ledger, e.Seq, e.Type, text)
 			}
 			was = append(was, present(s))
-			if err := openIsKnown(s); err != nil {
+			if err := cmp.Or(openIsKnown(s), checkSummary(s)); err != nil {
 				t.Fatalf("%s: after entry %d (%s): %v", l.Ledger, e.Seq, e.Type, err)
 			}
 		}

@@ -190,7 +190,9 @@ func (c *command) signalShowCmd() *cobra.Command {
 					c.PrintQuoted(v.Text)
 				}
 				if len(v.Data) > 0 && v.Gateway == "" { // else the title has it
-					_ = v.Data.Indent()
+					if incident.CheckDataDepth(v.Data) == nil {
+						_ = v.Data.Indent()
+					}
 					c.PrintQuoted(string(v.Data))
 				}
 				if v.Request != "" {

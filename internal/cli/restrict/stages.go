@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"regexp"
@@ -17,6 +18,7 @@ import (
 	"andon/api"
 	"andon/internal/cli/term"
 	"andon/internal/lib/yamlfile"
+	"andon/plan"
 	"andon/recovery/stage"
 )
 
@@ -121,9 +123,17 @@ func (f *stageFlags) located(err error, output string) error {
 var stageField = regexp.MustCompile(`^(?:(watch|unwatched|every)|steps(?:\[\d+\])?\.?(\w*))`)
 
 func readStages(file string) (s stage.Stages, err error) {
-	data, err := os.ReadFile(file)
+	from, err := os.Open(file)
 	if err != nil {
 		return s, err
+	}
+	defer from.Close()
+	data, err := io.ReadAll(io.LimitReader(from, plan.MaxFileBytes+1))
+	if err != nil {
+		return s, err
+	}
+	if len(data) > plan.MaxFileBytes {
+		return s, fmt.Errorf("the file %s is larger than the limit of %d KiB; pass a file that contains only the stages", file, plan.MaxFileBytes>>10)
 	}
 	r := &yamlfile.Reader{Tag: "json", MaxWords: 60000, Places: map[string]yamlfile.Place{}}
 	r.Read(file, data, &s)

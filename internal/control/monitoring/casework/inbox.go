@@ -1,6 +1,7 @@
 package casework
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -220,7 +221,7 @@ func (c *Inbox) prepare(x *Incoming, now time.Time) error {
 			return err
 		}
 	}
-	if err := x.Check(now); err != nil {
+	if err := cmp.Or(x.Check(now), incident.CheckDataDepth(x.Data)); err != nil {
 		return IncidentProblem(err)
 	}
 	return nil

@@ -101,6 +101,23 @@ func (x *SignalSpec) Check(now time.Time) error {
 	return x.Marking.check("marking")
 }
 
+// maxDataDepth limits the nesting of a signal's data, whose size grows with the square of it when it is indented.
+const maxDataDepth = 32
+
+// CheckDataDepth returns an *Error if a signal's data is nested too deeply. It is not part of Check, because the
+// ledger may have such signals from earlier releases.
+func CheckDataDepth(data jsontext.Value) error {
+	if len(data) <= maxDataDepth {
+		return nil
+	}
+	for d := jsontext.NewDecoder(bytes.NewBuffer(data)); d.StackDepth() <= maxDataDepth; {
+		if _, err := d.ReadToken(); err != nil {
+			return nil // the end of the data
+		}
+	}
+	return wrong("data", fmt.Sprintf("The signal's data is nested more than %d levels deep. Flatten it, or send the deeper part as a string.", maxDataDepth))
+}
+
 func (x *SignalSpec) checkNumbers() error {
 	switch {
 	case x.Count < 0 || x.Count > MaxCount:

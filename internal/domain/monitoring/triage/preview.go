@@ -130,7 +130,7 @@ func (s *State) check(x *Match, now time.Time) error {
 	if x.Source != "" {
 		spec.Source, names = x.Source, append(names, name{"source", x.Source})
 	}
-	if err := spec.Check(now); err != nil {
+	if err := cmp.Or(spec.Check(now), incident.CheckDataDepth(spec.Data)); err != nil {
 		return err
 	}
 	for _, model := range x.Models {

@@ -1,0 +1,37 @@
+package state
+
+import (
+	"strconv"
+	"testing"
+
+	"andon/api"
+)
+
+func TestSummary_MoreEndsThanAreKept(t *testing.T) {
+	t.Parallel()
+	const ended = endsKept + endsKept/5
+	s, byID := New(), map[string]bool{}
+	for n := range uint64(ended + 1) {
+		r := &Record{Revision: n + 1, History: []api.Change{{Entry: n}}}
+		if r.ID = strconv.FormatUint(n, 10); n > 0 {
+			r.Gone = "expired"
+		}
+		s.Insert(r)
+		byID[r.ID] = true
+		LimitEnded(s, byID)
+	}
+	for _, recent := range []int{0, 1, endsKept, endsKept + 1, ended} {
+		got := s.UnendedOr(func(e End) bool { return int(e.Entry) > ended-recent })
+		if len(got) != recent+1 || got[0].ID != "0" {
+			t.Errorf("got %d corrections for %d recent ends and one open correction", len(got), recent)
+		}
+	}
+	if len(s.Summary.ends) != endsKept || len(byID) >= ended {
+		t.Errorf("%d ends and %d values are kept", len(s.Summary.ends), len(byID))
+	}
+	for r := range s.CorrectionsFrom(0) {
+		if !byID[r.ID] && !s.IsForgotten(r) {
+			t.Fatalf("the value of correction %s was deleted too early", r.ID)
+		}
+	}
+}

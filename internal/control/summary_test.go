@@ -1,0 +1,157 @@
+package control
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"path/filepath"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"andon/api"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/recovery/measure"
+	"andon/ledger"
+)
+
+// checkSummary compares what the folds have counted with a walk through all corrections and incidents.
+func checkSummary(s *state.State) error {
+	gone, unmeasured, totals := map[string]int{}, map[string]bool{}, measure.Totals{}
+	for r := range s.CorrectionsFrom(0) {
+		if gone[r.Gone]++; r.LiftRecorded() && r.Measured == nil {
+			unmeasured[r.ID] = true
+		}
+		if r.Restricts(false) && s.Book().IncidentOf(r.ID) == "" {
+			totals.Count(s.Measures.Effect(r.ID), r.Verdict, 1)
+		}
+	}
+	metrics := func(t *measure.Totals) api.Metrics {
+		m := measure.Compute(&measure.Facts{}, measure.DefaultThresholds, time.Time{}, s.Last)
+		t.AddTo(&m)
+		return m
+	}
+	if m := &s.Summary; m.Expired != gone["expired"] || m.Lifted != gone["lifted"] || !maps.Equal(m.Unmeasured, unmeasured) ||
+		!reflect.DeepEqual(metrics(&m.Restrictions), metrics(&totals)) {
+		return fmt.Errorf("the summary is %+v, but a walk finds %v, %v and %+v", m, gone, unmeasured, totals)
+	}
+	unclosed := s.Book().Unclosed()
+	for i := range s.Book().CountIncidents() {
+		in := s.Book().IncidentAt(i)
+		if listed := slices.ContainsFunc(unclosed, func(x *incident.Incident) bool { return x.ID == in.ID }); listed == (in.Status == incident.StatusClosed) {
+			return fmt.Errorf("incident %s is %s; listed as not closed: %t", in.ID, in.Status, listed)
+		}
+	}
+	return nil
+}
+
+// appendHistory stops the world, and adds timed blocks that have ended. Every second one has a closed incident.
+// The ledger's last entry is 40 days after them.
+func (w *world) appendHistory(blocks int) {
+	revision := w.revision()
+	w.stop()
+	var entries []ledger.Entry
+	put := func(kind string, body any) {
+		w.clock.advance(time.Minute)
+		entries = append(entries, ledger.Entry{At: w.clock.Now(), Type: kind, Actor: "op-1", Body: core.Body(body)})
+	}
+	putEvent := func(e incident.Event) { put(e.Type(), e) }
+	for n := 1; n <= blocks; n++ {
+		if n == blocks {
+			w.clock.advance(40 * 24 * time.Hour)
+		}
+		c := correction.Correction{ID: fmt.Sprint("c-", n), Kind: correction.Access, Params: correction.Params{Mode: "block"},
+			Scope: correction.Scope{Users: []string{fmt.Sprint("u-", n)}}, Reason: "abuse", ExpiresAt: w.clock.Now().Add(3 * time.Minute)}
+		put(entry.TypeCreated, entry.CreatedBody{Correction: c})
+		put(entry.TypeMeasured, entry.MeasuredBody{Revision: revision + uint64(2*n-1), Corrections: []string{c.ID}, TimeToEffect: new(float64(n*n) * 2.5)})
+		put(entry.TypeExpired, entry.ChangedBody{ID: c.ID})
+		if id := fmt.Sprint("i-", (n+1)/2); n%2 == 1 {
+			putEvent(&incident.Opened{Incident: id, OpenSpec: incident.OpenSpec{Title: "abuse", Severity: incident.Severities[3], Corrections: []string{c.ID}}})
+			putEvent(&incident.On[incident.Closed]{Incident: id, Step: incident.Closed{Reason: incident.CloseFalsePositive, Text: "harmless"}})
+		}
+	}
+	log, err := ledger.OpenSQLite(filepath.Join(w.dir, "ledger.db"), w.noteKey)
+	must(w.t, err)
+	_, err = log.Append(w.t.Context(), log.Size(), entries...)
+	must(w.t, err)
+	must(w.t, log.Close())
+}
+
+// scrape returns metrics by their names and the values of their labels.
+func scrape(t *testing.T, registry *prometheus.Registry) map[string]float64 {
+	families, err := registry.Gather()
+	must(t, err)
+	values := map[string]float64{}
+	for _, f := range families {
+		for _, m := range f.GetMetric() {
+			name, h := f.GetName(), m.GetHistogram()
+			for _, l := range m.GetLabel() {
+				name += " " + l.GetValue()
+			}
+			values[name], values[name+" sum"] = m.GetGauge().GetValue()+float64(h.GetSampleCount()), h.GetSampleSum()
+			for _, b := range h.GetBucket() {
+				values[fmt.Sprint(name, " ", b.GetUpperBound())] = float64(b.GetCumulativeCount())
+			}
+		}
+	}
+	return values
+}
+
+// Prometheus gets totals that are kept, while the API computes its figures from every record.
+func TestMetrics_TotalsMatchTheRecords(t *testing.T) {
+	t.Parallel()
+	var registry *prometheus.Registry
+	w := newWorld(t, func(c *core.Config) { registry = prometheus.NewRegistry(); c.Registerer = registry })
+	w.clock = &clock{now: time.Now()}
+	w.appendHistory(30)
+	w.start()
+	for _, command := range [][2]string{
+		{"/corrections", stopLarge},
+		{"/corrections/c-31/lift", `{"reason":"fixed"}`},
+		{"/incidents/i-1/reopen", `{"reason":"it was abuse after all"}`},
+		{"/incidents", `{"title":"more abuse","severity":"SEV-4","corrections":["c-2"]}`},
+	} {
+		if resp := w.do("POST", apiRoot+command[0], command[1], nil); resp.StatusCode >= 300 {
+			t.Fatalf("%s: %s", command[0], resp.Status)
+		}
+		var m api.Metrics
+		w.ok(200, "GET", "/metrics", "", &m)
+		got, wrong := scrape(t, registry), m.Real.Wrong
+		want := map[string]float64{"restrictions false wrong": float64(wrong.Wrong), "restrictions false not_judged": float64(wrong.All - wrong.Judged)}
+		for _, d := range m.Real.Distributions[:6] { // those in seconds
+			want["seconds false "+d.Name], want["seconds false "+d.Name+" sum"] = float64(d.Count), d.Sum
+			want["samples false over "+d.Name], want["samples false unknown "+d.Name] = float64(d.Over), float64(d.Unknown)
+			for _, b := range d.Buckets {
+				want[fmt.Sprint("seconds false ", d.Name, " ", b.UpTo)] = float64(b.Count)
+			}
+		}
+		for name, value := range want {
+			if is, found := got["andon_response_"+name]; !found || math.Abs(is-value) > 1e-6 {
+				t.Errorf("after %s, %s is %v, want %v", command[0], name, is, value)
+			}
+		}
+		if expired, measured := got["andon_control_corrections expired"], want["seconds false effect"]; expired != 30 || measured != 30 {
+			t.Errorf("%v corrections have expired and %v were measured, want 30", expired, measured)
+		}
+	}
+}
+
+func TestSignals_DataDepthIsLimited(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, nil)
+	for depth, accepted := range map[int]bool{32: true, 33: false, 5000: false} {
+		data := strings.Repeat(`{"a":`, depth) + "1" + strings.Repeat("}", depth)
+		_, p, _ := w.by(w.token, "POST", "/signals", `{"type":"safety.alert","source":"monitor","title":"nested","severity":"SEV-4","data":`+data+`}`)
+		if (p == nil) != accepted || p != nil && p.Field != "data" {
+			t.Errorf("depth %d: %v", depth, p)
+		}
+	}
+}
