@@ -44,6 +44,7 @@ func TestEphemeralGateway(t *testing.T) {
 	if _, err := start(data, secret+"x", ""); !errors.Is(err, errWrongSecret) {
 		t.Fatalf("with a wrong secret: %v", err)
 	}
+	s.ok("POST", "/keys", `{"org":"acme"}`, nil) // so that there is a policy to store
 	pod, err := start(data, secret, "")
 	check(err)
 	eventually(t, "the gateway is ready", func() bool { ready, _ := pod.gateway.Ready(); return ready })
