@@ -56,6 +56,9 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 		return nil, ""
 	}
 	defer g.autonomy.MarkChanged()
+	if len(rules) > 0 {
+		se.awaitSession(c)
+	}
 	jobs, ok := se.find(c, mono)
 	if !ok {
 		if len(rules) == 0 {
@@ -90,6 +93,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 			return beyondSession(c, rl, by, clamp), c.model.fallbackFor(by)
 		}
 		se.work = append(se.work, w)
+		se.share(w, w.expected)
 	}
 	end := firstEnding(jobs, rules, rl)
 	se.price = price
@@ -131,7 +135,9 @@ func (se *sessionStage) follow(data []byte) {
 	for i, id := range [...]struct{ kind, id string }{{"response:", o.ID}, {"conversation:", o.Conversation}, {"container:", o.Container}} {
 		if id.id != "" && se.tied[i] != id.id {
 			se.tied[i] = id.id
-			x.g.autonomy.Put(se.issuedHash(x.call, id.kind+id.id), se.work[0].of, x.g.clock.Mono())
+			name := se.issuedHash(x.call, id.kind+id.id)
+			x.g.autonomy.Put(name, se.work[0].of, x.g.clock.Mono())
+			se.share(se.work[0], autonomy.Use{}, name)
 		}
 	}
 }
@@ -164,7 +170,9 @@ func (se *sessionStage) leave(counted bool) {
 		default:
 			more = autonomy.Use{Steps: -1, Spend: -w.expected.Spend}
 		}
-		w.of.Leave(mono, more)
+		if w.of.Leave(mono, more); more != (autonomy.Use{}) {
+			se.share(w, more)
+		}
 	}
 	se.work = se.work[:0]
 }

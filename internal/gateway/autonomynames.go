@@ -13,11 +13,12 @@ import (
 // sessionNames has the hashed IDs of a call's sessions: those from the provider, those from the caller,
 // and its first message if the provider knows of no session.
 type sessionNames struct {
-	hashes [2*mostSessions + 1]uint64
-	count  int
-	begins bool  // the call begins a conversation, and the last hash is that of its first message
-	recent bool  // the call counts in the table of recent sessions
-	at     int64 // when the call arrived, monotonic
+	hashes    [2*mostSessions + 1]uint64
+	count     int
+	begins    bool  // the call begins a conversation, and the last hash is that of its first message
+	announced bool  // the other gateways were told that it begins
+	recent    bool  // the call counts in the table of recent sessions
+	at        int64 // when the call arrived, monotonic
 }
 
 func (n *sessionNames) list() []uint64 { return n.hashes[:n.count] }
@@ -37,6 +38,7 @@ func (se *sessionStage) collectNames(c *call, mono int64) {
 		names = append(names, se.conversationHash(c)^1) // the table's other ids are hashes as well
 	}
 	n.count, n.begins, n.at = len(names), len(e.Session) == 0 && !e.Prior, mono
+	n.announced = false
 	n.recent = x.probe == nil && x.rt.Op == wire.OpGenerate
 	if n.recent && n.begins {
 		x.g.sessions.recent.Restart(n.last(), mono)

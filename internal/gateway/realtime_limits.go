@@ -112,6 +112,7 @@ func (s *socket) step(v *correction.Verdict) *correction.Rule {
 		if by := w.of.Step(v.Sessions, as); by != nil {
 			return by
 		}
+		x.sessions.share(w, autonomy.Use{Steps: 1})
 	}
 	return nil
 }
@@ -123,6 +124,7 @@ func (s *socket) addUse(u autonomy.Use) {
 	for _, w := range s.x.sessions.work {
 		if !w.parallel {
 			w.of.Add(u)
+			s.x.sessions.share(w, u)
 		}
 	}
 }

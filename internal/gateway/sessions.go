@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"hash/maphash"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 	"sync/atomic"
@@ -28,12 +27,12 @@ import (
 // its slot; it then counts as new, which is safe.
 type sessions struct {
 	seed     maphash.Seed
-	nameSeed uint64 // of the hashes that identify sessions; it is stored with their counts
+	nameSeed uint64 // of the hashes that identify sessions; see sessionStore.restore
 	slots    [1 << 15]atomic.Uint64
 	recent   autonomy.Recent
 }
 
-func newSessions() *sessions { return &sessions{seed: maphash.MakeSeed(), nameSeed: rand.Uint64()} }
+func newSessions() *sessions { return &sessions{seed: maphash.MakeSeed()} }
 
 func (s *sessions) add(h uint64)        { s.slots[h%uint64(len(s.slots))].Store(h) }
 func (s *sessions) known(h uint64) bool { return s.slots[h%uint64(len(s.slots))].Load() == h }

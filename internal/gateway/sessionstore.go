@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/cespare/xxhash/v2"
+
 	"andon/internal/lib/durable"
 )
 
@@ -20,7 +22,9 @@ type sessionStore struct {
 }
 
 // restore reads the counts that the gateway stored before it restarted. It has to run before the first request.
+// The seed of the hashed IDs comes from the pseudonym key, so that all gateways identify a session alike.
 func (st *sessionStore) restore(g *Gateway) {
+	g.sessions.nameSeed = xxhash.Sum64String(g.pseudo.User("\x00sessions"))
 	data, err := os.ReadFile(filepath.Join(g.cfg.Data, sessionsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return
@@ -29,7 +33,10 @@ func (st *sessionStore) restore(g *Gateway) {
 		now, mono := g.clock.Span()
 		var seed uint64
 		if seed, err = g.autonomy.Restore(data, mono, now.Late); err == nil {
-			g.sessions.nameSeed = seed
+			if seed != g.sessions.nameSeed && g.autonomy.Len() > 0 {
+				g.sessions.nameSeed = seed
+				g.log.Warn("the usage of agent sessions was stored under another pseudonym key, so it is kept but may not be shared with other gateways; to share it, stop the gateway and delete the file", "file", sessionsFile)
+			}
 			return
 		}
 	}

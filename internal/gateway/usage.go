@@ -11,6 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/puzpuzpuz/xsync/v4"
+
 	"andon/internal/gateway/limit"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/durable"
@@ -37,14 +39,16 @@ import (
 // Only the control plane's clock, which leases carry, tells how long the gateway was down.
 // Until a lease arrives, none of the restored counts expire.
 type usageKeeper struct {
-	g      *Gateway
-	fleet  *limit.Fleet // nil without a bus
-	inbox  chan order.Usage
-	peers  atomic.Int64
-	path   string
-	kept   int64         // wall time at which the restored counts were stored; 0: none, or see passed
-	every  time.Duration // shortest time between two writes
-	failed bool          // the last write failed
+	g       *Gateway
+	node    *limit.Node              // nil without a bus
+	inbox   chan func()              // calls of node, which only the goroutine of share may make
+	updates *xsync.MPMCQueue[[]byte] // of sessions, for the other gateways
+	updated chan struct{}            // there are updates
+	peers   atomic.Int64
+	path    string
+	kept    int64         // wall time at which the restored counts were stored; 0: none, or see passed
+	every   time.Duration // shortest time between two writes
+	failed  bool          // the last write failed
 
 	sessions sessionStore
 
@@ -110,15 +114,16 @@ func (u *usageKeeper) store() {
 	u.every = max(keepEvery, 20*time.Since(start)) // uses at most a twentieth of a core and of the disk
 }
 
-// expectPeers makes the fleet wait for the gateways that took part before the restart.
-func (u *usageKeeper) expectPeers() {
+// readPeers returns the gateways that took part before the restart.
+func (u *usageKeeper) readPeers() []string {
 	data, err := os.ReadFile(filepath.Join(u.path, peersFile))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		u.g.log.Error("cannot read which gateways share rate limits, so this gateway uses only its own counters until they report", "error", err)
 	}
 	if u.stored = string(data); u.stored != "" {
-		u.fleet.Expect(strings.Split(u.stored, "\n")...)
+		return strings.Split(u.stored, "\n")
 	}
+	return nil
 }
 
 // storePeers stores the names of the other gateways, if they have changed.
@@ -166,37 +171,52 @@ func (u *usageKeeper) run(ctx context.Context) {
 
 // listen subscribes to the counts of the other gateways.
 func (u *usageKeeper) listen(b Bus) error {
-	u.inbox = make(chan order.Usage, usageInbox)
-	u.fleet = limit.NewFleet(u.g.limits, u.g.cfg.Name, u.g.boot, u.g.clock.Mono())
-	u.expectPeers()
-	var mu sync.Mutex
-	own := map[string]bool{} // gateways that have sent messages under their own name
-	for _, on := range []string{order.SubjectUsage, order.Named(order.SubjectUsage, "*")} {
-		_, err := b.Subscribe(on, func(m bus.Msg) {
-			w, err := order.OpenUsage(m.Data)
-			if err != nil {
-				return
+	u.inbox, u.updates, u.updated = make(chan func(), usageInbox), xsync.NewMPMCQueue[[]byte](usageInbox), make(chan struct{}, 1)
+	u.node = limit.NewNode(u.g.limits, limit.Process{Name: u.g.cfg.Name, Boot: u.g.boot}, u.g.clock.Mono(), u.readPeers()...)
+	b.OnReconnect(func() { u.enqueue(u.node.Reconnected) })
+	senders := senders{own: map[string]bool{}}
+	for _, subject := range []string{order.SubjectUsage, order.SubjectQuota, order.Named(order.SubjectQuotaTo, u.g.cfg.Name)} {
+		receive := func(m bus.Msg) {
+			speaker := order.Speaker(m.Subject, subject)
+			if subject == order.SubjectUsage {
+				if w, err := order.OpenUsage(m.Data); err == nil && senders.accept(speaker, w.Gateway) {
+					u.enqueue(func() { u.node.TakeWord(heard(&w), u.g.clock.Mono()) })
+				}
+			} else if q, err := limit.DecodeMessage(m.Data); err == nil && senders.accept(speaker, q.From.Name) {
+				u.enqueue(func() { u.node.Take(q, u.g.clock.Mono()) })
 			}
-			speaker := order.Speaker(m.Subject, order.SubjectUsage)
-			mu.Lock()
-			if speaker == w.Gateway && len(own) < mostOwn {
-				own[speaker] = true
+		}
+		for _, on := range []string{subject, order.Named(subject, "*")} {
+			if _, err := b.Subscribe(on, receive); err != nil {
+				return err
 			}
-			believed := speaker == w.Gateway || speaker == "" && !own[w.Gateway]
-			mu.Unlock()
-			if !believed {
-				return
-			}
-			select {
-			case u.inbox <- w:
-			default: // lost messages are requested again
-			}
-		})
-		if err != nil {
-			return err
 		}
 	}
 	return nil
+}
+
+func (u *usageKeeper) enqueue(f func()) {
+	select {
+	case u.inbox <- f:
+	default: // lost messages are requested again
+	}
+}
+
+// senders remembers the gateways that have sent messages with their own credential.
+type senders struct {
+	mu  sync.Mutex
+	own map[string]bool
+}
+
+// accept reports whether a message in a gateway's name counts. speaker is the name that the bus has
+// verified; "" for the shared token.
+func (s *senders) accept(speaker, gateway string) bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if speaker == gateway && len(s.own) < mostOwn {
+		s.own[speaker] = true
+	}
+	return speaker == gateway || speaker == "" && !s.own[gateway]
 }
 
 // mostOwn limits how many names are stored, since gateways that share a token can use any
@@ -204,35 +224,33 @@ func (u *usageKeeper) listen(b Bus) error {
 const mostOwn = 1 << 14
 
 // share exchanges counts with the other gateways. It sends changes every 10 ms while a call
-// waits for this gateway's part of a limit, every 100 ms while anything is counted, and
-// otherwise every second.
+// waits for this gateway's part of a limit, and otherwise every 100 ms.
 func (u *usageKeeper) share(ctx context.Context, b Bus) {
-	u.publish(b, u.fleet.Hello())
 	t := time.NewTimer(0)
 	defer t.Stop()
 	var named time.Time // when u.known was last set
 	for {
 		hungry := false
-		var words []limit.Word
 		select {
 		case <-ctx.Done():
 			return
-		case m := <-u.inbox:
-			words = u.fleet.Take(heard(&m), u.g.clock.Mono())
-		case <-u.fleet.Waiting():
+		case take := <-u.inbox:
+			take()
+		case <-u.updated:
+			for update, ok := u.updates.TryDequeue(); ok; update, ok = u.updates.TryDequeue() {
+				u.node.Spread(update)
+			}
+		case <-u.node.Waiting():
 			hungry = true
 		case <-t.C:
 		}
 		u.expireDowntime(u.g.clock.Mono())
-		words = append(words, u.fleet.Tick(u.g.clock.Mono(), hungry)...)
-		for i := range words {
-			u.publish(b, words[i])
-		}
-		if n := int64(u.fleet.Peers()); u.peers.Swap(n) != n || time.Since(named) >= keepEvery {
+		u.deliver(b, u.node.Tick(u.g.clock.Mono(), hungry))
+		if n := int64(u.node.Peers()); u.peers.Swap(n) != n || time.Since(named) >= keepEvery {
 			named = time.Now()
-			u.known.Store(new(strings.Join(u.fleet.Known(), "\n")))
+			u.known.Store(new(strings.Join(u.node.Known(), "\n")))
 		}
-		if u.fleet.Busy() {
+		if u.node.Busy() {
 			t.Reset(firstLook)
 		} else {
 			t.Reset(limit.Pace)
@@ -249,6 +267,25 @@ func (u *usageKeeper) expireDowntime(mono int64) {
 	if at, ok := u.g.clock.Control(mono); ok {
 		u.g.limits.Passed(mono, time.Duration(at-mono-u.kept))
 		u.kept = 0
+	}
+}
+
+// deliver sends the node's messages, and applies the updates of sessions that it has received.
+func (u *usageKeeper) deliver(b Bus, out limit.Output) {
+	for _, w := range out.Words {
+		u.publish(b, w)
+	}
+	for _, m := range out.Messages {
+		subject := order.SubjectQuota
+		if m.To.Name != "" {
+			subject = order.Named(order.SubjectQuotaTo, m.To.Name)
+		}
+		if data, err := m.Encode(); err == nil {
+			b.Publish(subject, data) // reports are repeated until they are answered
+		}
+	}
+	for _, update := range out.Notes {
+		u.g.autonomy.ApplyUpdate(update, &u.g.sessions.recent, u.g.clock.Mono())
 	}
 }
 

@@ -35,6 +35,7 @@ type Session struct {
 	toolCalls int64
 	parallel  int64
 	spend     float64 // USD, including estimates for running calls
+	remote    Use     // the part of the counts that other gateways have reported
 	full      bool    // it has reached a limit, and is not deleted early
 }
 

@@ -20,6 +20,9 @@
 // that agents belong together: so calls without an id from the provider count together for
 // their caller (org, key and user).
 //
+// Gateways send each other every change of a session under a clamp (see [Table.ApplyUpdate]), so
+// only calls that begin before an update arrives can exceed it. Each counts parallel calls alone.
+//
 // What this does not detect: a caller that changes its first message and its ids with every
 // call begins a session each time. Rate corrections by key or user still apply.
 //

@@ -30,12 +30,15 @@ func value(rule, v string) uint64 {
 
 // seenLocked reports whether a value is already counted, here or by another gateway, and
 // records that it was seen.
-func (b *bucket) seenLocked(v uint64, now int64) bool {
+func (b *bucket) seenLocked(v uint64, now int64, t *turn) bool {
 	s := b.set
 	if s == nil {
 		return false
 	}
 	if m, ok := s.own[v]; ok && b.step-m.step < steps {
+		if m.step != b.step && t != nil && t.source != fromRounds && len(s.tell) < mostKnown {
+			s.tell = append(s.tell, v) // so that the aggregator keeps counting it
+		}
 		b.moveLocked(v, m)
 		return true
 	}

@@ -9,7 +9,7 @@ import (
 // The timing of a Fleet.
 const (
 	Pace     = 100 * time.Millisecond // the length of a round while something is counted
-	pause    = time.Second            // the length of a round while nothing is counted
+	pause    = time.Second            // the length of a round while no count changes
 	hurry    = 10 * time.Millisecond  // the shortest round, if a call waits for the next one
 	patience = 300 * time.Millisecond // how long a round waits for a gateway's message before it continues without it
 	again    = 100 * time.Millisecond // after which a missing message is requested
@@ -33,6 +33,12 @@ type Count struct {
 // organization. Gateways of release 4d5ee7b do not have it, and ignore it.
 const usersApart = "+u"
 
+// aggregates comes before usersApart in Boot. It marks gateways that can use an aggregator, and that
+// expect no messages from an idle gateway.
+const aggregates = "+a"
+
+func isOlder(boot string) bool { return !strings.HasSuffix(boot, aggregates+usersApart) }
+
 type peer struct {
 	name, boot string
 	live       bool
@@ -50,6 +56,7 @@ type turn struct {
 	round   uint64
 	n, rank int // number of gateways that take part, and the position of this one
 	open    bool
+	source  source
 }
 
 // Fleet lets several gateways enforce limits together. Only one goroutine may use it. The time
@@ -112,6 +119,7 @@ type Fleet struct {
 	next       int       // index in told of the next one to check
 	retell     bool      // another gateway knows nothing, and needs everything
 	started    int64
+	woken      int64 // when it last had a reason to send messages: see idle
 	begun      bool
 	expected   map[string]bool // gateways whose counts it lacks since its start
 }
@@ -120,15 +128,12 @@ type Fleet struct {
 // one other gateway.
 func NewFleet(l *Limiter, name, boot string, now int64) *Fleet {
 	const began = int64(time.Second)
-	f := &Fleet{l: l, name: name, boot: boot + usersApart, peers: map[string]*peer{}, expected: map[string]bool{},
-		last: now, lived: began, started: began, since: began}
+	f := &Fleet{l: l, name: name, boot: boot + aggregates + usersApart, peers: map[string]*peer{}, expected: map[string]bool{},
+		last: now, lived: began, started: began, woken: began, since: began}
 	l.alive.Store(now)
 	f.open()
 	return f
 }
-
-// Waiting receives a value when a call waits for the next round.
-func (f *Fleet) Waiting() <-chan struct{} { return f.l.waiting }
 
 // Hello returns the first message of a gateway.
 func (f *Fleet) Hello() Word { return Word{Gateway: f.name, Boot: f.boot, Parts: 1} }
@@ -160,7 +165,8 @@ func (f *Fleet) open() {
 // while [Fleet.Busy].
 func (f *Fleet) Tick(now int64, waiting bool) (words []Word) {
 	words = f.live(now)
-	lonely := f.dropSilent()
+	idle := f.idle()
+	lonely := f.dropSilent(idle)
 	if f.lived-f.started >= int64(Silent) {
 		f.expectNone()
 	}
@@ -171,7 +177,7 @@ func (f *Fleet) Tick(now int64, waiting bool) (words []Word) {
 	if lonely && f.begun && f.l.turn.Load().n > 1 {
 		f.open()
 	}
-	if !f.closed && f.due(lonely, waiting) {
+	if !f.closed && (!idle || f.ahead()) && f.due(lonely, waiting) {
 		words = append(words, f.close(now)...)
 	}
 	if f.closed && f.lived-f.since >= int64(patience) {

@@ -27,7 +27,8 @@
 // continue with its last ones, and each stays within the limit by itself: N gateways that
 // receive nothing from each other admit at most N times the limit in a window. Counts of other
 // gateways are only added to a gateway's own. So a message can tighten a limit, but never
-// loosen it below the gateway's own exact count.
+// loosen it below the gateway's own exact count. Large fleets use an aggregator instead of
+// rounds: see [Node].
 //
 // A Limiter is safe for concurrent use. Only calls with the same bucket (the same correction
 // and the same value of its `per`) share a lock.
@@ -179,6 +180,8 @@ type bucket struct {
 	said         uint64  // the last closing of the fleet that announced it
 	dirty        bool
 	next         *bucket // next in the limiter's dirty list
+
+	quota
 }
 
 // bucket returns the bucket of a key.
@@ -244,7 +247,7 @@ func (b *bucket) takeLocked(l *Limiter, spec Spec, now int64, a Ask) (g Grant, n
 	n := a.N
 	var v uint64
 	if a.Each {
-		if v = value(b.key.Rule, a.Value); b.seenLocked(v, now) {
+		if v = value(b.key.Rule, a.Value); b.seenLocked(v, now, l.turn.Load()) {
 			l.change()
 			return g, no, true
 		}
@@ -255,19 +258,11 @@ func (b *bucket) takeLocked(l *Limiter, spec Spec, now int64, a Ask) (g Grant, n
 		return Grant{l: l, b: b, step: b.step, held: true}, no, true
 	}
 	left := spec.Limit - b.sum - b.othersLocked(now)
-	avail := left
-	partial := a.AtMost && a.Least <= left // the call may reserve less than its estimate
-	if t := l.turn.Load(); t != nil && (t.n > 1 || l.lacking.Load()) {
-		paused := now-l.offset.Load()-l.alive.Load() > int64(stood) // the others have continued without it
-		if avail = 0; !paused && !l.lacking.Load() {
-			b.openLocked(t, left)
-			avail = min(left, b.rest)
-		}
-		if avail < min(n, left) && left > 0 && (n <= left || partial) && !(a.Last && a.AtMost && avail > 0) {
-			b.used = max(b.used, min(n, left)) // so that the part grows over the rounds
-			return g, Denial{Wait: shareWait, Share: true}, false
-		}
+	avail, wait := b.availableLocked(l, a, n, left, v, now)
+	if wait {
+		return g, Denial{Wait: shareWait, Share: true}, false
 	}
+	partial := a.AtMost && a.Least <= left // the call may reserve less than its estimate
 	if partial && avail > 0 && n > avail {
 		n = avail
 	}
@@ -280,7 +275,7 @@ func (b *bucket) takeLocked(l *Limiter, spec Spec, now int64, a Ask) (g Grant, n
 	b.countLocked(n)
 	b.rest = max(0, b.rest-n)
 	b.used += n
-	b.last = now
+	b.last, b.lastAmount = now, n
 	l.change()
 	if a.AtMost {
 		b.held++

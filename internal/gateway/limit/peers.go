@@ -54,11 +54,38 @@ func (f *Fleet) Known() []string {
 	return names
 }
 
+// sortsFirst reports whether no gateway that takes part has a name before this one's.
+func (f *Fleet) sortsFirst() bool {
+	for _, p := range f.peers {
+		if p.live && p.name < f.name {
+			return false
+		}
+	}
+	return true
+}
+
+// idle reports whether the gateway begins no rounds, because for ten seconds nothing was counted and no
+// gateway has come or gone. The open round stays valid meanwhile. Earlier releases would take an idle
+// gateway for lost, so it is never idle among them.
+func (f *Fleet) idle() bool {
+	active := f.retell || f.l.Len() > 0
+	for _, p := range f.peers {
+		active = active || p.heard != 0 && (!p.live || p.late || isOlder(p.boot))
+	}
+	if active {
+		f.woken = f.lived
+	}
+	return f.lived-f.woken > int64(recovers)
+}
+
 // dropSilent leaves out the gateways that have sent nothing for [Silent], and reports whether none
 // is left.
-func (f *Fleet) dropSilent() (lonely bool) {
+func (f *Fleet) dropSilent(idle bool) (lonely bool) {
 	lonely = true
 	for _, p := range f.peers {
+		if idle && p.live {
+			p.heard = f.lived
+		}
 		silence := f.lived - p.heard
 		if p.live = p.live && silence <= int64(Silent); p.live {
 			lonely = false
