@@ -65,6 +65,18 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: A gateway no longer sends heartbeats to the control plane. Run `andon gateways`.
+      - alert: AndonNoLeader
+        expr: max by (job) (andon_control_leader) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: No control plane is the leader, so no commands are accepted. Check the database.
+      - alert: AndonNoStandby
+        expr: andon_control_standbys == 0 and andon_control_term > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: No standby can take over if the leading control plane fails. Run `andon status`.
       - alert: AndonStorageFailing
         expr: andon_control_writable == 0
         for: 1m

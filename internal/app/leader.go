@@ -219,6 +219,9 @@ func waitBriefly(f func()) (finished <-chan struct{}) {
 // shareFirstOperator creates the first operator of a new installation, and stores the token for all nodes. Unlike a
 // start on SQLite, it never replaces a token that someone may have.
 func (l *leadership) shareFirstOperator() error {
+	if l.cfg.Control.InitialToken != "" && !l.dev {
+		return l.operator()
+	}
 	stored, err := l.store.Read(operatorTokenFile)
 	if store.IsUnavailable(err) {
 		return err

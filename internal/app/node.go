@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/lib/postgres"
+	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
 	"andon/ledger"
 	"andon/order"
@@ -102,6 +103,9 @@ func (a *App) startNode(ctx context.Context) error {
 			return trouble
 		}
 	} else if trouble == nil {
+		if _, _, _, err := a.openLedgerKeys(a.cfg.Layout()); err != nil && !errors.Is(err, store.ErrReadOnly) && !canWait(err) {
+			return err // Otherwise, only a failover would reveal it.
+		}
 		trouble = n.copyFiles(a.store)
 		n.register(ctx)
 	}
@@ -122,6 +126,14 @@ func (a *App) startNode(ctx context.Context) error {
 func (a *App) openNode(ctx context.Context) (*node, net.Listener, error) {
 	if _, err := os.Stat(a.cfg.Layout().Ledger()); err == nil {
 		return nil, nil, fmt.Errorf("control.store names a PostgreSQL database, but %s contains a SQLite installation, whose corrections would be lost. Use another data folder, or move the installation first: andon ledger migrate --to URL", a.cfg.Data)
+	}
+	folder, err := os.Open(a.cfg.Data)
+	if err != nil {
+		return nil, nil, err
+	}
+	a.onStop("lock on the data folder", func(context.Context) error { return folder.Close() })
+	if !tryLock(folder) {
+		return nil, nil, fmt.Errorf("another control plane is using %s. Each one needs its own data folder, so set ANDON_DATA to another", a.cfg.Data)
 	}
 	memory, err := openNodeMemory(a.cfg, a.log)
 	if err != nil {

@@ -236,7 +236,7 @@ func TestExpandTakesValuesAsTheyAre(t *testing.T) {
 }
 
 func TestCheckFindsEveryMistakeAtOnce(t *testing.T) {
-	text := `control: {listen: 7070, store: "postgres://u:pw@db/a", bus: "kafka://x", bus_listen: "127.0.0.1:0", bus_tls: {mode: off}}
+	text := `control: {listen: 7070, store: "mysql://u:pw@db/a", bus: "kafka://x", bus_listen: "127.0.0.1:0", bus_tls: {mode: off}}
 gateway:
   name: "a b"
   listen: 127.0.0.1:99999
@@ -267,7 +267,7 @@ sim: {listen: "127.0.0.1:8081"}
 	}
 	for _, want := range []string{
 		"andon.yaml:1:19: control.listen: \"7070\" is not a valid address",
-		"control.store: \"postgres://[redacted]@db/a\" is not a supported database; allowed: sqlite",
+		"control.store: \"mysql://[redacted]@db/a\" is not a supported database; allowed: sqlite",
 		"control.bus: the value is not a valid NATS server URL",
 		"control.bus_listen: ...only to the embedded message bus",
 		"control.token: ...missing...without TLS",

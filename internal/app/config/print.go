@@ -39,6 +39,9 @@ func Redact(path, value string) string {
 	if path == "control.bus_client.password" {
 		return hidden
 	}
+	if path == "control.store" {
+		return redactStore(value)
+	}
 	if strings.Contains(value, "://") {
 		parts := strings.Split(value, ",")
 		for i, p := range parts {
@@ -49,10 +52,7 @@ func Redact(path, value string) string {
 				parts[i] = hidden
 			}
 		}
-		value = strings.Join(parts, ",")
-	}
-	if path == "control.store" {
-		return redactStore(value)
+		return strings.Join(parts, ",")
 	}
 	return value
 }

@@ -3,6 +3,7 @@ package config
 import (
 	"fmt"
 	"net/url"
+	"regexp"
 	"strings"
 
 	"andon/internal/lib/netproxy"
@@ -51,10 +52,12 @@ func (k *checker) warnOfCluster() {
 	}
 }
 
-// redactStore hides what follows the address of a database if it contains a password.
+var (
+	passwordOption = regexp.MustCompile(`(?is)(password\s*=).*`)
+	urlCredentials = regexp.MustCompile(`(?s)://.*@`)
+)
+
+// redactStore hides the password of a database, also if its URL is malformed.
 func redactStore(value string) string {
-	if at := strings.Index(strings.ToLower(value), "password"); at >= 0 && strings.Contains(value[at:], "=") {
-		return value[:at] + "password=" + hidden
-	}
-	return value
+	return urlCredentials.ReplaceAllString(passwordOption.ReplaceAllString(value, "${1}"+hidden), "://"+hidden+"@")
 }

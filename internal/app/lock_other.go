@@ -1,0 +1,7 @@
+//go:build !(darwin || dragonfly || freebsd || illumos || linux || netbsd || openbsd)
+
+package app
+
+import "os"
+
+func tryLock(*os.File) bool { return true }

@@ -1,0 +1,110 @@
+package peer
+
+import (
+	"crypto/tls"
+	"crypto/x509"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// startPair returns a standby whose leader serves the API with serve, once it has refused so many requests.
+func startPair(t *testing.T, refusals int64, serve http.HandlerFunc) (standby, leader *Router) {
+	standby, leader = NewRouter([]byte("key"), nil), NewRouter([]byte("key"), nil)
+	var asked atomic.Int64
+	leader.Lead(map[Site]http.Handler{API: serve}, func() bool { return asked.Add(1) > refusals })
+	server := httptest.NewServer(leader.Handler(API, nil))
+	t.Cleanup(server.Close)
+	standby.Follow(server.URL)
+	return standby, leader
+}
+
+func send(rt *Router, r *http.Request) string {
+	w := httptest.NewRecorder()
+	rt.Handler(API, nil).ServeHTTP(w, r)
+	return w.Body.String()
+}
+
+func expect(t *testing.T, got, want string) {
+	t.Helper()
+	if !strings.Contains(got, want) {
+		t.Errorf("got %.200q, want %.200q", got, want)
+	}
+}
+
+func echo(w http.ResponseWriter, r *http.Request) {
+	body, _ := io.ReadAll(r.Body)
+	w.Write(body)
+}
+
+func TestForward_RepeatsOnlyWhatIsSafe(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ method, path, key, body, want string }{
+		{"GET", "/api/v1/keys", "", "again", "again"},
+		{"POST", "/api/v1/corrections", "k", "again", "again"},
+		{"POST", "/api/v1/corrections", "", "again", "leader_lost"},
+		{"POST", "/api/v1/keys", "k", "", "leader_lost"},
+		{"POST", "/api/v1/corrections", "k", strings.Repeat("x", 2*maxBuffered), "leader_lost"},
+	} {
+		var calls atomic.Int64
+		standby, _ := startPair(t, 0, func(w http.ResponseWriter, r *http.Request) {
+			if calls.Add(1) == 1 {
+				panic(http.ErrAbortHandler)
+			}
+			echo(w, r)
+		})
+		r := httptest.NewRequest(c.method, c.path, strings.NewReader(c.body))
+		r.Header.Set("Idempotency-Key", c.key)
+		expect(t, send(standby, r), c.want)
+	}
+}
+
+func TestForward_HoldsUntilThereIsALeader(t *testing.T) {
+	t.Parallel()
+	standby, _ := startPair(t, 3, echo)
+	for _, body := range []string{"held", strings.Repeat("x", 2*maxBuffered)} {
+		expect(t, send(standby, httptest.NewRequest("POST", "/", strings.NewReader(body))), body)
+	}
+	standby.Follow("")
+	standby.hold = time.Millisecond
+	expect(t, send(standby, httptest.NewRequest("POST", "/", nil)), "no_leader")
+}
+
+func TestForward_LeavesAFrozenLeader(t *testing.T) {
+	t.Parallel()
+	frozen := make(chan struct{})
+	standby, _ := startPair(t, 0, func(_ http.ResponseWriter, r *http.Request) { close(frozen); <-r.Context().Done() })
+	go func() {
+		<-frozen
+		standby.Lead(map[Site]http.Handler{API: http.NotFoundHandler()}, func() bool { return true })
+	}()
+	expect(t, send(standby, httptest.NewRequest("GET", "/", nil)), "404")
+}
+
+func TestOrigin_ReachesLeaderAndCannotBeForged(t *testing.T) {
+	t.Parallel()
+	standby, leader := startPair(t, 0, func(w http.ResponseWriter, r *http.Request) {
+		fmt.Fprintln(w, r.RemoteAddr, r.Host, r.Header["X-Forwarded-For"], r.TLS != nil, r.TLS != nil && len(r.TLS.PeerCertificates) > 0)
+	})
+	issuer := httptest.NewTLSServer(nil)
+	defer issuer.Close()
+	r := httptest.NewRequest("GET", "/a%2Fb?x=1;y", nil)
+	expect(t, send(standby, r), "192.0.2.1:1234 example.com [] false false")
+	r.Header.Set("X-Forwarded-For", "192.0.2.9")
+	r.TLS = &tls.ConnectionState{PeerCertificates: []*x509.Certificate{issuer.Certificate()}}
+	expect(t, send(standby, r), "[192.0.2.9] true false")
+	r.TLS.VerifiedChains = [][]*x509.Certificate{r.TLS.PeerCertificates}
+	expect(t, send(standby, r), "true true")
+
+	NewRouter([]byte("another key"), nil).signOrigin(API, r, r)
+	expect(t, send(leader, r), "forbidden")
+	expect(t, send(standby, r), "forbidden")
+	standby.signOrigin(API, r, r)
+	r.Header.Set(originHeader, strings.Replace(r.Header.Get(originHeader), "192.0.2.1", "127.0.0.1", 1))
+	expect(t, send(leader, r), "forbidden")
+}
