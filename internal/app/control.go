@@ -107,15 +107,15 @@ func (a *App) configureControl(ctx context.Context) (cc core.Config, err error) 
 		return cc, err
 	}
 	cc = core.Config{
-		Listen: a.cfg.Control.Listen, Lists: l.Lists(), Attachments: l.Attachments(), Evidence: l.Evidence(), Signals: l.Signals(), AgentSessions: l.AgentSessions(), MarkKey: l.MarkKey(),
-		People: l.People(), OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
+		Listen: a.cfg.Control.Listen, Evidence: true,
+		OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
 		Sessions: people.Span{Idle: a.cfg.Control.Sessions.Idle, Absolute: a.cfg.Control.Sessions.Absolute},
 		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: emergency, Models: a.models(), UpstreamNames: a.upstreamNames(),
 		TriggerMemory: int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, Logger: a.log, Version: gateway.Version,
 	}
 	cc.Probes = a.cfg.Control.Probes.Settings()
 	cc.Erasures, cc.Revocations = a.cfg.ErasuresFile(), a.cfg.RevocationsFile()
-	cc.Alerts, cc.AlertFile, cc.URL = a.cfg.Control.Endpoints(), l.Alerts(), strings.TrimRight(a.cfg.Control.URL, "/")
+	cc.Alerts, cc.URL = a.cfg.Control.Endpoints(), strings.TrimRight(a.cfg.Control.URL, "/")
 	if cc.Notices = a.cfg.Notices(); a.dev && cc.Notices.Mail == nil {
 		if cc.Notices.Mail, err = a.startSimMail(ctx); err != nil {
 			return cc, err

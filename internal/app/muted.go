@@ -43,7 +43,7 @@ func OpenMuted(ctx context.Context, cfg *config.Config) (held api.DrillCopy, err
 		return held, fmt.Errorf("the audit log failed its integrity check: %v", report.Fault)
 	}
 	c, err := control.New(core.Config{Log: record, LedgerKey: ledgerKey, Rekeyed: rekeyed, Source: cfg.Control.OrderKey, OpenSigner: a.openSigner,
-		Store: a.store, Lists: l.Lists(), Attachments: l.Attachments(), Evidence: l.Evidence(), Signals: l.Signals(), AgentSessions: l.AgentSessions(), MarkKey: l.MarkKey(), People: l.People()})
+		Store: a.store, Evidence: true})
 	if err != nil {
 		return held, err
 	}

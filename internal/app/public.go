@@ -26,7 +26,7 @@ func (a *App) appealURL() string {
 // configureStatusPage tells the control plane where its public pages are.
 func (a *App) configureStatusPage() {
 	c, folder := &a.cfg.Control.StatusPage, locateStatusPage(a.cfg)
-	cfg := statuspages.Config{Dir: folder.Dir, Perm: folder.Perm, KeyFile: a.cfg.Layout().StatusPageKey(), URL: strings.TrimRight(c.URL, "/"), Name: c.Name,
+	cfg := statuspages.Config{Dir: folder.Dir, Perm: folder.Perm, URL: strings.TrimRight(c.URL, "/"), Name: c.Name,
 		AppealURL: cmp.Or(strings.ReplaceAll(a.cfg.Gateway.AppealURL, settings.RequestMark, ""), a.appealURL())}
 	a.control.StatusPages().Configure(cfg)
 }

@@ -34,8 +34,13 @@ func install(t testing.TB, change ...func(*config.Config)) *installation {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return startInstallation(t, a)
+}
+
+func startInstallation(t testing.TB, a *App) *installation {
+	t.Helper()
 	in := &installation{t: t, a: a}
-	a.beforeGateway = func() error { in.d, err = a.devTokens(); return err }
+	a.beforeGateway = func() (err error) { in.d, err = a.devTokens(); return err }
 	if err := a.Start(bounded(t)); err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"andon/internal/control"
 	"andon/internal/control/core"
 	"andon/internal/domain/people"
+	"andon/internal/lib/store"
 	"andon/internal/lib/testx"
 	"andon/ledger"
 	"andon/order"
@@ -61,10 +62,10 @@ func (r *real) start() {
 		r.t.Fatal(err)
 	}
 	r.log = l
-	config := core.Config{Listen: "127.0.0.1:0", Now: r.now, Log: l, Lists: filepath.Join(r.dir, "lists"), Signer: r.signer, LedgerKey: r.vkey, Models: []api.Model{{Name: "sim-large", Upstream: "sim"}, {Name: "sim-small"}}}
+	config := core.Config{Listen: "127.0.0.1:0", Now: r.now, Log: l, Store: store.Dir(r.dir), Signer: r.signer, LedgerKey: r.vkey, Models: []api.Model{{Name: "sim-large", Upstream: "sim"}, {Name: "sim-small"}}}
 	config.Hashing = people.Params{Memory: 64, Passes: 1, Lanes: 1} // The standard parameters take 64 MiB for each password.
 	if r.full {
-		config.Attachments, config.Evidence, config.People = filepath.Join(r.dir, "attachments"), filepath.Join(r.dir, "evidence"), filepath.Join(r.dir, "people")
+		config.Evidence = true
 	}
 	r.c, err = control.New(config)
 	if err == nil {

@@ -67,9 +67,8 @@ func newReceived(t testing.TB, name string, events ...string) *received {
 // alerted returns a world with these alert endpoints.
 func alerted(t testing.TB, ends ...*received) *world {
 	t.Helper()
-	dir := t.TempDir()
 	return newWorld(t, func(c *core.Config) {
-		c.Alerts, c.AlertFile, c.AlertRetry = nil, filepath.Join(dir, "alerts.json"), 5*time.Millisecond
+		c.Alerts, c.AlertRetry = nil, 5*time.Millisecond
 		for _, e := range ends {
 			c.Alerts = append(c.Alerts, e.AlertEndpoint)
 		}
@@ -233,7 +232,7 @@ func TestACrashRepeatsAtMost(t *testing.T) {
 	t.Parallel()
 	r := newReceived(t, "pager")
 	w := alerted(t, r)
-	name := w.c.Cfg.AlertFile
+	name := filepath.Join(w.dir, "alerts.json")
 	old, err := os.ReadFile(name)
 	must(t, err)
 	w.create(stopLarge)
@@ -256,7 +255,7 @@ func TestANewEndpointBeginsAtNow(t *testing.T) {
 	file := ""
 	w.config = func(c *core.Config) {
 		file = filepath.Join(w.dir, "alerts.json")
-		c.Alerts, c.AlertFile, c.AlertRetry = []core.AlertEndpoint{r.AlertEndpoint}, file, time.Millisecond
+		c.Alerts, c.AlertRetry = []core.AlertEndpoint{r.AlertEndpoint}, time.Millisecond
 	}
 	w.restart()
 	w.create(stopLarge)

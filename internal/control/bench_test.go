@@ -79,7 +79,7 @@ func BenchmarkFold(b *testing.B) {
 // BenchmarkClockTick measures the checks that the control plane runs four times a second,
 // with 10,000 reviewed stops whose lifting was approved.
 func BenchmarkClockTick(b *testing.B) {
-	w := newWorld(b, func(c *core.Config) { c.Evidence = b.TempDir() })
+	w := newWorld(b, func(c *core.Config) { c.Evidence = true })
 	cor, err := correction.Parse([]byte(stopLarge))
 	must(b, err)
 	cor, err = w.c.preview.Check(cor, time.Now())

@@ -162,7 +162,7 @@ func readConsole(w *world, name string) map[string]string {
 func TestNeedToKnow_NoRouteOrPageShowsAMarker(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, func(c *core.Config) {
-		c.Evidence, c.Attachments = t.TempDir(), t.TempDir()
+		c.Evidence = true
 		c.Pages = func(api http.Handler) (http.Handler, error) {
 			return console.New(console.Config{API: api, Now: time.Now, Log: c.Logger})
 		}

@@ -45,7 +45,7 @@ func newLarge(b *testing.B) *large {
 	l.world = newWorld(b, func(c *core.Config) {
 		c.Now = func() time.Time { return time.Now().Add(time.Duration(l.ahead.Load())) }
 		withConsole(c)
-		c.Notices.Dir = b.TempDir()
+		c.Notices.Enabled = true
 		c.Lease, c.Models = 2*time.Hour, nil // the gateways send one heartbeat
 		for _, name := range models {
 			c.Models = append(c.Models, api.Model{Name: name})

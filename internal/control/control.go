@@ -25,6 +25,9 @@ import (
 // cannot read.
 func New(cfg core.Config) (*Control, error) {
 	c, err := assemble(cfg)
+	if err == nil {
+		err = c.Unread
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
@@ -67,7 +70,9 @@ func New(cfg core.Config) (*Control, error) {
 	c.trust.TrustCAs()
 	c.recall()
 	c.State.Triage().Restore(c.casework.Inbox.Counts)
-	c.signals.ReserveIDs(cfg.Restored)
+	if c.signals.ReserveIDs(cfg.Restored); c.Unread != nil {
+		return nil, fmt.Errorf("cannot set up the control plane: %w", c.Unread)
+	}
 	if err := c.reconcile.ReserveIDs(cfg.Restored); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}

@@ -166,7 +166,7 @@ func (w *world) start() {
 	w.bus, err = w.server.Connect("control")
 	must(w.t, err)
 	cfg := core.Config{
-		Listen: "127.0.0.1:0", Bus: w.bus, Log: w.log, Store: store.Dir(w.dir), Lists: filepath.Join(w.dir, "lists"), People: filepath.Join(w.dir, "people.json"), Hashing: people.Params{Memory: 64, Passes: 1, Lanes: 1}, Signer: w.signer, Emergency: []order.PublicKey{w.emergency.Public()},
+		Listen: "127.0.0.1:0", Bus: w.bus, Log: w.log, Store: store.Dir(w.dir), Hashing: people.Params{Memory: 64, Passes: 1, Lanes: 1}, Signer: w.signer, Emergency: []order.PublicKey{w.emergency.Public()},
 		Models: []api.Model{{Name: "sim-large", Fallback: "sim-small"}, {Name: "sim-small"}}, Lease: 15 * time.Second, Hearing: time.Millisecond,
 		Logger: slog.New(slog.NewTextHandler(w.logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}

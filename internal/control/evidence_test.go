@@ -29,8 +29,7 @@ import (
 
 // withEvidence returns a world with an evidence folder.
 func withEvidence(t *testing.T) *world {
-	dir := t.TempDir()
-	return newWorld(t, func(c *core.Config) { c.Evidence, c.Attachments = dir, filepath.Join(dir, "a") })
+	return newWorld(t, func(c *core.Config) { c.Evidence = true })
 }
 
 // snapshots lets a fake gateway answer requests for evidence.
@@ -237,7 +236,7 @@ func TestEvidenceThatWasTamperedWith(t *testing.T) {
 	w := withEvidence(t)
 	var v api.EvidenceView
 	w.ok(201, "POST", "/evidence", `{"reason":"r"}`, &v)
-	name := filepath.Join(w.c.Cfg.Evidence, v.SHA256[:2], v.SHA256)
+	name := filepath.Join(w.dir, "evidence", v.SHA256[:2], v.SHA256)
 	data, err := os.ReadFile(name)
 	must(t, err)
 	other := []byte(strings.Replace(string(data), `"reason":"r"`, `"reason":"s"`, 1))
@@ -272,7 +271,7 @@ func TestEvidenceSurvivesACrash(t *testing.T) {
 	if w.ok(200, "GET", "/evidence", "", &list); len(list.Evidence) != 0 {
 		t.Fatalf("%s", jsonText(list))
 	}
-	if n, err := filepath.Glob(filepath.Join(w.c.Cfg.Evidence, "??", "*")); err != nil || len(n) != 1 {
+	if n, err := filepath.Glob(filepath.Join(w.dir, "evidence", "??", "*")); err != nil || len(n) != 1 {
 		t.Errorf("the document was to be there before the entry: %v %v", n, err)
 	}
 	// Evidence is due, and the process ends before it was taken.

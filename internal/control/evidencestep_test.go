@@ -28,8 +28,7 @@ const keeping = `{"name":"keeping","steps":[
 // playbooks.
 func takingWorld(t *testing.T, books ...string) *world {
 	t.Helper()
-	dir := t.TempDir()
-	w := newWorld(t, func(c *core.Config) { c.Evidence = filepath.Join(dir, "evidence") })
+	w := newWorld(t, func(c *core.Config) { c.Evidence = true })
 	w.stop()
 	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
 	w.start()
@@ -42,7 +41,8 @@ func takingWorld(t *testing.T, books ...string) *world {
 // breakDisk makes all writes to the evidence folder fail until mend is called.
 func (w *world) breakDisk() (mend func()) {
 	w.t.Helper()
-	dir := w.c.Cfg.Evidence
+	dir := filepath.Join(w.dir, "evidence")
+	must(w.t, os.MkdirAll(dir, 0o700))
 	must(w.t, os.Rename(dir, dir+".away"))
 	must(w.t, os.WriteFile(dir, nil, 0o600))
 	return func() {
@@ -115,7 +115,7 @@ func TestAnEvidenceStepThatFails(t *testing.T) {
 	w.ok(201, "POST", "/runs", `{"playbook":"keeping","reason":"r"}`, nil)
 	w.eventually(func() bool { return w.run("r-1").Steps[0].Held != "" })
 	v := w.run("r-1")
-	if s := runStep(&v, "keep"); s.State != "ready" || s.Code != "evidence_missing" || !strings.HasPrefix(s.Held, "the evidence snapshot could not be written to disk: ") || strings.Contains(s.Held, w.c.Cfg.Evidence) {
+	if s := runStep(&v, "keep"); s.State != "ready" || s.Code != "evidence_missing" || !strings.HasPrefix(s.Held, "the evidence snapshot could not be written to disk: ") || strings.Contains(s.Held, filepath.Join(w.dir, "evidence")) {
 		t.Fatalf("%s", jsonText(s))
 	}
 	if runDoing(&v) != "skip keep" || !strings.Contains(v.Pending[0].What, "will be retried") {

@@ -23,7 +23,7 @@ func TestStraysOfEvidenceAreSwept(t *testing.T) {
 		w.ok(200, "GET", "/evidence/"+v.ID, "", &v)
 		return v.State == state.EvidenceIsSealed
 	})
-	dir := w.c.Cfg.Evidence
+	dir := filepath.Join(w.dir, "evidence")
 	at := func(digest string) string { return filepath.Join(dir, digest[:2], digest) }
 	var strays []string
 	for _, text := range []string{"left long ago", "left just now"} { // documents that were written without their entries

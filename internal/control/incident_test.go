@@ -21,7 +21,7 @@ import (
 
 // filed returns a world with a folder for incident attachments.
 func filed(t *testing.T) *world {
-	return newWorld(t, func(c *core.Config) { c.Attachments = t.TempDir() })
+	return newWorld(t, nil)
 }
 
 func (w *world) open(body string) api.Incident {

@@ -158,7 +158,7 @@ func sorted(text string) string {
 // Other commands that take a model accept its other names, too.
 func TestOtherCommandsNameModelsAsCallersDo(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, func(c *core.Config) { c.Models = nil; c.Evidence = t.TempDir() })
+	w := newWorld(t, func(c *core.Config) { c.Models = nil; c.Evidence = true })
 	g := w.gate("gw-1", true)
 	g.beatNames(bigNames...)
 	type about struct {

@@ -374,7 +374,7 @@ func TestOneListAtATime(t *testing.T) {
 
 func TestNoFolderNoLists(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, func(c *core.Config) { c.Lists = "" })
+	w := newWorld(t, func(c *core.Config) { c.Store = nil })
 	if p := w.bad(503, "unavailable", "PUT", "/lists/a?dimension=users&reason=r", "x"); !strings.Contains(p.Detail, "folder") {
 		t.Error(p)
 	}

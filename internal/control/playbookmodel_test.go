@@ -20,6 +20,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
 	"andon/playbook"
@@ -115,7 +116,7 @@ func (s *stage) write(actor, kind string, b any) {
 }
 
 func (s *stage) start() {
-	c, err := New(core.Config{Log: s.log, Evidence: s.dir, Signer: s.signer, Now: s.clk.Now, Logger: slog.New(slog.DiscardHandler)})
+	c, err := New(core.Config{Log: s.log, Evidence: true, Store: store.Dir(s.dir), Signer: s.signer, Now: s.clk.Now, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -32,8 +32,7 @@ var alone = []authority.Rule{{Name: "alone", Acts: []authority.Act{authority.Loo
 // callers use a system prompt, and a plan that keeps everything for 30 days.
 func retaining(t *testing.T, rules []authority.Rule, keeps ...string) *world {
 	t.Helper()
-	dir := t.TempDir()
-	w := newWorld(t, func(c *core.Config) { c.Evidence, c.Attachments = filepath.Join(dir, "e"), filepath.Join(dir, "a") })
+	w := newWorld(t, func(c *core.Config) { c.Evidence = true })
 	w.stop()
 	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
 	w.start()
@@ -127,7 +126,7 @@ func (w *world) closes(id string) {
 
 // disk returns the files of the world that contain a text.
 func (w *world) disk(text string) (found []string) {
-	for _, dir := range []string{w.dir, w.c.Cfg.Evidence, w.c.Cfg.Attachments} {
+	for _, dir := range []string{w.dir, filepath.Join(w.dir, "evidence"), filepath.Join(w.dir, "attachments")} {
 		err := filepath.WalkDir(dir, func(name string, d os.DirEntry, err error) error {
 			if err != nil || d.IsDir() {
 				return err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -98,7 +99,7 @@ func TestAFullDiskKeepsNothingElse(t *testing.T) {
 	w.closes("i-1")
 	w.later(9 * aDay)
 	// Each folder for documents is replaced by a file, so that no document can be written.
-	entries, err := os.ReadDir(w.c.Cfg.Evidence)
+	entries, err := os.ReadDir(filepath.Join(w.dir, "evidence"))
 	must(t, err)
 	there := map[string]bool{}
 	for _, e := range entries {
@@ -106,7 +107,7 @@ func TestAFullDiskKeepsNothingElse(t *testing.T) {
 	}
 	for i := range 256 {
 		if name := fmt.Sprintf("%02x", i); !there[name] {
-			must(t, os.WriteFile(w.c.Cfg.Evidence+"/"+name, nil, 0o600))
+			must(t, os.WriteFile(filepath.Join(w.dir, "evidence", name), nil, 0o600))
 		}
 	}
 	w.later(3 * aDay)

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"andon/api"
-	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/domain/monitoring/incident"
 	"andon/order"
@@ -18,8 +17,7 @@ import (
 // logWorld has a signal log on disk, and a clock that the test moves.
 func logWorld(t *testing.T) *world {
 	t.Helper()
-	dir := t.TempDir()
-	w := newWorld(t, func(c *core.Config) { c.Signals = dir })
+	w := newWorld(t, nil)
 	w.stop()
 	w.clock = &clock{now: time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)}
 	w.start()

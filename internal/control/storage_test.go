@@ -3,7 +3,6 @@ package control
 import (
 	"io"
 	"net/http"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -100,9 +99,9 @@ func TestStorage_AlertEndsAfterARestart(t *testing.T) {
 	t.Parallel()
 	var free, reads atomic.Uint64
 	free.Store(99 << 20)
-	pager, file := newReceived(t, "pager"), filepath.Join(t.TempDir(), "alerts.json")
+	pager := newReceived(t, "pager")
 	w := newWorld(t, func(c *core.Config) {
-		c.Alerts, c.AlertFile = []core.AlertEndpoint{pager.AlertEndpoint}, file
+		c.Alerts = []core.AlertEndpoint{pager.AlertEndpoint}
 		c.FreeSpace = func() uint64 { reads.Add(1); return free.Load() }
 	})
 	pager.awaitAlert(t, "alert.alarm", "alarm:disk_space")

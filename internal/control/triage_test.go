@@ -11,7 +11,6 @@ import (
 
 	"andon/api"
 	"andon/correction"
-	"andon/internal/control/core"
 	"andon/plan"
 )
 
@@ -34,8 +33,8 @@ func (w *world) triageCase(id string) (k api.TriageCase) {
 
 func TestABurstIsCountedExactly(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
-	w := newWorld(t, func(c *core.Config) { c.Signals = dir })
+	w := newWorld(t, nil)
+	dir := filepath.Join(w.dir, "signals")
 	var v api.SignalsTaken
 	w.ok(200, "POST", "/signals", burst(1500, keyed), &v)
 	if v.Accepted != 1500 || v.Repeated != 0 {

@@ -118,8 +118,7 @@ type stopper struct {
 }
 
 func newStopper(b *testing.B) *stopper {
-	dir := b.TempDir()
-	w := newWorld(b, func(c *core.Config) { c.Logger, c.Signals = slog.New(slog.DiscardHandler), dir })
+	w := newWorld(b, func(c *core.Config) { c.Logger = slog.New(slog.DiscardHandler) })
 	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8}}
 	b.Cleanup(client.CloseIdleConnections)
 	return &stopper{b, w, w.gate("gw-1", true), client}

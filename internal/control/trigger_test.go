@@ -19,9 +19,7 @@ import (
 // limits the key for two hours then.
 func triggerWorld(t *testing.T, change func(*plan.Trigger), configure ...func(*core.Config)) *world {
 	t.Helper()
-	dir := t.TempDir()
 	w := newWorld(t, func(c *core.Config) {
-		c.Signals = dir
 		for _, f := range configure {
 			f(c)
 		}

@@ -2,7 +2,6 @@ package control
 
 import (
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -64,7 +63,7 @@ func TestAlertsOfATriggerNameItsContainment(t *testing.T) {
 	for severity, want := range map[int][]string{2: {"alert.incident", "alert.incident"}, 3: {"alert.case", "alert.case"}} {
 		all, pager := newReceived(t, "all", "incident", "case"), newReceived(t, "pager", "page")
 		w := triggerWorld(t, func(t *plan.Trigger) { t.Severity = severity }, func(c *core.Config) {
-			c.Alerts, c.AlertFile = []core.AlertEndpoint{all.AlertEndpoint, pager.AlertEndpoint}, filepath.Join(c.Signals, "alerts.json")
+			c.Alerts = []core.AlertEndpoint{all.AlertEndpoint, pager.AlertEndpoint}
 		})
 		all.clock.Store(w.clock)
 		pager.clock.Store(w.clock)

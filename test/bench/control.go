@@ -15,6 +15,7 @@ import (
 	"andon/internal/control"
 	"andon/internal/control/core"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
 )
@@ -63,7 +64,7 @@ func controlRole(cfg jsontext.Value) (any, func(), error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	p, err := control.New(core.Config{Listen: "127.0.0.1:0", Bus: own, Log: record, Lists: filepath.Join(c.Data, "lists"), Signer: signer,
+	p, err := control.New(core.Config{Listen: "127.0.0.1:0", Bus: own, Log: record, Store: store.Dir(c.Data), Signer: signer,
 		Logger: slog.New(slog.NewJSONHandler(os.Stderr, nil))})
 	if err != nil {
 		return nil, nil, err

@@ -81,12 +81,6 @@ func (l Layout) Readmit() string { return l.join("readmit") }
 // Readmitted is the enrolment token of such an operator, mode 0600.
 func (l Layout) Readmitted(id string) string { return l.join("readmitted-" + id + ".token") }
 
-// People is the control plane's private file of personal data, mode 0600.
-func (l Layout) People() string { return l.join("people.json") }
-
-// Alerts records which alerts each endpoint has received, mode 0600.
-func (l Layout) Alerts() string { return l.join("alerts.json") }
-
 // Place records the ledger file's inode and time of creation when Andon last ran. A copy differs in them.
 func (l Layout) Place() string { return l.join("place") }
 
@@ -104,15 +98,6 @@ func (l Layout) Attachments() string { return l.join("attachments") }
 
 // Evidence is the folder of the snapshots that are sealed in the ledger.
 func (l Layout) Evidence() string { return l.join("evidence") }
-
-// AgentSessions is the file of the sessions of agents, and which started which.
-func (l Layout) AgentSessions() string { return l.join("agent-sessions.jsonl") }
-
-// Signals is the folder of what gateways have observed, which triggers count.
-func (l Layout) Signals() string { return l.join("signals") }
-
-// MarkKey is this week's key for fingerprints of prompts, mode 0600. Backups leave it out.
-func (l Layout) MarkKey() string { return l.join("fingerprints.key") }
 
 // Gateway is the folder of a gateway: its last order, emergency orders and lists.
 func (l Layout) Gateway(name string) string { return l.join("gateway", name) }

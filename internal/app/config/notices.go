@@ -76,7 +76,7 @@ type NamedSecret struct {
 // Notices returns the settings of notices in the form that the control plane uses.
 func (c *Config) Notices() core.Notices {
 	n := &c.Control.Notices
-	out := core.Notices{Dir: c.Layout().join("notices"), URL: strings.TrimRight(n.URL, "/"), Private: settings.Networks(c.Control.PrivateNetworks), Secrets: map[string]string{}, Paused: n.Paused}
+	out := core.Notices{Enabled: true, URL: strings.TrimRight(n.URL, "/"), Private: settings.Networks(c.Control.PrivateNetworks), Secrets: map[string]string{}, Paused: n.Paused}
 	for _, s := range n.Secrets {
 		out.Secrets[s.Name] = s.Value
 	}

@@ -24,9 +24,6 @@ const StatusPageListen = "127.0.0.1:8090"
 // StatusPage is the default folder of the status page. Backups leave it out, since it is written again.
 func (l Layout) StatusPage() string { return l.join("status-page") }
 
-// StatusPageKey is the secret from which the addresses of customers' pages are derived, mode 0600.
-func (l Layout) StatusPageKey() string { return l.join("status-page.key") }
-
 // StatusPageDir returns the folder of the status page.
 func (c *Config) StatusPageDir() string {
 	if dir := c.Control.StatusPage.Dir; dir != "" {

@@ -84,17 +84,12 @@ type Config struct {
 	Bus    *bus.Bus    // to the gateways; nil: there are none. Its owner closes it, after Stop
 	Log    ledger.Log  // required. Its owner closes it, after Stop
 	Store  store.Store // everything else that must outlive the process; nil: lists, attachments, evidence and notices are disabled
-	Lists  string      // folder for the contents of named lists; "": named lists are disabled
 
-	LedgerFile    string // the database behind Log; "": the ledger cannot be verified on request
-	Attachments   string // folder for files attached to incidents; "": disabled
-	Evidence      string // folder for evidence; "": disabled
-	Signals       string // folder for what gateways report; "": a restart forgets it
-	MarkKey       string // file for the key of prompts' fingerprints; "": each start makes another
-	AgentSessions string // file for the sessions of agents; "": a restart forgets them
-	Erasures      string // file outside of the data folder that lists what was erased; "": only gateways know it
-	Revocations   string // file outside of the data folder that lists what access has ended; "": none
-	Restored      string // why the ledger may lack entries, such as a restored backup; "": it is complete
+	LedgerFile  string // the database behind Log; "": the ledger cannot be verified on request
+	Evidence    bool   // snapshots of evidence are taken; it needs Store
+	Erasures    string // file outside of the data folder that lists what was erased; "": only gateways know it
+	Revocations string // file outside of the data folder that lists what access has ended; "": none
+	Restored    string // why the ledger may lack entries, such as a restored backup; "": it is complete
 
 	Term    uint64                    // of this control plane's leadership; 0: it is the only one, on SQLite
 	Version string                    // of this program
@@ -132,7 +127,6 @@ type Config struct {
 	Joining *Joining // nil: gateways can connect only with the shared token
 	Local   string   // name of the gateway in this process; "": none, or it connects over the bus
 
-	People   string         // private file for password hashes, on a persistent disk; "": passwords are lost on restart
 	OIDC     *OIDC          // identity provider for log-in; nil: none
 	Sessions people.Span    // how long sessions last; default people.DefaultSpan
 	StepUp   string         // StepUpFactor (default) or StepUpAlways
@@ -152,9 +146,8 @@ type Config struct {
 	// this process. nil: there are only the API's paths.
 	Pages func(api http.Handler) (http.Handler, error)
 
-	Alerts    []AlertEndpoint // receive alarms and hard stops; optional
-	AlertFile string          // how far each endpoint has received alerts, on a persistent disk; "": each starts at now
-	URL       string          // base of links in alerts; "": the address it listens on
+	Alerts []AlertEndpoint // receive alarms and hard stops; optional
+	URL    string          // base of links in alerts; "": the address it listens on
 
 	Notices Notices
 

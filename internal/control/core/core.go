@@ -33,6 +33,7 @@ type Core struct {
 	Broken      error        // set if the state could not apply a durable entry: no more commands
 	Last        []byte       // the last signed order
 	Unwritten   atomic.Bool  // the last command could not be written, for example because the disk is full
+	Unread      error        // see NoteUnread; used only before Start
 	Priority    Priority
 	Hub         *hub
 	Listener    net.Listener

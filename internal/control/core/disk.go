@@ -4,9 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 	"andon/ledger"
 )
 
@@ -24,13 +23,20 @@ type Storage struct {
 
 // FreeSpace returns how many bytes are free on the ledger's disk, if that can be determined.
 func (c *Core) FreeSpace() (bytes uint64, known bool) {
-	switch {
-	case c.Cfg.FreeSpace != nil:
+	if c.Cfg.FreeSpace != nil {
 		return c.Cfg.FreeSpace(), true
-	case c.Cfg.Lists == "":
-		return 0, false
 	}
-	return durable.Free(filepath.Dir(c.Cfg.Lists)) // The lists are on the same disk as the ledger.
+	return store.FreeSpace(c.Cfg.Store) // A folder is on the ledger's disk. The space of a database is unknown.
+}
+
+// NoteUnread takes the error with which a service has opened its files, and reports whether the store could not be
+// reached. The control plane then does not start, because it would take those files for missing. A fault of the
+// local disk does not count: it lasts, and stops must be possible anyway.
+func (c *Core) NoteUnread(err error) bool {
+	if _, onDisk := c.Cfg.Store.(store.Dir); !onDisk && store.IsUnavailable(err) {
+		c.Unread = err
+	}
+	return c.Unread != nil
 }
 
 // Storage returns the current state of the storage, without writing to it. The caller must not hold mu.

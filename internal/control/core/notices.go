@@ -8,7 +8,7 @@ import (
 
 // Notices configures the messages to the contacts of the plan.
 type Notices struct {
-	Dir     string            // folder for recipients and results; "": no notice is written
+	Enabled bool              // notices are written; it needs Config.Store
 	URL     string            // base of the links that acknowledge a notice; "": that of the API
 	Private []netip.Prefix    // private networks that addresses of the plan may lead to
 	Mail    *channel.SMTP     // nil: no mail is sent

@@ -16,25 +16,24 @@ package blob
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
 
 	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
 
 // Errors to compare with errors.Is.
 var (
 	ErrNotFound = errors.New("there is no such file in the store")
 	ErrGone     = errors.New("the file was removed from the store")
-	ErrDamaged  = errors.New("the file in the store is damaged")
+	ErrDamaged  = store.ErrDamaged
 	ErrTooLarge = errors.New("the file is too large for the store")
 	ErrFull     = errors.New("the file store is full")
 )
@@ -47,11 +46,13 @@ type Bounds struct {
 
 // Store is a folder of files.
 type Store struct {
-	dir    string
+	files  store.Store
 	bounds Bounds
 
-	mu   sync.Mutex // held while a file is added or removed
-	used int64
+	changing sync.Mutex       // held while a file is added or removed
+	mu       sync.Mutex       // guards the fields below; never held during I/O
+	sizes    map[string]int64 // by name
+	used     int64
 }
 
 const (
@@ -59,38 +60,71 @@ const (
 	tombstone = ".gone"
 )
 
-// Open opens a store and creates its folder if needed. It removes incomplete files that a
+// Open opens a store. It removes incomplete files that a
 // crash has left.
-func Open(dir string, b Bounds) (*Store, error) {
+func Open(files store.Store, b Bounds) (*Store, error) {
 	if b.One <= 0 {
 		return nil, errors.New("cannot open the file store, because the maximum file size (Bounds.One) is not set")
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("cannot open the file store: %w", err)
-	}
-	s := &Store{dir: dir, bounds: b}
-	err := filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case d.IsDir():
-			return nil
-		case strings.HasSuffix(name, partial):
-			os.Remove(name) // on a read-only disk it stays
-			return nil
-		case strings.HasSuffix(name, tombstone):
-			return nil
-		}
-		info, err := d.Info()
-		if err == nil {
-			s.used += info.Size()
-		}
-		return err
-	})
+	all, err := files.List("")
 	if err != nil {
 		return nil, fmt.Errorf("cannot open the file store: %w", err)
 	}
+	s := &Store{files: files, bounds: b, sizes: map[string]int64{}}
+	for _, f := range all {
+		if strings.HasSuffix(f.Name, partial) {
+			_ = files.Remove(f.Name) // on a read-only disk it stays
+		} else if !strings.HasSuffix(f.Name, tombstone) {
+			s.noteSize(f.Name, f.Size)
+		}
+	}
 	return s, nil
+}
+
+func (s *Store) noteSize(name string, size int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.used += size - s.sizes[name]
+	s.sizes[name] = size
+}
+
+func (s *Store) removeFile(name string) error {
+	if err := s.files.Remove(name); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.used -= s.sizes[name]
+	delete(s.sizes, name)
+	return nil
+}
+
+// findSize returns the size of a file. It asks only a disk, where other programs can change files, and so needs no round trip.
+func (s *Store) findSize(name string) (int64, error) {
+	if _, onDisk := s.files.(store.Dir); onDisk {
+		return store.Size(s.files, name)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	size, ok := s.sizes[name]
+	if !ok {
+		return 0, store.ErrNotFound
+	}
+	return size, nil
+}
+
+// explainMissing returns ErrGone if a missing file has a tombstone, and ErrNotFound if it has none.
+func (s *Store) explainMissing(name string) error {
+	_, err := s.files.Read(name + tombstone)
+	if errors.Is(err, store.ErrNotFound) {
+		return ErrNotFound
+	}
+	return cmp.Or(err, ErrGone)
+}
+
+// IsLost reports whether an error of Get means that the content is missing or damaged, so a retry will not help.
+func IsLost(err error) bool {
+	return errors.Is(err, ErrNotFound) || errors.Is(err, ErrGone) || errors.Is(err, ErrDamaged)
 }
 
 // Digest returns the SHA-256 of content in lower-case hex, the name under which it is stored.
@@ -105,7 +139,7 @@ func (s *Store) path(digest string) (string, error) {
 	if len(digest) != 2*sha256.Size || strings.Trim(digest, "0123456789abcdef") != "" {
 		return "", fmt.Errorf("%q is not a SHA-256 hash in lowercase hex: %w", digest[:min(len(digest), 64)], ErrNotFound)
 	}
-	return filepath.Join(s.dir, digest[:2], digest), nil
+	return digest[:2] + "/" + digest, nil
 }
 
 // Put stores content and returns its digest. If the content is already stored, Put checks it
@@ -119,40 +153,25 @@ func (s *Store) Put(content []byte) (digest string, err error) {
 	if err != nil {
 		return "", err
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	old, err := os.ReadFile(name)
-	switch {
-	case err == nil && bytes.Equal(old, content):
-		return digest, nil
-	case err == nil: // damaged: replace it with the right content
-		s.used -= int64(len(old))
-	case !errors.Is(err, fs.ErrNotExist):
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	old, err := s.files.Read(name)
+	if store.IsUnavailable(err) {
 		return "", fmt.Errorf("cannot store the file: %w", err)
 	}
-	if s.bounds.All > 0 && s.used+int64(len(content)) > s.bounds.All {
-		return "", fmt.Errorf("cannot store the file, because %d of %d bytes are already used: %w", s.used, s.bounds.All, ErrFull)
+	if err != nil || !bytes.Equal(old, content) { // A damaged file is replaced.
+		if used := s.Used() - int64(len(old)); s.bounds.All > 0 && used+int64(len(content)) > s.bounds.All {
+			return "", fmt.Errorf("cannot store the file, because %d of %d bytes are already used: %w", used, s.bounds.All, ErrFull)
+		}
+		if err := s.files.Write(name, content); err != nil {
+			return "", fmt.Errorf("cannot store the file: %w", err)
+		}
 	}
-	if err := s.write(name, content); err != nil {
-		return "", fmt.Errorf("cannot store the file: %w", err)
-	}
-	s.used += int64(len(content))
-	if err := os.Remove(name + tombstone); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	s.noteSize(name, int64(len(content)))
+	if err := s.files.Remove(name + tombstone); err != nil {
 		return "", fmt.Errorf("cannot store the file: %w", err)
 	}
 	return digest, nil
-}
-
-// write creates or replaces a file durably.
-func (s *Store) write(name string, content []byte) error {
-	folder := filepath.Dir(name)
-	if err := os.MkdirAll(folder, 0o700); err != nil {
-		return err
-	}
-	if err := durable.SyncDir(s.dir); err != nil {
-		return err
-	}
-	return durable.WriteFile(name, content, 0o600)
 }
 
 // Get returns the content with this digest, after it has verified the digest.
@@ -161,26 +180,11 @@ func (s *Store) Get(digest string) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cannot read the stored file: %w", err)
 	}
-	f, err := os.Open(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		if _, err := os.Stat(name + tombstone); err == nil {
-			return nil, fmt.Errorf("cannot read the stored file %s: %w", digest, ErrGone)
-		}
-		return nil, fmt.Errorf("cannot read the stored file %s: %w", digest, ErrNotFound)
+	content, err := s.files.ReadRange(name, 0, s.bounds.One+1)
+	if errors.Is(err, store.ErrNotFound) {
+		err = s.explainMissing(name)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("cannot read the stored file: %w", err)
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err != nil {
-		return nil, fmt.Errorf("cannot read the stored file: %w", err)
-	}
-	if !info.Mode().IsRegular() || info.Size() > s.bounds.One {
-		return nil, fmt.Errorf("cannot read the stored file %s: %w", digest, ErrDamaged)
-	}
-	content := make([]byte, info.Size())
-	if _, err := f.ReadAt(content, 0); err != nil && len(content) > 0 {
 		return nil, fmt.Errorf("cannot read the stored file %s: %w", digest, err)
 	}
 	if Digest(content) != digest {
@@ -195,14 +199,14 @@ func (s *Store) Stat(digest string) (size int64, err error) {
 	if err != nil {
 		return 0, fmt.Errorf("cannot look up the stored file: %w", err)
 	}
-	info, err := os.Stat(name)
-	if errors.Is(err, fs.ErrNotExist) {
+	size, err = s.findSize(name)
+	if errors.Is(err, store.ErrNotFound) {
 		return 0, fmt.Errorf("cannot look up the stored file %s: %w", digest, ErrNotFound)
 	}
 	if err != nil {
 		return 0, fmt.Errorf("cannot look up the stored file: %w", err)
 	}
-	return info.Size(), nil
+	return size, nil
 }
 
 // Delete removes a file and leaves a tombstone with the time of the removal. Deleting a
@@ -212,28 +216,22 @@ func (s *Store) Delete(digest string, now time.Time) error {
 	if err != nil {
 		return fmt.Errorf("cannot delete the stored file: %w", err)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	info, err := os.Stat(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		if _, err := os.Stat(name + tombstone); err == nil {
-			return nil
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	if _, err = store.Size(s.files, name); errors.Is(err, store.ErrNotFound) {
+		if err = s.explainMissing(name); errors.Is(err, ErrGone) {
+			return s.removeFile(name) // An earlier removal may have worked despite its error.
 		}
-		return fmt.Errorf("cannot delete the stored file %s: %w", digest, ErrNotFound)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot delete the stored file: %w", err)
 	}
 	// The tombstone comes first: after a crash in between the file is still there, and Get
 	// finds it. The other way round the file would look as if it had never existed.
-	if err := s.write(name+tombstone, []byte(now.UTC().Format(time.RFC3339)+"\n")); err != nil {
+	if err := s.files.Write(name+tombstone, []byte(now.UTC().Format(time.RFC3339)+"\n")); err != nil {
 		return fmt.Errorf("cannot delete the stored file: %w", err)
 	}
-	if err := os.Remove(name); err != nil {
-		return fmt.Errorf("cannot delete the stored file: %w", err)
-	}
-	s.used -= info.Size()
-	if err := durable.SyncDir(filepath.Dir(name)); err != nil {
+	if err := s.removeFile(name); err != nil {
 		return fmt.Errorf("cannot delete the stored file: %w", err)
 	}
 	return nil
@@ -244,27 +242,19 @@ func (s *Store) Delete(digest string, now time.Time) error {
 // that refers to the file. Sweep leaves no tombstones, as nothing refers to these files, and
 // returns how many it removed.
 func (s *Store) Sweep(before time.Time, named func(digest string) bool) (removed int, err error) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	err = filepath.WalkDir(s.dir, func(name string, d fs.DirEntry, err error) error {
-		if err != nil || d.IsDir() {
-			return err
+	s.changing.Lock()
+	defer s.changing.Unlock()
+	all, err := s.files.List("")
+	for _, f := range all {
+		_, digest, _ := strings.Cut(f.Name, "/")
+		if own, _ := s.path(digest); own != f.Name || named(digest) || !f.Modified.Before(before) {
+			continue
 		}
-		digest := filepath.Base(name)
-		if own, err := s.path(digest); err != nil || own != name || named(digest) {
-			return nil // not a file of this store, or still referenced
+		if err = s.removeFile(f.Name); err != nil {
+			break
 		}
-		info, err := d.Info()
-		if err != nil || !info.ModTime().Before(before) {
-			return err
-		}
-		if err := os.Remove(name); err != nil {
-			return err
-		}
-		s.used -= info.Size()
 		removed++
-		return durable.SyncDir(filepath.Dir(name))
-	})
+	}
 	if err != nil {
 		return removed, fmt.Errorf("cannot delete orphaned files from the store: %w", err)
 	}

@@ -13,11 +13,13 @@ import (
 	"time"
 
 	"pgregory.net/rapid"
+
+	"andon/internal/lib/store"
 )
 
 func open(t *testing.T, dir string) *Store {
 	t.Helper()
-	s, err := Open(dir, Bounds{One: 1000, All: 2500})
+	s, err := Open(store.Dir(dir), Bounds{One: 1000, All: 2500})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -150,7 +152,7 @@ func TestModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		run++
 		dir := filepath.Join(root, strings.Repeat("x", run%200+1), time.Now().Format("150405.000000000"))
-		s, err := Open(dir, Bounds{One: 64})
+		s, err := Open(store.Dir(dir), Bounds{One: 64})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -177,7 +179,7 @@ func TestModel(t *testing.T) {
 				gone[d] = true
 			},
 			"restart": func(t *rapid.T) {
-				if s, err = Open(dir, Bounds{One: 64}); err != nil {
+				if s, err = Open(store.Dir(dir), Bounds{One: 64}); err != nil {
 					t.Fatal(err)
 				}
 			},

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 
@@ -100,13 +101,17 @@ func ReadOrCreate(s Store, name string, fresh []byte) ([]byte, error) {
 	if !ok {
 		return fresh, s.Write(name, fresh)
 	}
-	if err := d.createFile(name, fresh); err != nil && !errors.Is(err, fs.ErrExist) {
+	write := func(w io.Writer) error {
+		_, err := w.Write(fresh)
+		return err
+	}
+	if err := d.createFile(name, write, (*durable.File).CommitNew); err != nil && !errors.Is(err, fs.ErrExist) {
 		return nil, diskError{err}
 	}
 	return d.Read(name)
 }
 
-func (d Dir) createFile(name string, data []byte) error {
+func (d Dir) createFile(name string, write func(io.Writer) error, commit func(*durable.File) error) error {
 	if err := d.prepareFolder(name); err != nil {
 		return err
 	}
@@ -115,10 +120,10 @@ func (d Dir) createFile(name string, data []byte) error {
 		return err
 	}
 	defer f.Discard()
-	if _, err := f.Write(data); err != nil {
+	if err := write(f); err != nil {
 		return err
 	}
-	return f.CommitNew()
+	return commit(f)
 }
 
 // Locate returns what a message calls a file: its path if it is on this machine, or else its full name.
@@ -138,4 +143,24 @@ func FreeSpace(s Store) (free uint64, known bool) {
 		return durable.Free(string(d))
 	}
 	return 0, false
+}
+
+// ReadIntact is ReadMany, but it also leaves out damaged files.
+func ReadIntact(s Store, names []string) (map[string][]byte, error) {
+	if len(names) == 0 {
+		return nil, nil
+	}
+	found, err := s.ReadMany(names)
+	if !errors.Is(err, ErrDamaged) {
+		return found, err
+	}
+	found = map[string][]byte{}
+	for _, name := range names {
+		if data, err := s.Read(name); err == nil {
+			found[name] = data
+		} else if IsUnavailable(err) {
+			return nil, err
+		}
+	}
+	return found, nil
 }

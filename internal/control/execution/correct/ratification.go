@@ -216,7 +216,7 @@ func EvidenceOptions(cl *core.Call, c *Service) (context.Context, error) {
 		}
 	case w.Reason != "":
 		return nil, core.BadQuery("evidence_reason", "A reason for skipping evidence is allowed only with evidence=skip.")
-	case w.Take == "take" && c.Cfg.Evidence == "":
+	case w.Take == "take" && !c.Cfg.Evidence:
 		p := api.NewProblem("unavailable", "Andon cannot collect evidence, because no evidence folder is configured. Nothing has changed.")
 		p.Hint = "Run the command again without --evidence take (evidence=take in the API)."
 		return nil, p

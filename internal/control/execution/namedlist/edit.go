@@ -137,7 +137,7 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 	}
 	set, err := c.Store.set(l.Digest)
 	if err != nil {
-		return 0, nil, unreadable(name)
+		return 0, nil, unreadable(name, err)
 	}
 	b := entry.ListBody{Action: action, Reason: x.Reason, Compared: true, StayOff: x.StayOff}
 	var changing []string

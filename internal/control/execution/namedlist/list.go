@@ -67,7 +67,7 @@ func (u *upload) Read(p []byte) (int, error) {
 // takeTurn makes sure that only one list is changed at a time, since two would need twice
 // the memory. It does not wait, but returns an error.
 func (c *Service) takeTurn() (release func(), err error) {
-	if c.Store.Dir == "" {
+	if c.Store.Files == nil {
 		return nil, api.NewProblem("unavailable", "Caller lists are unavailable, because the control plane has no folder for lists. Ask an administrator to check its data folder.")
 	}
 	select {
@@ -180,7 +180,9 @@ func (c *Service) OpenStore() error {
 	if err := c.Store.open(slices.Concat(refs, waitingFrom(c.State))); err != nil {
 		return err
 	}
-	c.openNames()
+	if err := c.openNames(); err != nil {
+		return fmt.Errorf("cannot read the pending changes of caller lists: %w", err)
+	}
 	for _, l := range refs {
 		if err := c.Store.Lost(l.Digest); err != nil {
 			c.Alarm("the stored content of a caller list is missing or unreadable; load the list again", "digest", l.Digest.String(), "error", fmt.Errorf("cannot read the list %s: %w", l.Name, err))
@@ -203,6 +205,12 @@ func (c *Service) onList(m bus.Msg) {
 		return
 	}
 	data, err := c.Store.answer(q)
+	if data == nil {
+		if c.Complaints.First("reading lists") {
+			c.Log.Warn("cannot read a caller list from the store; the gateway will ask again", "error", err)
+		}
+		return
+	}
 	if err != nil {
 		c.Alarm("the stored content of a caller list is damaged; load the list again", "digest", q.Digest.String(), "error", err)
 	}

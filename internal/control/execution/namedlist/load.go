@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/store"
 	"andon/internal/lib/words"
 )
 
@@ -103,7 +104,9 @@ func (c *Service) loadList(cl *core.Call, name, reason string, q url.Values) (lo
 	c.RUnlock()
 	o := named.Options{Format: named.Format{Column: q.Get("column"), Lines: q.Get("format") == "lines", Strict: q.Get("format") == "auto"}, Keep: keep}
 	if old != nil {
-		if o.Like, err = c.Store.set(old.Digest); err != nil {
+		if o.Like, err = c.Store.set(old.Digest); store.IsUnavailable(err) {
+			return nil, nil, false, unreadable(name, err)
+		} else if err != nil {
 			o.Like = nil // lost: the changes are unknown
 		} else {
 			o.Cleared = old.ClearedHashes()

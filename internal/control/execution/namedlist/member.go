@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/store"
 	"andon/internal/lib/words"
 	"andon/order"
 )
@@ -96,7 +97,7 @@ func (c *Service) Members(ctx context.Context, l *state.ListRecord, entries []st
 	defer c.Store.reading.Unlock()
 	set, err := c.Store.set(l.Digest)
 	if err != nil {
-		return nil, unreadable(l.Name)
+		return nil, unreadable(l.Name, err)
 	}
 	return members(set, l, entries, names)
 }
@@ -148,7 +149,10 @@ func WaitingRemoval(s *state.State, list string, m *Member) string {
 	return ""
 }
 
-func unreadable(list string) error {
+func unreadable(list string, cause error) error {
+	if store.IsUnavailable(cause) {
+		return api.NewProblem("unavailable", "The list "+list+" cannot be read, because the database is unavailable. Try again.")
+	}
 	return api.NewProblem("unavailable", "The stored content of the list "+list+" cannot be read. Load the list again from its file.")
 }
 

@@ -1,10 +1,8 @@
 package namedlist
 
 import (
+	"cmp"
 	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 
@@ -13,7 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
 
 // Approvers see by name the few entries that a request adds or removes. Such names are personal
@@ -35,18 +33,19 @@ type changedNames struct {
 
 // askedNames has the contents of these files, by request.
 type askedNames struct {
-	mu sync.Mutex
-	by map[string]changedNames
+	storing sync.Mutex // held while a file is changed; taken before mu, which is never held during I/O
+	mu      sync.Mutex
+	by      map[string]changedNames
 }
-
-func (c *Service) namesFile(id string) string { return filepath.Join(c.Store.Dir, id+namesSuffix) }
 
 // keepNames stores the names for a request that was just made.
 func (c *Service) keepNames(id string, n changedNames) {
+	c.names.storing.Lock()
+	defer c.names.storing.Unlock()
 	c.names.mu.Lock()
-	defer c.names.mu.Unlock()
 	c.names.by[id] = n
-	err := durable.WriteJSON(c.namesFile(id), n)
+	c.names.mu.Unlock()
+	err := store.WriteJSON(c.Store.Files, id+namesSuffix, n)
 	if err != nil {
 		c.Log.Warn("cannot save the details of a pending list change, so approvers will not see the affected entries after a restart", "approval", id, "error", err)
 	}
@@ -73,25 +72,32 @@ func (c *Service) ifWaiting(err error, warnings []api.Warning, notes ...api.ActC
 }
 
 // openNames reads the files after a start.
-func (c *Service) openNames() {
-	files, _ := os.ReadDir(c.Store.Dir) // the store has reported if it cannot be read
+func (c *Service) openNames() error {
+	if c.Store.Files == nil {
+		return nil
+	}
+	files, err := c.Store.Files.List("")
+	var names []string
 	for _, f := range files {
-		id, ok := strings.CutSuffix(f.Name(), namesSuffix)
-		if !ok {
-			continue
+		if strings.HasSuffix(f.Name, namesSuffix) {
+			names = append(names, f.Name)
 		}
+	}
+	stored, failed := store.ReadIntact(c.Store.Files, names)
+	for _, name := range names {
 		var n changedNames
-		if data, err := os.ReadFile(c.namesFile(id)); err != nil || json.Unmarshal(data, &n) != nil {
+		if json.Unmarshal(stored[name], &n) != nil {
 			n = changedNames{}
 		}
-		c.names.by[id] = n // also without content, so that the file is deleted
+		c.names.by[strings.TrimSuffix(name, namesSuffix)] = n // also without content, so that the file is deleted
 	}
+	return cmp.Or(err, failed)
 }
 
 // ForgetNames deletes the names of requests that are no longer open.
 func (c *Service) ForgetNames() {
-	c.names.mu.Lock()
-	defer c.names.mu.Unlock()
+	c.names.storing.Lock()
+	defer c.names.storing.Unlock()
 	for id := range c.names.by {
 		c.RLock()
 		p := c.State.Authority.Acts[id]
@@ -100,9 +106,12 @@ func (c *Service) ForgetNames() {
 		if open {
 			continue
 		}
-		if err := os.Remove(c.namesFile(id)); err == nil || errors.Is(err, fs.ErrNotExist) { // else the next round tries again
-			delete(c.names.by, id)
+		if c.Store.Files != nil && c.Store.Files.Remove(id+namesSuffix) != nil {
+			return // The next round tries again.
 		}
+		c.names.mu.Lock()
+		delete(c.names.by, id)
+		c.names.mu.Unlock()
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	named "andon/internal/lib/list"
+	"andon/internal/lib/store"
 )
 
 // A command can confirm entries that a waiting request would change: it adds an entry that is
@@ -19,11 +20,11 @@ import (
 // overruleByLoad ends a waiting load that would change set, the text of a later load. Edits by
 // hand go on waiting: they are exceptions from the text, such as an accepted appeal.
 func (c *Service) overruleByLoad(cl *core.Call, old *state.ListRecord, set *named.Set) ([]api.Warning, error) {
-	return c.overrule(cl, old, func(w *ListWhat) bool {
+	return c.overrule(cl, old, func(w *ListWhat, versions readVersions) bool {
 		if w.Put.Action != "loaded" {
 			return false
 		}
-		was, next, ok := c.versions(w)
+		was, next, ok := versions(w)
 		if !ok || !set.Comparable(was) || !set.Comparable(next) {
 			return false
 		}
@@ -39,14 +40,14 @@ func (c *Service) overruleByLoad(cl *core.Call, old *state.ListRecord, set *name
 // overruleByEdit ends the waiting requests that would remove entries that b adds, or add entries
 // that b removes.
 func (c *Service) overruleByEdit(cl *core.Call, old *state.ListRecord, b *entry.ListBody, entries []string) ([]api.Warning, error) {
-	return c.overrule(cl, old, func(w *ListWhat) bool {
+	return c.overrule(cl, old, func(w *ListWhat, versions readVersions) bool {
 		if listChange(&w.Put) == b.Action {
 			return false
 		}
 		if len(w.Put.ByHand) > 0 && len(b.ByHand) > 0 {
 			return slices.ContainsFunc(b.ByHand, func(h string) bool { return slices.Contains(w.Put.ByHand, h) })
 		}
-		was, next, ok := c.versions(w)
+		was, next, ok := versions(w)
 		return ok && slices.ContainsFunc(entries, func(e string) bool {
 			before, _ := was.Lists(e) // the entries were checked
 			after, _ := next.Lists(e)
@@ -55,18 +56,11 @@ func (c *Service) overruleByEdit(cl *core.Call, old *state.ListRecord, b *entry.
 	})
 }
 
-// versions returns the contents before and after a waiting change. If one is lost, ok is false.
-func (c *Service) versions(w *ListWhat) (was, next *named.Set, ok bool) {
-	was, err := c.Store.set(w.Was)
-	if err != nil {
-		return nil, nil, false
-	}
-	next, err = c.Store.set(w.Put.List.Digest)
-	return was, next, err == nil
-}
+// readVersions returns the contents before and after a waiting change. If one cannot be read, ok is false.
+type readVersions func(w *ListWhat) (was, next *named.Set, ok bool)
 
 // overrule ends the waiting changes of a list that undoes selects, with a warning for each.
-func (c *Service) overrule(cl *core.Call, old *state.ListRecord, undoes func(*ListWhat) bool) (warnings []api.Warning, err error) {
+func (c *Service) overrule(cl *core.Call, old *state.ListRecord, undoes func(*ListWhat, readVersions) bool) (warnings []api.Warning, err error) {
 	var ids []string
 	waiting := map[string]*ListWhat{}
 	c.RLock()
@@ -78,8 +72,18 @@ func (c *Service) overrule(cl *core.Call, old *state.ListRecord, undoes func(*Li
 		}
 	}
 	c.RUnlock()
-	if ids = slices.DeleteFunc(ids, func(id string) bool { return !undoes(waiting[id]) }); len(ids) == 0 {
-		return nil, nil
+	versions := func(w *ListWhat) (was, next *named.Set, ok bool) {
+		was, failed := c.Store.set(w.Was)
+		if failed == nil {
+			next, failed = c.Store.set(w.Put.List.Digest)
+		}
+		if store.IsUnavailable(failed) { // The request could be approved later, and undo this command.
+			err = unreadable(old.Name, failed)
+		}
+		return was, next, failed == nil
+	}
+	if ids = slices.DeleteFunc(ids, func(id string) bool { return !undoes(waiting[id], versions) }); len(ids) == 0 || err != nil {
+		return nil, err
 	}
 	_, err = c.Execute(unwaited(cl.R.Context()), cl.Op.ID, func(s *state.State, _ time.Time) (drafts []core.Draft, err error) {
 		if s.Lists[old.Name] != old { // approved in the meantime

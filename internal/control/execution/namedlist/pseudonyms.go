@@ -48,7 +48,7 @@ func (p pseudonyms) possible() bool { return !p.known || len(p.all) > 0 }
 
 // pseudonymsAfter returns the pseudonyms of next, which is l with other entries. added are all that
 // may be new.
-func (s *store) pseudonymsAfter(l *state.ListRecord, next *named.Set, added []string) pseudonyms {
+func (s *contents) pseudonymsAfter(l *state.ListRecord, next *named.Set, added []string) pseudonyms {
 	p := pseudonyms{known: !l.Pseudonyms}
 	s.mu.RLock()
 	if v := s.volumes[l.Digest]; v != nil && l.Pseudonyms {
@@ -63,7 +63,7 @@ func (s *store) pseudonymsAfter(l *state.ListRecord, next *named.Set, added []st
 }
 
 // remember notes the pseudonyms of a content that is stored.
-func (s *store) remember(digest order.Hash, p pseudonyms) {
+func (s *contents) remember(digest order.Hash, p pseudonyms) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if v := s.volumes[digest]; v != nil {

@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/platform/traffic"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
@@ -17,7 +18,7 @@ type Service struct {
 	*core.Core
 	fleet   *fleet.Service
 	traffic *traffic.Service
-	Store   *store
+	Store   *contents
 
 	prepared prepared
 	names    askedNames
@@ -27,7 +28,7 @@ type Service struct {
 
 // New returns the service.
 func New(c *core.Core, fleet *fleet.Service, traffic *traffic.Service) *Service {
-	return &Service{Core: c, fleet: fleet, traffic: traffic, Store: newStore(c.Cfg.Lists), names: askedNames{by: map[string]changedNames{}},
+	return &Service{Core: c, fleet: fleet, traffic: traffic, Store: newStore(store.Sub(c.Cfg.Store, "lists")), names: askedNames{by: map[string]changedNames{}},
 		keyChecks: map[string]keyCheck{}}
 }
 

@@ -1,23 +1,21 @@
 package namedlist
 
 import (
-	"bufio"
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 
-	"andon/internal/lib/durable"
 	named "andon/internal/lib/list"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
-// store has the contents of named lists, each version under its digest:
+// contents has the contents of named lists, each version under its digest:
 //
 //	DIGEST           the chunks, one after the other
 //	DIGEST.manifest  their hashes; the digest is the manifest's hash
@@ -25,9 +23,9 @@ import (
 // Both are durable before the ledger refers to them, and deleted once it no longer does.
 // Files left behind by a crash are deleted at the next start. The disk is not trusted:
 // a whole chunk is verified before it is sent, and a gateway verifies the pieces that it gets.
-type store struct {
-	Dir  string        // "": named lists are disabled
-	Turn chan struct{} // held by the one command that changes lists
+type contents struct {
+	Files store.Store   // nil: named lists are disabled
+	Turn  chan struct{} // held by the one command that changes lists
 
 	reading sync.Mutex // held while a list is read to check single entries
 
@@ -49,46 +47,51 @@ const (
 	ManifestSuffix = ".manifest"
 )
 
-func newStore(dir string) *store {
-	return &store{Dir: dir, Turn: make(chan struct{}, 1), volumes: map[order.Hash]*content{}}
+func newStore(files store.Store) *contents {
+	return &contents{Files: files, Turn: make(chan struct{}, 1), volumes: map[order.Hash]*content{}}
 }
-
-func (s *store) Path(digest order.Hash) string { return filepath.Join(s.Dir, digest.String()) }
 
 // open loads the manifests of lists, and deletes all other files. It returns an error if
 // the folder cannot be used.
-func (s *store) open(lists []order.ListRef) error {
-	if s.Dir == "" {
+func (s *contents) open(lists []order.ListRef) error {
+	if s.Files == nil {
 		for _, l := range lists {
 			s.volumes[l.Digest] = &content{lost: errors.New("no folder for lists is configured")}
 		}
 		return nil
 	}
-	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
-		return fmt.Errorf("cannot create the folder for caller lists: %w", err)
+	names := make([]string, len(lists))
+	for i, l := range lists {
+		names[i] = l.Digest.String() + ManifestSuffix
 	}
-	for _, l := range lists {
-		s.volumes[l.Digest] = s.load(l)
+	manifests, failed := store.ReadIntact(s.Files, names)
+	files, err := s.Files.List("")
+	if err = cmp.Or(failed, err); err != nil {
+		return fmt.Errorf("cannot read the caller lists: %w", err)
+	}
+	sizes := map[string]int64{}
+	for _, f := range files {
+		sizes[f.Name] = f.Size
+	}
+	for i, l := range lists {
+		s.volumes[l.Digest] = parseContent(l, manifests[names[i]], sizes[l.Digest.String()])
 	}
 	return s.clear(lists)
 }
 
-// load reads a manifest, and checks the size of its content.
-func (s *store) load(l order.ListRef) *content {
-	data, err := os.ReadFile(s.Path(l.Digest) + ManifestSuffix)
-	if err != nil {
-		return &content{lost: err}
+// parseContent parses a manifest, and checks the size of its content.
+func parseContent(l order.ListRef, data []byte, size int64) *content {
+	if data == nil {
+		return &content{lost: errors.New("the list's manifest file is missing or unreadable")}
 	}
 	m, err := named.ParseManifest(data, named.Digest(l.Digest))
 	if err != nil {
 		return &content{lost: err}
 	}
 	v := newContent(m)
-	info, err := os.Stat(s.Path(l.Digest))
-	if err == nil && info.Size() != m.Size() {
-		err = fmt.Errorf("the list file has %d bytes instead of the expected %d", info.Size(), m.Size())
+	if size != m.Size() {
+		v.lost = fmt.Errorf("the list file has %d bytes instead of the expected %d", size, m.Size())
 	}
-	v.lost = err
 	return v
 }
 
@@ -103,8 +106,8 @@ func newContent(m named.Manifest) *content {
 }
 
 // clear deletes all contents except those of lists. Callers that change lists hold Turn.
-func (s *store) clear(lists []order.ListRef) error {
-	if s.Dir == "" {
+func (s *contents) clear(lists []order.ListRef) error {
+	if s.Files == nil {
 		return nil
 	}
 	keep := map[string]bool{}
@@ -118,35 +121,32 @@ func (s *store) clear(lists []order.ListRef) error {
 		}
 	}
 	s.mu.Unlock()
-	entries, err := os.ReadDir(s.Dir)
+	entries, err := s.Files.List("")
 	if err != nil {
 		return fmt.Errorf("cannot delete unused list files: %w", err)
 	}
 	var errs []error
 	for _, e := range entries {
-		if !keep[strings.TrimSuffix(e.Name(), ManifestSuffix)] && !strings.HasSuffix(e.Name(), namesSuffix) {
-			errs = append(errs, os.RemoveAll(filepath.Join(s.Dir, e.Name())))
+		if !keep[strings.TrimSuffix(e.Name, ManifestSuffix)] && !strings.HasSuffix(e.Name, namesSuffix) {
+			errs = append(errs, s.Files.Remove(e.Name))
 		}
 	}
 	return errors.Join(errs...)
 }
 
 // Put stores a set durably, and returns its reference without a name.
-func (s *store) Put(set *named.Set) (order.ListRef, error) {
+func (s *contents) Put(set *named.Set) (order.ListRef, error) {
 	v := newContent(set.Manifest())
 	digest := order.Hash(v.manifest.Digest())
-	if s.Dir == "" {
+	if s.Files == nil {
 		return order.ListRef{}, errors.New("cannot store the list, because no folder for lists is configured")
 	}
-	err := s.write(digest.String(), func(w io.Writer) error {
-		_, err := set.WriteTo(w)
-		return err
-	})
+	_, err := s.set(digest) // Intact content may be in use, so it is not written again.
+	if err != nil && !store.IsUnavailable(err) {
+		err = store.WriteLarge(s.Files, digest.String(), set)
+	}
 	if err == nil {
-		err = s.write(digest.String()+ManifestSuffix, func(w io.Writer) error {
-			_, err := w.Write(v.encoded)
-			return err
-		})
+		err = s.Files.Write(digest.String()+ManifestSuffix, v.encoded)
 	}
 	if err != nil {
 		return order.ListRef{}, fmt.Errorf("cannot store the list: %w", err)
@@ -157,23 +157,8 @@ func (s *store) Put(set *named.Set) (order.ListRef, error) {
 	return order.ListRef{Dimension: set.Dimension(), Digest: digest, Entries: int64(set.Len()), Bytes: v.manifest.Size()}, nil
 }
 
-// write creates a file durably. On error there is no file of that name.
-func (s *store) write(name string, content func(io.Writer) error) error {
-	path := filepath.Join(s.Dir, name)
-	f, err := durable.Create(path, 0o600)
-	if err != nil {
-		return err
-	}
-	defer f.Discard()
-	b := bufio.NewWriterSize(f, 256<<10)
-	if err := errors.Join(content(b), b.Flush()); err != nil {
-		return err
-	}
-	return f.Commit()
-}
-
 // Lost returns why a list's content cannot be read; nil if there is no known problem.
-func (s *store) Lost(digest order.Hash) error {
+func (s *contents) Lost(digest order.Hash) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 	v := s.volumes[digest]
@@ -184,8 +169,8 @@ func (s *store) Lost(digest order.Hash) error {
 }
 
 // answer returns the answer to a gateway's request for a part of a list. err is set if this
-// detects that the content is lost.
-func (s *store) answer(q order.ListRequest) (data []byte, err error) {
+// detects that the content is lost, or if the store cannot be reached, in which case there is no answer.
+func (s *contents) answer(q order.ListRequest) (data []byte, err error) {
 	s.mu.RLock()
 	v := s.volumes[q.Digest]
 	s.mu.RUnlock()
@@ -203,18 +188,18 @@ func (s *store) answer(q order.ListRequest) (data []byte, err error) {
 		from = min(max(q.Offset, 0), c.Size)
 		size = min(q.Length, c.Size-from)
 	}
-	data = make([]byte, 1+size)
-	data[0] = byte(order.ListPart)
-	f, err := os.Open(s.Path(q.Digest))
-	if err == nil {
-		_, err = f.ReadAt(data[1:], v.offsets[q.Chunk-1]+int64(from))
-		f.Close()
+	part, err := s.Files.ReadRange(q.Digest.String(), v.offsets[q.Chunk-1]+int64(from), int64(size))
+	if store.IsUnavailable(err) {
+		return nil, err
 	}
-	if err == nil && size == c.Size && sha256.Sum256(data[1:]) != c.Hash { // a gateway that gets wrong pieces asks for the whole
+	if err == nil && len(part) < size {
+		err = io.ErrUnexpectedEOF
+	}
+	if err == nil && size == c.Size && sha256.Sum256(part) != c.Hash { // a gateway that gets wrong pieces asks for the whole
 		err = fmt.Errorf("chunk %d of the list file is damaged", q.Chunk)
 	}
 	if err == nil {
-		return data, nil
+		return append([]byte{byte(order.ListPart)}, part...), nil
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -226,18 +211,18 @@ func (s *store) answer(q order.ListRequest) (data []byte, err error) {
 }
 
 // set reads the whole content of a list.
-func (s *store) set(digest order.Hash) (*named.Set, error) {
+func (s *contents) set(digest order.Hash) (*named.Set, error) {
 	if err := s.Lost(digest); err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%w: %w", store.ErrDamaged, err)
 	}
-	f, err := os.Open(s.Path(digest))
-	if err != nil {
-		return nil, err
-	}
-	defer f.Close()
-	set, err := named.Decode(f)
+	return s.ReadSet(digest.String(), digest)
+}
+
+// ReadSet reads the content of a list from a file, and verifies it.
+func (s *contents) ReadSet(name string, digest order.Hash) (*named.Set, error) {
+	set, err := store.ReadLarge(s.Files, name, named.Decode)
 	if err == nil && order.Hash(set.Manifest().Digest()) != digest {
-		err = errors.New("the list file does not match its checksum")
+		err = fmt.Errorf("%w: the list does not match its checksum", store.ErrDamaged)
 	}
 	if err != nil {
 		return nil, err

@@ -65,7 +65,7 @@ func TestADependantWithAStopOfItsOwnIsNoException(t *testing.T) {
 
 func TestANoticeShowsTheAddressThatIsNotOfACustomersPage(t *testing.T) {
 	w := newWorld(t)
-	w.c.StatusPages().Configure(statuspages.Config{URL: "https://status.example.com", KeyFile: w.dir + "/pages.key"})
+	w.c.StatusPages().Configure(statuspages.Config{URL: "https://status.example.com"})
 	w.do(201, "POST /incidents", `{"title":"t","severity":"SEV-2"}`, nil)
 	for to, want := range map[string]string{"press": "https://status.example.com/", "initech-desk": "recipient's page"} {
 		if n := w.send(`{"incident":"i-1","to":["` + to + `"],"text":"See {page}"}`); !strings.Contains(n.Text, want) {

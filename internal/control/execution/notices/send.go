@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io/fs"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +13,7 @@ import (
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/store"
 )
 
 // paused returns why nothing is sent; "" if notices are sent. The caller holds mu.
@@ -53,12 +53,14 @@ func (c *Service) queue(ctx context.Context) {
 		} else {
 			err = c.outbox.Add(n)
 		}
-		if errors.Is(err, fs.ErrNotExist) {
+		if errors.Is(err, store.ErrNotFound) {
 			c.Alarm("a notice cannot be sent because the file that lists its recipients is missing", "notice", n.ID, "error", err)
 			err = c.write(ctx, core.System, &notice.Settled{Totals: map[string]notice.Totals{n.ID: {Failed: n.Count}}})
 		}
 		if c.complain("cannot queue a notice for delivery and will retry", err); err == nil {
 			c.queued[n.ID] = n.Order < stale
+		} else if errors.Is(err, delivery.ErrUnavailable) {
+			break // Later notices must not overtake this one.
 		}
 	}
 	c.outbox.Pause(false)

@@ -20,6 +20,7 @@ import (
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/execution/notice"
+	"andon/internal/lib/store"
 )
 
 // Service is this package's part of a control plane. It writes the notices that operators request or that
@@ -58,7 +59,7 @@ func New(c *core.Core, alerts *alerts.Service, preview *preview.Service) *Servic
 // Open opens the outbox, after the ledger was read.
 func (c *Service) Open() (err error) {
 	cfg := &c.Cfg.Notices
-	if cfg.Dir == "" {
+	if !cfg.Enabled {
 		return nil
 	}
 	c.sender = channel.Sender{HTTP: egress.Policy{Private: cfg.Private}.Client(channel.Timeout), Now: c.Cfg.Now}
@@ -67,16 +68,18 @@ func (c *Service) Open() (err error) {
 			return fmt.Errorf("control.notices.smtp.%w", err)
 		}
 	}
-	c.outbox, err = delivery.Open(delivery.Config{Dir: cfg.Dir, Now: c.Cfg.Now, Addresses: c.addresses, Send: c.send,
+	c.outbox, err = delivery.Open(delivery.Config{Files: store.Sub(c.Cfg.Store, folder), Now: c.Cfg.Now, Addresses: c.addresses, Send: c.send,
 		Unsaved: func(err error) {
 			c.complain("cannot save delivery results, so some notices will be sent again after a restart", err)
 		}})
+	if c.NoteUnread(err) {
+		return err
+	}
 	if err != nil { // stops must be possible without notices
 		c.Alarm("no notices can be sent because the notice outbox cannot be opened", "error", err)
 		return nil
 	}
-	c.readMarks()
-	return nil
+	return c.readMarks()
 }
 
 // complain logs a fault of the background work, unless it was logged lately.

@@ -3,8 +3,6 @@ package notices
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"path/filepath"
 	"strings"
 	"time"
 
@@ -12,8 +10,8 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
-	"andon/internal/lib/durable"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/store"
 	"andon/ledger"
 )
 
@@ -34,25 +32,32 @@ type marks struct {
 	saved   uint64
 }
 
-func (c *Service) marksFile() string { return filepath.Join(c.Cfg.Notices.Dir, "marks.json") }
+const (
+	folder    = "notices"
+	marksFile = folder + "/marks.json"
+)
 
 // readMarks reads the marks. Without them, notices begin now.
-func (c *Service) readMarks() {
+func (c *Service) readMarks() error {
 	c.watch = watch{looked: map[string]sign{}, heard: map[string]*heard{}}
-	err := durable.ReadJSON(c.marksFile(), &c.marks)
+	err := store.ReadJSON(c.Cfg.Store, marksFile, &c.marks)
+	if store.IsUnavailable(err) {
+		return err
+	}
 	size := c.State.Size
 	if c.marks.saved = c.marks.Pages; err == nil && c.marks.Pages <= size {
-		return
+		return nil
 	}
-	if !errors.Is(err, fs.ErrNotExist) {
+	if !errors.Is(err, store.ErrNotFound) {
 		c.complain("cannot read which events were already checked for notices, so only new events will cause notices", err)
 	}
 	c.marks = marks{Since: size, SinceAt: c.RecordTime(c.State), Pages: size}
 	c.saveMarks()
+	return nil
 }
 
 func (c *Service) saveMarks() {
-	err := durable.WriteJSON(c.marksFile(), &c.marks)
+	err := store.WriteJSON(c.Cfg.Store, marksFile, &c.marks)
 	c.complain("cannot save which on-call pages were already sent", err)
 	c.marks.saved = c.marks.Pages
 }

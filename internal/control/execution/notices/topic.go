@@ -3,7 +3,6 @@ package notices
 import (
 	"cmp"
 	"errors"
-	"io/fs"
 	"maps"
 	"slices"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/store"
 	"andon/order"
 	"andon/playbook"
 )
@@ -271,7 +271,7 @@ func (c *Service) hear(t *topic) error {
 	}
 	for _, n := range released[h.notices:] {
 		all, err := c.outbox.Status(n)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // lost recipients have their alarm
+		if err != nil && !errors.Is(err, store.ErrNotFound) { // lost recipients have their alarm
 			return err
 		}
 		parties := make([]thread.Party, len(all))

@@ -1,21 +1,18 @@
 package sessions
 
 import (
-	"bufio"
+	"bytes"
 	"errors"
-	"io/fs"
-	"os"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
-// The graph is stored as lines of JSON, one for each report of a link. They are appended without
-// waiting for the disk: gateways repeat the links of active sessions, and those that a correction
-// reaches are in the ledger. When the file has grown, it is replaced by the graph.
+// The graph is stored as lines of JSON, one for each report of a link. When the file has grown, it is replaced by the graph.
+const fileName = "agent-sessions.jsonl"
 
 // line is a link with the time at which it was reported.
 type line struct {
@@ -23,29 +20,28 @@ type line struct {
 	At time.Time `json:"at"`
 }
 
-// file is where a graph is stored. Without a name it stores nothing.
+// file is where a graph is stored. Without a store it stores nothing.
 type file struct {
-	name  string
+	files store.Store
 	lines int // appended since it was last replaced
 }
 
 // read adds the stored links to a graph. It skips damaged lines.
 func (f *file) read(g *graph) error {
-	in, err := os.Open(f.name)
-	if f.name == "" || errors.Is(err, fs.ErrNotExist) {
+	if f.files == nil {
 		return nil
-	} else if err != nil {
-		return err
 	}
-	defer in.Close()
-	lines := bufio.NewScanner(in)
-	for lines.Scan() {
+	data, err := f.files.Read(fileName)
+	if errors.Is(err, store.ErrNotFound) {
+		return nil
+	}
+	for text := range bytes.Lines(data) {
 		var l line
-		if f.lines++; json.Unmarshal(lines.Bytes(), &l) == nil && valid(&l.SessionLink) {
+		if f.lines++; json.Unmarshal(text, &l) == nil && valid(&l.SessionLink) {
 			g.add(&l.SessionLink, l.At)
 		}
 	}
-	return lines.Err()
+	return err
 }
 
 // appendLine begins with the line break, so that it also ends a line that a crash has cut short.
@@ -56,32 +52,28 @@ func appendLine(data []byte, l *order.SessionLink, at time.Time) []byte {
 
 // add appends links.
 func (f *file) add(links []order.SessionLink, at time.Time) error {
-	if f.name == "" {
+	if f.files == nil {
 		return nil
 	}
 	var data []byte
 	for i := range links {
 		data = appendLine(data, &links[i], at)
 	}
-	out, err := os.OpenFile(f.name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
-	}
 	f.lines += len(links)
-	_, err = out.Write(data)
-	return errors.Join(err, out.Close())
+	_, err := f.files.Append(fileName, data)
+	return err
 }
 
 // replace makes the file hold these lines alone.
 func (f *file) replace(all []line) error {
-	if f.lines = 0; f.name == "" {
+	if f.lines = 0; f.files == nil {
 		return nil
 	}
 	var data []byte
 	for i := range all {
 		data = appendLine(data, &all[i].SessionLink, all[i].At)
 	}
-	return durable.WriteFile(f.name, data, 0o600)
+	return f.files.Write(fileName, data)
 }
 
 // lines returns lines from which the graph can be read again.

@@ -42,7 +42,8 @@ const (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	wake chan struct{}
+	wake    chan struct{}
+	unsaved chan report
 
 	storing sync.Mutex // held while file is used; taken before mu
 	file    file
@@ -56,8 +57,8 @@ type Service struct {
 
 // New returns the service, with the stored graph read.
 func New(c *core.Core) *Service {
-	s := &Service{Core: c, wake: make(chan struct{}, 1), graph: newGraph(MaxKept), file: file{name: c.Cfg.AgentSessions}}
-	if err := s.file.read(s.graph); err != nil {
+	s := &Service{Core: c, wake: make(chan struct{}, 1), graph: newGraph(MaxKept), file: file{files: c.Cfg.Store}, unsaved: make(chan report, maxUnsaved)}
+	if err := s.file.read(s.graph); err != nil && !c.NoteUnread(err) {
 		c.Log.Error("cannot read the stored agent sessions; gateways will report active sessions again within a minute", "error", err)
 	}
 	return s
@@ -76,7 +77,7 @@ func (c *Service) Module() core.Module {
 				Query("org", "Return only sessions of this organization").Gives(200, api.AgentTree{}),
 		},
 		Bus:  map[string]func(bus.Msg){order.SubjectSessions: c.onLinks},
-		Jobs: []core.Job{{Name: "sessions of agents", Run: c.run}},
+		Jobs: []core.Job{{Name: "sessions of agents", Run: c.run}, {Name: "storage of agent sessions", Run: c.saveReports}},
 	}
 }
 
@@ -109,12 +110,15 @@ func (c *Service) onLinks(m bus.Msg) {
 		return
 	}
 	if c.Speaks(m, order.SubjectSessions, b.Gateway) {
-		c.receive(&b)
-		c.Answer(m, nil)
+		select {
+		case c.unsaved <- report{m, c.receive(&b)}:
+		default: // The store is far behind. The next compaction saves these links.
+			c.Answer(m, nil)
+		}
 	}
 }
 
-func (c *Service) receive(b *order.SessionLinks) {
+func (c *Service) receive(b *order.SessionLinks) []order.SessionLink {
 	now := c.Cfg.Now().UTC().Round(0)
 	links := slices.DeleteFunc(b.Links, func(l order.SessionLink) bool { return !valid(&l) })
 	c.mu.Lock()
@@ -129,9 +133,41 @@ func (c *Service) receive(b *order.SessionLinks) {
 		}
 	}
 	c.mu.Unlock()
+	return links
+}
+
+// report is a gateway's message whose links are in the graph. It is answered once they are stored.
+type report struct {
+	message bus.Msg
+	links   []order.SessionLink
+}
+
+const maxUnsaved = 256 // reports
+
+// saveReports stores all waiting reports with one call, so that a new child of a stopped session waits for none of them.
+func (c *Service) saveReports(ctx context.Context) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case first := <-c.unsaved:
+			messages, links := []bus.Msg{first.message}, first.links
+			for range len(c.unsaved) {
+				next := <-c.unsaved
+				messages, links = append(messages, next.message), append(links, next.links...)
+			}
+			c.saveLinks(links)
+			for _, m := range messages {
+				c.Answer(m, nil)
+			}
+		}
+	}
+}
+
+func (c *Service) saveLinks(links []order.SessionLink) {
 	c.storing.Lock()
 	defer c.storing.Unlock()
-	err := c.file.add(links, now)
+	err := c.file.add(links, c.Cfg.Now().UTC().Round(0))
 	if c.file.lines > 2*MaxKept {
 		err = c.compact()
 	}

@@ -3,7 +3,6 @@ package sessions
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,6 +12,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/state"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
@@ -75,7 +75,7 @@ func TestInventedSessionsDisplaceOnlyThoseOfTheirOrg(t *testing.T) {
 }
 
 func TestGraphSurvivesRestarts(t *testing.T) {
-	f, links := file{name: filepath.Join(t.TempDir(), "sessions")}, linksOf(family...)
+	f, links := file{files: store.Dir(t.TempDir())}, linksOf(family...)
 	again := func() *graph {
 		g := newGraph(MaxKept)
 		if err := f.read(g); err != nil {
@@ -86,7 +86,7 @@ func TestGraphSurvivesRestarts(t *testing.T) {
 		}
 		return g
 	}
-	if err := os.WriteFile(f.name, []byte(`{"id":"cut sho`), 0o600); err != nil {
+	if err := os.WriteFile(store.Locate(f.files, fileName), []byte(`{"id":"cut sho`), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.add(links, start); err != nil {

@@ -14,7 +14,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"sync"
 	"time"
 
@@ -23,14 +22,13 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/preview"
 	"andon/internal/domain/execution/statuspage"
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
 
 // Config says where the pages are written and served.
 type Config struct {
 	Dir       string      // "": nothing is written
 	Perm      fs.FileMode // of new folders
-	KeyFile   string      // of the secret behind the addresses; it is created if it is missing
 	URL       string      // where Dir is served, without a final slash; "": unknown
 	Name      string      // of the organisation; default: the plan's
 	AppealURL string      // "": there is no form for appeals
@@ -88,16 +86,13 @@ func (c *Service) key() (statuspage.Key, error) {
 	if c.secret != nil {
 		return c.secret, nil
 	}
-	name, fresh := c.config.KeyFile, []byte(rand.Text())
-	if name == "" {
+	name, fresh := "status-page.key", []byte(rand.Text())
+	if c.config == (Config{}) || c.Cfg.Store == nil {
 		return nil, api.NewProblem("unavailable", "This control plane is not configured to publish a status page.")
 	}
-	data, err := os.ReadFile(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		data, err = fresh, durable.WriteFile(name, fresh, 0o600)
-	}
+	data, err := store.ReadOrCreate(c.Cfg.Store, name, fresh)
 	if err == nil && len(data) < len(fresh) {
-		err = fmt.Errorf("the key file %s is truncated. Restore it from a backup, or delete it to give every customer's status page a new URL", name)
+		err = fmt.Errorf("the key file %s is truncated. Restore it from a backup, or delete it to give every customer's status page a new URL", store.Locate(c.Cfg.Store, name))
 	}
 	if err == nil {
 		c.secret = data

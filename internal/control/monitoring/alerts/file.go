@@ -3,21 +3,22 @@ package alerts
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 	"sync"
 
 	"github.com/go-json-experiment/json"
 
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
 
 // cursors store up to which entry each endpoint has received its alerts, durably next to
-// the ledger. Without a file they are lost when the process ends.
+// the ledger. Without a store they are lost when the process ends.
 type cursors struct {
-	name string
-	mu   sync.Mutex
-	next map[string]uint64 // by endpoint: the first entry that it may not have received
+	files store.Store
+	mu    sync.Mutex
+	next  map[string]uint64 // by endpoint: the first entry that it may not have received
 }
+
+const cursorFileName = "alerts.json"
 
 // cursorFile is the format of the file.
 type cursorFile struct {
@@ -26,18 +27,15 @@ type cursorFile struct {
 
 // openCursors reads the file. On error it also returns empty cursors, with which the
 // control plane can start: every endpoint then begins like a new one.
-func openCursors(name string) (*cursors, error) {
-	c := &cursors{name: name, next: map[string]uint64{}}
-	if name == "" {
-		return c, nil
-	}
+func openCursors(files store.Store) (*cursors, error) {
+	c := &cursors{files: files, next: map[string]uint64{}}
 	var f cursorFile
-	err := durable.ReadJSON(name, &f, json.RejectUnknownMembers(true))
-	if errors.Is(err, fs.ErrNotExist) {
+	err := store.ReadJSON(files, cursorFileName, &f, json.RejectUnknownMembers(true))
+	if errors.Is(err, store.ErrNotFound) {
 		return c, nil
 	}
 	if err != nil {
-		return c, fmt.Errorf("cannot read the alert delivery state from %s: %w", name, err)
+		return c, fmt.Errorf("cannot read the alert delivery state from %s: %w", store.Locate(files, cursorFileName), err)
 	}
 	if f.Next != nil {
 		c.next = f.Next
@@ -60,7 +58,7 @@ func (c *cursors) set(endpoint string, next uint64) error {
 		return nil
 	}
 	c.next[endpoint] = next
-	return c.write()
+	return store.WriteJSON(c.files, cursorFileName, cursorFile{c.next})
 }
 
 // keep removes all other endpoints: one that is configured again later begins like a new
@@ -73,11 +71,4 @@ func (c *cursors) keep(is func(endpoint string) bool) {
 			delete(c.next, name)
 		}
 	}
-}
-
-func (c *cursors) write() error {
-	if c.name == "" {
-		return nil
-	}
-	return durable.WriteJSON(c.name, cursorFile{c.next}, json.Deterministic(true))
 }

@@ -18,6 +18,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
 	"andon/ledger"
 )
@@ -88,7 +89,9 @@ func (c *Service) OpenAlerts() error {
 		return fmt.Errorf("alert endpoint %d: %s: %s", f.Index, f.Field, f.Detail)
 	}
 	var err error
-	if c.Alerts.cursors, err = openCursors(c.Cfg.AlertFile); err != nil {
+	if c.Alerts.cursors, err = openCursors(c.Cfg.Store); store.IsUnavailable(err) {
+		return err
+	} else if err != nil {
 		c.Log.Error("cannot read which alerts were already sent, so endpoints will get only new alerts", "error", err)
 	}
 	if c.Alerts.retry = c.Cfg.AlertRetry; c.Alerts.retry == 0 {

@@ -3,19 +3,14 @@ package casework
 import (
 	"context"
 	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"time"
-
-	"github.com/go-json-experiment/json"
 
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 	"andon/signaltype"
 )
 
@@ -23,7 +18,7 @@ import (
 // journal: a start reads the last checkpoint, and the records behind it. The checkpoint also keeps
 // the counts of records that the log has deleted.
 const (
-	countsFile      = "cases.json" // in the folder of the signal log
+	countsFile      = signallog.Folder + "/cases.json" // in the folder of the signal log
 	checkpointPace  = 5 * time.Second
 	checkpointAfter = 100_000 // records of gateways, which a start has to read past
 )
@@ -64,7 +59,7 @@ func recordOf(x *triage.Logged) signallog.Record {
 }
 
 // replay passes the records from outside that follow a number to take, with what Counts reads of them.
-func (c *Inbox) replay(after uint64, take func(triage.Logged)) {
+func (c *Inbox) replay(after uint64, take func(triage.Logged)) error {
 	err := c.store.Replay(context.Background(), signallog.Filter{After: after}, func(r *signallog.Record) error {
 		if r.Gateway() == "" {
 			x := &incident.SignalSpec{Source: r.Source, Dedup: r.Dedup, Count: r.Count, Subject: r.Subject, ObservedAt: r.ObservedAt, EndedAt: r.EndedAt}
@@ -75,39 +70,43 @@ func (c *Inbox) replay(after uint64, take func(triage.Logged)) {
 	if err != nil {
 		c.Alarm("cannot read the signal log, so cases may show too few signals", "error", err)
 	}
+	return err
 }
-
-func (c *Inbox) countsPath() string { return filepath.Join(c.Cfg.Signals, countsFile) }
 
 // readCounts restores the counts at the start. Without a checkpoint it reads the whole log.
 func (c *Inbox) readCounts() {
 	var from triage.Checkpoint
-	if c.Cfg.Signals != "" {
-		err := durable.ReadJSON(c.countsPath(), &from)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			c.Log.Warn("cannot read the saved signal counts of cases, so they are recomputed from the signal log", "file", c.countsPath(), "error", err)
-			from = triage.Checkpoint{}
-		}
+	err := store.ReadJSON(c.Cfg.Store, countsFile, &from)
+	if c.NoteUnread(err) {
+		return
+	}
+	if errors.Is(err, store.ErrDamaged) {
+		c.Log.Warn("cannot read the saved signal counts of cases, so they are recomputed from the signal log", "file", store.Locate(c.Cfg.Store, countsFile), "error", err)
+		from = triage.Checkpoint{}
 	}
 	c.Counts, c.keysFrom = triage.NewCounts(from), from.KeysFrom
-	c.replay(from.Through, func(r triage.Logged) {
+	err = c.replay(from.Through, func(r triage.Logged) {
 		c.Counts.Count(r)
 		if c.keysFrom == 0 && r.Keyed() {
 			c.keysFrom = r.Number
 		}
 	})
-	if from.Through > c.store.Last() { // the log was lost, and its numbers begin anew
+	if !c.NoteUnread(err) && from.Through > c.store.Last() { // the log was lost, and its numbers begin anew
 		c.saveCounts()
 	}
 }
 
 // readKeys restores the dedup keys, unless that is done. It can take seconds, so the start of the
 // control plane does not wait for it. placing is held.
-func (c *Inbox) readKeys() {
-	if c.keysFrom != 0 {
-		c.replay(c.keysFrom-1, func(r triage.Logged) { c.Counts.Remember(r) })
-		c.keysFrom = 0
+func (c *Inbox) readKeys() error {
+	if c.keysFrom == 0 {
+		return nil
 	}
+	if err := c.replay(c.keysFrom-1, func(r triage.Logged) { c.Counts.Remember(r) }); store.IsUnavailable(err) {
+		return api.NewProblem("unavailable", "The signal was not saved, because Andon cannot read its signal log. Check the control plane's database, then send the signal again.")
+	}
+	c.keysFrom = 0
+	return nil
 }
 
 // keepCounts writes checkpoints until the control plane stops.
@@ -126,16 +125,12 @@ func (c *Inbox) keepCounts(ctx context.Context) {
 func (c *Inbox) saveCounts() bool {
 	done, _ := c.placing.take(context.Background()) // it cannot fail
 	defer done()
-	c.readKeys()
+	if c.readKeys() != nil {
+		return false
+	}
 	checkpoint := c.Counts.Checkpoint(c.store.Last(), c.Cfg.Now())
 	done()
-	if c.Cfg.Signals == "" {
-		return true
-	}
-	err := os.MkdirAll(c.Cfg.Signals, 0o700)
-	if err == nil {
-		err = durable.WriteJSON(c.countsPath(), checkpoint, json.Deterministic(true))
-	}
+	err := store.WriteJSON(c.Cfg.Store, countsFile, checkpoint)
 	if err != nil && c.Complaints.First("counts of cases") {
 		c.Log.Warn("cannot save the signal counts of cases, so the next start will recompute them from the signal log", "error", err)
 	}

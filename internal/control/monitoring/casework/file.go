@@ -16,19 +16,20 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/store"
 )
 
 // maxFiles bounds the total size of attachments, in bytes, since the ledger may be on the
 // same disk.
 const maxFiles = 64 << 30
 
-// OpenFiles opens the store of attachments. Without a configured folder, attachments are
+// OpenFiles opens the store of attachments. Without Config.Store, attachments are
 // disabled.
 func (c *Service) OpenFiles() (err error) {
-	if c.Cfg.Attachments == "" {
+	if c.Cfg.Store == nil {
 		return nil
 	}
-	c.Files, err = blob.Open(c.Cfg.Attachments, blob.Bounds{One: incident.MaxAttachment, All: maxFiles})
+	c.Files, err = blob.Open(store.Sub(c.Cfg.Store, "attachments"), blob.Bounds{One: incident.MaxAttachment, All: maxFiles})
 	return err
 }
 
@@ -144,7 +145,7 @@ func (c *Service) getAttachment(cl *core.Call) error {
 		return api.NewProblem("unavailable", "Cannot read the attachment, because the control plane has no folder configured for attachments.")
 	}
 	content, err := c.Files.Get(v.SHA256)
-	if errors.Is(err, blob.ErrNotFound) || errors.Is(err, blob.ErrGone) || errors.Is(err, blob.ErrDamaged) {
+	if blob.IsLost(err) {
 		c.Log.Error("cannot read an incident's attachment", "incident", cl.R.PathValue("id"), "attachment", v.ID, "error", err)
 		return api.NewProblem("attachment_lost", "The stored file of attachment "+v.ID+" is missing or damaged. Restore the file with SHA-256 "+v.SHA256+" from a backup, or attach it again.")
 	}

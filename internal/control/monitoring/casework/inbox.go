@@ -88,7 +88,9 @@ func (c *Inbox) Receive(ctx context.Context, sender string, all []Incoming, also
 	}
 	defer done()
 	if slices.ContainsFunc(all, func(x Incoming) bool { return x.Dedup != "" }) {
-		c.readKeys()
+		if err := c.readKeys(); err != nil {
+			return nil, err
+		}
 	}
 	written := false
 	if also != nil || !c.onlyLogged(r) {

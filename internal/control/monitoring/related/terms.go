@@ -6,8 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"sync"
 	"time"
 
@@ -15,11 +13,12 @@ import (
 
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
 const (
+	keyFile     = "fingerprints.key"
 	keyLife     = 7 * 24 * time.Hour
 	defaultKeep = 30 * 24 * time.Hour
 )
@@ -28,34 +27,33 @@ const (
 // replaced every week. Only gateways keep earlier ones, as long as they have fingerprints under
 // them, so a key that is stolen opens neither older nor later copies.
 type markKey struct {
-	mu     sync.Mutex
-	Secret []byte    `json:"secret"`
-	Made   time.Time `json:"made"`
+	mu      sync.Mutex
+	unsaved bool
+	Secret  []byte    `json:"secret"`
+	Made    time.Time `json:"made"`
 }
 
-// current returns the secret, and replaces it if it is too old. With an error, the secret lasts
-// only until the control plane restarts.
-func (k *markKey) current(file string, now time.Time) (secret []byte, err error) {
+// current returns the secret, and replaces it if it is too old. It returns none while the store cannot be reached.
+// A secret that comes with an error may last only until the control plane restarts.
+func (k *markKey) current(files store.Store, now time.Time) (secret []byte, err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if k.Secret == nil && file != "" {
-		var data []byte
-		if data, err = os.ReadFile(file); err == nil {
-			err = json.Unmarshal(data, k)
-		} else if errors.Is(err, fs.ErrNotExist) {
+	if k.Secret == nil {
+		if err = store.ReadJSON(files, keyFile, k); store.IsUnavailable(err) {
+			return nil, err
+		} else if errors.Is(err, store.ErrNotFound) {
 			err = nil
 		}
 	}
 	if len(k.Secret) == sha256.Size && now.Sub(k.Made).Abs() < keyLife {
+		k.unsaved = k.unsaved && store.WriteJSON(files, keyFile, k) != nil
 		return k.Secret, nil
 	}
 	k.Secret, k.Made = make([]byte, sha256.Size), now.UTC()
 	rand.Read(k.Secret)
-	if file != "" {
-		data, _ := json.Marshal(k) // cannot fail: plain data
-		err = errors.Join(err, durable.WriteFile(file, data, 0o600))
-	}
-	return k.Secret, err
+	failed := store.WriteJSON(files, keyFile, k)
+	k.unsaved = failed != nil
+	return k.Secret, errors.Join(err, failed)
 }
 
 // keep returns how long gateways keep traits: as long as the plan keeps requests.
@@ -70,9 +68,12 @@ func (c *Service) onTerms(m bus.Msg) {
 		return
 	}
 	now := c.Cfg.Now()
-	secret, err := c.key.current(c.Cfg.MarkKey, now)
+	secret, err := c.key.current(c.Cfg.Store, now)
+	if secret == nil {
+		return // The gateway asks again.
+	}
 	if err != nil {
-		c.Log.Error("cannot use the stored key for prompt fingerprints, so searches for related callers will miss prompts from before a restart", "file", c.Cfg.MarkKey, "error", err)
+		c.Log.Error("cannot use the stored key for prompt fingerprints, so searches for related callers will miss prompts from before a restart", "file", store.Locate(c.Cfg.Store, keyFile), "error", err)
 	}
 	c.RLock()
 	t := order.TraitTerms{MarkKey: secret, Keep: int64(keep(c.State, c.RecordTime(c.State)) / time.Second), Erased: c.State.Disclosures.Erasures()}

@@ -63,7 +63,7 @@ func (s *Store) storeBatch(b *order.SignalBatch, now time.Time) (records []Recor
 
 // ready reads the folder if Open could not.
 func (s *Store) ready() error {
-	if s.temporary || s.loaded.Load() {
+	if s.loaded.Load() {
 		return nil
 	}
 	s.write.Lock()

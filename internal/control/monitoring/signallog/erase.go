@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"time"
 
@@ -24,8 +23,11 @@ func (s *Store) Erase(users []order.ErasedUser) error {
 	err := s.closeFor(newest)
 	s.rewrite.Lock()
 	defer s.rewrite.Unlock()
+	if failed := s.reloadUnsure(); failed != nil {
+		return failed
+	}
 	var erased map[string]time.Time
-	closed, dir := s.closed()
+	closed := s.closed()
 	for _, g := range closed {
 		if g.Erased.Equal(newest) {
 			continue
@@ -36,7 +38,7 @@ func (s *Store) Erase(users []order.ErasedUser) error {
 				erased[u.User] = u.At
 			}
 		}
-		err = errors.Join(err, s.eraseIn(g, dir, erased, newest))
+		err = errors.Join(err, s.eraseIn(g, erased, newest))
 	}
 	if err != nil {
 		return fmt.Errorf("cannot erase users from the signal log: %w", err)
@@ -61,10 +63,10 @@ func (s *Store) closeFor(erasure time.Time) error {
 }
 
 // eraseIn erases users from a closed file, and notes that in its summary. rewrite is held.
-func (s *Store) eraseIn(g *segment, dir string, erased map[string]time.Time, newest time.Time) error {
-	data, err := readFile(filepath.Join(dir, g.name()+logSuffix), g.Size)
+func (s *Store) eraseIn(g *segment, erased map[string]time.Time, newest time.Time) error {
+	data, err := s.readFile(g.name()+logSuffix, g.Size)
 	if err == nil && mentions(data, erased) {
-		err = s.replace(g, dir, func(records []Record) []Record {
+		err = s.replace(g, func(records []Record) []Record {
 			for i := range records {
 				r := &records[i]
 				had := len(r.Subject.Users)
@@ -82,7 +84,7 @@ func (s *Store) eraseIn(g *segment, dir string, erased map[string]time.Time, new
 	s.mu.Lock()
 	g.Erased = newest
 	s.mu.Unlock()
-	err = g.save(dir)
+	err = g.save(s.folder)
 	g.saved = err == nil
 	return err
 }

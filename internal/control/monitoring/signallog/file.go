@@ -5,10 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,7 +12,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
 
 // The log is a folder of files named MILLISECONDS-FIRST.signals: when the file was begun, and the
@@ -52,20 +48,21 @@ type segment struct {
 	begun int64  // Unix milliseconds; rises from file to file
 	first uint64 // no record of it has a lower number
 	summary
-	saved bool // its summary is on disk
+	saved  bool // its summary is on disk
+	unsure bool // replacing it has failed, so its content may be the old or the new one
 }
 
 func (g *segment) name() string { return fmt.Sprintf("%d-%d", g.begun, g.first) }
 
-// listSegments returns the files in a folder, oldest first, without their summaries. old has the
+// listSegments returns the files in a folder, oldest first, with only their sizes. old has the
 // names of those in the first format.
-func listSegments(dir string) (all []*segment, old []int64, err error) {
-	entries, err := os.ReadDir(dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+func listSegments(dir store.Store) (all []*segment, old []int64, err error) {
+	entries, err := dir.List("")
+	if err != nil {
 		return nil, nil, err
 	}
 	for _, e := range entries {
-		name, ours := strings.CutSuffix(e.Name(), logSuffix)
+		name, ours := strings.CutSuffix(e.Name, logSuffix)
 		ms, number, numbered := strings.Cut(name, "-")
 		begun, err := strconv.ParseInt(ms, 10, 64)
 		if !ours || err != nil {
@@ -74,7 +71,7 @@ func listSegments(dir string) (all []*segment, old []int64, err error) {
 		if !numbered {
 			old = append(old, begun)
 		} else if first, err := strconv.ParseUint(number, 10, 64); err == nil {
-			all = append(all, &segment{begun: begun, first: first})
+			all = append(all, &segment{begun: begun, first: first, summary: summary{Size: e.Size}})
 		}
 	}
 	slices.SortFunc(all, func(a, b *segment) int { return cmp.Compare(a.begun, b.begun) })
@@ -82,29 +79,36 @@ func listSegments(dir string) (all []*segment, old []int64, err error) {
 	return all, old, nil
 }
 
-// load reads the summary of a file, or computes it if there is none that fits.
-func (g *segment) load(dir string) error {
-	path := filepath.Join(dir, g.name())
-	info, err := os.Stat(path + logSuffix)
+// loadSummaries reads the summaries of files, and computes those that are missing or do not fit.
+func loadSummaries(dir store.Store, all []*segment) error {
+	names := make([]string, len(all))
+	for i, g := range all {
+		names[i] = g.name() + summarySuffix
+	}
+	stored, err := store.ReadIntact(dir, names)
 	if err != nil {
 		return err
 	}
-	if data, err := os.ReadFile(path + summarySuffix); err == nil && json.Unmarshal(data, &g.summary) == nil && g.Size == info.Size() {
-		g.saved = true
-		return nil
+	for i, g := range all {
+		var s summary
+		if g.saved = json.Unmarshal(stored[names[i]], &s) == nil && s.Size == g.Size; !g.saved {
+			data, err := dir.Read(g.name() + logSuffix)
+			if err != nil {
+				return err
+			}
+			s = summarize(data)
+		}
+		g.summary = s
 	}
-	data, err := os.ReadFile(path + logSuffix)
-	g.summary = summarize(data)
-	return err
+	return nil
 }
 
 // save writes the summary of a closed file, and cuts off what a crash left at its end.
-func (g *segment) save(dir string) error {
-	path := filepath.Join(dir, g.name())
-	if err := os.Truncate(path+logSuffix, g.Size); err != nil {
+func (g *segment) save(dir store.Store) error {
+	if err := store.Truncate(dir, g.name()+logSuffix, g.Size); err != nil {
 		return err
 	}
-	return durable.WriteJSON(path+summarySuffix, &g.summary)
+	return store.WriteJSON(dir, g.name()+summarySuffix, &g.summary)
 }
 
 // summarize computes the summary of a file. A damaged line counts as a gap.
@@ -130,19 +134,10 @@ func summarize(data []byte) (s summary) {
 
 // readFile returns the first size bytes of a file, or all if it has fewer. A file that was deleted
 // meanwhile is empty.
-func readFile(path string, size int64) ([]byte, error) {
-	f, err := os.Open(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	if err != nil {
-		return nil, fmt.Errorf("cannot open a signal log file: %w", err)
-	}
-	defer f.Close()
-	data := make([]byte, size)
-	n, err := io.ReadFull(f, data)
-	if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) && !errors.Is(err, io.EOF) {
+func (s *Store) readFile(name string, size int64) ([]byte, error) {
+	data, err := s.folder.ReadRange(name, 0, size)
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return nil, fmt.Errorf("cannot read a signal log file: %w", err)
 	}
-	return data[:n], nil
+	return data, nil
 }

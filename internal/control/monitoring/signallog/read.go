@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"path/filepath"
 	"slices"
 	"sort"
 	"time"
@@ -24,7 +23,7 @@ func (s *Store) parts(f *Filter) (out []part) {
 	defer s.mu.RUnlock()
 	for _, g := range s.segments {
 		if g.Last > 0 && f.spans(g.first, g.Last, g.From, g.To) && g.has(f) {
-			out = append(out, part{filepath.Join(s.dir, g.name()+logSuffix), g.Size, g.Last})
+			out = append(out, part{g.name() + logSuffix, g.Size, g.Last})
 		}
 	}
 	return out
@@ -35,7 +34,7 @@ func (s *Store) parts(f *Filter) (out []part) {
 func (s *Store) Replay(ctx context.Context, f Filter, take func(*Record) error) error {
 	read := f.reader()
 	for _, p := range s.parts(&f) {
-		data, err := readFile(p.path, p.size)
+		data, err := s.readFile(p.path, p.size)
 		if err := cmp.Or(err, ctx.Err()); err != nil {
 			return err
 		}
@@ -68,7 +67,7 @@ func (s *Store) Search(ctx context.Context, f Filter, limit int) (found []Record
 		if i < len(parts)-1 && ctx.Err() != nil {
 			return found, p.last + 1, nil
 		}
-		data, err := readFile(p.path, p.size)
+		data, err := s.readFile(p.path, p.size)
 		if err != nil {
 			return found, 0, err
 		}
@@ -216,7 +215,7 @@ func (f *Follower) Next() (out []Record, err error) {
 				continue
 			}
 			f.upTo = parts[0].last
-			if f.rest, err = readFile(parts[0].path, parts[0].size); err != nil {
+			if f.rest, err = f.s.readFile(parts[0].path, parts[0].size); err != nil {
 				return nil, err
 			}
 		}

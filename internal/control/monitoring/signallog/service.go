@@ -26,6 +26,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
@@ -58,11 +59,11 @@ type sender struct {
 // New returns the service, with the log read. If the log cannot be read, the control plane starts
 // all the same, and gateways keep their signals until it can.
 func New(c *core.Core, fleet *fleet.Service) *Service {
-	store, err := Open(c.Cfg.Signals, c.Cfg.Now)
-	if err != nil {
+	log, err := Open(store.Sub(c.Cfg.Store, Folder), c.Cfg.Now)
+	if err != nil && !c.NoteUnread(err) {
 		c.Log.Error("cannot open the signal log, so triggers will not count stored signals", "error", err)
 	}
-	s := &Service{Core: c, Store: store, fleet: fleet, began: time.Now()}
+	s := &Service{Core: c, Store: log, fleet: fleet, began: time.Now()}
 	s.senders.of = map[string]*sender{}
 	return s
 }
@@ -88,7 +89,7 @@ func (c *Service) ReserveIDs(why string) {
 	if why == "" || c.State.Last.IsZero() {
 		return
 	}
-	if err := c.SkipSince(c.State.Last); err != nil {
+	if err := c.SkipSince(c.State.Last); err != nil && !c.NoteUnread(err) {
 		c.Log.Error("cannot reserve signal IDs after restoring a backup, so new signals may reuse old IDs", "error", err)
 	}
 }

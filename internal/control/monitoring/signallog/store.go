@@ -3,8 +3,6 @@ package signallog
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -12,8 +10,11 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
+
+// Folder is where the control plane's store has the log, and the counts that are derived from it.
+const Folder = "signals"
 
 // How much the log keeps, unless the plan says how long.
 const (
@@ -30,10 +31,10 @@ const (
 
 // Store is the log's folder. It is safe for concurrent use. Readers do not delay writers.
 type Store struct {
-	now       func() time.Time
-	free      func(dir string) (uint64, bool)
-	quota     int64
-	temporary bool // the folder is created at the first append, and deleted by Close
+	now    func() time.Time
+	free   func(store.Store) (uint64, bool)
+	quota  int64
+	folder store.Store
 
 	queue struct {
 		sync.Mutex
@@ -42,17 +43,16 @@ type Store struct {
 
 	write  sync.Mutex // held while the folder changes; guards the fields up to mu; taken before mu
 	loaded atomic.Bool
-	file   *os.File  // of the last segment; nil: the next append begins a file
-	torn   bool      // the file has bytes of an append that failed
+	isOpen bool      // the last segment takes appends; else the next append begins a file
+	torn   bool      // that segment may have bytes of an append that failed
 	erased time.Time // of the last erasure for which the file was closed
 
 	rewrite sync.Mutex // held while a closed file is replaced or deleted; taken after write
 
 	mu       sync.RWMutex // guards the fields below; never held during I/O
-	dir      string
-	segments []*segment // oldest first
-	last     uint64     // number of the newest record
-	tail     [][]Record // the newest appends
+	segments []*segment   // oldest first
+	last     uint64       // number of the newest record
+	tail     [][]Record   // the newest appends
 	inTail   int
 	batches  map[string][]batchID // by gateway: the last batch of its last starts, the newest last
 	changed  chan struct{}        // closed and replaced by each append of records
@@ -68,10 +68,13 @@ type pending struct {
 	err     error
 }
 
-// Open reads the summaries of the log in dir, and the files that have none. With an error it
-// still returns a store, whose appends try again. If dir is "", the log ends with Close.
-func Open(dir string, now func() time.Time) (*Store, error) {
-	s := &Store{dir: dir, temporary: dir == "", now: now, free: durable.Free, quota: KeptBytes, batches: map[string][]batchID{}, changed: make(chan struct{}), opened: now()}
+// Open reads the summaries of the log in folder, and the files that have none. With an error it
+// still returns a store, whose appends try again. If folder is nil, the log is kept in memory.
+func Open(folder store.Store, now func() time.Time) (*Store, error) {
+	if folder == nil {
+		folder = new(store.Memory)
+	}
+	s := &Store{folder: folder, now: now, free: store.FreeSpace, quota: KeptBytes, batches: map[string][]batchID{}, changed: make(chan struct{}), opened: now()}
 	s.write.Lock()
 	defer s.write.Unlock()
 	return s, s.load()
@@ -79,15 +82,15 @@ func Open(dir string, now func() time.Time) (*Store, error) {
 
 // load reads the folder, unless that has been done. write is held.
 func (s *Store) load() error {
-	if s.loaded.Load() || s.temporary {
+	if s.loaded.Load() {
 		return nil
 	}
-	all, old, err := listSegments(s.dir)
-	for _, g := range all {
-		err = errors.Join(err, g.load(s.dir))
+	all, old, err := listSegments(s.folder)
+	if err == nil {
+		err = loadSummaries(s.folder, all)
 	}
 	if err == nil {
-		all, err = upgrade(s.dir, all, old)
+		all, err = upgrade(s.folder, all, old)
 	}
 	if err != nil {
 		return fmt.Errorf("cannot read the signal log: %w", err)
@@ -168,14 +171,16 @@ func (s *Store) writeGroup(group []*pending) error {
 			return err
 		}
 	}
-	if free, known := s.free(s.dir); known && free < reserve+uint64(len(data)) {
+	if free, known := s.free(s.folder); known && free < reserve+uint64(len(data)) {
 		return fmt.Errorf("the last %d MiB of disk space are reserved for the audit log: %w", reserve>>20, syscall.ENOSPC)
 	}
-	if _, err = s.file.WriteAt(data, g.Size); err == nil {
-		err = s.file.Sync()
+	size, err := s.folder.Append(g.name()+logSuffix, data)
+	if want := g.Size + int64(len(data)); err == nil && size != want {
+		s.isOpen = size > want // A file that has lost bytes cannot be continued.
+		err = fmt.Errorf("the file %s has %d bytes instead of %d", g.name()+logSuffix, size, want)
 	}
 	if err != nil {
-		s.torn = s.file.Truncate(g.Size) != nil
+		s.torn = true
 		return err
 	}
 	s.mu.Lock()
@@ -207,19 +212,21 @@ func (s *Store) current() (*segment, error) {
 	if err := s.load(); err != nil {
 		return nil, err
 	}
-	if s.file != nil {
-		g := s.newest()
-		if s.torn {
-			if err := s.file.Truncate(g.Size); err != nil {
-				return nil, err
-			}
-			s.torn = false
-		}
-		if !s.full(g) {
-			return g, nil
-		}
+	if g := s.newest(); s.isOpen && !s.full(g) {
+		return g, s.cutFailedAppend()
 	}
 	return s.begin()
+}
+
+// cutFailedAppend removes what a failed append has left, because its numbers are used again. write is held.
+func (s *Store) cutFailedAppend() error {
+	if g := s.newest(); s.torn {
+		if err := store.Truncate(s.folder, g.name()+logSuffix, g.Size); err != nil && !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
+	}
+	s.torn = false
+	return nil
 }
 
 func (s *Store) newest() *segment {
@@ -237,33 +244,20 @@ func (s *Store) full(g *segment) bool {
 
 // begin closes the open file and begins another. write is held.
 func (s *Store) begin() (g *segment, err error) {
-	dir := s.dir
-	if dir == "" {
-		dir, err = os.MkdirTemp("", "andon-signals-")
-	} else {
-		err = os.MkdirAll(dir, 0o700)
-	}
-	if err != nil {
+	if err := s.cutFailedAppend(); err != nil {
 		return nil, err
 	}
 	g = &segment{begun: s.now().UnixMilli(), first: s.last + 1}
 	if before := s.newest(); before != nil {
 		g.begun = max(g.begun, before.begun+1) // the clock may have gone back
 	}
-	path := filepath.Join(dir, g.name()+logSuffix)
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
+	s.isOpen = false // The new file may exist even after an error, and older ones must not get its numbers.
+	if _, err := s.folder.Append(g.name()+logSuffix, nil); err != nil {
 		return nil, err
 	}
-	if err := durable.SyncDir(dir); err != nil {
-		return nil, errors.Join(err, f.Close(), os.Remove(path))
-	}
-	if s.file != nil {
-		s.file.Close() // all of it is synced
-	}
-	s.file = f
+	s.isOpen = true
 	s.mu.Lock()
-	s.dir, s.segments = dir, append(s.segments, g)
+	s.segments = append(s.segments, g)
 	s.mu.Unlock()
 	return g, nil
 }
@@ -287,17 +281,9 @@ func (s *Store) SkipSince(t time.Time) error {
 }
 
 // Close closes the open file. A later append begins another.
-func (s *Store) Close() (err error) {
+func (s *Store) Close() error {
 	s.write.Lock()
 	defer s.write.Unlock()
-	if s.file != nil {
-		err, s.file = s.file.Close(), nil
-	}
-	if s.temporary && s.dir != "" {
-		err = errors.Join(err, os.RemoveAll(s.dir))
-		s.mu.Lock()
-		s.dir, s.segments = "", nil
-		s.mu.Unlock()
-	}
-	return err
+	s.isOpen = false
+	return s.cutFailedAppend()
 }

@@ -2,6 +2,7 @@ package signallog
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -14,6 +15,8 @@ import (
 
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
+	"andon/internal/lib/store/storetest"
 	"andon/order"
 	"andon/signaltype"
 )
@@ -39,10 +42,10 @@ func (s *site) pass(d time.Duration) { s.clock.Add(int64(d)) }
 // reopen opens the folder as after a crash: the store that had it is not closed first.
 func (s *site) reopen() {
 	s.t.Helper()
-	store, err := Open(s.dir, s.time)
+	opened, err := Open(store.Dir(s.dir), s.time)
 	must(s.t, err)
-	s.Store = store
-	s.t.Cleanup(func() { store.Close() })
+	s.Store = opened
+	s.t.Cleanup(func() { opened.Close() })
 }
 
 func (s *site) tidy() { s.t.Helper(); must(s.t, s.Tidy(s.time().Add(-KeptFor))) }
@@ -165,12 +168,12 @@ func TestADamagedLineIsAGap(t *testing.T) {
 func TestAFullDiskStoresNothingAndRecovers(t *testing.T) {
 	s := newSite(t)
 	s.batch(1, match)
-	s.free = func(string) (uint64, bool) { return reserve, true }
+	s.free = func(store.Store) (uint64, bool) { return reserve, true }
 	b := &order.SignalBatch{Gateway: "gw-1", Boot: "b", Number: 2, Signals: []order.GatewaySignal{match}}
 	if _, _, err := s.storeBatch(b, s.time()); !durable.Full(err) || s.Last() != 1 {
 		t.Fatalf("%v, and %d records", err, s.Last())
 	}
-	s.free = durable.Free
+	s.free = store.FreeSpace
 	s.batch(2, match)
 	if got := numbers(s.all(Filter{})); !slices.Equal(got, []uint64{1, 2}) {
 		t.Error(got)
@@ -293,5 +296,32 @@ func BenchmarkAppend(b *testing.B) {
 	s := newSite(b)
 	for n := 0; n < b.N; n += 1000 {
 		s.add("alert.firing", "acme", 1000)
+	}
+}
+
+// lostReplies is a store that appends, and then reports an error.
+type lostReplies struct{ store.Store }
+
+func (l lostReplies) Append(name string, data []byte) (int64, error) {
+	_, err := l.Store.Append(name, data)
+	return 0, errors.Join(err, storetest.ErrDown)
+}
+
+func TestAnAppendWithUnknownOutcomeIsUndone(t *testing.T) {
+	for _, pause := range []time.Duration{0, fileAge} {
+		s := newSite(t)
+		remote := struct{ store.Store }{s.folder}
+		s.add("a", "acme", 1)
+		s.folder = lostReplies{remote}
+		if s.Append([]Record{{Type: "lost"}}) == nil {
+			t.Fatal("the append reports no error")
+		}
+		s.folder = remote
+		s.pass(pause)
+		s.add("a", "acme", 1)
+		s.reopen()
+		if got := s.all(Filter{}); !slices.Equal(numbers(got), []uint64{1, 2}) || got[1].Type != "a" {
+			t.Errorf("after %v: %+v", pause, got)
+		}
 	}
 }

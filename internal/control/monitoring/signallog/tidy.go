@@ -4,15 +4,12 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
 	"andon/signaltype"
 )
@@ -26,14 +23,16 @@ func (s *Store) Tidy(oldest time.Time) error {
 	err := s.rotate()
 	s.rewrite.Lock()
 	defer s.rewrite.Unlock()
-	closed, dir := s.closed()
-	err = errors.Join(err, s.trim(closed, dir, oldest))
-	closed, _ = s.closed()
-	for _, g := range closed {
+	if failed := s.reloadUnsure(); failed != nil {
+		return failed
+	}
+	closed := s.closed()
+	err = errors.Join(err, s.trim(closed, oldest))
+	for _, g := range s.closed() {
 		if !g.Folded && s.now().Sub(g.To) >= foldAfter && g.has(&Filter{Types: []string{signaltype.TrafficCalls}}) {
-			err = errors.Join(err, s.replace(g, dir, foldCalls, true))
+			err = errors.Join(err, s.replace(g, foldCalls, true))
 		} else if !g.saved {
-			failed := g.save(dir)
+			failed := g.save(s.folder)
 			g.saved, err = failed == nil, errors.Join(err, failed)
 		}
 	}
@@ -58,15 +57,15 @@ func (s *Store) rotate() error {
 	return err
 }
 
-// closed returns all files but the newest, and their folder.
-func (s *Store) closed() ([]*segment, string) {
+// closed returns all files but the newest.
+func (s *Store) closed() []*segment {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
-	return slices.Clone(s.segments[:max(len(s.segments)-1, 0)]), s.dir
+	return slices.Clone(s.segments[:max(len(s.segments)-1, 0)])
 }
 
 // trim deletes the oldest files while they are too old or too many. rewrite is held.
-func (s *Store) trim(closed []*segment, dir string, oldest time.Time) error {
+func (s *Store) trim(closed []*segment, oldest time.Time) error {
 	total := int64(fileBytes) // for the open file
 	for _, g := range closed {
 		total += g.Size
@@ -76,7 +75,7 @@ func (s *Store) trim(closed []*segment, dir string, oldest time.Time) error {
 			break
 		}
 		for _, suffix := range []string{summarySuffix, logSuffix} {
-			if err := os.Remove(filepath.Join(dir, g.name()+suffix)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			if err := s.folder.Remove(g.name() + suffix); err != nil {
 				return err
 			}
 		}
@@ -90,9 +89,9 @@ func (s *Store) trim(closed []*segment, dir string, oldest time.Time) error {
 }
 
 // replace rewrites the records of a closed file. change keeps their order. rewrite is held.
-func (s *Store) replace(g *segment, dir string, change func([]Record) []Record, folded bool) error {
-	path := filepath.Join(dir, g.name())
-	data, err := readFile(path+logSuffix, g.Size)
+func (s *Store) replace(g *segment, change func([]Record) []Record, folded bool) error {
+	path := g.name()
+	data, err := s.readFile(path+logSuffix, g.Size)
 	if err != nil {
 		return err
 	}
@@ -118,18 +117,38 @@ func (s *Store) replace(g *segment, dir string, change func([]Record) []Record, 
 		records = nil
 	}
 	next.Size, next.Folded = int64(len(out)), folded
-	if err := os.Remove(path + summarySuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := s.folder.Remove(path + summarySuffix); err != nil {
 		return err
 	}
-	if err := durable.WriteFile(path+logSuffix, out, 0o600); err != nil {
+	if err := s.folder.Write(path+logSuffix, out); err != nil {
+		g.unsure = true
 		return err
 	}
 	s.mu.Lock()
 	g.summary = next.summary
 	s.mu.Unlock()
-	err = g.save(dir)
+	err = g.save(s.folder)
 	g.saved = err == nil
 	return err
+}
+
+// reloadUnsure summarizes the files again that may have been replaced despite an error, so that none is cut to the
+// size of its earlier content. rewrite is held.
+func (s *Store) reloadUnsure() error {
+	for _, g := range s.closed() {
+		if !g.unsure {
+			continue
+		}
+		data, err := s.folder.Read(g.name() + logSuffix)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return fmt.Errorf("cannot read a signal log file: %w", err)
+		}
+		found := summarize(data)
+		s.mu.Lock()
+		g.summary, g.saved, g.unsure = found, false, false
+		s.mu.Unlock()
+	}
+	return nil
 }
 
 // foldCalls adds up the traffic.calls of gateways by minute, without users. A sum keeps the number

@@ -3,25 +3,23 @@ package signallog
 import (
 	"bytes"
 	"errors"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
 
 	"github.com/go-json-experiment/json"
 
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
 // upgrade converts files of the first format, MILLISECONDS.signals with a gateway's batch on each
 // line, and returns all with them added. An old file is deleted once its replacement is on disk, so
 // after a crash the work goes on where it ended.
-func upgrade(dir string, all []*segment, old []int64) ([]*segment, error) {
+func upgrade(dir store.Store, all []*segment, old []int64) ([]*segment, error) {
 	before := map[[2]string]batchID{}
 	for _, begun := range old {
-		path := filepath.Join(dir, strconv.FormatInt(begun, 10)+logSuffix)
+		path := strconv.FormatInt(begun, 10) + logSuffix
 		if !slices.ContainsFunc(all, func(g *segment) bool { return g.begun == begun }) {
 			g := &segment{begun: begun, first: 1}
 			if n := len(all); n > 0 {
@@ -32,7 +30,7 @@ func upgrade(dir string, all []*segment, old []int64) ([]*segment, error) {
 			}
 			all = append(all, g)
 		}
-		if err := os.Remove(path); err != nil {
+		if err := dir.Remove(path); err != nil {
 			return nil, err
 		}
 	}
@@ -40,8 +38,8 @@ func upgrade(dir string, all []*segment, old []int64) ([]*segment, error) {
 }
 
 // convertFile writes the batches of an old file as g. before has the last batch of each gateway and start.
-func (g *segment) convertFile(dir, path string, before map[[2]string]batchID) error {
-	data, err := os.ReadFile(path)
+func (g *segment) convertFile(dir store.Store, path string, before map[[2]string]batchID) error {
+	data, err := dir.Read(path)
 	if err != nil {
 		return err
 	}
@@ -68,7 +66,7 @@ func (g *segment) convertFile(dir, path string, before map[[2]string]batchID) er
 		g.add(records, &c)
 	}
 	g.Size = int64(len(out))
-	return durable.WriteFile(filepath.Join(dir, g.name()+logSuffix), out, 0o600)
+	return dir.Write(g.name()+logSuffix, out)
 }
 
 // appendAll appends the lines of records that have their numbers, and of their commit.

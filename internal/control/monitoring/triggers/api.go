@@ -241,7 +241,9 @@ func (c *Service) getSubjects(cl *core.Call) error {
 	for _, r := range firings {
 		all := []trigger.Subject{member(r.Subject)}
 		if r.Group {
-			all = c.groups.list(r, c.Cfg.Now())
+			if all, err = c.groups.list(r, c.Cfg.Now()); err != nil {
+				return err
+			}
 		}
 		for _, who := range all {
 			if seen[who] || who.Value(t.Per) == "" {

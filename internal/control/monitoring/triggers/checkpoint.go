@@ -2,17 +2,13 @@ package triggers
 
 import (
 	"errors"
-	"io/fs"
+	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"time"
 
-	"github.com/go-json-experiment/json"
-
 	"andon/internal/control/monitoring/signallog"
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
 
 // checkpoint is how far the triggers have got. If its file is lost, they ask about the last five minutes
@@ -44,10 +40,13 @@ const (
 	mostDown        = 100 // periods that are remembered
 )
 
-func (c *Service) loadCheckpoint() {
+func (c *Service) loadCheckpoint() error {
 	now := c.Cfg.Now().UTC()
-	p, err := readCheckpoint(c.groups.dir)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	p, err := readCheckpoint(c.groups.files)
+	if store.IsUnavailable(err) {
+		return err
+	}
+	if errors.Is(err, store.ErrDamaged) {
 		c.Log.Warn("cannot read the trigger checkpoint file, so triggers will evaluate the last five minutes again", "error", err)
 	}
 	if err != nil {
@@ -59,15 +58,13 @@ func (c *Service) loadCheckpoint() {
 	c.mu.Lock()
 	c.progress = p
 	c.mu.Unlock()
+	return nil
 }
 
-func readCheckpoint(dir string) (p checkpoint, err error) {
-	if dir == "" {
-		return p, fs.ErrNotExist
-	}
-	err = durable.ReadJSON(filepath.Join(dir, checkpointFile), &p)
+func readCheckpoint(files store.Store) (p checkpoint, err error) {
+	err = store.ReadJSON(files, checkpointFile, &p)
 	if err == nil && (p.At.IsZero() || p.Complete.IsZero()) {
-		err = errors.New("the trigger checkpoint file has no timestamp")
+		err = fmt.Errorf("%w: it has no timestamp", store.ErrDamaged)
 	}
 	return p, err
 }
@@ -100,28 +97,21 @@ func (c *Service) saveCheckpoint(every time.Duration) {
 	c.progress.saved = c.progress.At
 	p := c.progress
 	c.mu.Unlock()
-	if c.groups.dir == "" {
+	if c.groups.files == nil {
 		return
 	}
 	err := c.groups.save(p.At)
 	if err == nil {
-		err = writeCheckpoint(c.groups.dir, &p)
+		err = writeCheckpoint(c.groups.files, &p)
 	}
 	if err != nil && c.Complaints.First("checkpoint of triggers") {
 		c.Log.Warn("cannot write the trigger checkpoint file, so more signals will be recounted at the next start", "error", err)
 	}
 }
 
-func writeCheckpoint(dir string, p *checkpoint) error {
-	path := filepath.Join(dir, checkpointFile)
+func writeCheckpoint(files store.Store, p *checkpoint) error {
 	if len(p.Rules) == 0 { // nothing is counted, so nothing is written
-		if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-		return nil
+		return files.Remove(checkpointFile)
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return err
-	}
-	return durable.WriteJSON(path, p, json.Deterministic(true))
+	return store.WriteJSON(files, checkpointFile, p)
 }

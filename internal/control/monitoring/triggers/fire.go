@@ -42,8 +42,14 @@ func (c *Service) fire(ctx context.Context, k *counting, f *reached) error {
 	c.RLock()
 	st := standingOf(c.State, t, f, now)
 	c.RUnlock()
+	mayBelong := st.group != nil && (f.Again || st.last == nil && st.lasts)
+	if mayBelong {
+		if err := c.groups.load(st.group, now); err != nil {
+			return err
+		}
+	}
 	switch {
-	case st.group != nil && (f.Again || st.last == nil && st.lasts) && c.groups.has(st.group, f.Subject, now):
+	case mayBelong && c.groups.has(st.group, f.Subject, now):
 		return nil
 	case st.last != nil && earlierPlan:
 		return nil

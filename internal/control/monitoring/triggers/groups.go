@@ -5,9 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/maphash"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strings"
 	"sync"
 	"time"
@@ -15,13 +12,14 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/lib/store"
 	"andon/trigger"
 )
 
 // groups has the subjects that share an incident. They can be too many for the ledger, so each group is a file
 // with a line of JSON for each. It is safe for concurrent use.
 type groups struct {
-	dir string // "": there are no files
+	files store.Store // nil: there are no files
 
 	mu     sync.Mutex
 	loaded map[uint64]*group // by the number of the ledger entry of their firing
@@ -31,6 +29,7 @@ type groups struct {
 type group struct {
 	file    string
 	members map[uint64]struct{} // hashes
+	unread  error               // why members lacks those in the file
 	unsaved []byte
 	used    time.Time
 }
@@ -44,23 +43,27 @@ var memberSeed = maphash.MakeSeed()
 
 // get returns the group of a firing. mu is held. Lines that cannot be read are left out.
 func (all *groups) get(r *trigger.Record, now time.Time) *group {
-	g := all.loaded[r.Entry]
-	if g == nil {
-		g = &group{file: filepath.Join(all.dir, fmt.Sprintf("%d-%d%s", r.FiredAt.Unix(), r.Entry, groupSuffix)), members: map[uint64]struct{}{}}
-		all.read(g, func(who trigger.Subject) { g.members[maphash.Comparable(memberSeed, who)] = struct{}{} })
+	g, known := all.loaded[r.Entry]
+	if !known {
+		g = &group{file: fmt.Sprintf("%d-%d%s", r.FiredAt.Unix(), r.Entry, groupSuffix), members: map[uint64]struct{}{}}
 		if all.loaded == nil {
 			all.loaded = map[uint64]*group{}
 		}
 		all.loaded[r.Entry] = g
 	}
+	if !known || g.unread != nil {
+		g.unread = all.read(g, func(who trigger.Subject) { g.members[maphash.Comparable(memberSeed, who)] = struct{}{} })
+	}
 	g.used = now
 	return g
 }
 
-func (all *groups) read(g *group, each func(trigger.Subject)) {
+func (all *groups) read(g *group, each func(trigger.Subject)) (err error) {
 	var data []byte
-	if all.dir != "" {
-		data, _ = os.ReadFile(g.file) // the ledger has the number of subjects, and the signal log their signals
+	if all.files != nil { // If the file is lost, the ledger has the number of subjects, and the signal log their signals.
+		if data, err = all.files.Read(g.file); store.IsUnavailable(err) {
+			return fmt.Errorf("cannot read the subjects of a trigger: %w", err)
+		}
 	}
 	for line := range bytes.Lines(append(data, g.unsaved...)) {
 		var who trigger.Subject
@@ -68,6 +71,14 @@ func (all *groups) read(g *group, each func(trigger.Subject)) {
 			each(who)
 		}
 	}
+	return nil
+}
+
+// load returns an error unless the stored members of a group are known.
+func (all *groups) load(r *trigger.Record, now time.Time) error {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	return all.get(r, now).unread
 }
 
 // member returns a subject as a group has it. Its firing says whether it is an exercise, and how it is marked.
@@ -107,13 +118,13 @@ func (all *groups) size(r *trigger.Record, now time.Time) int64 {
 }
 
 // list returns the subjects of a group.
-func (all *groups) list(r *trigger.Record, now time.Time) (out []trigger.Subject) {
+func (all *groups) list(r *trigger.Record, now time.Time) (out []trigger.Subject, err error) {
 	all.mu.Lock()
 	g := *all.get(r, now)
 	g.unsaved = bytes.Clone(g.unsaved)
 	all.mu.Unlock()
-	all.read(&g, func(who trigger.Subject) { out = append(out, who) })
-	return out
+	err = all.read(&g, func(who trigger.Subject) { out = append(out, who) })
+	return out, err
 }
 
 // groupSize is the size of the group whose firing has this entry.
@@ -139,7 +150,7 @@ func (all *groups) save(now time.Time) error {
 	defer all.mu.Unlock()
 	for entry, g := range all.loaded {
 		if len(g.unsaved) > 0 {
-			if err := appendFile(g.file, g.unsaved); err != nil {
+			if _, err := all.files.Append(g.file, g.unsaved); err != nil {
 				return err
 			}
 		}
@@ -151,27 +162,12 @@ func (all *groups) save(now time.Time) error {
 		return nil
 	}
 	all.swept = now
-	files, err := os.ReadDir(all.dir)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
+	files, err := all.files.List("")
 	for _, f := range files {
 		var fired int64
-		if n, _ := fmt.Sscanf(f.Name(), "%d-", &fired); n == 1 && strings.HasSuffix(f.Name(), groupSuffix) && now.Sub(time.Unix(fired, 0)) > signallog.KeptFor {
-			err = errors.Join(err, os.Remove(filepath.Join(all.dir, f.Name())))
+		if n, _ := fmt.Sscanf(f.Name, "%d-", &fired); n == 1 && strings.HasSuffix(f.Name, groupSuffix) && now.Sub(time.Unix(fired, 0)) > signallog.KeptFor {
+			err = errors.Join(err, all.files.Remove(f.Name))
 		}
 	}
 	return err
-}
-
-func appendFile(name string, data []byte) error {
-	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
-		return err
-	}
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(data)
-	return errors.Join(err, f.Sync(), f.Close())
 }

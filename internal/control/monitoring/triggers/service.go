@@ -16,7 +16,6 @@ package triggers
 import (
 	"cmp"
 	"context"
-	"path/filepath"
 	"sync"
 	"time"
 
@@ -27,6 +26,7 @@ import (
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
 	"andon/ledger"
 	"andon/plan"
@@ -56,9 +56,7 @@ type Service struct {
 func New(c *core.Core, fleet *fleet.Service, runs *runs.Service, signals *signallog.Service) *Service {
 	s := &Service{Core: c, fleet: fleet, runs: runs, signals: signals, told: make(chan struct{}, 1), asked: make(chan chan struct{}, 64),
 		late: make(chan []trigger.Late), found: make(chan []trigger.Firing, 1)}
-	if c.Cfg.Signals != "" {
-		s.groups.dir = filepath.Join(c.Cfg.Signals, "triggers")
-	}
+	s.groups.files = store.Sub(c.Cfg.Store, signallog.Folder+"/triggers")
 	return s
 }
 
@@ -114,7 +112,14 @@ func (c *Service) Sync(ctx context.Context) {
 
 // run counts what arrives, and carries out what fires.
 func (c *Service) run(ctx context.Context) {
-	c.loadCheckpoint()
+	for err := c.loadCheckpoint(); err != nil; err = c.loadCheckpoint() {
+		if c.Complaints.First("triggers") {
+			c.Alarm("triggers cannot read their checkpoint, so they count no signals yet; retrying", "error", err)
+		}
+		if timex.Sleep(ctx, time.Second) != nil {
+			return
+		}
+	}
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for ctx.Err() == nil {

@@ -2,7 +2,6 @@ package evidence
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -224,7 +223,7 @@ func (c *Service) getEvidenceContent(cl *core.Call) error {
 		return api.NewProblem("unavailable", "Andon cannot read evidence snapshots, because the control plane has no folder for evidence. Ask an administrator to check its data folder.")
 	}
 	data, err := c.Evidence.Store.Get(v.SHA256)
-	if errors.Is(err, blob.ErrNotFound) || errors.Is(err, blob.ErrGone) || errors.Is(err, blob.ErrDamaged) {
+	if blob.IsLost(err) {
 		c.Alarm("the file of an evidence snapshot is missing or damaged; restore it from a backup", "evidence", v.ID, "sha256", v.SHA256, "error", err)
 		return api.NewProblem("evidence_lost", "The file of evidence snapshot "+v.ID+" is missing or damaged. Restore the file with the SHA-256 hash "+v.SHA256+" from a backup.")
 	}

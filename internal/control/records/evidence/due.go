@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
@@ -40,8 +41,8 @@ type evidenceKeeper struct {
 
 func (c *Service) OpenEvidence() (err error) {
 	c.Evidence.wake = make(chan struct{}, 1)
-	if c.Cfg.Evidence != "" {
-		c.Evidence.Store, err = blob.Open(c.Cfg.Evidence, blob.Bounds{One: maxEvidence, All: maxEvidenceAll})
+	if c.Cfg.Evidence {
+		c.Evidence.Store, err = blob.Open(store.Sub(c.Cfg.Store, "evidence"), blob.Bounds{One: maxEvidence, All: maxEvidenceAll})
 	}
 	return err
 }

@@ -1,15 +1,12 @@
 package reconcile
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"sync"
 
-	named "andon/internal/lib/list"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
@@ -27,7 +24,7 @@ type heldLists struct {
 
 // wantedLists returns the lists whose content is neither stored nor completely received.
 func (c *Service) wantedLists(refs []order.ListRef) (out []order.Hash) {
-	if c.namedlist.Store.Dir == "" {
+	if c.namedlist.Store.Files == nil {
 		return nil
 	}
 	h := &c.heldLists
@@ -37,7 +34,10 @@ func (c *Service) wantedLists(refs []order.ListRef) (out []order.Hash) {
 		h.wanted, h.lost = map[order.Hash]int64{}, map[order.Hash]bool{}
 	}
 	for _, l := range refs {
-		if info, err := os.Stat(c.namedlist.Store.Path(l.Digest) + heldSuffix); c.namedlist.Store.Lost(l.Digest) == nil || h.lost[l.Digest] || err == nil && info.Size() == l.Bytes {
+		if c.namedlist.Store.Lost(l.Digest) == nil || h.lost[l.Digest] {
+			continue
+		}
+		if size, err := store.Size(c.namedlist.Store.Files, l.Digest.String()+heldSuffix); err == nil && size == l.Bytes {
 			continue
 		}
 		h.wanted[l.Digest] = l.Bytes
@@ -59,15 +59,12 @@ func (c *Service) takeListPart(p *order.HeldList) error {
 		h.lost[p.Digest] = true
 		return nil
 	}
-	f, err := os.OpenFile(c.namedlist.Store.Path(p.Digest)+heldSuffix, os.O_WRONLY|os.O_CREATE, 0o600)
+	files, name := c.namedlist.Store.Files, p.Digest.String()+heldSuffix
+	err := store.Truncate(files, name, p.Offset) // A part can be sent again.
+	if err == nil || errors.Is(err, store.ErrNotFound) {
+		_, err = files.Append(name, p.Data) // After a gap the file is too short, so the list is requested again.
+	}
 	if err != nil {
-		return fmt.Errorf("cannot store a caller list recovered from a gateway: %w", err)
-	}
-	_, err = f.WriteAt(p.Data, p.Offset)
-	if err == nil {
-		err = f.Truncate(p.Offset + int64(len(p.Data)))
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
 		return fmt.Errorf("cannot store a caller list recovered from a gateway: %w", err)
 	}
 	return nil
@@ -76,7 +73,7 @@ func (c *Service) takeListPart(p *order.HeldList) error {
 // storeRecoveredLists stores the received contents whose digests match. Until release is called, no
 // other command can change lists.
 func (c *Service) storeRecoveredLists(ctx context.Context, refs []order.ListRef) (release func(), err error) {
-	if len(refs) == 0 || c.namedlist.Store.Dir == "" {
+	if len(refs) == 0 || c.namedlist.Store.Files == nil {
 		return func() {}, nil
 	}
 	select {
@@ -89,7 +86,7 @@ func (c *Service) storeRecoveredLists(ctx context.Context, refs []order.ListRef)
 		if c.namedlist.Store.Lost(l.Digest) == nil {
 			continue
 		}
-		if err := c.storeRecoveredList(l); err != nil && !errors.Is(err, fs.ErrNotExist) { // otherwise it is lost, which raises an alarm
+		if err := c.storeRecoveredList(l); err != nil && !errors.Is(err, store.ErrNotFound) { // otherwise it is lost, which raises an alarm
 			release()
 			return nil, fmt.Errorf("cannot store the caller list %s recovered from a gateway: %w", l.Name, err)
 		}
@@ -98,20 +95,13 @@ func (c *Service) storeRecoveredLists(ctx context.Context, refs []order.ListRef)
 }
 
 func (c *Service) storeRecoveredList(l order.ListRef) error {
-	path := c.namedlist.Store.Path(l.Digest) + heldSuffix
-	f, err := os.Open(path)
-	if err != nil {
-		return err
+	lists, name := c.namedlist.Store, l.Digest.String()+heldSuffix
+	set, err := lists.ReadSet(name, l.Digest)
+	if err == nil {
+		_, err = lists.Put(set)
 	}
-	defer os.Remove(path) // it is stored, or has to be sent again
-	defer f.Close()
-	set, err := named.Decode(bufio.NewReaderSize(f, 256<<10))
-	if err != nil {
-		return err
+	if !store.IsUnavailable(err) {
+		_ = lists.Files.Remove(name) // It is stored, or has to be sent again.
 	}
-	if order.Hash(set.Manifest().Digest()) != l.Digest {
-		return errors.New("the gateway's copy of the list does not match its checksum")
-	}
-	_, err = c.namedlist.Store.Put(set)
 	return err
 }

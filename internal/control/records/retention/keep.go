@@ -110,6 +110,9 @@ func (c *Service) readyPrompts(ctx context.Context, k *Keeper) (ready map[string
 			continue // it is erased completely
 		}
 		data, err := c.evidence.Evidence.Store.Get(x.digest)
+		if err != nil && !blob.IsLost(err) {
+			return nil, nil, err
+		}
 		var without []byte
 		if err == nil {
 			without, err = withoutPrompts(data)

@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
+	"andon/internal/lib/blob"
 	"andon/order"
 	"andon/plan"
 )
@@ -26,6 +27,9 @@ func (c *Service) readFile(digest string) (*casefile.File, error) {
 		return nil, errors.New("the control plane has no folder for attachments, where eval files are stored")
 	}
 	data, err := c.casework.Files.Get(digest)
+	if err != nil && !blob.IsLost(err) {
+		return nil, errors.New("the eval file cannot be read, because the database is unavailable; try again")
+	}
 	if err != nil {
 		c.Log.Error("cannot read the stored file of an eval", "sha256", digest, "error", err)
 		return nil, errors.New("the eval file is missing or damaged; create the eval again, or restore the attachment with SHA-256 " + digest + " from a backup")

@@ -6,16 +6,13 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net/http"
-	"os"
-	"path/filepath"
 
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
 
 // Digest returns the SHA-256 of a list of recipients, and the content of its file.
@@ -29,25 +26,32 @@ func Digest(all []thread.Recipient) (digest string, data []byte) {
 }
 
 func (o *Outbox) recipientsFile(digest string) string {
-	return filepath.Join(o.cfg.Dir, "to-"+digest+".json")
+	return "to-" + digest + ".json"
 }
 
 // journal has the time in its name, since a ledger that was rolled back can use an id again.
 func (o *Outbox) journal(n *notice.Notice) string {
-	return filepath.Join(o.cfg.Dir, fmt.Sprintf("%s-%d.jsonl", n.ID, n.WrittenAt.UnixMilli()))
+	return fmt.Sprintf("%s-%d.jsonl", n.ID, n.WrittenAt.UnixMilli())
 }
 
 // Save stores a list of recipients durably, and returns its digest.
 func (o *Outbox) Save(all []thread.Recipient) (string, error) {
 	digest, data := Digest(all)
-	name := o.recipientsFile(digest)
-	if stored, err := os.ReadFile(name); err == nil && bytes.Equal(stored, data) {
-		return digest, nil
-	}
-	if err := durable.WriteFile(name, data, 0o600); err != nil {
+	if err := store.WriteIfChanged(o.cfg.Files, o.recipientsFile(digest), data); err != nil {
 		return "", fmt.Errorf("cannot save the notice's recipients: %w", err)
 	}
 	return digest, nil
+}
+
+// ErrUnavailable means that the files of a notice cannot be read for now.
+var ErrUnavailable = errors.New("the store cannot be reached")
+
+func (o *Outbox) readFile(name string) ([]byte, error) {
+	data, err := o.cfg.Files.Read(name)
+	if store.IsUnavailable(err) {
+		err = fmt.Errorf("%w: %w", ErrUnavailable, err)
+	}
+	return data, err
 }
 
 // inUse returns a list of recipients that a live batch has already; nil if there is none.
@@ -67,12 +71,12 @@ func (o *Outbox) recipients(digest string) (all []thread.Recipient, err error) {
 	if all = o.inUse(digest); all != nil {
 		return all, nil
 	}
-	data, err := os.ReadFile(o.recipientsFile(digest))
+	data, err := o.readFile(o.recipientsFile(digest))
 	if err != nil {
 		return nil, err
 	}
 	if sum := sha256.Sum256(data); hex.EncodeToString(sum[:]) != digest {
-		return nil, fmt.Errorf("the recipient list %s changed after the notice was written, so restore the file from a backup", o.recipientsFile(digest))
+		return nil, fmt.Errorf("the recipient list %s changed after the notice was written, so restore the file from a backup", store.Locate(o.cfg.Files, o.recipientsFile(digest)))
 	}
 	if err := json.Unmarshal(data, &all); err != nil {
 		return nil, err
@@ -113,8 +117,8 @@ func (o *Outbox) read(n *notice.Notice) (*batch, error) {
 			b.status[i].Results[j] = r
 		}
 	}
-	data, err := os.ReadFile(o.journal(n))
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+	data, err := o.readFile(o.journal(n))
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return nil, err
 	}
 	for line := range bytes.Lines(data) {
@@ -136,8 +140,7 @@ func (o *Outbox) read(n *notice.Notice) (*batch, error) {
 	return b, nil
 }
 
-// set changes the state of a delivery. The journal has it at once, which is enough for kill -9;
-// Sync makes it survive a power cut. The caller holds mu.
+// set changes the state of a delivery. The journal gets it before the next attempt begins. The caller holds mu.
 func (o *Outbox) set(b *batch, r *Result, state, cause string) {
 	if r.State == notice.Queued {
 		b.queued--
@@ -146,92 +149,85 @@ func (o *Outbox) set(b *batch, r *Result, state, cause string) {
 		b.queued++
 	}
 	*r = Result{Place: r.Place, State: state, At: o.cfg.Now().UTC().Round(0), Cause: cause, Tries: r.Tries}
-	b.dirty = true
-	if err := o.record(b, *r); err != nil && !b.unsaved {
-		b.unsaved = true
-		o.cfg.Unsaved(err)
+	// A success can join earlier lines of its journal. Other results keep their order across journals.
+	i := len(o.unsaved) - 1
+	for state == notice.Sent && i >= 0 && o.unsaved[i].of != b {
+		i--
 	}
+	if i < 0 || o.unsaved[i].of != b {
+		i, o.unsaved = len(o.unsaved), append(o.unsaved, journalLines{of: b, name: o.journal(&b.notice)})
+	}
+	line, _ := json.Marshal(r) // causes are valid UTF-8
+	o.unsaved[i].data = append(append(o.unsaved[i].data, '\n'), line...)
+	o.noted++
 }
 
-// record appends to a journal. Each line begins with its line break, so that a torn one spoils no other.
-func (o *Outbox) record(b *batch, results ...Result) error {
-	var data []byte
-	for i := range results {
-		line, err := json.Marshal(&results[i])
-		if err != nil {
-			return err
-		}
-		data = append(append(data, '\n'), line...)
-	}
-	if o.open.of != b {
-		o.open.close()
-		f, err := os.OpenFile(o.journal(&b.notice), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o600)
-		if err != nil {
-			return err
-		}
-		o.open = openJournal{b, f}
-	}
-	_, err := o.open.file.Write(data)
-	return err
-}
-
-// openJournal is the journal that was written last. Most results in a row are of the same notice.
-type openJournal struct {
+// journalLines are results that are not stored yet. Each line begins with its line break, so that a torn one spoils no other.
+type journalLines struct {
 	of   *batch
-	file *os.File
+	name string
+	data []byte
 }
 
-func (j *openJournal) close() {
-	if j.file != nil {
-		_ = j.file.Close() // Sync finds what was not written
+// saveResults stores the results up to a value of noted. Attempts that call it at once share their writes. While
+// writes fail, notices are still sent, and only Sync tries again.
+func (o *Outbox) saveResults(through uint64) {
+	isDue := func() bool {
+		o.mu.Lock()
+		defer o.mu.Unlock()
+		return o.saved < through && !o.failing
 	}
-	*j = openJournal{}
+	if !isDue() {
+		return
+	}
+	o.syncing.Lock()
+	defer o.syncing.Unlock()
+	if isDue() {
+		if err := o.writeJournals(); err != nil {
+			o.cfg.Unsaved(err)
+		}
+	}
+}
+
+// writeJournals stores all unsaved results. The caller holds syncing.
+func (o *Outbox) writeJournals() (err error) {
+	o.mu.Lock()
+	left, noted := o.unsaved, o.noted
+	o.unsaved = nil
+	o.mu.Unlock()
+	for ; len(left) > 0; left = left[1:] {
+		if _, err = o.cfg.Files.Append(left[0].name, left[0].data); err != nil {
+			break
+		}
+	}
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.failing = err != nil; o.failing {
+		o.unsaved = append(left, o.unsaved...)
+	} else {
+		o.saved = noted
+	}
+	return err
 }
 
 // Sync makes all results durable, including those that could not be written before.
-func (o *Outbox) Sync() (err error) {
+func (o *Outbox) Sync() error {
 	o.syncing.Lock()
 	defer o.syncing.Unlock()
-	dirty := map[string]*batch{}
-	o.mu.Lock()
-	for _, b := range o.batches {
-		if b.unsaved {
-			var all []Result
-			for i := range b.status {
-				all = append(all, b.status[i].Results...)
-			}
-			failed := o.record(b, all...)
-			b.unsaved, err = failed != nil, errors.Join(err, failed)
-		}
-		if b.dirty {
-			b.dirty, dirty[o.journal(&b.notice)] = false, b
-		}
-	}
-	o.open.close()
-	health := o.health.take()
-	o.mu.Unlock()
-	for name, b := range dirty {
-		if failed := syncFile(name); failed != nil {
-			o.mu.Lock()
-			b.dirty, b.unsaved, err = true, true, errors.Join(err, failed)
-			o.mu.Unlock()
-		}
-	}
-	if len(dirty) > 0 {
-		err = errors.Join(err, durable.SyncDir(o.cfg.Dir))
-	}
-	if health != nil {
-		err = errors.Join(err, durable.WriteFile(filepath.Join(o.cfg.Dir, healthFile), health, 0o600))
-	}
-	return err
-}
-
-func syncFile(name string) error {
-	f, err := os.OpenFile(name, os.O_WRONLY, 0)
-	if err != nil {
+	if err := o.writeJournals(); err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close())
+	o.mu.Lock()
+	health := o.health.take()
+	o.mu.Unlock()
+	if health == nil {
+		return nil
+	}
+	err := o.cfg.Files.Write(healthFile, health)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.health.changed = o.health.changed || err != nil
+	return err
 }
 
 // Trouble is why the last attempt on a channel failed. It is zero if that succeeded.
@@ -251,11 +247,11 @@ type health struct {
 	changed  bool
 }
 
-func (h *health) read(dir string) error {
+func (h *health) read(files store.Store) error {
 	h.Channels = map[string]Trouble{}
 	var stored health
-	err := durable.ReadJSON(filepath.Join(dir, healthFile), &stored)
-	if errors.Is(err, fs.ErrNotExist) {
+	err := store.ReadJSON(files, healthFile, &stored)
+	if errors.Is(err, store.ErrNotFound) {
 		return nil
 	}
 	if stored.Channels != nil {

@@ -7,34 +7,26 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
-	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 )
 
 // Keys derives ids, links and secrets from the installation's key, so that none has to be stored.
 type Keys struct{ key []byte }
 
-func openKeys(dir string) (Keys, error) {
+func openKeys(files store.Store) (Keys, error) {
 	const size = 32
-	name := filepath.Join(dir, "key")
-	key, err := os.ReadFile(name)
-	if errors.Is(err, fs.ErrNotExist) {
-		key = make([]byte, size)
-		rand.Read(key)
-		err = durable.WriteFile(name, key, 0o600)
-	}
+	fresh := make([]byte, size)
+	rand.Read(fresh)
+	key, err := store.ReadOrCreate(files, "key", fresh)
 	if err == nil && len(key) != size {
-		err = fmt.Errorf("the key file %s is damaged. Restore it from a backup, or delete it to generate new signing secrets for all notice webhooks", name)
+		err = fmt.Errorf("%s: %w. Restore it from a backup, or delete it to generate new signing secrets for all notice webhooks", store.Locate(files, "key"), store.ErrDamaged)
 	}
 	return Keys{key}, err
 }

@@ -196,19 +196,23 @@ func (o *Outbox) attempt(p *pool, l *lane, r *row) {
 	slow := o.after(slowAfter, age)
 	a := &Attempt{r.Place, &r.notice, r.status[r.Recipient].Recipient, r.urgent(), func() { o.noteSlow(r) }}
 	known := o.health.Channels[o.Fingerprint(r.channel())]
+	noted := o.noted
 	o.under.Go(func() {
+		o.saveResults(noted) // so that a crash repeats only the attempts that are under way
 		var err error = &channel.Failure{Cause: known.Cause, Status: gone, Permanent: true}
 		if !known.Gone || a.Notice.Kind == notice.Test {
 			err = o.cfg.Send(o.ctx, a)
 		}
 		slow.Stop()
 		o.mu.Lock()
-		defer o.mu.Unlock()
 		age()
 		if p.all--; err == nil || o.ctx.Err() == nil {
 			o.finish(l, r, err)
 			o.pump()
 		}
+		noted = o.noted
+		o.mu.Unlock()
+		o.saveResults(noted)
 	})
 }
 

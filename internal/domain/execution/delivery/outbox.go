@@ -18,19 +18,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"sync"
 	"time"
 
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/store"
 )
 
 // Config configures an Outbox.
 type Config struct {
-	Dir string
-	Now func() time.Time
+	Files store.Store
+	Now   func() time.Time
 
 	// Addresses returns the addresses in a version of the plan, by contact; nil if they were erased.
 	Addresses func(version int) (map[string][]string, error)
@@ -106,8 +106,6 @@ type batch struct {
 	live    bool // it was added, and is not finished
 	queued  int
 	standby *time.Timer
-	dirty   bool // its journal is not synced
-	unsaved bool // its journal lacks results
 }
 
 // maxIdle is how many batches that are not live stay in memory.
@@ -121,30 +119,31 @@ type Outbox struct {
 	cancel context.CancelFunc
 	under  sync.WaitGroup // attempts
 
-	syncing sync.Mutex // held by Sync; taken before mu
-	loading sync.Mutex // held while a batch is looked up, read and used; taken before mu
-	mu      sync.Mutex // guards the fields below, and all batches and lanes
-	batches map[string]*batch
-	idle    []*batch // that may be dropped from memory, the oldest first
-	lanes   map[laneKey]*lane
-	threads map[[2]string][]*row // by contact and thread: recipients in live batches, in order
-	pools   [poolCount]pool
-	open    openJournal
-	health  health
-	paused  bool
+	syncing      sync.Mutex // held while journals are written; taken before mu
+	loading      sync.Mutex // held while a batch is looked up, read and used; taken before mu
+	mu           sync.Mutex // guards the fields below, and all batches and lanes
+	batches      map[string]*batch
+	idle         []*batch // that may be dropped from memory, the oldest first
+	lanes        map[laneKey]*lane
+	threads      map[[2]string][]*row // by contact and thread: recipients in live batches, in order
+	pools        [poolCount]pool
+	unsaved      []journalLines // in the order in which they must be stored
+	noted, saved uint64         // how many results were set, and how many of them are stored
+	failing      bool           // the last write to a journal has failed
+	health       health
+	paused       bool
 }
 
 // Open opens the folder, or creates it. The Outbox is paused.
 func Open(cfg Config) (*Outbox, error) {
-	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
-		return nil, fmt.Errorf("cannot create the folder for outgoing notices: %w", err)
-	}
 	o := &Outbox{cfg: cfg, batches: map[string]*batch{}, lanes: map[laneKey]*lane{}, threads: map[[2]string][]*row{}, pools: newPools(), paused: true}
 	var err error
-	if o.Keys, err = openKeys(cfg.Dir); err != nil {
+	if o.Keys, err = openKeys(cfg.Files); err != nil {
 		return nil, fmt.Errorf("cannot load the key for signing notices: %w", err)
 	}
-	if err := o.health.read(cfg.Dir); err != nil {
+	if err := o.health.read(cfg.Files); store.IsUnavailable(err) {
+		return nil, err
+	} else if err != nil {
 		cfg.Unsaved(err) // it is learned again
 	}
 	o.ctx, o.cancel = context.WithCancel(context.Background())
@@ -315,7 +314,7 @@ func (o *Outbox) Finished() (map[string]notice.Totals, error) {
 			out[id] = Count(b.status)
 		}
 	}
-	due := len(out) > 0 || o.health.changed
+	due := len(out) > 0 || o.health.changed || o.saved < o.noted
 	o.mu.Unlock()
 	if !due {
 		return nil, nil

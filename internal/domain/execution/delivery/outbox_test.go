@@ -16,6 +16,8 @@ import (
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/notice/thread"
+	"andon/internal/lib/store"
+	"andon/internal/lib/store/storetest"
 )
 
 func must(t testing.TB, err error) {
@@ -47,7 +49,7 @@ func newOffice(t *testing.T) *office {
 
 func (o *office) open() {
 	var err error
-	o.Outbox, err = Open(Config{Dir: o.dir, Now: time.Now, Unsaved: func(err error) { o.Error(err) }, Send: o.send,
+	o.Outbox, err = Open(Config{Files: store.Dir(o.dir), Now: time.Now, Unsaved: func(err error) { o.Error(err) }, Send: o.send,
 		Addresses: func(int) (map[string][]string, error) {
 			out := map[string][]string{}
 			for _, name := range append(many(300), "a", "b") {
@@ -151,7 +153,7 @@ func TestOrderHoldsAcrossAnOutageAndARestart(t *testing.T) {
 			t.Errorf("tried %v", o.tried)
 		}
 		must(t, o.Close())
-		f, err := os.OpenFile(o.journal(o.notices[1]), os.O_APPEND|os.O_WRONLY, 0)
+		f, err := os.OpenFile(filepath.Join(o.dir, o.journal(o.notices[1])), os.O_APPEND|os.O_WRONLY, 0)
 		must(t, err)
 		_, err = f.WriteString("\n{\"r\":0,\"sta") // a power cut
 		must(t, errors.Join(err, f.Close()))
@@ -300,4 +302,30 @@ func TestATokenIsGoodForOneDeliveryAndOneUse(t *testing.T) {
 			t.Errorf("%q is accepted", bad)
 		}
 	}
+}
+
+func TestResultsAreSavedAfterAnOutageOfTheStore(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(t)
+		files := o.cfg.Files
+		o.cfg.Unsaved = func(error) {}
+		o.cfg.Files = storetest.Remote{Store: files, Before: func(method, _ string) error {
+			if method == "Append" {
+				return storetest.ErrDown
+			}
+			return nil
+		}}
+		o.release(plain, 1, "a")
+		o.release(plain, 1, "a")
+		o.after(0, "n-1 a0", "n-2 a0")
+		if _, err := o.Finished(); err == nil {
+			t.Error("unsaved results count as durable")
+		}
+		o.cfg.Files = files
+		must(t, o.Sync())
+		o.release(plain, 1, "a")
+		o.after(0, "n-3 a0")
+		o.open() // as after kill -9
+		o.after(time.Hour)
+	})
 }
