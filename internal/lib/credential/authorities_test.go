@@ -221,7 +221,7 @@ func TestAGatewayGoesOver(t *testing.T) {
 // If an authority is already current, but renaming its file has failed, the next rotation does
 // not overwrite its only key.
 func TestWhatCouldNotBePutInPlaceIsNotOverwritten(t *testing.T) {
-	file := filepath.Join(t.TempDir(), "ca.pem")
+	file := filepath.Join(t.TempDir(), "ca")
 	a, err := OpenAuthorities(store.Dir(filepath.Dir(file)), new(store.Memory), "acme", time.Now)
 	if err != nil {
 		t.Fatal(err)
