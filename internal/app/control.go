@@ -101,7 +101,6 @@ func (a *App) startControl(ctx context.Context) error {
 
 // configureControl returns the settings of a control plane that do not depend on its store.
 func (a *App) configureControl(ctx context.Context) (cc core.Config, err error) {
-	l := a.cfg.Layout()
 	emergency, err := publicKeys("gateway.emergency_trust", a.cfg.Gateway.EmergencyTrust)
 	if err != nil {
 		return cc, err
