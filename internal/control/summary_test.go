@@ -6,8 +6,10 @@ import (
 	"math"
 	"path/filepath"
 	"reflect"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -141,6 +143,71 @@ func TestMetrics_TotalsMatchTheRecords(t *testing.T) {
 		if expired, measured := got["andon_control_corrections expired"], want["seconds false effect"]; expired != 30 || measured != 30 {
 			t.Errorf("%v corrections have expired and %v were measured, want 30", expired, measured)
 		}
+	}
+}
+
+// A walk through history reads hundreds of rows of the cache here.
+func TestHistory_IsReadOnlyOnRequest(t *testing.T) {
+	t.Parallel()
+	const blocks, fewRows = 500, 40
+	w := newWorld(t, nil)
+	w.clock = &clock{now: time.Now()}
+	w.appendHistory(blocks)
+	var rows sync.Map // a set, because a row that does not exist is looked up again each time
+	takeRows := func() (keys []any) {
+		for key := range rows.Range {
+			keys = append(keys, key)
+			rows.Delete(key)
+		}
+		return keys
+	}
+	registry := prometheus.NewRegistry()
+	w.config = func(c *core.Config) {
+		options := state.CacheOptions{Path: filepath.Join(w.dir, "history.db"), OnRead: func(key string) { rows.Store(key, true) }}
+		s, err := state.Open(t.Context(), c.Log, options)
+		must(t, err)
+		must(t, s.Save())
+		must(t, s.Close())
+		s, err = state.Open(t.Context(), c.Log, options)
+		must(t, err)
+		t.Cleanup(func() { w.stop(); must(t, s.Close()) })
+		c.State, c.Registerer = s, registry
+	}
+	checkRows := func(after string) {
+		t.Helper()
+		if keys := takeRows(); len(keys) > fewRows {
+			t.Errorf("%s read %d rows of history, such as %q", after, len(keys), keys[:fewRows])
+		}
+	}
+	w.start()
+	checkRows("the start")
+	w.gate("gw-1", true).sync()
+	checkRows("a gateway's full state")
+	stop := w.create(stopLarge)
+	w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"]},"reason":"abuse","for":"1h"}`)
+	checkRows("applying corrections")
+	w.makeKey(`{"org":"acme"}`)
+	w.open(`{"title":"more abuse"}`)
+	w.ok(200, "POST", "/corrections/"+stop.ID+"/lift", `{"reason":"fixed"}`, nil)
+	checkRows("other commands")
+	for _, path := range []string{"/overview", "/corrections?state=active&after=c-1", "/corrections?due=true", "/corrections?order=newest&limit=3",
+		fmt.Sprint("/corrections?changed_after=", stop.Revision), "/incidents?open=true", "/points", "/models", "/monitors"} {
+		w.ok(200, "GET", path, "", nil)
+		checkRows(path)
+	}
+	w.clock.advance(2 * time.Hour)
+	w.eventually(func() bool { return len(w.entriesOf(entry.TypeExpired)) > blocks })
+	time.Sleep(2500 * time.Millisecond) // Jobs that find nothing to do leave no sign to wait for.
+	checkRows("background work")
+
+	scrape(t, registry) // The first scrape reads each incident once.
+	rows.Clear()
+	runtime.GC() // so that they would have to be read again
+	w.create(stopLarge)
+	scrape(t, registry)
+	checkRows("a scrape")
+	if w.ok(200, "GET", "/corrections?q=nothing", "", nil); len(takeRows()) < blocks/2 {
+		t.Error("a search of all corrections read few rows, so this test cannot see a walk")
 	}
 }
 

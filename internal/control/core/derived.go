@@ -29,6 +29,13 @@ func (d *Derived[T]) Of(s *state.State, compute func(*state.State) T) T {
 	return last.value
 }
 
+// YieldReadLock lets a waiting command run during a long walk through history. The caller holds mu for reading,
+// and the state may have changed when YieldReadLock returns.
+func (c *Core) YieldReadLock() {
+	c.RUnlock()
+	c.RLock()
+}
+
 // Unended returns the corrections whose end is not in the ledger, in the order of acceptance. Some may
 // not have begun, or may just have expired. The list is read-only. The caller holds mu.
 func (c *Core) Unended() []*state.Record {

@@ -17,10 +17,11 @@ import (
 
 // CacheOptions says where and how a State is saved.
 type CacheOptions struct {
-	Path     string       // of a local file that no other State uses
-	Logger   *slog.Logger // default: no log
-	Interval uint64       // entries between two saves, and so about the most that a start replays; default: 1,000
-	HasRoom  func() bool  // reports whether the file may grow without taking space that the ledger needs; default: always
+	Path     string           // of a local file that no other State uses
+	Logger   *slog.Logger     // default: no log
+	Interval uint64           // entries between two saves, and so about the most that a start replays; default: 1,000
+	HasRoom  func() bool      // reports whether the file may grow without taking space that the ledger needs; default: always
+	OnRead   func(key string) // is called for each row of history that is read after Open; for tests
 }
 
 // cache saves a State to a file, and reads its history from there.
@@ -185,6 +186,9 @@ func (c *cache) advanceFile() (*paged.Image, error) {
 
 // readRow reads for the State in use. If the file is damaged, it waits for a new one.
 func (c *cache) readRow(key string) ([]byte, error) {
+	if c.OnRead != nil {
+		c.OnRead(key)
+	}
 	file := c.file.Load()
 	data, err := file.Read(key)
 	if err == nil {

@@ -348,6 +348,7 @@ func (c *Service) getIncidents(cl *core.Call) error {
 	}
 	list := api.IncidentList{ByStatus: map[string]int{}, Incidents: []api.IncidentRow{}}
 	for i := range c.places(open == "true") {
+		c.YieldReadLock()
 		in := s.Book().IncidentAt(i)
 		if !fits(in) || !s.Book().Sees(r, in) {
 			continue

@@ -20,6 +20,7 @@ func (c *Service) getTasks(cl *core.Call) error {
 	c.RLock()
 	b, r := c.State.Book(), c.State.ReaderOf(cl.Op)
 	for _, i := range slices.Backward(slices.Collect(c.places(id == ""))) {
+		c.YieldReadLock()
 		in := b.IncidentAt(i)
 		if id == "" && (in.MergedInto != "" || in.Kind == incident.Exercise) || !b.Sees(r, in) {
 			continue

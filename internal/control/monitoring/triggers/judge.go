@@ -41,7 +41,9 @@ func (c *Service) judge(reader incident.Reader) *judge {
 			j.fired[key] = append(j.fired[key], outcome{in.ID, closing(in), r.At, r.At})
 		}
 	}
-	for _, in := range book.Incidents() {
+	for i := range book.CountIncidents() {
+		c.YieldReadLock()
+		in := book.IncidentAt(i)
 		if verdict(closing(in)) == "" || in.Kind == incident.Exercise || !book.Sees(reader, in) {
 			continue
 		}

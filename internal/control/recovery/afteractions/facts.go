@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -215,7 +216,7 @@ func endOf(in *incident.Incident) time.Time {
 
 // others returns the other incidents that the reader may see and that had not ended at a time.
 func (g *gatherer) others(at time.Time) (out []*incident.Incident) {
-	for _, in := range g.s.Book().Incidents() {
+	for _, in := range g.s.Book().OpenSince(at) {
 		if end := endOf(in); in != g.incident && in.MergedInto == "" && (end.IsZero() || !end.Before(at)) && g.s.Book().Sees(g.reader, in) {
 			out = append(out, in)
 		}
@@ -445,11 +446,14 @@ func (g *gatherer) addVerdicts(about []string) {
 
 // addEarlier adds the real incidents of the year before the subject, which can match some threats.
 func (g *gatherer) addEarlier(threats []string) {
-	for _, in := range g.s.Book().Incidents() {
+	b := g.s.Book()
+	first := sort.Search(b.CountIncidents(), func(i int) bool { return g.began().Sub(b.IncidentAt(i).OpenedAt) <= year })
+	for i := first; i < b.CountIncidents(); i++ {
+		in := b.IncidentAt(i)
 		if in == g.incident || in.OpenedAt.After(g.began()) {
 			break
 		}
-		if g.began().Sub(in.OpenedAt) <= year && happened(in) && g.s.Book().Sees(g.reader, in) {
+		if happened(in) && g.s.Book().Sees(g.reader, in) {
 			e := causesOf(g.s, subject{id: in.ID, incident: in})
 			if len(e.Threats)+len(e.Origins) == 0 && !slices.Contains(threats, draft.PatchName(in.ID)) { // nothing can recur
 				continue

@@ -7,7 +7,7 @@ import (
 	"andon/internal/lib/slicesx"
 )
 
-// closingsKept is how far back OpenSince can look.
+// closingsKept is how far back OpenSince can look without reading all incidents.
 const closingsKept = 30 * 24 * time.Hour
 
 // current has the positions of the incidents that background jobs need, so that no job reads all incidents.
@@ -58,8 +58,11 @@ func (b *Book) Unclosed() []*Incident { return slices.Clone(b.current.unclosed) 
 // WithFiles returns the incidents that have or had an attachment, oldest first.
 func (b *Book) WithFiles() []*Incident { return slicesx.Map(b.current.withFiles, b.IncidentAt) }
 
-// OpenSince returns the incidents that were not closed before t, oldest first. t is at most 30 days ago.
+// OpenSince returns the incidents that were not closed before t, oldest first.
 func (b *Book) OpenSince(t time.Time) []*Incident {
+	if c := b.current.closings; len(c) > 0 && c[len(c)-1].at.Sub(t) > closingsKept {
+		return slicesx.Filter(b.Incidents(), func(in *Incident) bool { return in.ClosedAt.IsZero() || !in.ClosedAt.Before(t) })
+	}
 	positions := slicesx.Map(b.current.unclosed, (*Incident).Position)
 	for _, c := range slices.Backward(b.current.closings) {
 		if c.at.Before(t) {
