@@ -17,6 +17,7 @@ import (
 func stateWith(r *state.Record) *state.State {
 	s := state.New()
 	s.Insert(r)
+	s.Unended = nil // The record has no history, and is found only by its ID.
 	return s
 }
 
