@@ -4,7 +4,6 @@ package realtest
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -13,6 +12,8 @@ import (
 	"time"
 )
 
+const natsPassword = "password-of-the-test"
+
 // A natsServer is one member of a cluster.
 type natsServer struct {
 	*process
@@ -20,8 +21,10 @@ type natsServer struct {
 }
 
 // startNATSCluster runs three servers with the manual's configuration, which also demand a client certificate. It
-// writes a private CA and a certificate to dir.
-func startNATSCluster(t *testing.T, dir string, env []string) []*natsServer {
+// writes a private CA and a certificate to dir, and returns Andon's configuration and environment.
+func startNATSCluster(t *testing.T, dir string) (servers []*natsServer, config string, env []string) {
+	env = []string{"NATS_PASSWORD=" + natsPassword, "SHARED_SECRET=" + strings.Repeat("s", 32),
+		"ANDON_CONTROL_BUS_CLIENT_CERT=" + dir + "/server.crt", "ANDON_CONTROL_BUS_CLIENT_KEY=" + dir + "/server.key"}
 	program, openssl := debianProgram(t, "nats-server", "nats-server"), debianProgram(t, "openssl", "openssl")
 	issue := func(name string, more ...string) {
 		runInstaller(t, "a certificate", append([]string{openssl, "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=" + name,
@@ -31,7 +34,6 @@ func startNATSCluster(t *testing.T, dir string, env []string) []*natsServer {
 	issue("other-ca")
 	issue("server", "-CA", dir+"/ca.crt", "-CAkey", dir+"/ca.key", "-addext", "subjectAltName=IP:127.0.0.1")
 	writeFile(t, dir+"/nats.conf", pageBlock(t, "nats.md", "server", "/etc/nats", dir, "tls {", "tls {\nverify: true\nca_file: \"ca.crt\""))
-	var servers []*natsServer
 	var routes []string
 	for range 3 {
 		s := &natsServer{address: freeAddress(t), monitor: freeAddress(t), route: freeAddress(t)}
@@ -43,7 +45,7 @@ func startNATSCluster(t *testing.T, dir string, env []string) []*natsServer {
 		s.process = startProcess(t, dir, env, program, "-c", file)
 		s.awaitReady(t, "http://"+s.monitor+"/healthz")
 	}
-	return servers
+	return servers, pageBlock(t, "nats.md", "andon", "/etc/nats", dir, "nats-1:4222", servers[0].address, "nats-2:4222", servers[1].address, "nats-3:4222", servers[2].address), env
 }
 
 // findNATSServer returns the server to which a client is connected.
@@ -59,33 +61,31 @@ func findNATSServer(t *testing.T, servers []*natsServer, client string) (found *
 	return found
 }
 
-func awaitOutput(t *testing.T, p *process, pattern string) (match string) {
+func awaitOutput(t *testing.T, p *process, pattern string) {
 	t.Helper()
 	eventually(t, p.name+" prints "+pattern, func() error {
-		if match = regexp.MustCompile(pattern).FindString(p.output()); match == "" {
+		if !regexp.MustCompile(pattern).MatchString(p.output()) {
 			return fmt.Errorf("it has not")
 		}
 		return nil
 	})
-	return match
+}
+
+// readTrustSetting returns the line gateway.trust for a running control plane.
+func readTrustSetting(t *testing.T, control *process) string {
+	const key = `andon-ed25519:[\w+/=]+`
+	awaitOutput(t, control, key)
+	return fmt.Sprintf("  trust: [%q]\n", regexp.MustCompile(key).FindString(control.output()))
 }
 
 func TestNATS_ClusterLosesAServer(t *testing.T) {
-	const password = "password-of-the-test"
 	dir := t.TempDir()
-	env := []string{"NATS_PASSWORD=" + password, "SHARED_SECRET=" + strings.Repeat("s", 32),
-		"ANDON_CONTROL_BUS_CLIENT_CERT=" + dir + "/server.crt", "ANDON_CONTROL_BUS_CLIENT_KEY=" + dir + "/server.key"}
-	servers := startNATSCluster(t, dir, env)
+	servers, config, env := startNATSCluster(t, dir)
 	sim := freeAddress(t)
 	startProcess(t, dir, nil, andonProgram, "serve", "sim", "--listen", sim)
-	config := pageBlock(t, "nats.md", "andon", "/etc/nats", dir, "nats-1:4222", servers[0].address, "nats-2:4222", servers[1].address, "nats-3:4222", servers[2].address) +
-		"  upstreams: [{name: sim, wire: openai, base_url: 'http://" + sim + "'}]\n  models: [{name: sim-large, upstream: sim, on_stale: refuse}]\n"
+	config += "  upstreams: [{name: sim, wire: openai, base_url: 'http://" + sim + "'}]\n  models: [{name: sim-large, upstream: sim, on_stale: refuse}]\n"
 	a := startAndon(t, config, env...)
-	trust, err := os.ReadFile(filepath.Join(a.dir, "data", "order.anchor"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	writeFile(t, dir+"/gateway.yaml", fmt.Sprintf("%s  name: gw-2\n  trust: [%q]\n", config, strings.TrimSpace(string(trust))))
+	writeFile(t, dir+"/gateway.yaml", config+"  name: gw-2\n"+readTrustSetting(t, a.process))
 	listen := freeAddress(t)
 	startGateway := func(more ...string) *process {
 		more = append(more, "ANDON_GATEWAY_LISTEN="+listen, "ANDON_GATEWAY_ADMIN="+freeAddress(t))
@@ -133,7 +133,7 @@ func TestNATS_ClusterLosesAServer(t *testing.T) {
 			})
 		}
 	}
-	for _, unwanted := range []string{"for longer than the lease", password} {
+	for _, unwanted := range []string{"for longer than the lease", natsPassword} {
 		if strings.Contains(gateway.output()+a.output(), unwanted) {
 			t.Errorf("The logs contain %q.", unwanted)
 		}
