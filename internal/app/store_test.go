@@ -26,7 +26,7 @@ func TestStore_OnlyLocalFilesStayOutside(t *testing.T) {
 	send("POST", "/signing-keys/rotate", `{"to":"file:second","reason":"yearly"}`)
 	send("POST", "/ca/rotate", `{"reason":"yearly"}`)
 	in.team(nil, map[string]string{})
-	send("PUT", "/lists/banned?dimension=users&reason=abuse", "user-5\n")
+	in.do("PUT", a.ControlURL()+"/api/v1/lists/banned?dimension=users&reason=abuse", a.OperatorToken, "user-5\n", "Content-Type", "text/plain")
 	send("POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]},"reason":"abuse"}`)
 	in.expect("a listed user", 403, in.key(`{"org":"acme","user":"user-5"}`), "sim-small")
 	send("POST", "/incidents", `{"title":"wrong doses","severity":"SEV-3"}`)

@@ -68,7 +68,11 @@ func (c *Inbox) replay(after uint64, take func(triage.Logged)) error {
 		return nil
 	})
 	if err != nil {
-		c.Alarm("cannot read the signal log, so cases may show too few signals", "error", err)
+		report := c.Alarm
+		if c.Metrics == nil { // Alarms do not work yet while the services are created.
+			report = c.Log.Error
+		}
+		report("cannot read the signal log, so cases may show too few signals", "error", err)
 	}
 	return err
 }
@@ -78,6 +82,7 @@ func (c *Inbox) readCounts() {
 	var from triage.Checkpoint
 	err := store.ReadJSON(c.Cfg.Store, countsFile, &from)
 	if c.NoteUnread(err) {
+		c.Counts = triage.NewCounts(from)
 		return
 	}
 	if errors.Is(err, store.ErrDamaged) {
