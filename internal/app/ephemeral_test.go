@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/go-json-experiment/json/jsontext"
+
 	"andon/api"
 	"andon/internal/app/config"
 	"andon/internal/lib/credential"
@@ -44,13 +46,24 @@ func TestEphemeralGateway(t *testing.T) {
 	if _, err := start(data, secret+"x", ""); !errors.Is(err, errWrongSecret) {
 		t.Fatalf("with a wrong secret: %v", err)
 	}
-	s.ok("POST", "/keys", `{"org":"acme"}`, nil) // so that there is a policy to store
+	s.ok("POST", "/corrections", stopOfLarge, nil)
 	pod, err := start(data, secret, "")
 	check(err)
 	eventually(t, "the gateway is ready", func() bool { ready, _ := pod.gateway.Ready(); return ready })
 
 	check(callControl(bounded(t), s.a.ControlURL(), "/api/v1/join/leave", pod.joined.Client(), []byte("{}"), nil))
 	eventually(t, "a forgotten gateway joins again", func() bool { all := listed(); return len(all) == 1 && all[0].State == "synced" })
+
+	s.ok("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1h","pass":"errors == 0","breach":"false"}]}`, nil)
+	restoration := func() string {
+		var text jsontext.Value
+		s.ok("GET", "/restorations/rs-1", "", &text)
+		return string(text)
+	}
+	eventually(t, "the gateway reports on the stage", func() bool {
+		text := restoration()
+		return strings.Contains(text, "watched for") && !strings.Contains(text, "not reported")
+	})
 
 	dir := pod.cfg.Layout().Gateway("pod")
 	stored, err := os.ReadFile(filepath.Join(dir, "credential.json"))
@@ -62,6 +75,10 @@ func TestEphemeralGateway(t *testing.T) {
 	s.stopGateway(pod)
 	if _, err := credential.OpenJoined(dir); len(listed()) != 0 || !errors.Is(err, fs.ErrNotExist) {
 		t.Fatalf("after a shutdown, the gateways are %v, and opening the credential gives %v", listed(), err)
+	}
+
+	if text := restoration(); strings.Contains(text, "was removed before") {
+		t.Errorf("the gateway's final counts were lost: %s", text)
 	}
 
 	// After a crash, the folder has a policy that may be outdated.

@@ -370,10 +370,15 @@ func TestFirstStartWaitsForLists(t *testing.T) {
 	st.set(func() { st.hold = hold })
 	ref := st.put("banned", "users", "mallory")
 	p.issue(orderOf(blockListed))
-	g := p.start(s, nil)
+	g := p.start(s, func(c *Config) { c.JoinURL = "https://control.invalid" }) // Only package app uses the address.
 	expect(t, g, map[string]int{"mallory": 403, "alice": 403})
+	isReady := func() bool { ready, _ := g.Ready(); return ready }
+	if isReady() {
+		t.Error("an ephemeral gateway is ready without its lists")
+	}
 	close(hold)
 	st.holds(ref)
+	p.await("readiness", isReady)
 	expect(t, g, map[string]int{"mallory": 403, "alice": 200})
 }
 

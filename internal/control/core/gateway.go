@@ -86,10 +86,15 @@ func (c *Core) CredentialOf(gateway string) (string, time.Time) {
 		return credentialOwn, cr.ExpiresAt
 	case cr != nil:
 		return CredentialRevoked, time.Time{}
-	case c.Cfg.Local != "" && gateway == c.Cfg.Local, c.Cfg.Beside != nil && c.Cfg.Beside(gateway):
+	case c.IsLocalGateway(gateway):
 		return credentialLocal, time.Time{}
 	}
 	return credentialShared, time.Time{}
+}
+
+// IsLocalGateway reports whether a gateway runs in the process of a control plane.
+func (c *Core) IsLocalGateway(name string) bool {
+	return c.Cfg.Local != "" && name == c.Cfg.Local || c.Cfg.Beside != nil && c.Cfg.Beside(name)
 }
 
 // Speaks reports whether the sender of a bus message may speak for a gateway; on is the

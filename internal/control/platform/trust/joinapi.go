@@ -114,7 +114,7 @@ func (c *Service) postJoinToken(cl *core.Call) error {
 	if err := checkNewJoinToken(&b, cl, j); err != nil {
 		return err
 	}
-	if b.Gateway == c.Cfg.Local || c.Cfg.Beside != nil && c.Cfg.Beside(b.Gateway) {
+	if c.IsLocalGateway(b.Gateway) {
 		return api.BadField("gateway", "Gateway "+b.Gateway+" runs in the same process as the control plane, so it needs no join token.")
 	}
 	t := credential.NewToken(b.Control, j.Pin(), b.Gateway)

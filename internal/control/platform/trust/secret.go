@@ -94,7 +94,7 @@ func (c *Service) checkNameFree(s *state.State, name, key string, now time.Time)
 	cr, listed := s.Join.Credentials[name], c.fleet.Points[name]
 	promised := slices.ContainsFunc(s.Join.TokenList, func(t *certs.JoinToken) bool { return t.Gateway == name && t.Open(now) == nil })
 	switch {
-	case order.Reserved(name), name == c.Cfg.Local, promised, cr != nil && !cr.Ephemeral(), cr == nil && listed != nil && !listed.MayRejoin():
+	case order.Reserved(name), c.IsLocalGateway(name), promised, cr != nil && !cr.Ephemeral(), cr == nil && listed != nil && !listed.MayRejoin():
 		return api.NewProblem("join_token_other", "The name "+name+" is reserved, or belongs to a gateway that does not use the join secret. Choose another gateway.name.")
 	case cr == nil:
 		return nil
