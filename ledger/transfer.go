@@ -249,3 +249,12 @@ func (s *scan) fillBatch(b *Batch, end uint64) (erased [][sha256.Size]byte, err 
 	b.Hashes, err = s.ReadHashes(listIndexes(b.FirstHash, storedCount(b.Size)))
 	return erased, err
 }
+
+// Lock keeps other processes from opening the SQLite ledger at path for writing, until release is called.
+// It returns ErrInUse if one has it open.
+func Lock(path string) (release func() error, err error) {
+	if path, err = realPath(path); err != nil {
+		return nil, err
+	}
+	return lock(path + ".lock")
+}

@@ -124,7 +124,7 @@ func (a *App) startNode(ctx context.Context) error {
 
 // openNode checks the data folder, and takes the API's port, which may be part of the node's name.
 func (a *App) openNode(ctx context.Context) (*node, net.Listener, error) {
-	if _, err := os.Stat(a.cfg.Layout().Ledger()); err == nil {
+	if a.cfg.Layout().HasLedger() {
 		return nil, nil, fmt.Errorf("control.store names a PostgreSQL database, but %s contains a SQLite installation, whose corrections would be lost. Use another data folder, or move the installation first: andon ledger migrate --to URL", a.cfg.Data)
 	}
 	folder, err := os.Open(a.cfg.Data)

@@ -171,10 +171,7 @@ func (m *nodeMemory) recallAuthority() (store.Store, error) {
 
 // checkNotNode returns an error if a start on SQLite would create a new installation in the folder of a node.
 func checkNotNode(l config.Layout) error {
-	if _, err := os.Stat(l.Node()); err != nil {
-		return nil
-	}
-	if _, err := os.Stat(l.Ledger()); err == nil {
+	if !l.IsNode() {
 		return nil
 	}
 	return fmt.Errorf("control.store is sqlite, but %s shows that this installation is stored in PostgreSQL. Set control.store to the URL of its database, or use a new data folder", l.Node())

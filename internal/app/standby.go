@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/app/transfer"
 	"andon/internal/control/core"
 	"andon/internal/control/platform/trust"
 	"andon/internal/lib/postgres"
@@ -86,6 +87,9 @@ func (n *node) refuseDatabase(why string) error {
 
 // openReader opens the ledger if it is this installation's. It returns nil if the installation is new.
 func (n *node) openReader(ctx context.Context, db *postgres.DB) (*ledger.Reader, error) {
+	if err := transfer.CheckFinished(db.Files()); err != nil {
+		return nil, err
+	}
 	known := n.memory.read().Installation
 	switch _, size, err := db.Ledger().Head(ctx); {
 	case err != nil || size == 0 && known == "":

@@ -120,3 +120,33 @@ func (l Layout) Dev() string { return l.join("dev.json") }
 
 // EmergencyKey is the emergency key that `make run` creates, mode 0600.
 func (l Layout) EmergencyKey() string { return l.join("emergency.key") }
+
+// MigratedNote replaces the ledger's database after a migration, so that no release can open or recreate it.
+const MigratedNote = "This installation of Andon has moved to PostgreSQL. Set control.store to the URL of its database.\n"
+
+// Retired is the folder with what the installation had before it moved to PostgreSQL.
+func (l Layout) Retired() string { return l.join("migrated") }
+
+// IsMigrated reports whether andon ledger migrate has moved the installation out of the folder.
+func (l Layout) IsMigrated() bool {
+	if info, err := os.Stat(l.Ledger()); err != nil || info.Size() != int64(len(MigratedNote)) {
+		return false
+	}
+	content, _ := os.ReadFile(l.Ledger()) // Whoever opens it as a database reports the error.
+	return string(content) == MigratedNote
+}
+
+// HasLedger reports whether the folder contains an installation on SQLite.
+func (l Layout) HasLedger() bool {
+	_, err := os.Stat(l.Ledger())
+	return err == nil && !l.IsMigrated()
+}
+
+// IsNode reports whether the folder belongs to a control plane on PostgreSQL.
+func (l Layout) IsNode() bool {
+	_, err := os.Stat(l.Node())
+	return l.IsMigrated() || err == nil && !l.HasLedger()
+}
+
+// IsInDatabase reports whether the store is PostgreSQL, and the data folder is not still waiting to be migrated.
+func (c *Config) IsInDatabase() bool { return c.Control.UsesPostgres() && !c.Layout().HasLedger() }

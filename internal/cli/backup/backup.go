@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"andon/internal/app/transfer"
 	"andon/internal/cli/term"
 )
 
@@ -32,7 +33,8 @@ func (c *command) backupCmd() *cobra.Command {
 		Long: `Back up the data folder to one tar file, and verify that file. The backup has a consistent copy of
 the audit log, signing keys, the certificate authority, lists, evidence, attachments, operator
 accounts, and the data of gateways on this machine. It does not include andon.yaml, other files
-outside the data folder, or keys in an SSH agent or hardware token.
+outside the data folder, or keys in an SSH agent or hardware token. With PostgreSQL, the backup also
+has a snapshot of the database. You can restore any backup into either store.
 
 FILE must be outside the data folder. It contains private keys, so it gets mode 0600. Back up at
 least daily, and immediately after you rotate a signing key or the certificate authority.`,
@@ -42,7 +44,7 @@ least daily, and immediately after you rotate a signing key or the certificate a
 			if err != nil {
 				return err
 			}
-			b := &backupWriter{dir: conf.Data, progress: c.sign("backup")}
+			b := c.newWriter(conf)
 			m, err := b.write(cmd.Context(), args[0], replace)
 			if errors.Is(err, fs.ErrExist) {
 				return term.WithHint(fmt.Errorf("the backup file %s already exists", args[0]), "Choose another file name, or add --replace to overwrite the file.")
@@ -53,7 +55,11 @@ least daily, and immediately after you rotate a signing key or the certificate a
 			if c.Output == "json" {
 				return c.JSON(m)
 			}
-			c.Printf("Created and verified the backup %s, with %s from %s (%s).\n", args[0], term.Plural(int64(m.Files), "file"), conf.Data, term.Size(m.Bytes))
+			source := conf.Data
+			if b.database != nil {
+				source = "the database and " + conf.Data
+			}
+			c.Printf("Created and verified the backup %s, with %s from %s (%s).\n", args[0], term.Plural(int64(m.Files), "file"), source, term.Size(m.Bytes))
 			c.Printf("warning: The backup contains private keys. Store it where only you can read it.\n")
 			return nil
 		},
@@ -73,6 +79,7 @@ func (c *command) restoreBackupCmd() *cobra.Command {
 		Use: "restore-backup FILE", Short: "Restore a backup into an empty data folder", Args: term.Exactly(1),
 		Long: `Verify a backup and restore it into the data folder, which must be empty or missing. Stop the
 control plane and move the old data folder away first. Afterward, start Andon as usual.
+If control.store names a PostgreSQL database, the backup goes there, so that must be empty too.
 
 Gateways keep enforcing corrections that are newer than the backup, and send them to the control
 plane. "andon status" lists these recovered corrections. Keep each with "andon backups adopt", or
@@ -107,7 +114,17 @@ data folder's name, such as andon-data.old, and their subfolders. To look elsewh
 					return errors.New("the backup was not restored, because you did not confirm; add --yes to restore it without confirmation")
 				}
 			}
-			if err := unpack(cmd.Context(), args[0], conf.Data, m, &old, c.Now(), c.sign("restore")); err != nil {
+			inDatabase := conf.Control.UsesPostgres()
+			if inDatabase {
+				err = transfer.CheckTarget(cmd.Context(), &conf.Control)
+			}
+			if err == nil {
+				err = unpack(cmd.Context(), args[0], conf.Data, m, &old, c.Now(), c.sign("restore"))
+			}
+			if err == nil && inDatabase {
+				err = restoreDatabase(cmd.Context(), conf)
+			}
+			if err != nil {
 				return c.owned(err)
 			}
 			if c.Output == "json" {
@@ -119,6 +136,9 @@ data folder's name, such as andon-data.old, and their subfolders. To look elsewh
 			}
 			at := m.TakenAt.UTC().Format(time.RFC3339)
 			c.Printf("Restored the data folder %s from the backup taken at %s.\n", conf.Data, at)
+			if inDatabase {
+				c.Printf("The audit log, keys and files are now in the PostgreSQL database.\n")
+			}
 			if len(old.taken) > 0 {
 				c.Printf("Copied the newest gateway policies: %s.\n", old.sources())
 			}

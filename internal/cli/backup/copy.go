@@ -4,12 +4,13 @@ import (
 	"context"
 	"time"
 
+	"andon/internal/app/config"
 	"andon/internal/cli/term"
 )
 
-// Backup writes a backup of a data folder to a new file, as andon backups create does, and describes it.
-func Backup(ctx context.Context, t *term.Command, data, file string) (string, error) {
-	m, err := (&backupWriter{dir: data, progress: (&command{t}).sign("backup")}).write(ctx, file, false)
+// Backup writes a backup of an installation to a new file, as andon backups create does, and describes it.
+func Backup(ctx context.Context, t *term.Command, conf *config.Config, file string) (string, error) {
+	m, err := (&command{t}).newWriter(conf).write(ctx, file, false)
 	return term.Plural(int64(m.Files), "file") + ", " + term.Size(m.Bytes), err
 }
 

@@ -78,7 +78,7 @@ func firstKeys(t *tar.Reader) (map[string][]byte, error) {
 			return nil, fmt.Errorf("the backup archive is damaged: %w", err)
 		}
 		name := strings.TrimPrefix(h.Name, backupData)
-		if name != l.OrderKey() && name != l.LedgerKey() && h.Name != backupSums {
+		if name != l.OrderKey() && name != l.LedgerKey() && name != l.LedgerKey()+".pub" && h.Name != backupSums {
 			continue
 		}
 		data, err := io.ReadAll(io.LimitReader(t, 1<<30))

@@ -30,7 +30,9 @@ func backupTarget(data, file string) error {
 		return unwritable(dir, err)
 	}
 	own, err := os.Stat(data)
-	if err != nil {
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil // A database can be backed up from any machine.
+	} else if err != nil {
 		return err
 	}
 	for ; ; real = filepath.Dir(real) {

@@ -64,6 +64,7 @@ const backupTries = 5
 // backupWriter writes the backup of one data folder.
 type backupWriter struct {
 	dir      string
+	database *config.Control // nil with SQLite
 	progress func(done int64, name string)
 
 	out   *tar.Writer
@@ -78,7 +79,9 @@ func (b *backupWriter) write(ctx context.Context, file string, replace bool) (m 
 	l := config.LayoutOf(b.dir)
 	if _, err := os.Stat(l.Ledger()); errors.Is(err, fs.ErrPermission) {
 		return m, fmt.Errorf("cannot read the data folder: %w", err)
-	} else if err != nil {
+	} else if b.database == nil && l.IsNode() {
+		return m, fmt.Errorf("the installation of %s is in PostgreSQL, but control.store is not set; pass the control plane's configuration file with --config", b.dir)
+	} else if b.database == nil && err != nil {
 		return m, noLedger(b.dir, file, err)
 	}
 	if err := backupTarget(b.dir, file); err != nil {
@@ -119,7 +122,10 @@ func (b *backupWriter) write(ctx context.Context, file string, replace bool) (m 
 
 // fill writes the data folder to the backup. scratch is the file for the temporary ledger copy.
 func (b *backupWriter) fill(ctx context.Context, l config.Layout, scratch string) error {
-	if err := b.files(ctx, l); err != nil {
+	if b.database != nil {
+		return b.fillFromDatabase(ctx, scratch)
+	}
+	if err := b.files(ctx, b.dir); err != nil {
 		return err
 	}
 	for try := 1; ; try++ {
@@ -134,7 +140,7 @@ func (b *backupWriter) fill(ctx context.Context, l config.Layout, scratch string
 		err = b.file(scratch, backupData+"ledger.db", 0o600)
 		os.Remove(scratch)
 		if err == nil {
-			err = b.files(ctx, l)
+			err = b.files(ctx, b.dir)
 		}
 		if err != nil {
 			return err
@@ -178,22 +184,23 @@ func passing(name string) bool {
 }
 
 // files writes all files, except the ledger, that are new or have changed since the last call.
-func (b *backupWriter) files(ctx context.Context, l config.Layout) error {
-	return filepath.WalkDir(b.dir, func(name string, d fs.DirEntry, err error) error {
+func (b *backupWriter) files(ctx context.Context, dir string) error {
+	l := config.LayoutOf(dir)
+	return filepath.WalkDir(dir, func(name string, d fs.DirEntry, err error) error {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		if err == nil && d.IsDir() && filepath.Clean(name) == filepath.Join(b.dir, filepath.Base(l.StatusPage())) {
-			return fs.SkipDir // the control plane writes it again
+		if err == nil && d.IsDir() && slices.Contains([]string{l.StatusPage(), l.Retired(), filepath.Join(dir, "cache")}, filepath.Clean(name)) {
+			return fs.SkipDir // the control plane writes it again, or no longer uses it
 		}
 		if err != nil || !d.Type().IsRegular() || passing(d.Name()) {
 			return nil
 		}
-		rel, err := filepath.Rel(b.dir, name)
-		if err != nil || rel == "ledger.db" || rel == "checkpoint" || rel == filepath.Base(l.Place()) || rel == filepath.Base(l.Restored()) {
+		rel, err := filepath.Rel(dir, name)
+		if err != nil || rel == "ledger.db" || rel == "checkpoint" || name == l.Place() || name == l.Restored() || name == l.Node() {
 			return err // the checkpoint could cover more entries than the copy of the ledger has
 		}
 		info, err := d.Info()

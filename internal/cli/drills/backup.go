@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"andon/internal/app/config"
 	"andon/internal/cli/backup"
 	"andon/internal/cli/term"
 	"andon/plan"
@@ -41,6 +42,9 @@ func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
 			return err
 		}
 		source, needed, hint := conf.Data, conf.Layout().Ledger(), "Run this drill on the control plane's machine, and specify its data folder with --data."
+		if conf.IsInDatabase() {
+			needed = conf.Data
+		}
 		if len(args) > 0 {
 			source, needed, hint = args[0], args[0], "Specify an existing backup file, or test a new backup: andon plan drills backup"
 		}
@@ -58,8 +62,8 @@ func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
 			return term.WithHint(err, "Use --scratch to choose a folder with room for two copies of the data folder.")
 		}
 		defer os.RemoveAll(dir)
-		conf.Data = filepath.Join(dir, "copy")
-		if c.restore(cmd.Context(), r, source, dir, conf.Data) {
+		if restored := filepath.Join(dir, "copy"); c.restore(cmd.Context(), r, conf, source, dir, restored) {
+			conf.Data = restored
 			held, err := c.Daemons.Muted(cmd.Context(), conf)
 			if r.check("control plane loaded", term.Entries(held.Entries)+" verified", err) {
 				r.Copy = &held
@@ -77,11 +81,11 @@ func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
 
 // restore restores a backup into the folder to, and reports whether that has worked. source is the backup's
 // file, or for a drill of the backup the data folder.
-func (c *command) restore(ctx context.Context, r *result, source, scratch, to string) bool {
+func (c *command) restore(ctx context.Context, r *result, conf *config.Config, source, scratch, to string) bool {
 	file := source
 	if r.What == plan.DrillBackup {
 		file = filepath.Join(scratch, "backup.tar")
-		if size, err := backup.Backup(ctx, c.Command, source, file); !r.check("backup written", size, err) {
+		if size, err := backup.Backup(ctx, c.Command, conf, file); !r.check("backup written", size, err) {
 			return false
 		}
 	}

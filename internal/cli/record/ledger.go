@@ -1,7 +1,6 @@
 package record
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,13 +14,14 @@ import (
 	"golang.org/x/mod/sumdb/note"
 
 	"andon/internal/app/config"
+	"andon/internal/cli/backup"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
 	"andon/ledger"
 )
 
 func (c *command) ledgerCmd() *cobra.Command {
-	return term.Group("ledger", "Read, verify and export the audit log", c.ledgerVerifyCmd(), c.ledgerReadCmd(), c.ledgerProveCmd(), c.ledgerExportCmd(), c.ledgerWitnessesCmd(), c.ledgerCheckpointCmd(), c.ledgerEraseCmd())
+	return term.Group("ledger", "Read, verify and export the audit log", c.ledgerVerifyCmd(), c.ledgerReadCmd(), c.ledgerProveCmd(), c.ledgerExportCmd(), c.ledgerWitnessesCmd(), c.ledgerCheckpointCmd(), c.ledgerEraseCmd(), backup.MigrateCommand(c.Command))
 }
 
 func (c *command) ledgerVerifyCmd() *cobra.Command {
@@ -70,7 +70,9 @@ with its signing key. To detect that, compare the log with something that you st
 				if key == "" {
 					key, a.extractKey = term.FirstKey(l), term.CurrentKey(l)
 				}
-				file = cmp.Or(file, l.Ledger())
+				if file == "" && a.export == "" {
+					return c.useLedger(cmd.Context(), dir, func(file string) error { return c.ledgerVerify(cmd.Context(), file, key, &a) })
+				}
 			}
 			return c.ledgerVerify(cmd.Context(), file, key, &a)
 		},
@@ -280,9 +282,10 @@ wording of legal orders, and the plan's contact addresses. Andon cannot erase ex
 			if err != nil {
 				return err
 			}
-			path := config.LayoutOf(dir).Ledger()
-			return term.SaveEntries(c.Command, file, func(w io.Writer) error {
-				return ledger.Export(cmd.Context(), path, w, ledger.ExportOptions{Personal: personal})
+			return c.useLedger(cmd.Context(), dir, func(path string) error {
+				return term.SaveEntries(c.Command, file, func(w io.Writer) error {
+					return ledger.Export(cmd.Context(), path, w, ledger.ExportOptions{Personal: personal})
+				})
 			})
 		},
 	}

@@ -36,6 +36,10 @@ func (c *command) elsewhere(data string) bool {
 	if err != nil {
 		return false
 	}
+	if config.LayoutOf(dir).IsNode() {
+		conf, err := c.Installation("", dir)
+		return other != "" || err != nil || !conf.IsInDatabase()
+	}
 	if _, err = os.Stat(config.LayoutOf(dir).Ledger()); err == nil && other != "" {
 		fmt.Fprintf(c.Stderr, "note: This command reads the local audit log in %s. To read the log at ANDON_SERVER instead, add --server %s\n", dir, other)
 	}
