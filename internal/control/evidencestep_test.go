@@ -42,7 +42,6 @@ func takingWorld(t *testing.T, books ...string) *world {
 func (w *world) breakDisk() (mend func()) {
 	w.t.Helper()
 	dir := filepath.Join(w.dir, "evidence")
-	must(w.t, os.MkdirAll(dir, 0o700))
 	must(w.t, os.Rename(dir, dir+".away"))
 	must(w.t, os.WriteFile(dir, nil, 0o600))
 	return func() {

@@ -67,7 +67,7 @@ func Open(files store.Store, b Bounds) (*Store, error) {
 		return nil, errors.New("cannot open the file store, because the maximum file size (Bounds.One) is not set")
 	}
 	all, err := files.List("")
-	if err != nil {
+	if err = cmp.Or(err, store.EnsureFolder(files)); err != nil {
 		return nil, fmt.Errorf("cannot open the file store: %w", err)
 	}
 	s := &Store{files: files, bounds: b, sizes: map[string]int64{}}

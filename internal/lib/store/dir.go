@@ -82,6 +82,14 @@ func (d Dir) prepareFolder(name string) error {
 	return createFolder(filepath.Dir(d.Path(name)))
 }
 
+// EnsureFolder creates the folder of a Dir before its first write. Other stores need none.
+func EnsureFolder(s Store) error {
+	if d, ok := s.(Dir); ok {
+		return createFolder(string(d))
+	}
+	return nil
+}
+
 func createFolder(folder string) error {
 	parent := filepath.Dir(folder)
 	if _, err := os.Stat(folder); !errors.Is(err, fs.ErrNotExist) || parent == folder {

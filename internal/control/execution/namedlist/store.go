@@ -60,6 +60,9 @@ func (s *contents) open(lists []order.ListRef) error {
 		}
 		return nil
 	}
+	if err := store.EnsureFolder(s.Files); err != nil {
+		return fmt.Errorf("cannot create the folder for caller lists: %w", err)
+	}
 	names := make([]string, len(lists))
 	for i, l := range lists {
 		names[i] = l.Digest.String() + ManifestSuffix
