@@ -112,6 +112,7 @@ type world struct {
 	logs      *lockedBuffer
 	bus       *bus.Bus
 	config    func(*core.Config)
+	cached    bool // the state has a cache file
 }
 
 type lockedBuffer struct {
@@ -133,7 +134,7 @@ func (l *lockedBuffer) String() string {
 
 func newWorld(t testing.TB, config func(*core.Config)) *world {
 	t.Helper()
-	w := &world{t: t, dir: t.TempDir(), logs: &lockedBuffer{}, config: config}
+	w := &world{t: t, dir: t.TempDir(), logs: &lockedBuffer{}, config: config, cached: *cacheEverywhere}
 	skey, vkey, err := ledger.NewSigner("example.com/andon")
 	must(t, err)
 	w.vkey = vkey
@@ -176,6 +177,9 @@ func (w *world) start() {
 	if w.config != nil {
 		w.config(&cfg)
 	}
+	if w.cached {
+		cfg.State = w.openCachedState()
+	}
 	w.c, err = New(cfg)
 	must(w.t, err)
 	must(w.t, w.c.Start(w.t.Context()))
@@ -197,6 +201,9 @@ func (w *world) stop() {
 	}
 	if err := errors.Join(openIsKnown(w.c.State), checkSummary(w.c.State)); err != nil {
 		w.t.Error(err)
+	}
+	if w.cached {
+		w.closeCachedState()
 	}
 	w.c = nil
 	w.bus.Close()

@@ -114,6 +114,7 @@ func TestTheControlPlaneVerifiesItsLedger(t *testing.T) {
 	w := newWorld(t, nil)
 	file := filepath.Join(w.dir, "ledger.db")
 	w.stop()
+	w.cached = false // the test damages the ledger, which can then not be replayed
 	w.config = func(c *core.Config) { c.LedgerFile, c.LedgerKey = file, w.vkey }
 	w.start()
 	w.create(stopLarge)

@@ -14,6 +14,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"andon/internal/app/config"
 	"andon/internal/cli"
 	"andon/internal/cli/term"
 	"andon/plan"
@@ -71,6 +72,9 @@ func TestTheDemo(t *testing.T) {
 				t.Errorf("%s: webhooks: %+v", s.title, n)
 			}
 			runCommands(ctx, t, p, out.String()[from:])
+			if s.title == played[len(played)-1].title {
+				return compareCachedState(ctx, config.LayoutOf(p.data("control")), p.data("copy"))
+			}
 			return nil
 		}})
 	}
