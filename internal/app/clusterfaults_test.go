@@ -27,8 +27,8 @@ import (
 const failoverPlan = `  - {name: early, channels: [{kind: webhook, address: "%[1]s/early"}]}
   - {name: late, channels: [{kind: webhook, address: "%[1]s/late"}]}
 triggers:
-  - {name: one, signal: filter.matched, count: 1, window: 1h, per: key, severity: SEV-3, owner: operations}
-  - {name: four, signal: filter.matched, count: 4, window: 1h, per: key, severity: SEV-3, owner: operations}
+  - {name: one, signal: filter.matched, count: 1, window: 1h, per: key, severity: 3, owner: operations}
+  - {name: four, signal: filter.matched, count: 4, window: 1h, per: key, severity: 3, owner: operations}
 playbooks:
   - name: two-blocks
     owner: operations

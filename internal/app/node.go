@@ -248,7 +248,7 @@ func (n *node) handOver(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	// Requests that wait here, and the last counts of the gateway, need the new leader.
-	for n.router.Call(ctx, pingPath, nil, new(any)) != nil && timex.Sleep(ctx, electionPoll) == nil {
+	for len(*n.peers.Load()) > 0 && n.router.Call(ctx, pingPath, nil, new(any)) != nil && timex.Sleep(ctx, electionPoll) == nil {
 	}
 }
 

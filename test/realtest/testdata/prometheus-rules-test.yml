@@ -99,6 +99,22 @@ tests:
       - {expr: 'count(ALERTS{alertname="AndonGatewayMissing",alertstate="firing"})', eval_time: 15m, exp_samples: [{value: 1}]}
   - interval: 1m
     input_series:
+      - {series: 'andon_control_leader{instance="a"}', values: 1x9 0x20}
+      - {series: 'andon_control_leader{instance="b"}', values: 0x30}
+    alert_rule_test:
+      - {alertname: AndonNoLeader, eval_time: 9m, exp_alerts: []}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="AndonNoLeader",alertstate="firing"})', eval_time: 25m, exp_samples: [{value: 1}]}
+  - interval: 1m
+    input_series:
+      - {series: 'andon_control_standbys', values: 1x9 0x20}
+      - {series: 'andon_control_term', values: 1x30}
+    alert_rule_test:
+      - {alertname: AndonNoStandby, eval_time: 9m, exp_alerts: []}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="AndonNoStandby",alertstate="firing"})', eval_time: 25m, exp_samples: [{value: 1}]}
+  - interval: 1m
+    input_series:
       - {series: 'andon_control_writable', values: 1x9 0x20}
     alert_rule_test:
       - {alertname: AndonStorageFailing, eval_time: 9m, exp_alerts: []}
