@@ -5,10 +5,11 @@ package fleet
 import (
 	"context"
 	"fmt"
-	"net/http"
-	"net/http/httptest"
+	"log/slog"
 	"path/filepath"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -17,11 +18,14 @@ import (
 
 	"andon/api"
 	"andon/api/client"
+	"andon/correction"
 	"andon/internal/control"
 	"andon/internal/control/core"
-	"andon/internal/gateway"
+	"andon/internal/gateway/follow"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/guard"
+	"andon/internal/lib/slicesx"
 	"andon/ledger"
 	"andon/order"
 )
@@ -52,7 +56,35 @@ func await(b *testing.B, what string, holds func() bool) {
 	}
 }
 
-// startFleet starts a control plane on SQLite, and complete gateways with a data folder and a TCP connection
+// simulated is a gateway without listeners and requests. The real agent verifies, stores and acknowledges its
+// orders, sends its heartbeats and cosigns the ledger.
+type simulated struct {
+	inForce atomic.Pointer[follow.InForce]
+}
+
+func (g *simulated) Enforce(o *follow.Ordered) (int, error) {
+	policy, err := correction.Compile(slicesx.Map(o.State.Corrections, func(c *correction.Correction) correction.Correction { return *c }))
+	if err == nil {
+		g.inForce.Store(&follow.InForce{Revision: o.State.Revision, Head: o.State.Head, Corrections: policy.Len(), Lists: o.Lists})
+	}
+	return 0, err
+}
+
+func (g *simulated) InForce() *follow.InForce       { return g.inForce.Load() }
+func (g *simulated) Recheck()                       {}
+func (g *simulated) NextChange(time.Time) time.Time { return time.Time{} }
+
+func (g *simulated) Describe(b *order.Beat) {
+	b.Version, b.Models, b.Knows = "dev", []string{"sim-large", "sim-small"}, &order.Knows{Identity: "keys", Pseudonyms: "0123456789abcdef"}
+}
+
+func openGateway(b *testing.B, name string, conn follow.Bus, trust order.Trust) *follow.Agent {
+	log := slog.New(slog.DiscardHandler)
+	return must(follow.Open(follow.Config{Name: name, Boot: "boot-1", Data: b.TempDir(), Lease: settings.Default().Lease, Trust: trust, Bus: conn,
+		Features: append([]string{string(correction.Stop)}, correction.KnownNeeds()...), Log: log, Guard: guard.New(log, nil), Gateway: &simulated{}}))
+}
+
+// startFleet starts a control plane on SQLite, and simulated gateways with a data folder and a TCP connection
 // to the bus each.
 func startFleet(b *testing.B, size int) *client.Client {
 	const token = "the token of all gateways"
@@ -60,8 +92,6 @@ func startFleet(b *testing.B, size int) *client.Client {
 	shared.Publish, shared.Subscribe, shared.Deaf = order.SharedSubjects()
 	server := must(bus.Embedded(bus.Options{Listen: "127.0.0.1:0", Token: token, Shared: &shared}))
 	b.Cleanup(server.Close)
-	provider := httptest.NewServer(http.NotFoundHandler())
-	b.Cleanup(provider.Close)
 	secret, public, err := ledger.NewSigner("example.com/andon")
 	log := must(ledger.OpenSQLite(filepath.Join(b.TempDir(), "ledger.db"), must(note.NewSigner(must(secret, err)))))
 	b.Cleanup(func() { log.Close() })
@@ -70,17 +100,19 @@ func startFleet(b *testing.B, size int) *client.Client {
 	c := must(control.New(core.Config{Listen: "127.0.0.1:0", Bus: own, Log: log, Signer: signer, LedgerKey: public, Lease: settings.Default().Lease}))
 	must(0, c.Start(context.Background()))
 	b.Cleanup(func() { c.Stop(context.Background()) })
-	for i := range size {
+	agents := make([]*follow.Agent, size)
+	for i := range agents {
 		name := fmt.Sprint("gw-", i)
 		conn := must(bus.Dial(server.URL(), name, token))
 		b.Cleanup(conn.Close)
-		cfg := gateway.Config{Gateway: settings.Default(), Data: b.TempDir(), Bus: withoutGossip{conn}, SharedSecret: token, Trust: order.Trust{Control: []order.PublicKey{signer.Public()}}}
-		cfg.Name, cfg.Listen, cfg.Admin, cfg.Record.Requests = name, "127.0.0.1:0", "127.0.0.1:0", 1024
-		cfg.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: provider.URL}}
-		cfg.Models = []settings.Model{{Name: "sim-large", Upstream: "sim"}, {Name: "sim-small", Upstream: "sim"}}
-		g := must(gateway.New(cfg))
-		must(0, g.Start(context.Background()))
-		b.Cleanup(func() { g.Stop(context.Background()) })
+		agents[i] = openGateway(b, name, withoutGossip{conn}, order.Trust{Control: []order.PublicKey{signer.Public()}})
+	}
+	var running sync.WaitGroup
+	b.Cleanup(running.Wait)
+	began := time.Now()
+	for i, agent := range agents { // spread over one lease, so that their heartbeats do not coincide
+		time.Sleep(time.Until(began.Add(settings.Default().Lease * time.Duration(i) / time.Duration(size))))
+		must(0, agent.Start(b.Context(), func(_ context.Context, _ string, service func()) { running.Go(service) }))
 	}
 	operator, _, err := c.EnsureOperator("oncall-1")
 	return must(client.New("http://"+c.Addr(), must(operator, err), nil))
@@ -97,7 +129,7 @@ func BenchmarkStop(b *testing.B) {
 					points := must(client.Call[api.PointList](b.Context(), c, "GET", "/points", nil)).Points
 					return len(points) == size && !slices.ContainsFunc(points, func(p api.Point) bool { return p.State != "synced" })
 				})
-				time.Sleep(time.Second)
+				time.Sleep(settings.Default().Lease / 2) // the gateways cosign the entries of the last stop
 				took = append(took, measureStop(b, c, size))
 			}
 			slices.Sort(took)

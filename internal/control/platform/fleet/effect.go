@@ -22,6 +22,7 @@ type tracker struct {
 	recalled    bool                        // continued after a restart: measured times are upper bounds
 	expected    map[string]bool             // gateways that were live then; nil if recalled
 	seen        map[string]*api.PointEffect // by gateway
+	enforcing   int                         // gateways in seen that enforce it
 	done        *entry.MeasuredBody         // the complete measurement, to be written to the ledger
 }
 
@@ -102,7 +103,11 @@ func (c *Service) enforced(p *Point, revision uint64, now time.Time, cuts map[ui
 			continue
 		}
 		e.EnforcingAt, e.After = now.UTC().Round(0), max(0, now.Sub(t.accepted))
-		c.WakeBackground()
+		// Each round of the background work visits all gateways, so only the last one wakes it. If a
+		// gateway never answers, a regular round completes the measurement.
+		if t.enforcing++; t.enforcing >= len(t.expected) && (!t.recalled || t.enforcing >= len(c.Points)) {
+			c.WakeBackground()
+		}
 	}
 }
 
@@ -153,6 +158,12 @@ func (c *Service) complete(t *tracker, now time.Time) {
 // many corrections are found without sorting for each. The caller holds mu.
 func (c *Service) Arrange() {
 	c.ordered = slices.SortedFunc(maps.Values(c.Points), func(a, b *Point) int { return strings.Compare(a.Gateway, b.Gateway) })
+}
+
+// addPoint adds a gateway without sorting all of them again. The caller holds mu.
+func (c *Service) addPoint(p *Point) {
+	at, _ := slices.BinarySearchFunc(c.ordered, p.Gateway, func(q *Point, name string) int { return strings.Compare(q.Gateway, name) })
+	c.Points[p.Gateway], c.ordered = p, slices.Insert(c.ordered, at, p)
 }
 
 func inMS(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }

@@ -162,8 +162,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 			return lease
 		}
 		p = &Point{Gateway: b.Gateway}
-		c.Points[b.Gateway] = p
-		c.Arrange()
+		c.addPoint(p)
 	}
 	if p.boot != b.Boot && p.boot != "" {
 		if b.Boot == p.former { // alternating, so not a restart
@@ -199,6 +198,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	c.keepEndedHits(p, &b)
 	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
+	c.noteKey(p.pseudonymKey())
 	p.Revision = max(p.Revision, b.Revision) // an acknowledgement may have arrived first
 	if b.Error != "" || p.Refused <= p.Revision {
 		p.Err = b.Error

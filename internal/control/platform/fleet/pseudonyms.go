@@ -36,6 +36,13 @@ func (c *Service) PseudonymKey() string {
 	return c.commonKey()
 }
 
+// noteKey records a gateway's pseudonym key. While all are the same, commonKey need not count them for
+// every acknowledgement. The caller holds mu.
+func (c *Service) noteKey(id string) {
+	c.firstKey = cmp.Or(c.firstKey, id)
+	c.mixedKeys = c.mixedKeys || id != "" && id != c.firstKey
+}
+
 // commonKey is PseudonymKey for callers that hold mu.
 func (c *Service) commonKey() (common string) {
 	now, count := c.Cfg.Now(), map[string]int{}
@@ -44,7 +51,7 @@ func (c *Service) commonKey() (common string) {
 		if id == "" || !now.Before(p.Lease) {
 			continue
 		}
-		if own := c.Cfg.Pseudonyms; own != nil && own.ID() == id {
+		if own := c.Cfg.Pseudonyms; !c.mixedKeys || own != nil && own.ID() == id {
 			return id
 		}
 		if count[id]++; count[id] > count[common] {

@@ -30,6 +30,8 @@ type Service struct {
 	endedHits  map[string]api.Hits        // by correction that has ended: the counts that gateways no longer report
 	matched    map[string]bool            // corrections whose hits a gateway has reported and then forgotten
 	leaving    map[string]chan struct{}   // by gateway that has asked to leave; closed when it has left
+	firstKey   string                     // the first pseudonym key that a gateway has reported
+	mixedKeys  bool                       // another one was reported, too
 	syncs      stateCache
 }
 
