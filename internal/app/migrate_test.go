@@ -68,6 +68,7 @@ func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 	m.stop()
 	for _, target := range []string{"sqlite", empty} {
 		restored := newMember(t, database, "gw-1")
+		restored.cfg.Data = filepath.Join(t.TempDir(), "data")
 		restored.runLocally(1, "already contains data", "backups", "restore", file, "--yes")
 		restored.cfg.Control.Store = target
 		restored.runLocally(0, "Restored", "backups", "restore", file, "--yes")

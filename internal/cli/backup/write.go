@@ -193,7 +193,7 @@ func (b *backupWriter) files(ctx context.Context, dir string) error {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		if err == nil && d.IsDir() && slices.Contains([]string{l.StatusPage(), l.Retired(), filepath.Join(dir, "cache")}, filepath.Clean(name)) {
+		if err == nil && d.IsDir() && slices.Contains([]string{l.StatusPage(), l.Retired(), filepath.Dir(l.StateCache())}, filepath.Clean(name)) {
 			return fs.SkipDir // the control plane writes it again, or no longer uses it
 		}
 		if err != nil || !d.Type().IsRegular() || passing(d.Name()) {
