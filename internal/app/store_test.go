@@ -28,7 +28,11 @@ func TestStore_OnlyLocalFilesStayOutside(t *testing.T) {
 	in.team(nil, map[string]string{})
 	in.do("PUT", a.ControlURL()+"/api/v1/lists/banned?dimension=users&reason=abuse", a.OperatorToken, "user-5\n", "Content-Type", "text/plain")
 	send("POST", "/corrections", `{"kind":"access","params":{"mode":"block"},"scope":{"lists":["banned"]},"reason":"abuse"}`)
-	in.expect("a listed user", 403, in.key(`{"org":"acme","user":"user-5"}`), "sim-small")
+	listed := in.key(`{"org":"acme","user":"user-5"}`)
+	in.eventually("the gateway has fetched the list", func() bool {
+		status, _, _ := in.chat(listed, "sim-small")
+		return status == 403
+	})
 	send("POST", "/incidents", `{"title":"wrong doses","severity":"SEV-3"}`)
 	send("POST", "/incidents/i-1/attachments?name=a.json", `{}`)
 	send("POST", "/evidence", `{"incident":"i-1","reason":"before the fix"}`)
