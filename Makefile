@@ -36,10 +36,12 @@ install: ## the program, manual pages and shell completion into PREFIX, by defau
 dist: ## archives, packages, checksums and an SBOM in dist/; KEY=FILE signs them; ONLY=linux/amd64,darwin/arm64
 	@GO="$(GO)" $(GO) run ./packaging $(if $(KEY),-key "$(KEY)") $(if $(ONLY),-only "$(ONLY)")
 
-# Programs that tests need: a PKCS#11 token in software, Node.js for the providers' SDKs, and a browser.
+# Programs that tests need: a PKCS#11 token in software, Node.js for the providers' SDKs, a browser, and a database with its pooler.
 TOKEN   := softhsm2-util=softhsm2
 NODE    := node=nodejs npm=npm
 BROWSER := chromium=chromium
+DB      := initdb=postgresql
+POOLER  := pgbouncer=pgbouncer
 
 # The tests in files with the build tag slow. make test does not compile them, and has a smaller check of
 # most subjects: the pages' HTML, the names of the manual's commands, the messages for older gateways, and
@@ -53,11 +55,11 @@ TEST_PACKAGES = ./internal/app ./internal/control ./internal/gateway ./internal/
 	$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...)
 
 test: ## all but the slow tests, the long ones with fewer rounds; ends with what ran and how long it took
-	@GO="$(GO)" WANT="$(TOKEN)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(TEST_PACKAGES)" sh .ci/test.sh -short -timeout 12m
+	@GO="$(GO)" WANT="$(TOKEN) $(DB)" IN_MEMORY=1 RAPID_SEED=1 PACKAGES="$(TEST_PACKAGES)" sh .ci/test.sh -short -timeout 12m
 	@echo "not run  $(words $(subst |, ,$(SLOW_TESTS))) (in make test-slow), the providers' Go and Python SDKs (in make test-sdks)"
 
 test-slow: ## a browser, the npm SDKs, fleets of real processes, earlier releases, the manual's commands, and the tools for benchmarks and packages
-	@GO="$(GO)" WANT="$(NODE) $(BROWSER)" PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
+	@GO="$(GO)" WANT="$(NODE) $(BROWSER) $(DB) $(POOLER)" PACKAGES="$(addprefix ./,$(sort $(dir $(SLOW_FILES))))" \
 		sh .ci/test.sh -tags slow -short -timeout 30m -run '^($(SLOW_TESTS))$$'
 
 test-sdks: ## the tests with the providers' Go and Python SDKs, which take minutes to compile and start
@@ -67,7 +69,7 @@ test-real: ## installs model servers, proxies and monitoring systems, and runs A
 	@GO="$(GO)" PACKAGES=./test/realtest sh .ci/test.sh -tags real -count=1 -timeout 60m $(if $(ONLY),-run "$(ONLY)")
 
 test-long: ## all tests with all their rounds, and with new random inputs; takes half an hour
-	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER)" sh .ci/test.sh -tags gosdk,slow -count=1 -timeout 60m
+	@GO="$(GO)" WANT="$(TOKEN) $(NODE) $(BROWSER) $(DB) $(POOLER)" sh .ci/test.sh -tags gosdk,slow -count=1 -timeout 60m
 
 GOLDEN_PACKAGES = $(shell $(GO) list -f '{{.ImportPath}} {{.TestImports}} {{.XTestImports}}' ./... | awk '/.andon\/internal\/lib\/golden/ { print $$1 }')
 

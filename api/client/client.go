@@ -43,6 +43,7 @@ type Client struct {
 
 	Late    func(answered <-chan struct{}) // called when an answer is late; answered is closed when it arrives; may be nil
 	Explain func(error) error              // can add advice to an error; may be nil
+	Warn    func(text string)              // called with the api.WarningHeader of a command that has succeeded; may be nil
 
 	servers *serverList // nil with one address
 }
@@ -191,6 +192,9 @@ func (c *Client) Send(ctx context.Context, method, path string, header http.Head
 	resp, err := c.send(ctx, method, path, header, in)
 	if err != nil && c.Explain != nil {
 		err = c.Explain(err)
+	}
+	if resp != nil && c.Warn != nil && resp.Header.Get(api.WarningHeader) != "" {
+		c.Warn(resp.Header.Get(api.WarningHeader))
 	}
 	return resp, err
 }

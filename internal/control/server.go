@@ -122,10 +122,13 @@ func (c *Control) dispatch(w http.ResponseWriter, r *http.Request, methods map[s
 	r = cl.R
 	r.Body = http.MaxBytesReader(w, r.Body, rt.BodyLimit())
 	began := time.Now()
-	err := rt.Serve(cl)
-	if w := (*core.PendingError)(nil); errors.As(err, &w) {
-		err = c.approvals.Waiting(cl, w)
-	}
+	err := c.ServeReplicated(cl, func() error {
+		err := rt.Serve(cl)
+		if w := (*core.PendingError)(nil); errors.As(err, &w) {
+			return c.approvals.Waiting(cl, w)
+		}
+		return err
+	})
 	if rt.Command != "" && !cl.Preview {
 		result := "done"
 		if err != nil {

@@ -116,6 +116,7 @@ func (c *Command) Reach() (*Client, error) {
 	if c.token == "" && c.Getenv("ANDON_TOKEN") == "" && kept.Token != "" && kept.Server == cl.Base {
 		cl.Token, cl.loggedIn = kept.Token, true // a login takes precedence over the first operator
 	}
+	cl.Warn = func(text string) { c.Warnf("Warning: %s\n", text) }
 	if c.Output != "json" {
 		cl.Late = sayLate(c, cl, late)
 	}

@@ -49,7 +49,7 @@ const MaxConflicts = 8
 // Execute runs one command: decide returns the entries to write for the current state; they
 // are written durably and applied to the state, and the new order is published. decide may
 // run again if the state turns out to be old, so it must have no side effects. No drafts
-// mean that there is nothing to do. On error nothing has changed.
+// mean that there is nothing to do. On error nothing has changed, unless it is ledger.ErrUnsure.
 //
 // If ctx asks for it, Execute returns only once gateways enforce the command (see WaitKey),
 // or once it is decided, without writing anything (see Try).
@@ -57,6 +57,7 @@ func (c *Core) Execute(ctx context.Context, actor string, decide func(s *state.S
 	before := c.RevisionNow()
 	entries, err := c.commit(ctx, actor, decide)
 	if err == nil {
+		noteWritten(ctx, entries)
 		c.Hooks.Settle(ctx, before)
 	}
 	return entries, err
@@ -118,6 +119,9 @@ func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.St
 			if err := c.CatchUp(ctx); err != nil {
 				return nil, err
 			}
+		case errors.Is(err, ledger.ErrUnsure):
+			c.Log.Error("cannot find out whether a command was saved in the audit log", "type", drafts[0].Kind, "actor", actor, "error", err)
+			return nil, fmt.Errorf("%w: %w", api.ErrLedger, err)
 		default:
 			c.Log.Error("cannot write a command to the audit log, so nothing was changed", "type", drafts[0].Kind, "actor", actor, "error", err)
 			return nil, fmt.Errorf("%w: %w", api.ErrLedger, err)

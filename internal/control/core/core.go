@@ -22,18 +22,21 @@ import (
 // Core is what all parts of a control plane share. Its fields are set before the first
 // command and read-only afterwards, unless they say otherwise.
 type Core struct {
-	Cfg         Config
-	Log         *slog.Logger
-	Guard       *guard.Guard
-	Metrics     *metrics
-	Started     time.Time
-	Command     sync.Mutex   // held while a command runs; taken before mu
-	mu          sync.RWMutex // guards the fields below
-	State       *state.State // changed only while Command is held as well
-	Broken      error        // set if the state could not apply a durable entry: no more commands
-	Last        []byte       // the last signed order
-	Unwritten   atomic.Bool  // the last command could not be written, for example because the disk is full
-	Unread      error        // see NoteUnread; used only before Start
+	Cfg       Config
+	Log       *slog.Logger
+	Guard     *guard.Guard
+	Metrics   *metrics
+	Started   time.Time
+	Command   sync.Mutex   // held while a command runs; taken before mu
+	mu        sync.RWMutex // guards the fields below
+	State     *state.State // changed only while Command is held as well
+	Broken    error        // set if the state could not apply a durable entry: no more commands
+	Last      []byte       // the last signed order
+	Unwritten atomic.Bool  // the last command could not be written, for example because the disk is full
+
+	unreplicated atomic.Bool // the database's replicas have not confirmed the latest commands
+
+	Unread      error // see NoteUnread; used only before Start
 	Priority    Priority
 	Hub         *hub
 	Listener    net.Listener

@@ -51,12 +51,16 @@ func (c *Core) Storage() Storage {
 		s.Problem = "The control plane accepts no commands, because it failed to apply an audit log entry. Check its server log for the cause, and restart it." + meanwhile
 	case s.FreeKnown && s.Free == 0:
 		s.Problem = "The disk of the control plane is full, so it accepts no commands. Free some disk space." + meanwhile
+	case c.Unwritten.Load() && c.Cfg.Term > 0:
+		s.Problem = "The control plane could not write the last command to PostgreSQL. Check the control plane's server log for the cause." + meanwhile
 	case c.Unwritten.Load():
 		s.Problem = "The control plane could not write the last command to its disk, so nothing was changed. " +
 			"Free some disk space or repair the disk, and then send the command again." + meanwhile
 	case s.FreeKnown && s.Free < LowDiskSpace:
 		s.Writable = true
 		s.Problem = fmt.Sprintf("The disk of the control plane is nearly full (%d MB free). Free some disk space, because no commands are accepted once it is full.", s.Free>>20)
+	case c.unreplicated.Load():
+		s.Writable, s.Problem = true, unreplicatedProblem
 	default:
 		s.Writable = true
 	}

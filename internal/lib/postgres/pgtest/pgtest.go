@@ -64,24 +64,41 @@ func newServer(t testing.TB) *Server {
 	if len(found) == 0 {
 		t.Skip("PostgreSQL is not installed; install the package postgresql, or put initdb on PATH")
 	}
+	initdb, err := filepath.EvalSymlinks(found[len(found)-1]) // The other programs may have no links.
+	check(t, err)
 	dir, err := os.MkdirTemp("", "andon-pg-")
 	check(t, err)
-	s := &Server{programs: filepath.Dir(found[len(found)-1]), dir: dir, password: rand.Text()}
-	// The shell cleans up when its input is closed, which also happens when this process dies.
-	cleaner := exec.Command("sh", "-c", `read line; "$0/pg_ctl" stop -D "$1/data" -m immediate; rm -rf "$1"`, s.programs, dir)
-	check(t, prepareCommand(cleaner, dir))
-	input, err := cleaner.StdinPipe()
-	check(t, err)
-	check(t, cleaner.Start())
-	s.remove = func() { input.Close(); cleaner.Wait() }
+	s := &Server{programs: filepath.Dir(initdb), dir: dir, password: rand.Text()}
+	s.remove = s.startShell(t, `read line; "$0/pg_ctl" stop -D "$1/data" -m immediate; rm -rf "$1"`, s.programs, dir)
 	return s
+}
+
+// startShell runs a script that cleans up when its input is closed, by stop or by the death of this process.
+func (s *Server) startShell(t testing.TB, script string, args ...string) (stop func()) {
+	shell := exec.Command("sh", append([]string{"-c", script}, args...)...)
+	check(t, prepareCommand(shell, s.dir))
+	input, err := shell.StdinPipe()
+	check(t, err)
+	check(t, shell.Start())
+	return func() { input.Close(); shell.Wait() }
+}
+
+func (s *Server) writeFile(t testing.TB, name, text string) {
+	file := filepath.Join(s.dir, name)
+	check(t, os.WriteFile(file, []byte(text), 0o644))
+	check(t, os.Chmod(file, 0o644)) // The folder is private, and may belong to another user.
+}
+
+func findFreePort(t testing.TB) int {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	check(t, err)
+	defer listener.Close()
+	return listener.Addr().(*net.TCPAddr).Port
 }
 
 func (s *Server) initialize(t testing.TB, settings []string) {
 	t.Helper()
-	file := filepath.Join(s.dir, "password")
-	check(t, os.WriteFile(file, []byte(s.password), 0o644))
-	check(t, os.Chmod(file, 0o644)) // The folder is private, and may belong to another user.
+	s.writeFile(t, "password", s.password)
 	s.run(t, "initdb", "--username=andon", "--pwfile=password", "--auth=md5", "--no-sync", "--no-locale", "--encoding=UTF8")
 	s.configure(t, append([]string{"listen_addresses = '127.0.0.1'", "unix_socket_directories = ''", "fsync = off",
 		"shared_buffers = 32MB", "max_connections = 300", "max_wal_size = 128MB"}, settings...))
@@ -91,10 +108,7 @@ func (s *Server) initialize(t testing.TB, settings []string) {
 // configure adds the settings and a free port to postgresql.conf.
 func (s *Server) configure(t testing.TB, settings []string) {
 	t.Helper()
-	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	check(t, err)
-	defer listener.Close()
-	s.port = listener.Addr().(*net.TCPAddr).Port
+	s.port = findFreePort(t)
 	f, err := os.OpenFile(filepath.Join(s.dir, "data", "postgresql.conf"), os.O_APPEND|os.O_WRONLY, 0)
 	check(t, err)
 	defer f.Close()
