@@ -84,7 +84,9 @@ func TestCluster_WorkContinuesOnceAfterFailover(t *testing.T) {
 	next.chat(key, "sim-small")
 	next.eventually("the first trigger fires", func() bool { return next.countFirings() == "10" })
 	next.eventually("one delivery is recorded, and the other has failed", func() bool {
-		return refused.Load() > 0 && strings.Contains(next.printed("notices", "show", "n-1", "-o", "json"), `"state": "sent"`)
+		var notice api.Notice
+		next.call("GET", "/notices/n-1", "", &notice)
+		return refused.Load() > 0 && notice.Deliveries[0].State == "sent"
 	})
 	next.call("POST", "/restorations", `{"corrections":["c-1"],"reason":"fixed","steps":[{"share":1,"soak":"1s","samples":3}]}`, nil)
 	next.call("POST", "/runs", `{"playbook":"two-blocks","reason":"test","incident":"i-1"}`, nil)
