@@ -167,7 +167,7 @@ func TestLoadRefusesWithPlaceAndWhatIsAllowed(t *testing.T) {
 			}
 		})
 	}
-	if _, err := Load(Options{Flags: map[string]string{"gateway.nope": "x"}}); err == nil || !strings.Contains(err.Error(), "no such setting; did you mean \"gateway.name\"? Allowed: control.bus") {
+	if _, err := Load(Options{Flags: map[string]string{"gateway.nope": "x"}}); err == nil || !strings.Contains(err.Error(), "no such setting; did you mean \"gateway.name\"? Allowed: control.advertise, control.bus") {
 		t.Errorf("unknown --set: %v", err)
 	}
 	if _, err := Load(Options{Lookup: env("ANDON_GATEWAY_LEASE", "x")}); err == nil || !strings.Contains(err.Error(), "ANDON_GATEWAY_LEASE: gateway.lease") {
