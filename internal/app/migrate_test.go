@@ -105,3 +105,14 @@ func TestMigrate_CompletesAfterAnInterruption(t *testing.T) {
 	m.runLocally(0, "root hash is unchanged", "ledger", "migrate", "--to", database)
 	newMember(t, database, "gw-2").start().call("GET", "/corrections/c-1", "", nil)
 }
+
+func TestLocalCommands_NeedTheStoreKeyOnlyForTheDatabase(t *testing.T) {
+	t.Parallel()
+	m := newMember(t, "sqlite", "gw-1").start()
+	m.stop()
+	file := filepath.Join(t.TempDir(), "andon.yaml")
+	m.check(os.WriteFile(file, []byte("control:\n  store_key: ${ANDON_STORE_KEY_WITH_A_VERY_LONG_NAME}\n"), 0o600))
+	m.cfg.Control.StoreKey = ""
+	m.runLocally(0, "Created and verified", "backups", "create", file+".tar", "--config", file)
+	m.runLocally(1, "variable that is not set", "ledger", "migrate", "--config", file, "--to", "postgres://127.0.0.1:1/andon")
+}

@@ -125,7 +125,7 @@ func (a *App) startNode(ctx context.Context) error {
 // openNode checks the data folder, and takes the API's port, which may be part of the node's name.
 func (a *App) openNode(ctx context.Context) (*node, net.Listener, error) {
 	if a.cfg.Layout().HasLedger() {
-		return nil, nil, fmt.Errorf("control.store names a PostgreSQL database, but %s contains a SQLite installation, whose corrections would be lost. Use another data folder, or move the installation first: andon ledger migrate --to URL", a.cfg.Data)
+		return nil, nil, fmt.Errorf("control.store names a PostgreSQL database, but %s contains a SQLite installation, whose corrections would be lost. Use another data folder, or move the installation first: andon ledger migrate", a.cfg.Data)
 	}
 	folder, err := os.Open(a.cfg.Data)
 	if err != nil {
@@ -179,7 +179,7 @@ func (n *node) awaitInstallation(ctx context.Context) (*postgres.Term, error) {
 		}
 	}
 	if n.app.beforeGateway != nil {
-		return nil, errors.New("another control plane is the leader of this database, and andon dev cannot be a standby. Use andon serve instead")
+		return nil, errors.New("another control plane is the leader of this database, and a development server cannot be a standby. To start one, run: andon serve")
 	}
 	return nil, errors.New("another control plane has begun to set up this database, but has not finished. Check its log, and try again")
 }

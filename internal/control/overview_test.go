@@ -174,7 +174,7 @@ func known(table []core.Route) func(route string) bool {
 func TestWhatTheOverviewNamesIsThere(t *testing.T) {
 	now := time.Date(2026, 11, 20, 12, 0, 0, 0, time.UTC)
 	answers := map[string]string{
-		"/points": `{"revision":7,"trouble":"the disk is full","points":[{"name":"gw-1","state":"refused"}]}`,
+		"/points": `{"revision":7,"trouble":"the disk is full","cluster":{"warning":"no standby"},"points":[{"name":"gw-1","state":"refused"}]}`,
 		"/corrections": `{"corrections":[{"id":"c-1","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","ratification":{"state":"pending","approvals":1,"until":"2026-11-20T13:00:00Z","then":"lapse"}},
 			{"id":"c-2","state":"active","kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","review_by":"2026-11-20T10:00:00Z"}]}`,
 		"/corrections?lapsed=true": `{"corrections":[{"id":"c-3","state":"lifted","status":{"phase":"ended","lifted":true},"kind":"stop","params":{"level":"L3"},"scope":{"all":true},"reason":"r","created_by":"op-1","lifted_at":"2026-11-20T11:00:00Z"}]}`,

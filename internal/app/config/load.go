@@ -21,6 +21,17 @@ type Options struct {
 	Environ []string                    // the environment as name=value, to find misspelt names; optional
 	Flags   map[string]string           // path → value
 	Names   map[string]string           // path → flag name, for sources and errors: "data" → "--data"
+
+	// KeepUnset leaves ${NAME} in a value if that variable is not set, for commands that need only a few settings.
+	KeepUnset bool
+}
+
+// lookupReference returns the value of ${name} in the file.
+func (o *Options) lookupReference(name string) (string, bool) {
+	if value, ok := o.Lookup(name); ok || !o.KeepUnset {
+		return value, ok
+	}
+	return "${" + name + "}", true
 }
 
 // Load reads the file, then the environment, then the flags. Its error lists everything that is
@@ -54,7 +65,7 @@ func Load(o Options) (*Config, error) {
 	case err != nil:
 		return nil, err
 	default:
-		errs, lost = c.read(name, data, o.Lookup)
+		errs, lost = c.read(name, data, o.lookupReference)
 	}
 	errs = append(errs, c.overlay(o)...)
 	c.trim()

@@ -35,7 +35,7 @@ func DownloadLedger(ctx context.Context, from *config.Control, dir string) error
 }
 
 func useSnapshot(ctx context.Context, from *config.Control, use func(ledger.Store, store.Store) error) error {
-	if err := checkVariables(from); err != nil {
+	if err := CheckVariables(from); err != nil {
 		return err
 	}
 	db, err := postgres.OpenReader(ctx, from.Store, from.StoreKey)
@@ -56,9 +56,9 @@ func useSnapshot(ctx context.Context, from *config.Control, use func(ledger.Stor
 	})
 }
 
-// checkVariables finds environment variables that are not set. Commands leave these in the configuration,
+// CheckVariables finds environment variables that are not set. Commands leave these in the configuration,
 // because they need few of its settings, and the name of one must not become the store key.
-func checkVariables(c *config.Control) error {
+func CheckVariables(c *config.Control) error {
 	if strings.Contains(c.Store+c.StoreKey, "${") {
 		return errors.New("control.store or control.store_key uses an environment variable that is not set; export it, and try again")
 	}

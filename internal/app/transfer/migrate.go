@@ -21,7 +21,7 @@ import (
 const unfinishedFile = "migrating"
 
 // ErrUnfinished means that a database holds only a part of an installation.
-var ErrUnfinished = errors.New("a migration or restore into this database has not finished. If it was interrupted, complete it on the machine where it began: andon ledger migrate --to URL")
+var ErrUnfinished = errors.New("a migration or restore into this database has not finished. If it was interrupted, set control.store on the machine where it began, and complete it there: andon ledger migrate")
 
 // CheckFinished returns ErrUnfinished if a migration into these files has begun but not ended.
 func CheckFinished(files store.Store) error {
@@ -44,7 +44,7 @@ func CheckTarget(ctx context.Context, to *config.Control) error {
 }
 
 func openTarget(ctx context.Context, to *config.Control, root string) (*postgres.DB, error) {
-	if err := checkVariables(to); err != nil {
+	if err := CheckVariables(to); err != nil {
 		return nil, err
 	}
 	db, err := postgres.Open(ctx, to.Store, to.StoreKey)

@@ -114,6 +114,9 @@ data folder's name, such as andon-data.old, and their subfolders. To look elsewh
 					return errors.New("the backup was not restored, because you did not confirm; add --yes to restore it without confirmation")
 				}
 			}
+			if err := transfer.CheckVariables(&conf.Control); err != nil { // An unknown store must not count as SQLite.
+				return err
+			}
 			inDatabase := conf.Control.UsesPostgres()
 			if inDatabase {
 				err = transfer.CheckTarget(cmd.Context(), &conf.Control)

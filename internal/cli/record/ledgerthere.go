@@ -17,6 +17,7 @@ import (
 
 	"andon/api"
 	"andon/internal/app/config"
+	"andon/internal/app/transfer"
 	"andon/internal/cli/term"
 	"andon/ledger"
 )
@@ -38,7 +39,7 @@ func (c *command) elsewhere(data string) bool {
 	}
 	if config.LayoutOf(dir).IsNode() {
 		conf, err := c.Installation("", dir)
-		return other != "" || err != nil || !conf.IsInDatabase()
+		return other != "" || err != nil || !conf.IsInDatabase() || transfer.CheckVariables(&conf.Control) != nil
 	}
 	if _, err = os.Stat(config.LayoutOf(dir).Ledger()); err == nil && other != "" {
 		fmt.Fprintf(c.Stderr, "note: This command reads the local audit log in %s. To read the log at ANDON_SERVER instead, add --server %s\n", dir, other)

@@ -172,12 +172,7 @@ const (
 // one that andon serve would use here. data replaces its data folder; "" means that of --dev, if
 // given. Environment variables that only the servers need, such as provider keys, may be missing.
 func (c *Command) Installation(file, data string) (*config.Config, error) {
-	o := config.Options{File: file, Flags: map[string]string{}, Names: map[string]string{}, Lookup: func(name string) (string, bool) {
-		if v, ok := c.Lookup(name); ok || strings.HasPrefix(name, "ANDON_") {
-			return v, ok
-		}
-		return "${" + name + "}", true
-	}}
+	o := config.Options{File: file, Flags: map[string]string{}, Names: map[string]string{}, Lookup: c.Lookup, KeepUnset: true}
 	if data = cmp.Or(data, c.dev); data != "" {
 		o.Flags["data"], o.Names["data"] = data, "--data"
 	}

@@ -141,7 +141,7 @@ func (m *maker) order() {
 	}
 	out.Waiting = slices.Insert(out.Waiting, at, inTrouble...)
 	if out.Cluster.Warning != "" {
-		out.Waiting = append(out.Waiting, api.WaitingItem{Kind: "cluster", Says: out.Cluster.Warning, Route: "GET /api/v1/cluster"})
+		out.Waiting = append(out.Waiting, api.WaitingItem{Kind: "cluster", Says: out.Cluster.Warning})
 	}
 	if out.Trouble != "" {
 		out.Waiting = slices.Insert(out.Waiting, 0, api.WaitingItem{Kind: "control", Late: true, Says: out.Trouble})

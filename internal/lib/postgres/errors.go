@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
@@ -38,7 +39,7 @@ var errorsByCode = map[string]error{
 	"53100": ledger.ErrFull,
 	"25006": fmt.Errorf("%w: %w", ErrUnavailable, errReadOnly),
 	"28000": errors.New("PostgreSQL refused the login; check the user in control.store and the server's pg_hba.conf"),
-	"28P01": errors.New("PostgreSQL refused the login; check the user and the password in control.store"),
+	"28P01": errors.New("PostgreSQL refused the login; check the user and the password in control.store or PGPASSWORD"),
 	"3D000": errors.New("the database does not exist; create it, or correct its name in control.store"),
 	"3F000": errors.New("the database user has no schema for Andon's tables; check its privileges and its search_path"),
 }
@@ -54,6 +55,8 @@ func explainError(err error) error {
 		return nil
 	case errors.Is(err, errReadOnly):
 		return errorsByCode["25006"]
+	case errors.As(err, new(*tls.CertificateVerificationError)):
+		return fmt.Errorf("%w, because its certificate is not trusted; check the host name, and set PGSSLROOTCERT to the file of its certificate authority: %v", ErrUnavailable, err)
 	case refused && errorsByCode[refusal.Code] != nil:
 		return fmt.Errorf("%w (%s)", errorsByCode[refusal.Code], refusal.Message)
 	case refused && refusal.ConstraintName == "andon_personal_pkey":
