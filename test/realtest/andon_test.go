@@ -36,14 +36,15 @@ func TestMain(m *testing.M) {
 // An installation is a running `andon serve` with one operator and one API key.
 type installation struct {
 	*process
-	dir                     string // has andon.yaml and the folder data
-	gateway, admin, control string // base URLs
-	token                   string // of the first operator
-	key                     string // of the organization acme
+	dir                     string   // has andon.yaml and the folder data
+	gateway, admin, control string   // base URLs
+	token                   string   // of the first operator
+	key                     string   // of the organization acme
+	env                     []string // additional variables for commands
 }
 
 // startAndon runs `andon serve` on free ports with a configuration and additional environment variables.
-func startAndon(t *testing.T, config string, env ...string) *installation {
+func startAndon(t testing.TB, config string, env ...string) *installation {
 	t.Helper()
 	gateway, admin, control := freeAddress(t), freeAddress(t), freeAddress(t)
 	a := &installation{dir: t.TempDir(), gateway: "http://" + gateway, admin: "http://" + admin, control: "http://" + control}
@@ -65,7 +66,7 @@ func startAndon(t *testing.T, config string, env ...string) *installation {
 func (a *installation) tryRun(args ...string) (string, error) {
 	cmd := exec.Command(andonProgram, args...)
 	cmd.Dir = a.dir
-	cmd.Env = append(os.Environ(), "ANDON_SERVER="+a.control, "ANDON_TOKEN="+a.token)
+	cmd.Env = append(append(os.Environ(), a.env...), "ANDON_SERVER="+a.control, "ANDON_TOKEN="+a.token)
 	var stderr strings.Builder
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
@@ -76,7 +77,7 @@ func (a *installation) tryRun(args ...string) (string, error) {
 }
 
 // run is tryRun for a command that must succeed.
-func (a *installation) run(t *testing.T, args ...string) string {
+func (a *installation) run(t testing.TB, args ...string) string {
 	t.Helper()
 	out, err := a.tryRun(args...)
 	if err != nil {
@@ -86,12 +87,12 @@ func (a *installation) run(t *testing.T, args ...string) string {
 }
 
 // runJSON runs a command with -o json and decodes its output.
-func runJSON[T any](t *testing.T, a *installation, args ...string) T {
+func runJSON[T any](t testing.TB, a *installation, args ...string) T {
 	t.Helper()
 	return decode[T](t, a.run(t, append(args, "-o", "json")...))
 }
 
-func decode[T any](t *testing.T, text string) (value T) {
+func decode[T any](t testing.TB, text string) (value T) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(text), &value); err != nil {
 		t.Fatalf("Could not decode %s: %v", text, err)
@@ -100,13 +101,13 @@ func decode[T any](t *testing.T, text string) (value T) {
 }
 
 // createKey returns a new API key of an organization.
-func (a *installation) createKey(t *testing.T, org string) string {
+func (a *installation) createKey(t testing.TB, org string) string {
 	t.Helper()
 	return runJSON[struct{ Secret string }](t, a, "keys", "create", "--org", org).Secret
 }
 
 // correct applies a correction, waits until the gateways enforce it, and returns its ID.
-func (a *installation) correct(t *testing.T, args ...string) string {
+func (a *installation) correct(t testing.TB, args ...string) string {
 	t.Helper()
 	id := runJSON[struct{ ID string }](t, a, append(args, "--reason", "a test with real programs")...).ID
 	if id == "" {
@@ -116,7 +117,7 @@ func (a *installation) correct(t *testing.T, args ...string) string {
 }
 
 // lift lifts a correction and waits until the gateways have stopped enforcing it.
-func (a *installation) lift(t *testing.T, id string) {
+func (a *installation) lift(t testing.TB, id string) {
 	t.Helper()
 	a.run(t, "lift", id, "--reason", "the test is done")
 }

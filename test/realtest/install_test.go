@@ -29,7 +29,7 @@ var noTelemetry = []string{
 var chosenInstallDir = os.Getenv("ANDON_REAL_DIR")
 
 // installDir returns the folder that keeps the installed programs between runs. ANDON_REAL_DIR overrides it.
-func installDir(t *testing.T) string {
+func installDir(t testing.TB) string {
 	t.Helper()
 	dir := chosenInstallDir
 	if dir == "" {
@@ -47,7 +47,7 @@ func installDir(t *testing.T) string {
 
 // installOnce returns a folder that install has filled, in this run or an earlier one. A different recipe, such as
 // another version of a package, gets a different folder. An installation that was interrupted begins again.
-func installOnce(t *testing.T, name, recipe string, install func(dir string)) string {
+func installOnce(t testing.TB, name, recipe string, install func(dir string)) string {
 	t.Helper()
 	sum := sha256.Sum256([]byte(recipe))
 	dir := filepath.Join(installDir(t), fmt.Sprintf("%s-%x", name, sum[:4]))
@@ -66,7 +66,7 @@ func installOnce(t *testing.T, name, recipe string, install func(dir string)) st
 }
 
 // lockFile waits until no other test or process has the lock, and returns the function that releases it.
-func lockFile(t *testing.T, path string) (unlock func() error) {
+func lockFile(t testing.TB, path string) (unlock func() error) {
 	t.Helper()
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o644)
 	if err == nil {
@@ -79,7 +79,7 @@ func lockFile(t *testing.T, path string) (unlock func() error) {
 }
 
 // runInstaller runs one step of an installation, and fails the test with the name of what is missing.
-func runInstaller(t *testing.T, what string, command ...string) {
+func runInstaller(t testing.TB, what string, command ...string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), command[0], command[1:]...)
 	cmd.Env = append(os.Environ(), noTelemetry...)
@@ -89,7 +89,7 @@ func runInstaller(t *testing.T, what string, command ...string) {
 }
 
 // debianProgram returns the path of a program, and installs its Debian package if it is missing.
-func debianProgram(t *testing.T, program, pkg string) string {
+func debianProgram(t testing.TB, program, pkg string) string {
 	t.Helper()
 	defer lockFile(t, filepath.Join(installDir(t), "apt.lock"))()
 	runInstaller(t, program, "sh", filepath.Join(root, ".ci", "want.sh"), program+"="+pkg)
@@ -104,7 +104,7 @@ func debianProgram(t *testing.T, program, pkg string) string {
 
 // condaProgram returns the path of a program from conda-forge. Each program gets an environment of its own, because
 // the libraries of llama.cpp and Ollama conflict.
-func condaProgram(t *testing.T, program string, specs ...string) string {
+func condaProgram(t testing.TB, program string, specs ...string) string {
 	t.Helper()
 	dir := installOnce(t, program, strings.Join(specs, " "), func(dir string) {
 		if _, err := exec.LookPath("micromamba"); err != nil {
@@ -116,7 +116,7 @@ func condaProgram(t *testing.T, program string, specs ...string) string {
 }
 
 // pythonEnvironment returns the bin folder of a virtual environment that has the given packages from PyPI.
-func pythonEnvironment(t *testing.T, name string, requirements ...string) string {
+func pythonEnvironment(t testing.TB, name string, requirements ...string) string {
 	t.Helper()
 	dir := installOnce(t, name, strings.Join(requirements, " "), func(dir string) {
 		runInstaller(t, name, "python3", "-m", "venv", dir)
@@ -126,7 +126,7 @@ func pythonEnvironment(t *testing.T, name string, requirements ...string) string
 }
 
 // huggingFaceModel returns a folder with the weights and the tokenizer of a model from Hugging Face.
-func huggingFaceModel(t *testing.T, repository string) string {
+func huggingFaceModel(t testing.TB, repository string) string {
 	t.Helper()
 	const download = `import sys, huggingface_hub
 huggingface_hub.snapshot_download(sys.argv[1], local_dir=sys.argv[2], allow_patterns=["*.json", "*.txt", "model.safetensors"])`

@@ -28,16 +28,22 @@ type kubernetes struct {
 	client             *http.Client
 }
 
+// startEtcd returns the URL of an etcd server that is ready.
+func startEtcd(t *testing.T) string {
+	etcd := "http://" + freeAddress(t)
+	peer := "http://" + freeAddress(t)
+	startProcess(t, t.TempDir(), nil, condaProgram(t, "etcd", "etcd=3.4.16"), "--listen-client-urls", etcd, "--advertise-client-urls", etcd,
+		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer).awaitReady(t, etcd+"/health")
+	return etcd
+}
+
 // startKubernetes returns an API server that is ready.
 func startKubernetes(t *testing.T) *kubernetes {
 	t.Helper()
 	program := condaProgram(t, "kube-apiserver", "kubernetes-server=1.34.3")
-	dir, address, etcd := t.TempDir(), freeAddress(t), "http://"+freeAddress(t)
+	dir, address, etcd := t.TempDir(), freeAddress(t), startEtcd(t)
 	k := &kubernetes{url: "https://" + address, token: rand.Text(), dir: dir, programs: filepath.Dir(program),
 		caFile: filepath.Join(dir, "apiserver.crt"), kubeconfig: filepath.Join(dir, "kubeconfig")}
-	peer := "http://" + freeAddress(t)
-	startProcess(t, dir, nil, condaProgram(t, "etcd", "etcd=3.4.16"), "--listen-client-urls", etcd, "--advertise-client-urls", etcd,
-		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer).awaitReady(t, etcd+"/health")
 
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	failOn(t, err)
@@ -108,7 +114,7 @@ func (k *kubernetes) helm(t *testing.T, args ...string) (string, error) {
 	return string(out), err
 }
 
-func failOn(t *testing.T, err error) {
+func failOn(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)

@@ -22,7 +22,7 @@ type natsServer struct {
 
 // startNATSCluster runs three servers with the manual's configuration, which also demand a client certificate. It
 // writes a private CA and a certificate to dir, and returns Andon's configuration and environment.
-func startNATSCluster(t *testing.T, dir string) (servers []*natsServer, config string, env []string) {
+func startNATSCluster(t testing.TB, dir string) (servers []*natsServer, config string, env []string) {
 	env = []string{"NATS_PASSWORD=" + natsPassword, "SHARED_SECRET=" + strings.Repeat("s", 32),
 		"ANDON_CONTROL_BUS_CLIENT_CERT=" + dir + "/server.crt", "ANDON_CONTROL_BUS_CLIENT_KEY=" + dir + "/server.key"}
 	program, openssl := debianProgram(t, "nats-server", "nats-server"), debianProgram(t, "openssl", "openssl")
@@ -49,7 +49,7 @@ func startNATSCluster(t *testing.T, dir string) (servers []*natsServer, config s
 }
 
 // findNATSServer returns the server to which a client is connected.
-func findNATSServer(t *testing.T, servers []*natsServer, client string) (found *natsServer) {
+func findNATSServer(t testing.TB, servers []*natsServer, client string) (found *natsServer) {
 	eventually(t, client+" is connected", func() error {
 		for _, found = range servers {
 			if strings.Contains(send(t, "GET", "http://"+found.monitor+"/connz", "", nil).body, `"`+client+`"`) {
@@ -61,7 +61,7 @@ func findNATSServer(t *testing.T, servers []*natsServer, client string) (found *
 	return found
 }
 
-func awaitOutput(t *testing.T, p *process, pattern string) {
+func awaitOutput(t testing.TB, p *process, pattern string) {
 	t.Helper()
 	eventually(t, p.name+" prints "+pattern, func() error {
 		if !regexp.MustCompile(pattern).MatchString(p.output()) {
@@ -72,7 +72,7 @@ func awaitOutput(t *testing.T, p *process, pattern string) {
 }
 
 // readTrustSetting returns the line gateway.trust for a running control plane.
-func readTrustSetting(t *testing.T, control *process) string {
+func readTrustSetting(t testing.TB, control *process) string {
 	const key = `andon-ed25519:[\w+/=]+`
 	awaitOutput(t, control, key)
 	return fmt.Sprintf("  trust: [%q]\n", regexp.MustCompile(key).FindString(control.output()))

@@ -11,7 +11,7 @@ import (
 
 // pageBlock returns the code block that follows the line "<!-- tested: NAME -->" in a page of docs/integrations.
 // The replacements are pairs of old and new text, for addresses and paths. Each old text must occur in the block.
-func pageBlock(t *testing.T, page, name string, replacements ...string) string {
+func pageBlock(t testing.TB, page, name string, replacements ...string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(root, "docs", "integrations", page))
 	if err != nil {

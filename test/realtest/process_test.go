@@ -31,24 +31,18 @@ type process struct {
 
 // startProcess starts a program in dir with additional environment variables. If the test fails, it shows the end of
 // the program's output.
-func startProcess(t *testing.T, dir string, env []string, program string, args ...string) *process {
+func startProcess(t testing.TB, dir string, env []string, program string, args ...string) *process {
 	t.Helper()
 	log, err := os.CreateTemp(t.TempDir(), "log")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer log.Close()
-	p := &process{name: filepath.Base(program), cmd: exec.Command(program, args...), log: log.Name(), exited: make(chan struct{})}
+	t.Cleanup(func() { log.Close() })
+	p := &process{name: filepath.Base(program), cmd: exec.Command(program, args...), log: log.Name()}
 	p.cmd.Dir, p.cmd.Stdout, p.cmd.Stderr = dir, log, log
 	p.cmd.Env = append(append(os.Environ(), noTelemetry...), env...)
 	p.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that its children can be stopped with it
-	if err := p.cmd.Start(); err != nil {
-		t.Fatalf("Could not start %s: %v", program, err)
-	}
-	go func() {
-		p.cmd.Wait()
-		close(p.exited)
-	}()
+	p.start(t)
 	t.Cleanup(func() {
 		p.kill()
 		if t.Failed() {
@@ -58,19 +52,45 @@ func startProcess(t *testing.T, dir string, env []string, program string, args .
 	return p
 }
 
+func (p *process) start(t testing.TB) {
+	t.Helper()
+	if err := p.cmd.Start(); err != nil {
+		t.Fatalf("Could not start %s: %v", p.cmd.Path, err)
+	}
+	p.exited = make(chan struct{})
+	go func() {
+		p.cmd.Wait()
+		close(p.exited)
+	}()
+}
+
+// restart waits until the program has exited, and starts it again in the same way.
+func (p *process) restart(t testing.TB) {
+	t.Helper()
+	p.awaitExit(t)
+	old := p.cmd
+	p.cmd = &exec.Cmd{Path: old.Path, Args: old.Args, Dir: old.Dir, Env: old.Env, Stdout: old.Stdout, Stderr: old.Stderr, SysProcAttr: old.SysProcAttr}
+	p.start(t)
+}
+
 func (p *process) output() string {
 	text, _ := os.ReadFile(p.log) // The file exists until the test ends.
 	return string(text)
 }
 
 // stop sends SIGTERM and waits until the program has exited.
-func (p *process) stop(t *testing.T) {
+func (p *process) stop(t testing.TB) {
 	t.Helper()
 	p.cmd.Process.Signal(syscall.SIGTERM)
+	p.awaitExit(t)
+}
+
+func (p *process) awaitExit(t testing.TB) {
+	t.Helper()
 	select {
 	case <-p.exited:
 	case <-time.After(patience):
-		t.Fatalf("%s did not exit after SIGTERM", p.name)
+		t.Fatalf("%s did not exit", p.name)
 	}
 }
 
@@ -85,7 +105,7 @@ func (p *process) kill() {
 }
 
 // awaitReady waits until a URL of the program returns status 200.
-func (p *process) awaitReady(t *testing.T, url string) {
+func (p *process) awaitReady(t testing.TB, url string) {
 	t.Helper()
 	eventually(t, p.name+" is ready", func() error {
 		select {
@@ -102,7 +122,7 @@ func (p *process) awaitReady(t *testing.T, url string) {
 }
 
 // eventually repeats check until it returns nil, and fails the test with the last error if that takes too long.
-func eventually(t *testing.T, expected string, check func() error) {
+func eventually(t testing.TB, expected string, check func() error) {
 	t.Helper()
 	for deadline := time.Now().Add(patience); ; time.Sleep(100 * time.Millisecond) {
 		err := check()
@@ -119,7 +139,7 @@ var usedPorts sync.Map
 
 // freeAddress returns an unused loopback address. Its port is below the range from which the system assigns ports,
 // so that no outgoing connection takes it before the program listens.
-func freeAddress(t *testing.T) string {
+func freeAddress(t testing.TB) string {
 	t.Helper()
 	for range 1000 {
 		address := fmt.Sprintf("127.0.0.1:%d", 30_000+rand.IntN(2_700))
@@ -169,7 +189,7 @@ func trySend(method, url, body string, header map[string]string) (response, erro
 }
 
 // send is trySend for a request that must get a response.
-func send(t *testing.T, method, url, body string, header map[string]string) response {
+func send(t testing.TB, method, url, body string, header map[string]string) response {
 	t.Helper()
 	r, err := trySend(method, url, body, header)
 	if err != nil {
@@ -180,7 +200,7 @@ func send(t *testing.T, method, url, body string, header map[string]string) resp
 
 func bearer(key string) map[string]string { return map[string]string{"Authorization": "Bearer " + key} }
 
-func writeFile(t *testing.T, path, text string) {
+func writeFile(t testing.TB, path, text string) {
 	t.Helper()
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
