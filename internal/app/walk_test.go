@@ -212,10 +212,10 @@ func TestIncidentsAreClosedByTheirNextSteps(t *testing.T) {
 		w.follow("")
 	})
 	t.Run("act first, document later", func(t *testing.T) {
-		w := walker(t, f, "alma")
+		w, observed := walker(t, f, "alma"), time.Now().UTC().Format(time.RFC3339)
 		w.do("stop", "sim-large", "--reason", "odd answers")
 		w.do("lift", "c-2", "--reason", "the prompt is fixed")
-		w.do(report...)
+		w.do(append(report, "--observed", observed)...)
 		w.follow("")
 		var v api.Incident
 		w.fleet.do("GET", "/incidents/"+w.id, "", &v)

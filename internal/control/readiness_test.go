@@ -204,12 +204,12 @@ func TestAWaiverIsADecisionThatExpires(t *testing.T) {
 	if got := w.c.readiness.WaiverWarnings(&core.Call{R: httptest.NewRequest("GET", "/", nil)}, &api.NewWaiver{Rule: "ANDON-PLAN-102", Subject: subject}); got != nil {
 		t.Errorf("%+v", got)
 	}
-	size := w.log.Size()
+	size := len(w.entriesOf("plan.waive")) // Background jobs may write about other things as time passes.
 	w.clock.advance(47 * time.Hour)
 	check(readiness.WaiverActive, false)
 	w.clock.advance(time.Hour)
 	check(readiness.WaiverExpired, true)
-	if got := w.log.Size(); got != size {
+	if got := len(w.entriesOf("plan.waive")); got != size {
 		t.Errorf("the clock wrote %d entries", got-size)
 	}
 	if p := w.bad(409, "waiver_over", "POST", "/readiness/waivers/w-1/withdraw", `{"reason":"r"}`); !strings.Contains(p.Detail, "expired") {
