@@ -22,7 +22,7 @@ import (
 func atAsk(t *testing.T, w *world) {
 	t.Helper()
 	w.ok(201, "POST", "/runs", `{"playbook":"leak","vars":{"org":"acme"},"reason":"seen","again":true}`, nil)
-	id := fmt.Sprintf("/runs/r-%d", len(w.c.State.Playbook.List))
+	id := fmt.Sprintf("/runs/r-%d", w.c.State.Playbook.List.Len())
 	w.ok(200, "POST", id+"/done", `{"step":"look","note":"n"}`, nil)
 	w.ok(200, "POST", id+"/skip", `{"step":"wait","reason":"no time"}`, nil)
 }
@@ -124,7 +124,7 @@ func TestAStopGapIsDecidedAsADecision(t *testing.T) {
 			t.Errorf("%+v", p)
 		}
 	}
-	if len(w.c.State.Playbook.List) != 2 {
+	if w.c.State.Playbook.List.Len() != 2 {
 		t.Error("the ladder was begun twice")
 	}
 	was := jsonText(w.decision("GET", "/decisions/r-1", ""))

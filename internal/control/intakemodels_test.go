@@ -34,7 +34,7 @@ func TestPagerDuty_AlertWithoutAModelInAGroup(t *testing.T) {
 	w.restart()
 	w.c.RLock()
 	defer w.c.RUnlock()
-	if all := w.c.State.Book().Signals(); len(all) != 2 || all[1].CertainModels() != nil {
+	if all := slices.Collect(w.c.State.Book().Signals()); len(all) != 2 || all[1].CertainModels() != nil {
 		t.Errorf("after a repetition: %s", jsonText(all))
 	}
 }

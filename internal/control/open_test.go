@@ -53,8 +53,8 @@ func openIsKnown(s *state.State) error {
 	for _, d := range s.Decision.All.List() {
 		add(state.OpenDecision, d.State == incident.DecisionOpen, d.Overdue != "", d.ID, d.Deadline)
 	}
-	for _, id := range s.Playbook.List {
-		add(state.OpenRun, s.Playbook.Runs[id].Live(), true, id, time.Time{})
+	for id := range s.Playbook.List.All() {
+		add(state.OpenRun, s.Playbook.Runs.Get(id).Live(), true, id, time.Time{})
 	}
 	for _, id := range s.CaseList {
 		k, due := s.Cases[id], time.Time{}

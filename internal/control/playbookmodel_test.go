@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -168,8 +169,8 @@ func startBody(again bool) string {
 // and the one that completed it is its own and is sealed.
 func (s *stage) check() {
 	owned := map[string]string{}
-	for _, id := range s.c.State.Playbook.List {
-		r := s.c.State.Playbook.Runs[id]
+	for id := range s.c.State.Playbook.List.All() {
+		r := s.c.State.Playbook.Runs.Get(id)
 		for i := range r.Steps {
 			st := &r.Steps[i]
 			if (st.State == playbook.Done && st.Kind == playbook.KindCorrection) != (st.Correction != "") {
@@ -190,7 +191,7 @@ func (s *stage) check() {
 	taken := map[state.StepID]bool{}
 	for _, x := range s.c.State.Evidence.List {
 		at := state.StepID{Run: x.Run, Step: x.Step}
-		r := s.c.State.Playbook.Runs[x.Run]
+		r := s.c.State.Playbook.Runs.Get(x.Run)
 		if r == nil || taken[at] {
 			s.t.Fatal("a snapshot of no step, or a second one: ", x.ID, at)
 		}
@@ -213,7 +214,7 @@ func (s *stage) check() {
 func story(s *stage) {
 	act := func(done func(r *playbook.Run) bool, op, path, body string) {
 		for try := 0; ; try++ {
-			if r := s.c.State.Playbook.Runs["r-1"]; r != nil && done(r) {
+			if r := s.c.State.Playbook.Runs.Get("r-1"); r != nil && done(r) {
 				return
 			}
 			if try > 6 {
@@ -259,7 +260,7 @@ func (s *stage) killed(err error) bool { return errors.Is(err, errKilled) }
 
 // picture describes a run without times and operators.
 func (s *stage) picture() string {
-	r := s.c.State.Playbook.Runs["r-1"]
+	r := s.c.State.Playbook.Runs.Get("r-1")
 	var out []string
 	for i := range r.Steps {
 		out = append(out, r.Steps[i].Name+" "+r.Steps[i].State+" "+r.Steps[i].Choice+r.Steps[i].Evidence)
@@ -311,12 +312,12 @@ func TestRunModel(t *testing.T) {
 		names := []string{"one", "two", "look", "pause", "keep", "ask", "three", "four", "tell", "nowhere"}
 		for range rapid.IntRange(20, 120).Draw(t, "steps") {
 			op := fmt.Sprintf("op-%d", rapid.IntRange(1, 3).Draw(t, "op"))
-			run := fmt.Sprintf("/runs/r-%d", rapid.IntRange(1, max(1, len(s.c.State.Playbook.List))).Draw(t, "run"))
+			run := fmt.Sprintf("/runs/r-%d", rapid.IntRange(1, max(1, s.c.State.Playbook.List.Len())).Draw(t, "run"))
 			name := rapid.SampledFrom(names).Draw(t, "step")
 			before := s.c.State.CountCorrections()
 			paused := map[string]int{}
-			for _, id := range s.c.State.Playbook.List {
-				if r := s.c.State.Playbook.Runs[id]; r.State != playbook.Running {
+			for id := range s.c.State.Playbook.List.All() {
+				if r := s.c.State.Playbook.Runs.Get(id); r.State != playbook.Running {
 					paused[id] = len(r.Corrections())
 				}
 			}
@@ -404,13 +405,13 @@ func TestRunModel(t *testing.T) {
 			}
 			s.check()
 			for id, n := range paused {
-				if r := s.c.State.Playbook.Runs[id]; r.State != playbook.Running && len(r.Corrections()) != n {
+				if r := s.c.State.Playbook.Runs.Get(id); r.State != playbook.Running && len(r.Corrections()) != n {
 					t.Fatal(id, "applied a correction while it was", r.State)
 				}
 			}
-			for _, id := range s.c.State.Playbook.List {
-				for i := range s.c.State.Playbook.Runs[id].Steps {
-					st := &s.c.State.Playbook.Runs[id].Steps[i]
+			for id := range s.c.State.Playbook.List.All() {
+				for i := range s.c.State.Playbook.Runs.Get(id).Steps {
+					st := &s.c.State.Playbook.Runs.Get(id).Steps[i]
 					if st.Held != "" {
 						reached["held"]++
 					}
@@ -426,9 +427,9 @@ func TestRunModel(t *testing.T) {
 				}
 			}
 		}
-		was, _ := json.Marshal(s.c.State.Playbook.Runs, json.Deterministic(true))
+		was, _ := json.Marshal(slices.Collect(s.c.State.Playbook.All()), json.Deterministic(true))
 		s.start()
-		is, _ := json.Marshal(s.c.State.Playbook.Runs, json.Deterministic(true))
+		is, _ := json.Marshal(slices.Collect(s.c.State.Playbook.All()), json.Deterministic(true))
 		if string(was) != string(is) {
 			t.Fatalf("another process reads other runs:\n%s\n%s", was, is)
 		}

@@ -2,9 +2,11 @@ package control
 
 import (
 	"database/sql"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -140,6 +142,25 @@ func TestTheControlPlaneVerifiesItsLedger(t *testing.T) {
 	must(t, err)
 	if found := verify(); found.Sound || found.FirstBad == nil || *found.FirstBad != 1 {
 		t.Fatal(jsonText(found))
+	}
+}
+
+func TestLedger_OldDamageRaisesAnAlarm(t *testing.T) {
+	t.Parallel()
+	w := clocked(t)
+	file := filepath.Join(w.dir, "ledger.db")
+	w.appendHistory(140) // more entries than the background check reads at once
+	db, err := sql.Open("sqlite", file)
+	must(t, err)
+	_, err = db.Exec(`UPDATE entry SET leaf = CAST(replace(leaf, '"u-100"', '"u-999"') AS BLOB)`)
+	must(t, errors.Join(err, db.Close()))
+	w.config = func(c *core.Config) { c.LedgerFile, c.LedgerKey = file, w.vkey }
+	w.start()
+	w.eventually(func() bool {
+		return strings.Contains(w.logs.String(), "ALARM: the audit log failed its integrity check")
+	})
+	if !strings.Contains(w.logs.String(), "audit log entries 500 to") {
+		t.Error("the check did not accept the sound entries before the damage")
 	}
 }
 

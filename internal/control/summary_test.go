@@ -23,6 +23,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/measure"
 	"andon/ledger"
+	"andon/playbook"
 )
 
 // checkSummary compares what the folds have counted with a walk through all corrections and incidents.
@@ -45,6 +46,12 @@ func checkSummary(s *state.State) error {
 		!reflect.DeepEqual(metrics(&m.Restrictions), metrics(&totals)) {
 		return fmt.Errorf("the summary is %+v, but a walk finds %v, %v and %+v", m, gone, unmeasured, totals)
 	}
+	for i := range s.Book().CountCases() {
+		k := s.Book().CaseAt(i)
+		if listed := slices.Contains(s.Book().OpenCasePositions(), i); listed != (k.Status == incident.CaseNew || k.Status == incident.CaseTriaged) {
+			return fmt.Errorf("case %s is %s; listed as open: %t", k.ID, k.Status, listed)
+		}
+	}
 	unclosed := s.Book().Unclosed()
 	for i := range s.Book().CountIncidents() {
 		in := s.Book().IncidentAt(i)
@@ -55,8 +62,8 @@ func checkSummary(s *state.State) error {
 	return nil
 }
 
-// appendHistory stops the world, and adds timed blocks that have ended. Every second one has a closed incident.
-// The ledger's last entry is 40 days after them.
+// appendHistory stops the world, and adds timed blocks that have ended. Every second one has a closed incident
+// with a signal, a case and a playbook run. The ledger's last entry is 40 days after them.
 func (w *world) appendHistory(blocks int) {
 	revision := w.revision()
 	w.stop()
@@ -76,7 +83,11 @@ func (w *world) appendHistory(blocks int) {
 		put(entry.TypeMeasured, entry.MeasuredBody{Revision: revision + uint64(2*n-1), Corrections: []string{c.ID}, TimeToEffect: new(float64(n*n) * 2.5)})
 		put(entry.TypeExpired, entry.ChangedBody{ID: c.ID})
 		if id := fmt.Sprint("i-", (n+1)/2); n%2 == 1 {
-			putEvent(&incident.Opened{Incident: id, OpenSpec: incident.OpenSpec{Title: "abuse", Severity: incident.Severities[3], Corrections: []string{c.ID}}})
+			signal, triageCase, run := "s"+id[1:], "t"+id[1:], "r"+id[1:]
+			putEvent(&incident.SignalReceived{Signal: signal, Case: triageCase, SignalSpec: incident.SignalSpec{Type: "safety.alert", Source: "monitor", Title: "abuse", Severity: incident.Severities[3], Dedup: c.ID}})
+			putEvent(&incident.Opened{Incident: id, OpenSpec: incident.OpenSpec{Title: "abuse", Severity: incident.Severities[3], Corrections: []string{c.ID}, Cases: []string{triageCase}}})
+			put(playbook.Started, playbook.Opening{ID: run, Incident: id, Playbook: playbook.Playbook{Name: "abuse"}, Gap: &playbook.Gap{Corrections: []string{c.ID}}})
+			put(playbook.Aborted, playbook.Event{Run: run, Note: "harmless"})
 			putEvent(&incident.On[incident.Closed]{Incident: id, Step: incident.Closed{Reason: incident.CloseFalsePositive, Text: "harmless"}})
 		}
 	}
@@ -190,8 +201,10 @@ func TestHistory_IsReadOnlyOnRequest(t *testing.T) {
 	w.open(`{"title":"more abuse"}`)
 	w.ok(200, "POST", "/corrections/"+stop.ID+"/lift", `{"reason":"fixed"}`, nil)
 	checkRows("other commands")
+	w.ok(201, "POST", "/signals", `{"type":"safety.alert","source":"monitor","title":"abuse","severity":"SEV-4"}`, nil)
+	checkRows("a signal")
 	for _, path := range []string{"/overview", "/corrections?state=active&after=c-1", "/corrections?due=true", "/corrections?order=newest&limit=3",
-		fmt.Sprint("/corrections?changed_after=", stop.Revision), "/incidents?open=true", "/points", "/models", "/monitors"} {
+		fmt.Sprint("/corrections?changed_after=", stop.Revision), "/incidents?open=true", "/points", "/models", "/monitors", "/cases?status=open", "/runs?state=live", "/runs?incident=i-9"} {
 		w.ok(200, "GET", path, "", nil)
 		checkRows(path)
 	}

@@ -180,7 +180,7 @@ func (s *stopper) while(n int, work func(load) bool) (took []time.Duration, used
 func (s *stopper) entriesOfSignals() (n uint64) {
 	s.w.c.RLock()
 	defer s.w.c.RUnlock()
-	for _, k := range s.w.c.State.Book().Cases() {
+	for k := range s.w.c.State.Book().Cases() {
 		n += uint64(len(k.Entries))
 	}
 	return n

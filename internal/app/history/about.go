@@ -86,7 +86,7 @@ func (h *History) incidentsFor(id string, l *line) []string {
 // together returns what the entries of corrections do not name: the runs that applied those among ids,
 // the stops of dependent systems that came with them, and the corrections of the run or restoration id.
 func (h *History) together(id string, ids map[string]bool) (out []string) {
-	for _, r := range h.state.Playbook.Runs {
+	for r := range h.state.Playbook.All() {
 		if applied := r.Corrections(); r.ID == id {
 			out = append(out, applied...)
 		} else if slices.ContainsFunc(applied, func(c string) bool { return ids[c] }) {

@@ -53,10 +53,10 @@ func (l *line) addDetails(s *state.State, e ledger.Entry) {
 // is decided: the end in their entry is not the time when they end.
 func (h *History) explainContainments() {
 	runs := map[string]string{} // by correction
-	for id, r := range h.state.Playbook.Runs {
+	for r := range h.state.Playbook.All() {
 		if r.Gap != nil && r.Gap.Then != playbook.Lapse {
 			for _, c := range r.Gap.Corrections {
-				runs[c] = id
+				runs[c] = r.ID
 			}
 		}
 	}

@@ -32,13 +32,8 @@ func UndoAlone(s *state.State, op *state.Operator, r *state.Record) time.Time {
 	}) {
 		return time.Time{}
 	}
-	if s.Decision.All.Of(r.ID) != nil {
+	if s.Decision.All.Of(r.ID) != nil || len(r.Runs) > 0 {
 		return time.Time{}
-	}
-	for _, run := range s.Playbook.Runs {
-		if slices.Contains(run.Corrections(), r.ID) {
-			return time.Time{}
-		}
 	}
 	in := s.Book().Root(s.Book().IncidentOf(r.ID))
 	if in != nil && !slices.Contains([]incident.Status{incident.StatusOpen, incident.StatusInvestigating, incident.StatusReopened}, in.Status) {

@@ -58,7 +58,7 @@ func (s *State) incidentsOfRecord(id string) []string {
 	if r := s.Restorations.Get(id); r != nil {
 		return append(s.IncidentsWith(r.Corrections...), r.Incident)
 	}
-	if r := s.Playbook.Runs[id]; r != nil {
+	if r := s.Playbook.Runs.Get(id); r != nil {
 		return []string{r.Incident}
 	}
 	if d := s.Decision.All.Get(id); d != nil {

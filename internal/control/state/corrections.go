@@ -36,8 +36,8 @@ func (s *State) Insert(r *Record) {
 	s.corrections.Set(r.ID, r)
 	r.place = s.list.Len()
 	s.list.Append(r.ID)
-	if _, named := s.Summary.FirstNamed[r.Incident]; !named && r.Incident != "" {
-		s.Summary.FirstNamed[r.Incident] = s.Size
+	if r.Incident != "" && s.Summary.FirstNamed.Get(r.Incident) == nil {
+		s.Summary.FirstNamed.Set(r.Incident, new(s.Size))
 	}
 	s.index(r)
 }

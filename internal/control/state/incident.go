@@ -107,7 +107,7 @@ func (s *State) Timelines(about Subject) []string {
 	for _, id := range about.Corrections {
 		ids = append(ids, s.Book().IncidentOf(id))
 	}
-	if r := s.Playbook.Runs[about.Run]; r != nil {
+	if r := s.Playbook.Runs.Get(about.Run); r != nil {
 		ids = append(ids, r.Incident)
 	}
 	decision := about.Decision

@@ -2,10 +2,15 @@ package state
 
 import (
 	"fmt"
+	"iter"
 	"slices"
+	"time"
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
 	"andon/ledger"
 	"andon/order"
 	"andon/playbook"
@@ -22,9 +27,52 @@ import (
 // follows.
 
 type playbookState struct {
-	Runs    map[string]*playbook.Run
-	List    []string // ids in the order of starting
+	Runs    paged.Map[string, playbook.Run]
+	List    paged.List[string] // ids in the order of starting
 	Numbers incident.Numbering
+	Drilled map[string]time.Time // by playbook: when it last ran to its end in an exercise
+
+	live       map[string]*playbook.Run // these pointers keep the runs in memory
+	byIncident paged.Map[string, []string]
+}
+
+// All yields every run, oldest first. It reads all finished runs from the cache, so prefer FindRuns.
+func (p *playbookState) All() iter.Seq[*playbook.Run] { return paged.Values(&p.Runs, &p.List) }
+
+// FindRuns returns the runs that were started in one of the incidents or applied one of the corrections, oldest first.
+func (s *State) FindRuns(incidents []string, corrections ...*Record) []*playbook.Run {
+	var ids []string
+	for _, id := range incidents {
+		ids = append(ids, s.Playbook.byIncident.Value(id)...)
+	}
+	for _, r := range corrections {
+		if r != nil {
+			ids = append(ids, r.Runs...)
+		}
+	}
+	slices.SortFunc(ids, func(a, b string) int { return Number(a, "r-") - Number(b, "r-") })
+	return slicesx.Map(slices.Compact(ids), s.Playbook.Runs.Get)
+}
+
+// storeRun adds or replaces a run, and updates the indexes.
+func (s *State) storeRun(r *playbook.Run) {
+	p := &s.Playbook
+	if p.live == nil {
+		p.live, p.Drilled = map[string]*playbook.Run{}, map[string]time.Time{}
+	}
+	p.Runs.Set(r.ID, r)
+	s.Open.run(r)
+	if p.live[r.ID] = r; !r.Live() {
+		delete(p.live, r.ID)
+	}
+	for _, id := range r.Corrections() {
+		if c := s.Correction(id); c != nil {
+			c.Runs = slicesx.AppendUnique(c.Runs, r.ID)
+		}
+	}
+	if in := s.Book().Incident(r.Incident); r.State == playbook.Over && in != nil && in.Kind == incident.Exercise {
+		p.Drilled[r.Playbook.Name] = timex.Later(p.Drilled[r.Playbook.Name], r.EndedAt)
+	}
 }
 
 var runEvents = func() []declared {
@@ -55,7 +103,7 @@ func tellRun(kind string, b playbook.Event) incident.Told {
 }
 
 func foldRunStarted(s *State, e ledger.Entry, b playbook.Opening, _ *order.Order) (func(), error) {
-	if s.Playbook.Runs[b.ID] != nil {
+	if s.Playbook.Runs.Get(b.ID) != nil {
 		return nil, fmt.Errorf("playbook run %q already exists: %w", b.ID, api.ErrInconsistent)
 	}
 	if b.Gap != nil {
@@ -70,18 +118,16 @@ func foldRunStarted(s *State, e ledger.Entry, b playbook.Opening, _ *order.Order
 		return nil, fmt.Errorf("%w: %w", err, api.ErrInconsistent)
 	}
 	return func() {
-		p := &s.Playbook
-		if p.Runs == nil {
-			p.Runs = map[string]*playbook.Run{}
+		s.storeRun(r)
+		s.Playbook.List.Append(r.ID)
+		if r.Incident != "" {
+			paged.Append(&s.Playbook.byIncident, r.Incident, r.ID)
 		}
-		p.Runs[r.ID] = r
-		p.List = append(p.List, r.ID)
-		s.Open.run(r)
 	}, nil
 }
 
 func foldRunEvent(s *State, e ledger.Entry, b playbook.Event, _ *order.Order) (func(), error) {
-	r := s.Playbook.Runs[b.Run]
+	r := s.Playbook.Runs.Get(b.Run)
 	if r == nil {
 		return nil, fmt.Errorf("there is no playbook run %q: %w", b.Run, api.ErrInconsistent)
 	}
@@ -97,10 +143,7 @@ func foldRunEvent(s *State, e ledger.Entry, b playbook.Event, _ *order.Order) (f
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", err, api.ErrInconsistent)
 	}
-	return func() {
-		s.Playbook.Runs[r.ID] = next
-		s.Open.run(next)
-	}, nil
+	return func() { s.storeRun(next) }, nil
 }
 
 // IDOr returns the operator's id, or other if there is no operator.

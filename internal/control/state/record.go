@@ -47,6 +47,8 @@ type Record struct {
 	counted counted
 
 	listAtEnd *correction.ListSize // see MeasureList
+
+	Runs []string // the playbook runs that applied it
 }
 
 // Lift is what the ledger notes about the lift of a correction.

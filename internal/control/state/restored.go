@@ -257,7 +257,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Evidence.Numbers.Reserve(len(s.Evidence.List))
 		s.Retention.Numbers.Reserve(len(s.Retention.Holds))
 		s.Readiness.Numbers.Reserve(len(s.Readiness.Waivers))
-		s.Playbook.Numbers.Reserve(len(s.Playbook.List))
+		s.Playbook.Numbers.Reserve(s.Playbook.List.Len())
 		s.Join.TokenNumbers.Reserve(len(s.Join.TokenList))
 		s.Join.CredNumbers.Reserve(len(s.Join.CredList))
 		s.Authority.ActNumbers.Reserve(len(s.Authority.ActList))

@@ -98,7 +98,7 @@ type State struct {
 
 func New() *State {
 	return &State{
-		Summary: Summary{Unmeasured: map[string]bool{}, FirstNamed: map[string]uint64{}},
+		Summary: Summary{Unmeasured: map[string]bool{}},
 		parts:   parts{Incident: incidentState{book: *incident.NewBook()}},
 
 		Keys: map[string]*KeyRecord{}, Apps: map[string]*AppRecord{}, KeyHashes: map[string]bool{},

@@ -16,10 +16,10 @@ import (
 // ended, so that none of them has to read those corrections.
 type Summary struct {
 	Expired, Lifted int
-	Unmeasured      map[string]bool   // lifted corrections whose time to effect is not in the ledger
-	Restrictions    measure.Totals    // those that belong to no incident
-	FirstNamed      map[string]uint64 // by incident: the entry of the first correction that named it
-	LateChanges     int               // changes to cases and incidents that were settled; see IsSettled
+	Unmeasured      map[string]bool           // lifted corrections whose time to effect is not in the ledger
+	Restrictions    measure.Totals            // those that belong to no incident
+	FirstNamed      paged.Map[string, uint64] // by incident: the entry of the first correction that named it
+	LateChanges     int                       // changes to cases and incidents that were settled; see IsSettled
 
 	ends      paged.List[End] // oldest first
 	forgotten End             // the last before the newest endsKept

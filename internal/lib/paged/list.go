@@ -35,6 +35,21 @@ func (l *List[T]) At(i int) T {
 	return l.tail[i-l.full*pageLength]
 }
 
+// All yields the elements, oldest first.
+func (l *List[T]) All() iter.Seq[T] {
+	return func(yield func(T) bool) {
+		for i := 0; i < l.Len() && yield(l.At(i)); i++ {
+		}
+	}
+}
+
+// Values yields the values of a Map for the keys in a List.
+func Values[K Key, T any](m *Map[K, T], keys *List[K]) iter.Seq[*T] {
+	return func(yield func(*T) bool) {
+		keys.All()(func(key K) bool { return yield(m.Get(key)) })
+	}
+}
+
 // Backward yields the positions and elements, newest first.
 func (l *List[T]) Backward() iter.Seq2[int, T] {
 	return func(yield func(int, T) bool) {

@@ -85,7 +85,7 @@ func firstOf(s *state.State, name string) (uint64, error) {
 		}
 		return seq, nil
 	}
-	first, found := s.Summary.FirstNamed[name]
+	first, found := s.Summary.FirstNamed.Value(name), s.Summary.FirstNamed.Get(name) != nil
 	if in := s.Book().Incident(name); in != nil {
 		for _, linked := range in.Corrections {
 			if r := s.Correction(linked.ID); r != nil && (!found || r.History[0].Entry < first) {

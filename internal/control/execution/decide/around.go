@@ -121,7 +121,7 @@ func (c *Service) around(op *state.Operator, v *api.DecisionRecord, m matter) []
 		}
 	}
 	for _, x := range c.openChoices(op, "") {
-		if r := s.Playbook.Runs[x.Run]; casework.Sees(s, op, r) && m.shares(matterOfRun(r)) {
+		if r := s.Playbook.Runs.Get(x.Run); casework.Sees(s, op, r) && m.shares(matterOfRun(r)) {
 			other(x.ID, x.Question)
 		}
 	}

@@ -148,7 +148,7 @@ func (c *Service) lineOf(d *incident.Decision) api.DecisionLine {
 func (c *Service) openChoices(op *state.Operator, in string) []api.DecisionInRun {
 	out := []api.DecisionInRun{}
 	for _, id := range c.State.Open[state.OpenRun].IDs() {
-		r := c.State.Playbook.Runs[id]
+		r := c.State.Playbook.Runs.Get(id)
 		if !casework.Sees(c.State, op, r) || in != "" && r.Incident != in || r.State != playbook.Running {
 			continue
 		}

@@ -166,7 +166,7 @@ func signOf(s *state.State, root string, records int) sign {
 	}
 	if in := s.Book().Incident(root); in != nil {
 		x.timeline = len(in.Entries)
-	} else if run := s.Playbook.Runs[root]; run != nil {
+	} else if run := s.Playbook.Runs.Get(root); run != nil {
 		x.closed = !run.Live()
 	}
 	return x

@@ -49,7 +49,7 @@ func rootOf(s *state.State, id string) string {
 // members returns the corrections of a thread, and the names that it has had.
 func members(s *state.State, root string) (corrections, threads []string) {
 	threads = []string{root}
-	if run := s.Playbook.Runs[root]; run != nil {
+	if run := s.Playbook.Runs.Get(root); run != nil {
 		return run.Corrections(), threads
 	}
 	if s.Correction(root) != nil {
@@ -121,7 +121,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 		}
 	}
 	slices.SortStableFunc(t.notices, func(a, b *notice.Notice) int { return state.Number(a.ID, "n-") - state.Number(b.ID, "n-") })
-	in, run := s.Book().Incident(t.Thread), s.Playbook.Runs[t.Thread]
+	in, run := s.Book().Incident(t.Thread), s.Playbook.Runs.Get(t.Thread)
 	if t.threads = threads; in != nil {
 		t.Incident, t.Exercise, t.Closed = in.ID, in.Kind == incident.Exercise, in.Status == incident.StatusClosed
 		if m := in.Marking; m != nil {
@@ -142,8 +142,8 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	} else if in == nil {
 		t.Closed = !slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return !r.Ended })
 	}
-	for _, id := range s.Playbook.List {
-		if r := s.Playbook.Runs[id]; r.Playbook.Release == playbook.ReleaseAuto && !t.AutoRelease {
+	for _, r := range s.FindRuns(nil, slicesx.Map(own, s.Correction)...) {
+		if r.Playbook.Release == playbook.ReleaseAuto && !t.AutoRelease {
 			t.AutoRelease = slices.ContainsFunc(r.Corrections(), func(k string) bool { return slices.Contains(own, k) && !s.Correction(k).EndRecorded() })
 		}
 	}

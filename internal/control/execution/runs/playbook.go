@@ -15,7 +15,7 @@ import (
 func (c *Service) playbookClock(s *state.State, early time.Time) []core.Draft {
 	var out []core.Draft
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		r := s.Playbook.Runs[id]
+		r := s.Playbook.Runs.Get(id)
 		if end := casework.EndRun(s, r, nil); end != nil {
 			out = append(out, end...)
 			continue

@@ -171,7 +171,7 @@ func (c *Service) addWarnings(cl *core.Call, v *api.Run) {
 		v.Corrections[i].Warnings = c.preview.InForceWarnings(v.Corrections[i].ID)
 	}
 	c.RLock()
-	r := c.State.Playbook.Runs[v.ID]
+	r := c.State.Playbook.Runs.Get(v.ID)
 	if r == nil || !r.Live() || r.Gap != nil {
 		c.RUnlock()
 		return
@@ -215,8 +215,8 @@ func (c *Service) listRuns(op *state.Operator, want, incident, after string, lim
 	out := api.RunList{Runs: []api.Run{}, Pending: []api.RunPending{}}
 	c.RLock()
 	defer c.RUnlock()
-	list := c.State.Playbook.List
-	from := len(list)
+	list := &c.State.Playbook.List
+	from := list.Len()
 	listed := func(r *playbook.Run) bool {
 		if incident != "" && r.Incident != incident {
 			if in := c.State.Book().Root(r.Incident); in == nil || in.ID != incident {
@@ -227,16 +227,25 @@ func (c *Service) listRuns(op *state.Operator, want, incident, after string, lim
 	}
 	if after != "" {
 		n := c.State.Playbook.Numbers.Place(state.Number(after, "r-"))
-		if n < 1 || n > len(list) {
+		if n < 1 || n > list.Len() {
 			p := api.NewProblem("invalid_query", strconv.Quote(api.Short(after))+" is not the ID of a playbook run, so the list cannot continue after it.")
 			p.Field = "after"
 			return out, p
 		}
 		from = n - 1
 	}
-	for _, id := range slices.Backward(list[:from]) {
-		r := c.State.Playbook.Runs[id]
-		if want != "" && r.State != want && !(want == "live" && r.Live()) || !listed(r) {
+	count, idAt := from, list.At
+	if want == "live" || want == playbook.Running || want == playbook.OnHold {
+		ids := c.State.Open[state.OpenRun].IDs()
+		count, idAt = len(ids), func(i int) string { return ids[i] }
+	} else if incident != "" {
+		runs := c.State.FindRuns(c.State.Book().ListFamilyIDs(incident))
+		count, idAt = len(runs), func(i int) string { return runs[i].ID }
+	}
+	for i := count - 1; i >= 0; i-- {
+		c.YieldReadLock()
+		r := c.State.Playbook.Runs.Get(idAt(i))
+		if c.State.Playbook.Numbers.Place(state.Number(r.ID, "r-")) > from || want != "" && r.State != want && !(want == "live" && r.Live()) || !listed(r) {
 			continue
 		}
 		if len(out.Runs) == limit {
@@ -247,7 +256,7 @@ func (c *Service) listRuns(op *state.Operator, want, incident, after string, lim
 	}
 	now := c.Cfg.Now()
 	for _, id := range c.State.Open[state.OpenRun].IDs() {
-		if r := c.State.Playbook.Runs[id]; listed(r) {
+		if r := c.State.Playbook.Runs.Get(id); listed(r) {
 			out.Pending = append(out.Pending, c.Pending(r, now)...)
 		}
 	}
@@ -257,7 +266,7 @@ func (c *Service) listRuns(op *state.Operator, want, incident, after string, lim
 func runsOf(s *state.State, op *state.Operator, name string) []string {
 	out := []string{}
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		if r := s.Playbook.Runs[id]; r.Playbook.Name == name && casework.Sees(s, op, r) {
+		if r := s.Playbook.Runs.Get(id); r.Playbook.Name == name && casework.Sees(s, op, r) {
 			out = append(out, id)
 		}
 	}

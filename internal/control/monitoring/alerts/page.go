@@ -53,7 +53,10 @@ func (c *Service) containment(caseID string) string {
 		return ""
 	}
 	for _, f := range slices.Backward(s.Triggers.All()) {
-		if r := s.Correction(f.Correction); f.Incident == k.Incident && r != nil && r.Status(now).Active() {
+		if f.Incident != k.Incident {
+			continue
+		}
+		if r := s.Correction(f.Correction); r != nil && r.Status(now).Active() {
 			return " Temporary containment " + r.ID + " " + standing(&r.Correction) + "."
 		}
 	}

@@ -25,9 +25,11 @@ func pageIncidents(q core.Query, b *incident.Book) (core.Page, error) {
 // casePlaces is places for triage cases. Open ones are new or assessed.
 func (c *Service) casePlaces(onlyOpen bool) iter.Seq[int] {
 	if onlyOpen {
-		return slices.Values(c.openCases.Of(c.State, openCasePlaces))
+		places := c.State.Book().OpenCasePositions()
+		slices.Reverse(places)
+		return slices.Values(places)
 	}
-	return countDown(len(c.State.Book().Cases()))
+	return countDown(c.State.Book().CountCases())
 }
 
 // countDown returns the numbers below n, the largest first.
@@ -39,15 +41,6 @@ func countDown(n int) iter.Seq[int] {
 			}
 		}
 	}
-}
-
-func openCasePlaces(s *state.State) (out []int) {
-	for i, k := range slices.Backward(s.Book().Cases()) {
-		if k.Status == incident.CaseNew || k.Status == incident.CaseTriaged {
-			out = append(out, i)
-		}
-	}
-	return out
 }
 
 func openPlaces(s *state.State) (out []int) {

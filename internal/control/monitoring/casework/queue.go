@@ -33,8 +33,8 @@ func (c *Service) getTriages(cl *core.Call) error {
 	status, exercise, overdue := params.Get("status"), params.Get("exercise"), params.Get("overdue") == "true"
 	c.RLock()
 	q, b := c.queueFor(cl.Op), c.State.Book()
-	all, owner := b.Cases(), operators.IDOf(c.State, params.Get("owner"))
-	p, err := params.Page(len(all), func(i int) string { return all[i].ID })
+	owner := operators.IDOf(c.State, params.Get("owner"))
+	p, err := params.Page(b.CountCases(), func(i int) string { return b.CaseAt(i).ID })
 	if err != nil {
 		c.RUnlock()
 		return err
@@ -42,7 +42,8 @@ func (c *Service) getTriages(cl *core.Call) error {
 	list := api.TriageCaseList{ByStatus: map[string]int{}, Cases: []api.TriageCase{}}
 	var found []*incident.Case
 	for i := range c.casePlaces(status == "open" || status == incident.CaseNew || status == incident.CaseTriaged) {
-		k := all[i]
+		c.YieldReadLock()
+		k := b.CaseAt(i)
 		if status != "" && status != "open" && k.Status != status || params.Has("owner") && k.Owner != owner ||
 			exercise != "" && k.Exercise != (exercise == "true") || !b.SeesCase(q.reader, k) || overdue && !q.overdue(k) {
 			continue
@@ -155,7 +156,7 @@ func (q *queue) view(k *incident.Case, whole bool) api.TriageCase {
 func (c *Service) getOutcomes(cl *core.Call) error {
 	c.RLock()
 	b, r := c.State.Book(), c.State.ReaderOf(cl.Op)
-	list := api.SignalOutcomes{Outcomes: b.Outcomes(func(k *incident.Case) bool { return b.SeesCase(r, k) }), Tasks: DetectorTasks(c.State)}
+	list := api.SignalOutcomes{Outcomes: b.Outcomes(func(k *incident.Case) bool { c.YieldReadLock(); return b.SeesCase(r, k) }), Tasks: DetectorTasks(c.State)}
 	logged := map[triage.Kind]triage.Tally{}
 	for _, id := range c.Inbox.Counts.Cases() {
 		// The log counts by case, so only cases of one source and type say whose signals they are.

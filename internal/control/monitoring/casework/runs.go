@@ -21,7 +21,7 @@ func EndRun(s *state.State, r *playbook.Run, closing *incident.Incident) []core.
 // endRuns drafts the end of the runs of an incident that is being closed.
 func endRuns(s *state.State, in *incident.Incident) (out []core.Draft) {
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		out = append(out, EndRun(s, s.Playbook.Runs[id], in)...)
+		out = append(out, EndRun(s, s.Playbook.Runs.Get(id), in)...)
 	}
 	return out
 }

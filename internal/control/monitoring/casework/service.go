@@ -26,7 +26,6 @@ type Service struct {
 	operators *operators.Service
 	concerns  concernLimiter
 	open      core.Derived[[]int] // see places
-	openCases core.Derived[[]int]
 	Inbox     *Inbox
 	Files     *blob.Store // attachments of incidents; nil: disabled
 	Filing    sync.Mutex  // held while an attachment is added or deleted; taken before Command

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
-	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -60,11 +59,11 @@ func (c *Service) readSignalQuery(query core.Query) (q signalQuery, err error) {
 	}
 	c.RLock()
 	defer c.RUnlock()
-	all := c.State.Book().Signals()
-	if x := c.State.Book().Signal(query.Get("after")); x != nil {
+	b := c.State.Book()
+	if x := b.Signal(query.Get("after")); x != nil {
 		q.until = x.At.Add(-time.Nanosecond)
-	} else if i := sort.Search(len(all), func(i int) bool { return last != nil && !all[i].At.Before(last.At) }); i < len(all) {
-		q.belowLedger = incident.Number(all[i].ID)
+	} else if i := b.SearchSignals(func(x *incident.Signal) bool { return last != nil && !x.At.Before(last.At) }); i < b.CountSignals() {
+		q.belowLedger = incident.Number(b.SignalAt(i).ID)
 	}
 	return q, err
 }
@@ -86,8 +85,9 @@ func (c *Service) getSignals(cl *core.Call) error {
 	s := c.State
 	b, r := s.Book(), s.ReaderOf(cl.Op)
 	below := cmp.Or(q.belowLedger, incident.Number(b.NextSignal()))
-	for _, x := range slices.Backward(b.Signals()) {
-		if q.selects(x) && b.SeesSignal(r, x) {
+	for i := range countDown(b.CountSignals()) {
+		c.YieldReadLock()
+		if x := b.SignalAt(i); q.selects(x) && b.SeesSignal(r, x) {
 			if list.Total++; len(entries) <= limit && incident.Number(x.ID) < below {
 				entries = append(entries, viewSignal(s, r, c.Inbox.Counts.Current(x)))
 			}

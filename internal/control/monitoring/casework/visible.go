@@ -43,7 +43,7 @@ func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body 
 		in := b.Incident(id)
 		return in != nil && !(b.Sees(r, in) && in.Reads(r, e.Seq))
 	}
-	run := s.Playbook.Runs[about.Run]
+	run := s.Playbook.Runs.Get(about.Run)
 	switch {
 	case err != nil,
 		slices.ContainsFunc(about.Incidents, hidden),

@@ -118,14 +118,12 @@ func (c *Service) endEarlierFirings(sender, source string, all []casework.Incomi
 	}
 	c.RLock()
 	defer c.RUnlock()
-	for _, s := range c.State.Book().Signals() {
-		if s.By != sender || s.Source != source || !s.EndedAt.IsZero() {
-			continue
-		}
-		fingerprint, _, _ := strings.Cut(s.Dedup, " ")
-		if end := resolved[fingerprint]; s.Dedup < end.Dedup {
-			end.Dedup = s.Dedup
-			ends = append(ends, end)
+	for _, fingerprint := range slices.Sorted(maps.Keys(resolved)) {
+		for _, s := range c.State.Book().FindSeries(sender, source, fingerprint) {
+			if end := resolved[fingerprint]; s.EndedAt.IsZero() && s.Dedup < end.Dedup {
+				end.Dedup = s.Dedup
+				ends = append(ends, end)
+			}
 		}
 	}
 	return ends

@@ -44,7 +44,8 @@ func (c *Service) tallies(op *state.Operator, since time.Time) []Tally {
 	hidden := map[[2]string]bool{}
 	c.RLock()
 	book, reader := c.State.Book(), c.State.ReaderOf(op)
-	for _, s := range book.Signals() {
+	for s := range book.Signals() {
+		c.YieldReadLock()
 		if !book.SeesSignal(reader, s) {
 			hidden[[2]string{s.Type, s.Source}] = true
 		} else if s.LastAt.After(since) {

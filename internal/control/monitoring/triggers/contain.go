@@ -92,16 +92,25 @@ func withheld(s *state.State, t *plan.Trigger, exercise bool, now time.Time) str
 	if !s.Plan.Acts {
 		return "the plan was applied by an older Andon release whose triggers could not act (apply the plan again to enable them)"
 	}
+	active := map[string]bool{} // runs with a correction that has not ended
+	for _, k := range s.Unended {
+		for _, id := range k.Runs {
+			active[id] = active[id] || !k.Status(now).Ended()
+		}
+	}
 	applied, falseAlarms, judged := 0, 0, []string{}
 	for _, r := range slices.Backward(s.Triggers.Of(t.Name)) {
 		if r.Subject.Exercise != exercise {
 			continue
 		}
-		if inForce(s, s.Playbook.Runs[r.Run], now) {
+		if active[r.Run] {
 			applied++
 		}
+		if len(judged) == lastJudged {
+			continue
+		}
 		in := s.Book().Root(r.Incident)
-		if v := verdict(closing(in)); v != "" && len(judged) < lastJudged && !slices.Contains(judged, in.ID) {
+		if v := verdict(closing(in)); v != "" && !slices.Contains(judged, in.ID) {
 			if judged = append(judged, in.ID); v == api.VerdictFalseAlarm {
 				falseAlarms++
 			}
@@ -136,12 +145,8 @@ func decided(s *state.State, t *plan.Trigger, b *trigger.Fired, now time.Time) s
 	during := func(at time.Time) bool { return !at.Before(b.At) }
 	lifted := func(id string) bool { return s.Correction(id).LiftRecorded() && during(s.Correction(id).Changed) }
 	earlier := false
-	for _, id := range slices.Backward(s.Playbook.List) {
-		r := s.Playbook.Runs[id]
-		if r.StartedAt.Before(in.OpenedAt) && len(in.Merged) == 0 {
-			break
-		}
-		if r.Playbook.Name != t.Playbook || s.Book().Root(r.Incident) != in || !agree(vars, r.Vars) {
+	for _, r := range slices.Backward(s.FindRuns(s.Book().ListFamilyIDs(in.ID))) {
+		if r.Playbook.Name != t.Playbook || !agree(vars, r.Vars) {
 			continue
 		}
 		ended := !r.Live() && r.EndedBy != core.System && during(r.EndedAt)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sort"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -95,8 +94,7 @@ func (c *Service) replay(ctx context.Context, f signallog.Filter, each func(*tri
 func (c *Service) signalsUntil(t time.Time) int {
 	c.RLock()
 	defer c.RUnlock()
-	all := c.State.Book().Signals()
-	return sort.Search(len(all), func(i int) bool { return all[i].At.After(t) })
+	return c.State.Book().SearchSignals(func(s *incident.Signal) bool { return s.At.After(t) })
 }
 
 // fromLedger returns the wanted signals of the ledger from index first on that arrived until a time, or all if
@@ -110,9 +108,10 @@ func (c *Service) fromLedger(ctx context.Context, first int, until time.Time, wa
 	}
 	var headers []header
 	c.RLock()
-	all := c.State.Book().Signals()
-	for next = first; next < len(all) && (until.IsZero() || !all[next].At.After(until)); next++ {
-		if s := all[next]; s.Type != trigger.SignalFired && wanted(s.Type) {
+	book := c.State.Book()
+	for next = first; next < book.CountSignals() && (until.IsZero() || !book.SignalAt(next).At.After(until)); next++ {
+		c.YieldReadLock()
+		if s := book.SignalAt(next); s.Type != trigger.SignalFired && wanted(s.Type) {
 			about := incident.Subject{}
 			about.Add(s.Subject) // a copy, since a repetition adds to it
 			headers = append(headers, header{signallog.Record{At: s.At, Type: s.Type, Source: s.Source, Title: s.Title, Severity: s.Severity, Subject: about,

@@ -58,6 +58,7 @@ func (c *Service) Module() core.Module {
 		Bus: map[string]func(bus.Msg){
 			order.SubjectConsistency: c.onConsistency,
 		},
-		Jobs: []core.Job{{Name: "witnesses of the ledger", Run: c.keepWitnesses}, {Name: "verification of the ledger", Run: c.verifyWhenAsked}},
+		Jobs: []core.Job{{Name: "witnesses of the ledger", Run: c.keepWitnesses}, {Name: "verification of the ledger", Run: c.verifyWhenAsked},
+			{Name: "daily check of the ledger", Run: c.scrubDaily}},
 	}
 }

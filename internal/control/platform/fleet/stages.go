@@ -96,7 +96,7 @@ func EndMoves(s *state.State, r *state.Record) bool {
 	}
 	due, _ := decideBy(s, r)
 	return !due.IsZero() || slices.ContainsFunc(s.Open[state.OpenRun].IDs(), func(id string) bool {
-		from := s.Playbook.Runs[s.Playbook.Runs[id].From]
+		from := s.Playbook.Runs.Get(s.Playbook.Runs.Get(id).From)
 		return from != nil && from.Gap != nil && from.Gap.Then != playbook.Lapse && slices.Contains(from.Gap.Corrections, r.ID)
 	})
 }
@@ -107,7 +107,7 @@ func decideBy(s *state.State, r *state.Record) (due time.Time, run string) {
 	if r.EndRecorded() || r.ExpiresAt.IsZero() {
 		return time.Time{}, ""
 	}
-	if run := s.Playbook.Runs[ContainmentOf(s, r.ID)]; run != nil && run.Gap.Then != playbook.Lapse {
+	if run := s.Playbook.Runs.Get(ContainmentOf(s, r.ID)); run != nil && run.Gap.Then != playbook.Lapse {
 		return run.Gap.DecideBy, run.ID
 	}
 	return time.Time{}, ""
@@ -116,7 +116,7 @@ func decideBy(s *state.State, r *state.Record) (due time.Time, run string) {
 // ContainmentOf returns the run of the undecided temporary containment that has applied a correction, or "".
 func ContainmentOf(s *state.State, correction string) string {
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		if g := s.Playbook.Runs[id].Gap; g != nil && slices.Contains(g.Corrections, correction) {
+		if g := s.Playbook.Runs.Get(id).Gap; g != nil && slices.Contains(g.Corrections, correction) {
 			return id
 		}
 	}

@@ -51,10 +51,8 @@ func recordOf(s *state.State, d *drill.Drill, course *drill.Course) drill.Record
 					Scope: drill.RecordScope{All: x.Scope.All, Models: x.Scope.Models, Surfaces: x.Scope.Surfaces, Orgs: x.Scope.Orgs, Users: x.Scope.Users, Keys: x.Scope.Keys, Lists: x.Scope.Lists}})
 			}
 		}
-		for _, run := range s.Playbook.Runs {
-			if run.Incident == in.ID {
-				r.Playbooks = append(r.Playbooks, run.Playbook.Name)
-			}
+		for _, run := range s.FindRuns([]string{in.ID}) {
+			r.Playbooks = append(r.Playbooks, run.Playbook.Name)
 		}
 	}
 	slices.Sort(r.Playbooks)
@@ -120,8 +118,8 @@ func decisions(s *state.State, in *incident.Incident) (times []time.Time) {
 			times = append(times, r.Created())
 		}
 	}
-	for _, run := range s.Playbook.Runs {
-		if run.Incident == in.ID && run.StartedBy != core.System {
+	for _, run := range s.FindRuns([]string{in.ID}) {
+		if run.StartedBy != core.System {
 			times = append(times, run.StartedAt)
 		}
 	}

@@ -15,11 +15,9 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
-	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/timex"
 	"andon/order"
 	"andon/plan"
-	"andon/playbook"
 )
 
 // observed returns the current state for a check of the plan. With traffic, it also asks
@@ -112,15 +110,7 @@ func orgsSeen(s *state.State, now time.Time) []plan.OrgSeen {
 
 // drills returns when each playbook was last completed in an exercise.
 func drills(s *state.State) []plan.Drill {
-	last := map[string]time.Time{}
-	for _, r := range s.Playbook.Runs {
-		if r.State != playbook.Over || r.Incident == "" {
-			continue
-		}
-		if in := s.Book().Incident(r.Incident); in != nil && in.Kind == incident.Exercise && r.EndedAt.After(last[r.Playbook.Name]) {
-			last[r.Playbook.Name] = r.EndedAt
-		}
-	}
+	last := s.Playbook.Drilled
 	out := []plan.Drill{}
 	for _, name := range slices.Sorted(maps.Keys(last)) {
 		out = append(out, plan.Drill{Playbook: name, At: last[name]})

@@ -17,11 +17,11 @@ func TestHoldStep_IgnoresWording(t *testing.T) {
 		"recorded by an older release": {"the disk refused it", "evidence_missing", 0},
 	} {
 		var s state.State
-		s.Playbook.Runs = map[string]*playbook.Run{"r-1": {
+		s.Playbook.Runs.Set("r-1", &playbook.Run{
 			State:    playbook.Running,
 			Playbook: &playbook.Playbook{Steps: make([]playbook.Step, 1)},
 			Steps:    []playbook.StepState{{Name: "keep", State: playbook.Ready, Held: c.held, Code: c.code}},
-		}}
+		})
 		var due state.Evidence
 		due.Run, due.Step = "r-1", "keep"
 		if got := holdStep(&s, &due, "the snapshot could not be written"); len(got) != c.drafts {

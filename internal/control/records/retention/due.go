@@ -254,7 +254,7 @@ func needsAt(s *state.State, at time.Time) *needs {
 		put("decision "+id+" is open", s.Decision.All.Get(id).Incident)
 	}
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		put("playbook run "+id+" is open", s.Playbook.Runs[id].Incident)
+		put("playbook run "+id+" is open", s.Playbook.Runs.Get(id).Incident)
 	}
 	for _, id := range s.Open[state.OpenReview].IDs() {
 		subject := s.Authority.Reviews[id].Subject

@@ -294,13 +294,10 @@ func (g *gatherer) addAlone() {
 
 func (g *gatherer) addCorrections() {
 	byPlaybook := map[string]bool{}
-	for _, id := range g.s.Playbook.List {
-		run := g.s.Playbook.Runs[id]
-		if slices.Contains(g.parts, run.Incident) || g.correction != nil && slices.Contains(run.Corrections(), g.id) {
-			g.Playbooks, g.Threats = append(g.Playbooks, run.Playbook.Name), append(g.Threats, run.Playbook.Threats...)
-			for _, c := range run.Corrections() {
-				byPlaybook[c] = true
-			}
+	for _, run := range g.s.FindRuns(g.parts, g.correction) {
+		g.Playbooks, g.Threats = append(g.Playbooks, run.Playbook.Name), append(g.Threats, run.Playbook.Threats...)
+		for _, c := range run.Corrections() {
+			byPlaybook[c] = true
 		}
 	}
 	for _, x := range g.Measured.Restrictions {

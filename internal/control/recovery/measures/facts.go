@@ -18,10 +18,10 @@ import (
 func (c *Service) readFacts(reader incident.Reader, since, now time.Time) *measure.Facts {
 	s, f := c.State, &measure.Facts{}
 	c.RLock()
-	cases, incidents, corrections := len(s.Book().Cases()), s.Book().CountIncidents(), s.CountCorrections()
+	cases, incidents, corrections := s.Book().CountCases(), s.Book().CountIncidents(), s.CountCorrections()
 	first := sort.Search(corrections, func(i int) bool { return !s.CorrectionAt(i).Created().Before(since) })
 	c.RUnlock()
-	c.visit(0, cases, func(i int) { addCase(f, s.Book(), reader, s.Book().Cases()[i]) })
+	c.visit(0, cases, func(i int) { addCase(f, s.Book(), reader, s.Book().CaseAt(i)) })
 	c.visit(0, incidents, func(i int) { addIncident(f, s, reader, s.Book().IncidentAt(i), now) })
 	inIncident := map[string]*measure.Restriction{}
 	for _, x := range f.Restrictions {

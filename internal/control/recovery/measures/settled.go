@@ -44,11 +44,11 @@ func (c *Service) countAll(kept *settled) api.Metrics {
 	if kept.lateChanges != s.Summary.LateChanges || kept.plan != s.Plan.Version() {
 		*kept = settled{lateChanges: s.Summary.LateChanges, plan: s.Plan.Version()}
 	}
-	cases, incidents := len(s.Book().Cases()), s.Book().CountIncidents()
+	cases, incidents := s.Book().CountCases(), s.Book().CountIncidents()
 	c.RUnlock()
 	facts := map[bool]*measure.Facts{false: {}, true: {}} // by whether they are settled
 	kept.cases.read(c, cases, func(i int) bool {
-		k := s.Book().Cases()[i]
+		k := s.Book().CaseAt(i)
 		isSettled := s.IsCaseSettled(k)
 		addCase(facts[isSettled], s.Book(), incident.Reader{}, k)
 		return isSettled

@@ -46,7 +46,7 @@ type counter struct {
 	counted
 	kinds   []string
 	log     *signallog.Follower
-	ledger  int                // signals of the ledger that were read
+	ledger  int                // the number of the ledger's first signal that was not read
 	keyed   []*incident.Signal // those of them that can be repeated
 	earlier ongoing
 	broken  string // why some could not be read
@@ -75,7 +75,7 @@ func (c *Service) countSignals(r *recovery.Record) {
 	last := c.signals.Last()
 	c.RLock()
 	models, p := modelsOf(c.State, r.Corrections), core.Planned(c.State)
-	k.readLedger(c.State.Book().Signals(), since, models)
+	k.readLedger(c.State.Book(), since, models)
 	c.RUnlock()
 	behind := k.readLog(last, since, models)
 
@@ -132,9 +132,13 @@ func (k *counter) add(kind string, n int64, observed, since time.Time, about, mo
 }
 
 // readLedger reads the signals that are new. The caller holds the core's lock.
-func (k *counter) readLedger(all []*incident.Signal, since time.Time, models []string) {
-	for _, s := range all[k.ledger:] {
-		if s.Exercise || !slices.Contains(k.kinds, s.Type) {
+func (k *counter) readLedger(book *incident.Book, since time.Time, models []string) {
+	var unread []*incident.Signal
+	for _, kind := range k.kinds {
+		unread = append(unread, book.FindSignalsOfType(kind, k.ledger)...)
+	}
+	for _, s := range slices.Backward(unread) {
+		if s.Exercise {
 			continue
 		}
 		k.hear(sender{s.Type, s.By}, s.LastAt)
@@ -146,7 +150,7 @@ func (k *counter) readLedger(all []*incident.Signal, since time.Time, models []s
 			k.earlier.ledger = append(k.earlier.ledger, s)
 		}
 	}
-	k.ledger = len(all)
+	k.ledger = incident.Number(book.NextSignal())
 }
 
 // readLog reads the records up to a number, and reports whether it has stopped before.

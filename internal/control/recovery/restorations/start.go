@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -113,7 +112,7 @@ func misspelt(s *state.State) func(string) string {
 	return func(name string) string {
 		p := core.Planned(s)
 		near := signaltype.Nearest(name, p.SignalNames()...)
-		if _, known := p.SignalType(name); known || near == "" || slices.ContainsFunc(s.Book().Signals(), func(x *incident.Signal) bool { return x.Type == name }) {
+		if _, known := p.SignalType(name); known || near == "" || s.Book().HasSignalType(name) {
 			return ""
 		}
 		return fmt.Sprintf("Signal type %q is unknown. Did you mean %s?", api.Short(name), near)
@@ -210,9 +209,8 @@ func refused(detail, hint string) error {
 // the plan at that time, else those of the plan in force, else the default. source says which.
 func wayBack(s *state.State, records []*state.Record) (set *stage.Stages, source string, err error) {
 	var by []string // playbooks
-	for _, id := range s.Playbook.List {
-		run := s.Playbook.Runs[id]
-		if own := run.Playbook.Restoration; own != nil && slices.ContainsFunc(records, func(r *state.Record) bool { return slices.Contains(run.Corrections(), r.ID) }) {
+	for _, run := range s.FindRuns(nil, records...) {
+		if own := run.Playbook.Restoration; own != nil {
 			if by = append(by, run.Playbook.Name); set != nil && set.Digest(nil) != own.Digest(nil) {
 				return nil, "", api.BadField("steps", "Playbooks "+strings.Join(by, " and ")+" define different restoration stages. Restore their corrections separately, or supply your own stages with --file.")
 			}

@@ -25,6 +25,7 @@ package incident
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -62,15 +63,17 @@ type Event interface {
 
 // Book holds all signals, cases and incidents. Create it with NewBook.
 type Book struct {
-	signals   map[string]*Signal
-	cases     map[string]*Case
+	signals   paged.Map[string, Signal]
+	cases     paged.Map[string, Case]
 	incidents paged.Map[string, Incident]
-	dedup     map[dedupKey]*Signal
-	group     map[Key]*Case             // the newest case of each key
+	dedup     paged.Map[string, string] // the newest signal of each sender, source and dedup key
+	series    paged.Map[string, string] // the same for the first word of dedup keys
+	types     paged.Map[string, string] // the newest signal of each type
+	group     paged.Map[string, string] // the newest case of each key
 	of        paged.Map[string, string] // correction → incident
 
-	signalList   []*Signal
-	caseList     []*Case
+	signalList   paged.List[string]
+	caseList     paged.List[string]
 	incidentList paged.List[string]
 	current      current
 
@@ -78,10 +81,7 @@ type Book struct {
 }
 
 // NewBook returns an empty book.
-func NewBook() *Book {
-	return &Book{signals: map[string]*Signal{}, cases: map[string]*Case{},
-		dedup: map[dedupKey]*Signal{}, group: map[Key]*Case{}}
-}
+func NewBook() *Book { return &Book{} }
 
 // Types returns the types of entries that a Book applies.
 func Types() []string {
@@ -225,13 +225,13 @@ func (b *Book) Concern(id string, m Meta) {
 	if in := b.incidents.Get(id); in != nil {
 		in.entry(m)
 		for _, k := range in.Cases {
-			b.cases[k].looked(m)
+			b.cases.Get(k).looked(m)
 		}
 	}
 }
 
 // ConcernCase adds an entry of another kind to the timeline of a case, which has to exist.
-func (b *Book) ConcernCase(id string, m Meta) { b.cases[id].entry(m) }
+func (b *Book) ConcernCase(id string, m Meta) { b.cases.Get(id).entry(m) }
 
 // Happened adds earlier entries to the timeline of an incident.
 func (b *Book) Happened(id string, entries []uint64) {
@@ -299,33 +299,31 @@ func (b *Book) Incidents() (all []*Incident) {
 }
 
 // Case returns the triage case with this id, or nil. The caller must not change it.
-func (b *Book) Case(id string) *Case { return b.cases[id] }
+func (b *Book) Case(id string) *Case { return b.cases.Get(id) }
 
-// Cases returns all cases in the order in which they were opened. The caller must not change
-// the slice.
-func (b *Book) Cases() []*Case { return b.caseList }
+// Cases yields all cases, oldest first. It loads every closed case, so prefer OpenCasePositions or CaseAt.
+func (b *Book) Cases() iter.Seq[*Case] { return paged.Values(&b.cases, &b.caseList) }
 
 // Signal returns the signal with this id, or nil. The caller must not change it.
-func (b *Book) Signal(id string) *Signal { return b.signals[id] }
+func (b *Book) Signal(id string) *Signal { return b.signals.Get(id) }
 
-// Signals returns all signals in the order in which they arrived. The caller must not change
-// the slice.
-func (b *Book) Signals() []*Signal { return b.signalList }
+// Signals yields all signals, oldest first. It loads every signal, so prefer SearchSignals or SignalAt.
+func (b *Book) Signals() iter.Seq[*Signal] { return paged.Values(&b.signals, &b.signalList) }
 
 // NextIncident, NextCase and NextSignal return the next free ids.
 func (b *Book) NextIncident() string {
 	return "i-" + strconv.Itoa(b.incidentNumbers.Number(b.CountIncidents()+1))
 }
-func (b *Book) NextCase() string { return "t-" + strconv.Itoa(b.caseNumbers.Number(len(b.caseList)+1)) }
+func (b *Book) NextCase() string { return "t-" + strconv.Itoa(b.caseNumbers.Number(b.CountCases()+1)) }
 func (b *Book) NextSignal() string {
-	return "s-" + strconv.Itoa(b.signalNumbers.Number(len(b.signalList)+1))
+	return "s-" + strconv.Itoa(b.signalNumbers.Number(b.CountSignals()+1))
 }
 
 // Reserve makes all later ids continue at the next full hundred thousand.
 func (b *Book) Reserve() {
 	b.incidentNumbers.Reserve(b.CountIncidents())
-	b.caseNumbers.Reserve(len(b.caseList))
-	b.signalNumbers.Reserve(len(b.signalList))
+	b.caseNumbers.Reserve(b.CountCases())
+	b.signalNumbers.Reserve(b.CountSignals())
 }
 
 // Number returns n for an id of the form "x-n", else 0.

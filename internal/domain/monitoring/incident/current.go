@@ -10,11 +10,12 @@ import (
 // closingsKept is how far back OpenSince can look without reading all incidents.
 const closingsKept = 30 * 24 * time.Hour
 
-// current has the positions of the incidents that background jobs need, so that no job reads all incidents.
+// current has the positions of the incidents and cases that background jobs need, so that no job reads all of them.
 type current struct {
 	unclosed  []*Incident // oldest first; these pointers keep them in memory
 	withFiles []int       // ascending
 	closings  []closing   // oldest first
+	openCases []int       // ascending
 }
 
 type closing struct {
@@ -73,3 +74,25 @@ func (b *Book) OpenSince(t time.Time) []*Incident {
 	slices.Sort(positions)
 	return slicesx.Map(slices.Compact(positions), b.IncidentAt)
 }
+
+// ListFamilyIDs returns the IDs of the incidents that Family returns.
+func (b *Book) ListFamilyIDs(id string) []string {
+	return slicesx.Map(b.Family(id), func(in *Incident) string { return in.ID })
+}
+
+func (c *current) trackCase(k *Case) {
+	if k.open() {
+		c.openCases = addPosition(c.openCases, k.position)
+	} else {
+		c.openCases = slices.DeleteFunc(c.openCases, func(position int) bool { return position == k.position })
+	}
+}
+
+// OpenCasePositions returns the positions of the cases that are new or assessed, oldest first.
+func (b *Book) OpenCasePositions() []int { return slices.Clone(b.current.openCases) }
+
+// CountCases returns how many cases were ever opened.
+func (b *Book) CountCases() int { return b.caseList.Len() }
+
+// CaseAt returns the case at a position from 0 to CountCases()-1.
+func (b *Book) CaseAt(position int) *Case { return b.Case(b.caseList.At(position)) }

@@ -212,7 +212,7 @@ func (x *Opened) take(b *Book, m Meta) (func(), error) {
 	in := x.make(x.Incident, m)
 	var cases []*Case
 	for i, id := range x.Cases {
-		k := b.cases[id]
+		k := b.cases.Get(id)
 		if k == nil {
 			return nil, notFound("case", id)
 		}
@@ -253,7 +253,7 @@ func (x *Opened) take(b *Book, m Meta) (func(), error) {
 func (b *Book) OpenedFrom(x *OpenSpec) (in *Incident, same bool) {
 	same = reflect.DeepEqual(*x, OpenSpec{Title: x.Title, Kind: x.Kind, Cases: x.Cases})
 	for _, id := range x.Cases {
-		k := b.cases[id]
+		k := b.cases.Get(id)
 		if k == nil || k.Incident == "" {
 			same = false
 			continue

@@ -64,9 +64,9 @@ func (k Key) Models() []string {
 // Collecting returns the newest case of a key, also a closed one, or nil. For a duplicate it returns
 // the case that it duplicates, unless more operators can see that one.
 func (b *Book) Collecting(key Key) *Case {
-	k := b.group[key]
-	for k != nil && k.Of != "" && b.cases[k.Of].Marking.narrower(k.Marking) {
-		k = b.cases[k.Of]
+	k := b.Case(b.group.Value(key.encode()))
+	for k != nil && k.Of != "" && b.cases.Get(k.Of).Marking.narrower(k.Marking) {
+		k = b.cases.Get(k.Of)
 	}
 	return k
 }

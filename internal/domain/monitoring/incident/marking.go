@@ -142,5 +142,5 @@ func (b *Book) SeesCase(r Reader, k *Case) bool {
 // SeesSignal reports whether a reader may see a signal. The reader must be permitted to see its
 // case, too, unless they have sent the signal.
 func (b *Book) SeesSignal(r Reader, s *Signal) bool {
-	return s != nil && (s.By == r.ID || s.Marking.Allows(r) && b.SeesCase(r, b.cases[s.Case]))
+	return s != nil && (s.By == r.ID || s.Marking.Allows(r) && b.SeesCase(r, b.cases.Get(s.Case)))
 }

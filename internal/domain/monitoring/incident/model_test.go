@@ -77,7 +77,7 @@ func TestWayThrough(t *testing.T) {
 	d := newDesk(t)
 	d.do("op-2", d.b.Receive(SignalSpec{Type: "alert", Source: "monitor", Title: "odd answers", Severity: Sev3, Dedup: "x", Subject: Subject{Models: []string{"sim-large"}}, ObservedAt: d.now.Add(-time.Hour)}, Meta{Seq: d.seq, At: d.now, Actor: "op-2"}))
 	d.do("op-2", d.b.Receive(SignalSpec{Type: "alert", Source: "monitor", Title: "odd answers", Dedup: "x"}, Meta{Seq: d.seq, At: d.now, Actor: "op-2"}))
-	if s := d.b.Signal("s-1"); s.Count != 2 || s.Case != "t-1" || len(d.b.Signals()) != 1 {
+	if s := d.b.Signal("s-1"); s.Count != 2 || s.Case != "t-1" || d.b.CountSignals() != 1 {
 		t.Fatalf("%+v", s)
 	}
 	d.do("op-1", &CaseAssessed{Case: "t-1", Text: "real"})
@@ -112,7 +112,7 @@ func dump(b *Book) string {
 			of[c.ID] = b.IncidentOf(c.ID)
 		}
 	}
-	data, err := json.Marshal(map[string]any{"incidents": b.Incidents(), "cases": b.caseList, "signals": b.signalList, "of": of}, json.Deterministic(true))
+	data, err := json.Marshal(map[string]any{"incidents": b.Incidents(), "cases": slices.Collect(b.Cases()), "signals": slices.Collect(b.Signals()), "of": of}, json.Deterministic(true))
 	if err != nil {
 		panic(err)
 	}

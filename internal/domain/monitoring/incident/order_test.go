@@ -375,7 +375,7 @@ func TestOutcomes(t *testing.T) {
 	d := newDesk(t)
 	for i, reason := range []string{"true_positive", "false_positive", "benign", "test", "", "exercise"} {
 		d.do("op-1", d.b.Receive(SignalSpec{Type: "t", Source: "det", Title: "x", Exercise: reason == "exercise"}, Meta{Seq: d.seq, At: d.now, Actor: "op-1"}))
-		if k := d.b.caseList[i]; reason != "" && reason != "exercise" {
+		if k := d.b.CaseAt(i); reason != "" && reason != "exercise" {
 			d.do("op-1", &CaseClosed{Case: k.ID, Reason: reason, Text: "t"})
 		} else if reason == "exercise" {
 			d.do("op-1", &CaseClosed{Case: k.ID, Reason: "false_positive", Text: "t"})

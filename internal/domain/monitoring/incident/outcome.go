@@ -89,7 +89,7 @@ type Outcome struct {
 func (b *Book) Outcomes(sees func(*Case) bool) []Outcome {
 	type key struct{ source, kind string }
 	by := map[key]*Outcome{}
-	for _, k := range b.caseList {
+	for k := range b.Cases() {
 		if k.Exercise || !sees(k) {
 			continue
 		}
@@ -99,7 +99,7 @@ func (b *Book) Outcomes(sees func(*Case) bool) []Outcome {
 		}
 		seen := map[key]bool{}
 		for _, id := range k.Signals {
-			s := b.signals[id]
+			s := b.signals.Get(id)
 			at := key{s.Source, s.Type}
 			o := by[at]
 			if o == nil {

@@ -69,8 +69,8 @@ func (b *Book) Scopes(in *Incident) []Subject {
 	var told Subject
 	for _, part := range b.family(in) {
 		for _, id := range part.Cases {
-			for _, signal := range b.cases[id].Signals {
-				of := &b.signals[signal].Subject
+			for _, signal := range b.cases.Get(id).Signals {
+				of := &b.signals.Get(signal).Subject
 				if s := of.filter(&in.Subject, true); s.narrowest() == of.narrowest() {
 					all = append(all, s)
 					told.Add(s)

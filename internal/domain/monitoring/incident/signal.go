@@ -167,6 +167,8 @@ type Signal struct {
 	AheadMS int64     // by how much its sender dated it in the future
 
 	anyModel bool // its data has had the member AnyModel
+
+	previousOfType, previousInSeries string // IDs of earlier signals; see Book.types and Book.series
 }
 
 // CertainModels returns the only models that the signal can be about, or nil if it can be about any.
@@ -179,8 +181,6 @@ func (s *Signal) CertainModels() []string {
 
 // Expires reports whether the signal's end was announced in advance. Its sender can still move such an end.
 func (s *Signal) Expires() bool { return s.EndedAt.After(s.LastAt) }
-
-type dedupKey struct{ by, source, key string }
 
 // SignalReceived records a new signal and its triage case.
 type SignalReceived struct {
@@ -210,7 +210,7 @@ type SignalRepeated struct {
 func (*SignalRepeated) Type() string { return "signal.repeated" }
 
 func (x *SignalRepeated) take(b *Book, m Meta) (func(), error) {
-	s := b.signals[x.Signal]
+	s := b.signals.Get(x.Signal)
 	if s == nil {
 		return nil, notFound("signal", x.Signal)
 	}
@@ -240,13 +240,13 @@ type SignalEnded struct {
 func (*SignalEnded) Type() string { return "signal.ended" }
 
 func (x *SignalEnded) take(b *Book, m Meta) (func(), error) {
-	s := b.signals[x.Signal]
+	s := b.signals.Get(x.Signal)
 	if s == nil {
 		return nil, notFound("signal", x.Signal)
 	}
 	return func() {
 		s.EndedAt, s.LastAt = x.At.UTC(), m.At
-		b.cases[s.Case].entry(m)
+		b.cases.Get(s.Case).entry(m)
 	}, nil
 }
 
@@ -265,7 +265,7 @@ func (s *Signal) update(b *Book, x *SignalSpec, m Meta) {
 	if x.hasWords() {
 		s.Entry, s.words = m.Seq, x.words()
 	}
-	k := b.cases[s.Case]
+	k := b.cases.Get(s.Case)
 	if x.Severity.Worse(s.Severity) {
 		k.noteWorse(b, x.Severity, m)
 		s.Severity = x.Severity
@@ -310,7 +310,7 @@ func (s *Signal) Matches(x *SignalSpec) bool {
 
 // Keyed returns the newest signal of a sender with a dedup key, or nil. An empty source means any.
 func (b *Book) Keyed(sender, source, key string) *Signal {
-	return b.dedup[dedupKey{sender, source, key}]
+	return b.Signal(b.dedup.Value(joinKey(sender, source, key)))
 }
 
 // Receive returns the event for one signal that has to be an entry: a new one, or the repetition of
@@ -319,7 +319,7 @@ func (b *Book) Keyed(sender, source, key string) *Signal {
 func (b *Book) Receive(x SignalSpec, m Meta) Event {
 	if s := b.Keyed(m.Actor, x.Source, x.Dedup); s.Matches(&x) {
 		switch {
-		case b.Active(b.cases[s.Case]):
+		case b.Active(b.cases.Get(s.Case)):
 			return s.Repetition(&x)
 		case !x.ObservedAt.IsZero() && x.ObservedAt.Equal(s.ObservedAt):
 			return &SignalRepeated{Signal: s.ID}
@@ -347,7 +347,7 @@ func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
 	if err := b.next("signal", x.Signal, b.NextSignal()); err != nil {
 		return nil, err
 	}
-	k := b.cases[x.Case]
+	k := b.cases.Get(x.Case)
 	if k == nil {
 		if err := b.next("case", x.Case, b.NextCase()); err != nil {
 			return nil, err
@@ -364,16 +364,11 @@ func (x *SignalReceived) take(b *Book, m Meta) (func(), error) {
 				k.Key, k.Marking = x.OverflowKey(m.Actor)
 			}
 			b.addCase(k)
-			b.group[k.Key] = k
+			b.group.Set(k.Key.encode(), new(k.ID))
 		} else {
 			k.noteWorse(b, x.Severity, m)
 		}
-		b.signals[s.ID] = s
-		b.signalList = append(b.signalList, s)
-		if s.Dedup != "" {
-			b.dedup[dedupKey{m.Actor, s.Source, s.Dedup}] = s
-			b.dedup[dedupKey{m.Actor, "", s.Dedup}] = s
-		}
+		b.addSignal(s)
 		k.take(s)
 		k.entry(m)
 		if in := b.incidents.Get(k.Incident); in != nil {

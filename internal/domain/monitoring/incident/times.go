@@ -216,8 +216,8 @@ func (in *Incident) auto(name string, at time.Time, status, reason string, m Met
 func (in *Incident) firstSignal(b *Book, m Meta) {
 	var first time.Time
 	for _, id := range in.Cases {
-		for _, s := range b.cases[id].Signals {
-			if t := b.signals[s].ObservedAt; first.IsZero() || t.Before(first) {
+		for _, s := range b.cases.Get(id).Signals {
+			if t := b.signals.Get(s).ObservedAt; first.IsZero() || t.Before(first) {
 				first = t
 			}
 		}

@@ -32,6 +32,8 @@ type Case struct {
 
 	Worse []uint64 // entries of signals since its last assessment that were worse than all before and than its severity
 	named bool     // by the signal that opened it, not by an operator
+
+	position int // how many cases were opened before it
 }
 
 // Headline returns the title of a case: the newest one of its worst signal, if signals opened it.
@@ -39,9 +41,9 @@ func (b *Book) Headline(k *Case) string {
 	if !k.named || len(k.Signals) == 0 {
 		return k.Title
 	}
-	worst := b.signals[k.Signals[0]]
+	worst := b.signals.Get(k.Signals[0])
 	for _, id := range k.Signals {
-		if s := b.signals[id]; s.Severity.Worse(worst.Severity) {
+		if s := b.signals.Get(id); s.Severity.Worse(worst.Severity) {
 			worst = s
 		}
 	}
@@ -52,7 +54,7 @@ func (b *Book) Headline(k *Case) string {
 // the case again. It is called before the signal changes the case.
 func (k *Case) noteWorse(b *Book, at Severity, m Meta) {
 	for _, id := range k.Signals {
-		if !at.Worse(b.signals[id].Severity) {
+		if !at.Worse(b.signals.Get(id).Severity) {
 			return
 		}
 	}
@@ -105,8 +107,10 @@ func (b *Book) Active(k *Case) bool {
 }
 
 func (b *Book) addCase(k *Case) {
-	b.cases[k.ID] = k
-	b.caseList = append(b.caseList, k)
+	b.cases.Set(k.ID, k)
+	k.position = b.CountCases()
+	b.caseList.Append(k.ID)
+	b.current.trackCase(k)
 }
 
 func (k *Case) take(s *Signal) {
@@ -120,9 +124,10 @@ func (k *Case) take(s *Signal) {
 // become makes the case a part of an incident.
 func (k *Case) become(b *Book, in *Incident) {
 	k.Status, k.Incident = CasePromoted, in.ID
+	b.current.trackCase(k)
 	in.Cases = append(in.Cases, k.ID)
 	for _, id := range k.Signals {
-		in.Subject.Add(b.signals[id].Subject)
+		in.Subject.Add(b.signals.Get(id).Subject)
 	}
 }
 
@@ -187,7 +192,7 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 		return nil, &Error{Code: CodeFull, Field: "signals", Detail: fmt.Sprintf("Case %s would have %d signals, but the limit is %d. Move fewer signals.", k.ID, len(k.Signals)+len(ids), MaxCaseSignals)}
 	}
 	for i, id := range ids {
-		at, s := fmt.Sprintf("signals[%d]", i), b.signals[id]
+		at, s := fmt.Sprintf("signals[%d]", i), b.signals.Get(id)
 		if s == nil {
 			return nil, &Error{Code: CodeNotFound, Field: at, Detail: DescribeMissing("signal", id)}
 		}
@@ -197,7 +202,7 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 		if s.Case == k.ID {
 			return nil, wrong(at, "Signal "+id+" is already in case "+k.ID+".")
 		}
-		if old := b.cases[s.Case]; !old.open() {
+		if old := b.cases.Get(s.Case); !old.open() {
 			return nil, &Error{Code: CodeState, Field: at, Detail: "Signal " + id + " belongs to case " + old.ID + ", which is " + old.Status + ". You can move signals only out of open cases."}
 		}
 		if !k.Marking.narrower(s.Marking) {
@@ -206,8 +211,8 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 	}
 	return func(m Meta) {
 		for _, id := range ids {
-			s := b.signals[id]
-			old := b.cases[s.Case]
+			s := b.signals.Get(id)
+			old := b.cases.Get(s.Case)
 			old.Signals = slices.DeleteFunc(old.Signals, func(o string) bool { return o == id })
 			if n := len(old.Entries); n == 0 || old.Entries[n-1] != m.Seq {
 				old.entry(m)
@@ -219,7 +224,7 @@ func (b *Book) moves(k *Case, ids []string) (func(Meta), error) {
 
 // openCase returns an open case.
 func (b *Book) openCase(id string) (*Case, error) {
-	k := b.cases[id]
+	k := b.cases.Get(id)
 	if k == nil {
 		return nil, notFound("case", id)
 	}
@@ -328,14 +333,14 @@ func (x *CaseClosed) take(b *Book, m Meta) (func(), error) {
 		return nil, wrong("of", "To close a case as a duplicate, name the original case in \"of\". For any other reason, omit \"of\".")
 	}
 	if x.Of != "" {
-		o := b.cases[x.Of]
+		o := b.cases.Get(x.Of)
 		if o == nil {
 			return nil, &Error{Code: CodeNotFound, Field: "of", Detail: DescribeMissing("case", x.Of)}
 		}
 		if o.Exercise != k.Exercise {
 			return nil, wrong("of", "An exercise and a real case cannot be duplicates of each other.")
 		}
-		for ; o != nil; o = b.cases[o.Of] {
+		for ; o != nil; o = b.cases.Get(o.Of) {
 			if o == k {
 				return nil, wrong("of", "Case "+k.ID+" cannot be a duplicate of "+quote(x.Of)+", because that would make it a duplicate of itself.")
 			}
@@ -343,6 +348,7 @@ func (x *CaseClosed) take(b *Book, m Meta) (func(), error) {
 	}
 	return func() {
 		k.Status, k.Closing, k.Of, k.ClosedAt = CaseDone, x.Reason, x.Of, m.At
+		b.current.trackCase(k)
 		k.looked(m)
 		k.entry(m)
 	}, nil
@@ -358,7 +364,7 @@ type CaseReopened struct {
 func (*CaseReopened) Type() string { return "triage.reopened" }
 
 func (x *CaseReopened) take(b *Book, m Meta) (func(), error) {
-	k := b.cases[x.Case]
+	k := b.cases.Get(x.Case)
 	if k == nil {
 		return nil, notFound("case", x.Case)
 	}
@@ -370,6 +376,7 @@ func (x *CaseReopened) take(b *Book, m Meta) (func(), error) {
 	}
 	return func() {
 		k.Status, k.Closing, k.Of, k.ClosedAt = CaseTriaged, "", "", time.Time{}
+		b.current.trackCase(k)
 		k.entry(m)
 	}, nil
 }

@@ -18,7 +18,7 @@ func TestAMillionSignalsCost104Entries(t *testing.T) {
 		d.settle()
 		d.log = nil
 	}
-	if a := d.activity("t-1"); a.Signals != 1_000_000 || a.Logged != 999_900 || d.entries != 104 || len(d.book.Cases()) != 1 {
+	if a := d.activity("t-1"); a.Signals != 1_000_000 || a.Logged != 999_900 || d.entries != 104 || d.book.CountCases() != 1 {
 		t.Fatalf("%+v in %d entries", a, d.entries)
 	}
 	d.told("case SEV-3 case t-1 has grown to 1000 signals", "10000 signals", "100000 signals", "1000000 signals")
@@ -58,15 +58,15 @@ func TestInventedKeysAreBounded(t *testing.T) {
 				d.send(batch...)
 			}
 			var counted int64
-			for _, k := range d.book.Cases() {
+			for k := range d.book.Cases() {
 				a := d.activity(k.ID)
 				counted += a.Signals + a.Repeats
 				if name == "marking" && d.book.SeesCase(incident.Reader{ID: "op-2"}, k) {
 					t.Fatalf("%s shows marked signals to everyone", k.ID)
 				}
 			}
-			if counted != sent || len(d.book.Cases()) > CasesPerHour+1 || d.entries > EntriesPerHour+2*CasesPerHour {
-				t.Errorf("%d counted, in %d cases and %d entries", counted, len(d.book.Cases()), d.entries)
+			if counted != sent || d.book.CountCases() > CasesPerHour+1 || d.entries > EntriesPerHour+2*CasesPerHour {
+				t.Errorf("%d counted, in %d cases and %d entries", counted, d.book.CountCases(), d.entries)
 			}
 			d.wait(time.Hour)
 			if p := d.send(signal("other", "monitor", "")); d.book.Case(p[0].Case).Key.Source != "monitor" {
@@ -195,7 +195,7 @@ func TestWhatWasSentIsCounted(t *testing.T) {
 				}
 			}
 			d.settle()
-			switch k := d.book.Cases()[r.IntN(len(d.book.Cases()))]; r.IntN(12) {
+			switch k := d.book.CaseAt(r.IntN(d.book.CountCases())); r.IntN(12) {
 			case 0:
 				if k.Status == incident.CaseNew {
 					d.close(k.ID, "benign")
@@ -210,7 +210,7 @@ func TestWhatWasSentIsCounted(t *testing.T) {
 				d.counts = d.restart(stored)
 			}
 		}
-		for _, k := range d.book.Cases() {
+		for k := range d.book.Cases() {
 			if a := d.activity(k.ID); a.Signals != signals[k.ID] || a.Repeats != repeats[k.ID] {
 				t.Fatalf("seed %d: %s has %d signals and %d repeats, want %d and %d", seed, k.ID, a.Signals, a.Repeats, signals[k.ID], repeats[k.ID])
 			}

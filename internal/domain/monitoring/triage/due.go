@@ -55,8 +55,11 @@ func (s *State) Due(x *Situation) (out []Event) {
 		}
 	}
 	for _, id := range x.Counts.Cases() {
-		w, tally := s.cases[id], x.Counts.Of(id)
-		if w != nil && !told[id] && tally.Signals > w.logged && (s.open[id] == nil || x.Now.Sub(tally.Last) >= quietAfter) {
+		tally := x.Counts.Of(id)
+		if tally.Signals == 0 {
+			continue
+		}
+		if w := s.cases.Get(id); w != nil && !told[id] && tally.Signals > w.logged && (s.open[id] == nil || x.Now.Sub(tally.Last) >= quietAfter) {
 			out = append(out, &Told{Case: id, Signals: w.signals + tally.Signals, Logged: tally.Signals})
 		}
 	}

@@ -177,7 +177,7 @@ func without(all []candidate, name string) []candidate {
 
 // address adds the pages to a message, and reports whether there is a roster to page.
 func (r *round) address(t *Told) bool {
-	w := r.cases[t.Case]
+	w := r.cases.Get(t.Case)
 	d := r.duty(w.owner(r.Plan))
 	if d == nil {
 		return false
@@ -231,7 +231,7 @@ func (r *round) pagedAlready(t *Told, d *Duty) bool {
 	}
 	r.incidents[key] = t.Level
 	return slices.ContainsFunc(in.Cases, func(id string) bool {
-		w := r.cases[id]
+		w := r.cases.Get(id)
 		return w != nil && id != t.Case && w.lastPage.Roster == d.Roster && r.Now.Sub(w.pagedAt) < samePage && !t.Level.Worse(w.pagedLevel)
 	})
 }

@@ -20,10 +20,13 @@ import (
 // than half of them were right. After a review, as many have to be judged before the next task.
 const recent = 10
 
+// judgedKept is more than recent, because a case that is reopened loses its verdict.
+const judgedKept = 5 * recent
+
 // record is how the cases of one kind of signal were judged.
 type record struct {
 	incident.Rating
-	judged   []*watch // in the order of their verdicts
+	judged   []*watch // the last judgedKept, in the order of their verdicts
 	reviewed int      // Judged at the last review
 	task     *Task
 }
@@ -105,7 +108,7 @@ func (s *State) rate(w *watch, verdict incident.Verdict) {
 		}
 		r := s.records[k]
 		r.Add(verdict, 1)
-		r.judged = append(r.judged, w)
+		r.judged = append(r.judged[max(0, len(r.judged)+1-judgedKept):], w)
 	}
 	for _, k := range w.rates {
 		s.weigh(k)
@@ -114,7 +117,7 @@ func (s *State) rate(w *watch, verdict incident.Verdict) {
 
 // weigh notes whether a kind needs a task, or has one.
 func (s *State) weigh(k Kind) {
-	if r := s.records[k]; r != nil && (r.task != nil || r.Judged >= r.reviewed+recent && 2*r.lately().Right < recent) {
+	if r := s.records[k]; r != nil && (r.task != nil || r.Judged >= r.reviewed+recent && len(r.judged) >= recent && 2*r.lately().Right < recent) {
 		s.poor[k] = r
 	} else {
 		delete(s.poor, k)

@@ -26,7 +26,7 @@ type Preview struct {
 
 // MatchOf returns the narrowest match for a case. The error is an *incident.Error.
 func (s *State) MatchOf(k *incident.Case) (Match, error) {
-	w := s.cases[k.ID]
+	w := s.cases.Get(k.ID)
 	switch {
 	case w == nil || len(w.kinds) == 0:
 		return Match{}, wrong("case", "Case %s sends no alerts to mute, because it is an exercise or has no signals.", k.ID)
@@ -59,8 +59,8 @@ func (s *State) Preview(x *Situation, match *Match) (Preview, error) {
 	p := Preview{logged: map[string]int64{}}
 	since, hours := x.Now.Add(-week), map[int64]bool{}
 	var severe *watch
-	for _, k := range slices.Backward(x.Book.Cases()) {
-		w := s.cases[k.ID]
+	for _, id := range s.findCasesSince(x, since) {
+		k, w := x.Book.Case(id), s.cases.Get(id)
 		if w == nil || len(w.kinds) == 0 || w.kinds[0].Type != match.Type {
 			continue
 		}
@@ -171,4 +171,14 @@ func (s *State) NewMute(x *Situation, match Match, lasts time.Duration, reason s
 		}
 	}
 	return &Muted{ID: s.nextMute(), Match: match, Reason: reason, Until: x.Now.Add(lasts), Level: p.Level, Usual: p.Usual, Logged: p.logged}, p, nil
+}
+
+// findCasesSince returns the cases that are being worked on or may have received signals since a time, newest first.
+func (s *State) findCasesSince(x *Situation, since time.Time) []string {
+	ids := slices.AppendSeq(x.Counts.Cases(), maps.Keys(s.open))
+	for i := x.Book.CountSignals() - 1; i >= 0 && !x.Book.SignalAt(i).At.Before(since); i-- {
+		ids = append(ids, x.Book.SignalAt(i).Case)
+	}
+	slices.SortFunc(ids, func(a, b string) int { return incident.Number(b) - incident.Number(a) })
+	return slices.Compact(ids)
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/timex"
 )
 
@@ -15,13 +16,17 @@ import (
 type State struct {
 	Mutes []*Mute // oldest first
 
-	cases map[string]*watch
+	cases paged.Map[string, watch]
 	open  map[string]*watch // those that are being worked on
 	live  []*Mute           // whose end is not in the ledger
 	first map[name]time.Time
-	muted map[uint64]bool     // entries about signals whose alerts a mute hides
-	ends  map[uint64][]string // keys of the pages that an entry ends
-	seen  map[uint64][]string // unseen cases whose alerts an entry ends
+	muted paged.Map[uint64, bool]     // entries about signals whose alerts a mute hides
+	ends  paged.Map[uint64, []string] // keys of the pages that an entry ends
+	seen  paged.Map[uint64, []string] // unseen cases whose alerts an entry ends
+
+	// These pointers keep in memory what the clock reads.
+	active map[string]*incident.Case // the cases of open
+	logged map[string]*watch         // those with signals in the signal log
 
 	wakings, held []nightPage
 	records       map[Kind]*record
@@ -81,10 +86,9 @@ type watch struct {
 }
 
 func (s *State) init() {
-	if s.cases == nil {
-		s.cases, s.open, s.first, s.muted = map[string]*watch{}, map[string]*watch{}, map[name]time.Time{}, map[uint64]bool{}
-		s.ends, s.records, s.poor = map[uint64][]string{}, map[Kind]*record{}, map[Kind]*record{}
-		s.seen = map[uint64][]string{}
+	if s.open == nil {
+		s.logged, s.open, s.first = map[string]*watch{}, map[string]*watch{}, map[name]time.Time{}
+		s.active, s.records, s.poor = map[string]*incident.Case{}, map[Kind]*record{}, map[Kind]*record{}
 	}
 }
 
@@ -92,7 +96,7 @@ func (s *State) init() {
 func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 	if x, ok := e.(*incident.Opened); ok && opensUnseen(m, x) {
 		for _, id := range x.Cases {
-			if w := s.cases[id]; w != nil {
+			if w := s.cases.Get(id); w != nil {
 				w.unseen = true
 			}
 		}
@@ -107,11 +111,11 @@ func (s *State) Saw(b *incident.Book, m incident.Meta, e incident.Event) {
 		return
 	}
 	s.init()
-	w := s.cases[k.ID]
+	w := s.cases.Get(k.ID)
 	opened := w == nil
 	if opened {
 		w = &watch{id: k.ID}
-		s.cases[k.ID] = w
+		s.cases.Set(k.ID, w)
 	}
 	w.unseen = w.unseen && !looksAt(e) // which ends its alert
 	switch e := e.(type) {
@@ -148,10 +152,10 @@ func (s *State) Concerned(b *incident.Book, m incident.Meta, incidentID string) 
 	}
 	for _, in := range b.Family(root.ID) {
 		for _, id := range in.Cases {
-			if w := s.cases[id]; w != nil {
+			if w := s.cases.Get(id); w != nil {
 				if m.ByOperator() || root.Status == incident.StatusClosed {
 					if w.unseen {
-						s.seen[m.Seq] = append(s.seen[m.Seq], id)
+						paged.Append(&s.seen, m.Seq, id)
 					}
 					w.unseen = false
 					s.answer(w, m)
@@ -187,8 +191,9 @@ func (s *State) heard(k *incident.Case, w *watch, x *incident.Signal, weight int
 		if rose && !opened || opened && w.level.Worse(mute.Level) {
 			mute.risen = k.ID
 		} else if s.hides(mute, w, w.subject, m.At) {
-			if mute.count(k.ID, weight, m.At); opened && !s.muted[m.Seq] {
-				s.muted[m.Seq], w.news = true, ""
+			if mute.count(k.ID, weight, m.At); opened && !s.Muted(m.Seq) {
+				s.muted.Set(m.Seq, new(true))
+				w.news = ""
 				mute.hide(k.ID)
 			}
 		}
@@ -231,8 +236,8 @@ func reachOf(x incident.Subject) int { return len(x.Models) + len(x.Orgs) }
 
 // answer ends the pages about a case.
 func (s *State) answer(w *watch, m incident.Meta) {
-	if len(w.pages) > 0 {
-		s.ends[m.Seq] = append(s.ends[m.Seq], w.pages...)
+	for _, key := range w.pages {
+		paged.Append(&s.ends, m.Seq, key)
 	}
 	w.pages, w.news = nil, ""
 	w.again.since, w.again.actedAt = time.Time{}, m.At
@@ -241,9 +246,10 @@ func (s *State) answer(w *watch, m incident.Meta) {
 // settle notes whether a case is being worked on, and how it was judged.
 func (s *State) settle(b *incident.Book, k *incident.Case, w *watch) {
 	if b.Active(k) {
-		s.open[k.ID] = w
+		s.open[k.ID], s.active[k.ID] = w, k
 	} else {
 		delete(s.open, k.ID)
+		delete(s.active, k.ID)
 	}
 	verdict := b.Verdict(k)
 	if in := b.Root(k.Incident); restricted(k.Marking) || in != nil && restricted(in.Marking) {
@@ -255,11 +261,11 @@ func (s *State) settle(b *incident.Book, k *incident.Case, w *watch) {
 func restricted(m *incident.Marking) bool { return m != nil && m.Need != nil }
 
 // Muted reports whether a mute hides the alert about the signal of an entry.
-func (s *State) Muted(entry uint64) bool { return s.muted[entry] }
+func (s *State) Muted(entry uint64) bool { return s.muted.Value(entry) }
 
 // Kinds returns the types and sources of a real case's signals. The caller must not change them.
 func (s *State) Kinds(caseID string) []Kind {
-	if w := s.cases[caseID]; w != nil {
+	if w := s.cases.Get(caseID); w != nil {
 		return w.kinds
 	}
 	return nil
@@ -267,9 +273,7 @@ func (s *State) Kinds(caseID string) []Kind {
 
 // Restore raises counts to what the ledger knows, for when the signal log was lost.
 func (s *State) Restore(c *Counts) {
-	for id, w := range s.cases {
-		if w.logged > 0 {
-			c.AtLeast(id, w.logged, w.loggedAt)
-		}
+	for id, w := range s.logged {
+		c.AtLeast(id, w.logged, w.loggedAt)
 	}
 }

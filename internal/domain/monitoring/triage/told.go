@@ -55,7 +55,7 @@ func (t *Told) mild(b *incident.Book) bool {
 }
 
 func (t *Told) fold(s *State, b *incident.Book, m incident.Meta) (func(), error) {
-	w, mute := s.cases[t.Case], s.Mute(t.Mute)
+	w, mute := s.cases.Get(t.Case), s.Mute(t.Mute)
 	switch {
 	case w == nil:
 		return nil, notFound("Case %q was not found.", t.Case)
@@ -67,7 +67,7 @@ func (t *Told) fold(s *State, b *incident.Book, m incident.Meta) (func(), error)
 	return func() {
 		b.ConcernCase(t.Case, m)
 		if t.Logged > w.logged {
-			w.logged, w.loggedAt = t.Logged, m.At
+			w.logged, w.loggedAt, s.logged[w.id] = t.Logged, m.At, w
 		}
 		if w.again.rested = len(t.Why) == 0; w.again.rested {
 			return
