@@ -49,6 +49,7 @@ type Point struct {
 	Emergencies []string  `json:"emergencies,omitempty"`    // emergency orders that it enforces and that are not in the ledger yet
 	Foreign     bool      `json:"foreign_orders,omitempty"` // it enforces orders that this control plane's ledger does not have
 	RefusesKey  bool      `json:"refuses_key,omitzero"`     // it trusts only signing keys that the restored ledger does not have, so it gets no new orders
+	Duplicate   bool      `json:"duplicate,omitzero"`       // two processes use this name
 	Error       string    `json:"error,omitempty"`
 	StandIns    []string  `json:"stand_ins,omitempty"` // corrections of which it enforces an equally strict or stricter form, since it runs an earlier release
 

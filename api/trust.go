@@ -50,6 +50,8 @@ type CAWithdrawal struct {
 type JoinAuthorities struct {
 	Authorities string `json:"authorities"` // PEM: authorities that the control plane's certificate may come from
 	Issuer      string `json:"issuer"`      // fingerprint of the authority that issues the gateway's next certificate
+
+	Buses []string `json:"buses,omitempty"` // URLs of the embedded buses of all control planes on PostgreSQL
 }
 
 // NewJoinToken describes a join token to be created.

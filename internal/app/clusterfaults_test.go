@@ -129,6 +129,10 @@ func TestCluster_GatewayStartsWithoutDatabase(t *testing.T) {
 	if status, _, _ := m.do("GET", m.a.ControlURL()+"/healthz", "", ""); status != 503 || pseudonyms.Of("u-1") != m.a.pseudonyms.Of("u-1") {
 		t.Errorf("the health is %d, or the pseudonyms have changed", status)
 	}
+	_, _, problem := m.do("GET", m.a.ControlURL()+"/api/v1/cluster", "", "")
+	if m.says(problem, "no_leader", "cannot reach its database", "andon emergency"); strings.Contains(problem, "127.0.0.1") {
+		t.Error("the error reveals the database:", problem)
+	}
 	link.Restore()
 	m.eventually("the node leads", m.leads)
 	m.stopModel("sim-small")
@@ -143,13 +147,13 @@ func TestCluster_RefusesWrongData(t *testing.T) {
 	empty, good, sqlite := pgtest.URL(t), m.cfg, t.TempDir()
 	m.check(os.WriteFile(config.LayoutOf(sqlite).Ledger(), nil, 0o600))
 	for want, change := range map[string]func(){
-		"is empty":             func() { m.cfg.Control.Store = empty },
-		"another installation": func() { m.cfg.Control.Store = other.cfg.Control.Store },
-		"store_key":            func() { m.cfg.Control.StoreKey += "x" },
-		"stored in PostgreSQL": func() { m.cfg.Control.Store = "sqlite" },
-		"andon ledger migrate": func() { m.cfg.Control.Store, m.cfg.Data = empty, sqlite },
-		"its own data folder":  func() { m.cfg = other.cfg },
-		"control.ledger_key":   func() { m.cfg = other.cfg; m.cfg.Data, m.cfg.Control.Origin = t.TempDir(), "example.com" },
+		"is empty":                            func() { m.cfg.Control.Store = empty },
+		"which contains another installation": func() { m.cfg.Control.Store = other.cfg.Control.Store },
+		"store_key":                           func() { m.cfg.Control.StoreKey += "x" },
+		"stored in PostgreSQL":                func() { m.cfg.Control.Store = "sqlite" },
+		"andon ledger migrate":                func() { m.cfg.Control.Store, m.cfg.Data = empty, sqlite },
+		"its own data folder":                 func() { m.cfg = other.cfg },
+		"control.ledger_key":                  func() { m.cfg = other.cfg; m.cfg.Data, m.cfg.Control.Origin = t.TempDir(), "example.com" },
 	} {
 		change()
 		m.says(fmt.Sprint(m.tryStart()), want)

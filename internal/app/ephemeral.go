@@ -98,12 +98,12 @@ func (a *App) rejoin(ctx context.Context) error {
 	return a.joined.Renewed(grant)
 }
 
-// awaitCredentialCheck waits until the credential should be checked again. An ephemeral gateway without a lease checks
-// sooner, because it may have to rejoin.
-func (a *App) awaitCredentialCheck(ctx context.Context) error {
+// awaitCredentialCheck waits until the credential should be checked again. A gateway without a lease checks sooner if
+// that may help, because it may have to rejoin or to learn the leader's address.
+func (a *App) awaitCredentialCheck(ctx context.Context, mayHelp bool) error {
 	const step = 5 * time.Second // what the control plane's rate limit allows
 	for range renewLook / step {
-		if err := timex.Sleep(ctx, step); err != nil || a.cfg.Gateway.Ephemeral() && !a.gateway.HasLease() {
+		if err := timex.Sleep(ctx, step); err != nil || mayHelp && !a.gateway.HasLease() {
 			return err
 		}
 	}

@@ -194,3 +194,10 @@ func TestHints_ConsoleButtons(t *testing.T) {
 	in.followHints("status", "incidents status i-1 resolved", "incidents close i-1 resolved")
 	v.opens("/incidents/i-1").follows("Open postmortem")
 }
+
+func TestLoginHint_NamesTheServerOnce(t *testing.T) {
+	t.Parallel()
+	if _, out := offline(t, "status", "--server", "http://127.0.0.1:1"); !strings.Contains(out, "andon auth login --server http://127.0.0.1:1") {
+		t.Error(out)
+	}
+}

@@ -175,7 +175,8 @@ func (a *App) keepJoined(ctx context.Context) {
 			a.log.Warn("cannot get certificate updates from the control plane; retrying", "ends", cert.Leaf.NotAfter, "error", err)
 			said = err.Error()
 		}
-		if a.awaitCredentialCheck(ctx) != nil {
+		mayHelp := a.cfg.Gateway.Ephemeral() || !due && !refusesUs(err) && !isCredentialRefused(err)
+		if a.awaitCredentialCheck(ctx, mayHelp) != nil {
 			return
 		}
 	}
@@ -186,11 +187,15 @@ func (a *App) keepJoined(ctx context.Context) {
 // current one.
 func (a *App) followAuthorities(ctx context.Context) (moves bool, err error) {
 	var now struct {
-		Authorities string `json:"authorities"`
-		Issuer      string `json:"issuer"`
+		Authorities string   `json:"authorities"`
+		Issuer      string   `json:"issuer"`
+		Buses       []string `json:"buses"`
 	}
 	if err := a.callAnyControl(ctx, "/api/v1/join/authorities", []byte("{}"), &now); err != nil {
 		return false, a.withAdvice(fmt.Errorf("cannot get the current CA certificates from the control plane: %w", err))
+	}
+	if len(now.Buses) > 0 && !a.gateway.HasLease() { // The gateway may know only the bus of a standby.
+		a.controlPlanes.OnBuses(append(now.Buses, a.controlPlanes.Buses()...))
 	}
 	if err := a.joined.Learn(now.Authorities); err != nil {
 		return false, err

@@ -57,6 +57,7 @@ func (n *node) beginTerm(ctx context.Context, term *postgres.Term) (err error) {
 	if err != nil {
 		return err
 	}
+	n.readCluster(ctx) // drops a leader that has died
 	if l.control, err = control.New(cc); err != nil {
 		return err
 	}
@@ -119,6 +120,9 @@ func (n *node) configureTerm(ctx context.Context, l *leadership) (cc core.Config
 	cc.Term, cc.Leading, cc.Nodes = l.term.Number, l.term.Valid, n.listNodes
 	cc.WaitReplicated, cc.VerifyLedger = l.term.WaitReplicated, n.db.VerifyLedger
 	cc.Beside = func(gateway string) bool { _, ok := l.beside.Load(gateway); return ok }
+	if cc.BuiltIn, err = n.db.ListGateways(ctx); err != nil {
+		return cc, err
+	}
 
 	marks, err := l.store.ReadMany([]string{restoredFile, handoverFile})
 	seen := n.memory.read()

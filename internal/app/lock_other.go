@@ -5,3 +5,5 @@ package app
 import "os"
 
 func tryLock(*os.File) bool { return true }
+
+func identifyLock(*os.File) string { return "" }

@@ -1,8 +1,10 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"crypto/hmac"
+	"crypto/rand"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -51,7 +53,8 @@ type node struct {
 	state      *state.State
 	seenTerm   uint64 // the last term that this process has seen running
 	guesses    int
-	registered time.Time
+	registered time.Time     // zero: this node does not own its name
+	listed     postgres.Node // self, as it was last registered
 }
 
 // refusal is an error about a database that does not fit this node. Waiting does not help.
@@ -144,6 +147,7 @@ func (a *App) openNode(ctx context.Context) (*node, net.Listener, error) {
 		return nil, nil, fmt.Errorf("cannot start the control plane: %w", err)
 	}
 	n := &node{app: a, memory: memory, self: describeNode(&a.cfg.Control, listener.Addr().String()), followed: make(chan struct{}, 1)}
+	n.self.Owner = cmp.Or(identifyLock(folder), rand.Text()) // After a crash, the same folder gets its name back at once.
 	n.router = peer.NewRouter(deriveKey(a.cfg, "forwarding"), n.configurePeerTLS)
 	n.candidacy, n.retire = context.WithCancel(context.WithoutCancel(ctx))
 	n.peers.Store(new([]core.Node))
@@ -165,7 +169,7 @@ func (a *App) openNode(ctx context.Context) (*node, net.Listener, error) {
 // awaitInstallation returns once this node has won a term, or another one has set the installation up.
 func (n *node) awaitInstallation(ctx context.Context) (*postgres.Term, error) {
 	for range startBound / electionPoll {
-		term, err := n.campaign(ctx)
+		term, err := n.campaignAtStart(ctx)
 		if term != nil || err != nil {
 			return term, err
 		}
@@ -184,6 +188,24 @@ func (n *node) awaitInstallation(ctx context.Context) (*postgres.Term, error) {
 	return nil, errors.New("another control plane has begun to set up this database, but has not finished. Check its log, and try again")
 }
 
+// campaignAtStart is campaign, but waits for the name of a crashed process to expire. If the name stays taken, its
+// owner is alive.
+func (n *node) campaignAtStart(ctx context.Context) (*postgres.Term, error) {
+	const pause = 250 * time.Millisecond
+	for waited := time.Duration(0); ; waited += pause {
+		term, err := n.campaign(ctx)
+		if !errors.Is(err, postgres.ErrNameTaken) {
+			return term, err
+		}
+		if waited == 0 {
+			n.app.log.Info("another process has just used this control plane's address; waiting to see whether it still runs", "address", n.self.Address)
+		}
+		if waited > postgres.NodeLifetime || timex.Sleep(ctx, pause) != nil {
+			return nil, refusal{err}
+		}
+	}
+}
+
 // run alternates between leading and following until ctx ends.
 func (n *node) run(ctx context.Context) {
 	for {
@@ -200,7 +222,6 @@ func (n *node) run(ctx context.Context) {
 				continue
 			}
 		} else if err == nil {
-			n.register(ctx)
 			err = n.copyFiles(n.db.Files())
 		}
 		if ctx.Err() != nil {
@@ -223,6 +244,7 @@ func (n *node) run(ctx context.Context) {
 
 // noteTrouble records why this node cannot take over, and logs each change.
 func (n *node) noteTrouble(err error) {
+	n.router.SetDatabaseDown(errors.Is(err, postgres.ErrUnavailable))
 	if err == nil {
 		if n.trouble.Swap(nil) != nil {
 			n.app.log.Info("this control plane can use its database again")

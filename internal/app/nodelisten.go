@@ -72,6 +72,7 @@ func (n *node) openListeners(ctx context.Context, listener net.Listener) (err er
 	if n.base, err = a.configureControl(ctx); err != nil {
 		return err
 	}
+	n.self.Gateway = n.base.Local
 	n.base.Listen, n.base.Served = listener.Addr().String(), true
 	if j := n.base.Joining; j.Bus != "" { // A gateway may join through a standby, whose bus would refuse it.
 		_, j.Bus, _ = strings.Cut(n.self.Bus, "://")

@@ -39,9 +39,14 @@ func (n *node) campaign(ctx context.Context) (*postgres.Term, error) {
 	peers, address := *n.peers.Load(), ""
 	if i := slices.IndexFunc(peers, func(p core.Node) bool { return p.Name == leader }); i >= 0 {
 		address = peers[i].Address
+	} else if leader == n.self.Name && n.registered.IsZero() { // Even a duplicate's gateway must get the leader's stops.
+		address = n.self.Address
 	}
 	n.router.Follow(address)
-	if err := n.followLedger(ctx); err != nil || leader != "" || n.candidacy.Err() != nil {
+	if err := n.followLedger(ctx); err != nil {
+		return nil, err
+	}
+	if err := n.register(ctx); err != nil || leader != "" || n.candidacy.Err() != nil {
 		return nil, err
 	}
 	term, err := n.db.TryLead(ctx, n.self.Name, n.memory.read().Term+1)
@@ -82,7 +87,7 @@ func (n *node) connect(ctx context.Context) (err error) {
 }
 
 func (n *node) refuseDatabase(why string) error {
-	return refusal{fmt.Errorf("the database in control.store %s, but the data folder %s belongs to an existing installation. Correct control.store, or restore a backup into the database. To start over, use a new data folder", why, n.cfg.Load().Data)}
+	return refusal{fmt.Errorf("the data folder %s does not match the database in control.store, which %s. To keep your installation, set control.store to its database, or restore a backup into an empty one. To use this database as it is, start with a new data folder", n.cfg.Load().Data, why)}
 }
 
 // openReader opens the ledger if it is this installation's. It returns nil if the installation is new.
@@ -103,7 +108,7 @@ func (n *node) openReader(ctx context.Context, db *postgres.DB) (*ledger.Reader,
 	}
 	first, err := reader.Root(ctx, 1)
 	if err == nil && known != "" && known != first.String() {
-		err = n.refuseDatabase("belongs to another installation")
+		err = n.refuseDatabase("contains another installation of Andon")
 	}
 	return reader, err
 }
@@ -185,19 +190,33 @@ func (n *node) guessLeader(ctx context.Context) {
 	}
 }
 
-// register lists this node for the others as long as it can lead. After an error, the entry expires by itself.
-func (n *node) register(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	switch self := n.self; {
-	case n.candidacy.Err() != nil:
-		if !n.registered.IsZero() && n.db.Unregister(ctx, self.Name) == nil {
+// register lists this node for the others as long as it can lead. It returns an error if the node does not own its
+// name. After other errors, the entry expires by itself.
+func (n *node) register(ctx context.Context) error {
+	if n.candidacy.Err() != nil {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		if !n.registered.IsZero() && n.db.Unregister(ctx, n.self) == nil {
 			n.registered = time.Time{}
 		}
-	case time.Since(n.registered) > time.Second/2:
-		self.LedgerSize, n.registered = n.memory.read().Size, time.Now()
-		n.db.Register(ctx, self)
+		return nil
 	}
+	if n.listed == n.self && time.Since(n.registered) < time.Second/2 {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+	defer cancel()
+	self := n.self
+	self.LedgerSize = n.memory.read().Size
+	switch err := n.db.Register(ctx, self); {
+	case errors.Is(err, postgres.ErrNameTaken):
+		n.registered = time.Time{}
+		return fmt.Errorf("%w, %s. Set control.advertise to the address of this machine. If you copied the configuration, also change gateway.name", err, self.Address)
+	case err != nil && n.registered.IsZero():
+		return err
+	}
+	n.listed, n.registered = n.self, time.Now()
+	return nil
 }
 
 // copyFiles keeps on this machine what local commands need, and what a start without the database needs.

@@ -52,7 +52,11 @@ func (rt *Router) forward(site Site, w http.ResponseWriter, r *http.Request) {
 		Fail(w, "leader_lost", "The leading control plane stopped responding, so your request may or may not have been applied. Check its result before you send it again.")
 		return
 	}
-	Fail(w, "no_leader", "Nothing has changed, because this control plane cannot reach a leader. Try again, and check the database and the server logs if the error persists.")
+	cause := "a leader. Try again, and check the server logs if the error persists."
+	if rt.databaseDown.Load() { // No caller can be authenticated now, so the details stay in the log.
+		cause = "its database. Its server log has the details."
+	}
+	Fail(w, "no_leader", "Nothing has changed, because this control plane cannot reach "+cause+" To stop a model meanwhile, use an emergency order (andon emergency --help).")
 }
 
 // isIdempotent reports whether the leader recognizes a repetition of a command. Other routes ignore the header.

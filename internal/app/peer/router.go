@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/go-json-experiment/json"
@@ -40,6 +41,8 @@ type Router struct {
 	hold time.Duration
 	// Commands get a new connection each, because a failure on a reused one leaves their outcome unknown.
 	pooled, fresh *http.Transport
+
+	databaseDown atomic.Bool
 
 	mu     sync.Mutex
 	leader *leader
@@ -81,6 +84,9 @@ func (rt *Router) Follow(address string) {
 		rt.replaceLeader(&leader{address: address})
 	}
 }
+
+// SetDatabaseDown sets whether the error no_leader names the database as its cause.
+func (rt *Router) SetDatabaseDown(down bool) { rt.databaseDown.Store(down) }
 
 // Resign ends Lead and holds new requests. The returned function waits for the commands that are still running.
 func (rt *Router) Resign() (wait func()) { return rt.replaceLeader(&leader{}).commands.Wait }

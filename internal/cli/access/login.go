@@ -233,6 +233,9 @@ func (c *command) logoutCmd() *cobra.Command {
 				return err
 			}
 			if kept.Token == "" {
+				kept = c.FindClusterLogin(cl.Base)
+			}
+			if kept.Token == "" {
 				return term.Usagef("To see your login sessions on other machines: andon auth sessions list", "You are not logged in to %s on this machine.", cl.Base)
 			}
 			cl.Token = kept.Token

@@ -93,17 +93,29 @@ func (c *Command) CommandsFor(who Runner, text string) string {
 		for _, at := range findCommands(line) {
 			cmd, _ := Descend(c.root, line[at.verb:max(at.verbEnd, at.flagsEnd)])
 			isSentence := cmd == c.root && kinds[line[at.verb:at.verbEnd]] == nil
-			if isSentence || slices.Contains(offline, declaredNoun(cmd)) {
+			missing := omitGivenFlags(flags, line[at.verb:max(at.verbEnd, at.flagsEnd)])
+			if isSentence || len(missing) == 0 || slices.Contains(offline, declaredNoun(cmd)) {
 				continue
 			}
 			b.WriteString(line[last:at.start])
-			b.WriteString(QuoteAll(flags))
+			b.WriteString(QuoteAll(missing))
 			b.WriteString(" ")
 			last = at.verb
 		}
 		b.WriteString(line[last:])
 	}
 	return b.String()
+}
+
+// omitGivenFlags returns the pairs of flag and value that a command does not have yet.
+func omitGivenFlags(flags []string, command string) (missing []string) {
+	given := shellWord.FindAllString(command, -1)
+	for pair := range slices.Chunk(flags, 2) {
+		if !slices.Contains(given, pair[0]) {
+			missing = append(missing, pair...)
+		}
+	}
+	return missing
 }
 
 // repeated returns the flags that a printed command needs: for the person who ran this one, and for

@@ -113,7 +113,7 @@ func (c *Command) Reach() (*Client, error) {
 	}
 	cl.start = func() string { return startDev(c, base) }
 	cl.Explain = cl.explain
-	if c.token == "" && c.Getenv("ANDON_TOKEN") == "" && kept.Token != "" && kept.Server == cl.Base {
+	if c.token == "" && c.Getenv("ANDON_TOKEN") == "" && kept.Token != "" && kept.findAddress(cl.Base) != "" {
 		cl.Token, cl.loggedIn = kept.Token, true // a login takes precedence over the first operator
 	}
 	cl.Warn = func(text string) { c.Warnf("Warning: %s\n", text) }

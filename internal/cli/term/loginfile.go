@@ -22,7 +22,7 @@ import (
 )
 
 // KeptLogin is the login that andon auth login saves for one control plane, in a file that only its owner
-// can read. The token is used only for the address that issued it.
+// can read. The token is used only for the addresses that the login named.
 type KeptLogin struct {
 	Server    string    `json:"server"`
 	Name      string    `json:"name"`
@@ -33,7 +33,7 @@ type KeptLogin struct {
 	ExpiresAt time.Time `json:"expires_at,omitzero"`
 	Authority string    `json:"authority,omitempty"` // the certificates in PEM that the server's has to come from; "": the system's
 
-	Addresses string `json:"-"` // of all control planes that the login named, for commands without --server
+	Addresses string `json:"addresses,omitempty"` // of all control planes that the login named
 }
 
 // loginFile returns the file for the login at an address; "" if neither HOME nor XDG_CONFIG_HOME is
@@ -125,7 +125,46 @@ func (c *Command) findLogin(addresses string) (KeptLogin, string, error) {
 			all[0], found = k.Server, k
 		}
 	}
+	for i := 0; i < len(all) && found.Token == ""; i++ {
+		if k := c.FindClusterLogin(all[i]); k.Token != "" {
+			address := k.findAddress(all[i])
+			all[i] = all[0]
+			all[0], found = address, k
+		}
+	}
 	return found, strings.Join(all, ","), nil
+}
+
+// FindClusterLogin returns the newest usable login that named an address among others. Its token is "" if there is none.
+func (c *Command) FindClusterLogin(base string) (found KeptLogin) {
+	name := c.loginFile(base)
+	if name == "" {
+		return found
+	}
+	dir := filepath.Dir(name)
+	files, _ := os.ReadDir(dir) // The folder is missing before the first login.
+	for _, file := range files {
+		var saved KeptLogin
+		if durable.ReadJSON(filepath.Join(dir, file.Name()), &saved) != nil {
+			continue
+		}
+		k, err := c.KeptLogin(saved.Server) // checks the file's permissions
+		if err == nil && k.Token != "" && k.findAddress(base) != "" && !k.ExpiresAt.Before(found.ExpiresAt) {
+			found = k
+		}
+	}
+	return found
+}
+
+// findAddress returns the login's form of an address that may lack its scheme, or "" if the login did not name it.
+func (k KeptLogin) findAddress(base string) string {
+	base = strings.TrimRight(strings.TrimSpace(base), "/")
+	for address := range strings.SplitSeq(cmp.Or(k.Addresses, k.Server), ",") {
+		if address == base || address == "https://"+base || address == "http://"+base {
+			return address
+		}
+	}
+	return ""
 }
 
 // loginAt is KeptLogin for an address that may lack its scheme.

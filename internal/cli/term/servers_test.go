@@ -16,6 +16,15 @@ func TestLogin_WithSeveralServers(t *testing.T) {
 			t.Errorf("--server %q: %+v, %v", server, cl, err)
 		}
 	}
+	for _, server := range []string{"https://b:7070/", "b:7070"} {
+		cl, err := (&Command{Env: env, server: server}).Reach()
+		if err != nil || cl.Token != "session" || cl.Addresses() != "https://b:7070" {
+			t.Errorf("--server %q: %+v, %v", server, cl, err)
+		}
+	}
+	if cl, err := (&Command{Env: env, server: "http://b:7070"}).Reach(); err != nil || cl.Token != "" {
+		t.Errorf("without TLS: %+v, %v", cl, err)
+	}
 	if cl, err := (&Command{Env: env, server: "https://c:7070,https://d:7070"}).Reach(); err != nil || cl.Token != "" {
 		t.Errorf("other servers: %+v, %v", cl, err)
 	}

@@ -95,6 +95,7 @@ type Config struct {
 	Version string                    // of this program
 	Served  bool                      // the caller serves Handler at the address Listen, so Start opens no listener
 	Beside  func(gateway string) bool // reports whether a gateway runs in the process of a standby; nil: none does
+	BuiltIn []string                  // gateways that ran in a control plane before this term; only for display
 	Leading func() bool               // reports, without I/O, whether the term still lasts; nil: always
 	Nodes   func() []Node             // returns, without I/O, the control planes that share the store; nil: there are no others
 	State   *state.State              // with the first entries of Log already folded; nil: the whole ledger is read

@@ -2,6 +2,7 @@ package core
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -90,6 +91,15 @@ func (c *Core) CredentialOf(gateway string) (string, time.Time) {
 		return credentialLocal, time.Time{}
 	}
 	return credentialShared, time.Time{}
+}
+
+// RecallCredential returns how a gateway that has not connected yet last authenticated. The caller holds mu.
+func (c *Core) RecallCredential(gateway string) string {
+	how, _ := c.CredentialOf(gateway)
+	if how == credentialShared && slices.Contains(c.Cfg.BuiltIn, gateway) {
+		return credentialLocal
+	}
+	return how
 }
 
 // IsLocalGateway reports whether a gateway runs in the process of a control plane.

@@ -41,9 +41,9 @@ const (
 // it means that the control plane is not connected.
 var ErrNoResponders = errors.New("no gateway or control plane is listening for this message")
 
-// ErrRefused means that the server is reached, but does not accept this client's certificate or
-// token. The client keeps trying.
-var ErrRefused = errors.New("the message bus is not connected, because it rejected this credential or token; see the control plane's log for the reason")
+// ErrRefused means that the server is reached, but is a standby or does not accept this client's
+// certificate or token. The client keeps trying.
+var ErrRefused = errors.New("the message bus is not connected, because the server either is a standby control plane or has rejected this credential or token; if this persists, check the control plane's log, and list all control planes in gateway.bus")
 
 // Msg is one message received.
 type Msg struct {
@@ -242,9 +242,6 @@ func (b *Bus) cause(err error) error {
 	// The library reports a refusal by the server to no handler, so b.refused may be older.
 	last := b.nc.LastError()
 	if errors.Is(last, nats.ErrAuthorization) || last != nil && strings.Contains(strings.ToLower(last.Error()), nats.AUTHORIZATION_ERR) {
-		if b.dialer.several.Load() {
-			return fmt.Errorf("either no control plane is the leader yet, or %w", ErrRefused)
-		}
 		return ErrRefused
 	}
 	if errors.Is(last, nats.ErrTLS) || errors.Is(last, nats.ErrSecureConnWanted) {

@@ -2,14 +2,17 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 )
 
+// NodeLifetime is how long a node is listed, and keeps its name, after it has registered.
+const NodeLifetime = 5 * time.Second
+
 const (
-	nodeLifetime     = 5 * time.Second // A node that has not registered for this long is not listed.
 	pollInterval     = time.Second
 	fastPollInterval = 200 * time.Millisecond // It applies while notifications do not work.
 )
@@ -18,6 +21,8 @@ const (
 type Node struct {
 	Name, Address, Bus, Version string
 	LedgerSize                  uint64
+	Owner                       string // No two running processes have the same owner.
+	Gateway                     string // This is the name of the built-in gateway, if there is one.
 }
 
 // Cluster says which nodes run, and which one leads.
@@ -28,20 +33,42 @@ type Cluster struct {
 	Nodes  []Node // They are sorted by name.
 }
 
-// Register lists a node for the next five seconds. Call it about once a second.
+// ErrNameTaken means that another owner has registered a node's name within NodeLifetime, or leads under it.
+var ErrNameTaken = errors.New("another running control plane has the same address")
+
+// Register lists a node for NodeLifetime, or returns ErrNameTaken. Call it about once a second.
 func (db *DB) Register(ctx context.Context, n Node) error {
 	_, err := db.commit(ctx, leasePool, retryPause, newScript().
-		add(`INSERT INTO andon_node (name, address, bus, version, ledger_size, seen) SELECT ?, ?, ?, ?, ?, now() FROM andon_installation WHERE id = ?
-			ON CONFLICT (name) DO UPDATE SET address = excluded.address, bus = excluded.bus, version = excluded.version, ledger_size = excluded.ledger_size, seen = now()`,
-			n.Name, n.Address, n.Bus, n.Version, n.LedgerSize, db.ID()).
-		add("DELETE FROM andon_node WHERE name IN (SELECT name FROM andon_node WHERE seen < now() - interval '1 day' FOR UPDATE SKIP LOCKED)"))
+		add(`INSERT INTO andon_node AS n (name, address, bus, version, ledger_size, owner, gateway, seen) SELECT ?, ?, ?, ?, ?, ?, ?, now() FROM andon_installation WHERE id = ?
+			ON CONFLICT (name) DO UPDATE SET address = excluded.address, bus = excluded.bus, version = excluded.version, ledger_size = excluded.ledger_size,
+				owner = excluded.owner, gateway = excluded.gateway, seen = now()
+			WHERE n.owner = excluded.owner OR n.seen <= now() - ?::interval AND NOT EXISTS (SELECT FROM andon_lease WHERE node = n.name AND until > now())`,
+			n.Name, n.Address, n.Bus, n.Version, n.LedgerSize, n.Owner, n.Gateway, db.ID(), NodeLifetime).
+		add("DELETE FROM andon_node WHERE name IN (SELECT name FROM andon_node WHERE seen < now() - interval '30 days' FOR UPDATE SKIP LOCKED)"))
+	if err != nil {
+		return err
+	}
+	row, err := queryRow[struct{ Owner string }](ctx, db.newElectionSource(), ErrOtherInstallation, "SELECT owner FROM andon_node WHERE name = $1", n.Name)
+	if err == nil && row.Owner != n.Owner {
+		return ErrNameTaken
+	}
 	return err
 }
 
-// Unregister removes a node that is shutting down.
-func (db *DB) Unregister(ctx context.Context, name string) error {
-	_, err := db.commit(ctx, leasePool, retryPause, newScript().add("DELETE FROM andon_node USING andon_installation WHERE name = ? AND id = ?", name, db.ID()))
+// Unregister stops listing a node that is shutting down, and frees its name.
+func (db *DB) Unregister(ctx context.Context, n Node) error {
+	_, err := db.commit(ctx, leasePool, retryPause, newScript().
+		add("UPDATE andon_node SET seen = now() - interval '1 minute' FROM andon_installation WHERE name = ? AND owner = ? AND id = ?", n.Name, n.Owner, db.ID()))
 	return err
+}
+
+// ListGateways returns the built-in gateways of the nodes that have run in the last 30 days.
+func (db *DB) ListGateways(ctx context.Context) (names []string, err error) {
+	rows, err := queryRows[struct{ Name string }](ctx, db.newElectionSource(), "SELECT gateway FROM andon_node WHERE gateway <> ''")
+	for _, row := range rows {
+		names = append(names, row.Name)
+	}
+	return names, err
 }
 
 // Cluster reads the lease and the registered nodes.
@@ -55,7 +82,7 @@ func (db *DB) Cluster(ctx context.Context) (Cluster, error) {
 		c.Leader = lease.Node
 	}
 	c.Nodes, err = queryRows[Node](ctx, db.newElectionSource(),
-		"SELECT name, address, bus, version, ledger_size FROM andon_node WHERE seen > now() - $1::interval OR name = $2 ORDER BY name", nodeLifetime, c.Leader)
+		"SELECT name, address, bus, version, ledger_size, owner, gateway FROM andon_node WHERE seen > now() - $1::interval OR name = $2 ORDER BY name", NodeLifetime, c.Leader)
 	return c, err
 }
 

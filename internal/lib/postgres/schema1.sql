@@ -1,7 +1,7 @@
 CREATE TABLE andon_installation (id text PRIMARY KEY, key_check bytea NOT NULL, format integer NOT NULL);
 CREATE TABLE andon_lease (one integer PRIMARY KEY CHECK (one = 1), term bigint NOT NULL, holder text NOT NULL, node text NOT NULL, until timestamptz NOT NULL);
 CREATE TABLE andon_lane (name text PRIMARY KEY, holder text NOT NULL, writes bigint NOT NULL);
-CREATE TABLE andon_node (name text PRIMARY KEY, address text NOT NULL, bus text NOT NULL, version text NOT NULL, ledger_size bigint NOT NULL, seen timestamptz NOT NULL);
+CREATE TABLE andon_node (name text PRIMARY KEY, address text NOT NULL, bus text NOT NULL, version text NOT NULL, ledger_size bigint NOT NULL, owner text NOT NULL, gateway text NOT NULL, seen timestamptz NOT NULL);
 CREATE TABLE andon_replication (one integer PRIMARY KEY CHECK (one = 1), probed timestamptz);
 INSERT INTO andon_lease VALUES (1, 0, '', '', 'epoch');
 INSERT INTO andon_lane VALUES ('ledger', '', 0), ('files', '', 0);
@@ -52,6 +52,8 @@ BEGIN
 			WHERE id = _installation AND format <= _format AND (SELECT max(version) FROM andon_migration) = _schema;
 	END IF;
 	IF FOUND THEN
+		-- A leader that let its lease run out is not listed until it registers again.
+		UPDATE andon_node SET seen = now() - interval '1 minute' FROM andon_lease WHERE name = node AND holder <> '' AND name <> _node;
 		UPDATE andon_lane SET holder = _holder, writes = 0;
 		UPDATE andon_lease SET term = greatest(term + 1, _minimum), holder = _holder, node = _node, until = clock_timestamp() + _lease;
 		NOTIFY andon;

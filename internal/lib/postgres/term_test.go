@@ -68,10 +68,12 @@ func TestTerm_EndsBeforeAStandbyTakesOver(t *testing.T) {
 	expectEnd(t, old, ErrTermEnded)
 	proxy.Restore()
 	old.Release() // This must not release the successor's lease.
-	node := Node{"control-2", "https://control-2.example.com", "control-2.example.com:4222", "1", 3}
+	node := Node{"control-2", "https://control-2.example.com", "control-2.example.com:4222", "1", 3, "owner", "gw-2"}
 	expect(t, standby.Register(t.Context(), node), nil)
 	expect(t, leader.Register(t.Context(), Node{Name: "control-1"}), nil)
-	expect(t, leader.Unregister(t.Context(), "control-1"), nil)
+	expect(t, leader.Unregister(t.Context(), Node{Name: "control-1"}), nil)
+	pgtest.Exec(t, url, "UPDATE andon_node SET seen = now() - interval '1 hour' WHERE name = 'control-2'")
+	expect(t, leader.Register(t.Context(), Node{Name: node.Name, Owner: "copy"}), ErrNameTaken) // The lease alone keeps the name.
 	if c := must(leader.Cluster(t.Context())); c.Term != 7 || c.Leader != node.Name || len(c.Nodes) != 1 || c.Nodes[0] != node {
 		t.Errorf("the cluster is %+v", c)
 	}

@@ -32,7 +32,7 @@ func (p *Point) Troubles(now time.Time, current uint64) map[string]string {
 	case p.Refused > p.Revision, p.Err != "" && (p.Revision != current || p.Refused > 0 && p.Refused == p.Revision):
 		add(entry.TroubleRefused, p.Err)
 	}
-	if !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)) {
+	if p.isDuplicate(now) {
 		add(entry.TroubleDuplicate, "")
 	}
 	return out
@@ -115,7 +115,7 @@ func (p *Point) State(now time.Time, current uint64) string {
 	switch {
 	case !now.Before(p.Lease):
 		return PointStale
-	case p.Diverged, !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)), p.Refused > p.Revision, p.Err != "" && p.Revision != current:
+	case p.Diverged, p.isDuplicate(now), p.Refused > p.Revision, p.Err != "" && p.Revision != current:
 		return PointRefused
 	case p.Revision == current:
 		return PointSynced
@@ -123,10 +123,14 @@ func (p *Point) State(now time.Time, current uint64) string {
 	return PointSent
 }
 
+func (p *Point) isDuplicate(now time.Time) bool {
+	return !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered))
+}
+
 // Trouble returns what keeps a gateway from following orders; "" if nothing does.
 func (p *Point) Trouble(now time.Time) string {
-	if !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)) {
-		return "two processes use this gateway name; give each a unique name"
+	if p.isDuplicate(now) {
+		return "two processes use this gateway name; give each a unique gateway.name"
 	}
 	return p.Err
 }
@@ -287,11 +291,15 @@ func (c *Service) pointView(p *Point, now time.Time) api.Point {
 	v := api.Point{
 		Name: p.Gateway, State: p.State(now, c.State.Revision), Revision: p.Revision, Lease: core.UTC(p.Lease), Live: p.Live, Stale: p.selfStale,
 		Version: p.Version, Features: p.Features, Models: p.Models, Boot: p.boot, LastSeen: core.UTC(p.Seen), Foreign: p.foreign, Error: p.Trouble(now),
+		Duplicate: p.isDuplicate(now),
 	}
 	if trouble := c.newerKey(p); trouble != "" {
 		v.Error, v.RefusesKey = trouble, true
 	}
 	v.Credential, v.CredentialExpires = c.CredentialOf(p.Gateway)
+	if p.Seen.IsZero() {
+		v.Credential = c.RecallCredential(p.Gateway)
+	}
 	if p.Unrecorded && p.Seen.IsZero() && c.State.Join.Credentials[p.Gateway] == nil {
 		v.Credential = "unknown"
 	}

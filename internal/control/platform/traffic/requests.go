@@ -49,7 +49,7 @@ func (c *Service) answering(answers func(*order.Knows) bool) (live []string, mis
 		switch {
 		case now.Before(p.Lease) && p.Knows != nil && answers(p.Knows):
 			live = append(live, name)
-		case now.Before(p.Lease):
+		case now.Before(p.Lease) && !p.Seen.IsZero():
 			missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway runs an older version of Andon that does not support this query"})
 		case p.Seen.IsZero():
 			missing = append(missing, api.MissingRecord{Gateway: name, Why: "the gateway has not connected since the control plane started"})

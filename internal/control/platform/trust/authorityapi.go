@@ -188,6 +188,11 @@ func (c *Service) postAuthorities(cl *core.Call) error {
 	news := moved(c.State) != nil
 	v := api.JoinAuthorities{Authorities: string(j.CA.PEM()), Issuer: credential.Fingerprint(j.Issuer(c.State, c.Cfg.Now(), func(string) bool { return true }).Certificate())}
 	c.RUnlock()
+	for _, n := range c.Cfg.Nodes() {
+		if n.Bus != "" {
+			v.Buses = append(v.Buses, n.Bus)
+		}
+	}
 	if news {
 		_, err := c.Execute(cl.R.Context(), core.System, func(s *state.State, _ time.Time) ([]core.Draft, error) {
 			cr := moved(s)
