@@ -25,7 +25,7 @@ var (
 )
 
 // faultClusters is how many clusters share the faults. Every other one has external NATS servers.
-const faultClusters = 4
+const faultClusters = 6
 
 // A fault breaks something for as long as hold runs, and then repairs it.
 type fault struct {

@@ -68,7 +68,7 @@ func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.St
 	c.Command.Lock()
 	defer c.Command.Unlock()
 	if c.Lifetime.Err() != nil {
-		return nil, api.NewProblem("unavailable", "The control plane is shutting down, so nothing was changed. Try again after it restarts.")
+		return nil, c.explainUnwritten(ctx, api.NewProblem("unavailable", "The control plane is shutting down, so nothing was changed. Try again after it restarts."))
 	}
 	heard := false // whether gateways were asked what a restored ledger lacks
 	for try := 0; ; try++ {
@@ -124,9 +124,19 @@ func (c *Core) commit(ctx context.Context, actor string, decide func(s *state.St
 			return nil, fmt.Errorf("%w: %w", api.ErrLedger, err)
 		default:
 			c.Log.Error("cannot write a command to the audit log, so nothing was changed", "type", drafts[0].Kind, "actor", actor, "error", err)
-			return nil, fmt.Errorf("%w: %w", api.ErrLedger, err)
+			return nil, c.explainUnwritten(ctx, fmt.Errorf("%w: %w", api.ErrLedger, err))
 		}
 	}
+}
+
+// explainUnwritten returns the error for a command that was certainly not saved. If the term has ended and the
+// request has written no other entry, the error is no_leader, so that the client repeats it at the next leader.
+func (c *Core) explainUnwritten(ctx context.Context, err error) error {
+	h, clustered := ctx.Value(heldResponseKey{}).(*heldResponse)
+	if !clustered || h.wrote.Load() || c.Lifetime.Err() == nil && c.Cfg.Leading() {
+		return err
+	}
+	return api.NewProblem("no_leader", "Nothing has changed, because this control plane is no longer the leader. Try again.")
 }
 
 // take applies durable entries to the state, publishes the orders, and notifies watchers.

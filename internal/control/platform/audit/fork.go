@@ -124,8 +124,11 @@ func (c *Service) examineFork(b *entry.ForkedBody) error {
 	}
 	// If the sizes differ, exactly one of the two must belong to this ledger's history. A
 	// ledger that was rolled back has neither, and an intact one both.
-	x, y := c.contradicts(mine), c.contradicts(theirs)
+	x, errMine := c.contradicts(mine)
+	y, errTheirs := c.contradicts(theirs)
 	switch {
+	case errMine != nil || errTheirs != nil:
+		return errNotCompared
 	case b.Unnamed:
 		return fmt.Errorf("the audit log has no record of the key of gateway %s", b.Peer)
 	case x == "" && y == "":

@@ -40,6 +40,7 @@ type witnesses struct {
 	forks   map[string][]entry.ForkedBody // by gateway: what it reports now
 	pending map[uint64]string             // cosigned notes that are not stored yet, by size
 	proofs  map[[2]uint64][]byte          // the latest answers to gateways, since many ask for the same
+	roots   map[uint64]tlog.Hash          // by size; see readRoot
 
 	Attested attested
 }
@@ -52,6 +53,8 @@ type witnessReport struct {
 	heard time.Time
 	split string    // inconsistency that this control plane has found
 	quiet time.Time // when it last reported no alarm, if it has one now; zero: not since the start
+
+	uncompared bool // the ledger could not be read, so the next heartbeat is examined again
 }
 
 // alarm returns what an operator should know; "" if nothing.
@@ -93,7 +96,7 @@ func (c *Service) NoteWitness(gateway string, w order.Witness) {
 	now := c.Cfg.Now()
 	c.Seen.Mu.Lock()
 	last := c.Seen.seen[gateway]
-	same := last != nil && last.said == w
+	same := last != nil && last.said == w && !last.uncompared
 	if same {
 		last.heard = now
 	}
@@ -114,7 +117,8 @@ func (c *Service) NoteWitness(gateway string, w order.Witness) {
 	if w.Note != "" {
 		var err error
 		cosigned, keep, err = c.examine(gateway, s)
-		if err != nil && c.Complaints.First(gateway+" "+err.Error()) {
+		s.uncompared = errors.Is(err, errNotCompared)
+		if err != nil && !s.uncompared && c.Complaints.First(gateway+" "+err.Error()) {
 			c.Log.Warn("ignored a gateway's invalid cosignature of the audit log", "gateway", gateway, "error", err)
 		}
 	}
@@ -166,12 +170,12 @@ func (c *Service) examine(gateway string, s *witnessReport) (cp witness.Checkpoi
 		return cp, "", err
 	}
 	s.size, s.at = cp.Size, at
-	if s.split = c.contradicts(cp); s.split == "" {
+	if s.split, err = c.contradicts(cp); err == nil && s.split == "" {
 		// The ledger verifies its own signature; of the others, only this one was verified.
 		own := slices.DeleteFunc(lines, func(l string) bool { return nameOf(l) != cp.Origin })
 		keep = text + "\n" + strings.Join(own, "") + line
 	}
-	return cp, keep, nil
+	return cp, keep, err
 }
 
 // nameOf returns the signer's name in a signature line.
@@ -182,22 +186,50 @@ func nameOf(line string) string {
 	return ""
 }
 
+var errNotCompared = errors.New("the audit log could not be read for a comparison")
+
 // contradicts describes how a cosigned checkpoint is inconsistent with this ledger; "" if
 // it is not.
-func (c *Service) contradicts(cp witness.Checkpoint) string {
+func (c *Service) contradicts(cp witness.Checkpoint) (string, error) {
 	if origin, _, _ := strings.Cut(c.Cfg.LedgerKey, "+"); origin != "" && cp.Origin != origin {
-		return fmt.Sprintf("the gateway has seen log %.80q, and this is log %q", cp.Origin, origin)
+		return fmt.Sprintf("the gateway has seen log %.80q, and this is log %q", cp.Origin, origin), nil
 	}
-	root, err := c.Cfg.Log.Root(context.Background(), cp.Size)
+	root, err := c.readRoot(cp.Size)
 	switch {
 	case errors.Is(err, ledger.ErrNotFound):
-		return fmt.Sprintf("the gateway has seen %d entries, and this ledger has %d: it was rolled back", cp.Size, c.Cfg.Log.Size())
+		return fmt.Sprintf("the gateway has seen %d entries, and this ledger has %d: it was rolled back", cp.Size, c.Cfg.Log.Size()), nil
 	case err != nil:
 		c.Log.Warn("cannot compare a cosigned checkpoint with the audit log", "error", err)
+		return "", errNotCompared
 	case root != cp.Root:
-		return fmt.Sprintf("the gateway has seen another history of %d entries", cp.Size)
+		return fmt.Sprintf("the gateway has seen another history of %d entries", cp.Size), nil
 	}
-	return ""
+	return "", nil
+}
+
+// maxRoots bounds the root hashes that are remembered.
+const maxRoots = 256
+
+// readRoot returns the ledger's root hash at a size. Many gateways cosign the same sizes, and their heartbeats
+// should not each wait for the database.
+func (c *Service) readRoot(size uint64) (tlog.Hash, error) {
+	c.Seen.Mu.Lock()
+	root, known := c.Seen.roots[size]
+	c.Seen.Mu.Unlock()
+	if known {
+		return root, nil
+	}
+	root, err := c.Cfg.Log.Root(context.Background(), size)
+	if err != nil {
+		return root, err
+	}
+	c.Seen.Mu.Lock()
+	defer c.Seen.Mu.Unlock()
+	if c.Seen.roots == nil || len(c.Seen.roots) >= maxRoots {
+		c.Seen.roots = map[uint64]tlog.Hash{}
+	}
+	c.Seen.roots[size] = root
+	return root, nil
 }
 
 // maxPendingNotes bounds the notes that wait to be stored.
