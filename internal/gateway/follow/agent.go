@@ -59,6 +59,8 @@ type Agent struct {
 	last     Ordered        // what was last put in force, with all its clauses
 	restage  bool           // a stage has opened or closed since then
 	stageDue *time.Timer    // fires when a stage may have to be closed
+
+	enforced []order.Position // the latest that were in force since the last full state, which may begin another history
 }
 
 // Open reads the orders that an earlier process has stored in the data folder. Damaged files
@@ -232,6 +234,7 @@ func (a *Agent) enforce(received time.Time) int {
 	took := time.Since(received)
 	a.log.Info("policy applied", "revision", s.Revision, "corrections", now.Corrections, "cut", cut, "took", took)
 	a.unkept, a.undone = cut, false
+	a.enforced = append(a.enforced[max(0, len(a.enforced)-keptPositions+1):], order.Position{Revision: now.Revision, Head: now.Head})
 	a.noteCut(s.Revision, cut)
 	a.keep(received, took)
 	if before == nil || !sameLists(before.Lists, now.Lists) || len(a.lists.missing()) > 0 || a.Stages.Any() {
@@ -323,7 +326,7 @@ func (a *Agent) takeState(signed, descent []byte, received time.Time) error {
 		a.refuse(err)
 		return err
 	}
-	a.synced = true
+	a.synced, a.enforced = true, nil
 	a.enforce(received)
 	if now := a.gateway.InForce(); now == nil || now.Revision != a.follower.State().Revision {
 		return errNotInForce // enforce has logged why

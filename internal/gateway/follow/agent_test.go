@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/go-json-experiment/json"
+
 	"andon/correction"
 	"andon/internal/lib/guard"
 	"andon/order"
@@ -100,5 +102,46 @@ func TestAnOlderStateIsNotTakenOver(t *testing.T) {
 	}
 	if now := p.gateway.InForce(); now.Revision != 2 || now.Corrections != 2 {
 		t.Errorf("in force is %+v", now)
+	}
+}
+
+// answeringBus answers heartbeats with a function.
+type answeringBus struct {
+	Bus
+	answer func(order.Beat) []byte
+}
+
+func (b answeringBus) Request(_ context.Context, _ string, data []byte) ([]byte, error) {
+	var beat order.Beat
+	err := json.Unmarshal(data, &beat)
+	return b.answer(beat), err
+}
+
+func TestLease_WhenOrdersOvertakeTheHeartbeat(t *testing.T) {
+	for _, c := range []struct {
+		delivered             uint64 // The lease names revision 2.
+		otherHistory, renewed bool
+	}{{1, false, false}, {2, false, true}, {3, false, true}, {2, true, false}, {3, true, false}} {
+		r, p := openSeat(t)
+		a := p.a
+		if !a.fetch(t.Context(), p, generous) {
+			t.Fatal("no state")
+		}
+		err := a.sendHeartbeat(t.Context(), answeringBus{p, func(b order.Beat) []byte {
+			var heads [4]order.Hash
+			for n := uint64(1); n <= 3; n++ {
+				o := order.Order{Revision: n, Prev: heads[n-1], IssuedAt: time.Now().UTC()}
+				if heads[n] = must(o.Head()); n <= c.delivered {
+					a.hand(func() { a.take(must(order.Sign(o, r.signer)), time.Now()) })
+				}
+			}
+			if c.otherHistory {
+				heads[2][0]++
+			}
+			return must(order.Sign(order.Lease{Gateway: b.Gateway, Nonce: b.Nonce, Revision: 2, Head: heads[2], At: time.Now(), TTL: correction.Duration(ringLease)}, r.signer))
+		}}, generous)
+		if renewed := !a.Lease.Over(a.Clock.Mono()); err != nil || renewed != c.renewed || (len(a.resync) == 0) != c.renewed {
+			t.Errorf("%+v: renewed: %t, requests for the state: %d, error: %v", c, renewed, len(a.resync), err)
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -163,15 +164,18 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	}
 	a.witness.shown(&l)
 	switch {
+	case l.Revision > beat.Revision && !a.Stages.Any() && a.hasEnforced(ctx, &l):
+		// An order overtook the heartbeat. During a stream of commands, that can happen to all of them.
+		// Stages and readiness still need an answer to a report of the same revision.
+		a.renewLease(&l, sent)
+		a.ask(a.beat)
 	case l.Revision > beat.Revision || a.gateway.InForce() == nil:
 		a.ask(a.resync)
 	case l.Revision == beat.Revision && l.Head == beat.Head:
-		ttl := min(time.Duration(l.TTL), a.cfg.Lease)
-		a.Lease.renew(sent + int64(ttl))
+		a.renewLease(&l, sent)
 		if !isLoadingLists(&beat) {
 			a.CaughtUp.Store(true)
 		}
-		a.Clock.Heard(l.At, a.Clock.Mono(), sent+int64(ttl))
 		a.hand(func() { // so that the end of the new lease is scheduled
 			a.Stages.Answered(l.At)
 			opened := a.Stages.Confirmed(l.Revision, began)
@@ -189,6 +193,24 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 		}
 	}
 	return nil
+}
+
+// renewLease counts a lease from the time at which its heartbeat was sent.
+func (a *Agent) renewLease(l *order.Lease, sent int64) {
+	until := sent + int64(min(time.Duration(l.TTL), a.cfg.Lease))
+	a.Lease.renew(until)
+	a.Clock.Heard(l.At, a.Clock.Mono(), until)
+}
+
+// keptPositions is how many orders can follow a lease before the gateway no longer recognizes its revision.
+const keptPositions = 64
+
+// hasEnforced reports whether the policy in force is the one that a lease names, or continues it.
+func (a *Agent) hasEnforced(ctx context.Context, l *order.Lease) bool {
+	found := false
+	return a.Do(ctx, func() {
+		found = !a.undone && slices.Contains(a.enforced, order.Position{Revision: l.Revision, Head: l.Head})
+	}) == nil && found
 }
 
 func isLoadingLists(beat *order.Beat) bool {
