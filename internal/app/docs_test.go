@@ -63,6 +63,7 @@ func commands(text string) (all []shown) {
 		case strings.HasPrefix(trimmed, "```"):
 			block, other = !block, slices.Contains([]string{"```text", "```yaml", "```json", "```mermaid"}, trimmed) // not commands
 			console = trimmed == "```console"
+		case strings.HasPrefix(trimmed, "helm install andon "): // This is the name of a release.
 		case other, console && !strings.HasPrefix(trimmed, "$ "):
 		case block || strings.HasPrefix(line, "    "):
 			line = strings.TrimSuffix(line, "\n")

@@ -16,6 +16,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/lib/bus"
 	"andon/ledger"
 	"andon/order"
@@ -68,7 +69,15 @@ func newLarge(b *testing.B) *large {
 	_, err = log.Append(b.Context(), log.Size(), entries...)
 	must(b, err)
 	must(b, log.Close())
+	configure := l.config
+	l.config = func(c *core.Config) { // History is on disk, as in production.
+		configure(c)
+		c.State, err = state.Open(b.Context(), c.Log, state.CacheOptions{Path: filepath.Join(l.dir, "cache", "state.db")})
+		must(b, err)
+	}
 	l.start()
+	cached := l.c.State
+	b.Cleanup(func() { l.stop(); cached.Close() })
 	l.token, err = l.c.ReplaceToken("cem")
 	must(b, err)
 	l.applyPlan(examplePlan(b, nil), 0)
