@@ -52,3 +52,19 @@ func TestRevocations_ReturnedByGateways(t *testing.T) {
 		t.Errorf("roles after a late report: %s", got)
 	}
 }
+
+func TestRevocations_ReachAGatewayThatTrustsOnlyTheNewKey(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, newVault(t, "file:two", "agent:three").into)
+	w.good(w.token, "DELETE", "/operators/"+w.hire("oncall-9", "responder").ID+"?reason=left", "", nil)
+	for _, source := range []string{"file:two", "agent:three"} {
+		w.ok(200, "POST", "/signing-keys/rotate", rotateTo(source), nil)
+		answer, err := w.c.reconcile.CompareErasures(t.Context(), &order.ErasedSet{})
+		must(t, err)
+		set, _, _ := order.OpenErasures("", nil)
+		added, err := set.Add([]order.PublicKey{w.c.trust.OrderKey()}, answer.Signed...)
+		if err != nil || len(added) == 0 || set.Digest() != answer.Digest {
+			t.Errorf("after the rotation to %s: %d of %d records, equal digests: %t, error: %v", source, len(added), len(answer.Signed), set.Digest() == answer.Digest, err)
+		}
+	}
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -174,7 +175,36 @@ func (c *Service) CompareErasures(ctx context.Context, q *order.ErasedSet) (*ord
 	}
 	a := &order.ErasedSet{Digest: c.retention.Erasures.Digest()}
 	if a.Digest != q.Digest {
-		a.Signed = c.retention.Erasures.Signed(nil)
+		a.Signed = c.resignErasures().Signed(nil)
 	}
 	return a, nil
+}
+
+// resignedErasures is an in-memory copy of the erasures, all signed by one key.
+type resignedErasures struct {
+	keyID string
+	set   *order.Erasures
+}
+
+// resignErasures returns the erasures signed by the current key, because a gateway that joined after a
+// rotation trusts no earlier one. The file keeps the original signatures, which an older backup can verify.
+func (c *Service) resignErasures() *order.Erasures {
+	stored, key, r := c.retention.Erasures, c.trust.OrderKey(), &c.resigned
+	if !slices.ContainsFunc(c.orderKeys(), func(k order.PublicKey) bool { return k.ID() != key.ID() }) {
+		return stored
+	}
+	if r.set == nil || r.keyID != key.ID() {
+		r.keyID = key.ID()
+		r.set, _, _ = order.OpenErasures("", nil)
+	}
+	for _, e := range r.set.Lacks(stored.All()) {
+		signed, err := order.Sign(e, c.Signer())
+		if err == nil {
+			_, err = r.set.Add([]order.PublicKey{key}, signed)
+		}
+		if err != nil { // A gateway that cannot verify the originals logs that, and asks again.
+			return stored
+		}
+	}
+	return r.set
 }

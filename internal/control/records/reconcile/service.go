@@ -29,10 +29,11 @@ type Service struct {
 	retention   *retention.Service
 	trust       *trust.Service
 	revocations revocationFile
-	comparing   sync.Mutex   // held while a gateway's erasures and revocations are compared
-	backupEnds  time.Time    // of the last entry of a ledger that was restored before this start
-	heldLists   heldLists    // has its own lock
-	Listening   atomic.Int64 // when messages from gateways were first accepted, in Unix ns; 0: not yet
+	comparing   sync.Mutex       // held while a gateway's erasures and revocations are compared
+	resigned    resignedErasures // guarded by comparing
+	backupEnds  time.Time        // of the last entry of a ledger that was restored before this start
+	heldLists   heldLists        // has its own lock
+	Listening   atomic.Int64     // when messages from gateways were first accepted, in Unix ns; 0: not yet
 }
 
 // New returns the service.
