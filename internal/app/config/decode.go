@@ -131,3 +131,11 @@ func readFile(name string) ([]byte, error) {
 	}
 	return data, nil
 }
+
+// FindVariable returns the name of the first ${NAME} in a value, or "" if there is none.
+func FindVariable(value string) string {
+	if m := variable.FindStringSubmatch(value); m != nil {
+		return m[1]
+	}
+	return ""
+}

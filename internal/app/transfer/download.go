@@ -6,6 +6,7 @@
 package transfer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,8 +60,9 @@ func useSnapshot(ctx context.Context, from *config.Control, use func(ledger.Stor
 // CheckVariables finds environment variables that are not set. Commands leave these in the configuration,
 // because they need few of its settings, and the name of one must not become the store key.
 func CheckVariables(c *config.Control) error {
-	if strings.Contains(c.Store+c.StoreKey, "${") {
-		return errors.New("control.store or control.store_key uses an environment variable that is not set; export it, and try again")
+	if values := c.Store + " " + c.StoreKey; strings.Contains(values, "${") {
+		return fmt.Errorf("control.store or control.store_key uses an environment variable that is not set; export %s, and try again",
+			cmp.Or(config.FindVariable(values), "it"))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"andon/internal/app/config"
+	"andon/internal/app/transfer"
 	"andon/internal/cli/backup"
 	"andon/internal/cli/term"
 	"andon/plan"
@@ -44,6 +45,9 @@ func (c *command) copyCmd(what string, cmd *cobra.Command) *cobra.Command {
 		source, needed, hint := conf.Data, conf.Layout().Ledger(), "Run this drill on the control plane's machine, and specify its data folder with --data."
 		if conf.IsInDatabase() {
 			needed = conf.Data
+			if err := transfer.CheckVariables(&conf.Control); err != nil && what == plan.DrillBackup {
+				return err
+			}
 		}
 		if len(args) > 0 {
 			source, needed, hint = args[0], args[0], "Specify an existing backup file, or test a new backup: andon plan drills backup"
