@@ -59,6 +59,29 @@ func TestSessionClamp_IsSharedBetweenGateways(t *testing.T) {
 	}
 }
 
+func TestSessionClamp_ReachesANewGateway(t *testing.T) {
+	t.Parallel()
+	pr, p, s := agentProvider(t, 0), newPlane(t), startSim(t)
+	start := func(name string) *Gateway {
+		return p.start(s, func(c *Config) {
+			toProvider(pr, "")(c)
+			c.Name, c.SharedSecret = name, "the secret of all gateways"
+		})
+	}
+	old := start("gw-0")
+	p.apply(1, clampAll(`"session_steps":3`))
+	for i := range 3 {
+		if a := send(t, old, "/v1/chat/completions", turn("task", i+1)); a.status != 200 {
+			t.Fatalf("step %d: %d", i+1, a.status)
+		}
+	}
+	fresh := start("gw-1")
+	p.await("the snapshot", func() bool { return fresh.autonomy.Len() > 0 })
+	if a := send(t, fresh, "/v1/chat/completions", turn("task", 4)); a.status != 422 {
+		t.Errorf("step 4 on the new gateway: %d, want 422", a.status)
+	}
+}
+
 func TestLargeFleet_SharesALimitThroughAnAggregator(t *testing.T) {
 	t.Parallel()
 	dirs := make([]string, limit.SmallFleet+1)

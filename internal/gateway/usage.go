@@ -51,6 +51,7 @@ type usageKeeper struct {
 	failed  bool          // the last write failed
 
 	sessions sessionStore
+	catchUp  sessionCatchUp
 
 	known  atomic.Pointer[string] // the content that peersFile should have; nil: not known yet
 	stored string                 // the content that it has
@@ -173,6 +174,7 @@ func (u *usageKeeper) run(ctx context.Context) {
 func (u *usageKeeper) listen(b Bus) error {
 	u.inbox, u.updates, u.updated = make(chan func(), usageInbox), xsync.NewMPMCQueue[[]byte](usageInbox), make(chan struct{}, 1)
 	u.node = limit.NewNode(u.g.limits, limit.Process{Name: u.g.cfg.Name, Boot: u.g.boot}, u.g.clock.Mono(), u.readPeers()...)
+	u.catchUp.waiting = make(chan string, maxCatchUpWaiting)
 	b.OnReconnect(func() { u.enqueue(u.node.Reconnected) })
 	senders := senders{own: map[string]bool{}}
 	for _, subject := range []string{order.SubjectUsage, order.SubjectQuota, order.Named(order.SubjectQuotaTo, u.g.cfg.Name)} {
@@ -183,7 +185,7 @@ func (u *usageKeeper) listen(b Bus) error {
 					u.enqueue(func() { u.node.TakeWord(heard(&w), u.g.clock.Mono()) })
 				}
 			} else if q, err := limit.DecodeMessage(m.Data); err == nil && senders.accept(speaker, q.From.Name) {
-				u.enqueue(func() { u.node.Take(q, u.g.clock.Mono()) })
+				u.enqueue(func() { u.takeMessage(q) })
 			}
 		}
 		for _, on := range []string{subject, order.Named(subject, "*")} {
@@ -226,6 +228,11 @@ const mostOwn = 1 << 14
 // share exchanges counts with the other gateways. It sends changes every 10 ms while a call
 // waits for this gateway's part of a limit, and otherwise every 100 ms.
 func (u *usageKeeper) share(ctx context.Context, b Bus) {
+	var answering sync.WaitGroup
+	defer answering.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	answering.Go(func() { u.sendSnapshots(ctx, b) })
 	t := time.NewTimer(0)
 	defer t.Stop()
 	var named time.Time // when u.known was last set
@@ -248,6 +255,7 @@ func (u *usageKeeper) share(ctx context.Context, b Bus) {
 		u.deliver(b, u.node.Tick(u.g.clock.Mono(), hungry))
 		if n := int64(u.node.Peers()); u.peers.Swap(n) != n || time.Since(named) >= keepEvery {
 			named = time.Now()
+			u.requestSnapshots(b)
 			u.known.Store(new(strings.Join(u.node.Known(), "\n")))
 		}
 		if u.node.Busy() {
@@ -276,16 +284,20 @@ func (u *usageKeeper) deliver(b Bus, out limit.Output) {
 		u.publish(b, w)
 	}
 	for _, m := range out.Messages {
-		subject := order.SubjectQuota
-		if m.To.Name != "" {
-			subject = order.Named(order.SubjectQuotaTo, m.To.Name)
-		}
-		if data, err := m.Encode(); err == nil {
-			b.Publish(subject, data) // reports are repeated until they are answered
-		}
+		publishMessage(b, m)
 	}
 	for _, update := range out.Notes {
 		u.g.autonomy.ApplyUpdate(update, &u.g.sessions.recent, u.g.clock.Mono())
+	}
+}
+
+func publishMessage(b Bus, m limit.Message) {
+	subject := order.SubjectQuota
+	if m.To.Name != "" {
+		subject = order.Named(order.SubjectQuotaTo, m.To.Name)
+	}
+	if data, err := m.Encode(); err == nil {
+		b.Publish(subject, data) // reports are repeated until they are answered
 	}
 }
 

@@ -1,7 +1,9 @@
 package autonomy
 
 import (
+	"cmp"
 	"encoding/binary"
+	"maps"
 	"math"
 	"slices"
 )
@@ -29,6 +31,43 @@ func (a *Session) EncodeUpdate(names []uint64, begins uint64, change Use, mono i
 
 // ApplyUpdate counts what a session has used on another gateway. It ignores malformed updates.
 func (t *Table) ApplyUpdate(data []byte, recent *Recent, mono int64) {
+	t.applyUpdate(data, recent, mono, mono)
+}
+
+// EncodeSnapshot returns up to limit records for [Table.ApplySnapshot], the most recently used sessions first.
+// A record is a session's idle time, followed by an update without a change.
+func (t *Table) EncodeSnapshot(limit int, mono int64) (records [][]byte) {
+	names, idle := t.listSessions(), map[*Session]int64{}
+	for a := range names {
+		a.mu.Lock()
+		if a.steps > 0 {
+			idle[a] = max(0, mono-a.last)
+		}
+		a.mu.Unlock()
+	}
+	for _, a := range slices.SortedFunc(maps.Keys(idle), func(a, b *Session) int { return cmp.Compare(idle[a], idle[b]) }) {
+		for ids := range slices.Chunk(names[a], updateNames-1) {
+			if len(records) == limit {
+				return records
+			}
+			update := a.EncodeUpdate(append(ids, names[a][0]), 0, Use{}, mono) // The first ID connects a session's records.
+			records = append(records, append(appendNumbers(nil, uint64(idle[a])), update...))
+		}
+	}
+	return records
+}
+
+// ApplySnapshot raises sessions to another gateway's totals. It ignores malformed records.
+func (t *Table) ApplySnapshot(records [][]byte, recent *Recent, mono int64) {
+	for _, data := range records {
+		if len(data) >= 8 {
+			idle := min(binary.LittleEndian.Uint64(data), uint64(idleFor))
+			t.applyUpdate(data[8:], recent, mono-int64(idle), mono)
+		}
+	}
+}
+
+func (t *Table) applyUpdate(data []byte, recent *Recent, lastUsed, mono int64) {
 	if len(data)%8 != 0 || len(data) < 8*updateNumbers || len(data) > 8*(updateNumbers+updateNames) {
 		return
 	}
@@ -49,10 +88,10 @@ func (t *Table) ApplyUpdate(data []byte, recent *Recent, mono int64) {
 		}
 	}
 	if sessions == nil {
-		sessions = append(sessions, Begin(mono))
+		sessions = append(sessions, Begin(lastUsed))
 	}
 	for _, a := range sessions {
-		a.addRemote(change, total, mono-age, mono)
+		a.addRemote(change, total, mono-age, lastUsed)
 	}
 	for _, name := range names {
 		t.Tie(name, sessions[0], mono)
@@ -70,7 +109,7 @@ func (u Use) inRange() bool {
 
 // addRemote adds another gateway's change. That gateway's total makes up for updates that were lost.
 // An update never takes back what this gateway has counted itself.
-func (a *Session) addRemote(change, total Use, began, mono int64) {
+func (a *Session) addRemote(change, total Use, began, lastUsed int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.steps+change.Steps < total.Steps {
@@ -80,5 +119,5 @@ func (a *Session) addRemote(change, total Use, began, mono int64) {
 	change = Use{max(change.Steps, -r.Steps), max(change.ToolCalls, -r.ToolCalls), max(change.Spend, -r.Spend)}
 	a.remote = Use{r.Steps + change.Steps, r.ToolCalls + change.ToolCalls, r.Spend + change.Spend}
 	a.addLocked(change)
-	a.began, a.last = min(a.began, began), mono
+	a.began, a.last = min(a.began, began), max(a.last, lastUsed)
 }

@@ -29,3 +29,22 @@ func TestApplyUpdate(t *testing.T) {
 		}
 	}
 }
+
+func TestSnapshot(t *testing.T) {
+	t.Parallel()
+	var from, to Table
+	from.Find(100, 0).Add(Use{Steps: 1})
+	newer := &Session{steps: 3, last: 5}
+	for name := range uint64(20) {
+		from.Put(name, newer, 5)
+	}
+	for range 2 {
+		to.ApplySnapshot(append(from.EncodeSnapshot(2, idleFor), nil), nil, idleFor)
+	}
+	if to.Len() != 20 || len(to.listSessions()) != 1 || to.Get(0).steps != 3 {
+		t.Fatalf("got %v, want only the newer session, with 20 IDs and 3 steps", to.listSessions())
+	}
+	if to.Sweep(idleFor + 6); to.Len() != 0 {
+		t.Error("the snapshot delayed the session's expiry")
+	}
+}

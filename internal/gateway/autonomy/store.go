@@ -32,17 +32,8 @@ func (t *Table) TakeChanged() bool { return t.changed.Swap(false) }
 
 // Encode returns the stored form of the table. seed is that of the hashed IDs, and wall is the time in Unix nanoseconds.
 func (t *Table) Encode(seed uint64, mono, wall int64) []byte {
-	names := map[*Session][]uint64{}
-	for i := range t.shards {
-		s := &t.shards[i]
-		s.mu.Lock()
-		for name, a := range s.names {
-			names[a] = append(names[a], name)
-		}
-		s.mu.Unlock()
-	}
 	data := appendNumbers([]byte(storeMagic), seed, uint64(wall))
-	for a, ids := range names {
+	for a, ids := range t.listSessions() {
 		a.mu.Lock()
 		var full uint64
 		if a.full {
@@ -57,6 +48,20 @@ func (t *Table) Encode(seed uint64, mono, wall int64) []byte {
 		data = appendNumbers(data, ids...)
 	}
 	return binary.LittleEndian.AppendUint32(data, crc32.ChecksumIEEE(data))
+}
+
+// listSessions returns all sessions with their hashed IDs.
+func (t *Table) listSessions() map[*Session][]uint64 {
+	names := map[*Session][]uint64{}
+	for i := range t.shards {
+		s := &t.shards[i]
+		s.mu.Lock()
+		for name, a := range s.names {
+			names[a] = append(names[a], name)
+		}
+		s.mu.Unlock()
+	}
+	return names
 }
 
 func appendNumbers(data []byte, numbers ...uint64) []byte {

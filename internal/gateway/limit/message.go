@@ -17,6 +17,12 @@ const (
 	kindNotes   = "notes"   // to all: see Node.Spread
 )
 
+// The kinds of a Message with which a gateway catches up on agent sessions. A Node does not take them.
+const (
+	KindCatchUp  = "catch-up" // a gateway that has started → another one
+	KindSnapshot = "snapshot" // a part of the answer
+)
+
 // Size limits of messages, and of what they make a gateway store.
 const (
 	maxMessage   = 1 << 20 // bytes
@@ -42,6 +48,8 @@ type Message struct {
 	Seq     uint64  `json:"seq,omitzero"` // numbers reports and copies
 	Entries []entry `json:"entries,omitempty"`
 	Notes   []note  `json:"notes,omitempty"`
+
+	Sessions [][]byte `json:"sessions,omitempty"` // the records of a snapshot
 
 	Ready  bool    `json:"ready,omitzero"`  // the aggregator has collected the counts, and grants quota
 	Rank   uint64  `json:"rank,omitzero"`   // of two aggregators, the one with the lower rank stays
