@@ -52,6 +52,7 @@ func (m *Map[K, T]) Set(key K, value *T) {
 	case t != nil:
 		t.mu.Lock()
 		defer t.mu.Unlock()
+		delete(t.missing, key)
 		t.resident[key] = resident[T]{value, t.pager.step.Load()}
 	case m.plain == nil:
 		m.plain = map[K]*T{key: value}
@@ -66,16 +67,13 @@ func Append[K Key, S ~[]E, E any](m *Map[K, S], key K, element E) {
 }
 
 func (m *Map[K, T]) attach(p *Pager, prefix string) anyTable {
-	t := &table[K, T]{pager: p, prefix: prefix, resident: map[K]resident[T]{}, lent: map[K]weak.Pointer[T]{}}
+	t := &table[K, T]{pager: p, prefix: prefix, resident: map[K]resident[T]{}, lent: map[K]weak.Pointer[T]{}, missing: map[K]bool{}}
 	for key, value := range m.plain {
 		t.resident[key] = resident[T]{value: value}
 	}
 	m.plain, m.table = nil, t
 	return t
 }
-
-// recentValues is how many of the values that were last read from rows each Map keeps in memory.
-const recentValues = 128
 
 // table holds the contents of a Map that has a Pager.
 type table[K Key, T any] struct {
@@ -87,9 +85,9 @@ type table[K Key, T any] struct {
 	resident map[K]resident[T]     // values that may differ from their rows
 	lent     map[K]weak.Pointer[T] // other values that someone may still hold
 	sweepAt  int                   // the size of lent at which freed values are removed from it
-	recent   [recentValues]*T      // a ring, indexed by reads
-	reads    uint
-	lastRow  string // no evicted value has a greater row key, so looking up a new ID reads nothing
+	recent   recentValues[T]
+	missing  map[K]bool // some keys that have no value
+	lastRow  string     // no evicted value has a greater row key, so looking up a new ID reads nothing
 }
 
 type resident[T any] struct {
@@ -112,7 +110,7 @@ func (t *table[K, T]) get(key K) *T {
 	if value == nil {
 		value = t.lent[key].Value()
 	}
-	if value == nil {
+	if value == nil && !t.missing[key] {
 		value = t.readRow(key)
 	}
 	if step := t.pager.step.Load(); value != nil && step != 0 {
@@ -131,11 +129,14 @@ func (t *table[K, T]) readRow(key K) (value *T) {
 		panic(err)
 	}
 	if data == nil {
+		if len(t.missing) == missingKeys {
+			clear(t.missing)
+		}
+		t.missing[key] = true
 		return nil
 	}
 	(&decoder{data: data}).read(&value)
-	t.recent[t.reads%recentValues] = value
-	t.reads++
+	t.recent.add(value, len(data))
 	t.lend(key, value)
 	return value
 }
@@ -143,7 +144,7 @@ func (t *table[K, T]) readRow(key K) (value *T) {
 func (t *table[K, T]) lend(key K, value *T) {
 	if len(t.lent) >= t.sweepAt {
 		maps.DeleteFunc(t.lent, func(_ K, p weak.Pointer[T]) bool { return p.Value() == nil })
-		t.sweepAt = len(t.lent)*3/2 + recentValues
+		t.sweepAt = len(t.lent)*3/2 + 128
 	}
 	t.lent[key] = weak.Make(value)
 }

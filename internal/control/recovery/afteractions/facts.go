@@ -417,13 +417,16 @@ func (g *gatherer) exception(p *state.PendingAct) api.Sentence {
 // addVerdicts adds whether the hard stops and the uses of break-glass that are about some ids were justified.
 func (g *gatherer) addVerdicts(about []string) {
 	g.verdicts = map[uint64]string{}
+	subjects, entries := slices.Clone(about), []uint64(nil) // Looking these up for each review would read the disk.
+	for _, id := range about {
+		entries = append(entries, g.s.Mentions.Entries(id)...)
+		if r := g.s.Correction(id); r != nil {
+			subjects = append(subjects, r.Held...)
+		}
+	}
 	for _, id := range g.s.Authority.Reviewed {
 		v := g.s.Authority.Reviews[id]
-		ids := g.s.Mentions.OfReview(v)
-		if r := g.s.Correction(v.Subject); r != nil {
-			ids = append(ids, r.With)
-		}
-		if id != g.id && !slicesx.Overlap(about, ids) {
+		if id != g.id && !slices.Contains(subjects, entry.SubjectID(v.Subject)) && !slices.Contains(entries, v.Entry) {
 			continue
 		}
 		if v.Of != "pull" && g.incident == nil { // an incident has it on its timeline
