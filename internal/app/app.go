@@ -24,10 +24,12 @@ import (
 	"andon/internal/app/running"
 	"andon/internal/control"
 	"andon/internal/gateway"
+	"andon/internal/gateway/follow"
 	"andon/internal/gateway/record"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/durable"
+	"andon/internal/lib/store"
 	"andon/internal/sim"
 	"andon/ledger"
 )
@@ -47,6 +49,7 @@ type App struct {
 	cfg   *config.Config // with what parts of this process have added
 	parts Parts
 	log   *slog.Logger
+	store store.Store // the control plane's files and keys; by default the data folder
 
 	// OperatorToken is the token of the first operator. It is set by Start, and is "" if this
 	// process has no control plane, or that operator was removed.
@@ -70,7 +73,11 @@ type App struct {
 	opening sync.RWMutex                    // locked from the opening of the bus port until admits is set, or the start has failed
 	server  *bus.Server
 	bus     *bus.Bus // the control plane's connection
+
+	controlPlanes *follow.Cluster // what the gateway knows about them
+
 	control *control.Control
+	node    *node    // runs the control plane on PostgreSQL; admits has that of the current term
 	reports string   // address of the report form; "": it is not served
 	mails   string   // address of what the simulated mail server has received; "": there is none
 	missing *missing // set while the control plane could not be started; nil: it runs, or is not wanted
@@ -95,7 +102,7 @@ func New(cfg *config.Config, parts Parts, log *slog.Logger) (*App, error) {
 		log = slog.New(slog.DiscardHandler)
 	}
 	read := *cfg
-	a := &App{cfg: cfg, parts: parts, log: log, started: &read, loaded: &read, reloads: make(chan reloading)}
+	a := &App{cfg: cfg, parts: parts, log: log, store: store.Dir(cfg.Data), started: &read, loaded: &read, reloads: make(chan reloading)}
 	switch {
 	case parts&(Control|Gateway) == Control|Gateway:
 		a.check = (*config.Config).CheckServe
@@ -160,6 +167,7 @@ func (a *App) onStop(name string, fn func(context.Context) error) {
 // that one that hangs leaves time for the others.
 func (a *App) Stop(ctx context.Context) error {
 	a.missing.close()
+	a.node.handOver(ctx)
 	// The gateway reports its last counts to the control plane, even if that started late.
 	if i := slices.IndexFunc(a.stops, func(s stop) bool { return s.name == "gateway" }); i >= 0 {
 		gateway := a.stops[i]

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"net/http"
 	"reflect"
 	"strings"
 	"testing"
@@ -34,7 +35,7 @@ func TestRestoreForm_StartsOnlyWhatWasPreviewed(t *testing.T) {
 	v.presses("Save and request run", "prompt", "Say \"hi\": #1 \\ 😀\r\nsim: only=sim-large-0 text=SECRET")
 	in.evaluated("leak", 1, evaluation.Passed, "20 of 20")
 
-	v.opens("/incidents/i-1/restoration").reads("Lift 1 correction", "No traffic expected")
+	v.opens("/incidents/i-1/restoration").reads("Lift 1 correction", "No traffic expected").misses("does not lift c-2")
 	v.presses("Add stage").keeps("share-3", "75").presses("Remove stage 3").keeps("share-3", "100")
 	v.presses("Use one organization per stage").keeps("orgs-1", "globex").reads("from 1 API key").misses("No traffic expected")
 	v.presses("Start restoration", "soak-1", "soon").reads("Stage 1 is invalid").keeps("soak-1", "soon").presses("Preview", "soak-1", "1h")
@@ -120,4 +121,23 @@ func TestPostmortemForm_ClosesIncidentOnlyWhenComplete(t *testing.T) {
 	if block := closed.Corrections[1]; closed.ClosedAt.IsZero() || block.Owner == "" || !block.Status.Enforced() {
 		t.Errorf("the incident is %+v", closed)
 	}
+}
+
+func TestPostmortemForm_ReleasedAddressesWork(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	in.filterAndBlockForIncident()
+	in.post("/incidents/i-1/status", `{"to":"contained"}`)
+	in.post("/incidents/i-1/status", `{"to":"resolved"}`)
+	v := in.colleague("lead-1", "commander")
+	for address, form := range map[string]string{
+		"/after-actions/i-1/went_well":  "went_well=a+quick+search",
+		"/after-actions/i-1/surprised":  "surprised=the+long+notes",
+		"/after-actions/i-1/disclosure": "disclosure=withheld&reason=all+were+told",
+		"/incidents/i-1/hypotheses":     "text=a+leaky+template&confidence=50",
+	} {
+		v.send(http.MethodPost, address, "application/x-www-form-urlencoded", strings.NewReader(form))
+	}
+	v.opens("/after-actions/i-1").reads("a quick search", "the long notes", "all were told")
+	v.opens("/incidents/i-1/investigation").reads("a leaky template")
 }

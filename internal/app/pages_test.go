@@ -47,7 +47,7 @@ func TestAnIncidentOnItsPage(t *testing.T) {
 	in.command(in.a.OperatorToken, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-1","within":"1h","options":[{"title":"lift it","lift":["c-1"]},{"title":"block initech, too","apply":[{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"reason":"it asked for doses"}]}]}`, nil)
 	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"key_misuse","source":"pager","title":"a key of initech is misused","subject":{"models":["sim-large"],"orgs":["initech"]}}`, nil)
 	v.opens("/").reads("Wrong <b>doses</b>", "Open decision", "Due in").follows("View triage case").reads("a key of initech is misused")
-	v.opens("/incidents/i-1").reads("Does the stop stay?", "Lift it", "Lifts c-1", "Do nothing", "Changes None")
+	v.opens("/incidents/i-1").reads("Does the stop stay?").misses("Choose option").follows("View decision d-1").reads("Lift it", "Lifts c-1", "Do nothing", "Changes None")
 	v.follows("lift it").reads("Lifts c-1").follows("Compare options")
 	v.follows("block initech, too").reads("Active now c-1 stop L3", "Applies", "org initech").presses("Decide", "why", "it asked for doses", "criteria", "no report for a day").reads("it asked for doses", "Conditions for lifting")
 	v.presses("Mark as met", "evidence", "the help desk").reads("met", "the help desk")
@@ -109,7 +109,7 @@ func TestWhoMay(t *testing.T) {
 	responder.reads("Only a commander", "You are a responder", "lead-1 is on call", "Nothing was changed")
 
 	v.opens("/restore?before=c-1").reads("Needs 1 approval").presses("Request approval", "reason", "a load test").reads("Waiting for approval from lead-1", "Nothing changes until then", "a load test")
-	lead.opens("/").reads("needs your approval").follows("View approval request").reads("Approve request", "a load test").presses("Decline").reads("Enter a reason for declining")
+	lead.opens("/").reads("Approval request Revert to revision").follows("View approval request").reads("Approve request", "a load test").presses("Decline").reads("Enter a reason for declining")
 	lead.presses("Decline", "reason", "it goes on").reads("Declined", "it goes on", "Nothing was changed")
 	v.opens("/").reads("was declined")
 	v.opens("/restore?before=c-1").presses("Request approval", "reason", "it is over now")
@@ -117,7 +117,7 @@ func TestWhoMay(t *testing.T) {
 	v.opens("/corrections").reads("No active corrections")
 
 	in.command(in.a.OperatorToken, "POST", "/corrections", `{"kind":"stop","params":{"level":"L3"},"scope":{"models":["sim-large"]},"reason":"wrong doses"}`, nil)
-	lead.opens("/").follows("View pending confirmation").reads("Model sim-large stopped", "wrong doses", "needs 1 more confirmation").presses("Confirm c-", "reason", "seen in the logs").reads("Confirmed by lead-1", "seen in the logs")
+	lead.opens("/").reads("Pending confirmation Model sim-large stopped").follows("View pending confirmation").reads("Model sim-large stopped", "wrong doses", "needs 1 more confirmation").presses("Confirm c-", "reason", "seen in the logs").reads("Confirmed by lead-1", "seen in the logs")
 	v.opens("/reviews").reads("Another operator reviews it")
 	lead.opens("/reviews").presses("Mark as justified", "statement", "in good faith").reads("Justified", "Reviewed by lead-1: in good faith")
 	v.runs(in)

@@ -16,17 +16,18 @@ import (
 	"andon/internal/lib/bus"
 	"andon/internal/lib/credential"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/store"
 	"andon/order"
 )
 
 // authority returns the installation's certificate authorities. They are made at the first
-// start and kept in the control plane's data folder.
+// start and kept in the control plane's store.
 func (a *App) authority() (*credential.Authorities, error) {
 	if a.ca != nil {
 		return a.ca, nil
 	}
 	var err error
-	a.ca, err = credential.OpenAuthorities(a.cfg.Layout().CA(), a.cfg.Control.Origin, time.Now)
+	a.ca, err = credential.OpenAuthorities(a.store, store.Dir(a.cfg.Data), a.cfg.Control.Origin, time.Now)
 	return a.ca, err
 }
 
@@ -67,7 +68,11 @@ func (a *App) source(path string, t *settings.TLS, addr string, id credential.Id
 			return credential.NewIssued(ca.Current(), id, hosts)
 		}
 	}
-	s, err := issued(id, hosts(addr, t.Hosts))
+	names := hosts(addr, t.Hosts)
+	if a.node != nil && id.Role == credential.RoleControl {
+		names = slicesx.AppendUnique(names, a.node.findHost())
+	}
+	s, err := issued(id, names)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
@@ -140,6 +145,7 @@ func (a *App) controlTLS(cc *core.Config) error {
 		}
 		return ends
 	}
+	j.Secret = c.JoinSecret
 	cc.Joining = j
 	switch files, own := from.(*credential.Files); {
 	case own:

@@ -50,6 +50,7 @@ var attentionKinds = []attentionKind{
 	{"plan", "Readiness", "book", "plan warning", "/plan", ""},
 	{"on-call", "Readiness", "users", "on-call gap", "/plan/on-call", ""},
 	{"alerts", "Readiness", "mail", "alerting problem", "/settings/channels", ""},
+	{"cluster", "Readiness", "server", "standby warning", "/gateways", ""},
 	{"backup", "Readiness", "box", "backup warning", "", ""},
 	{"authority", "Readiness", "lock", "certificate warning", "", ""},
 }
@@ -83,7 +84,7 @@ type item struct {
 	Place string
 }
 
-// Line returns the item's first line, without a command that its button makes needless.
+// Line returns the item's first line, without what its title and its button already say.
 func (t item) Line() string { return cmp.Or(t.Summary, t.Says) }
 
 // Reach returns how to reach those whom the item waits for.

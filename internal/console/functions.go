@@ -21,39 +21,36 @@ const shortest = 200
 // more are functions like those of functions, for the pages about incidents, gateways and lists.
 func (s *site) more() template.FuncMap {
 	return template.FuncMap{
-		"since":      func(t time.Time) string { return words.Span(s.Now().Sub(t)) },
-		"left":       func(t time.Time) string { return words.Span(t.Sub(s.Now())) },
-		"lasted":     func(from, to time.Time) string { return words.Span(to.Sub(from)) },
-		"overdue":    func(t time.Time) bool { return past(t, s.Now()) },
-		"near":       func(t time.Time) bool { return !t.IsZero() && t.Sub(s.Now()) < time.Hour },
-		"command":    words.Command,
-		"both":       words.And,
-		"anyOf":      words.Either,
-		"dollars":    dollars,
-		"few":        few,
-		"short":      short,
-		"scrolls":    scrolls,
-		"oneOf":      oneOf,
-		"people":     func(names []string) []string { return append([]string{""}, names...) },
-		"sum":        func(a, b int) int { return a + b },
-		"minus":      func(a, b int) int { return a - b },
-		"next":       func(i int) int { return i + 1 },
-		"rate":       rate,
-		"inPercent":  func(share float64) string { return strconv.FormatFloat(100*share, 'f', 0, 64) },
-		"event":      func(name string) string { return strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " ") },
-		"hypotheses": func() []string { return []string{"open", "confirmed", "refuted", "set_aside"} },
-		"stopFor":    stopFor,
-		"nextOf":     nextOf,
-		"impactOf":   newImpactView,
-		"first":      first,
-		"follows":    func(p api.Point) bool { return follows(&p) },
-		"genuine":    genuine,
+		"since":    func(t time.Time) string { return words.Span(s.Now().Sub(t)) },
+		"left":     func(t time.Time) string { return words.Span(t.Sub(s.Now())) },
+		"lasted":   func(from, to time.Time) string { return words.Span(to.Sub(from)) },
+		"overdue":  func(t time.Time) bool { return past(t, s.Now()) },
+		"near":     func(t time.Time) bool { return !t.IsZero() && t.Sub(s.Now()) < time.Hour },
+		"command":  words.Command,
+		"both":     words.And,
+		"anyOf":    words.Either,
+		"dollars":  dollars,
+		"few":      few,
+		"short":    short,
+		"scrolls":  scrolls,
+		"oneOf":    oneOf,
+		"people":   func(names []string) []string { return append([]string{""}, names...) },
+		"sum":      func(a, b int) int { return a + b },
+		"minus":    func(a, b int) int { return a - b },
+		"next":     func(i int) int { return i + 1 },
+		"rate":     rate,
+		"event":    func(name string) string { return strings.ReplaceAll(strings.TrimSuffix(name, "_at"), "_", " ") },
+		"nextOf":   nextOf,
+		"impactOf": newImpactView,
+		"first":    first,
+		"follows":  func(p api.Point) bool { return follows(&p) },
 		"alarming": func(i api.IncidentRow) bool {
 			return urgent(i.Severity) && i.Kind != incident.Exercise && i.ClosedAt.IsZero()
 		},
-		"served":   served,
-		"unserved": func(v api.Appeal) bool { return appeal.NotServed(&v) },
-		"newestOf": newestOf,
+		"describeStop": describeStop,
+		"served":       served,
+		"unserved":     func(v api.Appeal) bool { return appeal.NotServed(&v) },
+		"newestOf":     newestOf,
 		"names": func(all []api.Point) []string {
 			out := make([]string, len(all))
 			for i := range all {
@@ -66,18 +63,10 @@ func (s *site) more() template.FuncMap {
 
 func plural(n int, one string) string { return words.Plural(int64(n), one) }
 
-// both joins names: "ann, bea and cem".
-func both(names []string) string {
-	if len(names) < 2 {
-		return strings.Join(names, "")
-	}
-	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
-}
-
 // few returns the first names of a list, and how many there are besides.
 func few(names []string) string {
 	if len(names) <= 4 {
-		return both(names)
+		return words.And(names)
 	}
 	return strings.Join(names[:3], ", ") + " and " + number(int64(len(names)-3)) + " others"
 }

@@ -4,9 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
+	"maps"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -19,11 +20,14 @@ import (
 	"andon/order"
 )
 
-// New reads the whole ledger. The control plane is then ready for commands, but accepts
+// New reads the entries that cfg.State lacks. The control plane is then ready for commands, but accepts
 // none before Start. It returns an error if the ledger has something that this version
 // cannot read.
 func New(cfg core.Config) (*Control, error) {
 	c, err := assemble(cfg)
+	if err == nil {
+		err = c.Unread
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
@@ -45,6 +49,7 @@ func New(cfg core.Config) (*Control, error) {
 			c.trust.SwitchKeyLocked(e)
 			c.trust.ApplyCAChange(e)
 			c.triggers.Follow(e)
+			c.fleet.FollowDeparture(e)
 		},
 		Written: func(entries []ledger.Entry) {
 			c.reconcile.NoteErasures(entries)
@@ -53,10 +58,10 @@ func New(cfg core.Config) (*Control, error) {
 		},
 	}
 	c.Guard = guard.New(c.Log, func() { go c.releaseReadLock() })
-	if err := c.readAll(context.Background()); err != nil {
+	if err := c.State.CatchUp(context.Background(), c.Cfg.Log); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
-	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}, c.measures.Collector()); err != nil { // first, since the following calls may raise alarms
+	if c.Metrics, err = core.NewMetrics(cfg.Registerer, c.Guard, observer{c}, core.NewLeaderGauge(true), c.measures.Collector()); err != nil { // first, since the following calls may raise alarms
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	if err := c.trust.OpenSigner(); err != nil {
@@ -65,7 +70,9 @@ func New(cfg core.Config) (*Control, error) {
 	c.trust.TrustCAs()
 	c.recall()
 	c.State.Triage().Restore(c.casework.Inbox.Counts)
-	c.signals.ReserveIDs(cfg.Restored)
+	if c.signals.ReserveIDs(cfg.Restored); c.Unread != nil {
+		return nil, fmt.Errorf("cannot set up the control plane: %w", c.Unread)
+	}
 	if err := c.reconcile.ReserveIDs(cfg.Restored); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
@@ -107,17 +114,6 @@ func New(cfg core.Config) (*Control, error) {
 	return c, nil
 }
 
-// readAll applies the ledger's entries that the state does not have yet.
-func (c *Control) readAll(ctx context.Context) error {
-	return c.Cfg.Log.Read(ctx, c.State.Size, c.Cfg.Log.Size(), func(e ledger.Entry) error {
-		if _, err := c.State.Fold(e); err != nil {
-			return fmt.Errorf("cannot read audit log entry %d (%s): %w", e.Seq, e.Type, err)
-		}
-		c.reconcile.ReplayRevocation(e)
-		return nil
-	})
-}
-
 // recall restores, after a restart, what was only in memory: gateways in the ledger are
 // listed until they reconnect or are removed, and missing measurements of effects continue.
 func (c *Control) recall() {
@@ -130,7 +126,10 @@ func (c *Control) recall() {
 		}
 	}
 	c.fleet.Arrange()
-	for _, r := range c.State.List {
+	for _, id := range slices.Sorted(maps.Keys(c.State.Summary.Unmeasured)) {
+		c.fleet.Track(c.State.Correction(id), true)
+	}
+	for _, r := range c.State.Unended {
 		if r.Measured == nil && r.Revision > 0 {
 			c.fleet.Track(r, true)
 		}
@@ -140,36 +139,24 @@ func (c *Control) recall() {
 // Start listens, answers gateways, and sends them the last order. It returns once the API
 // is reachable.
 func (c *Control) Start(ctx context.Context) error {
-	l, err := (&net.ListenConfig{}).Listen(ctx, "tcp", c.Cfg.Listen)
-	if err != nil {
-		return fmt.Errorf("cannot start the control plane: %w", err)
+	var err error
+	if !c.Cfg.Served {
+		if c.Listener, err = (&net.ListenConfig{}).Listen(ctx, "tcp", c.Cfg.Listen); err != nil {
+			return fmt.Errorf("cannot start the control plane: %w", err)
+		}
 	}
-	c.Listener = l
 	if err := c.join(ctx); err != nil {
-		l.Close()
+		if c.Listener != nil {
+			c.Listener.Close()
+		}
 		c.leave()
 		return fmt.Errorf("cannot start the control plane: %w", err)
 	}
 	c.reconcile.Listening.Store(time.Now().UnixNano())
-	c.server = &http.Server{
-		Handler:           c.handler,
-		ReadHeaderTimeout: 10 * time.Second,
-		ReadTimeout:       time.Minute,
-		WriteTimeout:      time.Minute, // event streams set a deadline for each write
-		IdleTimeout:       2 * time.Minute,
-		MaxHeaderBytes:    64 << 10,
-		ErrorLog:          slog.NewLogLogger(c.Log.Handler(), slog.LevelWarn),
+	if c.Listener != nil {
+		c.server = NewServer(c.handler, c.Cfg.TLS, c.Log)
+		c.Service("API", func(context.Context) { Serve(c.server, c.Listener, c.Log) })
 	}
-	c.Service("API", func(context.Context) {
-		serve := c.server.Serve
-		if c.Cfg.TLS != nil {
-			c.server.TLSConfig = c.Cfg.TLS
-			serve = func(l net.Listener) error { return c.server.ServeTLS(l, "", "") }
-		}
-		if err := serve(l); !errors.Is(err, http.ErrServerClosed) {
-			c.Log.Error("the control API stopped unexpectedly", "error", err)
-		}
-	})
 	c.Service("background work", c.recordInBackground) // records effects, and takes expired corrections out of the order
 	for _, m := range c.modules {
 		for _, j := range m.Jobs {

@@ -24,6 +24,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/domain/people"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/store"
 	"andon/internal/lib/testx"
 	"andon/ledger"
 	"andon/order"
@@ -111,6 +112,7 @@ type world struct {
 	logs      *lockedBuffer
 	bus       *bus.Bus
 	config    func(*core.Config)
+	cached    bool // the state has a cache file
 }
 
 type lockedBuffer struct {
@@ -132,7 +134,7 @@ func (l *lockedBuffer) String() string {
 
 func newWorld(t testing.TB, config func(*core.Config)) *world {
 	t.Helper()
-	w := &world{t: t, dir: t.TempDir(), logs: &lockedBuffer{}, config: config}
+	w := &world{t: t, dir: t.TempDir(), logs: &lockedBuffer{}, config: config, cached: *cacheEverywhere}
 	skey, vkey, err := ledger.NewSigner("example.com/andon")
 	must(t, err)
 	w.vkey = vkey
@@ -165,7 +167,7 @@ func (w *world) start() {
 	w.bus, err = w.server.Connect("control")
 	must(w.t, err)
 	cfg := core.Config{
-		Listen: "127.0.0.1:0", Bus: w.bus, Log: w.log, Lists: filepath.Join(w.dir, "lists"), People: filepath.Join(w.dir, "people.json"), Hashing: people.Params{Memory: 64, Passes: 1, Lanes: 1}, Signer: w.signer, Emergency: []order.PublicKey{w.emergency.Public()},
+		Listen: "127.0.0.1:0", Bus: w.bus, Log: w.log, Store: store.Dir(w.dir), Hashing: people.Params{Memory: 64, Passes: 1, Lanes: 1}, Signer: w.signer, Emergency: []order.PublicKey{w.emergency.Public()},
 		Models: []api.Model{{Name: "sim-large", Fallback: "sim-small"}, {Name: "sim-small"}}, Lease: 15 * time.Second, Hearing: time.Millisecond,
 		Logger: slog.New(slog.NewTextHandler(w.logs, &slog.HandlerOptions{Level: slog.LevelDebug})),
 	}
@@ -174,6 +176,9 @@ func (w *world) start() {
 	}
 	if w.config != nil {
 		w.config(&cfg)
+	}
+	if w.cached {
+		cfg.State = w.openCachedState()
 	}
 	w.c, err = New(cfg)
 	must(w.t, err)
@@ -194,8 +199,11 @@ func (w *world) stop() {
 	if err := w.c.Stop(ctx); err != nil {
 		w.t.Error(err)
 	}
-	if err := openIsKnown(w.c.State); err != nil {
+	if err := errors.Join(openIsKnown(w.c.State), checkSummary(w.c.State)); err != nil {
 		w.t.Error(err)
+	}
+	if w.cached {
+		w.closeCachedState()
 	}
 	w.c = nil
 	w.bus.Close()

@@ -32,10 +32,10 @@ func openIsKnown(s *state.State) error {
 			walked[kind] = append(walked[kind], item{id, due})
 		}
 	}
-	if want := slices.DeleteFunc(slices.Clone(s.List), func(r *state.Record) bool { return r.Gone != "" }); !slices.Equal(s.Unended, want) {
+	if want := slices.DeleteFunc(slices.Collect(s.CorrectionsFrom(0)), func(r *state.Record) bool { return r.Gone != "" }); !slices.Equal(s.Unended, want) {
 		return fmt.Errorf("%d corrections have not ended, and a walk finds %d, or others", len(s.Unended), len(want))
 	}
-	for _, r := range s.List {
+	for r := range s.CorrectionsFrom(0) {
 		add(state.OpenEnd, r.Gone == "" && !r.ExpiresAt.IsZero(), false, r.ID, r.ExpiresAt)
 		add(state.OpenLook, r.Gone == "" && !r.ReviewBy.IsZero() && r.Mode != correction.Shadow, false, r.ID, r.ReviewBy)
 		if u := r.Ratification; u != nil {
@@ -53,8 +53,8 @@ func openIsKnown(s *state.State) error {
 	for _, d := range s.Decision.All.List() {
 		add(state.OpenDecision, d.State == incident.DecisionOpen, d.Overdue != "", d.ID, d.Deadline)
 	}
-	for _, id := range s.Playbook.List {
-		add(state.OpenRun, s.Playbook.Runs[id].Live(), true, id, time.Time{})
+	for id := range s.Playbook.List.All() {
+		add(state.OpenRun, s.Playbook.Runs.Get(id).Live(), true, id, time.Time{})
 	}
 	for _, id := range s.CaseList {
 		k, due := s.Cases[id], time.Time{}

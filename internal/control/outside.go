@@ -1,8 +1,11 @@
 package control
 
 import (
+	"context"
 	"crypto/x509"
 	"net/http"
+
+	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
 	"andon/internal/control/execution/statuspages"
@@ -18,6 +21,11 @@ import (
 // name. See operators.Service.
 func (c *Control) EnsureOperator(name string) (token string, created bool, err error) {
 	return c.operators.EnsureOperator(name)
+}
+
+// EnsureOperatorWithToken is EnsureOperator with a token that the caller has chosen.
+func (c *Control) EnsureOperatorWithToken(name, token string) (created bool, err error) {
+	return c.operators.EnsureOperatorWithToken(name, token)
 }
 
 // ReplaceToken gives an operator a new token. The old one becomes invalid.
@@ -60,6 +68,14 @@ func (c *Control) EnsureKey(spec order.Key) (key order.Key, text string, created
 // Admits returns the gateway that a client certificate belongs to, or an error.
 func (c *Control) Admits(cert *x509.Certificate) (gateway string, err error) {
 	return c.trust.Admits(cert)
+}
+
+// AddErasures takes signed erasures and revocations from a standby, and repeats those that the ledger lacks.
+func (c *Control) AddErasures(ctx context.Context, signed []jsontext.Value) (err error) {
+	if len(signed) > 0 {
+		_, err = c.reconcile.CompareErasures(ctx, &order.ErasedSet{Signed: signed})
+	}
+	return err
 }
 
 // OrderKey returns the public key that orders are verified with.

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net/http"
 	"os"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -20,6 +21,7 @@ import (
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
 	"andon/playbook"
@@ -115,7 +117,7 @@ func (s *stage) write(actor, kind string, b any) {
 }
 
 func (s *stage) start() {
-	c, err := New(core.Config{Log: s.log, Evidence: s.dir, Signer: s.signer, Now: s.clk.Now, Logger: slog.New(slog.DiscardHandler)})
+	c, err := New(core.Config{Log: s.log, Evidence: true, Store: store.Dir(s.dir), Signer: s.signer, Now: s.clk.Now, Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -167,8 +169,8 @@ func startBody(again bool) string {
 // and the one that completed it is its own and is sealed.
 func (s *stage) check() {
 	owned := map[string]string{}
-	for _, id := range s.c.State.Playbook.List {
-		r := s.c.State.Playbook.Runs[id]
+	for id := range s.c.State.Playbook.List.All() {
+		r := s.c.State.Playbook.Runs.Get(id)
 		for i := range r.Steps {
 			st := &r.Steps[i]
 			if (st.State == playbook.Done && st.Kind == playbook.KindCorrection) != (st.Correction != "") {
@@ -181,7 +183,7 @@ func (s *stage) check() {
 				s.t.Fatal(st.Correction, " is of two steps")
 			}
 			owned[st.Correction] = id + " " + st.Name
-			if k := s.c.State.Corrections[st.Correction]; k == nil || k.Reason != st.Name {
+			if k := s.c.State.Correction(st.Correction); k == nil || k.Reason != st.Name {
 				s.t.Fatal("another correction: ", st)
 			}
 		}
@@ -189,7 +191,7 @@ func (s *stage) check() {
 	taken := map[state.StepID]bool{}
 	for _, x := range s.c.State.Evidence.List {
 		at := state.StepID{Run: x.Run, Step: x.Step}
-		r := s.c.State.Playbook.Runs[x.Run]
+		r := s.c.State.Playbook.Runs.Get(x.Run)
 		if r == nil || taken[at] {
 			s.t.Fatal("a snapshot of no step, or a second one: ", x.ID, at)
 		}
@@ -200,7 +202,7 @@ func (s *stage) check() {
 			s.t.Fatal("step and snapshot do not go together: ", x, st)
 		}
 	}
-	for _, k := range s.c.State.List {
+	for k := range s.c.State.CorrectionsFrom(0) {
 		if owned[k.ID] == "" {
 			s.t.Fatal("a correction without its step: ", k.ID, k.Reason)
 		}
@@ -212,7 +214,7 @@ func (s *stage) check() {
 func story(s *stage) {
 	act := func(done func(r *playbook.Run) bool, op, path, body string) {
 		for try := 0; ; try++ {
-			if r := s.c.State.Playbook.Runs["r-1"]; r != nil && done(r) {
+			if r := s.c.State.Playbook.Runs.Get("r-1"); r != nil && done(r) {
 				return
 			}
 			if try > 6 {
@@ -258,12 +260,12 @@ func (s *stage) killed(err error) bool { return errors.Is(err, errKilled) }
 
 // picture describes a run without times and operators.
 func (s *stage) picture() string {
-	r := s.c.State.Playbook.Runs["r-1"]
+	r := s.c.State.Playbook.Runs.Get("r-1")
 	var out []string
 	for i := range r.Steps {
 		out = append(out, r.Steps[i].Name+" "+r.Steps[i].State+" "+r.Steps[i].Choice+r.Steps[i].Evidence)
 	}
-	return fmt.Sprint(r.State, out, len(s.c.State.Evidence.List), len(s.c.State.Evidence.Due), len(s.c.State.List))
+	return fmt.Sprint(r.State, out, len(s.c.State.Evidence.List), len(s.c.State.Evidence.Due), s.c.State.CountCorrections())
 }
 
 // TestRunsSurviveADeathAtEveryEntry crashes the control plane at each append of a complete
@@ -310,12 +312,12 @@ func TestRunModel(t *testing.T) {
 		names := []string{"one", "two", "look", "pause", "keep", "ask", "three", "four", "tell", "nowhere"}
 		for range rapid.IntRange(20, 120).Draw(t, "steps") {
 			op := fmt.Sprintf("op-%d", rapid.IntRange(1, 3).Draw(t, "op"))
-			run := fmt.Sprintf("/runs/r-%d", rapid.IntRange(1, max(1, len(s.c.State.Playbook.List))).Draw(t, "run"))
+			run := fmt.Sprintf("/runs/r-%d", rapid.IntRange(1, max(1, s.c.State.Playbook.List.Len())).Draw(t, "run"))
 			name := rapid.SampledFrom(names).Draw(t, "step")
-			before := len(s.c.State.List)
+			before := s.c.State.CountCorrections()
 			paused := map[string]int{}
-			for _, id := range s.c.State.Playbook.List {
-				if r := s.c.State.Playbook.Runs[id]; r.State != playbook.Running {
+			for id := range s.c.State.Playbook.List.All() {
+				if r := s.c.State.Playbook.Runs.Get(id); r.State != playbook.Running {
 					paused[id] = len(r.Corrections())
 				}
 			}
@@ -393,7 +395,7 @@ func TestRunModel(t *testing.T) {
 			case "restart":
 				s.start()
 			}
-			if err == nil && !active && what != "tick" && what != "take" && what != "time" && what != "leaves" && what != "abandon" && what != "restart" && len(s.c.State.List) > before {
+			if err == nil && !active && what != "tick" && what != "take" && what != "time" && what != "leaves" && what != "abandon" && what != "restart" && s.c.State.CountCorrections() > before {
 				t.Fatal("somebody who has left applied a correction:", what)
 			}
 			if s.log.before || s.log.after {
@@ -403,13 +405,13 @@ func TestRunModel(t *testing.T) {
 			}
 			s.check()
 			for id, n := range paused {
-				if r := s.c.State.Playbook.Runs[id]; r.State != playbook.Running && len(r.Corrections()) != n {
+				if r := s.c.State.Playbook.Runs.Get(id); r.State != playbook.Running && len(r.Corrections()) != n {
 					t.Fatal(id, "applied a correction while it was", r.State)
 				}
 			}
-			for _, id := range s.c.State.Playbook.List {
-				for i := range s.c.State.Playbook.Runs[id].Steps {
-					st := &s.c.State.Playbook.Runs[id].Steps[i]
+			for id := range s.c.State.Playbook.List.All() {
+				for i := range s.c.State.Playbook.Runs.Get(id).Steps {
+					st := &s.c.State.Playbook.Runs.Get(id).Steps[i]
 					if st.Held != "" {
 						reached["held"]++
 					}
@@ -425,9 +427,9 @@ func TestRunModel(t *testing.T) {
 				}
 			}
 		}
-		was, _ := json.Marshal(s.c.State.Playbook.Runs, json.Deterministic(true))
+		was, _ := json.Marshal(slices.Collect(s.c.State.Playbook.All()), json.Deterministic(true))
 		s.start()
-		is, _ := json.Marshal(s.c.State.Playbook.Runs, json.Deterministic(true))
+		is, _ := json.Marshal(slices.Collect(s.c.State.Playbook.All()), json.Deterministic(true))
 		if string(was) != string(is) {
 			t.Fatalf("another process reads other runs:\n%s\n%s", was, is)
 		}

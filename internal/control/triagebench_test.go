@@ -118,8 +118,7 @@ type stopper struct {
 }
 
 func newStopper(b *testing.B) *stopper {
-	dir := b.TempDir()
-	w := newWorld(b, func(c *core.Config) { c.Logger, c.Signals = slog.New(slog.DiscardHandler), dir })
+	w := newWorld(b, func(c *core.Config) { c.Logger = slog.New(slog.DiscardHandler) })
 	client := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 8}}
 	b.Cleanup(client.CloseIdleConnections)
 	return &stopper{b, w, w.gate("gw-1", true), client}
@@ -181,7 +180,7 @@ func (s *stopper) while(n int, work func(load) bool) (took []time.Duration, used
 func (s *stopper) entriesOfSignals() (n uint64) {
 	s.w.c.RLock()
 	defer s.w.c.RUnlock()
-	for _, k := range s.w.c.State.Book().Cases() {
+	for k := range s.w.c.State.Book().Cases() {
 		n += uint64(len(k.Entries))
 	}
 	return n

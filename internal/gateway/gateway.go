@@ -155,8 +155,8 @@ func create(cfg Config) (*Gateway, error) {
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
 	g.identityHeaders = newIdentityHeaders(cfg.Identity)
 	g.startRecord()
-	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes), Trust: cfg.Trust,
-		Bus: g.cfg.Bus, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
+	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes, order.FeatureTerms), Trust: cfg.Trust,
+		Bus: g.cfg.Bus, Cluster: cfg.Cluster, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
 	if err != nil {
 		return nil, fmt.Errorf("cannot create the gateway: %w", err)
 	}
@@ -347,5 +347,11 @@ func (g *Gateway) Ready() (bool, string) {
 	if g.current.Load() == nil {
 		return false, "no valid policy received from the control plane yet"
 	}
+	if g.cfg.Ephemeral() && !g.agent.CaughtUp.Load() {
+		return false, "waiting for the current policy and its caller lists"
+	}
 	return true, ""
 }
+
+// HasLease reports whether the control plane has recently confirmed the gateway's policy.
+func (g *Gateway) HasLease() bool { return !g.agent.Lease.Over(g.agent.Clock.Mono()) }

@@ -41,12 +41,21 @@ type Control struct {
 	// The host and port of the console and the HTTP API. Change it, and set `tls`, if operators or gateways connect
 	// from other machines.
 	Listen string `yaml:"listen"`
-	// The database that stores the audit log. The only value is `sqlite`, which uses the file `ledger.db` in the
-	// data folder.
+	// Where the control plane stores its data. Use `sqlite` for files in the data folder, or a URL such as
+	// `postgres://andon@db.example.com/andon`. Control planes that share a PostgreSQL database elect a leader, and
+	// the others are standbys.
 	Store string `yaml:"store"`
+	// A secret of at least 32 characters that encrypts keys and files in PostgreSQL, and with which control planes
+	// authenticate each other. Required with PostgreSQL. Keep a copy, because the database is useless without it.
+	StoreKey string `yaml:"store_key"`
+	// The URL at which the other control planes reach this one, as `https://host:port`. It must differ on each. The
+	// default is the `listen` address, with this machine's host name in place of `0.0.0.0`.
+	Advertise string `yaml:"advertise"`
 	// The message bus that connects the control plane to gateways. Use `embedded` for the built-in NATS server, or
 	// list your own servers, such as `nats://a:4222,nats://b:4222`.
 	Bus string `yaml:"bus"`
+	// The TLS settings and credentials for your own NATS servers. Gateways read this section too.
+	BusClient BusClient `yaml:"bus_client"`
 	// The name that identifies your audit log in its signed checkpoints, such as `example.com/andon`. Set it before
 	// the first start, because it cannot change later.
 	Origin string `yaml:"origin"`
@@ -56,6 +65,12 @@ type Control struct {
 	// A shared secret with which gateways authenticate to the message bus if they do not use a join token. Set the
 	// same value on the control plane and on those gateways.
 	Token string `yaml:"token"`
+	// A random secret of at least 32 characters with which any number of gateways can join, for example as
+	// Kubernetes pods. Set the same value on the control plane and on gateways that have `gateway.join_url`.
+	JoinSecret string `yaml:"join_secret"`
+	// The token that the first administrator of a new installation gets: `op_` and at least 32 random characters.
+	// Set it if you cannot read `operator.token` in the data folder, which Andon then does not write.
+	InitialToken string `yaml:"initial_token"`
 	// The initial key that signs policies. Use `file:NAME` for a file in the data folder, `agent:SHA256:FINGERPRINT`
 	// for ssh-agent, or `pkcs11:token=NAME;object=NAME` for a hardware token. The default is `file:order.key`. To
 	// replace the key later, run `andon gateways signing-keys rotate`.

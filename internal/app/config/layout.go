@@ -41,6 +41,9 @@ func (l Layout) join(name ...string) string {
 // Ledger is the ledger's database.
 func (l Layout) Ledger() string { return l.join("ledger.db") }
 
+// StateCache is the cache of what the control plane computes from the ledger. Backups leave it out.
+func (l Layout) StateCache() string { return l.join("cache", "state.db") }
+
 // LedgerKey is the first key that signs the ledger's checkpoints. LedgerKey()+".pub" is its public
 // key.
 func (l Layout) LedgerKey() string { return l.join("ledger.key") }
@@ -78,14 +81,11 @@ func (l Layout) Readmit() string { return l.join("readmit") }
 // Readmitted is the enrolment token of such an operator, mode 0600.
 func (l Layout) Readmitted(id string) string { return l.join("readmitted-" + id + ".token") }
 
-// People is the control plane's private file of personal data, mode 0600.
-func (l Layout) People() string { return l.join("people.json") }
-
-// Alerts records which alerts each endpoint has received, mode 0600.
-func (l Layout) Alerts() string { return l.join("alerts.json") }
-
 // Place records the ledger file's inode and time of creation when Andon last ran. A copy differs in them.
 func (l Layout) Place() string { return l.join("place") }
+
+// Node is what a control plane on PostgreSQL remembers about its database, mode 0600.
+func (l Layout) Node() string { return l.join("node.json") }
 
 // Restored marks a folder that andon backups restore has made, until the first start.
 func (l Layout) Restored() string { return l.join("restored") }
@@ -98,15 +98,6 @@ func (l Layout) Attachments() string { return l.join("attachments") }
 
 // Evidence is the folder of the snapshots that are sealed in the ledger.
 func (l Layout) Evidence() string { return l.join("evidence") }
-
-// AgentSessions is the file of the sessions of agents, and which started which.
-func (l Layout) AgentSessions() string { return l.join("agent-sessions.jsonl") }
-
-// Signals is the folder of what gateways have observed, which triggers count.
-func (l Layout) Signals() string { return l.join("signals") }
-
-// MarkKey is this week's key for fingerprints of prompts, mode 0600. Backups leave it out.
-func (l Layout) MarkKey() string { return l.join("fingerprints.key") }
 
 // Gateway is the folder of a gateway: its last order, emergency orders and lists.
 func (l Layout) Gateway(name string) string { return l.join("gateway", name) }
@@ -129,3 +120,33 @@ func (l Layout) Dev() string { return l.join("dev.json") }
 
 // EmergencyKey is the emergency key that `make run` creates, mode 0600.
 func (l Layout) EmergencyKey() string { return l.join("emergency.key") }
+
+// MigratedNote replaces the ledger's database after a migration, so that no release can open or recreate it.
+const MigratedNote = "This installation of Andon has moved to PostgreSQL. Set control.store to the URL of its database.\n"
+
+// Retired is the folder with what the installation had before it moved to PostgreSQL.
+func (l Layout) Retired() string { return l.join("migrated") }
+
+// IsMigrated reports whether andon ledger migrate has moved the installation out of the folder.
+func (l Layout) IsMigrated() bool {
+	if info, err := os.Stat(l.Ledger()); err != nil || info.Size() != int64(len(MigratedNote)) {
+		return false
+	}
+	content, _ := os.ReadFile(l.Ledger()) // Whoever opens it as a database reports the error.
+	return string(content) == MigratedNote
+}
+
+// HasLedger reports whether the folder contains an installation on SQLite.
+func (l Layout) HasLedger() bool {
+	_, err := os.Stat(l.Ledger())
+	return err == nil && !l.IsMigrated()
+}
+
+// IsNode reports whether the folder belongs to a control plane on PostgreSQL.
+func (l Layout) IsNode() bool {
+	_, err := os.Stat(l.Node())
+	return l.IsMigrated() || err == nil && !l.HasLedger()
+}
+
+// IsInDatabase reports whether the store is PostgreSQL, and the data folder is not still waiting to be migrated.
+func (c *Config) IsInDatabase() bool { return c.Control.UsesPostgres() && !c.Layout().HasLedger() }

@@ -1,7 +1,6 @@
 package status
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -145,7 +144,7 @@ func (c *command) printLook(o *outlook, next string) {
 		printed = true
 	}
 	if len(o.Hidden) > 0 {
-		c.Printf("Your role does not allow you to see: %s.\n", strings.Join(slicesx.Map(o.Hidden, func(part string) string { return cmp.Or(partNames[part], part) }), ", "))
+		c.Printf("Your role does not allow you to see: %s.\n", strings.Join(slicesx.Map(o.Hidden, words.NameOverviewPart), ", "))
 		printed = true
 	}
 	for _, u := range o.Unread {
@@ -156,10 +155,6 @@ func (c *command) printLook(o *outlook, next string) {
 		c.Printf("\n")
 	}
 }
-
-// partNames has the glossary's terms for the parts of the overview that the API names differently.
-var partNames = map[string]string{"held calls": "held requests", "what was recovered": "recovered corrections", "custody cases": "custody records",
-	"runs": "playbook runs", "after-action reviews": "postmortems", "who you are": "your account"}
 
 // whom says whom an item waits for, unless its text does, and how to reach them.
 func whom(t *api.WaitingItem) (text string) {
@@ -207,6 +202,6 @@ func summed(all []api.WaitingItem) (out []api.WaitingItem) {
 var allOf = map[string]string{
 	"probe": "andon corrections", "restored": "andon backups adopt", "hold": "andon approvals held", "custody": "andon corrections custody list", "triage": "andon cases", "concern": "andon signals concerns list",
 	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incidents list", "ratification": "andon corrections", "review": "andon approvals reviews", "run": "andon playbooks runs", "decision": "andon incidents decisions list",
-	"incident": "andon incidents list", "gateway": "andon gateways", "on-call": "andon operators on-call", "plan": "andon plan show", "alerts": "andon config alerts list", "authority": "andon gateways ca show",
+	"incident": "andon incidents list", "gateway": "andon gateways", "cluster": "andon status", "on-call": "andon operators on-call", "plan": "andon plan show", "alerts": "andon config alerts list", "authority": "andon gateways ca show",
 	"after-action": "andon postmortems list", "restoration": "andon restorations list", "drill": "andon plan drills list", "appeal": "andon callers appeals list", "legal-order": "andon corrections legal-orders list", "notice": "andon notices list", "mute": "andon cases mutes", "detector": "andon signals outcomes",
 }

@@ -2,6 +2,7 @@ package core
 
 import (
 	"cmp"
+	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -12,14 +13,17 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"golang.org/x/mod/sumdb/note"
 
 	"andon/api"
+	"andon/internal/control/state"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/people"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/lib/bus"
 	"andon/internal/lib/netproxy"
+	"andon/internal/lib/store"
 	"andon/ledger"
 	"andon/order"
 )
@@ -76,20 +80,30 @@ func WebhookKey(secret string) ([]byte, error) { return channel.Key(secret) }
 
 // Config configures a control plane.
 type Config struct {
-	Listen string     // address of the HTTP API, default 127.0.0.1:7070; port 0 picks one
-	Bus    *bus.Bus   // to the gateways; nil: there are none. Its owner closes it, after Stop
-	Log    ledger.Log // required. Its owner closes it, after Stop
-	Lists  string     // folder for the contents of named lists; "": named lists are disabled
+	Listen string      // address of the HTTP API, default 127.0.0.1:7070; port 0 picks one
+	Bus    *bus.Bus    // to the gateways; nil: there are none. Its owner closes it, after Stop
+	Log    ledger.Log  // required. Its owner closes it, after Stop
+	Store  store.Store // everything else that must outlive the process; nil: lists, attachments, evidence and notices are disabled
 
-	LedgerFile    string // the database behind Log; "": the ledger cannot be verified on request
-	Attachments   string // folder for files attached to incidents; "": disabled
-	Evidence      string // folder for evidence; "": disabled
-	Signals       string // folder for what gateways report; "": a restart forgets it
-	MarkKey       string // file for the key of prompts' fingerprints; "": each start makes another
-	AgentSessions string // file for the sessions of agents; "": a restart forgets them
-	Erasures      string // file outside of the data folder that lists what was erased; "": only gateways know it
-	Revocations   string // file outside of the data folder that lists what access has ended; "": none
-	Restored      string // why the ledger may lack entries, such as a restored backup; "": it is complete
+	LedgerFile  string // the database behind Log; "": the ledger cannot be verified on request
+	Evidence    bool   // snapshots of evidence are taken; it needs Store
+	Erasures    string // file outside of the data folder that lists what was erased; "": only gateways know it
+	Revocations string // file outside of the data folder that lists what access has ended; "": none
+	Restored    string // why the ledger may lack entries, such as a restored backup; "": it is complete
+
+	Term    uint64                    // of this control plane's leadership; 0: it is the only one, on SQLite
+	Version string                    // of this program
+	Served  bool                      // the caller serves Handler at the address Listen, so Start opens no listener
+	Beside  func(gateway string) bool // reports whether a gateway runs in the process of a standby; nil: none does
+	BuiltIn []string                  // gateways that ran in a control plane before this term; only for display
+	Leading func() bool               // reports, without I/O, whether the term still lasts; nil: always
+	Nodes   func() []Node             // returns, without I/O, the control planes that share the store; nil: there are no others
+	State   *state.State              // with the first entries of Log already folded; nil: the whole ledger is read
+
+	// WaitReplicated waits, for a bounded time, until the database's replicas have all that was written. nil: there are none.
+	WaitReplicated func(context.Context) error
+	// VerifyLedger verifies a ledger that is not in LedgerFile.
+	VerifyLedger func(context.Context, note.Verifier, ledger.VerifyOptions) (ledger.Report, error)
 
 	TriggerMemory int64 // bytes that the counts of triggers may take; 0: trigger.DefaultMemory
 
@@ -114,7 +128,6 @@ type Config struct {
 	Joining *Joining // nil: gateways can connect only with the shared token
 	Local   string   // name of the gateway in this process; "": none, or it connects over the bus
 
-	People   string         // private file for password hashes, on a persistent disk; "": passwords are lost on restart
 	OIDC     *OIDC          // identity provider for log-in; nil: none
 	Sessions people.Span    // how long sessions last; default people.DefaultSpan
 	StepUp   string         // StepUpFactor (default) or StepUpAlways
@@ -134,9 +147,8 @@ type Config struct {
 	// this process. nil: there are only the API's paths.
 	Pages func(api http.Handler) (http.Handler, error)
 
-	Alerts    []AlertEndpoint // receive alarms and hard stops; optional
-	AlertFile string          // how far each endpoint has received alerts, on a persistent disk; "": each starts at now
-	URL       string          // base of links in alerts; "": the address it listens on
+	Alerts []AlertEndpoint // receive alarms and hard stops; optional
+	URL    string          // base of links in alerts; "": the address it listens on
 
 	Notices Notices
 
@@ -156,6 +168,9 @@ type Config struct {
 
 // Addr returns the address of the API, host:port; "" before Start.
 func (c *Core) Addr() string {
+	if c.Cfg.Served {
+		return c.Cfg.Listen
+	}
 	if c.Listener == nil {
 		return ""
 	}

@@ -2,6 +2,7 @@ package core
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -16,6 +17,9 @@ import (
 // Answer replies to a gateway. It reports failures, since a gateway without an answer
 // cannot follow orders.
 func (c *Core) Answer(m bus.Msg, data []byte) {
+	if !c.Cfg.Leading() { // checked last, because the process may have been frozen since the request came
+		return
+	}
 	err := m.Respond(data)
 	var large *bus.TooLarge
 	switch {
@@ -56,6 +60,7 @@ type Joining struct {
 
 	Control string // https://host:port for gateways; "": the address that the operator used
 	Bus     string // host:port of the bus; if the host is unspecified, that of Control is used
+	Secret  string // with which ephemeral gateways join; "": there is none
 	Refused string // why gateways cannot join; "": they can
 
 	EmergencyTrust []string
@@ -68,7 +73,7 @@ type Joining struct {
 // How a gateway authenticates.
 const (
 	credentialOwn     = "own"
-	credentialLocal   = "local"  // in this process
+	credentialLocal   = "local"  // in the process of a control plane
 	credentialShared  = "shared" // by the token that gateways share
 	CredentialRevoked = "revoked"
 )
@@ -82,10 +87,24 @@ func (c *Core) CredentialOf(gateway string) (string, time.Time) {
 		return credentialOwn, cr.ExpiresAt
 	case cr != nil:
 		return CredentialRevoked, time.Time{}
-	case c.Cfg.Local != "" && gateway == c.Cfg.Local:
+	case c.IsLocalGateway(gateway):
 		return credentialLocal, time.Time{}
 	}
 	return credentialShared, time.Time{}
+}
+
+// RecallCredential returns how a gateway that has not connected yet last authenticated. The caller holds mu.
+func (c *Core) RecallCredential(gateway string) string {
+	how, _ := c.CredentialOf(gateway)
+	if how == credentialShared && slices.Contains(c.Cfg.BuiltIn, gateway) {
+		return credentialLocal
+	}
+	return how
+}
+
+// IsLocalGateway reports whether a gateway runs in the process of a control plane.
+func (c *Core) IsLocalGateway(name string) bool {
+	return c.Cfg.Local != "" && name == c.Cfg.Local || c.Cfg.Beside != nil && c.Cfg.Beside(name)
 }
 
 // Speaks reports whether the sender of a bus message may speak for a gateway; on is the

@@ -15,21 +15,14 @@ import (
 // is.
 
 type incidentState struct {
-	Entries *incident.Book // nil until the first entry; see Book
-	triage  triage.State
-	told    int // how many of State.List the book has been told about
+	book   incident.Book
+	Used   bool // an entry has changed the book
+	triage triage.State
+	told   int // how many corrections the book has been told about
 }
-
-// noIncidents is the book of a state without incidents. It is never changed.
-var noIncidents = incident.NewBook()
 
 // Book returns the incidents, for reading.
-func (s *State) Book() *incident.Book {
-	if s.Incident.Entries == nil {
-		return noIncidents
-	}
-	return s.Incident.Entries
-}
+func (s *State) Book() *incident.Book { return &s.Incident.book }
 
 // AttachCommand is the only command of incidents whose request body is a file.
 const AttachCommand = "incident.attach"
@@ -48,20 +41,20 @@ var incidentEvents = func() (out []declared) {
 }()
 
 func foldIncident(s *State, e ledger.Entry, b incident.Event, _ *order.Order) (func(), error) {
-	if s.Incident.Entries == nil {
-		s.Incident.Entries = incident.NewBook()
-	}
-	apply, err := s.Incident.Entries.Fold(metaOf(e), b)
+	apply, err := s.Book().Fold(metaOf(e), b)
 	if err != nil {
 		return nil, err
 	}
 	return func() {
+		s.countLateChange(b.Names())
 		apply()
+		s.Incident.Used = true
 		s.Triage().Saw(s.Book(), metaOf(e), b)
 		names := b.Names()
 		for _, id := range names.Corrections { // what happened to them before belongs to the incident, too
-			if r := s.Corrections[id]; r != nil && s.Book().IncidentOf(id) == names.Incidents[0] {
+			if r := s.Correction(id); r != nil && s.Book().IncidentOf(id) == names.Incidents[0] {
 				s.Book().Happened(names.Incidents[0], append(r.entries(), s.Mentions.Entries(id)...))
+				s.summarize(r)
 			}
 		}
 	}, nil
@@ -75,14 +68,15 @@ func metaOf(e ledger.Entry) incident.Meta {
 func (s *State) follow(e ledger.Entry, about Subject) {
 	s.Retention.see(s, e, about)
 	s.AfterActions.See(e, about.Corrections)
-	if s.Incident.Entries == nil {
-		s.Incident.told = len(s.List)
+	if !s.Incident.Used {
+		s.Incident.told = s.CountCorrections()
 		return // there is no incident
 	}
 	timelines := s.Timelines(about)
-	for ; s.Incident.told < len(s.List); s.Incident.told++ {
-		if r := s.List[s.Incident.told]; r.Incident != "" {
+	for ; s.Incident.told < s.CountCorrections(); s.Incident.told++ {
+		if r := s.CorrectionAt(s.Incident.told); r.Incident != "" {
 			s.Book().Corrected(r.Incident, r.ID, metaOf(e))
+			s.summarize(r)
 			timelines = append(timelines, s.Book().IncidentOf(r.ID)) // to restrict is to act in the incident
 		}
 	}
@@ -113,7 +107,7 @@ func (s *State) Timelines(about Subject) []string {
 	for _, id := range about.Corrections {
 		ids = append(ids, s.Book().IncidentOf(id))
 	}
-	if r := s.Playbook.Runs[about.Run]; r != nil {
+	if r := s.Playbook.Runs.Get(about.Run); r != nil {
 		ids = append(ids, r.Incident)
 	}
 	decision := about.Decision

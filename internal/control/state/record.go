@@ -11,9 +11,9 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/recovery"
+	"andon/internal/domain/recovery/measure"
 	"andon/ledger"
 	"andon/order"
-	"andon/plan"
 )
 
 // Record is a correction with its history.
@@ -31,7 +31,7 @@ type Record struct {
 	With         string              // the stop with which this one was applied; it is in that one's Held
 	Learned      *Links              // linked accounts that a block has learned
 	Receipts     []order.Receipt
-	Plan         *plan.Plan // in force when it was applied, which sets its way back; nil: none
+	planVersion  int // see PlanOf
 
 	LastLift *Lift // its last lift with unmet evals or criteria, or with an announcement; nil: none
 
@@ -41,9 +41,14 @@ type Record struct {
 	unratified bool      // the entry of its lift says that it was not ratified in time; see Lapsed
 	EndTold    time.Time // the end that operators were told about; zero: none
 	weight     int
-	place      int // in State.List
+	place      int // see Position
+
+	Verdict measure.Verdict // what the review of a hard stop has found
+	counted counted
 
 	listAtEnd *correction.ListSize // see MeasureList
+
+	Runs []string // the playbook runs that applied it
 }
 
 // Lift is what the ledger notes about the lift of a correction.
@@ -59,10 +64,11 @@ func (r *Record) AsApplied() bool {
 	return !r.EndRecorded() && (len(r.History) == 1 || r.First == nil && r.History[len(r.History)-1].Action == "linked")
 }
 
-// RequestID is an idempotency key. Each operator has their own.
-type RequestID struct{ Actor, Key string }
+// FindAnswer returns what an operator's earlier command with an idempotency key has done; nil if there was none.
+func (s *State) FindAnswer(actor, key string) *Answered { return s.requests.Get(actor + " " + key) }
 
-type answered struct {
+// Answered is a command that had an idempotency key.
+type Answered struct {
 	Request    string // hash of the request
 	Correction string // id of the resulting correction
 }
@@ -76,11 +82,12 @@ func foldCreated(s *State, e ledger.Entry, b entry.CreatedBody, o *order.Order) 
 	return func() {
 		replace()
 		add()
-		made := s.Corrections[b.Correction.ID]
+		made := s.Correction(b.Correction.ID)
 		made.Held, made.Replaced = b.Held, len(b.Replaces) > 0
 		for _, id := range b.Held {
-			if one := s.Corrections[id]; one != nil {
+			if one := s.Correction(id); one != nil {
 				one.With = b.Correction.ID
+				s.summarize(one)
 			}
 		}
 		if b.With == "" { // a command has one review
@@ -113,10 +120,10 @@ func foldAdopted(s *State, e ledger.Entry, b entry.AdoptedBody, o *order.Order) 
 func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem *entry.Idempotency, ru *entry.Ratification, cs ...correction.Correction) (func(), error) {
 	records := make([]*Record, 0, len(cs))
 	for _, c := range cs {
-		if c.ID == "" || s.Corrections[c.ID] != nil {
+		if c.ID == "" || s.Correction(c.ID) != nil {
 			return nil, fmt.Errorf("correction %q already exists: %w", c.ID, api.ErrInconsistent)
 		}
-		r := &Record{Correction: c, CreatedBy: e.Actor, Plan: s.Plan.Current}
+		r := &Record{Correction: c, CreatedBy: e.Actor, planVersion: s.Plan.Version()}
 		r.History = []api.Change{{At: e.At.UTC(), By: e.Actor, Action: action, Reason: reason, Entry: e.Seq}}
 		r.weight = EncodedSize(&c)
 		if ru != nil {
@@ -128,20 +135,18 @@ func (s *State) add(e ledger.Entry, o *order.Order, action, reason string, idem 
 	return func() {
 		for _, r := range records {
 			r.Revision, r.Changed = s.Revision, e.At.UTC()
-			s.Corrections[r.ID] = r
-			r.place, s.List = len(s.List), append(s.List, r)
 			s.Weight += r.weight
 			s.NCorrections = max(s.NCorrections, Number(r.ID, "c-"))
-			s.index(r)
+			s.Insert(r)
 		}
 		if idem != nil {
-			s.Requests[RequestID{e.Actor, idem.Key}] = &answered{idem.Request, records[0].ID}
+			s.requests.Set(e.Actor+" "+idem.Key, &Answered{idem.Request, records[0].ID})
 		}
 	}, nil
 }
 
 func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) (func(), error) {
-	r := s.Corrections[b.ID]
+	r := s.Correction(b.ID)
 	if r == nil || r.EndRecorded() {
 		return nil, fmt.Errorf("correction %q is not active: %w", b.ID, api.ErrInconsistent)
 	}
@@ -201,11 +206,12 @@ func foldChanged(s *State, e ledger.Entry, b entry.ChangedBody, o *order.Order) 
 func foldMeasured(s *State, e ledger.Entry, b entry.MeasuredBody, _ *order.Order) (func(), error) {
 	return func() {
 		for _, id := range b.Corrections {
-			if r := s.Corrections[id]; r != nil && r.Revision == b.Revision {
+			if r := s.Correction(id); r != nil && r.Revision == b.Revision {
 				if r.Measured = &b; r.AsApplied() {
 					r.First = &b
 				}
 				s.keepEffect(r, &b)
+				s.summarize(r)
 			}
 		}
 		s.learn(&b, e.At.UTC())

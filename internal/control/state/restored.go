@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/paged"
 	"andon/internal/lib/words"
 	"andon/ledger"
 	"andon/order"
@@ -25,7 +26,7 @@ const (
 )
 
 type restoredState struct {
-	heads    []order.Position             // every revision made by this ledger, ascending
+	heads    paged.List[order.Position]   // every revision made by this ledger, ascending
 	Taken    map[order.Position]time.Time // positions of other histories that were recovered: when their state was issued
 	AsOf     map[string]time.Time         // by kind and id: when the state that it was recovered from was issued
 	Apps     map[string]time.Time         // by name: when an operator last registered or removed the application
@@ -76,11 +77,11 @@ func (r *restoredState) Has(p order.Position) bool {
 	if p.Revision == 0 {
 		return true
 	}
-	at, ok := slices.BinarySearchFunc(r.heads, p.Revision, func(h order.Position, n uint64) int { return cmp.Compare(h.Revision, n) })
-	if ok && r.heads[at].Head == p.Head {
+	at := r.heads.Search(func(h order.Position) bool { return h.Revision >= p.Revision })
+	if at < r.heads.Len() && r.heads.At(at) == p {
 		return true
 	}
-	_, ok = r.Taken[p]
+	_, ok := r.Taken[p]
 	return ok
 }
 
@@ -153,11 +154,10 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 		r.Open = append(r.Open, &i)
 	}
 	for _, c := range b.Corrections {
-		rec := s.Corrections[c.ID]
+		rec := s.Correction(c.ID)
 		if rec == nil {
-			rec = &Record{CreatedBy: e.Actor, place: len(s.List)}
-			s.Corrections[c.ID] = rec
-			s.List = append(s.List, rec)
+			rec = &Record{Correction: c, CreatedBy: e.Actor}
+			s.Insert(rec)
 			s.NCorrections = max(s.NCorrections, Number(c.ID, "c-"))
 		}
 		s.Weight -= rec.weight
@@ -167,7 +167,7 @@ func (s *State) recover(b *entry.RecoveredBody, e ledger.Entry) {
 		found(api.Recovered{Kind: RecoveredCorrection, ID: c.ID, Says: c.Title()})
 	}
 	for _, id := range b.Ended {
-		if c := s.Corrections[id]; c != nil {
+		if c := s.Correction(id); c != nil {
 			r.close(id)
 			r.Open = append(r.Open, &api.Recovered{Kind: RecoveredCorrection, ID: id, Says: c.Correction.Title(), Gateway: b.Gateway, Revision: b.Revision, At: e.At.UTC(), Ended: true})
 		}
@@ -216,7 +216,7 @@ func (s *State) Unseen() (out []*api.Recovered) {
 	for _, i := range s.Restored.Open {
 		switch i.Kind {
 		case RecoveredCorrection:
-			if s.Corrections[i.ID].EndRecorded() {
+			if s.Correction(i.ID).EndRecorded() {
 				continue
 			}
 		case RecoveredList:
@@ -234,7 +234,7 @@ func foldKeptOn(s *State, e ledger.Entry, b entry.KeptOnBody, _ *order.Order) (f
 		return nil, fmt.Errorf("%q is not among the items recovered from gateways: %w", b.ID, api.ErrInconsistent)
 	}
 	return func() {
-		if r := s.Corrections[b.ID]; r != nil { // the operator now counts as its author
+		if r := s.Correction(b.ID); r != nil { // the operator now counts as its author
 			r.CreatedBy, r.Ratification = e.Actor, nil
 			if b.Ratification != nil {
 				r.Ratification = &Ratified{Ratification: *b.Ratification}
@@ -257,7 +257,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Evidence.Numbers.Reserve(len(s.Evidence.List))
 		s.Retention.Numbers.Reserve(len(s.Retention.Holds))
 		s.Readiness.Numbers.Reserve(len(s.Readiness.Waivers))
-		s.Playbook.Numbers.Reserve(len(s.Playbook.List))
+		s.Playbook.Numbers.Reserve(s.Playbook.List.Len())
 		s.Join.TokenNumbers.Reserve(len(s.Join.TokenList))
 		s.Join.CredNumbers.Reserve(len(s.Join.CredList))
 		s.Authority.ActNumbers.Reserve(len(s.Authority.ActList))
@@ -266,9 +266,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Drills.Numbers.Reserve(len(s.Drills.All()))
 		s.CaseNumbers.Reserve(len(s.CaseList))
 		s.Leaks.Numbers.Reserve(len(s.Leaks.All))
-		if s.Incident.Entries == nil {
-			s.Incident.Entries = incident.NewBook()
-		}
+		s.Incident.Used = true
 		s.Book().Reserve()
 		s.Decision.All.Reserve()
 		s.LegalOrders.Reserve()

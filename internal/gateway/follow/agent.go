@@ -26,8 +26,12 @@ import (
 //	            │ gap, mismatch, compile error
 //	            └──► resync, and until then the last good order stays in force
 type Agent struct {
-	Clock  *Clock     // the time according to the control plane and this machine
-	Lease  Lease      // expired until the control plane has answered
+	Clock *Clock // the time according to the control plane and this machine
+	Lease Lease  // expired until the control plane has answered
+
+	// CaughtUp is set once this process has enforced the newest order, with the contents of all its lists.
+	CaughtUp atomic.Bool
+
 	Stages *stage.Set // of restorations; requests may use its counters
 
 	cfg      Config
@@ -55,12 +59,17 @@ type Agent struct {
 	last     Ordered        // what was last put in force, with all its clauses
 	restage  bool           // a stage has opened or closed since then
 	stageDue *time.Timer    // fires when a stage may have to be closed
+
+	enforced []order.Position // the latest that were in force since the last full state, which may begin another history
 }
 
 // Open reads the orders that an earlier process has stored in the data folder. Damaged files
 // are no error: the agent requests what is missing. Open fails only if it cannot create the
 // folder.
 func Open(cfg Config) (*Agent, error) {
+	if cfg.Cluster == nil {
+		cfg.Cluster = OpenCluster(cfg.Data, cfg.Log)
+	}
 	a := &Agent{cfg: cfg, log: cfg.Log, guard: cfg.Guard, gateway: cfg.Gateway, jobs: make(chan func(), 4096), unkept: -1,
 		resync: make(chan struct{}, 1), keys: make(chan struct{}, 1), beat: make(chan struct{}, 1), handing: make(chan struct{}, 1),
 		wake: time.NewTimer(time.Hour), stageDue: time.NewTimer(0), Stages: stage.Open(filepath.Join(cfg.Data, stagesFile), cfg.Log), lists: newListStore(cfg.Data, cfg.Log),
@@ -225,6 +234,7 @@ func (a *Agent) enforce(received time.Time) int {
 	took := time.Since(received)
 	a.log.Info("policy applied", "revision", s.Revision, "corrections", now.Corrections, "cut", cut, "took", took)
 	a.unkept, a.undone = cut, false
+	a.enforced = append(a.enforced[max(0, len(a.enforced)-keptPositions+1):], order.Position{Revision: now.Revision, Head: now.Head})
 	a.noteCut(s.Revision, cut)
 	a.keep(received, took)
 	if before == nil || !sameLists(before.Lists, now.Lists) || len(a.lists.missing()) > 0 || a.Stages.Any() {
@@ -291,6 +301,9 @@ func (a *Agent) takeState(signed, descent []byte, received time.Time) error {
 	} else {
 		var d order.Descent
 		if d, err = order.OpenDescent(descent, a.follower.Trust()); err == nil {
+			if d.Term < a.cfg.Cluster.term() && !a.undone { // while undone, no heartbeat could end a probation
+				return errDeposed
+			}
 			err = a.follower.ResyncAfter(signed, d)
 			a.ahead = err != nil && !d.Descends && !errors.Is(err, order.ErrMismatch)
 		}
@@ -313,7 +326,7 @@ func (a *Agent) takeState(signed, descent []byte, received time.Time) error {
 		a.refuse(err)
 		return err
 	}
-	a.synced = true
+	a.synced, a.enforced = true, nil
 	a.enforce(received)
 	if now := a.gateway.InForce(); now == nil || now.Revision != a.follower.State().Revision {
 		return errNotInForce // enforce has logged why

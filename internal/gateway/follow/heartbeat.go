@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 
@@ -27,7 +28,8 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 	current := a.fetch(ctx, b, every)
 	next := time.NewTimer(0)
 	defer next.Stop()
-	trouble := "" // why the last heartbeat failed; logged once
+	trouble := ""         // why the last heartbeat failed; logged once
+	settled := time.Now() // when the bus last brought an answer, or was told to try another server
 	for {
 		select {
 		case <-ctx.Done():
@@ -45,12 +47,12 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 		case <-next.C:
 		case <-a.beat:
 		}
-		err := a.sendHeartbeat(ctx, b, every)
+		err := a.sendHeartbeat(ctx, b, a.chooseHeartbeatTimeout(every))
 		if err == nil {
 			if !current {
 				a.ask(a.resync)
 			}
-			trouble = ""
+			trouble, settled = "", time.Now()
 			if a.Stages.Any() { // heartbeats carry their counts
 				next.Reset(min(every, order.StageEvery))
 			} else {
@@ -58,12 +60,26 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 			}
 			continue
 		}
+		if time.Since(settled) > max(a.cfg.Lease, 2*probation) { // the bus may be alive without a leader behind it
+			settled = time.Now()
+			a.cfg.Cluster.seekLeader()
+		}
 		if trouble != err.Error() && ctx.Err() == nil {
 			trouble = err.Error()
 			a.log.Warn("the heartbeat to the control plane failed, so the gateway's lease was not renewed", "error", err)
 		}
 		next.Reset(min(every, retrySoon))
 	}
+}
+
+// chooseHeartbeatTimeout returns how long to wait for a lease. An external bus still delivers heartbeats to a
+// frozen leader, so they are repeated sooner while its successor could save the lease. The last attempt
+// gets the full time, in case the leader is only slow.
+func (a *Agent) chooseHeartbeatTimeout(every time.Duration) time.Duration {
+	if a.cfg.Cluster.term() > 0 && a.Lease.Left(a.Clock.Mono()) > every*3/4 {
+		return every * 2 / 5
+	}
+	return every
 }
 
 // retrySoon is the delay before a failed request is repeated.
@@ -139,14 +155,27 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 	if l.Gateway != beat.Gateway || l.Nonce != beat.Nonce {
 		return fmt.Errorf("the control plane's reply belongs to a different heartbeat (from gateway %q)", l.Gateway)
 	}
+	term := a.cfg.Cluster.term()
+	if err := a.cfg.Cluster.acceptLease(&l, sent, a.Clock.Mono()); err != nil {
+		return err
+	}
+	if l.Term < term {
+		a.ask(a.resync) // its states were refused until now
+	}
 	a.witness.shown(&l)
 	switch {
+	case l.Revision > beat.Revision && !a.Stages.Any() && a.hasEnforced(ctx, &l):
+		// An order overtook the heartbeat. During a stream of commands, that can happen to all of them.
+		// Stages and readiness still need an answer to a report of the same revision.
+		a.renewLease(&l, sent)
+		a.ask(a.beat)
 	case l.Revision > beat.Revision || a.gateway.InForce() == nil:
 		a.ask(a.resync)
 	case l.Revision == beat.Revision && l.Head == beat.Head:
-		ttl := min(time.Duration(l.TTL), a.cfg.Lease)
-		a.Lease.renew(sent + int64(ttl))
-		a.Clock.Heard(l.At, a.Clock.Mono(), sent+int64(ttl))
+		a.renewLease(&l, sent)
+		if !isLoadingLists(&beat) {
+			a.CaughtUp.Store(true)
+		}
 		a.hand(func() { // so that the end of the new lease is scheduled
 			a.Stages.Answered(l.At)
 			opened := a.Stages.Confirmed(l.Revision, began)
@@ -164,6 +193,33 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 		}
 	}
 	return nil
+}
+
+// renewLease counts a lease from the time at which its heartbeat was sent.
+func (a *Agent) renewLease(l *order.Lease, sent int64) {
+	until := sent + int64(min(time.Duration(l.TTL), a.cfg.Lease))
+	a.Lease.renew(until)
+	a.Clock.Heard(l.At, a.Clock.Mono(), until)
+}
+
+// keptPositions is how many orders can follow a lease before the gateway no longer recognizes its revision.
+const keptPositions = 64
+
+// hasEnforced reports whether the policy in force is the one that a lease names, or continues it.
+func (a *Agent) hasEnforced(ctx context.Context, l *order.Lease) bool {
+	found := false
+	return a.Do(ctx, func() {
+		found = !a.undone && slices.Contains(a.enforced, order.Position{Revision: l.Revision, Head: l.Head})
+	}) == nil && found
+}
+
+func isLoadingLists(beat *order.Beat) bool {
+	for _, list := range beat.Lists {
+		if list.Lost || !list.Loading.IsZero() {
+			return true
+		}
+	}
+	return false
 }
 
 // hand sends a job to the agent's loop without waiting. If the queue is full, the job is

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -100,8 +101,9 @@ type listing struct {
 	limit                      int
 	newest, lapsed, due, brief bool
 
-	all    []*state.Record // the candidates, oldest first
-	from   int             // how many of them are done, in the order of the answer
+	at     func(int) *state.Record // returns a candidate; the oldest is 0
+	count  int                     // of the candidates
+	from   int                     // how many of them are done, in the order of the answer
 	answer api.CorrectionList
 }
 
@@ -109,20 +111,34 @@ type listing struct {
 func (c *Service) startListing(l *listing, q core.Query) bool {
 	c.RLock()
 	defer c.RUnlock()
-	l.all = c.State.List
 	switch {
-	case q.Has("after"): // which may have ended since
-		at := slices.IndexFunc(l.all, func(r *state.Record) bool { return r.ID == q.Get("after") })
-		if l.from = at + 1; l.newest {
-			l.from = len(l.all) - at
-		}
-		return at >= 0
 	case l.lapsed:
-		l.all = c.lapsed.Of(c.State, lapsedOnes)
-	case len(l.states) > 0 && !slices.Contains(l.states, "expired") && !slices.Contains(l.states, "lifted"):
-		l.all = c.Unended()
+		l.setCandidates(c.State, c.State.RecentlyLapsed(c.EarliestNow()))
+	case l.due || len(l.states) > 0 && !slices.Contains(l.states, "expired") && !slices.Contains(l.states, "lifted"):
+		l.setCandidates(c.State, c.Unended())
+	case l.changedAfter != nil && c.State.Revision <= *l.changedAfter+correctionsMost:
+		l.setCandidates(c.State, c.State.UnendedOr(func(e state.End) bool { return e.Revision > *l.changedAfter }))
+	default:
+		l.at, l.count = c.State.CorrectionAt, c.State.CountCorrections()
+	}
+	if !q.Has("after") {
+		return true
+	}
+	after := c.State.Correction(q.Get("after")) // It may no longer be a candidate.
+	if after == nil {
+		return false
+	}
+	older, found := sort.Find(l.count, func(i int) int { return after.Position() - l.at(i).Position() })
+	if l.from = older; l.newest {
+		l.from = l.count - older
+	} else if found {
+		l.from++
 	}
 	return true
+}
+
+func (l *listing) setCandidates(s *state.State, records []*state.Record) {
+	l.at, l.count = func(i int) *state.Record { return s.Correction(records[i].ID) }, len(records)
 }
 
 // listMore looks at up to correctionsMost candidates, and reports whether the answer needs more.
@@ -132,11 +148,12 @@ func (c *Service) listMore(op *state.Operator, l *listing) bool {
 	now := c.Cfg.Now()
 	early, effect := c.EarliestNow(), c.fleet.Tally(now)
 	l.answer.Revision = c.State.Revision
-	for end := min(len(l.all), l.from+correctionsMost); l.from < end; l.from++ {
-		r := l.all[l.from]
+	for end := min(l.count, l.from+correctionsMost); l.from < end; l.from++ {
+		i := l.from
 		if l.newest {
-			r = l.all[len(l.all)-1-l.from]
+			i = l.count - 1 - l.from
 		}
+		r := l.at(i)
 		if !l.asksFor(c.State, r, early, now) {
 			continue
 		}
@@ -155,13 +172,13 @@ func (c *Service) listMore(op *state.Operator, l *listing) bool {
 		}
 		l.answer.Corrections = append(l.answer.Corrections, v)
 	}
-	return l.from < len(l.all)
+	return l.from < l.count
 }
 
 // asksFor reports whether r meets every condition but the words, which need its view.
 func (l *listing) asksFor(s *state.State, r *state.Record, early, now time.Time) bool {
 	switch {
-	case l.lapsed && (r.Changed.Before(early.Add(-24*time.Hour)) || !r.Lapsed()),
+	case l.lapsed && !r.Lapsed(),
 		len(l.states) > 0 && !slices.Contains(l.states, r.StateAt(early)),
 		l.kind != "" && string(r.Kind) != l.kind,
 		l.changedAfter != nil && r.Revision <= *l.changedAfter,
@@ -169,11 +186,6 @@ func (l *listing) asksFor(s *state.State, r *state.Record, early, now time.Time)
 		return false
 	}
 	return true
-}
-
-// lapsedOnes returns the corrections that have ended because they were not ratified.
-func lapsedOnes(s *state.State) []*state.Record {
-	return slices.DeleteFunc(slices.Clone(s.List), func(r *state.Record) bool { return !r.Lapsed() })
 }
 
 // isDue reports whether a correction waits for its ratification or its review.
@@ -206,7 +218,7 @@ func (c *Service) getCorrection(cl *core.Call) error {
 	}
 	if !v.CurrentStatus.Ended() {
 		c.RLock()
-		cor := c.State.Corrections[v.ID].Correction // The view may be concealed.
+		cor := c.State.Correction(v.ID).Correction // The view may be concealed.
 		c.RUnlock()
 		v.Instead = c.preview.Instead(&cor)
 		v.Warnings = append(v.Warnings, c.preview.FallbackRefused(&cor)...)

@@ -28,7 +28,7 @@ import (
 // was learned since (links, acknowledgements) and review times.
 func InForce(s *state.State, now time.Time) map[string]correction.Correction {
 	out := map[string]correction.Correction{}
-	for _, r := range s.List {
+	for _, r := range s.Unended {
 		if !r.Status(now).Ended() {
 			out[r.ID] = asSet(r.Correction)
 		}
@@ -78,17 +78,23 @@ func (c *Service) Past(ask *api.Restore) (*past.State, error) {
 
 // firstOf returns the entry that created a correction, or an incident's first correction.
 func firstOf(s *state.State, name string) (uint64, error) {
-	if r := s.Corrections[name]; r != nil {
+	if r := s.Correction(name); r != nil {
 		seq := r.History[0].Entry
 		for _, id := range r.Held { // applied with it, and written before it
-			seq = min(seq, s.Corrections[id].History[0].Entry)
+			seq = min(seq, s.Correction(id).History[0].Entry)
 		}
 		return seq, nil
 	}
-	for _, r := range s.List {
-		if name != "" && (r.Incident == name || s.Book().IncidentOf(r.ID) == name) { // its dependent systems' corrections come first in the list
-			return r.History[0].Entry, nil
+	first, found := s.Summary.FirstNamed.Value(name), s.Summary.FirstNamed.Get(name) != nil
+	if in := s.Book().Incident(name); in != nil {
+		for _, linked := range in.Corrections {
+			if r := s.Correction(linked.ID); r != nil && (!found || r.History[0].Entry < first) {
+				first, found = r.History[0].Entry, true
+			}
 		}
+	}
+	if found {
+		return first, nil
 	}
 	return 0, api.BadField("before", strconv.Quote(api.Short(name))+" is not the ID of a correction, or of an incident that has corrections.")
 }
@@ -106,7 +112,11 @@ func changesTo(s *state.State, then *past.State, now time.Time) (b entry.Restore
 	b = entry.RestoredBody{Revision: then.Revision, Entry: then.Size}
 	was := make(map[string]correction.Correction, len(then.Corrections))
 	var old, cur correction.Correction // outside the loop, since they are large and escape
-	for _, r := range s.List {
+	records := slices.Clone(s.Unended)
+	for id := range then.Corrections {
+		records = append(records, s.Correction(id))
+	}
+	for _, r := range state.SortCorrections(records) {
 		stands := !r.Status(now).Ended()
 		if _, stood := then.Corrections[r.ID]; !stood {
 			if stands {
@@ -209,12 +219,22 @@ func (c *Service) concealRestoreWarnings(op *state.Operator, v *api.Restored) {
 func restoreLines(s *state.State, ids []string, cs []correction.Correction) []api.RestoreLine {
 	out := []api.RestoreLine{}
 	for _, id := range ids {
-		out = append(out, api.RestoreLine{ID: id, Says: s.Describe(&s.Corrections[id].Correction)})
+		out = append(out, api.RestoreLine{ID: id, Says: s.Describe(&s.Correction(id).Correction)})
 	}
 	for i := range cs {
 		out = append(out, api.RestoreLine{ID: cs[i].ID, Says: s.Describe(&cs[i])})
 	}
 	return out
+}
+
+// addRevertedValues gives each line its correction after the revert, as far as an operator may see it.
+func addRevertedValues(s *state.State, op *state.Operator, lines []api.RestoreLine, reverted []correction.Correction) {
+	for i, cor := range reverted {
+		if s.HiddenFrom(op, cor.ID) {
+			cor = state.Conceal(cor)
+		}
+		lines[i].Correction = &cor
+	}
 }
 
 // leftAlone lists other differences that a restore does not change: those of lists and
@@ -273,6 +293,8 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		b.Reason = ask.Reason
 		v = api.Restored{ToRevision: b.Revision, ToEntry: b.Entry, Lift: restoreLines(s, b.Lift, nil), Reinstate: restoreLines(s, nil, b.Reinstate), Change: restoreLines(s, nil, b.Change),
 			Incidents: seenOf(s, cl.Op, &b), EndedSince: append([]string{}, ended...), Left: leftAlone(s, then), Digest: b.Digest}
+		addRevertedValues(s, cl.Op, v.Reinstate, b.Reinstate)
+		addRevertedValues(s, cl.Op, v.Change, b.Change)
 		nameOtherIncidents(s, ask.Before, &v)
 		return b
 	}
@@ -323,11 +345,11 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 func RestoreQuestions(s *state.State, b *entry.RestoredBody) []authority.Question {
 	var out []authority.Question
 	for _, id := range b.Lift {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 	}
 	for i := range b.Change { // it may loosen, since the earlier version may expire sooner
-		r := s.Corrections[b.Change[i].ID] // the current version is given up
+		r := s.Correction(b.Change[i].ID) // the current version is given up
 		out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), core.Question(s, authority.Loosen, &b.Change[i], nil))
 	}
 	for i := range b.Reinstate {

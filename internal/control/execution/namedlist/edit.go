@@ -56,7 +56,7 @@ func (c *Service) doList(s *state.State, op *state.Operator, b ListWhat, _ time.
 // exceptions, longer lists loosen.
 func ListLoosens(s *state.State, name, action string) (out []*state.Record) {
 	for _, id := range naming(s)[name] {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		spares := r.Action() == correction.ActionAllowOnly
 		for _, ex := range r.Except.Alternatives() {
 			spares = spares || slices.Contains(ex.Lists, name)
@@ -137,7 +137,7 @@ func (c *Service) editEntries(cl *core.Call, name, action string, x *api.ListEdi
 	}
 	set, err := c.Store.set(l.Digest)
 	if err != nil {
-		return 0, nil, unreadable(name)
+		return 0, nil, unreadable(name, err)
 	}
 	b := entry.ListBody{Action: action, Reason: x.Reason, Compared: true, StayOff: x.StayOff}
 	var changing []string

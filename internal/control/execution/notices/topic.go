@@ -3,7 +3,6 @@ package notices
 import (
 	"cmp"
 	"errors"
-	"io/fs"
 	"maps"
 	"slices"
 	"time"
@@ -21,6 +20,7 @@ import (
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/store"
 	"andon/order"
 	"andon/playbook"
 )
@@ -40,7 +40,7 @@ func rootOf(s *state.State, id string) string {
 	if in := s.Book().Root(cmp.Or(s.Book().IncidentOf(id), id)); in != nil {
 		return in.ID
 	}
-	if r := s.Corrections[id]; r != nil && r.With != "" {
+	if r := s.Correction(id); r != nil && r.With != "" {
 		return rootOf(s, r.With)
 	}
 	return id
@@ -49,10 +49,10 @@ func rootOf(s *state.State, id string) string {
 // members returns the corrections of a thread, and the names that it has had.
 func members(s *state.State, root string) (corrections, threads []string) {
 	threads = []string{root}
-	if run := s.Playbook.Runs[root]; run != nil {
+	if run := s.Playbook.Runs.Get(root); run != nil {
 		return run.Corrections(), threads
 	}
-	if s.Corrections[root] != nil {
+	if s.Correction(root) != nil {
 		corrections = []string{root}
 	} else if s.Book().Incident(root) != nil {
 		for _, in := range s.Book().Family(root) {
@@ -65,7 +65,7 @@ func members(s *state.State, root string) (corrections, threads []string) {
 		}
 	}
 	for _, id := range corrections {
-		if r := s.Corrections[id]; r != nil {
+		if r := s.Correction(id); r != nil {
 			corrections = append(corrections, r.Held...)
 		}
 	}
@@ -121,7 +121,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 		}
 	}
 	slices.SortStableFunc(t.notices, func(a, b *notice.Notice) int { return state.Number(a.ID, "n-") - state.Number(b.ID, "n-") })
-	in, run := s.Book().Incident(t.Thread), s.Playbook.Runs[t.Thread]
+	in, run := s.Book().Incident(t.Thread), s.Playbook.Runs.Get(t.Thread)
 	if t.threads = threads; in != nil {
 		t.Incident, t.Exercise, t.Closed = in.ID, in.Kind == incident.Exercise, in.Status == incident.StatusClosed
 		if m := in.Marking; m != nil {
@@ -130,7 +130,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	}
 	fresh, since := false, max(c.marks.Since, s.Notices.Stale)
 	for _, id := range byNumber(all) {
-		if r := s.Corrections[id]; restricts(r, t.Exercise) {
+		if r := s.Correction(id); restricts(r, t.Exercise) {
 			t.Restrictions = append(t.Restrictions, restriction(s, r, !slices.Contains(own, id)))
 			t.Restrictions[len(t.Restrictions)-1].Covered = preview.WithDependants(s, r, c.EarliestNow()).Except == nil
 			fresh = fresh || !r.EndRecorded() && appliedSince(r, since) && (in != nil || r.Kind == correction.Stop)
@@ -142,9 +142,9 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	} else if in == nil {
 		t.Closed = !slices.ContainsFunc(t.Restrictions, func(r *thread.Restriction) bool { return !r.Ended })
 	}
-	for _, id := range s.Playbook.List {
-		if r := s.Playbook.Runs[id]; r.Playbook.Release == playbook.ReleaseAuto && !t.AutoRelease {
-			t.AutoRelease = slices.ContainsFunc(r.Corrections(), func(k string) bool { return slices.Contains(own, k) && !s.Corrections[k].EndRecorded() })
+	for _, r := range s.FindRuns(nil, slicesx.Map(own, s.Correction)...) {
+		if r.Playbook.Release == playbook.ReleaseAuto && !t.AutoRelease {
+			t.AutoRelease = slices.ContainsFunc(r.Corrections(), func(k string) bool { return slices.Contains(own, k) && !s.Correction(k).EndRecorded() })
 		}
 	}
 	t.Staff = staff(s, t, in, c.RecordTime(s))
@@ -271,7 +271,7 @@ func (c *Service) hear(t *topic) error {
 	}
 	for _, n := range released[h.notices:] {
 		all, err := c.outbox.Status(n)
-		if err != nil && !errors.Is(err, fs.ErrNotExist) { // lost recipients have their alarm
+		if err != nil && !errors.Is(err, store.ErrNotFound) { // lost recipients have their alarm
 			return err
 		}
 		parties := make([]thread.Party, len(all))

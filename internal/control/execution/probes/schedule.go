@@ -44,11 +44,12 @@ type schedule struct {
 	sent    atomic.Int64 // calls of rounds in turn that are not subtracted from calls yet
 
 	calls, urgent float64 // what may be started now; calls can be negative
-	cursor        int     // in State.List
+	cursor        int     // in State.Unended
 
 	revision    uint64
 	ordered     time.Time // when the revision last changed
 	busySince   time.Time // since when orders have come without a pause; zero: there was one
+	swept       time.Time // when verdicts about ended corrections were last deleted
 	fleetDigest uint64
 	seed        maphash.Seed
 }
@@ -84,10 +85,14 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.watchFleet()
+	if now.Sub(s.swept) > time.Minute {
+		s.swept = now
+		state.ForgetEnded(s.State, s.known, s.Cfg.Now().Add(-keepEnded))
+	}
 	if !s.settled(now) {
 		return nil, false
 	}
-	list := s.State.List
+	list := s.State.Unended
 	examined := 0
 	for _, r := range slices.Backward(list[max(0, len(list)-mostPassed):]) {
 		if s.urgent >= 1 && examined < mostExamined && s.Cfg.Now().Sub(timex.Later(r.Changed, r.StartsAt)) < newFor {
@@ -100,7 +105,7 @@ func (s *schedule) step(now time.Time) (ended []string, settled bool) {
 		examined += s.consider(list[s.cursor], now, false)
 	}
 	for _, v := range s.State.Verdicts.Failing() {
-		if r := s.State.Corrections[v.Correction]; r != nil && !r.Status(s.EarliestNow()).Active() {
+		if r := s.State.Correction(v.Correction); r != nil && !r.Status(s.EarliestNow()).Active() {
 			ended = append(ended, r.ID)
 		}
 	}
@@ -142,9 +147,6 @@ const keepEnded = 24 * time.Hour
 // consider starts a round for a correction if one is due. It returns 1 if it has looked at each gateway, else 0.
 func (s *schedule) consider(r *state.Record, now time.Time, changed bool) int {
 	if !s.probeableNow(r) {
-		if r.EndRecorded() && s.Cfg.Now().Sub(r.Changed) > keepEnded {
-			delete(s.known, r.ID)
-		}
 		return 0
 	}
 	k := s.standingOf(r)

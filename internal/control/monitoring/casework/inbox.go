@@ -1,6 +1,7 @@
 package casework
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -87,7 +88,9 @@ func (c *Inbox) Receive(ctx context.Context, sender string, all []Incoming, also
 	}
 	defer done()
 	if slices.ContainsFunc(all, func(x Incoming) bool { return x.Dedup != "" }) {
-		c.readKeys()
+		if err := c.readKeys(); err != nil {
+			return nil, err
+		}
 	}
 	written := false
 	if also != nil || !c.onlyLogged(r) {
@@ -220,7 +223,7 @@ func (c *Inbox) prepare(x *Incoming, now time.Time) error {
 			return err
 		}
 	}
-	if err := x.Check(now); err != nil {
+	if err := cmp.Or(x.Check(now), incident.CheckDataDepth(x.Data)); err != nil {
 		return IncidentProblem(err)
 	}
 	return nil

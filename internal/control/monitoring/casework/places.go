@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 
+	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 )
@@ -14,15 +15,21 @@ func (c *Service) places(onlyOpen bool) iter.Seq[int] {
 	if onlyOpen {
 		return slices.Values(c.open.Of(c.State, openPlaces))
 	}
-	return countDown(len(c.State.Book().Incidents()))
+	return countDown(c.State.Book().CountIncidents())
+}
+
+func pageIncidents(q core.Query, b *incident.Book) (core.Page, error) {
+	return q.Page(b.CountIncidents(), func(i int) string { return b.IncidentAt(i).ID })
 }
 
 // casePlaces is places for triage cases. Open ones are new or assessed.
 func (c *Service) casePlaces(onlyOpen bool) iter.Seq[int] {
 	if onlyOpen {
-		return slices.Values(c.openCases.Of(c.State, openCasePlaces))
+		places := c.State.Book().OpenCasePositions()
+		slices.Reverse(places)
+		return slices.Values(places)
 	}
-	return countDown(len(c.State.Book().Cases()))
+	return countDown(c.State.Book().CountCases())
 }
 
 // countDown returns the numbers below n, the largest first.
@@ -36,20 +43,9 @@ func countDown(n int) iter.Seq[int] {
 	}
 }
 
-func openCasePlaces(s *state.State) (out []int) {
-	for i, k := range slices.Backward(s.Book().Cases()) {
-		if k.Status == incident.CaseNew || k.Status == incident.CaseTriaged {
-			out = append(out, i)
-		}
-	}
-	return out
-}
-
 func openPlaces(s *state.State) (out []int) {
-	for i, in := range slices.Backward(s.Book().Incidents()) {
-		if in.Status != incident.StatusClosed {
-			out = append(out, i)
-		}
+	for _, in := range slices.Backward(s.Book().Unclosed()) {
+		out = append(out, in.Position())
 	}
 	return out
 }

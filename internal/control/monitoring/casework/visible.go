@@ -36,14 +36,14 @@ func VisibleTo(s *state.State, op *state.Operator, e ledger.Entry) (entry, body 
 		return false, false
 	}
 	b, r := s.Book(), s.ReaderOf(op)
-	if r.All() || s.Incident.Entries == nil {
+	if r.All() || !s.Incident.Used {
 		return true, true
 	}
 	hidden := func(id string) bool {
 		in := b.Incident(id)
 		return in != nil && !(b.Sees(r, in) && in.Reads(r, e.Seq))
 	}
-	run := s.Playbook.Runs[about.Run]
+	run := s.Playbook.Runs.Get(about.Run)
 	switch {
 	case err != nil,
 		slices.ContainsFunc(about.Incidents, hidden),

@@ -42,8 +42,14 @@ func (c *Service) fire(ctx context.Context, k *counting, f *reached) error {
 	c.RLock()
 	st := standingOf(c.State, t, f, now)
 	c.RUnlock()
+	mayBelong := st.group != nil && (f.Again || st.last == nil && st.lasts)
+	if mayBelong {
+		if err := c.groups.load(st.group, now); err != nil {
+			return err
+		}
+	}
 	switch {
-	case st.group != nil && (f.Again || st.last == nil && st.lasts) && c.groups.has(st.group, f.Subject, now):
+	case mayBelong && c.groups.has(st.group, f.Subject, now):
 		return nil
 	case st.last != nil && earlierPlan:
 		return nil
@@ -201,7 +207,7 @@ func resumed(s *state.State, p *plan.Plan, t *plan.Trigger, f *reached, r *trigg
 func loosened(s *state.State, in *incident.Incident, now time.Time) (at time.Time) {
 	for _, x := range s.Book().Family(in.ID) {
 		for _, l := range x.Corrections {
-			switch k := s.Corrections[l.ID]; {
+			switch k := s.Correction(l.ID); {
 			case k == nil || k.Mode == correction.Shadow:
 			case k.Status(now).Expired():
 				at = timex.Later(at, k.ExpiresAt)

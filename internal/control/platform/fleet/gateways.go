@@ -30,7 +30,7 @@ func (c *Service) WatchLeases() {
 	}
 }
 
-// unrecorded drafts entries for new or changed gateways, and for completed measurements.
+// unrecorded drafts entries for new, changed or departed gateways, and for completed measurements.
 // The caller holds mu.
 func (c *Service) unrecorded(s *state.State, _ time.Time) []core.Draft {
 	var out []core.Draft
@@ -50,7 +50,7 @@ func (c *Service) unrecorded(s *state.State, _ time.Time) []core.Draft {
 		}
 	}
 	slices.SortStableFunc(out, func(a, b core.Draft) int { return strings.Compare(a.Kind, b.Kind) })
-	return out
+	return append(out, c.draftDepartures(s)...)
 }
 
 // Forget drops what the ledger now has.
@@ -62,7 +62,7 @@ func (c *Service) Forget() {
 	}
 	for rev, t := range c.trackers {
 		t.corrections = slices.DeleteFunc(t.corrections, func(id string) bool {
-			r := c.State.Corrections[id]
+			r := c.State.Correction(id)
 			return r == nil || r.Revision != rev || r.Measured != nil
 		})
 		if len(t.corrections) == 0 {
@@ -105,10 +105,11 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 	c.RLock()
 	broken := c.Broken
 	c.RUnlock()
-	if broken != nil { // a lease would state that the gateway enforces everything in the ledger
+	if broken != nil || !c.Cfg.Leading() { // a lease would state that the gateway enforces everything in the ledger
 		return
 	}
 	lease := c.Heartbeat(b)
+	c.addCluster(&lease, b.Features)
 	c.audit.Attest(&lease)
 	lease.Witnesses = c.audit.NamedWitnesses(b.Peers)
 	signed, err := order.Sign(lease, c.Signer())
@@ -117,6 +118,18 @@ func (c *Service) onHeartbeat(m bus.Msg) {
 		return
 	}
 	c.Answer(m, signed)
+}
+
+// addCluster adds the term and the control planes' addresses to a lease, if its gateway can read them.
+func (c *Service) addCluster(l *order.Lease, features []string) {
+	if !slices.Contains(features, order.FeatureTerms) {
+		return
+	}
+	l.Term = c.Cfg.Term
+	nodes := c.Cfg.Nodes()
+	for _, n := range nodes[:min(len(nodes), order.MaxNodes)] {
+		l.Nodes = append(l.Nodes, order.Node{API: n.Address, Bus: n.Bus})
+	}
 }
 
 func (c *Service) onAck(m bus.Msg) {

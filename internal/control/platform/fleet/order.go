@@ -30,7 +30,7 @@ func (c *Service) Publish(o *order.Order) {
 
 // Send publishes a signed order, and reports whether it is too large for the bus.
 func (c *Service) Send(signed []byte) (large bool) {
-	if c.Cfg.Bus == nil || signed == nil {
+	if c.Cfg.Bus == nil || signed == nil || !c.Cfg.Leading() {
 		return false
 	}
 	err := c.Cfg.Bus.Publish(order.SubjectOrder, order.WithCheckpoint(signed, c.audit.Newest()))
@@ -44,8 +44,8 @@ func (c *Service) Send(signed []byte) (large bool) {
 // EndedSince returns the corrections that ended in this ledger after a time, with their
 // last values.
 func EndedSince(s *state.State, at time.Time) (out []correction.Correction) {
-	for _, r := range s.List {
-		if r.EndRecorded() && r.Changed.After(at) {
+	for _, r := range s.UnendedOr(func(e state.End) bool { return e.At.After(at) }) {
+		if r.EndRecorded() {
 			out = append(out, r.Correction.Ordered())
 		}
 	}
@@ -61,6 +61,9 @@ func (c *Service) descent(q *order.SyncRequest) ([]byte, error) {
 	c.syncs.mu.Unlock()
 	c.RLock()
 	d := order.Descent{Held: *q.Holds, State: at, Descends: c.State.Restored.Has(*q.Holds)}
+	if slices.Contains(q.Features, order.FeatureTerms) {
+		d.Term = c.Cfg.Term
+	}
 	if !d.Descends {
 		d.Ended = EndedSince(c.State, q.IssuedAt)
 		for _, k := range c.State.KeyList {

@@ -32,7 +32,7 @@ func (p *Point) Troubles(now time.Time, current uint64) map[string]string {
 	case p.Refused > p.Revision, p.Err != "" && (p.Revision != current || p.Refused > 0 && p.Refused == p.Revision):
 		add(entry.TroubleRefused, p.Err)
 	}
-	if !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)) {
+	if p.isDuplicate(now) {
 		add(entry.TroubleDuplicate, "")
 	}
 	return out
@@ -75,6 +75,7 @@ type Point struct {
 	emergencies []string
 	Heard       bool                      // everything it holds is in this ledger; anything else was recovered
 	Unrecorded  bool                      // it was refused, since the ledger does not have its credential
+	Returned    time.Time                 // see ListReturned
 	Forgotten   []string                  // corrections that it enforces and this ledger does not have
 	Lists       map[string]order.ListHeld // reported
 	Detectors   []string                  // reported
@@ -114,7 +115,7 @@ func (p *Point) State(now time.Time, current uint64) string {
 	switch {
 	case !now.Before(p.Lease):
 		return PointStale
-	case p.Diverged, !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)), p.Refused > p.Revision, p.Err != "" && p.Revision != current:
+	case p.Diverged, p.isDuplicate(now), p.Refused > p.Revision, p.Err != "" && p.Revision != current:
 		return PointRefused
 	case p.Revision == current:
 		return PointSynced
@@ -122,10 +123,14 @@ func (p *Point) State(now time.Time, current uint64) string {
 	return PointSent
 }
 
+func (p *Point) isDuplicate(now time.Time) bool {
+	return !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered))
+}
+
 // Trouble returns what keeps a gateway from following orders; "" if nothing does.
 func (p *Point) Trouble(now time.Time) string {
-	if !p.Twins.IsZero() && now.Before(p.Twins.Add(DuplicatesRemembered)) {
-		return "two processes use this gateway name; give each a unique name"
+	if p.isDuplicate(now) {
+		return "two processes use this gateway name; give each a unique gateway.name"
 	}
 	return p.Err
 }
@@ -161,8 +166,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 			return lease
 		}
 		p = &Point{Gateway: b.Gateway}
-		c.Points[b.Gateway] = p
-		c.Arrange()
+		c.addPoint(p)
 	}
 	if p.boot != b.Boot && p.boot != "" {
 		if b.Boot == p.former { // alternating, so not a restart
@@ -198,6 +202,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	c.keepEndedHits(p, &b)
 	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
+	c.noteKey(p.pseudonymKey())
 	p.Revision = max(p.Revision, b.Revision) // an acknowledgement may have arrived first
 	if b.Error != "" || p.Refused <= p.Revision {
 		p.Err = b.Error
@@ -286,11 +291,15 @@ func (c *Service) pointView(p *Point, now time.Time) api.Point {
 	v := api.Point{
 		Name: p.Gateway, State: p.State(now, c.State.Revision), Revision: p.Revision, Lease: core.UTC(p.Lease), Live: p.Live, Stale: p.selfStale,
 		Version: p.Version, Features: p.Features, Models: p.Models, Boot: p.boot, LastSeen: core.UTC(p.Seen), Foreign: p.foreign, Error: p.Trouble(now),
+		Duplicate: p.isDuplicate(now),
 	}
 	if trouble := c.newerKey(p); trouble != "" {
 		v.Error, v.RefusesKey = trouble, true
 	}
 	v.Credential, v.CredentialExpires = c.CredentialOf(p.Gateway)
+	if p.Seen.IsZero() {
+		v.Credential = c.RecallCredential(p.Gateway)
+	}
 	if p.Unrecorded && p.Seen.IsZero() && c.State.Join.Credentials[p.Gateway] == nil {
 		v.Credential = "unknown"
 	}

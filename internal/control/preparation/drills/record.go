@@ -15,7 +15,8 @@ import (
 // incidentsOf returns the incidents of an exercise: all of that kind which were opened since its start,
 // the oldest first. Those that only some operators may see are left out, since every operator reads drills.
 func incidentsOf(s *state.State, d *drill.Drill) (out []*incident.Incident) {
-	for _, in := range slices.Backward(s.Book().Incidents()) {
+	for i := s.Book().CountIncidents() - 1; i >= 0; i-- {
+		in := s.Book().IncidentAt(i)
 		if in.OpenedAt.Before(d.StartedAt) {
 			break
 		}
@@ -45,15 +46,13 @@ func recordOf(s *state.State, d *drill.Drill, course *drill.Course) drill.Record
 			r.Incident = recordIncident(s, in)
 		}
 		for _, l := range in.Corrections {
-			if x := s.Corrections[l.ID]; x != nil && x.With == "" {
+			if x := s.Correction(l.ID); x != nil && x.With == "" {
 				r.Corrections = append(r.Corrections, drill.RecordCorrection{Kind: string(x.Kind), Level: x.Params.Level, Timed: !x.ExpiresAt.IsZero(), Lifted: x.LiftRecorded(),
 					Scope: drill.RecordScope{All: x.Scope.All, Models: x.Scope.Models, Surfaces: x.Scope.Surfaces, Orgs: x.Scope.Orgs, Users: x.Scope.Users, Keys: x.Scope.Keys, Lists: x.Scope.Lists}})
 			}
 		}
-		for _, run := range s.Playbook.Runs {
-			if run.Incident == in.ID {
-				r.Playbooks = append(r.Playbooks, run.Playbook.Name)
-			}
+		for _, run := range s.FindRuns([]string{in.ID}) {
+			r.Playbooks = append(r.Playbooks, run.Playbook.Name)
 		}
 	}
 	slices.Sort(r.Playbooks)
@@ -115,12 +114,12 @@ func (c *Service) course(ctx context.Context, id string) (*drill.Course, error) 
 // decisions returns when operators made a correction, started a playbook or decided in an incident.
 func decisions(s *state.State, in *incident.Incident) (times []time.Time) {
 	for _, l := range in.Corrections {
-		if r := s.Corrections[l.ID]; r != nil && r.CreatedBy != core.System {
+		if r := s.Correction(l.ID); r != nil && r.CreatedBy != core.System {
 			times = append(times, r.Created())
 		}
 	}
-	for _, run := range s.Playbook.Runs {
-		if run.Incident == in.ID && run.StartedBy != core.System {
+	for _, run := range s.FindRuns([]string{in.ID}) {
+		if run.StartedBy != core.System {
 			times = append(times, run.StartedAt)
 		}
 	}

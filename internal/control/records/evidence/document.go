@@ -258,7 +258,7 @@ func (c *Service) document(ctx context.Context, b *entry.EvidenceBody, first uin
 		d.Table = append(d.Table, docPoint{name, p.Version, p.State(now, s.Revision), p.Revision, p.Live, p.Seen.UTC(), p.Trouble(now), p.Models})
 	}
 	slices.SortFunc(d.Table, func(a, b docPoint) int { return strings.Compare(a.Name, b.Name) })
-	for _, r := range s.List {
+	for _, r := range s.UnendedOr(func(e state.End) bool { return e.Entry >= first }) {
 		if stoodBefore(r, first) && (len(b.Models) == 0 || len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, b.Models)) {
 			x := docCorrection{r.Correction, r.Revision, r.CreatedBy, slices.Clone(r.History)}
 			if !toldIn(s, r.Incident, b.Incident) {
@@ -304,15 +304,15 @@ func toldIn(s *state.State, id, own string) bool {
 // open adds the open incidents, runs and decisions about the models.
 func (d *Doc) open(s *state.State, b *entry.EvidenceBody) {
 	about := map[string]bool{b.Incident: b.Incident != ""}
-	for _, in := range s.Book().Incidents() {
-		if in.Status == incident.StatusClosed || !toldIn(s, in.ID, b.Incident) || in.ID != b.Incident && !concernsModels(s, in, b.Models) {
+	for _, in := range s.Book().Unclosed() {
+		if !toldIn(s, in.ID, b.Incident) || in.ID != b.Incident && !concernsModels(s, in, b.Models) {
 			continue
 		}
 		about[in.ID] = true
 		d.Incidents = append(d.Incidents, docOpen{ID: in.ID, State: string(in.Status)})
 	}
 	for _, id := range s.Open[state.OpenRun].IDs() {
-		if r := s.Playbook.Runs[id]; r != nil && about[r.Incident] {
+		if r := s.Playbook.Runs.Get(id); r != nil && about[r.Incident] {
 			d.Runs = append(d.Runs, docOpen{ID: id, State: r.State, Of: r.Incident})
 		}
 	}
@@ -330,7 +330,7 @@ func concernsModels(s *state.State, in *incident.Incident, models []string) bool
 		return true
 	}
 	return slices.ContainsFunc(in.Corrections, func(l incident.LinkedCorrection) bool {
-		r := s.Corrections[l.ID]
+		r := s.Correction(l.ID)
 		return r != nil && (len(r.Scope.Models) == 0 || slicesx.Overlap(r.Scope.Models, models))
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/lib/blob"
+	"andon/internal/lib/store"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 )
@@ -40,8 +41,8 @@ type evidenceKeeper struct {
 
 func (c *Service) OpenEvidence() (err error) {
 	c.Evidence.wake = make(chan struct{}, 1)
-	if c.Cfg.Evidence != "" {
-		c.Evidence.Store, err = blob.Open(c.Cfg.Evidence, blob.Bounds{One: maxEvidence, All: maxEvidenceAll})
+	if c.Cfg.Evidence {
+		c.Evidence.Store, err = blob.Open(store.Sub(c.Cfg.Store, "evidence"), blob.Bounds{One: maxEvidence, All: maxEvidenceAll})
 	}
 	return err
 }
@@ -82,7 +83,7 @@ func (c *Service) WithEvidence(ctx context.Context, s *state.State, drafts []cor
 		return append(drafts, core.Draft{Kind: entry.TypeEvidenceSkipped, Body: b})
 	}
 	act := ch.act
-	if act != "" && slices.ContainsFunc(b.Corrections, func(id string) bool { return s.Corrections[id] == nil }) {
+	if act != "" && slices.ContainsFunc(b.Corrections, func(id string) bool { return s.Correction(id) == nil }) {
 		act = "the change that affects " // some are new
 	}
 	b.Reason, b.By = "before "+act+alteration(&b), ""
@@ -158,7 +159,7 @@ func (ch *changes) addNew(cors ...correction.Correction) {
 
 func (ch *changes) addExisting(ids ...string) {
 	for _, id := range ids {
-		if r := ch.state.Corrections[id]; r != nil {
+		if r := ch.state.Correction(id); r != nil {
 			ch.add(r.Correction)
 		}
 	}

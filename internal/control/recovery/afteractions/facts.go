@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
@@ -215,7 +216,7 @@ func endOf(in *incident.Incident) time.Time {
 
 // others returns the other incidents that the reader may see and that had not ended at a time.
 func (g *gatherer) others(at time.Time) (out []*incident.Incident) {
-	for _, in := range g.s.Book().Incidents() {
+	for _, in := range g.s.Book().OpenSince(at) {
 		if end := endOf(in); in != g.incident && in.MergedInto == "" && (end.IsZero() || !end.Before(at)) && g.s.Book().Sees(g.reader, in) {
 			out = append(out, in)
 		}
@@ -293,18 +294,14 @@ func (g *gatherer) addAlone() {
 
 func (g *gatherer) addCorrections() {
 	byPlaybook := map[string]bool{}
-	for _, id := range g.s.Playbook.List {
-		run := g.s.Playbook.Runs[id]
-		if slices.Contains(g.parts, run.Incident) || g.correction != nil && slices.Contains(run.Corrections(), g.id) {
-			g.Playbooks, g.Threats = append(g.Playbooks, run.Playbook.Name), append(g.Threats, run.Playbook.Threats...)
-			for _, c := range run.Corrections() {
-				byPlaybook[c] = true
-			}
+	for _, run := range g.s.FindRuns(g.parts, g.correction) {
+		g.Playbooks, g.Threats = append(g.Playbooks, run.Playbook.Name), append(g.Threats, run.Playbook.Threats...)
+		for _, c := range run.Corrections() {
+			byPlaybook[c] = true
 		}
 	}
-	dependants := g.dependants()
 	for _, x := range g.Measured.Restrictions {
-		r := g.s.Corrections[x.ID]
+		r := g.s.Correction(x.ID)
 		c := draft.Correction{Correction: r.Correction, By: g.s.NameOf(r.CreatedBy), Playbook: byPlaybook[r.ID], Verdict: g.s.Verdicts.Of(r.ID).State}
 		c.Returned, c.Scope = nil, g.s.AppliedTo(r) // a review describes what was applied; stages came later
 		c.ListSize = g.s.MeasureList(&r.Correction)
@@ -315,28 +312,27 @@ func (g *gatherer) addCorrections() {
 		if r.Ratification != nil && r.Status(g.Now).Ended() {
 			c.Unratified = max(0, r.Ratification.Approvals-len(r.Ratification.By))
 		}
-		c.Dependants = dependants[r.ID]
+		c.Dependants = g.dependants(r)
 		c.Instead = []string{r.Fallback}
 		for _, model := range r.Scope.Models {
-			if r.Plan != nil && r.Kind == correction.Stop && r.Fallback == "" && r.Plan.FallbackOf(model) != nil {
-				c.Instead = append(c.Instead, r.Plan.FallbackOf(model).Model)
+			if p := g.s.PlanOf(r); p != nil && r.Kind == correction.Stop && r.Fallback == "" && p.FallbackOf(model) != nil {
+				c.Instead = append(c.Instead, p.FallbackOf(model).Model)
 			}
 		}
 		g.Corrections, g.Models = append(g.Corrections, c), append(g.Models, r.Scope.Models...)
 	}
 }
 
-// dependants returns the stops of dependent systems, by the id of the correction that they were applied with.
-func (g *gatherer) dependants() map[string][]draft.Dependant {
-	of := map[string][]draft.Dependant{}
-	for _, r := range g.s.List {
-		if r.With != "" {
+// dependants returns the stops of dependent systems that were applied with a correction.
+func (g *gatherer) dependants(of *state.Record) (out []draft.Dependant) {
+	for _, id := range of.Held {
+		if r := g.s.Correction(id); r != nil {
 			d := draft.Dependant{Correction: r.Correction, Times: measures.RestrictionFacts(g.s, r, g.Now), Entry: r.History[0].Entry}
 			d.Returned = nil // as it was applied, without stages
-			of[r.With] = append(of[r.With], d)
+			out = append(out, d)
 		}
 	}
-	return of
+	return out
 }
 
 // threads returns the ids of the subject's parts and corrections.
@@ -421,13 +417,16 @@ func (g *gatherer) exception(p *state.PendingAct) api.Sentence {
 // addVerdicts adds whether the hard stops and the uses of break-glass that are about some ids were justified.
 func (g *gatherer) addVerdicts(about []string) {
 	g.verdicts = map[uint64]string{}
+	subjects, entries := slices.Clone(about), []uint64(nil) // Looking these up for each review would read the disk.
+	for _, id := range about {
+		entries = append(entries, g.s.Mentions.Entries(id)...)
+		if r := g.s.Correction(id); r != nil {
+			subjects = append(subjects, r.Held...)
+		}
+	}
 	for _, id := range g.s.Authority.Reviewed {
 		v := g.s.Authority.Reviews[id]
-		ids := g.s.Mentions.OfReview(v)
-		if r := g.s.Corrections[v.Subject]; r != nil {
-			ids = append(ids, r.With)
-		}
-		if id != g.id && !slicesx.Overlap(about, ids) {
+		if id != g.id && !slices.Contains(subjects, entry.SubjectID(v.Subject)) && !slices.Contains(entries, v.Entry) {
 			continue
 		}
 		if v.Of != "pull" && g.incident == nil { // an incident has it on its timeline
@@ -447,11 +446,14 @@ func (g *gatherer) addVerdicts(about []string) {
 
 // addEarlier adds the real incidents of the year before the subject, which can match some threats.
 func (g *gatherer) addEarlier(threats []string) {
-	for _, in := range g.s.Book().Incidents() {
+	b := g.s.Book()
+	first := sort.Search(b.CountIncidents(), func(i int) bool { return g.began().Sub(b.IncidentAt(i).OpenedAt) <= year })
+	for i := first; i < b.CountIncidents(); i++ {
+		in := b.IncidentAt(i)
 		if in == g.incident || in.OpenedAt.After(g.began()) {
 			break
 		}
-		if g.began().Sub(in.OpenedAt) <= year && happened(in) && g.s.Book().Sees(g.reader, in) {
+		if happened(in) && g.s.Book().Sees(g.reader, in) {
 			e := causesOf(g.s, subject{id: in.ID, incident: in})
 			if len(e.Threats)+len(e.Origins) == 0 && !slices.Contains(threats, draft.PatchName(in.ID)) { // nothing can recur
 				continue

@@ -26,7 +26,7 @@ type subject struct {
 // incident that was merged stand for the incident that they are part of, unless their review was begun
 // before that.
 func subjectOf(s *state.State, id string) (subject, bool) {
-	x := subject{id: id, incident: s.Book().Incident(id), correction: s.Corrections[id]}
+	x := subject{id: id, incident: s.Book().Incident(id), correction: s.Correction(id)}
 	if v := s.Authority.Reviews[id]; v != nil && len(s.AfterActions.Reasons(id)) > 0 {
 		x.glass = v
 	} else if v != nil && v.Subject != "" {
@@ -218,8 +218,8 @@ func candidates(s *state.State, newest, now time.Time) (all []subject) {
 		}
 		add(r.Subject)
 	}
-	for _, in := range s.Book().Incidents() {
-		if in.MergedInto == "" && (in.ClosedAt.IsZero() || in.ClosedAt.After(oldest)) {
+	for _, in := range s.Book().OpenSince(oldest) {
+		if in.MergedInto == "" {
 			add(in.ID)
 		}
 	}

@@ -16,7 +16,8 @@ import (
 
 func stateWith(r *state.Record) *state.State {
 	s := state.New()
-	s.Corrections[r.ID] = r
+	s.Insert(r)
+	s.Unended = nil // The record has no history, and is found only by its ID.
 	return s
 }
 

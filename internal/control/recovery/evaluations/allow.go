@@ -16,6 +16,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/recovery/evaluation"
 	"andon/internal/domain/recovery/evaluation/casefile"
+	"andon/internal/lib/blob"
 	"andon/order"
 	"andon/plan"
 )
@@ -26,6 +27,9 @@ func (c *Service) readFile(digest string) (*casefile.File, error) {
 		return nil, errors.New("the control plane has no folder for attachments, where eval files are stored")
 	}
 	data, err := c.casework.Files.Get(digest)
+	if err != nil && !blob.IsLost(err) {
+		return nil, errors.New("the eval file cannot be read, because the database is unavailable; try again")
+	}
 	if err != nil {
 		c.Log.Error("cannot read the stored file of an eval", "sha256", digest, "error", err)
 		return nil, errors.New("the eval file is missing or damaged; create the eval again, or restore the attachment with SHA-256 " + digest + " from a backup")
@@ -114,7 +118,7 @@ func (c *Service) want(s *state.State, op *state.Operator, k *evaluation.Case, f
 	w.Questions = casework.ListExemptionQuestions(s, except)
 	var named []string
 	for _, id := range except {
-		r := s.Corrections[id]
+		r := s.Correction(id)
 		named = append(named, id+" ("+state.CorrectionWords(&r.Correction)+")")
 	}
 	if err := cmp.Or(op.May("correction.lift"), exceptable(s, except)); err != nil {
@@ -148,7 +152,7 @@ func exceptable(s *state.State, ids []string) error {
 		if err := s.InCustody(id, "changed"); err != nil {
 			return err
 		}
-		if r := s.Corrections[id]; r.Level() >= 4 {
+		if r := s.Correction(id); r.Level() >= 4 {
 			return refused("The eval cannot run, because correction "+id+" is a stop at level "+r.Params.Level+", which allows no exceptions.", "Replace the correction with a stop at level L3 first: andon stop --help")
 		}
 	}

@@ -30,6 +30,14 @@ func (c *Service) look(s *state.State, r *recovery.Record) (*watch.Input, *watch
 	return in, c.watches[r.ID].Look(r, in)
 }
 
+// readStages takes in what gateways have reported, so that the final counts of one that leaves are not lost. The caller
+// holds the core's lock.
+func (c *Service) readStages() {
+	for _, r := range c.State.Restorations.Live() {
+		c.look(c.State, r)
+	}
+}
+
 // input collects what the control plane knows now. The caller holds the core's lock.
 func (c *Service) input(s *state.State, r *recovery.Record) *watch.Input {
 	models := modelsOf(s, r.Corrections)
@@ -103,7 +111,7 @@ func truth(holds, why string) stage.Fact {
 // modelsOf returns the models of some corrections, sorted; nil if one of them is for all.
 func modelsOf(s *state.State, ids []string) (models []string) {
 	for _, id := range ids {
-		own := s.Corrections[id].Scope.Models
+		own := s.Correction(id).Scope.Models
 		if len(own) == 0 {
 			return nil
 		}
@@ -122,7 +130,7 @@ func newer(s *state.State, r *recovery.Record, models []string) string {
 	if !r.Open {
 		return ""
 	}
-	for _, k := range slices.Backward(s.List) {
+	for k := range s.CorrectionsBackward() {
 		if k.History[0].Entry < r.Count.Entry {
 			break
 		}
@@ -137,7 +145,7 @@ func newer(s *state.State, r *recovery.Record, models []string) string {
 func restrictsToo(s *state.State, r *recovery.Record, models []string, k *state.Record) bool {
 	reserved := len(k.Scope.Orgs) == 1 && order.ReservedOrg(k.Scope.Orgs[0])
 	return k.Mode != correction.Shadow && !reserved && overlap(k.Scope.Models, models) &&
-		slices.ContainsFunc(r.Corrections, func(id string) bool { return shareCallers(&k.Scope, &s.Corrections[id].Scope) })
+		slices.ContainsFunc(r.Corrections, func(id string) bool { return shareCallers(&k.Scope, &s.Correction(id).Scope) })
 }
 
 // shareCallers reports whether two scopes may reach the same caller.

@@ -25,6 +25,7 @@ package incident
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"slices"
 	"strconv"
@@ -33,6 +34,8 @@ import (
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/paged"
 )
 
 // Meta is the data of an entry other than its body: its number, time and actor.
@@ -60,25 +63,25 @@ type Event interface {
 
 // Book holds all signals, cases and incidents. Create it with NewBook.
 type Book struct {
-	signals   map[string]*Signal
-	cases     map[string]*Case
-	incidents map[string]*Incident
-	dedup     map[dedupKey]*Signal
-	group     map[Key]*Case     // the newest case of each key
-	of        map[string]string // correction → incident
+	signals   paged.Map[string, Signal]
+	cases     paged.Map[string, Case]
+	incidents paged.Map[string, Incident]
+	dedup     paged.Map[string, string] // the newest signal of each sender, source and dedup key
+	series    paged.Map[string, string] // the same for the first word of dedup keys
+	types     paged.Map[string, string] // the newest signal of each type
+	group     paged.Map[string, string] // the newest case of each key
+	of        paged.Map[string, string] // correction → incident
 
-	signalList   []*Signal
-	caseList     []*Case
-	incidentList []*Incident
+	signalList   paged.List[string]
+	caseList     paged.List[string]
+	incidentList paged.List[string]
+	current      current
 
 	signalNumbers, caseNumbers, incidentNumbers Numbering
 }
 
 // NewBook returns an empty book.
-func NewBook() *Book {
-	return &Book{signals: map[string]*Signal{}, cases: map[string]*Case{}, incidents: map[string]*Incident{},
-		dedup: map[dedupKey]*Signal{}, group: map[Key]*Case{}, of: map[string]string{}}
-}
+func NewBook() *Book { return &Book{} }
 
 // Types returns the types of entries that a Book applies.
 func Types() []string {
@@ -142,7 +145,7 @@ func (o *On[S]) now(b *Book, m Meta, facts func(*Incident) Facts) error {
 	if x, ok := any(o.Step).(interface {
 		now(b *Book, in *Incident, m Meta, facts func(*Incident) Facts) error
 	}); ok {
-		return x.now(b, b.incidents[o.Incident], m, facts)
+		return x.now(b, b.incidents.Get(o.Incident), m, facts)
 	}
 	return nil
 }
@@ -155,7 +158,7 @@ func (b *Book) Done(e Event) bool {
 }
 
 func (o *On[S]) done(b *Book) bool {
-	in := b.incidents[o.Incident]
+	in := b.incidents.Get(o.Incident)
 	x, ok := any(o.Step).(interface{ done(*Book, *Incident) bool })
 	return ok && in != nil && in.MergedInto == "" && x.done(b, in)
 }
@@ -179,7 +182,7 @@ type On[S Step] struct {
 func (o *On[S]) Type() string { return o.Step.kind() }
 
 func (o *On[S]) take(b *Book, m Meta) (func(), error) {
-	in := b.incidents[o.Incident]
+	in := b.incidents.Get(o.Incident)
 	if in == nil {
 		return nil, notFound("incident", o.Incident)
 	}
@@ -219,20 +222,20 @@ func (in *Incident) entry(m Meta) {
 // Concern adds an entry of another kind to the timeline of an incident. It does nothing if
 // there is no such incident.
 func (b *Book) Concern(id string, m Meta) {
-	if in := b.incidents[id]; in != nil {
+	if in := b.incidents.Get(id); in != nil {
 		in.entry(m)
 		for _, k := range in.Cases {
-			b.cases[k].looked(m)
+			b.cases.Get(k).looked(m)
 		}
 	}
 }
 
 // ConcernCase adds an entry of another kind to the timeline of a case, which has to exist.
-func (b *Book) ConcernCase(id string, m Meta) { b.cases[id].entry(m) }
+func (b *Book) ConcernCase(id string, m Meta) { b.cases.Get(id).entry(m) }
 
 // Happened adds earlier entries to the timeline of an incident.
 func (b *Book) Happened(id string, entries []uint64) {
-	if in := b.incidents[id]; in != nil {
+	if in := b.incidents.Get(id); in != nil {
 		in.Entries = slices.Compact(slices.Sorted(slices.Values(slices.Concat(in.Entries, entries))))
 	}
 }
@@ -240,7 +243,7 @@ func (b *Book) Happened(id string, entries []uint64) {
 // Decided records that a decision was made for an incident, which counts as containment. It
 // also adds the entry to the timeline.
 func (b *Book) Decided(id string, m Meta) {
-	if in := b.incidents[id]; in != nil {
+	if in := b.incidents.Get(id); in != nil {
 		in.Decisions++
 		in.entry(m)
 	}
@@ -249,14 +252,14 @@ func (b *Book) Decided(id string, m Meta) {
 // Corrected records that a correction of an incident was created or changed, and adds the entry
 // to the timeline. It ignores texts that are not the id of an incident.
 func (b *Book) Corrected(incident, correction string, m Meta) {
-	if moved := b.of[correction]; moved != "" {
+	if moved := b.of.Value(correction); moved != "" {
 		incident = moved
 	}
-	in := b.incidents[incident]
+	in := b.incidents.Get(incident)
 	if in == nil {
 		return
 	}
-	b.of[correction] = incident
+	b.of.Set(correction, &incident)
 	if !slices.ContainsFunc(in.Corrections, func(c LinkedCorrection) bool { return c.ID == correction }) {
 		in.Corrections = append(in.Corrections, LinkedCorrection{ID: correction})
 	}
@@ -264,15 +267,15 @@ func (b *Book) Corrected(incident, correction string, m Meta) {
 }
 
 // IncidentOf returns the id of the incident that a correction belongs to, or "".
-func (b *Book) IncidentOf(correction string) string { return b.of[correction] }
+func (b *Book) IncidentOf(correction string) string { return b.of.Value(correction) }
 
 // Incident returns the incident with this id, or nil. The caller must not change it.
-func (b *Book) Incident(id string) *Incident { return b.incidents[id] }
+func (b *Book) Incident(id string) *Incident { return b.incidents.Get(id) }
 
 // Root returns the incident into which an incident was finally merged, or the incident itself;
 // nil if there is none.
 func (b *Book) Root(id string) *Incident {
-	in := b.incidents[id]
+	in := b.incidents.Get(id)
 	if in == nil {
 		return nil
 	}
@@ -281,43 +284,46 @@ func (b *Book) Root(id string) *Incident {
 
 func (b *Book) root(in *Incident) *Incident {
 	for in.MergedInto != "" { // only into incidents that were not merged, so there is no cycle
-		in = b.incidents[in.MergedInto]
+		in = b.incidents.Get(in.MergedInto)
 	}
 	return in
 }
 
-// Incidents returns all incidents in the order in which they were opened. The caller must not
-// change the slice.
-func (b *Book) Incidents() []*Incident { return b.incidentList }
+// Incidents returns all incidents in the order in which they were opened. It loads every closed incident,
+// so prefer Unclosed or IncidentAt.
+func (b *Book) Incidents() (all []*Incident) {
+	for i := range b.CountIncidents() {
+		all = append(all, b.IncidentAt(i))
+	}
+	return all
+}
 
 // Case returns the triage case with this id, or nil. The caller must not change it.
-func (b *Book) Case(id string) *Case { return b.cases[id] }
+func (b *Book) Case(id string) *Case { return b.cases.Get(id) }
 
-// Cases returns all cases in the order in which they were opened. The caller must not change
-// the slice.
-func (b *Book) Cases() []*Case { return b.caseList }
+// Cases yields all cases, oldest first. It loads every closed case, so prefer OpenCasePositions or CaseAt.
+func (b *Book) Cases() iter.Seq[*Case] { return paged.Values(&b.cases, &b.caseList) }
 
 // Signal returns the signal with this id, or nil. The caller must not change it.
-func (b *Book) Signal(id string) *Signal { return b.signals[id] }
+func (b *Book) Signal(id string) *Signal { return b.signals.Get(id) }
 
-// Signals returns all signals in the order in which they arrived. The caller must not change
-// the slice.
-func (b *Book) Signals() []*Signal { return b.signalList }
+// Signals yields all signals, oldest first. It loads every signal, so prefer SearchSignals or SignalAt.
+func (b *Book) Signals() iter.Seq[*Signal] { return paged.Values(&b.signals, &b.signalList) }
 
 // NextIncident, NextCase and NextSignal return the next free ids.
 func (b *Book) NextIncident() string {
-	return "i-" + strconv.Itoa(b.incidentNumbers.Number(len(b.incidentList)+1))
+	return "i-" + strconv.Itoa(b.incidentNumbers.Number(b.CountIncidents()+1))
 }
-func (b *Book) NextCase() string { return "t-" + strconv.Itoa(b.caseNumbers.Number(len(b.caseList)+1)) }
+func (b *Book) NextCase() string { return "t-" + strconv.Itoa(b.caseNumbers.Number(b.CountCases()+1)) }
 func (b *Book) NextSignal() string {
-	return "s-" + strconv.Itoa(b.signalNumbers.Number(len(b.signalList)+1))
+	return "s-" + strconv.Itoa(b.signalNumbers.Number(b.CountSignals()+1))
 }
 
 // Reserve makes all later ids continue at the next full hundred thousand.
 func (b *Book) Reserve() {
-	b.incidentNumbers.Reserve(len(b.incidentList))
-	b.caseNumbers.Reserve(len(b.caseList))
-	b.signalNumbers.Reserve(len(b.signalList))
+	b.incidentNumbers.Reserve(b.CountIncidents())
+	b.caseNumbers.Reserve(b.CountCases())
+	b.signalNumbers.Reserve(b.CountSignals())
 }
 
 // Number returns n for an id of the form "x-n", else 0.

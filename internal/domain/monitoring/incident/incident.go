@@ -47,13 +47,14 @@ type Incident struct {
 	SplitFrom  string
 	Splits     []string
 
-	Entries []uint64          // the timeline, in order
-	marked  map[uint64]marked // entries with their own marking
-	names   map[uint64]string // entries that name another incident
-	stored  int64             // bytes of attachments
-	fields  []FieldChange     // the last change of each field that was changed after the opening
-	moved   uint64            // the entry that last set its status or reopened it
-	again   time.Time         // when it was last reopened, or found not to be contained; zero: never
+	Entries  []uint64          // the timeline, in order
+	marked   map[uint64]marked // entries with their own marking
+	names    map[uint64]string // entries that name another incident
+	stored   int64             // bytes of attachments
+	fields   []FieldChange     // the last change of each field that was changed after the opening
+	position int               // see Position
+	moved    uint64            // the entry that last set its status or reopened it
+	again    time.Time         // when it was last reopened, or found not to be contained; zero: never
 }
 
 // How an incident was found.
@@ -211,7 +212,7 @@ func (x *Opened) take(b *Book, m Meta) (func(), error) {
 	in := x.make(x.Incident, m)
 	var cases []*Case
 	for i, id := range x.Cases {
-		k := b.cases[id]
+		k := b.cases.Get(id)
 		if k == nil {
 			return nil, notFound("case", id)
 		}
@@ -252,12 +253,12 @@ func (x *Opened) take(b *Book, m Meta) (func(), error) {
 func (b *Book) OpenedFrom(x *OpenSpec) (in *Incident, same bool) {
 	same = reflect.DeepEqual(*x, OpenSpec{Title: x.Title, Kind: x.Kind, Cases: x.Cases})
 	for _, id := range x.Cases {
-		k := b.cases[id]
+		k := b.cases.Get(id)
 		if k == nil || k.Incident == "" {
 			same = false
 			continue
 		}
-		of := b.root(b.incidents[k.Incident])
+		of := b.root(b.incidents.Get(k.Incident))
 		same = same && (in == nil || in == of)
 		in = of
 	}
@@ -288,8 +289,8 @@ func (x *OpenSpec) make(id string, m Meta) *Incident {
 // include adds corrections to an incident, except those that belong to one.
 func (b *Book) include(in *Incident, corrections []string) {
 	for _, id := range corrections {
-		if b.of[id] == "" {
-			b.of[id] = in.ID
+		if b.IncidentOf(id) == "" {
+			b.of.Set(id, new(in.ID))
 			in.Corrections = append(in.Corrections, LinkedCorrection{ID: id})
 		}
 	}
@@ -297,8 +298,10 @@ func (b *Book) include(in *Incident, corrections []string) {
 
 // add adds a new incident to the book.
 func (b *Book) add(in *Incident, m Meta) {
-	b.incidents[in.ID] = in
-	b.incidentList = append(b.incidentList, in)
+	b.incidents.Set(in.ID, in)
+	in.position = b.CountIncidents()
+	b.current.unclosed = append(b.current.unclosed, in)
+	b.incidentList.Append(in.ID)
 	in.entry(m)
 }
 
@@ -458,7 +461,7 @@ func (in *Incident) Reads(r Reader, seq uint64) bool {
 // Tells is Reads for readers who may not see all incidents: they can read an entry that names
 // another incident, such as a merge, only if they may see that incident, too.
 func (b *Book) Tells(r Reader, in *Incident, seq uint64) bool {
-	other := b.incidents[in.names[seq]]
+	other := b.incidents.Get(in.names[seq])
 	return in.Reads(r, seq) && (other == nil || b.Sees(r, other))
 }
 

@@ -136,11 +136,11 @@ func (b *Book) Sees(r Reader, in *Incident) bool {
 // SeesCase reports whether a reader may see a triage case. If it became an incident, the reader
 // must be permitted to see that, too.
 func (b *Book) SeesCase(r Reader, k *Case) bool {
-	return k != nil && k.Marking.Allows(r) && (k.Incident == "" || b.Sees(r, b.incidents[k.Incident]))
+	return k != nil && k.Marking.Allows(r) && (k.Incident == "" || b.Sees(r, b.incidents.Get(k.Incident)))
 }
 
 // SeesSignal reports whether a reader may see a signal. The reader must be permitted to see its
 // case, too, unless they have sent the signal.
 func (b *Book) SeesSignal(r Reader, s *Signal) bool {
-	return s != nil && (s.By == r.ID || s.Marking.Allows(r) && b.SeesCase(r, b.cases[s.Case]))
+	return s != nil && (s.By == r.ID || s.Marking.Allows(r) && b.SeesCase(r, b.cases.Get(s.Case)))
 }

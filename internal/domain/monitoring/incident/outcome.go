@@ -30,7 +30,7 @@ const (
 func (b *Book) Verdict(k *Case) Verdict {
 	reason, opened := k.Closing, false
 	if k.Status == CasePromoted {
-		reason, opened = b.root(b.incidents[k.Incident]).Closing, Meta{Actor: b.incidents[k.Incident].OpenedBy}.ByOperator()
+		reason, opened = b.root(b.incidents.Get(k.Incident)).Closing, Meta{Actor: b.incidents.Get(k.Incident).OpenedBy}.ByOperator()
 	}
 	switch {
 	case k.Exercise:
@@ -89,17 +89,17 @@ type Outcome struct {
 func (b *Book) Outcomes(sees func(*Case) bool) []Outcome {
 	type key struct{ source, kind string }
 	by := map[key]*Outcome{}
-	for _, k := range b.caseList {
+	for k := range b.Cases() {
 		if k.Exercise || !sees(k) {
 			continue
 		}
 		reason := k.Closing
 		if k.Status == CasePromoted {
-			reason = b.root(b.incidents[k.Incident]).Closing
+			reason = b.root(b.incidents.Get(k.Incident)).Closing
 		}
 		seen := map[key]bool{}
 		for _, id := range k.Signals {
-			s := b.signals[id]
+			s := b.signals.Get(id)
 			at := key{s.Source, s.Type}
 			o := by[at]
 			if o == nil {
@@ -151,7 +151,7 @@ type Pattern struct {
 // which sees returns true. Exercises are not counted.
 func (b *Book) NearMisses(sees func(*Incident) bool) []Pattern {
 	by := map[string]*Pattern{}
-	for _, in := range b.incidentList {
+	for _, in := range b.Incidents() {
 		if in.NearMiss == nil || in.Kind == Exercise || in.MergedInto != "" || !sees(in) {
 			continue
 		}
