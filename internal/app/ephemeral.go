@@ -46,7 +46,7 @@ func (a *App) joinWithSecret(ctx context.Context) error {
 		return fmt.Errorf("gateway %s has already joined with a one-time token. Remove gateway.join_url, or choose another gateway.name", c.Name)
 	}
 	a.joined = joined
-	a.take(joined.Grant())
+	a.applyGrant(joined.Grant())
 	a.onStop("gateway's membership", a.leaveFleet) // Parts stop in reverse order, so the gateway stops first.
 	return nil
 }

@@ -74,13 +74,13 @@ func (a *App) joinNow(ctx context.Context) error {
 		return err
 	}
 	a.joined = j
-	a.take(j.Grant())
+	a.applyGrant(j.Grant())
 	return nil
 }
 
-// take applies the grant's values to settings that the configuration leaves out, and adds its
+// applyGrant applies the grant's values to settings that the configuration leaves out, and adds its
 // keys to the trusted ones.
-func (a *App) take(g credential.Grant) {
+func (a *App) applyGrant(g credential.Grant) {
 	c := &a.cfg.Gateway
 	c.Bus = cmp.Or(c.Bus, g.Bus)
 	if lease, err := time.ParseDuration(g.Lease); err == nil && lease > 0 && !a.cfg.Given("gateway.lease") {

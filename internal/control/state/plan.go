@@ -32,7 +32,8 @@ type planState struct {
 	byVersion paged.Map[uint64, plan.Plan]
 }
 
-// PlanOf returns the plan that was in force when a correction was applied, which sets its way back; nil if there was none.
+// PlanOf returns the plan that was in force when a correction was applied, or nil if there was none.
+// That plan sets the stages of its restoration.
 func (s *State) PlanOf(r *Record) *plan.Plan {
 	if r.planVersion == 0 {
 		return nil

@@ -66,7 +66,7 @@ func (a *aggregator) tick(now int64) {
 	}
 }
 
-func (a *aggregator) take(m Message, now int64) {
+func (a *aggregator) receiveMessage(m Message, now int64) {
 	if m.From != a.self {
 		if now-a.contact > vacantAfter {
 			a.readyAt = now + collectFor

@@ -209,7 +209,7 @@ func (n *Node) Take(m Message, now int64) {
 	case m.Kind == kindBeacon:
 		n.takeBeacon(m, now)
 	case n.aggregator != nil && m.Kind != kindGrant:
-		n.aggregator.take(m, now)
+		n.aggregator.receiveMessage(m, now)
 	case m.From != n.beacon.From:
 	case m.Kind == kindGrant:
 		n.member.takeGrant(m, now)
