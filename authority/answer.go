@@ -27,7 +27,7 @@ func builtIn(act Act, planned bool) Rule {
 		r.Roles = []Role{Commander, Administrator}
 	case Staff: // otherwise a first operator could never add a second one
 		r.Roles = []Role{Administrator}
-	case Loosen:
+	case Loosen, Disclose:
 		r.Roles = []Role{Commander, Administrator}
 		r.Approvals = one(planned)
 	case Unmask:

@@ -17,10 +17,11 @@ const (
 	Unmask       Act = "unmask"       // personal data is read or erased
 	Staff        Act = "staff"        // an operator gets a role that can act or decide
 	Rekey        Act = "rekey"        // a signing key is replaced
+	Disclose     Act = "disclose"     // a filing is finalized, a regime is ruled out, or a bundle is sent to a peer
 )
 
 // Acts lists all acts.
-var Acts = []Act{Tighten, Loosen, Irreversible, ApplyPlan, Decide, Unmask, Staff, Rekey}
+var Acts = []Act{Tighten, Loosen, Irreversible, ApplyPlan, Decide, Unmask, Staff, Rekey, Disclose}
 
 // What happens when a deadline passes without enough approvals.
 const (

@@ -235,6 +235,8 @@ func actText(a authority.Act) string {
 		return "make an incident decision"
 	case authority.Unmask:
 		return "read or erase personal data"
+	case authority.Disclose:
+		return "decide what authorities and peers are told"
 	case authority.Rekey:
 		return "replace a signing key"
 	case authority.Irreversible:

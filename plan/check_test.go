@@ -65,7 +65,7 @@ authority:
   - {name: tighten, acts: [tighten, decide], roles: [responder, commander]}
   - {name: loosen, acts: [loosen], roles: [commander], approvals: 1, approvers: [approver], within: 1d}
   - {name: final, acts: [irreversible], roles: [commander], approvals: 2, approvers: [approver], within: 3d}
-  - {name: rest, acts: [plan, unmask, staff, rekey], roles: [administrator], approvals: 1, approvers: [approver], within: 1d}
+  - {name: rest, acts: [plan, unmask, staff, rekey, disclose], roles: [administrator], approvals: 1, approvers: [approver], within: 1d}
 teams:
   - {name: safety, members: [ann, bea, cem], roles: [responder, commander], contact: desk}
   - {name: audit, members: [dan, eve, fay], roles: [approver, auditor, administrator], contact: desk}

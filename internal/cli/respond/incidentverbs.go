@@ -59,7 +59,8 @@ var incidentVerbs = []recordVerb{
 		long: `Set an incident's severity, or record harm. Known or suspected harm sets a minimum severity:
 
   SEV-1  death, serious_health, critical_infrastructure, catastrophic_risk, loss_of_control
-  SEV-2  rights, serious_property, serious_environment, weight_exfiltration, deceptive_subversion
+  SEV-2  rights, serious_property, serious_environment, weight_exfiltration, deceptive_subversion,
+         personal_data, cyber_breach
   SEV-3  limited_harm
   SEV-4  near_miss, hazard
 

@@ -131,6 +131,7 @@ var actsInWords = map[authority.Act]string{
 	authority.Tighten: "apply or tighten a correction", authority.Loosen: "lift or loosen a correction", authority.Decide: "make an incident decision",
 	authority.Irreversible: "seal or destroy a model", authority.ApplyPlan: "apply a plan or waive a readiness finding",
 	authority.Unmask: "view or erase personal data", authority.Staff: "give an operator a role", authority.Rekey: "change signing keys or certificate authorities",
+	authority.Disclose: "decide what authorities and peers are told",
 }
 
 // actWords returns a question as part of a sentence.
