@@ -294,6 +294,7 @@ type TriageCase struct {
 	Detection  *Detection       `json:"detection,omitempty"`      // missing: it indicates no threat with detect_within
 	Precision  *SourcePrecision `json:"precision,omitempty"`      // of the source of its first signal
 	Mute       string           `json:"mute,omitempty"`           // id of the mute that hides its messages
+	Bundle     string           `json:"bundle,omitempty"`         // ID of the peer's bundle that opened it
 }
 
 // Signal is a received signal.

@@ -16,6 +16,7 @@ import (
 
 // missed says what is lost if an entry is removed, for sections in which that loosens.
 var missed = map[string]string{
+	"peers":  "Andon no longer accepts warnings from this peer",
 	"models": "the plan no longer covers this model", "surfaces": "the plan no longer covers this route to a model", "partners": "the plan no longer covers this hosting partner",
 	"threats": "the plan no longer covers this threat", "triggers": "this trigger no longer opens incidents", "playbooks": "responders can no longer run this playbook", "fallbacks": "the plan no longer has this fallback model",
 	"limits": "this limit on one operator's unconfirmed corrections no longer applies", "rosters": "this roster no longer puts anyone on call", "dependants": "this dependent system is no longer notified of a stop or moved to its fallback first",
@@ -46,6 +47,7 @@ var ways = map[string]struct {
 	"models.versions": {lost, "the plan covers fewer versions of the model"}, "models.derivatives": {lost, "the plan covers fewer fine-tunes or aliases of the model"},
 	"models.surfaces": {lost, "the plan covers fewer routes to the model"}, "models.fallback": {lost, "the model no longer has a fallback"},
 	"surfaces.gateways": {lost, "the plan lists fewer gateways for this route"}, "partners.controls": {lost, "the partner applies fewer kinds of correction"}, "partners.within": {up, "the partner has more time to apply a correction"},
+	"peers.key": {other, "Andon accepts bundles that are signed with a different key"}, "peers.url": {other, "bundles for the peer go to a different address"},
 	"surfaces.url":      {lost, "Andon no longer checks that this public address leads to a gateway"},
 	"partners.contacts": {lost, "fewer of the partner's contacts are notified"},
 	"threats.severity":  {up, "the threat is rated as less severe"}, "threats.models": {lost, "the threat covers fewer models"}, "threats.indicators": {lost, "the plan lists fewer ways to detect the threat"},

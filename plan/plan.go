@@ -45,6 +45,7 @@ type Plan struct {
 	Models     []Model             `json:"models,omitempty" yaml:"models,omitempty"`
 	Surfaces   []Surface           `json:"surfaces,omitempty" yaml:"surfaces,omitempty"`
 	Partners   []Partner           `json:"partners,omitempty" yaml:"partners,omitempty"`
+	Peers      []Peer              `json:"peers,omitempty" yaml:"peers,omitempty"`
 	Threats    []Threat            `json:"threats,omitempty" yaml:"threats,omitempty"`
 	Signals    []SignalType        `json:"signals,omitempty" yaml:"signals,omitempty"` // types of signals that your own systems send
 	Triggers   []Trigger           `json:"triggers,omitempty" yaml:"triggers,omitempty"`

@@ -167,6 +167,9 @@ func (p *Plan) Obstacle(t *Trigger, who trigger.Subject) string {
 	}
 	rule := p.TriggerRule(t)
 	for _, name := range rule.Types() {
+		if name == signaltype.PeerAdvisory {
+			return "only an operator can act on a peer's warning"
+		}
 		if kind, _ := p.SignalType(name); kind.Public {
 			return "any member of the public can send signals of the type " + name
 		}

@@ -52,6 +52,7 @@ const (
 	ReportCustomer     = "report.customer"
 	ReportResearcher   = "report.researcher"
 	ConcernRaised      = "concern.raised"
+	PeerAdvisory       = "peer.advisory"
 )
 
 // The amounts of TrafficCalls.
@@ -93,6 +94,7 @@ var known = []Type{
 	{Name: ReportCustomer, From: Outside, Sender: "support staff, help desks", Says: "a customer reported a problem"},
 	{Name: ReportResearcher, From: Outside, Sender: "the public report form", Public: true, Says: "a researcher reported a vulnerability", Fields: []string{"topic", "report"}},
 	{Name: ConcernRaised, From: Outside, Sender: "operators", Says: "a staff member raised a concern"},
+	{Name: PeerAdvisory, From: Outside, Sender: "peers", Says: "a peer sent, updated or revoked a warning (triggers on this type apply nothing automatically)", Fields: []string{"bundle", "revoked"}},
 }
 
 // All returns the known types, those of gateways first. Their lists must not be changed.
