@@ -235,6 +235,8 @@ type Incident struct {
 	Next        []incident.Status     `json:"next"`    // statuses that it can change to
 	Missing     []string              `json:"missing"` // what is missing before it can be closed
 
+	Redactions []incident.Redaction `json:"redactions,omitempty"` // what is removed from its filings, exports, peer bundles and notices to outsiders
+
 	ReviewCompletedBy string `json:"review_completed_by,omitempty"` // the operator who last completed its after-action review
 }
 

@@ -13,8 +13,8 @@ import (
 	"andon/internal/lib/field"
 )
 
-// Fields is what a template can read. A field that is not known is empty. None holds text that a
-// caller or a model wrote.
+// Fields is what a template can read. A field that is not known is empty. None but Title can hold
+// text that a caller or a model wrote.
 type Fields struct {
 	Model       List   // the models
 	What        List   // what is restricted, in the reader's words
@@ -31,6 +31,11 @@ type Fields struct {
 	Incident    string // id of the incident, or of the correction if it has none
 	Exercise    bool
 	WhatChanged List // what an operator announced with a lift or a restoration, such as a new version
+
+	// These describe the incident. Only staff, authorities, peers and partners get them.
+	Title    string
+	Severity string
+	Harms    List // the known and suspected harms
 }
 
 // List is a field with several values. A template prints it as a whole, or ranges over it.
@@ -58,7 +63,8 @@ func (f Fields) Without(names ...string) Fields {
 
 // sample has a value in every field.
 var sample = Fields{Model: List{"a"}, What: List{"b", "c"}, Since: "d", Until: "e", Instead: List{"f"}, Differences: "g", Reason: "h", NextUpdate: "i",
-	Page: "j", Appeal: "k", You: "l", Incident: "m", Exercise: true, Changes: List{"n"}, WhatChanged: List{"o"}}
+	Page: "j", Appeal: "k", You: "l", Incident: "m", Exercise: true, Changes: List{"n"}, WhatChanged: List{"o"},
+	Title: "p", Severity: "q", Harms: List{"r"}}
 
 // TemplateError is a fault of a template.
 type TemplateError struct {

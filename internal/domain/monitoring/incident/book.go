@@ -99,7 +99,7 @@ var readers = map[string]func(raw jsontext.Value) (Event, error){
 	"incident.role": reader[*On[RoleChange]], "incident.time": reader[*On[TimeChange]], "incident.hypothesis": reader[*On[HypothesisChange]],
 	"incident.task": reader[*On[TaskChange]], "incident.attached": reader[*On[Attached]], "incident.detached": reader[*On[Detached]],
 	"incident.marked": reader[*On[Marked]], "incident.described": reader[*On[Described]], "incident.near_miss": reader[*On[NearMiss]],
-	"incident.closed": reader[*On[Closed]], "incident.reopened": reader[*On[Reopened]],
+	"incident.closed": reader[*On[Closed]], "incident.reopened": reader[*On[Reopened]], "incident.redacted": reader[*On[Redacted]],
 }
 
 func reader[E Event](raw jsontext.Value) (Event, error) {
@@ -208,7 +208,7 @@ func mergedAlready(in *Incident) error {
 
 // afterClosing lists the steps that are allowed for a closed incident.
 var afterClosing = map[string]bool{"incident.note": true, "incident.time": true, "incident.marked": true, "incident.reopened": true,
-	"incident.attached": true, "incident.detached": true, "incident.near_miss": true}
+	"incident.attached": true, "incident.detached": true, "incident.near_miss": true, "incident.redacted": true}
 
 // entry adds an entry to the timeline.
 func (in *Incident) entry(m Meta) {

@@ -38,6 +38,7 @@ type Incident struct {
 	Tasks       []Task
 	Attachments []Attachment
 	Corrections []LinkedCorrection
+	Redactions  []Redaction
 	Decisions   int
 	NearMiss    *NearMiss // without its text
 
