@@ -48,9 +48,8 @@ func (e *encoder) write(p any) { e.writeValue(reflect.ValueOf(p).Elem()) }
 
 func (e *encoder) writeNumber(n uint64) { e.data = binary.AppendUvarint(e.data, n) }
 
-// hasWritten reports whether the data contains the pointer p.
-func (e *encoder) hasWritten(p any) bool {
-	v := reflect.ValueOf(p)
+// hasWritten reports whether the data contains the pointer v.
+func (e *encoder) hasWritten(v reflect.Value) bool {
 	_, ok := e.seen[reference{v.UnsafePointer(), v.Type()}]
 	return ok
 }

@@ -1,5 +1,7 @@
 package paged
 
+import "unsafe"
+
 // Each Map keeps what it has last read, because pages and reminders return to the same few thousand records.
 const (
 	recentBytes   = 8 << 20 // of rows
@@ -8,18 +10,18 @@ const (
 )
 
 // recentValues keeps values from being freed, up to recentBytes. The oldest goes first.
-type recentValues[T any] struct {
-	queue []recentValue[T]
+type recentValues struct {
+	queue []recentValue
 	bytes int
 }
 
-type recentValue[T any] struct {
-	value *T
+type recentValue struct {
+	value unsafe.Pointer
 	bytes int
 }
 
-func (r *recentValues[T]) add(value *T, rowBytes int) {
-	r.queue = append(r.queue, recentValue[T]{value, rowBytes + valueOverhead})
+func (r *recentValues) add(value unsafe.Pointer, rowBytes int) {
+	r.queue = append(r.queue, recentValue{value, rowBytes + valueOverhead})
 	for r.bytes += rowBytes + valueOverhead; r.bytes > recentBytes; r.queue = r.queue[1:] {
 		r.bytes -= r.queue[0].bytes
 		r.queue[0].value = nil

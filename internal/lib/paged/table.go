@@ -1,0 +1,162 @@
+package paged
+
+import (
+	"encoding/binary"
+	"maps"
+	"reflect"
+	"sync"
+	"unsafe"
+	"weak"
+)
+
+// table holds the contents of a Map that has a Pager. The type of its values is not a type parameter, because Go
+// compiles a generic type again in every package that can reach it, which doubles the time to build a service.
+type table[K Key] struct {
+	Unsaved
+	pager  *Pager
+	prefix string       // of its row keys
+	elem   reflect.Type // what the values point to
+
+	mu       sync.Mutex
+	resident map[K]resident           // values that may differ from their rows
+	lent     map[K]weak.Pointer[byte] // other values that someone may still hold
+	sweepAt  int                      // the size of lent at which freed values are removed from it
+	recent   recentValues
+	missing  map[K]bool // some keys that have no value
+	lastRow  string     // no evicted value has a greater row key, so looking up a new ID reads nothing
+}
+
+type resident struct {
+	value unsafe.Pointer
+	step  uint64 // the last one that used the value
+}
+
+// newTable returns a table with the contents of a map from K to pointers.
+func newTable[K Key](p *Pager, prefix string, contents reflect.Value) *table[K] {
+	t := &table[K]{
+		pager: p, prefix: prefix, elem: contents.Type().Elem().Elem(),
+		resident: map[K]resident{}, lent: map[K]weak.Pointer[byte]{}, missing: map[K]bool{},
+	}
+	for it := contents.MapRange(); it.Next(); {
+		t.resident[it.Key().Interface().(K)] = resident{value: it.Value().UnsafePointer()}
+	}
+	return t
+}
+
+func (t *table[K]) set(key K, value unsafe.Pointer) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	delete(t.missing, key)
+	t.resident[key] = resident{value, t.pager.step.Load()}
+}
+
+// decodeValue reads a pointer to one of the table's values.
+func (t *table[K]) decodeValue(d *decoder) unsafe.Pointer {
+	value := reflect.New(reflect.PointerTo(t.elem)).Elem()
+	d.readValue(value)
+	return value.UnsafePointer()
+}
+
+// makeRowKey returns a key that sorts "c-9" before "c-10".
+func (t *table[K]) makeRowKey(key K) string {
+	if text, ok := any(key).(string); ok {
+		return string(binary.BigEndian.AppendUint16([]byte(t.prefix), uint16(len(text)))) + text
+	}
+	return string(binary.BigEndian.AppendUint64([]byte(t.prefix), any(key).(uint64)))
+}
+
+func (t *table[K]) get(key K) unsafe.Pointer {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	value := t.resident[key].value
+	if value == nil {
+		value = unsafe.Pointer(t.lent[key].Value())
+	}
+	if value == nil && !t.missing[key] {
+		value = t.readRow(key)
+	}
+	if step := t.pager.step.Load(); value != nil && step != 0 {
+		t.resident[key] = resident{value, step}
+	}
+	return value
+}
+
+func (t *table[K]) readRow(key K) unsafe.Pointer {
+	row := t.makeRowKey(key)
+	if row > t.lastRow {
+		return nil
+	}
+	data, err := t.pager.Read(row)
+	if err != nil {
+		panic(err)
+	}
+	if data == nil {
+		if len(t.missing) == missingKeys {
+			clear(t.missing)
+		}
+		t.missing[key] = true
+		return nil
+	}
+	value := t.decodeValue(&decoder{data: data})
+	t.recent.add(value, len(data))
+	t.lend(key, value)
+	return value
+}
+
+func (t *table[K]) lend(key K, value unsafe.Pointer) {
+	if len(t.lent) >= t.sweepAt {
+		maps.DeleteFunc(t.lent, func(_ K, p weak.Pointer[byte]) bool { return p.Value() == nil })
+		t.sweepAt = len(t.lent)*3/2 + 128
+	}
+	t.lent[key] = weak.Make((*byte)(value))
+}
+
+// savedTable is a table's part of the snapshot. The values of the pinned keys follow it.
+type savedTable[K Key] struct {
+	pinned  []K
+	lastRow string
+}
+
+func (t *table[K]) save(snapshot *encoder, to *Image) {
+	saved := savedTable[K]{lastRow: t.lastRow}
+	e := newEncoder()
+	for key, r := range t.resident {
+		row, value := t.makeRowKey(key), reflect.NewAt(t.elem, r.value)
+		if snapshot.hasWritten(value) {
+			saved.pinned, to.pinned[row] = append(saved.pinned, key), true
+			continue
+		}
+		e.data = nil
+		clear(e.seen)
+		e.writeValue(value)
+		to.Rows[row], saved.lastRow = e.data, max(saved.lastRow, row)
+	}
+	snapshot.write(&saved)
+	for _, key := range saved.pinned {
+		snapshot.writeValue(reflect.NewAt(t.elem, t.resident[key].value))
+	}
+}
+
+func (t *table[K]) restore(snapshot *decoder) {
+	var saved savedTable[K]
+	snapshot.read(&saved)
+	t.lastRow = saved.lastRow
+	for _, key := range saved.pinned {
+		t.resident[key] = resident{value: t.decodeValue(snapshot)}
+	}
+}
+
+func (t *table[K]) evict(stored *Image) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	kept := map[K]resident{} // a new map, because maps never shrink
+	for key, r := range t.resident {
+		if row := t.makeRowKey(key); r.step > stored.step || stored.pinned[row] {
+			kept[key] = r
+		} else {
+			t.lastRow = max(t.lastRow, row)
+			t.lend(key, r.value)
+		}
+	}
+	t.resident = kept
+}
