@@ -21,6 +21,11 @@ type Fault struct {
 
 var kindNames = []string{string(correction.Access), string(correction.Rate), string(correction.Capability), string(correction.Use), string(correction.Stop)}
 
+// KindActuator is the kind by which a rule singles out disabling (tighten) and enabling (loosen) an actuator.
+const KindActuator = "actuator"
+
+var ruleKinds = append(slices.Clone(kindNames), KindActuator)
+
 // Check finds what is wrong with rules: unknown values, values out of bounds, and rules that
 // contradict each other, so that no one could act.
 func Check(rules []Rule) []Fault {
@@ -94,6 +99,7 @@ func cases() (out []Question) {
 			for l := range 7 {
 				kinds = append(kinds, [2]string{string(correction.Stop), "L" + strconv.Itoa(l)})
 			}
+			kinds = append(kinds, [2]string{KindActuator, ""})
 		case Irreversible:
 			kinds = [][2]string{{string(correction.Stop), "L5"}, {string(correction.Stop), "L6"}}
 		}
@@ -133,10 +139,10 @@ func checkName(add adder, name string, i int, other func(int) string) {
 	}
 }
 
-func checkKinds(add adder, kinds []string) {
+func checkKinds(add adder, kinds, known []string) {
 	for i, k := range kinds {
-		if _, _, level := levelOf(k); !level && !slices.Contains(kindNames, k) {
-			add(fmt.Sprintf("kinds[%d]", i), strconv.Quote(k)+" is neither a kind of correction nor a stop level", append(slices.Clone(kindNames), "L0 to L6", "L0+ to L5+")...).Value = k
+		if _, _, level := levelOf(k); !level && !slices.Contains(known, k) {
+			add(fmt.Sprintf("kinds[%d]", i), strconv.Quote(k)+" is neither a kind of correction nor a stop level", append(slices.Clone(known), "L0 to L6", "L0+ to L5+")...).Value = k
 		}
 	}
 }
@@ -150,7 +156,7 @@ func (r *Rule) checkConditions(add adder) {
 			add(fmt.Sprintf("acts[%d]", i), strconv.Quote(string(a))+" is not an action that approval rules can cover", ActNames()...).Value = string(a)
 		}
 	}
-	checkKinds(add, r.Kinds)
+	checkKinds(add, r.Kinds, ruleKinds)
 	if !(r.ShareOver >= 0 && r.ShareOver < 1) {
 		add("share_over", fmt.Sprintf("%v is out of range; use a share of traffic of at least 0 and below 1, such as 0.25", r.ShareOver))
 	}
@@ -212,7 +218,7 @@ func severitiesMeet(a, b *Rule) bool {
 
 // kindsMeet reports whether both lists match some correction.
 func kindsMeet(a, b []string) bool {
-	for _, k := range kindNames {
+	for _, k := range ruleKinds {
 		levels := []string{""}
 		if k == string(correction.Stop) {
 			levels = []string{"L0", "L1", "L2", "L3", "L4", "L5", "L6"}
@@ -232,7 +238,7 @@ func CheckLimits(limits []Limit) []Fault {
 	for i, l := range limits {
 		add := addTo(&out, i)
 		checkName(add, l.Name, i, func(j int) string { return limits[j].Name })
-		checkKinds(add, l.Kinds)
+		checkKinds(add, l.Kinds, kindNames)
 		if l.Count < 1 || l.Count > 10_000 {
 			add("count", fmt.Sprintf("%d is out of range; use a number from 1 to 10,000", l.Count))
 		}

@@ -47,7 +47,7 @@ type Rule struct {
 	Acts []Act  `json:"acts" yaml:"acts"`
 
 	// Conditions.
-	Kinds       []string `json:"kinds,omitempty" yaml:"kinds,omitempty"`               // kinds of correction; for a stop also one level, "L4", or a level and above, "L3+"
+	Kinds       []string `json:"kinds,omitempty" yaml:"kinds,omitempty"`               // kinds of correction, or "actuator"; for a stop also one level, "L4", or a level and above, "L3+"
 	ShareOver   float64  `json:"share_over,omitempty" yaml:"share_over,omitempty"`     // it reaches more than this share of traffic, 0 to 1
 	Severities  []int    `json:"severities,omitempty" yaml:"severities,omitempty"`     // severities of the incident, 1 to 4
 	TermsForbid bool     `json:"terms_forbid,omitempty" yaml:"terms_forbid,omitempty"` // the terms of a customer that it reaches do not permit it, or only with notice

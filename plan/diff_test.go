@@ -70,11 +70,11 @@ func TestDiff(t *testing.T) {
 		"records":           {func(p *Plan) { p.Retention[0].Keep = day }, []string{"~ retention requests keep 30d → 1d ! records are erased earlier"}},
 		"no fallback":       {func(p *Plan) { p.Models[0].Fallback, p.Models[0].NoFallback = NoFallback, "x" }, []string{"~ models sim-large fallback small-for-large → none ! the model no longer has a fallback", "+ models sim-large no_fallback  → x"}},
 		"fewer approvals": {func(p *Plan) { p.Authority[2].Approvals = 0 }, []string{"~ authority two-to-loosen approvals 1 → 0",
-			"~ acts loosen approvals 1 → 0 ! this action needs fewer approvals (in 264 cases, such as: block, severity 1)"}},
+			"~ acts loosen approvals 1 → 0 ! this action needs fewer approvals (in 288 cases, such as: block, severity 1)"}},
 		"wider rule": {func(p *Plan) { p.Authority[2].Roles = append(p.Authority[2].Roles, authority.Responder) }, []string{"~ authority two-to-loosen roles commander, administrator → commander, administrator, responder",
-			"~ acts loosen roles commander, administrator → responder, commander, administrator ! more roles may take this action (in 264 cases, such as: block, severity 1)"}},
+			"~ acts loosen roles commander, administrator → responder, commander, administrator ! more roles may take this action (in 288 cases, such as: block, severity 1)"}},
 		"more time": {func(p *Plan) { p.Authority[2].Within = correction.Duration(8 * 3600e9) }, []string{"~ authority two-to-loosen within 4h → 8h",
-			"~ acts loosen within 4h0m0s → 8h0m0s ! approvers have more time to respond (in 264 cases, such as: block, severity 1)"}},
+			"~ acts loosen within 4h0m0s → 8h0m0s ! approvers have more time to respond (in 288 cases, such as: block, severity 1)"}},
 		"said otherwise": {func(p *Plan) { p.Authority[2].Name = "two-for-loosening" }, []string{"- authority two-to-loosen", "+ authority two-for-loosening"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -215,6 +215,9 @@ func questions(act authority.Act, shares []float64) (out []authority.Question) {
 			kinds = append(kinds, [2]string{string(correction.Stop), "L" + strconv.Itoa(l)})
 		}
 	}
+	if act == authority.Tighten || act == authority.Loosen {
+		kinds = append(kinds, [2]string{authority.KindActuator, ""})
+	}
 	for _, k := range kinds {
 		for severity := 1; severity <= 4; severity++ {
 			for i := range shares {

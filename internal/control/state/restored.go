@@ -266,6 +266,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Drills.Numbers.Reserve(len(s.Drills.All()))
 		s.CaseNumbers.Reserve(len(s.CaseList))
 		s.Leaks.Numbers.Reserve(len(s.Leaks.All))
+		s.Actuators.Suspend()
 		s.Incident.Used = true
 		s.Book().Reserve()
 		s.Decision.All.Reserve()

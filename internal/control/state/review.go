@@ -35,7 +35,12 @@ func (s *State) openStopReview(c *correction.Correction, e ledger.Entry) {
 	openReview(s, api.Review{Of: "pull", Subject: c.ID, Says: CorrectionWords(c), Reason: c.Reason, By: e.Actor, At: e.At.UTC(), Due: e.At.UTC().Add(stopReviewDue), Entry: e.Seq})
 }
 
+// openReview adds a review whose subject also needs a postmortem.
 func openReview(s *State, v api.Review) {
+	s.AfterActions.RequireFor(addReview(s, v), s.Decision.All.Get(v.Subject))
+}
+
+func addReview(s *State, v api.Review) *api.Review {
 	a := &s.Authority
 	if a.Reviews == nil {
 		a.Reviews = map[string]*api.Review{}
@@ -44,7 +49,7 @@ func openReview(s *State, v api.Review) {
 	a.Reviews[v.ID] = &v
 	a.Reviewed = append(a.Reviewed, v.ID)
 	s.Open.review(&v)
-	s.AfterActions.RequireFor(&v, s.Decision.All.Get(v.Subject))
+	return &v
 }
 
 // CorrectionWords returns the title of a correction without the names of callers: "Model sim-large stopped".

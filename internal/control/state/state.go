@@ -27,6 +27,7 @@ import (
 	"andon/internal/control/state/mention"
 	"andon/internal/control/state/past"
 	"andon/internal/control/state/signing"
+	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/execution/custody"
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/domain/execution/notice"
@@ -212,6 +213,7 @@ type parts struct {
 	Decision  decisionState
 	Playbook  playbookState
 	Evidence  evidenceState
+	Actuators actuator.Book
 	Witness   witnessState
 	Concern   concern.All
 	Alert     alertState

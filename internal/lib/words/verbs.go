@@ -28,6 +28,13 @@ var (
 	Suggest         = newVerb("correction.suggest", "corrections", "suggest")
 )
 
+// Actuators.
+var (
+	ListActuators   = newVerb("actuator.list", "actuators")
+	DisableActuator = newVerb("actuator.disable", "actuators", "disable")
+	EnableActuator  = newVerb("actuator.enable", "actuators", "enable")
+)
+
 // Approvals, reviews and held requests.
 var (
 	Approve        = newVerb("approval.approve", "approvals", "approve")

@@ -1,0 +1,62 @@
+package state
+
+import (
+	"fmt"
+
+	"andon/api"
+	"andon/internal/control/state/mention"
+	"andon/internal/domain/execution/actuator"
+	"andon/ledger"
+	"andon/order"
+)
+
+// AlertActuator says that a target has not reached its desired state in time, or has left it. Its key is the
+// actuator's name.
+const AlertActuator = "actuator"
+
+var actuatorEvents = []declared{
+	Event[actuator.Commanded]{Type: actuator.TypeCommanded, Fold: foldActuatorCommand,
+		About: func(b actuator.Commanded) Subject { return Subject{Incidents: uniqueIDs([]string{b.Incident})} },
+		Mentions: func(b actuator.Commanded) mention.Refs { // so that its review is hidden with the incident
+			return mention.Refs{Subjects: []string{b.Incident}}
+		},
+		Text: func(b actuator.Commanded) string {
+			return fmt.Sprintf("actuator %s is to be %s%s", b.Name, b.Desired, because(b.Reason))
+		}},
+	declareActuatorProgress(actuator.TypeSaved, "the prior state of actuator %s (%s) was saved"),
+	declareActuatorProgress(actuator.TypeConfirmed, "a check confirmed that actuator %s is %s"),
+	declareActuatorProgress(actuator.TypeDrifted, "actuator %s was disabled, but its state is now %s"),
+	declareActuatorProgress(actuator.TypeOverdue, "actuator %s was not confirmed as %s within its timeout"),
+}
+
+func declareActuatorProgress(kind, format string) declared {
+	return Event[actuator.Progress]{Type: kind, Alert: alertOnActuator,
+		Fold:  into(func(s *State) *actuator.Book { return &s.Actuators }, (*actuator.Book).FoldProgress),
+		About: func(b actuator.Progress) Subject { return Subject{Incidents: uniqueIDs([]string{b.Incident})} },
+		Text:  func(b actuator.Progress) string { return fmt.Sprintf(format, b.Name, b.State) }}
+}
+
+func foldActuatorCommand(s *State, e ledger.Entry, b actuator.Commanded, _ *order.Order) (func(), error) {
+	return func() {
+		if was := s.Actuators.Records[b.Name]; b.Desired == api.ActuatorDisabled && (was.Desired != b.Desired || was.Suspended) {
+			addReview(s, api.Review{Of: "pull", Subject: actuator.Subject(b.Name), Says: "Disable actuator " + b.Name, Reason: b.Reason,
+				By: e.Actor, At: e.At.UTC(), Due: e.At.UTC().Add(stopReviewDue), Entry: e.Seq})
+		}
+		s.Actuators.ApplyCommand(e, b)
+	}, nil
+}
+
+func alertOnActuator(_ *State, e ledger.Entry, b actuator.Progress) []Alert {
+	a := Alert{Event: AlertActuator, Key: b.Name, Over: b.Resolves, Alarm: !b.Resolves}
+	switch {
+	case b.Resolves:
+		a.Text = fmt.Sprintf("Actuator %s is confirmed as %s.", b.Name, b.State)
+	case e.Type == actuator.TypeOverdue:
+		a.Text = fmt.Sprintf("Actuator %s was not confirmed as %s within its timeout. Andon keeps trying.", b.Name, b.State)
+	case e.Type == actuator.TypeDrifted && b.State == api.ActuatorEnabled:
+		a.Text = fmt.Sprintf("The target of actuator %s came back although it was disabled. Andon is disabling it again.", b.Name)
+	default:
+		return nil
+	}
+	return []Alert{a}
+}
