@@ -34,6 +34,8 @@ type PendingAct struct {
 	YourWord  string           `json:"your_word,omitempty"` // why your approval would not count
 	Evidence  *EvidenceWish    `json:"evidence,omitempty"`  // whether evidence is taken when the act is carried out
 
+	Document string `json:"document,omitempty"` // the filing that it would finalize, in Markdown; not in lists
+
 	Changes []ActChange       `json:"changes,omitempty"` // what it would do if it were approved now; at most 100, not in lists
 	Traffic []AffectedTraffic `json:"traffic,omitempty"` // what the corrections that it would end apply to, and what the stages of a restoration can expect; not in lists
 

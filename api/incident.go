@@ -237,6 +237,8 @@ type Incident struct {
 
 	Redactions []incident.Redaction `json:"redactions,omitempty"` // what is removed from its filings, exports, peer bundles and notices to outsiders
 
+	NextFiling *Filing `json:"next_filing,omitempty"` // the unsent filing with the earliest deadline, without its fields
+
 	ReviewCompletedBy string `json:"review_completed_by,omitempty"` // the operator who last completed its after-action review
 }
 

@@ -87,6 +87,7 @@ const (
 	rulePartnerCannot  = "ANDON-PLAN-408"
 	ruleDrillMissed    = "ANDON-PLAN-451"
 	ruleDrillFailed    = "ANDON-PLAN-452"
+	ruleRegimeOld      = "ANDON-PLAN-471"
 	ruleFewSamples     = "ANDON-PLAN-461"
 
 	ruleNoFallback       = "ANDON-PLAN-501"
@@ -186,6 +187,7 @@ var rules = []Rule{
 	{rulePartnerCannot, Warning, "Hosting partners can apply every correction in the playbooks", "Ask the partner to support this kind of correction, then add the kind to the partner's controls field.", nil},
 	{ruleDrillMissed, Warning, "No scheduled drill is overdue", "Run the overdue drill. For instructions, run: andon plan drills --help", needsServer},
 	{ruleDrillFailed, Warning, "The last drill of each kind passed", "Fix the problem that the drill found, then repeat the drill. To see its result, run: andon plan drills list", needsServer},
+	{ruleRegimeOld, Warning, "Each reporting regime was checked in the last 90 days", "Compare the regime with its source, then update its checked date. For a built-in regime, upgrade Andon or define your own version in the plan.", nil},
 	{ruleFewSamples, Warning, "Each stage of a restoration will get enough requests to pass", "Increase the stage's soak, share or cap, or lower the number of requests that it needs (samples).", nil},
 
 	{ruleNoFallback, Blocking, "Each model has a fallback, or the plan explains why not", "Set the model's fallback, or set \"fallback: none\" and give the reason in no_fallback.", nil},

@@ -259,6 +259,9 @@ var gapCases = []struct {
 	}},
 	{ruleNeverDrilled, "playbook/jailbreak", "Playbook jailbreak has never been rehearsed in an exercise. The plan declares a test on 2026-10-01, but only tests that Andon recorded count", "    tested_at", func(w world) { w.o.Drills = nil }},
 	{ruleDrillOld, "playbook/jailbreak", "2025-11-01", "    tested_at", func(w world) { w.o.Drills[0].At = dayOf("2025-11-01").Time }},
+	{ruleRegimeOld, "regime/contract", "2026-01-05", "", func(w world) {
+		w.p.Regimes = []Regime{{Name: "contract", Checked: dayOf("2026-01-05"), Reports: []RegimeReport{{Name: "initial"}}}}
+	}},
 	{ruleDrillMissed, "drill/halt", "The scheduled halt drill is overdue (never run; next due 2026-12-01 10:00 UTC)", "  - {what: halt", func(w world) { w.o.Held = nil }},
 	{ruleDrillMissed, "drill/backup", "(dr-1)", "", func(w world) {
 		w.p.Drills = []DrillSchedule{{What: DrillBackup, Every: day}}

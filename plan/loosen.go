@@ -21,7 +21,8 @@ var missed = map[string]string{
 	"threats": "the plan no longer covers this threat", "triggers": "this trigger no longer opens incidents", "playbooks": "responders can no longer run this playbook", "fallbacks": "the plan no longer has this fallback model",
 	"limits": "this limit on one operator's unconfirmed corrections no longer applies", "rosters": "this roster no longer puts anyone on call", "dependants": "this dependent system is no longer notified of a stop or moved to its fallback first",
 	"contacts": "this contact no longer receives notices", "terms": "corrections are no longer checked against this customer contract", "retention": "the plan no longer says how long records are kept",
-	"drills": "the drill is no longer scheduled", "examples": "Andon can no longer test the filters that use this classifier",
+	"regimes": "new incidents no longer start the deadlines of this regime",
+	"drills":  "the drill is no longer scheduled", "examples": "Andon can no longer test the filters that use this classifier",
 }
 
 // direction says which change of a field loosens.
@@ -68,6 +69,7 @@ var ways = map[string]struct {
 	"contacts.orgs": {lost, "the contact no longer receives notices for one of its organizations"}, "contacts.audience": {other, "notices to the contact may need fewer approvals"}, "playbooks.release": {other, "notices may be sent to customers without an operator's approval"},
 	"plan.evaluations": {other, "evals get different limits, and an incident lead may be able to exempt them from corrections without approval"}, "plan.evaluations.commander_alone": {other, "an incident lead can exempt evals from corrections without approval"},
 	"plan.evaluations.calls": {up, "evals may send more requests"}, "plan.evaluations.for": {up, "evals stay exempt from corrections for longer"}, "plan.evaluations.dollars": {up, "evals may cost more"},
+	"regimes.harms": {lost, "fewer harms start the regime's deadlines"}, "regimes.in_force": {other, "the regime may cover fewer incidents"}, "regimes.reports": {lost, "the regime requires fewer reports"},
 	"drills.every":  {up, "the drill runs less often"},
 	"terms.default": {up, "the customer's contract makes corrections harder to apply"}, "terms.clauses.word": {up, "the customer's contract makes corrections harder to apply"}, "terms.clauses.notice": {up, "the customer is owed more advance notice of a correction"},
 }
@@ -91,6 +93,9 @@ func weaker(section, path string, a, b any) string {
 	}
 	if strings.HasPrefix(at+".", "plan.signal_senders.") {
 		return "different operators can vouch that a monitoring system is working during a restoration"
+	}
+	if strings.HasPrefix(at, "regimes.reports.") && at != "regimes.reports.to" {
+		return "a report may be due later"
 	}
 	if at == "plan.way_back" {
 		if a == WayBackRequired {

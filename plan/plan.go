@@ -60,6 +60,7 @@ type Plan struct {
 	Contacts   []Contact           `json:"contacts,omitempty" yaml:"contacts,omitempty"`
 	Templates  []Template          `json:"templates,omitempty" yaml:"templates,omitempty"` // texts of notices that replace Andon's own
 	Retention  []Retention         `json:"retention,omitempty" yaml:"retention,omitempty"`
+	Regimes    []Regime            `json:"regimes,omitempty" yaml:"regimes,omitempty"`
 	Drills     []DrillSchedule     `json:"drills,omitempty" yaml:"drills,omitempty"`
 	Examples   []ProbeExample      `json:"examples,omitempty" yaml:"examples,omitempty"` // texts with which probes check the filters of classifiers
 

@@ -58,6 +58,7 @@ var referenceTitles = map[string]string{
 	"Plan": "Top-level fields", "SignalType": "Signal type", "NextSignal": "Next signal", "Var": "Variable", "StopGap": "Containment",
 	"If": "Step condition", "Choice": "Decision", "Params": "Correction parameters", "Rule": "Approval rule", "Limit": "Operator limit",
 	"Dependant": "Dependent system", "TermClause": "Contract clause", "Stages": "Restoration", "Cap": "Stage rate limit",
+	"RegimeReport": "Regime report", "RegimeDeadline": "Regime deadline", "RegimeField": "Regime field",
 	"Evaluations": "Eval limits", "ProbeExample": "Classifier example", "DrillSchedule": "Drill schedule",
 }
 

@@ -65,6 +65,7 @@ var allowed = map[string]map[string][]string{
 	"plan.Surface": {"route": routes}, "plan.Derivative": {"kind": derivativeKinds}, "plan.Partner": {"controls": Kinds}, "plan.Threat": {"class": Classes()},
 	"plan.Trigger": {"per": pers, "ceiling": ceilings}, "plan.Shift": {"days": append(slices.Clone(Days), Daily)}, "plan.Dependant": {"criticality": Criticalities},
 	"plan.Terms": {"default": termWords}, "plan.TermClause": {"word": termWords}, "plan.Channel": {"kind": channelKinds}, "plan.Retention": {"class": RetentionClasses},
+	"plan.Regime": {"harms": harmNames}, "plan.RegimeDeadline": {"if": harmNames}, "plan.RegimeField": {"fill": fillNames},
 	"plan.DrillSchedule": {"what": DrillKinds}, "plan.Plan": {"way_back": WayBacks}, "stage.Stage": {"by": stage.Bys},
 	"authority.Rule": {"then": {authority.Lapse, authority.Stay}}, "playbook.StopGap": {"then": {playbook.Stay, playbook.Lapse}},
 	"plan.Contact": {"audience": contactAudiences}, "plan.Template": {"audience": notice.Audiences, "kind": notice.Kinds}, "playbook.Playbook": {"release": playbook.Releases},

@@ -40,7 +40,7 @@ func (p *Plan) Validate() error {
 	}
 	c.head()
 	for _, section := range []func(*checker){(*checker).models, (*checker).surfaces, (*checker).peers, (*checker).threats, (*checker).signals, (*checker).triggers, (*checker).playbooks,
-		(*checker).fallbacks, (*checker).teams, (*checker).rosters, (*checker).rules, (*checker).dependants, (*checker).terms, (*checker).contacts, (*checker).templates, (*checker).retention, (*checker).drills, (*checker).evaluations, (*checker).restorations, (*checker).examples} {
+		(*checker).fallbacks, (*checker).teams, (*checker).rosters, (*checker).rules, (*checker).dependants, (*checker).terms, (*checker).contacts, (*checker).templates, (*checker).retention, (*checker).drills, (*checker).regimes, (*checker).evaluations, (*checker).restorations, (*checker).examples} {
 		section(c)
 	}
 	return c.err()

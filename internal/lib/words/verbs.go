@@ -59,6 +59,7 @@ var (
 	ShowMute       = newVerb("mute.show", "cases", "mutes", "show")
 	ShowConcern    = newVerb("concern.show", "signals", "concerns", "show")
 	ListOutcomes   = newVerb("signal.list_outcomes", "signals", "outcomes")
+	ShowFiling     = newVerb("filing.show", "filings", "show")
 	ShowPostmortem = newVerb("postmortem.show", "postmortems", "show")
 	FindRelated    = newVerb("caller.find_related", "requests")
 	CreateEval     = newVerb("eval.create", "evals", "create")

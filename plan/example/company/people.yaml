@@ -85,6 +85,13 @@ authority:
     approvers: [approver, commander]
     within: 7d
     then: lapse
+  - name: two-to-disclose
+    acts: [disclose]  # Reports to authorities, and warnings to peers.
+    roles: [commander, administrator]
+    approvals: 1
+    approvers: [approver, commander]
+    within: 1d
+    then: lapse
   - name: pseudonyms
     acts: [unmask]
     roles: [auditor]

@@ -86,3 +86,8 @@ retention:
   - class: accounts
     keep: 365d
     basis: Operator accounts are kept for a year after they are closed
+
+# Laws and contracts that require you to report incidents. Ask your lawyers which ones apply to you.
+# "andon filings regimes" lists the built-in ones.
+regimes:
+  - {name: eu-gdpr, owner: leads}

@@ -153,6 +153,13 @@ authority:
     approvers: [approver]
     within: 2d
     then: lapse
+  - name: two-to-disclose
+    acts: [disclose]  # Reports to authorities, and warnings to peers.
+    roles: [commander, administrator]
+    approvals: 1
+    approvers: [approver, commander]
+    within: 1d
+    then: lapse
   - name: who-is-behind-a-pseudonym
     acts: [unmask]
     roles: [auditor]

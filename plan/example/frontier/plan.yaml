@@ -130,3 +130,12 @@ retention:
   - {class: prompts, keep: 365d, basis: System prompts in evidence are needed to investigate incidents}
   - {class: concerns, keep: 1825d, basis: Protection of staff who raise concerns, pseudonymous: true}
   - {class: accounts, keep: 730d, basis: Operator accounts are kept for two years after they are closed}
+
+# Laws and contracts that require you to report incidents. Ask your lawyers which ones apply to you.
+# "andon filings regimes" lists the built-in ones.
+regimes:
+  - {name: eu-gpai-code, owner: incident-command}
+  - {name: eu-gdpr, owner: incident-command}
+  - {name: us-ca-sb53, owner: incident-command}
+  - {name: us-ny-raise, owner: incident-command}
+  - {name: us-il-sb315, owner: incident-command}

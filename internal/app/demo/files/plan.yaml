@@ -96,7 +96,7 @@ rosters:
 
 authority:
   - {name: one-restricts, acts: [tighten], roles: [commander, administrator], approvals: 0}
-  - {name: two-loosen, acts: [loosen], roles: [commander, administrator], approvals: 1, approvers: [approver]}
+  - {name: two-loosen, acts: [loosen, disclose], roles: [commander, administrator], approvals: 1, approvers: [approver]}
   - {name: three-destroy, acts: [irreversible], roles: [commander], approvals: 2, approvers: [approver], within: 7d}
   - {name: commander-decides, acts: [decide], roles: [commander], approvals: 0}
   - {name: plans-and-people, acts: [plan, staff, rekey, unmask], roles: [administrator], approvals: 1, approvers: [approver]}
