@@ -42,6 +42,8 @@ type PendingAct struct {
 	Results  []ActChange `json:"results,omitempty"`  // once it is carried out: what its corrections do now, and what still restricts the callers of lifted ones; at most 100, not in lists
 	Warnings []Warning   `json:"warnings,omitempty"` // what may be a mistake in the corrections that it puts in force; not in lists
 
+	Bundle *PeerBundle `json:"bundle,omitempty"` // everything that a peer would get; not in lists
+
 	Revision     uint64   `json:"revision,omitempty"`          // revision of the order that the approved act made; missing: it made none
 	Corrections  []string `json:"corrections,omitempty"`       // corrections that the approved act changed; if it is one, the answer to the last approval has its address in Location
 	Effect       *Effect  `json:"effect,omitempty"`            // on which gateways the approved act is enforced; not in lists

@@ -287,18 +287,19 @@ type TriageCase struct {
 	Step      *Step             `json:"step,omitempty"`      // next_step as data
 	Threat    string            `json:"threat,omitempty"`    // threat, as in GET /api/v1/proposals/threats, that the plan says its signals indicate; missing: none, or several. Not in lists
 
-	Key        *CaseKey         `json:"key,omitempty"`            // missing: an operator opened it
-	Follows    string           `json:"follows,omitempty"`        // the earlier case with the same key
-	Logged     int64            `json:"logged,omitzero"`          // the part of signal_count that is in the signal log, not in the ledger
-	LastSignal string           `json:"last_signal,omitempty"`    // id of its newest signal in the ledger
-	FirstAt    time.Time        `json:"first_signal_at,omitzero"` // when its first signal was observed
-	LastAt     time.Time        `json:"last_signal_at,omitzero"`  // when its last signal was received
-	Quiet      bool             `json:"quiet,omitzero"`           // all its signals have ended, or none has come for an hour (reports: a day)
-	LookedAt   time.Time        `json:"looked_at,omitzero"`       // when an operator first assessed or closed it, or acted in its incident
-	Detection  *Detection       `json:"detection,omitempty"`      // missing: it indicates no threat with detect_within
-	Precision  *SourcePrecision `json:"precision,omitempty"`      // of the source of its first signal
-	Mute       string           `json:"mute,omitempty"`           // id of the mute that hides its messages
-	Bundle     string           `json:"bundle,omitempty"`         // ID of the peer's bundle that opened it
+	Key           *CaseKey         `json:"key,omitempty"`            // missing: an operator opened it
+	Follows       string           `json:"follows,omitempty"`        // the earlier case with the same key
+	Logged        int64            `json:"logged,omitzero"`          // the part of signal_count that is in the signal log, not in the ledger
+	LastSignal    string           `json:"last_signal,omitempty"`    // id of its newest signal in the ledger
+	FirstAt       time.Time        `json:"first_signal_at,omitzero"` // when its first signal was observed
+	LastAt        time.Time        `json:"last_signal_at,omitzero"`  // when its last signal was received
+	Quiet         bool             `json:"quiet,omitzero"`           // all its signals have ended, or none has come for an hour (reports: a day)
+	LookedAt      time.Time        `json:"looked_at,omitzero"`       // when an operator first assessed or closed it, or acted in its incident
+	Detection     *Detection       `json:"detection,omitempty"`      // missing: it indicates no threat with detect_within
+	Precision     *SourcePrecision `json:"precision,omitempty"`      // of the source of its first signal
+	Mute          string           `json:"mute,omitempty"`           // id of the mute that hides its messages
+	Bundle        string           `json:"bundle,omitempty"`         // ID of the peer's bundle that opened it
+	BundleRevoked bool             `json:"bundle_revoked,omitzero"`  // the peer has revoked that bundle
 }
 
 // Signal is a received signal.

@@ -70,7 +70,7 @@ type PeerBundle struct {
 // PeerBundleList has bundles, newest first.
 type PeerBundleList struct {
 	Bundles []PeerBundle `json:"bundles"`
-	Next    string       `json:"next,omitempty"` // value of the parameter before for the next page
+	Next    string       `json:"next,omitempty"` // value of the parameter after for the next page
 }
 
 // PeerApplication makes a correction from the advice of a received bundle.
