@@ -19,7 +19,7 @@ import (
 // descriptors with the control plane.
 const maxReporters = 512
 
-// startReports serves the public forms for reports and appeals, if they have an address.
+// startReports serves the public forms for reports and appeals and the inbox for peers, if they have an address.
 func (a *App) startReports(ctx context.Context) error {
 	if a.cfg.Control.Reports.Listen == "" {
 		return nil
@@ -34,7 +34,15 @@ func (a *App) startReports(ctx context.Context) error {
 
 func (a *App) newReportForm() (http.Handler, error) {
 	c := &a.cfg.Control.Reports
-	return reportform.New(reportform.Config{Desk: a.control.Reports(), Appeals: a.control.Appeals(), Name: c.Name, Notice: c.Notice, Source: a.control.Source, Now: time.Now, Log: a.log})
+	form, err := reportform.New(reportform.Config{Desk: a.control.Reports(), Appeals: a.control.Appeals(), Name: c.Name, Notice: c.Notice, Source: a.control.Source, Now: time.Now, Log: a.log})
+	peers := a.control.Peers()
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method == http.MethodPost && r.URL.Path == "/peers/inbox" {
+			peers.ServeInbox(w, r)
+		} else {
+			form.ServeHTTP(w, r)
+		}
+	}), err
 }
 
 func (a *App) serveReports(ctx context.Context, form http.Handler) error {

@@ -32,6 +32,7 @@ var navigation = []entry{
 	{"", "triggers", "Triggers", "bolt", "/triggers", "w"},
 	{"", "drills", "Drills", "target", "/drills", "d"},
 	{"Report", "ledger", "Audit log", "file", "/ledger", "l"},
+	{"", "peers", "Peers", "users", "/peers", "e"},
 }
 
 // tab is a link to one of the pages below an entry of the navigation.

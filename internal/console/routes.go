@@ -10,7 +10,15 @@ func routes() map[string]func(*visit) error {
 		"GET /notices/new":                  (*visit).newNotice,
 		"GET /mutes":                        (*visit).mutes,
 
-		"GET /reports":              (*visit).reports,
+		"GET /reports":                    (*visit).reports,
+		"GET /peers":                      (*visit).listPeers,
+		"POST /peers/import":              (*visit).importBundle,
+		"GET /peers/send":                 (*visit).newBundle,
+		"POST /peers/send":                (*visit).sendBundle,
+		"GET /peers/bundles/{id}":         (*visit).serveBundle,
+		"POST /peers/bundles/{id}/apply":  (*visit).applyBundle,
+		"POST /peers/bundles/{id}/revoke": (*visit).revokeBundle,
+
 		"GET /appeals":              appeals,
 		"POST /appeals/{id}/remedy": postRemedy,
 		"POST /appeals/{id}":        postAppeal,

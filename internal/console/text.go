@@ -10,6 +10,7 @@ import (
 
 	"andon/authority"
 	"andon/internal/domain/execution/values"
+	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 )
@@ -18,11 +19,12 @@ import (
 // escapes: text of models, callers and operators is never markup.
 func (s *site) functions() template.FuncMap {
 	return template.FuncMap{
-		"until":    func(t time.Time) string { return words.Until(t, s.Now()) },
-		"clock":    func(t time.Time) string { return clock(t, s.Now()) },
-		"plural":   func(n any, one string) string { return words.Plural(whole(n), one) },
-		"number":   func(n any) string { return number(whole(n)) },
-		"percent":  percent,
+		"until":        func(t time.Time) string { return words.Until(t, s.Now()) },
+		"clock":        func(t time.Time) string { return clock(t, s.Now()) },
+		"plural":       func(n any, one string) string { return words.Plural(whole(n), one) },
+		"number":       func(n any) string { return number(whole(n)) },
+		"percent":      percent,
+		"bundleStatus": advisory.DescribeStatus, "adviceText": advisory.FormatAdvice,
 		"valuesOf": values.ListCorrection,
 		"ms":       func(n float64) string { return words.Span(time.Duration(n * float64(time.Millisecond))) },
 		"span":     words.Span,

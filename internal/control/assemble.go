@@ -21,6 +21,7 @@ import (
 	"andon/internal/control/monitoring/intake"
 	"andon/internal/control/monitoring/monitors"
 	"andon/internal/control/monitoring/paging"
+	"andon/internal/control/monitoring/peers"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/monitoring/triggers"
@@ -83,6 +84,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.reviews = afteractions.New(k, c.casework)
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
 	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
+	c.peers = peers.New(k, c.correct, c.casework.Inbox)
+	c.approvals.AddBundle = c.peers.AddBundle
 	c.restorations.Eval = c.evaluations.Gate
 	c.correct.EvalGate, c.approvals.AddStageTraffic = c.evaluations.GateOf, c.restorations.AddStageTraffic
 	c.restorations.Current = c.casework.Inbox.Counts.Current

@@ -84,6 +84,7 @@ func New(cfg core.Config) (*Control, error) {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	c.casework.DropFiles()
+	c.peers.Open()
 	if err := c.evidence.OpenEvidence(); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}

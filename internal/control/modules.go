@@ -36,6 +36,7 @@ func (c *Control) allModules() []core.Module {
 		c.triggers.Module(),
 		c.intake.Module(),
 		c.reports.Module(),
+		c.peers.Module(),
 		c.appeals.Module(),
 		legalorders.New(c.Core, c.correct, c.fleet, c.preview).Module(),
 		c.statusPages.Module(),

@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/execution/statuspages"
+	"andon/internal/control/monitoring/peers"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/recovery/appeals"
@@ -86,6 +87,9 @@ func (c *Control) Anchor() order.PublicKey { return c.trust.Anchor() }
 
 // Reports returns the store behind the public report form.
 func (c *Control) Reports() *reports.Service { return c.reports }
+
+// Peers returns the service behind the inbox for peers.
+func (c *Control) Peers() *peers.Service { return c.peers }
 
 // Appeals returns the store behind the public form for appeals.
 func (c *Control) Appeals() *appeals.Service { return c.appeals }

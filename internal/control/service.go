@@ -37,6 +37,7 @@ import (
 	"andon/internal/control/monitoring/intake"
 	"andon/internal/control/monitoring/monitors"
 	"andon/internal/control/monitoring/paging"
+	"andon/internal/control/monitoring/peers"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/monitoring/triggers"
@@ -85,6 +86,7 @@ type Control struct {
 	triggers     *triggers.Service
 	intake       *intake.Service
 	reports      *reports.Service
+	peers        *peers.Service
 	appeals      *appeals.Service
 	statusPages  *statuspages.Service
 	measures     *measures.Service

@@ -1,5 +1,5 @@
 // Package outside has the commands that concern people outside of the organisation: the status page,
-// the appeals of restricted callers, and the orders of courts and authorities.
+// the appeals of restricted callers, warnings to peers, and the orders of courts and authorities.
 //
 // What appellants wrote is printed with a mark on each line, so that none of it can pass for a line
 // of Andon.
@@ -19,7 +19,7 @@ type command struct{ *term.Command }
 // Commands returns the commands of this package.
 func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
-	return []*cobra.Command{c.appealsCmd(), c.legalOrdersCmd(), c.statusPagesCmd(), c.statusPageCmd()}
+	return []*cobra.Command{c.appealsCmd(), c.peersCmd(), c.legalOrdersCmd(), c.statusPagesCmd(), c.statusPageCmd()}
 }
 
 // row prints a labelled value, unless it is empty.

@@ -286,6 +286,11 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 	if v.Key != nil {
 		row("Signals from", v.Key.String())
 	}
+	if v.BundleRevoked {
+		row("Bundle", "revoked by the peer: andon peers bundles "+v.Bundle)
+	} else if v.Bundle != "" {
+		row("Bundle", "andon peers bundles "+v.Bundle)
+	}
 	if v.Follows != "" {
 		row("Previous case", v.Follows)
 	}

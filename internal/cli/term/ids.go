@@ -11,6 +11,7 @@ import (
 // idPrefixes maps the declared noun of a command to the prefix of the ids that it takes. "" means
 // several kinds of ids, or ids from gateways: users have to write these in full.
 var idPrefixes = map[string]string{
+	"peers":       "x-",
 	"acknowledge": "c-", "acknowledgements": "c-", "corrections": "c-", "except": "c-", "extend": "c-", "lift": "c-", "links": "c-", "probe": "c-", "ratify": "c-", "share": "c-", "unlink": "c-",
 	"approvals": "a-", "approve": "a-", "decline": "a-", "review": "v-", "adopt": "", "drop": "", "release": "", "reject": "",
 	"cases": "t-", "mute": "t-", "mutes": "m-", "unmute": "m-", "notices": "n-", "concern": "k-", "reports": "rp-", "appeals": "ap-", "legal-orders": "lo-", "status-pages": "", "signal": "s-", "incident": "i-", "after-action": "i-", "decide": "d-", "runs": "r-", "evidence": "e-", "custody": "case-",

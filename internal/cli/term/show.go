@@ -24,6 +24,7 @@ type kind struct{ name, command string }
 
 // kinds are those of each prefix, with the commands that show one.
 var kinds = map[string][]kind{
+	"x-": {{"bundle", "peers bundles"}},
 	"a-": {{"approval", "approvals"}}, "c-": {{"correction", "corrections"}}, "case-": {{"custody case", "custody"}}, "d-": {{"decision", "decide"}},
 	"e-": {{"evidence", "evidence"}}, "g-": {{"signal", "signal"}}, "i-": {{"incident", "incident"}}, "jt-": {{"join token", "join-token"}}, "k-": {{"key", "keys"}, {"concern", "concern"}, {"task", ""}},
 	"ev-": {{"eval", "evals"}}, "ap-": {{"appeal", "appeals"}}, "lo-": {{"legal order", "legal-orders"}}, "m-": {{"mute", "mutes"}},
@@ -121,13 +122,13 @@ func (c *Command) shown(ctx context.Context, root *cobra.Command, k kind, id str
 		err := c.showTasks(ctx, id)
 		return out.Bytes(), err
 	}
-	cmd, _, err := root.Find([]string{k.command})
+	cmd, _, err := root.Find(strings.Fields(k.command))
 	if err != nil {
 		return nil, err
 	}
 	cmd.SetContext(ctx)
 	args := []string{"show", id}
-	if k.command == "explain" {
+	if k.command == "explain" || k.command == "peers bundles" {
 		args = args[1:]
 	}
 	err = cmd.RunE(cmd, args)

@@ -33,6 +33,11 @@ var Pages = []Page{
 	{"related", "/related?like={request}&common=true"},
 	{"related-block", "/related/block?list=campaign&org={org}"},
 
+	// Peers
+	{"peers", "/peers"},
+	{"bundle-new", "/peers/send?incident={incident}"},
+	{"bundle", "/peers/bundles/{bundle}"},
+
 	// Restorations, evals and postmortems
 	{"stages", "/corrections/{unratified}/restore"},
 	{"restoration-new", "/restorations/new"},

@@ -32,6 +32,8 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		return "change a list of callers"
 	case "app":
 		return "change the declared use cases of an application"
+	case "warn_peer":
+		return "send a warning to a peer"
 	case "roles":
 		return "change the roles of " + operator(b.Subject)
 	case "plan":

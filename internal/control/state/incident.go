@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
 	"andon/ledger"
@@ -115,6 +116,9 @@ func (s *State) Timelines(about Subject) []string {
 		ids, decision = append(ids, s.Book().IncidentOf(a.Subject)), a.Subject
 		for _, id := range a.Subjects {
 			ids = append(ids, s.Book().IncidentOf(id))
+		}
+		if a.Do == advisory.Act {
+			ids = append(ids, a.Subject)
 		}
 	}
 	if d := s.Decision.All.Get(decision); d != nil {

@@ -256,6 +256,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Restored.First = [2]int{s.NCorrections + 1, s.NKeys + 1}
 		s.Evidence.Numbers.Reserve(len(s.Evidence.List))
 		s.Retention.Numbers.Reserve(len(s.Retention.Holds))
+		s.Bundles.Numbers.Reserve(s.Bundles.IDs.Len())
 		s.Readiness.Numbers.Reserve(len(s.Readiness.Waivers))
 		s.Playbook.Numbers.Reserve(s.Playbook.List.Len())
 		s.Join.TokenNumbers.Reserve(len(s.Join.TokenList))

@@ -32,6 +32,7 @@ import (
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/report"
 	"andon/internal/domain/preparation/drill"
@@ -220,6 +221,7 @@ type parts struct {
 	Reminder  reminderState
 	Triggers  trigger.History
 	Reports   report.Book
+	Bundles   advisory.Book
 	Measures  measure.Book
 	Notices   notice.Book
 	Verdicts  verdict.Book

@@ -183,6 +183,9 @@ func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
 	if err != nil {
 		return v, err
 	}
+	if err := c.AddBundle(cl.R.Context(), &v); err != nil {
+		return v, err
+	}
 	changes, begun := c.changes(cl.R.Context(), cl.Op, id)
 	v.Changes, v.Warnings = changes, preview.EachWarning(begun, func(cor *correction.Correction) []api.Warning {
 		p, _ := c.correct.Prepare(cl.R.Context(), cl.Op, *cor, correct.PrepareOptions{Checked: true, Warnings: true}) // only checks and the impact fail

@@ -18,6 +18,10 @@ import (
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
+
+	// AddBundle adds its contents to a request to send a bundle to a peer.
+	AddBundle func(context.Context, *api.PendingAct) error
+
 	correct   *correct.Service
 	fleet     *fleet.Service
 	namedlist *namedlist.Service

@@ -16,7 +16,13 @@ import (
 	"andon/internal/control/state"
 )
 
-func (c *Service) PostCorrection(cl *core.Call) error {
+func (c *Service) PostCorrection(cl *core.Call) error { return c.PostCorrectionWith(cl, nil) }
+
+// Origin drafts an entry that says where a new correction comes from. An error refuses the correction.
+type Origin func(s *state.State, id string) (core.Draft, error)
+
+// PostCorrectionWith applies the correction in the request's body. origin may be nil.
+func (c *Service) PostCorrectionWith(cl *core.Call, origin Origin) error {
 	defer c.Priority.Begin()()
 	cor, hash, err := cl.DecodeCorrection(c.preview.SpanStart())
 	if err != nil {
@@ -42,7 +48,7 @@ func (c *Service) PostCorrection(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
-	made, err := c.Create(ctx, cl.Op, cor, Created{idem: idem, Glass: glass, unheld: unheld, unhad: unhad})
+	made, err := c.Create(ctx, cl.Op, cor, Created{idem: idem, Glass: glass, unheld: unheld, unhad: unhad, origin: origin})
 	if err != nil {
 		return err
 	}

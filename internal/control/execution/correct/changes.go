@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -85,6 +86,7 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 			for _, name := range b.Commitments {
 				out = append(out, api.ActChange{What: api.ChangeEnds, Subject: personal(s, op, name), Now: name[:min(16, len(name))] + "…", Then: "erased permanently"})
 			}
+		case advisory.Header: // the request shows the whole bundle
 		case entry.LinkedBody, core.Private: // part of another change
 		default:
 			out = append(out, api.ActChange{What: api.ChangeBegins, Then: s.Tell(d.Entry()).Text})

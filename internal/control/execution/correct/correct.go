@@ -78,6 +78,10 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 			return nil, nil
 		}
 		made.ID, drafts, err = c.DraftRuled(s, op, cor, how, now)
+		if err == nil && how.origin != nil {
+			origin, err := how.origin(s, made.ID)
+			return append(drafts, origin), err
+		}
 		return drafts, err
 	})
 	if err == nil && !made.Replayed && made.Already == nil {
@@ -88,6 +92,7 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 
 // Created has options for a new correction.
 type Created struct {
+	origin Origin
 	idem   *entry.Idempotency
 	Before int      // corrections that the command has already drafted
 	Share  *float64 // of traffic that it affects, if measured

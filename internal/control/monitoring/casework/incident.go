@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery/evaluation"
 )
@@ -20,6 +21,8 @@ func SeesAct(s *state.State, op *state.Operator, p *state.PendingAct) bool {
 		return true
 	}
 	switch h := s.Retention.Hold(p.Subject); {
+	case p.Do == advisory.Act:
+		return !s.HiddenFrom(op, p.Subject)
 	case p.Do == DoesDecide:
 		return correct.SeesDecision(s, op, s.Decision.All.Get(p.Subject))
 	case p.Do == evaluation.Act:

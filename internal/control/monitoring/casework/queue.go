@@ -119,6 +119,9 @@ func (q *queue) view(k *incident.Case, whole bool) api.TriageCase {
 	if k.Marking != nil {
 		v.Need = k.Marking.Need
 	}
+	if bundle := q.s.Bundles.FindByCase(k.ID); bundle != nil {
+		v.Bundle, v.BundleRevoked = bundle.ID, bundle.Revoked
+	}
 	if k.Key != (incident.Key{}) {
 		v.Key = &api.CaseKey{Group: k.Key.Group, Type: k.Key.Type, Source: k.Key.Source, Models: k.Key.Models(), Overflow: k.Key.Overflow}
 	}

@@ -46,7 +46,7 @@ type Retained struct {
 // retainedThings returns everything that could be erased, of all classes.
 func retainedThings(s *state.State) iter.Seq[*Retained] {
 	return func(yield func(*Retained) bool) {
-		for _, of := range []func(*state.State, func(*Retained) bool) bool{retainedEvidence, retainedIncidents, retainedReports, retainedAppeals, retainedNotices, retainedConcerns, retainedAddresses} {
+		for _, of := range []func(*state.State, func(*Retained) bool) bool{retainedEvidence, retainedIncidents, retainedReports, retainedBundles, retainedAppeals, retainedNotices, retainedConcerns, retainedAddresses} {
 			if !of(s, yield) {
 				return
 			}

@@ -81,6 +81,8 @@ var Actions = map[string]authority.Set{
 	"after_action.read": Readers, "after_action.answer": deciders, "after_action.action": Readers,
 	"after_action.disclose": authority.SetOf(authority.Commander, authority.Approver), "after_action.complete": authority.SetOf(authority.Commander, authority.Approver),
 
+	"peer.read": Readers, "peer.import": Actors, "peer.revoke": Actors, "peer.send": deciders, // the rules for the act disclose decide
+
 	"dependant.read": authority.All,
 
 	"personal.erase": authority.SetOf(authority.Auditor),

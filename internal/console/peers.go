@@ -1,0 +1,135 @@
+package console
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"andon/api"
+	"andon/api/client"
+	"andon/authority"
+	"andon/correction"
+	"andon/internal/domain/monitoring/advisory"
+)
+
+type peersData struct {
+	api.PeerList
+	api.PeerBundleList
+	Wrong string
+}
+
+func (v *visit) listPeers() error { return v.showPeers("") }
+
+func (v *visit) showPeers(wrong string) (err error) {
+	d := &peersData{Wrong: wrong}
+	if d.PeerBundleList, err = get[api.PeerBundleList](v, v.addPageCursor("/peers/bundles?limit=25")); err != nil {
+		return err
+	}
+	if d.PeerList, err = get[api.PeerList](v, "/peers"); err != nil {
+		return err
+	}
+	return v.show("peers", "peers", "Peers", d)
+}
+
+func (v *visit) importBundle() error {
+	v.r.Body = http.MaxBytesReader(v.w, v.r.Body, 2*advisory.MaxEnvelope)
+	const chooseFile = "Nothing was imported. Choose a file of at most 1 MiB."
+	file, head, err := v.r.FormFile("file")
+	if err != nil {
+		return v.showPeers(chooseFile)
+	}
+	defer file.Close()
+	if head.Size > advisory.MaxEnvelope {
+		return v.showPeers(chooseFile)
+	}
+	bundle, err := post[api.PeerBundle](v, "/peers/import", client.Upload{Body: file, Size: head.Size})
+	if p := correctable(err); p != nil {
+		return v.showPeers("Nothing was imported. " + explained(p))
+	} else if err != nil {
+		return err
+	}
+	return v.goTo("/peers/bundles/" + bundle.ID)
+}
+
+type newBundleData struct {
+	api.PeerList
+	Form   incidentForm
+	Ask    *whomToAsk
+	Labels []string
+}
+
+func (v *visit) newBundle() error { return v.showBundleForm(v.r.URL.Query(), "") }
+
+func (v *visit) showBundleForm(values url.Values, wrong string) (err error) {
+	if !values.Has("for") {
+		values.Set("for", "30d")
+	}
+	d := &newBundleData{Form: incidentForm{"send", values, wrong}, Labels: advisory.Labels}
+	if d.PeerList, err = get[api.PeerList](v, "/peers"); err != nil {
+		return err
+	}
+	if rules, err := post[api.AuthorityAnswer](v, "/authority/ask", api.AuthorityQuestion{Act: authority.Disclose}); err == nil && !rules.You {
+		d.Ask = whoMay(v, authority.SetOf(rules.Takes.Roles...).Names())
+	}
+	return v.show("bundle-new", "peers", "Warn a peer", d)
+}
+
+func (v *visit) sendBundle() error {
+	lifetime, err := correction.ParseDuration(v.trimmedField("for"))
+	if err != nil || lifetime <= 0 {
+		return v.showBundleForm(v.r.PostForm, "Nothing was sent. Enter the time until the bundle expires, such as 30d.")
+	}
+	bundle, err := post[api.PeerBundle](v, "/peers/bundles", api.NewPeerBundle{To: v.trimmedField("to"), Incident: v.trimmedField("incident"),
+		Title: v.trimmedField("title"), Text: strings.ReplaceAll(v.trimmedField("text"), "\r\n", "\n"), Indicators: v.splitField("indicators", "\n"),
+		Advise: v.trimmedField("advise"), TLP: v.trimmedField("tlp"), For: lifetime})
+	if p, refused := errors.AsType[*client.Problem](err); refused && p.Status != http.StatusUnauthorized {
+		return v.showBundleForm(v.r.PostForm, "Nothing was sent. "+explained(p))
+	} else if err != nil {
+		return err
+	}
+	return v.goTo("/peers/bundles/" + bundle.ID)
+}
+
+type bundleData struct {
+	roleLookup
+	Bundle   *api.PeerBundle
+	CanApply bool
+	Form     incidentForm
+}
+
+// formatBundlePath returns the path of the requested bundle, both in the console and below the API.
+func (v *visit) formatBundlePath() string {
+	return "/peers/bundles/" + url.PathEscape(v.r.PathValue("id"))
+}
+
+func (v *visit) serveBundle() error { return v.showBundle(incidentForm{}) }
+
+func (v *visit) showBundle(form incidentForm) error {
+	bundle, err := get[*api.PeerBundle](v, v.formatBundlePath())
+	if err != nil {
+		return err
+	}
+	return v.show("bundle", "peers", "Bundle "+bundle.ID, &bundleData{roleLookup{v}, bundle, advisory.CanApply(bundle), form})
+}
+
+func (v *visit) applyBundle() error {
+	scope := correction.Scope{Models: v.splitField("models", ","), Orgs: v.splitField("orgs", ","), All: v.trimmedField("all") != ""}
+	made, err := post[api.Correction](v, v.formatBundlePath()+"/apply", api.PeerApplication{Scope: scope, Mode: correction.Mode(v.trimmedField("mode")), Reason: v.trimmedField("reason")})
+	if p := correctable(err); p != nil {
+		return v.showBundle(incidentForm{"apply", v.r.PostForm, "Nothing was applied. " + explained(p)})
+	} else if err != nil {
+		return err
+	}
+	return v.goTo("/corrections/" + made.ID + "?applied=" + made.ID)
+}
+
+func (v *visit) revokeBundle() error {
+	_, err := post[api.PeerBundle](v, v.formatBundlePath()+"/revoke", api.PeerRevocation{Reason: v.trimmedField("reason")})
+	if p := correctable(err); p != nil {
+		return v.showBundle(incidentForm{"revoke", v.r.PostForm, "Nothing was revoked. " + explained(p)})
+	} else if err != nil {
+		return err
+	}
+	return v.goTo(v.formatBundlePath())
+}

@@ -1,0 +1,150 @@
+package peers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/advisory"
+	"andon/internal/lib/slicesx"
+	"andon/plan"
+)
+
+const maxPage = 500
+
+func (c *Service) listPeers() []plan.Peer {
+	c.RLock()
+	defer c.RUnlock()
+	if p := core.Planned(c.State); p != nil {
+		return p.Peers
+	}
+	return nil
+}
+
+func (c *Service) getPeers(cl *core.Call) error {
+	st, err := c.openStorage()
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, api.PeerList{Key: advisory.FormatPublicKey(st.key), Peers: slicesx.Map(c.listPeers(), func(p plan.Peer) api.Peer { return api.Peer(p) })})
+}
+
+// findBundle returns a bundle if the operator can see its incident or case.
+func findBundle(s *state.State, op *state.Operator, id string) (*advisory.Bundle, error) {
+	b := s.Bundles.Get(id)
+	if b == nil || b.IsSent() && s.HiddenFrom(op, b.Incident) || !b.IsSent() && !s.Book().SeesCase(s.ReaderOf(op), s.Book().Case(b.Case)) {
+		return nil, api.NewProblem("not_found", fmt.Sprintf("There is no bundle %q. To list the bundles: andon peers bundles", api.Short(id)))
+	}
+	return b, nil
+}
+
+// copyBundle is findBundle for a caller that holds no lock.
+func (c *Service) copyBundle(op *state.Operator, id string) (advisory.Bundle, error) {
+	c.RLock()
+	defer c.RUnlock()
+	b, err := findBundle(c.State, op, id)
+	if err != nil {
+		return advisory.Bundle{}, err
+	}
+	return *b, nil
+}
+
+func (c *Service) getBundles(cl *core.Call) error {
+	var found []advisory.Bundle
+	limit, next := cl.Query().Number("limit", maxPage), ""
+	c.RLock()
+	ids := &c.State.Bundles.IDs
+	page, err := cl.Query().Page(ids.Len(), ids.At)
+	for i := page.Below - 1; err == nil && i >= 0 && next == ""; i-- {
+		c.YieldReadLock()
+		switch b, hidden := findBundle(c.State, cl.Op, ids.At(i)); {
+		case hidden != nil:
+		case len(found) == limit:
+			next = found[limit-1].ID
+		default:
+			found = append(found, *b)
+		}
+	}
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	return cl.Reply(http.StatusOK, api.PeerBundleList{Bundles: slicesx.Map(found, c.viewHeader), Next: next})
+}
+
+func (c *Service) viewHeader(b advisory.Bundle) api.PeerBundle {
+	v := api.PeerBundle{ID: b.ID, Direction: api.BundleReceived, Peer: b.Peer, Title: b.Title, TLP: b.TLP, Revoked: b.Revoked, Case: b.Case, Incident: b.Incident,
+		At: b.At, ExpiresAt: b.Expires, Expired: b.HasExpired(c.Cfg.Now()), Delivery: b.Delivery, DeliveryError: c.explainDelivery(&b), Corrections: b.Corrections}
+	if b.IsSent() {
+		v.Direction = api.BundleSent
+	}
+	return v
+}
+
+func (c *Service) readContents(ctx context.Context, b *advisory.Bundle) (advisory.Contents, error) {
+	if b.IsSent() {
+		return c.readOutgoing(ctx, &b.Header)
+	}
+	envelope, err := c.readFile(ctx, b.Contents)
+	if err != nil {
+		return advisory.Contents{}, err
+	}
+	a, err := advisory.ReadAccepted(envelope, b.ChangedAt)
+	if err != nil {
+		return advisory.Contents{}, err
+	}
+	return a.Contents, nil
+}
+
+func (c *Service) viewBundle(ctx context.Context, b advisory.Bundle) (*api.PeerBundle, error) {
+	v := c.viewHeader(b)
+	contents, err := c.readContents(ctx, &b)
+	if v.Erased = errors.Is(err, errErased); v.Erased {
+		return &v, nil
+	}
+	v.Title, v.Text, v.Indicators, v.Advice = contents.Title, contents.Text, contents.Indicators, contents.Advice
+	return &v, err
+}
+
+func (c *Service) getBundle(cl *core.Call) error {
+	return c.replyWithBundle(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+func (c *Service) replyWithBundle(cl *core.Call, status int, id string) error {
+	b, err := c.copyBundle(cl.Op, id)
+	if err != nil {
+		return err
+	}
+	v, err := c.viewBundle(cl.R.Context(), b)
+	if err != nil {
+		return err
+	}
+	return cl.Reply(status, v)
+}
+
+func (c *Service) getEnvelope(cl *core.Call) error {
+	b, err := c.copyBundle(cl.Op, cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	envelope, err := c.buildEnvelope(cl.R.Context(), &b.Header)
+	return cl.Raw("application/json", envelope, explainErased(err))
+}
+
+// AddBundle adds the whole bundle to a request to send one. The caller holds no lock, and its reader may see the request.
+func (c *Service) AddBundle(ctx context.Context, v *api.PendingAct) error {
+	if v.Do != advisory.Act {
+		return nil
+	}
+	c.RLock()
+	request, err := api.Read[sending](c.State.Authority.Acts[v.ID].What)
+	c.RUnlock()
+	if err == nil {
+		v.Bundle, err = c.viewBundle(ctx, advisory.Bundle{Header: request.Header, At: v.AskedAt})
+	}
+	return err
+}
