@@ -213,6 +213,10 @@ func (g *gate) holes() {
 		switch act {
 		case authority.Tighten, authority.Loosen, authority.Irreversible:
 			rule = ruleHole
+		case authority.Disclose:
+			if len(g.p.Regimes)+len(g.p.Peers) == 0 {
+				continue
+			}
 		}
 		cases := open[act]
 		g.ask(rule, "act/"+string(act), "authority", len(cases) > 0, "No approval rule in the plan says who may %s, so the built-in rule applies to these cases: %s", actText(act), few(cases))

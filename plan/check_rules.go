@@ -87,7 +87,7 @@ const (
 	rulePartnerCannot  = "ANDON-PLAN-408"
 	ruleDrillMissed    = "ANDON-PLAN-451"
 	ruleDrillFailed    = "ANDON-PLAN-452"
-	ruleRegimeOld      = "ANDON-PLAN-471"
+	ruleRegimeOld      = "ANDON-PLAN-455"
 	ruleFewSamples     = "ANDON-PLAN-461"
 
 	ruleNoFallback       = "ANDON-PLAN-501"

@@ -89,6 +89,8 @@ terms:
     source: agreement, section 4
 contacts:
   - {name: desk, channels: [{kind: email, address: desk@mailbox.test}], verified_at: 2026-11-01}
+regimes:
+  - {name: eu-gdpr, owner: safety}
 drills:
   - {what: halt, every: 30d, at: "Tue 10:00", owner: safety}
 restoration:

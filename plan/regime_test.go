@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -47,6 +48,16 @@ func TestRegimes_FaultsNameTheirCause(t *testing.T) {
 		change(&r)
 		if err := validateRegime(r); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("want %s, got %v", want, err)
+		}
+	}
+}
+
+func TestRegimes_OnlyTheirPlansNeedARuleForDisclose(t *testing.T) {
+	t.Parallel()
+	for _, regimes := range [][]Regime{nil, {{Name: "eu-gdpr"}}} {
+		found := slices.ContainsFunc(Check(&Plan{Regimes: regimes}, Observed{}, checkedAt).Findings, func(f Finding) bool { return f.Subject == "act/disclose" })
+		if found != (regimes != nil) {
+			t.Errorf("with the regimes %v, the finding is there: %v", regimes, found)
 		}
 	}
 }

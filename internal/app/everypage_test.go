@@ -64,6 +64,7 @@ func (in *installation) night(say wording) map[string]string {
 	post("/incidents", `{"title":%s,"subject":{"models":["sim-small"],"orgs":[%s]},"harm":[{"harm":"serious_health","status":"suspected"}]}`, say("sim-small gives wrong doses", incident.MaxTitle), org)
 	post("/incidents/i-1/notes", `{"text":%s}`, say("Three reports from the help desk, all since the new version", 10_000))
 	post("/incidents/i-1/tasks", `{"text":%s}`, say("Call the provider", incident.MaxTitle))
+	post("/incidents/i-1/regimes/eu-ai-act", `{"answer":"yes","reason":%s}`, reason)
 	var held api.Notice
 	in.command(in.a.OperatorToken, "POST", "/notices", `{"to":["globex-desk","operations-phone"],"incident":"i-1","hold":true,"text":`+quoted(say("We are looking into wrong answers.", 200))+`}`, &held)
 	post("/notices", `{"to":["leads-phone"],"incident":"i-1","text":%s}`, say("Please call in.", 200))

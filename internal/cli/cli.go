@@ -19,6 +19,7 @@ import (
 	"andon/internal/cli/drills"
 	"andon/internal/cli/emergency"
 	"andon/internal/cli/evals"
+	"andon/internal/cli/filings"
 	"andon/internal/cli/notify"
 	"andon/internal/cli/outside"
 	"andon/internal/cli/prepare"
@@ -62,7 +63,7 @@ func root(t *term.Command) *cobra.Command {
 func (c *command) declareCommands() []*cobra.Command {
 	t := c.Command
 	return term.Declare(slices.Concat(
-		restrict.Commands(t), status.Commands(t), respond.Commands(t), evals.Commands(t), notify.Commands(t),
+		restrict.Commands(t), status.Commands(t), respond.Commands(t), evals.Commands(t), notify.Commands(t), filings.Commands(t),
 		access.Commands(t), prepare.Commands(t), drills.Commands(t), record.Commands(t), emergency.Commands(t),
 		sealing.Commands(t), backup.Commands(t), outside.Commands(t), afteractions.Commands(t),
 		[]*cobra.Command{c.devCmd(), c.demoCmd(), c.serveCmd(), c.controlCmd(), c.gatewayCmd(), c.simCmd(), c.configCmd(), c.manualCmd(), c.versionCmd()},

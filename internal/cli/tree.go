@@ -14,7 +14,7 @@ import (
 var helpGroups = []struct{ title, commands string }{
 	{"Restrict:", "stop block allow-only limit clamp filter disable pin prohibit emergency"},
 	{"Monitor:", "status requests explain traffic signals cases"},
-	{"Respond:", "incidents corrections approvals playbooks notices peers"},
+	{"Respond:", "incidents corrections approvals playbooks notices filings peers"},
 	{"Recover:", "lift restore restorations evals postmortems"},
 	{"Prepare:", "plan keys models callers operators"},
 	{"Run:", "dev demo serve auth gateways config ledger backups"},

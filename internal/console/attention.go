@@ -34,6 +34,7 @@ var attentionKinds = []attentionKind{
 	{"answer", "Approvals", "info", "approval result", "", "/approvals/"},
 	{"decision", "Incidents", "clock", "open decision", "", "/decisions/"},
 	{"incident", "Incidents", "alert", "open incident", "/incidents", "/incidents/"},
+	{"filing", "Incidents", "bank", "filing", "/filings", "/filings/"},
 	{"run", "Incidents", "book", "playbook step", "", "/runs/"},
 	{"task", "Incidents", "check", "task", "", ""},
 	{"lapsed", "Incidents", "clock", "expired correction", "", "/corrections/"},

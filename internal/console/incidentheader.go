@@ -12,7 +12,7 @@ import (
 func (p *page) IncidentTabs() []tab {
 	base := "/incidents/" + url.PathEscape(p.Incident.ID)
 	tabs := []tab{{Label: "Summary", Path: base, Current: p.Tab == "summary"}}
-	for _, label := range []string{"Investigation", "Notices", "Evals", "Restoration", "Postmortem"} {
+	for _, label := range []string{"Investigation", "Notices", "Filings", "Evals", "Restoration", "Postmortem"} {
 		name := strings.ToLower(label)
 		tabs = append(tabs, tab{Label: label, Path: base + "/" + name, Current: p.Tab == name})
 	}

@@ -162,7 +162,7 @@ func (d *incidentData) readPendingSteps(v *visit) (steps incidentSteps, err erro
 	}
 	limit := len(steps) + maxStepsOfKind
 	for _, t := range d.Tasks {
-		if t.Status == incident.TaskOpen && len(steps) < limit {
+		if t.Status == incident.TaskOpen && t.Filing == "" && len(steps) < limit {
 			s := newTaskStep(d.ID, t.ID)
 			s.Advice, s.Due = short(t.Text), t.Due
 			steps = append(steps, s)

@@ -31,7 +31,8 @@ var navigation = []entry{
 	{"Prepare", "plan", "Plan", "book", "/plan", "p"},
 	{"", "triggers", "Triggers", "bolt", "/triggers", "w"},
 	{"", "drills", "Drills", "target", "/drills", "d"},
-	{"Report", "ledger", "Audit log", "file", "/ledger", "l"},
+	{"Report", "filings", "Filings", "bank", "/filings", "f"},
+	{"", "ledger", "Audit log", "file", "/ledger", "l"},
 	{"", "peers", "Peers", "users", "/peers", "e"},
 }
 
@@ -59,6 +60,10 @@ var tabsByEntry = map[string][]tab{
 		{Label: "Active", Path: "/corrections"},
 		{Label: "Ended", Path: "/corrections?state=ended"},
 		{Label: "Restorations", Path: "/restorations"},
+	},
+	"filings": {
+		{Label: "Open", Path: "/filings"},
+		{Label: "All", Path: "/filings?state=all"},
 	},
 	"approvals": {
 		{Label: "Pending", Path: "/approvals"},

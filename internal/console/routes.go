@@ -36,6 +36,13 @@ func routes() map[string]func(*visit) error {
 		"GET /related/block":        showNewCorrection,
 		"POST /related/block":       showNewCorrection,
 
+		// Filings
+		"GET /filings":                 (*visit).listFilings,
+		"GET /filings/{id}":            (*visit).serveFiling,
+		"POST /filings/{id}/{act}":     (*visit).updateFiling,
+		"GET /incidents/{id}/filings":  (*visit).serveFilingsTab,
+		"POST /incidents/{id}/filings": (*visit).decideRegime,
+
 		// Restorations, evals and postmortems
 		"GET /incidents/{id}/review":                    (*visit).servePostmortem,
 		"GET /incidents/{id}/postmortem":                (*visit).servePostmortemTab,

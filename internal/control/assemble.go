@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/decide"
+	"andon/internal/control/execution/filings"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/notices"
 	"andon/internal/control/execution/preview"
@@ -83,6 +84,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.reconcile = reconcile.New(k, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
 	c.reviews = afteractions.New(k, c.casework)
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
+	c.filings = filings.New(k, c.evidence, c.reviews)
+	c.approvals.AddDocument = c.filings.AddDocument
 	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
 	c.peers = peers.New(k, c.correct, c.casework.Inbox)
 	c.approvals.AddBundle = c.peers.AddBundle

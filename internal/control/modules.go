@@ -49,6 +49,7 @@ func (c *Control) allModules() []core.Module {
 		c.retention.Module(),
 		c.reconcile.Module(),
 		c.reviews.Module(),
+		c.filings.Module(),
 		c.approvals.Module(),
 		c.restorations.Module(),
 		c.alerts.Module(),

@@ -24,6 +24,7 @@ import (
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/decide"
+	"andon/internal/control/execution/filings"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/notices"
 	"andon/internal/control/execution/preview"
@@ -91,6 +92,7 @@ type Control struct {
 	statusPages  *statuspages.Service
 	measures     *measures.Service
 	probes       *probes.Service
+	filings      *filings.Service
 	reviews      *afteractions.Service
 	drills       *drills.Service
 	evaluations  *evaluations.Service

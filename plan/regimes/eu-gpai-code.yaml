@@ -32,7 +32,7 @@ fields:
   - {name: affected, label: Who was affected, fill: affected}
   - {name: events, label: Chain of events, fill: timeline}
   - {name: model, label: Model involved, fill: models}
-  - {name: material, label: Material that shows the involvement of the model}
+  - {name: material, label: Material that shows the involvement of the model, fill: patterns}
   - {name: response, label: "Response, done and intended", fill: response}
   - {name: recommendation, label: Recommendation to the authority}
   - {name: root_cause, label: Root cause, fill: root_cause, reports: [intermediate, final]}

@@ -73,6 +73,9 @@ func TestTheDemo(t *testing.T) {
 			}
 			runCommands(ctx, t, p, out.String()[from:])
 			if s.title == played[len(played)-1].title {
+				if err := checkFilings(ctx, t, p); err != nil {
+					return err
+				}
 				return compareCachedState(ctx, config.LayoutOf(p.data("control")), p.data("copy"))
 			}
 			return nil

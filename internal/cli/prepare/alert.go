@@ -40,6 +40,7 @@ An endpoint can subscribe to these events:
   drill        A drill is due or has ended, or an exercise has delivered a scripted event.
   gateway      A gateway refused a policy, has an unknown policy or shares its name with another.
   split_view   A gateway has seen a different history of the audit log.
+  filing       A filing was created, half its time has passed, or it is due in two hours.
   roster_gap   An on-call roster has a gap now or within 24 hours.
   revoked      A key, token or gateway credential was revoked.
   endpoint     Another alert endpoint was disabled.

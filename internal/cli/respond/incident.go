@@ -14,6 +14,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/filing"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 )
@@ -74,6 +75,9 @@ func (c *command) printIncident(v *api.Incident, runs []api.Run, all bool) {
 	}
 	for _, r := range *p.rows {
 		c.Printf("%-*s  %s\n", width, r[0], r[1])
+	}
+	if f := v.NextFiling; f != nil {
+		c.Printf("Next reporting deadline: %s, for filing %s (%s %s)\n", filing.DescribeDeadline(*f, c.Now()), f.ID, f.Regime, f.Report)
 	}
 	for _, w := range v.Warnings {
 		c.Printf("warning: %s\n", w)

@@ -44,6 +44,9 @@ func ToRatify(r *api.Ratification, id string, now time.Time) string {
 // PrintAct prints an approval request, with the commands to answer it.
 func (c *Command) PrintAct(a *Act) {
 	c.printActHeading(a)
+	for line := range strings.Lines(a.Document) {
+		c.Printf("    | %s\n", strings.TrimRight(line, " \n"))
+	}
 	if c.PrintChanges(a.Changes); len(a.Changes) > shownChanges {
 		c.Printf("    To see the remaining changes (%d): andon approvals show %s -o json\n", len(a.Changes)-shownChanges, a.ID)
 	}

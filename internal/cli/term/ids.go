@@ -14,7 +14,7 @@ var idPrefixes = map[string]string{
 	"peers":       "x-",
 	"acknowledge": "c-", "acknowledgements": "c-", "corrections": "c-", "except": "c-", "extend": "c-", "lift": "c-", "links": "c-", "probe": "c-", "ratify": "c-", "share": "c-", "unlink": "c-",
 	"approvals": "a-", "approve": "a-", "decline": "a-", "review": "v-", "adopt": "", "drop": "", "release": "", "reject": "",
-	"cases": "t-", "mute": "t-", "mutes": "m-", "unmute": "m-", "notices": "n-", "concern": "k-", "reports": "rp-", "appeals": "ap-", "legal-orders": "lo-", "status-pages": "", "signal": "s-", "incident": "i-", "after-action": "i-", "decide": "d-", "runs": "r-", "evidence": "e-", "custody": "case-",
+	"cases": "t-", "mute": "t-", "mutes": "m-", "unmute": "m-", "notices": "n-", "concern": "k-", "reports": "rp-", "appeals": "ap-", "filings": "f-", "legal-orders": "lo-", "status-pages": "", "signal": "s-", "incident": "i-", "after-action": "i-", "decide": "d-", "runs": "r-", "evidence": "e-", "custody": "case-",
 	"keys": "k-", "operators": "op-", "tokens": "t-", "sessions": "s-", "join-token": "jt-", "plan": "w-", "retention": "lh-", "drill": "dr-", "evals": "ev-", "restorations": "rs-", "restore": "", "revert": "",
 }
 

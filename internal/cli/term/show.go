@@ -27,7 +27,7 @@ var kinds = map[string][]kind{
 	"x-": {{"bundle", "peers bundles"}},
 	"a-": {{"approval", "approvals"}}, "c-": {{"correction", "corrections"}}, "case-": {{"custody case", "custody"}}, "d-": {{"decision", "decide"}},
 	"e-": {{"evidence", "evidence"}}, "g-": {{"signal", "signal"}}, "i-": {{"incident", "incident"}}, "jt-": {{"join token", "join-token"}}, "k-": {{"key", "keys"}, {"concern", "concern"}, {"task", ""}},
-	"ev-": {{"eval", "evals"}}, "ap-": {{"appeal", "appeals"}}, "lo-": {{"legal order", "legal-orders"}}, "m-": {{"mute", "mutes"}},
+	"f-": {{"filing", "filings"}}, "ev-": {{"eval", "evals"}}, "ap-": {{"appeal", "appeals"}}, "lo-": {{"legal order", "legal-orders"}}, "m-": {{"mute", "mutes"}},
 	"n-": {{"notice", "notices"}}, "op-": {{"operator", "operators"}}, "rp-": {{"report", "reports"}}, "r-": {{"playbook run", "runs"}}, "s-": {{"signal", "signal"}, {"session", "sessions"}},
 	"rs-": {{"restoration", "restorations"}}, "dr-": {{"drill", "drill"}}, "t-": {{"triage case", "cases"}, {"API token", "tokens"}}, "v-": {{"review", "pulls"}},
 }

@@ -52,6 +52,11 @@ var Pages = []Page{
 	{"after-action", "/after-actions/{incident}"},
 	{"after-actions", "/after-actions"},
 
+	// Filings
+	{"filings", "/filings"},
+	{"filing", "/filings/f-1?field=contact"},
+	{"incident-filings", "/incidents/{incident}/filings"},
+
 	// New correction
 	{"correction-new", "/corrections/new"},
 	{"correction-new-limit", "/corrections/new?do=limit&limit=40&model={model}&org={org}&incident={incident}"},

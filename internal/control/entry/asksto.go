@@ -38,6 +38,10 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		return "change the roles of " + operator(b.Subject)
 	case "plan":
 		return "apply a new version of the plan"
+	case "finalize_filing":
+		return "finalize filing " + b.Subject
+	case "rule_out_regime":
+		return "decide that a reporting regime does not apply"
 	case "waive":
 		return "waive a readiness finding about the plan"
 	case "restore":

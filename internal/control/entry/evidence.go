@@ -35,5 +35,6 @@ type EvidenceSealedBody struct {
 	Size     int64             `json:"size"`
 	Asked    int               `json:"points_asked"`
 	Answered int               `json:"points_answered"`
+	Filing   string            `json:"filing,omitempty"` // if the document is a filing, and no snapshot
 	Missing  []api.EvidenceGap `json:"missing,omitempty"`
 }

@@ -86,7 +86,7 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		read func() ([]api.WaitingItem, error)
 	}{
 		{"witnesses", m.forks}, {"probes", m.probes}, {"restorations", m.restorations}, {"held calls", m.holds}, {"what was recovered", m.recovered}, {"approvals", m.approvals}, {"", m.answered}, {"", m.lapsed}, {"", m.ratifications}, {"custody cases", m.custody}, {"decisions", m.decisions}, {"runs", m.runs}, {"tasks", m.tasks},
-		{"incidents", m.incidents}, {"notices", m.notices}, {"triage cases", m.triage}, {"concerns", m.concerns}, {"legal orders and appeals", m.outside}, {"", m.onCall}, {"", m.plan}, {"alerts", m.alerts}, {"the certificate authority", m.authorities},
+		{"incidents", m.incidents}, {"filings", m.filings}, {"notices", m.notices}, {"triage cases", m.triage}, {"concerns", m.concerns}, {"legal orders and appeals", m.outside}, {"", m.onCall}, {"", m.plan}, {"alerts", m.alerts}, {"the certificate authority", m.authorities},
 		{"drills", m.drills}, {"after-action reviews", m.afterActions},
 		{"reviews", m.reviews}, // of what is done already
 	} {

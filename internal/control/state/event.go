@@ -54,6 +54,7 @@ type Alert struct {
 	Over       bool   // it ends the earlier alert with the same Event and Key
 	Correction string // id, if it is about one
 	Key        string // identifies the problem until it is over; default: Correction, or else the entry
+	Filing     string // id, if it is about one
 	About      string // what to look at, if neither Correction nor Key names it: a-1, d-1, i-1 or v-1
 
 	Page *triage.Page // whom it is for, with AlertPage
@@ -78,6 +79,7 @@ const (
 	AlertApproval  = "approval"   // a request for approval
 	AlertDecision  = "decision"   // a decision that has to be made
 	AlertDrill     = "drill"      // a drill has ended or is due, or an exercise has given an inject
+	AlertFiling    = "filing"     // a filing was created, or its deadline is near
 	AlertEnding    = "ending"     // a timed restriction ends soon, or has ended
 	AlertAlarm     = "alarm"      // any other alarm
 
@@ -87,7 +89,7 @@ const (
 )
 
 var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertActuator, AlertRestoration, AlertRevoked, AlertEndpoint,
-	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertAlarm, AlertPage, AlertDetector}
+	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertFiling, AlertAlarm, AlertPage, AlertDetector}
 
 // declared is an Event with any body type.
 type declared interface {
@@ -100,7 +102,7 @@ type declared interface {
 
 // declarations has all types of entries. Each is declared next to its fold function.
 var declarations = slices.Concat(correctionEvents, peerEvents, actuatorEvents, verdictEvents, keyEvents, pointEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
-	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, outsideEvents, measureEvents, alertEvents, reminderEvents, afterActionEvents, backupEvents, drillEvents, evaluationEvents, restorationEvents, triggerEvents, noticeEvents)
+	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, outsideEvents, measureEvents, alertEvents, reminderEvents, afterActionEvents, filingEvents, backupEvents, drillEvents, evaluationEvents, restorationEvents, triggerEvents, noticeEvents)
 
 var events = func() map[string]declared {
 	out := make(map[string]declared, len(declarations))

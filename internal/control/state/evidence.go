@@ -34,7 +34,8 @@ type evidenceState struct {
 // Evidence is an evidence, with what only the control plane needs.
 type Evidence struct {
 	api.Evidence
-	From uint64 // first entry of the command that waits for it
+	Filing string // if the document is a filing, which has no prompts
+	From   uint64 // first entry of the command that waits for it
 }
 
 var evidenceEvents = []declared{
@@ -61,6 +62,9 @@ var evidenceEvents = []declared{
 		About: func(b entry.EvidenceSealedBody) Subject { return aboutEvidence(b.EvidenceBody) },
 		Tell: func(_ *State, b entry.EvidenceSealedBody) incident.Told {
 			text := fmt.Sprintf("evidence snapshot %s was saved (%d bytes, SHA-256 %s) with data from %d of %d gateways", b.ID, b.Size, b.SHA256, b.Answered, b.Asked)
+			if b.Filing != "" {
+				text = fmt.Sprintf("evidence %s was saved (%d bytes, SHA-256 %s)", b.ID, b.Size, b.SHA256)
+			}
 			if n := len(b.Missing); n > 0 {
 				text += fmt.Sprintf("; missing items: %d", n)
 			}
@@ -169,7 +173,7 @@ func foldEvidenceSealed(s *State, e ledger.Entry, b entry.EvidenceSealedBody, _ 
 			s.Evidence.add(x)
 		}
 		x.State, x.SHA256, x.Size, x.SealedAt, x.Entry = EvidenceIsSealed, b.SHA256, b.Size, e.At.UTC(), e.Seq
-		x.Asked, x.Answered, x.Missing = b.Asked, b.Answered, b.Missing
+		x.Asked, x.Answered, x.Missing, x.Filing = b.Asked, b.Answered, b.Missing, b.Filing
 		s.Evidence.Due = slices.DeleteFunc(s.Evidence.Due, func(d *Evidence) bool { return d == x })
 	}, nil
 }

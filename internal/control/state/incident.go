@@ -52,6 +52,7 @@ func foldIncident(s *State, e ledger.Entry, b incident.Event, _ *order.Order) (f
 		s.Incident.Used = true
 		s.Triage().Saw(s.Book(), metaOf(e), b)
 		names := b.Names()
+		s.followFilings(names.Incidents...)
 		for _, id := range names.Corrections { // what happened to them before belongs to the incident, too
 			if r := s.Correction(id); r != nil && s.Book().IncidentOf(id) == names.Incidents[0] {
 				s.Book().Happened(names.Incidents[0], append(r.entries(), s.Mentions.Entries(id)...))
@@ -114,6 +115,9 @@ func (s *State) Timelines(about Subject) []string {
 	decision := about.Decision
 	if a := s.Authority.Acts[about.Approval]; a != nil { // for a lift or a decision
 		ids, decision = append(ids, s.Book().IncidentOf(a.Subject)), a.Subject
+		if id := s.IncidentOfFilingAct(&a.AskedBody); id != "" {
+			ids = append(ids, id)
+		}
 		for _, id := range a.Subjects {
 			ids = append(ids, s.Book().IncidentOf(id))
 		}

@@ -272,6 +272,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Book().Reserve()
 		s.Decision.All.Reserve()
 		s.LegalOrders.Reserve()
+		s.Filings.Reserve()
 		s.Evaluations.Reserve()
 		s.Notices.Restored(e.Seq)
 		s.Restorations.Restored(e.Seq)

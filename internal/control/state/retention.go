@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/entry"
+	"andon/internal/domain/execution/filing"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/words"
 	"andon/ledger"
@@ -108,7 +109,7 @@ func (r *retentionState) see(s *State, e ledger.Entry, about Subject) {
 		r.Rules = next
 	case entry.TypePlanAddresses:
 		r.Offered = append(r.Offered, valuesOf(e)...)
-	case "incident.note":
+	case "incident.note", filing.TypeWritten:
 		if len(e.Personal) > 0 && len(about.Incidents) > 0 {
 			if r.Notes == nil {
 				r.Notes = map[string][]keptValue{}

@@ -29,6 +29,7 @@ import (
 	"andon/internal/control/state/signing"
 	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/domain/execution/filing"
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/probe/verdict"
@@ -233,6 +234,7 @@ type parts struct {
 	Disclosures  disclosure.Log
 	Mentions     mention.Index
 	Evaluations  evaluation.Book
+	Filings      filing.Book
 	Appeals      appeal.Book
 	LegalOrders  legalorder.Book
 	Drills       drill.Book

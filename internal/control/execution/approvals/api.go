@@ -191,6 +191,7 @@ func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
 		p, _ := c.correct.Prepare(cl.R.Context(), cl.Op, *cor, correct.PrepareOptions{Checked: true, Warnings: true}) // only checks and the impact fail
 		return p.Warnings
 	})
+	c.AddDocument(&v)
 	c.addTraffic(cl.R.Context(), &v)
 	c.addResults(cl.R.Context(), cl.Op, &v)
 	c.concealEffects(cl.Op, &v)

@@ -30,6 +30,8 @@ type Service struct {
 	stale     stale // used only by EndStale
 	byState   core.Derived[map[string][]string]
 
+	// AddDocument adds the filing that a request would finalize. It is called without locks.
+	AddDocument func(v *api.PendingAct)
 	// AddStageTraffic adds what the stages of a restoration can expect to its request. It is called without locks.
 	AddStageTraffic func(ctx context.Context, request *state.PendingAct, v *api.PendingAct)
 }

@@ -25,6 +25,7 @@ type alertData struct {
 	Says       string  `json:"says"`
 	By         string  `json:"by"`
 	Correction string  `json:"correction,omitempty"`
+	Filing     string  `json:"filing,omitempty"`
 	Link       string  `json:"link,omitempty"` // to the details, for a browser
 
 	Page *pageData `json:"page,omitempty"` // of alert.page

@@ -333,7 +333,7 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 		} else if i > 0 {
 			id = messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, key)))
 		}
-		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Link: c.LinkTo(&a, seq)}
+		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Filing: a.Filing, Link: c.LinkTo(&a, seq)}
 		if a.Page != nil {
 			data.Page = c.pageData(ctx, a.Page)
 			data.Says += c.containment(a.About) + data.Page.call()

@@ -20,6 +20,9 @@ func SeesAct(s *state.State, op *state.Operator, p *state.PendingAct) bool {
 	if op == nil || p == nil {
 		return true
 	}
+	if id := s.IncidentOfFilingAct(&p.AskedBody); id != "" {
+		return fleet.Knows(s, op, id)
+	}
 	switch h := s.Retention.Hold(p.Subject); {
 	case p.Do == advisory.Act:
 		return !s.HiddenFrom(op, p.Subject)

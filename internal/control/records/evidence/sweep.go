@@ -2,6 +2,10 @@ package evidence
 
 import (
 	"time"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/filing"
 )
 
 // strayAge is how old a document without a ledger entry must be before a start deletes it.
@@ -18,6 +22,12 @@ func (c *Service) SweepEvidence() {
 	named := map[string]bool{}
 	for _, x := range c.State.Evidence.List {
 		named[x.SHA256] = true
+	}
+	for _, id := range c.State.Open[state.OpenApproval].IDs() {
+		if p := c.State.Authority.Acts[id]; p.Do == filing.ActFinalize {
+			asked, _ := api.Read[filing.Approved](p.What) // Andon wrote it.
+			named[asked.SHA256] = true
+		}
 	}
 	n, err := c.Evidence.Store.Sweep(time.Now().Add(-strayAge), func(digest string) bool { return named[digest] })
 	if err != nil {

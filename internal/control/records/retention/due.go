@@ -99,7 +99,7 @@ func retainedEvidence(s *state.State, yield func(*Retained) bool) bool {
 		if !yield(&x) {
 			return false
 		}
-		if s.Retention.Redacted[e.ID] == nil && !s.Retention.Bare[e.ID] {
+		if s.Retention.Redacted[e.ID] == nil && !s.Retention.Bare[e.ID] && e.Filing == "" {
 			p := x
 			p.Class, p.what = "prompts", "system prompts in evidence"
 			if !yield(&p) {

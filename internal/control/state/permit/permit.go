@@ -78,6 +78,8 @@ var Actions = map[string]authority.Set{
 
 	"legal_order.read": Readers, "legal_order.prove": Readers, "legal_order.record": deciders, "legal_order.comply": Actors, "legal_order.close": deciders,
 
+	"filing.read": Readers, "filing.decide": deciders, "filing.write": deciders, "filing.finalize": deciders, "filing.sent": deciders, "filing.amend": deciders,
+
 	"after_action.read": Readers, "after_action.answer": deciders, "after_action.action": Readers,
 	"after_action.disclose": authority.SetOf(authority.Commander, authority.Approver), "after_action.complete": authority.SetOf(authority.Commander, authority.Approver),
 

@@ -193,7 +193,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 	}
 	for _, x := range b.family(in) {
 		for _, t := range x.Tasks {
-			if t.Status == TaskOpen {
+			if t.Status == TaskOpen && t.Filing == "" {
 				return newStep("incident.task", "finish task "+t.ID+" ("+strings.Join(strings.Fields(t.Text), " ")+") before you close the incident",
 					words.CompleteTask.On(x.ID, "--change", t.ID, "--status", TaskDone))
 			}

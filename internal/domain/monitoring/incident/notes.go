@@ -214,6 +214,18 @@ type Task struct {
 	Status string    `json:"status"`
 	By     string    `json:"by"`
 	At     time.Time `json:"at"`
+
+	Filing string `json:"filing,omitempty"` // the filing that it stands for, which has the deadline
+}
+
+// SetFilingTask adds the task of a filing, or sets its status.
+func (in *Incident) SetFilingTask(task Task) {
+	if i := slices.IndexFunc(in.Tasks, func(t Task) bool { return t.Filing == task.Filing }); i >= 0 {
+		in.Tasks[i].Status = task.Status
+		return
+	}
+	task.ID = fmt.Sprintf("k-%d", len(in.Tasks)+1)
+	in.Tasks = append(in.Tasks, task)
 }
 
 // TaskChange adds or changes a task.

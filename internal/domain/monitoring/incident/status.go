@@ -288,7 +288,7 @@ func (b *Book) Open(in *Incident, owners map[string]string, f Facts) []string {
 	var out []string
 	for _, f := range b.family(in) {
 		for _, t := range f.Tasks {
-			if t.Status == TaskOpen {
+			if t.Status == TaskOpen && t.Filing == "" { // A filing stays due after its incident is closed.
 				out = append(out, "finish or drop task "+t.ID+" of "+f.ID)
 			}
 		}

@@ -1,0 +1,174 @@
+// Package filings has the commands for regulatory reports.
+package filings
+
+import (
+	"io"
+	"net/http"
+	"net/url"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"andon/api"
+	"andon/internal/cli/term"
+)
+
+type command struct{ *term.Command }
+
+// Commands returns the commands of this package.
+func Commands(t *term.Command) []*cobra.Command {
+	c := &command{t}
+	list := c.listCmd()
+	cmd := term.Group("filings", "Draft reports to authorities and track their deadlines",
+		list, c.showCmd(), c.regimesCmd(), c.decideCmd(), c.writeCmd(), c.finalizeCmd(), c.exportCmd(), c.sentCmd(), c.amendCmd())
+	cmd.Long = `When an incident has a harm that one of your plan's regimes names, Andon drafts the required reports
+and counts their deadlines. You complete a draft, have it approved, submit it, and record that you did.
+Andon never sends a filing, and gives no legal advice.`
+	cmd.Example = "  andon filings --incident i-1\n  andon filings f-1\n  andon filings finalize f-1"
+	cmd.Flags().AddFlagSet(list.Flags())
+	return []*cobra.Command{cmd}
+}
+
+func path(id string) string { return "/filings/" + url.PathEscape(id) }
+
+func (c *command) listCmd() *cobra.Command {
+	var incident string
+	cmd := &cobra.Command{
+		Use: "ls", Aliases: []string{"list"}, Short: "List filings, earliest deadline first", Args: cobra.NoArgs,
+		Example: "  andon filings list --incident i-1",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			query := term.Query(map[string]string{"incident": incident})
+			if c.Output != "json" {
+				query.Set("brief", "true")
+			}
+			return term.Show(c.Command, cmd, "/filings?"+query.Encode(), func(list *api.FilingList) error {
+				if c.printTable(list); len(list.Filings) == 0 {
+					c.Printf("There are no filings. To see which harms start one: andon filings regimes\n")
+				}
+				return nil
+			})
+		},
+	}
+	cmd.Flags().StringVar(&incident, "incident", "", "list only the filings of the incident with this `ID`")
+	return cmd
+}
+
+func (c *command) showCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "show ID", Short: "Show a filing with its deadline and fields", Args: term.Exactly(1),
+		Example: "  andon filings show f-1",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Show(c.Command, cmd, path(args[0]), c.printFiling)
+		},
+	}
+}
+
+func (c *command) regimesCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "regimes", Short: "List the reporting regimes with their deadlines and sources", Args: cobra.NoArgs,
+		Example: "  andon filings regimes",
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return term.Show(c.Command, cmd, "/regimes", c.printRegimes)
+		},
+	}
+}
+
+func (c *command) decideCmd() *cobra.Command {
+	var reason string
+	cmd := &cobra.Command{
+		Use: "decide INCIDENT REGIME yes|no", Short: "Record whether a regime applies to an incident", Args: term.Exactly(3),
+		Long: `The answer yes creates the regime's filings, even if it is not in your plan. The answer no stops
+their deadlines once it is approved, until the incident gets another of the regime's harms.
+For periodic summaries, give none as the incident.`,
+		Example: `  andon filings decide i-1 eu-gdpr yes --reason "Names of customers were exposed"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			at := "/incidents/" + url.PathEscape(args[0]) + "/regimes/" + url.PathEscape(args[1])
+			return term.Send(c.Command, cmd, http.MethodPost, at, api.RegimeAnswer{Answer: args[2], Reason: reason}, func(list *api.FilingList) error {
+				c.Printf("Recorded the answer %s for %s.\n", args[2], args[1])
+				c.printTable(list)
+				return nil
+			})
+		},
+	}
+	cmd.Flags().StringVar(&reason, "reason", "", "why the regime applies or does not; a report may quote the reason for yes (required)")
+	return cmd
+}
+
+// post sends a command about a filing, and prints the filing's new state.
+func (c *command) post(cmd *cobra.Command, id, verb string, body any) error {
+	return term.Send(c.Command, cmd, http.MethodPost, path(id)+"/"+verb, body, c.printState)
+}
+
+func (c *command) writeCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "write ID FIELD TEXT", Short: "Write one field of a filing", Args: term.Exactly(3),
+		Long:    "Your text replaces what Andon filled in, and an empty text restores it. An approved filing becomes\na draft again. A text can have up to 200,000 bytes.",
+		Example: `  andon filings write f-1 contact "privacy@acme.example"`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.post(cmd, args[0], "fields", api.FilingText{Name: args[1], Text: args[2]})
+		},
+	}
+}
+
+func (c *command) finalizeCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "finalize ID", Short: "Request approval of a filing, which freezes its document", Args: term.Exactly(1),
+		Long:    "Once approved, the document is stored as evidence, with and without redactions. A missing field\nreads \"Not yet known\", and prevents finalizing only if the regime marks it as required.",
+		Example: "  andon filings finalize f-1",
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.post(cmd, args[0], "finalize", nil) },
+	}
+}
+
+func (c *command) amendCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "amend ID", Short: "Create a draft that corrects a sent filing", Args: term.Exactly(1),
+		Example: "  andon filings amend f-1",
+		RunE:    func(cmd *cobra.Command, args []string) error { return c.post(cmd, args[0], "amend", nil) },
+	}
+}
+
+func (c *command) sentCmd() *cobra.Command {
+	var at string
+	var receipt api.FilingReceipt
+	cmd := &cobra.Command{
+		Use: "sent ID", Short: "Record that you have submitted an approved filing", Args: term.Exactly(1),
+		Long:    "This command stops the deadline. To add the reference or the receipt later, repeat it without --at.",
+		Example: "  andon filings sent f-1 --reference DPA-2291",
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if at != "" {
+				if receipt.At, err = term.Past("--at", at, c.Now()); err != nil {
+					return err
+				}
+			}
+			return c.post(cmd, args[0], "sent", receipt)
+		},
+	}
+	cmd.Flags().StringVar(&at, "at", "", "the `time` at which you submitted the filing (default: now)")
+	cmd.Flags().StringVar(&receipt.Reference, "reference", "", "the recipient's reference number")
+	cmd.Flags().StringVar(&receipt.Attachment, "attachment", "", "the `ID` of the incident's attachment that holds the receipt")
+	return cmd
+}
+
+func (c *command) exportCmd() *cobra.Command {
+	var format, file string
+	var unredacted bool
+	cmd := &cobra.Command{
+		Use: "export ID", Short: "Export a filing as its recipient reads it", Args: term.Exactly(1),
+		Example: "  andon filings export f-1 -f f-1.md",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if format == "" && (c.Output == "json" || strings.EqualFold(filepath.Ext(file), ".json")) {
+				format = "json"
+			}
+			query := term.Query(map[string]string{"format": format})
+			if unredacted {
+				query.Set("unredacted", "true")
+			}
+			return c.Save(file, func(w io.Writer) error { return c.Copy(cmd.Context(), path(args[0])+"/document?"+query.Encode(), w) })
+		},
+	}
+	cmd.Flags().StringVar(&format, "format", "", "markdown or json (default: from the file extension, or markdown)")
+	cmd.Flags().BoolVar(&unredacted, "unredacted", false, "apply no redactions")
+	cmd.Flags().StringVarP(&file, "file", "f", "", "write to this new `file` instead of standard output")
+	return cmd
+}

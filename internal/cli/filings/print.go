@@ -1,0 +1,104 @@
+package filings
+
+import (
+	"cmp"
+	"strings"
+
+	"andon/api"
+	"andon/internal/cli/term"
+	"andon/internal/domain/execution/filing"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/plan"
+)
+
+func (c *command) printTable(list *api.FilingList) {
+	rows := [][]string{{"ID", "INCIDENT", "REGIME", "REPORT", "APPLIES", "STATE", "DUE"}}
+	for _, v := range list.Filings {
+		rows = append(rows, []string{v.ID, term.Dash(v.Incident), v.Regime, v.Report, v.Applicability, describeState(&v), filing.DescribeDeadline(v, c.Now())})
+	}
+	if len(rows) > 1 {
+		term.Table(c.Stdout, rows)
+	}
+}
+
+func describeState(v *api.Filing) string {
+	state := strings.ReplaceAll(v.State, "_", " ")
+	if v.Amends != "" {
+		state += ", amends " + v.Amends
+	}
+	if v.Exercise {
+		state += " (EXERCISE)"
+	}
+	return state
+}
+
+func (c *command) printFiling(v *api.Filing) error {
+	c.Printf("%s: %s\n", v.ID, v.Title)
+	for _, row := range [][2]string{{"Incident", v.Incident}, {"Report", v.Regime + " " + v.Report}, {"To", v.To}, {"Owner", v.Owner}, {"Applies", v.Applicability},
+		{"State", describeState(v)}, {"Due", filing.DescribeDeadline(*v, c.Now())}, {"Counts from", v.DueFrom}, {"Replaced by", v.ReplacedBy}, {"Evidence", v.Evidence},
+		{"Reference", v.Reference}, {"Receipt", v.Attachment}, {"Source", v.Source}, {"Checked", v.Checked}, {"Warning", v.Trouble}} {
+		if row[1] != "" {
+			c.Wrapped(row[0]+strings.Repeat(" ", 13-len(row[0])), strings.Repeat(" ", 13), row[1])
+		}
+	}
+	for _, f := range v.Fields {
+		if f.Required {
+			f.Status += ", required"
+		}
+		c.Printf("\n%s: %s (%s)\n", f.Name, f.Label, f.Status)
+		for line := range strings.SplitSeq(cmp.Or(f.Text, "Not yet known"), "\n") {
+			c.Wrapped("  ", "    ", line)
+		}
+	}
+	c.Printf("\n")
+	return c.printState(v)
+}
+
+// printState prints where a filing stands, and the next step.
+func (c *command) printState(v *api.Filing) error {
+	switch {
+	case v.Approval != "":
+		c.Printf("Filing %s is waiting for approval.\n", v.ID)
+		c.PrintNext(words.ShowApproval.On(v.Approval).Command())
+	case v.State == api.FilingDraft:
+		c.Printf("Filing %s is a draft, and %d of its %d fields have a text.\n", v.ID, slicesx.Count(v.Fields, func(f api.FilingField) bool { return f.Text != "" }), len(v.Fields))
+		c.Printf("To write a field: andon filings write %s FIELD TEXT\n", v.ID)
+		c.PrintNext("andon filings finalize " + v.ID)
+	case v.State == api.FilingApproved && v.Exercise:
+		c.Printf("Filing %s is approved. Do not submit it, because it belongs to an exercise.\n", v.ID)
+	case v.State == api.FilingApproved:
+		c.Printf("Filing %s is approved. Andon does not send it, so export and submit it: andon filings export %s\n", v.ID, v.ID)
+		c.PrintNext("andon filings sent " + v.ID + " --reference TEXT")
+	case v.State == api.FilingSent:
+		if c.Printf("Filing %s was sent at %s.\n", v.ID, filing.FormatTime(v.SentAt)); v.Reference == "" {
+			c.Printf("When you have the recipient's reference, add it: andon filings sent %s --reference TEXT\n", v.ID)
+		}
+	default:
+		c.Printf("Filing %s is not required.\n", v.ID)
+	}
+	return nil
+}
+
+func (c *command) printRegimes(list *api.RegimeList) error {
+	for _, r := range list.Regimes {
+		c.Printf("%s: %s\n  Owner: %s\n", r.Name, r.Title, cmp.Or(r.Owner, "none, because the regime is not in your plan"))
+		if len(r.Harms) > 0 {
+			c.Wrapped("  Harms: ", "    ", strings.Join(r.Harms, ", "))
+		}
+		if !r.InForce.IsZero() {
+			c.Printf("  For incidents since: %s\n", r.InForce.String())
+		}
+		for _, report := range r.Reports {
+			rules := slicesx.Map(report.Due, func(d plan.RegimeDeadline) string { return words.Join(" if ", string(d.Within)+" from "+d.From, d.If) })
+			if report.Every != "" {
+				rules = append(rules, words.Join(" until ", "every "+string(report.Every), report.Until))
+			}
+			c.Wrapped("  Report "+report.Name+": ", "    ", cmp.Or(strings.Join(rules, "; "), "no deadline"))
+		}
+		c.Wrapped("  Source (checked "+r.Checked.String()+"): ", "    ", r.Source)
+		c.Printf("\n")
+	}
+	c.Printf("This list is not legal advice. Ask your lawyers which regimes apply to you.\n")
+	return nil
+}

@@ -1,0 +1,252 @@
+package filings
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strconv"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/filing"
+	"andon/internal/lib/blob"
+	"andon/internal/lib/slicesx"
+	"andon/plan"
+)
+
+// findGroup returns the filings of an incident that the operator may see.
+func findGroup(s *state.State, op *state.Operator, incident string) (*filing.Group, error) {
+	g := s.FilingsOf(incident)
+	if incident == filing.NoIncident {
+		return g, nil
+	}
+	_, err := correct.Seen(s, op, incident)
+	if err == nil && s.HiddenFrom(op, g.ID) {
+		err = api.NewProblem("not_found", "Incident "+incident+" has no filings that you may see. Ask its incident lead for access.")
+	}
+	return g, err
+}
+
+func findFiling(s *state.State, op *state.Operator, id string) (*filing.Group, *filing.Filing, error) {
+	if f := s.Filings.Find(id); f != nil {
+		if g := s.FilingsOf(f.Incident); !s.HiddenFrom(op, g.ID) {
+			return g, f, nil
+		}
+	}
+	return nil, nil, api.NewProblem("not_found", "There is no filing "+strconv.Quote(api.Short(id))+". To list filings, run: andon filings list")
+}
+
+// listRegimes returns the regimes of the plan, and then the other built-in ones.
+func listRegimes(s *state.State) []plan.Regime {
+	listed := s.Plan.Current.ListRegimes()
+	return append(listed, slices.DeleteFunc(plan.BuiltInRegimes(), func(r plan.Regime) bool {
+		return slices.ContainsFunc(listed, func(own plan.Regime) bool { return own.Name == r.Name })
+	})...)
+}
+
+func (c *Service) getRegimes(cl *core.Call) error {
+	var list api.RegimeList
+	c.readState(func(s *state.State) { list.Regimes = listRegimes(s) })
+	return cl.Reply(http.StatusOK, list)
+}
+
+func (c *Service) getFilings(cl *core.Call) error {
+	q := cl.Query()
+	all, err := c.listFilings(cl.Op, q.Get("incident"), q.Get("waiting") == "true")
+	if err != nil {
+		return err
+	}
+	if q.Get("brief") != "true" {
+		r := c.newReader(cl)
+		for i := range all {
+			if all[i], err = r.readFiling(all[i].ID); err != nil {
+				return err
+			}
+		}
+	}
+	return cl.Reply(http.StatusOK, api.FilingList{Filings: all})
+}
+
+// listFilings returns the filings of one incident, or of all, without their fields.
+func (c *Service) listFilings(op *state.Operator, incident string, waiting bool) (all []api.Filing, err error) {
+	c.catchUp()
+	ids, listed, now := []string{incident}, map[string]bool{}, c.Cfg.Now()
+	if incident == "" {
+		ids = c.listIncidents(waiting)
+	} else if c.readState(func(s *state.State) { _, err = findGroup(s, op, incident) }); err != nil {
+		return nil, err
+	}
+	for _, id := range ids {
+		c.readState(func(s *state.State) {
+			if g := s.FilingsOf(id); !listed[g.ID] && !s.HiddenFrom(op, g.ID) {
+				listed[g.ID], all = true, append(all, g.List(c.RecordTime(s))...)
+			}
+		})
+	}
+	all = slices.DeleteFunc(all, func(v api.Filing) bool { return waiting && !filing.NeedsAttention(v, now) })
+	slices.SortStableFunc(all, filing.CompareDeadlines)
+	return all, nil
+}
+
+func (c *Service) getFiling(cl *core.Call) error {
+	return c.replyFiling(cl, http.StatusOK, cl.R.PathValue("id"))
+}
+
+func (c *Service) replyFiling(cl *core.Call, status int, id string) error {
+	c.catchUp()
+	v, err := c.newReader(cl).readFiling(id)
+	if err != nil {
+		return err
+	}
+	c.readState(func(s *state.State) {
+		if p := findRequest(s, id); p != nil && explainOutdated(s, p) == "" {
+			v.Approval = p.ID
+		}
+	})
+	return cl.Reply(status, v)
+}
+
+// findRequest returns the open request to finalize a filing, or nil.
+func findRequest(s *state.State, filingID string) *state.PendingAct {
+	return s.Authority.Acts[slicesx.Find(s.Open[state.OpenApproval].IDs(), func(id string) bool {
+		return s.Authority.Acts[id].Do == filing.ActFinalize && s.Authority.Acts[id].Subject == filingID
+	})]
+}
+
+func (c *Service) getDocument(cl *core.Call) error {
+	d, _, err := c.newReader(cl).readDraft(cl.R.PathValue("id"))
+	if err != nil {
+		return err
+	}
+	var content *filing.Content
+	if d.Filing.Evidence == "" {
+		content = d.Render(false)
+	} else if content, err = c.loadContent(d.Filing.Evidence, d.Filing.SHA256); err != nil {
+		return err
+	}
+	doc := content.Redacted
+	if cl.Query().Get("unredacted") == "true" {
+		doc = content.Unredacted
+	}
+	if cl.Query().Get("format") == "json" {
+		return cl.Reply(http.StatusOK, doc.JSON)
+	}
+	return cl.Raw("text/markdown; charset=utf-8", []byte(doc.Markdown), nil)
+}
+
+func (c *Service) findStore() (*blob.Store, error) {
+	if c.evidence.Evidence.Store == nil {
+		return nil, api.NewProblem("unavailable", "Andon cannot store or read final filings, because the control plane has no folder for evidence. Ask an administrator to check its data folder.")
+	}
+	return c.evidence.Evidence.Store, nil
+}
+
+// loadContent reads a frozen document. evidenceID is "" until it is approved.
+func (c *Service) loadContent(evidenceID, digest string) (*filing.Content, error) {
+	store, err := c.findStore()
+	c.readState(func(s *state.State) {
+		if erased := s.Retention.Erased[evidenceID]; erased != nil {
+			err = api.NewProblem("evidence_erased", "The filing's document was "+erased.Words()+". Only its digest remains.")
+		}
+	})
+	if err != nil {
+		return nil, err
+	}
+	data, err := store.Get(digest)
+	if blob.IsLost(err) {
+		return nil, api.NewProblem("evidence_lost", "The filing's document is missing or damaged. Restore the evidence file with the SHA-256 hash "+digest+" from a backup.")
+	} else if err != nil {
+		return nil, err
+	}
+	return api.Read[*filing.Content](data)
+}
+
+// AddDocument adds the document to an open request to finalize a filing. The caller holds no lock.
+func (c *Service) AddDocument(v *api.PendingAct) {
+	if v.Do != filing.ActFinalize || v.State != state.ActOpen {
+		return
+	}
+	var asked filing.Approved
+	c.readState(func(s *state.State) { asked, _ = api.Read[filing.Approved](s.Authority.Acts[v.ID].What) }) // Andon wrote it.
+	v.Changes = slices.DeleteFunc(v.Changes, func(x api.ActChange) bool { return x.What != api.ChangeNone })
+	if content, err := c.loadContent("", asked.SHA256); err != nil {
+		v.Changes = append(v.Changes, api.ActChange{What: api.ChangeNone, Then: api.AsProblem(err).Detail})
+	} else {
+		v.Document = content.Redacted.Markdown
+	}
+}
+
+// reader drafts filings for one request. It reads each incident's timeline once.
+type reader struct {
+	*Service
+	ctx   context.Context
+	op    *state.Operator
+	fills map[string]filing.Fills // by incident
+}
+
+func (c *Service) newReader(cl *core.Call) *reader {
+	return &reader{c, cl.R.Context(), cl.Op, map[string]filing.Fills{}}
+}
+
+// readFiling returns a filing with its fields. A lost document does not hide the deadline or the receipt.
+func (r *reader) readFiling(id string) (api.Filing, error) {
+	d, _, err := r.readDraft(id)
+	if err != nil {
+		return api.Filing{}, err
+	}
+	v := d.Filing
+	if v.Evidence == "" {
+		v.Fields = d.FillFields()
+	} else if content, err := r.loadContent(v.Evidence, v.SHA256); err != nil {
+		v.Trouble = api.AsProblem(err).Detail
+	} else {
+		v.Fields = content.Fields
+	}
+	return v, nil
+}
+
+// readDraft collects a filing's texts, and returns the revision and redactions that they rest on. Of a frozen
+// filing, it sets only Draft.Filing.
+func (r *reader) readDraft(id string) (d filing.Draft, basis filing.Approved, err error) {
+	var surfaces []string
+	r.readState(func(s *state.State) {
+		g, f, notFound := findFiling(s, r.op, id)
+		if err = notFound; err != nil {
+			return
+		}
+		if d.Filing = g.View(f, r.RecordTime(s)); d.Filing.Evidence != "" {
+			return
+		}
+		d.Fields, d.Texts, d.Fills = f.ListFields(), g.CollectTexts(f), g.FillFromIncident(&f.Regime, s.Plan.Current)
+		basis = filing.Approved{Ref: filing.Ref{ID: id, Incident: g.ID}, Revision: f.Revision}
+		if slices.ContainsFunc(d.Fields, func(x plan.RegimeField) bool { return x.Fill == "internal_incidents" }) {
+			d.Fills["internal_incidents"], basis.Sources = g.DescribeInternalIncidents(f, s.Plan.Current)
+		}
+		if g.Root != nil {
+			basis.Sources, surfaces = slicesx.AppendUnique(basis.Sources, g.ID, f.Incident), g.Root.Subject.Surfaces
+		}
+		d.Redactions, basis.Redactions = g.FindRedactions(f.Regime.Name, basis.Sources)
+	})
+	if err != nil || d.Filing.Evidence != "" {
+		return d, basis, err
+	}
+	for name, commitment := range d.Texts {
+		if commitment == "" {
+			continue
+		}
+		if d.Texts[name], _, err = r.Personal(r.ctx, commitment); err != nil {
+			return d, basis, err
+		}
+	}
+	if in := d.Filing.Incident; in != "" && r.fills[in] == nil {
+		facts, err := r.postmortems.ExportFacts(r.ctx, r.op, in)
+		if err != nil {
+			return d, basis, err
+		}
+		r.fills[in] = filing.FillFromPostmortem(facts, surfaces)
+	}
+	d.Fills.Add(r.fills[d.Filing.Incident])
+	return d, basis, nil
+}

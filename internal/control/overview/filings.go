@@ -1,0 +1,44 @@
+package overview
+
+import (
+	"slices"
+
+	"andon/api"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/plan"
+)
+
+// filings are the reports that have to be submitted, and the sent ones that lack a reference.
+func (m *maker) filings() (out []api.WaitingItem, err error) {
+	var list api.FilingList
+	err = m.read("/filings?waiting=true&brief=true", &list)
+	for _, f := range list.Filings {
+		t := api.WaitingItem{Kind: "filing", ID: f.ID, Action: words.ShowFiling.On(f.ID), Route: "GET /api/v1/filings/" + f.ID,
+			Says: "Filing " + f.ID + " (" + words.Join(", ", f.Regime+" "+f.Report, f.Incident) + ")", Details: "Recipient: " + f.To + "."}
+		switch f.State {
+		case api.FilingSent:
+			t.Says += " was sent, but has no reference yet"
+		case api.FilingApproved:
+			t.Says += " is approved and needs to be submitted"
+		default:
+			t.Says += " needs to be finalized and submitted"
+		}
+		if f.Open() {
+			if t.Due, t.Late = f.DueAt, f.Late && !f.Exercise; f.Provisional {
+				t.Details += " The deadline is provisional."
+			}
+		}
+		var team plan.Team
+		if p := m.current.Plan; p != nil {
+			team = slicesx.Find(p.Teams, func(x plan.Team) bool { return x.Name == f.Owner })
+		}
+		if t.Yours = slices.Contains(team.Members, m.me.Name); len(team.Members) > 0 {
+			m.waitsFor(&t, team.Members, 0)
+		} else {
+			m.assign(&t, "", "filing.write")
+		}
+		out = append(out, inExercise(t, f.Exercise))
+	}
+	return out, err
+}
