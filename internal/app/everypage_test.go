@@ -96,7 +96,7 @@ func (in *installation) night(say wording) map[string]string {
 	refused, _ := in.expect("a call of the blocked org", 403, key, "sim-large")
 	in.recorded("correction=c-1", 1)
 	in.hold("project zebra " + say("starts when?", 1000))
-	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
+	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "actuator": "lab", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
 		"notice": held.ID, "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": "t-2"}
 }
 
@@ -164,7 +164,7 @@ func TestHostileTextInTheBrowser(t *testing.T) {
 
 // everyPage opens each page, as a commander, and checks it.
 func everyPage(t *testing.T, say wording, check func(b *browser, name string)) *browser {
-	in := install(t)
+	in := install(t, addStuckActuator)
 	things := in.night(say)
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink("lead-1", false))
 	for _, p := range consoletest.Pages {

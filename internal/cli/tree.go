@@ -16,7 +16,7 @@ var helpGroups = []struct{ title, commands string }{
 	{"Monitor:", "status requests explain traffic signals cases"},
 	{"Respond:", "incidents corrections approvals playbooks notices filings peers"},
 	{"Recover:", "lift restore restorations evals postmortems"},
-	{"Prepare:", "plan keys models callers operators"},
+	{"Prepare:", "plan keys models callers operators actuators"},
 	{"Run:", "dev demo serve auth gateways config ledger backups"},
 }
 

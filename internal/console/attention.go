@@ -25,6 +25,7 @@ var attentionKinds = []attentionKind{
 	{"gateway", "System", "server", "gateway problem", "/gateways", "/gateways/"},
 	{"ledger", "System", "file", "audit log problem", "/ledger", ""},
 	{"probe", "System", "shield", "failed probe", "/plan", ""},
+	{"actuator", "System", "server", "actuator problem", "/actuators", ""},
 	{"restored", "System", "undo", "recovered change", "", ""},
 	{"hold", "Approvals", "pause", "held request", "/holds", ""},
 	{"approval", "Approvals", "approve", "approval request", "/approvals", "/approvals/"},

@@ -60,6 +60,7 @@ var tabsByEntry = map[string][]tab{
 		{Label: "Active", Path: "/corrections"},
 		{Label: "Ended", Path: "/corrections?state=ended"},
 		{Label: "Restorations", Path: "/restorations"},
+		{Label: "Actuators", Path: "/actuators"},
 	},
 	"filings": {
 		{Label: "Open", Path: "/filings"},

@@ -110,6 +110,13 @@ func routes() map[string]func(*visit) error {
 		"GET /requests":      (*visit).requests,
 		"GET /requests/{id}": (*visit).requests,
 
+		// Actuators
+		"GET /actuators":                 (*visit).showActuators,
+		"GET /actuators/{name}/disable":  (*visit).disableActuator,
+		"POST /actuators/{name}/disable": (*visit).disableActuator,
+		"GET /actuators/{name}/enable":   (*visit).enableActuator,
+		"POST /actuators/{name}/enable":  (*visit).enableActuator,
+
 		// Overview, models and gateways
 		"GET /{$}":             (*visit).overview,
 		"GET /gateways":        (*visit).gateways,

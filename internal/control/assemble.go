@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"andon/internal/control/core"
+	"andon/internal/control/execution/actuators"
 	"andon/internal/control/execution/approvals"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/correct"
@@ -65,6 +66,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions)
 	c.callers = callers.New(k, c.fleet, c.preview)
 	c.correct = correct.New(k, c.callers, c.fleet, c.namedlist, c.preview)
+	c.actuators = actuators.New(k, c.correct, c.fleet)
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
 	c.intake = intake.New(k, c.casework, c.fleet, c.operators)

@@ -17,6 +17,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/actuator/driver"
 	"andon/internal/lib/bus"
 	"andon/ledger"
 	"andon/order"
@@ -32,7 +33,7 @@ type large struct {
 
 // largeThings are what its pages are about.
 var largeThings = map[string]string{
-	"model": "model-0", "org": "org-7", "gateway": "gw-7", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
+	"model": "model-0", "org": "org-7", "gateway": "gw-7", "actuator": "lab", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
 	"notice": "n-1", "correction": "c-10900", "unratified": "c-11001", "approval": "a-2001", "decision": "d-2001", "run": "r-1001", "drill": "dr-1", "restoration": "rs-1", "mild": "t-9981",
 }
 
@@ -46,6 +47,8 @@ func newLarge(b *testing.B) *large {
 	l.world = newWorld(b, func(c *core.Config) {
 		c.Now = func() time.Time { return time.Now().Add(time.Duration(l.ahead.Load())) }
 		withConsole(c)
+		c.Actuators = []driver.Settings{{Name: "lab", Interval: time.Hour, Timeout: time.Hour,
+			Command: driver.Command{Disable: []string{"true"}, Enable: []string{"true"}, Check: []string{"echo", "enabled"}}}}
 		c.Notices.Enabled = true
 		c.Lease, c.Models = 2*time.Hour, nil // the gateways send one heartbeat
 		for _, name := range models {

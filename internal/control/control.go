@@ -49,6 +49,7 @@ func New(cfg core.Config) (*Control, error) {
 			c.trust.SwitchKeyLocked(e)
 			c.trust.ApplyCAChange(e)
 			c.triggers.Follow(e)
+			c.actuators.Follow(e)
 			c.fleet.FollowDeparture(e)
 		},
 		Written: func(entries []ledger.Entry) {

@@ -44,6 +44,7 @@ func (c *Control) allModules() []core.Module {
 		c.drills.Module(),
 		c.evaluations.Module(),
 		c.decide.Module(),
+		c.actuators.Module(),
 		c.sealing.Module(),
 		c.evidence.Module(),
 		c.retention.Module(),

@@ -20,6 +20,7 @@ import (
 	"sync"
 
 	"andon/internal/control/core"
+	"andon/internal/control/execution/actuators"
 	"andon/internal/control/execution/approvals"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/correct"
@@ -96,6 +97,7 @@ type Control struct {
 	reviews      *afteractions.Service
 	drills       *drills.Service
 	evaluations  *evaluations.Service
+	actuators    *actuators.Service
 	sealing      *sealing.Service
 	signals      *signallog.Service
 	trust        *trust.Service

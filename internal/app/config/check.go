@@ -124,6 +124,7 @@ func (k *checker) common() {
 	k.joinSecret()
 	k.initialToken()
 	k.alerts()
+	k.actuators()
 	k.probes()
 	k.busClient()
 	k.notices()

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"time"
 
+	"andon/internal/domain/execution/actuator/driver"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/yamlfile"
@@ -117,6 +118,8 @@ type Control struct {
 	Witnesses []Witness `yaml:"witnesses"`
 	// Up to 16 webhooks that receive alerts. Add one to page your team, for example when a model is stopped.
 	Alerts []Alert `yaml:"alerts"`
+	// Up to 100 switches for things that gateways cannot stop, such as a model server or a product feature.
+	Actuators []driver.Settings `yaml:"actuators"`
 	// How Andon delivers incident notices to the contacts in your plan.
 	Notices Notices `yaml:"notices"`
 	// The private networks that Andon may connect to for addresses in the plan. Set it if a contact's webhook is on

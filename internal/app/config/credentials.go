@@ -55,8 +55,11 @@ func (k *checker) texts(v reflect.Value, path string) {
 }
 
 // mayHoldLines reports whether the value at a path may contain control characters, such as line
-// breaks: a classifier's policy, and secrets that are hashed and never sent.
+// breaks: a classifier's policy, an actuator's bodies, conditions and arguments, and secrets that are hashed and never sent.
 func mayHoldLines(path string) bool {
+	if isActuatorSetting(path) {
+		return strings.HasSuffix(path, ".body") || strings.HasSuffix(path, "_when") || strings.Contains(path, ".command.")
+	}
 	return strings.HasSuffix(path, ".policy") || path == "control.token" || path == "gateway.pseudonym_key"
 }
 

@@ -36,6 +36,7 @@ func (c *Config) read(file string, data []byte, lookup func(string) (string, boo
 			*f = yamlfile.Fault{Position: f.Position, Path: f.Path, Detail: "this looks like a LiteLLM configuration file. Convert it first: andon config import litellm " + words.Quote(file)}
 			return []error{f}, true
 		}
+		hideActuatorValue(&r.Faults[i])
 		r.Faults[i].Cause = causes[r.Faults[i].Path]
 		errs = append(errs, &r.Faults[i])
 	}

@@ -24,7 +24,7 @@ func TestReference_Configuration(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &page{comments: comments(t, ".", "../../gateway/settings")}
+	p := &page{comments: comments(t, ".", "../../gateway/settings", "../../domain/execution/actuator/driver")}
 	p.section("Top level", "", reflect.ValueOf(*Default()))
 	p.section("TLS", "", reflect.ValueOf(settings.TLS{}))
 	for _, key := range p.missing {
@@ -111,6 +111,8 @@ func (p *page) section(title, path string, v reflect.Value) {
 			kind = "number"
 		case bool:
 			kind, set = "Boolean", "`false`"
+		case map[string]string:
+			kind = "map of strings"
 		case RoleMap:
 			kind = "map of lists"
 		default:

@@ -39,6 +39,9 @@ func Redact(path, value string) string {
 	if path == "control.bus_client.password" {
 		return hidden
 	}
+	if isActuatorSetting(path) {
+		return redactActuator(path, value)
+	}
 	if path == "control.store" {
 		return redactStore(value)
 	}
@@ -95,6 +98,7 @@ func (c *Config) lines(v reflect.Value, prefix string, indent int, out []line) [
 		}
 		f, path := v.Field(i), yamlfile.Join(prefix, tag)
 		switch {
+		case f.Kind() == reflect.Struct && f.IsZero() && isActuatorSetting(path): // a driver that is not used
 		case f.Kind() == reflect.Struct:
 			out = append(out, line{indent: indent, key: tag})
 			out = c.lines(f, path, indent+1, out)
@@ -182,7 +186,12 @@ func shown(path string, f reflect.Value) any {
 		if webhookSecrets(path) {
 			return slices.Repeat([]string{hidden}, len(x))
 		}
+		if isActuatorSetting(path) && strings.Contains(path, ".command.") && len(x) > 1 { // An argument can be a token.
+			return []string{x[0], hidden}
+		}
 		return x
+	case map[string]string:
+		return showMapping(path, x)
 	case RoleMap:
 		return x
 	case time.Duration:
@@ -201,6 +210,9 @@ func flow(v any) string {
 	case []string:
 		parts := slicesx.Map(v, quoted)
 		return "[" + strings.Join(parts, ", ") + "]"
+	case map[string]string:
+		parts := slicesx.Map(slices.Sorted(maps.Keys(v)), func(name string) string { return quoted(name) + ": " + quoted(v[name]) })
+		return "{" + strings.Join(parts, ", ") + "}"
 	case RoleMap:
 		return v.String()
 	case string:

@@ -41,6 +41,7 @@ An endpoint can subscribe to these events:
   gateway      A gateway refused a policy, has an unknown policy or shares its name with another.
   split_view   A gateway has seen a different history of the audit log.
   filing       A filing was created, half its time has passed, or it is due in two hours.
+  actuator     An actuator is not confirmed in time, or its target came back.
   roster_gap   An on-call roster has a gap now or within 24 hours.
   revoked      A key, token or gateway credential was revoked.
   endpoint     Another alert endpoint was disabled.

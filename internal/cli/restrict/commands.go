@@ -18,6 +18,6 @@ func Commands(t *term.Command) []*cobra.Command {
 	c := &command{t}
 	return slices.Concat(c.correctionVerbs(), c.restoreCmds(), []*cobra.Command{
 		c.proposeCmd(), c.kindsCmd(), c.worksCmd(), c.holdsCmd(), c.releaseCmd(), c.rejectCmd(),
-		c.listCmd(), c.linksCmd(), c.acknowledgementsCmd(), c.useCasesCmd(),
+		c.listCmd(), c.linksCmd(), c.acknowledgementsCmd(), c.useCasesCmd(), c.actuatorsCmd(),
 	})
 }

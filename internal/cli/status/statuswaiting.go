@@ -13,6 +13,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/actuator"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/plan"
@@ -29,6 +30,7 @@ type outlook struct {
 	Hidden  []string          `json:"hidden,omitempty"` // what the role may not read
 	Drills  []plan.DrillDue   `json:"drills,omitempty"`
 
+	Actuators    []api.Actuator    `json:"actuators,omitempty"`
 	Restorations []api.Restoration `json:"restorations,omitempty"`
 }
 
@@ -129,6 +131,10 @@ func (c *command) printLook(o *outlook, next string) {
 			c.Printf("  %s\n", words.Join(": ", fmt.Sprintf("… and %d more of this kind", count[t.Kind]-shownTodos), allOf[t.Kind]))
 		}
 	}
+	for _, a := range o.Actuators {
+		c.Printf("%s\n", actuator.Describe(&a))
+		printed = true
+	}
 	for _, r := range o.Restorations {
 		if r.State == "running" || r.State == "waiting" { // the others are among what waits
 			c.Printf("Restoration %s is %s: %s.\n  %s.\n", r.ID, r.State, c.Cut(r.Says, 150), words.Capital(c.Cut(r.Next.Says, 150)))
@@ -200,7 +206,7 @@ func summed(all []api.WaitingItem) (out []api.WaitingItem) {
 
 // allOf is the command that lists all of a kind.
 var allOf = map[string]string{
-	"probe": "andon corrections", "restored": "andon backups adopt", "hold": "andon approvals held", "custody": "andon corrections custody list", "triage": "andon cases", "concern": "andon signals concerns list",
+	"actuator": "andon actuators", "probe": "andon corrections", "restored": "andon backups adopt", "hold": "andon approvals held", "custody": "andon corrections custody list", "triage": "andon cases", "concern": "andon signals concerns list",
 	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incidents list", "ratification": "andon corrections", "review": "andon approvals reviews", "run": "andon playbooks runs", "decision": "andon incidents decisions list",
 	"incident": "andon incidents list", "gateway": "andon gateways", "cluster": "andon status", "on-call": "andon operators on-call", "plan": "andon plan show", "alerts": "andon config alerts list", "authority": "andon gateways ca show",
 	"filing": "andon filings list", "after-action": "andon postmortems list", "restoration": "andon restorations list", "drill": "andon plan drills list", "appeal": "andon callers appeals list", "legal-order": "andon corrections legal-orders list", "notice": "andon notices list", "mute": "andon cases mutes", "detector": "andon signals outcomes",

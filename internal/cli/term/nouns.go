@@ -18,14 +18,14 @@ import (
 )
 
 // lists are the commands that list something themselves, without a subcommand ls.
-var lists = []string{"acknowledgements", "approvals", "authority", "corrections", "dependants", "gateways", "holds", "kinds", "links", "models", "on-call", "policy", "pulls", "requests", "retention", "use-cases", "works"}
+var lists = []string{"acknowledgements", "actuators", "approvals", "authority", "corrections", "dependants", "gateways", "holds", "kinds", "links", "models", "on-call", "policy", "pulls", "requests", "retention", "use-cases", "works"}
 
 // recordNames says what the records of a noun are called, for the help of the verbs that addReadingVerbs adds.
 var recordNames = map[string]string{
 	"acknowledgements": "acknowledgements of a correction", "approvals": "approval requests", "apps": "applications",
 	"corrections": "corrections", "gateways": "gateways", "holds": "held requests", "join-token": "join tokens",
 	"keys": "API keys", "links": "callers that are linked to a block", "models": "models", "operators": "operators",
-	"pulls": "reviews", "sessions": "login sessions", "tokens": "API tokens",
+	"actuators": "actuators", "pulls": "reviews", "sessions": "login sessions", "tokens": "API tokens",
 }
 
 // Acts is the annotation of a command with a subcommand ls that does something else than list by itself.

@@ -93,6 +93,11 @@ var Pages = []Page{
 	{"requests", "/requests"},
 	{"request", "/requests/{request}"},
 
+	// Actuators
+	{"actuators", "/actuators"},
+	{"actuator-disable", "/actuators/{actuator}/disable"},
+	{"actuator-enable", "/actuators/{actuator}/enable"},
+
 	// Overview, models and gateways
 	{"overview", "/"},
 	{"traffic", "/traffic"},

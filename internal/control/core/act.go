@@ -88,6 +88,9 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, p.Questions[0].Share))
 		}
 	}
+	if qs[0].Kind == authority.KindActuator && len(p.Subjects) > 1 { // The second subject is its incident.
+		qs = append(qs, Question(s, authority.Loosen, &correction.Correction{Kind: authority.KindActuator, Incident: p.Subjects[1]}, nil))
+	}
 	if p.Do == evaluation.Act {
 		asked, _ := api.Read[evaluation.Asked](p.What) // it was checked when it was asked for
 		for _, id := range asked.Except {
@@ -136,6 +139,11 @@ var actsInWords = map[authority.Act]string{
 
 // actWords returns a question as part of a sentence.
 func actWords(q authority.Question) string {
+	if q.Kind == authority.KindActuator && q.Act == authority.Tighten {
+		return "disable an actuator"
+	} else if q.Kind == authority.KindActuator {
+		return "enable an actuator"
+	}
 	what := cmp.Or(actsInWords[q.Act], string(q.Act))
 	if q.Kind != "" {
 		what += " (" + words.Join(" ", q.Kind, q.Level) + ")"

@@ -17,6 +17,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/actuator/driver"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
 	"andon/internal/domain/people"
@@ -146,6 +147,8 @@ type Config struct {
 	// Pages returns the handler for every path that is not the API's. It can ask the API in
 	// this process. nil: there are only the API's paths.
 	Pages func(api http.Handler) (http.Handler, error)
+
+	Actuators []driver.Settings // checked, and with their defaults
 
 	Alerts []AlertEndpoint // receive alarms and hard stops; optional
 	URL    string          // base of links in alerts; "": the address it listens on

@@ -50,6 +50,9 @@ func laterEntries() []string {
 	out := []string{
 		`alarm.raised {"text":"a fault","detail":"d"}`,
 		`probe.verdict {"correction":"c-1","state":"ineffective","why":"w"}`,
+		`actuator.confirmed {"name":"lab","state":"disabled","incident":"MARKER","resolves":true}`,
+		`actuator.drifted {"name":"lab","state":"enabled","incident":"MARKER"}`,
+		`actuator.overdue {"name":"lab","state":"disabled","incident":"MARKER"}`,
 		`reminder.sent {"ended":["c-1"],"ratify":["c-1"],"overdue":["correction c-1","task i-1 k-1"]}`,
 		`trigger.fired {"trigger":"t","subject":{"org":"acme","user":"eve"},"incident":"i-1","run":"r-1","correction":"c-1","why":"w"}`,
 		`trigger.updated {"trigger":"t","incident":"i-1","tenfold":true}`,
@@ -75,7 +78,7 @@ func laterEntries() []string {
 
 // silent reports whether a type shares its alert function with others, and never causes an alert itself.
 func silent(kind string) bool {
-	return slices.Contains([]string{"mute.created", "signal.ended", "triage.grouped"}, kind) || strings.HasPrefix(kind, "notice.") && kind != "notice.written"
+	return slices.Contains([]string{"actuator.saved", "mute.created", "signal.ended", "triage.grouped"}, kind) || strings.HasPrefix(kind, "notice.") && kind != "notice.written"
 }
 
 // TestAlertsHaveNothingPrivate plays the released ledgers with a marker in each private value.

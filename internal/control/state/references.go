@@ -48,8 +48,9 @@ type References struct {
 func (s *State) References(seq uint64, about Subject) References {
 	mentioned := s.Mentions.Of(seq)
 	single := []string{about.Signal, about.Case, about.Run, about.Decision, about.Approval, about.Hold}
+	named := slices.DeleteFunc(slices.Clone(mentioned), func(id string) bool { return s.Book().Incident(id) == nil })
 	return References{
-		Incidents: uniqueIDs(s.Timelines(about), about.Inside, s.TimelinesOf(mentioned...)),
+		Incidents: uniqueIDs(s.Timelines(about), about.Inside, s.TimelinesOf(mentioned...), named),
 		IDs:       uniqueIDs(single, about.Corrections, mentioned),
 	}
 }

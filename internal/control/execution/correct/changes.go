@@ -17,6 +17,7 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/words"
@@ -57,6 +58,9 @@ func (c *Service) Changes(n *fleet.ModelNames, k *namedlist.Lookups, s *state.St
 				v.Then, v.Unmet = v.Then+"; "+then, unmet(b.ID)
 			}
 			out = append(out, v)
+		case actuator.Commanded:
+			out = append(out, api.ActChange{What: api.ChangeChanges, Subject: actuator.Subject(b.Name), Now: string(s.Actuators.Records[b.Name].Desired),
+				Then: string(b.Desired) + "; stops of its models stay active"})
 		case entry.CreatedBody:
 			out = append(out, api.ActChange{What: api.ChangeBegins, Subject: b.Correction.ID, Then: s.Title(&b.Correction) + untilWords(&b.Correction), Correction: &b.Correction})
 		case entry.RestoredBody:

@@ -28,6 +28,8 @@ type alertData struct {
 	Filing     string  `json:"filing,omitempty"`
 	Link       string  `json:"link,omitempty"` // to the details, for a browser
 
+	Actuator string `json:"actuator,omitempty"` // of alert.actuator
+
 	Page *pageData `json:"page,omitempty"` // of alert.page
 }
 

@@ -37,6 +37,8 @@ func (c *Service) LinkTo(a *state.Alert, entry uint64) string {
 	case !page:
 	case a.Correction != "":
 		at = "/corrections/" + a.Correction
+	case a.Event == state.AlertActuator:
+		at = "/actuators"
 	case a.Event == state.AlertPage && a.About != "":
 		at = "/triage/" + a.About
 	case a.Event == state.AlertPage, a.Event == state.AlertDetector, strings.HasPrefix(a.Key, "m-"):

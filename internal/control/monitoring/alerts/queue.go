@@ -338,6 +338,9 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 			data.Page = c.pageData(ctx, a.Page)
 			data.Says += c.containment(a.About) + data.Page.call()
 		}
+		if a.Event == state.AlertActuator {
+			data.Actuator = a.Key
+		}
 		out = append(out, queued{id, seq, Message{name, x.At.UTC(), data}})
 	}
 	return out, nil

@@ -58,7 +58,7 @@ type Record struct {
 	Entry     uint64
 	By        string
 	At        time.Time
-	Incidents []string // of all commands since the target was last confirmed as enabled
+	Incidents []string // of all commands since the target was last confirmed as enabled; "" for one without an incident
 
 	Saved    bool // Snapshot is the prior state. It is kept until an enable is confirmed.
 	Snapshot []byte
@@ -106,7 +106,7 @@ func (b *Book) ApplyCommand(e ledger.Entry, c Commanded) {
 	} else if r.Pending.IsZero() { // Repeating a command does not postpone its alert.
 		r.Pending = at
 	}
-	if c.Incident != "" && !slices.Contains(r.Incidents, c.Incident) {
+	if !slices.Contains(r.Incidents, c.Incident) {
 		r.Incidents = append(r.Incidents, c.Incident)
 	}
 	r.Overdue = r.Overdue && r.Desired == c.Desired

@@ -1,0 +1,95 @@
+// Package actuators lets operators disable and enable things that gateways cannot stop.
+//
+// A command only records the desired state. One job for each actuator then saves the prior state, acts and checks,
+// so a restart or a new leader continues from the ledger. Observations are kept only in memory.
+package actuators
+
+import (
+	"context"
+	"net/http"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/execution/correct"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/actuator"
+	"andon/internal/domain/execution/actuator/driver"
+	"andon/internal/lib/words"
+	"andon/ledger"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	correct *correct.Service
+	fleet   *fleet.Service
+	targets []*target
+}
+
+// New returns the service.
+func New(c *core.Core, correct *correct.Service, fleet *fleet.Service) *Service {
+	service := &Service{Core: c, correct: correct, fleet: fleet}
+	for _, s := range c.Cfg.Actuators {
+		service.targets = append(service.targets, &target{Settings: s, core: c, driver: driver.New(&s), commanded: make(chan struct{}, 1)})
+	}
+	return service
+}
+
+// Module returns the package's routes and jobs.
+func (c *Service) Module() core.Module {
+	m := core.Module{
+		Routes: []core.Route{core.Get("/api/v1/actuators", "actuator.read", c.getActuators).
+			Doc("listActuators", "List actuators with their desired and observed states").Gives(200, api.ActuatorList{})},
+		Actions: map[string]core.Action{doDisable: core.TypedAction(c.draftCommand), doEnable: core.TypedAction(c.draftCommand)},
+		Clock:   c.draftOverdue,
+		Jobs:    []core.Job{{Name: "actuators", Run: c.startTargets}},
+	}
+	m.Routes = append(m.Routes, c.declareRoutes("disable", api.ActuatorDisabled)...)
+	m.Routes = append(m.Routes, c.declareRoutes("enable", api.ActuatorEnabled)...)
+	return m
+}
+
+func (c *Service) startTargets(context.Context) {
+	for _, t := range c.targets {
+		c.Core.Service(actuator.Subject(t.Name), t.run)
+	}
+}
+
+// declareRoutes returns the routes of a command and of its preview.
+func (c *Service) declareRoutes(verb string, desired api.ActuatorState) []core.Route {
+	const name = "The actuator's name"
+	path, title := "/api/v1/actuators/{name}/"+verb, words.Capital(verb)
+	command := core.PostBody(path, "actuator."+verb, func(cl *core.Call, b api.ActuatorCommand) error { return c.postCommand(cl, desired, b) }).
+		Doc(verb+"Actuator", title+" an actuator", "The response comes before Andon acts. List the actuators until this one is confirmed.").In("name", name).
+		Flag("break_glass", "true: skip the approval rules in an emergency. Your team is alerted, and another operator reviews the action").Gives(http.StatusOK, api.Actuator{})
+	if desired == api.ActuatorEnabled {
+		command = command.MayWait()
+	}
+	preview := core.PostBody(path+"/preview", "actuator.preview", func(cl *core.Call, b api.ActuatorCommand) error { return c.postPreview(cl, desired, b) }).
+		Doc("preview"+title+"Actuator", "Preview the command to "+verb+" an actuator").In("name", name).
+		Flag("break_glass", "true: preview the command with break_glass").Gives(http.StatusOK, api.ActuatorPreview{})
+	return []core.Route{command, preview}
+}
+
+// Follow wakes the job of an actuator that has a new command. It never blocks.
+func (c *Service) Follow(e ledger.Entry) {
+	if e.Type != actuator.TypeCommanded {
+		return
+	}
+	b, _ := api.Read[actuator.Commanded](e.Body) // The fold has checked it.
+	if t, err := c.findTarget(b.Name); err == nil {
+		t.wake()
+	}
+}
+
+// draftOverdue runs apart from the jobs, so that a target that hangs does not delay its own alert.
+func (c *Service) draftOverdue(s *state.State, now time.Time) (drafts []core.Draft) {
+	for _, t := range c.targets {
+		if r := s.Actuators.Records[t.Name]; r.Enforced() && !r.Pending.IsZero() && !r.Overdue && now.Sub(r.Pending) > t.Timeout {
+			drafts = append(drafts, core.Draft{Kind: actuator.TypeOverdue, Body: r.Report(r.Desired)})
+		}
+	}
+	return drafts
+}

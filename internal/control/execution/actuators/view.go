@@ -1,0 +1,92 @@
+package actuators
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/state"
+	"andon/internal/lib/words"
+)
+
+// checkGrace is how long the previous observation still counts while the next check is running.
+const checkGrace = 2 * time.Second
+
+func (c *Service) findTarget(name string) (*target, error) {
+	var names []string
+	for _, t := range c.targets {
+		if t.Name == name {
+			return t, nil
+		}
+		names = append(names, t.Name)
+	}
+	p := api.NewProblem("not_found", "There is no actuator "+strconv.Quote(api.Short(name))+". Actuators are defined under control.actuators in andon.yaml.")
+	p.Allowed = names
+	return nil, p.WithNear(name)
+}
+
+func (c *Service) getActuators(cl *core.Call) error {
+	var list api.ActuatorList
+	for _, t := range c.targets {
+		list.Actuators = append(list.Actuators, c.viewTarget(t, cl.Op))
+	}
+	c.RLock()
+	records := c.State.Actuators.Records
+	for _, name := range slices.Sorted(maps.Keys(records)) {
+		if _, err := c.findTarget(name); err != nil && new(records[name]).Unfinished() {
+			v := viewRecord(c.State, name, cl.Op)
+			v.Driver, v.Error = "none", "This actuator is no longer in control.actuators, so Andon can neither check nor enable it. Add it again to do so."
+			list.Actuators = append(list.Actuators, v)
+		}
+	}
+	c.RUnlock()
+	return cl.Reply(http.StatusOK, list)
+}
+
+// viewRecord returns what an operator may know about the last command.
+func viewRecord(s *state.State, name string, op *state.Operator) api.Actuator {
+	r := s.Actuators.Records[name]
+	v := api.Actuator{Name: name, Desired: r.Desired, State: api.ActuatorUnknown, By: s.NameOf(r.By), Since: r.At, Reason: r.Reason, Incident: r.Incident}
+	if s.HiddenFrom(op, r.Incident) {
+		v.Reason, v.Incident = state.HiddenText, ""
+	}
+	return v
+}
+
+// viewTarget adds the last observation, if that still counts. The caller holds no lock.
+func (c *Service) viewTarget(t *target, op *state.Operator) api.Actuator {
+	models := c.fleet.Catalog()
+	c.RLock()
+	r, v := c.State.Actuators.Records[t.Name], viewRecord(c.State, t.Name, op)
+	v.Stops, _ = findStops(c.State, models, t.Models, c.EarliestNow())
+	c.RUnlock()
+	t.mu.Lock()
+	seen, failure := t.seen, t.failure
+	t.mu.Unlock()
+
+	v.Driver, v.Models, v.CheckedAt = t.Kind(), t.Models, seen.began.UTC()
+	switch {
+	case seen.err != nil:
+		v.Error = describeError("The check could not establish the state", seen.err)
+	case !seen.ended.IsZero() && c.Cfg.Now().Sub(seen.ended).Abs() > t.Interval+checkGrace:
+		v.Error = "The last check is too old, and the next one has not finished."
+	case seen.state != api.ActuatorDisabled || seen.command == r.Entry:
+		v.State = cmp.Or(seen.state, api.ActuatorUnknown)
+	}
+	v.Confirmed = v.State == r.Desired && r.Pending.IsZero()
+	v.Pending, v.Overdue, v.Suspended = r.Enforced() && !v.Confirmed, r.Enforced() && r.Overdue, r.Suspended
+	if failure != nil && v.Pending {
+		v.Error = words.Join(" ", describeError("The last action failed", failure), v.Error)
+	}
+	return v
+}
+
+func describeError(what string, err error) string {
+	return what + ": " + strings.TrimRight(strings.ReplaceAll(err.Error(), "\n", "; "), ".") + "."
+}

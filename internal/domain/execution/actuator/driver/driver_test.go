@@ -1,0 +1,61 @@
+package driver
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"andon/api"
+)
+
+func TestHTTP_ReportsOnlyWhatItCanTell(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch r.URL.Path {
+		case "/redirect":
+			http.Redirect(w, r, "/off", http.StatusTemporaryRedirect)
+		case "/broken":
+			panic(http.ErrAbortHandler)
+		case "/huge":
+			_, _ = io.WriteString(w, "off"+strings.Repeat(" ", maxResponse)+"live")
+		default:
+			_, _ = io.WriteString(w, r.URL.Path+r.Header.Get("Authorization"))
+		}
+	}))
+	defer server.Close()
+	for path, want := range map[string]api.ActuatorState{"off": "disabled", "live": "enabled",
+		"off-live": "unknown", "neither": "unknown", "redirect": "unknown", "broken": "unknown", "huge": "unknown"} {
+		r := Request{URL: server.URL + "/" + path + "?key=SECRET", Headers: map[string]string{"authorization": "SECRET"}}
+		d := New(&Settings{HTTP: HTTP{Disable: r, Check: r, DisabledWhen: `status == 200 && body.contains("off")`, EnabledWhen: `body.contains("live")`}})
+		got, _, err := d.Observe(t.Context())
+		if got != want || (err != nil) != (want == "unknown") || err != nil && strings.Contains(err.Error(), "SECRET") {
+			t.Errorf("%s: got %s, %v; want %s", path, got, err, want)
+		}
+		if err := d.Disable(t.Context(), "key"); (err != nil) != (path == "redirect" || path == "broken") {
+			t.Errorf("%s: disabling returned %v", path, err)
+		}
+	}
+}
+
+func TestCommand_StateAndSnapshot(t *testing.T) {
+	t.Setenv("INHERITED", "value")
+	for _, c := range []struct{ script, state, snapshot string }{
+		{"echo disabled$INHERITED", "disabled", ""},
+		{"echo enabled; echo workers=3", "enabled", "workers=3\n"},
+		{"echo enabled; printf %20000s", "enabled", strings.Repeat(" ", maxSnapshot)},
+		{"echo disabled; exit 1", "unknown", ""},
+		{"echo not disabled", "unknown", ""},
+	} {
+		file := filepath.Join(t.TempDir(), "input")
+		d := New(&Settings{Command: Command{Check: []string{"/bin/sh", "-c", c.script}, Enable: []string{"tee", file}}})
+		state, snapshot, _ := d.Observe(t.Context())
+		err := d.Enable(t.Context(), "", snapshot)
+		if input, _ := os.ReadFile(file); err != nil || string(state) != c.state || string(input) != c.snapshot {
+			t.Errorf("%s: got %s, %q, %v", c.script, state, input, err)
+		}
+	}
+}

@@ -1,0 +1,161 @@
+package driver
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+
+	"cel.dev/cel-go/cel"
+	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/api"
+)
+
+const maxResponse = 4 << 20
+
+// send returns the status and at most maxResponse+1 bytes of the body. Each request has a new connection, because
+// that is what a new user of the target would get.
+func send(ctx context.Context, r Request, key string, authorities *x509.CertPool) (int, []byte, error) {
+	req, err := http.NewRequestWithContext(ctx, strings.ToUpper(r.Method), r.URL, strings.NewReader(r.Body))
+	if err != nil {
+		return 0, nil, errors.New("the URL or the method is not valid")
+	}
+	if jsontext.Value(r.Body).IsValid() {
+		req.Header.Set("Content-Type", "application/json")
+	}
+	req.Header.Set("Cache-Control", "no-cache")
+	for name, value := range r.Headers {
+		req.Header.Set(name, strings.TrimSpace(value))
+	}
+	if key != "" {
+		req.Header.Set("Idempotency-Key", key)
+	}
+	req.Host = cmp.Or(req.Header.Get("Host"), req.Host)
+	client := http.Client{Timeout: callLimit,
+		Transport:     &http.Transport{DisableKeepAlives: true, TLSClientConfig: &tls.Config{RootCAs: authorities}},
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	resp, err := client.Do(req)
+	if err != nil {
+		return 0, nil, explainFailure(req.URL.Host, err)
+	}
+	defer resp.Body.Close()
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxResponse+1))
+	if err != nil {
+		return 0, nil, explainFailure(req.URL.Host, err)
+	}
+	return resp.StatusCode, body, nil
+}
+
+// explainFailure passes on only those causes that cannot quote the URL or the response.
+func explainFailure(host string, err error) error {
+	if cause, ok := errors.AsType[*net.OpError](err); ok {
+		return fmt.Errorf("cannot reach %s: %w", host, cause.Err)
+	}
+	if cause, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
+		return fmt.Errorf("the certificate of %s is not trusted: %w", host, cause.Err)
+	}
+	return fmt.Errorf("%s did not send a complete HTTP response within %s", host, callLimit)
+}
+
+var conditionEnv = sync.OnceValues(func() (*cel.Env, error) {
+	return cel.NewEnv(cel.Variable("status", cel.IntType), cel.Variable("body", cel.StringType))
+})
+
+func compileCondition(text string) (cel.Program, error) {
+	const advice = "Use a CEL condition on status and body, such as status == 404"
+	if strings.TrimSpace(text) == "" {
+		return nil, errors.New("the condition is missing. " + advice)
+	}
+	env, err := conditionEnv()
+	if err != nil {
+		return nil, err
+	}
+	ast, issues := env.Compile(text)
+	if issues.Err() != nil {
+		return nil, fmt.Errorf("the condition is not valid: %s. %s", issues.Errors()[0].Message, advice)
+	}
+	if !ast.OutputType().IsExactType(cel.BoolType) {
+		return nil, errors.New("the expression is neither true nor false. " + advice)
+	}
+	return env.Program(ast, cel.CostLimit(100_000_000))
+}
+
+func evaluateCondition(text string, variables map[string]any) (holds, ok bool) {
+	condition, err := compileCondition(text)
+	if err != nil {
+		return false, false
+	}
+	result, _, err := condition.Eval(variables)
+	return err == nil && result.Value() == true, err == nil
+}
+
+type webhook struct{ settings HTTP }
+
+func (w *webhook) Observe(ctx context.Context) (api.ActuatorState, []byte, error) {
+	status, body, err := send(ctx, w.settings.Check, "", nil)
+	if err != nil {
+		return api.ActuatorUnknown, nil, err
+	}
+	variables := map[string]any{"status": status}
+	if len(body) <= maxResponse { // A condition on part of a body could hold by mistake.
+		variables["body"] = string(body)
+	}
+	disabled, knowsDisabled := evaluateCondition(w.settings.DisabledWhen, variables)
+	enabled, knowsEnabled := evaluateCondition(w.settings.EnabledWhen, variables)
+	why := "neither disabled_when nor enabled_when holds"
+	switch {
+	case !knowsDisabled || !knowsEnabled:
+		why = "its body is larger than 4 MiB or makes a condition fail"
+	case disabled && enabled:
+		why = "both disabled_when and enabled_when hold"
+	case disabled:
+		return api.ActuatorDisabled, nil, nil
+	case enabled:
+		return api.ActuatorEnabled, nil, nil
+	}
+	return api.ActuatorUnknown, nil, fmt.Errorf("the response has status %d, and %s", status, why)
+}
+
+func (w *webhook) Disable(ctx context.Context, key string) error {
+	return sendAction(ctx, w.settings.Disable, key)
+}
+
+func (w *webhook) Enable(ctx context.Context, key string, _ []byte) error {
+	return sendAction(ctx, w.settings.Enable, key)
+}
+
+func sendAction(ctx context.Context, r Request, key string) error {
+	r.Method = cmp.Or(r.Method, http.MethodPost)
+	status, _, err := send(ctx, r, key, nil)
+	switch {
+	case err != nil || status/100 == 2:
+		return err
+	case status/100 == 3:
+		return fmt.Errorf("%s responded with a redirect (status %d), which Andon does not follow", r.host(), status)
+	}
+	return fmt.Errorf("%s responded with status %d", r.host(), status)
+}
+
+func (w *webhook) Describe(desired api.ActuatorState) string {
+	if desired == api.ActuatorDisabled {
+		return "Send the disable request to " + w.settings.Disable.host() + "."
+	}
+	return "Send the enable request to " + w.settings.Enable.host() + "."
+}
+
+func (r *Request) host() string {
+	u, err := url.Parse(r.URL)
+	if err != nil {
+		return ""
+	}
+	return u.Host
+}
