@@ -152,8 +152,11 @@ func TestCluster_StandbyForwardsAndTakesOver(t *testing.T) {
 		return err == nil
 	})
 
+	peers := leader.fetch("/peers")
+	standby.postToInbox(422, standby.signAsInitech(newAdvisory("Unknown sender", "Details.")))
 	leader.stop()
 	standby.stopModel("sim-small")
+	standby.says(standby.fetch("/peers"), peers, "andon-ed25519:")
 	standby.awaitStatus(key, "sim-small", 503)
 	if after := standby.awaitFleet(1).Cluster; after.Term <= before.Term || before.Warning != "" {
 		t.Errorf("before: %+v, after: %+v", before, after)

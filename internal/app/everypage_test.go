@@ -39,7 +39,7 @@ func hostile(_ string, most int) string {
 // first operator does it all, so that lead-1 has something to ratify, approve and review.
 func (in *installation) night(say wording) map[string]string {
 	in.t.Helper()
-	tokens := in.team(nil, map[string]string{"oncall-1": "responder"})
+	tokens := in.team(listInitechAsPeer, map[string]string{"oncall-1": "responder"})
 	post := func(path, body string, texts ...any) {
 		in.t.Helper()
 		for i := range texts {
@@ -95,9 +95,10 @@ func (in *installation) night(say wording) map[string]string {
 	in.command(tokens["lead-2"], "POST", "/approvals/"+asked.Approval.ID+"/approve", "{}", nil)
 	refused, _ := in.expect("a call of the blocked org", 403, key, "sim-large")
 	in.recorded("correction=c-1", 1)
+	in.postToInbox(204, in.signAsInitech(newAdvisory(say("Prompt leak", incident.MaxTitle), say("Seen since Monday.", 10_000))))
 	in.hold("project zebra " + say("starts when?", 1000))
 	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "actuator": "lab", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
-		"notice": held.ID, "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": "t-2"}
+		"notice": held.ID, "bundle": "x-1", "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": "t-2"}
 }
 
 // hold sends a prompt that a filter holds. Its caller waits until the test ends.

@@ -42,8 +42,10 @@ func TestMigrate_MovesBetweenBothStores(t *testing.T) {
 	m.stopModel("sim-large")
 	m.call("POST", "/incidents", `{"title":"Leak"}`, nil)
 	m.call("POST", "/incidents/i-1/notes", `{"text":"a private remark","personal":true}`, nil)
+	peers := m.fetch("/peers")
 	expectSame := func(m *member) {
 		t.Helper()
+		m.says(m.fetch("/peers"), peers, "andon-ed25519:")
 		m.awaitStatus(key, "sim-small", 200)
 		if status, _, _ := m.chat(key, "sim-large"); status == 200 || m.a.OperatorToken != token {
 			t.Fatalf("the stopped model responds with %d, or the operator's token has changed", status)

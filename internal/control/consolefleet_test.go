@@ -3,6 +3,7 @@
 package control
 
 import (
+	"crypto/ed25519"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -18,9 +19,12 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/state"
 	"andon/internal/domain/execution/actuator/driver"
+	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/stix"
 	"andon/ledger"
 	"andon/order"
+	"andon/plan"
 	"andon/test/bench/years"
 )
 
@@ -33,7 +37,8 @@ type large struct {
 
 // largeThings are what its pages are about.
 var largeThings = map[string]string{
-	"model": "model-0", "org": "org-7", "gateway": "gw-7", "actuator": "lab", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
+	"bundle": "x-1",
+	"model":  "model-0", "org": "org-7", "gateway": "gw-7", "actuator": "lab", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
 	"notice": "n-1", "correction": "c-10900", "unratified": "c-11001", "approval": "a-2001", "decision": "d-2001", "run": "r-1001", "drill": "dr-1", "restoration": "rs-1", "mild": "t-9981",
 }
 
@@ -83,7 +88,12 @@ func newLarge(b *testing.B) *large {
 	b.Cleanup(func() { l.stop(); cached.Close() })
 	l.token, err = l.c.ReplaceToken("cem")
 	must(b, err)
-	l.applyPlan(examplePlan(b, nil), 0)
+	peerKey := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	l.applyPlan(examplePlan(b, func(p *plan.Plan) { p.Peers = []plan.Peer{{Name: "globex", Key: advisory.FormatPublicKey(peerKey)}} }), 0)
+	warning := advisory.Advisory{Version: advisory.Version{Report: stix.NewID("report", "1"), Created: at}, Contents: advisory.Contents{Title: "Prompt leak", TLP: "GREEN"}}
+	envelope, err := warning.Sign(peerKey)
+	must(b, err)
+	l.ok(201, "POST", "/peers/import", string(envelope), nil)
 	l.token, err = l.c.ReplaceToken("ann") // who leads the incidents
 	must(b, err)
 	l.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["model-9"]},"reason":"wrong doses"}`)

@@ -57,6 +57,7 @@ func (c *Command) printActHeading(a *Act) {
 	state := words.DescribeApprovalState(a.State)
 	c.Printf("Approval request %s (%s): %s\n", a.ID, state, a.Says)
 	c.Printf("  Requested by %s (%s): %s\n", c.Person(a.AskedBy), Until(a.AskedAt, c.Now()), a.Reason)
+	c.printRequestedBundle(a.Bundle)
 }
 
 // printActStatus prints the impact of a request, its answers, and who can still answer.

@@ -57,9 +57,6 @@ func (c *Command) PrintCurrentValues(ctx context.Context, id string) {
 // PrintActInFull is PrintAct for an approver. It shortens no change, and adds the values of the corrections and the eval.
 func (c *Command) PrintActInFull(ctx context.Context, a *Act) {
 	c.printActHeading(a)
-	if a.Bundle != nil {
-		c.PrintBundleContents(a.Bundle)
-	}
 	ids := values.SelectCorrectionIDs(append([]string{a.Subject}, a.Subjects...))
 	for _, change := range a.Changes {
 		c.printChange(change, describeChange(change))

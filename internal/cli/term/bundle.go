@@ -7,6 +7,16 @@ import (
 	"andon/internal/domain/monitoring/advisory"
 )
 
+// printRequestedBundle prints the bundle of an approval request, if it has one.
+func (c *Command) printRequestedBundle(v *api.PeerBundle) {
+	if v == nil {
+		return
+	}
+	if c.PrintBundleContents(v); v.ID != "" {
+		c.Printf("  This is bundle %s (%s): andon peers bundles %s\n", v.ID, advisory.DescribeStatus(v), v.ID)
+	}
+}
+
 // PrintBundleContents prints everything in a bundle. Its texts are quoted, so that none can pass for Andon's own.
 func (c *Command) PrintBundleContents(v *api.PeerBundle) {
 	c.Printf("  Peer           %s\n  Label          TLP:%s\n", v.Peer, v.TLP)

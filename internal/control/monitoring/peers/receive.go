@@ -123,6 +123,8 @@ func newSignal(h *advisory.Header) incident.SignalSpec {
 	if h.Revoked {
 		signal.Title = advisory.ShortenTitle(h.Peer + " revoked its warning: " + h.Title)
 		signal.Text = "Corrections that follow the bundle's advice stay active until you lift them."
+	} else if h.ID != "" {
+		signal.Title = advisory.ShortenTitle(h.Peer + " updated its warning: " + h.Title)
 	}
 	return signal
 }

@@ -142,9 +142,13 @@ func (c *Service) AddBundle(ctx context.Context, v *api.PendingAct) error {
 	}
 	c.RLock()
 	request, err := api.Read[sending](c.State.Authority.Acts[v.ID].What)
+	b := advisory.Bundle{Header: request.Header, At: v.AskedAt}
+	if sent := c.State.Bundles.FindSent(b.Report); sent != nil {
+		b = *sent
+	}
 	c.RUnlock()
 	if err == nil {
-		v.Bundle, err = c.viewBundle(ctx, advisory.Bundle{Header: request.Header, At: v.AskedAt})
+		v.Bundle, err = c.viewBundle(ctx, b)
 	}
 	return err
 }

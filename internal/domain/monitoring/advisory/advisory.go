@@ -89,9 +89,6 @@ func checkAdvice(advice *api.PeerAdvice) error {
 	if !slices.Contains(advisable, sample.Action()) {
 		return api.BadField("advise", "A bundle can advise only a filter, a disabled feature, a clamp or a rate limit.")
 	}
-	if f := advice.Params.Filter; f != nil && f.Action == "reroute" {
-		sample.Fallback = "fallback"
-	}
 	if err := sample.Validate(time.Time{}); err != nil {
 		return api.BadField("advise", "The advised correction is not valid: "+err.Error())
 	}

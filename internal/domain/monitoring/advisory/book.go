@@ -104,7 +104,7 @@ type Book struct {
 	Pending map[string]bool // bundles that await delivery
 
 	bundles  paged.Map[string, Bundle]
-	byReport paged.Map[string, string] // received bundles, by peer and STIX ID
+	byReport paged.Map[string, string] // by STIX ID, which follows the name of the peer for a received bundle
 	byCase   paged.Map[string, string]
 }
 
@@ -113,6 +113,9 @@ func (k *Book) NextID() string { return "x-" + strconv.Itoa(k.Numbers.Number(k.I
 
 // Get returns a bundle, or nil.
 func (k *Book) Get(id string) *Bundle { return k.bundles.Get(id) }
+
+// FindSent returns a sent bundle by its STIX ID, or nil.
+func (k *Book) FindSent(report string) *Bundle { return k.Get(k.byReport.Value(report)) }
 
 // FindReceived returns a peer's bundle by its STIX ID, or nil. One peer cannot name another's bundle.
 func (k *Book) FindReceived(peer, report string) *Bundle {
@@ -150,6 +153,7 @@ func (k *Book) FoldHeader(e ledger.Entry, h Header) (apply func(), err error) {
 		}
 		k.bundles.Set(h.ID, b)
 		if h.IsSent() {
+			k.byReport.Set(h.Report, new(h.ID))
 			k.setDelivery(b, h.Delivery)
 			return
 		}

@@ -7,6 +7,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/correction"
 	"andon/internal/lib/words"
 )
 
@@ -28,8 +29,9 @@ func CanApply(v *api.PeerBundle) bool {
 	return v.Direction == api.BundleReceived && v.Advice != nil && !v.Revoked && !v.Expired
 }
 
-// FormatAdvice returns every parameter of the advice, because approvers must see all that a peer gets.
+// FormatAdvice returns what the advice does and every parameter, because approvers must see all that a peer gets.
 func FormatAdvice(advice *api.PeerAdvice) string {
 	text, _ := json.Marshal(advice.Params, json.Deterministic(true), jsontext.WithIndent("  ")) // They were read from JSON.
-	return string(text)
+	advised := correction.Correction{Kind: advice.Kind, Params: advice.Params}
+	return words.Capital(advised.Does()) + "\n" + string(text)
 }
