@@ -103,6 +103,7 @@ func newLarge(b *testing.B) *large {
 	l.ok(201, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-9981","within":"24h","options":[{"title":"lift it","lift":["c-11001"]}]}`, nil)
 	l.ok(201, "POST", "/playbooks/misused-account/stop-gap", `{"incident":"i-9981","vars":{"key":"k-7"},"reason":"misuse"}`, nil)
 	l.ok(201, "PUT", "/lists/campaign?dimension=users&reason=related", "alice\n", nil)
+	l.ok(200, "POST", "/incidents/i-9981/regimes/eu-ai-act", `{"answer":"yes","reason":"a caller was harmed"}`, nil)
 	l.ok(201, "POST", "/notices", `{"to":["operations-phone","leads-phone"],"incident":"i-9981","hold":true,"text":"Please call in."}`, nil)
 	l.connect(100, models)
 	l.catchUp()

@@ -89,27 +89,28 @@ func TestFilings_FromDraftToAmendment(t *testing.T) {
 
 func TestFilings_OnlyAnApprovedNoStopsTheAlerts(t *testing.T) {
 	t.Parallel()
-	pager := newReceived(t, "pager", "filing", "overdue")
+	pager := newReceived(t, "pager", "filing", "overdue", "approval")
 	w := timed(t, pager)
 	tok := w.listRegimes("eu-gpai-code")
 	w.open(`{"title":"Drill","kind":"exercise","harm":[{"harm":"death"}]}`)
 	w.refused(w.token, "/filings/f-1/sent", `{}`, "out_of_order", "exercise")
+	w.approve(tok["ap1"], w.asked(tok["com"], "/incidents/i-1/regimes/eu-gpai-code", `{"answer":"no","reason":"r"}`).ID)
 	w.open(breachIncident)
 	w.step("i-2/severity", `{"harm":[{"harm":"cyber_breach","status":"ruled_out"}],"reason":"r"}`)
 	w.restart()
-	pager.awaitAlert(t, "alert.filing", "f-2")
+	pager.awaitAlert(t, "alert.filing", "filing:f-2")
 	w.clock.advance(16 * 24 * time.Hour)
-	pager.awaitAlert(t, "alert.overdue", "f-2")
+	pager.awaitAlert(t, "alert.overdue", "overdue:f-2")
 	asked := w.asked(tok["com"], "/incidents/i-2/regimes/eu-gpai-code", `{"answer":"no","reason":"r"}`)
 	w.expectFiling("f-2", "draft")
 	w.approve(tok["ap1"], asked.ID)
 	w.expectFiling("f-2", "not_required")
-	pager.awaitAlert(t, "alert.overdue.over", "f-2")
+	pager.awaitAlert(t, "alert.overdue.over", "overdue:f-2")
 	w.step("i-2/severity", `{"harm":[{"harm":"rights"}]}`)
 	if v := w.expectFiling("f-2", "draft"); v.Applicability != "undecided" {
 		t.Errorf("%+v", v)
 	}
-	if alerts := pager.typesOf(t, "f-1"); len(alerts) > 0 || !strings.HasPrefix(w.exportFiling("f-1", ""), "# EXERCISE") {
+	if alerts := append(pager.typesOf(t, "filing:f-1"), pager.typesOf(t, "approval:a-1")...); len(alerts) > 0 || !strings.HasPrefix(w.exportFiling("f-1", ""), "# EXERCISE") {
 		t.Errorf("the exercise is not marked, or has alerts: %v", alerts)
 	}
 }

@@ -90,7 +90,7 @@ func answer(kind, how string) declared {
 			return "approval request " + b.ID + " was " + how + because(b.Reason)
 		},
 		Alert: func(s *State, e ledger.Entry, b entry.AnsweredBody) []Alert {
-			if kind == entry.TypeGiven {
+			if kind == entry.TypeGiven || s.isAboutExerciseFiling(b.ID) {
 				return nil
 			}
 			return []Alert{{Event: AlertApproval, Text: "Approval request " + b.ID + " was " + how + " by " + s.NameOf(e.Actor) + ".", Key: b.ID, Over: true}}
@@ -103,6 +103,9 @@ func outcome(kind, how string, alert func(*State, ledger.Entry, entry.EndedBody)
 		About:    func(b entry.EndedBody) Subject { return Subject{Approval: b.ID} },
 		Text:     func(b entry.EndedBody) string { return "approval request " + b.ID + " " + how + because(b.Why) },
 		Alert: func(s *State, e ledger.Entry, b entry.EndedBody) (out []Alert) {
+			if s.isAboutExerciseFiling(b.ID) {
+				return nil
+			}
 			if alert != nil {
 				out = alert(s, e, b)
 			}

@@ -73,3 +73,8 @@ func (s *State) IncidentOfFilingAct(b *entry.AskedBody) string {
 	}
 	return ""
 }
+
+func (s *State) isAboutExerciseFiling(approvalID string) bool {
+	p := s.Authority.Acts[approvalID]
+	return p != nil && s.InExercise(s.IncidentOfFilingAct(&p.AskedBody))
+}

@@ -74,7 +74,7 @@ func (s *State) exercises(id string) bool {
 
 // alertAsked alerts about a request for approval.
 func alertAsked(s *State, e ledger.Entry, b entry.AskedBody) []Alert {
-	if d := s.Decision.All.Get(b.Subject); d != nil && s.exercises(d.Incident) || s.InExercise(s.IncidentOfFilingAct(&b)) {
+	if d := s.Decision.All.Get(b.Subject); d != nil && s.exercises(d.Incident) || s.isAboutExerciseFiling(b.ID) {
 		return nil
 	}
 	return []Alert{{Event: AlertApproval, Key: b.ID, Text: "Operator " + s.NameOf(e.Actor) + " asks to " + s.AsksTo(&b) + ". Request " + b.ID + " needs approval from " + entry.OthersOf(b.Takes.Approvals, b.Takes.Approvers) + formatDeadline(b.Until) + "."}}

@@ -177,6 +177,9 @@ func apart(s *state.State, in *incident.Incident, now time.Time) *incident.Apart
 
 // IncidentsOf returns the incidents that a request for approval is about.
 func IncidentsOf(s *state.State, p *state.PendingAct) []string {
+	if id := s.IncidentOfFilingAct(&p.AskedBody); id != "" {
+		return []string{id}
+	}
 	if d := s.Decision.All.Get(p.Subject); d != nil {
 		return []string{d.Incident}
 	}
