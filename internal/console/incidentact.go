@@ -69,6 +69,10 @@ var incidentActs = map[string]incidentAct{
 	"near-miss": {body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
 		return incident.NearMiss{Barrier: f.Get("barrier"), Pattern: f.Get("pattern")}, nil
 	}},
+	"redactions": {next: "/details#redactions", body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
+		return api.NewRedaction{Text: f.Get("text"), Field: strings.TrimSpace(f.Get("field")), Category: f.Get("category"),
+			Recipients: separated(f.Get("recipients")), Reason: f.Get("reason")}, nil
+	}},
 	"merge": {body: func(_ *api.Incident, f url.Values, _ time.Time) (any, error) {
 		return api.IncidentMerge{Into: strings.TrimSpace(f.Get("into")), Reason: f.Get("reason")}, nil
 	}},

@@ -8,6 +8,7 @@ import (
 
 	"andon/api"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/redact"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
@@ -34,6 +35,7 @@ type detailRows struct {
 	Snapshots   []api.EvidenceView
 	Attachments []api.Attachment
 	Playbooks   []offer
+	Redactions  []incident.Redaction
 	NextPage    int // 0 on the last page
 
 	page int // from 0
@@ -72,6 +74,8 @@ func showIncidentDetails(v *visit, form incidentForm) error {
 	}
 	slices.Reverse(d.Tasks) // a row that was just added is on the first page
 	slices.Reverse(d.Attachments)
+	slices.Reverse(d.Redactions)
+	r.Redactions = cutDetailRows(r, d.Redactions)
 	r.Tasks, r.Corrections = cutDetailRows(r, d.Tasks), cutDetailRows(r, d.Corrections)
 	r.Snapshots, r.Attachments, r.Playbooks = cutDetailRows(r, d.Snapshots), cutDetailRows(r, d.Attachments), cutDetailRows(r, d.Playbooks)
 	return v.showIncidentTab("incident-details", "details", &d.Incident, d)
@@ -101,7 +105,7 @@ func (d *incidentDetails) Editor(act, label string) incidentEditor {
 func (d *incidentDetails) ItemEditor(act, item, label string) incidentEditor {
 	name := words.Join("-", act, item)
 	e := incidentEditor{Name: name, Label: label, Path: "/incidents/" + d.ID + "/" + act, Hidden: url.Values{}, Open: d.openForm == name}
-	if act != "merge" && act != "attachments" { // these replace nothing, so the API takes no version
+	if act != "merge" && act != "attachments" && act != "redactions" { // these replace nothing, so the API takes no version
 		e.Hidden.Set("read", strconv.FormatUint(d.Version, 10))
 	}
 	if item != "" {
@@ -129,6 +133,9 @@ func (d *incidentDetails) Certainty() []string {
 
 // RoleNames returns the roles in an incident.
 func (d *incidentDetails) RoleNames() []string { return slicesx.Strings(incident.Roles) }
+
+// RedactionCategories returns the grounds for a redaction.
+func (d *incidentDetails) RedactionCategories() []string { return redact.Categories }
 
 // Labels returns the TLP labels.
 func (d *incidentDetails) Labels() []string { return slicesx.Strings(incident.TLPs) }

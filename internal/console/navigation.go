@@ -34,6 +34,7 @@ var navigation = []entry{
 	{"Report", "filings", "Filings", "bank", "/filings", "f"},
 	{"", "ledger", "Audit log", "file", "/ledger", "l"},
 	{"", "peers", "Peers", "users", "/peers", "e"},
+	{"", "oversight", "Oversight", "gauge", "/oversight", "v"},
 }
 
 // tab is a link to one of the pages below an entry of the navigation.

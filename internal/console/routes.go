@@ -155,6 +155,7 @@ func routes() map[string]func(*visit) error {
 		"POST /plan":                           (*visit).applyFirstPlan,
 		"POST /plan/example":                   (*visit).downloadExamplePlan,
 		"GET /plan/playbooks":                  (*visit).showPlanPlaybooks,
+		"GET /oversight":                       (*visit).showOversight,
 		"GET /plan/on-call":                    (*visit).showOnCall,
 		"GET /ledger":                          (*visit).ledger,
 		"POST /ledger/verify":                  postVerify,

@@ -349,6 +349,7 @@ func TestIncidentAnswersFitTheDocument(t *testing.T) {
 		{"POST", "/incidents/i-1/times", "/incidents/{id}/times", `{"name":"started_at","value":"2026-11","reason":"r"}`}, {"POST", "/incidents/i-1/times", "/incidents/{id}/times", `{"name":"ended_at","value":"2025","reason":"r"}`},
 		{"POST", "/incidents/i-1/hypotheses", "/incidents/{id}/hypotheses", `{"text":"x","confidence":0.2,"for":[{"text":"e","ref":"a-1"}]}`}, {"POST", "/incidents/i-1/tasks", "/incidents/{id}/tasks", `{"text":"x","due":"2100-01-01T00:00:00Z"}`},
 		{"POST", "/incidents/i-1/attachments?name=a.txt&tlp=GREEN", "/incidents/{id}/attachments", "plain"},
+		{"POST", "/incidents/i-1/redactions", "/incidents/{id}/redactions", `{"text":"x","category":"personal","reason":"r"}`}, {"GET", "/plan/report?format=json", "/plan/report", ""},
 		{"POST", "/incidents/i-1/near-miss", "/incidents/{id}/near-miss", `{"barrier":"b","pattern":"p"}`}, {"GET", "/near-misses", "/near-misses", ""},
 		{"POST", "/incidents/i-1/marking", "/incidents/{id}/marking", `{"marking":{"tlp":"AMBER+STRICT"},"reason":"r"}`}, {"POST", "/incidents/i-1/describe", "/incidents/{id}/describe", `{"title":"y"}`},
 		{"POST", "/incidents/i-1/split", "/incidents/{id}/split", `{"title":"z","reason":"r"}`}, {"POST", "/incidents/i-2/merge", "/incidents/{id}/merge", `{"into":"i-1","reason":"r"}`},

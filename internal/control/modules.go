@@ -9,6 +9,7 @@ import (
 	"andon/internal/control/execution/legalorders"
 	"andon/internal/control/monitoring/related"
 	"andon/internal/control/overview"
+	"andon/internal/control/preparation/oversight"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -31,6 +32,7 @@ func (c *Control) allModules() []core.Module {
 		c.callers.Module(),
 		c.correct.Module(),
 		c.readiness.Module(),
+		oversight.New(c.Core, c.fleet, c.readiness, c.measures, c.reviews).Module(),
 		c.casework.Module(),
 		c.runs.Module(),
 		c.triggers.Module(),

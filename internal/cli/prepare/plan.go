@@ -25,7 +25,7 @@ import (
 
 func (c *command) planCmds() []*cobra.Command {
 	cmd := term.Group("plan", "Write, check and apply your incident response plan", c.planInitCmd(), c.planDiffCmd(), c.planApplyCmd(),
-		c.planShowCmd(), c.planVersionsCmd(), c.planSchemaCmd(), c.planCheckCmd(), c.planWaiveCmd(), c.planUnwaiveCmd(), c.planWaiversCmd())
+		c.planShowCmd(), c.planVersionsCmd(), c.planSchemaCmd(), c.planCheckCmd(), c.planReportCmd(), c.planWaiveCmd(), c.planUnwaiveCmd(), c.planWaiversCmd())
 	cmd.Long = `The plan records what you decide before an incident: your models, threats, triggers, playbooks,
 approval rules, on-call rosters and contacts. It is a folder of YAML files that you review like code.
 

@@ -256,15 +256,19 @@ func offlineProof(ctx context.Context, n uint64, l config.Layout) ([]byte, error
 }
 
 func (c *command) ledgerExportCmd() *cobra.Command {
-	var data, file string
+	var data, file, format string
+	var from uint64
 	var personal bool
 	cmd := &cobra.Command{
 		Use: "export", Short: "Export the audit log as a verifiable JSON Lines file", Args: cobra.NoArgs,
-		Example: "  andon ledger export -f ledger.jsonl",
+		Example: "  andon ledger export -f ledger.jsonl\n  andon ledger export --format ocsf --from 1200",
 		Long: `Export the audit log as JSON Lines, followed by a checkpoint that signs all entries. An auditor
 can check the file with the standalone program andon-verify and the public key, or print it with
 "andon ledger read". With --server, or without a data folder, the export comes from the control
 plane. To export a single incident, use "andon incidents export".
+
+With --format ocsf, the control plane exports incidents and corrections as OCSF 1.8.0 events for a
+SIEM instead, with redactions applied and without exercises.
 
 Personal data is left out unless you add --with-personal on the control plane's machine. This covers
 personal notes, text typed into notices, the text and contacts of appeals, reports and concerns, the
@@ -272,6 +276,18 @@ wording of legal orders, and the plan's contact addresses. Andon cannot erase ex
 
 ` + term.ClearTextHelp,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case format != "" && format != "ocsf":
+				return term.Usagef("andon ledger export --format ocsf", "%q is not a format of this export. Use ocsf, or omit --format for a verifiable export.", format)
+			case format == "" && cmd.Flags().Changed("from"):
+				return term.Misusef(cmd, "--from needs --format ocsf, because a verifiable export has all entries.")
+			case format != "" && (personal || data != ""):
+				return term.Misusef(cmd, "An OCSF export comes from the running control plane, not from a data folder. Remove --data and --with-personal.")
+			case format != "":
+				return c.Save(file, func(w io.Writer) error {
+					return c.Copy(cmd.Context(), fmt.Sprint("/ledger/export?format=ocsf&from=", from), w)
+				})
+			}
 			if c.elsewhere(data) {
 				if personal {
 					return term.Usagef("Run this command on the control plane's machine, with --data FOLDER.", "--with-personal needs access to the data folder, because the control plane does not export personal data over the network.")
@@ -291,6 +307,8 @@ wording of legal orders, and the plan's contact addresses. Andon cannot erase ex
 	}
 	cmd.Flags().StringVar(&data, "data", "", term.DataHelp)
 	cmd.Flags().StringVarP(&file, "file", "f", "", "file to create for the export (default: stdout)")
+	cmd.Flags().StringVar(&format, "format", "", "ocsf for OCSF 1.8.0 events (default: verifiable entries)")
+	cmd.Flags().Uint64Var(&from, "from", 0, "with --format ocsf, the `number` of the first entry to export")
 	cmd.Flags().BoolVar(&personal, "with-personal", false, "include personal data that has not been erased")
 	return cmd
 }

@@ -224,6 +224,9 @@ func (p incidentPage) work() {
 		}
 		p.row("Attachment", s)
 	}
+	for _, r := range p.v.Redactions {
+		p.row("Redacted", r.DescribeTarget()+" as "+r.Category+", for "+r.DescribeRecipients())
+	}
 }
 
 // times prints the latest value of each recorded time.

@@ -299,21 +299,28 @@ func (c *command) incidentFetchCmd() *cobra.Command {
 }
 
 func (c *command) incidentExportCmd() *cobra.Command {
-	var file string
+	var format, file string
 	cmd := &cobra.Command{
-		Use: "export ID", Short: "Export an incident's audit log entries with their proofs", Args: term.Exactly(1),
+		Use: "export ID", Short: "Export an incident's audit log entries, or a STIX bundle", Args: term.Exactly(1),
 		Long: `Export an incident's entries as JSON Lines, each with a proof that it is in the audit log. The export
 omits attachments and the text of personal notes. To verify the export on any machine:
   andon ledger verify --export FILE --public-key ledger.pub
 
+With --format stix, the export is a STIX 2.1 bundle instead, with the incident's redactions applied.
+
 ` + term.ClearTextHelp,
-		Example: "  andon incidents export i-7 -f i-7.jsonl",
+		Example: "  andon incidents export i-7 -f i-7.jsonl\n  andon incidents export i-7 --format stix -f i-7.json",
 		RunE: func(cmd *cobra.Command, args []string) error {
+			path := "/incidents/" + url.PathEscape(args[0]) + "/export"
+			if format != "" {
+				path += "?format=" + url.QueryEscape(format)
+			}
 			return term.SaveEntries(c.Command, file, func(w io.Writer) error {
-				return c.Copy(cmd.Context(), "/incidents/"+url.PathEscape(args[0])+"/export", w)
+				return c.Copy(cmd.Context(), path, w)
 			})
 		},
 	}
+	cmd.Flags().StringVar(&format, "format", "", "stix for a STIX 2.1 bundle (default: audit log entries)")
 	cmd.Flags().StringVarP(&file, "file", "f", "", "new file to write (default: stdout)")
 	return cmd
 }

@@ -85,6 +85,13 @@ Lowering the severity requires a reason, and does not reduce the approvals that 
 		long: "Set how widely an incident may be shared, with a Traffic Light Protocol (TLP) label: RED,\nAMBER+STRICT, AMBER, GREEN or CLEAR. To hide the incident, also list who needs to know; RED requires\nsuch a list. The incident's role holders, auditors and administrators can always see it.",
 		flags: []recordFlag{{name: "operator", field: "operators", help: "`operators` who need to know, by name or ID", many: true}, {name: "team", field: "teams", help: "teams that need to know", many: true}, {name: "role", field: "roles", help: "roles that need to know", many: true},
 			{name: "entry", field: "entry", help: "mark only this `entry` of the timeline", read: readEntry}, {name: "reason", field: "reason", help: "reason for the change; required to make the incident visible to more people", needed: true}}},
+	{use: "redact ID", short: "Remove a text or a field from what outsiders get to read", path: "redactions",
+		long:    "Replace a text, in any case, or a field by a marker such as [redacted: trade_secret]. This applies to\nthe incident's filings, STIX and OCSF exports, peer bundles, and notices to authorities, peers and\npartners. The audit log is not redacted. You cannot undo a redaction.",
+		example: "  andon incidents redact i-7 --text \"Project Falcon\" --category trade_secret --reason \"not announced\"\n  andon incidents redact i-7 --field root_cause --category security --recipient aiid --reason \"not fixed\"",
+		flags: []recordFlag{{name: "text", field: "text", help: "text to remove"}, {name: "field", field: "field", help: "`name` of the field to remove, such as title, models or a field of a filing"},
+			{name: "category", field: "category", help: "personal, trade_secret, security or privileged"},
+			{name: "recipient", field: "recipients", help: "redact only for the regime or peer with this `name` (default: all recipients)", many: true},
+			{name: "reason", field: "reason", help: "justification, for the audit log", needed: true}}},
 	{use: "merge ID INTO", short: "Merge an incident into another, keeping both timelines", args: []string{"into"}, path: "merge", flags: []recordFlag{reasonFlag, {name: "confirm", field: "confirm", help: "merge even if some operators lose access to the incident", yes: true}},
 		long: "Merge two incidents that have the same cause. To separate them again, reopen the first incident.\nThe second incident then keeps the severity that the merge gave it.",
 		undo: func(id string, _ []incident.Status, _ []string) string {
@@ -275,6 +282,12 @@ func (r *recordCall) send(cmd *cobra.Command, args []string, body map[string]any
 			return ""
 		}
 		return r.verb.undo(id, next, args[1:])
+	}
+	if r.verb.path == "redactions" {
+		return term.Send(r.c.Command, cmd, http.MethodPost, path, body, func(v *api.Incident) error {
+			r.c.Printf("Added the redaction to %s. Recipients see [redacted: %s] instead. Anything already sent is unchanged.\n", v.ID, body["category"])
+			return nil
+		})
 	}
 	if r.noun == "cases" {
 		return r.c.caseAct(cmd, path, body, func(id string) string { return undo(id, nil) })

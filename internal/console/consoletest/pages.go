@@ -123,6 +123,7 @@ var Pages = []Page{
 	{"drill", "/drills/{drill}"},
 	{"plan", "/plan"},
 	{"plan-playbooks", "/plan/playbooks"},
+	{"oversight", "/oversight"},
 	{"plan-on-call", "/plan/on-call"},
 	{"ledger", "/ledger"},
 

@@ -117,6 +117,7 @@ type Route struct {
 
 	serve    func(*Call) error
 	ownQuery bool
+	format   *otherFormat
 	explain  func(*Call, error) error
 }
 
@@ -127,6 +128,18 @@ func (rt Route) Explains(explain func(cl *Call, refusal error) error) Route {
 	return rt
 }
 
+// otherFormat is a second form of a route's response.
+type otherFormat struct {
+	action string
+	serve  func(*Call) error
+}
+
+// OrFormat lets the parameter format select another handler, for which the caller's roles must allow another action.
+func (rt Route) OrFormat(name, text, action string, serve func(*Call) error) Route {
+	rt.format = &otherFormat{action, serve}
+	return rt.Query("format", text, name)
+}
+
 // AcceptsBasic lets senders that cannot send a bearer token, such as Grafana, use Basic authentication on the route.
 func (rt Route) AcceptsBasic() Route {
 	rt.Basic = true
@@ -135,6 +148,10 @@ func (rt Route) AcceptsBasic() Route {
 
 // Serve answers a request if the caller's roles allow it.
 func (rt *Route) Serve(cl *Call) error {
+	if f := rt.format; f != nil && cl.Query().Get("format") != "" { // checkQuery refuses any other name.
+		rt = new(*rt)
+		rt.Action, rt.serve = f.action, f.serve
+	}
 	cl.action = rt.Action
 	if !rt.Open && rt.Action != Anyone {
 		if err := cl.Op.May(rt.Action); err != nil {

@@ -15,9 +15,9 @@ var measureEvents = []declared{
 }
 
 // keepEffect keeps the measurement of a correction in force, which its next change would replace.
-func (s *State) keepEffect(r *Record, b *entry.MeasuredBody) {
+func (s *State) keepEffect(r *Record, b *entry.MeasuredBody, seq uint64) {
 	if !r.EndRecorded() && b.TimeToEffect != nil {
-		s.Measures.AddEffect(r.ID, measure.Effect{Took: r.Changed.Sub(r.History[0].At) + time.Duration(*b.TimeToEffect*float64(time.Millisecond)), AtMost: b.AtMost,
+		s.Measures.AddEffect(r.ID, measure.Effect{Took: r.Changed.Sub(r.History[0].At) + time.Duration(*b.TimeToEffect*float64(time.Millisecond)), AtMost: b.AtMost, Entry: seq,
 			Confirmed: !slices.ContainsFunc(b.Points, func(p api.PointEffect) bool { return p.EnforcingAt.IsZero() })})
 	}
 }

@@ -210,7 +210,7 @@ func foldMeasured(s *State, e ledger.Entry, b entry.MeasuredBody, _ *order.Order
 				if r.Measured = &b; r.AsApplied() {
 					r.First = &b
 				}
-				s.keepEffect(r, &b)
+				s.keepEffect(r, &b, e.Seq)
 				s.summarize(r)
 			}
 		}

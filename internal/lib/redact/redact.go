@@ -38,6 +38,19 @@ func (s Set) For(recipient string) Set {
 	})
 }
 
+// WithValues returns a Set that, if a field is redacted, also removes its values wherever another field repeats them.
+func (s Set) WithValues(field string, values ...string) Set {
+	out := slices.Clip(s)
+	for _, r := range s {
+		if strings.EqualFold(r.Field, field) {
+			for _, value := range values {
+				out = append(out, Rule{Text: value, Category: r.Category, Recipients: r.Recipients})
+			}
+		}
+	}
+	return out
+}
+
 // Hides reports whether a field with any of these names is redacted. Use it to leave out a value that cannot hold a
 // marker, such as a timestamp.
 func (s Set) Hides(names ...string) bool { return s.findField(names) != nil }
@@ -90,9 +103,20 @@ func (s Set) findMatches(value string) (out []match) {
 	text, origin := fold(value)
 	for i := range s {
 		for _, found := range s[i].search(text) {
-			out = append(out, match{span{origin[found.start].start, origin[found.end-1].end}, &s[i]})
+			if at := (span{origin[found.start].start, origin[found.end-1].end}); !isInMarker(value, at) {
+				out = append(out, match{at, &s[i]})
+			}
 		}
 	}
 	slices.SortStableFunc(out, func(a, b match) int { return cmp.Or(a.start-b.start, b.end-a.end) })
 	return out
+}
+
+// isInMarker reports whether a match is part of a marker, which a value has if it was redacted before.
+func isInMarker(value string, at span) bool {
+	return slices.ContainsFunc(Categories, func(category string) bool {
+		marker := (&Rule{Category: category}).marker()
+		from, to := max(0, at.end-len(marker)), min(len(value), at.start+len(marker))
+		return from < to && strings.Contains(value[from:to], marker)
+	})
 }

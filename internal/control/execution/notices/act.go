@@ -43,6 +43,9 @@ func (c *Service) decide(cl *core.Call, event func(*notice.Notice) (notice.Event
 
 func (c *Service) postRelease(cl *core.Call) error {
 	return c.decide(cl, func(n *notice.Notice) (notice.Event, error) {
+		if err := c.checkRedacted(cl.R.Context(), n); err != nil {
+			return nil, err
+		}
 		c.RLock()
 		defer c.RUnlock()
 		if _, erased := c.State.Witness.Erased[n.Commitment]; erased {

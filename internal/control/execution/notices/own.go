@@ -170,6 +170,7 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 	if b.NextUpdateIn > 0 {
 		next = nextMark
 	}
+	redactions := selectRedactions(t.facts.redactions, d.to)
 	if b.Text == "" {
 		var before *notice.Notice
 		if d.Kind == notice.Last {
@@ -180,10 +181,11 @@ func (c *Service) draftOwn(t *topic, b *api.NewNotice, to addressees) (*draft, e
 		}
 		c.render(t, d, about, before, next, b.Redact)
 	} else {
-		d.Subject, d.Text = thread.Subject(b.Text), strings.TrimSpace(b.Text)
+		d.Text = redactions.Apply(strings.TrimSpace(b.Text))
+		d.Subject = thread.Subject(d.Text)
 		d.Shown = thread.Show(d.Audience, about, new(t.Fields(d.Audience, d.Kind, about, nil)), d.Text) // it may be an edited template
 	}
-	if d.Subject = cmp.Or(b.Subject, d.Subject); next != "" && !strings.Contains(d.Text, next) {
+	if d.Subject = cmp.Or(redactions.Apply(b.Subject), d.Subject); next != "" && !strings.Contains(d.Text, next) {
 		d.Text += "\n\n" + thread.PromisePrefix + next
 	}
 	if err := d.Check(); err != nil {

@@ -30,6 +30,7 @@ type topic struct {
 	thread.Situation
 	dir     *directory
 	tlp     incident.TLP
+	facts   incidentFacts
 	threads []string         // its own name, and those that were merged into it
 	notices []*notice.Notice // in the order of writing
 	told    thread.Told
@@ -124,6 +125,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	in, run := s.Book().Incident(t.Thread), s.Playbook.Runs.Get(t.Thread)
 	if t.threads = threads; in != nil {
 		t.Incident, t.Exercise, t.Closed = in.ID, in.Kind == incident.Exercise, in.Status == incident.StatusClosed
+		t.facts = readIncidentFacts(s.Book(), in)
 		if m := in.Marking; m != nil {
 			t.tlp, t.Confidential = m.TLP, m.Need != nil || m.TLP == "RED" || m.TLP == "AMBER+STRICT"
 		}

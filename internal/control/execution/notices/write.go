@@ -140,7 +140,13 @@ func (c *Service) render(t *topic, d *draft, about []*thread.Restriction, before
 	if c.AppealURL != nil {
 		f.Appeal = c.AppealURL()
 	}
+	if d.mayDescribeIncident(t) {
+		f.Title, f.Severity, f.Harms = t.facts.title, t.facts.severity, t.facts.harms
+	}
 	f = f.Without(redact...)
+	if set := selectRedactions(t.facts.redactions, d.to); len(set) > 0 {
+		redactFields(&f, set)
+	}
 	d.Subject, d.Text = thread.Write(t.Plan, d.Audience, d.Kind, &f)
 	d.Shown = thread.Show(d.Audience, about, &f, d.Text)
 }

@@ -118,7 +118,11 @@ func (c *Service) Module() core.Module {
 				Number("before", "return the entries before this entry number", 0, 0).Number("limit", "page size, default 100", 1, 500).Gives(200, api.TimelinePage{}),
 			core.Get("/api/v1/incidents/{id}/export", "ledger.read_entries", c.getExtract).
 				Doc("exportIncident", "Export an incident's audit log entries with their proofs, without personal data and attachments").
-				Gives(200, openapi.Raw{Type: "application/x-ndjson"}, "Entries and proofs, one per line"),
+				Gives(200, openapi.Raw{Type: "application/x-ndjson"}, "Entries and proofs, one per line").
+				OrFormat("stix", "set to stix for a redacted STIX 2.1 bundle, which anyone who can see the incident may export", "incident.read", c.getSTIX).
+				Gives(200, openapi.Raw{Type: "application/stix+json"}, "Entries and proofs, one per line, or a STIX bundle"),
+			core.PostBody("/api/v1/incidents/{id}/redactions", "incident.redact", c.postRedaction).
+				Doc("addRedaction", "Remove a text or a field from an incident's filings, exports, peer bundles and notices to outsiders").Gives(200, api.Incident{}),
 			core.PostBody("/api/v1/incidents/{id}/notes", "incident.note", c.postNote).
 				Doc("addNote", "Add a note to an incident").Gives(200, api.Incident{}),
 			changing(core.PostBody("/api/v1/incidents/{id}/status", "incident.status", incidentPost(c, c.sinceContained))).

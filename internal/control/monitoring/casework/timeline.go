@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/slicesx"
+	"andon/internal/lib/stix"
 	"andon/ledger"
 )
 
@@ -176,4 +177,15 @@ func (c *Service) getExtract(cl *core.Call) error {
 		}
 	}
 	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error { return ledger.Extract(cl.R.Context(), c.Cfg.Log, id, entries, w) })
+}
+
+func (c *Service) getSTIX(cl *core.Call) error {
+	id := cl.R.PathValue("id")
+	c.RLock()
+	_, err := correct.Seen(c.State, cl.Op, id)
+	c.RUnlock()
+	if err != nil {
+		return err
+	}
+	return c.Stream(cl, stix.MediaType, func(w io.Writer) error { return c.ExportFor(cl.Op).WriteSTIX(cl.R.Context(), w, id, c.EarliestNow()) })
 }

@@ -67,6 +67,7 @@ func (c *Service) viewIncident(op *state.Operator, in *incident.Incident) api.In
 	if in.MergedInto == "" {
 		v.NextFiling = s.FilingsOf(in.ID).FindNext(c.RecordTime(s))
 	}
+	v.Redactions = listRedactions(b, r, in)
 	if in.Marking != nil {
 		v.Need = in.Marking.Need
 	}

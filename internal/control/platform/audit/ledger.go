@@ -118,7 +118,18 @@ func (c *Service) getEntry(cl *core.Call) error {
 
 // getExport writes the whole ledger.
 func (c *Service) getExport(cl *core.Call) error {
+	if cl.Query().Seq("from") != nil {
+		return core.BadQuery("from", "Only an OCSF export can start at a later entry, because a verifiable export needs all entries. Add format=ocsf, or remove from.")
+	}
 	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error { return ledger.ExportLog(cl.R.Context(), c.Cfg.Log, w) })
+}
+
+func (c *Service) getOCSF(cl *core.Call) error {
+	var from uint64
+	if seq := cl.Query().Seq("from"); seq != nil {
+		from = *seq
+	}
+	return c.Stream(cl, "application/x-ndjson", func(w io.Writer) error { return c.ExportFor(cl.Op).WriteOCSF(cl.R.Context(), w, from) })
 }
 
 // RekeyedFrom returns the statements by which the ledger's key was replaced, starting with

@@ -53,7 +53,9 @@ func (c *Service) Module() core.Module {
 				Doc("getLedgerVerification", "Get the result of the last audit log verification, and the progress of the current one").Gives(200, api.LedgerVerification{}),
 			core.Get("/api/v1/ledger/export", "ledger.read_entries", c.getExport).
 				Doc("exportLedger", "Export the audit log and its checkpoint, without personal data, for offline verification with andon-verify").
-				Gives(200, openapi.Raw{Type: "application/x-ndjson"}, "One audit log entry per line"),
+				OrFormat("ocsf", "set to ocsf for redacted OCSF 1.8.0 events, which anyone who can read incidents may export", "incident.read", c.getOCSF).
+				Number("from", "with format=ocsf, the number of the first entry to export", 0, 0).
+				Gives(200, openapi.Raw{Type: "application/x-ndjson"}, "One audit log entry or OCSF event per line"),
 		},
 		Bus: map[string]func(bus.Msg){
 			order.SubjectConsistency: c.onConsistency,

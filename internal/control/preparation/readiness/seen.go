@@ -20,6 +20,9 @@ import (
 	"andon/plan"
 )
 
+// Observe returns all that a check of the plan needs. The caller must not hold a lock.
+func (c *Service) Observe(ctx context.Context) plan.Observed { return c.observed(ctx, true) }
+
 // observed returns the current state for a check of the plan. With traffic, it also asks
 // the gateways for what they have recorded. The caller must not hold a lock.
 func (c *Service) observed(ctx context.Context, traffic bool) plan.Observed {

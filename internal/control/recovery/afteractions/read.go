@@ -35,7 +35,11 @@ func (c *Service) begun(cl *core.Call, withActions bool, use func(x subject, now
 }
 
 func (c *Service) getActions(cl *core.Call) error {
-	onlyLate, list := cl.Query().Get("late") == "true", api.CorrectiveActionList{}
+	return cl.Reply(http.StatusOK, c.ListOpenActions(cl, cl.Query().Get("late") == "true"))
+}
+
+// ListOpenActions returns the open action items that the caller may see, earliest due date first.
+func (c *Service) ListOpenActions(cl *core.Call, onlyLate bool) (list api.CorrectiveActionList) {
 	c.begun(cl, true, func(x subject, now time.Time) {
 		for _, a := range actions(c.State, x.id, now) {
 			if afteraction.IsOpen(&a) && (a.Late || !onlyLate) {
@@ -46,7 +50,7 @@ func (c *Service) getActions(cl *core.Call) error {
 	slices.SortStableFunc(list.Actions, func(a, b api.CorrectiveAction) int { return a.Due.Compare(b.Due) })
 	list.Total = len(list.Actions)
 	list.Actions = list.Actions[:min(list.Total, maxListed)]
-	return cl.Reply(http.StatusOK, list)
+	return list
 }
 
 func (c *Service) getCauses(cl *core.Call) error {

@@ -54,7 +54,7 @@ var Actions = map[string]authority.Set{
 	"incident.open": Actors, "incident.read": Readers, "incident.note": deciders, "incident.status": Actors, "incident.severity": Actors, "incident.role": Actors,
 	"incident.time": Actors, "incident.hypothesis": Actors, "incident.task": Actors, "incident.describe": Actors, "incident.near_miss": Actors,
 	"incident.mark": Actors, "incident.close": Actors, "incident.reopen": Actors, "incident.merge": Actors, "incident.split": Actors,
-	"incident.attach": Actors, "incident.detach": authority.SetOf(authority.Commander),
+	"incident.redact": deciders, "incident.attach": Actors, "incident.detach": authority.SetOf(authority.Commander),
 	// Entry bodies as the ledger has them, whatever the reader may otherwise see.
 	"ledger.read_entries": authority.SetOf(authority.Auditor),
 

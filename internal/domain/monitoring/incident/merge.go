@@ -65,6 +65,7 @@ func (x *Merged) take(b *Book, m Meta) (func(), error) {
 			into.Severity = floor
 		}
 		into.Subject.Add(from.Subject)
+		into.Redactions = ListRedactions([]*Incident{into, from})
 		from.entry(m)
 		from.name(m.Seq, into.ID)
 		into.entry(m)

@@ -122,18 +122,9 @@ func (b *Book) Redactions(id string) (set redact.Set) {
 	sources := b.RedactionSources(id)
 	for _, r := range ListRedactions(sources) {
 		set = append(set, r.Rule)
-		for _, in := range sources {
-			var values []string
-			switch strings.ToLower(r.Field) {
-			case "title":
-				values = []string{in.Title}
-			case "models":
-				values = in.Subject.Models
-			}
-			for _, value := range values {
-				set = append(set, redact.Rule{Text: value, Category: r.Category, Recipients: r.Recipients})
-			}
-		}
+	}
+	for _, in := range sources {
+		set = set.WithValues("title", in.Title).WithValues("models", in.Subject.Models...)
 	}
 	return set
 }

@@ -21,6 +21,7 @@ type Effect struct {
 	Took      time.Duration // from its command until the last gateway with a lease enforced it
 	AtMost    bool          // Took is an upper bound: the control plane restarted meanwhile
 	Confirmed bool          // no gateway lost its lease instead of confirming
+	Entry     uint64        // the ledger entry with the measurement
 }
 
 // TypeExposure is the type of the ledger entry whose body is an Exposure.
@@ -36,6 +37,8 @@ type Exposure struct {
 	Requests   int64     `json:"requests"`           // in the correction's scope, served and ended in that period
 	Inexact    []string  `json:"inexact,omitempty"`  // why the number may be too low or too high
 	FirstHit   time.Time `json:"first_hit,omitzero"` // when the first request ended that the correction affected; zero: none had
+
+	Entry uint64 `json:"-"` // the ledger entry with this body
 }
 
 // Text describes the entry.
@@ -63,7 +66,8 @@ func (b *Book) AddEffect(correction string, e Effect) {
 
 // FoldExposure returns the function that records the exposure of an incident, in place of an earlier
 // one.
-func (b *Book) FoldExposure(_ ledger.Entry, x Exposure) (apply func(), err error) {
+func (b *Book) FoldExposure(e ledger.Entry, x Exposure) (apply func(), err error) {
+	x.Entry = e.Seq
 	return func() {
 		if b.exposures == nil {
 			b.exposures = map[string]*Exposure{}

@@ -60,6 +60,10 @@ func Builtin(audience, kind string) plan.Template {
 		if kind == notice.First {
 			t.Subject = "{{with .Model}}Restricted access to {{.}}{{else}}Service incident{{end}}"
 		}
+	case notice.Authorities, notice.Peers:
+		if kind != notice.Last {
+			greeting += "{{with .Title}}Incident: {{.}}\n{{end}}{{with .Severity}}Severity: {{.}}\n{{end}}{{with .Harms}}Harms: {{.}}\n{{end}}\n"
+		}
 	case notice.Customers, notice.Dependants:
 		toCalls, onCalls, more = " to your requests", " on your requests", next+appeal
 	}

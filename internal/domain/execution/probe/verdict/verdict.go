@@ -92,7 +92,8 @@ func (c Change) Headline() string {
 // Recorded is the last verdict about a subject in the ledger.
 type Recorded struct {
 	Change
-	At time.Time
+	At    time.Time
+	Entry uint64
 }
 
 // Book holds the last verdicts in the ledger. The zero value is empty.
@@ -110,7 +111,7 @@ func (b *Book) Fold(e ledger.Entry, c Change) (func(), error) {
 		return nil, fmt.Errorf("%q is not a known probe result", c.State)
 	}
 	return func() {
-		b.last.Set(c.Subject(), &Recorded{c, e.At.UTC()})
+		b.last.Set(c.Subject(), &Recorded{c, e.At.UTC(), e.Seq})
 		if b.failed = slices.DeleteFunc(b.failed, func(s string) bool { return s == c.Subject() }); Failed(c.State) {
 			b.failed = append(b.failed, c.Subject())
 		}

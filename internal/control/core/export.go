@@ -1,0 +1,11 @@
+package core
+
+import (
+	"andon/internal/control/records/export"
+	"andon/internal/control/state"
+)
+
+// ExportFor returns the source of an operator's STIX and OCSF exports.
+func (c *Core) ExportFor(op *state.Operator) export.Source {
+	return export.Source{State: c.State, Lock: c, Log: c.Cfg.Log, Reader: op}
+}

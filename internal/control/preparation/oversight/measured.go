@@ -1,0 +1,154 @@
+package oversight
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"sort"
+	"strconv"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/state"
+	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/preparation/drill"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/plan"
+)
+
+// The sections in this file contain measurements, and the public report has them too. Only their last column may have
+// names, thresholds or texts of operators.
+
+// newMeasuredSection returns a section whose last column is left out of the public report.
+func (r *report) newMeasuredSection(title, text string, columns ...string) *section {
+	if r.Public {
+		columns = columns[:len(columns)-1]
+	}
+	return newSection(title, text, columns...)
+}
+
+func (r *report) addResponseTimes() {
+	s := r.newMeasuredSection("Response times", "These figures leave out exercises, and incidents that the operator who requested the report may not see.",
+		"Measure", "Samples", "Median", "90th percentile", "Maximum", "Over the threshold")
+	metrics, cited := r.measures.MeasureReal(r.op, r.Since)
+	for _, d := range metrics.Distributions {
+		if d.Count+d.Pending+d.Unknown == 0 {
+			continue
+		}
+		format := func(value *float64) string {
+			switch {
+			case value == nil:
+				return "Not measured"
+			case d.Unit == "requests":
+				return formatCount(int(*value), "request")
+			}
+			return words.Span(time.Duration(*value * float64(time.Second)))
+		}
+		samples := words.Join(", ", formatIfAny(d.Count, "measured"), formatIfAny(d.Pending, "pending"), formatIfAny(d.Unknown, "unknown"))
+		over := fmt.Sprintf("%d of %d (default: %s)", d.Over+d.Overdue, d.Count+d.Pending, format(&d.Threshold))
+		s.addCited(cited[d.Name], words.Capital(d.Says), samples, format(d.P50), format(d.P90), format(d.Max), over)
+	}
+	r.add(s, "There was no real incident, case or correction to measure in this period.")
+}
+
+func formatIfAny(n int, adjective string) string {
+	if n == 0 {
+		return ""
+	}
+	return strconv.Itoa(n) + " " + adjective
+}
+
+// conformanceDrill is the kind of drill under which a conformance check is recorded.
+const conformanceDrill = "conformance"
+
+func (r *report) addDrills(from *state.State) {
+	s := r.newMeasuredSection("Drills and conformance checks", "These drills ended in the period, newest first.", "Kind", "Ended", "Result", "Measured", "Details")
+	missing := slicesx.Union(plan.DrillKinds, []string{conformanceDrill})
+	for _, d := range slices.Backward(from.Drills.All()) {
+		if d.Result.State == drill.Running || d.EndedAt.Before(r.Since) {
+			continue
+		}
+		v := d.View(nil)
+		measured := "Took " + drill.Span(v.TookMS)
+		if v.WorstMS != nil {
+			measured = "Slowest halt: " + drill.Span(*v.WorstMS)
+		}
+		if d.Result.State != drill.Aborted {
+			missing = slices.DeleteFunc(missing, func(kind string) bool { return kind == v.What })
+		}
+		s.addCited([]uint64{d.First, d.Last}, words.Capital(v.What), formatTime(d.EndedAt), words.Capital(v.State), measured, words.Join(", ", v.ID, v.Subject)+": "+v.Summary)
+	}
+	if len(missing) > 0 {
+		s.Text = append(s.Text, "No result was recorded for these kinds: "+formatList(missing)+".")
+	}
+	r.add(s, "No drill or conformance check was recorded in this period.")
+}
+
+func (r *report) addProbes() {
+	s := r.newMeasuredSection("Probes", "Probes are test requests that verify a correction or a surface from the outside. "+
+		"These are the last recorded results for surfaces, and for corrections that are active or were applied in the period.", "Result", "Count", "Subjects")
+	subjects, entries := map[string][]string{}, map[string][]uint64{}
+	add := func(subject string, last verdict.Recorded) {
+		result := words.Capital(verdict.Words(last.State))
+		if last.State == "" {
+			result = "No result"
+		} else if last.State == verdict.Unknown && verdict.Failed(last.Was) {
+			result = words.Capital(verdict.Words(last.Was)) + " until it ended"
+		}
+		subjects[result], entries[result] = append(subjects[result], subject), append(entries[result], last.Entry)
+	}
+	addCorrection := func(from *state.State, c *state.Record) {
+		if !c.Restricts(false) || from.HiddenFrom(r.op, c.ID) {
+			return
+		}
+		last := from.Verdicts.Of(c.ID)
+		if last.State == "" {
+			last.Entry = c.History[0].Entry
+		}
+		add(c.ID, last)
+	}
+	var first, end int
+	r.read(func(from *state.State) {
+		end = from.CountCorrections()
+		first = sort.Search(end, func(i int) bool { return !from.CorrectionAt(i).Created().Before(r.Since) })
+		for _, c := range from.Unended {
+			if c.Position() < first {
+				addCorrection(from, c)
+			}
+		}
+		for _, surface := range r.plan.Surfaces {
+			if last := from.Verdicts.Of(verdict.Change{Surface: surface.Name}.Subject()); last.State != "" {
+				add(last.Subject(), last)
+			}
+		}
+	})
+	for i := first; i < end; i++ { // The lock is released in between, so that no command waits.
+		r.read(func(from *state.State) { addCorrection(from, from.CorrectionAt(i)) })
+	}
+	for _, result := range slices.Sorted(maps.Keys(subjects)) {
+		s.addCited(entries[result], result, strconv.Itoa(len(subjects[result])), words.Few(subjects[result], 20))
+	}
+	r.add(s, "No probe result was recorded in this period.")
+}
+
+func (r *report) addActuators(from *state.State) {
+	s := r.newMeasuredSection("Actuators", "An actuator switches something that gateways cannot stop. Each time runs from the command until a check "+
+		"observed the desired state. At most the last 100 commands of each actuator are listed.", "Command", "Time", "Result", "Actuator")
+	for _, name := range slices.Sorted(maps.Keys(from.Actuators.Records)) {
+		for _, x := range slices.Backward(from.Actuators.Records[name].Results) {
+			if x.At.Before(r.Since) || from.HiddenFrom(r.op, x.Incident) {
+				continue
+			}
+			command, result, entries := "Enable", "Not confirmed", []uint64{x.Command}
+			if x.Desired == api.ActuatorDisabled {
+				command = "Disable"
+			}
+			if x.Confirmed != 0 {
+				result, entries = "Confirmed after "+words.Span(x.Took), append(entries, x.Confirmed)
+			}
+			s.addCited(entries, command, formatTime(x.At), result, name)
+		}
+	}
+	r.add(s, "No actuator was used in this period.")
+}

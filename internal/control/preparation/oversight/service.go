@@ -1,0 +1,86 @@
+// Package oversight writes the readiness report: how this installation would contain a model, and what has been
+// measured.
+//
+// Every measured figure cites ledger entries that the report's checkpoint covers. What someone typed into the plan is
+// labeled as declared. The public report is built only from counts, measurements and Andon's own words, so that no text
+// from a plan or an operator can reach it.
+package oversight
+
+import (
+	"net/http"
+	"time"
+
+	"andon/api"
+	"andon/api/openapi"
+	"andon/correction"
+	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
+	"andon/internal/control/preparation/readiness"
+	"andon/internal/control/recovery/afteractions"
+	"andon/internal/control/recovery/measures"
+	"andon/internal/lib/field"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	fleet       *fleet.Service
+	readiness   *readiness.Service
+	measures    *measures.Service
+	postmortems *afteractions.Service
+}
+
+// New returns the service.
+func New(c *core.Core, fleet *fleet.Service, readiness *readiness.Service, measures *measures.Service, postmortems *afteractions.Service) *Service {
+	return &Service{Core: c, fleet: fleet, readiness: readiness, measures: measures, postmortems: postmortems}
+}
+
+// Module returns the package's route.
+func (c *Service) Module() core.Module {
+	return core.Module{Routes: []core.Route{
+		core.Get("/api/v1/plan/report", "incident.read", c.getReport).
+			Doc("getReadinessReport", "Get the readiness report for an auditor").
+			Flag("public", "if true, returns a summary without names, contacts, thresholds or patterns").
+			Query("since", "start of the measured period, as a duration such as 30d or a time such as 2026-11-20T12:00:00Z (default: 90d)").
+			Query("format", "format of the report (default: markdown)", "markdown", "html", "json").
+			Gives(200, openapi.Raw{Type: "text/markdown"}, "The report").Gives(200, openapi.Raw{Type: "text/html"}, "The report").
+			Gives(200, api.ReadinessReport{}, "The report"),
+	}}
+}
+
+func (c *Service) getReport(cl *core.Call) error {
+	q, now := cl.Query(), c.Cfg.Now().UTC()
+	since, err := parseSince(q.Get("since"), now)
+	if err != nil {
+		return err
+	}
+	r := &report{ReadinessReport: api.ReadinessReport{At: now, Since: since, Public: q.Get("public") == "true"}, Service: c, op: cl.Op}
+	r.build(cl)
+	checkpoint, err := c.Cfg.Log.Checkpoint(cl.R.Context()) // It is read last, so that it covers every cited entry.
+	if err != nil {
+		return err
+	}
+	r.Checkpoint = string(checkpoint)
+	switch q.Get("format") {
+	case "json":
+		return cl.Reply(http.StatusOK, r.ReadinessReport)
+	case "html":
+		cl.W.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'")
+		page, err := renderHTML(&r.ReadinessReport)
+		return cl.Raw("text/html; charset=utf-8", page, err)
+	}
+	return cl.Raw("text/markdown; charset=utf-8", renderMarkdown(&r.ReadinessReport), nil)
+}
+
+func parseSince(text string, now time.Time) (time.Time, error) {
+	if text == "" {
+		return now.AddDate(0, 0, -90), nil
+	}
+	if d, err := correction.ParseDuration(text); err == nil && d > 0 {
+		return now.Add(-time.Duration(d)), nil
+	}
+	if at, err := time.Parse(time.RFC3339, text); err == nil && !at.After(now) {
+		return at.UTC(), nil
+	}
+	return time.Time{}, core.BadQuery("since", field.Quote(text)+" is neither a duration nor a time in the past. Use a value such as 90d or 2026-11-20T12:00:00Z.")
+}
