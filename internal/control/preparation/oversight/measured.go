@@ -150,5 +150,14 @@ func (r *report) addActuators(from *state.State) {
 			s.addCited(entries, command, formatTime(x.At), result, name)
 		}
 	}
-	r.add(s, "No actuator was used in this period.")
+	var names []string
+	for i := range r.Cfg.Actuators {
+		names = append(names, r.Cfg.Actuators[i].Name)
+	}
+	configured := "Configured actuators: " + formatList(names) + "."
+	if r.Public {
+		configured = "The installation has " + formatCount(len(names), "actuator") + "."
+	}
+	s.Text = append(s.Text, configured)
+	r.add(s, "No actuator was used in this period.", configured)
 }
