@@ -16,6 +16,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/app/config"
 	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/lib/stix"
 	"andon/internal/lib/store"
@@ -172,4 +173,27 @@ func TestPeers_Sending(t *testing.T) {
 	status.Store(http.StatusNoContent)
 	in.printed("peers", "revoke", "x-1", "--reason", "the inbox is back")
 	in.awaitText("/peers/bundles/x-1", `"delivery":"delivered"`)
+}
+
+func TestPeers_AQueuedBundleSurvivesARestartUnlessItsIncidentTurnsRed(t *testing.T) {
+	t.Parallel()
+	var posts atomic.Int32
+	inbox := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { posts.Add(1) }))
+	defer inbox.Close()
+	in := install(t, func(c *config.Config) { c.Control.Notices.Paused = true })
+	lead := in.team(func(p *plan.Plan) { listInitechAsPeer(p); p.Peers[0].URL = inbox.URL }, map[string]string{})["lead-1"]
+	for _, id := range []string{"i-1", "i-2"} {
+		in.post("/incidents", `{"title":"Leak","severity":"SEV-4"}`)
+		in.command(lead, "POST", in.requestApproval("/peers/bundles", `{"title":"Leak","text":"Details.","to":"initech","incident":"`+id+`"}`)+"/approve", "{}", nil)
+	}
+	in.says(in.fetch("/peers/bundles/x-1"), "paused")
+	in.printed("incidents", "mark", "i-2", "RED", "--operator", "first")
+	if err := in.a.Stop(bounded(t)); err != nil {
+		t.Fatal(err)
+	}
+	in = install(t, func(c *config.Config) { c.Data = in.a.cfg.Data })
+	in.awaitText("/peers/bundles/x-1", `"delivery":"delivered"`)
+	if in.awaitText("/peers/bundles/x-2", "TLP:RED"); posts.Load() != 1 {
+		t.Errorf("the inbox got %d bundles", posts.Load())
+	}
 }

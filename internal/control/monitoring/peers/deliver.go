@@ -138,8 +138,11 @@ func (c *Service) postEnvelope(ctx context.Context, id string) error {
 	c.Priority.Yield(ctx)
 	c.RLock()
 	h := c.State.Bundles.Get(id).Header
-	peer := core.Planned(c.State).Peer(h.Peer)
+	peer, obstacle := core.Planned(c.State).Peer(h.Peer), findObstacle(c.State, h.Incident)
 	c.RUnlock()
+	if obstacle != "" && !h.Revoked {
+		return channel.Unusable("%s", obstacle)
+	}
 	if peer == nil || peer.URL == "" {
 		return channel.Unusable("the plan no longer has a URL for this peer")
 	}
