@@ -77,6 +77,7 @@ func TestFilings_FromDraftToAmendment(t *testing.T) {
 	}
 	w.ok(200, "POST", "/filings/f-2/sent", `{"reference":"R-1"}`, nil)
 	w.bad(409, "out_of_order", "POST", "/filings/f-2/fields", `{"name":"malicious","text":"No"}`)
+	w.step("i-1/severity", `{"harm":[{"harm":"cyber_breach","status":"ruled_out"}],"reason":"r"}`)
 	in := w.step("i-1/close", `{"reason":"benign","text":"over"}`)
 	if len(w.waiting("filing")) != 2 || in.NextFiling.ID != "f-3" || in.Tasks[0].Owner != "leads" || in.Tasks[1].Status != "done" {
 		t.Errorf("%+v", in)

@@ -89,11 +89,6 @@ func (c *Service) facts(ctx context.Context, op *state.Operator, id string, expo
 	return f, nil
 }
 
-// ExportFacts returns what an operator may pass on about an incident. The caller must not hold a lock.
-func (c *Service) ExportFacts(ctx context.Context, op *state.Operator, id string) (*draft.Facts, error) {
-	return c.facts(ctx, op, id, true)
-}
-
 // readBody adds to an entry what a review needs beside its text.
 func (c *Service) readBody(ctx context.Context, x *draft.Entry) error {
 	kind, _, _ := strings.Cut(x.Type, ".")

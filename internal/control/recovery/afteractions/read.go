@@ -2,6 +2,7 @@ package afteractions
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"slices"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
@@ -83,6 +85,11 @@ func (c *Service) getReview(cl *core.Call) error {
 		return err
 	}
 	return cl.Reply(http.StatusOK, draft.Make(f))
+}
+
+// ExportFacts returns what an operator may pass on about an incident. The caller must not hold a lock.
+func (c *Service) ExportFacts(ctx context.Context, op *state.Operator, id string) (*draft.Facts, error) {
+	return c.facts(ctx, op, id, true)
 }
 
 func (c *Service) getExport(cl *core.Call) error {
