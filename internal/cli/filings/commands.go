@@ -25,7 +25,7 @@ func Commands(t *term.Command) []*cobra.Command {
 	cmd.Long = `When an incident has a harm that one of your plan's regimes names, Andon drafts the required reports
 and counts their deadlines. You complete a draft, have it approved, submit it, and record that you did.
 Andon never sends a filing, and gives no legal advice.`
-	cmd.Example = "  andon filings --incident i-1\n  andon filings f-1\n  andon filings finalize f-1"
+	cmd.Example = "  andon filings --incident i-1\n  andon filings show f-1\n  andon filings finalize f-1"
 	cmd.Flags().AddFlagSet(list.Flags())
 	return []*cobra.Command{cmd}
 }

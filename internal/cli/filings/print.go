@@ -63,7 +63,9 @@ func (c *command) printState(v *api.Filing) error {
 		c.PrintNext(words.ShowApproval.On(v.Approval).Command())
 	case v.State == api.FilingDraft:
 		c.Printf("Filing %s is a draft, and %d of its %d fields have a text.\n", v.ID, slicesx.Count(v.Fields, func(f api.FilingField) bool { return f.Text != "" }), len(v.Fields))
-		c.Printf("To write a field: andon filings write %s FIELD TEXT\n", v.ID)
+		if missing := slicesx.Find(v.Fields, func(f api.FilingField) bool { return f.Text == "" }); missing.Name != "" {
+			c.Printf("To write the next missing field: andon filings write %s %s TEXT\n", v.ID, missing.Name)
+		}
 		c.PrintNext("andon filings finalize " + v.ID)
 	case v.State == api.FilingApproved && v.Exercise:
 		c.Printf("Filing %s is approved. Do not submit it, because it belongs to an exercise.\n", v.ID)

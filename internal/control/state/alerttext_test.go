@@ -58,6 +58,8 @@ func laterEntries() []string {
 		`trigger.updated {"trigger":"t","incident":"i-1","tenfold":true}`,
 		`paging.told {"case":"t-1","why":["tenfold"],"pages":[{"key":"t-1/1","person":"ann"}]}`,
 		`paging.morning {"roster":"r","cases":["t-1"],"page":{"key":"k","person":"ann"}}`,
+		`filing.opened {"id":"f-1","incident":"MARKER","regime":{"name":"MARKER"},"report":"MARKER"}`,
+		`filing.reminded {"id":"f-1","incident":"MARKER","stage":"overdue"}`,
 		`mute.ended {"id":"m-1","reason":"r"}`,
 		`detector.flagged {"of":{"source":"s","type":"MARKER"},"case":"t-1"}`,
 		`detector.reviewed {"of":{"source":"s","type":"MARKER"},"case":"t-1","reason":"r"}`,
@@ -69,7 +71,7 @@ func laterEntries() []string {
 	for _, d := range restorationEvents {
 		out = append(out, d.kind()+` {"id":"rs-1","reason":"r","whom":"org acme","settles":true}`)
 	}
-	for _, do := range strings.Fields("list app waive erase erase_user unmask an_action_of_later") {
+	for _, do := range strings.Fields("list app rule_out_regime waive erase erase_user unmask an_action_of_later") {
 		out = append(out, fmt.Sprintf(`approval.asked {"id":"a-1","do":%q,"subject":"MARKER","says":"s","reason":"r"}`, do),
 			fmt.Sprintf(`authority.glass_broken {"do":%q,"subject":"MARKER","says":"s","reason":"r"}`, do))
 	}
@@ -78,7 +80,7 @@ func laterEntries() []string {
 
 // silent reports whether a type shares its alert function with others, and never causes an alert itself.
 func silent(kind string) bool {
-	return slices.Contains([]string{"actuator.saved", "incident.redacted", "mute.created", "signal.ended", "triage.grouped"}, kind) || strings.HasPrefix(kind, "notice.") && kind != "notice.written"
+	return slices.Contains([]string{"actuator.saved", "filing.approved", "filing.decided", "filing.sent", "filing.written", "incident.redacted", "mute.created", "signal.ended", "triage.grouped"}, kind) || strings.HasPrefix(kind, "notice.") && kind != "notice.written"
 }
 
 // TestAlertsHaveNothingPrivate plays the released ledgers with a marker in each private value.
