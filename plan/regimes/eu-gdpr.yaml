@@ -13,6 +13,7 @@ reports:
       - {within: 72h, from: aware_at}
 fields:
   - {name: controller, label: Controller, fill: org}
+  - {name: started, label: Start of the breach, fill: started_at}
   - {name: aware, label: When the controller became aware, fill: aware_at}
   - {name: description, label: Nature of the breach, fill: summary}
   - {name: harm, label: Harm recorded so far, fill: harms}
