@@ -26,6 +26,8 @@ type Actuator struct {
 	Overdue   bool `json:"overdue,omitzero"`   // that has taken longer than the timeout, or the disabled target came back
 	Suspended bool `json:"suspended,omitzero"` // a backup was restored, so Andon only observes until an operator repeats the command
 
+	Comebacks int `json:"comebacks,omitzero"` // how often the target came back since it was set to disabled
+
 	Models   []string  `json:"models,omitempty"` // models that disabling stops first
 	Stops    []string  `json:"stops,omitempty"`  // active hard stops of these models
 	By       string    `json:"by,omitempty"`     // name of the operator who gave the last command

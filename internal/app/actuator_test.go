@@ -1,6 +1,9 @@
 package app
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,6 +15,27 @@ import (
 func addStuckActuator(c *config.Config) {
 	c.Control.Actuators = []driver.Settings{{Name: "lab", Models: []string{"sim-large"}, Interval: time.Hour, Timeout: time.Hour,
 		Command: driver.Command{Disable: []string{"true"}, Enable: []string{"true"}, Check: []string{"echo", "enabled"}}}}
+}
+
+func TestActuators_AComebackStaysVisibleUntilEnabled(t *testing.T) {
+	t.Parallel()
+	off := filepath.Join(t.TempDir(), "off")
+	in := install(t, func(c *config.Config) {
+		c.Control.Actuators = []driver.Settings{{Name: "lab", Interval: time.Second, Timeout: time.Hour, Command: driver.Command{
+			Disable: []string{"touch", off}, Enable: []string{"rm", "-f", off},
+			Check: []string{"sh", "-c", `test -e "$0" && echo disabled || echo enabled`, off}}}}
+	})
+	in.printed("actuators", "disable", "lab", "--reason", "direct access")
+	if err := os.Remove(off); err != nil {
+		t.Fatal(err)
+	}
+	in.awaitText("/actuators", `"confirmed":true,"comebacks":1`)
+	in.says(in.printed("actuators"), "came back once")
+	in.says(in.printed("status"), "came back once")
+	in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/actuators").reads("came back once")
+	if out := in.printed("actuators", "enable", "lab", "--reason", "fixed"); strings.Contains(out, "came back") {
+		t.Error(out)
+	}
 }
 
 func TestActuators_Console(t *testing.T) {

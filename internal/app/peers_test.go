@@ -96,6 +96,7 @@ func TestPeers_Receiving(t *testing.T) {
 	expectFiles(1)
 	in.expectStoredCorrections(0)
 	lead.follows("View case t-1").follows("View bundle x-1").reads(warning.Text, "tool:send_email").
+		presses("Try in shadow mode").reads("Either enter models or organizations").
 		presses("Try in shadow mode", "models", "sim-lrage").reads("Nothing was applied").keeps("models", "sim-lrage").
 		presses("Enforce now", "models", "sim-large")
 	in.refuses("POST", "/peers/bundles/x-1/revoke", `{"reason":"no"}`, "Only its sender")
@@ -173,6 +174,15 @@ func TestPeers_Sending(t *testing.T) {
 	status.Store(http.StatusNoContent)
 	in.printed("peers", "revoke", "x-1", "--reason", "the inbox is back")
 	in.awaitText("/peers/bundles/x-1", `"delivery":"delivered"`)
+}
+
+func TestPeers_ApprovalSaysThatAFileMustBePassedOn(t *testing.T) {
+	t.Parallel()
+	in := install(t)
+	lead := in.team(listInitechAsPeer, map[string]string{})["lead-1"]
+	in.post("/incidents", `{"title":"Leak","severity":"SEV-4"}`)
+	in.requestApproval("/peers/bundles", `{"title":"Leak","text":"Details.","to":"initech","incident":"i-1"}`)
+	in.says(in.printed("approvals", "approve", "a-1", "--token", lead), "andon peers export x-1")
 }
 
 func TestPeers_AQueuedBundleSurvivesARestartUnlessItsIncidentTurnsRed(t *testing.T) {

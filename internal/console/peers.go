@@ -115,6 +115,9 @@ func (v *visit) showBundle(form incidentForm) error {
 
 func (v *visit) applyBundle() error {
 	scope := correction.Scope{Models: v.splitField("models", ","), Orgs: v.splitField("orgs", ","), All: v.trimmedField("all") != ""}
+	if named := len(scope.Models)+len(scope.Orgs) > 0; named == scope.All {
+		return v.showBundle(incidentForm{"apply", v.r.PostForm, "Nothing was applied. Either enter models or organizations, or select “All requests instead”."})
+	}
 	made, err := post[api.Correction](v, v.formatBundlePath()+"/apply", api.PeerApplication{Scope: scope, Mode: correction.Mode(v.trimmedField("mode")), Reason: v.trimmedField("reason")})
 	if p := correctable(err); p != nil {
 		return v.showBundle(incidentForm{"apply", v.r.PostForm, "Nothing was applied. " + explained(p)})

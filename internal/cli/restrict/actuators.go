@@ -47,7 +47,7 @@ func (c *command) printActuators(list *api.ActuatorList) error {
 	}
 	term.Table(c.Stdout, rows)
 	for _, a := range list.Actuators {
-		if a.Error != "" || a.Pending || a.Suspended {
+		if a.Error != "" || a.Pending || a.Suspended || a.Comebacks > 0 {
 			c.printActuator(&a)
 		}
 	}

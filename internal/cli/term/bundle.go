@@ -14,6 +14,9 @@ func (c *Command) printRequestedBundle(v *api.PeerBundle) {
 	}
 	if c.PrintBundleContents(v); v.ID != "" {
 		c.Printf("  This is bundle %s (%s): andon peers bundles %s\n", v.ID, advisory.DescribeStatus(v), v.ID)
+		if v.Delivery == advisory.AsFile {
+			c.Printf("  Andon does not deliver it, because the peer has no URL. To save the file: andon peers export %s -f FILE\n", v.ID)
+		}
 	}
 }
 

@@ -131,6 +131,9 @@ func (c *Service) answerAct(cl *core.Call, reasoned func(reason string) error, d
 	if err != nil {
 		return err
 	}
+	if c.AddBundle(cl.R.Context(), &v) != nil {
+		v.Bundle = nil // The answer is saved, so an unreadable bundle must not make it look refused.
+	}
 	c.addResults(cl.R.Context(), cl.Op, &v)
 	c.concealEffects(cl.Op, &v)
 	if len(v.Corrections) == 1 {

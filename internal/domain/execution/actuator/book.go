@@ -66,6 +66,7 @@ type Record struct {
 	Attempt   string            // identifies the action and its retries
 	Pending   time.Time         // since when the desired state is unconfirmed; zero if it is confirmed
 	Drift     api.ActuatorState // what was observed instead of a confirmed state
+	Comebacks int               // how often the target came back since it was set to disabled
 	Overdue   bool              // the timeout has passed, or the target came back
 	Alerted   bool              // an alert is open, possibly about an earlier command
 	Suspended bool              // the ledger may lack later commands
@@ -102,7 +103,7 @@ func (b *Book) ApplyCommand(e ledger.Entry, c Commanded) {
 	if r.Desired != c.Desired || r.Suspended {
 		kept := r.Results[max(0, len(r.Results)+1-maxResults):]
 		r.Results = append(kept, Result{Desired: c.Desired, Incident: c.Incident, At: at, Command: e.Seq})
-		r.Pending, r.Drift = at, ""
+		r.Pending, r.Drift, r.Comebacks = at, "", 0
 	} else if r.Pending.IsZero() { // Repeating a command does not postpone its alert.
 		r.Pending = at
 	}
@@ -130,6 +131,7 @@ func (b *Book) FoldProgress(e ledger.Entry, p Progress) (func(), error) {
 			r.Pending, r.Drift = e.At.UTC(), p.State
 			if p.State == api.ActuatorEnabled { // A server would ignore a request with the earlier idempotency key.
 				r.Overdue, r.Alerted, r.Attempt = true, true, nameAttempt(e)
+				r.Comebacks++
 			}
 		case TypeConfirmed:
 			r.Pending, r.Drift, r.Overdue, r.Alerted = time.Time{}, "", false, false

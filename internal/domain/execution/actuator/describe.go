@@ -1,6 +1,10 @@
 package actuator
 
-import "andon/api"
+import (
+	"fmt"
+
+	"andon/api"
+)
 
 // Describe says in a sentence what was observed, and what Andon is doing about it.
 func Describe(a *api.Actuator) string {
@@ -13,6 +17,11 @@ func Describe(a *api.Actuator) string {
 		text += " A backup was restored, so Andon only observes it until you repeat the command."
 	case a.Pending:
 		text += " Andon keeps trying until it is confirmed as " + string(a.Desired) + "."
+	}
+	if a.Comebacks == 1 {
+		text += " Its target came back once after it was disabled."
+	} else if a.Comebacks > 1 {
+		text += fmt.Sprintf(" Its target came back %d times after it was disabled.", a.Comebacks)
 	}
 	return text
 }
