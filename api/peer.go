@@ -50,6 +50,7 @@ type PeerBundle struct {
 	Peer      string    `json:"peer"`
 	Title     string    `json:"title"`
 	TLP       string    `json:"tlp" enum:"AMBER+STRICT,AMBER,GREEN,CLEAR"`
+	Version   uint64    `json:"version,omitzero"` // grows when the sender replaces or revokes the bundle
 	Revoked   bool      `json:"revoked"`
 	Case      string    `json:"case"`               // ID of the case that a received bundle opened; empty for a sent one
 	Incident  string    `json:"incident,omitempty"` // ID of the incident that a sent bundle is about
@@ -75,9 +76,10 @@ type PeerBundleList struct {
 
 // PeerApplication makes a correction from the advice of a received bundle.
 type PeerApplication struct {
-	Scope  correction.Scope `json:"scope"`
-	Mode   correction.Mode  `json:"mode,omitzero" enum:"enforce,shadow"` // shadow only counts what it would do; default enforce
-	Reason string           `json:"reason"`
+	Scope   correction.Scope `json:"scope"`
+	Mode    correction.Mode  `json:"mode,omitzero" enum:"enforce,shadow"` // shadow only counts what it would do; default enforce
+	Reason  string           `json:"reason"`
+	Version uint64           `json:"version,omitzero"` // of the bundle as you read it; the request fails if the peer has replaced that version
 }
 
 // PeerRevocation revokes a sent bundle.

@@ -126,6 +126,7 @@ func TestReporting_FromAnIncidentToTheAuthorityAndAPeer(t *testing.T) {
 	globex.expectStoredCorrections(0)
 
 	// The peer tries the advice, which matches a request without refusing it.
+	globex.refuses("POST", "/peers/bundles/x-1/apply", `{"scope":{"all":true},"reason":"r","version":1}`, "since you read it")
 	globex.printed("peers", "apply", "x-1", "sim-large", "--shadow", "--reason", "advised by acme")
 	globex.expect("a request in shadow mode", 200, globex.d.CallerKey, "sim-large")
 	globex.awaitText("/signals?type=filter.matched", `"mode":"shadow"`)

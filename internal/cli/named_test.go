@@ -65,7 +65,7 @@ func TestAnIDOfSeveralKinds(t *testing.T) {
 	f.run(t, "c-1").want(t, 0, "c-1  All models stopped\n", "stop L3")
 	f.run(t, "k-9").wantGolden(t, 1)
 	f.run(t, "show", "something").want(t, 2, `"something" is not an ID`)
-	f.run(t, "x-1").wantGolden(t, 2)
+	f.run(t, "z-1").wantGolden(t, 2)
 }
 
 // TestPrintedCommandsReachTheSameControlPlane checks that printed commands repeat the flags that named

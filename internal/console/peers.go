@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net/http"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"andon/api"
@@ -118,7 +119,9 @@ func (v *visit) applyBundle() error {
 	if named := len(scope.Models)+len(scope.Orgs) > 0; named == scope.All {
 		return v.showBundle(incidentForm{"apply", v.r.PostForm, "Nothing was applied. Either enter models or organizations, or select “All requests instead”."})
 	}
-	made, err := post[api.Correction](v, v.formatBundlePath()+"/apply", api.PeerApplication{Scope: scope, Mode: correction.Mode(v.trimmedField("mode")), Reason: v.trimmedField("reason")})
+	version, _ := strconv.ParseUint(v.trimmedField("version"), 10, 64)
+	made, err := post[api.Correction](v, v.formatBundlePath()+"/apply", api.PeerApplication{Scope: scope, Version: version,
+		Mode: correction.Mode(v.trimmedField("mode")), Reason: v.trimmedField("reason")})
 	if p := correctable(err); p != nil {
 		return v.showBundle(incidentForm{"apply", v.r.PostForm, "Nothing was applied. " + explained(p)})
 	} else if err != nil {

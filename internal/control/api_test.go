@@ -307,7 +307,7 @@ var ofOneself = map[string]bool{"operator.password": true, "operator.step_up": t
 // sample returns a body that the route can decode.
 func sample(rt *core.Route) string {
 	switch {
-	case strings.HasPrefix(rt.Command, "correction.create"), strings.HasSuffix(rt.Path, "/preview"):
+	case strings.HasPrefix(rt.Command, "correction.create"), strings.HasSuffix(rt.Path, "/preview") && rt.Command != "actuator.preview":
 		return stopLarge
 	case rt.Command == "key.create":
 		return `{"org":"acme"}`

@@ -257,7 +257,7 @@ func TestNothingLeaks(t *testing.T) {
 		bodies := map[string]string{"/notes": `{"text":"x"}`, "/status": `{"to":"contained"}`, "/severity": `{"severity":"SEV-1"}`, "/roles": `{"role":"scribe","operator":"op-1"}`, "/times": `{"name":"started_at","value":"2026","reason":"r"}`,
 			"/hypotheses": `{"text":"x"}`, "/tasks": `{"text":"x"}`, "/describe": `{"title":"x"}`, "/near-miss": `{"barrier":"b","pattern":"p"}`, "/marking": `{"marking":{"tlp":"CLEAR"},"reason":"r"}`,
 			"/close": `{"reason":"benign","text":"t"}`, "/merge": `{"into":"i-1","reason":"r"}`, "/split": `{"title":"x","reason":"r"}`, "/signals": `{"signals":["s-1"]}`, "/assess": `{"text":"x"}`, "/join": `{"incident":"i-1","reason":"r"}`,
-			"/attachments": "x", "/reopen": `{"reason":"r"}`}
+			"/redactions": `{"text":"secret","category":"security","reason":"r"}`, "/attachments": "x", "/reopen": `{"reason":"r"}`}
 		suffix := path[strings.LastIndex(path, "/"):]
 		if suffix == "/attachments" {
 			path += "?name=x"

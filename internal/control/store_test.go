@@ -39,7 +39,7 @@ func TestStore_FailedReadAtStart(t *testing.T) {
 	must(t, err)
 	defer log.Close()
 	before, _ := shared.List("")
-	for failAt := 1; failAt <= 20; failAt++ {
+	for failAt := 1; failAt <= 24; failAt++ {
 		calls, failed := 0, ""
 		cfg.Log, cfg.Bus, cfg.Store = log, nil, storetest.Remote{Store: shared, Before: func(method, name string) error {
 			if calls++; calls != failAt {
@@ -57,11 +57,13 @@ func TestStore_FailedReadAtStart(t *testing.T) {
 			t.Logf("a start makes %d calls", calls)
 			return
 		}
-		if !errors.Is(err, storetest.ErrDown) && failed != "List evidence/" { // The sweep of evidence can be left out.
+		// The sweep of evidence can be left out, and the files for peers are opened again when they are needed.
+		optional := failed == "List evidence/" || failed == "ReadRange peer.key" || failed == "List peers/bundles/"
+		if !errors.Is(err, storetest.ErrDown) && !optional {
 			t.Errorf("after a failure of %q, New returns %v", failed, err)
 		}
 	}
-	t.Error("a start makes 20 or more calls")
+	t.Error("a start makes 24 or more calls")
 }
 
 func TestStore_StopWhileItHangs(t *testing.T) {

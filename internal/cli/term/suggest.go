@@ -93,7 +93,7 @@ var guessedVerbs = map[string]string{
 
 // resembles reports whether a typed word is the beginning or a misspelling of a name, and not its opposite.
 func resembles(typed, name string) bool {
-	if strings.HasPrefix(typed, "un") != strings.HasPrefix(name, "un") && name != "u"+typed {
+	if strings.HasPrefix(typed, "un") != strings.HasPrefix(name, "un") && name[1:] != typed {
 		return false
 	}
 	parent := &cobra.Command{SuggestionsMinimumDistance: mistakes(typed)}

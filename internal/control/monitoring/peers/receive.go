@@ -2,6 +2,7 @@ package peers
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"io"
 	"net/http"
@@ -133,7 +134,7 @@ func newSignal(h *advisory.Header) incident.SignalSpec {
 func (c *Service) postApply(cl *core.Call, in api.PeerApplication) error {
 	b, err := c.copyBundle(cl.Op, cl.R.PathValue("id"))
 	if err == nil {
-		err = checkApplicable(&b, c.Cfg.Now())
+		err = checkApplicable(&b, cmp.Or(in.Version, b.Entry), c.Cfg.Now())
 	}
 	if err != nil {
 		return err
@@ -154,17 +155,19 @@ func (c *Service) postApply(cl *core.Call, in api.PeerApplication) error {
 	c.RUnlock()
 	cl.R.Body = io.NopCloser(bytes.NewReader(core.Body(wanted)))
 	return c.correct.PostCorrectionWith(cl, func(s *state.State, correction string) (core.Draft, error) {
-		return core.Draft{Kind: advisory.TypeApplied, Body: advisory.Change{ID: b.ID, Correction: correction}}, checkApplicable(s.Bundles.Get(b.ID), c.Cfg.Now())
+		return core.Draft{Kind: advisory.TypeApplied, Body: advisory.Change{ID: b.ID, Correction: correction}}, checkApplicable(s.Bundles.Get(b.ID), b.Entry, c.Cfg.Now())
 	})
 }
 
-func checkApplicable(b *advisory.Bundle, now time.Time) error {
+func checkApplicable(b *advisory.Bundle, version uint64, now time.Time) error {
 	const instead = " If you still want the restriction, create the correction yourself."
 	switch {
 	case b.IsSent():
 		return api.NewProblem("out_of_order", "Bundle "+b.ID+" is one that you sent. You can apply only the advice of a received bundle.")
 	case b.Revoked:
 		return api.NewProblem("out_of_order", "Peer "+b.Peer+" has revoked bundle "+b.ID+"."+instead)
+	case b.Entry != version:
+		return api.NewProblem("changed_since", "Peer "+b.Peer+" has replaced bundle "+b.ID+" since you read it. Read the new advice before you apply it.")
 	case b.HasExpired(now):
 		return api.NewProblem("out_of_order", "Bundle "+b.ID+" has expired."+instead)
 	}

@@ -78,7 +78,7 @@ func (c *Service) getBundles(cl *core.Call) error {
 
 func (c *Service) viewHeader(b advisory.Bundle) api.PeerBundle {
 	v := api.PeerBundle{ID: b.ID, Direction: api.BundleReceived, Peer: b.Peer, Title: b.Title, TLP: b.TLP, Revoked: b.Revoked, Case: b.Case, Incident: b.Incident,
-		At: b.At, ExpiresAt: b.Expires, Expired: b.HasExpired(c.Cfg.Now()), Delivery: b.Delivery, DeliveryError: c.explainDelivery(&b), Corrections: b.Corrections}
+		Version: b.Entry, At: b.At, ExpiresAt: b.Expires, Expired: b.HasExpired(c.Cfg.Now()), Delivery: b.Delivery, DeliveryError: c.explainDelivery(&b), Corrections: b.Corrections}
 	if b.IsSent() {
 		v.Direction = api.BundleSent
 	}
