@@ -34,7 +34,7 @@ type Filing struct {
 	Provisional bool      `json:"provisional"`        // that time is not recorded, so the deadline counts from the earliest sign of the incident
 	Late        bool      `json:"late"`               // the filing is overdue, or was sent after its deadline
 
-	Approval   string    `json:"approval,omitempty"` // the open request to finalize the filing; not in lists
+	Approval   string    `json:"approval,omitempty"` // the open request to finalize the filing
 	Evidence   string    `json:"evidence,omitempty"` // the evidence that holds the approved document
 	SHA256     string    `json:"sha256,omitempty"`   // of that evidence
 	SentAt     time.Time `json:"sent_at,omitzero"`

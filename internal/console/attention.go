@@ -130,6 +130,10 @@ func groupAttention(waiting []api.WaitingItem, truncated map[string]bool) (group
 		if len(items) == 0 {
 			continue
 		}
+		// A row shows only its first item, and a missed reporting deadline matters more than the reader's own drafts.
+		if i := slices.IndexFunc(items, func(t item) bool { return t.Kind == "filing" && t.Late }); i > 0 {
+			items = slices.Concat(items[i:i+1], items[:i], items[i+1:])
+		}
 		kind := attentionKinds[k]
 		row := attentionRow{kind, plural(len(items), kind.Noun), items[0], items[1:], slices.ContainsFunc(items, func(t item) bool { return t.Late })}
 		if truncated[row.First.Kind] {

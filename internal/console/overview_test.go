@@ -88,6 +88,13 @@ func TestOverview_OneRowForEachKind(t *testing.T) {
 	says(t, others, "/approvals/a-1", "Waiting for bea")
 }
 
+func TestOverview_OverdueFilingComesFirst(t *testing.T) {
+	row := groupAttention([]api.WaitingItem{{Kind: "filing", ID: "f-1", Yours: true}, {Kind: "filing", ID: "f-2", Late: true}}, nil)[0].Rows[0]
+	if row.First.ID != "f-2" || row.Title != "2 filings" {
+		t.Errorf("%+v", row)
+	}
+}
+
 func TestOverview_FiguresSwitchTheChart(t *testing.T) {
 	a, cost := traffic(), 1.5
 	row := api.UsageRow{At: night, Requests: 9, InputTokens: 1000, OutputTokens: 500, P50MS: 820, P95MS: 2400, Cost: &cost, Unpriced: 2}

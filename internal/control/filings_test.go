@@ -54,6 +54,9 @@ func TestFilings_FromDraftToAmendment(t *testing.T) {
 	if w.act(first.ID).State != "failed" || !strings.Contains(second.Document, "PROJECT zebra was attacked") {
 		t.Fatalf("%+v\n%+v", w.act(first.ID), second)
 	}
+	if _, _, data := w.by(w.token, "GET", "/overview", ""); strings.Count(string(data), "needs approval ("+second.ID+")") != 1 {
+		t.Errorf("the overview does not say which filing waits for approval: %s", data)
+	}
 	w.approve(tok["ap1"], second.ID)
 	w.good(w.token, "POST", "/incidents/i-1/redactions", `{"text":"leaks","category":"security","recipients":["eu-gdpr"],"reason":"r"}`, nil)
 	w.expectFiling("f-2", "approved")

@@ -133,7 +133,7 @@ func (c *command) sentCmd() *cobra.Command {
 	var receipt api.FilingReceipt
 	cmd := &cobra.Command{
 		Use: "sent ID", Short: "Record that you have submitted an approved filing", Args: term.Exactly(1),
-		Long:    "This command stops the deadline. To add the reference or the receipt later, repeat it without --at.",
+		Long:    "This command stops the deadline. Check --at, because the time cannot be changed afterwards.\nTo add the reference or the receipt later, repeat it without --at.",
 		Example: "  andon filings sent f-1 --reference DPA-2291",
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			if at != "" {

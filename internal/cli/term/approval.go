@@ -44,9 +44,6 @@ func ToRatify(r *api.Ratification, id string, now time.Time) string {
 // PrintAct prints an approval request, with the commands to answer it.
 func (c *Command) PrintAct(a *Act) {
 	c.printActHeading(a)
-	for line := range strings.Lines(a.Document) {
-		c.Printf("    | %s\n", strings.TrimRight(line, " \n"))
-	}
 	if c.PrintChanges(a.Changes); len(a.Changes) > shownChanges {
 		c.Printf("    To see the remaining changes (%d): andon approvals show %s -o json\n", len(a.Changes)-shownChanges, a.ID)
 	}
@@ -58,6 +55,9 @@ func (c *Command) printActHeading(a *Act) {
 	c.Printf("Approval request %s (%s): %s\n", a.ID, state, a.Says)
 	c.Printf("  Requested by %s (%s): %s\n", c.Person(a.AskedBy), Until(a.AskedAt, c.Now()), a.Reason)
 	c.printRequestedBundle(a.Bundle)
+	for line := range strings.Lines(a.Document) {
+		c.Printf("    | %s\n", strings.TrimRight(line, " \n"))
+	}
 }
 
 // printActStatus prints the impact of a request, its answers, and who can still answer.

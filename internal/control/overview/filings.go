@@ -16,11 +16,13 @@ func (m *maker) filings() (out []api.WaitingItem, err error) {
 	for _, f := range list.Filings {
 		t := api.WaitingItem{Kind: "filing", ID: f.ID, Action: words.ShowFiling.On(f.ID), Route: "GET /api/v1/filings/" + f.ID,
 			Says: "Filing " + f.ID + " (" + words.Join(", ", f.Regime+" "+f.Report, f.Incident) + ")", Details: "Recipient: " + f.To + "."}
-		switch f.State {
-		case api.FilingSent:
+		switch {
+		case f.State == api.FilingSent:
 			t.Says += " was sent, but has no reference yet"
-		case api.FilingApproved:
+		case f.State == api.FilingApproved:
 			t.Says += " is approved and needs to be submitted"
+		case f.Approval != "":
+			t.Says += " needs approval (" + f.Approval + ") before it is submitted"
 		default:
 			t.Says += " needs to be finalized and submitted"
 		}

@@ -66,6 +66,10 @@ func (c *Service) getFilings(cl *core.Call) error {
 			}
 		}
 	}
+	approvals := c.findApprovals()
+	for i := range all {
+		all[i].Approval = approvals[all[i].ID]
+	}
 	return cl.Reply(http.StatusOK, api.FilingList{Filings: all})
 }
 
@@ -100,12 +104,21 @@ func (c *Service) replyFiling(cl *core.Call, status int, id string) error {
 	if err != nil {
 		return err
 	}
+	v.Approval = c.findApprovals()[id]
+	return cl.Reply(status, v)
+}
+
+// findApprovals returns the IDs of the requests to finalize that can still be approved, by filing.
+func (c *Service) findApprovals() map[string]string {
+	byFiling := map[string]string{}
 	c.readState(func(s *state.State) {
-		if p := findRequest(s, id); p != nil && explainOutdated(s, p) == "" {
-			v.Approval = p.ID
+		for _, id := range s.Open[state.OpenApproval].IDs() {
+			if p := s.Authority.Acts[id]; p.Do == filing.ActFinalize && explainOutdated(s, p) == "" {
+				byFiling[p.Subject] = id
+			}
 		}
 	})
-	return cl.Reply(status, v)
+	return byFiling
 }
 
 // findRequest returns the open request to finalize a filing, or nil.
