@@ -16,7 +16,7 @@ fields:
   - {name: "7", label: Supporting material, required: true}
   - {name: "8", label: System and version, fill: models}
   - {name: "9", label: Developer and deployer}
-  - {name: "10", label: "Severity (hazard, serious hazard, incident, serious incident or disaster)", fill: severity, required: true}
+  - {name: "10", label: "Severity (hazard, serious hazard, incident, serious incident or disaster)", required: true}
   - {name: "11", label: Type of harm, fill: harms, required: true}
   - {name: "12", label: Quantification of harm}
   - {name: "13", label: Unintended or wrongful use}

@@ -74,7 +74,7 @@ var Actions = map[string]authority.Set{
 	"drill.start": Actors, "drill.read": authority.All,
 
 	"appeal.read": Readers, "appeal.decide": deciders, "status_page.read": Readers,
-	"actuator.read": authority.All, "actuator.preview": authority.All, "actuator.disable": Actors, "actuator.enable": Actors,
+	"actuator.read": authority.All, "actuator.preview": Actors, "actuator.disable": Actors, "actuator.enable": Actors,
 
 	"legal_order.read": Readers, "legal_order.prove": Readers, "legal_order.record": deciders, "legal_order.comply": Actors, "legal_order.close": deciders,
 
