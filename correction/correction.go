@@ -232,6 +232,10 @@ type Filter struct {
 	Threshold float64  `json:"threshold,omitzero"` // classifier: the score at which a text counts as found, 0 < t <= 1; default 0.5
 	OnError   string   `json:"on_error,omitempty"` // if the classifier fails or is late: block (default) | pass
 	Action    string   `json:"action"`             // block | redact (patterns only) | cut | reroute | hold
+
+	In        []string `json:"in,omitempty"`        // the parts of a response to check: text | reasoning | tool-calls; default: all
+	Arguments []string `json:"arguments,omitempty"` // the names of the tool arguments to check, at any depth; default: all
+	HoldFor   Duration `json:"hold_for,omitzero"`   // hold: how long a request waits for a decision; default 2m, at most 1h
 }
 
 // Scope says which requests a correction reaches, or in Except which ones it spares. All fields

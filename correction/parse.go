@@ -28,7 +28,8 @@ func Parse(data []byte) (Correction, error) {
 			Drain     *Duration `json:"drain"`
 			Threshold *float64  `json:"threshold"`
 			Filter    struct {
-				Threshold *float64 `json:"threshold"`
+				Threshold *float64  `json:"threshold"`
+				HoldFor   *Duration `json:"hold_for"`
 			} `json:"filter"`
 		} `json:"params"`
 	}
@@ -40,6 +41,9 @@ func Parse(data []byte) (Correction, error) {
 	}
 	if given.Params.Drain != nil && *given.Params.Drain == 0 {
 		return Correction{}, wrong("params.drain", "A drain period of 0s leaves running requests no time to finish. Use level L3, or omit the period to allow 2m.")
+	}
+	if d := given.Params.Filter.HoldFor; d != nil && *d == 0 {
+		return Correction{}, refuseHoldTime(0)
 	}
 	for _, f := range []struct {
 		name  string

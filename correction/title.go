@@ -101,7 +101,8 @@ func (d describer) describeAction() Wording {
 		}
 		return conjugateVerb("cap", "capped", first, words.And(caps)+on+whom)
 	case ActionFilter:
-		texts := cmp.Or(map[string]string{"input": "prompts", "output": "responses"}[p.Filter.Direction], "prompts and responses")
+		responses := p.Filter.describeParts() + "responses"
+		texts := cmp.Or(map[string]string{"input": "prompts", "output": responses}[p.Filter.Direction], "prompts and "+responses)
 		return conjugateVerb("filter", "filtered", texts, on+whom+" ("+p.Filter.words()+" on a match)")
 	case ActionPin:
 		return d.conjugateForModels("pin", "pinned", " to version "+p.Pin+whom)

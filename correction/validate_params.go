@@ -242,6 +242,9 @@ func (f *Filter) check(direct bool) *FieldError {
 	if err := oneOf("params.filter.action", "action", f.Action, filterActions); err != nil {
 		return err
 	}
+	if err := f.checkParts(); err != nil {
+		return err
+	}
 	if f.Detector == DetectorPatterns {
 		return f.checkPatterns(direct)
 	}

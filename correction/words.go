@@ -141,9 +141,9 @@ func (c *Correction) leavesOut(org string) bool {
 // where names the direction of a filter.
 func (f *Filter) where() string {
 	if f.Direction == "both" {
-		return "input and output"
+		return "input and " + f.describeParts() + "output"
 	}
-	return f.Direction
+	return f.describeParts() + f.Direction
 }
 
 // words describes a filter by its number of patterns and its action. It leaves out the texts that

@@ -30,9 +30,13 @@ type Hold struct {
 	Org        string    `json:"org,omitempty"`
 	Key        string    `json:"key,omitempty"`
 	User       string    `json:"user,omitempty"`      // pseudonym
-	Excerpt    string    `json:"excerpt"`             // at most 1,000 bytes around what was found
+	Excerpt    string    `json:"excerpt"`             // at most 1,000 bytes around what was found, or 4,096 of a tool call
 	MatchFrom  int       `json:"match_from,omitzero"` // where the first match begins in the excerpt, in bytes
 	MatchTo    int       `json:"match_to,omitzero"`   // where it ends; missing: not known, as for a classifier
+
+	Tool       string `json:"tool,omitempty"`       // the name of the tool, if a tool call is held
+	Arguments  string `json:"arguments,omitempty"`  // the complete arguments of that call, at most 1 MiB
+	ClientGone bool   `json:"client_gone,omitzero"` // the request has ended; if the call is allowed, the same API key can repeat it once within 15 minutes
 }
 
 // Marked is an excerpt in three parts.
