@@ -43,6 +43,9 @@ type Beat struct {
 
 	Monitors []Monitor `json:"monitors,omitempty"` // detectors that score a share of its calls
 
+	PromptChanges []PromptChange    `json:"prompt_changes,omitempty"` // repeated until a heartbeat is answered
+	Settings      map[string]string `json:"settings,omitempty"`       // digests of its configuration, by setting, such as "models.gpt-x"
+
 	Knows *Knows `json:"knows,omitempty"` // what it can know about callers; older gateways do not send it
 
 	Probing *Probing `json:"probing,omitempty"` // how probes reach it; older gateways do not send it
