@@ -12,7 +12,7 @@ import (
 type AlertEndpoint struct {
 	Name    string          `json:"name"`
 	Host    string          `json:"host"` // scheme and host; the rest of the address may be a secret
-	Events  []string        `json:"events" enum:"pull,glass,overdue,gateway,split_view,roster_gap,probe,actuator,restoration,revoked,endpoint,incident,case,approval,decision,drill,ending,filing,hold,alarm"`
+	Events  []string        `json:"events" enum:"pull,glass,overdue,gateway,split_view,roster_gap,probe,actuator,restoration,revoked,endpoint,incident,case,approval,decision,drill,ending,filing,hold,failover,correction,alarm"`
 	State   string          `json:"state" enum:"ready,failing,disabled"` // ready, failing, disabled
 	Last    *AlertDelivered `json:"last_delivered,omitempty"`
 	Failing time.Time       `json:"failing_since,omitzero"`

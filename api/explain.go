@@ -34,6 +34,8 @@ type ExplainedModel struct {
 	By            string   `json:"by,omitempty"`                                      // the model that answers instead
 	Refuse        []string `json:"refuse,omitempty"`                                  // ids of corrections that refuse the model
 	Change        []string `json:"change,omitempty"`                                  // ids of corrections that limit, filter or change requests
+
+	Failover string `json:"failover,omitempty" enum:"withdrawn,failing"` // why the provider's errors send requests to the fallback
 }
 
 // Depending is a correction that reaches the caller if values that are not known fit.

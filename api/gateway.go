@@ -31,6 +31,8 @@ type Model struct {
 	StoppedWith []string `json:"stopped_with,omitempty"` // models that a stop of this one includes, because they ask the same server for the same model
 
 	Price *order.Price `json:"price,omitempty"` // US dollars per million tokens; missing: it has none, or gateways report different prices
+
+	Failover *Failover `json:"failover,omitempty"` // missing: no gateway is in a failover of this model
 }
 
 // Point is a gateway with its current state.

@@ -27,6 +27,8 @@ type Overview struct {
 
 	Actuators []Actuator `json:"actuators,omitempty"` // those that are not known to be enabled and at rest
 
+	Failovers []Failover `json:"failovers,omitempty"` // models whose requests go to their fallback because of the provider's errors
+
 	Drills []plan.DrillDue `json:"drills,omitempty"` // the last and the next drill of each kind
 
 	InForce       int `json:"in_force"`                 // number of corrections in force, including those that are not listed; without shadow mode
@@ -39,7 +41,7 @@ type Overview struct {
 
 // WaitingItem is something that an operator has to do.
 type WaitingItem struct {
-	Kind    string    `json:"kind" enum:"control,actuator,drill,ledger,hold,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,filing,on-call,plan,alerts,authority,probe,restoration,gateway,cluster"`
+	Kind    string    `json:"kind" enum:"control,actuator,drill,ledger,hold,backup,restored,approval,answer,lapsed,task,ratification,review,after-action,custody,decision,run,incident,triage,mute,notice,detector,concern,appeal,legal-order,filing,on-call,plan,alerts,authority,probe,restoration,gateway,failover,cluster"`
 	ID      string    `json:"id,omitempty"`
 	Says    string    `json:"says"`               // what has to be done, in one line
 	Effect  string    `json:"effect"`             // details, and the consequences

@@ -66,6 +66,7 @@ type Beat struct {
 	Forgotten []string `json:"forgotten,omitempty"` // ids of corrections that it keeps in force and the control plane has lost
 
 	PinMismatches []PinMismatch `json:"pin_mismatches,omitempty"` // at most MaxPinMismatches
+	Failovers     []Failover    `json:"failovers,omitempty"`      // at most MaxFailovers
 }
 
 // Knows says what a gateway can know about its callers.
@@ -76,6 +77,7 @@ type Knows struct {
 	Requests  bool   `json:"requests,omitempty"`  // it answers RequestsAsk and TrafficAsk
 	Related   bool   `json:"related,omitempty"`   // it answers TraitsAsk, LikeAsk and NameAsk
 	Previews  bool   `json:"previews,omitempty"`  // it answers PreviewsAsk
+	Failover  bool   `json:"failover,omitempty"`  // it has models that can fail over, and reads Lease.Retries
 
 	Pseudonyms string `json:"pseudonyms,omitempty"` // id of the key with which it makes pseudonyms
 }

@@ -135,6 +135,10 @@ type Lease struct {
 	// never gets it.
 	Unwatched []string `json:"unwatched,omitempty"`
 
+	// Retries has a number for each model that operators have retried. A gateway ends its failover of a model when
+	// that number changes. Only gateways with Knows.Failover get it.
+	Retries map[string]uint64 `json:"retries,omitempty"`
+
 	// Control planes that share a database send these, and only to gateways with FeatureTerms.
 	Term  uint64 `json:"term,omitzero"`   // grows with each election of a leader
 	Nodes []Node `json:"nodes,omitempty"` // at most MaxNodes: the leader and its standbys

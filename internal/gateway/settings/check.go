@@ -218,6 +218,8 @@ func (k *checker) models() {
 			k.fail(at+".fallback_capacity", "must not be negative. Use 0 for no limit")
 		}
 		k.relatives(m, at)
+		k.checkFailover(at+".on_withdrawn", m.OnWithdrawn, m)
+		k.checkFailover(at+".on_failing", m.OnFailing, m)
 	}
 }
 
@@ -246,6 +248,24 @@ func (k *checker) relatives(m *Model, at string) {
 	default:
 		if ring := k.ring(m.Name); ring != nil && slices.Min(ring) == m.Name { // reported once for each circle
 			k.fail(at+".fallback", "the fallback models form a loop, so remove one of them: "+strings.Join(append(ring, m.Name), " -> "))
+		}
+	}
+}
+
+// checkFailover checks the value of a model's on_withdrawn or on_failing.
+func (k *checker) checkFailover(at, value string, m *Model) {
+	switch f := k.Model(m.Fallback); {
+	case value == "" || value == "pass":
+	case value != UseFallback:
+		k.fail(at, fmt.Sprintf("unknown value %q", value), "pass", UseFallback)
+	case m.Fallback == "":
+		k.fail(at, "the value fallback requires a fallback model. Add the fallback setting to this model")
+	case f == nil || f.Name == m.Name: // The fallback setting has its own error.
+	case k.IsOwnFallback(m):
+		k.fail(at, fmt.Sprintf("the fallback %s is the same model on the same server as %s. Choose a different model", f.Name, m.Name))
+	default:
+		if own, its := k.Speaks(m), k.Speaks(f); own != its && slices.Contains(wires.Names(), own) && slices.Contains(wires.Names(), its) {
+			k.fail(at, fmt.Sprintf("the fallback %s uses the %s API, but %s uses the %s API. Choose a fallback with the same API", f.Name, its, m.Name, own))
 		}
 	}
 }

@@ -97,6 +97,7 @@ var (
 // The installation.
 var (
 	ListModels      = newVerb("model.list", "models")
+	RetryModel      = newVerb("model.retry", "models", "retry")
 	ListKeys        = newVerb("key.list", "keys", "list")
 	ListGateways    = newVerb("gateway.list", "gateways")
 	ListOperators   = newVerb("operator.list", "operators")
