@@ -44,6 +44,8 @@ type Preview struct {
 
 	ListSize correction.ListSize `json:"list_size,omitzero"` // what the list in its scope holds; missing unless the scope has exactly one list
 
+	Unseen *int64 `json:"unseen,omitempty"` // of an instruction: recorded requests in its scope that cannot carry it
+
 	Incomplete   bool `json:"incomplete,omitzero"`    // the records cannot show all requests that it matches; unknown says why
 	RefusedFirst bool `json:"refused_first,omitzero"` // of a limit: recorded requests in its scope were refused before they got to it, and are left out
 

@@ -18,6 +18,8 @@ func builtIn(act Act, planned bool) Rule {
 	switch act {
 	case Tighten:
 		r.Roles = []Role{Responder, Commander, Administrator}
+	case Instruct: // An instruction can weaken safeguards, so it lapses unless it is confirmed.
+		r.Roles, r.Approvals = []Role{Responder, Commander, Administrator}, one(planned)
 	case Irreversible:
 		r.Roles, r.Approvals, r.Within = []Role{Commander, Administrator}, 2, MaxWithin
 		if !planned {

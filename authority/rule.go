@@ -18,10 +18,11 @@ const (
 	Staff        Act = "staff"        // an operator gets a role that can act or decide
 	Rekey        Act = "rekey"        // a signing key is replaced
 	Disclose     Act = "disclose"     // a filing is finalized, a regime is ruled out, or a bundle is sent to a peer
+	Instruct     Act = "instruct"     // a correction that changes the system prompt is applied or extended
 )
 
 // Acts lists all acts.
-var Acts = []Act{Tighten, Loosen, Irreversible, ApplyPlan, Decide, Unmask, Staff, Rekey, Disclose}
+var Acts = []Act{Tighten, Loosen, Irreversible, ApplyPlan, Decide, Unmask, Staff, Rekey, Disclose, Instruct}
 
 // What happens when a deadline passes without enough approvals.
 const (

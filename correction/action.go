@@ -17,6 +17,7 @@ const (
 	ActionClamp     Action = "clamp"      // bounds the parameters of a request
 	ActionFilter    Action = "filter"     // looks for text in prompts or responses
 	ActionPin       Action = "pin"        // serves one version of a model
+	ActionInstruct  Action = "instruct"   // changes the system prompt
 	ActionLimit     Action = "limit"      // sets a rate limit
 )
 
@@ -25,7 +26,7 @@ var actionsByKind = map[Kind][]Action{
 	Stop:       {ActionStop},
 	Access:     {ActionBlock, ActionAllowOnly},
 	Use:        {ActionProhibit},
-	Capability: {ActionDisable, ActionClamp, ActionFilter, ActionPin},
+	Capability: {ActionDisable, ActionClamp, ActionFilter, ActionPin, ActionInstruct},
 	Rate:       {ActionLimit},
 }
 
@@ -41,6 +42,8 @@ func (c *Correction) Action() Action {
 		return ActionFilter
 	case p.Pin != "":
 		return ActionPin
+	case p.Instruct != nil:
+		return ActionInstruct
 	}
 	if actions := actionsByKind[c.Kind]; actions != nil {
 		return actions[0]

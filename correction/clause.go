@@ -66,7 +66,7 @@ func (cl *Clause) sameCallers(o Clause) bool {
 // newCap returns the rate rule of a cap. It has the id of the correction, which callers are told.
 func newCap(c *Correction, cl *Clause) *Rule {
 	limit := &Correction{ID: c.ID, Kind: Rate, Params: cl.Cap.Params(), Scope: c.Scope, ReviewBy: c.ReviewBy, ExpiresAt: c.ExpiresAt,
-		Reason: c.Reason, PublicReason: c.PublicReason, Incident: c.Incident, Fallback: c.Fallback}
+		Reason: c.Reason, PublicReason: c.PublicReason, Incident: c.Incident, Fallback: c.Fallback, Quiet: c.Quiet}
 	return &Rule{Correction: limit, start: math.MinInt64, end: math.MaxInt64, severity: capSeverity, act: actLimit, compiled: true,
 		detail: &detail{effect: &effect{counter: cl.Counter(), ofStop: c.Kind == Stop}}}
 }

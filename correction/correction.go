@@ -57,6 +57,8 @@
 //     running calls it checks what comes from then on.
 //   - pin: if several reach a call, the latest decides (Verdict.Pin says when they refuse
 //     instead). A fine-tune keeps its own version, unless the pin names it.
+//   - instruct: the gateway changes the system prompt. A request that cannot carry the change
+//     (Request.Prompt) is refused, unless the instruction lets it pass.
 //   - acknowledge: before the deadline, the caller is asked (Verdict.Acknowledge). From then on
 //     it is refused, unless its org or key is in Acknowledged.
 //   - fallback: if it is left out, a stop uses the model's own. The other kinds restrict a
@@ -163,6 +165,7 @@ type Correction struct {
 	Incident     string    `json:"incident,omitempty"`
 	Ticket       string    `json:"ticket,omitempty"`   // link to the case in another system; orders do not carry it
 	Fallback     string    `json:"fallback,omitempty"` // model that answers instead, or "none"; default: for a stop the model's own fallback, else none
+	Quiet        bool      `json:"quiet,omitzero"`     // refused callers learn nothing about the correction
 	AppliedAt    time.Time `json:"applied_at,omitzero"`
 
 	// Set by the control plane.
@@ -201,11 +204,13 @@ type Params struct {
 	Per      string   `json:"per,omitempty"`       // user | org | key | ip | model | global; default global
 	OnExceed string   `json:"on_exceed,omitempty"` // reject (default) | queue
 
-	// capability: exactly one of disable, clamp, filter and pin.
+	// capability: exactly one of disable, clamp, filter, pin and instruct.
 	Disable []string           `json:"disable,omitempty"` // features of the registry, or "tool:NAME"
 	Clamp   map[string]float64 `json:"clamp,omitempty"`   // clamps of the registry, e.g. output_tokens; whole numbers, but for temperature and session_spend
 	Filter  *Filter            `json:"filter,omitempty"`
 	Pin     string             `json:"pin,omitempty"` // the version of the model that is served
+
+	Instruct *Instruction `json:"instruct,omitzero"`
 
 	// use
 	UseCase       string    `json:"use_case,omitempty"`      // a node of the taxonomy; covers its children ("a" covers "a/b")
@@ -383,6 +388,8 @@ type Request struct {
 	Temperature   float64  // asked for; negative means not given
 	Reasoning     int64    // reasoning tokens asked for; 0 means no number was given
 	Effort        bool     // reasoning is asked for in words, which no number can limit
+
+	Prompt PromptAccess // whether an instruction can change the system prompt
 
 	Continues bool // continues a session that this gateway or the provider knows
 	Live      bool // already running: decided again because the policy changed

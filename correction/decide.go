@@ -206,6 +206,10 @@ func (r *Rule) judge(q *query, now Span, v *Verdict) {
 		if q.r.Features&FineTuneServe != 0 && !slices.Contains(r.Correction.Scope.Models, q.r.Derivative) {
 			return // a fine-tune is no version of the model, and has its own
 		}
+	case actInstruct:
+		if !r.Correction.Params.Instruct.affects(q.r) {
+			return
+		}
 	case actAcknowledge:
 		if d.effect.hasAcknowledged(q.r) {
 			return

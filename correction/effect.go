@@ -326,6 +326,12 @@ func (r *Rule) apply(q *Request, waits bool, v *Verdict) {
 		v.Filters = append(v.Filters, r)
 	case actPin:
 		v.Pins = append(v.Pins, r)
+	case actInstruct:
+		if q.Prompt == PromptUnseen {
+			v.Refused = append(v.Refused, r)
+		} else {
+			v.Instructions = append(v.Instructions, r)
+		}
 	case actAcknowledge:
 		if waits {
 			v.Acknowledge = append(v.Acknowledge, r)

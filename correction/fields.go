@@ -47,6 +47,9 @@ type Field struct {
 	// standIn is required for a field in orders that an earlier release does not know, because a
 	// gateway rejects an order with an unknown member.
 	standIn meaning
+	// askFirst is like standIn, for options within the field whose substitute is so much stricter that
+	// the operator has to accept it. See [Correction.NeedsConsent].
+	askFirst []meaning
 	// presettable exempts a read-only field from Validate, because callers set it before they validate.
 	presettable bool
 	index       int // in the struct Correction
@@ -56,7 +59,9 @@ type Field struct {
 var fields = indexFields([]Field{
 	{Name: "id", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true, MaxBytes: MaxValueBytes},
 	{Name: "kind", Class: EffectField, InOrders: true, Description: "kind of correction"},
-	{Name: "params", Class: EffectField, InOrders: true},
+	{Name: "params", Class: EffectField, InOrders: true, askFirst: []meaning{
+		{NeedsInstruct, func(c *Correction) bool { return c.Params.Instruct != nil }, withoutInstruction},
+	}},
 	{Name: "scope", Class: EffectField, InOrders: true},
 	{Name: "except", Class: EffectField, InOrders: true},
 	{Name: "mode", Class: EffectField, InOrders: true, Description: "enforce (default) restricts requests; shadow only counts the requests that would be affected"},
@@ -99,6 +104,11 @@ var fields = indexFields([]Field{
 		Name: "fallback", Class: EffectField, InOrders: true, MaxBytes: MaxValueBytes, Format: ModelText,
 		Label: "fallback", FlagHelp: "model that serves the affected requests instead, or none to refuse them",
 		Description: "model that serves the affected requests instead, or none; default: the model's own fallback for a stop, otherwise none",
+	},
+	{
+		Name: "quiet", Class: EffectField, InOrders: true,
+		standIn:     meaning{NeedsQuiet, func(c *Correction) bool { return c.Quiet }, withoutQuiet},
+		Description: "refuse with status 403 and no details; only for blocks, allowlists, prohibited uses and input filters that block",
 	},
 
 	{
@@ -195,6 +205,14 @@ func fieldMeanings() []meaning {
 		if m := fields[i].standIn; m.name != "" {
 			all = append(all, m)
 		}
+		all = append(all, fields[i].askFirst...)
 	}
 	return all
+}
+
+// NeedsConsent reports whether a gateway with these features would enforce a substitute that the
+// operator has to accept first, such as a stop instead of an instruction.
+func (c *Correction) NeedsConsent(features []string) bool {
+	isLacking := func(m meaning) bool { return m.used(c) && !slices.Contains(features, m.name) }
+	return c.Mode != Shadow && slices.ContainsFunc(fields, func(f Field) bool { return slices.ContainsFunc(f.askFirst, isLacking) })
 }

@@ -113,6 +113,7 @@ func TestAction_EveryAction(t *testing.T) {
 		ActionClamp:     {Kind: Capability, Params: Params{Clamp: map[string]float64{"output_tokens": 5}}},
 		ActionFilter:    {Kind: Capability, Params: Params{Filter: &Filter{}}},
 		ActionPin:       {Kind: Capability, Params: Params{Pin: "v1"}},
+		ActionInstruct:  {Kind: Capability, Params: Params{Instruct: &Instruction{Add: "Be brief."}}},
 		ActionLimit:     {Kind: Rate, Params: Params{Metric: "requests"}},
 	}
 	for _, info := range Catalogue() {

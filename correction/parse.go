@@ -112,6 +112,9 @@ func wanted(t reflect.Type) string {
 	case reflect.Float64:
 		return "Use a number."
 	case reflect.Slice:
+		if t.Elem().Kind() == reflect.Struct {
+			return "Use a list of objects."
+		}
 		return "Use a list of strings."
 	case reflect.Struct:
 		if t.PkgPath() == "time" {
@@ -150,6 +153,8 @@ func namesAt(data []byte, at jsontext.Pointer) []string {
 		return jsonNames(reflect.TypeFor[Scope]())
 	case "/params/filter":
 		return jsonNames(reflect.TypeFor[Filter]())
+	case "/params/instruct":
+		return jsonNames(reflect.TypeFor[Instruction]())
 	case "/params":
 		var k struct {
 			Kind Kind `json:"kind"`

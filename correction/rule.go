@@ -49,6 +49,7 @@ const (
 	actClamp
 	actFilter // a filter, or an inferred use
 	actPin
+	actInstruct
 	actAcknowledge
 	actLimit
 )
@@ -204,6 +205,8 @@ func (d *detail) setAct(c *Correction) act {
 		case ActionClamp:
 			d.effect = newClamp(c.Params.Clamp)
 			return actClamp
+		case ActionInstruct:
+			return actInstruct
 		case ActionFilter:
 			d.effect = &effect{filter: c.Params.Filter.effective()}
 			return actFilter

@@ -73,6 +73,8 @@ func paramSchema(k Kind, p *ParamInfo) object {
 		return object{"type": "object", "additionalProperties": false, "minProperties": 1, "properties": props}
 	case "filter":
 		return filterSchema()
+	case "instruct":
+		return instructionSchema()
 	case "use_case":
 		return object{"type": "string", "maxLength": MaxValueBytes, "pattern": "^[^/]+(/[^/]+){0,15}$"}
 	case "threshold":

@@ -106,6 +106,11 @@ func (d describer) describeAction() Wording {
 		return conjugateVerb("filter", "filtered", texts, on+whom+" ("+p.Filter.words()+" on a match)")
 	case ActionPin:
 		return d.conjugateForModels("pin", "pinned", " to version "+p.Pin+whom)
+	case ActionInstruct: // Titles go into alerts, so they leave out the text.
+		if p.Instruct.Add == "" {
+			return conjugateVerb("replace", "replaced", "text", " in the system prompt"+on+whom)
+		}
+		return conjugateVerb("add", "added", "text", " to the system prompt"+on+whom)
 	case ActionLimit:
 		rate := d.describeRate() + on + whom
 		return Wording{"Rate limit: " + rate, "set a rate limit of " + rate, "Set a rate limit of " + rate}
@@ -249,6 +254,9 @@ func (d describer) describeConditions() (text string) {
 	}
 	if d.Share > 0 && d.Share < 1 {
 		text += fmt.Sprintf(", for %.6g%% of callers", d.Share*100)
+	}
+	if d.Quiet {
+		text += ", with quiet refusals"
 	}
 	return text + addPrefix("; ", hide(addPrefix("access restored for ", d.givenBack()), "restoration in progress"))
 }

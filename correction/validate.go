@@ -104,6 +104,9 @@ func (c *Correction) check(direct bool) *FieldError {
 	if c.Scope.Unknown != "" && c.allowOnly() {
 		return wrong("scope.unknown", "An allowlist always refuses callers that it cannot identify. Remove the \"unknown\" option.")
 	}
+	if err := c.checkQuiet(); err != nil {
+		return err
+	}
 	if err := c.checkSessions(); err != nil {
 		return err
 	}
@@ -128,6 +131,7 @@ func (c *Correction) checkForeignParams() *FieldError {
 		{"per", p.Per != ""}, {"on_exceed", p.OnExceed != ""}, {"disable", p.Disable != nil}, {"clamp", p.Clamp != nil},
 		{"use_case", p.UseCase != ""}, {"basis", p.Basis != ""}, {"action", p.Action != ""},
 		{"level", p.Level != ""}, {"drain", p.Drain != 0}, {"linked", p.Linked != nil}, {"filter", p.Filter != nil}, {"pin", p.Pin != ""},
+		{"instruct", p.Instruct != nil},
 		{"acknowledge_by", !p.AcknowledgeBy.IsZero()}, {"detector", p.Detector != ""}, {"threshold", p.Threshold != 0},
 	} {
 		if f.given && !slices.Contains(own, f.name) {

@@ -149,13 +149,13 @@ func checkThreshold(field string, t float64) *FieldError {
 func (c *Correction) checkCapability(direct bool) *FieldError {
 	p := &c.Params
 	given := 0
-	for _, is := range []bool{p.Disable != nil, p.Clamp != nil, p.Filter != nil, p.Pin != ""} {
+	for _, is := range []bool{p.Disable != nil, p.Clamp != nil, p.Filter != nil, p.Pin != "", p.Instruct != nil} {
 		if is {
 			given++
 		}
 	}
 	if given != 1 {
-		detail := "The correction has no effect. Specify one of disable, clamp, filter or pin."
+		detail := "The correction has no effect. Specify one of disable, clamp, filter, pin or instruct."
 		if given > 1 {
 			detail = "The correction has more than one effect. Create a separate correction for each."
 		}
@@ -168,6 +168,8 @@ func (c *Correction) checkCapability(direct bool) *FieldError {
 		return checkClamp(p.Clamp)
 	case p.Filter != nil:
 		return p.Filter.check(direct)
+	case p.Instruct != nil:
+		return p.Instruct.check()
 	}
 	if len(c.Scope.Models) == 0 {
 		return wrong("scope.models", "Specify the model whose version you want to pin.")

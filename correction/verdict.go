@@ -48,6 +48,10 @@ type Verdict struct {
 	// Pin. If they conflict, all of them are in Refused, too.
 	Pins []*Rule
 
+	// Instructions holds the enforced rules that change the system prompt, the oldest first. It is empty
+	// for a running request.
+	Instructions []*Rule
+
 	// Sessions holds the enforced clamps over a session that reach the call: steps, tool calls,
 	// duration, spend, parallel calls.
 	Sessions []*Rule
@@ -110,7 +114,7 @@ func (r *Rule) fallback(own string) string {
 	return ""
 }
 
-// Join adds the limits, clamps, strips, guards, filters, sessions, acknowledgements and returns of o
+// Join adds the limits, clamps, strips, guards, filters, instructions, sessions, acknowledgements and returns of o
 // to v, if one call needs both verdicts. o must allow the call, too. Pins are left out, since one
 // version cannot apply to two models.
 func (v *Verdict) Join(o *Verdict) {
@@ -122,6 +126,7 @@ func (v *Verdict) Join(o *Verdict) {
 	v.Sessions = inOrder(append(v.Sessions, o.Sessions...))
 	v.Acknowledge = inOrder(append(v.Acknowledge, o.Acknowledge...))
 	v.Returned = inOrderReturns(append(v.Returned, o.Returned...))
+	v.Instructions = sortOldestFirst(append(v.Instructions, o.Instructions...))
 	v.Strip |= o.Strip
 	e := effect{output: o.OutputTokens, choices: o.Choices, reasoning: o.ReasoningTokens, temperature: o.Temperature}
 	v.clamp(&e)
@@ -132,6 +137,7 @@ func (v *Verdict) reset() {
 	v.Strips, v.Guards, v.Filters, v.Pins = v.Strips[:0], v.Guards[:0], v.Filters[:0], v.Pins[:0]
 	v.Sessions, v.Acknowledge, v.Returned = v.Sessions[:0], v.Acknowledge[:0], v.Returned[:0]
 	v.OutputTokens, v.Choices, v.ReasoningTokens, v.Temperature = 0, 0, 0, -1
+	v.Instructions = v.Instructions[:0]
 	v.Strip, v.Drain, v.NoneNew = 0, 0, false
 }
 
@@ -144,6 +150,9 @@ func (v *Verdict) settle() {
 		if _, conflict := v.Pin(); conflict {
 			v.Refused = append(v.Refused, v.Pins...)
 		}
+	}
+	if len(v.Instructions) > 1 {
+		v.Instructions = sortOldestFirst(v.Instructions)
 	}
 	order(&v.Refused)
 	order(&v.Limits)

@@ -29,6 +29,8 @@ func (c *Correction) Act() string {
 		return "filter " + p.Filter.where()
 	case p.Pin != "":
 		return "pin to version " + p.Pin
+	case p.Instruct != nil:
+		return "instruct"
 	case p.UseCase != "":
 		return "prohibit " + p.UseCase
 	case p.Level != "":
@@ -72,6 +74,9 @@ func (c *Correction) Does() string {
 	}
 	if p.Per != "" {
 		text += " per " + p.Per
+	}
+	if c.Quiet {
+		text += " (quiet)"
 	}
 	if c.Mode == Shadow {
 		text += " (shadow)"

@@ -118,6 +118,9 @@ func (e *Emergency) Validate() error {
 		default:
 			return fmt.Errorf("correction %s has the kind %q, but an emergency order allows only access, capability, use, stop or rate", c.ID, c.Kind)
 		}
+		if c.Params.Instruct != nil {
+			return errors.New("an emergency order cannot change the system prompt, because an instruction can weaken safeguards; use andon instruct instead")
+		}
 		c.ID, c.AppliedAt = "", time.Time{} // set by NewEmergency, not by the author
 		if err := c.Validate(e.IssuedAt); err != nil {
 			return fmt.Errorf("correction %d of the emergency order is invalid: %w", i+1, err)

@@ -44,6 +44,11 @@ type Preview struct {
 
 	Tools []ToolOffered `json:"tools,omitempty"` // tools that the correction names; earlier gateways do not send them
 
+	// For an instruction.
+	Unseen     int64 `json:"unseen,omitzero"`     // requests in its scope that cannot carry it
+	Found      []int `json:"found,omitempty"`     // indexes of the replacements whose text occurs in a recent system prompt
+	Unsearched bool  `json:"unsearched,omitzero"` // the text of some recent system prompts was not kept
+
 	Peaks []Peak `json:"peaks,omitempty"` // for a limit on requests per model: the highest number for each model
 
 	Known   []Known  `json:"known,omitempty"`   // by dimension of the scope

@@ -56,6 +56,10 @@ func (g *gate) answers() []answered {
 		switch act {
 		case authority.Tighten, authority.Loosen:
 			cases = corrections(0, 4)
+		case authority.Instruct:
+			if !g.usesInstructions() {
+				continue
+			}
 		case authority.Irreversible:
 			cases = [][2]string{{string(correction.Stop), "L5"}, {string(correction.Stop), "L6"}}
 		}
@@ -71,6 +75,11 @@ func (g *gate) answers() []answered {
 	}
 	g.rulings = out
 	return out
+}
+
+// usesInstructions reports whether a rule names the act instruct. Other plans get no findings about that act.
+func (g *gate) usesInstructions() bool {
+	return slices.ContainsFunc(g.p.Authority, func(r authority.Rule) bool { return slices.Contains(r.Acts, authority.Instruct) })
 }
 
 // corrections returns the kinds of correction, and the levels of a stop.
@@ -213,6 +222,10 @@ func (g *gate) holes() {
 		switch act {
 		case authority.Tighten, authority.Loosen, authority.Irreversible:
 			rule = ruleHole
+		case authority.Instruct:
+			if !g.usesInstructions() {
+				continue
+			}
 		case authority.Disclose:
 			if len(g.p.Regimes)+len(g.p.Peers) == 0 {
 				continue
@@ -225,6 +238,9 @@ func (g *gate) holes() {
 
 // commandOf names the correction that a question is about by its command: "block", "stop L3".
 func commandOf(q authority.Question) string {
+	if q.Act == authority.Instruct {
+		return string(correction.ActionInstruct)
+	}
 	return strings.TrimSpace(correction.Kind(q.Kind).Commands()[0] + " " + q.Level)
 }
 
@@ -241,6 +257,8 @@ func actText(a authority.Act) string {
 		return "read or erase personal data"
 	case authority.Disclose:
 		return "decide what authorities and peers are told"
+	case authority.Instruct:
+		return "change the system prompt"
 	case authority.Rekey:
 		return "replace a signing key"
 	case authority.Irreversible:

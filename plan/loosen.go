@@ -220,6 +220,9 @@ func questions(act authority.Act, shares []float64) (out []authority.Question) {
 			kinds = append(kinds, [2]string{string(correction.Stop), "L" + strconv.Itoa(l)})
 		}
 	}
+	if act == authority.Instruct {
+		kinds = [][2]string{{string(correction.Capability), ""}}
+	}
 	if act == authority.Tighten || act == authority.Loosen {
 		kinds = append(kinds, [2]string{authority.KindActuator, ""})
 	}
@@ -258,6 +261,9 @@ func compare(a, b authority.Answer, act authority.Act) (out []Change) {
 	}
 	if a.Approvals > 0 && b.Within > a.Within {
 		add("within", time.Duration(a.Within), time.Duration(b.Within), "approvers have more time to respond")
+	}
+	if act == authority.Instruct && a.Approvals > 0 && a.Then == authority.Lapse && b.Then == authority.Stay {
+		add("then", a.Then, b.Then, "an instruction now stays active if nobody confirms it")
 	}
 	if act == authority.Tighten && a.Approvals > 0 && a.Then == authority.Stay && b.Then == authority.Lapse {
 		add("then", a.Then, b.Then, "a correction now ends if nobody confirms it in time")

@@ -177,6 +177,9 @@ func (p *Plan) Obstacle(t *Trigger, who trigger.Subject) string {
 	if slices.ContainsFunc(pb.StopGap.Corrections, func(k correction.Correction) bool { return k.Params.Pin != "" }) {
 		return "the containment pins a model version, which could replace an existing pin"
 	}
+	if slices.ContainsFunc(pb.StopGap.Corrections, func(k correction.Correction) bool { return k.Params.Instruct != nil }) {
+		return "the containment changes the system prompt (instruct), which only an operator may do"
+	}
 	if name := lackingVar(pb, who); name != "" {
 		return "the trigger has no value for the playbook's variable " + name
 	}

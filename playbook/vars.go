@@ -73,6 +73,13 @@ func (v visitor) correction(at string, c *correction.Correction) {
 	if f := c.Params.Filter; f != nil {
 		v.each(at+".params.filter.patterns", "text", f.Patterns)
 	}
+	if in := c.Params.Instruct; in != nil {
+		v.one(at+".params.instruct.add", "text", &in.Add)
+		for i := range in.Replace {
+			v.one(fmt.Sprintf("%s.params.instruct.replace[%d].old", at, i), "text", &in.Replace[i].Old)
+			v.one(fmt.Sprintf("%s.params.instruct.replace[%d].new", at, i), "text", &in.Replace[i].New)
+		}
+	}
 	v.scope(at+".scope", &c.Scope)
 	for or, s := range c.Except.Alternatives() {
 		v.scope(at+".except"+or, s)
