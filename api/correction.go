@@ -373,6 +373,8 @@ type NewCorrection struct {
 	Ticket        string              `json:"ticket,omitempty"`                    // link to the case in another system, such as https://jira.example/SEC-7; gateways and callers do not get it
 	Fallback      string              `json:"fallback,omitempty"`                  // model that answers instead, or none. Default: for a stop the model's own fallback, otherwise none
 
+	InsteadOf string `json:"instead_of,omitempty"` // ID of a spend limit that this one replaces, keeping the amount already spent
+
 	Quiet       bool `json:"quiet,omitzero"`        // refuse with status 403 and no details
 	AcceptOlder bool `json:"accept_older,omitzero"` // apply the correction even if older gateways enforce a much stricter substitute; without this, the response is 409 older_gateways
 }

@@ -20,6 +20,9 @@ type RequestList struct {
 	Like        *Likeness               `json:"like,omitempty"` // only of a search for related callers, which lists callers by how close they are, and no requests
 }
 
+// HeaderMissing is a response header of an export. Each value is a MissingRecord as JSON.
+const HeaderMissing = "Andon-Missing"
+
 // MissingRecord says which of a gateway's requests an answer lacks.
 type MissingRecord struct {
 	Gateway string    `json:"gateway"`

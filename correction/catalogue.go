@@ -54,7 +54,7 @@ var (
 	kinds         = []string{string(Stop), string(Access), string(Use), string(Capability), string(Rate)}
 	modes         = []string{string(Enforce), string(Shadow)}
 	accesses      = []string{"block", "allow_only"}
-	metrics       = []string{"requests", "input_tokens", uncachedInput, "output_tokens", "total_tokens", "tool_calls", "concurrent", distinctUsers, distinctApps}
+	metrics       = []string{"requests", "input_tokens", uncachedInput, "output_tokens", "total_tokens", "tool_calls", "concurrent", distinctUsers, distinctApps, MetricSpend}
 	pers          = []string{"user", "org", "key", "ip", "model", "global"}
 	onExceeds     = []string{"reject", "queue"}
 	bases         = []string{"declared", inferred}
@@ -176,7 +176,8 @@ var catalogue = []KindInfo{
 		Kind: Rate, Summary: "sets a rate limit", Status: 429, Narrowness: 6, Reversible: atOnce,
 		Params: []ParamInfo{
 			{Name: "metric", Type: "text", Required: true, Allowed: metrics, Summary: "what to count; uncached_input_tokens leaves out the provider's cache hits, and distinct_apps counts values of the attribute app, or else API keys"},
-			{Name: "limit", Type: "integer", Required: true, Bounds: "at least 1", Summary: "the maximum per window, or the maximum number of concurrent requests"},
+			{Name: "limit", Type: "integer", Bounds: "at least 1; required unless the metric is spend", Summary: "the maximum per window, or the maximum number of concurrent requests"},
+			{Name: "amount", Type: "text", Bounds: "0.000001 to 999999999; required if the metric is spend", Summary: "the maximum spend per window, in US dollars"},
 			{Name: "window", Type: "duration", Bounds: "1s to 31d; required unless the metric is concurrent", Summary: "the length of the sliding time window"},
 			{Name: "per", Type: "text", Allowed: pers, Default: "global", Summary: "what gets a separate counter; if the value is unknown, a request counts toward its API key, or else its organization"},
 			{Name: "on_exceed", Type: "text", Allowed: onExceeds, Default: "reject", Summary: "what happens to requests over the rate limit"},

@@ -80,13 +80,13 @@ const capSeverity = severities
 // IsCap reports whether a rule in Verdict.Limits stands for the Cap of a clause.
 func (r *Rule) IsCap() bool { return r.severity == capSeverity }
 
-// Counter returns the name under which a rate rule counts: the id of its correction, or for a cap a
-// name that all caps of the stage share.
+// Counter returns the name under which a rate rule counts: the id of its correction or of the spend
+// limit that it continues, or for a cap a name that all caps of the stage share.
 func (r *Rule) Counter() string {
 	if r.IsCap() {
 		return r.detail.effect.counter
 	}
-	return r.Correction.ID
+	return cmp.Or(r.Correction.Counter, r.Correction.ID)
 }
 
 // giveBack reports whether a clause reaches the request, and then writes the stage and its cap into v.

@@ -189,6 +189,12 @@ type Correction struct {
 	// Returned holds the stages in which access has been given back, oldest first. The control plane
 	// sets it.
 	Returned []Clause `json:"returned,omitempty"`
+
+	// The control plane sets these for a spend limit. Counter is the ID of the earlier limit whose
+	// counts it continues. The others say what older gateways enforce instead.
+	Counter          string   `json:"counter,omitempty"`
+	SubstituteTokens int64    `json:"substitute_tokens,omitzero"`
+	SubstituteStops  []string `json:"substitute_stops,omitempty"`
 }
 
 // Params holds the parameters of all kinds. Validate refuses parameters of another kind.
@@ -198,7 +204,8 @@ type Params struct {
 	Linked []string `json:"linked,omitempty"` // block: "org", or names of attributes, by which other accounts of the same subject are recognised
 
 	// rate
-	Metric   string   `json:"metric,omitempty"`    // requests | input_tokens | uncached_input_tokens | output_tokens | total_tokens | tool_calls | concurrent | distinct_users | distinct_apps
+	Metric   string   `json:"metric,omitempty"`    // requests | input_tokens | uncached_input_tokens | output_tokens | total_tokens | tool_calls | concurrent | distinct_users | distinct_apps | spend
+	Amount   string   `json:"amount,omitempty"`    // for spend, instead of limit: US dollars, such as "0.25"
 	Limit    *int64   `json:"limit,omitzero"`      // at least 1
 	Window   Duration `json:"window,omitzero"`     // 1s to 31d; not for concurrent
 	Per      string   `json:"per,omitempty"`       // user | org | key | ip | model | global; default global

@@ -128,6 +128,19 @@ var fields = indexFields([]Field{
 		Description: "features that a gateway needs to enforce the correction; older gateways enforce a substitute that is at least as strict",
 	},
 	{
+		Name: "counter", Class: DerivedField, InOrders: true, ReadOnly: true,
+		standIn:     meaning{NeedsSpend, (*Correction).IsSpendLimit, withoutSpend}, // also for the next two fields
+		Description: "ID of the earlier spend limit whose spent amount this one continues",
+	},
+	{
+		Name: "substitute_tokens", Class: DerivedField, InOrders: true, ReadOnly: true,
+		Description: "the limit on total tokens that older gateways enforce instead of a spend limit",
+	},
+	{
+		Name: "substitute_stops", Class: DerivedField, InOrders: true, ReadOnly: true,
+		Description: "the models that older gateways stop under a spend limit, because their token prices are unknown",
+	},
+	{
 		Name: "pseudonym_key", Class: DerivedField, ReadOnly: true,
 		Description: "ID of the key that generated the user pseudonyms in the scope",
 	},

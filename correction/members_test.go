@@ -22,6 +22,7 @@ var releasedMembers = map[reflect.Type]string{
 // A text field of Correction needs no entry.
 var laterMembers = map[string]func(*Correction){
 	"returned": func(c *Correction) { c.Returned = []Clause{{Stage: "s", Scope: Scope{Orgs: []string{"acme"}}}} },
+	"amount":   withSpend, "counter": withSpend, "substitute_tokens": withSpend, "substitute_stops": withSpend,
 	"or": func(c *Correction) {
 		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}
 	},
@@ -29,6 +30,11 @@ var laterMembers = map[string]func(*Correction){
 	"reached_sessions": withSessions,
 	"reached_more":     withSessions,
 	"needs":            withSessions,
+}
+
+func withSpend(c *Correction) {
+	c.Kind, c.Params = Rate, Params{Metric: MetricSpend, Amount: "50", Window: Duration(day)}
+	c.Counter, c.SubstituteTokens, c.SubstituteStops = "c-0", 1000, []string{"small"}
 }
 
 func withSessions(c *Correction) {

@@ -188,6 +188,9 @@ func (cl *Clause) check() *FieldError {
 		return err
 	}
 	if cl.Cap != nil {
+		if err := oneOf("cap.metric", "metric", cl.Cap.Metric, without(metrics, MetricSpend)); err != nil {
+			return err
+		}
 		if err := (&Correction{Params: cl.Cap.Params()}).checkRate(); err != nil {
 			err.Field = "cap" + err.Field[len("params"):]
 			return err

@@ -77,6 +77,8 @@ func paramSchema(k Kind, p *ParamInfo) object {
 		return instructionSchema()
 	case "use_case":
 		return object{"type": "string", "maxLength": MaxValueBytes, "pattern": "^[^/]+(/[^/]+){0,15}$"}
+	case "amount":
+		return object{"type": "string", "pattern": amountPattern.String(), "not": object{"pattern": "^[0.]*$"}}
 	case "threshold":
 		return scoreSchema()
 	case "pin", "detector":
@@ -175,6 +177,7 @@ func schemaRules(k Kind) []any {
 		return []any{object{"oneOf": one}}
 	case Rate:
 		rules := []any{object{"if": is("metric", "concurrent"), "then": not(given("window")), "else": given("window")}}
+		rules = append(rules, object{"if": is("metric", MetricSpend), "then": given("amount"), "else": given("limit")}, when(given("amount"), not(given("limit"))))
 		for _, metric := range metrics {
 			if own := counted[metric]; own != "" {
 				rules = append(rules, when(is("metric", metric), not(is("per", own))))

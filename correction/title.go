@@ -156,7 +156,9 @@ var (
 func (d describer) describeRate() string {
 	p, s := &d.Params, &d.Scope
 	text := words.Metric(0, p.Metric)
-	if p.Limit != nil {
+	if p.Amount != "" {
+		text = "$" + p.Amount
+	} else if p.Limit != nil {
 		text = words.Number(*p.Limit) + " " + words.Metric(*p.Limit, p.Metric)
 	}
 	if p.Window > 0 {

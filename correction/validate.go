@@ -127,7 +127,7 @@ func (c *Correction) checkForeignParams() *FieldError {
 		name  string
 		given bool
 	}{
-		{"mode", p.Mode != ""}, {"metric", p.Metric != ""}, {"limit", p.Limit != nil}, {"window", p.Window != 0},
+		{"mode", p.Mode != ""}, {"metric", p.Metric != ""}, {"limit", p.Limit != nil}, {"amount", p.Amount != ""}, {"window", p.Window != 0},
 		{"per", p.Per != ""}, {"on_exceed", p.OnExceed != ""}, {"disable", p.Disable != nil}, {"clamp", p.Clamp != nil},
 		{"use_case", p.UseCase != ""}, {"basis", p.Basis != ""}, {"action", p.Action != ""},
 		{"level", p.Level != ""}, {"drain", p.Drain != 0}, {"linked", p.Linked != nil}, {"filter", p.Filter != nil}, {"pin", p.Pin != ""},

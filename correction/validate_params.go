@@ -312,11 +312,8 @@ func (c *Correction) checkRate() *FieldError {
 	if err := oneOf("params.metric", "metric", p.Metric, metrics); err != nil {
 		return err
 	}
-	if p.Limit == nil {
-		return wrong("params.limit", "The rate limit needs a maximum. Use a whole number of at least 1.")
-	}
-	if *p.Limit < 1 {
-		return wrong("params.limit", fmt.Sprintf("A rate limit of %d would refuse every request. Use at least 1, or use a block or a stop instead.", *p.Limit))
+	if err := p.checkMaximum(); err != nil {
+		return err
 	}
 	w := time.Duration(p.Window)
 	switch {

@@ -66,7 +66,9 @@ func (c *Correction) Does() string {
 	if p.Drain > 0 {
 		text += " drain " + p.Drain.String()
 	}
-	if p.Limit != nil {
+	if p.Amount != "" {
+		text += " <=$" + p.Amount
+	} else if p.Limit != nil {
 		text += " <=" + strconv.FormatInt(*p.Limit, 10)
 	}
 	if p.Window > 0 {

@@ -101,6 +101,10 @@ type Order struct {
 
 	// Pseudonyms is set if the order changes whom a list with pseudonyms reaches; see MarkPseudonyms.
 	Pseudonyms bool `json:"pseudonyms,omitzero"`
+
+	// DropsSpend is set if Drop has a spend limit whose substitute includes a stop. Older gateways then
+	// reject the order and ask for the state, so that the stop ends too.
+	DropsSpend bool `json:"drops_spend,omitzero"`
 }
 
 // State is everything in force at one revision. It is signed itself, so that a gateway that

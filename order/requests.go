@@ -49,6 +49,8 @@ type RecordedRequest struct {
 	OutputTokens int64     `json:"output_tokens,omitempty"`
 	TraceID      string    `json:"trace_id,omitempty"` // from the caller's traceparent header, or of the span that the gateway has exported
 
+	ProviderID string `json:"provider_id,omitempty"` // the provider's ID of the response
+
 	Cost *float64 `json:"cost,omitempty"` // US dollars at the current price of the model that served it; missing: no price or no token count
 }
 
@@ -84,6 +86,17 @@ type RequestsAsk struct {
 	TraceID    string       `json:"trace_id,omitempty"`   // 32 hexadecimal digits; older gateways ignore it
 
 	Usage *UsageAsk `json:"usage,omitempty"` // older gateways ignore it
+	Until time.Time `json:"until,omitzero"`  // requests that ended before then; older gateways ignore it
+
+	// Export asks the gateways that it names for a page of all their records, including those on
+	// disk, in the order in which they were recorded. Older gateways ignore it.
+	Export map[string]ExportPlace `json:"export,omitempty"`
+}
+
+// ExportPlace is where an export continues in a gateway's records. The zero value is the beginning.
+type ExportPlace struct {
+	Segment uint64 `json:"segment"`
+	Row     int    `json:"row"`
 }
 
 // RequestPlace is the place of a request in a list by time.
@@ -116,6 +129,9 @@ type Requests struct {
 	Callers  []RequestCaller   `json:"callers"` // of all that match: the MaxRequestCallers with the most requests
 	Distinct int64             `json:"distinct"`
 	TraceID  string            `json:"trace_id,omitempty"` // repeats that of the question, unless the gateway has ignored it
+
+	Until time.Time    `json:"until,omitzero"` // repeats that of the question, unless the gateway has ignored it
+	Next  *ExportPlace `json:"next,omitzero"`  // of an export; nil after its last page
 
 	Usage *RecordedUsage `json:"usage,omitempty"` // if it was asked for; then there are no Requests, and Callers only with Who
 }

@@ -2,6 +2,7 @@ package order
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"andon/correction"
@@ -30,7 +31,8 @@ func (s *State) For(features []string) *State {
 		}
 	}
 	for i, c := range s.Corrections {
-		standIn, _ := correction.StandIn(c.WithListed(func(name string) bool { return masked[name] }), features)
+		listed := c.WithListed(func(name string) bool { return masked[name] })
+		standIn, _ := correction.StandIn(listed, features)
 		if standIn == c {
 			continue
 		}
@@ -38,7 +40,11 @@ func (s *State) For(features []string) *State {
 			all = slices.Clone(s.Corrections)
 		}
 		all[i] = standIn
+		if stop := listed.UnpricedStop(features); stop != nil {
+			all = append(all, stop)
+		}
 	}
+	slices.SortFunc(all, func(a, b *correction.Correction) int { return strings.Compare(a.ID, b.ID) })
 	if all == nil && len(masked) == 0 {
 		return s
 	}
@@ -67,6 +73,9 @@ func (o *Order) MarkPseudonyms(had func(list string) bool) {
 // Needs returns the features that the order's corrections need, each once.
 func (o *Order) Needs() []string {
 	var needs []string
+	if o.DropsSpend {
+		needs = append(needs, correction.NeedsSpend)
+	}
 	if o.Pseudonyms {
 		needs = append(needs, correction.NeedsListedPseudonyms)
 	}

@@ -211,7 +211,7 @@ func (k *checker) models() {
 		if !slices.Contains(ups, m.Upstream) {
 			k.fail(at+".upstream", fmt.Sprintf("unknown upstream %q", m.Upstream), ups...)
 		}
-		if _, in := m.Price.InputPerM.Dollars(); in != (m.Price.OutputPerM != "") {
+		if _, in := m.Price.InputPerM.Dollars(); in != (m.Price.OutputPerM != "") || !in && m.Price.CachedPerM+m.Price.CacheWritePerM != "" {
 			k.fail(at+".price", "needs both input_per_m and output_per_m, in US dollars per million tokens")
 		}
 		if m.FallbackCapacity < 0 {

@@ -146,10 +146,12 @@ type Tracing struct {
 
 // Record limits the history of finished requests that a gateway keeps.
 type Record struct {
-	// The maximum number of requests in the history, 1024 to 1048576. 0 turns the history off.
+	// The maximum number of requests in memory, 1024 to 1048576. 0 turns the history off.
 	Requests int `yaml:"requests"`
 	// How long requests stay in the history, 1m to 744h.
 	Keep time.Duration `yaml:"keep"`
+	// The disk space for older requests, which only exports read. 0 keeps none.
+	Disk Size `yaml:"disk"`
 	// Turns off prompt fingerprints. A search for related callers then compares neither prompts
 	// nor the tools that were called.
 	NoFingerprints bool `yaml:"no_fingerprints"`
@@ -256,12 +258,18 @@ type Version struct {
 	Upstream string `yaml:"upstream"`
 }
 
-// Price is what a model's tokens cost. Both prices are given, or neither.
+// Price is what a model's tokens cost. The input and output prices are both given, or neither.
 type Price struct {
 	// The price in US dollars per million input tokens.
 	InputPerM Amount `yaml:"input_per_m"`
 	// The price in US dollars per million output tokens.
 	OutputPerM Amount `yaml:"output_per_m"`
+	// The price per million input tokens read from the provider's cache. The default is `input_per_m`.
+	CachedPerM Amount `yaml:"cached_per_m"`
+	// The price per million input tokens written to that cache. The default is `input_per_m`.
+	CacheWritePerM Amount `yaml:"cache_write_per_m"`
+	// The price of one request on a route that reports no tokens, such as speech.
+	PerRequest Amount `yaml:"per_request"`
 }
 
 // Detector is a classifier that content filters and monitors use to score text.
@@ -297,7 +305,7 @@ func Default() Gateway {
 		CORS:        CORS{Origins: []string{AutoOrigins}},
 		IdleTimeout: 620 * time.Second, KeepAlive: 15 * time.Second, ShutdownDelay: 10 * time.Second, DrainTimeout: 15 * time.Second,
 		UnknownModels: "refuse", SystemPrompts: "texts",
-		Record: Record{Requests: record.DefaultRequests, Keep: record.DefaultKeep},
+		Record: Record{Requests: record.DefaultRequests, Keep: record.DefaultKeep, Disk: 1 << 30},
 	}
 }
 

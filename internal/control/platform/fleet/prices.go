@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"reflect"
 	"slices"
 
 	"andon/order"
@@ -25,4 +26,4 @@ func agreedPrices(points map[string]*Point) map[string]*order.Price {
 	return prices
 }
 
-func samePrice(a, b *order.Price) bool { return a == b || a != nil && b != nil && *a == *b }
+func samePrice(a, b *order.Price) bool { return reflect.DeepEqual(a, b) }
