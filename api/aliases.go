@@ -4,10 +4,19 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/propose"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/redact"
 )
 
 // The API's requests and responses contain types that are defined in internal packages. The aliases in this
 // file let programs in other modules name those types.
+
+// The parts of a redaction.
+type (
+	Redaction        = incident.Redaction // a recorded redaction, with its author
+	RedactionDetails = incident.Redacted  // a rule and its reason
+	RedactionRule    = redact.Rule        // what is removed, and for whom
+	RedactionDigest  = redact.Digest      // stands for a personal text
+)
 
 // The parts of an incident.
 type (

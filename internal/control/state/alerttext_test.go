@@ -60,6 +60,7 @@ func laterEntries() []string {
 		`paging.morning {"roster":"r","cases":["t-1"],"page":{"key":"k","person":"ann"}}`,
 		`filing.opened {"id":"f-1","incident":"MARKER","regime":{"name":"MARKER"},"report":"MARKER"}`,
 		`filing.reminded {"id":"f-1","incident":"MARKER","stage":"overdue"}`,
+		`peer.delivered {"id":"x-1","incident":"MARKER","delivery":"failed"}`,
 		`mute.ended {"id":"m-1","reason":"r"}`,
 		`detector.flagged {"of":{"source":"s","type":"MARKER"},"case":"t-1"}`,
 		`detector.reviewed {"of":{"source":"s","type":"MARKER"},"case":"t-1","reason":"r"}`,
