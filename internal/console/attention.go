@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -26,6 +27,7 @@ var attentionKinds = []attentionKind{
 	{"ledger", "System", "file", "audit log problem", "/ledger", ""},
 	{"probe", "System", "shield", "failed probe", "/plan", ""},
 	{"actuator", "System", "server", "actuator problem", "/actuators", ""},
+	{"failover", "System", "change", "model failover", "/models", "/models/"},
 	{"restored", "System", "undo", "recovered change", "", ""},
 	{"hold", "Approvals", "pause", "held request", "/holds", ""},
 	{"approval", "Approvals", "approve", "approval request", "/approvals", "/approvals/"},
@@ -75,7 +77,7 @@ func place(t api.WaitingItem) string {
 	case t.Kind == "notice" && t.Action.Is(words.ApproveNotice):
 		return "/notices/" + t.ID
 	case kind.prefix != "" && t.ID != "":
-		return kind.prefix + t.ID
+		return kind.prefix + url.PathEscape(t.ID)
 	}
 	return kind.List
 }

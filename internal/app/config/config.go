@@ -175,7 +175,8 @@ type Alert struct {
 	// The secret that signs alerts, written as `whsec_` followed by 24 to 64 bytes in base64. Give the receiver the
 	// same secret, so that it can verify them.
 	Secret string `yaml:"secret"`
-	// The events to send to this webhook, such as `pull` (a hard stop) and `page`. The default is all events.
+	// The events to send to this webhook, such as `pull` (a hard stop) and `page`. The default is all events
+	// except `correction`, which includes the scope of each correction.
 	Events []string `yaml:"events"`
 }
 

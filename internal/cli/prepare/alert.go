@@ -39,6 +39,9 @@ An endpoint can subscribe to these events:
   detector     A source of signals has raised mostly false alarms.
   drill        A drill is due or has ended, or an exercise has delivered a scripted event.
   gateway      A gateway refused a policy, has an unknown policy or shares its name with another.
+  failover     A model's requests go to its fallback. The data has model, fallback and cause.
+  correction   A correction began, changed or ended. Only endpoints that list this event get it.
+               The data has change, correction, kind, scope, except and expires_at.
   split_view   A gateway has seen a different history of the audit log.
   filing       A filing was created, half its time has passed, or it is due in two hours.
   actuator     An actuator is not confirmed in time, or its target came back.
@@ -54,6 +57,7 @@ instead_of and over_budget. When the problem ends, most events are sent again wi
 to the type. Ignore such a message if its key is not open.
 
 Because alerts may leave your company, they omit organizations, users, lists, titles and reasons.
+The exception is the scope of a correction event.
 Only drill, split_view and endpoint alerts quote free text. Corrections in shadow mode send no
 alerts, and exercises send only drill alerts.`
 	cmd.Example = "  andon config alerts list\n  andon config alerts test pager"

@@ -2,6 +2,8 @@ package status
 
 import (
 	"maps"
+	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -9,10 +11,12 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/lib/words"
+	"andon/order"
 )
 
 func (c *command) modelsCmd() *cobra.Command {
-	return &cobra.Command{
+	cmd := &cobra.Command{
 		Use: "models", Short: "List models with their versions and fallbacks", Args: term.NoneBelow,
 		Long: `List the models that you can restrict with corrections.
 
@@ -38,9 +42,36 @@ func (c *command) modelsCmd() *cobra.Command {
 				}
 				term.Table(c.Stdout, rows)
 				for _, m := range l.Models {
+					if f := m.Failover; f != nil {
+						c.Printf("Model %s has failed over to %s, because %s.\n", term.Tidy(words.Join(" version ", m.Name, f.Version)), term.Tidy(f.Fallback), order.DescribeCause(f.Cause))
+					}
 					if len(m.StoppedWith) > 0 {
 						c.Printf("Stopping %s also stops %s, because they are the same model on the same server.\n", term.Tidy(m.Name), term.Tidy(strings.Join(m.StoppedWith, ", ")))
 					}
+				}
+				return nil
+			})
+		},
+	}
+	cmd.AddCommand(c.retryModelCmd())
+	return cmd
+}
+
+func (c *command) retryModelCmd() *cobra.Command {
+	return &cobra.Command{
+		Use: "retry MODEL", Short: "End a model's automatic failover on every gateway", Args: term.Exactly(1),
+		Long: `Send requests to a model again without waiting for its trials to succeed. If the provider still
+fails, the fallback serves those requests and a new failover begins.`,
+		Example: "  andon models retry sim-large",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return term.Send(c.Command, cmd, http.MethodPost, "/models/"+url.PathEscape(args[0])+"/retry", nil, func(r *api.ModelRetry) error {
+				if len(r.Cleared) > 0 {
+					c.Printf("Requests go to %s again on %s.\n", term.Tidy(r.Model), words.Plural(int64(len(r.Cleared)), "gateway"))
+				} else if len(r.Pending) == 0 {
+					c.Printf("No gateway has reported a failover of %s.\n", term.Tidy(r.Model))
+				}
+				if len(r.Pending) > 0 {
+					c.Printf("These gateways have not answered, and will end their failover when they reconnect: %s\n", c.Cut(strings.Join(r.Pending, ", "), 250))
 				}
 				return nil
 			})

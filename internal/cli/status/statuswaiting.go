@@ -30,6 +30,7 @@ type outlook struct {
 	Hidden  []string          `json:"hidden,omitempty"` // what the role may not read
 	Drills  []plan.DrillDue   `json:"drills,omitempty"`
 
+	Failovers    []api.Failover    `json:"failovers,omitempty"`
 	Actuators    []api.Actuator    `json:"actuators,omitempty"`
 	Restorations []api.Restoration `json:"restorations,omitempty"`
 }
@@ -208,6 +209,6 @@ func summed(all []api.WaitingItem) (out []api.WaitingItem) {
 var allOf = map[string]string{
 	"actuator": "andon actuators", "probe": "andon corrections", "restored": "andon backups adopt", "hold": "andon approvals held", "custody": "andon corrections custody list", "triage": "andon cases", "concern": "andon signals concerns list",
 	"ledger": "andon ledger witnesses", "approval": "andon approvals", "answer": "andon approvals --all", "lapsed": "andon corrections --all", "task": "andon incidents list", "ratification": "andon corrections", "review": "andon approvals reviews", "run": "andon playbooks runs", "decision": "andon incidents decisions list",
-	"incident": "andon incidents list", "gateway": "andon gateways", "cluster": "andon status", "on-call": "andon operators on-call", "plan": "andon plan show", "alerts": "andon config alerts list", "authority": "andon gateways ca show",
+	"incident": "andon incidents list", "gateway": "andon gateways", "failover": "andon models", "cluster": "andon status", "on-call": "andon operators on-call", "plan": "andon plan show", "alerts": "andon config alerts list", "authority": "andon gateways ca show",
 	"filing": "andon filings list", "after-action": "andon postmortems list", "restoration": "andon restorations list", "drill": "andon plan drills list", "appeal": "andon callers appeals list", "legal-order": "andon corrections legal-orders list", "notice": "andon notices list", "mute": "andon cases mutes", "detector": "andon signals outcomes",
 }

@@ -24,6 +24,7 @@ const (
 	TypeLifted     = "correction.lifted"   // revision
 	TypeExtended   = "correction.extended" // revision
 	TypeRatified   = "correction.ratified" // revision
+	TypeStarted    = "correction.started"  // a scheduled one; written only for the alert event correction
 	TypeExpired    = "correction.expired"  // revision
 	TypeAdopted    = "emergency.adopted"   // revision
 	TypeKey        = "key.created"         // revision

@@ -85,7 +85,7 @@ func (m *maker) make(limit int) (_ *api.Overview, err error) {
 		what string
 		read func() ([]api.WaitingItem, error)
 	}{
-		{"witnesses", m.forks}, {"probes", m.probes}, {"actuators", m.actuators}, {"restorations", m.restorations}, {"held calls", m.holds}, {"what was recovered", m.recovered}, {"approvals", m.approvals}, {"", m.answered}, {"", m.lapsed}, {"", m.ratifications}, {"custody cases", m.custody}, {"decisions", m.decisions}, {"runs", m.runs}, {"tasks", m.tasks},
+		{"witnesses", m.forks}, {"probes", m.probes}, {"actuators", m.actuators}, {"models", m.failovers}, {"restorations", m.restorations}, {"held calls", m.holds}, {"what was recovered", m.recovered}, {"approvals", m.approvals}, {"", m.answered}, {"", m.lapsed}, {"", m.ratifications}, {"custody cases", m.custody}, {"decisions", m.decisions}, {"runs", m.runs}, {"tasks", m.tasks},
 		{"incidents", m.incidents}, {"filings", m.filings}, {"notices", m.notices}, {"triage cases", m.triage}, {"concerns", m.concerns}, {"legal orders and appeals", m.outside}, {"", m.onCall}, {"", m.plan}, {"alerts", m.alerts}, {"the certificate authority", m.authorities},
 		{"drills", m.drills}, {"after-action reviews", m.afterActions},
 		{"reviews", m.reviews}, // of what is done already
@@ -134,7 +134,7 @@ func (m *maker) order() {
 	// Problems that keep commands from running come first. Gateways in trouble come after
 	// everything else that cannot wait.
 	at := slices.IndexFunc(out.Waiting, func(t api.WaitingItem) bool {
-		return !slices.Contains([]string{"ledger", "probe", "actuator", "restoration", "hold", "backup", "restored"}, t.Kind)
+		return !slices.Contains([]string{"ledger", "probe", "actuator", "failover", "restoration", "hold", "backup", "restored"}, t.Kind)
 	})
 	if at < 0 {
 		at = len(out.Waiting)

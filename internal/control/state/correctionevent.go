@@ -79,6 +79,7 @@ var correctionEvents = []declared{
 			return "correction " + b.ID + " found " + words.Plural(int64(len(b.Links)), "link") + " from its callers to other callers"
 		}},
 	reachedEvent,
+	startedEvent,
 	Event[entry.UnlinkedBody]{Type: entry.TypeUnlinked, Fold: foldUnlinked,
 		About: func(b entry.UnlinkedBody) Subject { return Subject{Corrections: []string{b.ID}} },
 		Text: func(b entry.UnlinkedBody) string {

@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
@@ -59,6 +60,8 @@ type Alert struct {
 
 	Page *triage.Page // whom it is for, with AlertPage
 
+	Failover entry.FailoverBody // with AlertFailover
+
 	Alarm  bool   // a person has to look at it, and the log does not say so yet
 	Detail string // for the log only: not all recipients of alerts may read it
 }
@@ -88,7 +91,8 @@ const (
 	AlertDetector    = triage.EventDetector // a source of signals is mostly wrong
 )
 
-var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertActuator, AlertRestoration, AlertRevoked, AlertEndpoint,
+// AlertEvents are the events that an endpoint gets by default: all except AlertCorrection.
+var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertFailover, AlertActuator, AlertRestoration, AlertRevoked, AlertEndpoint,
 	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertFiling, AlertAlarm, AlertPage, AlertDetector}
 
 // declared is an Event with any body type.
@@ -101,7 +105,7 @@ type declared interface {
 }
 
 // declarations has all types of entries. Each is declared next to its fold function.
-var declarations = slices.Concat(correctionEvents, peerEvents, actuatorEvents, verdictEvents, keyEvents, pointEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
+var declarations = slices.Concat(correctionEvents, peerEvents, actuatorEvents, verdictEvents, keyEvents, pointEvents, failoverEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
 	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, outsideEvents, measureEvents, alertEvents, reminderEvents, afterActionEvents, filingEvents, backupEvents, drillEvents, evaluationEvents, restorationEvents, triggerEvents, noticeEvents)
 
 var events = func() map[string]declared {

@@ -13,10 +13,10 @@ func (s *State) remember(e ledger.Entry, o *order.Order) {
 		return
 	}
 	for i := range o.Put {
-		s.rememberCorrection(o.Put[i].ID)
+		s.rememberCorrection(e, o.Put[i].ID)
 	}
 	for _, id := range o.Drop {
-		s.rememberCorrection(id)
+		s.rememberCorrection(e, id)
 	}
 	for i := range o.PutKeys {
 		s.Past.SetKey(o.PutKeys[i].ID, true)
@@ -26,6 +26,7 @@ func (s *State) remember(e ledger.Entry, o *order.Order) {
 	}
 	for _, l := range o.PutLists {
 		s.Past.SetList(l.Name, l.Digest)
+		s.noteListChange(e, l.Name)
 	}
 	for _, name := range o.DropLists {
 		s.Past.SetList(name, order.Hash{})
@@ -33,10 +34,11 @@ func (s *State) remember(e ledger.Entry, o *order.Order) {
 }
 
 // rememberCorrection takes the correction from the state, since orders leave out some of its fields.
-func (s *State) rememberCorrection(id string) {
+func (s *State) rememberCorrection(e ledger.Entry, id string) {
 	var c *correction.Correction
 	if r := s.Correction(id); r != nil && !r.EndRecorded() {
 		c = new(r.Correction)
 	}
+	s.noteCorrectionChange(e, s.Past.CorrectionAt(id, e.Seq), c)
 	s.Past.SetCorrection(id, c)
 }

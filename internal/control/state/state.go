@@ -231,6 +231,9 @@ type parts struct {
 
 	AfterActions afteraction.Book
 
+	Failovers         failoverState
+	CorrectionChanges correctionChanges
+
 	Disclosures  disclosure.Log
 	Mentions     mention.Index
 	Evaluations  evaluation.Book

@@ -41,8 +41,8 @@ func CheckAlerts(es []core.AlertEndpoint) (out []AlertFault) {
 			fail("secret", err.Error())
 		}
 		for _, ev := range e.Events {
-			if !slices.Contains(state.AlertEvents, ev) {
-				fail("events", strconv.Quote(api.Short(ev))+" is not an event that Andon sends alerts for", state.AlertEvents...)
+			if known := append(slices.Clip(state.AlertEvents), state.AlertCorrection); !slices.Contains(known, ev) {
+				fail("events", strconv.Quote(api.Short(ev))+" is not an event that Andon sends alerts for", known...)
 			}
 		}
 		name := e.Label()
@@ -59,5 +59,5 @@ func CheckAlerts(es []core.AlertEndpoint) (out []AlertFault) {
 
 // alertClock drafts entries for alerts that no command causes.
 func (c *Service) alertClock(s *state.State, early time.Time) []core.Draft {
-	return slices.Concat(c.troubledPoints(s, early), c.dueGaps(s, early), c.RaisedAlarms(s), c.recordRefusedWrites())
+	return slices.Concat(c.troubledPoints(s, early), c.dueGaps(s, early), c.draftStarts(s, early), c.RaisedAlarms(s), c.recordRefusedWrites())
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
@@ -31,6 +32,18 @@ type alertData struct {
 	Actuator string `json:"actuator,omitempty"` // of alert.actuator
 
 	Page *pageData `json:"page,omitempty"` // of alert.page
+
+	// Of alert.failover.
+	Model    string `json:"model,omitempty"`
+	Fallback string `json:"fallback,omitempty"`
+	Cause    string `json:"cause,omitempty"`
+
+	// Of alert.correction.
+	Change    string            `json:"change,omitempty"`
+	Kind      correction.Kind   `json:"kind,omitempty"`
+	Scope     *correction.Scope `json:"scope,omitzero"`
+	Except    *correction.Scope `json:"except,omitzero"`
+	ExpiresAt time.Time         `json:"expires_at,omitzero"`
 }
 
 // hook sends signed messages to one address (Standard Webhooks 1.0).

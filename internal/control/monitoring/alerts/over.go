@@ -43,6 +43,8 @@ func (c *Service) LinkTo(a *state.Alert, entry uint64) string {
 		at = "/triage/" + a.About
 	case a.Event == state.AlertPage, a.Event == state.AlertDetector, strings.HasPrefix(a.Key, "m-"):
 		at = "/triage"
+	case a.Event == state.AlertFailover:
+		at = "/models/" + url.PathEscape(a.Key)
 	case a.Event == state.AlertGlass:
 		at = "/reviews"
 	case a.Event == state.AlertGateway:

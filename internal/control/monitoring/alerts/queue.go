@@ -334,6 +334,7 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 			id = messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, key)))
 		}
 		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Filing: a.Filing, Link: c.LinkTo(&a, seq)}
+		data.Model, data.Fallback, data.Cause = a.Failover.Model, a.Failover.Fallback, a.Failover.Cause
 		if a.Page != nil {
 			data.Page = c.pageData(ctx, a.Page)
 			data.Says += c.containment(a.About) + data.Page.call()
@@ -342,6 +343,9 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 			data.Actuator = a.Key
 		}
 		out = append(out, queued{id, seq, Message{name, x.At.UTC(), data}})
+	}
+	if e.followsCorrections() {
+		out = append(out, c.correctionAlerts(x, leaf)...)
 	}
 	return out, nil
 }

@@ -50,7 +50,7 @@ func (c *Service) unrecorded(s *state.State, _ time.Time) []core.Draft {
 		}
 	}
 	slices.SortStableFunc(out, func(a, b core.Draft) int { return strings.Compare(a.Kind, b.Kind) })
-	return append(out, c.draftDepartures(s)...)
+	return slices.Concat(out, c.draftDepartures(s), c.draftFailovers(s))
 }
 
 // Forget drops what the ledger now has.

@@ -68,9 +68,10 @@ func (c *Service) getModels(cl *core.Call) error {
 	models := c.Models()
 	list := api.ModelList{Models: []api.Model{}}
 	c.RLock()
-	live := c.Live()
+	live, failovers := c.Live(), c.Failovers()
 	for _, name := range slices.Sorted(maps.Keys(models)) {
 		m := models[name]
+		m.Failover = failovers[name]
 		for _, p := range live {
 			if v := p.Versions[name]; m.Version == "" && len(v) > 0 {
 				m.Version = v[0]

@@ -93,6 +93,7 @@ type Point struct {
 	Err         string
 	notice      string // reported: any other problem
 
+	failovers     []order.Failover    // reported
 	pinMismatches []order.PinMismatch // reported: pins for which another model has answered
 	Refused       uint64              // revision that it refused last
 	Diverged      bool                // it has another hash for its revision than this ledger
@@ -193,6 +194,9 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.Forgotten, p.Probing = b.Forgotten, b.Probing
 	p.pinMismatches = b.PinMismatches[:min(len(b.PinMismatches), order.MaxPinMismatches)]
 	p.noteStages(&b)
+	if p.noteFailovers(&b); b.Knows != nil && b.Knows.Failover {
+		lease.Retries = c.State.Failovers.Retries
+	}
 	lease.Unwatched = p.reported(c.Unwatched.Load())
 	if !slices.Contains(b.Features, order.FeatureProbes) {
 		p.Probing = nil

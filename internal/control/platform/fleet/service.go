@@ -60,6 +60,9 @@ func (c *Service) Module() core.Module {
 				Doc("listUseCases", "List the use cases").Gives(200, api.UseCaseList{}, "The use cases"),
 			core.Get("/api/v1/models", "model.read", c.getModels).
 				Doc("listModels", "List the models that corrections can apply to").Gives(200, api.ModelList{}),
+			core.Post("/api/v1/models/{name}/retry", "model.retry", c.postRetry).
+				Doc("retryModel", "End a model's failover on every gateway", "If the provider still fails, gateways fail over again.").In("name", "name of the model").
+				Gives(200, api.ModelRetry{}, "The gateways that were in a failover"),
 		},
 		Clock: c.unrecorded,
 		Bus: map[string]func(bus.Msg){

@@ -106,6 +106,11 @@ func (v *Versions) First(id string) *correction.Correction {
 	return nil
 }
 
+// CorrectionAt returns a correction at a size, which must not be changed; nil if it was not in the policy then.
+func (v *Versions) CorrectionAt(id string, size uint64) *correction.Correction {
+	return v.corrections.Value(id).at(size)
+}
+
 // Version is a correction from a time on.
 type Version struct {
 	At         time.Time

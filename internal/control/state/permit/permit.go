@@ -103,7 +103,7 @@ var Actions = map[string]authority.Set{
 
 	"history.export": Readers,
 
-	"alert.read": Readers, "alert.test": Actors, "on_call.read": authority.All, "on_call.take": Readers,
+	"alert.read": Readers, "alert.test": Actors, "model.retry": Actors, "on_call.read": authority.All, "on_call.take": Readers,
 
 	"notice.read": Readers, "notice.preview": Readers, "notice.send": Actors, "notice.release": deciders, "notice.withdraw": deciders, "notice.answer": Actors, "notice.bounce": Actors,
 	"notice.resume": authority.SetOf(authority.Commander), "contact.read": Readers, "contact.test": Actors, // contact.secret is for administrators only

@@ -1,0 +1,49 @@
+package alerts
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/ledger"
+)
+
+func (e *alertEnd) followsCorrections() bool { return slices.Contains(e.Events, state.AlertCorrection) }
+
+// correctionAlerts returns a message for each correction that an entry has begun, changed or ended. It describes
+// the correction as it was then, however late it is delivered.
+func (c *Service) correctionAlerts(x *ledger.Entry, leaf [32]byte) (out []queued) {
+	c.RLock()
+	defer c.RUnlock()
+	s, seq := c.State, x.Seq
+	for i, change := range s.CorrectionChanges.ByEntry.Value(seq) {
+		cor := s.ForAnyReader(cmp.Or(s.Past.CorrectionAt(change.ID, seq+1), s.Past.CorrectionAt(change.ID, seq)))
+		a := state.Alert{Event: state.AlertCorrection, Correction: cor.ID}
+		data := alertData{Entry: &seq, Key: keyOf(&a, seq), By: x.Actor, Correction: cor.ID, Link: c.LinkTo(&a, seq),
+			Says:   "Correction " + cor.ID + " (" + state.CorrectionWords(cor) + ") " + change.Change + ".",
+			Change: change.Change, Kind: cor.Kind, Scope: &cor.Scope, Except: cor.Except, ExpiresAt: cor.ExpiresAt}
+		id := messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, data.Key)))
+		out = append(out, queued{id, seq, Message{"alert." + a.Event, x.At.UTC(), data}})
+	}
+	return out
+}
+
+// draftStarts drafts an entry for each scheduled correction that has started, if an endpoint needs it.
+func (c *Service) draftStarts(s *state.State, early time.Time) (out []core.Draft) {
+	if !slices.ContainsFunc(c.Alerts.Ends, (*alertEnd).followsCorrections) {
+		return nil
+	}
+	scheduled := s.CorrectionChanges.Scheduled
+	for _, id := range slices.Sorted(maps.Keys(scheduled)) {
+		if !scheduled[id].After(early) && !s.Correction(id).Status(early).Ended() {
+			out = append(out, core.Draft{Kind: entry.TypeStarted, Body: entry.ChangedBody{ID: id}})
+		}
+	}
+	return out
+}

@@ -1,0 +1,32 @@
+package overview
+
+import (
+	"net/url"
+	"strings"
+
+	"andon/api"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+// failovers notes the models that have failed over, and returns an item for each.
+func (m *maker) failovers() (out []api.WaitingItem, err error) {
+	var got api.ModelList
+	err = m.read("/models", &got)
+	for _, model := range got.Models {
+		f := model.Failover
+		if f == nil {
+			continue
+		}
+		m.out.Failovers = append(m.out.Failovers, *f)
+		trial := "is its next request"
+		if f.NextTrial.After(m.now) {
+			trial = "is at " + f.NextTrial.UTC().Format("15:04:05 UTC")
+		}
+		out = append(out, api.WaitingItem{Kind: "failover", ID: f.Model, Late: true, Yours: m.may("model.retry"),
+			Says:    "Model " + words.Join(" version ", f.Model, f.Version) + " has failed over to " + f.Fallback + ", because " + order.DescribeCause(f.Cause) + ". The next trial " + trial,
+			Details: "Gateways: " + strings.Join(words.FewItems(f.Gateways, 5), ", "),
+			Action:  words.RetryModel.On(f.Model), Route: "POST /api/v1/models/" + url.PathEscape(f.Model) + "/retry"})
+	}
+	return out, err
+}

@@ -1,0 +1,117 @@
+package fleet
+
+import (
+	"cmp"
+	"maps"
+	"net/http"
+	"slices"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/timex"
+	"andon/order"
+)
+
+// restartGrace is how long a silent gateway keeps a failover open, so that a restart sends no alerts.
+const restartGrace = 5 * time.Minute
+
+// noteFailovers stores the valid failovers of a heartbeat.
+func (p *Point) noteFailovers(b *order.Beat) {
+	p.failovers = slicesx.Filter(b.Failovers[:min(len(b.Failovers), order.MaxFailovers)], func(f order.Failover) bool {
+		return slices.Contains(b.Models, f.Model) && slices.Contains(b.Models, f.Fallback) &&
+			(f.Cause == order.CauseWithdrawn || f.Cause == order.CauseFailing)
+	})
+}
+
+// hasFailover reports whether the gateway has reported a failover of a model, after or before the last retry.
+func (p *Point) hasFailover(s *state.State, model string, afterRetry bool) bool {
+	return slices.ContainsFunc(p.failovers, func(f order.Failover) bool {
+		return f.Model == model && (f.Retry == s.Failovers.Retries[model]) == afterRetry
+	})
+}
+
+// Failovers merges the failovers of the live gateways, by model. The caller holds mu.
+func (c *Service) Failovers() map[string]*api.Failover {
+	out, now := map[string]*api.Failover{}, c.Cfg.Now()
+	for _, p := range c.ordered {
+		for _, f := range p.failovers {
+			if !now.Before(p.Lease) || f.Retry != c.State.Failovers.Retries[f.Model] {
+				continue
+			}
+			all := cmp.Or(out[f.Model], &api.Failover{Model: f.Model, Version: f.Version, Fallback: f.Fallback, Cause: f.Cause, Since: f.Since, NextTrial: f.NextTrial})
+			if all.Version != f.Version {
+				all.Version = ""
+			}
+			all.Since, all.NextTrial = timex.Earlier(all.Since, f.Since), timex.Earlier(all.NextTrial, f.NextTrial)
+			all.Gateways = slicesx.AppendUnique(all.Gateways, p.Gateway)
+			out[f.Model] = all
+		}
+	}
+	return out
+}
+
+// draftFailovers drafts an entry when the first gateway fails over, and when the last one has returned.
+func (c *Service) draftFailovers(s *state.State) (out []core.Draft) {
+	current := c.Failovers()
+	for _, model := range slices.Sorted(maps.Keys(current)) {
+		if _, open := s.Failovers.Open[model]; !open {
+			f := current[model]
+			out = append(out, core.Draft{Kind: entry.TypeFailoverBegan, Body: entry.FailoverBody{Model: model, Fallback: f.Fallback, Cause: f.Cause}})
+		}
+	}
+	for _, model := range slices.Sorted(maps.Keys(s.Failovers.Open)) {
+		if current[model] == nil && c.hasReturned(s, model) {
+			out = append(out, core.Draft{Kind: entry.TypeFailoverEnded, Body: s.Failovers.Open[model]})
+		}
+	}
+	return out
+}
+
+// hasReturned reports whether a failover that no live gateway reports is over, and not just hidden by a restart.
+func (c *Service) hasReturned(s *state.State, model string) (heard bool) {
+	now := c.Cfg.Now()
+	for _, p := range c.Points {
+		unknown := p.Seen.IsZero() && slices.Contains(p.Models, model)
+		if (unknown || p.hasFailover(s, model, true)) && now.Sub(cmp.Or(p.Seen, c.Started)) < restartGrace {
+			return false
+		}
+		heard = heard || !p.Seen.IsZero() && now.Before(p.Lease)
+	}
+	return heard
+}
+
+// postRetry ends a model's failover. Gateways learn of it from their next lease, which the response waits for.
+func (c *Service) postRetry(cl *core.Call) error {
+	names, name := c.ModelNames(), cl.R.PathValue("name")
+	model := names.ModelMeant(name)
+	if _, known := names.Models[model]; !known {
+		return names.Unknown("name", name)
+	}
+	failedOver := c.findGateways(func(p *Point) bool { return p.hasFailover(c.State, model, true) })
+	if _, err := c.Execute(cl.R.Context(), cl.Op.ID, func(*state.State, time.Time) ([]core.Draft, error) {
+		return []core.Draft{{Kind: entry.TypeModelRetried, Body: entry.RetriedBody{Model: model}}}, nil
+	}); err != nil {
+		return err
+	}
+	isPending := func(p *Point) bool { return p.hasFailover(c.State, model, false) }
+	isAwaited := func(p *Point) bool { return isPending(p) && c.Cfg.Now().Before(p.Lease) }
+	for began := time.Now(); len(c.findGateways(isAwaited)) > 0 && time.Since(began) < 5*time.Second; {
+		if err := timex.Sleep(cl.R.Context(), 20*time.Millisecond); err != nil {
+			return err
+		}
+	}
+	pending := c.findGateways(isPending)
+	cleared := slices.DeleteFunc(failedOver, func(name string) bool { return slices.Contains(pending, name) })
+	return cl.Reply(http.StatusOK, api.ModelRetry{Model: model, Cleared: cleared, Pending: pending})
+}
+
+// findGateways returns the names of the gateways that match. The caller must not hold mu.
+func (c *Service) findGateways(matches func(*Point) bool) []string {
+	c.RLock()
+	defer c.RUnlock()
+	return slicesx.Map(slicesx.Filter(c.ordered, matches), func(p *Point) string { return p.Gateway })
+}

@@ -1,0 +1,85 @@
+package state
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"andon/correction"
+	"andon/internal/control/entry"
+	"andon/internal/lib/paged"
+	"andon/ledger"
+	"andon/order"
+)
+
+// AlertCorrection reports each CorrectionChange. It includes the scope, so an endpoint has to ask for it by name.
+const AlertCorrection = "correction"
+
+// The values of CorrectionChange.Change.
+const (
+	ChangeBegan   = "began"
+	ChangeChanged = "changed"
+	ChangeEnded   = "ended"
+)
+
+// CorrectionChange is what an entry has done to a correction that restricts real callers.
+type CorrectionChange struct{ ID, Change string }
+
+// correctionChanges is derived from orders, so that it misses no way of changing a correction.
+type correctionChanges struct {
+	ByEntry   paged.Map[uint64, []CorrectionChange]
+	Scheduled map[string]time.Time // corrections whose beginning no entry has reported yet
+}
+
+var startedEvent = Event[entry.ChangedBody]{Type: entry.TypeStarted, About: aboutChanged,
+	Text: func(b entry.ChangedBody) string { return "the scheduled correction " + b.ID + " started" },
+	Fold: func(s *State, e ledger.Entry, b entry.ChangedBody, _ *order.Order) (func(), error) {
+		return func() {
+			if s.CorrectionChanges.isScheduled(b.ID) { // An earlier entry of the same command may have lifted it.
+				s.CorrectionChanges.add(e, b.ID, ChangeBegan)
+			}
+		}, nil
+	}}
+
+func (cc *correctionChanges) add(e ledger.Entry, id, change string) {
+	delete(cc.Scheduled, id)
+	paged.Append(&cc.ByEntry, e.Seq, CorrectionChange{id, change})
+}
+
+func (cc *correctionChanges) isScheduled(id string) bool { return !cc.Scheduled[id].IsZero() }
+
+func (s *State) restrictsRealCallers(c *correction.Correction) bool {
+	return c != nil && c.Mode != correction.Shadow && !s.InExercise(c.Incident)
+}
+
+// noteCorrectionChange compares a correction before and after an entry. Either is nil if it was not in the policy.
+func (s *State) noteCorrectionChange(e ledger.Entry, before, after *correction.Correction) {
+	cc := &s.CorrectionChanges
+	switch was, is := s.restrictsRealCallers(before), s.restrictsRealCallers(after); {
+	case is && (!was || cc.isScheduled(after.ID)):
+		if after.StartsAt.After(e.At) {
+			cc.Scheduled = copyWith(cc.Scheduled, after.ID, after.StartsAt)
+		} else {
+			cc.add(e, after.ID, ChangeBegan)
+		}
+	case is:
+		if before.Share != after.Share || !before.ExpiresAt.Equal(after.ExpiresAt) ||
+			!reflect.DeepEqual(before.Scope, after.Scope) || !reflect.DeepEqual(before.Except, after.Except) {
+			cc.add(e, after.ID, ChangeChanged)
+		}
+	case was && cc.isScheduled(before.ID):
+		delete(cc.Scheduled, before.ID)
+	case was:
+		cc.add(e, before.ID, ChangeEnded)
+	}
+}
+
+// noteListChange counts a change of a list as a change of the scopes that name it.
+func (s *State) noteListChange(e ledger.Entry, name string) {
+	cc := &s.CorrectionChanges
+	for _, r := range s.Unended {
+		if r.Revision != s.Revision && slices.Contains(ListNames(&r.Correction), name) && s.restrictsRealCallers(&r.Correction) && !cc.isScheduled(r.ID) {
+			cc.add(e, r.ID, ChangeChanged)
+		}
+	}
+}
