@@ -136,13 +136,13 @@ func filterSchema() object {
 			"on_error":  object{"type": "string", "enum": onErrors, "default": onErrors[0]},
 			"action":    object{"type": "string", "enum": filterActions},
 			"in":        object{"type": "array", "minItems": 1, "uniqueItems": true, "items": object{"type": "string", "enum": filterParts}},
-			"arguments": object{"type": "array", "minItems": 1, "maxItems": maxArguments, "items": object{"type": "string", "minLength": 1, "maxLength": MaxValueBytes}},
-			"hold_for":  object{"type": "string"},
+			"arguments": listSchema(textSchema(MaxValueBytes), maxArguments),
+			"hold_for":  object{"type": "string", "pattern": DurationPattern, "minLength": 2},
 		},
 		"if":   object{"properties": object{"detector": object{"const": DetectorPatterns}}},
 		"then": object{"allOf": []any{none("threshold", "on_error"), object{"anyOf": []any{given("patterns"), given("regexps")}}}},
 		"else": object{"allOf": []any{
-			none("patterns", "regexps"),
+			none("patterns", "regexps", "in", "arguments"),
 			object{"properties": object{"exact": object{"const": false}, "action": object{"enum": without(filterActions, redact)}}},
 		}},
 	}
