@@ -26,6 +26,7 @@ var navigation = []entry{
 	{"", "corrections", "Corrections", "shield", "/corrections", "c"},
 	{"", "approvals", "Approvals", "approve", "/approvals", "a"},
 	{"Monitor", "requests", "Requests", "list", "/requests", "r"},
+	{"", "changes", "Changes", "change", "/changes", "h"},
 	{"", "models", "Models", "box", "/models", "m"},
 	{"", "gateways", "Gateways", "server", "/gateways", "g"},
 	{"Prepare", "plan", "Plan", "book", "/plan", "p"},

@@ -109,6 +109,7 @@ func routes() map[string]func(*visit) error {
 		// Requests
 		"GET /requests":      (*visit).requests,
 		"GET /requests/{id}": (*visit).requests,
+		"GET /changes":       (*visit).recentChanges,
 
 		// Actuators
 		"GET /actuators":                 (*visit).showActuators,

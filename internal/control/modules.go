@@ -7,6 +7,7 @@ import (
 	"andon/api/openapi"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/legalorders"
+	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/monitoring/related"
 	"andon/internal/control/overview"
 	"andon/internal/control/preparation/oversight"
@@ -38,6 +39,7 @@ func (c *Control) allModules() []core.Module {
 		c.triggers.Module(),
 		c.intake.Module(),
 		c.reports.Module(),
+		changes.New(c.Core, c.fleet).Module(),
 		c.peers.Module(),
 		c.appeals.Module(),
 		legalorders.New(c.Core, c.correct, c.fleet, c.preview).Module(),

@@ -33,6 +33,7 @@ type catalog struct {
 	watchers  map[string]*monitor.Monitor // by detector: they score the calls of restorations' stages
 	settings  settings.Gateway            // only what Reload can change
 	pools     map[string]*x509.CertPool
+	digests   map[string]string // see digestSettings
 
 	ollamaNames map[string]*model // the models that Ollama serves, by ollama.ShortName of each of their names
 
@@ -79,6 +80,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	k.describeModels()
 	k.addVersions()
 	k.addOllamaNames()
+	k.digests = g.digestSettings(cfg)
 	return k, nil
 }
 

@@ -101,6 +101,7 @@ func (e enforcer) Describe(b *order.Beat) {
 		b.Hits, b.Shadows = g.hits.Report(rl.policy)
 	}
 	b.Started, b.Probing = g.started, g.probes.announced
+	g.describeChanges(b, k)
 	for _, m := range k.monitors {
 		b.Monitors = append(b.Monitors, m.Status())
 	}

@@ -106,6 +106,7 @@ type Gateway struct {
 	bounds        sync.Map     // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
 	redacts       atomic.Bool  // whether a filter has redacted answers, or may have
 	promptRoom    atomic.Int64 // bytes of system prompts that can still be stored
+	promptChanges *sysprompt.Detector
 	captures      captures
 	uploads       [32]byte // encrypts upload URLs where there is no provider's key to do it with
 
@@ -155,6 +156,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
 	g.identityHeaders = newIdentityHeaders(cfg.Identity)
 	g.startRecord()
+	g.promptChanges = sysprompt.NewDetector(cfg.SystemPrompts, g.pseudo.Key())
 	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes, order.FeatureTerms), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Cluster: cfg.Cluster, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
 	if err != nil {
@@ -233,6 +235,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	g.keep(ctx, "usage counts", func() { g.counted.run(ctx) })
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
 	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
+	g.keep(ctx, "changes of prompts", func() { g.promptChanges.Run(ctx, g.agent.Announce) })
 	g.keep(ctx, "background jobs at providers", func() { g.runJobs(ctx) })
 	if g.cfg.KeepAlive > 0 {
 		g.keep(ctx, "keep-alives", func() { g.sendKeepAlives(ctx) })

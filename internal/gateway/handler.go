@@ -155,6 +155,7 @@ func (x *exchange) prepare(c *call) *wire.Problem {
 	x.sayUnknownUses()
 	if p == nil {
 		m.prompts.Note(x.rt.API, x.body, x.env.System)
+		x.samplePrompt(c, m)
 		p = x.job.begins(c, m)
 	}
 	if p != nil {

@@ -92,6 +92,7 @@ var Pages = []Page{
 	// Requests
 	{"requests", "/requests"},
 	{"request", "/requests/{request}"},
+	{"changes", "/changes"},
 
 	// Actuators
 	{"actuators", "/actuators"},

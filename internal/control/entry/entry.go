@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/recovery"
 	"andon/order"
 )
@@ -141,6 +142,7 @@ type PointBody struct {
 	Version  string   `json:"version,omitempty"`
 	Features []string `json:"features,omitempty"`
 	Models   []string `json:"models,omitempty"`
+	change.Setup
 }
 
 // RemovedBody names a gateway that an operator removed from the list.

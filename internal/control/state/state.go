@@ -34,6 +34,7 @@ import (
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/probe/verdict"
 	"andon/internal/domain/monitoring/advisory"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/report"
 	"andon/internal/domain/preparation/drill"
@@ -213,6 +214,7 @@ type parts struct {
 	Signing   signing.Keys
 	Incident  incidentState
 	Decision  decisionState
+	Changes   change.Book
 	Playbook  playbookState
 	Evidence  evidenceState
 	Actuators actuator.Book

@@ -89,7 +89,7 @@ type Gateway struct {
 	// file, which can be rotated at any time. By default, there is no access log.
 	AccessLog string `yaml:"access_log"`
 	// What the gateway keeps of callers' system prompts as incident evidence: `off`, `digests` or
-	// `texts`. The data stays in memory until evidence is collected.
+	// `texts`. The data stays in memory until evidence is collected. `off` also disables change detection.
 	SystemPrompts string `yaml:"system_prompts"`
 	// The secret that turns end users and IP addresses into pseudonyms. It must have at least 16 bytes
 	// and be the same on all gateways. By default, the control plane provides it, or it is derived from

@@ -1,5 +1,6 @@
 // Package sysprompt remembers the system prompts that callers have used lately, for evidence.
-// They are in memory only, which is bounded, and no call waits for another.
+// They are in memory only, which is bounded, and no call waits for another. The package also
+// detects when prompts or tool definitions change.
 package sysprompt
 
 import (

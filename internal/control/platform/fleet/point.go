@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state/signing"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/slicesx"
 	"andon/order"
 )
@@ -98,6 +99,7 @@ type Point struct {
 	Refused       uint64              // revision that it refused last
 	Diverged      bool                // it has another hash for its revision than this ledger
 	foreign       bool                // it enforces an order that is not from this ledger
+	PromptChanges []change.Record     // reported
 
 	Seen    time.Time // last heartbeat; zero: none since this process started
 	Lease   time.Time // when its lease has certainly run out
@@ -178,7 +180,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 		}
 		p.former, p.Revision = p.boot, 0
 	}
-	d := entry.PointBody{Name: b.Gateway, Version: b.Version, Features: b.Features, Models: b.Models}
+	d := entry.PointBody{Name: b.Gateway, Version: b.Version, Features: b.Features, Models: b.Models, Setup: change.ReadSetup(&b)}
 	if !p.same(d) {
 		p.PointBody, p.Known = d, false
 		c.names.Store(nil)
@@ -207,6 +209,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	c.noteKey(p.pseudonymKey())
+	p.PromptChanges = slicesx.Map(b.PromptChanges[:min(len(b.PromptChanges), order.MaxPromptChanges)], change.DescribePrompt)
 	p.Revision = max(p.Revision, b.Revision) // an acknowledgement may have arrived first
 	if b.Error != "" || p.Refused <= p.Revision {
 		p.Err = b.Error
@@ -234,7 +237,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 }
 
 func (p *Point) same(d entry.PointBody) bool {
-	return p.Name == d.Name && p.Version == d.Version && slices.Equal(p.Features, d.Features) && slices.Equal(p.Models, d.Models)
+	return p.Name == d.Name && p.Version == d.Version && slices.Equal(p.Features, d.Features) && slices.Equal(p.Models, d.Models) && p.Setup.Equal(d.Setup)
 }
 
 // ack applies what a gateway reports about a revision.

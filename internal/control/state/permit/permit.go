@@ -93,6 +93,8 @@ var Actions = map[string]authority.Set{
 
 	"witness.read": Readers,
 
+	"change.send": Actors, "change.read": Readers,
+
 	"state.restore": Actors,
 
 	"restoration.start": Actors, "restoration.resume": Actors, "restoration.advance": Actors, "restoration.read": authority.All,

@@ -1,0 +1,137 @@
+package changes
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/change"
+	"andon/internal/domain/recovery"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/ledger"
+)
+
+// One response is limited to about maxListed changes among the newest maxRead entries.
+const (
+	maxListed = 5000
+	maxRead   = 100_000
+	readBatch = 500
+)
+
+// kindsByType has the types of the ledger entries that are listed as changes, beside change.TypeRecorded.
+var kindsByType = map[string]string{
+	entry.TypeCreated: api.ChangeCorrection, entry.TypeLifted: api.ChangeCorrection, entry.TypeExpired: api.ChangeCorrection,
+	entry.TypeExtended: api.ChangeCorrection, entry.TypeShared: api.ChangeCorrection, entry.TypeExcepted: api.ChangeCorrection,
+	entry.TypeAdopted: api.ChangeCorrection, entry.TypeRestored: api.ChangeCorrection, entry.TypeRecovered: api.ChangeCorrection,
+	recovery.TypeOpened: api.ChangeCorrection, recovery.TypeClosed: api.ChangeCorrection, recovery.TypeBreached: api.ChangeCorrection,
+	recovery.TypeTightened: api.ChangeCorrection, recovery.TypeAborted: api.ChangeCorrection,
+
+	entry.TypePlan: api.ChangePlan, entry.TypeListPut: api.ChangeList, entry.TypeListRemoved: api.ChangeList,
+	entry.TypeKey: api.ChangeKey, entry.TypeRevoked: api.ChangeKey, entry.TypeReinstated: api.ChangeKey,
+	entry.TypeFailoverBegan: api.ChangeFailover, entry.TypeFailoverEnded: api.ChangeFailover,
+}
+
+func (c *Service) getChanges(cl *core.Call) error {
+	since, err := readSince(cl.Query(), c.Cfg.Now())
+	if err != nil {
+		return err
+	}
+	var wanted []string // the model and its base, whose corrections apply to it
+	if name := cl.Query().Get("model"); name != "" {
+		names := c.fleet.ModelNames()
+		wanted = []string{names.ModelMeant(name), name}
+		if m := names.Catalog[wanted[0]]; m != nil {
+			wanted = append(wanted, m.Base)
+		}
+	}
+	list, size := api.RecentChanges{Changes: []api.RecentChange{}}, c.Cfg.Log.Size()
+	for end, done := size, false; end > 0 && !done; end -= min(end, readBatch) {
+		if list.Truncated = len(list.Changes) >= maxListed || size-end >= maxRead; list.Truncated {
+			break
+		}
+		var batch []ledger.Entry
+		if err := c.Cfg.Log.Read(cl.R.Context(), end-min(end, readBatch), end, func(e ledger.Entry) error {
+			done = done || e.At.Before(since.Add(-maxAhead))
+			if e.Type == change.TypeRecorded || kindsByType[e.Type] != "" {
+				batch = append(batch, e)
+			}
+			return nil
+		}); err != nil {
+			return err
+		}
+		c.RLock()
+		for _, e := range slices.Backward(batch) {
+			if v, ok := describeEntry(c.State, cl.Op, e, wanted); ok && !v.At.Before(since) {
+				list.Changes = append(list.Changes, v)
+			}
+		}
+		c.RUnlock()
+	}
+	slices.Reverse(list.Changes)
+	slices.SortStableFunc(list.Changes, func(a, b api.RecentChange) int { return a.At.Compare(b.At) })
+	return cl.Reply(http.StatusOK, list)
+}
+
+func readSince(q core.Query, now time.Time) (time.Time, error) {
+	if period, err := time.ParseDuration(cmp.Or(q.Get("since"), "24h")); err == nil && period > 0 {
+		return now.Add(-period), nil
+	}
+	return q.Time("since")
+}
+
+// describeEntry returns an entry as a change. It reports false if the reader may not see the entry, or if the change
+// is limited to other models than the wanted ones. The caller holds mu.
+func describeEntry(s *state.State, op *state.Operator, e ledger.Entry, wanted []string) (v api.RecentChange, ok bool) {
+	visible, readable := casework.VisibleTo(s, op, e)
+	if !visible || e.Seq >= s.Size { // The state cannot yet say who may read an entry that it has not folded.
+		return v, false
+	}
+	v = api.RecentChange{At: e.At.UTC(), Kind: kindsByType[e.Type]}
+	if s.Operators[e.Actor] != nil {
+		v.By = s.NameOf(e.Actor)
+	}
+	var models []string
+	if e.Type == change.TypeRecorded || v.Kind == api.ChangeFailover {
+		_ = json.Unmarshal(e.Body, &v) // These bodies have fields of a change, and the fold has checked them.
+		if v.Model != "" {
+			models = []string{v.Model}
+		}
+	}
+	about, _ := state.About(e)
+	ids := slices.Concat(about.Creates, about.Corrections)
+	if len(ids) == 1 || len(about.Creates) == 1 {
+		v.Correction = ids[0]
+	}
+	if v.Kind == api.ChangeCorrection {
+		if models = listModels(s, ids); len(models) == 1 {
+			v.Model = models[0]
+		}
+	}
+	if !readable {
+		v.Says = s.DescribeHidden("Need-to-know change to", ids...)
+	} else if v.Says == "" {
+		v.Says = words.Capital(core.EntryLine(s, e))
+	}
+	return v, wanted == nil || models == nil || slicesx.Overlap(models, wanted)
+}
+
+// listModels returns the models to which some corrections are limited; nil if they may affect any model.
+func listModels(s *state.State, ids []string) (models []string) {
+	for _, id := range ids {
+		r := s.Correction(id)
+		if r == nil || len(r.Scope.Models) == 0 || len(r.Scope.Or) > 0 {
+			return nil
+		}
+		models = slicesx.AppendUnique(models, r.Scope.Models...)
+	}
+	return models
+}

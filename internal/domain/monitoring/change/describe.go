@@ -1,0 +1,100 @@
+package change
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"andon/api"
+	"andon/internal/lib/slicesx"
+	"andon/internal/lib/words"
+	"andon/order"
+)
+
+// DescribePrompt returns the record of a gateway's report.
+func DescribePrompt(c order.PromptChange) Record {
+	var parts []string
+	if c.Added+c.Removed > 0 {
+		parts = append(parts, fmt.Sprintf("%s added, %d removed", words.Plural(int64(c.Added), "line"), c.Removed))
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Tools))[:min(len(c.Tools), order.MaxChangedTools)] {
+		parts = append(parts, "tool `"+cleanName(name)+"` "+cleanName(c.Tools[name]))
+	}
+	if c.MoreTools > 0 {
+		parts = append(parts, words.Plural(int64(c.MoreTools), "more tool"))
+	}
+	what, model := "System prompt", cleanName(c.Model)
+	if c.Added+c.Removed == 0 {
+		what = "Tools"
+	}
+	source := model + " (" + cleanName(c.API) + ")"
+	if c.Key != "" {
+		source = "API key " + cleanName(c.Key) + " on " + source
+	}
+	says := what + " of " + source + ": " + strings.Join(parts, ", ")
+	return Record{api.RecentChange{At: c.At.UTC(), Kind: api.ChangePrompt, Says: says, Model: model}, "prompt of " + source, cleanName(c.Digest)}
+}
+
+// cleanName limits a name that a caller or a gateway has chosen, and removes what could mislead its reader.
+func cleanName(name string) string {
+	return strings.Join(strings.FieldsFunc(words.Clip(name, 256), func(r rune) bool { return r < ' ' || words.Misleads(r) }), " ")
+}
+
+// Setup is what a gateway reports about its configuration. Older gateways report no Settings.
+type Setup struct {
+	Settings map[string]string `json:"settings,omitempty"`         // digests, by setting
+	Current  map[string]string `json:"current_versions,omitempty"` // by model
+}
+
+// ReadSetup returns the setup in a heartbeat.
+func ReadSetup(b *order.Beat) Setup {
+	s := Setup{Current: map[string]string{}}
+	if len(b.Settings) <= order.MaxModelNames {
+		s.Settings = b.Settings
+	}
+	for i := range b.Names {
+		if m := &b.Names[i]; m.Current != "" {
+			s.Current[m.Name] = m.Current
+		}
+	}
+	return s
+}
+
+// Equal reports whether two setups are the same.
+func (s Setup) Equal(other Setup) bool {
+	return maps.Equal(s.Settings, other.Settings) && maps.Equal(s.Current, other.Current)
+}
+
+// CompareSetups returns a record for each difference. where names the gateway, and ends each description.
+func CompareSetups(before, after Setup, where string, now time.Time) (records []Record) {
+	add := func(kind, subject, digest, model, says string) {
+		records = append(records, Record{api.RecentChange{At: now.UTC(), Kind: kind, Says: says + " " + where, Model: cleanName(model)}, cleanName(subject), cleanName(digest)})
+	}
+	for _, model := range slices.Sorted(maps.Keys(after.Current)) {
+		if was, is := before.Current[model], after.Current[model]; was != "" && was != is {
+			add(api.ChangeVersion, "version of "+model, is, model, cleanName("Model "+model+" changed from version "+was+" to "+is))
+		}
+	}
+	if len(before.Settings) == 0 || len(after.Settings) == 0 {
+		return records
+	}
+	for _, name := range slicesx.Union(slices.Collect(maps.Keys(before.Settings)), slices.Collect(maps.Keys(after.Settings))) {
+		was, is, how := before.Settings[name], after.Settings[name], "changed"
+		switch {
+		case was == is:
+			continue
+		case was == "":
+			how = "was added"
+		case is == "":
+			how = "was removed"
+		}
+		model, isModel := strings.CutPrefix(name, "models.")
+		if !isModel {
+			model = ""
+		}
+		add(api.ChangeConfiguration, name, is, model, "Setting gateway."+cleanName(name)+" "+how)
+	}
+	return records
+}

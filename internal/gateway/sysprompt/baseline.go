@@ -1,0 +1,102 @@
+package sysprompt
+
+import (
+	"cmp"
+	"maps"
+	"math/bits"
+	"slices"
+	"strconv"
+	"time"
+
+	"andon/order"
+)
+
+// A hash joins the baseline when it is in joinAt of the last window samples, and leaves when it is in at most leaveAt.
+// The gap between the two keeps a gradual rollout from being reported many times.
+const (
+	window    = 32
+	joinAt    = 30
+	leaveAt   = 2
+	stableFor = 8 // samples after which a changed baseline is reported
+)
+
+// baseline tracks which lines and tools nearly all requests of one source have.
+type baseline struct {
+	items           map[uint64]*item
+	samples, stable int
+	used            time.Time
+}
+
+// item is a line of a system prompt, or a tool definition.
+type item struct {
+	tool           string
+	first, last    int64  // when it was sampled, in Unix milliseconds
+	seen           uint32 // one bit for each sample of the window
+	member, before bool   // whether it is in the baseline, and whether it was at the last report
+}
+
+// addSample takes the hashes of a sample, with the names of those that are tools. It returns a change, or nil.
+func (b *baseline) addSample(hashes map[uint64]string, now time.Time) *order.PromptChange {
+	b.samples, b.stable, b.used = b.samples+1, b.stable+1, now
+	for hash, tool := range hashes {
+		if b.items[hash] == nil {
+			b.items[hash] = &item{tool: tool, first: now.UnixMilli()}
+		}
+	}
+	for hash, it := range b.items {
+		it.seen <<= 1
+		if _, ok := hashes[hash]; ok {
+			it.seen, it.last = it.seen|1, now.UnixMilli()
+		}
+		if n := bits.OnesCount32(it.seen); !it.member && n >= joinAt || it.member && n <= leaveAt {
+			it.member, b.stable = !it.member, 0
+		}
+		if b.samples <= window { // The first baseline is not a change.
+			it.before = it.member
+		}
+		if it.seen == 0 && !it.before {
+			delete(b.items, hash)
+		}
+	}
+	if b.stable != stableFor {
+		return nil
+	}
+	return b.takeChange()
+}
+
+// takeChange returns how the baseline differs from the one of the last report; nil if it does not.
+func (b *baseline) takeChange() *order.PromptChange {
+	c := &order.PromptChange{Tools: map[string]string{}}
+	var digest uint64
+	var appeared, vanished int64
+	for hash, it := range b.items {
+		if it.member == it.before {
+			continue
+		}
+		how, lines := "added", &c.Added
+		if it.before = it.member; it.member {
+			digest, appeared = digest+hash, max(appeared, it.first)
+		} else {
+			how, lines = "removed", &c.Removed
+			digest, vanished = digest-hash, max(vanished, it.last)
+			it.first = b.used.UnixMilli() // It may return before it is deleted.
+		}
+		switch {
+		case it.tool == "":
+			*lines++
+		case cmp.Or(c.Tools[it.tool], how) != how:
+			c.Tools[it.tool] = "changed"
+		default:
+			c.Tools[it.tool] = how
+		}
+	}
+	if c.Added+c.Removed+len(c.Tools) == 0 {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(c.Tools))[min(len(c.Tools), order.MaxChangedTools):] {
+		delete(c.Tools, name)
+		c.MoreTools++
+	}
+	c.At, c.Digest = time.UnixMilli(cmp.Or(appeared, vanished)).UTC(), strconv.FormatUint(digest, 16)
+	return c
+}

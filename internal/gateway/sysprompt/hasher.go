@@ -1,0 +1,104 @@
+package sysprompt
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/binary"
+	"encoding/json"
+	"hash"
+	"strings"
+	"unicode"
+)
+
+const maxSampleHashes = 2048 // further lines of a sample are ignored
+
+// hasher computes the keyed hashes of lines and tool definitions.
+type hasher struct{ mac hash.Hash }
+
+func newHasher(key []byte) *hasher {
+	derive := hmac.New(sha256.New, key)
+	derive.Write([]byte("prompt changes"))
+	return &hasher{hmac.New(sha256.New, derive.Sum(nil))}
+}
+
+func (h *hasher) hashText(text string) uint64 {
+	h.mac.Reset()
+	h.mac.Write([]byte(text))
+	return binary.BigEndian.Uint64(h.mac.Sum(nil))
+}
+
+// hashParts returns the hashes of a sample, with the names of those that are tools.
+func (h *hasher) hashParts(parts []samplePart) map[uint64]string {
+	hashes := map[uint64]string{}
+	for _, p := range parts {
+		var value any
+		if json.Unmarshal(p.json, &value) != nil {
+			_ = json.Unmarshal([]byte("{"+string(p.json)+"}"), &value) // A built-in tool can be a member of an object.
+		}
+		if p.tool == "" {
+			h.hashLines(value, hashes)
+			continue
+		}
+		if definition, ok := value.(map[string]any); ok {
+			delete(definition, "cache_control") // Clients move it to the last tool.
+		}
+		sorted, _ := json.Marshal(value) // What was decoded can be encoded.
+		hashes[h.hashText(p.tool+"\n"+string(sorted))] = p.tool
+	}
+	return hashes
+}
+
+// hashLines adds the lines of a text, a message or a list of its parts.
+func (h *hasher) hashLines(value any, hashes map[uint64]string) {
+	switch v := value.(type) {
+	case string:
+		for line := range strings.Lines(v) {
+			if line = strings.TrimSpace(line); line != "" && len(hashes) < maxSampleHashes {
+				hashes[h.hashText(maskNumbers(line))] = ""
+			}
+		}
+	case []any:
+		for _, part := range v {
+			h.hashLines(part, hashes)
+		}
+	case map[string]any:
+		h.hashLines([]any{v["content"], v["parts"], v["text"]}, hashes)
+	}
+}
+
+// dateWords are the English words of dates and times.
+var dateWords = func() map[string]bool {
+	all := map[string]bool{}
+	for word := range strings.FieldsSeq(`Monday Tuesday Wednesday Thursday Friday Saturday Sunday January February March
+		April May June July August September Sept October November December AM PM am pm st nd rd th`) {
+		all[word], all[word[:min(len(word), 3)]] = true, true
+	}
+	return all
+}()
+
+// maskNumbers replaces each number or date by 0, with its separators: "1,024" and "Monday, May 1st" both become "0".
+func maskNumbers(line string) string {
+	var out []byte
+	numberEnd := -1 // in out, if only separators have followed the last number
+	for line != "" {
+		rest := strings.TrimLeftFunc(line, unicode.IsDigit)
+		isNumber := len(rest) < len(line)
+		if !isNumber {
+			rest = strings.TrimLeftFunc(line, unicode.IsLetter)
+		}
+		token := line[:max(1, len(line)-len(rest))]
+		line = line[len(token):]
+		switch isNumber = isNumber || dateWords[token]; {
+		case isNumber && numberEnd >= 0:
+			out = out[:numberEnd]
+		case isNumber:
+			out = append(out, '0')
+			numberEnd = len(out)
+		default:
+			if out = append(out, token...); !strings.Contains(" ,.:", token) {
+				numberEnd = -1
+			}
+		}
+	}
+	return string(out)
+}
