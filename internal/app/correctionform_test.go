@@ -60,8 +60,10 @@ func TestNewCorrection_StoresWhatItDisplays(t *testing.T) {
 		{"filter", "text=MANGO, ripe&on_match=redact", `"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["MANGO, ripe"],"action":"redact"}}` + large},
 		{"disable", "tools=send_email&feature=web_search&shadow=1", `"kind":"capability","params":{"disable":["web_search","tool:send_email"]},"mode":"shadow"` + large},
 		{"cap", "output_tokens=200&temperature=0&share=25", `"kind":"capability","params":{"clamp":{"output_tokens":200,"temperature":0}},"share":0.25` + large},
+		{"instruct", "instruction=Be frank.&replaced=tone=warm&unseen=pass",
+			`"kind":"capability","params":{"instruct":{"replace":[{"old":"tone=warm","new":"Be frank."}],"unseen":"pass"}}` + large},
 		{"rollback", "pin=previous", `"kind":"capability","params":{"pin":"sim-large-0"}` + large},
-		{"prohibit", "use=medical&model=&all=1", `"kind":"use","params":{"use_case":"medical"},"scope":{"all":true}`},
+		{"prohibit", "use=medical&model=&all=1&prohibit_quiet=1", `"quiet":true,"kind":"use","params":{"use_case":"medical"},"scope":{"all":true}`},
 		{"stop", "level=L1&stop_fallback=none", `"kind":"stop","params":{"level":"L1"},"fallback":"none"` + large},
 	} {
 		t.Run(tc.action, func(t *testing.T) {

@@ -23,14 +23,15 @@ const (
 // are the declared paths of the commands.
 var commonFlags = map[string]string{
 	"stop":       "reason preview for fallback level except incident public-reason",
-	"block":      "reason preview for list linked except incident public-reason",
-	"allow-only": "reason preview for model list fallback incident public-reason",
+	"block":      "reason preview for list linked except incident public-reason quiet",
+	"allow-only": "reason preview for model list fallback incident public-reason quiet",
 	"limit":      "requests total-tokens per reason preview for except incident",
 	"clamp":      "reason preview for except share shadow incident public-reason",
-	"filter":     "pattern action direction detector reason preview for incident",
+	"filter":     "pattern action direction detector reason preview for incident quiet",
 	"disable":    "reason preview for except share shadow incident public-reason",
+	"instruct":   "reason add replace unseen preview for all except share shadow incident",
 	"pin":        "reason preview for except share shadow incident public-reason",
-	"prohibit":   "reason preview for except share shadow incident public-reason",
+	"prohibit":   "reason preview for except share shadow incident public-reason quiet",
 
 	"emergency sign":   "key stop block disable model reason for file",
 	"incident open":    "case model harm severity lead text correction exercise",

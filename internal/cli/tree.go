@@ -12,7 +12,7 @@ import (
 
 // helpGroups are the visible top-level commands, in the order of andon --help.
 var helpGroups = []struct{ title, commands string }{
-	{"Restrict:", "stop block allow-only limit clamp filter disable pin prohibit emergency"},
+	{"Restrict:", "stop block allow-only limit clamp filter disable instruct pin prohibit emergency"},
 	{"Monitor:", "status requests explain traffic changes signals cases"},
 	{"Respond:", "incidents corrections approvals playbooks notices filings peers"},
 	{"Recover:", "lift restore restorations evals postmortems"},

@@ -41,10 +41,12 @@ var correctionActions = []correctionAction{
 		{Name: "block_fallback", Label: "Fallback model", Options: refuseInstead},
 		{Name: "linked", Label: "Also block linked callers", Several: true, Options: []choice{
 			{"", "No"}, {"device", "Same device"}, {"payment", "Same payment method"}, {"org", "Same organization"}}},
+		newQuietField("block"),
 	}},
 	{Name: "allow", Label: "Allow only", Summary: "Refuse everyone else", Icon: "lock", Fields: []correctionField{
 		{Name: "allow_fallback", Label: "Fallback model", Options: refuseInstead, Wide: true,
 			Help: "The scope below lists the callers who keep access. Everyone else is refused."},
+		newQuietField("allow"),
 	}},
 	{Name: "limit", Label: "Rate limit", Summary: "Limit requests or tokens", Icon: "gauge", Fields: []correctionField{
 		{Name: "limit", Label: "Limit"},
@@ -66,6 +68,7 @@ var correctionActions = []correctionAction{
 	}, More: []correctionField{
 		{Name: "filter_fallback", Label: "Fallback model", Options: []choice{{"", "Default"}}},
 		{Name: "threshold", Label: "Classifier threshold", Placeholder: "0.5"},
+		newQuietField("filter"),
 	}},
 	{Name: "disable", Label: "Disable tool or feature", Summary: "Remove it from requests", Icon: "power", Fields: []correctionField{
 		{Name: "tools", Label: "Tools", Several: true, Help: "Separate names with commas."},
@@ -79,6 +82,7 @@ var correctionActions = []correctionAction{
 		newCapField("session_spend", "Dollars per session"), newCapField("session_tool_calls", "Tool calls per session"),
 		newCapField("session_seconds", "Seconds per session"), newCapField("session_parallel", "Session concurrency"),
 	}},
+	instructAction,
 	{Name: "rollback", Label: "Roll back version", Summary: "Serve an earlier version", Icon: "undo", Fields: []correctionField{
 		{Name: "pin", Label: "Version to serve", Wide: true, Options: []choice{{"", "Select a version"}, {"previous", "The previous version"}}},
 	}},
@@ -86,11 +90,16 @@ var correctionActions = []correctionAction{
 		{Name: "use", Label: "Use case", Options: []choice{{"", "Select a use case"}}},
 		{Name: "detector", Label: "Classifier", Placeholder: "None (callers declare it)"},
 		{Name: "acknowledge", Label: "Callers may acknowledge within", Placeholder: "No acknowledgement"},
+		newQuietField("prohibit"),
 	}},
 	{Name: "stop", Label: "Stop", Summary: "Take a model offline", Icon: "stop", Fields: []correctionField{
 		{Name: "level", Label: "Level", Wide: true, Options: listLevelChoices("L3", "L2", "L1", "L0", "L4")},
 		{Name: "stop_fallback", Label: "Fallback model", Options: []choice{{"", "The model’s own, if any"}, {"none", "None (refuse)"}}},
 	}},
+}
+
+func newQuietField(action string) correctionField {
+	return correctionField{Name: action + "_quiet", Label: "Refusal", Options: []choice{{"", "Name the correction"}, {"1", "Quiet (no details)"}}}
 }
 
 func newCapField(name, label string) correctionField {

@@ -60,6 +60,7 @@ func (f *correctionForm) buildRequest() (n api.NewCorrection, ok bool) {
 func (f *correctionForm) readAction(n *api.NewCorrection) {
 	action, p := f.Action(), &n.Params
 	n.Fallback = f.read(action.Name + "_fallback")
+	n.Quiet, n.AcceptOlder = f.read(action.Name+"_quiet") != "", f.read("accept_older") != ""
 	switch action.Name {
 	case "block":
 		n.Kind, p.Mode, p.Linked = correction.Access, "block", f.readList("linked")
@@ -85,6 +86,8 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 			}
 		}
 		f.require(len(p.Clamp) > 0, "Enter a maximum for at least one value")
+	case "instruct":
+		n.Kind, p.Instruct = correction.Capability, f.readInstruction()
 	case "rollback":
 		n.Kind, p.Pin = correction.Capability, f.read("pin")
 		f.require(len(n.Scope.Models) > 0, "Select a model")
@@ -102,7 +105,7 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 		n.Kind, p.Level = correction.Stop, f.read("level")
 	default:
 		if f.read("do") != "" {
-			f.reject("do", "This action does not exist. Choose one of the nine actions.")
+			f.reject("do", "This action does not exist. Choose one of the listed actions.")
 		}
 		f.require(n.Scope.All || !n.Scope.HasOnly(0), "Choose an action and a scope")
 		f.require(false, "Choose an action")

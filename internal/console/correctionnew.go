@@ -174,8 +174,8 @@ func (d *newCorrectionPage) preview(v *visit) (err error) {
 	}
 	switch trial := s.Preview.Command; {
 	case trial != nil && trial.Problem != nil:
-		s.Refusal = sentence(trial.Problem.Detail)
-		if d.Ask == nil {
+		s.Refusal, s.HasOlder = sentence(trial.Problem.Detail), trial.Problem.Code == "older_gateways"
+		if d.Ask == nil && !s.HasOlder {
 			d.Ask = whoMay(v, lackedRoles(trial.Problem))
 		}
 	case len(s.Lacking) > 0 || len(s.Lists) > 0 && d.Get("do") == "block" && !s.Preview.Known(s.Preview.Requests):
@@ -194,7 +194,7 @@ func (d *newCorrectionPage) exercise() bool {
 	return d.Incident != nil && d.Incident.Kind == incident.Exercise
 }
 
-// Actions returns the nine actions.
+// Actions returns all actions.
 func (*newCorrectionPage) Actions() []correctionAction { return correctionActions }
 
 // Groups returns the fields that all actions have.

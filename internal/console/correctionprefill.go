@@ -42,6 +42,7 @@ func parseCorrectionLink(q url.Values) correctionForm {
 	}
 	q.Set("text", strings.Join(q["text"], "\n"))
 	q.Del("once")
+	q.Del("accept_older")
 	f := correctionForm{Values: q}
 	for name, values := range q {
 		if correctionFieldsByName[name].Several {

@@ -5,27 +5,30 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/values"
 	"andon/internal/lib/words"
 )
 
 // correctionSummary describes a previewed request. It has no access to the form, so it can only say what will be sent.
 type correctionSummary struct {
 	api.NewCorrection
-	Digest  string
-	Preview *api.Preview
-	Lift    api.AuthorityAnswer
-	Lists   []api.List
-	Lacking []string // gateways that have not loaded the lists, and so cannot count their callers
-	Refusal string   // why the correction cannot be applied
-	now     time.Time
+	Digest   string
+	Preview  *api.Preview
+	Lift     api.AuthorityAnswer
+	Lists    []api.List
+	Lacking  []string // gateways that have not loaded the lists, and so cannot count their callers
+	Refusal  string   // why the correction cannot be applied
+	HasOlder bool     // the operator first has to accept a substitute on older gateways
+	now      time.Time
 }
 
 func (s *correctionSummary) asCorrection() *correction.Correction {
-	return &correction.Correction{Kind: s.Kind, Params: s.Params, Scope: s.Scope, Except: s.Except, Mode: s.Mode, Share: s.Share}
+	return &correction.Correction{Kind: s.Kind, Params: s.Params, Scope: s.Scope, Except: s.Except, Mode: s.Mode, Share: s.Share, Quiet: s.Quiet}
 }
 
 // Shadow reports whether the correction only counts requests.
@@ -73,6 +76,9 @@ func (s *correctionSummary) Consequences() (all []string) {
 		}
 		add(f.Threshold > 0, "A score of "+formatDecimal(f.Threshold)+" or more is a match.")
 	}
+	for _, row := range values.ListInstruction(p.Instruct) {
+		add(true, row.Label+": "+row.Values[0])
+	}
 	for _, l := range s.Lists {
 		add(true, "List "+l.Name+" has "+words.Plural(l.Entries, "entry")+" ("+l.Dimension+").")
 	}
@@ -94,6 +100,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 	}
 	add(len(s.Preview.Instead) == 0 && s.Fallback != "", "Fallback model: "+s.Fallback+".")
 	add(c.Action().Refuses() || p.Limit != nil, "Refused requests get status "+strconv.Itoa(c.Status())+".")
+	add(s.Quiet, "Callers see only “This request is not permitted.” EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17).")
 	add(len(p.Disable)+len(p.Clamp) > 0, "Gateways adjust each request, and refuse those that they cannot adjust.")
 	add(c.Action() == correction.ActionStop, "Nobody is blamed for a stop made in good faith.")
 	return all
@@ -150,6 +157,16 @@ func (s *correctionSummary) Command() string {
 	}
 	if s.Shadow() {
 		args = append(args, "--shadow")
+	}
+	if in := p.Instruct; in != nil {
+		flag("add", in.Add)
+		for _, r := range in.Replace {
+			flag("replace", strings.ReplaceAll(r.Old, "=", `\=`)+"="+r.New)
+		}
+		flag("unseen", in.Unseen)
+	}
+	if s.Quiet {
+		args = append(args, "--quiet")
 	}
 	flag("linked", p.Linked...)
 	span("window", p.Window)

@@ -31,6 +31,11 @@ type restoreData struct {
 	Command  string
 }
 
+// ReinstatesInstruction reports whether a change to the system prompt comes back, which waits for its approvals.
+func (d *restoreData) ReinstatesInstruction() bool {
+	return slices.ContainsFunc(d.Would.Reinstate, func(l api.RestoreLine) bool { return l.Correction != nil && l.Correction.Params.Instruct != nil })
+}
+
 // Loosens reports whether any caller would get anything back.
 func (d *restoreData) Loosens() bool { return len(d.Would.Lift)+len(d.Would.Change) > 0 }
 
@@ -89,6 +94,9 @@ func showRestore(v *visit, d *restoreData) error {
 	act := authority.Loosen
 	if !d.Loosens() {
 		act = authority.Tighten
+		if d.ReinstatesInstruction() {
+			act = authority.Instruct
+		}
 	}
 	if d.Takes, err = post[api.AuthorityAnswer](v, "/authority/ask", api.AuthorityQuestion{Act: act}); err != nil {
 		return err

@@ -113,7 +113,7 @@ func unchanged(ch *wire.Change) bool {
 func (rw *rewriteStage) changed() (ids []string) {
 	x := rw.x
 	v := &x.verdict
-	if len(v.Clamps) == 0 && len(v.Strips) == 0 && len(v.Pins) == 0 && len(x.prompt.redacted) == 0 {
+	if len(v.Clamps) == 0 && len(v.Strips) == 0 && len(v.Pins) == 0 && len(v.Instructions) == 0 && len(x.prompt.redacted) == 0 {
 		return nil
 	}
 	for _, r := range v.Clamps {
@@ -122,6 +122,9 @@ func (rw *rewriteStage) changed() (ids []string) {
 		}
 	}
 	for _, r := range v.Strips {
+		ids = append(ids, r.Correction.ID)
+	}
+	for _, r := range v.Instructions {
 		ids = append(ids, r.Correction.ID)
 	}
 	ids = append(ids, x.prompt.redacted...)
@@ -136,6 +139,9 @@ func (rw *rewriteStage) changed() (ids []string) {
 func (rw *rewriteStage) outgoing(c *call) ([]byte, error) {
 	x := rw.x
 	body, err := rw.changedBody(c)
+	if err == nil && len(x.verdict.Instructions) > 0 {
+		body, err = x.applyInstructions(body)
+	}
 	if err == nil && x.env.ModelAt.End == 0 && !x.env.Form && (x.rt.Servers != 0 || x.rt.Deployed && c.model.host.Translates(x.r.URL.Path)) {
 		body = withModel(body, c.model.UpstreamModel)
 	}
@@ -183,6 +189,9 @@ func (rw *rewriteStage) changedBody(c *call) ([]byte, error) {
 func (rw *rewriteStage) unfit(rl *ruleset, err error) *reason {
 	v := &rw.x.verdict
 	switch {
+	case errors.Is(err, errCannotInstruct):
+		return &reason{ruleset: rl, refused: slices.Clone(v.Instructions),
+			detail: "System prompts are temporarily being changed, but this one has an unknown form or would become too long. Send it as shorter, plain text."}
 	case errors.Is(err, wire.ErrKept): // the request needs what is switched off
 		return &reason{ruleset: rl, refused: slices.Clone(v.Strips), detail: needed(&rw.x.env, v.Strips)}
 	case len(v.Clamps) > 0 && errors.Is(err, wire.ErrBudget):

@@ -58,6 +58,9 @@ func (x *exchange) recordDecision(c *call, action string, ids []string) {
 
 // recordProblem is recordDecision with the status and the error that the caller was given, if any.
 func (x *exchange) recordProblem(c *call, action string, status int, ids []string, why *wire.Problem) {
+	if why != nil && len(why.Unnamed) > 0 {
+		ids = slices.Concat(ids, why.Unnamed)
+	}
 	d := &order.Decision{RequestID: x.id, Gateway: x.g.cfg.Name, At: time.Now().UTC(), API: x.rt.API,
 		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: x.g.userOf(c),
 		Action: action, Status: status, Corrections: ids}

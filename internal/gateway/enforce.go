@@ -17,7 +17,7 @@ import (
 // features is what this gateway can enforce, and which fields of corrections it knows.
 var features = append([]string{
 	string(correction.Access), string(correction.Access) + ".linked", string(correction.Rate), string(correction.Capability) + ".disable",
-	string(correction.Capability) + ".clamp", string(correction.Capability) + ".filter", string(correction.Capability) + ".pin",
+	string(correction.Capability) + ".clamp", string(correction.Capability) + ".filter", string(correction.Capability) + ".pin", string(correction.Capability) + ".instruct",
 	string(correction.Use) + ".declared", string(correction.Use) + ".inferred", string(correction.Use) + ".acknowledge", string(correction.Stop),
 }, correction.KnownNeeds()...)
 

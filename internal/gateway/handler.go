@@ -13,6 +13,7 @@ import (
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/probing"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
 	"andon/internal/wire/route"
 	"andon/internal/wire/wires"
@@ -229,7 +230,7 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 	g := x.g
 	x.env.Reset()
 	g.describe(&c.req, x, c.caller)
-	if why := x.shutOut(c, rl); why != nil {
+	if why := x.shutOut(c, rl); why != nil && slicesx.Count(why.refused, isQuiet) < len(why.refused) {
 		x.refuse(c, why)
 		return nil
 	}
@@ -245,7 +246,7 @@ func (x *exchange) list(c *call, rl *ruleset) *wire.Problem {
 			m = asked // The name may be that of a version.
 		}
 		m.describe(&c.req)
-		if to := effect.NewRoute(m.facts(), effect.Constraints{API: x.wr.Name(), KeepModel: !c.can.Reroute, Servers: x.rt.Servers}); world.Serves(&to, &t) {
+		if to := effect.NewRoute(m.facts(), effect.Constraints{API: x.wr.Name(), KeepModel: !c.can.Reroute, Servers: x.rt.Servers}); isListed(&world, to, &t) {
 			names = append(names, m.Name)
 		}
 	}

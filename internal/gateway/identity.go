@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/wire"
+	"andon/internal/wire/instruct"
 	"andon/internal/wire/wires"
 )
 
@@ -220,6 +221,7 @@ func (g *Gateway) describe(q *correction.Request, x *exchange, c *caller) {
 	case wire.OpGenerate, wire.OpRun, wire.OpBatch, wire.OpRealtime, wire.OpTranscribe, wire.OpSpeech, wire.OpImage:
 		q.Generates = true
 	}
+	q.Prompt = instruct.FindAccess(&x.rt, e)
 	q.Brings = q.Generates || x.brings()
 	if x.unseen() {
 		q.Features |= wire.StoredPrompt

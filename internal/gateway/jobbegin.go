@@ -226,6 +226,9 @@ func (j *jobStage) lineRequest(q *correction.Request, c *call, l *wire.Line, e *
 	}
 	q.Generates = l.Route.Op == wire.OpGenerate || l.Route.Op == wire.OpImage
 	q.Brings = true
+	if q.Prompt = correction.PromptNone; l.Route.Op == wire.OpGenerate {
+		q.Prompt = correction.PromptUnseen
+	}
 	q.OutputTokens, q.Choices, q.Messages, q.Temperature, q.Reasoning, q.Effort = e.MaxTokens, e.Choices, e.Messages, e.HighestTemperature(), e.Reasoning, e.Effort
 	q.InputTokens = e.InputTokens(l.Body.End - l.Body.Start)
 	q.Continues, q.Live = false, false

@@ -214,6 +214,9 @@ func (j *jobStage) decideFact(c *call, rl *ruleset, f *fact) *reason {
 		q.Folded = append(c.req.Aliases(x.g.pseudo.Of), job.Marked(own)...)
 	}
 	f.Fill(&q)
+	if !f.Generates {
+		q.Prompt = correction.PromptNone
+	}
 	var v correction.Verdict
 	now, _ := x.g.clock.Span()
 	policy := rl.policy

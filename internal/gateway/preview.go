@@ -36,6 +36,9 @@ func (g *Gateway) preview(data []byte) (*order.Preview, error) {
 		return nil, fmt.Errorf("cannot preview the correction: %w", err)
 	}
 	out.Gateway, out.Pseudonyms = g.cfg.Name, g.pseudo.ID()+"+org" // earlier gateways count users without their orgs
+	if c.Params.Instruct != nil {
+		k.searchSystemPrompts(&c, out)
+	}
 	p, err := record.Alone(c, lists)
 	if err != nil {
 		return nil, fmt.Errorf("cannot preview the correction: %w", err)

@@ -62,6 +62,9 @@ func (x *exchange) decide(c *call, rl *ruleset, route *effect.Route) (*reason, s
 	if x.rt.Op == wire.OpGenerate {
 		x.sessions.remember(c)
 	}
+	if len(x.verdict.Instructions)+len(x.verdict.Shadow) > 0 {
+		x.dropUnmatchedReplacements(c)
+	}
 	if len(x.verdict.Shadow) > 0 {
 		x.limits.shadow(c, rl)
 	}

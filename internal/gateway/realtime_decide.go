@@ -120,7 +120,7 @@ func (s *socket) problem(why *reason) *wire.Problem {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	p := s.x.g.problem(s.c, why)
-	s.x.recordProblem(s.c, action(p), p.Status, p.Corrections, nil)
+	s.x.recordProblem(s.c, action(p), p.Status, slices.Concat(p.Corrections, p.Unnamed), nil)
 	return p
 }
 

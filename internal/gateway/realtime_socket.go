@@ -228,7 +228,7 @@ func (s *socket) send(kind websocket.MessageType, data []byte) {
 
 // tell tells the client that its event was refused.
 func (s *socket) tell(p *wire.Problem, event string) {
-	if p.CorrectionID != "" {
+	if p.CorrectionID != "" || p.Code == codeQuiet {
 		s.x.g.metrics.refused(p.Kind)
 	}
 	p.RequestID = s.x.id

@@ -39,6 +39,9 @@ func (x *exchange) refuse(c *call, why *reason) {
 		x.outcome.end(resultRefused)
 	}
 	x.outcome.kind, x.outcome.headers.fallbackFrom = p.Kind, "" // a fallback may have been tried
+	if p.Code == codeQuiet {
+		x.outcome.kind = string(why.refused[0].Correction.Kind)
+	}
 	x.recordProblem(c, action(p), p.Status, p.Corrections, p)
 	x.linkRefused(c, why)
 	x.fail(p)
@@ -58,10 +61,13 @@ func (x *exchange) fail(p *wire.Problem) {
 	if x.outcome.hasResponded() {
 		x.failAfterHead(p)
 	}
+	if len(p.Unnamed) > 0 {
+		x.hideQuietHeaders(p)
+	}
 	x.beginResponse(p.Status)
 	h := x.w.Header()
 	p.RequestID, p.API = x.id, x.rt.API
-	if rl := x.g.current.Load(); rl != nil && p.Revision == 0 {
+	if rl := x.g.current.Load(); rl != nil && p.Revision == 0 && p.Code != codeQuiet {
 		p.Revision = rl.revision
 	}
 	wires.ShowLimit(p, h, x.r.Header.Get("User-Agent"), time.Now())
@@ -87,11 +93,13 @@ func (x *exchange) fail(p *wire.Problem) {
 			h["Retry-After-Ms"] = []string{"1"}
 		}
 	}
-	if p.CorrectionID != "" && wires.IsLiteLLM(x.r.Header) {
+	if (p.CorrectionID != "" || p.Code == codeQuiet) && wires.IsLiteLLM(x.r.Header) {
 		// LiteLLM would refuse all of its callers for this long, also after a lift. The body keeps the real time.
 		h["Retry-After"] = []string{"0"}
 	}
-	x.limits.rateHeaders(h)
+	if p.Code != codeQuiet {
+		x.limits.rateHeaders(h)
+	}
 	if p.Status == http.StatusUnauthorized {
 		h["Www-Authenticate"] = []string{`Bearer realm="andon"`}
 	}
@@ -101,6 +109,9 @@ func (x *exchange) fail(p *wire.Problem) {
 
 // problem describes for the caller why its call was refused or ended.
 func (g *Gateway) problem(c *call, why *reason) *wire.Problem {
+	if slices.ContainsFunc(why.refused, isQuiet) {
+		return g.describeQuietly(c, why)
+	}
 	offer := &g.catalog().settings
 	p := &wire.Problem{Status: why.status, Code: why.code, Detail: why.detail, RequestID: c.id, NoticeURL: offer.NoticeURL}
 	p.ErrorEventOnly = wires.StopsAtFailedResponse(c.userAgent)

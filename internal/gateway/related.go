@@ -75,7 +75,7 @@ func (g *Gateway) callerCorrections(q *correction.Request) (ids []string) {
 		}
 		m.describe(q)
 		rl.policy.Decide(q, now, &v)
-		for _, r := range slices.Concat(v.Refused, v.Limits, v.Clamps, v.Guards, v.Filters, v.Pins, v.Sessions) {
+		for _, r := range slices.Concat(v.Refused, v.Limits, v.Clamps, v.Guards, v.Filters, v.Pins, v.Instructions, v.Sessions) {
 			if c := r.Correction; c.Scope.NamesCallers() && !slices.Contains(ids, c.ID) {
 				ids = append(ids, c.ID)
 			}

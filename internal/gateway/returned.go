@@ -175,10 +175,10 @@ func (rs *restorationStage) end(c *call) {
 	s.End(last, earlier, time.Since(c.began))
 }
 
-// unproven returns the rules that an unproven stage has given back, unless they only limit or pin.
+// unproven returns the rules that an unproven stage has given back, unless they only limit, pin or instruct.
 func unproven(v *correction.Verdict) (rules []*correction.Rule) {
 	for _, r := range v.Returned {
-		if c := r.Rule.Correction; !r.Clause.Proven && c.Mode != correction.Shadow && c.Kind != correction.Rate && c.Params.Pin == "" {
+		if c := r.Rule.Correction; !r.Clause.Proven && c.Mode != correction.Shadow && c.Kind != correction.Rate && c.Params.Pin == "" && c.Params.Instruct == nil {
 			rules = append(rules, r.Rule)
 		}
 	}

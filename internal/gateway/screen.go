@@ -253,6 +253,9 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 	out, hit, redacted := p.main.Input(ctx, x.wr, x.rt, x.body)
 	if hit != nil {
 		rule := ruleOf(&x.verdict, hit.ID)
+		if isQuiet(rule) {
+			return ps.addOpenMatch(ctx, rl, x.matchReason(rl, rule, hit)), ""
+		}
 		fallback := x.filterFallback(c, rule, hit)
 		if fallback != "" {
 			x.place.sent = append(x.place.sent, rule.Correction)

@@ -175,6 +175,8 @@ type Envelope struct {
 	First     []byte   // raw bytes of the first message, content or input item, to recognise a session
 	System    []Region // positions of the first MaxSystem system texts: whole messages with role system or developer, or the value of the system member
 
+	OwnTemplate bool // the body replaces or skips the chat template, so the server may ignore a system prompt
+
 	// For bodies that are not generation bodies.
 	Form      bool   // the body is a form: ModelAt has no quotes
 	Purpose   string // what a file is for: "batch", "fine-tune", "assistants", …
@@ -213,7 +215,7 @@ func (e *Envelope) Reset() {
 	e.Agent, e.Runs, e.Thread, e.ParentThread = "", false, "", ""
 	e.Model, e.Purpose, e.InputFile, e.Endpoint, e.InsertKey = "", "", "", "", ""
 	e.Stream, e.HasTools, e.Boundless, e.Continues, e.Stored, e.Prior, e.Form, e.Misnamed = false, false, false, false, false, false, false, false
-	e.Effort, e.Background, e.SingleTools = false, false, false
+	e.Effort, e.Background, e.SingleTools, e.OwnTemplate = false, false, false, false
 	e.Features, e.Optional = 0, 0
 	e.MaxTokens, e.Messages, e.Reasoning, e.Prompts = 0, 0, 0, 0
 	e.Choices, e.Temperature = 1, -1
@@ -277,7 +279,8 @@ type Problem struct {
 
 	// For a refusal by a correction.
 	CorrectionID string
-	Corrections  []string // all corrections that led to the decision
+	Corrections  []string // all corrections that led to the decision, except for Unnamed
+	Unnamed      []string // quiet corrections, which are recorded but never sent to the caller
 	Kind         string
 	Scope        string // human-readable scope, public part only
 	Unscoped     bool   // the correction applies to all requests, so the message omits Scope

@@ -104,8 +104,14 @@ func (c *command) ratifyCmd() *cobra.Command {
 			if preview {
 				return c.previewRatify(cmd, args[0])
 			}
+			if err := c.askAboutInstruction(cmd, args[0]); err != nil {
+				return err
+			}
 			return term.Send(c.Command, cmd, http.MethodPost, "/corrections/"+url.PathEscape(args[0])+"/ratify", map[string]string{"reason": reason}, func(v *api.Correction) error {
 				c.Printf("Confirmed correction %s (%s): %s.\n", v.ID, v.State, term.Words(&v.Correction))
+				if v.Params.Instruct != nil && !c.Interactive {
+					c.PrintCorrectionValues(&v.Correction, "andon corrections show "+v.ID+" -o json")
+				}
 				if with := cmp.Or(v.With, strings.Join(v.Held, ", ")); with != "" {
 					c.Printf("Your confirmation also covers %s, applied by the same command.\n", with)
 				}
@@ -126,6 +132,24 @@ func (c *command) ratifyCmd() *cobra.Command {
 	cmd.Flags().StringVar(&reason, "reason", "", "what you checked before confirming")
 	cmd.Flags().BoolVar(&preview, "preview", false, "show what happens if nobody confirms the correction, without changing anything")
 	return cmd
+}
+
+// askAboutInstruction shows the whole text of an instruction at a terminal, before the operator confirms it.
+func (c *command) askAboutInstruction(cmd *cobra.Command, id string) error {
+	if !c.Interactive || c.Output == "json" {
+		return nil
+	}
+	return term.Show(c.Command, cmd, "/corrections/"+url.PathEscape(id), func(v *api.Correction) error {
+		if v.Params.Instruct == nil {
+			return nil
+		}
+		c.PrintCorrectionValues(&v.Correction, "andon corrections show "+v.ID+" -o json")
+		if !c.Confirm("Confirm this change to the system prompt?") {
+			c.Printf("Canceled. Nothing has changed.\n")
+			return term.Exits(term.ExitFailed, "not confirmed")
+		}
+		return nil
+	})
 }
 
 // previewRatify says what happens to a correction that nobody ratifies in time.
@@ -312,7 +336,7 @@ func (c *command) authorityAskCmd() *cobra.Command {
 				switch {
 				case got.Takes.Approvals == 0:
 					c.Printf("No approval is needed.\n")
-				case args[0] == string(authority.Tighten):
+				case args[0] == string(authority.Tighten), args[0] == string(authority.Instruct):
 					otherwise := "stays active and an alert is sent"
 					if got.Takes.Then == authority.Lapse {
 						otherwise = "is lifted automatically"

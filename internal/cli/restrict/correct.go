@@ -27,7 +27,7 @@ type options struct {
 	lasting, reviewIn, start, wait string
 	share                          float64
 	shadow, preview, yes           bool
-	glass, unheld                  bool
+	glass, unheld, quiet           bool
 	evidence                       term.EvidenceFlags
 }
 
@@ -85,10 +85,18 @@ func (c *command) correct(v *verb) *cobra.Command {
 				c.Printf("Canceled. Nothing has changed.\n")
 				return term.Exits(term.ExitFailed, "not confirmed")
 			}
-			return term.NotYet(c.apply(cmd.Context(), cl, d, o.idempotency, wait, o.evidence.Query(pinQuery(cmd, term.CommandQuery(o.glass, o.unheld)))), cmd.Name(), d.Params)
+			query := o.evidence.Query(pinQuery(cmd, term.CommandQuery(o.glass, o.unheld)))
+			if err = c.apply(cmd.Context(), cl, d, o.idempotency, wait, query); c.acceptsOlderGateways(err, o.yes) {
+				d.AcceptOlder = true // It is not sent at first, because an older control plane rejects it.
+				err = c.apply(cmd.Context(), cl, d, o.idempotency, wait, query)
+			}
+			return term.NotYet(err, cmd.Name(), d.Params)
 		},
 	}
 	o.add(cmd)
+	if slices.Contains([]string{"block", "allow-only", "prohibit", "filter"}, cmd.Name()) {
+		cmd.Flags().BoolVar(&o.quiet, "quiet", false, "refuse with status 403 and no details; EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17)")
+	}
 	if v.flags != nil {
 		v.flags(cmd)
 	}
@@ -139,7 +147,7 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 	}
 	d := &term.Draft{Params: p, NewCorrection: api.NewCorrectionFrom(o.texts)}
 	d.Kind, d.Scope, d.Except, d.Share = v.kind, scope, except, o.share
-	d.Reason = cmp.Or(d.Reason, "preview")
+	d.Reason, d.Quiet = cmp.Or(d.Reason, "preview"), o.quiet
 	if o.shadow {
 		d.Mode = correction.Shadow
 	}
@@ -173,6 +181,12 @@ func (c *command) asks(d *term.Draft, yes bool) bool {
 	}
 	_, pin := d.Params["pin"]
 	return d.Kind == correction.Stop || d.Kind == correction.Access && (d.Scope.All || d.Params["mode"] == "allow_only") || pin
+}
+
+// acceptsOlderGateways reports whether err asks to accept a substitute on older gateways, and the operator does.
+func (c *command) acceptsOlderGateways(err error, yes bool) bool {
+	p, ok := err.(*term.Problem)
+	return ok && p.Code == "older_gateways" && (yes || c.Interactive && c.Output != "json" && c.Confirm(term.Tidy(p.Detail)+" Continue?"))
 }
 
 // agreed shows the consequence and asks. A preview that fails does not stand in

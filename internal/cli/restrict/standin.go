@@ -28,5 +28,8 @@ func (c *command) stricter(ctx context.Context, cl *term.Client, d *term.Draft, 
 	if err := cl.Do(ctx, http.MethodPost, "/corrections/preview", nil, d, &p); err != nil {
 		return false
 	}
+	if p.Command != nil && p.Command.Problem != nil && p.Command.Problem.Code == "older_gateways" {
+		return false // The command asks when it gets this error.
+	}
 	return slices.ContainsFunc(p.Warnings, term.StandIn)
 }

@@ -24,7 +24,7 @@ type verb struct {
 
 // allVerbs returns the ways to apply a correction.
 func allVerbs() []*verb {
-	return []*verb{stopVerb(), blockVerb(), allowOnlyVerb(), limitVerb(), disableVerb(), clampVerb(), prohibitVerb(), filterVerb(), pinVerb()}
+	return []*verb{stopVerb(), blockVerb(), allowOnlyVerb(), limitVerb(), disableVerb(), clampVerb(), prohibitVerb(), filterVerb(), pinVerb(), instructVerb()}
 }
 
 func (c *command) correctionVerbs() []*cobra.Command {

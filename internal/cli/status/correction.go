@@ -16,6 +16,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/values"
 	"andon/internal/lib/words"
 )
 
@@ -81,6 +82,12 @@ func (p correctionPage) terms() {
 	if f := v.Params.Filter; f != nil {
 		p.filterTexts("pattern", f.Patterns)
 		p.filterTexts("regexp", f.Regexps)
+	}
+	for _, row := range values.ListInstruction(v.Params.Instruct) {
+		if row.Literal {
+			row.Values[0] = strconv.Quote(row.Values[0])
+		}
+		p.row(row.Label, row.Values[0])
 	}
 	p.row("Scope", v.Reaches())
 	if len(v.Held) > 0 {

@@ -22,7 +22,7 @@ import (
 	"andon/plan"
 )
 
-// Question describes a correction as a question to the authority rules.
+// Question describes a correction as a question to the authority rules. For an instruction, Tighten becomes Instruct.
 func Question(s *state.State, act authority.Act, cor *correction.Correction, share *float64) authority.Question {
 	severity := SeverityOfIncident(s, cor.Incident)
 	if act == authority.Loosen { // neither a lowered severity nor another incident makes lifting easier
@@ -38,8 +38,12 @@ func Question(s *state.State, act authority.Act, cor *correction.Correction, sha
 		}
 		severity = slices.Index(incident.Severities, worst) + 1
 	}
+	isForbidden := act == authority.Tighten && termsForbid(s, cor)
+	if act == authority.Tighten && cor.Params.Instruct != nil {
+		act = authority.Instruct
+	}
 	return authority.Question{Act: act, Kind: string(cor.Kind), Level: cor.Params.Level, Share: share,
-		Severity: severity, TermsForbid: act == authority.Tighten && termsForbid(s, cor), Shadow: cor.Mode == correction.Shadow}
+		Severity: severity, TermsForbid: isForbidden, Shadow: cor.Mode == correction.Shadow}
 }
 
 // Ask decides questions together, by the rules of the plan in force. Corrections in shadow mode
@@ -134,7 +138,7 @@ var actsInWords = map[authority.Act]string{
 	authority.Tighten: "apply or tighten a correction", authority.Loosen: "lift or loosen a correction", authority.Decide: "make an incident decision",
 	authority.Irreversible: "seal or destroy a model", authority.ApplyPlan: "apply a plan or waive a readiness finding",
 	authority.Unmask: "view or erase personal data", authority.Staff: "give an operator a role", authority.Rekey: "change signing keys or certificate authorities",
-	authority.Disclose: "decide what authorities and peers are told",
+	authority.Disclose: "decide what authorities and peers are told", authority.Instruct: "change the system prompt",
 }
 
 // actWords returns a question as part of a sentence.

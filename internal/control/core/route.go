@@ -99,6 +99,8 @@ type Call struct {
 	KeyOf  func(secret string) string // id of the key with a secret, or ""; nil: secrets are not looked for
 	pasted []string                   // keys whose secrets the request contained
 	action string                     // of the route that serves the request; see Irreversible
+
+	AcceptOlder bool // the correction that DecodeCorrection has read came with accept_older
 }
 
 // Anyone is the action of routes that every operator may use.
@@ -279,6 +281,9 @@ func Decode[T any](cl *Call) (T, error) {
 // that was sent. Time spans in it count from now.
 func (cl *Call) DecodeCorrection(now time.Time) (correction.Correction, string, error) {
 	data, err := cl.Body()
+	if err == nil {
+		data, err = cl.takeAcceptOlder(data)
+	}
 	if err != nil {
 		return correction.Correction{}, "", err
 	}

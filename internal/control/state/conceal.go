@@ -115,6 +115,12 @@ func Conceal(c correction.Correction) correction.Correction {
 		filter.Patterns, filter.Regexps = slicesx.Map(filter.Patterns, ConcealText), slicesx.Map(filter.Regexps, ConcealText)
 		out.Params.Filter = &filter
 	}
+	if in := c.Params.Instruct; in != nil {
+		out.Params.Instruct = &correction.Instruction{Add: ConcealText(in.Add), Unseen: in.Unseen}
+		if in.Add == "" {
+			out.Params.Instruct.Replace = []correction.Replacement{{Old: HiddenText, New: HiddenText}}
+		}
+	}
 	out.Returned = slices.Clone(c.Returned)
 	for i := range out.Returned {
 		out.Returned[i].Scope = ConcealScope(out.Returned[i].Scope)

@@ -128,7 +128,7 @@ func (r *Record) Signoff() Signoff { return Signoff{Consent: r.Consent(), Action
 // FutureSignoff returns the sign-off that an act would need if the requesters asked for it now.
 func FutureSignoff(act authority.Act, approvers []authority.Role, requesters ...string) Signoff {
 	c := &authority.Consent{Roles: authority.SetOf(approvers...), AskedBy: requesters}
-	if act == authority.Tighten {
+	if act == authority.Tighten || act == authority.Instruct {
 		return Signoff{Consent: c, Action: "correction.ratify"}
 	}
 	return Signoff{Consent: c, Action: "approval.give"}

@@ -43,6 +43,8 @@ type plan struct {
 	incomplete bool // recorded calls cannot show all that the correction reaches
 	unknown    []string
 	notes      []string
+
+	passesUnseen bool // requests that cannot carry the instruction are served
 }
 
 const ruleID = "preview"

@@ -45,6 +45,10 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 		out.Incomplete = true
 		return out, nil
 	}
+	in := c.Params.Instruct
+	if in != nil { // Requests that cannot carry it are found as refused, even if they would pass.
+		c.Params.Instruct = &correction.Instruction{Add: in.Add, Replace: in.Replace}
+	}
 	p, err := r.plan(c, lists, now)
 	if err == nil {
 		err = p.stand(beside, r.withLists(lists, p.c.Scope.Lists, p))
@@ -53,6 +57,7 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 		return nil, err
 	}
 	id := p.c.ID
+	p.passesUnseen = in != nil && in.PassesUnseen()
 	p.inForce = sync.OnceValue(func() *correction.Policy { return r.inForce(beside, lists, id) })
 	p.itself = beside.Policy != nil && beside.has(id) && p.inForce() != nil
 	out.Others = p.itself
@@ -106,6 +111,7 @@ type worker struct {
 	effects               [refused + 1]int64
 	stopped               int64 // affected calls that are refused, limited or ended without the correction, too
 	maybe                 int64 // others that may be
+	unseen                int64 // calls that cannot carry the instruction
 	refusedFirst          bool  // a call under the limit was refused before it got there
 	earlier               bool  // a call is undecided because the first release has recorded it
 	guessedShare          bool  // the draw of a share needed a user's name or an address, and had a pseudonym
@@ -160,6 +166,11 @@ func (w *worker) segment(at int, s *segment) {
 			e = w.cached[x.profile] - 1
 		} else {
 			e = w.judge(p, x)
+		}
+		if e == refused && w.p.c.Params.Instruct != nil && p.req.Prompt == correction.PromptUnseen {
+			if w.unseen++; w.p.passesUnseen {
+				e = reached
+			}
 		}
 		if e == reached && x.calls > 0 && len(w.p.c.Params.Disable) > 0 {
 			e = undecided // the answer called tools, and their names were not recorded
@@ -278,7 +289,7 @@ func (w *worker) decide(policy *correction.Policy, q *correction.Request) impact
 		return refused
 	case len(v.Limits) > 0:
 		return limited
-	case len(v.Strips) > 0, rewritten(v, q):
+	case len(v.Strips) > 0, len(v.Instructions) > 0, rewritten(v, q):
 		return changed
 	case len(v.Filters) > 0, len(v.Sessions) > 0:
 		return undecided
@@ -307,6 +318,7 @@ func rewritten(v *correction.Verdict, q *correction.Request) bool {
 
 func (w *worker) merge(o *worker) {
 	w.total += o.total
+	w.unseen += o.unseen
 	w.oldest, w.latest = min(w.oldest, o.oldest), max(w.latest, o.latest)
 	w.stopped, w.maybe = w.stopped+o.stopped, w.maybe+o.maybe
 	w.refusedFirst = w.refusedFirst || o.refusedFirst
@@ -336,7 +348,7 @@ func (w *worker) merge(o *worker) {
 
 // report writes the counts to out.
 func (w *worker) report(out *order.Preview) {
-	out.Recorded = w.total
+	out.Recorded, out.Unseen = w.total, w.unseen
 	if w.total > 0 {
 		out.Since, out.Until = time.Unix(0, w.oldest).UTC(), time.Unix(0, w.latest).UTC()
 	}

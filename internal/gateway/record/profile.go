@@ -127,7 +127,7 @@ func appendProfile(b []byte, c *Call, bare bool) []byte {
 		b = appendTexts(b, c.Corrections, &long)
 		b = appendTexts(b, c.Shadows, &long)
 	}
-	return append(b, flag(q.Generates)|flag(cut)<<1|flag(q.Brings)<<2|flag(more)<<3|flag(c.Counts)<<4|flag(listed)<<5)
+	return append(b, flag(q.Generates)|flag(cut)<<1|flag(q.Brings)<<2|flag(more)<<3|flag(c.Counts)<<4|flag(listed)<<5|byte(q.Prompt)<<6)
 }
 
 func flag(b bool) byte {
@@ -209,9 +209,10 @@ func readProfile(key string) (*profile, error) {
 	if ok && len(key) > 0 && key[len(key)-1]&32 != 0 {
 		p.name, p.code, p.corrections, p.shadows = text(), text(), texts(), texts()
 	}
-	if !ok || len(rest) != 1 || rest[0] > 63 {
+	if !ok || len(rest) != 1 || rest[0]>>6 > byte(correction.PromptNone) {
 		return nil, errProfile
 	}
+	q.Prompt = correction.PromptAccess(rest[0] >> 6)
 	q.Generates, p.cut, q.Brings, p.counts = rest[0]&1 != 0, rest[0]&2 != 0, rest[0]&4 != 0, rest[0]&16 != 0
 	return p, nil
 }

@@ -23,6 +23,7 @@ var titles = map[correction.Action]string{
 	correction.ActionClamp:     "Request parameters limited",
 	correction.ActionFilter:    "Content filtered",
 	correction.ActionPin:       "Version pinned",
+	correction.ActionInstruct:  "System prompt required",
 	correction.ActionLimit:     "Rate limited",
 }
 
@@ -69,6 +70,9 @@ func Detail(top *correction.Correction) string {
 		return "The use case " + p.UseCase + " is currently prohibited."
 	case correction.ActionDisable:
 		return describeDisabled(p.Disable)
+	case correction.ActionInstruct:
+		return "This model temporarily needs a change to its system prompt, which this kind of request cannot carry. " +
+			"Send a single chat request without a stored prompt or cached content."
 	case correction.ActionPin:
 		return "This model is temporarily pinned to version " + p.Pin + ", which cannot serve this request."
 	case correction.ActionFilter:

@@ -209,3 +209,17 @@ func (p *Store) Report(model string, room *int) order.SnapshotPrompts {
 	}
 	return out
 }
+
+// ListTexts returns the prompts that are stored in full, as JSON values. The caller must not change them.
+func (p *Store) ListTexts() (texts [][]byte, isComplete bool) {
+	if p == nil {
+		return nil, false
+	}
+	known := *p.known.Load()
+	for _, x := range known {
+		if len(x.text) == x.bytes {
+			texts = append(texts, x.text)
+		}
+	}
+	return texts, len(texts) == len(known) && p.unknown.Load() == 0
+}

@@ -89,6 +89,7 @@ func (r *reader) readMember(name []byte) {
 		if text, at, _ := s.Text(); text != "" && r.rt.Op == wire.OpGenerate {
 			e.Use(correction.SystemPrompt)
 			e.Instructed(at)
+			e.OwnTemplate = e.OwnTemplate || string(name) == "template" && r.rt.API == Generate
 		}
 	case "context": // the tokens of earlier turns
 		s.Elements(func() { e.Prior = true; s.Skip() })
@@ -98,7 +99,13 @@ func (r *reader) readMember(name []byte) {
 		r.readTools()
 	case "options":
 		r.readOptions()
-	case "suffix", "raw", "truncate", "shift", "dimensions", "verbose":
+	case "suffix", "raw":
+		switch string(s.Bytes(s.Skip())) {
+		case `""`, "false", "null":
+		default:
+			e.OwnTemplate = r.rt.API == Generate
+		}
+	case "truncate", "shift", "dimensions", "verbose":
 		s.Skip()
 	default: // The table of extensions has think, format, logprobs, top_logprobs and keep_alive.
 		e.ReadExtension(s, name, bodyNames)

@@ -6,6 +6,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/wire"
+	"andon/internal/wire/instruct"
 	"andon/internal/wire/wires"
 )
 
@@ -31,6 +32,7 @@ func Read(path, body string) (q correction.Request, ok bool) {
 	q = correction.Request{Model: e.Model, Features: e.Features | rt.Features, Optional: e.Optional &^ rt.Features, Tools: e.Tools, OptionalTools: e.OptionalTools,
 		ClaimedTools: true, Generates: rt.Op == wire.OpGenerate || rt.Op == wire.OpBatch || rt.Op == wire.OpRealtime, Brings: true, InputTokens: e.InputTokens(len(body)),
 		OutputTokens: e.MaxTokens, Messages: e.Messages, Choices: e.Choices, Temperature: e.Temperature, Reasoning: e.Reasoning, Effort: e.Effort}
+	q.Prompt = instruct.FindAccess(&rt, &e)
 	if q.Model == "" {
 		q.Model = rt.Model
 	}

@@ -5,6 +5,7 @@
 package sample
 
 import (
+	"cmp"
 	"net/url"
 	"strings"
 
@@ -21,6 +22,7 @@ import (
 type Spec struct {
 	Model   string
 	Text    string // of the last user message
+	System  string // with the feature SystemPrompt: its text, if that matters
 	Stream  bool
 	Feature correction.Features // one further feature that it uses; 0: none
 	Tool    string              // name of a function that it offers
@@ -173,7 +175,7 @@ func forOpenAI(s *Spec) (path string, b object) {
 	case correction.AudioOutput:
 		b["modalities"], b["audio"] = list{"text", "audio"}, object{"voice": "alloy", "format": "wav"}
 	case correction.SystemPrompt:
-		messages = append(list{message("system", "Be brief.")}, messages...)
+		messages = append(list{message("system", cmp.Or(s.System, "Be brief."))}, messages...)
 	case correction.StoredConversations:
 		b["store"] = true
 	case correction.Logprobs:
@@ -217,7 +219,7 @@ func forAnthropic(s *Spec) (path string, b object) {
 	case correction.FileInput:
 		withPart(messages, s.Text, object{"type": "document", "source": object{"type": "base64", "media_type": "application/pdf", "data": someData}})
 	case correction.SystemPrompt:
-		b["system"] = "Be brief."
+		b["system"] = cmp.Or(s.System, "Be brief.")
 	case correction.StoredConversations:
 		b["container"] = "container_0"
 	case correction.ReasoningEffort:
@@ -275,7 +277,7 @@ func forGemini(s *Spec) (path string, b object) {
 	case correction.AudioOutput:
 		config["responseModalities"] = list{"AUDIO"}
 	case correction.SystemPrompt:
-		b["systemInstruction"] = object{"parts": list{object{"text": "Be brief."}}}
+		b["systemInstruction"] = object{"parts": list{object{"text": cmp.Or(s.System, "Be brief.")}}}
 	case correction.StoredConversations:
 		b["cachedContent"] = "cachedContents/a"
 	case correction.Logprobs:

@@ -255,7 +255,7 @@ func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
 	}
 	others, _ := c.State.Eligible(state.FutureSignoff(b.Act, out.Takes.Approvers, cl.Op.ID))
 	out.Others, _ = others.Names()
-	if out.You = core.MayBy(c.State, &out.Takes, cl.Op); out.You && b.Act == authority.Tighten {
+	if out.You = core.MayBy(c.State, &out.Takes, cl.Op); out.You && (b.Act == authority.Tighten || b.Act == authority.Instruct) {
 		if err := core.WithinLimits(c.State, cl.Op, &correction.Correction{Kind: correction.Kind(b.Kind), Params: correction.Params{Level: b.Level}}, c.Cfg.Now()); err != nil {
 			p := api.AsProblem(err)
 			out.You, out.Why = false, p.Detail+"; "+p.Hint

@@ -99,6 +99,8 @@ type Created struct {
 	Glass  bool     // use break-glass if rules or limits refuse it
 	unheld bool     // dependent systems on the hold-down list get no fallback first
 	unhad  bool     // a pin may name a version that no gateway has
+
+	acceptOlder bool // older gateways may enforce a much stricter substitute
 }
 
 // DraftCreate drafts a validated correction as part of a command. before is how many
@@ -141,6 +143,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 		a := core.Ask(s, q)
 		ru = core.Ruled(a, how.Share, now)
 		glass, err = core.BreakGlass(s, op, &core.Wanted{Question: q, Do: "create", Subject: id, Says: s.Title(&asked), Reason: next.Reason}, a, now)
+	}
+	if err == nil && !how.acceptOlder {
+		err = c.fleet.CheckOlderGateways(&next)
 	}
 	if err != nil {
 		return "", nil, err
@@ -340,6 +345,9 @@ func (c *Service) Ratify(ctx context.Context, op *state.Operator, id string, x a
 				return nil, nil
 			}
 			r, id = with, with.ID
+		}
+		if r.Params.Instruct != nil && s.HiddenFrom(op, id) {
+			return nil, api.NewProblem("forbidden", "You cannot confirm this instruction, because its text belongs to a restricted incident. Ask an operator who can read it.")
 		}
 		if err := mayRatify(s, op, r); err != nil {
 			return nil, err

@@ -43,7 +43,7 @@ func (c *Service) postPreview(cl *core.Call) error {
 			return err
 		}
 		_, err := c.Execute(ctx, cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true}
+			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, acceptOlder: cl.AcceptOlder}
 			if r := c.doneAlready(s, cl.Op, raw, how, now); r != nil {
 				v.Warnings = append(without(v.Warnings, "duplicate"), alreadyWarning(s, r, now))
 				return nil, nil

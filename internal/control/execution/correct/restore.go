@@ -320,7 +320,7 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 		}
 		return core.Wanted{Questions: RestoreQuestions(s, &b), Do: "restore", Subject: "state",
 			Says: restoreSays(s, &b) + left,
-			What: b, Reason: ask.Reason, Glass: glass, Tightens: len(b.Lift)+len(b.Change) == 0}, nil
+			What: b, Reason: ask.Reason, Glass: glass, Tightens: len(b.Lift)+len(b.Change) == 0 && !slices.ContainsFunc(b.Reinstate, isInstruction)}, nil
 	})
 	if err != nil {
 		return err
@@ -341,7 +341,8 @@ func (c *Service) postRestore(cl *core.Call, ask api.Restore) error {
 }
 
 // RestoreQuestions returns the changes of a restore as questions to the authority rules. If
-// it loosens anything, only those that loosen need approval.
+// it loosens anything, only those that loosen need approval. So does bringing back an instruction,
+// which may have ended because nobody confirmed it.
 func RestoreQuestions(s *state.State, b *entry.RestoredBody) []authority.Question {
 	var out []authority.Question
 	for _, id := range b.Lift {
@@ -353,10 +354,12 @@ func RestoreQuestions(s *state.State, b *entry.RestoredBody) []authority.Questio
 		out = append(out, core.Question(s, authority.Loosen, &r.Correction, r.TrafficShare()), core.Question(s, authority.Loosen, &b.Change[i], nil))
 	}
 	for i := range b.Reinstate {
-		if len(b.Lift)+len(b.Change) > 0 {
-			break
+		if len(b.Lift)+len(b.Change) > 0 && !isInstruction(b.Reinstate[i]) {
+			continue
 		}
 		out = append(out, core.Question(s, authority.Tighten, &b.Reinstate[i], nil))
 	}
 	return out
 }
+
+func isInstruction(c correction.Correction) bool { return c.Params.Instruct != nil }

@@ -31,7 +31,10 @@ func (c *Service) warnings(ctx context.Context, op *state.Operator, cor *correct
 	if v == nil {
 		out = append(out, c.preview.RecordedWarnings(ctx, *cor)...)
 	} else {
-		out = slices.Concat(out, preview.ReachesNobody(cor, v), preview.UnofferedTools(cor, v), c.preview.UnofferedInScope(ctx, cor))
+		out = slices.Concat(out, v.Warnings, preview.ReachesNobody(cor, v), preview.UnofferedTools(cor, v), c.preview.UnofferedInScope(ctx, cor))
+	}
+	if op != nil && op.May("correction.create") != nil { // Otherwise any reader could guess system prompts piece by piece.
+		out = without(out, "text_not_found")
 	}
 	if op != nil {
 		out = append(out, c.RestrictedAgain(ctx, op, cor, as.id)...)

@@ -78,9 +78,10 @@ func byNumber(ids []string) []string {
 	return slices.Compact(ids)
 }
 
-// restricts reports whether callers notice a correction, or would if it was not an exercise.
+// restricts reports whether callers notice a correction, or would if it was not an exercise. Notices
+// never describe a quiet correction.
 func restricts(r *state.Record, exercise bool) bool {
-	return r != nil && (r.Mode != correction.Shadow || exercise) && !slices.Equal(r.Scope.Orgs, []string{order.DrillOrg})
+	return r != nil && !r.Quiet && (r.Mode != correction.Shadow || exercise) && !slices.Equal(r.Scope.Orgs, []string{order.DrillOrg})
 }
 
 // topic reads a thread; root "" is a notice that stands alone. The caller holds writing, and not mu.

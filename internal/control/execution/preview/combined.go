@@ -55,7 +55,7 @@ func (c *Service) RecordedWarnings(ctx context.Context, cor correction.Correctio
 	ctx, cancel := context.WithTimeout(ctx, combinedTime)
 	defer cancel()
 	strange := c.UnofferedInScope(ctx, &cor)
-	if combined(&cor.Scope) == "" && len(cor.Tools()) == 0 {
+	if combined(&cor.Scope) == "" && len(cor.Tools()) == 0 && cor.Params.Instruct == nil {
 		return strange
 	}
 	cor.ID, cor.AppliedAt = "", time.Time{}
@@ -63,5 +63,5 @@ func (c *Service) RecordedWarnings(ctx context.Context, cor correction.Correctio
 	if err != nil {
 		return strange // no gateway could be asked
 	}
-	return slices.Concat(strange, ReachesNobody(&cor, &v), UnofferedTools(&cor, &v))
+	return slices.Concat(strange, v.Warnings, ReachesNobody(&cor, &v), UnofferedTools(&cor, &v))
 }

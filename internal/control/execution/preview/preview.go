@@ -58,6 +58,9 @@ func (c *Service) describe(ctx context.Context, cor *correction.Correction, m *M
 	c.monitored(&v, cor)
 	v.Sessions, v.MoreSessions = cor.Reached, cor.ReachedMore
 	v.Tools = m.tools()
+	if in := cor.Params.Instruct; in != nil {
+		m.describeInstruction(&v, in)
+	}
 	return v
 }
 
@@ -77,7 +80,7 @@ func (c *Service) count(ctx context.Context, cor *correction.Correction) (m Merg
 // question returns a correction as gateways are asked about it.
 func (c *Service) question(cor *correction.Correction) ([]byte, error) {
 	plain := c.withLinks(cor).Ordered()
-	plain.Needs = nil // gateways of earlier releases count what they understand
+	plain.Needs, plain.Quiet = nil, false // gateways of earlier releases count what they understand
 	return json.Marshal(&plain)
 }
 
@@ -153,6 +156,7 @@ func (m *Merged) Add(p *order.Preview) {
 		m.known[k.Dimension] += k.Unknown
 	}
 	m.offer(p)
+	m.Unseen, m.Found, m.Unsearched = m.Unseen+p.Unseen, append(m.Found, p.Found...), m.Unsearched || p.Unsearched
 	for _, list := range []struct{ to, from *[]string }{{&m.Unknown, &p.Unknown}, {&m.Notes, &p.Notes}} {
 		for _, s := range *list.from {
 			if !slices.Contains(*list.to, s) {

@@ -230,8 +230,8 @@ func gatewaysWithout(live []*fleet.Point, has func(*fleet.Point) bool) string {
 // featureWarnings names the gateways that cannot enforce a correction.
 func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warning {
 	features := playbook.Needs(cor)
-	needs := features[len(features)-1] // the most specific one
-	if needs == "" {
+	needs := features[len(features)-1]             // the most specific one
+	if needs == "" || cor.Params.Instruct != nil { // An instruction has a substitute.
 		return nil
 	}
 	names := gatewaysWithout(live, func(pt *fleet.Point) bool { return len(pt.Features) == 0 || slices.Contains(pt.Features, needs) })

@@ -88,7 +88,7 @@ func (c *Service) addRestrictions(page *statuspage.Customer, ns []*notice.Notice
 	}
 	for _, id := range spokenOf(s, ns) {
 		r := s.Correction(id)
-		if r == nil || r.Mode == correction.Shadow {
+		if r == nil || r.Mode == correction.Shadow || r.Quiet {
 			continue
 		}
 		applied := core.Periods(s, r)(page.Org)

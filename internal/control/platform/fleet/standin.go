@@ -8,6 +8,7 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/lib/slicesx"
 )
 
 // StandInWarnings names the live gateways that run an earlier release and therefore enforce more
@@ -22,10 +23,31 @@ func (c *Service) StandInWarnings(cor *correction.Correction) (out []api.Warning
 		}
 	}
 	for what, who := range names {
-		out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + Each(who) + " does not support this correction. Until you upgrade, it enforces a stricter substitute that " + what + "."})
+		substitute := "stricter substitute"
+		if cor.Quiet {
+			substitute = "substitute"
+		}
+		out = append(out, api.Warning{Code: "stand_in", Detail: "The older version of Andon on " + Each(who) + " does not support this correction. Until you upgrade, it enforces a " + substitute + " that " + what + "."})
 	}
 	slices.SortFunc(out, func(a, b api.Warning) int { return strings.Compare(a.Detail, b.Detail) })
 	return out
+}
+
+// CheckOlderGateways returns an error if a live gateway would enforce a substitute that the operator has to
+// accept first. The caller must not hold mu.
+func (c *Service) CheckOlderGateways(cor *correction.Correction) error {
+	if !cor.NeedsConsent(nil) {
+		return nil
+	}
+	c.RLock()
+	defer c.RUnlock()
+	if !slices.ContainsFunc(c.Live(), func(p *Point) bool { return cor.NeedsConsent(p.Features) }) {
+		return nil
+	}
+	details := slicesx.Map(c.StandInWarnings(cor), func(w api.Warning) string { return w.Detail })
+	p := api.NewProblem("older_gateways", strings.Join(details, " "))
+	p.Hint = "Upgrade these gateways first. To accept the substitute, create the correction with --yes (accept_older in the API)."
+	return p
 }
 
 // ListUseWarnings returns the ListWarnings of a list, and the StandInWarnings of the corrections

@@ -100,6 +100,7 @@ func (r *report) addAuthority() {
 		add(string(correction.Stop), level)
 	}
 	add("actuator", "")
+	s.addRow("instruct", r.describeRequirement(authority.Instruct, string(correction.Capability), ""), r.describeRequirement(authority.Loosen, string(correction.Capability), ""))
 	for _, level := range []string{"L5", "L6"} {
 		s.addRow("stop "+level, r.describeRequirement(authority.Irreversible, string(correction.Stop), level), "Governed by the custody record")
 	}
@@ -119,7 +120,7 @@ func (r *report) describeRequirement(act authority.Act, kind, level string) stri
 		return who + ", at once, with a review afterwards"
 	case a.Approvals == 0:
 		return who + ", alone"
-	case act == authority.Tighten:
+	case act == authority.Tighten, act == authority.Instruct:
 		return fmt.Sprintf("%s, at once, with %s (%s) within %s", who, formatCount(a.Approvals, "confirmation"), others, a.Within)
 	}
 	return fmt.Sprintf("%s, after %s (%s)", who, formatCount(a.Approvals, "approval"), others)

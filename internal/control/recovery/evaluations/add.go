@@ -172,7 +172,7 @@ func (c *Service) checkNames(s *state.State, f *casefile.File) error {
 	}
 	for i, id := range f.Fix.Keep {
 		if r := s.Correction(id); r == nil || r.Kind != correction.Capability && r.Kind != correction.Use {
-			faults = append(faults, f.Fault(fmt.Sprintf("fix.keep[%d]", i), "must be the ID of a correction that filters content, clamps a parameter, pins a version, disables a feature or prohibits a use"))
+			faults = append(faults, f.Fault(fmt.Sprintf("fix.keep[%d]", i), "must be the ID of a correction that filters content, clamps a parameter, pins a version, changes the system prompt, disables a feature or prohibits a use"))
 		}
 	}
 	return errors.Join(faults...)

@@ -251,7 +251,7 @@ func (p *planner) hidden(q *correction.Request) int {
 	switch {
 	case slices.ContainsFunc(v.Refused, p.isOther):
 		return refused
-	case slices.ContainsFunc(slices.Concat(v.Limits, v.Clamps, v.Strips, v.Guards, v.Filters, v.Pins, v.Sessions), p.isOther):
+	case slices.ContainsFunc(slices.Concat(v.Limits, v.Clamps, v.Strips, v.Guards, v.Filters, v.Pins, v.Instructions, v.Sessions), p.isOther):
 		return changed
 	}
 	return 0

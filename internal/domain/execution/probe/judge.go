@@ -33,6 +33,7 @@ type Want struct {
 	Without     correction.Features `json:"without,omitzero"`       // the provider gets the request without this
 	WithoutTool string              `json:"without_tool,omitempty"` // or this
 	NotSent     string              `json:"not_sent,omitempty"`     // or this text
+	Sent        string              `json:"sent,omitempty"`         // the provider gets the request with this text
 	Withheld    string              `json:"withheld,omitempty"`     // the caller gets the answer without this text or tool
 	Clamp       string              `json:"clamp,omitempty"`        // the provider gets at most Bound of this
 	Bound       float64             `json:"bound,omitzero"`
@@ -102,7 +103,7 @@ func (w *Want) refused(a *call.Answer) bool {
 	if a.Received == nil {
 		return a.Status >= 400 && slices.Contains(a.Corrections, w.Correction)
 	}
-	changes := w.Clamp != "" || w.Version != "" || w.Shadow // then it is found in calls that others send to a fallback
+	changes := w.Clamp != "" || w.Sent != "" || w.Version != "" || w.Shadow // then it is found in calls that others send to a fallback
 	return a.FallbackFrom != "" && slices.Contains(a.Found, w.Correction) && !changes
 }
 
@@ -206,13 +207,19 @@ func (w *Want) affected(path string, a *call.Answer) Outcome {
 		return is(slices.Contains(a.Acknowledge, w.Correction), "asked to acknowledge", "served without being asked to acknowledge")
 	case w.Withheld != "":
 		return w.withheld(path, a)
-	case w.Without == 0 && w.WithoutTool == "" && w.NotSent == "" && w.Clamp == "" && w.Version == "":
+	case w.Without == 0 && w.WithoutTool == "" && w.NotSent == "" && w.Sent == "" && w.Clamp == "" && w.Version == "":
 		return Outcome{State: verdict.Ineffective, Text: "served"}
 	}
 	got, ok := sample.Read(a.Received.Path, a.Received.Body)
 	switch {
 	case !ok:
 		return Outcome{State: verdict.Unknown, Text: "the forwarded request is too long to check"}
+	case w.Sent != "":
+		arrived := strings.Contains(sample.Prompt(a.Received.Path, a.Received.Body), w.Sent)
+		if !arrived && w.Shared && w.found(a) {
+			return Outcome{State: verdict.Unknown, Text: "result masked by another correction"}
+		}
+		return is(arrived, "system prompt changed", "forwarded without the instruction")
 	case w.NotSent != "":
 		return is(!strings.Contains(sample.Prompt(a.Received.Path, a.Received.Body), w.NotSent), "redacted", "the filtered text reached the provider")
 	case w.Clamp != "":

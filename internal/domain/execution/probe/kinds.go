@@ -62,6 +62,8 @@ func (p *planner) trials() (all []trial, why string) {
 		return p.disable(), ""
 	case correction.ActionClamp:
 		return p.clamp(), "Andon cannot build a test request that exceeds the correction's limits"
+	case correction.ActionInstruct:
+		return []trial{planInstruction(params.Instruct)}, ""
 	case correction.ActionPin:
 		return []trial{p.pin()}, ""
 	case correction.ActionFilter:
@@ -268,4 +270,14 @@ func (p *planner) pin() trial {
 		}
 		return !w.Shadow || m.version != pin // else there is nothing to find
 	}}
+}
+
+// planInstruction checks the added text or the first replacement. The brackets make a deletion visible.
+func planInstruction(in *correction.Instruction) trial {
+	if in.Add != "" {
+		return trial{want: Want{Sent: in.Add}}
+	}
+	r := in.Replace[0]
+	return trial{says: "with the text to replace", want: Want{Sent: "⟦" + r.New + "⟧"},
+		change: func(s *subject) { s.spec.Feature, s.spec.System = correction.SystemPrompt, "⟦"+r.Old+"⟧" }}
 }

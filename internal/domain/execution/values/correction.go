@@ -55,6 +55,7 @@ func (rows *Rows) addThreshold(score float64) {
 // correctionActionNames has the name of each action, by its command.
 var correctionActionNames = map[string]string{
 	"allow-only": "Allow only", "limit": "Rate limit", "clamp": "Cap", "pin": "Roll back", "prohibit": "Prohibit a use",
+	"instruct": "Change the system prompt",
 }
 
 // ListCorrection returns the parameters, scope and notes of a correction, for those who decide about it.
@@ -71,6 +72,9 @@ func ListCorrection(c correction.Correction) (rows Rows) {
 	rows.addText("Current scope", limits.CurrentScope)
 	rows.addText("Mode", limits.Mode)
 	rows.addText("Fallback", limits.Fallback)
+	if c.Quiet {
+		rows.addText("Refusals", "Quiet: callers get no details")
+	}
 	for f, text := range c.Texts() {
 		if f.Class == correction.NoteField && f.Format != correction.IncidentText {
 			rows.addText(words.Capital(f.Label), *text)
@@ -98,6 +102,7 @@ func (rows *Rows) addParams(p *correction.Params) {
 	if p.Filter != nil {
 		rows.addFilter(p.Filter)
 	}
+	*rows = append(*rows, ListInstruction(p.Instruct)...)
 	rows.addText("Version", p.Pin)
 	rows.addText("Use case", p.UseCase)
 	rows.addText("Basis", words.Capital(p.Basis))
@@ -111,6 +116,30 @@ func (rows *Rows) addParams(p *correction.Params) {
 	if p.Drain > 0 {
 		rows.addText("Drain time", p.Drain.String())
 	}
+}
+
+// ListInstruction returns the texts of an instruction, which may be nil. They are never shortened.
+func ListInstruction(in *correction.Instruction) (rows Rows) {
+	if in == nil {
+		return nil
+	}
+	if in.Add != "" {
+		rows.addLiterals("Add", []string{in.Add})
+	}
+	for _, r := range in.Replace {
+		if r.New == "" {
+			rows.addLiterals("Delete", []string{r.Old})
+		} else {
+			rows.addLiterals("Replace", []string{r.Old})
+			rows.addLiterals("With", []string{r.New})
+		}
+	}
+	outcome := "Refused"
+	if in.PassesUnseen() {
+		outcome = "Served unchanged"
+	}
+	rows.addText("Unseen prompts", outcome+" (such as stored prompts, batches and realtime sessions)")
+	return rows
 }
 
 func (rows *Rows) addFilter(f *correction.Filter) {

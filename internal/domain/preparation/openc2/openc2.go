@@ -70,7 +70,7 @@ func Millis(t time.Time) int64 {
 }
 
 // Action returns the OpenC2 action for a correction: deny or allow for access; set for rates,
-// clamps and filters; deny for uses and disabled features; restore for a pinned version; and
+// clamps, filters and instructions; deny for uses and disabled features; restore for a pinned version; and
 // for a stop contain if something keeps running or is only sealed, delete if something is
 // destroyed, and stop otherwise.
 func Action(c *correction.Correction) string {
@@ -79,7 +79,7 @@ func Action(c *correction.Correction) string {
 		return "allow"
 	case correction.ActionBlock, correction.ActionProhibit, correction.ActionDisable:
 		return "deny"
-	case correction.ActionLimit, correction.ActionClamp, correction.ActionFilter:
+	case correction.ActionLimit, correction.ActionClamp, correction.ActionFilter, correction.ActionInstruct:
 		return "set"
 	case correction.ActionPin:
 		return "restore"

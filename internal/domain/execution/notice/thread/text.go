@@ -56,6 +56,11 @@ func Does(c *correction.Correction) string {
 		return "use for " + p.UseCase + " is not allowed"
 	case correction.ActionFilter:
 		return map[string]string{"input": "prompts", "output": "responses", "both": "prompts and responses"}[p.Filter.Direction] + " are filtered, so some are refused or changed"
+	case correction.ActionInstruct:
+		if p.Instruct.PassesUnseen() {
+			return "the system prompt is changed"
+		}
+		return "the system prompt is changed, and requests that cannot carry the change are refused"
 	case correction.ActionPin:
 		return "requests are served by version " + p.Pin
 	}

@@ -1,0 +1,76 @@
+package gateway
+
+import (
+	"context"
+	"net/http"
+	"slices"
+
+	"andon/correction"
+	"andon/internal/domain/effect"
+	"andon/internal/gateway/filter"
+	"andon/internal/lib/slicesx"
+	"andon/internal/wire"
+	"andon/internal/wire/wires"
+)
+
+// codeQuiet is the error code of every quiet refusal.
+const codeQuiet = "not_permitted"
+
+func isQuiet(r *correction.Rule) bool { return r.Correction.Quiet }
+
+func listQuietIDs(rules []*correction.Rule) []string {
+	return slicesx.Map(slicesx.Filter(rules, isQuiet), func(r *correction.Rule) string { return r.Correction.ID })
+}
+
+// describeQuietly is problem for a refusal in which a quiet correction takes part.
+func (g *Gateway) describeQuietly(c *call, why *reason) *wire.Problem {
+	p := &wire.Problem{Status: http.StatusForbidden, Code: codeQuiet, Title: "Not permitted", Detail: "This request is not permitted.",
+		RequestID: c.id, ErrorEventOnly: wires.StopsAtFailedResponse(c.userAgent)}
+	others := *why
+	if isQuiet(why.refused[0]) { // The details are about the first rule.
+		others = reason{ruleset: why.ruleset, alone: why.alone}
+	}
+	if others.refused = slices.DeleteFunc(slices.Clone(why.refused), isQuiet); len(others.refused) > 0 {
+		p = g.problem(c, &others)
+	}
+	p.Unnamed = listQuietIDs(why.refused)
+	return p
+}
+
+// hideQuietHeaders removes the headers that could tell quiet corrections apart. Andon's own test requests keep
+// them, and learn which corrections refused.
+func (x *exchange) hideQuietHeaders(p *wire.Problem) {
+	if x.probe != nil {
+		x.outcome.headers.corrections = slices.Concat(p.Corrections, p.Unnamed)
+	} else if p.Code == codeQuiet {
+		x.outcome.headers = outcomeHeaders{}
+		delete(x.w.Header(), "Andon-Revision")
+		delete(x.w.Header(), headerUnknownUse)
+	}
+}
+
+// isListed reports whether a model would serve the trial's request if no correction were quiet.
+func isListed(world *effect.World, start effect.Route, t *effect.Trial) bool {
+	for {
+		var quiet []string
+		route := start
+		last := world.Resolve(&route, t, func(step effect.Step) { quiet = append(quiet, listQuietIDs(step.Refused)...) })
+		if len(quiet) == 0 {
+			return last.Kind == effect.Serve
+		}
+		t.Request.Excepted = slices.Concat(t.Request.Excepted, quiet)
+	}
+}
+
+// addOpenMatch adds a filter that is not quiet to the refusal by a quiet one, if it refuses the prompt too.
+func (ps *promptStage) addOpenMatch(ctx context.Context, rl *ruleset, quiet *reason) *reason {
+	x := ps.x
+	open := correction.Verdict{Filters: slices.DeleteFunc(slices.Clone(x.verdict.Filters), isQuiet)}
+	if p, broken := rl.guards(&open, true, x.place.past...); broken == nil {
+		if _, hit, _ := p.main.Input(ctx, x.wr, x.rt, x.body); hit != nil && hit.Action != filter.Reroute {
+			rule := ruleOf(&open, hit.ID)
+			return ps.explainHistory(rl, rule, x.matchReason(rl, rule, hit)).and(quiet)
+		}
+	}
+	return quiet
+}
