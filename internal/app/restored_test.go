@@ -33,6 +33,8 @@ type fleet struct {
 	key      string // a caller's key
 	trust    string
 	models   []settings.Model // nil: those of startGateway
+
+	upstreams []settings.Upstream // besides the simulator
 }
 
 func newFleet(t *testing.T, gateways ...string) *fleet {
@@ -98,6 +100,7 @@ func (f *fleet) startGateway(name string) {
 	c.Gateway.Upstreams = []settings.Upstream{{Name: "sim", Wire: "all", BaseURL: f.sim.URL()}}
 	c.Gateway.Models = []settings.Model{{Name: "sim-large", Upstream: "sim", OnStale: "hold", Version: "v3", Versions: []settings.Version{{Version: "v1"}, {Version: "v2"}}}, {Name: "sim-small", Upstream: "sim", OnStale: "hold"},
 		{Name: "sim-strict", Upstream: "sim", UpstreamModel: "sim-small-1", OnStale: "refuse"}}
+	c.Gateway.Upstreams = append(c.Gateway.Upstreams, f.upstreams...)
 	if f.models != nil {
 		c.Gateway.Models = f.models
 	}

@@ -234,3 +234,15 @@ func (v *visit) model() error {
 	}
 	return v.show("model", "models", name, d)
 }
+
+// FailoverCause says why the model has failed over.
+func (r modelRow) FailoverCause() string { return order.DescribeCause(r.Failover.Cause) }
+
+// retryModel ends a model's failover.
+func (v *visit) retryModel() error {
+	page := "/models/" + url.PathEscape(v.r.PathValue("name"))
+	if _, err := post[api.ModelRetry](v, page+"/retry", nil); err != nil {
+		return err
+	}
+	return v.goTo(page)
+}

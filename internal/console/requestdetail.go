@@ -186,6 +186,8 @@ var causes = map[string]string{
 	"upstream_unreachable": "The provider was unreachable",
 	"upstream_broke_off":   "The provider closed the connection",
 	"upstream_timeout":     "The provider timed out",
+	"upstream_withdrawn":   "The provider has withdrawn the model",
+	"upstream_failing":     "The provider was failing",
 	"upstream_redirect":    "The provider returned a redirect",
 	"andon_stale":          "The gateway was disconnected from the control plane",
 	"invalid_api_key":      "The API key was revoked or had expired",

@@ -126,6 +126,8 @@ func routes() map[string]func(*visit) error {
 		"GET /models":          (*visit).models,
 		"GET /models/{name}":   (*visit).model,
 
+		"POST /models/{name}/retry": (*visit).retryModel,
+
 		// Settings, plan and audit log
 		"GET /setup":                           withoutResult((*visit).showSetup),
 		"POST /setup":                          (*visit).createAPIKey,

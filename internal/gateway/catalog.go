@@ -70,6 +70,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		m := newModel(mc, k.endpoints[mc.Upstream])
 		m.host, m.root, m.catalog = k.hosts[mc.Upstream], m, k
 		g.inherit(m, before)
+		g.trackFailovers(m)
 		k.models[m.Name] = m
 		k.order = append(k.order, m)
 		for _, n := range append([]string{m.Name}, m.Aliases...) {

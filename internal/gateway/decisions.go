@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -84,6 +85,8 @@ func (x *exchange) recordProblem(c *call, action string, status int, ids []strin
 		}
 	}
 	switch {
+	case why == nil && x.failoverCode() != "":
+		d.Detail = x.place.refused.detail
 	case why == nil:
 	case len(ids) > 0:
 		d.Detail = why.Detail
@@ -127,6 +130,9 @@ func (x *exchange) countHits(d *order.Decision) {
 
 // ownCause describes an error of the gateway that no correction has caused.
 func ownCause(code string) string {
+	if why := failoverReasons[strings.TrimPrefix(code, "upstream_")]; why != nil {
+		return why.detail
+	}
 	switch code {
 	case keyGone.code:
 		return keyGone.detail + " The error code was " + code + "."

@@ -116,7 +116,10 @@ func (e enforcer) Describe(b *order.Beat) {
 	}
 	b.Names, b.Knows, b.Unpriced = k.modelNames(), g.knowsOfCallers(), k.unpriced()
 	b.Knows.Pseudonyms, b.PinMismatches = g.pseudo.ID(), g.mismatchedPins()
+	k.describeFailovers(b)
 }
+
+func (e enforcer) Retry(retries map[string]uint64) { e.g.failovers.ApplyRetries(retries, time.Now()) }
 
 // listsNow returns the named lists that the active policy uses.
 func (g *Gateway) listsNow() correction.Lists {

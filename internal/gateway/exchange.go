@@ -60,6 +60,7 @@ type exchange struct {
 	place        place    // the models that were passed over, if another one answers
 	late         *reason  // why the answer is withheld from a caller that has received nothing yet
 	lateFallback string
+	failover     *failoverAttempt // nil: no failover affects the request
 
 	// The stages. The signals stage watches all the others.
 	job         jobStage

@@ -37,6 +37,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
+	"andon/internal/gateway/failover"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/geo"
@@ -90,7 +91,8 @@ type Gateway struct {
 	masked        atomic.Pointer[maskedPolicy] // for jobs from before the restart
 	holds         hold.Calls
 	releases      hold.Releases
-	decisions     *decisions // nil in the sandbox of a probe
+	failovers     *failover.Set // nil in the sandbox of a probe
+	decisions     *decisions    // nil in the sandbox of a probe
 	pseudo        *record.Pseudonyms
 	recorder      *record.Recorder // nil: nothing is recorded
 	traits        *trait.Store     // nil if recorder is
@@ -148,6 +150,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.observed = g.newCollector()
 	g.lineage, g.monitors = lineage.New(), monitor.NewPool(g.observed.Add, g.guard)
 	g.promptRoom.Store(sysprompt.MaxBytes)
+	g.failovers = failover.Open(cfg.Data, g.log, time.Now())
 	offer, err := g.newCatalogWithProxies(&cfg, nil)
 	if err != nil {
 		return nil, fmt.Errorf("cannot create the gateway: %w", err)
@@ -240,6 +243,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	if g.cfg.KeepAlive > 0 {
 		g.keep(ctx, "keep-alives", func() { g.sendKeepAlives(ctx) })
 	}
+	g.keep(ctx, "failovers", func() { g.failovers.Run(ctx, g.agent.Announce) })
 	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
 	return nil
 }

@@ -35,7 +35,8 @@ type model struct {
 	place          int              // its index in catalog.placed, plus 1; 0 for an account
 	catalog        *catalog         // that it belongs to
 
-	sources []order.ModelSource // what it asks of which server, for each version
+	sources  []order.ModelSource // what it asks of which server, for each version
+	failover *modelFailover      // nil: it does not fail over
 }
 
 // serves reports whether the model can be called with this API.

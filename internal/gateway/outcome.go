@@ -205,7 +205,7 @@ func (x *exchange) cause() string {
 	case x.signals.refused != "":
 		return "provider_refused"
 	}
-	return ""
+	return x.failoverCode()
 }
 
 // runsModel reports whether a request uses a model, and does not only manage objects at the provider.

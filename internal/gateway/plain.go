@@ -54,6 +54,10 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 	}
 	a.observe()
 	out, why, fallback := a.screen()
+	if !answered(resp) && x.usesFailover(c) && a.failOver(out, why) {
+		conn.Close()
+		return false
+	}
 	if why != nil {
 		conn.Close()
 		return x.deny(c, why, fallback)
@@ -89,7 +93,7 @@ func (a *plainAnswer) enough() int {
 		return maxEvent // its usage, its model, or text to be filtered may be at its end
 	case x.rewrite.tokenLimit().rule != nil:
 		return maxEvent // it is withheld if it has too many tokens
-	case x.g.observed != nil && x.rt.Op == wire.OpGenerate:
+	case x.g.observed != nil && x.rt.Op == wire.OpGenerate, !answered(a.resp) && x.usesFailover(a.c):
 		return maxObserved // so may the provider's refusal
 	}
 	return len(x.buf)

@@ -66,7 +66,7 @@ func (x *exchange) failUpstream(c *call, why *reason) {
 // answerFailure answers with p, which says how the provider has failed, unless the call was ended before.
 // It returns what forward returns.
 func (x *exchange) answerFailure(c *call, p *wire.Problem) bool {
-	if !c.state.CompareAndSwap(running, done) {
+	if x.usesFailover(c) && x.failOverProblem(c, p) || !c.state.CompareAndSwap(running, done) {
 		return false
 	}
 	if p.Code == codeKeyRefused {

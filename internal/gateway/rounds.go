@@ -5,6 +5,7 @@ import (
 
 	"andon/internal/domain/effect"
 	"andon/internal/gateway/job"
+	"andon/order"
 )
 
 // run decides the call and serves it, in as many rounds as it takes. Each round
@@ -71,7 +72,7 @@ func (r *rounds) next() bool {
 		x.limits.forgetShadows()
 		return true
 	}
-	if why == nil && c.state.Load() == running {
+	if why == nil && c.state.Load() == running && !x.skipFailedModel(c) {
 		x.annotate(c, rl, r.from)
 		x.signals.tapPrompt(c)
 		if x.forward(c, rl) {
@@ -135,6 +136,13 @@ func (r *rounds) admit(rl *ruleset) (why *reason, fallback string) {
 // refused before it was sent. It returns what next returns.
 func (r *rounds) unserved(why *reason, fallback string) bool {
 	x, c := r.x, r.c
+	if f := x.failover; f != nil && f.ended != nil {
+		if c.state.Load() == running {
+			why, fallback = f.ended, f.next
+		}
+		f.ended = nil
+	}
+	withheld := x.late != nil && len(x.late.refused) > 0 // by a correction, which the caller should learn of
 	if x.late != nil {
 		// The provider has answered, and charges for it.
 		x.settle()
@@ -161,6 +169,7 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 	}
 	if why == nil && c.why.Load() == &answerLate {
 		why, fallback = &answerLate, c.model.Fallback // a second try would take as long
+		x.countFailure(c, order.CauseFailing)
 	}
 	if why == nil { // ended, or a new order came into force, while it waited
 		if c.canSend() && r.startOver() {
@@ -171,6 +180,9 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 	if c.canSend() && r.fallBack(fallback, why) {
 		return true
 	}
+	if f := x.failover; f != nil && f.moved && !withheld && (f.original != nil || c.canSend()) {
+		return r.abandonFailover()
+	}
 	r.refuse(why)
 	return false
 }
@@ -180,6 +192,9 @@ func (r *rounds) unserved(why *reason, fallback string) bool {
 func (r *rounds) startOver() bool {
 	r.model, r.from, r.route = r.asked, "", r.c.newRoute()
 	r.x.place.leave()
+	if f := r.x.failover; f != nil {
+		f.moved, f.original = false, nil
+	}
 	r.slot.free()
 	r.slot = nil
 	if r.c.state.Load() == running {

@@ -64,7 +64,7 @@ var settingKinds = []struct {
 	{regexp.MustCompile(`model_info\.|api_version|database_conn|health_check|logs|logging|verbose|debug|telemetry|langfuse|redis`),
 		harmless, "Andon does not use this"},
 	{regexp.MustCompile(`retr(y|ies)|cooldown|allowed_fails|routing_strategy|fallbacks|params\.weight`), differs,
-		"Andon does not retry, fail over or balance load"},
+		"Andon does not retry or balance load, and fails over only for models with on_failing: fallback"},
 	{regexp.MustCompile(`cache`), differs, "Andon does not cache responses"},
 	{regexp.MustCompile(`(drop|modify)_params`), differs, "Andon forwards parameters unchanged, so a provider may reject them"},
 }

@@ -13,6 +13,7 @@ import (
 	"andon/correction"
 	"andon/internal/cli/term"
 	"andon/internal/lib/words"
+	"andon/order"
 )
 
 const (
@@ -104,6 +105,9 @@ func modelWords(models []api.ExplainedModel, i int) string {
 func outcomeOf(e *api.Explanation, m *api.ExplainedModel) (now string, ids []string) {
 	now = map[string]string{"restricted": "served, but some requests are changed or refused", "fallback": m.By + " responds instead"}[m.Outcome]
 	now = cmp.Or(now, m.Outcome)
+	if m.Failover != "" {
+		now += " (failover, because " + order.DescribeCause(m.Failover) + ")"
+	}
 	ids = m.Refuse
 	if len(ids) == 0 {
 		ids = slices.Clone(m.Change)

@@ -1,6 +1,7 @@
 package effect
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 
@@ -16,6 +17,8 @@ type Explainer struct {
 	changing  *correction.Policy  // Those of them that change or limit requests, as blocks.
 	undecided *correction.Policy  // The other corrections, as blocks without their unknown conditions.
 	dependsOn map[string][]string // For each undecided correction, the unknown dimensions.
+
+	Failovers map[string]*api.Failover // The current failovers, by model.
 }
 
 // Explain prepares explanations for a caller. lists must tell whether the caller is on each named list.
@@ -112,7 +115,7 @@ func (e *Explainer) explainRequest(m Model, caller correction.Request) api.Expla
 	var refusing, changing, pins, undecided []*correction.Rule
 	var v correction.Verdict
 	route, t := NewRoute(m, Constraints{}), Trial{Request: caller}
-	last := e.world.Resolve(&route, &t, func(step Step) {
+	visit := func(step Step) {
 		if refusing = append(refusing, step.Refused...); step.Pin != nil {
 			pins = append(pins, step.Pin)
 		}
@@ -120,10 +123,18 @@ func (e *Explainer) explainRequest(m Model, caller correction.Request) api.Expla
 		changing = append(changing, v.Refused...)
 		e.undecided.Decide(&t.Request, e.world.Now, &v)
 		undecided = append(undecided, v.Refused...)
-	})
+	}
+	last, failover := e.world.Resolve(&route, &t, visit), ""
+	for last.Kind == Serve {
+		f := e.Failovers[route.Model.Name]
+		if f == nil || route.Model.Version != cmp.Or(f.Version, e.world.Models.Model(f.Model).Version) || !route.FallBack(e.world.Models, f.Fallback) {
+			break
+		}
+		last, failover = e.world.Resolve(&route, &t, visit), cmp.Or(failover, f.Cause)
+	}
 	caps := slices.DeleteFunc(t.Verdict.Limits, func(r *correction.Rule) bool { return !r.IsCap() })
 
-	out := api.ExplainedModel{Outcome: "served", Refuse: idsOf(refusing, nil)}
+	out := api.ExplainedModel{Outcome: "served", Refuse: idsOf(refusing, nil), Failover: failover}
 	out.Change = idsOf(slices.Concat(changing, pins, caps), out.Refuse)
 	out.Depends = idsOf(undecided, slices.Concat(out.Refuse, out.Change))
 	switch {

@@ -33,6 +33,7 @@ func (f *fake) Enforce(o *Ordered) (int, error) {
 func (f *fake) InForce() *InForce              { return f.at.Load() }
 func (f *fake) Recheck()                       {}
 func (f *fake) NextChange(time.Time) time.Time { return time.Time{} }
+func (f *fake) Retry(map[string]uint64)        {}
 func (f *fake) Describe(*order.Beat)           {}
 
 // generous is how long a test waits for an expected event.

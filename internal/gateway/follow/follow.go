@@ -48,6 +48,9 @@ type Enforcer interface {
 	// Describe adds the gateway's own data to a heartbeat, such as its version, models and
 	// calls.
 	Describe(b *order.Beat)
+
+	// Retry passes on order.Lease.Retries of each lease.
+	Retry(retries map[string]uint64)
 }
 
 // Ordered is what a gateway has to enforce.

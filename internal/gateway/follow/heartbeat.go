@@ -53,7 +53,7 @@ func (a *Agent) renew(ctx context.Context, b Bus) {
 				a.ask(a.resync)
 			}
 			trouble, settled = "", time.Now()
-			if a.Stages.Any() { // heartbeats carry their counts
+			if a.Stages.Any() || a.failedOver.Load() { // heartbeats carry the counts of stages, and leases end failovers
 				next.Reset(min(every, order.StageEvery))
 			} else {
 				next.Reset(every)
@@ -163,6 +163,8 @@ func (a *Agent) sendHeartbeat(ctx context.Context, b Bus, within time.Duration) 
 		a.ask(a.resync) // its states were refused until now
 	}
 	a.witness.shown(&l)
+	a.gateway.Retry(l.Retries)
+	a.failedOver.Store(len(beat.Failovers) > 0)
 	switch {
 	case l.Revision > beat.Revision && !a.Stages.Any() && a.hasEnforced(ctx, &l):
 		// An order overtook the heartbeat. During a stream of commands, that can happen to all of them.

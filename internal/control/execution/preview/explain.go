@@ -62,6 +62,7 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	c.RLock()
 	err = w.complete(c.State, now)
 	w.surfaceOf(c.fleet.Live())
+	failovers := c.fleet.Failovers()
 	var force []correction.Correction
 	for _, r := range c.Unended() {
 		if r.Status(now).EnforcedOrSuspended() {
@@ -92,6 +93,7 @@ func (c *Service) getExplanation(cl *core.Call) error {
 	if err != nil {
 		return fmt.Errorf("cannot determine which corrections apply to the caller: %w", err)
 	}
+	explainer.Failovers = failovers
 	for i := range models {
 		v.Models = append(v.Models, explainVersions(explainer, &models[i], caller)...)
 	}

@@ -41,6 +41,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	defer c.RUnlock()
 	out = append(out, TermsWarnings(c.State, &needing)...)
 	out = append(out, noticeWarnings(c.State, &needing, c.Cfg.Now())...)
+	out = append(out, failoverWarnings(names.Catalog, c.fleet.Failovers(), cor)...)
 	out = append(out, linkWarnings(c.State, cor)...)
 	out = append(out, callerWarnings(c.State, cor)...)
 	out = append(out, otherOrgsWarnings(c.State, &cor.Scope)...)

@@ -1,0 +1,249 @@
+package gateway
+
+import (
+	"bytes"
+	"cmp"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"andon/internal/gateway/failover"
+	"andon/internal/gateway/settings"
+	"andon/internal/lib/slicesx"
+	"andon/internal/wire"
+	"andon/order"
+	"andon/signaltype"
+)
+
+// modelFailover is a model's on_withdrawn and on_failing. All its versions share it.
+type modelFailover struct {
+	causes   []string                              // for which it fails over
+	trackers map[failover.Target]*failover.Tracker // of the configured versions
+}
+
+// failoverAttempt is the state of a request that a failover affects.
+type failoverAttempt struct {
+	trial    *failover.Tracker // whose trial the request is
+	ended    *reason           // why the current round has ended without a response to the caller
+	next     string            // the model to try then
+	moved    bool              // the request has left a model for its fallback
+	original func()            // sends that model's error; nil: the model was skipped
+	off      bool              // the fallback could not serve the request, so no model is skipped any more
+}
+
+var failoverReasons = map[string]*reason{
+	order.CauseWithdrawn: {status: http.StatusBadGateway, code: "upstream_withdrawn", detail: "The provider has withdrawn the requested model."},
+	order.CauseFailing:   {status: http.StatusBadGateway, code: "upstream_failing", detail: "The provider of the requested model was failing."},
+}
+
+func (m *model) failoverTarget() failover.Target {
+	return failover.Target{Model: m.Name, BaseURL: m.from.BaseURL, UpstreamModel: m.UpstreamModel}
+}
+
+// configuredVersions returns a model under each name that the configuration gives it at a provider.
+func (m *model) configuredVersions() []*model {
+	return append(slices.Compact([]*model{m, m.exact()}), slicesx.Map(m.Versions, m.atListed)...)
+}
+
+// trackFailovers sets up the failover of a configured model. The sandbox of a probe has none.
+func (g *Gateway) trackFailovers(m *model) {
+	if g.failovers == nil {
+		return
+	}
+	f := &modelFailover{trackers: map[failover.Target]*failover.Tracker{}}
+	for cause, setting := range map[string]string{order.CauseWithdrawn: m.OnWithdrawn, order.CauseFailing: m.OnFailing} {
+		if setting == settings.UseFallback {
+			f.causes, m.failover = append(f.causes, cause), f
+		}
+	}
+	for _, v := range m.configuredVersions() {
+		f.trackers[v.failoverTarget()] = g.failovers.Track(v.failoverTarget(), f.causes)
+	}
+}
+
+// describeFailovers adds the failovers to a heartbeat.
+func (k *catalog) describeFailovers(b *order.Beat) {
+	for _, m := range k.order {
+		if m.failover == nil {
+			continue
+		}
+		b.Knows.Failover = true
+		for _, v := range m.configuredVersions() {
+			f := order.Failover{Model: m.Name, Fallback: m.Fallback}
+			if v != m {
+				f.Version = v.Version
+			}
+			if m.failover.trackers[v.failoverTarget()].Describe(&f) && len(b.Failovers) < order.MaxFailovers {
+				b.Failovers = append(b.Failovers, f)
+			}
+		}
+	}
+}
+
+// failoverTracker returns the tracker of the call's model, which is nil for a version that is not configured. ok is
+// false if calls of this kind never fail over. An eval must measure the model that it names.
+func (x *exchange) failoverTracker(c *call) (_ *failover.Tracker, ok bool) {
+	m := c.model
+	if m == nil || m.failover == nil || x.probe != nil || !c.canReroute() || x.rt.Upgrade || x.rt.ID != "" || x.createsObject() {
+		return nil, false
+	}
+	return m.failover.trackers[m.failoverTarget()], true
+}
+
+// showsHealth reports whether the response says anything about the model. Counting tokens does not run it.
+func (x *exchange) showsHealth() bool { return x.rt.Op != wire.OpCountTokens }
+
+func (f *failoverAttempt) isTrial(t *failover.Tracker) bool {
+	return f != nil && t != nil && f.trial == t
+}
+
+// skipFailedModel reports whether an admitted call goes straight to its model's fallback.
+func (x *exchange) skipFailedModel(c *call) bool {
+	t, _ := x.failoverTracker(c)
+	cause := t.Cause()
+	if cause == "" || x.env.RefersToStored(x.body) {
+		return false
+	}
+	f := cmp.Or(x.failover, new(failoverAttempt))
+	if x.failover = f; f.off || f.trial == t {
+		return false
+	}
+	if x.showsHealth() && c.can.Resend && t.TakeTrial(time.Now()) {
+		f.trial = t
+		return false
+	}
+	f.ended, f.next, f.moved = failoverReasons[cause], c.model.Fallback, true
+	return true
+}
+
+// countSuccess notes a response that has begun to reach the caller.
+func (x *exchange) countSuccess(c *call, resp *http.Response) {
+	if t, _ := x.failoverTracker(c); t != nil && answered(resp) && x.showsHealth() {
+		t.CountSuccess(time.Now(), x.failover.isTrial(t))
+	}
+}
+
+// countFailure notes a failure of the call's model, and reports whether its fallback should get the call.
+func (x *exchange) countFailure(c *call, cause string) bool {
+	t, ok := x.failoverTracker(c)
+	if !ok || cause == "" {
+		return false
+	}
+	now, trial := time.Now(), x.failover.isTrial(t)
+	applies := slices.Contains(c.model.failover.causes, cause)
+	if cause == order.CauseWithdrawn {
+		applies = applies && x.ownKey(c) && t.HasAnswered(now)
+	} else if trial { // The gateway chose to risk this request.
+		applies = true
+	}
+	if !applies || x.env.RefersToStored(x.body) {
+		return false
+	}
+	if t != nil && x.showsHealth() {
+		t.CountFailure(now, cause, trial)
+	}
+	return true
+}
+
+// failOver ends a round in which the provider has failed, unless the caller should get that error now. cause is ""
+// for a failure that never starts a failover. how names the failure in signals, and send sends its error.
+func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
+	if c.state.Load() != running {
+		return false
+	}
+	f := cmp.Or(x.failover, new(failoverAttempt))
+	switch movesOn := x.countFailure(c, cause); {
+	case f.off || !x.canRepeat(c) || !movesOn && !f.moved:
+		return false
+	case movesOn:
+		f.ended, f.next = failoverReasons[cause], c.model.Fallback
+	default: // The fallback has failed too.
+		if f.ended, f.next = failoverReasons[order.CauseFailing], ""; f.original != nil {
+			x.settle()
+		}
+	}
+	if x.g.observed != nil {
+		x.signals.signal(order.GatewaySignal{Type: signaltype.UpstreamFailing, Source: "provider:" + c.model.Upstream, Data: map[string]string{"cause": how}})
+	}
+	if m, headers := c.model, x.outcome.headers; !f.moved {
+		f.original = func() {
+			c.model = m
+			m.describe(&c.req)
+			x.outcome.beginAttempt(headers)
+			send()
+		}
+	}
+	x.failover, f.moved = f, true
+	return true
+}
+
+func (x *exchange) usesFailover(c *call) bool { return x.failover != nil || c.model.failover != nil }
+
+// failOverProblem is failOver for a failure that the gateway describes itself.
+func (x *exchange) failOverProblem(c *call, p *wire.Problem) bool {
+	cause := ""
+	if p.Retry && p.Code != answerUnreadable.code {
+		cause = order.CauseFailing
+	}
+	return x.failOver(c, cause, strings.TrimPrefix(p.Code, "upstream_"), func() {
+		x.outcome.end(resultProviderFailed)
+		x.fail(p)
+	})
+}
+
+// failOver is exchange.failOver for an error response. out and withheld are what the filters have made of it.
+func (a *plainAnswer) failOver(out []byte, withheld *reason) bool {
+	x, c, status, cause := a.x, a.c, a.resp.StatusCode, ""
+	switch {
+	case status >= http.StatusInternalServerError:
+		cause = order.CauseFailing
+	case wire.IsWithdrawal(status, a.body):
+		cause = order.CauseWithdrawn
+	case !wire.IsFailureStatus(status) && status != http.StatusUnauthorized:
+		return false
+	}
+	resp, body := &http.Response{StatusCode: status, Header: http.Header{}}, bytes.Clone(out) // The next round reuses their memory.
+	for name, values := range a.resp.Header {
+		resp.Header[strings.Clone(name)] = slicesx.Map(values, strings.Clone)
+	}
+	return x.failOver(c, cause, strconv.Itoa(status), func() {
+		switch {
+		case withheld == nil:
+			x.sendHead(c, resp, int64(len(body)))
+			x.w.Write(body)
+			x.outcome.end(resultOK)
+		case withheld.upstream():
+			x.failUpstream(c, withheld)
+		default:
+			x.refuse(c, withheld)
+		}
+	})
+}
+
+// abandonFailover handles a call that no fallback can serve. It gets its model's error, or goes to that model after
+// all if it has skipped it. It returns what next returns.
+func (r *rounds) abandonFailover() bool {
+	x, f := r.x, r.x.failover
+	if last := x.outcome.lastDecision; last.d != nil && last.d.Action == order.ActionFallback {
+		last.slot.CompareAndSwap(last.d, nil)
+	}
+	if f.original == nil {
+		f.off = true
+		r.startOver()
+		return true
+	}
+	r.c.state.CompareAndSwap(running, done)
+	x.place.leave()
+	f.original()
+	return false
+}
+
+// failoverCode returns the code that explains why a fallback has the call; "" unless a failover is the cause.
+func (x *exchange) failoverCode() string {
+	if why := x.place.refused; x.failover != nil && why != nil && why.upstream() {
+		return why.code
+	}
+	return ""
+}
