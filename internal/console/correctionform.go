@@ -14,6 +14,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
 	"andon/order"
 )
 
@@ -133,7 +134,7 @@ func (f *correctionForm) readFilter() *correction.Filter {
 		}
 	}
 	lines := f.readLines("text")
-	f.require(len(lines) > 0, "Enter the text to match")
+	f.require(len(lines) > 0 || f.read("ready") != "", "Enter the text to match")
 	switch f.read("match") {
 	case "":
 		filter.Patterns = lines
@@ -145,6 +146,10 @@ func (f *correctionForm) readFilter() *correction.Filter {
 		}
 	default:
 		f.reject("match", "Select plain text, a regular expression or a classifier.")
+	}
+	filter.In, filter.Arguments, filter.HoldFor = f.readList("in"), f.readList("arguments"), f.readDuration("hold_for")
+	if err := ready.Add(filter, f.readList("ready")); err != nil {
+		f.reject("ready", err.Error()+".")
 	}
 	return filter
 }

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/domain/execution/values"
 	"andon/internal/lib/words"
 )
@@ -71,7 +72,11 @@ func (s *correctionSummary) Consequences() (all []string) {
 		}
 	}
 	if f := p.Filter; f != nil {
-		for _, text := range words.FewItems(slices.Concat(f.Patterns, f.Regexps), listed) {
+		sets, regexps := ready.Split(f)
+		add(sets != nil, "Matches the built-in patterns for "+words.And(sets)+".")
+		add(f.Arguments != nil, "Checks only these tool arguments: "+strings.Join(f.Arguments, ", ")+".")
+		add(f.Action == "hold", "A match is refused unless an operator allows it within "+correction.Duration(f.HoldTime()).String()+".")
+		for _, text := range words.FewItems(slices.Concat(f.Patterns, regexps), listed) {
 			add(true, "Matches: "+short(text))
 		}
 		add(f.Threshold > 0, "A score of "+formatDecimal(f.Threshold)+" or more is a match.")
@@ -139,7 +144,12 @@ func (s *correctionSummary) Command() string {
 	}
 	if f := p.Filter; f != nil {
 		flag("pattern", f.Patterns...)
-		flag("regexp", f.Regexps...)
+		sets, regexps := ready.Split(f)
+		flag("regexp", regexps...)
+		flag("ready", strings.Join(sets, ","))
+		flag("in", strings.Join(f.In, ","))
+		flag("arguments", strings.Join(f.Arguments, ","))
+		span("hold-for", f.HoldFor)
 		flag("direction", f.Direction)
 		flag("action", f.Action)
 		if f.Detector != correction.DetectorPatterns {

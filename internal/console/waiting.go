@@ -3,10 +3,12 @@ package console
 import (
 	"cmp"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
 	"andon/api"
+	"andon/order"
 )
 
 // holdsShown is how many held requests the page lists.
@@ -18,7 +20,13 @@ type holdsData struct {
 	Total int
 	Form  incidentForm // Act is the ID of the held request
 	Ask   *whomToAsk
+
+	Single bool // the page shows only the request that its address names
+	Ended  bool // that request is no longer held
 }
+
+// IsClipped reports whether a tool call's excerpt lacks a part of its arguments.
+func (*holdsData) IsClipped(h order.Hold) bool { return !strings.HasSuffix(h.Excerpt, h.Arguments) }
 
 func (v *visit) holds() error { return showHolds(v, incidentForm{}) }
 
@@ -28,7 +36,12 @@ func showHolds(v *visit, form incidentForm) error {
 		return err
 	}
 	d := &holdsData{HoldList: list, Total: len(list.Holds), Form: form}
-	d.Holds = d.Holds[:min(d.Total, holdsShown)]
+	id := v.r.URL.Query().Get("hold")
+	if i := slices.IndexFunc(d.Holds, func(h order.Hold) bool { return h.ID == id }); i >= 0 {
+		d.Holds, d.Single = d.Holds[i:i+1], true
+	} else {
+		d.Holds, d.Ended = d.Holds[:min(d.Total, holdsShown)], id != ""
+	}
 	if me, err := get[*api.Operator](v, "/whoami"); err == nil && d.Total > 0 && !(&page{Me: me}).Acts() {
 		d.Ask = whoMay(v, []string{"responder", "commander"})
 	}

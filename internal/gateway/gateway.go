@@ -90,6 +90,7 @@ type Gateway struct {
 	jobs          *job.Store
 	masked        atomic.Pointer[maskedPolicy] // for jobs from before the restart
 	holds         hold.Calls
+	heldCallers   hold.Callers
 	releases      hold.Releases
 	failovers     *failover.Set // nil in the sandbox of a probe
 	decisions     *decisions    // nil in the sandbox of a probe
@@ -119,6 +120,7 @@ type Gateway struct {
 	draining    atomic.Bool // Drain has begun
 	drained     atomic.Bool // Drain has ended the running calls
 	stop        context.CancelFunc
+	stopped     <-chan struct{} // closed by stop
 	running     sync.WaitGroup
 	finish      sync.Once
 }
@@ -212,6 +214,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 // stores counts and cleans up.
 func (g *Gateway) background(ctx context.Context) error {
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
+	g.stopped = ctx.Done()
 	if g.cfg.Bus != nil {
 		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.counted.listen, g.listenJobs, g.listenRelated, g.probes.listen} {
 			if err := listen(g.cfg.Bus); err != nil {

@@ -1,7 +1,9 @@
 package gateway
 
 import (
+	"context"
 	"slices"
+	"strings"
 	"time"
 
 	"andon/correction"
@@ -10,18 +12,16 @@ import (
 	"andon/order"
 )
 
-const (
-	holdFor   = 2 * time.Minute // how long a call waits for a decision; then it is refused
-	holdAgain = 2 * time.Second // how often a waiting call is announced
-)
+const holdAgain = 2 * time.Second // how often a waiting call is announced
 
 // verdictOnHold is how a call's wait for a person ends.
 type verdictOnHold int
 
 const (
-	holdRefused  verdictOnHold = iota // by a person, or because time ran out; or the call was ended
-	holdReleased                      // by a person
-	holdLapsed                        // the correction that held the call was lifted, has expired, or no longer reaches it: the call is decided again
+	holdRefused   verdictOnHold = iota // by a person, or because time ran out; or the call was ended
+	holdReleased                       // by a person
+	holdLapsed                         // the correction that held the call was lifted, has expired, or no longer reaches it: the call is decided again
+	holdAbandoned                      // the request has ended or cannot wait longer; only await and awaitHold return this
 )
 
 // listenHolds receives people's decisions on waiting calls. A decision may let a call pass: so
@@ -69,66 +69,100 @@ func (x *exchange) filterApplies(rl *ruleset, c *call, id string) bool {
 }
 
 // awaitOperator blocks until a person has decided on the call, or the filter that holds it no longer
-// applies. The call is refused if there is no decision within holdFor, or no way to ask for
-// one.
+// applies. The call is refused if there is no decision in time, or no way to ask for one.
 func (x *exchange) awaitOperator(c *call, rule *correction.Rule, direction string, shown hold.Shown) verdictOnHold {
+	h := x.openHold(c, rule, direction, shown)
+	if h == nil {
+		return holdRefused
+	}
+	defer h.close()
+	if end := x.awaitHold(x.r.Context(), c, h); end != holdAbandoned {
+		return end
+	}
+	return holdRefused
+}
+
+// openHold is a hold that operators can decide. It can outlive its request.
+type openHold struct {
+	*hold.Call
+	g       *Gateway
+	by      *correction.Correction
+	report  order.Hold
+	caller  hold.Caller // of a tool call
+	decided bool
+}
+
+// openHold returns nil if no operator can be asked.
+func (x *exchange) openHold(c *call, rule *correction.Rule, direction string, shown hold.Shown) *openHold {
 	g := x.g
 	if g.cfg.Bus == nil {
-		return holdRefused
+		return nil
 	}
-	w := g.holds.Enter(x.id)
+	w := g.holds.Enter(x.id, len(shown.Arguments))
 	if w == nil {
-		return holdRefused
+		return nil
 	}
-	defer g.holds.Leave(w)
 	now := time.Now()
-	held := order.Hold{ID: w.ID, Gateway: g.cfg.Name, RequestID: x.id, Correction: rule.Correction.ID, Direction: direction,
-		Since: now, Until: now.Add(holdFor), Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: g.userOf(c)}
+	held := order.Hold{ID: w.ID, Gateway: g.cfg.Name, RequestID: strings.Clone(x.id), Correction: rule.Correction.ID, Direction: direction,
+		Since: now, Until: now.Add(rule.Filter().HoldTime()), Tool: shown.Tool, Arguments: shown.Arguments,
+		Model: strings.Clone(c.req.Model), Org: strings.Clone(c.req.Org), Key: strings.Clone(c.req.Key), User: g.userOf(c)}
 	held.Excerpt, held.MatchFrom, held.MatchTo = shown.Excerpt()
-	data, err := encode(held)
-	if err != nil {
-		return holdRefused
+	return &openHold{Call: w, g: g, by: rule.Correction, report: held}
+}
+
+func (h *openHold) announce() {
+	if data, err := encode(h.report); err == nil {
+		h.g.cfg.Bus.Publish(order.SubjectHold, data)
 	}
-	decided := false
-	defer func() {
-		if decided {
-			return // the control plane knows already
-		}
-		held.Until, held.Excerpt, held.MatchFrom, held.MatchTo = held.Since, "", 0, 0
-		if data, err := encode(held); err == nil {
-			g.cfg.Bus.Publish(order.SubjectHold, data)
-		}
-	}()
-	ctx, stop := c.wait(x.r.Context())
+}
+
+func (h *openHold) close() {
+	if r := &h.report; !h.decided { // Otherwise the control plane knows already.
+		r.Until, r.Excerpt, r.Arguments, r.MatchFrom, r.MatchTo = r.Since, "", "", 0, 0
+		h.announce()
+	}
+	h.g.holds.Leave(h.Call)
+}
+
+// awaitHold waits for as long as ctx and the request last.
+func (x *exchange) awaitHold(ctx context.Context, c *call, h *openHold) verdictOnHold {
+	g, id := x.g, h.by.ID
+	ctx, stop := c.wait(ctx)
 	defer stop()
-	end := time.NewTimer(holdFor)
+	// If it is not reached, the filter applies to another model that the request names. The active
+	// policy may be newer than the one that the call was decided under.
+	reached := x.filterApplies(g.current.Load(), c, id) || x.under != nil && x.filterApplies(x.under, c, id)
+	end := h.await(ctx.Done(), func() bool {
+		return c.state.Load() == running && (!g.holding(h.by) || reached && !x.filterApplies(g.current.Load(), c, id))
+	})
+	if x.noteDisconnect(c); end == holdReleased && c.state.Load() != running {
+		return holdAbandoned
+	}
+	return end
+}
+
+func (h *openHold) await(abandoned <-chan struct{}, hasLapsed func() bool) verdictOnHold {
+	end := time.NewTimer(time.Until(h.report.Until))
 	defer end.Stop()
 	again := time.NewTicker(holdAgain)
 	defer again.Stop()
-	g.cfg.Bus.Publish(order.SubjectHold, data)
-	// If it is not reached, the filter applies to another model that the request names. The active
-	// policy may be newer than the one that the call was decided under.
-	reached := x.filterApplies(g.current.Load(), c, rule.Correction.ID) || x.under != nil && x.filterApplies(x.under, c, rule.Correction.ID)
-	for {
-		if c.state.Load() == running && (!g.holding(rule.Correction) || reached && !x.filterApplies(g.current.Load(), c, rule.Correction.ID)) {
-			return holdLapsed
-		}
+	for h.announce(); !hasLapsed(); {
 		select {
-		case let := <-w.Decided:
-			if decided = true; let && c.state.Load() == running {
+		case let := <-h.Decided:
+			h.g.heldCallers.Record(h.caller, let, time.Now())
+			if h.decided = true; let {
 				return holdReleased
 			}
 			return holdRefused
-		case <-w.Changed:
+		case <-h.Changed:
 		case <-again.C:
-			g.cfg.Bus.Publish(order.SubjectHold, data)
+			h.announce()
 		case <-end.C:
+			h.g.heldCallers.Record(h.caller, false, time.Now())
 			return holdRefused
-		case <-ctx.Done():
-			if x.r.Context().Err() != nil {
-				c.depart()
-			}
-			return holdRefused
+		case <-abandoned:
+			return holdAbandoned
 		}
 	}
+	return holdLapsed
 }

@@ -69,7 +69,7 @@ func (c *call) writeKeepAlive() {
 	c.out.Lock()
 	defer c.out.Unlock()
 	x := c.silent
-	if x == nil || c.state.Load() != running {
+	if x == nil || x.keepAlive.text == "" || c.state.Load() != running {
 		return
 	}
 	x.sendHead(c, x.keepAlive.head, -1)

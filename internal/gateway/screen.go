@@ -96,7 +96,8 @@ func (k *catalog) look(id string, f *correction.Filter) (filter.Rule, error) {
 	r := filter.Rule{ID: id, Action: filterActions[f.Action], Threshold: f.Threshold, FailOpen: f.OnError == "pass"}
 	if f.Detector == correction.DetectorPatterns {
 		set, err := detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
-		r.Set = set
+		r.Set, r.BufferCalls, r.Arguments = set, f.BuffersToolCalls(), f.Arguments
+		r.SkipText, r.SkipReasoning, r.SkipCalls = !f.Checks(correction.InText), !f.Checks(correction.InReasoning), !f.Checks(correction.InToolCalls)
 		return r, err
 	}
 	c := k.detectors[f.Detector]
@@ -305,6 +306,8 @@ func (x *exchange) filterFallback(c *call, rule *correction.Rule, hit *filter.Hi
 func (x *exchange) matchReason(rl *ruleset, rule *correction.Rule, hit *filter.Hit) *reason {
 	why := &reason{ruleset: rl, refused: []*correction.Rule{rule}}
 	switch hit.Cause {
+	case filter.Pattern:
+		why.detail = hit.Refusal
 	case filter.Tool:
 		why.detail, why.varies = refusal.Detail(rule.Correction)+" The response was blocked, because the model tried to use a disabled tool.", true
 	case filter.Unreadable, filter.TooMuch:
@@ -350,22 +353,28 @@ func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason
 	}
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
-	for waits := true; waits; {
-		_, hit, _ := p.hold.Plain(ctx, x.wr, x.rt, body)
+	for {
+		_, hit, _ := p.hold.Except(a.allowed).Plain(ctx, x.wr, x.rt, body)
 		if hit == nil {
 			break
 		}
 		a.hit = hit
 		rule := ruleOf(v, hit.ID)
-		if hit.Cause == filter.Unreadable {
+		if !hit.Decidable() {
 			return nil, x.matchReason(rl, rule, hit), ""
 		}
 		x.signals.reportMatch(rule, hit)
-		switch x.awaitOperator(c, rule, "output", x.matchExcerpt(rl, rule, body, false)) {
+		var end verdictOnHold
+		if hit.Call != nil {
+			end = a.awaitToolCall(c, rule, hit)
+		} else {
+			end = x.awaitOperator(c, rule, "output", x.matchExcerpt(rl, rule, body, false))
+		}
+		switch end {
 		case holdRefused:
 			return nil, x.matchReason(rl, rule, hit), ""
 		case holdReleased:
-			if waits = false; looksBack(v, x.rt) {
+			if a.allowed.Add(hit); looksBack(v, x.rt) {
 				said := filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
 				said.Answer(body)
 				x.rememberRelease(c, rule.Correction, said)

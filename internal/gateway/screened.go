@@ -30,6 +30,8 @@ type answerStage struct {
 	redacted []string               // the filters that have redacted the answer, as far as they were recorded
 	said     *filter.Texts          // the answer's texts, if a filter will check them in the next request; else nil
 	released *correction.Correction // the filter that a person has let the answer pass
+	allowed  filter.Allowed         // the matches that a person has let pass
+	relay    relay                  // of a streamed answer
 }
 
 func (a *answerStage) emptied() answerStage { return answerStage{later: a.later} }
@@ -56,7 +58,7 @@ func (a *answerStage) guard(c *call, rl *ruleset, v *correction.Verdict) *correc
 	for _, one := range [...]struct {
 		s **filter.Stream
 		g *filter.Guard
-	}{{&a.main, p.main}, {&a.hold, p.hold}} { // main first: hold passes its events on to it
+	}{{&a.main, p.main}, {&a.hold, p.hold.Except(filter.Allowed{Calls: a.allowed.Calls})}} { // main first: hold passes its events on to it
 		switch {
 		case *one.s == nil && one.g != nil:
 			*one.s = one.g.Stream(x.wr, x.rt)
@@ -166,7 +168,12 @@ func (a *answerStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 	}
 	rule := ruleOf(a.verdict, hit.ID)
 	end := holdRefused
-	if hit.Cause != filter.Unreadable {
+	if a.hit != nil {
+		return // Another filter has ended the answer.
+	} else if hit.Call != nil {
+		x.signals.reportMatch(rule, hit)
+		end = a.awaitToolCall(c, rule, hit)
+	} else if hit.Decidable() {
 		x.signals.reportMatch(rule, hit)
 		excerpt := a.heldExcerpt(rule)
 		x.beginWait(c)
@@ -179,12 +186,19 @@ func (a *answerStage) emit(c *call, held bool, out []byte, hit *filter.Hit) {
 		if a.hit == nil {
 			a.hit, a.hitter = hit, rule
 		}
-	case holdReleased: // the events that wait, and all that follow
+	case holdReleased: // Each further tool call needs its own decision, but further text does not.
+		a.allowed.Add(hit)
 		a.hold, a.held = nil, nil
-		if a.said != nil {
+		p, _ := a.under.guards(a.verdict, false)
+		if rest := p.hold.Except(a.allowed); rest != nil {
+			a.hold = rest.Stream(x.wr, x.rt)
+		}
+		said := a.said
+		if a.said = nil; said != nil { // It has noted these events already.
 			a.released = rule.Correction
 		}
-		x.eachEvent(waits, func(event []byte) { a.writeMain(c, event) })
+		x.eachEvent(waits, func(event []byte) { a.write(c, event) })
+		a.said = said
 	case holdLapsed: // other filters may apply
 		a.hold, a.held, x.under = nil, nil, nil
 		a.reguard(c)
@@ -205,7 +219,9 @@ func (a *answerStage) heldExcerpt(rule *correction.Rule) hold.Shown {
 	x.eachEvent(a.held, func(event []byte) {
 		if data, ok := framer.Data(event, nil); ok {
 			for _, p := range texts.AppendPieces(nil, x.rt, data, &scratch) {
-				all = append(all, p.Text...)
+				if p.Kind != wire.PieceTool && !p.Spelled { // Each chunk of a tool call repeats its type.
+					all = append(all, p.Text...)
+				}
 			}
 		}
 	})
@@ -288,7 +304,7 @@ func (a *answerStage) finish(c *call, rest []byte) {
 			a.emit(c, false, out, hit)
 		}
 	}
-	if a.released != nil && a.hit == nil {
+	if a.released != nil && a.said != nil && a.hit == nil {
 		a.x.rememberRelease(c, a.released, a.said)
 	}
 }

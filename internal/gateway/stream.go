@@ -53,7 +53,8 @@ func (x *exchange) stream(c *call, conn upstream.Body, resp *http.Response) bool
 		conn.Close()
 		return x.deny(c, cannotLook(x.under, broken), "")
 	}
-	r := relay{x: x, c: c, conn: conn, resp: resp, framer: wire.NewFramer(x.rt)}
+	r := &x.answer.relay
+	*r = relay{x: x, c: c, conn: conn, resp: resp, framer: wire.NewFramer(x.rt)}
 	r.stands = r.framer
 	r.flusher, _ = x.w.(http.Flusher)
 	metered := x.limits.metered()

@@ -27,7 +27,9 @@ func ask(t *testing.T, method, url, token, body string, answer any) {
 	if res.StatusCode >= 300 {
 		t.Fatalf("%s %s: %s: %s", method, url, res.Status, data)
 	}
-	ok(t, json.Unmarshal(data, answer))
+	if answer != nil {
+		ok(t, json.Unmarshal(data, answer))
+	}
 }
 
 // What `make run` starts serves every SDK, and one command of the control API

@@ -44,6 +44,7 @@ An endpoint can subscribe to these events:
                The data has change, correction, kind, scope, except and expires_at.
   split_view   A gateway has seen a different history of the audit log.
   filing       A filing was created, half its time has passed, or it is due in two hours.
+  hold         A filter holds a request (at most every 10 minutes per caller and filter).
   actuator     An actuator is not confirmed in time, or its target came back.
   roster_gap   An on-call roster has a gap now or within 24 hours.
   revoked      A key, token or gateway credential was revoked.

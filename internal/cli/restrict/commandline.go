@@ -142,6 +142,11 @@ func filterArgs(f *correction.Filter) []string {
 	if f.Threshold != 0 {
 		args = append(args, "--threshold", decimal(f.Threshold))
 	}
+	args = withFlag(args, "--in", strings.Join(f.In, ","))
+	args = withFlag(args, "--arguments", strings.Join(f.Arguments, ","))
+	if f.HoldFor != 0 {
+		args = append(args, "--hold-for", f.HoldFor.String())
+	}
 	args = withFlag(args, "--on-error", f.OnError)
 	return append(args, "--action", f.Action)
 }

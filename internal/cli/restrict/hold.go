@@ -16,7 +16,7 @@ func (c *command) holdsCmd() *cobra.Command {
 	return &cobra.Command{
 		Use: "holds", Short: "List the requests that a filter is holding for your decision", Args: cobra.NoArgs,
 		Long: `List the requests that matched a filter with --action hold, and show the matching text.
-A held request is refused unless an operator allows it within 2 minutes.`,
+A held request is refused unless an operator allows it within the filter's --hold-for.`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			var list api.HoldList
 			if err := c.Call(cmd.Context(), http.MethodGet, "/holds", nil, &list); err != nil {
@@ -32,6 +32,12 @@ A held request is refused unless an operator allows it within 2 minutes.`,
 			for _, h := range list.Holds {
 				c.Printf("%s  Filter %s is holding the %s of a request to %s (org %s). The request will be refused %s.\n", h.ID, h.Correction, h.Direction, h.Model, term.Dash(h.Org), term.Until(h.Until, c.Now()))
 				c.printExcerpt(&h)
+				if !strings.HasSuffix(h.Excerpt, h.Arguments) {
+					c.Printf("  Complete arguments:\n    | %s\n", strings.ReplaceAll(h.Arguments, "\n", "\n    | "))
+				}
+				if h.ClientGone {
+					c.Printf("  The client has stopped waiting. If you allow the call, the same API key can repeat it once within 15 minutes.\n")
+				}
 				c.Printf("  To allow the request: andon approvals held allow %s\n  To reject the request: andon approvals held reject %s\n", h.ID, h.ID)
 			}
 			return nil

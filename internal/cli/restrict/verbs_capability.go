@@ -11,6 +11,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/ready"
 )
 
 func disableVerb() *verb {
@@ -193,7 +194,8 @@ func clampExample(name, value string) string {
 
 func filterVerb() *verb {
 	f := correction.Filter{}
-	var file string
+	var file, holdFor string
+	var sets []string
 	var command *cobra.Command
 	return &verb{
 		use: "filter [MODEL…] --pattern TEXT --action cut --reason TEXT", kind: correction.Capability, bare: "model",
@@ -211,12 +213,21 @@ Use --action to choose what happens on a match:
   redact   Replace the match with [removed]. This works only with patterns.
   cut      End a stream before the match, or refuse a request that is not streamed.
   reroute  Send the request to the fallback model, or end a stream that has started.
-  hold     Wait up to 2 minutes for an operator, then refuse. See "andon approvals held".
+  hold     Wait for an operator, and refuse after --hold-for. See "andon approvals held".
+
+With --in tool-calls, the client gets each tool call whole or not at all. --ready adds built-in
+patterns, and limits the filter to the arguments command, cmd, script, sql, query and statement:
+
+  sql      DROP, TRUNCATE, and DELETE FROM without WHERE
+  shell    rm -rf of /, ~ or *, mkfs, dd to a device, and decoded text piped into a shell
+  cloud    terraform destroy, and deleting namespaces, volumes, buckets or backups
+  git      Force pushes, reset --hard, clean -fd, and deleting branches
 
 A pattern file has one pattern per line, and no comments or bullets. To use such a line as a
 pattern, put it in quotation marks.`,
 		example: `  andon filter --direction output --pattern "internal only" --action cut --all --reason "leak"
   andon filter --pattern-file words.txt --regexp '[0-9]{3}-[0-9]{2}-[0-9]{4}' --action redact org=acme --reason "personal data"
+  andon filter --in tool-calls --ready sql,cloud --action hold --hold-for 10m --all --reason "agents in production"
   andon filter sim-large --direction both --detector guard --threshold 0.8 --action block --reason "abuse"`,
 		flags: func(cmd *cobra.Command) {
 			command = cmd
@@ -230,11 +241,24 @@ pattern, put it in quotation marks.`,
 			fs.Float64Var(&f.Threshold, "threshold", 0, "lowest --detector score that counts as a match, up to 1 (default 0.5)")
 			fs.StringVar(&f.OnError, "on-error", "", "what to do with requests if --detector fails: block (default) or pass")
 			fs.StringVar(&f.Action, "action", "block", "what to do on a match: block, redact, cut, reroute or hold")
-			term.MustNotBeEmpty(cmd, "on-error")
-			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector")
+			fs.StringSliceVar(&f.In, "in", nil, "`parts` of a response that patterns check: text, reasoning or tool-calls (default: all)")
+			fs.StringSliceVar(&f.Arguments, "arguments", nil, "`names` of the tool arguments to check (default: all)")
+			fs.StringSliceVar(&sets, "ready", nil, "`sets` of built-in patterns for tool calls: sql, shell, cloud or git")
+			fs.StringVar(&holdFor, "hold-for", "", "how long a held request waits for an operator, up to 1h (default 2m)")
+			term.MustNotBeEmpty(cmd, "on-error", "hold-for")
+			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector", "ready")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
 			own := f
+			err := ready.Add(&own, sets)
+			if err != nil {
+				return nil, term.Usagef("--ready sql,cloud", "Cannot use --ready, because %v.", err)
+			}
+			if holdFor != "" {
+				if own.HoldFor, err = term.Lasting("--hold-for", holdFor); err != nil {
+					return nil, err
+				}
+			}
 			if file != "" {
 				lines, err := readPatterns(file)
 				if err != nil {

@@ -16,6 +16,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/domain/execution/values"
 	"andon/internal/lib/words"
 )
@@ -81,7 +82,13 @@ func (p correctionPage) terms() {
 	p.row("Action", v.Does())
 	if f := v.Params.Filter; f != nil {
 		p.filterTexts("pattern", f.Patterns)
-		p.filterTexts("regexp", f.Regexps)
+		sets, regexps := ready.Split(f)
+		p.filterTexts("regexp", regexps)
+		p.row("Built-in patterns", strings.Join(sets, ", "))
+		p.row("Arguments", strings.Join(f.Arguments, ", "))
+		if f.HoldFor != 0 {
+			p.row("Hold time", f.HoldFor.String())
+		}
 	}
 	for _, row := range values.ListInstruction(v.Params.Instruct) {
 		if row.Literal {

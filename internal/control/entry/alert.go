@@ -66,3 +66,11 @@ const (
 	TroubleAhead     = "ahead"   // it has orders that are not in this ledger
 	TroubleDuplicate = "twins"   // two processes use the same gateway name
 )
+
+// HoldAlertBody causes the alert about a held request.
+type HoldAlertBody struct {
+	ID         string `json:"id"`
+	Correction string `json:"correction"`
+	Group      string `json:"group"` // a hash of the caller and the correction
+	Count      int    `json:"count"` // the requests that the correction is holding
+}

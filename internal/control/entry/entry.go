@@ -39,6 +39,7 @@ const (
 	TypeDescribed  = "point.described"
 	TypeRemoved    = "point.removed"
 	TypeHold       = "hold.decided"
+	TypeHoldAlert  = "hold.alerted"
 )
 
 // CreatedBody is a correction as it was accepted, with id, times and defaults.

@@ -21,7 +21,9 @@ func (m *maker) holds() (out []api.WaitingItem, err error) {
 	err = m.read("/holds", &got)
 	for _, h := range got.Holds {
 		what := "A request to "
-		if h.Direction == "output" {
+		if h.Tool != "" {
+			what = "A tool call from "
+		} else if h.Direction == "output" {
 			what = "A response from "
 		}
 		what += h.Model

@@ -37,10 +37,12 @@ type alertState struct {
 	Troubles map[string]map[string]time.Time  // by gateway and kind of trouble: when it was reported
 	gaps     map[string][]entry.RosterGapBody // reported, by duty
 	Raised   map[string]time.Time             // alarms of the last hour, by text
+	Held     map[string]time.Time             // recent alerts about held requests, by group
 	Taken    []entry.ShiftTakenBody           // shifts that others have taken over, in the order of the ledger
 }
 
 var alertEvents = []declared{
+	holdAlerted,
 	Event[entry.GatewayBody]{Type: entry.TypeGatewayAlarmed, Fold: foldGatewayAlarmed, Text: entry.GatewayBody.Text,
 		Alert: func(_ *State, _ ledger.Entry, b entry.GatewayBody) []Alert {
 			return []Alert{{Event: AlertGateway, Text: makeSentence(entry.GatewayBody{About: b.About, Gateways: b.Gateways}.Text()), Key: b.About}}

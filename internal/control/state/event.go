@@ -58,7 +58,8 @@ type Alert struct {
 	Filing     string // id, if it is about one
 	About      string // what to look at, if neither Correction nor Key names it: a-1, d-1, i-1 or v-1
 
-	Page *triage.Page // whom it is for, with AlertPage
+	Page  *triage.Page // whom it is for, with AlertPage
+	Count int          // of held requests, with AlertHold
 
 	Failover entry.FailoverBody // with AlertFailover
 
@@ -93,7 +94,7 @@ const (
 
 // AlertEvents are the events that an endpoint gets by default: all except AlertCorrection.
 var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertFailover, AlertActuator, AlertRestoration, AlertRevoked, AlertEndpoint,
-	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertFiling, AlertAlarm, AlertPage, AlertDetector}
+	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertFiling, AlertHold, AlertAlarm, AlertPage, AlertDetector}
 
 // declared is an Event with any body type.
 type declared interface {

@@ -144,13 +144,18 @@ func (s *Stream) feed(c *channel, p *wire.Piece) {
 	c.touched = s.number
 	s.record(c, p, from)
 	for i, rule := range g.sets {
+		if s.skips(rule, c.kind) {
+			continue
+		}
 		sc := &c.scans[i]
 		for m, ok := sc.Write(p.Text); ok; m, ok = sc.Next() {
 			s.found(c, rule, c.bases[i]+m.Start, c.bases[i]+m.End, m.Pattern)
 		}
 		c.settled = min(c.settled, c.total-int64(sc.Pending()))
 	}
-	s.understand(c, p)
+	if slices.ContainsFunc(g.sets, func(rule int) bool { return !s.skips(rule, c.kind) }) || len(g.sets) == 0 || len(g.judges) > 0 {
+		s.understand(c, p)
+	}
 	if len(g.sets)+len(g.judges) > 0 {
 		c.keep(p.Text, g)
 	}
@@ -209,7 +214,7 @@ func sentence(text []byte) int {
 
 // found records a match of a rule.
 func (s *Stream) found(c *channel, rule int, start, end int64, pattern int) {
-	if start = max(start, c.floor); end <= start {
+	if start = max(start, c.floor); end <= start || s.skips(rule, c.kind) {
 		return
 	}
 	if s.g.rules[rule].Action != Redact {

@@ -39,6 +39,7 @@ import (
 	"andon/correction"
 	"andon/internal/lib/detect"
 	"andon/internal/wire"
+	"andon/internal/wire/toolcall"
 )
 
 // Action is what happens when a rule matches.
@@ -76,6 +77,11 @@ type Rule struct {
 	ToolNames  []string            // names and types of tools whose calls are forbidden
 	Keep       []string            // names and types of tools whose calls are allowed nevertheless
 
+	SkipText, SkipReasoning, SkipCalls bool // the parts of an answer that Set ignores
+
+	BufferCalls bool     // Set checks each tool call once it is complete, and the client gets all of the call or none
+	Arguments   []string // with BufferCalls: the arguments to check; nil means all
+
 	kept correction.Features // kinds of the provider's own tools in Keep
 }
 
@@ -92,7 +98,7 @@ const (
 	TooMuch    Cause = "too_much"   // more has to be held back than is allowed
 )
 
-// Hit is a match. It does not contain the text.
+// Hit is a match. It contains text only for a buffered tool call.
 type Hit struct {
 	Rule    int    // in the Guard's rules; for Unreadable and TooMuch, the first
 	ID      string // of that rule
@@ -103,16 +109,23 @@ type Hit struct {
 	Score   float64
 	Input   bool  // it is in a request, not in an answer
 	Err     error // the error, if Cause is Failed
+
+	Call     *toolcall.Call // the buffered tool call that has matched
+	Match    string         // what has matched in it
+	Refusal  string         // set by the caller: why a held call was refused
+	buffered bool           // the guard buffers tool calls
 }
 
 // Guard is a compiled set of rules. It is immutable and safe for concurrent use. A nil Guard
 // forbids nothing.
 type Guard struct {
 	rules   []Rule
-	sets    []int // rules with a Set
-	judges  []int // rules with a Classifier
-	tools   []int // rules about tools
-	longest int   // the longest possible match of all sets
+	sets    []int  // rules with a Set
+	judges  []int  // rules with a Classifier
+	tools   []int  // rules about tools
+	calls   []int  // rules that buffer tool calls
+	allowed []*Hit // see Except
+	longest int    // the longest possible match of all sets
 }
 
 // dated matches the types of a provider's own tools. Calls of them use the name without its
@@ -136,6 +149,9 @@ func New(rules []Rule) (*Guard, error) {
 		if r.Set != nil {
 			g.sets = append(g.sets, i)
 			g.longest = max(g.longest, r.Set.Longest())
+			if r.BufferCalls {
+				g.calls = append(g.calls, i)
+			}
 		}
 		if r.Classifier != nil {
 			g.judges = append(g.judges, i)
@@ -161,7 +177,7 @@ func New(rules []Rule) (*Guard, error) {
 }
 
 func (g *Guard) hit(rule int, cause Cause, kind wire.PieceKind) *Hit {
-	return &Hit{Rule: rule, ID: g.rules[rule].ID, Action: g.rules[rule].Action, Cause: cause, Kind: kind}
+	return &Hit{Rule: rule, ID: g.rules[rule].ID, Action: g.rules[rule].Action, Cause: cause, Kind: kind, buffered: g.calls != nil}
 }
 
 // denied returns the rule that forbids a call of this tool, or -1. partly reports whether name

@@ -3,12 +3,12 @@ package filter
 import (
 	"bytes"
 	"hash/maphash"
-	"slices"
 	"unicode/utf8"
 
 	"andon/internal/lib/detect"
 	"andon/internal/wire"
 	"andon/internal/wire/sse"
+	"andon/internal/wire/toolcall"
 )
 
 // Stream filters one streamed answer. It is not safe for concurrent use.
@@ -47,6 +47,9 @@ type Stream struct {
 	rec     int // the first one of a held event
 	current waiting
 
+	calls     toolcall.Reader
+	callsFrom int64 // number of the first event of the buffered tool calls; 0 if there are none
+
 	seed   maphash.Seed
 	seen   map[uint64]struct{} // hashes of texts that were judged
 	joined []byte              // complete texts of the current event that have to be judged
@@ -82,6 +85,7 @@ func (g *Guard) Stream(w wire.Wire, rt wire.Route) *Stream {
 
 func (s *Stream) set(g *Guard) {
 	s.g, s.bare, s.side = g, nil, nil
+	s.calls, s.callsFrom = toolcall.Reader{}, 0
 	if g == nil {
 		return
 	}
@@ -157,6 +161,9 @@ func (s *Stream) take(data []byte) {
 		}
 	}
 	s.others()
+	if s.g.calls != nil && !s.inputs {
+		s.bufferCalls(data)
+	}
 	if len(s.joined) > 0 {
 		c := s.newChannel(0)
 		c.total = int64(len(s.joined))
@@ -240,6 +247,9 @@ func (s *Stream) bareText(p *wire.Piece) {
 func (s *Stream) look(p *wire.Piece, text []byte, means int, c *channel) *channel {
 	g := s.g
 	for i, rule := range g.sets {
+		if s.skips(rule, p.Kind) {
+			continue
+		}
 		sc := &s.bare[i]
 		sc.Reset(g.rules[rule].Set)
 		x, ok := sc.Write(text)
@@ -309,6 +319,9 @@ func (s *Stream) eventOf(c *channel, offset int64) int64 {
 
 // forbid records a hit in an event. The earliest one counts.
 func (s *Stream) forbid(h *Hit, event int64) {
+	if s.callsFrom > 0 {
+		event = min(event, s.callsFrom)
+	}
 	if s.due == nil || event < s.stop {
 		s.due, s.stop = h, event
 	}
@@ -357,7 +370,7 @@ func (s *Stream) release(event []byte) (out []byte, hit *Hit) {
 
 // may reports whether an event may be sent.
 func (s *Stream) may(e *waiting) bool {
-	if s.due != nil && e.number >= s.stop {
+	if s.due != nil && e.number >= s.stop || s.callsFrom > 0 && e.number >= s.callsFrom {
 		return false
 	}
 	judges := len(s.g.judges) > 0
@@ -402,7 +415,11 @@ func (s *Stream) forget(e *waiting) {
 
 // hold holds the current event back.
 func (s *Stream) hold(event []byte) {
-	if len(s.held)-s.head+len(event) > maxHeld && !s.whole {
+	limit := maxHeld
+	if s.g.calls != nil {
+		limit = maxHeldForCalls
+	}
+	if len(s.held)-s.head+len(event) > limit && !s.whole {
 		s.forbid(s.g.hit(0, TooMuch, 0), 0)
 		return
 	}
@@ -436,6 +453,7 @@ func (s *Stream) End() (out []byte, hit *Hit) {
 	}
 	s.out = s.out[:0]
 	s.ended(wire.Channel{Group: wire.EveryGroup})
+	s.checkCalls()
 	return s.release(nil)
 }
 
@@ -445,53 +463,3 @@ func (s *Stream) Redacted() []string { return s.redacted }
 
 // Held returns the number of bytes that are held back.
 func (s *Stream) Held() int { return len(s.held) - s.head }
-
-// Update replaces the stream's guard; nil means no filters. Events that were sent stay sent.
-// Held events are checked by the new guard, together with as much of the text before them as a
-// match can include.
-func (s *Stream) Update(g *Guard) (out []byte, hit *Hit) {
-	if s.hit != nil || s.g == g {
-		return nil, s.hit
-	}
-	held := bytes.Clone(s.held[s.head:])
-	events := append([]waiting(nil), s.events[s.first:]...)
-	kept := s.channels[:0]
-	for _, c := range s.channels {
-		if c.whole() || c.floor == 0 || !c.open && c.recs == 0 || has(kept, c.key) {
-			continue // all of it is held and will be read again, or nothing is
-		}
-		// Go back to where the last sent event ended.
-		back := c.total - c.floor
-		c.tail = c.tail[:max(0, int64(len(c.tail))-back)]
-		c.name = c.name[:max(0, int64(len(c.name))-back)]
-		c.total, c.settled, c.judged, c.cut = c.floor, c.floor, c.floor, c.floor
-		c.open, c.quiet, c.part, c.recs, c.scans = true, true, false, 0, nil
-		c.forgetMeanings(true)
-		kept = append(kept, c)
-	}
-	clear(s.channels[len(kept):])
-	s.channels = kept
-	s.held, s.head, s.events, s.first, s.recs, s.rec = s.held[:0], 0, s.events[:0], 0, s.recs[:0], 0
-	s.free = nil
-	s.set(g)
-	s.out = s.out[:0]
-	if g == nil {
-		s.out = append(s.out, held...)
-		return s.out, nil
-	}
-	var all []byte
-	for _, e := range events {
-		s.out = s.out[:0]
-		out, hit := s.write(held[:e.size])
-		held = held[e.size:]
-		if all = append(all, out...); hit != nil {
-			return all, hit
-		}
-	}
-	return all, nil
-}
-
-// has reports whether there is a channel with this key.
-func has(list []*channel, key wire.Channel) bool {
-	return slices.ContainsFunc(list, func(c *channel) bool { return c.key == key })
-}

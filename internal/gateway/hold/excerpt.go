@@ -1,10 +1,13 @@
 package hold
 
 import (
+	"cmp"
 	"sort"
+	"strings"
 
 	"andon/internal/lib/detect"
 	"andon/internal/wire"
+	"andon/internal/wire/toolcall"
 )
 
 // MostShown is the length of the longest excerpt, in bytes.
@@ -14,6 +17,25 @@ const MostShown = 1000
 type Shown struct {
 	Text     []byte
 	From, To int // of the first match in Text; equal if there is none
+
+	Tool, Arguments string // of a complete tool call
+}
+
+// ShowCall shows a tool call. Its excerpt has all of a short call, and the part around the match of a long one.
+func ShowCall(call *toolcall.Call, match string) Shown {
+	const maxName, maxArguments = 256, 3800 // Control planes accept excerpts of up to 4,096 bytes.
+	s := Shown{Tool: cmp.Or(printable([]byte(call.Name[:min(len(call.Name), maxName)])), "(unnamed)"), Arguments: printable(call.Arguments)}
+	text, at := s.Arguments, strings.Index(s.Arguments, match)
+	if at < 0 { // The arguments spell it with escapes.
+		at, match = 0, ""
+	}
+	if len(text) > maxArguments {
+		from := max(0, at-MostShown/2)
+		text, at = text[from:min(len(text), from+MostShown)], at-from
+	}
+	s.Text, s.From = []byte(s.Tool+" "+text), len(s.Tool)+1+at
+	s.To = min(s.From+len(match), len(s.Text))
+	return s
 }
 
 // Excerpt returns the text as printable returns it, and where the match is in that.
@@ -44,7 +66,7 @@ func Around(pieces []wire.Piece, set *detect.Set) Shown {
 	end := max(start, int(m.End)+sort.SearchInts(added, int(m.End)))
 	from := max(0, start-MostShown/2)
 	to := min(len(shown), from+MostShown)
-	return Shown{shown[from:to], start - from, min(end, to) - from}
+	return Shown{Text: shown[from:to], From: start - from, To: min(end, to) - from}
 }
 
 // firstMatch returns the first match; an empty one at 0 if there is none.

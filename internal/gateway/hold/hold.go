@@ -10,12 +10,16 @@ import (
 	"sync"
 )
 
-const mostCalls = 1000 // that wait at once
+const (
+	mostCalls = 1000     // that wait at once
+	mostBytes = 16 << 20 // of their tool arguments
+)
 
 // Calls are the calls that wait for a person. The zero value is ready, and safe for concurrent use.
 type Calls struct {
 	mu      sync.Mutex
 	n       uint64
+	bytes   int
 	waiting map[string]*Call
 }
 
@@ -24,20 +28,23 @@ type Call struct {
 	ID      string
 	Decided chan bool     // receives the one decision: whether the call may pass
 	Changed chan struct{} // the active policy has changed since the call last checked
+	settled bool
+	size    int
 }
 
-// Enter adds a call, which has to Leave later. It returns nil if 1,000 calls wait already.
-func (h *Calls) Enter(requestID string) *Call {
+// Enter adds a call, which has to Leave later. It returns nil if too many calls or bytes wait already.
+func (h *Calls) Enter(requestID string, size int) *Call {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if len(h.waiting) >= mostCalls {
+	if len(h.waiting) >= mostCalls || h.bytes+size > mostBytes {
 		return nil
 	}
 	if h.waiting == nil {
 		h.waiting = map[string]*Call{}
 	}
 	h.n++
-	c := &Call{"h-" + requestID + "-" + strconv.FormatUint(h.n, 36), make(chan bool, 1), make(chan struct{}, 1)}
+	c := &Call{"h-" + requestID + "-" + strconv.FormatUint(h.n, 36), make(chan bool, 1), make(chan struct{}, 1), false, size}
+	h.bytes += size
 	h.waiting[c.ID] = c
 	return c
 }
@@ -46,6 +53,7 @@ func (h *Calls) Enter(requestID string) *Call {
 func (h *Calls) Leave(c *Call) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.bytes -= c.size
 	delete(h.waiting, c.ID)
 }
 
@@ -53,8 +61,8 @@ func (h *Calls) Leave(c *Call) {
 func (h *Calls) Settle(id string, let bool) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if c := h.waiting[id]; c != nil {
-		delete(h.waiting, id)
+	if c := h.waiting[id]; c != nil && !c.settled {
+		c.settled = true
 		c.Decided <- let
 	}
 }

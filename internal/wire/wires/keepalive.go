@@ -2,8 +2,10 @@ package wires
 
 import (
 	"bytes"
+	"fmt"
 
 	"andon/internal/wire"
+	"andon/internal/wire/anthropic"
 	"andon/internal/wire/gemini"
 )
 
@@ -25,4 +27,23 @@ func KeepAlive(w wire.Wire, rt wire.Route, events []byte) string {
 		return "\n\n"
 	}
 	return "\r\n\r\n"
+}
+
+// TakesHoldKeepAlives reports whether streams get keep-alives while a tool call waits for an operator.
+func TakesHoldKeepAlives(w wire.Wire) bool { return w.Name() != gemini.Wire.Name() }
+
+// HoldKeepAlive returns the keep-alive for that wait. It is an event where the API has one, because some agents
+// time out on a stream that has only comments.
+func HoldKeepAlive(w wire.Wire, rt wire.Route, at wire.Position) string {
+	switch {
+	case !TakesHoldKeepAlives(w):
+		return ""
+	case !rt.SSE:
+		return JSONKeepAlive
+	case w.Name() == anthropic.Wire.Name():
+		return "event: ping\ndata: {\"type\":\"ping\"}\n\n"
+	case at.Next > 0:
+		return fmt.Sprintf("event: keepalive\ndata: {\"type\":\"keepalive\",\"sequence_number\":%d}\n\n", at.Next-1)
+	}
+	return ": keep-alive\n" // OpenAI's Python SDK can take a blank line for an empty event.
 }

@@ -1,6 +1,9 @@
 package callers
 
 import (
+	"context"
+	"crypto/sha256"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -15,6 +18,7 @@ import (
 	"andon/internal/control/entry"
 	"andon/internal/control/state"
 	"andon/internal/lib/bus"
+	"andon/internal/wire/toolcall"
 	"andon/order"
 )
 
@@ -40,29 +44,60 @@ type holds struct {
 
 func (c *Service) onHold(m bus.Msg) {
 	var h order.Hold
-	if err := json.Unmarshal(m.Data, &h); err != nil || h.ID == "" || len(h.ID) > 200 || len(h.Excerpt) > 4096 {
+	if err := json.Unmarshal(m.Data, &h); err != nil || h.ID == "" || len(h.ID) > 200 || len(h.Excerpt) > 4096 || len(h.Tool) > 4096 || len(h.Arguments) > toolcall.MaxBytes {
 		c.Log.Warn("cannot read a gateway's report of a held request", "error", err)
 		return
 	}
 	if !c.Speaks(m, order.SubjectHold, h.Gateway) {
 		return
 	}
+	if count := c.storeHold(h); count > 0 {
+		c.alertHold(&h, count)
+	}
+}
+
+// alertHold records the alert about a new hold, unless its caller and correction had one recently.
+func (c *Service) alertHold(h *order.Hold, count int) {
+	sum := sha256.Sum256(fmt.Appendf(nil, "%q %q %q", h.Correction, h.Org, h.Key))
+	body := entry.HoldAlertBody{ID: h.ID, Correction: h.Correction, Group: fmt.Sprintf("%x", sum[:12]), Count: count}
+	ctx, cancel := context.WithTimeout(c.Lifetime, 30*time.Second)
+	defer cancel()
+	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		if !s.IsHoldAlertDue(body.Group, now) || s.Correction(h.Correction) == nil {
+			return nil, nil
+		}
+		return []core.Draft{{Kind: entry.TypeHoldAlert, Body: body}}, nil
+	})
+	if err != nil {
+		c.Log.Warn("cannot record the alert about a held request", "hold", h.ID, "error", err)
+	}
+}
+
+// storeHold stores a gateway's report. For a new hold, it returns how many requests its correction is holding.
+func (c *Service) storeHold(h order.Hold) (count int) {
 	c.holds.mu.Lock()
 	defer c.holds.mu.Unlock()
 	if c.holds.all == nil {
 		c.holds.all = map[string]*heldCall{}
 	}
 	if known := c.holds.all[h.ID]; known != nil && known.Gateway != h.Gateway {
-		return
+		return 0
 	} else if known != nil {
 		known.Heard, known.Closed = c.Cfg.Now(), known.Closed || h.Over()
-		return
+		known.ClientGone = h.ClientGone
+		return 0
 	}
 	c.holds.sweepLocked(c.Cfg.Now())
 	if len(c.holds.all) < maxHolds && !h.Over() {
 		c.holds.all[h.ID] = &heldCall{Hold: h, Heard: c.Cfg.Now()}
 		c.Log.Info("a content filter is holding a request until an operator allows or rejects it", "hold", h.ID, "correction", h.Correction, "until", h.Until)
+		for _, other := range c.holds.all {
+			if !other.Closed && other.Correction == h.Correction {
+				count++
+			}
+		}
 	}
+	return count
 }
 
 func (h *holds) sweepLocked(now time.Time) {
@@ -82,7 +117,7 @@ func (c *Service) getHolds(cl *core.Call) error {
 	c.RLock()
 	for i := range list.Holds {
 		if h := &list.Holds[i]; c.State.HiddenFrom(cl.Op, h.Correction) { // The excerpt has the filter's pattern.
-			h.Excerpt, h.MatchFrom, h.MatchTo = state.HiddenText, 0, 0
+			h.Excerpt, h.MatchFrom, h.MatchTo, h.Tool, h.Arguments = state.HiddenText, 0, 0, "", ""
 		}
 	}
 	c.RUnlock()

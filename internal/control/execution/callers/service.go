@@ -60,7 +60,7 @@ func (c *Service) Module() core.Module {
 				Query("kind", "Return only jobs of this kind, such as batch, file, fine_tuning_job or background_response").Query("org", "Return only jobs that this organization started").Query("correction", "Return only jobs that this correction cancels").
 				Number("limit", "The maximum number of jobs to return, 1 to 1000 (default 100)", 0, 0).Gives(200, api.WorkList{}, "The jobs, newest first, and their total number"),
 			core.Get("/api/v1/holds", "hold.read", c.getHolds).
-				Doc("listHolds", "List requests that a content filter is holding for an operator's decision", "A held request waits at its gateway for up to two minutes and is then refused. Its content is not stored.").
+				Doc("listHolds", "List requests that a content filter is holding for an operator's decision", "A held request waits at its gateway for the filter's hold_for, by default two minutes, and is then refused. Its content is not stored.").
 				Gives(200, api.HoldList{}, "The requests, longest waiting first"),
 			core.PostBody("/api/v1/holds/{id}/release", "hold.decide", c.postRelease).
 				Doc("releaseHold", "Allow a held request to continue").In("id", "The ID of the held request").

@@ -27,6 +27,8 @@ type alertData struct {
 	By         string  `json:"by"`
 	Correction string  `json:"correction,omitempty"`
 	Filing     string  `json:"filing,omitempty"`
+	Hold       string  `json:"hold,omitempty"`
+	Count      int     `json:"count,omitzero"`
 	Link       string  `json:"link,omitempty"` // to the details, for a browser
 
 	Actuator string `json:"actuator,omitempty"` // of alert.actuator

@@ -35,6 +35,8 @@ func (c *Service) LinkTo(a *state.Alert, entry uint64) string {
 	case a.Correction != "" && !page:
 		at = "/api/v1/corrections/" + a.Correction
 	case !page:
+	case a.Event == state.AlertHold:
+		at = "/holds?hold=" + url.QueryEscape(a.Key)
 	case a.Correction != "":
 		at = "/corrections/" + a.Correction
 	case a.Event == state.AlertActuator:

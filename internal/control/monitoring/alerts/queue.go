@@ -339,6 +339,9 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 			data.Page = c.pageData(ctx, a.Page)
 			data.Says += c.containment(a.About) + data.Page.call()
 		}
+		if a.Event == state.AlertHold {
+			data.Hold, data.Count = a.Key, a.Count
+		}
 		if a.Event == state.AlertActuator {
 			data.Actuator = a.Key
 		}

@@ -1,14 +1,17 @@
 package probe
 
 import (
+	"cmp"
 	"encoding/base64"
 	"regexp/syntax"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
 	"andon/correction"
 	"andon/internal/lib/detect"
+	"andon/internal/wire"
 	"andon/internal/wire/sample"
 )
 
@@ -83,6 +86,9 @@ func (p *planner) patterns(f *correction.Filter) (all []trial, why string) {
 	}
 	near := missing(text, finds)
 	for _, side := range sides(f.Direction) {
+		if side == "output" && !f.Checks(correction.InText) {
+			continue
+		}
 		stream := p.c.Mode != correction.Shadow // what is found in shadow mode is told before the answer begins
 		t := filtered(side, text, stream)
 		unharmed := spared{says: "one letter changed", change: saying(side, near, stream), fits: func(m *made) bool {
@@ -94,7 +100,26 @@ func (p *planner) patterns(f *correction.Filter) (all []trial, why string) {
 		t.spared = []spared{unharmed}
 		all = append(all, t)
 	}
+	if f.BuffersToolCalls() && f.Direction == "output" { // A filter on prompts would find the text there first.
+		argument := cmp.Or(first(f.Arguments), "command")
+		all = append(all, trial{says: "a matching tool call", change: requestToolCall(argument, text), want: Want{Filter: true, Withheld: probedTool},
+			spared: []spared{{says: "a tool call with one letter changed", change: requestToolCall(argument, near), arrives: probedTool,
+				fits: func(*made) bool { return near != "" && !finds(probedTool) && !finds(argument) }}}})
+	}
+	if all == nil {
+		return nil, "the simulated provider cannot put a test text into a model's reasoning"
+	}
 	return all, ""
+}
+
+const probedTool = "look_up"
+
+// requestToolCall returns the change that makes the provider call a tool with one argument.
+func requestToolCall(name, value string) func(*subject) {
+	arguments := "{" + string(wire.AppendString(nil, name)) + ":" + string(wire.AppendString(nil, value)) + "}"
+	return func(s *subject) {
+		s.spec.Text, s.spec.Stream = callsTool(probedTool)+" args="+strconv.Quote(arguments), false
+	}
 }
 
 // missing returns the text with one letter changed so that it is not found; "" if there is none.

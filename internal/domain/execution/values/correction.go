@@ -11,6 +11,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/words"
 )
 
@@ -145,7 +146,11 @@ func ListInstruction(in *correction.Instruction) (rows Rows) {
 func (rows *Rows) addFilter(f *correction.Filter) {
 	rows.addText("Checks", map[string]string{"input": "Requests", "output": "Responses", "both": "Requests and responses"}[f.Direction])
 	rows.addLiterals("Patterns", f.Patterns)
-	rows.addLiterals("Regular expressions", f.Regexps)
+	sets, regexps := ready.Split(f)
+	rows.addLiterals("Regular expressions", regexps)
+	rows.addText("Built-in patterns", strings.Join(sets, ", "))
+	rows.addText("Response parts", strings.Join(f.In, ", "))
+	rows.addLiterals("Tool arguments", f.Arguments)
 	if f.Exact {
 		rows.addText("Matching", "Exact")
 	} else if len(f.Patterns) > 0 {
@@ -157,6 +162,9 @@ func (rows *Rows) addFilter(f *correction.Filter) {
 	rows.addThreshold(f.Threshold)
 	rows.addText("If detection fails", words.Capital(f.OnError))
 	rows.addText("On a match", words.Capital(f.Action))
+	if f.HoldFor != 0 {
+		rows.addText("Hold time", f.HoldFor.String())
+	}
 }
 
 var levelDescriptions = map[string]string{

@@ -1,0 +1,66 @@
+package app
+
+import (
+	"net/http"
+	"strconv"
+	"strings"
+	"testing"
+
+	"andon/api"
+	"andon/internal/app/config"
+)
+
+func TestPublicIncident_AgentDeletesDatabase(t *testing.T) {
+	t.Parallel()
+	alerts := newInbox(t)
+	in := install(t, func(c *config.Config) {
+		c.Control.Alerts = []config.Alert{{URL: alerts.URL, Secret: "whsec_" + strings.Repeat("k", 32), Events: []string{"hold"}}}
+	})
+	key, operator, status := in.key(`{"org":"acme"}`), in.visitor(in.d.Console), make(chan int, 1)
+	run := func(command string) {
+		prompt := "sim: tool=shell args=" + strconv.Quote(`{"command":"`+command+`"}`)
+		got, _, _ := in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", key, `{"model":"sim-large","messages":[{"role":"user","content":`+strconv.Quote(prompt)+`}]}`)
+		status <- got
+	}
+	expect := func(want int) {
+		t.Helper()
+		if got := <-status; got != want {
+			t.Fatalf("the agent got status %d, want %d", got, want)
+		}
+	}
+	runHeld := func(command string) string {
+		go run(command)
+		var held api.HoldList
+		in.eventually("a hold", func() bool { in.command(in.a.OperatorToken, "GET", "/holds", "", &held); return len(held.Holds) > 0 })
+		return held.Holds[0].ID
+	}
+	run("docker volume rm staging")
+	expect(200)
+
+	operator.opens("/corrections/new?do=filter&org=acme&ready=sql,cloud&on_match=hold&hold_for=10m").reads("built-in patterns for sql and cloud", "within 10m")
+	in.printed("filter", "--in", "tool-calls", "--ready", "sql,cloud", "--action", "hold", "--hold-for", "10m", "org=acme", "--reason", "an agent deleted a volume")
+	if state := in.probedState("c-1"); state != "effective" {
+		t.Errorf("the probes say %s", state)
+	}
+	run("docker volume ls")
+	expect(200)
+
+	id := runHeld("docker volume rm production")
+	alerts.gets(in, `"hold":"`+id+`","count":1`)
+	alerts.gets(in, "/holds?hold="+id)
+	operator.opens("/holds?hold="+id).reads("Tool call shell", "production").presses("Reject")
+	expect(403)
+	operator.opens("/holds?hold=" + id).reads("no longer held")
+
+	runHeld("docker volume rm" + strings.Repeat(" scratch", 600) + " last-volume")
+	in.says(in.printed("approvals", "held"), "last-volume")
+	operator.opens("/holds").follows("Review the complete call").reads("last-volume").presses("Allow")
+	expect(200)
+
+	in.printed("lift", "c-1", "--reason", "the agent's token can no longer delete volumes")
+	run("docker volume rm scratch")
+	expect(200)
+	if log := in.fetch("/ledger/entries"); strings.Count(log, `"hold.alerted"`) != 1 || strings.Contains(log, "rm production") {
+		t.Errorf("want one alert and no arguments in the audit log: %s", log)
+	}
+}

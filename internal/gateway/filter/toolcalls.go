@@ -1,0 +1,110 @@
+package filter
+
+import (
+	"slices"
+
+	"andon/internal/wire"
+	"andon/internal/wire/toolcall"
+)
+
+// maxHeldForCalls replaces maxHeld for tool calls, whose events are much larger than their arguments.
+const maxHeldForCalls = 64 << 20
+
+// Allowed is what operators have let pass in one response.
+type Allowed struct {
+	Text  bool   // all matches outside of buffered tool calls
+	Calls []*Hit // each allows one call under one rule
+}
+
+// Add allows a match.
+func (a *Allowed) Add(hit *Hit) {
+	if hit.Call == nil {
+		a.Text = true
+	} else {
+		a.Calls = append(a.Calls, hit)
+	}
+}
+
+// Except returns a guard that does not match what was allowed.
+func (g *Guard) Except(allowed Allowed) *Guard {
+	switch {
+	case g == nil || !allowed.Text && allowed.Calls == nil:
+		return g
+	case allowed.Text && g.calls == nil:
+		return nil
+	}
+	own := *g
+	if own.allowed = allowed.Calls; allowed.Text {
+		own.sets, own.judges = nil, nil
+	}
+	return &own
+}
+
+// skips reports whether a rule's patterns ignore running texts of this kind.
+func (s *Stream) skips(rule int, kind wire.PieceKind) bool {
+	r := &s.g.rules[rule]
+	switch {
+	case s.inputs:
+		return false
+	case kind == wire.PieceReasoning:
+		return r.SkipReasoning
+	case kind == wire.PieceToolArguments || kind == wire.PieceToolName:
+		// Other rules go on checking the tools that the provider runs, which checkCalls does not see.
+		return r.SkipCalls || r.BufferCalls && (r.Action == Hold || r.Arguments != nil)
+	}
+	return r.SkipText
+}
+
+// bufferCalls holds events back from the start of a tool call until no call is incomplete.
+func (s *Stream) bufferCalls(data []byte) {
+	if s.callsFrom == 0 {
+		if !slices.ContainsFunc(s.pieces, func(p wire.Piece) bool { return p.Kind == wire.PieceTool || p.Kind == wire.PieceToolArguments }) {
+			return
+		}
+		s.callsFrom = s.number
+	}
+	if s.calls.Read(data); !s.calls.Open() || s.calls.TooLarge {
+		s.checkCalls()
+	}
+}
+
+// checkCalls matches the buffered calls.
+func (s *Stream) checkCalls() {
+	calls := s.calls.Take()
+	if s.calls.TooLarge {
+		s.forbid(s.g.hit(s.g.calls[0], TooMuch, wire.PieceToolArguments), s.callsFrom)
+	}
+	for i := range calls {
+		if hit := s.g.matchCall(&calls[i]); hit != nil {
+			s.forbid(hit, s.callsFrom)
+			break
+		}
+	}
+	s.callsFrom = 0
+}
+
+func (g *Guard) matchCall(call *toolcall.Call) *Hit {
+	for _, i := range g.calls {
+		r := &g.rules[i]
+		if slices.ContainsFunc(g.allowed, func(h *Hit) bool { return h.ID == r.ID && h.Call.ID == call.ID && h.Call.Digest() == call.Digest() }) {
+			continue
+		}
+		sc := r.Set.Scanner()
+		for _, text := range call.Texts(r.Arguments) {
+			sc.Reset(r.Set)
+			m, found := sc.Write([]byte(text))
+			if !found {
+				m, found = sc.End()
+			}
+			if found {
+				hit := g.hit(i, Pattern, wire.PieceToolArguments)
+				hit.Pattern, hit.Call, hit.Match = m.Pattern, call, text[m.Start:m.End]
+				return hit
+			}
+		}
+	}
+	return nil
+}
+
+// Decidable reports whether an operator can be shown what a rule has stopped.
+func (h *Hit) Decidable() bool { return h.Cause != Unreadable && (h.Cause != TooMuch || !h.buffered) }

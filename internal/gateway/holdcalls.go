@@ -1,0 +1,96 @@
+package gateway
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"andon/correction"
+	"andon/internal/gateway/filter"
+	"andon/internal/gateway/hold"
+	"andon/internal/wire/wires"
+)
+
+// maxSilentHold is how long a tool call keeps a request waiting that gets no keep-alives. Proxies often allow 60 seconds.
+const maxSilentHold = 50 * time.Second
+
+// awaitToolCall is awaitOperator for a complete tool call. Its hold stays open if the client leaves.
+func (a *answerStage) awaitToolCall(c *call, rule *correction.Rule, hit *filter.Hit) verdictOnHold {
+	x, g := a.x, a.x.g
+	pass := g.identifyToolCall(c, hit)
+	if granted, locked := g.heldCallers.Check(pass, time.Now()); granted {
+		return holdReleased
+	} else if locked {
+		hit.Refusal = "A content filter blocked this tool call without asking an operator, because three calls in a row were not allowed. Do not retry it in other words."
+		return holdRefused
+	}
+	h := x.openHold(c, rule, "output", hold.ShowCall(hit.Call, hit.Match))
+	if h == nil {
+		return holdRefused
+	}
+	ctx := x.r.Context()
+	if r := &a.relay; r.x != nil {
+		if wires.TakesHoldKeepAlives(x.wr) {
+			r.send(nil, &r.framer) // SDKs expect the opening events before any other.
+		}
+		defer x.beginHoldKeepAlives(c)()
+	}
+	if !x.rt.Upgrade && (a.relay.x == nil || !wires.TakesHoldKeepAlives(x.wr)) {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, maxSilentHold)
+		defer cancel()
+	}
+	h.caller = pass.Caller
+	end := x.awaitHold(ctx, c, h)
+	if end != holdAbandoned || c.state.Load() == cut {
+		h.close()
+		if end == holdAbandoned || end == holdRefused {
+			hit.Refusal = "A content filter blocked this tool call, because no operator allowed it. Do not retry it in other words."
+			return holdRefused
+		}
+		return end
+	}
+	passes := []hold.Pass{pass}
+	if !a.relay.sent && !x.rt.Upgrade { // The client has none of the calls that were allowed before.
+		for _, earlier := range a.allowed.Calls {
+			passes = append(passes, g.identifyToolCall(c, earlier))
+		}
+	}
+	go g.guard.Do("held tool call", func() { h.awaitLateRelease(passes) })
+	hit.Refusal = "This tool call is waiting for an operator (" + h.ID + "). Once it is allowed, you can make the identical call once within 15 minutes."
+	return holdRefused
+}
+
+func (g *Gateway) identifyToolCall(c *call, hit *filter.Hit) hold.Pass {
+	caller := hold.Caller{Correction: hit.ID, Org: strings.Clone(c.req.Org), Key: strings.Clone(c.req.Key)}
+	if caller.Key == "" {
+		caller.User = g.userOf(c)
+	}
+	return hold.Pass{Caller: caller, Digest: hit.Call.Digest()}
+}
+
+// awaitLateRelease keeps a hold open after its request has ended.
+func (h *openHold) awaitLateRelease(passes []hold.Pass) {
+	defer h.close()
+	h.report.ClientGone = true
+	if h.decided || h.await(h.g.stopped, func() bool { return !h.g.holding(h.by) }) == holdReleased {
+		h.g.heldCallers.Grant(passes, time.Now())
+	}
+}
+
+// beginHoldKeepAlives switches a stream to the keep-alives of a hold, until end is called.
+func (x *exchange) beginHoldKeepAlives(c *call) (end func()) {
+	usual := x.keepAlive.text
+	c.out.Lock()
+	if usual != "" {
+		x.keepAlive.text = wires.HoldKeepAlive(x.wr, x.rt, c.stands)
+	}
+	c.out.Unlock()
+	x.beginWait(c)
+	return func() {
+		x.endWait(c)
+		c.out.Lock()
+		defer c.out.Unlock()
+		x.keepAlive.text = usual
+	}
+}
