@@ -9,6 +9,7 @@ import (
 
 	"andon/api"
 	"andon/authority"
+	"andon/internal/app/config"
 )
 
 // sendSystemPrompt returns the corrections that changed a request, and the body that the provider got.
@@ -25,7 +26,7 @@ func (in *installation) sendSystemPrompt(key, system string) (corrections, sent 
 
 func TestInstruct_PreviewReplaceAndUnseen(t *testing.T) {
 	t.Parallel()
-	in := install(t)
+	in := install(t, func(c *config.Config) { c.Gateway.Upstreams[0].Account = "pass" })
 	key := in.key(`{"org":"acme"}`)
 	sendStored := func(want int) {
 		t.Helper()
