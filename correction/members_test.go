@@ -26,6 +26,8 @@ var laterMembers = map[string]func(*Correction){
 	"or": func(c *Correction) {
 		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}
 	},
+	"quiet":            func(c *Correction) { c.Quiet = true },
+	"instruct":         func(c *Correction) { c.Kind, c.Params = Capability, Params{Instruct: &Instruction{Add: "a"}} },
 	"sessions":         withSessions,
 	"reached_sessions": withSessions,
 	"reached_more":     withSessions,
@@ -78,6 +80,9 @@ var nestedMembers = map[reflect.Type]string{
 	reflect.TypeFor[Clause]():  "stage scope share seed by cap watch proven unwatched",
 	reflect.TypeFor[Cap]():     "metric limit window per",
 	reflect.TypeFor[Session](): "org id",
+
+	reflect.TypeFor[Instruction](): "add replace unseen",
+	reflect.TypeFor[Replacement](): "old new",
 }
 
 func TestNestedTypesKeepTheirMembers(t *testing.T) {

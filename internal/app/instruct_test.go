@@ -36,7 +36,8 @@ func TestInstruct_PreviewReplaceAndUnseen(t *testing.T) {
 	}
 	in.sendSystemPrompt(key, "Use tone=warm.")
 	sendStored(200)
-	in.recorded("", 2)
+	in.expect("without a system prompt", 200, key, "sim-large")
+	in.recorded("", 3)
 	for unseen, refused := range map[string]int64{"block": 1, "pass": 0} {
 		var p api.Preview
 		in.command(in.a.OperatorToken, "POST", "/corrections/preview", `{"kind":"capability","scope":{"all":true},"reason":"r","accept_older":true,

@@ -84,6 +84,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 	for _, row := range values.ListInstruction(p.Instruct) {
 		add(true, row.Label+": "+row.Values[0])
 	}
+	add(p.Instruct != nil && p.Instruct.Add == "", "The preview counts every request with a system prompt, but only those that contain the text change.")
 	for _, l := range s.Lists {
 		add(true, "List "+l.Name+" has "+words.Plural(l.Entries, "entry")+" ("+l.Dimension+").")
 	}

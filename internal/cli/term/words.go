@@ -54,7 +54,7 @@ func (c *Command) Took(v *api.Correction, latency string) string {
 		return "Started counting on " + gateways + ". Shadow mode does not refuse or change any request."
 	case v.CurrentStatus.Phase == api.PhaseSuspended:
 		return "Updated on " + gateways + ". The correction is suspended while access is being restored."
-	case slices.ContainsFunc(v.Warnings, StandIn):
+	case slices.ContainsFunc(v.Warnings, StandIn) && !v.Quiet:
 		return "Enforced on " + gateways + ". Gateways that run an older release enforce a stricter substitute."
 	}
 	return "Enforced on " + gateways + "."

@@ -30,6 +30,7 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		"Share":    {func(c *cor) { c.Share = 0.5 }, false, Some},
 		"Returned": {func(c *cor) { c.Returned = []correction.Clause{{Scope: correction.Scope{All: true}}} }, false, None},
 		"Fallback": {func(c *cor) { c.Fallback = "small" }, false, All}, // see Forecast
+		"Quiet":    {func(c *cor) { c.Quiet = true }, false, All},
 		// When. RefusedBy is only asked about corrections that are in force.
 		"StartsAt":  {func(c *cor) { c.StartsAt = now.Add(time.Hour) }, false, All},
 		"ExpiresAt": {func(c *cor) { c.ExpiresAt = now.Add(time.Hour) }, false, All},

@@ -289,11 +289,11 @@ func (w *worker) decide(policy *correction.Policy, q *correction.Request) impact
 		return refused
 	case len(v.Limits) > 0:
 		return limited
-	case len(v.Strips) > 0, len(v.Instructions) > 0, rewritten(v, q):
+	case len(v.Strips) > 0, len(v.Instructions) > 0 && (v.Instructions[0].Correction.Params.Instruct.Add != "" || q.Features&correction.SystemPrompt != 0), rewritten(v, q):
 		return changed
 	case len(v.Filters) > 0, len(v.Sessions) > 0:
 		return undecided
-	case len(v.Clamps)+len(v.Guards)+len(v.Pins)+len(v.Acknowledge) > 0:
+	case len(v.Clamps)+len(v.Guards)+len(v.Pins)+len(v.Instructions)+len(v.Acknowledge) > 0:
 		return reached
 	}
 	return none

@@ -25,7 +25,7 @@ func (m *Merged) describeInstruction(v *api.Preview, in *correction.Instruction)
 	if len(in.Replace) == 0 || len(m.records) == 0 {
 		return
 	}
-	v.Coverage.Notes = append(v.Coverage.Notes, "These figures include every request in the scope, but only those whose system prompt contains the text will change.")
+	v.Coverage.Notes = append(v.Coverage.Notes, "These figures include every request with a system prompt, but only those that contain the text will change.")
 	advice := "Check its spelling, case and spacing."
 	if m.Unsearched {
 		advice = "The gateways did not keep the text of every prompt, so it may still occur."

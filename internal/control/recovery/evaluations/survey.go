@@ -170,7 +170,7 @@ func (c *Service) inTheWay(k *evaluation.Case, w *survey, calls []sample.Request
 			for _, r := range slices.Concat(v.Refused, v.Pins) {
 				ids = append(ids, r.Correction.ID)
 			}
-			for _, r := range slices.Concat(v.Limits, v.Clamps, v.Strips, v.Guards, v.Filters, v.Sessions) {
+			for _, r := range slices.Concat(v.Limits, v.Clamps, v.Strips, v.Guards, v.Filters, v.Instructions, v.Sessions) {
 				if id := r.Correction.ID; c.belongs(id, k) || slices.Contains(k.Keep, id) {
 					ids = append(ids, id)
 				}
