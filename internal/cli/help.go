@@ -27,7 +27,7 @@ var commonFlags = map[string]string{
 	"allow-only": "reason preview for model list fallback incident public-reason quiet",
 	"limit":      "requests total-tokens per reason preview for except incident",
 	"clamp":      "reason preview for except share shadow incident public-reason",
-	"filter":     "pattern action ready direction detector reason preview for incident quiet",
+	"filter":     "pattern action ready direction detector reason preview for incident",
 	"disable":    "reason preview for except share shadow incident public-reason",
 	"instruct":   "reason add replace unseen preview for all except share shadow incident",
 	"pin":        "reason preview for except share shadow incident public-reason",
