@@ -9,6 +9,8 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/api"
+	"andon/internal/control/core"
+	"andon/internal/control/entry"
 	"andon/internal/lib/slicesx"
 )
 
@@ -52,11 +54,15 @@ func TestChanges_DeploymentsBesideCorrectionsAndTraffic(t *testing.T) {
 	if c := in.expectChanges("", "deployment deployment correction"); c[0].By != "ci" || c[1].By == "" || c[2].Correction != "c-1" || c[2].Model != "sim-large" {
 		t.Errorf("%+v", c)
 	}
+	in.writes(core.Draft{Kind: entry.TypeFailoverBegan, Body: entry.FailoverBody{Model: "sim-coder", Fallback: "sim-small", Cause: "failing"}})
+	in.says(in.fetch("/changes?model=sim-coder"), `"kind":"failover"`)
 	in.expectChanges("?model=sim-large", "deployment correction")
 	in.expectChanges("?model=sim-small&since=1h", "deployment")
 
 	in.expect("stopped", 503, in.d.CallerKey, "sim-large")
-	in.eventually("the refusal is beside the stop", func() bool { return regexp.MustCompile(` 0 +1 +0 +correction`).MatchString(in.printed("changes")) })
+	in.eventually("the refusal is beside the stop", func() bool {
+		return regexp.MustCompile(` 0 +1 +0 +correction`).MatchString(in.printed("changes", "--model", "sim-large"))
+	})
 	in.colleague("oncall-1", "responder").opens("/changes").reads("<b>4.1</b>", "Deployed 4.2", "wrong doses").
 		opens("/models/sim-large").follows("View changes").misses("Deployed 4.2")
 }
@@ -65,7 +71,7 @@ func TestChanges_HideNeedToKnow(t *testing.T) {
 	t.Parallel()
 	in := install(t)
 	in.printed("incidents", "create", "leak", "--severity", "SEV-3")
-	in.printed("incidents", "mark", "i-1", "RED")
+	in.printed("incidents", "mark", "i-1", "RED", "--operator", "first")
 	in.printed("block", "org=acme", "user=suspect", "--incident", "i-1", "--reason", "espionage")
 	in.printed("lift", "c-1", "--reason", "espionage ended")
 	in.says(in.printed("changes"), "espionage")

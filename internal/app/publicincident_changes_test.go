@@ -44,6 +44,7 @@ func TestPublicIncident_SharedChats(t *testing.T) {
 	if in.printed("actuators", "disable", "sharing", "--incident", "i-1", "--reason", "indexed chats"); !off.Load() {
 		t.Fatal("shared chats are still public")
 	}
+	in.says(in.printed("incidents", "show", "i-1"), "status i-1 contained")
 	in.expect("the model keeps working", 200, in.d.CallerKey, "sim-large")
 
 	if in.printed("actuators", "enable", "sharing", "--reason", "pages are marked noindex"); off.Load() {
@@ -74,7 +75,7 @@ func TestPublicIncident_ImageModel(t *testing.T) {
 	in.openIncidentFromReport("The model edited my photo without my consent.")
 
 	in.printed("disable", "image_output", "--all", "--incident", "i-1", "--reason", "abusive edits")
-	expectImages(403)
+	expectImages(422)
 
 	in.printed("changes", "create", "Deployed a check for photos of people")
 	in.printed("lift", "c-1", "--reason", "fixed")

@@ -57,7 +57,9 @@ func (v *visit) recentChanges() error {
 	if d.Card.Chart != nil {
 		var markers []chartMarker
 		for i, c := range slices.Backward(d.Changes) {
-			markers = append(markers, chartMarker{ID: strconv.Itoa(i), Title: c.Says, At: c.At})
+			if c.Kind != api.ChangeKey { // New keys are so common that they would take all markers.
+				markers = append(markers, chartMarker{ID: strconv.Itoa(i), Title: c.Says, At: c.At})
+			}
 		}
 		d.Card.Chart.setMarkers(markers)
 	}

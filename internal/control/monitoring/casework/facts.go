@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/preview"
@@ -47,6 +48,7 @@ func factsOf(s *state.State, in *incident.Incident, now time.Time) incident.Fact
 			}
 		}
 	}
+	f.Actuators = listDisabledPeriods(s, of)
 	f.Decisions = slicesx.Filter(s.Open[state.OpenDecision].IDs(), func(id string) bool {
 		return of[s.Decision.All.Get(id).Incident]
 	})
@@ -199,4 +201,20 @@ func since(s *state.State, r *state.Record, now time.Time) time.Time {
 		return time.Time{}
 	}
 	return timex.Later(from, r.Created())
+}
+
+// listDisabledPeriods returns when the targets of actuators were confirmed as disabled for some incidents.
+func listDisabledPeriods(s *state.State, incidents map[string]bool) (periods []incident.Held) {
+	for _, record := range s.Actuators.Records {
+		for i, r := range record.Results {
+			if incidents[r.Incident] && r.Desired == api.ActuatorDisabled && r.Confirmed != 0 {
+				h := incident.Held{Since: r.At.Add(r.Took), Stands: i == len(record.Results)-1}
+				if !h.Stands {
+					h.Until = record.Results[i+1].At
+				}
+				periods = append(periods, h)
+			}
+		}
+	}
+	return periods
 }

@@ -14,6 +14,7 @@ import (
 // They include those of the incidents that were merged into it.
 type Facts struct {
 	Corrections []Held
+	Actuators   []Held // the periods in which a target was confirmed as disabled; only Since, Until and Stands are set
 	Waiting     []Waiting
 	Failing     []Failing
 	Decisions   []string      // open ones
@@ -92,11 +93,11 @@ func (f *Facts) stands(correction string) bool {
 	return slices.ContainsFunc(f.Corrections, func(c Held) bool { return c.ID == correction && c.Stands })
 }
 
-// Since returns since when corrections have contained an incident; zero if none has. After it
+// Since returns since when corrections or actuators have contained an incident; zero if none has. After it
 // began again, those that had ended before do not count.
 func (f *Facts) Since(in *Incident) time.Time {
 	var first time.Time
-	for _, c := range f.Corrections {
+	for _, c := range slices.Concat(f.Corrections, f.Actuators) {
 		counts := !c.Since.IsZero() && (c.Stands || c.Until.After(in.again))
 		if counts && (first.IsZero() || c.Since.Before(first)) {
 			first = c.Since
@@ -174,7 +175,7 @@ func (f *Facts) next(b *Book, in *Incident) NextStep {
 		return f.containOrLink(in)
 	case rank[in.Status] <= rank[StatusContained] && f.Misses() != "":
 		return newStep("key.read", f.Misses()+", so look up the caller's API key and restrict that key", words.ListKeys.With())
-	case rank[in.Status] < rank[StatusContained] && lift.Action != nil:
+	case rank[in.Status] < rank[StatusContained] && (lift.Action != nil || slices.ContainsFunc(f.Actuators, func(h Held) bool { return h.Stands })):
 		return in.move(StatusContained)
 	case in.Assumed:
 		n := newStep("incident.severity", "the severity is only assumed, so confirm it or record the harm", words.SetSeverity.On(in.ID, string(in.Severity)))
