@@ -55,6 +55,8 @@ func TestNewCorrection_StoresWhatItDisplays(t *testing.T) {
 	for _, tc := range []struct{ action, fields, stored string }{
 		{"block", `model=&org=acme&user="Doe, Jo", bob`, `"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"],"users":["Doe, Jo","bob"]}`},
 		{"allow", "org=acme&allow_fallback=sim-small", `"kind":"access","params":{"mode":"allow_only"},"scope":{"models":["sim-large"],"orgs":["acme"]},"fallback":"sim-small"`},
+		{"limit", "limit=0.5&metric=spend&per=key&window=1d",
+			`"kind":"rate","params":{"metric":"spend","amount":"0.5","window":"1d","per":"key"}` + large},
 		{"limit", "limit=40&per=key&window=1h&on_exceed=queue&except_key=k-1&except_org=globex",
 			`"kind":"rate","params":{"metric":"requests","limit":40,"window":"1h","per":"key","on_exceed":"queue"},"except":{"orgs":["globex"],"or":[{"keys":["k-1"]}]}` + large},
 		{"filter", "text=MANGO, ripe&on_match=redact", `"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["MANGO, ripe"],"action":"redact"}}` + large},

@@ -25,7 +25,7 @@ var commonFlags = map[string]string{
 	"stop":       "reason preview for fallback level except incident public-reason",
 	"block":      "reason preview for list linked except incident public-reason quiet",
 	"allow-only": "reason preview for model list fallback incident public-reason quiet",
-	"limit":      "requests total-tokens per reason preview for except incident",
+	"limit":      "requests total-tokens spend per reason preview for except incident",
 	"clamp":      "reason preview for except share shadow incident public-reason",
 	"filter":     "pattern action ready direction detector reason preview for incident",
 	"disable":    "reason preview for except share shadow incident public-reason",
@@ -37,7 +37,7 @@ var commonFlags = map[string]string{
 	"incident open":    "case model harm severity lead text correction exercise",
 	"legal-orders add": "issuer basis deadline text document reference kind model",
 	"propose":          "incident apply reason for pattern fallback good-version",
-	"requests":         "since model org outcome correction like make-list limit",
+	"requests":         "since model org outcome correction like make-list export limit",
 	"restore":          "reason preview stages soak samples pass what-changed follow",
 	"signal send":      "type source severity text model org user request",
 }

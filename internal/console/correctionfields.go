@@ -48,16 +48,18 @@ var correctionActions = []correctionAction{
 			Help: "The scope below lists the callers who keep access. Everyone else is refused."},
 		newQuietField("allow"),
 	}},
-	{Name: "limit", Label: "Rate limit", Summary: "Limit requests or tokens", Icon: "gauge", Fields: []correctionField{
+	{Name: "limit", Label: "Rate limit", Summary: "Limit requests, tokens or spend", Icon: "gauge", Fields: []correctionField{
 		{Name: "limit", Label: "Limit"},
 		{Name: "metric", Label: "Unit", Options: []choice{
-			{"requests", "Requests"}, {"input_tokens", "Input tokens"}, {"uncached_input_tokens", "Uncached input tokens"},
+			{"requests", "Requests"}, {"spend", "US dollars"}, {"input_tokens", "Input tokens"}, {"uncached_input_tokens", "Uncached input tokens"},
 			{"output_tokens", "Output tokens"}, {"total_tokens", "Total tokens"}, {"tool_calls", "Tool calls"},
 			{"concurrent", "Concurrent requests"}, {"distinct_users", "Distinct users"}, {"distinct_apps", "Distinct applications"}}},
 		{Name: "window", Label: "Window", Options: []choice{{"1m", "Per minute"}, {"1s", "Per second"}, {"1h", "Per hour"}, {"1d", "Per day"}}},
 		{Name: "per", Label: "Counted per", Options: []choice{
 			{"org", "Organization"}, {"key", "API key"}, {"user", "User"}, {"ip", "IP address"}, {"model", "Model"}, {"global", "All callers together"}}},
 		{Name: "on_exceed", Label: "Over the limit", Options: []choice{{"", "Refuse"}, {"queue", "Queue up to 30 s"}}},
+	}, More: []correctionField{
+		{Name: "instead_of", Label: "Replaces spend limit", Placeholder: "c-9", Help: "Keeps the amount already spent."},
 	}},
 	{Name: "filter", Label: "Filter", Summary: "Match text or a classifier", Icon: "filter", Fields: []correctionField{
 		{Name: "text", Label: "Text to match (one per line)", Wide: true},

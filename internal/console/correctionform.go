@@ -71,6 +71,7 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 		f.require(!n.Scope.HasOnly(correction.TargetDims), "Name the callers who keep access")
 	case "limit":
 		n.Kind, *p = correction.Rate, f.readLimit()
+		n.InsteadOf = f.read("instead_of")
 	case "filter":
 		n.Kind, p.Filter = correction.Capability, f.readFilter()
 	case "disable":
@@ -115,6 +116,10 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 
 func (f *correctionForm) readLimit() correction.Params {
 	f.require(f.read("limit") != "", "Enter the limit")
+	if f.read("metric") == correction.MetricSpend {
+		return correction.Params{Metric: correction.MetricSpend, Amount: strings.TrimPrefix(f.read("limit"), "$"),
+			Window: f.readDuration("window"), Per: f.read("per"), OnExceed: f.read("on_exceed")}
+	}
 	limit, err := strconv.ParseInt(cmp.Or(f.read("limit"), "1"), 10, 64)
 	if err != nil || limit < 1 {
 		f.reject("limit", "Enter a whole number of at least 1.")

@@ -260,7 +260,7 @@ func (f *correctionForm) setCorrection(c *correction.Correction) {
 	f.setScope(c.Scope)
 	p := &c.Params
 	values := url.Values{
-		"linked": p.Linked, "limit": {strconv.FormatInt(whole(p.Limit), 10)}, "metric": {p.Metric}, "per": {cmp.Or(p.Per, "global")},
+		"linked": p.Linked, "limit": {cmp.Or(p.Amount, strconv.FormatInt(whole(p.Limit), 10))}, "metric": {p.Metric}, "per": {cmp.Or(p.Per, "global")},
 		"pin": {p.Pin}, "use": {p.UseCase}, "detector": {p.Detector}, "level": {p.Level}, "stop_fallback": f.Values["stop_fallback"],
 	}
 	if p.Window > 0 {

@@ -105,7 +105,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 		add(i.By == "" && c.Action() == correction.ActionStop, "Callers of "+i.Model+" get no fallback.")
 	}
 	add(len(s.Preview.Instead) == 0 && s.Fallback != "", "Fallback model: "+s.Fallback+".")
-	add(c.Action().Refuses() || p.Limit != nil, "Refused requests get status "+strconv.Itoa(c.Status())+".")
+	add(c.Action().Refuses() || p.Maximum() > 0, "Refused requests get status "+strconv.Itoa(c.Status())+".")
 	add(s.Quiet, "Callers see only “This request is not permitted.” EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17).")
 	add(len(p.Disable)+len(p.Clamp) > 0, "Gateways adjust each request, and refuse those that they cannot adjust.")
 	add(c.Action() == correction.ActionStop, "Nobody is blamed for a stop made in good faith.")
@@ -140,8 +140,8 @@ func (s *correctionSummary) Command() string {
 	if args = append(args, formatConditions(&scope)...); scope.All {
 		args = append(args, "--all")
 	}
-	if p.Limit != nil {
-		flag("limit", strconv.FormatInt(*p.Limit, 10))
+	if p.Maximum() > 0 {
+		flag("limit", cmp.Or(p.Amount, strconv.FormatInt(p.Maximum(), 10)))
 	}
 	if f := p.Filter; f != nil {
 		flag("pattern", f.Patterns...)
@@ -185,7 +185,7 @@ func (s *correctionSummary) Command() string {
 	span("start", s.StartIn)
 	span("for", s.For)
 	for _, pair := range [][2]string{
-		{"metric", p.Metric}, {"per", p.Per}, {"on-exceed", p.OnExceed}, {"basis", p.Basis}, {"detector", p.Detector},
+		{"metric", p.Metric}, {"instead-of", s.InsteadOf}, {"per", p.Per}, {"on-exceed", p.OnExceed}, {"basis", p.Basis}, {"detector", p.Detector},
 		{"level", p.Level}, {"when", scope.When}, {"fallback", s.Fallback}, {"incident", s.Incident}, {"ticket", s.Ticket},
 		{"public-reason", s.PublicReason}, {"reason", cmp.Or(s.Reason, "TEXT")},
 	} {

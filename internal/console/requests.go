@@ -88,6 +88,7 @@ type requestsData struct {
 	Wrong       string // why the filter was rejected
 	Models      []string
 	Corrections []api.Correction // the newest ones, and those that the list names
+	Export      string           // the address that downloads all matching requests
 	Every       int              // seconds until the page is read again
 
 	List          api.RequestList
@@ -153,6 +154,9 @@ func (d *requestsData) read(v *visit, id string) (err error) {
 		since = since.Truncate(slot)
 	}
 	query := d.ask(since)
+	export := maps.Clone(query)
+	export.Del("after")
+	d.Export = "/api/v1/requests?format=jsonl&" + export.Encode()
 	if v.again() { // Open pages share the results, so that more of them do not cost the gateways more.
 		query.Set("max_age", strconv.Itoa(d.Every-1))
 	}

@@ -167,6 +167,9 @@ func (*providersData) Price(p *order.Price) string {
 	if p == nil {
 		return "–"
 	}
+	if p.OnlyPerRequest {
+		return dollars(p.PerRequest) + " per request"
+	}
 	return dollars(&p.InputPerM) + " / " + dollars(&p.OutputPerM)
 }
 

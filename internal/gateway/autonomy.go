@@ -39,6 +39,7 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	x := se.x
 	se.leave(false) // ends an earlier attempt of this call
 	x.tally.parsed, se.tied, x.tally.usage, x.tally.estimated = wire.Outcome{}, [3]string{}, wire.Usage{}, 0
+	x.providerID = x.providerID[:0]
 	rules := x.verdict.Sessions
 	var shadows []*correction.Rule
 	for _, r := range x.verdict.Shadow {
@@ -70,16 +71,12 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 	if x.probe != nil {
 		x.setProbeUsage(jobs, mono)
 	}
-	price := c.model.price
-	expected := 0.0
-	if price != nil {
-		in, total := x.limits.estimate("total_tokens")
-		expected = price.Cost(in, total-in)
-		se.input = in
-	}
+	input, output := x.limits.estimate("output_tokens")
+	expected, priced := x.tariff(c.model).Cost(wire.Usage{Output: output}, input)
+	se.input = input
 	var would []string
 	for _, w := range jobs {
-		as := autonomy.Call{At: mono, Priced: price != nil, Caller: w.parallel}
+		as := autonomy.Call{At: mono, Priced: priced, Caller: w.parallel}
 		for _, r := range shadows {
 			if w.of.Exceeds(r, as) {
 				would = append(would, r.Correction.ID)
@@ -90,21 +87,20 @@ func (se *sessionStage) enter(c *call, rl *ruleset) (*reason, string) {
 		}
 		if by, clamp := w.of.Enter(rules, as, w.expected); by != nil {
 			se.leave(false)
-			return beyondSession(c, rl, by, clamp), c.model.fallbackFor(by)
+			return beyondSession(c, rl, by, clamp, priced), c.model.fallbackFor(by)
 		}
 		se.work = append(se.work, w)
 		se.share(w, w.expected)
 	}
 	end := firstEnding(jobs, rules, rl)
-	se.price = price
 	x.limits.recordShadows(c, would)
 	g.deadlines.Add(present(end) - present(c.end.Swap(end)))
 	return nil, ""
 }
 
 // beyondSession is why a call is refused that exceeds a clamp on its session.
-func beyondSession(c *call, rl *ruleset, by *correction.Rule, clamp string) *reason {
-	if clamp == autonomy.Spend && c.model.price == nil {
+func beyondSession(c *call, rl *ruleset, by *correction.Rule, clamp string, priced bool) *reason {
+	if clamp == autonomy.Spend && !priced {
 		return &reason{ruleset: rl, refused: []*correction.Rule{by}, code: "andon_no_price",
 			detail: "Spending per session is temporarily limited, and this gateway has no price for the model " + strconv.Quote(c.model.Name) + ". Use another model, or ask the gateway's operator to set a price."}
 	}
@@ -156,11 +152,7 @@ func (se *sessionStage) leave(counted bool) {
 	}
 	defer x.g.autonomy.MarkChanged()
 	mono := x.g.clock.Mono()
-	spent := 0.0
-	if p := se.price; p != nil {
-		in, out := se.usedTokens()
-		spent = p.Cost(in, out)
-	}
+	spent := x.cost(x.limits.tariff, se.input)
 	for _, w := range se.work {
 		var more autonomy.Use
 		switch {
@@ -175,16 +167,6 @@ func (se *sessionStage) leave(counted bool) {
 		}
 	}
 	se.work = se.work[:0]
-}
-
-// usedTokens returns the tokens that the call has used, estimated where the provider has not
-// reported them.
-func (se *sessionStage) usedTokens() (input, output int64) {
-	x := se.x
-	if input = x.tally.usage.Input; input == 0 {
-		input = se.input
-	}
-	return input, x.tally.outputTokens()
 }
 
 // watch ends the calls whose sessions have run for too long. As after a sweep, their

@@ -49,10 +49,7 @@ func (se *sessionStage) collectNames(c *call, mono int64) {
 func (se *sessionStage) countRecent(c *call) {
 	x, n := se.x, &se.names
 	recent := &x.g.sessions.recent
-	used := autonomy.Use{Steps: 1, ToolCalls: x.tally.parsed.ToolCalls}
-	if p := c.model.price; p != nil {
-		used.Spend = p.Cost(se.usedTokens())
-	}
+	used := autonomy.Use{Steps: 1, ToolCalls: x.tally.parsed.ToolCalls, Spend: x.cost(x.tariff(c.model), se.input)}
 	for _, name := range n.list() {
 		recent.Add(name, n.at, used)
 	}

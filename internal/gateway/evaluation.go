@@ -13,7 +13,7 @@ import (
 // gateway itself decides, forwards and records it.
 func (p *probes) evaluate(w http.ResponseWriter, r *http.Request, e *order.Evaluation) {
 	k, price := p.g.catalog(), signed.Price{}
-	if m := k.models[e.Model]; m != nil && m.price != nil {
+	if m := k.models[e.Model]; m != nil && m.price != nil && !m.price.OnlyPerRequest {
 		price = signed.Price{Known: true, Input: m.price.InputPerM, Output: m.price.OutputPerM}
 	}
 	if !probing.Assist(w, r, price, k.look) {

@@ -78,6 +78,8 @@ type exchange struct {
 	timing  genai.Timing
 	outcome outcome
 
+	providerID []byte // of the response; empty until it is known
+
 	// Memory for the response.
 	buf       []byte      // what was read from the provider
 	head      []byte      // what the gateway writes itself, such as an error
@@ -119,7 +121,7 @@ func (x *exchange) free() {
 	*x = exchange{
 		env: x.env, verdict: x.verdict, sieve: x.sieve, body: keep(x.body), buf: keep(x.buf), head: keep(x.head), lastEvent: x.lastEvent[:0],
 		sessions: x.sessions.emptied(), limits: x.limits.emptied(), rewrite: x.rewrite.emptied(),
-		provider: x.provider.emptied(), answer: x.answer.emptied(), outcome: x.outcome.emptied(),
+		provider: x.provider.emptied(), answer: x.answer.emptied(), outcome: x.outcome.emptied(), providerID: x.providerID[:0],
 	}
 	x.connectStages()
 	exchanges.Put(x)

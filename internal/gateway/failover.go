@@ -161,6 +161,7 @@ func (x *exchange) failOver(c *call, cause, how string, send func()) bool {
 		f.ended, f.next = failoverReasons[cause], c.model.Fallback
 	default: // The fallback has failed too.
 		if f.ended, f.next = failoverReasons[order.CauseFailing], ""; f.original != nil {
+			x.limits.failed = true
 			x.settle()
 		}
 	}

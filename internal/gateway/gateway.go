@@ -300,7 +300,7 @@ func (g *Gateway) tidy(ctx context.Context) {
 		if rl := g.current.Load(); rl != nil {
 			inForce := map[string]bool{}
 			rl.policy.Each(func(r *correction.Rule) bool {
-				inForce[r.Correction.ID] = true
+				inForce[r.Counter()] = true
 				for _, cl := range r.Correction.Returned {
 					inForce[cl.Counter()] = true
 				}

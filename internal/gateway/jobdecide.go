@@ -15,6 +15,7 @@ import (
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/refusal"
 	"andon/internal/gateway/settings"
+	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 	"andon/internal/wire/gemini"
 )
@@ -255,13 +256,19 @@ func (j *jobStage) count(c *call, rl *ruleset, q *correction.Request, v *correct
 			a.N = f.Output
 		case "total_tokens":
 			a.N = f.Input + f.Output
+		case correction.MetricSpend:
+			tariff := spend.Tariff{Price: j.x.g.priceOf(q.Model, q.Derivative)}
+			if !tariff.IsKnown() && !f.Unknown {
+				return refuseUnpriced(rl, r, q.Model)
+			}
+			a.N = tariff.Count(wire.Usage{Output: f.Output}, f.Input)
 		case "distinct_users", "distinct_apps":
 			a.N, a.Each = 1, true
 		}
 		if f.Unknown {
 			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: "A usage limit currently applies, and this gateway cannot count the requests in this batch. Upload the batch file again through this gateway."}
 		}
-		grants, no, ok := j.takeShared(c, j.x.g.bucketsOf(r, q), limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}, a, r)
+		grants, no, ok := j.takeShared(c, j.x.g.bucketsOf(r, q), limit.Spec{Limit: p.Maximum(), Window: time.Duration(p.Window)}, a, r)
 		if !ok {
 			c.retryAfter = no.RetryAfter()
 			return &reason{ruleset: rl, refused: []*correction.Rule{r}, detail: held(r, no)}

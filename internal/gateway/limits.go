@@ -9,6 +9,7 @@ import (
 	"andon/internal/gateway/autonomy"
 	"andon/internal/gateway/limit"
 	"andon/internal/gateway/refusal"
+	"andon/internal/gateway/spend"
 	"andon/internal/wire"
 )
 
@@ -17,9 +18,11 @@ type limitStage struct {
 	x            *exchange
 	rules        []*correction.Rule // the rate rules that apply to the call
 	grants       []grant
-	shadowGrants []grant    // under limits in shadow mode
-	outputLeft   tokenLimit // what the limits on tokens leave for the response
-	patience     int64      // monotonic time until which the call waits in a queue; 0: it has not waited
+	shadowGrants []grant      // under limits in shadow mode
+	outputLeft   tokenLimit   // what the limits on tokens leave for the response
+	tariff       spend.Tariff // of the model for which the grants were taken
+	failed       bool         // the provider has failed, although the outcome does not say so yet
+	patience     int64        // monotonic time until which the call waits in a queue; 0: it has not waited
 }
 
 func (l *limitStage) emptied() limitStage {
@@ -64,9 +67,17 @@ func (l *limitStage) admit(c *call, rl *ruleset) (*reason, string) {
 	if why, fallback := x.sessions.enter(c, rl); why != nil {
 		return why, fallback
 	}
-	l.rules, l.outputLeft = x.verdict.Limits, tokenLimit{}
+	l.rules, l.outputLeft, l.tariff = x.verdict.Limits, tokenLimit{}, x.tariff(c.model)
+	l.failed = false
 	if len(x.verdict.Limits) == 0 {
 		return nil, ""
+	}
+	for _, r := range x.verdict.Limits {
+		if why := l.checkSpend(rl, r); why != nil {
+			x.release()
+			c.retryAfter = 0
+			return why, c.model.fallbackFor(r)
+		}
 	}
 	var share int64
 	last, waited := false, false
@@ -184,7 +195,7 @@ func (l *limitStage) promptNeeds(r *correction.Rule) int64 {
 // refuseLargePrompt returns why a prompt is refused that is larger than the whole limit, or nil.
 func (l *limitStage) refuseLargePrompt(rl *ruleset, r *correction.Rule) *reason {
 	params, input := &r.Correction.Params, l.promptNeeds(r)
-	if input <= *params.Limit {
+	if input <= params.Maximum() {
 		return nil
 	}
 	return &reason{ruleset: rl, refused: []*correction.Rule{r}, code: "andon_prompt_too_large",
@@ -215,7 +226,7 @@ func (l *limitStage) reserve(c *call, mono int64, last bool) (*correction.Rule, 
 			continue
 		}
 		buckets, spec, ask, in := l.ask(r, &c.req)
-		ask.Last = last
+		ask.Last = last && !r.Correction.IsSpendLimit() // Spend never settles for a smaller reservation.
 		grants, no, ok := x.g.takeAll(l.grants, buckets, spec, now, ask, r, in)
 		if !ok {
 			l.grants = freeAll(l.grants, now)
@@ -250,6 +261,9 @@ func (l *limitStage) longest(c *call, now int64, first *correction.Rule, no limi
 // spares reports whether a call uses nothing of what a rate rule counts, such as one that
 // counts tokens or uploads a file.
 func (l *limitStage) spares(r *correction.Rule) bool {
+	if r.Correction.IsSpendLimit() {
+		return l.x.tariff(l.x.call.model).IsFree()
+	}
 	switch l.x.rt.Op {
 	case wire.OpCountTokens, wire.OpFile, wire.OpListModels, wire.OpGetModel, wire.OpFineTune, wire.OpAccount:
 		return tokens(r.Correction.Params.Metric)
@@ -262,7 +276,7 @@ func (g *grant) metric() string { return g.rule.Correction.Params.Metric }
 // tokens reports whether a metric is settled from the usage of the answer.
 func tokens(metric string) bool {
 	switch metric {
-	case "input_tokens", "uncached_input_tokens", "output_tokens", "total_tokens", "tool_calls":
+	case "input_tokens", "uncached_input_tokens", "output_tokens", "total_tokens", "tool_calls", correction.MetricSpend:
 		return true
 	}
 	return false
@@ -275,13 +289,16 @@ func (l *limitStage) ask(r *correction.Rule, q *correction.Request) ([]bucket, l
 	p := &r.Correction.Params
 	in, n := l.estimate(p.Metric)
 	a := limit.Ask{N: n, Least: l.promptNeeds(r), AtMost: tokens(p.Metric), Each: distinct(p.Metric)}
+	if r.Correction.IsSpendLimit() {
+		a = l.askSpend()
+	}
 	buckets := x.g.bucketsOf(r, q)
 	if x.rt.Op == wire.OpCountTokens && !a.Each {
 		for i := range buckets {
 			buckets[i].key.Value += counting
 		}
 	}
-	spec := limit.Spec{Limit: *p.Limit, Window: time.Duration(p.Window)}
+	spec := limit.Spec{Limit: p.Maximum(), Window: time.Duration(p.Window)}
 	if x.probe != nil {
 		spec.Limit = max(0, spec.Limit-x.probe.Used[r.Counter()])
 	}
@@ -326,7 +343,7 @@ func (l *limitStage) settle() {
 	}
 	now := l.x.g.limits.Now(l.x.g.clock.Mono())
 	for i := range l.grants {
-		l.grants[i].settle(now, l.x.tally.usage, l.x.tally.estimated, l.x.tally.parsed.ToolCalls)
+		l.settleGrant(&l.grants[i], now)
 	}
 	l.grants = l.grants[:0]
 }
@@ -405,7 +422,7 @@ func (l *limitStage) shadow(c *call, rl *ruleset) {
 		if autonomy.OnlySessions(r) {
 			continue // see enter
 		}
-		if r.Correction.Kind == correction.Rate {
+		if r.Correction.Kind == correction.Rate && l.checkSpend(rl, r) == nil {
 			if l.spares(r) {
 				continue
 			}
@@ -438,7 +455,7 @@ func (l *limitStage) settleShadows() {
 		if g := &l.shadowGrants[i]; tokens(g.metric()) && (x.tally.unused || x.outcome.isRefusal()) {
 			g.Free(now)
 		} else {
-			g.settle(now, x.tally.usage, x.tally.estimated, x.tally.parsed.ToolCalls)
+			l.settleGrant(g, now)
 		}
 	}
 }

@@ -90,10 +90,7 @@ func newModel(c settings.Model, from *endpoint) *model {
 	for _, v := range c.Versions {
 		m.known.All = append(m.known.All, v.Version)
 	}
-	if in, known := c.Price.InputPerM.Dollars(); known {
-		out, _ := c.Price.OutputPerM.Dollars()
-		m.price = &order.Price{InputPerM: in, OutputPerM: out}
-	}
+	m.price = c.Price.Parse()
 	return m
 }
 

@@ -208,9 +208,7 @@ func (ss *signalStage) observeEnd(c *call) {
 		ended.Model = c.asked.as // not the last fallback that was tried
 	}
 	if x.rt.Op != wire.OpCountTokens && !x.rt.Answers {
-		if ended.Tokens = x.tally.usage.Input + output; c.model != nil && c.model.price != nil {
-			ended.Spend = c.model.price.Cost(x.tally.usage.Input, output)
-		}
+		ended.Tokens, ended.Spend = x.tally.usage.Input+output, x.cost(x.tariff(c.model), 0)
 	}
 	if id := x.tally.parsed.ID; id != "" && wires.KeepsAnswers(x.rt) {
 		ended.Session.Answer = "response:" + id

@@ -44,6 +44,9 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		conn.Close()
 		return x.answerFailure(c, p)
 	}
+	if answered(resp) {
+		x.noteProviderID(a.body)
+	}
 	// While the call runs, a sweep may interrupt conn. So it is closed here, and not kept for another call.
 	if why, again := a.check(); again {
 		conn.Close()
@@ -258,6 +261,7 @@ func (a *plainAnswer) sendInPieces() {
 		}
 	}
 	x.ended(last)
+	x.noteProviderID(last)
 	if c.state.CompareAndSwap(running, done) {
 		x.outcome.end(resultOK)
 	} else {

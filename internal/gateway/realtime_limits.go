@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -55,6 +56,7 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 	}
 	now := x.g.limits.Now(x.g.clock.Mono())
 	input := s.bytes/bytesPerToken + 1
+	guessed := most == 0 && v.OutputTokens == 0
 	if most == 0 {
 		most = unboundedAsks
 	}
@@ -75,6 +77,16 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 			a.N = most
 		case "total_tokens":
 			a.N = input + most
+		case correction.MetricSpend:
+			if x.limits.tariff.IsFree() {
+				continue
+			} else if !x.limits.tariff.IsKnown() {
+				freeAll(t.grants, now)
+				s.unstep()
+				return refuseUnpriced(rl, r, c.req.Model), 0
+			}
+			a = x.limits.tariff.Reserve(input, most, guessed)
+			a.Last = last
 		case "tool_calls":
 			if c.req.Features&correction.Tools == 0 {
 				a.N = 0
@@ -83,7 +95,7 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 			continue // a limit on the whole session
 		}
 		grants, no, ok := x.g.takeAll(t.grants, x.g.bucketsOf(r, &c.req),
-			limit.Spec{Limit: *params.Limit, Window: time.Duration(params.Window)}, now, a, r, input)
+			limit.Spec{Limit: params.Maximum(), Window: time.Duration(params.Window)}, now, a, r, input)
 		if !ok {
 			freeAll(t.grants, now)
 			s.unstep()
@@ -104,7 +116,7 @@ func (s *socket) reserve(rl *ruleset, v *correction.Verdict, most int64, last bo
 // none; nil if the step is allowed.
 func (s *socket) step(v *correction.Verdict) *correction.Rule {
 	x := s.x
-	as := autonomy.Call{At: x.g.clock.Mono(), Priced: x.sessions.price != nil}
+	as := autonomy.Call{At: x.g.clock.Mono(), Priced: x.limits.tariff.IsKnown()}
 	for _, w := range x.sessions.work {
 		if w.parallel {
 			continue
@@ -132,7 +144,13 @@ func (s *socket) addUse(u autonomy.Use) {
 func (s *socket) settle(t reply, u wire.Usage, events, calls int64) {
 	now := s.x.g.limits.Now(s.x.g.clock.Mono())
 	for i := range t.grants {
-		t.grants[i].settle(now, u, events, calls)
+		if g := &t.grants[i]; g.rule.Correction.IsSpendLimit() {
+			billed := u
+			billed.Output = cmp.Or(u.Output, events)
+			g.Settle(now, s.x.limits.tariff.Count(billed, g.input))
+		} else {
+			g.settle(now, u, events, calls)
+		}
 	}
 }
 
@@ -235,11 +253,13 @@ func (s *socket) count(rl *ruleset, v *correction.Verdict, u wire.Usage) *reason
 			n = u.Output
 		case "total_tokens":
 			n = u.Input + u.Output
+		case correction.MetricSpend:
+			n = s.x.limits.tariff.Count(u, 0)
 		default:
 			continue
 		}
 		grants, no, ok := s.x.g.takeAll(nil, s.x.g.bucketsOf(r, &s.c.req),
-			limit.Spec{Limit: *params.Limit, Window: time.Duration(params.Window)}, now, limit.Ask{N: n, AtMost: true, Last: true}, r, 0)
+			limit.Spec{Limit: params.Maximum(), Window: time.Duration(params.Window)}, now, limit.Ask{N: n, AtMost: true, Last: true}, r, 0)
 		if !ok {
 			s.c.retryAfter = no.RetryAfter()
 			return limitReason(rl, r)
@@ -256,10 +276,8 @@ func (s *socket) use(u wire.Usage, calls int64) {
 	s.total.Input += u.Input
 	s.total.Output += u.Output
 	s.total.Cached += u.Cached
-	cost := 0.0
-	if p := s.x.sessions.price; p != nil {
-		cost = p.Cost(u.Input, u.Output)
-	}
+	s.total.CacheWrite += u.CacheWrite
+	cost, _ := s.x.limits.tariff.Cost(u, 0)
 	s.spent += cost
 	s.addUse(autonomy.Use{ToolCalls: calls, Spend: cost})
 }

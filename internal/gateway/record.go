@@ -23,7 +23,7 @@ import (
 func (g *Gateway) startRecord() {
 	g.pseudo = g.newPseudonyms()
 	if g.cfg.Record.Requests > 0 {
-		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep,
+		g.recorder = record.New(record.Config{Requests: g.cfg.Record.Requests, Keep: g.cfg.Record.Keep, Disk: int64(g.cfg.Record.Disk),
 			Dir: filepath.Join(g.cfg.Data, "record"), Log: g.log, Boot: g.boot, Price: g.priceOf}, g.pseudo)
 		g.traits = g.newTraits()
 	}
@@ -101,6 +101,23 @@ func merged(a, b []string) []string {
 	return a
 }
 
+// noteProviderID looks for the provider's ID in a response, or in a part of one.
+func (x *exchange) noteProviderID(data []byte) {
+	if len(x.providerID) == 0 && x.g.recorder != nil && x.generates() {
+		x.providerID = wire.AppendResponseID(x.providerID, x.rt, data)
+	}
+}
+
+// noteProviderID looks for the provider's ID in the first events of a stream.
+func (r *relay) noteProviderID(event []byte) {
+	const firstEvents = 32 // Pings may come before the ID.
+	if x := r.x; len(x.providerID) == 0 && x.g.recorder != nil && x.tally.estimated < firstEvents {
+		if data, ok := r.framer.Data(event, x.scratch[:0]); ok {
+			x.noteProviderID(data)
+		}
+	}
+}
+
 // reportRequest records a request that has ended, if it was decided, and passes it to telemetry in any case.
 func (x *exchange) reportRequest(c *call) {
 	recorded, exported := c.asked != nil && x.g.recorder != nil, x.g.cfg.Telemetry.On()
@@ -122,7 +139,8 @@ func (x *exchange) summarize(c *call) record.Call {
 	now := time.Now()
 	r := record.Call{Request: c.req, At: c.began, Took: now.Sub(c.began), Outcome: x.outcome.class,
 		ID: x.id, TraceID: x.trace.id, Status: x.outcome.status, Corrections: x.outcome.corrections, Shadows: x.outcome.shadows,
-		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached,
+		Input: x.tally.usage.Input, Output: x.tally.outputTokens(), Cached: x.tally.usage.Cached, CacheWrite: x.tally.usage.CacheWrite,
+		Basis: x.tariff(nil).Basis, ProviderID: record.NewProviderID(x.providerID),
 		ToolCalls: x.tally.toolCalls(), Unused: x.tally.unused, Counts: x.rt.Op == wire.OpCountTokens}
 	if len(r.Corrections) == 0 || x.outcome.code == shuttingDown.code {
 		r.Code = x.cause()

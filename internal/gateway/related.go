@@ -19,7 +19,7 @@ import (
 func (g *Gateway) newTraits() *trait.Store {
 	r := g.cfg.Record
 	cfg := trait.Config{Requests: max(r.Requests, record.MinRequests), Dir: filepath.Join(g.cfg.Data, "traits"), Pseudonyms: g.pseudo, Log: g.log, Now: time.Now,
-		Recorded: g.recorder.Request, Reaching: g.callerCorrections}
+		Recorded: g.recorder.Request, Erase: g.recorder.Erase, Reaching: g.callerCorrections}
 	if !r.NoFingerprints {
 		cfg.KeepPrompts = cmp.Or(r.Keep, record.DefaultKeep)
 	}

@@ -10,7 +10,12 @@ import (
 // listenRecorded answers the control plane's questions about recorded requests.
 func (g *Gateway) listenRecorded(b Bus) error {
 	if err := answers(b, order.SubjectRequests, func(q *order.RequestsAsk) any {
-		a := g.recorder.Requests(q)
+		a := &order.Requests{} // for an export that is done with this gateway
+		if at, asked := q.Export[g.cfg.Name]; asked {
+			a = g.recorder.Export(q, at)
+		} else if q.Export == nil {
+			a = g.recorder.Requests(q)
+		}
 		a.Gateway = g.cfg.Name
 		for i := range a.Requests {
 			a.Requests[i].Gateway = a.Gateway

@@ -11,7 +11,6 @@ import (
 	"andon/internal/gateway/autonomy"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
-	"andon/order"
 )
 
 // sessions remembers the conversations that this gateway has admitted, for stop level L1:
@@ -50,10 +49,9 @@ type sessionStage struct {
 
 	names sessionNames // of the current attempt
 
-	work  []work       // its parts in sessions that a correction limits
-	price *order.Price // of the model that serves it
-	input int64        // estimated input tokens
-	tied  [3]string    // the IDs in its response that were assigned to its session
+	work  []work    // its parts in sessions that a correction limits
+	input int64     // estimated input tokens
+	tied  [3]string // the IDs in its response that were assigned to its session
 }
 
 func (se *sessionStage) emptied() sessionStage {

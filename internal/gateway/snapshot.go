@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
@@ -258,14 +259,14 @@ func (g *Gateway) snapshotLimits(rl *rulesetView, wanted func(string) bool, now 
 	}
 	place := map[string]int{}
 	rl.each(func(c *correction.Correction) bool {
-		if c.Kind != correction.Rate || c.Params.Limit == nil || !canReach(c, wanted) || len(out) == order.MaxSnapshotCorrections {
+		if c.Kind != correction.Rate || !canReach(c, wanted) || len(out) == order.MaxSnapshotCorrections {
 			return true
 		}
-		v := order.SnapshotLimit{Correction: c.ID, Metric: c.Params.Metric, Limit: *c.Params.Limit, Per: c.Params.Per, Most: []order.SnapshotBucket{}}
+		v := order.SnapshotLimit{Correction: c.ID, Metric: c.Params.Metric, Limit: c.Params.Maximum(), Per: c.Params.Per, Most: []order.SnapshotBucket{}}
 		if c.Params.Window > 0 {
 			v.Window = c.Params.Window.String()
 		}
-		place[c.ID] = len(out)
+		place[cmp.Or(c.Counter, c.ID)] = len(out)
 		out = append(out, v)
 		return true
 	})

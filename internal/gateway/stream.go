@@ -198,6 +198,7 @@ func (r *relay) observe(event []byte) bool {
 		x.signals.tapEvent(r.c, &r.framer, event)
 	}
 	r.checkPinnedEvent(event)
+	r.noteProviderID(event)
 	x.rememberEvent(event)
 	notable := x.sieve.Notable(x.wr, event)
 	x.signals.observeEvent(&r.framer, event, notable)

@@ -143,6 +143,9 @@ func (c *command) emergencySign(e *emergencyFlags) error {
 			fmt.Fprintf(c.Stderr, "warning: Emergency orders cannot include the %s, so it will be missing from the audit log. To keep it, add it to the reason.\n", f.Label)
 		}
 	}
+	if one.IsSpendLimit() {
+		return term.Usagef("Limit total_tokens, or block the caller.", "An emergency order cannot set a spend limit, because gateways of every release must be able to read it.")
+	}
 	meant := one.Title()
 	one.Scope.Models, one.Scope.Versions = modelsAndVersions(one.Scope.Models, one.Scope.Versions)
 	one.Needs = append(correction.NeedsOf(&one), correction.NeedsVerifiedLists)

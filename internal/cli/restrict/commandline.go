@@ -118,7 +118,7 @@ func useArgs(p *correction.Params) []string {
 }
 
 func rateArgs(p *correction.Params) []string {
-	value := strconv.FormatInt(*p.Limit, 10)
+	value := cmp.Or(p.Amount, strconv.FormatInt(p.Maximum(), 10))
 	if p.Window > 0 {
 		value += "/" + p.Window.String()
 	}

@@ -155,6 +155,8 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 		d.AcknowledgeIn = by
 		delete(p, "acknowledge_by")
 	}
+	d.InsteadOf, _ = p["instead_of"].(string)
+	delete(p, "instead_of")
 	if o.start != "" {
 		if d.StartIn, d.StartsAt, err = term.Instant("--start", o.start, c.Now()); err != nil {
 			return nil, err

@@ -16,14 +16,14 @@ import (
 var rateMetrics = []struct{ flag, metric string }{
 	{"requests", "requests"}, {"input-tokens", "input_tokens"}, {"uncached-input-tokens", "uncached_input_tokens"}, {"output-tokens", "output_tokens"},
 	{"total-tokens", "total_tokens"}, {"tool-calls", "tool_calls"}, {"concurrent", "concurrent"},
-	{"distinct-users", "distinct_users"}, {"distinct-apps", "distinct_apps"},
+	{"distinct-users", "distinct_users"}, {"distinct-apps", "distinct_apps"}, {"spend", correction.MetricSpend},
 }
 
 func limitVerb() *verb {
 	l := &limitFlags{short: make([]string, len(rateMetrics))}
 	return &verb{
 		use: "limit [MODEL…] --requests 10/1m --reason TEXT", kind: correction.Rate, bare: "model",
-		short: "Set a rate limit on requests, tokens or tool calls",
+		short: "Set a rate limit on requests, tokens, tool calls or spend",
 		long: `Set a rate limit that all gateways share. Requests over the limit get status 429, or wait for up to
 30 seconds with --on-exceed queue. The sliding window can be from 1s to 31d.
 --requests 10/1m is short for --metric requests --limit 10 --window 1m.
@@ -32,10 +32,13 @@ Token limits use the provider's counts, including cached input, reasoning and co
 compaction. --uncached-input-tokens leaves out tokens read from the provider's cache. Requests
 that only count tokens have a separate counter.
 
+--spend counts US dollars at the prices in gateway.models, and refuses requests that have no price.
+
 Without --per, all callers in scope share one limit. With --per user, key, org or ip, each gets its
 own. If that value is unknown, the request counts toward its API key, or else its organization.`,
 		example: `  andon limit --requests 10/1m --per key --all --reason "load"
   andon limit sim-large --output-tokens 5000/1h --per user --reason "abuse"
+  andon limit --spend 50/1d --per key --all --reason "cap the cost of a stolen key"
   andon limit --concurrent 4 --per org org=acme --reason "runaway agent"
   andon limit --metric tool_calls --limit 100 --window 1d --per user --all --reason "scripts"`,
 		flags:  l.add,
@@ -45,8 +48,8 @@ own. If that value is unknown, the request counts toward its API key, or else it
 
 // limitFlags are the flags of andon limit.
 type limitFlags struct {
-	short                             []string // the values of the flags of rateMetrics
-	metric, most, window, per, exceed string
+	short                                        []string // the values of the flags of rateMetrics
+	metric, most, window, per, exceed, insteadOf string
 }
 
 func (l *limitFlags) add(cmd *cobra.Command) {
@@ -55,6 +58,8 @@ func (l *limitFlags) add(cmd *cobra.Command) {
 		example := "maximum " + words.Metric(0, m.metric) + " per time window, such as 10/1m or 100/hour"
 		if m.metric == "concurrent" {
 			example = "maximum number of requests that run at the same time"
+		} else if m.metric == correction.MetricSpend {
+			example = "maximum US dollars per time window, such as 50/1d"
 		}
 		f.StringVar(&l.short[i], m.flag, "", example)
 		term.MustNotBeEmpty(cmd, m.flag)
@@ -64,7 +69,8 @@ func (l *limitFlags) add(cmd *cobra.Command) {
 	f.StringVar(&l.window, "window", "", "length of the sliding window for --metric, from 1s to 31d")
 	f.StringVar(&l.per, "per", "", "count separately for each user, org, key, ip or model (default global: one shared count)")
 	f.StringVar(&l.exceed, "on-exceed", "", "what to do with requests over the limit: reject (default) or queue")
-	term.MustNotBeEmpty(cmd, "per", "on-exceed")
+	f.StringVar(&l.insteadOf, "instead-of", "", "`ID` of a spend limit to replace, keeping the amount already spent")
+	term.MustNotBeEmpty(cmd, "per", "on-exceed", "instead-of")
 }
 
 func (l *limitFlags) params(args *[]string, _ time.Time) (term.Params, error) {
@@ -87,6 +93,9 @@ func (l *limitFlags) params(args *[]string, _ time.Time) (term.Params, error) {
 	}
 	if p["metric"] == nil {
 		return nil, term.Usagef("Add --requests 10/1m, --input-tokens, --uncached-input-tokens, --output-tokens, --total-tokens, --tool-calls, --distinct-users, --distinct-apps or --concurrent 4.", "Specify what to limit and the maximum rate.")
+	}
+	if l.insteadOf != "" {
+		p["instead_of"] = l.insteadOf
 	}
 	if l.per != "" {
 		p["per"] = l.per
@@ -118,6 +127,15 @@ func (l *limitFlags) longForm(p term.Params) error {
 func setLimit(p term.Params, flag, metric, text string) error {
 	if p["metric"] != nil {
 		return term.Usagef("Run a separate command for each rate limit.", "A rate limit can count only one metric, but you gave both %s and %s.", p["metric"], metric)
+	}
+	if metric == correction.MetricSpend {
+		amount, per, _ := strings.Cut(strings.Replace(text, " per ", "/", 1), "/")
+		_, window, ok := term.ReadRate("1/" + per)
+		if !ok || per == "" {
+			return term.Usagef("--spend 50/1d", "The spend limit %q needs an amount in US dollars and a time window, such as /1d.", text)
+		}
+		p["metric"], p["amount"], p["window"] = metric, strings.TrimPrefix(strings.TrimSpace(amount), "$"), window.String()
+		return nil
 	}
 	n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 	switch number := err == nil; {

@@ -16,7 +16,7 @@ import (
 )
 
 func (c *command) requestsCmd() *cobra.Command {
-	var model, org, outcome, correction, trace, since string
+	var model, org, outcome, correction, trace, since, until, export string
 	var oldest, callers, answered bool
 	var like likeFlags
 	limit := 50
@@ -29,9 +29,13 @@ write key=k-17, user=u-17, org=acme or model=sim-large. A lookup by name is reco
 With --like, list the callers who share a trait with a request, signal, case or incident: a filter
 match, parts of a prompt, tools, a network, an account attribute or a use case. For a public report,
 the search starts from the request that the reporter named. Add --make-list to save the callers as a
-list that you can block with one command.`,
+list that you can block with one command.
+
+With --export, write every matching request to a file as JSON Lines, with the provider's response ID.
+If a gateway's records are missing, the command names the gap and exits with 1.`,
 		Example: `  andon requests k-17 --outcome not_served
   andon requests --correction c-1 --callers
+  andon requests --export requests.jsonl --since 18h --until 2h model=sim-large
   andon requests --like i-7 --by prompt,network --since 24h
   andon requests --like i-7 --make-list campaign --reason "accounts of one campaign"`,
 		Args: cobra.ArbitraryArgs,
@@ -61,12 +65,18 @@ list that you can block with one command.`,
 			if oldest {
 				q.Set("order", "oldest")
 			}
-			if since != "" {
-				at, err := term.Past("--since", since, c.Now())
+			for name, text := range map[string]string{"since": since, "until": until} {
+				if text == "" {
+					continue
+				}
+				at, err := term.Past("--"+name, text, c.Now())
 				if err != nil {
 					return err
 				}
-				q.Set("since", at.UTC().Format(time.RFC3339))
+				q.Set(name, at.UTC().Format(time.RFC3339Nano))
+			}
+			if export != "" {
+				return c.exportRequests(cmd.Context(), q, export)
 			}
 			if related {
 				if like.Org, like.Since = org, q.Get("since"); cmd.Flags().Changed("limit") {
@@ -104,7 +114,14 @@ list that you can block with one command.`,
 	f.BoolVar(&oldest, "oldest", false, "list the oldest requests first")
 	f.BoolVar(&callers, "callers", false, "list the callers instead of their requests")
 	f.IntVar(&limit, "limit", limit, "maximum number of results, up to 500")
+	f.StringVar(&until, "until", "", "end of the period, such as 1h (default: now)")
+	f.StringVar(&export, "export", "", "write every matching request to this `FILE`")
+	term.MustNotBeEmpty(cmd, "export")
 	like.add(cmd)
+	for _, other := range []string{"like", "callers", "limit", "oldest"} {
+		cmd.MarkFlagsMutuallyExclusive("export", other)
+	}
+	cmd.MarkFlagsMutuallyExclusive("until", "like")
 	return cmd
 }
 
@@ -113,7 +130,7 @@ list that you can block with one command.`,
 func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
 	for _, arg := range args {
 		name, value, isPair := strings.Cut(arg, "=")
-		if !isPair || !term.IsDimension(name) { // the name of a user can have this sign
+		if !isPair || !term.IsDimension(name) && name != "outcome" && name != "correction" { // the name of a user can have this sign
 			who = append(who, arg)
 			continue
 		}
@@ -125,7 +142,7 @@ func whoAmong(cmd *cobra.Command, args []string) (who []string, err error) {
 		switch value = values[0]; {
 		case name == "key" || name == "user":
 			who = append(who, value)
-		case name != "org" && name != "model":
+		case !slices.Contains([]string{"org", "model", "outcome", "correction"}, name):
 			return nil, term.Usagef("Use key=ID, user=NAME, org=NAME or model=NAME.", "Cannot look up requests by %q.", arg)
 		case cmd.Flags().Changed(name):
 			return nil, term.Usagef("", "You passed the %s filter twice. Remove one of them.", name)

@@ -86,7 +86,7 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 		r := s.Correction(id)
 		switch {
 		case r == nil:
-		case p.Do == "lift", p.Do == DoesRestoration:
+		case p.Do == "lift", p.Do == "replace_limit", p.Do == DoesRestoration:
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 		case p.Do == "except":
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, p.Questions[0].Share))

@@ -100,7 +100,8 @@ type Call struct {
 	pasted []string                   // keys whose secrets the request contained
 	action string                     // of the route that serves the request; see Irreversible
 
-	AcceptOlder bool // the correction that DecodeCorrection has read came with accept_older
+	AcceptOlder bool   // the correction that DecodeCorrection has read came with accept_older
+	InsteadOf   string // its instead_of
 }
 
 // Anyone is the action of routes that every operator may use.
@@ -282,12 +283,16 @@ func Decode[T any](cl *Call) (T, error) {
 func (cl *Call) DecodeCorrection(now time.Time) (correction.Correction, string, error) {
 	data, err := cl.Body()
 	if err == nil {
-		data, err = cl.takeAcceptOlder(data)
+		// It is not part of the hash, so a retry with the same idempotency key can leave it out.
+		data, err = takeOption(data, "accept_older", &cl.AcceptOlder, "true or false")
 	}
 	if err != nil {
 		return correction.Correction{}, "", err
 	}
 	written, err := instants(data, now)
+	if err == nil {
+		written, err = takeOption(written, "instead_of", &cl.InsteadOf, "the ID of a spend limit")
+	}
 	if err != nil {
 		return correction.Correction{}, "", err
 	}

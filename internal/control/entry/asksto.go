@@ -18,6 +18,8 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		}
 		all := slicesx.Map(b.Subjects, func(id string) string { return correction(id) })
 		return "lift " + Few(all)
+	case "replace_limit":
+		return "raise or loosen " + correction(b.Subject)
 	case "except":
 		return "exempt some callers from " + correction(b.Subject)
 	case "evaluate":

@@ -9,6 +9,8 @@ var disclosureEvents = []declared{
 		About: func(b disclosure.Unmasked) Subject { return Subject{Incidents: []string{b.Incident}} }},
 	Event[disclosure.LookedUp]{Type: disclosure.TypeLookedUp, Fold: into(disclosures, (*disclosure.Log).LookUp), Text: disclosure.LookedUp.Text},
 	Event[disclosure.Erased]{Type: disclosure.TypeErased, Fold: into(disclosures, (*disclosure.Log).Erase), Text: disclosure.Erased.Text},
+	Event[disclosure.Exported]{Type: disclosure.TypeExported, Text: disclosure.Exported.Text,
+		About: func(b disclosure.Exported) Subject { return Subject{Corrections: []string{b.Correction}} }},
 	Event[disclosure.Searched]{Type: disclosure.TypeSearched, Text: disclosure.Searched.Text,
 		About: func(b disclosure.Searched) Subject {
 			return Subject{Incidents: []string{b.Incident, b.Like}, Signal: b.Like, Case: b.Like} // an id names at most one of them

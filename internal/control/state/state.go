@@ -125,6 +125,11 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 		o = nil
 	} else {
 		o.MarkPseudonyms(s.ListsPseudonyms)
+		for _, id := range o.Drop {
+			if r := s.Correction(id); r != nil && len(r.SubstituteStops) > 0 {
+				o.DropsSpend = true
+			}
+		}
 		o.Revision, o.Prev, o.IssuedAt = max(o.Revision, s.Revision)+1, s.Head, e.At.UTC()
 		head, err := o.Head()
 		if err != nil {

@@ -3,9 +3,9 @@ package record
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,7 +19,7 @@ import (
 //	file:  "andonrec4" key-id boot frame…
 //	frame: length of the payload (4 bytes), CRC-32C of it (4), payload
 //	payload: profiles (4), rows (4), then each profile with its length before
-//	         it, and each row
+//	         it, each row, and the details of each row if any has them
 //
 // boot is the beginning of the calls' ids, with its length before it. The profile number in a
 // row is its position in the same file. Reading stops at the first damaged frame: what follows is
@@ -27,7 +27,6 @@ import (
 // "andonrec2", which has no boot, and whose rows end before the call's number.
 type files struct {
 	dir   string
-	next  uint64
 	last  time.Time // the last write
 	dirty bool
 	open  *os.File // of the segment that is being filled
@@ -60,7 +59,7 @@ func (f *files) due(now time.Time) bool {
 
 // open reads the stored segments. New calls go into a new file.
 func (r *Recorder) open() {
-	f := &files{dir: r.cfg.Dir, next: 1}
+	f := &files{dir: r.cfg.Dir}
 	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		r.cfg.Log.Warn("cannot create the folder for the request history, so it is kept only in memory", "error", err)
 		return
@@ -78,10 +77,11 @@ func (r *Recorder) open() {
 		}
 	}
 	slices.Sort(numbers)
-	r.deleted = len(numbers) > 0 && numbers[0] > 1
+	r.findArchive(entries)
+	r.deleted = len(r.archive) > 0 || len(numbers) > 0 && numbers[0] > 1
 	r.loadTraffic()
 	for _, n := range numbers {
-		f.next = max(f.next, n+1)
+		r.numbered = max(r.numbered, n)
 		if err := r.load(n); err != nil {
 			r.cfg.Log.Warn("a request history file is damaged; the requests after the damaged part are lost", "file", f.name(n), "error", err)
 		}
@@ -94,9 +94,8 @@ func (r *Recorder) open() {
 
 func (f *files) name(n uint64) string { return filepath.Join(f.dir, fmt.Sprintf("%016d%s", n, suffix)) }
 
-// load reads one file into a segment.
-func (r *Recorder) load(n uint64) error {
-	name := r.files.name(n)
+// readSegment adds the contents of a file to s, up to the first damage. It deletes a file that is of no use.
+func (r *Recorder) readSegment(name string, s *segment) error {
 	if info, err := os.Stat(name); err != nil {
 		return err
 	} else if info.Size() > int64(MaxRequests*rowBytes)+maxProfiles*2 {
@@ -107,7 +106,6 @@ func (r *Recorder) load(n uint64) error {
 	if err != nil {
 		return err
 	}
-	s := &segment{sealed: true, file: n}
 	format, size := magic, rowBytes
 	if bytes.HasPrefix(data, []byte(untracedMagic)) {
 		format, size = untracedMagic, untracedBytes
@@ -120,6 +118,16 @@ func (r *Recorder) load(n uint64) error {
 	}
 	for len(data) > 0 && err == nil {
 		data, err = r.frame(s, data, size)
+	}
+	return err
+}
+
+// load reads one file into memory.
+func (r *Recorder) load(n uint64) error {
+	name, s := r.files.name(n), &segment{sealed: true, file: n}
+	err := r.readSegment(name, s)
+	if _, unread := errors.AsType[*os.PathError](err); unread {
+		return err
 	}
 	s.written, s.known = len(s.rows), len(s.profiles)
 	if len(s.rows) == 0 {
@@ -181,7 +189,7 @@ func (r *Recorder) frame(s *segment, data []byte, rowSize int) ([]byte, error) {
 		}
 		fresh = append(fresh, p)
 	}
-	if uint64(len(payload)) != uint64(rows)*uint64(rowSize) {
+	if uint64(len(payload)) < uint64(rows)*uint64(rowSize) {
 		return nil, fmt.Errorf("a block of the request history file has %d bytes of rows instead of %d", len(payload), uint64(rows)*uint64(rowSize))
 	}
 	have := len(s.rows)
@@ -192,6 +200,10 @@ func (r *Recorder) frame(s *segment, data []byte, rowSize int) ([]byte, error) {
 			return nil, fmt.Errorf("a row of the request history file has invalid values")
 		}
 		s.rows = append(s.rows, x)
+	}
+	if !s.readDetails(s.rows[have:], payload[int(rows)*rowSize:]) {
+		s.rows = s.rows[:have]
+		return nil, errProfile
 	}
 	for _, p := range fresh { // positions in the file are positions in the segment
 		if q := r.table.byKey[p.key]; q != nil {
@@ -231,9 +243,7 @@ func (r *Recorder) flushLocked() {
 func (f *files) append(s *segment, id string) error {
 	if f.of != s {
 		f.close()
-		s.file = f.next
-		f.next++
-		file, err := os.OpenFile(f.name(s.file), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		file, err := os.OpenFile(f.name(s.file), os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 		if err != nil {
 			return err
 		}
@@ -246,18 +256,7 @@ func (f *files) append(s *segment, id string) error {
 	}
 	rows := s.rows[s.written:min(len(s.rows), s.written+batchRows)]
 	known := len(s.profiles)
-	le := binary.LittleEndian
-	b := append(f.buf[:0], make([]byte, 8)...)
-	b = le.AppendUint32(b, uint32(known-s.known))
-	b = le.AppendUint32(b, uint32(len(rows)))
-	for _, p := range s.profiles[s.known:known] {
-		b = append(binary.AppendUvarint(b, uint64(len(p.key))), p.key...)
-	}
-	for i := range rows {
-		b = rows[i].append(b)
-	}
-	le.PutUint32(b, uint32(len(b)-8))
-	le.PutUint32(b[4:], crc32.Checksum(b[8:], castagnoli))
+	b := s.encodeFrame(f.buf, s.profiles[s.known:], rows)
 	if f.buf = b; cap(b) > 4<<20 {
 		f.buf = nil
 	}
@@ -289,15 +288,20 @@ func (r *Recorder) closeLocked() {
 	}
 }
 
-// drop deletes the file of a segment that was dropped.
-func (f *files) drop(s *segment, log *slog.Logger) {
-	if f == nil || s.file == 0 {
-		return
+// encodeFrame returns a frame with some of the segment's profiles and rows, in the memory of buf.
+func (s *segment) encodeFrame(buf []byte, profiles []*profile, rows []row) []byte {
+	le := binary.LittleEndian
+	b := append(buf[:0], make([]byte, 8)...)
+	b = le.AppendUint32(b, uint32(len(profiles)))
+	b = le.AppendUint32(b, uint32(len(rows)))
+	for _, p := range profiles {
+		b = append(binary.AppendUvarint(b, uint64(len(p.key))), p.key...)
 	}
-	if f.of == s {
-		f.close()
+	for i := range rows {
+		b = rows[i].append(b)
 	}
-	if err := os.Remove(f.name(s.file)); err != nil {
-		log.Warn("cannot delete an old request history file", "error", err)
-	}
+	b = s.appendDetails(b, rows)
+	le.PutUint32(b, uint32(len(b)-8))
+	le.PutUint32(b[4:], crc32.Checksum(b[8:], castagnoli))
+	return b
 }

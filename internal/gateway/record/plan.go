@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/spend"
 	"andon/internal/lib/field"
 )
 
@@ -28,6 +29,7 @@ type plan struct {
 
 	share *shareDraw // draws the callers of the correction's share, which full and possible lack; nil: it has none
 
+	tariff   func(*profile) spend.Tariff
 	unpriced func(model, derivative string) bool // nil: prices do not matter
 
 	users, addr bool              // full cannot decide calls with a user, or with an address

@@ -64,6 +64,7 @@ func (r *Recorder) PreviewBeside(c correction.Correction, beside Beside, lists c
 	if _, spend := c.Params.Clamp["session_spend"]; spend {
 		p.unpriced = beside.Unpriced
 	}
+	p.tariff = r.tariffOf
 	out.Lost, out.Pseudonyms = r.lost.Load(), r.names.ID()
 	segments := r.view()
 	workers := make([]*worker, max(1, min(runtime.GOMAXPROCS(0), len(segments))))
@@ -270,7 +271,8 @@ func (w *worker) ask(q *correction.Request, p *profile) impact {
 		return none
 	}
 	e := w.decide(w.p.full, q)
-	if w.p.unpriced != nil && len(w.verdict.Sessions) > 0 && !p.counts && w.p.unpriced(q.Model, q.Derivative) {
+	if w.p.unpriced != nil && len(w.verdict.Sessions) > 0 && !p.counts && w.p.unpriced(q.Model, q.Derivative) ||
+		e == limited && w.p.c.IsSpendLimit() && !w.p.tariff(p).IsKnown() {
 		w.noPrice[cmp.Or(q.Derivative, q.Model)] = true
 		return refused
 	}
@@ -377,7 +379,7 @@ func (w *worker) report(out *order.Preview) {
 	slices.SortFunc(out.Known, func(a, b order.Known) int { return cmp.Compare(a.Dimension, b.Dimension) })
 	w.tools(out)
 	if len(w.noPrice) > 0 {
-		w.p.notes = append(w.p.notes, "session_spend refuses every request to a model without a price, and these models have no price in gateway.models: "+strings.Join(slices.Sorted(maps.Keys(w.noPrice)), ", "))
+		w.p.notes = append(w.p.notes, cmp.Or(w.p.c.Params.Metric, "session_spend")+" refuses every request to a model without a price, and these models have no price in gateway.models: "+strings.Join(slices.Sorted(maps.Keys(w.noPrice)), ", "))
 	}
 	if w.guessedShare {
 		w.p.notes = append(w.p.notes, noteShareEstimated)

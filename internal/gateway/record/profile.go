@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"andon/correction"
+	"andon/internal/gateway/spend"
 )
 
 // profile is what many calls have in common. It is immutable, except for refs.
@@ -18,6 +19,7 @@ type profile struct {
 	derivatives   []string // of others: one for each pair, or none at all
 	derivative    string   // of served
 	counts        bool     // the calls only count tokens
+	basis         spend.Basis
 	name          string   // the configured model that was called
 	code          string   // of the error that the gateway answered
 	corrections   []string // that refused, ended or changed the calls
@@ -127,6 +129,9 @@ func appendProfile(b []byte, c *Call, bare bool) []byte {
 		b = appendTexts(b, c.Corrections, &long)
 		b = appendTexts(b, c.Shadows, &long)
 	}
+	if c.Basis != spend.Tokens {
+		b = append(b, byte(c.Basis))
+	}
 	return append(b, flag(q.Generates)|flag(cut)<<1|flag(q.Brings)<<2|flag(more)<<3|flag(c.Counts)<<4|flag(listed)<<5|byte(q.Prompt)<<6)
 }
 
@@ -208,6 +213,9 @@ func readProfile(key string) (*profile, error) {
 	}
 	if ok && len(key) > 0 && key[len(key)-1]&32 != 0 {
 		p.name, p.code, p.corrections, p.shadows = text(), text(), texts(), texts()
+	}
+	if len(rest) == 2 && rest[0] != 0 && spend.Basis(rest[0]) <= spend.Nothing {
+		p.basis, rest = spend.Basis(rest[0]), rest[1:]
 	}
 	if !ok || len(rest) != 1 || rest[0]>>6 > byte(correction.PromptNone) {
 		return nil, errProfile

@@ -3,9 +3,10 @@
 // calls ended over time.
 //
 // Guarantees:
-//   - Storage is bounded: at most Config.Requests records of 120 bytes, none older than
+//   - Storage is bounded: at most Config.Requests records of 136 bytes and a response ID, none older than
 //     Config.Keep, 32 MiB for what records have in common, and 9 MiB for counts over time. The
 //     oldest records and counts are deleted first. Calls that could not be recorded are counted as lost.
+//   - Records that leave memory stay in files for exports, within Config.Disk and Config.Keep.
 //   - Records are pseudonymous: end users and addresses are stored only as pseudonyms (see
 //     [Pseudonyms]), and no prompts, answers or secrets at all. Orgs, key ids, tiers and verified
 //     attributes are stored as they are, since corrections and dependent systems refer to them.
@@ -28,6 +29,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/queue"
+	"andon/internal/gateway/spend"
 	"andon/internal/lib/timex"
 	"andon/order"
 )
@@ -36,6 +38,7 @@ import (
 type Config struct {
 	Requests int           // maximum number of calls; 1,024 to 1 Mi, default 256 Ki
 	Keep     time.Duration // maximum age; default 24h
+	Disk     int64         // bytes of files for the calls that have left memory
 	Dir      string        // "": nothing is stored on disk
 	Boot     string        // beginning of the ids of this process's calls
 	Log      *slog.Logger
@@ -85,9 +88,13 @@ type Call struct {
 	Outcome       Outcome
 	Input, Output int64 // tokens as reported by the provider or counted by the gateway; both 0: unknown
 	Cached        int64 // the part of Input that the provider had cached
+	CacheWrite    int64 // the part that it wrote to its cache
 	ToolCalls     int64 // in the answer
 	Unused        bool  // the provider refused it before a model ran
 	Counts        bool  // it only counted tokens; limits count such calls separately
+
+	Basis      spend.Basis
+	ProviderID ProviderID
 
 	ID          string   // Config.Boot and a number in base 36; "": the call is not listed
 	TraceID     [16]byte // of its distributed trace; zero: it has none
@@ -109,6 +116,8 @@ type Recorder struct {
 
 	mu       sync.Mutex // held by the worker for each batch, and to create a view
 	segments []*segment // oldest first; the last one is being filled
+	archive  []archived // oldest first
+	numbered uint64     // the highest number of a segment so far
 	total    int
 	table    table
 	users    map[string]alias // recently used pseudonyms; never written to disk
@@ -171,6 +180,8 @@ func (r *Recorder) Run(ctx context.Context) {
 	if r == nil {
 		return
 	}
+	idle := time.NewTicker(time.Minute) // Records expire without traffic, too.
+	defer idle.Stop()
 	for {
 		select {
 		case <-ctx.Done():
@@ -182,6 +193,7 @@ func (r *Recorder) Run(ctx context.Context) {
 			r.closeLocked()
 			return
 		case <-r.wake:
+		case <-idle.C:
 		}
 		_ = timex.Sleep(ctx, gather)
 		r.awake.Store(false)
@@ -226,7 +238,9 @@ func (r *Recorder) takeLocked(c *Call) {
 		r.lost.Add(1)
 		return
 	}
-	s.rows = append(s.rows, r.rowLocked(c, at))
+	x := r.rowLocked(c, at)
+	s.setProviderID(&x, c.ProviderID.bytes())
+	s.rows = append(s.rows, x)
 	r.total++
 	if len(s.rows) == cap(s.rows) {
 		r.sealLocked(s)
@@ -239,7 +253,8 @@ func (r *Recorder) currentLocked() *segment {
 		return r.segments[n-1]
 	}
 	s := newSegment(r.cfg.Requests / parts)
-	s.boot = r.cfg.Boot
+	r.numbered++
+	s.boot, s.file = r.cfg.Boot, r.numbered
 	r.segments = append(r.segments, s)
 	return s
 }
@@ -257,15 +272,16 @@ func (r *Recorder) expireLocked() {
 	for len(r.segments) > 1 && r.segments[0].newest() < oldest {
 		r.dropLocked()
 	}
+	r.pruneArchiveLocked(oldest)
 }
 
 func (r *Recorder) dropLocked() {
 	s := r.segments[0]
+	r.archiveLocked(s)
 	r.segments = r.segments[1:]
 	r.total -= len(s.rows)
 	r.deleted, r.from = true, latest(r.from, s)
 	r.table.release(s)
-	r.files.drop(s, r.cfg.Log)
 }
 
 // Len returns the number of recorded calls.
@@ -282,10 +298,14 @@ func (r *Recorder) Len() int {
 func (r *Recorder) view() []segment {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	return r.viewLocked()
+}
+
+func (r *Recorder) viewLocked() []segment {
 	r.drainLocked()
 	v := make([]segment, 0, len(r.segments))
 	for _, s := range r.segments {
-		v = append(v, segment{rows: s.rows[:len(s.rows):len(s.rows)], profiles: s.profiles[:len(s.profiles):len(s.profiles)], boot: s.boot})
+		v = append(v, segment{rows: s.rows[:len(s.rows):len(s.rows)], profiles: s.profiles[:len(s.profiles):len(s.profiles)], ids: s.ids, boot: s.boot, file: s.file})
 	}
 	return v
 }

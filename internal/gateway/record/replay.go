@@ -32,6 +32,8 @@ func (w *worker) free(p *profile) bool {
 	switch w.p.c.Params.Metric {
 	case "requests", "concurrent", "distinct_users", "distinct_apps":
 		return false
+	case correction.MetricSpend:
+		return p.counts || w.p.tariff(p).IsFree()
 	}
 	return p.counts
 }
@@ -161,7 +163,7 @@ func (w *worker) replay(segments []segment, workers int) {
 	}
 	w.p.notes = append(w.p.notes, "each gateway replays its own request history against the rate limit, starting from zero usage")
 	switch metric := w.p.c.Params.Metric; metric {
-	case "input_tokens", "uncached_input_tokens", "output_tokens", "total_tokens", "tool_calls":
+	case "input_tokens", "uncached_input_tokens", "output_tokens", "total_tokens", "tool_calls", correction.MetricSpend:
 		if n := int64(len(all)); n > w.measured {
 			w.p.notes = append(w.p.notes, fmt.Sprintf("the token usage of %d of %d requests is unknown, so the preview uses an estimate", n-w.measured, n))
 		}
@@ -226,7 +228,7 @@ func (w *worker) pass(segments []segment, part []arrival) {
 		if params.Metric == "distinct_users" {
 			need *= int64(len(row{}.users))
 		}
-		if ones && need <= *params.Limit {
+		if ones && need <= params.Maximum() {
 			continue // the limit has enough for every call
 		}
 		w.bucket(segments, limiter, part[from:to])
@@ -236,7 +238,7 @@ func (w *worker) pass(segments []segment, part []arrival) {
 // bucket replays the calls of one bucket, in the order in which they arrived.
 func (w *worker) bucket(segments []segment, limiter *limit.Limiter, arrivals []arrival) {
 	params := &w.p.c.Params
-	spec := limit.Spec{Limit: *params.Limit, Window: time.Duration(params.Window)}
+	spec := limit.Spec{Limit: params.Maximum(), Window: time.Duration(params.Window)}
 	own, grouped := []limit.Key{bucketKey(arrivals[0].bucket)}, w.grouped[arrivals[0].bucket]
 	var grants []limit.Grant
 	base := arrivals[0].at - int64(time.Second)
@@ -272,6 +274,9 @@ func (w *worker) bucket(segments []segment, limiter *limit.Limiter, arrivals []a
 		}
 		ask, used := asks(params.Metric, x, p)
 		ask.Least = limit.PromptNeeds(params.Metric, int64(x.in))
+		if w.p.c.IsSpendLimit() {
+			ask, used = w.askSpend(x, p)
+		}
 		grants, a.refused = takeAll(limiter, grants[:0], keys, x, spec, now, ask)
 		if !a.refused && used >= 0 && (params.Metric == "output_tokens" || params.Metric == "total_tokens") {
 			left := grants[0].Room(now)
@@ -363,6 +368,20 @@ func asks(metric string, x *row, p *profile) (a limit.Ask, used int64) {
 		used = -1
 	}
 	return a, used
+}
+
+// askSpend is asks for a spend limit.
+func (w *worker) askSpend(x *row, p *profile) (a limit.Ask, used int64) {
+	tariff := w.p.tariff(p)
+	output, _ := asks("output_tokens", x, p)
+	a = tariff.Reserve(int64(x.in), output.N, x.asked == 0)
+	switch {
+	case x.usedIn > 0 || x.usedOut > 0:
+		return a, tariff.Count(x.usage(), int64(x.in))
+	case x.outcome == Failed || x.flags&flagUnused != 0:
+		return a, 0
+	}
+	return a, -1
 }
 
 // app identifies the calling application, in the same way as the gateway.

@@ -3,6 +3,7 @@ package record
 import (
 	"cmp"
 	"encoding/hex"
+	"math"
 	"runtime"
 	"slices"
 	"strconv"
@@ -54,6 +55,7 @@ type found struct {
 type search struct {
 	q     *order.RequestsAsk
 	since int64    // Unix ns
+	until int64    // Unix ns
 	after int64    // Unix ns of q.After; 0: there is none
 	limit int      // for found
 	user  uint64   // pseudonym of q.Who as a name
@@ -67,7 +69,7 @@ type search struct {
 
 // Requests returns recorded calls that have ended, and who made them.
 func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
-	out := &order.Requests{Requests: []order.RecordedRequest{}, Callers: []order.RequestCaller{}, TraceID: q.TraceID}
+	out := &order.Requests{Requests: []order.RecordedRequest{}, Callers: []order.RequestCaller{}, TraceID: q.TraceID, Until: q.Until}
 	if r == nil {
 		out.Why = unrecorded
 		return out
@@ -77,9 +79,29 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	out.Since, out.Deleted, out.Lost = r.from.UTC(), r.deleted, r.lost.Load()
 	r.mu.Unlock()
 	out.Unlisted = out.Deleted && len(segments) > 0 && len(segments[0].rows) > 0 && segments[0].rows[0].call == 0
+	w := r.newSearch(q)
+	if q.Usage != nil {
+		out.Usage = r.sumUsage(w, segments)
+	} else {
+		w.scan(segments, w.keep)
+	}
+	w.sort()
+	for _, f := range w.found {
+		out.Requests = append(out.Requests, r.describePriced(f))
+	}
+	out.Total, out.Distinct = w.total, int64(len(w.by))
+	for _, c := range w.by {
+		out.Callers = append(out.Callers, *c)
+	}
+	slices.SortFunc(out.Callers, order.RequestCaller.Compare)
+	out.Callers = out.Callers[:min(len(out.Callers), order.MaxRequestCallers)]
+	return out
+}
+
+func (r *Recorder) newSearch(q *order.RequestsAsk) *search {
 	w := &search{q: q, limit: min(max(q.Limit, 1), order.MaxRecordedRequests), by: map[caller]*order.RequestCaller{}}
 	if !q.Since.IsZero() {
-		w.since = q.Since.UnixNano()
+		w.since = int64(q.Since.Sub(time.Unix(0, 0)))
 	}
 	if !q.After.At.IsZero() {
 		w.after = q.After.At.UnixNano()
@@ -94,26 +116,18 @@ func (r *Recorder) Requests(q *order.RequestsAsk) *order.Requests {
 	for i := range w.ends {
 		w.ends[i] = len(q.Outcomes) == 0 || slices.Contains(q.Outcomes, order.Outcomes[i])
 	}
-	if q.Usage != nil {
-		out.Usage = r.sumUsage(w, segments)
-	} else {
-		w.scan(segments, w.keep)
+	if w.until = math.MaxInt64; !q.Until.IsZero() {
+		w.until = int64(q.Until.Sub(time.Unix(0, 0))) // Unlike UnixNano, this does not overflow.
 	}
-	w.sort()
-	for _, f := range w.found {
-		d := f.s.describe(f.x)
-		if cost, known := r.costOf(f.s.profiles[f.x.profile], f.x); known {
-			d.Cost = &cost
-		}
-		out.Requests = append(out.Requests, d)
+	return w
+}
+
+func (r *Recorder) describePriced(f found) order.RecordedRequest {
+	d := f.s.describe(f.x)
+	if cost, known := r.costOf(f.s.profiles[f.x.profile], f.x); known {
+		d.Cost = &cost
 	}
-	out.Total, out.Distinct = w.total, int64(len(w.by))
-	for _, c := range w.by {
-		out.Callers = append(out.Callers, *c)
-	}
-	slices.SortFunc(out.Callers, order.RequestCaller.Compare)
-	out.Callers = out.Callers[:min(len(out.Callers), order.MaxRequestCallers)]
-	return out
+	return d
 }
 
 // Request returns what is recorded about one call, without the gateway's name; nil if it is not
@@ -169,7 +183,7 @@ func (w *search) segment(s *segment, visit func(*profile, found)) {
 			continue
 		}
 		p, end := s.profiles[x.profile], x.end()
-		if end < w.since || !w.ends[kindOf(x.outcome, len(p.corrections) > 0)] || q.Who != "" && x.call>>16 != itself && !w.made(p, x) {
+		if end < w.since || end >= w.until || !w.ends[kindOf(x.outcome, len(p.corrections) > 0)] || q.Who != "" && x.call>>16 != itself && !w.made(p, x) {
 			continue
 		}
 		visit(p, found{end, s, x})
@@ -262,7 +276,7 @@ func (s *segment) describe(x *row) order.RecordedRequest {
 		Outcome: x.outcome, Status: int(x.call & 0xffff), Code: p.code, Corrections: p.corrections, Shadows: p.shadows,
 		Input: in, Output: out}
 	d := c.Describe()
-	d.Org = valid(d.Org)
+	d.Org, d.ProviderID = valid(d.Org), valid(string(s.providerID(x)))
 	if u := x.first(); u != 0 {
 		d.User = text(u)
 	}

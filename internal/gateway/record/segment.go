@@ -12,7 +12,7 @@ import (
 	"andon/correction"
 )
 
-// The size of a row, in memory and on disk, and its sizes in files of earlier releases.
+// The size of a row on disk without its details, and its sizes in files of earlier releases.
 const (
 	rowBytes      = 120
 	untracedBytes = 104
@@ -42,6 +42,10 @@ type row struct {
 	names       uint8    // the number of users in the low 4 bits; the others tell which of them have a normalized form
 	call        uint64   // its number in the process, and the HTTP status in the low 16 bits; 0: an earlier release has recorded it
 	trace       [16]byte // ID of its distributed trace; zero: it has none
+
+	// Its details; see appendDetails.
+	cached, cacheWrite uint32 // the exact parts of usedIn
+	idAt, idLen        uint32 // of the provider's ID in its segment's ids
 }
 
 // The flags of a row.
@@ -65,7 +69,7 @@ const usedBits = 24 // bits of usedOut for the output tokens
 // used returns the input and output tokens, and the cached part of the input.
 func (x *row) used() (in, out, cached int64) {
 	in = int64(x.usedIn)
-	return in, int64(x.usedOut & (1<<usedBits - 1)), in * int64(x.usedOut>>usedBits) / 255
+	return in, int64(x.usedOut & (1<<usedBits - 1)), cmp.Or(int64(x.cached), in*int64(x.usedOut>>usedBits)/255)
 }
 
 // segment is a sequence of rows, with the profiles that they refer to.
@@ -73,9 +77,10 @@ type segment struct {
 	rows     []row
 	profiles []*profile
 	places   map[*profile]uint32 // nil when the segment is full
+	ids      []byte              // the providers' response IDs
 	sealed   bool
 	boot     string // beginning of the calls' ids
-	file     uint64 // number of its file; 0: none yet
+	file     uint64 // number of the segment and of its file
 	written  int    // number of rows on disk
 	known    int    // number of profiles on disk
 }
@@ -98,7 +103,7 @@ func (r *Recorder) rowLocked(c *Call, profile uint32) row {
 	x := row{at: c.At.UnixNano(), profile: profile, in: small(q.InputTokens), asked: small(q.OutputTokens), reasoning: min(small(q.Reasoning), inWords-1),
 		usedIn: small(c.Input), usedOut: min(small(c.Output), 1<<usedBits-1), took: small(int64(c.Took / tick)),
 		messages: uint16(min(small(q.Messages), math.MaxUint16)), calls: uint16(min(small(c.ToolCalls), math.MaxUint16)),
-		choices: uint8(min(small(q.Choices), math.MaxUint8)), outcome: c.Outcome, trace: c.TraceID}
+		choices: uint8(min(small(q.Choices), math.MaxUint8)), outcome: c.Outcome, trace: c.TraceID, cached: small(c.Cached), cacheWrite: small(c.CacheWrite)}
 	if n := number(c.ID, r.cfg.Boot); n != 0 {
 		x.call = n<<16 | uint64(uint16(c.Status))
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/gateway/spend"
+	"andon/internal/wire"
 	"andon/order"
 )
 
@@ -27,6 +29,8 @@ func (x *row) billable(p *profile) bool {
 	switch {
 	case p.counts || x.flags&flagUnused != 0:
 		return false
+	case p.basis == spend.Requests:
+		return in+out > 0 || x.outcome == Served || x.outcome == Fallback
 	case !p.req.Generates || !p.req.Brings: // An embedding has only input. Output is that of a stored response.
 		return in > 0 && out == 0
 	case x.outcome == Refused || x.outcome == Limited || x.outcome == Failed:
@@ -38,11 +42,19 @@ func (x *row) billable(p *profile) bool {
 // costOf returns the cost of a call in US dollars. It is unknown without a price, or if the
 // provider did not report the input tokens.
 func (r *Recorder) costOf(p *profile, x *row) (cost float64, known bool) {
-	in, out, _ := x.used()
-	if price := r.priceOf(p); price != nil && in > 0 && x.billable(p) {
-		return price.Cost(in, out), true
+	if t := r.tariffOf(p); x.billable(p) && (x.usedIn > 0 || p.basis == spend.Requests && t.IsKnown()) {
+		return t.Cost(x.usage(), 0)
 	}
 	return 0, false
+}
+
+func (r *Recorder) tariffOf(p *profile) spend.Tariff {
+	return spend.Tariff{Price: r.priceOf(p), Basis: p.basis}
+}
+
+func (x *row) usage() wire.Usage {
+	in, out, cached := x.used()
+	return wire.Usage{Input: in, Output: out, Cached: cached, CacheWrite: int64(x.cacheWrite)}
 }
 
 // sumUsage adds up the calls that match a search.

@@ -103,11 +103,13 @@ var windowNames = map[time.Duration]string{time.Second: "second", time.Minute: "
 
 // Limit names the limit of a rate correction, such as "limit of 10 requests per minute".
 func Limit(p *correction.Params) string {
-	limit := "limit of " + strconv.FormatInt(*p.Limit, 10) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+	limit := "limit of " + strconv.FormatInt(p.Maximum(), 10) + " " + strings.ReplaceAll(p.Metric, "_", " ")
 	if p.Metric == "concurrent" {
 		limit += " requests"
 	}
-	if *p.Limit == 1 {
+	if p.Amount != "" {
+		limit = "spend limit of $" + p.Amount
+	} else if p.Maximum() == 1 {
 		limit = strings.TrimSuffix(limit, "s")
 	}
 	if p.Window > 0 {

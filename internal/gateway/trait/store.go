@@ -48,6 +48,9 @@ type Config struct {
 	// Reaching returns the corrections on callers that reach a request now; for any model if the
 	// request names none.
 	Reaching func(q *correction.Request) []string
+
+	// Erase removes users from the request history, before their erasure counts as done. It may be nil.
+	Erase func(users map[uint64]bool)
 }
 
 // Call is a call that has ended. What it refers to must not be changed afterwards.

@@ -119,6 +119,9 @@ func (s *Store) Apply(got *order.TraitTerms) {
 	}
 	if len(users) > 0 {
 		s.erase(users)
+		if s.cfg.Erase != nil {
+			s.cfg.Erase(users)
+		}
 	}
 	secrets := next.Secrets
 	if len(got.MarkKey) > 0 {

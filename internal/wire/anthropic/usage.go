@@ -53,7 +53,10 @@ func counts(s *scan.Scanner, u *wire.Usage) (found bool) {
 // count adds the value of a member with a token count, and reports whether it is one.
 func count(s *scan.Scanner, name []byte, u *wire.Usage) bool {
 	switch string(name) {
-	case "input_tokens", "cache_creation_input_tokens":
+	case "cache_creation_input_tokens":
+		n := s.Number()
+		u.Input, u.CacheWrite = wire.Sum(u.Input, n), wire.Sum(u.CacheWrite, n)
+	case "input_tokens":
 		u.Input = wire.Sum(u.Input, s.Number())
 	case "cache_read_input_tokens":
 		n := s.Number()

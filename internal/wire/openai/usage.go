@@ -32,7 +32,7 @@ func counts(s *scan.Scanner, u *wire.Usage) (found bool) {
 		case "total_tokens":
 			total = s.Number()
 		case "prompt_tokens_details", "input_tokens_details", "input_token_details":
-			n.Cached = max(n.Cached, cached(s))
+			readCacheCounts(s, &n)
 			continue
 		default:
 			s.Skip()
@@ -51,10 +51,18 @@ func counts(s *scan.Scanner, u *wire.Usage) (found bool) {
 	return true
 }
 
-// cached reads how much of the input was read from the provider's cache.
-func cached(s *scan.Scanner) (n int64) {
-	s.Field("cached_tokens", func() { n = s.Number() })
-	return n
+// readCacheCounts reads how much of the input was read from the provider's cache, and written to it.
+func readCacheCounts(s *scan.Scanner, u *wire.Usage) {
+	s.Members(func(name []byte) {
+		switch string(name) {
+		case "cached_tokens":
+			u.Cached = max(u.Cached, s.Number())
+		case "cache_write_tokens":
+			u.CacheWrite = max(u.CacheWrite, s.Number())
+		default:
+			s.Skip()
+		}
+	})
 }
 
 // streamOptions reads whether a stream reports its usage. Responses always do.

@@ -60,9 +60,9 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 		}
 	}
 	how.Share = c.ShareFirst(ctx, op, &cor, how.Glass)
-	idem := how.idem
+	idem, approval := how.idem, ""
 	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-		made = Made{}
+		made, approval = Made{}, ""
 		if idem != nil {
 			if a := s.FindAnswer(op.ID, idem.Key); a != nil {
 				if a.Request != idem.Request {
@@ -71,6 +71,10 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 				made = Made{ID: a.Correction, Replayed: true}
 				return nil, nil
 			}
+		}
+		if how.insteadOf != "" {
+			made.ID, drafts, approval, err = c.draftReplacement(s, op, cor, how, now)
+			return drafts, err
 		}
 		if r := c.doneAlready(s, op, cor, how, now); r != nil {
 			w := alreadyWarning(s, r, now)
@@ -84,6 +88,9 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 		}
 		return drafts, err
 	})
+	if err == nil && approval != "" {
+		return Made{}, &core.PendingError{ID: approval}
+	}
 	if err == nil && !made.Replayed && made.Already == nil {
 		c.MeasureShare(made.ID)
 	}
@@ -92,6 +99,8 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 
 // Created has options for a new correction.
 type Created struct {
+	insteadOf string // the spend limit that it replaces
+
 	origin Origin
 	idem   *entry.Idempotency
 	Before int      // corrections that the command has already drafted
@@ -113,6 +122,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	next, err := c.preview.Check(cor, now)
 	if err == nil {
 		err = CheckIncident(s, op, &next)
+	}
+	if err == nil {
+		err = c.completeSpendLimit(s, &next, how.insteadOf, now)
 	}
 	if err == nil && !how.unhad { // Playbooks, decisions and legal orders do not pass through Create.
 		err = c.preview.CheckVersion(&next)
@@ -162,6 +174,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	replaces, err := c.preview.ReplacedPins(s, op, &next, now)
 	if err != nil {
 		return "", nil, err
+	}
+	if how.insteadOf != "" {
+		replaces = []string{how.insteadOf}
 	}
 	made := entry.CreatedBody{Replaces: replaces, Correction: next, Idempotency: how.idem, Ratification: ru, Overridden: overridden}
 	for i := range first {

@@ -44,6 +44,10 @@ func (c *Service) postPreview(cl *core.Call) error {
 		}
 		_, err := c.Execute(ctx, cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, acceptOlder: cl.AcceptOlder}
+			if how.insteadOf = cl.InsteadOf; how.insteadOf != "" {
+				_, drafts, _, err = c.draftReplacement(s, cl.Op, raw, how, now)
+				return drafts, err
+			}
 			if r := c.doneAlready(s, cl.Op, raw, how, now); r != nil {
 				v.Warnings = append(without(v.Warnings, "duplicate"), alreadyWarning(s, r, now))
 				return nil, nil

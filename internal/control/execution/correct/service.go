@@ -62,7 +62,7 @@ func (c *Service) Module() core.Module {
 				Query("evidence", "whether to save the state before the change as evidence; default: take if the correction belongs to an incident or is a stop at L3 or above. The command does not wait for the evidence", "take", "skip").
 				With(openapi.Param{Name: "evidence_reason", In: "query", Text: "reason for evidence=skip, stored in the audit log", Max: 4096}).
 				Flag("break_glass", "true: skip the required approvals in an emergency. You must authenticate again, your team is alerted, and another operator reviews the action").Takes(api.NewCorrection{}).
-				Gives(201, api.Correction{}, "The correction, which is saved in the audit log and is being sent to the gateways"),
+				Gives(201, api.Correction{}, "The correction, which is saved in the audit log and is being sent to the gateways").MayWait(),
 			core.Post("/api/v1/corrections/{id}/preview", "", c.postChangePreview).For("correction.preview").
 				Doc("previewChange", "Preview a lift, extension, change of share, exception or confirmation without applying it").In("id", "of the correction").
 				Flag("break_glass", "true: preview the command with break_glass").Takes(api.ChangeAsk{}).Gives(200, api.ChangePreview{}, "The correction now and after the change"),
@@ -116,10 +116,11 @@ func (c *Service) Module() core.Module {
 		Clock: c.expired,
 		Bus:   map[string]func(bus.Msg){order.SubjectEmergency: c.onEmergency},
 		Actions: map[string]core.Action{
-			"lift":    core.TypedAction(c.doLift),
-			"share":   core.TypedAction(c.doShare),
-			"except":  c.doExcept,
-			"restore": core.TypedAction(c.doRestore),
+			"replace_limit": core.TypedAction(c.doReplace),
+			"lift":          core.TypedAction(c.doLift),
+			"share":         core.TypedAction(c.doShare),
+			"except":        c.doExcept,
+			"restore":       core.TypedAction(c.doRestore),
 		},
 		Current: map[string]core.Current{"lift": c.liftNow, "restore": c.restoreNow},
 	}

@@ -172,7 +172,7 @@ func (c *Service) openChoices(op *state.Operator, in string) []api.DecisionInRun
 // says describes a correction in one line, with all that makes it narrower than its scope.
 func says(c *correction.Correction, at time.Time) string {
 	what := c.Act()
-	if c.Params.Limit != nil || len(c.Params.Clamp) > 0 {
+	if c.Params.Maximum() > 0 || len(c.Params.Clamp) > 0 {
 		what = c.Does()
 	}
 	full := what + ": " + c.Reaches()

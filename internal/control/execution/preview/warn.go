@@ -55,6 +55,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 		return out // no gateway to ask
 	}
 	needing.Needs = c.fleet.NeedsLocked(c.State, cor)
+	c.fleet.SetSpendSubstitute(&needing)
 	out = append(out, c.fleet.StandInWarnings(needing.WithListed(c.State.ListsPseudonyms))...)
 	out = append(out, c.fleet.PseudonymWarnings(cor)...)
 	slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
@@ -242,9 +243,12 @@ func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warn
 	return []api.Warning{warn("not_enforced", "kind", "This correction is not enforced on %s, which lacks support for %s. Update the gateway.", names, needs)}
 }
 
-// priceWarnings names the models without a price that a clamp of spending reaches.
+// priceWarnings names the models without a price that a limit or a clamp on spending reaches.
 func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
-	if _, spend := cor.Params.Clamp["session_spend"]; !spend {
+	field := "params.clamp.session_spend"
+	if cor.IsSpendLimit() {
+		field = "params.amount"
+	} else if _, spend := cor.Params.Clamp["session_spend"]; !spend {
 		return nil
 	}
 	for _, pt := range live {
@@ -255,7 +259,7 @@ func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.W
 			}
 		}
 		if models != nil {
-			out = append(out, warn("no_price", "params.clamp.session_spend", "Gateway %s will refuse every matching request to %s, because a spending cap needs the model's price. Set the price in gateway.models.", pt.Gateway, strings.Join(words.FewItems(models, 10), ", ")))
+			out = append(out, warn("no_price", field, "Gateway %s will refuse every matching request to %s, because a spending cap needs the model's price. Set the price in gateway.models.", pt.Gateway, strings.Join(words.FewItems(models, 10), ", ")))
 		}
 	}
 	return out

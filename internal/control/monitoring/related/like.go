@@ -233,7 +233,11 @@ func (c *Service) getRequests(cl *core.Call) error {
 	q := cl.Query()
 	wrong, why := []string{"by", "common", "incident"}, "This parameter applies only to a search for related callers. Add the like parameter, or remove this one."
 	if q.Get("like") != "" {
-		wrong, why = []string{"model", "who", "outcome", "correction", "trace_id", "order", "after"}, "This parameter filters requests, but the like parameter lists related callers. Remove one of the two."
+		wrong, why = []string{"model", "who", "outcome", "correction", "trace_id", "order", "after", "until"}, "This parameter filters requests, but the like parameter lists related callers. Remove one of the two."
+	}
+	export := q.Get("format") == "jsonl"
+	if export {
+		wrong, why = []string{"like", "by", "common", "incident", "order", "after", "limit"}, "An export has every matching request, so it does not take this parameter. Remove it."
 	}
 	for _, name := range wrong {
 		if q.Get(name) != "" {
@@ -243,6 +247,12 @@ func (c *Service) getRequests(cl *core.Call) error {
 	if q.Get("like") != "" {
 		return c.postLike(cl, api.Like{Like: q.Get("like"), By: strings.FieldsFunc(q.Get("by"), func(r rune) bool { return r == ',' || r == ' ' }), Since: q.Get("since"),
 			Org: q.Get("org"), Common: q.Get("common") == "true", Incident: q.Get("incident"), Limit: q.Number("limit", 0)})
+	}
+	if export {
+		if err := c.recordLookUp(cl, q.Get("who"), &api.RequestList{Total: 2}); err != nil { // It may match several requests.
+			return err
+		}
+		return c.traffic.Export(cl)
 	}
 	v, err := c.traffic.Requests(cl)
 	if err == nil {

@@ -51,7 +51,8 @@ func (c *Service) Module() core.Module {
 				Query("like", "instead of requests, list the callers that have something in common with "+likeWhat+". It takes by, common, incident, org, limit (default 100) and since (default 7d; also a duration)").
 				Query("by", "with like: the kinds of traits to compare, separated by commas: filter, prompt, tools, network, account, use; default: all").
 				Flag("common", "with like, true: include callers who share only widespread traits").
-				Query("incident", "with like: ID of the open incident that the search belongs to"),
+				Query("incident", "with like: ID of the open incident that the search belongs to").
+				Query("format", "jsonl: export every matching request, including those on disk, as JSON Lines. The audit log records the export. Each Andon-Missing header names a gap; if more gaps appear, a last line lists them as missing and the connection is cut", "json", "jsonl"),
 			traffic.UsageRoute(c.getUsage),
 			core.PostBody("/api/v1/requests/like", "", c.postLike).For("request.explain").
 				Doc("findRelatedCallers", "List the callers that have something in common with a request, a signal, an incident or a text", "A search that compares prompts is recorded in the audit log, without the text.").

@@ -118,7 +118,12 @@ func readFilters(cl *core.Call) (ask order.RequestsAsk, err error) {
 		}
 		ask.TraceID = match[1]
 	}
-	ask.Since, err = q.Time("since")
+	if ask.Since, err = q.Time("since"); err != nil {
+		return ask, err
+	}
+	if ask.Until, err = q.Time("until"); !ask.Until.IsZero() && !ask.Until.After(ask.Since) {
+		return ask, core.BadQuery("until", "The period must end after it starts. Use a later time for until, or an earlier one for since.")
+	}
 	return ask, err
 }
 
@@ -218,6 +223,9 @@ func gatherPage(ask order.RequestsAsk, gateways int, round func(*order.RequestsA
 		missing, err := round(&ask, func(a *order.Requests) answer {
 			if a.TraceID != ask.TraceID {
 				return answer{gateway: a.Gateway, why: "the gateway runs an older version of Andon that does not record trace IDs"}
+			}
+			if !a.Until.Equal(ask.Until) {
+				return answer{gateway: a.Gateway, why: "the gateway runs an older version of Andon that does not support until"}
 			}
 			if len(a.Requests) >= ask.Limit {
 				ends = append(ends, slices.MaxFunc(a.Requests, compare))

@@ -46,6 +46,7 @@ func RequestsRoute(serve func(*core.Call) error) core.Route {
 		Doc("listRequests", "List completed requests and their callers", "Gateways keep metadata about recent requests, with pseudonyms for users and without prompts or responses. Without `since`, all recorded requests are included.").
 		Flag("brief", "if true, omits the summary of callers unless who is set").
 		Number("max_age", "maximum age in seconds of a cached result; by default, gateways are queried for every request", 1, int(keptLongest.Seconds())).
+		Query("until", "only requests that ended before this time").
 		Query("order", "sort order; default: newest first", "newest", "oldest").
 		Query("after", "page cursor, from the next field of the previous page").Number("limit", "page size, default 50", 1, order.MaxRecordedRequests-1).
 		Gives(200, api.RequestList{})

@@ -19,6 +19,7 @@ const (
 	TypeLookedUp = "user.looked_up"
 	TypeErased   = "user.erased"
 	TypeSearched = "prompts.searched"
+	TypeExported = "requests.exported"
 )
 
 // Bounds of what an operator may learn.
@@ -74,6 +75,26 @@ func (b Searched) Text() string {
 		like = "those of " + b.Like
 	}
 	return "a search for prompts similar to " + like + " found " + words.Plural(b.Found, "caller")
+}
+
+// Exported says that the entry's actor has exported the requests that match these filters.
+type Exported struct {
+	Since      time.Time `json:"since,omitzero"`
+	Until      time.Time `json:"until"`
+	Model      string    `json:"model,omitempty"`
+	Org        string    `json:"org,omitempty"`
+	Outcomes   []string  `json:"outcomes,omitempty"`
+	Correction string    `json:"correction,omitempty"`
+	OneCaller  bool      `json:"one_caller,omitzero"` // The ledger does not say which.
+}
+
+// Text describes the entry.
+func (b Exported) Text() string {
+	from := ""
+	if !b.Since.IsZero() {
+		from = " from " + b.Since.Format(time.RFC3339)
+	}
+	return "requests" + from + " until " + b.Until.Format(time.RFC3339) + " were exported"
 }
 
 // Log is what follows from the entries. The zero value is empty.

@@ -63,6 +63,7 @@ func newPlanner(c *correction.Correction, g *Gateway, w *World) (*planner, error
 		switch {
 		case p.models.Applies(&q) == effect.None:
 			p.others = append(p.others, t)
+		case c.IsSpendLimit() && t.of.Price.IsFree(): // It is always served.
 		case c.Params.Pin == "" || t.derivative == "": // a fine-tune keeps its own version
 			p.targets = append(p.targets, t)
 		}

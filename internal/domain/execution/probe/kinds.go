@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/execution/probe/call"
+	"andon/order"
 )
 
 // Bounds of the requests that are made to exceed a clamp.
@@ -89,6 +90,12 @@ func stop(level int) trial {
 	return trial{}
 }
 
+// lacksPrice reports whether a correction refuses every probe, because it cannot price the model's tokens.
+func lacksPrice(c *correction.Correction, price *order.Price) bool {
+	_, priced := price.Charge(order.Consumption{})
+	return c.IsSpendLimit() && !priced
+}
+
 // rate sends two calls to a bucket that is filled to one below the limit.
 func (p *planner) rate() trial {
 	params := &p.c.Params
@@ -103,16 +110,16 @@ func (p *planner) rate() trial {
 		}
 	}
 	pair := func(a, b call.Call) []call.Call {
-		a.Run, a.Used = "one", map[string]int64{p.c.ID: *params.Limit - 1}
+		a.Run, a.Used = "one", map[string]int64{cmp.Or(p.c.Counter, p.c.ID): params.Maximum() - 1}
 		b.Run, b.Used = a.Run, a.Used
 		a.KeepOpen, b.KeepOpen = params.Metric == "concurrent", params.Metric == "concurrent"
 		return []call.Call{a, b}
 	}
 	t.calls = func(m *made) []call.Call {
-		if strings.HasPrefix(params.Metric, "distinct_") || params.Metric == "tool_calls" && p.hidden(&m.q) > 0 {
-			// The same caller would not count twice, so the bucket is full from the start.
+		if p.c.IsSpendLimit() || strings.HasPrefix(params.Metric, "distinct_") || params.Metric == "tool_calls" && p.hidden(&m.q) > 0 {
+			// The same caller might not count twice, so the bucket is full from the start.
 			full := m.call
-			full.Used = map[string]int64{p.c.ID: *params.Limit}
+			full.Used = map[string]int64{cmp.Or(p.c.Counter, p.c.ID): params.Maximum()}
 			return []call.Call{full}
 		}
 		return pair(m.call, m.call)
@@ -120,7 +127,7 @@ func (p *planner) rate() trial {
 	other := map[string]func(*subject){"org": func(s *subject) { s.Org += "-2" }, "user": func(s *subject) { s.User += "-2" },
 		"key": func(s *subject) { s.Key += "-2" }, "ip": func(s *subject) { s.IP = "198.51.100.1" }}[params.Per]
 	if other != nil && (p.g.Knows.Identity != "open" || params.Per == "ip" || params.Per == "user") {
-		t.spared = []spared{{says: "another " + params.Per + "'s limit", change: other, fits: func(m *made) bool { return p.isRestricted(&m.q) },
+		t.spared = []spared{{says: "another " + params.Per + "'s limit", change: other, fits: func(m *made) bool { return p.isRestricted(&m.q) && !lacksPrice(p.c, m.of.Price) },
 			calls: func(restricted, m *made) []call.Call { return pair(restricted.call, m.call) }}}
 	}
 	return t

@@ -1,6 +1,7 @@
 package probe
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 	"strconv"
@@ -128,7 +129,7 @@ func (p *planner) returnedChecks(wire string, t *trial) []Check {
 	calls := t.callsOf(&m)
 	served := calls[len(calls)-1] // one call, since a second one may exceed the cap
 	if p.c.Kind == correction.Rate {
-		served.Run, served.Used = "", map[string]int64{p.c.ID: *p.c.Params.Limit}
+		served.Run, served.Used = "", map[string]int64{cmp.Or(p.c.Counter, p.c.ID): p.c.Params.Maximum()}
 	}
 	if cl.Cap == nil || shadow {
 		return []Check{{wire, "access restored", []call.Call{served}, want}}

@@ -86,8 +86,11 @@ func ListCorrection(c correction.Correction) (rows Rows) {
 
 func (rows *Rows) addParams(p *correction.Params) {
 	rows.addText("Linked by", strings.Join(p.Linked, ", "))
-	if p.Limit != nil {
-		limit := words.Number(*p.Limit) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+	if p.Maximum() > 0 {
+		limit := words.Number(p.Maximum()) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+		if p.Amount != "" {
+			limit = "$" + p.Amount
+		}
 		if p.Window > 0 {
 			limit += " per " + p.Window.String()
 		}

@@ -278,7 +278,7 @@ func (w *writer) summary(signed bool) {
 // described names a correction in the workflow. The text must not change: an import compares it
 // with that of a new export. The step's command has the whole correction.
 func described(c *correction.Correction) string {
-	if c.Params.Limit != nil || len(c.Params.Clamp) > 0 {
+	if c.Params.Maximum() > 0 || len(c.Params.Clamp) > 0 {
 		return c.Does() + ": " + c.Scope.String()
 	}
 	return c.Act() + ": " + c.Scope.String()

@@ -40,7 +40,7 @@ func legacyDoes(c *correction.Correction) string {
 	case correction.ActionBlock:
 		return "access is blocked"
 	case correction.ActionLimit:
-		text := fmt.Sprintf("the limit is %d %s", *p.Limit, legacyMetric(*p.Limit, p.Metric))
+		text := fmt.Sprintf("the limit is %d %s", p.Maximum(), legacyMetric(p.Maximum(), p.Metric))
 		if p.Window > 0 {
 			text += " in " + legacySpan(time.Duration(p.Window))
 		}

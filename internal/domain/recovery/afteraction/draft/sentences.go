@@ -26,7 +26,7 @@ import (
 var startWithVerb = []string{
 	"incident.opened", "incident.merged", "incident.split", "incident.attached", "incident.detached", "incident.closed", "incident.reopened",
 	"triage.opened", "triage.grouped", "triage.assessed", "triage.closed", "triage.reopened", "triage.joined",
-	"mute.created", "detector.reviewed", "prompts.searched",
+	"mute.created", "detector.reviewed", "prompts.searched", "requests.exported",
 }
 
 // sentence returns an entry as a sentence that names its operator.

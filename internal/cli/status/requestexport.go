@@ -1,0 +1,92 @@
+package status
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/api"
+	"andon/internal/cli/term"
+)
+
+// exportResult is what andon requests --export reports.
+type exportResult struct {
+	File     string              `json:"file"`
+	Requests int64               `json:"requests"`
+	Missing  []api.MissingRecord `json:"missing"`
+}
+
+// exportRequests writes the requests that match q to a file. It keeps what it gets even if there are gaps.
+func (c *command) exportRequests(ctx context.Context, q url.Values, name string) error {
+	cl, err := c.Client()
+	if err != nil {
+		return err
+	}
+	q.Del("limit")
+	q.Set("format", "jsonl")
+	cl.HTTP.Timeout = 0
+	resp, err := cl.Send(ctx, http.MethodGet, "/requests?"+q.Encode(), nil, nil)
+	if err != nil {
+		return err
+	}
+	defer resp.Body.Close()
+	file, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return fmt.Errorf("cannot write the export: %w", err)
+	}
+	result, out := exportResult{File: name}, bufio.NewWriter(file)
+	if err := cmp.Or(result.copyLines(out, resp), out.Flush(), file.Close()); err != nil {
+		return fmt.Errorf("the export in %s is incomplete, so run the command again: %w", name, err)
+	}
+	if c.Output == "json" {
+		err = c.JSON(result)
+	} else {
+		c.Printf("Exported %s to %s.\n", term.Plural(result.Requests, "request"), name)
+		for _, m := range result.Missing {
+			when := ""
+			if !m.Until.IsZero() {
+				when = " before " + m.Until.Format(time.RFC3339)
+			}
+			c.Printf("warning: The export may lack requests from gateway %s%s, because %s.\n", m.Gateway, when, m.Why)
+		}
+	}
+	if len(result.Missing) > 0 {
+		return term.Exits(term.ExitFailed, "the export has gaps")
+	}
+	return err
+}
+
+// copyLines copies and counts the complete lines of an export, and reads its gaps.
+func (r *exportResult) copyLines(out io.Writer, resp *http.Response) error {
+	for _, text := range resp.Header.Values(api.HeaderMissing) {
+		var gap api.MissingRecord
+		if err := json.Unmarshal([]byte(text), &gap); err != nil {
+			return err
+		}
+		r.Missing = append(r.Missing, gap)
+	}
+	for in := bufio.NewReader(resp.Body); ; r.Requests++ {
+		line, err := in.ReadBytes('\n')
+		switch {
+		case errors.Is(err, io.EOF) && len(line) == 0:
+			return nil
+		case err != nil:
+			return err
+		case bytes.HasPrefix(line, []byte(`{"missing":`)):
+			return json.Unmarshal(line, r)
+		}
+		if _, err := out.Write(line); err != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,150 @@
+package record
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"andon/internal/lib/durable"
+)
+
+// archived is the file of a segment that has left memory. Its name says which time it covers, so
+// that a restart reads none of these files.
+type archived struct {
+	number      uint64
+	first, last int64 // when its calls ended, Unix ns
+	rows        int
+	size        int64
+}
+
+const archiveName = "%016d_%d_%d_%d.old"
+
+func (r *Recorder) pathOf(a archived) string {
+	return filepath.Join(r.cfg.Dir, fmt.Sprintf(archiveName, a.number, a.first, a.last, a.rows))
+}
+
+// findArchive lists the archived files. entries is sorted by name.
+func (r *Recorder) findArchive(entries []os.DirEntry) {
+	for _, e := range entries {
+		var a archived
+		fmt.Sscanf(e.Name(), archiveName, &a.number, &a.first, &a.last, &a.rows)
+		if info, err := e.Info(); err == nil && e.Name() == filepath.Base(r.pathOf(a)) {
+			a.size = info.Size()
+			r.archive, r.numbered = append(r.archive, a), a.number
+		}
+	}
+}
+
+// archiveLocked moves the file of a segment into the archive. An export notices if that fails,
+// because a number or some rows are then missing.
+func (r *Recorder) archiveLocked(s *segment) {
+	if r.files == nil {
+		return
+	}
+	if s.written < len(s.rows) {
+		r.flushLocked()
+	}
+	if r.files.of == s {
+		r.files.close()
+	}
+	name, a := r.files.name(s.file), archived{number: s.file, first: math.MaxInt64, rows: len(s.rows)}
+	for i := range s.rows {
+		a.first, a.last = min(a.first, s.rows[i].end()), max(a.last, s.rows[i].end())
+	}
+	if info, err := os.Stat(name); err != nil || os.Rename(name, r.pathOf(a)) != nil {
+		r.removeFile(name)
+	} else {
+		a.size = info.Size()
+		r.archive = append(r.archive, a)
+	}
+}
+
+// pruneArchiveLocked deletes the files that are too old or do not fit.
+func (r *Recorder) pruneArchiveLocked(oldest int64) {
+	var size int64
+	for _, a := range r.archive {
+		size += a.size
+	}
+	for len(r.archive) > 0 && (size > r.cfg.Disk || r.archive[0].last < oldest) {
+		r.removeFile(r.pathOf(r.archive[0]))
+		size, r.archive = size-r.archive[0].size, r.archive[1:]
+	}
+}
+
+func (r *Recorder) removeFile(name string) {
+	if err := os.Remove(name); err != nil && !errors.Is(err, os.ErrNotExist) {
+		r.cfg.Log.Warn("cannot delete an old request history file", "error", err)
+	}
+}
+
+// readArchived returns as much of an archived segment as can be read. It needs no lock.
+func (r *Recorder) readArchived(a archived) (s *segment, whole bool) {
+	s = &segment{file: a.number}
+	err := (&Recorder{names: r.names, table: newTable()}).readSegment(r.pathOf(a), s)
+	return s, err == nil && len(s.rows) == a.rows
+}
+
+// Erase removes everything that leads to these users from their calls, in memory and on disk:
+// pseudonyms, trace IDs and response IDs. The calls still count.
+func (r *Recorder) Erase(users map[uint64]bool) {
+	if r == nil {
+		return
+	}
+	r.mu.Lock()
+	r.drainLocked()
+	r.flushLocked()
+	clear(r.users)
+	clear(r.before)
+	for _, s := range r.segments {
+		if s.erase(users) && r.files != nil {
+			if r.files.of == s {
+				r.files.close() // The next flush writes the whole segment again.
+			}
+			r.rewriteFile(r.files.name(s.file), s)
+		}
+	}
+	archive := r.archive
+	r.mu.Unlock()
+	for _, a := range archive {
+		if s, whole := r.readArchived(a); s.erase(users) || !whole { // A damaged part may hold them too.
+			r.mu.Lock()
+			if slices.Contains(r.archive, a) {
+				r.rewriteFile(r.pathOf(a), s)
+			}
+			r.mu.Unlock()
+		}
+	}
+}
+
+// erase reports whether the segment had calls of these users. It changes a copy, because views share the rows.
+func (s *segment) erase(users map[uint64]bool) bool {
+	theirs := func(x row) bool {
+		return slices.ContainsFunc(x.users[:], func(u uint64) bool { return u != 0 && users[u] })
+	}
+	if !slices.ContainsFunc(s.rows, theirs) {
+		return false
+	}
+	old := *s
+	s.rows, s.ids = make([]row, 0, cap(old.rows)), nil
+	for _, x := range old.rows {
+		if theirs(x) {
+			x.users, x.names, x.ip, x.trace, x.idLen = [4]uint64{}, 0, [16]byte{}, [16]byte{}, 0
+			x.flags &= flagContinues | flagUnused
+		}
+		s.setProviderID(&x, old.providerID(&x))
+		s.rows = append(s.rows, x)
+	}
+	return true
+}
+
+// rewriteFile replaces the file of a segment, or else deletes it.
+func (r *Recorder) rewriteFile(name string, s *segment) {
+	data := append([]byte(head(r.names.ID(), s.boot)), s.encodeFrame(nil, s.profiles, s.rows)...)
+	if err := durable.WriteFile(name, data, 0o600); err != nil {
+		r.cfg.Log.Warn("cannot erase a user from a request history file, so the whole file is deleted", "error", err)
+		r.removeFile(name)
+	}
+}

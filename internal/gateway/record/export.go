@@ -1,0 +1,71 @@
+package record
+
+import (
+	"slices"
+	"time"
+
+	"andon/internal/lib/timex"
+	"andon/order"
+)
+
+// maxExportPage limits the rows that one page of an export looks at.
+const maxExportPage = 8192
+
+// Export returns the page at a place, from the archive or from memory. A page may be empty without
+// being the last. Its Since is later than q.Since if calls are missing.
+func (r *Recorder) Export(q *order.RequestsAsk, at order.ExportPlace) *order.Requests {
+	out := &order.Requests{Until: q.Until}
+	if r == nil {
+		out.Why = unrecorded
+		return out
+	}
+	r.mu.Lock()
+	segments := r.viewLocked()
+	archive := r.archive
+	out.Since, out.Lost = r.exportableSinceLocked(), r.lost.Load()
+	r.mu.Unlock()
+	lacks := func(end int64) { out.Since = timex.Later(out.Since, time.Unix(0, end+1)) }
+	w := r.newSearch(q)
+	var s *segment
+	if i := slices.IndexFunc(archive, func(a archived) bool { return a.number >= at.Segment && a.last >= w.since && a.first < w.until }); i >= 0 {
+		var whole bool
+		if s, whole = r.readArchived(archive[i]); !whole {
+			lacks(archive[i].last)
+		}
+	} else if i := slices.IndexFunc(segments, func(s segment) bool { return s.file >= at.Segment }); i >= 0 {
+		s = &segments[i]
+	} else {
+		return out
+	}
+	if s.file != at.Segment {
+		at.Row = 0
+	}
+	s.rows, out.Next = s.rows[min(max(at.Row, 0), len(s.rows)):], &order.ExportPlace{Segment: s.file + 1}
+	if limit := min(max(q.Limit, 1), maxExportPage); len(s.rows) > limit {
+		s.rows, out.Next = s.rows[:limit], &order.ExportPlace{Segment: s.file, Row: at.Row + limit}
+	}
+	if n := len(s.rows); n > 0 && s.rows[n-1].call == 0 { // The first release recorded no IDs.
+		lacks(s.rows[n-1].end())
+	}
+	const lag = int64(time.Second) // Calls are recorded in about the order in which they end.
+	if len(s.rows) > 0 && len(segments) > 0 && s.file == segments[len(segments)-1].file && s.rows[0].end()-lag > w.until {
+		out.Next = nil // Otherwise the export could follow new traffic forever.
+	}
+	w.segment(s, func(_ *profile, f found) { out.Requests = append(out.Requests, r.describePriced(f)) })
+	return out
+}
+
+// exportableSinceLocked returns the time from which no segment is missing.
+func (r *Recorder) exportableSinceLocked() time.Time {
+	since, oldest := r.from.UnixNano(), r.numbered+1
+	if len(r.segments) > 0 {
+		oldest = r.segments[0].file
+	}
+	for i := len(r.archive) - 1; i >= 0 && r.archive[i].number == oldest-1; i-- {
+		since, oldest = r.archive[i].first, oldest-1
+	}
+	if oldest == 1 { // The quiet time before the very first call is covered too.
+		since = min(since, r.traffic.coarse.from)
+	}
+	return time.Unix(0, since)
+}

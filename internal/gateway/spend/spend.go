@@ -1,0 +1,79 @@
+// Package spend says what a request costs, and what it reserves under a spend limit. Limits,
+// session clamps, signals, the request history and previews all price requests with it.
+package spend
+
+import (
+	"math"
+
+	"andon/internal/gateway/limit"
+	"andon/internal/wire"
+	"andon/order"
+)
+
+// Basis is what a provider charges for on a route. The request history stores its values.
+type Basis uint8
+
+// The bases.
+const (
+	Tokens   Basis = iota
+	Requests       // The route may report no tokens.
+	Nothing        // No model runs, or the requests are counted separately, as those of a batch are.
+)
+
+// BasisOf returns the basis of an operation.
+func BasisOf(op wire.Op) Basis {
+	switch op {
+	case wire.OpGenerate, wire.OpEmbed, wire.OpRealtime:
+		return Tokens
+	case wire.OpCountTokens, wire.OpListModels, wire.OpGetModel, wire.OpBatch, wire.OpFile, wire.OpStored, wire.OpAccount:
+		return Nothing
+	}
+	return Requests
+}
+
+// Tariff prices the requests to one model on one route.
+type Tariff struct {
+	Price *order.Price // nil: the model has none
+	Basis Basis
+}
+
+// IsFree reports whether requests cost nothing, so that no spend limit refuses them.
+func (t Tariff) IsFree() bool { return t.Basis == Nothing || t.Price.IsFree() }
+
+// IsKnown reports whether every request can be priced, whatever its response reports.
+func (t Tariff) IsKnown() bool {
+	_, priced := t.Price.Charge(order.Consumption{Tokenless: t.Basis == Requests})
+	return priced || t.IsFree()
+}
+
+// Cost returns the cost in US dollars of the reported usage, or else of the estimated input tokens.
+func (t Tariff) Cost(u wire.Usage, estimatedInput int64) (dollars float64, priced bool) {
+	if t.Basis == Nothing || t.Price == nil {
+		return 0, t.Price != nil
+	}
+	tokenless := t.Basis == Requests && t.Price.PerRequest != nil && (u.Input == 0 || t.Price.OnlyPerRequest)
+	if u.Input == 0 {
+		u.Input = estimatedInput
+	}
+	return t.Price.Charge(order.Consumption{Input: u.Input, Output: u.Output, Cached: u.Cached, CacheWrite: u.CacheWrite, Tokenless: tokenless})
+}
+
+// Count is Cost in millionths of a dollar. It rounds up, because tiny requests would otherwise be free.
+func (t Tariff) Count(u wire.Usage, estimatedInput int64) int64 {
+	const floatError = 1e-6
+	dollars, _ := t.Cost(u, estimatedInput)
+	return int64(math.Ceil(min(dollars, 1e9)*1e6 - floatError))
+}
+
+// maxReservedOutput keeps agents with large output limits from blocking each other.
+const maxReservedOutput = 4096
+
+// Reserve returns the reservation for so many tokens. All of it has to fit into the limit, unless
+// output is only a guess because the request has no output limit.
+func (t Tariff) Reserve(input, output int64, guessed bool) limit.Ask {
+	n := max(1, t.Count(wire.Usage{Output: min(output, maxReservedOutput)}, input))
+	if guessed {
+		return limit.Ask{N: n, AtMost: true, Least: t.Count(wire.Usage{}, input)}
+	}
+	return limit.Ask{N: n, AtMost: true, Least: n}
+}
