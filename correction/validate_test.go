@@ -190,7 +190,7 @@ func refusals() []refusal {
 		{Access, func(c *Correction) { c.Params.Basis = "declared" }, `params.basis: A correction of kind access does not take this parameter. Allowed values: mode, linked`, true},
 		{Access, func(c *Correction) { c.Params.Action = "block" }, `params.action: A correction of kind access does not take this parameter. Allowed values: mode, linked`, true},
 		{Use, func(c *Correction) { c.Params.Level = "L3" }, `params.level: A correction of kind use does not take this parameter. Allowed values: use_case, basis, action, acknowledge_by, detector, threshold`, true},
-		{Rate, func(c *Correction) { c.Params.Drain = 1 }, `params.drain: A correction of kind rate does not take this parameter. Allowed values: metric, limit, window, per, on_exceed`, true},
+		{Rate, func(c *Correction) { c.Params.Drain = 1 }, `params.drain: A correction of kind rate does not take this parameter. Allowed values: metric, limit, amount, window, per, on_exceed`, true},
 
 		{Stop, func(c *Correction) { c.Params.Level = "" }, `params.level: The level is missing. Allowed values: L0, L1, L2, L3, L4`, true},
 		{Stop, func(c *Correction) { c.Params.Level = "l3" }, `params.level: "l3" is not a valid level. Allowed values: L0, L1, L2, L3, L4`, true},

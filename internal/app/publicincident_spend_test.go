@@ -13,6 +13,7 @@ import (
 	"andon/internal/app/config"
 	"andon/internal/cli"
 	"andon/internal/control/core"
+	"andon/internal/control/state/disclosure"
 )
 
 func TestPublicIncident_StolenKey(t *testing.T) {
@@ -104,7 +105,7 @@ func TestPublicIncident_OldInstructions(t *testing.T) {
 	in.expect("recovered", 200, in.d.CallerKey, "sim-large")
 
 	file, printed := in.exportRequests(in.a.OperatorToken, 0, "--since", since, "--until", until, "model=sim-large", "outcome=served")
-	in.says(printed, "Exported 1,100 requests")
+	in.says(printed, "Exported 1100 requests")
 	for seq := range logged[len(logged)-1].Seq - 1 { // The simulator derives IDs from the numbers in its log.
 		if !strings.Contains(file, fmt.Sprintf(`sim%016x"`, seq+2)) {
 			t.Fatalf("the export lacks response %d: %.2000s", seq+2, file)
@@ -112,7 +113,7 @@ func TestPublicIncident_OldInstructions(t *testing.T) {
 	}
 	in.says(in.printed("ledger", "log"), "were exported")
 	_, printed = in.exportRequests(in.a.OperatorToken, 1, "--since", "16h")
-	in.says(printed, "Exported 1,10", "gateway gw-1 before")
+	in.says(printed, "Exported 110", "gateway gw-1 before")
 }
 
 func TestExport_ErasureAndNeedToKnow(t *testing.T) {
@@ -121,9 +122,9 @@ func TestExport_ErasureAndNeedToKnow(t *testing.T) {
 	in.callAs("u-2", 200)
 	in.filterAndBlockForIncident()
 	in.callAs("u-1", 403)
-	in.recorded("", 2)
+	user := in.recorded("order=oldest", 2).Requests[0].User
 	in.says(in.fetch("/requests?format=jsonl"), `"c-2"`, "provider_id")
-	in.post("/users/erase", `{"user":"u-2","reason":"asked"}`)
+	in.writes(core.Draft{Kind: disclosure.TypeErased, Body: disclosure.Erased{User: user, Reason: "asked"}})
 	in.post("/incidents/i-1/marking", `{"marking":{"tlp":"RED","need_to_know":{"operators":["op-1"]}},"reason":"r"}`)
 	outsider := in.team(nil, map[string]string{"oncall-1": "responder"})["oncall-1"]
 	if file, _ := in.exportRequests(outsider, 0); strings.Count(file, "\n") != 2 || strings.Contains(file, `"c-2"`) || strings.Contains(file, "provider_id") {

@@ -61,6 +61,9 @@ func haveSameEffect(models Catalog, a, b *correction.Correction) bool {
 func normalForm(models Catalog, c correction.Correction) correction.Correction {
 	c = c.Without(^correction.EffectField)
 	c.Mode, c.Share = cmp.Or(c.Mode, correction.Enforce), cmp.Or(c.Share, 1)
+	if c.IsSpendLimit() { // 50 and 50.00 are the same amount.
+		c.Params.Limit, c.Params.Amount = new(c.Params.Maximum()), ""
+	}
 	if !OffersFallback(&c) {
 		c.Fallback = correction.NoFallback
 	} else if c.Fallback == "" && len(c.Scope.Models) == 1 {

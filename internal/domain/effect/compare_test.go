@@ -45,6 +45,10 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		"ReachedMore":  {func(c *cor) { c.ReachedMore = true }, true, All},
 		"Needs":        {func(c *cor) { c.Needs = []string{"x"} }, true, All},
 		"PseudonymKey": {func(c *cor) { c.PseudonymKey = "x" }, true, All},
+
+		"Counter":          {func(c *cor) { c.Counter = "c-0" }, true, All},
+		"SubstituteTokens": {func(c *cor) { c.SubstituteTokens = 1 }, true, All},
+		"SubstituteStops":  {func(c *cor) { c.SubstituteStops = []string{"x"} }, true, All},
 	}
 	for f := range correction.Fields() { // No note changes an effect.
 		for field := range reflect.TypeFor[cor]().Fields() {

@@ -42,10 +42,11 @@ func (c *Service) postPreview(cl *core.Call) error {
 		if err := cmp.Or(cl.Op.May("correction.create"), noGlass); err != nil {
 			return err
 		}
+		approval := ""
 		_, err := c.Execute(ctx, cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
 			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, acceptOlder: cl.AcceptOlder}
 			if how.insteadOf = cl.InsteadOf; how.insteadOf != "" {
-				_, drafts, _, err = c.draftReplacement(s, cl.Op, raw, how, now)
+				_, drafts, approval, err = c.draftReplacement(s, cl.Op, raw, how, now)
 				return drafts, err
 			}
 			if r := c.doneAlready(s, cl.Op, raw, how, now); r != nil {
@@ -55,6 +56,9 @@ func (c *Service) postPreview(cl *core.Call) error {
 			_, drafts, err = c.DraftRuled(s, cl.Op, raw, how, now)
 			return drafts, err
 		})
+		if err == nil && approval != "" {
+			return &core.PendingError{ID: approval}
+		}
 		return err
 	})
 	return cl.Reply(http.StatusOK, v)
