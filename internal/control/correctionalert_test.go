@@ -13,9 +13,7 @@ import (
 func TestAlerts_Correction(t *testing.T) {
 	t.Parallel()
 	pager, login := newReceived(t, "pager"), newReceived(t, "login", "correction")
-	w := alerted(t, pager, login)
-	pager.clock.Store(w.clock)
-	login.clock.Store(w.clock)
+	w := timed(t, pager, login)
 	in := func(d time.Duration) string { return w.clock.Now().Add(d).UTC().Format(time.RFC3339) }
 	block := func(more string) {
 		w.create(`{"kind":"access","params":{"mode":"block"},"scope":{"users":["u-1"]},"reason":"zanzibar",` + more + `}`)
@@ -57,7 +55,7 @@ func TestAlerts_Correction(t *testing.T) {
 
 func TestFailover_OutlastsRestartsAndSparesOlderGateways(t *testing.T) {
 	t.Parallel()
-	w := alerted(t)
+	w := timed(t)
 	beat := func(name string, failovers ...order.Failover) order.Lease {
 		return w.c.fleet.Heartbeat(order.Beat{Gateway: name, Models: []string{"a", "b"}, Failovers: failovers, Knows: &order.Knows{Failover: failovers != nil}})
 	}

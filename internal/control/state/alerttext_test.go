@@ -48,6 +48,8 @@ func mark(v any, marks bool, but string) any {
 // laterEntries are what the released ledgers lack, each a type and a body. They are not folded.
 func laterEntries() []string {
 	out := []string{
+		`failover.began {"model":"a","fallback":"b","cause":"failing"}`,
+		`failover.ended {"model":"a","fallback":"b","cause":"failing"}`,
 		`alarm.raised {"text":"a fault","detail":"d"}`,
 		`probe.verdict {"correction":"c-1","state":"ineffective","why":"w"}`,
 		`actuator.confirmed {"name":"lab","state":"disabled","incident":"MARKER","resolves":true}`,

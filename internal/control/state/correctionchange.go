@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"reflect"
 	"slices"
 	"time"
@@ -82,4 +83,22 @@ func (s *State) noteListChange(e ledger.Entry, name string) {
 			cc.add(e, r.ID, ChangeChanged)
 		}
 	}
+}
+
+// ChangedCorrection is what other systems learn about a CorrectionChange.
+type ChangedCorrection struct {
+	CorrectionChange
+	Title         string
+	Kind          correction.Kind
+	Scope, Except *correction.Scope
+	ExpiresAt     time.Time
+}
+
+// ChangedBy returns the corrections that an entry has begun, changed or ended, as they were then.
+func (s *State) ChangedBy(seq uint64) (out []ChangedCorrection) {
+	for _, change := range s.CorrectionChanges.ByEntry.Value(seq) {
+		c := s.ForAnyReader(cmp.Or(s.Past.CorrectionAt(change.ID, seq+1), s.Past.CorrectionAt(change.ID, seq)))
+		out = append(out, ChangedCorrection{change, CorrectionWords(c), c.Kind, &c.Scope, c.Except, c.ExpiresAt})
+	}
+	return out
 }

@@ -1,7 +1,6 @@
 package alerts
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -21,13 +20,12 @@ func (e *alertEnd) followsCorrections() bool { return slices.Contains(e.Events, 
 func (c *Service) correctionAlerts(x *ledger.Entry, leaf [32]byte) (out []queued) {
 	c.RLock()
 	defer c.RUnlock()
-	s, seq := c.State, x.Seq
-	for i, change := range s.CorrectionChanges.ByEntry.Value(seq) {
-		cor := s.ForAnyReader(cmp.Or(s.Past.CorrectionAt(change.ID, seq+1), s.Past.CorrectionAt(change.ID, seq)))
+	seq := x.Seq
+	for i, cor := range c.State.ChangedBy(seq) {
 		a := state.Alert{Event: state.AlertCorrection, Correction: cor.ID}
 		data := alertData{Entry: &seq, Key: keyOf(&a, seq), By: x.Actor, Correction: cor.ID, Link: c.LinkTo(&a, seq),
-			Says:   "Correction " + cor.ID + " (" + state.CorrectionWords(cor) + ") " + change.Change + ".",
-			Change: change.Change, Kind: cor.Kind, Scope: &cor.Scope, Except: cor.Except, ExpiresAt: cor.ExpiresAt}
+			Says:   "Correction " + cor.ID + " (" + cor.Title + ") " + cor.Change + ".",
+			Change: cor.Change, Kind: cor.Kind, Scope: cor.Scope, Except: cor.Except, ExpiresAt: cor.ExpiresAt}
 		id := messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, data.Key)))
 		out = append(out, queued{id, seq, Message{"alert." + a.Event, x.At.UTC(), data}})
 	}
