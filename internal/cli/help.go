@@ -29,7 +29,7 @@ var commonFlags = map[string]string{
 	"clamp":      "reason preview for except share shadow incident public-reason",
 	"filter":     "pattern action ready direction detector reason preview for incident",
 	"disable":    "reason preview for except share shadow incident public-reason",
-	"instruct":   "reason add replace unseen preview for all except share shadow incident",
+	"instruct":   "reason add replace unseen preview for except shadow incident",
 	"pin":        "reason preview for except share shadow incident public-reason",
 	"prohibit":   "reason preview for except share shadow incident public-reason quiet",
 
