@@ -129,7 +129,7 @@ func setLimit(p term.Params, flag, metric, text string) error {
 		return term.Usagef("Run a separate command for each rate limit.", "A rate limit can count only one metric, but you gave both %s and %s.", p["metric"], metric)
 	}
 	if metric == correction.MetricSpend {
-		amount, per, _ := strings.Cut(strings.Replace(text, " per ", "/", 1), "/")
+		amount, per, _ := strings.Cut(text, "/")
 		_, window, ok := term.ReadRate("1/" + per)
 		if !ok || per == "" {
 			return term.Usagef("--spend 50/1d", "The spend limit %q needs an amount in US dollars and a time window, such as /1d.", text)

@@ -171,7 +171,7 @@ func TestUsage(t *testing.T) {
 		{"/v1/chat/completions", `{"usage":{"prompt_tokens":50,"completion_tokens":7,"total_tokens":57,"prompt_tokens_details":{"cached_tokens":40,"audio_tokens":0},"completion_tokens_details":{"reasoning_tokens":5}}}`, true, wire.Usage{Input: 50, Output: 7, Cached: 40}},
 		{"/v1/chat/completions", `{"usage":{"prompt_tokens":50,"completion_tokens":7,"total_tokens":157,"completion_tokens_details":{"reasoning_tokens":100}}}`, true, wire.Usage{Input: 50, Output: 107}}, // some servers leave it out
 		{"/v1/responses", `{"type":"response.completed","response":{"usage":{"input_tokens":30,"input_tokens_details":{"cached_tokens":20},"output_tokens":4,"total_tokens":34}}}`, true, wire.Usage{Input: 30, Output: 4, Cached: 20}},
-		{"/v1/messages", `{"type":"message_start","message":{"usage":{"input_tokens":1,"cache_creation_input_tokens":2,"cache_read_input_tokens":4,"output_tokens":1}}}`, true, wire.Usage{Input: 7, Output: 1, Cached: 4}},
+		{"/v1/messages", `{"type":"message_start","message":{"usage":{"input_tokens":1,"cache_creation_input_tokens":2,"cache_read_input_tokens":4,"output_tokens":1}}}`, true, wire.Usage{Input: 7, Output: 1, Cached: 4, CacheWrite: 2}},
 		// The usage of compaction and of an advisor is only in the iterations.
 		{"/v1/messages", `{"type":"message","usage":{"input_tokens":23000,"output_tokens":1000,"iterations":[{"type":"compaction","input_tokens":180000,"output_tokens":3500},{"type":"message","input_tokens":23000,"output_tokens":1000}],"server_tool_use":{"web_search_requests":2,"web_fetch_requests":1}}}`,
 			true, wire.Usage{Input: 203000, Output: 4500, Tools: 3}},
