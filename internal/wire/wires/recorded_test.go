@@ -96,9 +96,11 @@ func plainUsage(api string, data []byte, u *wire.Usage) {
 		if m == nil {
 			m = inner(v.Message)
 		}
+		var written int64
 		read := func(m map[string]any) {
 			in, out = in+sum(m, "input_tokens", "cache_creation_input_tokens", "cache_read_input_tokens"), out+sum(m, "output_tokens")
 			cached += sum(m, "cache_read_input_tokens")
+			written += sum(m, "cache_creation_input_tokens")
 		}
 		turns, _ := m["iterations"].([]any)
 		for _, turn := range turns {
@@ -109,6 +111,7 @@ func plainUsage(api string, data []byte, u *wire.Usage) {
 			read(m)
 		}
 		tools = inside(m, "server_tool_use")
+		u.CacheWrite = max(u.CacheWrite, written)
 	default:
 		m := object(v.Usage)
 		if m == nil {
