@@ -16,7 +16,7 @@ func TestPublicIncident_AgentDeletesDatabase(t *testing.T) {
 	in := install(t, func(c *config.Config) {
 		c.Control.Alerts = []config.Alert{{URL: alerts.URL, Secret: "whsec_" + strings.Repeat("k", 32), Events: []string{"hold"}}}
 	})
-	key, operator, status := in.key(`{"org":"acme"}`), in.visitor(in.d.Console), make(chan int, 1)
+	key, operator, status := in.key(`{"org":"acme"}`), in.colleague("oncall-1", "responder"), make(chan int, 1)
 	run := func(command string) {
 		prompt := "sim: tool=shell args=" + strconv.Quote(`{"command":"`+command+`"}`)
 		got, _, _ := in.do(http.MethodPost, in.a.GatewayURL()+"/v1/chat/completions", key, `{"model":"sim-large","messages":[{"role":"user","content":`+strconv.Quote(prompt)+`}]}`)
@@ -37,7 +37,7 @@ func TestPublicIncident_AgentDeletesDatabase(t *testing.T) {
 	run("docker volume rm staging")
 	expect(200)
 
-	operator.opens("/corrections/new?do=filter&org=acme&ready=sql,cloud&on_match=hold&hold_for=10m").reads("built-in patterns for sql and cloud", "within 10m")
+	operator.opens("/corrections/new?do=filter&org=acme&ready=sql&ready=cloud&on_match=hold&hold_for=10m").reads("built-in patterns for sql and cloud", "within 10m")
 	in.printed("filter", "--in", "tool-calls", "--ready", "sql,cloud", "--action", "hold", "--hold-for", "10m", "org=acme", "--reason", "an agent deleted a volume")
 	if state := in.probedState("c-1"); state != "effective" {
 		t.Errorf("the probes say %s", state)
@@ -60,7 +60,7 @@ func TestPublicIncident_AgentDeletesDatabase(t *testing.T) {
 	in.printed("lift", "c-1", "--reason", "the agent's token can no longer delete volumes")
 	run("docker volume rm scratch")
 	expect(200)
-	if log := in.fetch("/ledger/entries"); strings.Count(log, `"hold.alerted"`) != 1 || strings.Contains(log, "rm production") {
+	if log := in.printed("ledger", "log"); strings.Count(log, "is holding") != 1 || strings.Contains(log, "rm production") {
 		t.Errorf("want one alert and no arguments in the audit log: %s", log)
 	}
 }

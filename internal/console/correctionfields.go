@@ -69,7 +69,7 @@ var correctionActions = []correctionAction{
 			{"block", "Block"}, {"redact", "Redact"}, {"cut", "Cut the stream"}, {"reroute", "Use the fallback"}, {"hold", "Hold for an operator"}}},
 		{Name: "in", Label: "Part of the response", Several: true, Options: []choice{{"", "Default"}, {"tool-calls", "Tool calls"}, {"text", "Text"}, {"reasoning", "Reasoning"}}},
 		{Name: "ready", Label: "Dangerous tool calls", Several: true, Options: []choice{
-			{"", "No built-in patterns"}, {"sql,shell,cloud,git", "All built-in patterns"}, {"sql", "SQL"}, {"shell", "Shell"}, {"cloud", "Cloud"}, {"git", "Git"}}},
+			{"", "None"}, {"sql, shell, cloud, git", "All kinds"}, {"sql", "SQL"}, {"shell", "Shell"}, {"cloud", "Cloud"}, {"git", "Git"}}},
 		{Name: "hold_for", Label: "Hold time", Placeholder: "2m"},
 	}, More: []correctionField{
 		{Name: "filter_fallback", Label: "Fallback model", Options: []choice{{"", "Default"}}},

@@ -4,6 +4,7 @@ package sdktest
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"regexp"
@@ -12,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/openai/openai-go/v3"
 	"google.golang.org/genai"
 
 	"andon/api"
@@ -52,6 +54,9 @@ func TestHeldToolCalls(t *testing.T) {
 				seen := Seen{Arguments: arguments}
 				if err != nil {
 					seen.Failed = &Failure{Classes: []string{fmt.Sprintf("%T", err)}, Message: err.Error()}
+				}
+				if e, is := errors.AsType[*openai.Error](err); is { // Its Error method omits the message.
+					seen.Failed.Message = e.Message
 				}
 				checkHeld(t, "Go", name, prompt, seen)
 			})
