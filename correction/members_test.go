@@ -23,6 +23,7 @@ var releasedMembers = map[reflect.Type]string{
 var laterMembers = map[string]func(*Correction){
 	"returned": func(c *Correction) { c.Returned = []Clause{{Stage: "s", Scope: Scope{Orgs: []string{"acme"}}}} },
 	"amount":   withSpend, "counter": withSpend, "substitute_tokens": withSpend, "substitute_stops": withSpend,
+	"in": withParts, "arguments": withParts, "hold_for": withParts,
 	"or": func(c *Correction) {
 		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}
 	},
@@ -37,6 +38,29 @@ var laterMembers = map[string]func(*Correction){
 func withSpend(c *Correction) {
 	c.Kind, c.Params = Rate, Params{Metric: MetricSpend, Amount: "50", Window: Duration(day)}
 	c.Counter, c.SubstituteTokens, c.SubstituteStops = "c-0", 1000, []string{"small"}
+}
+
+func withParts(c *Correction) {
+	c.Kind, c.Params = Capability, Params{Filter: &Filter{Direction: "output", Detector: DetectorPatterns, Patterns: []string{"a"}, Action: "hold",
+		In: []string{InToolCalls}, Arguments: []string{"sql"}, HoldFor: Duration(MaxHoldFor)}}
+}
+
+func TestFilterParts_BadInput(t *testing.T) {
+	for want, spoil := range map[string]func(*Filter){
+		"in[0]":           func(f *Filter) { f.In = []string{"prose", InToolCalls} },
+		"checks prompts":  func(f *Filter) { f.Direction = "input" },
+		"classifier":      func(f *Filter) { f.Detector, f.Patterns = "guard", nil },
+		"Argument names":  func(f *Filter) { f.In = []string{InText} },
+		"out of range":    func(f *Filter) { f.HoldFor *= 2 },
+		"the action hold": func(f *Filter) { f.Action = "cut" },
+	} {
+		c := valid(Access)
+		withParts(&c)
+		spoil(c.Params.Filter)
+		if err := c.check(true); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("want an error with %q, got %v", want, err)
+		}
+	}
 }
 
 func withSessions(c *Correction) {

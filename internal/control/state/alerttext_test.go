@@ -63,6 +63,7 @@ func laterEntries() []string {
 		`filing.opened {"id":"f-1","incident":"MARKER","regime":{"name":"MARKER"},"report":"MARKER"}`,
 		`filing.reminded {"id":"f-1","incident":"MARKER","stage":"overdue"}`,
 		`peer.delivered {"id":"x-1","incident":"MARKER","delivery":"failed"}`,
+		`hold.alerted {"id":"h-1","correction":"c-1","group":"MARKER","count":1}`,
 		`mute.ended {"id":"m-1","reason":"r"}`,
 		`detector.flagged {"of":{"source":"s","type":"MARKER"},"case":"t-1"}`,
 		`detector.reviewed {"of":{"source":"s","type":"MARKER"},"case":"t-1","reason":"r"}`,
