@@ -18,7 +18,7 @@ func TestEveryTextOfACorrectionIsShown(t *testing.T) {
 	valid := map[string]string{"incident": "i-1", "fallback": "sim-small", "ticket": "https://tickets.example/7"} // where not any text will do
 	texts, args := map[string]string{}, []string{"stop", "sim-large", "--yes"}
 	for field := range reflect.TypeFor[api.NewCorrection]().Fields() {
-		if field.Type == reflect.TypeFor[string]() {
+		if field.Type == reflect.TypeFor[string]() && field.Name != "InsteadOf" { // Only spend limits take that one.
 			name, _, _ := strings.Cut(field.Tag.Get("json"), ",")
 			texts[name] = cmp.Or(valid[name], "text-of-"+name)
 			args = append(args, "--"+strings.ReplaceAll(name, "_", "-"), texts[name])
