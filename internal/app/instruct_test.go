@@ -45,6 +45,7 @@ func TestInstruct_PreviewReplaceAndUnseen(t *testing.T) {
 		if *p.Unseen != 1 || *p.Changed != 1 || *p.Refused != refused || len(p.Warnings) != 2 || p.Warnings[1].Field != "params.instruct.replace[1].old" {
 			t.Errorf("%s: %d unseen, %d changed, %d refused, %+v", unseen, *p.Unseen, *p.Changed, *p.Refused, p.Warnings)
 		}
+		in.says(fmt.Sprint(p.Warnings), "since it started")
 	}
 	in.printed("instruct", "--all", "--replace", `tone\=warm=no mango`, "--unseen", "pass", "--reason", "r")
 	in.says(in.printed("corrections", "probe", "c-1"), "system prompt changed")
@@ -105,6 +106,9 @@ func TestQuiet_RefusalsRevealNothing(t *testing.T) {
 		return all
 	}
 	_, _, models := in.do("GET", in.a.GatewayURL()+"/v1/models", key, "")
+	_, _, preview := in.do("POST", in.a.ControlURL()+"/api/v1/corrections/preview", in.a.OperatorToken,
+		`{"kind":"access","params":{"mode":"block"},"scope":{"orgs":["initech"]},"quiet":true,"public_reason":"abuse","reason":"r"}`)
+	in.says(preview, "will not see the public reason")
 	var first string
 	for i, command := range []string{"filter --all --direction input --pattern mango", "prohibit medical --all", "allow-only org=acme model=sim-large", "block org=initech"} {
 		in.printed(append(strings.Fields(command), "--quiet", "--public-reason", command, "--reason", "r")...)

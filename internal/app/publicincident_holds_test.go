@@ -48,13 +48,13 @@ func TestPublicIncident_AgentDeletesDatabase(t *testing.T) {
 	id := runHeld("docker volume rm production")
 	alerts.gets(in, `"hold":"`+id+`","count":1`)
 	alerts.gets(in, "/holds?hold="+id)
-	operator.opens("/holds?hold="+id).reads("Tool call shell", "production").presses("Reject")
+	operator.opens("/holds?hold="+id).reads("Tool call “shell”", "production").presses("Reject")
 	expect(403)
 	operator.opens("/holds?hold=" + id).reads("no longer held")
 
 	runHeld("docker volume rm" + strings.Repeat(" scratch", 600) + " last-volume")
 	in.says(in.printed("approvals", "held"), "last-volume")
-	operator.opens("/holds").follows("Review the complete call").reads("last-volume").presses("Allow")
+	operator.opens("/approvals").follows("Review 1 held request").follows("Review the complete call").reads("last-volume").presses("Allow")
 	expect(200)
 
 	in.printed("lift", "c-1", "--reason", "the agent's token can no longer delete volumes")

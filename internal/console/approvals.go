@@ -47,6 +47,7 @@ type approvalsData struct {
 
 	Unconfirmed []api.Correction
 	MoreDue     bool // there may be further unconfirmed corrections
+	Held        int  // requests that a filter holds
 }
 
 func (v *visit) listApprovals() error {
@@ -77,6 +78,9 @@ func (v *visit) listApprovals() error {
 	d.Unconfirmed = slices.DeleteFunc(due.Corrections, func(c api.Correction) bool {
 		return c.Ratification == nil || c.Ratification.State == "ratified" || c.With != ""
 	})
+	if held, err := get[api.HoldList](v, "/holds"); err == nil { // Approving must work without this list.
+		d.Held = len(held.Holds)
+	}
 	return v.show("approvals", "approvals", "Approvals", d)
 }
 

@@ -26,7 +26,7 @@ func (m *Merged) describeInstruction(v *api.Preview, in *correction.Instruction)
 		return
 	}
 	v.Coverage.Notes = append(v.Coverage.Notes, "These figures include every request with a system prompt, but only those that contain the text will change.")
-	advice := "Check its spelling, case and spacing."
+	advice := "Check its spelling, case and spacing. A gateway searches only the prompts that it has seen since it started."
 	if m.Unsearched {
 		advice = "The gateways did not keep the text of every prompt, so it may still occur."
 	}
