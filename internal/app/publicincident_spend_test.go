@@ -43,7 +43,15 @@ func TestPublicIncident_StolenKey(t *testing.T) {
 	spendCents(200, 200, 429)
 	in.expect("another key", 200, in.d.CallerKey, "sim-large")
 
-	in.says(limit("0.024/1d", "--instead-of", "c-1"), "replaces c-1")
+	in.says(limit("1/1d", "--preview"), "lower spend limit c-1 still applies")
+	if text := limit("1/1d", "--preview", "--instead-of", "c-1"); strings.Contains(text, "still applies") {
+		t.Error(text)
+	}
+	if text := limit("0.024/1d", "--instead-of", "c-1"); !strings.Contains(text, "replaces c-1") || strings.Contains(text, "undo") {
+		t.Error(text)
+	}
+	in.says(in.printed("changes"), "replacing c-1")
+	in.says(in.printed("models", "show", "sim-large"), "  input_per_m ")
 	spendCents(429)
 	in.printed("corrections", "probe", "c-2")
 	const replace = `{"kind":"rate","params":{"metric":"spend","amount":%q,"window":%q,"per":"key"},"scope":{"all":true},"reason":"r","instead_of":"c-2"%s}`

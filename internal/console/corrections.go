@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/effect"
 	"andon/internal/lib/slicesx"
 )
 
@@ -27,6 +28,7 @@ type correctionData struct {
 	JustApplied  bool
 	Gets         string // what the callers that it refuses get
 	Further      string // the form for another correction with the same scope
+	ChangeAmount string // the form that replaces a spend limit
 	Halted       string // the state of its restoration, if that is not running
 	Proof        proof
 	Asked        []api.PendingAct // changes of it that wait for approval
@@ -129,7 +131,7 @@ func (v *visit) correction() error {
 	if err != nil {
 		return err
 	}
-	d := correctionData{Correction: c, now: v.Now(), Further: further(&c.Correction)}
+	d := correctionData{Correction: c, now: v.Now(), Further: further(&c.Correction), ChangeAmount: linkToReplacement(&c.Correction, v.Now())}
 	var enforcing []api.PointEffect
 	for _, p := range asApplied(&c) {
 		if p.State == "synced" {
@@ -187,4 +189,34 @@ func further(c *correction.Correction) string {
 		q.Set("incident", c.Incident)
 	}
 	return stopAbout(q, c.Scope.Models, c.Scope.Orgs, c.Scope.Users, c.Scope.Keys)
+}
+
+// linkToReplacement returns the form that replaces a spend limit, or "" if the link would lose some of its settings.
+func linkToReplacement(c *correction.Correction, now time.Time) string {
+	if !c.IsSpendLimit() || c.StartsAt.After(now) {
+		return ""
+	}
+	f := correctionForm{Values: url.Values{"incident": {c.Incident}, "ticket": {c.Ticket}, "public_reason": {c.PublicReason}}}
+	f.setCorrection(c)
+	if effect.Compare(nil, c, &correction.Correction{Kind: c.Kind, Params: c.Params, Scope: f.readScope()}) != effect.Equal {
+		return ""
+	}
+	f.Set("instead_of", c.ID)
+	if c.Params.OnExceed == "queue" {
+		f.Set("on_exceed", "queue")
+	}
+	if c.ExpiresAt.After(now) {
+		f.Set("duration", correction.Duration(c.ExpiresAt.Sub(now).Truncate(time.Minute)+time.Minute).String())
+	}
+	for name := range f.Values {
+		if f.Get(name) == "" {
+			f.Del(name)
+		} else if correctionFieldsByName[name].Several {
+			f.Values[name] = f.readList(name)
+		}
+	}
+	if link := "/corrections/new?" + f.Encode(); len(link) <= maxCorrectionLink {
+		return link
+	}
+	return ""
 }

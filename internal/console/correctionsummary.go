@@ -92,6 +92,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 		add(m.Linked, "The stop includes "+m.Name+", which is the same model at the provider.")
 		add(!m.Linked, "“"+m.Name+"” means "+words.Join(", version ", m.Model, m.Version)+".")
 	}
+	add(s.InsteadOf != "", "This limit replaces "+s.InsteadOf+" and keeps the amount already spent.")
 	everyModel := !s.Scope.Has(correction.DimModels | correction.DimVersions)
 	add(everyModel, "The correction covers every model.")
 	add(s.AcknowledgeIn > 0, "Callers have "+s.AcknowledgeIn.String()+" to acknowledge the restriction.")

@@ -2,6 +2,7 @@ package console
 
 import (
 	"fmt"
+	"net/url"
 	"reflect"
 	"slices"
 	"testing"
@@ -46,5 +47,26 @@ func TestCorrectionValues_LongListIsMarkedAsPartial(t *testing.T) {
 func TestSelectCorrectionIDs_FindsTheCorrectionOfALinkOrAcknowledgement(t *testing.T) {
 	if got := values.SelectCorrectionIDs([]string{"c-1", "c-3 acme", "list c-4", "c-5x", "c-1"}); !slices.Equal(got, []string{"c-1", "c-3"}) {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestSpendLimit_ChangeAmount(t *testing.T) {
+	c := correction.Correction{ID: "c-4", Kind: correction.Rate, Scope: correction.Scope{Keys: []string{"k-1", "k-2"}}, ExpiresAt: night.Add(time.Hour - time.Second),
+		Params: correction.Params{Metric: correction.MetricSpend, Amount: "0.5", Window: correction.Duration(time.Hour), Per: "key", OnExceed: "queue"}}
+	link, err := url.Parse(linkToReplacement(&c, night))
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := parseCorrectionLink(link.Query())
+	n, ok := f.buildRequest()
+	if !ok || !reflect.DeepEqual(n.Params, c.Params) || !reflect.DeepEqual(n.Scope, c.Scope) || n.For != correction.Duration(time.Hour) {
+		t.Errorf("%s gives %+v", link, n)
+	}
+	s := correctionSummary{NewCorrection: n, Preview: &api.Preview{}}
+	if all := s.Consequences(); !slices.Contains(all, "This limit replaces c-4 and keeps the amount already spent.") {
+		t.Error(all)
+	}
+	if c.Except = (&correction.Scope{Orgs: []string{"acme"}}); linkToReplacement(&c, night) != "" {
+		t.Error("the link drops the exception")
 	}
 }

@@ -137,6 +137,9 @@ func (c *command) draft(v *verb, o *options, args []string) (*term.Draft, error)
 		all.Models = append(all.Models, model)
 	}
 	scope, except, err := o.scope.Scopes()
+	if id, replaces := p["instead_of"].(string); replaces && !o.scope.reached().All && !term.Given(o.scope.reached()) {
+		return nil, term.Usagef("andon corrections show "+id, "To replace %s, repeat its scope, its --per and its window.", id)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -234,6 +237,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 		return err
 	}
 	o := term.Outcome{What: v.Title(), Undo: "andon lift " + v.ID, Warn: v.Warnings, Named: v.Named, Instead: v.Instead}
+	if d.InsteadOf != "" { // A lift would leave no limit at all, instead of restoring the earlier one.
+		o.Undo = ""
+	}
 	if c.Output == "json" {
 		return c.settleApplied(ctx, cl, &v, sent, wait, o)
 	}

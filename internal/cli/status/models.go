@@ -22,7 +22,7 @@ func (c *command) modelsCmd() *cobra.Command {
 
   VERSION         the version that is served by default
   OTHER VERSIONS  versions that you can roll back to with "andon pin"
-  FALLBACK        the model that serves requests while this one is stopped
+  FALLBACK        the model that serves requests while this one is stopped or has failed over
   BASE            the model that this one was derived from
   ALIASES         other names that callers can use
   ON STALE        what a gateway does after it loses the control plane: hold (keep its last

@@ -245,7 +245,7 @@ func (n *noun) pick(cmd *cobra.Command, id string) error {
 		if found > 1 {
 			n.Printf("\n")
 		}
-		err = errors.Join(err, n.Command.printRecord(record))
+		err = errors.Join(err, n.Command.printRecord(record, ""))
 	}
 	if found == 0 {
 		return &Problem{Status: http.StatusNotFound, Code: "not_found", Detail: fmt.Sprintf("None of the %s has the ID or name %q.", cmp.Or(recordNames[DeclaredPath(cmd)], "records"), id), Hint: cmd.CommandPath() + " list"}
@@ -277,8 +277,9 @@ func fieldLabel(name string) string {
 	return words.Capital(strings.ReplaceAll(name, "_", " "))
 }
 
-// printRecord prints the members of a JSON object, one per line.
-func (c *Command) printRecord(record jsontext.Value) error {
+// printRecord prints the members of a JSON object, one per line. It indents the members of a nested object, and
+// leaves their names as they are because they can be data.
+func (c *Command) printRecord(record jsontext.Value, indent string) error {
 	in := jsontext.NewDecoder(bytes.NewReader(record))
 	if _, err := in.ReadToken(); err != nil {
 		return err
@@ -288,13 +289,23 @@ func (c *Command) printRecord(record jsontext.Value) error {
 		if err != nil {
 			return err
 		}
-		label := name.String()
+		label := indent + Tidy(name.String())
+		if indent == "" {
+			label = fieldLabel(label)
+		}
 		value, err := in.ReadValue()
 		if err != nil {
 			return err
 		}
 		text := string(value)
 		if text == "[]" || text == "{}" || text == `""` || text == "null" {
+			continue
+		}
+		if value.Kind() == '{' {
+			c.Printf("%s\n", label)
+			if err := c.printRecord(value, indent+"  "); err != nil {
+				return err
+			}
 			continue
 		}
 		if value.Kind() == '"' {
@@ -309,7 +320,7 @@ func (c *Command) printRecord(record jsontext.Value) error {
 		if at, err := time.Parse(time.RFC3339, text); err == nil {
 			text = at.Format(time.RFC3339) + " (" + Until(at, c.Now()) + ")"
 		}
-		c.Printf("%-14s %s\n", fieldLabel(label), text)
+		c.Printf("%-*s %s\n", 14+len(indent), label, text)
 	}
 	return nil
 }

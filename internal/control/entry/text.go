@@ -138,6 +138,9 @@ func (b CreatedBody) Text() string {
 	if !c.ExpiresAt.IsZero() {
 		how += " until " + c.ExpiresAt.UTC().Format(time.RFC3339)
 	}
+	if len(b.Replaces) > 0 {
+		what += ", replacing " + strings.Join(b.Replaces, ", ")
+	}
 	text := "correction " + c.ID + how + ": " + what + "; reason: " + c.Reason
 	if c.Ticket != "" {
 		text += " (" + c.Ticket + ")"

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"andon/api"
@@ -34,6 +35,9 @@ func (c *Service) postPreview(cl *core.Call) error {
 		return err
 	}
 	v.Warnings = append(cl.PastedWarnings(), v.Warnings...)
+	if cl.InsteadOf != "" { // The operator needs no advice to replace a limit.
+		v.Warnings = slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return w.Field == "instead_of" })
+	}
 	if p, refused := c.preview.CheckVersion(&prepared.Correction).(*api.Problem); refused { // unless the client accepts it
 		v.Warnings = without(v.Warnings, "unknown_version")
 		v.Warnings = append(v.Warnings, api.Warning{Code: "refused_as_it_is", Field: p.Field, Detail: p.Detail + " Andon would refuse this correction. " + p.Hint})

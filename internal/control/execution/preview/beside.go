@@ -10,6 +10,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
+	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/effect"
 )
@@ -23,6 +24,7 @@ func (c *Service) BesideOthers(cor *correction.Correction, id string) []api.Warn
 	models, now := c.fleet.Catalog(), c.EarliestNow()
 	c.RLock()
 	out := append(allowOnlyTwice(c.State, cor, id, models, now), besidePins(c.State, cor, now)...)
+	out = append(out, warnOfLowerSpendLimit(c.State, cor, now)...)
 	c.RUnlock()
 	own := *cor
 	own.ID = id
@@ -188,4 +190,19 @@ func otherAPI(models effect.Catalog, cor *correction.Correction) (out []api.Warn
 		}
 	}
 	return out
+}
+
+// warnOfLowerSpendLimit warns that a second, higher spend limit does not raise the first.
+func warnOfLowerSpendLimit(s *state.State, cor *correction.Correction, now time.Time) []api.Warning {
+	if !cor.IsSpendLimit() {
+		return nil
+	}
+	for _, r := range s.Unended {
+		if r.IsSpendLimit() && r.Status(now).EnforcedOrSuspended() && fleet.SamePlace(s.ForAnyReader(&r.Correction), cor) && r.Params.Window == cor.Params.Window &&
+			cmp.Or(r.Params.Per, "global") == cmp.Or(cor.Params.Per, "global") && r.Params.Maximum() < cor.Params.Maximum() {
+			return []api.Warning{{Code: "still_refused", Field: "instead_of",
+				Detail: "The lower spend limit " + r.ID + " still applies to the same callers. To raise that limit, replace it (--instead-of " + r.ID + ")."}}
+		}
+	}
+	return nil
 }
