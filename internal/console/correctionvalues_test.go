@@ -5,6 +5,7 @@ import (
 	"net/url"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -19,14 +20,20 @@ func TestCorrectionValues_EveryParameterIsShown(t *testing.T) {
 		Linked: []string{"device"}, Metric: "requests", Limit: new(int64(4)), Window: correction.Duration(time.Minute), Per: "key", OnExceed: "queue",
 		Disable: []string{"tool:x"}, Clamp: map[string]float64{"output_tokens": 5}, Pin: "v1", UseCase: "legal", Basis: "inferred", Action: "acknowledge",
 		AcknowledgeBy: night, Detector: "uses", Threshold: 0.7, Level: "L2", Drain: correction.Duration(time.Hour),
-		Filter: &correction.Filter{Direction: "both", Detector: "guard", Patterns: []string{"a"}, Regexps: []string{"b+"}, Exact: true, Threshold: 0.9, OnError: "pass", Action: "hold"},
+		Filter: &correction.Filter{Direction: "both", Detector: "guard", Patterns: []string{"a"}, Regexps: []string{"b+"}, Exact: true, Threshold: 0.9, OnError: "pass", Action: "hold",
+			In: []string{"tool-calls"}, Arguments: []string{"sql"}, HoldFor: correction.Duration(time.Minute)},
+		Instruct: &correction.Instruction{Add: "Be brief."},
+	}
+	spend := correction.Correction{Params: correction.Params{Metric: correction.MetricSpend, Amount: "2.5"}}
+	if shown := fmt.Sprint(values.ListCorrection(spend)); !strings.Contains(shown, "$2.5") {
+		t.Errorf("the amount is not shown: %s", shown)
 	}
 	show := func() string { return fmt.Sprint(values.ListCorrection(correction.Correction{Params: p})) }
 	for _, params := range []reflect.Value{reflect.ValueOf(&p).Elem(), reflect.ValueOf(p.Filter).Elem()} {
 		for i := range params.NumField() {
 			name, before, value := params.Type().Field(i).Name, show(), params.Field(i).Interface()
 			params.Field(i).SetZero()
-			if show() == before && name != "Mode" { // the mode is the action
+			if show() == before && name != "Mode" && name != "Amount" { // The mode is the action, and an amount replaces the limit.
 				t.Errorf("%s is not shown", name)
 			}
 			params.Field(i).Set(reflect.ValueOf(value))

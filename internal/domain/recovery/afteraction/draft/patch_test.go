@@ -88,6 +88,8 @@ func fill(v reflect.Value) {
 		*x = &correction.Scope{Orgs: []string{"x"}}
 	case **correction.Filter:
 		*x = &correction.Filter{Detector: "x"}
+	case **correction.Instruction:
+		*x = &correction.Instruction{Add: "x"}
 	case **int64:
 		*x = new(int64(7))
 	case *correction.Duration:
