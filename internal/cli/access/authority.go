@@ -71,7 +71,7 @@ func (c *command) approvalsCmd() *cobra.Command {
 			if all {
 				path = "/approvals"
 			}
-			return term.List(c.Command, cmd, path, "approvals", "No requests need approval.", []string{"ID", "STATE", "APPROVALS", "DUE", "REQUESTER", "CHANGE"}, func(a *term.Act) []string {
+			return term.List(c.Command, cmd, path, "approvals", "No changes need approval. For anything else that is waiting: andon status", []string{"ID", "STATE", "APPROVALS", "DUE", "REQUESTER", "CHANGE"}, func(a *term.Act) []string {
 				until := ""
 				if a.State == "open" {
 					until = term.Until(a.Until, c.Now())
