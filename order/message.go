@@ -43,8 +43,10 @@ type Beat struct {
 
 	Monitors []Monitor `json:"monitors,omitempty"` // detectors that score a share of its calls
 
-	PromptChanges []PromptChange    `json:"prompt_changes,omitempty"` // each is repeated in several heartbeats
-	Settings      map[string]string `json:"settings,omitempty"`       // digests of its configuration, by setting, such as "models.gpt-x"
+	PromptChanges []PromptChange `json:"prompt_changes,omitempty"` // each is repeated in several heartbeats
+
+	Served   []ServedVersion   `json:"served,omitempty"`   // each is repeated in several heartbeats
+	Settings map[string]string `json:"settings,omitempty"` // digests of its configuration, by setting, such as "models.gpt-x"
 
 	Knows *Knows `json:"knows,omitempty"` // what it can know about callers; older gateways do not send it
 

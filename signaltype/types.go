@@ -41,6 +41,8 @@ const (
 	TrafficUnusual     = "traffic.unusual"
 	TrafficCalls       = "traffic.calls"
 	TrafficDisplaced   = "traffic.displaced"
+	TrafficCampaign    = "traffic.campaign"
+	ModelChanged       = "model.changed"
 	SessionRunaway     = "session.runaway"
 	MonitorFlagged     = "monitor.flagged"
 	TriggerFired       = "trigger.fired"
@@ -82,6 +84,8 @@ var known = []Type{
 		Amounts: []string{Requests, Tokens, ToolCalls, Spend},
 		Values:  map[string][]string{"outcome": {"served", "fallback", "refused", "limited", "cut", "broken", "failed"}}},
 	{Name: TrafficDisplaced, From: Gateway, Sender: "the control plane", Says: "a new caller shares a rare trait with a blocked caller, and may be evading the block", Fields: []string{"correction", "shares"}},
+	{Name: TrafficCampaign, From: Gateway, Sender: gateways, Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers"}},
+	{Name: ModelChanged, From: Gateway, Sender: "the control plane", Says: "the provider's responses or the configuration name a new version of a model", Fields: []string{"from", "to"}},
 	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "an agent session made 500 tool calls, or doubled its tool calls since it was last reported", Fields: []string{"tool_calls"}},
 	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a guard model that monitors traffic flagged a prompt or a response", Fields: []string{"direction"},
 		Values: map[string][]string{"direction": directions}},

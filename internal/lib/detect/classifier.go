@@ -45,6 +45,7 @@ type Config struct {
 	Header   string        // header for Key, which is sent unchanged; empty: Authorization, as a bearer token
 	Model    string        // name of the model
 	Category string        // Moderation: the category whose score is used; empty: the highest score. Classification: the label or class
+	Format   string        // Chat: the reply format of a guard model; empty: a general chat model
 	Policy   string        // Chat: description of the texts to find
 	Timeout  time.Duration // for a whole text; 0: DefaultTimeout; at most MaxTimeout
 }
