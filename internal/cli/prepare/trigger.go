@@ -160,7 +160,7 @@ func (c *command) triggerSubjectsCmd() *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "subjects NAME", Short: "List the callers or models that a trigger fired for", Args: cobra.ExactArgs(1),
 		Long:    "Print the users, API keys, organizations or models that a trigger fired for, one per line. You can\npass the output to \"andon callers lists load\" to restrict them together. Exercises and incidents\nthat were closed as false alarms are left out.",
-		Example: "  andon plan triggers subjects key-is-unusual --since 2h",
+		Example: "  andon plan triggers subjects agent-runs-away --since 2h",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			path := "/triggers/" + url.PathEscape(args[0]) + "/subjects?" + url.Values{"since": {since}, "limit": {"1000000"}}.Encode()
 			return term.Show(c.Command, cmd, path, func(v *api.TriggerSubjects) error {

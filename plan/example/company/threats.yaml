@@ -37,7 +37,7 @@ threats:
       - {name: unusual traffic of a key, signal: traffic.unusual, source: gateway}
       - {name: an agent does not stop, signal: session.runaway, source: gateway}
       - {name: a user keeps hitting filters, signal: filter.matched, source: gateway}
-    triggers: [key-is-unusual, agent-runs-away, caller-hits-filters]
+    triggers: [agent-runs-away, caller-hits-filters]
     playbooks: [misused-account, restrict-a-user]
     detect_within: 4h
     owner: operations
@@ -77,14 +77,6 @@ triggers:
     window: 1h
     severity: 1
     playbook: leaking-data
-    owner: operations
-  - name: key-is-unusual
-    signal: traffic.unusual
-    count: 2
-    window: 3h
-    per: key
-    severity: 3
-    playbook: misused-account
     owner: operations
   - name: provider-fails
     signal: upstream.failing

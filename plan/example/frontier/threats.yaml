@@ -10,7 +10,7 @@ threats:
       - {name: unusual traffic of one account, signal: traffic.unusual, source: gateway}
       - {name: a safety alert of a classifier, signal: classifier.alert, source: classifier}
       - {name: a user keeps hitting filters, signal: filter.matched, source: gateway}
-    triggers: [one-account-is-flagged, key-is-unusual, caller-hits-filters]
+    triggers: [one-account-is-flagged, caller-hits-filters]
     playbooks: [restrict-an-account, restrict-a-user]
     detect_within: 1h
     owner: safety-operations
@@ -213,7 +213,6 @@ triggers:
   - {name: weights-are-seen, signal: weights.seen, count: 1, window: 1m, severity: 1, playbook: weights-have-left, owner: safety-operations}
   - {name: many-hit-filters, signal: filter.matched, where: {mode: enforce}, distinct: user, count: 25, window: 1h, per: model, severity: 2, playbook: buy-time, owner: safety-operations}
   - {name: leak-is-reported, signal: report.customer, where: {topic: personal-data}, count: 1, window: 1h, severity: 1, playbook: stop-a-leak, owner: safety-operations}
-  - {name: key-is-unusual, signal: traffic.unusual, count: 2, window: 3h, per: key, severity: 3, playbook: restrict-an-account, owner: safety-operations}
   - {name: provider-fails, signal: upstream.failing, count: 50, window: 5m, share: 0.2, of: traffic.calls, per: model, severity: 3, playbook: shed-load, owner: serving}
   - {name: model-refuses-more, signal: provider.refused, count: 100, window: 30m, share: 0.1, of: traffic.calls, per: model, severity: 3, playbook: buy-time, owner: safety-operations}
   - {name: caller-hits-filters, signal: filter.matched, where: {mode: enforce}, count: 20, window: 1h, per: user, severity: 3, playbook: restrict-a-user, owner: safety-operations}
