@@ -288,7 +288,8 @@ func (c *Call) Describe() order.RecordedRequest {
 	q := &c.Request
 	d := order.RecordedRequest{ID: c.ID, TraceID: formatTraceID(c.TraceID), At: c.At.Add(c.Took).UTC(), TookMS: c.Took.Milliseconds(),
 		Model: c.Name, Version: q.Version, Org: q.Org, Key: q.Key, Outcome: order.Outcomes[kindOf(c.Outcome, len(c.Corrections) > 0)],
-		Status: c.Status, Code: c.Code, Corrections: c.Corrections, Shadows: c.Shadows, InputTokens: c.Input, OutputTokens: c.Output}
+		Status: c.Status, Code: c.Code, Corrections: c.Corrections, Shadows: c.Shadows, InputTokens: c.Input, OutputTokens: c.Output,
+		ProviderID: valid(string(c.ProviderID.bytes()))}
 	if c.Outcome == Fallback {
 		d.ServedBy = cmp.Or(c.ServedDerivative, c.Served)
 	} else if c.ServedVersion != "" { // A pin has chosen another version.
