@@ -237,13 +237,13 @@ type Params struct {
 // declares.
 type Filter struct {
 	Direction string   `json:"direction"`          // input | output | both
-	Detector  string   `json:"detector"`           // "patterns", or a configured classifier
+	Detector  string   `json:"detector"`           // "patterns", the built-in "secrets" or "personal-data", or a configured classifier
 	Patterns  []string `json:"patterns,omitempty"` // literal texts; 1 to 1,024 bytes each, at most 10,000
 	Regexps   []string `json:"regexps,omitempty"`  // RE2, of bounded length; at most 1,000
 	Exact     bool     `json:"exact,omitzero"`     // patterns: match as written; default: ignore case, width, the kind and length of white space, and invisible characters
 	Threshold float64  `json:"threshold,omitzero"` // classifier: the score at which a text counts as found, 0 < t <= 1; default 0.5
 	OnError   string   `json:"on_error,omitempty"` // if the classifier fails or is late: block (default) | pass
-	Action    string   `json:"action"`             // block | redact (patterns only) | cut | reroute | hold
+	Action    string   `json:"action"`             // block | redact (not with a classifier) | cut | reroute | hold
 
 	In        []string `json:"in,omitempty"`        // the parts of a response to check: text | reasoning | tool-calls; default: all
 	Arguments []string `json:"arguments,omitempty"` // the names of the tool arguments to check, at any depth; default: all

@@ -52,9 +52,9 @@ func (f *Filter) checkParts() *FieldError {
 		return wrong("params.filter.hold_for", "A hold time applies only to the action hold. Remove it, or use that action.")
 	case wait != 0 && (wait < time.Second || wait > MaxHoldFor):
 		return refuseHoldTime(f.HoldFor)
-	case f.In != nil && f.Detector != DetectorPatterns:
+	case f.In != nil && !f.locatesMatches():
 		return wrong("params.filter.in", "A classifier always checks the whole response. Use patterns to check only a part of it.")
-	case f.Arguments != nil && f.Detector != DetectorPatterns:
+	case f.Arguments != nil && !f.locatesMatches():
 		return wrong("params.filter.arguments", "A classifier always checks the whole response. Use patterns to check only some arguments.")
 	case f.In != nil && f.Direction == "input":
 		return wrong("params.filter.in", "A filter can be limited only to parts of a response, but this one checks prompts. Use the direction output.")

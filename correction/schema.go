@@ -3,6 +3,8 @@ package correction
 import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/sensitive"
 )
 
 // schema returns the JSON Schema (draft 2020-12) of a kind's parameters, built from the tables
@@ -142,8 +144,12 @@ func filterSchema() object {
 		"if":   object{"properties": object{"detector": object{"const": DetectorPatterns}}},
 		"then": object{"allOf": []any{none("threshold", "on_error"), object{"anyOf": []any{given("patterns"), given("regexps")}}}},
 		"else": object{"allOf": []any{
-			none("patterns", "regexps", "in", "arguments"),
-			object{"properties": object{"exact": object{"const": false}, "action": object{"enum": without(filterActions, redact)}}},
+			none("patterns", "regexps"),
+			object{"properties": object{"exact": object{"const": false}}},
+			object{
+				"if":   object{"properties": object{"detector": object{"enum": sensitive.Names}}},
+				"else": object{"allOf": []any{none("in", "arguments"), object{"properties": object{"action": object{"enum": without(filterActions, redact)}}}}},
+			},
 		}},
 	}
 }

@@ -33,6 +33,7 @@ var meanings = append(fieldMeanings(), []meaning{
 	{"when.claims", freesByClaim, withoutFreeing},
 	{"except.tools", sparesTools, withoutTools},
 	{"rate.uncached", countsUncached, withCached},
+	{NeedsBuiltin, requiresBuiltin, withoutBuiltin},
 	{"filter.parts", usesFilterParts, withoutFilterParts},
 	{"filter.white_space", looksThroughBlanks, withoutBlanks},
 	{"use_case.any_case", writesUses, withoutUses},

@@ -236,7 +236,7 @@ func (f *Filter) check(direct bool) *FieldError {
 		return err
 	}
 	if f.Detector == "" {
-		return wrong("params.filter.detector", `The filter needs a detector. Use "patterns", or a classifier from the gateway.detectors setting.`)
+		return wrong("params.filter.detector", `The filter needs a detector. Use "patterns", "secrets", "personal-data", or a classifier from the gateway.detectors setting.`)
 	}
 	if err := checkName("params.filter.detector", f.Detector, MaxValueBytes); err != nil {
 		return err
@@ -257,7 +257,7 @@ func (f *Filter) check(direct bool) *FieldError {
 		return wrong("params.filter.regexps", `A filter that uses a classifier cannot have regular expressions. Remove them, or use the detector "patterns".`)
 	case f.Exact:
 		return wrong("params.filter.exact", `Exact matching applies only to patterns. Remove it from this filter, which uses a classifier.`)
-	case f.Action == redact:
+	case f.Action == redact && !f.locatesMatches():
 		return wrong("params.filter.action", `A classifier cannot tell which words to redact. Use patterns, or choose another action.`, without(filterActions, redact)...)
 	}
 	if f.OnError != "" {

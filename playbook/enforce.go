@@ -89,7 +89,7 @@ func detector(c *correction.Correction) string {
 	if f := c.Params.Filter; f != nil {
 		d = f.Detector
 	}
-	if d == correction.DetectorPatterns {
+	if c.Params.Filter.NamesBuiltin() || d == correction.DetectorPatterns {
 		return ""
 	}
 	return d

@@ -87,7 +87,7 @@ var known = []Type{
 	{Name: TrafficCampaign, From: Gateway, Sender: gateways, Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers"}},
 	{Name: ModelChanged, From: Gateway, Sender: "the control plane", Says: "the provider's responses or the configuration name a new version of a model", Fields: []string{"from", "to"}},
 	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "an agent session made 500 tool calls, or doubled its tool calls since it was last reported", Fields: []string{"tool_calls"}},
-	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a guard model that monitors traffic flagged a prompt or a response", Fields: []string{"direction"},
+	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a detector that monitors traffic flagged a prompt or a response", Fields: []string{"direction", "category"},
 		Values: map[string][]string{"direction": directions}},
 	{Name: TriggerFired, From: Gateway, Sender: "the control plane", Says: "a trigger in the plan fired (other triggers cannot count this type)", Fields: []string{"signal", "source"}},
 	{Name: ProviderEnforced, From: Outside, Sender: "provider webhooks", Says: "a provider warned about an account or user, or restricted one", Fields: []string{"event", "action", "id"}},

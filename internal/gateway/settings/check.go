@@ -301,8 +301,12 @@ func (k *checker) detectors() {
 			k.fail(at+".name", fmt.Sprintf("the detector name %q must be unique and have 1 to 64 characters, and cannot be \"patterns\"", d.Name))
 		}
 		seen[d.Name] = true
+		if d.Type == Builtin {
+			k.checkBuiltin(at, &d)
+			continue
+		}
 		if d.Type != "moderation" && d.Type != "chat" && d.Type != "classification" {
-			k.fail(at+".type", fmt.Sprintf("unknown type %q", d.Type), "moderation", "chat", "classification")
+			k.fail(at+".type", fmt.Sprintf("unknown type %q", d.Type), "moderation", "chat", "classification", Builtin)
 		}
 		if u, err := url.Parse(d.URL); err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil {
 			k.fail(at+".url", "must be an http:// or https:// URL with a host and an optional path. Put credentials in the detector's key setting")

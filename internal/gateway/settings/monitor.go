@@ -2,8 +2,11 @@ package settings
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
+
+	"andon/internal/lib/sensitive"
 )
 
 // Monitor says which requests a detector scores in the background.
@@ -47,6 +50,32 @@ func (f *Fraction) UnmarshalText(text []byte) error {
 	*f = Fraction(strings.TrimSpace(string(text)))
 	_, err := f.parse()
 	return err
+}
+
+// Builtin is the type of the detectors that are part of Andon.
+const Builtin = "builtin"
+
+// AddBuiltins returns the list with the default entry of each built-in detector whose name it lacks.
+func AddBuiltins(list []Detector) []Detector {
+	for _, d := range []Detector{
+		{Name: sensitive.Secrets, Type: Builtin, Monitor: Monitor{Share: "1", Direction: "input"}},
+		{Name: sensitive.PersonalData, Type: Builtin},
+	} {
+		if !slices.ContainsFunc(list, func(listed Detector) bool { return listed.Name == d.Name }) {
+			list = append(slices.Clip(list), d)
+		}
+	}
+	return list
+}
+
+func (k *checker) checkBuiltin(at string, d *Detector) {
+	if !sensitive.IsDetector(d.Name) {
+		k.fail(at+".name", fmt.Sprintf("there is no built-in detector named %q", d.Name), sensitive.Names...)
+	}
+	if d.URL+d.Key+d.Model+d.Category+d.Format+d.Policy != "" || d.Timeout != 0 {
+		k.fail(at, "a built-in detector takes only name, type and monitor. Remove its other settings")
+	}
+	k.monitor(at+".monitor", &d.Monitor)
 }
 
 func (k *checker) monitor(at string, m *Monitor) {

@@ -277,7 +277,8 @@ type Detector struct {
 	// The name by which filters refer to this detector, 1 to 64 characters. `patterns` is reserved.
 	Name string `yaml:"name"`
 	// `moderation` for an API that scores categories, `chat` for a model that judges by `policy`,
-	// `classification` for a text classification model.
+	// `classification` for a text classification model, `builtin` for the detector named `secrets` or
+	// `personal-data`. `secrets` monitors all prompts unless you list it here.
 	Type string `yaml:"type"`
 	// The address of the API with its version, such as `https://api.openai.com/v1`. With type
 	// `classification`, give the full endpoint, such as `http://guard:8000/classify`.

@@ -35,6 +35,8 @@ import (
 	"regexp"
 	"regexp/syntax"
 	"unicode/utf8"
+
+	"andon/internal/lib/sensitive"
 )
 
 // Limits of a Spec.
@@ -75,6 +77,7 @@ type Set struct {
 	fold    *foldTable // nil without Fold
 	stacked bool       // a folded literal has several combining marks in a row
 	longest int
+	rules   []sensitive.Rule // of a built-in detector, by pattern
 }
 
 // Error says which entry of a Spec or a Config is invalid, and what is allowed.

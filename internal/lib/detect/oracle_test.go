@@ -297,7 +297,11 @@ func (o *oracle) same(r rune, flags syntax.Flags) []rune {
 }
 
 func (o *oracle) in(re *syntax.Regexp, r rune) bool {
-	for _, v := range variants(r, o.spec.Fold) {
+	forms := variants(r, o.spec.Fold)
+	if slices.Contains(re.Rune, unicode.MaxRune) && slices.Min(forms) <= unicode.MaxASCII { // a negated class
+		forms = slices.DeleteFunc(forms, func(v rune) bool { return v > unicode.MaxASCII })
+	}
+	for _, v := range forms {
 		switch {
 		case re.Op == syntax.OpAnyChar, re.Op == syntax.OpAnyCharNotNL && v != '\n':
 			return true

@@ -193,8 +193,14 @@ func (b *programBuilder) class(pairs []rune) uint32 {
 		for i := 0; i < len(raw.wide) && raw.wide[i] < 128; i += 2 {
 			raw.add(raw.wide[i], min(raw.wide[i+1], 127))
 		}
+		// A negated class such as [^&] has the full-width form of &, which must not bring & back.
+		negated := raw.has(unicode.MaxRune)
 		for _, r := range b.p.fold.from {
-			if to := b.p.fold.rune(r); to != skipped && raw.has(r) && (!b.p.fold.isTypographic(r) || raw.names(r)) {
+			to := b.p.fold.rune(r)
+			if negated && r > unicode.MaxASCII && to <= unicode.MaxASCII {
+				continue
+			}
+			if to != skipped && raw.has(r) && (!b.p.fold.isTypographic(r) || raw.names(r)) {
 				c.wide = append(c.wide, to, to)
 			}
 		}

@@ -18,6 +18,9 @@ type regexpScan struct {
 	run   int   // invisible characters since then
 	found spans
 
+	checked    bool    // an occurrence must pass a check before it is found
+	candidates []Match // the occurrences that wait for it
+
 	now, next []thread // sorted by start
 	waiting   bool     // some threads in now wait at an assertion
 	seen      []uint32 // for each instruction: the round of its last visit
@@ -36,7 +39,7 @@ type thread struct {
 }
 
 func (s *regexpScan) reset(set *Set) {
-	s.prog = set.prog
+	s.prog, s.checked, s.candidates = set.prog, set.rules != nil, s.candidates[:0]
 	s.carry, s.pos, s.end, s.prev, s.run = carry{}, 0, 0, edge, 0
 	s.found.reset()
 	s.closeCluster()
@@ -188,7 +191,11 @@ func (s *regexpScan) add(pc uint32, start int64, ops syntax.EmptyOp, known bool)
 		case opRune:
 			s.next = append(s.next, thread{pc, start})
 		case opMatch:
-			s.found.add(Match{start, s.end, int(i.arg)})
+			if m := (Match{start, s.end, int(i.arg)}); s.checked {
+				s.candidates = append(s.candidates, m)
+			} else {
+				s.found.add(m)
+			}
 		}
 	}
 	s.stack = stack
@@ -212,6 +219,9 @@ func (s *regexpScan) settled() int64 {
 	settled := s.pos
 	if len(s.now) > 0 {
 		settled = s.now[0].start
+	}
+	for _, m := range s.candidates {
+		settled = min(settled, m.Start)
 	}
 	if s.inCluster() {
 		return min(settled, s.cluster.settled)

@@ -24,6 +24,7 @@ type Scanner struct {
 	reported int64 // end of the last match
 	lits     literalScan
 	regs     regexpScan
+	window   []byte // the end of the text, for a built-in detector
 }
 
 // Scanner returns a Scanner for one text.
@@ -36,6 +37,7 @@ func (set *Set) Scanner() *Scanner {
 // Reset prepares sc for another text and reuses its memory.
 func (sc *Scanner) Reset(set *Set) {
 	sc.set, sc.n, sc.settled, sc.reported = set, 0, 0, 0
+	sc.window = sc.window[:0]
 	sc.lits.reset(set)
 	sc.regs.reset(set)
 }
@@ -50,7 +52,11 @@ func (sc *Scanner) Write(chunk []byte) (m Match, found bool) {
 		sc.settled = sc.lits.settled()
 	}
 	if sc.regs.prog != nil {
-		sc.regs.write(chunk)
+		if sc.regs.checked {
+			sc.writeChecked(chunk)
+		} else {
+			sc.regs.write(chunk)
+		}
 		sc.settled = min(sc.settled, sc.regs.settled())
 	}
 	return sc.Next()
@@ -61,6 +67,7 @@ func (sc *Scanner) Write(chunk []byte) (m Match, found bool) {
 func (sc *Scanner) End() (m Match, found bool) {
 	if sc.regs.prog != nil {
 		sc.regs.finish()
+		sc.checkCandidates(sc.n, 0)
 	}
 	sc.settled = sc.n
 	return sc.Next()

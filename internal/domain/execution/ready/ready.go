@@ -16,7 +16,7 @@ var Names = []string{"sql", "shell", "cloud", "git"}
 // and because older gateways match the JSON of the arguments.
 const (
 	gap        = `\s{1,16}`
-	inCommand  = `[\t -%'-:<-{}~\pL]`                      // not ; & or |, which a negated class would match through their full-width forms
+	inCommand  = `[\t -%'-:<-{}~\pL]`                      // not ; & or |, which a negated class would match at older gateways
 	options    = `[ \t](?:` + inCommand + `{0,100}[ \t])?` // other words of the same command
 	wordEnd    = `(?:$|[\s;&|)"'])`
 	identifier = `(?:\w{1,64}|\\?["\x60\[][\w .-]{1,64}\\?["\x60\]])`
