@@ -22,6 +22,7 @@ import (
 	"encoding/hex"
 	"math"
 	"math/bits"
+	"slices"
 	"sync"
 )
 
@@ -153,4 +154,13 @@ func Enough(n int) int {
 		return 7
 	}
 	return 6
+}
+
+// Filled returns how many places of the mark are not empty.
+func (m *Mark) Filled() int { return Agree(m, m) }
+
+// IsShort reports whether no passage of a prompt fills 30 places, which takes about 100 letters.
+// Short prompts that begin alike have similar marks.
+func IsShort(marks []Mark) bool {
+	return !slices.ContainsFunc(marks, func(m Mark) bool { return m.Filled() >= 30 })
 }
