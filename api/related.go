@@ -54,6 +54,8 @@ type Likeness struct {
 	Gateways []GatewaySpan   `json:"gateways"`       // those that answered
 	Notes    []string        `json:"notes"`          // what the search could not see
 	Step     *Step           `json:"step,omitempty"` // what to do next, after a search from a case or an incident
+
+	CommonOnly int64 `json:"common_only"` // callers left out because their prompts share only common text, such as a template
 }
 
 // GatewaySpan says since when a gateway knows its callers.

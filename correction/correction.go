@@ -248,6 +248,9 @@ type Filter struct {
 	In        []string `json:"in,omitempty"`        // the parts of a response to check: text | reasoning | tool-calls; default: all
 	Arguments []string `json:"arguments,omitempty"` // the names of the tool arguments to check, at any depth; default: all
 	HoldFor   Duration `json:"hold_for,omitzero"`   // hold: how long a request waits for a decision; default 2m, at most 1h
+
+	Like        string `json:"like,omitempty"`        // ID of a request: match prompts that are similar to its prompt, or with exact only identical ones
+	Fingerprint string `json:"fingerprint,omitempty"` // with like: SHA-256 of the stored fingerprint; the control plane sets it
 }
 
 // Scope says which requests a correction reaches, or in Except which ones it spares. All fields

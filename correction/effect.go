@@ -91,7 +91,7 @@ func newAcknowledged(who []string) *effect {
 // effective returns the filter with its defaults filled in.
 func (f *Filter) effective() *Filter {
 	own := *f
-	if own.Detector != DetectorPatterns {
+	if own.Detector != DetectorPatterns && !own.UsesFingerprint() {
 		if own.Threshold == 0 {
 			own.Threshold = DefaultThreshold
 		}

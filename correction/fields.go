@@ -61,6 +61,7 @@ var fields = indexFields([]Field{
 	{Name: "kind", Class: EffectField, InOrders: true, Description: "kind of correction"},
 	{Name: "params", Class: EffectField, InOrders: true, askFirst: []meaning{
 		{NeedsInstruct, func(c *Correction) bool { return c.Params.Instruct != nil }, withoutInstruction},
+		{NeedsLike, func(c *Correction) bool { return c.Params.Filter.UsesFingerprint() }, withoutLike},
 	}},
 	{Name: "scope", Class: EffectField, InOrders: true},
 	{Name: "except", Class: EffectField, InOrders: true},

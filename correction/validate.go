@@ -211,5 +211,5 @@ func (c *Correction) checkTimes(now time.Time) *FieldError {
 	if by := c.Params.AcknowledgeBy; !by.IsZero() && !by.After(now) && c.AppliedAt.IsZero() {
 		return wrong("params.acknowledge_by", "The deadline for acknowledgements is in the past. Use a later time, or use action block to refuse requests immediately.")
 	}
-	return nil
+	return c.checkLikeExpiry(now)
 }

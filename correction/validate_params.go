@@ -1,6 +1,7 @@
 package correction
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp/syntax"
@@ -243,6 +244,9 @@ func (f *Filter) check(direct bool) *FieldError {
 	}
 	if err := oneOf("params.filter.action", "action", f.Action, filterActions); err != nil {
 		return err
+	}
+	if f.Like != "" || f.Fingerprint != "" {
+		return cmp.Or(f.checkLike(), f.checkParts())
 	}
 	if err := f.checkParts(); err != nil {
 		return err

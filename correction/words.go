@@ -157,6 +157,11 @@ func (f *Filter) where() string {
 // it looks for, since they are what must not be shown.
 func (f *Filter) words() string {
 	what := "detector " + f.Detector
+	if f.UsesFingerprint() {
+		if what = "similar to a recorded prompt"; f.Exact {
+			what = "identical to a recorded prompt"
+		}
+	}
 	if n := len(f.Patterns) + len(f.Regexps); n > 0 {
 		what = strconv.Itoa(n) + " pattern"
 		if n > 1 {

@@ -63,12 +63,30 @@ type KnownCaller struct {
 	InForce []string `json:"in_force,omitempty"` // in Traits: the corrections on callers that reach it now
 	Shares  []int    `json:"shares,omitempty"`   // in Likeness: positions in LikeAsk.Traits
 	Places  int      `json:"places,omitzero"`    // in Likeness: in how many of 32 places a prompt agrees; 0: none is alike
+
+	CommonOnly bool `json:"common_only,omitzero"` // in Likeness: a prompt is alike only with the template
 }
 
 // Marks are fingerprints of prompts under one key.
 type Marks struct {
 	Key   string `json:"key"`
 	Marks []byte `json:"marks"` // 32 bytes each
+}
+
+// Prompt is the fingerprint of one recorded prompt.
+type Prompt struct {
+	Marks   `json:",inline"`
+	App     CallerRef `json:"app,omitzero"` // the org and API key that sent it
+	At      int64     `json:"at"`           // Unix ms
+	Flagged bool      `json:"flagged,omitzero"`
+	Secret  []byte    `json:"secret,omitempty"` // of its key, if TraitsAsk.Secrets asks for it
+}
+
+// SampleAsk asks for prompts from which to learn the template of an application.
+type SampleAsk struct {
+	App    CallerRef `json:"app"`
+	Key    string    `json:"key"`    // of the marks
+	Except []Marks   `json:"except"` // leave out the prompts that are identical to one of these
 }
 
 // TraitsAsk asks what is known about some requests and callers.
@@ -81,6 +99,12 @@ type TraitsAsk struct {
 	Prompts    bool        `json:"prompts,omitzero"`     // also the marks of their prompts
 	Before     time.Time   `json:"before,omitzero"`      // when they were blocked: prompts before that get at least half of the marks
 	Common     bool        `json:"common,omitzero"`      // keep the places that an application's own text fills
+
+	// Older gateways ignore the following.
+	Whole       bool       `json:"whole,omitzero"`   // with Prompts: answer with Traits.Whole instead of Traits.Prompts
+	Secrets     bool       `json:"secrets,omitzero"` // with Whole: include the secrets of the keys
+	Sample      *SampleAsk `json:"sample,omitempty"`
+	Fingerprint string     `json:"fingerprint,omitempty"` // the hash of a filter's fingerprint that the control plane has lost
 }
 
 // Traits answers a TraitsAsk.
@@ -90,6 +114,10 @@ type Traits struct {
 	More    bool          `json:"more,omitzero"` // there are more callers than MaxLikeSubjects
 	Prompts []Marks       `json:"prompts,omitempty"`
 	AppText bool          `json:"app_text,omitzero"` // places were left out that an application's own text fills
+
+	Whole       []Prompt `json:"whole,omitempty"` // from these the control plane chooses what to compare
+	Sample      []Prompt `json:"sample,omitempty"`
+	Fingerprint []byte   `json:"fingerprint,omitempty"`
 }
 
 // LikeAsk asks which callers have some traits, or have sent a similar prompt.
@@ -101,6 +129,8 @@ type LikeAsk struct {
 	Common  bool      `json:"common,omitzero"`  // also list callers that have only common traits; those of filters are always listed
 	Except  string    `json:"except,omitempty"` // leave out the callers that this correction reaches
 	After   uint64    `json:"after,string"`     // only list callers with a greater id
+
+	Whole []Marks `json:"whole,omitempty"` // each prompt behind Prompts, with its template
 }
 
 // Likeness answers a LikeAsk.
@@ -137,6 +167,8 @@ type Name struct {
 type TraitTermsAsk struct {
 	Gateway string `json:"gateway"`
 	Have    string `json:"have,omitempty"` // the version that it has applied
+
+	Fingerprint string `json:"fingerprint,omitempty"` // asks instead for the filter's fingerprint with this hash; the answer is its bytes, or empty
 }
 
 // TraitTerms answers a TraitTermsAsk. If the gateway has this version, it holds nothing else.

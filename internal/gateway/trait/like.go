@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"andon/internal/gateway/mark"
+	"andon/internal/lib/mark"
 	"andon/order"
 )
 

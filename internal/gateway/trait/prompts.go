@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"andon/internal/gateway/mark"
+	"andon/internal/lib/mark"
 )
 
 // prompt is the fingerprint of one call.

@@ -28,9 +28,9 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/mark"
 	"andon/internal/gateway/queue"
 	"andon/internal/gateway/record"
+	"andon/internal/lib/mark"
 	"andon/order"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"andon/internal/gateway/mark"
+	"andon/internal/lib/mark"
 	"andon/order"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/go-json-experiment/json"
 
-	"andon/internal/gateway/mark"
+	"andon/internal/lib/mark"
 	"andon/order"
 )
 
