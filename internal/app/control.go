@@ -110,7 +110,8 @@ func (a *App) configureControl(ctx context.Context) (cc core.Config, err error) 
 		OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
 		Sessions: people.Span{Idle: a.cfg.Control.Sessions.Idle, Absolute: a.cfg.Control.Sessions.Absolute},
 		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: emergency, Models: a.models(), UpstreamNames: a.upstreamNames(),
-		TriggerMemory: int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, Logger: a.log, Version: gateway.Version,
+		NoDefaultCases: !a.cfg.Control.DefaultCases,
+		TriggerMemory:  int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, Logger: a.log, Version: gateway.Version,
 	}
 	cc.Probes = a.cfg.Control.Probes.Settings()
 	cc.Erasures, cc.Revocations = a.cfg.ErasuresFile(), a.cfg.RevocationsFile()

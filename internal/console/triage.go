@@ -9,6 +9,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/words"
 )
 
 // queueShown is how many cases a page of the queue has.
@@ -169,6 +170,25 @@ func (*caseData) Harms() (all []choice) {
 		all = append(all, choice{string(h), capital(strings.ReplaceAll(string(h), "_", " ")) + " (" + string(incident.HarmOf[h]) + ")"})
 	}
 	return all
+}
+
+// Suggestion returns the first step in triaging a default case, or nil for any other case.
+func (d *caseData) Suggestion() *nextStep {
+	if d.Status != incident.CaseNew || d.Step == nil || !d.Step.Action.Is(words.ListRequests, words.ListChanges, words.FindRelated) {
+		return nil
+	}
+	a, query := d.Step.Action, url.Values{"who": {d.Step.Action.ID}}
+	if len(a.Args) == 2 { // These pages name their parameters like the flags.
+		query = url.Values{strings.TrimPrefix(a.Args[0], "--"): {a.Args[1]}}
+	}
+	button, page := "View requests", "/requests?"
+	switch a.Verb {
+	case words.ListChanges:
+		button, page = "View changes", "/changes?"
+	case words.FindRelated:
+		button, page = "Find related callers", "/related?"
+	}
+	return &nextStep{Says: d.Step.Says, Button: button, Path: page + query.Encode()}
 }
 
 // History returns the last entries that are not about single signals.

@@ -8,6 +8,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/legalorders"
 	"andon/internal/control/monitoring/changes"
+	"andon/internal/control/monitoring/detection"
 	"andon/internal/control/monitoring/related"
 	"andon/internal/control/overview"
 	"andon/internal/control/preparation/oversight"
@@ -37,6 +38,7 @@ func (c *Control) allModules() []core.Module {
 		c.casework.Module(),
 		c.runs.Module(),
 		c.triggers.Module(),
+		detection.New(c.Core, c.signals, c.triggers, c.casework.Inbox).Module(),
 		c.intake.Module(),
 		c.reports.Module(),
 		changes.New(c.Core, c.fleet).Module(),

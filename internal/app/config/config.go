@@ -97,6 +97,9 @@ type Control struct {
 	OIDC OIDC `yaml:"oidc"`
 	// The timeouts of operators' login sessions.
 	Sessions Sessions `yaml:"sessions"`
+	// Whether unusual usage, campaigns, new model versions and secrets in prompts open a SEV-4 case when no trigger
+	// counts them. Their signals are recorded either way.
+	DefaultCases bool `yaml:"default_cases"`
 	// Resource limits for triggers, the rules in your plan that open incidents automatically.
 	Triggers Triggers `yaml:"triggers"`
 	// Which operators must authenticate again before a sensitive action. `factor` asks only those who have a way to
@@ -201,7 +204,7 @@ type Sim struct {
 func Default() *Config {
 	return &Config{
 		Data: "./andon-data",
-		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor",
+		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor", DefaultCases: true,
 			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Thresholds: Thresholds(measure.DefaultThresholds), Triggers: Triggers{Memory: 1 << 30},
 			Probes: Probes{Every: time.Minute}},
 		Gateway: settings.Default(),

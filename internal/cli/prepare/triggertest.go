@@ -1,18 +1,23 @@
 package prepare
 
 import (
+	"fmt"
 	"net/http"
+	"os"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/defaultcase"
+	"andon/internal/domain/monitoring/usage"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 )
 
 func (c *command) triggerTestCmd() *cobra.Command {
-	body, dir := api.NewTriggerTest{Since: "30d"}, ""
+	body, dir, trace := api.NewTriggerTest{Since: "30d"}, "", ""
 	cmd := &cobra.Command{
 		Use: "test [NAME …]", Short: "Replay stored signals to see when triggers would have fired", Args: cobra.ArbitraryArgs,
 		Long: `Test triggers against past signals, without changing anything. The result shows when each trigger
@@ -20,9 +25,19 @@ would have fired, how many firings were false alarms, and which callers its play
 containment would have restricted. Without names, all triggers in the plan are tested.
 
 A firing counts as correct if its incident was closed as resolved or near_miss, and as a false alarm
-if it was closed as false_positive or benign. Signals are kept for at most 30 days.`,
-		Example: "  andon plan triggers test --since 7d\n  andon plan triggers test provider-fails\n  andon plan triggers test --plan plan",
+if it was closed as false_positive or benign. Signals are kept for at most 30 days.
+
+With --trace, replay a usage file through the check for unusual usage instead, without a server. The
+file is CSV with the header ` + usage.Header + `, sorted by RFC 3339 time.
+Spend is in USD. An empty amount counts as zero, and a line can have up to 64 KiB.`,
+		Example: "  andon plan triggers test --since 7d\n  andon plan triggers test provider-fails\n  andon plan triggers test --plan plan\n  andon plan triggers test --trace usage.csv",
 		RunE: func(cmd *cobra.Command, names []string) error {
+			if cmd.Flags().Changed("trace") {
+				if trace == "" || len(names) > 0 || dir != "" || cmd.Flags().Changed("since") {
+					return term.Usagef("andon plan triggers test --trace usage.csv", "The flag --trace takes one file, and cannot be combined with trigger names, --plan or --since.")
+				}
+				return c.replayUsage(trace)
+			}
 			if body.Triggers = names; dir != "" {
 				p, err := c.loadPlan(dir)
 				if err != nil {
@@ -50,7 +65,40 @@ if it was closed as false_positive or benign. Signals are kept for at most 30 da
 	}
 	cmd.Flags().StringVar(&body.Since, "since", body.Since, "how far to look back, such as 7d or 12h")
 	cmd.Flags().StringVar(&dir, "plan", "", "folder of the plan whose triggers you want to test (default: the active plan)")
+	cmd.Flags().StringVar(&trace, "trace", "", "CSV `FILE` to check for unusual usage (- for standard input)")
 	return cmd
+}
+
+// replayUsage prints the signals that the usage in a file would have caused.
+func (c *command) replayUsage(name string) error {
+	in := c.Stdin
+	if name != "-" {
+		file, err := os.Open(name)
+		if err != nil {
+			return fmt.Errorf("cannot read the usage file: %w", err)
+		}
+		defer file.Close()
+		in = file
+	}
+	v, err := usage.Replay(in)
+	if err != nil {
+		return fmt.Errorf("cannot read the usage file %s: %w", name, err)
+	}
+	if c.Output == "json" {
+		return c.JSON(v)
+	}
+	c.Printf("Andon would have sent %s of unusual usage for %s.\n", words.Plural(int64(len(v.Signals)), "signal"), words.Plural(v.Rows, "row"))
+	if !v.Established {
+		c.Printf("warning: The file has too little history. Checks start the day after a caller has been active in 24 hours on at least 3 days.\n")
+	}
+	rows := [][]string{{"TIME", "ORG", "KEY", "RULE", "USED IN 10 MIN", "BASELINE"}}
+	for _, f := range v.Signals {
+		rows = append(rows, []string{f.At.Format(time.RFC3339), term.Dash(f.Org), term.Dash(f.Key), f.Rule, defaultcase.FormatAmount(f.Used, f.Metric), defaultcase.FormatAmount(f.Usual, f.Metric)})
+	}
+	if len(v.Signals) > 0 {
+		term.Table(c.Stdout, rows)
+	}
+	return nil
 }
 
 // printTriggerTest prints a test with so many of its firings.

@@ -18,6 +18,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
@@ -265,6 +266,7 @@ func (c *command) caseShowCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/cases/"+url.PathEscape(args[0]), func(v *api.TriageCase) error {
 				c.printTriage(v)
+				c.printExplanation(cmd, v)
 				if c.printCaseReports(cmd, v) && v.Status == incident.CaseNew {
 					v.Step = &api.Step{Action: words.FindRelated.With("--like", v.ID)}
 				}
@@ -273,6 +275,22 @@ func (c *command) caseShowCmd() *cobra.Command {
 				return nil
 			})
 		},
+	}
+}
+
+// printExplanation prints what a built-in check saw last, if the case is a default case.
+func (c *command) printExplanation(cmd *cobra.Command, k *api.TriageCase) {
+	if len(k.Signals) == 0 || !defaultcase.IsCopy(k.Signals[0].By, k.Signals[0].Dedup) {
+		return
+	}
+	var newest api.Signal
+	if err := c.Fetch(cmd, "/signals/"+url.PathEscape(k.Signals[0].ID), &newest); err != nil {
+		c.Printf("warning: Cannot read signal %s: %v\n", k.Signals[0].ID, err)
+		return
+	}
+	c.PrintQuoted(strings.ReplaceAll(newest.Text, ". ", ".\n"))
+	if k.Status == incident.CaseNew {
+		c.Printf("hint: If this is a real problem, open an incident: %s\n", words.OpenIncident.With("--case", k.ID).Command())
 	}
 }
 

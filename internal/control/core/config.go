@@ -106,6 +106,8 @@ type Config struct {
 	// VerifyLedger verifies a ledger that is not in LedgerFile.
 	VerifyLedger func(context.Context, note.Verifier, ledger.VerifyOptions) (ledger.Report, error)
 
+	NoDefaultCases bool // the signals of the built-in checks open no cases
+
 	TriggerMemory int64 // bytes that the counts of triggers may take; 0: trigger.DefaultMemory
 
 	// Signer signs orders, states and leases until it is replaced by another key. If nil,

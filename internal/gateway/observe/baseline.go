@@ -41,13 +41,13 @@ func (u *use) raise(to use) {
 	}
 }
 
-// baseline is what is usual for a key or a user. Hours count from 1970. It is stored as it is.
+// baseline is what is usual for an end user. Hours count from 1970. It is stored as it is.
 type baseline struct {
 	ID          uint64
-	First, Hour int32 // when it was first and last seen
-	Used        use   // in Hour
-	Told        bool  // Hour is unusual
-	User        bool
+	First, Hour int32         // when it was first and last seen
+	Used        use           // in Hour
+	Told        bool          // Hour is unusual
+	User        bool          // false for an API key, which earlier releases stored too
 	Peaks       [days + 1]use // the busiest hour of each day, by its number modulo the length
 
 	// Unusual hours become usual only after a day, so that misuse that goes on is reported each hour.
@@ -55,7 +55,7 @@ type baseline struct {
 	HeldSince int32
 }
 
-// baselines has the baselines of keys and users, for traffic.unusual. They are stored each hour and
+// baselines has the baselines of end users, for traffic.unusual. They are stored each hour and
 // at a stop, so that a restart does not begin another first day.
 type baselines struct {
 	path    string
@@ -80,11 +80,11 @@ func (t *baselines) open(cfg Config, now time.Time) {
 		_, err = binary.Decode(data, binary.LittleEndian, all)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		t.log.Warn("cannot read the traffic baselines of API keys and users, so traffic.unusual is not reported for a day", "error", err)
+		t.log.Warn("cannot read the traffic baselines of users, so traffic.unusual is not reported for a day", "error", err)
 		return
 	}
 	for i := range all {
-		if b := &all[i]; b.Hour >= 0 && b.Hour <= t.kept { // else the clock was wrong
+		if b := &all[i]; b.User && b.Hour >= 0 && b.Hour <= t.kept { // else the clock was wrong
 			t.of[b.ID] = b
 		}
 	}
@@ -132,34 +132,31 @@ func (t *baselines) store(all []baseline) {
 		err = durable.WriteFile(t.path, data, 0o600)
 	}
 	if err != nil {
-		t.log.Warn("cannot store the traffic baselines of API keys and users", "error", err)
+		t.log.Warn("cannot store the traffic baselines of users", "error", err)
 	}
 }
 
 // add counts a signal of the type traffic.calls, and returns what is unusual because of it.
 func (t *baselines) add(calls *order.GatewaySignal, now time.Time) (out []order.GatewaySignal) {
-	hour, used := t.hour(now), use{calls.Count, calls.Amounts[signaltype.Tokens] / signaltype.Unit}
-	for _, who := range [...]struct{ by, name, user string }{{"key", calls.Key, ""}, {"user", calls.User, calls.User}} {
-		if who.name == "" {
-			continue
-		}
-		h := fnv.New64a()
-		h.Write([]byte(who.by + "\x00" + calls.Org + "\x00" + who.name))
-		b := t.find(h.Sum64(), who.user != "", hour)
-		if b == nil {
-			continue
-		}
-		if m, usual, ok := b.add(used, hour); ok {
-			out = append(out, order.GatewaySignal{Type: signaltype.TrafficUnusual, Source: sourceTraffic, Count: 1, Org: calls.Org, Key: calls.Key, User: who.user,
-				Data: map[string]string{"by": who.by, "metric": metricNames[m], "used": strconv.FormatInt(b.Used[m], 10), "usual": strconv.FormatInt(usual, 10)}})
-		}
+	if calls.User == "" {
+		return nil
+	}
+	hour, h := t.hour(now), fnv.New64a()
+	h.Write([]byte("user\x00" + calls.Org + "\x00" + calls.User))
+	b := t.find(h.Sum64(), hour)
+	if b == nil {
+		return nil
+	}
+	if m, usual, ok := b.add(use{calls.Count, calls.Amounts[signaltype.Tokens] / signaltype.Unit}, hour); ok {
+		out = append(out, order.GatewaySignal{Type: signaltype.TrafficUnusual, Source: sourceTraffic, Count: 1, Org: calls.Org, Key: calls.Key, User: calls.User,
+			Data: map[string]string{"by": "user", "metric": metricNames[m], "used": strconv.FormatInt(b.Used[m], 10), "usual": strconv.FormatInt(usual, 10)}})
 	}
 	return out
 }
 
 // find returns a baseline, which may be new. If the table is full, a user who is younger than a
 // day makes room, so that invented names displace no baseline that can report; else it returns nil.
-func (t *baselines) find(id uint64, user bool, hour int32) *baseline {
+func (t *baselines) find(id uint64, hour int32) *baseline {
 	b := t.of[id]
 	if b != nil && hour-b.Hour <= days*24 {
 		return b
@@ -167,7 +164,7 @@ func (t *baselines) find(id uint64, user bool, hour int32) *baseline {
 	if b == nil && len(t.of) >= maxBaselines {
 		tried := 0
 		for other, o := range t.of { // in random order
-			if o.User && (hour-o.First <= 24 || !user) {
+			if hour-o.First <= 24 {
 				delete(t.of, other)
 				b = o // used again, since those that were read from the file can only be freed all at once
 				break
@@ -180,7 +177,7 @@ func (t *baselines) find(id uint64, user bool, hour int32) *baseline {
 	if b == nil {
 		b = new(baseline)
 	}
-	*b = baseline{ID: id, First: hour, Hour: hour, User: user}
+	*b = baseline{ID: id, First: hour, Hour: hour, User: true}
 	t.of[id] = b
 	return b
 }

@@ -6,7 +6,7 @@ import "testing"
 func TestBaselinesAreCopiedOnce(t *testing.T) {
 	table := &baselines{of: map[uint64]*baseline{}}
 	for id := range uint64(1000) {
-		table.find(id, true, 0)
+		table.find(id, 0)
 	}
 	var copied int
 	if n := testing.AllocsPerRun(20, func() { copied = len(table.snapshot()) }); n > 2 || copied != 1000 {
@@ -18,11 +18,11 @@ func TestAFullTableOfBaselinesTakesNoMoreMemory(t *testing.T) {
 	table := &baselines{of: map[uint64]*baseline{}}
 	var id uint64
 	for ; id < maxBaselines; id++ {
-		table.find(id, true, 0).add(use{5, 5}, 0)
+		table.find(id, 0).add(use{5, 5}, 0)
 	}
 	n := testing.AllocsPerRun(1000, func() {
 		id++
-		if b := table.find(id, true, 1); *b != (baseline{ID: id, First: 1, Hour: 1, User: true}) {
+		if b := table.find(id, 1); *b != (baseline{ID: id, First: 1, Hour: 1, User: true}) {
 			t.Fatalf("a new user begins with %+v", *b)
 		}
 	})

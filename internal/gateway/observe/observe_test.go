@@ -351,7 +351,7 @@ func TestUnusualHours(t *testing.T) {
 			for range h.n {
 				for _, part := range []int64{h.requests, 0} {
 					if h.requests > 0 {
-						got += len(table.add(&order.GatewaySignal{Key: "k-1", Count: part, Amounts: map[string]int64{signaltype.Tokens: min(part, 1) * h.tokens * signaltype.Unit}}, now))
+						got += len(table.add(&order.GatewaySignal{Key: "k-1", User: "u-1", Count: part, Amounts: map[string]int64{signaltype.Tokens: min(part, 1) * h.tokens * signaltype.Unit}}, now))
 					}
 				}
 				now = now.Add(time.Hour)

@@ -62,6 +62,8 @@ var (
 	ShowFiling     = newVerb("filing.show", "filings", "show")
 	ShowPostmortem = newVerb("postmortem.show", "postmortems", "show")
 	FindRelated    = newVerb("caller.find_related", "requests")
+	ListRequests   = newVerb("request.list", "requests")
+	ListChanges    = newVerb("change.list", "changes")
 	CreateEval     = newVerb("eval.create", "evals", "create")
 	RunEval        = newVerb("eval.run", "evals", "run")
 	ShowEval       = newVerb("eval.show", "evals", "show")

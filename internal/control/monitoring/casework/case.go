@@ -1,6 +1,7 @@
 package casework
 
 import (
+	"cmp"
 	"net/http"
 	"strconv"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/platform/operators"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 )
 
@@ -33,6 +35,9 @@ func (c *Service) showTriage(cl *core.Call, status int, id string) error {
 		return err
 	}
 	v.Step = c.skipEmptySearch(cl, v.Incident, v.Step)
+	if x := v.Signals; v.Status == incident.CaseNew && len(x) > 0 && defaultcase.IsCopy(x[0].By, x[0].Dedup) {
+		v.Step = cmp.Or(defaultcase.SuggestStep(x[0].Type, x[0].Request, &x[0].Subject), v.Step)
+	}
 	v.NextStep = v.Step.Line()
 	if v.Entries, err = c.readTimeline(cl.R.Context(), want, ""); err != nil {
 		return err

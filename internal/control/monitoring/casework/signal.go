@@ -13,6 +13,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
 )
@@ -33,6 +34,7 @@ func (q *signalQuery) selects(x *incident.Signal) bool {
 	is := func(want, got string) bool { return want == "" || want == got }
 	has := func(want string, got []string) bool { return want == "" || slices.Contains(got, want) }
 	return is(q.kind, x.Type) && is(q.source, x.Source) && is(q.inCase, x.Case) && q.exercises(x.Exercise) && x.LastAt.After(q.since) &&
+		(q.inCase != "" || !defaultcase.IsCopy(x.By, x.Dedup)) &&
 		has(q.model, x.Subject.Models) && has(q.org, x.Subject.Orgs) && namesUser(x.Subject.Users, q.user) && has(q.key, x.Subject.Keys)
 }
 
@@ -100,7 +102,7 @@ func (c *Service) getSignals(cl *core.Call) error {
 	}
 	for len(list.Signals) < limit && len(entries)+len(logged) > 0 {
 		if len(logged) > 0 && (len(entries) == 0 || !entries[0].At.After(logged[0].At)) {
-			list.Signals, belowLogged, logged = append(list.Signals, viewLogged(&logged[0], false)), logged[0].N, logged[1:]
+			list.Signals, belowLogged, logged = append(list.Signals, c.viewLogged(cl.Op, &logged[0], false)), logged[0].N, logged[1:]
 		} else {
 			list.Signals, below, entries = append(list.Signals, entries[0]), incident.Number(entries[0].ID), entries[1:]
 		}
@@ -125,7 +127,7 @@ func (c *Service) getLogged(cl *core.Call, id string) error {
 	if r == nil || !c.seesLogged(cl.Op)(r) {
 		return api.NewProblem("not_found", "There is no signal "+strconv.Quote(id)+". The signal log only goes back to "+c.Inbox.store.Since().Format(time.RFC3339)+".")
 	}
-	return cl.Reply(http.StatusOK, viewLogged(r, true))
+	return cl.Reply(http.StatusOK, c.viewLogged(cl.Op, r, true))
 }
 
 // getSignal returns a signal with its text and data, which are read from the ledger.

@@ -1,6 +1,7 @@
 package casework
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -43,7 +44,7 @@ func (c *Service) searchLogged(ctx context.Context, op *state.Operator, q *signa
 	sees := c.seesLogged(op)
 	f := signallog.Filter{Source: q.source, Case: q.inCase, Model: q.model, Org: q.org, Key: q.key, Since: q.since, Until: q.until, Before: q.belowLogged,
 		Keep: func(r *signallog.Record) bool {
-			return q.exercises(r.Exercise) && namesUser(r.Subject.Users, q.user) && sees(r)
+			return q.exercises(r.Exercise) && namesUser(r.Subject.Users, q.user) && (q.inCase != "" || !r.IsCaseCopy()) && sees(r)
 		}}
 	if q.kind != "" {
 		f.Types = []string{q.kind}
@@ -56,16 +57,22 @@ func (c *Service) searchLogged(ctx context.Context, op *state.Operator, q *signa
 }
 
 // viewLogged returns a signal of the log. Unless whole is set, one from outside has no text and data.
-func viewLogged(r *signallog.Record, whole bool) api.Signal {
+// It takes the read lock.
+func (c *Service) viewLogged(op *state.Operator, r *signallog.Record, whole bool) api.Signal {
 	v := api.Signal{ID: r.ID(), Type: r.Type, Source: r.Source, Title: r.Title, Severity: r.Severity, Subject: r.Subject, ObservedAt: r.ObservedAt, Dedup: r.Dedup, TLP: r.Marking.Label(),
 		Exercise: r.Exercise, At: r.At, LastAt: r.At, Count: int(r.Count), By: r.Via, Gateway: r.Gateway(), Case: r.Case, Score: r.Score, Request: r.Request, Group: r.Group, EndedAt: r.EndedAt}
 	if r.Marking != nil {
 		v.Need = r.Marking.Need
 	}
-	if v.Gateway != "" {
-		v.Title = titleOf(r)
+	if r.IsBuiltIn() {
+		v.Title = cmp.Or(r.Title, titleOf(r))
+		c.RLock()
+		if x := c.State.Book().Keyed(state.System, r.Source, r.ID()); c.State.Book().SeesSignal(c.State.ReaderOf(op), x) {
+			v.Case = x.Case // of its copy in a default case
+		}
+		c.RUnlock()
 	}
-	if whole || v.Gateway != "" {
+	if whole || r.IsBuiltIn() {
 		v.Text, v.Data, v.Amounts = r.Text, r.Data, map[string]float64{}
 		for name, n := range r.Amounts {
 			v.Amounts[name] = float64(n) / signaltype.Unit

@@ -11,6 +11,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/lib/timex"
 	"andon/internal/lib/words"
 	"andon/order"
@@ -48,7 +49,7 @@ func (c *Service) tallies(op *state.Operator, since time.Time) []Tally {
 		c.YieldReadLock()
 		if !book.SeesSignal(reader, s) {
 			hidden[[2]string{s.Type, s.Source}] = true
-		} else if s.LastAt.After(since) {
+		} else if s.LastAt.After(since) && !defaultcase.IsCopy(s.By, s.Dedup) {
 			late := s.At.Sub(s.ObservedAt).Milliseconds() - s.AheadMS
 			sum.tally(s.Type, s.Source).Add(&Tally{Signals: 1, Count: s.Weight + int64(s.Count-1), LastAt: s.LastAt, MinLate: late, MaxLate: late})
 		}

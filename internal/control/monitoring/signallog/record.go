@@ -10,6 +10,8 @@ import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
 
+	"andon/internal/control/core"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
 )
@@ -48,6 +50,14 @@ func (r *Record) RepeatsLedger() bool { return r.Repeats != "" && r.Repeats != t
 
 // isCopy reports whether the ledger has this repetition too. The record is only there for triggers then.
 func (r *Record) isCopy() bool { return r.RepeatsLedger() && r.Case == "" }
+
+// IsCaseCopy reports whether the record only adds another record to its default case.
+func (r *Record) IsCaseCopy() bool { return defaultcase.IsCopy(r.Via, r.Dedup) }
+
+// IsBuiltIn reports whether a gateway or the control plane derived the record from traffic.
+func (r *Record) IsBuiltIn() bool {
+	return r.Gateway() != "" || r.Via == core.System && r.Case == "" && r.Repeats == ""
+}
 
 const (
 	idPrefix   = "g-"

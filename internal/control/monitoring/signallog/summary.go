@@ -81,7 +81,7 @@ func (s *summary) add(records []Record, c *commit) {
 		if t == nil || t.Type != r.Type || t.Source != r.Source {
 			t = s.tally(r.Type, r.Source)
 		}
-		if r.isCopy() { // It is not counted, but its empty tally lets a search by type find this file.
+		if r.isCopy() || r.IsCaseCopy() { // It is not counted, but its empty tally lets a search by type find this file.
 			continue
 		}
 		late := r.At.Sub(r.ObservedAt).Milliseconds()

@@ -9,6 +9,7 @@ import (
 	"github.com/go-json-experiment/json"
 
 	"andon/internal/control/monitoring/signallog"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/ledger"
 	"andon/signaltype"
@@ -111,7 +112,7 @@ func (c *Service) fromLedger(ctx context.Context, first int, until time.Time, wa
 	book := c.State.Book()
 	for next = first; next < book.CountSignals() && (until.IsZero() || !book.SignalAt(next).At.After(until)); next++ {
 		c.YieldReadLock()
-		if s := book.SignalAt(next); s.Type != trigger.SignalFired && wanted(s.Type) {
+		if s := book.SignalAt(next); s.Type != trigger.SignalFired && wanted(s.Type) && !defaultcase.IsCopy(s.By, s.Dedup) {
 			about := incident.Subject{}
 			about.Add(s.Subject) // a copy, since a repetition adds to it
 			headers = append(headers, header{signallog.Record{At: s.At, Type: s.Type, Source: s.Source, Title: s.Title, Severity: s.Severity, Subject: about,

@@ -17,7 +17,7 @@ import (
 // counts reports whether triggers read a record. A firing is no observation, and neither is the end of a signal.
 func counts(r *signallog.Record) bool {
 	ends := r.Repeats != "" && !r.EndedAt.IsZero() && !r.EndedAt.After(r.At)
-	return !ends && r.Type != trigger.SignalFired
+	return !ends && r.Type != trigger.SignalFired && !r.IsCaseCopy()
 }
 
 // reader turns records into signals as triggers count them.

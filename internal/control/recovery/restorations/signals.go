@@ -11,6 +11,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/recovery"
 	"andon/internal/lib/field"
@@ -138,7 +139,7 @@ func (k *counter) readLedger(book *incident.Book, since time.Time, models []stri
 		unread = append(unread, book.FindSignalsOfType(kind, k.ledger)...)
 	}
 	for _, s := range slices.Backward(unread) {
-		if s.Exercise {
+		if s.Exercise || defaultcase.IsCopy(s.By, s.Dedup) {
 			continue
 		}
 		k.hear(sender{s.Type, s.By}, s.LastAt)
@@ -162,7 +163,7 @@ func (k *counter) readLog(last uint64, since time.Time, models []string) (behind
 			continue
 		}
 		for i := range records {
-			if r := &records[i]; !r.Exercise && slices.Contains(k.kinds, r.Type) {
+			if r := &records[i]; !r.Exercise && !r.IsCaseCopy() && slices.Contains(k.kinds, r.Type) {
 				k.hear(sender{r.Type, r.Via}, r.At)
 				r := *r // Other readers share the records.
 				if incident.MayBeAnyModel(r.Data) {

@@ -1,0 +1,104 @@
+package control
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"andon/api"
+	"andon/internal/control/core"
+	"andon/order"
+	"andon/plan"
+)
+
+func (w *world) receiveSignals(batch uint64, signals ...order.GatewaySignal) {
+	w.t.Helper()
+	must(w.t, w.c.signals.Receive(&order.SignalBatch{Gateway: "gw-1", Boot: "b", Number: batch, Signals: signals}))
+}
+
+// awaitDefaultCase waits for the case with an ID, and checks its explanation and its next step.
+func (w *world) awaitDefaultCase(id, text, command string) (k api.TriageCase) {
+	w.t.Helper()
+	soon(w.t, "case "+id+" is open", func() bool {
+		w.c.RLock()
+		defer w.c.RUnlock()
+		return w.c.State.Book().Case(id) != nil
+	})
+	var s api.Signal
+	w.ok(200, "GET", "/cases/"+id, "", &k)
+	w.ok(200, "GET", "/signals/"+k.LastSignal, "", &s)
+	if k.Severity != "SEV-4" || k.Incident != "" || k.Step.Action.Command() != command || !strings.Contains(s.Text, text) || len(s.Subject.Users) > 0 {
+		w.t.Errorf("%s\n%s", jsonText(k), jsonText(s))
+	}
+	return k
+}
+
+func (w *world) awaitStoredFile(name string) {
+	w.t.Helper()
+	soon(w.t, name+" is stored", func() bool { _, err := w.c.Cfg.Store.Read(name); return err == nil })
+}
+
+var secretSignal = order.GatewaySignal{Type: "monitor.flagged", Source: "monitor:secrets", Count: 1, Org: "acme", Key: "k-1", User: "~0123456789abcdef", Request: "r-1", Data: map[string]string{"category": "aws"}}
+
+func TestDefaultCases(t *testing.T) {
+	t.Parallel()
+	w := triggerWorld(t, func(t *plan.Trigger) { t.Signal, t.Where = "monitor.flagged", map[string]string{"org": "globex"} })
+	counted, other := secretSignal, secretSignal
+	counted.Org, counted.Key, other.Source = "globex", "k-2", "monitor:toxicity"
+	w.receiveSignals(1, counted, other, secretSignal, secretSignal,
+		order.GatewaySignal{Type: "traffic.unusual", Source: "traffic", Key: "k-9", Data: map[string]string{"by": "key"}}, // from an older gateway
+		order.GatewaySignal{Type: "traffic.campaign", Source: "traffic", Org: strings.Repeat("odd\n", 99), Request: "r-2", Data: map[string]string{"callers": "10"}},
+		order.GatewaySignal{Type: "model.changed", Source: "configuration", Model: "sim-large", Data: map[string]string{"from": "v1", "to": "v2"}})
+	if k := w.awaitDefaultCase("t-1", "(aws)", "andon requests r-1"); k.Count != 2 {
+		t.Errorf("the case has %d signals, want 2", k.Count)
+	}
+	w.awaitDefaultCase("t-2", "10 callers", "andon requests --like r-2")
+	w.awaitDefaultCase("t-3", "from v1 to v2", "andon changes --model sim-large")
+	if ids, _ := w.signalIDs("type=monitor.flagged"); len(ids) != 4 {
+		t.Errorf("four signals are listed as %v", ids)
+	}
+	w.applyPlan(w.triggerPlan(func(t *plan.Trigger) { t.Signal, t.Where = "monitor.flagged", nil }), 1)
+	w.clock.advance(time.Minute)
+	var test api.TriggerTest
+	if w.ok(200, "GET", "/triggers/key-hits-filters/test", "", &test); test.Signals != 4 {
+		t.Errorf("a trigger counts four signals as %d", test.Signals)
+	}
+}
+
+func TestDefaultCases_Off(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, func(c *core.Config) { c.NoDefaultCases = true })
+	w.receiveSignals(1, secretSignal)
+	w.awaitStoredFile("signals/default-cases.json")
+	w.ok(200, "GET", "/signals/g-1", "", nil)
+	w.ok(404, "GET", "/cases/t-1", "", nil)
+}
+
+func TestDefaultCases_UsageSurvivesRestarts(t *testing.T) {
+	t.Parallel()
+	w := logWorld(t)
+	calls := func(key string, n int64, age time.Duration) order.GatewaySignal {
+		return order.GatewaySignal{Type: "traffic.calls", Source: "traffic", Org: "acme", Key: key, Count: n, Age: age.Milliseconds()}
+	}
+	history := []order.GatewaySignal{calls("k-1", 400, 0)}
+	for hour := range time.Duration(72) {
+		history = append(history, calls("k-1", 200, (hour+1)*time.Hour))
+	}
+	w.receiveSignals(1, history...)
+	w.clock.advance(5 * time.Minute)
+	w.awaitStoredFile("signals/usage-baselines-1")
+	w.receiveSignals(2, calls("k-1", 400, 0))
+	w.stop()
+	w.start()
+	w.receiveSignals(3, calls("k-1", 400, 0))
+	w.clock.advance(5 * time.Minute)
+	w.awaitDefaultCase("t-1", "1,200 requests in 10 minutes, against a baseline of 200", "andon requests k-1")
+	w.stop()
+	w.start()
+	w.receiveSignals(4, calls("k-1", 2000, 0), calls("k-2", 2000, 0))
+	w.clock.advance(10 * time.Minute)
+	w.awaitDefaultCase("t-2", "2,000 requests", "andon requests k-2")
+	if ids, _ := w.signalIDs("type=traffic.unusual"); len(ids) != 2 {
+		t.Errorf("signals %v, want one for each key", ids)
+	}
+}

@@ -1,0 +1,84 @@
+package detection
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/domain/monitoring/defaultcase"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/store"
+)
+
+const (
+	positionFile = "default-cases.json"
+	maxUnsaved   = 10_000 // records that a restart reads again
+)
+
+type caseJob struct {
+	*Service
+	loaded, changed bool
+	position, saved uint64
+}
+
+// loadPosition reads where the last process stopped. Without a file, as after an upgrade, old signals open no case.
+func (j *caseJob) loadPosition(ctx context.Context) error {
+	err := store.ReadJSON(j.files, positionFile, &j.position)
+	if err != nil && !store.IsUnavailable(err) {
+		var old []signallog.Record
+		if old, err = j.signals.List(ctx, signallog.Filter{Until: j.started.Add(-5 * time.Minute)}, 1); len(old) > 0 {
+			j.position = old[0].N
+		}
+	}
+	j.loaded, j.saved = err == nil, j.position
+	return err
+}
+
+// openCases copies the new signals of the built-in checks into cases.
+func (j *caseJob) openCases(ctx context.Context) error {
+	if !j.loaded {
+		if err := j.loadPosition(ctx); err != nil {
+			return err
+		}
+	}
+	err := j.readSignals(ctx, &j.position, func(records []signallog.Record) error { return j.copySignals(ctx, records) })
+	if err == nil && (j.changed || j.position > j.saved+maxUnsaved) {
+		err = store.WriteJSON(j.files, positionFile, j.position)
+		j.changed, j.saved = err != nil, j.position
+	}
+	return err
+}
+
+func (j *caseJob) copySignals(ctx context.Context, records []signallog.Record) error {
+	var copies []casework.Incoming
+	isCounted := j.triggers.NewMatcher()
+	for i := range records {
+		r := &records[i]
+		if !defaultcase.Covers(r.Type, r.Source) || !r.IsBuiltIn() {
+			continue
+		}
+		j.changed = true
+		j.RLock()
+		copied := j.State.Book().Keyed(core.System, r.Source, r.ID()) != nil
+		j.RUnlock()
+		if !j.Cfg.NoDefaultCases && !copied && !isCounted(r) {
+			copies = append(copies, casework.Incoming{SignalSpec: defaultcase.Explain(r.ID(), incident.SignalSpec{
+				Type: r.Type, Source: r.Source, Subject: r.Subject, ObservedAt: r.ObservedAt, Count: r.Count, Score: r.Score, Request: r.Request, Data: r.Data})})
+		}
+	}
+	for batch := range slices.Chunk(copies, 100) { // A command waits for at most one batch.
+		results, err := j.inbox.Receive(ctx, core.System, batch, nil)
+		if err != nil {
+			return err
+		}
+		for i, got := range results {
+			if got.Err != nil && j.Complaints.First("signal of a default case") {
+				j.Log.Warn("cannot add a signal to its case", "signal", batch[i].Dedup, "error", got.Err)
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,76 @@
+// Package detection reports unusual usage, and opens the default cases for the signals of Andon's built-in checks.
+//
+// Both jobs follow the signal log and store their position in it, so they continue after a restart or a failover
+// without reporting anything twice. Neither opens an incident or restricts a request.
+package detection
+
+import (
+	"context"
+	"time"
+
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/monitoring/triggers"
+	"andon/internal/lib/store"
+)
+
+// Service is this package's part of a control plane.
+type Service struct {
+	*core.Core
+	signals  *signallog.Service
+	triggers *triggers.Service
+	inbox    *casework.Inbox
+	files    store.Store
+	started  time.Time
+}
+
+// New returns the service.
+func New(c *core.Core, signals *signallog.Service, triggers *triggers.Service, inbox *casework.Inbox) *Service {
+	s := &Service{Core: c, signals: signals, triggers: triggers, inbox: inbox, files: new(store.Memory), started: c.Cfg.Now()}
+	if c.Cfg.Store != nil {
+		s.files = store.Sub(c.Cfg.Store, signallog.Folder)
+	}
+	return s
+}
+
+// Module returns the package's jobs.
+func (c *Service) Module() core.Module {
+	return core.Module{Jobs: []core.Job{
+		c.newJob("unusual usage", "usage cannot be checked or its baselines cannot be stored; retrying", (&usageJob{Service: c}).checkUsage),
+		c.newJob("default cases", "cases cannot be opened for the built-in checks; retrying", (&caseJob{Service: c}).openCases),
+	}}
+}
+
+func (c *Service) newJob(name, failure string, round func(context.Context) error) core.Job {
+	return core.Job{Name: name, Run: func(ctx context.Context) {
+		core.Every(ctx, time.Second, func(ctx context.Context) {
+			if c.signals.Last() == 0 { // The log is empty, or has not been read yet.
+				return
+			}
+			if err := round(ctx); err != nil && ctx.Err() == nil && c.Complaints.First(name) {
+				c.Alarm(failure, "error", err)
+			}
+		})
+	}}
+}
+
+// readSignals passes the stored records after a position to take, and moves the position past those that it accepts.
+func (c *Service) readSignals(ctx context.Context, position *uint64, take func([]signallog.Record) error) error {
+	last := c.signals.Last()
+	*position = min(*position, last)
+	for log := c.signals.FollowAfter(*position); *position < last && ctx.Err() == nil; c.Priority.Yield(ctx) {
+		records, err := log.Next()
+		if err != nil && !store.IsUnavailable(err) {
+			continue // The file is lost, and the follower goes on behind it.
+		}
+		if len(records) == 0 {
+			return err
+		}
+		if err := take(records); err != nil {
+			return err
+		}
+		*position = records[len(records)-1].N
+	}
+	return ctx.Err()
+}

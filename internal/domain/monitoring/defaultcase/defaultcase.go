@@ -1,0 +1,139 @@
+// Package defaultcase words the cases that Andon's built-in checks open without a plan.
+//
+// The signals of these checks are in the signal log, but a case needs a signal in the ledger. It therefore gets a
+// copy with an explanation, whose deduplication key is the ID of the original. Only the case counts the copy.
+package defaultcase
+
+import (
+	"cmp"
+	"fmt"
+	"strconv"
+	"strings"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/domain/monitoring/usage"
+	"andon/internal/lib/words"
+	"andon/signaltype"
+)
+
+// Covers reports whether signals of a type and source open a case by default.
+func Covers(kind, source string) bool {
+	return kind == signaltype.TrafficUnusual || kind == signaltype.TrafficCampaign || kind == signaltype.ModelChanged ||
+		kind == signaltype.MonitorFlagged && source == signaltype.MonitorSource+"secrets"
+}
+
+// IsCopy reports whether a signal with this sender and deduplication key is the copy for a default case.
+func IsCopy(sender, dedup string) bool { return sender == "control" && strings.HasPrefix(dedup, "g-") }
+
+// Explain returns the copy of the signal x, whose ID is id.
+func Explain(id string, x incident.SignalSpec) incident.SignalSpec {
+	// Users stay in the signal log, from which they can be erased.
+	x.Subject = incident.Subject{Keys: cleanNames(x.Subject.Keys), Orgs: cleanNames(x.Subject.Orgs), Models: cleanNames(x.Subject.Models)}
+	who := nameSubject(&x.Subject)
+	var data map[string]string
+	_ = json.Unmarshal(x.Data, &data) // a missing value only leaves a gap in the text
+	for name, value := range data {
+		data[name] = cleanLine(value)
+	}
+	switch x.Type {
+	case signaltype.TrafficUnusual:
+		x.Title, x.Text = explainUsage(id, cmp.Or(who, "an unknown caller"), data)
+	case signaltype.TrafficCampaign:
+		x.Title = words.Join(" through ", data["callers"]+" new callers sent the same prompt", who)
+		x.Text = "Within an hour, " + data["callers"] + " callers who were first seen in the last day sent the same prompt, and no older caller did. " +
+			"One person may be using many accounts, or your application may suggest this prompt to new users. If it is abuse, block the callers or the prompt."
+	case signaltype.ModelChanged:
+		x.Title = words.Capital(cmp.Or(who, "a model")) + " changed to version " + cmp.Or(data["to"], "(none)")
+		where := "in the provider's responses"
+		if x.Source == "configuration" {
+			where = "in a gateway's configuration"
+		}
+		x.Text = fmt.Sprintf("The version %s changed from %s to %s. A new version can behave differently. If you did not expect this change, test the model or pin it to the earlier version.",
+			where, cmp.Or(data["from"], "(none)"), cmp.Or(data["to"], "(none)"))
+	case signaltype.MonitorFlagged:
+		where := "prompt"
+		if data["direction"] == "output" {
+			where = "response"
+		}
+		x.Title = words.Join(" of ", "Secret in a "+where, who)
+		x.Text = "A " + where + " contained what looks like a credential (" + cmp.Or(data["category"], "unknown type") + "). The monitor does not block requests, and Andon did not store the value. " +
+			"Ask its owner to rotate the credential. A filter with the detector \"secrets\" can redact or block future ones."
+	}
+	x.Title, x.Group = cleanLine(x.Title), cleanLine(words.Join(" of ", x.Type, who))
+	x.Dedup, x.Severity, x.Count = id, incident.Sev4, min(x.Count, incident.MaxCount)
+	return x
+}
+
+func explainUsage(id, who string, data map[string]string) (title, text string) {
+	format := func(field string) string {
+		n, _ := strconv.ParseFloat(data[field], 64)
+		return FormatAmount(n, data["metric"])
+	}
+	const baseline = " The baseline is the highest such level in the previous 14 days. A caller with little history gets the highest baseline of all."
+	switch data["rule"] {
+	case usage.Burst:
+		text = fmt.Sprintf("%s used %s in 10 minutes, against a baseline of %s.", words.Capital(who), format("used"), format("usual")) + baseline
+	case usage.Sustained:
+		text = fmt.Sprintf("%s used at least %s every 10 minutes for an hour, against a baseline of %s.", words.Capital(who), format("used"), format("usual")) + baseline
+	default:
+		who = "a user of " + who
+		text = fmt.Sprintf("%s used %s in an hour, against %s in their busiest hour of the past week. Signal %s identifies the user.", words.Capital(who), format("used"), format("usual"), id)
+	}
+	return "Unusual usage by " + who, text + " The cause may be a new batch job, a retry loop or a stolen key. If the owner does not expect this usage, set a rate limit."
+}
+
+// FormatAmount returns an amount of a metric with its unit, such as "1,200 requests" or "5.25 USD".
+func FormatAmount(n float64, metric string) string {
+	if metric == signaltype.Spend {
+		return fmt.Sprintf("%.2f USD", n)
+	}
+	return words.Number(int64(n)) + " " + words.Metric(int64(n), metric)
+}
+
+// nameSubject returns what a case is grouped by: the API key, or else the organization or the model.
+func nameSubject(s *incident.Subject) string {
+	switch {
+	case len(s.Keys) > 0:
+		return "API key " + s.Keys[0]
+	case len(s.Orgs) > 0:
+		return "organization " + s.Orgs[0]
+	case len(s.Models) > 0:
+		return "model " + s.Models[0]
+	}
+	return ""
+}
+
+// cleanLine makes a caller's or provider's text fit into a signal, so that an odd name cannot prevent a case.
+func cleanLine(text string) string {
+	text = strings.Join(strings.Fields(strings.Join(strings.FieldsFunc(text, words.Misleads), " ")), " ")
+	return words.Clip(text, incident.MaxName-len("…"))
+}
+
+func cleanNames(names []string) (out []string) {
+	for _, name := range names {
+		if name = cleanLine(name); name != "" {
+			out = append(out, name)
+		}
+	}
+	return out
+}
+
+// SuggestStep returns the first step in triaging a default case, given its newest signal. It may return nil.
+func SuggestStep(kind, request string, about *incident.Subject) *words.Step {
+	const review = "check which users and models the requests involve"
+	switch {
+	case kind == signaltype.ModelChanged && len(about.Models) > 0:
+		return &words.Step{Says: "compare the model's traffic before and after the change", Action: words.ListChanges.With("--model", about.Models[0])}
+	case kind == signaltype.TrafficCampaign && request != "":
+		return &words.Step{Says: "list the callers who sent this prompt", Action: words.FindRelated.With("--like", request)}
+	case request != "":
+		return &words.Step{Says: "find out who sent the request", Action: words.ListRequests.On(request)}
+	case len(about.Keys) > 0:
+		return &words.Step{Says: review, Action: words.ListRequests.On(about.Keys[0])}
+	case len(about.Orgs) > 0:
+		return &words.Step{Says: review, Action: words.ListRequests.With("--org", about.Orgs[0])}
+	}
+	return nil
+}
