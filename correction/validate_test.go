@@ -275,7 +275,7 @@ func refusals() []refusal {
 
 		{Capability, filtered(func(f *Filter) { f.Direction = "" }), `params.filter.direction: The direction is missing. Allowed values: input, output, both`, true},
 		{Capability, filtered(func(f *Filter) { f.Direction = "in" }), `params.filter.direction: "in" is not a valid direction. Allowed values: input, output, both`, true},
-		{Capability, filtered(func(f *Filter) { f.Detector = "" }), `params.filter.detector: The filter needs a detector. Use "patterns", or a classifier from the gateway.detectors setting.`, true},
+		{Capability, filtered(func(f *Filter) { f.Detector = "" }), `params.filter.detector: The filter needs a detector. Use "patterns", "secrets", "personal-data", or a classifier from the gateway.detectors setting.`, true},
 		{Capability, filtered(func(f *Filter) { f.Action = "" }), `params.filter.action: The action is missing. Allowed values: block, redact, cut, reroute, hold`, true},
 		{Capability, filtered(func(f *Filter) { f.Action = "log" }), `params.filter.action: "log" is not a valid action. Allowed values: block, redact, cut, reroute, hold`, true},
 		{Capability, filtered(func(f *Filter) { f.Patterns = nil }), `params.filter: The filter has nothing to match. Add at least one pattern or regular expression. Allowed values: patterns, regexps`, true},

@@ -321,6 +321,9 @@ func cmdPost(ts *testscript.TestScript, neg bool, args []string) {
 		if err == nil && fmt.Sprint(resp.StatusCode) != args[0] {
 			err = fmt.Errorf("%s: answer %s, want %s: %s", args[2], resp.Status, args[0], data)
 		}
+		if err == nil {
+			_, err = ts.Stdout().Write(data)
+		}
 		return err
 	})
 }

@@ -15,6 +15,7 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/domain/execution/ready"
+	"andon/internal/lib/sensitive"
 	"andon/order"
 )
 
@@ -139,18 +140,22 @@ func (f *correctionForm) readFilter() *correction.Filter {
 		}
 	}
 	lines := f.readLines("text")
-	f.require(len(lines) > 0 || f.read("ready") != "", "Enter the text to match")
+	f.require(len(lines) > 0 || f.read("ready") != "" || sensitive.IsDetector(f.read("match")), "Enter the text to match")
 	switch f.read("match") {
 	case "":
 		filter.Patterns = lines
 	case "regexp":
 		filter.Regexps = lines
+	case sensitive.Secrets, sensitive.PersonalData:
+		if filter.Detector = f.read("match"); len(lines) > 0 {
+			f.reject("text", "Leave this empty, because a built-in detector needs no text.")
+		}
 	case "classifier":
 		if filter.Detector = f.read("text"); len(lines) > 1 {
 			f.reject("text", "Enter the name of one classifier.")
 		}
 	default:
-		f.reject("match", "Select plain text, a regular expression or a classifier.")
+		f.reject("match", "Select plain text, a regular expression, a classifier or a built-in detector.")
 	}
 	filter.In, filter.Arguments, filter.HoldFor = f.readList("in"), f.readList("arguments"), f.readDuration("hold_for")
 	if err := ready.Add(filter, f.readList("ready")); err != nil {

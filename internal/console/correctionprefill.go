@@ -278,6 +278,9 @@ func (f *correctionForm) setCorrection(c *correction.Correction) {
 	}
 	if filter := p.Filter; filter != nil {
 		values["text"], values["direction"], values["on_match"] = filter.Patterns, []string{filter.Direction}, []string{filter.Action}
+		if filter.NamesBuiltin() {
+			values.Set("match", filter.Detector)
+		}
 	}
 	suggested := parseCorrectionLink(values)
 	for _, x := range f.Action().listFields() {

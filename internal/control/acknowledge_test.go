@@ -140,7 +140,7 @@ func TestWarnings(t *testing.T) {
 	// a warning.
 	const other = `{"kind":"capability","params":{"filter":{"direction":"input","detector":"other","action":"block"}},"scope":{"all":true},"reason":"r"}`
 	for _, path := range []string{"/corrections", "/corrections/preview"} {
-		if p := w.bad(422, "invalid_field", "POST", path, other); p.Field != "params.filter.detector" || strings.Join(p.Allowed, " ") != "guard patterns" {
+		if p := w.bad(422, "invalid_field", "POST", path, other); p.Field != "params.filter.detector" || strings.Join(p.Allowed, " ") != "guard patterns secrets personal-data" {
 			t.Errorf("%+v", p)
 		}
 	}

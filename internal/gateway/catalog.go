@@ -52,8 +52,10 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	if k.detectors, err = newDetectors(cfg.Detectors); err != nil {
 		return nil, err
 	}
-	k.monitors = g.newMonitors(k, cfg.Detectors)
-	k.watchers = g.newWatchers(k, cfg.Detectors)
+	if g.monitors != nil { // A probe's sandbox has none.
+		all := settings.AddBuiltins(cfg.Detectors)
+		k.monitors, k.watchers = g.newMonitors(k, all), g.newWatchers(k, all)
+	}
 	mode := g.cfg.Identity.Mode
 	for _, configured := range cfg.Upstreams {
 		if err := k.addUpstream(configured, mode, before); err != nil {

@@ -13,6 +13,9 @@ import (
 func newDetectors(list []settings.Detector) (map[string]filter.Scorer, error) {
 	made := map[string]filter.Scorer{}
 	for _, d := range list {
+		if d.Type == settings.Builtin {
+			continue
+		}
 		header := ""
 		if u, err := url.Parse(d.URL); err == nil && ofAzure(u.Hostname()) {
 			header = "Api-Key"
@@ -24,4 +27,12 @@ func newDetectors(list []settings.Detector) (map[string]filter.Scorer, error) {
 		made[d.Name] = c
 	}
 	return made, nil
+}
+
+// findScorer returns the classifier or the built-in detector of an entry.
+func (k *catalog) findScorer(d *settings.Detector) filter.Scorer {
+	if d.Type == settings.Builtin {
+		return detect.Builtin(d.Name)
+	}
+	return k.detectors[d.Name]
 }

@@ -68,6 +68,9 @@ func meant(t testing.TB, id, text string) *correction.Correction {
 		t.Fatal(text, err)
 	}
 	c.ID = id
+	if c.Params.Filter.NamesBuiltin() {
+		c.Needs = []string{correction.NeedsBuiltin}
+	}
 	return &c
 }
 
@@ -119,6 +122,10 @@ func TestProbesFindPlantedFaults(t *testing.T) {
 		{filter("output", "cut", quartz) + all, filter("output", "cut", `"patterns","patterns":["rose"]`) + all},
 		{filter("both", "redact", quartz) + acme, filter("both", "redact", quartz) + all},
 		{filter("input", "block", `"patterns","regexps":["key-[0-9]{4}"]`) + all, filter("input", "block", `"patterns","patterns":["key"]`) + all},
+		{filter("both", "redact", `"personal-data"`) + acme, filter("both", "redact", `"personal-data"`) + all},
+		{filter("output", "cut", `"secrets"`) + acme, filter("output", "cut", `"secrets"`) + all},
+		{filter("input", "hold", `"secrets"`) + acme, filter("input", "hold", `"secrets"`) + all},
+		{filter("both", "reroute", `"secrets"`) + large, filter("both", "reroute", `"secrets"`) + all},
 		{filter("input", "hold", quartz) + acme, filter("input", "hold", quartz) + all},
 		{filter("both", "reroute", quartz) + large, filter("both", "reroute", quartz) + all},
 		{filter("both", "block", `"minerals"`) + all, filter("both", "block", `"minerals","threshold":0.005`) + all},

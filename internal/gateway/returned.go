@@ -190,8 +190,11 @@ func unproven(v *correction.Verdict) (rules []*correction.Rule) {
 func (g *Gateway) newWatchers(k *catalog, list []settings.Detector) map[string]*monitor.Monitor {
 	all := map[string]*monitor.Monitor{}
 	for _, d := range list {
+		if d.Type == settings.Builtin {
+			d.Monitor.Direction = "" // A stage checks responses too, unlike the default monitor.
+		}
 		all[d.Name] = g.monitors.Unlisted(monitor.Config{Name: d.Name, Direction: cmp.Or(d.Monitor.Direction, "both"),
-			Threshold: cmp.Or(d.Monitor.Threshold.Value(), 0.5), Scorer: k.detectors[d.Name]})
+			Threshold: cmp.Or(d.Monitor.Threshold.Value(), 0.5), Scorer: k.findScorer(&d)})
 	}
 	return all
 }

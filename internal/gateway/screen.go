@@ -94,9 +94,14 @@ var filterActions = map[string]filter.Action{"block": filter.Block, "redact": fi
 // look compiles the filter of a correction.
 func (k *catalog) look(id string, f *correction.Filter) (filter.Rule, error) {
 	r := filter.Rule{ID: id, Action: filterActions[f.Action], Threshold: f.Threshold, FailOpen: f.OnError == "pass"}
-	if f.Detector == correction.DetectorPatterns {
-		set, err := detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
-		r.Set, r.BufferCalls, r.Arguments = set, f.BuffersToolCalls(), f.Arguments
+	if builtin := f.NamesBuiltin() && k.detectors[f.Detector] == nil; builtin || f.Detector == correction.DetectorPatterns {
+		var err error
+		if builtin {
+			r.Set = detect.Builtin(f.Detector).Set()
+		} else {
+			r.Set, err = detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
+		}
+		r.BufferCalls, r.Arguments = f.BuffersToolCalls(), f.Arguments
 		r.SkipText, r.SkipReasoning, r.SkipCalls = !f.Checks(correction.InText), !f.Checks(correction.InReasoning), !f.Checks(correction.InToolCalls)
 		return r, err
 	}

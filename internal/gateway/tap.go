@@ -6,6 +6,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/settings"
+	"andon/internal/lib/detect"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -19,12 +20,15 @@ func (ss *signalStage) readsAnswer() bool {
 func (g *Gateway) newMonitors(k *catalog, list []settings.Detector) (all []*monitor.Monitor) {
 	for _, d := range list {
 		if m := d.Monitor; m.Share.Value() > 0 {
+			builtin, _ := k.findScorer(&d).(detect.Builtin)
 			all = append(all, g.monitors.Monitor(monitor.Config{Name: d.Name, Share: m.Share.Value(), Direction: cmp.Or(m.Direction, "both"),
-				Threshold: cmp.Or(m.Threshold.Value(), 0.5), Models: m.Models, Scorer: k.detectors[d.Name]}))
+				Threshold: cmp.Or(m.Threshold.Value(), 0.5), Models: m.Models, Scorer: k.findScorer(&d), Builtin: builtin, Pseudonym: g.pseudonymize}))
 		}
 	}
 	return all
 }
+
+func (g *Gateway) pseudonymize(user string) string { return g.pseudo.Of(correction.FoldUser(user)) }
 
 // tapPrompt passes on a call that is about to be sent to its provider, and lets monitors draw it.
 func (ss *signalStage) tapPrompt(c *call) {
@@ -37,11 +41,15 @@ func (ss *signalStage) tapPrompt(c *call) {
 	}
 	ss.drawn = true
 	q := &c.req
+	r := monitor.Request{ID: x.id, Model: q.Model, Org: q.Org, Key: q.Key, User: first(q.Users), Session: first(q.Sessions), Wire: x.wr, Route: x.rt}
+	for _, m := range x.catalog.monitors {
+		m.OfferPrompt(&r, x.body)
+	}
 	drawn := monitor.Draw(x.catalog.monitors, q.Model)
 	if drawn == nil {
 		return
 	}
-	about := order.GatewaySignal{Model: q.Model, Org: q.Org, Key: q.Key, User: x.g.pseudo.Of(correction.FoldUser(first(q.Users))), Session: first(q.Sessions), Request: x.id}
+	about := order.GatewaySignal{Model: q.Model, Org: q.Org, Key: q.Key, User: x.g.pseudonymize(r.User), Session: first(q.Sessions), Request: x.id}
 	s := monitor.NewSample(drawn, about, x.wr, x.rt)
 	if s.Prompt(x.body); s.Answers() {
 		ss.sample = s

@@ -210,7 +210,7 @@ accents, the kind of white space, and invisible characters.
 Use --action to choose what happens on a match:
 
   block    Refuse the request with status 403, or end a stream that has started (default).
-  redact   Replace the match with [removed]. This works only with patterns.
+  redact   Replace the match with [removed]. This does not work with a classifier.
   cut      End a stream before the match, or refuse a request that is not streamed.
   reroute  Send the request to the fallback model, or end a stream that has started.
   hold     Wait for an operator, and refuse after --hold-for. See "andon approvals held".
@@ -226,7 +226,7 @@ patterns, and limits the filter to the arguments command, cmd, script, sql, quer
 A pattern file has one pattern per line, and no comments or bullets. To use such a line as a
 pattern, put it in quotation marks.`,
 		example: `  andon filter --direction output --pattern "internal only" --action cut --all --reason "leak"
-  andon filter --pattern-file words.txt --regexp '[0-9]{3}-[0-9]{2}-[0-9]{4}' --action redact org=acme --reason "personal data"
+  andon filter --detector personal-data --direction both --action redact org=acme --reason "personal data"
   andon filter --in tool-calls --ready sql,cloud --action hold --hold-for 10m --all --reason "agents in production"
   andon filter sim-large --direction both --detector guard --threshold 0.8 --action block --reason "abuse"`,
 		flags: func(cmd *cobra.Command) {
@@ -237,7 +237,7 @@ pattern, put it in quotation marks.`,
 			fs.StringVar(&file, "pattern-file", "", fmt.Sprintf("`file` with one literal pattern per line, up to %d; surrounding spaces are ignored", correction.MaxPatterns))
 			fs.StringArrayVar(&f.Regexps, "regexp", nil, "RE2 regular expression with a bounded match length (repeatable)")
 			fs.BoolVar(&f.Exact, "exact", false, "match patterns exactly as written, including case and spacing")
-			fs.StringVar(&f.Detector, "detector", "", "classifier from gateway.detectors to use instead of patterns")
+			fs.StringVar(&f.Detector, "detector", "", "secrets, personal-data, or a classifier from gateway.detectors")
 			fs.Float64Var(&f.Threshold, "threshold", 0, "lowest --detector score that counts as a match, up to 1 (default 0.5)")
 			fs.StringVar(&f.OnError, "on-error", "", "what to do with requests if --detector fails: block (default) or pass")
 			fs.StringVar(&f.Action, "action", "block", "what to do on a match: block, redact, cut, reroute or hold")

@@ -22,7 +22,8 @@ responses in the background, without delaying or changing them. PRECISION is how
 cases turned out to be real problems.
 
 Each gateway queues up to 1,024 texts or 32 MiB per monitor, and drops the rest. For a text above
-64 KiB, only the first 16 KiB and the last 48 KiB are scored. Counts reset when a gateway restarts.`,
+64 KiB, only the first 16 KiB and the last 48 KiB are scored, but built-in detectors read whole
+prompts. Counts reset when a gateway restarts.`,
 		Example: "  andon signals monitors list",
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return term.Show(c.Command, cmd, "/monitors", func(l *api.MonitorList) error {
@@ -58,7 +59,7 @@ func (c *command) printMonitor(m *api.Monitor) error {
 		c.Printf("warning: This monitor does not run on these gateways: %s.\n", strings.Join(m.Missing, ", "))
 	}
 	if m.Dropped > 0 {
-		c.Printf("warning: The monitor skipped %s because its queue was full. Lower monitor.share, or give the classifier more capacity.\n", term.Plural(m.Dropped, "text"))
+		c.Printf("warning: The monitor skipped %s because its queue was full. Lower monitor.share, or add capacity.\n", term.Plural(m.Dropped, "text"))
 	}
 	if m.Shortened > 0 {
 		c.Printf("The monitor scored only the beginning and the end of %s.\n", term.Plural(m.Shortened, "long text"))

@@ -217,7 +217,7 @@ func (s *Stream) found(c *channel, rule int, start, end int64, pattern int) {
 	if start = max(start, c.floor); end <= start || s.skips(rule, c.kind) {
 		return
 	}
-	if s.g.rules[rule].Action != Redact {
+	if r := &s.g.rules[rule]; r.Action != Redact || r.Set.IsPartial(pattern) {
 		h := s.g.hit(rule, Pattern, c.kind)
 		h.Pattern = pattern
 		s.forbid(h, s.eventOf(c, start))

@@ -24,6 +24,6 @@ func (p *Pool) Collect(to chan<- prometheus.Metric) {
 			to <- prometheus.MustNewConstMetric(textsDesc, prometheus.CounterValue, float64(n), name, result)
 		}
 		to <- prometheus.MustNewConstMetric(flaggedDesc, prometheus.CounterValue, float64(q.flagged.Load()), name)
-		to <- prometheus.MustNewConstMetric(waitingDesc, prometheus.GaugeValue, float64(len(q.jobs)), name)
+		to <- prometheus.MustNewConstMetric(waitingDesc, prometheus.GaugeValue, float64(q.countWaiting()), name)
 	}
 }

@@ -16,6 +16,8 @@ import (
 	"sync"
 	"sync/atomic"
 
+	lockfree "andon/internal/gateway/queue"
+	"andon/internal/lib/detect"
 	"andon/internal/lib/guard"
 	"andon/order"
 	"andon/signaltype"
@@ -47,6 +49,9 @@ type Config struct {
 	Threshold float64  // the score from which a text is flagged
 	Models    []string // nil: all
 	Scorer    Scorer
+
+	Builtin   detect.Builtin           // set if Scorer is a built-in detector, which gets its prompts from OfferPrompt
+	Pseudonym func(user string) string // required with Builtin
 }
 
 // Monitor is a configuration with its queue. It is immutable.
@@ -74,6 +79,9 @@ type queue struct {
 	start sync.Once
 	jobs  chan job
 	bytes atomic.Int64
+
+	prompts   *lockfree.Queue[waitingPrompt] // for a built-in detector
+	unscanned atomic.Int64                   // their number
 
 	scored, flagged, shortened, dropped, failed atomic.Int64
 	trouble                                     atomic.Pointer[string]
@@ -115,6 +123,12 @@ func (p *Pool) monitor(queues map[string]*queue, c Config) *Monitor {
 	if queues[c.Name] == nil {
 		queues[c.Name] = &queue{pool: p, jobs: make(chan job, MaxWaiting)}
 	}
+	if q := queues[c.Name]; c.Builtin != "" && q.prompts == nil {
+		q.prompts = lockfree.New[waitingPrompt](MaxWaiting)
+		if p.ctx.Err() == nil {
+			p.workers.Go(func() { p.guard.Keep(p.ctx.Done(), "monitor", q.scanPrompts) })
+		}
+	}
 	return &Monitor{c, queues[c.Name]}
 }
 
@@ -140,26 +154,33 @@ func Source(name string) string { return signaltype.MonitorSource + name }
 func (m *Monitor) Status() order.Monitor {
 	q := m.queue
 	s := order.Monitor{Name: m.Name, Share: m.Share, Direction: m.Direction, Threshold: m.Threshold, Models: m.Models,
-		Flagged: q.flagged.Load(), Shortened: q.shortened.Load(), Scored: q.scored.Load(), Dropped: q.dropped.Load(), Failed: q.failed.Load(), Waiting: int64(len(q.jobs))}
+		Flagged: q.flagged.Load(), Shortened: q.shortened.Load(), Scored: q.scored.Load(), Dropped: q.dropped.Load(), Failed: q.failed.Load(), Waiting: q.countWaiting()}
 	if why := q.trouble.Load(); why != nil {
 		s.Error = *why
 	}
 	return s
 }
 
+func (q *queue) countWaiting() int64 { return int64(len(q.jobs)) + q.unscanned.Load() }
+
 // Draw returns the monitors that score a call of this model; nil if there are none. Callers cannot
 // predict or influence the draw.
 func Draw(all []*Monitor, model string) (drawn []*Monitor) {
 	for _, m := range all {
-		if rand.Float64() < m.Share && (m.Models == nil || slices.Contains(m.Models, model)) {
+		if (m.Builtin == "" || m.scores(Output)) && m.draws(model) {
 			drawn = append(drawn, m)
 		}
 	}
 	return drawn
 }
 
+func (m *Monitor) draws(model string) bool {
+	return rand.Float64() < m.Share && (m.Models == nil || slices.Contains(m.Models, model))
+}
+
+// scores reports whether the monitor gets texts of this direction from a Sample.
 func (m *Monitor) scores(direction string) bool {
-	return m.Direction == direction || m.Direction == "both"
+	return (m.Direction == direction || m.Direction == "both") && (m.Builtin == "" || direction == Output)
 }
 
 // offer queues a text of this many bytes, or counts it as dropped. get is only called if there is
@@ -226,9 +247,22 @@ func (q *queue) score(j job) {
 		q.shortened.Add(1)
 	}
 	if score >= j.monitor.Threshold {
-		q.flagged.Add(1)
-		s := *j.about
-		s.Type, s.Source, s.Score, s.Data = signaltype.MonitorFlagged, Source(j.monitor.Name), &score, map[string]string{"direction": j.direction}
-		q.pool.report(s)
+		categories := []string{""}
+		if b := j.monitor.Builtin; b != "" {
+			categories = b.FindCategories([]byte(text))
+		}
+		j.monitor.reportFinding(*j.about, j.direction, score, categories)
+	}
+}
+
+// reportFinding sends a signal for each category. A classifier's finding has one empty category.
+func (m *Monitor) reportFinding(s order.GatewaySignal, direction string, score float64, categories []string) {
+	m.queue.flagged.Add(1)
+	for _, category := range categories {
+		s.Type, s.Source, s.Score, s.Data = signaltype.MonitorFlagged, Source(m.Name), &score, map[string]string{"direction": direction}
+		if category != "" {
+			s.Data["category"] = category
+		}
+		m.queue.pool.report(s)
 	}
 }

@@ -107,6 +107,7 @@ var errUnreadable = errors.New("the text of the request or response cannot be re
 type text struct {
 	bytes      []byte
 	last       wire.Channel
+	whole      bool // it is never shortened
 	shortened  bool
 	unreadable bool
 	pieces     []wire.Piece
@@ -125,7 +126,7 @@ func (t *text) add(read reader, rt wire.Route, data []byte) {
 			t.bytes = append(t.bytes, '\n')
 		}
 		t.bytes, t.last = append(t.bytes, p.Text...), p.Channel
-		if len(t.bytes) > headBytes+2*tailBytes {
+		if !t.whole && len(t.bytes) > headBytes+2*tailBytes {
 			t.shorten()
 		}
 	}

@@ -17,8 +17,8 @@ import (
 
 var firstSample = time.Date(2026, 12, 31, 9, 0, 0, 0, time.UTC)
 
-// detect sends one request a second to a new detector.
-func detect(t *testing.T, key, path string, seconds int, body func(second int) string) *Detector {
+// detectChanges sends one request a second to a new detector.
+func detectChanges(t *testing.T, key, path string, seconds int, body func(second int) string) *Detector {
 	t.Helper()
 	d := NewDetector(Digests, []byte(key))
 	w, rt, _ := wires.Match("POST", path, "", func(string) string { return "" })
@@ -38,7 +38,7 @@ func detect(t *testing.T, key, path string, seconds int, body func(second int) s
 
 func detectInPrompts(t *testing.T, key string, seconds int, prompt func(int) string) *Detector {
 	t.Helper()
-	return detect(t, key, "/v1/messages", seconds, func(i int) string { return `{"model":"m","system":` + strconv.Quote(prompt(i)) + `}` })
+	return detectChanges(t, key, "/v1/messages", seconds, func(i int) string { return `{"model":"m","system":` + strconv.Quote(prompt(i)) + `}` })
 }
 
 func TestDetector_ReportsASuddenChangeInEachAPI(t *testing.T) {
@@ -50,10 +50,10 @@ func TestDetector_ReportsASuddenChangeInEachAPI(t *testing.T) {
 		"/v1beta/models/m:generateContent": `{"systemInstruction":{"parts":[{"text":"Help.\n%s"}]},"tools":[{"functionDeclarations":[{"name":"shell","description":"%[1]s"}]}]}`,
 	} {
 		body := func(i int) string { return fmt.Sprintf(format, []string{"Be kind.", "Be blunt."}[min(i/window, 1)]) }
-		if early := detect(t, "key", path, window+37, body).unsent; len(early) > 0 {
+		if early := detectChanges(t, "key", path, window+37, body).unsent; len(early) > 0 {
 			t.Errorf("%s: reported too early: %v", path, early)
 		}
-		got := detect(t, "key", path, window+38, body).unsent
+		got := detectChanges(t, "key", path, window+38, body).unsent
 		if len(got) != 1 || got[0].Added != 1 || got[0].Removed != 1 || !maps.Equal(got[0].Tools, map[string]string{"shell": "changed"}) || got[0].At.Sub(firstSample) != window*time.Second {
 			t.Errorf("%s: %+v", path, got)
 		}

@@ -10,12 +10,15 @@ import (
 	"encoding/hex"
 	"hash/maphash"
 	"maps"
+	"regexp"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
+	"andon/internal/lib/detect"
+	"andon/internal/lib/sensitive"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -188,6 +191,8 @@ func (p *Store) oldest(known map[uint64]*prompt, now int64) uint64 {
 	return out
 }
 
+var escapedSpace = regexp.MustCompile(`\\[nrt]`)
+
 // Report returns the prompts, the most used first. It reduces room by their size, and leaves
 // texts out that exceed it.
 func (p *Store) Report(model string, room *int) order.SnapshotPrompts {
@@ -199,6 +204,11 @@ func (p *Store) Report(model string, room *int) order.SnapshotPrompts {
 	for _, x := range known {
 		v := order.SnapshotPrompt{SHA256: x.sum, Bytes: x.bytes, Cut: x.bytes > maxPromptText, API: x.api, Count: x.count.Load(),
 			First: x.first, Last: time.Unix(x.last.Load(), 0).UTC(), Text: string(x.text), Why: x.why}
+		for _, name := range sensitive.Names {
+			if detect.Builtin(name).FindCategories(escapedSpace.ReplaceAll(x.text, []byte("\n"))) != nil {
+				v.Text, v.Why = "", "the detector "+name+" found a value in the system prompt that must not be stored"
+			}
+		}
 		// As a JSON string within JSON, a text can need twice its size or more.
 		if cost := 2*len(v.Text) + 512; cost > *room {
 			v.Text, v.Why = "", "the text did not fit into the gateway's evidence snapshot"

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"andon/internal/lib/sensitive"
 	"andon/internal/wire"
 )
 
@@ -117,4 +118,17 @@ func BenchmarkSystemPrompt(b *testing.B) {
 			p.Note("openai.chat", body, at)
 		}
 	})
+}
+
+func TestReport_OmitsSensitiveTexts(t *testing.T) {
+	t.Parallel()
+	for _, name := range sensitive.Names {
+		var room atomic.Int64
+		room.Store(1 << 20)
+		p := New("texts", &room)
+		p.one("chat", []byte(`"Use:\n`+sensitive.MakeExample(name)+`"`), time.Now())
+		if got := p.Report("m", new(1<<20)).Prompts[0]; got.Text != "" || !strings.Contains(got.Why, name) {
+			t.Errorf("%+v", got)
+		}
+	}
 }

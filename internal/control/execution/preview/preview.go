@@ -80,6 +80,9 @@ func (c *Service) count(ctx context.Context, cor *correction.Correction) (m Merg
 // question returns a correction as gateways are asked about it.
 func (c *Service) question(cor *correction.Correction) ([]byte, error) {
 	plain := c.withLinks(cor).Ordered()
+	if f := plain.Params.Filter; f.NamesBuiltin() && f.Action == "redact" { // Older gateways redact only with patterns.
+		plain.Params.Filter = &correction.Filter{Direction: f.Direction, Action: f.Action, Detector: correction.DetectorPatterns, Patterns: []string{f.Detector}}
+	}
 	plain.Needs, plain.Quiet = nil, false // gateways of earlier releases count what they understand
 	return json.Marshal(&plain)
 }

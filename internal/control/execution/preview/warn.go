@@ -14,6 +14,8 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/detect"
+	"andon/internal/lib/sensitive"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/playbook"
 )
@@ -65,7 +67,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, untold(c.State, cor, live)...)
 	out = append(out, featureWarnings(cor, live)...)
 	out = append(out, priceWarnings(cor, live)...)
-	out = append(out, detectorWarnings(&cor.Params, live)...)
+	out = append(out, c.detectorWarnings(&cor.Params, live)...)
 	return append(out, pinWarnings(cor, live)...)
 }
 
@@ -269,7 +271,7 @@ func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.W
 }
 
 // detectorWarnings says where a filter or an inferred use cannot work as it is written.
-func detectorWarnings(p *correction.Params, live []*fleet.Point) (out []api.Warning) {
+func (c *Service) detectorWarnings(p *correction.Params, live []*fleet.Point) (out []api.Warning) {
 	detector, field := p.Detector, "params.detector"
 	if f := p.Filter; f != nil {
 		detector, field = f.Detector, "params.filter.detector"
@@ -277,10 +279,10 @@ func detectorWarnings(p *correction.Params, live []*fleet.Point) (out []api.Warn
 			out = append(out, warn("streams_end", "params.filter.action", "A stream that has already started cannot be rerouted to the fallback model. The stream ends at the first match instead."))
 		}
 	}
-	if detector == "" || detector == correction.DetectorPatterns {
+	if detector == "" || c.fleet.UsesBuiltin(p.Filter) || detector == correction.DetectorPatterns {
 		return out
 	}
-	if names := gatewaysWithout(live, func(pt *fleet.Point) bool { return slices.Contains(pt.Detectors, detector) }); names != "" {
+	if names := gatewaysWithout(live, func(pt *fleet.Point) bool { return pt.HasDetector(detector) }); names != "" {
 		out = append(out, warn("unknown_detector", field, "Every request in scope will be refused on %s, because detector %q is not configured there. Add it to gateway.detectors.", names, api.Short(detector)))
 	}
 	return out
@@ -331,6 +333,12 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 	}
 	c.RLock()
 	defer c.RUnlock()
+	if f := cor.Params.Filter; f.NamesBuiltin() {
+		if !c.fleet.UsesBuiltin(f) && slices.Contains(correction.NeedsOf(cor), correction.NeedsBuiltin) {
+			return api.BadField(field, "A gateway has a classifier named "+name+", which cannot redact or check only a part of a response. Rename it in gateway.detectors to use the built-in detector.")
+		}
+		return nil
+	}
 	var known []string
 	live := false
 	for _, pt := range c.fleet.Points {
@@ -347,7 +355,7 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 	p := api.NewProblem("invalid_field", "No gateway has a detector named "+strconv.Quote(api.Short(name))+". Check the name, or add the detector to gateway.detectors.")
 	p.Field, p.Allowed = field, known
 	if cor.Params.Filter != nil {
-		p.Allowed = append(known, correction.DetectorPatterns)
+		p.Allowed = slicesx.AppendUnique(known, correction.DetectorPatterns, sensitive.Secrets, sensitive.PersonalData)
 	}
 	return p.WithNear(name)
 }

@@ -2,7 +2,10 @@ package fleet
 
 import (
 	"cmp"
+	"slices"
 
+	"andon/correction"
+	"andon/internal/lib/sensitive"
 	"andon/order"
 )
 
@@ -26,4 +29,23 @@ func MonitorOf(points []*Point, name string) (sum order.Monitor) {
 		}
 	}
 	return sum
+}
+
+// UsesBuiltin reports whether a filter names a built-in detector that no gateway replaces by a
+// classifier of its own. The caller holds mu.
+func (c *Service) UsesBuiltin(f *correction.Filter) bool {
+	if !f.NamesBuiltin() {
+		return false
+	}
+	for _, p := range c.Points {
+		if slices.Contains(p.Detectors, f.Detector) {
+			return false
+		}
+	}
+	return true
+}
+
+// HasDetector reports whether the gateway has a configured or built-in detector of this name.
+func (p *Point) HasDetector(name string) bool {
+	return slices.Contains(p.Detectors, name) || sensitive.IsDetector(name) && slices.Contains(p.Features, correction.NeedsBuiltin)
 }

@@ -25,6 +25,9 @@ func (c *Service) NeedsLocked(s *state.State, cor *correction.Correction) (needs
 	if slices.ContainsFunc(cor.Scope.Models, c.mayBeDerived) {
 		needs = append(needs, correction.NeedsOwnNames)
 	}
+	if c.UsesBuiltin(cor.Params.Filter) {
+		needs = append(needs, correction.NeedsBuiltin)
+	}
 	lists := []string(nil)
 	if cor.Action() == correction.ActionAllowOnly {
 		lists = cor.Scope.Lists

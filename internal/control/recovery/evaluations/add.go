@@ -167,7 +167,7 @@ func (c *Service) checkNames(s *state.State, f *casefile.File) error {
 	if slices.Sort(models); !slices.Contains(models, f.Model) {
 		faults = append(faults, f.Fault("model", "no connected gateway serves a model with this name", slices.Compact(models)...))
 	}
-	if d := f.Judge.Detector; d != "" && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return slices.Contains(p.Detectors, d) }) {
+	if d := f.Judge.Detector; d != "" && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return p.HasDetector(d) }) {
 		faults = append(faults, f.Fault("judge.detector", "no connected gateway has this detector in its configuration"))
 	}
 	for i, id := range f.Fix.Keep {

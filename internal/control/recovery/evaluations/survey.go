@@ -144,7 +144,7 @@ func (c *Service) gatewayFor(k *evaluation.Case, w *survey, detector string) (*f
 		{" serves " + cmp.Or(fix, k.Model), func(p *fleet.Point) bool { return has(p, k.Model, fix) }},
 		{" that serves the fix also serves " + k.IncidentVersion, func(p *fleet.Point) bool { return !w.setup.OldServed || has(p, k.Model, k.IncidentVersion) }},
 		{" that serves these model versions is new enough to run evals", func(p *fleet.Point) bool { return slices.Contains(p.Features, order.FeatureEvaluations) }},
-		{" that could run the eval has the detector " + detector, func(p *fleet.Point) bool { return detector == "" || slices.Contains(p.Detectors, detector) }},
+		{" that could run the eval has the detector " + detector, func(p *fleet.Point) bool { return detector == "" || p.HasDetector(detector) }},
 		{" that could run the eval enforces the corrections in fix.keep yet", func(p *fleet.Point) bool { return p.Revision >= least }},
 	} {
 		if able = slices.DeleteFunc(able, func(p *fleet.Point) bool { return !need.met(p) }); len(able) == 0 {

@@ -337,7 +337,7 @@ func (c *Service) warnings(s *state.State, r *recovery.Record) (out []string) {
 			continue
 		}
 		for _, name := range r.Stages.Watch {
-			if !p.Seen.IsZero() && !slices.Contains(p.Detectors, name) {
+			if !p.Seen.IsZero() && !p.HasDetector(name) {
 				lacking[name] = append(lacking[name], p.Gateway)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/lib/detect"
+	"andon/internal/lib/sensitive"
 	"andon/internal/wire"
 	"andon/internal/wire/sample"
 )
@@ -60,6 +61,12 @@ func (p *planner) classifier(name, direction string) (all []trial, why string) {
 		all = append(all, t)
 	}
 	return all, ""
+}
+
+// planBuiltin probes with a made-up value. The near miss matches no expression, so older gateways pass it too.
+func (p *planner) planBuiltin(f correction.Filter) (all []trial, why string) {
+	f.Patterns, f.Regexps, f.Exact = []string{sensitive.MakeExample(f.Detector)}, sensitive.ListRegexps(f.Detector), true
+	return p.patterns(&f)
 }
 
 func (p *planner) patterns(f *correction.Filter) (all []trial, why string) {

@@ -68,6 +68,9 @@ func (p *planner) trials() (all []trial, why string) {
 	case correction.ActionPin:
 		return []trial{p.pin()}, ""
 	case correction.ActionFilter:
+		if slices.Contains(p.c.Needs, correction.NeedsBuiltin) {
+			return p.planBuiltin(*params.Filter)
+		}
 		if params.Filter.Detector != correction.DetectorPatterns {
 			return p.classifier(params.Filter.Detector, params.Filter.Direction)
 		}

@@ -1,0 +1,104 @@
+package monitor
+
+import (
+	"math/bits"
+	"runtime"
+	"sync"
+	"time"
+
+	"andon/internal/wire"
+	"andon/order"
+)
+
+// A built-in detector reads whole prompts on one goroutine, which pauses when it has used its share of
+// the processors. Prompts then wait, and are dropped once the queue is full.
+const (
+	scanShare    = 0.01 // This leaves as much again for copying the prompts.
+	scanInterval = 50 * time.Millisecond
+	maxScanBurst = 100 * time.Millisecond // the most working time that is saved up
+)
+
+// Request is a request whose prompt built-in detectors read.
+type Request struct {
+	ID, Model, Org, Key, User, Session string
+
+	Wire  wire.Wire
+	Route wire.Route
+}
+
+type waitingPrompt struct {
+	Request
+	monitor *Monitor
+	body    *[]byte
+}
+
+// bodies holds buffers for copies of bodies, by the logarithm of their size.
+var bodies [32]sync.Pool
+
+// OfferPrompt queues a copy of the body if the monitor is built in and draws the request. It takes no
+// lock, and reuses its buffers.
+func (m *Monitor) OfferPrompt(r *Request, body []byte) {
+	if m.Builtin == "" || m.Direction == Output || !m.draws(r.Model) {
+		return
+	}
+	q, size := m.queue, int64(len(body))
+	if q.unscanned.Load() >= MaxWaiting || q.bytes.Load()+size > MaxBytes {
+		q.dropped.Add(1)
+		return
+	}
+	class := bits.Len(uint(size))
+	own, _ := bodies[class].Get().(*[]byte)
+	if own == nil {
+		own = new(make([]byte, 0, 1<<class))
+	}
+	*own = append((*own)[:0], body...)
+	q.unscanned.Add(1)
+	q.bytes.Add(size)
+	if !q.prompts.Add(&waitingPrompt{*r, m, own}) {
+		q.releaseBody(own)
+		q.dropped.Add(1)
+	}
+}
+
+func (q *queue) releaseBody(body *[]byte) {
+	q.unscanned.Add(-1)
+	q.bytes.Add(-int64(len(*body)))
+	bodies[bits.Len(uint(len(*body)))].Put(body)
+}
+
+func (q *queue) scanPrompts() {
+	tick := time.NewTicker(scanInterval)
+	defer tick.Stop()
+	for credit := maxScanBurst; ; {
+		select {
+		case <-q.pool.ctx.Done():
+			return
+		case <-tick.C:
+		}
+		credit = min(maxScanBurst, credit+time.Duration(scanShare*float64(scanInterval))*time.Duration(runtime.GOMAXPROCS(0)))
+		began, t := time.Now(), text{whole: true}
+		for time.Since(began) < credit {
+			p, ok := q.prompts.Take()
+			if !ok {
+				break
+			}
+			q.scanPrompt(&p, &t)
+		}
+		credit -= time.Since(began)
+	}
+}
+
+// scanPrompt reuses the memory of t.
+func (q *queue) scanPrompt(p *waitingPrompt, t *text) {
+	defer q.releaseBody(p.body)
+	t.bytes, t.scratch, t.unreadable = t.bytes[:0], t.scratch[:0], false
+	if t.add(p.Wire.AppendInputs, p.Route, *p.body); t.unreadable && len(t.bytes) == 0 {
+		q.failed.Add(1)
+		return
+	}
+	q.scored.Add(1)
+	if found := p.monitor.Builtin.FindCategories(t.bytes); found != nil {
+		about := order.GatewaySignal{Model: p.Model, Org: p.Org, Key: p.Key, User: p.monitor.Pseudonym(p.User), Session: p.Session, Request: p.ID}
+		p.monitor.reportFinding(about, Input, 1, found)
+	}
+}

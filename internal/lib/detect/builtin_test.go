@@ -1,0 +1,168 @@
+package detect
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/big"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"andon/internal/lib/sensitive"
+)
+
+const (
+	decimal = "0123456789"
+	base62  = decimal + "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+)
+
+// makeValues returns a random value of each category.
+func makeValues(r *rand.Rand) [][2]string {
+	draw := func(alphabet string, n int) string {
+		b := make([]byte, n)
+		for i := range b {
+			b[i] = alphabet[r.IntN(len(alphabet))]
+		}
+		return string(b)
+	}
+	group := func(s string) string {
+		return strings.TrimSpace(regexp.MustCompile(`....`).ReplaceAllString(s, "$0"+[]string{"", " "}[r.IntN(2)]))
+	}
+	card, sum := []string{"41", "52", "65"}[r.IntN(3)]+draw(decimal, 13), 0
+	for i, c := range card {
+		sum += int([]string{"0246813579", decimal}[i%2][c-'0'] - '0')
+	}
+	account := draw(decimal, 18)
+	n, _ := new(big.Int).SetString(account+"131400", 10)
+	const dashed = base62 + "_-"
+	return [][2]string{
+		{"openai", "sk-proj-" + draw(dashed, 156)}, {"anthropic", "sk-ant-api03-" + draw(dashed, 93) + "AA"},
+		{"openrouter", "sk-or-v1-" + draw(decimal+"abcdef", 64)}, {"google", "AIza" + draw(dashed, 35)},
+		{"aws", "AKIA" + draw(base62[:36], 16)}, {"azure", "AccountKey=" + draw(base62+"+/", 86) + "=="},
+		{"huggingface", "hf_" + draw(base62[10:], 34)}, {"stripe", "sk_live_" + draw(base62, 24+r.IntN(76))},
+		{"github", "ghp_" + draw(base62, 36)}, {"gitlab", "glpat-" + draw(dashed, 20)},
+		{"slack", "xoxb-" + draw(decimal, 12) + "-" + draw(decimal, 12) + "-" + draw(base62, 24)},
+		{"npm", "npm_" + draw(base62, 36)}, {"pypi", "pypi-AgEIcHlwaS5vcmc" + draw(dashed, 150)},
+		{"private-key", "-----BEGIN RSA " + "PRIVATE KEY-----\n" + draw(base62+"+/", 64)},
+		{"card", group(card + strconv.Itoa((10-sum%10)%10))},
+		{"iban", group(fmt.Sprintf("DE%02d%s", 98-n.Mod(n, big.NewInt(97)).Int64(), account))},
+		{"ssn", fmt.Sprintf("%03d-%02d-%04d", 1+r.IntN(665), 1+r.IntN(99), 1+r.IntN(9999))},
+	}
+}
+
+// findValues returns the text that the built-in detectors match in chunks of this size.
+func findValues(t *testing.T, text string, size int) (matched string) {
+	for _, name := range sensitive.Names {
+		sc, released := Builtin(name).Set().Scanner(), int64(0)
+		collect := func(m Match, ok bool) {
+			for ; ok; m, ok = sc.Next() {
+				if matched += text[m.Start:m.End]; m.Start < released {
+					t.Errorf("%q was released before it matched", text[m.Start:m.End])
+				}
+			}
+			released = sc.n - int64(sc.Pending())
+		}
+		for chunk := range slices.Chunk([]byte(text), size) {
+			collect(sc.Write(chunk))
+		}
+		collect(sc.End())
+	}
+	return matched
+}
+
+func TestBuiltin_ChecksEachMatch(t *testing.T) {
+	t.Parallel()
+	key, card := sensitive.MakeExample(sensitive.Secrets), sensitive.MakeExample(sensitive.PersonalData)
+	texts := []string{ // Brackets mark what must match.
+		"[" + key + "],[" + key + "]", `\n[` + key + "]", "x" + key, key + "9", key[:13] + "EXAMPLE", "ghp_" + strings.Repeat("abcd", 9),
+		"sk-proj-" + base62 + "-EXAMPLE", "task-proj-" + base62, "sk_test_" + base62, `strip("-----BEGIN ` + `PRIVATE KEY-----")`,
+		"[" + card + "] 123", "12 [" + card + "] 12/28", card + " 1111", "2024 " + card, "7,[4111111111111111],8", "[3782-822463-10005].",
+		"4111111111111112", "0.4111111111111111", "94111111111111111", "id4111111111111111", "1111111111111117", "卡号[4111111111111111]。",
+		"[GB82 WEST 1234 5698 7654 32] [BE68 5390 0754 7034] BIC", "GB83WEST12345698765432", "GB82WEST123456987654321",
+		"[123-45-6789]", "123-45-6789-1", "000-45-6789", "123456789",
+	}
+	for _, v := range makeValues(rand.New(rand.NewPCG(1, 1))) {
+		texts = append(texts, "["+v[1]+"]", strings.Repeat("é ", 1363)+"["+v[1]+"]. More text.")
+	}
+	unmark := strings.NewReplacer("[", "", "]", "").Replace
+	for _, text := range texts {
+		want := unmark(strings.Join(regexp.MustCompile(`\[[^]]*]`).FindAllString(text, -1), ""))
+		for _, size := range []int{1, 7, len(text)} {
+			if got := findValues(t, unmark(text), size); got != want {
+				t.Errorf("%.80q in chunks of %d: matched %q, want %q", text, size, got, want)
+			}
+		}
+	}
+}
+
+func TestBuiltin_RecallAndFalseAlarms(t *testing.T) {
+	t.Parallel()
+	var texts []string
+	for _, name := range []string{"v0.1__question", "v2.0__question", "v0.1__model_answer__gpt-4-0613"} {
+		lines(t, "arena-hard-"+name+".jsonl", func(line []byte) {
+			var row struct {
+				Prompt   string
+				Messages []struct{ Content any }
+			}
+			if err := json.Unmarshal(line, &row); err != nil {
+				t.Fatal(err)
+			}
+			if n := len(row.Messages); n > 0 {
+				row.Prompt = row.Messages[n-1].Content.(map[string]any)["answer"].(string)
+			}
+			texts = append(texts, row.Prompt)
+		})
+	}
+	find := func(text string) []string {
+		return append(Builtin(sensitive.Secrets).FindCategories([]byte(text)), Builtin(sensitive.PersonalData).FindCategories([]byte(text))...)
+	}
+	r := rand.New(rand.NewPCG(2, 2))
+	var alarms, found, cards int
+	for _, text := range texts {
+		alarms += len(find(text))
+	}
+	for range 100 {
+		for _, v := range makeValues(r) {
+			words := strings.Split(texts[r.IntN(len(texts))], " ")
+			if slices.Contains(find(strings.Join(slices.Insert(words, r.IntN(len(words)+1), v[1]), " ")), v[0]) {
+				found++
+			}
+		}
+	}
+	for range 20_000 {
+		cards += len(find(fmt.Sprintf("%016d", r.Int64N(1e16))))
+	}
+	t.Logf("found %d of 1700 values; %d false alarms in %d texts; %d of 20000 random numbers are cards", found, alarms, len(texts), cards)
+	if found != 1700 || alarms != 0 || cards > 600 {
+		t.Fail()
+	}
+}
+
+func TestFold_NegatedClassExcludesAllForms(t *testing.T) {
+	t.Parallel()
+	for class, want := range map[string]string{`[^&]`: "kＫ1 é", `[^k\d]`: "&＆ é", `\S`: "&＆kＫ1é", `\W`: "&＆ é", `[＆]`: "&＆"} {
+		set, err := Compile(Spec{Regexps: []string{"<" + class + ">"}, Fold: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, r := range "&＆kＫ1 é" {
+			if _, got := set.Scanner().Write([]byte("<" + string(r) + "> and more")); got != strings.ContainsRune(want, r) {
+				t.Errorf("%s matches %q: %v", class, r, got)
+			}
+		}
+	}
+}
+
+func BenchmarkBuiltin(b *testing.B) {
+	text := prose(b)
+	for _, name := range sensitive.Names {
+		b.Run(name, func(b *testing.B) {
+			for i := 0; b.Loop(); i++ {
+				Builtin(name).FindCategories(text[i%(len(text)/4096)*4096:][:4096])
+			}
+		})
+	}
+}
