@@ -42,7 +42,9 @@ var secretSignal = order.GatewaySignal{Type: "monitor.flagged", Source: "monitor
 
 func TestDefaultCases(t *testing.T) {
 	t.Parallel()
-	w := triggerWorld(t, func(t *plan.Trigger) { t.Signal, t.Where = "monitor.flagged", map[string]string{"org": "globex"} })
+	w := triggerWorld(t, func(t *plan.Trigger) {
+		t.Signal, t.StopGap, t.Where = "monitor.flagged", false, map[string]string{"org": "globex"}
+	})
 	counted, other := secretSignal, secretSignal
 	counted.Org, counted.Key, other.Source = "globex", "k-2", "monitor:toxicity"
 	w.receiveSignals(1, counted, other, secretSignal, secretSignal,
@@ -57,7 +59,6 @@ func TestDefaultCases(t *testing.T) {
 	if ids, _ := w.signalIDs("type=monitor.flagged"); len(ids) != 4 {
 		t.Errorf("four signals are listed as %v", ids)
 	}
-	w.applyPlan(w.triggerPlan(func(t *plan.Trigger) { t.Signal, t.Where = "monitor.flagged", nil }), 1)
 	w.clock.advance(time.Minute)
 	var test api.TriggerTest
 	if w.ok(200, "GET", "/triggers/key-hits-filters/test", "", &test); test.Signals != 4 {
