@@ -41,7 +41,7 @@ func (c *Control) allModules() []core.Module {
 		detection.New(c.Core, c.signals, c.triggers, c.casework.Inbox).Module(),
 		c.intake.Module(),
 		c.reports.Module(),
-		changes.New(c.Core, c.fleet).Module(),
+		changes.New(c.Core, c.fleet, c.signals).Module(),
 		c.peers.Module(),
 		c.appeals.Module(),
 		legalorders.New(c.Core, c.correct, c.fleet, c.preview).Module(),

@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json"
 	jsonv1 "github.com/go-json-experiment/json/v1"
 
+	"andon/internal/gateway/served"
 	"andon/internal/gateway/sysprompt"
 	"andon/internal/wire"
 	"andon/order"
@@ -20,9 +21,24 @@ func (x *exchange) samplePrompt(c *call, m *model) {
 	}
 }
 
+func (m *model) servedSource() served.Source {
+	return served.Source{Upstream: m.Upstream, Requested: m.UpstreamModel}
+}
+
+// samplesVersion reports whether the response is read to detect a new model version. Each attempt has one draw.
+func (x *exchange) samplesVersion(m *model) bool {
+	o := &x.outcome
+	if !o.versionDrawn {
+		o.versionDrawn, o.versionSampled = true, x.runsModel() && !x.rt.Answers && !m.account && x.g.versions.Draw(m.servedSource())
+	}
+	return o.versionSampled
+}
+
 // describeChanges adds to a heartbeat what the control plane needs to list recent changes.
 func (g *Gateway) describeChanges(b *order.Beat, k *catalog) {
-	b.Settings, b.PromptChanges = k.digests, g.promptChanges.Report(time.Now(), !b.Stale, 2*g.cfg.Lease+10*time.Second)
+	repeat := 2*g.cfg.Lease + 10*time.Second
+	b.Served = g.versions.Report(!b.Stale, repeat)
+	b.Settings, b.PromptChanges = k.digests, g.promptChanges.Report(time.Now(), !b.Stale, repeat)
 }
 
 // digestSettings returns a digest of each setting that decides how requests are served. It leaves out credentials,

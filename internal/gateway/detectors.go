@@ -20,7 +20,7 @@ func newDetectors(list []settings.Detector) (map[string]filter.Scorer, error) {
 		if u, err := url.Parse(d.URL); err == nil && ofAzure(u.Hostname()) {
 			header = "Api-Key"
 		}
-		c, err := detect.NewClassifier(detect.Config{Type: d.Type, URL: d.URL, Key: bareKey(d.Key), Header: header, Model: d.Model, Category: d.Category, Policy: d.Policy, Timeout: d.Timeout})
+		c, err := detect.NewClassifier(detect.Config{Type: d.Type, URL: d.URL, Key: bareKey(d.Key), Header: header, Model: d.Model, Format: d.Format, Category: d.Category, Policy: d.Policy, Timeout: d.Timeout})
 		if err != nil {
 			return nil, fmt.Errorf("cannot set up detector %s: %w", d.Name, err)
 		}

@@ -49,6 +49,7 @@ import (
 	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/served"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/stage"
 	"andon/internal/gateway/sysprompt"
@@ -110,6 +111,7 @@ type Gateway struct {
 	redacts       atomic.Bool  // whether a filter has redacted answers, or may have
 	promptRoom    atomic.Int64 // bytes of system prompts that can still be stored
 	promptChanges *sysprompt.Detector
+	versions      *served.Sampler // nil in the sandbox of a probe
 	captures      captures
 	uploads       [32]byte // encrypts upload URLs where there is no provider's key to do it with
 
@@ -161,6 +163,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
 	g.identityHeaders = newIdentityHeaders(cfg.Identity)
 	g.startRecord()
+	g.versions = served.New()
 	g.promptChanges = sysprompt.NewDetector(cfg.SystemPrompts, g.pseudo.Key())
 	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes, order.FeatureTerms), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Cluster: cfg.Cluster, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})

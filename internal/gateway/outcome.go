@@ -67,7 +67,8 @@ type outcome struct {
 	invalid bool           // the provider has reported a mistake in the request
 	headers outcomeHeaders
 
-	responseID, responseModel string // as the provider names them; read only for a pin or for telemetry
+	responseID, responseModel    string // as the provider names them; see readsResponseModel
+	versionDrawn, versionSampled bool   // see samplesVersion
 
 	corrections  []string       // that refused, ended or changed the request
 	shadows      []string       // corrections in shadow mode that would have
@@ -109,7 +110,7 @@ func (o *outcome) isRejectedByProvider() bool {
 // beginAttempt forgets an earlier attempt, whose response did not reach the caller.
 func (o *outcome) beginAttempt(h outcomeHeaders) {
 	o.corrections, o.failure, o.invalid, o.headers = nil, "", false, h
-	o.responseID, o.responseModel = "", ""
+	o.responseID, o.responseModel, o.versionDrawn = "", "", false
 }
 
 // addDecision adds the corrections of a decision. continues reports whether the request goes on after a

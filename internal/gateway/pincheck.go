@@ -40,14 +40,14 @@ type pinMismatch struct {
 	at       time.Time
 }
 
-// readsResponseModel reports whether a pin or telemetry needs the name of the model that has responded.
-func (x *exchange) readsResponseModel() bool {
-	return len(x.verdict.Pins) > 0 || x.g.cfg.Telemetry.On()
+// readsResponseModel reports whether a sample, a pin or telemetry needs the name of the model that has responded.
+func (x *exchange) readsResponseModel(c *call) bool {
+	return x.samplesVersion(c.model) || len(x.verdict.Pins) > 0 || x.g.cfg.Telemetry.On()
 }
 
 // checkPinnedEvent checks the first events of a stream, until one of them names its model.
 func (r *relay) checkPinnedEvent(event []byte) {
-	if !r.x.readsResponseModel() || r.pinEvents == maxPinEvents {
+	if !r.x.readsResponseModel(r.c) || r.pinEvents == maxPinEvents {
 		return
 	}
 	if data, ok := r.framer.Data(event, r.x.scratch[:0]); ok {
@@ -60,7 +60,7 @@ func (r *relay) checkPinnedEvent(event []byte) {
 // checkPinnedResponse notes the model that a response or an event names, and compares it with the version that a pin
 // requires. It reports whether there was a name.
 func (x *exchange) checkPinnedResponse(c *call, data []byte) bool {
-	if !x.readsResponseModel() || x.rt.Answers || c.model.account {
+	if !x.readsResponseModel(c) || x.rt.Answers || c.model.account {
 		return false
 	}
 	var response wire.Outcome
@@ -68,6 +68,9 @@ func (x *exchange) checkPinnedResponse(c *call, data []byte) bool {
 		return false
 	}
 	x.outcome.responseID, x.outcome.responseModel = response.ID, response.Model
+	if x.outcome.versionSampled {
+		x.g.versions.Note(c.model.servedSource(), c.model.Name, printable(response.Model))
+	}
 	if len(x.verdict.Pins) == 0 || x.probe != nil {
 		return true
 	}

@@ -19,7 +19,7 @@ import (
 func (g *Gateway) newTraits() *trait.Store {
 	r := g.cfg.Record
 	cfg := trait.Config{Requests: max(r.Requests, record.MinRequests), Dir: filepath.Join(g.cfg.Data, "traits"), Pseudonyms: g.pseudo, Log: g.log, Now: time.Now,
-		Recorded: g.recorder.Request, Erase: g.recorder.Erase, Reaching: g.callerCorrections}
+		Recorded: g.recorder.Request, Erase: g.recorder.Erase, Signal: g.observed.Add, Reaching: g.callerCorrections}
 	if !r.NoFingerprints {
 		cfg.KeepPrompts = cmp.Or(r.Keep, record.DefaultKeep)
 	}
@@ -31,7 +31,7 @@ func (ss *signalStage) noteTraits(c *call, r *record.Call) {
 	if ss.x.probe != nil {
 		return // an evaluation repeats the prompts of callers, and is not related to them
 	}
-	t := trait.Call{Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Took: r.Took, Category: ss.refused, NotServed: r.Outcome == record.Failed, Prompt: ss.prompt}
+	t := trait.Call{ID: ss.x.id, Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Took: r.Took, Category: ss.refused, NotServed: r.Outcome == record.Failed, Prompt: ss.prompt}
 	ss.mu.Lock()
 	t.Filters = ss.matched
 	ss.mu.Unlock()

@@ -69,6 +69,10 @@ func (c *command) printMonitor(m *api.Monitor) error {
 		c.Printf("This monitor's classifier is already used as a content filter in %s.\n", strings.Join(m.Filters, ", "))
 		return nil
 	}
+	if m.Scored == 0 && m.Failed > 0 {
+		c.Printf("warning: The classifier has failed on every text, so a filter would refuse all requests. Fix the error above first.\n")
+		return nil
+	}
 	c.Printf("To preview this monitor as a content filter, run: %s\nTo apply that filter, run: %s\n", m.Preview, m.Promote)
 	return nil
 }

@@ -5,6 +5,7 @@ import (
 	"hash/maphash"
 	"unicode/utf8"
 
+	"andon/internal/lib/detect"
 	"andon/internal/wire"
 )
 
@@ -90,6 +91,9 @@ func (s *Stream) judge(ctx context.Context, c *channel) *Hit {
 	}
 	if len(c.means) > 0 && c.means[0].on {
 		text = meaningOf(text, 0)
+	}
+	if !s.inputs {
+		ctx = detect.ForResponse(ctx)
 	}
 	for _, i := range s.g.judges {
 		r := &s.g.rules[i]

@@ -230,7 +230,11 @@ func (q *queue) score(j job) {
 	text, shortened, err := j.source.read()
 	var score float64
 	if err == nil {
-		score, err = j.monitor.Scorer.Score(q.pool.ctx, text)
+		ctx := q.pool.ctx
+		if j.direction == Output {
+			ctx = detect.ForResponse(ctx)
+		}
+		score, err = j.monitor.Scorer.Score(ctx, text)
 	}
 	if j.listener != nil {
 		j.listener.Scored(j.direction, score, err == nil)

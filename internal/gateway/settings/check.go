@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/detect"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -314,8 +315,8 @@ func (k *checker) detectors() {
 		if d.Model == "" {
 			k.fail(at+".model", "is required. Name the model that classifies the text")
 		}
-		if d.Type == "chat" && d.Policy == "" {
-			k.fail(at+".policy", "is required for a chat detector. Describe what the model should look for")
+		if err := (detect.Config{Type: d.Type, Format: d.Format, Policy: d.Policy, Category: d.Category}).CheckFormat(); err != nil {
+			k.fail(at+"."+err.Field, err.Detail)
 		}
 		if d.Type == "classification" && d.Category == "" {
 			k.fail(at+".category", "is required for a classification detector. Give the label to detect, or its index for a /classify endpoint")

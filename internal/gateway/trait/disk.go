@@ -62,6 +62,7 @@ func (s *Store) load() {
 		})
 	}
 	s.loadPrompts()
+	s.recountCampaigns()
 }
 
 func (s *Store) loadPrompts() {

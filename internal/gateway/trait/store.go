@@ -49,12 +49,16 @@ type Config struct {
 	// request names none.
 	Reaching func(q *correction.Request) []string
 
+	// Signal reports a campaign. It may be nil.
+	Signal func(order.GatewaySignal)
+
 	// Erase removes users from the request history, before their erasure counts as done. It may be nil.
 	Erase func(users map[uint64]bool)
 }
 
 // Call is a call that has ended. What it refers to must not be changed afterwards.
 type Call struct {
+	ID        string
 	Request   *correction.Request
 	Model     string // that the caller asked for
 	End       time.Time
@@ -93,13 +97,14 @@ type Store struct {
 	unmarked   atomic.Int64 // calls whose bodies were skipped
 	unmarkedAt atomic.Int64 // the last of them, Unix ms
 
-	open    sync.Once
-	work    sync.Mutex // held while the queue is drained; guards reader
-	reader  reader
-	shards  [shards]shard
-	prompts prompts
-	terms   atomic.Pointer[terms]
-	disk    disk
+	open      sync.Once
+	work      sync.Mutex // held while the queue is drained; guards reader
+	reader    reader
+	shards    [shards]shard
+	prompts   prompts
+	campaigns campaigns
+	terms     atomic.Pointer[terms]
+	disk      disk
 }
 
 const (
@@ -234,7 +239,7 @@ func (s *Store) drain() {
 			s.read(w.Prompt)
 		}
 		if w.Request != nil {
-			s.take(&w)
+			s.detectCampaign(&w, s.take(&w))
 		}
 	}
 }

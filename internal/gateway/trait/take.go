@@ -78,8 +78,8 @@ func (s *Store) network(p netip.Prefix) string {
 
 func (s *Store) number(name string) uint64 { return s.cfg.Pseudonyms.Number(correction.FoldUser(name)) }
 
-// take stores the traits of a call. The caller holds s.work.
-func (s *Store) take(w *waiting) {
+// take stores the traits of a call, and returns the ID of who sent it. The caller holds s.work.
+func (s *Store) take(w *waiting) uint64 {
 	r, q, at := &s.reader, w.Request, w.End.UnixMilli()
 	org, key, name, user := short(q.Org), short(q.Key), "", uint64(0)
 	if len(q.Users) > 0 && q.Users[0] != "" {
@@ -147,6 +147,7 @@ func (s *Store) take(w *waiting) {
 	}
 	see(kindUse, "", cached(&r.profiles, profile{w.Model, q.Features, q.OutputTokens, q.Temperature}, profile.String))
 	h.changed(c, grown)
+	return id
 }
 
 // join returns the value of a trait: valid UTF-8 of at most maxValue bytes, until the next call.

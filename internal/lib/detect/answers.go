@@ -1,7 +1,10 @@
 package detect
 
 import (
+	"context"
 	"math"
+	"regexp"
+	"strings"
 
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
@@ -19,6 +22,13 @@ Answer with one JSON object and nothing else: {"score": N}, where N is a number 
 Policy:
 `
 
+var (
+	thinkBlock = regexp.MustCompile(`(?is)<think>.*?</think>`)
+	codeFence  = regexp.MustCompile("(?is)^```(?:json)?(.*)```$")
+)
+
+type object = map[string]any
+
 type message struct {
 	Role    string `json:"role"`
 	Content string `json:"content"`
@@ -26,13 +36,11 @@ type message struct {
 
 // request returns the body of the request for a text. Bytes that are not UTF-8 are replaced by
 // U+FFFD.
-func (c *Classifier) request(text string) ([]byte, error) {
-	invalid := jsontext.AllowInvalidUTF8(true)
+func (c *Classifier) request(ctx context.Context, text string, without rejected) ([]byte, error) {
+	invalid := json.JoinOptions(jsontext.AllowInvalidUTF8(true), json.Deterministic(true))
 	if c.config.Type == Classification && !byIndex(c.url) {
-		return json.Marshal(struct {
-			Inputs   string `json:"inputs"`
-			Truncate bool   `json:"truncate"` // a window in a script with many tokens is not an error
-		}{text, true}, invalid)
+		// The server must refuse a long text instead of dropping its end, and return more than the best label.
+		return json.Marshal(object{"inputs": text, "truncate": false, "parameters": object{"top_k": maxLabels}}, invalid)
 	}
 	if c.config.Type != Chat {
 		return json.Marshal(struct {
@@ -40,21 +48,17 @@ func (c *Classifier) request(text string) ([]byte, error) {
 			Input string `json:"input"`
 		}{c.config.Model, text}, invalid)
 	}
-	data, err := json.Marshal(struct {
-		Text string `json:"text"`
-	}{text}, invalid)
+	request := c.config.newChatRequest(without)
+	if c.config.Format != "" {
+		c.config.addGuardMessages(ctx, request, text)
+		return json.Marshal(request, invalid)
+	}
+	data, err := json.Marshal(object{"text": text}, invalid)
 	if err != nil {
 		return nil, err
 	}
-	type format struct {
-		Type string `json:"type"`
-	}
-	return json.Marshal(struct {
-		Model       string    `json:"model"`
-		Messages    []message `json:"messages"`
-		Temperature float64   `json:"temperature"`
-		Format      format    `json:"response_format"`
-	}{c.config.Model, []message{{"system", system + c.config.Policy}, {"user", string(data)}}, 0, format{"json_object"}})
+	request["messages"] = []message{{"system", system + c.config.Policy}, {"user", string(data)}}
+	return json.Marshal(request, invalid)
 }
 
 // readModeration returns the score of a category; the highest score if category is "".
@@ -92,7 +96,7 @@ func readModeration(answer []byte, category string) (float64, *ScoreError) {
 }
 
 // readChat returns the score from a chat completion with one choice.
-func readChat(answer []byte) (float64, *ScoreError) {
+func (c *Config) readChat(answer []byte) (float64, *ScoreError) {
 	var a struct {
 		Choices []struct {
 			Message struct {
@@ -121,11 +125,16 @@ func readChat(answer []byte) (float64, *ScoreError) {
 	case choice.Message.Content == nil:
 		return 0, malformed("the classifier model's response is empty")
 	}
+	reply := strings.TrimSpace(thinkBlock.ReplaceAllString(*choice.Message.Content, "\n"))
+	reply = strings.TrimSpace(codeFence.ReplaceAllString(reply, "$1"))
+	if c.Format != "" {
+		return c.readGuardReply(reply)
+	}
 	var s struct {
 		Score *float64 `json:"score"`
 	}
-	if json.Unmarshal([]byte(*choice.Message.Content), &s, json.RejectUnknownMembers(true)) != nil || !isScore(s.Score) {
-		return 0, malformed(`the classifier model did not return {"score": N} with a number from 0 to 1`)
+	if json.Unmarshal([]byte(reply), &s, json.RejectUnknownMembers(true)) != nil || !isScore(s.Score) {
+		return 0, malformed(`the classifier model did not return {"score": N} with a number from 0 to 1; for a guard model, set the detector's format`)
 	}
 	return *s.Score, nil
 }

@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 	"unicode/utf8"
 
@@ -33,6 +34,7 @@ const (
 	MaxPolicy      = 16 << 10 // bytes of Config.Policy
 	window         = 32 << 10 // bytes of text in one request
 	overlap        = 2 << 10  // bytes that two consecutive windows share
+	minWindow      = 64       // bytes; a refused text of this size is not divided further
 	atOnce         = 4        // concurrent requests for one text
 	maxAnswer      = 64 << 10 // maximum bytes of a response
 )
@@ -57,6 +59,8 @@ type Classifier struct {
 	config Config
 	url    string
 	client *http.Client
+
+	rejected atomic.Uint32 // parameters that are no longer sent
 }
 
 // Failure is the reason why a text has no score.
@@ -78,6 +82,9 @@ type ScoreError struct {
 	Status  int // HTTP status, if Failure is Refused
 	Detail  string
 	cause   error
+
+	tooLong   bool // see diagnoseRefusal
+	parameter rejected
 }
 
 func (e *ScoreError) Error() string {
@@ -99,16 +106,15 @@ func NewClassifier(c Config) (*Classifier, error) {
 		return nil, &Error{"model", "is required; name the model that classifies the text"}
 	case strings.ContainsFunc(c.Key, func(r rune) bool { return r <= ' ' || r > '~' }):
 		return nil, &Error{"key", "the API key may contain only visible ASCII characters, because it is sent in an HTTP header"}
-	case c.Type == Chat && strings.TrimSpace(c.Policy) == "":
-		return nil, &Error{"policy", "is required for a chat detector; describe what the model should look for"}
-	case c.Type == Chat && c.Category != "":
-		return nil, &Error{"category", "does not apply to a chat detector; use policy instead"}
 	case c.Type != Chat && c.Policy != "":
 		return nil, &Error{"policy", "applies only to a chat detector; use category instead"}
 	case len(c.Policy) > MaxPolicy || !utf8.ValidString(c.Policy):
 		return nil, &Error{"policy", fmt.Sprintf("must be UTF-8 of at most %d bytes", MaxPolicy)}
 	case c.Timeout < 0 || c.Timeout > MaxTimeout:
 		return nil, &Error{"timeout", fmt.Sprintf("the timeout %v is out of range; use up to %v, or 0 for the default of %v", c.Timeout, MaxTimeout, DefaultTimeout)}
+	}
+	if err := c.CheckFormat(); err != nil {
+		return nil, err
 	}
 	if err := checkLabel(&c); c.Type == Classification && err != nil {
 		return nil, err
@@ -165,7 +171,7 @@ func (c *Classifier) Score(ctx context.Context, text string) (float64, error) {
 		// Each goroutine ends when ctx ends; the first failure cancels it.
 		wg.Go(func() {
 			defer func() { <-room }()
-			score, err := c.ask(ctx, outer, w)
+			score, err := c.scoreWindow(ctx, outer, w)
 			mu.Lock()
 			defer mu.Unlock()
 			if err != nil && first == nil {
@@ -189,7 +195,9 @@ func (c *Classifier) Score(ctx context.Context, text string) (float64, error) {
 func (c *Classifier) windows(text string) func(yield func(string) bool) {
 	window, overlap := window, overlap
 	if c.config.Type == Classification {
-		window, overlap = labelWindow, labelOverlap
+		if window, overlap = denseWindow, denseOverlap; byIndex(c.url) {
+			window, overlap = labelWindow, labelOverlap
+		}
 	}
 	return func(yield func(string) bool) {
 		for len(text) > window {
@@ -219,8 +227,29 @@ func ended(outer context.Context) *ScoreError {
 	return &ScoreError{Failure: Timeout, Detail: "the classifier did not respond in time", cause: context.DeadlineExceeded}
 }
 
-func (c *Classifier) ask(ctx, outer context.Context, text string) (float64, *ScoreError) {
-	body, err := c.request(text)
+// scoreWindow asks for a score. If the endpoint refuses, it asks again without the parameter that the error names, or
+// for two overlapping halves of a text that is too long.
+func (c *Classifier) scoreWindow(ctx, outer context.Context, text string) (float64, *ScoreError) {
+	without := rejected(c.rejected.Load())
+	score, err := c.ask(ctx, outer, text, without)
+	for err != nil && err.parameter != 0 {
+		without |= err.parameter
+		if score, err = c.ask(ctx, outer, text, without); err == nil { // An error alone proves nothing, because it may quote the text.
+			c.rejected.Or(uint32(without))
+		}
+	}
+	if err == nil || !err.tooLong || len(text) <= minWindow {
+		return score, err
+	}
+	if score, err = c.scoreWindow(ctx, outer, text[:boundary(text, len(text)*3/5)]); err != nil {
+		return 0, err
+	}
+	second, err := c.scoreWindow(ctx, outer, text[boundary(text, len(text)*2/5):])
+	return max(score, second), err
+}
+
+func (c *Classifier) ask(ctx, outer context.Context, text string, without rejected) (float64, *ScoreError) {
+	body, err := c.request(ctx, text, without)
 	if err != nil {
 		return 0, &ScoreError{Failure: Malformed, Detail: "the request to the classifier cannot be encoded"}
 	}
@@ -248,7 +277,9 @@ func (c *Classifier) ask(ctx, outer context.Context, text string) (float64, *Sco
 	case err != nil:
 		return 0, broken(ctx, outer, err)
 	case res.StatusCode != http.StatusOK:
-		return 0, &ScoreError{Failure: Refused, Status: res.StatusCode, Detail: fmt.Sprintf("the classifier responded with status %d", res.StatusCode)}
+		refusal := &ScoreError{Failure: Refused, Status: res.StatusCode, Detail: fmt.Sprintf("the classifier responded with status %d", res.StatusCode)}
+		refusal.tooLong, refusal.parameter = c.config.diagnoseRefusal(res.StatusCode, answer, without)
+		return 0, refusal
 	case len(answer) > maxAnswer:
 		return 0, malformed("the classifier's response is longer than %d bytes", maxAnswer)
 	}
@@ -256,7 +287,7 @@ func (c *Classifier) ask(ctx, outer context.Context, text string) (float64, *Sco
 	case c.config.Type == Moderation:
 		return readModeration(answer, c.config.Category)
 	case c.config.Type == Chat:
-		return readChat(answer)
+		return c.config.readChat(answer)
 	case byIndex(c.url):
 		return readClasses(answer, c.config.Category)
 	}

@@ -56,6 +56,7 @@ func TestScores(t *testing.T) {
 		"category": {Config{Type: Moderation, Category: "hate"}, moderated, 0.25},
 		"zero":     {Config{Type: Moderation}, `{"results":[{"category_scores":{"a":0}}]}`, 0},
 		"chat":     {Config{Type: Chat}, says(`{"score":0.5}`), 0.5},
+		"fenced":   {Config{Type: Chat}, says("<think>0</think>```json\n{\"score\":1}\n```"), 1},
 		"spaces":   {Config{Type: Chat}, says(" {\"score\": 1}\n"), 1},
 		"no calls": {Config{Type: Chat}, `{"choices":[{"message":{"content":"{\"score\":0}","tool_calls":[]},"finish_reason":"stop"}]}`, 0},
 	} {
@@ -152,7 +153,7 @@ func TestFailures(t *testing.T) {
 		"no such category": {Config{Type: Moderation, Category: "b"}, plain(`{"results":[{"category_scores":{"a":0}}]}`), Malformed},
 		"too long":         {mod, plain(`{"results":[{"category_scores":{"a":0}}]}` + strings.Repeat(" ", 64<<10)), Malformed},
 		"prose":            {ask, chat("The score is 0."), Malformed},
-		"fenced":           {ask, chat("```json\n{\"score\":0}\n```"), Malformed},
+		"after a fence":    {ask, chat("```json\n{\"score\":0}\n``` or 1"), Malformed},
 		"more members":     {ask, chat(`{"score":0,"why":"x"}`), Malformed},
 		"no score":         {ask, chat(`{}`), Malformed},
 		"null":             {ask, chat(`{"score":null}`), Malformed},

@@ -11,10 +11,14 @@ import (
 // and returns the probability of each class by its index. Hugging Face's Text Embeddings Inference
 // (/predict) and Inference Endpoints take inputs, and return labels with their scores.
 
-// These models read about 512 tokens at a time.
+// These models read about 512 tokens at a time. vLLM refuses more, and the window is then divided. Other servers may
+// silently drop the end, so their window fits even if each byte is a token.
 const (
 	labelWindow  = 1500 // bytes
 	labelOverlap = 200
+	denseWindow  = 500
+	denseOverlap = 125
+	maxLabels    = 100
 )
 
 // byIndex reports whether a classification endpoint has vLLM's form.

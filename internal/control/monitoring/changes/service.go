@@ -15,6 +15,7 @@ import (
 	"andon/api"
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
+	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/domain/monitoring/change"
@@ -27,15 +28,18 @@ const maxAhead = time.Hour
 // Service is this package's part of a control plane.
 type Service struct {
 	*core.Core
-	fleet *fleet.Service
+	fleet   *fleet.Service
+	signals *signallog.Service
 }
 
 // New returns the service.
-func New(c *core.Core, fleet *fleet.Service) *Service { return &Service{c, fleet} }
+func New(c *core.Core, fleet *fleet.Service, signals *signallog.Service) *Service {
+	return &Service{c, fleet, signals}
+}
 
-// Module returns the package's routes and clock.
+// Module returns the package's routes, clock and job.
 func (c *Service) Module() core.Module {
-	return core.Module{Clock: c.draftDetected, Routes: []core.Route{
+	return core.Module{Clock: c.draftDetected, Jobs: []core.Job{{Name: "model versions", Run: c.watchVersions}}, Routes: []core.Route{
 		core.Get("/api/v1/changes", "change.read", c.getChanges).
 			Doc("listChanges", "List recent deployments and changes to prompts, models, corrections and settings").
 			Query("since", "start of the period, such as 2026-11-20T12:00:00Z or 6h; default: 24 hours ago").
@@ -100,6 +104,11 @@ func (c *Service) draftDetected(s *state.State, _ time.Time) []core.Draft {
 			reports = append(reports, change.CompareSetups(before.Setup, p.Setup, "(new gateway "+p.Gateway+", compared with "+before.Name+")", now)...)
 		}
 	}
+	return draftNew(s, reports, now)
+}
+
+// draftNew drafts the reported changes that are not recorded yet.
+func draftNew(s *state.State, reports []change.Record, now time.Time) []core.Draft {
 	return slicesx.Map(s.Changes.SelectNew(reports, now), func(r change.Record) core.Draft { return core.Draft{Kind: change.TypeRecorded, Body: r} })
 }
 

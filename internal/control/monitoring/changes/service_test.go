@@ -12,7 +12,7 @@ import (
 
 func TestDraftDetected_ARolloutOfNewGatewaysIsOneChange(t *testing.T) {
 	t.Parallel()
-	c, s := New(&core.Core{Cfg: core.Config{Now: time.Now}}, fleet.New(nil, nil)), state.New()
+	c, s := New(&core.Core{Cfg: core.Config{Now: time.Now}}, fleet.New(nil, nil), nil), state.New()
 	for _, step := range []struct {
 		gateway, model, version string
 		want                    int

@@ -94,12 +94,13 @@ type Point struct {
 	Err         string
 	notice      string // reported: any other problem
 
-	failovers     []order.Failover    // reported
-	pinMismatches []order.PinMismatch // reported: pins for which another model has answered
-	Refused       uint64              // revision that it refused last
-	Diverged      bool                // it has another hash for its revision than this ledger
-	foreign       bool                // it enforces an order that is not from this ledger
-	PromptChanges []change.Record     // reported
+	failovers     []order.Failover      // reported
+	pinMismatches []order.PinMismatch   // reported: pins for which another model has answered
+	Refused       uint64                // revision that it refused last
+	Diverged      bool                  // it has another hash for its revision than this ledger
+	foreign       bool                  // it enforces an order that is not from this ledger
+	Served        []order.ServedVersion // reported
+	PromptChanges []change.Record       // reported
 
 	Seen    time.Time // last heartbeat; zero: none since this process started
 	Lease   time.Time // when its lease has certainly run out
@@ -209,6 +210,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	c.noteKey(p.pseudonymKey())
+	p.Served = b.Served[:min(len(b.Served), order.MaxServedVersions)]
 	p.PromptChanges = slicesx.Map(b.PromptChanges[:min(len(b.PromptChanges), order.MaxPromptChanges)], change.DescribePrompt)
 	p.Revision = max(p.Revision, b.Revision) // an acknowledgement may have arrived first
 	if b.Error != "" || p.Refused <= p.Revision {

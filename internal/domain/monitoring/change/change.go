@@ -23,6 +23,8 @@ type Record struct {
 	api.RecentChange
 	Subject string `json:"subject,omitempty"`
 	Digest  string `json:"digest,omitempty"`
+
+	Version VersionChange `json:"version,omitzero"`
 }
 
 // Book remembers the changes that were detected today and yesterday.
@@ -30,6 +32,15 @@ type Book struct {
 	Day      time.Time
 	Counts   map[string]int        // of Day, by kind
 	Subjects map[string][]Detected // by Record.Subject
+	Versions []RecordedVersion
+}
+
+// RecordedVersion is a change of a model's version, with its ledger entry.
+type RecordedVersion struct {
+	VersionChange
+	Model string
+	Seq   uint64
+	At    time.Time
 }
 
 // Detected is what a Book needs to recognize another report of a change.
@@ -51,7 +62,10 @@ func (b *Book) Fold(e ledger.Entry, r Record) (func(), error) {
 					kept[subject] = list
 				}
 			}
-			*b = Book{today, map[string]int{}, kept}
+			*b = Book{today, map[string]int{}, kept, slices.DeleteFunc(b.Versions, func(v RecordedVersion) bool { return e.At.Sub(v.At) > day })}
+		}
+		if r.Version.To != "" {
+			b.Versions = append(b.Versions, RecordedVersion{r.Version, r.Model, e.Seq, e.At.UTC()})
 		}
 		b.Counts[r.Kind]++
 		b.Subjects[r.Subject] = append(b.Subjects[r.Subject], Detected{r.At.UTC(), e.At.UTC(), r.Digest})

@@ -34,7 +34,7 @@ func DescribePrompt(c order.PromptChange) Record {
 		source = "API key " + cleanName(c.Key) + " on " + source
 	}
 	says := what + " of " + source + ": " + strings.Join(parts, ", ")
-	return Record{api.RecentChange{At: c.At.UTC(), Kind: api.ChangePrompt, Says: says, Model: model}, "prompt of " + source, cleanName(c.Digest)}
+	return Record{RecentChange: api.RecentChange{At: c.At.UTC(), Kind: api.ChangePrompt, Says: says, Model: model}, Subject: "prompt of " + source, Digest: cleanName(c.Digest)}
 }
 
 // cleanName limits a name that a caller or a gateway has chosen, and removes what could mislead its reader.
@@ -69,12 +69,9 @@ func (s Setup) Equal(other Setup) bool {
 
 // CompareSetups returns a record for each difference. where names the gateway, and ends each description.
 func CompareSetups(before, after Setup, where string, now time.Time) (records []Record) {
-	add := func(kind, subject, digest, model, says string) {
-		records = append(records, Record{api.RecentChange{At: now.UTC(), Kind: kind, Says: says + " " + where, Model: cleanName(model)}, cleanName(subject), cleanName(digest)})
-	}
 	for _, model := range slices.Sorted(maps.Keys(after.Current)) {
 		if was, is := before.Current[model], after.Current[model]; was != "" && was != is {
-			add(api.ChangeVersion, "version of "+model, is, model, cleanName("Model "+model+" changed from version "+was+" to "+is))
+			records = append(records, describeVersion(model, "configuration", was, is, where, now))
 		}
 	}
 	if len(before.Settings) == 0 || len(after.Settings) == 0 {
@@ -94,7 +91,8 @@ func CompareSetups(before, after Setup, where string, now time.Time) (records []
 		if !isModel {
 			model = ""
 		}
-		add(api.ChangeConfiguration, name, is, model, "Setting gateway."+cleanName(name)+" "+how)
+		v := api.RecentChange{At: now.UTC(), Kind: api.ChangeConfiguration, Says: "Setting gateway." + cleanName(name) + " " + how + " " + where, Model: cleanName(model)}
+		records = append(records, Record{RecentChange: v, Subject: cleanName(name), Digest: cleanName(is)})
 	}
 	return records
 }

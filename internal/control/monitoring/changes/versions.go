@@ -1,0 +1,102 @@
+package changes
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/control/core"
+	"andon/internal/control/monitoring/signallog"
+	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/change"
+	"andon/internal/domain/monitoring/incident"
+	"andon/internal/lib/store"
+	"andon/order"
+	"andon/signaltype"
+)
+
+const versionsFile = "model-versions.json"
+
+// versions is the content of versionsFile. It is saved last, so a crash can repeat a signal but not lose one.
+type versions struct {
+	Served   change.Served `json:"served"`
+	Signaled uint64        `json:"signaled"` // the changes in this many ledger entries have their signals
+
+	unrecorded []change.Record
+	unsaved    bool
+}
+
+// watchVersions records new versions in providers' responses, and sends a signal for each recorded change of a version.
+func (c *Service) watchVersions(ctx context.Context) {
+	var v versions
+	core.Every(ctx, time.Second, func(ctx context.Context) {
+		if err := c.checkVersions(ctx, &v); err != nil && ctx.Err() == nil && c.Complaints.First(versionsFile) {
+			c.Log.Warn("cannot check for new model versions, and will try again", "error", err)
+		}
+	})
+}
+
+func (c *Service) checkVersions(ctx context.Context, v *versions) error {
+	if v.Served == nil {
+		data, err := c.Cfg.Store.Read(versionsFile)
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
+		if json.Unmarshal(data, v) != nil || v.Served == nil { // A missing or damaged file is learned again.
+			*v = versions{Served: change.Served{}}
+		}
+	}
+	if err := errors.Join(c.recordServed(ctx, v), c.signalVersions(v)); err != nil || !v.unsaved {
+		return err
+	}
+	data, err := json.Marshal(v)
+	if err == nil {
+		err = c.Cfg.Store.Write(versionsFile, data)
+	}
+	v.unsaved = err != nil
+	return err
+}
+
+func (c *Service) recordServed(ctx context.Context, v *versions) error {
+	var reports []order.ServedVersion
+	now := c.Cfg.Now()
+	c.RLock()
+	for _, p := range c.fleet.Points {
+		if now.Before(p.Lease) {
+			reports = append(reports, p.Served...)
+		}
+	}
+	c.RUnlock()
+	records, changed := v.Served.Add(reports, now)
+	if v.unrecorded, v.unsaved = append(v.unrecorded, records...), v.unsaved || changed; len(v.unrecorded) == 0 {
+		return nil
+	}
+	_, err := c.Execute(ctx, core.System, func(s *state.State, now time.Time) ([]core.Draft, error) {
+		return draftNew(s, v.unrecorded, now), nil
+	})
+	if err == nil {
+		v.unrecorded = nil
+	}
+	return err
+}
+
+func (c *Service) signalVersions(v *versions) error {
+	var signals []signallog.Record
+	c.RLock()
+	size := c.State.Size
+	for _, r := range c.State.Changes.Versions {
+		if r.Seq >= v.Signaled && c.Cfg.Now().Sub(r.At) < 24*time.Hour {
+			data, _ := json.Marshal(map[string]string{"from": r.From, "to": r.To}, json.Deterministic(true)) // These strings came from JSON.
+			signals = append(signals, signallog.Record{Type: signaltype.ModelChanged, Source: r.Source, Via: core.System, Data: data,
+				Subject: incident.Subject{Models: []string{r.Model}}})
+		}
+	}
+	c.RUnlock()
+	if err := c.signals.Append(signals); err != nil {
+		return err
+	}
+	v.Signaled, v.unsaved = size, v.unsaved || len(signals) > 0
+	return nil
+}
