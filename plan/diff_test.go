@@ -51,7 +51,7 @@ func TestDiff(t *testing.T) {
 		"narrower":           {func(p *Plan) { p.Triggers[1].Where["x"] = "y" }, []string{"+ triggers leak-is-reported where.x  → y"}},
 		"not by itself":      {func(p *Plan) { p.Triggers[1].StopGap = false }, []string{"- triggers leak-is-reported stop_gap true →  ! the trigger no longer applies temporary containment automatically"}},
 		"a condition":        {func(p *Plan) { p.Triggers[1].When = "score > 0.5" }, []string{"+ triggers leak-is-reported when  → score > 0.5 ! the trigger's new condition may match fewer signals"}},
-		"a larger share":     {func(p *Plan) { p.Triggers[3].Share = 0.5 }, []string{"~ triggers provider-fails share 0.2 → 0.5 ! the trigger needs a higher percentage to fire"}},
+		"a larger share":     {func(p *Plan) { p.Triggers[2].Share = 0.5 }, []string{"~ triggers provider-fails share 0.2 → 0.5 ! the trigger needs a higher percentage to fire"}},
 		"a lower ceiling":    {func(p *Plan) { p.Triggers[1].Ceiling = "L1" }, []string{"~ triggers leak-is-reported ceiling L2 → L1 ! the trigger may apply only lower stop levels automatically"}},
 		"a step less":        {func(p *Plan) { p.Playbooks[3].Steps = p.Playbooks[3].Steps[1:] }, []string{"~ playbooks provider-withdraws steps keep what is there, let running work finish, tell the customers → let running work finish, tell the customers ! a step is removed from the playbook"}},
 		"another order":      {func(p *Plan) { slices.Reverse(p.Playbooks[3].Steps) }, []string{"~ playbooks provider-withdraws steps keep what is there, let running work finish, tell the customers → tell the customers, let running work finish, keep what is there"}},

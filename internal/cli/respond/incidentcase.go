@@ -278,9 +278,13 @@ func (c *command) caseShowCmd() *cobra.Command {
 	}
 }
 
+func isDefaultCase(k *api.TriageCase) bool {
+	return len(k.Signals) > 0 && defaultcase.IsCopy(k.Signals[0].By, k.Signals[0].Dedup)
+}
+
 // printExplanation prints what a built-in check saw last, if the case is a default case.
 func (c *command) printExplanation(cmd *cobra.Command, k *api.TriageCase) {
-	if len(k.Signals) == 0 || !defaultcase.IsCopy(k.Signals[0].By, k.Signals[0].Dedup) {
+	if !isDefaultCase(k) {
 		return
 	}
 	var newest api.Signal
@@ -355,7 +359,7 @@ func (c *command) printTriage(v *api.TriageCase) {
 		c.Printf("  To list all signals in this case: andon signals list --case %s\n", v.ID)
 	}
 	for _, e := range v.Entries {
-		if all && e.Actor != "anonymous" || !strings.HasPrefix(e.Type, "signal.") { // public reports are printed with their text
+		if all && e.Actor != "anonymous" && !isDefaultCase(v) || !strings.HasPrefix(e.Type, "signal.") { // the text of public reports and default cases is printed separately
 			c.Printf("%s  %-10s %s\n", c.Clock(e.At), c.Cut(c.Person(e.Actor), 10), c.Named(e.Text))
 		}
 	}

@@ -143,7 +143,12 @@ func (l *layout) parseRow(line string) (r row, err error) {
 		return r, fmt.Errorf("the row has %s, but the header has %d; give one for each column, and quote any that contains %q", words.Plural(int64(len(cells)), "value"), l.width, l.separator)
 	}
 	at := cells[l.columns[0]]
-	if r.at, err = time.Parse(time.RFC3339, strings.Replace(strings.ToUpper(at), " ", "T", 1)); err != nil || r.at.Unix() < 0 {
+	for _, zone := range []string{"Z07:00", "Z0700", "Z07", " UTC"} { // Databases export the last three.
+		if r.at, err = time.Parse("2006-01-02 15:04:05"+zone, dateEnd.ReplaceAllString(strings.ToUpper(at), "$1 ")); err == nil {
+			break
+		}
+	}
+	if err != nil || r.at.Unix() < 0 {
 		return r, fmt.Errorf("%q is not a valid time; use RFC 3339 with a time zone, such as 2030-01-31T14:00:00Z", words.Shorten(at, 40))
 	}
 	if r.org, r.key = cells[l.columns[1]], cells[l.columns[2]]; r.org == "" && r.key == "" {
@@ -160,6 +165,7 @@ func (l *layout) parseRow(line string) (r row, err error) {
 
 var (
 	numberMarks  = strings.NewReplacer("$", "", "\u00a0", " ", "\u202f", " ", "'", " ", "’", " ")
+	dateEnd      = regexp.MustCompile(`^(.{10})T`)
 	oneGroup     = regexp.MustCompile(`^[1-9]\d{0,2}[.,]\d{3}$`)
 	decimalPoint = regexp.MustCompile(`^(\d*|[1-9]\d{0,2}([, ]\d{3})+)(\.\d*)?([eE][-+]?\d+)?$`)
 	decimalComma = regexp.MustCompile(`^(\d*|[1-9]\d{0,2}([. ]\d{3})+)(,\d+)?([eE][-+]?\d+)?$`)
@@ -172,7 +178,7 @@ func (l *layout) parseAmount(text string, unit float64) (int64, error) {
 	switch text = strings.TrimSpace(numberMarks.Replace(text)); {
 	case text == "":
 		return 0, nil
-	case l.separator != ',' && oneGroup.MatchString(text) && (l.separator == ';' || strings.Contains(text, ",")):
+	case l.separator != ',' && oneGroup.MatchString(text) && (l.separator == ';' || unit == 1 || strings.Contains(text, ",")):
 		return 0, errors.New("could have either decimals or a thousands separator; remove the separator, or add a fourth decimal")
 	case decimalPoint.MatchString(text):
 		text = fromPoint.Replace(text)

@@ -90,7 +90,7 @@ func TestReplay(t *testing.T) {
 	}
 	file += "2030-01-04 01:09:59+01:00,acme,a,1,1,1025.5"
 	for _, change := range [][]string{{}, {"\n", "\r\n"}, {"\n", "\r"}, {",", ";", ".", ","}, {",", "\t"}, {",", " , "}, {"\n", ",\n,,\n"},
-		{"time", "\ufeffUsage\n\nTime"}, {"1025.5", `"$1,025.50"`}} {
+		{"time", "\ufeffUsage\n\nTime"}, {"Z", " UTC", "+01:00", "+01"}, {"Z", "+0000"}, {"1025.5", `"$1,025.50"`}} {
 		v, err := Replay(strings.NewReader(strings.NewReplacer(change...).Replace(file)))
 		if err != nil || describe(v.Signals) != "1 keya spend burst 1025.5/1.5" {
 			t.Errorf("%q: %+v, %v", change, v, err)
