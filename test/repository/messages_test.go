@@ -29,6 +29,7 @@ var allowedSearches = map[string][]string{
 		"internal/gateway/front/front.go Serve",
 		"internal/lib/bus/bus.go cause",
 		"internal/lib/bus/bus.go lost",
+		"internal/lib/detect/parameters.go lengthError",
 		"trigger/when.go compileWhen",
 	},
 	"it reads a protocol, a file format, or a key of the state that contains a space": {
@@ -43,6 +44,7 @@ var allowedSearches = map[string][]string{
 		"internal/domain/recovery/afteraction/book.go Reminded",
 		"internal/gateway/head/request.go Request",
 		"internal/gateway/snapshot.go maskBucket",
+		"internal/lib/detect/guards.go guardReplies",
 		"ledger/proof.go parseProof",
 	},
 	"it reads what a person has typed": {
