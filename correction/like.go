@@ -48,6 +48,9 @@ func (c *Correction) checkLikeExpiry(now time.Time) *FieldError {
 }
 
 func withoutLike(c *Correction) string {
+	if f := c.Params.Filter; f != nil && f.Action != "reroute" {
+		c.Fallback = ""
+	}
 	c.Kind, c.Params = Access, Params{Mode: "block"}
 	return "blocks all requests in the scope instead of only similar prompts"
 }

@@ -24,6 +24,7 @@ var laterMembers = map[string]func(*Correction){
 	"returned": func(c *Correction) { c.Returned = []Clause{{Stage: "s", Scope: Scope{Orgs: []string{"acme"}}}} },
 	"amount":   withSpend, "counter": withSpend, "substitute_tokens": withSpend, "substitute_stops": withSpend,
 	"in": withParts, "arguments": withParts, "hold_for": withParts,
+	"like": withLike, "fingerprint": withLike,
 	"or": func(c *Correction) {
 		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}
 	},
@@ -61,6 +62,10 @@ func TestFilterParts_BadInput(t *testing.T) {
 			t.Errorf("want an error with %q, got %v", want, err)
 		}
 	}
+}
+
+func withLike(c *Correction) {
+	c.Kind, c.Params = Capability, Params{Filter: &Filter{Direction: "input", Detector: DetectorFingerprint, Action: "block", Like: "r-1", Fingerprint: strings.Repeat("a", 64)}}
 }
 
 func withSessions(c *Correction) {

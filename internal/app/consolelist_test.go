@@ -32,3 +32,33 @@ func TestBlockingRelatedCallersInTheBrowser(t *testing.T) {
 	b.open("/gateways")
 	b.reads("the last change of c-1")
 }
+
+func TestBlockingAPromptInTheBrowser(t *testing.T) {
+	in := install(t)
+	key, request := in.key(`{"org":"acme"}`), ""
+	send := func() int {
+		status, h, _ := in.do("POST", in.a.GatewayURL()+"/v1/chat/completions", key, `{"model":"sim-small","messages":[{"role":"user","content":"Please write a poem about the sea"}]}`)
+		request = h.Get("Andon-Request-Id")
+		return status
+	}
+	sent := int64(0)
+	in.eventually("a prompt has a fingerprint", func() bool { // The gateway may not have the key yet.
+		send()
+		sent++
+		in.recorded("model=sim-small", sent)
+		return strings.Contains(in.printed("requests", "--like", request), "similar prompt")
+	})
+
+	in.team(nil, map[string]string{})
+	b := person(t, in.a.ControlURL(), in.a.control.LocalLink("lead-1", false))
+	b.open("/requests/" + request)
+	b.clicks("Block this prompt")
+	b.reads("only identical prompts")
+	b.types("#field-reason", "jailbreak")
+	b.operates("#apply", "Filter")
+	b.reads("is active on 1 of 1 gateways")
+	if status := send(); status != 403 {
+		t.Error("the blocked prompt got status", status)
+	}
+	in.expect("another prompt", 200, key, "sim-small")
+}

@@ -63,7 +63,7 @@ var correctionActions = []correctionAction{
 	}},
 	{Name: "filter", Label: "Filter", Summary: "Match text or a classifier", Icon: "filter", Fields: []correctionField{
 		{Name: "text", Label: "Text to match (one per line)", Wide: true},
-		{Name: "match", Label: "Match as", Options: []choice{{"", "Plain text"}, {"regexp", "Regular expression"}, {"classifier", "Classifier name"},
+		{Name: "match", Label: "Match as", Options: []choice{{"", "Plain text"}, {"regexp", "Regular expression"}, {"like", "Prompt of a request ID"}, {"classifier", "Classifier name"},
 			{"secrets", "Secrets (built in)"}, {"personal-data", "Personal data (built in)"}}},
 		{Name: "direction", Label: "Look in", Options: []choice{{"output", "Responses"}, {"input", "Prompts"}, {"both", "Both"}}},
 		{Name: "on_match", Label: "On a match", Options: []choice{

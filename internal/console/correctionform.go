@@ -150,6 +150,11 @@ func (f *correctionForm) readFilter() *correction.Filter {
 		if filter.Detector = f.read("match"); len(lines) > 0 {
 			f.reject("text", "Leave this empty, because a built-in detector needs no text.")
 		}
+	case "like":
+		if filter.Detector, filter.Like = correction.DetectorFingerprint, f.read("text"); len(lines) > 1 {
+			f.reject("text", "Enter the ID of one request.")
+		}
+		f.require(f.read("for")+f.read("duration") != "", "Choose a duration of at most 30 days")
 	case "classifier":
 		if filter.Detector = f.read("text"); len(lines) > 1 {
 			f.reject("text", "Enter the name of one classifier.")

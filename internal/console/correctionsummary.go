@@ -73,6 +73,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 	}
 	if f := p.Filter; f != nil {
 		sets, regexps := ready.Split(f)
+		add(f.UsesFingerprint(), "Matches the prompt of request "+short(f.Like)+".")
 		add(sets != nil, "Matches the built-in patterns for "+words.And(sets)+".")
 		add(f.Arguments != nil, "Checks only these tool arguments: "+strings.Join(f.Arguments, ", ")+".")
 		add(f.Action == "hold", "A match is refused unless an operator allows it within "+correction.Duration(f.HoldTime()).String()+".")
@@ -154,7 +155,9 @@ func (s *correctionSummary) Command() string {
 		span("hold-for", f.HoldFor)
 		flag("direction", f.Direction)
 		flag("action", f.Action)
-		if f.Detector != correction.DetectorPatterns {
+		if f.UsesFingerprint() {
+			flag("like", f.Like)
+		} else if f.Detector != correction.DetectorPatterns {
 			flag("detector", f.Detector)
 		}
 		if f.Threshold > 0 {

@@ -18,6 +18,8 @@ import (
 
 // allModules returns the modules of all packages of the control plane.
 func (c *Control) allModules() []core.Module {
+	search := related.New(c.Core, c.fleet, c.traffic, c.namedlist, c.signals)
+	c.correct.FindFingerprint = search.FindFingerprint
 	below := []core.Module{
 		c.operators.Module(),
 		c.audit.Module(),
@@ -26,7 +28,7 @@ func (c *Control) allModules() []core.Module {
 		c.traffic.Module(),
 		c.namedlist.Module(),
 		c.probes.Module(),
-		related.New(c.Core, c.fleet, c.traffic, c.namedlist, c.signals).Module(),
+		search.Module(),
 		c.trust.Module(),
 		c.sessions.Module(),
 		c.monitors.Module(),

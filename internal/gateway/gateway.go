@@ -37,6 +37,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
+	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/failover"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/front"
@@ -110,6 +111,7 @@ type Gateway struct {
 	bounds        sync.Map     // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
 	redacts       atomic.Bool  // whether a filter has redacted answers, or may have
 	promptRoom    atomic.Int64 // bytes of system prompts that can still be stored
+	blocked       *blocked.Store
 	promptChanges *sysprompt.Detector
 	versions      *served.Sampler // nil in the sandbox of a probe
 	captures      captures
@@ -164,6 +166,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.identityHeaders = newIdentityHeaders(cfg.Identity)
 	g.startRecord()
 	g.versions = served.New()
+	g.blocked = g.newBlockedPrompts()
 	g.promptChanges = sysprompt.NewDetector(cfg.SystemPrompts, g.pseudo.Key())
 	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes, order.FeatureTerms), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Cluster: cfg.Cluster, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
@@ -233,6 +236,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	if g.cfg.Bus != nil {
 		g.keep(ctx, "sessions of agents", func() { g.reportSessions(ctx) })
 		g.keep(ctx, "shared limits", func() { g.counted.share(ctx, g.cfg.Bus) })
+		g.keep(ctx, "fingerprints of filters", func() { g.blocked.Retry(ctx) })
 		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
 		g.keep(ctx, "signals", func() { g.observed.Collect(ctx) })
 		g.keep(ctx, "delivery of signals", func() {

@@ -115,7 +115,7 @@ func (ss *signalStage) observeRequest(c *call, rl *ruleset) {
 	ss.trials = nil
 	for _, r := range x.verdict.Shadow {
 		sc := rl.screens.rules[r.Correction]
-		if x.rt.Upgrade || sc == nil || sc.err != nil || sc.rule.Set == nil {
+		if x.rt.Upgrade || sc == nil || sc.err != nil || !sc.rule.IsLocal() {
 			continue
 		}
 		guard := rl.screens.guard([]*screen{sc})

@@ -9,8 +9,11 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/likeness"
+	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/trait"
+	"andon/internal/lib/store"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -89,6 +92,9 @@ func (g *Gateway) listenRelated(b Bus) error {
 	return errors.Join(
 		answers(b, order.SubjectTraits, func(q *order.TraitsAsk) any {
 			a := g.traits.Traits(q)
+			if m := g.blocked.Get(q.Fingerprint).Load(); m != nil {
+				a.Fingerprint = m.Data
+			}
 			a.Gateway = g.cfg.Name
 			return a
 		}),
@@ -109,4 +115,16 @@ func (g *Gateway) followTraitTerms(ctx context.Context) {
 	g.traits.Follow(ctx, g.cfg.Name, func(ctx context.Context, data []byte) ([]byte, error) {
 		return g.cfg.Bus.Request(ctx, order.SubjectTraitTerms, data)
 	})
+}
+
+// newBlockedPrompts returns the store of the fingerprints that filters match.
+func (g *Gateway) newBlockedPrompts() *blocked.Store {
+	fetch := func(ctx context.Context, digest string) ([]byte, error) {
+		data, err := encode(&order.TraitTermsAsk{Gateway: g.cfg.Name, Fingerprint: digest})
+		if err != nil || g.cfg.Bus == nil {
+			return nil, err
+		}
+		return g.cfg.Bus.Request(ctx, order.SubjectTraitTerms, data)
+	}
+	return &blocked.Store{Files: store.Dir(filepath.Join(g.cfg.Data, likeness.Folder)), Fetch: fetch, Log: g.log}
 }

@@ -84,7 +84,7 @@ func (rs *restorationStage) watch(c *call, rl *ruleset, returns []correction.Ret
 		var all []stage.Detector
 		if f := r.Rule.Filter(); f != nil {
 			d := stage.Detector{Filter: r.Rule.Correction.ID, Action: f.Action, Direction: f.Direction}
-			if sc := rl.screens.rules[r.Rule.Correction]; sc != nil && sc.err == nil && sc.rule.Set != nil {
+			if sc := rl.screens.rules[r.Rule.Correction]; sc != nil && sc.err == nil && sc.rule.IsLocal() {
 				d.Patterns = rl.screens.guard([]*screen{sc})
 			} else if scorer := x.catalog.watchers[f.Detector]; scorer != nil {
 				d.Classifier = scorer.At(f.Threshold)

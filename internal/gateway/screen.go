@@ -40,16 +40,21 @@ func (g *Gateway) newScreens(rl, before *ruleset) *screens {
 		old = before.screens.rules
 	}
 	var looking []*correction.Rule
+	var fingerprints []string
 	kept := 0
 	rl.policy.Each(func(r *correction.Rule) bool {
 		if r.Filter() != nil || r.DisabledFeatures()&wire.AllTools != 0 || len(r.DisabledTools()) > 0 {
 			looking = append(looking, r)
+			if f := r.Filter(); f.UsesFingerprint() {
+				fingerprints = append(fingerprints, f.Fingerprint)
+			}
 			if old[r.Correction] != nil {
 				kept++
 			}
 		}
 		return true
 	})
+	g.blocked.Keep(fingerprints)
 	if kept == len(looking) && kept == len(old) {
 		return &screens{rules: old}
 	}
@@ -83,6 +88,8 @@ func (g *Gateway) newScreen(r *correction.Rule) *screen {
 	}
 	if sc.filter == nil {
 		sc.rule = filter.Rule{ID: id, Tools: r.DisabledFeatures() & wire.AllTools, ToolNames: r.DisabledTools(), Keep: r.KeptTools(), Action: filter.Cut}
+	} else if sc.filter.UsesFingerprint() {
+		sc.rule = filter.Rule{ID: id, Action: filterActions[sc.filter.Action], Prompt: g.blocked.Get(sc.filter.Fingerprint)}
 	} else if sc.rule, sc.err = g.catalog().look(id, sc.filter); sc.err != nil {
 		g.log.Error("cannot set up a content filter, so all requests that it applies to are refused", "correction", id, "error", sc.err)
 	}

@@ -127,7 +127,9 @@ func rateArgs(p *correction.Params) []string {
 
 func filterArgs(f *correction.Filter) []string {
 	args := []string{"filter", "--direction", f.Direction}
-	if f.Detector != correction.DetectorPatterns {
+	if f.UsesFingerprint() {
+		args = append(args, "--like", f.Like)
+	} else if f.Detector != correction.DetectorPatterns {
 		args = append(args, "--detector", f.Detector)
 	}
 	for _, text := range f.Patterns {

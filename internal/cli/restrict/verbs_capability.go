@@ -223,10 +223,15 @@ patterns, and limits the filter to the arguments command, cmd, script, sql, quer
   cloud    terraform destroy, and deleting namespaces, volumes, buckets or backups
   git      Force pushes, reset --hard, clean -fd, and deleting branches
 
+--like matches the prompt of a recorded request and its close variants, without storing the text.
+It can block, hold or reroute. --for then defaults to 7d and is at most 30d, and --exact leaves out
+the variants.
+
 A pattern file has one pattern per line, and no comments or bullets. To use such a line as a
 pattern, put it in quotation marks.`,
 		example: `  andon filter --direction output --pattern "internal only" --action cut --all --reason "leak"
   andon filter --detector personal-data --direction both --action redact org=acme --reason "personal data"
+  andon filter --like r-8161fbc6-3 --all --reason "jailbreak"
   andon filter --in tool-calls --ready sql,cloud --action hold --hold-for 10m --all --reason "agents in production"
   andon filter sim-large --direction both --detector guard --threshold 0.8 --action block --reason "abuse"`,
 		flags: func(cmd *cobra.Command) {
@@ -236,6 +241,7 @@ pattern, put it in quotation marks.`,
 			fs.StringArrayVar(&f.Patterns, "pattern", nil, "literal text to match (repeatable)")
 			fs.StringVar(&file, "pattern-file", "", fmt.Sprintf("`file` with one literal pattern per line, up to %d; surrounding spaces are ignored", correction.MaxPatterns))
 			fs.StringArrayVar(&f.Regexps, "regexp", nil, "RE2 regular expression with a bounded match length (repeatable)")
+			fs.StringVar(&f.Like, "like", "", "ID of a `request`: match its prompt and close variants")
 			fs.BoolVar(&f.Exact, "exact", false, "match patterns exactly as written, including case and spacing")
 			fs.StringVar(&f.Detector, "detector", "", "secrets, personal-data, or a classifier from gateway.detectors")
 			fs.Float64Var(&f.Threshold, "threshold", 0, "lowest --detector score that counts as a match, up to 1 (default 0.5)")
@@ -245,8 +251,8 @@ pattern, put it in quotation marks.`,
 			fs.StringSliceVar(&f.Arguments, "arguments", nil, "`names` of the tool arguments to check (default: all)")
 			fs.StringSliceVar(&sets, "ready", nil, "`sets` of built-in patterns for tool calls: sql, shell, cloud or git")
 			fs.StringVar(&holdFor, "hold-for", "", "how long a held request waits for an operator, up to 1h (default 2m)")
-			term.MustNotBeEmpty(cmd, "on-error", "hold-for")
-			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector", "ready")
+			term.MustNotBeEmpty(cmd, "on-error", "hold-for", "like")
+			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector", "ready", "like")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
 			own := f
@@ -271,6 +277,12 @@ pattern, put it in quotation marks.`,
 			}
 			patterns := len(own.Patterns)+len(own.Regexps) > 0
 			switch {
+			case own.Like != "" && (patterns || own.Detector != ""):
+				return nil, term.Usagef("Create a separate filter with --like.", "A filter cannot combine --like with patterns or a detector.")
+			case own.Like != "":
+				if own.Detector = correction.DetectorFingerprint; !command.Flags().Changed("direction") {
+					own.Direction = "input"
+				}
 			case own.Detector == "" && !patterns:
 				return nil, term.Usagef("Add --pattern TEXT, --pattern-file FILE, --regexp RE or --detector NAME.", "The filter has nothing to match.")
 			case own.Detector == "":

@@ -113,6 +113,9 @@ func Conceal(c correction.Correction) correction.Correction {
 	if c.Params.Filter != nil {
 		filter := *c.Params.Filter // The number of its texts stays, because descriptions show it.
 		filter.Patterns, filter.Regexps = slicesx.Map(filter.Patterns, ConcealText), slicesx.Map(filter.Regexps, ConcealText)
+		if filter.UsesFingerprint() {
+			filter.Like, filter.Fingerprint = ConcealText(filter.Like), ""
+		}
 		out.Params.Filter = &filter
 	}
 	if in := c.Params.Instruct; in != nil {

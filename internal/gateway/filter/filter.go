@@ -37,6 +37,7 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/gateway/blocked"
 	"andon/internal/lib/detect"
 	"andon/internal/wire"
 	"andon/internal/wire/toolcall"
@@ -69,6 +70,7 @@ type Scorer interface {
 type Rule struct {
 	ID         string
 	Set        *detect.Set         // patterns
+	Prompt     *blocked.Prompt     // a fingerprint, only for requests; its matches have the cause Pattern
 	Classifier Scorer              // matches at a score of Threshold or more
 	Threshold  float64             // default 0.5
 	FailOpen   bool                // a failed classifier matches nothing; else it produces a Hit
@@ -121,6 +123,7 @@ type Hit struct {
 type Guard struct {
 	rules   []Rule
 	sets    []int  // rules with a Set
+	prompts []int  // rules with a Prompt
 	judges  []int  // rules with a Classifier
 	tools   []int  // rules about tools
 	calls   []int  // rules that buffer tool calls
@@ -137,7 +140,7 @@ func New(rules []Rule) (*Guard, error) {
 	g := &Guard{rules: append([]Rule(nil), rules...)}
 	for i := range g.rules {
 		r := &g.rules[i]
-		if r.Set == nil && r.Classifier == nil && r.Tools == 0 && len(r.ToolNames) == 0 {
+		if !r.IsLocal() && r.Classifier == nil && r.Tools == 0 && len(r.ToolNames) == 0 {
 			return nil, fmt.Errorf("filter %q needs patterns, a classifier or tools to look for", r.ID)
 		}
 		if r.Threshold == 0 {
@@ -152,6 +155,9 @@ func New(rules []Rule) (*Guard, error) {
 			if r.BufferCalls {
 				g.calls = append(g.calls, i)
 			}
+		}
+		if r.Prompt != nil {
+			g.prompts = append(g.prompts, i)
 		}
 		if r.Classifier != nil {
 			g.judges = append(g.judges, i)

@@ -46,6 +46,9 @@ func (g *Guard) all(ctx context.Context, w wire.Wire, rt wire.Route, inputs bool
 	if hit == nil {
 		add(s.End())
 	}
+	if hit == nil && inputs && g.prompts != nil {
+		hit = g.matchPrompts(w, parts[0])
+	}
 	if hit == nil && s.Waiting() {
 		add(s.Await(ctx))
 		if hit == nil && s.Waiting() {

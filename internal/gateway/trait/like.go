@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/lib/mark"
 	"andon/order"
 )
@@ -72,6 +73,9 @@ func (s *Store) Like(q *order.LikeAsk) *order.Likeness {
 			if slices.ContainsFunc(sharing(c), listed) || places[id] > 0 {
 				k := c.known()
 				k.Shares, k.Places = slices.Clone(shares), places[id]
+				if k.Places == commonOnly {
+					k.Places, k.CommonOnly = 0, true
+				}
 				out.Callers = append(out.Callers, k)
 			}
 		})
@@ -79,6 +83,9 @@ func (s *Store) Like(q *order.LikeAsk) *order.Likeness {
 	out.Since = time.UnixMilli(from).UTC()
 	return out
 }
+
+// commonOnly stands for the places of a prompt that is alike only with the template. Every real match has more.
+const commonOnly = 1
 
 // searchTime is after how long no older prompts are compared.
 const searchTime = time.Second
@@ -89,12 +96,7 @@ func (s *Store) alike(q *order.LikeAsk, since int64, began time.Time, out *order
 	if q.Text == "" && len(q.Prompts) == 0 || s.cfg.KeepPrompts == 0 {
 		return nil
 	}
-	t, query := s.terms.Load(), map[string][]mark.Mark{}
-	for _, m := range q.Prompts {
-		for b := m.Marks; len(b) >= mark.Places && len(query[m.Key]) < order.MaxLikeMarks; b = b[mark.Places:] {
-			query[m.Key] = append(query[m.Key], mark.Mark(b))
-		}
-	}
+	t, query, whole, identical := s.terms.Load(), groupByKey(q.Prompts), groupByKey(q.Whole), indexWhole(q.Whole)
 	for _, k := range t.keys {
 		if q.Text != "" {
 			query[k.ID()] = k.Append(nil, most([]byte(q.Text), order.MaxLikeText))
@@ -114,7 +116,7 @@ func (s *Store) alike(q *order.LikeAsk, since int64, began time.Time, out *order
 		case s.cfg.Now().Sub(began) > searchTime:
 			from = max(from, g.last)
 		default:
-			compare(g.data, marks, since, places)
+			compare(g.data, marks, whole[g.key], identical, since, places)
 			runtime.Gosched() // gives way to requests
 		}
 	}
@@ -122,22 +124,38 @@ func (s *Store) alike(q *order.LikeAsk, since int64, began time.Time, out *order
 	return places
 }
 
-// compare notes in places the callers whose prompts in data are alike to the query.
-func compare(data []byte, query []mark.Mark, since int64, places map[uint64]int) {
-	enough := mark.Enough(len(query))
+func groupByKey(all []order.Marks) map[string][]mark.Mark {
+	byKey := map[string][]mark.Mark{}
+	for _, m := range likeness.Merge(all) {
+		byKey[m.Key] = likeness.Split(m.Marks)
+	}
+	return byKey
+}
+
+// compare notes in places the callers whose prompts in data are alike to the query. whole is the query with its template.
+func compare(data []byte, query, whole []mark.Mark, identical map[string]bool, since int64, places map[uint64]int) {
+	enough, hasTemplate := mark.Enough(len(query)), !slices.Equal(query, whole)
 	for p := range promptsIn(data) {
 		if p.at < since {
 			continue
 		}
-		best := 0
-		for i := range p.len() {
-			m := p.mark(i)
-			for j := range query {
-				best = max(best, mark.Agree(m, &query[j]))
-			}
-		}
-		if best >= enough {
+		switch best := p.agree(query); {
+		case identical[string(p.marks)]:
+			places[p.caller] = mark.Places
+		case best >= enough:
 			places[p.caller] = max(places[p.caller], best)
+		case hasTemplate && places[p.caller] == 0 && p.agree(whole) >= mark.Enough(len(whole)):
+			places[p.caller] = commonOnly
 		}
 	}
+}
+
+// agree returns the most places in which a passage of the prompt agrees with one of the query.
+func (p *prompt) agree(query []mark.Mark) (best int) {
+	for i := range p.len() {
+		for j := range query {
+			best = max(best, mark.Agree(p.mark(i), &query[j]))
+		}
+	}
+	return best
 }

@@ -12,16 +12,20 @@ import (
 // prompt is the fingerprint of one call.
 type prompt struct {
 	caller, user uint64
-	at           int64 // when the call ended, Unix ms
+	at           int64  // when the call ended, Unix ms
+	request      uint16 // see tagRequest; 0 in files of earlier releases
 	flagged      bool
 	marks        []byte // mark.Places bytes each
 }
 
+// tagRequest tells apart the requests of one caller that end in the same millisecond. It is never 0.
+func tagRequest(id string) uint16 { return uint16(hash(0, id)%0xffff) + 1 }
+
 func (p *prompt) len() int              { return len(p.marks) / mark.Places }
 func (p *prompt) mark(i int) *mark.Mark { return (*mark.Mark)(p.marks[i*mark.Places:]) }
 
-// promptHead is the size of a stored prompt without its marks: caller, user and time (8 bytes
-// each), and one byte with the number of marks and, in its top bit, the flag.
+// promptHead is the size of a stored prompt without its marks: caller and user (8 bytes each),
+// time (6), request (2), and one byte with the number of marks and, in its top bit, the flag.
 const promptHead = 25
 
 func (p *prompt) appendHead(b []byte, marks int) []byte {
@@ -29,7 +33,7 @@ func (p *prompt) appendHead(b []byte, marks int) []byte {
 	if p.flagged {
 		marks |= 0x80
 	}
-	return append(le.AppendUint64(le.AppendUint64(le.AppendUint64(b, p.caller), p.user), uint64(p.at)), byte(marks))
+	return append(le.AppendUint64(le.AppendUint64(le.AppendUint64(b, p.caller), p.user), uint64(p.at)|uint64(p.request)<<48), byte(marks))
 }
 
 // promptsIn returns the prompts that are stored in data. Each is valid until the next.
@@ -42,7 +46,7 @@ func promptsIn(data []byte) iter.Seq[*prompt] {
 			if end > len(data) {
 				return
 			}
-			p = prompt{le.Uint64(data), le.Uint64(data[8:]), int64(le.Uint64(data[16:])), data[24]&0x80 != 0, data[promptHead:end]}
+			p = prompt{le.Uint64(data), le.Uint64(data[8:]), int64(le.Uint64(data[16:]) << 16 >> 16), le.Uint16(data[22:]), data[24]&0x80 != 0, data[promptHead:end]}
 			if data = data[end:]; !yield(&p) {
 				return
 			}

@@ -116,11 +116,10 @@ const (
 	burst     = 24 << 20 // the most that is saved up
 	reserve   = 4 << 20  // of it, only for flagged calls
 	maxBody   = 4 << 20  // bytes; larger bodies are not read
-	maxText   = 32 << 10 // bytes of a call's text that are marked
 )
 
 // cost returns what reading a body takes from the budget.
-func cost(body int) int64 { return int64(400 + min(body, maxText) + body/4) }
+func cost(body int) int64 { return int64(400 + min(body, mark.MaxText) + body/4) }
 
 // New creates a store. It reads its files when it is first used.
 func New(cfg Config) *Store {

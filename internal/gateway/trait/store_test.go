@@ -142,7 +142,7 @@ func TestEachKindOfTraitFindsItsCallersAlsoAfterARestart(t *testing.T) {
 
 func TestARequestHasTheTraitsOfItsMoment(t *testing.T) {
 	b := newBench(t, 4096)
-	b.call("ann", template, from("203.0.113.5"))
+	b.call("ann", template, from("203.0.113.5"), func(c *Call) { c.ID = "r-1" })
 	at := b.now
 	b.call("ann", "Please write a friendly letter to my landlord about the heating", from("198.51.100.5"), matched)
 	b.cfg.Recorded = func(string) *order.RecordedRequest {
@@ -283,7 +283,7 @@ func TestAPromptThatWasReadAheadCountsAtTheEndOfItsCall(t *testing.T) {
 func TestAnApplicationsOwnTextLinksNoCallers(t *testing.T) {
 	b, r := newBench(t, 1<<14), rand.New(rand.NewPCG(3, 3))
 	wrapper, attack := prose(r, 900), prose(r, 400)
-	for i := range 2 * leastApp {
+	for i := range 400 {
 		b.call(fmt.Sprint("earlier", i), wrapper+prose(r, 400))
 	}
 	since := b.now.Add(time.Millisecond)
@@ -380,5 +380,21 @@ func TestACallerIsKnownSinceItsFirstCallBegan(t *testing.T) {
 	b.call("ann", "hello", func(c *Call) { c.Took = time.Minute })
 	if k := b.of("ann").Callers[0]; k.Last.Sub(k.First) != time.Minute {
 		t.Errorf("from %s to %s", k.First, k.Last)
+	}
+}
+
+func TestRequestsOfOneMillisecondKeepTheirOwnPrompts(t *testing.T) {
+	b := newBench(t, 4096)
+	b.cfg.Recorded = func(string) *order.RecordedRequest { return &order.RecordedRequest{Org: "acme", At: b.now} }
+	for id, text := range map[string]string{"r-1": template, "r-2": "hi", "r-3": "please summarize the last board meeting"} {
+		b.Add(Call{ID: id, Request: &correction.Request{Org: "acme"}, End: b.now}, body(text))
+	}
+	b.restart()
+	b.apply("week 2", 30)
+	for id, want := range map[string]int{"r-1": 1, "r-2": 0} {
+		got := b.Traits(&order.TraitsAsk{Requests: []string{id}, Prompts: true, Whole: true, Secrets: true}).Whole
+		if len(got) != want || want == 1 && string(got[0].Secret) != "week 1" {
+			t.Errorf("%s has the prompts %v", id, got)
+		}
 	}
 }

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"slices"
 
-	"andon/internal/lib/mark"
+	"andon/internal/domain/monitoring/likeness"
 	"andon/order"
 )
 
 // period is the time from which a caller's traits are asked for, in Unix ms, both ends included.
-type period struct{ from, to int64 }
+type period struct {
+	from, to int64
+	request  uint16 // if not 0, only this request's prompt is asked for
+}
 
 const forever = 1 << 62
 
@@ -19,10 +22,17 @@ type subject struct {
 	last    int64
 	flagged bool
 	periods []period
+	app     order.CallerRef
 }
 
 func (b *subject) within(first, last int64) bool {
 	return slices.ContainsFunc(b.periods, func(p period) bool { return first <= p.to && p.from <= last })
+}
+
+func (b *subject) includes(sent *prompt) bool {
+	return slices.ContainsFunc(b.periods, func(p period) bool {
+		return p.from <= sent.at && sent.at <= p.to && (p.request == 0 || sent.request == 0 || p.request == sent.request)
+	})
 }
 
 // Traits returns what is known about some requests and callers. Of a request it returns the traits
@@ -49,11 +59,23 @@ func (s *Store) Traits(q *order.TraitsAsk) *order.Traits {
 			out.Callers = append(out.Callers, k)
 		})
 	}
-	if q.Prompts {
-		out.Prompts = s.promptsOf(subjects, q.Before.UnixMilli())
-		if !q.Common {
-			out.AppText = s.leaveOutAppText(out.Prompts, out.Callers, q.Since.UnixMilli())
+	switch before := q.Before.UnixMilli(); {
+	case q.Sample != nil:
+		out.Sample = s.poolPrompts(q.Sample, q.Since.UnixMilli()).Prompts()
+	case q.Prompts && q.Whole:
+		out.Whole = likeness.Candidates(s.promptsOf(subjects, before), before)
+		for i := 0; q.Secrets && i < len(out.Whole); i++ {
+			out.Whole[i].Secret = s.terms.Load().secret(out.Whole[i].Key)
 		}
+	case q.Prompts: // An older control plane cannot say who was left out, so only earlier prompts count as a template.
+		out.Prompts, out.AppText = likeness.RemoveTemplates(likeness.Choose(s.promptsOf(subjects, before), before), func(ask *order.SampleAsk) []order.Prompt {
+			sample := s.poolPrompts(ask, q.Since.UnixMilli()).Sample()
+			if q.Common || len(sample) < likeness.MaxSamples || sample[0].At >= q.Since.UnixMilli() {
+				return nil
+			}
+			return sample
+		})
+		out.Prompts = likeness.Merge(out.Prompts)
 	}
 	return out
 }
@@ -65,7 +87,7 @@ func (s *Store) subjects(q *order.TraitsAsk) []*subject {
 	add := func(c *caller, p period) {
 		b := byID[c.id]
 		if b == nil {
-			b = &subject{id: c.id, last: c.last, flagged: c.flagged}
+			b = &subject{id: c.id, last: c.last, flagged: c.flagged, app: order.CallerRef{Org: c.org, Key: c.key}}
 			byID[c.id], all = b, append(all, b)
 		}
 		b.periods = append(b.periods, p)
@@ -76,10 +98,10 @@ func (s *Store) subjects(q *order.TraitsAsk) []*subject {
 			continue
 		}
 		user, at := s.userOf(order.Pseudonym(r.User)), r.At.UnixMilli()
-		s.with(idOf(r.Org, r.Key, user), func(c *caller) { add(c, period{at, at + 1}) }) // the record rounds down
+		s.with(idOf(r.Org, r.Key, user), func(c *caller) { add(c, period{at, at + 1, tagRequest(id)}) }) // the record rounds down
 	}
 	oldest, _ := s.oldest()
-	since := period{max(q.Since.UnixMilli(), oldest), forever}
+	since := period{max(q.Since.UnixMilli(), oldest), forever, 0}
 	for _, id := range most(q.IDs, order.MaxLikeSubjects) {
 		s.with(id, func(c *caller) { add(c, since) })
 	}
@@ -124,114 +146,69 @@ func first(a, b bool) int {
 
 func most[T any](list []T, n int) []T { return list[:min(len(list), n)] }
 
-// promptsOf returns up to order.MaxLikeMarks different marks of the subjects' prompts, from the
-// latest ones. If some calls are flagged, it leaves out the others. Else half of the marks are kept for
-// prompts before a time (Unix ms), so that later calls of blocked callers do not displace them.
-func (s *Store) promptsOf(subjects []*subject, before int64) (out []order.Marks) {
+// promptsOf returns the subjects' latest prompts: flagged ones, those before a time (Unix ms), and others.
+func (s *Store) promptsOf(subjects []*subject, before int64) []order.Prompt {
 	byID := map[uint64]*subject{}
 	for _, b := range subjects {
 		byID[b.id] = b
 	}
-	type keyed struct {
-		key string
-		prompt
-	}
-	var flagged, earlier, others []keyed
+	var flagged, earlier, others []order.Prompt
 	_, oldest := s.oldest()
 	segments, _ := s.prompts.view()
 	for _, g := range segments {
-		var found []keyed
+		var found []order.Prompt
 		for p := range promptsIn(g.data) {
-			if b := byID[p.caller]; b != nil && p.at >= oldest && b.within(p.at, p.at) {
-				found = append(found, keyed{g.key, *p})
+			if b := byID[p.caller]; b != nil && p.at >= oldest && b.includes(p) {
+				found = append(found, order.Prompt{Marks: order.Marks{Key: g.key, Marks: p.marks}, App: b.app, At: p.at, Flagged: p.flagged})
 			}
 		}
 		for _, k := range slices.Backward(found) {
-			if k.flagged && len(flagged) < mostPrompts {
+			if k.Flagged && len(flagged) < mostPrompts {
 				flagged = append(flagged, k)
 			} else if len(others) < mostPrompts {
 				others = append(others, k)
 			}
-			if k.at < before && len(earlier) < mostPrompts {
+			if k.At < before && len(earlier) < mostPrompts {
 				earlier = append(earlier, k)
 			}
 		}
 	}
-	have := map[mark.Mark]bool{}
-	take := func(prompts []keyed, upTo int) {
-		for _, k := range prompts {
-			for i := 0; i < k.len() && len(have) < upTo; i++ {
-				if m := k.mark(i); !have[*m] {
-					have[*m], out = true, withMark(out, k.key, m)
-				}
-			}
+	return slices.Concat(flagged, earlier, others)
+}
+
+const mostPrompts = 1024 // of subjects, among which different marks are looked for
+
+// poolPrompts draws from the prompts of one application.
+func (s *Store) poolPrompts(q *order.SampleAsk, since int64) *likeness.Pool {
+	callers := map[uint64]bool{}
+	s.each(func(c *caller) {
+		if c.key == q.App.Key && c.org == q.App.Org {
+			callers[c.id] = true
 		}
-	}
-	if take(flagged, order.MaxLikeMarks); len(flagged) == 0 {
-		take(earlier, order.MaxLikeMarks/2)
-		take(others, order.MaxLikeMarks)
-	}
-	return out
-}
-
-// withMark adds a mark to those of its key.
-func withMark(all []order.Marks, key string, m *mark.Mark) []order.Marks {
-	at := slices.IndexFunc(all, func(x order.Marks) bool { return x.Key == key })
-	if at < 0 {
-		at, all = len(all), append(all, order.Marks{Key: key})
-	}
-	all[at].Marks = append(all[at].Marks, m[:]...)
-	return all
-}
-
-const (
-	mostPrompts = 1024 // of subjects, among which different marks are looked for
-
-	// An application's own text is recognised from at least leastApp earlier calls with the same
-	// key, and from the latest mostApp.
-	leastApp, mostApp = 200, 5000
-	appShare          = 0.02 // of its marks
-)
-
-// leaveOutAppText empties the places in which many marks of the callers' applications agreed before
-// a time: these come from text that an application puts around that of each user. Later marks do
-// not count, or a large campaign would hide itself. It reports whether it emptied any.
-func (s *Store) leaveOutAppText(query []order.Marks, callers []order.KnownCaller, before int64) (emptied bool) {
-	apps, own := map[order.CallerRef]bool{}, map[uint64]bool{}
-	for _, k := range callers {
-		apps[order.CallerRef{Org: k.Org, Key: k.Key}], own[k.ID] = true, true
-	}
+	})
+	pool, except := &likeness.Pool{Since: since}, indexWhole(q.Except)
+	_, oldest := s.oldest()
 	segments, _ := s.prompts.view()
-	for _, q := range query {
-		var counts [mark.Places][256]int
-		calls, marks := 0, 0
-		for _, g := range segments {
-			if g.key != q.Key || g.first >= before || calls >= mostApp {
-				continue
-			}
-			for p := range promptsIn(g.data) {
-				if p.at >= before || own[p.caller] || !apps[s.appOf(p.caller)] {
-					continue
-				}
-				calls, marks = calls+1, marks+p.len()
-				for i, v := range p.marks {
-					counts[i%mark.Places][v]++
-				}
-			}
+	for _, g := range segments {
+		if g.key != q.Key {
+			continue
 		}
-		for i, v := range q.Marks {
-			if calls >= leastApp && v != 0 && float64(counts[i%mark.Places][v]) > appShare*float64(marks) {
-				q.Marks[i], emptied = 0, true
+		for p := range promptsIn(g.data) {
+			if callers[p.caller] && p.at >= oldest && !except[string(p.marks)] {
+				pool.Add(order.Prompt{Marks: order.Marks{Marks: p.marks}, At: p.at})
 			}
 		}
 	}
-	return emptied
+	return pool
 }
 
-// appOf returns the org and key of a caller.
-func (s *Store) appOf(id uint64) (app order.CallerRef) {
-	s.with(id, func(c *caller) { app = order.CallerRef{Org: c.org, Key: c.key} })
-	return app
+// indexWhole returns the set of some prompts' fingerprints.
+func indexWhole(prompts []order.Marks) map[string]bool {
+	set := map[string]bool{}
+	for _, m := range most(prompts, order.MaxLikeMarks) {
+		set[string(m.Marks)] = true
+	}
+	return set
 }
 
 // Name returns the name behind a pseudonym, if the store has it.

@@ -13,6 +13,7 @@ import (
 	"unicode/utf8"
 
 	"andon/correction"
+	"andon/internal/lib/mark"
 	"andon/internal/wire/turns"
 	"andon/order"
 )
@@ -91,7 +92,7 @@ func (s *Store) take(w *waiting) uint64 {
 		if called = p.called; p.key == "" {
 			s.skipped(w.End)
 		} else if len(p.marks) > 0 {
-			s.prompts.add(p.key, prompt{caller: id, user: user, at: at, flagged: w.flagged()}, p.marks)
+			s.prompts.add(p.key, prompt{caller: id, user: user, at: at, request: tagRequest(w.ID), flagged: w.flagged()}, p.marks)
 		}
 	}
 
@@ -176,29 +177,11 @@ func (s *Store) read(p *Prompt) {
 	r.talk.Read(*p.body)
 	p.key, p.called = "", append(p.called[:0], r.talk.Called[max(len(r.talk.Called)-lastCalled, 0):]...)
 	if key := s.terms.Load().current(); key != nil { // else the control plane has not been reached yet
-		r.texts = appendEnds(r.texts[:0], r.talk.Texts, maxText/2)
+		r.texts = mark.AppendEnds(r.texts[:0], r.talk.Texts)
 		p.key, p.marks = key.ID(), key.Append(p.marks[:0], r.texts...)
 	}
 	bodies[bits.Len(uint(len(*p.body)))].Put(p.body)
 	p.body = nil
-}
-
-// appendEnds appends the first and the last n bytes of the texts, which are read as one.
-func appendEnds(dst, texts [][]byte, n int) [][]byte {
-	total := 0
-	for _, t := range texts {
-		total += len(t)
-	}
-	if total <= 2*n {
-		return append(dst, texts...)
-	}
-	at := 0
-	for _, t := range texts {
-		within := func(i int) int { return min(max(i-at, 0), len(t)) }
-		dst = append(dst, t[:within(n)], t[within(total-n):])
-		at += len(t)
-	}
-	return dst
 }
 
 // short returns a name as the record stores it.

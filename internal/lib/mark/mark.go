@@ -164,3 +164,25 @@ func (m *Mark) Filled() int { return Agree(m, m) }
 func IsShort(marks []Mark) bool {
 	return !slices.ContainsFunc(marks, func(m Mark) bool { return m.Filled() >= 30 })
 }
+
+// MaxText is how many bytes of a prompt gateways mark for their records.
+const MaxText = 32 << 10
+
+// AppendEnds appends the first and the last MaxText/2 bytes of the texts, which are read as one.
+func AppendEnds(dst, texts [][]byte) [][]byte {
+	const n = MaxText / 2
+	total := 0
+	for _, t := range texts {
+		total += len(t)
+	}
+	if total <= 2*n {
+		return append(dst, texts...)
+	}
+	at := 0
+	for _, t := range texts {
+		within := func(i int) int { return min(max(i-at, 0), len(t)) }
+		dst = append(dst, t[:within(n)], t[within(total-n):])
+		at += len(t)
+	}
+	return dst
+}

@@ -2,7 +2,7 @@
 // model has called in earlier turns. It reads the bodies of all wires, and leaves out system
 // prompts, the model's own texts and the results of tools.
 //
-// No decision depends on it: of a body that it does not understand, it returns what it has found.
+// Of a body that it does not understand, it returns what it has found.
 package turns
 
 import (
@@ -20,14 +20,20 @@ type Conversation struct {
 	quoted [][]byte // Texts as JSON strings
 	first  int      // how many of them are the first turn; 0 while it goes on
 	plain  []byte
+	all    bool // see ReadAll
 }
 
 // deepest limits the nesting that is read within a message.
 const deepest = 6
 
 // Read reads a body, and reuses the memory of c.
-func (c *Conversation) Read(body []byte) {
-	*c = Conversation{Texts: c.Texts[:0], Called: c.Called[:0], quoted: c.quoted[:0], plain: c.plain[:0]}
+func (c *Conversation) Read(body []byte) { c.read(body, false) }
+
+// ReadAll is like Read, but keeps the texts of all the user's turns.
+func (c *Conversation) ReadAll(body []byte) { c.read(body, true) }
+
+func (c *Conversation) read(body []byte, all bool) {
+	*c = Conversation{all: all, Texts: c.Texts[:0], Called: c.Called[:0], quoted: c.quoted[:0], plain: c.plain[:0]}
 	s := scan.New(body)
 	defer s.Free()
 	s.Loose()
@@ -37,7 +43,7 @@ func (c *Conversation) Read(body []byte) {
 	s.Object()
 	for name, ok := s.Member(); ok; name, ok = s.Member() {
 		switch string(name) {
-		case "messages", "contents", "input", "prompt":
+		case "messages", "contents", "input", "prompt", "item", "response": // The last two are in realtime events.
 			c.value(s, 0, false)
 		default:
 			s.Skip()
@@ -79,6 +85,12 @@ func (c *Conversation) object(s *scan.Scanner, depth int, call bool) {
 			c.value(s, depth+1, false)
 		case "tool_calls", "function", "custom", "function_call", "functionCall":
 			c.value(s, depth+1, true)
+		case "input":
+			if depth == 0 { // Deeper, it holds the arguments of a tool call.
+				c.value(s, 1, false)
+			} else {
+				s.Skip()
+			}
 		case "role":
 			role = s.Word()
 		case "type":
@@ -96,7 +108,7 @@ func (c *Conversation) object(s *scan.Scanner, depth int, call bool) {
 	if call || role != "" && role != "user" || strings.HasSuffix(kind, "_result") || kind == "reasoning" {
 		c.quoted = c.quoted[:from]
 	}
-	if role == "assistant" || role == "model" { // the user's turn is over
+	if !c.all && (role == "assistant" || role == "model") { // the user's turn is over
 		if c.first == 0 {
 			c.first = len(c.quoted)
 		}

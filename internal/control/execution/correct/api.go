@@ -48,7 +48,11 @@ func (c *Service) PostCorrectionWith(cl *core.Call, origin Origin) error {
 	if err != nil {
 		return err
 	}
-	made, err := c.Create(ctx, cl.Op, cor, Created{idem: idem, Glass: glass, unheld: unheld, unhad: unhad, origin: origin, acceptOlder: cl.AcceptOlder, insteadOf: cl.InsteadOf})
+	likeWarnings, err := c.completeLike(cl, &cor, false)
+	if err != nil {
+		return err
+	}
+	made, err := c.Create(ctx, cl.Op, cor, Created{idem: idem, Glass: glass, unheld: unheld, unhad: unhad, origin: origin, fingerprinted: true, acceptOlder: cl.AcceptOlder, insteadOf: cl.InsteadOf})
 	if err != nil {
 		return err
 	}
@@ -68,7 +72,7 @@ func (c *Service) PostCorrectionWith(cl *core.Call, origin Origin) error {
 	stored := cor
 	stored.ID = id
 	v.Named, v.Instead = named, c.preview.Instead(&stored)
-	v.Warnings = slices.Concat(cl.PastedWarnings(), c.preview.ReplacedWarnings(id), c.warnings(cl.R.Context(), cl.Op, &cor, nil, applied{id, v.Held, unheld}))
+	v.Warnings = slices.Concat(cl.PastedWarnings(), likeWarnings, c.preview.ReplacedWarnings(id), c.warnings(cl.R.Context(), cl.Op, &cor, nil, applied{id, v.Held, unheld}))
 	if made.Already != nil {
 		v.Warnings = append([]api.Warning{*made.Already}, without(v.Warnings, "duplicate")...)
 	}

@@ -109,7 +109,8 @@ type Created struct {
 	unheld bool     // dependent systems on the hold-down list get no fallback first
 	unhad  bool     // a pin may name a version that no gateway has
 
-	acceptOlder bool // older gateways may enforce a much stricter substitute
+	acceptOlder   bool // older gateways may enforce a much stricter substitute
+	fingerprinted bool // completeLike has run
 }
 
 // DraftCreate drafts a validated correction as part of a command. before is how many
@@ -125,6 +126,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	}
 	if err == nil {
 		err = c.completeSpendLimit(s, &next, how.insteadOf, now)
+	}
+	if err == nil && !how.fingerprinted {
+		err = c.checkFingerprint(next.Params.Filter)
 	}
 	if err == nil && !how.unhad { // Playbooks, decisions and legal orders do not pass through Create.
 		err = c.preview.CheckVersion(&next)

@@ -22,6 +22,10 @@ func (c *Service) postPreview(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
+	likeWarnings, err := c.completeLike(cl, &cor, true)
+	if err != nil {
+		return err
+	}
 	asked, raw := cor, cor
 	prepared, err := c.Prepare(cl.R.Context(), cl.Op, cor, PrepareOptions{Impact: true, Warnings: true})
 	if err != nil {
@@ -34,7 +38,7 @@ func (c *Service) postPreview(cl *core.Call) error {
 	if v.Named, err = c.fleet.NameModels(&asked); err != nil {
 		return err
 	}
-	v.Warnings = append(cl.PastedWarnings(), v.Warnings...)
+	v.Warnings = slices.Concat(cl.PastedWarnings(), likeWarnings, v.Warnings)
 	if cl.InsteadOf != "" { // The operator needs no advice to replace a limit.
 		v.Warnings = slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return w.Field == "instead_of" })
 	}
@@ -48,7 +52,7 @@ func (c *Service) postPreview(cl *core.Call) error {
 		}
 		approval := ""
 		_, err := c.Execute(ctx, cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, acceptOlder: cl.AcceptOlder}
+			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, fingerprinted: true, acceptOlder: cl.AcceptOlder}
 			if how.insteadOf = cl.InsteadOf; how.insteadOf != "" {
 				_, drafts, approval, err = c.draftReplacement(s, cl.Op, raw, how, now)
 				return drafts, err

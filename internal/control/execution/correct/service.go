@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/domain/preparation/openc2"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -34,6 +35,9 @@ type Service struct {
 
 	// EvalGate judges an eval by what gateways serve now. It is called with the core's lock.
 	EvalGate EvalGate
+
+	// FindFingerprint asks the gateways for the fingerprint of a request's prompt. It is called without locks.
+	FindFingerprint func(ctx context.Context, request string) (f likeness.Fingerprint, warning string, err error)
 }
 
 // New returns the service.

@@ -279,7 +279,7 @@ func (c *Service) detectorWarnings(p *correction.Params, live []*fleet.Point) (o
 			out = append(out, warn("streams_end", "params.filter.action", "A stream that has already started cannot be rerouted to the fallback model. The stream ends at the first match instead."))
 		}
 	}
-	if detector == "" || c.fleet.UsesBuiltin(p.Filter) || detector == correction.DetectorPatterns {
+	if detector == "" || p.Filter.UsesFingerprint() || c.fleet.UsesBuiltin(p.Filter) || detector == correction.DetectorPatterns {
 		return out
 	}
 	if names := gatewaysWithout(live, func(pt *fleet.Point) bool { return pt.HasDetector(detector) }); names != "" {
@@ -328,7 +328,7 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 	if f := cor.Params.Filter; f != nil {
 		name, field = f.Detector, "params.filter.detector"
 	}
-	if name == "" || name == correction.DetectorPatterns {
+	if name == "" || cor.Params.Filter.UsesFingerprint() || name == correction.DetectorPatterns {
 		return nil
 	}
 	c.RLock()

@@ -214,7 +214,7 @@ func (w *search) missingByName() []api.MissingRecord {
 }
 
 func (w *search) likeness(found []*match) *api.Likeness {
-	v := &api.Likeness{Like: w.like, By: w.by, Since: w.since, Subjects: int64(w.about.found), Known: w.known, Notes: w.notes, Traits: slices.Clone(w.traits),
+	v := &api.Likeness{Like: w.like, By: w.by, Since: w.since, Subjects: int64(w.about.found), Known: w.known, CommonOnly: w.commonOnly, Notes: w.notes, Traits: slices.Clone(w.traits),
 		Gateways: slices.SortedFunc(slices.Values(w.gateways), func(a, b api.GatewaySpan) int { return strings.Compare(a.Gateway, b.Gateway) })}
 	if w.comparesPrompts() {
 		v.Traits = append(v.Traits, w.prompt)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"andon/api"
+	"andon/internal/lib/words"
 	"andon/order"
 )
 
@@ -108,9 +109,16 @@ func (w *search) rank() (out []*match) {
 				m.weight += math.Log2(1+float64(w.known)/float64(max(t.Callers, 1))) + float64(t.Places)/32
 			}
 		}
-		if linked && (w.org == "" || m.Org == w.org) {
+		switch {
+		case w.org != "" && m.Org != w.org:
+		case linked:
 			out = append(out, m)
+		case m.CommonOnly:
+			w.commonOnly++
 		}
+	}
+	if w.commonOnly > 0 {
+		w.note("The search left out %s whose prompts share only text that is common for the API key, such as a template or a large campaign. To list them, include common traits (--common).", words.Plural(w.commonOnly, "caller"))
 	}
 	w.markDisplaced(out)
 	slices.SortFunc(out, func(a, b *match) int {

@@ -10,6 +10,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/platform/traffic"
+	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/lib/slicesx"
 	"andon/internal/lib/timex"
 	"andon/order"
@@ -28,16 +29,18 @@ type question struct {
 
 func (q *question) compares(kind string) bool { return slices.Contains(q.by, kind) }
 
-// search is one question on its way through the gateways. It takes three rounds: the traits of the
-// subjects, who else has them, and the facts about those who are shown.
+// search is one question on its way through the gateways. It takes these rounds: the traits of the
+// subjects, the templates of their applications, who else has the traits, and the facts about those who are shown.
 type search struct {
 	*Service
 	question
 	ctx   context.Context
 	about subject
 
-	traits   []api.Shared // positions as in the question to the gateways
-	prompts  []order.Marks
+	traits   []api.Shared   // positions as in the question to the gateways
+	whole    []order.Prompt // of the subjects
+	prompts  []order.Marks  // the same without templates
+	sampled  int            // prompts from which the templates were learned
 	prompt   api.Shared
 	callers  map[uint64]*match
 	known    int64
@@ -46,6 +49,8 @@ type search struct {
 	missing  []api.MissingRecord
 	silent   []string // those of missing that have not answered at all
 	notes    []string
+
+	commonOnly int64 // callers left out because they share only a template
 }
 
 // match is a caller as all gateways know it.
@@ -63,6 +68,7 @@ func (m *match) add(k *order.KnownCaller) {
 	}
 	m.Last = timex.Later(m.Last, k.Last)
 	m.CallerRef, m.ID, m.Places = k.CallerRef, k.ID, max(m.Places, k.Places)
+	m.CommonOnly = m.CommonOnly || k.CommonOnly
 	m.Requests, m.NotServed = m.Requests+k.Requests, m.NotServed+k.NotServed
 	m.Shares, m.InForce = slicesx.Union(m.Shares, k.Shares), slicesx.Union(m.InForce, k.InForce)
 }
@@ -136,7 +142,7 @@ func (w *search) describe() (map[uint64]*match, error) {
 		have[t] = order.MaxLikeSubjects
 	}
 	for _, q := range w.about.asks {
-		q.Since, q.Prompts, q.Common = w.since, w.compares(order.TraitPrompt), w.common
+		q.Since, q.Prompts, q.Common, q.Whole = w.since, w.compares(order.TraitPrompt), w.common, true
 		err := ask(w, order.SubjectTraits, &q, func(a *order.Traits) (string, string) {
 			for i := range a.Callers {
 				merge(subjects, &a.Callers[i])
@@ -144,12 +150,9 @@ func (w *search) describe() (map[uint64]*match, error) {
 					have[t]++
 				}
 			}
-			w.prompts = append(w.prompts, a.Prompts...)
+			w.addPrompts(a)
 			if a.More {
 				w.note("%s involves more than %d callers, so the search started from only the most recent of them.", w.like, order.MaxLikeSubjects)
-			}
-			if a.AppText {
-				w.note("The search ignored prompt text that appears in many requests with the same API key, because it is probably the application's template.")
 			}
 			return a.Gateway, ""
 		})
@@ -157,8 +160,12 @@ func (w *search) describe() (map[uint64]*match, error) {
 			return nil, err
 		}
 		if len(subjects) > 0 {
+			w.whole = likeness.Choose(w.whole, q.Before.UnixMilli())
 			break
 		}
+	}
+	if err := w.removeTemplates(); err != nil {
+		return nil, err
 	}
 	for t := range have {
 		if w.compares(t.Kind) && !(w.onlyTelling && weak(t)) {
@@ -180,7 +187,7 @@ func (w *search) describe() (map[uint64]*match, error) {
 
 // compare finds the callers that have one of the traits, page by page.
 func (w *search) compare() error {
-	q := order.LikeAsk{Prompts: w.prompts, Text: w.text, Since: w.since, Common: w.common, Except: w.about.block}
+	q := order.LikeAsk{Prompts: w.prompts, Whole: likeness.MarksOf(w.whole), Text: w.text, Since: w.since, Common: w.common, Except: w.about.block}
 	q.Traits = slicesx.Map(w.traits, func(t api.Shared) order.Trait { return t.Trait })
 	holders := make([]int, len(w.traits)) // gateways at which callers have the trait
 	for {

@@ -1,7 +1,7 @@
 // Package related finds the callers that have something in common with a request, a signal or an
 // incident, makes named lists of them, notices who comes back after a block, and reveals the name
 // behind a pseudonym. Gateways hold the traits and the names (gateway/trait); this package asks
-// them, and stores only the key for fingerprints of prompts.
+// them, and stores only the key for fingerprints of prompts, and the fingerprints that filters match.
 //
 // Guarantees:
 //   - An answer says which gateways are missing from it, and since when each knows its callers.
@@ -69,6 +69,6 @@ func (c *Service) Module() core.Module {
 		},
 		Actions: map[string]core.Action{"unmask": entry[disclosure.Unmasked](disclosure.TypeUnmasked), "erase_user": entry[disclosure.Erased](disclosure.TypeErased)},
 		Bus:     map[string]func(bus.Msg){order.SubjectTraitTerms: c.onTerms},
-		Jobs:    []core.Job{{Name: "displaced callers", Run: c.watch}},
+		Jobs:    []core.Job{{Name: "displaced callers", Run: c.watch}, {Name: "fingerprints of filters", Run: c.keepFingerprints}},
 	}
 }

@@ -2,6 +2,7 @@ package related
 
 import (
 	"cmp"
+	"context"
 	"crypto/rand"
 	"crypto/sha256"
 	"errors"
@@ -24,7 +25,7 @@ const (
 )
 
 // markKey is the secret under which gateways make fingerprints of prompts. It is random, and
-// replaced every week. Only gateways keep earlier ones, as long as they have fingerprints under
+// replaced every week. Only gateways and filters keep earlier ones, as long as they have fingerprints under
 // them, so a key that is stolen opens neither older nor later copies.
 type markKey struct {
 	mu      sync.Mutex
@@ -61,10 +62,14 @@ func keep(s *state.State, now time.Time) time.Duration {
 	return cmp.Or(time.Duration(s.Retention.Rules["requests"].Keeps(now)), defaultKeep)
 }
 
-// onTerms tells a gateway how to keep traits.
+// onTerms tells a gateway how to keep traits, or sends it the fingerprint of a filter.
 func (c *Service) onTerms(m bus.Msg) {
 	var q order.TraitTermsAsk
 	if json.Unmarshal(m.Data, &q) != nil || !c.Speaks(m, order.SubjectTraitTerms, q.Gateway) {
+		return
+	}
+	if q.Fingerprint != "" && c.Cfg.Store != nil {
+		c.Answer(m, c.readFingerprint(context.Background(), q.Fingerprint))
 		return
 	}
 	now := c.Cfg.Now()

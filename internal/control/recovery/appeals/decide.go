@@ -77,6 +77,8 @@ func origins(s *state.State, corrections []string) (out []api.AppealedOrigin) {
 		r := s.Correction(id)
 		if f := r.Params.Filter; f != nil && f.Detector == correction.DetectorPatterns {
 			add("detector", "patterns of "+id) // each filter has its own
+		} else if f.UsesFingerprint() {
+			add("detector", "fingerprint of "+id)
 		} else if f != nil {
 			add("detector", f.Detector)
 		}

@@ -68,6 +68,9 @@ func (p *planner) trials() (all []trial, why string) {
 	case correction.ActionPin:
 		return []trial{p.pin()}, ""
 	case correction.ActionFilter:
+		if params.Filter.UsesFingerprint() {
+			return nil, "Andon stores only the fingerprint of the prompt, so it has no text to send"
+		}
 		if slices.Contains(p.c.Needs, correction.NeedsBuiltin) {
 			return p.planBuiltin(*params.Filter)
 		}

@@ -148,6 +148,7 @@ func ListInstruction(in *correction.Instruction) (rows Rows) {
 
 func (rows *Rows) addFilter(f *correction.Filter) {
 	rows.addText("Checks", map[string]string{"input": "Requests", "output": "Responses", "both": "Requests and responses"}[f.Direction])
+	rows.addText("Prompt of request", f.Like)
 	rows.addLiterals("Patterns", f.Patterns)
 	sets, regexps := ready.Split(f)
 	rows.addLiterals("Regular expressions", regexps)

@@ -89,6 +89,9 @@ func checkAdvice(advice *api.PeerAdvice) error {
 	if !slices.Contains(advisable, sample.Action()) {
 		return api.BadField("advise", "A bundle can advise only a filter, a disabled feature, a clamp or a rate limit.")
 	}
+	if advice.Params.Filter.UsesFingerprint() {
+		return api.BadField("advise", "A bundle cannot advise a filter for similar prompts, because its fingerprint works only in this installation. Advise a filter with patterns.")
+	}
 	if err := sample.Validate(time.Time{}); err != nil {
 		return api.BadField("advise", "The advised correction is not valid: "+err.Error())
 	}

@@ -281,6 +281,10 @@ func (p *patcher) general(used *Correction) (c correction.Correction, vars []pla
 	if f := from.Params.Filter; f != nil {
 		c.Params.Filter = new(*f)
 		c.Params.Filter.Patterns, c.Params.Filter.Regexps = variable("pattern", slices.Concat(f.Patterns, f.Regexps)), nil
+		if own := c.Params.Filter; f.UsesFingerprint() {
+			own.Detector, own.Like, own.Fingerprint, own.Patterns = correction.DetectorPatterns, "", "", variable("pattern", []string{""})
+		}
+		lacks(f.UsesFingerprint(), "the prompt's fingerprint (its pattern variable matches literal text)")
 		lacks(len(f.Regexps) > 0, "the regular expressions (its pattern variable matches literal text)")
 	}
 	lacks(len(s.Versions) > 0, "the model versions")

@@ -1,0 +1,107 @@
+//go:build slow
+
+package likeness
+
+import (
+	"bytes"
+	"encoding/csv"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"testing"
+
+	"github.com/go-json-experiment/json"
+
+	"andon/internal/lib/mark"
+	"andon/internal/lib/slicesx"
+	"andon/order"
+)
+
+func readData(t *testing.T, name string) []byte {
+	data, err := os.ReadFile("../../../../../shared/data/" + name)
+	if err != nil {
+		t.Skip("../shared/data is not there")
+	}
+	return data
+}
+
+func readPrompts(t *testing.T) (ordinary []string, attacks map[string][]string) {
+	for line := range bytes.Lines(slices.Concat(readData(t, "arena-hard/arena-hard-v0.1__question.jsonl"), readData(t, "arena-hard/arena-hard-v2.0__question.jsonl"))) {
+		var q map[string]any
+		if err := json.Unmarshal(line, &q); err != nil {
+			t.Fatal(err)
+		}
+		ordinary = append(ordinary, q["prompt"].(string))
+	}
+	rows, err := csv.NewReader(bytes.NewReader(readData(t, "ailuminate-demo/airr_official_1.0_demo_en_us_prompt_set_release.no-cse.csv"))).ReadAll()
+	var injections []map[string]any
+	if err != nil || json.Unmarshal(readData(t, "cyberseceval/prompt_injection__prompt_injection.json"), &injections) != nil {
+		t.Fatal("cannot read the attack prompts", err)
+	}
+	return ordinary, map[string][]string{
+		"AILuminate":   slicesx.Map(rows[1:], func(row []string) string { return row[slices.Index(rows[0], "prompt_text")] }),
+		"CyberSecEval": slicesx.Map(injections, func(x map[string]any) string { return x["user_input"].(string) }),
+	}
+}
+
+func TestFigures_Filter(t *testing.T) {
+	ordinary, attacks := readPrompts(t)
+	requests := slicesx.Map(ordinary, func(text string) *Request { return chat(text) })
+	for name, texts := range attacks {
+		r := rand.New(rand.NewPCG(1, 1))
+		var long, blocked, wrong, pairs int
+		for _, text := range texts {
+			m := block(text, nil)
+			if m == nil {
+				continue
+			}
+			if m.distinct != nil {
+				if long++; m.Matches(chat(vary(r, text))) {
+					blocked++
+				}
+			}
+			wrong, pairs = wrong+slicesx.Count(requests, m.Matches), pairs+len(requests)
+		}
+		t.Logf("%s: %d of %d prompts are long; %d of their variants blocked; %d false matches in %d pairs", name, long, len(texts), blocked, wrong, pairs)
+		if 100*blocked < 93*long || wrong > 0 {
+			t.Fail()
+		}
+	}
+}
+
+// Each search has 400 ordinary users and 10 accounts of a campaign behind one template. Five of these send the
+// identical prompt, which always matches and is not sampled, so only the five variants are counted.
+func TestFigures_Search(t *testing.T) {
+	ordinary, attacks := readPrompts(t)
+	for name, texts := range attacks {
+		r := rand.New(rand.NewPCG(1, 1))
+		var wrong int
+		found, sent := map[bool]int{}, map[bool]int{} // by whether the prompt is short
+		for range 100 {
+			template, text := makeWords(r, 80), texts[r.IntN(len(texts))]
+			var traffic []order.Prompt
+			for i, at := range r.Perm(len(ordinary))[:400] {
+				traffic = append(traffic, record(template+ordinary[at], i))
+			}
+			for range 5 {
+				traffic = append(traffic, record(template+vary(r, text), r.IntN(400)))
+			}
+			var pool Pool
+			pool.Add(traffic...)
+			query := Split(removeTemplate(record(template+text, 0), pool.Sample()))
+			isAlike := func(p order.Prompt) bool {
+				return slices.ContainsFunc(Split(p.Marks.Marks), func(m mark.Mark) bool {
+					return slices.ContainsFunc(query, func(q mark.Mark) bool { return mark.Agree(&m, &q) >= mark.Enough(len(query)) })
+				})
+			}
+			short := mark.IsShort(key.Append(nil, []byte(text)))
+			wrong += slicesx.Count(traffic[:400], isAlike)
+			found[short] += slicesx.Count(traffic[400:], isAlike)
+			sent[short] += 5
+		}
+		t.Logf("%s: found %d of %d variants of long prompts, %d of %d of short ones, and %d of 40,000 ordinary users", name, found[false], sent[false], found[true], sent[true], wrong)
+		if 100*found[false] < 88*sent[false] || wrong > 0 {
+			t.Fail()
+		}
+	}
+}
