@@ -292,7 +292,7 @@ func (c *command) printExplanation(cmd *cobra.Command, k *api.TriageCase) {
 		c.Printf("warning: Cannot read signal %s: %v\n", k.Signals[0].ID, err)
 		return
 	}
-	c.PrintQuoted(strings.ReplaceAll(newest.Text, ". ", ".\n"))
+	c.PrintQuoted(newest.Text)
 	if k.Status == incident.CaseNew {
 		c.Printf("hint: If this is a real problem, open an incident: %s\n", words.OpenIncident.With("--case", k.ID).Command())
 	}

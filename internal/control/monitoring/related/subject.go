@@ -12,6 +12,7 @@ import (
 	"andon/internal/control/monitoring/casework"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/order"
 	"andon/signaltype"
@@ -65,7 +66,7 @@ func (c *Service) resolve(ctx context.Context, op *state.Operator, id string) (s
 		if r == nil || !c.sees(op)(r) {
 			return subject{}, unknown("signal", id)
 		}
-		n.add(&r.Subject, r.Source, r.Request)
+		n.addObservation(r.Type, &r.Subject, r.Source, r.Request)
 	case kind == "s", kind == "t", kind == "i":
 		if err := c.addRecord(ctx, op, id, &n); err != nil {
 			return subject{}, err
@@ -182,6 +183,14 @@ func (n *named) add(s *incident.Subject, source, request string) {
 	}
 }
 
+// addObservation adds whom a signal names. If a built-in check names a request, the key's other users are not meant.
+func (n *named) addObservation(kind string, s *incident.Subject, source, request string) {
+	if request != "" && len(s.Users) == 0 && defaultcase.Covers(kind, source) {
+		s = new(incident.Subject)
+	}
+	n.add(s, source, request)
+}
+
 // subject returns the narrowest of what was named, and the wider in case gateways no longer know
 // it. A case or an incident is about callers rather than about single requests.
 func (n *named) subject(several bool) subject {
@@ -242,7 +251,7 @@ func (l *lookup) addSignal(id string) bool {
 	if s == nil || !l.book.SeesSignal(l.reader, s) {
 		return false
 	}
-	l.named.add(&s.Subject, s.Source, s.Request)
+	l.named.addObservation(s.Type, &s.Subject, s.Source, s.Request)
 	return true
 }
 
@@ -317,7 +326,7 @@ func (c *Service) inLog(ctx context.Context, op *state.Operator, f signallog.Fil
 	f.Keep = c.sees(op)
 	records, err := c.signals.List(ctx, f, 5*order.MaxLikeSubjects)
 	for i := range records {
-		n.add(&records[i].Subject, records[i].Source, records[i].Request)
+		n.addObservation(records[i].Type, &records[i].Subject, records[i].Source, records[i].Request)
 	}
 	return err
 }

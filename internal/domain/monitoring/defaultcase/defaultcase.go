@@ -42,7 +42,7 @@ func Explain(id string, x incident.SignalSpec) incident.SignalSpec {
 		x.Title, x.Text = explainUsage(id, cmp.Or(who, "an unknown caller"), data)
 	case signaltype.TrafficCampaign:
 		x.Title = words.Join(" through ", data["callers"]+" new callers sent the same prompt", who)
-		x.Text = "Within an hour, " + data["callers"] + " callers who were first seen in the last day sent the same prompt, and no older caller did. " +
+		x.Text = "Within an hour, " + data["callers"] + " callers who were first seen in the last day sent the same prompt, and no older caller did.\n" +
 			"One person may be using many accounts, or your application may suggest this prompt to new users. If it is abuse, block the callers or the prompt."
 	case signaltype.ModelChanged:
 		x.Title = words.Capital(cmp.Or(who, "a model")) + " changed to version " + cmp.Or(data["to"], "(none)")
@@ -50,7 +50,7 @@ func Explain(id string, x incident.SignalSpec) incident.SignalSpec {
 		if x.Source == "configuration" {
 			where = "in a gateway's configuration"
 		}
-		x.Text = fmt.Sprintf("The version %s changed from %s to %s. A new version can behave differently. If you did not expect this change, test the model or pin it to the earlier version.",
+		x.Text = fmt.Sprintf("The version %s changed from %s to %s.\nA new version can behave differently. If you did not expect this change, test the model or pin it to the earlier version.",
 			where, cmp.Or(data["from"], "(none)"), cmp.Or(data["to"], "(none)"))
 	case signaltype.MonitorFlagged:
 		where := "prompt"
@@ -58,7 +58,7 @@ func Explain(id string, x incident.SignalSpec) incident.SignalSpec {
 			where = "response"
 		}
 		x.Title = words.Join(" of ", "Secret in a "+where, who)
-		x.Text = "A " + where + " contained what looks like a credential (" + cmp.Or(data["category"], "unknown type") + "). The monitor does not block requests, and Andon did not store the value. " +
+		x.Text = "A " + where + " contained what looks like a credential (" + cmp.Or(data["category"], "unknown type") + "). The monitor does not block requests, and Andon did not store the value.\n" +
 			"Ask its owner to rotate the credential. A filter with the detector \"secrets\" can redact or block future ones."
 	}
 	x.Title, x.Group = cleanLine(x.Title), cleanLine(words.Join(" of ", x.Type, who))
@@ -71,7 +71,7 @@ func explainUsage(id, who string, data map[string]string) (title, text string) {
 		n, _ := strconv.ParseFloat(data[field], 64)
 		return FormatAmount(n, data["metric"])
 	}
-	const baseline = " The baseline is the highest such level in the previous 14 days. A caller with little history gets the highest baseline of all."
+	const baseline = "\nThe baseline is the highest such level in the previous 14 days. A caller with little history gets the highest baseline of all."
 	switch data["rule"] {
 	case usage.Burst:
 		text = fmt.Sprintf("%s used %s in 10 minutes, against a baseline of %s.", words.Capital(who), format("used"), format("usual")) + baseline
@@ -81,7 +81,7 @@ func explainUsage(id, who string, data map[string]string) (title, text string) {
 		who = "a user of " + who
 		text = fmt.Sprintf("%s used %s in an hour, against %s in their busiest hour of the past week. Signal %s identifies the user.", words.Capital(who), format("used"), format("usual"), id)
 	}
-	return "Unusual usage by " + who, text + " The cause may be a new batch job, a retry loop or a stolen key. If the owner does not expect this usage, set a rate limit."
+	return "Unusual usage by " + who, text + "\nThe cause may be a new batch job, a retry loop or a stolen key. If the owner does not expect this usage, set a rate limit."
 }
 
 // FormatAmount returns an amount of a metric with its unit, such as "1,200 requests" or "5.25 USD".
