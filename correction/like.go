@@ -27,7 +27,7 @@ func (f *Filter) UsesFingerprint() bool { return f != nil && f.Like != "" }
 func (f *Filter) checkLike() *FieldError {
 	switch {
 	case f.Like == "", len(f.Fingerprint) != 64, strings.Trim(f.Fingerprint, "0123456789abcdef") != "":
-		return wrong("params.filter.fingerprint", "Only the control plane can look up the fingerprint of a prompt. Create the filter with: andon filter --like REQUEST")
+		return wrong("params.filter.fingerprint", "Only the control plane can look up the fingerprint of a prompt. Name a request in params.filter.like, and send the filter to the control plane.")
 	case f.Detector != DetectorFingerprint, f.Patterns != nil, f.Regexps != nil, f.Threshold != 0, f.OnError != "":
 		return wrong("params.filter.like", "A filter for similar prompts cannot also use patterns, another detector or a classifier's options. Create a separate filter for those.")
 	case f.Direction != "input":

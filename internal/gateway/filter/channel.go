@@ -144,7 +144,7 @@ func (s *Stream) feed(c *channel, p *wire.Piece) {
 	c.touched = s.number
 	s.record(c, p, from)
 	for i, rule := range g.sets {
-		if s.skips(rule, c.kind) {
+		if s.skipsPiece(rule, c.kind) {
 			continue
 		}
 		sc := &c.scans[i]
@@ -153,7 +153,7 @@ func (s *Stream) feed(c *channel, p *wire.Piece) {
 		}
 		c.settled = min(c.settled, c.total-int64(sc.Pending()))
 	}
-	if slices.ContainsFunc(g.sets, func(rule int) bool { return !s.skips(rule, c.kind) }) || len(g.sets) == 0 || len(g.judges) > 0 {
+	if slices.ContainsFunc(g.sets, func(rule int) bool { return !s.skipsPiece(rule, c.kind) }) || len(g.sets) == 0 || len(g.judges) > 0 {
 		s.understand(c, p)
 	}
 	if len(g.sets)+len(g.judges) > 0 {
@@ -214,7 +214,7 @@ func sentence(text []byte) int {
 
 // found records a match of a rule.
 func (s *Stream) found(c *channel, rule int, start, end int64, pattern int) {
-	if start = max(start, c.floor); end <= start || s.skips(rule, c.kind) {
+	if start = max(start, c.floor); end <= start || s.skipsPiece(rule, c.kind) {
 		return
 	}
 	if r := &s.g.rules[rule]; r.Action != Redact || r.Set.IsPartial(pattern) {

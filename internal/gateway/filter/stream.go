@@ -247,7 +247,7 @@ func (s *Stream) bareText(p *wire.Piece) {
 func (s *Stream) look(p *wire.Piece, text []byte, means int, c *channel) *channel {
 	g := s.g
 	for i, rule := range g.sets {
-		if s.skips(rule, p.Kind) {
+		if s.skipsPiece(rule, p.Kind) {
 			continue
 		}
 		sc := &s.bare[i]

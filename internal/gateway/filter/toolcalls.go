@@ -40,8 +40,8 @@ func (g *Guard) Except(allowed Allowed) *Guard {
 	return &own
 }
 
-// skips reports whether a rule's patterns ignore running texts of this kind.
-func (s *Stream) skips(rule int, kind wire.PieceKind) bool {
+// skipsPiece reports whether a rule's patterns ignore running texts of this kind.
+func (s *Stream) skipsPiece(rule int, kind wire.PieceKind) bool {
 	r := &s.g.rules[rule]
 	switch {
 	case s.inputs:

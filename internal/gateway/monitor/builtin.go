@@ -35,10 +35,10 @@ type waitingPrompt struct {
 // bodies holds buffers for copies of bodies, by the logarithm of their size.
 var bodies [32]sync.Pool
 
-// OfferPrompt queues a copy of the body if the monitor is built in and draws the request. It takes no
-// lock, and reuses its buffers.
+// OfferPrompt queues a copy of the body if the monitor is built in and draws the request. After the first
+// prompt it takes no lock, and reuses its buffers.
 func (m *Monitor) OfferPrompt(r *Request, body []byte) {
-	if m.Builtin == "" || m.Direction == Output || !m.draws(r.Model) {
+	if m.Builtin == "" || m.Direction == Output || !m.drawRequest(r.Model) {
 		return
 	}
 	q, size := m.queue, int64(len(body))
@@ -46,6 +46,7 @@ func (m *Monitor) OfferPrompt(r *Request, body []byte) {
 		q.dropped.Add(1)
 		return
 	}
+	q.scanner.Do(q.startScanner)
 	class := bits.Len(uint(size))
 	own, _ := bodies[class].Get().(*[]byte)
 	if own == nil {
@@ -64,6 +65,15 @@ func (q *queue) releaseBody(body *[]byte) {
 	q.unscanned.Add(-1)
 	q.bytes.Add(-int64(len(*body)))
 	bodies[bits.Len(uint(len(*body)))].Put(body)
+}
+
+func (q *queue) startScanner() {
+	p := q.pool
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.ctx.Err() == nil {
+		p.workers.Go(func() { p.guard.Keep(p.ctx.Done(), "monitor", q.scanPrompts) })
+	}
 }
 
 func (q *queue) scanPrompts() {

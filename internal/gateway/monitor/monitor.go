@@ -82,6 +82,7 @@ type queue struct {
 
 	prompts   *lockfree.Queue[waitingPrompt] // for a built-in detector
 	unscanned atomic.Int64                   // their number
+	scanner   sync.Once                      // started by the first prompt, so that a gateway that fails to start leaves no goroutine
 
 	scored, flagged, shortened, dropped, failed atomic.Int64
 	trouble                                     atomic.Pointer[string]
@@ -125,9 +126,6 @@ func (p *Pool) monitor(queues map[string]*queue, c Config) *Monitor {
 	}
 	if q := queues[c.Name]; c.Builtin != "" && q.prompts == nil {
 		q.prompts = lockfree.New[waitingPrompt](MaxWaiting)
-		if p.ctx.Err() == nil {
-			p.workers.Go(func() { p.guard.Keep(p.ctx.Done(), "monitor", q.scanPrompts) })
-		}
 	}
 	return &Monitor{c, queues[c.Name]}
 }
@@ -167,14 +165,14 @@ func (q *queue) countWaiting() int64 { return int64(len(q.jobs)) + q.unscanned.L
 // predict or influence the draw.
 func Draw(all []*Monitor, model string) (drawn []*Monitor) {
 	for _, m := range all {
-		if (m.Builtin == "" || m.scores(Output)) && m.draws(model) {
+		if (m.Builtin == "" || m.scores(Output)) && m.drawRequest(model) {
 			drawn = append(drawn, m)
 		}
 	}
 	return drawn
 }
 
-func (m *Monitor) draws(model string) bool {
+func (m *Monitor) drawRequest(model string) bool {
 	return rand.Float64() < m.Share && (m.Models == nil || slices.Contains(m.Models, model))
 }
 

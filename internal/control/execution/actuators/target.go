@@ -112,7 +112,7 @@ func (t *target) reconcile(ctx, checks context.Context) error {
 	case r.Pending.IsZero(), r.Drift == api.ActuatorUnknown && seen.state == api.ActuatorEnabled:
 		_ = t.record(ctx, actuator.TypeDrifted, r.Report(seen.state)) // A full disk must not leave the target running.
 	}
-	err := t.act(ctx, r.Entry)
+	err := t.runAction(ctx, r.Entry)
 	if errors.Is(err, errSuperseded) || t.observe(checks, &r).state != r.Desired || errors.Is(err, driver.ErrIncomplete) {
 		return err
 	}
@@ -135,8 +135,8 @@ func (t *target) observe(ctx context.Context, r *actuator.Record) observation {
 	return seen
 }
 
-// act carries out a command, if it is still the last one and this control plane still leads.
-func (t *target) act(ctx context.Context, command uint64) (err error) {
+// runAction carries out a command, if it is still the last one and this control plane still leads.
+func (t *target) runAction(ctx context.Context, command uint64) (err error) {
 	r, leading := t.readRecord(), t.core.Cfg.Leading
 	switch {
 	case r.Entry != command || !r.Enforced() || leading != nil && !leading():

@@ -53,7 +53,7 @@ func (c *Service) checkFingerprint(f *correction.Filter) error {
 	}
 	_, err := store.Sub(c.Cfg.Store, likeness.Folder).Read(f.Fingerprint)
 	if errors.Is(err, store.ErrNotFound) {
-		return api.BadField("params.filter.like", "The fingerprint of a filter for similar prompts is no longer stored. Create a new filter with: andon filter --like REQUEST")
+		return api.BadField("params.filter.like", "The fingerprint of a filter for similar prompts is no longer stored. Create a new filter from a recent request with that prompt.")
 	}
 	return err
 }

@@ -98,7 +98,7 @@ func (t *translator) listFindings(ctx context.Context, e ledger.Entry) (events [
 		}
 		activity := f.follow(id, e.Seq, event)
 		t.withLock(func() {
-			if in := t.State.Book().Incident(id); activity != (enum{}) && t.shows(in, e.Seq) && !t.State.HiddenFrom(t.Reader, ids...) {
+			if in := t.State.Book().Incident(id); activity != (enum{}) && t.isVisible(in, e.Seq) && !t.State.HiddenFrom(t.Reader, ids...) {
 				events = append(events, t.newFinding(e, activity, in, f))
 			}
 		})

@@ -154,7 +154,7 @@ func (t *translator) newRemediation(e ledger.Entry, r *state.Record) *ocsfEvent 
 		id = book.IncidentOf(r.With)
 	}
 	in, i := book.Incident(id), slices.IndexFunc(r.History, func(h api.Change) bool { return h.Entry == e.Seq })
-	if i < 0 || in != nil && !t.shows(in, e.Seq) {
+	if i < 0 || in != nil && !t.isVisible(in, e.Seq) {
 		return nil
 	}
 	change, activity, prefix := r.History[i], harden, "Applied: "
@@ -177,7 +177,7 @@ func (t *translator) newRemediation(e ledger.Entry, r *state.Record) *ocsfEvent 
 	return event
 }
 
-// shows reports whether the export has an entry of an incident.
-func (t *translator) shows(in *incident.Incident, seq uint64) bool {
+// isVisible reports whether the export has an entry of an incident.
+func (t *translator) isVisible(in *incident.Incident, seq uint64) bool {
 	return in.Kind != incident.Exercise && !t.State.HiddenFrom(t.Reader, in.ID) && t.State.Book().Tells(t.State.ReaderOf(t.Reader), in, seq)
 }
