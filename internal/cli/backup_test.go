@@ -26,7 +26,8 @@ func local(t *testing.T, args ...string) (int, string) {
 func installed(t *testing.T) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), "data")
-	for name, text := range map[string]string{"order.key": "secret", "lists/ab": "content", "gateway/gw-1/state.json": "{}", "lists/cd.part": "half"} {
+	for name, text := range map[string]string{"order.key": "secret", "lists/ab": "content", "gateway/gw-1/state.json": "{}", "lists/cd.part": "half",
+		"fingerprints.key": "weekly", "gateway/gw-1/traits/callers-0": "traits"} {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -67,8 +68,10 @@ func TestBackupAndBack(t *testing.T) {
 			t.Errorf("%s: %q %v", name, got, err)
 		}
 	}
-	if _, err := os.Stat(filepath.Join(to, "lists/cd.part")); err == nil {
-		t.Error("half a file was kept")
+	for _, name := range []string{"lists/cd.part", "fingerprints.key", "gateway/gw-1/traits/callers-0"} {
+		if _, err := os.Stat(filepath.Join(to, name)); err == nil {
+			t.Errorf("%s was kept", name)
+		}
 	}
 	if code, text := local(t, "ledger", "verify", "--data", to); code != term.ExitDone || !strings.Contains(text, "1 entry") {
 		t.Error(code, text)

@@ -183,6 +183,13 @@ func passing(name string) bool {
 	return strings.HasPrefix(name, ".key-")
 }
 
+// isAboutPrompts reports whether a file has the traits of callers or the weekly key of their prompts' fingerprints.
+// Both are deleted after days, and a backup would keep them for much longer.
+func isAboutPrompts(name string) bool {
+	isTraits, _ := path.Match("gateway/*/traits/*", name) // The pattern is well formed.
+	return isTraits || name == "fingerprints.key"
+}
+
 // files writes all files, except the ledger, that are new or have changed since the last call.
 func (b *backupWriter) files(ctx context.Context, dir string) error {
 	l := config.LayoutOf(dir)
@@ -202,6 +209,9 @@ func (b *backupWriter) files(ctx context.Context, dir string) error {
 		rel, err := filepath.Rel(dir, name)
 		if err != nil || rel == "ledger.db" || rel == "checkpoint" || name == l.Place() || name == l.Restored() || name == l.Node() {
 			return err // the checkpoint could cover more entries than the copy of the ledger has
+		}
+		if isAboutPrompts(filepath.ToSlash(rel)) {
+			return nil
 		}
 		info, err := d.Info()
 		if errors.Is(err, fs.ErrNotExist) {
