@@ -20,10 +20,12 @@ import (
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/detection"
 	"andon/internal/control/monitoring/intake"
 	"andon/internal/control/monitoring/monitors"
 	"andon/internal/control/monitoring/paging"
 	"andon/internal/control/monitoring/peers"
+	"andon/internal/control/monitoring/related"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/monitoring/triggers"
@@ -66,6 +68,8 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions)
 	c.callers = callers.New(k, c.fleet, c.preview)
 	c.correct = correct.New(k, c.callers, c.fleet, c.namedlist, c.preview)
+	c.related = related.New(k, c.fleet, c.traffic, c.namedlist, c.signals)
+	c.correct.FindFingerprint = c.related.FindFingerprint
 	c.actuators = actuators.New(k, c.correct, c.fleet)
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
@@ -79,6 +83,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.evaluations = evaluations.New(k, c.fleet, c.probes, c.casework)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)
+	c.detection = detection.New(k, c.signals, c.triggers, c.casework.Inbox)
 	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)
 	c.sealing = sealing.New(k, c.fleet, c.preview, c.trust)
 	c.evidence = evidence.New(k, c.fleet, c.trust)

@@ -8,8 +8,6 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/execution/legalorders"
 	"andon/internal/control/monitoring/changes"
-	"andon/internal/control/monitoring/detection"
-	"andon/internal/control/monitoring/related"
 	"andon/internal/control/overview"
 	"andon/internal/control/preparation/oversight"
 	"andon/internal/lib/bus"
@@ -18,8 +16,7 @@ import (
 
 // allModules returns the modules of all packages of the control plane.
 func (c *Control) allModules() []core.Module {
-	search := related.New(c.Core, c.fleet, c.traffic, c.namedlist, c.signals)
-	c.correct.FindFingerprint = search.FindFingerprint
+	search.FindFingerprint
 	below := []core.Module{
 		c.operators.Module(),
 		c.audit.Module(),
@@ -28,7 +25,7 @@ func (c *Control) allModules() []core.Module {
 		c.traffic.Module(),
 		c.namedlist.Module(),
 		c.probes.Module(),
-		search.Module(),
+		c.related.Module(),
 		c.trust.Module(),
 		c.sessions.Module(),
 		c.monitors.Module(),
@@ -40,7 +37,7 @@ func (c *Control) allModules() []core.Module {
 		c.casework.Module(),
 		c.runs.Module(),
 		c.triggers.Module(),
-		detection.New(c.Core, c.signals, c.triggers, c.casework.Inbox).Module(),
+		c.detection.Module(),
 		c.intake.Module(),
 		c.reports.Module(),
 		changes.New(c.Core, c.fleet, c.signals).Module(),

@@ -14,16 +14,13 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/control/core"
-	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/notices"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
 
 // declared returns the modules of a control plane that does not run.
-func declared() []core.Module {
-	return (&Control{notices: new(notices.Service), correct: new(correct.Service)}).allModules()
-}
+func declared() []core.Module { return (&Control{notices: new(notices.Service)}).allModules() }
 
 func document(t *testing.T) map[string]any {
 	t.Helper()

@@ -36,10 +36,12 @@ import (
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/detection"
 	"andon/internal/control/monitoring/intake"
 	"andon/internal/control/monitoring/monitors"
 	"andon/internal/control/monitoring/paging"
 	"andon/internal/control/monitoring/peers"
+	"andon/internal/control/monitoring/related"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/monitoring/triggers"
@@ -86,6 +88,8 @@ type Control struct {
 	retention    *retention.Service
 	runs         *runs.Service
 	triggers     *triggers.Service
+	detection    *detection.Service
+	related      *related.Service
 	intake       *intake.Service
 	reports      *reports.Service
 	peers        *peers.Service

@@ -163,6 +163,7 @@ func (n *node) start() {
 
 func (n *node) crash() {
 	n.g.stop()
+	n.g.monitors.Close()
 	n.g.running.Wait()
 	n.g = nil
 }

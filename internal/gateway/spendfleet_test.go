@@ -79,6 +79,7 @@ func spendOnFleet(t *testing.T, seed uint64) {
 		}
 		cancels[i]()
 		gs[i].stop()
+		gs[i].monitors.Close()
 		gs[i].running.Wait()
 		ends[i] = &busEnd{s: old.s, state: old.state, inbox: map[string]chan bus.Msg{}, ctx: old.ctx}
 		old.s.mu.Lock()

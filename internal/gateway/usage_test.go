@@ -131,6 +131,7 @@ func limitedFleet(t *testing.T, dirs []string, text string, seed uint64) (gs []*
 	return gs, ends, func() {
 		for _, g := range gs {
 			g.stop()
+			g.monitors.Close()
 			g.running.Wait()
 		}
 		cancel()
