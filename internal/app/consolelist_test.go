@@ -51,7 +51,8 @@ func TestBlockingAPromptInTheBrowser(t *testing.T) {
 
 	in.team(nil, map[string]string{})
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink("lead-1", false))
-	b.open("/requests/" + request)
+	reported := request
+	b.open("/requests/" + reported)
 	b.clicks("Block this prompt")
 	b.reads("only identical prompts")
 	b.types("#field-reason", "jailbreak")
@@ -61,4 +62,29 @@ func TestBlockingAPromptInTheBrowser(t *testing.T) {
 		t.Error("the blocked prompt got status", status)
 	}
 	in.expect("another prompt", 200, key, "sim-small")
+
+	in.says(in.printed("requests", "--like", reported), "andon filter --like "+reported+" --all --preview")
+	in.says(in.printed("filter", "--like", reported, "org=acme", "--reason", "jailbreak"), "The filter expires in ")
+	in.says(in.printed("corrections", "show", "c-1"), "Prompt from    "+reported)
+
+	in.command(in.a.OperatorToken, "POST", "/signals", `{"type":"abuse","source":"scanner","title":"Jailbreak","group":"poems","request":"`+reported+`"}`, nil)
+	b.open("/triage/t-1")
+	b.reads("Change search")
+	in.says(strings.Join(strings.Fields(b.says()), " "), "Grouped by poems")
+	b.clicks("Block this prompt")
+	b.reads("only identical prompts")
+}
+
+func TestModelChangeCaseInTheBrowser(t *testing.T) {
+	s := serveFile(t, strings.Replace(reloadable, "name: sim-large,", "name: sim-large, version: v1,", 1))
+	if _, err := s.reload(t, strings.Replace(s.text, "version: v1", "version: v2", 1)); err != nil {
+		t.Fatal(err)
+	}
+	s.awaitText("/cases", "changed to version v2")
+	b := person(t, s.a.ControlURL(), s.a.control.LocalLink("first", false))
+	b.open("/triage/t-1")
+	b.reads("list the earlier version")
+	if strings.Contains(b.says(), "Related callers") {
+		t.Error("the case of a model change shows a search for callers")
+	}
 }

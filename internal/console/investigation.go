@@ -31,6 +31,12 @@ type findings struct {
 	Related     *relatedData
 }
 
+// OnlyModelChanges reports whether all findings are new model versions, which involve no callers.
+func (d *findings) OnlyModelChanges() bool {
+	return len(d.Reports) == 0 && len(d.Signals) > 0 &&
+		!slices.ContainsFunc(d.Signals, func(s api.Signal) bool { return s.Type != signaltype.ModelChanged })
+}
+
 // investigate reads the findings about some cases, newest first, and runs the search for related callers.
 func (v *visit) investigate(cases []api.TriageCase, search *relatedData) (*findings, error) {
 	d := &findings{Related: search}

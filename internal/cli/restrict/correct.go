@@ -245,6 +245,9 @@ func (c *command) apply(ctx context.Context, cl *term.Client, d *term.Draft, key
 	}
 	fallbacks := c.Fallbacks(ctx, cl, d, v.Instead)
 	o.Result = describeApplied(&v, len(fallbacks) > 0)
+	if f := v.Params.Filter; f != nil && f.Like != "" { // Unlike other corrections, this filter expires without --for.
+		o.Result += " The filter expires " + term.Until(v.ExpiresAt, c.Now()) + "."
+	}
 	o.Details = func() {
 		if sessions := term.Sessions(v.Reached, v.ReachedMore); sessions != "" {
 			c.Printf("Agent sessions: %s\n", sessions)

@@ -210,7 +210,7 @@ accents, the kind of white space, and invisible characters.
 Use --action to choose what happens on a match:
 
   block    Refuse the request with status 403, or end a stream that has started (default).
-  redact   Replace the match with [removed]. This does not work with a classifier.
+  redact   Replace the match with [removed]. This needs patterns or a built-in detector.
   cut      End a stream before the match, or refuse a request that is not streamed.
   reroute  Send the request to the fallback model, or end a stream that has started.
   hold     Wait for an operator, and refuse after --hold-for. See "andon approvals held".

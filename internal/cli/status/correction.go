@@ -81,7 +81,7 @@ func (p correctionPage) terms() {
 	}
 	p.row("Action", v.Does())
 	if f := v.Params.Filter; f != nil {
-		p.row("Prompt of request", f.Like)
+		p.row("Prompt from", f.Like)
 		p.filterTexts("pattern", f.Patterns)
 		sets, regexps := ready.Split(f)
 		p.filterTexts("regexp", regexps)

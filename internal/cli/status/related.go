@@ -230,6 +230,9 @@ func (c *command) printAfterRelated(v *api.RequestList, l *likeFlags, since stri
 	if slices.ContainsFunc(v.Like.Traits, func(t api.Shared) bool { return !t.Links && t.Callers > v.Like.Subjects }) {
 		c.Printf("hint: To include callers who share only widespread traits: %s\n", l.command(since, "--common"))
 	}
+	if strings.HasPrefix(l.Like.Like, "r-") && slices.ContainsFunc(v.Like.Traits, func(t api.Shared) bool { return t.Kind == order.TraitPrompt }) {
+		c.Printf("hint: To preview blocking this prompt: %s\n", term.QuoteAll([]string{"filter", "--like", l.Like.Like, "--all", "--preview"}))
+	}
 	step := v.Like.Step
 	if step != nil && step.Action.Is(words.FindRelated) && (len(l.By) > 0 || l.Common || since+l.Org+l.Incident != "") {
 		step = nil // the list has to come from the same search, with its flags

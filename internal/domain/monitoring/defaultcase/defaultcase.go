@@ -50,7 +50,8 @@ func Explain(id string, x incident.SignalSpec) incident.SignalSpec {
 		if x.Source == "configuration" {
 			where = "in a gateway's configuration"
 		}
-		x.Text = fmt.Sprintf("The version %s changed from %s to %s.\nA new version can behave differently. If you did not expect this change, test the model or pin it to the earlier version.",
+		x.Text = fmt.Sprintf("The version %s changed from %s to %s.\nA new version can behave differently. If you did not expect this change, test the model. "+
+			"To roll back, list the earlier version under the model's \"versions\" in the gateway configuration, and then pin it.",
 			where, cmp.Or(data["from"], "(none)"), cmp.Or(data["to"], "(none)"))
 	case signaltype.MonitorFlagged:
 		where := "prompt"
