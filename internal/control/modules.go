@@ -16,7 +16,6 @@ import (
 
 // allModules returns the modules of all packages of the control plane.
 func (c *Control) allModules() []core.Module {
-	search.FindFingerprint
 	below := []core.Module{
 		c.operators.Module(),
 		c.audit.Module(),
