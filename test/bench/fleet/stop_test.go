@@ -74,6 +74,8 @@ func (g *simulated) InForce() *follow.InForce       { return g.inForce.Load() }
 func (g *simulated) Recheck()                       {}
 func (g *simulated) NextChange(time.Time) time.Time { return time.Time{} }
 
+func (*simulated) Retry(map[string]uint64) {}
+
 func (g *simulated) Describe(b *order.Beat) {
 	b.Version, b.Models, b.Knows = "dev", []string{"sim-large", "sim-small"}, &order.Knows{Identity: "keys", Pseudonyms: "0123456789abcdef"}
 }
