@@ -158,8 +158,8 @@ func (f *Filter) where() string {
 func (f *Filter) words() string {
 	what := "detector " + f.Detector
 	if f.UsesFingerprint() {
-		if what = "similar to a recorded prompt"; f.Exact {
-			what = "identical to a recorded prompt"
+		if what = "similarity to a recorded prompt"; f.Exact {
+			what = "exact match with a recorded prompt"
 		}
 	}
 	if n := len(f.Patterns) + len(f.Regexps); n > 0 {
