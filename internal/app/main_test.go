@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"andon/internal/domain/people"
 )
@@ -31,11 +32,32 @@ func free(t *testing.T) string {
 	for range 1000 {
 		if l, err := net.Listen("tcp", "127.0.0.1:"+strconv.Itoa(int(10000+lastPort.Add(1)%10000))); err == nil {
 			l.Close()
+			awaitClosed(t, l.Addr().String())
 			return l.Addr().String()
 		}
 	}
 	t.Fatal("no port is free")
 	return ""
+}
+
+// awaitClosed waits until nothing listens at the addresses. A closed listener stays open for a moment if a parallel
+// test is starting a program, because the child process has a copy of every socket until it runs that program.
+func awaitClosed(t *testing.T, addresses ...string) {
+	t.Helper()
+	ctx := bounded(t)
+	for _, address := range addresses {
+		for {
+			conn, err := net.Dial("tcp", address)
+			if err != nil {
+				break
+			}
+			conn.Close()
+			if ctx.Err() != nil {
+				t.Fatalf("something still listens at %s", address)
+			}
+			time.Sleep(10 * time.Millisecond)
+		}
+	}
 }
 
 var lastPort atomic.Int64

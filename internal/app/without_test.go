@@ -49,6 +49,7 @@ func newStopped(t *testing.T) *stopped {
 	if err := a.Stop(bounded(t)); err != nil {
 		t.Fatal(err)
 	}
+	awaitClosed(t, cfg.Control.Listen, cfg.Gateway.Listen, cfg.Gateway.Admin, cfg.Sim.Listen)
 	return s
 }
 
