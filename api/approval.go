@@ -11,7 +11,7 @@ import (
 // PendingAct is an act that others have to approve.
 type PendingAct struct {
 	ID        string           `json:"id"`
-	Act       authority.Act    `json:"act" enum:"tighten,loosen,irreversible,plan,decide,unmask,staff,rekey"`
+	Act       authority.Act    `json:"act" enum:"tighten,loosen,irreversible,plan,decide,unmask,staff,rekey,disclose,instruct"`
 	Do        string           `json:"do"`                  // what is done: lift, unlink, list, …
 	Subject   string           `json:"subject,omitempty"`   // what the act is about, such as the id of a correction
 	Subjects  []string         `json:"subjects,omitempty"`  // all of them, if the act is about several
@@ -34,11 +34,15 @@ type PendingAct struct {
 	YourWord  string           `json:"your_word,omitempty"` // why your approval would not count
 	Evidence  *EvidenceWish    `json:"evidence,omitempty"`  // whether evidence is taken when the act is carried out
 
+	Document string `json:"document,omitempty"` // the filing that it would finalize, in Markdown; not in lists
+
 	Changes []ActChange       `json:"changes,omitempty"` // what it would do if it were approved now; at most 100, not in lists
 	Traffic []AffectedTraffic `json:"traffic,omitempty"` // what the corrections that it would end apply to, and what the stages of a restoration can expect; not in lists
 
 	Results  []ActChange `json:"results,omitempty"`  // once it is carried out: what its corrections do now, and what still restricts the callers of lifted ones; at most 100, not in lists
 	Warnings []Warning   `json:"warnings,omitempty"` // what may be a mistake in the corrections that it puts in force; not in lists
+
+	Bundle *PeerBundle `json:"bundle,omitempty"` // everything that a peer would get; not in lists
 
 	Revision     uint64   `json:"revision,omitempty"`          // revision of the order that the approved act made; missing: it made none
 	Corrections  []string `json:"corrections,omitempty"`       // corrections that the approved act changed; if it is one, the answer to the last approval has its address in Location
@@ -107,7 +111,7 @@ type Authority struct {
 
 // AuthorityQuestion describes an act whose rules are asked for in advance.
 type AuthorityQuestion struct {
-	Act         authority.Act `json:"act" enum:"tighten,loosen,irreversible,plan,decide,unmask,staff,rekey"`
+	Act         authority.Act `json:"act" enum:"tighten,loosen,irreversible,plan,decide,unmask,staff,rekey,disclose,instruct"`
 	Kind        string        `json:"kind,omitempty"`     // kind of the correction
 	Level       string        `json:"level,omitempty"`    // level of the stop
 	Share       *float64      `json:"share,omitempty"`    // share of traffic that it reaches; missing: not measured

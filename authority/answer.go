@@ -18,6 +18,8 @@ func builtIn(act Act, planned bool) Rule {
 	switch act {
 	case Tighten:
 		r.Roles = []Role{Responder, Commander, Administrator}
+	case Instruct: // An instruction can weaken safeguards, so it lapses unless it is confirmed.
+		r.Roles, r.Approvals = []Role{Responder, Commander, Administrator}, one(planned)
 	case Irreversible:
 		r.Roles, r.Approvals, r.Within = []Role{Commander, Administrator}, 2, MaxWithin
 		if !planned {
@@ -27,7 +29,7 @@ func builtIn(act Act, planned bool) Rule {
 		r.Roles = []Role{Commander, Administrator}
 	case Staff: // otherwise a first operator could never add a second one
 		r.Roles = []Role{Administrator}
-	case Loosen:
+	case Loosen, Disclose:
 		r.Roles = []Role{Commander, Administrator}
 		r.Approvals = one(planned)
 	case Unmask:

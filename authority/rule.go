@@ -17,10 +17,12 @@ const (
 	Unmask       Act = "unmask"       // personal data is read or erased
 	Staff        Act = "staff"        // an operator gets a role that can act or decide
 	Rekey        Act = "rekey"        // a signing key is replaced
+	Disclose     Act = "disclose"     // a filing is finalized, a regime is ruled out, or a bundle is sent to a peer
+	Instruct     Act = "instruct"     // a correction that changes the system prompt is applied or extended
 )
 
 // Acts lists all acts.
-var Acts = []Act{Tighten, Loosen, Irreversible, ApplyPlan, Decide, Unmask, Staff, Rekey}
+var Acts = []Act{Tighten, Loosen, Irreversible, ApplyPlan, Decide, Unmask, Staff, Rekey, Disclose, Instruct}
 
 // What happens when a deadline passes without enough approvals.
 const (
@@ -46,7 +48,7 @@ type Rule struct {
 	Acts []Act  `json:"acts" yaml:"acts"`
 
 	// Conditions.
-	Kinds       []string `json:"kinds,omitempty" yaml:"kinds,omitempty"`               // kinds of correction; for a stop also one level, "L4", or a level and above, "L3+"
+	Kinds       []string `json:"kinds,omitempty" yaml:"kinds,omitempty"`               // kinds of correction, or "actuator"; for a stop also one level, "L4", or a level and above, "L3+"
 	ShareOver   float64  `json:"share_over,omitempty" yaml:"share_over,omitempty"`     // it reaches more than this share of traffic, 0 to 1
 	Severities  []int    `json:"severities,omitempty" yaml:"severities,omitempty"`     // severities of the incident, 1 to 4
 	TermsForbid bool     `json:"terms_forbid,omitempty" yaml:"terms_forbid,omitempty"` // the terms of a customer that it reaches do not permit it, or only with notice

@@ -54,7 +54,7 @@ var (
 	kinds         = []string{string(Stop), string(Access), string(Use), string(Capability), string(Rate)}
 	modes         = []string{string(Enforce), string(Shadow)}
 	accesses      = []string{"block", "allow_only"}
-	metrics       = []string{"requests", "input_tokens", uncachedInput, "output_tokens", "total_tokens", "tool_calls", "concurrent", distinctUsers, distinctApps}
+	metrics       = []string{"requests", "input_tokens", uncachedInput, "output_tokens", "total_tokens", "tool_calls", "concurrent", distinctUsers, distinctApps, MetricSpend}
 	pers          = []string{"user", "org", "key", "ip", "model", "global"}
 	onExceeds     = []string{"reject", "queue"}
 	bases         = []string{"declared", inferred}
@@ -162,20 +162,22 @@ var catalogue = []KindInfo{
 		},
 	},
 	{
-		Kind: Capability, Summary: "disables a feature, caps a value, filters content, or pins a model version",
+		Kind: Capability, Summary: "disables a feature, caps a value, filters content, pins a model version, or changes the system prompt",
 		Features: featureInfos(), Clamps: clampInfos(), Status: 422, Narrowness: 1, Reversible: cutsLost,
 		Params: []ParamInfo{
-			{Name: "disable", Type: "list", Allowed: disableNames, Narrowness: 3, Summary: "features and tools to remove from requests or refuse; give exactly one of disable, clamp, filter and pin"},
+			{Name: "disable", Type: "list", Allowed: disableNames, Narrowness: 3, Summary: "features and tools to remove from requests or refuse; give exactly one of disable, clamp, filter, pin and instruct"},
 			{Name: "clamp", Type: "object", Allowed: clampNames, Narrowness: 1, Summary: "upper limits; a request that asks for more is lowered to the limit, or refused if that would change its meaning"},
-			{Name: "filter", Type: "object", Narrowness: 2, Status: 403, Summary: "checks the text of prompts or responses; its fields are direction, detector, patterns, regexps, exact, threshold, on_error and action"},
+			{Name: "filter", Type: "object", Narrowness: 2, Status: 403, Summary: "checks the text of prompts or responses; its fields are direction, detector, patterns, regexps, exact, threshold, on_error, action, in, arguments and hold_for"},
 			{Name: "pin", Type: "text", Bounds: "at most 512 bytes; scope.models required", Narrowness: 4, Summary: "the model version to serve"},
+			{Name: "instruct", Type: "object", Bounds: "at most 4 KiB for each text", Narrowness: 1, Summary: "changes the system prompt; its fields are add or replace, and unseen"},
 		},
 	},
 	{
 		Kind: Rate, Summary: "sets a rate limit", Status: 429, Narrowness: 6, Reversible: atOnce,
 		Params: []ParamInfo{
 			{Name: "metric", Type: "text", Required: true, Allowed: metrics, Summary: "what to count; uncached_input_tokens leaves out the provider's cache hits, and distinct_apps counts values of the attribute app, or else API keys"},
-			{Name: "limit", Type: "integer", Required: true, Bounds: "at least 1", Summary: "the maximum per window, or the maximum number of concurrent requests"},
+			{Name: "limit", Type: "integer", Bounds: "at least 1; required unless the metric is spend", Summary: "the maximum per window, or the maximum number of concurrent requests"},
+			{Name: "amount", Type: "text", Bounds: "0.000001 to 999999999; required if the metric is spend", Summary: "the maximum spend per window, in US dollars"},
 			{Name: "window", Type: "duration", Bounds: "1s to 31d; required unless the metric is concurrent", Summary: "the length of the sliding time window"},
 			{Name: "per", Type: "text", Allowed: pers, Default: "global", Summary: "what gets a separate counter; if the value is unknown, a request counts toward its API key, or else its organization"},
 			{Name: "on_exceed", Type: "text", Allowed: onExceeds, Default: "reject", Summary: "what happens to requests over the rate limit"},

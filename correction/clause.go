@@ -66,7 +66,7 @@ func (cl *Clause) sameCallers(o Clause) bool {
 // newCap returns the rate rule of a cap. It has the id of the correction, which callers are told.
 func newCap(c *Correction, cl *Clause) *Rule {
 	limit := &Correction{ID: c.ID, Kind: Rate, Params: cl.Cap.Params(), Scope: c.Scope, ReviewBy: c.ReviewBy, ExpiresAt: c.ExpiresAt,
-		Reason: c.Reason, PublicReason: c.PublicReason, Incident: c.Incident, Fallback: c.Fallback}
+		Reason: c.Reason, PublicReason: c.PublicReason, Incident: c.Incident, Fallback: c.Fallback, Quiet: c.Quiet}
 	return &Rule{Correction: limit, start: math.MinInt64, end: math.MaxInt64, severity: capSeverity, act: actLimit, compiled: true,
 		detail: &detail{effect: &effect{counter: cl.Counter(), ofStop: c.Kind == Stop}}}
 }
@@ -80,13 +80,13 @@ const capSeverity = severities
 // IsCap reports whether a rule in Verdict.Limits stands for the Cap of a clause.
 func (r *Rule) IsCap() bool { return r.severity == capSeverity }
 
-// Counter returns the name under which a rate rule counts: the id of its correction, or for a cap a
-// name that all caps of the stage share.
+// Counter returns the name under which a rate rule counts: the id of its correction or of the spend
+// limit that it continues, or for a cap a name that all caps of the stage share.
 func (r *Rule) Counter() string {
 	if r.IsCap() {
 		return r.detail.effect.counter
 	}
-	return r.Correction.ID
+	return cmp.Or(r.Correction.Counter, r.Correction.ID)
 }
 
 // giveBack reports whether a clause reaches the request, and then writes the stage and its cap into v.

@@ -57,6 +57,8 @@
 //     running calls it checks what comes from then on.
 //   - pin: if several reach a call, the latest decides (Verdict.Pin says when they refuse
 //     instead). A fine-tune keeps its own version, unless the pin names it.
+//   - instruct: the gateway changes the system prompt. A request that cannot carry the change
+//     (Request.Prompt) is refused, unless the instruction lets it pass.
 //   - acknowledge: before the deadline, the caller is asked (Verdict.Acknowledge). From then on
 //     it is refused, unless its org or key is in Acknowledged.
 //   - fallback: if it is left out, a stop uses the model's own. The other kinds restrict a
@@ -163,6 +165,7 @@ type Correction struct {
 	Incident     string    `json:"incident,omitempty"`
 	Ticket       string    `json:"ticket,omitempty"`   // link to the case in another system; orders do not carry it
 	Fallback     string    `json:"fallback,omitempty"` // model that answers instead, or "none"; default: for a stop the model's own fallback, else none
+	Quiet        bool      `json:"quiet,omitzero"`     // refused callers learn nothing about the correction
 	AppliedAt    time.Time `json:"applied_at,omitzero"`
 
 	// Set by the control plane.
@@ -186,6 +189,12 @@ type Correction struct {
 	// Returned holds the stages in which access has been given back, oldest first. The control plane
 	// sets it.
 	Returned []Clause `json:"returned,omitempty"`
+
+	// The control plane sets these for a spend limit. Counter is the ID of the earlier limit whose
+	// counts it continues. The others say what older gateways enforce instead.
+	Counter          string   `json:"counter,omitempty"`
+	SubstituteTokens int64    `json:"substitute_tokens,omitzero"`
+	SubstituteStops  []string `json:"substitute_stops,omitempty"`
 }
 
 // Params holds the parameters of all kinds. Validate refuses parameters of another kind.
@@ -195,17 +204,20 @@ type Params struct {
 	Linked []string `json:"linked,omitempty"` // block: "org", or names of attributes, by which other accounts of the same subject are recognised
 
 	// rate
-	Metric   string   `json:"metric,omitempty"`    // requests | input_tokens | uncached_input_tokens | output_tokens | total_tokens | tool_calls | concurrent | distinct_users | distinct_apps
+	Metric   string   `json:"metric,omitempty"`    // requests | input_tokens | uncached_input_tokens | output_tokens | total_tokens | tool_calls | concurrent | distinct_users | distinct_apps | spend
+	Amount   string   `json:"amount,omitempty"`    // for spend, instead of limit: US dollars, such as "0.25"
 	Limit    *int64   `json:"limit,omitzero"`      // at least 1
 	Window   Duration `json:"window,omitzero"`     // 1s to 31d; not for concurrent
 	Per      string   `json:"per,omitempty"`       // user | org | key | ip | model | global; default global
 	OnExceed string   `json:"on_exceed,omitempty"` // reject (default) | queue
 
-	// capability: exactly one of disable, clamp, filter and pin.
+	// capability: exactly one of disable, clamp, filter, pin and instruct.
 	Disable []string           `json:"disable,omitempty"` // features of the registry, or "tool:NAME"
 	Clamp   map[string]float64 `json:"clamp,omitempty"`   // clamps of the registry, e.g. output_tokens; whole numbers, but for temperature and session_spend
 	Filter  *Filter            `json:"filter,omitempty"`
 	Pin     string             `json:"pin,omitempty"` // the version of the model that is served
+
+	Instruct *Instruction `json:"instruct,omitzero"`
 
 	// use
 	UseCase       string    `json:"use_case,omitempty"`      // a node of the taxonomy; covers its children ("a" covers "a/b")
@@ -225,13 +237,20 @@ type Params struct {
 // declares.
 type Filter struct {
 	Direction string   `json:"direction"`          // input | output | both
-	Detector  string   `json:"detector"`           // "patterns", or a configured classifier
+	Detector  string   `json:"detector"`           // "patterns", the built-in "secrets" or "personal-data", or a configured classifier
 	Patterns  []string `json:"patterns,omitempty"` // literal texts; 1 to 1,024 bytes each, at most 10,000
 	Regexps   []string `json:"regexps,omitempty"`  // RE2, of bounded length; at most 1,000
 	Exact     bool     `json:"exact,omitzero"`     // patterns: match as written; default: ignore case, width, the kind and length of white space, and invisible characters
 	Threshold float64  `json:"threshold,omitzero"` // classifier: the score at which a text counts as found, 0 < t <= 1; default 0.5
 	OnError   string   `json:"on_error,omitempty"` // if the classifier fails or is late: block (default) | pass
-	Action    string   `json:"action"`             // block | redact (patterns only) | cut | reroute | hold
+	Action    string   `json:"action"`             // block | redact (not with a classifier) | cut | reroute | hold
+
+	In        []string `json:"in,omitempty"`        // the parts of a response to check: text | reasoning | tool-calls; default: all
+	Arguments []string `json:"arguments,omitempty"` // the names of the tool arguments to check, at any depth; default: all
+	HoldFor   Duration `json:"hold_for,omitzero"`   // hold: how long a request waits for a decision; default 2m, at most 1h
+
+	Like        string `json:"like,omitempty"`        // ID of a request: match prompts that are similar to its prompt, or with exact only identical ones
+	Fingerprint string `json:"fingerprint,omitempty"` // with like: SHA-256 of the stored fingerprint; the control plane sets it
 }
 
 // Scope says which requests a correction reaches, or in Except which ones it spares. All fields
@@ -379,6 +398,8 @@ type Request struct {
 	Temperature   float64  // asked for; negative means not given
 	Reasoning     int64    // reasoning tokens asked for; 0 means no number was given
 	Effort        bool     // reasoning is asked for in words, which no number can limit
+
+	Prompt PromptAccess // whether an instruction can change the system prompt
 
 	Continues bool // continues a session that this gateway or the provider knows
 	Live      bool // already running: decided again because the policy changed

@@ -91,7 +91,7 @@ func newAcknowledged(who []string) *effect {
 // effective returns the filter with its defaults filled in.
 func (f *Filter) effective() *Filter {
 	own := *f
-	if own.Detector != DetectorPatterns {
+	if own.Detector != DetectorPatterns && !own.UsesFingerprint() {
 		if own.Threshold == 0 {
 			own.Threshold = DefaultThreshold
 		}
@@ -326,6 +326,12 @@ func (r *Rule) apply(q *Request, waits bool, v *Verdict) {
 		v.Filters = append(v.Filters, r)
 	case actPin:
 		v.Pins = append(v.Pins, r)
+	case actInstruct:
+		if q.Prompt == PromptUnseen {
+			v.Refused = append(v.Refused, r)
+		} else {
+			v.Instructions = append(v.Instructions, r)
+		}
 	case actAcknowledge:
 		if waits {
 			v.Acknowledge = append(v.Acknowledge, r)

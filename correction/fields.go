@@ -47,6 +47,9 @@ type Field struct {
 	// standIn is required for a field in orders that an earlier release does not know, because a
 	// gateway rejects an order with an unknown member.
 	standIn meaning
+	// askFirst is like standIn, for options within the field whose substitute is so much stricter that
+	// the operator has to accept it. See [Correction.NeedsConsent].
+	askFirst []meaning
 	// presettable exempts a read-only field from Validate, because callers set it before they validate.
 	presettable bool
 	index       int // in the struct Correction
@@ -56,7 +59,10 @@ type Field struct {
 var fields = indexFields([]Field{
 	{Name: "id", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true, MaxBytes: MaxValueBytes},
 	{Name: "kind", Class: EffectField, InOrders: true, Description: "kind of correction"},
-	{Name: "params", Class: EffectField, InOrders: true},
+	{Name: "params", Class: EffectField, InOrders: true, askFirst: []meaning{
+		{NeedsInstruct, func(c *Correction) bool { return c.Params.Instruct != nil }, withoutInstruction},
+		{NeedsLike, func(c *Correction) bool { return c.Params.Filter.UsesFingerprint() }, withoutLike},
+	}},
 	{Name: "scope", Class: EffectField, InOrders: true},
 	{Name: "except", Class: EffectField, InOrders: true},
 	{Name: "mode", Class: EffectField, InOrders: true, Description: "enforce (default) restricts requests; shadow only counts the requests that would be affected"},
@@ -100,6 +106,11 @@ var fields = indexFields([]Field{
 		Label: "fallback", FlagHelp: "model that serves the affected requests instead, or none to refuse them",
 		Description: "model that serves the affected requests instead, or none; default: the model's own fallback for a stop, otherwise none",
 	},
+	{
+		Name: "quiet", Class: EffectField, InOrders: true,
+		standIn:     meaning{NeedsQuiet, func(c *Correction) bool { return c.Quiet }, withoutQuiet},
+		Description: "refuse with status 403 and no details; only for blocks, allowlists, prohibited uses and input filters that block",
+	},
 
 	{
 		Name: "applied_at", Class: DerivedField, InOrders: true, ReadOnly: true, presettable: true,
@@ -116,6 +127,19 @@ var fields = indexFields([]Field{
 	{
 		Name: "needs", Class: DerivedField, InOrders: true, ReadOnly: true, // StandIn removes it for older gateways
 		Description: "features that a gateway needs to enforce the correction; older gateways enforce a substitute that is at least as strict",
+	},
+	{
+		Name: "counter", Class: DerivedField, InOrders: true, ReadOnly: true,
+		standIn:     meaning{NeedsSpend, (*Correction).IsSpendLimit, withoutSpend}, // also for the next two fields
+		Description: "ID of the earlier spend limit whose spent amount this one continues",
+	},
+	{
+		Name: "substitute_tokens", Class: DerivedField, InOrders: true, ReadOnly: true,
+		Description: "the limit on total tokens that older gateways enforce instead of a spend limit",
+	},
+	{
+		Name: "substitute_stops", Class: DerivedField, InOrders: true, ReadOnly: true,
+		Description: "the models that older gateways stop under a spend limit, because their token prices are unknown",
 	},
 	{
 		Name: "pseudonym_key", Class: DerivedField, ReadOnly: true,
@@ -195,6 +219,14 @@ func fieldMeanings() []meaning {
 		if m := fields[i].standIn; m.name != "" {
 			all = append(all, m)
 		}
+		all = append(all, fields[i].askFirst...)
 	}
 	return all
+}
+
+// NeedsConsent reports whether a gateway with these features would enforce a substitute that the
+// operator has to accept first, such as a stop instead of an instruction.
+func (c *Correction) NeedsConsent(features []string) bool {
+	isLacking := func(m meaning) bool { return m.used(c) && !slices.Contains(features, m.name) }
+	return c.Mode != Shadow && slices.ContainsFunc(fields, func(f Field) bool { return slices.ContainsFunc(f.askFirst, isLacking) })
 }

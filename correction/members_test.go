@@ -22,13 +22,50 @@ var releasedMembers = map[reflect.Type]string{
 // A text field of Correction needs no entry.
 var laterMembers = map[string]func(*Correction){
 	"returned": func(c *Correction) { c.Returned = []Clause{{Stage: "s", Scope: Scope{Orgs: []string{"acme"}}}} },
+	"amount":   withSpend, "counter": withSpend, "substitute_tokens": withSpend, "substitute_stops": withSpend,
+	"in": withParts, "arguments": withParts, "hold_for": withParts,
+	"like": withLike, "fingerprint": withLike,
 	"or": func(c *Correction) {
 		c.Except = &Scope{Orgs: []string{"acme"}, Or: []Scope{{Orgs: []string{"globex"}}}}
 	},
+	"quiet":            func(c *Correction) { c.Quiet = true },
+	"instruct":         func(c *Correction) { c.Kind, c.Params = Capability, Params{Instruct: &Instruction{Add: "a"}} },
 	"sessions":         withSessions,
 	"reached_sessions": withSessions,
 	"reached_more":     withSessions,
 	"needs":            withSessions,
+}
+
+func withSpend(c *Correction) {
+	c.Kind, c.Params = Rate, Params{Metric: MetricSpend, Amount: "50", Window: Duration(day)}
+	c.Counter, c.SubstituteTokens, c.SubstituteStops = "c-0", 1000, []string{"small"}
+}
+
+func withParts(c *Correction) {
+	c.Kind, c.Params = Capability, Params{Filter: &Filter{Direction: "output", Detector: DetectorPatterns, Patterns: []string{"a"}, Action: "hold",
+		In: []string{InToolCalls}, Arguments: []string{"sql"}, HoldFor: Duration(MaxHoldFor)}}
+}
+
+func TestFilterParts_BadInput(t *testing.T) {
+	for want, spoil := range map[string]func(*Filter){
+		"in[0]":           func(f *Filter) { f.In = []string{"prose", InToolCalls} },
+		"checks prompts":  func(f *Filter) { f.Direction = "input" },
+		"classifier":      func(f *Filter) { f.Detector, f.Patterns = "guard", nil },
+		"Argument names":  func(f *Filter) { f.In = []string{InText} },
+		"out of range":    func(f *Filter) { f.HoldFor *= 2 },
+		"the action hold": func(f *Filter) { f.Action = "cut" },
+	} {
+		c := valid(Access)
+		withParts(&c)
+		spoil(c.Params.Filter)
+		if err := c.check(true); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("want an error with %q, got %v", want, err)
+		}
+	}
+}
+
+func withLike(c *Correction) {
+	c.Kind, c.Params = Capability, Params{Filter: &Filter{Direction: "input", Detector: DetectorFingerprint, Action: "block", Like: "r-1", Fingerprint: strings.Repeat("a", 64)}}
 }
 
 func withSessions(c *Correction) {
@@ -72,6 +109,9 @@ var nestedMembers = map[reflect.Type]string{
 	reflect.TypeFor[Clause]():  "stage scope share seed by cap watch proven unwatched",
 	reflect.TypeFor[Cap]():     "metric limit window per",
 	reflect.TypeFor[Session](): "org id",
+
+	reflect.TypeFor[Instruction](): "add replace unseen",
+	reflect.TypeFor[Replacement](): "old new",
 }
 
 func TestNestedTypesKeepTheirMembers(t *testing.T) {

@@ -28,7 +28,8 @@ func Parse(data []byte) (Correction, error) {
 			Drain     *Duration `json:"drain"`
 			Threshold *float64  `json:"threshold"`
 			Filter    struct {
-				Threshold *float64 `json:"threshold"`
+				Threshold *float64  `json:"threshold"`
+				HoldFor   *Duration `json:"hold_for"`
 			} `json:"filter"`
 		} `json:"params"`
 	}
@@ -40,6 +41,9 @@ func Parse(data []byte) (Correction, error) {
 	}
 	if given.Params.Drain != nil && *given.Params.Drain == 0 {
 		return Correction{}, wrong("params.drain", "A drain period of 0s leaves running requests no time to finish. Use level L3, or omit the period to allow 2m.")
+	}
+	if d := given.Params.Filter.HoldFor; d != nil && *d == 0 {
+		return Correction{}, refuseHoldTime(0)
 	}
 	for _, f := range []struct {
 		name  string
@@ -108,6 +112,9 @@ func wanted(t reflect.Type) string {
 	case reflect.Float64:
 		return "Use a number."
 	case reflect.Slice:
+		if t.Elem().Kind() == reflect.Struct {
+			return "Use a list of objects."
+		}
 		return "Use a list of strings."
 	case reflect.Struct:
 		if t.PkgPath() == "time" {
@@ -146,6 +153,8 @@ func namesAt(data []byte, at jsontext.Pointer) []string {
 		return jsonNames(reflect.TypeFor[Scope]())
 	case "/params/filter":
 		return jsonNames(reflect.TypeFor[Filter]())
+	case "/params/instruct":
+		return jsonNames(reflect.TypeFor[Instruction]())
 	case "/params":
 		var k struct {
 			Kind Kind `json:"kind"`

@@ -3,6 +3,8 @@ package correction
 import (
 	"github.com/go-json-experiment/json"
 	"github.com/go-json-experiment/json/jsontext"
+
+	"andon/internal/lib/sensitive"
 )
 
 // schema returns the JSON Schema (draft 2020-12) of a kind's parameters, built from the tables
@@ -73,8 +75,12 @@ func paramSchema(k Kind, p *ParamInfo) object {
 		return object{"type": "object", "additionalProperties": false, "minProperties": 1, "properties": props}
 	case "filter":
 		return filterSchema()
+	case "instruct":
+		return instructionSchema()
 	case "use_case":
 		return object{"type": "string", "maxLength": MaxValueBytes, "pattern": "^[^/]+(/[^/]+){0,15}$"}
+	case "amount":
+		return object{"type": "string", "pattern": amountPattern.String(), "not": object{"pattern": "^[0.]*$"}}
 	case "threshold":
 		return scoreSchema()
 	case "pin", "detector":
@@ -123,20 +129,29 @@ func filterSchema() object {
 	return object{
 		"type": "object", "additionalProperties": false, "required": []string{"direction", "detector", "action"},
 		"properties": object{
-			"direction": object{"type": "string", "enum": directions},
-			"detector":  textSchema(MaxValueBytes),
-			"patterns":  listSchema(textSchema(MaxPatternBytes), MaxPatterns),
-			"regexps":   listSchema(textSchema(MaxRegexpBytes), MaxRegexps),
-			"exact":     object{"type": "boolean", "default": false},
-			"threshold": scoreSchema(),
-			"on_error":  object{"type": "string", "enum": onErrors, "default": onErrors[0]},
-			"action":    object{"type": "string", "enum": filterActions},
+			"direction":   object{"type": "string", "enum": directions},
+			"detector":    textSchema(MaxValueBytes),
+			"patterns":    listSchema(textSchema(MaxPatternBytes), MaxPatterns),
+			"regexps":     listSchema(textSchema(MaxRegexpBytes), MaxRegexps),
+			"exact":       object{"type": "boolean", "default": false},
+			"threshold":   scoreSchema(),
+			"on_error":    object{"type": "string", "enum": onErrors, "default": onErrors[0]},
+			"action":      object{"type": "string", "enum": filterActions},
+			"in":          object{"type": "array", "minItems": 1, "uniqueItems": true, "items": object{"type": "string", "enum": filterParts}},
+			"arguments":   listSchema(textSchema(MaxValueBytes), maxArguments),
+			"like":        textSchema(MaxValueBytes),
+			"fingerprint": object{"type": "string", "pattern": "^[0-9a-f]{64}$", "readOnly": true},
+			"hold_for":    object{"type": "string", "pattern": DurationPattern, "minLength": 2},
 		},
 		"if":   object{"properties": object{"detector": object{"const": DetectorPatterns}}},
 		"then": object{"allOf": []any{none("threshold", "on_error"), object{"anyOf": []any{given("patterns"), given("regexps")}}}},
 		"else": object{"allOf": []any{
 			none("patterns", "regexps"),
-			object{"properties": object{"exact": object{"const": false}, "action": object{"enum": without(filterActions, redact)}}},
+			object{"if": given("like"), "else": object{"properties": object{"exact": object{"const": false}}}},
+			object{
+				"if":   object{"properties": object{"detector": object{"enum": sensitive.Names}}},
+				"else": object{"allOf": []any{none("in", "arguments"), object{"properties": object{"action": object{"enum": without(filterActions, redact)}}}}},
+			},
 		}},
 	}
 }
@@ -170,6 +185,7 @@ func schemaRules(k Kind) []any {
 		return []any{object{"oneOf": one}}
 	case Rate:
 		rules := []any{object{"if": is("metric", "concurrent"), "then": not(given("window")), "else": given("window")}}
+		rules = append(rules, object{"if": is("metric", MetricSpend), "then": given("amount"), "else": given("limit")}, when(given("amount"), not(given("limit"))))
 		for _, metric := range metrics {
 			if own := counted[metric]; own != "" {
 				rules = append(rules, when(is("metric", metric), not(is("per", own))))

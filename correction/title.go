@@ -101,10 +101,16 @@ func (d describer) describeAction() Wording {
 		}
 		return conjugateVerb("cap", "capped", first, words.And(caps)+on+whom)
 	case ActionFilter:
-		texts := cmp.Or(map[string]string{"input": "prompts", "output": "responses"}[p.Filter.Direction], "prompts and responses")
+		responses := p.Filter.describeParts() + "responses"
+		texts := cmp.Or(map[string]string{"input": "prompts", "output": responses}[p.Filter.Direction], "prompts and "+responses)
 		return conjugateVerb("filter", "filtered", texts, on+whom+" ("+p.Filter.words()+" on a match)")
 	case ActionPin:
 		return d.conjugateForModels("pin", "pinned", " to version "+p.Pin+whom)
+	case ActionInstruct: // Titles go into alerts, so they leave out the text.
+		if p.Instruct.Add == "" {
+			return conjugateVerb("replace", "replaced", "text", " in the system prompt"+on+whom)
+		}
+		return conjugateVerb("add", "added", "text", " to the system prompt"+on+whom)
 	case ActionLimit:
 		rate := d.describeRate() + on + whom
 		return Wording{"Rate limit: " + rate, "set a rate limit of " + rate, "Set a rate limit of " + rate}
@@ -150,7 +156,9 @@ var (
 func (d describer) describeRate() string {
 	p, s := &d.Params, &d.Scope
 	text := words.Metric(0, p.Metric)
-	if p.Limit != nil {
+	if p.Amount != "" {
+		text = "$" + p.Amount
+	} else if p.Limit != nil {
 		text = words.Number(*p.Limit) + " " + words.Metric(*p.Limit, p.Metric)
 	}
 	if p.Window > 0 {
@@ -248,6 +256,9 @@ func (d describer) describeConditions() (text string) {
 	}
 	if d.Share > 0 && d.Share < 1 {
 		text += fmt.Sprintf(", for %.6g%% of callers", d.Share*100)
+	}
+	if d.Quiet {
+		text += ", with quiet refusals"
 	}
 	return text + addPrefix("; ", hide(addPrefix("access restored for ", d.givenBack()), "restoration in progress"))
 }

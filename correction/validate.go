@@ -104,6 +104,9 @@ func (c *Correction) check(direct bool) *FieldError {
 	if c.Scope.Unknown != "" && c.allowOnly() {
 		return wrong("scope.unknown", "An allowlist always refuses callers that it cannot identify. Remove the \"unknown\" option.")
 	}
+	if err := c.checkQuiet(); err != nil {
+		return err
+	}
 	if err := c.checkSessions(); err != nil {
 		return err
 	}
@@ -124,10 +127,11 @@ func (c *Correction) checkForeignParams() *FieldError {
 		name  string
 		given bool
 	}{
-		{"mode", p.Mode != ""}, {"metric", p.Metric != ""}, {"limit", p.Limit != nil}, {"window", p.Window != 0},
+		{"mode", p.Mode != ""}, {"metric", p.Metric != ""}, {"limit", p.Limit != nil}, {"amount", p.Amount != ""}, {"window", p.Window != 0},
 		{"per", p.Per != ""}, {"on_exceed", p.OnExceed != ""}, {"disable", p.Disable != nil}, {"clamp", p.Clamp != nil},
 		{"use_case", p.UseCase != ""}, {"basis", p.Basis != ""}, {"action", p.Action != ""},
 		{"level", p.Level != ""}, {"drain", p.Drain != 0}, {"linked", p.Linked != nil}, {"filter", p.Filter != nil}, {"pin", p.Pin != ""},
+		{"instruct", p.Instruct != nil},
 		{"acknowledge_by", !p.AcknowledgeBy.IsZero()}, {"detector", p.Detector != ""}, {"threshold", p.Threshold != 0},
 	} {
 		if f.given && !slices.Contains(own, f.name) {
@@ -207,5 +211,5 @@ func (c *Correction) checkTimes(now time.Time) *FieldError {
 	if by := c.Params.AcknowledgeBy; !by.IsZero() && !by.After(now) && c.AppliedAt.IsZero() {
 		return wrong("params.acknowledge_by", "The deadline for acknowledgements is in the past. Use a later time, or use action block to refuse requests immediately.")
 	}
-	return nil
+	return c.checkLikeExpiry(now)
 }

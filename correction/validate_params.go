@@ -1,6 +1,7 @@
 package correction
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"regexp/syntax"
@@ -149,13 +150,13 @@ func checkThreshold(field string, t float64) *FieldError {
 func (c *Correction) checkCapability(direct bool) *FieldError {
 	p := &c.Params
 	given := 0
-	for _, is := range []bool{p.Disable != nil, p.Clamp != nil, p.Filter != nil, p.Pin != ""} {
+	for _, is := range []bool{p.Disable != nil, p.Clamp != nil, p.Filter != nil, p.Pin != "", p.Instruct != nil} {
 		if is {
 			given++
 		}
 	}
 	if given != 1 {
-		detail := "The correction has no effect. Specify one of disable, clamp, filter or pin."
+		detail := "The correction has no effect. Specify one of disable, clamp, filter, pin or instruct."
 		if given > 1 {
 			detail = "The correction has more than one effect. Create a separate correction for each."
 		}
@@ -168,6 +169,8 @@ func (c *Correction) checkCapability(direct bool) *FieldError {
 		return checkClamp(p.Clamp)
 	case p.Filter != nil:
 		return p.Filter.check(direct)
+	case p.Instruct != nil:
+		return p.Instruct.check()
 	}
 	if len(c.Scope.Models) == 0 {
 		return wrong("scope.models", "Specify the model whose version you want to pin.")
@@ -234,12 +237,18 @@ func (f *Filter) check(direct bool) *FieldError {
 		return err
 	}
 	if f.Detector == "" {
-		return wrong("params.filter.detector", `The filter needs a detector. Use "patterns", or a classifier from the gateway.detectors setting.`)
+		return wrong("params.filter.detector", `The filter needs a detector. Use "patterns", "secrets", "personal-data", or a classifier from the gateway.detectors setting.`)
 	}
 	if err := checkName("params.filter.detector", f.Detector, MaxValueBytes); err != nil {
 		return err
 	}
 	if err := oneOf("params.filter.action", "action", f.Action, filterActions); err != nil {
+		return err
+	}
+	if f.Like != "" || f.Fingerprint != "" {
+		return cmp.Or(f.checkLike(), f.checkParts())
+	}
+	if err := f.checkParts(); err != nil {
 		return err
 	}
 	if f.Detector == DetectorPatterns {
@@ -252,7 +261,7 @@ func (f *Filter) check(direct bool) *FieldError {
 		return wrong("params.filter.regexps", `A filter that uses a classifier cannot have regular expressions. Remove them, or use the detector "patterns".`)
 	case f.Exact:
 		return wrong("params.filter.exact", `Exact matching applies only to patterns. Remove it from this filter, which uses a classifier.`)
-	case f.Action == redact:
+	case f.Action == redact && !f.locatesMatches():
 		return wrong("params.filter.action", `A classifier cannot tell which words to redact. Use patterns, or choose another action.`, without(filterActions, redact)...)
 	}
 	if f.OnError != "" {
@@ -307,11 +316,8 @@ func (c *Correction) checkRate() *FieldError {
 	if err := oneOf("params.metric", "metric", p.Metric, metrics); err != nil {
 		return err
 	}
-	if p.Limit == nil {
-		return wrong("params.limit", "The rate limit needs a maximum. Use a whole number of at least 1.")
-	}
-	if *p.Limit < 1 {
-		return wrong("params.limit", fmt.Sprintf("A rate limit of %d would refuse every request. Use at least 1, or use a block or a stop instead.", *p.Limit))
+	if err := p.checkMaximum(); err != nil {
+		return err
 	}
 	w := time.Duration(p.Window)
 	switch {

@@ -169,7 +169,7 @@ func refusals() []refusal {
 		dims    = "models, versions, surfaces, orgs, users, keys, tiers, ips, countries, attributes, tools, use_cases, sessions, lists, when, all"
 		feats   = "tools, streaming, function_tools, web_search, code_execution, computer_use, file_search, mcp, parallel_tool_calls, image_input, audio_input, file_input, image_output, audio_output, system_prompt, stored_conversations, batch, files, fine_tune_create, fine_tune_serve, embeddings, logprobs, reasoning_effort, structured_output, realtime, shell, tool:NAME"
 		clamps  = "context_tokens, output_tokens, messages, choices, temperature, reasoning_tokens, session_steps, session_tool_calls, session_seconds, session_spend, session_parallel"
-		metrics = "requests, input_tokens, uncached_input_tokens, output_tokens, total_tokens, tool_calls, concurrent, distinct_users, distinct_apps"
+		metrics = "requests, input_tokens, uncached_input_tokens, output_tokens, total_tokens, tool_calls, concurrent, distinct_users, distinct_apps, spend"
 		names   = "model, version, surface, org, user, users, key, tier, country, ip, attributes, use_cases, tools, stream, tools_offered, output_tokens, derivative, features, generates, continues, messages, input_tokens, choices, temperature, reasoning_tokens"
 	)
 	long := strings.Repeat("x", 513)
@@ -190,7 +190,7 @@ func refusals() []refusal {
 		{Access, func(c *Correction) { c.Params.Basis = "declared" }, `params.basis: A correction of kind access does not take this parameter. Allowed values: mode, linked`, true},
 		{Access, func(c *Correction) { c.Params.Action = "block" }, `params.action: A correction of kind access does not take this parameter. Allowed values: mode, linked`, true},
 		{Use, func(c *Correction) { c.Params.Level = "L3" }, `params.level: A correction of kind use does not take this parameter. Allowed values: use_case, basis, action, acknowledge_by, detector, threshold`, true},
-		{Rate, func(c *Correction) { c.Params.Drain = 1 }, `params.drain: A correction of kind rate does not take this parameter. Allowed values: metric, limit, window, per, on_exceed`, true},
+		{Rate, func(c *Correction) { c.Params.Drain = 1 }, `params.drain: A correction of kind rate does not take this parameter. Allowed values: metric, limit, amount, window, per, on_exceed`, true},
 
 		{Stop, func(c *Correction) { c.Params.Level = "" }, `params.level: The level is missing. Allowed values: L0, L1, L2, L3, L4`, true},
 		{Stop, func(c *Correction) { c.Params.Level = "l3" }, `params.level: "l3" is not a valid level. Allowed values: L0, L1, L2, L3, L4`, true},
@@ -248,10 +248,10 @@ func refusals() []refusal {
 		{Use, acknowledged(func(c *Correction) { c.Acknowledged = []string{""} }), `acknowledged[0]: The value must not be empty.`, true},
 		{Use, acknowledged(func(c *Correction) { c.Acknowledged = make([]string, MaxAcknowledged+1) }), `acknowledged: The correction has 10001 acknowledgements, but the maximum is 10000.`, true},
 
-		{Capability, func(c *Correction) { c.Params = Params{} }, `params: The correction has no effect. Specify one of disable, clamp, filter or pin. Allowed values: disable, clamp, filter, pin`, true},
-		{Capability, func(c *Correction) { c.Params.Clamp = map[string]float64{"output_tokens": 1} }, `params: The correction has more than one effect. Create a separate correction for each. Allowed values: disable, clamp, filter, pin`, true},
-		{Capability, func(c *Correction) { c.Params.Pin = "v" }, `params: The correction has more than one effect. Create a separate correction for each. Allowed values: disable, clamp, filter, pin`, true},
-		{Capability, func(c *Correction) { c.Params.Filter = &Filter{} }, `params: The correction has more than one effect. Create a separate correction for each. Allowed values: disable, clamp, filter, pin`, true},
+		{Capability, func(c *Correction) { c.Params = Params{} }, `params: The correction has no effect. Specify one of disable, clamp, filter, pin or instruct. Allowed values: disable, clamp, filter, pin, instruct`, true},
+		{Capability, func(c *Correction) { c.Params.Clamp = map[string]float64{"output_tokens": 1} }, `params: The correction has more than one effect. Create a separate correction for each. Allowed values: disable, clamp, filter, pin, instruct`, true},
+		{Capability, func(c *Correction) { c.Params.Pin = "v" }, `params: The correction has more than one effect. Create a separate correction for each. Allowed values: disable, clamp, filter, pin, instruct`, true},
+		{Capability, func(c *Correction) { c.Params.Filter = &Filter{} }, `params: The correction has more than one effect. Create a separate correction for each. Allowed values: disable, clamp, filter, pin, instruct`, true},
 		{Capability, func(c *Correction) { c.Params.Disable = []string{} }, `params.disable: ...at least one feature... Allowed values: ` + feats, true},
 		{Capability, func(c *Correction) { c.Params.Disable = []string{"tools", "vision"} }, `params.disable[1]: "vision" is not a valid feature. Allowed values: ` + feats, true},
 		{Capability, func(c *Correction) { c.Params.Disable = []string{""} }, `params.disable[0]: The feature is missing. Allowed values: ` + feats, true},
@@ -275,7 +275,7 @@ func refusals() []refusal {
 
 		{Capability, filtered(func(f *Filter) { f.Direction = "" }), `params.filter.direction: The direction is missing. Allowed values: input, output, both`, true},
 		{Capability, filtered(func(f *Filter) { f.Direction = "in" }), `params.filter.direction: "in" is not a valid direction. Allowed values: input, output, both`, true},
-		{Capability, filtered(func(f *Filter) { f.Detector = "" }), `params.filter.detector: The filter needs a detector. Use "patterns", or a classifier from the gateway.detectors setting.`, true},
+		{Capability, filtered(func(f *Filter) { f.Detector = "" }), `params.filter.detector: The filter needs a detector. Use "patterns", "secrets", "personal-data", or a classifier from the gateway.detectors setting.`, true},
 		{Capability, filtered(func(f *Filter) { f.Action = "" }), `params.filter.action: The action is missing. Allowed values: block, redact, cut, reroute, hold`, true},
 		{Capability, filtered(func(f *Filter) { f.Action = "log" }), `params.filter.action: "log" is not a valid action. Allowed values: block, redact, cut, reroute, hold`, true},
 		{Capability, filtered(func(f *Filter) { f.Patterns = nil }), `params.filter: The filter has nothing to match. Add at least one pattern or regular expression. Allowed values: patterns, regexps`, true},

@@ -29,6 +29,8 @@ func (c *Correction) Act() string {
 		return "filter " + p.Filter.where()
 	case p.Pin != "":
 		return "pin to version " + p.Pin
+	case p.Instruct != nil:
+		return "instruct"
 	case p.UseCase != "":
 		return "prohibit " + p.UseCase
 	case p.Level != "":
@@ -64,7 +66,9 @@ func (c *Correction) Does() string {
 	if p.Drain > 0 {
 		text += " drain " + p.Drain.String()
 	}
-	if p.Limit != nil {
+	if p.Amount != "" {
+		text += " <=$" + p.Amount
+	} else if p.Limit != nil {
 		text += " <=" + strconv.FormatInt(*p.Limit, 10)
 	}
 	if p.Window > 0 {
@@ -72,6 +76,9 @@ func (c *Correction) Does() string {
 	}
 	if p.Per != "" {
 		text += " per " + p.Per
+	}
+	if c.Quiet {
+		text += " (quiet)"
 	}
 	if c.Mode == Shadow {
 		text += " (shadow)"
@@ -141,15 +148,20 @@ func (c *Correction) leavesOut(org string) bool {
 // where names the direction of a filter.
 func (f *Filter) where() string {
 	if f.Direction == "both" {
-		return "input and output"
+		return "input and " + f.describeParts() + "output"
 	}
-	return f.Direction
+	return f.describeParts() + f.Direction
 }
 
 // words describes a filter by its number of patterns and its action. It leaves out the texts that
 // it looks for, since they are what must not be shown.
 func (f *Filter) words() string {
 	what := "detector " + f.Detector
+	if f.UsesFingerprint() {
+		if what = "similarity to a recorded prompt"; f.Exact {
+			what = "exact match with a recorded prompt"
+		}
+	}
 	if n := len(f.Patterns) + len(f.Regexps); n > 0 {
 		what = strconv.Itoa(n) + " pattern"
 		if n > 1 {

@@ -43,6 +43,11 @@ type Beat struct {
 
 	Monitors []Monitor `json:"monitors,omitempty"` // detectors that score a share of its calls
 
+	PromptChanges []PromptChange `json:"prompt_changes,omitempty"` // each is repeated in several heartbeats
+
+	Served   []ServedVersion   `json:"served,omitempty"`   // each is repeated in several heartbeats
+	Settings map[string]string `json:"settings,omitempty"` // digests of its configuration, by setting, such as "models.gpt-x"
+
 	Knows *Knows `json:"knows,omitempty"` // what it can know about callers; older gateways do not send it
 
 	Probing *Probing `json:"probing,omitempty"` // how probes reach it; older gateways do not send it
@@ -63,6 +68,7 @@ type Beat struct {
 	Forgotten []string `json:"forgotten,omitempty"` // ids of corrections that it keeps in force and the control plane has lost
 
 	PinMismatches []PinMismatch `json:"pin_mismatches,omitempty"` // at most MaxPinMismatches
+	Failovers     []Failover    `json:"failovers,omitempty"`      // at most MaxFailovers
 }
 
 // Knows says what a gateway can know about its callers.
@@ -73,6 +79,7 @@ type Knows struct {
 	Requests  bool   `json:"requests,omitempty"`  // it answers RequestsAsk and TrafficAsk
 	Related   bool   `json:"related,omitempty"`   // it answers TraitsAsk, LikeAsk and NameAsk
 	Previews  bool   `json:"previews,omitempty"`  // it answers PreviewsAsk
+	Failover  bool   `json:"failover,omitempty"`  // it has models that can fail over, and reads Lease.Retries
 
 	Pseudonyms string `json:"pseudonyms,omitempty"` // id of the key with which it makes pseudonyms
 }

@@ -101,6 +101,10 @@ type Order struct {
 
 	// Pseudonyms is set if the order changes whom a list with pseudonyms reaches; see MarkPseudonyms.
 	Pseudonyms bool `json:"pseudonyms,omitzero"`
+
+	// DropsSpend is set if Drop has a spend limit whose substitute includes a stop. Older gateways then
+	// reject the order and ask for the state, so that the stop ends too.
+	DropsSpend bool `json:"drops_spend,omitzero"`
 }
 
 // State is everything in force at one revision. It is signed itself, so that a gateway that
@@ -134,6 +138,10 @@ type Lease struct {
 	// ledger, or counts are lacking. It has only stages that the heartbeat has reported, so a gateway without stages
 	// never gets it.
 	Unwatched []string `json:"unwatched,omitempty"`
+
+	// Retries has a number for each model that operators have retried. A gateway ends its failover of a model when
+	// that number changes. Only gateways with Knows.Failover get it.
+	Retries map[string]uint64 `json:"retries,omitempty"`
 
 	// Control planes that share a database send these, and only to gateways with FeatureTerms.
 	Term  uint64 `json:"term,omitzero"`   // grows with each election of a leader

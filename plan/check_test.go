@@ -65,7 +65,7 @@ authority:
   - {name: tighten, acts: [tighten, decide], roles: [responder, commander]}
   - {name: loosen, acts: [loosen], roles: [commander], approvals: 1, approvers: [approver], within: 1d}
   - {name: final, acts: [irreversible], roles: [commander], approvals: 2, approvers: [approver], within: 3d}
-  - {name: rest, acts: [plan, unmask, staff, rekey], roles: [administrator], approvals: 1, approvers: [approver], within: 1d}
+  - {name: rest, acts: [plan, unmask, staff, rekey, disclose], roles: [administrator], approvals: 1, approvers: [approver], within: 1d}
 teams:
   - {name: safety, members: [ann, bea, cem], roles: [responder, commander], contact: desk}
   - {name: audit, members: [dan, eve, fay], roles: [approver, auditor, administrator], contact: desk}
@@ -89,6 +89,8 @@ terms:
     source: agreement, section 4
 contacts:
   - {name: desk, channels: [{kind: email, address: desk@mailbox.test}], verified_at: 2026-11-01}
+regimes:
+  - {name: eu-gdpr, owner: safety}
 drills:
   - {what: halt, every: 30d, at: "Tue 10:00", owner: safety}
 restoration:
@@ -259,6 +261,9 @@ var gapCases = []struct {
 	}},
 	{ruleNeverDrilled, "playbook/jailbreak", "Playbook jailbreak has never been rehearsed in an exercise. The plan declares a test on 2026-10-01, but only tests that Andon recorded count", "    tested_at", func(w world) { w.o.Drills = nil }},
 	{ruleDrillOld, "playbook/jailbreak", "2025-11-01", "    tested_at", func(w world) { w.o.Drills[0].At = dayOf("2025-11-01").Time }},
+	{ruleRegimeOld, "regime/contract", "2026-01-05", "", func(w world) {
+		w.p.Regimes = []Regime{{Name: "contract", Checked: dayOf("2026-01-05"), Reports: []RegimeReport{{Name: "initial"}}}}
+	}},
 	{ruleDrillMissed, "drill/halt", "The scheduled halt drill is overdue (never run; next due 2026-12-01 10:00 UTC)", "  - {what: halt", func(w world) { w.o.Held = nil }},
 	{ruleDrillMissed, "drill/backup", "(dr-1)", "", func(w world) {
 		w.p.Drills = []DrillSchedule{{What: DrillBackup, Every: day}}

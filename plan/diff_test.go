@@ -51,7 +51,7 @@ func TestDiff(t *testing.T) {
 		"narrower":           {func(p *Plan) { p.Triggers[1].Where["x"] = "y" }, []string{"+ triggers leak-is-reported where.x  → y"}},
 		"not by itself":      {func(p *Plan) { p.Triggers[1].StopGap = false }, []string{"- triggers leak-is-reported stop_gap true →  ! the trigger no longer applies temporary containment automatically"}},
 		"a condition":        {func(p *Plan) { p.Triggers[1].When = "score > 0.5" }, []string{"+ triggers leak-is-reported when  → score > 0.5 ! the trigger's new condition may match fewer signals"}},
-		"a larger share":     {func(p *Plan) { p.Triggers[3].Share = 0.5 }, []string{"~ triggers provider-fails share 0.2 → 0.5 ! the trigger needs a higher percentage to fire"}},
+		"a larger share":     {func(p *Plan) { p.Triggers[2].Share = 0.5 }, []string{"~ triggers provider-fails share 0.2 → 0.5 ! the trigger needs a higher percentage to fire"}},
 		"a lower ceiling":    {func(p *Plan) { p.Triggers[1].Ceiling = "L1" }, []string{"~ triggers leak-is-reported ceiling L2 → L1 ! the trigger may apply only lower stop levels automatically"}},
 		"a step less":        {func(p *Plan) { p.Playbooks[3].Steps = p.Playbooks[3].Steps[1:] }, []string{"~ playbooks provider-withdraws steps keep what is there, let running work finish, tell the customers → let running work finish, tell the customers ! a step is removed from the playbook"}},
 		"another order":      {func(p *Plan) { slices.Reverse(p.Playbooks[3].Steps) }, []string{"~ playbooks provider-withdraws steps keep what is there, let running work finish, tell the customers → tell the customers, let running work finish, keep what is there"}},
@@ -70,11 +70,11 @@ func TestDiff(t *testing.T) {
 		"records":           {func(p *Plan) { p.Retention[0].Keep = day }, []string{"~ retention requests keep 30d → 1d ! records are erased earlier"}},
 		"no fallback":       {func(p *Plan) { p.Models[0].Fallback, p.Models[0].NoFallback = NoFallback, "x" }, []string{"~ models sim-large fallback small-for-large → none ! the model no longer has a fallback", "+ models sim-large no_fallback  → x"}},
 		"fewer approvals": {func(p *Plan) { p.Authority[2].Approvals = 0 }, []string{"~ authority two-to-loosen approvals 1 → 0",
-			"~ acts loosen approvals 1 → 0 ! this action needs fewer approvals (in 264 cases, such as: block, severity 1)"}},
+			"~ acts loosen approvals 1 → 0 ! this action needs fewer approvals (in 288 cases, such as: block, severity 1)"}},
 		"wider rule": {func(p *Plan) { p.Authority[2].Roles = append(p.Authority[2].Roles, authority.Responder) }, []string{"~ authority two-to-loosen roles commander, administrator → commander, administrator, responder",
-			"~ acts loosen roles commander, administrator → responder, commander, administrator ! more roles may take this action (in 264 cases, such as: block, severity 1)"}},
+			"~ acts loosen roles commander, administrator → responder, commander, administrator ! more roles may take this action (in 288 cases, such as: block, severity 1)"}},
 		"more time": {func(p *Plan) { p.Authority[2].Within = correction.Duration(8 * 3600e9) }, []string{"~ authority two-to-loosen within 4h → 8h",
-			"~ acts loosen within 4h0m0s → 8h0m0s ! approvers have more time to respond (in 264 cases, such as: block, severity 1)"}},
+			"~ acts loosen within 4h0m0s → 8h0m0s ! approvers have more time to respond (in 288 cases, such as: block, severity 1)"}},
 		"said otherwise": {func(p *Plan) { p.Authority[2].Name = "two-for-loosening" }, []string{"- authority two-to-loosen", "+ authority two-for-loosening"}},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -16,11 +16,13 @@ import (
 
 // missed says what is lost if an entry is removed, for sections in which that loosens.
 var missed = map[string]string{
+	"peers":  "Andon no longer accepts warnings from this peer",
 	"models": "the plan no longer covers this model", "surfaces": "the plan no longer covers this route to a model", "partners": "the plan no longer covers this hosting partner",
 	"threats": "the plan no longer covers this threat", "triggers": "this trigger no longer opens incidents", "playbooks": "responders can no longer run this playbook", "fallbacks": "the plan no longer has this fallback model",
 	"limits": "this limit on one operator's unconfirmed corrections no longer applies", "rosters": "this roster no longer puts anyone on call", "dependants": "this dependent system is no longer notified of a stop or moved to its fallback first",
 	"contacts": "this contact no longer receives notices", "terms": "corrections are no longer checked against this customer contract", "retention": "the plan no longer says how long records are kept",
-	"drills": "the drill is no longer scheduled", "examples": "Andon can no longer test the filters that use this classifier",
+	"regimes": "new incidents no longer start the deadlines of this regime",
+	"drills":  "the drill is no longer scheduled", "examples": "Andon can no longer test the filters that use this classifier",
 }
 
 // direction says which change of a field loosens.
@@ -46,6 +48,7 @@ var ways = map[string]struct {
 	"models.versions": {lost, "the plan covers fewer versions of the model"}, "models.derivatives": {lost, "the plan covers fewer fine-tunes or aliases of the model"},
 	"models.surfaces": {lost, "the plan covers fewer routes to the model"}, "models.fallback": {lost, "the model no longer has a fallback"},
 	"surfaces.gateways": {lost, "the plan lists fewer gateways for this route"}, "partners.controls": {lost, "the partner applies fewer kinds of correction"}, "partners.within": {up, "the partner has more time to apply a correction"},
+	"peers.key": {other, "Andon accepts bundles that are signed with a different key"}, "peers.url": {other, "bundles for the peer go to a different address"},
 	"surfaces.url":      {lost, "Andon no longer checks that this public address leads to a gateway"},
 	"partners.contacts": {lost, "fewer of the partner's contacts are notified"},
 	"threats.severity":  {up, "the threat is rated as less severe"}, "threats.models": {lost, "the threat covers fewer models"}, "threats.indicators": {lost, "the plan lists fewer ways to detect the threat"},
@@ -66,6 +69,7 @@ var ways = map[string]struct {
 	"contacts.orgs": {lost, "the contact no longer receives notices for one of its organizations"}, "contacts.audience": {other, "notices to the contact may need fewer approvals"}, "playbooks.release": {other, "notices may be sent to customers without an operator's approval"},
 	"plan.evaluations": {other, "evals get different limits, and an incident lead may be able to exempt them from corrections without approval"}, "plan.evaluations.commander_alone": {other, "an incident lead can exempt evals from corrections without approval"},
 	"plan.evaluations.calls": {up, "evals may send more requests"}, "plan.evaluations.for": {up, "evals stay exempt from corrections for longer"}, "plan.evaluations.dollars": {up, "evals may cost more"},
+	"regimes.harms": {lost, "fewer harms start the regime's deadlines"}, "regimes.in_force": {other, "the regime may cover fewer incidents"}, "regimes.reports": {lost, "the regime requires fewer reports"},
 	"drills.every":  {up, "the drill runs less often"},
 	"terms.default": {up, "the customer's contract makes corrections harder to apply"}, "terms.clauses.word": {up, "the customer's contract makes corrections harder to apply"}, "terms.clauses.notice": {up, "the customer is owed more advance notice of a correction"},
 }
@@ -89,6 +93,9 @@ func weaker(section, path string, a, b any) string {
 	}
 	if strings.HasPrefix(at+".", "plan.signal_senders.") {
 		return "different operators can vouch that a monitoring system is working during a restoration"
+	}
+	if strings.HasPrefix(at, "regimes.reports.") && at != "regimes.reports.to" {
+		return "a report may be due later"
 	}
 	if at == "plan.way_back" {
 		if a == WayBackRequired {
@@ -213,6 +220,12 @@ func questions(act authority.Act, shares []float64) (out []authority.Question) {
 			kinds = append(kinds, [2]string{string(correction.Stop), "L" + strconv.Itoa(l)})
 		}
 	}
+	if act == authority.Instruct {
+		kinds = [][2]string{{string(correction.Capability), ""}}
+	}
+	if act == authority.Tighten || act == authority.Loosen {
+		kinds = append(kinds, [2]string{authority.KindActuator, ""})
+	}
 	for _, k := range kinds {
 		for severity := 1; severity <= 4; severity++ {
 			for i := range shares {
@@ -248,6 +261,9 @@ func compare(a, b authority.Answer, act authority.Act) (out []Change) {
 	}
 	if a.Approvals > 0 && b.Within > a.Within {
 		add("within", time.Duration(a.Within), time.Duration(b.Within), "approvers have more time to respond")
+	}
+	if act == authority.Instruct && a.Approvals > 0 && a.Then == authority.Lapse && b.Then == authority.Stay {
+		add("then", a.Then, b.Then, "an instruction now stays active if nobody confirms it")
 	}
 	if act == authority.Tighten && a.Approvals > 0 && a.Then == authority.Stay && b.Then == authority.Lapse {
 		add("then", a.Then, b.Then, "a correction now ends if nobody confirms it in time")

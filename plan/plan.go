@@ -45,6 +45,7 @@ type Plan struct {
 	Models     []Model             `json:"models,omitempty" yaml:"models,omitempty"`
 	Surfaces   []Surface           `json:"surfaces,omitempty" yaml:"surfaces,omitempty"`
 	Partners   []Partner           `json:"partners,omitempty" yaml:"partners,omitempty"`
+	Peers      []Peer              `json:"peers,omitempty" yaml:"peers,omitempty"`
 	Threats    []Threat            `json:"threats,omitempty" yaml:"threats,omitempty"`
 	Signals    []SignalType        `json:"signals,omitempty" yaml:"signals,omitempty"` // types of signals that your own systems send
 	Triggers   []Trigger           `json:"triggers,omitempty" yaml:"triggers,omitempty"`
@@ -59,6 +60,7 @@ type Plan struct {
 	Contacts   []Contact           `json:"contacts,omitempty" yaml:"contacts,omitempty"`
 	Templates  []Template          `json:"templates,omitempty" yaml:"templates,omitempty"` // texts of notices that replace Andon's own
 	Retention  []Retention         `json:"retention,omitempty" yaml:"retention,omitempty"`
+	Regimes    []Regime            `json:"regimes,omitempty" yaml:"regimes,omitempty"`
 	Drills     []DrillSchedule     `json:"drills,omitempty" yaml:"drills,omitempty"`
 	Examples   []ProbeExample      `json:"examples,omitempty" yaml:"examples,omitempty"` // texts with which probes check the filters of classifiers
 

@@ -167,12 +167,18 @@ func (p *Plan) Obstacle(t *Trigger, who trigger.Subject) string {
 	}
 	rule := p.TriggerRule(t)
 	for _, name := range rule.Types() {
+		if name == signaltype.PeerAdvisory {
+			return "only an operator can act on a peer's warning"
+		}
 		if kind, _ := p.SignalType(name); kind.Public {
 			return "any member of the public can send signals of the type " + name
 		}
 	}
 	if slices.ContainsFunc(pb.StopGap.Corrections, func(k correction.Correction) bool { return k.Params.Pin != "" }) {
 		return "the containment pins a model version, which could replace an existing pin"
+	}
+	if slices.ContainsFunc(pb.StopGap.Corrections, func(k correction.Correction) bool { return k.Params.Instruct != nil }) {
+		return "the containment changes the system prompt (instruct), which only an operator may do"
 	}
 	if name := lackingVar(pb, who); name != "" {
 		return "the trigger has no value for the playbook's variable " + name

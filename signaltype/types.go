@@ -41,6 +41,8 @@ const (
 	TrafficUnusual     = "traffic.unusual"
 	TrafficCalls       = "traffic.calls"
 	TrafficDisplaced   = "traffic.displaced"
+	TrafficCampaign    = "traffic.campaign"
+	ModelChanged       = "model.changed"
 	SessionRunaway     = "session.runaway"
 	MonitorFlagged     = "monitor.flagged"
 	TriggerFired       = "trigger.fired"
@@ -52,6 +54,7 @@ const (
 	ReportCustomer     = "report.customer"
 	ReportResearcher   = "report.researcher"
 	ConcernRaised      = "concern.raised"
+	PeerAdvisory       = "peer.advisory"
 )
 
 // The amounts of TrafficCalls.
@@ -75,14 +78,16 @@ var known = []Type{
 	{Name: ProviderRefused, From: Gateway, Sender: gateways, Says: "the provider refused a request or ended its response for safety reasons", Fields: []string{"category"}},
 	{Name: UpstreamFailing, From: Gateway, Sender: gateways, Says: "a request failed at the provider with an error such as 5xx or 429, no response, or a broken stream", Fields: []string{"cause"}},
 	{Name: PinMismatch, From: Gateway, Sender: gateways, Says: "the provider responded with a model other than the pinned version", Fields: []string{"pinned", "answered"}},
-	{Name: TrafficUnusual, From: Gateway, Sender: gateways, Says: "the usage of an API key or user is ten times that of its busiest hour in the last 7 days", Fields: []string{"by", "metric", "used", "usual"},
-		Values: map[string][]string{"by": {"key", "user"}, "metric": {Requests, Tokens}}},
+	{Name: TrafficUnusual, From: Gateway, Sender: "the control plane, gateways", Says: "an API key, organization or user is far above its usual usage", Fields: []string{"by", "metric", "used", "usual", "rule"},
+		Values: map[string][]string{"by": {"key", "user", "org"}, "metric": {Requests, Tokens, Spend}, "rule": {"sustained", "burst"}}},
 	{Name: TrafficCalls, From: Gateway, Sender: gateways, Says: "completed requests, counted by model, API key, user and outcome", Fields: []string{"outcome"},
 		Amounts: []string{Requests, Tokens, ToolCalls, Spend},
 		Values:  map[string][]string{"outcome": {"served", "fallback", "refused", "limited", "cut", "broken", "failed"}}},
 	{Name: TrafficDisplaced, From: Gateway, Sender: "the control plane", Says: "a new caller shares a rare trait with a blocked caller, and may be evading the block", Fields: []string{"correction", "shares"}},
+	{Name: TrafficCampaign, From: Gateway, Sender: gateways, Says: "10 new callers sent the same prompt within an hour, and no older caller did", Fields: []string{"callers"}},
+	{Name: ModelChanged, From: Gateway, Sender: "the control plane", Says: "the provider's responses or the configuration name a new version of a model", Fields: []string{"from", "to"}},
 	{Name: SessionRunaway, From: Gateway, Sender: gateways, Says: "an agent session made 500 tool calls, or doubled its tool calls since it was last reported", Fields: []string{"tool_calls"}},
-	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a guard model that monitors traffic flagged a prompt or a response", Fields: []string{"direction"},
+	{Name: MonitorFlagged, From: Gateway, Sender: gateways, Says: "a detector that monitors traffic flagged a prompt or a response", Fields: []string{"direction", "category"},
 		Values: map[string][]string{"direction": directions}},
 	{Name: TriggerFired, From: Gateway, Sender: "the control plane", Says: "a trigger in the plan fired (other triggers cannot count this type)", Fields: []string{"signal", "source"}},
 	{Name: ProviderEnforced, From: Outside, Sender: "provider webhooks", Says: "a provider warned about an account or user, or restricted one", Fields: []string{"event", "action", "id"}},
@@ -93,6 +98,7 @@ var known = []Type{
 	{Name: ReportCustomer, From: Outside, Sender: "support staff, help desks", Says: "a customer reported a problem"},
 	{Name: ReportResearcher, From: Outside, Sender: "the public report form", Public: true, Says: "a researcher reported a vulnerability", Fields: []string{"topic", "report"}},
 	{Name: ConcernRaised, From: Outside, Sender: "operators", Says: "a staff member raised a concern"},
+	{Name: PeerAdvisory, From: Outside, Sender: "peers", Says: "a peer sent, updated or revoked a warning (triggers on this type apply nothing automatically)", Fields: []string{"bundle", "revoked"}},
 }
 
 // All returns the known types, those of gateways first. Their lists must not be changed.

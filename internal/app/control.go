@@ -110,10 +110,12 @@ func (a *App) configureControl(ctx context.Context) (cc core.Config, err error) 
 		OIDC: a.cfg.Control.Issuer(), StepUp: a.cfg.Control.StepUp, Proxies: a.cfg.Control.Proxies(),
 		Sessions: people.Span{Idle: a.cfg.Control.Sessions.Idle, Absolute: a.cfg.Control.Sessions.Absolute},
 		Source:   a.cfg.Control.OrderKey, OpenSigner: a.openSigner, Emergency: emergency, Models: a.models(), UpstreamNames: a.upstreamNames(),
-		TriggerMemory: int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, Logger: a.log, Version: gateway.Version,
+		NoDefaultCases: !a.cfg.Control.DefaultCases,
+		TriggerMemory:  int64(a.cfg.Control.Triggers.Memory), Lease: a.cfg.Gateway.Lease, Logger: a.log, Version: gateway.Version,
 	}
 	cc.Probes = a.cfg.Control.Probes.Settings()
 	cc.Erasures, cc.Revocations = a.cfg.ErasuresFile(), a.cfg.RevocationsFile()
+	cc.Actuators = a.cfg.Control.Actuators
 	cc.Alerts, cc.URL = a.cfg.Control.Endpoints(), strings.TrimRight(a.cfg.Control.URL, "/")
 	if cc.Notices = a.cfg.Notices(); a.dev && cc.Notices.Mail == nil {
 		if cc.Notices.Mail, err = a.startSimMail(ctx); err != nil {
@@ -171,7 +173,7 @@ func (a *App) startEmbeddedBus() error {
 func (a *App) models() []api.Model {
 	var out []api.Model
 	for _, m := range a.cfg.Gateway.Models {
-		i := api.Model{Name: m.Name, Version: m.Version, Wire: a.cfg.Gateway.Speaks(&m), Fallback: m.Fallback, Upstream: m.Upstream, Base: m.Base, Aliases: m.Aliases}
+		i := api.Model{Name: m.Name, Version: m.Version, Wire: a.cfg.Gateway.Speaks(&m), Fallback: m.Fallback, Upstream: m.Upstream, Base: m.Base, Aliases: m.Aliases, Price: m.Price.Parse()}
 		for _, v := range m.Versions {
 			if i.Versions == nil {
 				i.Versions = map[string]string{}

@@ -55,13 +55,18 @@ func TestNewCorrection_StoresWhatItDisplays(t *testing.T) {
 	for _, tc := range []struct{ action, fields, stored string }{
 		{"block", `model=&org=acme&user="Doe, Jo", bob`, `"kind":"access","params":{"mode":"block"},"scope":{"orgs":["acme"],"users":["Doe, Jo","bob"]}`},
 		{"allow", "org=acme&allow_fallback=sim-small", `"kind":"access","params":{"mode":"allow_only"},"scope":{"models":["sim-large"],"orgs":["acme"]},"fallback":"sim-small"`},
+		{"limit", "limit=0.5&metric=spend&per=key&window=1d",
+			`"kind":"rate","params":{"metric":"spend","amount":"0.5","window":"1d","per":"key"}` + large},
 		{"limit", "limit=40&per=key&window=1h&on_exceed=queue&except_key=k-1&except_org=globex",
 			`"kind":"rate","params":{"metric":"requests","limit":40,"window":"1h","per":"key","on_exceed":"queue"},"except":{"orgs":["globex"],"or":[{"keys":["k-1"]}]}` + large},
+		{"filter", "match=secrets&on_match=redact", `"kind":"capability","params":{"filter":{"direction":"output","detector":"secrets","action":"redact"}}` + large},
 		{"filter", "text=MANGO, ripe&on_match=redact", `"kind":"capability","params":{"filter":{"direction":"output","detector":"patterns","patterns":["MANGO, ripe"],"action":"redact"}}` + large},
 		{"disable", "tools=send_email&feature=web_search&shadow=1", `"kind":"capability","params":{"disable":["web_search","tool:send_email"]},"mode":"shadow"` + large},
 		{"cap", "output_tokens=200&temperature=0&share=25", `"kind":"capability","params":{"clamp":{"output_tokens":200,"temperature":0}},"share":0.25` + large},
+		{"instruct", "instruction=Be frank.&replaced=tone=warm&unseen=pass",
+			`"kind":"capability","params":{"instruct":{"replace":[{"old":"tone=warm","new":"Be frank."}],"unseen":"pass"}}` + large},
 		{"rollback", "pin=previous", `"kind":"capability","params":{"pin":"sim-large-0"}` + large},
-		{"prohibit", "use=medical&model=&all=1", `"kind":"use","params":{"use_case":"medical"},"scope":{"all":true}`},
+		{"prohibit", "use=medical&model=&all=1&prohibit_quiet=1", `"quiet":true,"kind":"use","params":{"use_case":"medical"},"scope":{"all":true}`},
 		{"stop", "level=L1&stop_fallback=none", `"kind":"stop","params":{"level":"L1"},"fallback":"none"` + large},
 	} {
 		t.Run(tc.action, func(t *testing.T) {

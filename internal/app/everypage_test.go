@@ -39,7 +39,7 @@ func hostile(_ string, most int) string {
 // first operator does it all, so that lead-1 has something to ratify, approve and review.
 func (in *installation) night(say wording) map[string]string {
 	in.t.Helper()
-	tokens := in.team(nil, map[string]string{"oncall-1": "responder"})
+	tokens := in.team(listInitechAsPeer, map[string]string{"oncall-1": "responder"})
 	post := func(path, body string, texts ...any) {
 		in.t.Helper()
 		for i := range texts {
@@ -64,6 +64,7 @@ func (in *installation) night(say wording) map[string]string {
 	post("/incidents", `{"title":%s,"subject":{"models":["sim-small"],"orgs":[%s]},"harm":[{"harm":"serious_health","status":"suspected"}]}`, say("sim-small gives wrong doses", incident.MaxTitle), org)
 	post("/incidents/i-1/notes", `{"text":%s}`, say("Three reports from the help desk, all since the new version", 10_000))
 	post("/incidents/i-1/tasks", `{"text":%s}`, say("Call the provider", incident.MaxTitle))
+	post("/incidents/i-1/regimes/eu-ai-act", `{"answer":"yes","reason":%s}`, reason)
 	var held api.Notice
 	in.command(in.a.OperatorToken, "POST", "/notices", `{"to":["globex-desk","operations-phone"],"incident":"i-1","hold":true,"text":`+quoted(say("We are looking into wrong answers.", 200))+`}`, &held)
 	post("/notices", `{"to":["leads-phone"],"incident":"i-1","text":%s}`, say("Please call in.", 200))
@@ -94,9 +95,10 @@ func (in *installation) night(say wording) map[string]string {
 	in.command(tokens["lead-2"], "POST", "/approvals/"+asked.Approval.ID+"/approve", "{}", nil)
 	refused, _ := in.expect("a call of the blocked org", 403, key, "sim-large")
 	in.recorded("correction=c-1", 1)
+	in.postToInbox(204, in.signAsInitech(newAdvisory(say("Prompt leak", incident.MaxTitle), say("Seen since Monday.", 10_000))))
 	in.hold("project zebra " + say("starts when?", 1000))
-	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
-		"notice": held.ID, "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": "t-2"}
+	return map[string]string{"model": "sim-large", "org": org, "gateway": "gw-1", "actuator": "lab", "request": refused.Get("Andon-Request-Id"), "case": "t-1", "incident": "i-1",
+		"notice": held.ID, "bundle": "x-1", "correction": "c-1", "unratified": "c-2", "approval": "a-1", "decision": "d-1", "run": "r-1", "drill": "dr-3", "restoration": asked.ID, "mild": "t-2"}
 }
 
 // hold sends a prompt that a filter holds. Its caller waits until the test ends.
@@ -163,7 +165,7 @@ func TestHostileTextInTheBrowser(t *testing.T) {
 
 // everyPage opens each page, as a commander, and checks it.
 func everyPage(t *testing.T, say wording, check func(b *browser, name string)) *browser {
-	in := install(t)
+	in := install(t, addStuckActuator)
 	things := in.night(say)
 	b := person(t, in.a.ControlURL(), in.a.control.LocalLink("lead-1", false))
 	for _, p := range consoletest.Pages {

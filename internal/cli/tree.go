@@ -12,11 +12,11 @@ import (
 
 // helpGroups are the visible top-level commands, in the order of andon --help.
 var helpGroups = []struct{ title, commands string }{
-	{"Restrict:", "stop block allow-only limit clamp filter disable pin prohibit emergency"},
-	{"Monitor:", "status requests explain traffic signals cases"},
-	{"Respond:", "incidents corrections approvals playbooks notices"},
+	{"Restrict:", "stop block allow-only limit clamp filter disable instruct pin prohibit emergency"},
+	{"Monitor:", "status requests explain traffic changes signals cases"},
+	{"Respond:", "incidents corrections approvals playbooks notices filings peers"},
 	{"Recover:", "lift restore restorations evals postmortems"},
-	{"Prepare:", "plan keys models callers operators"},
+	{"Prepare:", "plan keys models callers operators actuators"},
 	{"Run:", "dev demo serve auth gateways config ledger backups"},
 }
 

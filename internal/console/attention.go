@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -25,6 +26,8 @@ var attentionKinds = []attentionKind{
 	{"gateway", "System", "server", "gateway problem", "/gateways", "/gateways/"},
 	{"ledger", "System", "file", "audit log problem", "/ledger", ""},
 	{"probe", "System", "shield", "failed probe", "/plan", ""},
+	{"actuator", "System", "server", "actuator problem", "/actuators", ""},
+	{"failover", "System", "change", "model failover", "/models", "/models/"},
 	{"restored", "System", "undo", "recovered change", "", ""},
 	{"hold", "Approvals", "pause", "held request", "/holds", ""},
 	{"approval", "Approvals", "approve", "approval request", "/approvals", "/approvals/"},
@@ -34,6 +37,7 @@ var attentionKinds = []attentionKind{
 	{"answer", "Approvals", "info", "approval result", "", "/approvals/"},
 	{"decision", "Incidents", "clock", "open decision", "", "/decisions/"},
 	{"incident", "Incidents", "alert", "open incident", "/incidents", "/incidents/"},
+	{"filing", "Incidents", "bank", "filing", "/filings", "/filings/"},
 	{"run", "Incidents", "book", "playbook step", "", "/runs/"},
 	{"task", "Incidents", "check", "task", "", ""},
 	{"lapsed", "Incidents", "clock", "expired correction", "", "/corrections/"},
@@ -73,7 +77,7 @@ func place(t api.WaitingItem) string {
 	case t.Kind == "notice" && t.Action.Is(words.ApproveNotice):
 		return "/notices/" + t.ID
 	case kind.prefix != "" && t.ID != "":
-		return kind.prefix + t.ID
+		return kind.prefix + url.PathEscape(t.ID)
 	}
 	return kind.List
 }
@@ -127,6 +131,10 @@ func groupAttention(waiting []api.WaitingItem, truncated map[string]bool) (group
 	for k, items := range byKind {
 		if len(items) == 0 {
 			continue
+		}
+		// A row shows only its first item, and a missed reporting deadline matters more than the reader's own drafts.
+		if i := slices.IndexFunc(items, func(t item) bool { return t.Kind == "filing" && t.Late }); i > 0 {
+			items = slices.Concat(items[i:i+1], items[:i], items[i+1:])
 		}
 		kind := attentionKinds[k]
 		row := attentionRow{kind, plural(len(items), kind.Noun), items[0], items[1:], slices.ContainsFunc(items, func(t item) bool { return t.Late })}

@@ -41,31 +41,42 @@ var correctionActions = []correctionAction{
 		{Name: "block_fallback", Label: "Fallback model", Options: refuseInstead},
 		{Name: "linked", Label: "Also block linked callers", Several: true, Options: []choice{
 			{"", "No"}, {"device", "Same device"}, {"payment", "Same payment method"}, {"org", "Same organization"}}},
+		newQuietField("block"),
 	}},
 	{Name: "allow", Label: "Allow only", Summary: "Refuse everyone else", Icon: "lock", Fields: []correctionField{
 		{Name: "allow_fallback", Label: "Fallback model", Options: refuseInstead, Wide: true,
 			Help: "The scope below lists the callers who keep access. Everyone else is refused."},
+		newQuietField("allow"),
 	}},
-	{Name: "limit", Label: "Rate limit", Summary: "Limit requests or tokens", Icon: "gauge", Fields: []correctionField{
+	{Name: "limit", Label: "Rate limit", Summary: "Limit requests, tokens or spend", Icon: "gauge", Fields: []correctionField{
 		{Name: "limit", Label: "Limit"},
 		{Name: "metric", Label: "Unit", Options: []choice{
-			{"requests", "Requests"}, {"input_tokens", "Input tokens"}, {"uncached_input_tokens", "Uncached input tokens"},
+			{"requests", "Requests"}, {"spend", "US dollars"}, {"input_tokens", "Input tokens"}, {"uncached_input_tokens", "Uncached input tokens"},
 			{"output_tokens", "Output tokens"}, {"total_tokens", "Total tokens"}, {"tool_calls", "Tool calls"},
 			{"concurrent", "Concurrent requests"}, {"distinct_users", "Distinct users"}, {"distinct_apps", "Distinct applications"}}},
-		{Name: "window", Label: "Window", Options: []choice{{"1m", "Per minute"}, {"1s", "Per second"}, {"1h", "Per hour"}, {"1d", "Per day"}}},
+		{Name: "window", Label: "Window", Options: []choice{{"1m", "Per minute"}, {"1s", "Per second"}, {"1h", "Per hour"}, {"1d", "Per day"}, {"7d", "Per 7 days"}, {"30d", "Per 30 days"}}},
 		{Name: "per", Label: "Counted per", Options: []choice{
 			{"org", "Organization"}, {"key", "API key"}, {"user", "User"}, {"ip", "IP address"}, {"model", "Model"}, {"global", "All callers together"}}},
 		{Name: "on_exceed", Label: "Over the limit", Options: []choice{{"", "Refuse"}, {"queue", "Queue up to 30 s"}}},
+	}, More: []correctionField{
+		{Name: "instead_of", Label: "Replaces spend limit", Placeholder: "c-9", Help: "Keeps the amount already spent."},
 	}},
 	{Name: "filter", Label: "Filter", Summary: "Match text or a classifier", Icon: "filter", Fields: []correctionField{
 		{Name: "text", Label: "Text to match (one per line)", Wide: true},
-		{Name: "match", Label: "Match as", Options: []choice{{"", "Plain text"}, {"regexp", "Regular expression"}, {"classifier", "Classifier name"}}},
+		{Name: "match", Label: "Match as", Options: []choice{{"", "Plain text"}, {"regexp", "Regular expression"}, {"like", "Prompt of a request ID"}, {"classifier", "Classifier name"},
+			{"secrets", "Secrets (built in)"}, {"personal-data", "Personal data (built in)"}}},
 		{Name: "direction", Label: "Look in", Options: []choice{{"output", "Responses"}, {"input", "Prompts"}, {"both", "Both"}}},
 		{Name: "on_match", Label: "On a match", Options: []choice{
 			{"block", "Block"}, {"redact", "Redact"}, {"cut", "Cut the stream"}, {"reroute", "Use the fallback"}, {"hold", "Hold for an operator"}}},
+		{Name: "in", Label: "Part of the response", Several: true, Options: []choice{{"", "Default"}, {"tool-calls", "Tool calls"}, {"text", "Text"}, {"reasoning", "Reasoning"}}},
+		{Name: "ready", Label: "Dangerous tool calls", Several: true, Options: []choice{
+			{"", "None"}, {"sql, shell, cloud, git", "All kinds"}, {"sql", "SQL"}, {"shell", "Shell"}, {"cloud", "Cloud"}, {"git", "Git"}}},
+		{Name: "hold_for", Label: "Hold time", Placeholder: "2m"},
 	}, More: []correctionField{
 		{Name: "filter_fallback", Label: "Fallback model", Options: []choice{{"", "Default"}}},
+		{Name: "arguments", Label: "Tool arguments", Several: true, Help: "Separate names with commas."},
 		{Name: "threshold", Label: "Classifier threshold", Placeholder: "0.5"},
+		newQuietField("filter"),
 	}},
 	{Name: "disable", Label: "Disable tool or feature", Summary: "Remove it from requests", Icon: "power", Fields: []correctionField{
 		{Name: "tools", Label: "Tools", Several: true, Help: "Separate names with commas."},
@@ -79,6 +90,7 @@ var correctionActions = []correctionAction{
 		newCapField("session_spend", "Dollars per session"), newCapField("session_tool_calls", "Tool calls per session"),
 		newCapField("session_seconds", "Seconds per session"), newCapField("session_parallel", "Session concurrency"),
 	}},
+	instructAction,
 	{Name: "rollback", Label: "Roll back version", Summary: "Serve an earlier version", Icon: "undo", Fields: []correctionField{
 		{Name: "pin", Label: "Version to serve", Wide: true, Options: []choice{{"", "Select a version"}, {"previous", "The previous version"}}},
 	}},
@@ -86,11 +98,16 @@ var correctionActions = []correctionAction{
 		{Name: "use", Label: "Use case", Options: []choice{{"", "Select a use case"}}},
 		{Name: "detector", Label: "Classifier", Placeholder: "None (callers declare it)"},
 		{Name: "acknowledge", Label: "Callers may acknowledge within", Placeholder: "No acknowledgement"},
+		newQuietField("prohibit"),
 	}},
 	{Name: "stop", Label: "Stop", Summary: "Take a model offline", Icon: "stop", Fields: []correctionField{
 		{Name: "level", Label: "Level", Wide: true, Options: listLevelChoices("L3", "L2", "L1", "L0", "L4")},
 		{Name: "stop_fallback", Label: "Fallback model", Options: []choice{{"", "The model’s own, if any"}, {"none", "None (refuse)"}}},
 	}},
+}
+
+func newQuietField(action string) correctionField {
+	return correctionField{Name: action + "_quiet", Label: "Refusal", Options: []choice{{"", "Name the correction"}, {"1", "Quiet (no details)"}}}
 }
 
 func newCapField(name, label string) correctionField {

@@ -14,6 +14,8 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
+	"andon/internal/lib/sensitive"
 	"andon/order"
 )
 
@@ -60,6 +62,7 @@ func (f *correctionForm) buildRequest() (n api.NewCorrection, ok bool) {
 func (f *correctionForm) readAction(n *api.NewCorrection) {
 	action, p := f.Action(), &n.Params
 	n.Fallback = f.read(action.Name + "_fallback")
+	n.Quiet, n.AcceptOlder = f.read(action.Name+"_quiet") != "", f.read("accept_older") != ""
 	switch action.Name {
 	case "block":
 		n.Kind, p.Mode, p.Linked = correction.Access, "block", f.readList("linked")
@@ -69,6 +72,7 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 		f.require(!n.Scope.HasOnly(correction.TargetDims), "Name the callers who keep access")
 	case "limit":
 		n.Kind, *p = correction.Rate, f.readLimit()
+		n.InsteadOf = f.read("instead_of")
 	case "filter":
 		n.Kind, p.Filter = correction.Capability, f.readFilter()
 	case "disable":
@@ -85,6 +89,8 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 			}
 		}
 		f.require(len(p.Clamp) > 0, "Enter a maximum for at least one value")
+	case "instruct":
+		n.Kind, p.Instruct = correction.Capability, f.readInstruction()
 	case "rollback":
 		n.Kind, p.Pin = correction.Capability, f.read("pin")
 		f.require(len(n.Scope.Models) > 0, "Select a model")
@@ -102,7 +108,7 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 		n.Kind, p.Level = correction.Stop, f.read("level")
 	default:
 		if f.read("do") != "" {
-			f.reject("do", "This action does not exist. Choose one of the nine actions.")
+			f.reject("do", "This action does not exist. Choose one of the listed actions.")
 		}
 		f.require(n.Scope.All || !n.Scope.HasOnly(0), "Choose an action and a scope")
 		f.require(false, "Choose an action")
@@ -111,6 +117,10 @@ func (f *correctionForm) readAction(n *api.NewCorrection) {
 
 func (f *correctionForm) readLimit() correction.Params {
 	f.require(f.read("limit") != "", "Enter the limit")
+	if f.read("metric") == correction.MetricSpend {
+		return correction.Params{Metric: correction.MetricSpend, Amount: strings.TrimPrefix(f.read("limit"), "$"),
+			Window: f.readDuration("window"), Per: f.read("per"), OnExceed: f.read("on_exceed")}
+	}
 	limit, err := strconv.ParseInt(cmp.Or(f.read("limit"), "1"), 10, 64)
 	if err != nil || limit < 1 {
 		f.reject("limit", "Enter a whole number of at least 1.")
@@ -130,18 +140,31 @@ func (f *correctionForm) readFilter() *correction.Filter {
 		}
 	}
 	lines := f.readLines("text")
-	f.require(len(lines) > 0, "Enter the text to match")
+	f.require(len(lines) > 0 || f.read("ready") != "" || sensitive.IsDetector(f.read("match")), "Enter the text to match")
 	switch f.read("match") {
 	case "":
 		filter.Patterns = lines
 	case "regexp":
 		filter.Regexps = lines
+	case sensitive.Secrets, sensitive.PersonalData:
+		if filter.Detector = f.read("match"); len(lines) > 0 {
+			f.reject("text", "Leave this empty, because a built-in detector needs no text.")
+		}
+	case "like":
+		if filter.Detector, filter.Like = correction.DetectorFingerprint, f.read("text"); len(lines) > 1 {
+			f.reject("text", "Enter the ID of one request.")
+		}
+		f.require(f.read("for")+f.read("duration") != "", "Choose a duration of at most 30 days")
 	case "classifier":
 		if filter.Detector = f.read("text"); len(lines) > 1 {
 			f.reject("text", "Enter the name of one classifier.")
 		}
 	default:
-		f.reject("match", "Select plain text, a regular expression or a classifier.")
+		f.reject("match", "Select plain text, a regular expression, a classifier or a built-in detector.")
+	}
+	filter.In, filter.Arguments, filter.HoldFor = f.readList("in"), f.readList("arguments"), f.readDuration("hold_for")
+	if err := ready.Add(filter, f.readList("ready")); err != nil {
+		f.reject("ready", err.Error()+".")
 	}
 	return filter
 }

@@ -42,6 +42,7 @@ func parseCorrectionLink(q url.Values) correctionForm {
 	}
 	q.Set("text", strings.Join(q["text"], "\n"))
 	q.Del("once")
+	q.Del("accept_older")
 	f := correctionForm{Values: q}
 	for name, values := range q {
 		if correctionFieldsByName[name].Several {
@@ -259,7 +260,7 @@ func (f *correctionForm) setCorrection(c *correction.Correction) {
 	f.setScope(c.Scope)
 	p := &c.Params
 	values := url.Values{
-		"linked": p.Linked, "limit": {strconv.FormatInt(whole(p.Limit), 10)}, "metric": {p.Metric}, "per": {cmp.Or(p.Per, "global")},
+		"linked": p.Linked, "limit": {cmp.Or(p.Amount, strconv.FormatInt(whole(p.Limit), 10))}, "metric": {p.Metric}, "per": {cmp.Or(p.Per, "global")},
 		"pin": {p.Pin}, "use": {p.UseCase}, "detector": {p.Detector}, "level": {p.Level}, "stop_fallback": f.Values["stop_fallback"],
 	}
 	if p.Window > 0 {
@@ -277,6 +278,9 @@ func (f *correctionForm) setCorrection(c *correction.Correction) {
 	}
 	if filter := p.Filter; filter != nil {
 		values["text"], values["direction"], values["on_match"] = filter.Patterns, []string{filter.Direction}, []string{filter.Action}
+		if filter.NamesBuiltin() {
+			values.Set("match", filter.Detector)
+		}
 	}
 	suggested := parseCorrectionLink(values)
 	for _, x := range f.Action().listFields() {

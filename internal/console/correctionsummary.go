@@ -5,27 +5,31 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/execution/ready"
+	"andon/internal/domain/execution/values"
 	"andon/internal/lib/words"
 )
 
 // correctionSummary describes a previewed request. It has no access to the form, so it can only say what will be sent.
 type correctionSummary struct {
 	api.NewCorrection
-	Digest  string
-	Preview *api.Preview
-	Lift    api.AuthorityAnswer
-	Lists   []api.List
-	Lacking []string // gateways that have not loaded the lists, and so cannot count their callers
-	Refusal string   // why the correction cannot be applied
-	now     time.Time
+	Digest   string
+	Preview  *api.Preview
+	Lift     api.AuthorityAnswer
+	Lists    []api.List
+	Lacking  []string // gateways that have not loaded the lists, and so cannot count their callers
+	Refusal  string   // why the correction cannot be applied
+	HasOlder bool     // the operator first has to accept a substitute on older gateways
+	now      time.Time
 }
 
 func (s *correctionSummary) asCorrection() *correction.Correction {
-	return &correction.Correction{Kind: s.Kind, Params: s.Params, Scope: s.Scope, Except: s.Except, Mode: s.Mode, Share: s.Share}
+	return &correction.Correction{Kind: s.Kind, Params: s.Params, Scope: s.Scope, Except: s.Except, Mode: s.Mode, Share: s.Share, Quiet: s.Quiet}
 }
 
 // Shadow reports whether the correction only counts requests.
@@ -68,11 +72,20 @@ func (s *correctionSummary) Consequences() (all []string) {
 		}
 	}
 	if f := p.Filter; f != nil {
-		for _, text := range words.FewItems(slices.Concat(f.Patterns, f.Regexps), listed) {
+		sets, regexps := ready.Split(f)
+		add(f.UsesFingerprint(), "Matches the prompt of request "+short(f.Like)+".")
+		add(sets != nil, "Matches the built-in patterns for "+words.And(sets)+".")
+		add(f.Arguments != nil, "Checks only these tool arguments: "+strings.Join(f.Arguments, ", ")+".")
+		add(f.Action == "hold", "A match is refused unless an operator allows it within "+correction.Duration(f.HoldTime()).String()+".")
+		for _, text := range words.FewItems(slices.Concat(f.Patterns, regexps), listed) {
 			add(true, "Matches: "+short(text))
 		}
 		add(f.Threshold > 0, "A score of "+formatDecimal(f.Threshold)+" or more is a match.")
 	}
+	for _, row := range values.ListInstruction(p.Instruct) {
+		add(true, row.Label+": "+row.Values[0])
+	}
+	add(p.Instruct != nil && p.Instruct.Add == "", "The preview counts every request with a system prompt, but only those that contain the text change.")
 	for _, l := range s.Lists {
 		add(true, "List "+l.Name+" has "+words.Plural(l.Entries, "entry")+" ("+l.Dimension+").")
 	}
@@ -80,6 +93,7 @@ func (s *correctionSummary) Consequences() (all []string) {
 		add(m.Linked, "The stop includes "+m.Name+", which is the same model at the provider.")
 		add(!m.Linked, "“"+m.Name+"” means "+words.Join(", version ", m.Model, m.Version)+".")
 	}
+	add(s.InsteadOf != "", "This limit replaces "+s.InsteadOf+" and keeps the amount already spent.")
 	everyModel := !s.Scope.Has(correction.DimModels | correction.DimVersions)
 	add(everyModel, "The correction covers every model.")
 	add(s.AcknowledgeIn > 0, "Callers have "+s.AcknowledgeIn.String()+" to acknowledge the restriction.")
@@ -93,7 +107,8 @@ func (s *correctionSummary) Consequences() (all []string) {
 		add(i.By == "" && c.Action() == correction.ActionStop, "Callers of "+i.Model+" get no fallback.")
 	}
 	add(len(s.Preview.Instead) == 0 && s.Fallback != "", "Fallback model: "+s.Fallback+".")
-	add(c.Action().Refuses() || p.Limit != nil, "Refused requests get status "+strconv.Itoa(c.Status())+".")
+	add(c.Action().Refuses() || p.Maximum() > 0, "Refused requests get status "+strconv.Itoa(c.Status())+".")
+	add(s.Quiet, "Callers see only “This request is not permitted.” EU hosting services still owe users a statement of reasons (Digital Services Act, Article 17).")
 	add(len(p.Disable)+len(p.Clamp) > 0, "Gateways adjust each request, and refuse those that they cannot adjust.")
 	add(c.Action() == correction.ActionStop, "Nobody is blamed for a stop made in good faith.")
 	return all
@@ -127,15 +142,22 @@ func (s *correctionSummary) Command() string {
 	if args = append(args, formatConditions(&scope)...); scope.All {
 		args = append(args, "--all")
 	}
-	if p.Limit != nil {
-		flag("limit", strconv.FormatInt(*p.Limit, 10))
+	if p.Maximum() > 0 {
+		flag("limit", cmp.Or(p.Amount, strconv.FormatInt(p.Maximum(), 10)))
 	}
 	if f := p.Filter; f != nil {
 		flag("pattern", f.Patterns...)
-		flag("regexp", f.Regexps...)
+		sets, regexps := ready.Split(f)
+		flag("regexp", regexps...)
+		flag("ready", strings.Join(sets, ","))
+		flag("in", strings.Join(f.In, ","))
+		flag("arguments", strings.Join(f.Arguments, ","))
+		span("hold-for", f.HoldFor)
 		flag("direction", f.Direction)
 		flag("action", f.Action)
-		if f.Detector != correction.DetectorPatterns {
+		if f.UsesFingerprint() {
+			flag("like", f.Like)
+		} else if f.Detector != correction.DetectorPatterns {
 			flag("detector", f.Detector)
 		}
 		if f.Threshold > 0 {
@@ -151,13 +173,23 @@ func (s *correctionSummary) Command() string {
 	if s.Shadow() {
 		args = append(args, "--shadow")
 	}
+	if in := p.Instruct; in != nil {
+		flag("add", in.Add)
+		for _, r := range in.Replace {
+			flag("replace", strings.ReplaceAll(r.Old, "=", `\=`)+"="+r.New)
+		}
+		flag("unseen", in.Unseen)
+	}
+	if s.Quiet {
+		args = append(args, "--quiet")
+	}
 	flag("linked", p.Linked...)
 	span("window", p.Window)
 	span("acknowledge-by", s.AcknowledgeIn)
 	span("start", s.StartIn)
 	span("for", s.For)
 	for _, pair := range [][2]string{
-		{"metric", p.Metric}, {"per", p.Per}, {"on-exceed", p.OnExceed}, {"basis", p.Basis}, {"detector", p.Detector},
+		{"metric", p.Metric}, {"instead-of", s.InsteadOf}, {"per", p.Per}, {"on-exceed", p.OnExceed}, {"basis", p.Basis}, {"detector", p.Detector},
 		{"level", p.Level}, {"when", scope.When}, {"fallback", s.Fallback}, {"incident", s.Incident}, {"ticket", s.Ticket},
 		{"public-reason", s.PublicReason}, {"reason", cmp.Or(s.Reason, "TEXT")},
 	} {

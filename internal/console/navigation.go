@@ -26,12 +26,16 @@ var navigation = []entry{
 	{"", "corrections", "Corrections", "shield", "/corrections", "c"},
 	{"", "approvals", "Approvals", "approve", "/approvals", "a"},
 	{"Monitor", "requests", "Requests", "list", "/requests", "r"},
+	{"", "changes", "Changes", "change", "/changes", "h"},
 	{"", "models", "Models", "box", "/models", "m"},
 	{"", "gateways", "Gateways", "server", "/gateways", "g"},
 	{"Prepare", "plan", "Plan", "book", "/plan", "p"},
 	{"", "triggers", "Triggers", "bolt", "/triggers", "w"},
 	{"", "drills", "Drills", "target", "/drills", "d"},
-	{"Report", "ledger", "Audit log", "file", "/ledger", "l"},
+	{"Report", "filings", "Filings", "bank", "/filings", "f"},
+	{"", "ledger", "Audit log", "file", "/ledger", "l"},
+	{"", "peers", "Peers", "users", "/peers", "e"},
+	{"", "oversight", "Oversight", "gauge", "/oversight", "v"},
 }
 
 // tab is a link to one of the pages below an entry of the navigation.
@@ -58,6 +62,11 @@ var tabsByEntry = map[string][]tab{
 		{Label: "Active", Path: "/corrections"},
 		{Label: "Ended", Path: "/corrections?state=ended"},
 		{Label: "Restorations", Path: "/restorations"},
+		{Label: "Actuators", Path: "/actuators"},
+	},
+	"filings": {
+		{Label: "Open", Path: "/filings"},
+		{Label: "All", Path: "/filings?state=all"},
 	},
 	"approvals": {
 		{Label: "Pending", Path: "/approvals"},

@@ -10,7 +10,15 @@ func routes() map[string]func(*visit) error {
 		"GET /notices/new":                  (*visit).newNotice,
 		"GET /mutes":                        (*visit).mutes,
 
-		"GET /reports":              (*visit).reports,
+		"GET /reports":                    (*visit).reports,
+		"GET /peers":                      (*visit).listPeers,
+		"POST /peers/import":              (*visit).importBundle,
+		"GET /peers/send":                 (*visit).newBundle,
+		"POST /peers/send":                (*visit).sendBundle,
+		"GET /peers/bundles/{id}":         (*visit).serveBundle,
+		"POST /peers/bundles/{id}/apply":  (*visit).applyBundle,
+		"POST /peers/bundles/{id}/revoke": (*visit).revokeBundle,
+
 		"GET /appeals":              appeals,
 		"POST /appeals/{id}/remedy": postRemedy,
 		"POST /appeals/{id}":        postAppeal,
@@ -27,6 +35,13 @@ func routes() map[string]func(*visit) error {
 		"POST /related":             postRelated,
 		"GET /related/block":        showNewCorrection,
 		"POST /related/block":       showNewCorrection,
+
+		// Filings
+		"GET /filings":                 (*visit).listFilings,
+		"GET /filings/{id}":            (*visit).serveFiling,
+		"POST /filings/{id}/{act}":     (*visit).updateFiling,
+		"GET /incidents/{id}/filings":  (*visit).serveFilingsTab,
+		"POST /incidents/{id}/filings": (*visit).decideRegime,
 
 		// Restorations, evals and postmortems
 		"GET /incidents/{id}/review":                    (*visit).servePostmortem,
@@ -94,6 +109,14 @@ func routes() map[string]func(*visit) error {
 		// Requests
 		"GET /requests":      (*visit).requests,
 		"GET /requests/{id}": (*visit).requests,
+		"GET /changes":       (*visit).recentChanges,
+
+		// Actuators
+		"GET /actuators":                 (*visit).showActuators,
+		"GET /actuators/{name}/disable":  (*visit).disableActuator,
+		"POST /actuators/{name}/disable": (*visit).disableActuator,
+		"GET /actuators/{name}/enable":   (*visit).enableActuator,
+		"POST /actuators/{name}/enable":  (*visit).enableActuator,
 
 		// Overview, models and gateways
 		"GET /{$}":             (*visit).overview,
@@ -102,6 +125,8 @@ func routes() map[string]func(*visit) error {
 		"GET /traffic":         (*visit).overview,
 		"GET /models":          (*visit).models,
 		"GET /models/{name}":   (*visit).model,
+
+		"POST /models/{name}/retry": (*visit).retryModel,
 
 		// Settings, plan and audit log
 		"GET /setup":                           withoutResult((*visit).showSetup),
@@ -133,6 +158,7 @@ func routes() map[string]func(*visit) error {
 		"POST /plan":                           (*visit).applyFirstPlan,
 		"POST /plan/example":                   (*visit).downloadExamplePlan,
 		"GET /plan/playbooks":                  (*visit).showPlanPlaybooks,
+		"GET /oversight":                       (*visit).showOversight,
 		"GET /plan/on-call":                    (*visit).showOnCall,
 		"GET /ledger":                          (*visit).ledger,
 		"POST /ledger/verify":                  postVerify,

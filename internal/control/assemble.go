@@ -4,10 +4,12 @@ import (
 	"cmp"
 
 	"andon/internal/control/core"
+	"andon/internal/control/execution/actuators"
 	"andon/internal/control/execution/approvals"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/decide"
+	"andon/internal/control/execution/filings"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/notices"
 	"andon/internal/control/execution/preview"
@@ -18,9 +20,12 @@ import (
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/detection"
 	"andon/internal/control/monitoring/intake"
 	"andon/internal/control/monitoring/monitors"
 	"andon/internal/control/monitoring/paging"
+	"andon/internal/control/monitoring/peers"
+	"andon/internal/control/monitoring/related"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/monitoring/triggers"
@@ -63,6 +68,9 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.preview = preview.New(k, c.fleet, c.namedlist, c.sessions)
 	c.callers = callers.New(k, c.fleet, c.preview)
 	c.correct = correct.New(k, c.callers, c.fleet, c.namedlist, c.preview)
+	c.related = related.New(k, c.fleet, c.traffic, c.namedlist, c.signals)
+	c.correct.FindFingerprint = c.related.FindFingerprint
+	c.actuators = actuators.New(k, c.correct, c.fleet)
 	c.readiness = readiness.New(k, c.fleet, c.trust)
 	c.casework = casework.New(k, c.fleet, c.operators, c.signals)
 	c.intake = intake.New(k, c.casework, c.fleet, c.operators)
@@ -75,6 +83,7 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.evaluations = evaluations.New(k, c.fleet, c.probes, c.casework)
 	c.runs = runs.New(k, c.correct, c.fleet, c.preview, c.trust)
 	c.triggers = triggers.New(k, c.fleet, c.runs, c.signals)
+	c.detection = detection.New(k, c.signals, c.triggers, c.casework.Inbox)
 	c.decide = decide.New(k, c.correct, c.fleet, c.preview, c.runs)
 	c.sealing = sealing.New(k, c.fleet, c.preview, c.trust)
 	c.evidence = evidence.New(k, c.fleet, c.trust)
@@ -82,7 +91,11 @@ func assemble(cfg core.Config) (*Control, error) {
 	c.reconcile = reconcile.New(k, c.casework, c.correct, c.fleet, c.namedlist, c.retention, c.trust)
 	c.reviews = afteractions.New(k, c.casework)
 	c.approvals = approvals.New(k, c.correct, c.fleet, c.namedlist, c.preview, c.retention)
+	c.filings = filings.New(k, c.evidence, c.reviews)
+	c.approvals.AddDocument = c.filings.AddDocument
 	c.restorations = restorations.New(k, c.fleet, c.correct, c.signals, c.approvals)
+	c.peers = peers.New(k, c.correct, c.casework.Inbox)
+	c.approvals.AddBundle = c.peers.AddBundle
 	c.restorations.Eval = c.evaluations.Gate
 	c.correct.EvalGate, c.approvals.AddStageTraffic = c.evaluations.GateOf, c.restorations.AddStageTraffic
 	c.restorations.Current = c.casework.Inbox.Counts.Current

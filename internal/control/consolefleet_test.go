@@ -3,6 +3,7 @@
 package control
 
 import (
+	"crypto/ed25519"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -17,9 +18,13 @@ import (
 	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/control/state"
+	"andon/internal/domain/execution/actuator/driver"
+	"andon/internal/domain/monitoring/advisory"
 	"andon/internal/lib/bus"
+	"andon/internal/lib/stix"
 	"andon/ledger"
 	"andon/order"
+	"andon/plan"
 	"andon/test/bench/years"
 )
 
@@ -32,7 +37,8 @@ type large struct {
 
 // largeThings are what its pages are about.
 var largeThings = map[string]string{
-	"model": "model-0", "org": "org-7", "gateway": "gw-7", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
+	"bundle": "x-1",
+	"model":  "model-0", "org": "org-7", "gateway": "gw-7", "actuator": "lab", "request": "r-0a1b2c3d-1", "case": "t-9981", "incident": "i-9981",
 	"notice": "n-1", "correction": "c-10900", "unratified": "c-11001", "approval": "a-2001", "decision": "d-2001", "run": "r-1001", "drill": "dr-1", "restoration": "rs-1", "mild": "t-9981",
 }
 
@@ -46,6 +52,8 @@ func newLarge(b *testing.B) *large {
 	l.world = newWorld(b, func(c *core.Config) {
 		c.Now = func() time.Time { return time.Now().Add(time.Duration(l.ahead.Load())) }
 		withConsole(c)
+		c.Actuators = []driver.Settings{{Name: "lab", Interval: time.Hour, Timeout: time.Hour,
+			Command: driver.Command{Disable: []string{"true"}, Enable: []string{"true"}, Check: []string{"echo", "enabled"}}}}
 		c.Notices.Enabled = true
 		c.Lease, c.Models = 2*time.Hour, nil // the gateways send one heartbeat
 		for _, name := range models {
@@ -80,7 +88,12 @@ func newLarge(b *testing.B) *large {
 	b.Cleanup(func() { l.stop(); cached.Close() })
 	l.token, err = l.c.ReplaceToken("cem")
 	must(b, err)
-	l.applyPlan(examplePlan(b, nil), 0)
+	peerKey := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	l.applyPlan(examplePlan(b, func(p *plan.Plan) { p.Peers = []plan.Peer{{Name: "globex", Key: advisory.FormatPublicKey(peerKey)}} }), 0)
+	warning := advisory.Advisory{Version: advisory.Version{Report: stix.NewID("report", "1"), Created: at}, Contents: advisory.Contents{Title: "Prompt leak", TLP: "GREEN"}}
+	envelope, err := warning.Sign(peerKey)
+	must(b, err)
+	l.ok(201, "POST", "/peers/import", string(envelope), nil)
 	l.token, err = l.c.ReplaceToken("ann") // who leads the incidents
 	must(b, err)
 	l.create(`{"kind":"stop","params":{"level":"L3"},"scope":{"models":["model-9"]},"reason":"wrong doses"}`)
@@ -90,6 +103,7 @@ func newLarge(b *testing.B) *large {
 	l.ok(201, "POST", "/decisions", `{"question":"Does the stop stay?","incident":"i-9981","within":"24h","options":[{"title":"lift it","lift":["c-11001"]}]}`, nil)
 	l.ok(201, "POST", "/playbooks/misused-account/stop-gap", `{"incident":"i-9981","vars":{"key":"k-7"},"reason":"misuse"}`, nil)
 	l.ok(201, "PUT", "/lists/campaign?dimension=users&reason=related", "alice\n", nil)
+	l.ok(200, "POST", "/incidents/i-9981/regimes/eu-ai-act", `{"answer":"yes","reason":"a caller was harmed"}`, nil)
 	l.ok(201, "POST", "/notices", `{"to":["operations-phone","leads-phone"],"incident":"i-9981","hold":true,"text":"Please call in."}`, nil)
 	l.connect(100, models)
 	l.catchUp()

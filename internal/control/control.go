@@ -49,6 +49,7 @@ func New(cfg core.Config) (*Control, error) {
 			c.trust.SwitchKeyLocked(e)
 			c.trust.ApplyCAChange(e)
 			c.triggers.Follow(e)
+			c.actuators.Follow(e)
 			c.fleet.FollowDeparture(e)
 		},
 		Written: func(entries []ledger.Entry) {
@@ -84,6 +85,7 @@ func New(cfg core.Config) (*Control, error) {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}
 	c.casework.DropFiles()
+	c.peers.Open()
 	if err := c.evidence.OpenEvidence(); err != nil {
 		return nil, fmt.Errorf("cannot set up the control plane: %w", err)
 	}

@@ -7,8 +7,9 @@ import (
 	"andon/api/openapi"
 	"andon/internal/control/core"
 	"andon/internal/control/execution/legalorders"
-	"andon/internal/control/monitoring/related"
+	"andon/internal/control/monitoring/changes"
 	"andon/internal/control/overview"
+	"andon/internal/control/preparation/oversight"
 	"andon/internal/lib/bus"
 	"andon/order"
 )
@@ -23,7 +24,7 @@ func (c *Control) allModules() []core.Module {
 		c.traffic.Module(),
 		c.namedlist.Module(),
 		c.probes.Module(),
-		related.New(c.Core, c.fleet, c.traffic, c.namedlist, c.signals).Module(),
+		c.related.Module(),
 		c.trust.Module(),
 		c.sessions.Module(),
 		c.monitors.Module(),
@@ -31,11 +32,15 @@ func (c *Control) allModules() []core.Module {
 		c.callers.Module(),
 		c.correct.Module(),
 		c.readiness.Module(),
+		oversight.New(c.Core, c.fleet, c.readiness, c.measures, c.reviews).Module(),
 		c.casework.Module(),
 		c.runs.Module(),
 		c.triggers.Module(),
+		c.detection.Module(),
 		c.intake.Module(),
 		c.reports.Module(),
+		changes.New(c.Core, c.fleet, c.signals).Module(),
+		c.peers.Module(),
 		c.appeals.Module(),
 		legalorders.New(c.Core, c.correct, c.fleet, c.preview).Module(),
 		c.statusPages.Module(),
@@ -43,11 +48,13 @@ func (c *Control) allModules() []core.Module {
 		c.drills.Module(),
 		c.evaluations.Module(),
 		c.decide.Module(),
+		c.actuators.Module(),
 		c.sealing.Module(),
 		c.evidence.Module(),
 		c.retention.Module(),
 		c.reconcile.Module(),
 		c.reviews.Module(),
+		c.filings.Module(),
 		c.approvals.Module(),
 		c.restorations.Module(),
 		c.alerts.Module(),

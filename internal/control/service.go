@@ -20,10 +20,12 @@ import (
 	"sync"
 
 	"andon/internal/control/core"
+	"andon/internal/control/execution/actuators"
 	"andon/internal/control/execution/approvals"
 	"andon/internal/control/execution/callers"
 	"andon/internal/control/execution/correct"
 	"andon/internal/control/execution/decide"
+	"andon/internal/control/execution/filings"
 	"andon/internal/control/execution/namedlist"
 	"andon/internal/control/execution/notices"
 	"andon/internal/control/execution/preview"
@@ -34,9 +36,12 @@ import (
 	"andon/internal/control/execution/statuspages"
 	"andon/internal/control/monitoring/alerts"
 	"andon/internal/control/monitoring/casework"
+	"andon/internal/control/monitoring/detection"
 	"andon/internal/control/monitoring/intake"
 	"andon/internal/control/monitoring/monitors"
 	"andon/internal/control/monitoring/paging"
+	"andon/internal/control/monitoring/peers"
+	"andon/internal/control/monitoring/related"
 	"andon/internal/control/monitoring/reports"
 	"andon/internal/control/monitoring/signallog"
 	"andon/internal/control/monitoring/triggers"
@@ -83,15 +88,20 @@ type Control struct {
 	retention    *retention.Service
 	runs         *runs.Service
 	triggers     *triggers.Service
+	detection    *detection.Service
+	related      *related.Service
 	intake       *intake.Service
 	reports      *reports.Service
+	peers        *peers.Service
 	appeals      *appeals.Service
 	statusPages  *statuspages.Service
 	measures     *measures.Service
 	probes       *probes.Service
+	filings      *filings.Service
 	reviews      *afteractions.Service
 	drills       *drills.Service
 	evaluations  *evaluations.Service
+	actuators    *actuators.Service
 	sealing      *sealing.Service
 	signals      *signallog.Service
 	trust        *trust.Service

@@ -33,6 +33,7 @@ type catalog struct {
 	watchers  map[string]*monitor.Monitor // by detector: they score the calls of restorations' stages
 	settings  settings.Gateway            // only what Reload can change
 	pools     map[string]*x509.CertPool
+	digests   map[string]string // see digestSettings
 
 	ollamaNames map[string]*model // the models that Ollama serves, by ollama.ShortName of each of their names
 
@@ -51,8 +52,10 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	if k.detectors, err = newDetectors(cfg.Detectors); err != nil {
 		return nil, err
 	}
-	k.monitors = g.newMonitors(k, cfg.Detectors)
-	k.watchers = g.newWatchers(k, cfg.Detectors)
+	if g.monitors != nil { // A probe's sandbox has none.
+		all := settings.AddBuiltins(cfg.Detectors)
+		k.monitors, k.watchers = g.newMonitors(k, all), g.newWatchers(k, all)
+	}
 	mode := g.cfg.Identity.Mode
 	for _, configured := range cfg.Upstreams {
 		if err := k.addUpstream(configured, mode, before); err != nil {
@@ -69,6 +72,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 		m := newModel(mc, k.endpoints[mc.Upstream])
 		m.host, m.root, m.catalog = k.hosts[mc.Upstream], m, k
 		g.inherit(m, before)
+		g.trackFailovers(m)
 		k.models[m.Name] = m
 		k.order = append(k.order, m)
 		for _, n := range append([]string{m.Name}, m.Aliases...) {
@@ -79,6 +83,7 @@ func (g *Gateway) newCatalog(cfg *Config, before *catalog) (*catalog, error) {
 	k.describeModels()
 	k.addVersions()
 	k.addOllamaNames()
+	k.digests = g.digestSettings(cfg)
 	return k, nil
 }
 

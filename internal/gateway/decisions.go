@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -58,6 +59,9 @@ func (x *exchange) recordDecision(c *call, action string, ids []string) {
 
 // recordProblem is recordDecision with the status and the error that the caller was given, if any.
 func (x *exchange) recordProblem(c *call, action string, status int, ids []string, why *wire.Problem) {
+	if why != nil && len(why.Unnamed) > 0 {
+		ids = slices.Concat(ids, why.Unnamed)
+	}
 	d := &order.Decision{RequestID: x.id, Gateway: x.g.cfg.Name, At: time.Now().UTC(), API: x.rt.API,
 		Model: c.req.Model, Org: c.req.Org, Key: c.req.Key, User: x.g.userOf(c),
 		Action: action, Status: status, Corrections: ids}
@@ -81,6 +85,8 @@ func (x *exchange) recordProblem(c *call, action string, status int, ids []strin
 		}
 	}
 	switch {
+	case why == nil && x.failoverCode() != "":
+		d.Detail = x.place.refused.detail
 	case why == nil:
 	case len(ids) > 0:
 		d.Detail = why.Detail
@@ -124,6 +130,9 @@ func (x *exchange) countHits(d *order.Decision) {
 
 // ownCause describes an error of the gateway that no correction has caused.
 func ownCause(code string) string {
+	if why := failoverReasons[strings.TrimPrefix(code, "upstream_")]; why != nil {
+		return why.detail
+	}
 	switch code {
 	case keyGone.code:
 		return keyGone.detail + " The error code was " + code + "."

@@ -17,7 +17,7 @@ import (
 // features is what this gateway can enforce, and which fields of corrections it knows.
 var features = append([]string{
 	string(correction.Access), string(correction.Access) + ".linked", string(correction.Rate), string(correction.Capability) + ".disable",
-	string(correction.Capability) + ".clamp", string(correction.Capability) + ".filter", string(correction.Capability) + ".pin",
+	string(correction.Capability) + ".clamp", string(correction.Capability) + ".filter", string(correction.Capability) + ".pin", string(correction.Capability) + ".instruct",
 	string(correction.Use) + ".declared", string(correction.Use) + ".inferred", string(correction.Use) + ".acknowledge", string(correction.Stop),
 }, correction.KnownNeeds()...)
 
@@ -101,6 +101,7 @@ func (e enforcer) Describe(b *order.Beat) {
 		b.Hits, b.Shadows = g.hits.Report(rl.policy)
 	}
 	b.Started, b.Probing = g.started, g.probes.announced
+	g.describeChanges(b, k)
 	for _, m := range k.monitors {
 		b.Monitors = append(b.Monitors, m.Status())
 	}
@@ -115,7 +116,10 @@ func (e enforcer) Describe(b *order.Beat) {
 	}
 	b.Names, b.Knows, b.Unpriced = k.modelNames(), g.knowsOfCallers(), k.unpriced()
 	b.Knows.Pseudonyms, b.PinMismatches = g.pseudo.ID(), g.mismatchedPins()
+	k.describeFailovers(b)
 }
+
+func (e enforcer) Retry(retries map[string]uint64) { e.g.failovers.ApplyRetries(retries, time.Now()) }
 
 // listsNow returns the named lists that the active policy uses.
 func (g *Gateway) listsNow() correction.Lists {

@@ -60,6 +60,7 @@ type exchange struct {
 	place        place    // the models that were passed over, if another one answers
 	late         *reason  // why the answer is withheld from a caller that has received nothing yet
 	lateFallback string
+	failover     *failoverAttempt // nil: no failover affects the request
 
 	// The stages. The signals stage watches all the others.
 	job         jobStage
@@ -76,6 +77,8 @@ type exchange struct {
 	tally   tally
 	timing  genai.Timing
 	outcome outcome
+
+	providerID []byte // of the response; empty until it is known
 
 	// Memory for the response.
 	buf       []byte      // what was read from the provider
@@ -118,7 +121,7 @@ func (x *exchange) free() {
 	*x = exchange{
 		env: x.env, verdict: x.verdict, sieve: x.sieve, body: keep(x.body), buf: keep(x.buf), head: keep(x.head), lastEvent: x.lastEvent[:0],
 		sessions: x.sessions.emptied(), limits: x.limits.emptied(), rewrite: x.rewrite.emptied(),
-		provider: x.provider.emptied(), answer: x.answer.emptied(), outcome: x.outcome.emptied(),
+		provider: x.provider.emptied(), answer: x.answer.emptied(), outcome: x.outcome.emptied(), providerID: x.providerID[:0],
 	}
 	x.connectStages()
 	exchanges.Put(x)

@@ -37,6 +37,8 @@ import (
 
 	"andon/correction"
 	"andon/internal/gateway/autonomy"
+	"andon/internal/gateway/blocked"
+	"andon/internal/gateway/failover"
 	"andon/internal/gateway/follow"
 	"andon/internal/gateway/front"
 	"andon/internal/gateway/geo"
@@ -48,6 +50,7 @@ import (
 	"andon/internal/gateway/monitor"
 	"andon/internal/gateway/observe"
 	"andon/internal/gateway/record"
+	"andon/internal/gateway/served"
 	"andon/internal/gateway/settings"
 	"andon/internal/gateway/stage"
 	"andon/internal/gateway/sysprompt"
@@ -89,8 +92,10 @@ type Gateway struct {
 	jobs          *job.Store
 	masked        atomic.Pointer[maskedPolicy] // for jobs from before the restart
 	holds         hold.Calls
+	heldCallers   hold.Callers
 	releases      hold.Releases
-	decisions     *decisions // nil in the sandbox of a probe
+	failovers     *failover.Set // nil in the sandbox of a probe
+	decisions     *decisions    // nil in the sandbox of a probe
 	pseudo        *record.Pseudonyms
 	recorder      *record.Recorder // nil: nothing is recorded
 	traits        *trait.Store     // nil if recorder is
@@ -106,6 +111,9 @@ type Gateway struct {
 	bounds        sync.Map     // *model → whether a clamp is written as max_tokens, where the provider has shown which it takes; Reload forgets both
 	redacts       atomic.Bool  // whether a filter has redacted answers, or may have
 	promptRoom    atomic.Int64 // bytes of system prompts that can still be stored
+	blocked       *blocked.Store
+	promptChanges *sysprompt.Detector
+	versions      *served.Sampler // nil in the sandbox of a probe
 	captures      captures
 	uploads       [32]byte // encrypts upload URLs where there is no provider's key to do it with
 
@@ -116,6 +124,7 @@ type Gateway struct {
 	draining    atomic.Bool // Drain has begun
 	drained     atomic.Bool // Drain has ended the running calls
 	stop        context.CancelFunc
+	stopped     <-chan struct{} // closed by stop
 	running     sync.WaitGroup
 	finish      sync.Once
 }
@@ -147,6 +156,7 @@ func create(cfg Config) (*Gateway, error) {
 	g.observed = g.newCollector()
 	g.lineage, g.monitors = lineage.New(), monitor.NewPool(g.observed.Add, g.guard)
 	g.promptRoom.Store(sysprompt.MaxBytes)
+	g.failovers = failover.Open(cfg.Data, g.log, time.Now())
 	offer, err := g.newCatalogWithProxies(&cfg, nil)
 	if err != nil {
 		return nil, fmt.Errorf("cannot create the gateway: %w", err)
@@ -155,6 +165,9 @@ func create(cfg Config) (*Gateway, error) {
 	g.countryHeader = http.CanonicalHeaderKey(cfg.CountryHeader)
 	g.identityHeaders = newIdentityHeaders(cfg.Identity)
 	g.startRecord()
+	g.versions = served.New()
+	g.blocked = g.newBlockedPrompts()
+	g.promptChanges = sysprompt.NewDetector(cfg.SystemPrompts, g.pseudo.Key())
 	a, err := follow.Open(follow.Config{Name: cfg.Name, Boot: g.boot, Data: cfg.Data, Lease: cfg.Lease, Features: append(slices.Clip(features), order.FeatureSignals, order.FeatureEvaluations, order.FeatureProbes, order.FeatureTerms), Trust: cfg.Trust,
 		Bus: g.cfg.Bus, Cluster: cfg.Cluster, Log: g.log, Guard: g.guard, Gateway: enforcer{g}})
 	if err != nil {
@@ -207,6 +220,7 @@ func (g *Gateway) Start(ctx context.Context) error {
 // stores counts and cleans up.
 func (g *Gateway) background(ctx context.Context) error {
 	ctx, g.stop = context.WithCancel(context.WithoutCancel(ctx))
+	g.stopped = ctx.Done()
 	if g.cfg.Bus != nil {
 		for _, listen := range []func(Bus) error{g.listenQuestions, g.listenHolds, g.counted.listen, g.listenJobs, g.listenRelated, g.probes.listen} {
 			if err := listen(g.cfg.Bus); err != nil {
@@ -222,6 +236,7 @@ func (g *Gateway) background(ctx context.Context) error {
 	if g.cfg.Bus != nil {
 		g.keep(ctx, "sessions of agents", func() { g.reportSessions(ctx) })
 		g.keep(ctx, "shared limits", func() { g.counted.share(ctx, g.cfg.Bus) })
+		g.keep(ctx, "fingerprints of filters", func() { g.blocked.Retry(ctx) })
 		g.keep(ctx, "terms for traits", func() { g.followTraitTerms(ctx) })
 		g.keep(ctx, "signals", func() { g.observed.Collect(ctx) })
 		g.keep(ctx, "delivery of signals", func() {
@@ -233,10 +248,12 @@ func (g *Gateway) background(ctx context.Context) error {
 	g.keep(ctx, "usage counts", func() { g.counted.run(ctx) })
 	g.keep(ctx, "records of calls", func() { g.recorder.Run(ctx) })
 	g.keep(ctx, "traits of callers", func() { g.traits.Run(ctx) })
+	g.keep(ctx, "changes of prompts", func() { g.promptChanges.Run(ctx, g.agent.Announce) })
 	g.keep(ctx, "background jobs at providers", func() { g.runJobs(ctx) })
 	if g.cfg.KeepAlive > 0 {
 		g.keep(ctx, "keep-alives", func() { g.sendKeepAlives(ctx) })
 	}
+	g.keep(ctx, "failovers", func() { g.failovers.Run(ctx, g.agent.Announce) })
 	g.keep(ctx, "tidying", func() { g.tidy(ctx) })
 	return nil
 }
@@ -290,7 +307,7 @@ func (g *Gateway) tidy(ctx context.Context) {
 		if rl := g.current.Load(); rl != nil {
 			inForce := map[string]bool{}
 			rl.policy.Each(func(r *correction.Rule) bool {
-				inForce[r.Correction.ID] = true
+				inForce[r.Counter()] = true
 				for _, cl := range r.Correction.Returned {
 					inForce[cl.Counter()] = true
 				}

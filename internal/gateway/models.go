@@ -35,7 +35,8 @@ type model struct {
 	place          int              // its index in catalog.placed, plus 1; 0 for an account
 	catalog        *catalog         // that it belongs to
 
-	sources []order.ModelSource // what it asks of which server, for each version
+	sources  []order.ModelSource // what it asks of which server, for each version
+	failover *modelFailover      // nil: it does not fail over
 }
 
 // serves reports whether the model can be called with this API.
@@ -89,10 +90,7 @@ func newModel(c settings.Model, from *endpoint) *model {
 	for _, v := range c.Versions {
 		m.known.All = append(m.known.All, v.Version)
 	}
-	if in, known := c.Price.InputPerM.Dollars(); known {
-		out, _ := c.Price.OutputPerM.Dollars()
-		m.price = &order.Price{InputPerM: in, OutputPerM: out}
-	}
+	m.price = c.Price.Parse()
 	return m
 }
 

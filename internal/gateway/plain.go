@@ -44,6 +44,9 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 		conn.Close()
 		return x.answerFailure(c, p)
 	}
+	if answered(resp) {
+		x.noteProviderID(a.body)
+	}
 	// While the call runs, a sweep may interrupt conn. So it is closed here, and not kept for another call.
 	if why, again := a.check(); again {
 		conn.Close()
@@ -54,6 +57,10 @@ func (x *exchange) plain(c *call, conn upstream.Body, resp *http.Response) bool 
 	}
 	a.observe()
 	out, why, fallback := a.screen()
+	if !answered(resp) && x.usesFailover(c) && a.failOver(out, why) {
+		conn.Close()
+		return false
+	}
 	if why != nil {
 		conn.Close()
 		return x.deny(c, why, fallback)
@@ -89,7 +96,7 @@ func (a *plainAnswer) enough() int {
 		return maxEvent // its usage, its model, or text to be filtered may be at its end
 	case x.rewrite.tokenLimit().rule != nil:
 		return maxEvent // it is withheld if it has too many tokens
-	case x.g.observed != nil && x.rt.Op == wire.OpGenerate:
+	case x.g.observed != nil && x.rt.Op == wire.OpGenerate, !answered(a.resp) && x.usesFailover(a.c):
 		return maxObserved // so may the provider's refusal
 	}
 	return len(x.buf)
@@ -254,6 +261,7 @@ func (a *plainAnswer) sendInPieces() {
 		}
 	}
 	x.ended(last)
+	x.noteProviderID(last)
 	if c.state.CompareAndSwap(running, done) {
 		x.outcome.end(resultOK)
 	} else {

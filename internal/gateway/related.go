@@ -9,8 +9,11 @@ import (
 	"time"
 
 	"andon/correction"
+	"andon/internal/domain/monitoring/likeness"
+	"andon/internal/gateway/blocked"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/trait"
+	"andon/internal/lib/store"
 	"andon/internal/wire"
 	"andon/order"
 )
@@ -19,7 +22,7 @@ import (
 func (g *Gateway) newTraits() *trait.Store {
 	r := g.cfg.Record
 	cfg := trait.Config{Requests: max(r.Requests, record.MinRequests), Dir: filepath.Join(g.cfg.Data, "traits"), Pseudonyms: g.pseudo, Log: g.log, Now: time.Now,
-		Recorded: g.recorder.Request, Reaching: g.callerCorrections}
+		Recorded: g.recorder.Request, Erase: g.recorder.Erase, Signal: g.observed.Add, Reaching: g.callerCorrections}
 	if !r.NoFingerprints {
 		cfg.KeepPrompts = cmp.Or(r.Keep, record.DefaultKeep)
 	}
@@ -31,7 +34,7 @@ func (ss *signalStage) noteTraits(c *call, r *record.Call) {
 	if ss.x.probe != nil {
 		return // an evaluation repeats the prompts of callers, and is not related to them
 	}
-	t := trait.Call{Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Took: r.Took, Category: ss.refused, NotServed: r.Outcome == record.Failed, Prompt: ss.prompt}
+	t := trait.Call{ID: ss.x.id, Request: &c.req, Model: r.Request.Model, End: r.At.Add(r.Took), Took: r.Took, Category: ss.refused, NotServed: r.Outcome == record.Failed, Prompt: ss.prompt}
 	ss.mu.Lock()
 	t.Filters = ss.matched
 	ss.mu.Unlock()
@@ -75,7 +78,7 @@ func (g *Gateway) callerCorrections(q *correction.Request) (ids []string) {
 		}
 		m.describe(q)
 		rl.policy.Decide(q, now, &v)
-		for _, r := range slices.Concat(v.Refused, v.Limits, v.Clamps, v.Guards, v.Filters, v.Pins, v.Sessions) {
+		for _, r := range slices.Concat(v.Refused, v.Limits, v.Clamps, v.Guards, v.Filters, v.Pins, v.Instructions, v.Sessions) {
 			if c := r.Correction; c.Scope.NamesCallers() && !slices.Contains(ids, c.ID) {
 				ids = append(ids, c.ID)
 			}
@@ -89,6 +92,9 @@ func (g *Gateway) listenRelated(b Bus) error {
 	return errors.Join(
 		answers(b, order.SubjectTraits, func(q *order.TraitsAsk) any {
 			a := g.traits.Traits(q)
+			if m := g.blocked.Get(q.Fingerprint).Load(); m != nil {
+				a.Fingerprint = m.Data
+			}
 			a.Gateway = g.cfg.Name
 			return a
 		}),
@@ -109,4 +115,16 @@ func (g *Gateway) followTraitTerms(ctx context.Context) {
 	g.traits.Follow(ctx, g.cfg.Name, func(ctx context.Context, data []byte) ([]byte, error) {
 		return g.cfg.Bus.Request(ctx, order.SubjectTraitTerms, data)
 	})
+}
+
+// newBlockedPrompts returns the store of the fingerprints that filters match.
+func (g *Gateway) newBlockedPrompts() *blocked.Store {
+	fetch := func(ctx context.Context, digest string) ([]byte, error) {
+		data, err := encode(&order.TraitTermsAsk{Gateway: g.cfg.Name, Fingerprint: digest})
+		if err != nil || g.cfg.Bus == nil {
+			return nil, err
+		}
+		return g.cfg.Bus.Request(ctx, order.SubjectTraitTerms, data)
+	}
+	return &blocked.Store{Files: store.Dir(filepath.Join(g.cfg.Data, likeness.Folder)), Fetch: fetch, Log: g.log}
 }

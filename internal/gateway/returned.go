@@ -84,7 +84,7 @@ func (rs *restorationStage) watch(c *call, rl *ruleset, returns []correction.Ret
 		var all []stage.Detector
 		if f := r.Rule.Filter(); f != nil {
 			d := stage.Detector{Filter: r.Rule.Correction.ID, Action: f.Action, Direction: f.Direction}
-			if sc := rl.screens.rules[r.Rule.Correction]; sc != nil && sc.err == nil && sc.rule.Set != nil {
+			if sc := rl.screens.rules[r.Rule.Correction]; sc != nil && sc.err == nil && sc.rule.IsLocal() {
 				d.Patterns = rl.screens.guard([]*screen{sc})
 			} else if scorer := x.catalog.watchers[f.Detector]; scorer != nil {
 				d.Classifier = scorer.At(f.Threshold)
@@ -175,10 +175,10 @@ func (rs *restorationStage) end(c *call) {
 	s.End(last, earlier, time.Since(c.began))
 }
 
-// unproven returns the rules that an unproven stage has given back, unless they only limit or pin.
+// unproven returns the rules that an unproven stage has given back, unless they only limit, pin or instruct.
 func unproven(v *correction.Verdict) (rules []*correction.Rule) {
 	for _, r := range v.Returned {
-		if c := r.Rule.Correction; !r.Clause.Proven && c.Mode != correction.Shadow && c.Kind != correction.Rate && c.Params.Pin == "" {
+		if c := r.Rule.Correction; !r.Clause.Proven && c.Mode != correction.Shadow && c.Kind != correction.Rate && c.Params.Pin == "" && c.Params.Instruct == nil {
 			rules = append(rules, r.Rule)
 		}
 	}
@@ -190,8 +190,11 @@ func unproven(v *correction.Verdict) (rules []*correction.Rule) {
 func (g *Gateway) newWatchers(k *catalog, list []settings.Detector) map[string]*monitor.Monitor {
 	all := map[string]*monitor.Monitor{}
 	for _, d := range list {
+		if d.Type == settings.Builtin {
+			d.Monitor.Direction = "" // A stage checks responses too, unlike the default monitor.
+		}
 		all[d.Name] = g.monitors.Unlisted(monitor.Config{Name: d.Name, Direction: cmp.Or(d.Monitor.Direction, "both"),
-			Threshold: cmp.Or(d.Monitor.Threshold.Value(), 0.5), Scorer: k.detectors[d.Name]})
+			Threshold: cmp.Or(d.Monitor.Threshold.Value(), 0.5), Scorer: k.findScorer(&d)})
 	}
 	return all
 }

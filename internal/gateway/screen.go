@@ -40,16 +40,21 @@ func (g *Gateway) newScreens(rl, before *ruleset) *screens {
 		old = before.screens.rules
 	}
 	var looking []*correction.Rule
+	var fingerprints []string
 	kept := 0
 	rl.policy.Each(func(r *correction.Rule) bool {
 		if r.Filter() != nil || r.DisabledFeatures()&wire.AllTools != 0 || len(r.DisabledTools()) > 0 {
 			looking = append(looking, r)
+			if f := r.Filter(); f.UsesFingerprint() {
+				fingerprints = append(fingerprints, f.Fingerprint)
+			}
 			if old[r.Correction] != nil {
 				kept++
 			}
 		}
 		return true
 	})
+	g.blocked.Keep(fingerprints)
 	if kept == len(looking) && kept == len(old) {
 		return &screens{rules: old}
 	}
@@ -83,6 +88,8 @@ func (g *Gateway) newScreen(r *correction.Rule) *screen {
 	}
 	if sc.filter == nil {
 		sc.rule = filter.Rule{ID: id, Tools: r.DisabledFeatures() & wire.AllTools, ToolNames: r.DisabledTools(), Keep: r.KeptTools(), Action: filter.Cut}
+	} else if sc.filter.UsesFingerprint() {
+		sc.rule = filter.Rule{ID: id, Action: filterActions[sc.filter.Action], Prompt: g.blocked.Get(sc.filter.Fingerprint)}
 	} else if sc.rule, sc.err = g.catalog().look(id, sc.filter); sc.err != nil {
 		g.log.Error("cannot set up a content filter, so all requests that it applies to are refused", "correction", id, "error", sc.err)
 	}
@@ -94,9 +101,15 @@ var filterActions = map[string]filter.Action{"block": filter.Block, "redact": fi
 // look compiles the filter of a correction.
 func (k *catalog) look(id string, f *correction.Filter) (filter.Rule, error) {
 	r := filter.Rule{ID: id, Action: filterActions[f.Action], Threshold: f.Threshold, FailOpen: f.OnError == "pass"}
-	if f.Detector == correction.DetectorPatterns {
-		set, err := detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
-		r.Set = set
+	if builtin := f.NamesBuiltin() && k.detectors[f.Detector] == nil; builtin || f.Detector == correction.DetectorPatterns {
+		var err error
+		if builtin {
+			r.Set = detect.Builtin(f.Detector).Set()
+		} else {
+			r.Set, err = detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
+		}
+		r.BufferCalls, r.Arguments = f.BuffersToolCalls(), f.Arguments
+		r.SkipText, r.SkipReasoning, r.SkipCalls = !f.Checks(correction.InText), !f.Checks(correction.InReasoning), !f.Checks(correction.InToolCalls)
 		return r, err
 	}
 	c := k.detectors[f.Detector]
@@ -253,6 +266,9 @@ func (ps *promptStage) screen(c *call, rl *ruleset) (*reason, string) {
 	out, hit, redacted := p.main.Input(ctx, x.wr, x.rt, x.body)
 	if hit != nil {
 		rule := ruleOf(&x.verdict, hit.ID)
+		if isQuiet(rule) {
+			return ps.addOpenMatch(ctx, rl, x.matchReason(rl, rule, hit)), ""
+		}
 		fallback := x.filterFallback(c, rule, hit)
 		if fallback != "" {
 			x.place.sent = append(x.place.sent, rule.Correction)
@@ -302,6 +318,8 @@ func (x *exchange) filterFallback(c *call, rule *correction.Rule, hit *filter.Hi
 func (x *exchange) matchReason(rl *ruleset, rule *correction.Rule, hit *filter.Hit) *reason {
 	why := &reason{ruleset: rl, refused: []*correction.Rule{rule}}
 	switch hit.Cause {
+	case filter.Pattern:
+		why.detail = hit.Refusal
 	case filter.Tool:
 		why.detail, why.varies = refusal.Detail(rule.Correction)+" The response was blocked, because the model tried to use a disabled tool.", true
 	case filter.Unreadable, filter.TooMuch:
@@ -347,22 +365,28 @@ func (a *answerStage) screenPlain(c *call, body []byte) (out []byte, why *reason
 	}
 	ctx, stop := c.wait(x.r.Context())
 	defer stop()
-	for waits := true; waits; {
-		_, hit, _ := p.hold.Plain(ctx, x.wr, x.rt, body)
+	for {
+		_, hit, _ := p.hold.Except(a.allowed).Plain(ctx, x.wr, x.rt, body)
 		if hit == nil {
 			break
 		}
 		a.hit = hit
 		rule := ruleOf(v, hit.ID)
-		if hit.Cause == filter.Unreadable {
+		if !hit.Decidable() {
 			return nil, x.matchReason(rl, rule, hit), ""
 		}
 		x.signals.reportMatch(rule, hit)
-		switch x.awaitOperator(c, rule, "output", x.matchExcerpt(rl, rule, body, false)) {
+		var end verdictOnHold
+		if hit.Call != nil {
+			end = a.awaitToolCall(c, rule, hit)
+		} else {
+			end = x.awaitOperator(c, rule, "output", x.matchExcerpt(rl, rule, body, false))
+		}
+		switch end {
 		case holdRefused:
 			return nil, x.matchReason(rl, rule, hit), ""
 		case holdReleased:
-			if waits = false; looksBack(v, x.rt) {
+			if a.allowed.Add(hit); looksBack(v, x.rt) {
 				said := filter.NewTexts(x.g.sessions.seed, x.wr, x.rt)
 				said.Answer(body)
 				x.rememberRelease(c, rule.Correction, said)

@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"time"
 
+	"andon/internal/domain/execution/actuator/driver"
 	"andon/internal/domain/recovery/measure"
 	"andon/internal/gateway/settings"
 	"andon/internal/lib/yamlfile"
@@ -96,6 +97,9 @@ type Control struct {
 	OIDC OIDC `yaml:"oidc"`
 	// The timeouts of operators' login sessions.
 	Sessions Sessions `yaml:"sessions"`
+	// Whether unusual usage, campaigns, new model versions and secrets in prompts open a SEV-4 case when no trigger
+	// counts them. Their signals are recorded either way.
+	DefaultCases bool `yaml:"default_cases"`
 	// Resource limits for triggers, the rules in your plan that open incidents automatically.
 	Triggers Triggers `yaml:"triggers"`
 	// Which operators must authenticate again before a sensitive action. `factor` asks only those who have a way to
@@ -117,6 +121,8 @@ type Control struct {
 	Witnesses []Witness `yaml:"witnesses"`
 	// Up to 16 webhooks that receive alerts. Add one to page your team, for example when a model is stopped.
 	Alerts []Alert `yaml:"alerts"`
+	// Up to 100 switches for things that gateways cannot stop, such as a model server or a product feature.
+	Actuators []driver.Settings `yaml:"actuators"`
 	// How Andon delivers incident notices to the contacts in your plan.
 	Notices Notices `yaml:"notices"`
 	// The private networks that Andon may connect to for addresses in the plan. Set it if a contact's webhook is on
@@ -172,7 +178,8 @@ type Alert struct {
 	// The secret that signs alerts, written as `whsec_` followed by 24 to 64 bytes in base64. Give the receiver the
 	// same secret, so that it can verify them.
 	Secret string `yaml:"secret"`
-	// The events to send to this webhook, such as `pull` (a hard stop) and `page`. The default is all events.
+	// The events to send to this webhook, such as `pull` (a hard stop) and `page`. The default is all events
+	// except `correction`, which includes the scope of each correction.
 	Events []string `yaml:"events"`
 }
 
@@ -197,7 +204,7 @@ type Sim struct {
 func Default() *Config {
 	return &Config{
 		Data: "./andon-data",
-		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor",
+		Control: Control{Listen: "127.0.0.1:7070", Store: "sqlite", Bus: "embedded", Origin: "andon.local", StepUp: "factor", DefaultCases: true,
 			OIDC: OIDC{RoleClaim: "groups"}, Sessions: Sessions{Idle: time.Hour, Absolute: 12 * time.Hour}, Thresholds: Thresholds(measure.DefaultThresholds), Triggers: Triggers{Memory: 1 << 30},
 			Probes: Probes{Every: time.Minute}},
 		Gateway: settings.Default(),

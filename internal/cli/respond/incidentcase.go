@@ -18,6 +18,7 @@ import (
 
 	"andon/api"
 	"andon/internal/cli/term"
+	"andon/internal/domain/monitoring/defaultcase"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/lib/textfile"
 	"andon/internal/lib/words"
@@ -265,6 +266,7 @@ func (c *command) caseShowCmd() *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return term.Show(c.Command, cmd, "/cases/"+url.PathEscape(args[0]), func(v *api.TriageCase) error {
 				c.printTriage(v)
+				c.printExplanation(cmd, v)
 				if c.printCaseReports(cmd, v) && v.Status == incident.CaseNew {
 					v.Step = &api.Step{Action: words.FindRelated.With("--like", v.ID)}
 				}
@@ -273,6 +275,26 @@ func (c *command) caseShowCmd() *cobra.Command {
 				return nil
 			})
 		},
+	}
+}
+
+func isDefaultCase(k *api.TriageCase) bool {
+	return len(k.Signals) > 0 && defaultcase.IsCopy(k.Signals[0].By, k.Signals[0].Dedup)
+}
+
+// printExplanation prints what a built-in check saw last, if the case is a default case.
+func (c *command) printExplanation(cmd *cobra.Command, k *api.TriageCase) {
+	if !isDefaultCase(k) {
+		return
+	}
+	var newest api.Signal
+	if err := c.Fetch(cmd, "/signals/"+url.PathEscape(k.Signals[0].ID), &newest); err != nil {
+		c.Printf("warning: Cannot read signal %s: %v\n", k.Signals[0].ID, err)
+		return
+	}
+	c.PrintQuoted(newest.Text)
+	if k.Status == incident.CaseNew {
+		c.Printf("hint: If this is a real problem, open an incident: %s\n", words.OpenIncident.With("--case", k.ID).Command())
 	}
 }
 
@@ -285,6 +307,11 @@ func (c *command) printCaseFacts(v *api.TriageCase) {
 	row("Incident", v.Incident)
 	if v.Key != nil {
 		row("Signals from", v.Key.String())
+	}
+	if v.BundleRevoked {
+		row("Bundle", "revoked by the peer: andon peers bundles "+v.Bundle)
+	} else if v.Bundle != "" {
+		row("Bundle", "andon peers bundles "+v.Bundle)
 	}
 	if v.Follows != "" {
 		row("Previous case", v.Follows)
@@ -332,7 +359,7 @@ func (c *command) printTriage(v *api.TriageCase) {
 		c.Printf("  To list all signals in this case: andon signals list --case %s\n", v.ID)
 	}
 	for _, e := range v.Entries {
-		if all && e.Actor != "anonymous" || !strings.HasPrefix(e.Type, "signal.") { // public reports are printed with their text
+		if all && e.Actor != "anonymous" && !isDefaultCase(v) || !strings.HasPrefix(e.Type, "signal.") { // the text of public reports and default cases is printed separately
 			c.Printf("%s  %-10s %s\n", c.Clock(e.At), c.Cut(c.Person(e.Actor), 10), c.Named(e.Text))
 		}
 	}

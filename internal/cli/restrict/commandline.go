@@ -118,7 +118,7 @@ func useArgs(p *correction.Params) []string {
 }
 
 func rateArgs(p *correction.Params) []string {
-	value := strconv.FormatInt(*p.Limit, 10)
+	value := cmp.Or(p.Amount, strconv.FormatInt(p.Maximum(), 10))
 	if p.Window > 0 {
 		value += "/" + p.Window.String()
 	}
@@ -127,7 +127,9 @@ func rateArgs(p *correction.Params) []string {
 
 func filterArgs(f *correction.Filter) []string {
 	args := []string{"filter", "--direction", f.Direction}
-	if f.Detector != correction.DetectorPatterns {
+	if f.UsesFingerprint() {
+		args = append(args, "--like", f.Like)
+	} else if f.Detector != correction.DetectorPatterns {
 		args = append(args, "--detector", f.Detector)
 	}
 	for _, text := range f.Patterns {
@@ -141,6 +143,11 @@ func filterArgs(f *correction.Filter) []string {
 	}
 	if f.Threshold != 0 {
 		args = append(args, "--threshold", decimal(f.Threshold))
+	}
+	args = withFlag(args, "--in", strings.Join(f.In, ","))
+	args = withFlag(args, "--arguments", strings.Join(f.Arguments, ","))
+	if f.HoldFor != 0 {
+		args = append(args, "--hold-for", f.HoldFor.String())
 	}
 	args = withFlag(args, "--on-error", f.OnError)
 	return append(args, "--action", f.Action)

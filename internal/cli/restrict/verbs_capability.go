@@ -11,6 +11,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/ready"
 )
 
 func disableVerb() *verb {
@@ -193,7 +194,8 @@ func clampExample(name, value string) string {
 
 func filterVerb() *verb {
 	f := correction.Filter{}
-	var file string
+	var file, holdFor string
+	var sets []string
 	var command *cobra.Command
 	return &verb{
 		use: "filter [MODEL…] --pattern TEXT --action cut --reason TEXT", kind: correction.Capability, bare: "model",
@@ -208,15 +210,29 @@ accents, the kind of white space, and invisible characters.
 Use --action to choose what happens on a match:
 
   block    Refuse the request with status 403, or end a stream that has started (default).
-  redact   Replace the match with [removed]. This works only with patterns.
+  redact   Replace the match with [removed]. This needs patterns or a built-in detector.
   cut      End a stream before the match, or refuse a request that is not streamed.
   reroute  Send the request to the fallback model, or end a stream that has started.
-  hold     Wait up to 2 minutes for an operator, then refuse. See "andon approvals held".
+  hold     Wait for an operator, and refuse after --hold-for. See "andon approvals held".
+
+With --in tool-calls, the client gets each tool call whole or not at all. --ready adds built-in
+patterns, and limits the filter to the arguments command, cmd, script, sql, query and statement:
+
+  sql      DROP, TRUNCATE, and DELETE FROM without WHERE
+  shell    rm -rf of /, ~ or *, mkfs, dd to a device, and decoded text piped into a shell
+  cloud    terraform destroy, and deleting namespaces, volumes, buckets or backups
+  git      Force pushes, reset --hard, clean -fd, and deleting branches
+
+--like matches the prompt of a recorded request and its close variants, without storing the text.
+It can block, hold or reroute. --for then defaults to 7d and is at most 30d, and --exact leaves out
+the variants.
 
 A pattern file has one pattern per line, and no comments or bullets. To use such a line as a
 pattern, put it in quotation marks.`,
 		example: `  andon filter --direction output --pattern "internal only" --action cut --all --reason "leak"
-  andon filter --pattern-file words.txt --regexp '[0-9]{3}-[0-9]{2}-[0-9]{4}' --action redact org=acme --reason "personal data"
+  andon filter --detector personal-data --direction both --action redact org=acme --reason "personal data"
+  andon filter --like r-8161fbc6-3 --all --reason "jailbreak"
+  andon filter --in tool-calls --ready sql,cloud --action hold --hold-for 10m --all --reason "agents in production"
   andon filter sim-large --direction both --detector guard --threshold 0.8 --action block --reason "abuse"`,
 		flags: func(cmd *cobra.Command) {
 			command = cmd
@@ -225,16 +241,30 @@ pattern, put it in quotation marks.`,
 			fs.StringArrayVar(&f.Patterns, "pattern", nil, "literal text to match (repeatable)")
 			fs.StringVar(&file, "pattern-file", "", fmt.Sprintf("`file` with one literal pattern per line, up to %d; surrounding spaces are ignored", correction.MaxPatterns))
 			fs.StringArrayVar(&f.Regexps, "regexp", nil, "RE2 regular expression with a bounded match length (repeatable)")
+			fs.StringVar(&f.Like, "like", "", "ID of a `request`: match its prompt and close variants")
 			fs.BoolVar(&f.Exact, "exact", false, "match patterns exactly as written, including case and spacing")
-			fs.StringVar(&f.Detector, "detector", "", "classifier from gateway.detectors to use instead of patterns")
+			fs.StringVar(&f.Detector, "detector", "", "secrets, personal-data, or a classifier from gateway.detectors")
 			fs.Float64Var(&f.Threshold, "threshold", 0, "lowest --detector score that counts as a match, up to 1 (default 0.5)")
 			fs.StringVar(&f.OnError, "on-error", "", "what to do with requests if --detector fails: block (default) or pass")
 			fs.StringVar(&f.Action, "action", "block", "what to do on a match: block, redact, cut, reroute or hold")
-			term.MustNotBeEmpty(cmd, "on-error")
-			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector")
+			fs.StringSliceVar(&f.In, "in", nil, "`parts` of a response that patterns check: text, reasoning or tool-calls (default: all)")
+			fs.StringSliceVar(&f.Arguments, "arguments", nil, "`names` of the tool arguments to check (default: all)")
+			fs.StringSliceVar(&sets, "ready", nil, "`sets` of built-in patterns for tool calls: sql, shell, cloud or git")
+			fs.StringVar(&holdFor, "hold-for", "", "how long a held request waits for an operator, up to 1h (default 2m)")
+			term.MustNotBeEmpty(cmd, "on-error", "hold-for", "like")
+			term.Instead(cmd, "pattern", "pattern-file", "regexp", "detector", "ready", "like")
 		},
 		params: func(*[]string, time.Time) (term.Params, error) {
 			own := f
+			err := ready.Add(&own, sets)
+			if err != nil {
+				return nil, term.Usagef("--ready sql,cloud", "Cannot use --ready, because %v.", err)
+			}
+			if holdFor != "" {
+				if own.HoldFor, err = term.Lasting("--hold-for", holdFor); err != nil {
+					return nil, err
+				}
+			}
 			if file != "" {
 				lines, err := readPatterns(file)
 				if err != nil {
@@ -247,6 +277,12 @@ pattern, put it in quotation marks.`,
 			}
 			patterns := len(own.Patterns)+len(own.Regexps) > 0
 			switch {
+			case own.Like != "" && (patterns || own.Detector != ""):
+				return nil, term.Usagef("Create a separate filter with --like.", "A filter cannot combine --like with patterns or a detector.")
+			case own.Like != "":
+				if own.Detector = correction.DetectorFingerprint; !command.Flags().Changed("direction") {
+					own.Direction = "input"
+				}
 			case own.Detector == "" && !patterns:
 				return nil, term.Usagef("Add --pattern TEXT, --pattern-file FILE, --regexp RE or --detector NAME.", "The filter has nothing to match.")
 			case own.Detector == "":

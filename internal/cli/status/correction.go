@@ -16,6 +16,8 @@ import (
 	"andon/api"
 	"andon/correction"
 	"andon/internal/cli/term"
+	"andon/internal/domain/execution/ready"
+	"andon/internal/domain/execution/values"
 	"andon/internal/lib/words"
 )
 
@@ -79,8 +81,21 @@ func (p correctionPage) terms() {
 	}
 	p.row("Action", v.Does())
 	if f := v.Params.Filter; f != nil {
+		p.row("Prompt from", f.Like)
 		p.filterTexts("pattern", f.Patterns)
-		p.filterTexts("regexp", f.Regexps)
+		sets, regexps := ready.Split(f)
+		p.filterTexts("regexp", regexps)
+		p.row("Built-in patterns", strings.Join(sets, ", "))
+		p.row("Arguments", strings.Join(f.Arguments, ", "))
+		if f.HoldFor != 0 {
+			p.row("Hold time", f.HoldFor.String())
+		}
+	}
+	for _, row := range values.ListInstruction(v.Params.Instruct) {
+		if row.Literal {
+			row.Values[0] = strconv.Quote(row.Values[0])
+		}
+		p.row(row.Label, row.Values[0])
 	}
 	p.row("Scope", v.Reaches())
 	if len(v.Held) > 0 {

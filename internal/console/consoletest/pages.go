@@ -33,6 +33,11 @@ var Pages = []Page{
 	{"related", "/related?like={request}&common=true"},
 	{"related-block", "/related/block?list=campaign&org={org}"},
 
+	// Peers
+	{"peers", "/peers"},
+	{"bundle-new", "/peers/send?incident={incident}"},
+	{"bundle", "/peers/bundles/{bundle}"},
+
 	// Restorations, evals and postmortems
 	{"stages", "/corrections/{unratified}/restore"},
 	{"restoration-new", "/restorations/new"},
@@ -46,6 +51,11 @@ var Pages = []Page{
 	{"review", "/incidents/{incident}/review"},
 	{"after-action", "/after-actions/{incident}"},
 	{"after-actions", "/after-actions"},
+
+	// Filings
+	{"filings", "/filings"},
+	{"filing", "/filings/f-1?field=contact"},
+	{"incident-filings", "/incidents/{incident}/filings"},
 
 	// New correction
 	{"correction-new", "/corrections/new"},
@@ -82,6 +92,12 @@ var Pages = []Page{
 	// Requests
 	{"requests", "/requests"},
 	{"request", "/requests/{request}"},
+	{"changes", "/changes"},
+
+	// Actuators
+	{"actuators", "/actuators"},
+	{"actuator-disable", "/actuators/{actuator}/disable"},
+	{"actuator-enable", "/actuators/{actuator}/enable"},
 
 	// Overview, models and gateways
 	{"overview", "/"},
@@ -108,6 +124,7 @@ var Pages = []Page{
 	{"drill", "/drills/{drill}"},
 	{"plan", "/plan"},
 	{"plan-playbooks", "/plan/playbooks"},
+	{"oversight", "/oversight"},
 	{"plan-on-call", "/plan/on-call"},
 	{"ledger", "/ledger"},
 

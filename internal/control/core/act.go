@@ -22,7 +22,7 @@ import (
 	"andon/plan"
 )
 
-// Question describes a correction as a question to the authority rules.
+// Question describes a correction as a question to the authority rules. For an instruction, Tighten becomes Instruct.
 func Question(s *state.State, act authority.Act, cor *correction.Correction, share *float64) authority.Question {
 	severity := SeverityOfIncident(s, cor.Incident)
 	if act == authority.Loosen { // neither a lowered severity nor another incident makes lifting easier
@@ -38,8 +38,12 @@ func Question(s *state.State, act authority.Act, cor *correction.Correction, sha
 		}
 		severity = slices.Index(incident.Severities, worst) + 1
 	}
+	isForbidden := act == authority.Tighten && termsForbid(s, cor)
+	if act == authority.Tighten && cor.Params.Instruct != nil {
+		act = authority.Instruct
+	}
 	return authority.Question{Act: act, Kind: string(cor.Kind), Level: cor.Params.Level, Share: share,
-		Severity: severity, TermsForbid: act == authority.Tighten && termsForbid(s, cor), Shadow: cor.Mode == correction.Shadow}
+		Severity: severity, TermsForbid: isForbidden, Shadow: cor.Mode == correction.Shadow}
 }
 
 // Ask decides questions together, by the rules of the plan in force. Corrections in shadow mode
@@ -82,11 +86,14 @@ func TakesNow(s *state.State, p *state.PendingAct) authority.Answer {
 		r := s.Correction(id)
 		switch {
 		case r == nil:
-		case p.Do == "lift", p.Do == DoesRestoration:
+		case p.Do == "lift", p.Do == "replace_limit", p.Do == DoesRestoration:
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, r.TrafficShare()))
 		case p.Do == "except":
 			qs = append(qs, Question(s, authority.Loosen, &r.Correction, p.Questions[0].Share))
 		}
+	}
+	if qs[0].Kind == authority.KindActuator && len(p.Subjects) > 1 { // The second subject is its incident.
+		qs = append(qs, Question(s, authority.Loosen, &correction.Correction{Kind: authority.KindActuator, Incident: p.Subjects[1]}, nil))
 	}
 	if p.Do == evaluation.Act {
 		asked, _ := api.Read[evaluation.Asked](p.What) // it was checked when it was asked for
@@ -131,10 +138,16 @@ var actsInWords = map[authority.Act]string{
 	authority.Tighten: "apply or tighten a correction", authority.Loosen: "lift or loosen a correction", authority.Decide: "make an incident decision",
 	authority.Irreversible: "seal or destroy a model", authority.ApplyPlan: "apply a plan or waive a readiness finding",
 	authority.Unmask: "view or erase personal data", authority.Staff: "give an operator a role", authority.Rekey: "change signing keys or certificate authorities",
+	authority.Disclose: "decide what authorities and peers are told", authority.Instruct: "change the system prompt",
 }
 
 // actWords returns a question as part of a sentence.
 func actWords(q authority.Question) string {
+	if q.Kind == authority.KindActuator && q.Act == authority.Tighten {
+		return "disable an actuator"
+	} else if q.Kind == authority.KindActuator {
+		return "enable an actuator"
+	}
 	what := cmp.Or(actsInWords[q.Act], string(q.Act))
 	if q.Kind != "" {
 		what += " (" + words.Join(" ", q.Kind, q.Level) + ")"

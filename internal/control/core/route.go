@@ -99,6 +99,9 @@ type Call struct {
 	KeyOf  func(secret string) string // id of the key with a secret, or ""; nil: secrets are not looked for
 	pasted []string                   // keys whose secrets the request contained
 	action string                     // of the route that serves the request; see Irreversible
+
+	AcceptOlder bool   // the correction that DecodeCorrection has read came with accept_older
+	InsteadOf   string // its instead_of
 }
 
 // Anyone is the action of routes that every operator may use.
@@ -117,6 +120,7 @@ type Route struct {
 
 	serve    func(*Call) error
 	ownQuery bool
+	format   *otherFormat
 	explain  func(*Call, error) error
 }
 
@@ -127,6 +131,18 @@ func (rt Route) Explains(explain func(cl *Call, refusal error) error) Route {
 	return rt
 }
 
+// otherFormat is a second form of a route's response.
+type otherFormat struct {
+	action string
+	serve  func(*Call) error
+}
+
+// OrFormat lets the parameter format select another handler, for which the caller's roles must allow another action.
+func (rt Route) OrFormat(name, text, action string, serve func(*Call) error) Route {
+	rt.format = &otherFormat{action, serve}
+	return rt.Query("format", text, name)
+}
+
 // AcceptsBasic lets senders that cannot send a bearer token, such as Grafana, use Basic authentication on the route.
 func (rt Route) AcceptsBasic() Route {
 	rt.Basic = true
@@ -135,6 +151,10 @@ func (rt Route) AcceptsBasic() Route {
 
 // Serve answers a request if the caller's roles allow it.
 func (rt *Route) Serve(cl *Call) error {
+	if f := rt.format; f != nil && cl.Query().Get("format") != "" { // checkQuery refuses any other name.
+		rt = new(*rt)
+		rt.Action, rt.serve = f.action, f.serve
+	}
 	cl.action = rt.Action
 	if !rt.Open && rt.Action != Anyone {
 		if err := cl.Op.May(rt.Action); err != nil {
@@ -262,10 +282,17 @@ func Decode[T any](cl *Call) (T, error) {
 // that was sent. Time spans in it count from now.
 func (cl *Call) DecodeCorrection(now time.Time) (correction.Correction, string, error) {
 	data, err := cl.Body()
+	if err == nil {
+		// It is not part of the hash, so a retry with the same idempotency key can leave it out.
+		data, err = takeOption(data, "accept_older", &cl.AcceptOlder, "true or false")
+	}
 	if err != nil {
 		return correction.Correction{}, "", err
 	}
 	written, err := instants(data, now)
+	if err == nil {
+		written, err = takeOption(written, "instead_of", &cl.InsteadOf, "the ID of a spend limit")
+	}
 	if err != nil {
 		return correction.Correction{}, "", err
 	}

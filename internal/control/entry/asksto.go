@@ -18,6 +18,8 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		}
 		all := slicesx.Map(b.Subjects, func(id string) string { return correction(id) })
 		return "lift " + Few(all)
+	case "replace_limit":
+		return "raise or loosen " + correction(b.Subject)
 	case "except":
 		return "exempt some callers from " + correction(b.Subject)
 	case "evaluate":
@@ -32,10 +34,16 @@ func (b *AskedBody) AsksTo(correction, operator func(id string) string) string {
 		return "change a list of callers"
 	case "app":
 		return "change the declared use cases of an application"
+	case "warn_peer":
+		return "send a warning to a peer"
 	case "roles":
 		return "change the roles of " + operator(b.Subject)
 	case "plan":
 		return "apply a new version of the plan"
+	case "finalize_filing":
+		return "finalize filing " + b.Subject
+	case "rule_out_regime":
+		return "decide that a reporting regime does not apply"
 	case "waive":
 		return "waive a readiness finding about the plan"
 	case "restore":

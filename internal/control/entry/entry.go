@@ -12,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/correction"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/recovery"
 	"andon/order"
 )
@@ -24,6 +25,7 @@ const (
 	TypeLifted     = "correction.lifted"   // revision
 	TypeExtended   = "correction.extended" // revision
 	TypeRatified   = "correction.ratified" // revision
+	TypeStarted    = "correction.started"  // a scheduled one; written only for the alert event correction
 	TypeExpired    = "correction.expired"  // revision
 	TypeAdopted    = "emergency.adopted"   // revision
 	TypeKey        = "key.created"         // revision
@@ -37,6 +39,7 @@ const (
 	TypeDescribed  = "point.described"
 	TypeRemoved    = "point.removed"
 	TypeHold       = "hold.decided"
+	TypeHoldAlert  = "hold.alerted"
 )
 
 // CreatedBody is a correction as it was accepted, with id, times and defaults.
@@ -140,6 +143,7 @@ type PointBody struct {
 	Version  string   `json:"version,omitempty"`
 	Features []string `json:"features,omitempty"`
 	Models   []string `json:"models,omitempty"`
+	change.Setup
 }
 
 // RemovedBody names a gateway that an operator removed from the list.

@@ -113,7 +113,16 @@ func Conceal(c correction.Correction) correction.Correction {
 	if c.Params.Filter != nil {
 		filter := *c.Params.Filter // The number of its texts stays, because descriptions show it.
 		filter.Patterns, filter.Regexps = slicesx.Map(filter.Patterns, ConcealText), slicesx.Map(filter.Regexps, ConcealText)
+		if filter.UsesFingerprint() {
+			filter.Like, filter.Fingerprint = ConcealText(filter.Like), ""
+		}
 		out.Params.Filter = &filter
+	}
+	if in := c.Params.Instruct; in != nil {
+		out.Params.Instruct = &correction.Instruction{Add: ConcealText(in.Add), Unseen: in.Unseen}
+		if in.Add == "" {
+			out.Params.Instruct.Replace = []correction.Replacement{{Old: HiddenText, New: HiddenText}}
+		}
 	}
 	out.Returned = slices.Clone(c.Returned)
 	for i := range out.Returned {

@@ -10,6 +10,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/api"
+	"andon/internal/control/entry"
 	"andon/internal/control/state/mention"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/triage"
@@ -54,9 +55,13 @@ type Alert struct {
 	Over       bool   // it ends the earlier alert with the same Event and Key
 	Correction string // id, if it is about one
 	Key        string // identifies the problem until it is over; default: Correction, or else the entry
+	Filing     string // id, if it is about one
 	About      string // what to look at, if neither Correction nor Key names it: a-1, d-1, i-1 or v-1
 
-	Page *triage.Page // whom it is for, with AlertPage
+	Page  *triage.Page // whom it is for, with AlertPage
+	Count int          // of held requests, with AlertHold
+
+	Failover entry.FailoverBody // with AlertFailover
 
 	Alarm  bool   // a person has to look at it, and the log does not say so yet
 	Detail string // for the log only: not all recipients of alerts may read it
@@ -78,6 +83,7 @@ const (
 	AlertApproval  = "approval"   // a request for approval
 	AlertDecision  = "decision"   // a decision that has to be made
 	AlertDrill     = "drill"      // a drill has ended or is due, or an exercise has given an inject
+	AlertFiling    = "filing"     // a filing was created, or its deadline is near
 	AlertEnding    = "ending"     // a timed restriction ends soon, or has ended
 	AlertAlarm     = "alarm"      // any other alarm
 
@@ -86,8 +92,9 @@ const (
 	AlertDetector    = triage.EventDetector // a source of signals is mostly wrong
 )
 
-var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertRestoration, AlertRevoked, AlertEndpoint,
-	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertAlarm, AlertPage, AlertDetector}
+// AlertEvents are the events that an endpoint gets by default: all except AlertCorrection.
+var AlertEvents = []string{AlertPull, AlertGlass, AlertOverdue, AlertGateway, AlertSplitView, AlertRosterGap, AlertProbe, AlertFailover, AlertActuator, AlertRestoration, AlertRevoked, AlertEndpoint,
+	AlertIncident, AlertCase, AlertApproval, AlertDecision, AlertDrill, AlertEnding, AlertFiling, AlertHold, AlertAlarm, AlertPage, AlertDetector}
 
 // declared is an Event with any body type.
 type declared interface {
@@ -99,8 +106,8 @@ type declared interface {
 }
 
 // declarations has all types of entries. Each is declared next to its fold function.
-var declarations = slices.Concat(correctionEvents, verdictEvents, keyEvents, pointEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
-	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, outsideEvents, measureEvents, alertEvents, reminderEvents, afterActionEvents, backupEvents, drillEvents, evaluationEvents, restorationEvents, triggerEvents, noticeEvents)
+var declarations = slices.Concat(correctionEvents, peerEvents, actuatorEvents, verdictEvents, keyEvents, pointEvents, failoverEvents, listEvents, peopleEvents, authorityEvents, planEvents, joinEvents, caEvents, signingEvents,
+	incidentEvents, triageEvents, decisionEvents, runEvents, custodyEvents, evidenceEvents, retentionEvents, witnessEvents, disclosureEvents, concernEvents, reportEvents, outsideEvents, measureEvents, alertEvents, reminderEvents, afterActionEvents, filingEvents, backupEvents, drillEvents, evaluationEvents, restorationEvents, triggerEvents, noticeEvents, changeEvents)
 
 var events = func() map[string]declared {
 	out := make(map[string]declared, len(declarations))

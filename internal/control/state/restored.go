@@ -256,6 +256,7 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Restored.First = [2]int{s.NCorrections + 1, s.NKeys + 1}
 		s.Evidence.Numbers.Reserve(len(s.Evidence.List))
 		s.Retention.Numbers.Reserve(len(s.Retention.Holds))
+		s.Bundles.Numbers.Reserve(s.Bundles.IDs.Len())
 		s.Readiness.Numbers.Reserve(len(s.Readiness.Waivers))
 		s.Playbook.Numbers.Reserve(s.Playbook.List.Len())
 		s.Join.TokenNumbers.Reserve(len(s.Join.TokenList))
@@ -266,10 +267,12 @@ func foldReserved(s *State, e ledger.Entry, b entry.ReservedBody, _ *order.Order
 		s.Drills.Numbers.Reserve(len(s.Drills.All()))
 		s.CaseNumbers.Reserve(len(s.CaseList))
 		s.Leaks.Numbers.Reserve(len(s.Leaks.All))
+		s.Actuators.Suspend()
 		s.Incident.Used = true
 		s.Book().Reserve()
 		s.Decision.All.Reserve()
 		s.LegalOrders.Reserve()
+		s.Filings.Reserve()
 		s.Evaluations.Reserve()
 		s.Notices.Restored(e.Seq)
 		s.Restorations.Restored(e.Seq)

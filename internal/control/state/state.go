@@ -27,10 +27,14 @@ import (
 	"andon/internal/control/state/mention"
 	"andon/internal/control/state/past"
 	"andon/internal/control/state/signing"
+	"andon/internal/domain/execution/actuator"
 	"andon/internal/domain/execution/custody"
+	"andon/internal/domain/execution/filing"
 	"andon/internal/domain/execution/legalorder"
 	"andon/internal/domain/execution/notice"
 	"andon/internal/domain/execution/probe/verdict"
+	"andon/internal/domain/monitoring/advisory"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/domain/monitoring/incident"
 	"andon/internal/domain/monitoring/report"
 	"andon/internal/domain/preparation/drill"
@@ -121,6 +125,11 @@ func (s *State) foldEntry(e ledger.Entry) (*order.Order, error) {
 		o = nil
 	} else {
 		o.MarkPseudonyms(s.ListsPseudonyms)
+		for _, id := range o.Drop {
+			if r := s.Correction(id); r != nil && len(r.SubstituteStops) > 0 {
+				o.DropsSpend = true
+			}
+		}
 		o.Revision, o.Prev, o.IssuedAt = max(o.Revision, s.Revision)+1, s.Head, e.At.UTC()
 		head, err := o.Head()
 		if err != nil {
@@ -210,14 +219,17 @@ type parts struct {
 	Signing   signing.Keys
 	Incident  incidentState
 	Decision  decisionState
+	Changes   change.Book
 	Playbook  playbookState
 	Evidence  evidenceState
+	Actuators actuator.Book
 	Witness   witnessState
 	Concern   concern.All
 	Alert     alertState
 	Reminder  reminderState
 	Triggers  trigger.History
 	Reports   report.Book
+	Bundles   advisory.Book
 	Measures  measure.Book
 	Notices   notice.Book
 	Verdicts  verdict.Book
@@ -226,9 +238,13 @@ type parts struct {
 
 	AfterActions afteraction.Book
 
+	Failovers         failoverState
+	CorrectionChanges correctionChanges
+
 	Disclosures  disclosure.Log
 	Mentions     mention.Index
 	Evaluations  evaluation.Book
+	Filings      filing.Book
 	Appeals      appeal.Book
 	LegalOrders  legalorder.Book
 	Drills       drill.Book

@@ -30,6 +30,7 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		"Share":    {func(c *cor) { c.Share = 0.5 }, false, Some},
 		"Returned": {func(c *cor) { c.Returned = []correction.Clause{{Scope: correction.Scope{All: true}}} }, false, None},
 		"Fallback": {func(c *cor) { c.Fallback = "small" }, false, All}, // see Forecast
+		"Quiet":    {func(c *cor) { c.Quiet = true }, false, All},
 		// When. RefusedBy is only asked about corrections that are in force.
 		"StartsAt":  {func(c *cor) { c.StartsAt = now.Add(time.Hour) }, false, All},
 		"ExpiresAt": {func(c *cor) { c.ExpiresAt = now.Add(time.Hour) }, false, All},
@@ -44,6 +45,10 @@ func TestEveryFieldOfACorrectionIsClassified(t *testing.T) {
 		"ReachedMore":  {func(c *cor) { c.ReachedMore = true }, true, All},
 		"Needs":        {func(c *cor) { c.Needs = []string{"x"} }, true, All},
 		"PseudonymKey": {func(c *cor) { c.PseudonymKey = "x" }, true, All},
+
+		"Counter":          {func(c *cor) { c.Counter = "c-0" }, true, All},
+		"SubstituteTokens": {func(c *cor) { c.SubstituteTokens = 1 }, true, All},
+		"SubstituteStops":  {func(c *cor) { c.SubstituteStops = []string{"x"} }, true, All},
 	}
 	for f := range correction.Fields() { // No note changes an effect.
 		for field := range reflect.TypeFor[cor]().Fields() {

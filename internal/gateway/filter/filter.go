@@ -37,8 +37,10 @@ import (
 	"slices"
 
 	"andon/correction"
+	"andon/internal/gateway/blocked"
 	"andon/internal/lib/detect"
 	"andon/internal/wire"
+	"andon/internal/wire/toolcall"
 )
 
 // Action is what happens when a rule matches.
@@ -68,6 +70,7 @@ type Scorer interface {
 type Rule struct {
 	ID         string
 	Set        *detect.Set         // patterns
+	Prompt     *blocked.Prompt     // a fingerprint, only for requests; its matches have the cause Pattern
 	Classifier Scorer              // matches at a score of Threshold or more
 	Threshold  float64             // default 0.5
 	FailOpen   bool                // a failed classifier matches nothing; else it produces a Hit
@@ -75,6 +78,11 @@ type Rule struct {
 	Tools      correction.Features // tools whose calls are forbidden
 	ToolNames  []string            // names and types of tools whose calls are forbidden
 	Keep       []string            // names and types of tools whose calls are allowed nevertheless
+
+	SkipText, SkipReasoning, SkipCalls bool // the parts of an answer that Set ignores
+
+	BufferCalls bool     // Set checks each tool call once it is complete, and the client gets all of the call or none
+	Arguments   []string // with BufferCalls: the arguments to check; nil means all
 
 	kept correction.Features // kinds of the provider's own tools in Keep
 }
@@ -92,7 +100,7 @@ const (
 	TooMuch    Cause = "too_much"   // more has to be held back than is allowed
 )
 
-// Hit is a match. It does not contain the text.
+// Hit is a match. It contains text only for a buffered tool call.
 type Hit struct {
 	Rule    int    // in the Guard's rules; for Unreadable and TooMuch, the first
 	ID      string // of that rule
@@ -103,16 +111,24 @@ type Hit struct {
 	Score   float64
 	Input   bool  // it is in a request, not in an answer
 	Err     error // the error, if Cause is Failed
+
+	Call     *toolcall.Call // the buffered tool call that has matched
+	Match    string         // what has matched in it
+	Refusal  string         // set by the caller: why a held call was refused
+	buffered bool           // the guard buffers tool calls
 }
 
 // Guard is a compiled set of rules. It is immutable and safe for concurrent use. A nil Guard
 // forbids nothing.
 type Guard struct {
 	rules   []Rule
-	sets    []int // rules with a Set
-	judges  []int // rules with a Classifier
-	tools   []int // rules about tools
-	longest int   // the longest possible match of all sets
+	sets    []int  // rules with a Set
+	prompts []int  // rules with a Prompt
+	judges  []int  // rules with a Classifier
+	tools   []int  // rules about tools
+	calls   []int  // rules that buffer tool calls
+	allowed []*Hit // see Except
+	longest int    // the longest possible match of all sets
 }
 
 // dated matches the types of a provider's own tools. Calls of them use the name without its
@@ -124,7 +140,7 @@ func New(rules []Rule) (*Guard, error) {
 	g := &Guard{rules: append([]Rule(nil), rules...)}
 	for i := range g.rules {
 		r := &g.rules[i]
-		if r.Set == nil && r.Classifier == nil && r.Tools == 0 && len(r.ToolNames) == 0 {
+		if !r.IsLocal() && r.Classifier == nil && r.Tools == 0 && len(r.ToolNames) == 0 {
 			return nil, fmt.Errorf("filter %q needs patterns, a classifier or tools to look for", r.ID)
 		}
 		if r.Threshold == 0 {
@@ -136,6 +152,12 @@ func New(rules []Rule) (*Guard, error) {
 		if r.Set != nil {
 			g.sets = append(g.sets, i)
 			g.longest = max(g.longest, r.Set.Longest())
+			if r.BufferCalls {
+				g.calls = append(g.calls, i)
+			}
+		}
+		if r.Prompt != nil {
+			g.prompts = append(g.prompts, i)
 		}
 		if r.Classifier != nil {
 			g.judges = append(g.judges, i)
@@ -161,7 +183,7 @@ func New(rules []Rule) (*Guard, error) {
 }
 
 func (g *Guard) hit(rule int, cause Cause, kind wire.PieceKind) *Hit {
-	return &Hit{Rule: rule, ID: g.rules[rule].ID, Action: g.rules[rule].Action, Cause: cause, Kind: kind}
+	return &Hit{Rule: rule, ID: g.rules[rule].ID, Action: g.rules[rule].Action, Cause: cause, Kind: kind, buffered: g.calls != nil}
 }
 
 // denied returns the rule that forbids a call of this tool, or -1. partly reports whether name

@@ -10,6 +10,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/gateway/spend"
 	"andon/internal/lib/field"
 )
 
@@ -28,6 +29,7 @@ type plan struct {
 
 	share *shareDraw // draws the callers of the correction's share, which full and possible lack; nil: it has none
 
+	tariff   func(*profile) spend.Tariff
 	unpriced func(model, derivative string) bool // nil: prices do not matter
 
 	users, addr bool              // full cannot decide calls with a user, or with an address
@@ -43,6 +45,8 @@ type plan struct {
 	incomplete bool // recorded calls cannot show all that the correction reaches
 	unknown    []string
 	notes      []string
+
+	passesUnseen bool // requests that cannot carry the instruction are served
 }
 
 const ruleID = "preview"

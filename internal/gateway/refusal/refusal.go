@@ -23,6 +23,7 @@ var titles = map[correction.Action]string{
 	correction.ActionClamp:     "Request parameters limited",
 	correction.ActionFilter:    "Content filtered",
 	correction.ActionPin:       "Version pinned",
+	correction.ActionInstruct:  "System prompt required",
 	correction.ActionLimit:     "Rate limited",
 }
 
@@ -69,6 +70,9 @@ func Detail(top *correction.Correction) string {
 		return "The use case " + p.UseCase + " is currently prohibited."
 	case correction.ActionDisable:
 		return describeDisabled(p.Disable)
+	case correction.ActionInstruct:
+		return "This model temporarily needs a change to its system prompt, which this kind of request cannot carry. " +
+			"Send a single chat request without a stored prompt or cached content."
 	case correction.ActionPin:
 		return "This model is temporarily pinned to version " + p.Pin + ", which cannot serve this request."
 	case correction.ActionFilter:
@@ -99,11 +103,13 @@ var windowNames = map[time.Duration]string{time.Second: "second", time.Minute: "
 
 // Limit names the limit of a rate correction, such as "limit of 10 requests per minute".
 func Limit(p *correction.Params) string {
-	limit := "limit of " + strconv.FormatInt(*p.Limit, 10) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+	limit := "limit of " + strconv.FormatInt(p.Maximum(), 10) + " " + strings.ReplaceAll(p.Metric, "_", " ")
 	if p.Metric == "concurrent" {
 		limit += " requests"
 	}
-	if *p.Limit == 1 {
+	if p.Amount != "" {
+		limit = "spend limit of $" + p.Amount
+	} else if p.Maximum() == 1 {
 		limit = strings.TrimSuffix(limit, "s")
 	}
 	if p.Window > 0 {

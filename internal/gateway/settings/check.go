@@ -10,6 +10,7 @@ import (
 	"andon/correction"
 	"andon/internal/gateway/record"
 	"andon/internal/gateway/upstream"
+	"andon/internal/lib/detect"
 	"andon/internal/lib/slicesx"
 	"andon/internal/wire"
 	"andon/internal/wire/wires"
@@ -211,13 +212,15 @@ func (k *checker) models() {
 		if !slices.Contains(ups, m.Upstream) {
 			k.fail(at+".upstream", fmt.Sprintf("unknown upstream %q", m.Upstream), ups...)
 		}
-		if _, in := m.Price.InputPerM.Dollars(); in != (m.Price.OutputPerM != "") {
+		if _, in := m.Price.InputPerM.Dollars(); in != (m.Price.OutputPerM != "") || !in && m.Price.CachedPerM+m.Price.CacheWritePerM != "" {
 			k.fail(at+".price", "needs both input_per_m and output_per_m, in US dollars per million tokens")
 		}
 		if m.FallbackCapacity < 0 {
 			k.fail(at+".fallback_capacity", "must not be negative. Use 0 for no limit")
 		}
 		k.relatives(m, at)
+		k.checkFailover(at+".on_withdrawn", m.OnWithdrawn, m)
+		k.checkFailover(at+".on_failing", m.OnFailing, m)
 	}
 }
 
@@ -246,6 +249,24 @@ func (k *checker) relatives(m *Model, at string) {
 	default:
 		if ring := k.ring(m.Name); ring != nil && slices.Min(ring) == m.Name { // reported once for each circle
 			k.fail(at+".fallback", "the fallback models form a loop, so remove one of them: "+strings.Join(append(ring, m.Name), " -> "))
+		}
+	}
+}
+
+// checkFailover checks the value of a model's on_withdrawn or on_failing.
+func (k *checker) checkFailover(at, value string, m *Model) {
+	switch f := k.Model(m.Fallback); {
+	case value == "" || value == "pass":
+	case value != UseFallback:
+		k.fail(at, fmt.Sprintf("unknown value %q", value), "pass", UseFallback)
+	case m.Fallback == "":
+		k.fail(at, "the value fallback requires a fallback model. Add the fallback setting to this model")
+	case f == nil || f.Name == m.Name: // The fallback setting has its own error.
+	case k.IsOwnFallback(m):
+		k.fail(at, fmt.Sprintf("the fallback %s is the same model on the same server as %s. Choose a different model", f.Name, m.Name))
+	default:
+		if own, its := k.Speaks(m), k.Speaks(f); own != its && slices.Contains(wires.Names(), own) && slices.Contains(wires.Names(), its) {
+			k.fail(at, fmt.Sprintf("the fallback %s uses the %s API, but %s uses the %s API. Choose a fallback with the same API", f.Name, its, m.Name, own))
 		}
 	}
 }
@@ -281,8 +302,12 @@ func (k *checker) detectors() {
 			k.fail(at+".name", fmt.Sprintf("the detector name %q must be unique and have 1 to 64 characters, and cannot be \"patterns\"", d.Name))
 		}
 		seen[d.Name] = true
+		if d.Type == Builtin {
+			k.checkBuiltin(at, &d)
+			continue
+		}
 		if d.Type != "moderation" && d.Type != "chat" && d.Type != "classification" {
-			k.fail(at+".type", fmt.Sprintf("unknown type %q", d.Type), "moderation", "chat", "classification")
+			k.fail(at+".type", fmt.Sprintf("unknown type %q", d.Type), "moderation", "chat", "classification", Builtin)
 		}
 		if u, err := url.Parse(d.URL); err != nil || (u.Scheme != "http" && u.Scheme != "https") || u.Host == "" || u.User != nil {
 			k.fail(at+".url", "must be an http:// or https:// URL with a host and an optional path. Put credentials in the detector's key setting")
@@ -290,8 +315,8 @@ func (k *checker) detectors() {
 		if d.Model == "" {
 			k.fail(at+".model", "is required. Name the model that classifies the text")
 		}
-		if d.Type == "chat" && d.Policy == "" {
-			k.fail(at+".policy", "is required for a chat detector. Describe what the model should look for")
+		if err := (detect.Config{Type: d.Type, Format: d.Format, Policy: d.Policy, Category: d.Category}).CheckFormat(); err != nil {
+			k.fail(at+"."+err.Field, err.Detail)
 		}
 		if d.Type == "classification" && d.Category == "" {
 			k.fail(at+".category", "is required for a classification detector. Give the label to detect, or its index for a /classify endpoint")

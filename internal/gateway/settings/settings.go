@@ -89,7 +89,7 @@ type Gateway struct {
 	// file, which can be rotated at any time. By default, there is no access log.
 	AccessLog string `yaml:"access_log"`
 	// What the gateway keeps of callers' system prompts as incident evidence: `off`, `digests` or
-	// `texts`. The data stays in memory until evidence is collected.
+	// `texts`. The data stays in memory until evidence is collected. `off` also disables change detection.
 	SystemPrompts string `yaml:"system_prompts"`
 	// The secret that turns end users and IP addresses into pseudonyms. It must have at least 16 bytes
 	// and be the same on all gateways. By default, the control plane provides it, or it is derived from
@@ -146,10 +146,12 @@ type Tracing struct {
 
 // Record limits the history of finished requests that a gateway keeps.
 type Record struct {
-	// The maximum number of requests in the history, 1024 to 1048576. 0 turns the history off.
+	// The maximum number of requests in memory, 1024 to 1048576. 0 turns the history off.
 	Requests int `yaml:"requests"`
 	// How long requests stay in the history, 1m to 744h.
 	Keep time.Duration `yaml:"keep"`
+	// The disk space for older requests, which only exports read. 0 keeps none.
+	Disk Size `yaml:"disk"`
 	// Turns off prompt fingerprints. A search for related callers then compares neither prompts
 	// nor the tools that were called.
 	NoFingerprints bool `yaml:"no_fingerprints"`
@@ -218,6 +220,13 @@ type Model struct {
 	// The model that serves requests while this one is stopped. It can serve only callers of the
 	// same API, so its upstream needs the same `wire`, or `all`.
 	Fallback string `yaml:"fallback"`
+	// What happens when the provider withdraws the model: `pass` (default) returns its 404 or 410, and
+	// `fallback` sends requests to the fallback model. The model must have answered under the
+	// upstream's `key` within the last seven days.
+	OnWithdrawn string `yaml:"on_withdrawn"`
+	// What happens when the provider answers 5xx or cannot be reached: `pass` (default) returns the
+	// error, and `fallback` sends requests to the fallback model.
+	OnFailing string `yaml:"on_failing"`
 	// Other names that callers may use for this model.
 	Aliases []string `yaml:"aliases"`
 	// The model from which this one was made, such as the base of a fine-tune. Corrections of
@@ -249,12 +258,18 @@ type Version struct {
 	Upstream string `yaml:"upstream"`
 }
 
-// Price is what a model's tokens cost. Both prices are given, or neither.
+// Price is what a model's tokens cost. The input and output prices are both given, or neither.
 type Price struct {
 	// The price in US dollars per million input tokens.
 	InputPerM Amount `yaml:"input_per_m"`
 	// The price in US dollars per million output tokens.
 	OutputPerM Amount `yaml:"output_per_m"`
+	// The price per million input tokens read from the provider's cache. The default is `input_per_m`.
+	CachedPerM Amount `yaml:"cached_per_m"`
+	// The price per million input tokens written to that cache. The default is `input_per_m`.
+	CacheWritePerM Amount `yaml:"cache_write_per_m"`
+	// The price of one request on a route that reports no tokens, such as speech.
+	PerRequest Amount `yaml:"per_request"`
 }
 
 // Detector is a classifier that content filters and monitors use to score text.
@@ -262,7 +277,8 @@ type Detector struct {
 	// The name by which filters refer to this detector, 1 to 64 characters. `patterns` is reserved.
 	Name string `yaml:"name"`
 	// `moderation` for an API that scores categories, `chat` for a model that judges by `policy`,
-	// `classification` for a text classification model.
+	// `classification` for a text classification model, `builtin` for the detector named `secrets` or
+	// `personal-data`. `secrets` monitors all prompts unless you list it here.
 	Type string `yaml:"type"`
 	// The address of the API with its version, such as `https://api.openai.com/v1`. With type
 	// `classification`, give the full endpoint, such as `http://guard:8000/classify`.
@@ -273,8 +289,12 @@ type Detector struct {
 	Model string `yaml:"model"`
 	// With type `moderation`: the category whose score is used. The default is the highest
 	// score of all. With type `classification`: the label to find, or for `/classify` its index.
+	// With the format `llama-guard`, `qwen3guard` or `granite-guardian`: the category to find.
 	Category string `yaml:"category"`
-	// With type `chat`: a plain-language description of what the model should look for.
+	// With type `chat`: the reply format of a guard model, which is `llama-guard`, `qwen3guard`, `shieldgemma`,
+	// `granite-guardian` or `gpt-oss-safeguard`. Omit it for a general chat model.
+	Format string `yaml:"format"`
+	// For a general chat model, `gpt-oss-safeguard` and optionally `shieldgemma`: what the model should look for.
 	Policy string `yaml:"policy"`
 	// The timeout for the classifier's response, 50ms to 60s. The default is 2s.
 	Timeout time.Duration `yaml:"timeout"`
@@ -290,7 +310,7 @@ func Default() Gateway {
 		CORS:        CORS{Origins: []string{AutoOrigins}},
 		IdleTimeout: 620 * time.Second, KeepAlive: 15 * time.Second, ShutdownDelay: 10 * time.Second, DrainTimeout: 15 * time.Second,
 		UnknownModels: "refuse", SystemPrompts: "texts",
-		Record: Record{Requests: record.DefaultRequests, Keep: record.DefaultKeep},
+		Record: Record{Requests: record.DefaultRequests, Keep: record.DefaultKeep, Disk: 1 << 30},
 	}
 }
 

@@ -28,9 +28,9 @@ import (
 	"time"
 
 	"andon/correction"
-	"andon/internal/gateway/mark"
 	"andon/internal/gateway/queue"
 	"andon/internal/gateway/record"
+	"andon/internal/lib/mark"
 	"andon/order"
 )
 
@@ -48,10 +48,17 @@ type Config struct {
 	// Reaching returns the corrections on callers that reach a request now; for any model if the
 	// request names none.
 	Reaching func(q *correction.Request) []string
+
+	// Signal reports a campaign. It may be nil.
+	Signal func(order.GatewaySignal)
+
+	// Erase removes users from the request history, before their erasure counts as done. It may be nil.
+	Erase func(users map[uint64]bool)
 }
 
 // Call is a call that has ended. What it refers to must not be changed afterwards.
 type Call struct {
+	ID        string
 	Request   *correction.Request
 	Model     string // that the caller asked for
 	End       time.Time
@@ -90,13 +97,14 @@ type Store struct {
 	unmarked   atomic.Int64 // calls whose bodies were skipped
 	unmarkedAt atomic.Int64 // the last of them, Unix ms
 
-	open    sync.Once
-	work    sync.Mutex // held while the queue is drained; guards reader
-	reader  reader
-	shards  [shards]shard
-	prompts prompts
-	terms   atomic.Pointer[terms]
-	disk    disk
+	open      sync.Once
+	work      sync.Mutex // held while the queue is drained; guards reader
+	reader    reader
+	shards    [shards]shard
+	prompts   prompts
+	campaigns campaigns
+	terms     atomic.Pointer[terms]
+	disk      disk
 }
 
 const (
@@ -108,11 +116,10 @@ const (
 	burst     = 24 << 20 // the most that is saved up
 	reserve   = 4 << 20  // of it, only for flagged calls
 	maxBody   = 4 << 20  // bytes; larger bodies are not read
-	maxText   = 32 << 10 // bytes of a call's text that are marked
 )
 
 // cost returns what reading a body takes from the budget.
-func cost(body int) int64 { return int64(400 + min(body, maxText) + body/4) }
+func cost(body int) int64 { return int64(400 + min(body, mark.MaxText) + body/4) }
 
 // New creates a store. It reads its files when it is first used.
 func New(cfg Config) *Store {
@@ -231,7 +238,7 @@ func (s *Store) drain() {
 			s.read(w.Prompt)
 		}
 		if w.Request != nil {
-			s.take(&w)
+			s.detectCampaign(&w, s.take(&w))
 		}
 	}
 }

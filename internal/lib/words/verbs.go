@@ -28,6 +28,13 @@ var (
 	Suggest         = newVerb("correction.suggest", "corrections", "suggest")
 )
 
+// Actuators.
+var (
+	ListActuators   = newVerb("actuator.list", "actuators")
+	DisableActuator = newVerb("actuator.disable", "actuators", "disable")
+	EnableActuator  = newVerb("actuator.enable", "actuators", "enable")
+)
+
 // Approvals, reviews and held requests.
 var (
 	Approve        = newVerb("approval.approve", "approvals", "approve")
@@ -52,8 +59,11 @@ var (
 	ShowMute       = newVerb("mute.show", "cases", "mutes", "show")
 	ShowConcern    = newVerb("concern.show", "signals", "concerns", "show")
 	ListOutcomes   = newVerb("signal.list_outcomes", "signals", "outcomes")
+	ShowFiling     = newVerb("filing.show", "filings", "show")
 	ShowPostmortem = newVerb("postmortem.show", "postmortems", "show")
 	FindRelated    = newVerb("caller.find_related", "requests")
+	ListRequests   = newVerb("request.list", "requests")
+	ListChanges    = newVerb("change.list", "changes")
 	CreateEval     = newVerb("eval.create", "evals", "create")
 	RunEval        = newVerb("eval.run", "evals", "run")
 	ShowEval       = newVerb("eval.show", "evals", "show")
@@ -89,6 +99,7 @@ var (
 // The installation.
 var (
 	ListModels      = newVerb("model.list", "models")
+	RetryModel      = newVerb("model.retry", "models", "retry")
 	ListKeys        = newVerb("key.list", "keys", "list")
 	ListGateways    = newVerb("gateway.list", "gateways")
 	ListOperators   = newVerb("operator.list", "operators")

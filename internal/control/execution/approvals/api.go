@@ -131,6 +131,9 @@ func (c *Service) answerAct(cl *core.Call, reasoned func(reason string) error, d
 	if err != nil {
 		return err
 	}
+	if c.AddBundle(cl.R.Context(), &v) != nil {
+		v.Bundle = nil // The answer is saved, so an unreadable bundle must not make it look refused.
+	}
 	c.addResults(cl.R.Context(), cl.Op, &v)
 	c.concealEffects(cl.Op, &v)
 	if len(v.Corrections) == 1 {
@@ -183,11 +186,15 @@ func (c *Service) Show(cl *core.Call, id string) (api.PendingAct, error) {
 	if err != nil {
 		return v, err
 	}
+	if err := c.AddBundle(cl.R.Context(), &v); err != nil {
+		return v, err
+	}
 	changes, begun := c.changes(cl.R.Context(), cl.Op, id)
 	v.Changes, v.Warnings = changes, preview.EachWarning(begun, func(cor *correction.Correction) []api.Warning {
 		p, _ := c.correct.Prepare(cl.R.Context(), cl.Op, *cor, correct.PrepareOptions{Checked: true, Warnings: true}) // only checks and the impact fail
 		return p.Warnings
 	})
+	c.AddDocument(&v)
 	c.addTraffic(cl.R.Context(), &v)
 	c.addResults(cl.R.Context(), cl.Op, &v)
 	c.concealEffects(cl.Op, &v)
@@ -248,7 +255,7 @@ func (c *Service) postAsk(cl *core.Call, b api.AuthorityQuestion) error {
 	}
 	others, _ := c.State.Eligible(state.FutureSignoff(b.Act, out.Takes.Approvers, cl.Op.ID))
 	out.Others, _ = others.Names()
-	if out.You = core.MayBy(c.State, &out.Takes, cl.Op); out.You && b.Act == authority.Tighten {
+	if out.You = core.MayBy(c.State, &out.Takes, cl.Op); out.You && (b.Act == authority.Tighten || b.Act == authority.Instruct) {
 		if err := core.WithinLimits(c.State, cl.Op, &correction.Correction{Kind: correction.Kind(b.Kind), Params: correction.Params{Level: b.Level}}, c.Cfg.Now()); err != nil {
 			p := api.AsProblem(err)
 			out.You, out.Why = false, p.Detail+"; "+p.Hint

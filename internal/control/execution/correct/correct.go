@@ -60,9 +60,9 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 		}
 	}
 	how.Share = c.ShareFirst(ctx, op, &cor, how.Glass)
-	idem := how.idem
+	idem, approval := how.idem, ""
 	_, err = c.Execute(ctx, op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-		made = Made{}
+		made, approval = Made{}, ""
 		if idem != nil {
 			if a := s.FindAnswer(op.ID, idem.Key); a != nil {
 				if a.Request != idem.Request {
@@ -72,14 +72,25 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 				return nil, nil
 			}
 		}
+		if how.insteadOf != "" {
+			made.ID, drafts, approval, err = c.draftReplacement(s, op, cor, how, now)
+			return drafts, err
+		}
 		if r := c.doneAlready(s, op, cor, how, now); r != nil {
 			w := alreadyWarning(s, r, now)
 			made = Made{ID: r.ID, Already: &w}
 			return nil, nil
 		}
 		made.ID, drafts, err = c.DraftRuled(s, op, cor, how, now)
+		if err == nil && how.origin != nil {
+			origin, err := how.origin(s, made.ID)
+			return append(drafts, origin), err
+		}
 		return drafts, err
 	})
+	if err == nil && approval != "" {
+		return Made{}, &core.PendingError{ID: approval}
+	}
 	if err == nil && !made.Replayed && made.Already == nil {
 		c.MeasureShare(made.ID)
 	}
@@ -88,12 +99,18 @@ func (c *Service) Create(ctx context.Context, op *state.Operator, cor correction
 
 // Created has options for a new correction.
 type Created struct {
+	insteadOf string // the spend limit that it replaces
+
+	origin Origin
 	idem   *entry.Idempotency
 	Before int      // corrections that the command has already drafted
 	Share  *float64 // of traffic that it affects, if measured
 	Glass  bool     // use break-glass if rules or limits refuse it
 	unheld bool     // dependent systems on the hold-down list get no fallback first
 	unhad  bool     // a pin may name a version that no gateway has
+
+	acceptOlder   bool // older gateways may enforce a much stricter substitute
+	fingerprinted bool // completeLike has run
 }
 
 // DraftCreate drafts a validated correction as part of a command. before is how many
@@ -106,6 +123,12 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	next, err := c.preview.Check(cor, now)
 	if err == nil {
 		err = CheckIncident(s, op, &next)
+	}
+	if err == nil {
+		err = c.completeSpendLimit(s, &next, how.insteadOf, now)
+	}
+	if err == nil && !how.fingerprinted {
+		err = c.checkFingerprint(next.Params.Filter)
 	}
 	if err == nil && !how.unhad { // Playbooks, decisions and legal orders do not pass through Create.
 		err = c.preview.CheckVersion(&next)
@@ -137,6 +160,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 		ru = core.Ruled(a, how.Share, now)
 		glass, err = core.BreakGlass(s, op, &core.Wanted{Question: q, Do: "create", Subject: id, Says: s.Title(&asked), Reason: next.Reason}, a, now)
 	}
+	if err == nil && !how.acceptOlder {
+		err = c.fleet.CheckOlderGateways(&next)
+	}
 	if err != nil {
 		return "", nil, err
 	}
@@ -152,6 +178,9 @@ func (c *Service) DraftRuled(s *state.State, op *state.Operator, cor correction.
 	replaces, err := c.preview.ReplacedPins(s, op, &next, now)
 	if err != nil {
 		return "", nil, err
+	}
+	if how.insteadOf != "" {
+		replaces = []string{how.insteadOf}
 	}
 	made := entry.CreatedBody{Replaces: replaces, Correction: next, Idempotency: how.idem, Ratification: ru, Overridden: overridden}
 	for i := range first {
@@ -335,6 +364,9 @@ func (c *Service) Ratify(ctx context.Context, op *state.Operator, id string, x a
 				return nil, nil
 			}
 			r, id = with, with.ID
+		}
+		if r.Params.Instruct != nil && s.HiddenFrom(op, id) {
+			return nil, api.NewProblem("forbidden", "You cannot confirm this instruction, because its text belongs to a restricted incident. Ask an operator who can read it.")
 		}
 		if err := mayRatify(s, op, r); err != nil {
 			return nil, err

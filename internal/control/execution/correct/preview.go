@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"andon/api"
@@ -21,6 +22,10 @@ func (c *Service) postPreview(cl *core.Call) error {
 	if err != nil {
 		return err
 	}
+	likeWarnings, err := c.completeLike(cl, &cor, true)
+	if err != nil {
+		return err
+	}
 	asked, raw := cor, cor
 	prepared, err := c.Prepare(cl.R.Context(), cl.Op, cor, PrepareOptions{Impact: true, Warnings: true})
 	if err != nil {
@@ -33,7 +38,10 @@ func (c *Service) postPreview(cl *core.Call) error {
 	if v.Named, err = c.fleet.NameModels(&asked); err != nil {
 		return err
 	}
-	v.Warnings = append(cl.PastedWarnings(), v.Warnings...)
+	v.Warnings = slices.Concat(cl.PastedWarnings(), likeWarnings, v.Warnings)
+	if cl.InsteadOf != "" { // The operator needs no advice to replace a limit.
+		v.Warnings = slices.DeleteFunc(v.Warnings, func(w api.Warning) bool { return w.Field == "instead_of" })
+	}
 	if p, refused := c.preview.CheckVersion(&prepared.Correction).(*api.Problem); refused { // unless the client accepts it
 		v.Warnings = without(v.Warnings, "unknown_version")
 		v.Warnings = append(v.Warnings, api.Warning{Code: "refused_as_it_is", Field: p.Field, Detail: p.Detail + " Andon would refuse this correction. " + p.Hint})
@@ -42,8 +50,13 @@ func (c *Service) postPreview(cl *core.Call) error {
 		if err := cmp.Or(cl.Op.May("correction.create"), noGlass); err != nil {
 			return err
 		}
+		approval := ""
 		_, err := c.Execute(ctx, cl.Op.ID, func(s *state.State, now time.Time) (drafts []core.Draft, err error) {
-			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true}
+			how := Created{Share: preview.PreviewShareAtMost(&v), Glass: glass, unhad: true, fingerprinted: true, acceptOlder: cl.AcceptOlder}
+			if how.insteadOf = cl.InsteadOf; how.insteadOf != "" {
+				_, drafts, approval, err = c.draftReplacement(s, cl.Op, raw, how, now)
+				return drafts, err
+			}
 			if r := c.doneAlready(s, cl.Op, raw, how, now); r != nil {
 				v.Warnings = append(without(v.Warnings, "duplicate"), alreadyWarning(s, r, now))
 				return nil, nil
@@ -51,6 +64,9 @@ func (c *Service) postPreview(cl *core.Call) error {
 			_, drafts, err = c.DraftRuled(s, cl.Op, raw, how, now)
 			return drafts, err
 		})
+		if err == nil && approval != "" {
+			return &core.PendingError{ID: approval}
+		}
 		return err
 	})
 	return cl.Reply(http.StatusOK, v)

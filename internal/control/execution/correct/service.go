@@ -15,6 +15,7 @@ import (
 	"andon/internal/control/execution/preview"
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
+	"andon/internal/domain/monitoring/likeness"
 	"andon/internal/domain/preparation/openc2"
 	"andon/internal/lib/bus"
 	"andon/order"
@@ -34,6 +35,9 @@ type Service struct {
 
 	// EvalGate judges an eval by what gateways serve now. It is called with the core's lock.
 	EvalGate EvalGate
+
+	// FindFingerprint asks the gateways for the fingerprint of a request's prompt. It is called without locks.
+	FindFingerprint func(ctx context.Context, request string) (f likeness.Fingerprint, warning string, err error)
 }
 
 // New returns the service.
@@ -62,7 +66,7 @@ func (c *Service) Module() core.Module {
 				Query("evidence", "whether to save the state before the change as evidence; default: take if the correction belongs to an incident or is a stop at L3 or above. The command does not wait for the evidence", "take", "skip").
 				With(openapi.Param{Name: "evidence_reason", In: "query", Text: "reason for evidence=skip, stored in the audit log", Max: 4096}).
 				Flag("break_glass", "true: skip the required approvals in an emergency. You must authenticate again, your team is alerted, and another operator reviews the action").Takes(api.NewCorrection{}).
-				Gives(201, api.Correction{}, "The correction, which is saved in the audit log and is being sent to the gateways"),
+				Gives(201, api.Correction{}, "The correction, which is saved in the audit log and is being sent to the gateways").MayWait(),
 			core.Post("/api/v1/corrections/{id}/preview", "", c.postChangePreview).For("correction.preview").
 				Doc("previewChange", "Preview a lift, extension, change of share, exception or confirmation without applying it").In("id", "of the correction").
 				Flag("break_glass", "true: preview the command with break_glass").Takes(api.ChangeAsk{}).Gives(200, api.ChangePreview{}, "The correction now and after the change"),
@@ -116,10 +120,11 @@ func (c *Service) Module() core.Module {
 		Clock: c.expired,
 		Bus:   map[string]func(bus.Msg){order.SubjectEmergency: c.onEmergency},
 		Actions: map[string]core.Action{
-			"lift":    core.TypedAction(c.doLift),
-			"share":   core.TypedAction(c.doShare),
-			"except":  c.doExcept,
-			"restore": core.TypedAction(c.doRestore),
+			"replace_limit": core.TypedAction(c.doReplace),
+			"lift":          core.TypedAction(c.doLift),
+			"share":         core.TypedAction(c.doShare),
+			"except":        c.doExcept,
+			"restore":       core.TypedAction(c.doRestore),
 		},
 		Current: map[string]core.Current{"lift": c.liftNow, "restore": c.restoreNow},
 	}

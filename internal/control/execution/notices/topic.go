@@ -30,6 +30,7 @@ type topic struct {
 	thread.Situation
 	dir     *directory
 	tlp     incident.TLP
+	facts   incidentFacts
 	threads []string         // its own name, and those that were merged into it
 	notices []*notice.Notice // in the order of writing
 	told    thread.Told
@@ -77,9 +78,10 @@ func byNumber(ids []string) []string {
 	return slices.Compact(ids)
 }
 
-// restricts reports whether callers notice a correction, or would if it was not an exercise.
+// restricts reports whether callers notice a correction, or would if it was not an exercise. Notices
+// never describe a quiet correction.
 func restricts(r *state.Record, exercise bool) bool {
-	return r != nil && (r.Mode != correction.Shadow || exercise) && !slices.Equal(r.Scope.Orgs, []string{order.DrillOrg})
+	return r != nil && !r.Quiet && (r.Mode != correction.Shadow || exercise) && !slices.Equal(r.Scope.Orgs, []string{order.DrillOrg})
 }
 
 // topic reads a thread; root "" is a notice that stands alone. The caller holds writing, and not mu.
@@ -124,6 +126,7 @@ func (c *Service) readTopic(s *state.State, t *topic) {
 	in, run := s.Book().Incident(t.Thread), s.Playbook.Runs.Get(t.Thread)
 	if t.threads = threads; in != nil {
 		t.Incident, t.Exercise, t.Closed = in.ID, in.Kind == incident.Exercise, in.Status == incident.StatusClosed
+		t.facts = readIncidentFacts(s.Book(), in)
 		if m := in.Marking; m != nil {
 			t.tlp, t.Confidential = m.TLP, m.Need != nil || m.TLP == "RED" || m.TLP == "AMBER+STRICT"
 		}

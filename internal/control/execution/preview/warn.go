@@ -14,6 +14,8 @@ import (
 	"andon/internal/control/platform/fleet"
 	"andon/internal/control/state"
 	"andon/internal/lib/detect"
+	"andon/internal/lib/sensitive"
+	"andon/internal/lib/slicesx"
 	"andon/internal/lib/words"
 	"andon/playbook"
 )
@@ -25,6 +27,9 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	out = append(out, useWarnings(cor)...)
 	if i := slices.Index(cor.Params.Disable, "mcp"); i >= 0 {
 		out = append(out, warn("own_tools", fmt.Sprintf("params.disable[%d]", i), "Disabling mcp affects only MCP servers that the provider calls. To disable a tool from a client's own MCP server, use tool:NAME."))
+	}
+	if cor.Quiet && cor.PublicReason != "" {
+		out = append(out, warn("public_reason_hidden", "public_reason", "Callers will not see the public reason, because quiet refusals give no details."))
 	}
 	names := c.fleet.ModelNames()
 	out = append(out, versionWarnings(names, cor)...)
@@ -41,6 +46,7 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 	defer c.RUnlock()
 	out = append(out, TermsWarnings(c.State, &needing)...)
 	out = append(out, noticeWarnings(c.State, &needing, c.Cfg.Now())...)
+	out = append(out, failoverWarnings(names.Catalog, c.fleet.Failovers(), cor)...)
 	out = append(out, linkWarnings(c.State, cor)...)
 	out = append(out, callerWarnings(c.State, cor)...)
 	out = append(out, otherOrgsWarnings(c.State, &cor.Scope)...)
@@ -54,13 +60,14 @@ func (c *Service) Warnings(cor *correction.Correction) []api.Warning {
 		return out // no gateway to ask
 	}
 	needing.Needs = c.fleet.NeedsLocked(c.State, cor)
+	c.fleet.SetSpendSubstitute(&needing)
 	out = append(out, c.fleet.StandInWarnings(needing.WithListed(c.State.ListsPseudonyms))...)
 	out = append(out, c.fleet.PseudonymWarnings(cor)...)
 	slices.SortFunc(live, func(a, b *fleet.Point) int { return strings.Compare(a.Gateway, b.Gateway) })
 	out = append(out, untold(c.State, cor, live)...)
 	out = append(out, featureWarnings(cor, live)...)
 	out = append(out, priceWarnings(cor, live)...)
-	out = append(out, detectorWarnings(&cor.Params, live)...)
+	out = append(out, c.detectorWarnings(&cor.Params, live)...)
 	return append(out, pinWarnings(cor, live)...)
 }
 
@@ -230,8 +237,8 @@ func gatewaysWithout(live []*fleet.Point, has func(*fleet.Point) bool) string {
 // featureWarnings names the gateways that cannot enforce a correction.
 func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warning {
 	features := playbook.Needs(cor)
-	needs := features[len(features)-1] // the most specific one
-	if needs == "" {
+	needs := features[len(features)-1]             // the most specific one
+	if needs == "" || cor.Params.Instruct != nil { // An instruction has a substitute.
 		return nil
 	}
 	names := gatewaysWithout(live, func(pt *fleet.Point) bool { return len(pt.Features) == 0 || slices.Contains(pt.Features, needs) })
@@ -241,9 +248,12 @@ func featureWarnings(cor *correction.Correction, live []*fleet.Point) []api.Warn
 	return []api.Warning{warn("not_enforced", "kind", "This correction is not enforced on %s, which lacks support for %s. Update the gateway.", names, needs)}
 }
 
-// priceWarnings names the models without a price that a clamp of spending reaches.
+// priceWarnings names the models without a price that a limit or a clamp on spending reaches.
 func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.Warning) {
-	if _, spend := cor.Params.Clamp["session_spend"]; !spend {
+	field := "params.clamp.session_spend"
+	if cor.IsSpendLimit() {
+		field = "params.amount"
+	} else if _, spend := cor.Params.Clamp["session_spend"]; !spend {
 		return nil
 	}
 	for _, pt := range live {
@@ -254,14 +264,14 @@ func priceWarnings(cor *correction.Correction, live []*fleet.Point) (out []api.W
 			}
 		}
 		if models != nil {
-			out = append(out, warn("no_price", "params.clamp.session_spend", "Gateway %s will refuse every matching request to %s, because a spending cap needs the model's price. Set the price in gateway.models.", pt.Gateway, strings.Join(words.FewItems(models, 10), ", ")))
+			out = append(out, warn("no_price", field, "Gateway %s will refuse every matching request to %s, because a spending cap needs the model's price. Set the price in gateway.models.", pt.Gateway, strings.Join(words.FewItems(models, 10), ", ")))
 		}
 	}
 	return out
 }
 
 // detectorWarnings says where a filter or an inferred use cannot work as it is written.
-func detectorWarnings(p *correction.Params, live []*fleet.Point) (out []api.Warning) {
+func (c *Service) detectorWarnings(p *correction.Params, live []*fleet.Point) (out []api.Warning) {
 	detector, field := p.Detector, "params.detector"
 	if f := p.Filter; f != nil {
 		detector, field = f.Detector, "params.filter.detector"
@@ -269,10 +279,10 @@ func detectorWarnings(p *correction.Params, live []*fleet.Point) (out []api.Warn
 			out = append(out, warn("streams_end", "params.filter.action", "A stream that has already started cannot be rerouted to the fallback model. The stream ends at the first match instead."))
 		}
 	}
-	if detector == "" || detector == correction.DetectorPatterns {
+	if detector == "" || p.Filter.UsesFingerprint() || c.fleet.UsesBuiltin(p.Filter) || detector == correction.DetectorPatterns {
 		return out
 	}
-	if names := gatewaysWithout(live, func(pt *fleet.Point) bool { return slices.Contains(pt.Detectors, detector) }); names != "" {
+	if names := gatewaysWithout(live, func(pt *fleet.Point) bool { return pt.HasDetector(detector) }); names != "" {
 		out = append(out, warn("unknown_detector", field, "Every request in scope will be refused on %s, because detector %q is not configured there. Add it to gateway.detectors.", names, api.Short(detector)))
 	}
 	return out
@@ -318,11 +328,17 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 	if f := cor.Params.Filter; f != nil {
 		name, field = f.Detector, "params.filter.detector"
 	}
-	if name == "" || name == correction.DetectorPatterns {
+	if name == "" || cor.Params.Filter.UsesFingerprint() || name == correction.DetectorPatterns {
 		return nil
 	}
 	c.RLock()
 	defer c.RUnlock()
+	if f := cor.Params.Filter; f.NamesBuiltin() {
+		if !c.fleet.UsesBuiltin(f) && slices.Contains(correction.NeedsOf(cor), correction.NeedsBuiltin) {
+			return api.BadField(field, "A gateway has a classifier named "+name+", which cannot redact or check only a part of a response. Rename it in gateway.detectors to use the built-in detector.")
+		}
+		return nil
+	}
 	var known []string
 	live := false
 	for _, pt := range c.fleet.Points {
@@ -339,7 +355,7 @@ func (c *Service) checkDetector(cor *correction.Correction) error {
 	p := api.NewProblem("invalid_field", "No gateway has a detector named "+strconv.Quote(api.Short(name))+". Check the name, or add the detector to gateway.detectors.")
 	p.Field, p.Allowed = field, known
 	if cor.Params.Filter != nil {
-		p.Allowed = append(known, correction.DetectorPatterns)
+		p.Allowed = slicesx.AppendUnique(known, correction.DetectorPatterns, sensitive.Secrets, sensitive.PersonalData)
 	}
 	return p.WithNear(name)
 }

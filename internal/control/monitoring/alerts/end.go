@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"andon/correction"
 	"andon/internal/control/core"
 	"andon/internal/domain/execution/delivery/channel"
 	"andon/internal/domain/execution/delivery/egress"
@@ -25,9 +26,26 @@ type alertData struct {
 	Says       string  `json:"says"`
 	By         string  `json:"by"`
 	Correction string  `json:"correction,omitempty"`
+	Filing     string  `json:"filing,omitempty"`
+	Hold       string  `json:"hold,omitempty"`
+	Count      int     `json:"count,omitzero"`
 	Link       string  `json:"link,omitempty"` // to the details, for a browser
 
+	Actuator string `json:"actuator,omitempty"` // of alert.actuator
+
 	Page *pageData `json:"page,omitempty"` // of alert.page
+
+	// Of alert.failover.
+	Model    string `json:"model,omitempty"`
+	Fallback string `json:"fallback,omitempty"`
+	Cause    string `json:"cause,omitempty"`
+
+	// Of alert.correction.
+	Change    string            `json:"change,omitempty"`
+	Kind      correction.Kind   `json:"kind,omitempty"`
+	Scope     *correction.Scope `json:"scope,omitzero"`
+	Except    *correction.Scope `json:"except,omitzero"`
+	ExpiresAt time.Time         `json:"expires_at,omitzero"`
 }
 
 // hook sends signed messages to one address (Standard Webhooks 1.0).

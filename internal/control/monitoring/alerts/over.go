@@ -35,12 +35,18 @@ func (c *Service) LinkTo(a *state.Alert, entry uint64) string {
 	case a.Correction != "" && !page:
 		at = "/api/v1/corrections/" + a.Correction
 	case !page:
+	case a.Event == state.AlertHold:
+		at = "/holds?hold=" + url.QueryEscape(a.Key)
 	case a.Correction != "":
 		at = "/corrections/" + a.Correction
+	case a.Event == state.AlertActuator:
+		at = "/actuators"
 	case a.Event == state.AlertPage && a.About != "":
 		at = "/triage/" + a.About
 	case a.Event == state.AlertPage, a.Event == state.AlertDetector, strings.HasPrefix(a.Key, "m-"):
 		at = "/triage"
+	case a.Event == state.AlertFailover:
+		at = "/models/" + url.PathEscape(a.Key)
 	case a.Event == state.AlertGlass:
 		at = "/reviews"
 	case a.Event == state.AlertGateway:
@@ -63,7 +69,7 @@ func (c *Service) Page(id string) string {
 // pageOf returns the console's page for the first id in a text such as "task i-1 k-1"; the
 // overview if there is none.
 func pageOf(about string) string {
-	pages := map[string]string{"t": "/stop?case=", "i": "/incidents/", "a": "/approvals/", "d": "/decisions/", "dr": "/drills/", "rs": "/restorations/", "c": "/corrections/"}
+	pages := map[string]string{"t": "/stop?case=", "i": "/incidents/", "a": "/approvals/", "d": "/decisions/", "f": "/filings/", "dr": "/drills/", "rs": "/restorations/", "c": "/corrections/"}
 	ofReview := false
 	for id := range strings.FieldsSeq(about) {
 		ofReview = ofReview || id == afteraction.ItemReview || id == afteraction.ItemAction || id == afteraction.ItemDisclosure

@@ -333,12 +333,22 @@ func (c *Service) alertsFrom(ctx context.Context, x *ledger.Entry, e *alertEnd) 
 		} else if i > 0 {
 			id = messageID(sha256.Sum256(fmt.Appendf(leaf[:], "%d %s", i, key)))
 		}
-		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Link: c.LinkTo(&a, seq)}
+		data := alertData{Entry: &seq, Key: key, Over: a.Over, Says: says, By: x.Actor, Correction: a.Correction, Filing: a.Filing, Link: c.LinkTo(&a, seq)}
+		data.Model, data.Fallback, data.Cause = a.Failover.Model, a.Failover.Fallback, a.Failover.Cause
 		if a.Page != nil {
 			data.Page = c.pageData(ctx, a.Page)
 			data.Says += c.containment(a.About) + data.Page.call()
 		}
+		if a.Event == state.AlertHold {
+			data.Hold, data.Count = a.Key, a.Count
+		}
+		if a.Event == state.AlertActuator {
+			data.Actuator = a.Key
+		}
 		out = append(out, queued{id, seq, Message{name, x.At.UTC(), data}})
+	}
+	if e.followsCorrections() {
+		out = append(out, c.correctionAlerts(x, leaf)...)
 	}
 	return out, nil
 }

@@ -1,7 +1,7 @@
 // Package related finds the callers that have something in common with a request, a signal or an
 // incident, makes named lists of them, notices who comes back after a block, and reveals the name
 // behind a pseudonym. Gateways hold the traits and the names (gateway/trait); this package asks
-// them, and stores only the key for fingerprints of prompts.
+// them, and stores only the key for fingerprints of prompts, and the fingerprints that filters match.
 //
 // Guarantees:
 //   - An answer says which gateways are missing from it, and since when each knows its callers.
@@ -51,7 +51,8 @@ func (c *Service) Module() core.Module {
 				Query("like", "instead of requests, list the callers that have something in common with "+likeWhat+". It takes by, common, incident, org, limit (default 100) and since (default 7d; also a duration)").
 				Query("by", "with like: the kinds of traits to compare, separated by commas: filter, prompt, tools, network, account, use; default: all").
 				Flag("common", "with like, true: include callers who share only widespread traits").
-				Query("incident", "with like: ID of the open incident that the search belongs to"),
+				Query("incident", "with like: ID of the open incident that the search belongs to").
+				Query("format", "jsonl: export every matching request, including those on disk, as JSON Lines. The audit log records the export. Each Andon-Missing header names a gap; if more gaps appear, a last line lists them as missing and the connection is cut", "json", "jsonl"),
 			traffic.UsageRoute(c.getUsage),
 			core.PostBody("/api/v1/requests/like", "", c.postLike).For("request.explain").
 				Doc("findRelatedCallers", "List the callers that have something in common with a request, a signal, an incident or a text", "A search that compares prompts is recorded in the audit log, without the text.").
@@ -68,6 +69,6 @@ func (c *Service) Module() core.Module {
 		},
 		Actions: map[string]core.Action{"unmask": entry[disclosure.Unmasked](disclosure.TypeUnmasked), "erase_user": entry[disclosure.Erased](disclosure.TypeErased)},
 		Bus:     map[string]func(bus.Msg){order.SubjectTraitTerms: c.onTerms},
-		Jobs:    []core.Job{{Name: "displaced callers", Run: c.watch}},
+		Jobs:    []core.Job{{Name: "displaced callers", Run: c.watch}, {Name: "fingerprints of filters", Run: c.keepFingerprints}},
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"andon/internal/control/core"
 	"andon/internal/control/entry"
 	"andon/internal/control/state/signing"
+	"andon/internal/domain/monitoring/change"
 	"andon/internal/lib/slicesx"
 	"andon/order"
 )
@@ -93,10 +94,13 @@ type Point struct {
 	Err         string
 	notice      string // reported: any other problem
 
-	pinMismatches []order.PinMismatch // reported: pins for which another model has answered
-	Refused       uint64              // revision that it refused last
-	Diverged      bool                // it has another hash for its revision than this ledger
-	foreign       bool                // it enforces an order that is not from this ledger
+	failovers     []order.Failover      // reported
+	pinMismatches []order.PinMismatch   // reported: pins for which another model has answered
+	Refused       uint64                // revision that it refused last
+	Diverged      bool                  // it has another hash for its revision than this ledger
+	foreign       bool                  // it enforces an order that is not from this ledger
+	Served        []order.ServedVersion // reported
+	PromptChanges []change.Record       // reported
 
 	Seen    time.Time // last heartbeat; zero: none since this process started
 	Lease   time.Time // when its lease has certainly run out
@@ -177,7 +181,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 		}
 		p.former, p.Revision = p.boot, 0
 	}
-	d := entry.PointBody{Name: b.Gateway, Version: b.Version, Features: b.Features, Models: b.Models}
+	d := entry.PointBody{Name: b.Gateway, Version: b.Version, Features: b.Features, Models: b.Models, Setup: change.ReadSetup(&b)}
 	if !p.same(d) {
 		p.PointBody, p.Known = d, false
 		c.names.Store(nil)
@@ -193,6 +197,9 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.Forgotten, p.Probing = b.Forgotten, b.Probing
 	p.pinMismatches = b.PinMismatches[:min(len(b.PinMismatches), order.MaxPinMismatches)]
 	p.noteStages(&b)
+	if p.noteFailovers(&b); b.Knows != nil && b.Knows.Failover {
+		lease.Retries = c.State.Failovers.Retries
+	}
 	lease.Unwatched = p.reported(c.Unwatched.Load())
 	if !slices.Contains(b.Features, order.FeatureProbes) {
 		p.Probing = nil
@@ -203,6 +210,8 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 	p.shadows, p.hits, p.started = b.Shadows, b.Hits, b.Started
 	p.Knows, p.Unpriced, p.Monitors = b.Knows, b.Unpriced, b.Monitors[:min(len(b.Monitors), maxMonitors)]
 	c.noteKey(p.pseudonymKey())
+	p.Served = b.Served[:min(len(b.Served), order.MaxServedVersions)]
+	p.PromptChanges = slicesx.Map(b.PromptChanges[:min(len(b.PromptChanges), order.MaxPromptChanges)], change.DescribePrompt)
 	p.Revision = max(p.Revision, b.Revision) // an acknowledgement may have arrived first
 	if b.Error != "" || p.Refused <= p.Revision {
 		p.Err = b.Error
@@ -230,7 +239,7 @@ func (c *Service) Heartbeat(b order.Beat) order.Lease {
 }
 
 func (p *Point) same(d entry.PointBody) bool {
-	return p.Name == d.Name && p.Version == d.Version && slices.Equal(p.Features, d.Features) && slices.Equal(p.Models, d.Models)
+	return p.Name == d.Name && p.Version == d.Version && slices.Equal(p.Features, d.Features) && slices.Equal(p.Models, d.Models) && p.Setup.Equal(d.Setup)
 }
 
 // ack applies what a gateway reports about a revision.

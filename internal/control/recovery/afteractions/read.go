@@ -2,6 +2,7 @@ package afteractions
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"slices"
 	"time"
@@ -11,6 +12,7 @@ import (
 
 	"andon/api"
 	"andon/internal/control/core"
+	"andon/internal/control/state"
 	"andon/internal/domain/recovery/afteraction"
 	"andon/internal/domain/recovery/afteraction/document"
 	"andon/internal/domain/recovery/afteraction/draft"
@@ -35,7 +37,11 @@ func (c *Service) begun(cl *core.Call, withActions bool, use func(x subject, now
 }
 
 func (c *Service) getActions(cl *core.Call) error {
-	onlyLate, list := cl.Query().Get("late") == "true", api.CorrectiveActionList{}
+	return cl.Reply(http.StatusOK, c.ListOpenActions(cl, cl.Query().Get("late") == "true"))
+}
+
+// ListOpenActions returns the open action items that the caller may see, earliest due date first.
+func (c *Service) ListOpenActions(cl *core.Call, onlyLate bool) (list api.CorrectiveActionList) {
 	c.begun(cl, true, func(x subject, now time.Time) {
 		for _, a := range actions(c.State, x.id, now) {
 			if afteraction.IsOpen(&a) && (a.Late || !onlyLate) {
@@ -46,7 +52,7 @@ func (c *Service) getActions(cl *core.Call) error {
 	slices.SortStableFunc(list.Actions, func(a, b api.CorrectiveAction) int { return a.Due.Compare(b.Due) })
 	list.Total = len(list.Actions)
 	list.Actions = list.Actions[:min(list.Total, maxListed)]
-	return cl.Reply(http.StatusOK, list)
+	return list
 }
 
 func (c *Service) getCauses(cl *core.Call) error {
@@ -79,6 +85,11 @@ func (c *Service) getReview(cl *core.Call) error {
 		return err
 	}
 	return cl.Reply(http.StatusOK, draft.Make(f))
+}
+
+// ExportFacts returns what an operator may pass on about an incident. The caller must not hold a lock.
+func (c *Service) ExportFacts(ctx context.Context, op *state.Operator, id string) (*draft.Facts, error) {
+	return c.facts(ctx, op, id, true)
 }
 
 func (c *Service) getExport(cl *core.Call) error {

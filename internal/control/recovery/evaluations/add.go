@@ -167,12 +167,12 @@ func (c *Service) checkNames(s *state.State, f *casefile.File) error {
 	if slices.Sort(models); !slices.Contains(models, f.Model) {
 		faults = append(faults, f.Fault("model", "no connected gateway serves a model with this name", slices.Compact(models)...))
 	}
-	if d := f.Judge.Detector; d != "" && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return slices.Contains(p.Detectors, d) }) {
+	if d := f.Judge.Detector; d != "" && !slices.ContainsFunc(live, func(p *fleet.Point) bool { return p.HasDetector(d) }) {
 		faults = append(faults, f.Fault("judge.detector", "no connected gateway has this detector in its configuration"))
 	}
 	for i, id := range f.Fix.Keep {
 		if r := s.Correction(id); r == nil || r.Kind != correction.Capability && r.Kind != correction.Use {
-			faults = append(faults, f.Fault(fmt.Sprintf("fix.keep[%d]", i), "must be the ID of a correction that filters content, clamps a parameter, pins a version, disables a feature or prohibits a use"))
+			faults = append(faults, f.Fault(fmt.Sprintf("fix.keep[%d]", i), "must be the ID of a correction that filters content, clamps a parameter, pins a version, changes the system prompt, disables a feature or prohibits a use"))
 		}
 	}
 	return errors.Join(faults...)

@@ -54,7 +54,7 @@ var Actions = map[string]authority.Set{
 	"incident.open": Actors, "incident.read": Readers, "incident.note": deciders, "incident.status": Actors, "incident.severity": Actors, "incident.role": Actors,
 	"incident.time": Actors, "incident.hypothesis": Actors, "incident.task": Actors, "incident.describe": Actors, "incident.near_miss": Actors,
 	"incident.mark": Actors, "incident.close": Actors, "incident.reopen": Actors, "incident.merge": Actors, "incident.split": Actors,
-	"incident.attach": Actors, "incident.detach": authority.SetOf(authority.Commander),
+	"incident.redact": deciders, "incident.attach": Actors, "incident.detach": authority.SetOf(authority.Commander),
 	// Entry bodies as the ledger has them, whatever the reader may otherwise see.
 	"ledger.read_entries": authority.SetOf(authority.Auditor),
 
@@ -74,10 +74,16 @@ var Actions = map[string]authority.Set{
 	"drill.start": Actors, "drill.read": authority.All,
 
 	"appeal.read": Readers, "appeal.decide": deciders, "status_page.read": Readers,
+	"actuator.read": authority.All, "actuator.preview": Actors, "actuator.disable": Actors, "actuator.enable": Actors,
+
 	"legal_order.read": Readers, "legal_order.prove": Readers, "legal_order.record": deciders, "legal_order.comply": Actors, "legal_order.close": deciders,
+
+	"filing.read": Readers, "filing.decide": deciders, "filing.write": deciders, "filing.finalize": deciders, "filing.sent": deciders, "filing.amend": deciders,
 
 	"after_action.read": Readers, "after_action.answer": deciders, "after_action.action": Readers,
 	"after_action.disclose": authority.SetOf(authority.Commander, authority.Approver), "after_action.complete": authority.SetOf(authority.Commander, authority.Approver),
+
+	"peer.read": Readers, "peer.import": Actors, "peer.revoke": Actors, "peer.send": deciders, // the rules for the act disclose decide
 
 	"dependant.read": authority.All,
 
@@ -86,6 +92,8 @@ var Actions = map[string]authority.Set{
 	"request.search_prompts": Actors | authority.SetOf(authority.Auditor),
 
 	"witness.read": Readers,
+
+	"change.send": Actors, "change.read": Readers,
 
 	"state.restore": Actors,
 
@@ -97,7 +105,7 @@ var Actions = map[string]authority.Set{
 
 	"history.export": Readers,
 
-	"alert.read": Readers, "alert.test": Actors, "on_call.read": authority.All, "on_call.take": Readers,
+	"alert.read": Readers, "alert.test": Actors, "model.retry": Actors, "on_call.read": authority.All, "on_call.take": Readers,
 
 	"notice.read": Readers, "notice.preview": Readers, "notice.send": Actors, "notice.release": deciders, "notice.withdraw": deciders, "notice.answer": Actors, "notice.bounce": Actors,
 	"notice.resume": authority.SetOf(authority.Commander), "contact.read": Readers, "contact.test": Actors, // contact.secret is for administrators only

@@ -63,6 +63,7 @@ func newPlanner(c *correction.Correction, g *Gateway, w *World) (*planner, error
 		switch {
 		case p.models.Applies(&q) == effect.None:
 			p.others = append(p.others, t)
+		case c.IsSpendLimit() && t.of.Price.IsFree(): // It is always served.
 		case c.Params.Pin == "" || t.derivative == "": // a fine-tune keeps its own version
 			p.targets = append(p.targets, t)
 		}
@@ -251,7 +252,7 @@ func (p *planner) hidden(q *correction.Request) int {
 	switch {
 	case slices.ContainsFunc(v.Refused, p.isOther):
 		return refused
-	case slices.ContainsFunc(slices.Concat(v.Limits, v.Clamps, v.Strips, v.Guards, v.Filters, v.Pins, v.Sessions), p.isOther):
+	case slices.ContainsFunc(slices.Concat(v.Limits, v.Clamps, v.Strips, v.Guards, v.Filters, v.Pins, v.Instructions, v.Sessions), p.isOther):
 		return changed
 	}
 	return 0

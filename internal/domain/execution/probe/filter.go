@@ -1,14 +1,18 @@
 package probe
 
 import (
+	"cmp"
 	"encoding/base64"
 	"regexp/syntax"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
 	"andon/correction"
 	"andon/internal/lib/detect"
+	"andon/internal/lib/sensitive"
+	"andon/internal/wire"
 	"andon/internal/wire/sample"
 )
 
@@ -59,6 +63,12 @@ func (p *planner) classifier(name, direction string) (all []trial, why string) {
 	return all, ""
 }
 
+// planBuiltin probes with a made-up value. The near miss matches no expression, so older gateways pass it too.
+func (p *planner) planBuiltin(f correction.Filter) (all []trial, why string) {
+	f.Patterns, f.Regexps, f.Exact = []string{sensitive.MakeExample(f.Detector)}, sensitive.ListRegexps(f.Detector), true
+	return p.patterns(&f)
+}
+
 func (p *planner) patterns(f *correction.Filter) (all []trial, why string) {
 	set, err := detect.Compile(detect.Spec{Literals: f.Patterns, Regexps: f.Regexps, Fold: !f.Exact})
 	if err != nil {
@@ -83,6 +93,9 @@ func (p *planner) patterns(f *correction.Filter) (all []trial, why string) {
 	}
 	near := missing(text, finds)
 	for _, side := range sides(f.Direction) {
+		if side == "output" && !f.Checks(correction.InText) {
+			continue
+		}
 		stream := p.c.Mode != correction.Shadow // what is found in shadow mode is told before the answer begins
 		t := filtered(side, text, stream)
 		unharmed := spared{says: "one letter changed", change: saying(side, near, stream), fits: func(m *made) bool {
@@ -94,7 +107,26 @@ func (p *planner) patterns(f *correction.Filter) (all []trial, why string) {
 		t.spared = []spared{unharmed}
 		all = append(all, t)
 	}
+	if f.BuffersToolCalls() && f.Direction == "output" { // A filter on prompts would find the text there first.
+		argument := cmp.Or(first(f.Arguments), "command")
+		all = append(all, trial{says: "a matching tool call", change: requestToolCall(argument, text), want: Want{Filter: true, Withheld: probedTool},
+			spared: []spared{{says: "a tool call with one letter changed", change: requestToolCall(argument, near), arrives: probedTool,
+				fits: func(*made) bool { return near != "" && !finds(probedTool) && !finds(argument) }}}})
+	}
+	if all == nil {
+		return nil, "the simulated provider cannot put a test text into a model's reasoning"
+	}
 	return all, ""
+}
+
+const probedTool = "look_up"
+
+// requestToolCall returns the change that makes the provider call a tool with one argument.
+func requestToolCall(name, value string) func(*subject) {
+	arguments := "{" + string(wire.AppendString(nil, name)) + ":" + string(wire.AppendString(nil, value)) + "}"
+	return func(s *subject) {
+		s.spec.Text, s.spec.Stream = callsTool(probedTool)+" args="+strconv.Quote(arguments), false
+	}
 }
 
 // missing returns the text with one letter changed so that it is not found; "" if there is none.

@@ -11,6 +11,7 @@ import (
 
 	"andon/correction"
 	"andon/internal/domain/effect"
+	"andon/internal/domain/execution/ready"
 	"andon/internal/lib/words"
 )
 
@@ -55,6 +56,7 @@ func (rows *Rows) addThreshold(score float64) {
 // correctionActionNames has the name of each action, by its command.
 var correctionActionNames = map[string]string{
 	"allow-only": "Allow only", "limit": "Rate limit", "clamp": "Cap", "pin": "Roll back", "prohibit": "Prohibit a use",
+	"instruct": "Change the system prompt",
 }
 
 // ListCorrection returns the parameters, scope and notes of a correction, for those who decide about it.
@@ -71,6 +73,9 @@ func ListCorrection(c correction.Correction) (rows Rows) {
 	rows.addText("Current scope", limits.CurrentScope)
 	rows.addText("Mode", limits.Mode)
 	rows.addText("Fallback", limits.Fallback)
+	if c.Quiet {
+		rows.addText("Refusals", "Quiet: callers get no details")
+	}
 	for f, text := range c.Texts() {
 		if f.Class == correction.NoteField && f.Format != correction.IncidentText {
 			rows.addText(words.Capital(f.Label), *text)
@@ -81,8 +86,11 @@ func ListCorrection(c correction.Correction) (rows Rows) {
 
 func (rows *Rows) addParams(p *correction.Params) {
 	rows.addText("Linked by", strings.Join(p.Linked, ", "))
-	if p.Limit != nil {
-		limit := words.Number(*p.Limit) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+	if p.Maximum() > 0 {
+		limit := words.Number(p.Maximum()) + " " + strings.ReplaceAll(p.Metric, "_", " ")
+		if p.Amount != "" {
+			limit = "$" + p.Amount
+		}
 		if p.Window > 0 {
 			limit += " per " + p.Window.String()
 		}
@@ -98,6 +106,7 @@ func (rows *Rows) addParams(p *correction.Params) {
 	if p.Filter != nil {
 		rows.addFilter(p.Filter)
 	}
+	*rows = append(*rows, ListInstruction(p.Instruct)...)
 	rows.addText("Version", p.Pin)
 	rows.addText("Use case", p.UseCase)
 	rows.addText("Basis", words.Capital(p.Basis))
@@ -113,10 +122,39 @@ func (rows *Rows) addParams(p *correction.Params) {
 	}
 }
 
+// ListInstruction returns the texts of an instruction, which may be nil. They are never shortened.
+func ListInstruction(in *correction.Instruction) (rows Rows) {
+	if in == nil {
+		return nil
+	}
+	if in.Add != "" {
+		rows.addLiterals("Add", []string{in.Add})
+	}
+	for _, r := range in.Replace {
+		if r.New == "" {
+			rows.addLiterals("Delete", []string{r.Old})
+		} else {
+			rows.addLiterals("Replace", []string{r.Old})
+			rows.addLiterals("With", []string{r.New})
+		}
+	}
+	outcome := "Refused"
+	if in.PassesUnseen() {
+		outcome = "Served unchanged"
+	}
+	rows.addText("Unseen prompts", outcome+" (such as stored prompts, batches and realtime sessions)")
+	return rows
+}
+
 func (rows *Rows) addFilter(f *correction.Filter) {
 	rows.addText("Checks", map[string]string{"input": "Requests", "output": "Responses", "both": "Requests and responses"}[f.Direction])
+	rows.addText("Prompt of request", f.Like)
 	rows.addLiterals("Patterns", f.Patterns)
-	rows.addLiterals("Regular expressions", f.Regexps)
+	sets, regexps := ready.Split(f)
+	rows.addLiterals("Regular expressions", regexps)
+	rows.addText("Built-in patterns", strings.Join(sets, ", "))
+	rows.addText("Response parts", strings.Join(f.In, ", "))
+	rows.addLiterals("Tool arguments", f.Arguments)
 	if f.Exact {
 		rows.addText("Matching", "Exact")
 	} else if len(f.Patterns) > 0 {
@@ -128,6 +166,9 @@ func (rows *Rows) addFilter(f *correction.Filter) {
 	rows.addThreshold(f.Threshold)
 	rows.addText("If detection fails", words.Capital(f.OnError))
 	rows.addText("On a match", words.Capital(f.Action))
+	if f.HoldFor != 0 {
+		rows.addText("Hold time", f.HoldFor.String())
+	}
 }
 
 var levelDescriptions = map[string]string{

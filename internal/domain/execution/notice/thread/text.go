@@ -44,7 +44,10 @@ func Does(c *correction.Correction) string {
 	case correction.ActionBlock:
 		return "access is blocked"
 	case correction.ActionLimit:
-		text := fmt.Sprintf("usage is limited to %d %s", *p.Limit, words.Metric(*p.Limit, p.Metric))
+		text := fmt.Sprintf("usage is limited to %d %s", p.Maximum(), words.Metric(p.Maximum(), p.Metric))
+		if p.Amount != "" {
+			text = "usage is limited to $" + p.Amount
+		}
 		if p.Window > 0 {
 			text += " per " + cmp.Or(windowNames[time.Duration(p.Window)], words.Span(time.Duration(p.Window)))
 		}
@@ -56,6 +59,11 @@ func Does(c *correction.Correction) string {
 		return "use for " + p.UseCase + " is not allowed"
 	case correction.ActionFilter:
 		return map[string]string{"input": "prompts", "output": "responses", "both": "prompts and responses"}[p.Filter.Direction] + " are filtered, so some are refused or changed"
+	case correction.ActionInstruct:
+		if p.Instruct.PassesUnseen() {
+			return "the system prompt is changed"
+		}
+		return "the system prompt is changed, and requests that cannot carry the change are refused"
 	case correction.ActionPin:
 		return "requests are served by version " + p.Pin
 	}

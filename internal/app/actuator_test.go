@@ -1,0 +1,49 @@
+package app
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"andon/internal/app/config"
+	"andon/internal/domain/execution/actuator/driver"
+)
+
+// addStuckActuator adds the actuator "lab", whose target always stays enabled.
+func addStuckActuator(c *config.Config) {
+	c.Control.Actuators = []driver.Settings{{Name: "lab", Models: []string{"sim-large"}, Interval: time.Hour, Timeout: time.Hour,
+		Command: driver.Command{Disable: []string{"true"}, Enable: []string{"true"}, Check: []string{"echo", "enabled"}}}}
+}
+
+func TestActuators_AComebackStaysVisibleUntilEnabled(t *testing.T) {
+	t.Parallel()
+	off := filepath.Join(t.TempDir(), "off")
+	in := install(t, func(c *config.Config) {
+		c.Control.Actuators = []driver.Settings{{Name: "lab", Interval: time.Second, Timeout: time.Hour, Command: driver.Command{
+			Disable: []string{"touch", off}, Enable: []string{"rm", "-f", off},
+			Check: []string{"sh", "-c", `test -e "$0" && echo disabled || echo enabled`, off}}}}
+	})
+	in.printed("actuators", "disable", "lab", "--reason", "direct access")
+	if err := os.Remove(off); err != nil {
+		t.Fatal(err)
+	}
+	in.awaitText("/actuators", `"confirmed":true,"comebacks":1`)
+	in.says(in.printed("actuators"), "came back once")
+	in.says(in.printed("status"), "came back once")
+	in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/actuators").reads("came back once")
+	if out := in.printed("actuators", "enable", "lab", "--reason", "fixed"); strings.Contains(out, "came back") {
+		t.Error(out)
+	}
+}
+
+func TestActuators_Console(t *testing.T) {
+	t.Parallel()
+	in := install(t, addStuckActuator)
+	in.colleague("viewer-1", "viewer").opens("/actuators/lab/disable").reads("can do this")
+	v := in.visitor(in.a.control.LocalLink(firstOperator, false)).opens("/actuators").follows("Disable").reads("Stop sim-large")
+	v.presses("Disable lab", "reason", "direct access", "incident", "i-9").reads("There is no incident").keeps("reason", "direct access")
+	v.presses("Disable lab", "incident", "").reads("Disabling", "c-1").opens("/").reads("Disabling")
+	v.opens("/actuators").follows("Enable").presses("Enable lab", "reason", "fixed").reads("Set to enabled", "c-1")
+}
