@@ -238,7 +238,7 @@ func (s *Store) drain() {
 			s.read(w.Prompt)
 		}
 		if w.Request != nil {
-			s.detectCampaign(&w, s.take(&w))
+			s.detectCampaign(&w, s.storeTraits(&w))
 		}
 	}
 }

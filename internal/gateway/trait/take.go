@@ -79,8 +79,8 @@ func (s *Store) network(p netip.Prefix) string {
 
 func (s *Store) number(name string) uint64 { return s.cfg.Pseudonyms.Number(correction.FoldUser(name)) }
 
-// take stores the traits of a call, and returns the ID of who sent it. The caller holds s.work.
-func (s *Store) take(w *waiting) uint64 {
+// storeTraits stores the traits of a request, and returns the ID of its sender. The caller holds s.work.
+func (s *Store) storeTraits(w *waiting) uint64 {
 	r, q, at := &s.reader, w.Request, w.End.UnixMilli()
 	org, key, name, user := short(q.Org), short(q.Key), "", uint64(0)
 	if len(q.Users) > 0 && q.Users[0] != "" {

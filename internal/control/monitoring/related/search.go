@@ -30,7 +30,7 @@ type question struct {
 func (q *question) compares(kind string) bool { return slices.Contains(q.by, kind) }
 
 // search is one question on its way through the gateways. It takes these rounds: the traits of the
-// subjects, the templates of their applications, who else has the traits, and the facts about those who are shown.
+// subjects, the templates of their applications, the related callers, and the facts about those who are shown.
 type search struct {
 	*Service
 	question

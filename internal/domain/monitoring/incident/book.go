@@ -169,7 +169,7 @@ type Step interface {
 	// fields only from the book and m.
 	step(b *Book, in *Incident, m Meta) (apply func(), err error)
 	kind() string
-	tell() Told
+	describeForTimeline() Told
 }
 
 // On is a step on an incident, as the body of an entry.

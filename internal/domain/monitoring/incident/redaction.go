@@ -69,8 +69,8 @@ func (x Redacted) step(b *Book, in *Incident, m Meta) (func(), error) {
 	}, nil
 }
 
-// tell leaves out the text and the reason, because filings quote the timeline.
-func (x Redacted) tell() Told {
+// describeForTimeline leaves out the text and the reason, because filings quote the timeline.
+func (x Redacted) describeForTimeline() Told {
 	what := "a text"
 	if x.Field != "" {
 		what = "the field " + x.Field

@@ -108,9 +108,9 @@ func (e *Split) Tell() Told {
 }
 
 // Tell describes what was done to the incident.
-func (o *On[S]) Tell() Told { return o.Step.tell() }
+func (o *On[S]) Tell() Told { return o.Step.describeForTimeline() }
 
-func (x Note) tell() Told {
+func (x Note) describeForTimeline() Told {
 	t := Told{Text: x.Text, Refs: x.Refs, Commitment: x.Commitment, Personal: x.Personal, Free: x.Commitment == "", HappenedAt: x.HappenedAt.UTC()}
 	if x.Commitment != "" {
 		t.Text = "a note with personal data"
@@ -118,9 +118,11 @@ func (x Note) tell() Told {
 	return t
 }
 
-func (x StatusChange) tell() Told { return told("changed the status to "+string(x.To), x.Reason) }
+func (x StatusChange) describeForTimeline() Told {
+	return told("changed the status to "+string(x.To), x.Reason)
+}
 
-func (x SeverityChange) tell() Told {
+func (x SeverityChange) describeForTimeline() Told {
 	s := "severity"
 	if x.Severity != "" {
 		s += " " + string(x.Severity)
@@ -128,14 +130,14 @@ func (x SeverityChange) tell() Told {
 	return told(s+factsTold(x.Harm), x.Reason)
 }
 
-func (x RoleChange) tell() Told {
+func (x RoleChange) describeForTimeline() Told {
 	if x.End {
 		return told(x.Operator+" is no longer the incident's "+x.Role.describe(), x.Text)
 	}
 	return told(x.Operator+" is now the incident's "+x.Role.describe(), x.Text)
 }
 
-func (x TimeChange) tell() Told {
+func (x TimeChange) describeForTimeline() Told {
 	v := x.Value
 	if v == "" {
 		v = "unknown"
@@ -145,7 +147,7 @@ func (x TimeChange) tell() Told {
 	return told(x.Name+" "+v, x.Reason)
 }
 
-func (x TaskChange) tell() Told {
+func (x TaskChange) describeForTimeline() Told {
 	s := "task"
 	if x.ID != "" {
 		s += " " + x.ID
@@ -159,13 +161,15 @@ func (x TaskChange) tell() Told {
 	return told(told(s, x.Text).Text, x.Reason)
 }
 
-func (x Attached) tell() Told {
+func (x Attached) describeForTimeline() Told {
 	return told(fmt.Sprintf("attached %s (%s, %d bytes, sha256 %s)", x.Name, x.Media, x.Size, x.SHA256), x.Text)
 }
 
-func (x Detached) tell() Told { return told("deleted attachment "+x.Attachment, x.Reason) }
+func (x Detached) describeForTimeline() Told {
+	return told("deleted attachment "+x.Attachment, x.Reason)
+}
 
-func (x Marked) tell() Told {
+func (x Marked) describeForTimeline() Told {
 	s := "set the visibility to TLP:" + string(x.Marking.Label())
 	if x.Entry != nil {
 		s = fmt.Sprintf("entry %d: %s", *x.Entry, s)
@@ -176,7 +180,7 @@ func (x Marked) tell() Told {
 	return told(s, x.Reason)
 }
 
-func (x Described) tell() Told {
+func (x Described) describeForTimeline() Told {
 	text := "updated the incident's description"
 	if len(x.Corrections) > 0 {
 		text = "added " + strings.Join(x.Corrections, ", ") + " to the incident"
@@ -184,15 +188,17 @@ func (x Described) tell() Told {
 	return told(text, x.Title)
 }
 
-func (x NearMiss) tell() Told {
+func (x NearMiss) describeForTimeline() Told {
 	return told("recorded a near miss: "+x.Pattern+"; harm prevented by "+x.Barrier, x.Text)
 }
 
-func (x Closed) tell() Told { return told("closed the incident as "+x.Reason+of(x.Of), x.Text) }
+func (x Closed) describeForTimeline() Told {
+	return told("closed the incident as "+x.Reason+of(x.Of), x.Text)
+}
 
-func (x Reopened) tell() Told { return told("reopened", x.Reason) }
+func (x Reopened) describeForTimeline() Told { return told("reopened", x.Reason) }
 
-func (x HypothesisChange) tell() Told {
+func (x HypothesisChange) describeForTimeline() Told {
 	s := "hypothesis"
 	if x.ID != "" {
 		s += " " + x.ID
