@@ -128,7 +128,7 @@ func (rt Route) Path(escapedPath, model string) string {
 		return escapedPath
 	}
 	before, at, after := escapedPath[:rt.ModelPath.Start], escapedPath[rt.ModelPath.Start:rt.ModelPath.End], escapedPath[rt.ModelPath.End:]
-	if strings.IndexByte(at, '/') < 0 {
+	if rt.Frames || strings.IndexByte(at, '/') < 0 { // The slashes in a Bedrock ID are part of the name.
 		return before + escapeSegment(model) + after
 	}
 	collection, id, _ := strings.Cut(resource(model), "/")

@@ -65,6 +65,16 @@ const (
 	ModelInQuery       // Route.Model, too; "" if the query does not name it
 )
 
+// Vendor is the maker of a model that a cloud sells.
+type Vendor uint8
+
+// The vendors whose own request bodies Andon can read.
+const (
+	VendorUnknown Vendor = iota
+	VendorAnthropic
+	VendorOpenAI
+)
+
 // Route describes a request by its method and path.
 type Route struct {
 	API    string // stable name for logs and metrics: "openai.chat", "anthropic.messages", …
@@ -73,6 +83,8 @@ type Route struct {
 	Stream bool   // the path or the query itself asks for a stream
 	SSE    bool   // a stream on this route is server-sent events (false: Gemini's JSON array, or Lines)
 	Lines  bool   // a stream on this route is newline-delimited JSON
+	Frames bool   // a stream on this route is AWS's binary event stream; set on all of Bedrock's routes
+	Vendor Vendor // whose format the body has, on a route that passes it to the model as it is
 
 	Servers ServerSet // only these self-hosted servers have the route; empty for a route of the provider's API
 
@@ -303,6 +315,7 @@ type Problem struct {
 	Revision   uint64
 	Stands     Position // position in the stream that it ends
 	API        string   // API of the route, if known: some APIs of a wire have their own error format
+	Resource   string   // the model in the path of the request, if there is one
 
 	ErrorEventOnly bool // a stream of OpenAI's Responses API ends without the event response.failed
 }
