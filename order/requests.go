@@ -88,6 +88,8 @@ type RequestsAsk struct {
 	Usage *UsageAsk `json:"usage,omitempty"` // older gateways ignore it
 	Until time.Time `json:"until,omitzero"`  // requests that ended before then; older gateways ignore it
 
+	Report *ReportAsk `json:"report,omitempty"` // replaces the rest of the question; older gateways ignore it
+
 	// Export asks the gateways that it names for a page of all their records, including those on
 	// disk, in the order in which they were recorded. Older gateways ignore it.
 	Export map[string]ExportPlace `json:"export,omitempty"`
@@ -134,6 +136,8 @@ type Requests struct {
 	Next  *ExportPlace `json:"next,omitzero"`  // of an export; nil after its last page
 
 	Usage *RecordedUsage `json:"usage,omitempty"` // if it was asked for; then there are no Requests, and Callers only with Who
+
+	Report *Report `json:"report,omitempty"` // from the gateway that RequestsAsk.Report names
 }
 
 // TrafficAsk asks how many requests have ended, by model, outcome and time.

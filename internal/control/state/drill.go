@@ -27,12 +27,19 @@ var drillEvents = []declared{
 		Fold: func(s *State, _ ledger.Entry, b drill.Ordered, o *order.Order) (func(), error) {
 			return s.Drills.Order(b, o)
 		}},
+	Event[drill.Lifted]{Type: drill.TypeLifted, Text: drill.Lifted.Text,
+		Fold: func(s *State, _ ledger.Entry, b drill.Lifted, o *order.Order) (func(), error) {
+			return s.Drills.Lift(b, o)
+		}},
 	Event[drill.Finished]{Type: drill.TypeFinished,
 		Fold: func(s *State, e ledger.Entry, b drill.Finished, o *order.Order) (func(), error) {
 			return s.Drills.Finish(e, b, o, s.Adopted)
 		},
 		Tell: func(s *State, b drill.Finished) incident.Told { return incident.Told{Text: s.Drills.Report(b.ID)} },
 		Alert: func(s *State, _ ledger.Entry, b drill.Finished) []Alert {
+			if d := s.Drills.Get(b.ID); d != nil && d.What == drill.Conformance { // the operator who ran it sees the result
+				return nil
+			}
 			return []Alert{{Event: AlertDrill, Text: s.Drills.Report(b.ID), About: b.ID}}
 		}},
 	Event[drill.Injected]{Type: drill.TypeInjected, Fold: into(drills, (*drill.Book).Inject),

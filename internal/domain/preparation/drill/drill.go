@@ -3,12 +3,13 @@
 //
 // A Book is computed from ledger entries, and the package does no I/O. It guarantees that a drill
 // restricts no real caller: the fold refuses an order unless its correction is limited to
-// order.DrillOrg and has an expiry. At most one such correction is in force, and the drill's last entry
+// order.DrillOrg, or to the model of conformance checks, and has an expiry. At most one such correction is in force, and the drill's last entry
 // removes it. They are not among the corrections of operators, so no list, metric, review or
 // ratification sees them.
 package drill
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -27,12 +28,16 @@ import (
 const (
 	TypeStarted  = "drill.started"
 	TypeOrdered  = "drill.ordered" // makes a revision
+	TypeLifted   = "drill.lifted"  // makes a revision
 	TypeInjected = "drill.injected"
 	TypeScored   = "drill.scored"
 	TypeDetour   = "drill.detour"
 	TypeFinished = "drill.finished" // makes a revision if the drill has given an order
 	TypeReminded = "drill.reminded"
 )
+
+// Listed has every kind of drill.
+var Listed = append(slices.Clone(plan.DrillKinds), Conformance)
 
 // The states of a drill.
 const (
@@ -45,7 +50,7 @@ const (
 // Started begins a drill.
 type Started struct {
 	ID        string    `json:"id"`
-	What      string    `json:"what"` // one of plan.DrillKinds
+	What      string    `json:"what"` // one of plan.DrillKinds, or Conformance
 	Subject   string    `json:"subject,omitempty"`
 	Scenario  *Scenario `json:"scenario,omitempty"`  // of a tabletop exercise
 	Emergency string    `json:"emergency,omitempty"` // id of the emergency order that it sends; it ends with the drill
@@ -70,6 +75,8 @@ type Finished struct {
 	Course   *Course            `json:"course,omitempty"` // of a tabletop exercise
 
 	PerSecond float64 `json:"per_second,omitzero"` // of a fallback drill: requests answered in a second
+
+	Conformed *Conformed `json:"conformed,omitempty"` // of a conformance check that was not aborted
 }
 
 // Reminded tells the owner that a drill is due.
@@ -99,13 +106,14 @@ type Drill struct {
 // Book has all drills. The zero value is empty.
 type Book struct {
 	Numbers incident.Numbering
-	InForce *correction.Correction // of the running halt drill, or nil
+	InForce *correction.Correction // of the running halt drill or conformance check, or nil
 
 	list     []*Drill
 	byID     map[string]*Drill
 	running  map[string]*Drill    // by kind
 	held     map[string]*Drill    // by kind: the last with a result
 	reminded map[string]time.Time // by kind: when the owner was last reminded
+	checks   map[string]*Check    // by gateway
 }
 
 // Prefix begins the ids of drills, and of their corrections.
@@ -122,6 +130,17 @@ func (k *Book) Get(id string) *Drill { return k.byID[id] }
 
 // Running returns the drill of a kind that runs, or nil.
 func (k *Book) Running(what string) *Drill { return k.running[what] }
+
+// FindObstacle returns the running drill that keeps a drill of a kind from starting, or nil. Halt
+// drills and conformance checks exclude each other, because both use InForce.
+func (k *Book) FindObstacle(what string) *Drill {
+	if appliesCorrections(what) {
+		return cmp.Or(k.running[plan.DrillHalt], k.running[Conformance])
+	}
+	return k.running[what]
+}
+
+func appliesCorrections(what string) bool { return what == plan.DrillHalt || what == Conformance }
 
 // Sends reports whether an emergency order belongs to the drill that runs.
 func (k *Book) Sends(emergency string) bool {
@@ -157,7 +176,7 @@ func (k *Book) open(id, what string) (*Drill, error) {
 // Start is the fold of TypeStarted. Like the other folds, it checks an entry and returns the function
 // that applies it.
 func (k *Book) Start(e ledger.Entry, b Started) (apply func(), err error) {
-	if b.ID != k.NextID() || !slices.Contains(plan.DrillKinds, b.What) || k.running[b.What] != nil || (b.Scenario != nil) != (b.What == plan.DrillTabletop) {
+	if b.ID != k.NextID() || !slices.Contains(Listed, b.What) || k.FindObstacle(b.What) != nil || (b.Scenario != nil) != (b.What == plan.DrillTabletop) {
 		return nil, inconsistent("the %s drill %q cannot start, because its ID or kind is invalid or another such drill is running", b.What, b.ID)
 	}
 	return func() {
@@ -166,7 +185,7 @@ func (k *Book) Start(e ledger.Entry, b Started) (apply func(), err error) {
 		}
 		d := &Drill{Started: b, By: e.Actor, StartedAt: e.At.UTC(), First: e.Seq, Result: Finished{State: Running}}
 		for _, p := range slices.Backward(k.list) {
-			if p.What == b.What && p.Result.State != Aborted && (b.Scenario == nil || p.Subject == b.Subject) {
+			if p.What == b.What && p.Result.State != Aborted && (b.Scenario == nil && b.What != Conformance || p.Subject == b.Subject) {
 				d.Previous = p
 				break
 			}
@@ -177,11 +196,15 @@ func (k *Book) Start(e ledger.Entry, b Started) (apply func(), err error) {
 
 // Order is the fold of TypeOrdered. It adds its changes to o.
 func (k *Book) Order(b Ordered, o *order.Order) (apply func(), err error) {
-	if _, err := k.open(b.ID, plan.DrillHalt); err != nil {
+	what, harmless := plan.DrillHalt, Harmless
+	if k.running[Conformance] != nil {
+		what, harmless = Conformance, isCheckStop
+	}
+	if _, err := k.open(b.ID, what); err != nil {
 		return nil, err
 	}
-	if !Owns(b.Correction.ID) || !Harmless(&b.Correction) || k.InForce != nil && k.InForce.ID == b.Correction.ID {
-		return nil, inconsistent("correction %q is a duplicate or is not limited to the drill's test caller", b.Correction.ID)
+	if !Owns(b.Correction.ID) || !harmless(&b.Correction) || k.InForce != nil && k.InForce.ID == b.Correction.ID {
+		return nil, inconsistent("correction %q is a duplicate or is not limited to the drill's test caller or model", b.Correction.ID)
 	}
 	o.Put = []correction.Correction{b.Correction}
 	if k.InForce != nil {
@@ -197,7 +220,10 @@ func (k *Book) Finish(e ledger.Entry, b Finished, o *order.Order, adopted map[st
 	if d == nil || d.Result.State != Running || !slices.Contains([]string{Passed, Failed, Aborted}, b.State) {
 		return nil, inconsistent("drill %q cannot end as %q, because the drill is not running or that state is unknown", b.ID, b.State)
 	}
-	lifts := d.What == plan.DrillHalt && k.InForce != nil
+	if (b.Conformed != nil) != (d.What == Conformance && b.State != Aborted) {
+		return nil, inconsistent("drill %q must have a level exactly if it is a completed conformance check", b.ID)
+	}
+	lifts := appliesCorrections(d.What) && k.InForce != nil
 	if lifts {
 		o.Drop = []string{k.InForce.ID}
 	}
@@ -218,6 +244,9 @@ func (k *Book) Finish(e ledger.Entry, b Finished, o *order.Order, adopted map[st
 		delete(k.running, d.What)
 		if b.State != Aborted {
 			k.held[d.What] = d
+		}
+		if b.Conformed != nil {
+			k.recordCheck(d)
 		}
 	}, nil
 }

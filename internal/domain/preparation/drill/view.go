@@ -100,6 +100,8 @@ func (d *Drill) Summary() string {
 		return Running
 	case r.State == Aborted:
 		return "aborted: " + r.Why
+	case r.Conformed != nil:
+		return d.summarizeCheck()
 	case d.Scenario != nil:
 		return fmt.Sprintf("scored %d of %d points (%d needed to pass)", d.Points(), d.Scenario.Possible(), d.Scenario.Needed())
 	}
@@ -130,7 +132,7 @@ func (k *Book) Report(id string) string {
 		return "drill " + id + " has ended"
 	}
 	text := fmt.Sprintf("%s drill %s %s: %s", d.What, d.ID, d.Result.State, d.Summary())
-	if wrong := problems(d.Result.Gateways, d.Result.Checks); len(wrong) > 1 {
+	if wrong := problems(d.Result.Gateways, d.Result.Checks); len(wrong) > 1 && d.What != Conformance {
 		text = fmt.Sprintf("%s drill %s failed: %s", d.What, d.ID, some(wrong, reportedRows))
 	} else if d.Result.State == Aborted {
 		text = fmt.Sprintf("%s drill %s was %s", d.What, d.ID, d.Summary())
@@ -164,6 +166,9 @@ func (b Started) Text() string {
 
 // Text describes the entry.
 func (b Ordered) Text() string {
+	if isCheckStop(&b.Correction) {
+		return "drill " + b.ID + " stopped the test model " + b.Correction.Scope.Models[0]
+	}
 	return "drill " + b.ID + " applied " + b.Correction.Class() + " to its own test caller"
 }
 
