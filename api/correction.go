@@ -8,6 +8,7 @@ import (
 	"github.com/go-json-experiment/json/jsontext"
 
 	"andon/correction"
+	"andon/order"
 )
 
 // Correction is a correction with its current state.
@@ -174,16 +175,20 @@ type PointEffect struct {
 	Cut         int       `json:"cut,omitempty"`                                    // running requests that it ended
 	Error       string    `json:"error,omitempty"`
 
+	Missing []order.Capability `json:"missing,omitempty"` // capabilities that the correction needs and the gateway lacks: refuse, inspect, end_streams
+	Gap     string             `json:"gap,omitempty"`     // a sentence that explains Missing
+
 	AfterMS float64       `json:"after_ms,omitzero"` // milliseconds between saving the command and enforcing it; missing: not seen
 	After   time.Duration `json:"-"`
 }
 
 // Effect compares the gateways that should enforce a revision with those that do.
 type Effect struct {
-	Desired   int           `json:"desired"` // number of gateways that should enforce it
-	Enforcing int           `json:"enforcing"`
-	Stale     int           `json:"stale"`   // gateways whose lease has run out: their models follow their on_stale setting
-	Refused   int           `json:"refused"` // gateways that could not apply it
+	Desired   int           `json:"desired"`   // number of gateways that should enforce it
+	Enforcing int           `json:"enforcing"` // gateways that enforce it fully
+	Limited   int           `json:"limited"`   // gateways that have it, but lack a capability that it needs
+	Stale     int           `json:"stale"`     // gateways whose lease has run out: their models follow their on_stale setting
+	Refused   int           `json:"refused"`   // gateways that could not apply it
 	Points    []PointEffect `json:"points"`
 }
 

@@ -28,6 +28,7 @@ type Model struct {
 	Aliases  []string          `json:"aliases,omitempty"`  // other names that callers can use for it
 	Versions map[string]string `json:"versions,omitempty"` // versions, by the names that callers can use
 
+	SameAs      string   `json:"same_as,omitempty"`      // the model that this entry serves; a correction on that name applies to this entry too
 	StoppedWith []string `json:"stopped_with,omitempty"` // models that a stop of this one includes, because they ask the same server for the same model
 
 	Price *order.Price `json:"price,omitempty"` // US dollars per million tokens; missing: it has none, or gateways report different prices
@@ -55,9 +56,20 @@ type Point struct {
 	Error       string    `json:"error,omitempty"`
 	StandIns    []string  `json:"stand_ins,omitempty"` // corrections of which it enforces an equally strict or stricter form, since it runs an earlier release
 
+	Mode      string           `json:"mode" enum:"enforce,observe"` // observe: it records what corrections would do, and enforces none
+	Endpoints []order.Endpoint `json:"endpoints"`                   // how requests reach it, and what it can enforce there, taking its last check into account
+	Check     *GatewayCheck    `json:"check,omitempty"`             // missing: no conformance check has passed through it
+
 	Vouched   uint64 `json:"vouched_entries,omitempty"` // number of ledger entries up to which it has cosigned the ledger
 	SplitView string `json:"split_view,omitempty"`      // how the ledger that it has seen differs from this one; it continues to enforce
 
 	Credential        string    `json:"credential" enum:"own,local,shared,revoked,unknown"` // how it connects: own: with its own credential; local: in the control plane's process; shared: with the token that gateways share; revoked: it cannot connect; unknown: it cannot either, since it joined after the backup that was restored
 	CredentialExpires time.Time `json:"credential_expires_at,omitzero"`                     // when its own certificate ends, unless it is renewed
+}
+
+// GatewayCheck is the result of the last conformance check whose requests a gateway recorded.
+type GatewayCheck struct {
+	Level int       `json:"level"` // from 0 to 3. Level 0 removes the capability refuse, and level 1 removes end_streams
+	URL   string    `json:"url"`   // the address that was tested
+	At    time.Time `json:"at"`
 }

@@ -31,6 +31,10 @@ type Beat struct {
 	Notice      string   `json:"notice,omitempty"`      // another problem there, which does not prevent it from enforcing orders
 	Models      []string `json:"models,omitempty"`
 
+	// Older gateways send neither of these. They enforce, and have one proxy with all capabilities.
+	Mode      string     `json:"mode,omitempty"`      // ModeEnforce or ModeObserve
+	Endpoints []Endpoint `json:"endpoints,omitempty"` // at most MaxEndpoints
+
 	Trusts []string `json:"trusts,omitempty"` // ids of the control plane's keys that it trusts now
 
 	Lists map[string]ListHeld `json:"lists,omitempty"` // by name: all lists that its order names
@@ -112,6 +116,8 @@ type ModelNames struct {
 	Aliases  []string          `json:"aliases,omitempty"`  // other names of the model itself
 	Versions map[string]string `json:"versions,omitempty"` // by name: the version that it means
 	Others   bool              `json:"others,omitempty"`   // unknown names are treated as this model
+
+	SameAs string `json:"same_as,omitempty"` // the model that this entry serves, if other sellers may serve it too
 
 	Sources     []ModelSource `json:"sources,omitempty"`      // older gateways do not send them
 	OwnUpstream []string      `json:"own_upstream,omitempty"` // the versions that another upstream serves than the model's

@@ -27,6 +27,13 @@ type Transport interface {
 // Capabilities lists what a Transport can do besides sending a request once. Where a correction needs
 // a missing capability, the gateway refuses the request.
 type Capabilities struct {
+	// Inspect means that the gateway sees a request's route and parameters, and the response's token usage.
+	// Without it, corrections that depend on these are not enforced, and the gateway reports that gap.
+	Inspect bool
+
+	// Rewrite means that the provider gets the request as the gateway changed it.
+	Rewrite bool
+
 	// Reroute means that a request can go to a fallback instead of the model that the caller asked for.
 	Reroute bool
 
@@ -41,6 +48,12 @@ type Capabilities struct {
 	// Upgrade means that a request can switch to another protocol, such as a WebSocket.
 	Upgrade bool
 }
+
+// The capabilities of the endpoints at which another program carries the request to the provider.
+var (
+	ExtProcCapabilities   = Capabilities{Inspect: true, Rewrite: true, EndStreams: true}
+	GuardrailCapabilities = Capabilities{}
+)
 
 // Body is the body of a response, and the handle by which its request is ended. Interrupt and Close
 // may be called from any goroutine, at any time after Owner.Attach, and more than once. The other
