@@ -8,7 +8,7 @@ const (
 
 // Guardrail is the endpoint that LiteLLM asks about each request and response.
 type Guardrail struct {
-	// The secret that LiteLLM must send as its guardrail's `api_key`, with at least 16 bytes. Setting it turns on
+	// The secret that LiteLLM must send as its guardrail's `api_key`. Setting it turns on
 	// `POST /beta/litellm_basic_guardrail_api` on the `listen` address.
 	Key string `yaml:"key"`
 	// Set this if LiteLLM's requests also pass through this gateway's proxy. The guardrail then blocks only
