@@ -100,6 +100,8 @@ func (c *call) headers() {
 	switch c.wire {
 	case anthropic:
 		h["Request-Id"] = []string{id}
+	case bedrock:
+		h["X-Amzn-Requestid"] = []string{id}
 	case openai:
 		h["X-Request-Id"] = []string{id}
 		h["Openai-Version"] = openaiVersion

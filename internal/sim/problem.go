@@ -11,6 +11,9 @@ func (c *call) refuse(status int, message string) {
 	if status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable || status == 529 {
 		c.w.Header()["Retry-After"] = retryAfter
 	}
+	if c.wire == bedrock {
+		c.w.Header().Set("X-Amzn-Errortype", bedrockException(status))
+	}
 	c.ended(endComplete)
 	c.send(status, typeJSON, c.wire.appendError(nil, status, message, c.seq))
 }
@@ -34,6 +37,8 @@ func (w wire) appendError(b []byte, status int, message string, seq uint64) []by
 	switch w {
 	case anthropic:
 		return add(b, `{"type":"error","error":{"type":"`, anthropicError(status), `","message":`, quoted(message), `},"request_id":"`, id{"req_", seq}, `"}`)
+	case bedrock:
+		return add(b, `{"message":`, quoted(message), "}")
 	case interactions:
 		return add(b, `{"error":{"code":"`, interactionsError(status), `","message":`, quoted(message), "}}")
 	case gemini:

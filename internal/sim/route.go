@@ -13,12 +13,18 @@ const (
 	anthropic
 	gemini
 	interactions // a part of Gemini's API with its own error format
+	bedrock
 )
 
 // wireOf returns the wire whose formats a request expects, also for errors. For paths that
 // several providers have, it depends on the headers of their SDKs.
 func wireOf(path string, r *http.Request) wire {
+	if resource, ok := cutVertexPath(path); ok {
+		return vertexWire(resource)
+	}
 	switch {
+	case strings.HasPrefix(path, bedrockPrefix):
+		return bedrock
 	case strings.HasPrefix(path, "/v1/messages"), path == "/v1/complete":
 		return anthropic
 	case strings.HasPrefix(path, "/v1beta"+interactionsPath), strings.HasPrefix(path, "/v1"+interactionsPath):
@@ -53,6 +59,16 @@ func azure(path string) (route, deployment string) {
 
 // route answers known routes, and refuses others in the wire's format.
 func (c *call) route(path string) {
+	if hasSignature(c.r) && !c.acceptSignature() {
+		return
+	}
+	if c.wire == bedrock {
+		c.routeBedrock(path)
+		return
+	}
+	if resource, ok := cutVertexPath(path); ok && c.routeVertex(resource) {
+		return
+	}
 	path, deployment := azure(path)
 	c.deployment = c.segment(deployment)
 	post, get := c.r.Method == http.MethodPost, c.r.Method == http.MethodGet

@@ -1,6 +1,6 @@
-// Package sim is a simulated model provider. It serves the APIs of OpenAI, Anthropic and
-// Gemini below one root, answers with harmless deterministic text at a configurable pace, and
-// records the requests.
+// Package sim is a simulated model provider. It serves the APIs of OpenAI, Anthropic, Gemini,
+// Bedrock and Vertex AI below one root, answers with harmless deterministic text at a configurable
+// pace, and records the requests.
 //
 // It guarantees three things that real providers do not:
 //
@@ -12,9 +12,9 @@
 //   - The last user message can control the answer: its length, its pace, an error, a tool
 //     call, where it breaks off (see Directive).
 //
-// A Sim is safe for concurrent use. It accepts any key and answers for any model. Like the
-// providers, it uses the last of several equal JSON names, since a gateway in front of it must
-// not read such a body differently.
+// A Sim is safe for concurrent use. It accepts any key and answers for any model, but it verifies
+// a SigV4 signature (see AWSSecret). Like the providers, it uses the last of several equal JSON
+// names, since a gateway in front of it must not read such a body differently.
 package sim
 
 import (
